@@ -37,7 +37,10 @@ type Options struct {
 	Cluster func() ClusterStatus // nil: nothing is known of other nodes
 	Clients func() []Client      // open connections; nil: they are not shown
 	Recent  func() []byte        // the last lines of the log; nil: they are not shown
-	// Change performs an AddNode, RemoveNode, Rebalance, AddReplicas or Bootstrap, on whichever node is
+	// Plan and Node ask the controller; see ErrUnavailable. If one is nil, its route is not served.
+	Plan func(context.Context) (Plan, error)
+	Node func(ctx context.Context, id int32) (NodeProgress, error)
+	// Change performs a change such as AddNode, RemoveNode, Maintenance or Rebalance, on whichever node is
 	// responsible. It returns ErrUnderWay if the change continues in the background, or the reason why it is
 	// not possible. The same change may be requested again. If Change is nil, its routes are not served.
 	Change func(ctx context.Context, change any) error

@@ -8,7 +8,7 @@
 //	loses     HTTP requests in flight
 //	mailbox   one by one
 //	blocks    no; requests are answered on the server's own goroutines from immutable values and counters,
-//	          and only logins and changes wait there, for 20 s at most
+//	          and only logins, plans and changes wait there, for 20 s at most
 //	receives  link.Incoming, served, reopen (private)
 //	sends     Opened or Failed to Options.Owner; link.Call, link.Answer
 //
@@ -19,8 +19,9 @@
 // link to node 3, whose own listener may be open to its machine only. Changes take these bodies:
 //
 //	POST /admin/add-node      {"node_id": 4, "kafka_addr": "d:9092", "raft_addr": "d:5001"}
-//	POST /admin/remove-node   {"node_id": 4, "force": false}; 202 until its replicas have moved: ask again.
+//	POST /admin/remove-node   {"node_id": 4, "force": false}; 202 until the node has left.
 //	                          With force it also names the partitions that lost records with the node
+//	POST /admin/maintenance   {"node_id": 4, "on": true}; intents.go has this and the related changes
 //	POST /admin/rebalance     spreads replicas and leaders evenly
 //	POST /admin/raise-copies  adds replicas to partitions that have fewer than replication_factor
 //	POST /admin/clients/kill  {"user": "ann"} closes connections, and answers with them; see KillClients

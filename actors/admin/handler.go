@@ -25,7 +25,7 @@ func healthz(Options) http.HandlerFunc {
 func index(options Options) http.HandlerFunc {
 	return func(w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprint(w, "chronik\n\n/metrics\n/metrics/kafka\n/healthz\n/readyz\n"+
-			"/admin/health\n/admin/status\n/admin/clients\n/admin/log\n/admin/tree\n")
+			"/admin/health\n/admin/status\n/admin/plan\n/admin/clients\n/admin/log\n/admin/tree\n")
 		if options.Pprof {
 			fmt.Fprintln(w, "/debug/pprof/")
 		}
@@ -75,7 +75,8 @@ func (o *Options) fullStatus() Status {
 	if o.Cluster != nil {
 		answer.ClusterStatus = o.Cluster()
 	}
-	answer.Problems, answer.Warnings = answer.findProblems(), slices.Concat(o.Warnings, answer.Warnings)
+	answer.Problems = answer.findProblems()
+	answer.Warnings = slices.Concat(o.Warnings, answer.Warnings, answer.PlacementWarnings())
 	return answer
 }
 

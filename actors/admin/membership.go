@@ -16,8 +16,9 @@ import (
 
 // Bounds of one change.
 const (
-	changeTimeout = 20 * time.Second // below writeTimeout, so that the timeout can still be reported
-	changeBytes   = 64 << 10
+	changeTimeout     = 20 * time.Second // below writeTimeout, so that the timeout can still be reported
+	recoveriesTimeout = 5 * time.Second  // follows changeTimeout
+	changeBytes       = 64 << 10
 )
 
 // AddNode allows a node to join. It is complete when the cluster expects the node. The node joins when it is
@@ -30,7 +31,8 @@ type AddNode struct {
 }
 
 // RemoveNode removes a node: its replicas are moved to other nodes, then it leaves the cluster. The error is
-// ErrUnderWay while replicas are being moved; another request continues the removal.
+// ErrStored until then. While a node runs an older version it is only ErrUnderWay, and the removal advances
+// only as long as the request is repeated.
 type RemoveNode struct {
 	ID int32 `json:"node_id"`
 	// Force also gives up data that only this node has, if it does not answer: it will not come back.
@@ -43,9 +45,13 @@ type RemoveNode struct {
 	FewerReplicas bool `json:"fewer_copies,omitempty"`
 }
 
-// Rebalance spreads replicas and leaders evenly over the nodes. The request returns, possibly with
-// ErrUnderWay, once the reassignments are planned. Status.Reassigning counts those that remain.
-type Rebalance struct{}
+// Rebalance spreads replicas and leaders evenly over the nodes and racks. The request returns once it is
+// stored. Status.Reassigning is above 0 until the rebalance has ended.
+type Rebalance struct {
+	// KeepManual leaves out the partitions that were placed by hand. It has a route of its own, because an
+	// older version ignores the body and would move them.
+	KeepManual bool `json:"-"`
+}
 
 // AddReplicas adds replicas to the partitions that have fewer than the configured replication factor. The
 // request returns once the reassignments are planned. Status.Reassigning counts those that remain.
@@ -61,10 +67,14 @@ type Bootstrap struct {
 // wait.
 var ErrUnderWay = errors.New("under way")
 
+// ErrStored is the ErrUnderWay of a change that the cluster completes without further requests.
+var ErrStored = fmt.Errorf("%w", ErrUnderWay)
+
 // Changed is the response to a change.
 type Changed struct {
 	Success  bool   `json:"success"` // the change was taken; see UnderWay
 	UnderWay bool   `json:"under_way,omitempty"`
+	Stored   bool   `json:"stored,omitempty"` // see ErrStored
 	Message  string `json:"message"`
 	NodeID   *int32 `json:"node_id,omitempty"`
 }
@@ -132,15 +142,43 @@ func addNode(o Options) http.HandlerFunc {
 func removeNode(o Options) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		request := RemoveNode{ID: -1}
-		if read(w, r, &request) {
-			o.answer(w, r, request, &request.ID, fmt.Sprintf("node %d has left", request.ID))
+		if !read(w, r, &request) {
+			return
 		}
+		status, answer := o.perform(r, request, &request.ID, fmt.Sprintf("node %d has left", request.ID))
+		if status == http.StatusOK && request.Force && o.Node != nil {
+			answer.Message = strings.Join(append(o.recoveries(r.Context(), request.ID), answer.Message), "; ")
+		}
+		writeJSON(w, status, answer)
 	}
 }
 
+// recoveries says which partitions have lost their quorum in the forced removal of a node.
+func (o *Options) recoveries(ctx context.Context, id int32) []string {
+	ctx, cancel := context.WithTimeout(ctx, recoveriesTimeout)
+	defer cancel()
+	node, err := o.Node(ctx, id)
+	if errors.Is(err, ErrUnavailable) {
+		return []string{"the controller does not answer, and its log says whether partitions have lost records"}
+	}
+	return node.Recoveries
+}
+
+const rebalanceBegun = "replicas are being spread over the nodes"
+
 func rebalance(o Options) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		o.answer(w, r, Rebalance{}, nil, "replicas are being spread over the nodes")
+		done := rebalanceBegun
+		if pinned := o.fullStatus().Pinned; pinned > 0 {
+			done += fmt.Sprintf("; %d partitions that were placed by hand are released, and may move", pinned)
+		}
+		o.answer(w, r, Rebalance{}, nil, done)
+	}
+}
+
+func rebalanceKeepingManual(o Options) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		o.answer(w, r, Rebalance{KeepManual: true}, nil, rebalanceBegun)
 	}
 }
 
@@ -177,11 +215,16 @@ func read(w http.ResponseWriter, r *http.Request, request any) bool {
 	return true
 }
 
-// answer validates and performs a change, audits it, and writes the response. The text done reports success.
+// answer performs a change and writes the response.
 func (o *Options) answer(w http.ResponseWriter, r *http.Request, request change, node *int32, done string) {
+	status, answer := o.perform(r, request, node, done)
+	writeJSON(w, status, answer)
+}
+
+// perform validates and performs a change, audits it, and returns the response. The text done reports success.
+func (o *Options) perform(r *http.Request, request change, node *int32, done string) (int, Changed) {
 	if err := request.check(); err != nil {
-		writeJSON(w, http.StatusBadRequest, Changed{Message: err.Error(), NodeID: node})
-		return
+		return http.StatusBadRequest, Changed{Message: err.Error(), NodeID: node}
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), changeTimeout)
 	defer cancel()
@@ -189,14 +232,14 @@ func (o *Options) answer(w http.ResponseWriter, r *http.Request, request change,
 	o.Audit(auditCaller(r), request, err)
 	switch {
 	case err == nil:
-		writeJSON(w, http.StatusOK, Changed{Success: true, Message: done, NodeID: node})
+		return http.StatusOK, Changed{Success: true, Message: done, NodeID: node}
 	case errors.Is(err, ErrUnderWay):
-		answer := Changed{Success: true, UnderWay: true, Message: err.Error(), NodeID: node}
-		writeJSON(w, http.StatusAccepted, answer)
+		return http.StatusAccepted, Changed{
+			Success: true, UnderWay: true, Stored: errors.Is(err, ErrStored), Message: err.Error(), NodeID: node,
+		}
 	case errors.Is(err, context.DeadlineExceeded):
-		answer := Changed{Message: "no answer in time; ask again: " + err.Error(), NodeID: node}
-		writeJSON(w, http.StatusGatewayTimeout, answer)
-	default:
-		writeJSON(w, http.StatusConflict, Changed{Message: err.Error(), NodeID: node})
+		message := "no answer in time; ask again: " + err.Error()
+		return http.StatusGatewayTimeout, Changed{Message: message, NodeID: node}
 	}
+	return http.StatusConflict, Changed{Message: err.Error(), NodeID: node}
 }

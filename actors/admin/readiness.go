@@ -85,7 +85,8 @@ const leaderTime = 30 * time.Second
 
 // checkCaughtUp returns an error while this node is a learner of the metadata quorum, or has replicas outside
 // the ISR. A leaderless partition counts only during leaderTime: nobody can tell whether its replica has
-// caught up, and it must not keep the node unready for ever.
+// caught up, and it must not keep the node unready for ever. Replicas that are moving to the node do not
+// count, because their partitions have all their copies elsewhere.
 func (o *Options) checkCaughtUp() error {
 	if o.Cluster == nil {
 		return nil
@@ -97,7 +98,7 @@ func (o *Options) checkCaughtUp() error {
 	young := self.UptimeSeconds < leaderTime.Seconds()
 	for _, one := range cluster.Unsettled {
 		if slices.Contains(one.Replicas, self.NodeID) && !slices.Contains(one.InSync, self.NodeID) &&
-			(one.Leader >= 0 || young) {
+			!slices.Contains(one.Adding, self.NodeID) && (one.Leader >= 0 || young) {
 			behind++
 		}
 	}

@@ -75,6 +75,10 @@ var table = []Route{
 		when(func(o Options) bool { return o.Kafka != nil }),
 
 	route("GET /admin/status", inspect, adminStatus, "`cluster status`").forBootstrap(),
+	route("GET /admin/plan", describeCluster, describePlan, "`cluster plan`").
+		when(func(o Options) bool { return o.Plan != nil }),
+	route("GET /admin/nodes/{id}", describeCluster, describeNode, "progress of a removal or of maintenance").
+		when(func(o Options) bool { return o.Node != nil }),
 	route("GET /admin/tree", inspect, adminTree, "`tree`").when(func(o Options) bool { return o.Tree != nil }),
 	route("GET /admin/clients", describeCluster, listClients, "`client list`").
 		when(func(o Options) bool { return o.Clients != nil }),
@@ -85,7 +89,14 @@ var table = []Route{
 
 	route("POST /admin/add-node", alterCluster, addNode, "`cluster add-node`").when(hasChanges),
 	route("POST /admin/remove-node", alterCluster, removeNode, "`cluster remove-node`").when(hasChanges),
+	route("POST /admin/cancel-removal", alterCluster, cancelRemoval, "`cluster remove-node --cancel`").
+		when(hasChanges),
+	route("POST /admin/maintenance", alterCluster, setMaintenance, "`cluster maintenance`").when(hasChanges),
+	route("POST /admin/automatic-moves", alterCluster, setAutomaticMoves, "`cluster automatic-moves`").
+		when(hasChanges),
 	route("POST /admin/rebalance", alterCluster, rebalance, "`cluster rebalance`").when(hasChanges),
+	route("POST /admin/rebalance/keep-manual", alterCluster, rebalanceKeepingManual,
+		"`cluster rebalance --keep-manual`").when(hasChanges),
 	route("POST /admin/raise-copies", alterCluster, addReplicas, "`cluster add-replicas`").when(hasChanges),
 	route("POST /admin/found", alterCluster, bootstrapCluster, "`cluster bootstrap`").
 		when(hasChanges).forBootstrap(),

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"github.com/chronik-go/chronik/actors/metadata/placement"
 )
 
 // Status is what GET /admin/status shows.
@@ -37,7 +39,7 @@ type Status struct {
 	DriftProblems []string `json:"-"`
 	ClusterStatus
 	Problems []string `json:"problems"` // a sentence for each thing that someone should look at; filled by admin
-	// Warnings name risky settings and certificates. Unlike Problems, they leave the node healthy.
+	// Warnings name risky settings, certificates and placements. Unlike Problems, they leave the node healthy.
 	Warnings []string `json:"warnings,omitempty"`
 	Build    Build    `json:"build"`
 }
@@ -93,6 +95,15 @@ type ClusterStatus struct {
 	FewReplicas     int          `json:"few_copies"`  // partitions below the configured replication factor
 	// Unsettled are partitions that are offline, under-replicated or being moved, up to MaxUnsettled.
 	Unsettled []PartitionStatus `json:"unsettled"`
+
+	// AutomaticMoves is as in Plan. It is empty on a node without peers, and while a node has an older version.
+	AutomaticMoves string `json:"automatic_moves,omitempty"`
+	// Rebalancing is set until a Rebalance has ended. Meanwhile Reassigning includes the planned moves and is
+	// at least 1, because callers wait for it to become 0.
+	Rebalancing bool                 `json:"rebalancing,omitempty"`
+	Pinned      int                  `json:"pinned,omitempty"` // partitions that were placed by hand
+	RackRisks   []placement.RackRisk `json:"rack_risks,omitempty"`
+	Obstacles   []placement.Obstacle `json:"obstacles,omitempty"`
 }
 
 // MaxUnsettled bounds ClusterStatus.Unsettled: a node that is down touches thousands of partitions, and a
@@ -110,8 +121,17 @@ type NodeStatus struct {
 	Leaders    int    `json:"leaders"`   // partitions that it leads
 	Replicas   int    `json:"replicas"`  // of partitions that are assigned to it
 	Witnesses  int    `json:"witnesses"` // of partitions with two replicas elsewhere
-	// Learner is set for a node that has registered but is not yet a voter of the metadata quorum.
+	// Learner is set for a node that has registered but is not yet a voter of the metadata quorum. It is not
+	// set for a node that is not meant to vote, because of its rack or the size of the cluster.
 	Learner bool `json:"voteless,omitempty"`
+
+	State    string `json:"state,omitempty"`    // NodeActive, NodeMaintenance or NodeDraining, if it is registered
+	Failed   bool   `json:"failed,omitempty"`   // it has been down for longer than reconciler.repair_after
+	Repaired bool   `json:"repaired,omitempty"` // it has failed, and no quorum includes it any more
+	// These are the controller's estimates for the repair or the drain of the node, or 0.
+	RepairInSeconds int64 `json:"repair_in_seconds,omitempty"`
+	BytesLeft       int64 `json:"bytes_left,omitempty"`
+	SecondsLeft     int64 `json:"seconds_left,omitempty"`
 }
 
 // LinkStatus is the link from this node to another one.
@@ -144,7 +164,7 @@ type PartitionStatus struct {
 func (s *Status) Healthy() bool { return len(s.Problems) == 0 }
 
 // findProblems returns one sentence for each condition that needs an operator's attention. A reassignment in
-// progress is not a problem.
+// progress is not a problem, and neither is a failed node that has been replaced.
 func (s *Status) findProblems() []string {
 	found := []string{} // an empty list in JSON, not null
 	add := func(format string, values ...any) { found = append(found, fmt.Sprintf(format, values...)) }
@@ -157,19 +177,27 @@ func (s *Status) findProblems() []string {
 	if s.Controller < 0 {
 		add("the metadata has no leader; topics and nodes cannot be changed")
 	}
+	repaired := make(map[int32]bool)
 	for _, node := range s.Nodes {
 		switch {
+		case node.Repaired:
+			repaired[node.ID] = true
 		case !node.Registered:
 			add("node %d is expected but has not joined", node.ID)
 		case !node.Alive:
-			add("node %d cannot be reached from node %d", node.ID, s.NodeID)
+			add("node %d cannot be reached from node %d%s", node.ID, s.NodeID, node.outlook())
 		case node.Learner:
 			add("node %d has no vote on the metadata yet", node.ID)
 		}
 	}
 	for _, link := range s.Links {
-		if link.State != LinkUp {
+		if link.State != LinkUp && !repaired[link.Node] {
 			add("the link to node %d at %s is %s%s", link.Node, link.Address, link.State, reason(link.Error))
+		}
+	}
+	for _, obstacle := range s.Obstacles {
+		if !obstacle.Disk {
+			found = append(found, obstacle.Text)
 		}
 	}
 	found = append(found, s.bucketProblems()...)
@@ -185,6 +213,17 @@ func (s *Status) findProblems() []string {
 		add("%d replicas on node %d were given up; its log says why", s.Offline, s.NodeID)
 	}
 	return found
+}
+
+// outlook continues the sentence about a node that cannot be reached.
+func (n *NodeStatus) outlook() string {
+	switch {
+	case n.State == NodeMaintenance:
+		return fmt.Sprintf("; it is not repaired before chronik-server cluster maintenance off %d", n.ID)
+	case n.State == NodeActive && n.Failed:
+		return fmt.Sprintf("; if it will not come back, run chronik-server cluster remove-node %d", n.ID)
+	}
+	return ""
 }
 
 // bucketProblems returns the problems with backups and tiered storage.

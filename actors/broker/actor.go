@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net"
@@ -173,7 +174,8 @@ func spec(system *kit.System, options Options, fail func(error), configErr error
 				leaders: a.leaders, static: staticConfigs(options.Config), now: system.Now, tree: system.Tree,
 				needsPasswords: options.Config.NeedsPasswords(),
 			}
-			a.report.settings.set(options.Config.NodeID, securitySettingsOf(&options.Config))
+			a.report.removal.left, a.report.removal.complete = context.WithCancel(context.Background())
+			a.report.settings.set(options.Config.NodeID, sharedSettingsOf(&options.Config))
 			a.report.state.Store(&reported{notReady: errStarting})
 			return a
 		},
@@ -466,7 +468,11 @@ func (a *Actor) onFatal(c *kit.Context, err error) {
 	}
 	a.answer(Ready{Err: err})
 	a.notify(Failed{Err: err})
-	a.fail(err)
+	if a.report.removal.lingers(c.Now()) {
+		c.After(lingerTime, lingered{})
+	} else {
+		a.fail(err)
+	}
 	a.resumeDialing(c)
 	a.application.abort(c)
 	a.stopListeners(c)

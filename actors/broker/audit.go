@@ -12,8 +12,8 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// auditChange returns the function with which the HTTP listener writes an admin change to the audit log. The
-// CLI polls a change in progress twice a second; these repetitions are recorded as one event.
+// auditChange returns the function with which the HTTP listener writes an admin change to the audit log. A
+// script may repeat a change until it is done; these repetitions are recorded as one event.
 func (a *Actor) auditChange() func(by admin.Caller, change any, err error) {
 	recorder, now := a.shared.Env.Audit, a.system.Now
 	var underWay atomic.Value
@@ -31,6 +31,13 @@ func (a *Actor) auditChange() func(by admin.Caller, change any, err error) {
 			event.Resources = []string{fmt.Sprintf("BROKER:%d", m.ID)}
 		case admin.RemoveNode:
 			event.Resources = []string{fmt.Sprintf("BROKER:%d", m.ID)}
+		case admin.CancelRemoval:
+			event.Resources = []string{fmt.Sprintf("BROKER:%d", m.ID)}
+		case admin.Maintenance:
+			event.Action += onOrOff(*m.On)
+			event.Resources = []string{fmt.Sprintf("BROKER:%d", *m.ID)}
+		case admin.AutomaticMoves:
+			event.Action += onOrOff(*m.On)
 		case admin.KillClients:
 			event.Resources = slices.DeleteFunc(
 				[]string{"USER:" + m.User, "CLIENT:" + m.ClientID, "HOST:" + m.Address},
@@ -50,4 +57,11 @@ func (a *Actor) auditChange() func(by admin.Caller, change any, err error) {
 			recorder.Record(event)
 		}
 	}
+}
+
+func onOrOff(on bool) string {
+	if on {
+		return "On"
+	}
+	return "Off"
 }

@@ -381,6 +381,7 @@ func (a *Actor) adminSpec(c *kit.Context) kit.Spec {
 	if a.http != nil {
 		address = a.http.String() // the port that scrapers know
 	}
+	changer := a.changer(c)
 	options := admin.Options{
 		Address:  address,
 		APIKey:   a.options.Config.Admin.APIKey,
@@ -393,7 +394,9 @@ func (a *Actor) adminSpec(c *kit.Context) kit.Spec {
 		Clients:  a.report.Clients,
 		Kill:     a.report.Kill,
 		Recent:   a.options.Recent,
-		Change:   a.changer(c),
+		Change:   changer.change,
+		Plan:     changer.plan,
+		Node:     changer.progress,
 		Job:      a.jobStarter(c),
 		Audit:    a.auditChange(),
 		Tree:     a.report.Tree,

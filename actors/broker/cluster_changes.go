@@ -1,49 +1,56 @@
 package broker
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"time"
 
 	"github.com/chronik-go/chronik/actors/admin"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
-	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/actors/reconciler"
 )
 
-// changer returns the function with which HTTP handlers add and remove nodes and make other cluster changes.
-// That function blocks.
-func (a *Actor) changer(c *kit.Context) func(ctx context.Context, change any) error {
-	if a.cluster == nil {
-		return func(context.Context, any) error { return errStandalone }
+func (a *Actor) changer(c *kit.Context) changer {
+	return changer{
+		system: a.system, current: a.current, report: a.report, standalone: a.cluster == nil,
+		metadata: c.Self().Child(nameMetadata), reconciler: c.Self().Child(nameReconciler),
 	}
-	one := changer{
-		system: a.system, metadata: c.Self().Child(nameMetadata), current: a.current,
-	}
-	return one.change
 }
 
 // errStandalone fails cluster changes on a node that has no peer listener.
 var errStandalone = errors.New("this node was started without [[peers]] and is a cluster of its own; " +
 	"set bind.raft: docs/nodes-and-disks.md says how others join it")
 
+// changer lets HTTP handlers change the cluster and watch the progress. Its methods block.
 type changer struct {
-	system   *kit.System
-	metadata kit.Address
-	current  *metadata.Current
+	system     *kit.System
+	current    *metadata.Current
+	report     *report
+	standalone bool
+
+	metadata, reconciler kit.Address
 }
 
 func (r changer) change(ctx context.Context, change any) error {
+	if r.standalone {
+		return errStandalone
+	}
 	switch m := change.(type) {
 	case admin.AddNode:
 		_, err := r.submit(ctx, controller.ExpectBroker{ID: m.ID, Raft: m.Raft, Kafka: m.Kafka})
 		return err
 	case admin.RemoveNode:
 		return r.remove(ctx, m)
+	case admin.CancelRemoval:
+		_, err := r.submit(ctx, controller.CancelDrain{Broker: m.ID})
+		return err
+	case admin.Maintenance:
+		return r.setMaintenance(ctx, *m.ID, *m.On)
+	case admin.AutomaticMoves:
+		return r.setAutomaticMoves(ctx, *m.On)
 	case admin.Bootstrap:
 		accepted, err := kit.Ask[metadata.BootstrapAccepted](ctx, r.system, r.metadata,
 			func(replyTo kit.Address) any {
@@ -54,34 +61,35 @@ func (r changer) change(ctx context.Context, change any) error {
 		_, err := r.submit(ctx, controller.RaiseReplication{})
 		return err
 	case admin.Rebalance:
-		_, err := r.submit(ctx, controller.Rebalance{})
+		_, err := r.submit(ctx, controller.Rebalance{KeepManual: m.KeepManual})
 		return err
 	}
 	return fmt.Errorf("unknown kind of change %T", change)
 }
 
-// defaultSilence is the default for how long a broker must have been unreachable before it is force-removed.
-const defaultSilence = time.Minute
+func (r changer) setMaintenance(ctx context.Context, id int32, on bool) error {
+	if _, err := r.submit(ctx, controller.SetMaintenance{Broker: id, On: on}); err != nil || !on {
+		return err
+	}
+	if left := r.report.nodeProgress(r.current.Image(), id).Transferable; left > 0 {
+		return fmt.Errorf("%w: node %d is in maintenance, and %d leaders are moving away", admin.ErrStored, id, left)
+	}
+	return nil
+}
 
-// remove stores the drain of a broker. It returns admin.ErrUnderWay until the reconciler has removed it.
-func (r changer) remove(ctx context.Context, m admin.RemoveNode) error {
-	drain := controller.Drain{Broker: m.ID, FewerReplicas: m.Force || m.FewerReplicas}
-	if m.Force {
-		drain.ForceAfter = cmp.Or(time.Duration(m.SilenceMs)*time.Millisecond, defaultSilence)
+// setAutomaticMoves stores the switch, unless the controller's setting would override it.
+func (r changer) setAutomaticMoves(ctx context.Context, on bool) error {
+	if r.current.Image().Reads(image.PlacementFormat) { // otherwise the request is refused
+		plan, err := r.describe(ctx, false)
+		if err != nil {
+			return err
+		}
+		if plan.Configured && on != (plan.Automatic == reconciler.MovesOn) {
+			return fmt.Errorf("automatic moves stay %s, because reconciler.automatic_moves says so on node %d, "+
+				"the controller; change or remove that setting on all nodes", plan.Automatic, plan.Controller)
+		}
 	}
-	var request any = drain
-	if r.current.Image().Broker(m.ID) == nil { // it is only expected, or has left
-		request = controller.UnregisterBroker{ID: m.ID}
-	}
-	_, err := r.submit(ctx, request)
-	switch code := protocol.CodeOf(err); {
-	case code == protocol.BrokerIDNotRegistered && (request == drain || r.current.Image().Retired(m.ID)):
-		return nil
-	case code == protocol.RequestTimedOut:
-		return fmt.Errorf("%w: %w", admin.ErrUnderWay, err)
-	case err == nil && request == drain:
-		return fmt.Errorf("%w: node %d is draining", admin.ErrUnderWay, m.ID)
-	}
+	_, err := r.submit(ctx, controller.SetAutomaticMoves{On: on})
 	return err
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/chronik-go/chronik/actors/listener"
 	"github.com/chronik-go/chronik/actors/local"
 	"github.com/chronik-go/chronik/actors/metadata"
+	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/raftactor"
 	"github.com/chronik-go/chronik/storage/janitor"
 )
@@ -44,6 +45,8 @@ func (a *Actor) receiveShutdown(c *kit.Context) {
 		a.onLocalDrained(c)
 	case janitor.CheckpointsMade:
 		a.onCheckpointsMade(c, m)
+	case lingered:
+		a.fail(a.err)
 	case shutdownExpired:
 		a.onShutdownExpired(c)
 	}
@@ -104,6 +107,9 @@ func (a *Actor) shutDown(c *kit.Context, m Stop) {
 // onRemoved fails a node that was removed from the cluster. If a controlled shutdown is in progress, it
 // continues, and the removal is not an error.
 func (a *Actor) onRemoved(c *kit.Context, m metadata.Removed) {
+	if a.phase >= serving && a.current.Image().StateOf(a.report.node) == image.Removed {
+		a.report.removal.complete()
+	}
 	if a.phase == stopping {
 		c.Log().Info().AnErr("reason", m.Err).Msg("node was removed from the cluster while stopping")
 		return

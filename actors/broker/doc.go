@@ -17,7 +17,7 @@
 //	          replicamanager.Moved, storage.Opened, storage.Failed, server.Bound, listener.Bound,
 //	          listener.Drained, local.Drained, admin.Opened, admin.Failed, metadata.ImageChanged,
 //	          metadata.Removed, replicamanager.LeadersReady, checkReadiness, electionOver, shutdownExpired,
-//	          raftactor.Offline, raftactor.Resigned, janitor.CheckpointsMade, raftactor.DataLost,
+//	          lingered, raftactor.Offline, raftactor.Resigned, janitor.CheckpointsMade, raftactor.DataLost,
 //	          link.Refused, link.Up, link.Returned, askSettings, rebuild, Send, describeEndpoint,
 //	          *kit.HostRequest, hostStopping, Stopped, kafkaclient.Drained,
 //	          kafkaclient.Continuation, metadata.Submitted,

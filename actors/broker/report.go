@@ -41,6 +41,7 @@ type report struct {
 	issuerProblems atomic.Pointer[func() []string] // nil without a token issuer
 
 	plan      reconciler.Latest
+	removal   ownRemoval
 	elections elections
 	settings  nodeSettings
 

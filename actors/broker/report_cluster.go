@@ -23,6 +23,7 @@ func (r *report) Cluster() admin.ClusterStatus {
 		nodes[broker.ID] = &admin.NodeStatus{
 			ID: broker.ID, Alive: r.alive(broker.ID), Registered: true, Kafka: clientAddress(broker),
 			Raft: broker.Raft, Rack: broker.Rack, Learner: slices.Contains(pendingVoters, broker.ID),
+			State: broker.State.String(), Failed: broker.Failed && !r.alive(broker.ID),
 		}
 	}
 	for topic := range i.Topics() {
@@ -30,6 +31,7 @@ func (r *report) Cluster() admin.ClusterStatus {
 			r.count(&s, nodes, topic, p)
 		}
 	}
+	r.reportPlacement(&s, nodes, i)
 	for _, node := range nodes {
 		s.Nodes = append(s.Nodes, *node)
 	}
@@ -90,6 +92,9 @@ func (r *report) count(
 	}
 	if p.Reassigning() {
 		s.Reassigning++
+	}
+	if p.Pinned {
+		s.Pinned++
 	}
 	if (under || p.Reassigning()) && len(s.Unsettled) < admin.MaxUnsettled {
 		s.Unsettled = append(s.Unsettled, one)

@@ -45,11 +45,11 @@ func (r *Report) list(move placement.Move, state string) {
 
 // describe makes the report on a plan.
 func (a *Actor) describe(now time.Time, in placement.Input, plan placement.Plan) Report {
-	names := [...]string{image.MovesUndecided: MovesUndecided, image.MovesOn: MovesOn, image.MovesOff: MovesOff}
 	r := Report{
-		Controller: a.options.Controller(), Version: in.Image.Version(), Automatic: names[a.automatic(in.Image)],
+		Controller: a.options.Controller(), Version: in.Image.Version(), Automatic: NameOf(a.automatic(in.Image)),
 		Configured: a.options.Automatic != image.MovesUndecided, Balancing: in.Image.Balancing() != image.NotBalancing,
 		Moves: []Move{}, Obstacles: append([]placement.Obstacle{}, plan.Obstacles...), Recoveries: []placement.Obstacle{},
+		RunningByReason: map[string]int{}, WaitingByReason: map[string]int{},
 	}
 	nodes := make(map[int32]*Node)
 	r.Nodes = make([]Node, len(in.Nodes))
@@ -63,6 +63,7 @@ func (a *Actor) describe(now time.Time, in placement.Input, plan placement.Plan)
 	}
 	for _, move := range plan.Moves {
 		r.Waiting++
+		r.WaitingByReason[move.Reason.String()]++
 		r.BytesLeft += move.Bytes
 		r.list(move, Waiting)
 	}
@@ -105,6 +106,7 @@ func (a *Actor) count(
 	}
 	if p.Reassigning() {
 		r.Running++
+		r.RunningByReason[p.Reason.String()]++
 		r.BytesLeft += missing
 		r.list(placement.Move{
 			Topic: topic, Partition: p, Reason: p.Reason, Bytes: missing,

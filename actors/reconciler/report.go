@@ -23,6 +23,9 @@ type Report struct {
 	BytesLeft   int64 `json:"bytes_left"`
 	SecondsLeft int64 `json:"seconds_left"` // -1 if unknown
 
+	RunningByReason map[string]int `json:"running_by_reason"` // by Move.Reason
+	WaitingByReason map[string]int `json:"waiting_by_reason"`
+
 	Moves     []Move               `json:"moves"` // the running ones first, up to MaxListed
 	Nodes     []Node               `json:"nodes"` // by id
 	Obstacles []placement.Obstacle `json:"obstacles"`
@@ -37,6 +40,12 @@ const (
 	MovesOff       = "off"
 	MovesUndecided = "undecided" // off in an upgraded cluster, until the operator agrees
 )
+
+// NameOf returns the value of Report.Automatic for a state of the switch.
+func NameOf(moves image.AutomaticMoves) string {
+	names := [...]string{image.MovesUndecided: MovesUndecided, image.MovesOn: MovesOn, image.MovesOff: MovesOff}
+	return names[moves]
+}
 
 // MaxListed bounds Report.Moves.
 const MaxListed = 1000
@@ -96,8 +105,11 @@ func (r Report) summary() Report {
 
 // equal reports whether two reports agree in everything that the other nodes have to learn without delay.
 func (r Report) equal(other Report) bool {
+	sameRepairs := slices.EqualFunc(r.Nodes, other.Nodes, func(a, b Node) bool {
+		return (a.RepairInSeconds > 0) == (b.RepairInSeconds > 0)
+	})
 	r.Version, r.Moves, r.Nodes = other.Version, other.Moves, other.Nodes
-	return reflect.DeepEqual(r, other)
+	return sameRepairs && reflect.DeepEqual(r, other)
 }
 
 // Latest holds the controller's newest Report that this node knows, without its moves. That is about a second

@@ -68,6 +68,7 @@ func (m *model) relieveDisks() {
 		if !m.full() && n.percent(0) > float64(m.DiskPercent) {
 			m.addObstacle(n.id, "the disk of node %d stays %.0f %% full, because no further replica can move to a "+
 				"node with room; add a node or disk space, or shorten the retention", n.id, n.percent(0))
+			m.obstacles[len(m.obstacles)-1].Disk = true
 		}
 	}
 }

@@ -95,6 +95,7 @@ type Findings struct {
 type Obstacle struct {
 	Node int32  `json:"node_id"` // -1 if it concerns no single node
 	Text string `json:"text"`
+	Disk bool   `json:"disk,omitempty"` // a disk stays too full; otherwise a repair or a drain is blocked
 }
 
 // Plan is the result of one round.

@@ -65,10 +65,10 @@ func (m *model) spreadOnce(p *partition, racks int) bool {
 
 // RackRisk describes a rack that is a single point of failure.
 type RackRisk struct {
-	Rack       string
-	Metadata   bool // the metadata log has no quorum without the rack
-	Partitions int  // how many replicated partitions have no quorum without it
-	Pinned     int  // those of Partitions that were placed by hand
+	Rack       string `json:"rack"`
+	Metadata   bool   `json:"metadata"`   // the metadata log has no quorum without the rack
+	Partitions int    `json:"partitions"` // how many replicated partitions have no quorum without it
+	Pinned     int    `json:"pinned"`     // those of Partitions that were placed by hand
 }
 
 // RackRisks returns the racks that a quorum depends on, by name. Running moves count as not yet made.

@@ -22,8 +22,12 @@ type Command struct {
 	AddNode     addNodeCommand     `cmd:"" name:"add-node" help:"Announce a new node before it is started."`
 	RemoveNode  removeNodeCommand  `cmd:"" name:"remove-node" help:"Move a node's replicas to the other nodes and remove it."`
 	Bootstrap   bootstrapCommand   `cmd:"" name:"bootstrap" aliases:"found" help:"Bootstrap a new cluster although some of its nodes are missing."`
-	Rebalance   rebalanceCommand   `cmd:"" help:"Spread replicas and leaders evenly over the nodes."`
+	Rebalance   rebalanceCommand   `cmd:"" help:"Spread replicas and leaders evenly over the nodes and racks."`
 	AddReplicas addReplicasCommand `cmd:"" name:"add-replicas" aliases:"raise-copies" help:"Add replicas to partitions that have fewer than replication_factor, including internal topics."`
+
+	Plan           planCommand           `cmd:"" help:"Print the load of the nodes, and which replicas move or would move, and why."`
+	Maintenance    maintenanceCommand    `cmd:"" help:"Move the leaders off a node and suspend its repair, or end that."`
+	AutomaticMoves automaticMovesCommand `cmd:"" name:"automatic-moves" help:"Allow or forbid moves without a command, for repair, racks, disks and balance."`
 }
 
 type statusCommand struct {
@@ -44,33 +48,14 @@ type addNodeCommand struct {
 	Raft  string `name:"raft" required:"" placeholder:"HOST:PORT" help:"Address that the other nodes connect to."`
 }
 
-type removeNodeCommand struct {
-	ID     int32         `arg:"" name:"id" help:"Id of the node."`
-	Force  bool          `name:"force" help:"Give up data that only this node has, once it has not answered for the time of --within. For a node that will not come back."`
-	Fewer  bool          `name:"fewer-replicas" aliases:"fewer-copies" help:"Allow partitions to have fewer replicas if no other node can take one. No data is lost."`
-	Within time.Duration `name:"within" placeholder:"TIME" default:"1h" help:"How long to wait until it is done (default 1h); the work continues after that."`
-}
-
 type bootstrapCommand struct {
 	Without []int32 `name:"without" required:"" placeholder:"ID,..." help:"Missing nodes. They can join later, unless they have the data of another cluster."`
-}
-
-type rebalanceCommand struct {
-	Within time.Duration `name:"within" placeholder:"TIME" default:"1h" help:"How long to wait until it is done (default 1h); the work continues after that."`
-}
-
-type addReplicasCommand struct {
-	Within time.Duration `name:"within" placeholder:"TIME" default:"1h" help:"How long to wait until it is done (default 1h); the work continues after that."`
 }
 
 // Polling intervals. A node starts in less than a second, and a reassignment takes far longer.
 const (
 	statusEvery = 50 * time.Millisecond
 	changeEvery = 500 * time.Millisecond
-
-	// silenceSlack is how much longer than --within a forced removal is awaited. The node must first have
-	// been unreachable for that whole time, and the removal comes after that.
-	silenceSlack = 5 * time.Second
 )
 
 func (s *statusCommand) Run(ctx context.Context, node *nodeapi.Client, out *show.Printer) error {
@@ -129,87 +114,12 @@ func (a *addNodeCommand) Run(ctx context.Context, node *nodeapi.Client, out *sho
 	return err
 }
 
-// Run repeats the request until the node has left. Each call continues where the one before ended, so an
-// interrupted one does no harm.
-func (r *removeNodeCommand) Run(ctx context.Context, node *nodeapi.Client, out *show.Printer) error {
-	request, within := admin.RemoveNode{ID: r.ID, Force: r.Force, FewerReplicas: r.Fewer}, r.Within
-	if r.Force { // the silence of the node may begin with this command
-		request.SilenceMs, within = max(r.Within.Milliseconds(), 1), r.Within+silenceSlack
-	}
-	waiting, cancel := context.WithTimeout(ctx, within)
-	defer cancel()
-	message := ""
-	for {
-		changed, err := node.Change(ctx, "remove-node", request)
-		if err != nil {
-			return err
-		}
-		if changed.Message != message {
-			message = changed.Message
-			printLine(out, "%s", message)
-		}
-		if !changed.UnderWay {
-			return nil
-		}
-		if !pause(waiting, changeEvery) {
-			return fmt.Errorf("node %d has not left yet; its replicas go on moving: "+
-				"repeat the command to finish", r.ID)
-		}
-	}
-}
-
 func (f *bootstrapCommand) Run(ctx context.Context, node *nodeapi.Client, out *show.Printer) error {
 	changed, err := node.Change(ctx, "found", admin.Bootstrap{Without: f.Without})
 	if err == nil {
 		printLine(out, "%s", changed.Message)
 	}
 	return err
-}
-
-func (r *rebalanceCommand) Run(ctx context.Context, node *nodeapi.Client, out *show.Printer) error {
-	changed, err := node.Change(ctx, "rebalance", admin.Rebalance{})
-	if err != nil {
-		return err
-	}
-	printLine(out, "%s", changed.Message)
-	return awaitReassignments(ctx, node, out, r.Within, "balanced")
-}
-
-func (r *addReplicasCommand) Run(ctx context.Context, node *nodeapi.Client, out *show.Printer) error {
-	changed, err := node.Change(ctx, "raise-copies", admin.AddReplicas{})
-	if err != nil {
-		return err
-	}
-	printLine(out, "%s", changed.Message)
-	return awaitReassignments(ctx, node, out, r.Within, "copied")
-}
-
-// awaitReassignments polls until no reassignment is left, and prints done. It also reports partitions below
-// the configured replication factor, since a balanced cluster may still have them.
-func awaitReassignments(
-	ctx context.Context, node *nodeapi.Client, out *show.Printer, within time.Duration, done string,
-) error {
-	waiting, cancel := context.WithTimeout(ctx, within)
-	defer cancel()
-	left := -1
-	for {
-		status, err := node.Status(ctx)
-		switch {
-		case nodeapi.IsDenied(err):
-			return fmt.Errorf("the moves go on, but cannot be watched: %w", err)
-		case err != nil: // the node may be restarting; the rebalancing goes on
-		case status.Reassigning == 0:
-			printLine(out, "%s", done)
-			printFewReplicas(out, &status)
-			return nil
-		case status.Reassigning != left:
-			left = status.Reassigning
-			printLine(out, "%d partitions are being moved", left)
-		}
-		if !pause(waiting, changeEvery) {
-			return fmt.Errorf("%d partitions are still being moved; that goes on in the background", max(left, 0))
-		}
-	}
 }
 
 // printLine prints a line with control characters escaped. It ignores write errors, which mean that the

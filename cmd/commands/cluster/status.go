@@ -9,6 +9,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/admin"
 	"github.com/chronik-go/chronik/actors/admin/client/show"
+	"github.com/chronik-go/chronik/actors/reconciler"
 )
 
 // printStatus prints the state of a cluster in readable form.
@@ -30,6 +31,9 @@ func printStatus(out *show.Printer, s *admin.Status) {
 			"directory, as *-stray\n", s.Strays, s.NodeID)
 	}
 	printFewReplicas(out, s)
+	if s.AutomaticMoves == reconciler.MovesOff {
+		printLine(out, "automatic moves are off")
+	}
 	printBackup(out, s.Backup)
 	for _, warning := range s.Warnings {
 		printLine(out, "warning: %s", show.Text(warning))
@@ -87,6 +91,9 @@ func printNodes(out *show.Printer, s *admin.Status) {
 		}
 		if node.ID == s.Controller {
 			state += ", controller"
+		}
+		if more := show.NodeState(node); more != "" {
+			state += ", " + more
 		}
 		row := []any{
 			fmt.Sprint(node.ID), show.Marked(state, mark), orDash(node.Kafka), orDash(node.Raft), orDash(node.Rack),

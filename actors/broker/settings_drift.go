@@ -20,9 +20,9 @@ import (
 // settingsRetryTime is the pause before a peer that has not answered is asked for its settings again.
 const settingsRetryTime = time.Second
 
-// securitySettings are the values that all nodes should share, by the name of the setting. As JSON they are
+// sharedSettings are the values that all nodes should share, by the name of the setting. As JSON they are
 // the answer of link.ServiceSettings, so names and spellings have to stay the same between versions.
-type securitySettings map[string]string
+type sharedSettings map[string]string
 
 // Settings that decide what a client may do. A difference in these is a problem, and in others a warning.
 const (
@@ -31,17 +31,28 @@ const (
 	settingSuperUsers  = "access.super_users"
 )
 
+const settingAutomaticMoves = "reconciler.automatic_moves"
+
 // askSettings tells the broker to ask a peer for its settings again.
 type askSettings struct{ node int32 }
 
-// securitySettingsOf leaves out whether a listener has TLS or SASL at all, which listenerProblems compares.
-func securitySettingsOf(c *config.Config) securitySettings {
+// sharedSettingsOf leaves out whether a listener has TLS or SASL at all, which listenerProblems compares.
+func sharedSettingsOf(c *config.Config) sharedSettings {
 	set := func(values []string) string {
 		return strings.Join(slices.Compact(slices.Sorted(slices.Values(values))), ";")
 	}
-	s := securitySettings{
+	s := sharedSettings{
 		settingACLs:                 strconv.FormatBool(c.Access.ACLs),
 		"access.disconnect_revoked": strconv.FormatBool(c.Access.DisconnectRevoked),
+
+		// Whichever node is the controller uses its own values of these.
+		settingAutomaticMoves:       "",
+		"reconciler.repair_after":   c.Reconciler.RepairAfter.String(),
+		"reconciler.disk_percent":   fmt.Sprint(c.Reconciler.DiskPercent),
+		"reconciler.moves_per_node": fmt.Sprint(c.Reconciler.MovesPerNode),
+	}
+	if on, isSet := c.Reconciler.Automatic(); isSet {
+		s[settingAutomaticMoves] = strings.ToLower(onOrOff(on))
 	}
 	if c.Access.ACLs {
 		s[settingOpenUnruled] = strconv.FormatBool(c.Access.OpenUnruled)
@@ -61,7 +72,7 @@ func securitySettingsOf(c *config.Config) securitySettings {
 
 // settingsService returns the address that tells peers the settings of this node.
 func (a *Actor) settingsService() kit.Address {
-	own := securitySettingsOf(&a.options.Config)
+	own := sharedSettingsOf(&a.options.Config)
 	return kit.AddressFor("settings", func(message any) {
 		if m, is := message.(link.Incoming); is {
 			body, err := json.Marshal(own)
@@ -80,7 +91,7 @@ func (a *Actor) compareSettings(c *kit.Context) {
 	case askSettings:
 		a.maybeAskSettings(c, m.node)
 	case link.Returned:
-		var settings securitySettings
+		var settings sharedSettings
 		if m.Err == nil && json.Unmarshal(m.Body, &settings) == nil {
 			a.report.settings.set(int32(m.Token), settings)
 		} else if m.Err != nil && !lacksService(m.Err) {
@@ -106,11 +117,11 @@ func lacksService(err error) bool {
 
 // nodeSettings holds the settings of this node and its peers. The broker writes, and any goroutine may read.
 type nodeSettings struct {
-	byNode atomic.Pointer[map[int32]securitySettings]
+	byNode atomic.Pointer[map[int32]sharedSettings]
 }
 
-func (n *nodeSettings) set(node int32, settings securitySettings) {
-	next := map[int32]securitySettings{}
+func (n *nodeSettings) set(node int32, settings sharedSettings) {
+	next := map[int32]sharedSettings{}
 	if before := n.byNode.Load(); before != nil {
 		maps.Copy(next, *before)
 	}

@@ -1,0 +1,115 @@
+package cluster
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/chronik-go/chronik/actors/admin"
+	"github.com/chronik-go/chronik/actors/admin/client/nodeapi"
+	"github.com/chronik-go/chronik/actors/admin/client/show"
+)
+
+type rebalanceCommand struct {
+	KeepManual bool `name:"keep-manual" help:"Leave the partitions that were placed by hand where they are."`
+
+	Within time.Duration `name:"within" placeholder:"TIME" default:"1h" help:"How long to wait until it is done (default 1h); the work continues after that."`
+}
+
+type addReplicasCommand struct {
+	Within time.Duration `name:"within" placeholder:"TIME" default:"1h" help:"How long to wait until it is done (default 1h); the work continues after that."`
+}
+
+func (r *rebalanceCommand) Run(ctx context.Context, node *nodeapi.Client, out *show.Printer) error {
+	route := "rebalance"
+	if r.KeepManual {
+		route = "rebalance/keep-manual"
+	}
+	changed, err := node.Change(ctx, route, admin.Rebalance{})
+	if err != nil && r.KeepManual {
+		return explainOlderNode(err, "rebalance --keep-manual")
+	}
+	if err != nil {
+		return err
+	}
+	printLine(out, "%s", changed.Message)
+	status, err := awaitReassignments(ctx, node, out, r.Within)
+	if err != nil {
+		return err
+	}
+	exceptions := balanceExceptions(&status)
+	if len(exceptions) == 0 {
+		printLine(out, "balanced")
+	} else {
+		printLine(out, "balanced as far as possible")
+	}
+	for _, text := range exceptions {
+		printLine(out, "warning: %s", show.Text(text))
+	}
+	printFewReplicas(out, &status)
+	return nil
+}
+
+// balanceExceptions returns a sentence for each thing that a rebalance has left as it was.
+func balanceExceptions(s *admin.Status) []string {
+	found := s.RackWarnings()
+	for _, node := range s.Nodes {
+		state := cmp.Or(node.State, admin.NodeActive) // an older version has no states
+		switch {
+		case !node.Registered:
+			state = "not joined"
+		case !node.Alive:
+			state = "down"
+		}
+		if state != admin.NodeActive {
+			found = append(found, fmt.Sprintf("node %d (%s) and its partitions were left out", node.ID, state))
+		}
+	}
+	if s.Pinned > 0 {
+		found = append(found, fmt.Sprintf("%d partitions that were placed by hand were left out", s.Pinned))
+	}
+	for _, obstacle := range s.Obstacles {
+		found = append(found, obstacle.Text)
+	}
+	return found
+}
+
+func (r *addReplicasCommand) Run(ctx context.Context, node *nodeapi.Client, out *show.Printer) error {
+	changed, err := node.Change(ctx, "raise-copies", admin.AddReplicas{})
+	if err != nil {
+		return err
+	}
+	printLine(out, "%s", changed.Message)
+	status, err := awaitReassignments(ctx, node, out, r.Within)
+	if err == nil {
+		printLine(out, "copied")
+		printFewReplicas(out, &status)
+	}
+	return err
+}
+
+// awaitReassignments polls until no reassignment is left, and returns that status.
+func awaitReassignments(
+	ctx context.Context, node *nodeapi.Client, out *show.Printer, within time.Duration,
+) (status admin.Status, err error) {
+	left := 0
+	err = watch(ctx, out, within, func() (done bool, err error) {
+		switch status, err = node.Status(ctx); {
+		case err != nil:
+			return false, err
+		case !status.Ready && !status.Disk.Full: // a node that is starting may not know of the moves yet
+			return false, errors.New(status.NotReady)
+		case status.Rebalancing && len(status.Unsettled) == 0: // the next moves are being planned
+		case status.Reassigning != left && status.Reassigning > 0:
+			left = status.Reassigning
+			printLine(out, "%d partitions are being moved", left)
+		}
+		return status.Reassigning == 0, nil
+	})
+	if errors.Is(err, errStoppedWatching) {
+		err = fmt.Errorf("%d partitions are still being moved; that goes on in the background", left)
+	}
+	return status, err
+}

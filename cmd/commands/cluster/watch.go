@@ -1,0 +1,65 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/chronik-go/chronik/actors/admin/client/nodeapi"
+	"github.com/chronik-go/chronik/actors/admin/client/show"
+)
+
+// errStoppedWatching says that --within has passed, or that the command was interrupted.
+var errStoppedWatching = errors.New("stopped watching")
+
+// quietFailures is how many polls in a row may fail before that is reported. An election is shorter.
+const quietFailures = 4
+
+// watch polls work that goes on in the cluster until it is done. It waits through temporary errors, such as
+// those of a node that restarts.
+func watch(
+	ctx context.Context, out *show.Printer, within time.Duration, poll func() (done bool, err error),
+) error {
+	waiting, cancel := context.WithTimeout(ctx, within)
+	defer cancel()
+	for failures, every := 0, statusEvery; ; every = min(2*every, changeEvery) {
+		done, err := poll()
+		switch {
+		case done:
+			return err
+		case err == nil:
+			failures = 0
+		case !nodeapi.IsTemporary(err):
+			return fmt.Errorf("the work goes on, but cannot be watched: %w", err)
+		default:
+			if failures++; failures == quietFailures {
+				printLine(out, "still trying: %v", err)
+			}
+		}
+		if !pause(waiting, every) {
+			return errStoppedWatching
+		}
+	}
+}
+
+// news prints the lines that the previous poll did not have.
+type news map[string]bool
+
+func (n *news) print(out *show.Printer, lines ...string) {
+	current := news{}
+	for _, line := range lines {
+		if current[line] = true; !(*n)[line] {
+			printLine(out, "%s", line)
+		}
+	}
+	*n = current
+}
+
+// explainOlderNode replaces the error of a node that lacks the route for a command.
+func explainOlderNode(err error, command string) error {
+	if nodeapi.LacksRoute(err) {
+		return fmt.Errorf("the node runs an older version, which does not have cluster %s", command)
+	}
+	return err
+}
