@@ -73,6 +73,7 @@ type Actor struct {
 	removals        removals           // brokers that are being unregistered
 	voting          []uint64           // voters as last described for a removal; nil if unknown
 	voterPoll       voterPoll          // polls the voters while a promotion is pending
+	ledTerm         uint64             // the last term in which this replica was ready to lead
 	wanted          group.Want         // the target membership last sent to the group
 	linked          raftactor.SetPeers // the peer list last sent to the links
 	asked           int32              // the member last used in place of an unknown leader

@@ -189,6 +189,9 @@ func (a *Actor) onIncoming(c *kit.Context, m link.Incoming) {
 // answer sends the outcome to another node. The version is that of the image here, which has the change: the
 // caller waits until its own image has that version.
 func (a *Actor) answer(c *kit.Context, one *proposal, event image.Event, err error) {
+	if _, is := event.(image.ReassignmentCompleted); is {
+		event = nil // The caller does not read the event, which holds the whole topic.
+	}
 	outcome := &metadatapb.Outcome{Version: a.image.Version(), Event: image.EncodeEvent(event)}
 	if one.remoteResult != nil {
 		outcome.Version = one.remoteResult.version

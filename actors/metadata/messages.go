@@ -28,6 +28,8 @@ type Submitted struct {
 	Token uint64
 	Event image.Event
 	Err   error
+	// Version is that of this node's image at the time of the answer. It includes the change if Err is nil.
+	Version uint64
 }
 
 // IsReply implements kit.Reply: callers with a deadline may be gone.

@@ -192,7 +192,7 @@ func (a *Actor) onStatus(c *kit.Context, status raftactor.GroupStatus) {
 		a.catchUp()
 	}
 	if !a.informed {
-		a.lead(c, status.Leader, status.Ready)
+		a.lead(c, status.Leader, status.Term, status.Ready)
 	}
 }
 
@@ -204,11 +204,11 @@ func (a *Actor) onOffline(c *kit.Context, m raftactor.Offline) {
 
 func (a *Actor) onLeaderChanged(c *kit.Context, m group.LeaderChanged) {
 	a.informed = true
-	a.lead(c, m.Leader, m.Ready)
+	a.lead(c, m.Leader, m.Term, m.Ready)
 }
 
 // lead records the leader of the metadata log; replica is 0 if there is no known one.
-func (a *Actor) lead(c *kit.Context, replica uint64, ready bool) {
+func (a *Actor) lead(c *kit.Context, replica, term uint64, ready bool) {
 	a.ready = ready
 	leader := NoController
 	if replica != 0 {
@@ -220,6 +220,8 @@ func (a *Actor) lead(c *kit.Context, replica uint64, ready bool) {
 		c.After(reregisterAfter, checkRegistration{})
 	}
 	if a.ready {
+		a.ledTerm = term
+		a.syncMembers()
 		a.catchUp()
 	}
 	a.scheduleDiscovery(c)

@@ -130,7 +130,7 @@ func (a *Actor) settle(c *kit.Context, one *proposal, event image.Event, err err
 	}
 	switch one.purpose {
 	case forCaller:
-		one.replyTo.Tell(Submitted{Token: one.callerToken, Event: event, Err: err})
+		one.replyTo.Tell(Submitted{Token: one.callerToken, Event: event, Err: err, Version: a.image.Version()})
 	case forPeer:
 		a.answer(c, one, event, err)
 	case forPlan:

@@ -1,6 +1,7 @@
 package metadata
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/chronik-go/chronik/actors/kit"
@@ -20,13 +21,17 @@ func members(i *image.Image, without func(image.ReplicaID) bool) (want group.Wan
 
 // syncMembers sends the target membership to the Raft group, if it has changed. Only the leader acts on the
 // membership, but every replica gets it, since any may lead next.
+//
+// A new leader must not act on a target from before its election, while newer images are still in this
+// actor's mailbox. Those arrive before the news that the leader is ready, so the target is valid for the term
+// of that news only.
 func (a *Actor) syncMembers() {
 	if !a.clustered() || !a.started || !a.image.HasBrokers() {
 		return
 	}
 	want := a.targetMembers()
-	same := slices.Equal(want.Voters, a.wanted.Voters) && slices.Equal(want.Learners, a.wanted.Learners)
-	if !same {
+	want.Term = cmp.Or(a.ledTerm, group.NoTerm)
+	if !want.Equal(a.wanted) {
 		a.wanted = want
 		a.core.Tell(want)
 	}

@@ -8,7 +8,6 @@ import (
 	"github.com/chronik-go/chronik/actors/cleaner"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata"
-	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/raftactor"
@@ -81,7 +80,8 @@ type Actor struct {
 	unannounced  map[wal.GroupID]struct{}           // groups whose leadership is yet to be announced
 	refreshing   bool                               // the refreshLeaders timer is running
 	refreshAfter time.Duration                      // current backoff of that timer
-	completing   map[wal.GroupID]controller.CompleteReassignment
+	completing   map[wal.GroupID]removalReport
+	barrier      readBarrier
 	transfers    pendingTransfers
 
 	recovery  recovery
@@ -115,7 +115,7 @@ func Spec(options Options) kit.Spec {
 				followed: map[image.TopicID]*image.Topic{}, strays: map[wal.GroupID]stray{},
 				tracked: map[wal.GroupID]*trackedPartition{}, fullSyncs: map[int32]map[wal.GroupID]struct{}{},
 				unannounced: map[wal.GroupID]struct{}{},
-				completing:  map[wal.GroupID]controller.CompleteReassignment{},
+				completing:  map[wal.GroupID]removalReport{},
 				recovery:    newRecovery(), witnesses: newWitnesses(),
 			}
 		},
@@ -182,6 +182,8 @@ func (a *Actor) receiveCluster(c *kit.Context, message any) {
 		a.onCompleted(c, m)
 	case complete:
 		a.onComplete(c, m)
+	case retryBarrier:
+		a.sendBarrier(c)
 	case balance:
 		a.onBalance(c)
 	case checkWitnesses:

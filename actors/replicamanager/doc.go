@@ -18,7 +18,7 @@
 //	          group.Transferred, group.ReplicaDescribed, raftactor.Stopped, raftactor.Started,
 //	          raftactor.Described, raftactor.Offline (of witnesses), rebuild, clean, resubscribe, announce,
 //	          refreshLeaders, balance, checkWitnesses, complete, checkQuorumLoss, stateDeadline, link.Up,
-//	          link.Down, link.Noticed, link.Incoming, link.Returned
+//	          link.Down, link.Noticed, link.Incoming, link.Returned, retryBarrier
 //	sends     LeadersReady, Moved, ForceRemoved, metadata.DiskReplacementChecked, partition.SetMembers,
 //	          partition.Delete, group.Propose (retention, expiry, Confirm), group.Transfer,
 //	          group.DescribeReplica, raftactor.Start, raftactor.Stop, raftactor.Describe (witnesses);
@@ -37,9 +37,17 @@
 // reports the completion to the controller. The image then drops the old replicas, and their nodes delete
 // them.
 //
-// Neither group.Want nor the completion report carries an image version. So a report that is delayed while
-// the same reassignment is started and cancelled again is mistaken for the later one, and a leader whose
-// image lags works towards an older target. Either can cause voters to be deleted.
+// Images lag and reports are delayed. Four rules keep that from deleting a voter, and
+// reassignment_model_test.go shows that each is needed:
+//
+//   - The controller accepts a completion only for the current assignment epoch (image.Partition.Epoch).
+//   - The manager reports only when the group has the target of that epoch. The group ignores older ones.
+//   - A quorum confirms the leader after that, also before a dismissed witness is reported to have left.
+//   - A new leader changes no members until a read barrier has shown that its image is current; see
+//     target_members.go.
+//
+// Epochs are 0 until the metadata uses image.PlacementFormat, and only the last two rules have an effect.
+// A report that is delayed while the target changes and changes back can then be mistaken for a later one.
 //
 //	image                 the local replica          Raft group               next
 //	lists a new replica   starts without members     learner, then voter      the leader reports completion

@@ -14,10 +14,13 @@ import (
 type hosted struct {
 	replica  *partition.Replica
 	child    kit.Address // zero while an older actor of the same name is stopping
-	want     group.Want  // target membership of the group; if empty, the initial voters
+	want     group.Want  // target membership of the group
 	leaving  bool
 	keepLog  bool // the log is kept for the replica that replaces this one
 	restarts kit.Restarts
+
+	validated uint64            // the last term in which this replica, as the leader, has passed a read barrier
+	released  []image.ReplicaID // dismissed witnesses whose removal from the group a quorum has confirmed
 }
 
 // host creates and deletes the local replicas of a topic to match the image. Replicas that are already in
@@ -95,25 +98,12 @@ func byName(c *kit.Context) kit.Address {
 
 // ensureHosted starts the actor of a replica if necessary, and sends the Raft group its target membership.
 func (a *Actor) ensureHosted(c *kit.Context, p image.Partition, replica *partition.Replica) {
-	want := targetMembers(p)
-	if hasInitialVoters(p) && replica.Want() == nil && !lacksVoters(p, replica.Members()) {
-		want = group.Want{}
-	}
 	one := a.hosting(replica)
 	if one == nil {
-		a.start(c, &hosted{replica: replica, want: want, restarts: partitionRestarts})
-		return
+		one = &hosted{replica: replica, want: targetMembers(p, 0), restarts: partitionRestarts}
+		a.start(c, one)
 	}
-	changed := !sameWant(one.want, want)
-	if changed {
-		one.want = want
-		one.child.Tell(partition.SetMembers{Want: want})
-	}
-	// The group may have the target membership already, if a reassignment was started and cancelled since
-	// the last image.
-	if changed || p.Reassigning() {
-		a.maybeComplete(c, replica)
-	}
+	a.syncGroup(c, p, one)
 }
 
 // hosting returns the state of a replica, nil if it is not hosted.
@@ -146,7 +136,7 @@ func (a *Actor) spawn(c *kit.Context, name string, one *hosted) {
 		one.child.Tell(partition.Delete{Yield: one.keepLog})
 		return
 	}
-	if len(one.want.Voters) > 0 {
+	if one.replica.Want() != nil || !one.want.Equal(initialTarget(one.replica)) {
 		one.child.Tell(partition.SetMembers{Want: one.want})
 	}
 }

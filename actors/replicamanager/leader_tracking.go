@@ -121,11 +121,9 @@ func (a *Actor) onLed(c *kit.Context, m partition.Led) {
 		return
 	}
 	a.learn(c, m.Replica.Group, m.Replica.Leadership(), a.options.NodeID)
-	p, found := a.image.TopicByID(m.Replica.TopicID).Partition(m.Replica.Partition)
-	if found && len(one.want.Voters) == 0 && lacksVoters(p, m.Replica.Members()) {
-		a.ensureHosted(c, p, m.Replica)
+	if p, current := a.assigned(m.Replica.Group); current == one {
+		a.syncGroup(c, p, one)
 	}
-	a.maybeComplete(c, m.Replica)
 }
 
 // withdrawLeadership records that this node no longer leads the partition of a replica that is being

@@ -295,6 +295,7 @@ func TestEndOfAReassignmentIsToldUntilItIsNoted(t *testing.T) {
 	mine, _ := p.ReplicaOn(self)
 	w.lead(topic(1), mine, 5, true)
 	w.members(topic(1), 5, p.Replicas...)
+	w.pass(w.barrier())
 	w.metadata.ExpectNone(t)
 	w.members(topic(1), 5, p.Target()...)
 	submit := kittest.Expect[metadata.Submit](t, w.metadata, time.Second)

@@ -20,7 +20,8 @@ func moved(t *testing.T) (*world, metadata.Submit) {
 	w.change(reassign(topic(1), 1, 3))
 	mine, _ := w.partition(topic(1)).ReplicaOn(self)
 	w.lead(topic(1), mine, 5, true)
-	w.metadata.All()
+	w.members(topic(1), 5, w.partition(topic(1)).Replicas...)
+	w.pass(w.barrier())
 	w.members(topic(1), 5, w.partition(topic(1)).Target()...)
 	return w, w.completion(t)
 }
@@ -85,6 +86,7 @@ func TestReplicasComeBackWhenTheirLeavingWasCalledOffLate(t *testing.T) {
 		t.Errorf("got %+v, want no message to a group of which nothing is known", want)
 	}
 	w.members(topic(1), 5, p.Replicas[0])
+	w.pass(w.barrier())
 	if want, _ := last[group.Want](w, "a-0"); !slices.Equal(want.Voters, raftIDs(p.Replicas)) {
 		t.Errorf("got the voters %x, want %x", want.Voters, p.Replicas)
 	}

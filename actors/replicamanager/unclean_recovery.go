@@ -170,6 +170,12 @@ func (a *Actor) onCheckQuorumLoss(c *kit.Context) {
 	a.startCheck(c, &quorumCheck{partitions: partitions})
 }
 
+// hasInitialVoters reports whether a partition has the replicas that it was created with, and never had
+// others.
+func hasInitialVoters(p image.Partition) bool {
+	return p.NextAddition <= 1 && slices.Equal(p.Founders, p.Voters())
+}
+
 // startCheck requests replica states from all reachable nodes that host the partitions of a check.
 func (a *Actor) startCheck(c *kit.Context, one *quorumCheck) {
 	s := &a.recovery

@@ -238,7 +238,7 @@ func (a *Actor) onCheckWitnesses(c *kit.Context) {
 		a.reconcileWitnesses(c, topic.ID, topic)
 		request := controller.AssignWitnesses{ID: topic.ID, Avoid: controller.NoBroker}
 		for _, p := range topic.Partitions {
-			if left := a.leftWitnesses(topic, p); len(left) > 0 {
+			if left := a.leftWitnesses(p); len(left) > 0 {
 				request.Left = append(request.Left, controller.LeftWitnesses{Partition: p.Index, Replicas: left})
 			}
 			failed, is := a.witnesses.failed[p.Group]
@@ -258,20 +258,13 @@ func (a *Actor) onCheckWitnesses(c *kit.Context) {
 }
 
 // leftWitnesses returns the dismissed witnesses that the local leader has removed from its group.
-func (a *Actor) leftWitnesses(topic *image.Topic, p image.Partition) (left []image.ReplicaID) {
+func (a *Actor) leftWitnesses(p image.Partition) (left []image.ReplicaID) {
 	if len(p.Dismissed) == 0 {
 		return nil
 	}
-	replica := a.options.Table.LookupID(topic.ID, p.Index)
-	if replica == nil || replica.Group != p.Group {
-		return nil
-	}
-	l, m := replica.Leadership(), replica.Members()
-	if !l.Ready || m == nil || m.Term != uint64(l.Epoch) || m.Changing {
-		return nil
-	}
+	_, local := a.assigned(p.Group)
 	for _, one := range p.Dismissed {
-		if !slices.Contains(m.Voters, uint64(one)) && !slices.Contains(m.Learners, uint64(one)) {
+		if local != nil && slices.Contains(local.released, one) {
 			left = append(left, one)
 		}
 	}

@@ -40,9 +40,15 @@ func left(p image.Partition) *metadatapb.Command {
 }
 
 // upgrade registers all brokers as those that know what witnesses are.
-func (w *world) upgrade() {
-	for id := int32(1); id <= 4; id++ {
+func (w *world) upgrade() { w.registerCurrent(4, 0) }
+
+// useEpochs registers brokers and raises the metadata format, so that assignments have epochs.
+func (w *world) useEpochs(brokers int32) { w.registerCurrent(max(brokers, 4), image.PlacementFormat) }
+
+func (w *world) registerCurrent(brokers, format int32) {
+	for id := int32(1); id <= brokers; id++ {
 		command := register(id, byte(id))
+		command.Format = format
 		for name, r := range features.Registered() {
 			command.GetRegisterBroker().Features = append(command.GetRegisterBroker().Features,
 				&metadatapb.FeatureRange{Name: name, Min: int32(r.Min), Max: int32(r.Max)})
@@ -213,7 +219,7 @@ func (w *world) seats() controller.AssignWitnesses {
 	return request
 }
 
-func TestLeaderAsksForMissingWitnessesAndTellsWhoHasLeft(t *testing.T) {
+func TestLeaderReportsWitnessesThatHaveLeft(t *testing.T) {
 	w := newWorld(t)
 	w.upgrade()
 	w.begin(true)
@@ -223,9 +229,9 @@ func TestLeaderAsksForMissingWitnessesAndTellsWhoHasLeft(t *testing.T) {
 	w.metadata.ExpectNone(t) // nobody leads
 	w.lead(topic(1), p.Replicas[0], 5, true)
 	w.members(topic(1), 5, p.Replicas...)
-	w.clock.Advance(DefaultBalanceInterval)
-	w.seats()
-	w.change(seatOf(&metadatapb.Seat{Broker: new(int32(3))}), seatOf(&metadatapb.Seat{Broker: new(int32(4))}))
+	w.change(seatOf(&metadatapb.Seat{Broker: new(int32(3))}))
+	w.members(topic(1), 5, w.partition(topic(1)).Voters()...)
+	w.change(seatOf(&metadatapb.Seat{Broker: new(int32(4))}))
 	w.metadata.All()
 	p = w.partition(topic(1))
 	w.members(topic(1), 5, append(slices.Clone(p.Replicas), p.Dismissed...)...)

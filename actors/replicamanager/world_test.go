@@ -211,7 +211,7 @@ func (w *world) members(id image.TopicID, term uint64, voters ...image.ReplicaID
 	w.Helper()
 	p := w.partition(id)
 	w.raft.specs[p.Group].Events.Tell(group.MembersChanged{
-		Group: p.Group, Term: term, Voters: raftIDs(voters), InSync: raftIDs(voters),
+		Group: p.Group, Term: term, Voters: raftIDs(voters), InSync: raftIDs(voters), Epoch: p.Epoch,
 	})
 }
 

@@ -46,9 +46,11 @@
 //	commit_notify.go                when followers learn the commit index
 //	election.go, role.go            which replica campaigns when; role changes and quiescence
 //	leadership_transfer.go          leadership transfer, also for controlled shutdown
+//	successor.go                    the choice of the next leader, evenly across groups
 //	isr.go, min_isr.go              ISR shrinking and expansion; min.insync.replicas
 //	offline_replicas.go             replicas that have failed on a node that is still up
-//	membership.go                   the steps from the current membership to the target
+//	membership.go                   the target membership, and how changes are proposed and made durable
+//	membership_step.go              the steps from the current membership to the target
 //	membership_voter_change.go      when the voters may change without risk to the quorum
 //	membership_removal.go           no vote for a replica that a log entry removes
 //	membership_election.go          elections among replicas that disagree on the membership

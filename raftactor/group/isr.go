@@ -136,14 +136,14 @@ func (c *Core) announceMembers() {
 	if !c.leading || c.preparer == nil {
 		return
 	}
-	changing := c.members.joint() || !c.sealed()
+	changing := c.changing() || c.members.joint() || !c.sealed()
 	if c.isr.announced && c.isr.changing == changing {
 		return
 	}
 	c.isr.announced, c.isr.changing = true, changing
 	c.effects().Members = append(c.effects().Members, MembersChanged{
 		Group: c.group, Term: c.term, Voters: c.members.voters, Learners: c.members.learners,
-		InSync: c.isr.ids, Changing: changing,
+		InSync: c.isr.ids, Changing: changing, Epoch: c.want.Epoch,
 	})
 }
 

@@ -106,8 +106,15 @@ type wanted struct {
 	probe    uint64 // index of the entry that shows who can take part in the next change of the voters; 0: none
 }
 
-// Want sets the target membership, which the leader approaches step by step.
+// Want sets the target membership, which the leader approaches step by step. A target with an older epoch
+// than the present one is ignored.
 func (c *Core) Want(w Want) {
+	if w.Epoch < c.want.Epoch {
+		return
+	}
+	if w.Epoch > c.want.Epoch {
+		c.TellMembers()
+	}
 	c.want.Want, c.want.open, c.want.probe = w, true, 0
 	if c.leading {
 		c.idleTicks = 0
@@ -137,13 +144,23 @@ func (c *Core) maybeChangeMembers() {
 		c.seal()
 		return
 	}
-	changes, done := c.nextChanges()
-	c.want.open = !done
+	step := LeaderView{
+		Leader: c.replica, Term: c.term, Voters: c.members.voters, Learners: c.members.learners,
+		NodeOf: c.nodeOf, InSync: c.isr.has, CanVote: c.canVote,
+	}.NextStep(c.want.Want)
+	c.want.open = !step.Done
+	if step.Transfer {
+		c.beginTransfer(c.successor(c.want.Voters), nil)
+	}
+	changes := step.Changes
 	if len(changes) == 0 || !c.mayPropose(changes) {
 		c.seal()
 		return
 	}
-	change := &raftpb.ConfChangeV2{Changes: changes}
+	change := &raftpb.ConfChangeV2{}
+	for _, one := range changes {
+		change.Changes = append(change.Changes, &raftpb.ConfChangeSingle{Type: &one.Kind, NodeId: &one.Replica})
+	}
 	if len(changes) > 1 {
 		change.Transition = raftpb.ConfChangeTransitionJointExplicit.Enum()
 	}
@@ -191,7 +208,7 @@ func (c *Core) seal() {
 func (c *Core) sealed() bool { return c.handed > c.want.sealedBy }
 
 // wants reports whether the membership may have to be changed.
-func (c *Core) wants() bool { return c.want.open && len(c.want.Voters) > 0 }
+func (c *Core) wants() bool { return c.want.open && c.want.appliesIn(c.term) }
 
 // leaveJoint ends joint consensus. A leader that is not among the new voters transfers its leadership first.
 // Otherwise it would step down as soon as it applies the change. The others may not know of that commit yet,
@@ -209,74 +226,6 @@ func (c *Core) proposeChange(change *raftpb.ConfChangeV2) {
 	c.dirty = true
 	c.drainReady()
 	c.want.proposed = c.last
-}
-
-// nextChanges returns the next step. The order is: learners first, so that the quorum never depends on an
-// empty replica; then, when all future voters have caught up, everything else at once. done: the membership
-// is as wanted.
-//
-// A replica that is new takes the place of another one on the same node in the first step already. The other
-// one has lost its disk, or it would not have been replaced: it can do no more than make the quorum larger.
-func (c *Core) nextChanges() (changes []*raftpb.ConfChangeSingle, done bool) {
-	add := func(kind raftpb.ConfChangeType, replica uint64) {
-		changes = append(changes, &raftpb.ConfChangeSingle{Type: kind.Enum(), NodeId: &replica})
-	}
-	present, want := c.members.all(), c.want
-	wants := func(id uint64) bool {
-		return slices.Contains(want.Voters, id) || slices.Contains(want.Learners, id)
-	}
-	var fresh []int32
-	for _, id := range slices.Concat(want.Voters, want.Learners) {
-		if !slices.Contains(present, id) {
-			add(raftpb.ConfChangeAddLearnerNode, id)
-			fresh = append(fresh, c.nodeOf(id))
-		}
-	}
-	if len(fresh) > 0 {
-		for _, id := range present {
-			if !wants(id) && id != c.replica && slices.Contains(fresh, c.nodeOf(id)) {
-				add(raftpb.ConfChangeRemoveNode, id)
-			}
-		}
-		return c.completeWitnessRemoval(changes, wants), false
-	}
-	waits, leaves, voterLeaves := false, false, false
-	for _, id := range c.members.learners {
-		if slices.Contains(want.Voters, id) {
-			if !c.canVote(id) {
-				waits = true
-				continue
-			}
-			add(raftpb.ConfChangeAddNode, id)
-		}
-	}
-	for _, id := range present {
-		if !wants(id) || slices.Contains(want.Learners, id) && c.members.votes(id) {
-			leaves, voterLeaves = true, voterLeaves || c.members.votes(id)
-		}
-	}
-	switch {
-	case voterLeaves && waits:
-		return nil, false // removals wait until all new members have caught up
-	case waits:
-		// A learner's removal waits too, but does not delay promotions.
-		return changes, false
-	case leaves && len(changes) > 0 && !slices.Contains(want.Voters, c.replica):
-		return changes, false // promote first, so that there is a voter to transfer leadership to
-	case leaves && !slices.Contains(want.Voters, c.replica):
-		c.beginTransfer(c.successor(want.Voters), nil)
-		return nil, false // the next leader continues
-	case leaves:
-		for _, id := range present {
-			switch {
-			case !wants(id):
-				add(raftpb.ConfChangeRemoveNode, id)
-			case slices.Contains(want.Learners, id) && c.members.votes(id):
-				add(raftpb.ConfChangeAddLearnerNode, id)
-			}
-		}
-	}
-	return changes, len(changes) == 0
 }
 
 // changedMembers takes over a membership that raft has switched to.

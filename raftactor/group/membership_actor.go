@@ -13,7 +13,9 @@ import (
 
 // want sets the target membership for this incarnation and later ones.
 func (a *Actor) want(m Want) {
-	a.config.Wanted.Store(&m)
+	if known := a.config.Wanted.Load(); known == nil || known.Epoch <= m.Epoch {
+		a.config.Wanted.Store(&m)
+	}
 	if a.core != nil {
 		a.core.Want(m)
 	}

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"go.etcd.io/raft/v3"
-	"go.etcd.io/raft/v3/raftpb"
 	"go.etcd.io/raft/v3/tracker"
 )
 
@@ -48,12 +47,12 @@ type voterChange struct {
 }
 
 // voterChangeOf returns the effect of changes on some voters, and whether there is any.
-func voterChangeOf(voters []uint64, changes []*raftpb.ConfChangeSingle) (v voterChange, differs bool) {
+func voterChangeOf(voters []uint64, changes []MemberChange) (v voterChange, differs bool) {
 	after := slices.Clone(voters)
 	for _, one := range changes {
-		id := one.GetNodeId()
+		id := one.Replica
 		after = slices.DeleteFunc(after, func(voter uint64) bool { return voter == id })
-		if one.GetType() == raftpb.ConfChangeAddNode {
+		if one.Kind == AddVoter {
 			v.promoted = append(v.promoted, id)
 		}
 	}
@@ -63,7 +62,7 @@ func voterChangeOf(voters []uint64, changes []*raftpb.ConfChangeSingle) (v voter
 
 // mayPropose reports whether the leader may propose membership changes now. If they lack only a probe,
 // it appends one.
-func (c *Core) mayPropose(changes []*raftpb.ConfChangeSingle) bool {
+func (c *Core) mayPropose(changes []MemberChange) bool {
 	change, differs := voterChangeOf(c.members.voters, changes)
 	switch {
 	case !differs:

@@ -1,6 +1,7 @@
 package group
 
 import (
+	"math"
 	"time"
 
 	"go.etcd.io/raft/v3/raftpb"
@@ -70,6 +71,8 @@ type MembersChanged struct {
 	// Changing is set while a membership change is in progress, or could still be forgotten in a power
 	// failure. Removed replicas must not be deleted until it is clear.
 	Changing bool
+	// Epoch is that of the leader's Want. The leader proposes no further step towards an older target.
+	Epoch uint64
 }
 
 // TellMembers makes a leader repeat MembersChanged for an actor that may have missed the last one: the next
@@ -92,10 +95,20 @@ type CaughtUp struct {
 type Want struct {
 	Voters, Learners []uint64
 	Preferred        uint64 // the replica that campaigns first; 0: no preference
+	// Epoch orders the targets of a group. A replica ignores a Want with an older epoch than its last one.
+	Epoch uint64
+	// Term, unless it is 0, is the only term in which the leader may change members for this target. A new
+	// leader may have an older target than its predecessor had. So the sender names a term only after it has
+	// made sure, during that term, that its target is current. Until then it sends NoTerm.
+	Term uint64
 }
 
-// Transfer asks the leader to transfer its leadership to the voter To, which must be in the ISR. If To is 0,
-// the leader picks the voter with the longest log. The response is Transferred.
+// NoTerm is the Want.Term of a target for which no leader may change members yet.
+const NoTerm uint64 = math.MaxUint64
+
+// Transfer asks the leader to transfer its leadership to the voter To, which must be in the ISR, on a node
+// that is neither in maintenance nor shutting down. If To is 0, the leader picks such a voter.
+// The response is Transferred.
 type Transfer struct {
 	To      uint64
 	ReplyTo kit.Address

@@ -88,7 +88,7 @@ func (c *Core) quiescent() bool {
 		(!c.members.votes(c.leader) || c.unreachable(c.leader)):
 		return false
 	case c.members.alone():
-		return !c.leading || !c.want.open // members are about to be added
+		return !c.leading || !c.wants() // members are about to be added
 	case c.leader == raft.None && !c.isWitness(), c.idleTicks < quiesceTicks, c.appends.len() > 0,
 		c.applied != c.last:
 		return false

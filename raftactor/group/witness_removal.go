@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"go.etcd.io/raft/v3"
-	"go.etcd.io/raft/v3/raftpb"
 	"go.etcd.io/raft/v3/tracker"
 )
 
@@ -26,28 +25,24 @@ import (
 
 // completeWitnessRemoval extends changes that remove a witness, so that they also remove the unwanted voters
 // outside the ISR.
-func (c *Core) completeWitnessRemoval(
-	changes []*raftpb.ConfChangeSingle, wants func(uint64) bool,
-) []*raftpb.ConfChangeSingle {
+func (v LeaderView) completeWitnessRemoval(changes []MemberChange, want Want) []MemberChange {
 	if !removesWitness(changes) {
 		return changes
 	}
-	for _, id := range c.members.allVoters() {
-		goes := slices.ContainsFunc(changes, func(one *raftpb.ConfChangeSingle) bool {
-			return one.GetNodeId() == id
+	for _, id := range v.Voters {
+		goes := slices.ContainsFunc(changes, func(one MemberChange) bool {
+			return one.Replica == id
 		})
-		if !goes && !wants(id) && id != c.replica && !c.isr.has(id) && !IsWitness(id) {
-			changes = append(changes, &raftpb.ConfChangeSingle{
-				Type: raftpb.ConfChangeRemoveNode.Enum(), NodeId: &id,
-			})
+		if !goes && !want.has(id) && id != v.Leader && !v.InSync(id) && !IsWitness(id) {
+			changes = append(changes, MemberChange{RemoveMember, id})
 		}
 	}
 	return changes
 }
 
-func removesWitness(changes []*raftpb.ConfChangeSingle) bool {
-	return slices.ContainsFunc(changes, func(one *raftpb.ConfChangeSingle) bool {
-		return one.GetType() == raftpb.ConfChangeRemoveNode && IsWitness(one.GetNodeId())
+func removesWitness(changes []MemberChange) bool {
+	return slices.ContainsFunc(changes, func(one MemberChange) bool {
+		return one.Kind == RemoveMember && IsWitness(one.Replica)
 	})
 }
 

@@ -1,0 +1,131 @@
+package replicamanager
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata"
+	"github.com/chronik-go/chronik/actors/metadata/controller"
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/raftactor/group"
+	"github.com/chronik-go/chronik/storage/wal"
+)
+
+// A new leader may have an older image than its predecessor, and must not act on it:
+//
+//	1 (leads first)                           2 (its image still has the target 2, 3)
+//	moves the group from 2, 3 to 1, 2
+//	reports the completion                    is elected
+//	                                          moves the group back to 2, 3
+//	the controller has replica 3 deleted      has no quorum
+//
+// So a leader changes members only after a read barrier on the metadata log that began in its term. Its image
+// is then at least as new as any for which an earlier leader has committed something. One barrier serves all
+// groups that wait, and a group that has its target members needs none.
+//
+// An epoch in the group's own log would save the barrier. But checkpoints, snapshots and witnesses would have
+// to store it, and nodes of older versions would drop it.
+
+const (
+	// barrierToken marks the reply to a read barrier.
+	barrierToken = 1 << 61
+	// barrierTimeout is how long the controller has to answer a read barrier.
+	barrierTimeout = 5 * time.Second
+	// barrierRetryAfter is the delay before a read barrier that has failed is repeated.
+	barrierRetryAfter = 200 * time.Millisecond
+)
+
+// retryBarrier is the timer message that repeats a failed read barrier.
+type retryBarrier struct{}
+
+// readBarrier holds the groups whose leaders wait for a read barrier, with their terms.
+type readBarrier struct {
+	running map[wal.GroupID]uint64 // terms that began before the running barrier; nil if none runs
+	next    map[wal.GroupID]uint64
+}
+
+// targetMembers returns the target membership of a partition's Raft group. It omits the replicas being
+// removed: the group always adds the new replicas before it removes the old ones. validated is the last term
+// for which the local replica has passed a read barrier, or 0.
+func targetMembers(p image.Partition, validated uint64) group.Want {
+	return group.Want{
+		Voters: raftIDs(p.Voters()), Preferred: uint64(p.Preferred()),
+		Epoch: p.Epoch, Term: cmp.Or(validated, group.NoTerm),
+	}
+}
+
+// initialTarget returns the target that a replica has without a message.
+func initialTarget(replica *partition.Replica) group.Want {
+	return group.Want{Voters: replica.Voters, Preferred: replica.Preferred, Term: group.NoTerm}
+}
+
+// needsBarrier reports whether the leader on this node has members to change, and may not do so yet.
+func needsBarrier(
+	p image.Partition, l *partition.Leadership, m *group.MembersChanged, validated uint64,
+) bool {
+	return currentMembers(l, m) && m.Term != validated &&
+		(len(m.Learners) > 0 || !sameReplicas(m.Voters, p.Voters()))
+}
+
+// assigned returns the partition of a group and its local replica, which is nil if there is none.
+func (a *Actor) assigned(id wal.GroupID) (image.Partition, *hosted) {
+	replica := a.local(id)
+	if replica == nil {
+		return image.Partition{}, nil
+	}
+	p, found := a.image.TopicByID(replica.TopicID).Partition(replica.Partition)
+	if !found || p.Group != replica.Group || !a.registered() {
+		return image.Partition{}, nil
+	}
+	return p, a.hosting(replica)
+}
+
+// syncGroup takes the next step for a local replica after its assignment, leader or members have changed.
+func (a *Actor) syncGroup(c *kit.Context, p image.Partition, one *hosted) {
+	if want := targetMembers(p, one.validated); !want.Equal(one.want) {
+		one.want = want
+		one.child.Tell(partition.SetMembers{Want: want})
+	}
+	m := one.replica.Members()
+	if needsBarrier(p, one.replica.Leadership(), m, one.validated) && a.barrier.running[p.Group] != m.Term {
+		if a.barrier.next == nil {
+			a.barrier.next = make(map[wal.GroupID]uint64)
+		}
+		a.barrier.next[p.Group] = m.Term
+		a.maybeStartBarrier(c)
+	}
+	a.maybeComplete(c, p, one)
+}
+
+func (a *Actor) maybeStartBarrier(c *kit.Context) {
+	if b := &a.barrier; b.running == nil && b.next != nil {
+		b.running, b.next = b.next, nil
+		a.sendBarrier(c)
+	}
+}
+
+func (a *Actor) sendBarrier(c *kit.Context) {
+	a.options.Metadata.Tell(metadata.Submit{
+		Request: controller.ReadBarrier(), Timeout: barrierTimeout, ReplyTo: c.Self(), Token: barrierToken,
+	})
+}
+
+// onReadBarrier lets the leaders that waited change their members. The image arrives before the reply, unless
+// the metadata actor has restarted and the manager has not subscribed again yet.
+func (a *Actor) onReadBarrier(c *kit.Context, m metadata.Submitted) {
+	if m.Err != nil || a.image.Version() < m.Version {
+		c.Log().Debug().Err(m.Err).Msg("cannot confirm that the replica assignments are current; retrying")
+		c.After(barrierRetryAfter, retryBarrier{})
+		return
+	}
+	for id, term := range kit.InOrder(a.barrier.running) {
+		if p, one := a.assigned(id); one != nil {
+			one.validated = term
+			a.syncGroup(c, p, one)
+		}
+	}
+	a.barrier.running = nil
+	a.maybeStartBarrier(c)
+}
