@@ -70,7 +70,7 @@ type Actor struct {
 	behind        bool         // images were skipped, so the next one is reconciled in full
 	names         map[string]*hosted
 	stash         map[string]*hosted             // replicas waiting for the child of the same name to stop
-	followed      map[image.TopicID]*image.Topic // the topics that the table was last updated for
+	followed      map[image.TopicID]*image.Topic // the topics as they were when their groups were tracked
 	cleared       bool                           // the scan for stray directories has run
 	strays        map[wal.GroupID]stray
 	leaderWaiters leaderWaiters

@@ -3,6 +3,7 @@ package replicamanager
 import (
 	"fmt"
 	"path/filepath"
+	"slices"
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image"
@@ -23,43 +24,80 @@ type hosted struct {
 	released  []image.ReplicaID // dismissed witnesses whose removal from the group a quorum has confirmed
 }
 
-// host creates and deletes the local replicas of a topic to match the image. Replicas that are already in
-// the table keep their handle, since connections and a running group use it. If the replica id has changed,
-// the old replica is deleted with its data, and the new one replicates the whole log from the others.
+// host creates and deletes the local replicas of a topic to match the image.
 func (a *Actor) host(c *kit.Context, topic *image.Topic) {
 	a.reconcileWitnesses(c, topic.ID, topic)
-	known := a.options.Table.TopicByID(topic.ID)
+	gone := a.updateTable(c, topic, topic.Partitions)
+	a.configure(topic)
+	a.trackTopic(c, topic)
+	a.updateActors(c, topic.ID, topic.Partitions, gone)
+}
+
+// hostPartitions is host for some partitions of a topic, whose Raft groups are tracked already.
+func (a *Actor) hostPartitions(c *kit.Context, topic *image.Topic, partitions []image.Partition) {
+	for _, p := range partitions {
+		a.reconcileWitness(c, topic, p)
+	}
+	a.updateActors(c, topic.ID, partitions, a.updateTable(c, topic, partitions))
+}
+
+// updateTable publishes the local replicas of some partitions, and returns the replicas that it has dropped.
+// Replicas that are already in the table keep their handle, since connections and a running group use it. If
+// the replica id has changed, the old replica is deleted with its data, and the new one replicates the whole
+// log from the others.
+func (a *Actor) updateTable(
+	c *kit.Context, topic *image.Topic, partitions []image.Partition,
+) (gone []*partition.Replica) {
+	known, mine := a.options.Table.TopicByID(topic.ID), a.registered()
+	differs := func(p image.Partition) bool { return mine && !a.matches(known.Replica(p.Index), p) }
+	complete := known != nil && len(known.Replicas) == len(topic.Partitions)
+	if complete && !slices.ContainsFunc(partitions, differs) {
+		return nil
+	}
 	next := &partition.Topic{Name: topic.Name, ID: topic.ID}
 	next.Replicas = make([]*partition.Replica, len(topic.Partitions))
+	if known != nil {
+		copy(next.Replicas, known.Replicas)
+	}
 	config := a.options.Configure(a.image, topic)
-	mine := a.registered()
-	var gone []*partition.Replica
-	for _, p := range topic.Partitions {
-		old := known.Replica(p.Index)
-		id, here := p.ReplicaOn(a.options.NodeID)
-		switch {
-		case !mine || here && old != nil && old.Group == p.Group && old.ID == uint64(id):
-			next.Replicas[p.Index] = old
+	for _, p := range partitions {
+		if !differs(p) {
 			continue
-		case here && a.witnessStays(topic.ID, p): // no replica until the local witness has stopped
-		case here:
+		}
+		old := known.Replica(p.Index)
+		if old != nil {
+			gone, next.Replicas[p.Index] = append(gone, old), nil
+		}
+		if id, here := p.ReplicaOn(a.options.NodeID); here && !a.witnessStays(topic.ID, p) {
 			fresh := a.newReplica(c, topic, p, id, config)
 			fresh.Reopens = old != nil && old.Log() != nil && fresh.Succeeds(old)
 			next.Replicas[p.Index] = fresh
 		}
-		if old != nil {
-			gone = append(gone, old)
-		}
 	}
 	a.options.Table.Put(next)
-	reconfigure(next, config)
-	a.trackTopic(c, topic)
+	return gone
+}
+
+// matches reports whether replica, which may be nil, is what a partition assigns to this node.
+func (a *Actor) matches(replica *partition.Replica, p image.Partition) bool {
+	id, here := p.ReplicaOn(a.options.NodeID)
+	if replica == nil {
+		return !here
+	}
+	return here && replica.Group == p.Group && replica.ID == uint64(id)
+}
+
+// updateActors deletes the replicas that are gone, and runs those that the table has for some partitions.
+func (a *Actor) updateActors(
+	c *kit.Context, topic image.TopicID, partitions []image.Partition, gone []*partition.Replica,
+) {
 	for _, replica := range gone {
 		a.retire(c, replica)
 	}
-	for i, replica := range next.Replicas {
-		if replica != nil && mine {
-			a.ensureHosted(c, topic.Partitions[i], replica)
+	known, mine := a.options.Table.TopicByID(topic), a.registered()
+	for _, p := range partitions {
+		if replica := known.Replica(p.Index); replica != nil && mine {
+			a.ensureHosted(c, p, replica)
 		}
 	}
 }
@@ -222,8 +260,11 @@ func (a *Actor) onTerminated(c *kit.Context, m kit.Terminated) {
 	}
 	if !one.leaving {
 		a.restart(c, one)
-	} else if topic := a.image.TopicByID(one.replica.TopicID); topic != nil {
-		a.reconcileWitnesses(c, topic.ID, topic)
+		return
+	}
+	topic := a.image.TopicByID(one.replica.TopicID)
+	if p, found := topic.Partition(one.replica.Partition); found {
+		a.reconcileWitness(c, topic, p)
 	}
 }
 

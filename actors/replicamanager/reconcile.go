@@ -56,7 +56,6 @@ func (a *Actor) onImageChanged(c *kit.Context, m metadata.ImageChanged) {
 		a.behind = true
 		return
 	}
-	a.scheduleWitnessCheck(c)
 	whole := a.image == nil || a.behind || m.First
 	a.image, a.behind = m.Image, false
 	if whole {
@@ -105,9 +104,9 @@ func (a *Actor) onEvent(c *kit.Context, event image.Event) {
 	case image.TopicDeleted:
 		a.follow(c, e.Topic.ID)
 	case image.PartitionsReassigned:
-		a.follow(c, e.Topic.ID)
+		a.followPartitions(c, e.Topic.ID, e.Partitions...)
 	case image.ReassignmentCompleted:
-		a.follow(c, e.Topic.ID)
+		a.followPartitions(c, e.Topic.ID, e.Partition)
 	case image.BrokerRegistered:
 		a.onBrokerRegistered(c, e)
 		if e.Previous == nil { // The default of min.insync.replicas depends on the number of brokers.
@@ -139,6 +138,24 @@ func (a *Actor) onBrokerRegistered(c *kit.Context, e image.BrokerRegistered) {
 	}
 	if len(e.Topics) > 0 {
 		a.scheduleQuorumCheck(c) // the lost disk may have cost partitions their quorum
+	}
+}
+
+// followPartitions brings the replicas of some partitions in line with the image. It follows the whole topic
+// if that is gone, or if one of the partitions has a new Raft group.
+func (a *Actor) followPartitions(c *kit.Context, id image.TopicID, indexes ...int32) {
+	topic := a.image.TopicByID(id)
+	var partitions []image.Partition
+	for _, index := range indexes {
+		p, found := topic.Partition(index)
+		if !found || a.tracked[p.Group] == nil {
+			a.follow(c, id)
+			return
+		}
+		partitions = append(partitions, p)
+	}
+	if len(partitions) > 0 {
+		a.hostPartitions(c, topic, partitions)
 	}
 }
 

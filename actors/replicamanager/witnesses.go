@@ -54,6 +54,7 @@ type witnesses struct {
 // stoppingWitness is a witness that is being stopped.
 type stoppingWitness struct {
 	topic  image.TopicID
+	index  int32
 	forget bool // also remove it from the WAL
 }
 
@@ -84,29 +85,31 @@ func (w *witnesses) needsStart(listed *partition.Witness, p image.Partition, wan
 // reconcileWitnesses starts and stops the local witnesses of a topic to match the image. topic is nil if it
 // has been deleted.
 func (a *Actor) reconcileWitnesses(c *kit.Context, id image.TopicID, topic *image.Topic) {
-	if topic != nil && !a.registered() {
-		return
-	}
-	here := a.options.Table.Witnesses(id)
-	for index, one := range kit.InOrder(here) {
-		p, found := topic.Partition(index)
-		wanted, is := p.WitnessOn(a.options.NodeID)
-		if !found || !is || wanted != one.ID || p.Group != one.Group {
+	if topic == nil {
+		for _, one := range kit.InOrder(a.options.Table.Witnesses(id)) {
 			a.stopWitness(c, id, one, true)
-		}
-		if !found || p.Group != one.Group {
 			delete(a.witnesses.failed, one.Group)
 		}
-	}
-	if topic == nil {
 		return
 	}
 	for _, p := range topic.Partitions {
-		wanted, is := p.WitnessOn(a.options.NodeID)
-		if is && a.witnesses.needsStart(here[p.Index], p, wanted) &&
-			a.names[childName(topic.Name, p.Index)] == nil {
-			a.startWitness(c, topic, p, wanted)
-		}
+		a.reconcileWitness(c, topic, p)
+	}
+}
+
+// reconcileWitness starts or stops the local witness of one partition to match the image.
+func (a *Actor) reconcileWitness(c *kit.Context, topic *image.Topic, p image.Partition) {
+	one := a.options.Table.Witnesses(topic.ID)[p.Index]
+	wanted, is := p.WitnessOn(a.options.NodeID)
+	switch {
+	case one == nil && !is, !a.registered():
+	case one != nil && p.Group != one.Group:
+		a.stopWitness(c, topic.ID, one, true)
+		delete(a.witnesses.failed, one.Group)
+	case one != nil && wanted != one.ID:
+		a.stopWitness(c, topic.ID, one, true)
+	case a.witnesses.needsStart(one, p, wanted) && a.names[childName(topic.Name, p.Index)] == nil:
+		a.startWitness(c, topic, p, wanted)
 	}
 }
 
@@ -137,7 +140,7 @@ func (a *Actor) stopWitness(c *kit.Context, topic image.TopicID, one *partition.
 	if before, asked := a.witnesses.stopping[one.Group]; asked && (before.forget || !forget) {
 		return
 	}
-	a.witnesses.stopping[one.Group] = stoppingWitness{topic, forget}
+	a.witnesses.stopping[one.Group] = stoppingWitness{topic, one.Partition, forget}
 	a.options.Partition.Raft.Tell(raftactor.Stop{Group: one.Group, Remove: forget, ReplyTo: byName(c)})
 }
 
@@ -153,13 +156,11 @@ func (a *Actor) onWitnessStopped(c *kit.Context, m raftactor.Stopped) bool {
 		c.Log().Warn().Err(m.Err).Uint64("group", uint64(m.Group)).Msg("cannot remove witness yet; retrying")
 		return true
 	}
-	for index, one := range a.options.Table.Witnesses(topic) {
-		if one.Group == m.Group {
-			a.dropWitness(topic, index, one.Group)
-		}
+	if one := a.options.Table.Witnesses(topic)[ended.index]; one != nil && one.Group == m.Group {
+		a.dropWitness(topic, ended.index, one.Group)
 	}
 	if a.image != nil {
-		a.follow(c, topic)
+		a.followPartitions(c, topic, ended.index)
 	}
 	return true
 }
