@@ -227,10 +227,12 @@ func (a *Actor) storageSpec() kit.Spec {
 }
 
 func (a *Actor) raftSpec(c *kit.Context) kit.Spec {
+	current := a.current
 	return raftactor.HostSpec(raftactor.Config{
 		WAL: a.storage.WAL, Janitor: a.storage.Janitor, Log: a.options.Log,
 		NodeOf:  func(replica uint64) int32 { return image.ReplicaID(replica).Broker() },
 		Network: a.network(c), Lost: a.lost, TailBytes: min(maxTailBytes, a.memory.cache),
+		InMaintenance: func(node int32) bool { return current.Image().StateOf(node) == image.Maintenance },
 	})
 }
 

@@ -84,6 +84,8 @@ type Actor struct {
 	barrier      readBarrier
 	transfers    pendingTransfers
 
+	transferQueue []wal.GroupID // groups whose leadership is to go to another node, the oldest first
+
 	recovery  recovery
 	witnesses witnesses
 	cleaner   kit.Spec
@@ -184,6 +186,8 @@ func (a *Actor) receiveCluster(c *kit.Context, message any) {
 		a.onComplete(c, m)
 	case retryBarrier:
 		a.sendBarrier(c)
+	case transferQueued:
+		a.onTransferQueued(c)
 	case balance:
 		a.onBalance(c)
 	case checkWitnesses:
@@ -209,7 +213,7 @@ func (a *Actor) receiveCluster(c *kit.Context, message any) {
 	case stateDeadline:
 		a.finishQuery(c, m)
 	case group.Transferred:
-		a.onTransferred(m)
+		a.onTransferred(c, m)
 	case link.Returned:
 		a.onReturned(c, m)
 	}

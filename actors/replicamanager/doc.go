@@ -18,7 +18,7 @@
 //	          group.Transferred, group.ReplicaDescribed, raftactor.Stopped, raftactor.Started,
 //	          raftactor.Described, raftactor.Offline (of witnesses), rebuild, clean, resubscribe, announce,
 //	          refreshLeaders, balance, checkWitnesses, complete, checkQuorumLoss, stateDeadline, link.Up,
-//	          link.Down, link.Noticed, link.Incoming, link.Returned, retryBarrier
+//	          link.Down, link.Noticed, link.Incoming, link.Returned, retryBarrier, transferQueued
 //	sends     LeadersReady, Moved, ForceRemoved, metadata.DiskReplacementChecked, partition.SetMembers,
 //	          partition.Delete, group.Propose (retention, expiry, Confirm), group.Transfer,
 //	          group.DescribeReplica, raftactor.Start, raftactor.Stop, raftactor.Describe (witnesses);
@@ -78,6 +78,13 @@
 // leaders like any others, and their preferred leader election skips a node that is shutting down
 // (Peers.Leaving). Once the restarted node is back in the ISR, preferred leader election returns its
 // leaderships.
+//
+// # Maintenance
+//
+// A node in image.Maintenance transfers each leadership that it has or wins to a voter in the ISR whose node
+// is not in maintenance, and keeps it if there is none. It still campaigns, so that availability does not
+// suffer. Other leaders transfer to it only if they have to go and have no other choice. See
+// leader_balance.go and raftactor/group/successor.go.
 //
 // # Announcements
 //

@@ -18,6 +18,7 @@ type hosted struct {
 	want     group.Want  // target membership of the group
 	leaving  bool
 	keepLog  bool // the log is kept for the replica that replaces this one
+	queued   bool // the group is in Actor.transferQueue
 	restarts kit.Restarts
 
 	validated uint64            // the last term in which this replica, as the leader, has passed a read barrier

@@ -2,51 +2,118 @@ package replicamanager
 
 import (
 	"slices"
+	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/raftactor/group"
+	"github.com/chronik-go/chronik/storage/wal"
 )
 
-// maxBalanceTransfers bounds the leadership transfers of one round of preferred leader election, so that
-// clients do not all have to find new leaders at once when a node comes back.
-const maxBalanceTransfers = 100
+// This file transfers the leaderships that this node should not have: all of them while it is in maintenance,
+// and otherwise those whose preferred replica can lead (preferred leader election).
+//
+//	event                                             partitions that are checked
+//	Options.BalanceInterval has passed                all
+//	the state of a node has changed                   all
+//	the reconciler has reassigned a partition         that one
+//	in maintenance: a new leader, ISR or assignment   that one
+//	in maintenance: a transfer has failed             that one
+//
+// After a reassignment by a client, the leader stays until ElectLeaders or the periodic check, as in Kafka.
 
-// onBalance runs one round of preferred leader election: it transfers the leadership of partitions to their
-// preferred replicas, where those are eligible.
+// At most maxBalanceTransfers transfers start every transferInterval, so that clients do not all have to find
+// new leaders at once.
+const (
+	maxBalanceTransfers = 200
+	transferInterval    = 100 * time.Millisecond
+)
+
+// transferQueued is the timer message that starts the next transfers. The timer runs while any are queued.
+type transferQueued struct{}
+
+// onBalance runs the periodic checks.
 func (a *Actor) onBalance(c *kit.Context) {
 	a.sweepLeaders()
 	a.scheduleWitnessCheck(c)
-	if a.image == nil {
-		return
+	if a.image != nil {
+		a.checkLeaderships(c)
 	}
-	left := maxBalanceTransfers
+}
+
+// checkLeaderships queues every leadership that another node should have.
+func (a *Actor) checkLeaderships(c *kit.Context) {
 	a.options.Table.Each(func(topic *partition.Topic) bool {
 		current := a.image.TopicByID(topic.ID)
-		for _, replica := range topic.Replicas {
-			if replica == nil {
-				continue
-			}
-			p, found := current.Partition(replica.Partition)
-			if found && left > 0 && prefersAnother(p, replica, a.options.NodeID, a.canLead) {
-				left--
-				replica.Core.Tell(group.Transfer{To: uint64(p.Preferred()), ReplyTo: c.Self()})
+		for index, replica := range topic.Replicas {
+			if p, found := current.Partition(int32(index)); found {
+				a.checkLeadership(c, p, replica)
 			}
 		}
-		return left > 0
+		return true
 	})
 }
 
-// prefersAnother reports whether this node leads a partition whose preferred replica is on another node and
-// eligible: it is a voter, it is in the ISR, and its node is not shutting down.
-func prefersAnother(
-	p image.Partition, replica *partition.Replica, node int32, canLead func(int32) bool,
-) bool {
-	l, members, preferred := replica.Leadership(), replica.Members(), p.Preferred()
-	broker := preferred.Broker()
-	if !l.Ready || broker == node || members == nil {
-		return false
+// checkLeadership queues the leadership of a replica, which may be nil, if another node should have it.
+func (a *Actor) checkLeadership(c *kit.Context, p image.Partition, replica *partition.Replica) {
+	if _, found := a.betterLeader(p, replica); !found {
+		return
 	}
-	return l.HasInSync(broker) && canLead(broker) && slices.Contains(members.Voters, uint64(preferred))
+	one := a.hosting(replica)
+	if one == nil || one.queued {
+		return
+	}
+	if len(a.transferQueue) == 0 {
+		c.After(transferInterval, transferQueued{})
+	}
+	one.queued, a.transferQueue = true, append(a.transferQueue, p.Group)
 }
+
+// onTransferQueued starts the next transfers, as far as they are still wanted.
+func (a *Actor) onTransferQueued(c *kit.Context) {
+	count := min(len(a.transferQueue), maxBalanceTransfers)
+	for _, id := range a.transferQueue[:count] {
+		p, one := a.assigned(id)
+		if one == nil {
+			continue
+		}
+		one.queued = false
+		if to, found := a.betterLeader(p, one.replica); found {
+			one.replica.Core.Tell(group.Transfer{To: to, ReplyTo: c.Self()})
+		}
+	}
+	if a.transferQueue = a.transferQueue[count:]; len(a.transferQueue) > 0 {
+		c.After(transferInterval, transferQueued{})
+	}
+}
+
+// onTransferFailed tries again if this node is in maintenance. Otherwise the periodic check does, because
+// writes wait during each attempt.
+func (a *Actor) onTransferFailed(c *kit.Context, id wal.GroupID) {
+	if p, one := a.assigned(id); one != nil && a.inMaintenance(a.options.NodeID) {
+		a.checkLeadership(c, p, one.replica)
+	}
+}
+
+// betterLeader reports whether replica leads its partition although a voter in the ISR should. to is the
+// preferred replica, or 0 if the group is to choose, which spreads the leaderships evenly.
+func (a *Actor) betterLeader(p image.Partition, replica *partition.Replica) (to uint64, found bool) {
+	if replica == nil {
+		return 0, false
+	}
+	l, members := replica.Leadership(), replica.Members()
+	if !currentMembers(l, members) {
+		return 0, false
+	}
+	eligible := func(id uint64) bool {
+		node := image.ReplicaID(id).Broker()
+		return node != a.options.NodeID && l.HasInSync(node) && a.canLead(node) && !a.inMaintenance(node)
+	}
+	if preferred := uint64(p.Preferred()); slices.Contains(members.Voters, preferred) && eligible(preferred) {
+		return preferred, true
+	}
+	return 0, a.inMaintenance(a.options.NodeID) && slices.ContainsFunc(members.Voters, eligible)
+}
+
+func (a *Actor) inMaintenance(node int32) bool { return a.image.StateOf(node) == image.Maintenance }

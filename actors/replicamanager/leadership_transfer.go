@@ -150,7 +150,12 @@ func (a *Actor) onStopping(c *kit.Context) {
 	a.stopRecovery(c.Failed())
 }
 
-func (a *Actor) onTransferred(m group.Transferred) { a.transfers.answer(m.Token, m.Err) }
+func (a *Actor) onTransferred(c *kit.Context, m group.Transferred) {
+	a.transfers.answer(m.Token, m.Err)
+	if m.Err != nil {
+		a.onTransferFailed(c, m.Group)
+	}
+}
 
 func (a *Actor) onReturned(c *kit.Context, m link.Returned) {
 	if !a.onStateResponse(c, m) {

@@ -348,6 +348,7 @@ func TestLeadershipGoesBackToThePreferredReplica(t *testing.T) {
 		w.lead(topic(n), mine, 5, true)
 	}
 	w.clock.Advance(DefaultBalanceInterval)
+	w.clock.Advance(transferInterval)
 	if got, told := last[group.Transfer](w, "a-0"); told {
 		t.Fatalf("got %+v to a replica that is not known to be in sync", got)
 	}
@@ -355,17 +356,20 @@ func TestLeadershipGoesBackToThePreferredReplica(t *testing.T) {
 	w.members(topic(1), 5, p.Replicas...)
 	w.down[2] = true
 	w.clock.Advance(DefaultBalanceInterval)
+	w.clock.Advance(transferInterval)
 	if got, told := last[group.Transfer](w, "a-0"); told {
 		t.Fatalf("got %+v to a node that is down", got)
 	}
 	delete(w.down, 2)
 	w.leaving[2] = true
 	w.clock.Advance(DefaultBalanceInterval)
+	w.clock.Advance(transferInterval)
 	if got, told := last[group.Transfer](w, "a-0"); told {
 		t.Fatalf("got %+v to a node that is about to stop", got)
 	}
 	delete(w.leaving, 2)
 	w.clock.Advance(DefaultBalanceInterval)
+	w.clock.Advance(transferInterval)
 	if got, told := last[group.Transfer](w, "a-0"); !told || got.To != uint64(p.Preferred()) {
 		t.Fatalf("got %+v, want a leadership transfer to %v", got, p.Preferred())
 	}

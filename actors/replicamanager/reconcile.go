@@ -112,6 +112,8 @@ func (a *Actor) onEvent(c *kit.Context, event image.Event) {
 		if e.Previous == nil { // The default of min.insync.replicas depends on the number of brokers.
 			a.configureAll()
 		}
+	case image.PlacementAltered:
+		a.checkLeaderships(c)
 	case image.TopicConfigured:
 		a.configure(e.Topic)
 	case image.BrokerConfigured, image.BrokerUnregistered:
@@ -156,6 +158,11 @@ func (a *Actor) followPartitions(c *kit.Context, id image.TopicID, indexes ...in
 	}
 	if len(partitions) > 0 {
 		a.hostPartitions(c, topic, partitions)
+	}
+	for _, p := range partitions {
+		if p.Epoch != 0 && !p.Pinned { // A format without epochs does not mark the changes of clients.
+			a.checkLeadership(c, p, a.local(p.Group))
+		}
 	}
 }
 

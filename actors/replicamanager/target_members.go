@@ -97,6 +97,9 @@ func (a *Actor) syncGroup(c *kit.Context, p image.Partition, one *hosted) {
 		a.maybeStartBarrier(c)
 	}
 	a.maybeComplete(c, p, one)
+	if a.inMaintenance(a.options.NodeID) {
+		a.checkLeadership(c, p, one.replica)
+	}
 }
 
 func (a *Actor) maybeStartBarrier(c *kit.Context) {

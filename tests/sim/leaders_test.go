@@ -9,6 +9,8 @@ import (
 
 	"github.com/chronik-go/chronik/actors/broker"
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata/controller"
+	"github.com/chronik-go/chronik/actors/metadata/image"
 )
 
 // stopInOrder takes a node through its controlled shutdown.
@@ -67,4 +69,48 @@ func TestLeadersOfANodeSpreadEvenly(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestLeadersAvoidANodeInMaintenance(t *testing.T) {
+	scripted(t, 1, []topic{{"events", 30, 3}}, func(w *world) {
+		w.form()
+		n := w.cluster[2]
+		set := func(on bool) time.Time {
+			request := controller.SetMaintenance{Broker: n.id, On: on}
+			w.nemesis.command("maintenance").submit(request, nil, func(_ image.Event, err error) {
+				if err != nil {
+					w.violate("%+v: %v", request, err)
+				}
+			})
+			return w.scheduler.now
+		}
+		from := set(true)
+		if got := w.leadersWithout(n); got != 15 {
+			w.violate("got %d leaders on one node, want 15", got)
+		}
+		atMost(t, "leaders leave", time.Second, w.scheduler.now.Sub(from))
+
+		elections := len(w.terms)
+		w.pass(25 * time.Second)
+		w.stopInOrder(w.cluster[1])
+		if w.pass(time.Second); len(w.terms)-elections > 16 { // one may be of the metadata log
+			w.violate("got %d elections, want one for each leader of the stopped node", len(w.terms)-elections)
+		}
+
+		w.cluster[0].crash("all are restarted")
+		n.crash("all are restarted")
+		for _, one := range w.cluster {
+			one.start()
+		}
+		w.awaitInSync()
+		from = w.scheduler.now
+		w.leadersWithout(n)
+		atMost(t, "leaders leave after a restart", time.Second, w.scheduler.now.Sub(from))
+
+		from = set(false)
+		w.awaitPartitions("the leaders return", w.cluster, func(p kmsg.MetadataResponseTopicPartition) bool {
+			return p.Replicas[0] != n.id || p.Leader == n.id
+		})
+		atMost(t, "leaders return", time.Second, w.scheduler.now.Sub(from))
+	})
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/protocol"
 )
@@ -78,6 +79,12 @@ func TestLeadershipIsHandedToThePreferredReplica(t *testing.T) {
 
 func TestElectionErrorsAreKafkas(t *testing.T) {
 	dead := func(c *testCluster) { c.env.Alive = func(id int32) bool { return id == 1 } }
+	inMaintenance := func(c *testCluster) {
+		change := &metadatapb.NodeChange{Id: 2, State: image.LifecycleProto(image.Lifecycle{State: image.Maintenance})}
+		c.apply(&metadatapb.Command{Kind: &metadatapb.Command_AlterPlacement{
+			AlterPlacement: &metadatapb.AlterPlacement{Nodes: []*metadatapb.NodeChange{change}},
+		}})
+	}
 	for name, test := range map[string]struct {
 		kind      int8
 		prepare   func(c *testCluster)
@@ -92,6 +99,8 @@ func TestElectionErrorsAreKafkas(t *testing.T) {
 			protocol.ElectionNotNeeded, electionNotNeeded},
 		"not alive": {electPreferred, dead, "a", 0,
 			protocol.PreferredLeaderNotAvailable, preferredNotAvailable},
+		"in maintenance": {electPreferred, inMaintenance, "a", 0,
+			protocol.PreferredLeaderNotAvailable, "The preferred leader, broker 2, is in maintenance."},
 		"not in sync": {electPreferred, func(c *testCluster) { c.announce(1, 2, 1) }, "a", 0,
 			protocol.PreferredLeaderNotAvailable, preferredNotAvailable},
 		"unclean, has a leader": {electUnclean, nil, "a", 0, protocol.ElectionNotNeeded, electionNotNeeded},

@@ -151,6 +151,9 @@ func (e *elections) checkElection(p image.Partition, l *partition.Leadership) er
 		return electionNotNeeded
 	case l.Node == partition.NoLeader || !e.IsLive(preferred) || l.InSync != nil && !l.HasInSync(preferred):
 		return preferredNotAvailable
+	case e.Image.StateOf(preferred) == image.Maintenance:
+		return protocol.Errorf(protocol.PreferredLeaderNotAvailable,
+			"The preferred leader, broker %d, is in maintenance.", preferred)
 	}
 	return nil
 }
