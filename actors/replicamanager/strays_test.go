@@ -49,6 +49,13 @@ func TestOnlyWhatIsKnownToBeDeletedIsRemoved(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		flush, err := log.Capture()
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := flush(); err != nil {
+			t.Fatal(err)
+		}
 		if err := log.Close(); err != nil {
 			t.Fatal(err)
 		}

@@ -129,6 +129,9 @@ func (f *files) acknowledge(s State) bool {
 }
 
 func (c *capture) write() error {
+	if err := c.files.ensureDirectory(); err != nil {
+		return err
+	}
 	if err := c.files.removeObsolete(); err != nil {
 		return err
 	}

@@ -304,6 +304,7 @@ func TestRefusesWhatIsNotItsOwn(t *testing.T) {
 func TestUnknownFilesStay(t *testing.T) {
 	fs := newMem(t)
 	l := openLog(t, fs, smallConfig(), nil, Boot)
+	checkpoint(t, l)
 	strange := []string{
 		"notes.txt", "1.log", "00000000000000000099.log.bak", "99999999999999999999.log", "x.tmp",
 		"-0000000000000000001.log",

@@ -45,7 +45,6 @@ const maxMetadataBytes = 4096
 // again. From then on it must not get lost, or a later topic of the same name would take the directory for
 // its own.
 func (f *files) ensureMetadata(topicID [16]byte, checkpointed bool) error {
-	f.metadata = formatMetadata(topicID)
 	text, err := vfs.ReadFile(f.fs, f.path(nameMetadata), maxMetadataBytes)
 	if err == nil {
 		if found, parseErr := parseMetadata(text); parseErr == nil {
@@ -117,6 +116,9 @@ func (f *files) stage(name string, data []byte, sync bool) (temporary string, er
 
 // writeNew writes a new file, or leaves none.
 func (f *files) writeNew(path string, data []byte, sync bool) error {
+	if err := f.ensureDirectory(); err != nil {
+		return err
+	}
 	err := f.fill(f.fs.Create, path, data, sync)
 	if err != nil {
 		// A full disk needs the space; what stays is written over or removed by Open.

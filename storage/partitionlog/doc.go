@@ -26,8 +26,8 @@
 // Next to this directory there may be one that ends in .1-future or .2-future. It holds a future log, into
 // which the partition is re-replicated in full (snapshot_future_log.go).
 //
-// <offset> has 20 digits. A new partition is a directory with partition.metadata; the rest comes with the
-// first append and the first flush.
+// <offset> has 20 digits. A new partition gets its directory with the first append or the first flush
+// (directory_create.go).
 //
 //	.log   | batch | batch | batch | ...                 .index      | 57, 4180 | 121, 8360 | ...
 //	        ^0              ^4180                         .timeindex  | t, 40    | t', 121   | ...

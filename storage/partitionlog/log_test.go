@@ -20,9 +20,10 @@ func list(t testing.TB, fs vfs.FS) []string {
 	return names
 }
 
-func TestNewPartitionIsADirectoryWithItsTopicID(t *testing.T) {
+func TestEmptyPartitionIsADirectoryWithItsTopicID(t *testing.T) {
 	fs := newMem(t)
 	l := openLog(t, fs, smallConfig(), nil, Boot)
+	checkpoint(t, l)
 	if names := list(t, fs); !slices.Equal(names, []string{nameMetadata}) {
 		t.Errorf("got %v", names)
 	}

@@ -160,7 +160,7 @@ func (w *world) recover() error {
 // damage flips a bit in, or removes, a file that the log must be able to do without.
 func (w *world) damage() error {
 	names, err := w.fs.List(testDir)
-	if err != nil {
+	if err != nil && !vfs.IsNotExist(err) { // A new log has no directory.
 		return err
 	}
 	for _, i := range w.rng.Perm(len(names)) {

@@ -59,15 +59,7 @@ type opening struct {
 }
 
 func (o *opening) run() error {
-	if err := o.recoverFutures(); err != nil {
-		return err
-	}
-	f := o.log.files
-	if err := f.ensureMetadata(o.log.config.TopicID, !o.fresh); err != nil {
-		return err
-	}
-	f.made = f.handles.parents.add(path.Dir(f.dir))
-	if err := o.list(); err != nil {
+	if err := o.openDirectory(); err != nil {
 		return err
 	}
 	if o.fresh && o.named[nameEpochs] {
@@ -101,6 +93,30 @@ func (o *opening) run() error {
 	l.directWriter.attach(l)
 	l.publish()
 	return nil
+}
+
+// openDirectory checks and lists the directory. A new log has none yet; see ensureDirectory.
+func (o *opening) openDirectory() error {
+	f := o.log.files
+	f.metadata = formatMetadata(o.log.config.TopicID)
+	if o.fresh {
+		_, err := f.fs.Stat(f.dir)
+		if vfs.IsNotExist(err) {
+			f.absent.Store(true)
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if err := o.recoverFutures(); err != nil {
+		return err
+	}
+	if err := f.ensureMetadata(o.log.config.TopicID, !o.fresh); err != nil {
+		return err
+	}
+	f.made = f.handles.parents.add(path.Dir(f.dir))
+	return o.list()
 }
 
 // refuse returns why a log that was checkpointed is not opened without a state. It would begin at offset 0

@@ -31,6 +31,8 @@ type files struct {
 	named, namesSynced atomic.Uint64
 	// made is the number of the directory among those that its parent has got, see parentNames.
 	made uint64
+	// absent is set while the directory of a new log is not created yet.
+	absent atomic.Bool
 	// metadata is the content of partition.metadata as long as that is not durable. The file was written and
 	// closed, so it is written once more: a later sync would not report that the data was lost. Guarded by
 	// the lock of flushes.
@@ -237,6 +239,9 @@ func (s *Segment) openFile(create bool) (vfs.File, error) {
 	file, err := s.files.fs.OpenReadWrite(s.Name())
 	if err == nil || !create || !vfs.IsNotExist(err) {
 		return file, err
+	}
+	if err := s.files.ensureDirectory(); err != nil {
+		return nil, err
 	}
 	file, err = s.files.fs.Create(s.Name())
 	if err == nil {

@@ -11,11 +11,18 @@ type osFile struct {
 	raw  syscall.RawConn // guards the descriptor against a concurrent Close while we use it directly
 }
 
+// osOpen opens a file. os.OpenFile would take four more system calls to find out that the network poller does
+// not accept regular files.
 func osOpen(name string, flag int) (*osFile, error) {
-	file, err := os.OpenFile(name, flag, fileMode)
+	var fd int
+	err := ignoreInterrupts(func() (err error) {
+		fd, err = syscall.Open(name, flag|syscall.O_CLOEXEC, fileMode)
+		return err
+	})
 	if err != nil {
-		return nil, err
+		return nil, &os.PathError{Op: "open", Path: name, Err: err}
 	}
+	file := os.NewFile(uintptr(fd), name)
 	raw, err := file.SyscallConn()
 	if err != nil {
 		_ = file.Close() // opened and never used

@@ -170,7 +170,7 @@ func (c *campaign) segments(n *node, name string, size int64) (all []byte) {
 	}
 	dir := filepath.Join(data, "topics", name)
 	names, err := n.fs.List(dir)
-	if err != nil {
+	if err != nil && size > 0 { // An empty replica may have no directory.
 		c.t.Errorf("node %d: %v", n.id, err)
 	}
 	slices.Sort(names)
