@@ -8,10 +8,11 @@ import (
 )
 
 // gcPacer adjusts the GC percentage. In the steady state it is the configured percentage of the live heap,
-// ballast included. While the live heap grows slowly, as when ten thousand partitions are created, it is
+// ballast included. While the live heap grows slowly, as when topics and clients are added over time, it is
 // lower: garbage from that phase lies between long-lived objects, and the fragmented pages are never returned
-// to the system. Fast growth comes from requests, which are short-lived. GOMEMLIMIT cannot replace this,
-// since it acts only near the limit.
+// to the system. Fast growth comes from requests, which are short-lived, or from thousands of partitions that
+// start at once, where frequent collections would double the time until they serve. GOMEMLIMIT cannot replace
+// this, since it acts only near the limit.
 //
 //	state    garbage              left when
 //	growing  20 % of live heap    the heap has not grown by an eighth in four collections, or two of
@@ -34,7 +35,7 @@ const (
 	minGarbageBytes = 8 << 20 // is worth a collection
 	growth          = 8       // one part in so many
 	steadyAfter     = 4       // collections
-	burstInterval   = 20 * time.Millisecond
+	burstInterval   = 5 * time.Second
 )
 
 // startGCPacer begins to follow the collector. It lasts as long as the process.

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// TestPaceIsTightWhileTheLiveHeapGrows goes through a start, ten thousand partitions, rest, and a flood of requests.
+// TestPaceIsTightWhileTheLiveHeapGrows goes through a start, slow growth, rest, and a flood of requests.
 func TestPaceIsTightWhileTheLiveHeapGrows(t *testing.T) {
 	const mib = 1 << 20
 	set := -1
@@ -18,19 +18,20 @@ func TestPaceIsTightWhileTheLiveHeapGrows(t *testing.T) {
 		want  int
 	}{
 		{"start", 0, 0, 12}, // 8 MiB of garbage, above 64 of ballast
-		{"partitions are created", 6, 300 * time.Millisecond, 11},
-		{"more of them", 30, 300 * time.Millisecond, 8},
-		{"more of them", 64, 300 * time.Millisecond, 9}, // 13 MiB
-		{"more of them", 100, 300 * time.Millisecond, 12},
+		{"partitions are created", 6, time.Minute, 11},
+		{"more of them", 30, time.Minute, 8},
+		{"more of them", 64, time.Minute, 9}, // 13 MiB
+		{"more of them", 100, time.Minute, 12},
 		{"rest", 101, time.Minute, 12},
 		{"rest", 101, time.Minute, 12},
 		{"rest", 101, time.Minute, 12},
 		{"rest", 101, time.Minute, 75},
 		{"less than there was", 90, time.Minute, 75},
 		{"a little more", 110, time.Minute, 75},
-		{"much more", 130, time.Second, 13},
+		{"much more", 130, time.Minute, 13},
 		{"at once again: these are requests", 160, 10 * time.Millisecond, 75},
 		{"and again", 190, 10 * time.Millisecond, 75},
+		{"thousands of partitions at once", 230, time.Second, 75},
 	} {
 		now = now.Add(step.after)
 		p.collected(step.live*mib, now)

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	cmap "github.com/orcaman/concurrent-map"
+	"golang.org/x/sys/unix"
 
 	"github.com/chronik-go/chronik/actors/config"
 )
@@ -59,6 +60,9 @@ func boundMemory(m config.Memory, environ []string) config.Size {
 		size = min(size, limit/ballastShare)
 	}
 	ballast = make([]byte, size)
+	// The runtime clears the whole ballast, and so makes it resident, if its first page was in use before. If
+	// the advice is refused, the pages only stay resident.
+	_ = unix.Madvise(ballast[:len(ballast)&^(os.Getpagesize()-1)], unix.MADV_DONTNEED)
 	startGCPacer(int(m.GCPercent), int64(size))
 	return limit
 }
