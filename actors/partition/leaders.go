@@ -1,6 +1,7 @@
 package partition
 
 import (
+	"maps"
 	"slices"
 	"sync"
 
@@ -77,10 +78,12 @@ func (l *Leadership) supersededBy(next *Leadership, from int32) bool {
 type Leaders struct {
 	groups sync.Map // wal.GroupID → *Leadership
 	sorted sorted[wal.GroupID]
+	// byNode has the groups that each node leads. Only the replica manager uses it.
+	byNode map[int32]map[wal.GroupID]struct{}
 }
 
 // NewLeaders returns an empty table.
-func NewLeaders() *Leaders { return &Leaders{} }
+func NewLeaders() *Leaders { return &Leaders{byNode: map[int32]map[wal.GroupID]struct{}{}} }
 
 // Of returns the leadership of a group. It is never nil, even for a nil table: an unknown group has no
 // leader.
@@ -105,12 +108,32 @@ func (l *Leaders) Learn(group wal.GroupID, next *Leadership, from int32) (before
 	if _, known := l.groups.Swap(group, next); !known {
 		l.sorted.changed()
 	}
+	if next.Node != before.Node {
+		delete(l.byNode[before.Node], group)
+		l.index(group, next.Node)
+	}
 	return before, true
+}
+
+func (l *Leaders) index(group wal.GroupID, node int32) {
+	if node == NoLeader {
+		return
+	}
+	if l.byNode[node] == nil {
+		l.byNode[node] = map[wal.GroupID]struct{}{}
+	}
+	l.byNode[node][group] = struct{}{}
+}
+
+// LedBy returns the groups that a node leads, in the order of their ids. Only the replica manager calls it.
+func (l *Leaders) LedBy(node int32) []wal.GroupID {
+	return slices.Sorted(maps.Keys(l.byNode[node]))
 }
 
 // Forget removes a group whose partition is gone. Only the manager calls it.
 func (l *Leaders) Forget(group wal.GroupID) {
-	if _, known := l.groups.LoadAndDelete(group); known {
+	if before, known := l.groups.LoadAndDelete(group); known {
+		delete(l.byNode[before.(*Leadership).Node], group)
 		l.sorted.changed()
 	}
 }

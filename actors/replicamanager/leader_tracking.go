@@ -15,6 +15,13 @@ import (
 // fails, thousands of groups elect leaders within a few milliseconds.
 const announceAfter = 2 * time.Millisecond
 
+// While a topic has at least manyLeaderless partitions without a leader, many more changes are about to follow,
+// and they are batched for announceManyAfter. Each announcement wakes every node of the cluster.
+const (
+	manyLeaderless    = 100
+	announceManyAfter = 20 * time.Millisecond
+)
+
 // Bounds of the backoff after which the other nodes are asked for the leaders of leaderless partitions.
 const (
 	refreshMin = 250 * time.Millisecond
@@ -151,9 +158,17 @@ func (a *Actor) learn(c *kit.Context, id wal.GroupID, next *partition.Leadership
 		return
 	}
 	if len(a.unannounced) == 0 {
-		c.After(announceAfter, announce{})
+		c.After(a.announceDelay(id), announce{})
 	}
 	a.unannounced[id] = struct{}{}
+}
+
+// announceDelay returns how long a batch that begins with a change of this group stays open.
+func (a *Actor) announceDelay(id wal.GroupID) time.Duration {
+	if one := a.tracked[id]; one != nil && a.leaderWaiters.unready[one.topic] >= manyLeaderless {
+		return announceManyAfter
+	}
+	return announceAfter
 }
 
 // tellMoved publishes the current leader of a partition.
@@ -225,12 +240,11 @@ func (a *Actor) onDown(c *kit.Context, m link.Down) {
 // sendFullSync sends a node the list of all partitions that this node leads.
 func (a *Actor) sendFullSync(node int32) {
 	var changes []leadershipChange
-	a.options.Leaders.Each(func(id wal.GroupID, l *partition.Leadership) bool {
-		if change, tell := changeOf(id, l, a.options.NodeID); tell && change.leads {
+	for _, id := range a.options.Leaders.LedBy(a.options.NodeID) {
+		if change, tell := changeOf(id, a.options.Leaders.Of(id), a.options.NodeID); tell && change.leads {
 			changes = append(changes, change)
 		}
-		return true
-	})
+	}
 	for _, body := range encodeAll(changes, true) {
 		a.options.Peers.Link(node).Tell(link.Notice{Service: link.ServiceLeaders, Body: body})
 	}
@@ -275,12 +289,9 @@ func (a *Actor) onRefreshLeaders(c *kit.Context) {
 // recountLed updates the readiness of the partitions that a node leads, after its link went down or came
 // up.
 func (a *Actor) recountLed(c *kit.Context, node int32) {
-	a.options.Leaders.Each(func(id wal.GroupID, l *partition.Leadership) bool {
-		if l.Node == node {
-			a.recount(c, id, l)
-		}
-		return true
-	})
+	for _, id := range a.options.Leaders.LedBy(node) {
+		a.recount(c, id, a.options.Leaders.Of(id))
+	}
 }
 
 // onNoticed applies an announcement from another node. At the end of a full sync, the sender no longer
@@ -312,10 +323,10 @@ func (a *Actor) onNoticed(c *kit.Context, m link.Noticed) {
 }
 
 func (a *Actor) dropUnmentioned(c *kit.Context, node int32, mentioned map[wal.GroupID]struct{}) {
-	a.options.Leaders.Each(func(id wal.GroupID, l *partition.Leadership) bool {
-		if _, told := mentioned[id]; l.Node == node && !told {
-			a.learn(c, id, &partition.Leadership{Node: partition.NoLeader, Epoch: l.Epoch}, node)
+	for _, id := range a.options.Leaders.LedBy(node) {
+		if _, told := mentioned[id]; !told {
+			epoch := a.options.Leaders.Of(id).Epoch
+			a.learn(c, id, &partition.Leadership{Node: partition.NoLeader, Epoch: epoch}, node)
 		}
-		return true
-	})
+	}
 }

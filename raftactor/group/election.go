@@ -252,7 +252,7 @@ func (c *Core) maybeCampaign() {
 		return
 	}
 	if !e.scheduled {
-		e.scheduled, e.campaignIn = true, c.campaignRank()*campaignTicks
+		e.scheduled, e.campaignIn = true, c.campaignDelay()
 	}
 	if e.campaignIn > 0 || c.mayBeElected() {
 		return
@@ -260,6 +260,17 @@ func (c *Core) maybeCampaign() {
 	e.campaignIn, e.holdOff, e.votedFor = campaignTicks*(1+c.campaignRank()), campaignTicks, 0
 	c.Campaign()
 	c.drainReady()
+}
+
+// campaignDelay returns the ticks before the first campaign of a replica that knows no leader. In a new group
+// the preferred replica gets more time: its node may have thousands of replicas to start, and a leadership that
+// another replica wins has to be transferred afterwards. The failure of a node ends the wait.
+func (c *Core) campaignDelay() int {
+	ticks, preferred := c.campaignRank()*campaignTicks, c.want.Preferred
+	if c.term == bootstrapTerm && preferred != c.replica && c.members.votes(preferred) && c.eligible(preferred) {
+		return ticks + electionTicks/2
+	}
+	return ticks
 }
 
 // noteVoteRejection records m if it rejects this replica's candidacy.

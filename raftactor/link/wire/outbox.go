@@ -2,6 +2,7 @@ package wire
 
 import (
 	"context"
+	"runtime"
 	"sync"
 	"time"
 
@@ -172,6 +173,9 @@ func (o *Outbox) Send(ctx context.Context, stream Sender, beat Beat, sent func(b
 			continue
 		case <-o.wake:
 		}
+		// The scheduler runs a woken goroutine next. Without a yield, each of a thousand runnable groups would
+		// get a frame and a system call of its own.
+		runtime.Gosched()
 		items := o.take(reusable)
 		for rest := items; len(rest) > 0; {
 			select {
