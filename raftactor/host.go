@@ -85,6 +85,7 @@ type host struct {
 	subscribers        []kit.Address
 	sending            throttle.Throttle   // for outgoing snapshots
 	receiving          throttle.Throttle   // for incoming snapshots
+	moving             throttle.Throttle   // for outgoing snapshots of the reconciler's moves
 	dataLost           *DataLost           // the first replica that has lost data, or nil
 	controlledShutdown *controlledShutdown // nil until the first Resign
 

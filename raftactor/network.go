@@ -31,6 +31,18 @@ type Network struct {
 	// Limit returns the replication throttle for a group's outgoing (sends) or incoming snapshots. Nil means
 	// no throttling. It is called on any goroutine.
 	Limit func(group wal.GroupID, sends bool) throttle.Limit
+	// MoveLimit returns the limit of the reconciler's moves for a group's snapshots to a node, which may be this
+	// one. It may be nil, and is called on any goroutine.
+	MoveLimit func(group wal.GroupID, to int32) throttle.MoveLimit
+}
+
+// moves reports whether the snapshots of a group to a node belong to a throttled move.
+func (n *Network) moves(group wal.GroupID, to int32) bool {
+	if n.MoveLimit == nil {
+		return false
+	}
+	_, throttled := n.MoveLimit(group, to)()
+	return throttled
 }
 
 // throttles reports whether the snapshot transfers of a group are throttled.
@@ -85,6 +97,7 @@ func (h *host) serve(c *kit.Context) {
 	config.Events, config.Deliver, config.CatchUp = c.Self(), h.route(c.Self()), h.openSnapshot
 	config.OpenSnapshot = h.requestSnapshot
 	config.Throttled = func(group wal.GroupID) bool { return h.config.Network.throttles(group, true) }
+	config.Moves = h.config.Network.moves
 	c.Spawn(server.Name, server.Spec(config))
 }
 
@@ -317,7 +330,8 @@ func (h *host) leaving(node int32) bool {
 
 // enter adds a snapshot transfer to the throttled or the unthrottled admission queue.
 func (h *host) enter(m catchup.Enter) {
-	if h.config.Network.throttles(m.Group, false) {
+	n, u := h.config.Network, h.units[m.Group]
+	if n.throttles(m.Group, false) || u != nil && n.moves(m.Group, h.config.NodeOf(u.spec.Replica)) {
 		h.network.throttledFetches.Enter(m.Who)
 		return
 	}

@@ -29,7 +29,7 @@ func (h *host) route(self kit.Address) func(int32, wal.GroupID, []*raftpb.Messag
 // openSnapshot is the sending side of a snapshot transfer. It asks the group's applier for a snapshot source,
 // and blocks the goroutine of the peer's request until the applier responds.
 func (h *host) openSnapshot(
-	ctx context.Context, _ int32, id wal.GroupID, have []byte,
+	ctx context.Context, to int32, id wal.GroupID, have []byte,
 ) (applier.SnapshotSource, error) {
 	answers := make(chan applier.SnapshotOpened, 1)
 	h.requestSnapshot(id, have, kit.AddressFor("share", func(message any) {
@@ -40,17 +40,20 @@ func (h *host) openSnapshot(
 		if m.Err != nil {
 			return nil, m.Err
 		}
-		return h.throttled(ctx, id, catchup.WithHeader(m)), nil
+		return h.throttled(ctx, id, to, catchup.WithHeader(m)), nil
 	case <-ctx.Done():
 		go closeLate(answers)
 		return nil, ctx.Err()
 	}
 }
 
-// throttled applies the replication throttle, if there is one, to an outgoing snapshot.
+// throttled applies the replication throttles, if there are any, to an outgoing snapshot.
 func (h *host) throttled(
-	ctx context.Context, id wal.GroupID, source applier.SnapshotSource,
+	ctx context.Context, id wal.GroupID, to int32, source applier.SnapshotSource,
 ) applier.SnapshotSource {
+	if limit := h.config.Network.MoveLimit; limit != nil {
+		source = h.moving.SlowMove(ctx, source, limit(id, to))
+	}
 	if h.config.Network.Limit == nil {
 		return source
 	}

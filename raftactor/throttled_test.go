@@ -32,3 +32,19 @@ func TestThrottledFetchesHaveALineOfTheirOwn(t *testing.T) {
 		t.Errorf("admitted %q when the first was over", admitted)
 	}
 }
+
+func TestRestartedFollowerDoesNotWaitForMoves(t *testing.T) {
+	const node, moved, restarted = 3, 5, 6
+	h := newHost(Config{Network: &Network{MoveLimit: func(group wal.GroupID, to int32) throttle.MoveLimit {
+		return func() (throttle.Move, bool) { return throttle.Move{}, group == moved && to == node }
+	}}})
+	h.network.fetches, h.network.throttledFetches = catchup.NewAdmissionQueue(1), catchup.NewAdmissionQueue(1)
+	admitted := map[wal.GroupID]int{}
+	for _, id := range []wal.GroupID{moved, moved, restarted} {
+		h.units[id] = &unit{spec: Spec{Replica: node << 32}}
+		h.enter(catchup.Enter{Who: kit.AddressFor("fetch", func(any) { admitted[id]++ }), Group: id})
+	}
+	if admitted[moved] != 1 || admitted[restarted] != 1 {
+		t.Errorf("admitted transfers by group: got %v, want one of each", admitted)
+	}
+}

@@ -91,9 +91,10 @@ func (a *Actor) network(c *kit.Context) *raftactor.Network {
 		address = a.raft.String() // the port that peers know
 	}
 	admission := a.peerAdmission(c)
+	throttle := a.newReplicationThrottle()
 	return &raftactor.Network{
 		Peers: a.cluster.peers, Nodes: a.cluster.nodes, Fetches: int(settings.Limits.Catchups),
-		Limit: a.replicationThrottle(),
+		Limit: throttle.configured, MoveLimit: throttle.move,
 		Server: server.Config{
 			Listen: a.options.listen(), Address: address, Self: a.cluster.self, TLS: a.cluster.tls,
 			Transport: a.options.Transport, Log: a.options.Log,

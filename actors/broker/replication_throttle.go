@@ -2,51 +2,77 @@ package broker
 
 import (
 	"math"
+	"slices"
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	kafka "github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/raftactor/throttle"
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-// replicationThrottle returns a function that gives the leader or follower replication throttle of a Raft
-// group (KIP-73). It reads the topic and broker configs that kafka-reassign-partitions --throttle sets. The
-// moves of the reconciler are limited by reconciler.move_rate.
-func (a *Actor) replicationThrottle() func(group wal.GroupID, sends bool) throttle.Limit {
-	node, current, configs := a.options.Config.NodeID, a.current, a.configs()
-	moveRate := int64(a.options.Config.Reconciler.MoveRate)
-	return func(group wal.GroupID, sends bool) throttle.Limit {
-		rate, replicas := kafka.FollowerThrottle, kafka.FollowerThrottled
-		if sends {
-			rate, replicas = kafka.LeaderThrottle, kafka.LeaderThrottled
-		}
-		var id image.TopicID
-		var index int32
-		return func() (perSecond int64, throttled bool) {
-			perSecond = configs().BrokerInt(rate)
-			i := current.Image()
-			if id.IsZero() {
-				id, index = partitionOf(i, group)
-			}
-			topic := i.TopicByID(id)
-			if perSecond != math.MaxInt64 && topic != nil && kafka.Throttled(topic, replicas, index, node) {
-				return perSecond, true
-			}
-			p, _ := topic.Partition(index)
-			return moveRate, moveRate > 0 && p.Reason != image.ByHand
-		}
+// replicationThrottle decides how fast the snapshot transfers of this node may be. Any goroutine may use it.
+type replicationThrottle struct {
+	node      int32
+	moveRate  int64 // reconciler.move_rate; not positive if it is unlimited
+	slots     int64 // the throttled transfers that a node receives at a time
+	image     func() *image.Image
+	brokerInt func(name string) int64
+	table     *partition.Table
+	index     throttleIndex
+}
+
+func (a *Actor) newReplicationThrottle() *replicationThrottle {
+	settings, configs := a.options.Config, a.configs()
+	return &replicationThrottle{
+		node: settings.NodeID, moveRate: int64(settings.Reconciler.MoveRate),
+		slots: int64(settings.Limits.Catchups), image: a.current.Image, table: a.table,
+		brokerInt: func(name string) int64 { return configs().BrokerInt(name) },
 	}
 }
 
-// partitionOf returns the partition of a Raft group, or the zero topic id for the metadata log. It scans all
-// partitions, which a transfer needs only once.
-func partitionOf(i *image.Image, group wal.GroupID) (topic image.TopicID, index int32) {
-	for one := range i.Topics() {
-		for _, p := range one.Partitions {
-			if p.Group == group {
-				return one.ID, p.Index
-			}
-		}
+// configured returns the leader or follower replication throttle of a Raft group (KIP-73). It reads the topic
+// and broker configs that kafka-reassign-partitions --throttle sets.
+func (t *replicationThrottle) configured(group wal.GroupID, sends bool) throttle.Limit {
+	rate, replicas := kafka.FollowerThrottle, kafka.FollowerThrottled
+	if sends {
+		rate, replicas = kafka.LeaderThrottle, kafka.LeaderThrottled
 	}
-	return image.TopicID{}, 0
+	return func() (perSecond int64, throttled bool) {
+		if perSecond = t.brokerInt(rate); perSecond == math.MaxInt64 {
+			return 0, false
+		}
+		p, found := t.index.current(t.image).partitions[group]
+		return perSecond, found && kafka.Throttled(p.topic, replicas, p.Index, t.node)
+	}
+}
+
+// move returns the limit of a transfer to a node. It applies only to a replica that the reconciler adds, so an
+// existing follower of a moving partition catches up at full speed. A leader throttle replaces it.
+func (t *replicationThrottle) move(group wal.GroupID, to int32) throttle.MoveLimit {
+	configured := t.configured(group, true)
+	return func() (throttle.Move, bool) {
+		if _, replaced := configured(); replaced && to != t.node || t.moveRate <= 0 {
+			return throttle.Move{}, false
+		}
+		index := t.index.current(t.image)
+		p, found := index.partitions[group]
+		if !found {
+			return throttle.Move{}, false
+		}
+		at := slices.IndexFunc(p.moved(), func(r image.ReplicaID) bool { return r.Broker() == to })
+		if at < 0 {
+			return throttle.Move{}, false
+		}
+		growth := index.growth[movedReplica{group, p.moved()[at]}]
+		return throttle.Move{
+			PerSecond: t.moveRate, Incoming: max(min(index.incoming[to], t.slots), 1),
+			Exempt: func(bytes int64) int64 {
+				if replica := t.table.LookupID(p.topic.ID, p.Index); replica != nil {
+					return growth.Exempt(replica.Appended(), bytes)
+				}
+				return 0
+			},
+		}, true
+	}
 }

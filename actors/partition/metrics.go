@@ -79,8 +79,11 @@ func (r *Replica) counters() *counts {
 	return found
 }
 
-// received counts appended batches. Only the leader counts, since the followers append the same batches.
+// received counts appended batches. They are traffic only on the leader, since the followers append the same.
 func (r *Replica) received(batches []batch.Batch) {
+	for _, one := range batches {
+		r.appended.Add(int64(len(one)))
+	}
 	if !r.Leadership().Ready {
 		return
 	}
@@ -112,6 +115,9 @@ func (r *Replica) Sent(region partitionlog.Region, from protocol.Offset) {
 		to.recordsOut.Add(int64(next - from))
 	}
 }
+
+// Appended returns the bytes that this replica has applied from the Raft log since it started.
+func (r *Replica) Appended() int64 { return r.appended.Load() }
 
 // Served returns the bytes that clients have written to this replica and read from it since it started.
 func (r *Replica) Served() int64 { return r.served.Load() }

@@ -43,9 +43,10 @@ type Replica struct {
 
 	transactions transactions
 
-	traffic atomic.Pointer[Traffic] // the node's counters; nil until the replica is in the table
-	counts  atomic.Pointer[counts]  // this replica's counters; nil before its first record
-	served  atomic.Int64
+	traffic  atomic.Pointer[Traffic] // the node's counters; nil until the replica is in the table
+	counts   atomic.Pointer[counts]  // this replica's counters; nil before its first record
+	served   atomic.Int64
+	appended atomic.Int64
 }
 
 // NewReplica returns the handle of a replica whose log is not open yet. The caller sets the other fields

@@ -25,14 +25,12 @@ const stepsPerSecond = 10
 func (t *Throttle) Slow(
 	ctx context.Context, source applier.SnapshotSource, limit Limit,
 ) applier.SnapshotSource {
-	return &throttledSource{SnapshotSource: source, ctx: ctx, throttle: t, limit: limit}
+	return &throttledSource{source, func(bytes int64) error { return t.wait(ctx, bytes, limit) }}
 }
 
 type throttledSource struct {
 	applier.SnapshotSource
-	ctx      context.Context
-	throttle *Throttle
-	limit    Limit
+	wait func(bytes int64) error
 }
 
 // Next implements applier.SnapshotSource.
@@ -41,7 +39,7 @@ func (s *throttledSource) Next() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := s.throttle.wait(s.ctx, int64(len(chunk)), s.limit); err != nil {
+	if err := s.wait(int64(len(chunk))); err != nil {
 		return nil, err
 	}
 	return chunk, nil
@@ -59,15 +57,22 @@ func (t *Throttle) wait(ctx context.Context, bytes int64, limit Limit) error {
 			pause = t.take(step, perSecond)
 			bytes -= step
 		}
-		timer := time.NewTimer(pause)
-		select {
-		case <-timer.C:
-		case <-ctx.Done():
-			timer.Stop()
-			return context.Cause(ctx)
+		if err := sleep(ctx, pause); err != nil {
+			return err
 		}
 	}
 	return nil
+}
+
+func sleep(ctx context.Context, pause time.Duration) error {
+	timer := time.NewTimer(pause)
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+		return nil
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
 }
 
 // take reserves the time that bytes need after everything reserved before, and returns when that is over.
@@ -78,6 +83,6 @@ func (t *Throttle) take(bytes, perSecond int64) time.Duration {
 	if t.free.Before(now) {
 		t.free = now
 	}
-	t.free = t.free.Add(time.Duration(float64(bytes) / float64(perSecond) * float64(time.Second)))
+	t.free = t.free.Add(timeFor(bytes, perSecond))
 	return t.free.Sub(now)
 }

@@ -163,3 +163,47 @@ func awaitReplicas(c *lab.Cluster, partition int32, replicas ...int32) {
 		return nil
 	})
 }
+
+// TestMovesOfTheReconcilerAreThrottled drains a node at a rate at which its replica takes an hour. The move
+// occupies no slot of other transfers, and it completes when producers write more than it has left to copy.
+func TestMovesOfTheReconcilerAreThrottled(t *testing.T) {
+	parallel(t)
+	const drained, free, records, bytes = 0, 1, 8, 512 << 10
+	c := newCluster(t, lab.Options{Nodes: 4, Warnings: []string{linkLost, controllerLost, removed, refused},
+		Env: []string{
+			"CHRONIK_RECONCILER_MOVE_RATE=1KiB", "CHRONIK_RECONCILER_AUTOMATIC_MOVES=off", "CHRONIK_LIMITS_CATCHUPS=1",
+		}})
+	c.StartAll()
+	awaitBrokers(c, 4)
+	c.CreateAssigned(topic, [][]int32{{1}, {1}})
+	client := c.Client(c.Node(1), kgo.DefaultProduceTopic(topic), kgo.RecordPartitioner(kgo.ManualPartitioner()),
+		kgo.ProducerBatchCompression(kgo.NoCompression()))
+	fillAndMove := func(partition int32, to ...int32) {
+		writeBytes(t, client, partition, records, bytes)
+		if err := c.Reassign(client, topic, map[int32][]int32{partition: to}); err != nil {
+			t.Fatal(err)
+		}
+		awaitReplicas(c, partition, to...)
+	}
+	fillAndMove(drained, 1, 2, 4)
+	c.Until(lab.Patience, "the drain begins", func(context.Context) error {
+		out, err := c.Node(1).Command("cluster", "remove-node", "4", "--within", "1s")
+		if !slices.Contains(reassigning(c, client)[topic], drained) {
+			return fmt.Errorf("nothing moves: %v\n%s", err, out)
+		}
+		return nil
+	})
+	fillAndMove(free, 1, 2, 3)
+	if sizes, err := c.Node(3).Sizes(t.Context(), topic); err != nil || sizes[drained] > bytes {
+		t.Fatalf("the throttled replica has %d bytes already: %v", sizes[drained], err)
+	}
+	c.Until(lab.Patience, "the move completes", func(ctx context.Context) error {
+		writeBytes(t, client, drained, 1, bytes)
+		lab.Pass(ctx, 100*time.Millisecond)
+		if under := reassigning(c, client)[topic]; len(under) > 0 {
+			return fmt.Errorf("the partitions %d are moving", under)
+		}
+		return nil
+	})
+	awaitReplicas(c, drained, 1, 2, 3)
+}

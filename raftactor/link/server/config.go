@@ -73,4 +73,6 @@ type Config struct {
 	// Throttled reports whether a group's snapshot transfers are throttled; it may be nil. Throttled
 	// transfers have CatchUps slots of their own, or they would block the others for hours.
 	Throttled func(group wal.GroupID) bool
+	// Moves is like Throttled for the transfers to one node.
+	Moves func(group wal.GroupID, to int32) bool
 }

@@ -30,7 +30,8 @@ func (h *handler) CatchUp(stream grpc.ServerStream) error {
 		return decline(stream, errors.New("this node has nothing to copy from"))
 	}
 	slots := h.catchUps
-	if h.config.Throttled != nil && h.config.Throttled(item.Group) {
+	if h.config.Throttled != nil && h.config.Throttled(item.Group) ||
+		h.config.Moves != nil && h.config.Moves(item.Group, item.Hello.Node) {
 		slots = h.throttled
 	}
 	select {
