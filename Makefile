@@ -4,7 +4,8 @@ SHELL       := bash
 .DEFAULT_GOAL := help
 MAKEFLAGS   += --no-print-directory
 .PHONY: help build run test test-changed lint unit race faults processes seeds report fuzz interop imports console \
-        answers-record bench bench-peers bench-publish bench-embedded lint-bench bench-short measure sim soak dist packages
+        answers-record bench bench-peers bench-publish bench-embedded lint-bench bench-short measure sim soak dist packages \
+        bench-cluster
 
 # Everything but `make race` is built in this one configuration, so Go compiles each package once. With -trimpath,
 # all checkouts share the build cache.
@@ -122,6 +123,9 @@ bench-publish: ## measure for docs/performance.md and the README, and rewrite th
 
 bench-peers: ## measure beside Apache Kafka and NATS JetStream; needs Java, Maven and an hour
 	go run ./tests/bench/peers $(BENCH_PEERS)
+
+bench-cluster: ## measure a fourth node, the loss of a rack and 10,000 partitions with real processes; four minutes
+	go test -vet=off -run '^$$' -bench 'AddNode|RackLoss|ManyPartitions' -benchtime 1x ./tests/cluster $(BENCH)
 
 lint-bench: ## lint the embedded benchmark, which is a module of its own and needs NATS
 	@GOGC=400 $(RUNNER) stage lint-bench bash -euc 'staticcheck=$$(go tool -n staticcheck); \

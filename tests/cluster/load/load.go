@@ -17,6 +17,9 @@ import (
 type Options struct {
 	Topic      string
 	Partitions int32
+	// Cycle lists the partitions that get a record in turn; one that is listed twice gets twice the traffic.
+	// If it is nil, each partition is listed once.
+	Cycle []int32
 	// Seeds are the addresses of nodes; there is a producer for each, which knows no other.
 	Seeds []string
 	// Impatient makes the options of a client for a seed.
@@ -61,6 +64,9 @@ func Start(options Options) (*Load, error) {
 	ctx, cancel := context.WithCancel(context.Background())
 	l := &Load{
 		options: options, ledger: newLedger(options.Partitions), cancel: cancel, sent: make(chan struct{}),
+	}
+	if options.Cycle == nil {
+		l.options.Cycle = l.Partitions()
 	}
 	for i, seed := range options.Seeds {
 		p := &producer{
@@ -115,7 +121,7 @@ func (p *producer) run(ctx context.Context) {
 				return
 			}
 			due := time.Duration(float64(sent) / rate * float64(time.Second))
-			p.send(int32(sent)%p.load.options.Partitions, due)
+			p.send(p.load.options.Cycle[sent%len(p.load.options.Cycle)], due)
 		}
 		select {
 		case p.load.sent <- struct{}{}:
