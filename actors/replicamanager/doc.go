@@ -38,7 +38,7 @@
 // them.
 //
 // Images lag and reports are delayed. Four rules keep that from deleting a voter, and
-// reassignment_model_test.go shows that each is needed:
+// reassignment_model_test.go shows that each is needed (its flag -model-faults enlarges the search):
 //
 //   - The controller accepts a completion only for the current assignment epoch (image.Partition.Epoch).
 //   - The manager reports only when the group has the target of that epoch. The group ignores older ones.
