@@ -113,7 +113,7 @@ func (f *tomlFile) leaf(key string, node *unstable.Node) {
 		return
 	}
 	value := node.Value()
-	if !fits(s.Kind, value.Kind) {
+	if !fits(s.Kind, value.Kind) && !(s.isSwitch && value.Kind == unstable.Bool) {
 		given := strings.ToLower(value.Kind.String())
 		f.problems.add(f.origin(node), key, fmt.Sprintf("takes a %s, not a TOML %s", s.Kind, given))
 		return

@@ -8,7 +8,7 @@ import (
 // Reconciler is the table [reconciler]: the settings of repair and balancing. MoveRate applies to each node,
 // and the other fields to the node that is the controller.
 type Reconciler struct {
-	AutomaticMoves string        `toml:"automatic_moves" help:"on or off: whether replicas move without a command, for repair, racks, disks and balance; if it is not set, the command cluster automatic-moves decides, and before that they are on in a new cluster and off in an upgraded one"`
+	AutomaticMoves string        `toml:"automatic_moves" is:"switch" help:"on or off: whether replicas move without a command, for repair, racks, disks and balance; if it is not set, the command cluster automatic-moves decides, and before that they are on in a new cluster and off in an upgraded one"`
 	RepairAfter    time.Duration `toml:"repair_after" default:"15m" help:"how long a node has to be unreachable before its replicas and its metadata vote are replaced"`
 	DiskPercent    int32         `toml:"disk_percent" default:"80" help:"how full a disk may be, in percent, before replicas move to nodes with room"`
 	MovesPerNode   int32         `toml:"moves_per_node" default:"16" help:"maximum number of moves that a node sends or receives at a time; balancing uses half of them"`

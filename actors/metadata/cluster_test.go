@@ -404,26 +404,24 @@ func TestConfirmedChangesSurviveWhoeverFails(t *testing.T) {
 	}
 }
 
-func TestPlansAreCarriedOutThroughAnyNode(t *testing.T) {
+func TestIntentsAreStoredThroughAnyNode(t *testing.T) {
 	inCluster(t, seedOf(t), three, func(w *cluster) {
 		w.formThree()
-		for n := range 5 {
-			if _, err := w.nodes[1].do(controller.CreateTopic{
-				Name: fmt.Sprint("t", n), Partitions: 4, ReplicationFactor: 2}); err != nil {
-				t.Fatal(err)
-			}
-		}
+		drain := controller.Drain{Broker: 3, FewerReplicas: true, ForceAfter: time.Minute}
 		for _, id := range three {
-			event, err := w.nodes[id].do(controller.Drain{Broker: 3})
-			planned, is := event.(image.ReassignmentsPlanned)
-			if err != nil || !is || id == 1 && planned.Partitions == 0 || id > 1 && planned.Partitions != 0 {
-				t.Fatalf("node %d: got %+v, %v", id, event, err)
-			}
-		}
-		for topic := range w.nodes[2].current.Image().Topics() {
-			for _, p := range topic.Partitions {
-				if slices.Contains(image.BrokersOf(p.Target()), 3) {
-					t.Errorf("%s-%d shall still be on %v", topic.Name, p.Index, p.Target())
+			for _, step := range []struct {
+				request any
+				want    image.Lifecycle
+			}{
+				{controller.SetMaintenance{Broker: 3, On: true}, image.Lifecycle{State: image.Maintenance}},
+				{drain, drain.Lifecycle()},
+				{drain, drain.Lifecycle()},
+				{controller.SetMaintenance{Broker: 3}, drain.Lifecycle()},
+				{controller.CancelDrain{Broker: 3}, image.Lifecycle{}},
+			} {
+				_, err := w.nodes[id].do(step.request)
+				if got := w.nodes[id].current.Image().Broker(3).Lifecycle; err != nil || got != step.want {
+					t.Fatalf("node %d, %#v: got %+v, %v", id, step.request, got, err)
 				}
 			}
 		}
@@ -446,12 +444,15 @@ func TestLostNodeIsGivenUpThroughAnyNode(t *testing.T) {
 			}
 			w.crash(lost)
 			w.advance(3 * time.Second)
-			event, err := via.do(controller.Drain{Broker: lost, FewerReplicas: true})
-			planned, is := event.(image.ReassignmentsPlanned)
-			if err != nil || !is || planned.Partitions != 1 || len(planned.Refounded) > 0 {
-				t.Fatalf("got %+v, %v, want the one partition that the node had moved, and nothing given up", event, err)
+			for _, p := range via.current.Image().Topic("a").Partitions {
+				if _, held := p.ReplicaOn(lost); held {
+					move := controller.ReassignPartition{Topic: "a", Partition: p.Index, Brokers: []int32{lost%3 + 1}}
+					if _, err := via.do(move); err != nil {
+						t.Fatal(err)
+					}
+				}
 			}
-			event, err = via.do(forceReconfigure(via.current.Image(), "a", lost))
+			event, err := via.do(forceReconfigure(via.current.Image(), "a", lost))
 			moved, is := event.(image.PartitionsReassigned)
 			if err != nil || !is || len(moved.Refounded) != 1 || len(moved.Refounded[0].Kept) > 0 {
 				t.Fatalf("got %+v, %v, want another group that begins with nothing", event, err)

@@ -114,7 +114,8 @@ func (a *Actor) Receive(c *kit.Context) {
 	}
 }
 
-// onImageChanged also subscribes to the links, because a restart of the Raft host restarts the metadata actor.
+// onImageChanged also subscribes to the links, because a restart of the Raft host restarts the metadata
+// actor.
 func (a *Actor) onImageChanged(c *kit.Context, m metadata.ImageChanged) {
 	if m.First {
 		a.options.Raft.Tell(raftactor.Subscribe{Who: c.Self()})

@@ -13,8 +13,8 @@ import (
 )
 
 // While a broker runs an older version, the image cannot store a drain. Nodes must be removable even then,
-// since an upgrade may replace the machines or lose one. So the reconciler keeps such a drain in memory for as
-// long as the request is repeated.
+// since an upgrade may replace the machines or lose one. So the reconciler keeps such a drain in memory for
+// as long as the request is repeated.
 //
 // If the controller itself has an older version, it moves the replicas whenever it gets the request. The
 // reconciler of the node that was asked stands in for the remaining steps.

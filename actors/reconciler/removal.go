@@ -48,7 +48,8 @@ func (a *Actor) advanceRemovals(c *kit.Context, in placement.Input, plan placeme
 	now := c.Now()
 	maps.DeleteFunc(a.removals, func(id int32, r *removal) bool {
 		broker := in.Image.Broker(id)
-		return now.Sub(r.active) > keepRecoveries || broker != nil && lifecycleOf(in, broker).State != image.Draining
+		return now.Sub(r.active) > keepRecoveries ||
+			broker != nil && lifecycleOf(in, broker).State != image.Draining
 	})
 	for _, broker := range in.Image.Brokers() {
 		lifecycle := lifecycleOf(in, broker)

@@ -43,6 +43,10 @@ func requests() []any {
 		controller.AssignWitnesses{ID: id, Avoid: 3, Left: []controller.LeftWitnesses{
 			{Partition: 2, Replicas: []image.ReplicaID{1<<63 | 3<<32}},
 			{Partition: 3, Replicas: []image.ReplicaID{1<<63 | 3<<32}, Failed: true}}},
+		controller.CancelDrain{Broker: 0},
+		controller.SetMaintenance{Broker: 2, On: true},
+		controller.SetAutomaticMoves{},
+		controller.Rebalance{KeepManual: true},
 		controller.Drain{Broker: 3, FewerReplicas: true},
 		controller.Rebalance{},
 		controller.UpdateFeatures{ValidateOnly: true, Updates: []features.Update{
@@ -122,6 +126,7 @@ func TestEventsTravel(t *testing.T) {
 		events = append(events, w.do(request))
 	}
 	events = append(events, w.complete("b", 0), w.do(controller.DeleteTopic{ID: w.tail.Topic("a").ID}),
+		image.PlacementAltered{},
 		image.ReassignmentsPlanned{Partitions: 4}, image.FeaturesUpdated{Levels: map[string]int32{"f": 2, "g": 0}},
 		image.MembersAltered{Add: aliceInOps}, image.ClusterFormed{ClusterID: "c"}, nil)
 	w.upgraded(1, 2, 3, 4)
@@ -174,14 +179,14 @@ func FuzzQuestion(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if controller.IsPlan(request) {
-			_, _ = w.planner.Moves(w.tail, request) // a refusal is fine
+		if controller.IsPlan(w.tail, request) {
+			w.planner.Moves(w.tail, request)
 			return
 		}
 		if _, again := controller.EncodeRequest(request); !again {
 			t.Fatalf("%+v came and cannot be passed on", request)
 		}
-		_, _ = w.planner.Plan(w.tail, request) // so is this
+		_, _ = w.planner.Plan(w.tail, request) // a refusal is fine
 	})
 }
 

@@ -41,13 +41,7 @@ func (w *world) lose(dead ...int32) (refounded []image.Refounded) {
 	w.planner = w.planner.In(controller.Cluster{Alive: alive})
 	w.upgrade()
 	leaves, before := dead[len(dead)-1], w.tail // the groups have not heard of what follows
-	moves, err := w.planner.Moves(w.tail, controller.Drain{Broker: leaves, FewerReplicas: true})
-	if err != nil {
-		w.t.Fatal(err)
-	}
-	for _, move := range moves {
-		w.do(move)
-	}
+	w.drain(controller.Drain{Broker: leaves, FewerReplicas: true}, dead...)
 	for topic := range w.tail.Topics() {
 		request := controller.ForceReconfigure{ID: topic.ID, Version: w.tail.Version()}
 		for i, p := range topic.Partitions {

@@ -12,8 +12,8 @@ import (
 // The requests of this file carry out a placement.Plan. They are never forwarded, because the next controller
 // makes a plan of its own.
 
-// Moves are planned moves of partitions of one topic, at most one for each partition. A move is skipped if its
-// partition has changed since it was planned, and all are rejected if an intent has changed.
+// Moves are planned moves of partitions of one topic, at most one for each partition. A move is skipped if
+// its partition has changed since it was planned, and all are rejected if an intent has changed.
 type Moves struct {
 	ID               image.TopicID
 	PlacementVersion uint64 // of the image that the plan was made for
@@ -42,7 +42,8 @@ func recordFindings(tail *image.Image, r RecordFindings) (Plan, error) {
 	for _, broker := range tail.Brokers() {
 		next := broker.Lifecycle
 		if next.Failed = slices.Contains(r.Failed, broker.ID); next != broker.Lifecycle {
-			change.Nodes = append(change.Nodes, &metadatapb.NodeChange{Id: broker.ID, State: image.LifecycleProto(next)})
+			change.Nodes = append(change.Nodes,
+				&metadatapb.NodeChange{Id: broker.ID, State: image.LifecycleProto(next)})
 		}
 	}
 	return alterPlacement(tail, change)

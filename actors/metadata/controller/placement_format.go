@@ -46,8 +46,8 @@ func requirePlacement(i *image.Image, what string) error {
 	if i.Reads(image.PlacementFormat) {
 		return nil
 	}
-	return refuse(protocol.UnsupportedVersion,
-		"%s is possible as soon as all brokers of the cluster have joined and run this version or a newer one.", what)
+	return refuse(protocol.UnsupportedVersion, "%s is possible as soon as all brokers of the cluster "+
+		"have joined and run this version or a newer one.", what)
 }
 
 // Downgrade returns a request without the fields that the broker to which it is forwarded cannot decode. If

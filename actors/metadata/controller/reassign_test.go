@@ -11,8 +11,8 @@ import (
 
 	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/placement"
 	"github.com/chronik-go/chronik/protocol"
-	"github.com/chronik-go/chronik/storage/wal"
 )
 
 func reassign(topic string, partition int32, brokers ...int32) controller.ReassignPartition {
@@ -36,7 +36,9 @@ func (w *world) expect(topic string, index int32, want string) {
 func (w *world) complete(topic string, index int32) image.Event {
 	w.t.Helper()
 	at := w.tail.Topic(topic)
-	return w.do(controller.CompleteReassignment{ID: at.ID, Partition: index, Target: at.Partitions[index].Target()})
+	return w.do(controller.CompleteReassignment{
+		ID: at.ID, Partition: index, Target: at.Partitions[index].Target(), Epoch: at.Partitions[index].Epoch,
+	})
 }
 
 func onBrokers(name string, brokers ...int32) controller.CreateTopic {
@@ -266,20 +268,47 @@ func TestInitialVoterWithAnEmptyDiskGetsANewIncarnation(t *testing.T) {
 	}
 }
 
-// carryOut makes all moves of a plan and completes them.
+// plan runs the planner on brokers of which those in down have been unavailable for long.
+func (w *world) plan(drain controller.Drain, kind placement.Kind, down ...int32) (requests []controller.Moves) {
+	in := placement.Input{Image: w.tail, Nodes: map[int32]placement.Node{}, Settings: placement.Settings{MovesPerNode: 1000}}
+	for _, broker := range w.tail.Brokers() {
+		node := placement.Node{Available: !slices.Contains(down, broker.ID), For: time.Hour}
+		if broker.ID == drain.Broker {
+			node.Unstored = new(drain.Lifecycle())
+		}
+		in.Nodes[broker.ID] = node
+	}
+	moves := slices.DeleteFunc(placement.Reconcile(in).Moves, func(m placement.Move) bool { return m.Kind != kind || !m.Start })
+	for _, ofTopic := range placement.ByTopic(moves) {
+		requests = append(requests, controller.Moves{
+			ID: ofTopic[0].Topic.ID, PlacementVersion: w.tail.PlacementVersion(), Moves: ofTopic,
+		})
+	}
+	return requests
+}
+
+// drain starts the moves of a drain, as the reconciler would.
+func (w *world) drain(r controller.Drain, down ...int32) {
+	for _, moves := range w.plan(r, placement.Replicas, down...) {
+		w.do(controller.MoveReplicas(moves))
+	}
+}
+
+// carryOut makes all moves of a drain or a rebalance, and completes them.
 func (w *world) carryOut(request any) (moved int) {
 	w.t.Helper()
-	moves, err := w.planner.Moves(w.tail, request)
-	if err != nil {
-		w.t.Fatal(err)
+	if drain, is := request.(controller.Drain); is {
+		w.do(drain)
+		w.drain(drain)
+	} else {
+		for _, move := range w.planner.Moves(w.tail, request) {
+			w.do(move)
+			moved += len(move.Partitions)
+		}
 	}
-	for _, move := range moves {
-		topic := w.do(move).(image.PartitionsReassigned).Topic
-		for _, one := range move.Partitions {
-			if topic.Partitions[one.Partition].Reassigning() {
-				w.complete(topic.Name, one.Partition)
-			}
-			moved++
+	for topic := range w.tail.Topics() {
+		for _, p := range topic.Partitions {
+			w.complete(topic.Name, p.Index)
 		}
 	}
 	return moved
@@ -315,11 +344,14 @@ func share(t *testing.T, seed uint64) {
 	rng := rand.New(rand.NewPCG(seed, 1))
 	for range 20 {
 		n := int32(3 + rng.IntN(4))
-		w := newWorld(t, n, nil)
+		w := newWorld(t, 0, nil)
+		for id := range n {
+			w.do(controller.RegisterBroker{ID: id + 1})
+		}
 		for k := range 1 + rng.IntN(20) {
 			w.do(sized(fmt.Sprint("t", k), int32(1+rng.IntN(8)), int16(1+rng.IntN(3))))
 		}
-		w.do(controller.RegisterBroker{ID: n + 1, Directory: [16]byte{byte(n + 1)}, Rack: "rack-new"})
+		w.do(controller.RegisterBroker{ID: n + 1, Directory: [16]byte{byte(n + 1)}})
 		w.carryOut(controller.Rebalance{})
 		replicas, firsts := w.counts()
 		for id := int32(1); id <= n+1; id++ {
@@ -348,7 +380,7 @@ func TestDrainKeepsRacksApart(t *testing.T) {
 	}
 	w.carryOut(controller.Drain{Broker: 2})
 	for topic := range w.tail.Topics() {
-		if got := topic.Partitions[0].Brokers(); !slices.Equal(got, []int32{1, 4}) {
+		if got := slices.Sorted(slices.Values(topic.Partitions[0].Brokers())); !slices.Equal(got, []int32{1, 4}) {
 			t.Errorf("%s on %v, want 1 and 4: broker 3 is on the rack of 1", topic.Name, got)
 		}
 	}
@@ -368,7 +400,7 @@ func TestDrainSharesWhatTheBrokerLed(t *testing.T) {
 func TestDrainWithoutATaker(t *testing.T) {
 	w := newWorld(t, 2, nil)
 	w.do(onBrokers("a", 1, 2))
-	if _, err := w.planner.Moves(w.tail, controller.Drain{Broker: 2}); protocol.CodeOf(err) !=
+	if _, err := w.planner.Plan(w.tail, controller.Drain{Broker: 2}); protocol.CodeOf(err) !=
 		protocol.InvalidReplicationFactor {
 		t.Errorf("got %v", err)
 	}
@@ -376,75 +408,11 @@ func TestDrainWithoutATaker(t *testing.T) {
 	w.expect("a", 0, "[1] [] []")
 	w.do(onBrokers("b", 2))
 	w.planner = w.planner.In(controller.Cluster{Alive: func(id int32) bool { return id == 2 }})
-	if _, err := w.planner.Moves(w.tail, controller.Drain{Broker: 2, FewerReplicas: true}); err == nil {
+	if _, err := w.planner.Plan(w.tail, controller.Drain{Broker: 2, FewerReplicas: true}); err == nil {
 		t.Error("the last replica is gone")
 	}
-	if _, err := w.planner.Moves(w.tail, controller.Drain{Broker: 7}); protocol.CodeOf(err) !=
+	if _, err := w.planner.Plan(w.tail, controller.Drain{Broker: 7}); protocol.CodeOf(err) !=
 		protocol.BrokerIDNotRegistered {
 		t.Errorf("got %v", err)
-	}
-}
-
-// TestDrainDoesNotWaitForABrokerThatIsAway: what is to come there goes to another one, and the old replica can leave.
-func TestDrainDoesNotWaitForABrokerThatIsAway(t *testing.T) {
-	w := newWorld(t, 4, nil)
-	w.do(onBrokers("a", 1, 2))
-	w.do(reassign("a", 0, 3, 2))
-	w.planner = w.planner.In(controller.Cluster{Alive: func(id int32) bool { return id != 3 }})
-	move := func(r controller.Drain) {
-		t.Helper()
-		moves, err := w.planner.Moves(w.tail, r)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, one := range moves {
-			w.do(one)
-		}
-	}
-	move(controller.Drain{Broker: 1})
-	w.expect("a", 0, "[3 2 1] [3] [1]") // it may be starting again
-	move(controller.Drain{Broker: 2, Away: []int32{4}})
-	w.expect("a", 0, "[3 4 2 1] [3 4] [2 1]")
-	move(controller.Drain{Broker: 1, Away: []int32{3}})
-	w.expect("a", 0, "[2 4 3 1] [4] [3 1]")
-}
-
-// TestDrainDoesNotWaitForANewDiskThatIsAway: a replica that has always been there may have to copy everything anew.
-func TestDrainDoesNotWaitForANewDiskThatIsAway(t *testing.T) {
-	for _, one := range []struct {
-		learning []int32
-		want     string
-	}{
-		{nil, "[4 2 3 1] [4] [1]"}, // it has its data, and nobody waits for it
-		{[]int32{2, 4}, "[4 5 3 2 1] [4 5] [2 1]"},
-	} {
-		w := newWorld(t, 5, nil)
-		w.do(onBrokers("a", 1, 2, 3))
-		w.do(reassign("a", 0, 4, 2, 3))
-		w.planner = w.planner.In(controller.Cluster{
-			Alive:    func(id int32) bool { return id != 2 },
-			Learning: func(wal.GroupID) []int32 { return one.learning },
-		})
-		moves, err := w.planner.Moves(w.tail, controller.Drain{Broker: 1, Away: []int32{2}})
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, move := range moves {
-			w.do(move)
-		}
-		w.expect("a", 0, one.want)
-	}
-}
-
-func BenchmarkRebalance(b *testing.B) {
-	w := newWorld(b, 3, nil)
-	for n := range 100 {
-		w.do(sized(fmt.Sprint("t", n), 100, 3))
-	}
-	w.do(controller.RegisterBroker{ID: 4, Directory: [16]byte{4}})
-	for b.Loop() {
-		if _, err := w.planner.Moves(w.tail, controller.Rebalance{}); err != nil {
-			b.Fatal(err)
-		}
 	}
 }

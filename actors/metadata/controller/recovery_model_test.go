@@ -98,11 +98,13 @@ func (p *play) step() {
 		p.planRecovery(controller.NoBroker)
 	case 10:
 		if p.down[broker] {
-			if moves, err := p.planner.Moves(p.tail, controller.Drain{Broker: broker, FewerReplicas: true}); err == nil {
-				for _, move := range moves {
-					p.do(move)
+			var down []int32
+			for _, one := range p.tail.Brokers() {
+				if p.down[one.ID] {
+					down = append(down, one.ID)
 				}
 			}
+			p.drain(controller.Drain{Broker: broker, FewerReplicas: true}, down...)
 			p.planRecovery(broker)
 		}
 	case 11:

@@ -28,10 +28,7 @@ func TestReplicationIsRaised(t *testing.T) {
 		t.Errorf("%d partitions have fewer replicas, want 5", few)
 	}
 	raise := func() (moved []string) {
-		moves, err := w.planner.Moves(w.tail, controller.RaiseReplication{})
-		if err != nil {
-			t.Fatal(err)
-		}
+		moves := w.planner.Moves(w.tail, controller.RaiseReplication{})
 		for _, move := range moves {
 			moved = append(moved, w.do(move).(image.PartitionsReassigned).Topic.Name)
 		}
@@ -65,8 +62,8 @@ func TestReplicationIsRaisedAsFarAsThereAreBrokers(t *testing.T) {
 	w := newWorld(t, 3, map[string]string{kafkaconfig.DefaultReplicationFactor: "3"})
 	w.do(onBrokers("one", 1))
 	w.planner = w.planner.In(controller.Cluster{Alive: func(id int32) bool { return id != 3 }})
-	moves, err := w.planner.Moves(w.tail, controller.RaiseReplication{})
-	if err != nil || len(moves) != 1 || !slices.Equal(moves[0].Partitions[0].Brokers, []int32{1, 2}) {
-		t.Errorf("got %+v, %v", moves, err)
+	moves := w.planner.Moves(w.tail, controller.RaiseReplication{})
+	if len(moves) != 1 || !slices.Equal(moves[0].Partitions[0].Brokers, []int32{1, 2}) {
+		t.Errorf("got %+v", moves)
 	}
 }

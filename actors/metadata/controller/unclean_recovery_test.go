@@ -220,7 +220,7 @@ func TestFewerReplicasHaveToBeAllowed(t *testing.T) {
 	w.do(onBrokers("a", 1, 2, 3))
 	w.do(onBrokers("b", 1, 2, 3))
 	w.do(onBrokers("c", 1))
-	_, err := w.planner.Moves(w.tail, controller.Drain{Broker: 3})
+	_, err := w.planner.Plan(w.tail, controller.Drain{Broker: 3})
 	want := "Without broker 3 there are not enough running brokers for all replicas: 2 partitions would have one replica " +
 		"less each, those of the topics a, b. Nothing is lost by that, but it has to be allowed."
 	if protocol.CodeOf(err) != protocol.InvalidReplicationFactor || *protocol.MessageOf(err) != want {

@@ -7,6 +7,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/features"
+	"github.com/chronik-go/chronik/actors/metadata/placement"
 )
 
 // upgraded registers the brokers once more, as those that read the newest format.
@@ -20,13 +21,17 @@ func (w *world) upgraded(brokers ...int32) {
 }
 
 func (w *world) seat(topic string) image.Partition {
-	w.do(controller.AssignWitnesses{ID: w.tail.Topic(topic).ID, Avoid: controller.NoBroker})
+	for _, moves := range w.plan(controller.Drain{Broker: controller.NoBroker}, placement.Witness) {
+		w.do(controller.MoveWitnesses(moves))
+	}
 	return w.tail.Topic(topic).Partitions[0]
 }
 
 func TestNewTopicsWithTwoReplicasGetWitnesses(t *testing.T) {
-	w := newWorld(t, 3, nil)
-	w.upgraded(1, 2, 3)
+	w := newWorld(t, 0, nil)
+	for id := range int32(3) {
+		w.do(controller.RegisterBroker{ID: id + 1, Features: features.Registered()})
+	}
 	w.do(sized("one", 3, 1))
 	w.do(sized("two", 6, 2))
 	w.do(sized("three", 3, 3))
@@ -80,8 +85,8 @@ func TestWitnessLeavesABrokerThatLeaves(t *testing.T) {
 	w.upgraded(1, 2, 3, 4)
 	w.do(onBrokers("a", 1, 2))
 	id, old := w.tail.Topic("a").ID, w.tail.Topic("a").Partitions[0].Witness
-	w.do(controller.AssignWitnesses{ID: id, Avoid: old.Broker()})
-	p := w.tail.Topic("a").Partitions[0]
+	w.do(controller.Drain{Broker: old.Broker()})
+	p := w.seat("a")
 	if p.Witness.Broker() != 7-old.Broker() || !slices.Equal(p.Dismissed, []image.ReplicaID{old}) {
 		t.Fatalf("got the witness %x, dismissed %x", p.Witness, p.Dismissed)
 	}
@@ -104,7 +109,7 @@ func TestWitnessThatHasFailedIsReplaced(t *testing.T) {
 		failed := controller.AssignWitnesses{ID: id, Avoid: controller.NoBroker,
 			Left: []controller.LeftWitnesses{{Replicas: []image.ReplicaID{old}, Failed: true}}}
 		w.do(failed)
-		p := w.tail.Topic("a").Partitions[0]
+		p := w.seat("a")
 		if (p.Witness != 0) != (brokers == 4) || !slices.Equal(p.Dismissed, []image.ReplicaID{old}) {
 			t.Fatalf("%d brokers: got the witness %x, dismissed %x", brokers, p.Witness, p.Dismissed)
 		}

@@ -41,7 +41,7 @@ func (i *Image) reassignPartitions(c *metadatapb.ReassignPartitions) (Event, err
 		changed.Partitions[p.Index] = next
 		touched = append(touched, p.Index)
 	}
-	i.replaceTopic(topic, &changed)
+	i.putTopic(&changed)
 	return PartitionsReassigned{Topic: &changed, Partitions: touched, Refounded: recovered}, nil
 }
 
@@ -126,7 +126,7 @@ func (i *Image) completeReassignment(c *metadatapb.CompleteReassignment) (Event,
 	p.Replicas, p.Adding, p.Removing, p.Aborted, p.Lost = target, nil, nil, nil, nil
 	p.Reason = ByHand
 	changed.Partitions[p.Index] = p
-	i.replaceTopic(topic, &changed)
+	i.putTopic(&changed)
 	return ReassignmentCompleted{Topic: &changed, Partition: p.Index}, nil
 }
 
@@ -140,12 +140,6 @@ func sameMembers(replicas []ReplicaID, ids []uint64) bool {
 		}
 	}
 	return true
-}
-
-// replaceTopic stores a changed topic in the place of the old one.
-func (i *Image) replaceTopic(old, changed *Topic) {
-	i.partitions -= len(old.Partitions)
-	i.putTopic(changed)
 }
 
 // replaceReplicas gives every replica that a broker had on an earlier data directory an id that was never
@@ -186,7 +180,7 @@ func (i *Image) replaceReplicas(broker *Broker) ([]*Topic, error) {
 		}
 	}
 	for _, changed := range topics {
-		i.replaceTopic(changed, changed)
+		i.putTopic(changed)
 	}
 	return topics, nil
 }

@@ -41,9 +41,9 @@ func (i *Image) deleteTopic(c *metadatapb.DeleteTopic) (Event, error) {
 	if err != nil {
 		return nil, err
 	}
+	i.recount(topic, nil)
 	i.topics = i.topics.Delete(topic.Name)
 	i.ids = i.ids.Delete(topic.ID)
-	i.partitions -= len(topic.Partitions)
 	if key, can := unified(topic.Name); can {
 		i.collisions = i.collisions.Delete(key)
 	}
@@ -62,7 +62,6 @@ func (i *Image) createPartitions(c *metadatapb.CreatePartitions) (Event, error) 
 	if changed.Partitions, err = i.appendPartitions(topic.Partitions, c.GetPartitions()); err != nil {
 		return nil, err
 	}
-	i.partitions -= len(topic.Partitions)
 	i.putTopic(&changed)
 	return PartitionsCreated{Topic: &changed, From: c.GetFrom()}, nil
 }
@@ -74,16 +73,15 @@ func (i *Image) alterTopicConfig(c *metadatapb.AlterConfig) (Event, error) {
 	}
 	changed := *topic
 	changed.Configs = altered(topic.Configs, c)
-	i.partitions -= len(topic.Partitions)
 	i.putTopic(&changed)
 	return TopicConfigured{Topic: &changed}, nil
 }
 
 // putTopic stores a new version of a topic and counts its partitions.
 func (i *Image) putTopic(topic *Topic) {
+	i.recount(i.Topic(topic.Name), topic)
 	i.topics = i.topics.Set(topic.Name, topic)
 	i.ids = i.ids.Set(topic.ID, topic)
-	i.partitions += len(topic.Partitions)
 }
 
 // appendPartitions returns the old partitions and one more per assignment, each with a Raft group of its

@@ -25,6 +25,7 @@ type Image struct {
 	ids            *immutable.Map[TopicID, *Topic]
 	collisions     *immutable.Map[string, string] // unified name → name
 	partitions     int
+	assigned       map[int32]Assigned
 	brokers        map[int32]*Broker
 	expected       map[int32]ExpectedBroker
 	retired        map[int32]uint32 // the last incarnations of brokers that were unregistered
@@ -55,6 +56,7 @@ func New() *Image {
 		ids:        immutable.NewMap[TopicID, *Topic](idHasher{}),
 		collisions: immutable.NewMap[string, string](nil),
 		nextGroup:  MetadataGroup + 1,
+		assigned:   make(map[int32]Assigned),
 
 		groupConfigs:  immutable.NewSortedMap[string, Configs](nil),
 		clientMetrics: immutable.NewSortedMap[string, Configs](nil),

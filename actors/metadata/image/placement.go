@@ -149,7 +149,7 @@ func (i *Image) unpin() {
 		for index := range changed.Partitions {
 			changed.Partitions[index].Pinned = false
 		}
-		i.replaceTopic(topic, &changed)
+		i.putTopic(&changed)
 	}
 }
 

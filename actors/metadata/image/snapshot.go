@@ -180,7 +180,7 @@ func (i *Image) restoreTopics(topics []*metadatapb.Topic) error {
 			}
 			collisions.Set(key, topic.Name)
 		}
-		i.partitions += len(topic.Partitions)
+		i.recount(nil, topic)
 	}
 	i.topics, i.ids, i.collisions = byName.Map(), byID.Map(), collisions.Map()
 	return nil

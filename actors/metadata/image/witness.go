@@ -106,7 +106,7 @@ func (i *Image) assignWitnesses(c *metadatapb.SeatWitnesses) (Event, error) {
 		changed.Partitions[p.Index] = p
 		touched = append(touched, p.Index)
 	}
-	i.replaceTopic(topic, &changed)
+	i.putTopic(&changed)
 	return PartitionsReassigned{Topic: &changed, Partitions: touched}, nil
 }
 

@@ -23,6 +23,11 @@ func commands() map[string]*Command {
 	return map[string]*Command{
 		"form_cluster": {Kind: &Command_FormCluster{FormCluster: &FormCluster{
 			ClusterId: "AbCdEfGhIjKlMnOpQrStUv", Features: map[string]int32{"b": 2, "a": 1}}}},
+		"alter_placement": {Format: 8, Kind: &Command_AlterPlacement{AlterPlacement: &AlterPlacement{
+			Nodes:          []*NodeChange{{Id: 1}, {Id: 2, State: &NodeState{State: 2, Failed: true, FewerReplicas: true, ForceAfterMs: 9}}},
+			AutomaticMoves: new(uint32(2)), Balancing: new(uint32(0)), Unpin: true}}},
+		"reassign_partitions_pinned": {Kind: &Command_ReassignPartitions{ReassignPartitions: &ReassignPartitions{
+			Id: id, Partitions: []*Reassignment{{Brokers: []int32{1}, Pin: true}, {Partition: 1, Brokers: []int32{2}, Reason: 5}}}}},
 		"alter_members": {Kind: &Command_AlterMembers{AlterMembers: &AlterMembers{
 			Add: []*Member{{Group: "ops", Principal: "User:ann"}}, Remove: []*Member{{Group: "dev", Principal: "User:bob"}}}}},
 		"register_broker": {Kind: &Command_RegisterBroker{RegisterBroker: &RegisterBroker{Id: 7, Directory: id,
@@ -210,6 +215,10 @@ func TestSnapshotsReadWhatVersion1Wrote(t *testing.T) {
 
 		"snapshot_client_metrics": clientMetricsSnapshot(),
 		"snapshot_witnesses":      witnessesSnapshot(),
+		"snapshot_placement": {
+			Format: 8, AutomaticMoves: 1, Balancing: 2, PlacementVersion: 7, Brokers: []*Broker{{State: &NodeState{State: 1}}},
+			Topics: []*Topic{{Partitions: []*Partition{{Epoch: 6, Pinned: true, Reason: 1}}}},
+		},
 		"snapshot_members": {
 			Members: []*Member{{Group: "ops", Principal: "User:ann"}}, Tokens: []*Token{{Id: "t", Groups: []string{"dev"}}},
 		},

@@ -25,17 +25,22 @@ func (m *model) balance() image.Balancing {
 	if len(m.moves) > 0 || !m.steady(state == image.BalancingOnRequest) {
 		return state
 	}
-	replicas := m.replicaBalancer()
-	if state == image.NotBalancing && replicas.due() {
+	// With three nodes, the only place for a replica of a partition with two is the node of its witness.
+	nearest := sameRack
+	if state == image.BalancingOnRequest || len(m.nodes) == 3 && m.Image.Broker(m.nodes[0].id).Rack == "" {
+		nearest = sameNode
+	}
+	if state == image.NotBalancing && m.replicaBalancer(nearest).due() {
 		state = image.BalancingAutomatically
 	}
-	if state != image.NotBalancing {
-		replicas.run()
+	for near := otherRack; near <= nearest && state != image.NotBalancing && len(m.moves) == 0; near++ {
+		m.replicaBalancer(near).run()
 	}
 	if len(m.moves) > 0 || m.moving() {
 		return state
 	}
-	if leaders := m.leaderBalancer(); state != image.NotBalancing || m.Observed >= observeTraffic && leaders.due() {
+	leaders := m.leaderBalancer()
+	if state != image.NotBalancing || m.Observed >= observeTraffic && leaders.due() {
 		leaders.run()
 	}
 	if m.full() {
@@ -64,7 +69,7 @@ func (m *model) moving() bool {
 }
 
 // replicaBalancer evens out the bytes and the number of replicas.
-func (m *model) replicaBalancer() *balancer {
+func (m *model) replicaBalancer(near towardsWitness) *balancer {
 	return m.newBalancer(dimension{
 		unit: 1 << 20, worthwhile: 64 << 20,
 		share:   func(n *node) *share { return &n.replicas },
@@ -72,7 +77,7 @@ func (m *model) replicaBalancer() *balancer {
 		holders: func(p *partition) []*node { return p.replicas },
 		allowed: func(p *partition, from, to *node) bool {
 			// If all disks are nearly full, a node that is no fuller than the others still takes its share.
-			return p.keepsSpread(from, to) && to.fits(p) &&
+			return p.keepsSpread(from, to, near) && to.fits(p) &&
 				(m.hasRoom(to, p) || to.percent(p.Bytes) <= from.percent(0)+1)
 		},
 		move: func(p *partition, from, to *node) { m.replace(p, from, to, image.ForBalance) },
@@ -87,11 +92,14 @@ func (m *model) leaderBalancer() *balancer {
 		weight:  func(p *partition) int64 { return p.Traffic },
 		holders: func(p *partition) []*node { return p.replicas[:1] },
 		allowed: func(p *partition, _, to *node) bool { return slices.Contains(p.replicas, to) },
-		move: func(p *partition, from, to *node) {
-			next := slices.Clone(p.replicas)
-			next[slices.Index(next, to)] = from
-			next[0] = to
-			m.assign(p, next, Leader, image.ForBalance)
-		},
+		move:    func(p *partition, _, to *node) { m.prefer(p, to) },
 	})
+}
+
+// prefer makes the replica on a node the preferred leader of its partition.
+func (m *model) prefer(p *partition, leader *node) {
+	next := slices.Clone(p.replicas)
+	next[slices.Index(next, leader)] = next[0]
+	next[0] = leader
+	m.assign(p, next, Leader, image.ForBalance)
 }

@@ -34,11 +34,12 @@ type tolerance struct {
 	relative float64 // times the mean
 	swing    float64 // times the fluctuation that retention and compaction cause
 	absolute int64   // in weight
+	count    float64
 }
 
 // The gap between these two tolerances is the hysteresis that keeps a steady cluster still.
 var (
-	startTolerance = tolerance{relative: 0.2, swing: 1}
+	startTolerance = tolerance{relative: 0.2, swing: 1.5, count: 1}
 	stopTolerance  = tolerance{relative: 0.02, swing: 0.5}
 )
 
@@ -136,9 +137,12 @@ func (b *balancer) take(from *node, at int, to *node) {
 // with which the differences in weight and in count would vanish together, which takes the fewest moves.
 func (b *balancer) choose(from, to *node, t tolerance) int {
 	x, y := b.share(from), b.share(to)
+	if y.count == 0 {
+		t.swing = 0 // no fluctuation explains an empty node
+	}
 	gap, countGap := float64(x.weight-y.weight), float64(x.count-y.count)
 	excess := gap - t.relative*b.meanWeight - t.swing*math.Sqrt(max(x.swing+y.swing, 0))
-	tooMany := countGap-1 > t.relative*b.meanCount
+	tooMany := countGap-1 > max(t.relative*b.meanCount, t.count)
 	if !tooMany && excess <= float64(t.absolute) {
 		return -1
 	}

@@ -37,12 +37,6 @@ func (m *model) hasRoom(n *node, p *partition) bool {
 	return n.Disk.Total == 0 || n.percent(p.Bytes) <= float64(m.DiskPercent-diskMargin)
 }
 
-// keepsSpread reports whether a replica can move between two nodes without weakening its partition.
-func (p *partition) keepsSpread(from, to *node) bool {
-	return !slices.Contains(p.replicas, to) && !p.hostsWitness(to) &&
-		p.crowding(to.rack, from) <= p.crowding(from.rack, from)
-}
-
 // relieveDisks moves replicas from the disks above the limit to nodes with room.
 func (m *model) relieveDisks() {
 	candidates := make(map[*node][]*partition)
@@ -88,7 +82,8 @@ func (m *model) relieve(from *node, candidates []*partition) {
 		}
 		var to *node
 		for _, n := range roomy {
-			if (to == nil || n.percent(0) < to.percent(0)) && m.hasRoom(n, p) && n.fits(p) && p.keepsSpread(from, n) {
+			if (to == nil || n.percent(0) < to.percent(0)) && m.hasRoom(n, p) && n.fits(p) &&
+				p.keepsSpread(from, n, sameRack) {
 				to = n
 			}
 		}

@@ -1,6 +1,7 @@
 package placement
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -19,8 +20,8 @@ const (
 	noDestination
 )
 
-// evacuate replaces the replicas on failed and draining nodes, and corrects the running moves that have become
-// pointless or cannot finish.
+// evacuate replaces the replicas on failed and draining nodes, and corrects the running moves that have
+// become pointless or cannot finish.
 func (m *model) evacuate() {
 	stuck := make(map[*node]*[2]blocked)
 	block := func(n *node, cause int, p *partition) {
@@ -93,7 +94,13 @@ func (m *model) moveOff(p *partition, from *node, reason image.Reason, fewer boo
 	if p.Reassigning() && p.Reason == image.ByHand && !p.Cancelled() {
 		reason = image.ByHand // a cancelled drain must not take back the whole move
 	}
-	m.replace(p, from, to, reason)
+	led := p.replicas[0] == from
+	if m.replace(p, from, to, reason); led { // the node that takes the replicas must not lead all of them
+		leaders := func(n *node) int { return n.leaders.count - oneIf(n == p.replicas[0]) }
+		m.prefer(p, slices.MinFunc(p.replicas, func(a, b *node) int {
+			return cmp.Or(oneIf(!a.usable())-oneIf(!b.usable()), leaders(a)-leaders(b))
+		}))
+	}
 	return true
 }
 

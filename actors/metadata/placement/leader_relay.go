@@ -2,8 +2,8 @@ package placement
 
 import "slices"
 
-// maxRelayed bounds the partitions of a cluster in which relay searches. With more of them, each is so small a
-// part of a node's load that single moves even out the nodes.
+// maxRelayed bounds the partitions of a cluster in which relay searches. With more of them, each is so small
+// a part of a node's load that single moves even out the nodes.
 const maxRelayed = 2000
 
 // relay makes two leader moves that only help together, and reports whether it has found such a pair. A node
@@ -30,7 +30,8 @@ func (b *balancer) relay() bool {
 	return false
 }
 
-// secondMove returns the best partition for via to give away when it gets first from a node, and who takes it.
+// secondMove returns the best partition for via to give away when it gets first from a node, and who takes
+// it.
 func (b *balancer) secondMove(from, via *node, first *partition) (second *partition, to *node) {
 	// growth is the change of a node's term in the sum that the balancer lowers.
 	growth := func(n *node, weight int64, count int) float64 {

@@ -127,17 +127,21 @@ func Reconcile(in Input) Plan {
 func RebalanceAtOnce(in Input) []Move {
 	m := newModel(in, in.Image.PartitionCount()+1)
 	m.spreadOverRacks()
-	m.replicaBalancer().run()
+	m.replicaBalancer(otherRack).run()
+	m.replicaBalancer(sameNode).run()
 	m.leaderBalancer().run()
 	return m.moves
 }
 
 // RaiseReplication returns the moves that give each partition the replication factor of its topic, as far as
-// there are brokers for it. It skips partitions that are being reassigned.
+// there are brokers for it. It skips partitions that are being reassigned by hand.
 func RaiseReplication(in Input, factor func(topic string) int) []Move {
 	m := newModel(in, in.Image.PartitionCount()+1)
 	for p := range m.each {
-		for missing := factor(p.topic.Name) - len(p.replicas); missing > 0 && !p.Reassigning(); missing-- {
+		if p.Reassigning() && p.Reason == image.ByHand {
+			continue
+		}
+		for range factor(p.topic.Name) - len(p.replicas) {
 			if to := m.destination(p, nil, (*node).usable); to != nil {
 				m.replace(p, nil, to, image.ByHand)
 			}

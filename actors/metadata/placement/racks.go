@@ -63,6 +63,27 @@ func (m *model) spreadOnce(p *partition, racks int) bool {
 	return to != nil
 }
 
+// towardsWitness says how close to the witness of its partition a replica may move.
+type towardsWitness int
+
+const (
+	otherRack towardsWitness = iota
+	// sameRack leaves the quorum in one rack from the end of the move until the witness has moved, which copies
+	// no data.
+	sameRack
+	// sameNode dismisses the witness first, so the partition needs both of its replicas during the whole move.
+	sameNode
+)
+
+// keepsSpread reports whether a replica can move between two nodes without weakening its partition.
+func (p *partition) keepsSpread(from, to *node, near towardsWitness) bool {
+	before, after := p.crowding(from.rack, from), p.crowding(to.rack, from)
+	if near != otherRack {
+		before, after = before/2, after/2 // only the replicas
+	}
+	return after <= before && !slices.Contains(p.replicas, to) && (near == sameNode || !p.hostsWitness(to))
+}
+
 // RackRisk describes a rack that is a single point of failure.
 type RackRisk struct {
 	Rack       string `json:"rack"`

@@ -7,21 +7,25 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
 )
 
-// Ring places the new partitions of one request. It does not look at the existing partitions, so its cost does
-// not grow with the cluster.
+// Ring places the new partitions of one request. Followers and witnesses go to the rack that has the fewest
+// of their partition, and there to the broker that has the fewest of all partitions.
 //
-// The brokers stand in a ring that alternates between racks, and take turns as preferred leaders. The position
-// is the number of Raft groups ever created: with the number of existing partitions, a client that deletes a
-// topic for each one that it creates would get the same brokers every time.
+// The brokers stand in a ring that alternates between racks, and take turns as preferred leaders. The
+// position is the number of Raft groups ever created: with the number of existing partitions, a client that
+// deletes a topic for each one that it creates would get the same brokers every time.
 type Ring struct {
 	members  []*member // all brokers that are not draining
 	leaders  []*member
 	position int
+	// quota is how many replicas of this request a broker gets before the others are preferred. Without it an
+	// empty broker would get every partition of a new topic, and all its traffic.
+	quota int
 }
 
 // member is a broker of a Ring.
 type member struct {
 	*image.Broker
+	image.Assigned
 	at, rack int
 	running  bool
 	taken    int // replicas or witnesses that it gets in this request
@@ -34,7 +38,9 @@ func NewRing(i *image.Image, running func(*image.Broker) bool) *Ring {
 	turns := make(map[string]int)
 	for at, rack := range rackNumbers(brokers) {
 		broker := brokers[at]
-		r.members = append(r.members, &member{Broker: broker, at: turns[broker.Rack], rack: rack, running: running(broker)})
+		one := &member{Broker: broker, at: turns[broker.Rack], rack: rack, running: running(broker)}
+		one.Assigned = i.AssignedTo(broker.ID)
+		r.members = append(r.members, one)
 		turns[broker.Rack]++
 	}
 	slices.SortFunc(r.members, func(a, b *member) int {
@@ -65,6 +71,7 @@ func (r *Ring) HasLeader() bool { return len(r.leaders) > 0 }
 // at most Len replicas.
 func (r *Ring) Place(count, replicas int) [][]int32 {
 	leader := func(index int) *member { return r.leaders[(r.position+index)%len(r.leaders)] }
+	r.quota = count*replicas/len(r.members) + 2
 	for index := range count {
 		leader(index).taken++
 	}
@@ -72,10 +79,10 @@ func (r *Ring) Place(count, replicas int) [][]int32 {
 	for index := range placed {
 		chosen := append(make([]*member, 0, replicas), leader(index))
 		for len(chosen) < replicas {
-			chosen = append(chosen, r.next(index, chosen, replicas))
+			chosen = append(chosen, r.next(index, chosen, replicas, false))
 		}
 		slices.SortFunc(chosen[1:], func(a, b *member) int {
-			return cmp.Compare(r.distance(chosen[0], a), r.distance(chosen[0], b))
+			return cmp.Or(oneIf(b.running)-oneIf(a.running), r.distance(chosen[0], a)-r.distance(chosen[0], b))
 		})
 		for _, one := range chosen {
 			placed[index] = append(placed[index], one.ID)
@@ -89,7 +96,7 @@ func (r *Ring) Witness(index int, replicas []int32) (broker int32, found bool) {
 	chosen := slices.DeleteFunc(slices.Clone(r.members), func(one *member) bool {
 		return !slices.Contains(replicas, one.ID)
 	})
-	if witness := r.next(index, chosen, len(replicas)+1); witness != nil {
+	if witness := r.next(index, chosen, len(replicas)+1, true); witness != nil {
 		return witness.ID, true
 	}
 	return 0, false
@@ -97,7 +104,7 @@ func (r *Ring) Witness(index int, replicas []int32) (broker int32, found bool) {
 
 // next chooses another voter of a new partition. A broker that is down is chosen if the spread over the racks
 // needs it, because it is usually just restarting, but not if the partition would begin without a quorum.
-func (r *Ring) next(index int, chosen []*member, voters int) (best *member) {
+func (r *Ring) next(index int, chosen []*member, voters int, witness bool) (best *member) {
 	down := 0
 	for _, one := range chosen {
 		down += oneIf(!one.running)
@@ -105,7 +112,7 @@ func (r *Ring) next(index int, chosen []*member, voters int) (best *member) {
 	// The followers of a leader change with each round, so that many brokers share its load when it stops.
 	others := max(len(r.members)-1, 1)
 	shift := (r.position + index) / len(r.members) % others
-	var bestRank [6]int
+	var bestRank [7]int
 	for _, one := range r.members {
 		if slices.Contains(chosen, one) {
 			continue
@@ -114,9 +121,14 @@ func (r *Ring) next(index int, chosen []*member, voters int) (best *member) {
 		for _, other := range chosen {
 			inRack += oneIf(other.rack == one.rack)
 		}
+		load := one.Replicas + one.taken
+		if witness {
+			load = one.Witnesses + one.taken
+		}
 		rank := [...]int{
 			oneIf(!one.running && one.Failed), oneIf(!one.running && holdsQuorum(down+1, voters)), inRack,
-			oneIf(!one.running), one.taken, (r.distance(chosen[0], one) - 1 - shift + others) % others,
+			oneIf(!one.running), max(one.taken+1-r.quota, 0), load,
+			(r.distance(chosen[0], one) - 1 - shift + others) % others,
 		}
 		if best == nil || slices.Compare(rank[:], bestRank[:]) < 0 {
 			best, bestRank = one, rank
