@@ -4,7 +4,7 @@ SHELL       := bash
 .DEFAULT_GOAL := help
 MAKEFLAGS   += --no-print-directory
 .PHONY: help build run test test-changed lint unit race faults processes seeds report fuzz interop imports console \
-        answers-record bench bench-peers bench-publish bench-embedded lint-bench bench-short measure sim soak dist packages \
+        answers-record bench bench-peers bench-publish bench-embedded lint-bench bench-short measure sim sim-hours soak dist packages \
         bench-cluster
 
 # Everything but `make race` is built in this one configuration, so Go compiles each package once. With -trimpath,
@@ -17,6 +17,7 @@ SINCE    ?= HEAD
 FUZZTIME ?= 20s
 SOAKTIME ?= 30m
 SIMTIME  ?= 1m
+SIMHOURS ?= 1000
 
 # These packages start server processes, and mostly wait for them. The longest come first.
 PROCESSES  := ./tests/cluster ./tests/txn ./tests/tiered ./tests/crash ./tests/shares ./tests/upgrade ./tests/hostile \
@@ -141,9 +142,13 @@ measure: bench-short ## print a few figures in real time: bench-short, a failove
 	@$(RUNNER) stage measure bash -ec 'tests/cluster/measure.sh --quick; \
 	  go test -vet=off -run "^$$" -bench Guessers/TLS -benchtime 2x ./tests/hostile'
 
-sim: ## simulate clusters, then applications, for SIMTIME (1m) each, with new seeds, and check that planted bugs are found
-	CHRONIK_SIM_TIME=$(SIMTIME) go test -timeout 0 -count=1 -v -run '^Test(Seeds|Applications)$$' ./tests/sim $(SIM)
+sim: ## simulate clusters, repairs and applications for SIMTIME (1m) each, with new seeds, and check that planted bugs are found
+	CHRONIK_SIM_TIME=$(SIMTIME) go test -timeout 0 -count=1 -v -run '^Test(Seeds|ReconcilerSeeds|Applications)$$' ./tests/sim $(SIM)
 	go test -timeout 0 -count=1 -v -tags simbugs -run '^TestPlanted' ./tests/sim | grep -v -- '--- PASS: .*/.*/\|=== RUN'
+
+sim-hours: ## simulate 10 hours of steady load, then SIMHOURS (1000) virtual hours of faults and repairs, with new seeds
+	CHRONIK_SIM_TIME=24h go test -timeout 0 -count=1 -v -run '^Test(SteadyLoadMovesNothing|LongRuns)$$' ./tests/sim \
+	  -steady 10h -hours $(SIMHOURS) $(SIM)
 
 soak: ## ten thousand crashes of actors, then crash, transaction and hostile-client runs for SOAKTIME (30m)
 	CHRONIK_CHAOS_CRASHES=10000 go test -timeout 0 -count=1 -tags synctests -v ./tests/chaos

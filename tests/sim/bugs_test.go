@@ -28,6 +28,7 @@ type bug struct {
 	plant  func(bool)             // switches a mistake of package planted on and off
 
 	inApplications string // what the checks of TestApplications say of it; "": TestSeeds finds it
+	inReconciler   string // likewise for TestReconcilerSeeds
 }
 
 // bugs are those that need no build of their own; those of the tag simbugs are in planted_test.go.
@@ -100,6 +101,9 @@ func find(t *testing.T, b *bug) {
 		o, want := optionsOf(seed), string(b.breaks)
 		if b.inApplications != "" {
 			o, want = applicationOptions(seed), b.inApplications
+		}
+		if b.inReconciler != "" {
+			o, want = reconcilerOptions(seed), b.inReconciler
 		}
 		o.bug = b
 		var r result

@@ -124,7 +124,11 @@ func (c *caller) anyNode() int32 {
 
 // again calls f after a random retry backoff.
 func (c *caller) again(f func()) {
-	c.world.scheduler.after(c.world.scheduler.between(20*time.Millisecond, 400*time.Millisecond), f)
+	most := 400 * time.Millisecond
+	if len(c.world.clients) > 0 && !c.world.nemesis.over {
+		most = max(most, c.world.options.backoff)
+	}
+	c.world.scheduler.after(c.world.scheduler.between(20*time.Millisecond, most), f)
 }
 
 // codeOf returns the Kafka error code of err, or None if err has no code.

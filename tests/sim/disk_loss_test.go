@@ -42,7 +42,7 @@ const metadataName = "meta"
 
 // applied updates a group's lastCommit from an Apply message, whose entries are always committed.
 func (w *world) applied(who kit.Address, m applier.Apply) {
-	if !w.options.people {
+	if !w.options.people && w.options.repairAfter == 0 {
 		return
 	}
 	_, rest, _ := strings.Cut(who.ID(), "/group-")
@@ -132,7 +132,7 @@ func (w *world) groups() []groupOf {
 		for _, p := range topic.Partitions {
 			place := history.Place{Topic: topic.Name, Partition: p.Index}
 			g := groupOf{nameOf(place), append([]wal.GroupID{p.Group}, p.Former...), p.Replicas, nil, place}
-			for _, one := range p.Target() {
+			for _, one := range p.Voters() {
 				g.voters = append(g.voters, uint64(one))
 			}
 			all = append(all, g)
@@ -151,10 +151,7 @@ func (w *world) without(lost ...*node) (ruined []history.Place, may bool) {
 	kept := w.kept()
 	for _, g := range w.groups() {
 		last := w.committed[g.name]
-		holders := slices.DeleteFunc(slices.Clone(left), func(b *diskState) bool {
-			return !slices.ContainsFunc(g.replicas, func(r image.ReplicaID) bool { return r.Broker() == b.node.id }) ||
-				!b.whole(g.numbers, last)
-		})
+		holders := g.wholeCopies(left, last)
 		switch {
 		case len(holders) == 0 && (slices.Contains(kept, g.place) || !slices.Contains(w.places, g.place)):
 			return nil, false
@@ -165,6 +162,24 @@ func (w *world) without(lost ...*node) (ruined []history.Place, may bool) {
 		}
 	}
 	return ruined, true
+}
+
+// wholeCopies returns the disks among left that have a replica of the group with all committed entries.
+func (g groupOf) wholeCopies(left []*diskState, last lastCommit) []*diskState {
+	return slices.DeleteFunc(slices.Clone(left), func(b *diskState) bool {
+		return !slices.ContainsFunc(g.replicas, func(r image.ReplicaID) bool { return r.Broker() == b.node.id }) ||
+			!b.whole(g.numbers, last)
+	})
+}
+
+// keepsQuorums reports whether every group has a whole copy and a quorum without the disks of some nodes.
+func (w *world) keepsQuorums(lost ...*node) bool {
+	left := w.readAllBut(lost...)
+	return !slices.ContainsFunc(w.groups(), func(g groupOf) bool {
+		last := w.committed[g.name]
+		holders := g.wholeCopies(left, last)
+		return len(holders) == 0 || !quorumSurvives(holders[0], g, last, left)
+	})
 }
 
 // excuseDataLoss records that an operator destroyed the only replica of a partition. The records written so
@@ -212,7 +227,7 @@ func (b *diskState) members(g groupOf, last lastCommit) *raftpb.ConfState {
 func hasMajority(g groupOf, voters []uint64, left []*diskState) bool {
 	there := 0
 	for _, voter := range voters {
-		id := image.ReplicaID(voter)
+		id := replicaOf(voter)
 		if slices.ContainsFunc(left, func(b *diskState) bool {
 			_, found, err := b.log.Load(g.numbers[0])
 			return b.node.id == id.Broker() && b.incarnation == id.Incarnation() && found && err == nil

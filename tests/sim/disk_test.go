@@ -23,6 +23,7 @@ type disk struct {
 	gone    bool                   // it has: the node crashes after this turn
 	fail    error                  // of the next write or sync; nil: none
 	full    bool                   // there is no room
+	foreign int64                  // bytes of other programs; with any, the disk has sharedDiskBytes
 	faulted bool                   // a fault has hit this process, which may therefore shut down
 }
 
@@ -44,7 +45,7 @@ func (d *disk) empty() { d.mem = vfs.NewMem() }
 // view returns the file system for the current process.
 func (d *disk) view() vfs.FS {
 	number := d.number
-	var below vfs.FS = d.mem
+	var below vfs.FS = sharedFS{d.mem, d}
 	if d.lie != nil {
 		below = noSyncFS{below, d.lie}
 	}
@@ -86,6 +87,28 @@ func (d *disk) maybeCrash(n *node) {
 		n.crash("the power goes in the middle of a write")
 		n.restart(n.world.scheduler.between(0, 5*time.Second))
 	}
+}
+
+// sharedDiskBytes is the size of a disk that other programs use too.
+const sharedDiskBytes = 1 << 30
+
+// used returns how many bytes of the disk are in use.
+func (d *disk) used() int64 {
+	space, _ := d.mem.Free("/") // it cannot fail
+	return space.Total - space.Free + d.foreign
+}
+
+// sharedFS is a file system whose free space reflects disk.foreign.
+type sharedFS struct {
+	*vfs.Mem
+	disk *disk
+}
+
+func (f sharedFS) Free(dir string) (vfs.Space, error) {
+	if f.disk.foreign == 0 {
+		return f.Mem.Free(dir)
+	}
+	return vfs.Space{Total: sharedDiskBytes, Free: sharedDiskBytes - f.disk.used()}, nil
 }
 
 // noSyncFS is a file system that ignores fsync for the files that lies selects.

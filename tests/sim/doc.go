@@ -4,15 +4,17 @@
 //	go test ./tests/sim                                           144 seeds (4 with -short), and all scenarios
 //	go test ./tests/sim -run TestSeeds -seed 7 -seeds 1 -story    one seed, with all that happens in it
 //	go test ./tests/sim -run TestApplications -seeds 100          the client actors of applications
+//	go test ./tests/sim -run TestReconcilerSeeds -seeds 100       repair, drain and balance under faults
 //	go test -tags simbugs -run Planted ./tests/sim                do the checks find planted bugs?
 //	make sim                                                      new seeds for SIMTIME, on all CPUs
 //	make sim SIMTIME=6m SIM="-nodes 3"                            only clusters of three nodes
 //	make sim SIMTIME=6m SIM=-people                               only clusters that operators change
+//	make sim-hours                                                1,000 virtual hours of TestLongRuns
 //
 // # What runs
 //
-// One to six brokers run, each with the complete tree of actors/broker. Only what touches the outside world
-// is replaced, at interfaces that the production code has:
+// Each broker has the complete tree of actors/broker, with the reconciler. Only what touches the outside
+// world is replaced, at interfaces that the production code has:
 //
 //	in place of           here                   what it adds
 //	the dispatcher        scheduler, process     one goroutine; the next turn is drawn from the seed
@@ -25,7 +27,8 @@
 //
 // Frames between nodes are encoded and decoded as on a network, and package link and its server handle them.
 // Pollers use the listener and the actors of connections, whose readers and writers are coroutines here. Only
-// gRPC, TCP and HTTP are missing.
+// gRPC, TCP and HTTP are missing, and with gRPC the replication throttle: reconciler.move_rate has no effect.
+// Instead, options.chunkTime slows snapshot transfers down.
 //
 // # What happens in a run
 //
@@ -57,7 +60,8 @@
 // replication factors from one to five. Such a run has one to five nodes and lasts twice as long.
 // disk_loss_test.go defines which disks the operators may destroy so that acknowledged data can still
 // survive; any further loss fails the run. When a node rejects its directory, or waits for other nodes that
-// have lost their disks too, the operators follow the advice in its message.
+// have lost their disks too, the operators follow the advice in its message. To remove a node they store a
+// drain and watch it, and they cancel it after a minute.
 //
 // These invariants hold throughout a run. There is only one cluster. The high watermark that a node reports
 // and the committed offsets of a group never decrease. No Raft group has two leaders in one term. No
@@ -70,6 +74,29 @@
 //
 // A learner may lose its disk at any moment. Its Raft group then stalls only if the learner has just
 // confirmed its promotion and the quorum needs its vote. promotion_test.go shows the stall and the recovery.
+//
+// # Repair and balance
+//
+// TestReconcilerSeeds has its own seeds, with three to eight nodes, most of them in racks, and a
+// reconciler.repair_after of at most a minute. It adds the reconcilerFaults: nodes and racks die for good or
+// return late, disks fill up or are replaced, the controller crashes, its reconciler panics, and images lag.
+// Operators add, drain and maintain nodes, cancel drains, move partitions, rebalance, and switch automatic
+// moves off. A node dies for good only if every Raft group keeps a quorum, so no loss is excused.
+//
+// After the faults the cluster must converge without help (convergence_test.go). Every partition has all its
+// replicas on living nodes, no rack holds a quorum, the voters of each group are the assigned ones, the files
+// of moved replicas are gone, no node is draining, and moves have ceased.
+//
+// In all runs, no move of the reconciler may drop a replica, go to a node that is not active, undo a move by
+// hand, or start while automatic moves are off (placement_checks_test.go).
+//
+// TestLongRuns has the same faults and checks for three hours, with the default repair_after of 15 minutes.
+// To make that cheap, it has a fault about once a minute, slow clients, no consumer group, and a
+// limits.peer_silence of 2 s with fewer pings.
+//
+// racks_test.go, repair_test.go, drain_test.go, balance_test.go and large_cluster_test.go have a scenario for
+// each behaviour of the reconciler. The flags -seed and -story apply to them too, -steady sets the time of
+// the steady load, and -large the number of nodes of the large cluster.
 //
 // # Applications
 //

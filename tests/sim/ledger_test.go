@@ -54,6 +54,16 @@ func (l *ledger) transaction() *history.Transaction {
 	return one
 }
 
+// acknowledged returns the number of records that were acknowledged and not aborted.
+func (l *ledger) acknowledged() (records int) {
+	for _, one := range l.transactions {
+		if one.Outcome == history.Committed {
+			records += len(one.Writes)
+		}
+	}
+	return records
+}
+
 func (l *ledger) reader(name string, place history.Place) *history.Reader {
 	one := &history.Reader{Name: name}
 	l.readers = append(l.readers, reading{one, place, len(l.transactions)})

@@ -55,7 +55,7 @@ func (c *command) late() bool { return c.world.scheduler.now.After(c.until) }
 // outsiders returns the machines that are not in the cluster.
 func (n *nemesis) outsiders() (all []*node) {
 	for _, one := range n.world.nodes {
-		if one.out && one.process == nil && !slices.Contains(n.world.cluster, one) {
+		if one.out && !one.lost && one.process == nil && !slices.Contains(n.world.cluster, one) {
 			all = append(all, one)
 		}
 	}

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -72,10 +73,15 @@ func newNemesis(w *world) *nemesis {
 	if bug := w.options.bug; bug != nil && bug.deed != "" {
 		n.pace = pace[0]
 	}
-	if w.options.people {
-		n.all = slices.Concat(slices.DeleteFunc(slices.Clone(faults), func(f fault) bool {
-			return f.name == diskLost || f.name == reassignment || f.name == morePartitions
-		}), operatorActions(&w.options))
+	n.pace = cmp.Or(w.options.pace, n.pace)
+	ofMachines := slices.DeleteFunc(slices.Clone(faults), func(f fault) bool {
+		return f.name == diskLost || f.name == reassignment || f.name == morePartitions
+	})
+	switch {
+	case w.options.people:
+		n.all = slices.Concat(ofMachines, operatorActions(&w.options))
+	case w.options.reconciling != "":
+		n.all = slices.Concat(ofMachines, reconcilerFaults())
 	}
 	return n
 }
@@ -115,9 +121,11 @@ func (n *nemesis) end() {
 	w.log("everything is repaired")
 	clear(w.wire.blocked)
 	w.wire.least, w.wire.most, w.wire.lose, w.wire.double = 50*time.Microsecond, 500*time.Microsecond, 0, 0
+	w.wire.chunkTime = 0
 	w.wire.heal()
 	for _, one := range w.nodes {
 		one.disk.slow, one.disk.full, one.disk.fail, one.disk.until = 0, false, nil, 0
+		one.disk.foreign, one.imageLag, one.keptOff = 0, 0, false
 		one.remount()
 		one.restart(0)
 	}

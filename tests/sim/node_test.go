@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net"
@@ -27,6 +28,11 @@ type node struct {
 	process *process      // nil while it is off
 	starts  int
 	file    []int32 // the nodes of its configuration
+	rack    string
+
+	lost     bool          // it is dead for good, but still registered
+	keptOff  bool          // it returns late, and nobody starts it before
+	imageLag time.Duration // how long each turn of the applier of the metadata log waits
 
 	out             bool      // it does not belong to the cluster, or is off for good: nobody starts it
 	touched         *touched  // what somebody has done to its directory; nil: nothing
@@ -66,7 +72,9 @@ func clientAddress(id int32) string { return fmt.Sprintf("node-%d:9092", id) }
 // transfers are frequent.
 func (n *node) settings() config.Config {
 	c := config.Default()
-	c.NodeID, c.DataDir = n.id, "/data"
+	c.NodeID, c.DataDir, c.Rack = n.id, "/data", n.rack
+	c.Reconciler.RepairAfter = cmp.Or(n.world.options.repairAfter, c.Reconciler.RepairAfter)
+	c.Limits.PeerSilence = cmp.Or(n.world.options.peerSilence, c.Limits.PeerSilence)
 	c.Bind.Kafka, c.Bind.Metrics, c.Bind.Raft = clientAddress(n.id), config.Off, nodeAddress(n.id)
 	for _, id := range n.file {
 		c.Peers = append(c.Peers, config.Peer{ID: id, Kafka: clientAddress(id), Raft: nodeAddress(id)})
@@ -90,6 +98,9 @@ func (n *node) settings() config.Config {
 	c.Storage.WALFileBytes, c.Storage.CheckpointBytes = 64<<10, 128<<10
 	c.Storage.PlaceBytes = directWriteBytes[(n.world.options.seed+uint64(n.id))%uint64(len(directWriteBytes))]
 	c.Log.SegmentBytes, c.Log.SegmentTime = 1<<20, 20*time.Second
+	if configure := n.world.options.configure; configure != nil {
+		configure(&c)
+	}
 	return c
 }
 
@@ -183,7 +194,7 @@ func (n *node) crash(why string) {
 // restart starts the node after a time, unless it is on by then.
 func (n *node) restart(after time.Duration) {
 	n.world.scheduler.after(after, func() {
-		if n.process == nil && !n.out {
+		if n.process == nil && !n.out && !n.keptOff {
 			n.start()
 		}
 	})
@@ -220,6 +231,10 @@ func (l *process) Schedule(who kit.Address, run func()) {
 		return
 	}
 	w := l.node.world
+	if l.node.imageLag > 0 && strings.Contains(who.ID(), "/group-"+metadataName+"/applier") {
+		w.scheduler.after(l.node.imageLag, func() { w.scheduler.schedule(turn{l, run}) })
+		return
+	}
 	if l.node.disk.slow > 0 && strings.Contains(who.ID(), "/storage/wal") {
 		w.scheduler.after(w.scheduler.about(l.node.disk.slow), func() { w.scheduler.schedule(turn{l, run}) })
 		return
@@ -249,8 +264,11 @@ func (l *process) trace(who kit.Address, message any) {
 	if w.options.digest {
 		w.scheduler.note(l.node.id, who, message)
 	}
-	if _, is := message.(kafka.Open); is {
+	switch message.(type) {
+	case kafka.Open:
 		l.listener.accepts = true
+	case injectedPanic:
+		panic("an injected fault")
 	}
 	w.watch(l, who, message)
 }

@@ -35,5 +35,9 @@ func init() {
 			plant: func(on bool) { planted.CommitOnDelivery = on }},
 		bug{name: "start of the batch committed", within: 20, inApplications: "exactly once",
 			plant: func(on bool) { planted.CommitBatchStart = on }},
+		bug{name: "repair without a replacement", within: 20, inReconciler: "drops a replica",
+			plant: func(on bool) { planted.RepairByDropping = on }},
+		bug{name: "balance ignores racks", within: 20, inReconciler: "replicas keep moving",
+			plant: func(on bool) { planted.BalanceAcrossRacks = on }},
 	)
 }

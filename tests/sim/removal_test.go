@@ -28,11 +28,6 @@ var errCancelled = errors.New("its drain was cancelled")
 // remove starts the removal of a node. If the removal is rejected or cancelled, the node is started again.
 func (n *nemesis) remove(one *node, force bool, then func()) bool {
 	w := n.world
-	if !n.removable() {
-		return false
-	}
-	w.log("node %d is to be removed, with force: %t", one.id, force)
-	w.leaving = one
 	drain := controller.Drain{Broker: one.id, FewerReplicas: force}
 	switch {
 	case force && one.out: // it will not come back, and who takes it out knows that
@@ -40,7 +35,20 @@ func (n *nemesis) remove(one *node, force bool, then func()) bool {
 	case force:
 		drain.ForceAfter = longerThanAnyOutage
 	}
-	(&removal{command: n.command("remove-node"), node: one, then: then}).store(drain)
+	return n.drain(drain, time.Minute, then)
+}
+
+// drain starts a removal that is cancelled if the node has not left when the operator's patience ends.
+func (n *nemesis) drain(drain controller.Drain, patience time.Duration, then func()) bool {
+	w := n.world
+	if !n.removable() {
+		return false
+	}
+	w.log("node %d is to be removed: %+v", drain.Broker, drain)
+	w.leaving = w.nodes[drain.Broker-1]
+	r := &removal{command: n.command("remove-node"), node: w.leaving, then: then}
+	r.until = w.scheduler.now.Add(patience)
+	r.store(drain)
 	return true
 }
 
@@ -61,7 +69,7 @@ func (r *removal) store(drain controller.Drain) {
 }
 
 func (r *removal) watch() {
-	r.world.scheduler.after(time.Second, func() {
+	r.world.scheduler.after(min(time.Second, r.until.Sub(r.world.scheduler.now)+1), func() {
 		switch {
 		case !r.node.joined():
 			r.end(nil)
@@ -91,12 +99,12 @@ func (r *removal) end(err error) {
 	w.leaving = nil
 	if err != nil {
 		w.log("node %d stays: %v", one.id, err)
-		one.out, one.doubtful = false, false
+		one.out, one.doubtful = one.lost, false
 		one.restart(w.scheduler.between(0, 5*time.Second))
 		return
 	}
 	w.log("node %d has left", one.id)
-	one.out = true
+	one.out, one.lost = true, false
 	w.cluster = slices.DeleteFunc(slices.Clone(w.cluster), func(other *node) bool { return other == one })
 	w.scheduler.after(w.scheduler.between(0, 10*time.Second), func() {
 		if one.out && !one.maybeRejoined() {

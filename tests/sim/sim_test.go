@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"maps"
@@ -20,6 +21,7 @@ var (
 	seedCount  = flag.Uint64("seeds", 0, "number of seeds; 0: the test's own number")
 	nodeCount  = flag.Int("nodes", 0, "a soak run leaves out clusters of another size; 0: none")
 	onlyPeople = flag.Bool("people", false, "a soak run leaves out runs in which people do nothing")
+	soakHours  = flag.Float64("hours", 0, "a soak run ends after so many virtual hours with faults, and fails with fewer")
 	every      = flag.Bool("every", false, "people also do what nodes cannot bear yet")
 	deed       = flag.String("deed", "", "the name of one thing that people also do though nodes cannot bear it yet")
 	verbose    = flag.Bool("story", false, "print what happens in each run, and what the nodes log")
@@ -86,7 +88,7 @@ func optionsOf(seed uint64) options {
 
 // kind is the number of nodes, or 0 if people change it.
 func (o *options) kind() int {
-	if o.people {
+	if o.people || o.reconciling != "" {
 		return 0
 	}
 	return o.nodes
@@ -94,7 +96,7 @@ func (o *options) kind() int {
 
 // again is how a seed is run by itself.
 func (o *options) again() string {
-	test := "TestSeeds"
+	test := cmp.Or(o.reconciling, "TestSeeds")
 	if o.applications {
 		test = "TestApplications"
 	}
@@ -124,11 +126,17 @@ type total struct {
 	pulls   int
 	counts  counts
 	faults  map[string]int
+	moves   map[string]int
+	records int
+	length  time.Duration         // of the time with faults
 	used    map[int]time.Duration // of processors, by the number of nodes
 }
 
 func newTotal() *total {
-	return &total{virtual: map[int]time.Duration{}, used: map[int]time.Duration{}, faults: map[string]int{}}
+	return &total{
+		virtual: map[int]time.Duration{}, used: map[int]time.Duration{}, faults: map[string]int{},
+		moves: map[string]int{},
+	}
 }
 
 func (s *total) add(r result) {
@@ -139,9 +147,26 @@ func (s *total) add(r result) {
 	s.crashes += r.crashes
 	s.pulls += r.pulls
 	s.counts.add(r.counts)
-	for name, n := range r.faults {
-		s.faults[name] += n
+	s.records += r.records
+	s.length += r.length
+	addCounts(s.faults, r.faults)
+	addCounts(s.moves, r.moves)
+}
+
+func addCounts(sum, more map[string]int) {
+	for name, n := range more {
+		sum[name] += n
 	}
+}
+
+// listCounts returns the sum of some counts, followed by each of them.
+func listCounts(counts map[string]int) string {
+	var each []string
+	sum := 0
+	for _, name := range slices.Sorted(maps.Keys(counts)) {
+		each, sum = append(each, fmt.Sprint(name, " ", counts[name])), sum+counts[name]
+	}
+	return fmt.Sprintf("%d (%s)", sum, strings.Join(each, ", "))
 }
 
 // String is the report of a run, which took so long.
@@ -156,14 +181,12 @@ func (s *total) report(took time.Duration) string {
 		"acknowledged: %d plain, %d idempotent (%d after having been sent again), %d transactions (%d aborted), "+
 		"%d offsets; read: %d records, %d offsets; %d batches by socket; %d partitions handed over in groups, "+
 		"%d records in share groups\n"+
-		"%d logins, %d refused; %d changes of users and quotas\nfaults:", s.crashes, s.pulls,
+		"%d logins, %d refused; %d changes of users and quotas\n", s.crashes, s.pulls,
 		s.counts.plain, s.counts.idempotent, s.counts.repeated, s.counts.committed, s.counts.aborted, s.counts.commits,
 		s.counts.read, s.counts.offsets, s.counts.compared, s.counts.handed, s.counts.shared,
 		s.counts.logins, s.counts.refused, s.counts.changed)
-	for _, name := range slices.Sorted(maps.Keys(s.faults)) {
-		text += fmt.Sprintf(" %s %d,", name, s.faults[name])
-	}
-	return strings.TrimSuffix(text, ",")
+	return text + fmt.Sprintf("virtual hours with faults: %.1f\nacknowledged records: %d\nmoves: %s\nfaults: %s",
+		s.length.Hours(), s.records, listCounts(s.moves), listCounts(s.faults))
 }
 
 // TestSeeds runs clusters, each with the faults and clients of its seed: a fixed number of seeds, or new ones
@@ -199,7 +222,7 @@ func runSeeds(t *testing.T, optionsOf func(seed uint64) options, count uint64) {
 
 // TestSeedIsReplayed runs the same seeds twice: each message of each actor is the same, at the same time.
 func TestSeedIsReplayed(t *testing.T) {
-	last, length := uint64(4), runLength // the last has five nodes
+	last, length := uint64(6), runLength // the fourth has five nodes, and the last two have the reconcilerFaults
 	if testing.Short() {
 		last, length = 1, 2*time.Minute
 	}
@@ -208,6 +231,9 @@ func TestSeedIsReplayed(t *testing.T) {
 		for i := range digests {
 			t.Run(fmt.Sprint(seed), func(t *testing.T) {
 				o := optionsOf(seed)
+				if seed > 4 {
+					o = reconcilerOptions(seed)
+				}
 				o.length, o.digest = length, true
 				r := simulate(t, o)
 				digests[i] = r.digest

@@ -72,7 +72,7 @@ func (p *snapshotTransfer) move() {
 	}
 	p.moving = true
 	p.credits--
-	p.wire.later(func() {
+	p.wire.world.scheduler.after(p.wire.delay()+p.wire.chunkTime, func() {
 		p.moving = false
 		p.next()
 	})

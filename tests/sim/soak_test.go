@@ -37,6 +37,9 @@ type exported struct {
 	Counts  [14]int
 	Faults  map[string]int
 	Used    map[int]time.Duration
+	Moves   map[string]int
+	Records int
+	Length  time.Duration
 }
 
 func (s *total) export() *exported {
@@ -45,7 +48,7 @@ func (s *total) export() *exported {
 		[14]int{
 			c.plain, c.idempotent, c.repeated, c.committed, c.aborted, c.commits, c.offsets, c.read, c.compared, c.handed,
 			c.logins, c.refused, c.changed, c.shared,
-		}, s.faults, s.used}
+		}, s.faults, s.used, s.moves, s.records, s.length}
 }
 
 func (s *total) merge(e *exported) {
@@ -57,9 +60,10 @@ func (s *total) merge(e *exported) {
 		s.virtual[nodes] += d
 		s.used[nodes] += e.Used[nodes]
 	}
-	for name, n := range e.Faults {
-		s.faults[name] += n
-	}
+	s.records += e.Records
+	s.length += e.Length
+	addCounts(s.faults, e.Faults)
+	addCounts(s.moves, e.Moves)
 	c := e.Counts
 	s.counts.add(counts{c[0], c[1], c[2], c[3], c[4], c[5], c[6], c[7], c[8], c[9], c[10], c[11], c[12], c[13]})
 }
@@ -105,6 +109,9 @@ func soak(t *testing.T) {
 	if sum.seeds == 0 {
 		t.Errorf("no seed was run, with %d nodes (0: any number) and %v", *nodeCount, length)
 	}
+	if sum.length.Hours() < *soakHours {
+		t.Errorf("got %.0f virtual hours within %v, want %.0f", sum.length.Hours(), length, *soakHours)
+	}
 	t.Log(sum.report(time.Since(begun)))
 }
 
@@ -114,6 +121,7 @@ const mark = "outcome: "
 // work runs one worker.
 func work(t *testing.T, first uint64, i, workers int, length time.Duration) (*outcome, error) {
 	command := exec.CommandContext(t.Context(), os.Args[0], "-test.run", "^"+t.Name()+"$", "-test.v", "-seed", fmt.Sprint(first),
+		"-hours", fmt.Sprint(*soakHours/float64(workers)),
 		"-nodes", fmt.Sprint(*nodeCount), fmt.Sprintf("-people=%t", *onlyPeople), fmt.Sprintf("-every=%t", *every), "-test.timeout", flag.Lookup("test.timeout").Value.String())
 	command.Env = append(os.Environ(), "GOMAXPROCS=1", fmt.Sprintf("%s=%d/%d", workerVariable, i, workers),
 		fmt.Sprintf("%s=%v", timeVariable, length))
@@ -142,7 +150,8 @@ func soakWorker(t *testing.T, optionsOf func(seed uint64) options) {
 	begun, sum := time.Now(), newTotal()
 	var broken []string
 	wanted := uint64(0)
-	for seed := *firstSeed; time.Since(begun) < length; seed++ {
+	enough := func() bool { return *soakHours > 0 && sum.length.Hours() >= *soakHours }
+	for seed := *firstSeed; time.Since(begun) < length && !enough(); seed++ {
 		o := optionsOf(seed)
 		if *nodeCount != 0 && o.kind() != *nodeCount || *onlyPeople && o.kind() != 0 {
 			continue

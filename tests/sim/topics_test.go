@@ -86,7 +86,10 @@ func (w *world) startClients() {
 	for i := range w.places {
 		w.clients = append(w.clients, newReader(w, i))
 	}
-	w.clients = append(w.clients, newPoller(w, 0), newConsumerGroup(w, 0))
+	w.clients = append(w.clients, newPoller(w, 0))
+	if !w.options.noGroup {
+		w.clients = append(w.clients, newConsumerGroup(w, 0))
+	}
 	if w.options.logins {
 		w.clients = append(w.clients, newUserAdmin(w), newSASLClient(w, 0))
 	}

@@ -35,9 +35,10 @@ type wire struct {
 	lose      float64 // messages of raft
 	double    float64
 	pulls     int
-	copied    int  // bytes that pulls have brought
-	sent      int  // messages between nodes, without pings and their answers
-	resets    bool // every crash resets the connections of its node, as kill -9 does
+	copied    int           // bytes that pulls have brought
+	sent      int           // messages between nodes, without pings and their answers
+	chunkTime time.Duration // see options.chunkTime
+	resets    bool          // every crash resets the connections of its node, as kill -9 does
 }
 
 // endpoint is the peer listener of a process.
@@ -49,7 +50,7 @@ type endpoint struct {
 func newWire(w *world) *wire {
 	return &wire{
 		world: w, endpoints: map[string]*endpoint{}, blocked: map[[2]int32]bool{}, least: 50 * time.Microsecond,
-		most: 500 * time.Microsecond,
+		most: 500 * time.Microsecond, chunkTime: w.options.chunkTime,
 	}
 }
 
@@ -236,7 +237,7 @@ func (c *conn) beat() {
 		}
 	}
 	// Half as often as over a real network, which is enough to find a silent peer: beats are much of a run's work.
-	c.wire.world.scheduler.after(2*link.BeatEvery, c.beat)
+	c.wire.world.scheduler.after(max(2*link.BeatEvery, c.wire.world.options.peerSilence*2/5), c.beat)
 }
 
 // fail ends the connection for the side that has dialled.

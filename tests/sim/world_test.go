@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	"weak"
 
 	"github.com/chronik-go/chronik/actors/broker"
+	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/metadata/image"
@@ -38,8 +40,21 @@ type options struct {
 	script func(*world)  // takes the place of the ordinary run, beginning with nodes that are off; nil: none
 
 	applications bool   // the run belongs to TestApplications
+	noGroup      bool   // there is no consumer group, whose heartbeats cannot be slowed down
 	largeFiles   bool   // the nodes keep the default sizes of their files
 	minISR       string // min.insync.replicas of the topics; "": the default
+
+	reconciling string               // the test that the run belongs to, if it has the reconcilerFaults
+	racks       string               // one letter for each machine; "": there are no racks
+	configure   func(*config.Config) // changes the settings of each node; may be nil
+
+	// The zero values of these stand for the default, or for a value that is drawn from the seed.
+	repairAfter time.Duration // reconciler.repair_after
+	peerSilence time.Duration // limits.peer_silence; the interval of the pings grows with it
+	chunkTime   time.Duration // what each chunk of a snapshot transfer takes, besides the delay of the network
+	pace        time.Duration // see nemesis.pace
+	idleFactor  time.Duration // see world.idleFactor
+	backoff     time.Duration // the longest pause of a client before a retry, while there are faults
 }
 
 // world is the state of one run: the cluster, its clients, the fault injector and the invariant checks.
@@ -60,7 +75,7 @@ type world struct {
 	hints      map[history.Place]hint // the latest known leader of each partition
 	terms      map[groupTerm]uint64   // who led a group in a term
 	image      *image.Image           // the newest that any node has had; nil: none
-	committed  map[string]lastCommit  // of each group, while there are people
+	committed  map[string]lastCommit  // of each group, if the run changes the nodes
 	batches    map[batchAt]uint64     // hashes of what pollers have got
 	nemesis    *nemesis
 	broken     error // the first invariant violation
@@ -69,6 +84,12 @@ type world struct {
 	story      []string                // what went wrong and when, for who looks at a failure
 	timers     int                     // that the nodes have set
 	observe    func(message any)       // sees each message before its actor, those in batches one by one; may be nil
+
+	controller     *node // the leader of the newest term of the metadata log
+	controllerTerm uint64
+	factors        map[history.Place]int // how many replicas each partition was created with
+	moves          map[string]int        // that have started, by their reason or kind
+	lastMove       time.Time
 
 	droppedDeadLetters bool // a node has logged that it cannot write to a dead-letter topic
 }
@@ -93,6 +114,9 @@ type result struct {
 	pulls   int
 	counts  counts
 	faults  map[string]int
+	moves   map[string]int
+	records int           // acknowledged
+	length  time.Duration // of the time with faults
 	story   []string
 	used    time.Duration // CPU time
 }
@@ -106,13 +130,17 @@ func simulate(t *testing.T, o options) result {
 		options: o, scheduler: newScheduler(o.seed), ledger: newLedger(),
 		hints: map[history.Place]hint{}, terms: map[groupTerm]uint64{},
 		committed: map[string]lastCommit{}, batches: map[batchAt]uint64{},
+		factors: map[history.Place]int{}, moves: map[string]int{},
 	}
 	idleFactors := []time.Duration{1, 3, 10} // in the last, groups sleep between requests, as they mostly do
-	w.idleFactor = idleFactors[w.scheduler.random.IntN(len(idleFactors))]
+	w.idleFactor = cmp.Or(o.idleFactor, idleFactors[w.scheduler.random.IntN(len(idleFactors))])
 	w.wire = newWire(w)
 	w.scheduler.settle = w.wire.flush
 	for id := range max(o.nodes, o.spare) {
 		w.nodes = append(w.nodes, &node{world: w, id: int32(id + 1), disk: newDisk(), out: id >= o.nodes})
+	}
+	for i, rack := range o.racks {
+		w.nodes[i].rack = string(rack)
 	}
 	w.cluster = w.nodes[:o.nodes:o.nodes]
 	for _, n := range w.cluster {
@@ -137,6 +165,7 @@ func simulate(t *testing.T, o options) result {
 		seed: o.seed, broken: w.broken, digest: w.scheduler.digest, virtual: w.scheduler.now.Sub(epoch),
 		turns: w.scheduler.turns, crashes: w.crashes, pulls: w.wire.pulls, counts: w.ledger.counts,
 		faults: w.nemesis.done, story: w.story, used: cpuTime() - before, kind: o.kind(), again: o.again(),
+		moves: w.moves, records: w.ledger.acknowledged(), length: o.length,
 	}
 	for _, n := range w.nodes { // their goroutines end, and with them what keeps their memory
 		w.scheduler.over = true
@@ -172,6 +201,10 @@ func (w *world) live() {
 	w.nemesis.end()
 	for _, c := range w.clients {
 		c.finish()
+	}
+	if w.options.reconciling != "" {
+		w.nemesis.resumeRepairs()
+		w.converge(2 * stillTime)
 	}
 	// A group may wait 45 s for a dead member, and begins with that when its coordinator is back.
 	w.await(recoveryTimeout, w.whole)
@@ -338,6 +371,9 @@ func (w *world) checkImage(l *process, i *image.Image) {
 		w.violate("node %d is in cluster %s, and the others in %s", l.node.id, i.ClusterID(), w.image.ClusterID())
 	}
 	if w.image == nil || i.Version() > w.image.Version() {
+		if w.image != nil {
+			w.checkMoves(w.image, i)
+		}
 		w.image = i
 		w.lookUp(i)
 	}
@@ -355,6 +391,9 @@ func (w *world) led(l *process, m group.LeaderChanged) {
 			l.node.id)
 	}
 	w.terms[key] = m.Leader
+	if m.Group == image.MetadataGroup && m.Term > w.controllerTerm {
+		w.controller, w.controllerTerm = w.nodes[image.ReplicaID(m.Leader).Broker()-1], m.Term
+	}
 }
 
 // lookForVotes notifies the nemesis of Raft votes that are about to be written to the WAL.

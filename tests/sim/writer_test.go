@@ -3,6 +3,7 @@ package sim
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -16,7 +17,7 @@ const (
 	// answerTime is how long a writer waits for a node before it asks another one. Only its own clock tells a
 	// client that a node is frozen.
 	answerTime = 300 * time.Millisecond
-	// writePause is the pause of a writer after each acknowledgement, and before each retry.
+	// writePause is the usual pause of a writer after each acknowledgement, and before each retry.
 	writePause = 20 * time.Millisecond
 )
 
@@ -29,6 +30,8 @@ type writer struct {
 	asked    int   // Metadata requests so far; they go to the nodes in turn
 	attempts int
 	acks     []ack
+	pause    time.Duration // after each acknowledgement, and up to a second of it before each retry
+	padding  int           // bytes that are added to each record
 }
 
 // ack is an acknowledged record: when it was first due, when its last attempt was sent, and when that was
@@ -41,12 +44,18 @@ type writers []*writer
 // startWriters starts a writer for each partition, and returns when each has had an acknowledgement.
 func (w *world) startWriters() (all writers) {
 	for i, place := range w.places {
-		one := &writer{caller: caller{world: w, name: fmt.Sprint("writer-", i)}, place: place, asked: i}
+		one := &writer{caller: caller{world: w, name: fmt.Sprint("writer-", i)}, place: place, asked: i, pause: writePause}
 		one.write(w.scheduler.now)
 		all = append(all, one)
 	}
 	w.awaitAcks(all)
 	return all
+}
+
+func (all writers) setPause(pause time.Duration) {
+	for _, one := range all {
+		one.pause = pause
+	}
 }
 
 // awaitAcks runs until each writer has an acknowledgement for an attempt that it sends from now on.
@@ -108,7 +117,7 @@ func (p *writer) write(due time.Time) {
 	sent, value := w.scheduler.now, history.Value{Writer: fmt.Sprintf("%s.%d", p.name, p.attempts)}
 	one := w.ledger.transaction()
 	one.Writes = []history.Write{{Place: p.place, Value: value, Offset: history.Unknown}}
-	records := []broker.Record{{Value: []byte(value.String() + "|")}}
+	records := []broker.Record{{Value: []byte(value.String() + "|" + strings.Repeat("x", p.padding))}}
 	inTime := p.retryUnlessAnswered(due)
 	p.ask(p.leader, func(replyTo kit.Address) any {
 		return broker.Produce{Topic: p.place.Topic, Partition: p.place.Partition, Records: records, ReplyTo: replyTo}
@@ -122,7 +131,7 @@ func (p *writer) write(due time.Time) {
 		case !inTime():
 		case acknowledged:
 			p.acks = append(p.acks, ack{due, sent, w.scheduler.now})
-			w.scheduler.after(writePause, func() { p.write(w.scheduler.now) })
+			w.scheduler.after(p.pause, func() { p.write(w.scheduler.now) })
 		default:
 			p.retry(due)
 		}
@@ -153,7 +162,7 @@ func (p *writer) retryUnlessAnswered(due time.Time) (inTime func() bool) {
 
 func (p *writer) retry(due time.Time) {
 	p.leader = 0
-	p.world.scheduler.after(writePause, func() { p.write(due) })
+	p.world.scheduler.after(min(p.pause, time.Second), func() { p.write(due) })
 }
 
 // partitions asks a node for the partitions of a topic. The answer is nil if the request fails.

@@ -24,4 +24,6 @@ const (
 	RenumberRetries      = false
 	CommitOnDelivery     = false
 	CommitBatchStart     = false
+	RepairByDropping     = false
+	BalanceAcrossRacks   = false
 )

@@ -48,4 +48,8 @@ var (
 	CommitOnDelivery bool
 	// CommitBatchStart has a group member's transaction commit the offset before its batch, not after it.
 	CommitBatchStart bool
+	// RepairByDropping has the planner drop the replicas of a failed node without replacing them.
+	RepairByDropping bool
+	// BalanceAcrossRacks has the planner ignore racks when it balances, so that it keeps undoing its own moves.
+	BalanceAcrossRacks bool
 )

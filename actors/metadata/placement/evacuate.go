@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/chronik-go/chronik/actors/kit/planted"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 )
 
@@ -93,6 +94,9 @@ func (m *model) moveOff(p *partition, from *node, reason image.Reason, fewer boo
 	}
 	if p.Reassigning() && p.Reason == image.ByHand && !p.Cancelled() {
 		reason = image.ByHand // a cancelled drain must not take back the whole move
+	}
+	if planted.RepairByDropping && reason == image.ForRepair && len(p.replicas) > 1 {
+		to = nil
 	}
 	led := p.replicas[0] == from
 	if m.replace(p, from, to, reason); led { // the node that takes the replicas must not lead all of them

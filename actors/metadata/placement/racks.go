@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/chronik-go/chronik/actors/kit/planted"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 )
 
@@ -80,6 +81,9 @@ func (p *partition) keepsSpread(from, to *node, near towardsWitness) bool {
 	before, after := p.crowding(from.rack, from), p.crowding(to.rack, from)
 	if near != otherRack {
 		before, after = before/2, after/2 // only the replicas
+	}
+	if planted.BalanceAcrossRacks {
+		after = before
 	}
 	return after <= before && !slices.Contains(p.replicas, to) && (near == sameNode || !p.hostsWitness(to))
 }
