@@ -3,9 +3,11 @@ package cluster
 import (
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -20,12 +22,14 @@ const (
 	storedPartitions, livePartitions = 24, 24
 )
 
+var addNodeEnv = flag.String("env", "", "CHRONIK_...=... for the nodes of BenchmarkAddNode, separated by spaces")
+
 // BenchmarkAddNode adds a fourth node to three loaded ones, and lets the cluster balance itself. It reports how
 // far the most uneven node is from the mean in bytes and in leader traffic, and the producers' p99 during the
 // moves over that before them. It fails if an acknowledged record is lost.
 func BenchmarkAddNode(b *testing.B) {
 	for b.Loop() {
-		c := newCluster(b, lab.Options{Spare: 1})
+		c := newCluster(b, lab.Options{Spare: 1, Env: strings.Fields(*addNodeEnv)})
 		o := fillUnevenly(b, c)
 		l := startLoad(b, o)
 		added := c.Node(4)

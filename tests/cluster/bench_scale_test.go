@@ -32,8 +32,9 @@ func BenchmarkManyPartitions(b *testing.B) {
 		writeToEach(b, c, names, partitions)
 		b.ReportMetric(time.Since(begun).Seconds(), "s-until-written")
 		b.ReportMetric((totalCPU(c) - before).Seconds(), "cpu-s-until-written")
-		lab.Pass(b.Context(), settling)
-		b.ReportMetric(busiestNode(b.Context(), c, 10*time.Second), "idle-%-of-a-core")
+		// The reconciler plans more often in a node's first half minute, and then once in each half minute.
+		lab.Pass(b.Context(), 2*settling)
+		b.ReportMetric(busiestNode(b.Context(), c, 30*time.Second), "idle-%-of-a-core")
 		c.End()
 	}
 	b.ReportMetric(0, "ns/op")
