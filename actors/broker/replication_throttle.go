@@ -47,8 +47,8 @@ func (t *replicationThrottle) configured(group wal.GroupID, sends bool) throttle
 	}
 }
 
-// move returns the limit of a transfer to a node. It applies only to a replica that the reconciler adds, so an
-// existing follower of a moving partition catches up at full speed. A leader throttle replaces it.
+// move returns the limit of a transfer to a node. It applies only to a replica that the reconciler adds, so
+// an existing follower of a moving partition catches up at full speed. A leader throttle replaces it.
 func (t *replicationThrottle) move(group wal.GroupID, to int32) throttle.MoveLimit {
 	configured := t.configured(group, true)
 	return func() (throttle.Move, bool) {

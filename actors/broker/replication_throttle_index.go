@@ -2,7 +2,7 @@ package broker
 
 import (
 	"cmp"
-	"sync"
+	"sync/atomic"
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	kafka "github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
@@ -10,11 +10,10 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-// throttleIndex finds the partitions that may be throttled by their Raft groups. The first transfer that meets a
-// new image updates it, and reads only the partitions of the topics that have changed.
+// throttleIndex finds the partitions that may be throttled by their Raft groups. The first transfer that
+// meets a new image updates it, and reads only the partitions of the topics that have changed.
 type throttleIndex struct {
-	mu   sync.Mutex
-	last throttledSet
+	last atomic.Pointer[throttledSet]
 }
 
 // throttledSet is the index of one image. Its maps do not change.
@@ -44,18 +43,22 @@ func (p throttledPartition) moved() []image.ReplicaID {
 	return p.Adding
 }
 
-// current returns the index of the newest image, which it reads under the lock so that it never goes back.
-func (x *throttleIndex) current(newest func() *image.Image) throttledSet {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	if i := newest(); i != x.last.image {
-		x.last = x.last.update(i)
+// current returns the index of the newest image. It reads the image after the index, so it never goes back.
+func (x *throttleIndex) current(newest func() *image.Image) *throttledSet {
+	for {
+		last := x.last.Load()
+		i := newest()
+		if last != nil && last.image == i {
+			return last
+		}
+		if next := cmp.Or(last, new(throttledSet)).update(i); x.last.CompareAndSwap(last, next) {
+			return next
+		}
 	}
-	return x.last
 }
 
-func (s throttledSet) update(i *image.Image) throttledSet {
-	next := throttledSet{
+func (s *throttledSet) update(i *image.Image) *throttledSet {
+	next := &throttledSet{
 		image: i, byTopic: make(map[*image.Topic][]throttledPartition, i.TopicCount()),
 		partitions: map[wal.GroupID]throttledPartition{}, incoming: map[int32]int64{},
 		growth: map[movedReplica]*throttle.Growth{},

@@ -19,9 +19,10 @@ func TestOnlyTheReplicaThatTheReconcilerAddsIsThrottled(t *testing.T) {
 		set.partitions[p.Group] = p
 	}
 	limits := &replicationThrottle{
-		node: 1, moveRate: 100, slots: 4, index: throttleIndex{last: set},
+		node: 1, moveRate: 100, slots: 4,
 		image: func() *image.Image { return set.image }, brokerInt: func(string) int64 { return math.MaxInt64 },
 	}
+	limits.index.last.Store(&set)
 	if move, throttled := limits.move(moved, added)(); !throttled || move.PerSecond != 100 || move.Incoming != 4 {
 		t.Errorf("the added replica: got %+v, %t", move, throttled)
 	}

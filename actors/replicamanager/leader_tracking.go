@@ -15,8 +15,8 @@ import (
 // fails, thousands of groups elect leaders within a few milliseconds.
 const announceAfter = 2 * time.Millisecond
 
-// While a topic has at least manyLeaderless partitions without a leader, many more changes are about to follow,
-// and they are batched for announceManyAfter. Each announcement wakes every node of the cluster.
+// While a topic has at least manyLeaderless partitions without a leader, many more changes are about to
+// follow, and they are batched for announceManyAfter. Each announcement wakes every node of the cluster.
 const (
 	manyLeaderless    = 100
 	announceManyAfter = 20 * time.Millisecond

@@ -263,8 +263,8 @@ func (c *Core) maybeCampaign() {
 }
 
 // campaignDelay returns the ticks before the first campaign of a replica that knows no leader. In a new group
-// the preferred replica gets more time: its node may have thousands of replicas to start, and a leadership that
-// another replica wins has to be transferred afterwards. The failure of a node ends the wait.
+// the preferred replica gets more time: its node may have thousands of replicas to start, and a leadership
+// that another replica wins has to be transferred afterwards. The failure of a node ends the wait.
 func (c *Core) campaignDelay() int {
 	ticks, preferred := c.campaignRank()*campaignTicks, c.want.Preferred
 	if c.term == bootstrapTerm && preferred != c.replica && c.members.votes(preferred) && c.eligible(preferred) {

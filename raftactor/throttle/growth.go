@@ -2,9 +2,9 @@ package throttle
 
 import "sync"
 
-// Growth exempts as many bytes from the limit of a move as producers have appended since the move's first chunk.
-// The new replica would receive those bytes anyway if it were in sync. So its lag shrinks at the full rate, and a
-// partition that is written faster than the rate still completes its move.
+// Growth exempts as many bytes from the limit of a move as producers have appended since the move's first
+// chunk. The new replica would receive those bytes anyway if it were in sync. So its lag shrinks at the full
+// rate, and a partition that is written faster than the rate still completes its move.
 //
 // A Growth lasts for all transfers of one move. The zero value is ready, and is safe for concurrent use.
 type Growth struct {

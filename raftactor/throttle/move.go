@@ -7,8 +7,8 @@ import (
 	"github.com/chronik-go/chronik/raftactor/applier"
 )
 
-// Move is the current limit of a transfer to a replica that the reconciler adds. The sender enforces it for both
-// nodes, because only the sender knows how fast the partition grows.
+// Move is the current limit of a transfer to a replica that the reconciler adds. The sender enforces it for
+// both nodes, because only the sender knows how fast the partition grows.
 type Move struct {
 	// PerSecond is the rate in bytes of all moves from the sender, and that of all moves to the receiver.
 	PerSecond int64
