@@ -221,7 +221,7 @@ func (o *Options) answer(w http.ResponseWriter, r *http.Request, request change,
 	writeJSON(w, status, answer)
 }
 
-// perform validates and performs a change, audits it, and returns the response. The text done reports success.
+// perform validates, makes and audits a change, and returns the response. The text done reports success.
 func (o *Options) perform(r *http.Request, request change, node *int32, done string) (int, Changed) {
 	if err := request.check(); err != nil {
 		return http.StatusBadRequest, Changed{Message: err.Error(), NodeID: node}

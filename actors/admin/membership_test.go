@@ -41,6 +41,10 @@ func TestChangesReachTheClusterAsTheyWereAsked(t *testing.T) {
 		{"/admin/remove-node", `{"node_id": 4}`, "node 4 has left", RemoveNode{ID: 4}},
 		{"/admin/remove-node", `{"node_id": 4, "force": true}`, "node 4 has left", RemoveNode{ID: 4, Force: true}},
 		{"/admin/rebalance", "", "spread", Rebalance{}},
+		{"/admin/rebalance/keep-manual", "", "spread", Rebalance{KeepManual: true}},
+		{"/admin/cancel-removal", `{"node_id": 4}`, "node 4 stays", CancelRemoval{ID: 4}},
+		{"/admin/maintenance", `{"node_id": 0, "on": true}`, "node 0 is in", Maintenance{ID: new(int32), On: new(true)}},
+		{"/admin/automatic-moves", `{"on": false}`, "are off", AutomaticMoves{On: new(false)}},
 		{"/admin/raise-copies", "", "missing replicas", AddReplicas{}},
 		{"/admin/found", `{"without": [3, 4]}`, "being bootstrapped without 3 4", Bootstrap{Without: []int32{3, 4}}},
 	} {
@@ -226,5 +230,15 @@ func TestStatusHoldsTheCluster(t *testing.T) {
 	}
 	if status.Healthy() || status.Nodes[0].Leaders != 5 || status.Unsettled[0].Topic != "orders" || status.Controller != 0 {
 		t.Errorf("got %+v", status)
+	}
+}
+
+func TestAnIntentWithoutItsValueIsRefused(t *testing.T) {
+	o := options()
+	o.Change = func(_ context.Context, change any) error { t.Errorf("got %+v", change); return nil }
+	for _, path := range []string{"/admin/maintenance", "/admin/automatic-moves", "/admin/cancel-removal"} {
+		if w := post(newHandler(o), path, "{}"); w.Code != http.StatusBadRequest || !strings.Contains(w.Body.String(), "is missing") {
+			t.Errorf("%s: got %d %s", path, w.Code, w.Body)
+		}
 	}
 }

@@ -13,7 +13,7 @@ import (
 // minRacks is the smallest number of racks of which a quorum can lose any one.
 const minRacks = 3
 
-// PlacementWarnings returns a sentence for each risk in the states of the nodes and the placement of replicas.
+// PlacementWarnings returns a sentence for each risk in the node states and the placement of replicas.
 func (s *ClusterStatus) PlacementWarnings() []string {
 	found := s.RackWarnings()
 	add := func(format string, values ...any) { found = append(found, fmt.Sprintf(format, values...)) }

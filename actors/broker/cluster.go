@@ -8,6 +8,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/admin"
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/reconciler"
 	"github.com/chronik-go/chronik/actors/shares"
 	"github.com/chronik-go/chronik/internal/tlsfiles"
 	"github.com/chronik-go/chronik/raftactor"
@@ -57,6 +58,7 @@ func (a *Actor) joinNetwork() error {
 	if err != nil {
 		return fmt.Errorf("peer_secret: %w", err)
 	}
+	a.options.registry.MustRegister(reconciler.NewCollector(settings.NodeID, a.current, &a.report.plan))
 	one.peers = link.NewPeers(one.self, link.Options{
 		Secret: known,
 		Queue:  int64(settings.Limits.PeerQueue), Silence: settings.Limits.PeerSilence,

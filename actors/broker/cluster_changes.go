@@ -72,22 +72,21 @@ func (r changer) setMaintenance(ctx context.Context, id int32, on bool) error {
 		return err
 	}
 	if left := r.report.nodeProgress(r.current.Image(), id).Transferable; left > 0 {
-		return fmt.Errorf("%w: node %d is in maintenance, and %d leaders are moving away", admin.ErrStored, id, left)
+		return fmt.Errorf("%w: node %d is in maintenance, and %d leaders are moving away",
+			admin.ErrStored, id, left)
 	}
 	return nil
 }
 
 // setAutomaticMoves stores the switch, unless the controller's setting would override it.
 func (r changer) setAutomaticMoves(ctx context.Context, on bool) error {
-	if r.current.Image().Reads(image.PlacementFormat) { // otherwise the request is refused
-		plan, err := r.describe(ctx, false)
-		if err != nil {
-			return err
-		}
-		if plan.Configured && on != (plan.Automatic == reconciler.MovesOn) {
-			return fmt.Errorf("automatic moves stay %s, because reconciler.automatic_moves says so on node %d, "+
-				"the controller; change or remove that setting on all nodes", plan.Automatic, plan.Controller)
-		}
+	switch plan, err := r.describe(ctx, false); {
+	case errors.Is(err, reconciler.ErrOldController), plan.Automatic == reconciler.MovesUndecided:
+	case err != nil:
+		return err
+	case plan.Configured && on != (plan.Automatic == reconciler.MovesOn):
+		return fmt.Errorf("automatic moves stay %s, because reconciler.automatic_moves says so on node %d, "+
+			"the controller; change or remove that setting on all nodes", plan.Automatic, plan.Controller)
 	}
 	_, err := r.submit(ctx, controller.SetAutomaticMoves{On: on})
 	return err

@@ -98,6 +98,12 @@ func (r *report) count(
 	}
 	if (under || p.Reassigning()) && len(s.Unsettled) < admin.MaxUnsettled {
 		s.Unsettled = append(s.Unsettled, one)
+	} else if under && s.UnderReplicated <= admin.MaxUnsettled {
+		// Moves make room, because the readiness check looks for lagging replicas in this list.
+		onlyMoves := func(p admin.PartitionStatus) bool { return len(p.InSync) >= len(p.Replicas)-len(p.Removing) }
+		if at := slices.IndexFunc(s.Unsettled, onlyMoves); at >= 0 {
+			s.Unsettled = append(slices.Delete(s.Unsettled, at, at+1), one)
+		}
 	}
 }
 

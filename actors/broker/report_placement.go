@@ -9,7 +9,7 @@ import (
 	"github.com/chronik-go/chronik/actors/reconciler"
 )
 
-// reportPlacement adds the work of the reconciler to a status whose partitions have been counted. The plan may
+// reportPlacement adds the work of the reconciler to a status whose partitions are counted. The plan may
 // be older than the image, so the parts of it that the image contradicts are left out.
 func (r *report) reportPlacement(s *admin.ClusterStatus, nodes map[int32]*admin.NodeStatus, i *image.Image) {
 	plan := r.plan.Load()

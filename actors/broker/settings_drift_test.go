@@ -16,7 +16,7 @@ import (
 	"github.com/chronik-go/chronik/raftactor/link"
 )
 
-func TestDifferentSecuritySettingsAreNamedAndDelayNoRestart(t *testing.T) {
+func TestDifferentSettingsAreNamedAndDelayNoRestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		network, disks, nodes := memnet.New(), []disk{memoryDisk(), memoryDisk(), memoryDisk()}, make([]*node, 3)
 		start := func(i int, change func(*config.Config)) {
@@ -50,6 +50,8 @@ func TestDifferentSecuritySettingsAreNamedAndDelayNoRestart(t *testing.T) {
 			{"one list on node 3 and another on nodes 1, 2", "", func(c *config.Config) { c.Access.SuperUsers = "User:a" }},
 			{"PLAINTEXT on node 3", "", func(c *config.Config) { c.Listeners[0].SASL = nil }},
 			{"", "access.disconnect_revoked", func(c *config.Config) { c.Access.DisconnectRevoked = true }},
+			{"", `automatic_moves is "" on nodes 1, 2 and "on"`, func(c *config.Config) { c.Reconciler.AutomaticMoves = "Yes" }},
+			{"", "reconciler.repair_after", func(c *config.Config) { c.Reconciler.RepairAfter = time.Hour }},
 			{"", "sasl of listener safe", func(c *config.Config) { c.Listeners[0].SASL[0] = config.ScramSHA512 }},
 			{"", "", func(c *config.Config) { c.Access.SuperUsers = "User:b; User:a;User:b" }},
 		} {

@@ -1,6 +1,7 @@
 package reconciler
 
 import (
+	"math"
 	"slices"
 	"time"
 
@@ -90,7 +91,7 @@ func describeNode(in placement.Input, broker *image.Broker) Node {
 		Bytes: seen.Disk.Replicas, DiskPercent: -1,
 	}
 	if seen.Disk.Total > 0 {
-		node.DiskPercent = int(100 * float64(seen.Disk.Total-seen.Disk.Free) / float64(seen.Disk.Total))
+		node.DiskPercent = int(math.Round(100 * float64(seen.Disk.Total-seen.Disk.Free) / float64(seen.Disk.Total)))
 	}
 	if in.Automatic && !seen.Available && !broker.Failed && state == image.Active {
 		node.RepairInSeconds = int64(max(in.RepairAfter-seen.For+time.Second-1, 0) / time.Second)

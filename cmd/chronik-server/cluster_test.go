@@ -174,7 +174,7 @@ func TestAddNode(t *testing.T) {
 	}
 }
 
-func TestRemoveNodeAsksUntilTheNodeHasLeft(t *testing.T) {
+func TestRemoveNodeRepeatsARequestThatIsNotStored(t *testing.T) {
 	var asked []any
 	file := fakeCluster{change: func(change any) error {
 		asked = append(asked, change)
@@ -212,7 +212,9 @@ func TestRebalanceEndsWhenNothingIsBeingMoved(t *testing.T) {
 	}}
 	f.status = func() admin.ClusterStatus {
 		c := healthyCluster()
-		c.Reassigning = int(2 - asked.Add(1))
+		if c.Nodes[0].Rack = ""; changed.Load() > 0 {
+			c.Reassigning = int(2 - asked.Add(1))
+		}
 		return c
 	}
 	o := runWith(nil, nil, nil, "cluster", "rebalance", "-c", f.serve(t))

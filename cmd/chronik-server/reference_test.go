@@ -30,7 +30,7 @@ func TestThePageOfCommandsIsComplete(t *testing.T) {
 	root := parserOf(t).Model.Node
 	fmt.Fprintf(&b, "Flags of every command:\n\n%s", flagsOf(root))
 	fmt.Fprintf(&b, "\nFlags of the commands that ask a cluster, marked with *:\n\n%s", tableOf(whereFlags(t)))
-	b.WriteString("\n`cluster`, `tree` and `fault` use only the [admin API](admin-api.md#commands), and have no `--server`, `--tls` or `--json`.\n")
+	b.WriteString("\n`cluster`, `tree` and `fault` use only the [admin API](admin-api.md#commands), and have no `--server` or `--tls`. Of them, only `cluster plan` has `--json`.\n")
 	for _, leaf := range root.Leaves(true) {
 		var inherited []*kong.Flag
 		for group := leaf.Parent; group != nil && group.Parent != nil; group = group.Parent {

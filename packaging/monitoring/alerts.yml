@@ -135,6 +135,63 @@ groups:
           description: "A node is down or still catching up. `chronik-server cluster status` names the partitions."
           runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operating.md#cluster-status
 
+  # Only the controller has these series. The rules drop its instance, so that an alert outlasts a failover.
+  - name: chronik-reconciler
+    rules:
+      - alert: ChronikNodeFailed
+        expr: max without (instance, pod) (chronik_reconciler_failed_nodes) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} nodes have failed"
+          description: "Their replicas are replaced where other nodes can take them. Start the nodes, or remove them with `chronik-server cluster remove-node`."
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operating.md#alerts
+
+      - alert: ChronikMovesBlocked
+        expr: max without (instance, pod) (chronik_reconciler_obstacles{kind="blocked"}) > 0
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: "A repair or the removal of a node is blocked"
+          description: "`chronik-server cluster plan` names the obstacle."
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operating.md#alerts
+
+      - alert: ChronikDisksStayFull
+        expr: max without (instance, pod) (chronik_reconciler_obstacles{kind="disk"}) > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} disks stay above reconciler.disk_percent"
+          description: "No other node has room for their replicas. Add a node or disk space, or shorten the retention."
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operating.md#alerts
+
+      - alert: ChronikMovesStalled
+        expr: max without (instance, pod) (chronik_reconciler_remaining_bytes) >= (max without (instance, pod) (chronik_reconciler_remaining_bytes offset 15m) > 0)
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "Moves of replicas make no progress"
+          description: "The bytes left do not decrease. See `chronik-server cluster plan`, and raise reconciler.move_rate if producers write faster than that."
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operating.md#alerts
+
+      - alert: ChronikRackAtRisk
+        expr: max without (instance, pod) (chronik_reconciler_racks_at_risk) > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} racks are single points of failure"
+          description: "`chronik-server cluster status` names them and says what helps."
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operating.md#alerts
+
+      - alert: ChronikLongMaintenance
+        expr: max without (instance, pod) (chronik_reconciler_nodes{state="maintenance"}) > 0
+        for: 4h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} nodes are still in maintenance"
+          description: "They are not repaired if they fail. End that with `chronik-server cluster maintenance off`."
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operating.md#alerts
+
   - name: chronik-groups
     rules:
       - alert: ChronikGroupBehind

@@ -86,9 +86,39 @@ tests:
         exp_samples:
           - {labels: '{alertname="ChronikBackupsFail",instance="a"}', value: 1}
 
+  - name: a repair stays blocked while the controller changes, and nobody attends to the cluster
+    interval: 1m
+    input_series:
+      - {series: 'chronik_reconciler_obstacles{instance="a",kind="blocked"}', values: "1x6 stale"}
+      - {series: 'chronik_reconciler_obstacles{instance="b",kind="blocked"}', values: "_x7 1x300"}
+      - {series: 'chronik_reconciler_obstacles{instance="b",kind="disk"}', values: "1x300"}
+      - {series: 'chronik_reconciler_failed_nodes{instance="b"}', values: "1x300"}
+      - {series: 'chronik_reconciler_remaining_bytes{instance="b"}', values: "5000+10x300"}
+      - {series: 'chronik_reconciler_racks_at_risk{instance="b"}', values: "1x300"}
+      - {series: 'chronik_reconciler_nodes{instance="b",state="maintenance"}', values: "1x300"}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 11m
+        exp_samples:
+          - {labels: '{alertname="ChronikNodeFailed"}', value: 1}
+          - {labels: '{alertname="ChronikMovesBlocked"}', value: 1}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 250m
+        exp_samples:
+          - {labels: '{alertname="ChronikNodeFailed"}', value: 1}
+          - {labels: '{alertname="ChronikMovesBlocked"}', value: 1}
+          - {labels: '{alertname="ChronikDisksStayFull"}', value: 1}
+          - {labels: '{alertname="ChronikMovesStalled"}', value: 1}
+          - {labels: '{alertname="ChronikRackAtRisk"}', value: 1}
+          - {labels: '{alertname="ChronikLongMaintenance"}', value: 1}
+
   - name: all is well
     interval: 1m
     input_series:
+      - {series: 'chronik_reconciler_remaining_bytes{instance="b"}', values: "9000-100x60"}
+      - {series: 'chronik_reconciler_remaining_bytes{job="idle"}', values: "0x60"}
+      - {series: 'chronik_reconciler_obstacles{instance="b",kind="blocked"}', values: "0x60"}
+      - {series: 'chronik_reconciler_nodes{instance="b",state="maintenance"}', values: "0x10 1x20 0x30"}
       - {series: 'up{job="chronik",instance="a"}', values: "1x60"}
       - {series: 'chronik_link_up{instance="a",peer="2"}', values: "1x60"}
       - {series: 'chronik_disk_full{instance="a"}', values: "0x60"}

@@ -150,6 +150,8 @@ var allowed = map[string]string{
 	"actors/conn/throttle.go":          "holds the reader's goroutine, which may wait",
 	"actors/conn/tls_transport.go":     "runs below TLS, whose reader and writer share it for a moment",
 	"actors/broker/cluster_changes.go": "runs on the goroutines of the HTTP listener, which may wait",
+	"actors/broker/node_progress.go":   "runs on the goroutines of the HTTP listener, which may wait",
+	"actors/broker/node_removal.go":    "runs on the goroutines of the HTTP listener, which may wait",
 	"actors/broker/backup.go":          "runs on the goroutines of the HTTP listener, which may wait",
 	"actors/tier/throttle.go":          "runs in background tasks, which may wait",
 	"actors/tier/upload.go":            "runs in background tasks, which may wait",

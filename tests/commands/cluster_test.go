@@ -110,6 +110,9 @@ func TestOneNodeTellsOfAll(t *testing.T) {
 			t.Errorf("node %d: got status %.300s and log %.300s\n%s", id, status, log, files["README.txt"])
 		}
 	}
+	if plan := files["node-1/plan.json"]; !strings.Contains(plan, `"automatic_moves": "on"`) {
+		t.Errorf("got the plan %.300s\n%s", plan, files["README.txt"])
+	}
 	kill := func(more ...string) *call {
 		return chronik(t, append([]string{"client", "kill", "-c", settings}, more...)...).with("CHRONIK_SERVER=")
 	}

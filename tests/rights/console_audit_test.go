@@ -18,6 +18,7 @@ func TestAPermittedPageCausesNoRefusal(t *testing.T) {
 		{"/groups/{group}", "Describe Group"},
 		{"/groups/{group}", "Describe Topic, Describe Group"},
 		{"/nodes", describes},
+		{"/plan", describes},
 		{"/access/users/{user}", describes},
 	} {
 		t.Run(test.path+" "+test.rights, func(t *testing.T) {

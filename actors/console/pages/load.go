@@ -15,6 +15,7 @@ func load() {
 		addGroupPage()
 		addGroupsPage()
 		addNodesPage()
+		addReconcilerPage()
 		addOverviewPage()
 		addRecordsPage()
 		addRecordPage()

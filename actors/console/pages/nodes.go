@@ -34,8 +34,7 @@ type nodesShown struct {
 // nodeShown is one node, and what it lacks.
 type nodeShown struct {
 	nodeRow
-	Lacks   []string
-	Leaving string // how far its removal is, "" if nobody removes it
+	Lacks []string
 }
 
 // linksFrom are the links of a node to all others, in the order of the nodes.
@@ -66,10 +65,7 @@ func showNodes(v *pageRequest) (any, error) {
 	shown := &nodesShown{Moves: v.moves(&own), Few: own.FewReplicas}
 	versions := map[string][]string{}
 	for _, row := range nodeRows(own, statuses) {
-		one := nodeShown{
-			nodeRow: row, Lacks: lacks(&own, &row), Leaving: v.removals.of(row.ID),
-		}
-		shown.Nodes = append(shown.Nodes, one)
+		shown.Nodes = append(shown.Nodes, nodeShown{nodeRow: row, Lacks: lacks(&own, &row)})
 		if row.Status != nil {
 			build := versionOf(row.Status.Build)
 			versions[build] = append(versions[build], joined(row.ID, ""))
@@ -143,6 +139,11 @@ func lacks(own *admin.Status, node *nodeRow) (found []string) {
 			text += fmt.Sprintf(" and %d more", more)
 		}
 		found = append(found, text)
+	}
+	for _, obstacle := range own.Obstacles {
+		if obstacle.Node == node.ID && !obstacle.Disk {
+			found = append(found, sentence(errorText(obstacle.Text)))
+		}
 	}
 	status := node.Status
 	if status == nil {

@@ -1,7 +1,6 @@
 package pages
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"net/http"
@@ -47,12 +46,16 @@ func planAddition(v *pageRequest) (*plan, error) {
 	if err != nil {
 		return nil, err
 	}
+	expected := "The others expect it at " + node.Raft
+	if node.Kafka != "" {
+		expected += ", and tell clients to find it at " + node.Kafka
+	}
 	return &plan{
 		Title: fmt.Sprintf("Add node %d?", node.ID),
 		Sentences: []string{
-			"The others expect it at " + node.Raft + ", and tell clients to find it at " + node.Kafka + ".",
+			expected + ".",
 			"It joins when it is started with these nodes and itself in its configuration; this page shows how.",
-			"It has nothing to do until topics are made, or the nodes are balanced.",
+			"It gets its share of the replicas by automatic moves, or when the nodes are balanced.",
 		},
 		Button: "Add",
 	}, nil
@@ -85,11 +88,22 @@ func planBalance(v *pageRequest) (*plan, error) {
 		fmt.Sprintf("Each will have about %d and lead about %d.", replicas/max(count, 1), leaders/max(count, 1)),
 		"What has to move is copied in the background. Clients go on meanwhile.",
 	)
+	if status.Pinned > 0 {
+		fate := " placed by hand, and may move too."
+		if v.form.Has("keep") {
+			fate = " placed by hand, and will stay."
+		}
+		p.Sentences = append(p.Sentences, plural(status.Pinned, "partition was", "partitions were")+fate)
+	}
 	return p, nil
 }
 
 func balance(v *pageRequest) (flash, to string, err error) {
-	changed, err := v.change("rebalance", admin.Rebalance{})
+	route := "rebalance"
+	if v.form.Has("keep") {
+		route = "rebalance/keep-manual"
+	}
+	changed, err := v.change(route, admin.Rebalance{})
 	return answered(changed), "", err
 }
 
@@ -183,9 +197,15 @@ func removeNode(v *pageRequest) (flash, to string, err error) {
 	if err != nil {
 		return "", "", err
 	}
-	if changed.UnderWay {
-		v.removals.drive(v.site, v.node(v.host.NodeID), request, cmp.Or(changed.Message, "under way"))
+	switch {
+	case changed.Stored && request.Force: // that page names the partitions that lose records
+		return fmt.Sprintf("Node %d is being removed.", node.ID), "/plan", nil
+	case changed.Stored:
 		return fmt.Sprintf("Node %d is being removed.", node.ID), "", nil
+	case changed.UnderWay:
+		return "", "", misuse("The removal is not stored, because a node runs an older version or the controller "+
+			"does not answer. Repeat it until the node has left, as chronik-server cluster remove-node %d does.",
+			node.ID)
 	}
 	return answered(changed), "", nil
 }

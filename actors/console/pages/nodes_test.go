@@ -15,7 +15,7 @@ func TestANodeIsAnnouncedAndTakenBack(t *testing.T) {
 	withoutLogins(t, func(t *testing.T, c *cluster) {
 		c.create("orders", 6)
 		b := c.browse(1)
-		fields := []string{"do", "add", "node", "7", "kafka", "seven:9092", "raft", "seven:5001"}
+		fields := []string{"do", "add", "node", "7", "raft", "seven:5001"}
 		if _, text := b.post("/nodes", fields...); !strings.Contains(text, "Add node 7?") {
 			t.Fatalf("got %s, want what will happen", text)
 		}

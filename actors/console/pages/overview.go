@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/admin"
+	"github.com/chronik-go/chronik/actors/admin/client/show"
 )
 
 func addOverviewPage() {
@@ -79,6 +80,12 @@ func nodeRows(own admin.Status, statuses map[int32]*admin.Status) (rows []nodeRo
 			row.State, row.Mood = "gone", "bad"
 		case row.Status != nil && !row.Status.Ready:
 			row.State, row.Mood = "not ready", "odd"
+		}
+		if more := show.NodeState(one); more != "" {
+			row.State += ", " + more
+			if one.Alive {
+				row.Mood = "odd"
+			}
 		}
 		rows = append(rows, row)
 	}

@@ -19,7 +19,6 @@ type site struct {
 	liveUpdates    *liveUpdates
 	history        *history
 	problemTracker problemTracker
-	removals       removals
 	pages          *http.ServeMux
 	all            http.Handler
 }
@@ -55,7 +54,7 @@ func New(host *console.Host) console.Pages {
 	return s
 }
 
-// Close stops the live updates and background removals, and closes the Kafka clients.
+// Close stops the live updates and closes the Kafka clients.
 func (s *site) Close() {
 	s.end()
 	s.clientPool.close()

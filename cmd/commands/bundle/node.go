@@ -17,6 +17,8 @@ type member struct {
 	source *config.Source  // of its configuration; nil: that was not given
 	client *nodeapi.Client // nil: it has no HTTP listener, or none that can be reached
 	err    error           // why
+
+	hasPlan bool // it has peers, and is asked for the plan on behalf of them all
 }
 
 // members are all nodes to collect from.
@@ -34,7 +36,9 @@ func (m *members) addWithPeers(ctx context.Context, one member) {
 	var others []*nodeapi.Client
 	if one.client != nil {
 		// If this request fails, each part is still tried, since some routes may work.
-		others, _, _ = one.client.AllNodes(ctx)
+		var down []int32
+		others, down, _ = one.client.AllNodes(ctx)
+		one.hasPlan = len(others)+len(down) > 1
 	}
 	for _, other := range others {
 		if !other.Relayed() { // its configuration may leave the id to a flag or a variable
@@ -94,6 +98,9 @@ func (m *member) parts(cpu time.Duration) []part {
 		{"log.txt", "/admin/log", old},
 		{"goroutines.txt", "/debug/pprof/goroutine?debug=1", pprofOff},
 		{"heap.pprof", "/debug/pprof/heap", pprofOff},
+	}
+	if m.hasPlan {
+		pages = append(pages, struct{ name, path, missing string }{"plan.json", "/admin/plan", old})
 	}
 	if seconds := int(cpu.Round(time.Second).Seconds()); seconds > 0 {
 		path := fmt.Sprintf("/debug/pprof/profile?seconds=%d", seconds)

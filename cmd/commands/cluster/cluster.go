@@ -26,8 +26,8 @@ type Command struct {
 	AddReplicas addReplicasCommand `cmd:"" name:"add-replicas" aliases:"raise-copies" help:"Add replicas to partitions that have fewer than replication_factor, including internal topics."`
 
 	Plan           planCommand           `cmd:"" help:"Print the load of the nodes, and which replicas move or would move, and why."`
-	Maintenance    maintenanceCommand    `cmd:"" help:"Move the leaders off a node and suspend its repair, or end that."`
-	AutomaticMoves automaticMovesCommand `cmd:"" name:"automatic-moves" help:"Allow or forbid moves without a command, for repair, racks, disks and balance."`
+	Maintenance    maintenanceCommand    `cmd:"" help:"With on, move the leaders off a node (default the one that is asked) and suspend its repair; off ends that."`
+	AutomaticMoves automaticMovesCommand `cmd:"" name:"automatic-moves" help:"Allow (on) or forbid (off) moves without a command, for repair, racks, disks and balance."`
 }
 
 type statusCommand struct {

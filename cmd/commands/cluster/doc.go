@@ -1,6 +1,6 @@
 // Package cluster implements the commands that operate Chronik's nodes and do not use the Kafka protocol.
 //
-//	cluster   shows the status, checks readiness, and changes membership and replica placement
+//	cluster   shows status and plan, checks readiness, and changes membership and replica placement
 //	tree      draws the supervision tree of a node
 //	fault     injects faults into the actors of a test node
 //	recover   forces a single-voter metadata quorum after the quorum is lost (unclean recovery)

@@ -40,13 +40,16 @@ func (r *rebalanceCommand) Run(ctx context.Context, node *nodeapi.Client, out *s
 		return err
 	}
 	exceptions := balanceExceptions(&status)
+	for _, text := range exceptions {
+		printLine(out, "warning: %s", show.Text(text))
+	}
+	for _, obstacle := range status.Obstacles {
+		printLine(out, "warning: %s", show.Text(obstacle.Text))
+	}
 	if len(exceptions) == 0 {
 		printLine(out, "balanced")
 	} else {
 		printLine(out, "balanced as far as possible")
-	}
-	for _, text := range exceptions {
-		printLine(out, "warning: %s", show.Text(text))
 	}
 	printFewReplicas(out, &status)
 	return nil
@@ -69,9 +72,6 @@ func balanceExceptions(s *admin.Status) []string {
 	}
 	if s.Pinned > 0 {
 		found = append(found, fmt.Sprintf("%d partitions that were placed by hand were left out", s.Pinned))
-	}
-	for _, obstacle := range s.Obstacles {
-		found = append(found, obstacle.Text)
 	}
 	return found
 }

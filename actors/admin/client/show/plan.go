@@ -30,7 +30,7 @@ func estimate(seconds int64) string {
 	return strings.TrimSuffix(Time(length), " 0s")
 }
 
-// NodeState describes what the reconciler does with a node. It is empty for an active node that needs nothing.
+// NodeState describes what the reconciler does with a node. It is empty for a node that needs nothing.
 func NodeState(n admin.NodeStatus) string {
 	var state string
 	switch {
