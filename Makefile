@@ -36,7 +36,7 @@ CONCURRENT := ./actors/broker ./actors/console/pages ./cmd/commands/backup ./cmd
               ./cmd/chronik-server ./cmd/commands/records ./raftactor/catchup ./raftactor/throttle ./storage/bucket \
               ./storage/vfs ./storage/walactor ./tests/monitoring ./tests/quota ./tests/rights ./tests/revocation \
               ./actors/admin/client/records ./actors/tunnel ./actors/eventstore ./actors/kafkaclient/connection \
-              ./tests/embedding
+              ./tests/embedding ./tests/join
 # In these packages only the tests named TestConcurrent... do.
 MIXED      := ./storage/partitionlog ./storage/wal ./storage/datadir ./actors/partition ./actors/quota
 # These tests of actors/conn move hundreds of megabytes, or count allocations.

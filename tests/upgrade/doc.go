@@ -29,7 +29,7 @@
 //
 // TestNodeByNode replaces the latest release on the nodes of a cluster under load, and puts it back on some
 // nodes while others still have it. TestNodesOfTwoVersionsChangeTheSameCluster changes topics, configs, ACLs
-// and groups through nodes of both versions.
+// and groups through nodes of both versions, and TestNodeOfTheOlderVersionCanBeRemoved removes a node.
 //
 // build.sh names the latest release and builds its server from the git history, so these tests need git and a
 // clone that has that commit. The user's cache directory keeps the server; run the script alone to build it
