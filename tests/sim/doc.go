@@ -88,7 +88,8 @@
 // of moved replicas are gone, no node is draining, and moves have ceased.
 //
 // In all runs, no move of the reconciler may drop a replica, go to a node that is not active, undo a move by
-// hand, or start while automatic moves are off (placement_checks_test.go).
+// hand, or start while automatic moves are off, and moves must not go in circles
+// (placement_checks_test.go).
 //
 // TestLongRuns has the same faults and checks for three hours, with the default repair_after of 15 minutes.
 // To make that cheap, it has a fault about once a minute, slow clients, no consumer group, and a

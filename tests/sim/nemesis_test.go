@@ -108,6 +108,7 @@ func (n *nemesis) strike() {
 		if drawn -= f.weight; drawn < 0 {
 			if f.do(n) {
 				n.done[f.name]++
+				clear(n.world.movesSinceFault)
 			}
 			return
 		}

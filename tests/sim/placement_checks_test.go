@@ -49,11 +49,18 @@ func (w *world) checkMoves(before, after *image.Image) {
 
 func targetOf(p image.Partition) []int32 { return image.BrokersOf(p.Target()) }
 
+// maxMovesSinceFault is more than a partition needs if each of its replicas, its witness and its leader move for
+// several reasons. It ends a run early in which moves go in circles.
+const maxMovesSinceFault = 20
+
 func (w *world) countMove(kind string, place history.Place, p image.Partition) {
 	w.log("%s moves (%s) to %v, witness %d", nameOf(place), kind, targetOf(p), p.Witness.Broker())
 	w.nemesis.onMove()
 	w.moves[kind]++
 	w.lastMove = w.scheduler.now
+	if w.movesSinceFault[place]++; w.movesSinceFault[place] > maxMovesSinceFault {
+		w.violate("replicas keep moving: %s has moved %d times since the last fault", nameOf(place), w.movesSinceFault[place])
+	}
 }
 
 // forbiddenMove returns the rule that a new move of the reconciler breaks, or "".

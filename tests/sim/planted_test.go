@@ -37,7 +37,7 @@ func init() {
 			plant: func(on bool) { planted.CommitBatchStart = on }},
 		bug{name: "repair without a replacement", within: 20, inReconciler: "drops a replica",
 			plant: func(on bool) { planted.RepairByDropping = on }},
-		bug{name: "balance ignores racks", within: 20, inReconciler: "replicas keep moving",
+		bug{name: "balance ignores racks", within: 20, skip: 7, inReconciler: "replicas keep moving",
 			plant: func(on bool) { planted.BalanceAcrossRacks = on }},
 	)
 }

@@ -85,11 +85,12 @@ type world struct {
 	timers     int                     // that the nodes have set
 	observe    func(message any)       // sees each message before its actor, those in batches one by one; may be nil
 
-	controller     *node // the leader of the newest term of the metadata log
-	controllerTerm uint64
-	factors        map[history.Place]int // how many replicas each partition was created with
-	moves          map[string]int        // that have started, by their reason or kind
-	lastMove       time.Time
+	controller      *node // the leader of the newest term of the metadata log
+	controllerTerm  uint64
+	factors         map[history.Place]int // how many replicas each partition was created with
+	moves           map[string]int        // that have started, by their reason or kind
+	movesSinceFault map[history.Place]int
+	lastMove        time.Time
 
 	droppedDeadLetters bool // a node has logged that it cannot write to a dead-letter topic
 }
@@ -130,7 +131,7 @@ func simulate(t *testing.T, o options) result {
 		options: o, scheduler: newScheduler(o.seed), ledger: newLedger(),
 		hints: map[history.Place]hint{}, terms: map[groupTerm]uint64{},
 		committed: map[string]lastCommit{}, batches: map[batchAt]uint64{},
-		factors: map[history.Place]int{}, moves: map[string]int{},
+		factors: map[history.Place]int{}, moves: map[string]int{}, movesSinceFault: map[history.Place]int{},
 	}
 	idleFactors := []time.Duration{1, 3, 10} // in the last, groups sleep between requests, as they mostly do
 	w.idleFactor = cmp.Or(o.idleFactor, idleFactors[w.scheduler.random.IntN(len(idleFactors))])
