@@ -30,6 +30,8 @@ func (s *ClusterStatus) PlacementWarnings() []string {
 			add("node %d has failed, and other nodes have replaced it; start it, or remove it with "+
 				"chronik-server cluster remove-node %[1]d", node.ID)
 		case !node.Alive:
+		case node.Restarting:
+			add("node %d is in maintenance until it has restarted and caught up", node.ID)
 		case node.State == NodeMaintenance:
 			add("node %d is in maintenance until chronik-server cluster maintenance off %[1]d", node.ID)
 		case node.State == NodeActive && node.Replicas == 0 && staysUneven:

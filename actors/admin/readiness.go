@@ -83,15 +83,19 @@ func (o *Options) delaysRestart() bool {
 // leaderTime is how long after its start a node may not have heard yet that a partition has a leader.
 const leaderTime = 30 * time.Second
 
-// checkCaughtUp returns an error while this node is a learner of the metadata quorum, or has replicas outside
-// the ISR. A leaderless partition counts only during leaderTime: nobody can tell whether its replica has
-// caught up, and it must not keep the node unready for ever. Replicas that are moving to the node do not
-// count, because their partitions have all their copies elsewhere.
 func (o *Options) checkCaughtUp() error {
 	if o.Cluster == nil {
 		return nil
 	}
-	self, cluster, behind := o.Status(), o.Cluster(), 0
+	return CheckCaughtUp(o.Status(), o.Cluster())
+}
+
+// CheckCaughtUp returns an error while a node is a learner of the metadata quorum, or has replicas outside
+// the ISR. A leaderless partition counts only during leaderTime: nobody can tell whether its replica has
+// caught up, and it must not keep the node unready for ever. Replicas that are moving to the node do not
+// count, because their partitions have all their copies elsewhere.
+func CheckCaughtUp(self Status, cluster ClusterStatus) error {
+	behind := 0
 	if slices.ContainsFunc(cluster.Nodes, func(n NodeStatus) bool { return n.ID == self.NodeID && n.Learner }) {
 		return errors.New("the node has no vote on the metadata yet")
 	}

@@ -124,6 +124,8 @@ type NodeStatus struct {
 	// Learner is set for a node that has registered but is not yet a voter of the metadata quorum. It is not
 	// set for a node that is not meant to vote, because of its rack or the size of the cluster.
 	Learner bool `json:"voteless,omitempty"`
+	// Restarting is set if the node has begun its maintenance itself, which then ends without a command.
+	Restarting bool `json:"restarting,omitempty"`
 
 	State    string `json:"state,omitempty"`    // NodeActive, NodeMaintenance or NodeDraining, if it is registered
 	Failed   bool   `json:"failed,omitempty"`   // it has been down for longer than reconciler.repair_after
@@ -218,7 +220,7 @@ func (s *Status) findProblems() []string {
 // outlook continues the sentence about a node that cannot be reached.
 func (n *NodeStatus) outlook() string {
 	switch {
-	case n.State == NodeMaintenance:
+	case n.State == NodeMaintenance && !n.Restarting:
 		return fmt.Sprintf("; it is not repaired before chronik-server cluster maintenance off %d", n.ID)
 	case n.State == NodeActive && n.Failed:
 		return fmt.Sprintf("; if it will not come back, run chronik-server cluster remove-node %d", n.ID)

@@ -122,6 +122,8 @@ type Actor struct {
 	draining bool // controlled shutdown has not reached its last step
 	err      error
 
+	checksMaintenance bool // a checkMaintenance is scheduled
+
 	undrained   []string // the listeners' actors that have not replied to Drain
 	application clientActors
 	dialing     []describeEndpoint // wait for the end of the startup
@@ -329,6 +331,7 @@ func (a *Actor) onImageChanged(c *kit.Context, m metadata.ImageChanged) {
 		}
 	}
 	a.shared.Env.Quotas.Refresh()
+	a.watchMaintenance(c)
 	a.caughtUp = a.caughtUp || m.CaughtUp
 	known := registered(m.Image, a.options.Config.NodeID, a.endpoints())
 	if a.phase != joining || !a.caughtUp || !known || a.electing || !a.ensureTopics(c, m.Image) {

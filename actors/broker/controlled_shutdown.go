@@ -24,7 +24,7 @@ var stopOrder = []string{
 	nameRaft, nameAudit, nameStorage,
 }
 
-// receiveShutdown handles the messages that stop the node.
+// receiveShutdown handles the messages that stop the node, and that end the maintenance of a stop.
 func (a *Actor) receiveShutdown(c *kit.Context) {
 	switch m := c.Message().(type) {
 	case Stop:
@@ -37,6 +37,10 @@ func (a *Actor) receiveShutdown(c *kit.Context) {
 		a.application.onFlushed(c, m)
 	case kafkaclient.Continuation:
 		m(c)
+	case maintenanceBegun:
+		a.onMaintenanceBegun(c, m)
+	case checkMaintenance:
+		a.onCheckMaintenance(c)
 	case raftactor.Resigned:
 		a.onLeadershipTransferred(c, m)
 	case listener.Drained:
@@ -70,13 +74,14 @@ func (a *Actor) onStop(c *kit.Context, m Stop) {
 // its own leadership. Each step begins when the previous one has replied:
 //
 //	step                                        time limit               next handler
+//	0. begin maintenance, if configured         Within/8, at most 1 s    onMaintenanceBegun
 //	1. transfer Raft leaderships                Within/2, at most 3 s    onLeadershipTransferred
 //	2. drain the client connections             Within/2                 onDrained
 //	3. drain the in-process requests            Within/4                 onLocalDrained
 //	4. write checkpoints                        checkpointTime           onCheckpointsMade
 //	5. stop the children, one at a time         none                     maybeStopped
 //
-// Steps 1 to 4 only shorten the outage and the next start, since acknowledged records are durable already.
+// Steps 0 to 4 only shorten the outage and the next start, since acknowledged records are durable already.
 // They are skipped if the node is not serving or Within is negative, and are cut short after 1.5 times
 // Within. A second Stop waits for the first, and skips to step 5 if its Within is negative.
 func (a *Actor) shutDown(c *kit.Context, m Stop) {
@@ -97,8 +102,7 @@ func (a *Actor) shutDown(c *kit.Context, m Stop) {
 	if was == serving && m.Within > 0 {
 		a.draining = true
 		c.After(m.Within+m.Within/2, shutdownExpired{})
-		within := min(leaderTransferTime, m.Within/2)
-		c.Self().Child(nameRaft).Tell(raftactor.Resign{Within: within, ReplyTo: c.Self()})
+		a.beginMaintenance(c)
 		return
 	}
 	a.maybeStopped(c)
@@ -120,6 +124,12 @@ func (a *Actor) onRemoved(c *kit.Context, m metadata.Removed) {
 // leaderTransferTime bounds the leadership transfers of a controlled shutdown. Meanwhile the node still
 // serves clients, so they can learn the new leaders from it.
 const leaderTransferTime = 3 * time.Second
+
+// transferLeaderships is step 1.
+func (a *Actor) transferLeaderships(c *kit.Context) {
+	within := min(leaderTransferTime, a.stopping.Within/2)
+	c.Self().Child(nameRaft).Tell(raftactor.Resign{Within: within, ReplyTo: c.Self()})
+}
 
 // onLeadershipTransferred drains the listeners (step 2): they stop accepting, and each connection closes
 // after it has responded to its outstanding requests. Most clients have moved to the new leaders by now.

@@ -21,7 +21,7 @@
 //	          link.Refused, link.Up, link.Returned, askSettings, rebuild, Send, describeEndpoint,
 //	          *kit.HostRequest, hostStopping, Stopped, kafkaclient.Drained,
 //	          kafkaclient.Continuation, metadata.Submitted,
-//	          retryTopic
+//	          retryTopic, maintenanceBegun, checkMaintenance
 //	sends     Ready, Failed, LeaderChanged and Stopped; requests to local; listener.Open, listener.Drain,
 //	          local.Drain, metadata.Announce, coordinatorkit.Look, raftactor.Subscribe, raftactor.Resign,
 //	          janitor.CheckpointNow, link.Call, metadata.Submit

@@ -27,13 +27,14 @@ type peerAdmission struct {
 	adminURL   *atomic.Value
 	metadata   kit.Address
 	audit      func(by admin.Caller, change any, err error)
+	scaler     *scaler
 }
 
 func (a *Actor) peerAdmission(c *kit.Context) *peerAdmission {
 	p := &peerAdmission{
 		configured: make(map[int32]string), joins: a.options.Config.Join != "", current: a.current,
 		dir: a.storage.Dir, peers: a.cluster.peers, adminURL: &a.cluster.adminURL,
-		metadata: c.Self().Child(nameMetadata), audit: a.auditChange(),
+		metadata: c.Self().Child(nameMetadata), audit: a.auditChange(), scaler: a.scaler(c),
 	}
 	for _, peer := range a.options.Config.Peers {
 		p.configured[peer.ID] = peer.Raft
@@ -91,10 +92,14 @@ func (p *peerAdmission) discover(m server.Discovery) ([]byte, error) {
 		return nil, fmt.Errorf("decode the discovery request: %w", err)
 	}
 	self, leader := p.peers.Self().Hello(), p.current.Controller()
-	response := discovery.Receiver{
+	receiver := discovery.Receiver{
 		Self: self, Image: p.current.Image(), Configured: p.configured, Linked: p.peers.Hello,
 		HasController: p.current.CaughtUp() && (leader == self.Node || p.peers.Alive(leader)),
-	}.Decide(m.From, request, m.Proof)
+	}
+	if request.Scale != 0 {
+		return json.Marshal(p.scaler.scale(m, receiver, request.Scale))
+	}
+	response := receiver.Decide(m.From, request, m.Proof)
 	response.Seen = p.dir.Seen(m.From.Node, m.From.Directory)
 	switch response.Outcome {
 	case discovery.Unproven:

@@ -23,7 +23,7 @@ func (r *report) Cluster() admin.ClusterStatus {
 		nodes[broker.ID] = &admin.NodeStatus{
 			ID: broker.ID, Alive: r.alive(broker.ID), Registered: true, Kafka: clientAddress(broker),
 			Raft: broker.Raft, Rack: broker.Rack, Learner: slices.Contains(pendingVoters, broker.ID),
-			State: broker.State.String(), Failed: broker.Failed && !r.alive(broker.ID),
+			State: broker.State.String(), Failed: broker.Failed && !r.alive(broker.ID), Restarting: broker.ForRestart,
 		}
 	}
 	for topic := range i.Topics() {

@@ -41,6 +41,7 @@ type Config struct {
 	Memory       Memory       `toml:"memory"`
 	Admin        Admin        `toml:"admin"`
 	Reconciler   Reconciler   `toml:"reconciler"`
+	Kubernetes   Kubernetes   `toml:"kubernetes"`
 
 	ClientMetrics ClientMetrics `toml:"client_metrics"`
 

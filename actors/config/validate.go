@@ -51,6 +51,7 @@ func (c *Config) validate(found *problems) {
 	v.adminTLS(&c.Admin.TLS)
 	v.limits(c)
 	v.reconciler(&c.Reconciler)
+	v.kubernetes(c.Kubernetes)
 	v.storage(&c.Storage)
 	v.remote(&c.Remote, c.DataDir)
 	v.size("memory.limit", c.Memory.Limit, 0, math.MaxInt64)

@@ -93,8 +93,9 @@ func describeNode(in placement.Input, broker *image.Broker) Node {
 	if seen.Disk.Total > 0 {
 		node.DiskPercent = int(math.Round(100 * float64(seen.Disk.Total-seen.Disk.Free) / float64(seen.Disk.Total)))
 	}
-	if in.Automatic && !seen.Available && !broker.Failed && state == image.Active {
-		node.RepairInSeconds = int64(max(in.RepairAfter-seen.For+time.Second-1, 0) / time.Second)
+	if in.Automatic && !seen.Available && !broker.Failed && (state == image.Active || broker.ForRestart) {
+		delay, _ := in.RepairDelay(broker.Lifecycle)
+		node.RepairInSeconds = int64(max(delay-seen.For+time.Second-1, 0) / time.Second)
 	}
 	return node
 }

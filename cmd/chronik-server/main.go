@@ -27,6 +27,7 @@ import (
 	"github.com/chronik-go/chronik/cmd/commands/completion"
 	"github.com/chronik-go/chronik/cmd/commands/groups"
 	"github.com/chronik-go/chronik/cmd/commands/imports"
+	"github.com/chronik-go/chronik/cmd/commands/kubernetes"
 	"github.com/chronik-go/chronik/cmd/commands/measure"
 	"github.com/chronik-go/chronik/cmd/commands/records"
 	"github.com/chronik-go/chronik/cmd/commands/session"
@@ -69,6 +70,7 @@ type commandLine struct {
 	Recover    cluster.Recover    `cmd:"" help:"Make a stopped node the only voter after the metadata quorum is lost for good."`
 	Tree       cluster.Tree       `cmd:"" help:"Show the live tree of actors of a node."`
 	Fault      cluster.Fault      `cmd:"" help:"Make actors of a test node fail, or change its clock."`
+	Kubernetes kubernetes.Command `cmd:"" help:"Run a step of the Helm chart, inside a pod."`
 	Completion completion.Command `cmd:"" help:"Print a shell completion script."`
 	Version    versionCommand     `cmd:"" help:"Print the version and build of this program."`
 }
@@ -141,6 +143,9 @@ func run(p process) int {
 	}
 	if command, ok := parsed.Selected().Target.Addr().Interface().(adminCommand); ok {
 		return runAdminCommand(p, &line, parsed.Command(), command)
+	}
+	if command, ok := parsed.Selected().Target.Addr().Interface().(podCommand); ok {
+		return runPodCommand(p, &line, command)
 	}
 	return start(p, &line)
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/chronik-go/chronik/actors/broker"
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/console/pages"
+	"github.com/chronik-go/chronik/cmd/commands/kubernetes"
 	checks "github.com/chronik-go/chronik/cmd/commands/settings"
 )
 
@@ -57,6 +58,9 @@ func start(p process, line *commandLine) int {
 	if err == nil {
 		err = overlookedData(&settings)
 	}
+	if err == nil {
+		err = kubernetes.ApplyZone(&settings)
+	}
 	if err != nil {
 		printSettingsError(p.stderr, err)
 		return exitUsage
@@ -77,6 +81,7 @@ func start(p process, line *commandLine) int {
 	go collectWhenIdle(ctx.Done())
 	running, signalled, err := startInterruptibly(ctx, cancel, p, settings, log)
 	if err != nil {
+		kubernetes.MaybeResetVolume(ctx, &settings, log)
 		log.Error().Err(err).Msg("chronik could not start")
 		return exitFailed
 	}

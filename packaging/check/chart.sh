@@ -25,7 +25,7 @@ render() {
   sed -n "/^  chronik.toml: |/,/^---/{s#/secrets/#$work/#g; s/^    //p}" release.yaml >chronik.toml
   grep -q 'raft = "orders-1.orders-nodes.shop.svc:5001"' chronik.toml
   mapfile -t variables < <(sed -n '/- name: CHRONIK_/{N; s/.*name: \(.*\)\n *value: /\1=/p}' release.yaml |
-    sed "s/\"//g; s/\$(HOST_IP)/$machine/g")
+    sed "s/\"//g; s/\$(HOST_IP)/$machine/g; s#=/data/#=data/#")
   pod=(env --ignore-environment "${variables[@]}" CHRONIK_CONFIG=chronik.toml CHRONIK_NODE_ID=1
     CHRONIK_ACCESS_FIRST_USER=admin:password CHRONIK_STORAGE_WAL_FILE_BYTES=4MiB)
 }
@@ -37,12 +37,15 @@ says() {
   [[ $output == *"$1"* ]] || { printf '%s\ngot: %s\nwant: %s\n' "${*:2}" "$output" "$1"; return 1; }
 }
 
-# start runs node 1, its readiness probe and its preStop hook.
+# start runs node 1 with its init container, its readiness probe and its preStop hook, and the scaling hook.
 start() {
+  mkdir data
+  ./chronik kubernetes zone data/.zone --label=zone --zone=a
   "${pod[@]}" ./chronik start 2>log &
   node=$!
   "${pod[@]}" ./chronik cluster ready --copies --wait 60s || { cat log; return 1; }
   sed -n 's#.*command: \[/usr/bin/chronik-server, \(.*\)\]#\1#p' release.yaml | tr -d , | xargs -L 1 "${pod[@]}" ./chronik
+  says "ready for 1 pods" "${pod[@]}" ./chronik kubernetes scale 1
 }
 stop() { kill "$node"; wait "$node"; rm -r data; }
 status() { curl --silent --noproxy '*' --max-time 60 --output /dev/null --write-out '%{http_code}' "$@"; }

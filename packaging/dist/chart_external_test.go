@@ -64,7 +64,8 @@ func TestEachNodeAdvertisesItsOwnService(t *testing.T) {
 		if refusal != "" {
 			t.Fatalf("%s: %s", c.external, refusal)
 		}
-		if got := objects["StatefulSet orders"].variable("CHRONIK_LISTENERS_EXTERNAL_ADVERTISE"); got != c.advertised {
+		got, _ := objects["StatefulSet orders"].variable("CHRONIK_LISTENERS_EXTERNAL_ADVERTISE").(string)
+		if !strings.HasPrefix(got, c.advertised+",") || objects["Service orders-4-ext"] != nil {
 			t.Errorf("got %v, want %s", got, c.advertised)
 		}
 		service := objects["Service orders-2-ext"]

@@ -22,14 +22,15 @@ func discovery() map[string]any {
 	}
 	documents := map[string]any{
 		"/version": object{"major": "1", "minor": "28", "gitVersion": "v1.28.0"},
-		"/api":     object{"versions": []string{"v1"}}, "/api/v1": resources("v1", "Secret", "ConfigMap", "Service"),
+		"/api":     object{"versions": []string{"v1"}}, "/api/v1": resources("v1", "Secret", "ConfigMap", "Service", "ServiceAccount"),
 	}
 	var groups []object
 	for group, kind := range map[string]string{
 		"apps": "StatefulSet", "policy": "PodDisruptionBudget", "networking.k8s.io": "NetworkPolicy",
+		"batch": "Job", "rbac.authorization.k8s.io": "ClusterRole ClusterRoleBinding",
 	} {
 		groups = append(groups, object{"name": group, "versions": []object{{"groupVersion": group + "/v1", "version": "v1"}}})
-		documents["/apis/"+group+"/v1"] = resources(group+"/v1", kind)
+		documents["/apis/"+group+"/v1"] = resources(group+"/v1", strings.Fields(kind)...)
 	}
 	documents["/apis"] = object{"groups": groups}
 	return documents
@@ -39,7 +40,8 @@ func discovery() map[string]any {
 func existing(t *testing.T, objects ...object) []string {
 	answers := discovery()
 	for _, one := range objects {
-		answers[strings.ToLower(fmt.Sprintf("/api/v1/namespaces/shop/%ss/%s", one["kind"], one.at("metadata.name")))] = one
+		path := fmt.Sprintf("/apis/%s/namespaces/shop/%ss/%s", one["apiVersion"], one["kind"], one.at("metadata.name"))
+		answers[strings.ToLower(strings.Replace(path, "/apis/v1/", "/api/v1/", 1))] = one
 	}
 	api := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if answers[r.URL.Path] == nil {
@@ -128,7 +130,7 @@ func TestPodsRestartWhenASecretChanges(t *testing.T) {
 
 func TestPodsGetTheirAccountSecretsAndPlacement(t *testing.T) {
 	const pod = "spec.template.spec."
-	nodes(t).expect(t, map[string]any{pod + "serviceAccountName": nil, container + "envFrom": nil})
+	nodes(t, "--set=zones.source=none").expect(t, map[string]any{pod + "serviceAccountName": nil, container + "envFrom": nil})
 	objects, refusal := render(t, "--set=serviceAccount.annotations.role=r,secrets.settings=a,secrets.values.KEY=old,"+
 		"tolerations[0].key=kafka,nodeSelector.disk=ssd,affinity.nodeAffinity.a=b,priorityClassName=high,"+
 		"topologySpreadConstraints[0].topologyKey=zone,podLabels.team=t,podAnnotations.a=b,annotations.c=d")

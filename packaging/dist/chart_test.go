@@ -109,9 +109,9 @@ func TestValuesThatCannotWorkTogetherAreRefused(t *testing.T) {
 		{"bind.metrics comes from the chart", []string{settings("[bind]\nmetrics = 'off'")}},
 		{"give [[listeners]] others", []string{settings("bind.kafka = ':9093'")}},
 		{"no client reaches a listener", []string{settings("bind.kafka = '127.0.0.1:9092'")}},
-		{"replication_factor is 3, but nodes is 1", []string{"--set=nodes=1", settings("replication_factor = 3")}},
+		{"replication_factor is 3, but replicas is 1", []string{"--set=nodes=1", settings("replication_factor = 3")}},
 		{
-			"groups.offsets_replication_factor is 5, but nodes is 3",
+			"groups.offsets_replication_factor is 5, but replicas is 3",
 			[]string{settings("[groups]\noffsets_replication_factor = 5")},
 		},
 		{"one address for all nodes", []string{settings("advertise.kafka = 'kafka.example'")}},
@@ -175,7 +175,7 @@ func TestServicesLeadToTheListeners(t *testing.T) {
 func TestAnUpgradeMayLackValues(t *testing.T) {
 	for _, value := range []string{
 		"settings", "secrets", "secrets.settings", "secrets.files", "resources", "image.tag", "image.pullSecrets",
-		"storage.class", "secureDefaults", "external", "serviceAccount", "env", "podLabels", "tolerations",
+		"storage.class", "secureDefaults", "external", "serviceAccount", "env", "podLabels", "tolerations", "zones",
 	} {
 		if got := nodes(t, "--set="+value+"=null").at("spec.replicas"); got != 3 {
 			t.Errorf("without %s: got %v nodes, want 3", value, got)

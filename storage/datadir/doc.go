@@ -23,6 +23,8 @@
 //
 //	peers.addresses   the Raft addresses of the cluster's nodes: see addresses.go
 //
+//	.removed-ID       the former contents, if the node was removed and has joined again: see set_aside.go
+//
 // Keys that this version does not know are kept. The file is replaced as a whole, by rename, so a crash
 // leaves either the old or the new one.
 //

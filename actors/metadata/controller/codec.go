@@ -93,7 +93,8 @@ func encodeReassignment(request any) (*metadatapb.Question, bool) {
 		return &metadatapb.Question{Kind: &metadatapb.Question_CancelDrain{CancelDrain: r.Broker}}, true
 	case SetMaintenance:
 		return &metadatapb.Question{Kind: &metadatapb.Question_SetMaintenance{
-			SetMaintenance: &metadatapb.MaintenanceRequest{Broker: r.Broker, On: r.On}}}, true
+			SetMaintenance: &metadatapb.MaintenanceRequest{Broker: r.Broker, On: r.On, ForRestart: r.ForRestart},
+		}}, true
 	case SetAutomaticMoves:
 		return &metadatapb.Question{Kind: &metadatapb.Question_SetAutomaticMoves{SetAutomaticMoves: r.On}}, true
 	case Rebalance:
@@ -182,7 +183,8 @@ func decodeReassignment(q *metadatapb.Question) (any, error) {
 	case *metadatapb.Question_CancelDrain:
 		return CancelDrain{Broker: k.CancelDrain}, nil
 	case *metadatapb.Question_SetMaintenance:
-		return SetMaintenance{Broker: k.SetMaintenance.GetBroker(), On: k.SetMaintenance.GetOn()}, nil
+		r := k.SetMaintenance
+		return SetMaintenance{Broker: r.GetBroker(), On: r.GetOn(), ForRestart: r.GetForRestart()}, nil
 	case *metadatapb.Question_SetAutomaticMoves:
 		return SetAutomaticMoves{On: k.SetAutomaticMoves}, nil
 	case *metadatapb.Question_Rebalance:

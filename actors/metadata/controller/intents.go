@@ -36,6 +36,8 @@ type CancelDrain struct{ Broker int32 }
 type SetMaintenance struct {
 	Broker int32
 	On     bool
+	// ForRestart is set if the broker itself asks. That never changes a state which an operator has set.
+	ForRestart bool
 }
 
 // SetAutomaticMoves allows or forbids the moves that nobody has asked for.
@@ -113,13 +115,19 @@ func setMaintenance(tail *image.Image, r SetMaintenance) (Plan, error) {
 	switch broker := tail.Broker(r.Broker); {
 	case broker == nil:
 		return Plan{}, errNotRegistered(r.Broker)
+	case r.ForRestart && broker.State != image.Active && !broker.ForRestart:
+		return setLifecycle(tail, broker, broker.Lifecycle)
 	case !r.On:
 		return leaveState(tail, r.Broker, image.Maintenance)
 	case broker.State == image.Draining:
 		return Plan{}, refuse(protocol.InvalidRequest, "Broker %d is being removed. To keep it, run "+
 			"chronik-server cluster remove-node %d --cancel first.", r.Broker, r.Broker)
 	default:
-		return setLifecycle(tail, broker, image.Lifecycle{State: image.Maintenance, Failed: broker.Failed})
+		next := image.Lifecycle{State: image.Maintenance, Failed: broker.Failed, ForRestart: r.ForRestart}
+		if r.ForRestart {
+			next.Failed = false // The broker runs, since it asks.
+		}
+		return setLifecycle(tail, broker, next)
 	}
 }
 

@@ -41,7 +41,10 @@ func recordFindings(tail *image.Image, r RecordFindings) (Plan, error) {
 	change := &metadatapb.AlterPlacement{Balancing: new(uint32(r.Balancing))}
 	for _, broker := range tail.Brokers() {
 		next := broker.Lifecycle
-		if next.Failed = slices.Contains(r.Failed, broker.ID); next != broker.Lifecycle {
+		if next.Failed = slices.Contains(r.Failed, broker.ID); next.Failed && next.ForRestart {
+			next = image.Lifecycle{Failed: true}
+		}
+		if next != broker.Lifecycle {
 			change.Nodes = append(change.Nodes,
 				&metadatapb.NodeChange{Id: broker.ID, State: image.LifecycleProto(next)})
 		}

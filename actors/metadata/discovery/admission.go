@@ -16,6 +16,8 @@ type Request struct {
 	Join        bool   `json:"join"` // the receiver's address is in the sender's setting join
 	Kafka       string `json:"kafka"`
 	Incarnation uint32 `json:"incarnation"`
+	// Scale, unless it is 0, asks for that number of pods and not for addresses: see Receiver.Scale.
+	Scale int32 `json:"scale,omitempty"`
 }
 
 // Outcome is the kind of a Response. An unknown one counts as Wait.
@@ -27,6 +29,8 @@ const (
 	Announcing   Outcome = "announcing"
 	Wait         Outcome = "wait"
 	Unproven     Outcome = "unproven"
+	Scaling      Outcome = "scaling"
+	Scaled       Outcome = "scaled"
 	OtherCluster Outcome = "other_cluster"
 	Refused      Outcome = "refused" // final: the sender stops
 )
@@ -40,6 +44,8 @@ type Response struct {
 	Addresses     datadir.Addresses `json:"addresses"` // only with Accepted
 	Seen          datadir.Mark      `json:"seen"`      // the last known WAL position of the request's sender
 	AdminURL      string            `json:"admin_url"` // with Unproven: where the HTTP listener is bound, if any
+	// Rejoin says that the sender's directory is that of a removed node, and its id has been announced again.
+	Rejoin bool `json:"rejoin,omitempty"`
 }
 
 // RemovedReason is what a node is told that comes back with its data after it was removed.
@@ -59,6 +65,8 @@ type Receiver struct {
 func (r Receiver) Decide(from link.Hello, request Request, proof server.Proof) Response {
 	response := Response{Cluster: r.Image.ClusterID(), HasController: r.HasController}
 	response.Outcome, response.Reason = r.outcome(from, request, proof)
+	response.Rejoin = response.Reason == RemovedReason && from.Cluster == response.Cluster &&
+		r.HasController && r.Image.Known(from.Node)
 	if response.Outcome == Accepted && proof == server.CAOnly {
 		response.Outcome, response.Reason = r.unproven(proof)
 	}

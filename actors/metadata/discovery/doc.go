@@ -18,8 +18,11 @@
 // node would replace that node's link. It then registers like any empty node, so the controller still checks
 // a disk replacement. Requests are idempotent, and the receiver keeps nothing but the announcement.
 //
+// The hook of the Helm chart sends requests with Scale, which are answered with Scaling until the outcome is
+// Scaled or Refused.
+//
 // Requests and responses are JSON objects, in which unknown keys are ignored. The package sends nothing
-// itself. It is imported by actors/metadata and actors/broker.
+// itself. It is imported by actors/metadata, actors/broker and cmd/commands/kubernetes.
 //
 // This package is not part of the supported API.
 package discovery

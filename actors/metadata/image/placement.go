@@ -34,6 +34,9 @@ type Lifecycle struct {
 	// Failed is set once the broker has been unreachable for so long that its replicas and its metadata vote
 	// are replaced. The reconciler clears it when the broker is back.
 	Failed bool
+	// ForRestart marks a maintenance that the broker has begun itself when it stopped. Such a maintenance ends
+	// when the broker has caught up again, or has failed.
+	ForRestart bool
 
 	// FewerReplicas lets a drain lower the replication factor if no other broker can take a replica.
 	FewerReplicas bool
@@ -161,14 +164,14 @@ func LifecycleProto(l Lifecycle) *metadatapb.NodeState {
 	}
 	return &metadatapb.NodeState{
 		State: uint32(l.State), Failed: l.Failed, FewerReplicas: l.FewerReplicas,
-		ForceAfterMs: l.ForceAfter.Milliseconds(),
+		ForceAfterMs: l.ForceAfter.Milliseconds(), ForRestart: l.ForRestart,
 	}
 }
 
 func lifecycleFrom(stored *metadatapb.NodeState) Lifecycle {
 	return Lifecycle{
 		State: NodeState(stored.GetState()), Failed: stored.GetFailed(), FewerReplicas: stored.GetFewerReplicas(),
-		ForceAfter: time.Duration(stored.GetForceAfterMs()) * time.Millisecond,
+		ForceAfter: time.Duration(stored.GetForceAfterMs()) * time.Millisecond, ForRestart: stored.GetForRestart(),
 	}
 }
 

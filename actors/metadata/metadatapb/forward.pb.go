@@ -1216,6 +1216,7 @@ type MaintenanceRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Broker        int32                  `protobuf:"varint,1,opt,name=broker,proto3" json:"broker,omitempty"`
 	On            bool                   `protobuf:"varint,2,opt,name=on,proto3" json:"on,omitempty"`
+	ForRestart    bool                   `protobuf:"varint,3,opt,name=for_restart,json=forRestart,proto3" json:"for_restart,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1260,6 +1261,13 @@ func (x *MaintenanceRequest) GetBroker() int32 {
 func (x *MaintenanceRequest) GetOn() bool {
 	if x != nil {
 		return x.On
+	}
+	return false
+}
+
+func (x *MaintenanceRequest) GetForRestart() bool {
+	if x != nil {
+		return x.ForRestart
 	}
 	return false
 }
@@ -3511,10 +3519,12 @@ const file_forward_proto_rawDesc = "" +
 	"\x06broker\x18\x01 \x01(\x05R\x06broker\x12\x14\n" +
 	"\x05force\x18\x02 \x01(\bR\x05force\x12\x14\n" +
 	"\x05fewer\x18\x03 \x01(\bR\x05fewer\x12$\n" +
-	"\x0eforce_after_ms\x18\x04 \x01(\x03R\fforceAfterMs\"<\n" +
+	"\x0eforce_after_ms\x18\x04 \x01(\x03R\fforceAfterMs\"]\n" +
 	"\x12MaintenanceRequest\x12\x16\n" +
 	"\x06broker\x18\x01 \x01(\x05R\x06broker\x12\x0e\n" +
-	"\x02on\x18\x02 \x01(\bR\x02on\"\x84\x01\n" +
+	"\x02on\x18\x02 \x01(\bR\x02on\x12\x1f\n" +
+	"\vfor_restart\x18\x03 \x01(\bR\n" +
+	"forRestart\"\x84\x01\n" +
 	"\x0eSucceedRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12H\n" +
 	"\n" +

@@ -2487,6 +2487,7 @@ type NodeState struct {
 	Failed        bool                   `protobuf:"varint,2,opt,name=failed,proto3" json:"failed,omitempty"`
 	FewerReplicas bool                   `protobuf:"varint,3,opt,name=fewer_replicas,json=fewerReplicas,proto3" json:"fewer_replicas,omitempty"`
 	ForceAfterMs  int64                  `protobuf:"varint,4,opt,name=force_after_ms,json=forceAfterMs,proto3" json:"force_after_ms,omitempty"`
+	ForRestart    bool                   `protobuf:"varint,5,opt,name=for_restart,json=forRestart,proto3" json:"for_restart,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2547,6 +2548,13 @@ func (x *NodeState) GetForceAfterMs() int64 {
 		return x.ForceAfterMs
 	}
 	return 0
+}
+
+func (x *NodeState) GetForRestart() bool {
+	if x != nil {
+		return x.ForRestart
+	}
+	return false
 }
 
 // ExpectBroker announces a broker that will register.
@@ -3748,12 +3756,14 @@ const file_metadata_proto_rawDesc = "" +
 	"\n" +
 	"NodeChange\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x05R\x02id\x124\n" +
-	"\x05state\x18\x02 \x01(\v2\x1e.chronik.metadata.v1.NodeStateR\x05state\"\x86\x01\n" +
+	"\x05state\x18\x02 \x01(\v2\x1e.chronik.metadata.v1.NodeStateR\x05state\"\xa7\x01\n" +
 	"\tNodeState\x12\x14\n" +
 	"\x05state\x18\x01 \x01(\rR\x05state\x12\x16\n" +
 	"\x06failed\x18\x02 \x01(\bR\x06failed\x12%\n" +
 	"\x0efewer_replicas\x18\x03 \x01(\bR\rfewerReplicas\x12$\n" +
-	"\x0eforce_after_ms\x18\x04 \x01(\x03R\fforceAfterMs\"E\n" +
+	"\x0eforce_after_ms\x18\x04 \x01(\x03R\fforceAfterMs\x12\x1f\n" +
+	"\vfor_restart\x18\x05 \x01(\bR\n" +
+	"forRestart\"E\n" +
 	"\fExpectBroker\x125\n" +
 	"\x06broker\x18\x01 \x01(\v2\x1d.chronik.metadata.v1.ExpectedR\x06broker\"D\n" +
 	"\bExpected\x12\x0e\n" +

@@ -2,6 +2,7 @@ package placement
 
 import (
 	"slices"
+	"time"
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
 )
@@ -25,7 +26,8 @@ func (m *model) findFailures() {
 		}
 		counted++
 		unreachable += oneIf(!n.Available)
-		if !n.Available && n.State != image.Maintenance && (n.Failed || n.For >= m.RepairAfter) {
+		delay, repairable := m.RepairDelay(n.Lifecycle)
+		if !n.Available && repairable && (n.Failed || n.For >= delay) {
 			due = append(due, n)
 		}
 	}
@@ -42,6 +44,15 @@ func (m *model) findFailures() {
 				"than a third; start them, or remove those that will not come back", n.id, unreachable, counted)
 		}
 	}
+}
+
+// RepairDelay returns how long a node has to be unreachable before it counts as failed, and false if it never
+// does. The maintenance for a restart expires after RepairAfter, because the node may never start again.
+func (s Settings) RepairDelay(node image.Lifecycle) (time.Duration, bool) {
+	if node.ForRestart {
+		return max(2*s.RepairAfter, s.RepairAfter), true // The product may overflow.
+	}
+	return s.RepairAfter, node.State != image.Maintenance
 }
 
 // unrepaired returns the failed nodes that still have a replica which another node could take.

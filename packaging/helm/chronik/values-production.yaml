@@ -1,4 +1,5 @@
 # An example for production on Amazon EKS. docs/kubernetes.md says what the two Secrets contain.
+zones: {source: node}
 image:
   repository: registry.example/chronik
 storage: {size: 500Gi, class: gp3}
@@ -25,9 +26,15 @@ tolerations:
 affinity:
   podAntiAffinity:
     requiredDuringSchedulingIgnoredDuringExecution:
-      - topologyKey: topology.kubernetes.io/zone
+      - topologyKey: kubernetes.io/hostname
         labelSelector:
-          matchLabels: {app.kubernetes.io/instance: orders}
+          matchLabels: {app.kubernetes.io/name: chronik, app.kubernetes.io/instance: orders}
+topologySpreadConstraints:
+  - topologyKey: topology.kubernetes.io/zone
+    maxSkew: 1
+    whenUnsatisfiable: DoNotSchedule
+    labelSelector:
+      matchLabels: {app.kubernetes.io/name: chronik, app.kubernetes.io/instance: orders}
 
 settings: |
   access.acls = true

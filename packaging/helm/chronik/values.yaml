@@ -1,12 +1,21 @@
 # How many nodes: one, or three and more. A majority (quorum) has to run for the cluster to work.
-# Before you raise it in a running cluster, announce the new node; NOTES.txt has the command. Before you lower it,
-# take the last nodes out: chronik cluster remove-node.
-nodes: 3
+# The default is 3. "helm upgrade" adds nodes, or drains and removes the last ones. Without it, the value nodes counts.
+# replicas: 3
+
+zones:
+  # Where each node finds its zone, which becomes its rack:
+  #   node  in the Node object of its machine. The chart creates a ClusterRole that reads Nodes.
+  #   pod   in the label of its pod, which needs Kubernetes 1.35 and no role.
+  #   none  nowhere.
+  #   auto  is node in a new installation, and an upgrade keeps what the release has. With Argo CD, choose another one.
+  source: auto
+  label: topology.kubernetes.io/zone
 
 image:
   # Where your cluster can pull it from. "make dist" builds it, for a registry of your own.
   repository: chronik
-  # The version of the chart if it is empty.
+  # The version of the chart if it is empty. With another tag, set replicas too, unless the image is older than the
+  # chart: without it, the chart neither scales the cluster nor looks for zones.
   tag: ""
   # Names of Secrets with the credentials for the registry.
   pullSecrets: []
@@ -76,7 +85,8 @@ external:
   allowInsecure: false
 
 serviceAccount:
-  # Whether the chart creates the account. With auto it does if there are annotations.
+  # Whether the chart creates the account. With auto it does if there are annotations, or if zones come from Nodes and
+  # there is no name.
   create: auto
   # Empty: the name of the release if the account is created, and otherwise the default account of the namespace.
   name: ""
@@ -91,7 +101,8 @@ annotations: {}
 podAnnotations: {}
 podLabels: {}
 
-# Scheduling, as in a pod. Without topologySpreadConstraints the nodes prefer different machines.
+# Scheduling, as in a pod. Without topologySpreadConstraints the nodes prefer different machines, and also
+# different zones unless affinity has a podAntiAffinity.
 nodeSelector: {}
 tolerations: []
 affinity: {}

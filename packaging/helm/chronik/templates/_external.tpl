@@ -26,8 +26,17 @@
 {{- toJson $listener -}}
 {{- end }}
 
-{{/* A JSON list with the id, address, port, traffic policy and annotations of each node's Service. */}}
+{{/* The entries of external.possibleNodes for the nodes that exist. */}}
 {{- define "external.nodes" -}}
+{{- $all := include "external.possibleNodes" . | fromJsonArray -}}
+{{- slice $all 0 (min (len $all) (include "replicas" .)) | toJson -}}
+{{- end }}
+
+{{/*
+A JSON list with the id, address, port, traffic policy and annotations of each node's Service. It includes the nodes that
+may be added later, so that the environment of the pods does not depend on their number.
+*/}}
+{{- define "external.possibleNodes" -}}
 {{- $nodes := list -}}
 {{- with $listener := include "external.listener" . | fromJson -}}
   {{- $external := $.Values.external -}}
@@ -36,17 +45,19 @@
     {{- fail "external: sourceRanges and class work only with a LoadBalancer" }}
   {{- end -}}
   {{- $taken := dict -}}
-  {{- range $index := until (int $.Values.nodes) -}}
+  {{- range $index := until 100 -}}
+    {{- $exists := lt $index (include "replicas" $ | int) -}}
     {{- $id := add1 $index | toString -}}
     {{- $own := get ($external.nodes | default dict) $id | default dict -}}
     {{- $host := $own.host | default $external.host | default "" | replace "{id}" $id -}}
     {{- if not (or $host $isNodePort) }}
+      {{- if not $exists }}{{ break }}{{ end -}}
       {{- fail (printf "external.host: node %s needs the name or address of its load balancer, such as kafka-{id}.example.com" $id) }}
     {{- end -}}
     {{- $port := $own.port | default ($isNodePort | ternary (add ($external.firstNodePort | default 30001) $index) $listener.port) | int -}}
     {{- $address := printf (regexMatch "^$|:" $host | ternary "[%s]:%d" "%s:%d") ($host | default "$(HOST_IP)") $port -}}
     {{- $key := $isNodePort | ternary (printf "port %d" $port) (lower $address) -}}
-    {{- with get $taken $key }}{{ fail (printf "external: nodes %s and %s both have %s: each needs its own" . $id $key) }}{{ end -}}
+    {{- with and $exists (get $taken $key) }}{{ fail (printf "external: nodes %s and %s both have %s: each needs its own" . $id $key) }}{{ end -}}
     {{- $_ := set $taken $key $id -}}
     {{- $policy := $external.trafficPolicy | default (and $isNodePort (ne $host "") | ternary "Cluster" "Local") -}}
     {{- $annotations := merge dict ($own.annotations | default dict) ($external.annotations | default dict) -}}
@@ -61,7 +72,7 @@
 {{- define "external.env" -}}
 {{- with include "external.listener" . | fromJson -}}
 {{- $addresses := list -}}
-{{- range include "external.nodes" $ | fromJsonArray }}{{ $addresses = append $addresses (printf "%s=%s" .id .address) }}{{ end }}
+{{- range include "external.possibleNodes" $ | fromJsonArray }}{{ $addresses = append $addresses (printf "%s=%s" .id .address) }}{{ end }}
 - name: HOST_IP
   valueFrom:
     fieldRef:

@@ -5,7 +5,7 @@
 {{- else if .Release.IsInstall -}}
   true
 {{- else -}}
-  {{- lookup "v1" "ConfigMap" .Release.Namespace .Release.Name | dig "metadata" "annotations" "chronik/secure-defaults" "false" -}}
+  {{- get (include "recorded" . | fromJson) "chronik/secure-defaults" | default "false" -}}
 {{- end -}}
 {{- end }}
 
@@ -55,7 +55,8 @@ goes through scrypt (derivePassword), which makes it slow to test guessed passwo
 {{/* The name of the service account if the chart creates one, or nothing. */}}
 {{- define "createdAccount" -}}
 {{- $account := .Values.serviceAccount | default dict -}}
-{{- if kindIs "bool" $account.create | ternary $account.create $account.annotations -}}
+{{- $needed := or $account.annotations (and (not $account.name) (eq (include "zones.source" .) "node")) -}}
+{{- if kindIs "bool" $account.create | ternary $account.create $needed -}}
   {{- $account.name | default .Release.Name -}}
 {{- else if $account.annotations -}}
   {{- fail "serviceAccount.annotations have no effect with create: false: annotate the existing account" -}}

@@ -7,19 +7,19 @@ wrong with them, the first node that gets them says, and the others go on as the
 {{- with $settings.Error }}{{ fail (printf "settings: %s" .) }}{{ end -}}
 {{- $bind := $settings.bind | default dict -}}
 {{- $ours := dict "peers" $settings.peers "node_id" $settings.node_id "data_dir" $settings.data_dir
-  "bind.raft" $bind.raft "bind.metrics" $bind.metrics -}}
+  "bind.raft" $bind.raft "bind.metrics" $bind.metrics "kubernetes" $settings.kubernetes -}}
 {{- range $key, $value := $ours -}}
   {{- if $value }}{{ fail (printf "settings: %s comes from the chart: leave it out" $key) }}{{ end -}}
 {{- end -}}
 {{- if not (has (regexFind ":[0-9]+$" ($bind.kafka | default "")) (list "" ":9092")) }}
   {{- fail "settings: the port of bind.kafka is 9092: give [[listeners]] others" }}
 {{- end -}}
-{{- $nodes := int .Values.nodes -}}
+{{- $nodes := include "replicas" . | int -}}
 {{- $copies := dict "replication_factor" $settings.replication_factor
   "groups.offsets_replication_factor" (dig "groups" "offsets_replication_factor" 0 $settings)
   "transactions.state_replication_factor" (dig "transactions" "state_replication_factor" 0 $settings) -}}
 {{- range $key, $value := $copies -}}
-  {{- if gt (int $value) $nodes }}{{ fail (printf "settings: %s is %v, but nodes is %d" $key $value $nodes) }}{{ end -}}
+  {{- if gt (int $value) $nodes }}{{ fail (printf "settings: %s is %v, but replicas is %d" $key $value $nodes) }}{{ end -}}
 {{- end -}}
 {{- $advertised := list (dig "advertise" "kafka" "" $settings) -}}
 {{- range $settings.listeners }}{{ $advertised = append $advertised .advertise }}{{ end -}}

@@ -1,4 +1,4 @@
-# Whoever reaches the port for nodes can act as one, so only nodes do, where Kubernetes' network heeds policies.
+# Whoever reaches the port for nodes can act as one, so only nodes and the hook do, where Kubernetes' network heeds policies.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -12,6 +12,8 @@ spec:
     - from:
         - podSelector:
             matchLabels: {{- include "selector" . | nindent 14 }}
+        - podSelector:
+            matchLabels: {{- include "scaling.selector" . | nindent 14 }}
       ports:
         - port: raft
     - ports:

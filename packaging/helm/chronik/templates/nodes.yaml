@@ -1,3 +1,4 @@
+{{- $zones := include "zones.source" . -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -7,7 +8,7 @@ metadata:
   annotations: {{- toYaml . | nindent 4 }}
   {{- end }}
 spec:
-  replicas: {{ .Values.nodes }}
+  replicas: {{ include "replicas" . }}
   serviceName: {{ .Release.Name }}-nodes
   # Nodes start together, since a new cluster needs them all. Upgrades still go one by one: the next node is
   # restarted when the last one is ready, also when a machine is drained.
@@ -20,8 +21,12 @@ spec:
     metadata:
       labels: {{- merge (include "labels" . | fromYaml) (.Values.podLabels | default dict) | toYaml | nindent 8 }}
       annotations:
-        # Another configuration restarts the nodes.
+        {{- if include "imageIsCurrent" . }}
+        # Other settings restart the nodes. Other [[peers]] do not, since nodes learn of each other from the metadata.
+        checksum/configuration: {{ print (.Values.settings | default "" | trim) (include "scaling.shrunkAt" .) | sha256sum | quote }}
+        {{- else }}
         checksum/configuration: {{ include (print .Template.BasePath "/configuration.yaml") . | sha256sum }}
+        {{- end }}
         {{- with include "secrets.checksum" . }}
         checksum/secrets: {{ quote . }}
         {{- end }}
@@ -36,24 +41,15 @@ spec:
       {{- with include "createdAccount" . | default (.Values.serviceAccount).name }}
       serviceAccountName: {{ quote . }}
       {{- end }}
-      automountServiceAccountToken: false
-      enableServiceLinks: false
+      {{- include "pod.common" . | nindent 6 }}
       # Time for preStop and limits.drain_time.
       terminationGracePeriodSeconds: 120
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
-        fsGroup: 65532
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile:
-          type: RuntimeDefault
-      {{- range $key := list "nodeSelector" "tolerations" "affinity" "topologySpreadConstraints" "priorityClassName" }}
-      {{- with index $.Values $key }}
-      {{- dict $key . | toYaml | nindent 6 }}
+      {{- with include "zones.affinity" . | fromJson }}
+      affinity: {{- toYaml . | nindent 8 }}
       {{- end }}
-      {{- end }}
-      {{- if not .Values.topologySpreadConstraints }}
+      {{- with .Values.topologySpreadConstraints }}
+      topologySpreadConstraints: {{- toYaml . | nindent 8 }}
+      {{- else }}
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
@@ -61,15 +57,38 @@ spec:
           labelSelector:
             matchLabels: {{- include "selector" . | nindent 14 }}
       {{- end }}
-      {{- with (.Values.image).pullSecrets }}
-      imagePullSecrets:
-        {{- range . }}
-        - name: {{ . }}
-        {{- end }}
+      {{- if ne $zones "none" }}
+      initContainers:
+        - name: zone
+          {{- include "container.common" . | nindent 10 }}
+          args:
+            - kubernetes
+            - zone
+            - /data/.zone
+            - --label={{ include "zones.label" . }}
+            - {{ eq $zones "node" | ternary "--machine=$(MACHINE)" "--zone=$(ZONE)" }}
+          terminationMessagePolicy: FallbackToLogsOnError
+          env:
+            - name: MACHINE
+              valueFrom:
+                fieldRef:
+                  fieldPath: spec.nodeName
+            - name: ZONE
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.labels['{{ include "zones.label" . }}']
+          # The same resources cost nothing, and keep the pod's class of service.
+          resources: {{- toYaml .Values.resources | nindent 12 }}
+          volumeMounts:
+            # With an emptyDir for the file, "kubectl drain" would refuse to evict the pod.
+            - {name: data, mountPath: /data}
+            {{- if eq $zones "node" }}
+            - {name: api-token, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true}
+            {{- end }}
       {{- end }}
       containers:
         - name: chronik
-          image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default (.Chart.AppVersion | replace "+" "-") }}"
+          {{- include "container.common" . | nindent 10 }}
           args: [start]
           env:
             - name: CHRONIK_CONFIG
@@ -82,13 +101,25 @@ spec:
               value: 0.0.0.0:10001
             - name: CHRONIK_BIND_RAFT
               value: 0.0.0.0:5001
+            - name: CHRONIK_KUBERNETES_POD_ADDRESS
+              value: "{{ .Release.Name }}-{id}.{{ include "domain" . }}:5001"
+            {{- if ne $zones "none" }}
+            - name: CHRONIK_KUBERNETES_ZONE_FILE
+              value: /data/.zone
+            {{- end }}
+            {{- $reconciler := (include "settings" . | fromJson).reconciler | default dict }}
+            {{- if not (or (hasKey $reconciler "maintenance_on_stop") (contains "_MAINTENANCE_ON_STOP\"" (toJson .Values))) }}
+            # A stop does what "cluster maintenance on" does, until the node is back and has caught up.
+            - name: CHRONIK_RECONCILER_MAINTENANCE_ON_STOP
+              value: "true"
+            {{- end }}
             {{- with print (include "secureDefaults.env" .) (include "external.env" .) }}
             {{- trim . | nindent 12 }}
             {{- end }}
             {{- with .Values.env }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
-          {{- with list (.Values.secrets).settings (and (.Values.secrets).values (print .Release.Name "-values")) | compact }}
+          {{- with include "settingsSecrets" . | fromJsonArray }}
           envFrom:
             {{- range . }}
             - secretRef:
@@ -131,11 +162,6 @@ spec:
                 command: [/usr/bin/chronik-server, cluster, status, --wait, 60s]
                 {{- end }}
           resources: {{- toYaml .Values.resources | nindent 12 }}
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop: [ALL]
           volumeMounts:
             - {name: data, mountPath: /data}
             # A subPath is not updated in a running container. Otherwise the probes of all nodes would read new
@@ -153,6 +179,13 @@ spec:
           secret:
             secretName: {{ . }}
             defaultMode: 0440
+        {{- end }}
+        {{- if eq $zones "node" }}
+        - name: api-token
+          projected:
+            sources:
+              - serviceAccountToken: {path: token, expirationSeconds: 600}
+              - configMap: {name: kube-root-ca.crt}
         {{- end }}
   volumeClaimTemplates:
     - metadata:

@@ -1,11 +1,11 @@
 {{- with include "createdAccount" . -}}
-# The identity that a cloud role is bound to. The cloud mounts a token of its own; nodes need none for Kubernetes.
+# The identity that a cloud role and the role for zones are bound to. The container of the node gets no API token.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: {{ quote . }}
   labels: {{- include "labels" $ | nindent 4 }}
-  {{- with $.Values.serviceAccount.annotations }}
+  {{- with ($.Values.serviceAccount).annotations }}
   annotations: {{- toYaml . | nindent 4 }}
   {{- end }}
 automountServiceAccountToken: false

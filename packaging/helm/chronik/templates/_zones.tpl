@@ -1,0 +1,35 @@
+{{/*
+The value zones.source, with auto resolved. An upgrade keeps what the release has, because "node" needs a ClusterRole
+and may change the service account of the pods.
+*/}}
+{{- define "zones.source" -}}
+{{- $source := (.Values.zones).source | default "auto" -}}
+{{- $hasRack := or (include "settings" . | fromJson).rack (contains "\"CHRONIK_RACK\"" (toJson .Values)) -}}
+{{- if ne $source "auto" -}}
+  {{- $source -}}
+{{- else if or $hasRack (not (include "imageIsCurrent" .)) -}}
+  none
+{{- else if .Release.IsInstall -}}
+  node
+{{- else -}}
+  {{- get (include "recorded" . | fromJson) "chronik/zones" | default "none" -}}
+{{- end -}}
+{{- end }}
+
+{{- define "zones.label" -}}
+{{- (.Values.zones).label | default "topology.kubernetes.io/zone" -}}
+{{- end }}
+
+{{/*
+The value affinity as JSON, with a preference for the zones that have the fewest nodes. A second topology spread
+constraint would not do: the scheduler ignores all constraints for a machine that lacks one of their labels.
+*/}}
+{{- define "zones.affinity" -}}
+{{- $affinity := .Values.affinity | default dict | deepCopy -}}
+{{- if not (or .Values.topologySpreadConstraints $affinity.podAntiAffinity) -}}
+  {{- $term := dict "topologyKey" (include "zones.label" .) "labelSelector" (dict "matchLabels" (include "selector" . | fromYaml)) -}}
+  {{- $_ := set $affinity "podAntiAffinity"
+    (dict "preferredDuringSchedulingIgnoredDuringExecution" (list (dict "weight" 100 "podAffinityTerm" $term))) -}}
+{{- end -}}
+{{- toJson $affinity -}}
+{{- end }}

@@ -1,0 +1,34 @@
+package datadir
+
+import (
+	"errors"
+	"path"
+	"slices"
+
+	"github.com/chronik-go/chronik/storage/vfs"
+)
+
+// SetAside moves the contents of the directory into a hidden subdirectory, whose path it returns. The next
+// Open finds an empty directory. The identity moves last, so an interrupted call can be repeated. Only Close
+// may be called afterwards.
+func (d *Dir) SetAside() (string, error) {
+	// Each call has its own name, since a failed start in between may have created some entries again.
+	aside := d.Path(".removed-" + newID())
+	if err := vfs.MkdirAllSync(d.fsys, aside); err != nil {
+		return "", err
+	}
+	names, err := d.fsys.List(d.path)
+	if err != nil {
+		return "", err
+	}
+	names = slices.DeleteFunc(names, func(name string) bool { return harmless(name) || name == metaName })
+	for _, name := range append(names, metaName) {
+		if err := d.fsys.Rename(d.Path(name), path.Join(aside, name)); err != nil {
+			return "", err
+		}
+		if err := errors.Join(d.fsys.SyncDir(aside), d.fsys.SyncDir(d.path)); err != nil {
+			return "", err
+		}
+	}
+	return aside, nil
+}
