@@ -17,7 +17,8 @@ func (a *Actor) reconcilerSpec(c *kit.Context) kit.Spec {
 			if err != nil { // the janitor reports the error
 				return placement.Disk{}
 			}
-			return placement.Disk{Total: disk.Total, Free: disk.Free, Reserve: space.Needed()}
+			// Without the reserved blocks, the percentage is the one that df prints.
+			return placement.Disk{Total: disk.Total - disk.Reserved, Free: disk.Free, Reserve: space.Needed()}
 		},
 		Metadata: c.Self().Child(nameMetadata), Partitions: c.Self().Child(namePartitions),
 		Raft: c.Self().Child(nameRaft),

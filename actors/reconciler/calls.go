@@ -84,8 +84,8 @@ func (a *Actor) maybePoll(c *kit.Context, in placement.Input, busy bool) {
 	for id, node := range in.Nodes {
 		busy = busy || node.Available && u.nodes[id] == nil && in.Image.Broker(id).Reads(image.PlacementFormat)
 	}
-	due := !u.complete || u.placementVersion != in.Image.PlacementVersion() || age >= whileSteady ||
-		busy && age >= whileBusy
+	due := !u.complete || u.placementVersion != in.Image.PlacementVersion() ||
+		age >= whileSteady(in.Image) || busy && age >= whileBusy
 	if !due || u.poll != nil && c.Now().Sub(u.poll.began).Abs() < 2*pollTimeout {
 		return
 	}

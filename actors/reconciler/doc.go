@@ -27,7 +27,7 @@
 //	                         └───────────────────── completed ──────────────────────┘
 //
 // A round follows each change of the image or of a link. Otherwise rounds are a second apart while there is
-// work, and half a minute apart in a steady cluster.
+// work, and half a minute apart in a steady cluster, or up to five minutes with many partitions.
 //
 // # Calls between nodes
 //

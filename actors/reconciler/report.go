@@ -113,7 +113,7 @@ func (r Report) equal(other Report) bool {
 }
 
 // Latest holds the controller's newest Report that this node knows, without its moves. That is about a second
-// old while the reconciler has work, and otherwise up to half a minute. Any goroutine may read it.
+// old while the reconciler has work, and otherwise as old as the last poll. Any goroutine may read it.
 type Latest struct{ report atomic.Pointer[Report] }
 
 // Load returns the report, or nil before the first one. It must not be changed.

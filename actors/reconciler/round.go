@@ -18,10 +18,17 @@ const (
 	afterChange  = 50 * time.Millisecond // lets changes that come together share a round
 	whileBusy    = time.Second
 	whileWaiting = 3 * time.Second // for a node to settle or to fail
-	whileSteady  = 30 * time.Second
 	// perPartition lengthens all of these, so that the rounds of a large cluster take a small part of a core.
 	perPartition = 10 * time.Microsecond
 )
+
+// whileSteady returns the time between two rounds, and between two polls, while nothing happens. It grows
+// with the partitions, so that they cost an idle cluster no more than a few do.
+func whileSteady(i *image.Image) time.Duration {
+	return min(30*time.Second+time.Duration(i.PartitionCount())*10*time.Millisecond, maxWhileSteady)
+}
+
+const maxWhileSteady = 5 * time.Minute
 
 // submitTimeout is how long the metadata log has to commit a request of the reconciler.
 const submitTimeout = 10 * time.Second
@@ -111,7 +118,7 @@ func (a *Actor) pause(in placement.Input) time.Duration {
 			return whileWaiting
 		}
 	}
-	return whileSteady
+	return whileSteady(in.Image)
 }
 
 // submitPlan starts the moves of a plan. Its findings come last, because they make the plan stale.

@@ -79,7 +79,7 @@ type poll struct {
 func (u *usage) endPoll() {
 	var elapsed time.Duration
 	if u.complete { // a step of the clock must not distort the average
-		elapsed = min(max(u.poll.began.Sub(u.polled), 0), 2*whileSteady)
+		elapsed = min(max(u.poll.began.Sub(u.polled), 0), maxWhileSteady+time.Minute)
 	}
 	decay := math.Exp(-elapsed.Seconds() / trafficWindow.Seconds())
 	groups, served := make(map[wal.GroupID]groupUsage, len(u.groups)), make(map[wal.GroupID]int64)

@@ -23,11 +23,11 @@ func TestTrafficIsAveragedOverAllReplicas(t *testing.T) {
 	polled(10*time.Second, 1e9+10_000, 0)
 	polled(10*time.Second, 1e9+15_000, 5000)
 	polled(10*time.Second, 0, 15_000)
-	polled(72*time.Hour, 0, 75_000)
+	polled(72*time.Hour, 0, 375_000)
 	if load := u.load(7); load.Traffic < 999 || load.Traffic > 1000 || load.Bytes != 500 || u.missing(7, 2) != 300 {
 		t.Errorf("got %+v, of which node 2 lacks %d bytes", load, u.missing(7, 2))
 	}
-	if u.observed != 90*time.Second {
+	if u.observed != 390*time.Second {
 		t.Errorf("observed for %v", u.observed)
 	}
 }

@@ -111,7 +111,10 @@ func (osFS) Free(name string) (Space, error) {
 		return Space{}, &os.PathError{Op: "statfs", Path: name, Err: err}
 	}
 	block := int64(stat.Bsize)
-	return Space{Free: int64(stat.Bavail) * block, Total: int64(stat.Blocks) * block}, nil
+	return Space{
+		Free: int64(stat.Bavail) * block, Total: int64(stat.Blocks) * block,
+		Reserved: max(int64(stat.Bfree)-int64(stat.Bavail), 0) * block,
+	}, nil
 }
 
 // ignoreInterrupts repeats a system call that a signal interrupted; the Go runtime sends itself signals all

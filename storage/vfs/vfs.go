@@ -92,6 +92,7 @@ type Info struct {
 // Space is the size of a file system in bytes. Free is the space available to an unprivileged user.
 type Space struct {
 	Free, Total int64
+	Reserved    int64 // the part of Total that is unused, but kept by the file system for a privileged user
 }
 
 // ErrLocked is returned by FS.Lock when another process, or another part of this one, holds the lock.

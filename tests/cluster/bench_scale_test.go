@@ -32,9 +32,9 @@ func BenchmarkManyPartitions(b *testing.B) {
 		writeToEach(b, c, names, partitions)
 		b.ReportMetric(time.Since(begun).Seconds(), "s-until-written")
 		b.ReportMetric((totalCPU(c) - before).Seconds(), "cpu-s-until-written")
-		// The reconciler plans more often in a node's first half minute, and then once in each half minute.
+		// The reconciler plans more often in a node's first half minute, and then once in the time that is measured.
 		lab.Pass(b.Context(), 2*settling)
-		b.ReportMetric(busiestNode(b.Context(), c, 30*time.Second), "idle-%-of-a-core")
+		b.ReportMetric(busiestNode(b.Context(), c, 135*time.Second), "idle-%-of-a-core")
 		c.End()
 	}
 	b.ReportMetric(0, "ns/op")
