@@ -69,18 +69,31 @@ func (m *model) moving() bool {
 }
 
 // replicaBalancer evens out the bytes and the number of replicas.
+//
+// A move from a node that has received a replica in this plan, or to one that has given one away, may help
+// only after that earlier move. If it started while the earlier one waits, the next plan could take it back,
+// again and again. So such a move is deferred, and each of the others helps whichever of them start.
 func (m *model) replicaBalancer(near towardsWitness) *balancer {
+	gave, received := make(map[*node]bool), make(map[*node]bool)
+	depends := func(from, to *node) bool { return received[from] || gave[to] }
 	return m.newBalancer(dimension{
 		unit: 1 << 20, worthwhile: 64 << 20,
 		share:   func(n *node) *share { return &n.replicas },
 		weight:  func(p *partition) int64 { return p.Bytes },
 		holders: func(p *partition) []*node { return p.replicas },
 		allowed: func(p *partition, from, to *node) bool {
+			if p.move != 0 && depends(from, to) { // it would defer the move that the partition has already
+				return false
+			}
 			// If all disks are nearly full, a node that is no fuller than the others still takes its share.
 			return p.keepsSpread(from, to, near) && to.fits(p) &&
 				(m.hasRoom(to, p) || to.percent(p.Bytes) <= from.percent(0)+1)
 		},
-		move: func(p *partition, from, to *node) { m.replace(p, from, to, image.ForBalance) },
+		move: func(p *partition, from, to *node) {
+			p.deferred = p.deferred || depends(from, to)
+			gave[from], received[to] = true, true
+			m.replace(p, from, to, image.ForBalance)
+		},
 	})
 }
 

@@ -139,3 +139,20 @@ func TestReplicationIsRaisedWhileTheBalancingRuns(t *testing.T) {
 		t.Errorf("got %+v", moves)
 	}
 }
+
+// A move may help only after an earlier one of its plan, which the limit of a node can hold back.
+func TestBalancingEndsIfOnlySomeMovesOfAPlanStart(t *testing.T) {
+	balances := func(t *testing.T, rng *rand.Rand) {
+		c := newCluster(t, "abcab")
+		c.settings.MovesPerNode = 1
+		load := func() placement.Load { return placement.Load{Bytes: rng.Int64N(gib) >> rng.IntN(6)} }
+		c.create(7, 3, load)
+		c.create(2, 2, load)
+		c.do(controller.Rebalance{})
+		c.settle()
+	}
+	for _, seed := range []uint64{494, 1342, 6084} { // these have plans with such moves
+		balances(t, rand.New(rand.NewPCG(seed, 0)))
+	}
+	eachSeed(t, balances)
+}

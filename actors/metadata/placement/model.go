@@ -52,6 +52,7 @@ type partition struct {
 	replicas []*node // the preferred leader first
 	witness  *node   // nil if there is none, or if its broker was unregistered
 	move     int     // 1 + the index of its move; 0 if it has none
+	deferred bool    // its move depends on others of the plan, and starts in a later round
 }
 
 func newModel(in Input, limit int) *model {

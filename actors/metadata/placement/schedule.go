@@ -48,6 +48,8 @@ func (m *model) starts(move *Move, p *partition, busy map[*node]int) bool {
 	}
 	receivers := p.receivers()
 	switch {
+	case p.deferred:
+		return false
 	case len(receivers) == 0:
 		return true
 	case slices.ContainsFunc(receivers, func(n *node) bool { return !n.Available }):
