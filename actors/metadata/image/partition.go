@@ -160,3 +160,10 @@ func (p *Partition) allocateReplica(broker *Broker) (ReplicaID, error) {
 	p.NextAddition = addition + 1
 	return broker.Replica().WithAddition(addition), nil
 }
+
+// CanMove reports whether the partition has enough unused replica ids for a planned move. The last ids are
+// kept for the replacement of disks.
+func (p *Partition) CanMove() bool {
+	const reserved = 1000
+	return p.NextAddition < maxAddition-reserved
+}

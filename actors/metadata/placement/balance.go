@@ -58,10 +58,12 @@ func (m *model) steady(requested bool) bool {
 	})
 }
 
-// moving reports whether a move that an earlier plan started is still running.
+// moving reports whether a move that an earlier plan started is still running. A move that has lost its
+// leader together with a node does not count, because it may never end.
 func (m *model) moving() bool {
+	down := func(replica image.ReplicaID) bool { return m.byID[replica.Broker()].down() }
 	for p := range m.each {
-		if p.Reason != image.ByHand {
+		if p.Reason != image.ByHand && (m.led(p) || !slices.ContainsFunc(p.Replicas, down)) {
 			return true
 		}
 	}

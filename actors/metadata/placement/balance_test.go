@@ -4,6 +4,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
@@ -155,4 +156,15 @@ func TestBalancingEndsIfOnlySomeMovesOfAPlanStart(t *testing.T) {
 		balances(t, rand.New(rand.NewPCG(seed, 0)))
 	}
 	eachSeed(t, balances)
+}
+
+func TestBalancingEndsAlthoughTheSourceOfAMoveHasDied(t *testing.T) {
+	c := newCluster(t, "---")
+	c.create(24, 1, oneGiB)
+	c.join("-")
+	c.round()
+	c.down[1] = time.Hour
+	if c.settle(); c.image.Balancing() != image.NotBalancing {
+		t.Error("the balancing has not ended")
+	}
 }

@@ -19,15 +19,17 @@ type blocked struct {
 const (
 	noLeader = iota
 	noDestination
+	noReplicaIDs
+	causeCount
 )
 
 // evacuate replaces the replicas on failed and draining nodes, and corrects the running moves that have
 // become pointless or cannot finish.
 func (m *model) evacuate() {
-	stuck := make(map[*node]*[2]blocked)
+	stuck := make(map[*node]*[causeCount]blocked)
 	block := func(n *node, cause int, p *partition) {
 		if stuck[n] == nil {
-			stuck[n] = new([2]blocked)
+			stuck[n] = new([causeCount]blocked)
 		}
 		stuck[n][cause] = blocked{stuck[n][cause].count + 1, p}
 	}
@@ -46,6 +48,8 @@ func (m *model) evacuate() {
 			case !leaves:
 			case !m.led(p) && !n.forced():
 				block(n, noLeader, p)
+			case !p.CanMove():
+				block(n, noReplicaIDs, p)
 			case !m.moveOff(p, n, reason, n.FewerReplicas):
 				block(n, noDestination, p)
 			}
@@ -58,10 +62,11 @@ func (m *model) evacuate() {
 	}
 }
 
-func (m *model) reportBlocked(n *node, causes *[2]blocked) {
+func (m *model) reportBlocked(n *node, causes *[causeCount]blocked) {
 	texts := [...]string{
 		noLeader:      "their partitions have no leader",
 		noDestination: "no other node is active, has room and lacks them",
+		noReplicaIDs:  "their partitions have used up their replica ids; copy the records to a new topic",
 	}
 	if n.down() {
 		texts[noLeader] += fmt.Sprintf("; start the missing nodes, or give up what only node %d has with "+
@@ -120,7 +125,8 @@ func (m *model) correct(p *partition) {
 	stalled := slices.DeleteFunc(slices.Clone(p.replicas), func(n *node) bool {
 		learner := slices.Contains(image.BrokersOf(p.Adding), n.id) ||
 			leaving != nil && leaving.State == image.Draining && slices.Contains(p.Learners, n.id)
-		return !learner || !n.down() || n.State == image.Maintenance
+		repair := leaving != nil && leaving.Failed // A repair does not wait for the end of a maintenance.
+		return !learner || !n.down() || n.State == image.Maintenance && !repair
 	})
 	switch {
 	case leaving == nil:

@@ -166,3 +166,45 @@ func TestAnyHistoryConverges(t *testing.T) {
 		}
 	})
 }
+
+func TestDrainWaitsForTheRestartOfTheOtherNodeInItsRack(t *testing.T) {
+	c := newCluster(t, "aabbcc")
+	c.settings.Automatic = false
+	c.create(12, 3, oneGiB)
+	c.create(12, 2, oneGiB)
+	before := c.image.AssignedTo(6)
+	c.do(controller.SetMaintenance{Broker: 6, On: true, ForRestart: true})
+	c.do(controller.Drain{Broker: 5})
+	if c.settle(); c.image.AssignedTo(6) != before {
+		t.Errorf("the node in maintenance has %+v, want %+v", c.image.AssignedTo(6), before)
+	}
+	c.do(controller.SetMaintenance{Broker: 6, ForRestart: true})
+	if c.settle(); c.image.Broker(5) != nil {
+		t.Error("the drain has not ended")
+	}
+	c.expectNoRisk()
+}
+
+func TestRepairLeavesADestinationThatIsDownForMaintenance(t *testing.T) {
+	c := newCluster(t, "------")
+	topic := c.create(1, 3, oneGiB)
+	c.down[1] = time.Hour
+	c.round()
+	to := c.image.Topic(topic).Partitions[0].Adding[0].Broker()
+	c.do(controller.SetMaintenance{Broker: to, On: true})
+	c.down[to] = time.Hour
+	if c.settle(); c.shares()[1].replicas > 0 {
+		t.Errorf("the repair has not ended: %+v", c.image.Topic(topic).Partitions[0])
+	}
+}
+
+func TestPartitionWithoutReplicaIDsDoesNotStopADrain(t *testing.T) {
+	c := newCluster(t, "----")
+	topic := c.image.Topic(c.create(8, 3, oneGiB))
+	topic.Partitions[0].NextAddition = 1<<16 - 1
+	c.do(controller.Drain{Broker: 1})
+	c.expectObstacle("1 replicas on node 1")
+	if left := c.shares()[1].replicas; left != 1 {
+		t.Errorf("%d replicas are left, want 1", left)
+	}
+}

@@ -140,7 +140,9 @@ func (m *model) led(p *partition) bool {
 func (n *node) usable() bool { return n.Available && n.State == image.Active }
 
 // eligible reports whether a node is usable, or may just be restarting.
-func (n *node) eligible() bool { return n.State == image.Active && !n.Failed && !n.down() }
+func (n *node) eligible() bool {
+	return (n.State == image.Active || n.ForRestart) && !n.Failed && !n.down()
+}
 
 // down reports whether a node has been unavailable for longer than a restart takes.
 func (n *node) down() bool { return !n.Available && n.For >= SettleTime }
@@ -152,7 +154,7 @@ func (p *partition) movable() bool {
 			return false
 		}
 	}
-	return !p.Pinned && len(p.Adding) == 0 && len(p.Removing) == 0
+	return !p.Pinned && len(p.Adding) == 0 && len(p.Removing) == 0 && p.CanMove()
 }
 
 // hostsWitness reports whether a node has the witness of the partition, or one that has yet to leave.
@@ -185,13 +187,13 @@ func (m *model) load(n *node) float64 {
 func (m *model) destination(p *partition, from *node, accepts func(*node) bool) (best *node) {
 	var bestRank [5]int
 	for _, n := range m.nodes {
-		if slices.Contains(p.replicas, n) || !accepts(n) || !n.fits(p) {
+		if slices.Contains(p.replicas, n) || !accepts(n) || !n.fits(p) || !p.CanMove() {
 			continue
 		}
 		hasData := slices.ContainsFunc(p.Removing, func(r image.ReplicaID) bool { return r.Broker() == n.id })
 		rank := [...]int{
 			oneIf(p.hostsWitness(n)), // the group would lose that vote before the replica has caught up
-			p.crowding(n.rack, from), oneIf(!n.Available), oneIf(!hasData), oneIf(!m.hasRoom(n, p)),
+			p.crowding(n.rack, from), oneIf(!n.usable()), oneIf(!hasData), oneIf(!m.hasRoom(n, p)),
 		}
 		if best == nil || cmp.Or(slices.Compare(rank[:], bestRank[:]), cmp.Compare(m.load(n), m.load(best))) < 0 {
 			best, bestRank = n, rank

@@ -115,3 +115,19 @@ func TestLostRackIsRepairedElsewhereAndRestored(t *testing.T) {
 		t.Errorf("the bytes differ by %.2f from even", got)
 	}
 }
+
+func TestWitnessLeavesTheRackOfAMoveThatOutlastsAutomaticMoves(t *testing.T) {
+	c := newCluster(t, "abc")
+	c.create(24, 2, oneGiB)
+	c.join("cc")
+	for range 20 {
+		c.round()
+		if c.complete(); len(placement.RackRisks(c.image)) > 0 {
+			c.settings.Automatic = false
+			c.settle()
+			c.expectNoRisk()
+			return
+		}
+	}
+	t.Fatal("no replica has moved into the rack of its witness")
+}

@@ -44,7 +44,7 @@ func (m *model) runningMoves() map[*node]int {
 // starts reports whether a move can start, and if so counts it in busy.
 func (m *model) starts(move *Move, p *partition, busy map[*node]int) bool {
 	if move.Kind == Witness {
-		return p.witness == nil || p.witness.Available
+		return p.witness == nil || p.witness.usable()
 	}
 	receivers := p.receivers()
 	switch {
@@ -52,7 +52,7 @@ func (m *model) starts(move *Move, p *partition, busy map[*node]int) bool {
 		return false
 	case len(receivers) == 0:
 		return true
-	case slices.ContainsFunc(receivers, func(n *node) bool { return !n.Available }):
+	case slices.ContainsFunc(receivers, func(n *node) bool { return !n.usable() }):
 		return false
 	case !m.led(p):
 		return slices.ContainsFunc(p.Brokers(), func(id int32) bool { return m.byID[id].forced() })

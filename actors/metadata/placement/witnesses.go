@@ -34,8 +34,9 @@ func (m *model) placeWitness(p *partition) {
 		if to := m.witnessDestination(p); to != nil || p.Reassigning() {
 			m.moveWitness(p, to, reason)
 		}
-	case crowding > 0 && m.improves() && p.witness.usable() && len(p.Dismissed) == 0:
-		if to := m.witnessDestination(p); to != nil && to.Available && p.crowding(to.rack, p.witness) < crowding {
+	case crowding > 0 && (m.improves() || p.Epoch != 0) && p.witness.usable() && len(p.Dismissed) == 0:
+		// The witness follows a move into its rack even if automatic moves are off by now.
+		if to := m.witnessDestination(p); to != nil && to.usable() && p.crowding(to.rack, p.witness) < crowding {
 			m.moveWitness(p, to, image.ForRacks)
 		}
 	}
@@ -44,7 +45,7 @@ func (m *model) placeWitness(p *partition) {
 // witnessDestination returns the best node for a new witness, or nil. A partition gets no witness during a
 // reassignment.
 func (m *model) witnessDestination(p *partition) (best *node) {
-	if p.Reassigning() {
+	if p.Reassigning() || !p.CanMove() {
 		return nil
 	}
 	var bestRank [3]int
@@ -52,7 +53,7 @@ func (m *model) witnessDestination(p *partition) (best *node) {
 		if !n.eligible() || slices.Contains(p.replicas, n) || p.hostsWitness(n) {
 			continue
 		}
-		rank := [...]int{p.crowding(n.rack, p.witness), oneIf(!n.Available), n.witnesses}
+		rank := [...]int{p.crowding(n.rack, p.witness), oneIf(!n.usable()), n.witnesses}
 		if best == nil || slices.Compare(rank[:], bestRank[:]) < 0 {
 			best, bestRank = n, rank
 		}
