@@ -66,3 +66,14 @@ func TestAJoiningNodeTakesTheLoginOfTheCLI(t *testing.T) {
 		t.Errorf("got %+v (%v), want %+v", c.JoinLogin, err, want)
 	}
 }
+
+func TestListenersOfAJoiningNodeAdvertiseItsHost(t *testing.T) {
+	const text = "node_id = 4\njoin = 'a'\nadvertise.raft = 'd'\n[[listeners]]\nname = 'apps'\nbind = ':9093'"
+	c, _, err := Load(Source{Path: "file", Text: []byte(text)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := c.Listeners[0].Advertise; got != "d:9093" {
+		t.Errorf("the listener advertises %s, want d:9093", got)
+	}
+}

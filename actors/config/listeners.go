@@ -111,7 +111,7 @@ func (c *Config) completeListeners(found *problems) (notes []string) {
 	names, addresses := map[string]bool{}, map[string]string{}
 	if c.Bind.Kafka != Off {
 		names[DefaultListener] = true
-		if first, err := hostPort(c.Bind.Kafka, "0.0.0.0", portOf(c.ownKafka(), defaultKafkaPort)); err == nil {
+		if first, err := hostPort(c.Bind.Kafka, "0.0.0.0", portOf(c.own().Kafka, defaultKafkaPort)); err == nil {
 			addresses[first] = "bind.kafka"
 		}
 	} else if given := c.Advertise.Kafka; given != "" && given != c.Listeners[0].Advertise {
@@ -132,7 +132,7 @@ func (c *Config) completeListeners(found *problems) (notes []string) {
 		}
 		names[l.Name] = true
 		inEntry := func(key, reason string) { wrong(key, l.Name+": "+reason) }
-		notes = append(notes, l.completeAddresses(c.own().Kafka, inEntry)...)
+		notes = append(notes, l.completeAddresses(c.ownKafka(), inEntry)...)
 		if owner := addresses[l.Bind]; owner != "" && portOf(l.Bind, "0") != "0" {
 			inEntry("bind", l.Bind+" is the address of "+owner+" too")
 		}
