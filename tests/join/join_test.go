@@ -242,3 +242,20 @@ func TestWrongAddressesAreExplained(t *testing.T) {
 		hidden.sees(3)
 	})
 }
+
+func TestTheAddressOfARunningNodeIsNotAnnounced(t *testing.T) {
+	inWorld(t, func(w *world) {
+		one, _, _ := w.grown()
+		before, copied := w.logged("link is down"), w.node(4, "node-1")
+		for id := 2; id >= 1; id-- {
+			copied.Advertise.Raft = fmt.Sprint("node-", id)
+			copied.wipe().start()
+			time.Sleep(5 * time.Second)
+			if lost := w.logged("link is down") - before; lost > 0 {
+				w.Fatalf("%d links were lost", lost)
+			}
+			one.sees(3)
+			copied.waits(fmt.Sprint("the address of the running node ", id))
+		}
+	})
+}

@@ -126,6 +126,7 @@ func (r Receiver) unregistered(from link.Hello, request Request, proof server.Pr
 	addresses := addressesOf(r.Image).Nodes
 	announced, known := addresses[from.Node], r.Image.Known(from.Node)
 	proven := proof == server.Proven || proof == server.Unauthenticated && r.Configured[from.Node] != ""
+	owner, taken := r.runningAt(from.Raft)
 	switch {
 	case r.runsElsewhere(from):
 		return Wait, stillRunning(from)
@@ -138,10 +139,24 @@ func (r Receiver) unregistered(from link.Hello, request Request, proof server.Pr
 	case IsLoopback(from.Raft) != IsLoopback(r.Self.Raft):
 		return Wait, fmt.Sprintf("this node advertises %s and node %d advertises %s, but other machines cannot "+
 			"reach a loopback address: set advertise.raft or --advertise", from.Raft, r.Self.Node, r.Self.Raft)
+	case taken: // Dialling that address for the new id would replace the links to its owner again and again.
+		return Wait, fmt.Sprintf("this node advertises %s, the address of the running node %d: "+
+			"correct advertise.raft or --advertise", from.Raft, owner)
 	case !proven:
 		return r.unproven(proof)
 	}
 	return Announcing, fmt.Sprintf("node %d is announcing this node to the cluster", r.Self.Node)
+}
+
+// runningAt returns the running broker that has a Raft address.
+func (r Receiver) runningAt(address string) (node int32, found bool) {
+	for _, broker := range r.Image.Brokers() {
+		_, up := r.Linked(broker.ID)
+		if strings.EqualFold(broker.Raft, address) && (up || broker.ID == r.Self.Node) {
+			return broker.ID, true
+		}
+	}
+	return 0, false
 }
 
 // runsElsewhere reports whether a node with the same id runs on another data directory.

@@ -11,6 +11,7 @@
 //	is empty, with a registered id and the same address      Accepted, once the former process has ended
 //	is empty, with a registered id and another address       Refused
 //	is empty, and was announced                              Accepted
+//	is empty and new, with the address of a running node     Wait
 //	is empty and new, with the secret or a certificate       Announcing: the receiver does what add-node does
 //	is empty and new, without proof                          Unproven: the sender has to call add-node
 //
