@@ -41,6 +41,7 @@ type search struct {
 	checked     bool              // the cluster at the join addresses was compared with this node's
 	outcome     discovery.Outcome // the last response of a join address
 	reasons     map[string]string // why each join address has not accepted this node
+	foreign     error             // a join address belongs to another cluster
 	stored      map[int32]string  // the addresses on the disk
 	storeFailed bool
 }
@@ -122,10 +123,20 @@ func (a *Actor) askNext(c *kit.Context) {
 	a.scheduleDiscovery(c)
 }
 
-// ranAlone reports whether this node has bootstrapped a cluster that has no other node. With the setting
-// join, it was probably started once without it, and must not serve as if it had joined.
+// ranAlone reports whether this node has bootstrapped a cluster that never had another node. With the
+// setting join, it was probably started once without it, and must not serve as if it had joined.
 func (a *Actor) ranAlone() bool {
-	return a.started && len(a.voters()) == 1 && len(a.linked.Peers) == 0
+	return a.started && len(a.voters()) == 1 && len(a.linked.Peers) == 0 && !a.image.HasRetired()
+}
+
+// refuseOwnCluster stops a node that ran alone and was meant to join another cluster, and reports whether it
+// has done so. Only a current image shows that the node's cluster never had other nodes.
+func (a *Actor) refuseOwnCluster(c *kit.Context) bool {
+	refused := a.search.foreign != nil && a.options.Current.CaughtUp() && a.ranAlone()
+	if refused {
+		c.Parent().Tell(Removed{Err: a.search.foreign})
+	}
+	return refused
 }
 
 // onDiscovered handles the response of one address.
@@ -143,9 +154,13 @@ func (a *Actor) onDiscovered(c *kit.Context, m Discovered) {
 	case m.Outcome == discovery.Refused && m.Reason == discovery.RemovedReason:
 		c.Parent().Tell(Removed{Err: errRemoved})
 		return
-	case m.Outcome == discovery.Refused && join, m.Outcome == discovery.OtherCluster && join && a.ranAlone():
+	case m.Outcome == discovery.Refused && join:
 		c.Parent().Tell(Removed{Err: fmt.Errorf("cannot join %s: %s", m.Address, m.Reason)})
 		return
+	case m.Outcome == discovery.OtherCluster && join && a.ranAlone():
+		if s.foreign = fmt.Errorf("cannot join %s: %s", m.Address, m.Reason); a.refuseOwnCluster(c) {
+			return
+		}
 	case m.Outcome == discovery.OtherCluster && join && !s.checked:
 		// The address may have been reused since this node joined, which must not keep it from starting.
 		c.Log().Warn().Str("address", m.Address).Str("reason", m.Reason).

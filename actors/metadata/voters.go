@@ -43,5 +43,7 @@ func (a *Actor) onCaughtUp(c *kit.Context) {
 	a.catchUp()
 	a.options.Current.Addresses.Forget()
 	a.syncPeers(c)
-	a.join(c)
+	if !a.refuseOwnCluster(c) {
+		a.join(c)
+	}
 }

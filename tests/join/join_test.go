@@ -259,3 +259,20 @@ func TestTheAddressOfARunningNodeIsNotAnnounced(t *testing.T) {
 		}
 	})
 }
+
+func TestTheLastNodeOutlivesTheReuseOfItsJoinAddress(t *testing.T) {
+	inWorld(t, func(w *world) {
+		one, two := w.first(), w.node(2, "node-1")
+		serve(one, two)
+		one.sees(2)
+		one.remove(two)
+		stop(one)
+		one.Join, two.Join, two.Bind.Raft = "node-2", "", ":5001"
+		serve(one, two.wipe())
+		time.Sleep(5 * time.Second)
+		one.sees(1)
+		stop(one)
+		serve(one)
+		one.sees(1)
+	})
+}

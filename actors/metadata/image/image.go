@@ -163,6 +163,9 @@ func (i *Image) Known(node int32) bool {
 // Retired reports whether a broker was unregistered and has not come back.
 func (i *Image) Retired(node int32) bool { return i.retired[node] != 0 }
 
+// HasRetired reports whether any broker is Retired.
+func (i *Image) HasRetired() bool { return len(i.retired) > 0 }
+
 // RetiredIncarnation returns the last incarnation of a broker that is Retired, and 0 for any other.
 func (i *Image) RetiredIncarnation(node int32) uint32 { return i.retired[node] }
 
