@@ -82,6 +82,7 @@ func (c *Core) replicaChanged(id uint64, up bool) {
 	if c.leading && c.wants() {
 		c.idleTicks = 0 // a change of the voters that waited for this replica may be possible now
 	}
+	c.awaitResponse(id, up)
 	switch {
 	case c.leading && up:
 		c.sendHeartbeat(id)

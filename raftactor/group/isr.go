@@ -14,7 +14,8 @@ import (
 // transfer and for the promotion of learners.
 //
 //	change          when
-//	ISR expansion   a reachable follower has acknowledged the current commit index
+//	ISR expansion   a reachable follower has acknowledged the current commit index, and has responded
+//	                since its link came up: its node may be back with an empty disk
 //	ISR shrinking   at once, if the follower's node is unreachable or its replica is offline
 //	ISR shrinking   the follower needs a snapshot
 //	ISR shrinking   the follower lags: it lacks entries that were committed one to two seconds ago
@@ -27,6 +28,7 @@ import (
 // witnessReplication.
 type isr struct {
 	ids       []uint64 // sorted; replaced, never changed
+	silent    []uint64 // followers that have not responded since their link went down or came up
 	recent    uint64   // commit index at the last sample
 	old       uint64   // commit index at the sample before that
 	ticks     int
@@ -70,6 +72,7 @@ func (c *Core) updateISR() {
 			ids = append(ids, id)
 		}
 	})
+	ids = slices.DeleteFunc(ids, func(id uint64) bool { return slices.Contains(s.silent, id) })
 	slices.Sort(ids)
 	if !slices.Equal(ids, s.ids) {
 		s.ids, s.announced = ids, false
@@ -104,6 +107,22 @@ func (s *isr) tick(commit uint64) {
 	}
 }
 
+// awaitResponse keeps a follower whose link has changed out of the ISR until it responds.
+func (c *Core) awaitResponse(replica uint64, up bool) {
+	s := &c.isr
+	if c.leading && !IsWitness(replica) && !(up && s.has(replica)) && !slices.Contains(s.silent, replica) {
+		s.silent = append(s.silent, replica)
+	}
+}
+
+// awaitsResponse reports whether the leader has to keep sending heartbeats, because a reachable member has
+// not responded.
+func (c *Core) awaitsResponse() bool {
+	return slices.ContainsFunc(c.isr.silent, func(id uint64) bool {
+		return c.reachable(id) && (c.members.votes(id) || slices.Contains(c.members.learners, id))
+	})
+}
+
 // noteAcknowledgement updates the ISR when a replica outside it has acknowledged an append. It also continues
 // a membership change that waits for this replica to catch up, or for acknowledgements of a probe.
 func (c *Core) noteAcknowledgement(m *raftpb.Message) {
@@ -111,6 +130,9 @@ func (c *Core) noteAcknowledgement(m *raftpb.Message) {
 		return
 	}
 	from := m.GetFrom()
+	if at := slices.Index(c.isr.silent, from); at >= 0 {
+		c.isr.silent = slices.Delete(c.isr.silent, at, at+1)
+	}
 	behind := !c.isr.has(from) && !IsWitness(from)
 	if behind {
 		if c.witnesses != nil {

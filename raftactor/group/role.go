@@ -90,6 +90,7 @@ func (c *Core) quiescent() bool {
 	case c.members.alone():
 		return !c.leading || !c.wants() // members are about to be added
 	case c.leader == raft.None && !c.isWitness(), c.idleTicks < quiesceTicks, c.appends.len() > 0,
+		c.awaitsResponse(),
 		c.applied != c.last:
 		return false
 	case !c.leading:

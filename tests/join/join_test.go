@@ -219,6 +219,8 @@ func TestAnInterruptedJoinIsRepeated(t *testing.T) {
 			case <-time.After(patience):
 				w.Fatalf("no %s has arrived", step)
 			}
+			// What the node has sent after the cut must not arrive, so its peers have to close the connections.
+			time.Sleep(time.Minute)
 			w.network.Host(n.host).Heal()
 			serve(n)
 			n.sees(4)
