@@ -41,7 +41,7 @@ func cancelRemoval(o Options) http.HandlerFunc {
 		request := CancelRemoval{ID: -1}
 		if read(w, r, &request) {
 			o.answer(w, r, request, &request.ID, fmt.Sprintf(
-				"node %d stays in the cluster; replicas that have moved are not moved back", request.ID))
+				"node %d is not being removed now; replicas that have moved are not moved back", request.ID))
 		}
 	}
 }

@@ -66,7 +66,8 @@ func (r changer) remove(ctx context.Context, m admin.RemoveNode) error {
 		drain.ForceAfter = cmp.Or(time.Duration(m.SilenceMs)*time.Millisecond, defaultSilence)
 	}
 	var request any = drain
-	if r.current.Image().Broker(m.ID) == nil { // it is only expected, or has left
+	before := r.current.Image().Broker(m.ID)
+	if before == nil { // it is only expected, or has left
 		request = controller.UnregisterBroker{ID: m.ID}
 	}
 	_, err := r.submit(ctx, request)
@@ -78,7 +79,9 @@ func (r changer) remove(ctx context.Context, m admin.RemoveNode) error {
 	case code == protocol.RequestTimedOut:
 		return fmt.Errorf("%w: %w", admin.ErrUnderWay, err)
 	case err == nil && request == drain:
-		return r.drainOutcome(ctx, m.ID)
+		if err = r.drainOutcome(ctx, m.ID); err != nil && before.ForceAfter > 0 && !m.Force {
+			return fmt.Errorf("%w; the removal is no longer forced", err)
+		}
 	}
 	return err
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata"
+	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/placement"
 	"github.com/chronik-go/chronik/actors/partition"
@@ -51,9 +52,10 @@ type Actor struct {
 	removals map[int32]*removal
 
 	token      uint64
-	submitted  map[uint64]struct{} // the moves of the last round that the controller has not answered
-	describing map[uint64]Describe // requests that were passed on to the controller
-	report     Report              // of the last round
+	submitted  map[uint64]struct{}        // the moves of the last round that the controller has not answered
+	findings   *controller.RecordFindings // of the last round, until they are submitted
+	describing map[uint64]Describe        // requests that were passed on to the controller
+	report     Report                     // of the last round
 	reported   time.Time
 	obstacles  map[int32]bool // the nodes whose obstacles have been logged
 

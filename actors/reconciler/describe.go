@@ -70,7 +70,7 @@ func (a *Actor) describe(now time.Time, in placement.Input, plan placement.Plan)
 		r.BytesLeft += move.Bytes
 		r.list(move, Waiting)
 	}
-	a.describeRemovals(&r)
+	a.describeRemovals(&r, in)
 	const wholeCluster = -1
 	r.SecondsLeft = a.progress.secondsLeft(wholeCluster, r.BytesLeft, a.options.MoveRate, now)
 	for id, node := range nodes {
@@ -79,6 +79,9 @@ func (a *Actor) describe(now time.Time, in placement.Input, plan placement.Plan)
 	for _, obstacle := range r.Obstacles {
 		if node := nodes[obstacle.Node]; node != nil {
 			node.SecondsLeft = -1
+			if node.BytesLeft > 0 && r.BytesLeft > 0 {
+				r.SecondsLeft = -1
+			}
 		}
 	}
 	return r

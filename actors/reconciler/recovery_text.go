@@ -15,9 +15,9 @@ import (
 func describeBlocked(waiting []replicamanager.BlockedPartition, leaves int32, silence time.Duration) string {
 	named := make(map[string][]string)
 	for _, one := range waiting {
-		whom := " wait for node " + joinIDs(one.For)
+		whom := " must wait for node " + joinIDs(one.For)
 		if slices.Equal(one.For, []int32{leaves}) {
-			whom += fmt.Sprintf(", and what is on it alone is given up once it has been silent for %v", silence)
+			whom += fmt.Sprintf(", whose records are given up once it has been unreachable for %v", silence)
 		}
 		named[whom] = append(named[whom], fmt.Sprintf("%s-%d", one.Topic, one.Partition))
 	}
@@ -29,9 +29,9 @@ func describeBlocked(waiting []replicamanager.BlockedPartition, leaves int32, si
 func describeRecovered(recovered []image.Refounded) string {
 	named := make(map[string][]string)
 	for _, one := range recovered {
-		with := " go on without records"
+		with := " lost all records"
 		if len(one.Kept) > 0 {
-			with = " go on with what is on node " + joinIDs(one.Kept)
+			with = " kept only the records on node " + joinIDs(one.Kept)
 		}
 		named[with] = append(named[with], fmt.Sprintf("%s-%d", one.Topic, one.Partition))
 	}

@@ -16,10 +16,10 @@ import (
 // removal tracks the two steps of a drain that are no moves: the unclean recovery of a forced drain, and the
 // unregistration at the end.
 type removal struct {
-	active  time.Time // when the broker was last seen draining
-	token   uint64    // of the pending step, or 0
-	began   time.Time // of the last step
-	silence time.Duration
+	active  time.Time       // when the broker was last seen draining
+	token   uint64          // of the pending step, or 0
+	began   time.Time       // of the last step
+	stepFor image.Lifecycle // of the broker when that step began
 
 	obstacle  string // from the last step
 	recovered []image.Refounded
@@ -60,16 +60,24 @@ func (a *Actor) advanceRemovals(c *kit.Context, in placement.Input, plan placeme
 		case r.token != 0 || now.Sub(r.began).Abs() < stepEvery:
 		case slices.Contains(plan.Remove, broker.ID):
 			request := controller.UnregisterBroker{ID: broker.ID, IfDraining: broker.State == image.Draining}
-			r.token, r.began = a.submit(c, request), now
+			r.begin(a.submit(c, request), lifecycle, now)
 		case lifecycle.ForceAfter == 0:
 			r.obstacle = ""
 		case len(a.submitted) == 0 && (a.usage.complete || !a.controls()): // it needs the new assignments
-			r.token, r.began, r.silence = a.nextToken(), now, lifecycle.ForceAfter
+			r.begin(a.nextToken(), lifecycle, now)
 			a.options.Partitions.Tell(replicamanager.ForceRemove{
-				Broker: broker.ID, Silence: r.silence, ReplyTo: c.Self(), Token: r.token,
+				Broker: broker.ID, Silence: lifecycle.ForceAfter, ReplyTo: c.Self(), Token: r.token,
 			})
 		}
 	}
+}
+
+// begin starts a step. The obstacle of the last one does not apply to a removal with other options.
+func (r *removal) begin(token uint64, lifecycle image.Lifecycle, now time.Time) {
+	if r.stepFor != lifecycle {
+		r.obstacle = ""
+	}
+	r.token, r.stepFor, r.began = token, lifecycle, now
 }
 
 // endStep returns the removal whose step has a token, or nil.
@@ -95,22 +103,22 @@ func (a *Actor) onForceRemoved(m replicamanager.ForceRemoved) {
 		return
 	}
 	r.recovered = append(r.recovered, m.Refounded...)
-	r.obstacle = describeBlocked(m.Waiting, broker, r.silence)
+	r.obstacle = describeBlocked(m.Waiting, broker, r.stepFor.ForceAfter)
 	if m.Err != nil {
 		r.obstacle = "partitions without a quorum cannot be recovered yet: " + m.Err.Error()
 	}
 }
 
 // describeRemovals adds the results of the steps to a report.
-func (a *Actor) describeRemovals(report *Report) {
+func (a *Actor) describeRemovals(report *Report, in placement.Input) {
 	for broker, r := range kit.InOrder(a.removals) {
-		draining := func(n Node) bool { return n.ID == broker && n.State == image.Draining.String() }
-		if r.obstacle != "" && slices.ContainsFunc(report.Nodes, draining) {
+		known := in.Image.Broker(broker)
+		if r.obstacle != "" && known != nil && lifecycleOf(in, known) == r.stepFor {
 			report.Obstacles = append(report.Obstacles, placement.Obstacle{Node: broker, Text: r.obstacle})
 		}
 		if len(r.recovered) > 0 {
 			report.Recoveries = append(report.Recoveries, placement.Obstacle{
-				Node: broker, Text: "the majority of some partitions is lost: " + describeRecovered(r.recovered),
+				Node: broker, Text: "the quorum of some partitions is lost: " + describeRecovered(r.recovered),
 			})
 		}
 	}

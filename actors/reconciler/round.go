@@ -121,7 +121,8 @@ func (a *Actor) pause(in placement.Input) time.Duration {
 	return whileSteady(in.Image)
 }
 
-// submitPlan starts the moves of a plan. Its findings come last, because they make the plan stale.
+// submitPlan starts the moves of a plan. Its findings wait until the moves are committed, because they
+// make the plan stale and may say that the balancing is complete.
 func (a *Actor) submitPlan(c *kit.Context, i *image.Image, plan placement.Plan) {
 	var replicas, witnesses []placement.Move
 	for _, move := range plan.Moves {
@@ -143,10 +144,17 @@ func (a *Actor) submitPlan(c *kit.Context, i *image.Image, plan placement.Plan) 
 	for _, moves := range placement.ByTopic(witnesses) {
 		a.submitted[a.submit(c, controller.MoveWitnesses(request(moves)))] = struct{}{}
 	}
-	if plan.Findings != nil {
-		logFindings(c, i, plan.Findings)
-		findings := controller.RecordFindings{PlacementVersion: i.PlacementVersion(), Findings: *plan.Findings}
-		a.submitted[a.submit(c, findings)] = struct{}{}
+	if a.findings = nil; plan.Findings != nil {
+		a.findings = &controller.RecordFindings{PlacementVersion: i.PlacementVersion(), Findings: *plan.Findings}
+	}
+	a.maybeSubmitFindings(c)
+}
+
+func (a *Actor) maybeSubmitFindings(c *kit.Context) {
+	if a.findings != nil && len(a.submitted) == 0 {
+		logFindings(c, a.options.Image(), &a.findings.Findings)
+		a.submitted[a.submit(c, *a.findings)] = struct{}{}
+		a.findings = nil
 	}
 }
 
@@ -164,7 +172,9 @@ func (a *Actor) onSubmitted(c *kit.Context, m metadata.Submitted) {
 	a.onUnregistered(m)
 	if m.Err != nil {
 		c.Log().Debug().Err(m.Err).Msg("a planned change was not made")
+		a.findings = nil
 	}
+	a.maybeSubmitFindings(c)
 }
 
 func logMoves(c *kit.Context, moves []placement.Move) {

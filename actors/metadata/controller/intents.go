@@ -187,7 +187,7 @@ func (p *Planner) checkDrain(tail *image.Image, r Drain) error {
 	}
 	return refuse(protocol.InvalidReplicationFactor, "Without broker %d there are not enough running brokers "+
 		"for all replicas: %d partitions would have one replica less each, those of the topics %s. Nothing is "+
-		"lost by that, but it has to be allowed.", r.Broker, partitions, named)
+		"lost by that, but it has to be allowed. The flag is --fewer-replicas.", r.Broker, partitions, named)
 }
 
 // hasRoomFor reports whether the staying brokers can hold all replicas of a partition that is on target now.

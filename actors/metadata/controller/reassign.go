@@ -31,6 +31,10 @@ func reassignPartition(tail *image.Image, r ReassignPartition) (*metadatapb.Comm
 	if err := checkNotDraining(tail, r.Brokers, image.BrokersOf(p.Target())); err != nil {
 		return nil, err
 	}
+	if !p.CanMove() {
+		return nil, refuse(protocol.PolicyViolation,
+			"Partition %s:%d has used up its replica ids.", r.Topic, p.Index)
+	}
 	if replicas := len(p.Original()); !r.AllowRFChange && len(r.Brokers) != replicas {
 		return nil, refuse(protocol.InvalidReplicationFactor,
 			"The replication factor is changed from %d to %d", replicas, len(r.Brokers))

@@ -222,7 +222,7 @@ func TestFewerReplicasHaveToBeAllowed(t *testing.T) {
 	w.do(onBrokers("c", 1))
 	_, err := w.planner.Plan(w.tail, controller.Drain{Broker: 3})
 	want := "Without broker 3 there are not enough running brokers for all replicas: 2 partitions would have one replica " +
-		"less each, those of the topics a, b. Nothing is lost by that, but it has to be allowed."
+		"less each, those of the topics a, b. Nothing is lost by that, but it has to be allowed. The flag is --fewer-replicas."
 	if protocol.CodeOf(err) != protocol.InvalidReplicationFactor || *protocol.MessageOf(err) != want {
 		t.Errorf("got %v", err)
 	}

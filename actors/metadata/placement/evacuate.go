@@ -20,6 +20,7 @@ const (
 	noLeader = iota
 	noDestination
 	noReplicaIDs
+	destinationDown
 	causeCount
 )
 
@@ -39,8 +40,12 @@ func (m *model) evacuate() {
 		}
 		for _, replica := range p.Removing {
 			n := m.byID[replica.Broker()]
-			if _, leaves := m.replaced(n); leaves && !m.led(p) && !n.forced() {
+			switch _, leaves := m.replaced(n); {
+			case !leaves:
+			case !m.led(p) && !n.forced():
 				block(n, noLeader, p)
+			case slices.ContainsFunc(p.Adding, func(r image.ReplicaID) bool { return !m.byID[r.Broker()].Available }):
+				block(n, destinationDown, p)
 			}
 		}
 		for _, n := range p.replicas {
@@ -64,11 +69,12 @@ func (m *model) evacuate() {
 
 func (m *model) reportBlocked(n *node, causes *[causeCount]blocked) {
 	texts := [...]string{
-		noLeader:      "their partitions have no leader",
-		noDestination: "no other node is active, has room and lacks them",
-		noReplicaIDs:  "their partitions have used up their replica ids; copy the records to a new topic",
+		noLeader:        "their partitions have no leader",
+		noDestination:   "no other node is active, has room and lacks them",
+		noReplicaIDs:    "their partitions have used up their replica ids; copy the records to a new topic",
+		destinationDown: "the node that is to take them is unreachable",
 	}
-	if n.down() {
+	if !n.Available {
 		texts[noLeader] += fmt.Sprintf("; start the missing nodes, or give up what only node %d has with "+
 			"chronik-server cluster remove-node %d --force", n.id, n.id)
 	}

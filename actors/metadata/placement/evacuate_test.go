@@ -108,6 +108,15 @@ func TestDrainKeepsItsReplicasIfTheSpareNodeIsFull(t *testing.T) {
 	c.expectObstacle("3 replicas on node 1")
 }
 
+func TestDrainSaysThatItsOnlyDestinationIsDown(t *testing.T) {
+	c := newCluster(t, "----")
+	c.create(1, 3, oneGiB)
+	c.do(controller.Drain{Broker: 1})
+	c.round()
+	c.down[4] = time.Minute
+	c.expectObstacle("the node that is to take them is unreachable")
+}
+
 // After any history the moves end, with all replicas in different racks and no draining node left.
 func TestAnyHistoryConverges(t *testing.T) {
 	eachSeed(t, func(t *testing.T, rng *rand.Rand) {

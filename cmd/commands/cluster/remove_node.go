@@ -15,7 +15,7 @@ import (
 
 type removeNodeCommand struct {
 	ID     int32         `arg:"" name:"id" help:"Id of the node."`
-	Force  bool          `name:"force" help:"Give up data that only this node has, once it has not answered for the time of --within. For a node that will not come back."`
+	Force  bool          `name:"force" help:"Give up data that only this node has, once it has not answered for the time of --within. For a node that will not come back. Implies --fewer-replicas."`
 	Fewer  bool          `name:"fewer-replicas" aliases:"fewer-copies" help:"Allow partitions to have fewer replicas if no other node can take one. No data is lost."`
 	Cancel bool          `name:"cancel" help:"End the removal and keep the node."`
 	Within time.Duration `name:"within" placeholder:"TIME" default:"1h" help:"How long to wait until it is done (default 1h); the work continues after that."`

@@ -28,7 +28,7 @@ func TestARemovalOutlastsItsCommandUntilItIsCancelled(t *testing.T) {
 		w.expectMetrics(`nodes{state="draining"} 1`, `nodes{state="maintenance"} 3`, `obstacles{kind="blocked"} 1`)
 
 		w.run(3, &removeNodeCommand{ID: 4, Cancel: true, Force: true}).fails("cannot be combined")
-		w.run(3, &removeNodeCommand{ID: 4, Cancel: true}).succeeds("node 4 stays")
+		w.run(3, &removeNodeCommand{ID: 4, Cancel: true}).succeeds("node 4 is not being removed now")
 		watching.fails("was cancelled")
 		if got := w.run(3, &statusCommand{}).succeeds(); strings.Contains(got, "draining") {
 			w.t.Errorf("the drain goes on:\n%s", got)
@@ -89,8 +89,8 @@ func TestAForcedRemovalNamesWhatWasLostEvenAfterwards(t *testing.T) {
 		w.kill[3]()
 		for asked := int32(1); asked <= 2; asked++ {
 			w.run(asked, &removeNodeCommand{ID: 3, Force: true, Within: 5 * time.Second}).
-				succeeds("is lost: single-", "go on without records", "node 3 has left")
+				succeeds("is lost: single-", "lost all records", "node 3 has left")
 		}
-		w.run(1, &planCommand{}).succeeds("in the removal of node 3, the majority")
+		w.run(1, &planCommand{}).succeeds("in the removal of node 3, the quorum")
 	})
 }

@@ -68,7 +68,7 @@ func PlanSummary(p *admin.Plan) []string {
 	automatic := "automatic moves are " + p.Automatic
 	switch {
 	case p.Automatic == reconciler.MovesUndecided:
-		automatic = "automatic moves are off until all nodes run this version and an operator turns them on"
+		automatic = "automatic moves are off until an operator turns them on, after the upgrade of all nodes"
 	case p.Configured:
 		automatic += ", by the setting reconciler.automatic_moves"
 	}
