@@ -12,7 +12,7 @@ type Reconciler struct {
 	RepairAfter    time.Duration `toml:"repair_after" default:"15m" help:"how long a node has to be unreachable before its replicas and its metadata vote are replaced"`
 	DiskPercent    int32         `toml:"disk_percent" default:"80" help:"how full a disk may be, in percent, before replicas move to nodes with room"`
 	MovesPerNode   int32         `toml:"moves_per_node" default:"16" help:"maximum number of moves that a node sends or receives at a time; balancing uses half of them"`
-	MoveRate       Size          `toml:"move_rate" default:"64MiB" help:"bytes per second that this node sends, and that it receives, for the moves of the reconciler; unlimited leaves only limits.catchup_rate"`
+	MoveRate       Size          `toml:"move_rate" default:"32MiB" help:"bytes per second that this node sends, and that it receives, for the moves of the reconciler; unlimited leaves only limits.catchup_rate"`
 
 	MaintenanceOnStop bool `toml:"maintenance_on_stop" default:"false" help:"whether an orderly stop puts this node into maintenance until it is back and has caught up; a node that stays away is repaired after twice repair_after; the packages and the Helm chart set it"`
 }

@@ -37,7 +37,10 @@ type election struct {
 	shuttingDown  bool            // controlled shutdown: this replica no longer campaigns
 	deferredVote  *raftpb.Message // a PreVote that arrived while a leader was known
 	deferredTicks int             // ticks since it arrived
-	lastTerm      uint64          // term of the last entry of the log
+	// transfer is a MsgTimeoutNow that raft would have ignored, and transferTicks its age.
+	transfer      *raftpb.Message
+	transferTicks int
+	lastTerm      uint64 // term of the last entry of the log
 	// rejectedBy are the replicas whose vote this candidate will not get in rejectedTerm. They rejected it,
 	// or their node went down and the request or response may be lost.
 	rejectedBy   []uint64
@@ -193,8 +196,25 @@ func (c *Core) hasVotedFor(m *raftpb.Message) bool {
 // stepTimeoutNow accepts a leadership transfer, unless this replica is a witness or is in controlled
 // shutdown, which the leader may not know yet. The leader then resumes when the transfer times out.
 func (c *Core) stepTimeoutNow(m *raftpb.Message) {
-	if !c.election.shuttingDown && !c.isWitness() {
-		c.stepRaft(m)
+	e := &c.election
+	if e.transfer = nil; e.shuttingDown || c.isWitness() {
+		return
+	}
+	c.stepRaft(m)
+	status := c.node.BasicStatus()
+	if status.RaftState == raft.StateFollower && status.GetTerm() == m.GetTerm() {
+		e.transfer, e.transferTicks = m, 0
+	}
+}
+
+// retryTransfer accepts a leadership transfer that arrived before this replica had applied a membership
+// change. That is usual when the leader itself is being replaced. Raft ignores such a transfer, and the
+// leader would hold back all proposals for a whole election timeout.
+func (c *Core) retryTransfer() {
+	if m := c.election.transfer; m != nil && c.applied >= c.hard.Commit && c.members.votes(c.replica) {
+		c.stepTimeoutNow(m)
+		c.election.transfer = nil
+		c.drainReady()
 	}
 }
 
@@ -219,6 +239,9 @@ func (c *Core) tickDeferredVote() {
 func (c *Core) tickElection() {
 	e := &c.election
 	c.tickDeferredVote()
+	if e.transferTicks++; e.transferTicks > electionTicks/2 { // the leader is about to resume
+		e.transfer = nil
+	}
 	if c.leader == raft.None && e.scheduled && e.campaignIn > 0 {
 		e.campaignIn--
 	}
@@ -233,6 +256,7 @@ func (c *Core) tickElection() {
 // maybeCampaign starts a campaign if one is due. It is called for every Effects, because raft may decline,
 // for instance while a committed membership change is not applied.
 func (c *Core) maybeCampaign() {
+	c.retryTransfer()
 	e := &c.election
 	if c.leader != raft.None {
 		e.scheduled, e.votedFor = false, 0
