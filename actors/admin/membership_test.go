@@ -42,7 +42,7 @@ func TestChangesReachTheClusterAsTheyWereAsked(t *testing.T) {
 		{"/admin/remove-node", `{"node_id": 4, "force": true}`, "node 4 has left", RemoveNode{ID: 4, Force: true}},
 		{"/admin/rebalance", "", "spread", Rebalance{}},
 		{"/admin/rebalance/keep-manual", "", "spread", Rebalance{KeepManual: true}},
-		{"/admin/cancel-removal", `{"node_id": 4}`, "node 4 stays", CancelRemoval{ID: 4}},
+		{"/admin/cancel-removal", `{"node_id": 4}`, "node 4 is not being removed now", CancelRemoval{ID: 4}},
 		{"/admin/maintenance", `{"node_id": 0, "on": true}`, "node 0 is in", Maintenance{ID: new(int32), On: new(true)}},
 		{"/admin/automatic-moves", `{"on": false}`, "are off", AutomaticMoves{On: new(false)}},
 		{"/admin/raise-copies", "", "missing replicas", AddReplicas{}},
