@@ -47,7 +47,7 @@ func (w *world) checkEnd() {
 }
 
 // checkInSync waits until all replicas of all partitions are in sync, and returns where they are.
-func (w *world) checkInSync(c *caller) map[history.Place][]int32 {
+func (w *world) checkInSync(c *caller, internal ...string) map[history.Place][]int32 {
 	replicas := map[history.Place][]int32{}
 	whole, last := false, "nothing"
 	var look func()
@@ -57,6 +57,9 @@ func (w *world) checkInSync(c *caller) map[history.Place][]int32 {
 			one := kmsg.NewMetadataRequestTopic()
 			one.Topic = kmsg.StringPtr(t.name)
 			r.Topics = append(r.Topics, one)
+		}
+		for _, name := range internal {
+			r.Topics = append(r.Topics, kmsg.MetadataRequestTopic{Topic: &name})
 		}
 		r.SetVersion(9)
 		c.request(c.anyNode(), r, func(body kmsg.Response, err error) {

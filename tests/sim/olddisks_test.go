@@ -30,7 +30,7 @@ func TestOldDisksOfMostNodesDoNotComeBackAsACluster(t *testing.T) {
 						w.violate("node %d does not come with an empty disk: %s", n.id, w.describe())
 						return
 					}
-					w.checkInSync(&caller{world: w, name: "end"})
+					w.checkInSync(&caller{world: w, name: "end"}, "__consumer_offsets", "__transaction_state")
 				}
 				for i, n := range w.nodes[:2] {
 					n.crash("its old disk is mounted")

@@ -41,15 +41,15 @@ func cancelRemoval(v *pageRequest) (flash, to string, err error) {
 }
 
 func planAutomaticOn(v *pageRequest) (*plan, error) {
-	current, err := v.node(v.host.NodeID).Plan(v.ctx)
-	if err != nil {
-		return nil, err
+	held := "The plan cannot be read now, so it is not known which moves will start."
+	if current, err := v.node(v.host.NodeID).Plan(v.ctx); err == nil {
+		held = plural(current.Held, "move is", "moves are") + " held now, and will start."
 	}
 	return &plan{
 		Title: "Turn automatic moves on?", Button: "Turn on",
 		Sentences: []string{
 			"Replicas then move without a command: off failed nodes and full disks, across racks, and for balance.",
-			plural(current.Held, "move is", "moves are") + " held now, and will start.",
+			held,
 		},
 	}, nil
 }

@@ -257,9 +257,6 @@ func idsOf(nodes []*node) []int32 {
 	return ids
 }
 
-// noNode is the Node of an Obstacle that concerns the whole cluster.
-const noNode = -1
-
 func (m *model) addObstacle(node int32, format string, values ...any) {
 	m.obstacles = append(m.obstacles, Obstacle{Node: node, Text: fmt.Sprintf(format, values...)})
 }

@@ -93,7 +93,7 @@ type Findings struct {
 
 // Obstacle tells the operator why the cluster cannot reach its desired state.
 type Obstacle struct {
-	Node int32  `json:"node_id"` // -1 if it concerns no single node
+	Node int32  `json:"node_id"`
 	Text string `json:"text"`
 	Disk bool   `json:"disk,omitempty"` // a disk stays too full; otherwise a repair or a drain is blocked
 }
