@@ -189,7 +189,7 @@ func (a *Actor) onStatus(c *kit.Context, status raftactor.GroupStatus) {
 		a.onOffline(c, raftactor.Offline{Group: status.Group, Err: status.Err})
 	}
 	if status.CaughtUp {
-		a.catchUp()
+		a.catchUp(c)
 	}
 	if !a.informed {
 		a.lead(c, status.Leader, status.Term, status.Ready)
@@ -222,7 +222,7 @@ func (a *Actor) lead(c *kit.Context, replica, term uint64, ready bool) {
 	if a.ready {
 		a.ledTerm = term
 		a.syncMembers()
-		a.catchUp()
+		a.catchUp(c)
 	}
 	a.scheduleDiscovery(c)
 	a.watchTokens(c)
@@ -247,12 +247,15 @@ func (a *Actor) onCheckRegistration(c *kit.Context) {
 }
 
 // catchUp tells the subscribers, once, that the image has caught up with the log.
-func (a *Actor) catchUp() {
+func (a *Actor) catchUp(c *kit.Context) {
 	if a.caughtUp {
 		return
 	}
 	a.caughtUp = true
 	a.options.Current.caughtUp.Store(true) // the group tells it once for each start, not to a rebuilt actor
+	if a.refuseOwnCluster(c) {
+		return // the broker must not begin to serve
+	}
 	for _, subscriber := range a.subscribers {
 		subscriber.Tell(ImageChanged{Image: a.image, CaughtUp: true})
 	}

@@ -40,10 +40,8 @@ func (a *Actor) syncMembers() {
 // onCaughtUp is called once this replica has applied everything that was committed when it started.
 func (a *Actor) onCaughtUp(c *kit.Context) {
 	a.askVoters(c)
-	a.catchUp()
+	a.catchUp(c)
 	a.options.Current.Addresses.Forget()
 	a.syncPeers(c)
-	if !a.refuseOwnCluster(c) {
-		a.join(c)
-	}
+	a.join(c)
 }
