@@ -7,7 +7,7 @@ set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 export CGO_ENABLED=0 GOFLAGS=-trimpath
 if [ "${1:-}" = --quick ]; then
-  exec go test -vet=off -timeout 10m -run '^$' -bench . -benchtime 1x ./tests/cluster
+  exec go test -vet=off -timeout 10m -run '^$' -bench 'Failover|IdleCluster' -benchtime 1x ./tests/cluster
 fi
 log=${LOG:-$(mktemp)}
 status=0

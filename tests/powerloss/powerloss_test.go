@@ -155,7 +155,11 @@ func live(b *ledger, l *incarnation, p *power, number uint64, steps int) {
 		return
 	}
 	b.incarnations++
+	// The power stays on during the inspection, whose reads can evict a file handle and so sync its file.
+	left := p.left
+	p.left = 1 << 30
 	(&inspection{ledger: b, incarnation: l, number: number}).inspect()
+	p.left = left
 	if b.err != nil {
 		return
 	}

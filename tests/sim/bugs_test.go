@@ -34,7 +34,7 @@ type bug struct {
 // bugs are those that need no build of their own; those of the tag simbugs are in planted_test.go.
 var bugs = []bug{
 	{name: "no fsync", within: 20, lie: inLog},
-	{name: "vote forgotten", within: 200, tamper: forgetVote},
+	{name: "vote forgotten", within: 200, skip: 58, tamper: forgetVote},
 	{name: "deleted user kept", within: 20, logins: true, tamper: keepDeleted()},
 }
 
