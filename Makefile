@@ -125,7 +125,7 @@ bench-publish: ## measure for docs/performance.md and the README, and rewrite th
 bench-peers: ## measure beside Apache Kafka and NATS JetStream; needs Java, Maven and an hour
 	go run ./tests/bench/peers $(BENCH_PEERS)
 
-bench-cluster: ## measure a fourth node, the loss of a rack and 10,000 partitions with real processes; four minutes
+bench-cluster: ## measure a fourth node, the loss of a rack and 10,000 partitions with real processes; five minutes
 	go test -vet=off -run '^$$' -bench 'AddNode|RackLoss|ManyPartitions' -benchtime 1x ./tests/cluster $(BENCH)
 
 lint-bench: ## lint the embedded benchmark, which is a module of its own and needs NATS
