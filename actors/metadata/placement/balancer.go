@@ -176,9 +176,6 @@ func (b *balancer) search(list []*partition, weight float64) int {
 func (b *balancer) candidatesOf(n *node) []*partition {
 	if b.candidates == nil {
 		b.candidates, b.sorted = make(map[*node][]*partition), make(map[*node]bool)
-		for _, holder := range b.nodes {
-			b.candidates[holder] = make([]*partition, 0, b.share(holder).count)
-		}
 		for p := range b.model.each {
 			if p.movable() {
 				for _, holder := range b.holders(p) {
