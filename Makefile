@@ -5,7 +5,7 @@ SHELL       := bash
 MAKEFLAGS   += --no-print-directory
 .PHONY: help build run test test-changed lint unit race faults processes seeds report fuzz interop imports console \
         answers-record bench bench-peers bench-publish bench-embedded lint-bench bench-short measure sim sim-hours soak dist packages \
-        bench-cluster
+        bench-cluster bench-write-path bench-console
 
 # Everything but `make race` is built in this one configuration, so Go compiles each package once. With -trimpath,
 # all checkouts share the build cache.
@@ -30,15 +30,15 @@ SEEDED     := ./tests/powerloss ./storage ./storage/partitionlog ./storage/wal .
 # The tests of these packages run several goroutines. All others run on one, where the race detector finds nothing.
 CONCURRENT := ./actors/broker ./actors/console/pages ./cmd/commands/backup ./cmd/commands/imports ./chroniktest ./actors/login \
               ./raftactor/link% ./actors/admin ./actors/audit ./actors/certs ./actors/console ./actors/coordinatorkit \
-              ./actors/exporter ./actors/groups/coordinator ./actors/kit% ./actors/listener ./actors/local \
-              ./actors/memnet ./actors/metadata ./actors/replicamanager ./actors/request/fetch \
+              ./actors/exporter ./actors/history ./actors/groups/coordinator ./actors/kit% ./actors/listener ./actors/local \
+              ./actors/memnet ./actors/refetch ./actors/metadata ./actors/replicamanager ./actors/request/fetch \
               ./actors/request/produce ./actors/telemetry ./actors/tier ./actors/transactions/coordinator \
               ./cmd/chronik-server ./cmd/commands/records ./raftactor/catchup ./raftactor/throttle ./storage/bucket \
               ./storage/vfs ./storage/walactor ./tests/monitoring ./tests/quota ./tests/rights ./tests/revocation \
               ./actors/admin/client/records ./actors/tunnel ./actors/eventstore ./actors/kafkaclient/connection \
               ./tests/embedding ./tests/join
 # In these packages only the tests named TestConcurrent... do.
-MIXED      := ./storage/partitionlog ./storage/wal ./storage/datadir ./actors/partition ./actors/quota
+MIXED      := ./storage/partitionlog ./storage/wal ./storage/sharedlog ./storage/datadir ./actors/partition ./actors/quota
 # These tests of actors/conn move hundreds of megabytes, or count allocations.
 BULK       := KeepToTheirQuotas|LongPollsHoldNo|AllocationsPerRequest|BudgetHoldsBack|RecordInFlightCosts|PiecesArrive|TenThousand
 
@@ -122,11 +122,20 @@ bench-publish: ## measure for docs/performance.md and the README, and rewrite th
 	go run ./tests/bench/peers -scenarios published -rounds 3 -timeout 20m -json docs/performance.json
 	go test -count=1 ./tests/bench/tables -update
 
-bench-peers: ## measure beside Apache Kafka and NATS JetStream; needs Java, Maven and an hour
+bench-peers: ## measure beside Apache Kafka and NATS JetStream; needs Java, Maven and 90 minutes
 	go run ./tests/bench/peers $(BENCH_PEERS)
+
+bench-write-path: ## measure the write path's goals beside Kafka, the floor and the server BEFORE, and rewrite their table; 35 minutes
+	$(MAKE) bench-peers BENCH_PEERS="-scenarios write-path -before=$(BEFORE) -rounds 3 -long-rounds 1 -fixed-rate-for 6s \
+	  -steady 3m -json docs/performance-write-path.json $(BENCH)"
+	go test -count=1 ./tests/bench/tables -update
 
 bench-cluster: ## measure a fourth node, the loss of a rack and 10,000 partitions with real processes; five minutes
 	go test -vet=off -run '^$$' -bench 'AddNode|RackLoss|ManyPartitions' -benchtime 1x ./tests/cluster $(BENCH)
+
+bench-console: ## measure the console's pages, its history and an idle node with 10,000 partitions and 1,000 groups; four minutes
+	go test -vet=off -run '^$$' -bench Day -benchtime 1x ./actors/history/internal/store
+	go test -vet=off -run '^$$' -bench LargeNode -benchtime 1x -v ./tests/console/load $(BENCH)
 
 lint-bench: ## lint the embedded benchmark, which is a module of its own and needs NATS
 	@GOGC=400 $(RUNNER) stage lint-bench bash -euc 'staticcheck=$$(go tool -n staticcheck); \

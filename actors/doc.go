@@ -15,6 +15,7 @@
 //
 //   - partition: the replicated state machine of one partition, and its waiting fetches
 //   - cleaner: log compaction
+//   - refetch: the repair of damaged batches from other replicas
 //   - tier, remotefetch: uploads to tiered storage and reads from it (KIP-405)
 //
 // The coordination packages implement Kafka's coordinators:
@@ -34,6 +35,7 @@
 // The operations packages serve operators:
 //
 //   - admin, console: the HTTP API with its client, and the web console
+//   - history: a day of time series and events for the console
 //   - reconciler: repair, drain and balance of a cluster
 //   - backup: backup and restore
 //   - audit, exporter, telemetry: the audit log, topic and lag metrics, client metrics (KIP-714)
@@ -54,9 +56,9 @@
 //	broker                     starts the other actors and stops them, in dependency order
 //	├─ storage                 locks and opens the data directory
 //	│  ├─ wal                  group commit: one write and one fsync for all pending entries
-//	│  │  ├─ sync-<n>          runs a slow fsync while the next WAL frame is written
-//	│  │  └─ place-<n>         writes large batches directly to their segment, and fsyncs them
-//	│  └─ janitor              writes checkpoints and monitors free disk space
+//	│  │  └─ sync-<n>          runs a slow fsync while the next WAL frame is written
+//	│  ├─ janitor              writes checkpoints and monitors free disk space
+//	│  └─ sorter               copies batches from WAL files into segment files, and frees WAL files
 //	├─ raft                    hosts all Raft replicas of this node
 //	│  ├─ server               accepts the links of peers
 //	│  ├─ link-<node>          connects to one peer, sends to it in order and detects its failure
@@ -100,8 +102,10 @@
 //	│     └─ call-<id>         serves one request that waits for other actors or for the disk
 //	├─ console                 queues the searches of console users
 //	│  └─ search-<n>           runs one step of a record search
+//	├─ history                 keeps a day of throughput, latency, lag and events for the console
 //	├─ telemetry               aggregates client metrics, and forwards them to a collector
 //	├─ reconciler              in a cluster: repairs, drains and balances
+//	├─ refetch                 fetches damaged batches again from another replica
 //	├─ exporter                looks up end offsets and record timestamps for lag metrics
 //	└─ admin                   serves HTTP: metrics, health, status and administration
 //
@@ -122,8 +126,10 @@
 //	audit                      It is restarted. Events not yet in the topic remain only in the log.
 //	tunnel                     Its connections close, and their clients connect again.
 //	console, search            Waiting pages get an error and retry; a search resumes at its position.
+//	history                    It is restarted, and the charts lose the past of this node.
 //	telemetry                  It is restarted, and clients fetch their subscriptions again.
 //	reconciler                 It is restarted, and plans again from the metadata.
+//	refetch                    It is restarted, and the repair in progress starts over.
 //	exporter                   It is restarted, and one scrape lacks the lag of some groups.
 //	brokers                    It is restarted. Pending requests to other brokers fail and are retried.
 //	groups, its coordinator    It is restarted, and groups are loaded from the log again.

@@ -93,7 +93,7 @@ func (d *disk) grows(op vfs.Op) bool {
 	case vfs.OpMkdir:
 		_, err := d.Stat(op.Name)
 		return err != nil
-	case vfs.OpWrite, vfs.OpPreallocate, vfs.OpTruncate:
+	case vfs.OpWrite, vfs.OpPreallocate:
 		info, err := d.Stat(op.Name)
 		return err != nil || op.Offset+int64(op.Length) > info.Size
 	}

@@ -210,7 +210,7 @@ func (h *host) spawn(c *kit.Context, u *unit) {
 	spec := group.Spec(group.Config{
 		Group: u.spec.Group, Name: u.spec.Name, Replica: u.spec.Replica, Voters: u.spec.Voters,
 		Incarnation: u.incarnation, Open: u.open, Rebuild: u.opened.Load(), Events: u.spec.Events,
-		NewDirectWriter: u.spec.NewDirectWriter, Former: u.spec.Former, Term: u.spec.Term, Prompt: u.spec.Prompt,
+		Former: u.spec.Former, Term: u.spec.Term, Prompt: u.spec.Prompt, Refuses: u.spec.Refuses,
 		WAL: h.config.WAL, Janitor: h.config.Janitor, Links: h.links(), Status: u.status,
 		NodeOf: h.config.NodeOf, Alive: h.alive, Leaving: h.leaving, Fetch: h.fetch(), Pull: h.pull(),
 		Admission: c.Self(), Tails: h.tails, Wanted: u.wanted,

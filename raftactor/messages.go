@@ -9,7 +9,6 @@ import (
 	"github.com/chronik-go/chronik/raftactor/applier"
 	"github.com/chronik-go/chronik/raftactor/group"
 	"github.com/chronik-go/chronik/storage/wal"
-	"github.com/chronik-go/chronik/storage/walactor"
 )
 
 // Spec describes a replica of a Raft group on this node.
@@ -28,11 +27,11 @@ type Spec struct {
 	Term   uint64
 	// Open opens the machine. It runs in the applier's turn, and again whenever the unit is rebuilt.
 	Open applier.Open
-	// NewDirectWriter, if it is not nil, is group.Config.NewDirectWriter.
-	NewDirectWriter func(loaded []wal.Entry) walactor.DirectWriter
 	// Prompt sends each new commit index to the followers at once, for groups whose followers have waiting
 	// readers.
 	Prompt bool
+	// Refuses keeps a follower from filling its disk. It may be nil.
+	Refuses group.Refuses
 	// Events gets group.LeaderChanged and Offline.
 	Events kit.Address
 }

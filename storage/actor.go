@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -14,6 +15,9 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/storage/datadir"
 	"github.com/chronik-go/chronik/storage/janitor"
+	"github.com/chronik-go/chronik/storage/partitionlog"
+	"github.com/chronik-go/chronik/storage/sharedlog"
+	"github.com/chronik-go/chronik/storage/sorter"
 	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/storage/wal"
 	"github.com/chronik-go/chronik/storage/walactor"
@@ -22,6 +26,7 @@ import (
 const (
 	nameWAL     = "wal"
 	nameJanitor = "janitor"
+	nameSorter  = "sorter"
 )
 
 // Config says which data directory to open and how. Zero sizes mean the defaults of wal.Options and
@@ -33,14 +38,16 @@ type Config struct {
 	Dir     string
 	WALDir  string // folder of the write-ahead log; "": wal in Dir
 	NodeID  int32
+	// Claims decodes which batches in the WAL a checkpoint needs; see sharedlog.New.
+	Claims func(machine []byte) []sharedlog.Claim
 
-	WALFileBytes     int64
-	CheckpointBytes  int64
-	DirectWriteBytes int64         // see walactor.Config
-	ReserveBytes     int64         // free space below which janitor.Space is Low; 0: almost none
-	Incarnation      func() uint64 // see wal.Options; for tests
-	SlowSync         time.Duration // see walactor.Config; for tests
-	MaxDirectWrites  int           // see walactor.Config; for tests
+	WALFileBytes    int64
+	CheckpointBytes int64
+	SortAfter       time.Duration // see sorter.Config
+	SortRate        int64         // see sorter.Config
+	ReserveBytes    int64         // free space below which janitor.Space is Low; 0: almost none
+	Incarnation     func() uint64 // see wal.Options; for tests
+	SlowSync        time.Duration // see walactor.Config; for tests
 }
 
 // Spec says how to make the actor.
@@ -71,8 +78,15 @@ type flushPeers struct{}
 // flushPeersInterval bounds how stale the saved positions are after a power failure of all nodes.
 const flushPeersInterval = 2 * time.Second
 
-// rebuild says that the wait before a new janitor is over.
-type rebuild struct{}
+// rebuild says that the wait before a child is spawned again is over.
+type rebuild struct{ name string }
+
+// restartable is a child that is rebuilt after a panic.
+type restartable struct {
+	spec     kit.Spec
+	restarts kit.Restarts
+	wait     time.Duration // pause before it is rebuilt
+}
 
 // storage is the actor.
 type storage struct {
@@ -81,9 +95,8 @@ type storage struct {
 	logLock  vfs.File // see lockLog; nil if the log is in dir
 	space    *janitor.Space
 	wal      kit.Address
-	janitor  kit.Spec
-	restarts kit.Restarts
-	wait     time.Duration                    // pause before a failed janitor is rebuilt
+	shared   *partitionlog.Shared
+	children map[string]*restartable
 	groups   map[wal.GroupID]janitor.Register // for a rebuilt janitor
 	failed   bool
 }
@@ -92,7 +105,7 @@ func newStorage(config Config) *storage {
 	return &storage{
 		config:   config,
 		groups:   map[wal.GroupID]janitor.Register{},
-		restarts: kit.Restarts{Limit: 5, Within: time.Minute, Min: 10 * time.Millisecond, Max: time.Second},
+		children: map[string]*restartable{},
 	}
 }
 
@@ -105,7 +118,7 @@ func (s *storage) Receive(c *kit.Context) {
 		s.onRegister(c, m)
 	case janitor.Unregister:
 		s.onUnregister(c, m)
-	case janitor.Copied, janitor.Wanted, janitor.CheckpointNow:
+	case janitor.Copied, janitor.Wanted, janitor.Seal, janitor.CheckpointNow:
 		s.toJanitor(c, m)
 	case walactor.Failed:
 		s.fail(c, m.Err)
@@ -114,7 +127,7 @@ func (s *storage) Receive(c *kit.Context) {
 	case kit.Terminated:
 		s.onTerminated(c, m)
 	case rebuild:
-		s.spawnJanitor(c)
+		s.spawn(c, m.name)
 	case flushPeers:
 		s.dir.FlushPeers()
 	case kit.Stopped:
@@ -135,20 +148,21 @@ func (s *storage) onStarted(c *kit.Context) {
 		Int64("log", log.Stats().LiveBytes).Dur("took", c.Now().Sub(begun)).Msg("data directory is open")
 	s.wal = c.Spawn(nameWAL, walactor.Spec(walactor.Config{
 		Log: s.childLog(c, nameWAL), WAL: log, Metrics: s.config.Metrics,
-		DirectWriteBytes: s.config.DirectWriteBytes, MaxDirectWrites: s.config.MaxDirectWrites,
 		SlowSync: s.config.SlowSync,
 	}))
-	s.janitor = janitor.Spec(janitor.Config{
+	s.supervise(c, nameJanitor, janitor.Spec(janitor.Config{
 		Log:             s.childLog(c, nameJanitor),
 		Metrics:         s.config.Metrics,
 		WAL:             s.wal,
 		Space:           s.space,
 		CheckpointBytes: s.config.CheckpointBytes,
 		Limits:          janitor.LimitsFor(s.config.ReserveBytes),
-	})
-	s.spawnJanitor(c)
+	}))
+	s.supervise(c, nameSorter, s.sorterSpec(c))
 	c.Every(flushPeersInterval, flushPeers{})
-	c.Parent().Tell(Opened{Dir: s.dir, WAL: s.wal, Janitor: c.Self(), Space: s.space, Groups: groups})
+	c.Parent().Tell(Opened{
+		Dir: s.dir, WAL: s.wal, Janitor: c.Self(), Space: s.space, Shared: s.shared, Groups: groups,
+	})
 }
 
 // open locks and checks the data directory and replays the log.
@@ -168,6 +182,9 @@ func (s *storage) open(logger *zerolog.Logger) (*wal.WAL, error) {
 
 // unlock releases the directory, and the folder of the log.
 func (s *storage) unlock(dir *datadir.Dir) error {
+	if s.shared != nil {
+		s.shared.Store().Close()
+	}
 	err := dir.Close()
 	if s.logLock != nil {
 		err = errors.Join(err, s.logLock.Close())
@@ -179,8 +196,31 @@ func (s *storage) childLog(c *kit.Context, name string) zerolog.Logger {
 	return c.Log().With().Str("part", name).Logger()
 }
 
-func (s *storage) spawnJanitor(c *kit.Context) {
-	c.Spawn(nameJanitor, s.janitor)
+func (s *storage) sorterSpec(c *kit.Context) kit.Spec {
+	config := sorter.Config{
+		Log: s.childLog(c, nameSorter), Metrics: s.config.Metrics, Shared: s.shared, WAL: s.wal, Janitor: c.Self(),
+		Space: s.space, After: s.config.SortAfter, Rate: s.config.SortRate,
+	}
+	if s.config.WALDir != "" {
+		config.MaxKeptBytes = cmp.Or(s.config.CheckpointBytes, defaultCheckpointBytes)
+	}
+	return sorter.Spec(config)
+}
+
+// supervise spawns a child that is rebuilt after a panic.
+func (s *storage) supervise(c *kit.Context, name string, spec kit.Spec) {
+	s.children[name] = &restartable{
+		spec:     spec,
+		restarts: kit.Restarts{Limit: 5, Within: time.Minute, Min: 10 * time.Millisecond, Max: time.Second},
+	}
+	s.spawn(c, name)
+}
+
+func (s *storage) spawn(c *kit.Context, name string) {
+	c.Spawn(name, s.children[name].spec)
+	if name != nameJanitor {
+		return
+	}
 	for _, group := range slices.Sorted(maps.Keys(s.groups)) {
 		s.toJanitor(c, s.groups[group])
 	}
@@ -200,22 +240,23 @@ func (s *storage) onUnregister(c *kit.Context, m janitor.Unregister) {
 }
 
 func (s *storage) onChildFailed(c *kit.Context, m kit.ChildFailed) {
-	if m.Who.Name() != nameJanitor {
+	child := s.children[m.Who.Name()]
+	if child == nil {
 		s.fail(c, fmt.Errorf("%s failed: %v", m.Who.Name(), m.Reason))
 		return
 	}
-	wait, ok := s.restarts.Failed(c.Now())
+	wait, ok := child.restarts.Failed(c.Now())
 	if !ok {
 		s.fail(c, fmt.Errorf("%s keeps failing: %v", m.Who.Name(), m.Reason))
 		return
 	}
-	s.wait = wait
+	child.wait = wait
 }
 
-// onTerminated rebuilds the janitor, now that its name is free.
+// onTerminated rebuilds a child, now that its name is free.
 func (s *storage) onTerminated(c *kit.Context, m kit.Terminated) {
-	if m.Who.Name() == nameJanitor && !s.failed {
-		c.After(s.wait, rebuild{})
+	if child := s.children[m.Who.Name()]; child != nil && !s.failed {
+		c.After(child.wait, rebuild{m.Who.Name()})
 	}
 }
 
@@ -232,6 +273,11 @@ func (s *storage) fail(c *kit.Context, err error) {
 func (s *storage) onStopped(c *kit.Context) {
 	if s.dir == nil {
 		return
+	}
+	if !s.failed {
+		if err := s.shared.Store().WriteIndexes(); err != nil {
+			c.Log().Warn().Err(err).Msg("cannot index a file of the write-ahead log; the next start scans it")
+		}
 	}
 	if err := s.unlock(s.dir); err != nil {
 		c.Log().Warn().Err(err).Msg("cannot release the data directory")

@@ -1,17 +1,17 @@
-// Package storage is the actor that opens a data directory and supervises the write-ahead log and the
-// janitor.
+// Package storage is the actor that opens a data directory and supervises the write-ahead log, the janitor
+// and the sorter.
 //
 //	Card
 //	Name      storage
 //	Parent    broker
-//	Children  wal, janitor
+//	Children  wal, janitor, sorter
 //	Owns      the lock of the data directory; hands the datadir.Dir to its parent with Opened
 //	On panic  the node stops
 //	Loses     nothing
 //	Mailbox   one by one
 //	Blocks    on disk, while it opens the data directory and replays the write-ahead log; every two seconds
 //	          for one small file, if other nodes have written
-//	Receives  janitor.Register, Unregister, Copied, Wanted, CheckpointNow (for the janitor),
+//	Receives  janitor.Register, Unregister, Copied, Wanted, Seal, CheckpointNow (for the janitor),
 //	          walactor.Failed (wal), rebuild, flushPeers (private)
 //	Sends     Opened or Failed (parent), and messages for the janitor, passed on
 //
@@ -22,11 +22,11 @@
 //
 // A janitor that panics is rebuilt. Raft groups do not notice: they register with storage, which repeats the
 // registrations to the new janitor. If the janitor keeps failing the node stops, since the WAL would grow
-// without bound.
+// without bound. The same holds for the sorter.
 //
 // The packages below this one that need no actors are vfs (the file system), wal (the WAL), partitionlog (the
 // segments of a partition), datadir (lock and identity), bucket (object storage) and archive (the layout of
-// the bucket). walactor and janitor are the two child actors.
+// the bucket). sharedlog finds batches in the WAL. walactor, janitor and sorter are the child actors.
 //
 // This package is not part of the supported API.
 package storage

@@ -17,6 +17,8 @@ const (
 
 	smallestWALFile = 1 << 20
 	defaultWALFile  = 64 << 20
+
+	defaultCheckpointBytes = 256 << 20
 )
 
 // initialWALFileBytes returns the size of the files of a new WAL. With the default size they start small. An
@@ -36,7 +38,8 @@ func (c Config) fit(data, log int64) Config {
 	}
 	if log > 0 {
 		c.WALFileBytes = min(cmp.Or(c.WALFileBytes, defaultWALFile), max(log/walFileShare, smallestWALFile))
-		c.CheckpointBytes = min(cmp.Or(c.CheckpointBytes, 256<<20), max(log/checkpointShare, c.WALFileBytes))
+		c.CheckpointBytes = min(cmp.Or(c.CheckpointBytes, defaultCheckpointBytes),
+			max(log/checkpointShare, c.WALFileBytes))
 	}
 	return c
 }

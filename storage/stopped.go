@@ -6,14 +6,18 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/chronik-go/chronik/storage/datadir"
+	"github.com/chronik-go/chronik/storage/partitionlog"
+	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
 // Stopped is the data directory of a node that does not run.
 type Stopped struct {
-	Dir *datadir.Dir
-	WAL *wal.WAL
+	Dir    *datadir.Dir
+	WAL    *wal.WAL
+	Shared *partitionlog.Shared
 
+	fs     vfs.FS
 	unlock func() error
 }
 
@@ -26,7 +30,9 @@ func OpenStopped(config Config) (*Stopped, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Stopped{Dir: s.dir, WAL: log, unlock: func() error { return s.unlock(s.dir) }}, nil
+	return &Stopped{
+		Dir: s.dir, WAL: log, Shared: s.shared, fs: s.config.FS, unlock: func() error { return s.unlock(s.dir) },
+	}, nil
 }
 
 // Close closes the log and releases the directory.

@@ -3,11 +3,14 @@ package storage
 import (
 	"encoding/base64"
 	"errors"
+	"fmt"
 	"sync/atomic"
 
 	"github.com/rs/zerolog"
 
 	"github.com/chronik-go/chronik/storage/datadir"
+	"github.com/chronik-go/chronik/storage/partitionlog"
+	"github.com/chronik-go/chronik/storage/sharedlog"
 	"github.com/chronik-go/chronik/storage/wal"
 	"github.com/chronik-go/chronik/storage/walactor"
 )
@@ -26,7 +29,9 @@ func (s *storage) openLog(dir *datadir.Dir, logger *zerolog.Logger) (*wal.WAL, e
 	s.config = s.config.fitted(logger)
 	durable := new(atomic.Uint64)
 	dir.Follow(durable)
+	s.shared = partitionlog.NewShared(sharedlog.New(s.config.FS, s.logDir(dir), s.config.Claims))
 	log, err := wal.Open(s.config.FS, s.logDir(dir), wal.Options{
+		Keeper:           s.shared.Store(),
 		FileBytes:        s.config.WALFileBytes,
 		InitialFileBytes: initial,
 		Incarnation:      s.config.Incarnation,
@@ -39,8 +44,16 @@ func (s *storage) openLog(dir *datadir.Dir, logger *zerolog.Logger) (*wal.WAL, e
 			return dir.RecordWALPosition(datadir.WALPosition(m))
 		},
 	})
+	if _, corrupt := errors.AsType[*wal.CorruptError](err); corrupt {
+		return nil, fmt.Errorf("%w; check the disk, then start a node of a cluster with an empty data directory "+
+			"and write-ahead log, so that it copies everything from the others, or restore a single node from a "+
+			"backup", err)
+	}
 	if err != nil {
 		return nil, s.refusal(dir, err)
+	}
+	for _, damage := range log.Skipped() {
+		logger.Error().Err(damage).Msg("skipped a damaged part of the write-ahead log that Raft does not need")
 	}
 	if err := dir.SetLogDir(s.config.WALDir); err != nil {
 		return nil, errors.Join(err, log.Close())

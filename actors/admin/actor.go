@@ -36,6 +36,7 @@ type Options struct {
 	Status  func() Status
 	Cluster func() ClusterStatus // nil: nothing is known of other nodes
 	Clients func() []Client      // open connections; nil: they are not shown
+	Config  func() NodeConfig    // without secrets; nil: it is not shown
 	Recent  func() []byte        // the last lines of the log; nil: they are not shown
 	// Plan and Node ask the controller; see ErrUnavailable. If one is nil, its route is not served.
 	Plan func(context.Context) (Plan, error)

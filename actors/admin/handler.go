@@ -16,6 +16,8 @@ type health struct {
 	Status string `json:"status"` // "healthy", "starting" or "disk full"
 	NodeID int32  `json:"node_id"`
 	Reason string `json:"reason,omitempty"`
+	// ClusterID lets a command check that it has reached the right cluster before it sends credentials.
+	ClusterID string `json:"cluster_id,omitempty"`
 }
 
 func healthz(Options) http.HandlerFunc {
@@ -25,7 +27,7 @@ func healthz(Options) http.HandlerFunc {
 func index(options Options) http.HandlerFunc {
 	return func(w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprint(w, "chronik\n\n/metrics\n/metrics/kafka\n/healthz\n/readyz\n"+
-			"/admin/health\n/admin/status\n/admin/plan\n/admin/clients\n/admin/log\n/admin/tree\n")
+			"/admin/health\n/admin/status\n/admin/plan\n/admin/clients\n/admin/config\n/admin/log\n/admin/tree\n")
 		if options.Pprof {
 			fmt.Fprintln(w, "/debug/pprof/")
 		}
@@ -45,7 +47,7 @@ func commandLine(w http.ResponseWriter, _ *http.Request) {
 func adminHealth(options Options) http.HandlerFunc {
 	return func(w http.ResponseWriter, _ *http.Request) {
 		node := options.Status()
-		answer, status := health{Status: "healthy", NodeID: node.NodeID}, http.StatusOK
+		answer, status := health{Status: "healthy", NodeID: node.NodeID, ClusterID: node.ClusterID}, http.StatusOK
 		if err := options.Ready(); err != nil {
 			answer.Status, answer.Reason, status = "starting", err.Error(), http.StatusServiceUnavailable
 			if node.Disk.Full {
@@ -61,6 +63,9 @@ func adminStatus(options Options) http.HandlerFunc {
 	return func(w http.ResponseWriter, _ *http.Request) {
 		answer := options.fullStatus()
 		answer.Build = build
+		if options.Clients != nil {
+			answer.Clients = len(Programs(Clients{Clients: options.Clients()}))
+		}
 		writeJSON(w, http.StatusOK, answer)
 	}
 }
@@ -75,6 +80,7 @@ func (o *Options) fullStatus() Status {
 	if o.Cluster != nil {
 		answer.ClusterStatus = o.Cluster()
 	}
+	answer.Alarms = MergeAlarms(&answer)
 	answer.Problems = answer.findProblems()
 	answer.Warnings = slices.Concat(o.Warnings, answer.Warnings, answer.PlacementWarnings())
 	return answer

@@ -170,7 +170,8 @@ func rebalance(o Options) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		done := rebalanceBegun
 		if pinned := o.fullStatus().Pinned; pinned > 0 {
-			done += fmt.Sprintf("; %d partitions that were placed by hand are released, and may move", pinned)
+			done += fmt.Sprintf("; %s released, and may move",
+				counted(pinned, "partition that was placed by hand is", "partitions that were placed by hand are"))
 		}
 		o.answer(w, r, Rebalance{}, nil, done)
 	}

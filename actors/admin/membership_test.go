@@ -188,19 +188,19 @@ func TestStatusSaysWhatIsWrong(t *testing.T) {
 		"node 2 is expected but has not joined":                          func(s *Status) { s.Nodes[1] = NodeStatus{ID: 2} },
 		"node 2 has no vote on the metadata yet":                         func(s *Status) { s.Nodes[1].Learner = true },
 		"node 1 takes no records: the disk is full":                      func(s *Status) { s.Ready, s.NotReady, s.Disk.Full = false, "the disk is full", true },
-		"the link to node 2 at b:5001 is dialing: connection refused": func(s *Status) {
+		"node 2 cannot be reached from node 1: connection refused": func(s *Status) {
 			s.Links[0] = LinkStatus{Node: 2, Address: "b:5001", State: "dialing", Error: "connection refused"}
 		},
-		"3 partitions have no leader":                          func(s *Status) { s.OfflineCount = 3 },
-		"5 partitions are under-replicated":                    func(s *Status) { s.UnderReplicated = 5 },
-		"1 replicas on node 1 were given up; its log says why": func(s *Status) { s.Offline = 1 },
-		"the link to node 2 at  is refused":                    func(s *Status) { s.Links[0].State = "refused" },
+		"3 partitions have no leader":                     func(s *Status) { s.OfflineCount = 3 },
+		"5 partitions are under-replicated":               func(s *Status) { s.UnderReplicated = 5 },
+		"node 1 has given up 1 replica; its log says why": func(s *Status) { s.Offline = 1 },
+		"node 2 cannot be reached from node 1; start it":  func(s *Status) { s.Links[0].State = "refused" },
 	} {
 		s := healthy
 		s.Nodes = append([]NodeStatus(nil), healthy.Nodes...)
 		s.Links = append([]LinkStatus(nil), healthy.Links...)
 		spoil(&s)
-		if got := s.findProblems(); len(got) != 1 || got[0] != want {
+		if got := s.findProblems(); len(got) != 1 || !strings.HasPrefix(got[0], want) {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

@@ -70,7 +70,7 @@ func (s *ClusterStatus) RackWarnings() (found []string) {
 			needing = append(needing, "the metadata")
 		}
 		if risk.Partitions > 0 {
-			needing = append(needing, fmt.Sprintf("%d partitions", risk.Partitions))
+			needing = append(needing, counted(risk.Partitions, "partition", "partitions"))
 		}
 		found = append(found, fmt.Sprintf("rack %s is a single point of failure for %s; %s",
 			risk.Rack, strings.Join(needing, " and "), s.rackAdvice(risk, len(racks), len(without) == 0)))
@@ -88,7 +88,9 @@ func (s *ClusterStatus) rackAdvice(risk placement.RackRisk, racks int, complete 
 		return fmt.Sprintf("surviving its loss takes nodes in %d racks, and they are in %d", minRacks, racks)
 	case s.AutomaticMoves == "" && risk.Partitions == 0:
 		return "the votes are spread when all nodes run this version"
-	case risk.Pinned > 0:
+	case risk.Pinned == 1:
+		return "1 partition was placed by hand, and stays until chronik-server cluster rebalance releases it"
+	case risk.Pinned > 1:
 		return fmt.Sprintf("%d of them were placed by hand, and stay until chronik-server cluster rebalance "+
 			"releases them", risk.Pinned)
 	case s.AutomaticMoves == reconciler.MovesOn:

@@ -77,7 +77,9 @@ func readyz(options Options) http.HandlerFunc {
 // delaysRestart reports whether the status has a problem other than settings that differ between nodes.
 func (o *Options) delaysRestart() bool {
 	status := o.fullStatus()
-	return len(status.Problems) > len(status.DriftProblems)
+	return slices.ContainsFunc(status.Alarms, func(one Alarm) bool {
+		return !slices.Contains(status.DriftProblems, one.Text)
+	})
 }
 
 // leaderTime is how long after its start a node may not have heard yet that a partition has a leader.
@@ -109,5 +111,6 @@ func CheckCaughtUp(self Status, cluster ClusterStatus) error {
 	if behind == 0 {
 		return nil
 	}
-	return fmt.Errorf("the node still gets records that it missed, of %d partitions or more", behind)
+	return fmt.Errorf("the node still gets records that it missed, of %s or more",
+		counted(behind, "partition", "partitions"))
 }

@@ -32,6 +32,7 @@ var (
 	inspect         = Permission{acl.Describe, PublicByDefault}
 	profile         = Permission{acl.Alter, PublicByDefault}
 	describeCluster = Permission{acl.Describe, Protected}
+	describeConfigs = Permission{acl.DescribeConfigs, Protected}
 	alterCluster    = Permission{acl.Alter, Protected}
 )
 
@@ -80,6 +81,8 @@ var table = []Route{
 	route("GET /admin/nodes/{id}", describeCluster, describeNode, "progress of a removal or of maintenance").
 		when(func(o Options) bool { return o.Node != nil }),
 	route("GET /admin/tree", inspect, adminTree, "`tree`").when(func(o Options) bool { return o.Tree != nil }),
+	route("GET /admin/config", describeConfigs, describeConfig, "the node's settings, without secrets").
+		when(func(o Options) bool { return o.Config != nil }),
 	route("GET /admin/clients", describeCluster, listClients, "`client list`").
 		when(func(o Options) bool { return o.Clients != nil }),
 	route("POST /admin/clients/kill", alterCluster, killClients, "`client kill`, on one node").

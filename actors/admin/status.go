@@ -2,7 +2,6 @@ package admin
 
 import (
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/metadata/placement"
@@ -18,7 +17,7 @@ type Status struct {
 	Kafka         string  `json:"kafka"` // the address that clients are told
 	Brokers       int     `json:"brokers"`
 	Controller    int32   `json:"controller"` // node that leads the metadata, -1 while unknown
-	Elections     int     `json:"elections"`  // partition leader elections in the last hour
+	Elections     int     `json:"elections"`  // partition leader changes in the last hour
 	Topics        int     `json:"topics"`
 	Partitions    int     `json:"partitions"`               // of all topics
 	Replicas      int     `json:"replicas"`                 // on this node
@@ -29,16 +28,26 @@ type Status struct {
 	Connections   int     `json:"connections"`
 	Disk          Disk    `json:"disk"`
 	Traffic       Traffic `json:"traffic"`
+
+	// Clients is the number of programs that have the connections; see Program.
+	Clients int `json:"clients"`
+	// InternalTopics and InternalPartitions are included in Topics and Partitions.
+	InternalTopics     int `json:"internal_topics"`
+	InternalPartitions int `json:"internal_partitions"`
+
 	// Certificates are those of the listeners with TLS, and the CA files.
 	Certificates []Certificate `json:"certificates,omitempty"`
 	Backup       *BackupStatus `json:"backup,omitempty"` // nil without a bucket
 	// AccessProblems concern ACLs, certificates and token issuers. They become a part of Problems.
 	AccessProblems []string `json:"-"`
+	// DamageProblems name records that are damaged on the disk. They become a part of Problems.
+	DamageProblems []string `json:"-"`
 	// DriftProblems name settings and listeners that differ between nodes. They become a part of Problems, but
 	// /readyz ignores them: the next restart of a rolling change must not wait for that change to end.
 	DriftProblems []string `json:"-"`
 	ClusterStatus
-	Problems []string `json:"problems"` // a sentence for each thing that someone should look at; filled by admin
+	Problems []string `json:"problems"` // a sentence for each alarm; filled by admin
+	Alarms   []Alarm  `json:"alarms,omitempty"`
 	// Warnings name risky settings, certificates and placements. Unlike Problems, they leave the node healthy.
 	Warnings []string `json:"warnings,omitempty"`
 	Build    Build    `json:"build"`
@@ -121,6 +130,8 @@ type NodeStatus struct {
 	Leaders    int    `json:"leaders"`   // partitions that it leads
 	Replicas   int    `json:"replicas"`  // of partitions that are assigned to it
 	Witnesses  int    `json:"witnesses"` // of partitions with two replicas elsewhere
+	// OutOfSync counts the replicas on the node that their leaders report as outside the ISR.
+	OutOfSync int `json:"out_of_sync,omitempty"`
 	// Learner is set for a node that has registered but is not yet a voter of the metadata quorum. It is not
 	// set for a node that is not meant to vote, because of its rack or the size of the cluster.
 	Learner bool `json:"voteless,omitempty"`
@@ -165,68 +176,11 @@ type PartitionStatus struct {
 // Healthy reports whether the status has no problems. Warnings do not count.
 func (s *Status) Healthy() bool { return len(s.Problems) == 0 }
 
-// findProblems returns one sentence for each condition that needs an operator's attention. A reassignment in
-// progress is not a problem, and neither is a failed node that has been replaced.
-func (s *Status) findProblems() []string {
-	found := []string{} // an empty list in JSON, not null
-	add := func(format string, values ...any) { found = append(found, fmt.Sprintf(format, values...)) }
-	switch {
-	case !s.Ready && s.Disk.Full:
-		add("node %d takes no records: %s", s.NodeID, s.NotReady)
-	case !s.Ready:
-		add("node %d does not serve: %s", s.NodeID, s.NotReady)
-	}
-	if s.Controller < 0 {
-		add("the metadata has no leader; topics and nodes cannot be changed")
-	}
-	repaired := make(map[int32]bool)
-	for _, node := range s.Nodes {
-		switch {
-		case node.Repaired:
-			repaired[node.ID] = true
-		case !node.Registered:
-			add("node %d is expected but has not joined", node.ID)
-		case !node.Alive:
-			add("node %d cannot be reached from node %d%s", node.ID, s.NodeID, node.outlook())
-		case node.Learner:
-			add("node %d has no vote on the metadata yet", node.ID)
-		}
-	}
-	for _, link := range s.Links {
-		if link.State != LinkUp && !repaired[link.Node] {
-			add("the link to node %d at %s is %s%s", link.Node, link.Address, link.State, reason(link.Error))
-		}
-	}
-	for _, obstacle := range s.Obstacles {
-		if !obstacle.Disk {
-			found = append(found, obstacle.Text)
-		}
-	}
-	found = append(found, s.bucketProblems()...)
-	found = append(found, s.DriftProblems...)
-	found = append(found, s.AccessProblems...)
-	if s.OfflineCount > 0 {
-		add("%d partitions have no leader", s.OfflineCount)
-	}
-	if s.UnderReplicated > 0 {
-		add("%d partitions are under-replicated", s.UnderReplicated)
-	}
-	if s.Offline > 0 {
-		add("%d replicas on node %d were given up; its log says why", s.Offline, s.NodeID)
-	}
-	return found
-}
+// UserTopics returns the number of topics that are not internal, which are those that topic lists show.
+func (s *Status) UserTopics() int { return s.Topics - s.InternalTopics }
 
-// outlook continues the sentence about a node that cannot be reached.
-func (n *NodeStatus) outlook() string {
-	switch {
-	case n.State == NodeMaintenance && !n.Restarting:
-		return fmt.Sprintf("; it is not repaired before chronik-server cluster maintenance off %d", n.ID)
-	case n.State == NodeActive && n.Failed:
-		return fmt.Sprintf("; if it will not come back, run chronik-server cluster remove-node %d", n.ID)
-	}
-	return ""
-}
+// UserPartitions returns the number of partitions of the topics that are not internal.
+func (s *Status) UserPartitions() int { return s.Partitions - s.InternalPartitions }
 
 // bucketProblems returns the problems with backups and tiered storage.
 func (s *Status) bucketProblems() (found []string) {
@@ -242,11 +196,4 @@ func (s *Status) bucketProblems() (found []string) {
 			fmt.Sprintf("node %d cannot upload records, or find them in the bucket: %s", s.NodeID, s.BucketProblem))
 	}
 	return found
-}
-
-func reason(text string) string {
-	if text == "" {
-		return ""
-	}
-	return ": " + strings.TrimSpace(text)
 }

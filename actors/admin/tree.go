@@ -1,7 +1,10 @@
 package admin
 
 import (
+	"bytes"
+	"encoding/gob"
 	"encoding/json"
+	"io"
 	"net/http"
 	"sync/atomic"
 	"time"
@@ -39,14 +42,31 @@ func adminTree(options Options) http.HandlerFunc {
 		nodes, now := options.Tree()
 		before := rates.rotate(nodes, now)
 		tree := Tree{NodeID: options.Status().NodeID, Actors: actorsOf(nodes, now, before)}
-		if callerOf(r).source != fromConsole {
+		if r.URL.Query().Get("encoding") != "gob" {
 			writeJSON(w, http.StatusOK, tree)
 			return
 		}
-		// The console asks again and again, and to indent a tree takes longer than to write it.
-		w.Header().Set("Content-Type", "application/json")
-		_ = json.NewEncoder(w).Encode(tree) // fails only when the client has gone
+		w.Header().Set("Content-Type", "application/octet-stream")
+		_, _ = io.WriteString(w, binaryTreeVersion) // Both writes fail only when the client has gone.
+		_ = gob.NewEncoder(w).Encode(tree)
 	}
+}
+
+// BinaryTreePath is how the console asks for a Tree. A node with 10,000 partitions has 30,000 actors, whose
+// JSON takes 200 ms to encode and decode. The response is binaryTreeVersion and the Tree in the encoding of
+// package gob. It is not part of the supported API.
+const BinaryTreePath = "/admin/tree?encoding=gob"
+
+const binaryTreeVersion = "\x01"
+
+// DecodeTree decodes the response to BinaryTreePath, which is JSON if the node runs an older version.
+func DecodeTree(body []byte) (tree Tree, err error) {
+	if encoded, binary := bytes.CutPrefix(body, []byte(binaryTreeVersion)); binary {
+		err = gob.NewDecoder(bytes.NewReader(encoded)).Decode(&tree)
+	} else {
+		err = json.Unmarshal(body, &tree)
+	}
+	return tree, err
 }
 
 func actorsOf(nodes []kit.Node, now time.Time, before *sample) []Actor {

@@ -2,6 +2,7 @@ package admin
 
 import (
 	"encoding/json"
+	"reflect"
 	"testing"
 	"time"
 
@@ -40,5 +41,24 @@ func TestRatesAreOverTheTimeSinceTheLastLook(t *testing.T) {
 	now, handled = now.Add(time.Second/2), handled+30
 	if got := look().PerSecond; got != 36 {
 		t.Errorf("got %v per second, want 36 since the look before, as the last one is too near", got)
+	}
+}
+
+func TestTheBinaryTreeEqualsTheJSONOfOlderNodes(t *testing.T) {
+	o, now := options(), time.Unix(100, 0)
+	o.Tree = func() ([]kit.Node, time.Time) {
+		child := kit.Node{Name: "child-1", Number: 2, Born: time.Unix(90, 0), Handled: 5, Failure: "boom"}
+		return []kit.Node{{Name: "root", Number: 1, Born: now, Children: []kit.Node{child}}}, now
+	}
+	var trees []Tree
+	for path, isJSON := range map[string]bool{"/admin/tree": true, BinaryTreePath: false} {
+		body := call(newHandler(o), "GET", path, "10.0.0.1:5", "").Body.Bytes()
+		tree, err := DecodeTree(body)
+		if trees = append(trees, tree); err != nil || json.Valid(body) != isJSON {
+			t.Fatalf("%s: got %q, %v", path, body, err)
+		}
+	}
+	if !reflect.DeepEqual(trees[0], trees[1]) || trees[0].Actors[0].Children[0].PerSecond != 0.5 {
+		t.Errorf("got %+v, want equal trees with a child", trees)
 	}
 }

@@ -265,12 +265,27 @@ func (a *Actor) backupProblems(now time.Time) (problems []string) {
 // field.
 func (a *Actor) publish(c *kit.Context) {
 	problems := append(a.backupProblems(c.Now()), a.ownHealth(nil).Problems...)
+	topics := map[int32]string{a.options.Node.Env.NodeID: a.options.Node.Topics}
 	for _, node := range slices.Sorted(maps.Keys(a.monitor.peers)) {
-		peer, own := a.monitor.peers[node], a.options.Node
-		if problems = append(problems, peer.Problems...); peer.Topics != "" && peer.Topics != own.Topics {
-			problems = append(problems, fmt.Sprintf("remote.backup_topics is %q on node %d and %q on node %d, so "+
-				"backups differ by the node that writes them", own.Topics, own.Env.NodeID, peer.Topics, node))
+		peer := a.monitor.peers[node]
+		if problems = append(problems, peer.Problems...); peer.Topics != "" {
+			topics[node] = peer.Topics
 		}
 	}
-	a.options.Health.Store(&Health{Newest: a.monitor.newest, Problems: problems})
+	a.options.Health.Store(&Health{Newest: a.monitor.newest, Problems: append(problems, topicsDrift(topics)...)})
+}
+
+// topicsDrift compares remote.backup_topics of each node with that of the lowest node id. All nodes thus
+// report a difference in the same words, and the console shows one alarm for it.
+func topicsDrift(byNode map[int32]string) (problems []string) {
+	nodes := slices.Sorted(maps.Keys(byNode))
+	seen := map[string]bool{byNode[nodes[0]]: true}
+	for _, node := range nodes {
+		if value := byNode[node]; !seen[value] {
+			seen[value] = true
+			problems = append(problems, fmt.Sprintf("remote.backup_topics is %q on node %d and %q on node %d, so "+
+				"backups differ by the node that writes them", byNode[nodes[0]], nodes[0], value, node))
+		}
+	}
+	return problems
 }

@@ -17,7 +17,9 @@ func aclProblems(rules acl.Set) (problems []string) {
 		problems = append(problems, fmt.Sprintf("the ACL %s matches no client. %s. Add the rule that was meant, "+
 			"then delete this one with acl remove", one, *protocol.MessageOf(one.CheckUsable())))
 	}
-	if more := total - len(named); more > 0 {
+	if more := total - len(named); more == 1 {
+		problems = append(problems, "1 more ACL matches no client; acl list marks it")
+	} else if more > 1 {
 		problems = append(problems, fmt.Sprintf("%d more ACLs match no client; acl list marks them", more))
 	}
 	return problems

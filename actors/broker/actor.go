@@ -7,6 +7,7 @@ import (
 	"net"
 	"slices"
 	"strconv"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -47,6 +48,7 @@ const (
 	nameExporter     = "exporter"
 	nameTelemetry    = "telemetry"
 	nameConsole      = "console"
+	nameHistory      = "history"
 	nameTunnel       = "tunnel"
 	nameShares       = "shares"
 )
@@ -99,11 +101,13 @@ type Actor struct {
 	otlp      telemetry.Collector
 	cluster   *cluster // the other nodes; nil for a cluster of one
 	handles   *partition.Options
+	refetch   kit.Spec
 	remote    *remote        // nil: the node has no bucket
 	listeners kafkaListeners // the Kafka listeners
 	security  *security
 
 	adminAccess admin.Access // outlives an HTTP listener that is rebuilt
+	adminURL    atomic.Value // a string, once the HTTP listener is bound
 
 	pages    console.Pages // nil without a console
 	http     net.Addr
@@ -270,7 +274,7 @@ func (a *Actor) onStorageOpened(c *kit.Context, m storage.Opened) {
 	}
 	children := []string{
 		nameRaft, nameMetadata, nameAudit, namePartitions, nameBrokers, nameGroups, nameTransactions, nameExporter,
-		nameTelemetry, nameShares,
+		nameTelemetry, nameShares, nameRefetch,
 	}
 	if a.cluster != nil {
 		children = append(children, nameReconciler)
@@ -391,6 +395,9 @@ func (a *Actor) serve(c *kit.Context) {
 		return // onAdminOpened calls serve again
 	}
 	a.phase = serving
+	if a.keepsHistory() {
+		a.spawn(c, nameHistory) // Any earlier, the replay of the metadata would look like new events.
+	}
 	a.tellListeners(c, listener.Open{})
 	a.warnOfOpenListeners(c)
 	a.warnOfFirstUser(c)

@@ -60,10 +60,11 @@ func (a *Actor) prepare(c *kit.Context) (err error) {
 		return fmt.Errorf("finish removing deleted topics: %w", err)
 	}
 	a.handles = &partition.Options{
-		FS: a.options.FS, LogDir: dir,
+		FS: a.options.FS, LogDir: dir, Shared: a.storage.Shared,
 		Handles: partitionlog.NewHandleCache(openFiles, min(maxIndexBytes, a.memory.cache)),
 		Raft:    c.Self().Child(nameRaft), Scarce: a.storage.Space.Scarce, Log: a.options.Log,
-		Deleted: func(id [16]byte) bool { return a.current.Deleted(id) },
+		Deleted:      func(id [16]byte) bool { return a.current.Deleted(id) },
+		RefusesBatch: a.storage.Space.RefusesBatch,
 	}
 	// Copy these fields, because the accept loops call the function below even during shutdown.
 	free, open := a.sockets, a.security.sockets.Open
@@ -78,6 +79,7 @@ func (a *Actor) prepare(c *kit.Context) (err error) {
 		return err
 	}
 	a.countStrays(dir)
+	a.prepareRefetch()
 	a.report.space.Store(a.storage.Space)
 	budget := kit.NewBudget(int64(settings.Limits.RequestMemory))
 	sessions := fetch.NewSessions(int(settings.Limits.FetchSessions), kit.Random.Uint32())
@@ -92,6 +94,7 @@ func (a *Actor) prepare(c *kit.Context) (err error) {
 			MaxInFlight: int(settings.Limits.Pipeline), MaxIdle: settings.Limits.IdleTime,
 			MaxStall: settings.Limits.StallTime, MaxWriteStall: settings.Limits.StallTime,
 			MaxAnswerBytes: a.memory.limit, SocketBytes: a.memory.socket,
+			ProduceBurst: int(settings.Limits.ProduceBurst),
 		},
 	}
 	if err := a.secure(); err != nil {
@@ -139,6 +142,10 @@ func (a *Actor) env(c *kit.Context) *request.Env {
 		Log:         a.options.Log,
 		SetLogLevel: a.options.SetLogLevel,
 		Now:         a.system.Now,
+		AdminURL: func() string {
+			url, _ := a.adminURL.Load().(string)
+			return url
+		},
 	}
 	env.Audit = audit.NewRecorder(c.Self().Child(nameAudit))
 	env.Quotas = quota.New(func() *quotas.Set { return a.current.Image().Quotas() }, quota.Options{
@@ -184,6 +191,8 @@ func (a *Actor) spawn(c *kit.Context, name string) {
 		c.Spawn(name, a.sharesSpec(c))
 	case nameRemoteFetch:
 		c.Spawn(name, a.remoteFetchSpec())
+	case nameRefetch:
+		c.Spawn(name, a.refetch)
 	case nameTier:
 		c.Spawn(name, a.tierSpec())
 	case nameBackup:
@@ -202,6 +211,8 @@ func (a *Actor) spawn(c *kit.Context, name string) {
 		}))
 	case nameConsole:
 		c.Spawn(name, a.consoleSpec(c))
+	case nameHistory:
+		c.Spawn(name, a.historySpec(c))
 	case nameTunnel:
 		c.Spawn(name, a.tunnelSpec())
 	case nameAdmin:
@@ -217,12 +228,14 @@ func (a *Actor) storageSpec() kit.Spec {
 	settings := a.options.Config
 	return storage.Spec(storage.Config{
 		FS: a.options.FS, Dir: settings.DataDir, WALDir: settings.Storage.WALDir, NodeID: settings.NodeID,
-		WALFileBytes:     int64(settings.Storage.WALFileBytes),
-		CheckpointBytes:  int64(settings.Storage.CheckpointBytes),
-		DirectWriteBytes: int64(settings.Storage.PlaceBytes),
-		ReserveBytes:     int64(settings.Storage.ReserveBytes),
-		SlowSync:         a.options.SlowSync,
-		Metrics:          a.options.registry, Log: a.options.Log,
+		WALFileBytes:    int64(settings.Storage.WALFileBytes),
+		CheckpointBytes: int64(settings.Storage.CheckpointBytes),
+		SortAfter:       settings.Storage.SortAfter,
+		SortRate:        int64(settings.Storage.SortRate),
+		Claims:          partition.Claims,
+		ReserveBytes:    int64(settings.Storage.ReserveBytes),
+		SlowSync:        a.options.SlowSync,
+		Metrics:         a.options.registry, Log: a.options.Log,
 	})
 }
 
@@ -288,6 +301,8 @@ func (a *Actor) partitionsSpec(c *kit.Context) kit.Spec {
 		Metadata:  c.Self().Child(nameMetadata),
 		Partition: a.handles,
 		Known:     a.storage.Groups,
+		Deleted:   a.current.DeletedGroup,
+		WAL:       a.storage.WAL,
 		Configure: func(i *image.Image, topic *image.Topic) *partition.Config {
 			return partition.ConfigOf(kafka.LayersOf(i, settings.NodeID, static, topic))
 		},
@@ -394,6 +409,7 @@ func (a *Actor) adminSpec(c *kit.Context) kit.Spec {
 		Status:   a.report.Status,
 		Cluster:  a.report.Cluster,
 		Clients:  a.report.Clients,
+		Config:   configReporter(a.options.Config),
 		Kill:     a.report.Kill,
 		Recent:   a.options.Recent,
 		Change:   changer.change,

@@ -4,7 +4,6 @@ import (
 	"crypto/tls"
 	"fmt"
 	"net"
-	"sync/atomic"
 
 	"github.com/chronik-go/chronik/actors/admin"
 	"github.com/chronik-go/chronik/actors/kit"
@@ -23,8 +22,6 @@ type cluster struct {
 	peers *link.Peers
 	tls   *tls.Config
 	nodes []raftactor.Peer // the configured peers, without this node
-
-	adminURL atomic.Value // a string, once the HTTP listener is bound
 }
 
 // joinNetwork prepares the links. It does not connect yet.
@@ -111,6 +108,7 @@ func (a *Actor) network(c *kit.Context) *raftactor.Network {
 				link.ServiceKafka:      c.Self().Child(nameBrokers),
 				link.ServiceAudit:      c.Self().Child(nameAudit),
 				link.ServiceExporter:   c.Self().Child(nameExporter),
+				link.ServiceRefetch:    c.Self().Child(nameRefetch),
 				link.ServicePages:      c.Self().Child(nameAdmin),
 				link.ServiceConsole:    c.Self().Child(nameConsole),
 				link.ServiceDeadLetter: c.Self().Child(nameShares).Child(shares.DLQWriterName),
@@ -161,13 +159,11 @@ func (a *Actor) loadAddresses() error {
 	return err
 }
 
-// publishAdminURL tells joining nodes where they can call add-node.
+// publishAdminURL tells joining nodes and the command line where the admin API is.
 func (a *Actor) publishAdminURL() {
-	switch {
-	case a.cluster == nil:
-	case a.security.http != nil:
-		a.cluster.adminURL.Store("https://" + a.http.String())
-	default:
-		a.cluster.adminURL.Store("http://" + a.http.String())
+	scheme := "http://"
+	if a.security != nil && a.security.http != nil {
+		scheme = "https://"
 	}
+	a.adminURL.Store(scheme + a.http.String())
 }

@@ -72,7 +72,7 @@ func (r changer) setMaintenance(ctx context.Context, id int32, on bool) error {
 		return err
 	}
 	if left := r.report.nodeProgress(r.current.Image(), id).Transferable; left > 0 {
-		return fmt.Errorf("%w: node %d is in maintenance, and %d leaders are moving away",
+		return fmt.Errorf("%w: node %d is in maintenance, and its leaders are moving away (%d left)",
 			admin.ErrStored, id, left)
 	}
 	return nil

@@ -4,15 +4,35 @@ import (
 	"net/http"
 
 	"github.com/chronik-go/chronik/actors/console"
+	"github.com/chronik-go/chronik/actors/exporter"
+	"github.com/chronik-go/chronik/actors/history"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/login"
+	"github.com/chronik-go/chronik/actors/metadata/image"
 )
 
 // consoleSpec returns the spec of the console actor. It runs even on nodes that serve no pages, because the
 // consoles of other nodes forward requests to it.
 func (a *Actor) consoleSpec(c *kit.Context) kit.Spec {
-	return console.Spec(console.Options{
+	options := console.Options{
 		NodeID: a.options.Config.NodeID, Tunnel: c.Self().Child(nameTunnel), Shared: a.shared, Log: a.options.Log,
+	}
+	if a.keepsHistory() {
+		options.History = c.Self().Child(nameHistory)
+	}
+	return console.Spec(options)
+}
+
+// keepsHistory reports whether a console may ask for this node's history. In a cluster, that can be the
+// console of another node.
+func (a *Actor) keepsHistory() bool {
+	return a.options.Pages != nil && (a.options.Config.Admin.Console || a.cluster != nil)
+}
+
+func (a *Actor) historySpec(c *kit.Context) kit.Spec {
+	return history.Spec(history.Options{
+		Env: a.shared.Env, StartedAt: a.report.begun, Disk: a.storage.Space, Load: a.shared.Metrics.Load,
+		Lags: exporter.NewPage(a.exported(c)).Lags, Coordinators: a.loaded[image.OffsetsTopic],
 	})
 }
 

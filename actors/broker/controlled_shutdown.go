@@ -19,9 +19,9 @@ import (
 // stopOrder is the order in which the children stop after the Kafka listeners. Each child stops before the
 // children that it sends requests to.
 var stopOrder = []string{
-	nameLocal, nameAdmin, nameConsole, nameBackup, nameExporter, nameTelemetry, nameShares, nameGroups,
-	nameTransactions, nameTier, nameRemoteFetch, nameBrokers, nameReconciler, namePartitions, nameMetadata,
-	nameRaft, nameAudit, nameStorage,
+	nameLocal, nameAdmin, nameConsole, nameHistory, nameBackup, nameExporter, nameTelemetry, nameShares,
+	nameGroups, nameTransactions, nameTier, nameRemoteFetch, nameBrokers, nameRefetch, nameReconciler,
+	namePartitions, nameMetadata, nameRaft, nameAudit, nameStorage,
 }
 
 // receiveShutdown handles the messages that stop the node, and that end the maintenance of a stop.

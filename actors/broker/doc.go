@@ -4,9 +4,9 @@
 //
 //	actor     broker
 //	parent    none, or whoever embeds the node
-//	children  storage, raft, metadata, audit, partitions, brokers, groups, transactions, exporter,
+//	children  storage, raft, metadata, audit, partitions, brokers, groups, transactions, exporter, refetch,
 //	          telemetry, shares, recall, tier, backup, local, tunnel, console, listener-<name>, admin,
-//	          producer, reconciler
+//	          producer, reconciler, history
 //	owns      the order in which children start and stop; the backoff between their restarts
 //	on panic  the node stops
 //	loses     nothing that is not in the write-ahead log

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// elections counts the partition leader elections of the cluster in each minute of the last hour. One
+// elections counts the partition leader changes of the cluster in each minute of the last hour. One
 // goroutine writes it, and any goroutine may read it.
 type elections struct {
 	minutes [60]atomic.Uint64 // the minute since 1970 in the upper half, the count in the lower
@@ -20,7 +20,7 @@ func (e *elections) note(now time.Time) {
 	slot.Add(1)
 }
 
-// lastHour returns the number of leader elections in the hour before now.
+// lastHour returns the number of leader changes in the hour before now.
 func (e *elections) lastHour(now time.Time) int {
 	minute, sum := uint64(now.Unix()/60), 0
 	for i := range e.minutes {

@@ -85,6 +85,22 @@ func TestRecordsWithoutASocket(t *testing.T) {
 	})
 }
 
+func TestFetchThatEndsBeforeALargeBatchDoesNotWaitForMinBytes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		node := embedded(t, memoryDisk(), memnet.New(), "here", nil)
+		defer stopNode(t, node)
+		createTopic(t, node, "orders")
+		for range 2 {
+			produceOne(t, node, "orders", strings.Repeat("x", 60_000))
+		}
+		begun := time.Now()
+		got := fetchFrom(t, node, Fetch{Topic: "orders", MinBytes: 100_000, MaxBytes: 100_000, Wait: time.Second})
+		if waited := time.Since(begun); len(got.Records) != 1 || waited > 0 {
+			t.Errorf("got %d records and %v after %v, want one at once", len(got.Records), got.Err, waited)
+		}
+	})
+}
+
 // TestWhatClientsAreRefusedIsRefusedHere: the checks of both ways are the same.
 func TestWhatClientsAreRefusedIsRefusedHere(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -50,7 +50,7 @@ func (a *Actor) unsubscribe(who kit.Address) bool {
 
 // onMoved notifies subscribers that a partition has a new leader or leader epoch.
 func (a *Actor) onMoved(c *kit.Context, m replicamanager.Moved) {
-	if m.Leadership.Ready {
+	if m.Changed {
 		a.report.elections.note(c.Now())
 	}
 	change := a.changeOf(m.Topic, m.Partition, m.Leadership)

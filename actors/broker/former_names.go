@@ -51,7 +51,4 @@ var formerNames = map[string]string{
 	"tier.tick":                         "tier.look",
 	"tier.topicsCleaned":                "tier.cleared",
 	"topics.remoteSearch":               "api.remoteSearch",
-	"walactor.EntriesInlined":           "walactor.Embedded",
-	"walactor.InlineEntries":            "walactor.Embed",
-	"walactor.written":                  "walactor.placed",
 }

@@ -33,7 +33,7 @@ type peerAdmission struct {
 func (a *Actor) peerAdmission(c *kit.Context) *peerAdmission {
 	p := &peerAdmission{
 		configured: make(map[int32]string), joins: a.options.Config.Join != "", current: a.current,
-		dir: a.storage.Dir, peers: a.cluster.peers, adminURL: &a.cluster.adminURL,
+		dir: a.storage.Dir, peers: a.cluster.peers, adminURL: &a.adminURL,
 		metadata: c.Self().Child(nameMetadata), audit: a.auditChange(), scaler: a.scaler(c),
 	}
 	for _, peer := range a.options.Config.Peers {

@@ -16,6 +16,7 @@ import (
 	"github.com/chronik-go/chronik/actors/reconciler"
 	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/storage/janitor"
+	"github.com/chronik-go/chronik/storage/partitionlog"
 )
 
 // report provides the node's status to the HTTP listener. It reads only published values, so any goroutine
@@ -33,6 +34,7 @@ type report struct {
 	state   atomic.Pointer[reported]
 	strays  atomic.Pointer[func() int] // nil until the data directory is open
 	space   atomic.Pointer[janitor.Space]
+	logs    atomic.Pointer[partitionlog.Shared]
 	bucket  atomic.Pointer[error]         // the last upload error; nil while uploads succeed
 	backup  atomic.Pointer[backup.Health] // nil on a node without a bucket
 
@@ -85,7 +87,13 @@ func (r *report) Status() admin.Status {
 		UptimeSeconds: r.now().Sub(r.begun).Seconds(), Kafka: state.kafka,
 		Brokers: len(i.Brokers()), Controller: r.current.Controller(),
 		Topics: i.TopicCount(), Partitions: i.PartitionCount(), Build: admin.ReadBuild(),
-		Backup: r.backupStatus(i),
+		Backup: r.backupStatus(i), DamageProblems: r.damageProblems(),
+	}
+	for topic := range i.Topics() {
+		if topic.Internal() {
+			status.InternalTopics++
+			status.InternalPartitions += len(topic.Partitions)
+		}
 	}
 	if state.notReady != nil {
 		status.NotReady = state.notReady.Error()

@@ -86,6 +86,7 @@ func (r *report) count(
 	under := len(one.InSync) < len(p.Target())
 	if under {
 		s.UnderReplicated++
+		countOutOfSync(nodes, &one)
 	}
 	if one.Leader == partition.NoLeader {
 		s.OfflineCount++
@@ -107,6 +108,17 @@ func (r *report) count(
 	}
 }
 
+// countOutOfSync counts each replica outside the ISR for its node. Without a reported ISR it is unknown which
+// replicas lag, and a replica that is being added is not expected in the ISR yet.
+func countOutOfSync(nodes map[int32]*admin.NodeStatus, p *admin.PartitionStatus) {
+	for _, id := range p.Replicas {
+		lags := len(p.InSync) > 0 && !slices.Contains(p.InSync, id) && !slices.Contains(p.Adding, id)
+		if node := nodes[id]; lags && node != nil {
+			node.OutOfSync++
+		}
+	}
+}
+
 func (r *report) alive(node int32) bool {
 	peers := r.peers.Load()
 	return node == r.node || peers != nil && peers.Alive(node)
@@ -123,7 +135,7 @@ func (r *report) links() []admin.LinkStatus {
 		s := admin.LinkStatus{
 			Node: one.Node, State: string(one.Phase), Address: one.Address,
 			RTTMillis: float64(one.RTT.Microseconds()) / 1000, QueueBytes: one.QueueBytes, Drops: one.Drops,
-			Reconnects: max(one.Connects, 1) - 1, Error: one.LastError,
+			Reconnects: max(one.Connects, 1) - 1, Error: admin.ExplainLinkError(one.LastError),
 		}
 		if one.Phase == link.Linked {
 			s.State, s.Error = admin.LinkUp, ""

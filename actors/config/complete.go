@@ -44,6 +44,7 @@ func (c *Config) Complete() (notes []string, err error) {
 	c.completePeers(&found)
 	c.completeJoin(&found)
 	c.completeReplication()
+	c.Limits.completeBurst(c.Limits.ConnectionMemory != Default().Limits.ConnectionMemory)
 	notes = append(notes, c.completeListeners(&found)...)
 	notes = append(notes, c.completeIssuers(&found)...)
 	c.Admin.completeConsoleURL(&found)
@@ -61,6 +62,19 @@ func (c *Config) Complete() (notes []string, err error) {
 		notes = append(notes, "access.super_users "+reason)
 	}
 	return slices.Concat(notes, c.overlappingLimits(), c.peerAuthWarnings(), c.AdminWarnings()), nil
+}
+
+// defaultProduceBurst makes room for the five requests that an idempotent producer has in flight, when each
+// has 12 KiB for each of 1,000 partitions.
+const defaultProduceBurst = 4
+
+// completeBurst fills in limits.produce_burst. A configured limits.connection_memory is a strict limit,
+// unless the burst is configured too.
+func (l *Limits) completeBurst(memoryConfigured bool) {
+	if memoryConfigured {
+		l.ProduceBurst = cmp.Or(l.ProduceBurst, 1)
+	}
+	l.ProduceBurst = cmp.Or(l.ProduceBurst, defaultProduceBurst)
 }
 
 // peerAuthWarnings returns a warning if the peer listener accepts unauthenticated peers.

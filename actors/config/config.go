@@ -186,6 +186,7 @@ type Limits struct {
 	RequestBytes     Size          `toml:"request_bytes" default:"100MiB" help:"maximum size of a request; a larger one closes its connection (socket.request.max.bytes)"`
 	RequestMemory    Size          `toml:"request_memory" default:"256MiB" help:"memory for the outstanding requests of all connections; further requests wait (queued.max.request.bytes)"`
 	ConnectionMemory Size          `toml:"connection_memory" default:"16MiB" help:"memory for the outstanding requests of one connection; at this limit its next request is not read"`
+	ProduceBurst     int32         `toml:"produce_burst" default:"4, or 1 if limits.connection_memory is set" help:"one connection may hold this many times limits.connection_memory in produce requests over 64 KiB, while half of limits.request_memory is free; 0 takes the default"`
 	Pipeline         int32         `toml:"pipeline" default:"256" help:"maximum number of outstanding requests on one connection; further ones wait"`
 	ProduceTime      time.Duration `toml:"produce_time" default:"10s" help:"time limit of a produce request; with acks=all the client's own timeout counts instead"`
 	RequestTime      time.Duration `toml:"request_time" default:"30s" help:"time limit of requests other than Produce"`
@@ -203,10 +204,13 @@ type Limits struct {
 // space.
 type Storage struct {
 	WALDir          string `toml:"wal_dir" is:"path" default:"wal in data_dir" help:"directory for the write-ahead log (WAL), outside data_dir and not shared with other nodes; useful on a separate disk with fast fsync. To change it, stop the node and move the files"`
-	WALFileBytes    Size   `toml:"wal_file_bytes" default:"64MiB" help:"size of each file of the write-ahead log; files are allocated in full and reused. With the default size, a new node starts with files of 1MiB, which double as the log is written"`
+	WALFileBytes    Size   `toml:"wal_file_bytes" default:"64MiB" help:"size of each file of the write-ahead log; files are allocated in full. With the default size, a new node starts with files of 1MiB, which double as the log is written"`
 	CheckpointBytes Size   `toml:"checkpoint_bytes" default:"256MiB" help:"bytes of write-ahead log between checkpoints; limits how long a start after a crash takes"`
-	PlaceBytes      Size   `toml:"place_bytes" default:"0" help:"a partition with at least this much to write at once writes its large batches directly to their segment and bypasses the WAL, which costs another fsync. 0 takes 256KiB, and 32KiB while many partitions share the disk; unlimited writes everything to the WAL first"`
+	PlaceBytes      Size   `toml:"place_bytes" default:"0" help:"deprecated and ignored: every batch is written to the write-ahead log"`
 	ReserveBytes    Size   `toml:"reserve_bytes" default:"256MiB" help:"free disk space below which producers are refused; they are served again at 1.25 times this"`
+
+	SortAfter time.Duration `toml:"sort_after" default:"15m" help:"age at which small or scattered batches are copied from the write-ahead log into the segment files of their partition, and time for which a log file may stay a quarter dead; 0 takes the default"`
+	SortRate  Size          `toml:"sort_rate" default:"128MiB" help:"bytes a second that are copied from the write-ahead log into segment files; it does not apply while the copying has to free disk space or memory. 0 takes the default; may be unlimited"`
 }
 
 // Remote is the table [remote]: the bucket for tiered storage (KIP-405) and backups. It must be the same on

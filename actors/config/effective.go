@@ -31,21 +31,30 @@ func InForce(source Source) (values []Value, notes []string, err error) {
 	if err != nil {
 		return nil, notes, err
 	}
-	whole := reflect.ValueOf(&c).Elem()
-	for _, s := range settings {
-		text := s.text(whole.FieldByIndex(s.path))
-		if c.Join != "" && c.GrowsWithCluster(s.Key) {
-			text = "0" // The default depends on the cluster.
+	values = c.values(source.origins)
+	for i, one := range values {
+		if c.Join != "" && c.GrowsWithCluster(one.Key) {
+			values[i].Text = "0" // The default depends on the cluster.
 		}
-		values = append(values, Value{s.Key, text, source.origins[s.Key]})
+	}
+	return values, notes, nil
+}
+
+// Values returns the values of c for display, in the order of InForce. They have no origins and no secrets.
+func (c *Config) Values() []Value { return c.values(nil) }
+
+func (c *Config) values(from origins) (values []Value) {
+	whole := reflect.ValueOf(c).Elem()
+	for _, s := range settings {
+		values = append(values, Value{s.Key, s.text(whole.FieldByIndex(s.path)), from[s.Key]})
 	}
 	for _, name := range []string{peersKey, listenersKey, issuersKey} {
 		entries, _ := fieldOf(whole, name)
 		for i := range entries.Len() {
-			values = append(values, Value{name, inline(entries.Index(i)), source.origins[entryKey(name, i)]})
+			values = append(values, Value{name, inline(entries.Index(i)), from[entryKey(name, i)]})
 		}
 	}
-	return values, notes, nil
+	return values
 }
 
 // origins maps a key to the source that set it last. A nil map records nothing.

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/chronik-go/chronik/internal/redact"
+	"github.com/chronik-go/chronik/internal/spelling"
 )
 
 // Source holds the inputs of Load: a TOML file, the environment and command-line flags.
@@ -52,6 +53,9 @@ const maxFileBytes = 1 << 20
 func Load(source Source) (Config, []string, error) {
 	c := Default()
 	c.NodeID = notGiven
+	if source.origins == nil {
+		source.origins = origins{}
+	}
 	var found problems
 	switch {
 	case source.Path == "":
@@ -71,6 +75,7 @@ func Load(source Source) (Config, []string, error) {
 	c.findNodeID(&source, &found)
 	c.applyLoginVariables(source.Environ)
 	c.applyAdvertiseVariables(&source, &found)
+	c.Limits.completeBurst(source.origins["limits.connection_memory"] != "")
 	more, err := c.Complete()
 	if others, ok := errors.AsType[*Error](err); ok {
 		found = append(found, others.Problems...)
@@ -128,7 +133,7 @@ func unknownVariables(values map[string]string, known []string) []string {
 			continue
 		}
 		note := name + " in the environment is not a setting"
-		if near, ok := nearest(name, known); ok && distance(name, near) <= 2 {
+		if near, ok := spelling.Nearest(name, known); ok && spelling.Distance(name, near) <= 2 {
 			note += "; did you mean " + near + "?"
 		}
 		notes = append(notes, note)

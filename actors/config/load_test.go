@@ -91,8 +91,8 @@ func TestEveryProblemNamesKeyReasonAndLine(t *testing.T) {
 		{"node_id = 'one'", "chronik.toml:1: node_id: takes a number, not a TOML string"},
 		{"node_id = 99999999999", "chronik.toml:1: node_id: \"99999999999\" is not a whole number of at most 32 bits"},
 		{"[log]\nretention_time = 5", "chronik.toml:2: log.retention_time: takes a duration, not a TOML integer"},
-		{"[log]\nretention_time = '5 parsecs'", "chronik.toml:2: log.retention_time: \"5 parsecs\" is not a duration; write 500ms, 30s, 1h30m, 7d or unlimited"},
-		{"[log]\nsegment_bytes = '5 bushels'", "chronik.toml:2: log.segment_bytes: \"5 bushels\" is not a size; write 1048576, 64MiB, 10GB or unlimited"},
+		{"[log]\nretention_time = '5 parsecs'", "chronik.toml:2: log.retention_time: \"5 parsecs\" is not a duration; write 500ms, 30s, 1h30m or 7d, or unlimited"},
+		{"[log]\nsegment_bytes = '5 bushels'", "chronik.toml:2: log.segment_bytes: \"5 bushels\" is not a size; write 1048576, 64MiB or 10GB"},
 		{"node_id = 1\nnode_id = 2", "chronik.toml:2: key node_id is already defined"},
 		{"[bind", "chronik.toml:1: expected ']' to close table name"},
 		{"peers = 3", "chronik.toml:1: peers: is a list; begin each entry with [[peers]]"},
@@ -177,5 +177,23 @@ func TestHTTPCanBeSwitchedOff(t *testing.T) {
 func TestPath(t *testing.T) {
 	if got := Path([]string{"A=b", "CHRONIK_CONFIG=/etc/chronik.toml"}); got != "/etc/chronik.toml" {
 		t.Errorf("got %q", got)
+	}
+}
+
+func TestConfiguredConnectionMemoryIsStrict(t *testing.T) {
+	for limits, want := range map[string]int32{
+		``:                            4,
+		`connection_memory = "16MiB"`: 1,
+		`connection_memory = "1MiB", produce_burst = 2`: 2,
+	} {
+		c, _, err := Load(Source{Path: "chronik.toml", Text: []byte("limits = {" + limits + "}")})
+		if err != nil || c.Limits.ProduceBurst != want {
+			t.Errorf("%q: got a burst of %d, %v; want %d", limits, c.Limits.ProduceBurst, err, want)
+		}
+	}
+	c := Default()
+	c.Limits.ConnectionMemory = 1 << 20
+	if _, err := c.Complete(); err != nil || c.Limits.ProduceBurst != 1 {
+		t.Errorf("set in Go: got a burst of %d, %v; want 1", c.Limits.ProduceBurst, err)
 	}
 }

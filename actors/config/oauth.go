@@ -138,8 +138,8 @@ func (c *Config) completeIssuers(found *problems) (notes []string) {
 }
 
 func (o *OAuth) complete(table string, found *problems) {
-	validator{found}.duration(table+".clock_skew", o.ClockSkew, 0, false)
-	validator{found}.duration(table+".refresh", o.Refresh, time.Second, false)
+	validator{found}.duration(table+".clock_skew", o.ClockSkew, 0)
+	validator{found}.duration(table+".refresh", o.Refresh, time.Second)
 	if address := plainWebURL(o.Issuer); address != nil && o.ClientID != "" && o.Name == "" {
 		o.Name = address.Hostname()
 	}

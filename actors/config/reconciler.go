@@ -1,6 +1,7 @@
 package config
 
 import (
+	"math"
 	"strings"
 	"time"
 )
@@ -32,8 +33,8 @@ func (v validator) reconciler(r *Reconciler) {
 	if _, set := r.Automatic(); !set && r.AutomaticMoves != "" {
 		v.oneOf("reconciler.automatic_moves", r.AutomaticMoves, []string{"on", "off"})
 	}
-	v.duration("reconciler.repair_after", r.RepairAfter, time.Second, false)
+	v.duration("reconciler.repair_after", r.RepairAfter, time.Second)
 	v.number("reconciler.disk_percent", int64(r.DiskPercent), 10, 100)
 	v.number("reconciler.moves_per_node", int64(r.MovesPerNode), 1, 10_000)
-	v.unlimitedSize("reconciler.move_rate", r.MoveRate, 1<<10)
+	v.size("reconciler.move_rate", r.MoveRate, 1<<10, math.MaxInt64)
 }

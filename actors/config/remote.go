@@ -19,9 +19,9 @@ const smallestCache = 32 << 20
 func (v validator) remote(r *Remote, dataDir string) {
 	r.fillIn()
 	v.size("remote.cache_bytes", r.CacheBytes, smallestCache, math.MaxInt64)
-	v.duration("remote.lag", r.Lag, time.Millisecond, true)
-	v.duration("remote.grace", r.Grace, time.Millisecond, false)
-	v.duration("remote.backup_interval", r.BackupInterval, time.Millisecond, true)
+	v.duration("remote.lag", r.Lag, time.Millisecond)
+	v.duration("remote.grace", r.Grace, time.Millisecond)
+	v.duration("remote.backup_interval", r.BackupInterval, time.Millisecond)
 	v.oneOf("remote.backup_topics", r.BackupTopics, []string{"compacted", "all", "none"})
 	if r.URL == "" {
 		if r.BackupTopics == "all" {

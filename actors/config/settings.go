@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -122,7 +123,11 @@ func (s Setting) set(c *Config, text string) error {
 	case s.isSecret:
 		return setSecret(field, trim(text))
 	}
-	return setField(field, s.Kind, clean(text))
+	err := setField(field, s.Kind, clean(text))
+	if err != nil && slices.Contains(mayBeUnlimited, s.Key) {
+		return fmt.Errorf("%w, or %s", err, unlimitedWord)
+	}
+	return err
 }
 
 // setSecret accepts any visible text. Its errors do not contain the text, since errors end up in logs.
@@ -154,7 +159,7 @@ func setField(field reflect.Value, kind, text string) error {
 		}
 		field.SetInt(int64(duration))
 	case "switch":
-		on, err := strconv.ParseBool(text)
+		on, err := strconv.ParseBool(strings.ToLower(text))
 		if err != nil {
 			return fmt.Errorf("%q is neither true nor false", text)
 		}

@@ -12,6 +12,13 @@ import (
 
 var logLevels = []string{"trace", "debug", "info", "warn", "error"}
 
+// mayBeUnlimited lists the sizes and durations that accept Unlimited.
+var mayBeUnlimited = []string{
+	"access.reauthenticate", "limits.hold_time", "limits.idle_time", "log.retention_bytes",
+	"log.retention_time", "log.segment_time", "reconciler.move_rate", "remote.backup_interval",
+	"remote.lag", "storage.place_bytes", "storage.sort_rate",
+}
+
 // minPeerSilence is the minimum of limits.peer_silence. It leaves a live node the time for two heartbeats.
 const minPeerSilence = 300 * time.Millisecond
 
@@ -31,6 +38,9 @@ const (
 func (c *Config) validate(found *problems) {
 	v := validator{found}
 	v.number("node_id", int64(c.NodeID), 0, math.MaxInt32)
+	if c.LogLevel = keyword(c.LogLevel, ""); c.LogLevel == "warning" {
+		c.LogLevel = "warn"
+	}
 	v.oneOf("log_level", c.LogLevel, logLevels)
 	if len(c.Rack) > longestRack {
 		v.found.add("", "rack", fmt.Sprintf("has %d bytes; at most %d can be", len(c.Rack), longestRack))
@@ -100,15 +110,15 @@ func (v validator) peerSecret(c *Config) {
 
 func (v validator) log(l *Log) {
 	v.size("log.segment_bytes", l.SegmentBytes, smallestSegment, math.MaxInt32)
-	v.duration("log.segment_time", l.SegmentTime, time.Millisecond, true)
-	v.unlimitedSize("log.retention_bytes", l.RetentionBytes, 0)
-	v.duration("log.retention_time", l.RetentionTime, time.Millisecond, true)
-	v.duration("log.retention_check_interval", l.RetentionCheckInterval, time.Millisecond, false)
-	v.duration("log.producer_expiration", l.ProducerExpiration, time.Millisecond, false)
+	v.duration("log.segment_time", l.SegmentTime, time.Millisecond)
+	v.size("log.retention_bytes", l.RetentionBytes, 0, math.MaxInt64)
+	v.duration("log.retention_time", l.RetentionTime, time.Millisecond)
+	v.duration("log.retention_check_interval", l.RetentionCheckInterval, time.Millisecond)
+	v.duration("log.producer_expiration", l.ProducerExpiration, time.Millisecond)
 	if most := math.MaxInt32 * time.Millisecond; l.ProducerExpiration > most { // Kafka's is an int32
 		v.found.add("", "log.producer_expiration", fmt.Sprintf("%s is longer than %s", l.ProducerExpiration, most))
 	}
-	v.duration("log.compaction_check_interval", l.CompactionCheckInterval, time.Millisecond, false)
+	v.duration("log.compaction_check_interval", l.CompactionCheckInterval, time.Millisecond)
 	v.size("log.compaction_rate", l.CompactionRate, smallestSegment, math.MaxInt64)
 	v.size("log.compaction_memory", l.CompactionMemory, smallestSegment, math.MaxInt64)
 	v.size("log.max_message_bytes", l.MaxMessageBytes, 0, math.MaxInt32)
@@ -120,33 +130,36 @@ func (v validator) transactions(c *Config) {
 	t := &c.Transactions
 	v.number("transactions.state_partitions", int64(t.StatePartitions), 1, largestOffsets)
 	v.number("transactions.state_replication_factor", int64(t.StateReplication), 1, int64(c.maxReplication()))
-	v.duration("transactions.max_time", t.MaxTime, time.Millisecond, false)
-	v.duration("transactions.id_expiration", t.IDExpiration, time.Millisecond, false)
-	v.duration("transactions.abort_check_interval", t.AbortCheckInterval, time.Millisecond, false)
-	v.duration("transactions.expiry_check_interval", t.ExpiryCheckInterval, time.Millisecond, false)
+	v.duration("transactions.max_time", t.MaxTime, time.Millisecond)
+	v.duration("transactions.id_expiration", t.IDExpiration, time.Millisecond)
+	v.duration("transactions.abort_check_interval", t.AbortCheckInterval, time.Millisecond)
+	v.duration("transactions.expiry_check_interval", t.ExpiryCheckInterval, time.Millisecond)
 }
 
 func (v validator) groups(c *Config) {
 	g := &c.Groups
 	v.number("groups.offsets_partitions", int64(g.OffsetsPartitions), 1, largestOffsets)
 	v.number("groups.offsets_replication_factor", int64(g.OffsetsReplication), 1, int64(c.maxReplication()))
-	v.duration("groups.offsets_retention", g.OffsetsRetention, time.Minute, false)
-	v.duration("groups.retention_check_interval", g.RetentionCheckInterval, time.Millisecond, false)
+	v.duration("groups.offsets_retention", g.OffsetsRetention, time.Minute)
+	v.duration("groups.retention_check_interval", g.RetentionCheckInterval, time.Millisecond)
 	v.size("groups.offset_metadata_bytes", g.OffsetMetadataBytes, 0, math.MaxInt16)
-	v.duration("groups.initial_rebalance_delay", g.InitialRebalanceDelay, 0, false)
-	v.duration("groups.min_session_time", g.MinSessionTime, time.Millisecond, false)
-	v.duration("groups.max_session_time", g.MaxSessionTime, g.MinSessionTime, false)
+	v.duration("groups.initial_rebalance_delay", g.InitialRebalanceDelay, 0)
+	v.duration("groups.min_session_time", g.MinSessionTime, time.Millisecond)
+	v.duration("groups.max_session_time", g.MaxSessionTime, g.MinSessionTime)
 	v.number("groups.max_size", int64(g.MaxSize), 1, math.MaxInt32)
-	v.duration("groups.consumer_heartbeat_interval", g.ConsumerHeartbeat, time.Millisecond, false)
-	v.duration("groups.consumer_session_time", g.ConsumerSessionTime, g.ConsumerHeartbeat+1, false)
-	v.duration("groups.consumer_min_session_time", g.ConsumerMinSession, time.Millisecond, false)
-	v.duration("groups.consumer_max_session_time", g.ConsumerMaxSession, g.ConsumerMinSession, false)
-	v.duration("groups.consumer_min_heartbeat_interval", g.ConsumerMinHeartbeat, time.Millisecond, false)
-	v.duration("groups.consumer_max_heartbeat_interval", g.ConsumerMaxHeartbeat, g.ConsumerMinHeartbeat, false)
+	v.duration("groups.consumer_heartbeat_interval", g.ConsumerHeartbeat, time.Millisecond)
+	v.duration("groups.consumer_session_time", g.ConsumerSessionTime, g.ConsumerHeartbeat+1)
+	v.duration("groups.consumer_min_session_time", g.ConsumerMinSession, time.Millisecond)
+	v.duration("groups.consumer_max_session_time", g.ConsumerMaxSession, g.ConsumerMinSession)
+	v.duration("groups.consumer_min_heartbeat_interval", g.ConsumerMinHeartbeat, time.Millisecond)
+	v.duration("groups.consumer_max_heartbeat_interval", g.ConsumerMaxHeartbeat, g.ConsumerMinHeartbeat)
 	v.number("groups.consumer_max_size", int64(g.ConsumerMaxSize), 1, math.MaxInt32)
-	for _, name := range strings.Split(g.ConsumerAssignors, ",") {
-		v.oneOf("groups.consumer_assignors", name, []string{"uniform", "range"})
+	assignors := strings.Split(g.ConsumerAssignors, ",")
+	for i, name := range assignors {
+		assignors[i] = keyword(name, "")
+		v.oneOf("groups.consumer_assignors", assignors[i], []string{"uniform", "range"})
 	}
+	g.ConsumerAssignors, g.ConsumerMigration = strings.Join(assignors, ","), keyword(g.ConsumerMigration, "")
 	v.oneOf("groups.consumer_migration_policy", g.ConsumerMigration,
 		[]string{"bidirectional", "upgrade", "downgrade", "disabled"})
 }
@@ -167,7 +180,7 @@ func (v validator) access(a *Access) {
 	if a.Reauthenticate == 0 { // a program has built Access without this field
 		a.Reauthenticate = Unlimited
 	}
-	v.duration("access.reauthenticate", a.Reauthenticate, time.Second, true)
+	v.duration("access.reauthenticate", a.Reauthenticate, time.Second)
 }
 
 func (v validator) adminTLS(t *AdminTLS) {
@@ -185,20 +198,21 @@ func (v validator) adminTLS(t *AdminTLS) {
 func (v validator) limits(c *Config) {
 	l := &c.Limits
 	v.number("limits.connections", int64(l.Connections), 1, math.MaxInt32)
-	v.duration("limits.idle_time", l.IdleTime, time.Second, true)
-	v.duration("limits.stall_time", l.StallTime, 100*time.Millisecond, false)
+	v.duration("limits.idle_time", l.IdleTime, time.Second)
+	v.duration("limits.stall_time", l.StallTime, 100*time.Millisecond)
 	v.size("limits.request_bytes", l.RequestBytes, smallestRequest, largestRequest)
 	v.size("limits.request_memory", l.RequestMemory, smallestRequest, math.MaxInt64)
 	v.size("limits.connection_memory", l.ConnectionMemory, smallestRequest, math.MaxInt64)
+	v.number("limits.produce_burst", int64(l.ProduceBurst), 1, 1000)
 	v.number("limits.pipeline", int64(l.Pipeline), 1, 100_000)
-	v.duration("limits.produce_time", l.ProduceTime, time.Millisecond, false)
-	v.duration("limits.request_time", l.RequestTime, time.Millisecond, false)
+	v.duration("limits.produce_time", l.ProduceTime, time.Millisecond)
+	v.duration("limits.request_time", l.RequestTime, time.Millisecond)
 	v.size("limits.fetch_bytes", l.FetchBytes, 1<<10, math.MaxInt32)
 	v.number("limits.fetch_sessions", int64(l.FetchSessions), 0, math.MaxInt32)
-	v.duration("limits.hold_time", l.HoldTime, 10*time.Millisecond, true)
-	v.duration("limits.drain_time", l.DrainTime, 0, false)
+	v.duration("limits.hold_time", l.HoldTime, 10*time.Millisecond)
+	v.duration("limits.drain_time", l.DrainTime, 0)
 	v.size("limits.peer_queue", l.PeerQueue, smallestQueue, math.MaxInt64)
-	v.duration("limits.peer_silence", l.PeerSilence, minPeerSilence, false)
+	v.duration("limits.peer_silence", l.PeerSilence, minPeerSilence)
 	v.size("limits.catchup_rate", l.CatchupRate, smallestQueue, math.MaxInt64)
 	v.number("limits.catchups", int64(l.Catchups), 1, 1000)
 	if c.Bind.Raft != "" { // a batch that never fits the queue would never reach the other replicas
@@ -211,7 +225,9 @@ func (v validator) limits(c *Config) {
 func (v validator) storage(s *Storage) {
 	v.size("storage.wal_file_bytes", s.WALFileBytes, smallestWALFile, math.MaxInt32)
 	v.size("storage.checkpoint_bytes", s.CheckpointBytes, smallestWALFile, math.MaxInt64)
-	v.unlimitedSize("storage.place_bytes", s.PlaceBytes, 0)
+	v.size("storage.place_bytes", s.PlaceBytes, 0, math.MaxInt64)
+	v.size("storage.sort_rate", s.SortRate, 0, math.MaxInt64)
+	v.duration("storage.sort_after", s.SortAfter, 0)
 	v.size("storage.reserve_bytes", s.ReserveBytes, 0, math.MaxInt64)
 	v.atMost("storage.wal_file_bytes", s.WALFileBytes, "storage.checkpoint_bytes", s.CheckpointBytes)
 }
@@ -223,20 +239,17 @@ func (v validator) number(key string, got, least, most int64) {
 }
 
 func (v validator) size(key string, got, least, most Size) {
+	if got == Unlimited && slices.Contains(mayBeUnlimited, key) {
+		return
+	}
 	if got < least || got > most {
 		v.found.add("", key, fmt.Sprintf("%s is not between %d and %d bytes", got, int64(least), int64(most)))
 	}
 }
 
-func (v validator) unlimitedSize(key string, got, least Size) {
-	if got != Unlimited {
-		v.size(key, got, least, math.MaxInt64)
-	}
-}
-
-func (v validator) duration(key string, got, least time.Duration, unlimited bool) {
+func (v validator) duration(key string, got, least time.Duration) {
 	switch {
-	case got == Unlimited && !unlimited:
+	case got == Unlimited && !slices.Contains(mayBeUnlimited, key):
 		v.found.add("", key, "cannot be unlimited")
 	case got != Unlimited && got < least:
 		v.found.add("", key, fmt.Sprintf("%s is shorter than %s", got, least))

@@ -3,6 +3,7 @@ package config
 import (
 	"fmt"
 	"math"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -24,19 +25,25 @@ var sizeUnits = []struct {
 	{"KB", 1e3}, {"MB", 1e6}, {"GB", 1e9}, {"TB", 1e12}, {"B", 1},
 }
 
+// groupedDigits matches a number with spaces between thousands, as the commands print it.
+var groupedDigits = regexp.MustCompile(`^\d{1,3}(\p{Zs}\d{3})+$`)
+
 // ParseSize parses a size such as "1048576", "64MiB", "1.5GiB" or "10MB". For "unlimited" and "-1" it
 // returns Unlimited.
 func ParseSize(text string) (Size, error) {
 	text = strings.TrimSpace(text)
-	if text == unlimitedWord || text == "-1" {
+	if strings.EqualFold(text, unlimitedWord) || text == "-1" {
 		return Unlimited, nil
 	}
 	number, unit := text, int64(1)
 	for _, u := range sizeUnits {
-		if rest, found := strings.CutSuffix(text, u.suffix); found {
+		if rest, found := strings.CutSuffix(strings.ToLower(text), strings.ToLower(u.suffix)); found {
 			number, unit = strings.TrimSpace(rest), u.bytes
 			break
 		}
+	}
+	if groupedDigits.MatchString(number) {
+		number = strings.Join(strings.Fields(number), "")
 	}
 	if whole, err := strconv.ParseInt(strings.ReplaceAll(number, "_", ""), 10, 64); err == nil {
 		if whole < 0 || whole > math.MaxInt64/unit {
@@ -46,7 +53,7 @@ func ParseSize(text string) (Size, error) {
 	}
 	part, err := strconv.ParseFloat(number, 64)
 	if err != nil || math.IsNaN(part) || part < 0 || part*float64(unit) >= math.MaxInt64 {
-		return 0, fmt.Errorf("%q is not a size; write 1048576, 64MiB, 10GB or unlimited", text)
+		return 0, fmt.Errorf("%q is not a size; write 1048576, 64MiB or 10GB", text)
 	}
 	return Size(part * float64(unit)), nil
 }
@@ -69,22 +76,31 @@ func (s Size) String() string {
 
 const day = 24 * time.Hour
 
-// ParseDuration parses a duration in Go's notation ("90s", "1h30m") or in whole days ("7d"). For "unlimited"
-// and "-1" it returns Unlimited. Other negative durations are an error.
+// ParseDuration parses a duration in Go's notation ("90s", "1h30m"), in whole days ("7d"), or in several such
+// parts ("3d 4h"). For "unlimited" and "-1" it returns Unlimited. Other negative durations are an error.
 func ParseDuration(text string) (time.Duration, error) {
 	text = strings.TrimSpace(text)
-	if text == unlimitedWord || text == "-1" {
+	if strings.EqualFold(text, unlimitedWord) || text == "-1" {
 		return Unlimited, nil
 	}
+	parts := strings.Fields(strings.Replace(text, "d", "d ", 1))
+	total, valid := time.Duration(0), len(parts) > 0
+	for _, part := range parts {
+		length, ok := parseDurationPart(part)
+		total += length
+		valid = valid && ok && total >= 0
+	}
+	if !valid {
+		return 0, fmt.Errorf("%q is not a duration; write 500ms, 30s, 1h30m or 7d", text)
+	}
+	return total, nil
+}
+
+func parseDurationPart(text string) (time.Duration, bool) {
 	if days, found := strings.CutSuffix(text, "d"); found {
 		n, err := strconv.ParseInt(days, 10, 64)
-		if err == nil && n >= 0 && n <= int64(math.MaxInt64/day) {
-			return time.Duration(n) * day, nil
-		}
+		return time.Duration(n) * day, err == nil && n >= 0 && n <= int64(math.MaxInt64/day)
 	}
 	duration, err := time.ParseDuration(text)
-	if err != nil || duration < 0 {
-		return 0, fmt.Errorf("%q is not a duration; write 500ms, 30s, 1h30m, 7d or unlimited", text)
-	}
-	return duration, nil
+	return duration, err == nil && duration >= 0
 }

@@ -10,7 +10,7 @@ import (
 func TestSizes(t *testing.T) {
 	for text, want := range map[string]Size{
 		"0": 0, "1048588": 1048588, "1_000": 1000, "64MiB": 64 << 20, "1.5GiB": 3 << 29, "10MB": 10e6, "7 KiB": 7 << 10,
-		"12B": 12, "unlimited": Unlimited, "-1": Unlimited, "2TiB": 2 << 40,
+		"1 048\u202f576": 1 << 20, "64mib": 64 << 20, "UNLIMITED": Unlimited, "12B": 12, "unlimited": Unlimited, "-1": Unlimited, "2TiB": 2 << 40,
 	} {
 		if got, err := ParseSize(text); err != nil || got != want {
 			t.Errorf("%q: got %d, %v, want %d", text, got, err, want)
@@ -33,35 +33,39 @@ func TestSizesAreWrittenAsTheyAreRead(t *testing.T) {
 
 func TestDurations(t *testing.T) {
 	for text, want := range map[string]time.Duration{
-		"0s": 0, "500ms": 500 * time.Millisecond, "1h30m": 90 * time.Minute, "7d": 168 * time.Hour, "unlimited": Unlimited,
+		"3d 4h": 76 * time.Hour, "1d12h": 36 * time.Hour, "0s": 0, "500ms": 500 * time.Millisecond, "1h30m": 90 * time.Minute, "7d": 168 * time.Hour, "unlimited": Unlimited,
 	} {
 		if got, err := ParseDuration(text); err != nil || got != want {
 			t.Errorf("%q: got %s, %v, want %s", text, got, err, want)
 		}
 	}
-	for _, text := range []string{"", "5", "-5s", "-2d", "999999999d", "d"} {
+	for _, text := range []string{"", "5", "-5s", "-2d", "1 5s", "1d -1h", "100000d 100000d", "999999999d", "d"} {
 		if got, err := ParseDuration(text); err == nil {
 			t.Errorf("%q: got %s", text, got)
 		}
 	}
 }
 
-func TestNearest(t *testing.T) {
-	for _, test := range []struct{ a, b string }{{"", ""}, {"abc", "abc"}} {
-		if d := distance(test.a, test.b); d != 0 {
-			t.Errorf("%q to %q: %d", test.a, test.b, d)
+func TestKeywordsInAnyCase(t *testing.T) {
+	for level, want := range map[string]string{"INFO": "info", "Warn": "warn", "WARNING": "warn"} {
+		c, _, err := Load(Source{Path: "a.toml", Text: []byte("log_level = '" + level + "'\n" +
+			"groups = {consumer_assignors = 'Range, UNIFORM', consumer_migration_policy = 'UPGRADE'}")})
+		if err != nil || c.LogLevel != want || c.Groups.ConsumerAssignors != "range,uniform" || c.Groups.ConsumerMigration != "upgrade" {
+			t.Errorf("%s: got %q, %+v, %v", level, c.LogLevel, c.Groups, err)
 		}
 	}
-	for _, test := range []struct {
-		a, b string
-		want int
-	}{{"kafka", "kakfa", 1}, {"kitten", "sitting", 3}, {"", "abc", 3}, {"ca", "abc", 3}} {
-		if d := distance(test.a, test.b); d != test.want {
-			t.Errorf("%q to %q: got %d, want %d", test.a, test.b, d, test.want)
+}
+
+func TestUnlimitedIsOfferedWhereItIsAccepted(t *testing.T) {
+	for _, s := range Settings() {
+		if s.Kind != "size" && s.Kind != "duration" {
+			continue
 		}
-	}
-	if near, found := nearest("zzzzzz", []string{"kafka"}); found {
-		t.Errorf("%q is not near", near)
+		_, _, hint := Load(Source{Environ: []string{s.Env[0] + "=x"}})
+		_, _, refusal := Load(Source{Environ: []string{s.Env[0] + "=unlimited"}})
+		if hint == nil || strings.Contains(hint.Error(), "unlimited") && refusal != nil {
+			t.Errorf("%s: the hint is %v, and unlimited gives %v", s.Key, hint, refusal)
+		}
 	}
 }
 

@@ -39,6 +39,8 @@
 //	what                           bound                           at the bound
 //	size of a request              MaxRequestBytes                 the connection closes
 //	memory of unanswered requests  Shared.Budget, MaxHeldBytes     the reader waits; TCP slows the client down
+//	memory of large produce        ProduceBurst × MaxHeldBytes,    the same
+//	requests of a connection       while half the budget is free
 //	memory of large answers, and   half of Shared.Budget beside    the same; small requests and
 //	of large requests but Produce  it                              produce requests do not wait
 //	memory of one answer           MaxAnswerBytes                  the connection closes

@@ -40,15 +40,22 @@ type cost struct {
 	broker int64
 	own    int64
 	spare  bool
+	burst  int64 // if above 1, the divisor of the bytes that count against the connection's budget
 	answer *cost // the reservation for a large response, or nil
 }
 
 // begin reserves the first n bytes of a request. It waits without a timeout, since it holds none of the
 // broker's budget yet.
-func (m *memory) begin(n int) (*cost, error) {
+//
+// The connection may hold burst times its budget in such requests, as long as half of the broker's budget
+// stays free. So a few connections whose partitions have stalled cannot take the memory of all others.
+func (m *memory) begin(n, burst int) (*cost, error) {
 	c := &cost{from: m}
 	bytes := int64(n)
-	own := min(bytes, m.own.Total())
+	if m.broker.Used()+bytes <= m.broker.Total()/2 {
+		c.burst = int64(burst)
+	}
+	own := c.ownPart(bytes)
 	if !m.own.TryAcquire(own) {
 		if err := m.wait(m.own, m.stop, own); err != nil {
 			return nil, err
@@ -65,6 +72,11 @@ func (m *memory) begin(n int) (*cost, error) {
 	return c, nil
 }
 
+// ownPart returns how much of the connection's budget further bytes of the request take.
+func (c *cost) ownPart(bytes int64) int64 {
+	return min(bytes/max(c.burst, 1), c.from.own.Total()-c.own)
+}
+
 // grow takes n more bytes. On an error the request keeps what it had. It does not wait for other requests of
 // its own connection: the limit of a connection decides whether another request is begun, and one that has
 // begun is read to its end.
@@ -72,7 +84,7 @@ func (c *cost) grow(n int) error {
 	until, cancel := context.WithTimeout(c.from.stop, c.from.longest)
 	defer cancel()
 	bytes := int64(n)
-	if own := min(bytes, c.from.own.Total()-c.own); c.from.own.TryAcquire(own) {
+	if own := c.ownPart(bytes); c.from.own.TryAcquire(own) {
 		c.own += own
 	}
 	if c.spare {

@@ -2,11 +2,14 @@ package conn
 
 import (
 	"context"
+	"encoding/binary"
+	"net"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/request/fetch"
@@ -72,4 +75,79 @@ func TestHalfReadRequestTakesTheBudgetOrTheSpare(t *testing.T) {
 		}
 		c.release()
 	})
+}
+
+// endless is a socket on which requests of one API arrive without end.
+type endless struct {
+	net.Conn
+	key kmsg.Key
+}
+
+func (e endless) Read(b []byte) (int, error) {
+	binary.BigEndian.PutUint16(b, uint16(e.key))
+	return len(b), nil
+}
+
+func (endless) SetReadDeadline(time.Time) error { return nil }
+
+func TestProduceRequestsBurstWhileTheBrokerHasRoom(t *testing.T) {
+	const size = 2 * small
+	noWait, cancel := context.WithCancel(t.Context())
+	cancel()
+	for _, one := range []struct {
+		key          kmsg.Key
+		others, want int64 // requests that other connections hold, and that this one may hold
+	}{{kmsg.Produce, 0, 8}, {kmsg.Produce, 12, 5}, {kmsg.Produce, 16, 2}, {kmsg.Metadata, 0, 2}} {
+		broker := kit.NewBudget(32 * size)
+		broker.TryAcquire(one.others * size)
+		m := memory{
+			broker: broker, own: kit.NewBudget(2 * size), stop: noWait,
+			metrics: NewMetrics(prometheus.NewRegistry(), fetch.NewSessions(0, 1), broker),
+		}
+		r := reader{socket: endless{key: one.key}, memory: m, large: m, settings: &Settings{ProduceBurst: 4}}
+		r.sasl.state = saslComplete
+		var costs []*cost
+		for _, held, err := r.body(size); err == nil; _, held, err = r.body(size) {
+			costs = append(costs, held)
+		}
+		if int64(len(costs)) != one.want || broker.Used() != (one.others+one.want)*size {
+			t.Errorf("%+v: got %d requests, and %d bytes in the broker's budget", one, len(costs), broker.Used())
+		}
+		for _, held := range costs {
+			held.release()
+		}
+		if m.own.Used() != 0 || broker.Used() != one.others*size {
+			t.Errorf("%+v: after the release got %d and %d bytes", one, m.own.Used(), broker.Used())
+		}
+	}
+}
+
+// stalling is a socket that notes how much of a budget is held when it is read, and has no data.
+type stalling struct {
+	endless
+	budget *kit.Budget
+	held   int64
+}
+
+func (s *stalling) Read([]byte) (int, error) {
+	s.held = s.budget.Used()
+	return 0, net.ErrClosed
+}
+
+func TestFirstBufferFollowsEarlierRequests(t *testing.T) {
+	for earlier, want := range map[int]int64{headSize: firstStep, 5 << 20: 20 << 20, 17 << 20: maxTrust} {
+		m := memory{broker: kit.NewBudget(1 << 30), own: kit.NewBudget(1 << 30), stop: t.Context()}
+		r := reader{socket: endless{key: kmsg.Produce}, memory: m, settings: new(Settings)}
+		r.sasl.state = saslComplete
+		_, held, err := r.body(earlier)
+		if err != nil {
+			t.Fatal(err)
+		}
+		held.release()
+		next := &stalling{budget: m.broker}
+		r.socket, r.from, r.end = next, 0, keyBytes // Only the API key of the next request arrives.
+		if _, _, err := r.body(100 << 20); err == nil || next.held != want {
+			t.Errorf("after a request of %d bytes: got %d at once, %v; want %d", earlier, next.held, err, want)
+		}
+	}
 }

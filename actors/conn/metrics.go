@@ -19,7 +19,9 @@ import (
 // Metrics are the metrics that all connections of a broker share.
 type Metrics struct {
 	open              atomic.Int64
-	answers           atomic.Int64
+	clientAnswers     atomic.Int64
+	consoleAnswers    atomic.Int64
+	produces          [LatencyBuckets]atomic.Int64
 	conns             sync.Map // *stats of each open connection → nil
 	bytesIn, bytesOut prometheus.Counter
 	budgetWaits       prometheus.Counter
@@ -129,14 +131,21 @@ func observers(latency *prometheus.HistogramVec) []prometheus.Observer {
 func (m *Metrics) Open() int { return int(m.open.Load()) }
 
 // Answered returns how many requests have been answered since the broker started.
-func (m *Metrics) Answered() int64 { return m.answers.Load() }
+func (m *Metrics) Answered() int64 { return m.clientAnswers.Load() + m.consoleAnswers.Load() }
 
 // Refused counts a socket that never became a connection.
 func (m *Metrics) Refused(reason string) { m.refused.WithLabelValues(reason).Inc() }
 
 // answered counts a request whose reply is ready.
-func (m *Metrics) answered(key int16, took time.Duration) {
-	m.answers.Add(1)
+func (m *Metrics) answered(key int16, took time.Duration, console bool) {
+	if console {
+		m.consoleAnswers.Add(1)
+	} else {
+		m.clientAnswers.Add(1)
+	}
+	if kmsg.Key(key) == kmsg.Produce {
+		m.produces[latencyBucket(took)].Add(1)
+	}
 	if key >= 0 && int(key) < len(m.seconds) && m.seconds[key] != nil {
 		m.seconds[key].Observe(took.Seconds())
 	}

@@ -78,7 +78,7 @@ func (a *Actor) beginProduce(c *kit.Context, h *queuedProduce) (verifying bool) 
 	}
 	verifying = gather.Unverified()
 	h.child = a.spawn(c, "write", p.request.CorrelationID, produce.Spec(h.number, gather, timeout, c.Log()))
-	p.child = h.child
+	p.child, p.gather = h.child, gather
 	h.proposals = proposals
 	if !verifying {
 		h.propose(nil)

@@ -28,9 +28,9 @@ const (
 	// firstStep is the memory that a client gets for a request of any size before it has sent a byte of it.
 	// Ten thousand clients that announce requests and send nothing hold 40 MiB of the budget by that.
 	firstStep = 4 << 10
-	// maxTrust bounds the memory that a request gets in one step because its client has sent a request of
-	// that size before.
-	maxTrust = 16 << 20
+	// maxTrust bounds the memory that a request gets in one step because its client has sent large requests
+	// before.
+	maxTrust = 64 << 20
 	// readStep is how many bytes must arrive within MaxStall, so that a large request on a slow network does
 	// not time out.
 	readStep = 1 << 20
@@ -43,7 +43,7 @@ const (
 //
 // A client that announces a hundred megabytes and then sends slowly must not hold a hundred megabytes of the
 // budget. So a large request gets its memory in steps, the next one when the last is full: a client holds at
-// most four times what it has sent. A client that has already sent requests of some size gets that much at
+// most four times what it has sent. A client that has already sent a request gets four times its size at
 // once, up to maxTrust, so that normal producers cause no copying. A client that sends less than readStep of
 // a longer request within MaxStall is disconnected.
 type reader struct {
@@ -65,7 +65,7 @@ type reader struct {
 
 	head      [headSize]byte
 	from, end int // head[from:end] has arrived and was not used
-	trust     int // largest request so far, up to maxTrust
+	trust     int // growth times the largest request so far, up to maxTrust
 	deadline  time.Time
 }
 
@@ -331,16 +331,18 @@ func (r *reader) body(size int) ([]byte, *cost, error) {
 	if r.sasl.state != saslComplete {
 		return r.preAuthBody(size)
 	}
-	from := &r.memory
+	from, burst := &r.memory, 1
 	if size > small {
 		if err := r.await(keyBytes, r.settings.MaxStall, 0); err != nil {
 			return nil, nil, explainTimeout(err, errStalled)
 		}
-		if binary.BigEndian.Uint16(r.head[r.from:]) != uint16(kmsg.Produce) {
+		if binary.BigEndian.Uint16(r.head[r.from:]) == uint16(kmsg.Produce) {
+			burst = r.settings.ProduceBurst
+		} else {
 			from = &r.large
 		}
 	}
-	held, err := from.begin(min(size, max(firstStep, r.trust), int(from.broker.Total())))
+	held, err := from.begin(min(size, max(firstStep, r.trust), int(from.broker.Total())), burst)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -349,7 +351,7 @@ func (r *reader) body(size int) ([]byte, *cost, error) {
 		held.release()
 		return nil, nil, err
 	}
-	r.trust = min(max(r.trust, size), maxTrust)
+	r.trust = max(r.trust, growth*min(size, maxTrust/growth))
 	return frame, held, nil
 }
 

@@ -6,6 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/actors/request/api"
 	"github.com/chronik-go/chronik/actors/request/call"
@@ -234,7 +235,11 @@ func (a *Actor) fill(number uint64, r reply) {
 	if returnsRecords(key) && l.fetches == 0 {
 		a.fetching--
 	}
-	a.shared.Metrics.answered(p.request.Key, a.shared.Env.Now().Sub(p.since))
+	took := a.shared.Env.Now().Sub(p.since)
+	a.shared.Metrics.answered(p.request.Key, took, a.client.Listener == image.Inside)
+	if p.gather != nil {
+		p.gather.CountLatency(took)
+	}
 	a.queued += l.bytes
 	if silent := a.slots.fill(number, r); silent {
 		<-a.credits

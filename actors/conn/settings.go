@@ -9,6 +9,7 @@ import (
 type Settings struct {
 	MaxRequestBytes int   // largest request (socket.request.max.bytes); 100 MiB
 	MaxHeldBytes    int64 // memory of outstanding requests at which reading pauses; 16 MiB
+	ProduceBurst    int   // factor by which large produce requests may exceed MaxHeldBytes; 1
 	// largest response; a request for more closes the connection; no limit
 	MaxAnswerBytes   int64
 	SocketBytes      int           // size of each socket buffer; the kernel's default
@@ -26,6 +27,7 @@ type Settings struct {
 func (s Settings) withDefaults() Settings {
 	fill(&s.MaxRequestBytes, 100<<20)
 	fill(&s.MaxHeldBytes, 16<<20)
+	fill(&s.ProduceBurst, 1)
 	fill(&s.MaxAnswerBytes, math.MaxInt64)
 	fill(&s.MaxInFlight, 256)
 	fill(&s.MaxQueuedBytes, 1<<20)

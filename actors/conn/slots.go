@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/request/produce"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -41,6 +42,7 @@ type pending struct {
 	child   kit.Address // the actor that answers; zero if the connection does
 	cost    *cost
 	since   time.Time
+	gather  *produce.Gather // of a produce request with a write actor
 }
 
 type slotState uint8

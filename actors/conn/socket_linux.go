@@ -11,17 +11,33 @@ import (
 	"github.com/chronik-go/chronik/storage/partitionlog"
 )
 
-// send writes a file region to the socket with sendfile. net.TCPConn.ReadFrom would do it too, but from the
-// file's own position, which readers share; here the offset is explicit.
+// send writes the large pieces of a region to the socket with sendfile. net.TCPConn.ReadFrom would do it too,
+// but from the file's own position, which readers share; here the offset is explicit.
 func (f *flush) send(r *partitionlog.Region) error {
-	file, ok := r.Fd()
-	if !ok || f.raw == nil {
-		return f.copyFile(r)
+	if f.raw == nil {
+		return f.copyFile(r, 0, r.Length)
 	}
+	for offset := int64(0); offset < r.Length; {
+		var err error
+		file, position, size, ok := r.Piece(offset)
+		if ok {
+			err = f.sendFile(file, position, position+size)
+		} else {
+			err = f.copyFile(r, offset, offset+size)
+		}
+		if err != nil {
+			return err
+		}
+		offset += size
+	}
+	return nil
+}
+
+// sendFile sends the bytes of a file between two positions.
+func (f *flush) sendFile(file uintptr, at, end int64) error {
 	if err := f.step(); err != nil {
 		return err
 	}
-	at, end := r.Position, r.Position+r.Length
 	for at < end {
 		if err := f.setDeadline(); err != nil {
 			return err

@@ -10,7 +10,7 @@ import (
 )
 
 // send moves a file region to the socket.
-func (f *flush) send(r *partitionlog.Region) error { return f.copyFile(r) }
+func (f *flush) send(r *partitionlog.Region) error { return f.copyFile(r, 0, r.Length) }
 
 // descriptor returns nil: nothing here writes to file descriptors.
 func descriptor(net.Conn) syscall.RawConn { return nil }

@@ -264,7 +264,7 @@ func (f *flush) pinned() (memory, deleted bool) {
 		one := &f.replies[i]
 		memory = memory || one.kept > 0
 		for j := range one.Splices {
-			if one.Splices[j].Region.Gone() {
+			if one.Splices[j].Region.HoldsDeletedFile() {
 				return memory, true
 			}
 		}
@@ -311,13 +311,13 @@ func (f *flush) setDeadline() error {
 
 var copyBuffers = sync.Pool{New: func() any { return new([writeStep]byte) }}
 
-// copyFile sends a file region through memory: for sockets and files without a descriptor, and for TLS.
-func (f *flush) copyFile(r *partitionlog.Region) error {
+// copyFile sends a part of a region through memory: for small pieces, for sockets and files without a
+// descriptor, and for TLS.
+func (f *flush) copyFile(r *partitionlog.Region, at, end int64) error {
 	whole := copyBuffers.Get().(*[writeStep]byte)
 	defer copyBuffers.Put(whole) // each step has sent its part
-	buf := whole[:min(r.Length, writeStep)]
-	for at := int64(0); at < r.Length; {
-		part := buf[:min(int64(len(buf)), r.Length-at)]
+	for at < end {
+		part := whole[:min(writeStep, end-at)]
 		n, err := r.ReadAt(part, at)
 		if n < len(part) {
 			if err == nil {

@@ -4,6 +4,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/chronik-go/chronik/actors/conn"
+	"github.com/chronik-go/chronik/actors/history"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/tunnel"
 	"github.com/chronik-go/chronik/raftactor/link"
@@ -11,10 +12,11 @@ import (
 
 // Options configures the console actor.
 type Options struct {
-	NodeID int32
-	Tunnel kit.Address // serves the Kafka connections
-	Shared *conn.Shared
-	Log    zerolog.Logger
+	NodeID  int32
+	Tunnel  kit.Address // serves the Kafka connections
+	History kit.Address // zero if the node keeps no history
+	Shared  *conn.Shared
+	Log     zerolog.Logger
 }
 
 // Actor runs the searches of console users. See the package comment for its card.
@@ -41,6 +43,8 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.onIncoming(c, m)
 	case Search:
 		a.onSearch(c, m)
+	case history.Read:
+		a.options.History.Tell(m)
 	case kit.Terminated:
 		a.onTerminated(c, m)
 	case kit.Stopping:
@@ -48,11 +52,16 @@ func (a *Actor) Receive(c *kit.Context) {
 	}
 }
 
-// onIncoming runs a search for another node. Nodes without tunnels relay Kafka requests to the same service.
+// onIncoming serves a search or a read of the history for another node. Nodes without tunnels relay Kafka
+// requests to the same service.
 func (a *Actor) onIncoming(c *kit.Context, m link.Incoming) {
-	if request, err := tunnel.ParseCall(m.Body); err == nil && request.Kind == tunnel.SearchCall {
+	switch request, err := tunnel.ParseCall(m.Body); {
+	case err == nil && request.Kind == tunnel.SearchCall:
 		a.onSearchCall(c, m, request)
-		return
+	case err == nil && request.Kind == tunnel.HistoryCall:
+		m.Body = request.Body
+		a.options.History.Tell(m)
+	default:
+		a.options.Tunnel.Tell(m)
 	}
-	a.options.Tunnel.Tell(m)
 }

@@ -9,8 +9,8 @@
 //	loses     the steps that run or wait
 //	mailbox   one by one
 //	blocks    never
-//	receives  tunnel.Enter, Search, link.Incoming, link.Noticed
-//	sends     link.Answer; search.Found when the search queue is full; all but searches go on to tunnel
+//	receives  tunnel.Enter, Search, history.Read, link.Incoming, link.Noticed
+//	sends     link.Answer; search.Found when the search queue is full; the rest goes on to history or tunnel
 //
 // # Connections
 //
@@ -18,6 +18,7 @@
 // connects it to any node through package tunnel, which also has the format of the calls between nodes.
 //
 // Host.Routes reaches the admin API of every node (package admin), whose route table authorizes the user.
+// History reads the time series and events that the nodes keep (package history).
 //
 // # Authentication
 //

@@ -28,6 +28,7 @@ type Actor struct {
 // query is a lag query in progress.
 type query struct {
 	positions []Position
+	skipTimes bool
 	backlogs  []Backlog
 	// After diskDeadline no timestamp is read from disk, so that the response arrives before the caller times
 	// out.
@@ -44,7 +45,7 @@ func Spec(table *partition.Table, log zerolog.Logger) kit.Spec {
 func (a *Actor) Receive(c *kit.Context) {
 	switch m := c.Message().(type) {
 	case Locate:
-		a.ask(c, m.Positions, queryTimeout, func(backlogs []Backlog, err error) {
+		a.ask(c, m, queryTimeout, func(backlogs []Backlog, err error) {
 			m.ReplyTo.Tell(Located{Backlogs: backlogs, Err: err})
 		})
 	case link.Incoming:
@@ -59,30 +60,28 @@ func (a *Actor) Receive(c *kit.Context) {
 }
 
 func (a *Actor) onIncoming(c *kit.Context, m link.Incoming) {
-	positions, err := decodePositions(m.Body)
+	asked, version, err := decodeQuery(m.Body)
 	if err != nil {
 		m.Refuse(err)
 		return
 	}
-	a.ask(c, positions, m.Timeout, func(backlogs []Backlog, err error) {
+	a.ask(c, asked, m.Timeout, func(backlogs []Backlog, err error) {
 		if err != nil {
 			m.Refuse(err)
 			return
 		}
-		m.ReplyTo.Tell(link.Answer{Token: m.Token, Body: encodeBacklogs(backlogs)})
+		m.ReplyTo.Tell(link.Answer{Token: m.Token, Body: encodeBacklogs(version, backlogs)})
 	})
 }
 
 // ask queues a query, or fails it with link.ErrBusy if the queue is full.
-func (a *Actor) ask(
-	c *kit.Context, positions []Position, within time.Duration, answer func([]Backlog, error),
-) {
+func (a *Actor) ask(c *kit.Context, m Locate, within time.Duration, answer func([]Backlog, error)) {
 	if len(a.open) >= maxQueries {
 		answer(nil, link.ErrBusy)
 		return
 	}
 	a.open = append(a.open, &query{
-		positions: positions, backlogs: make([]Backlog, 0, len(positions)),
+		positions: m.Positions, skipTimes: m.SkipTimes, backlogs: make([]Backlog, 0, len(m.Positions)),
 		diskDeadline: c.Now().Add(within / 2), answer: answer,
 	})
 	if len(a.open) == 1 {
@@ -97,9 +96,10 @@ func (a *Actor) work(c *kit.Context) {
 	began := c.Now()
 	for len(a.open) > 0 {
 		one := a.open[0]
-		late := began.After(one.diskDeadline)
+		late := one.skipTimes || began.After(one.diskDeadline)
 		for len(one.backlogs) < len(one.positions) {
-			one.backlogs = append(one.backlogs, a.backlogAt(c, one.positions[len(one.backlogs)], late))
+			at := one.positions[len(one.backlogs)]
+			one.backlogs = append(one.backlogs, a.backlogAt(c, at, one.skipTimes, late))
 			if !late && c.Now().Sub(began) > turnTime {
 				c.Self().Tell(more{})
 				return
@@ -112,17 +112,29 @@ func (a *Actor) work(c *kit.Context) {
 }
 
 // backlogAt returns the backlog of a partition from an offset. If late is set, it does not read the disk.
-func (a *Actor) backlogAt(c *kit.Context, at Position, late bool) Backlog {
+func (a *Actor) backlogAt(c *kit.Context, at Position, skipTime, late bool) Backlog {
 	replica := a.table.LookupID(at.Topic, at.Partition)
 	if replica == nil {
-		return Backlog{End: protocol.NoOffset, Since: notKnown}
+		return unknownBacklog
 	}
 	view := replica.View() // before the leadership: see partition.Replica
 	if view == nil || !replica.Leadership().Ready {
-		return Backlog{End: protocol.NoOffset, Since: notKnown}
+		return unknownBacklog
 	}
-	s, from := Backlog{End: view.End(), Since: upToDate}, max(at.Offset, view.Start())
-	if from >= s.End {
+	s := Backlog{End: view.End(), Since: upToDate, ShareStart: protocol.NoOffset}
+	var complete int64
+	if at.ShareGroup != "" {
+		progress := replica.ShareProgress(at.ShareGroup)
+		at.Offset, s.ShareStart, complete = progress.Start, progress.Start, progress.Complete
+	}
+	from := max(at.Offset, view.Start())
+	// The records that a share group has completed may be among the deleted ones, so only the larger of the
+	// two counts is taken off.
+	if s.Lag = max(0, min(int64(s.End-from), int64(s.End-at.Offset)-complete)); s.Lag == 0 {
+		return s
+	}
+	if skipTime {
+		s.Since = notKnown
 		return s
 	}
 	key := recordAt{replica.Group, from}

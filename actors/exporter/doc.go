@@ -34,9 +34,13 @@
 //
 // # Lag
 //
-// The group coordinator knows the committed offsets. The partition leader knows the end offset and the
-// timestamp of the first unread record. A scrape therefore queries the groups of this node, and then the
-// leaders of their partitions in parallel:
+// The lag of a group covers every partition of each topic that the group has offsets in, subscribes to or is
+// assigned. It counts from the committed offset, or from the log start if there is none or the log start is
+// larger. Package actors/admin/client/groups applies the same rule through the Kafka protocol.
+//
+// The group coordinator knows the topics and the committed offsets. The partition leader knows the bounds of
+// the log, the progress of share groups and the timestamp of the first unread record. A scrape, like
+// Page.Lags, therefore queries the groups of this node, and then the leaders of their partitions in parallel:
 //
 //	local groups     ReadOffsets  ─> OffsetsRead
 //	this node        Locate       ─> Located
@@ -50,7 +54,7 @@
 //
 //	what                        bound            what happens there
 //	scrapes that read groups    one at a time    others wait, and reuse a recent result
-//	committed offsets per node  maxOffsets       groups that do not fit export only their member count
+//	group partitions per node   maxOffsets       groups that do not fit export only their member count
 //	cached timestamps           maxTimestamps    they are read again while time remains;
 //	                                             kafka_consumergroup_lag_seconds_unknown counts the rest
 //	length of a group id        maxGroupIDBytes  the group is omitted
@@ -65,7 +69,7 @@
 // The metrics contain topic and group names, offsets, broker addresses and versions, but no record
 // contents, clients or users. Anyone who can reach the HTTP listener can read them; see bind.metrics.
 //
-// The package only reads broker state. It is imported by actors/broker.
+// The package only reads broker state. It is imported by actors/broker and actors/history.
 //
 // This package is not part of the supported API.
 package exporter

@@ -9,13 +9,11 @@ import (
 	"github.com/chronik-go/chronik/actors/groups/groupactor"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image"
-	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/protocol"
-	"github.com/chronik-go/chronik/raftactor/link"
 )
 
 const (
-	// maxOffsets bounds the committed offsets that a node shows. Each makes three series.
+	// maxOffsets bounds the pairs of a group and a partition that a node shows. Each makes three series.
 	maxOffsets = 100_000
 	// maxGroupIDBytes bounds a group id. Kafka allows 32 KB, which would be repeated in each series.
 	maxGroupIDBytes = 512
@@ -30,10 +28,11 @@ type lagSnapshot struct {
 }
 
 type group struct {
+	*groupactor.Summary
 	id        string // escaped
-	members   int
 	actor     kit.Address
-	offsets   []groupactor.Committed // nil: not known
+	offsets   []groupactor.Committed // sorted; nil once the positions are made
+	topics    []string               // all topics that count towards the lag, sorted; likewise
 	positions int                    // number of its entries in lagSnapshot.positions
 	missing   bool                   // some of its offsets or its lag is unknown
 }
@@ -42,28 +41,23 @@ type group struct {
 type position struct {
 	topic     string
 	partition int32
-	committed protocol.Offset // NoOffset if the group has committed only in other partitions
+	share     bool            // the group is a share group, whose offset is Backlog.ShareStart
+	committed protocol.Offset // NoOffset if the group has not committed in this partition
 	Backlog
 }
 
 // read fetches the committed offsets of this node's groups, and then the backlogs from the partition leaders.
-func (p *Page) read(ctx context.Context) *lagSnapshot {
-	r, i := &lagSnapshot{at: p.options.Now()}, p.options.Image()
+func (p *Page) read(ctx context.Context, skipTimes bool) *lagSnapshot {
+	r := &lagSnapshot{at: p.options.Now()}
 	r.groups, r.left = p.list()
 	fetchOffsets(ctx, r.groups)
-	asked := p.collect(r, i)
-	p.queryLeaders(ctx, r, i, asked)
-	first := 0
-	for i := range r.groups {
-		one := &r.groups[i]
-		for _, at := range r.positions[first : first+one.positions] {
-			one.missing = one.missing || at.committed != protocol.NoOffset && at.End == protocol.NoOffset
-		}
-		if first += one.positions; one.missing {
+	p.queryLeaders(ctx, r, p.collect(r, p.options.Image()), skipTimes)
+	r.each(func(g *group, positions []position) {
+		g.offsets, g.topics = nil, nil
+		if g.missing = g.missing || !sumOf(positions).known; g.missing {
 			r.left++
 		}
-		one.offsets = nil
-	}
+	})
 	return r
 }
 
@@ -76,7 +70,7 @@ func (p *Page) list() (groups []group, long int) {
 		case len(one.Group) > maxGroupIDBytes:
 			long++
 		default:
-			groups = append(groups, group{id: escaped(one.Group), members: one.Members, actor: actor})
+			groups = append(groups, group{Summary: one, id: escaped(one.Group), actor: actor})
 		}
 	})
 	slices.SortFunc(groups, func(a, b group) int { return cmp.Compare(a.id, b.id) })
@@ -96,138 +90,79 @@ func fetchOffsets(ctx context.Context, groups []group) {
 	for range groups {
 		select {
 		case m := <-answers:
-			groups[m.Token].offsets, groups[m.Token].missing = m.Offsets, m.Err != nil
+			groups[m.Token].store(m)
 		case <-ctx.Done():
 			return
 		}
 	}
 }
 
-// collect fills r.positions, up to maxOffsets, and returns their indexes grouped by partition leader.
-func (p *Page) collect(r *lagSnapshot, i *image.Image) map[int32][]int {
-	asked := map[int32][]int{}
+// store takes a group's reply. A negative offset is how clients withdraw a commit, so it counts as none.
+func (g *group) store(m groupactor.OffsetsRead) {
+	g.offsets = slices.DeleteFunc(m.Offsets, func(one groupactor.Committed) bool { return one.Offset < 0 })
+	slices.SortFunc(g.offsets, func(a, b groupactor.Committed) int {
+		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
+	})
+	for i, one := range g.offsets {
+		if i == 0 || one.Topic != g.offsets[i-1].Topic {
+			m.Topics = append(m.Topics, one.Topic)
+		}
+	}
+	slices.Sort(m.Topics)
+	g.topics, g.missing = slices.Compact(m.Topics), m.Err != nil
+}
+
+// collect fills r.positions, up to maxOffsets, and returns the query for each partition leader.
+func (p *Page) collect(r *lagSnapshot, i *image.Image) leaderQueries {
+	total := 0
 	for g := range r.groups {
 		one := &r.groups[g]
-		slices.SortFunc(one.offsets, func(a, b groupactor.Committed) int {
-			return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
-		})
-		before, size := len(r.positions), 0
-		for _, offsets := range byTopic(one.offsets) {
-			if topic := i.Topic(offsets[0].Topic); topic != nil {
-				size += len(topic.Partitions)
+		for _, name := range one.topics {
+			if topic := i.Topic(name); topic != nil {
+				one.positions += len(topic.Partitions)
 			}
 		}
-		if before+size > maxOffsets {
-			one.missing = true
-			continue
+		if total+one.positions > maxOffsets {
+			one.positions, one.topics, one.missing = 0, nil, true
 		}
-		for _, offsets := range byTopic(one.offsets) {
-			r.positions = p.add(r.positions, i.Topic(offsets[0].Topic), offsets, asked)
-		}
-		one.positions = len(r.positions) - before
+		total += one.positions
 	}
-	return asked
+	r.positions = make([]position, 0, total)
+	queries := leaderQueries{byNode: map[int32]*leaderQuery{}, capacity: total / max(len(i.Brokers()), 1)}
+	for g := range r.groups {
+		for _, name := range r.groups[g].topics {
+			if topic := i.Topic(name); topic != nil {
+				p.add(r, &r.groups[g], topic, queries)
+			}
+		}
+	}
+	return queries
 }
 
-// byTopic splits sorted offsets.
-func byTopic(offsets []groupactor.Committed) (topics [][]groupactor.Committed) {
-	for len(offsets) > 0 {
-		same := 1
-		for same < len(offsets) && offsets[same].Topic == offsets[0].Topic {
-			same++
-		}
-		topics = append(topics, offsets[:same])
-		offsets = offsets[same:]
-	}
-	return topics
-}
-
-// add appends a position for every partition of a topic, as kafka_exporter does, so that partitions without a
-// committed offset are visible.
-func (p *Page) add(
-	positions []position, topic *image.Topic, offsets []groupactor.Committed, asked map[int32][]int,
-) []position {
-	if topic == nil {
-		return positions // it was deleted just now
+// add appends a position for every partition of a topic. It consumes g.offsets up to that topic, so the
+// topics of a group must be added in order.
+func (p *Page) add(r *lagSnapshot, g *group, topic *image.Topic, queries leaderQueries) {
+	for len(g.offsets) > 0 && g.offsets[0].Topic < topic.Name {
+		g.offsets = g.offsets[1:]
 	}
 	local := p.options.Replicas.TopicByID(topic.ID)
 	for _, one := range topic.Partitions {
 		at := position{
-			topic: topic.Name, partition: one.Index, committed: protocol.NoOffset,
-			Backlog: Backlog{End: protocol.NoOffset, Since: notKnown},
+			topic: topic.Name, partition: one.Index, share: g.Type == "share", committed: protocol.NoOffset,
+			Backlog: unknownBacklog,
 		}
-		for len(offsets) > 0 && offsets[0].Partition <= one.Index {
-			if offsets[0].Partition == one.Index {
-				at.committed = offsets[0].Offset
-				leader := p.options.Leaders.Newest(one.Group, local.Replica(one.Index), p.options.NodeID).Node
-				asked[leader] = append(asked[leader], len(positions))
+		for len(g.offsets) > 0 && g.offsets[0].Topic == topic.Name && g.offsets[0].Partition <= one.Index {
+			if g.offsets[0].Partition == one.Index {
+				at.committed = g.offsets[0].Offset
 			}
-			offsets = offsets[1:]
+			g.offsets = g.offsets[1:]
 		}
-		positions = append(positions, at)
-	}
-	return positions
-}
-
-// nodeResponse is one node's response to a lag query.
-type nodeResponse struct {
-	node     int32
-	backlogs []Backlog
-}
-
-// queryLeaders sends one lag query to each leader, and waits up to queryTimeout.
-func (p *Page) queryLeaders(ctx context.Context, r *lagSnapshot, i *image.Image, asked map[int32][]int) {
-	delete(asked, partition.NoLeader)
-	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
-	defer cancel()
-	answers := make(chan nodeResponse, len(asked))
-	for node, which := range asked {
-		positions := make([]Position, len(which))
-		var topic *image.Topic
-		for n, at := range which {
-			one := &r.positions[at]
-			if topic == nil || topic.Name != one.topic {
-				topic = i.Topic(one.topic)
-			}
-			positions[n] = Position{Topic: topic.ID, Partition: one.partition, Offset: max(one.committed, 0)}
+		asked := Position{Topic: topic.ID, Partition: one.Index, Offset: max(at.committed, 0)}
+		if at.share {
+			asked.ShareGroup = g.Group
 		}
-		p.ask(node, positions, answers)
-	}
-	for range asked {
-		select {
-		case m := <-answers:
-			for n, backlog := range m.backlogs {
-				r.positions[asked[m.node][n]].Backlog = backlog
-			}
-		case <-ctx.Done():
-			return
-		}
-	}
-}
-
-// ask sends a lag query to one node. A failure yields an empty response.
-func (p *Page) ask(node int32, positions []Position, answers chan<- nodeResponse) {
-	replyTo := kit.AddressFor("scrape", func(m any) {
-		answer := nodeResponse{node: node}
-		switch m := m.(type) {
-		case Located:
-			answer.backlogs = m.Backlogs
-		case link.Returned:
-			if m.Err == nil {
-				answer.backlogs, _ = decodeBacklogs(m.Body, len(positions)) // nil if it cannot be read
-			}
-		}
-		answers <- answer
-	})
-	switch {
-	case node == p.options.NodeID:
-		p.options.Exporter.Tell(Locate{Positions: positions, ReplyTo: replyTo})
-	case p.options.Links == nil:
-		answers <- nodeResponse{node: node}
-	default:
-		p.options.Links.Link(node).Tell(link.Call{
-			Node: node, Service: link.ServiceExporter, Body: encodePositions(positions),
-			Timeout: queryTimeout, ReplyTo: replyTo,
-		})
+		leader := p.options.Leaders.Newest(one.Group, local.Replica(one.Index), p.options.NodeID).Node
+		queries.add(leader, asked, len(r.positions))
+		r.positions = append(r.positions, at)
 	}
 }

@@ -1,23 +1,23 @@
 package exporter
 
-import "github.com/chronik-go/chronik/protocol"
+import "iter"
 
-// lag returns the consumer lag in offsets. Without a committed offset it is -1, as in kafka_exporter.
-func (p *position) lag() (records int64, known bool) {
-	switch {
-	case p.committed == protocol.NoOffset:
-		return -1, true
-	case p.End == protocol.NoOffset:
-		return 0, false
+// lag returns the consumer lag in offsets.
+func (p *position) lag() (records int64, known bool) { return p.Lag, p.Lag != notKnown }
+
+// offset returns the committed offset, or the start offset of a share group. It is -1 if there is none.
+func (p *position) offset() (offset int64, known bool) {
+	if p.share {
+		return int64(p.ShareStart), p.Lag != notKnown
 	}
-	return int64(max(p.End-p.committed, 0)), true
+	return int64(p.committed), true
 }
 
 // age returns how many milliseconds ago the first record was written that a group has not read, 0 if there is
 // none. A producer's clock may be ahead of ours.
 func (p *position) age(now int64) (ms int64, known bool) {
 	switch {
-	case p.committed == protocol.NoOffset || p.End == protocol.NoOffset || p.Since == notKnown:
+	case p.Lag == notKnown || p.Since == notKnown:
 		return 0, false
 	case p.Since == upToDate:
 		return 0, true
@@ -37,24 +37,43 @@ func (r *lagSnapshot) undated() (count int) {
 	return count
 }
 
-// sum is what a group has read of a topic. Without the lag of each partition there is no sum.
+// sum adds up the known values of some positions.
 type sum struct {
 	offsets, lag int64
-	known        bool
+	committed    int  // the positions that have an offset
+	offsetsKnown bool // every offset is known
+	known        bool // every lag is known
 }
 
 func sumOf(positions []position) sum {
-	s := sum{known: true}
+	s := sum{offsetsKnown: true, known: true}
 	for i := range positions {
-		if positions[i].committed == protocol.NoOffset {
-			continue
+		offset, known := positions[i].offset()
+		if s.offsetsKnown = s.offsetsKnown && known; offset >= 0 {
+			s.offsets += offset
+			s.committed++
 		}
-		s.offsets += int64(positions[i].committed)
 		lag, known := positions[i].lag()
-		s.lag += lag
+		s.lag += max(lag, 0)
 		s.known = s.known && known
 	}
 	return s
+}
+
+// topicSums iterates over the topics of one group's positions.
+func topicSums(positions []position) iter.Seq2[string, sum] {
+	return func(yield func(string, sum) bool) {
+		for rest := positions; len(rest) > 0; {
+			same := 1
+			for same < len(rest) && rest[same].topic == rest[0].topic {
+				same++
+			}
+			if !yield(rest[0].topic, sumOf(rest[:same])) {
+				return
+			}
+			rest = rest[same:]
+		}
+	}
 }
 
 // each calls fn with the positions of each group.
@@ -67,24 +86,24 @@ func (r *lagSnapshot) each(fn func(g *group, positions []position)) {
 }
 
 func (p *Page) writeGroups(t *text, r *lagSnapshot) {
-	t.family("kafka_consumergroup_members", "Members of the consumer group.")
+	t.family("kafka_consumergroup_members", "Members of the consumer, streams or share group.")
 	for i := range r.groups {
 		t.series()
 		t.label("consumergroup", r.groups[i].id)
-		t.is(int64(r.groups[i].members))
+		t.is(int64(r.groups[i].Members))
 	}
 	writePositions(t, r, "kafka_consumergroup_current_offset",
-		"The offset up to which the group has read the partition; -1 if it reads only others.",
-		func(at *position) (int64, bool) { return int64(at.committed), true }, t.is)
+		"The offset up to which the group has read the partition; -1 if it has committed none.",
+		(*position).offset, t.is)
 	writePositions(t, r, "kafka_consumergroup_lag",
-		"Offsets of the partition that the group has not read, deleted ones included; -1 if it has read none.",
+		"Offsets of the partition that the group has not read, counted from the log start at the earliest.",
 		(*position).lag, t.is)
 	now := r.at.UnixMilli()
 	writePositions(t, r, "kafka_consumergroup_lag_seconds",
 		"Age of the oldest record of the partition that the group has not read; 0 if there is none.",
 		func(at *position) (int64, bool) { return at.age(now) }, t.seconds)
 	writeSums(t, r, "kafka_consumergroup_current_offset_sum", "The group's offsets in the topic, added up.",
-		func(s sum) (int64, bool) { return s.offsets, true })
+		func(s sum) (int64, bool) { return s.offsets, s.offsetsKnown })
 	writeSums(t, r, "kafka_consumergroup_lag_sum", "Records of the topic that the group has not read.",
 		func(s sum) (int64, bool) { return s.lag, s.known })
 	t.family("kafka_consumergroup_lag_seconds_unknown",
@@ -121,18 +140,13 @@ func writePositions(
 func writeSums(t *text, r *lagSnapshot, name, help string, value func(sum) (int64, bool)) {
 	t.family(name, help)
 	r.each(func(g *group, positions []position) {
-		for len(positions) > 0 {
-			same := 1
-			for same < len(positions) && positions[same].topic == positions[0].topic {
-				same++
-			}
-			if found, known := value(sumOf(positions[:same])); known {
+		for topic, total := range topicSums(positions) {
+			if found, known := value(total); known {
 				t.series()
 				t.label("consumergroup", g.id)
-				t.label("topic", positions[0].topic)
+				t.label("topic", topic)
 				t.is(found)
 			}
-			positions = positions[same:]
 		}
 	})
 }

@@ -11,6 +11,8 @@ type Position struct {
 	Topic     image.TopicID
 	Partition int32
 	Offset    protocol.Offset
+	// ShareGroup, if it is set, replaces Offset by the start offset of that group, which only the leader knows.
+	ShareGroup string
 }
 
 // Backlog describes the records of a partition from a Position on.
@@ -18,6 +20,15 @@ type Backlog struct {
 	End protocol.Offset // NoOffset: the partition is not led here
 	// Since is the timestamp of the first such record in Unix milliseconds, or notKnown or upToDate.
 	Since int64
+	// Lag is the number of offsets that are still in the log and have yet to be consumed, or notKnown.
+	Lag int64
+	// ShareStart is the start offset of Position.ShareGroup, or NoOffset.
+	ShareStart protocol.Offset
+}
+
+// unknownBacklog is the backlog of a partition whose leader has not answered.
+var unknownBacklog = Backlog{
+	End: protocol.NoOffset, Since: notKnown, Lag: notKnown, ShareStart: protocol.NoOffset,
 }
 
 // Values of Since that are no times.
@@ -29,6 +40,7 @@ const (
 // Locate requests the backlogs of partitions that this node leads. The reply is Located.
 type Locate struct {
 	Positions []Position
+	SkipTimes bool // no timestamp is looked up, so the disk is not read
 	ReplyTo   kit.Address
 }
 

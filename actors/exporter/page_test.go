@@ -125,7 +125,7 @@ func (w *world) want(got, want map[string]string) {
 	}
 }
 
-// TestGroupsAreShownWithTheirLag has a group that reads one partition of two, and one of those it has read to
+// TestGroupsAreShownWithTheirLag has a group that has committed in two partitions of three, and one of those it has read to
 // the end. A group that does not answer is left out, and holds nothing up.
 func TestGroupsAreShownWithTheirLag(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -133,6 +133,7 @@ func TestGroupsAreShownWithTheirLag(t *testing.T) {
 		w.CreateTopic("orders", 3, nil)
 		w.Append("orders", 0, "a", "b", "c")
 		w.Append("orders", 1, "a", "b")
+		w.Append("orders", 2, "a", "b", "c", "d")
 		w.commit("readers", "orders", 2, 0, 1)
 		hangs := new(atomic.Pointer[groupactor.Summary])
 		hangs.Store(&groupactor.Summary{Group: "hangs", State: "Stable", Members: 4})
@@ -149,11 +150,10 @@ func TestGroupsAreShownWithTheirLag(t *testing.T) {
 			`kafka_consumergroup_current_offset{consumergroup="readers",partition="2",topic="orders"}`: "-1",
 			`kafka_consumergroup_lag{consumergroup="readers",partition="0",topic="orders"}`:            "1",
 			`kafka_consumergroup_lag{consumergroup="readers",partition="1",topic="orders"}`:            "0",
-			`kafka_consumergroup_lag{consumergroup="readers",partition="2",topic="orders"}`:            "-1",
+			`kafka_consumergroup_lag{consumergroup="readers",partition="2",topic="orders"}`:            "4",
 			`kafka_consumergroup_lag_seconds{consumergroup="readers",partition="1",topic="orders"}`:    "0",
-			`kafka_consumergroup_lag_seconds{consumergroup="readers",partition="2",topic="orders"}`:    "",
 			`kafka_consumergroup_current_offset_sum{consumergroup="readers",topic="orders"}`:           "4",
-			`kafka_consumergroup_lag_sum{consumergroup="readers",topic="orders"}`:                      "1",
+			`kafka_consumergroup_lag_sum{consumergroup="readers",topic="orders"}`:                      "5",
 			`kafka_consumergroup_lag_sum{consumergroup="hangs",topic="orders"}`:                        "",
 			`kafka_consumergroups_left_out{broker="1"}`:                                                "1",
 			`kafka_brokers`: "1", `kafka_broker_info{address="localhost:9092",id="1"}`: "1",
@@ -261,15 +261,7 @@ func TestPartitionsWithoutALeaderAreTold(t *testing.T) {
 // BenchmarkScrape makes the page of a node that leads 10,000 partitions, with 1,000 groups that lag in all of
 // them. The lag is read anew each time.
 func BenchmarkScrape(b *testing.B) {
-	w := newWorld(b)
-	for i := range 1000 {
-		topic := fmt.Sprintf("%04d", i) // the ids of topics have room for no more
-		w.CreateTopic(topic, 10, nil)
-		for p := range int32(10) {
-			w.Append(topic, p, "a", "b")
-		}
-		w.commit(fmt.Sprintf("group-%d", i), topic, 1, 0, 1, 2, 3, 4, 5, 6, 7, 8, 9)
-	}
+	w := largeWorld(b)
 	now := time.Now()
 	w.page.options.Now = func() time.Time { now = now.Add(2 * snapshotTTL); return now }
 	var size countingWriter
@@ -281,6 +273,28 @@ func BenchmarkScrape(b *testing.B) {
 		}
 	}
 	b.ReportMetric(float64(size)/1e6, "MB/page")
+}
+
+// BenchmarkLags takes one sample of the same node.
+func BenchmarkLags(b *testing.B) {
+	w := largeWorld(b)
+	b.ReportAllocs()
+	for b.Loop() {
+		w.page.Lags(b.Context())
+	}
+}
+
+func largeWorld(b *testing.B) *world {
+	w := newWorld(b)
+	for i := range 1000 {
+		topic := fmt.Sprintf("%04d", i) // the ids of topics have room for no more
+		w.CreateTopic(topic, 10, nil)
+		for p := range int32(10) {
+			w.Append(topic, p, "a", "b")
+		}
+		w.commit(fmt.Sprintf("group-%d", i), topic, 1, 0, 1, 2, 3, 4, 5, 6, 7, 8, 9)
+	}
+	return w
 }
 
 // BenchmarkLibrary has the Prometheus library write as many series as are on that page. It is why the package

@@ -12,9 +12,15 @@ import (
 // A lag query between nodes lists positions, and its response lists their backlogs in the same order.
 // Numbers are unsigned varints.
 //
-//	query    | version 1 | topics | topic ... |     topic | id, 16 bytes | positions | partition, offset | ...
-//	response | version 1 | end + 1, since + 2 | ... |
-const queryVersion = 1
+//	query     | version | skip times* | runs | run ... |
+//	run       | topic id, 16 bytes | length*, share group* | positions | partition, offset | ...
+//	response  | version | end + 1, since + 2, lag + 1*, share start + 1* | ... |
+//
+// Version 1 lacks the fields with a star. A response has the version of its query.
+const (
+	firstVersion byte = 1
+	queryVersion byte = 2
+)
 
 // These are the smallest encoded sizes of a topic and of a position.
 const (
@@ -23,26 +29,37 @@ const (
 )
 
 var (
+	// The text of errBadQuery must not change: it is how a node recognizes a peer with an older format.
 	errBadQuery    = errors.New("cannot decode a question about partitions")
 	errBadResponse = errors.New("cannot decode an answer about partitions")
 )
 
-// encodePositions encodes a query. Consecutive positions of one topic share the topic id.
-func encodePositions(positions []Position) []byte {
-	topics := 0
+// sameRun reports whether two consecutive positions can share the topic id and the group.
+func sameRun(a, b *Position) bool { return a.Topic == b.Topic && a.ShareGroup == b.ShareGroup }
+
+// encodeQuery encodes a query in the given version.
+func encodeQuery(version byte, m Locate) []byte {
+	positions, runs := m.Positions, 0
 	for i := range positions {
-		if i == 0 || positions[i].Topic != positions[i-1].Topic {
-			topics++
+		if i == 0 || !sameRun(&positions[i], &positions[i-1]) {
+			runs++
 		}
 	}
-	b := make([]byte, 0, 8+minTopicBytes*topics+8*len(positions))
-	b = binary.AppendUvarint(append(b, queryVersion), uint64(topics))
+	b := append(make([]byte, 0, 8+minTopicBytes*runs+8*len(positions)), version)
+	if version > firstVersion {
+		b = append(b, byte(flag(m.SkipTimes)))
+	}
+	b = binary.AppendUvarint(b, uint64(runs))
 	for len(positions) > 0 {
 		same := 1
-		for same < len(positions) && positions[same].Topic == positions[0].Topic {
+		for same < len(positions) && sameRun(&positions[same], &positions[0]) {
 			same++
 		}
-		b = binary.AppendUvarint(append(b, positions[0].Topic[:]...), uint64(same))
+		b = append(b, positions[0].Topic[:]...)
+		if group := positions[0].ShareGroup; version > firstVersion {
+			b = append(binary.AppendUvarint(b, uint64(len(group))), group...)
+		}
+		b = binary.AppendUvarint(b, uint64(same))
 		for _, one := range positions[:same] {
 			b = binary.AppendUvarint(b, uint64(one.Partition))
 			b = binary.AppendUvarint(b, uint64(one.Offset))
@@ -52,48 +69,70 @@ func encodePositions(positions []Position) []byte {
 	return b
 }
 
-// decodePositions decodes a query, which may have up to maxOffsets positions.
-func decodePositions(data []byte) ([]Position, error) {
-	if len(data) == 0 || data[0] != queryVersion {
-		return nil, errBadQuery
+// decodeQuery decodes a query, which may have up to maxOffsets positions.
+func decodeQuery(data []byte) (m Locate, version byte, err error) {
+	if len(data) == 0 || data[0] < firstVersion || data[0] > queryVersion {
+		return Locate{}, 0, errBadQuery
 	}
-	d := decoder{rest: data[1:]}
-	topics := d.number(uint64(len(d.rest) / minTopicBytes))
-	positions := make([]Position, 0, min(len(d.rest)/minPositionBytes/4, maxOffsets))
-	for range topics {
-		id := d.id()
-		for range d.number(uint64(min(len(d.rest)/minPositionBytes, maxOffsets-len(positions)))) {
-			at := Position{Topic: id, Partition: int32(d.number(math.MaxInt32))}
+	version, d := data[0], decoder{rest: data[1:]}
+	m.SkipTimes = version > firstVersion && d.number(1) == 1
+	runs := d.number(uint64(len(d.rest) / minTopicBytes))
+	m.Positions = make([]Position, 0, min(len(d.rest)/minPositionBytes/4, maxOffsets))
+	for range runs {
+		at := Position{Topic: d.id()}
+		if version > firstVersion {
+			at.ShareGroup = d.groupID()
+		}
+		for range d.number(uint64(min(len(d.rest)/minPositionBytes, maxOffsets-len(m.Positions)))) {
+			at.Partition = int32(d.number(math.MaxInt32))
 			at.Offset = protocol.Offset(d.number(math.MaxInt64))
-			positions = append(positions, at)
+			m.Positions = append(m.Positions, at)
 		}
 	}
 	if d.failed || len(d.rest) > 0 {
-		return nil, errBadQuery
+		return Locate{}, 0, errBadQuery
 	}
-	return positions, nil
+	return m, version, nil
 }
 
 // encodeBacklogs encodes a response.
-func encodeBacklogs(backlogs []Backlog) []byte {
-	b := append(make([]byte, 0, 1+12*len(backlogs)), queryVersion)
+func encodeBacklogs(version byte, backlogs []Backlog) []byte {
+	b := append(make([]byte, 0, 1+16*len(backlogs)), version)
 	for _, one := range backlogs {
 		b = binary.AppendUvarint(b, uint64(one.End+1))
 		b = binary.AppendUvarint(b, uint64(one.Since+2))
+		if version > firstVersion {
+			b = binary.AppendUvarint(b, uint64(one.Lag+1))
+			b = binary.AppendUvarint(b, uint64(one.ShareStart+1))
+		}
 	}
 	return b
 }
 
-// decodeBacklogs decodes the response to a query with the given number of positions.
-func decodeBacklogs(data []byte, positions int) ([]Backlog, error) {
-	if len(data) < 1+minPositionBytes*positions || data[0] != queryVersion {
+// decodeBacklogs decodes the response to a query. Version 1 has neither the log start offset nor the state of
+// share groups, so it yields the lag only behind a committed offset, deleted records included, and for a
+// partition without unread records.
+func decodeBacklogs(data []byte, asked []Position) ([]Backlog, error) {
+	if len(data) < 1+minPositionBytes*len(asked) || data[0] < firstVersion || data[0] > queryVersion {
 		return nil, errBadResponse
 	}
 	d := decoder{rest: data[1:]}
-	backlogs := make([]Backlog, positions)
+	backlogs := make([]Backlog, len(asked))
 	for i := range backlogs {
-		backlogs[i].End = protocol.Offset(d.number(math.MaxInt64)) - 1
-		backlogs[i].Since = int64(d.number(math.MaxInt64)) - 2
+		one := unknownBacklog
+		one.End = protocol.Offset(d.number(math.MaxInt64)) - 1
+		one.Since = int64(d.number(math.MaxInt64)) - 2
+		switch {
+		case data[0] > firstVersion:
+			one.Lag = int64(d.number(math.MaxInt64)) - 1
+			one.ShareStart = protocol.Offset(d.number(math.MaxInt64)) - 1
+		case one.End == protocol.NoOffset || asked[i].ShareGroup != "":
+		case asked[i].Offset > 0:
+			one.Lag = int64(max(one.End-asked[i].Offset, 0))
+		case one.Since == upToDate:
+			one.Lag = 0
+		}
+		backlogs[i] = one
 	}
 	if d.failed || len(d.rest) > 0 {
 		return nil, errBadResponse
@@ -124,5 +163,16 @@ func (d *decoder) id() (id image.TopicID) {
 		return id
 	}
 	d.rest = d.rest[copy(id[:], d.rest):]
+	return id
+}
+
+func (d *decoder) groupID() string {
+	size := int(d.number(maxGroupIDBytes))
+	if size > len(d.rest) {
+		d.failed = true
+		return ""
+	}
+	id := string(d.rest[:size])
+	d.rest = d.rest[size:]
 	return id
 }

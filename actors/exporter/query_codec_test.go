@@ -13,6 +13,28 @@ var somePositions = []Position{
 	{Topic: image.TopicID{1}, Partition: 300, Offset: 1 << 40},
 	{Topic: image.TopicID{2}, Partition: 7, Offset: 5},
 	{Topic: image.TopicID{1}, Partition: 1, Offset: 5},
+	{Topic: image.TopicID{1}, Partition: 1, ShareGroup: "share"},
+}
+
+func encodePositions(positions []Position) []byte {
+	return encodeQuery(queryVersion, Locate{Positions: positions})
+}
+
+func decodePositions(data []byte) ([]Position, error) {
+	m, _, err := decodeQuery(data)
+	return m.Positions, err
+}
+
+func TestTheFirstFormatKeepsItsBytes(t *testing.T) {
+	asked := Locate{Positions: somePositions[2:3]}
+	query := slices.Concat([]byte{1, 1, 2}, make([]byte, 15), []byte{1, 7, 5})
+	got, version, err := decodeQuery(query)
+	if err != nil || !slices.Equal(got.Positions, asked.Positions) || !slices.Equal(encodeQuery(version, asked), query) {
+		t.Errorf("got %+v, %v", got, err)
+	}
+	if got := encodeBacklogs(version, []Backlog{{End: 9, Since: 48, Lag: 4}}); !slices.Equal(got, []byte{1, 10, 50}) {
+		t.Errorf("got %v", got)
+	}
 }
 
 // TestQuestionsArriveAsTheyWereAsked sends places and standings of every sort through their encoding.
@@ -23,13 +45,13 @@ func TestQuestionsArriveAsTheyWereAsked(t *testing.T) {
 			t.Errorf("got %v, %v, want %v", got, err, somePositions[:n])
 		}
 	}
-	backlogs := []Backlog{{protocol.NoOffset, notKnown}, {0, upToDate}, {1 << 40, 1 << 41}}
-	got, err := decodeBacklogs(encodeBacklogs(backlogs), len(backlogs))
+	backlogs := []Backlog{unknownBacklog, {0, upToDate, 0, protocol.NoOffset}, {1 << 40, 1 << 41, 7, 9}}
+	got, err := decodeBacklogs(encodeBacklogs(queryVersion, backlogs), somePositions[:3])
 	if err != nil || !slices.Equal(got, backlogs) {
 		t.Errorf("got %v, %v, want %v", got, err, backlogs)
 	}
 	for _, positions := range []int{2, 4} {
-		if got, err := decodeBacklogs(encodeBacklogs(backlogs), positions); err == nil {
+		if got, err := decodeBacklogs(encodeBacklogs(queryVersion, backlogs), somePositions[:positions]); err == nil {
 			t.Errorf("got %v for %d places out of an answer about 3", got, positions)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/metadata/discovery"
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/storage/wal"
 )
 
 // NoController is what Controller returns while the leader of the metadata log is unknown.
@@ -22,7 +23,7 @@ type Current struct {
 	caughtUp   atomic.Bool // the image had everything that was committed before this process began
 	waits      atomic.Pointer[string]
 	voters     atomic.Pointer[[]uint64] // voters of the metadata log; nil on a node without peers
-	deleted    sync.Map                 // ids of the topics deleted while the image caught up
+	deleted    sync.Map                 // topic and group ids deleted while the image caught up
 }
 
 // NewCurrent returns a holder of the empty image.
@@ -43,6 +44,22 @@ func (c *Current) Deleted(id image.TopicID) bool {
 	return deleted
 }
 
+// DeletedGroup is Deleted for the Raft group of a partition.
+func (c *Current) DeletedGroup(id wal.GroupID) bool {
+	_, deleted := c.deleted.Load(id)
+	return deleted
+}
+
+func (c *Current) addDeleted(topic *image.Topic) {
+	c.deleted.Store(topic.ID, nil)
+	for _, p := range topic.Partitions {
+		c.deleted.Store(p.Group, nil)
+		for _, former := range p.Former {
+			c.deleted.Store(former, nil)
+		}
+	}
+}
+
 // noteDeleted records the topics that were deleted between two images, while the node is catching up.
 func (c *Current) noteDeleted(before, next *image.Image, events []image.Event) {
 	if c.caughtUp.Load() {
@@ -50,7 +67,7 @@ func (c *Current) noteDeleted(before, next *image.Image, events []image.Event) {
 	}
 	for _, event := range events {
 		if e, is := event.(image.TopicDeleted); is {
-			c.deleted.Store(e.Topic.ID, nil)
+			c.addDeleted(e.Topic)
 		}
 	}
 	if events != nil {
@@ -58,7 +75,7 @@ func (c *Current) noteDeleted(before, next *image.Image, events []image.Event) {
 	}
 	for topic := range before.Topics() { // an image from a snapshot does not show the changes in between
 		if next.TopicByID(topic.ID) == nil {
-			c.deleted.Store(topic.ID, nil)
+			c.addDeleted(topic)
 		}
 	}
 }

@@ -65,11 +65,10 @@ func (a *Actor) onStarted(c *kit.Context) {
 		Spec: raftactor.Spec{
 			Group: replica.Group, Name: replica.Name(), Replica: replica.ID,
 			Voters: replica.Voters, Preferred: replica.Preferred,
-			Former: replica.Former, Term: replica.FirstTerm,
+			Former: replica.Former, Term: replica.FirstTerm, Refuses: options.refuses,
 			Open: func(state []byte, rebuild bool) (applier.Machine, error) {
 				return OpenMachine(replica, options, state, rebuild)
 			},
-			NewDirectWriter: replica.startDirectWriter,
 			// The address is by name, so that events reach the current incarnation after this actor or its
 			// manager restarts.
 			Events: replica.Waiters,

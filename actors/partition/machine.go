@@ -19,6 +19,9 @@ type Machine struct {
 	config  *Config // the configuration of the log
 	run     []batch.Batch
 	lowDisk func() bool // Options.Scarce: reports whether the disk is nearly full
+	// refusing says that the present snapshot transfer is rejected for lack of disk space.
+	refusing  bool
+	leaderEnd protocol.Offset // the end of the log in the last snapshot transfer that was rejected
 
 	shares   shares.Table // the state of share groups, see shares_machine.go
 	incoming incomingShares
@@ -46,14 +49,14 @@ func OpenMachine(replica *Replica, options *Options, state []byte, rebuild bool)
 	if lowDisk == nil {
 		lowDisk = func() bool { return false }
 	}
-	if state != nil && !rebuild {
-		if err := options.checkPresent(replica); err != nil {
-			return nil, err
-		}
-	}
 	logState, table, err := decodeState(state)
 	if err != nil {
 		return nil, fmt.Errorf("open checkpoint of %s: %w", replica.Name(), err)
+	}
+	if state != nil && !rebuild && partitionlog.HasDirectory(logState) {
+		if err := options.checkPresent(replica); err != nil {
+			return nil, err
+		}
 	}
 	log, err := partitionlog.Open(options.FS, replica.Dir, options.logConfig(replica, config), logState, how)
 	if err != nil {
@@ -66,6 +69,7 @@ func OpenMachine(replica *Replica, options *Options, state []byte, rebuild bool)
 	if rebuild {
 		replica.clearLeadership()
 	}
+	replica.publishShares(&table)
 	replica.publishLog(log)
 	return &Machine{replica: replica, log: log, config: config, lowDisk: lowDisk, shares: table}, nil
 }

@@ -94,7 +94,8 @@ func (r *Replica) received(batches []batch.Batch) {
 			records += int64(one.Count())
 		}
 	}
-	r.served.Add(bytes)
+	r.usage.bytesIn.Add(bytes)
+	r.usage.recordsIn.Add(records)
 	if to := r.counters(); to != nil {
 		to.bytesIn.Add(bytes)
 		to.recordsIn.Add(records)
@@ -104,23 +105,35 @@ func (r *Replica) received(batches []batch.Batch) {
 // Sent counts a region of the log that is sent to a consumer whose fetch offset is from. Records are
 // counted by offset without parsing the batches, so those that compaction has removed count too.
 func (r *Replica) Sent(region partitionlog.Region, from protocol.Offset) {
+	bytes, records := r.countSent(region, from)
+	r.usage.bytesOut.Add(bytes)
+	r.usage.recordsOut.Add(records)
+}
+
+// SentToConsole is Sent for a fetch of the console, which counts in the topic's metrics but not as Usage.
+func SentToConsole(r *Replica, region partitionlog.Region, from protocol.Offset) {
+	r.countSent(region, from)
+}
+
+func (r *Replica) countSent(region partitionlog.Region, from protocol.Offset) (bytes, records int64) {
 	to, view := r.counters(), r.View()
 	if to == nil || view == nil || region.Length == 0 {
-		return
+		return 0, 0
 	}
-	r.served.Add(region.Length)
 	to.bytesOut.Add(region.Length)
 	// An error says that the segment has gone meanwhile. Its bytes are sent all the same.
 	if next, err := view.Next(region); err == nil && next > from {
-		to.recordsOut.Add(int64(next - from))
+		records = int64(next - from)
+		to.recordsOut.Add(records)
 	}
+	return region.Length, records
 }
 
 // Appended returns the bytes that this replica has applied from the Raft log since it started.
 func (r *Replica) Appended() int64 { return r.appended.Load() }
 
 // Served returns the bytes that clients have written to this replica and read from it since it started.
-func (r *Replica) Served() int64 { return r.served.Load() }
+func (r *Replica) Served() int64 { return r.usage.bytesIn.Load() + r.usage.bytesOut.Load() }
 
 // The series of a topic.
 var (

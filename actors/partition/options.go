@@ -14,15 +14,19 @@ type Options struct {
 	LogDir  string                    // holds the directories of all partitions
 	Handles *partitionlog.HandleCache // bounds the open files of all logs
 	Cache   *partitionlog.PartCache   // caches remote segments; nil without a bucket
+	Shared  *partitionlog.Shared      // leaves batches in the shared log; nil writes them to segments
 	Raft    kit.Address               // host of the Raft groups
 	Scarce  func() bool               // reports whether the disk is nearly full; may be nil
+	// RefusesBatch reports whether a follower has no disk space for a batch of that size. It may be nil.
+	RefusesBatch func(bytes int) bool
 	// Deleted reports whether a topic that the image lacks is known to have been deleted. The directories
 	// of other unknown topics are renamed instead of removed. If Deleted is nil, all of them are.
 	Deleted func(topicID [16]byte) bool
 	Log     zerolog.Logger
 }
 
-// SetAside renames the directory of an unknown partition, so that its records are kept.
+// SetAside renames the directory of an unknown partition, so that its records are kept. The replica manager
+// adds those that are in the WAL; see NewStrayCopy.
 func (o *Options) SetAside(dir string, topicID [16]byte) error {
 	to, err := partitionlog.SetAside(o.FS, dir, topicID)
 	if err != nil {
@@ -37,9 +41,9 @@ func (o *Options) SetAside(dir string, topicID [16]byte) error {
 // logConfig adds the settings of the replica and the node to the configuration of a topic.
 func (o *Options) logConfig(r *Replica, c *Config) partitionlog.Config {
 	config := c.Log
-	config.TopicID, config.Handles, config.Placer = r.TopicID, o.Handles, r.directWriter.Load()
+	config.TopicID, config.Handles = r.TopicID, o.Handles
 	config.Topic, config.Partition, config.Cache = r.Topic, r.Partition, o.Cache
-	return config
+	return o.Shared.Attach(config, r.Group)
 }
 
 // clearPredecessor clears the directory of a new replica, if a crash interrupted the deletion of an earlier
@@ -48,9 +52,6 @@ func (o *Options) logConfig(r *Replica, c *Config) partitionlog.Config {
 // starts empty. If an initial voter finds a log of its own topic, the WAL has been lost, and opening the
 // log reports that.
 func (o *Options) clearPredecessor(r *Replica) error {
-	if directWriter := r.directWriter.Load(); directWriter != nil && directWriter.Loaded() {
-		return nil // the WAL refers to its files
-	}
 	id, err := partitionlog.TopicIDOf(o.FS, r.Dir)
 	if vfs.IsNoSpace(err) {
 		return err

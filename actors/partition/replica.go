@@ -11,7 +11,6 @@ import (
 	"github.com/chronik-go/chronik/storage/partitionlog"
 	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/storage/wal"
-	"github.com/chronik-go/chronik/storage/walactor"
 )
 
 // Replica is the handle of one partition replica: its identity, its actors' addresses, and a current view
@@ -32,20 +31,22 @@ type Replica struct {
 	Core      kit.Address   // the Raft group, which receives group.Propose
 	Waiters   kit.Address   // the replica's actor, which receives Wait and Unwait
 
-	log          atomic.Pointer[partitionlog.Log]
-	directWriter atomic.Pointer[partitionlog.DirectWriter]
-	leadership   atomic.Pointer[Leadership]
-	members      atomic.Pointer[group.MembersChanged]
-	want         atomic.Pointer[group.Want]
-	config       atomic.Pointer[Config]
-	watched      atomic.Bool
-	offline      atomic.Bool
+	log        atomic.Pointer[partitionlog.Log]
+	leadership atomic.Pointer[Leadership]
+	members    atomic.Pointer[group.MembersChanged]
+	want       atomic.Pointer[group.Want]
+	config     atomic.Pointer[Config]
+	watched    atomic.Bool
+	offline    atomic.Bool
+	refused    atomic.Bool            // a snapshot found the disk full since the last retention check
+	expired    atomic.Pointer[expiry] // see CheckFollowerRetention
 
 	transactions transactions
+	shares       atomic.Pointer[shareProgress] // nil without share groups
 
 	traffic  atomic.Pointer[Traffic] // the node's counters; nil until the replica is in the table
 	counts   atomic.Pointer[counts]  // this replica's counters; nil before its first record
-	served   atomic.Int64
+	usage    usage
 	appended atomic.Int64
 }
 
@@ -134,16 +135,6 @@ func (r *Replica) Reconfigure(config *Config) { r.config.Store(config) }
 
 // publishLog is called by the machine once its log is open.
 func (r *Replica) publishLog(log *partitionlog.Log) { r.log.Store(log) }
-
-var _ walactor.WriteStarter = (*partitionlog.DirectWriter)(nil)
-
-// startDirectWriter creates the direct writer, which writes batches directly to the segments of the log that
-// is opened next.
-func (r *Replica) startDirectWriter(loaded []wal.Entry) walactor.DirectWriter {
-	directWriter := partitionlog.NewDirectWriter(loaded, isShares)
-	r.directWriter.Store(directWriter)
-	return directWriter
-}
 
 // clearLeadership is called by a state machine that was rebuilt from its last checkpoint, and is about to
 // publish a shorter log than readers have seen. Its group has reported the loss of leadership, and will

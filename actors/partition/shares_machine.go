@@ -9,6 +9,7 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/raftactor/applier"
 	"github.com/chronik-go/chronik/storage/partitionlog"
+	"github.com/chronik-go/chronik/storage/sharedlog"
 )
 
 // applyShares applies the commands about share groups among entries.
@@ -23,6 +24,7 @@ func (m *Machine) applyShares(entries []applier.Entry, results []any) error {
 			return fmt.Errorf("entry %d of %s: %w", entries[i].Index, m.replica.Name(), err)
 		}
 		m.shares.Apply(command)
+		m.replica.publishShare(&m.shares, command.Group)
 		results[i] = m.sharesResult(command, entries[i].Term)
 	}
 	return nil
@@ -103,4 +105,11 @@ func decodeState(state []byte) (partitionlog.State, shares.Table, error) {
 	}
 	table, err := shares.DecodeTable(encoded)
 	return log, table, err
+}
+
+// Claims returns the batches in the shared log that the checkpoint of a Raft group refers to. The checkpoint
+// of a group that is not a partition has none.
+func Claims(state []byte) []sharedlog.Claim {
+	log, _ := splitState(state)
+	return partitionlog.Claims(log)
 }

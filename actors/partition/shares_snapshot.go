@@ -128,5 +128,6 @@ func (m *Machine) adoptShares(checkpoint []byte) {
 	m.incoming = incomingShares{}
 	if incoming.table.Number() > m.shares.Number() {
 		m.shares = *incoming.table
+		m.replica.publishShares(&m.shares)
 	}
 }

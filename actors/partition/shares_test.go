@@ -37,7 +37,18 @@ func (b *bench) do(request any) any {
 }
 
 // readShares returns what the machine knows of the share group, nil for nothing.
-func (b *bench) readShares() *shares.State { return b.machine.shares.Read("workers") }
+// It also checks that the replica has published the same progress.
+func (b *bench) readShares() *shares.State {
+	b.t.Helper()
+	state, want := b.machine.shares.Read("workers"), shares.Progress{Start: protocol.NoOffset}
+	if state != nil {
+		want = shares.Progress{Start: state.Start, Complete: state.Complete()}
+	}
+	if got := b.machine.replica.ShareProgress("workers"); got != want {
+		b.t.Errorf("got the published progress %+v, want %+v", got, want)
+	}
+	return state
+}
 
 // capture returns a state for a restart.
 func (b *bench) capture() []byte {

@@ -21,16 +21,15 @@ import (
 
 var _ applier.Snapshotter = (*Machine)(nil)
 
-// errLowDisk rejects a snapshot transfer while the disk is nearly full. The leader keeps retrying. The
-// records received so far are kept, and the next transfer continues after them.
-var errLowDisk = errors.New("disk is nearly full")
-
-// Have implements applier.Snapshotter.
+// Have implements applier.Snapshotter. On a nearly full disk it requests no batches; see low_disk.go.
 func (m *Machine) Have() ([]byte, error) {
-	if m.lowDisk() {
-		return nil, errLowDisk
+	switch m.refusing = m.lowDisk(); {
+	case !m.refusing:
+		return m.log.Have(), nil
+	case m.log.View().Size() == 0:
+		return nil, applier.ErrLowDisk
 	}
-	return m.log.Have(), nil
+	return m.log.HaveAll(), nil
 }
 
 // OpenSnapshot implements applier.Snapshotter.
@@ -44,8 +43,8 @@ func (m *Machine) OpenSnapshot(have []byte) (applier.SnapshotSource, error) {
 
 // Restore implements applier.Snapshotter. Readers see the copied records at once, since they are committed.
 func (m *Machine) Restore(chunk []byte, first bool) error {
-	if m.lowDisk() {
-		return errLowDisk
+	if m.refusing || m.lowDisk() {
+		return m.refuseChunk(chunk, first)
 	}
 	if err := m.reconfigure(); err != nil {
 		return m.snapshotError(err)
@@ -74,6 +73,11 @@ func (m *Machine) Restored() ([]byte, error) {
 	}
 	return m.restoredShares(state), nil
 }
+
+var _ applier.SnapshotSettler = (*Machine)(nil)
+
+// SnapshotSettled implements applier.SnapshotSettler.
+func (m *Machine) SnapshotSettled() { m.log.SnapshotSettled() }
 
 // snapshotError returns err if the snapshot source is at fault, since another transfer may succeed. After
 // any other error the state machine cannot continue, so it panics, as the applier does when Apply fails.

@@ -180,15 +180,15 @@ func TestARestoreWaitsForRoomOnTheDisk(t *testing.T) {
 	leader.lead(3)
 	chunks := leader.snapshotChunks(follower.have())
 	lowDisk = true
-	if err := follower.machine.Restore(chunks[0], true); !errors.Is(err, errLowDisk) {
+	if err := follower.machine.Restore(chunks[0], true); !errors.Is(err, applier.ErrLowDisk) {
 		t.Errorf("got %v for a chunk, want a refusal", err)
 	}
-	if _, err := follower.machine.Have(); !errors.Is(err, errLowDisk) {
-		t.Errorf("got %v, want a refusal before anything is sent", err)
+	if got := len(leader.snapshotChunks(follower.have())); got != 2 {
+		t.Errorf("got %d chunks, want only the header and the producers", got)
 	}
 	follower.wantLog(0, 6)
 	lowDisk = false
-	follower.restore(chunks)
+	follower.restore(leader.snapshotChunks(follower.have()))
 	follower.wantLog(0, 12)
 }
 

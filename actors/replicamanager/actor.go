@@ -14,6 +14,7 @@ import (
 	"github.com/chronik-go/chronik/raftactor/group"
 	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/storage/wal"
+	"github.com/chronik-go/chronik/storage/walactor"
 )
 
 // Options holds the dependencies and settings of the replica manager.
@@ -30,6 +31,10 @@ type Options struct {
 	Partition *partition.Options
 	// Known lists the Raft groups that were in the WAL when the process started.
 	Known []wal.GroupID
+	// Deleted reports whether the topic of such a group is known to have been deleted.
+	Deleted func(wal.GroupID) bool
+	// WAL takes walactor.Load, for the groups of other topics that the image lacks.
+	WAL kit.Address
 	// Configure derives the effective configuration of a topic from the image.
 	Configure func(*image.Image, *image.Topic) *partition.Config
 	// Moved receives a Moved message whenever any partition of the cluster changes leader. It may be zero.
@@ -73,6 +78,7 @@ type Actor struct {
 	followed      map[image.TopicID]*image.Topic // the topics as they were when their groups were tracked
 	cleared       bool                           // the scan for stray directories has run
 	strays        map[wal.GroupID]stray
+	unknown       unknownGroups
 	leaderWaiters leaderWaiters
 
 	tracked      map[wal.GroupID]*trackedPartition
@@ -160,6 +166,10 @@ func (a *Actor) Receive(c *kit.Context) {
 		if !a.onWitnessStopped(c, m) {
 			a.onStrayForgotten(c, m)
 		}
+	case walactor.Loaded:
+		a.onUnknownGroupLoaded(c, m)
+	case copyStray:
+		a.onCopyStray(c)
 	case kit.Stopping:
 		a.onStopping(c)
 	default:

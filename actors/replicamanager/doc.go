@@ -12,17 +12,19 @@
 //	loses     requests that wait for leaders, a leadership transfer or a quorum-loss check: they are
 //	          answered, and their callers retry; the times since which nodes have been unreachable
 //	mailbox   one by one
-//	blocks    on disk at its start, while it looks for unused directories
+//	blocks    on disk at its start, while it looks for unused directories and saves the records of unknown
+//	          partitions, 4 MiB at a time
 //	receives  metadata.ImageChanged, metadata.Submitted, metadata.CheckDiskReplacement, AwaitLeaders,
 //	          TransferLeadership, ForceRemove, partition.Led, partition.Deleted, sweep, Retain, group.Proposed,
 //	          group.Transferred, group.ReplicaDescribed, raftactor.Stopped, raftactor.Started,
 //	          raftactor.Described, raftactor.Offline (of witnesses), rebuild, clean, resubscribe, announce,
 //	          refreshLeaders, balance, checkWitnesses, complete, checkQuorumLoss, stateDeadline, link.Up,
-//	          link.Down, link.Noticed, link.Incoming, link.Returned, retryBarrier, transferQueued
+//	          link.Down, link.Noticed, link.Incoming, link.Returned, retryBarrier, transferQueued,
+//	          walactor.Loaded, copyStray
 //	sends     LeadersReady, Moved, ForceRemoved, metadata.DiskReplacementChecked, partition.SetMembers,
 //	          partition.Delete, group.Propose (retention, expiry, Confirm), group.Transfer,
 //	          group.DescribeReplica, raftactor.Start, raftactor.Stop, raftactor.Describe (witnesses);
-//	          metadata.Submit; link.Notice, link.Call, link.Answer
+//	          metadata.Submit; link.Notice, link.Call, link.Answer; walactor.Load
 //
 // The metadata image assigns replicas to this node. The manager compares the image with its table, starts
 // missing replicas and deletes those that are no longer assigned. A topic that is deleted and recreated

@@ -30,9 +30,10 @@ const (
 
 // trackedPartition identifies the partition that a Raft group replicates.
 type trackedPartition struct {
-	topic image.TopicID
-	index int32
-	ready bool // whether it was last counted as having a ready leader
+	topic  image.TopicID
+	index  int32
+	ready  bool  // whether it was last counted as having a ready leader
+	leader int32 // the node of the last ready leader, or partition.NoLeader
 }
 
 // trackTopic starts tracking the leaders of a topic's partitions that are new or have a new Raft group.
@@ -46,13 +47,17 @@ func (a *Actor) trackTopic(c *kit.Context, topic *image.Topic) {
 		if known && old.Group == p.Group {
 			continue
 		}
+		leader := int32(partition.NoLeader)
 		if known {
+			leader = a.tracked[old.Group].leader
 			if !a.tracked[old.Group].ready {
 				unready--
 			}
 			a.forget(old.Group)
 		}
-		one := &trackedPartition{topic: topic.ID, index: p.Index, ready: a.served(a.options.Leaders.Of(p.Group))}
+		one := &trackedPartition{
+			topic: topic.ID, index: p.Index, ready: a.served(a.options.Leaders.Of(p.Group)), leader: leader,
+		}
 		a.tracked[p.Group] = one
 		if !one.ready {
 			unready++
@@ -177,8 +182,12 @@ func (a *Actor) tellMoved(id wal.GroupID, l *partition.Leadership) {
 	if one == nil || a.options.Moved.IsZero() {
 		return
 	}
+	changed := l.Ready && one.leader != partition.NoLeader && one.leader != l.Node
+	if l.Ready {
+		one.leader = l.Node
+	}
 	if topic := a.followed[one.topic]; topic != nil {
-		a.options.Moved.Tell(Moved{Topic: topic.Name, Partition: one.index, Leadership: l})
+		a.options.Moved.Tell(Moved{Topic: topic.Name, Partition: one.index, Leadership: l, Changed: changed})
 	}
 }
 

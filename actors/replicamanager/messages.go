@@ -116,4 +116,7 @@ type Moved struct {
 	Topic      string
 	Partition  int32
 	Leadership *partition.Leadership
+	// Changed is set if the leader is ready and replaces one on another node. It is not set for the first
+	// leader that this node learns of, after the creation of the partition or after its own start.
+	Changed bool
 }

@@ -8,7 +8,7 @@ import (
 
 // onRetain proposes a new log start offset for every local leader that has more data than its retention
 // allows. It also proposes to expire idle producers (producer.id.expiration.ms). Followers apply both when
-// the proposals commit, so replicas never differ in their data. The check costs a few atomic loads per
+// the proposals commit, unless their disk is full. The check costs a few atomic operations per
 // replica, and sends no message if there is nothing to delete and no producer state.
 func (a *Actor) onRetain(c *kit.Context) {
 	now := c.Now().UnixMilli()
@@ -24,11 +24,12 @@ func (a *Actor) onRetain(c *kit.Context) {
 // retain applies retention to one replica, and expires the producers that have been idle since the time
 // silent. Both times are Unix milliseconds.
 func (a *Actor) retain(c *kit.Context, replica *partition.Replica, now, silent int64) {
-	if replica == nil || !replica.Leadership().Ready {
+	if replica == nil {
 		return
 	}
+	replica.CheckFollowerRetention(now)
 	view := replica.View()
-	if view == nil {
+	if view == nil || !replica.Leadership().Ready {
 		return
 	}
 	if view.Producers() > 0 {

@@ -30,7 +30,7 @@ func (a *Actor) clearStrays(c *kit.Context) {
 	if a.image.ClusterID() == "" {
 		return // without a cluster the image has no topics
 	}
-	a.forgetGroups()
+	a.forgetGroups(c)
 	options := a.options.Partition
 	names, err := options.FS.List(options.LogDir)
 	if err != nil && !vfs.IsNotExist(err) {
@@ -64,27 +64,33 @@ func (a *Actor) clearStrays(c *kit.Context) {
 
 // forgetGroups removes groups from the WAL whose topics were deleted, or whose partitions went to
 // other nodes, while this node was down. Otherwise their entries would keep old files of the log for ever.
-func (a *Actor) forgetGroups() {
+// The groups of unknown topics go once their records are saved; see unknownGroups.
+func (a *Actor) forgetGroups(c *kit.Context) {
 	if !a.registered() {
 		return
 	}
 	here := map[wal.GroupID]bool{image.MetadataGroup: true}
 	for topic := range a.image.Topics() {
 		for _, p := range topic.Partitions {
-			if _, mine := p.ReplicaOn(a.options.NodeID); mine {
-				here[p.Group] = true
-				for _, former := range p.Former {
-					here[former] = true
-				}
+			_, mine := p.ReplicaOn(a.options.NodeID)
+			here[p.Group] = mine
+			for _, former := range p.Former {
+				here[former] = mine
 			}
 		}
 	}
 	a.groupsOfWitnesses(here)
+	var unknown []wal.GroupID
 	for _, group := range a.options.Known {
-		if !here[group] {
+		switch mine, exists := here[group]; {
+		case mine:
+		case exists || a.options.Deleted(group):
 			a.options.Partition.Raft.Tell(raftactor.Stop{Group: group, Remove: true})
+		default:
+			unknown = append(unknown, group)
 		}
 	}
+	a.loadUnknownGroup(c, unknown)
 }
 
 // forgetStray removes the group of a reassigned partition from the WAL before its directory is deleted, so

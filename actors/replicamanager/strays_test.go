@@ -26,6 +26,7 @@ func TestTheLogForgetsWhatWentWhileTheNodeWasDown(t *testing.T) {
 	w.system.Stop(w.manager)
 	kittest.Expect[kit.Terminated](t, w.broker, time.Second)
 	w.options.Known = []wal.GroupID{image.MetadataGroup, stays, goes, moves}
+	w.options.Deleted = func(group wal.GroupID) bool { return group == goes }
 	w.manager = w.broker.Spawn(t, "partitions", Spec(w.options))
 	w.begin(false)
 	if len(w.raft.removed) > 0 {

@@ -43,6 +43,9 @@ type Env struct {
 	Now          func() time.Time
 	Audit        *audit.Recorder // the audit log; nil: auditing is off
 
+	// AdminURL returns the URL at which the HTTP listener is bound, or "" if it is off. It may be nil.
+	AdminURL func() string
+
 	// SetLogLevel changes the log level of the process. It is nil if the broker cannot change the level.
 	SetLogLevel func(zerolog.Level)
 

@@ -15,6 +15,7 @@ const (
 	endNotice    = 2
 	SearchCall   = 3
 	tunnelHeader = 4
+	HistoryCall  = 5
 )
 
 // A call has the newer version only if the person has groups. A node that knows no groups then refuses the
@@ -60,7 +61,7 @@ func ParseCall(b []byte) (Call, error) {
 		return Call{}, errShortCall
 	case b[0] != callVersion && b[0] != versionWithoutGroups:
 		return Call{}, fmt.Errorf("the call of a console has version %d, and this node knows %d", b[0], callVersion)
-	case b[1] < kafkaCall || b[1] > tunnelHeader:
+	case b[1] < kafkaCall || b[1] > HistoryCall:
 		return Call{}, fmt.Errorf("the call of a console has the unknown kind %d", b[1])
 	}
 	c := Call{Kind: b[1], number: binary.BigEndian.Uint64(b[2:])}

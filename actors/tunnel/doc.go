@@ -42,6 +42,7 @@
 //	        2  the relayed connection has ended (a notice)
 //	        3  a step of a console's search: search.Query and search.Found as JSON
 //	        4  the header of a tunnel; the body is the name of the listener
+//	        5  a read of the node's history, in the format of package history
 //
 // Each text is prefixed with its length as a varint.
 //

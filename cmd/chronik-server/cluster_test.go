@@ -117,13 +117,13 @@ func TestStatusOfAHealthyCluster(t *testing.T) {
 func TestStatusFailsWhenSomethingIsWrong(t *testing.T) {
 	file := fakeCluster{status: ailingCluster}.serve(t)
 	o := runWith(nil, nil, []string{"CHRONIK_CONFIG=" + file}, "cluster", "status")
-	if o.status != exitFailed || !strings.Contains(o.stderr.String(), "needs attention: 4 problems") {
+	if o.status != exitFailed || !strings.Contains(o.stderr.String(), "needs attention: 1 problem") {
 		t.Errorf("status %d: %s", o.status, o.stderr.String())
 	}
 	expect(t, asFields(o.stdout.String()), "3 down, controller", "3 down c:5001 - 2.0 KiB",
 		"orders-0 under-replicated 2 2,3 2 - -", "orders-1 no leader none 3 - - -", "orders-2 being moved 2 2,3,4 2,3 4 3",
-		"! node 3 cannot be reached from node 2", "! the link to node 3 at c:5001 is down: connection refused",
-		"! 1 partitions have no leader", "! 2 partitions are under-replicated")
+		"! node 3 cannot be reached from node 2: connection refused",
+		"1 partition has no leader", "2 partitions are under-replicated")
 }
 
 func TestStatusWaitsUntilAllIsWell(t *testing.T) {
@@ -221,7 +221,7 @@ func TestRebalanceEndsWhenNothingIsBeingMoved(t *testing.T) {
 	if o.status != exitOK || changed.Load() != 1 {
 		t.Errorf("status %d after %d changes: %s", o.status, changed.Load(), o.stderr.String())
 	}
-	expect(t, o.stdout.String(), "1 partitions are being moved\nbalanced\n")
+	expect(t, o.stdout.String(), "1 partition is being moved\nbalanced\n")
 }
 
 func TestWhatTheClusterRefusesIsReported(t *testing.T) {

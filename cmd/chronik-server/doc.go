@@ -13,8 +13,8 @@
 // in the broker, which tests and other programs start without this command.
 //
 // Exit status: 0 after a controlled shutdown or a successful command; 1 when the node could not start,
-// stopped after an error or got a second signal, or when a cluster command failed or found a problem; 2 for a
-// wrong command line or configuration.
+// stopped after an error or its removal, or got a second signal, or when a cluster command failed or found a
+// problem; 2 for a wrong command line or configuration.
 //
 // This package is not part of the supported API.
 package main

@@ -15,6 +15,8 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/actors/metadata/discovery"
+	"github.com/chronik-go/chronik/protocol"
 )
 
 // What a cluster or a file says in an error cannot drive the terminal, and lines stay lines.
@@ -73,4 +75,15 @@ func TestServerNeedsAKafkaListener(t *testing.T) {
 	if o.status != exitUsage || !strings.Contains(o.stderr.String(), "there are no [[listeners]]") {
 		t.Errorf("got status %d and %s, want a refusal", o.status, o.stderr.String())
 	}
+}
+
+func TestStorageSortPrintsItsFailureAsJSON(t *testing.T) {
+	expect(t, shell{t: t}.run(exitFailed, "storage sort --json -d "+t.TempDir()), `"error": "`, "contains no data of a node")
+}
+
+func TestARemovedNodeLogsNoError(t *testing.T) {
+	fake := newFakeNode()
+	fake.done <- &protocol.Error{Message: discovery.RemovedReason}
+	start := func(context.Context, config.Config, zerolog.Logger) (node, error) { return fake, nil }
+	expect(t, runWith(start, nil, nil, "start").stderr.String(), "stopped after its removal from the cluster")
 }

@@ -14,6 +14,9 @@ const (
 	idleAllocBytes = 1 << 20
 	// minReclaimBytes is how much must have been allocated for a collection to be worth it.
 	minReclaimBytes = 8 << 20
+	// reclaimDivisor raises that amount to a fraction of the heap that a collection scans. Otherwise the samples
+	// for the console's history would make an idle node with 10,000 partitions collect every minute.
+	reclaimDivisor = 4
 )
 
 // collectWhenIdle returns the garbage of a burst to the system once the burst is over. The runtime would keep
@@ -22,7 +25,7 @@ const (
 func collectWhenIdle(end <-chan struct{}) {
 	ticker := time.NewTicker(idleCheckInterval)
 	defer ticker.Stop()
-	allocated := []metrics.Sample{{Name: "/gc/heap/allocs:bytes"}}
+	heap := []metrics.Sample{{Name: "/gc/heap/allocs:bytes"}, {Name: "/gc/scan/heap:bytes"}}
 	var watch idleDetector
 	for {
 		select {
@@ -30,8 +33,8 @@ func collectWhenIdle(end <-chan struct{}) {
 			return
 		case <-ticker.C:
 		}
-		metrics.Read(allocated)
-		if watch.shouldCollect(allocated[0].Value.Uint64()) {
+		metrics.Read(heap)
+		if watch.shouldCollect(heap[0].Value.Uint64(), heap[1].Value.Uint64()) {
 			debug.FreeOSMemory()
 		}
 	}
@@ -43,11 +46,11 @@ type idleDetector struct {
 	collected uint64 // and at the last collection
 }
 
-// shouldCollect takes the total of allocated bytes, and reports whether to collect now.
-func (w *idleDetector) shouldCollect(allocated uint64) bool {
+// shouldCollect takes the total of allocated bytes and the bytes to scan, and reports whether to collect now.
+func (w *idleDetector) shouldCollect(allocated, scannable uint64) bool {
 	idle := allocated-w.seen < idleAllocBytes
 	w.seen = allocated
-	if !idle || allocated-w.collected < minReclaimBytes {
+	if !idle || allocated-w.collected < max(minReclaimBytes, scannable/reclaimDivisor) {
 		return false
 	}
 	w.collected = allocated

@@ -19,8 +19,17 @@ func TestEachBurstIsCollectedOnceItIsOver(t *testing.T) {
 		{0, true},
 		{0, false},
 	} {
-		if got := watch.shouldCollect(watch.seen + shouldCollect.allocated); got != shouldCollect.want {
+		if got := watch.shouldCollect(watch.seen+shouldCollect.allocated, 10*mib); got != shouldCollect.want {
 			t.Errorf("look %d: got %v, want %v", i, got, shouldCollect.want)
+		}
+	}
+}
+
+func TestALargeHeapIsNotCollectedForLittleGarbage(t *testing.T) {
+	for garbage, want := range map[uint64]bool{20 << 20: false, 60 << 20: true} {
+		watch := idleDetector{seen: garbage}
+		if got := watch.shouldCollect(garbage, 200<<20); got != want {
+			t.Errorf("%d bytes of garbage: got %v, want %v", garbage, got, want)
 		}
 	}
 }

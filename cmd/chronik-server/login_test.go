@@ -62,7 +62,7 @@ func TestCommandsLogInToTheHTTPListener(t *testing.T) {
 		expect(command+" URL OPS", exitOK, "")
 		expect(command+" URL --mechanism oauthbearer", exitFailed, "does not accept OAUTHBEARER", "CHRONIK_PASSWORD=token")
 		expect(command+" --profile full", exitOK, "")
-		expect(command+" --profile kafka", exitUsage, "admin_url")
+		expect(strings.TrimSuffix(command, " --wait 1m")+" --profile kafka", exitFailed, "--ca")
 	}
 	expect("cluster ready NODE", exitOK, "ready")
 	expect("cluster ready --healthy --wait 1m NODE", exitOK, "ready")

@@ -25,10 +25,13 @@ import (
 	"github.com/chronik-go/chronik/cmd/commands/clients"
 	"github.com/chronik-go/chronik/cmd/commands/cluster"
 	"github.com/chronik-go/chronik/cmd/commands/completion"
+	"github.com/chronik-go/chronik/cmd/commands/fromkafka"
 	"github.com/chronik-go/chronik/cmd/commands/groups"
 	"github.com/chronik-go/chronik/cmd/commands/imports"
 	"github.com/chronik-go/chronik/cmd/commands/kubernetes"
 	"github.com/chronik-go/chronik/cmd/commands/measure"
+	"github.com/chronik-go/chronik/cmd/commands/offline"
+	"github.com/chronik-go/chronik/cmd/commands/profiles"
 	"github.com/chronik-go/chronik/cmd/commands/records"
 	"github.com/chronik-go/chronik/cmd/commands/session"
 	"github.com/chronik-go/chronik/cmd/commands/settings"
@@ -48,31 +51,46 @@ type commandLine struct {
 	DataDir  *string `short:"d" name:"data-dir" placeholder:"DIR" help:"Folder for all data (default ./data)."`
 	LogLevel *string `short:"l" name:"log-level" placeholder:"LEVEL" help:"trace, debug, info, warn or error (default info)."`
 
-	Start  startCommand     `cmd:"" help:"Run a node until SIGTERM or SIGINT."`
-	Topic  topics.Command   `cmd:"" help:"List, show, create, change and delete topics."`
-	Group  groups.Command   `cmd:"" help:"List, show, move and delete consumer groups."`
-	Client clients.Command  `cmd:"" help:"List connected clients."`
-	Debug  bundle.Command   `cmd:"" help:"Collect diagnostic information."`
-	User   access.Users     `cmd:"" help:"List, create, change and delete users."`
-	ACL    access.ACLs      `cmd:"" name:"acl" help:"List, add, remove and explain ACLs."`
-	Role   access.Roles     `cmd:"" help:"List, add and remove the members of roles, which ACLs name as Group:NAME."`
-	Quota  access.Quotas    `cmd:"" help:"List, set and delete the quotas of users, clients and addresses."`
-	Config settings.Command `cmd:"" help:"Show the settings of a node, or check a configuration."`
-	Read   records.Read     `cmd:"" help:"Print records of topics."`
-	Write  records.Write    `cmd:"" help:"Write records to a topic, from standard input or a file."`
-	Import imports.Command  `cmd:"" help:"Copy topics with their offsets, configs, permissions and groups from a running Kafka cluster."`
-	Ping   measure.Ping     `cmd:"" help:"Write a record and read it back, and print how long that takes."`
-	Bench  measure.Bench    `cmd:"" help:"Measure produce and consume throughput and latency."`
+	PrintVersion kong.VersionFlag `short:"V" name:"version" help:"Print the version and build of this program."`
+
+	Start  startCommand    `cmd:"" help:"Run a node until SIGTERM or SIGINT."`
+	Topic  topics.Command  `cmd:"" help:"List, show, create, change and delete topics."`
+	Group  groups.Command  `cmd:"" help:"List, show, move and delete consumer groups."`
+	Client clients.Command `cmd:"" help:"List connected clients."`
+	Debug  bundle.Command  `cmd:"" help:"Collect diagnostic information."`
+	User   access.Users    `cmd:"" help:"List, create, change and delete users."`
+	ACL    access.ACLs     `cmd:"" name:"acl" help:"List, add, remove and explain ACLs."`
+	Role   access.Roles    `cmd:"" help:"List, add and remove the members of roles, which ACLs name as Group:NAME."`
+	Quota  access.Quotas   `cmd:"" help:"List, set and delete the quotas of users, clients and addresses."`
+	Config configCommand   `cmd:"" help:"Show the settings of a node, check a configuration, or convert that of Kafka."`
+	Read   records.Read    `cmd:"" help:"Print records of topics."`
+	Write  records.Write   `cmd:"" help:"Write records to a topic, from standard input or a file."`
+	Import imports.Command `cmd:"" help:"Copy topics with their offsets, configs, permissions and groups from a running Kafka cluster."`
+	Ping   measure.Ping    `cmd:"" help:"Write a record and read it back, and print how long that takes."`
+	Bench  measure.Bench   `cmd:"" help:"Measure produce and consume throughput and latency."`
 
 	Cluster    cluster.Command    `cmd:"" help:"Show a cluster or change its nodes."`
 	Backup     backup.Backup      `cmd:"" help:"Write a backup to the bucket now, list or verify the backups, or find orphaned objects."`
 	Restore    backup.Restore     `cmd:"" help:"Rebuild a lost cluster from its bucket, or bring single topics back."`
 	Recover    cluster.Recover    `cmd:"" help:"Make a stopped node the only voter after the metadata quorum is lost for good."`
+	Storage    offline.Command    `cmd:"" help:"Work on the data directory of a stopped node."`
 	Tree       cluster.Tree       `cmd:"" help:"Show the live tree of actors of a node."`
 	Fault      cluster.Fault      `cmd:"" help:"Make actors of a test node fail, or change its clock."`
 	Kubernetes kubernetes.Command `cmd:"" help:"Run a step of the Helm chart, inside a pod."`
+	Profile    profiles.Command   `cmd:"" help:"Save how clusters are reached, and choose the default one."`
 	Completion completion.Command `cmd:"" help:"Print a shell completion script."`
 	Version    versionCommand     `cmd:"" help:"Print the version and build of this program."`
+	Help       helpCommand        `cmd:"" help:"Print the help of a command."`
+}
+
+type configCommand struct {
+	settings.Command
+
+	FromKafka fromkafka.Command `cmd:"" name:"from-kafka" help:"Print the configuration that is equivalent to the server.properties of a Kafka broker, and list what has no counterpart."`
+}
+
+type helpCommand struct {
+	Command []string `arg:"" optional:"" name:"command" help:"The command, such as: topic create."`
 }
 
 type startCommand struct {
@@ -111,26 +129,23 @@ func main() {
 func run(p process) int {
 	var line commandLine
 	exited := -1
-	parser, err := kong.New(&line,
-		kong.Name("chronik-server"),
-		kong.Description("A Kafka-compatible broker. "+
-			"Settings come from a file, CHRONIK_* variables and flags, in rising precedence."),
-		kong.Writers(p.stdout, p.stderr),
-		kong.Exit(func(status int) { exited = status }),
-		kong.UsageOnError(),
-		whereGroup,
-	)
-	if err != nil {
-		panic("BUG: command line: " + err.Error())
-	}
+	parser := newParser(&line, kong.Writers(p.stdout, p.stderr),
+		kong.Exit(func(status int) { exited = status }))
 	parsed, err := parser.Parse(completion.FlagsFirst(parser.Model.Node, p.args))
 	switch {
-	case exited >= 0: // --help was served
+	case exited >= 0: // --help or --version was served
 		return exited
 	case err != nil:
+		command, unknown := completion.FirstUnknown(parser.Model.Node, p.args)
+		if unknown != "" {
+			err = unknownWordError(command, unknown)
+		}
 		printError(p, err)
-		fmt.Fprintln(p.stderr, "Run chronik-server --help for the commands.")
+		fmt.Fprintf(p.stderr, "See chronik-server %s.\n", strings.TrimSpace("help "+pathOf(command)))
 		return exitUsage
+	case parsed.Selected().Name == "help": // FlagsFirst has left the word, because it follows --.
+		p.args = append(line.Help.Command, "--help")
+		return run(p)
 	case parsed.Command() == "version":
 		fmt.Fprintln(p.stdout, admin.ReadBuild())
 		return exitOK
@@ -138,11 +153,8 @@ func run(p process) int {
 	if flags := sessionFlags(parsed); flags != nil {
 		return inSession(p, parsed, flags)
 	}
-	if parsed.Command() == "recover" {
-		return recoverNode(p, &line)
-	}
-	if command, ok := parsed.Selected().Target.Addr().Interface().(adminCommand); ok {
-		return runAdminCommand(p, &line, parsed.Command(), command)
+	if parsed.Command() == "recover" || parsed.Command() == "storage sort" {
+		return changeStoppedNode(p, &line, parsed.Command())
 	}
 	if command, ok := parsed.Selected().Target.Addr().Interface().(podCommand); ok {
 		return runPodCommand(p, &line, command)
@@ -158,7 +170,7 @@ func (line *commandLine) settings(environ []string, asking bool) (config.Config,
 		StoredNode: storedNode, Asking: asking,
 	}
 	for _, path := range []*string{
-		line.Start.Config, line.Cluster.Config, line.Recover.Config, line.Tree.Config, line.Fault.Config,
+		line.Start.Config, line.Recover.Config, line.Storage.Config,
 	} { // of one command, so at most one
 		if path != nil {
 			source.Path = config.FilePath(*path, environ)

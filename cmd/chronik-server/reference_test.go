@@ -11,17 +11,14 @@ import (
 
 	"github.com/alecthomas/kong"
 
+	"github.com/chronik-go/chronik/cmd/commands/completion"
 	"github.com/chronik-go/chronik/cmd/commands/session"
 	"github.com/chronik-go/chronik/tests/docs/page"
 )
 
 func parserOf(t *testing.T) *kong.Kong {
 	t.Helper()
-	parser, err := kong.New(&commandLine{}, kong.Name("chronik-server"), kong.Exit(func(int) {}), whereGroup)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return parser
+	return newParser(&commandLine{}, kong.Exit(func(int) {}))
 }
 
 // The page of commands is what the program knows.
@@ -30,7 +27,6 @@ func TestThePageOfCommandsIsComplete(t *testing.T) {
 	root := parserOf(t).Model.Node
 	fmt.Fprintf(&b, "Flags of every command:\n\n%s", flagsOf(root))
 	fmt.Fprintf(&b, "\nFlags of the commands that ask a cluster, marked with *:\n\n%s", tableOf(whereFlags(t)))
-	b.WriteString("\n`cluster`, `tree` and `fault` use only the [admin API](admin-api.md#commands), and have no `--server` or `--tls`. Of them, only `cluster plan` has `--json`.\n")
 	for _, leaf := range root.Leaves(true) {
 		var inherited []*kong.Flag
 		for group := leaf.Parent; group != nil && group.Parent != nil; group = group.Parent {
@@ -41,6 +37,9 @@ func TestThePageOfCommandsIsComplete(t *testing.T) {
 			mark = " *"
 		}
 		fmt.Fprintf(&b, "\n## `%s`%s\n\n%s\n", usage(leaf), mark, leaf.Help)
+		if len(leaf.Aliases) > 0 {
+			fmt.Fprintf(&b, "Also: `%s`.\n", strings.Join(leaf.Aliases, "`, `"))
+		}
 		if shown := tableOf(own); shown != "" {
 			b.WriteString("\n" + shown)
 		}
@@ -87,8 +86,8 @@ func tableOf(flags []*kong.Flag) string {
 			name += " " + strings.ReplaceAll(flag.FormatPlaceHolder(), "|", "\\|")
 		}
 		name += "`"
-		if flag.Short != 0 {
-			name += fmt.Sprintf(", `-%c`", flag.Short)
+		for _, other := range completion.Spellings(flag)[1:] {
+			name += ", `" + other + "`"
 		}
 		if flag.Required {
 			name += ", needed"
@@ -118,7 +117,8 @@ func TestCommandsInDocumentsAreUnderstood(t *testing.T) {
 		}
 		for _, match := range typed.FindAllStringSubmatch(string(text), -1) {
 			count++
-			if _, err := parserOf(t).Parse(strings.Fields(match[1])); err != nil {
+			parser := parserOf(t)
+			if _, err := parser.Parse(completion.FlagsFirst(parser.Model.Node, strings.Fields(match[1]))); err != nil {
 				t.Errorf("%s: chronik-server %s: %v", name, match[1], err)
 			}
 		}

@@ -7,6 +7,7 @@ import (
 	"github.com/alecthomas/kong"
 
 	"github.com/chronik-go/chronik/actors/admin/client/ops"
+	"github.com/chronik-go/chronik/cmd/commands/cluster"
 	"github.com/chronik-go/chronik/cmd/commands/session"
 )
 
@@ -34,7 +35,12 @@ func inSession(p process, parsed *kong.Context, flags *session.Flags) int {
 	return runInterruptibly(p, func(ctx context.Context) int {
 		err := session.Run(session.World{
 			Context: ctx, Environ: p.environ, Stdin: p.stdin, Stdout: p.stdout, Stderr: p.stderr,
-		}, flags, func(s *session.Session) error { return parsed.Run(s) })
+		}, flags, func(s *session.Session) error {
+			if command, ok := parsed.Selected().Target.Addr().Interface().(cluster.AdminCommand); ok {
+				return cluster.Run(s, command)
+			}
+			return parsed.Run(s)
+		})
 		switch {
 		case err == nil:
 			return exitOK

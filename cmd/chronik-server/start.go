@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/signal"
@@ -14,8 +15,10 @@ import (
 	"github.com/chronik-go/chronik/actors/broker"
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/console/pages"
+	"github.com/chronik-go/chronik/actors/metadata/discovery"
 	"github.com/chronik-go/chronik/cmd/commands/kubernetes"
 	checks "github.com/chronik-go/chronik/cmd/commands/settings"
+	"github.com/chronik-go/chronik/protocol"
 )
 
 // node is a running broker, as much of it as the command needs.
@@ -152,7 +155,11 @@ func debounceSignals(ctx context.Context, signals <-chan os.Signal) <-chan os.Si
 func serve(p process, running node, drain time.Duration, log zerolog.Logger) int {
 	select {
 	case err := <-running.Done():
-		log.Error().Err(err).Msg("chronik stopped after an error")
+		if reason, is := errors.AsType[*protocol.Error](err); is && reason.Message == discovery.RemovedReason {
+			log.Info().Err(err).Msg("chronik stopped after its removal from the cluster")
+		} else {
+			log.Error().Err(err).Msg("chronik stopped after an error")
+		}
 		return exitFailed
 	case sig := <-p.signals:
 		log.Info().Stringer("signal", sig).Dur("within", drain).

@@ -40,7 +40,25 @@ func notices() ([]byte, error) {
 			return nil, err
 		}
 	}
+	if err := addBrowserLicences(&out); err != nil {
+		return nil, err
+	}
 	return out.Bytes(), nil
+}
+
+// addBrowserLicences adds the licences of the JavaScript libraries that the console embeds.
+func addBrowserLicences(out *bytes.Buffer) error {
+	folder := filepath.Join(root, "actors/console/pages/static/third_party")
+	libraries, err := os.ReadDir(folder)
+	if err != nil {
+		return err
+	}
+	for _, library := range libraries {
+		if err := addLicences(out, library.Name(), filepath.Join(folder, library.Name())); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 var rule = strings.Repeat("-", 100)

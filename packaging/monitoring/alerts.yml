@@ -28,6 +28,15 @@ groups:
           description: "Free or add disk space, or shorten the retention of large topics. Records are taken again as soon as there is space."
           runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operating.md#full-disks
 
+      - alert: ChronikRecordsDamaged
+        expr: chronik_damaged_ranges > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has damaged records that it could not fetch again"
+          description: "Consumers stop at these offsets. `chronik-server cluster status` on that node names them. Check its disk."
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/nodes-and-disks.md#damaged-blocks
+
       - alert: ChronikUploadsFail
         expr: chronik_remote_up == 0
         for: 10m
@@ -192,6 +201,7 @@ groups:
           description: "They are not repaired if they fail. End that with `chronik-server cluster maintenance off`."
           runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operating.md#alerts
 
+  # The kafka_consumergroup_* series cover classic, consumer, streams and share groups.
   - name: chronik-groups
     rules:
       - alert: ChronikGroupBehind
@@ -200,7 +210,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Group {{ $labels.consumergroup }} is {{ $value | humanizeDuration }} behind in {{ $labels.topic }}"
-          description: "Its consumers are slower than the producers, or some have stopped. See whether they run, and add members if there are fewer than partitions."
+          description: "Its consumers are slower than the producers, or some have stopped. See whether they run, and add members if there are fewer than partitions or if it is a share group."
           runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operating.md#alerts
 
       - alert: ChronikGroupStuck
@@ -211,7 +221,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Group {{ $labels.consumergroup }} reads nothing of partition {{ $labels.partition }} of {{ $labels.topic }}"
-          description: "It has members, {{ $value }} records wait, and nothing was committed for a while. Often one record fails again and again: see the log of the consumer."
+          description: "It has members, {{ $value }} records wait, and its offset has not advanced for a while. Often one record fails again and again: see the log of the consumer."
           runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operating.md#alerts
 
       - alert: ChronikLagUnknown

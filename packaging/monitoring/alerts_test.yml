@@ -69,6 +69,31 @@ tests:
           - {labels: '{alertname="ChronikGroupStuck",consumergroup="stuck",instance="my"}', value: 1}
           - {labels: '{alertname="ChronikDiskFillsUp",instance="a"}', value: 1}
 
+  - name: a share group has a member, but has never read a partition
+    interval: 1m
+    input_series:
+      - {series: 'kafka_consumergroup_lag{instance="my",consumergroup="workers",topic="t",partition="0"}', values: "200x60"}
+      - {series: 'kafka_consumergroup_lag_seconds{instance="my",consumergroup="workers",topic="t",partition="0"}', values: "0+60x60"}
+      - {series: 'kafka_consumergroup_current_offset{instance="my",consumergroup="workers",topic="t",partition="0"}', values: "-1x60"}
+      - {series: 'kafka_consumergroup_members{instance="my",consumergroup="workers"}', values: "1x60"}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 50m
+        exp_samples:
+          - {labels: '{alertname="ChronikGroupBehind"}', value: 1}
+          - {labels: '{alertname="ChronikGroupStuck"}', value: 1}
+
+  - name: one node keeps its damage, another one has repaired it
+    interval: 1m
+    input_series:
+      - {series: 'chronik_damaged_ranges{instance="a"}', values: "0 2x10"}
+      - {series: 'chronik_damaged_ranges{instance="b"}', values: "0 2 0x9"}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{alertname="ChronikRecordsDamaged",instance="a"}', value: 1}
+
   - name: one node does not reach the bucket, another one has missed it once
     interval: 1m
     input_series:

@@ -44,6 +44,7 @@ type Actor struct {
 	// The state of the machine: everything up to index, which is of this term and under this membership.
 	index, term uint64
 	conf        []byte
+	restored    uint64 // highest index of a restored snapshot that is not settled, or 0
 
 	run run
 }
@@ -93,6 +94,7 @@ func (a *Actor) turn(c *kit.Context, batch kit.Batch) {
 		a.handle(m)
 	}
 	a.apply(c)
+	a.maybeSettle()
 }
 
 func (a *Actor) handle(message any) {

@@ -254,3 +254,23 @@ func TestAnOvertakenApplyDoesNotTakeTheStateBack(t *testing.T) {
 		t.Errorf("got a checkpoint at %d of term %d with %s", m.Index, m.Term, m.ConfState)
 	}
 }
+
+func (j *journal) SnapshotSettled() { j.calls = append(j.calls, "settled") }
+
+func TestSnapshotSettlesWhenItsIndexIsReached(t *testing.T) {
+	for name, reach := range map[string]any{
+		"installed": Position{Index: 8, Term: 2}, "overtaken by entries": Apply{Index: 8, Term: 2},
+	} {
+		t.Run(name, func(t *testing.T) {
+			b := newBench(t)
+			b.applier.Tell(Finish{Index: 8, ReplyTo: b.caller.Address})
+			b.applier.Tell(janitor.Checkpointed{Index: 3, Machine: []byte("restored")})
+			b.applier.Tell(Apply{Index: 7, Term: 2})
+			b.Run()
+			b.wantCalls("open old true", "checkpointed restored")
+			b.applier.Tell(reach)
+			b.Run()
+			b.wantCalls("open old true", "checkpointed restored", "settled")
+		})
+	}
+}

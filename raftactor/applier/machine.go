@@ -63,6 +63,13 @@ type Snapshotter interface {
 	Restored() (machine []byte, err error)
 }
 
+// SnapshotSettler is a Machine that keeps files for the data that Restored has returned, since that data may
+// become a checkpoint later than data that was captured after it.
+type SnapshotSettler interface {
+	// SnapshotSettled says that this can no longer happen.
+	SnapshotSettled()
+}
+
 // Stream controls a snapshot transfer that delivers its chunks to a callback. It delivers at most one chunk
 // for each call of More. Close cancels the transfer.
 type Stream interface {

@@ -69,6 +69,7 @@ func (Taken) IsReply() {}
 // Finish follows the last chunk of a snapshot. The response, Finished, comes when the restored state is
 // durable.
 type Finish struct {
+	Index   uint64 // of the snapshot
 	ReplyTo kit.Address
 	Token   uint64
 }
@@ -110,6 +111,7 @@ func (a *Actor) take(m Take) {
 }
 
 func (a *Actor) finish(m Finish) {
+	a.restored = max(a.restored, m.Index)
 	machine, err := a.machine.Restored()
 	m.ReplyTo.Tell(Finished{Token: m.Token, Machine: machine, Err: err})
 }
@@ -118,5 +120,17 @@ func (a *Actor) finish(m Finish) {
 func (a *Actor) position(m Position) {
 	if m.Index > a.index {
 		a.index, a.term, a.conf = m.Index, m.Term, m.ConfState
+	}
+}
+
+// maybeSettle tells the machine when the applied index has reached its restored snapshots. Each of them is
+// then installed, or Raft will ignore it.
+func (a *Actor) maybeSettle() {
+	if a.restored == 0 || a.index < a.restored {
+		return
+	}
+	a.restored = 0
+	if settler, ok := a.machine.(SnapshotSettler); ok {
+		settler.SnapshotSettled()
 	}
 }

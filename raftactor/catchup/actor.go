@@ -2,6 +2,7 @@ package catchup
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -62,6 +63,7 @@ type Actor struct {
 	chunks   int // chunks sent to the applier
 	taken    int // chunks that the applier has restored
 	ended    bool
+	refused  bool // the machine takes no more chunks
 	reported bool // the parent has been told
 }
 
@@ -78,6 +80,8 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.onArrived(c, m)
 	case ended:
 		a.onEnded(c, m)
+	case Done:
+		a.reportDone(c, m)
 	case applier.Taken:
 		a.onTaken(c, m)
 	case applier.Finished:
@@ -89,9 +93,7 @@ func (a *Actor) Receive(c *kit.Context) {
 
 func (a *Actor) onHeld(c *kit.Context, m applier.Held) {
 	if m.Err != nil {
-		// Delay the failure: the leader would resend MsgSnap at once, with the same result.
-		a.config.Admission.Tell(Leave{c.Self()})
-		c.After(refusedFor, ended{m.Err})
+		a.onRefused(c, m.Err)
 		return
 	}
 	if a.config.Pull == nil {
@@ -106,7 +108,20 @@ func (a *Actor) onHeld(c *kit.Context, m applier.Held) {
 	}
 }
 
+// onRefused ends the stream, and delays the failure: the leader would resend MsgSnap at once, with the same
+// result.
+func (a *Actor) onRefused(c *kit.Context, err error) {
+	if !a.refused {
+		a.close(c)
+		a.stream, a.refused = nil, true
+		c.After(refusedFor, Done{Err: err})
+	}
+}
+
 func (a *Actor) onArrived(c *kit.Context, m arrived) {
+	if a.refused {
+		return
+	}
 	if a.chunks == 0 && a.header.index == 0 {
 		if err := a.header.decode(m.chunk); err != nil {
 			a.reportDone(c, Done{Err: err})
@@ -123,6 +138,10 @@ func (a *Actor) onArrived(c *kit.Context, m arrived) {
 }
 
 func (a *Actor) onTaken(c *kit.Context, m applier.Taken) {
+	if a.refused || errors.Is(m.Err, applier.ErrLowDisk) {
+		a.onRefused(c, m.Err)
+		return
+	}
 	if m.Err != nil {
 		a.reportDone(c, Done{Err: fmt.Errorf("chunk %d: %w", m.Token, m.Err)})
 		return
@@ -133,6 +152,9 @@ func (a *Actor) onTaken(c *kit.Context, m applier.Taken) {
 }
 
 func (a *Actor) onEnded(c *kit.Context, m ended) {
+	if a.refused {
+		return
+	}
 	if m.err != nil {
 		a.reportDone(c, Done{Err: m.err})
 		return
@@ -147,7 +169,7 @@ func (a *Actor) maybeFinish(c *kit.Context) {
 	case a.chunks == 0:
 		a.reportDone(c, Done{Err: errEmpty})
 	default:
-		a.config.Applier.Tell(applier.Finish{ReplyTo: c.Self()})
+		a.config.Applier.Tell(applier.Finish{Index: a.header.index, ReplyTo: c.Self()})
 	}
 }
 

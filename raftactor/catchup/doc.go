@@ -14,7 +14,8 @@
 //	Loses     nothing: what the machine has taken stays with it
 //	Mailbox   one by one
 //	Blocks    never; its reader does, on the network
-//	Receives  Admitted (host), applier.Held, applier.Taken, applier.Finished (applier), arrived, ended (reader)
+//	Receives  Admitted (host), applier.Held, applier.Taken, applier.Finished (applier), arrived, ended
+//	          (reader), Done (timer)
 //	Sends     Enter, Leave (host), applier.Have, applier.Take, applier.Finish (applier), janitor.Copied
 //	          (janitor), Done (parent)
 //

@@ -27,17 +27,14 @@ type Config struct {
 	Term        uint64
 	Incarnation uint32 // of the host, different for each actor that it starts; not 0
 	Open        applier.Open
-	Rebuild     bool // this process has had the machine open before
-	Prompt      bool // see CoreConfig
-	// NewDirectWriter returns the writer that stores large entries directly in the state machine's files,
-	// bypassing the WAL. loaded are the entries that the WAL holds. It is called at the start of each
-	// incarnation, before Open. If NewDirectWriter is nil, all entries go to the WAL.
-	NewDirectWriter func(loaded []wal.Entry) walactor.DirectWriter
-	Events          kit.Address // gets LeaderChanged
-	WAL             kit.Address
-	Janitor         kit.Address
-	Links           kit.Address // gets Send; zero: there are no peers
-	Status          *Status
+	Rebuild     bool        // this process has had the machine open before
+	Prompt      bool        // see CoreConfig
+	Refuses     Refuses     // see CoreConfig
+	Events      kit.Address // gets LeaderChanged
+	WAL         kit.Address
+	Janitor     kit.Address
+	Links       kit.Address // gets Send; zero: there are no peers
+	Status      *Status
 
 	NodeOf    func(replica uint64) int32
 	Alive     func(node int32) bool
@@ -55,18 +52,16 @@ type Config struct {
 
 // Actor drives a Core.
 type Actor struct {
-	config       Config
-	core         *Core       // nil until the state is loaded, and after the end
-	applier      kit.Address // started together with core
-	proposals    []Propose   // of this turn, not yet given to core
-	announced    LeaderChanged
-	bootstrap    *wal.Update // the group's first WAL update, until it is durable
-	early        []Step      // messages that arrived before the state was loaded
-	discarding   bool        // the state in the log is being removed, see ofAnotherKind
-	generation   uint64      // the group's generation in the WAL
-	catchup      kit.Address // the running snapshot transfer; zero if there is none
-	directWriter walactor.DirectWriter
-	inlining     inlining
+	config     Config
+	core       *Core       // nil until the state is loaded, and after the end
+	applier    kit.Address // started together with core
+	proposals  []Propose   // of this turn, not yet given to core
+	announced  LeaderChanged
+	bootstrap  *wal.Update // the group's first WAL update, until it is durable
+	early      []Step      // messages that arrived before the state was loaded
+	discarding bool        // the state in the log is being removed, see ofAnotherKind
+	generation uint64      // the group's generation in the WAL
+	catchup    kit.Address // the running snapshot transfer; zero if there is none
 }
 
 // Spec returns the actor of a group, to be spawned by the host. A failure of the applier escalates to this
@@ -88,7 +83,6 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.turn(c, m)
 	case kit.Terminated:
 		a.catchup = kit.Address{} // the applier ends with this actor only
-		a.inlining = inlining{}
 	case kit.Stopping:
 		a.stop()
 	}
@@ -129,8 +123,6 @@ func (a *Actor) handle(c *kit.Context, message any) {
 		a.describe(c, m)
 	case DescribeReplica:
 		a.describeReplica(m)
-	case walactor.EntriesInlined:
-		a.inlined(c, m)
 	case catchup.Done:
 		a.caughtUp(c, m)
 	case Transfer:
@@ -297,15 +289,12 @@ func (a *Actor) start(c *kit.Context, state wal.State) {
 		Group: a.config.Group, Replica: a.config.Replica, Incarnation: a.config.Incarnation, Log: log,
 		NodeOf: a.config.NodeOf, Alive: a.config.Alive, Leaving: a.config.Leaving,
 		InMaintenance: a.config.InMaintenance, Successors: a.config.Successors,
-		Want: a.config.Wanted.Load(), Prompt: a.config.Prompt, Tails: a.config.Tails,
+		Want: a.config.Wanted.Load(), Prompt: a.config.Prompt, Tails: a.config.Tails, Refuses: a.config.Refuses,
 	}, state)
 	if err != nil {
 		panic(err)
 	}
 	a.core = core
-	if a.config.NewDirectWriter != nil {
-		a.directWriter = a.config.NewDirectWriter(state.Entries)
-	}
 	a.config.Status.checkpoint.Store(state.Checkpoint.Index)
 	a.applier = c.Spawn("applier", applier.Spec(applier.Config{
 		Group: a.config.Group, Incarnation: a.config.Incarnation, Open: a.config.Open,
@@ -372,10 +361,7 @@ func (a *Actor) perform(c *kit.Context) {
 // it is sent, so after a panic effects holds exactly those that are still unanswered.
 func (a *Actor) carryOut(c *kit.Context, effects *Effects) {
 	for _, one := range effects.Appends {
-		a.config.WAL.Tell(walactor.Append{
-			Update: one.Update, ReplyTo: c.Self(), Token: one.Token,
-			DirectWriter: a.directWriter, Inline: a.inlining.forbidsDirectWrites(),
-		})
+		a.config.WAL.Tell(walactor.Append{Update: one.Update, ReplyTo: c.Self(), Token: one.Token})
 	}
 	if len(effects.Send) > 0 {
 		a.config.Links.Tell(Send{Group: a.config.Group, Messages: slices.Clone(effects.Send), From: c.Self()})

@@ -37,6 +37,8 @@ type CoreConfig struct {
 	// Tails bounds the entries that all groups of the node keep in memory for lagging peers. If it is nil,
 	// only the limits per group apply.
 	Tails *TailBudget
+	// Refuses keeps a follower from filling its disk; see lowDisk. It may be nil.
+	Refuses Refuses
 }
 
 // Core is one replica of a Raft group as a pure state machine: calls go in, Effects come out. It does no I/O,
@@ -96,6 +98,7 @@ type Core struct {
 	transfer         transfer
 	snapshotTransfer snapshotTransfer
 	caughtUp         caughtUp
+	lowDisk          lowDisk
 	offlineReplicas  offlineReplicas
 	witnesses        *witnessReplication // nil unless this replica leads a group with witnesses
 	silence          int                 // ticks since a witness has heard from its leader
@@ -162,7 +165,7 @@ func NewCore(config CoreConfig, state wal.State) (*Core, error) {
 		nodeOf: config.NodeOf, alive: config.Alive,
 		leaving: config.Leaving, inMaintenance: config.InMaintenance, successors: config.Successors,
 		handed: state.Checkpoint.Index, applied: state.Checkpoint.Index, hard: hard, written: state.Hard,
-		commitNotifier: commitNotifier{prompt: config.Prompt}, dirty: true,
+		commitNotifier: commitNotifier{prompt: config.Prompt}, dirty: true, ages: ages{local: t.Last()},
 	}
 	c.complete(config)
 	c.node, err = raft.NewRawNode(&raft.Config{
@@ -192,6 +195,7 @@ func (c *Core) complete(config CoreConfig) {
 	if config.Want != nil {
 		c.want.Want, c.want.open = *config.Want, true
 	}
+	c.lowDisk.refuses = config.Refuses
 	c.tail.SetBudget(config.Tails)
 	c.tail.SnapshotFunc = c.snapshot
 	_, c.election.lastTerm = c.tail.End()
@@ -224,6 +228,7 @@ func (c *Core) Tick() {
 	c.tickTransfer()
 	c.tickMembers()
 	c.tickSnapshotTransfer()
+	c.tickLowDisk()
 }
 
 // Step processes a message from a peer. Messages that no healthy peer sends to this replica are dropped,
@@ -235,6 +240,11 @@ func (c *Core) Step(m *raftpb.Message) {
 	}
 	if !isHeartbeat(m.GetType()) && (c.leading || m.GetType() != raftpb.MsgAppResp) { // see wakeLeader
 		c.idleTicks = 0
+	}
+	if m.GetType() == raftpb.MsgApp {
+		if m = c.limitAppend(m); m == nil {
+			return
+		}
 	}
 	c.dirty = true
 	if c.isWitness() {

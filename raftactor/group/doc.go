@@ -19,10 +19,10 @@
 //	Blocks    never
 //	Receives  Propose, Want, Transfer, DescribeMembers, DescribeReplica, TellMembers (anybody), Step,
 //	          Unreachable (links), Tick, Campaign, NodeChanged, ReplicaLost, Resign (host), walactor.Loaded,
-//	          walactor.Appended, walactor.EntriesInlined (wal), applier.Applied (applier), catchup.Done
+//	          walactor.Appended (wal), applier.Applied (applier), catchup.Done
 //	          (catchup), janitor.Capture, janitor.Checkpointed (janitor), applier.OpenSnapshot (host; these
 //	          three are passed on to the applier)
-//	Sends     walactor.Load, walactor.Append, walactor.InlineEntries (wal), applier.Apply, applier.Position
+//	Sends     walactor.Load, walactor.Append (wal), applier.Apply, applier.Position
 //	          (applier), Send (links), Awake (host), LeaderChanged, MembersChanged, CaughtUp (Events),
 //	          Proposed, Transferred, MembersDescribed, ReplicaDescribed (callers), janitor.Register,
 //	          janitor.Unregister (janitor)
@@ -56,6 +56,7 @@
 //	membership_election.go          elections among replicas that disagree on the membership
 //	snapshot_transfer.go            snapshot transfer to a follower that is too far behind
 //	snapshot_fetch.go               the actor's part of a snapshot transfer
+//	low_disk.go                     followers that have no disk space for entries
 //	recovery_plan.go                quorum loss: lossless or unclean recovery, and from which replicas
 //	recovery_replica_state.go       what each replica reports for that decision
 //	recovery_adopt_log.go           how the new group adopts the log of the old one

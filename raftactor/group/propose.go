@@ -189,6 +189,7 @@ func (c *Core) stepProposal(n int) {
 	}
 	c.handleReady(rd)
 	c.sums = emptied(c.sums)
+	c.ages.local = max(c.ages.local, c.last)
 }
 
 // registerWaiters gives the waiters of prepared their indexes. before is the index of the last entry in

@@ -99,17 +99,29 @@ func (c *Core) ReplicaState() (ReplicaState, error) {
 // after returns the membership that an entry leads to. It is worked out as raft does it when it applies the
 // entry.
 func (m *Membership) after(e *raftpb.Entry) (Membership, error) {
-	change, err := decodeChange(e)
+	conf, err := confAfter(&raftpb.ConfState{
+		Voters: m.Voters, VotersOutgoing: m.Outgoing,
+		Learners: m.only(m.Learners, false), LearnersNext: m.only(m.Learners, true),
+	}, e)
 	if err != nil {
 		return Membership{}, err
 	}
-	changer := confchange.Changer{Tracker: tracker.MakeProgressTracker(1, 0), LastIndex: e.GetIndex()}
-	changer.Tracker.Config, changer.Tracker.Progress, err = confchange.Restore(changer, &raftpb.ConfState{
-		Voters: m.Voters, VotersOutgoing: m.Outgoing,
-		Learners: m.only(m.Learners, false), LearnersNext: m.only(m.Learners, true),
-	})
+	next := membersOf(conf)
+	return Membership{
+		Index: e.GetIndex(), Voters: next.voters, Outgoing: next.outgoing, Learners: next.learners,
+	}, nil
+}
+
+// confAfter applies the membership change in an entry to conf, as raft does.
+func confAfter(conf *raftpb.ConfState, e *raftpb.Entry) (*raftpb.ConfState, error) {
+	change, err := decodeChange(e)
 	if err != nil {
-		return Membership{}, fmt.Errorf("restore: %w", err)
+		return nil, err
+	}
+	changer := confchange.Changer{Tracker: tracker.MakeProgressTracker(1, 0), LastIndex: e.GetIndex()}
+	changer.Tracker.Config, changer.Tracker.Progress, err = confchange.Restore(changer, conf)
+	if err != nil {
+		return nil, fmt.Errorf("restore: %w", err)
 	}
 	var config tracker.Config
 	if change.LeaveJoint() {
@@ -120,13 +132,10 @@ func (m *Membership) after(e *raftpb.Entry) (Membership, error) {
 		config, _, err = changer.Simple(change.Changes...)
 	}
 	if err != nil {
-		return Membership{}, fmt.Errorf("change: %w", err)
+		return nil, fmt.Errorf("change: %w", err)
 	}
 	changer.Tracker.Config = config
-	next := membersOf(changer.Tracker.ConfState())
-	return Membership{
-		Index: e.GetIndex(), Voters: next.voters, Outgoing: next.outgoing, Learners: next.learners,
-	}, nil
+	return changer.Tracker.ConfState(), nil
 }
 
 // only filters replicas by whether they are outgoing voters. A demoted voter becomes a learner only when

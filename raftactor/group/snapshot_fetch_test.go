@@ -20,19 +20,12 @@ import (
 
 const second = time.Second // how long probes wait at most
 
-// idle is a machine and a direct writer that do nothing.
+// idle is a machine that does nothing.
 type idle struct{ applier.Machine }
 
 func (idle) Apply(entries []applier.Entry) ([]any, error) { return make([]any, len(entries)), nil }
 func (idle) Have() ([]byte, error)                        { return []byte("nothing"), nil }
 func (idle) Close()                                       {}
-
-type idleDirectWriter struct{ loaded []wal.Entry }
-
-func (*idleDirectWriter) Follow(*wal.Update, uint64, int) bool { return false }
-func (*idleDirectWriter) Write() error                         { return nil }
-func (*idleDirectWriter) Abandon()                             {}
-func (*idleDirectWriter) Forget()                              {}
 
 // stream is another replica's state, which the test ends.
 type stream struct{ ended func(error) }
@@ -43,13 +36,12 @@ func (stream) Close() {}
 // fetching is a follower whose leader, replica 1, has dropped what it misses.
 type fetching struct {
 	*kittest.Seeded
-	t            *testing.T
-	host         *kittest.Probe
-	log          *kittest.Probe // the write-ahead log
-	links        *kittest.Probe
-	group        kit.Address
-	directWriter *idleDirectWriter
-	streams      []stream
+	t       *testing.T
+	host    *kittest.Probe
+	log     *kittest.Probe // the write-ahead log
+	links   *kittest.Probe
+	group   kit.Address
+	streams []stream
 }
 
 func newFetching(t *testing.T, changes ...func(*Config)) *fetching {
@@ -72,10 +64,6 @@ func newFetching(t *testing.T, changes ...func(*Config)) *fetching {
 			f.streams = append(f.streams, stream{ended})
 			return f.streams[len(f.streams)-1]
 		},
-		NewDirectWriter: func(loaded []wal.Entry) walactor.DirectWriter {
-			f.directWriter = &idleDirectWriter{loaded}
-			return f.directWriter
-		},
 	}
 	for _, change := range changes {
 		change(&config)
@@ -92,9 +80,6 @@ func newFetching(t *testing.T, changes ...func(*Config)) *fetching {
 		Entries:    []wal.Entry{{Term: 1, Index: 6, Data: []byte("not committed")}},
 	}})
 	f.Run()
-	if len(f.directWriter.loaded) != 1 {
-		t.Fatalf("got %d entries for the direct writer, want what was loaded", len(f.directWriter.loaded))
-	}
 	return f
 }
 
@@ -110,50 +95,18 @@ func (f *fetching) offer() {
 	f.Run()
 }
 
-// entry sends an entry after the last one, and returns what goes to the log.
-func (f *fetching) entry(index uint64) walactor.Append {
-	f.t.Helper()
-	f.group.Tell(Step{Messages: []*raftpb.Message{{
-		Type: raftpb.MsgApp.Enum(), From: new(uint64(1)), To: new(uint64(2)), Term: new(uint64(1)),
-		Index: new(index - 1), LogTerm: new(uint64(1)), Commit: new(uint64(5)),
-		Entries: []*raftpb.Entry{{Term: new(uint64(1)), Index: &index, Data: []byte("more")}},
-	}}})
-	m := kittest.Expect[walactor.Append](f.t, f.log, second)
-	if m.DirectWriter != f.directWriter {
-		f.t.Fatal("got an append without the direct writer of the group")
-	}
-	m.ReplyTo.Tell(walactor.Appended{Group: 7, Token: m.Token})
-	f.Run()
-	return m
-}
-
-// TestAFetchBeginsWhenTheLogRefersToNothing: what is not applied is taken into the log first, and until the
-// fetch is over all goes to the log.
-func TestAFetchBeginsWhenTheLogRefersToNothing(t *testing.T) {
+func TestFailedSnapshotTransferIsRepeatedAtTheNextOffer(t *testing.T) {
 	f := newFetching(t)
-	if f.entry(7).Inline {
-		t.Error("got an append that may not be placed before there is a fetch")
-	}
 	f.offer()
-	embed := kittest.Expect[walactor.InlineEntries](t, f.log, second)
-	if embed.From != 6 || embed.Group != 7 || embed.DirectWriter != f.directWriter {
-		t.Errorf("got %+v, want all after what is applied, which is 5", embed)
-	}
-	if !f.entry(8).Inline || len(f.streams) != 0 {
-		t.Error("got an append that may be placed, or a fetch, while the log has not answered")
-	}
-	embed.ReplyTo.Tell(walactor.EntriesInlined{Group: 7, Token: embed.Token})
-	f.Run()
+	f.offer()
 	if len(f.streams) != 1 {
-		t.Fatalf("got %d fetches, want one", len(f.streams))
-	}
-	if !f.entry(9).Inline {
-		t.Error("got an append that may be placed during the fetch")
+		t.Fatalf("got %d transfers, want one at a time", len(f.streams))
 	}
 	f.streams[0].ended(errors.New("the leader is gone"))
 	f.Run()
-	if f.entry(10).Inline {
-		t.Error("got an append that may not be placed after the fetch")
+	f.offer()
+	if len(f.streams) != 2 {
+		t.Errorf("got %d transfers, want a second one", len(f.streams))
 	}
 }
 
@@ -169,32 +122,6 @@ func TestALeaderHearsThatAFetchCannotBegin(t *testing.T) {
 		}
 	}
 	t.Fatal("the leader has not been told")
-}
-
-// TestAFetchThatCannotBeginIsTriedAgain: the leader offers its state again.
-func TestAFetchThatCannotBeginIsTriedAgain(t *testing.T) {
-	f := newFetching(t)
-	f.offer()
-	embed := kittest.Expect[walactor.InlineEntries](t, f.log, second)
-	embed.ReplyTo.Tell(walactor.EntriesInlined{Group: 7, Token: embed.Token, Err: wal.ErrNoSpace})
-	f.Run()
-	if len(f.streams) != 0 || f.entry(7).Inline {
-		t.Error("got a fetch, or an append that may not be placed, after the log could not take it in")
-	}
-	f.offer()
-	kittest.Expect[walactor.InlineEntries](t, f.log, second)
-}
-
-// TestDamageThatAFetchMeetsEndsTheGroup: what was durable and is not there any more does not heal.
-func TestDamageThatAFetchMeetsEndsTheGroup(t *testing.T) {
-	f := newFetching(t)
-	f.offer()
-	embed := kittest.Expect[walactor.InlineEntries](t, f.log, second)
-	embed.ReplyTo.Tell(walactor.EntriesInlined{Group: 7, Token: embed.Token, Err: &wal.CorruptError{File: "it"}})
-	f.Run()
-	if !slices.ContainsFunc(f.host.All(), func(m any) bool { _, failed := m.(kit.ChildFailed); return failed }) {
-		t.Error("the group goes on")
-	}
 }
 
 // TestAMachineDoesNotHearOfACheckpointOfHalfAFirstState: an initial voter of another group, which begins with nothing,

@@ -19,10 +19,10 @@ import "github.com/chronik-go/chronik/raftactor/group/internal/logtail"
 // On a follower entries age by the heartbeats of the leader, not by ticks. If the leader falls silent, its
 // last entries are still there for the other follower, without which no new leader can commit.
 //
-// The data of an entry is a slice of the request or message that brought it, and pins that whole buffer: a
-// hundred bytes for a quiet partition may pin megabytes that went to busy ones. So an entry is copied when it
-// becomes old, and then uses only the memory that is counted for it. Under load most entries are trimmed
-// before that.
+// The data of a proposed entry is a slice of the request that brought it, and pins that whole buffer: a
+// hundred bytes for a quiet partition may pin megabytes that went to busy ones. So such an entry is copied
+// when it becomes old, and then uses only the memory that is counted for it. Entries that were loaded from
+// the WAL are copied too. An entry from a peer has memory of its own from the start; see package wire.
 
 // ages distinguishes young entries from old ones. The commit index is sampled at each heartbeat, and an entry
 // is old at the second sample after its commit. Two heartbeats fit in quiesceTicks, so a group has no young
@@ -32,6 +32,7 @@ type ages struct {
 	ticks int    // on a leader: ticks since the last sample
 	seen  uint64 // commit index at the last sample
 	old   uint64 // commit index at the sample before that
+	local uint64 // highest index that was proposed here or loaded; later entries came from peers
 }
 
 // tickTail lets the entries of a leader age.
@@ -45,9 +46,9 @@ func (c *Core) tickTail() {
 // trim also frees entries that a peer has acknowledged since the last apply.
 func (c *Core) age(committed uint64) {
 	before := c.ages
-	c.ages = ages{seen: max(before.seen, min(committed, c.tail.Last())), old: before.seen}
+	c.ages = ages{seen: max(before.seen, min(committed, c.tail.Last())), old: before.seen, local: before.local}
 	c.trim()
-	c.tail.Detach(before.old, c.ages.old)
+	c.tail.Detach(before.old, min(c.ages.old, c.ages.local))
 }
 
 // trim drops the applied entries that are not to be kept.

@@ -173,6 +173,23 @@ func TestNewLeaderHasTheLastEntriesOfASilentOne(t *testing.T) {
 	}
 }
 
+func TestFollowerCopiesOnlyLoadedEntries(t *testing.T) {
+	for _, restarted := range []bool{false, true} {
+		c := threeOn(t)
+		c.write(1, 100)
+		if restarted {
+			c.crash(c.replica(2))
+		}
+		kept := &c.replica(2).core.tail
+		last := len(kept.All()) - 1
+		before := &kept.All()[last].Data[0]
+		c.rest()
+		if copied := &kept.All()[last].Data[0] != before; copied != restarted {
+			t.Errorf("restarted: %t, but the old entry was copied: %t", restarted, copied)
+		}
+	}
+}
+
 func TestOldEntryDoesNotHoldItsRequest(t *testing.T) {
 	c := threeOn(t)
 	c.write(1, 100)

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"slices"
 	"time"
 
@@ -24,17 +25,17 @@ type Config struct {
 	Space   *Space
 
 	CheckpointBytes int64         // WAL size, or bytes of a snapshot transfer, that start a round; 256 MiB
-	Window          int           // groups under way at the same time; 8
+	Window          int           // groups that are asked or wait for their flush; 256
 	Deadline        time.Duration // for the answer to Capture; 10 s
 	Retry           time.Duration // until the next round when groups were missed; 15 s
-	Rest            time.Duration // longest time between two rounds; 15 min
+	Rest            time.Duration // time between two rounds over all groups; 15 min
 	Look            time.Duration // interval of the free space check; 2 s
 	Limits          Limits
 }
 
 func (c Config) withDefaults() Config {
 	c.CheckpointBytes = orDefault(c.CheckpointBytes, 256<<20)
-	c.Window = orDefault(c.Window, 8)
+	c.Window = orDefault(c.Window, 256)
 	c.Deadline = orDefault(c.Deadline, 10*time.Second)
 	c.Retry = orDefault(c.Retry, 15*time.Second)
 	c.Rest = orDefault(c.Rest, 15*time.Minute)
@@ -72,15 +73,16 @@ type janitor struct {
 	copied  map[wal.GroupID]int64 // bytes since the group was asked last
 	wanted  map[wal.GroupID]bool  // since then
 
-	live     int64 // bytes of the log as far as known
-	full     bool  // the log refuses entries
-	lacks    int64 // space that it lacks for another file; 0 while it takes them
-	round    *round
-	begun    time.Time       // when the last round began
-	waiting  []CheckpointNow // for the round after this one
-	token    uint64
-	flushing bool // a flush message is under way
-	expiring bool // an expire message is under way
+	live      int64 // bytes of the log as far as known
+	full      bool  // the log refuses entries
+	lacks     int64 // free space that it needs for its spare files; 0 if it has them
+	fileBytes int64 // size of its next file
+	round     *round
+	sealed    time.Time       // when the last round began that covered all groups and the current file
+	waiting   []CheckpointNow // for the round after this one
+	token     uint64
+	flushing  bool // a flush message is under way
+	expiring  bool // an expire message is under way
 }
 
 func newJanitor(c Config, m *metrics) *janitor {
@@ -105,6 +107,8 @@ func (j *janitor) Receive(c *kit.Context) {
 		j.onCopied(c, m)
 	case Wanted:
 		j.onWanted(c, m)
+	case Seal:
+		j.onSeal(c)
 	case CheckpointNow:
 		j.onCheckpointNow(c, m)
 	case walactor.Grown:
@@ -131,7 +135,7 @@ func (j *janitor) Receive(c *kit.Context) {
 }
 
 func (j *janitor) onStarted(c *kit.Context) {
-	j.begun = c.Now()
+	j.sealed = c.Now()
 	j.onLook(c)
 	c.Every(j.config.Look, look{})
 	j.config.WAL.Tell(walactor.Subscribe{Who: c.Self()})
@@ -180,10 +184,16 @@ func (j *janitor) onWanted(c *kit.Context, m Wanted) {
 	}
 }
 
+// onSeal makes the round over all groups due.
+func (j *janitor) onSeal(c *kit.Context) {
+	j.sealed = time.Time{}
+	j.onLook(c)
+}
+
 func (j *janitor) onGrown(c *kit.Context, m walactor.Grown) {
-	j.live, j.full, j.lacks = m.Stats.LiveBytes, m.Full, 0
+	j.live, j.full, j.lacks, j.fileBytes = m.Stats.LiveBytes, m.Full, m.Stats.Lacks, m.Stats.FileBytes
 	if m.Full {
-		j.lacks = m.Stats.FileBytes
+		j.lacks = max(j.lacks, m.Stats.FileBytes)
 	}
 	j.onLook(c) // fast producers fill a disk between two ticks; the log has just taken so much, too
 	j.maybeBegin(c)
@@ -220,15 +230,14 @@ func (j *janitor) begin(c *kit.Context, keep int64) {
 		keep = 0
 	}
 	j.token++
-	j.begun = c.Now()
-	j.round = &round{logging: map[uint64]Checkpointed{}, begun: j.begun}
+	j.round = &round{logging: map[uint64]Checkpointed{}, begun: c.Now()}
 	within := j.within()
 	if within > 0 {
 		j.round.until = c.Now().Add(within)
 		c.After(within, late{})
 	}
 	j.round.waiters, j.waiting = j.waiting, nil
-	j.config.WAL.Tell(walactor.Pins{Keep: keep, Heaviest: within > 0, ReplyTo: c.Self(), Token: j.token})
+	j.config.WAL.Tell(walactor.Pins{Keep: keep, ReplyTo: c.Self(), Token: j.token})
 }
 
 func (j *janitor) onLate(c *kit.Context) {
@@ -245,17 +254,16 @@ func (j *janitor) onPinned(c *kit.Context, m walactor.Pinned) {
 		c.Log().Warn().Err(m.Err).Msg("cannot ask the write-ahead log which groups need a checkpoint")
 	}
 	j.round.pinned, j.round.queue = true, m.Groups
-	for group, bytes := range kit.InOrder(j.copied) {
-		worth := j.hasCopied(group) || !j.round.until.IsZero() && bytes >= fewCopied
-		if worth && !slices.Contains(m.Groups, group) {
-			j.round.queue = append(j.round.queue, group)
+	more := maps.Clone(j.wanted)
+	for group, bytes := range j.copied {
+		if j.hasCopied(group) || !j.round.until.IsZero() && bytes >= fewCopied {
+			more[group] = true
 		}
 	}
-	for group := range kit.InOrder(j.wanted) {
-		if !slices.Contains(j.round.queue, group) {
-			j.round.queue = append(j.round.queue, group)
-		}
+	for _, group := range m.Groups {
+		delete(more, group)
 	}
+	j.round.queue = append(j.round.queue, slices.Sorted(maps.Keys(more))...)
 	j.advance(c)
 }
 
@@ -406,8 +414,11 @@ func (j *janitor) end(c *kit.Context) {
 		w.ReplyTo.Tell(CheckpointsMade{Made: r.made, Missed: r.missed, Token: w.Token})
 	}
 	j.round = nil
-	if j.config.Space.Low() || j.full {
-		j.config.WAL.Tell(walactor.Release{ReplyTo: c.Self()})
+	if r.full && j.config.Space.Low() { // deleted segments stay until a flush succeeds
+		j.config.WAL.Tell(walactor.MakeRoom{})
+	}
+	if j.config.Space.Low() || j.full || r.seals {
+		j.config.WAL.Tell(walactor.Release{Seal: r.seals, ReplyTo: c.Self()})
 	}
 	switch {
 	case len(j.waiting) > 0:
@@ -438,6 +449,9 @@ func (j *janitor) onLook(c *kit.Context) {
 		return
 	}
 	j.metrics.show(space)
+	if !space.Low() {
+		space.allowance.Store(j.fileBytes / allowanceShare)
+	}
 	switch {
 	case !changed:
 	case space.Low():
@@ -448,8 +462,12 @@ func (j *janitor) onLook(c *kit.Context) {
 	}
 	// Deleted files leave the disk with the next checkpoint. A node with few writes would not reach one for
 	// days, or never when the disk is full.
-	if j.round == nil && (space.Low() || c.Now().Sub(j.begun) >= j.config.Rest) {
+	due := c.Now().Sub(j.sealed) >= j.config.Rest
+	if j.round == nil && (space.Low() || due) {
 		j.begin(c, 0)
+		if due {
+			j.round.seals, j.sealed = true, c.Now()
+		}
 	}
 }
 

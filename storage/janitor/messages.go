@@ -58,12 +58,15 @@ type Copied struct {
 // Wanted asks for a checkpoint of one group. It has no answer: the caller checks again later.
 type Wanted struct{ Group wal.GroupID }
 
+// Seal asks for checkpoints of all groups and for a new WAL file after them, so that the sorter gets the
+// present files. It has no answer.
+type Seal struct{}
+
 // CheckpointNow asks for checkpoints of all groups that have entries in the log. It is answered with
 // CheckpointsMade when all of them have been written, or have failed.
 //
-// With Within set, as before a clean shutdown, the round should make the next start fast: groups that have
-// much to replay come first and those with next to nothing are left out, a running round is cut short, and no
-// flush begins when the time is over. Groups without a checkpoint by then have more to replay.
+// With Within set, as before a clean shutdown, a running round is cut short, and no flush begins when the
+// time is over. Groups without a checkpoint by then have more to replay.
 type CheckpointNow struct {
 	Within  time.Duration
 	ReplyTo kit.Address

@@ -20,6 +20,7 @@ type round struct {
 
 	made, missed int
 	full         bool // a flush found no space, which is logged once
+	seals        bool // the WAL starts a new file afterwards, so that the sorter gets the current one
 	waiters      []CheckpointNow
 	begun        time.Time
 	until        time.Time // no flush begins later; zero: there is no such time
@@ -32,7 +33,7 @@ func (r *round) over() bool { return r.pinned && len(r.queue) == 0 && r.open() =
 
 // next takes the group that is to be asked next; false if enough are under way.
 func (r *round) next(window int) (wal.GroupID, bool) {
-	if len(r.queue) == 0 || r.open() >= window {
+	if len(r.queue) == 0 || r.asked.Len()+len(r.captured) >= window {
 		return 0, false
 	}
 	group := r.queue[0]

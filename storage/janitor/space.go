@@ -14,15 +14,18 @@ type Space struct {
 	dir  string
 	log  string // see WithLog
 	last atomic.Pointer[view]
+	// allowance is the number of bytes that followers may still take; see RefusesBatch.
+	allowance atomic.Int64
 }
 
 // view is what the last look has shown: the disk that lacks space, else that of the data directory.
 type view struct {
-	dir     string
-	disk    vfs.Space
-	low     bool
-	reserve int64 // Limits.LowBytes
-	needed  int64 // free bytes from which on it is not low any more
+	dir      string
+	disk     vfs.Space
+	low      bool
+	walLacks bool  // the WAL has no space for its spare files
+	reserve  int64 // Limits.LowBytes
+	needed   int64 // free bytes from which on it is not low any more
 }
 
 // NewSpace returns the space of a directory. It counts as having space until the janitor has looked.
@@ -43,13 +46,27 @@ func (s *Space) WithLog(dir string) *Space {
 // became true.
 func (s *Space) Low() bool { return s.last.Load().low }
 
-// Scarce reports whether half of the space that Low keeps free is gone. Large writes that can wait,
-// compactions and snapshot transfers, stop then: the rest is for the write-ahead log and for entries that
-// followers get. They could fill the disk between two checks of the janitor, so this asks the file system.
+// Scarce reports whether half of the space that Low keeps free is gone, or the WAL has no space for its spare
+// files. Compactions and snapshot transfers stop then: the rest is for the metadata, for deletions and for
+// the sorter. They could fill the disk between two checks of the janitor, so this asks the file system.
 func (s *Space) Scarce() bool {
+	v := s.last.Load()
 	disk, err := s.fsys.Free(s.dir)
-	return err == nil && disk.Free < s.last.Load().reserve/2 // the janitor reports the error
+	return v.walLacks || err == nil && disk.Free < v.reserve/2 // the janitor reports the error
 }
+
+// RefusesBatch reports whether a follower must not take a batch of that size, because space is Scarce. It
+// costs no system call unless space is Low. That is early enough, since the janitor looks whenever the WAL
+// starts a file.
+//
+// The first batches are still taken. If all disks fill up together, the leaders can so commit what they have
+// accepted, and the deletions behind it.
+func (s *Space) RefusesBatch(bytes int) bool {
+	return s.Low() && s.Scarce() && s.allowance.Add(-int64(bytes)) < 0
+}
+
+// allowanceShare is the part of a WAL file, as a divisor, that followers may fill while space is Scarce.
+const allowanceShare = 4
 
 // Free returns the free bytes as of the last look.
 func (s *Space) Free() int64 { return s.last.Load().disk.Free }
@@ -91,7 +108,7 @@ func (e *ShortageError) Error() string {
 }
 
 // look asks the file system and reports whether Low changed. wanted is the space that the log lacks for
-// another file; 0 while it takes entries.
+// its spare files; 0 if it has them.
 func (s *Space) look(limits Limits, wanted int64) (changed bool, err error) {
 	before := s.last.Load()
 	if s.log != "" {
@@ -100,7 +117,9 @@ func (s *Space) look(limits Limits, wanted int64) (changed bool, err error) {
 			return false, err
 		}
 		if disk.Free < wanted {
-			s.last.Store(&view{dir: s.log, disk: disk, low: true, reserve: limits.LowBytes, needed: wanted})
+			s.last.Store(&view{
+				dir: s.log, disk: disk, low: true, walLacks: true, reserve: limits.LowBytes, needed: wanted,
+			})
 			return !before.low, nil
 		}
 		wanted = 0
@@ -112,6 +131,7 @@ func (s *Space) look(limits Limits, wanted int64) (changed bool, err error) {
 	least := max(limits.LowBytes, wanted, minFreeBytes)
 	now := &view{dir: s.dir, disk: disk, reserve: limits.LowBytes, needed: max(limits.EnoughBytes, least)}
 	now.low = disk.Free < least || before.low && before.dir == s.dir && disk.Free < now.needed
+	now.walLacks = disk.Free < wanted
 	s.last.Store(now)
 	return before.low != now.low, nil
 }

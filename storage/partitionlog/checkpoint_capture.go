@@ -19,6 +19,7 @@ type capture struct {
 	manifest  []manifestEntry // nil: as on disk
 	wanted    uint64          // manifestWanted at the time
 	producers *Producers
+	inline    bool // the producers go into the State
 	remote    *remoteTable
 }
 
@@ -48,8 +49,10 @@ func (l *Log) capture() (flush func() (State, error), err error) {
 	c := &capture{files: l.files, number: l.captures, producers: l.producers.Clone(), remote: l.remote}
 	c.state = state{
 		start: l.start, end: l.end, first: l.segments[0].base, active: l.active,
-		producersEnd: l.producersEnd, epochs: l.epochs,
+		producersEnd: l.producersEnd, epochs: l.epochs, shared: l.captureShared(),
 	}
+	c.inline = l.inlinesProducers()
+	l.countIndex(len(l.active.offsets) + len(l.active.times) + len(l.active.aborted))
 	if l.remote != nil {
 		c.state.remote, c.state.remoteStart = l.remote.number, l.remote.start
 		c.state.evictTo = l.eviction.allowed
@@ -63,11 +66,15 @@ func (l *Log) capture() (flush func() (State, error), err error) {
 	for _, s := range l.unsynced {
 		c.segments = append(c.segments, l.captureSegment(s))
 	}
+	l.captureManifest(c)
+	return c.flush, nil
+}
+
+func (l *Log) captureManifest(c *capture) {
 	c.wanted = l.files.manifestWanted.Load()
 	if c.wanted != l.files.manifestWritten.Load() {
 		c.manifest = l.manifest()
 	}
-	return c.flush, nil
 }
 
 // forgetSynced drops the closed segments that need nothing more and takes up those whose index files a
@@ -84,11 +91,11 @@ func (l *Log) forgetSynced() {
 	}
 }
 
-// manifest returns the manifest of the closed segments.
+// manifest returns the manifest of the closed segments. The State describes those with shared ranges.
 func (l *Log) manifest() []manifestEntry {
 	entries := make([]manifestEntry, 0, len(l.segments))
 	for i, s := range l.segments[:len(l.segments)-1] {
-		if info := s.info.Load(); info.known {
+		if info := s.info.Load(); info.known && len(s.sharedRanges()) == 0 {
 			entries = append(entries, manifestEntry{base: s.base, end: l.segments[i+1].base, sealedInfo: *info})
 		}
 	}
@@ -97,22 +104,43 @@ func (l *Log) manifest() []manifestEntry {
 
 // flush makes the captured state durable. The order does not matter: nothing refers to any of it before the
 // returned state is in the write-ahead log.
-func (c *capture) flush() (State, error) {
+func (c *capture) flush() (s State, err error) {
+	err = c.exclusively(func() error {
+		if err := c.write(); err != nil {
+			return err
+		}
+		s = c.state.encode()
+		c.files.issue(s, c.number)
+		return nil
+	})
+	return s, err
+}
+
+// flushSegments makes the captured segments and their manifest durable, without a State.
+func (c *capture) flushSegments() error {
+	return c.exclusively(func() error {
+		if err := c.writeSegments(); err != nil || c.files.absent.Load() {
+			return err
+		}
+		return c.syncDirectory()
+	})
+}
+
+// exclusively runs write while no other flush of the directory runs.
+func (c *capture) exclusively(write func() error) error {
 	flushing := c.files.flushing()
 	flushing.Lock()
 	defer flushing.Unlock()
 	if err := c.files.failure(); err != nil {
-		return nil, err
+		return err
 	}
 	if c.files.superseded() {
-		return nil, ErrClosed
+		return ErrClosed
 	}
-	if err := c.write(); err != nil {
-		return nil, c.files.failUnlessFull(fmt.Errorf("flush %s: %w", c.files.dir, err))
+	if err := write(); err != nil {
+		return c.files.failUnlessFull(fmt.Errorf("flush %s: %w", c.files.dir, err))
 	}
-	s := c.state.encode()
-	c.files.issue(s, c.number)
-	return s, nil
+	return nil
 }
 
 func (f *files) issue(s State, number uint64) {
@@ -129,34 +157,15 @@ func (f *files) acknowledge(s State) bool {
 }
 
 func (c *capture) write() error {
-	if err := c.files.ensureDirectory(); err != nil {
-		return err
-	}
-	if err := c.files.removeObsolete(); err != nil {
-		return err
-	}
-	for i := range c.segments {
-		if err := c.segments[i].flush(); err != nil {
+	if c.files.store == nil {
+		if err := c.files.ensureDirectory(); err != nil {
 			return err
 		}
+	}
+	if err := c.writeSegments(); err != nil {
+		return err
 	}
 	c.active.describeIndex(&c.state.active)
-	// The fsyncs may have taken long. If another Log has been opened on the directory meanwhile, possibly for
-	// another topic, it writes the remaining files itself.
-	if c.files.superseded() {
-		return ErrClosed
-	}
-	if c.wanted <= c.files.manifestWritten.Load() {
-		c.manifest = nil // a later capture was flushed before this one, and its manifest knows more
-	}
-	if c.manifest != nil {
-		if err := c.files.replace(nameManifest, encodeManifest(c.manifest), true); err != nil {
-			return err
-		}
-	}
-	if err := c.files.settleMetadata(); err != nil {
-		return err
-	}
 	if err := c.writeRemote(); err != nil {
 		return err
 	}
@@ -164,12 +173,8 @@ func (c *capture) write() error {
 	if err != nil {
 		return err
 	}
-	if err := c.files.syncNames(); err != nil {
-		return c.files.fail(err)
-	}
-	if c.manifest != nil {
-		c.files.manifestWritten.Store(c.wanted)
-		if err := c.files.forgetSwap(); err != nil {
+	if c.state.shared.noDirectory = c.files.absent.Load(); !c.state.shared.noDirectory {
+		if err := c.syncDirectory(); err != nil {
 			return err
 		}
 	}
@@ -182,10 +187,49 @@ func (c *capture) write() error {
 	return nil
 }
 
+func (c *capture) writeSegments() error {
+	if err := c.files.removeObsolete(); err != nil {
+		return err
+	}
+	for i := range c.segments {
+		if err := c.segments[i].flush(); err != nil {
+			return err
+		}
+	}
+	// The fsyncs may have taken long. If another Log has been opened on the directory meanwhile, possibly for
+	// another topic, it writes the remaining files itself.
+	if c.files.superseded() {
+		return ErrClosed
+	}
+	if c.wanted <= c.files.manifestWritten.Load() {
+		c.manifest = nil // a later capture was flushed before this one, and its manifest knows more
+	}
+	if c.manifest == nil {
+		return nil
+	}
+	return c.files.replace(nameManifest, encodeManifest(c.manifest), true)
+}
+
+// syncDirectory makes the names of the written files durable. It touches no file if nothing has changed.
+func (c *capture) syncDirectory() error {
+	if err := c.files.settleMetadata(); err != nil {
+		return err
+	}
+	if err := c.files.syncNames(); err != nil {
+		return c.files.fail(err)
+	}
+	if c.manifest == nil {
+		return nil
+	}
+	c.files.manifestWritten.Store(c.wanted)
+	return c.files.forgetSwap()
+}
+
 // writeSnapshot writes the producer table if it changed since the last time, and returns the snapshot that
-// holds it: nil for an empty table.
+// holds it: nil for a table that is empty or goes into the State.
 func (c *capture) writeSnapshot() (*snapshotRef, error) {
-	if c.producers.Len() == 0 {
+	if c.inline || c.producers.Len() == 0 {
+		c.state.shared.producers = encodeInlineProducers(c.producers)
 		return nil, nil
 	}
 	if last := c.files.snapshot.Load(); last != nil && last.version == c.producers.version {
@@ -238,8 +282,9 @@ func (l *Log) Checkpointed(checkpoint State) error {
 	if err != nil || !l.files.acknowledge(checkpoint) {
 		return err
 	}
-	l.checkpointed = max(l.checkpointed, s.active.base)
-	l.resumeDirectWrites(s.end)
+	l.checkpointed = max(l.checkpointed, s.immutableBelow())
+	l.sortable = max(l.sortable, s.end)
+	l.maybeAskSorter()
 	if err := l.dropStaleFuture(&s); err != nil {
 		return l.files.fail(err)
 	}
@@ -258,7 +303,7 @@ func (l *Log) Checkpointed(checkpoint State) error {
 	if err := l.files.removeRemotesBelow(s.remote); err != nil {
 		return l.files.fail(err)
 	}
-	if !slices.Equal(s.epochs, l.epochsWritten) {
+	if !s.shared.noDirectory && !slices.Equal(s.epochs, l.epochsWritten) {
 		if err := l.files.replace(nameEpochs, s.epochs.format(), false); err != nil {
 			return l.files.failUnlessFull(err)
 		}
@@ -300,6 +345,7 @@ func (l *Log) releaseIdle() {
 	l.unsynced = nil
 	if l.loaded && s.indexDurable(l.active.current) {
 		l.active.indexes, l.loaded = indexes{}, false
+		l.countIndex(0)
 	}
 	l.tail, l.buffers = nil, nil
 	s.closeFile()

@@ -45,7 +45,7 @@ func TestLateNoticeLeavesTheSnapshotOfProducersThatAreBehind(t *testing.T) {
 	}
 }
 
-// batchOfAProducer is the first of a log. It is large enough to be written directly.
+// batchOfAProducer is the first of a log.
 func batchOfAProducer() batch.Batch {
 	o := batch.Options{Producer: &batch.Producer{ID: 1}}
 	return batch.Build(o, batch.Record{Timestamp: 1, Value: make([]byte, 200)})
@@ -53,27 +53,6 @@ func batchOfAProducer() batch.Batch {
 
 func createsSnapshot(op vfs.Op) bool {
 	return op.Kind == vfs.OpCreate && strings.HasSuffix(op.Name, suffixSnapshot)
-}
-
-// TestProducerSnapshotIsDurableAfterADirectWrite: the DirectWriter syncs the directory while the name of the
-// snapshot is not there yet. The flush has to sync it again. Then power fails.
-func TestProducerSnapshotIsDurableAfterADirectWrite(t *testing.T) {
-	disk, direct := newMem(t), false
-	var f *following
-	f = follow(t, vfs.NewFaulty(disk, func(op vfs.Op) error {
-		if createsSnapshot(op) {
-			direct = f.enter(2, batchOf(1, 1, 200))
-		}
-		return nil
-	}), Config{})
-	first := batchOfAProducer()
-	f.enter(1, first)
-	must(t, f.log.Append([]batch.Batch{first}))
-	state := checkpoint(t, f.log)
-	if !direct {
-		t.Fatal("no batch was written directly during the flush")
-	}
-	same(t, openLog(t, disk.DurableClone(), Config{TopicID: testTopic}, state, Boot), f.log)
 }
 
 // TestLateFlushLeavesTheSnapshotOfASuccessorThatHasClosed: it would take the name for a new one, and remove
@@ -104,33 +83,6 @@ func TestLateFlushLeavesTheSnapshotOfASuccessorThatHasClosed(t *testing.T) {
 	}
 	if got := openLog(t, fs, config, state, Rebuild).producers.Len(); got != 1 {
 		t.Errorf("got %d producers, want 1", got)
-	}
-}
-
-// TestFlushDoesNotRepeatADirectorySyncThatFailedForADirectWrite, unless the directory could not even be opened.
-func TestFlushDoesNotRepeatADirectorySyncThatFailedForADirectWrite(t *testing.T) {
-	ends := map[error]error{syscall.EIO: syscall.EIO, syscall.ENOSPC: syscall.ENOSPC, syscall.EMFILE: nil}
-	for fault, want := range ends {
-		var f *following
-		writingDirectly := false
-		f = follow(t, vfs.NewFaulty(newMem(t), func(op vfs.Op) error {
-			if createsSnapshot(op) {
-				writingDirectly = true
-				f.enter(2, batchOf(1, 1, 200))
-				writingDirectly = false
-			}
-			if writingDirectly && op.Kind == vfs.OpSyncDir {
-				return fault
-			}
-			return nil
-		}), Config{})
-		f.enter(1, batchOfAProducer())
-		must(t, f.log.Append([]batch.Batch{batchOfAProducer()}))
-		flush, err := f.log.Capture()
-		must(t, err)
-		if _, err := flush(); !errors.Is(err, want) {
-			t.Errorf("after %v: got %v, want %v", fault, err, want)
-		}
 	}
 }
 

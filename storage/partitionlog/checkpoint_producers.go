@@ -1,12 +1,10 @@
 package partitionlog
 
 import (
-	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"hash/crc32"
-	"slices"
 
 	"github.com/chronik-go/chronik/protocol"
 )
@@ -37,9 +35,6 @@ import (
 //
 // Kafka keeps the last batch only and so forgets the other four with every restart. With the appendix a
 // restarted replica answers duplicates as before.
-//
-// Storing small producer tables in the WAL instead would save a checkpoint two fsyncs, but a node could then
-// not be downgraded to a version that expects this file.
 const (
 	snapshotVersion         = 1
 	snapshotHeaderSize      = 10
@@ -55,10 +50,7 @@ var errSnapshot = errors.New("not a producer snapshot of version 1")
 
 // encodeSnapshot returns the content of a snapshot file.
 func encodeSnapshot(t *Producers) []byte {
-	producers := make([]*producer, 0, t.Len())
-	t.each(func(p *producer) { producers = append(producers, p) })
-	slices.SortFunc(producers, func(a, b *producer) int { return cmp.Compare(a.id, b.id) })
-
+	producers := t.sorted()
 	data := make([]byte, 6, snapshotHeaderSize+len(producers)*(snapshotEntrySize+9+2*snapshotBatchSize)+1)
 	binary.BigEndian.PutUint16(data, snapshotVersion)
 	data = binary.BigEndian.AppendUint32(data, uint32(len(producers)))

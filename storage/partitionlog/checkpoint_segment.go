@@ -16,11 +16,16 @@ import (
 // The entries that they lack are in memory. They are written when they stand for more than that, or when the
 // segment is closed; after a restart the headers of the last batches give them again (span.catchUp). The
 // index of aborted transactions lacks nothing.
+//
+// While a segment has shared ranges, checkpoints leave its index files to the sorter (Log.indexLags), because
+// the index of the shared log gives the missing entries without a read of the batches.
 
 // segmentCapture is a segment that may have to be synced, up to its size at that moment.
 type segmentCapture struct {
 	segment *Segment
 	size    SegmentPosition
+	inFile  SegmentPosition // end of the last bytes that are in the file
+	lazy    bool            // the index files are left to the sorter
 	sealed  bool
 	loaded  bool
 	index   indexes // if loaded, with
@@ -29,18 +34,35 @@ type segmentCapture struct {
 }
 
 func (l *Log) captureSegment(s *Segment) segmentCapture {
-	if s == l.last() {
-		a := &l.active
-		return segmentCapture{
-			segment: s, size: a.size, loaded: l.loaded, index: a.indexes, mark: a.current, lag: l.config.indexLag,
-		}
+	ranges := s.sharedRanges()
+	one := segmentCapture{segment: s, lazy: len(ranges) > 0}
+	if a := &l.active; s == l.last() {
+		one.size, one.inFile = a.size, ranges.fileBytes(a.size)
+		one.loaded, one.index, one.mark, one.lag = l.loaded, a.indexes, a.current, l.config.indexLag
+		return one
 	}
 	info := s.info.Load()
-	one := segmentCapture{segment: s, size: info.size, sealed: true}
+	one.size, one.inFile, one.sealed = info.size, ranges.fileBytes(info.size), true
 	if x := s.index.Load(); x != nil && x.covers(info.mark) {
 		one.index, one.mark, one.loaded = x.indexes, info.mark, true
 	}
 	return one
+}
+
+// The sorter writes the index files of a segment with shared ranges when they lack lazyEntries entries, or
+// when the segment is closed and has at least lazySegmentBytes. Smaller segments are scanned if a later
+// process needs their index.
+const (
+	lazyEntries      = 1024
+	lazySegmentBytes = 16 << 20
+)
+
+// indexLags reports whether the sorter should write the index files of a segment.
+func (l *Log) indexLags(s *Segment) bool {
+	c := l.captureSegment(s)
+	lacking := c.mark.offsetEntries - s.durableIndex().offsetEntries
+	return c.lazy && c.loaded && !s.indexDurable(c.mark) &&
+		(lacking >= lazyEntries || c.sealed && c.size >= lazySegmentBytes)
 }
 
 // synced reports whether all of a closed segment is durable.
@@ -60,7 +82,7 @@ func (c *segmentCapture) flush() error {
 			return err
 		}
 	}
-	if c.size > s.logDurable.Load() {
+	if c.inFile > s.logDurable.Load() {
 		h, err := s.acquire()
 		if err != nil && s.gone.Load() {
 			return nil
@@ -73,8 +95,8 @@ func (c *segmentCapture) flush() error {
 		if err != nil {
 			return s.files.fail(err) // lost data is not written again, even if the disk was only full
 		}
-		s.logDurable.Store(c.size)
 	}
+	s.logDurable.Store(max(c.size, s.logDurable.Load()))
 	if !c.loaded {
 		return nil
 	}
@@ -87,7 +109,7 @@ func (c *segmentCapture) flush() error {
 		}
 		s.setIndexDurable(c.mark)
 	}
-	if c.sealed {
+	if c.sealed && s.indexDurable(c.mark) {
 		s.unpinIndex()
 	}
 	return nil
@@ -98,11 +120,14 @@ func (c *segmentCapture) due(durable indexMark) bool {
 	if durable.reaches(c.mark) {
 		return false
 	}
-	return c.sealed || c.mark.abortedEntries > durable.abortedEntries ||
-		c.size-c.index.offsets.reach(durable.offsetEntries) > c.lag
+	return c.mark.abortedEntries > durable.abortedEntries ||
+		!c.lazy && (c.sealed || c.size-c.index.offsets.reach(durable.offsetEntries) > c.lag)
 }
 
 func (c *segmentCapture) writeIndex(durable indexMark) error {
+	if err := c.segment.files.ensureDirectory(); err != nil {
+		return err
+	}
 	offsets, times, aborted := durable.bytes()
 	for _, one := range [...]struct {
 		suffix  string

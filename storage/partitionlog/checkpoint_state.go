@@ -36,12 +36,14 @@ import (
 //	                                 in version 5 also 0, none
 //	remote number, start    varint, varint   from version 5 on, see remote_file.go
 //	eviction offset         varint   from version 6 on, see remote_evict.go
+//	shared state                     from version 7 on, see shared_state.go; the fields above may be 0
 //	CRC-32C                 uint32   of everything before
 //
 // Version 2 is written only while the producer table is behind the log, that is when a Restore was
 // interrupted, version 3 only if there are data of transactions, version 4 only from a full re-replication
 // until its next checkpoint, version 5 once the log has had segments in a bucket, and version 6 only while
-// local records wait for the replica to see them there. So an older program can use the log nearly always.
+// local records wait for the replica to see them there. Version 7 is the usual one for a log
+// that is attached to the shared log.
 type State []byte
 
 // The versions of a State.
@@ -52,6 +54,7 @@ const (
 	stateVersionFuture       = 4
 	stateVersionRemote       = 5
 	stateVersionEviction     = 6
+	stateVersionShared       = 7
 )
 
 // state is a decoded State.
@@ -67,6 +70,7 @@ type state struct {
 	remote         uint64 // number of the table of remote segments; 0: there is none
 	remoteStart    protocol.Offset
 	evictTo        protocol.Offset // counts only if it is above start
+	shared         sharedState
 }
 
 // emptyState is that of a log to which nothing was ever appended.
@@ -107,12 +111,17 @@ func (s *state) encode() State {
 	if version >= stateVersionEviction {
 		data = binary.AppendUvarint(data, uint64(s.evictTo))
 	}
+	if version >= stateVersionShared {
+		data = s.shared.encode(data)
+	}
 	return binary.BigEndian.AppendUint32(data, crc32.Checksum(data, castagnoli))
 }
 
 // version returns the first version that has all fields in use.
 func (s *state) version() byte {
 	switch {
+	case s.shared.used():
+		return stateVersionShared
 	case s.evictTo > s.start:
 		return stateVersionEviction
 	case s.remote != 0:
@@ -135,7 +144,7 @@ func decodeState(data State) (state, error) {
 	if n < 1 || crc32.Checksum(data[:n], castagnoli) != binary.BigEndian.Uint32(data[n:]) {
 		return state{}, errState
 	}
-	if data[0] < stateVersion || data[0] > stateVersionEviction {
+	if data[0] < stateVersion || data[0] > stateVersionShared {
 		return state{}, fmt.Errorf("%w that this version can read: it has version %d, written by a newer one",
 			errState, data[0])
 	}
@@ -165,11 +174,14 @@ func decodeState(data State) (state, error) {
 	}
 	if data[0] >= stateVersionRemote {
 		s.remote, s.remoteStart = uint64(d.offset()), d.offset()
-		d.failed = d.failed || s.remote == 0
+		d.failed = d.failed || data[0] < stateVersionShared && s.remote == 0
 	}
 	if data[0] >= stateVersionEviction {
 		s.evictTo = d.offset()
-		d.failed = d.failed || s.evictTo <= s.start || s.evictTo > s.end
+		d.failed = d.failed || data[0] < stateVersionShared && s.evictTo <= s.start || s.evictTo > s.end
+	}
+	if data[0] >= stateVersionShared {
+		s.shared = d.sharedState()
 	}
 	if d.failed || len(d.data) > 0 || !s.valid() {
 		return state{}, errState

@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/storage/wal"
 )
 
 // Config has the settings of the topic and the node for a log. Fields that are zero take Kafka's default,
@@ -56,8 +57,12 @@ type Config struct {
 	// Handles bounds the open files and loaded indexes of all logs that share it; nil gives the log one of
 	// its own.
 	Handles *HandleCache
-	// Placer receives the partition's WAL updates. If it is nil, no batch is written directly.
-	Placer *DirectWriter
+	// Placer is ignored. The field remains because the supported API exposes it.
+	Placer *Placer
+
+	// shared and group are set by Shared.Attach.
+	shared *Shared
+	group  wal.GroupID
 	// indexLag is how far index files may be behind (checkpoint_segment.go); tests take less.
 	indexLag SegmentPosition
 }

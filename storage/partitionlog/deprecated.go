@@ -1,11 +1,30 @@
 package partitionlog
 
+import "github.com/chronik-go/chronik/storage/wal"
+
 // The supported API exposes these names through local.Options.
 
-// Placer is the released name of DirectWriter.
-//
-// Deprecated: Use DirectWriter.
-type Placer = DirectWriter
+// Placer is the type of Config.Placer. Every batch goes to the write-ahead log, so it assigns no positions
+// and has nothing to write.
+type Placer struct{}
+
+// Follow reports that no batch of the update bypasses the write-ahead log.
+func (*Placer) Follow(*wal.Update, uint64, int) bool { return false }
+
+// Loaded reports that the write-ahead log refers to no segment.
+func (*Placer) Loaded() bool { return false }
+
+// Begin does nothing.
+func (*Placer) Begin() {}
+
+// Write does nothing.
+func (*Placer) Write() error { return nil }
+
+// Abandon does nothing.
+func (*Placer) Abandon() {}
+
+// Forget does nothing.
+func (*Placer) Forget() {}
 
 // Source is the released name of SnapshotSource.
 //

@@ -2,12 +2,11 @@ package partitionlog
 
 import "path"
 
-// ensureDirectory creates the directory and the partition.metadata of a new log before its first file or its
-// first flush. Open leaves that out, because a topic may have thousands of partitions that wait for it.
+// ensureDirectory creates the directory and the partition.metadata of a log before its first file. Open and
+// checkpoints leave that out, because a topic may have thousands of partitions whose batches are all in the
+// shared log.
 //
-// Nothing depends on the directory until then. Without a State the write-ahead log has all entries of the
-// replica, and a State is issued only after a flush has made the directory durable. So a log that has a State
-// and no directory has lost data, even if it was empty.
+// A State says whether the directory was durable when it was issued. If so, a missing directory is lost data.
 //
 // It returns ErrClosed for a closed log, whose partition may have been deleted.
 func (f *files) ensureDirectory() error {

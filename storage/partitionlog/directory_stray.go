@@ -16,7 +16,7 @@ const suffixStray = "-stray"
 // name. An unknown log may mean that the node has lost its metadata, so nothing is deleted. A future log of
 // the partition is renamed too.
 func SetAside(fs vfs.FS, dir string, topicID [16]byte) (string, error) {
-	mark := crc32.Checksum(append([]byte(path.Base(dir)), topicID[:]...), castagnoli)
+	mark := strayMark(dir, topicID)
 	for _, name := range futureSuffixes {
 		if _, err := setAside(fs, siblingDir(dir, name), mark); err != nil && !vfs.IsNotExist(err) {
 			return "", err
@@ -31,12 +31,21 @@ func SetAside(fs vfs.FS, dir string, topicID [16]byte) (string, error) {
 
 func setAside(fs vfs.FS, dir string, mark uint32) (string, error) {
 	for ; ; mark++ {
-		to := siblingDir(dir, fmt.Sprintf(".%08x%s", mark, suffixStray))
+		to := strayName(dir, mark)
 		if _, err := fs.Stat(to); err == nil {
 			continue // from an earlier time
 		}
 		return to, fs.Rename(dir, to)
 	}
+}
+
+// strayMark returns the number in the first name that SetAside tries.
+func strayMark(dir string, topicID [16]byte) uint32 {
+	return crc32.Checksum(append([]byte(path.Base(dir)), topicID[:]...), castagnoli)
+}
+
+func strayName(dir string, mark uint32) string {
+	return siblingDir(dir, fmt.Sprintf(".%08x%s", mark, suffixStray))
 }
 
 // Strays returns how many directories were set aside under the one that holds the partitions.

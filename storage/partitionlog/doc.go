@@ -3,8 +3,8 @@
 //
 // Readers see only committed batches. The end of the log is the high watermark, and nothing below it is ever
 // truncated because of a leader change. Uncommitted batches are in the write-ahead log (WAL), so a crash
-// loses nothing that cannot be applied again. Large uncommitted batches may already be in the segment file,
-// beyond the end of the log; see "Direct writes".
+// loses nothing that cannot be applied again. Committed batches stay in the files of the WAL until the sorter
+// copies them; see "Shared ranges".
 //
 // # Files
 //
@@ -26,7 +26,7 @@
 // Next to this directory there may be one that ends in .1-future or .2-future. It holds a future log, into
 // which the partition is re-replicated in full (snapshot_future_log.go).
 //
-// <offset> has 20 digits. A new partition gets its directory with the first append or the first flush
+// <offset> has 20 digits. A partition gets its directory with its first file
 // (directory_create.go).
 //
 //	.log   | batch | batch | batch | ...                 .index      | 57, 4180 | 121, 8360 | ...
@@ -38,8 +38,7 @@
 // # Owners
 //
 //	Log    one owner (the applier): appends, moves the log start, captures
-//	DirectWriter
-//	       the WAL actor: writes large batches before they are committed, see below
+//	Sort   the sorter: copies batches from the shared log into segment files
 //	View   anybody: an immutable view of the log, published after every change
 //	flush  the janitor: returned by Capture, makes the captured state durable
 //	Compaction
@@ -108,53 +107,29 @@
 // batches to Repeat, which skips those that are already there. snapshot_restore.go explains how a log starts
 // over if it ends below the sender's log start, and why a transfer may stop at any moment.
 //
-// # Direct writes
+// # Shared ranges
 //
-// A large batch is written to disk only once. The WAL actor has the DirectWriter write it to the active
-// segment, at the position that it will have if all batches before it are committed, and the WAL stores only
-// a reference. When the owner later appends the batch, its bytes are already there, and only the view, the
-// indexes and the producer table change.
+// Append does not write a batch that the WAL has written already (package sharedlog). The batch gets the
+// position in the active segment that it would have in Kafka, and the segment notes that this range lies in
+// the shared log:
 //
-//	view     | what readers see, to the high watermark |
-//	segment  | appended .............................. | gap | direct | direct | gap | direct | left over
+//	segment    | sorted ...... | shared ...... | from a snapshot | shared ............. |
+//	.log file  | batches ..... | hole          | batches ....... |
 //
-// Segments would be simpler if they held only committed batches, but then each record would be written twice,
-// as small batches are. The benefits of that simple rule are kept: reads need no coordination, nothing that
-// was ever visible is truncated or overwritten, and closed segments contain exactly the committed batches.
+// So segment sizes, retention, indexes and searches do not depend on where the bytes are. Readers get a file
+// that joins the parts (shared_read.go). The State names the ranges and carries a small producer table
+// (shared_state.go), so a checkpoint usually touches no file of the partition. The exceptions are aborted
+// transactions, large producer tables, changed remote segments and batches from a snapshot transfer.
 //
-// A gap is reserved for batches that the WAL stores inline; they are written when they are appended. The
-// consequences:
+// A Sort fills any range of the file, in any order (shared_sort.go). Compaction takes only segments without
+// shared ranges; tiered storage and snapshot transfers read all of them alike.
 //
-//	readers           never see uncommitted direct writes: a view ends at the high watermark
-//	a new leader      replaces pending batches. The old ones are not overwritten until that WAL frame is
-//	                  durable, so their replacements are stored inline (DirectWriter.drop)
-//	a segment roll    happens only at a committed batch. No direct write follows a batch that may roll, and
-//	                  no segment rolls before a directly written batch (DirectWriter.decide). Leftover
-//	                  bytes are truncated when the segment is closed
-//	a State           covers only appended batches, and so do indexes, producers and epochs
-//	Boot              truncates to the State, but keeps the batches that the WAL refers to, and their
-//	                  segments, which begin where they did before
-//	Rebuild           finds the old batches in the file, and writes the rest to the same positions
-//	WAL files         are needed until a checkpoint covers their entries; by then the segment is fsynced
-//	compaction and    change only data below a checkpoint, to which the WAL no longer refers
-//	retention
-//	a snapshot        overwrites pending direct writes. The WAL inlines them first (WAL.InlineEntries), and
-//	transfer          direct writes pause until the transfer is complete and checkpointed. A chunk that
-//	                  arrives while a direct write is pending is rejected
-//	a failed write    makes the WAL store the batch inline; a failed fsync stops the node
+// Rejected alternatives:
 //
-// The position of a batch is known only if all batches before it are known (DirectWriter.open). After a
-// start, a command or a segment roll they are not, and batches are stored inline until the owner has caught
-// up.
-//
-// # Rejected ways to write segments
-//
-// Each of these saves CPU time in a produce benchmark, at a price:
-//
-//   - Preallocating segments with fallocate saves about 7 % with 100 partitions. An idle partition would keep
-//     disk space that no file size shows.
-//   - Buffering committed batches up to 64 KiB saves about 30 % with 1,000 partitions. It takes 1.7 times the
-//     memory, and every consumer at the log end would force the write anyway.
+//   - One unsorted tail after the segments needs no holes. But a follower would have to sort its whole tail
+//     before each snapshot transfer, and freeing one WAL file would mean sorting all older ones.
+//   - Sorting every batch writes each byte twice. Never sorting makes cold reads of small batches slow, and
+//     lets one long retention hold all files.
 //   - O_DIRECT saves about 0.15 ms per MiB. Consumers would read from the disk instead of the page cache.
 //
 // # Tiered storage and remote fetch
@@ -183,15 +158,17 @@
 // State and the manifest have one for each, and an index that does not match is replaced by a scan. So a
 // damaged index costs time; a damaged batch is a *CorruptError and is never served.
 //
+// Damage goes into a list of the node (damage.go), and a Repair replaces it with the batches of another
+// replica. Scans step over damaged and missing batches of the shared log (shared_missing.go).
+//
 // # What it does not do
 //
 // It does not replicate, does not know leaders or requests, has no goroutine of its own, reads no clock and
 // logs nothing. It does not decide when to delete: View.Expired says which offset retention would move the
-// log start to, and the caller makes that a command that all replicas apply. It does not repair damaged
-// batches; other replicas have them.
+// log start to, and the caller makes that a command that all replicas apply.
 //
-// It imports protocol, protocol/batch, storage/vfs and the types of storage/wal. Imported by the partition's
-// machine and the readers of the request packages.
+// It imports protocol, protocol/batch, storage/vfs, storage/sharedlog and the types of storage/wal. Imported
+// by the partition's machine and the readers of the request packages.
 //
 // This package is not part of the supported API.
 package partitionlog

@@ -19,8 +19,8 @@ var errReplaced = errors.New("the segment was replaced by another one")
 // ErrClosed is returned by a Log after Close or Delete. The caller uses a log that no longer belongs to it.
 var ErrClosed = fmt.Errorf("partition log: %w", fs.ErrClosed)
 
-// CorruptError says that our own data has changed on disk. This process never serves the damaged part again;
-// the rest of the log it does.
+// CorruptError says that our own data has changed on disk. The damaged part is not served before a Repair;
+// the rest of the log is.
 type CorruptError struct {
 	File     string
 	Position int64 // of the batch or entry

@@ -25,7 +25,6 @@ type HandleCache struct {
 	dirOwners map[string]*dirOwner
 	opened    uint64 // Logs so far
 	parents   parentNames
-	begun     atomic.Int64 // files that DirectWriters keep open from Begin to Write
 	remover   vfs.Remover
 }
 
@@ -64,16 +63,6 @@ func (c *HandleCache) Fit() { c.files.fit() }
 
 // Settle waits until the segments that were removed are freed, and their descriptors closed.
 func (c *HandleCache) Settle() { c.remover.Wait() }
-
-// mayBegin counts a file that a DirectWriter keeps open while it waits for others, unless there are enough of
-// them. The cache cannot close these, so they may come on top of its limit.
-func (c *HandleCache) mayBegin() bool {
-	if c.begun.Add(1) <= c.files.limit/4 {
-		return true
-	}
-	c.begun.Add(-1)
-	return false
-}
 
 // OpenFiles returns how many files are open for reading or appending, apart from those that are being
 // closed.

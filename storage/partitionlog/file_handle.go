@@ -17,9 +17,10 @@ import (
 // write until a sync that covers all writes the handle stays open, whatever the cache does, and is returned
 // to everybody who opens the segment.
 type handle struct {
-	file vfs.File
-	refs atomic.Int32
-	slot slot
+	file  vfs.File
+	mixed *mixedFile // file, if it is one
+	refs  atomic.Int32
+	slot  slot
 
 	mu           sync.Mutex
 	begun, ended uint64 // writes
@@ -120,7 +121,7 @@ func (s *Segment) writtenTo() *handle {
 	return h
 }
 
-// sync makes the data of the log file durable. Flushes and the DirectWriter both call it, and the kernel
+// sync makes the data of the log file durable. Flushes and the sorter both call it, and the kernel
 // reports lost bytes only once, to the first caller. The second one may call while the first is about to
 // report the error, or later, and must not mistake its own result for success.
 func (s *Segment) sync(h *handle) error {

@@ -56,6 +56,15 @@ func appendTo(t testing.TB, l *Log, timestamps ...int64) {
 	}
 }
 
+// batchOf returns a batch whose records each have a value of so many bytes.
+func batchOf(base protocol.Offset, records, bytes int) batch.Batch {
+	values := make([]batch.Record, records)
+	for i := range values {
+		values[i] = batch.Record{Timestamp: 1, Value: make([]byte, bytes)}
+	}
+	return batch.Build(batch.Options{BaseOffset: base}, values...)
+}
+
 // checkpoint captures, flushes and checkpoints.
 func checkpoint(t testing.TB, l *Log) State {
 	t.Helper()

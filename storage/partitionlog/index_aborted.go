@@ -145,6 +145,9 @@ func (v *View) upperBound(from protocol.Offset, r Region) (protocol.Offset, erro
 	if sp.Segment != r.Segment {
 		return sp.end, nil // compacted meanwhile: positions are others
 	}
+	if b, ok := sp.sharedBatchAt(r.Position + r.Length - 1); ok {
+		return b.Next, nil
+	}
 	x, err := sp.indexes()
 	if err != nil {
 		return 0, err
@@ -153,6 +156,17 @@ func (v *View) upperBound(from protocol.Offset, r Region) (protocol.Offset, erro
 		return sp.base + protocol.Offset(x.offsets.relative(next)) + 1, nil
 	}
 	return sp.end, nil
+}
+
+// storedAborted returns the entries of a closed segment if it is known to have none, or if its file is
+// intact.
+func (sp *span) storedAborted() (abortedIndex, bool) {
+	info := sp.info.Load()
+	if sp.active || !info.known {
+		return nil, false
+	}
+	_, _, size := info.mark.bytes()
+	return sp.readIndex(suffixTxn, size, info.mark.abortedCRC)
 }
 
 // scanAborted finds the entries of the segment out of the log itself. A transaction may have begun in an
@@ -205,6 +219,9 @@ func (a *abortedScan) segment(sp *span) error {
 	r := sp.scan(file.file, scanBufferSize)
 	defer r.close()
 	return sp.walk(&r, nil, -1, func(h *batch.Header, at SegmentPosition) (bool, error) {
+		if r.unreadable != nil {
+			return false, r.unreadable // it may begin or end a transaction
+		}
 		if !h.IsTransactional() {
 			return true, nil
 		}

@@ -4,6 +4,7 @@ import (
 	"hash/crc32"
 
 	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/protocol/batch"
 )
 
 // indexes returns the indexes of the segment: those in memory, else those of the files if their checksums
@@ -125,13 +126,21 @@ func (sp *span) catchUp(x *loadedIndex) {
 	defer file.release()
 	r := sp.scan(file.file, scanBufferSize)
 	defer r.close()
-	h, _, err := sp.entry(&r, x.offsets, entries-1)
-	for err == nil {
-		b.addHeader(&h, interval)
-		if b.size == sp.size {
+	for want := protocol.NoOffset; b.size < sp.size; {
+		var h batch.Header
+		r.unreadable = nil
+		if shared, ok := sp.sharedBatchAt(b.size); ok {
+			h = batch.Header{LastOffset: shared.Next - 1, MaxTimestamp: shared.MaxTimestamp, Size: shared.Size}
+		} else if want == protocol.NoOffset {
+			h, _, err = sp.entry(&r, x.offsets, entries-1)
+		} else {
+			h, err = sp.header(&r, b.size, want)
+		}
+		if err != nil {
 			break
 		}
-		h, err = sp.header(&r, b.size, h.NextOffset())
+		b.addScanned(&r, &h, interval)
+		want = h.NextOffset()
 	}
 	x.indexes = b.indexes
 	x.sinceEntry = int(sp.size - b.offsets.reach(int32(b.offsets.entries())))

@@ -13,8 +13,8 @@ import (
 // Log is the log of one partition replica. Its methods belong to one owner, the applier, except View, which
 // anybody may call.
 type Log struct {
-	// mu is held by the owner in each of its calls, by ConfirmRemote, and by a compaction while it swaps
-	// segments.
+	// mu is held by the owner in each of its calls, by ConfirmRemote, by a Sort, and by a compaction while it
+	// swaps segments.
 	mu        sync.Mutex
 	files     *files
 	config    Config
@@ -42,14 +42,15 @@ type Log struct {
 	unsynced []*Segment
 	// retired are the segments that left the views and whose files the last checkpoint may still need.
 	retired []*Segment
-	// checkpointed is the base of the segment that was active at the last checkpoint. Those below are durable
-	// and never written again.
+	// checkpointed is the base of the first segment that was active or had shared ranges at the last checkpoint.
+	// Those below are durable and never written again.
 	checkpointed protocol.Offset
 	// replay says where a rebuilt log has to roll while bytes are written a second time.
 	replay replay
-	// copiedTo is the end of the batches that a snapshot transfer has appended, or 0 once a checkpoint covers
-	// them.
-	copiedTo protocol.Offset
+	// sortable is the end of the log at the last checkpoint.
+	sortable     protocol.Offset
+	installing   bool // see SnapshotSettled
+	countedIndex int  // see countIndex
 	// epochsWritten is the history that leader-epoch-checkpoint holds.
 	epochsWritten epochs
 	captures      uint64 // so far
@@ -58,7 +59,6 @@ type Log struct {
 	futureLog     futureLog       // the target of a full re-replication
 	buffers       [][]byte        // reused by Append
 	begun         SegmentPosition // position in the active segment up to which write-back has been started
-	directWriter  *DirectWriter
 }
 
 // View returns the latest published view. It may be called from any goroutine.
@@ -97,12 +97,11 @@ func (l *Log) Reconfigure(c Config) error {
 		return err
 	}
 	c = c.withDefaults()
-	c.TopicID, c.Handles, c.Placer = l.config.TopicID, l.config.Handles, l.config.Placer
+	c.TopicID, c.Handles, c.shared, c.group = l.config.TopicID, l.config.Handles, l.config.shared, l.config.group
 	c.Topic, c.Partition, c.Cache = l.config.Topic, l.config.Partition, l.config.Cache
 	l.config = c
 	l.producers.limit = c.MaxProducers
 	l.files.indexInterval.Store(int64(c.IndexIntervalBytes))
-	l.directWriter.follow(l)
 	if l.futureLog.log != nil {
 		return l.futureLog.log.Reconfigure(c)
 	}
@@ -129,15 +128,14 @@ func (l *Log) publish() {
 		remote: l.remote, eviction: l.eviction, current: &l.view,
 	}
 	l.view.Store(v)
-	l.directWriter.follow(l)
 }
 
 // last returns the active segment.
 func (l *Log) last() *Segment { return l.segments[len(l.segments)-1] }
 
-// Append writes committed batches to the end of the log and publishes a view that shows them: one write for
-// each segment they go to. The batches must be stamped, verified and contiguous from the end of the log on;
-// anything else is a bug of the caller and panics. The bytes are not kept.
+// Append adds committed batches to the end of the log and publishes a view that shows them. It writes only
+// those that are not in the shared log. The batches must be stamped, verified and contiguous from the end of
+// the log on; anything else is a bug of the caller and panics. The bytes are not kept.
 //
 // After an error nothing of the call is visible and the log takes no more writes; it has to be opened again.
 // Durability comes from the write-ahead log and, later, from a flush.
@@ -182,15 +180,15 @@ func (l *Log) append(batches []batch.Batch, copied bool) error {
 	return nil
 }
 
-// appendRun writes the batches that go to the active segment, one at least, except those that are in place,
+// appendRun appends the batches that go to the active segment, one at least,
 // and returns how many they were.
 func (l *Log) appendRun(batches []batch.Batch, copied bool) (int, error) {
 	at := l.active.size // of the first buffer
 	n := 0
 	for n < len(batches) && (n == 0 || !l.replay.pending(l) && !l.shouldRoll(batches[n])) {
-		inPlace := l.directWriter.inPlace(batches[n], l.active.base, l.active.size)
+		shared := !copied && l.leaveShared(batches[n])
 		l.take(batches[n], copied)
-		if inPlace {
+		if shared {
 			if err := l.write(at); err != nil {
 				return 0, err
 			}
@@ -228,8 +226,8 @@ func (l *Log) write(at SegmentPosition) error {
 }
 
 // writeBackBytes is how much of a segment may be dirty in the page cache before write-back is started. So
-// little does not delay an fsync of the WAL. If everything were left to the next flush, or to the fsync of a
-// direct write, that fsync would occupy the disk for a second. Partitions that write less than this between
+// little does not delay an fsync of the WAL. If everything were left to the next flush,
+// that fsync would occupy the disk for a second. Partitions that write less than this between
 // two checkpoints cause no extra writes.
 const writeBackBytes = 1 << 20
 
@@ -280,7 +278,7 @@ func (l *Log) take(b batch.Batch, copied bool) {
 
 // mustSync has the next flush look at a segment.
 func (l *Log) mustSync(s *Segment) {
-	if !slices.Contains(l.unsynced, s) {
+	if n := len(l.unsynced); n == 0 || l.unsynced[n-1] != s && !slices.Contains(l.unsynced, s) {
 		l.unsynced = append(l.unsynced, s)
 	}
 }
@@ -318,11 +316,6 @@ func (l *Log) shouldRoll(b batch.Batch) bool {
 	if a.size == 0 {
 		return false
 	}
-	return l.directWriter.decide(b, func() bool { return l.wantsRoll(b) })
-}
-
-func (l *Log) wantsRoll(b batch.Batch) bool {
-	a := &l.active
 	if a.size+int64(len(b)) > maxSegmentBytes || !a.fits(b.LastOffset()) {
 		return true
 	}
@@ -330,13 +323,15 @@ func (l *Log) wantsRoll(b batch.Batch) bool {
 		return roll
 	}
 	aged := a.firstTimestamp >= 0 && b.MaxTimestamp()-a.firstTimestamp > l.config.rollAfterMs(a.base)
-	return a.size+int64(len(b)) > l.config.SegmentBytes || aged || a.full(l.config.MaxIndexBytes)
+	return a.size+int64(len(b)) > l.config.SegmentBytes || aged || a.full(l.config.MaxIndexBytes) ||
+		l.indexOverBudget()
 }
 
 // roll closes the active segment, which is not empty, and begins an empty one at the end of the log. Its
 // file is made by the first append.
 func (l *Log) roll() error {
 	switch {
+	case !l.replay.pending(l) && l.last().sharedRanges().fileBytes(l.active.size) == 0: // nothing to cut
 	case len(l.replay.bases) == 0:
 		if err := l.last().cutTo(l.active.size); err != nil {
 			return err
@@ -359,11 +354,13 @@ func (l *Log) seal() error {
 	s.info.Store(&sealedInfo{
 		size: a.size, maxTimestamp: a.maxTimestamp, maxOffset: a.maxOffset, mark: a.current, known: true,
 	})
-	l.files.manifestWanted.Add(1)
+	if len(s.sharedRanges()) == 0 {
+		l.files.manifestWanted.Add(1)
+	}
+	l.countIndex(0)
 	l.sealed += a.size
 	l.segments = append(l.segments[:len(l.segments):len(l.segments)], newSegment(l.files, l.end))
 	l.active = newIndexBuilder(l.end)
 	l.tail = nil
-	l.directWriter.follow(l)
 	return l.files.removeObsoleteAt(l.end)
 }

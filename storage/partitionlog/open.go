@@ -1,6 +1,7 @@
 package partitionlog
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"path"
@@ -24,9 +25,6 @@ func Open(fs vfs.FS, dir string, c Config, from State, how Mode) (*Log, error) {
 	if c.Handles == nil {
 		c.Handles = NewHandleCache(0, 0)
 	}
-	if c.Placer == nil {
-		c.Placer = NewDirectWriter(nil, nil)
-	}
 	o := opening{how: how, from: from, state: emptyState(), fresh: from == nil}
 	if from != nil {
 		var err error
@@ -34,7 +32,10 @@ func Open(fs vfs.FS, dir string, c Config, from State, how Mode) (*Log, error) {
 			return nil, fmt.Errorf("open %s: %w", dir, err)
 		}
 	}
-	o.log = &Log{files: &files{fs: fs, dir: dir, handles: c.Handles}, config: c, directWriter: c.Placer}
+	o.log = &Log{files: &files{fs: fs, dir: dir, handles: c.Handles}, config: c}
+	if c.shared != nil {
+		o.log.files.store, o.log.files.shared, o.log.files.group = c.shared.store, c.shared, c.group
+	}
 	o.log.files.origin, o.log.files.cache = Origin{c.Topic, c.TopicID, c.Partition}, c.Cache
 	o.log.files.indexInterval.Store(int64(c.IndexIntervalBytes))
 	o.log.files.own()
@@ -59,6 +60,9 @@ type opening struct {
 }
 
 func (o *opening) run() error {
+	if err := o.findShared(); err != nil {
+		return err
+	}
 	if err := o.openDirectory(); err != nil {
 		return err
 	}
@@ -86,12 +90,16 @@ func (o *opening) run() error {
 	if !l.Behind() {
 		l.open = l.producers.open
 	}
-	l.checkpointed = o.state.active.base
+	l.checkpointed, l.sortable = o.state.immutableBelow(), o.state.end
 	if !o.fresh {
 		l.files.issue(o.from, 0)
 	}
-	l.directWriter.attach(l)
+	l.mu.Lock()
+	defer l.mu.Unlock()
 	l.publish()
+	l.register()
+	l.reportMissing()
+	l.maybeAskSorter()
 	return nil
 }
 
@@ -99,11 +107,15 @@ func (o *opening) run() error {
 func (o *opening) openDirectory() error {
 	f := o.log.files
 	f.metadata = formatMetadata(o.log.config.TopicID)
-	if o.fresh {
+	optional := o.fresh || o.state.shared.noDirectory
+	if optional {
 		_, err := f.fs.Stat(f.dir)
 		if vfs.IsNotExist(err) {
 			f.absent.Store(true)
-			return nil
+			if o.fresh {
+				return nil
+			}
+			return o.recoverFutures()
 		}
 		if err != nil {
 			return err
@@ -112,8 +124,11 @@ func (o *opening) openDirectory() error {
 	if err := o.recoverFutures(); err != nil {
 		return err
 	}
-	if err := f.ensureMetadata(o.log.config.TopicID, !o.fresh); err != nil {
+	if err := f.ensureMetadata(o.log.config.TopicID, !optional); err != nil {
 		return err
+	}
+	if optional {
+		f.named.Add(1) // an earlier process may have created it without a sync
 	}
 	f.made = f.handles.parents.add(path.Dir(f.dir))
 	return o.list()
@@ -160,11 +175,11 @@ func (o *opening) list() error {
 }
 
 // loadProducers reads the producer snapshot that the state names.
-func (o *opening) loadProducers() error {
+func (o *opening) loadProducers() (err error) {
 	l := o.log
-	l.producers = NewProducers(l.config.MaxProducers)
 	if o.state.snapshotOffset == noOffset {
-		return nil
+		l.producers, err = parseInlineProducers(o.state.shared.producers, l.config.MaxProducers)
+		return err
 	}
 	name := l.files.path(fileName(o.state.snapshotOffset, suffixSnapshot))
 	data, err := vfs.ReadFile(l.files.fs, name, maxSnapshotBytes)
@@ -192,15 +207,20 @@ func (o *opening) openSealed() error {
 	if err != nil {
 		return err
 	}
+	if manifest == nil {
+		manifest = map[protocol.Offset]*manifestEntry{}
+	}
 	if fresh != nil {
-		if manifest == nil {
-			manifest = map[protocol.Offset]*manifestEntry{}
-		}
 		manifest[fresh.base] = fresh
 		if err := o.keepSwap(manifest, fresh); err != nil {
 			return err
 		}
 	}
+	for i, e := range s.shared.closed {
+		manifest[e.base], o.bases = &s.shared.closed[i], append(o.bases, e.base)
+	}
+	slices.Sort(o.bases)
+	o.bases = slices.Compact(o.bases)
 	next := s.first
 	for _, base := range o.bases {
 		if base < s.first || base >= s.active.base {
@@ -236,20 +256,27 @@ func (o *opening) sealedSegment(
 	base protocol.Offset, known *manifestEntry,
 ) (*Segment, protocol.Offset, error) {
 	s := newSegment(o.log.files, base)
-	s.readOnly = true
-	file, err := o.log.files.fs.Stat(s.Name())
-	if err != nil {
-		return nil, 0, err
-	}
-	info, end := sealedInfo{size: file.Size}, noOffset
+	info, end := sealedInfo{}, noOffset
 	if known != nil {
 		info, end = known.sealedInfo, known.end
 	}
-	if file.Size < info.size || file.Size == 0 || file.Size > maxSegmentBytes {
-		return nil, 0, s.corrupt(file.Size, "the file has %d bytes, want %d", file.Size, info.size)
+	ranges := o.state.shared.between(base, end)
+	s.setSharedRanges(ranges)
+	s.readOnly = len(ranges) == 0
+	if need := ranges.fileBytes(info.size); need > 0 || s.readOnly {
+		file, err := o.log.files.fs.Stat(s.Name())
+		if err != nil {
+			return nil, 0, err
+		}
+		if file.Size < need || file.Size == 0 || file.Size > maxSegmentBytes {
+			return nil, 0, s.corrupt(file.Size, "the file has %d bytes, want %d", file.Size, need)
+		}
+		if known == nil {
+			info.size = file.Size
+		}
 	}
 	s.info.Store(&info)
-	s.checked.limit = info.size
+	s.checked.limit = ranges.fileBytes(info.size)
 	s.logDurable.Store(info.size)
 	s.setIndexDurable(info.mark)
 	return s, end, nil
@@ -286,21 +313,23 @@ func (o *opening) openActive() error {
 	s := newSegment(l.files, active.base)
 	s.reopened = true
 	l.segments = append(l.segments, s)
-	kept := max(active.size, l.directWriter.foundTo(active.base))
-	if kept == 0 {
+	ranges := o.state.shared.between(active.base, o.state.end)
+	s.setSharedRanges(ranges)
+	if active.size == 0 {
 		return nil
 	}
+	kept := ranges.fileBytes(active.size)
 	file, err := l.files.fs.Stat(s.Name())
-	if vfs.IsNotExist(err) {
+	if vfs.IsNotExist(err) && kept > 0 {
 		return o.missing(active.base)
 	}
-	if err != nil {
+	if err != nil && !vfs.IsNotExist(err) {
 		return err
 	}
 	if file.Size < kept {
 		return s.corrupt(file.Size, "the file has %d bytes, want %d", file.Size, kept)
 	}
-	s.checked.limit = active.size
+	s.checked.limit = kept
 	s.logDurable.Store(active.size)
 	s.setIndexDurable(active.current)
 	if o.how == Rebuild {
@@ -309,8 +338,7 @@ func (o *opening) openActive() error {
 	return o.cutActive(s, file.Size, kept)
 }
 
-// cutActive truncates the files of the active segment to the state, and to the data that the write-ahead log
-// refers to.
+// cutActive truncates the files of the active segment to the state.
 func (o *opening) cutActive(s *Segment, size, kept SegmentPosition) error {
 	offsets, times, aborted := o.state.active.current.bytes()
 	if size > kept {
@@ -384,8 +412,11 @@ func (o *opening) isStray(name string) bool {
 		return true
 	}
 	active := &o.state.active
-	if suffix == suffixLog && o.log.directWriter.foundTo(offset) > 0 {
-		return offset < o.state.first
+	i, found := slices.BinarySearchFunc(o.log.segments, offset, func(s *Segment, base protocol.Offset) int {
+		return cmp.Compare(s.base, base)
+	})
+	if found && suffix == suffixLog && o.log.segments[i].checked.limit == 0 {
+		return true // no checkpoint has recorded this copy, and its name may not be durable
 	}
 	return offset < o.state.first || offset > active.base || (offset == active.base && active.size == 0)
 }

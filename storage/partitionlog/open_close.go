@@ -5,7 +5,7 @@ package partitionlog
 func (l *Log) Close() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.directWriter.detach(l)
+	l.unregister()
 	l.files.disown(false)
 	l.closed = true
 	l.abortFuture()
@@ -22,7 +22,7 @@ func (l *Log) Close() error {
 func (l *Log) Delete() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.directWriter.detach(l)
+	l.unregister()
 	l.files.disown(true)
 	l.closed = true
 	l.abortFuture()

@@ -8,8 +8,8 @@ import (
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
-// Region is a chunk of a segment file that can be sent as it is. Read hands it out with one reference: the
-// file stays open, whatever retention does, until Release was called once for Read and once for every
+// Region is a chunk of a segment that can be sent as it is. Read hands it out with one reference: its
+// files stay open, whatever retention does, until Release was called once for Read and once for every
 // Retain. A region of length 0 has no file and needs no Release.
 //
 // It begins with a whole batch. It may end in the middle of one, as Kafka's fetch responses do; a caller that
@@ -18,6 +18,7 @@ type Region struct {
 	Segment  *Segment
 	Position int64
 	Length   int64
+	Omitted  int64 // bytes that follow within the limit of the read, and are left to the next read
 	handle   *handle
 }
 
@@ -38,6 +39,11 @@ func (r Region) Release() {
 // Gone reports whether the segment was deleted: its bytes stay on the disk until the last region is released.
 // A part that has left the cache is too small to count.
 func (r Region) Gone() bool { return r.Segment != nil && r.Segment.gone.Load() && !r.Remote() }
+
+// HoldsDeletedFile is like Gone, but also counts the files of the shared log.
+func (r Region) HoldsDeletedFile() bool {
+	return r.Gone() || r.handle != nil && r.handle.mixed != nil && r.handle.mixed.pieces.Gone()
+}
 
 // Remote reports whether the bytes have come from a bucket.
 func (r Region) Remote() bool { return r.Segment != nil && r.Segment.files.part != nil }
@@ -69,13 +75,26 @@ func (r Region) Fd() (uintptr, bool) {
 	return r.handle.file.Fd()
 }
 
+// Piece says how to send the region from an offset on. If ok is set, the next size bytes lie at position in
+// the file with the descriptor fd, for sendfile. Otherwise the caller copies the next size bytes with ReadAt.
+func (r Region) Piece(offset int64) (fd uintptr, position, size int64, ok bool) {
+	file, position, size := r.handle.file, r.Position+offset, r.Length-offset
+	if m := r.handle.mixed; m != nil {
+		file, position, size = m.pieces.Next(position - m.from)
+	}
+	if file != nil {
+		fd, ok = file.Fd()
+	}
+	return fd, position, min(size, r.Length-offset), ok
+}
+
 // Read returns the bytes from the batch that holds from on: up to the end of its segment, at most maxBytes,
 // but with atLeastOne the first batch whole even if it is larger. If the first batch does not fit and
 // atLeastOne is not set, or from is the end of the log, the region is empty.
 //
-// Errors: ErrOffsetOutOfRange; a *CorruptError if the batch is damaged; a failed read. A damaged batch
-// further on ends the region before it. For records in a bucket: a *NotCachedError, or why they could not be
-// had.
+// Errors: ErrOffsetOutOfRange; a *CorruptError or *sharedlog.DamagedError if the batch is damaged; a failed
+// read. A damaged batch further on ends the region before it. For records in a bucket: a *NotCachedError, or
+// why they could not be had.
 func (v *View) Read(from protocol.Offset, maxBytes int, atLeastOne bool) (Region, error) {
 	return v.readBelow(v.end, from, maxBytes, atLeastOne)
 }
@@ -127,15 +146,18 @@ func (v *View) read(from, to protocol.Offset, maxBytes int, atLeastOne bool) (Re
 		}
 		end = min(end, max(cut, at+int64(size)))
 	}
-	if at < sp.checked.limit {
-		good, err := sp.ensure(h.file, at, end)
-		if good < at+int64(size) {
-			h.release()
-			return Region{}, err
-		}
-		end = min(end, good)
+	good := end
+	if h.mixed != nil {
+		good, err = h.mixed.pin(at, sp.withoutPartialBatch(end), &sp)
+	} else if at < sp.checked.limit {
+		good, err = sp.ensure(h.file, at, end)
 	}
-	return Region{Segment: sp.Segment, Position: at, Length: end - at, handle: h}, nil
+	if good < at+int64(size) {
+		h.release()
+		return Region{}, err
+	}
+	good = min(end, good)
+	return Region{Segment: sp.Segment, Position: at, Length: good - at, Omitted: end - good, handle: h}, nil
 }
 
 // locate returns where the batch that holds the offset starts and how long it is.
@@ -145,6 +167,9 @@ func (sp *span) locate(file vfs.File, offset protocol.Offset) (at SegmentPositio
 		if i := t.find(int32(offset - sp.base)); i >= 0 {
 			return t.position(i), t.size(i, sp.size), nil
 		}
+	}
+	if r := sp.sharedRanges().holding(offset); r != nil {
+		return sp.locateShared(r, offset)
 	}
 	x, err := sp.indexes()
 	if err != nil {

@@ -35,6 +35,9 @@ func (v *View) next(r Region) (protocol.Offset, error) {
 			return sp.base + protocol.Offset(t[i].relative), nil
 		}
 	}
+	if b, ok := sp.sharedBatchAt(end); ok {
+		return b.Base, nil
+	}
 	x, err := sp.indexes()
 	if err != nil {
 		return protocol.NoOffset, err

@@ -32,8 +32,7 @@ func (l *Log) advanceStart(start protocol.Offset) error {
 	if start <= l.start {
 		return nil
 	}
-	if start == l.end && l.active.size > 0 && l.replay.over(l) && l.directWriter.suspend() {
-		defer l.directWriter.resume()
+	if start == l.end && l.active.size > 0 && l.replay.over(l) {
 		if err := l.load(); err != nil {
 			return l.files.fail(err)
 		}
@@ -59,6 +58,7 @@ func (l *Log) retire() {
 		return
 	}
 	l.retired = append(l.retired, l.segments[:n]...)
+	l.askSorter() // it asks for the checkpoint that frees the disk
 	l.segments = l.segments[n:len(l.segments):len(l.segments)]
 	// No later checkpoint needs their unsynced data.
 	for len(l.unsynced) > 0 && l.unsynced[0].base < l.segments[0].base {
@@ -124,11 +124,11 @@ func (sp *span) olderThan(now, retention int64) bool {
 	}
 	youngest := info.maxTimestamp
 	if youngest < 0 {
-		file, err := sp.files.fs.Stat(sp.Name())
+		written, err := sp.writtenAt()
 		if err != nil {
 			return false
 		}
-		youngest = file.ModTime.UnixMilli()
+		youngest = written.UnixMilli()
 	}
 	return now-youngest > retention
 }

@@ -30,6 +30,8 @@ type scanner struct {
 	buffer *[scanBufferSize]byte
 	at     SegmentPosition // of buffer[0]
 	n      int
+	// unreadable is the reason why the last header is only a substitute (span.substitute), or nil.
+	unreadable error
 }
 
 // scan returns a scanner of the segment. It must be closed.
@@ -97,9 +99,10 @@ func (s *Segment) corrupt(position SegmentPosition, format string, args ...any) 
 // begin with offset want (NoOffset: not known), lie within the segment and carry the leader epoch that the
 // history has for it.
 func (sp *span) header(r *scanner, position SegmentPosition, want protocol.Offset) (batch.Header, error) {
+	r.unreadable = nil
 	data, err := r.bytes(position, batch.HeaderSize)
 	if err != nil {
-		return batch.Header{}, sp.damaged(position, err)
+		return sp.substitute(r, position, err)
 	}
 	h, ok := batch.PeekHeader(data)
 	switch {
@@ -129,7 +132,8 @@ func (sp *span) entry(r *scanner, x offsetIndex, i int) (batch.Header, SegmentPo
 	}
 	position := x.position(i)
 	h, err := sp.header(r, position, protocol.NoOffset)
-	if want := sp.base + protocol.Offset(x.relative(i)); err == nil && h.LastOffset != want {
+	want := sp.base + protocol.Offset(x.relative(i))
+	if err == nil && r.unreadable == nil && h.LastOffset != want {
 		err = sp.corrupt(position, "got last offset %d, want %d", h.LastOffset, want)
 	}
 	return h, position, err

@@ -103,6 +103,9 @@ func (sp *span) byTimestamp(ms int64) (result recordAt, found bool, err error) {
 func (sp *span) records(
 	r *scanner, h *batch.Header, at SegmentPosition, fn func(batch.Record) bool,
 ) error {
+	if r.unreadable != nil {
+		return r.unreadable
+	}
 	data := make([]byte, h.Size)
 	if n, err := r.file.ReadAt(data, at); n < h.Size {
 		return fmt.Errorf("read %s at %d: %w", sp.Name(), at, err)

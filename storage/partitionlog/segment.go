@@ -6,7 +6,9 @@ import (
 	"sync/atomic"
 
 	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/storage/sharedlog"
 	"github.com/chronik-go/chronik/storage/vfs"
+	"github.com/chronik-go/chronik/storage/wal"
 )
 
 // files is what all segments of one log share.
@@ -14,6 +16,9 @@ type files struct {
 	fs      vfs.FS
 	dir     string
 	handles *HandleCache
+	store   *sharedlog.Store // nil if the log has no shared ranges
+	shared  *Shared          // receives reports of damage; may be nil
+	group   wal.GroupID
 	origin  Origin
 	cache   *PartCache // nil: the node has no bucket
 	// part is set if the files are not of a log, but of a part of a remote segment. Their names begin with
@@ -27,7 +32,7 @@ type files struct {
 	// files is unknown, and only going back to the last checkpoint makes it known again.
 	broken atomic.Pointer[error]
 	// named counts changes of names in the directory; namesSynced is the count up to which they are durable.
-	// A change is counted after it is made: the DirectWriter may sync the directory at any moment.
+	// A change is counted after it is made: a flush may sync the directory at any moment.
 	named, namesSynced atomic.Uint64
 	// made is the number of the directory among those that its parent has got, see parentNames.
 	made uint64
@@ -112,6 +117,10 @@ type Segment struct {
 	reopened bool
 	// longer says that the file continues beyond the segment, which is closed (snapshot_divergence.go).
 	longer atomic.Bool
+	// diverged stays set once longer was set. Guarded by the lock of the log.
+	diverged bool
+	// shared are the parts of the segment that lie in the shared log; see sharedRanges.
+	shared atomic.Pointer[sharedRanges]
 
 	handle  atomic.Pointer[handle]
 	written atomic.Pointer[handle] // has unsynced data
@@ -250,8 +259,8 @@ func (s *Segment) openFile(create bool) (vfs.File, error) {
 	return file, err
 }
 
-// cutTo truncates a segment that is about to be closed to its end: beyond it are batches that were written
-// directly and never committed, or the rest of a failed write, which no reader has ever seen. It is durable
+// cutTo truncates a segment that is about to be closed to its end: beyond it may be
+// the rest of a failed write, which no reader has ever seen. It is durable
 // at once: if the manifest is lost, the size of the file counts.
 func (s *Segment) cutTo(end SegmentPosition) error {
 	h, err := s.acquireForAppend()

@@ -29,17 +29,15 @@ func (l *Log) maybeDiverge(b batch.Batch) error {
 		return nil
 	}
 	same, err := l.matchesFile(b)
-	if same || err != nil || !l.directWriter.suspend() {
+	if same || err != nil {
 		return err
 	}
-	defer l.directWriter.resume()
 	return l.diverge()
 }
 
 // matchesFile reports whether b is compatible with what the file already holds at the end of the log. A
 // leader epoch has only one batch with a given base offset, so a different batch of the same epoch is a
-// compacted form. A batch of another epoch was written directly but never committed or visible, and may be
-// overwritten.
+// compacted form. A hole, where the batches stayed in the shared log, does not show which form they had.
 func (l *Log) matchesFile(b batch.Batch) (bool, error) {
 	h, err := l.last().acquire()
 	if vfs.IsNotExist(err) {
@@ -60,7 +58,7 @@ func (l *Log) matchesFile(b batch.Batch) (bool, error) {
 	}
 	was, ok := batch.PeekHeader(head[:])
 	if !ok || was.BaseOffset != b.BaseOffset() || was.LeaderEpoch != b.LeaderEpoch() {
-		return true, nil
+		return false, nil
 	}
 	return was.Size == len(b) && was.CRC == b.CRC(), nil
 }
@@ -75,7 +73,6 @@ func (l *Log) diverge() error {
 	if l.active.size == 0 {
 		s.closeFile()
 		l.segments = append(slices.Clone(l.segments[:len(l.segments)-1]), newSegment(l.files, l.end))
-		l.directWriter.follow(l)
 		return removeSegmentFiles(l.files, l.end)
 	}
 	if !longer {
@@ -90,6 +87,7 @@ func (l *Log) diverge() error {
 func (l *Log) keepLonger() {
 	s := l.last()
 	s.longer.Store(true)
+	s.diverged = true
 	l.mustSync(s)
 }
 

@@ -10,7 +10,6 @@ import (
 
 	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/storage/vfs"
-	"github.com/chronik-go/chronik/storage/wal"
 )
 
 // copyChunks restores so many small chunks of a leader's log, and all of it if they are negative: then the
@@ -198,25 +197,5 @@ func TestAFullDiskDoesNotKeepALongFile(t *testing.T) {
 	must(t, s.shorten(s.info.Load().size))
 	if file, err := w.fs.Stat(s.Name()); err != nil || file.Size != s.info.Load().size {
 		t.Errorf("got %d bytes, want %d, %v", file.Size, s.info.Load().size, err)
-	}
-}
-
-// TestNoDirectWriteFollowsATransferWithoutACheckpoint: after a crash what was copied comes as entries, in
-// another form, and what was written directly behind it would not lie where it belongs.
-func TestNoDirectWriteFollowsATransferWithoutACheckpoint(t *testing.T) {
-	w := interrupt(t, 0)
-	f := follow(t, newMem(t), Config{SegmentBytes: 1 << 20})
-	copyChunks(t, f.log, w.leader, 2) // the header, and a filler for most of the log
-	end := f.log.View().End()
-	if end == 0 {
-		t.Fatal("nothing was copied")
-	}
-	if f.enter(100, batchOf(end, 10, 100)) {
-		t.Error("a batch was written directly behind what no checkpoint has")
-	}
-	f.directWriter.Follow(&wal.Update{Group: 1, Remove: true}, 100, 0)
-	checkpoint(t, f.log)
-	if !f.enter(100, batchOf(end, 10, 100)) {
-		t.Error("nothing is written directly after the checkpoint")
 	}
 }

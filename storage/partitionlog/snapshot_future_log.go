@@ -76,14 +76,10 @@ func (l *Log) maybeStartFuture(chunk []byte) error {
 	if err := removeFuture(l.files.fs, dir); err != nil {
 		return l.files.fail(err)
 	}
-	if !l.directWriter.suspend() {
-		return snapshotError("entries that are not applied yet refer to the log that is to be replaced")
-	}
 	config := l.config
-	config.Placer = nil // the existing one follows this log until the future log is promoted
+	config.shared = nil // all its batches come from the transfer
 	r.log, err = Open(l.files.fs, dir, config, nil, Boot)
 	if err != nil {
-		l.directWriter.resume()
 		return l.files.fail(err)
 	}
 	return nil
@@ -97,7 +93,6 @@ func (l *Log) abortFuture() {
 	}
 	l.futureLog.log.abandon()
 	l.futureLog.log = nil
-	l.directWriter.resume()
 }
 
 // dropStaleFuture deletes the future log if the checkpoint s shows that the current log has overtaken it. No
@@ -156,11 +151,6 @@ func (l *Log) PromoteFuture(checkpoint State) (*Log, error) {
 	if err := l.usable(); err != nil {
 		return l, err
 	}
-	if !l.directWriter.suspend() {
-		panic(fmt.Sprintf("BUG: got a direct write in %s, which is about to be replaced", l.files.dir))
-	}
-	defer l.directWriter.resume()
-	l.resumeDirectWrites(l.end)
 	l.abortFuture()
 	flushing := l.files.flushing()
 	flushing.Lock()
@@ -174,12 +164,12 @@ func (l *Log) PromoteFuture(checkpoint State) (*Log, error) {
 		s.replaced.Store(true)
 		s.gone.Store(true)
 	}
-	l.directWriter.forgetLoaded() // it lay in the directory that goes
 	fresh, err := Open(l.files.fs, l.files.dir, l.config, checkpoint, Boot)
 	if err != nil {
 		return l, err
 	}
 	l.closed = true
+	l.unregister()
 	l.view.Store(fresh.View())
 	for _, s := range all {
 		s.closeFile()

@@ -63,39 +63,11 @@ func (l *Log) Restore(chunk []byte, first bool) error {
 		return err
 	}
 	if err == nil {
-		err = l.restoreHere(chunk, first)
+		err = l.restore(chunk, first)
 	}
 	if err != nil {
 		l.restoring = nil
 		return fmt.Errorf("restore %s: %w", l.files.dir, err)
-	}
-	return nil
-}
-
-// restoreHere applies a chunk to this log, as opposed to its future log.
-func (l *Log) restoreHere(chunk []byte, first bool) error {
-	if !l.directWriter.suspend() {
-		// A late chunk must not overwrite directly written batches that the WAL refers to.
-		return snapshotError("entries that are not applied yet are in its place")
-	}
-	defer l.directWriter.resume()
-	if err := l.clearBegun(); err != nil {
-		return l.files.fail(err)
-	}
-	return l.restore(chunk, first)
-}
-
-// clearBegun deletes the segments that a Boot kept because the WAL referred to them. The WAL no longer does,
-// and the transferred batches may roll at other offsets. After a Rebuild these segments belong to the replay
-// and stay.
-func (l *Log) clearBegun() error {
-	for _, base := range l.directWriter.takeBegins() {
-		if base <= l.active.base || slices.Contains(l.replay.bases, base) {
-			continue
-		}
-		if err := removeSegmentFiles(l.files, base); err != nil {
-			return err
-		}
 	}
 	return nil
 }
@@ -124,15 +96,9 @@ func (l *Log) restore(chunk []byte, first bool) error {
 // beginRestore checks the header chunk against this log, and resets the log if it ends below the sender's log
 // start.
 func (l *Log) beginRestore(kind byte, body []byte) error {
-	h, err := decodeHeader(kind, body)
+	h, err := l.checkHeader(kind, body)
 	if err != nil {
 		return err
-	}
-	if h.topicID != l.config.TopicID {
-		return snapshotError("it is of topic %s", topicIDEncoding.EncodeToString(h.topicID[:]))
-	}
-	if !l.epochs.agrees(h.epochs, max(l.start, h.start), min(l.end, h.end)) {
-		return snapshotError("its leader-epoch history %v is not that of this log, %v", h.epochs, l.epochs)
 	}
 	if h.from > l.end && h.start <= l.end {
 		return snapshotError("it begins at %d and leaves a gap after %d", h.from, l.end)
@@ -160,6 +126,19 @@ func (l *Log) beginRestore(kind byte, body []byte) error {
 		l.publish()
 	}
 	return l.followStart()
+}
+
+// checkHeader decodes a header chunk, and rejects that of another log.
+func (l *Log) checkHeader(kind byte, body []byte) (header, error) {
+	h, err := decodeHeader(kind, body)
+	switch {
+	case err != nil:
+	case h.topicID != l.config.TopicID:
+		err = snapshotError("it is of topic %s", topicIDEncoding.EncodeToString(h.topicID[:]))
+	case !l.epochs.agrees(h.epochs, max(l.start, h.start), min(l.end, h.end)):
+		err = snapshotError("its leader-epoch history %v is not that of this log, %v", h.epochs, l.epochs)
+	}
+	return h, err
 }
 
 // reset makes the log start over, empty, at an offset beyond its end. epoch is that of the next record.
@@ -198,7 +177,6 @@ func (l *Log) beginWith(b batch.Batch) {
 	l.segments = []*Segment{newSegment(l.files, base)}
 	l.active, l.loaded = newIndexBuilder(base), true
 	l.start, l.end, l.epochs = base, base, nil
-	l.directWriter.follow(l)
 }
 
 // followStart raises the log start to that of the source as soon as the log reaches that far.
@@ -227,7 +205,6 @@ func (l *Log) restoreBatches(body []byte) error {
 	if err := l.append(missing, true); err != nil {
 		return err
 	}
-	l.pauseDirectWrites()
 	for _, b := range missing {
 		r.unsyncedBytes += len(b)
 	}
@@ -236,24 +213,6 @@ func (l *Log) restoreBatches(body []byte) error {
 	}
 	r.unsyncedBytes = 0
 	return l.syncRestored()
-}
-
-// pauseDirectWrites suspends direct writes until a checkpoint covers the transferred batches. After a crash
-// before that checkpoint, the original entries would be applied instead of the sender's compacted batches,
-// and batches written directly after them would be at the wrong position.
-func (l *Log) pauseDirectWrites() {
-	if l.copiedTo == 0 {
-		l.directWriter.suspend()
-	}
-	l.copiedTo = l.end
-}
-
-// resumeDirectWrites undoes pauseDirectWrites if a checkpoint up to end covers all transferred batches.
-func (l *Log) resumeDirectWrites(end protocol.Offset) {
-	if l.copiedTo > 0 && end >= l.copiedTo {
-		l.copiedTo = 0
-		l.directWriter.resume()
-	}
 }
 
 // missing validates all batches of a chunk, before any is appended, and returns those that the log lacks.
@@ -347,6 +306,15 @@ func (l *Log) Restored() (State, error) {
 	return flush()
 }
 
+// SnapshotSettled says that the States which Restored has returned are durable in the WAL or can no longer
+// enter it. The log is not sorted between the two calls; see ErrRestoring.
+func (l *Log) SnapshotSettled() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.installing = false
+	l.askSorter()
+}
+
 // restored does the part of Restored that needs the lock, and returns the flush function.
 func (l *Log) restored() (flush func() (State, error), err error) {
 	l.mu.Lock()
@@ -370,6 +338,7 @@ func (l *Log) restored() (flush func() (State, error), err error) {
 		}
 	}
 	l.settleOpen()
+	l.installing = true
 	return l.capture()
 }
 

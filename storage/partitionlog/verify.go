@@ -2,6 +2,7 @@ package partitionlog
 
 import (
 	"errors"
+	"slices"
 	"sync/atomic"
 
 	"github.com/chronik-go/chronik/protocol"
@@ -22,8 +23,8 @@ type verifier struct {
 	damage atomic.Pointer[[]damage]
 }
 
-// damage is a chunk that failed. It is never looked at again: a disk that gives other bytes the second time
-// is not to be believed either.
+// damage is a chunk that failed. It is not read again before a Repair: a disk that gives other bytes the
+// second time is not to be believed either.
 type damage struct {
 	chunk int64
 	err   *CorruptError
@@ -79,6 +80,26 @@ func (c *verifier) markDamaged(chunk int64, err *CorruptError) {
 	}
 }
 
+// hasDamage reports whether a batch between two positions has failed.
+func (c *verifier) hasDamage(from, to SegmentPosition) bool {
+	list := c.damage.Load()
+	return list != nil && slices.ContainsFunc(*list, damageBetween(from, to))
+}
+
+// forgetDamage has the chunks verified again that have failed between two positions.
+func (c *verifier) forgetDamage(from, to SegmentPosition) {
+	for old := c.damage.Load(); old != nil; old = c.damage.Load() {
+		list := slices.DeleteFunc(slices.Clone(*old), damageBetween(from, to))
+		if c.damage.CompareAndSwap(old, &list) {
+			return
+		}
+	}
+}
+
+func damageBetween(from, to SegmentPosition) func(damage) bool {
+	return func(d damage) bool { return from <= d.err.Position && d.err.Position < to }
+}
+
 // trust makes sure that the batch that starts at a position may be believed.
 func (sp *span) trust(file vfs.File, at SegmentPosition) error {
 	if at >= sp.checked.limit {
@@ -106,6 +127,7 @@ func (sp *span) ensure(file vfs.File, from, to SegmentPosition) (SegmentPosition
 		var broken *CorruptError
 		if errors.As(err, &broken) {
 			c.markDamaged(chunk, broken)
+			sp.reportCorrupt(broken)
 			return broken.Position, broken
 		}
 		if err != nil {
@@ -150,6 +172,9 @@ func (sp *span) verifyChunk(file vfs.File, chunk int64) error {
 }
 
 func (sp *span) verifyBatch(r *scanner, at SegmentPosition, size int, want uint32) error {
+	if r.unreadable != nil {
+		return nil // the batch is in the shared log, which refuses to serve it
+	}
 	got, err := r.crc(at, size)
 	if err != nil {
 		return sp.damaged(at, err)
@@ -171,7 +196,7 @@ func (sp *span) rebuild(interval int) (indexBuilder, error) {
 	defer file.release()
 	r := sp.scan(file.file, scanBufferSize)
 	defer r.close()
-	want, ends := sp.base, false
+	want, ends, skipped := sp.base, false, false
 	for b.size < sp.size {
 		h, err := sp.header(&r, b.size, want)
 		if err != nil {
@@ -183,8 +208,8 @@ func (sp *span) rebuild(interval int) (indexBuilder, error) {
 			}
 		}
 		want = h.NextOffset()
-		b.addHeader(&h, interval)
-		ends = ends || h.IsControl()
+		b.addScanned(&r, &h, interval)
+		ends, skipped = ends || h.IsControl(), skipped || r.unreadable != nil
 	}
 	if want != sp.end {
 		return b, sp.corrupt(b.size, "the segment ends at offset %d, want %d", want, protocol.Offset(sp.end))
@@ -193,10 +218,20 @@ func (sp *span) rebuild(interval int) (indexBuilder, error) {
 		b.maybeAddTime()
 	}
 	sp.checked.markAll()
-	if !ends {
+	if info := sp.recorded(); skipped && !sp.active {
+		b.maxTimestamp, b.maxOffset = info.maxTimestamp, info.maxOffset
+	}
+	if !ends && !skipped { // a skipped batch may be a marker
 		return b, nil
 	}
-	aborted, err := sp.scanAborted()
+	aborted, known := sp.storedAborted()
+	if mark := sp.view.active.mark; skipped && sp.active {
+		_, _, size := mark.bytes()
+		aborted, known = sp.readIndex(suffixTxn, size, mark.abortedCRC)
+	}
+	if !known {
+		aborted, err = sp.scanAborted()
+	}
 	for i := range aborted.entries() {
 		b.addAborted(aborted.entry(i))
 	}

@@ -1,6 +1,7 @@
 package partitionlog
 
 import (
+	"errors"
 	"sort"
 	"sync/atomic"
 
@@ -39,7 +40,7 @@ func (a *activeView) whole() bool { return !a.behind && a.index.covers(a.mark) }
 // newer returns the view with which to retry after errReplaced, or nil if there is none. A segment swap
 // publishes its view before readers can see errReplaced, so the current view has the new segment.
 func (v *View) newer(err error) *View {
-	if err != errReplaced {
+	if !errors.Is(err, errReplaced) {
 		return nil
 	}
 	if current := v.current.Load(); current != v {

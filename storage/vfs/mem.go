@@ -18,7 +18,7 @@ type Mem struct {
 	root     *memNode
 	locks    map[*memNode]bool
 	capacity int64 // bytes; 0 means no limit
-	used     int64 // bytes of all live files, by length
+	used     int64 // bytes of all live files, without holes
 	copies   int64 // how often Recopy was called
 }
 
@@ -61,7 +61,7 @@ func newMemDir() *memNode {
 
 func (n *memNode) isDir() bool { return n.names != nil }
 
-// SetCapacity limits the total length of all files. A write or preallocation beyond the limit fails with
+// SetCapacity limits the space that all files take. A write or preallocation beyond the limit fails with
 // ENOSPC. A capacity of 0 removes the limit.
 func (m *Mem) SetCapacity(bytes int64) {
 	m.mu.Lock()
@@ -210,7 +210,8 @@ func (m *Mem) Stat(name string) (Info, error) {
 	if node == nil {
 		return Info{}, pathError("stat", name, fs.ErrNotExist)
 	}
-	return Info{Size: node.content.size, ModTime: node.modified, IsDir: node.isDir()}, nil
+	c := &node.content
+	return Info{Size: c.size, ModTime: node.modified, IsDir: node.isDir(), Holes: c.size - c.allocated()}, nil
 }
 
 // SyncDir implements FS.
@@ -309,7 +310,7 @@ func (c *nameChange) apply() {
 func (m *Mem) unlink(node *memNode) {
 	if !node.isDir() {
 		node.links = 0
-		m.used -= node.content.size
+		m.used -= node.content.allocated()
 	}
 }
 

@@ -182,7 +182,7 @@ func sortedKeys(names map[string]*memNode) []string {
 }
 
 func usedBy(node *memNode) int64 {
-	used := node.content.size
+	used := node.content.allocated()
 	for _, child := range node.names {
 		used += usedBy(child)
 	}

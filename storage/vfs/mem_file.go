@@ -23,6 +23,7 @@ type memPage struct {
 type memContent struct {
 	size  int64
 	pages []*memPage
+	holes []memHole // ascending
 }
 
 // contentChange is a write, or with nil data a change of the length to offset.
@@ -33,6 +34,7 @@ type contentChange struct {
 
 func (c *memContent) resize(size int64) {
 	if size < c.size {
+		c.dropHoles(size, c.size)
 		keep := int((size + memPageSize - 1) / memPageSize)
 		if keep < len(c.pages) {
 			clear(c.pages[keep:])
@@ -46,6 +48,10 @@ func (c *memContent) resize(size int64) {
 }
 
 func (c *memContent) write(offset int64, data []byte) {
+	c.dropHoles(offset, offset+int64(len(data)))
+	if offset > c.size {
+		c.holes = append(c.holes, memHole{c.size, offset})
+	}
 	c.size = max(c.size, offset+int64(len(data)))
 	for len(data) > 0 {
 		index, at := int(offset/memPageSize), int(offset%memPageSize)
@@ -101,7 +107,7 @@ func (c *memContent) clone() memContent {
 			p.shared = true
 		}
 	}
-	return memContent{size: c.size, pages: slices.Clone(c.pages)}
+	return memContent{size: c.size, pages: slices.Clone(c.pages), holes: c.holes}
 }
 
 // memFile is an open file of Mem.
@@ -160,7 +166,7 @@ func (f *memFile) write(buffers [][]byte, offset int64, arrives bool) (int, erro
 	if total == 0 {
 		return 0, nil
 	}
-	fits := min(int64(total), f.fs.maxLength(f.node)-offset)
+	fits := min(int64(total), f.fs.writableEnd(&f.node.content, offset)-offset)
 	if fits <= 0 {
 		return 0, pathError("write", f.name, syscall.ENOSPC)
 	}
@@ -196,33 +202,31 @@ func (f *memFile) Preallocate(size int64) error {
 	if err := f.check("fallocate", true); err != nil {
 		return err
 	}
-	if size <= f.node.content.size {
-		return nil
-	}
-	if size > f.fs.maxLength(f.node) {
+	content := &f.node.content
+	if size > f.fs.writableEnd(content, 0) {
 		return pathError("fallocate", f.name, syscall.ENOSPC)
 	}
-	f.change(contentChange{offset: size})
+	before := content.allocated()
+	content.dropHoles(0, size)
+	f.node.durableContent.dropHoles(0, size)
+	if f.node.links > 0 {
+		f.fs.used += content.allocated() - before
+	}
+	if size > content.size {
+		f.change(contentChange{offset: size})
+	}
 	return nil
 }
 
 // change applies a change to the visible content and notes it for the disk.
 func (f *memFile) change(c contentChange) {
-	before := f.node.content.size
+	before := f.node.content.allocated()
 	f.node.content.apply(c)
 	f.node.writes = append(f.node.writes, c)
 	f.node.modified = time.Now()
 	if f.node.links > 0 {
-		f.fs.used += f.node.content.size - before
+		f.fs.used += f.node.content.allocated() - before
 	}
-}
-
-// maxLength returns the length up to which a file can grow.
-func (m *Mem) maxLength(node *memNode) int64 {
-	if m.capacity == 0 {
-		return 1 << 62
-	}
-	return max(m.capacity-m.used, 0) + node.content.size
 }
 
 func (f *memFile) Sync() error {

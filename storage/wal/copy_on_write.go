@@ -20,7 +20,7 @@ func (w *WAL) writeInPlace(write func() error, urgent bool) error {
 		if err == nil {
 			return nil
 		}
-		if !vfs.IsNoSpace(err) {
+		if !vfs.IsNoSpace(err) || w.failed != nil {
 			return w.fail(err)
 		}
 		if !urgent || len(w.spares) < 2 {

@@ -153,7 +153,7 @@ func (r *crashRun) step() error {
 	case 0:
 		return r.log.Maintain()
 	case 1:
-		if err := r.log.Release(); err != nil {
+		if err := r.log.Release(false); err != nil {
 			return err
 		}
 		return r.sync()

@@ -21,6 +21,13 @@ func seededOptions(seed uint64) wal.Options {
 	return wal.Options{FileBytes: 16 << 10, Incarnation: rand.New(rand.NewPCG(seed, 1)).Uint64}
 }
 
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
 func mustOpen(t testing.TB, fs vfs.FS, o wal.Options) *wal.WAL {
 	t.Helper()
 	w, err := wal.Open(fs, dir, o)

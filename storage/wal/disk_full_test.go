@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"path"
-	"slices"
 	"syscall"
 	"testing"
 
@@ -131,7 +130,7 @@ func TestLogWorksOnWithoutDescriptors(t *testing.T) {
 		}
 		last = full
 		mustAppend(t, w, checkpoint(last))
-		if err := w.Release(); err != nil {
+		if err := w.Release(false); err != nil {
 			t.Fatal(err)
 		}
 		if err := w.Maintain(); err != nil {
@@ -169,28 +168,6 @@ func TestFilesAreReused(t *testing.T) {
 	}
 }
 
-// TestTheHeaviestHaveMostToReplay: many entries or large ones. Those with next to nothing are none of them.
-func TestTheHeaviestHaveMostToReplay(t *testing.T) {
-	w := mustOpen(t, vfs.NewMem(), wal.Options{FileBytes: 1 << 20, Incarnation: seededOptions(1).Incarnation})
-	for id, entries := range map[wal.GroupID]uint64{1: 1, 2: 100, 3: 63, 4: 64, 5: 5} {
-		for i := range entries {
-			u := entry(i+1, 100)
-			if id == 5 {
-				u = entry(i+1, 15_000)
-			}
-			u.Group = id
-			mustAppend(t, w, u)
-		}
-	}
-	if got := w.Heaviest(); !slices.Equal(got, []wal.GroupID{2, 4, 5}) {
-		t.Errorf("got %v, want 2, 4 and 5", got)
-	}
-	mustAppend(t, w, wal.Update{Group: 2, Checkpoint: &wal.Checkpoint{Index: 90, Term: 1}})
-	if got := w.Heaviest(); !slices.Equal(got, []wal.GroupID{4, 5}) {
-		t.Errorf("after a checkpoint: got %v, want 4 and 5", got)
-	}
-}
-
 func TestPinsNameTheGroupsThatKeepTheOldestFiles(t *testing.T) {
 	w := mustOpen(t, vfs.NewMem(), seededOptions(1))
 	for id := wal.GroupID(5); id > 0; id-- {
@@ -213,7 +190,7 @@ func TestPinsNameTheGroupsThatKeepTheOldestFiles(t *testing.T) {
 	for id := wal.GroupID(5); id > 0; id-- {
 		mustAppend(t, w, wal.Update{Group: id, Checkpoint: &wal.Checkpoint{Index: 12, Term: 1}})
 	}
-	if err := w.Release(); err != nil {
+	if err := w.Release(false); err != nil {
 		t.Fatal(err)
 	}
 	if s := w.Stats(); s.Files != 1 || s.Spares != 3 || s.Oldest != nil {

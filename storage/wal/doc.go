@@ -17,14 +17,14 @@
 //
 //	file header                     frame header                      record
 //	 0  magic       "CHRONWAL"       0  magic       u32 "CWF1"          0  crc       u32 of all that follows
-//	 8  version     u32, now 2       4  crc         u32 of bytes 8-64   4  length    u32 of the payload
+//	 8  version     u32, now 3       4  crc         u32 of bytes 8-64   4  length    u32 of the payload
 //	12  crc         u32 of the rest  8  incarnation u64 of the file     8  kind      u8
 //	16  sequence    u64             16  sequence    u64, one per frame  9  type      u8, of the Raft entry
 //	24  incarnation u64, random     24  durable     u64                10  zero      u16
 //	32  owner       16 bytes        32  length      u64 of the records 12  frame     u32, low half of it
 //	                                40  records     u32                16  group     u64
 //	                                44  flags       u32, 1 = head      24  term      u64
-//	                                48  zero                           32  index     u64
+//	                                48  digest      u64, then zero     32  index     u64
 //	                                64  records, one after the other   40  payload
 //
 //	kind          term        index       payload
@@ -42,17 +42,16 @@
 //
 // The owner is the id of the data directory; it is zero in files of programs that did not write it yet.
 //
-// Version 1 had no references. Its files can still be read; a program that knows only version 1 refuses those
-// of version 2.
+// All three versions have this layout. Only version 2 has references, which name data in another file of the
+// data directory; Open copies that data into the log (reference.go). Version 3 says that the directory may
+// hold kept files, which a program that knows only version 2 would overwrite.
 //
-// # References to data in other files
+// # Kept files
 //
-// An entry's data may be in another file of the data directory, where its machine needs it in the end; the
-// log then holds a reference with the checksum of the data (reference.go). This relies on two promises of the
-// caller: the data was durable before Append was called, and nobody changes it there until the entry has been
-// dropped durably. So replaying frames does not read other files, and a reference whose data does not match
-// is corruption, which Load reports and which affects one group. Referenced data counts towards the size of
-// the log wherever sizes matter: when the next file is started, and how much a start has to apply again.
+// A Keeper serves record batches from the place where the log wrote them (keeper.go). It sees every entry and
+// every durable checkpoint. A file with batches that no replay needs any more keeps its name and goes to the
+// keeper, which deletes it or gives it back for reuse. Open hands over every file that the newest head does
+// not name, so the handover itself needs no record. Scan reads the entries of such a file.
 //
 // # Old bytes in reused files
 //
@@ -76,6 +75,9 @@
 // file says where each older file ends: a bad record there is always corruption. A file gets its .wal name
 // after its head is durable, so a bad head is corruption too.
 //
+// Open refuses a corrupt log, unless it has a Keeper and can prove that Raft needs none of the damaged
+// records (salvage.go).
+//
 // # Pipelined fsync
 //
 // Frames may be written and fsynced while earlier frames are still being fsynced (sync_pipeline.go). An fsync
@@ -93,7 +95,7 @@
 // # Which files are needed
 //
 // The head repeats hard state, conf state and checkpoint of every group, and names the older files that hold
-// entries after these checkpoints. So a file can be reused as soon as no group has such an entry in it; that
+// entries after these checkpoints. So a file is released as soon as no group has such an entry in it; that
 // takes effect when the next file is started, whose head no longer names it. Replay reads the head of the
 // newest file, picks the entries that the head lists out of the older files (the last one with a given index
 // wins), and then applies the frames of the newest file one by one.
@@ -106,7 +108,8 @@
 // With at least one spare file the log can always be opened and can always accept what is needed to free
 // space: starting a file uses up a spare, and gives back the file before unless that one holds live entries.
 // Entries are only accepted while there are two files more than live ones, so after them, and after any
-// number of crashes and starts, one spare is still there. See reserve.go.
+// number of crashes and starts, one spare is still there. See reserve.go. Kept files do not come back, so on
+// a full disk the log replaces them by shrinking its spares (shrink.go).
 //
 // Files may have any size: Options.FileBytes is the size of new ones, and of others when they are reused and
 // there is space for it. Only the blocks that a file really has on the disk count (size.go). All this

@@ -86,8 +86,9 @@ func (w *WAL) recordPosition() error {
 	return nil
 }
 
-// publishDurable stores the number of the last durable frame in Options.Durable.
+// publishDurable stores the number of the last durable frame in Options.Durable, and notifies the keeper.
 func (w *WAL) publishDurable() {
+	w.notifyKeeper()
 	if w.options.Durable != nil {
 		w.options.Durable.Store(w.durable)
 	}

@@ -37,25 +37,50 @@ func (w *WAL) writeFrame(updates []Update) error {
 		durable:     w.durable,
 		length:      uint64(w.plan.bytes - frameHeaderSize),
 		records:     w.plan.records,
+		digest:      w.digest + w.plan.digest,
 	}
 	e.begin(header, f.seed, w.plan.inline)
 	for i := range updates {
-		e.update(w, &updates[i])
+		e.update(&updates[i])
 	}
 	if got := e.bytes(); got != w.plan.bytes || f.end+got >= 1<<32 {
 		panic(fmt.Sprintf("BUG: got a frame of %d bytes at %d, want %d before 4 GiB",
 			got, f.end, w.plan.bytes))
 	}
 	e.finish(f.end + w.plan.bytes)
-	_, err := f.handle.WritevAt(e.vectors, f.end)
+	err := w.writeVectors(e.vectors)
 	e.release()
 	if err != nil {
 		return fmt.Errorf("write %d bytes to %s at %d: %w", w.plan.bytes, f.path, f.end, err)
 	}
 	f.end = alignUp(f.end+w.plan.bytes, alignment)
 	w.frame++
+	w.digest = header.digest
 	w.written += w.plan.bytes
 	return nil
+}
+
+// writeBackBytes is how much of a large frame is written before the disk is told to begin with it.
+const writeBackBytes = 1 << 20
+
+// writeVectors writes a frame at the end of the current file. The disk takes the first parts of a large frame
+// while the later ones are still being copied to the page cache.
+func (w *WAL) writeVectors(vectors [][]byte) error {
+	f := w.current
+	for at := f.end; ; {
+		n, size := 0, int64(0)
+		for ; n < len(vectors) && (size < writeBackBytes || n == len(vectors)-1); n++ {
+			size += int64(len(vectors[n]))
+		}
+		if _, err := f.handle.WritevAt(vectors[:n], at); err != nil || n == len(vectors) {
+			return err
+		}
+		from, to := at&^(pageSize-1), (at+size)&^(pageSize-1)
+		if err := f.handle.WriteBack(from, to-from); err != nil {
+			return w.fail(err) // the next fsync need not report the loss again
+		}
+		vectors, at = vectors[n:], at+size
+	}
 }
 
 // begin starts a frame whose headers and small payloads take inline bytes.
@@ -68,7 +93,7 @@ func (e *encoder) begin(header frameHeader, seed uint32, inline int64) {
 	e.seed, e.frame = seed, uint32(header.sequence)
 }
 
-func (e *encoder) update(w *WAL, u *Update) {
+func (e *encoder) update(u *Update) {
 	if u.Remove {
 		e.record(recordHeader{kind: kindRemove, group: u.Group}, nil)
 	}
@@ -89,11 +114,6 @@ func (e *encoder) update(w *WAL, u *Update) {
 	for i := range u.Entries {
 		n := &u.Entries[i]
 		h := recordHeader{kind: kindEntry, typ: n.Type, group: u.Group, term: n.Term, index: n.Index}
-		if n.At != nil {
-			h.kind = kindReference
-			e.record(h, w.referenceTo(n))
-			continue
-		}
 		e.summed(h, n.Data, n.Sum)
 	}
 }

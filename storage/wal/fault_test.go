@@ -35,7 +35,7 @@ func TestNothingWorksAfterAFailedSync(t *testing.T) {
 		w.Sync,
 		func() error { return w.Append([]wal.Update{entry(3, 100)}) },
 		w.Maintain,
-		w.Release,
+		func() error { return w.Release(false) },
 		func() error { _, _, err := w.Load(1); return err },
 		w.Close,
 	}

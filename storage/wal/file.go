@@ -20,11 +20,13 @@ type file struct {
 	path                  string
 	sequence, incarnation uint64
 	seed                  uint32
+	version               uint32          // as it was read
 	owner                 [ownerSize]byte // as it was read
 	capacity              int64           // bytes allocated
 	end                   int64           // of the valid part; in the newest file the next frame goes there
 	live                  int             // live entries in it, and those that a Loader has still to read
-	referenced            int64           // bytes outside of the log that its entries refer to
+	wanted                bool            // the keeper gets it when it has no live entries
+	references            bool            // some of its entries refer to data outside of the log
 }
 
 // spare is an allocated file whose content does not matter.
@@ -99,7 +101,7 @@ func (f *file) readHeader(want uint64) error {
 	case want != 0 && h.incarnation != want:
 		return f.corrupt(0, "file was replaced by another one of the same name")
 	}
-	f.incarnation, f.seed, f.owner = h.incarnation, seedOf(h.incarnation), h.owner
+	f.incarnation, f.seed, f.owner, f.version = h.incarnation, seedOf(h.incarnation), h.owner, h.version
 	return nil
 }
 

@@ -39,7 +39,7 @@ func (w *WAL) gather() error {
 func (w *WAL) smallFiles() (from uint64, few int) {
 	space := w.fileBytes / gatherShare
 	for _, f := range slices.Backward(w.liveFiles()) {
-		if space -= f.end + f.referenced; space < 0 {
+		if space -= f.end; space < 0 {
 			break
 		}
 		from, few = f.sequence, few+1

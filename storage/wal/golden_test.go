@@ -19,18 +19,26 @@ var rewrite = flag.Bool("rewrite", false, "write the golden files of the present
 // TestFilesOfOlderVersions opens files that each version wrote, a log of some files that was closed, and
 // compares what is in it with what was noted then. Version 2 has references to a file elsewhere, too.
 func TestFilesOfOlderVersions(t *testing.T) {
-	for _, version := range []string{"v1", "v2"} {
+	for _, version := range []string{"v1", "v2", "v3"} {
 		t.Run(version, func(t *testing.T) { openGolden(t, filepath.Join("testdata", version)) })
 	}
 }
 
 func openGolden(t *testing.T, golden string) {
-	if *rewrite && filepath.Base(golden) == "v2" {
+	if *rewrite && filepath.Base(golden) == "v3" {
 		writeGolden(t, golden)
 	}
+	disk, want := goldenDisk(t, golden)
+	if got := describe(t, mustOpen(t, disk, seededOptions(2))); got != want {
+		t.Errorf("got\n%s\nwant\n%s", got, want)
+	}
+}
+
+// goldenDisk returns a disk on which the files of a version are durable, and the description of their content.
+func goldenDisk(t *testing.T, golden string) (*vfs.Mem, string) {
 	disk := vfs.NewMem()
 	for _, one := range []string{dir, path.Dir(elsewhere)} {
-		if err := disk.MkdirAll(one); err != nil {
+		if err := vfs.MkdirAllSync(disk, one); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -53,14 +61,13 @@ func openGolden(t *testing.T, golden string) {
 		if err := vfs.WriteFileSync(disk, to, data); err != nil {
 			t.Fatal(err)
 		}
+		must(t, disk.SyncDir(path.Dir(to)))
 	}
 	want, err := os.ReadFile(filepath.Join(golden, "content.txt"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := describe(t, mustOpen(t, disk, seededOptions(2))); got != string(want) {
-		t.Errorf("got\n%s\nwant\n%s", got, want)
-	}
+	return disk, string(want)
 }
 
 // describe lists the content of a log as text.
@@ -87,12 +94,11 @@ func describe(t *testing.T, w *wal.WAL) string {
 func writeGolden(t *testing.T, golden string) {
 	disk := vfs.NewMem()
 	w, _ := smallLog(t, disk, seededOptions(1))
-	write(t, w, wal.Update{Group: 77, Entries: referenced(t, disk, 1, 300, 5, 700)})
 	files := map[string]string{"content.txt": describe(t, w)}
 	if err := w.Close(); err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range append(logFiles(t, disk), elsewhere) {
+	for _, name := range logFiles(t, disk) {
 		data, err := vfs.ReadFile(disk, name, 1<<20)
 		if err != nil {
 			t.Fatal(err)

@@ -33,7 +33,7 @@ func (w *WAL) resumeGrowth() error {
 // maybeGrow doubles the size of new files until it reaches wantedFileBytes. It enlarges the spares at once,
 // because the disk may be full by the time they are needed. A spare that finds no space keeps its size.
 func (w *WAL) maybeGrow() error {
-	if w.fileBytes == w.options.FileBytes {
+	if w.fileBytes == w.options.FileBytes || w.shrunk {
 		return nil
 	}
 	wanted := w.wantedFileBytes()
@@ -63,7 +63,7 @@ func (w *WAL) wantedFileBytes() int64 {
 	var live int64
 	for _, f := range w.files {
 		if f.live > 0 {
-			live += f.end + f.referenced
+			live += f.end
 		}
 	}
 	return min(max(2*w.current.end, live), w.options.FileBytes)

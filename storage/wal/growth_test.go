@@ -101,7 +101,7 @@ func TestPowerFailsAtEachOperationOfGrowth(t *testing.T) {
 		}
 	}
 	commit(t, w, checkpoint(synced))
-	if err := errors.Join(w.Release(), w.Close()); err != nil {
+	if err := errors.Join(w.Release(false), w.Close()); err != nil {
 		t.Fatal(err)
 	}
 	wantSize(t, disk, o.FileBytes)

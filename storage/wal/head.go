@@ -27,7 +27,7 @@ type liveFile struct {
 func (w *WAL) encodeHead(f *file, live []*file) []byte {
 	p := w.planHead(live)
 	b := make([]byte, 0, headPosition+p.bytes)
-	header := fileHeader{fileVersion, f.sequence, f.incarnation, w.options.Owner}.encode()
+	header := fileHeader{w.version, f.sequence, f.incarnation, w.options.Owner}.encode()
 	b = append(b, header[:]...)
 	b = b[:headPosition+frameHeaderSize]
 	frame := frameHeader{
@@ -37,6 +37,7 @@ func (w *WAL) encodeHead(f *file, live []*file) []byte {
 		length:      uint64(p.bytes - frameHeaderSize),
 		records:     p.records,
 		flags:       flagHead,
+		digest:      w.digest,
 	}
 	frame.encode(b[headPosition:])
 	add := func(h recordHeader, payload []byte) {

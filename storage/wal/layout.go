@@ -7,7 +7,7 @@ import (
 
 const (
 	fileMagic   = "CHRONWAL"
-	fileVersion = 2
+	fileVersion = 3
 	frameMagic  = 0x31465743 // "CWF1"
 
 	fileHeaderSize   = 64
@@ -82,6 +82,7 @@ type frameHeader struct {
 	durable               uint64 // the last frame known to be durable when this one was written
 	length                uint64 // bytes of records
 	records, flags        uint32
+	digest                uint64 // of all groups after this frame (digest.go); 0 before version 3
 }
 
 func (h frameHeader) encode(b []byte) {
@@ -93,6 +94,7 @@ func (h frameHeader) encode(b []byte) {
 	little.PutUint64(b[32:], h.length)
 	little.PutUint32(b[40:], h.records)
 	little.PutUint32(b[44:], h.flags)
+	little.PutUint64(b[48:], h.digest)
 	little.PutUint32(b[4:], crc32.Checksum(b[8:frameHeaderSize], castagnoli))
 }
 
@@ -108,6 +110,7 @@ func decodeFrameHeader(b []byte) (frameHeader, bool) {
 		length:      little.Uint64(b[32:]),
 		records:     little.Uint32(b[40:]),
 		flags:       little.Uint32(b[44:]),
+		digest:      little.Uint64(b[48:]),
 	}, true
 }
 

@@ -1,6 +1,7 @@
 package wal
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 
@@ -59,13 +60,20 @@ func (w *WAL) open() error {
 	if err := w.resumeGrowth(); err != nil {
 		return err
 	}
+	w.resumeShrunk()
 	if err := w.retire(logs); err != nil {
 		return err
 	}
 	if err := w.secureAll(); err != nil {
 		return err
 	}
-	if err := w.start(0); err != nil {
+	if err := w.migrate(); err != nil {
+		return err
+	}
+	if err := w.restoreReserve(); err != nil {
+		return err
+	}
+	if err := w.leaveDamagedFiles(); err != nil && !errors.Is(err, ErrNoSpace) {
 		return err
 	}
 	if err := w.gather(); err != nil {
@@ -85,25 +93,6 @@ func (w *WAL) recover(sequence uint64) error {
 		return err
 	}
 	return w.checkFrames()
-}
-
-// retire makes spares of the log files that the replay did not need.
-func (w *WAL) retire(logs []uint64) error {
-	w.measure()
-	for _, sequence := range logs {
-		if _, known := w.files[uint32(sequence)]; known {
-			continue
-		}
-		name := w.logPath(sequence)
-		handle, err := w.fsys.OpenReadWrite(name)
-		if err != nil {
-			return fmt.Errorf("open file to recycle: %w", err)
-		}
-		if err := w.toSpare(handle, name, 0); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // openNewest opens the last file of the replay, and makes sure that its content is on disk. The last process
@@ -132,6 +121,7 @@ type recovery struct {
 	newest *file
 	older  []liveFile
 	slots  map[GroupID]*slots
+	gaps   []gap
 }
 
 // slots are the entries of a group that exist according to the head of the newest file, to be found in
@@ -248,16 +238,17 @@ func (r *recovery) collect(l liveFile) error {
 	if err != nil {
 		return err
 	}
-	head, ok, err := walk.header(headPosition)
-	if err == nil && !ok {
-		err = f.corrupt(headPosition, "bad head")
-	}
+	walk.size = min(walk.size, l.end) // a torn tail may follow
+	fill := func(rec record) error { return r.fill(f, rec) }
+	head, _, err := walk.header(headPosition) // The loop finds a damaged header.
 	position, sequence := int64(headPosition), head.sequence
 	for err == nil && position < l.end {
 		var h frameHeader
-		h, ok, err = walk.frame(position, sequence, func(rec record) error { return r.fill(f, rec) })
+		var ok bool
+		h, ok, err = walk.frame(position, sequence, fill)
 		if err == nil && !ok {
-			err = f.corrupt(position, "bad frame %d, newer files show that it was complete", sequence)
+			position, sequence, err = r.skip(walk, position, sequence, "newer files show that it was complete", fill)
+			continue
 		}
 		position, sequence = alignUp(h.end(position), alignment), sequence+1
 	}
@@ -266,10 +257,9 @@ func (r *recovery) collect(l liveFile) error {
 
 func (r *recovery) fill(f *file, rec record) error {
 	s := r.slots[rec.group]
-	referenced, err := f.referencedBy(rec)
-	f.referenced += referenced
-	if err != nil || !isEntry(rec.kind) || s == nil {
-		return err
+	r.replayed(f, rec)
+	if !isEntry(rec.kind) || s == nil {
+		return nil
 	}
 	i := rec.index - s.group.checkpoint.Index - 1
 	if rec.index > s.group.checkpoint.Index && i < uint64(len(s.refs)) {
@@ -279,11 +269,25 @@ func (r *recovery) fill(f *file, rec record) error {
 	return nil
 }
 
+// replayed notes what a record means for its file.
+func (r *recovery) replayed(f *file, rec record) {
+	switch rec.kind {
+	case kindEntry:
+		r.wal.offer(f, rec.position, rec.group, rec.payload)
+	case kindReference:
+		f.references = true
+	}
+}
+
 // settle checks that all slots are filled and gives them to their groups.
 func (r *recovery) settle() error {
 	for _, id := range sortedKeys(r.slots) {
 		s := r.slots[id]
 		for i, at := range s.refs {
+			if at.file == 0 && len(r.gaps) > 0 {
+				r.addPlaceholder(s.group)
+				continue
+			}
 			if at.file == 0 {
 				return r.missing(id, s.group.checkpoint.Index+1+uint64(i))
 			}
@@ -303,26 +307,32 @@ func (r *recovery) missing(id GroupID, index uint64) error {
 func (r *recovery) readTail(walk *walker, head frameHeader) error {
 	w, f := r.wal, r.newest
 	position, sequence := alignUp(head.end(headPosition), alignment), head.sequence+1
+	digest := head.digest
 	for {
 		h, ok, err := walk.frame(position, sequence, r.apply)
 		if err != nil {
 			return err
 		}
-		if !ok {
+		if ok {
+			position, sequence, digest = alignUp(h.end(position), alignment), sequence+1, h.digest
+			continue
+		}
+		proven, err := walk.provesDurable(position, sequence)
+		if err != nil {
+			return err
+		}
+		if !proven {
 			break
 		}
-		position, sequence = alignUp(h.end(position), alignment), sequence+1
-	}
-	proven, err := walk.provesDurable(position, sequence)
-	if err != nil {
-		return err
-	}
-	if proven {
-		return f.corrupt(position, "bad frame %d, later frames show that it was durable", sequence)
+		digest = 0
+		position, sequence, err = r.skip(walk, position, sequence, "later frames show that it was durable", r.apply)
+		if err != nil {
+			return err
+		}
 	}
 	f.end = position
-	w.frame, w.durable = sequence-1, sequence-1
-	return nil
+	w.frame, w.durable, w.digest = sequence-1, sequence-1, w.computeDigest()
+	return r.checkGaps(digest)
 }
 
 // apply does what index did when the record was written.
@@ -335,6 +345,7 @@ func (r *recovery) apply(rec record) error {
 	g := w.group(rec.group)
 	switch rec.kind {
 	case kindEntry, kindReference:
+		r.bridge(g, rec)
 		if rec.index <= g.checkpoint.Index || rec.index > g.last()+1 {
 			return r.newest.corrupt(rec.position, "entry %d of group %d follows %d",
 				rec.index, g.id, g.last())
@@ -342,9 +353,7 @@ func (r *recovery) apply(rec record) error {
 		w.unpin(g.dropFrom(rec.index))
 		g.add(rec.term, ref{uint32(r.newest.sequence), uint32(rec.position), rec.length})
 		r.newest.live++
-		referenced, err := r.newest.referencedBy(rec)
-		r.newest.referenced += referenced
-		return err
+		r.replayed(r.newest, rec)
 	case kindHardState:
 		if rec.length != voteSize {
 			return r.newest.corrupt(rec.position, "bad hard state")
@@ -357,7 +366,7 @@ func (r *recovery) apply(rec record) error {
 		if !ok {
 			return r.newest.corrupt(rec.position, "bad checkpoint")
 		}
-		w.unpin(g.advance(c))
+		r.advance(g, c)
 	default:
 		return r.newest.corrupt(rec.position, "record of unknown kind %d", rec.kind)
 	}

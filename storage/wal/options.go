@@ -23,9 +23,11 @@ type Options struct {
 	KeepSpares int
 	// Syncs is how many pipelined fsyncs may run concurrently; see WAL.BeginSync. 0 means none.
 	Syncs int
-	// Root is the directory that holds the files to which entries may refer. The default is the parent of the
+	// Root is the directory that holds the files that version 2 refers to. The default is the parent of the
 	// WAL directory. References are stored relative to Root, so that a data directory can be moved.
 	Root string
+	// Keeper takes over the files whose data is needed beyond checkpoints. If it is nil, all files are reused.
+	Keeper Keeper
 	// MinPosition is the last recorded durable position. Open rejects a log that ends before it with a
 	// *[MissingError], before it writes anything. The zero value is right for a new log.
 	MinPosition DurablePosition

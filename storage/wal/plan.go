@@ -10,15 +10,14 @@ type plan struct {
 	inline  int64               // of headers and small payloads, which are copied together
 	records uint32
 	entries int
-
-	referenced int64 // bytes outside of the log that entries refer to
-	replaces   bool  // entries that may be elsewhere, and are not applied
+	digest  uint64 // what the updates add to the digest
 }
 
 // planned is what decides which entries and checkpoints may follow.
 type planned struct {
 	known                            bool
 	checkpoint, checkpointTerm, last uint64
+	parts                            hardParts
 }
 
 func (p *plan) reset() {
@@ -46,8 +45,8 @@ func (p *plan) make(w *WAL, updates []Update) error {
 // add checks and measures updates[i]; it returns the reason why it is impossible.
 func (p *plan) add(w *WAL, updates []Update, i int) string {
 	u := &updates[i]
-	state := p.state(w, u.Group)
-	p.replaces = p.replaces || u.Remove || u.Checkpoint != nil && !u.Compaction
+	before := p.state(w, u.Group)
+	state := before
 	if u.Remove {
 		state = planned{}
 		p.record(0)
@@ -66,12 +65,14 @@ func (p *plan) add(w *WAL, updates []Update, i int) string {
 		}
 	}
 	if len(u.Entries) > 0 {
-		if reason := p.addEntries(w, u.Entries, state); reason != "" {
+		if reason := p.addEntries(u.Entries, state); reason != "" {
 			return reason
 		}
 		state.last = u.Entries[len(u.Entries)-1].Index
 	}
 	state.known = state.known || u.sets()
+	state.parts = before.parts.after(u)
+	p.digest += digestChange(u, &before, &state)
 	p.groups[u.Group] = state
 	return ""
 }
@@ -81,7 +82,7 @@ func (p *plan) state(w *WAL, id GroupID) planned {
 		return state
 	}
 	if g := w.groups[id]; g != nil {
-		return planned{true, g.checkpoint.Index, g.checkpoint.Term, g.last()}
+		return planned{true, g.checkpoint.Index, g.checkpoint.Term, g.last(), g.hardParts()}
 	}
 	return planned{}
 }
@@ -102,7 +103,7 @@ func (p *plan) afterCheckpoint(w *WAL, before []Update, u *Update, state planned
 	if continues {
 		last = state.last
 	}
-	return planned{true, index, term, last}, ""
+	return planned{known: true, checkpoint: index, checkpointTerm: term, last: last}, ""
 }
 
 // plannedTerm returns the term of an entry that is there after the updates before. It looks through all of
@@ -117,7 +118,7 @@ func plannedTerm(w *WAL, before []Update, id GroupID, index uint64) uint64 {
 	return w.groups[id].term(index)
 }
 
-func (p *plan) addEntries(w *WAL, entries []Entry, state planned) string {
+func (p *plan) addEntries(entries []Entry, state planned) string {
 	first := entries[0].Index
 	if first <= state.checkpoint {
 		return fmt.Sprintf("entry %d is already covered by checkpoint %d", first, state.checkpoint)
@@ -125,7 +126,6 @@ func (p *plan) addEntries(w *WAL, entries []Entry, state planned) string {
 	if first > state.last+1 {
 		return fmt.Sprintf("entry %d leaves a gap after %d", first, state.last)
 	}
-	p.replaces = p.replaces || first <= state.last
 	for i := range entries {
 		e := &entries[i]
 		if e.Index != first+uint64(i) {
@@ -137,14 +137,7 @@ func (p *plan) addEntries(w *WAL, entries []Entry, state planned) string {
 		if int64(e.Sum.Bytes) > int64(len(e.Data)) {
 			return fmt.Sprintf("entry %d has %d bytes, and a sum of %d", e.Index, len(e.Data), e.Sum.Bytes)
 		}
-		size := w.payloadBytes(e)
-		if e.At != nil {
-			if size == referenceFixed || size > maxReference {
-				return fmt.Sprintf("entry %d lies in %q, not below %q", e.Index, e.At.File, w.options.Root)
-			}
-			p.referenced += int64(len(e.Data))
-		}
-		p.record(size)
+		p.record(len(e.Data))
 	}
 	p.entries += len(entries)
 	return ""

@@ -8,7 +8,8 @@ import (
 )
 
 // The reserve rule. Call files without live entries, other than the current one, dead: they become spares as
-// soon as the next file is started. Starting a file takes one spare. Two promises:
+// soon as the next file is started. Files that the keeper wants do not count. Starting a file takes one
+// spare. Two promises:
 //
 //  1. The log can always be opened and always takes updates without entries (checkpoints above all, which
 //     are the way out of a full disk).
@@ -19,15 +20,20 @@ import (
 // for ever. Entries are what makes the current file keep its space. So they are taken only if afterwards
 // spares >= 1 and spares + dead >= 2: the next start of a file takes one, gets the dead ones back, and has
 // at least one left, even if the current file stays live. After that the new file holds no entries, and
-// none are taken until the rule holds again.
+// none are taken until the rule holds again. shrink.go restores it if the keeper has taken the old file.
 //
 // The second is kept by taking the spare, or allocating a file, before the frame is written.
 
+// reserveSpares is the number of spare and dead files that the reserve rule asks for.
+const reserveSpares = 2
+
 // ensureSpace starts a new file if a frame of the given size does not fit into the current one, and enforces
-// the reserve rule. Referenced data counts as if it were in the file, because file sizes measure how much
-// must be replayed after a crash.
-func (w *WAL) ensureSpace(bytes, referenced int64, entries bool) error {
-	fits := w.fits(bytes) && !w.exceedsFileBytes(bytes+referenced)
+// the reserve rule.
+func (w *WAL) ensureSpace(bytes int64, entries bool) error {
+	if err := w.maybeExtend(bytes); err != nil {
+		return err
+	}
+	fits := w.fits(bytes)
 	if entries {
 		if err := w.admit(fits); err != nil {
 			return err
@@ -43,11 +49,21 @@ func (w *WAL) fits(bytes int64) bool {
 	return alignUp(w.current.end+bytes, pageSize) <= w.current.capacity
 }
 
-// exceedsFileBytes reports whether bytes more would take the current file, counted with the data that it
-// refers to, beyond the file size.
-func (w *WAL) exceedsFileBytes(bytes int64) bool {
+// unusedShare is the part of a kept file, as a divisor, that may stay unused at its end.
+const unusedShare = 32
+
+// maybeExtend enlarges the current file for a last frame that does not fit, if the file would otherwise be
+// kept with much unused space. A full disk leaves the file as it is.
+func (w *WAL) maybeExtend(bytes int64) (err error) {
 	f := w.current
-	return f.referenced > 0 && f.end+f.referenced+bytes > max(f.capacity, w.options.FileBytes)
+	if w.fits(bytes) || !f.wanted || f.capacity-f.end <= max(f.capacity/unusedShare, pageSize) ||
+		f.end+bytes > maxFileBytes {
+		return nil
+	}
+	if f.capacity, err = grow(f.handle, f.capacity, alignUp(f.end+bytes, pageSize)); err != nil {
+		return w.fail(fmt.Errorf("enlarge %s: %w", f.path, err))
+	}
+	return nil
 }
 
 // admit checks the rule for entries, and allocates files if necessary.
@@ -58,12 +74,12 @@ func (w *WAL) admit(fits bool) error {
 	for {
 		spares, dead := w.ready(), w.dead()
 		if !fits && spares > 0 {
-			if w.current.live == 0 && w.current.capacity >= w.least {
+			if w.current.live == 0 && !w.current.wanted && w.current.capacity >= w.least {
 				dead++
 			}
 			spares, dead = spares-1+dead, 0
 		}
-		if spares >= 1 && spares+dead >= 2 {
+		if spares >= 1 && spares+dead >= reserveSpares {
 			return nil
 		}
 		if err := w.allocate(); err != nil {
@@ -85,7 +101,7 @@ func (w *WAL) ready() int {
 func (w *WAL) dead() int {
 	n := 0
 	for _, f := range w.files {
-		if f.live == 0 && f != w.current && f.capacity >= w.least {
+		if f.live == 0 && !f.wanted && f != w.current && f.capacity >= w.least {
 			n++
 		}
 	}
@@ -129,10 +145,13 @@ func (w *WAL) Maintain() error {
 	if w.failed != nil {
 		return w.failed
 	}
+	if err := w.maybeRegrow(); err != nil {
+		return err
+	}
 	if err := w.maybeGrow(); err != nil {
 		return err
 	}
-	for w.ready()+w.dead() < w.options.Spares && w.checkFreeSpace() == nil {
+	for w.ready()+w.dead() < w.wantedSpares() && w.checkFreeSpace() == nil {
 		if err := w.allocate(); err != nil {
 			if w.failed != nil {
 				return w.failed
@@ -140,7 +159,7 @@ func (w *WAL) Maintain() error {
 			break
 		}
 	}
-	return w.trim(w.options.KeepSpares)
+	return w.trim(max(w.options.KeepSpares, w.wantedSpares()))
 }
 
 // trim removes the smallest spares beyond keep, and those that are too small as soon as enough others are
@@ -175,7 +194,9 @@ func (w *WAL) recycle() error {
 		}
 		delete(w.files, key)
 		var err error
-		if f.capacity < w.fileBytes && w.ready() >= w.options.Spares {
+		if f.wanted {
+			w.handOver(f)
+		} else if f.capacity < w.fileBytes && w.ready() >= w.wantedSpares() {
 			err = w.discard(spare{f.handle, f.path, f.capacity})
 		} else {
 			err = w.toSpare(f.handle, f.path, f.capacity)

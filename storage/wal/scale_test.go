@@ -67,7 +67,7 @@ func TestLargeAppendsGetLargerFiles(t *testing.T) {
 		t.Errorf("after a crash: %s", d)
 	}
 	mustAppend(t, w, checkpoint(14))
-	if err := w.Release(); err != nil {
+	if err := w.Release(false); err != nil {
 		t.Fatal(err)
 	}
 	if s := w.Stats(); s.Files != 1 || s.LiveBytes > 16<<10 {
@@ -101,7 +101,8 @@ func TestManyFilesWhileOneGroupSleeps(t *testing.T) {
 func TestAppendAllocatesNothingPerEntry(t *testing.T) {
 	few, many := appendAllocations(t, 1), appendAllocations(t, 1000)
 	t.Logf("allocations per append of 1 entry: %v, of 1000: %v", few, many)
-	if many > few+5 {
+	const systemCalls = 3 // a frame of 2 MB takes two writes, and a write-back between them
+	if many > systemCalls*few+5 {
 		t.Errorf("an append of 1000 entries allocates %v times, one of 1 entry %v times", many, few)
 	}
 }

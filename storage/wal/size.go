@@ -20,7 +20,11 @@ import (
 // grow by as much until the next file is started.
 func (w *WAL) measure() (head int64) {
 	head = alignUp(headPosition+w.planHead(w.liveFiles()).bytes, alignment)
-	w.usual = alignUp(max(w.fileBytes, min(4*head, maxFileBytes)), pageSize)
+	size := w.fileBytes
+	if w.shrunk {
+		size /= shrunkShare
+	}
+	w.usual = alignUp(max(size, min(4*head, maxFileBytes)), pageSize)
 	w.least = min(alignUp(2*head, pageSize), w.usual)
 	return head
 }

@@ -74,7 +74,7 @@ func TestTheReserveHoldsWhenTheSizeOfFilesIsChanged(t *testing.T) {
 					mustAppend(t, w, entry(last, 1000))
 				}
 				mustAppend(t, w, checkpoint(last))
-				if err := errors.Join(w.Release(), w.Maintain(), w.Close()); err != nil {
+				if err := errors.Join(w.Release(false), w.Maintain(), w.Close()); err != nil {
 					t.Fatal(err)
 				}
 				wantSize(t, disk, sizes[1])
@@ -142,7 +142,7 @@ func randomStep(t *testing.T, disk *vfs.Mem, w *wal.WAL, random *rand.Rand, last
 			mustAppend(t, w, checkpoint(last))
 		}
 	case 5:
-		if err := errors.Join(w.Maintain(), w.Release()); err != nil && !errors.Is(err, wal.ErrNoSpace) {
+		if err := errors.Join(w.Maintain(), w.Release(false)); err != nil && !errors.Is(err, wal.ErrNoSpace) {
 			t.Fatal(err)
 		}
 	default:

@@ -1,19 +1,19 @@
 package wal
 
 import (
-	"cmp"
 	"slices"
 )
 
 // Stats describes a log for decisions about checkpoints and disk space.
 type Stats struct {
-	LiveBytes int64 // valid bytes of all needed files, including heads and referenced data
+	LiveBytes int64 // valid bytes of all needed files, including heads
 	Written   int64 // bytes of frames since Open
 	Files     int   // files that are needed, the current one included
 	Dead      int   // files that become spares when the next one is started
 	Spares    int   // files that wait to be used
 	Groups    int
 	FileBytes int64     // space that another file takes
+	Lacks     int64     // free space that the log needs to complete its spares; 0 if they are complete
 	Oldest    []GroupID // groups that hold live entries in the oldest file, oldest entry first
 }
 
@@ -21,10 +21,11 @@ type Stats struct {
 func (w *WAL) Stats() Stats {
 	s := Stats{
 		Written: w.written, Spares: len(w.spares), Dead: w.dead(), Groups: len(w.groups), FileBytes: w.usual,
+		Lacks: w.Lacks(),
 	}
 	for _, f := range w.files {
 		if f.live > 0 || f == w.current {
-			s.LiveBytes += f.end + f.referenced
+			s.LiveBytes += f.end
 			s.Files++
 		}
 	}
@@ -41,51 +42,17 @@ func (w *WAL) Pins(keep int64) []GroupID {
 	live := w.liveFiles()
 	total := int64(0)
 	for _, f := range live {
-		total += f.end + f.referenced
+		total += f.end
 	}
 	var through uint64
 	for _, f := range live {
 		if total <= keep {
 			break
 		}
-		total -= f.end + f.referenced
+		total -= f.end
 		through = f.sequence
 	}
 	return w.pinsUpTo(through)
-}
-
-// A group with fewer than fewEntries live entries and fewer than fewBytes bytes is faster to replay than to
-// checkpoint, since a checkpoint fsyncs several files. Referenced data does not count: it is already in its
-// segment.
-const (
-	fewEntries = 64
-	fewBytes   = 64 << 10
-)
-
-// Heaviest returns the groups for which a checkpoint saves the next start more than it costs, those with most
-// entries first.
-func (w *WAL) Heaviest() []GroupID {
-	var ids []GroupID
-	for id, g := range w.groups {
-		if g.heavy() {
-			ids = append(ids, id)
-		}
-	}
-	slices.SortFunc(ids, func(a, b GroupID) int {
-		return cmp.Or(cmp.Compare(len(w.groups[b].live()), len(w.groups[a].live())), cmp.Compare(a, b))
-	})
-	return ids
-}
-
-func (g *group) heavy() bool {
-	if len(g.live()) >= fewEntries {
-		return true
-	}
-	bytes := 0
-	for _, r := range g.live() {
-		bytes += int(r.length)
-	}
-	return bytes >= fewBytes
 }
 
 // pinsUpTo returns the groups whose oldest live entry lies in a file not newer than through, oldest first.
@@ -107,20 +74,6 @@ func (w *WAL) pinsUpTo(through uint64) []GroupID {
 		return 0
 	})
 	return ids
-}
-
-// Release starts a new file if that frees older ones, and gives spare files beyond Options.Spares back to
-// the file system. Without it that happens when the current file is full.
-func (w *WAL) Release() error {
-	if w.failed != nil {
-		return w.failed
-	}
-	if w.dead() > 0 {
-		if err := w.roll(0); err != nil {
-			return err
-		}
-	}
-	return w.trim(w.options.Spares)
 }
 
 // Sequence returns the number of the current file; it grows by one with each file that is started.

@@ -39,11 +39,10 @@ type syncPipeline struct {
 }
 
 // BeginSync returns a pipelined fsync of everything appended so far. It returns nil if Options.Syncs of them
-// are running. It also returns nil if the last Append has replaced entries: their data may be in a segment,
-// where it is overwritten once they are durably gone. Sync works in both cases.
+// are running. Sync works in that case too.
 func (w *WAL) BeginSync() *PipelinedSync {
 	last := len(w.syncPipeline.idle) - 1
-	if last < 0 || w.failed != nil || w.plan.replaces {
+	if last < 0 || w.failed != nil {
 		return nil
 	}
 	s := &PipelinedSync{file: w.current, handle: w.syncPipeline.idle[last], frame: w.frame}

@@ -9,8 +9,7 @@ type Entry struct {
 	Type        uint8
 	Data        []byte
 	Sum         Sum // of the end of Data; only Append looks at it
-	// At says that Data lies there, durable, so that the log only refers to it. Nobody may change it there until
-	// the entry is dropped. nil: the log holds Data itself.
+	// At is ignored: the log holds all data itself. The field remains because the supported API exposes it.
 	At *Location
 }
 

@@ -9,6 +9,9 @@ import (
 
 // WAL is an open log. It has one owner; no two of its methods may run at the same time.
 type WAL struct {
+	digest  uint64          // of the last frame
+	skipped []*CorruptError // see Skipped
+
 	fsys    vfs.FS
 	dir     string
 	names   vfs.Dir // dir, open for as long as the log: to sync a name must not take another descriptor
@@ -22,6 +25,9 @@ type WAL struct {
 	usual       int64            // size of a new file, see size.go
 	least       int64            // size below which a file is no part of the reserve
 	copyOnWrite bool             // to overwrite a file takes new space, see copy_on_write.go
+	shrunk      bool             // new files are small, see shrink.go
+	version     uint32           // of new files; see migrate
+	notices     []notice         // for the keeper, by ascending frame
 
 	frame    uint64 // sequence of the last frame written
 	durable  uint64 // sequence of the last frame known to be durable
@@ -47,7 +53,7 @@ func (w *WAL) Append(updates []Update) error {
 	if err := w.plan.make(w, updates); err != nil {
 		return err
 	}
-	if err := w.ensureSpace(w.plan.bytes, w.plan.referenced, w.plan.entries > 0); err != nil {
+	if err := w.ensureSpace(w.plan.bytes, w.plan.entries > 0); err != nil {
 		return err
 	}
 	position := w.current.end
@@ -146,6 +152,7 @@ func (w *WAL) index(updates []Update, position int64) {
 		u := &updates[i]
 		if u.Remove {
 			w.remove(u.Group)
+			w.noteForKeeper(notice{group: u.Group, removed: true})
 			at += recordHeaderSize
 		}
 		if !u.sets() {
@@ -162,6 +169,7 @@ func (w *WAL) index(updates []Update, position int64) {
 		}
 		if u.Checkpoint != nil {
 			w.unpin(g.advance(*u.Checkpoint))
+			w.noteForKeeper(notice{group: u.Group, machine: g.checkpoint.Machine})
 			at += checkpointSize(u.Checkpoint)
 		}
 		at = w.indexEntries(g, u.Entries, at)
@@ -175,12 +183,10 @@ func (w *WAL) indexEntries(g *group, entries []Entry, at int64) int64 {
 	w.unpin(g.dropFrom(entries[0].Index))
 	for i := range entries {
 		e := &entries[i]
-		size := w.payloadBytes(e)
+		size := len(e.Data)
+		w.offer(w.current, at, g.id, e.Data)
 		g.add(e.Term, ref{uint32(w.current.sequence), uint32(at), uint32(size)})
 		at += recordHeaderSize + int64(size)
-		if e.At != nil {
-			w.current.referenced += int64(len(e.Data))
-		}
 	}
 	w.current.live += len(entries)
 	return at

@@ -18,7 +18,7 @@ const (
 	maxMessages = 8192
 	// maxFrameBytes is where a turn is split: half of a usual file, so that frames fit in files.
 	maxFrameBytes = 32 << 20
-	// maxSubscribers is a sanity bound; there is one, the janitor, and a new one after it was rebuilt.
+	// maxSubscribers is a sanity bound; the subscribers are the janitor and the sorter.
 	maxSubscribers = 16
 )
 
@@ -29,12 +29,6 @@ type Config struct {
 	WAL     *wal.WAL
 	Metrics prometheus.Registerer // nil: not registered
 
-	// DirectWriteBytes is how many bytes of large entries a group needs in one turn for a direct segment
-	// write, which costs the fsync of another file. The default is 256 KiB, and as little as 32 KiB while
-	// many groups share the disk. A negative value disables direct writes.
-	DirectWriteBytes int64
-	// MaxDirectWrites is how many children may do direct writes concurrently. The default is eight.
-	MaxDirectWrites int
 	// SlowSync is the fsync latency above which the WAL writes the next frame while the last one syncs. The
 	// default is 500 µs. A negative value always overlaps them.
 	SlowSync time.Duration
@@ -57,26 +51,25 @@ type walActor struct {
 	failed  error // set once; nothing is written after it
 	busy    bool  // in a turn; still set in Stopped if the turn panicked
 
-	batch        batch // the content of the next frame
-	inflight     inflightFrames
-	directWrites directWrites
-	loads        loads
-	refused      map[wal.GroupID]error // groups that must Load before they append again
-	generations  generations
-	subscribers  []kit.Address
-	sequence     uint64 // of the current file when the listeners were told last
-	full         bool   // the listeners know that there is no space
+	batch       batch // the content of the next frame
+	inflight    inflightFrames
+	loads       loads
+	refused     map[wal.GroupID]error // groups that must Load before they append again
+	generations generations
+	subscribers []kit.Address
+	sequence    uint64 // of the current file when the listeners were told last
+	lacks       int64  // Stats.Lacks at that time
+	full        bool   // the listeners know that there is no space
 }
 
 func newActor(c Config) *walActor {
 	return &walActor{
-		wal:          c.WAL,
-		metrics:      newMetrics(c.Metrics),
-		stall:        newStallWatch(c.Log, slowDisk),
-		inflight:     newInflightFrames(c.SlowSync),
-		refused:      map[wal.GroupID]error{},
-		generations:  generations{of: map[wal.GroupID]uint64{}},
-		directWrites: newDirectWrites(c.DirectWriteBytes, c.MaxDirectWrites),
+		wal:         c.WAL,
+		metrics:     newMetrics(c.Metrics),
+		stall:       newStallWatch(c.Log, slowDisk),
+		inflight:    newInflightFrames(c.SlowSync),
+		refused:     map[wal.GroupID]error{},
+		generations: generations{of: map[wal.GroupID]uint64{}},
 	}
 }
 
@@ -88,28 +81,22 @@ func (a *walActor) Receive(c *kit.Context) {
 	case kit.Batch:
 		a.turn(c, func() { a.onBatch(c, m) })
 	case kit.ChildFailed:
-		a.turn(c, func() {
-			if !a.onSyncFailed(c, m) {
-				a.onWriteFailed(c, m)
-			}
-		})
+		a.turn(c, func() { a.onSyncFailed(c, m) })
 	case kit.Stopping:
 		a.loads.refuse(c.Failed())
 		a.onStopping(c.Failed())
-		a.directWrites.end(kit.ErrStopped)
 	case kit.Stopped:
 		a.onStopped(c)
 	}
 }
 
 func (a *walActor) onStarted(c *kit.Context) {
-	a.sequence = a.wal.Sequence()
+	a.sequence, a.lacks = a.wal.Sequence(), a.wal.Lacks()
 	a.metrics.show(a.wal.Stats())
 	c.Log().Info().Int("groups", len(a.wal.Groups())).Msg("write-ahead log is open")
 }
 
-// turn runs whatever may handle messages, also those that have waited for a child: a Load among them may take
-// further turns.
+// turn runs whatever may handle messages. A Load among them may take further turns.
 func (a *walActor) turn(c *kit.Context, work func()) {
 	a.busy = true
 	a.loads.begin()
@@ -128,15 +115,11 @@ func (a *walActor) onBatch(c *kit.Context, b kit.Batch) {
 	}
 }
 
-// handle takes one message. Load and InlineEntries want to find everything durable that their group has sent
-// before.
+// handle takes one message. All but Append find everything durable that was sent before them.
 func (a *walActor) handle(c *kit.Context, message any) {
 	switch m := message.(type) {
 	case Append:
 		a.gather(c, m)
-		return
-	case written:
-		a.onWritten(c, m)
 		return
 	case synced:
 		a.onSynced(c, m)
@@ -145,13 +128,11 @@ func (a *walActor) handle(c *kit.Context, message any) {
 	a.settle(c)
 	switch m := message.(type) {
 	case Load:
-		if !a.directWrites.stash(m.Group, m) {
-			a.onLoad(m)
-		}
-	case InlineEntries:
-		if !a.directWrites.stash(m.Group, m) {
-			a.onInlineEntries(c, m)
-		}
+		a.onLoad(m)
+	case Reuse:
+		a.maintain(c, func() error { return a.wal.Reuse(m.Files) })
+	case MakeRoom:
+		a.maintain(c, a.wal.MakeRoom)
 	case readOn:
 		a.loads.readOn()
 	case Pins:
@@ -194,25 +175,19 @@ func dependent(u *wal.Update) bool {
 	return !u.Remove && (u.Hard != nil || u.ConfState != nil || len(u.Entries) > 0)
 }
 
-// commit writes the collected updates, except those that wait for a direct write, and acknowledges the
-// durable ones in order.
+// commit writes the collected updates, and acknowledges the durable ones in order.
 func (a *walActor) commit(c *kit.Context) {
-	for len(a.batch.appends) > 0 {
-		if a.startDirectWrites(c); len(a.batch.appends) == 0 {
-			return
-		}
-		if a.batch.open > 0 {
-			a.write(c)
-		}
-		a.batch = a.inflight.add(a.batch, a.wal.Frame())
-		if a.failed == nil && a.wal.Durable() < a.wal.Frame() && !a.startSync(c) {
-			a.sync(c)
-		}
-		a.ackDurable(c)
-		if a.failed == nil {
-			a.resume(c)
-		}
+	if len(a.batch.appends) == 0 {
+		return
 	}
+	if a.batch.open > 0 {
+		a.write(c)
+	}
+	a.batch = a.inflight.add(a.batch, a.wal.Frame())
+	if a.failed == nil && a.wal.Durable() < a.wal.Frame() && !a.startSync(c) {
+		a.sync(c)
+	}
+	a.ackDurable(c)
 }
 
 // settle makes everything durable that was sent so far, and answers it.
@@ -239,16 +214,10 @@ func (a *walActor) ackDurable(c *kit.Context) {
 func (a *walActor) write(c *kit.Context) {
 	a.stall.begin()
 	defer a.stall.end()
-	a.directWrites.round++
-	for i := range a.batch.appends {
-		if a.batch.errs[i] == nil {
-			a.directWrites.follow(&a.batch.appends[i], 0)
-		}
-	}
 	for a.batch.open > 0 {
 		err := a.wal.Append(a.batch.updates())
 		if err == nil {
-			a.metrics.written(a.batch.open, a.batch.bytes, a.batch.directBytes())
+			a.metrics.written(a.batch.open, a.batch.bytes)
 			a.noteSpace()
 			return
 		}
@@ -344,7 +313,6 @@ func (a *walActor) fail(c *kit.Context, err error) {
 	a.failed = err
 	a.inflight.refuse(err)
 	a.batch.refuseAll(err)
-	a.directWrites.end(err)
 	c.Log().Error().Err(err).Msg("write-ahead log has failed; stopping the node")
 	c.Parent().Tell(Failed{Err: err})
 }
@@ -359,6 +327,8 @@ func (a *walActor) afterCommit(c *kit.Context) {
 	}
 	if sequence := a.wal.Sequence(); sequence != a.sequence {
 		a.sequence, a.full = sequence, false
+		a.tellGrown()
+	} else if a.wal.Lacks() != a.lacks {
 		a.tellGrown()
 	}
 }
@@ -377,13 +347,7 @@ func (a *walActor) onPins(m Pins) {
 		m.Refuse(a.failed)
 		return
 	}
-	var groups []wal.GroupID
-	if m.Heaviest {
-		groups = a.wal.Heaviest()
-	} else {
-		groups = a.wal.Pins(m.Keep)
-	}
-	m.ReplyTo.Tell(Pinned{Groups: groups, Stats: a.wal.Stats(), Token: m.Token})
+	m.ReplyTo.Tell(Pinned{Groups: a.wal.Pins(m.Keep), Stats: a.wal.Stats(), Token: m.Token})
 }
 
 func (a *walActor) onRelease(c *kit.Context, m Release) {
@@ -392,13 +356,28 @@ func (a *walActor) onRelease(c *kit.Context, m Release) {
 		return
 	}
 	a.stall.begin()
-	err := a.wal.Release()
+	err := a.wal.Release(m.Seal)
 	a.stall.end()
 	if err != nil && !errors.Is(err, wal.ErrNoSpace) {
 		a.fail(c, err)
 		err = a.failed
 	}
 	m.ReplyTo.Tell(Released{Stats: a.wal.Stats(), Token: m.Token, Err: err})
+	if a.failed == nil {
+		a.afterCommit(c)
+	}
+}
+
+// maintain runs work on the spare files that nobody waits for.
+func (a *walActor) maintain(c *kit.Context, work func() error) {
+	switch err := work(); {
+	case errors.Is(err, ErrFailed):
+		a.fail(c, err)
+	case err != nil:
+		c.Log().Warn().Err(err).Msg("cannot reuse a file of the write-ahead log; the next start tries again")
+	default:
+		a.afterCommit(c)
+	}
 }
 
 func (a *walActor) onSubscribe(m Subscribe) {
@@ -417,6 +396,7 @@ func (a *walActor) onSubscribe(m Subscribe) {
 
 func (a *walActor) tellGrown() {
 	stats := a.wal.Stats()
+	a.lacks = stats.Lacks
 	a.metrics.show(stats)
 	for _, who := range a.subscribers {
 		who.Tell(Grown{Stats: stats, Full: a.full})
@@ -429,6 +409,8 @@ func (a *walActor) onStopped(c *kit.Context) {
 	if a.busy {
 		return
 	}
+	// The next start need not replay a sealed file, so damage to that file costs only the batches that it hits.
+	_ = a.wal.Release(true) // Close reports a failed log
 	if err := a.wal.Close(); err != nil && a.failed == nil {
 		c.Log().Error().Err(err).Msg("cannot close the write-ahead log")
 	}

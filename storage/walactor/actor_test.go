@@ -30,19 +30,13 @@ type bench struct {
 	disk   *vfs.Mem
 	inject func(vfs.Op) error
 	syncs  int
-	places int   // files of DirectWriters
-	enough int64 // Config.DirectWriteBytes
 	log    kit.Address
 	parent *kittest.Probe
 	caller *kittest.Probe
 }
 
 func newBench(t *testing.T, seed uint64) *bench {
-	return newBenchWith(t, seed, 64<<10)
-}
-
-func newBenchWith(t *testing.T, seed uint64, minBytes int64) *bench {
-	b := &bench{Seeded: kittest.NewSeeded(t, seed), t: t, disk: vfs.NewMem(), enough: minBytes}
+	b := &bench{Seeded: kittest.NewSeeded(t, seed), t: t, disk: vfs.NewMem()}
 	b.parent = kittest.NewProbe(b.System, "storage")
 	b.caller = kittest.NewProbe(b.System, "caller")
 	b.start()
@@ -58,7 +52,7 @@ func (b *bench) start() {
 	if err != nil {
 		b.t.Fatal(err)
 	}
-	b.log = b.parent.Spawn(b.t, "wal", walactor.Spec(walactor.Config{WAL: w, Log: zerolog.Nop(), DirectWriteBytes: b.enough}))
+	b.log = b.parent.Spawn(b.t, "wal", walactor.Spec(walactor.Config{WAL: w, Log: zerolog.Nop()}))
 	b.Run()
 	b.syncs = 0
 }

@@ -65,19 +65,6 @@ func (b *batch) refuse(position int, err error) {
 	}
 }
 
-// directBytes returns how many bytes of the accepted appends were written directly to segments.
-func (b *batch) directBytes() int64 {
-	size := int64(0)
-	for i, err := range b.errs {
-		for j := range b.appends[i].Update.Entries {
-			if e := &b.appends[i].Update.Entries[j]; err == nil && e.At != nil {
-				size += int64(len(e.Data))
-			}
-		}
-	}
-	return size
-}
-
 func (b *batch) refuseAll(err error) {
 	for i := range b.errs {
 		b.refuse(i, err)
@@ -107,9 +94,7 @@ func sizeOf(u *wal.Update) int64 {
 		size += int64(perRecord + len(c.ConfState) + len(c.Machine))
 	}
 	for i := range u.Entries {
-		if u.Entries[i].At == nil {
-			size += int64(len(u.Entries[i].Data))
-		}
+		size += int64(len(u.Entries[i].Data))
 	}
 	return size
 }

@@ -4,41 +4,26 @@
 //	Card
 //	Name      wal
 //	Parent    storage
-//	Children  place-<n>, eight at most, which do direct segment writes; sync-<n>, four at most, which
-//	          run pipelined fsyncs
+//	Children  sync-<n>, four at most, which run pipelined fsyncs
 //	Owns      the wal.WAL, its files included
-//	On panic  the node stops, since it is unknown what reached the disk. On panic of a child its data goes
-//	          into the log, or the log syncs itself
+//	On panic  the node stops, since it is unknown what reached the disk. On panic of a child the log syncs
+//	          itself
 //	Loses     nothing that was answered; what was not is refused with kit.ErrStopped
 //	Mailbox   batched: one turn takes all waiting messages
 //	Blocks    on disk
-//	Receives  Append, Load, InlineEntries (groups), Pins, Release, Subscribe (janitor),
-//	          written, synced (children), readOn (itself)
-//	Sends     Appended, Loaded, EntriesInlined, Pinned, Released (callers), Grown (subscribers),
-//	          Failed (parent)
+//	Receives  Append, Load (groups), Pins, Release, Subscribe (janitor), Reuse, MakeRoom (sorter),
+//	          synced (children), readOn (itself)
+//	Sends     Appended, Loaded, Pinned, Released (callers), Grown (subscribers), Failed (parent)
 //
-// A turn encodes all appends in the mailbox into one frame, writes it with one system call, fsyncs once, and
+// A turn encodes all appends in the mailbox into one frame, writes it sequentially, fsyncs once, and
 // then replies in the order of arrival. Very large turns are split, so that a frame stays smaller than a
 // file. If fsyncs are slow they are pipelined: the next frame is written while the last one syncs
 // (sync_pipeline.go).
 //
-// # Direct segment writes
-//
-// Large entries bypass the WAL if their group has a DirectWriter and the turn has enough of them to justify
-// the fsync of another file (direct_writer.go). The DirectWriter writes their data to its final position in
-// the segment and fsyncs it. Only then is the frame written, which refers to the data. Child actors do these
-// writes, each for some of the groups, while the WAL continues for all other groups (direct_writes.go); a
-// child writes several files before it fsyncs the first (direct_write_child.go). So only partitions under
-// heavy load wait for their segment files. Later messages of such a group are queued until its frame is
-// written.
-//
-// InlineEntries copies referenced data into the WAL, so that a snapshot transfer can overwrite it in the
-// segment.
-//
 // # Loading a group
 //
 // Load keeps its position in the mailbox order: it returns all earlier appends, durable, and no later ones.
-// So it waits for a direct write of its group. That makes Load the barrier at which a rebuilt group picks up
+// That makes Load the barrier at which a rebuilt group picks up
 // its state. It may take several turns, each of which reads only a few MiB, since no appends are committed
 // during a read.
 //

@@ -73,17 +73,3 @@ func TestALoadUnderWayIsRefusedAtTheEnd(t *testing.T) {
 	}
 	b.caller.ExpectNone(t)
 }
-
-// A load that has waited for data which a child was writing elsewhere is read to its end if the child fails, even
-// if nobody sends the log anything else.
-func TestALoadBehindAChildThatFailsIsReadToItsEnd(t *testing.T) {
-	b := newLongBench(t)
-	p := newWriter(b)
-	p.panics = true
-	b.place(p, entries(long, chunks+1, 70<<10), false, 100)
-	b.load(long, 101)
-	b.wantAppended(100)
-	if got := len(b.loaded(101).Entries); got != chunks+1 {
-		t.Errorf("got %d entries, want %d", got, chunks+1)
-	}
-}

@@ -20,14 +20,9 @@ type Append struct {
 	Update  wal.Update
 	ReplyTo kit.Address
 	Token   uint64 // comes back in the answer
-	// DirectWriter is the group's DirectWriter, or nil. Inline forbids a direct write for this update.
-	DirectWriter DirectWriter
-	Inline       bool
 	// Generation is the generation of the group that captured the checkpoint; see Loaded. It matters only if
 	// Update.Compaction is set.
 	Generation uint64
-
-	followed bool // the DirectWriter has been told
 }
 
 // Refuse implements kit.Request.
@@ -78,17 +73,15 @@ func (Loaded) IsReply() {}
 // Pins asks which groups must make checkpoints so that at most Keep bytes of the log stay needed. It is
 // answered with Pinned.
 type Pins struct {
-	Keep int64
-	// Heaviest asks instead for the groups whose entries would keep the next start busy.
-	Heaviest bool
-	ReplyTo  kit.Address
-	Token    uint64
+	Keep    int64
+	ReplyTo kit.Address
+	Token   uint64
 }
 
 // Refuse implements kit.Request.
 func (m Pins) Refuse(err error) { m.ReplyTo.Tell(Pinned{Token: m.Token, Err: err}) }
 
-// Pinned answers Pins: the groups with the oldest entries first, or with the most.
+// Pinned answers Pins: the groups with the oldest entries first.
 type Pinned struct {
 	Groups []wal.GroupID
 	Stats  wal.Stats
@@ -101,6 +94,7 @@ func (Pinned) IsReply() {}
 
 // Release asks to return unused files to the file system. It is answered with Released.
 type Release struct {
+	Seal    bool // see wal.WAL.Release
 	ReplyTo kit.Address
 	Token   uint64
 }
@@ -117,6 +111,13 @@ type Released struct {
 
 // IsReply implements kit.Reply.
 func (Released) IsReply() {}
+
+// Reuse gives kept files back to the log, which overwrites them. It has no answer: the next start finds a
+// file whose message was lost.
+type Reuse struct{ Files []uint32 }
+
+// MakeRoom asks to shrink the spare files, because the disk is full. It has no answer.
+type MakeRoom struct{}
 
 // Subscribe asks to be told with Grown, at once and then whenever the log starts a file or gets full.
 type Subscribe struct{ Who kit.Address }

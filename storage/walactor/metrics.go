@@ -32,7 +32,7 @@ func newMetrics(registerer prometheus.Registerer) *metrics {
 			Name: "chronik_wal_bytes_total", Help: "Bytes appended to the write-ahead log."}),
 		direct: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "chronik_wal_placed_bytes_total",
-			Help: "Bytes written directly to their segment, to which the write-ahead log only refers."}),
+			Help: "Deprecated and always 0: every batch is written to the write-ahead log."}),
 		live:   gauge("chronik_wal_live_bytes", "Bytes of the log that a start would have to read."),
 		files:  gauge("chronik_wal_files", "Files of the write-ahead log that are needed."),
 		spares: gauge("chronik_wal_spare_files", "Preallocated files that wait to be used."),
@@ -43,10 +43,9 @@ func newMetrics(registerer prometheus.Registerer) *metrics {
 	return m
 }
 
-func (m *metrics) written(updates int, bytes, direct int64) {
+func (m *metrics) written(updates int, bytes int64) {
 	m.commitSize.Observe(float64(updates))
 	m.bytes.Add(float64(bytes))
-	m.direct.Add(float64(direct))
 }
 
 func (m *metrics) show(s wal.Stats) {

@@ -152,24 +152,22 @@ func (a *walActor) onSynced(c *kit.Context, m synced) {
 	a.ackDurable(c)
 }
 
-// onSyncFailed reports whether the child that has failed was one that syncs. What it was to make durable is
-// synced here then.
-func (a *walActor) onSyncFailed(c *kit.Context, m kit.ChildFailed) bool {
+// onSyncFailed syncs what a failed child was to make durable.
+func (a *walActor) onSyncFailed(c *kit.Context, m kit.ChildFailed) {
 	f := &a.inflight
 	i := slices.IndexFunc(f.syncers, func(s syncer) bool { return s.who.Equal(m.Who) })
 	if i < 0 {
-		return false
+		return
 	}
 	sync := f.syncers[i].sync
 	f.syncers = slices.Delete(f.syncers, i, i+1)
 	if sync == nil {
-		return true
+		return
 	}
 	if err := a.wal.EndSync(sync); err != nil {
 		a.fail(c, err)
 	}
 	a.settle(c)
-	return true
 }
 
 // appendKey identifies a pending Append.

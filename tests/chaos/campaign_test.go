@@ -54,6 +54,9 @@ func newCampaignOn(w *world, random *rand.Rand, results *table) *campaign {
 	if w.t.Failed() {
 		w.t.FailNow()
 	}
+	for _, n := range w.nodes {
+		n.sortSeed = random.Uint64()
+	}
 	c.load = w.load()
 	w.t.Cleanup(c.load.stop)
 	c.prober = c.newProber()

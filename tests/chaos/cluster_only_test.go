@@ -8,7 +8,9 @@ import (
 
 // clusterOnlyKinds are the actor kinds that a single node does not have. A short run might never pick them by
 // chance.
-var clusterOnlyKinds = []string{"broker/raft/server", "broker/raft/link-*", "broker/raft/group-*/catchup"}
+var clusterOnlyKinds = []string{
+	"broker/raft/server", "broker/raft/link-*", "broker/raft/group-*/catchup", "broker/reconciler",
+}
 
 // crashClusterOnlyKinds wipes a node, and crashes the clusterOnlyKinds as they start on it.
 func (c *campaign) crashClusterOnlyKinds() {

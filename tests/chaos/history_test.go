@@ -5,15 +5,12 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"path/filepath"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/chronik-go/chronik/storage/vfs"
+	"github.com/chronik-go/chronik/tests/sharedlogtest"
 )
 
 // finish checks the clients' history and the data on the disks.
@@ -87,8 +84,8 @@ func (c *campaign) readAll(topic string, committed bool, fn func(*kgo.Record)) {
 	}
 }
 
-// compareReplicas wipes one node, waits until all replicas of each partition have the same length, stops all
-// nodes, and compares the segment files up to that length.
+// compareReplicas wipes one node, waits until all replicas of each partition have the same length, and
+// compares their bytes up to that length.
 func (c *campaign) compareReplicas() {
 	if len(c.world.nodes) == 1 {
 		return
@@ -96,14 +93,10 @@ func (c *campaign) compareReplicas() {
 	if loss := (provocation{cuts: true, wipes: true}); c.ready(loss, nil) {
 		c.carryOut(loss, c.anyNode(), false)
 	}
-	lengths := c.lengths()
-	for _, n := range c.world.nodes {
-		n.stop()
-	}
-	for name, length := range lengths {
-		first := c.segments(c.world.nodes[0], name, length)
+	for name, length := range c.lengths() {
+		first := c.batches(c.world.nodes[0], name, length)
 		for _, n := range c.world.nodes[1:] {
-			if !bytes.Equal(first, c.segments(n, name, length)) {
+			if !bytes.Equal(first, c.batches(n, name, length)) {
 				c.t.Errorf("VIOLATION: the replicas of %s on nodes 1 and %d differ within %d bytes", name, n.id, length)
 			}
 		}
@@ -133,8 +126,7 @@ func (c *campaign) lengths() map[string]int64 {
 	}
 }
 
-// sizes asks a node for the bytes in its logs of what the load writes, by partition. Its files may go on behind them,
-// with what is not committed.
+// sizes asks a node for the bytes in its logs of what the load writes, by partition.
 func (c *campaign) sizes(n *node) map[string]int64 {
 	ctx, cancel := context.WithTimeout(context.Background(), stepTimeout)
 	defer cancel()
@@ -162,27 +154,16 @@ func (c *campaign) sizes(n *node) map[string]int64 {
 	return sizes
 }
 
-// segments returns the first bytes of a replica.
-func (c *campaign) segments(n *node, name string, size int64) (all []byte) {
-	data, err := filepath.Abs(n.config.DataDir)
+// batches reads the first bytes of a replica from its node's disk.
+func (c *campaign) batches(n *node, name string, size int64) []byte {
+	for over := after(stepTimeout); n.observer.View(name) == nil; time.Sleep(retryPause) {
+		if over() {
+			c.t.Fatalf("node %d has no replica of %s", n.id, name)
+		}
+	}
+	all, err := sharedlogtest.ReadAll(n.observer.View(name))
 	if err != nil {
-		c.t.Fatal(err)
-	}
-	dir := filepath.Join(data, "topics", name)
-	names, err := n.fs.List(dir)
-	if err != nil && size > 0 { // An empty replica may have no directory.
-		c.t.Errorf("node %d: %v", n.id, err)
-	}
-	slices.Sort(names)
-	for _, one := range names {
-		if !strings.HasSuffix(one, ".log") {
-			continue
-		}
-		content, err := vfs.ReadFile(n.fs, filepath.Join(dir, one), 1<<30)
-		if err != nil {
-			c.t.Errorf("node %d: %v", n.id, err)
-		}
-		all = append(all, content...)
+		c.t.Fatalf("VIOLATION: node %d cannot read %s: %v", n.id, name, err)
 	}
 	if int64(len(all)) < size {
 		c.t.Fatalf("node %d has %d bytes of %s on disk, want %d", n.id, len(all), name, size)

@@ -19,6 +19,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/broker"
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/tests/sharedlogtest"
 )
 
 const (
@@ -40,6 +41,7 @@ const (
 	recordPace  = 100 * time.Millisecond // writes and reads
 	requestPace = 200 * time.Millisecond // commits, transactions and requests of administrators
 	topicPace   = 300 * time.Millisecond // a topic is made and removed
+	sealPace    = 500 * time.Millisecond // the sorter gets a file
 	userPace    = time.Second            // a user is made and removed, which takes several key derivations
 )
 
@@ -69,6 +71,7 @@ func (w *world) load() *load {
 	for _, n := range w.nodes {
 		l.all.Go(func() { l.embed(n) })
 		l.all.Go(func() { l.look(n) })
+		l.all.Go(func() { l.seal(n) })
 	}
 	l.all.Go(l.group)
 	l.all.Go(l.commit)
@@ -472,6 +475,17 @@ func (l *load) look(n *node) {
 		if err == nil {
 			_, _ = io.Copy(io.Discard, response.Body) // it was cut off
 			_ = response.Body.Close()                 // nothing is left to read
+		}
+	}
+}
+
+// seal keeps the sorter of a node busy, since the clients write too little to fill a file of the WAL.
+func (l *load) seal(n *node) {
+	for l.running(sealPace) {
+		if running := n.current(); running != nil {
+			ctx, cancel := context.WithTimeout(l.ctx, sealPace)
+			_ = sharedlogtest.Seal(ctx, running) // Crashes interrupt it; the sorter's counts are checked at the end.
+			cancel()
 		}
 	}
 }

@@ -55,6 +55,7 @@ func newWide(t *testing.T, partitions int32) *wide {
 	self := config.Peer{ID: 1, Kafka: "127.0.0.1:0"}
 	c := settings(self, []config.Peer{self})
 	c.Storage.WALFileBytes, c.Storage.CheckpointBytes = 2<<20, 4<<20
+	c.Storage.SortAfter = time.Millisecond // Batches move while clients read them.
 	c.DataDir, c.Bind.Metrics, c.Advertise.Kafka = t.TempDir(), "127.0.0.1:0", ""
 	c.Listeners[0].Bind = "127.0.0.1:0"
 	ctx, cancel := context.WithTimeout(t.Context(), wideDeadline)

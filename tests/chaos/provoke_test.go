@@ -67,6 +67,7 @@ var (
 		{}, {crash: "broker/metadata"}, {cuts: true}, {waits: true}, {crash: "broker/raft"}, {below: true},
 		{cuts: true}, {crash: "broker/partitions"}, {waits: true}, {crash: "broker/groups"}, {cuts: true},
 		{crash: "broker/transactions"}, {lacks: true}, {crash: "broker/listener-kafka"}, {},
+		{crash: "broker/storage/sorter"},
 	}
 	ofClusters = []provocation{
 		{wipes: true}, {other: true, cuts: true}, {cuts: true, lacks: true}, {other: true}, {cuts: true, older: true},

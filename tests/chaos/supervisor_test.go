@@ -81,6 +81,7 @@ func TestSupervisorRepairsEveryKind(t *testing.T) {
 		}
 		expectCoverage(t, results, seen, alone, crashes(t, size))
 		expectSpeed(t, results)
+		results.sorter.ExpectAll(t)
 		text.WriteString(results.text(seen))
 	}
 	t.Log("\n" + text.String())
@@ -99,6 +100,10 @@ func (c *campaign) runLane(lane int, seen *seenMessages) {
 	}
 	c.finish()
 	c.table.addTime(time.Since(begun))
+	for _, n := range c.world.nodes {
+		n.stop()
+		c.table.addSorter(n.sorter)
+	}
 	seen.add(c.world.kinds)
 }
 

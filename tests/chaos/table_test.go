@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/tests/sharedlogtest"
 )
 
 // table gathers what the crashes of each kind led to, in clusters of one size.
@@ -17,6 +18,8 @@ type table struct {
 	mu   sync.Mutex
 	rows map[string]*row
 	hits map[string]int // by target, and by target and point
+
+	sorter sharedlogtest.Counts
 
 	brought map[string]map[string]bool // by target: sorts of provocations
 
@@ -108,6 +111,12 @@ func (b *table) addTime(took time.Duration) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.took += took
+}
+
+func (b *table) addSorter(counts sharedlogtest.Counts) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.sorter.Add(counts)
 }
 
 func (b *table) addBurst(kind string, crashes int) {
@@ -207,6 +216,7 @@ func (b *table) text(seen *seenMessages) string {
 			r.points[kit.Before], r.points[kit.Middle], r.points[kit.After], r.bursts, hit, whole, len(messages),
 			r.fatal, span(r.times), r.errors)
 	}
+	fmt.Fprintf(&text, "\nShared log: %v.\n", b.sorter)
 	return text.String() + "\n" + b.open(seen) + "\n"
 }
 

@@ -23,6 +23,7 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/memnet"
 	"github.com/chronik-go/chronik/storage/vfs"
+	"github.com/chronik-go/chronik/tests/sharedlogtest"
 )
 
 // stepTimeout bounds each step of a test, in virtual time. A node that is repaired needs a hundredth of it.
@@ -62,13 +63,16 @@ type node struct {
 	log    zerolog.Logger
 
 	mu        sync.Mutex
-	running   *broker.Running // nil while it is down
-	actorTree *actorTree      // since the last start
-	budgets   *budgets        // since the last start
-	quit      chan struct{}   // closed when the test stops the broker
-	failed    chan struct{}   // closed when the node has to stop by itself
-	reason    error           // why
-	whole     map[string]bool // actors that have to be there
+	running   *broker.Running         // nil while it is down
+	actorTree *actorTree              // since the last start
+	observer  *sharedlogtest.Observer // since the last start
+	sorter    sharedlogtest.Counts    // of the brokers that have ended
+	sortSeed  uint64                  // chooses other settings of the sorter for each start
+	budgets   *budgets                // since the last start
+	quit      chan struct{}           // closed when the test stops the broker
+	failed    chan struct{}           // closed when the node has to stop by itself
+	reason    error                   // why
+	whole     map[string]bool         // actors that have to be there
 }
 
 func newWorld(t *testing.T, size int) *world {
@@ -97,7 +101,7 @@ func newWorldOf(t *testing.T, size int) *world {
 	}
 	for _, peer := range peers {
 		n := &node{world: w, id: peer.ID, fs: vfs.NewMem(), faults: new(kit.Faults), actorTree: newActorTree()}
-		n.faults.OnStruck = n.onStruck
+		n.faults.OnStruck, n.sortSeed = n.onStruck, uint64(n.id)
 		n.config, n.log = settings(peer, peers), zerolog.Nop()
 		if os.Getenv("CHRONIK_CHAOS_LOG") != "" {
 			n.log = w.logger(n.id)
@@ -138,7 +142,6 @@ func settings(self config.Peer, peers []config.Peer) config.Config {
 	}
 	c.Topics.Partitions, c.Groups.OffsetsPartitions, c.Transactions.StatePartitions = partitions, internal, internal
 	c.Storage.ReserveBytes, c.Storage.WALFileBytes, c.Storage.CheckpointBytes = 0, 1<<20, 1<<20
-	c.Storage.PlaceBytes = 200 // batches of a few records go past the write-ahead log
 	c.Log.SegmentBytes, c.Log.RetentionCheckInterval = 1<<20, 200*time.Millisecond
 	c.Log.CompactionCheckInterval = 100 * time.Millisecond
 	c.Transactions.AbortCheckInterval = 200 * time.Millisecond
@@ -161,17 +164,22 @@ func (n *node) start() {
 func (n *node) tryStart() error {
 	ctx, cancel := context.WithTimeout(context.Background(), stepTimeout)
 	defer cancel()
-	tree := newActorTree()
+	tree, observer := newActorTree(), sharedlogtest.NewObserver()
 	n.mu.Lock()
+	n.observer = observer
+	n.sortSeed++
+	settings := n.config
+	settings.Storage.SortAfter, settings.Storage.SortRate = sharedlogtest.Settings(n.sortSeed)
 	n.actorTree, n.budgets, n.reason = tree, newBudgets(), nil
 	n.mu.Unlock()
 	running, err := broker.Start(ctx, broker.Options{
-		Config: n.config, Log: n.log, FS: withSyncLatency(n.fs, n.world.latency.fsync), Network: n.world.network,
-		Faults:   n.faults,
+		Config: settings, Log: n.log, FS: withSyncLatency(n.fs, n.world.latency.fsync), Network: n.world.network,
+		Faults: n.faults, Metrics: observer.Metrics,
 		SlowSync: -1, // the log writes on while others sync for it, however fast the disk is
 		Trace: func(who kit.Address, message any) {
 			n.world.chargeTurn()
 			path := who.ID()
+			observer.Trace(who, message)
 			tree.note(path, message)
 			n.world.kinds.note(path, message)
 		},
@@ -245,6 +253,7 @@ func (n *node) end(ctx context.Context) error {
 	if running == nil {
 		return nil
 	}
+	n.sorter.Add(n.observer.Counts())
 	close(n.quit)
 	return running.Stop(ctx)
 }

@@ -3,7 +3,6 @@ package cluster
 import (
 	"context"
 	"fmt"
-	"os"
 	"testing"
 	"time"
 
@@ -42,7 +41,7 @@ func TestNodeWiped(t *testing.T) {
 	node.Start()
 	view := c.AwaitInSync(longDeadline, bulk, topic)
 	copying := load.Window{From: from, To: l.Now()}
-	held := bytesOf(t, node, bulk, view) + bytesOf(t, node, topic, view)
+	held := bytesOf(t, node, bulk) + bytesOf(t, node, topic)
 	perSecond := float64(held) / (copying.To - copying.From).Seconds()
 	share := throughput(l, copying) / throughput(l, well)
 	finish(t, c, l)
@@ -60,21 +59,15 @@ func throughput(l *load.Load, w load.Window) float64 {
 	return float64(l.Summarize(w).Bytes) / (w.To - w.From).Seconds()
 }
 
-// bytesOf is the size of a topic's segments on a node.
-func bytesOf(t *testing.T, n *lab.Node, name string, view lab.View) (size int64) {
+// bytesOf is the size of a topic's replicas on a node.
+func bytesOf(t *testing.T, n *lab.Node, name string) (size int64) {
 	t.Helper()
-	for p := range view[name] {
-		files, err := n.Segments(fmt.Sprintf("%s-%d", name, p))
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, path := range files {
-			info, err := os.Stat(path)
-			if err != nil {
-				t.Fatal(err)
-			}
-			size += info.Size()
-		}
+	sizes, err := n.Sizes(t.Context(), name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, one := range sizes {
+		size += one
 	}
 	return size
 }

@@ -43,5 +43,5 @@ func TestConnectedClientsAreListed(t *testing.T) {
 	if status != 0 || !strings.Contains(shown, `odd \x1b[2J name`) || !strings.Contains(shown, "some-software 3.4") {
 		t.Errorf("got %d, %q", status, shown)
 	}
-	list("-s", open).fails(t, 2, "-c FILE")
+	list("-s", open).succeeds(t)
 }

@@ -159,7 +159,8 @@ func TestMembersOfGroupsAreShown(t *testing.T) {
 		one := groups[i]
 		if one.Type != kind || one.State != "Stable" || len(one.Members) != 1 ||
 			one.Members[0].Client != "client of "+one.Name || one.Members[0].Host != "127.0.0.1" ||
-			len(one.Members[0].Partitions["members"]) != 3 || len(one.Partitions) != 3 || one.Partitions[0].Position != nil {
+			len(one.Members[0].Partitions["members"]) != 3 || len(one.Partitions) != 3 || one.Partitions[0].Position != nil ||
+			one.Lag == nil || *one.Lag != 3 {
 			t.Errorf("got %+v, want a group of type %s", one, kind)
 		}
 	}
@@ -191,6 +192,7 @@ func TestGroupsAreMoved(t *testing.T) {
 		{[]string{"--to", "+2"}, [2]int64{6, 8}},
 		{[]string{"--to", "-5"}, [2]int64{0, 1}},
 		{[]string{"--to", began.Add(150 * time.Second).Format("2006-01-02T15:04:05")}, [2]int64{3, 3}},
+		{[]string{"--to", fmt.Sprint(began.Add(150 * time.Second).UnixMilli())}, [2]int64{3, 3}},
 		{[]string{"--to", "0s"}, [2]int64{10, 10}},
 		{[]string{"--like", "moved-like"}, [2]int64{3, 6}},
 		{[]string{"--to", "end", "--topic", "moved:1"}, [2]int64{4, 10}},

@@ -103,7 +103,7 @@ func TestBenchTellsOfATopicThatIsLeft(t *testing.T) {
 		chronik(t, "acl", "remove", "benchmaker", "--yes").succeeds(t)
 	}()
 	got := chronik(t, "bench", "--for", untimed, "--warm-up", "0s", "--most", "1MiB").as("benchmaker", "pass word").run(t)
-	if !strings.Contains(got.out, "6 partitions, 1 replicas") {
+	if !strings.Contains(got.out, "6 partitions, 1 replica,") {
 		t.Errorf("who may not see configs: got %+v", got)
 	}
 	if _, err := kadm.NewClient(clientOf(t)).DeleteTopics(bounded(t), leftovers(t)...); err != nil {

@@ -60,10 +60,14 @@ func TestReadPrintsWhatWasAskedFor(t *testing.T) {
 	t.Parallel()
 	produce(t, newTopic(t, "read-choice", 3), numbered(1, 30, 3)...)
 	for arguments, want := range map[string]string{
-		"":                                lines(1, 30),
-		"--from end":                      "",
-		"--from 5":                        lines(16, 30), // in partition 1, which begins with 1
-		"--from 5 --partition 0":          "18\n21\n24\n27\n30\n",
+		"":                       lines(1, 30),
+		"--from end":             "",
+		"--from 5":               lines(16, 30), // in partition 1, which begins with 1
+		"--from 5 --partition 0": "18\n21\n24\n27\n30\n",
+		"--from 1796119440000 --until 1796119680": lines(4, 7),
+		"--from 10":      "",
+		"--to 999999999": lines(1, 30),
+		"--topic read-choice --from-beginning --max-messages 2": lines(1, 2),
 		"--to 2":                          lines(1, 6),
 		"--last 7":                        lines(24, 30),
 		"--last 2 --partition 1":          "25\n28\n",
@@ -86,6 +90,9 @@ func TestReadPrintsWhatWasAskedFor(t *testing.T) {
 		}
 	}
 	chronik(t, "read", "read-choice", "-p", "3").fails(t, 2, "no partition 3, only 0 to 2")
+	chronik(t, "read", "read-choice", "--from", "2 131").fails(t, 2, "offset 2131 is past the end of the log, which is 10")
+	chronik(t, "read", "read-choice", "--from", "5", "--to", "2").fails(t, 2, "--from is after --to")
+	chronik(t, "read").fails(t, 2, "no topic")
 	chronik(t, "read", "read-chioce").fails(t, 1, `no topic "read-chioce"`, "topic list")
 	chronik(t, "read", "read-choice", "--from", "soon").fails(t, 2, "--from", "10m")
 	chronik(t, "read", "read-choice", "--key", "/(/").fails(t, 2, "--key", "missing closing )")
@@ -117,6 +124,13 @@ func TestATopicIsCopiedThroughAPipe(t *testing.T) {
 	copied := chronik(t, "read", "--json", "copy-to").succeeds(t)
 	if want := strings.ReplaceAll(printed, `"copy-from"`, `"copy-to"`); copied != want {
 		t.Errorf("got %.1000q, want %.1000q", copied, want)
+	}
+	newTopic(t, "copy-csv", 2)
+	table := chronik(t, "read", "--csv", "--separator", ";", "copy-from").succeeds(t)
+	chronik(t, "write", "--csv", "--topic", "copy-csv").reads(table).succeeds(t)
+	copied = chronik(t, "read", "--json", "copy-csv").succeeds(t)
+	if want := strings.ReplaceAll(printed, `"copy-from"`, `"copy-csv"`); copied != want {
+		t.Errorf("through CSV: got %.1000q, want %.1000q", copied, want)
 	}
 	for _, want := range []string{
 		`"time":"2026-12-01T10:30:00.123Z","key":"gone","value":null,"headers":[]`, `"key":"","value":""`,
@@ -311,6 +325,32 @@ func TestWriteStopsAtABrokenLine(t *testing.T) {
 	}
 	if got := chronik(t, "read", "write-broken", "--from", "start").succeeds(t); strings.Count(got, "\n") != 4 {
 		t.Errorf("got %q, want the 4 records that were reported", got)
+	}
+}
+
+func TestAFileWithABrokenLineIsNotWritten(t *testing.T) {
+	t.Parallel()
+	newTopic(t, "write-checked", 1)
+	file := filepath.Join(t.TempDir(), "keyed.txt")
+	if err := os.WriteFile(file, []byte("a:1\n\nb\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	chronik(t, "write", "write-checked", file, "-K", ":").fails(t, 1, "line 3", "nothing was written")
+	if got := chronik(t, "read", "write-checked").succeeds(t); got != "" {
+		t.Errorf("got %q, want no records", got)
+	}
+}
+
+func TestWriteWarnsOfRecordsOlderThanTheRetention(t *testing.T) {
+	t.Parallel()
+	input := fmt.Sprintf(`[{"key":1,"value":1,"time":"2001-01-01"},{"key":2,"value":2,"time":%d}]`, time.Now().Unix())
+	for i, setting := range []string{"retention.ms=1d", "retention.ms=-1", "cleanup.policy=compact"} {
+		topic := fmt.Sprint("write-old-", i)
+		chronik(t, "topic", "create", topic, setting).succeeds(t)
+		got := chronik(t, "write", "--json", topic).reads(input).run(t)
+		if got.status != 0 || strings.Contains(got.errors, "1 record is older than the retention") != (i == 0) {
+			t.Errorf("%s: got %+v", setting, got)
+		}
 	}
 }
 

@@ -2,7 +2,6 @@ package disk
 
 import (
 	"errors"
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -68,25 +67,36 @@ func TestDataDirectoriesOfOthersAreRefused(t *testing.T) {
 	}
 }
 
-// worthwhile is how many changes make a node write a checkpoint of a group when it stops: with fewer, to replay them
-// at the next start takes less time.
-const worthwhile = 64
-
 // TestDirectoriesThatAreNotWholeAreRefused takes away from a directory, one after the other, what people
 // forget to mount, to copy or to restore. The node says what is missing and ends, and it has everything once
 // that is back.
 func TestDirectoriesThatAreNotWholeAreRefused(t *testing.T) {
 	t.Parallel()
 	data := t.TempDir()
-	s := start(t, data)
+	const records = 16
+	s := startWith(t, data, append([]string{"CHRONIK_STORAGE_SORT_AFTER=1s"}, small...))
 	s.createTopic(topic)
-	for i := range worthwhile {
-		s.createTopic(fmt.Sprintf("other-%d", i))
-		if message, err := s.produce(topic); err != nil {
+	s.createTopic("other")
+	for i := range 2 * records {
+		if message, err := s.produce([]string{topic, "other"}[i%2]); err != nil {
 			t.Fatal(err, message)
 		}
 	}
+	s.deleteTopic("other")
+	eventually(t, "the surviving records to be sorted", func() bool {
+		info, err := os.Stat(filepath.Join(data, "topics", topic+"-0", "00000000000000000000.log"))
+		return err == nil && info.Size() > records<<18
+	})
+	if message, err := s.produce(topic); err != nil {
+		t.Fatal(err, message)
+	}
 	must(t, s.Process.Stop(node.Deadline)) // with checkpoints of the metadata and of the topic
+	// Sorting gives the partition its directory.
+	sort := exec.CommandContext(t.Context(), binary, "storage", "sort", "--data-dir", data)
+	sort.Env = small
+	if output, err := sort.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, output)
+	}
 	aside := filepath.Join(t.TempDir(), "aside")
 	for _, missing := range []string{"wal", "metadata", "topics/" + topic + "-0"} {
 		must(t, os.Rename(filepath.Join(data, missing), aside))
@@ -99,7 +109,7 @@ func TestDirectoriesThatAreNotWholeAreRefused(t *testing.T) {
 		must(t, os.Rename(aside, filepath.Join(data, missing)))
 	}
 	s.launch()
-	if to := s.offset(-1); to != worthwhile {
-		t.Errorf("got %d records after the refusals, want %d", to, worthwhile)
+	if to := s.offset(-1); to != records+1 {
+		t.Errorf("got %d records after the refusals, want %d", to, records+1)
 	}
 }

@@ -111,7 +111,7 @@ own() { # own CLIENT
     java) java_main own "$bootstrap" "$records" "$here/digests.txt" ;;
     kafkajs) node "$work/kafkajs/kafkajs.mjs" own "$bootstrap" "$records" "$here/digests.txt" ;;
     kcat) bash "$here/kcat.sh" own "$bootstrap" "$records" "$work/interop" ;;
-    tools) bash "$here/tools.sh" "$bootstrap" "$(java_path)" "$data" "$(http_of 1)" ;;
+    tools) bash "$here/tools.sh" "$bootstrap" "$(java_path)" "${data:+$work/chronik-server}" "$(http_of 1)" ;;
     transactions-franz) "$work/interop" transactions -client franz -bootstrap "$bootstrap" ;;
     transactions-confluent) "$work/venv/bin/python" "$here/python/transactions.py" "$bootstrap" ;;
     transactions-java) java_main transactions "$bootstrap" ;;

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # The official command-line tools, run by their main class.
-#   tools.sh BOOTSTRAP CLASSPATH [DATA_DIR [HTTP]]
-# DATA_DIR, if the node's is at hand, lets the dump tool read its segments; HTTP is where its metrics are.
+#   tools.sh BOOTSTRAP CLASSPATH [SERVER [HTTP]]
+# SERVER is the program, which writes segments for the dump tool; HTTP is where the node's metrics are.
 set -u
-bootstrap=$1 classpath=$2 data=${3:-} http=${4:-}
+bootstrap=$1 classpath=$2 server=${3:-} http=${4:-}
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 topic=interop-tools
@@ -30,7 +30,17 @@ consume() {
   tool consumer.ConsoleConsumer --bootstrap-server "$bootstrap" --topic "$topic" --partition 0 --offset "$1" \
     --max-messages "$2" --timeout-ms "${deadline}000" --formatter-property print.key=true --formatter-property key.separator=:
 }
-dump() {
+dump() { # Only a stopped node can be sorted, so this check has a node of its own.
+  local bootstrap='' data=$work/data end=$((SECONDS + deadline)) node
+  CHRONIK_BIND_METRICS=127.0.0.1:0 "$server" start --data-dir "$data" --bind 127.0.0.1:0 >"$work/node.log" 2>&1 &
+  node=$!
+  while [ -z "$bootstrap" ] && [ "$SECONDS" -lt "$end" ]; do
+    sleep 0.1
+    bootstrap=$(sed -nE '/chronik is ready/s/.*"kafka":"([^"]+)".*/\1/p' "$work/node.log")
+  done
+  { topics --create --topic "$topic" --partitions 1 && produce; } >&2
+  kill "$node"
+  wait "$node" && "$server" storage sort --data-dir "$data" >&2 || return
   tool DumpLogSegments --deep-iteration --print-data-log --files "$data/topics/$topic-0/00000000000000000000.log" >"$work/dump" 2>&1
   sed -nE 's/.* key: (.*) payload: (.*)$/\1:\2/p' "$work/dump"
 }
@@ -57,7 +67,7 @@ expect "describe broker config" 'num.partitions=' configs --describe --entity-ty
 expect "more partitions" 'PartitionCount: 3' eval 'topics --alter --topic "$topic" --partitions 3 && topics --describe --topic "$topic"'
 expect "log directories" "\"partition\":\"$topic-0\"" tool LogDirsCommand --bootstrap-server "$bootstrap" --describe --topic-list "$topic"
 printf '{"partitions":[{"topic":"%s","partition":0,"offset":15000}],"version":1}' "$topic" >"$work/delete.json"
-if [ -n "$data" ]; then
+if [ -n "$server" ]; then
   same "dump of the segment" "$work/lines" dump
   expect "dump of the batches" 'isvalid: true' cat "$work/dump"
 fi
@@ -90,7 +100,7 @@ stamped() {
 }
 acls() { tool AclCommand --bootstrap-server "$bootstrap" "$@" --operation Write --topic "$topic-guarded"; }
 write_guarded() { echo hello | tool ConsoleProducer --bootstrap-server "$bootstrap" --topic "$topic-guarded"; }
-if [ -n "$data" ]; then # a node that was started by others may go by no ACLs
+if [ -n "$server" ]; then # a node that was started by others may go by no ACLs
   topics --create --topic "$topic-guarded" >/dev/null
   expect "deny writing" 'User:ANONYMOUS, host=\*, operation=WRITE, permissionType=DENY' acls --add --deny-principal User:ANONYMOUS
   write_guarded >/dev/null 2>&1

@@ -36,6 +36,7 @@ func TestDefaultsFollowTheSizeOfTheCluster(t *testing.T) {
 		one.creates("pair", 2, "1")
 		serve(three)
 		one.creates("three", 3, "2")
+		three.showsSetting("replication_factor", "the number of nodes, 3 at most")
 		if count := w.logged(`"level":"error"`); count > 0 {
 			w.Errorf("%d errors were logged", count)
 		}
@@ -64,6 +65,7 @@ func TestAConfiguredReplicationFactorStays(t *testing.T) {
 		}
 		serve(all...)
 		all[0].creates("orders", 1, "1")
+		all[1].showsSetting("replication_factor", "1")
 	})
 }
 

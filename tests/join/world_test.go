@@ -196,6 +196,19 @@ func (n *node) RoundTrip(request *http.Request) (*http.Response, error) {
 
 func (n *node) status() (admin.Status, error) { return nodeapi.Over(n, n.NodeID).Status(n.w.Context()) }
 
+// showsSetting checks one value of GET /admin/config.
+func (n *node) showsSetting(key, want string) {
+	n.w.Helper()
+	shown, err := nodeapi.Over(n, n.NodeID).Config(n.w.Context())
+	values := map[string]string{}
+	for _, one := range shown.Settings {
+		values[one.Key] = one.Value
+	}
+	if values[key] != want {
+		n.w.Errorf("%s shows %s as %q, %v, want %q", n.host, key, values[key], err, want)
+	}
+}
+
 // waits expects the status and the log to give text as the reason why the node does not serve.
 func (n *node) waits(text string) {
 	n.w.Helper()

@@ -178,28 +178,32 @@ func TestTheDashboardCanBeImported(t *testing.T) {
 	}
 }
 
-// TestAlertsSayWhatToDo: each has a summary, a description and a section of the manual that exists.
-func TestAlertsSayWhatToDo(t *testing.T) {
-	manual, err := os.ReadFile("../../docs/operating.md")
+// sectionsOf returns the anchors of the sections on a page of the manual.
+func sectionsOf(t *testing.T, page string) (sections []string) {
+	manual, err := os.ReadFile("../../docs/" + page)
 	if err != nil {
 		t.Fatal(err)
 	}
-	var sections []string
 	for line := range strings.Lines(string(manual)) {
 		if title, is := strings.CutPrefix(line, "## "); is {
 			anchor := strings.ToLower(strings.TrimSpace(title))
 			sections = append(sections, strings.NewReplacer(" ", "-", "?", "", ",", "").Replace(anchor))
 		}
 	}
-	link := regexp.MustCompile(`runbook_url: https://\S+/docs/operating\.md#(\S+)`)
+	return sections
+}
+
+// TestAlertsSayWhatToDo: each has a summary, a description and a section of the manual that exists.
+func TestAlertsSayWhatToDo(t *testing.T) {
+	link := regexp.MustCompile(`runbook_url: https://\S+/docs/([a-z-]+\.md)#(\S+)`)
 	for _, one := range readAlerts(t) {
 		section := link.FindStringSubmatch(one.text)
 		if !strings.Contains(one.text, "summary: ") || !strings.Contains(one.text, "description: ") || section == nil {
 			t.Errorf("%s lacks a summary, a description or a link", one.name)
 			continue
 		}
-		if !slices.Contains(sections, section[1]) {
-			t.Errorf("%s leads to section %s, and the manual has %v", one.name, section[1], sections)
+		if sections := sectionsOf(t, section[1]); !slices.Contains(sections, section[2]) {
+			t.Errorf("%s leads to section %s, and %s has %v", one.name, section[2], section[1], sections)
 		}
 	}
 }

@@ -167,7 +167,7 @@ func (w *world) stop(m *machine) error {
 	}
 	err := m.process.Stop(node.Deadline)
 	// It stopped by itself, which its page has to mention.
-	if strings.Contains(m.process.Log(), "chronik stopped after an error") {
+	if strings.Contains(m.process.Log(), "chronik stopped after ") {
 		return nil
 	}
 	return err

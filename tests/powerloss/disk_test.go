@@ -12,10 +12,9 @@ var errPowerCut = errors.New("power cut")
 
 // power simulates a power loss after a given number of mutating file operations.
 type power struct {
-	left  int
-	off   bool
-	used  int
-	begun int // segments that were written side by side with others
+	left int
+	off  bool
+	used int
 }
 
 // inject is for vfs.NewFaulty. Reads are not counted: a cut before a read is one before the next change.
@@ -26,8 +25,6 @@ func (p *power) inject(op vfs.Op) error {
 	switch op.Kind {
 	case vfs.OpRead, vfs.OpOpen, vfs.OpList, vfs.OpStat, vfs.OpFree:
 		return nil
-	case vfs.OpWriteBack:
-		p.begun++
 	}
 	p.used++
 	if p.left--; p.left < 0 {

@@ -1,11 +1,11 @@
 package powerloss
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"path"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -21,17 +21,26 @@ import (
 	"github.com/chronik-go/chronik/actors/kit/kittest"
 	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/storage/vfs"
+	"github.com/chronik-go/chronik/storage/wal"
 )
 
-const faultTopic = "faults"
+const (
+	faultTopic   = "faults"
+	faultSegment = dataDir + "/topics/faults-0/00000000000000000000.log"
+)
+
+var firstWALFile = wal.FilePath(dataDir+"/wal", 1)
 
 // startBroker runs a whole broker with sockets on a file system in memory.
-func startBroker(t *testing.T, fs vfs.FS) *broker.Running {
+func startBroker(t *testing.T, fs vfs.FS, changes ...func(*config.Storage)) *broker.Running {
 	t.Helper()
 	settings := config.Default()
 	settings.DataDir = dataDir
 	settings.Bind.Kafka, settings.Advertise.Kafka, settings.Bind.Metrics = "127.0.0.1:0", "127.0.0.1:0", config.Off
 	settings.Storage.ReserveBytes, settings.Storage.WALFileBytes = 0, 1<<20
+	for _, change := range changes {
+		change(&settings.Storage)
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), kittest.Deadline)
 	defer cancel()
 	running, err := broker.Start(ctx, broker.Options{Config: settings, Log: zerolog.Nop(), FS: fs})
@@ -40,6 +49,8 @@ func startBroker(t *testing.T, fs vfs.FS) *broker.Running {
 	}
 	return running
 }
+
+func sortAtOnce(s *config.Storage) { s.SortAfter = time.Nanosecond }
 
 func stopBroker(running *broker.Running) error {
 	ctx, cancel := context.WithTimeout(context.Background(), kittest.Deadline)
@@ -158,75 +169,15 @@ func TestFailingSyncStopsTheNode(t *testing.T) {
 	}
 }
 
-// incompressible returns bytes that a client sends as they are.
-func incompressible(size int) []byte {
-	value := make([]byte, size)
-	_, _ = rand.NewChaCha8([32]byte{}).Read(value) // never fails
-	return value
-}
-
-// TestFailingSyncOfASegmentStopsTheNode: what is large is synced where it stands, and that counts as much.
-func TestFailingSyncOfASegmentStopsTheNode(t *testing.T) {
-	t.Parallel()
-	disk := vfs.NewMem()
-	var failing atomic.Bool
-	running := startBroker(t, vfs.NewFaulty(disk, func(op vfs.Op) error {
-		segment := faultTopic + "-0/00000000000000000000.log"
-		if failing.Load() && op.Kind == vfs.OpSync && strings.HasSuffix(op.Name, segment) {
-			return vfs.ErrInjected
-		}
-		return nil
-	}))
-	ctx, reason := whileItRuns(t, running)
-	client := connect(t, running)
-	acked := 0
-	for n := range 40 {
-		if n == 20 {
-			failing.Store(true)
-		}
-		record := &kgo.Record{Value: incompressible(300_000)}
-		if client.ProduceSync(ctx, record).FirstErr() != nil {
-			break
-		}
-		acked++
-	}
-	client.Close()
-	if acked != 20 {
-		t.Errorf("%d records were acked, 20 of them before syncs failed", acked)
-	}
-	select {
-	case err := <-reason:
-		if !errors.Is(err, vfs.ErrInjected) {
-			t.Errorf("got %v for a reason", err)
-		}
-	case <-time.After(kittest.Deadline):
-		t.Fatal("the node goes on after a failed sync")
-	}
-	_ = stopBroker(running) // it says that the node had failed
-	again := startBroker(t, disk.DurableClone())
-	reader := connect(t, again)
-	for n := range acked {
-		if b, err := fetchLed(reader, int64(n)); err != nil || len(b) < 300_000 {
-			t.Errorf("record %d was acked: %d bytes, %v", n, len(b), err)
-		}
-	}
-	reader.Close()
-	if err := stopBroker(again); err != nil {
-		t.Error(err)
-	}
-}
-
-// TestFlippedBitIsNeverServed flips one bit of a segment while the node is down. What is served afterwards is
-// what was written; the damaged batch is KAFKA_STORAGE_ERROR.
-func TestFlippedBitIsNeverServed(t *testing.T) {
-	t.Parallel()
-	const count = 80 // enough for a stop to bring them to the segment for good
-	disk := vfs.NewMem()
+// writeAndStop returns the disk of a stopped node, and the batches that it has in a kept file of its WAL.
+func writeAndStop(t *testing.T) (disk *vfs.Mem, written []string) {
+	t.Helper()
+	disk = vfs.NewMem()
 	running := startBroker(t, disk)
 	client := connect(t, running)
-	var written []string
-	for n := range count {
-		if err := client.ProduceSync(t.Context(), kgo.StringRecord(strings.Repeat(fmt.Sprint(n), 20))).FirstErr(); err != nil {
+	for n := range 80 { // So many are worth a checkpoint at the stop.
+		record := kgo.StringRecord(strings.Repeat(fmt.Sprint(n), 20))
+		if err := client.ProduceSync(t.Context(), record).FirstErr(); err != nil {
 			t.Fatal(err)
 		}
 		b, err := fetchAt(client, int64(n))
@@ -239,19 +190,82 @@ func TestFlippedBitIsNeverServed(t *testing.T) {
 	if err := stopBroker(running); err != nil {
 		t.Fatal(err)
 	}
+	return disk, written
+}
+
+// sortAndStop runs a node until its sorter has synced the segment, with the given result.
+func sortAndStop(t *testing.T, disk *vfs.Mem, result error) {
+	t.Helper()
+	ctx, synced := context.WithTimeout(t.Context(), kittest.Deadline)
+	defer synced()
+	running := startBroker(t, vfs.NewFaulty(disk, func(op vfs.Op) error {
+		if op.Kind != vfs.OpSync || op.Name != faultSegment {
+			return nil
+		}
+		synced()
+		return result
+	}), sortAtOnce)
+	if <-ctx.Done(); errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		t.Error("the sorter has not synced the segment")
+	}
+	for end := time.Now().Add(kittest.Deadline); result == nil; time.Sleep(time.Millisecond) {
+		if _, err := disk.Stat(firstWALFile); vfs.IsNotExist(err) {
+			break
+		} else if time.Now().After(end) {
+			t.Fatalf("%s is not freed: %v", firstWALFile, err)
+		}
+	}
+	if err := stopBroker(running); err != nil && result == nil {
+		t.Error(err)
+	}
+}
+
+// TestFailingSyncOfASortLosesNothing: batches stay in the shared log unless their copy is durable.
+func TestFailingSyncOfASortLosesNothing(t *testing.T) {
+	t.Parallel()
+	disk, written := writeAndStop(t)
+	sortAndStop(t, disk, vfs.ErrInjected)
+	again := startBroker(t, disk.DurableClone())
+	reader := connect(t, again)
+	for n, want := range written {
+		if b, err := fetchLed(reader, int64(n)); err != nil || string(b) != want {
+			t.Errorf("record %d was acked: %d bytes, %v", n, len(b), err)
+		}
+	}
+	reader.Close()
+	if err := stopBroker(again); err != nil {
+		t.Error(err)
+	}
+}
+
+// TestFlippedBitIsNeverServed flips one bit of a batch while the node is down, before and after it is sorted.
+// What is served afterwards is what was written; the damaged batch is KAFKA_STORAGE_ERROR.
+func TestFlippedBitIsNeverServed(t *testing.T) {
+	t.Parallel()
+	disk, written := writeAndStop(t)
+	flipBits(t, disk, firstWALFile, written)
+	sortAndStop(t, disk, nil)
+	flipBits(t, disk, faultSegment, written)
+}
+
+func flipBits(t *testing.T, disk *vfs.Mem, name string, written []string) {
+	t.Helper()
+	content, err := vfs.ReadFile(disk, name, 1<<30)
+	if err != nil {
+		t.Fatal(err)
+	}
 	random := rand.New(rand.NewPCG(*firstSeed, 7))
 	for range 10 {
-		damaged := disk.CrashClone(random)
-		name := path.Join(dataDir, "topics", faultTopic+"-0", "00000000000000000000.log")
-		info, err := damaged.Stat(name)
-		if err != nil {
+		damaged, n := disk.CrashClone(random), random.IntN(len(written))
+		start := bytes.Index(content, []byte(written[n]))
+		if start < 0 {
+			t.Fatalf("batch %d is not in %s", n, name)
+		}
+		at, bit := start+random.IntN(len(written[n])), uint(random.IntN(8))
+		if err := damaged.FlipBit(name, int64(at), bit); err != nil {
 			t.Fatal(err)
 		}
-		at, bit := random.Int64N(info.Size), uint(random.IntN(8))
-		if err := damaged.FlipBit(name, at, bit); err != nil {
-			t.Fatal(err)
-		}
-		expectDamage(t, damaged, written, fmt.Sprintf("byte %d bit %d", at, bit))
+		expectDamage(t, damaged, written, fmt.Sprintf("%s byte %d bit %d", name, at, bit))
 	}
 }
 

@@ -1,12 +1,11 @@
 package powerloss
 
 import (
-	"io"
-
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/storage/partitionlog"
+	"github.com/chronik-go/chronik/tests/sharedlogtest"
 )
 
 // inspection compares a node that has just started with the ledger.
@@ -77,7 +76,7 @@ func (i *inspection) log(log *partitionLedger, replica *partition.Replica) {
 		return
 	}
 	log.seenStart, log.seenEnd = view.Start(), view.End()
-	data, err := readAll(view)
+	data, err := sharedlogtest.ReadAll(view)
 	if err != nil {
 		i.broken("%s cannot be read: %v", log.name, err)
 		return
@@ -97,35 +96,6 @@ func (i *inspection) log(log *partitionLedger, replica *partition.Replica) {
 			s.gone = true
 		}
 	}
-}
-
-// readAll returns all batches from the log start to the high watermark.
-func readAll(view *partitionlog.View) ([]byte, error) {
-	var all []byte
-	for at := view.Start(); at < view.End(); {
-		region, err := view.Read(at, 32<<10, true)
-		if err != nil {
-			return nil, err
-		}
-		data := make([]byte, region.Length)
-		_, err = region.ReadAt(data, 0)
-		region.Release()
-		if err != nil {
-			return nil, err
-		}
-		for len(data) > 0 { // the region may end in the middle of a batch
-			header, ok := batch.PeekHeader(data)
-			if !ok || header.Size > len(data) {
-				break
-			}
-			all = append(all, data[:header.Size]...)
-			at, data = batch.Batch(data).NextOffset(), data[header.Size:]
-		}
-		if region.Length == 0 {
-			return nil, io.ErrUnexpectedEOF
-		}
-	}
-	return all, nil
 }
 
 // batches checks the bytes of a log: whole, known, in order, once.

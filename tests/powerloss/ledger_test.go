@@ -8,6 +8,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/tests/sharedlogtest"
 )
 
 // ledger records what was acknowledged or served to clients, across all restarts of the node.
@@ -19,7 +20,10 @@ type ledger struct {
 	highest  int64   // of all producer ids that were handed out
 	err      error   // the first broken promise
 
-	acked, retried, gaps, incarnations, deleted, transactions, placed, begun int // how much was really tried
+	acked, retried, gaps, incarnations, deleted, transactions int // how much was really tried
+
+	sorter     sharedlogtest.Counts
+	operations int // that changed a file
 }
 
 func newLedger() *ledger {

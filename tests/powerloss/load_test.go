@@ -16,6 +16,7 @@ import (
 	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/raftactor/group"
 	"github.com/chronik-go/chronik/storage/janitor"
+	"github.com/chronik-go/chronik/tests/sharedlogtest"
 )
 
 const (
@@ -280,6 +281,9 @@ func (d *load) observe() {
 		d.broken("%s went back from [%d, %d) to [%d, %d)", log.name, log.seenStart, log.seenEnd, view.Start(), view.End())
 	}
 	log.seenStart, log.seenEnd = view.Start(), view.End()
+	if _, err := sharedlogtest.ReadAll(view); err != nil && !d.power.off {
+		d.broken("%s cannot be read while the node runs: %v", log.name, err)
+	}
 }
 
 // checkProducers checks that producer state has survived the restart. Each idempotent producer resends its

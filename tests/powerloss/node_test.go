@@ -19,6 +19,7 @@ import (
 	"github.com/chronik-go/chronik/storage"
 	"github.com/chronik-go/chronik/storage/partitionlog"
 	"github.com/chronik-go/chronik/storage/vfs"
+	"github.com/chronik-go/chronik/tests/sharedlogtest"
 )
 
 const (
@@ -29,29 +30,24 @@ const (
 // incarnation is one run of the node, from its start to the power loss.
 type incarnation struct {
 	*kittest.Seeded
-	t                *testing.T
-	fs               vfs.FS
-	config           *partition.Config
-	table            *partition.Table
-	current          *metadata.Current
-	metadata         kit.Address
-	storage          storage.Opened
-	failures         []error
-	directWriteBytes int64
-	maxDirectWrites  int // in two starts of three so few that one child writes for several partitions
-	metrics          *prometheus.Registry
+	t        *testing.T
+	fs       vfs.FS
+	config   *partition.Config
+	table    *partition.Table
+	current  *metadata.Current
+	metadata kit.Address
+	storage  storage.Opened
+	failures []error
+	seed     uint64
+	metrics  *prometheus.Registry
 }
 
-// directWriteBytes are the batch sizes from which a write bypasses the WAL. They make no batches, all
-// eligible batches or some batches bypass it.
-var directWriteBytes = [...]int64{-1, 1, 100, 400, 1000}
-
 // startIncarnation creates a node on fs. None of its actors has run yet.
-func startIncarnation(t *testing.T, seed uint64, fs vfs.FS, logConfig partitionlog.Config, directWriteBytes int64) *incarnation {
+func startIncarnation(t *testing.T, seed uint64, fs vfs.FS, logConfig partitionlog.Config) *incarnation {
 	l := &incarnation{
 		Seeded: kittest.NewSeeded(t, seed), t: t, fs: fs, table: partition.NewTable(), current: metadata.NewCurrent(),
-		config:           &partition.Config{Log: logConfig, MaxMessageBytes: 1 << 20},
-		directWriteBytes: directWriteBytes, maxDirectWrites: int(seed % 3), metrics: prometheus.NewRegistry(),
+		config: &partition.Config{Log: logConfig, MaxMessageBytes: 1 << 20},
+		seed:   seed, metrics: prometheus.NewRegistry(),
 	}
 	l.System.Spawn("broker", kit.Spec{New: func() kit.Actor { return &root{incarnation: l} }, Log: kittest.NoLog})
 	return l
@@ -64,10 +60,11 @@ type root struct{ incarnation *incarnation }
 func (r *root) Receive(c *kit.Context) {
 	switch m := c.Message().(type) {
 	case kit.Started:
+		after, rate := sharedlogtest.Settings(r.incarnation.seed)
 		c.Spawn("storage", storage.Spec(storage.Config{
 			FS: r.incarnation.fs, Dir: dataDir, NodeID: nodeID, Log: zerolog.Nop(), Incarnation: r.incarnation.Random().Uint64,
 			WALFileBytes: 16 << 10, CheckpointBytes: 32 << 10,
-			Metrics: r.incarnation.metrics, DirectWriteBytes: r.incarnation.directWriteBytes, MaxDirectWrites: r.incarnation.maxDirectWrites,
+			Metrics: r.incarnation.metrics, Claims: partition.Claims, SortAfter: after, SortRate: int64(rate),
 		}))
 	case storage.Opened:
 		r.build(c, m)
@@ -103,7 +100,9 @@ func (r *root) build(c *kit.Context, opened storage.Opened) {
 		NodeID: nodeID, Table: l.table, Metadata: l.metadata, RetentionInterval: time.Minute, Log: zerolog.Nop(),
 		ProducerExpiration: func() time.Duration { return math.MaxInt64 }, // the timestamps of the batches are their numbers
 		Partition: &partition.Options{
-			FS: l.fs, LogDir: dir, Handles: partitionlog.NewHandleCache(16, 1<<20), Raft: raft, Log: zerolog.Nop()},
+			FS: l.fs, LogDir: dir, Handles: partitionlog.NewHandleCache(16, 1<<20), Raft: raft, Log: zerolog.Nop(),
+			Shared: opened.Shared,
+		},
 		Configure: func(*image.Image, *image.Topic) *partition.Config { return l.config },
 	}))
 	l.metadata.Tell(metadata.Subscribe{Who: c.Self()})
@@ -134,20 +133,6 @@ func (r *root) join(i *image.Image) {
 			r.incarnation.fail(err)
 		}
 	}
-}
-
-// directlyWrittenBytes returns how many bytes went straight to a segment.
-func (l *incarnation) directlyWrittenBytes() (bytes int) {
-	families, err := l.metrics.Gather()
-	if err != nil {
-		l.t.Fatal(err)
-	}
-	for _, family := range families {
-		if family.GetName() == "chronik_wal_placed_bytes_total" {
-			bytes = int(family.GetMetric()[0].GetCounter().GetValue())
-		}
-	}
-	return bytes
 }
 
 func (l *incarnation) fail(err error) { l.failures = append(l.failures, err) }

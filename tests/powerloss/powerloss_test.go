@@ -6,18 +6,19 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"runtime"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/chronik-go/chronik/storage/partitionlog"
 	"github.com/chronik-go/chronik/storage/vfs"
+	"github.com/chronik-go/chronik/tests/sharedlogtest"
 )
 
 var (
 	firstSeed = flag.Uint64("seed", 1, "first seed of the simulation")
 	seedCount = flag.Uint64("seeds", 0, "number of seeds; 0: 1000, or 40 with -short")
-	onlyPlace = flag.Int64("place", 0, "from which size on batches go straight to their segment; 0: drawn")
 )
 
 // incarnations is how often a seed cuts the power.
@@ -35,7 +36,9 @@ func seeds() uint64 {
 
 // TestPowerLossBreaksNoPromise cuts the power of a loaded node at random file operations, again and again.
 func TestPowerLossBreaksNoPromise(t *testing.T) {
-	var acked, retried, gaps, started, deleted, transactions, placed, sideBySide atomic.Int64
+	var acked, retried, gaps, started, deleted, transactions atomic.Int64
+	var mu sync.Mutex
+	var sorter sharedlogtest.Counts
 	begun, count := time.Now(), seeds()
 	eachSeed(t, *firstSeed, count, func(t *testing.T, seed uint64) {
 		b := simulate(t, seed, func(disk vfs.FS) vfs.FS { return disk })
@@ -49,14 +52,18 @@ func TestPowerLossBreaksNoPromise(t *testing.T) {
 		started.Add(int64(b.incarnations))
 		deleted.Add(int64(b.deleted))
 		transactions.Add(int64(b.transactions))
-		placed.Add(int64(b.placed))
-		sideBySide.Add(int64(b.begun))
+		mu.Lock()
+		defer mu.Unlock()
+		sorter.Add(b.sorter)
 	})
 	t.Logf("seeds %d to %d: %d starts, %d batches acked, %d sent again, %d gaps refused, %d topics deleted, "+
-		"%d transactions ended, %d bytes placed, %v", *firstSeed, *firstSeed+count-1, started.Load(), acked.Load(), retried.Load(),
-		gaps.Load(), deleted.Load(), transactions.Load(), placed.Load(), time.Since(begun).Round(time.Millisecond))
-	if count >= 20 && *onlyPlace == 0 && (acked.Load() == 0 || retried.Load() == 0 || gaps.Load() == 0 || deleted.Load() == 0 ||
-		transactions.Load() == 0 || placed.Load() == 0 || sideBySide.Load() == 0) {
+		"%d transactions ended, %v, %v", *firstSeed, *firstSeed+count-1, started.Load(), acked.Load(), retried.Load(),
+		gaps.Load(), deleted.Load(), transactions.Load(), sorter, time.Since(begun).Round(time.Millisecond))
+	if count < 20 {
+		return
+	}
+	sorter.ExpectAll(t)
+	if min(acked.Load(), retried.Load(), gaps.Load(), deleted.Load(), transactions.Load()) == 0 {
 		t.Error("the simulation did not try what it is for")
 	}
 }
@@ -94,16 +101,19 @@ func TestCheckerFindsALostAck(t *testing.T) {
 	t.Fatalf("no lost ack was found within %d seeds on a disk that never syncs", liarSeeds)
 }
 
-// TestSeedIsReplayable runs one seed twice: the same file operations, the same promises.
+// TestSeedIsReplayable runs seeds twice: the same file operations, the same promises.
 func TestSeedIsReplayable(t *testing.T) {
-	var runs [2]string
-	for i := range runs {
-		b := simulate(t, *firstSeed, func(disk vfs.FS) vfs.FS { return disk })
-		runs[i] = fmt.Sprintf("%d acked, %d retried, %d gaps, %d starts, %d batches, %d transactions, ids to %d, %v", b.acked, b.retried,
-			b.gaps, b.incarnations, len(b.byNumber), b.transactions, b.highest, b.err)
-	}
-	if runs[0] != runs[1] {
-		t.Errorf("seed %d came to\n%s\nand then to\n%s", *firstSeed, runs[0], runs[1])
+	for seed := *firstSeed; seed < *firstSeed+max(5, *seedCount); seed++ {
+		var runs [2]string
+		for i := range runs {
+			b := simulate(t, seed, func(disk vfs.FS) vfs.FS { return disk })
+			runs[i] = fmt.Sprintf("%d acked, %d retried, %d gaps, %d starts, %d batches, %d transactions, "+
+				"ids to %d, %d file operations, %v, %v", b.acked, b.retried, b.gaps, b.incarnations,
+				len(b.byNumber), b.transactions, b.highest, b.operations, b.sorter, b.err)
+		}
+		if runs[0] != runs[1] {
+			t.Errorf("seed %d came to\n%s\nand then to\n%s", seed, runs[0], runs[1])
+		}
 	}
 }
 
@@ -120,14 +130,10 @@ func simulate(t *testing.T, seed uint64, wrap func(vfs.FS) vfs.FS) *ledger {
 			SegmentBytes: 2000 + random.Int64N(10_000), IndexIntervalBytes: 256 << random.IntN(4), RetentionBytes: -1,
 			RetentionMs: -1,
 		}
-		place := directWriteBytes[random.IntN(len(directWriteBytes))]
-		if *onlyPlace != 0 {
-			place = *onlyPlace
-		}
-		l := startIncarnation(t, seed<<8|n, vfs.NewFaulty(wrap(disk), p.inject), logConfig, place)
+		l := startIncarnation(t, seed<<8|n, vfs.NewFaulty(wrap(disk), p.inject), logConfig)
 		live(b, l, p, n+1, random.IntN(700))
-		b.placed += l.directlyWrittenBytes()
-		b.begun += p.begun
+		b.sorter.AddMetrics(l.metrics)
+		b.operations += p.used
 		if b.err != nil {
 			b.err = fmt.Errorf("seed %d, life %d: %w", seed, n, b.err)
 			return b

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -61,6 +62,26 @@ func parseBaseline(text string) baseline {
 	return b
 }
 
+// corrected has, by subject, the recorded facts that were wrong results.
+var corrected = map[string]string{
+	// The defaults of some configs were missing. The release has also recorded this key as a string.
+	"topic show orders archive --all --json": ".[].configs[].default is null",
+}
+
+var exclusion = regexp.MustCompile(`^requires that (\S+) comes without (\S+)$`)
+
+// excludesNewFlag reports whether a requirement keeps two flags apart of which the release lacks one. No command
+// line that worked with the release has both.
+func excludesNewFlag(fact string, released, present []string) bool {
+	flags := exclusion.FindStringSubmatch(fact)
+	return flags != nil && slices.ContainsFunc(flags[1:], func(flag string) bool {
+		return !slices.ContainsFunc(released, func(known string) bool {
+			words := strings.Fields(known)
+			return slices.Contains(words, flag) || slices.Contains(present, flag+" has the alias "+words[0])
+		})
+	})
+}
+
 // breaks returns a sentence for each difference that breaks the users of a release.
 func breaks(released, present baseline) (found []string) {
 	for _, subject := range slices.Sorted(maps.Keys(released)) {
@@ -70,12 +91,13 @@ func breaks(released, present baseline) (found []string) {
 			continue
 		}
 		for _, fact := range released[subject] {
-			if !strings.HasPrefix(fact, requirement) && !slices.Contains(facts, fact) {
+			if !strings.HasPrefix(fact, requirement) && !slices.Contains(facts, fact) && corrected[subject] != fact {
 				found = append(found, fmt.Sprintf("%s has lost %q", subject, fact))
 			}
 		}
 		for _, fact := range facts {
-			if strings.HasPrefix(fact, requirement) && !slices.Contains(released[subject], fact) {
+			if strings.HasPrefix(fact, requirement) && !slices.Contains(released[subject], fact) &&
+				!excludesNewFlag(fact, released[subject], facts) {
 				found = append(found, fmt.Sprintf("%s now %s", subject, fact))
 			}
 		}
@@ -104,6 +126,18 @@ func TestOnlyLossesAndNewRequirementsAreBreaks(t *testing.T) {
 	} {
 		if got := breaks(released, parseBaseline(present)); !slices.Equal(got, want) {
 			t.Errorf("%q: got %q, want %q", present, got, want)
+		}
+	}
+}
+
+func TestOnlyAnExclusionOfTwoReleasedFlagsIsABreak(t *testing.T) {
+	const released = "read\n\t--a is text\n\t--b is text\n"
+	for added, want := range map[string]int{
+		"--a comes without --new": 0, "--new comes without --a": 0, "--a comes without --b": 1, "--a comes with --new": 1,
+		"--a comes without --new\n\t--new has the alias --b": 1,
+	} {
+		if got := breaks(parseBaseline(released), parseBaseline(released+"\trequires that "+added)); len(got) != want {
+			t.Errorf("%s: got %q, want %d breaks", added, got, want)
 		}
 	}
 }

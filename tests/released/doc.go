@@ -16,7 +16,8 @@
 //	optional_keys.txt  JSON keys that appear only in some states                struct tags
 //	SHA256SUMS         the checksums of all these files
 //
-// All that a release has recorded must still hold, and there may be more. A type may move to another
+// All that a release has recorded must still hold, and there may be more. A new flag may exclude released
+// ones, and baseline_test.go lists the wrong results that were corrected. A type may move to another
 // unsupported package or change its name there. The oldest release, eb4f33c, has only names in most files,
 // and its commands.txt has command lines that the tests of cmd/chronik-server parse.
 //

@@ -23,6 +23,7 @@ import (
 	"github.com/chronik-go/chronik/actors/memnet"
 	"github.com/chronik-go/chronik/cmd/commands/session"
 	"github.com/chronik-go/chronik/storage/vfs"
+	"github.com/chronik-go/chronik/tests/sharedlogtest"
 )
 
 const (
@@ -44,11 +45,14 @@ type cluster struct {
 	asked   int32 // Commands go to this node.
 	client  *kgo.Client
 	admin   *kadm.Client
+
+	observers []*sharedlogtest.Observer
+	sorter    *sharedlogtest.Counts // Each stop adds to these counts.
 }
 
 // newCluster returns a cluster that is not started yet. It calls disk and configure once for each node.
 func newCluster(ctx context.Context, nodes int, disk func() vfs.FS, configure func(*config.Config)) *cluster {
-	c := &cluster{ctx: ctx, network: memnet.New(), asked: 1}
+	c := &cluster{ctx: ctx, network: memnet.New(), asked: 1, sorter: new(sharedlogtest.Counts)}
 	var peers []config.Peer
 	for id := int32(1); int(id) <= nodes; id++ {
 		peers = append(peers, config.Peer{ID: id, Kafka: host(id) + ":9092", Raft: host(id) + ":5001"})
@@ -82,6 +86,9 @@ func (c *cluster) start() {
 	errs := make([]error, len(c.options))
 	var started sync.WaitGroup
 	for i := range c.options {
+		observer := sharedlogtest.NewObserver()
+		c.observers = append(c.observers, observer)
+		c.options[i].Metrics, c.options[i].Trace = observer.Metrics, observer.Trace
 		started.Go(func() { c.nodes[i], errs[i] = broker.Start(c.ctx, c.options[i]) })
 	}
 	started.Wait()
@@ -104,11 +111,12 @@ func (c *cluster) stop() {
 	var stopped sync.WaitGroup
 	for i, node := range c.nodes {
 		if node != nil {
+			c.sorter.Add(c.observers[i].Counts())
 			stopped.Go(func() { errs[i] = node.Stop(ctx) })
 		}
 	}
 	stopped.Wait()
-	c.nodes, c.client = nil, nil
+	c.nodes, c.observers, c.client = nil, nil, nil
 	must(errs...)
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/storage/vfs"
+	"github.com/chronik-go/chronik/tests/sharedlogtest"
 )
 
 const (
@@ -34,6 +35,7 @@ type history struct {
 	step     int
 	lines    []string
 	outcomes map[string]int
+	sorter   sharedlogtest.Counts
 
 	backupTopics   string // This is the value of remote.backup_topics.
 	lag, grace     time.Duration
@@ -116,11 +118,13 @@ func (h *history) startCluster() {
 	}
 	h.logf("start a cluster of %d", nodes)
 	h.live = newCluster(h.ctx, nodes, h.bucket.newDisk, h.configure)
+	h.live.sorter = &h.sorter
 	h.live.start()
 }
 
 func (h *history) configure(s *config.Config) {
 	s.Storage.WALFileBytes, s.Storage.CheckpointBytes, s.Storage.ReserveBytes = 1<<20, 4<<20, 0
+	s.Storage.SortAfter, s.Storage.SortRate = sharedlogtest.Settings(h.seed<<8 | uint64(s.NodeID))
 	s.Log.RetentionTime, s.Log.RetentionCheckInterval = defaultRetention, time.Second
 	s.Log.CompactionCheckInterval, s.Log.CompactionMemory = time.Second, 1<<20
 	s.Remote.URL, s.Remote.BackupTopics = mountPoint, h.backupTopics

@@ -13,6 +13,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/chronik-go/chronik/tests/sharedlogtest"
 )
 
 const (
@@ -45,6 +47,7 @@ func TestSeeds(t *testing.T) {
 	}
 	defer debug.SetGCPercent(debug.SetGCPercent(400)) // Short-lived nodes leave much garbage on a small heap.
 	var mu sync.Mutex
+	var sorter sharedlogtest.Counts
 	outcomes := map[string]int{}
 	t.Run("seed", func(t *testing.T) {
 		for seed := *firstSeed; seed < *firstSeed+count; seed++ {
@@ -57,6 +60,7 @@ func TestSeeds(t *testing.T) {
 				}
 				mu.Lock()
 				defer mu.Unlock()
+				sorter.Add(h.sorter)
 				for outcome, times := range h.outcomes {
 					outcomes[outcome] += times
 				}
@@ -65,6 +69,9 @@ func TestSeeds(t *testing.T) {
 	})
 	for _, outcome := range slices.Sorted(maps.Keys(outcomes)) {
 		t.Logf("%7d %s", outcomes[outcome], outcome)
+	}
+	if t.Log(sorter); count >= fullSeeds {
+		sorter.ExpectAll(t)
 	}
 	for _, outcome := range expectedOutcomes {
 		if count >= fullSeeds && outcomes[outcome] == 0 {

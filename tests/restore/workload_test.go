@@ -9,6 +9,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/chronik-go/chronik/tests/sharedlogtest"
 )
 
 // The steps in this file change the live cluster as its clients do, and the model with it.
@@ -299,9 +301,12 @@ func (h *history) commitOffset() {
 	must(h.live.admin.CommitAllOffsets(h.ctx, group, offsets))
 }
 
-// wait gives uploads, retention and the removal of objects time, on a bucket that may fail.
+// wait gives sorting, uploads, retention and the removal of objects time, on a bucket that may fail.
 func (h *history) wait() {
 	h.logf("wait")
+	for _, node := range h.live.nodes {
+		must(sharedlogtest.Seal(h.ctx, node))
+	}
 	h.bucket.setFault(h.randomFault())
 	time.Sleep(3 * time.Second)
 	h.bucket.setFault(fault{})

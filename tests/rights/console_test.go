@@ -2,13 +2,8 @@ package rights
 
 import (
 	"cmp"
-	"go/ast"
-	"go/parser"
-	"go/token"
-	"go/types"
 	"html"
 	"net/url"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -39,6 +34,14 @@ var consoleRoutes = []consoleRoute{
 	{route: "POST /topics/{topic} set", needs: "Describe Topic, AlterConfigs Topic", form: "key=retention.ms&value=1h"},
 	{route: "POST /topics/{topic} partitions", needs: "Alter Topic", form: "partitions=2"},
 	{route: "POST /topics/{topic} delete", needs: "Delete Topic or Delete Cluster"},
+	{route: "GET /topics/{topic}/groups", needs: "Describe Topic, Describe Group", hides: "/groups/{group}"},
+	{route: "GET /topics/{topic}/configs", needs: "Describe Topic, DescribeConfigs Topic", hides: "segment.bytes"},
+	{route: "POST /topics/{topic}/configs set", needs: "Describe Topic, AlterConfigs Topic", form: "key=retention.ms&value=1h"},
+	{route: "POST /topics/{topic}/configs partitions", needs: "Alter Topic", form: "partitions=2"},
+	{route: "POST /topics/{topic}/configs delete", needs: "Delete Topic or Delete Cluster"},
+	{route: "GET /topics/{topic}/records", needs: "Read Topic", hides: "secret"},
+	{route: "POST /topics/{topic}/records write", needs: "Write Topic", form: "value=x"},
+	{route: "POST /topics/{topic}/records lines", needs: "Write Topic", form: `lines={"value":"x"}`},
 	{route: "GET /records", needs: "Read Topic", query: "topic={topic}", hides: "secret"},
 	{route: "GET /records/lines", needs: "Read Topic", query: "topic={topic}&at=0.0"},
 	{route: "GET /records/{topic}/{partition}/{offset}", needs: "Read Topic"},
@@ -48,7 +51,15 @@ var consoleRoutes = []consoleRoute{
 	{route: "GET /groups/{group}", needs: "Describe Group"},
 	{route: "POST /groups/{group} move", needs: "Read Group, Read Topic", form: "to=end"},
 	{route: "POST /groups/{group} delete", needs: "Delete Group"},
+	{route: "GET /charts", needs: describes},
+	{route: "GET /charts", needs: describes, query: "node={node}"},
+	{route: "GET /charts", needs: "Describe Topic", query: "topic={topic}"},
+	{route: "GET /charts", needs: "Describe Group, Describe Topic", query: "group={group}"},
+	{route: "GET /clients", needs: describes},
+	{route: "GET /clients/connections", needs: describes},
 	{route: "GET /nodes", needs: describes},
+	{route: "GET /nodes/{node}", needs: describes},
+	{route: "GET /nodes/{node}/config", needs: "Describe Cluster, DescribeConfigs Cluster"},
 	{route: "POST /nodes add", needs: alters, form: "node=2&kafka=b:1&raft=b:2", status: 400}, // it has no peers
 	{route: "POST /nodes remove", needs: alters, form: "node=1", status: 400},
 	{route: "POST /nodes balance", needs: alters, status: 400},
@@ -105,50 +116,6 @@ func TestEveryConsoleRouteHasALine(t *testing.T) {
 	}
 }
 
-// registeredConsoleRoutes reads the pages, their forms and the other handlers from the sources, because the
-// console exports no list of them.
-func registeredConsoleRoutes(t *testing.T) (routes []string) {
-	files, err := filepath.Glob("../../actors/console/pages/*.go")
-	if err != nil {
-		t.Fatal(err)
-	}
-	text := func(e ast.Expr) string { return strings.ReplaceAll(types.ExprString(e), `"`, "") }
-	fields := func(e ast.Expr) map[string]ast.Expr {
-		found := map[string]ast.Expr{}
-		if e != nil {
-			for _, one := range e.(*ast.CompositeLit).Elts {
-				found[text(one.(*ast.KeyValueExpr).Key)] = one.(*ast.KeyValueExpr).Value
-			}
-		}
-		return found
-	}
-	for _, name := range slices.DeleteFunc(files, func(name string) bool { return strings.HasSuffix(name, "_test.go") }) {
-		file, err := parser.ParseFile(token.NewFileSet(), name, nil, parser.SkipObjectResolution)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for one := range ast.Preorder(file) {
-			switch one := one.(type) {
-			case *ast.CallExpr:
-				registers := strings.HasSuffix(strings.TrimSuffix(text(one.Fun), "Func"), ".Handle")
-				if registers && !strings.HasSuffix(text(one.Args[0]), "one.path") { // that is the loop over the pages
-					routes = append(routes, text(one.Args[0]))
-				}
-			case *ast.CompositeLit:
-				if one.Type == nil || text(one.Type) != "page" || fields(one)["path"] == nil {
-					continue
-				}
-				path := text(fields(one)["path"])
-				routes = append(routes, "GET "+path)
-				for form := range fields(fields(one)["does"]) {
-					routes = append(routes, "POST "+path+" "+form)
-				}
-			}
-		}
-	}
-	return routes
-}
-
 func (c caller) browser() caller {
 	return c.with("Accept", "text/html").with("Content-Type", "application/x-www-form-urlencoded")
 }
@@ -175,6 +142,23 @@ func TestEveryConsoleRouteNeedsExactlyItsPermissions(t *testing.T) {
 	})
 }
 
+func TestAHiddenGroupWithMembersDoesNotFailTheGroupsOfATopic(t *testing.T) {
+	onHTTPNode(t, requireLogin, func(n *node, _ *nodeLog) {
+		user, hidden, visible := n.session(proxied), n.scene(), n.scene()
+		hidden.joinSynced()
+		acls := []kmsg.CreateACLsRequestCreation{
+			needsOf(n.t, "Describe Group")[0][0].binding(hidden.group, kmsg.ACLPermissionTypeDeny),
+		}
+		for _, one := range everything() {
+			acls = append(acls, one.binding("", kmsg.ACLPermissionTypeAllow))
+		}
+		n.ruleFor(ann, acls...)
+		if text := n.expect(user, "GET /topics/"+visible.topic+"/groups", "", 200); !strings.Contains(text, "/groups/"+visible.group) {
+			n.t.Errorf("the page lacks group %s: %s", visible.group, text)
+		}
+	})
+}
+
 // consoleRequest prepares the scene for a line, and returns the request, its body and the text that is hidden.
 func (s *scene) consoleRequest(user caller, line consoleRoute) (request, body, hidden string) {
 	s.does(kmsg.AlterUserSCRAMCredentials, 0, alterUser)
@@ -183,7 +167,7 @@ func (s *scene) consoleRequest(user caller, line consoleRoute) (request, body, h
 		"{partition}", "0", "{offset}", "0", "{node}", "1", "{actor...}", "broker/exporter",
 	).Replace
 	confirmed := func(form string) string {
-		if line.route == "POST /topics/{topic} delete" {
+		if strings.HasPrefix(line.route, "POST /topics/") && strings.HasSuffix(line.route, " delete") {
 			return "again=" + url.QueryEscape(fill(form)) + "&word=" + s.topic
 		}
 		return "again=" + url.QueryEscape(fill(form))

@@ -2,6 +2,7 @@ package rights
 
 import (
 	"cmp"
+	"encoding/json"
 	"io"
 	"runtime/pprof"
 	"runtime/trace"
@@ -33,6 +34,7 @@ var httpRoutes = map[string]httpRoute{
 	"GET /metrics/kafka":                {needs: describes, open: true},
 	"GET /admin/status":                 {needs: describes, open: true},
 	"GET /admin/tree":                   {needs: describes, open: true},
+	"GET /admin/config":                 {needs: "DescribeConfigs Cluster"},
 	"GET /admin/clients":                {needs: describes},
 	"POST /admin/clients/kill":          {needs: alters, body: `{"user": "nobody"}`},
 	"GET /admin/log":                    {needs: alters},
@@ -92,6 +94,25 @@ func TestEveryAdminRouteNeedsExactlyItsPermission(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestTheConfigurationIsShownWithoutSecrets(t *testing.T) {
+	const secret = "the-secret-of-delegation-tokens"
+	onHTTPNode(t, func(c *config.Config) { c.Access.TokenSecret = secret }, func(n *node, _ *nodeLog) {
+		text := n.expect(local, "GET /admin/config", "", 200)
+		var shown admin.NodeConfig
+		if err := json.Unmarshal([]byte(text), &shown); err != nil || strings.Contains(text, secret) {
+			n.t.Fatalf("got %s, %v", text, err)
+		}
+		byKey := map[string]admin.Setting{}
+		for _, one := range shown.Settings {
+			byKey[one.Key] = one
+		}
+		set, unset := byKey["access.token_secret"], byKey["reconciler.repair_after"]
+		if set.Value != "(set)" || !set.Changed || unset.Value != "15m" || unset.Default != "15m" || unset.Changed {
+			n.t.Errorf("got %+v and %+v", set, unset)
+		}
+	})
 }
 
 func (n *node) checkRoute(request string, line httpRoute, loginRequired bool) {

@@ -29,6 +29,7 @@ func report(out io.Writer, results string, failOnSkips bool) error {
 	for _, s := range stages {
 		if s.Failed {
 			problems = append(problems, "stage "+s.Name+" failed")
+			problems = append(problems, s.Failures...)
 		}
 	}
 	for _, r := range tests {

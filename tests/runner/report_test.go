@@ -69,6 +69,18 @@ func TestAFailedCommandFailsItsStageAndTheReport(t *testing.T) {
 	}
 }
 
+func TestTheReportRepeatsTheFailedChecksOfAScript(t *testing.T) {
+	results := t.TempDir()
+	script := "echo 3 passed, 0 failed; echo FAIL kcat: no records; exit 1"
+	if err := runStage(io.Discard, results, "interop", []string{"sh", "-c", script}); err == nil {
+		t.Fatal("got no error")
+	}
+	const want = "stage interop failed\n  FAIL kcat: no records"
+	if err := report(io.Discard, results, false); err == nil || !strings.HasSuffix(err.Error(), want) {
+		t.Errorf("got %v, want %q at its end", err, want)
+	}
+}
+
 func TestOnlyFailedAndUnfinishedTestsPrintTheirOutput(t *testing.T) {
 	var out strings.Builder
 	c := newCollector(&out, "unit")

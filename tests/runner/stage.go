@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"time"
 )
 
@@ -19,6 +20,7 @@ type stage struct {
 	Wall     time.Duration
 	CPU      time.Duration
 	Failed   bool
+	Failures []string // These are the first lines of the output that name a failed check.
 	Packages []result
 	Tests    []result // This includes subtests.
 }
@@ -36,12 +38,23 @@ type result struct {
 // the command has left behind would otherwise keep the stage running for ever.
 const outputDelay = 10 * time.Second
 
+// failureLine matches how the scripts and Node's test runner report a failed check. The report repeats up to
+// maxFailures such lines of a failed stage.
+var failureLine = regexp.MustCompile(`^\s*(FAIL|not ok) |passed, [1-9]\d* failed`)
+
+const maxFailures = 10
+
 // runStage runs a command and prefixes its output with the name of the stage, because stages run side by
 // side.
 func runStage(out io.Writer, results, name string, args []string) error {
 	s := &stage{Name: name}
 	command := exec.Command(args[0], args[1:]...)
-	err := s.run(command, func(line []byte) { fmt.Fprintf(out, "%s: %s\n", name, line) })
+	err := s.run(command, func(line []byte) {
+		fmt.Fprintf(out, "%s: %s\n", name, line)
+		if len(s.Failures) < maxFailures && failureLine.Match(line) {
+			s.Failures = append(s.Failures, string(line))
+		}
+	})
 	return s.finish(out, results, err)
 }
 

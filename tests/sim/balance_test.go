@@ -2,9 +2,7 @@ package sim
 
 import (
 	"flag"
-	"math"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -30,7 +28,9 @@ func (all writers) skew(unit int) {
 // bytes returns the size of all records on the disk of a node.
 func (n *node) bytes() (sum int) {
 	for _, place := range n.world.places {
-		sum += len(n.segments(place, math.MaxInt64))
+		if view := n.view(place); view != nil {
+			sum += int(view.Size())
+		}
 	}
 	return sum
 }
@@ -101,9 +101,7 @@ func TestSteadyLoadMovesNothing(t *testing.T) {
 		w.expectNoMove(*steadyTime)
 		w.awaitAcks(load)
 		for i, place := range w.places {
-			names, err := w.leaderOf(i).disk.mem.List("/data/topics/" + nameOf(place))
-			w.expect(err == nil && !slices.Contains(names, strings.Repeat("0", 20)+".log"),
-				"got the files %v and %v, want retention to have deleted the first segment", names, err)
+			w.expect(w.leaderOf(i).view(place).Start() > 0, "retention has deleted nothing of %s", nameOf(place))
 		}
 	}
 	r := simulate(t, o)

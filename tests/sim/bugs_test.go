@@ -1,7 +1,10 @@
 package sim
 
 import (
+	"flag"
 	"fmt"
+	"os"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -13,6 +16,8 @@ import (
 	"github.com/chronik-go/chronik/storage/walactor"
 	shares "github.com/chronik-go/chronik/tests/shares/history"
 )
+
+var updateSeeds = flag.Bool("update", false, "write the seeds that find the planted bugs into the source")
 
 // bug is a mistake that is planted to see that it is found.
 type bug struct {
@@ -34,7 +39,7 @@ type bug struct {
 // bugs are those that need no build of their own; those of the tag simbugs are in planted_test.go.
 var bugs = []bug{
 	{name: "no fsync", within: 20, lie: inLog},
-	{name: "vote forgotten", within: 200, skip: 58, tamper: forgetVote},
+	{name: "vote forgotten", within: 200, skip: 164, tamper: forgetVote},
 	{name: "deleted user kept", within: 20, logins: true, tamper: keepDeleted()},
 }
 
@@ -93,8 +98,16 @@ func find(t *testing.T, b *bug) {
 		defer b.plant(false)
 	}
 	begun := time.Now()
-	for i := range b.within {
-		seed := *firstSeed + (b.skip+i)%b.within
+	tries := b.within
+	if *updateSeeds {
+		tries *= 5
+	}
+	for i := range tries {
+		skip := i
+		if i < b.within {
+			skip = (b.skip + i) % b.within
+		}
+		seed := *firstSeed + skip
 		if b.people && nodesOf(seed) != 0 || b.logins && !hasLogins(seed) || b.breaks != "" && !hasShares(seed) {
 			continue
 		}
@@ -110,8 +123,34 @@ func find(t *testing.T, b *bug) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) { r = simulate(t, o) })
 		if r.broken != nil && strings.Contains(r.broken.Error(), want) {
 			t.Logf("%s: found by seed %d in %v: %v", b.name, seed, time.Since(begun).Round(time.Millisecond), r.broken)
+			if *updateSeeds {
+				recordSkip(t, b, skip)
+			}
 			return
 		}
 	}
-	t.Errorf("%s: not found by %d seeds in %v", b.name, b.within, time.Since(begun).Round(time.Millisecond))
+	t.Errorf("%s: not found by %d seeds in %v", b.name, tries, time.Since(begun).Round(time.Millisecond))
+}
+
+// recordSkip rewrites the entry of a bug, so that the seed which has found it is tried first.
+func recordSkip(t *testing.T, b *bug, skip uint64) {
+	name := fmt.Sprintf("name: %q", b.name)
+	entry := regexp.MustCompile(regexp.QuoteMeta(name) + `, within: \d+(, skip: \d+)?`)
+	updated := fmt.Appendf(nil, "%s, within: %d", name, max(b.within, skip+1))
+	if skip > 0 {
+		updated = fmt.Appendf(updated, ", skip: %d", skip)
+	}
+	for _, file := range []string{"bugs_test.go", "planted_test.go"} {
+		source, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if entry.Match(source) {
+			if err := os.WriteFile(file, entry.ReplaceAllLiteral(source, updated), 0o644); err != nil {
+				t.Fatal(err)
+			}
+			return
+		}
+	}
+	t.Errorf("no entry matches %s", entry)
 }

@@ -94,10 +94,11 @@ func (w *world) misplaced(place history.Place, p image.Partition) string {
 	return ""
 }
 
-// leftovers names a node that has the directory of a partition without being one of its replicas, or returns "".
+// leftovers names a node that has the directory or the open log of a partition without being one of its
+// replicas, or returns "".
 func (w *world) leftovers(place history.Place, p image.Partition) string {
 	for _, n := range w.cluster {
-		if _, holds := p.ReplicaOn(n.id); !holds && n.stores(place) {
+		if _, holds := p.ReplicaOn(n.id); !holds && (n.stores(place) || n.view(place) != nil) {
 			return fmt.Sprintf("has left its files on node %d", n.id)
 		}
 	}

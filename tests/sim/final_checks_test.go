@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"fmt"
 	"math"
-	"slices"
 	"strings"
 	"time"
 
@@ -13,7 +12,8 @@ import (
 	"github.com/chronik-go/chronik/actors/broker"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/protocol/batch"
-	"github.com/chronik-go/chronik/storage/vfs"
+	"github.com/chronik-go/chronik/storage/partitionlog"
+	"github.com/chronik-go/chronik/tests/sharedlogtest"
 	"github.com/chronik-go/chronik/tests/txn/history"
 )
 
@@ -94,8 +94,7 @@ func wholeTopics(m *kmsg.MetadataResponse, replicas map[history.Place][]int32) (
 	return whole, text
 }
 
-// checkReplicas compares the files of all replicas: up to the end of the log they soon are the same. What lies
-// beyond it is not committed, and a replica that lags may have that where others have the log.
+// checkReplicas compares the bytes of all replicas: up to the end of the log they soon are the same.
 func (w *world) checkReplicas(replicas map[history.Place][]int32, ends map[history.Place]int64) {
 	for _, place := range w.places {
 		difference := ""
@@ -115,8 +114,10 @@ func (w *world) checkReplicas(replicas map[history.Place][]int32, ends map[histo
 func (w *world) difference(place history.Place, nodes []int32, end int64) string {
 	var first []byte
 	for i, id := range nodes {
-		log := w.nodes[id-1].segments(place, end)
+		log := w.nodes[id-1].batches(place, end)
 		switch {
+		case w.nodes[id-1].view(place) == nil:
+			return fmt.Sprintf("node %d has no open log", id)
 		case i == 0:
 			first = log
 		case len(log) != len(first):
@@ -137,34 +138,30 @@ func differ(a, b []byte) int {
 	return len(a)
 }
 
-// segments returns all batches of the replica of a partition on a node, up to an end.
-func (n *node) segments(place history.Place, end int64) []byte {
-	dir := "/data/topics/" + nameOf(place)
-	names, err := n.disk.mem.List(dir)
-	if err != nil {
+// view returns the log of a partition's replica on a node, or nil if the node is off or has no such replica.
+func (n *node) view(place history.Place) *partitionlog.View {
+	if n.process == nil {
 		return nil
 	}
-	var files [][]byte
-	size := 0
-	slices.Sort(names)
-	for _, name := range names {
-		if !strings.HasSuffix(name, ".log") {
-			continue
-		}
-		if data, err := vfs.ReadFile(n.disk.mem, dir+"/"+name, 1<<30); err == nil {
-			files = append(files, data)
-			size += len(data)
-		}
+	return n.process.observer.View(nameOf(place))
+}
+
+// batches reads the replica of a partition on a node from its disk, up to an end.
+func (n *node) batches(place history.Place, end int64) []byte {
+	view := n.view(place)
+	if view == nil {
+		return nil
 	}
-	all, next := make([]byte, 0, size), int64(-1)
-	for _, data := range files {
-		for len(data) >= batch.HeaderSize {
-			b, rest, err := batch.Split(data)
-			if err != nil || b == nil || next >= 0 && int64(b.BaseOffset()) != next || int64(b.NextOffset()) > end {
-				break
-			}
-			all, data, next = append(all, b...), rest, int64(b.NextOffset())
+	all, err := sharedlogtest.ReadAll(view)
+	if err != nil {
+		n.world.violate("node %d cannot read its replica of %s: %v", n.id, nameOf(place), err)
+	}
+	for data := all; len(data) > 0; {
+		b, rest, err := batch.Split(data)
+		if err != nil || int64(b.NextOffset()) > end {
+			return all[:len(all)-len(data)]
 		}
+		data = rest
 	}
 	return all
 }
@@ -237,13 +234,13 @@ func (w *world) checkHistory(final []history.Seen) {
 // draw puts the batches of a partition into the story, for who looks at an anomaly.
 func (w *world) draw(place history.Place) {
 	for _, n := range w.nodes {
-		data := n.segments(place, math.MaxInt64)
+		data := n.batches(place, math.MaxInt64)
 		if len(data) == 0 {
 			continue
 		}
 		w.log("%s on node %d:", nameOf(place), n.id)
 		for len(data) > 0 {
-			b, rest, _ := batch.Split(data) // segments has taken whole batches only
+			b, rest, _ := batch.Split(data) // These are whole batches.
 			first := ""
 			_ = b.Records(func(r batch.Record) bool { // what cannot be read is shown as that
 				first, _, _ = strings.Cut(string(r.Value), "|")

@@ -13,6 +13,10 @@ var alarming = [][]byte{[]byte("BUG: "), []byte("runtime error")}
 // offline is said of a replica that is given up, which only a disk that has failed can be the reason for.
 var offline = []byte("raft group is offline")
 
+// damaged is said of batches that a node cannot read. It fetches them from a replica, which would hide from the
+// clients that a bug has lost them.
+var damaged = []byte("records are damaged on the disk")
+
 // notTaken is said, again and again, by a node that the cluster does not take in yet.
 var notTaken = []byte(`"broker could not register with the cluster; retrying"`)
 
@@ -38,6 +42,9 @@ func (e logWatcher) Write(line []byte) (int, error) {
 	}
 	if bytes.Contains(line, offline) && !e.process.node.disk.faulted {
 		w.violate("node %d: %s", e.process.node.id, line)
+	}
+	if n := e.process.node; bytes.Contains(line, damaged) && !n.everTouched && !n.disk.gone {
+		w.violate("node %d: %s", n.id, line)
 	}
 	if bytes.Contains(line, []byte("cannot write to a dead-letter topic")) {
 		w.droppedDeadLetters = true

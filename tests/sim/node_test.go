@@ -17,6 +17,7 @@ import (
 	"github.com/chronik-go/chronik/actors/login"
 	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/tests/damage"
+	"github.com/chronik-go/chronik/tests/sharedlogtest"
 )
 
 // node is a simulated machine that runs one broker. It outlives the broker's crashes and restarts.
@@ -36,6 +37,7 @@ type node struct {
 
 	out             bool      // it does not belong to the cluster, or is off for good: nobody starts it
 	touched         *touched  // what somebody has done to its directory; nil: nothing
+	everTouched     bool      // somebody has tampered with its directory during this run
 	doubtful        bool      // its copies do not count
 	renewed         bool      // it has had a new disk
 	unmountedDisk   *vfs.Mem  // its disk while that is not mounted
@@ -52,6 +54,7 @@ type process struct {
 	system   *kit.System
 	broker   kit.Address
 	listener *listener
+	observer *sharedlogtest.Observer
 	sockets  []*socket
 	began    time.Time
 	version  uint64 // of the newest image that it has had
@@ -96,7 +99,7 @@ func (n *node) settings() config.Config {
 		return c
 	}
 	c.Storage.WALFileBytes, c.Storage.CheckpointBytes = 64<<10, 128<<10
-	c.Storage.PlaceBytes = directWriteBytes[(n.world.options.seed+uint64(n.id))%uint64(len(directWriteBytes))]
+	c.Storage.SortAfter, c.Storage.SortRate = sharedlogtest.Settings(n.world.options.seed<<8 | uint64(n.id))
 	c.Log.SegmentBytes, c.Log.SegmentTime = 1<<20, 20*time.Second
 	if configure := n.world.options.configure; configure != nil {
 		configure(&c)
@@ -104,15 +107,12 @@ func (n *node) settings() config.Config {
 	return c
 }
 
-// directWriteBytes are the batch sizes from which a write bypasses the WAL. Each node uses one of them.
-var directWriteBytes = [...]config.Size{1, config.Unlimited, 150, 64 << 10, 400}
-
 // start builds the broker. It serves some time later, or fails.
 func (n *node) start() {
 	w := n.world
 	n.starts++
 	l := &process{node: n, number: n.starts, began: w.scheduler.now, listener: newListener(clientAddress(n.id))}
-	n.process = l
+	n.process, l.observer = l, sharedlogtest.NewObserver()
 	n.disk.begin()
 	w.log("node %d starts (%d)", n.id, n.starts)
 	l.system = kit.NewSystem(kit.SystemConfig{
@@ -120,6 +120,7 @@ func (n *node) start() {
 	})
 	options := broker.Options{
 		Config: n.settings(), Log: l.logger(), FS: n.disk.view(), Network: network{l}, Transport: &port{l},
+		Metrics:  l.observer.Metrics,
 		SlowSync: -time.Duration(w.options.seed / 4 % 2), // every other cluster writes on while syncs last
 	}
 	l.broker = l.system.Spawn("broker", broker.Spec(l.system, options, l.failed))
@@ -187,6 +188,7 @@ func (n *node) crash(why string) {
 	n.disk.crash(n.world.scheduler.random)
 	n.world.wire.cut(l)
 	l.hangUp()
+	n.world.sorter.Add(l.observer.Counts())
 	n.world.crashes++
 	n.world.dead = append(n.world.dead, weak.Make(l))
 }
@@ -270,6 +272,7 @@ func (l *process) trace(who kit.Address, message any) {
 	case injectedPanic:
 		panic("an injected fault")
 	}
+	l.observer.Trace(who, message)
 	w.watch(l, who, message)
 }
 

@@ -324,7 +324,7 @@ func (n *node) needed() bool {
 
 // touch records that an operator has tampered with the node's directory, so that the node may reject it.
 func (n *node) touch(what string) {
-	n.touched, n.doubtful = &touched{what: what}, true
+	n.touched, n.doubtful, n.everTouched = &touched{what: what}, true, true
 }
 
 // forget clears the record that touch made.

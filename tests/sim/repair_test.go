@@ -42,9 +42,12 @@ func TestRepairBeginsAfterFifteenMinutesAlsoWithANewController(t *testing.T) {
 }
 
 func TestRepairedNodeDiscardsItsReplicasAndGetsLoadAgain(t *testing.T) {
-	scenario(t, options{nodes: 4}, func(w *world, load writers) {
+	// A replica gets its directory when its first batches are sorted.
+	sortSoon := func(c *config.Config) { c.Storage.SortAfter, c.Storage.SortRate = time.Second, config.Unlimited }
+	scenario(t, options{nodes: 4, configure: sortSoon}, func(w *world, load writers) {
 		n := w.cluster[1]
 		w.enlarge(load)
+		w.must("the node has sorted", func() bool { return slices.ContainsFunc(w.places, n.stores) })
 		w.lose(n)
 		w.converge(0)
 		w.expect(slices.ContainsFunc(w.places, n.stores), "the dead node has nothing to discard")

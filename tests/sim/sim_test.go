@@ -14,6 +14,8 @@ import (
 	"testing"
 	"time"
 	"weak"
+
+	"github.com/chronik-go/chronik/tests/sharedlogtest"
 )
 
 var (
@@ -125,6 +127,7 @@ type total struct {
 	crashes int
 	pulls   int
 	counts  counts
+	sorter  sharedlogtest.Counts
 	faults  map[string]int
 	moves   map[string]int
 	records int
@@ -147,6 +150,7 @@ func (s *total) add(r result) {
 	s.crashes += r.crashes
 	s.pulls += r.pulls
 	s.counts.add(r.counts)
+	s.sorter.Add(r.sorter)
 	s.records += r.records
 	s.length += r.length
 	addCounts(s.faults, r.faults)
@@ -185,6 +189,7 @@ func (s *total) report(took time.Duration) string {
 		s.counts.plain, s.counts.idempotent, s.counts.repeated, s.counts.committed, s.counts.aborted, s.counts.commits,
 		s.counts.read, s.counts.offsets, s.counts.compared, s.counts.handed, s.counts.shared,
 		s.counts.logins, s.counts.refused, s.counts.changed)
+	text += fmt.Sprintf("shared log: %v\n", s.sorter)
 	return text + fmt.Sprintf("virtual hours with faults: %.1f\nacknowledged records: %d\nmoves: %s\nfaults: %s",
 		s.length.Hours(), s.records, listCounts(s.moves), listCounts(s.faults))
 }
@@ -218,6 +223,9 @@ func runSeeds(t *testing.T, optionsOf func(seed uint64) options, count uint64) {
 		}
 	}
 	t.Log(sum.report(time.Since(begun)))
+	if sum.seeds >= 4 {
+		sum.sorter.ExpectAll(t)
+	}
 }
 
 // TestSeedIsReplayed runs the same seeds twice: each message of each actor is the same, at the same time.

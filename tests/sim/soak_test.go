@@ -13,6 +13,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/chronik-go/chronik/tests/sharedlogtest"
 )
 
 // Environment of a soak run: its duration, and for each worker process its number and how many there are.
@@ -40,6 +42,7 @@ type exported struct {
 	Moves   map[string]int
 	Records int
 	Length  time.Duration
+	Sorter  sharedlogtest.Counts
 }
 
 func (s *total) export() *exported {
@@ -48,7 +51,7 @@ func (s *total) export() *exported {
 		[14]int{
 			c.plain, c.idempotent, c.repeated, c.committed, c.aborted, c.commits, c.offsets, c.read, c.compared, c.handed,
 			c.logins, c.refused, c.changed, c.shared,
-		}, s.faults, s.used, s.moves, s.records, s.length}
+		}, s.faults, s.used, s.moves, s.records, s.length, s.sorter}
 }
 
 func (s *total) merge(e *exported) {
@@ -60,6 +63,7 @@ func (s *total) merge(e *exported) {
 		s.virtual[nodes] += d
 		s.used[nodes] += e.Used[nodes]
 	}
+	s.sorter.Add(e.Sorter)
 	s.records += e.Records
 	s.length += e.Length
 	addCounts(s.faults, e.Faults)

@@ -19,6 +19,7 @@ import (
 	"github.com/chronik-go/chronik/raftactor/group"
 	"github.com/chronik-go/chronik/storage/walactor"
 	"github.com/chronik-go/chronik/tests/damage"
+	"github.com/chronik-go/chronik/tests/sharedlogtest"
 	"github.com/chronik-go/chronik/tests/txn/history"
 )
 
@@ -80,6 +81,7 @@ type world struct {
 	nemesis    *nemesis
 	broken     error // the first invariant violation
 	crashes    int
+	sorter     sharedlogtest.Counts    // of the crashed processes
 	dead       []weak.Pointer[process] // crashed processes; one that is still reachable is a memory leak
 	story      []string                // what went wrong and when, for who looks at a failure
 	timers     int                     // that the nodes have set
@@ -114,6 +116,7 @@ type result struct {
 	crashes int
 	pulls   int
 	counts  counts
+	sorter  sharedlogtest.Counts
 	faults  map[string]int
 	moves   map[string]int
 	records int           // acknowledged
@@ -166,11 +169,12 @@ func simulate(t *testing.T, o options) result {
 		seed: o.seed, broken: w.broken, digest: w.scheduler.digest, virtual: w.scheduler.now.Sub(epoch),
 		turns: w.scheduler.turns, crashes: w.crashes, pulls: w.wire.pulls, counts: w.ledger.counts,
 		faults: w.nemesis.done, story: w.story, used: cpuTime() - before, kind: o.kind(), again: o.again(),
-		moves: w.moves, records: w.ledger.acknowledged(), length: o.length,
+		moves: w.moves, records: w.ledger.acknowledged(), length: o.length, sorter: w.sorter,
 	}
 	for _, n := range w.nodes { // their goroutines end, and with them what keeps their memory
 		w.scheduler.over = true
 		if n.process != nil {
+			r.sorter.Add(n.process.observer.Counts())
 			n.process.dead = true
 			n.process.hangUp()
 		}

@@ -61,6 +61,7 @@ func (c scale) configs() map[string]string {
 func measured(t testing.TB) (s *site, throughProxy []string) {
 	s = newSite(t, lab.Options{Nodes: 1, Env: []string{
 		"CHRONIK_REMOTE_CACHE_BYTES=1GiB", "CHRONIK_REMOTE_GRACE=1h", "CHRONIK_STORAGE_WAL_FILE_BYTES=64MiB",
+		"CHRONIK_STORAGE_CHECKPOINT_BYTES=256MiB", "CHRONIK_STORAGE_SORT_AFTER=15m",
 		"CHRONIK_LOG_RETENTION_CHECK_INTERVAL=5m",
 	}})
 	n := s.Node(1)
@@ -170,7 +171,7 @@ func (s *site) pour(records int64, size scale) []int64 {
 	acked := make([]int64, records)
 	for i := range acked {
 		if i%500 == 0 {
-			peak = max(peak, localBytes(s.t, s.Node(1), orders+"-0"))
+			peak = max(peak, s.localBytes(s.Node(1), orders))
 			s.awaitOffset(orders, 1, earliestLocal, int64(i)-mostLocal/largeRecord)
 		}
 		client.Produce(ctx, &kgo.Record{Value: numbered(i, largeRecord)}, func(r *kgo.Record, err error) {
@@ -182,7 +183,7 @@ func (s *site) pour(records int64, size scale) []int64 {
 	must(s.t, client.Flush(bounded(s.t)))
 	s.awaitOffset(orders, 1, earliestLocal, records-(size.local+size.segment)/largeRecord-1)
 	s.t.Logf("%d MB written and uploaded at %.0f MB/s; at most %d MB of segments were on the disk, now %d MB", records*largeRecord/1e6,
-		megabytes(records*largeRecord, begun), peak/1e6, localBytes(s.t, s.Node(1), orders+"-0")/1e6)
+		megabytes(records*largeRecord, begun), peak/1e6, s.localBytes(s.Node(1), orders)/1e6)
 	return acked
 }
 

@@ -116,7 +116,7 @@ func TestWipedReplicaCopiesOnlyWhatIsLocal(t *testing.T) {
 	local := s.awaitOffset(payments, 1, earliestLocal, s.offset(payments, topics.Latest)-20)[0]
 	s.Until(node.Deadline, "the eviction at all replicas", func(context.Context) error { // Any of them may lead next.
 		for _, n := range s.Nodes {
-			if got := localBytes(t, n, payments+"-0"); got > 3*segmentBytes {
+			if got := s.localBytes(n, payments); got > 3*segmentBytes {
 				return fmt.Errorf("node %d has %d bytes", n.ID, got)
 			}
 		}
@@ -136,7 +136,7 @@ func TestWipedReplicaCopiesOnlyWhatIsLocal(t *testing.T) {
 	})
 	wiped.Start()
 	s.AwaitInSync(node.Deadline, payments)
-	if got := localBytes(t, wiped, payments+"-0"); got > 3*segmentBytes {
+	if got := s.localBytes(wiped, payments); got > 3*segmentBytes {
 		t.Errorf("it has copied %d bytes, and only the records from %d on are local", got, local)
 	}
 	s.AwaitPreferred(node.Deadline, payments)

@@ -24,6 +24,7 @@ import (
 	"github.com/chronik-go/chronik/storage/janitor"
 	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/tests/cluster/lab"
+	"github.com/chronik-go/chronik/tests/sharedlogtest"
 	"github.com/chronik-go/chronik/tests/topics"
 )
 
@@ -34,6 +35,9 @@ const (
 	// A segment of the simulated node has three records.
 	smallSegment, smallRecord = 4 << 10, 1200
 	written, deletedBefore    = 11, 7
+	// So many records are sorted before the upload: all of the first segment, and a part of the second.
+	sorted    = 5
+	sortAfter = time.Second
 )
 
 // The power fails at the first operation that changes the node's disk or the bucket's, then in a new run at the
@@ -47,27 +51,39 @@ func TestPowerLossAtEachStep(t *testing.T) {
 		for cut, through := 0, false; !through && !t.Failed(); cut++ {
 			t.Run(fmt.Sprintf("seed %d cut %d", seed, cut), func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
-					at := losePower(t, rand.New(rand.NewPCG(seed, uint64(cut))), cut)
+					at := losePower(t, rand.New(rand.NewPCG(seed, uint64(cut))), cut, "")
 					through = at.Kind == ""
 					steps[kindOf(at)]++
 				})
 			})
 		}
 		t.Logf("seed %d: %v", seed, steps)
-		for _, step := range []string{"bucket write", "bucket rename", "bucket remove", "topics remove", "wal sync"} {
-			if steps[step] == 0 && !t.Failed() {
-				t.Errorf("the power never failed at: %s", step)
-			}
+		// The count may miss a rare step, because the order varies. So each of these steps is also cut by name.
+		for i, step := range []string{
+			"bucket write", "bucket rename", "bucket remove", "topics remove", "wal sync", "wal remove",
+			"topics sort",
+		} {
+			t.Run(fmt.Sprintf("seed %d %s", seed, step), func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) {
+					if at := losePower(t, rand.New(rand.NewPCG(seed, uint64(i))), math.MaxInt, step); kindOf(at) != step {
+						t.Errorf("the power never failed at: %s", step)
+					}
+				})
+			})
 		}
 	}
 }
 
 func kindOf(op vfs.Op) string {
 	folder, _, _ := strings.Cut(strings.TrimPrefix(strings.TrimPrefix(op.Name, "/data"), "/"), "/")
+	if folder == "topics" && op.Kind == vfs.OpWrite && strings.HasSuffix(op.Name, ".log") {
+		return "topics sort"
+	}
 	return folder + " " + string(op.Kind)
 }
 
-// story is a topic whose records are uploaded, removed locally, and then deleted in part. It outlives the node.
+// story is a topic whose records are sorted in part, uploaded, removed locally, and then deleted in part. It
+// outlives the node.
 type story struct {
 	disk, volume *vfs.Mem // of the node and of the bucket
 	onBucket     func()   // if set, it is called before each operation on the bucket
@@ -77,14 +93,16 @@ type story struct {
 }
 
 // losePower tells the story with a cut, and after it a second one at random. It returns where the first one was.
-func losePower(t *testing.T, random *rand.Rand, cut int) (at vfs.Op) {
+// That comes after cut changes, or at the first change whose kindOf is step.
+func losePower(t *testing.T, random *rand.Rand, cut int, step string) (at vfs.Op) {
 	s := &story{disk: vfs.NewMem(), volume: vfs.NewMem()}
 	must(t, vfs.MkdirAllSync(s.disk, mountPoint))
 	for incarnation, left := range []int{cut, random.IntN(60), math.MaxInt} {
 		m := s.boot(t)
 		if incarnation == 0 {
 			must(t, topics.Create(m.ctx, m.client, orders, 1, map[string]string{"internal.segment.bytes": fmt.Sprint(smallSegment)}))
-			must(t, s.write(m, written))
+			must(t, s.write(m, sorted))
+			m.failAt(step)
 		} else {
 			must(t, s.check(m))
 		}
@@ -127,6 +145,13 @@ func (s *story) write(m *machine, count int) error {
 
 // tell goes through all steps, also those that an earlier incarnation has done.
 func (s *story) tell(m *machine) error {
+	if err := sharedlogtest.Seal(m.ctx, m.running); err != nil {
+		return err
+	}
+	lab.Pass(m.ctx, 5*sortAfter)
+	if err := s.write(m, max(0, written-len(s.acked))); err != nil {
+		return err
+	}
 	for _, pair := range [][2]string{{"remote.storage.enable", "true"}, {"local.retention.bytes", "1"}} {
 		if err := topics.Configure(m.ctx, m.client, orders, pair[0], pair[1]); err != nil {
 			return err
@@ -193,6 +218,7 @@ type machine struct {
 	mu     sync.Mutex
 	left   int    // changes until the power fails
 	failed vfs.Op // at which it did
+	step   string // the kindOf a change at which it fails earlier
 	log    strings.Builder
 }
 
@@ -202,6 +228,7 @@ func (s *story) boot(t *testing.T) *machine {
 	c := config.Default()
 	c.DataDir, c.Bind.Kafka, c.Bind.Metrics = "/data", "node:9092", config.Off
 	c.Storage.WALFileBytes, c.Storage.CheckpointBytes, c.Storage.ReserveBytes = 1<<20, 1<<20, 0
+	c.Storage.SortAfter = sortAfter
 	c.Remote.URL, c.Remote.Grace, c.Remote.BackupInterval = mountPoint, grace, config.Unlimited
 	volume := vfs.NewFaulty(s.volume, func(vfs.Op) error {
 		if s.onBucket != nil {
@@ -247,6 +274,12 @@ func (m *machine) failAfter(changes int) {
 	m.left = changes
 }
 
+func (m *machine) failAt(step string) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.step = step
+}
+
 var errPowerCut = errors.New("power cut")
 
 // inject does not count reads: a cut before a read is one before the next change.
@@ -259,6 +292,9 @@ func (m *machine) inject(op vfs.Op) error {
 	switch op.Kind {
 	case vfs.OpRead, vfs.OpOpen, vfs.OpList, vfs.OpStat, vfs.OpFree, vfs.OpWriteBack:
 		return nil
+	}
+	if kindOf(op) == m.step {
+		m.left = 0
 	}
 	if m.left--; m.left >= 0 {
 		return nil

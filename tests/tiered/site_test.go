@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/chronik-go/chronik/storage/archive"
@@ -74,7 +75,10 @@ func newSiteAt(t testing.TB, prefix string, options lab.Options) *site {
 		"CHRONIK_REMOTE_URL=" + s.url(), "CHRONIK_REMOTE_ACCESS_KEY=" + accessKey, "CHRONIK_REMOTE_SECRET_KEY=" + weed.secret,
 		"CHRONIK_REMOTE_GRACE=" + grace.String(), "CHRONIK_REMOTE_CACHE_BYTES=32MiB",
 		"CHRONIK_LOG_RETENTION_CHECK_INTERVAL=500ms",
-		"CHRONIK_STORAGE_RESERVE_BYTES=0", "CHRONIK_STORAGE_WAL_FILE_BYTES=4MiB", "CHRONIK_TOPICS_AUTO_CREATE=false",
+		"CHRONIK_STORAGE_RESERVE_BYTES=0", "CHRONIK_TOPICS_AUTO_CREATE=false",
+		// Files of the WAL are kept, sorted and freed while their batches are uploaded.
+		"CHRONIK_STORAGE_WAL_FILE_BYTES=1MiB", "CHRONIK_STORAGE_CHECKPOINT_BYTES=2MiB",
+		"CHRONIK_STORAGE_SORT_AFTER=1s",
 		"CHRONIK_GROUPS_OFFSETS_PARTITIONS=1", "CHRONIK_TRANSACTIONS_STATE_PARTITIONS=1",
 		// A slow machine must not reach a time limit of the node. A killed node is noticed by its closed connections.
 		"CHRONIK_LIMITS_PEER_SILENCE=" + deadline, "CHRONIK_LIMITS_PRODUCE_TIME=" + deadline,
@@ -275,17 +279,22 @@ func (s *site) awaitTidy(name string) {
 	})
 }
 
-// localBytes is the size of a partition's segments on a node.
-func localBytes(t testing.TB, n *lab.Node, partition string) (size int64) {
-	t.Helper()
-	files, err := n.Segments(partition)
-	must(t, err)
+// localBytes is the size of a topic's first partition on a node. It is the larger of what the node reports,
+// which includes batches in the shared log, and of the segment files, which stay until a checkpoint.
+func (s *site) localBytes(n *lab.Node, topic string) (size int64) {
+	s.t.Helper()
+	files, err := n.Segments(topic + "-0")
+	must(s.t, err)
 	for _, file := range files {
 		if info, err := os.Stat(file); err == nil { // else it was removed just now
 			size += info.Size()
 		}
 	}
-	return size
+	client := s.Client(n)
+	defer client.Close()
+	dirs, err := kadm.NewClient(client).DescribeBrokerLogDirs(bounded(s.t), n.ID, kadm.TopicsSet{topic: {0: {}}})
+	must(s.t, err)
+	return max(size, dirs.Size())
 }
 
 // seed returns that of -seed or a new one, and prints it.

@@ -28,7 +28,8 @@
 // # Rolling upgrades
 //
 // TestNodeByNode replaces the latest release on the nodes of a cluster under load, and puts it back on some
-// nodes while others still have it. TestNodesOfTwoVersionsChangeTheSameCluster changes topics, configs, ACLs
+// nodes, after storage sort, while others still have it.
+// TestNodesOfTwoVersionsChangeTheSameCluster changes topics, configs, ACLs
 // and groups through nodes of both versions, and TestNodeOfTheOlderVersionCanBeRemoved removes a node.
 //
 // build.sh names the latest release and builds its server from the git history, so these tests need git and a

@@ -13,10 +13,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/cmd/commands/offline"
+	"github.com/chronik-go/chronik/storage/vfs"
 )
 
 // TestDirectoriesOfOlderVersions opens the data directories that older versions wrote and compares everything with
-// what those versions reported. It opens the directories a second time, compares again, and then works with them.
+// what those versions reported. It sorts the directories, opens them again, compares again, and then works with them.
 func TestDirectoriesOfOlderVersions(t *testing.T) {
 	if *record != "" {
 		recordRelease(t, *record)
@@ -31,6 +34,10 @@ func TestDirectoriesOfOlderVersions(t *testing.T) {
 		// Retention, compaction and the removal of orphans from the bucket run meanwhile, and must spare everything.
 		<-time.After(5 * checkInterval)
 		c.stop()
+		for _, file := range files {
+			_, err := offline.Sort(t.Context(), vfs.OS(), new(r.load(t, file)))
+			must(t, err)
+		}
 
 		c = r.start(t, files...)
 		c.resume(c.awaitDescription(r.want, false))

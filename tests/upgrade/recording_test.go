@@ -109,11 +109,7 @@ func (r recording) start(t *testing.T, files ...string) *cluster {
 	defer cancel()
 	var starts sync.WaitGroup
 	for i, file := range files {
-		text, err := os.ReadFile(file)
-		must(t, err)
-		loaded, _, err := config.Load(config.Source{Path: file, Text: text, Environ: settings(r.dir, r.walFileBytes)})
-		must(t, err)
-		loaded.DataDir = filepath.Join(r.dir, loaded.DataDir)
+		loaded := r.load(t, file)
 		for _, listener := range loaded.Listeners {
 			c.endpoint.sasl = listener.Bind
 		}
@@ -129,6 +125,16 @@ func (r recording) start(t *testing.T, files ...string) *cluster {
 	}
 	c.endpoint.kafka, c.endpoint.http = c.nodes[0].Addr(), c.nodes[0].AdminAddr()
 	return c
+}
+
+// load returns the settings of the node with a configuration file.
+func (r recording) load(t *testing.T, file string) config.Config {
+	text, err := os.ReadFile(file)
+	must(t, err)
+	loaded, _, err := config.Load(config.Source{Path: file, Text: text, Environ: settings(r.dir, r.walFileBytes)})
+	must(t, err)
+	loaded.DataDir = filepath.Join(r.dir, loaded.DataDir)
+	return loaded
 }
 
 func (c *cluster) stop() {

@@ -18,8 +18,9 @@ import (
 
 // step puts another version on a node.
 type step struct {
-	node  int32
-	older bool
+	node   int32
+	older  bool
+	killed bool // The node gets no time for checkpoints.
 }
 
 // TestNodeByNode replaces the version of one node after the other while clients write, to topics with two and
@@ -29,7 +30,8 @@ func TestNodeByNode(t *testing.T) {
 	for name, steps := range map[string][]step{
 		"forward": {{node: 1}, {node: 2}, {node: 3}},
 		"and back": {
-			{node: 3}, {node: 1}, {node: 3, older: true}, {node: 2}, {node: 1, older: true}, {node: 1}, {node: 3},
+			{node: 3}, {node: 1}, {node: 3, older: true}, {node: 2}, {node: 1, older: true, killed: true},
+			{node: 1}, {node: 3},
 		},
 	} {
 		t.Run(name, func(t *testing.T) { replaceNodes(t, steps) })
@@ -85,9 +87,16 @@ func replaceNodes(t *testing.T, steps []step) {
 	await(c, loads)
 	for _, s := range steps {
 		n := c.Node(s.node)
-		n.Stop()
+		if s.killed {
+			n.Kill()
+		} else {
+			n.Stop()
+		}
 		n.Binary = current
 		if s.older {
+			if output, err := n.Command("storage", "sort", "--json"); err != nil || !strings.Contains(output, `"sorted_bytes"`) {
+				t.Fatalf("sort node %d: %v\n%s", n.ID, err, output)
+			}
 			n.Binary = released(t)
 		}
 		await(c, loads)

@@ -35,6 +35,17 @@ type person struct {
 // Role reports whether this is a group of users.
 func (p *person) Role() bool { return strings.HasPrefix(p.Name, acl.GroupPrefix) }
 
+// Login returns the text of the column Password.
+func (p *person) Login() string {
+	switch {
+	case p.Password:
+		return "yes"
+	case p.Role():
+		return "a role"
+	}
+	return "none"
+}
+
 // Lines are what the person may do and may not, in words.
 func (p *person) Lines() []access.Line { return access.Lines(p.Rules) }
 
@@ -69,7 +80,20 @@ func showAccess(v *pageRequest) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &accessShown{v.securityMode(), listOf(v, people, func(p *person) string { return p.Name })}, nil
+	v.accessTabs()
+	name := func(p *person) string { return p.Name }
+	columns := []column[*person]{
+		textColumn("name", "Principal", name).byDefault(), textColumn("password", "Password", (*person).Login),
+	}
+	if !v.securityMode().NoRules {
+		columns = append(columns, numberColumn("acls", "ACLs", func(p *person) int { return len(p.Rules) }).left())
+	}
+	return &accessShown{v.securityMode(), listOf(v, people, name, columns...)}, nil
+}
+
+func (v *pageRequest) accessTabs() {
+	quotas := v.path == "/access/quotas"
+	v.tabs = []entry{{"Users and ACLs", "/access", !quotas}, {"Quotas", "/access/quotas", quotas}}
 }
 
 // everyPerson joins users, ACLs and memberships, by name.
@@ -148,7 +172,7 @@ func createUser(v *pageRequest) (flash, to string, err error) {
 	}
 	v.awaitMetadata(func() bool { return v.hasPassword(name) })
 	if v.securityMode().NoRules {
-		return "User " + name + " was made and may do everything, like everybody.", personPath(name), nil
+		return "User " + name + " was created and may do everything, like everybody.", personPath(name), nil
 	}
-	return "User " + name + " was made. Say below what this user may do.", personPath(name), nil
+	return "User " + name + " was created. Say below what this user may do.", personPath(name), nil
 }

@@ -49,7 +49,7 @@ func TestAUserFromCreationToDeletion(t *testing.T) {
 		says := teller(t, admin, "/access")
 		for _, text := range []string{
 			says("two different passwords", "do", "create", "name", name, "password", secret, "repeated", other),
-			says("was made", "do", "create", "name", name, "password", secret, "repeated", secret),
+			says("was created", "do", "create", "name", name, "password", secret, "repeated", secret),
 			says("There is a user "+name+" already", "do", "create", "name", name, "password", other, "repeated", other),
 		} {
 			if strings.Contains(html.UnescapeString(text), "sesame") {
@@ -91,7 +91,7 @@ func TestAUserFromCreationToDeletion(t *testing.T) {
 func TestWhoWouldShutThemselvesOutIsWarned(t *testing.T) {
 	withLogins(t, func(t *testing.T, c *cluster) {
 		admin := teller(t, c.browse(1).as(stage.Admin, stage.Password), "/access")
-		admin("was made", "do", "create", "name", "otto", "password", "second", "repeated", "second")
+		admin("was created", "do", "create", "name", "otto", "password", "second", "repeated", "second")
 		admin = teller(t, c.browse(1).as(stage.Admin, stage.Password), "/access/users/otto")
 		text := admin("otto may do everything.", "again", formOf("do", "rule", "what", "admin").Encode())
 		removal := []string{"do", "remove", "rules", lineKey(t, text, "the cluster")}

@@ -1,6 +1,7 @@
 package pages
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -24,6 +25,25 @@ var quotaKinds = []string{"user", "client", "ip"}
 type quotaShown struct {
 	access.Quota
 	User, Client, IP string // "*": all that have none of their own
+}
+
+// quotaLimits are the columns of the list, with Kafka's key and the word of access.Limit for each.
+var quotaLimits = []struct{ key, what, title string }{
+	{"producer_byte_rate", "write", "Produce"}, {"consumer_byte_rate", "read", "Fetch"},
+	{"request_percentage", "cpu", "Request time"}, {"controller_mutation_rate", "changes", "Mutations"},
+	{"connection_creation_rate", "connections", "Connections"},
+}
+
+// Cells returns the value of each of the quotaLimits with its unit, or a dash if it is not set.
+func (q quotaShown) Cells() (cells []string) {
+	values := map[string]string{}
+	for _, limit := range q.Limited() {
+		values[limit.What] = limit.Value
+	}
+	for _, limit := range quotaLimits {
+		cells = append(cells, cmp.Or(values[limit.what], unknown))
+	}
+	return cells
 }
 
 type quotasShown struct {
@@ -67,7 +87,18 @@ func showQuotas(v *pageRequest) (any, error) {
 			v.form.Set(kind, v.query.Get(kind))
 		}
 	}
-	return &quotasShown{listOf(v, all, func(one quotaShown) string { return one.For() })}, nil
+	v.accessTabs()
+	entity := func(one quotaShown) string { return one.For() }
+	columns := []column[quotaShown]{textColumn("entity", "Entity", entity)}
+	for _, limit := range quotaLimits {
+		columns = append(columns, optionalColumn(limit.key, limit.title, func(one quotaShown) *float64 {
+			if value, set := one.Limits[limit.key]; set {
+				return &value
+			}
+			return nil
+		}))
+	}
+	return &quotasShown{listOf(v, all, entity, append(columns, plainColumn[quotaShown]("Actions"))...)}, nil
 }
 
 // quotaOf returns whom the form is about, in the words of the command.
@@ -128,7 +159,7 @@ func planQuota(v *pageRequest) (*plan, error) {
 	if now != nil {
 		p.Sentences = append(p.Sentences, "Until now: "+limitsText(now.Limited())+".")
 	}
-	p.Sentences = append(p.Sentences, "Who uses more is not refused, but has to wait.")
+	p.Sentences = append(p.Sentences, "Clients that exceed it are throttled.")
 	return p, nil
 }
 
@@ -144,6 +175,7 @@ func limitsText(limits []access.Limit) string {
 func typedQuota(err error) error {
 	text := strings.NewReplacer(
 		"nothing to limit: give --write, --read, --cpu, --changes or --connections", "Nothing was typed to limit.",
+		"--write:", "Produce:", "--read:", "Fetch:", "--cpu:", "Request time:", "--changes:", "Mutations:",
 		"--", "",
 	).Replace(err.Error())
 	return misuse("%s", text)
@@ -173,7 +205,7 @@ func planQuotaDeletion(v *pageRequest) (*plan, error) {
 	return &plan{
 		Title: "Delete the quota for " + now.For() + "?", Button: "Delete",
 		Sentences: []string{
-			"Until now: " + limitsText(now.Limited()) + ".", "Less special quotas count then, if there are any.",
+			"Until now: " + limitsText(now.Limited()) + ".", "Less specific quotas apply then, if there are any.",
 		},
 	}, nil
 }

@@ -72,7 +72,13 @@ func showPerson(v *pageRequest) (any, error) {
 		return nil, err
 	}
 	shown := &personShown{securityMode: v.securityMode(), person: *p, Everybody: p.Name == everybody}
-	shown.List = listOf(v, p.Lines(), func(line access.Line) string { return line.On })
+	v.accessTabs()
+	resource := func(line access.Line) string { return line.On }
+	shown.List = listOf(v, p.Lines(), resource,
+		textColumn("operations", "Operations", func(line access.Line) string { return line.May }),
+		textColumn("resource", "Resource", resource),
+		textColumn("host", "Host", func(line access.Line) string { return line.From }),
+		plainColumn[access.Line]("Actions"))
 	shown.Self = !v.host.Open && access.NameOf(v.who.Principal) == p.Name
 	v.title = p.Name
 	if shown.Everybody {

@@ -52,8 +52,8 @@ type client struct {
 	idle *time.Timer
 
 	mu     sync.Mutex
-	topics []topicName // that the person may see
-	asked  time.Time   // when the topics were listed
+	topics []topicRow // that the person may see
+	asked  time.Time  // when the topics were listed
 }
 
 func newClientPool(host *console.Host) *clientPool {

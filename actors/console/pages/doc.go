@@ -14,10 +14,11 @@
 //	page.go          pages, actions and their confirmation
 //	request.go       what a page can call: operations, a Kafka client, the admin API
 //	live.go          live updates with server-sent events
-//	history.go       recent samples, for rates and sparklines
+//	charts.go        the data of charts, from package history; static/charts.js draws it with uPlot
 //	load.go          the list of pages, and what the first console of a program sets up
 //	render.go        templates
 //	pagination.go    server-side search and paging of long lists
+//	sorting.go       table columns and their order
 //
 // A template has two parts. "live" shows the state of the cluster, and is rendered again while the page is
 // open. "fixed" has the forms, which updates do not disturb.
@@ -42,11 +43,13 @@
 //
 // # Cost
 //
-// An unused console costs nothing: idle clients are closed and nothing is refreshed. Browsers with the same
-// page and identity share one renderer, which sends only a part that has changed. All renderers together
-// pause pauseFactor times as long as they work, so the pages of a large cluster update less often. A hidden
-// tab gets no updates. An action is an ordinary request with a deadline, so pages need no actor. A search
-// runs in steps, as actors below console on the partition leaders.
+// An unused console costs only the samples of package history: idle clients are closed and nothing is
+// refreshed.
+//
+// Browsers with the same page and identity share one renderer, which sends only a part that has changed. All
+// renderers together pause pauseFactor times as long as they work, so the pages of a large cluster update
+// less often. A hidden tab gets no updates. An action is an ordinary request with a deadline, so pages need
+// no actor. A search runs in steps, as actors below console on the partition leaders.
 //
 // cmd/chronik-server passes New as broker.Options.Pages. This package is not part of the supported API.
 package pages

@@ -1,9 +1,9 @@
 package pages
 
 import (
+	"cmp"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -22,19 +22,19 @@ func addGroupPage() {
 
 // groupShown is what group show prints.
 type groupShown struct {
-	Name        string        `json:"name"`
-	Type        string        `json:"type"`
-	State       string        `json:"state"`
-	Coordinator int32         `json:"coordinator"`
-	Lag         *int64        `json:"lag"`
-	Behind      *float64      `json:"lag_seconds"`
-	AtLeast     bool          `json:"lag_seconds_at_least"`
-	Members     []memberRow   `json:"members"`
-	Positions   []positionRow `json:"partitions"`
+	Name           string        `json:"name"`
+	Type           string        `json:"type"`
+	State          string        `json:"state"`
+	Coordinator    int32         `json:"coordinator"`
+	Lag            *int64        `json:"lag"`
+	LagAtLeast     bool          `json:"lag_at_least"`
+	TimeLag        *float64      `json:"lag_seconds"`
+	TimeLagAtLeast bool          `json:"lag_seconds_at_least"`
+	Members        []memberRow   `json:"members"`
+	Positions      []positionRow `json:"partitions"`
 
-	LagBefore, BehindBefore []float64
-	Hidden                  int // members that are not shown
-	List                    list[positionRow]
+	MemberList list[memberRow]   `json:"-"`
+	List       list[positionRow] `json:"-"`
 }
 
 // Mood returns the CSS class for the group's state.
@@ -48,13 +48,16 @@ type memberRow struct {
 	Partitions map[string][]int32 `json:"partitions"`
 }
 
-// Reads lists the partitions of the member, one topic each: "orders 0-3,7".
-func (m memberRow) Reads() []string {
+// Name returns the instance id of a static member, and otherwise the member id.
+func (m memberRow) Name() string { return cmp.Or(m.Instance, m.ID) }
+
+// Assignment lists the partitions of the member: "orders 0-3,7; refunds 1".
+func (m memberRow) Assignment() string {
 	var parts []string
 	for _, topic := range slices.Sorted(maps.Keys(m.Partitions)) {
 		parts = append(parts, topic+" "+groups.Ranges(m.Partitions[topic]))
 	}
-	return parts
+	return strings.Join(parts, "; ")
 }
 
 type positionRow struct {
@@ -63,17 +66,12 @@ type positionRow struct {
 	Offset    *int64   `json:"position"`
 	End       *int64   `json:"end"`
 	Lag       *int64   `json:"lag"`
-	Behind    *float64 `json:"lag_seconds"`
+	TimeLag   *float64 `json:"lag_seconds"`
 	Member    string   `json:"member"`
-	Before    []float64
 }
 
-const (
-	// groupAges is how many partitions of a group a page reads a record of, to find out how old it is.
-	groupAges = 500
-	// maxMembers bounds the members that are shown.
-	maxMembers = 100
-)
+// groupAges is how many partitions of a group a page reads a record of, to measure the time lag.
+const groupAges = 500
 
 // group asks for a group by exactly this name. Commands take it for a pattern when no group has it.
 func (v *pageRequest) group() (*groupShown, error) {
@@ -95,21 +93,33 @@ func showGroup(v *pageRequest) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if g.Lag != nil {
-		g.LagBefore = v.curve("lag of "+g.Name, float64(*g.Lag))
+	g.MemberList = tableOf(v, "members", g.Members,
+		textColumn("client", "Client ID", func(m memberRow) string { return m.Client }).byDefault(),
+		textColumn("host", "Host", func(m memberRow) string { return m.Host }),
+		textColumn("assignment", "Assignment", memberRow.Assignment),
+		textColumn("id", "Member ID", memberRow.Name))
+	offset := "Committed offset"
+	if g.Type == "share" {
+		offset = "Start offset"
 	}
-	if g.Behind != nil {
-		g.BehindBefore = v.curve("time behind of "+g.Name, *g.Behind)
-	}
-	g.Hidden = max(0, len(g.Members)-maxMembers)
-	g.Members = g.Members[:len(g.Members)-g.Hidden]
-	g.List = listOf(v, g.Positions, func(one positionRow) string { return one.Topic })
-	for i := range g.List.Rows {
-		one := &g.List.Rows[i]
-		if one.Lag != nil {
-			at := strings.Join([]string{"lag of", g.Name, one.Topic, strconv.Itoa(int(one.Partition))}, "\x00")
-			one.Before = v.curve(at, float64(*one.Lag))
+	topic := func(p positionRow) string { return p.Topic }
+	g.List = listOf(v, g.Positions, topic,
+		textColumn("topic", "Topic", topic).byDefault(),
+		numberColumn("partition", "Partition", func(p positionRow) int32 { return p.Partition }).ascending(),
+		optionalColumn("offset", offset, func(p positionRow) *int64 { return p.Offset }),
+		optionalColumn("end", "End offset", func(p positionRow) *int64 { return p.End }),
+		optionalColumn("lag", "Lag", func(p positionRow) *int64 { return p.Lag }),
+		optionalColumn("time-lag", "Time lag", func(p positionRow) *float64 { return p.TimeLag }),
+		textColumn("member", "Member", func(p positionRow) string { return p.Member }))
+	return g, nil
+}
+
+// Uncommitted returns the number of partitions whose lag is counted without a committed offset.
+func (g *groupShown) Uncommitted() (count int) {
+	for _, p := range g.Positions {
+		if p.Offset == nil && p.Lag != nil && g.Type != "share" {
+			count++
 		}
 	}
-	return g, nil
+	return count
 }

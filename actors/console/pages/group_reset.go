@@ -42,24 +42,28 @@ func (v *pageRequest) preview(one ops.Operation, into any) error {
 // seek is the command that the form stands for.
 func (v *pageRequest) seek() (*groups.Seek, error) {
 	typed := func(field string) string { return strings.TrimSpace(v.form.Get(field)) }
-	one := &groups.Seek{Group: v.value("group"), Topic: strings.Fields(v.form.Get("topics"))}
+	one := &groups.Seek{Group: v.value("group"), Topic: topicSelections(typed("topics"))}
 	switch to := v.form.Get("to"); to {
 	case "start", "end":
 		one.To = to
 	case "time":
-		at, err := typedTime(typed("time"), typed("zone"))
+		now, err := nowIn(typed("zone"), time.UTC)
 		if err != nil {
 			return nil, err
 		}
-		one.To = at.Format(time.RFC3339)
-	case "offset":
-		offset, err := strconv.ParseUint(typed("offset"), 10, 63)
+		at, err := ops.ParseTime(typed("time"), now)
 		if err != nil {
+			return nil, err
+		}
+		one.To = at.Format(time.RFC3339Nano)
+	case "offset":
+		offset, err := ops.ParseNumber(typed("offset"))
+		if err != nil || offset < 0 {
 			return nil, misuse("%q is no offset: write a number from 0 on", typed("offset"))
 		}
-		one.To = strconv.FormatUint(offset, 10)
+		one.To = strconv.FormatInt(offset, 10)
 	case "records":
-		by, err := strconv.ParseInt(typed("records"), 10, 64)
+		by, err := ops.ParseNumber(typed("records"))
 		if err != nil {
 			return nil, misuse("%q is no number of records: write 100 to skip so many, -100 to read them again",
 				typed("records"))
@@ -67,24 +71,25 @@ func (v *pageRequest) seek() (*groups.Seek, error) {
 		one.To = fmt.Sprintf("%+d", by)
 	case "like":
 		if one.Like = v.form.Get("like"); one.Like == "" {
-			return nil, misuse("Name the group whose positions this one gets.")
+			return nil, misuse("Name the group whose offsets to copy.")
 		}
 	default:
-		return nil, misuse("Choose where the group goes.")
+		return nil, misuse("Choose what to reset the offsets to.")
 	}
 	return one, nil
 }
 
-// typedTime parses the value of a datetime-local input. The argument zone is the browser's UTC offset at that
-// time in minutes, which the page's script adds.
-func typedTime(text, zone string) (time.Time, error) {
-	minutes, _ := strconv.Atoi(zone) // without the script it is UTC, and the page says so
-	for _, layout := range []string{"2006-01-02T15:04", "2006-01-02T15:04:05", "2006-01-02T15:04:05.999"} {
-		if at, err := time.ParseInLocation(layout, text, time.FixedZone("", minutes*60)); err == nil {
-			return at.UTC(), nil
+// topicSelections splits a list such as "orders:0-3 refunds". It also takes an assignment as the page prints
+// it, "orders 0-3,7; refunds 1", so a topic whose name is a number needs a semicolon before it.
+func topicSelections(text string) (selections []string) {
+	for part := range strings.SplitSeq(text, ";") {
+		words := strings.Fields(part)
+		if len(words) == 2 && !strings.Contains(words[0], ":") && strings.Trim(words[1], "0123456789,-") == "" {
+			words = []string{words[0] + ":" + words[1]}
 		}
+		selections = append(selections, words...)
 	}
-	return time.Time{}, misuse("%q is no date with a time of day, such as 2026-12-24T10:30", text)
+	return selections
 }
 
 func planMove(v *pageRequest) (*plan, error) {
@@ -97,8 +102,8 @@ func planMove(v *pageRequest) (*plan, error) {
 		return nil, withoutFlags(err)
 	}
 	p := &plan{
-		Title: "Move group " + one.Group + "?", Button: "Move",
-		Head: []string{"Topic", "Partition", "Now", "Then", "Skipped", "Repeated"}, Texts: 1,
+		Title: "Reset the offsets of group " + one.Group + "?", Button: "Reset offsets",
+		Head: []string{"Topic", "Partition", "Current offset", "New offset", "Skipped", "Repeated"}, Texts: 1,
 	}
 	skipped, repeated, moved, seen := 0, 0, 0, fnv.New64a()
 	for _, m := range moves {
@@ -116,7 +121,7 @@ func planMove(v *pageRequest) (*plan, error) {
 	}
 	p.Seen = strconv.FormatUint(seen.Sum64(), 36)
 	if moved == 0 {
-		return nil, misuse("The group is there already.")
+		return nil, misuse("The group already has these offsets.")
 	}
 	if skipped > 0 {
 		p.Sentences = append(p.Sentences,
@@ -154,7 +159,7 @@ func moveGroup(v *pageRequest) (flash, to string, err error) {
 	if err := v.run(one, nil); err != nil {
 		return "", "", withoutFlags(err)
 	}
-	return "Group " + one.Group + " was moved.", "", nil
+	return "The offsets of group " + one.Group + " were reset.", "", nil
 }
 
 // planGroupDeletion says what is forgotten.
@@ -171,17 +176,18 @@ func planGroupDeletion(v *pageRequest) (*plan, error) {
 		return nil, err
 	}
 	p := &plan{
-		Title: "Delete group " + g.Name + "?", Button: "Delete", Head: []string{"Topic", "Positions"}, Texts: 1,
+		Title: "Delete group " + g.Name + "?", Button: "Delete",
+		Head: []string{"Topic", "Committed offsets"}, Texts: 1,
 	}
 	for _, one := range losses {
 		if one.Positions > 0 {
 			p.Rows = append(p.Rows, []string{one.Topic, whole(float64(one.Positions))})
 		}
 	}
-	p.Sentences = []string{"It has no position to lose."}
+	p.Sentences = []string{"It has no committed offsets."}
 	if len(p.Rows) > 0 {
-		p.Sentences = []string{"Its positions are forgotten: clients that read with it again begin where " +
-			"they are told to begin without one, mostly at the end."}
+		p.Sentences = []string{"Its committed offsets are deleted. Consumers that join it again start where " +
+			"their auto.offset.reset says, by default at the latest offset."}
 	}
 	return p, nil
 }

@@ -27,14 +27,14 @@ func TestAGroupIsMovedWhenItsMovesWereSeen(t *testing.T) {
 			{[]string{"to", "offset", "offset", "7", "topics", "shipments:3"}, "2 records will be skipped"},
 			{[]string{"to", "like", "like", "models"}, "24 records will be read again."},
 			{[]string{"to", "time", "time", "1991-01-01T00:00", "zone", "60"}, "60 records will be read again."},
-			{[]string{"to", "time", "time", "yesterday"}, `"yesterday" is no date`},
+			{[]string{"to", "time", "time", "soon"}, `"soon" is no`},
 			{[]string{"to", "offset", "offset", "-1"}, `"-1" is no offset`},
-			{[]string{"to", "offset", "offset", "5"}, "The group is there already."},
+			{[]string{"to", "offset", "offset", "5"}, "The group already has these offsets."},
 			{[]string{"to", "records", "records", "few"}, `"few" is no number of records`},
 			{[]string{"to", "like"}, "Name the group"},
 			{[]string{"to", "like", "like", "nobody"}, "has no positions"},
 			{[]string{"to", "start", "topics", "shipments:x"}, `"x" is no partition of shipments`},
-			{[]string{}, "Choose where the group goes."},
+			{[]string{}, "Choose what to reset the offsets to."},
 		} {
 			_, text := b.post(at, append([]string{"do", "move"}, test.fields...)...)
 			if text = html.UnescapeString(text); !strings.Contains(text, test.says) || strings.Contains(text, "--to") {
@@ -45,7 +45,7 @@ func TestAGroupIsMovedWhenItsMovesWereSeen(t *testing.T) {
 			t.Fatalf("got %s, want that nothing has moved yet", text)
 		}
 		if _, text := b.post(at, "again", formOf("do", "move", "to", "start").Encode()); !strings.Contains(
-			text, "Group walkers was moved.") || strings.Contains(text, was) {
+			text, "The offsets of group walkers were reset.") || strings.Contains(text, was) {
 			t.Errorf("got %s, want it at the start", text)
 		}
 	})

@@ -1,10 +1,7 @@
 package pages
 
 import (
-	"errors"
 	"time"
-
-	"github.com/twmb/franz-go/pkg/kadm"
 
 	"github.com/chronik-go/chronik/actors/admin/client/groups"
 )
@@ -15,14 +12,20 @@ func addGroupsPage() {
 	})
 }
 
-// groupLine is what group list prints about a group that pages of topics do not show.
-type groupLine struct {
-	groupRow
-	Topics  int  `json:"topics"`
-	AtLeast bool `json:"lag_seconds_at_least"`
+// groupRow is what group list prints about a group. A figure that is unknown is nil.
+type groupRow struct {
+	Name           string   `json:"name"`
+	Type           string   `json:"type"`
+	State          string   `json:"state"`
+	Members        int      `json:"members"`
+	Topics         *int64   `json:"topics"`
+	Lag            *int64   `json:"lag"`
+	LagAtLeast     bool     `json:"lag_at_least"`
+	TimeLag        *float64 `json:"lag_seconds"`
+	TimeLagAtLeast bool     `json:"lag_seconds_at_least"`
 }
 
-// Mood is the colour of the state: members that are about to get partitions read nothing meanwhile.
+// Mood returns the CSS class for the group's state. A rebalance stands out, because it interrupts consumers.
 func (g groupRow) Mood() string {
 	switch g.State {
 	case "Stable":
@@ -33,37 +36,87 @@ func (g groupRow) Mood() string {
 	return "odd"
 }
 
+// groupsShown is a table of all groups, or of those that consume Topic.
 type groupsShown struct {
-	List   list[string]
-	Groups []groupLine
+	Topic string
+	List  list[*groupRow]
 }
 
-// listAges is how many partitions a list reads a record of, to find out how old it is: those first that are
-// furthest behind in their group.
+// listAges is how many partitions a list reads a record of, to measure the time lag. The partitions with the
+// largest lag in their group come first.
 const listAges = 4 * rowsOfPage
 
-// showGroups lists all names, which is cheap, and asks for the rest of those that are shown.
 func showGroups(v *pageRequest) (any, error) {
-	names, err := v.groupNames()
-	if err != nil {
+	var rows []*groupRow
+	if err := v.run(&groups.List{MembersOnly: true}, &rows); err != nil {
 		return nil, err
 	}
-	shown := &groupsShown{List: listOf(v, names, func(name string) string { return name })}
-	if len(shown.List.Rows) == 0 {
-		return shown, nil
+	if len(rows) > rowsOfPage && v.query.Has("sort") {
+		samples := v.summary().Groups
+		for _, row := range rows {
+			row.Topics, row.Lag, row.TimeLag = nil, nil, nil
+			if sample, found := samples[row.Name]; found {
+				row.Topics, row.Lag = new(int64(len(sample.TopicLag))), sampled[int64](sample.Lag)
+			}
+		}
 	}
-	return shown, v.run(&groups.List{Group: shown.List.Rows, Ages: listAges}, &shown.Groups)
+	return v.groupTable("", rows)
 }
 
-// groupNames returns the groups that the person may see, as far as nodes answer.
-func (v *pageRequest) groupNames() ([]string, error) {
-	admin, err := v.admin()
+// showTopicGroups lists the groups that consume a topic, with their lag in that topic alone.
+func showTopicGroups(v *pageRequest) (any, error) {
+	t, err := v.topic(withoutGroups)
 	if err != nil {
 		return nil, err
 	}
-	found, err := admin.ListGroups(v.ctx)
-	if failed, some := errors.AsType[*kadm.ShardErrors](err); err != nil && (!some || failed.AllFailed) {
+	v.topicTabs(t.Name, groupsTab)
+	var rows []*groupRow
+	if err := v.run(&groups.List{Topic: t.Name, Ages: groups.NoAges}, &rows); err != nil {
 		return nil, err
 	}
-	return found.Groups(), nil // the command says which node is missing
+	return v.groupTable(t.Name, rows)
+}
+
+// groupTable selects a page of rows and measures its lag, in one topic or, if topic is empty, in all.
+func (v *pageRequest) groupTable(topic string, rows []*groupRow) (*groupsShown, error) {
+	for _, row := range rows {
+		if row.TimeLag = nil; row.Lag != nil && *row.Lag == 0 {
+			row.TimeLag = new(0.0)
+		}
+	}
+	name := func(g *groupRow) string { return g.Name }
+	columns := []column[*groupRow]{
+		textColumn("name", "Group", name).byDefault(),
+		textColumn("type", "Type", func(g *groupRow) string { return g.Type }),
+		textColumn("state", "State", func(g *groupRow) string { return g.State }),
+		numberColumn("members", "Members", func(g *groupRow) int { return g.Members }),
+	}
+	if topic == "" {
+		columns = append(columns, optionalColumn("topics", "Topics", func(g *groupRow) *int64 { return g.Topics }))
+	}
+	columns = append(columns,
+		optionalColumn("lag", "Lag", func(g *groupRow) *int64 { return g.Lag }),
+		optionalColumn("time-lag", "Time lag", func(g *groupRow) *float64 { return g.TimeLag }))
+	measure := func(some []*groupRow) error { return v.measureGroups(topic, some) }
+	found, err := measuredListOf(v, rows, name, measure, columns...)
+	return &groupsShown{Topic: topic, List: found}, err
+}
+
+// measureGroups replaces the figures of rows with current ones. A group that has gone is left without
+// figures.
+func (v *pageRequest) measureGroups(topic string, rows []*groupRow) error {
+	request := &groups.List{Topic: topic, Ages: max(listAges, len(rows)), SkipMissing: true}
+	byName := make(map[string]*groupRow, len(rows))
+	for _, row := range rows {
+		request.Group, byName[row.Name] = append(request.Group, row.Name), row
+		row.Topics, row.Lag, row.TimeLag = nil, nil, nil
+	}
+	var current []groupRow
+	err := v.run(request, &current)
+	for _, one := range current {
+		if row := byName[one.Name]; row != nil {
+			*row = one
+		}
+	}
+	return err
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -132,7 +133,7 @@ func (a *liveUpdates) leave(key rendererKey, changes chan []byte) {
 // run renders the live part periodically until the last subscriber has left.
 func (a *liveUpdates) run(running *renderer, one *page, v *pageRequest) {
 	defer logPanic(&a.site.host.Log)
-	pause := one.every
+	pause, times := one.every, new(renderTimes)
 	for {
 		select {
 		case <-time.After(pause):
@@ -141,11 +142,22 @@ func (a *liveUpdates) run(running *renderer, one *page, v *pageRequest) {
 		}
 		begun := time.Now()
 		part := a.site.part(one, v)
-		pause = max(one.every, min(pauseFactor*time.Since(begun)*a.running(), maxPause))
+		pause = max(one.every, min(pauseFactor*times.cost(time.Since(begun))*a.running(), maxPause))
 		if v.ctx.Err() == nil {
 			a.publish(running, part)
 		}
 	}
+}
+
+// renderTimes has the durations of the latest renderings of a page.
+type renderTimes [4]time.Duration
+
+// cost records a duration, and returns the shortest recent one. A rendering that has waited for a failing
+// node must not pause the page just when its alarm is due.
+func (t *renderTimes) cost(took time.Duration) time.Duration {
+	copy(t[1:], t[:])
+	t[0] = took
+	return slices.Min(t[:])
 }
 
 // running returns how many renderers there are.
@@ -199,6 +211,7 @@ type stream struct {
 
 func (s *stream) begin() error {
 	s.w.Header().Set("Content-Type", "text/event-stream")
+	s.w.Header().Set("X-Accel-Buffering", "no") // nginx buffers responses by default.
 	return s.send("alive", nil)
 }
 

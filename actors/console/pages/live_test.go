@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/chronik-go/chronik/actors/admin"
 	"github.com/chronik-go/chronik/actors/console"
 )
 
@@ -29,26 +28,6 @@ func TestFollowersShareWhatTheyAreSent(t *testing.T) {
 	}
 	if string(buffer) != "a\nb." {
 		t.Errorf("got %q, want that the bytes behind the part stay", buffer)
-	}
-}
-
-// TestANodeThatAnswersAgainIsNoTraffic: what it has counted since it began was not read in the last seconds.
-func TestANodeThatAnswersAgainIsNoTraffic(t *testing.T) {
-	v := &pageRequest{site: &site{history: newHistory()}}
-	one, other := &admin.Status{}, &admin.Status{}
-	one.Traffic.BytesIn, other.Traffic.BytesIn = 1000, 1_000_000_000
-	both := map[int32]*admin.Status{1: one, 2: other}
-	for i, statuses := range []map[int32]*admin.Status{both, {1: one}, both, both} {
-		for _, series := range v.history.all {
-			for at := range series.points {
-				series.points[at].at = series.points[at].at.Add(-2 * time.Second)
-			}
-		}
-		o := &overview{}
-		o.count(v, statuses)
-		if o.In != nil && *o.In > 0 {
-			t.Errorf("look %d: got %v bytes a second, want none", i, *o.In)
-		}
 	}
 }
 

@@ -53,6 +53,9 @@ type linkCell struct {
 // Up reports whether the link works.
 func (l linkCell) Up() bool { return l.State == admin.LinkUp }
 
+// Reason says why the link is not up.
+func (l linkCell) Reason() string { return admin.ExplainLinkError(l.Error) }
+
 // RTT is the time of a round trip in seconds.
 func (l linkCell) RTT() float64 { return l.RTTMillis / 1000 }
 
@@ -134,7 +137,7 @@ func lacks(own *admin.Status, node *nodeRow) (found []string) {
 		}
 	}
 	if len(behind) > 0 {
-		text := "Its replicas are behind: " + strings.Join(behind[:min(len(behind), maxNamed)], ", ")
+		text := "Not in the ISR of " + strings.Join(behind[:min(len(behind), maxNamed)], ", ")
 		if more := len(behind) - maxNamed; more > 0 {
 			text += fmt.Sprintf(" and %d more", more)
 		}
@@ -153,8 +156,8 @@ func lacks(own *admin.Status, node *nodeRow) (found []string) {
 		found = append(found, sentence(errorText(status.NotReady)))
 	}
 	if status.Offline > 0 {
-		given := plural(status.Offline, "replica was given up", "replicas were given up")
-		found = append(found, given+"; its log says why")
+		offline := plural(status.Offline, "replica is offline", "replicas are offline")
+		found = append(found, offline+"; its log says why")
 	}
 	if status.BucketProblem != "" {
 		found = append(found, "It cannot upload records, or find them in the bucket: "+status.BucketProblem)

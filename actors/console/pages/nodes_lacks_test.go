@@ -15,7 +15,7 @@ func TestWhatANodeLacksIsNamed(t *testing.T) {
 		})
 	}
 	node := func(id int32) *nodeRow { return &nodeRow{NodeStatus: admin.NodeStatus{ID: id}} }
-	const want = "Its replicas are behind: orders-0, orders-1, orders-2, orders-3, orders-4 and 2 more"
+	const want = "Not in the ISR of orders-0, orders-1, orders-2, orders-3, orders-4 and 2 more"
 	if got := lacks(own, node(2)); len(got) != 1 || got[0] != want {
 		t.Errorf("got %q, want %q", got, want)
 	}

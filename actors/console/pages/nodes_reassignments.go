@@ -2,6 +2,8 @@ package pages
 
 import (
 	"fmt"
+	"sync"
+	"time"
 
 	"github.com/chronik-go/chronik/actors/admin"
 )
@@ -26,18 +28,29 @@ func (m moves) Done() int { return m.All - m.Left }
 const movesNamed = 10
 
 func (v *pageRequest) moves(own *admin.Status) moves {
-	m := moves{Left: own.Reassigning}
-	for _, before := range v.curve("partitions being moved", float64(own.Reassigning)) {
-		m.All = max(m.All, int(before))
-		if before == 0 {
-			m.All = 0
-		}
-	}
-	m.All = max(m.All, m.Left)
+	m := moves{Left: own.Reassigning, All: v.moveProgress.observe(own.Reassigning)}
 	for _, one := range own.Unsettled {
 		if len(one.Adding)+len(one.Removing) > 0 && len(m.Some) < movesNamed {
 			m.Some = append(m.Some, move{fmt.Sprintf("%s-%d", one.Topic, one.Partition), one.Adding, one.Removing})
 		}
 	}
 	return m
+}
+
+// moveProgress keeps the total for the progress bar, since the cluster reports only the moves that are left.
+type moveProgress struct {
+	mu      sync.Mutex
+	peak    int
+	updated time.Time
+}
+
+// observe returns the largest number of moves that were left since there were none.
+func (p *moveProgress) observe(left int) int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if left == 0 || time.Since(p.updated) > unobservedAfter {
+		p.peak = 0
+	}
+	p.peak, p.updated = max(p.peak, left), time.Now()
+	return p.peak
 }

@@ -23,6 +23,7 @@ type page struct {
 	does  map[string]action                             // by the value of the field "do" of its forms
 	send  func(*pageRequest, http.ResponseWriter) error // in place of show: a file, for scripts and to keep
 
+	section  string // the path of the menu entry that the page belongs to, unless its own path is below that
 	fallback string // the page for people who may not see this one; "": they are told so
 }
 
@@ -144,7 +145,7 @@ func (v *pageRequest) agreed(w http.ResponseWriter, one *page, does action, clic
 		return false
 	}
 	typed, changed := v.form.Get("word"), v.form.Has("seen") && v.form.Get("seen") != planned.Seen
-	if clicked && typed == planned.Word && !changed {
+	if clicked && strings.TrimSpace(typed) == planned.Word && !changed {
 		return true
 	}
 	f := v.frame(one, planned)

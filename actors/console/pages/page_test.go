@@ -29,10 +29,10 @@ func TestWhatWasAgreedToIsDoneOnce(t *testing.T) {
 		const at = "/groups/hasty"
 		_, question := b.post(at, "do", "move", "to", "records", "records", "-2")
 		again := html.UnescapeString(between(question, `name="again" value="`, `"`))
-		if _, text := b.post(at, "again", again); !strings.Contains(text, "Group hasty was moved.") {
+		if _, text := b.post(at, "again", again); !strings.Contains(text, "The offsets of group hasty were reset.") {
 			t.Fatalf("got %s, want that it was moved", text)
 		}
-		if _, text := b.post(at, "again", again); !strings.Contains(text, "Move group hasty?") ||
+		if _, text := b.post(at, "again", again); !strings.Contains(text, "Reset the offsets of group hasty?") ||
 			!strings.Contains(text, "Nothing was done") {
 			t.Errorf("got %s, want another question", text)
 		}

@@ -38,25 +38,8 @@ func TestALongListIsSearchedAndCut(t *testing.T) {
 		if len(l.Rows) > 0 {
 			first = l.Rows[0]
 		}
-		if l.Found != test.found || l.Pages != test.pages || first != test.first || (l.Before() != "") != test.before {
-			t.Errorf("%s: got %d in %d pages from %q, before %q", test.query, l.Found, l.Pages, first, l.Before())
-		}
-	}
-}
-
-// TestRatesAreMadeOfTwoLooks: one look tells no rate, and a counter that begins anew is no negative one.
-func TestRatesAreMadeOfTwoLooks(t *testing.T) {
-	v := &pageRequest{site: &site{history: newHistory()}}
-	total := int64(100)
-	if now, _ := v.rate("x", &total); now != nil {
-		t.Errorf("got %v after one look", *now)
-	}
-	for _, test := range []struct{ total, want int64 }{{160, 30}, {0, 0}} {
-		points := v.history.all["x"].points
-		points[len(points)-1].at = time.Now().Add(-2 * time.Second)
-		now, _ := v.rate("x", &test.total)
-		if now == nil || int64(*now+0.5) != test.want {
-			t.Errorf("%d: got %v, want %d", test.total, now, test.want)
+		if l.Found != test.found || l.Pages != test.pages || first != test.first || (l.Previous() != "") != test.before {
+			t.Errorf("%s: got %d in %d pages from %q, before %q", test.query, l.Found, l.Pages, first, l.Previous())
 		}
 	}
 }

@@ -1,60 +1,74 @@
 package pages
 
 import (
+	"fmt"
 	"slices"
-	"strings"
 	"sync"
 	"time"
+
+	"github.com/chronik-go/chronik/actors/admin"
 )
 
-// problemTracker remembers when each current problem was first shown.
-type problemTracker struct {
-	mu    sync.Mutex
-	since map[string]time.Time
+// problem is an alarm as the overview shows it.
+type problem struct {
+	Text    string
+	Details []string  // These sentences name the consequences and give advice.
+	Since   time.Time // This is when the console of this node first showed the alarm.
 }
 
-// since returns the problems, each once, with the time when they were first seen.
-func (v *pageRequest) since(texts []string) []problem {
-	slices.Sort(texts)
-	texts = slices.Compact(texts)
-	v.problemTracker.mu.Lock()
-	defer v.problemTracker.mu.Unlock()
-	now, still := time.Now(), map[string]time.Time{}
-	problems := make([]problem, len(texts))
-	for i, text := range texts {
-		begun, known := v.problemTracker.since[text]
-		if !known {
-			begun = now
+// alarmsOf merges the alarms of all nodes, so that one cause has one alarm. A node that has not answered may
+// have alarms that nobody else knows, so its silence is an alarm unless another one explains it.
+func alarmsOf(own *admin.Status, nodes []nodeRow) []admin.Alarm {
+	statuses := []*admin.Status{own}
+	for _, node := range nodes {
+		if node.ID != own.NodeID {
+			statuses = append(statuses, node.Status)
 		}
-		still[text] = begun
-		problems[i] = problem{Text: sentence(errorText(text)), Advice: advice(text), Since: begun}
 	}
-	v.problemTracker.since = still
+	alarms := admin.MergeAlarms(statuses...)
+	for _, node := range nodes {
+		explains := func(alarm admin.Alarm) bool { return slices.Contains(alarm.Nodes, node.ID) }
+		if node.Status == nil && node.Alive && !slices.ContainsFunc(alarms, explains) {
+			text := fmt.Sprintf("node %d has not reported its status in time", node.ID)
+			alarms = append(alarms, admin.Alarm{Key: text, Text: text, Advice: "check its load and its log"})
+		}
+	}
+	return alarms
+}
+
+// problemTracker records when each current alarm was first shown.
+type problemTracker struct {
+	mu      sync.Mutex
+	since   map[string]time.Time // The keys are those of the alarms.
+	updated time.Time
+}
+
+// unobservedAfter is longer than any pause of an open page. An alarm or a reassignment that no page has shown
+// for so long may have ended and begun again.
+const unobservedAfter = 2 * maxPause
+
+// track returns the alarms as problems, and forgets those that have ended.
+func (t *problemTracker) track(alarms []admin.Alarm) []problem {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	now, current := time.Now(), map[string]time.Time{}
+	problems := make([]problem, len(alarms))
+	for i, alarm := range alarms {
+		since, known := t.since[alarm.Key]
+		if !known || now.Sub(t.updated) > unobservedAfter {
+			since = now
+		}
+		current[alarm.Key] = since
+		details := sentencesOf(alarm.Consequences...)
+		if alarm.Advice != "" {
+			details = append(details, sentencesOf(alarm.Advice)...)
+		}
+		problems[i] = problem{Text: sentence(errorText(alarm.Text)), Details: details, Since: since}
+	}
+	t.since, t.updated = current, now
 	return problems
 }
 
 type errorText string
 
 func (e errorText) Error() string { return string(e) }
-
-// advised are words of problems, and what to do about them.
-var advised = []struct{ words, advice string }{
-	{"cannot be reached", "Is the node running? Start it again; it catches up by itself."},
-	{"has not joined", "Start the node with the same list of peers as the others."},
-	{"has no vote", "It gets one when it has caught up and most others run. Stop no node before that."},
-	{"the link to node", "Nodes need the ports of bind.raft of all others; a firewall may be in the way."},
-	{"have no leader", "Their replicas are on nodes that are gone: start those."},
-	{"under-replicated", "Records are safe on the replicas that are left, and copied when all nodes are back."},
-	{"takes no records", "Free space on its disk, or give topics a shorter retention."},
-	{"were given up", "Their data on this node is damaged. Its log says which; other replicas serve them."},
-	{"the metadata has no leader", "More than half of the nodes have to run."},
-}
-
-func advice(text string) string {
-	for _, one := range advised {
-		if strings.Contains(text, one.words) {
-			return one.advice
-		}
-	}
-	return ""
-}

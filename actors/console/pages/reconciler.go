@@ -29,8 +29,8 @@ type reconcilerShown struct {
 
 	Summary, Problems, Warnings []string
 
-	Nodes    []plannedNode
-	Moves    []plannedMove
+	Nodes    list[plannedNode]
+	Moves    list[plannedMove]
 	Unlisted int // further moves
 }
 
@@ -43,9 +43,6 @@ type plannedMove struct {
 	reconciler.Move
 	Change, Why string
 }
-
-// movesListed bounds the table of moves.
-const movesListed = 100
 
 func showReconciler(v *pageRequest) (any, error) {
 	node := v.node(v.host.NodeID)
@@ -73,6 +70,7 @@ func showReconciler(v *pageRequest) (any, error) {
 	for _, one := range p.Recoveries {
 		shown.Problems = append(shown.Problems, fmt.Sprintf("In the removal of node %d, %s.", one.Node, one.Text))
 	}
+	var nodes []plannedNode
 	for _, one := range p.Nodes {
 		mood := "good"
 		if !one.Available {
@@ -80,13 +78,50 @@ func showReconciler(v *pageRequest) (any, error) {
 		} else if one.State != admin.NodeActive {
 			mood = "odd"
 		}
-		shown.Nodes = append(shown.Nodes, plannedNode{one, show.PlannedState(one), mood})
+		nodes = append(nodes, plannedNode{one, show.PlannedState(one), mood})
 	}
-	for _, one := range p.Moves[:min(len(p.Moves), movesListed)] {
-		shown.Moves = append(shown.Moves, plannedMove{one, show.MoveChange(one), show.MoveReason(one)})
+	var planned []plannedMove
+	for _, one := range p.Moves {
+		planned = append(planned, plannedMove{one, show.MoveChange(one), show.MoveReason(one)})
 	}
-	shown.Unlisted = p.Running + p.Waiting + p.Held - len(shown.Moves)
+	shown.Unlisted = p.Running + p.Waiting + p.Held - len(planned)
+	shown.Nodes = tableOf(v, "nodes", nodes, plannedNodeColumns()...)
+	shown.Moves = tableOf(v, "moves", planned, plannedMoveColumns()...)
 	return shown, nil
+}
+
+func plannedNodeColumns() []column[plannedNode] {
+	ifKnown := func(known bool, value int64) *int64 {
+		if !known {
+			return nil
+		}
+		return &value
+	}
+	return []column[plannedNode]{
+		numberColumn("id", "Node", func(n plannedNode) int32 { return n.ID }).ascending().left().byDefault(),
+		textColumn("state", "State", func(n plannedNode) string { return n.Text }),
+		textColumn("rack", "Rack", func(n plannedNode) string { return n.Rack }),
+		numberColumn("replicas", "Replicas", func(n plannedNode) int { return n.Replicas }),
+		optionalColumn("size", "Size", func(n plannedNode) *int64 { return ifKnown(n.Available, n.Bytes) }),
+		numberColumn("leaders", "Leaders", func(n plannedNode) int { return n.Leaders }),
+		optionalColumn("traffic", "Traffic", func(n plannedNode) *int64 { return ifKnown(n.Available, n.Traffic) }),
+		optionalColumn("disk", "Disk", func(n plannedNode) *int64 {
+			return ifKnown(n.DiskPercent >= 0, int64(n.DiskPercent))
+		}),
+		plainColumn[plannedNode]("Actions"),
+	}
+}
+
+func plannedMoveColumns() []column[plannedMove] {
+	return []column[plannedMove]{
+		textColumn("name", "Partition", func(m plannedMove) string {
+			return fmt.Sprint(m.Topic, "-", m.Partition)
+		}),
+		textColumn("state", "State", func(m plannedMove) string { return m.State }),
+		textColumn("move", "Move", func(m plannedMove) string { return m.Change }),
+		textColumn("reason", "Reason", func(m plannedMove) string { return m.Why }),
+		numberColumn("bytes", "To copy", func(m plannedMove) int64 { return m.BytesLeft }),
+	}
 }
 
 func sentencesOf(texts ...string) (sentences []string) {

@@ -3,12 +3,9 @@ package pages
 import (
 	"cmp"
 	"fmt"
-	"math"
-	"net/url"
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
@@ -17,10 +14,17 @@ import (
 )
 
 func addRecordsPage() {
-	add(page{
-		name: "records", path: "/records", title: "Records", place: 3, show: showRecords,
-		does: map[string]action{"write": {do: writeRecord}, "lines": {do: writeLines}},
-	})
+	writes := map[string]action{"write": {do: writeRecord}, "lines": {do: writeLines}}
+	for _, path := range []string{"/topics/{topic}" + recordsTab, "/records"} {
+		add(page{
+			name: "records", path: path, title: "Records", section: "/topics", show: showRecords, does: writes,
+		})
+	}
+}
+
+// recordsTopic returns the topic of /topics/NAME/records or /records?topic=NAME.
+func (v *pageRequest) recordsTopic() string {
+	return cmp.Or(v.value("topic"), strings.TrimSpace(v.query.Get("topic")))
 }
 
 // recordsShown is a part of the records of a topic, or the topics if none was chosen.
@@ -30,6 +34,7 @@ type recordsShown struct {
 	Partitions int
 	Asked      recordsAsked
 	Rows       []recordRow
+	Headings   []heading // It is empty if the search was refused.
 
 	More  string // address of the next part; "": there is none
 	Runs  string // "search" or "live" if a script should go on by itself
@@ -45,7 +50,7 @@ type recordsAsked struct{ From, Partition, Key, Value, Header string }
 const previewBytes = 400
 
 func showRecords(v *pageRequest) (any, error) {
-	name := strings.TrimSpace(v.query.Get("topic"))
+	name := v.recordsTopic()
 	if name == "" {
 		names, err := v.topicNames()
 		found := listOf(v, names, func(name string) string { return name })
@@ -55,7 +60,7 @@ func showRecords(v *pageRequest) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	v.title = "Records of " + name
+	v.topicTabs(name, recordsTab)
 	shown := &recordsShown{Topic: name, Partitions: len(topic.Partitions), Asked: recordsAsked{
 		From: v.query.Get("from"), Partition: v.query.Get("partition"), Key: v.query.Get("key"),
 		Value: v.query.Get("value"), Header: v.query.Get("header"),
@@ -70,12 +75,12 @@ func showRecords(v *pageRequest) (any, error) {
 
 // find fills the rows.
 func (r *recordsShown) find(v *pageRequest, topic kadm.TopicDetail) error {
-	from, err := placeOf(r.Asked.From, time.Now())
+	from, err := v.recordsStart()
 	if err != nil {
 		return err
 	}
 	query := search.Query{
-		Topic: r.Topic, Newest: from.kind == atNewest, Filter: r.Asked.filter(),
+		Topic: r.Topic, Newest: from.Kind == ops.AtDefault, Filter: r.Asked.filter(),
 		Most: rowsOfPage, Cut: previewBytes,
 	}
 	if _, err := query.Filter.Compile(); err != nil {
@@ -98,15 +103,29 @@ func (r *recordsShown) find(v *pageRequest, topic kadm.TopicDetail) error {
 	for i := range hits {
 		r.Rows = append(r.Rows, rowOf(r.Topic, &hits[i]))
 	}
-	r.paginate(v, cursor, found, from.kind == atLive)
-	if from.kind == atLive {
+	r.paginate(v, cursor, found, from.Kind == ops.AtEnd)
+	if from.Kind == ops.AtEnd {
 		slices.Reverse(r.Rows) // the newest is on top
 	}
-	r.Lines = linesOf(r.Topic, r.Rows)
+	r.Lines, r.Headings = linesOf(r.Topic, r.Rows), recordHeadings(v, from)
 	return nil
 }
 
-// drive sets the address of the next step and the progress of the search.
+// recordHeadings returns the headings of the records. A log can be read only from one of its ends, so the
+// time is the one column that sorts.
+func recordHeadings(v *pageRequest, from ops.Position) []heading {
+	sorted, reversed := "ascending", "newest"
+	if from.Kind == ops.AtDefault || from.Kind == ops.AtEnd {
+		sorted, reversed = "descending", "oldest"
+	}
+	link := linkWith(v.query, "from", reversed, "at", "live")
+	return []heading{
+		{Title: "Timestamp", ID: "sort-time", Sorted: sorted, Link: link}, {Title: "Partition", Numeric: true},
+		{Title: "Offset", Numeric: true}, {Title: "Key"}, {Title: "Value"}, {Title: "Headers"},
+	}
+}
+
+// paginate sets the address of the next step and the progress of the search.
 func (r *recordsShown) paginate(v *pageRequest, cursor *searchCursor, found search.Found, live bool) {
 	before := cursor.left()
 	cursor.parts = slices.DeleteFunc(found.Parts, func(one search.Part) bool { return one.From >= one.Until })
@@ -122,13 +141,10 @@ func (r *recordsShown) paginate(v *pageRequest, cursor *searchCursor, found sear
 		v.note("A search in so many partitions goes on in " + strconv.Itoa(kept) +
 			" of them only. Name a partition to search the others.")
 	}
-	query := url.Values{}
-	for key, values := range v.query {
-		query[key] = values
-	}
-	query.Set("at", text)
-	r.More = v.path + "?" + query.Encode()
+	r.More = v.path + linkWith(v.query, "at", text)
 	switch {
+	case live && len(r.Rows) == rowsOfPage:
+		r.Runs, r.Wait = "live", max(r.Wait, backlogWait)
 	case live:
 		r.Runs, r.Wait = "live", max(r.Wait, liveWait)
 	case !r.Asked.filter().Any():
@@ -139,10 +155,11 @@ func (r *recordsShown) paginate(v *pageRequest, cursor *searchCursor, found sear
 	}
 }
 
-// Milliseconds between two looks of a page: for what comes, and when a partition cannot be read right now.
+// The pauses between two steps, in milliseconds.
 const (
-	liveWait  = 1000
-	stuckWait = 1000
+	liveWait    = 1000 // The live view has shown all records.
+	backlogWait = 100  // The live view has more records to show.
+	stuckWait   = 1000 // A partition cannot be read right now.
 )
 
 // filter returns what was typed, as the command read has it.
@@ -158,94 +175,4 @@ func (a *recordsAsked) filter() search.Filter {
 		f.Headers = []string{a.Header}
 	}
 	return f
-}
-
-// recordsPlace is where to begin.
-type recordsPlace struct {
-	kind   placeKind
-	offset int64
-	time   time.Time
-}
-
-type placeKind int
-
-const (
-	atNewest placeKind = iota // and on to older ones
-	atOldest
-	atLive // what comes from now on
-	atOffset
-	atTime
-)
-
-func placeOf(text string, now time.Time) (recordsPlace, error) {
-	switch text = strings.TrimSpace(text); strings.ToLower(text) {
-	case "", "newest":
-		return recordsPlace{kind: atNewest}, nil
-	case "oldest", "start":
-		return recordsPlace{kind: atOldest}, nil
-	case "live", "end", "now":
-		return recordsPlace{kind: atLive}, nil
-	}
-	if offset, err := strconv.ParseInt(text, 10, 64); err == nil && offset >= 0 {
-		return recordsPlace{kind: atOffset, offset: offset}, nil
-	}
-	when, err := ops.ParseTime(text, now)
-	if err != nil {
-		return recordsPlace{}, misuse("%q is no place to begin: write newest, oldest, live, an offset, "+
-			"or a time: %s", text, ops.TimeHelp)
-	}
-	return recordsPlace{kind: atTime, time: when}, nil
-}
-
-// begin returns the ranges of a new search.
-func (v *pageRequest) begin(
-	topic kadm.TopicDetail, from recordsPlace, partition string,
-) (*searchCursor, error) {
-	only := int64(-1)
-	if partition = strings.TrimSpace(partition); partition != "" {
-		number, err := strconv.ParseInt(partition, 10, 32)
-		if _, exists := topic.Partitions[int32(number)]; err != nil || !exists {
-			return nil, misuse("%s has no partition %q, only 0 to %d", topic.Topic, partition, len(topic.Partitions)-1)
-		}
-		only = number
-	}
-	admin, err := v.admin()
-	if err != nil {
-		return nil, err
-	}
-	starts, err1 := admin.ListStartOffsets(v.ctx, topic.Topic)
-	ends, err2 := admin.ListCommittedOffsets(v.ctx, topic.Topic)
-	firsts, err3 := starts, error(nil)
-	if from.kind == atTime {
-		firsts, err3 = admin.ListOffsetsAfterMilli(v.ctx, from.time.UnixMilli(), topic.Topic)
-	}
-	if err := cmp.Or(err1, err2, err3); err != nil && min(len(starts), len(ends), len(firsts)) == 0 {
-		return nil, err // else some nodes have answered
-	}
-	cursor := &searchCursor{}
-	for _, one := range topic.Partitions.Sorted() {
-		number := one.Partition
-		if only >= 0 && int64(number) != only {
-			continue
-		}
-		start, known1 := starts.Lookup(topic.Topic, number)
-		end, known2 := ends.Lookup(topic.Topic, number)
-		first, known3 := firsts.Lookup(topic.Topic, number)
-		if !known1 || !known2 || !known3 || cmp.Or(start.Err, end.Err, first.Err) != nil {
-			v.note("Partition " + strconv.Itoa(int(number)) + " is left out: its leader does not answer.")
-			continue
-		}
-		part := search.Part{Partition: number, From: start.Offset, Until: end.Offset}
-		switch from.kind {
-		case atLive:
-			part.From, part.Until = end.Offset, math.MaxInt64
-		case atOffset:
-			part.From = min(max(start.Offset, from.offset), end.Offset)
-		case atTime:
-			part.From = min(max(start.Offset, first.Offset), end.Offset)
-		}
-		cursor.parts = append(cursor.parts, part)
-	}
-	cursor.total = cursor.left()
-	return cursor, nil
 }

@@ -2,10 +2,11 @@ package pages
 
 import (
 	"math"
+	"net/url"
 	"reflect"
 	"testing"
-	"time"
 
+	"github.com/chronik-go/chronik/actors/admin/client/ops"
 	"github.com/chronik-go/chronik/actors/console/search"
 )
 
@@ -39,15 +40,19 @@ func FuzzTrail(f *testing.F) {
 
 // TestPlacesToBegin: what people type says where to begin, also with blanks and in capitals.
 func TestPlacesToBegin(t *testing.T) {
-	for text, want := range map[string]placeKind{
-		"": atNewest, " Newest ": atNewest, "oldest": atOldest, "LIVE": atLive, "17": atOffset, "10m": atTime,
-		"2026-12-24 10:30": atTime, "2026-12-24T09:30:00.000Z": atTime,
+	parse := func(text string) (ops.Position, error) {
+		return (&pageRequest{query: url.Values{"from": {text}}}).recordsStart()
+	}
+	for text, want := range map[string]ops.PositionKind{
+		"": ops.AtDefault, " Newest ": ops.AtDefault, "oldest": ops.AtStart, "start": ops.AtStart,
+		"LIVE": ops.AtEnd, "end": ops.AtEnd, "now": ops.AtEnd, "17": ops.AtOffset, "10m": ops.AtTime,
+		"2026-12-24 10:30": ops.AtTime, "2026-12-24T09:30:00.000Z": ops.AtTime,
 	} {
-		if got, err := placeOf(text, time.Now()); err != nil || got.kind != want {
+		if got, err := parse(text); err != nil || got.Kind != want {
 			t.Errorf("%q: got %+v, %v, want kind %d", text, got, err, want)
 		}
 	}
-	if _, err := placeOf("tomorrow", time.Now()); err == nil {
+	if _, err := parse("tomorrow"); err == nil {
 		t.Error("tomorrow is a place to begin")
 	}
 }

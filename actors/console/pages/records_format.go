@@ -20,6 +20,8 @@ type recordRow struct {
 	Key       bytesShown
 	Value     bytesShown
 	Headers   []headerShown
+
+	MoreHeaders bool // The record has more headers than a search returns.
 }
 
 type headerShown struct {
@@ -39,7 +41,7 @@ type bytesShown struct {
 func rowOf(topic string, hit *search.Hit) recordRow {
 	row := recordRow{
 		Topic: topic, Partition: hit.Partition, Offset: hit.Offset, Time: time.UnixMilli(hit.Time),
-		Key: inLine(hit.Key), Value: inLine(hit.Value),
+		Key: inLine(hit.Key), Value: inLine(hit.Value), MoreHeaders: hit.Short,
 	}
 	for _, one := range hit.Headers {
 		row.Headers = append(row.Headers, headerShown{one.Key, inLine(one.Value)})
@@ -64,22 +66,64 @@ func inLine(b search.Bytes) bytesShown {
 	return s
 }
 
-// inFull shows as much as a browser lays out at once: JSON with its structure, and bytes as a dump.
+// Limits of an expanded key or value, in bytes. Longer content is cut, so that a browser lays it out at once.
+const (
+	maxShownText = 64 << 10
+	maxShownJSON = 256 << 10
+	maxShownDump = 4 << 10
+	// maxIndentation limits the spaces that formatting adds, which grow with the square of the nesting depth.
+	// JSON that needs more is shown as text.
+	maxIndentation = 8 << 20
+)
+
+// inFull formats a key or a value: JSON is indented, and binary data becomes a hex dump.
 func inFull(b search.Bytes) bytesShown {
-	most := 64 << 10
-	part := search.Bytes{Data: b.Data[:min(len(b.Data), most)], Size: b.Size}
-	s := shape(part)
-	var spread bytes.Buffer
-	switch {
-	case s.Kind == "bytes":
-		const dumped = 4 << 10
-		s.Cut = s.Cut || len(part.Data) > dumped
-		s.Text = hex.Dump(part.Data[:min(len(part.Data), dumped)])
-	case s.Kind == "text" && !s.Cut && len(b.Data) > 1 && strings.ContainsRune("{[", rune(b.Data[0])) &&
-		json.Indent(&spread, b.Data, "", "  ") == nil && spread.Len() <= 4*most:
-		s.Kind, s.Text = "JSON", spread.String()
+	if indented := indentJSON(b); indented != nil {
+		shown := trimRune(indented[:min(len(indented), maxShownJSON)])
+		return bytesShown{Kind: "JSON", Text: string(shown), Size: b.Size, Cut: len(shown) < len(indented)}
+	}
+	s := shape(search.Bytes{Data: b.Data[:min(len(b.Data), maxShownText)], Size: b.Size})
+	if s.Kind == "bytes" {
+		s.Cut = s.Cut || len(b.Data) > maxShownDump
+		s.Text = hex.Dump(b.Data[:min(len(b.Data), maxShownDump)])
 	}
 	return s
+}
+
+// indentJSON returns nil unless b is a JSON object or array. It changes only white space, so numbers keep
+// their digits, and keys their order.
+func indentJSON(b search.Bytes) []byte {
+	data := bytes.TrimSpace(bytes.TrimPrefix(b.Data, []byte("\ufeff")))
+	if !b.Whole() || len(data) == 0 || data[0] != '{' && data[0] != '[' {
+		return nil
+	}
+	var indented bytes.Buffer
+	if !utf8.Valid(data) || !indentationFits(data) || json.Indent(&indented, data, "", "  ") != nil {
+		return nil
+	}
+	return indented.Bytes()
+}
+
+// indentationFits reports whether indenting a JSON text adds at most maxIndentation spaces.
+func indentationFits(data []byte) bool {
+	depth, spaces, quoted := 0, 0, false
+	for i := 0; i < len(data) && spaces <= maxIndentation; i++ {
+		switch c := data[i]; {
+		case c == '\\':
+			i++
+		case c == '"':
+			quoted = !quoted
+		case quoted:
+		case c == '{', c == '[':
+			depth++
+			spaces += 4 * depth // This counts the line of the closing bracket too.
+		case c == '}', c == ']':
+			depth--
+		case c == ',':
+			spaces += 2 * depth
+		}
+	}
+	return spaces <= maxIndentation
 }
 
 // shape tells text from bytes. Text has no NUL, and is UTF-8 to its end, or to where it was cut.

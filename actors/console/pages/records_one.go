@@ -15,7 +15,9 @@ import (
 )
 
 func addRecordPage() {
-	add(page{name: "record", path: "/records/{topic}/{partition}/{offset}", title: "Record", show: showRecord})
+	add(page{
+		name: "record", path: "/records/{topic}/{partition}/{offset}", section: "/topics", show: showRecord,
+	})
 	add(page{name: "lines", path: "/records/lines", send: sendLines})
 }
 
@@ -41,13 +43,14 @@ func showRecord(v *pageRequest) (any, error) {
 	}
 	if len(hits) == 0 {
 		return nil, notFound("%s has no record at offset %d of partition %d: it has expired, was compacted away, "+
-			"or is the mark of a transaction.", name, offset, partition)
+			"or is a transaction marker.", name, offset, partition)
 	}
+	v.topicTabs(name, recordsTab)
 	v.title = name + ", partition " + v.value("partition") + ", offset " + v.value("offset")
 	hit := &hits[0]
 	shown := &recordShown{recordRow: recordRow{
 		Topic: name, Partition: hit.Partition, Offset: hit.Offset, Time: time.UnixMilli(hit.Time),
-		Key: inFull(hit.Key), Value: inFull(hit.Value),
+		Key: inFull(hit.Key), Value: inFull(hit.Value), MoreHeaders: hit.Short,
 	}}
 	for _, one := range hit.Headers {
 		shown.Headers = append(shown.Headers, headerShown{one.Key, inFull(one.Value)})

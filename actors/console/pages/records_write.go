@@ -2,6 +2,7 @@ package pages
 
 import (
 	"encoding/json"
+	"math"
 	"strconv"
 	"strings"
 
@@ -45,13 +46,12 @@ func writeRecord(v *pageRequest) (flash, to string, err error) {
 		}
 		record.Headers = append(record.Headers, headerWritten{name, value})
 	}
-	if text := strings.TrimSpace(v.form.Get("partition")); text != "" {
-		number, err := strconv.ParseInt(text, 10, 32)
-		if err != nil || number < 0 {
-			return "", "", misuse("%q is no partition", text)
-		}
-		partition := int32(number)
-		record.Partition = &partition
+	partition, err := numberField("Partition", v.form.Get("partition"), 0, math.MaxInt32)
+	if err != nil {
+		return "", "", err
+	}
+	if partition >= 0 {
+		record.Partition = new(int32(partition))
 	}
 	line, err := json.Marshal(record)
 	if err != nil {
@@ -74,12 +74,13 @@ func typed(text string) string { return strings.ReplaceAll(text, "\r\n", "\n") }
 
 // write has the command write take lines of JSON.
 func (v *pageRequest) write(lines string) (flash, to string, err error) {
-	topic, err := v.topicDetail(v.query.Get("topic")) // the command would make one that is missing
+	topic, err := v.topicDetail(v.recordsTopic()) // the command would make one that is missing
 	if err != nil {
 		return "", "", err
 	}
 	var answer struct {
 		Records    int `json:"records"`
+		Expired    int `json:"older_than_retention"`
 		Partitions []struct {
 			Partition int32 `json:"partition"`
 			Last      int64 `json:"last_offset"`
@@ -91,10 +92,15 @@ func (v *pageRequest) write(lines string) (flash, to string, err error) {
 	if err := v.run(command, &answer); err != nil {
 		return "", "", err
 	}
+	flash = plural(answer.Records, "record was", "records were") + " written."
 	if answer.Records == 1 && len(answer.Partitions) == 1 {
 		one := answer.Partitions[0]
-		return "Written to partition " + strconv.Itoa(int(one.Partition)) + " at offset " +
-			strconv.FormatInt(one.Last, 10) + ".", "", nil
+		flash = "Written to partition " + strconv.Itoa(int(one.Partition)) + " at offset " +
+			strconv.FormatInt(one.Last, 10) + "."
 	}
-	return plural(answer.Records, "record was", "records were") + " written.", "", nil
+	if answer.Expired > 0 {
+		flash += " Warning: " + plural(answer.Expired, "record is", "records are") +
+			" older than the topic's retention.ms, and may be deleted at once."
+	}
+	return flash, "", nil
 }

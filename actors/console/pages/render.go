@@ -22,6 +22,7 @@ type frame struct {
 	Title    string
 	Node     int32 // that answers
 	Menu     []entry
+	Tabs     []entry
 	Who      string // "": nobody logs in
 	Messages []message
 	Live     bool       // the page goes on while one looks
@@ -41,6 +42,7 @@ type message struct{ Kind, Text string }
 // frame puts the data of a page together with what is the same on all.
 func (v *pageRequest) frame(one *page, data any) *frame {
 	f := &frame{Title: one.title, Node: v.host.NodeID, Live: one.every > 0, Form: v.form, Data: data}
+	f.Tabs = v.tabs
 	if v.title != "" {
 		f.Title = v.title
 	}
@@ -50,7 +52,7 @@ func (v *pageRequest) frame(one *page, data any) *frame {
 	for _, other := range known {
 		if other.place > 0 {
 			path := strings.TrimSuffix(other.path, "{$}")
-			here := v.path == path || path != "/" && strings.HasPrefix(v.path, path+"/")
+			here := v.path == path || one.section == path || path != "/" && strings.HasPrefix(v.path, path+"/")
 			f.Menu = append(f.Menu, entry{other.title, path, here})
 		}
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/chronik-go/chronik/actors/admin/client/ops"
 	"github.com/chronik-go/chronik/actors/admin/client/show"
 	"github.com/chronik-go/chronik/actors/console"
+	"github.com/chronik-go/chronik/actors/history"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 )
 
@@ -32,6 +33,7 @@ type pageRequest struct {
 	form  url.Values // of an action; empty for a GET
 	value func(name string) string
 	title string   // set by the page if it has a better one than its name
+	tabs  []entry  // set by a page that is one of several views of the same thing
 	notes []string // what the page should say beside its answer
 }
 
@@ -147,7 +149,7 @@ func statusOf(err error) int {
 	var missing *missingError
 	switch {
 	case errors.As(err, &missing), errors.Is(err, kerr.UnknownTopicOrPartition),
-		errors.Is(err, kerr.GroupIDNotFound):
+		errors.Is(err, kerr.GroupIDNotFound), errors.Is(err, history.ErrNotFound):
 		return http.StatusNotFound
 	case isForbidden(err):
 		return http.StatusForbidden
@@ -160,7 +162,7 @@ func statusOf(err error) int {
 func isForbidden(err error) bool {
 	for _, code := range []error{
 		kerr.TopicAuthorizationFailed, kerr.GroupAuthorizationFailed, kerr.ClusterAuthorizationFailed,
-		kerr.TransactionalIDAuthorizationFailed, kerr.DelegationTokenAuthorizationFailed,
+		kerr.TransactionalIDAuthorizationFailed, kerr.DelegationTokenAuthorizationFailed, history.ErrDenied,
 	} {
 		if errors.Is(err, code) {
 			return true

@@ -17,7 +17,7 @@ type site struct {
 	states         stateCipher
 	clientPool     *clientPool
 	liveUpdates    *liveUpdates
-	history        *history
+	moveProgress   moveProgress
 	problemTracker problemTracker
 	pages          *http.ServeMux
 	all            http.Handler
@@ -26,7 +26,7 @@ type site struct {
 // New returns the web console of a node. Pass it as broker.Options.Pages, or use broker.WithConsole.
 func New(host *console.Host) console.Pages {
 	load()
-	s := &site{host: host, sessions: newSessions(host), history: newHistory(), pages: http.NewServeMux()}
+	s := &site{host: host, sessions: newSessions(host), pages: http.NewServeMux()}
 	s.ctx, s.end = context.WithCancel(context.Background())
 	s.states = newStateCipher()
 	s.clientPool = newClientPool(host)

@@ -2,6 +2,7 @@ package pages
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"embed"
 	"encoding/hex"
@@ -13,6 +14,9 @@ import (
 	"time"
 )
 
+// embedded has unmodified copies of libraries in static/third_party, whose versions are pinned in
+// tests/console/browser/package.json. The folder is not called vendor, which module zips leave out.
+//
 //go:embed static templates
 var embedded embed.FS
 
@@ -45,7 +49,7 @@ func readStatics() map[string]static {
 		}
 		content, err := embedded.ReadFile(name)
 		sum := sha256.Sum256(content)
-		kind := mime.TypeByExtension(path.Ext(name)) // of these, it is in the program itself
+		kind := cmp.Or(mime.TypeByExtension(path.Ext(name)), "text/plain; charset=utf-8")
 		found[name] = static{content: content, kind: kind, tag: `"` + hex.EncodeToString(sum[:8]) + `"`}
 		return err
 	})

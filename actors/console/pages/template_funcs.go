@@ -3,8 +3,8 @@ package pages
 import (
 	"fmt"
 	"html/template"
+	"math"
 	"net/url"
-	"slices"
 	"strings"
 	"time"
 
@@ -19,12 +19,10 @@ func functions() template.FuncMap {
 		"rate":   func(n any) string { return number(n, rateText) },
 		"length": func(n any) string { return number(n, lengthText) },
 		"time":   timeElement,
-		"spark":  spark,
 		"path":   url.PathEscape,
 		"plural": plural,
 		"join":   func(values any, by string) string { return joined(values, by) },
 		"full":   full,
-		"there":  there,
 		"soon":   func(at time.Time) bool { return time.Until(at) < soon },
 	}
 }
@@ -38,7 +36,7 @@ const soon = 30 * 24 * time.Hour
 
 const unknown = "–"
 
-// number writes a number with a unit, a dash if it is nil.
+// number writes a number with a unit, a dash if it is nil or NaN.
 func number(n any, text func(float64) string) string {
 	switch n := n.(type) {
 	case nil:
@@ -51,14 +49,16 @@ func number(n any, text func(float64) string) string {
 	case uint64:
 		return text(float64(n))
 	case float64:
-		return text(n)
+		if !math.IsNaN(n) {
+			return text(n)
+		}
 	case *int64:
 		if n != nil {
 			return text(float64(*n))
 		}
 	case *float64:
 		if n != nil {
-			return text(*n)
+			return number(*n, text)
 		}
 	default:
 		panic(fmt.Sprintf("BUG: got a %T, want a number", n))
@@ -76,11 +76,6 @@ func rateText(perSecond float64) string {
 // lengthText writes a length of time that is given in seconds.
 func lengthText(seconds float64) string {
 	return show.Time(time.Duration(seconds * float64(time.Second)))
-}
-
-// there reports whether a page of this name is registered, so that templates can link to it.
-func there(name string) bool {
-	return slices.ContainsFunc(known, func(one *page) bool { return one.name == name })
 }
 
 func plural(n int, one, more string) string {
@@ -111,26 +106,4 @@ func full(free, total int64) int64 {
 		return 0
 	}
 	return min(100, max(0, int64(float64(total-free)/float64(total)*100)))
-}
-
-// spark draws the values of the last minutes as a small curve, from 0 to the largest.
-func spark(values []float64) template.HTML {
-	const width, height = 120, 28
-	if len(values) < 2 {
-		return ""
-	}
-	top := 0.0
-	for _, value := range values {
-		top = max(top, value)
-	}
-	if top == 0 {
-		top = 1
-	}
-	var points strings.Builder
-	for i, value := range values {
-		x := float64(i) / float64(len(values)-1) * width
-		fmt.Fprintf(&points, "%.1f,%.1f ", x, height-1-value/top*(height-2))
-	}
-	return template.HTML(fmt.Sprintf(`<svg class="spark" viewBox="0 0 %d %d" preserveAspectRatio="none" `+
-		`aria-hidden="true"><polyline points="%s"/></svg>`, width, height, strings.TrimSpace(points.String())))
 }

@@ -1,25 +1,42 @@
 package pages
 
 import (
-	"context"
-	"errors"
+	"cmp"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/chronik-go/chronik/actors/admin/client/groups"
 	"github.com/chronik-go/chronik/actors/admin/client/topics"
 )
 
+// The paths of a topic's tabs below /topics/NAME.
+const (
+	overviewTab = ""
+	recordsTab  = "/records"
+	groupsTab   = "/groups"
+	configsTab  = "/configs"
+)
+
 func addTopicPage() {
-	add(page{
-		name: "topic", path: "/topics/{topic}", every: 3 * time.Second, show: showTopic,
-		does: map[string]action{
-			"set":        {do: setConfig},
-			"partitions": {plan: planPartitions, do: addPartitions},
-			"delete":     {plan: planDeletion, do: deleteTopic},
-		},
-	})
+	const path, every = "/topics/{topic}", 3 * time.Second
+	changes := map[string]action{
+		"set":        {do: setConfig},
+		"partitions": {plan: planPartitions, do: addPartitions},
+		"delete":     {plan: planDeletion, do: deleteTopic},
+	}
+	add(page{name: "topic", path: path, every: every, show: showTopic, does: changes})
+	add(page{name: "groups", path: path + groupsTab, every: every, show: showTopicGroups})
+	add(page{name: "topic_configs", path: path + configsTab, show: showTopicConfigs, does: changes})
+}
+
+// topicTabs gives the page the title and the tabs of a topic, whose name has passed checkTopic.
+func (v *pageRequest) topicTabs(topic, current string) {
+	tab := func(title, path string) entry { return entry{title, "/topics/" + topic + path, path == current} }
+	v.title = topic
+	v.tabs = []entry{
+		tab("Overview", overviewTab), tab("Records", recordsTab), tab("Consumer groups", groupsTab),
+		tab("Configuration", configsTab),
+	}
 }
 
 // topicShown is what topic show prints, and who reads the topic.
@@ -31,9 +48,8 @@ type topicShown struct {
 		Group string `json:"group"`
 	} `json:"groups"`
 
-	Before  []float64
-	List    list[partitionRow] `json:"-"`
-	Readers []groupRow         `json:"-"`
+	List       list[partitionRow] `json:"-"`
+	ConfigList list[configRow]    `json:"-"`
 }
 
 type partitionRow struct {
@@ -46,49 +62,26 @@ type partitionRow struct {
 	Bytes     *int64  `json:"bytes"`
 }
 
-type configRow struct {
-	Key     string  `json:"key"`
-	Value   string  `json:"value"`
-	Default *string `json:"default"`
-	Set     bool    `json:"set"`
-}
-
-// Meaning is the value with its unit.
-func (c configRow) Meaning() string { return topics.Readable(c.Key, c.Value) }
-
-// DefaultMeaning is what would hold without the topic's own value.
-func (c configRow) DefaultMeaning() string {
-	if c.Default == nil {
-		return unknown
+// Records returns the number of offsets in the partition, or nil if that is unknown.
+func (p partitionRow) Records() *int64 {
+	if p.Start == nil || p.End == nil {
+		return nil
 	}
-	return topics.Readable(c.Key, *c.Default)
+	return new(*p.End - *p.Start)
 }
 
-// AnySet reports whether a config is set for the topic.
-func (t *topicShown) AnySet() bool {
-	return slices.ContainsFunc(t.Configs, func(one configRow) bool { return one.Set })
-}
+// Finding the groups of a topic takes the offsets of every group, so it is done only where they are needed.
+const withGroups, withoutGroups = true, false
 
-// groupRow is what group list prints about a group.
-type groupRow struct {
-	Name    string   `json:"name"`
-	State   string   `json:"state"`
-	Members int      `json:"members"`
-	Lag     *int64   `json:"lag"`
-	Behind  *float64 `json:"lag_seconds"`
-}
-
-// maxReaders bounds the groups whose lag a topic shows.
-const maxReaders = 20
-
-func (v *pageRequest) topic() (*topicShown, error) {
+// topic describes the topic that the URL names.
+func (v *pageRequest) topic(groups bool) (*topicShown, error) {
 	name := v.value("topic")
 	if err := checkTopic(name); err != nil {
 		return nil, err
 	}
 	v.title = name
 	var found []*topicShown
-	err := v.run(&topics.Show{Topics: []string{name}, All: true}, &found)
+	err := v.run(&topics.Show{Topics: []string{name}, All: true, SkipGroups: !groups}, &found)
 	switch {
 	case err == nil && len(found) == 1:
 		return found[0], nil
@@ -98,126 +91,34 @@ func (v *pageRequest) topic() (*topicShown, error) {
 	return nil, err
 }
 
-// awaitMetadata polls done for up to settleTime, so that the next page shows a change that has yet to reach
-// this node's metadata.
-func (v *pageRequest) awaitMetadata(done func() bool) {
-	ctx, cancel := context.WithTimeout(v.ctx, settleTime)
-	defer cancel()
-	for {
-		v.clientPool.renew(v.who)
-		if done() {
-			return
-		}
-		select {
-		case <-time.After(settleTime / 20):
-		case <-ctx.Done():
-			return
-		}
-	}
-}
-
-const settleTime = 2 * time.Second
-
 func showTopic(v *pageRequest) (any, error) {
-	t, err := v.topic()
+	t, err := v.topic(withoutGroups)
 	if err != nil {
 		return nil, err
 	}
-	t.List = listOf(v, t.Details, func(partitionRow) string { return "" })
-	t.PerSecond, t.Before = v.rate("records of "+t.Name, t.Records)
-	var names []string
-	for _, one := range t.Groups[:min(len(t.Groups), maxReaders)] {
-		names = append(names, one.Group)
-	}
-	if len(names) > 0 {
-		if err := v.run(&groups.List{Group: names}, &t.Readers); err != nil {
-			v.note(sentence(err))
-		}
-	}
+	v.topicTabs(t.Name, overviewTab)
+	t.setRates(new(v.summary()))
+	t.List = listOf(v, t.Details, func(p partitionRow) string { return joined(p.Partition, "") },
+		numberColumn("partition", "Partition", func(p partitionRow) int32 { return p.Partition }).
+			ascending().byDefault(),
+		numberColumn("leader", "Leader", func(p partitionRow) int32 { return p.Leader }).ascending(),
+		nodeListColumn("replicas", "Replicas", func(p partitionRow) []int32 { return p.Replicas }),
+		nodeListColumn("isr", "ISR", func(p partitionRow) []int32 { return p.InSync }),
+		optionalColumn("start", "Start offset", func(p partitionRow) *int64 { return p.Start }),
+		optionalColumn("end", "End offset", func(p partitionRow) *int64 { return p.End }),
+		optionalColumn("records", "Records", partitionRow.Records),
+		optionalColumn("size", "Size", func(p partitionRow) *int64 { return p.Bytes }))
+	overrides := slices.DeleteFunc(slices.Clone(t.Configs), func(c configRow) bool { return !c.Set })
+	t.ConfigList = tableOf(v, "configs", overrides, configColumns()...)
 	return t, nil
 }
 
-func setConfig(v *pageRequest) (flash, to string, err error) {
-	name, key, value := v.value("topic"), v.form.Get("key"), v.form.Get("value")
-	if err := checkTopic(name); err != nil {
-		return "", "", err
-	}
-	change := &topics.Set{Words: []string{name, key + "=" + value}}
-	if value == "" {
-		change = &topics.Set{Words: []string{name}, Reset: []string{key}}
-	}
-	if err := v.run(change, nil); err != nil {
-		return "", "", err
-	}
-	if value == "" {
-		return key + " has its default again.", "", nil
-	}
-	return key + " is " + value + " now.", "", nil
-}
-
-func planPartitions(v *pageRequest) (*plan, error) {
-	wanted, err := v.number("partitions", 32)
-	if err != nil {
-		return nil, err
-	}
-	t, err := v.topic()
-	if err != nil {
-		return nil, err
-	}
-	if int(wanted) <= t.Partitions {
-		return nil, misuse("%s has %s already, and they cannot become fewer.", t.Name,
-			plural(t.Partitions, "partition", "partitions"))
-	}
-	return &plan{
-		Title: "Add " + plural(int(wanted)-t.Partitions, "partition", "partitions") + " to " + t.Name + "?",
-		Sentences: []string{
-			"There can never be fewer again.",
-			"New records with a key may go to another partition than older ones with the same key.",
+// nodeListColumn sorts the shortest list of nodes first, which brings under-replicated partitions to the top.
+func nodeListColumn(key, title string, nodes func(partitionRow) []int32) column[partitionRow] {
+	return column[partitionRow]{
+		key: key, title: title, known: func(partitionRow) bool { return true },
+		compare: func(a, b partitionRow) int {
+			return cmp.Or(cmp.Compare(len(nodes(a)), len(nodes(b))), slices.Compare(nodes(a), nodes(b)))
 		},
-		Button: "Add",
-	}, nil
-}
-
-func addPartitions(v *pageRequest) (flash, to string, err error) {
-	wanted, err := v.number("partitions", 32)
-	if err != nil {
-		return "", "", err
 	}
-	err = v.run(&topics.Set{Words: []string{v.value("topic")}, Partitions: int32(wanted)}, nil)
-	return "There are " + plural(int(wanted), "partition", "partitions") + " now.", "", err
-}
-
-func planDeletion(v *pageRequest) (*plan, error) {
-	t, err := v.topic()
-	if err != nil {
-		return nil, err
-	}
-	p := &plan{Title: "Delete topic " + t.Name + "?", Word: t.Name, Button: "Delete for good"}
-	p.Sentences = []string{
-		number(t.Records, func(n float64) string { return plural(int(n), "record", "records") }) + " (" +
-			bytesText(t.Bytes) +
-			") will be gone. Nothing brings them back.",
-	}
-	for _, one := range t.Groups {
-		p.Sentences = append(p.Sentences, "Group "+one.Group+" reads it.")
-	}
-	return p, nil
-}
-
-func deleteTopic(v *pageRequest) (flash, to string, err error) {
-	name := v.value("topic")
-	if err := checkTopic(name); err != nil {
-		return "", "", err
-	}
-	if v.form.Get("word") != name { // the question has seen to it
-		return "", "", errors.New("nothing was deleted: the name of the topic has to be typed")
-	}
-	if err := v.run(&topics.Delete{Topics: []string{name}, Yes: true}, nil); err != nil {
-		return "", "", err
-	}
-	v.awaitMetadata(func() bool {
-		names, err := v.topicNames()
-		return err != nil || !slices.Contains(names, name)
-	})
-	return "Topic " + name + " was deleted.", "/topics", nil
 }

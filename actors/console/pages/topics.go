@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/admin/client/topics"
+	"github.com/chronik-go/chronik/actors/history"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 )
 
@@ -26,6 +27,7 @@ func addTopicsPage() {
 // topicRow is what topic list prints about a topic, and how it is doing.
 type topicRow struct {
 	Name       string `json:"name"`
+	Internal   bool   `json:"internal"`
 	Partitions int    `json:"partitions"`
 	Replicas   int    `json:"copies"`
 	Records    *int64 `json:"records"`
@@ -33,16 +35,17 @@ type topicRow struct {
 	DiskBytes  *int64 `json:"disk_bytes"`
 	Leaderless int    `json:"partitions_without_leader"`
 	Behind     int    `json:"partitions_behind"`
-	PerSecond  *float64
+
+	RecordsIn, BytesIn *float64 `json:"-"` // per second
 }
 
 // State says in a few words whether a topic is well.
 func (t *topicRow) State() string {
 	switch {
 	case t.Leaderless > 0:
-		return fmt.Sprintf("%d without leader", t.Leaderless)
+		return fmt.Sprintf("%d offline", t.Leaderless)
 	case t.Behind > 0:
-		return fmt.Sprintf("%d behind", t.Behind)
+		return fmt.Sprintf("%d under-replicated", t.Behind)
 	}
 	return "ok"
 }
@@ -58,61 +61,91 @@ func (t *topicRow) Mood() string {
 	return "good"
 }
 
-type topicsShown struct {
-	List   list[string]
-	Topics []topicRow
+// severity orders topics by their state. One offline partition outweighs all under-replicated ones.
+func (t *topicRow) severity() int64 { return int64(t.Leaderless)<<32 + int64(t.Behind) }
+
+// setRates takes the topic's throughput from a summary.
+func (t *topicRow) setRates(summary *history.Summary) {
+	if sample, found := summary.Topics[t.Name]; found {
+		t.RecordsIn, t.BytesIn = sampled[float64](sample.RecordsIn), sampled[float64](sample.BytesIn)
+	}
 }
 
-// showTopics lists all names, which is cheap, and asks for the rest of those that are shown.
+type topicsShown struct {
+	List list[*topicRow]
+}
+
 func showTopics(v *pageRequest) (any, error) {
-	names, err := v.topicNames()
+	rows, err := v.topicRows()
 	if err != nil {
 		return nil, err
 	}
-	shown := &topicsShown{List: listOf(v, names, func(name string) string { return name })}
-	if len(shown.List.Rows) == 0 {
-		return shown, nil
+	summary := v.summary()
+	for _, row := range rows {
+		row.setRates(&summary)
+		if sample, found := summary.Topics[row.Name]; found {
+			row.Records, row.Bytes = sampled[int64](sample.Records), sampled[int64](sample.Size)
+		}
 	}
-	if err := v.run(&topics.List{Topics: shown.List.Rows, By: "name"}, &shown.Topics); err != nil {
-		return nil, err
-	}
-	for i := range shown.Topics {
-		one := &shown.Topics[i]
-		one.PerSecond, _ = v.rate("records of "+one.Name, one.Records)
-	}
-	return shown, nil
+	name := func(t *topicRow) string { return t.Name }
+	found, err := measuredListOf(v, rows, name, v.measureTopics,
+		textColumn("name", "Topic", name).byDefault(),
+		numberColumn("partitions", "Partitions", func(t *topicRow) int { return t.Partitions }),
+		numberColumn("replicas", "Replicas", func(t *topicRow) int { return t.Replicas }),
+		optionalColumn("records", "Records", func(t *topicRow) *int64 { return t.Records }),
+		optionalColumn("records-in", "Records in/s", func(t *topicRow) *float64 { return t.RecordsIn }),
+		optionalColumn("bytes-in", "Bytes in/s", func(t *topicRow) *float64 { return t.BytesIn }),
+		optionalColumn("size", "Size", func(t *topicRow) *int64 { return t.Bytes }),
+		numberColumn("state", "State", (*topicRow).severity).left())
+	return &topicsShown{found}, err
 }
 
-// topicName is a topic as the metadata lists it.
-type topicName struct {
-	name     string
-	internal bool
+// measureTopics replaces the record counts and sizes of rows with those that the leaders report now.
+func (v *pageRequest) measureTopics(rows []*topicRow) error {
+	request := &topics.List{By: "name"}
+	byName := make(map[string]*topicRow, len(rows))
+	for _, row := range rows {
+		request.Topics, byName[row.Name] = append(request.Topics, row.Name), row
+	}
+	var current []topicRow
+	err := v.run(request, &current)
+	for _, one := range current {
+		byName[one.Name].Records, byName[one.Name].Bytes = one.Records, one.Bytes
+	}
+	return err
 }
 
-// topicNames returns the topics that the person may see, without the cluster's own unless they are searched
-// for.
-func (v *pageRequest) topicNames() ([]string, error) {
+// topicRows returns the topics that the user may describe, with the figures of their metadata. Internal
+// topics are included only if the search begins with an underscore.
+func (v *pageRequest) topicRows() ([]*topicRow, error) {
 	one, err := v.clientPool.client(v.who)
 	if err != nil {
 		return nil, err
 	}
 	all, err := one.listTopics(v.ctx)
-	if err != nil {
-		return nil, err
-	}
-	internal := strings.HasPrefix(v.query.Get("q"), "_")
-	var names []string
+	internal := strings.HasPrefix(strings.TrimSpace(v.query.Get("q")), "_")
+	var rows []*topicRow
 	for _, topic := range all {
-		if internal || !topic.internal {
-			names = append(names, topic.name)
+		if internal || !topic.Internal {
+			rows = append(rows, &topic)
 		}
 	}
-	return names, nil
+	return rows, err
+}
+
+// topicNames returns the names of the topicRows.
+func (v *pageRequest) topicNames() ([]string, error) {
+	rows, err := v.topicRows()
+	names := make([]string, len(rows))
+	for i, row := range rows {
+		names[i] = row.Name
+	}
+	return names, err
 }
 
 // listTopics asks for all topics, in order. With 10,000 partitions that is a large answer, so all pages of a
 // person share it for a moment.
-func (c *client) listTopics(ctx context.Context) ([]topicName, error) {
+func (c *client) listTopics(ctx context.Context) ([]topicRow, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if time.Since(c.asked) < metadataTTL {
@@ -123,16 +156,30 @@ func (c *client) listTopics(ctx context.Context) ([]topicName, error) {
 	if err != nil {
 		return nil, err
 	}
-	var found []topicName
+	var found []topicRow
 	for i := range answer.Topics {
 		one := &answer.Topics[i]
 		if one.Topic != nil && kerr.ErrorForCode(one.ErrorCode) == nil {
-			found = append(found, topicName{*one.Topic, one.IsInternal})
+			found = append(found, topicRowOf(one))
 		}
 	}
-	slices.SortFunc(found, func(a, b topicName) int { return cmp.Compare(a.name, b.name) })
+	slices.SortFunc(found, func(a, b topicRow) int { return cmp.Compare(a.Name, b.Name) })
 	c.topics, c.asked = found, time.Now()
 	return found, nil
+}
+
+func topicRowOf(topic *kmsg.MetadataResponseTopic) topicRow {
+	row := topicRow{Name: *topic.Topic, Internal: topic.IsInternal, Partitions: len(topic.Partitions)}
+	for i := range topic.Partitions {
+		p := &topic.Partitions[i]
+		row.Replicas = max(row.Replicas, len(p.Replicas))
+		if p.Leader < 0 {
+			row.Leaderless++
+		} else if len(p.ISR) < len(p.Replicas) {
+			row.Behind++
+		}
+	}
+	return row
 }
 
 func createTopic(v *pageRequest) (flash, to string, err error) {
@@ -140,8 +187,8 @@ func createTopic(v *pageRequest) (flash, to string, err error) {
 	if err := checkTopic(name); err != nil {
 		return "", "", err
 	}
-	partitions, err1 := v.number("partitions", 32)
-	replicas, err2 := v.number("copies", 16)
+	partitions, err1 := v.partitionCount()
+	replicas, err2 := numberField("Replication factor", v.form.Get("copies"), 1, math.MaxInt16)
 	if err := cmp.Or(err1, err2); err != nil {
 		return "", "", err
 	}
@@ -158,19 +205,6 @@ func createTopic(v *pageRequest) (flash, to string, err error) {
 		return "", "", err
 	}
 	return "Topic " + name + " was created.", "/topics/" + name, nil
-}
-
-// number reads a number of a form; -1, which is Kafka's word for the usual, if nothing was typed.
-func (v *pageRequest) number(field string, bits int) (int64, error) {
-	text := strings.TrimSpace(v.form.Get(field))
-	if text == "" {
-		return -1, nil
-	}
-	number, err := strconv.ParseInt(text, 10, bits)
-	if err != nil || number < 1 {
-		return 0, misuse("%s: %q is no number from 1 on", field, text)
-	}
-	return number, nil
 }
 
 // checkTopic refuses what cannot be the name of a topic: commands would take it for a pattern or a config.

@@ -48,7 +48,7 @@ func TestTextOfOthersStaysText(t *testing.T) {
 	withoutLogins(t, func(t *testing.T, c *cluster) {
 		c.fill("orders")
 		c.commit(stage.Hostile, "orders", 5)
-		_, text := c.browse(1).get("/topics/orders")
+		_, text := c.browse(1).get("/topics/orders/groups")
 		if !strings.Contains(text, "&lt;img src=x") {
 			t.Errorf("got %s, want the hostile group in it", text)
 		}

@@ -19,7 +19,7 @@ type treeShown struct {
 	Nodes  []nodeTab
 	Rows   []treeRow
 	Sums   totals
-	Before []float64 // messages each second
+	Order  sortOrder[*treeRow]
 	Failed []treeRow // the newest failures
 }
 
@@ -41,7 +41,7 @@ func showTree(v *pageRequest) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	shown := &treeShown{Node: node}
+	shown := &treeShown{Node: node, Order: sortOrderOf(v, "", actorColumns())}
 	for _, one := range status.Nodes {
 		if one.Registered {
 			shown.Nodes = append(shown.Nodes, nodeTab{one.ID, one.Alive})
@@ -50,7 +50,7 @@ func showTree(v *pageRequest) (any, error) {
 	if len(shown.Nodes) > 1 {
 		v.title = "Tree of node " + joined(node, "")
 	}
-	tree, err := v.node(node).Tree(v.ctx)
+	tree, err := v.node(node).BinaryTree(v.ctx)
 	if err != nil {
 		if !slices.ContainsFunc(shown.Nodes, func(one nodeTab) bool { return one.ID == node }) {
 			return nil, notFound("There is no node %d.", node)
@@ -58,10 +58,9 @@ func showTree(v *pageRequest) (any, error) {
 		v.note(sentence(err)) // the way to the other nodes stays
 		return shown, nil
 	}
-	drawn := drawTree(&tree, time.Now())
+	drawn := drawTree(&tree, time.Now(), shown.Order)
 	shown.Rows, shown.Sums = drawn.rows, drawn.sums
 	shown.Failed = drawn.fails[:min(len(drawn.fails), maxFailures)]
-	shown.Before = v.curve("messages of node "+joined(node, ""), drawn.sums.PerSecond)
 	return shown, nil
 }
 

@@ -27,11 +27,9 @@ type actorShown struct {
 	Above    []treeRow // the way to it
 	Gone     bool      // it has ended; if it has failed, its parent is about to build it again
 	Card     *card
-	Before   []float64 // messages each second
-	Children list[*admin.Actor]
-	Rows     []treeRow // of the children that are shown
-	Tests    bool      // it can be made to fail, on this node or on its own
-	Here     bool      // it is on the node that shows the page
+	Children list[*treeRow]
+	Tests    bool // it can be made to fail, on this node or on its own
+	Here     bool // it is on the node that shows the page
 	Armed    []admin.ArmedFault
 }
 
@@ -45,7 +43,6 @@ func showActor(v *pageRequest) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	shown.Before = v.curve("messages of "+shown.Link, shown.PerSecond)
 	shown.Tests, shown.Here = v.host.Tests, shown.Node == v.host.NodeID
 	if shown.Tests && shown.Here {
 		var all []admin.ArmedFault
@@ -68,7 +65,7 @@ func (v *pageRequest) actor() (*actorShown, error) {
 		return nil, err
 	}
 	at := strings.Trim(v.value("actor"), "/")
-	tree, err := v.node(node).Tree(v.ctx)
+	tree, err := v.node(node).BinaryTree(v.ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -90,20 +87,18 @@ func (v *pageRequest) actor() (*actorShown, error) {
 	for above := path.Dir(at); above != "."; above = path.Dir(above) {
 		shown.Above = append([]treeRow{{Name: path.Base(above), Link: linkTo(node, above)}}, shown.Above...)
 	}
-	children := make([]*admin.Actor, len(found.Children))
+	children := make([]*treeRow, len(found.Children))
 	for i := range found.Children {
-		children[i] = &found.Children[i]
+		children[i] = new(d.single(&found.Children[i], at, kinds))
 	}
-	shown.Children = listOf(v, children, func(a *admin.Actor) string { return a.Name })
+	shown.Children = listOf(v, children, func(t *treeRow) string { return t.Name }, actorColumns()...)
 	role := ""
-	for _, child := range shown.Children.Rows {
-		one := d.single(child, at, kinds)
+	for _, one := range shown.Children.Rows {
 		if one.Role == role {
 			one.Role = "" // the row above has it
 		} else {
 			role = one.Role
 		}
-		shown.Rows = append(shown.Rows, one)
 	}
 	return shown, nil
 }

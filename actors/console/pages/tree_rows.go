@@ -53,10 +53,23 @@ func (t treeRow) Pace() int {
 	return pace
 }
 
+func actorColumns() []column[*treeRow] {
+	return []column[*treeRow]{
+		textColumn("name", "Actor", func(t *treeRow) string { return t.Name }),
+		textColumn("state", "State", func(t *treeRow) string { return t.State }),
+		numberColumn("waiting", "Waiting", func(t *treeRow) int { return t.Waiting }),
+		numberColumn("messages", "Messages/s", func(t *treeRow) float64 { return t.PerSecond }),
+		optionalColumn("age", "Age", func(t *treeRow) *float64 { return t.Age }),
+		numberColumn("restarts", "Restarts", func(t *treeRow) int { return t.Restarts }),
+		plainColumn[*treeRow]("Purpose"),
+	}
+}
+
 // drawing makes the rows of a tree.
 type drawing struct {
 	node  int32
 	now   time.Time
+	order sortOrder[*treeRow] // It sorts siblings.
 	rows  []treeRow
 	sums  totals
 	fails []treeRow // that have a failure behind them
@@ -69,8 +82,8 @@ type totals struct {
 }
 
 // drawTree returns the rows of a tree, top down.
-func drawTree(tree *admin.Tree, now time.Time) *drawing {
-	d := &drawing{node: tree.NodeID, now: now}
+func drawTree(tree *admin.Tree, now time.Time, order sortOrder[*treeRow]) *drawing {
+	d := &drawing{node: tree.NodeID, now: now, order: order}
 	for i := range tree.Actors {
 		d.draw(&actorGroup{actors: []*admin.Actor{&tree.Actors[i]}}, "", "")
 		d.sum(&tree.Actors[i], tree.Actors[i].Name)
@@ -93,6 +106,11 @@ func (d *drawing) draw(l *actorGroup, own, others string) {
 	one.Branch = own
 	d.rows = append(d.rows, one)
 	below := l.children(one.Path)
+	if d.order.by.compare != nil {
+		slices.SortStableFunc(below, func(a, b *actorGroup) int {
+			return d.order.compare(new(d.row(a)), new(d.row(b)))
+		})
+	}
 	for i, child := range below {
 		if i == len(below)-1 {
 			d.draw(child, others+"└─ ", others+"   ")

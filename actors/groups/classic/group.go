@@ -171,6 +171,25 @@ func (g *Group) SubscribesTo(topic string) bool {
 	return subscribed
 }
 
+// ConsumedTopics returns the topics that the members subscribe to or are assigned. Names may be repeated.
+func (g *Group) ConsumedTopics() (names []string) {
+	if g.ProtocolType() != ConsumerType {
+		return nil
+	}
+	for name := range g.topics {
+		names = append(names, name)
+	}
+	for _, m := range g.index {
+		var assigned kmsg.ConsumerMemberAssignment
+		if assigned.ReadFrom(m.assignment) == nil {
+			for _, topic := range assigned.Topics {
+				names = append(names, topic.Topic)
+			}
+		}
+	}
+	return names
+}
+
 // Subscriptions reports whether the subscriptions of the members are known.
 func (g *Group) Subscriptions() bool { return g.topics != nil }
 

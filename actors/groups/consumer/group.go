@@ -163,6 +163,14 @@ func (g *Group) SubscribesTo(topic string) bool {
 	return reads
 }
 
+// ConsumedTopics returns the topics that the members subscribe to, by name or by regular expression.
+func (g *Group) ConsumedTopics() (names []string) {
+	for name := range g.topics {
+		names = append(names, name)
+	}
+	return names
+}
+
 // Take returns the records of the calls since the last Take. They must be written atomically.
 func (g *Group) Take() []batch.Record {
 	out := g.out

@@ -65,7 +65,7 @@ func (a *Actor) Receive(c *kit.Context) {
 	case Ask:
 		a.onAsk(c, m)
 	case ReadOffsets:
-		m.ReplyTo.Tell(OffsetsRead{Token: m.Token, Offsets: a.core.committed()})
+		m.ReplyTo.Tell(OffsetsRead{Token: m.Token, Offsets: a.core.committed(), Topics: a.core.consumedTopics()})
 	case Tick:
 		a.onTick(c)
 	case Expire:

@@ -22,6 +22,8 @@ type epochGroup interface {
 	Size() int      // members
 	Recorded() bool // whether the group has records in the log, counting uncommitted ones
 
+	// ConsumedTopics returns the topics that the members subscribe to. Names may be repeated.
+	ConsumedTopics() []string
 	// Configure applies the broker's settings, overridden by the group's own configs.
 	Configure(settings *Settings, own map[string]string)
 	// Answer handles a request. It returns the response, a protocol.Code, the stateOpID of an operation to

@@ -106,7 +106,9 @@ func (m ReadOffsets) Refuse(err error) { m.ReplyTo.Tell(OffsetsRead{Token: m.Tok
 type OffsetsRead struct {
 	Token   uint64
 	Offsets []Committed
-	Err     error
+	// Topics are the topics that the group reads even if it has no offsets in them. Names may be repeated.
+	Topics []string
+	Err    error
 }
 
 // IsReply implements kit.Reply.

@@ -84,6 +84,22 @@ func (c *core) committed() []Committed {
 	return all
 }
 
+// consumedTopics returns the topics of the members, and those in which a share group has state.
+func (c *core) consumedTopics() []string {
+	if c.epochBased.group == nil {
+		return c.classic.ConsumedTopics()
+	}
+	names := c.epochBased.group.ConsumedTopics()
+	if group := c.shares(); group != nil {
+		for id := range group.Initialized() {
+			if topic := c.settings.Image().TopicByID(id); topic != nil {
+				names = append(names, topic.Name)
+			}
+		}
+	}
+	return names
+}
+
 // topicRecreated reports whether an offset belongs to a deleted topic that was replaced by another one of the
 // same name. Offsets are removed with their topic, but the node that does that may fail or be reading the log
 // just then, and members that continued from such an offset would skip the beginning of the new topic.

@@ -145,3 +145,11 @@ func (g *Group) Next() time.Time {
 
 // client is the client that sends a request, as the record of a member keeps it.
 type client = classic.Client
+
+// ConsumedTopics returns the topics that the members subscribe to. Names may be repeated.
+func (g *Group) ConsumedTopics() (names []string) {
+	for _, m := range g.members {
+		names = append(names, m.names...)
+	}
+	return names
+}

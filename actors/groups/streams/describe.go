@@ -57,6 +57,17 @@ func (g *Group) SubscribesTo(topic string) bool {
 		})
 }
 
+// ConsumedTopics returns the source topics of the topology while the group has members.
+func (g *Group) ConsumedTopics() (names []string) {
+	if len(g.members) == 0 || g.topology == nil {
+		return nil
+	}
+	for i := range g.topology.Subtopologies {
+		names = append(names, sourcesOf(&g.topology.Subtopologies[i])...)
+	}
+	return names
+}
+
 // CheckFetch validates the member id and epoch of an OffsetFetch. A request without a member (no id and a
 // negative epoch) is always allowed.
 func (g *Group) CheckFetch(epoch int32, id *string) protocol.Code {

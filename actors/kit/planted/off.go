@@ -13,7 +13,8 @@ const (
 	GiveUpLiving         = false
 	ScratchEarly         = false
 	GiveAwayEarly        = false
-	TrustPlaces          = false
+	RemoveClaimedFile    = false
+	RecordUnsyncedSort   = false
 	PassHeld             = false
 	EndAllLocks          = false
 	ForgetDeliveries     = false

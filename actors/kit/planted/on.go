@@ -23,9 +23,10 @@ var (
 	ScratchEarly bool
 	// GiveAwayEarly has a group give partitions to new members before the old ones have given them back.
 	GiveAwayEarly bool
-	// TrustPlaces treats a batch as already written to its segment because the batch that it replaces was
-	// written there directly. Readers then see uncommitted records.
-	TrustPlaces bool
+	// RemoveClaimedFile removes a file of the shared log while a partition still needs a small part of it.
+	RemoveClaimedFile bool
+	// RecordUnsyncedSort records that batches are in their segment file without an fsync of that file.
+	RecordUnsyncedSort bool
 	// PassHeld makes a share-partition advance past records that are still acquired. If its leader dies, they
 	// are never redelivered.
 	PassHeld bool

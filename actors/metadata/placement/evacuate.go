@@ -79,9 +79,13 @@ func (m *model) reportBlocked(n *node, causes *[causeCount]blocked) {
 			"chronik-server cluster remove-node %d --force", n.id, n.id)
 	}
 	for cause, one := range causes {
+		noun := "replicas"
+		if one.count == 1 {
+			noun = "replica"
+		}
 		if one.count > 0 {
-			m.addObstacle(n.id, "%d replicas on node %d, such as %s-%d, cannot move: %s",
-				one.count, n.id, one.example.topic.Name, one.example.Index, texts[cause])
+			m.addObstacle(n.id, "%d %s on node %d, such as %s-%d, cannot move: %s",
+				one.count, noun, n.id, one.example.topic.Name, one.example.Index, texts[cause])
 		}
 	}
 }

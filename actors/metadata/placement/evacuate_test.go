@@ -26,7 +26,7 @@ func TestNodesThatDieOneAfterTheOtherAreRepaired(t *testing.T) {
 		c.down[id] = 15 * time.Minute
 		c.round()
 		c.down[id] = time.Second // a new controller has not seen it for so long
-		c.expectObstacle(fmt.Sprintf("1 replicas on node %d, such as t22-%d, cannot move", id, id-1))
+		c.expectObstacle(fmt.Sprintf("1 replica on node %d, such as t22-%d, cannot move", id, id-1))
 		voters, _ := placement.Voters(c.image, nil)
 		if left := c.shares()[id].replicas; left != 1 || c.copied != had || len(voters) != int(id-1) {
 			t.Errorf("node %d: %d replicas left, %d of %d copied, %d voters", id, left, c.copied, had, len(voters))
@@ -212,7 +212,7 @@ func TestPartitionWithoutReplicaIDsDoesNotStopADrain(t *testing.T) {
 	topic := c.image.Topic(c.create(8, 3, oneGiB))
 	topic.Partitions[0].NextAddition = 1<<16 - 1
 	c.do(controller.Drain{Broker: 1})
-	c.expectObstacle("1 replicas on node 1")
+	c.expectObstacle("1 replica on node 1")
 	if left := c.shares()[1].replicas; left != 1 {
 		t.Errorf("%d replicas are left, want 1", left)
 	}

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+
+	"github.com/chronik-go/chronik/protocol"
 )
 
 // Table is the state of all share groups of a partition. It is the same on every replica at the same Raft
@@ -35,6 +37,25 @@ func (t *Table) Read(name string) *State {
 	state := g.State
 	return &state
 }
+
+// Progress is the part of a State from which the lag follows.
+type Progress struct {
+	Start    protocol.Offset // as in State
+	Complete int64           // the records from Start on that are done
+}
+
+// Progress returns the progress of a group, and false if it was never initialized. Unlike Read, it does not
+// make the next write copy the batches.
+func (t *Table) Progress(name string) (Progress, bool) {
+	g := t.groups[name]
+	if g == nil {
+		return Progress{}, false
+	}
+	return Progress{Start: g.Start, Complete: g.Complete()}, true
+}
+
+// Groups returns the names of the groups, in no particular order.
+func (t *Table) Groups() []string { return slices.Collect(maps.Keys(t.groups)) }
 
 // Clone returns a copy that later commands do not affect.
 func (t *Table) Clone() Table {

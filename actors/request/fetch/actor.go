@@ -285,7 +285,11 @@ func (a *Actor) complete(c *kit.Context, w *pendingFetch) {
 	}
 	r.endpoints = a.endpoints(r.items)
 	for i := range r.items {
-		if one := &r.items[i]; one.region.Length > 0 {
+		switch one := &r.items[i]; {
+		case one.region.Length == 0:
+		case a.client.Listener == image.Inside:
+			partition.SentToConsole(one.replica, one.region, one.offset)
+		default:
 			one.replica.Sent(one.region, one.offset)
 		}
 	}

@@ -261,7 +261,8 @@ func (i *item) readRegion(view *partitionlog.View, l limits, most int, oversize 
 		i.err = err
 		return
 	}
-	i.region, i.size, i.aborted = region, int(region.Length), aborted
+	// The omitted bytes count towards MinBytes, since waiting would not add them.
+	i.region, i.size, i.aborted = region, int(region.Length+region.Omitted), aborted
 }
 
 // codeOf returns the code for a log that could not be read. Damage to our own data is a storage error: the

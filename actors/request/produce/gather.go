@@ -1,6 +1,8 @@
 package produce
 
 import (
+	"time"
+
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/kit"
@@ -94,6 +96,16 @@ func (g *Gather) Verify(codes []protocol.Code) (refused []uint64) {
 
 // Response returns the response. It is complete when Open is 0.
 func (g *Gather) Response() *kmsg.ProduceResponse { return g.response }
+
+// CountLatency counts the latency of the request once for each topic that it has proposed to. It reads only
+// what Begin has set, so the connection may call it while the write actor runs.
+func (g *Gather) CountLatency(took time.Duration) {
+	for i := range g.expected {
+		if replica := g.expected[i].replica; i == 0 || replica.TopicID != g.expected[i-1].replica.TopicID {
+			partition.CountProduce(replica, took)
+		}
+	}
+}
 
 // Answer records a reply from a Raft group. It returns a follow-up request if the append still has to wait
 // for min.insync.replicas, and nil otherwise. A reply for a completed append is ignored.

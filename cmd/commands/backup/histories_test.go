@@ -210,7 +210,7 @@ func TestNodesThatCoverDifferentTopicsAreAProblem(t *testing.T) {
 				allTopics(s)
 			}
 		})
-		c.allSay(3*time.Second, "remote.backup_topics is", `"compacted" on node 3`)
+		c.allSay(3*time.Second, "remote.backup_topics is", `on node 1 and "compacted" on node 3`)
 	})
 }
 

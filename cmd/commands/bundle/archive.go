@@ -74,7 +74,7 @@ func contents(files []file, hasNode bool) []byte {
 		b.WriteString("\nNot in it, or not whole:\n\n")
 	}
 	if !hasNode {
-		b.WriteString("  the state of a node: no configuration was given with -c FILE\n")
+		b.WriteString("  the state of a node: no HTTP listener was reached; give -c FILE or --admin-url\n")
 	}
 	for _, line := range gone {
 		fmt.Fprintf(&b, "  %s\n", line)

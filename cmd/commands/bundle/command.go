@@ -102,12 +102,15 @@ func (b *Bundle) nodes(s *session.Session) (nodes members, hidden secrets, err e
 		hidden.add(settings)
 		nodes.configured(s, settings, source)
 	}
-	if s.HasAdminURL() {
-		client, err := s.Node()
-		if err != nil {
+	if settings == nil || s.HasAdminURL() {
+		switch client, err := s.Node(); {
+		case err == nil:
+			nodes.addWithPeers(s.Context, member{client: client})
+		case s.HasAdminURL():
 			return nil, hidden, err
+		default:
+			s.Note("without the state of the nodes: %v", err)
 		}
-		nodes.addWithPeers(s.Context, member{client: client})
 	}
 	for _, path := range b.Also {
 		settings, source, err := session.ReadSettings(config.FilePath(path, s.Environ), s.Environ)

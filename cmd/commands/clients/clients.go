@@ -23,7 +23,7 @@ import (
 type Command struct {
 	session.Flags
 
-	List List `cmd:"" help:"List the connections to all nodes of a Chronik cluster, with what they do now. This asks the HTTP listener of a node, so it needs the configuration of one: -c FILE. --json: all counts are since the connection was opened."`
+	List List `cmd:"" help:"List the connections to all nodes of a Chronik cluster, with what they do now. --json: all counts are since the connection was opened."`
 	Kill Kill `cmd:"" help:"Close the selected connections on all nodes, and list them. Clients with valid credentials connect again. The command fails if it cannot reach a node."`
 }
 
@@ -147,8 +147,7 @@ func queryAll(ctx context.Context, nodes []*nodeapi.Client,
 }
 
 func listClients(ctx context.Context, node *nodeapi.Client) (admin.Clients, error) {
-	var answer admin.Clients
-	err := node.Read(ctx, "/admin/clients", &answer)
+	answer, err := node.Clients(ctx)
 	if refused, is := errors.AsType[*nodeapi.RefusedError](err); is && refused.Code == http.StatusNotFound {
 		err = fmt.Errorf("it is older than the command and does not tell who is connected: %w", err)
 	}

@@ -13,9 +13,7 @@ import (
 
 // Command is chronik-server cluster. Its subcommands call the admin API of one node.
 type Command struct {
-	session.NodeFlags
-
-	Config *string `short:"c" name:"config" placeholder:"FILE" help:"Configuration of the node to ask, which can be any node of the cluster ($CHRONIK_CONFIG)."`
+	session.Flags
 
 	Status      statusCommand      `cmd:"" help:"Print nodes, links and partitions; the exit status is 1 if something is wrong."`
 	Ready       readyCommand       `cmd:"" help:"Check that this node serves clients, whatever the others do; the exit status is 1 if it does not."`
@@ -70,15 +68,16 @@ func (s *statusCommand) Run(ctx context.Context, node *nodeapi.Client, out *show
 	if err != nil {
 		return err
 	}
-	printStatus(out, &status)
-	if !status.Healthy() {
-		noun := "problems"
-		if len(status.Problems) == 1 {
-			noun = "problem"
-		}
-		return fmt.Errorf("the cluster needs attention: %d %s", len(status.Problems), noun)
+	if out.JSON {
+		err = out.Value(status)
+	} else {
+		printStatus(out, &status)
 	}
-	return nil
+	if !status.Healthy() {
+		return fmt.Errorf("the cluster needs attention: %s",
+			show.Counted(len(status.Problems), "problem", "problems"))
+	}
+	return err
 }
 
 // Run checks only this node. A supervisor must not restart a node because other nodes are down, or because of

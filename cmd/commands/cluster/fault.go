@@ -14,9 +14,7 @@ import (
 
 // Fault makes actors of a running node fail, if its configuration allows that (admin.faults).
 type Fault struct {
-	session.NodeFlags
-
-	Config *string `short:"c" name:"config" placeholder:"FILE" help:"Configuration of the node to ask ($CHRONIK_CONFIG)."`
+	session.Flags
 
 	Add   addFaultCommand    `cmd:"" help:"Arm a fault."`
 	List  listFaultsCommand  `cmd:"" help:"Print the faults that are armed."`
@@ -68,6 +66,9 @@ func (listFaultsCommand) Run(ctx context.Context, node *nodeapi.Client, out *sho
 	var armed []admin.ArmedFault
 	if err := node.Read(ctx, faultsPath, &armed); err != nil {
 		return faultRefusal(err)
+	}
+	if out.JSON {
+		return out.Value(append([]admin.ArmedFault{}, armed...))
 	}
 	table := out.Table("ID", "PATH", "MESSAGE", "POINT", "DO", "NTH", "ONE IN", "TIMES", "SEEN", "STRIKES")
 	for _, one := range armed {

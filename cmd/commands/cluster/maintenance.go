@@ -61,6 +61,7 @@ func printRemainingLeaders(out *show.Printer, p admin.NodeProgress) {
 	if more := p.Leaders - len(p.SoleLeaderOf); more > 0 {
 		names += fmt.Sprintf(" and %d more", more)
 	}
-	printLine(out, "warning: node %d still leads %d partitions, because no node outside maintenance has a "+
-		"replica in sync; they may be offline while it is stopped: %s", p.ID, p.Leaders, names)
+	printLine(out, "warning: node %d still leads %s, because no node outside maintenance has a "+
+		"replica in sync; they may be offline while it is stopped: %s", p.ID,
+		show.Counted(p.Leaders, "partition", "partitions"), names)
 }

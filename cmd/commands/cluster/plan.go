@@ -9,9 +9,7 @@ import (
 	"github.com/chronik-go/chronik/actors/admin/client/show"
 )
 
-type planCommand struct {
-	JSON bool `name:"json" help:"Print JSON, for programs."`
-}
+type planCommand struct{}
 
 type automaticMovesCommand struct {
 	State string `arg:"" name:"state" enum:"on,off" help:"on or off."`
@@ -25,12 +23,12 @@ func (a *automaticMovesCommand) Run(ctx context.Context, node *nodeapi.Client, o
 	return explainOlderNode(err, "automatic-moves")
 }
 
-func (p *planCommand) Run(ctx context.Context, node *nodeapi.Client, out *show.Printer) error {
+func (*planCommand) Run(ctx context.Context, node *nodeapi.Client, out *show.Printer) error {
 	plan, err := node.Plan(ctx)
 	if err != nil {
 		return explainOlderNode(err, "plan")
 	}
-	if p.JSON {
+	if out.JSON {
 		return out.Value(plan)
 	}
 	printLine(out, "the plan of controller %d\n", plan.Controller)

@@ -18,7 +18,7 @@ func TestMaintenanceWaitsForTheLeadersAndNamesThoseThatStay(t *testing.T) {
 	inCluster(t, 3, nil, func(w *world) {
 		w.create("orders", 6, 3)
 		w.create("single", 3, 1)
-		w.run(2, &maintenanceCommand{State: "on", Within: deadline}).succeeds("node 2 still leads 1 partitions", ": single-")
+		w.run(2, &maintenanceCommand{State: "on", Within: deadline}).succeeds("node 2 still leads 1 partition,", ": single-")
 		w.run(1, &statusCommand{}).succeeds(", maintenance", "warning: node 2 is in maintenance")
 		w.run(1, &rebalanceCommand{Within: deadline}).succeeds("node 2 (maintenance)", "as far as possible")
 		w.run(1, &maintenanceCommand{State: "off", ID: new(int32(2))}).succeeds("node 2 is not in maintenance")
@@ -43,7 +43,7 @@ func TestThePlanShowsHeldMovesAndARebalanceMakesThem(t *testing.T) {
 
 		w.run(2, &rebalanceCommand{Within: deadline}).succeeds("\nbalanced\n")
 		var plan admin.Plan
-		w.must(nil, json.Unmarshal([]byte(w.run(2, &planCommand{JSON: true}).succeeds()), &plan))
+		w.must(nil, json.Unmarshal([]byte(w.run(2, inJSON{&planCommand{}}).succeeds()), &plan))
 		if plan.Busy() || plan.Nodes[3].Replicas != 9 {
 			w.t.Errorf("got %+v, want a quarter of the replicas on node 4", plan)
 		}
@@ -58,9 +58,9 @@ func TestARebalanceReportsManualPlacementsAndRacks(t *testing.T) {
 		w.run(2, &readyCommand{Replicas: true, Healthy: true}).succeeds() // Its rack makes it a learner.
 		w.must(w.kafka().AlterPartitionAssignments(w.t.Context(), kadm.AlterPartitionAssignmentsReq{"orders": {0: {1, 2, 3}}}))
 		w.run(1, &rebalanceCommand{KeepManual: true, Within: deadline}).
-			succeeds("rack a is a single point of failure for 1 partitions", "by hand were left out", "as far as possible")
+			succeeds("rack a is a single point of failure for 1 partition;", "by hand was left out", "as far as possible")
 		w.expectMetrics("racks_at_risk 1")
-		w.run(1, &rebalanceCommand{Within: deadline}).succeeds("1 partitions that were placed by hand are released", "\nbalanced\n")
+		w.run(1, &rebalanceCommand{Within: deadline}).succeeds("1 partition that was placed by hand is released", "\nbalanced\n")
 		w.expectMetrics("racks_at_risk 0")
 	})
 }

@@ -71,7 +71,8 @@ func balanceExceptions(s *admin.Status) []string {
 		}
 	}
 	if s.Pinned > 0 {
-		found = append(found, fmt.Sprintf("%d partitions that were placed by hand were left out", s.Pinned))
+		found = append(found, show.Counted(s.Pinned, "partition that was placed by hand was left out",
+			"partitions that were placed by hand were left out"))
 	}
 	return found
 }
@@ -104,12 +105,13 @@ func awaitReassignments(
 		case status.Rebalancing && len(status.Unsettled) == 0: // the next moves are being planned
 		case status.Reassigning != left && status.Reassigning > 0:
 			left = status.Reassigning
-			printLine(out, "%d partitions are being moved", left)
+			printLine(out, "%s being moved", show.Counted(left, "partition is", "partitions are"))
 		}
 		return status.Reassigning == 0, nil
 	})
 	if errors.Is(err, errStoppedWatching) {
-		err = fmt.Errorf("%d partitions are still being moved; that goes on in the background", left)
+		err = fmt.Errorf("%s still being moved; that goes on in the background",
+			show.Counted(left, "partition is", "partitions are"))
 	}
 	return status, err
 }

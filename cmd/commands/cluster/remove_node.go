@@ -129,9 +129,9 @@ func (w *removalWatcher) printProgress(p admin.NodeProgress) {
 		return
 	}
 	w.shown, w.shownAt = p, time.Now()
-	text := fmt.Sprintf("node %d has %d replicas", p.ID, p.Replicas)
+	text := fmt.Sprintf("node %d has %s", p.ID, show.Counted(p.Replicas, "replica", "replicas"))
 	if p.Witnesses > 0 {
-		text += fmt.Sprintf(" and %d witnesses", p.Witnesses)
+		text += " and " + show.Counted(p.Witnesses, "witness", "witnesses")
 	}
 	if p.BytesLeft > 0 {
 		text += ": " + show.Left(p.BytesLeft, p.SecondsLeft)

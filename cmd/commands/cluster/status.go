@@ -23,12 +23,11 @@ func printStatus(out *show.Printer, s *admin.Status) {
 		cluster, nodeName(s.Controller), s.NodeID, up)
 	printNodes(out, s)
 	printLinks(out, s)
-	printLine(out, "%d topics, %d partitions: %d without a leader, %d under-replicated, %d being moved\n",
-		s.Topics, s.Partitions, s.OfflineCount, s.UnderReplicated, s.Reassigning)
+	printCounts(out, s)
 	printPartitions(out, s.Unsettled)
 	if s.Strays > 0 {
-		printLine(out, "%d directories of partitions that node %d does not know are kept in its topics "+
-			"directory, as *-stray\n", s.Strays, s.NodeID)
+		printLine(out, "node %d keeps %s in its topics directory, as *-stray\n", s.NodeID,
+			show.Counted(s.Strays, "directory of an unknown partition", "directories of unknown partitions"))
 	}
 	printFewReplicas(out, s)
 	if s.AutomaticMoves == reconciler.MovesOff {
@@ -42,17 +41,53 @@ func printStatus(out *show.Printer, s *admin.Status) {
 		printLine(out, "healthy")
 		return
 	}
-	for _, problem := range s.Problems {
-		_ = out.Line("%s", out.Bad("! "+show.Text(problem))) // a reader that has gone wants nothing more
+	for _, alarm := range alarmsOf(s) {
+		_ = out.Line("%s", out.Bad("! "+show.Text(alarm.Text))) // See printLine.
+		for _, consequence := range alarm.Consequences {
+			printLine(out, "    %s", show.Text(consequence))
+		}
+		if alarm.Advice != "" {
+			printLine(out, "    %s", show.Text(alarm.Advice))
+		}
 	}
+}
+
+// alarmsOf returns the alarms as the node reports them, since a newer node knows causes that this command
+// does not. An older node has only problems.
+func alarmsOf(s *admin.Status) []admin.Alarm {
+	alarms := s.Alarms
+	if len(alarms) == 0 {
+		for _, problem := range s.Problems {
+			alarms = append(alarms, admin.Alarm{Text: problem})
+		}
+	}
+	return alarms
+}
+
+func printCounts(out *show.Printer, s *admin.Status) {
+	internal := ""
+	if s.InternalTopics > 0 {
+		internal = fmt.Sprintf(" (and %s with %s)",
+			show.Counted(s.InternalTopics, "internal topic", "internal topics"),
+			show.Counted(s.InternalPartitions, "partition", "partitions"))
+	}
+	if s.Clients > 0 {
+		printLine(out, "node %d has %s with %s", s.NodeID, show.Counted(s.Clients, "client", "clients"),
+			show.Counted(s.Connections, "connection", "connections"))
+	}
+	printLine(out, "%s, %s%s: %d without a leader, %d under-replicated, %d being moved\n",
+		show.Counted(s.UserTopics(), "topic", "topics"),
+		show.Counted(s.UserPartitions(), "partition", "partitions"), internal,
+		s.OfflineCount, s.UnderReplicated, s.Reassigning)
 }
 
 // printFewReplicas reports partitions below the configured replication factor. That is not a problem, since a
 // topic may be created with fewer replicas.
 func printFewReplicas(out *show.Printer, s *admin.Status) {
 	if s.FewReplicas > 0 {
-		printLine(out, "%d partitions have fewer replicas than replication_factor says; "+
-			"chronik-server cluster add-replicas adds what is missing", s.FewReplicas)
+		printLine(out, "%s fewer replicas than replication_factor says; "+
+			"chronik-server cluster add-replicas adds what is missing",
+			show.Counted(s.FewReplicas, "partition has", "partitions have"))
 	}
 }
 

@@ -12,15 +12,14 @@ import (
 	"github.com/chronik-go/chronik/cmd/commands/session"
 )
 
-// Tree draws the live supervision tree of the node whose configuration it is given.
+// Tree draws the live supervision tree of a node.
 type Tree struct {
-	session.NodeFlags
+	session.Flags
 
-	Config *string       `short:"c" name:"config" placeholder:"FILE" help:"Configuration of the node to ask ($CHRONIK_CONFIG)."`
-	Watch  bool          `name:"watch" short:"w" help:"Redraw the tree until interrupted."`
-	Every  time.Duration `name:"every" placeholder:"TIME" default:"2s" help:"Time between two redraws (default 2s)."`
-	Node   *int32        `name:"node" placeholder:"ID" help:"Show another node of the same cluster."`
-	All    bool          `name:"all" help:"Show every actor instead of summing up many of one kind."`
+	Watch bool          `name:"watch" short:"w" help:"Redraw the tree until interrupted."`
+	Every time.Duration `name:"every" placeholder:"TIME" default:"2s" help:"Time between two redraws (default 2s)."`
+	Node  *int32        `name:"node" placeholder:"ID" help:"Show another node of the same cluster."`
+	All   bool          `name:"all" help:"Show every actor instead of summing up many of one kind."`
 }
 
 // clearScreen puts the cursor at the top and forgets what stood there (ECMA-48).
@@ -34,10 +33,14 @@ func (t *Tree) Run(ctx context.Context, node *nodeapi.Client, out *show.Printer)
 	for {
 		tree, err := node.Tree(ctx)
 		switch {
-		case err != nil && !t.Watch, nodeapi.IsDenied(err):
+		case err != nil && (!t.Watch || out.JSON), nodeapi.IsDenied(err):
 			return err
 		case err != nil: // it may be restarted meanwhile
 			fmt.Fprint(out, clearScreen, show.Lines(err.Error()), "\n")
+		case out.JSON:
+			if err := out.Value(tree); err != nil {
+				return err
+			}
 		default:
 			if t.Watch {
 				fmt.Fprint(out, clearScreen)

@@ -149,6 +149,14 @@ type command interface {
 	Run(context.Context, *nodeapi.Client, *show.Printer) error
 }
 
+// inJSON runs a command as with --json.
+type inJSON struct{ command }
+
+func (j inJSON) Run(ctx context.Context, node *nodeapi.Client, out *show.Printer) error {
+	out.JSON = true
+	return j.command.Run(ctx, node, out)
+}
+
 // invocation is a command that runs in the background.
 type invocation struct {
 	t         *testing.T

@@ -3,6 +3,7 @@ package completion
 import (
 	"context"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -23,7 +24,7 @@ func candidates(s *session.Session, root *kong.Node, before []string, current st
 		name, value, isValue := strings.Cut(current, "=")
 		flag := at.find(name)
 		if !isValue || flag == nil {
-			return matching(at.flags(), current)
+			return at.orAliases(matching(at.flags(), current), current)
 		}
 		at.flag = flag
 		found := matching(at.values(s), value)
@@ -41,8 +42,27 @@ func candidates(s *session.Session, root *kong.Node, before []string, current st
 				all = append(all, candidate{child.Name, child.Help})
 			}
 		}
+		return at.orAliases(matching(all, current), current)
 	}
 	return matching(all, current)
+}
+
+// orAliases returns found, or if that is empty the aliases of commands and flags that begin with typed.
+func (at *cursor) orAliases(found []candidate, typed string) []candidate {
+	if len(found) > 0 || typed == "" {
+		return found
+	}
+	for _, child := range at.node.Children {
+		for _, alias := range child.Aliases {
+			found = append(found, candidate{alias, child.Help})
+		}
+	}
+	for _, flag := range slices.Concat(at.node.AllFlags(true)...) {
+		for _, written := range Spellings(flag) {
+			found = append(found, candidate{written, flag.Help})
+		}
+	}
+	return matching(found, typed)
 }
 
 // flags returns what may be given here, the command's own first.
@@ -69,6 +89,10 @@ func (at *cursor) values(s *session.Session) []candidate {
 		names = lookupNames(s, at.where, "TOPIC")
 	case "USER", "WHO":
 		names = lookupNames(s, at.where, "USER")
+	case "PROFILE":
+		if all, err := session.ReadProfiles(s.Environ); err == nil {
+			names = slices.Sorted(maps.Keys(all.Profile))
+		}
 	case "GROUP":
 		names = lookupNames(s, at.where, "GROUP")
 	}

@@ -16,6 +16,7 @@ type cursor struct {
 	flag      *kong.Flag // that waits for its value
 	onlyArgs  bool       // behind --
 	where     []string   // the flags that say where the cluster is, as they were typed
+	unknown   string     // It is the last word that was neither a command nor a flag, without any value.
 }
 
 // walk follows words through the command tree. It skips unknown words, since the line is incomplete.
@@ -38,13 +39,42 @@ func (at *cursor) step(word string) {
 		at.onlyArgs = true
 	case len(word) > 1 && word[0] == '-':
 		at.takeFlag(word)
+	case at.isHelp(word):
+	case len(at.node.Children) == 0:
+		at.arguments++
+	case find(at.node, word) != nil:
+		at.node = find(at.node, word)
 	default:
-		if child := find(at.node, word); child != nil {
-			at.node = child
-		} else {
-			at.arguments++
-		}
+		at.arguments++
+		at.unknown = word
 	}
+}
+
+// isHelp reports whether the word is help in the place of a command, where it means --help.
+func (at *cursor) isHelp(word string) bool {
+	return word == "help" && at.flag == nil && !at.onlyArgs && len(at.node.Children) > 0
+}
+
+// FirstUnknown returns the first unknown command or flag, or "", and the command that the words before it
+// select.
+func FirstUnknown(root *kong.Node, words []string) (command *kong.Node, unknown string) {
+	at := cursor{node: root}
+	for i := 0; i < len(words) && at.unknown == ""; i++ {
+		at.step(words[i])
+	}
+	return at.node, at.unknown
+}
+
+// Spellings returns all ways to write a flag, its name first.
+func Spellings(flag *kong.Flag) []string {
+	all := []string{"--" + flag.Name}
+	if flag.Short != 0 {
+		all = append(all, "-"+string(flag.Short))
+	}
+	for _, alias := range flag.Aliases {
+		all = append(all, strings.Repeat("-", min(len(alias), 2))+alias)
+	}
+	return all
 }
 
 // FlagsFirst moves a command's flags before its positional arguments. kong needs those arguments to be
@@ -56,6 +86,8 @@ func FlagsFirst(root *kong.Node, words []string) []string {
 		before := at
 		at.step(word)
 		switch {
+		case before.isHelp(word):
+			flags = append(flags, "--help")
 		case at.node != before.node:
 			commands, flags = append(append(commands, flags...), word), nil
 		case at.arguments > before.arguments:
@@ -96,6 +128,7 @@ func (at *cursor) takeFlag(word string) {
 	flag := at.find(name)
 	switch {
 	case flag == nil:
+		at.unknown = name
 	case hasValue:
 		at.keep(flag, value)
 	case flag.IsBool():
@@ -107,11 +140,9 @@ func (at *cursor) takeFlag(word string) {
 
 // find returns the flag that is written --name or -n here.
 func (at *cursor) find(written string) *kong.Flag {
-	name, long := strings.CutPrefix(written, "--")
-	for _, group := range at.node.AllFlags(true) {
+	for _, group := range at.node.AllFlags(false) {
 		for _, flag := range group {
-			named := long && (name == flag.Name || slices.Contains(flag.Aliases, name))
-			if named || flag.Short != 0 && written == "-"+string(flag.Short) {
+			if slices.Contains(Spellings(flag), written) {
 				return flag
 			}
 		}
@@ -128,6 +159,9 @@ func (at *cursor) keep(flag *kong.Flag, value string) {
 
 // takes says what the word at the cursor is, by a placeholder such as TOPIC; "" if it is no value.
 func (at *cursor) takes() (kind string, enum []string) {
+	if at.flag != nil && strings.HasSuffix(at.flag.Name, "profile") {
+		return "PROFILE", nil
+	}
 	if at.flag != nil {
 		return kindOf(at.flag.PlaceHolder), enumOf(at.flag.Value)
 	}

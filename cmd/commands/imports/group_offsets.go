@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/actors/admin/client/show"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -159,10 +160,11 @@ func (r *run) syncGroup(ctx context.Context, done *group, plan groupPlan) error 
 	case err != nil:
 		return fmt.Errorf("%s: %w", r.to.role, err)
 	case plan.passed > 0:
-		done.Problem = fmt.Sprintf("it is further in %d partitions of the new cluster, and stays there",
-			plan.passed)
+		done.Problem = fmt.Sprintf("it is further in %s of the new cluster, and stays there",
+			show.Counted(plan.passed, "partition", "partitions"))
 	case plan.beyond > 0:
-		return fmt.Errorf("its positions in %d partitions are beyond what was copied", plan.beyond)
+		return fmt.Errorf("its positions in %s are beyond what was copied",
+			show.Counted(plan.beyond, "partition", "partitions"))
 	}
 	return r.save(ctx, plan.after)
 }

@@ -70,7 +70,8 @@ func workOn(source, copy *log) (*work, error) {
 	if copy != nil {
 		w.Replicas, w.State, w.copyID = copy.copies, isWhole, copy.id
 		if len(copy.spans) > len(source.spans) {
-			reason := fmt.Sprintf("it has %d partitions and not %d", len(copy.spans), len(source.spans))
+			reason := fmt.Sprintf("it has %s and not %d",
+				show.Counted(len(copy.spans), "partition", "partitions"), len(source.spans))
 			return nil, &differentError{source.name, reason}
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/chronik-go/chronik/actors/admin/client/ops"
+	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/cmd/commands/session"
 )
 
@@ -22,6 +23,8 @@ type From struct {
 	Cert         *string  `name:"from-cert" placeholder:"FILE" group:"from" help:"Certificate to show to the server."`
 	Key          *string  `name:"from-cert-key" placeholder:"FILE" group:"from" help:"Key of the certificate, if that file lacks it."`
 
+	CommandConfig *string `name:"from-command-config" placeholder:"FILE" group:"from" help:"Take servers, TLS and SASL from the properties file of a Java or librdkafka client."`
+
 	// Connect returns a client of the source in place of the flags, as session.World.Connect does for the new
 	// cluster. The caller closes the client.
 	Connect func(more ...kgo.Opt) (*kgo.Client, error) `kong:"-"`
@@ -32,7 +35,15 @@ const password = "CHRONIK_FROM_PASSWORD="
 
 // session returns a session with the source cluster. It hides the CHRONIK_ variables of the target cluster.
 func (f *From) session(here *session.Session) (*session.Session, error) {
-	if len(f.Server) == 0 && f.Profile == nil && f.Connect == nil {
+	named := len(f.Server) > 0 || f.Profile != nil || f.Connect != nil
+	if !named && f.CommandConfig != nil {
+		file, err := session.ReadProperties(config.FilePath(*f.CommandConfig, here.Environ))
+		if err != nil {
+			return nil, err
+		}
+		named = len(file.Servers()) > 0
+	}
+	if !named {
 		return nil, ops.Misuse("--from says which cluster to copy from: --from HOST:PORT")
 	}
 	world := here.World
@@ -48,7 +59,7 @@ func (f *From) session(here *session.Session) (*session.Session, error) {
 	}
 	return session.New(world, &session.Flags{
 		Server: f.Server, Profile: f.Profile, User: f.User, PasswordFile: f.PasswordFile, Mechanism: f.Mechanism,
-		TLS: f.TLS, CA: f.CA, Cert: f.Cert, Key: f.Key,
+		TLS: f.TLS, CA: f.CA, Cert: f.Cert, Key: f.Key, CommandConfig: f.CommandConfig,
 	}), nil
 }
 
@@ -58,7 +69,7 @@ type fromError struct{ error }
 var ownFlags = strings.NewReplacer(
 	"--server", "--from", "--user", "--from-user", "--password-file", "--from-password-file",
 	"--mechanism", "--from-mechanism", "--tls", "--from-tls", "--ca", "--from-ca", "--cert", "--from-cert",
-	"CHRONIK_PASSWORD", "CHRONIK_FROM_PASSWORD",
+	"--command-config", "--from-command-config", "CHRONIK_PASSWORD", "CHRONIK_FROM_PASSWORD",
 )
 
 func (f *fromError) Error() string { return ownFlags.Replace(f.error.Error()) }

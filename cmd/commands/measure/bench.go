@@ -162,8 +162,9 @@ func (l *load) print(s *session.Session, written, read result) error {
 			Read       result `json:"read"`
 		}{l.topic.partitions, l.topic.replicas, l.size, l.Acks, written, read})
 	}
-	if err := s.Line("%s records, %d partitions, %d replicas, acks %s", show.Bytes(l.size), l.topic.partitions,
-		l.topic.replicas, l.Acks); err != nil {
+	if err := s.Line("%s records, %s, %s, acks %s", show.Bytes(l.size),
+		show.Counted(l.topic.partitions, "partition", "partitions"),
+		show.Counted(l.topic.replicas, "replica", "replicas"), l.Acks); err != nil {
 		return err
 	}
 	table := s.Table("", "RECORDS/S", "BYTES/S", "P50", "P99", "P99.9", "LONGEST")

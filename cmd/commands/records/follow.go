@@ -18,7 +18,7 @@ func (r *Read) follow(s *session.Session, source *source, parts []*partition, ou
 	if err != nil {
 		return err
 	}
-	known, consumer := offsets(parts), newPoller(client)
+	known, consumer := offsets(parts), newPoller(client, source)
 	for looked := time.Now(); !out.full(); {
 		records, err := consumer.poll(s.Context, metadataInterval)
 		if err != nil {

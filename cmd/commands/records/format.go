@@ -1,6 +1,7 @@
 package records
 
 import (
+	"cmp"
 	"encoding/hex"
 	"fmt"
 	"strings"
@@ -18,24 +19,36 @@ type Shape struct {
 	Hex          bool    `name:"hex" xor:"shape" help:"Print keys, headers and values as hexadecimal numbers and text side by side."`
 	Format       *string `name:"format" xor:"shape" placeholder:"TEXT" help:"Print this for each record: %t topic, %p partition, %o offset, %k key, %v value, %d time, %h{%k=%v } headers, %K and %V sizes, %% percent, \\n new line."`
 	KeySeparator *string `name:"key-separator" xor:"shape" placeholder:"TEXT" help:"Print the key and this text before each value; \\t is a tab."`
+	CSV          bool    `name:"csv" xor:"shape" help:"Print CSV with a header row, for spreadsheets and for write --csv."`
+	Separator    string  `name:"separator" placeholder:"CHAR" help:"Separator for --csv: comma, semicolon, tab or the vertical bar (default comma)."`
 }
 
 // printed appends what is printed for a record. What it appends can drive a terminal unless safe is true.
 type printed struct {
 	append func([]byte, *kgo.Record) []byte
 	safe   bool
+	header string // It is printed before the first record.
 }
 
-func (s *Shape) printed(asJSON bool) (printed, error) {
-	given := s.Hex || s.Format != nil || s.KeySeparator != nil
+func (s *Shape) printed(asJSON, toFile bool) (printed, error) {
+	given := s.CSV || s.Hex || s.Format != nil || s.KeySeparator != nil
 	switch {
 	case asJSON && given:
 		return printed{}, ops.Misuse("--json is a format already: " +
-			"leave out --hex, --format and --key-separator")
+			"leave out --csv, --hex, --format and --key-separator")
+	case s.CSV:
+		separator, err := records.ParseSeparator(s.Separator)
+		if err != nil {
+			return printed{}, ops.Misuse("--separator: %v", err)
+		}
+		csv := records.CSVOutput{Separator: cmp.Or(separator, ',')}
+		return printed{append: csv.AppendRow, header: csv.Header(toFile)}, nil
+	case s.Separator != "":
+		return printed{}, ops.Misuse("--separator needs --csv; for lines with keys there is --key-separator")
 	case asJSON:
-		return printed{records.AppendLine, true}, nil
+		return printed{append: records.AppendLine, safe: true}, nil
 	case s.Hex:
-		return printed{appendHex, true}, nil
+		return printed{append: appendHex, safe: true}, nil
 	case s.Format != nil:
 		formatter, err := kgo.NewRecordFormatter(likeKcat(*s.Format))
 		if err != nil {

@@ -45,15 +45,15 @@ type member struct {
 // asMember consumes as a member of the group, and commits offsets after the records are printed. Delivery is
 // at least once.
 func (r *Read) asMember(
-	s *session.Session, source *source, parts []*partition, from boundary, out *output,
+	s *session.Session, source *source, parts []*partition, from ops.Position, out *output,
 ) error {
 	begin := kgo.NewOffset().AtStart() // for partitions without a position, and not for an expired one
-	switch from.kind {
-	case atEnd:
+	switch from.Kind {
+	case ops.AtEnd:
 		begin = kgo.NewOffset().AtEnd()
-	case atTime:
-		begin = kgo.NewOffset().AfterMilli(from.time.UnixMilli())
-	case atOffset:
+	case ops.AtTime:
+		begin = kgo.NewOffset().AfterMilli(from.Time.UnixMilli())
+	case ops.AtOffset:
 		return ops.Misuse("--from: an offset does not fit all partitions of a group; " +
 			"write start, end or a time, or move the group with group seek")
 	}
@@ -77,7 +77,7 @@ func (r *Read) asMember(
 		return err
 	}
 	defer client.AllowRebalance() // or leaving the group would wait for it
-	consumer := newPoller(client)
+	consumer := newPoller(client, source)
 	for last := time.Now(); !out.full(); client.AllowRebalance() {
 		records, err := consumer.poll(s.Context, pollTimeout)
 		if err != nil {
@@ -121,9 +121,9 @@ func (m *member) given(assigned bool) func(context.Context, *kgo.Client, map[str
 }
 
 // findEnd notes the last record of each partition, and where the group begins if it has no position.
-func (m *member) findEnd(parts []*partition, from boundary) error {
+func (m *member) findEnd(parts []*partition, from ops.Position) error {
 	ctx := m.session.Context
-	if err := m.source.limit(ctx, parts, boundary{kind: atStart}, boundary{}); err != nil {
+	if err := m.source.limit(ctx, parts, ops.Position{Kind: ops.AtStart}, ops.Position{}); err != nil {
 		return err
 	}
 	for _, part := range parts {
@@ -141,7 +141,7 @@ func (m *member) findEnd(parts []*partition, from boundary) error {
 			m.final[topicPartition{part.topic, part.number}] = record.Offset
 		}
 	}
-	if err := m.source.limit(ctx, parts, from, boundary{}); err != nil {
+	if err := m.source.limit(ctx, parts, from, ops.Position{}); err != nil {
 		return err
 	}
 	for _, part := range parts {

@@ -32,7 +32,7 @@ func (r *Read) printer(s *session.Session) (*output, error) {
 	if err != nil {
 		return nil, err
 	}
-	shape, err := r.printed(s.JSON)
+	shape, err := r.printed(s.JSON, isFile(s.Stdout))
 	return &output{
 		keep: keep, shape: shape, most: r.Count, terminal: s.Terminal(), flushed: time.Now(),
 		out: bufio.NewWriterSize(io.Writer(s.Printer), 64<<10),

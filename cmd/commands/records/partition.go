@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -19,6 +21,31 @@ type source struct {
 	client    *kgo.Client
 	admin     *kadm.Client // the same, for questions
 	committed bool         // leave out what no transaction has committed
+
+	note  func(format string, values ...any) // It prints a remark, and may be nil.
+	mu    sync.Mutex
+	noted []string // The formats that noteDelay has printed.
+}
+
+// noteDelay tells the user why the read makes no progress, once for each format. Any goroutine may call it.
+func (s *source) noteDelay(format string, values ...any) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.note != nil && !slices.Contains(s.noted, format) {
+		s.noted = append(s.noted, format)
+		s.note(format, values...)
+	}
+}
+
+func (s *source) noteRetry(partition string, err error) {
+	s.noteDelay("cannot read %s, retrying for %s: %v", partition, retryTimeout, withHint(err))
+}
+
+// watchOffsets reports a long wait for offsets until the timer is stopped. The client retries their errors.
+func (s *source) watchOffsets() *time.Timer {
+	return time.AfterFunc(silentWait, func() {
+		s.noteDelay("waiting for offsets: a leader is missing or slow, or cannot read its disk or the bucket")
+	})
 }
 
 // partition is a range of offsets that is to be read: from next up to, but not with, until.
@@ -64,7 +91,8 @@ func (s *source) find(ctx context.Context, topics []string, wanted []int32) ([]*
 }
 
 // limit sets the offset range of each partition. Offsets outside the log are clamped to it.
-func (s *source) limit(ctx context.Context, parts []*partition, from, to boundary) error {
+func (s *source) limit(ctx context.Context, parts []*partition, from, to ops.Position) error {
+	defer s.watchOffsets().Stop()
 	topics := topicsOf(parts)
 	first, err := s.admin.ListStartOffsets(ctx, topics...)
 	if err != nil {
@@ -100,25 +128,25 @@ func (s *source) limit(ctx context.Context, parts []*partition, from, to boundar
 	return nil
 }
 
-// locate returns a function that resolves a boundary to an offset in a partition.
-func (s *source) locate(ctx context.Context, topics []string, where boundary) (
+// locate returns a function that resolves a position to an offset in a partition.
+func (s *source) locate(ctx context.Context, topics []string, where ops.Position) (
 	func(part *partition, usual, end int64) (int64, error), error,
 ) {
-	if where.kind == atTime {
-		offsets, err := s.admin.ListOffsetsAfterMilli(ctx, where.time.UnixMilli(), topics...)
+	if where.Kind == ops.AtTime {
+		offsets, err := s.admin.ListOffsetsAfterMilli(ctx, where.Time.UnixMilli(), topics...)
 		if err != nil {
 			return nil, err
 		}
 		return func(part *partition, _, _ int64) (int64, error) { return at(offsets, part) }, nil
 	}
 	return func(_ *partition, usual, end int64) (int64, error) {
-		switch where.kind {
-		case atStart:
+		switch where.Kind {
+		case ops.AtStart:
 			return 0, nil
-		case atEnd:
+		case ops.AtEnd:
 			return end, nil
-		case atOffset:
-			return where.offset, nil
+		case ops.AtOffset:
+			return where.Offset, nil
 		}
 		return usual, nil
 	}, nil
@@ -131,7 +159,7 @@ func at(offsets kadm.ListedOffsets, part *partition) (int64, error) {
 	case !there:
 		return 0, fmt.Errorf("%s: the cluster does not say which offsets it has; is its leader running?", part)
 	case listed.Err != nil:
-		return 0, fmt.Errorf("%s: %w", part, listed.Err)
+		return 0, fmt.Errorf("%s: %w", part, withHint(listed.Err))
 	}
 	return listed.Offset, nil
 }

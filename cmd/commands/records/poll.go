@@ -16,14 +16,15 @@ import (
 // retry for ever and say nothing.
 type poller struct {
 	client  *kgo.Client
+	source  *source
 	failing map[topicPartition]failures
 }
 
 // failures has the times of the first and the last of a partition's consecutive errors.
 type failures struct{ first, last time.Time }
 
-func newPoller(client *kgo.Client) *poller {
-	return &poller{client: client, failing: map[topicPartition]failures{}}
+func newPoller(client *kgo.Client, source *source) *poller {
+	return &poller{client: client, source: source, failing: map[topicPartition]failures{}}
 }
 
 // poll waits up to most for records. It ignores the errors from which the consumer recovers.
@@ -62,6 +63,7 @@ func (p *poller) persists(problem kgo.FetchError) bool {
 		return false
 	}
 	at, now := topicPartition{problem.Topic, problem.Partition}, time.Now()
+	p.source.noteRetry(fmt.Sprintf("%s-%d", at.topic, at.number), problem.Err)
 	run := p.failing[at]
 	if now.Sub(run.last) > retryTimeout {
 		run.first = now

@@ -3,8 +3,10 @@ package records
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"os"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -20,16 +22,19 @@ type Read struct {
 	session.Flags
 	Shape
 
-	Topics      []string `arg:"" name:"topic" help:"Topics to read."`
-	From        string   `name:"from" default:"start" placeholder:"PLACE" help:"Where to begin: start, end, an offset, or a time such as 10m (ago) or \"2026-12-24 10:30\" (default start)."`
-	To          string   `name:"to" placeholder:"PLACE" help:"Where to end, in the same words; what is there does not belong to it (default the end when the command starts)."`
+	Topics      []string `arg:"" optional:"" name:"topic" help:"Topics to read."`
+	TopicFlags  []string `short:"t" name:"topic" placeholder:"NAME" help:"The same as the argument."`
+	From        string   `short:"o" name:"from" aliases:"offset" default:"start" placeholder:"PLACE" help:"Where to begin: start, end, an offset, or a time such as 10m (ago), @1798108200 or \"2026-12-24 10:30\" (default start)."`
+	Beginning   bool     `name:"from-beginning" help:"The same as --from start."`
+	To          string   `name:"to" aliases:"until" placeholder:"PLACE" help:"Where to end, in the same words; what is there does not belong to it (default the end when the command starts)."`
 	Last        *int64   `name:"last" placeholder:"N" help:"Begin with the last N records of all that is read."`
 	Follow      bool     `short:"f" name:"follow" help:"Go on with new records until Ctrl-C."`
-	Partitions  []int32  `short:"p" name:"partition" placeholder:"N" help:"Read only these partitions."`
+	Partitions  []int32  `short:"p" name:"partition" aliases:"partitions" placeholder:"N" help:"Read only these partitions."`
 	Group       string   `short:"g" name:"group" placeholder:"NAME" help:"Read as a member of this group: from where it is, and noting what was printed. --from is for partitions that the group has not read."`
-	Uncommitted bool     `name:"uncommitted" help:"Read records of open and aborted transactions too."`
+	Uncommitted bool     `name:"uncommitted" xor:"isolation" help:"Read records of open and aborted transactions too."`
+	Isolation   string   `name:"isolation-level" xor:"isolation" placeholder:"LEVEL" help:"read_committed (default), or read_uncommitted, which is the same as --uncommitted."`
 
-	Count       int64    `short:"n" name:"count" placeholder:"N" help:"End after N records were printed."`
+	Count       int64    `short:"n" name:"count" aliases:"max-messages,num" placeholder:"N" help:"End after N records were printed."`
 	WithKey     *string  `name:"key" placeholder:"TEXT" help:"Print only records with this key; /TEXT/ is a regular expression that fits a part of it."`
 	WithValue   *string  `name:"value" placeholder:"TEXT" help:"Print only records whose value contains this text or fits /TEXT/."`
 	WithHeaders []string `name:"header" sep:"none" placeholder:"NAME[=TEXT]" help:"Print only records with this header; /TEXT/ is a regular expression."`
@@ -38,11 +43,14 @@ type Read struct {
 // Help is printed by read --help.
 func (*Read) Help() string {
 	return `Records of several partitions are printed in the order of their times; within a partition the order of
-offsets is kept. With --json each record is one line, and write --json takes it.`
+offsets is kept. With --json each record is one line, and write --json takes it; likewise with --csv.`
 }
 
 // Run reads.
 func (r *Read) Run(s *session.Session) error {
+	if err := r.applyAliases(); err != nil {
+		return err
+	}
 	from, to, err := r.places(time.Now())
 	if err != nil {
 		return err
@@ -55,9 +63,15 @@ func (r *Read) Run(s *session.Session) error {
 	if err != nil {
 		return err
 	}
-	source := &source{client: client, admin: kadm.NewClient(client), committed: !r.Uncommitted}
+	source := &source{client: client, admin: kadm.NewClient(client), committed: !r.Uncommitted, note: s.Note}
 	parts, err := source.find(s.Context, r.Topics, r.Partitions)
 	if err != nil {
+		return err
+	}
+	if err := source.resolve(s.Context, parts, &from, &to); err != nil {
+		return err
+	}
+	if _, err := out.out.WriteString(out.shape.header); err != nil {
 		return err
 	}
 	if r.Group != "" {
@@ -71,8 +85,23 @@ func (r *Read) Run(s *session.Session) error {
 	return errors.Join(err, out.flush())
 }
 
+// applyAliases translates the flags that are spelled as in Kafka's console consumer.
+func (r *Read) applyAliases() error {
+	if r.Topics = append(r.Topics, r.TopicFlags...); len(r.Topics) == 0 {
+		return ops.Misuse("no topic is named: read TOPIC")
+	}
+	switch strings.ToLower(r.Isolation) {
+	case "", "read_committed":
+	case "read_uncommitted":
+		r.Uncommitted = true
+	default:
+		return ops.Misuse("--isolation-level: %q is neither read_committed nor read_uncommitted", r.Isolation)
+	}
+	return nil
+}
+
 // places checks what was asked for.
-func (r *Read) places(now time.Time) (from, to boundary, err error) {
+func (r *Read) places(now time.Time) (from, to ops.Position, err error) {
 	switch {
 	case r.Last != nil && *r.Last < 0 || r.Count < 0:
 		return from, to, ops.Misuse("--last and --count want a number of records")
@@ -82,16 +111,21 @@ func (r *Read) places(now time.Time) (from, to boundary, err error) {
 		return from, to, ops.Misuse("a group decides what is read: leave out --to, --last and --partition; " +
 			"group seek moves its positions")
 	}
-	if from, err = parseBoundary("--from", r.From, now); err != nil {
-		return from, to, err
+	if from, err = ops.ParsePosition(r.From, now); err != nil {
+		return from, to, fmt.Errorf("--from: %w", err)
 	}
-	to, err = parseBoundary("--to", r.To, now)
-	return from, to, err
+	if r.Beginning && from.Kind != ops.AtStart {
+		return from, to, ops.Misuse("--from and --from-beginning both say where to begin: give one of them")
+	}
+	if to, err = ops.ParsePosition(r.To, now); err != nil {
+		return from, to, fmt.Errorf("--to: %w", err)
+	}
+	return from, to, nil
 }
 
 // ranges prints what is there, in order of time, and then what comes if that was asked for.
 func (r *Read) ranges(
-	s *session.Session, source *source, parts []*partition, from, to boundary, out *output,
+	s *session.Session, source *source, parts []*partition, from, to ops.Position, out *output,
 ) error {
 	ctx, cancel := context.WithCancel(s.Context)
 	defer cancel() // ends the streams if the output is full before

@@ -24,6 +24,7 @@ const (
 // Timeouts that let a read outlast leader changes and restarts.
 const (
 	retryTimeout = 30 * time.Second
+	silentWait   = 5 * time.Second // A longer wait is reported to the user.
 	retryBackoff = 200 * time.Millisecond
 	longPoll     = time.Second // for one answer, if a node does not have yet what another has promised
 	stallTimeout = time.Minute // for all of them; then the records are gone
@@ -147,6 +148,9 @@ func (s *stream) advance(ctx context.Context) (records []*kgo.Record, err error)
 		if records, err = s.fetch(ctx); err != nil || s.part.next > before {
 			return records, err
 		}
+		if time.Since(s.moved) > silentWait {
+			s.source.noteDelay("waiting for the leader of %s, which has not sent offset %d yet", &s.part, before)
+		}
 		if err := ops.Sleep(ctx, retryBackoff); err != nil {
 			return nil, err
 		}
@@ -165,6 +169,9 @@ func (s *stream) fetch(ctx context.Context) ([]*kgo.Record, error) {
 		}
 		if !isRetriable(err) || time.Since(began) > retryTimeout {
 			return nil, fmt.Errorf("read %s from offset %d: %w", &s.part, s.part.next, withHint(err))
+		}
+		if errors.Is(err, kerr.KafkaStorageError) || time.Since(began) > silentWait {
+			s.source.noteRetry(s.part.String(), err)
 		}
 		if err := ops.Sleep(ctx, retryBackoff); err != nil {
 			return nil, err

@@ -3,8 +3,8 @@ package records
 import (
 	"bytes"
 	"errors"
-	"io"
 	"os"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -42,12 +42,15 @@ func startTiered(t *testing.T) (b *chroniktest.Broker, folder string) {
 
 // countRead runs a read of events, and returns how many records it has printed.
 func countRead(t *testing.T, b *chroniktest.Broker, r Read) (int, error) {
-	var out bytes.Buffer
+	var out, notes bytes.Buffer
 	r.Topics, r.From, r.Format = []string{"events"}, "start", new("x")
 	err := r.Run(session.New(session.World{
-		Context: bounded(t), Stdout: &out, Stderr: io.Discard,
+		Context: bounded(t), Stdout: &out, Stderr: &notes,
 		Connect: func(more ...kgo.Opt) (*kgo.Client, error) { return b.Client(t, more...), nil },
 	}, &r.Flags))
+	if errors.Is(err, kerr.KafkaStorageError) && !strings.Contains(notes.String(), "retrying") {
+		t.Errorf("the read waited without saying why: %q", &notes)
+	}
 	return out.Len(), err
 }
 

@@ -17,17 +17,25 @@ import (
 type Write struct {
 	session.Flags
 
-	Topic string `arg:"" name:"topic" help:"Topic to write to."`
+	Topic string `arg:"" optional:"" name:"topic" help:"Topic to write to."`
 	File  string `arg:"" optional:"" name:"file" help:"File to read instead of standard input."`
 
-	FixedKey     *string  `name:"key" placeholder:"TEXT" xor:"key" help:"Key of all records."`
-	KeySeparator *string  `name:"key-separator" placeholder:"TEXT" xor:"key" help:"Each line has a key before this text and the value behind it; \\t is a tab."`
-	Headers      []string `name:"header" sep:"none" placeholder:"NAME=TEXT" help:"Give this header to all records."`
+	TopicFlag    string   `short:"t" name:"topic" placeholder:"NAME" help:"The same as the first argument."`
+	FixedKey     *string  `short:"k" name:"key" placeholder:"TEXT" xor:"key" help:"Key of all records."`
+	KeySeparator *string  `short:"K" name:"key-separator" placeholder:"TEXT" xor:"key" help:"Each line has a key before this text and the value behind it; \\t is a tab."`
+	Headers      []string `short:"H" name:"header" sep:"none" placeholder:"NAME=TEXT" help:"Give this header to all records."`
 	Tombstones   bool     `name:"tombstones" help:"A line without a value deletes what has its key."`
 	Whole        bool     `name:"whole" help:"The whole input is one record, byte for byte."`
-	Partition    *int32   `short:"p" name:"partition" placeholder:"N" help:"Write to this partition (default by key, and where JSON names one, to that)."`
-	ByKey        bool     `name:"by-key" help:"Choose partitions by key, whatever JSON says."`
-	Compression  string   `name:"compression" enum:"none,gzip,snappy,lz4,zstd" default:"none" placeholder:"NAME" help:"gzip, snappy, lz4, zstd or none (default none)."`
+	Partition    *int32   `short:"p" name:"partition" placeholder:"N" help:"Write to this partition (default by key, and where JSON or CSV names one, to that)."`
+	ByKey        bool     `name:"by-key" help:"Choose partitions by key, whatever JSON or CSV says."`
+	Compression  string   `short:"z" name:"compression" aliases:"compression-codec" enum:"none,gzip,snappy,lz4,zstd" default:"none" placeholder:"NAME" help:"gzip, snappy, lz4, zstd or none (default none)."`
+
+	CSV         bool     `name:"csv" help:"The input is CSV with a header row: what read --csv prints, or any table, whose rows become JSON objects."`
+	Separator   string   `name:"separator" placeholder:"CHAR" help:"Separator for --csv: comma, semicolon, tab or the vertical bar (default that of the first row)."`
+	Columns     []string `name:"columns" placeholder:"NAME" help:"Names of the columns, for CSV without a header row."`
+	KeyColumn   string   `name:"key-column" xor:"key" placeholder:"NAME" help:"CSV column with the key (default the column key)."`
+	ValueColumn string   `name:"value-column" placeholder:"NAME" help:"CSV column with the value, in place of the whole row."`
+	TimeColumn  string   `name:"time-column" placeholder:"NAME" help:"CSV column with the time of the record."`
 }
 
 // Help is printed by write --help.
@@ -37,11 +45,23 @@ headers, times and partitions:
 
     chronik-server read --json orders | chronik-server write --json copy
 
-A record needs no more than {"value":"text"}. A line that is broken ends the command; what was before it is written.`
+A record needs no more than {"value":"text"}. The output of kcat -J and rpk is accepted too.
+
+A file with an invalid line is refused as a whole. From a pipe, the records before that line are written.`
 }
 
 // Run opens the input and produces its records.
 func (w *Write) Run(s *session.Session) error {
+	if w.TopicFlag != "" {
+		if w.File != "" {
+			return ops.Misuse("with --topic, the only argument is the file")
+		}
+		w.Topic, w.File = w.TopicFlag, w.Topic
+	}
+	csv, err := w.csv()
+	if err != nil {
+		return err
+	}
 	if err := w.check(); err != nil {
 		return err
 	}
@@ -53,7 +73,7 @@ func (w *Write) Run(s *session.Session) error {
 	write := records.Write{
 		Topic: w.Topic, Input: file, InputBytes: size, JSON: w.JSON, Whole: w.Whole, FixedKey: w.FixedKey,
 		Headers: w.Headers, Tombstones: w.Tombstones, Partition: w.Partition, ByKey: w.ByKey,
-		Compression: w.Compression,
+		Compression: w.Compression, CSV: csv,
 	}
 	if w.KeySeparator != nil {
 		write.KeySeparator = new(unescape(*w.KeySeparator))
@@ -61,9 +81,30 @@ func (w *Write) Run(s *session.Session) error {
 	return write.Run(s.Ops())
 }
 
+// csv returns the options for CSV, or nil if the input has another format.
+func (w *Write) csv() (*records.CSV, error) {
+	separator, err := records.ParseSeparator(w.Separator)
+	switch {
+	case !w.CSV && (w.Separator+w.KeyColumn+w.ValueColumn+w.TimeColumn != "" || len(w.Columns) > 0):
+		return nil, ops.Misuse("--separator, --columns, --key-column, --value-column and --time-column need --csv")
+	case !w.CSV:
+		return nil, nil
+	case w.Whole || w.KeySeparator != nil:
+		return nil, ops.Misuse("--csv is a format already: leave out --whole and --key-separator")
+	case err != nil:
+		return nil, ops.Misuse("--separator: %v", err)
+	}
+	return &records.CSV{
+		Separator: separator, Columns: w.Columns,
+		KeyColumn: w.KeyColumn, ValueColumn: w.ValueColumn, TimeColumn: w.TimeColumn,
+	}, nil
+}
+
 func (w *Write) check() error {
 	switch {
-	case w.JSON && (w.FixedKey != nil || w.KeySeparator != nil || w.Whole || w.Tombstones):
+	case w.Topic == "":
+		return ops.Misuse("no topic is named: write TOPIC [FILE]")
+	case w.JSON && !w.CSV && (w.FixedKey != nil || w.KeySeparator != nil || w.Whole || w.Tombstones):
 		return ops.Misuse("with --json each record says itself what it has: " +
 			"leave out --key, --key-separator, --whole and --tombstones")
 	case w.Whole && (w.KeySeparator != nil || w.Tombstones):
@@ -82,12 +123,15 @@ func (w *Write) check() error {
 	return nil
 }
 
-// open returns the input and its size, 0 if it is unknown.
+// open returns the input and its size, 0 if it is unknown. Only a regular file is returned as an io.Seeker.
 func (w *Write) open(s *session.Session) (io.ReadCloser, int64, error) {
 	if w.File == "" || w.File == "-" {
 		if file, is := s.Stdin.(*os.File); is && isatty.IsTerminal(file.Fd()) {
 			s.Note("Each line is a record; Ctrl-D ends.")
 			return io.NopCloser(s.Stdin), records.Interactive, nil
+		}
+		if file, is := s.Stdin.(*os.File); is && isFile(file) {
+			return file, 0, nil
 		}
 		return io.NopCloser(s.Stdin), 0, nil
 	}
@@ -102,7 +146,10 @@ func (w *Write) open(s *session.Session) (io.ReadCloser, int64, error) {
 	if err != nil {
 		return nil, 0, errors.Join(err, file.Close())
 	}
-	if w.JSON {
+	if !info.Mode().IsRegular() {
+		return struct{ io.ReadCloser }{file}, 0, nil
+	}
+	if w.JSON || w.CSV {
 		return file, 0, nil // what is written is shorter than the file, nobody knows by how much
 	}
 	return file, info.Size(), nil

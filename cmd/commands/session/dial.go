@@ -16,6 +16,7 @@ import (
 	"github.com/chronik-go/chronik/actors/admin/client/ops"
 	"github.com/chronik-go/chronik/actors/certs"
 	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/cmd/commands/session/properties"
 	"github.com/chronik-go/chronik/internal/pemfile"
 )
 
@@ -48,6 +49,11 @@ func (t *target) encryption() (func(host string) *tls.Config, error) {
 		return nil, nil
 	}
 	settings := &tls.Config{MinVersion: tls.VersionTLS12}
+	if t.file.TLS != nil {
+		if settings = t.file.TLS.Clone(); settings.InsecureSkipVerify {
+			properties.AcceptAnyHost(settings) // The check has to see the CAs of --ca.
+		}
+	}
 	if t.CA != "" {
 		roots, err := pemfile.Pool(t.CA)
 		if err != nil {
@@ -63,8 +69,10 @@ func (t *target) encryption() (func(host string) *tls.Config, error) {
 		settings.Certificates = []tls.Certificate{pair}
 	}
 	return func(host string) *tls.Config {
-		if t.listener != nil && t.listener.Encrypted() && t.CA == "" {
-			return t.listenerTLS(host, settings.Certificates)
+		if t.listener != nil && t.listener.Encrypted() && settings.RootCAs == nil {
+			own := t.listenerTLS(host, settings.Certificates)
+			own.MinVersion = settings.MinVersion
+			return own
 		}
 		one := settings.Clone()
 		one.ServerName = host
@@ -90,6 +98,8 @@ func (t *target) explainConnectError(err error) error {
 	var record tls.RecordHeaderError
 	var connecting *net.OpError
 	switch {
+	case errors.Is(err, syscall.ECONNREFUSED) && len(t.Server) > 1: // The error is that of the last one alone.
+		return fmt.Errorf("none of %s answers: are the nodes running? --server says where to ask", servers)
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return fmt.Errorf("nothing listens at %s: is the node running? --server says where to ask", servers)
 	case errors.Is(err, kerr.SaslAuthenticationFailed) && t.User == "":

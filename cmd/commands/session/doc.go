@@ -1,8 +1,11 @@
 // Package session resolves the cluster address and the credentials of a command, connects to the cluster, and
 // prompts the user at the terminal.
 //
-// The cluster is selected by the first of: --server, --profile or --config on the command line;
-// CHRONIK_SERVER, CHRONIK_PROFILE or CHRONIK_CONFIG in the environment; the default profile; 127.0.0.1:9092.
+// The cluster is selected by the first of: --server, --profile, --config, --command-config or --admin-url;
+// CHRONIK_SERVER, CHRONIK_PROFILE or CHRONIK_CONFIG; the default profile; the node that would start in this
+// environment. If that yields only a Kafka address or only an HTTP address, the node is asked for the other
+// one, and the cluster id is compared at both.
+//
 // The SASL and TLS settings come from the same source, and flags or environment variables override them one
 // by one. The password of a profile is used only for that profile's user.
 //

@@ -3,8 +3,8 @@ package session
 // Flags select the cluster and the credentials. Each group of commands embeds them.
 type Flags struct {
 	Config       *string  `short:"c" name:"config" group:"where" placeholder:"FILE" help:"Ask the node that has this configuration ($CHRONIK_CONFIG)."`
-	Server       []string `short:"s" name:"server" group:"where" placeholder:"HOST:PORT" help:"Ask this cluster; any of its nodes will do ($CHRONIK_SERVER, default 127.0.0.1:9092)."`
-	AdminURL     *string  `name:"admin-url" group:"where" placeholder:"URL" help:"Address of a node's HTTP listener, for the commands that use it, such as https://node-1.example:10001."`
+	Server       []string `short:"s" name:"server" aliases:"bootstrap-server,bootstrap-servers,brokers,broker-list,b" group:"where" placeholder:"HOST:PORT" help:"Ask this cluster; any of its nodes will do ($CHRONIK_SERVER, default 127.0.0.1:9092)."`
+	AdminURL     *string  `name:"admin-url" group:"where" placeholder:"URL" help:"Address of a node's HTTP listener, such as https://node-1.example:10001 (default what the node reports)."`
 	Profile      *string  `name:"profile" group:"where" placeholder:"NAME" help:"Take all of this from ~/.config/chronik/profiles.toml ($CHRONIK_PROFILE)."`
 	User         *string  `short:"u" name:"user" group:"where" placeholder:"NAME" help:"Log in as this user ($CHRONIK_USER); the password comes from $CHRONIK_PASSWORD, --password-file or a question."`
 	PasswordFile *string  `name:"password-file" group:"where" placeholder:"FILE" help:"File with the password in its first line."`
@@ -14,6 +14,8 @@ type Flags struct {
 	Cert         *string  `name:"cert" group:"where" placeholder:"FILE" help:"Certificate to show to the server."`
 	Key          *string  `name:"cert-key" group:"where" placeholder:"FILE" help:"Key of the certificate, if that file lacks it."`
 	JSON         bool     `name:"json" group:"where" help:"Print JSON, for programs."`
+
+	CommandConfig *string `short:"F" name:"command-config" aliases:"consumer.config,producer.config" group:"where" placeholder:"FILE" help:"Take servers, TLS and SASL from the properties file of a Java or librdkafka client."`
 }
 
 // Group is the name of the group of these flags.
@@ -21,6 +23,11 @@ const Group = "where"
 
 // Where returns f. The program uses it to find the Flags that a command embeds.
 func (f *Flags) Where() *Flags { return f }
+
+// logsIn reports whether the command line asks for a login, which is then used even where none is needed.
+func (f *Flags) logsIn() bool {
+	return f.User != nil || f.Mechanism != nil || f.CommandConfig != nil || f.Profile != nil
+}
 
 // clusterFlagCount returns how many of --config, --server and --profile are given.
 func (f *Flags) clusterFlagCount() int {

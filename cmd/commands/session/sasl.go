@@ -1,6 +1,7 @@
 package session
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -20,6 +21,9 @@ func (s *Session) mechanism() (wanted string, logsIn bool, err error) {
 	wanted = strings.ToUpper(strings.TrimSpace(t.Mechanism))
 	logsIn = t.User != "" || wanted == config.OAuthBearer
 	switch {
+	case !logsIn && t.file.SASL:
+		return "", false, ops.Misuse("security.protocol asks for a login, but there is no user: " +
+			"set sasl.jaas.config or sasl.username, or name the --user")
 	case !logsIn && t.Mechanism != "":
 		return "", false, ops.Misuse("--mechanism is a way to log in, and nobody does: name the --user")
 	case !logsIn && s.flags.PasswordFile != nil:
@@ -41,9 +45,13 @@ func (s *Session) saslMechanisms() ([]sasl.Mechanism, error) {
 		return nil, err
 	}
 	scrams := scram.Auth{User: t.User, Pass: t.Password}
+	scrams.IsToken = t.file.DelegationToken && t.User == t.file.User
 	switch wanted {
 	case config.OAuthBearer:
-		return []sasl.Mechanism{oauth.Auth{Token: t.Password}.AsMechanism()}, nil
+		return []sasl.Mechanism{oauth.Oauth(func(ctx context.Context) (oauth.Auth, error) {
+			token, err := t.token(ctx)
+			return oauth.Auth{Token: token}, err
+		})}, nil
 	case config.Plain:
 		return []sasl.Mechanism{plain.Auth{User: t.User, Pass: t.Password}.AsMechanism()}, nil
 	case config.ScramSHA256:
@@ -81,6 +89,9 @@ func (s *Session) findPassword() error {
 		if t.Password = FirstLine(text); t.Password == "" {
 			return ops.Misuse("password: the first line of %s is empty", t.PasswordFile)
 		}
+		return nil
+	}
+	if t.file.OAuth != nil && strings.EqualFold(t.Mechanism, config.OAuthBearer) {
 		return nil
 	}
 	password, err := s.AskSecret(fmt.Sprintf("Password of %s: ", t.User))

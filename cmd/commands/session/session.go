@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -54,6 +55,7 @@ type Session struct {
 	candidates []sasl.Mechanism // the SASL mechanisms left to try; nil until the first client
 	admin      *kadm.Client
 	open       []*kgo.Client
+	choice     NodeChoice
 
 	prompting sync.Mutex // the clients of several nodes may need the password at the same time
 }
@@ -72,11 +74,14 @@ func (s *Session) Ops() *ops.Session {
 }
 
 // Close closes all clients.
-func (s *Session) Close() {
-	for _, client := range s.open {
+func (s *Session) Close() { s.closeAfter(0) }
+
+// closeAfter closes all clients but the first kept ones.
+func (s *Session) closeAfter(kept int) {
+	for _, client := range s.open[kept:] {
 		client.Close()
 	}
-	s.open = nil
+	s.open = s.open[:kept]
 }
 
 // Admin returns a client for admin requests. All calls return the same client.
@@ -104,6 +109,12 @@ func (s *Session) Client(more ...kgo.Opt) (*kgo.Client, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err = target.listenerErr; target.byAdminURL && target.clusterID == "" {
+		err = s.discoverServers()
+	}
+	if err != nil {
+		return nil, err
+	}
 	dial, err := target.dialer()
 	if err != nil {
 		return nil, err
@@ -122,6 +133,9 @@ func (s *Session) Client(more ...kgo.Opt) (*kgo.Client, error) {
 		switch {
 		case err == nil:
 			s.open = append(s.open, client)
+			if err := s.verifyCluster(client); err != nil {
+				return nil, err
+			}
 			return client, nil
 		case errors.Is(err, kerr.SaslAuthenticationFailed): // a user may have a password for one way only
 			refused = err
@@ -138,7 +152,7 @@ func (s *Session) Client(more ...kgo.Opt) (*kgo.Client, error) {
 // connect returns a client that the cluster has answered.
 func (s *Session) connect(options []kgo.Opt) (*kgo.Client, error) {
 	client, err := kgo.NewClient(append([]kgo.Opt{
-		kgo.SeedBrokers(s.target.Server...), kgo.ClientID("chronik"),
+		kgo.SeedBrokers(s.target.Server...), kgo.ClientID(cmp.Or(s.target.file.ID, "chronik")),
 		kgo.RetryTimeout(retryTimeout), kgo.RecordDeliveryTimeout(retryTimeout),
 	}, options...)...)
 	if err != nil {
@@ -152,10 +166,10 @@ func (s *Session) connect(options []kgo.Opt) (*kgo.Client, error) {
 }
 
 // Settings returns the node configuration that selects the cluster, and its source. Both are nil if the
-// cluster was selected by address or by profile.
+// cluster was not selected by a configuration file.
 func (s *Session) Settings() (*config.Config, *config.Source, error) {
 	target, err := s.where()
-	if err != nil {
+	if err != nil || target.source == nil || target.source.Path == "" {
 		return nil, nil, err
 	}
 	return target.settings, target.source, nil
@@ -177,7 +191,9 @@ func (s *Session) where() (*target, error) {
 		if err != nil {
 			return nil, err
 		}
-		s.target = found
+		if s.target = found; s.flags.CommandConfig != nil && len(found.file.Ignored) > 0 {
+			s.Note("Note: %s: not used: %s", *s.flags.CommandConfig, strings.Join(found.file.Ignored, ", "))
+		}
 	}
 	return s.target, nil
 }

@@ -3,11 +3,14 @@ package session
 import (
 	"cmp"
 	"net"
+	"os"
+	"path/filepath"
 	"strings"
 
 	"github.com/chronik-go/chronik/actors/admin/client/nodeapi"
 	"github.com/chronik-go/chronik/actors/admin/client/ops"
 	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/cmd/commands/session/properties"
 	"github.com/chronik-go/chronik/internal/redact"
 )
 
@@ -22,44 +25,68 @@ type target struct {
 	settings *config.Config   // of the node that was named by its configuration
 	source   *config.Source   // where they are from
 	listener *config.Listener // the listener of that node to take
+	file     properties.Client
+
+	byFlag     bool   // The command line has named the Kafka addresses or the profile.
+	byAdminURL bool   // The admin URL alone selects the cluster.
+	clusterID  string // It is what the node at that URL has reported.
+
+	settingsErr error // It fails only the commands that use the HTTP listener.
+	listenerErr error // It fails only the commands that use a Kafka listener.
 }
 
-// findTarget decides by flags, environment and profiles.
-func findTarget(flags *Flags, environ []string) (*target, error) {
+// findTarget applies the rule in the package comment.
+func findTarget(flags *Flags, environ []string) (found *target, err error) {
+	if flags.Config != nil && strings.Contains(*flags.Config, "=") {
+		if _, err := os.Stat(config.FilePath(*flags.Config, environ)); err != nil {
+			return nil, ops.Misuse("--config names the configuration file of a node, and there is no such file; " +
+				"the configs of a topic are arguments: topic create NAME KEY=VALUE")
+		}
+	}
 	if flags.clusterFlagCount() > 1 {
 		return nil, ops.Misuse("--server, --profile and --config each say where the cluster is: give one of them")
 	}
-	found, err := findCluster(flags, environ)
-	if err != nil {
+	var file properties.Client
+	if flags.CommandConfig != nil {
+		if file, err = readCommandConfig(config.FilePath(*flags.CommandConfig, environ)); err != nil {
+			return nil, err
+		}
+	}
+	if found, err = findCluster(flags, file.Servers, environ); err != nil {
 		return nil, err
+	}
+	if found.byFlag = flags.clusterFlagCount() > 0 || len(file.Servers) > 0; flags.CommandConfig != nil {
+		found.useCommandConfig(file)
 	}
 	found.override(flags, environ)
 	if found.settings != nil {
-		if err := found.chooseListener(); err != nil {
-			return nil, err
-		}
+		found.listenerErr = found.chooseListener()
 	}
-	for i, server := range found.Server {
-		if found.Server[i], err = hostPort(server); err != nil {
-			return nil, err
-		}
-	}
-	return found, nil
+	return found, found.Server.complete()
 }
 
-func findCluster(flags *Flags, environ []string) (*target, error) {
-	server, profile := config.Variable(environ, "CHRONIK_SERVER"), config.Variable(environ, "CHRONIK_PROFILE")
-	switch file := config.Path(environ); {
+// findCluster takes the first source that names a cluster. The servers inFile are from --command-config.
+func findCluster(flags *Flags, inFile, environ []string) (*target, error) {
+	var inEnvironment []string
+	if text := config.Variable(environ, "CHRONIK_SERVER"); text != "" {
+		inEnvironment = strings.Split(text, ",")
+	}
+	switch profile, file := config.Variable(environ, "CHRONIK_PROFILE"), config.Path(environ); {
 	case len(flags.Server) > 0:
 		return &target{Profile: Profile{Server: flags.Server}}, nil
+	case len(inFile) > 0 && flags.clusterFlagCount() > 0:
+		return nil, ops.Misuse("bootstrap.servers in --command-config, --profile and --config each say where " +
+			"the cluster is: give one of them")
+	case len(inFile) > 0:
+		return &target{Profile: Profile{Server: inFile}}, nil
 	case flags.Profile != nil:
 		return ofProfile(*flags.Profile, environ)
 	case flags.Config != nil:
 		return ofNode(config.FilePath(*flags.Config, environ), environ)
-	case flags.AdminURL != nil: // like --server, it does not get the password of a profile that is not named
-		return &target{Profile: Profile{Server: strings.Split(cmp.Or(server, defaultServer), ",")}}, nil
-	case server != "":
-		return &target{Profile: Profile{Server: strings.Split(server, ",")}}, nil
+	case flags.AdminURL != nil && *flags.AdminURL != "":
+		return &target{Profile: Profile{Server: inEnvironment}, byAdminURL: true}, nil
+	case inEnvironment != nil:
+		return &target{Profile: Profile{Server: inEnvironment}}, nil
 	case profile != "":
 		return ofProfile(profile, environ)
 	case file != "":
@@ -68,23 +95,31 @@ func findCluster(flags *Flags, environ []string) (*target, error) {
 	return ofProfile("", environ)
 }
 
-// ofProfile returns the named profile. Without a name it returns the default profile, or else the default
-// address.
+// ofProfile returns the named profile. Without a name it returns the default profile, or else the local node.
 func ofProfile(name string, environ []string) (*target, error) {
-	all, path, err := readProfiles(environ)
+	all, err := ReadProfiles(environ)
 	if err != nil {
 		return nil, err
 	}
-	if name = strings.TrimSpace(name); name == "" {
-		if name = all.Use; name == "" {
-			return &target{Profile: Profile{Server: []string{defaultServer}}}, nil
+	if name = cmp.Or(strings.TrimSpace(name), all.Use); name == "" {
+		local, err := ofNode("", environ)
+		if err != nil {
+			local = &target{Profile: Profile{Server: servers{defaultServer}}, settingsErr: err}
 		}
+		return local, nil
 	}
-	one, err := all.named(name, path)
-	if err == nil && len(one.Server) == 0 {
-		err = ops.Misuse("%s: profile %s has no server", path, name)
+	if name, err = all.Find(name); err != nil {
+		return nil, err
 	}
-	return &target{Profile: one}, err
+	found := &target{Profile: all.Profile[name]}
+	found.ResolvePaths(filepath.Dir(all.Path), environ)
+	if err := found.inheritCommandConfig(); err != nil {
+		return nil, err
+	}
+	if found.byAdminURL = len(found.Server) == 0; found.byAdminURL && found.AdminURL == "" {
+		return nil, ops.Misuse("%s: profile %s has no server", all.Path, name)
+	}
+	return found, nil
 }
 
 func ofNode(path string, environ []string) (*target, error) {
@@ -96,13 +131,14 @@ func ofNode(path string, environ []string) (*target, error) {
 }
 
 // ReadSettings returns the configuration of a node from its file and the environment, and what it was read
-// from.
-func ReadSettings(path string, environ []string) (*config.Config, *config.Source, error) {
-	text, err := ReadSmall(path)
-	if err != nil {
-		return nil, nil, ops.Misuse("configuration file: %v", err)
+// from. An empty path means that there is no file.
+func ReadSettings(path string, environ []string) (_ *config.Config, _ *config.Source, err error) {
+	source := config.Source{Path: path, Environ: environ, Asking: true}
+	if path != "" {
+		if source.Text, err = ReadSmall(path); err != nil {
+			return nil, nil, ops.Misuse("configuration file: %v", err)
+		}
 	}
-	source := config.Source{Path: path, Text: text, Environ: environ, Asking: true}
 	settings, _, err := config.Load(source)
 	if err != nil {
 		return nil, nil, ops.Misuse("the configuration cannot be used: %v", err)
@@ -113,7 +149,9 @@ func ReadSettings(path string, environ []string) (*config.Config, *config.Source
 // override replaces what the command line or the environment says otherwise.
 func (t *target) override(flags *Flags, environ []string) {
 	user := t.User
-	if other := config.Variable(environ, "CHRONIK_USER"); other != "" {
+	// The login of --command-config ranks as a flag, above the environment.
+	ofFile := flags.CommandConfig != nil && t.file.SASL
+	if other := config.Variable(environ, "CHRONIK_USER"); other != "" && (!ofFile || user == "") {
 		user = other
 	}
 	if flags.User != nil {
@@ -134,7 +172,8 @@ func (t *target) override(flags *Flags, environ []string) {
 	for _, file := range []*string{&t.PasswordFile, &t.CA, &t.Cert, &t.Key} {
 		*file = config.FilePath(*file, environ)
 	}
-	if password := secretVariable(environ, "CHRONIK_PASSWORD"); password != "" && flags.PasswordFile == nil {
+	hasSecret := flags.PasswordFile != nil || ofFile && (t.Password != "" || t.file.OAuth != nil)
+	if password := secretVariable(environ, "CHRONIK_PASSWORD"); password != "" && !hasSecret {
 		t.Password, t.PasswordFile = password, ""
 	} else if flags.PasswordFile != nil {
 		t.Password = ""
@@ -147,7 +186,7 @@ func (t *target) chooseListener() error {
 	refused := ops.Misuse("the node has no Kafka listener: bind.kafka is off, and there are no [[listeners]]")
 	for _, wanted := range []bool{true, false} {
 		for _, listener := range t.settings.KafkaListeners() {
-			if fits := (len(listener.SASL) > 0) == (t.User != ""); fits != wanted {
+			if fits := (len(listener.SASL) > 0) == (t.User != "" || t.Mechanism != ""); fits != wanted {
 				continue
 			}
 			address, err := nodeapi.Dialable("the address of listener "+listener.Name, listener.Bind)
@@ -160,6 +199,14 @@ func (t *target) chooseListener() error {
 		}
 	}
 	return refused
+}
+
+// complete rewrites the addresses as HOST:PORT.
+func (s servers) complete() (err error) {
+	for i := 0; i < len(s) && err == nil; i++ {
+		s[i], err = hostPort(s[i])
+	}
+	return err
 }
 
 // hostPort completes the address of a server.

@@ -60,7 +60,7 @@ func (c *Show) Run(s *session.Session, line *kong.Context) error {
 }
 
 func (c *Show) ofStart(s *session.Session, line *kong.Context) ([]setting, error) {
-	if len(c.Server) > 0 || c.Profile != nil {
+	if len(c.Server) > 0 || c.Profile != nil || c.AdminURL != nil || c.CommandConfig != nil {
 		return nil, ops.Misuse("to ask a running node say which: --node ID")
 	}
 	path := config.Path(s.Environ)

@@ -86,8 +86,8 @@
 //	          of the entry before; then term and index where the bits are 0; then the length of its data,
 //	          which is a body. Before the first entry are logTerm and index of the message.
 //
-// The entries of one message share one block of memory at the receiver, so entries that are kept keep only
-// data of the same group alive.
+// At the receiver each entry has memory of its own, so a follower can keep an entry without copying it, and
+// keeps no other data alive by that.
 //
 // This package is not part of the supported API, except for Item and the types of its fields, which
 // broker.Options.Transport exposes.

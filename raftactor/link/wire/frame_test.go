@@ -7,10 +7,12 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"runtime"
 	"runtime/metrics"
 	"strings"
 	"testing"
 	"time"
+	"weak"
 
 	"go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/grpc/mem"
@@ -131,8 +133,8 @@ func TestSizesAreUpperBounds(t *testing.T) {
 	}
 }
 
-// TestBodiesAreNotCopied: what is sent of an entry is the log's own memory, and what is received of the
-// entries of a message is one chunk.
+// TestBodiesAreNotCopied: what is sent of an entry is the log's own memory, and what is received is the
+// receiver's own.
 func TestBodiesAreNotCopied(t *testing.T) {
 	item := samples()[4]
 	f := Frame{Items: []Item{item}}
@@ -217,6 +219,21 @@ func TestDamagedFramesAreRefused(t *testing.T) {
 	if err := (&Frame{}).decode(mem.BufferSlice{mem.SliceBuffer(b)}); err == nil || !strings.Contains(err.Error(), "version 2") {
 		t.Fatalf("got %v", err)
 	}
+}
+
+func TestReceivedEntryDoesNotHoldTheOthers(t *testing.T) {
+	var received Frame
+	if err := received.decode(mem.BufferSlice{mem.SliceBuffer(encode(t, samples()[4:5]))}); err != nil {
+		t.Fatal(err)
+	}
+	entries := received.Items[0].Message.Entries
+	kept, other := entries[0], weak.Make(&entries[2].Data[0])
+	clear(received.Items)
+	runtime.GC()
+	if other.Value() != nil {
+		t.Error("an entry keeps the data of another entry alive")
+	}
+	runtime.KeepAlive(kept)
 }
 
 // allocated returns how many bytes of memory were ever taken.

@@ -187,12 +187,10 @@ func decodeEntries(r *reader, bodies *source, m *message) {
 		r.fail()
 		return
 	}
-	entries := make([]entry, count)
 	m.Entries = make([]*raftpb.Entry, count)
-	lengths := make([]int, count)
-	term, index, total := m.GetLogTerm(), m.GetIndex(), uint64(0)
-	for i := range entries {
-		e := &entries[i]
+	term, index := m.GetLogTerm(), m.GetIndex()
+	for i := range m.Entries {
+		e := new(entry)
 		flags := r.byte()
 		index++
 		if flags&sameTerm == 0 {
@@ -204,22 +202,8 @@ func decodeEntries(r *reader, bodies *source, m *message) {
 		e.kind, e.term, e.index = raftpb.EntryType(flags&entryType), term, index
 		e.Type, e.Term, e.Index = &e.kind, &e.term, &e.index
 		m.Entries[i] = &e.Entry
-		length := r.uvarint()
-		if length > MaxFrame {
-			r.fail()
+		if e.Data = bodies.take(r, r.uvarint()); r.bad {
 			return
 		}
-		lengths[i] = int(length)
-		total += length
-	}
-	data := bodies.take(r, total)
-	if r.bad {
-		return
-	}
-	for i, length := range lengths {
-		if length > 0 {
-			m.Entries[i].Data = data[:length:length]
-		}
-		data = data[length:]
 	}
 }

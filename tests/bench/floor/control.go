@@ -27,11 +27,11 @@ func (c *client) control(r *protocol.Request) error {
 	case *kmsg.ListOffsetsRequest:
 		c.listOffsets(body, response.(*kmsg.ListOffsetsResponse))
 	case *kmsg.CreateTopicsRequest:
-		if err := c.createTopics(body, response.(*kmsg.CreateTopicsResponse)); err != nil {
+		c.createTopics(body, response.(*kmsg.CreateTopicsResponse))
+	case *kmsg.DeleteTopicsRequest:
+		if err := c.deleteTopics(body, response.(*kmsg.DeleteTopicsResponse)); err != nil {
 			return err
 		}
-	case *kmsg.DeleteTopicsRequest:
-		c.deleteTopics(body, response.(*kmsg.DeleteTopicsResponse))
 	default:
 		return fmt.Errorf("got request %d, which is not offered", r.Key)
 	}
@@ -104,25 +104,25 @@ func (c *client) listOffsets(request *kmsg.ListOffsetsRequest, response *kmsg.Li
 	}
 }
 
-func (c *client) createTopics(request *kmsg.CreateTopicsRequest, response *kmsg.CreateTopicsResponse) error {
+func (c *client) createTopics(request *kmsg.CreateTopicsRequest, response *kmsg.CreateTopicsResponse) {
 	for _, wanted := range request.Topics {
-		if err := c.server.create(wanted.Topic, int(wanted.NumPartitions)); err != nil {
-			return err
-		}
+		c.server.create(wanted.Topic, int(wanted.NumPartitions))
 		one := kmsg.NewCreateTopicsResponseTopic()
 		one.Topic, one.NumPartitions = wanted.Topic, wanted.NumPartitions
 		response.Topics = append(response.Topics, one)
 	}
-	return nil
 }
 
-func (c *client) deleteTopics(request *kmsg.DeleteTopicsRequest, response *kmsg.DeleteTopicsResponse) {
+func (c *client) deleteTopics(request *kmsg.DeleteTopicsRequest, response *kmsg.DeleteTopicsResponse) error {
 	for _, doomed := range request.Topics {
 		if doomed.Topic != nil {
-			c.server.remove(*doomed.Topic)
+			if err := c.server.remove(*doomed.Topic); err != nil {
+				return err
+			}
 		}
 		one := kmsg.NewDeleteTopicsResponseTopic()
 		one.Topic = doomed.Topic
 		response.Topics = append(response.Topics, one)
 	}
+	return nil
 }

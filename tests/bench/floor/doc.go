@@ -7,10 +7,10 @@
 //	floor sync -dir DIR -bytes N -for T  write N bytes to a preallocated file and fdatasync, again and again
 //
 // For Produce it reads into reused buffers and checks the CRC-32C of each batch once. It writes all queued
-// batches to one of four preallocated log files with one vectored write, calls fdatasync, and then writes
-// each partition's batches to its segment. It has no index, producer state, Raft log or checkpoint, and never
-// fsyncs a segment. For Fetch it makes one write of the header and one sendfile per partition, from the
-// goroutine that read the request.
+// batches, of whatever partition, to the end of one shared log, starts the writeback of each MiB, and calls
+// fdatasync once. Log files are new, and are kept until their topics are deleted. A partition is only a list
+// of positions in memory; there is no producer state, Raft log, checkpoint or retention. Fetch is served from
+// the log by the goroutine that read the request: large batches by sendfile, small ones by copying.
 //
 // It speaks just enough of the Kafka protocol for franz-go, and decodes requests with the broker's code. So
 // both get requests of the same sizes and concurrency. Replaying recorded frames instead would impose one

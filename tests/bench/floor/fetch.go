@@ -5,7 +5,7 @@ package main
 import (
 	"encoding/binary"
 	"fmt"
-	"os"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -14,11 +14,17 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// chunk is a part of a fetch response: some bytes, then a range of a file.
+const (
+	// sendfileBytes is the size from which a batch goes by sendfile. Smaller ones are copied and sent together.
+	sendfileBytes = 32 << 10
+	// maxUnsent is how many copied bytes are gathered for one write.
+	maxUnsent = 256 << 10
+)
+
+// chunk is a part of a fetch response: some bytes, then the batches of a partition.
 type chunk struct {
-	head       []byte
-	file       *os.File
-	at, length int64
+	head    []byte
+	batches []position
 }
 
 // fetch sends the available records, or an empty response after the request's maximum wait.
@@ -31,15 +37,15 @@ func (c *client) fetch(header protocol.Header, body *kmsg.FetchRequest) error {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for i := range chunks {
-		if _, err := c.socket.Write(chunks[i].head); err != nil {
-			return err
-		}
-		if err := c.send(&chunks[i]); err != nil {
-			return err
+	for _, one := range chunks {
+		c.unsent = append(c.unsent, one.head...)
+		for _, b := range one.batches {
+			if err := c.send(b.extent); err != nil {
+				return err
+			}
 		}
 	}
-	return nil
+	return c.flush()
 }
 
 // chunks lays out a response of version 11 by hand, so that the records can come from the files:
@@ -60,7 +66,7 @@ func (c *client) chunks(header protocol.Header, body *kmsg.FetchRequest) (chunks
 		known := c.server.find(t.Topic, t.TopicID)
 		for _, asked := range t.Partitions {
 			p := known.partitions[asked.Partition]
-			at, length, end := p.read(asked.FetchOffset, min(left, int64(asked.PartitionMaxBytes)))
+			batches, length, end := p.read(asked.FetchOffset, min(left, int64(asked.PartitionMaxBytes)))
 			left -= length
 			found = found || length > 0
 			head = append(big.AppendUint32(head, uint32(asked.Partition)), 0, 0)
@@ -68,7 +74,7 @@ func (c *client) chunks(header protocol.Header, body *kmsg.FetchRequest) (chunks
 			head = big.AppendUint64(head, 0)
 			head = append(head, 0, 0, 0, 0, 0xff, 0xff, 0xff, 0xff)
 			head = big.AppendUint32(head, uint32(length))
-			chunks = append(chunks, chunk{head: head, file: p.file, at: at, length: length})
+			chunks = append(chunks, chunk{head: head, batches: batches})
 			total += int64(len(head)) + length
 			head = nil
 		}
@@ -79,8 +85,33 @@ func (c *client) chunks(header protocol.Header, body *kmsg.FetchRequest) (chunks
 	return chunks, found
 }
 
-// send is the bare loop: sendfile until the range is on its way, waiting only when the socket is full.
-func (c *client) send(p *chunk) error {
+// send adds a batch to the response.
+func (c *client) send(b extent) error {
+	if b.length >= sendfileBytes || len(c.unsent) >= maxUnsent {
+		if err := c.flush(); err != nil {
+			return err
+		}
+	}
+	if b.length >= sendfileBytes {
+		return c.sendfile(b)
+	}
+	from := len(c.unsent)
+	c.unsent = slices.Grow(c.unsent, int(b.length))[:from+int(b.length)]
+	_, err := b.file.ReadAt(c.unsent[from:], b.at)
+	return err
+}
+
+func (c *client) flush() error {
+	if len(c.unsent) == 0 {
+		return nil
+	}
+	_, err := c.socket.Write(c.unsent)
+	c.unsent = c.unsent[:0]
+	return err
+}
+
+// sendfile is the bare loop: it repeats until the range is on its way, waiting only when the socket is full.
+func (c *client) sendfile(p extent) error {
 	fd := int(p.file.Fd())
 	for p.length > 0 {
 		var n int

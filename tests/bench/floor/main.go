@@ -51,7 +51,7 @@ func serve(dir, bind string) error {
 	if err != nil {
 		return err
 	}
-	s := &server{dir: dir, at: listener.Addr().(*net.TCPAddr), topics: map[string]*topic{}}
+	s := &server{at: listener.Addr().(*net.TCPAddr), topics: map[string]*topic{}}
 	s.commits = make(chan commit, maxQueued)
 	failed := make(chan error, 1)
 	go func() { failed <- (&committer{log: log, queue: s.commits}).run() }()

@@ -68,7 +68,7 @@ func (one *commit) add(s *server, t *kmsg.ProduceRequestTopic, answer *kmsg.Prod
 	return nil
 }
 
-// committer owns the log and the ends of the segments.
+// committer owns the log and assigns the offsets.
 type committer struct {
 	log   *log
 	queue <-chan commit
@@ -77,7 +77,6 @@ type committer struct {
 
 	group   []commit
 	records [][]byte
-	touched []*partition
 }
 
 func (l *committer) run() error {
@@ -118,7 +117,7 @@ func (l *committer) gather(first commit) {
 	}
 }
 
-// commit writes the log, then the segments, and hands the answers on.
+// commit writes the log, publishes the batches, and hands the answers on.
 func (l *committer) commit() error {
 	l.records = l.records[:0]
 	for i := range l.group {
@@ -129,32 +128,17 @@ func (l *committer) commit() error {
 			l.records = append(l.records, w.batch)
 		}
 	}
-	if err := l.log.write(l.records); err != nil {
+	file, at, err := l.log.append(l.records)
+	if err != nil {
 		return err
 	}
-	if err := l.segments(); err != nil {
-		return err
+	for i := range l.group {
+		for _, w := range l.group[i].writes {
+			w.partition.publish(extent{file, at, int64(len(w.batch))}, int64(w.batch.Count()))
+			at += int64(len(w.batch))
+		}
 	}
 	clear(l.records)
 	l.answers <- l.group
-	return nil
-}
-
-// segments writes each partition's pending batches with one system call.
-func (l *committer) segments() error {
-	l.touched = l.touched[:0]
-	for i := range l.group {
-		for _, w := range l.group[i].writes {
-			if len(w.partition.pending) == 0 {
-				l.touched = append(l.touched, w.partition)
-			}
-			w.partition.pending = append(w.partition.pending, w.batch)
-		}
-	}
-	for _, p := range l.touched {
-		if err := p.flush(); err != nil {
-			return fmt.Errorf("write segment: %w", err)
-		}
-	}
 	return nil
 }

@@ -19,7 +19,6 @@ import (
 
 // server holds the topics and the committer's queue.
 type server struct {
-	dir     string
 	at      *net.TCPAddr
 	commits chan commit
 
@@ -49,6 +48,7 @@ type client struct {
 	raw    syscall.RawConn
 	free   chan []byte // buffers to read into
 	mu     sync.Mutex  // one answer at a time
+	unsent []byte      // the copied part of a fetch response
 }
 
 func (c *client) run() {

@@ -4,13 +4,9 @@ package main
 
 import (
 	"crypto/rand"
-	"fmt"
-	"os"
-	"path/filepath"
+	"errors"
 	"sort"
 	"sync"
-
-	"github.com/chronik-go/chronik/protocol/batch"
 )
 
 // topic is a name, an id and its partitions.
@@ -18,50 +14,57 @@ type topic struct {
 	name       string
 	id         [16]byte
 	partitions []*partition
+
+	mu    sync.Mutex // It also guards end and batches of the partitions.
+	files []*logFile // that hold batches of the topic, oldest first
 }
 
-// partition is one segment file and where each of its batches begins.
+// partition is the list of its batches in the log.
 type partition struct {
-	file    *os.File
-	next    int64    // offset; the committer's own, as is pending
-	pending [][]byte // batches of the group under way
-
-	mu      sync.Mutex
-	end     int64 // offset after what is written
-	size    int64 // of the file
+	topic   *topic
+	next    int64 // the next offset to assign; only the committer uses it
+	end     int64 // the offset after the durable batches
 	batches []position
 }
 
-type position struct{ offset, at int64 }
+// extent is a range of a log file.
+type extent struct {
+	file       *logFile
+	at, length int64
+}
 
-func (s *server) create(name string, partitions int) error {
+// position is where the batch with a base offset lies.
+type position struct {
+	offset int64
+	extent
+}
+
+func (s *server) create(name string, partitions int) {
 	t := &topic{name: name, partitions: make([]*partition, max(partitions, 1))}
 	_, _ = rand.Read(t.id[:]) // never fails
 	for i := range t.partitions {
-		file, err := os.Create(filepath.Join(s.dir, fmt.Sprintf("%s-%d.log", name, i)))
-		if err != nil {
-			return err
-		}
-		t.partitions[i] = &partition{file: file}
+		t.partitions[i] = &partition{topic: t}
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.topics[name] = t
-	return nil
 }
 
-func (s *server) remove(name string) {
+// remove deletes a topic, and the log files that nothing else uses.
+func (s *server) remove(name string) (err error) {
 	s.mu.Lock()
 	t := s.topics[name]
 	delete(s.topics, name)
 	s.mu.Unlock()
 	if t == nil {
-		return
+		return nil
 	}
-	for _, p := range t.partitions {
-		_ = os.Remove(p.file.Name()) // the harness removes the whole folder anyway
-		_ = p.file.Close()           // nobody uses it any more
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, file := range t.files {
+		err = errors.Join(err, file.release())
 	}
+	return err
 }
 
 // find returns a topic by its name or, if that is empty, by its id; nil if there is none.
@@ -79,35 +82,34 @@ func (s *server) find(name string, id [16]byte) *topic {
 	return nil
 }
 
-// flush writes what is pending to the segment and shows it to readers.
-func (p *partition) flush() error {
-	size := int64(0)
-	for _, b := range p.pending {
-		size += int64(len(b))
+// publish shows a durable batch of count records to readers.
+func (p *partition) publish(where extent, count int64) {
+	t := p.topic
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if len(t.files) == 0 || t.files[len(t.files)-1] != where.file {
+		where.file.users.Add(1)
+		t.files = append(t.files, where.file)
 	}
-	if err := writeAll(int(p.file.Fd()), p.pending, p.size, size); err != nil {
-		return err
-	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	for _, b := range p.pending {
-		p.batches = append(p.batches, position{p.end, p.size})
-		p.end += int64(batch.Batch(b).Count())
-		p.size += int64(len(b))
-	}
-	clear(p.pending)
-	p.pending = p.pending[:0]
-	return nil
+	p.batches = append(p.batches, position{p.end, where})
+	p.end += count
 }
 
-// read returns the file range that begins with the batch containing offset, and the log end offset.
-func (p *partition) read(offset, most int64) (at, length, end int64) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if offset >= p.end {
-		return 0, 0, p.end
+// read returns whole batches, beginning with the one that contains offset, their length, and the log end
+// offset. Only a first batch may exceed most bytes.
+func (p *partition) read(offset, most int64) (batches []position, length, end int64) {
+	p.topic.mu.Lock()
+	defer p.topic.mu.Unlock()
+	if offset >= p.end || most <= 0 {
+		return nil, 0, p.end
 	}
-	i := sort.Search(len(p.batches), func(i int) bool { return p.batches[i].offset > offset }) - 1
-	at = p.batches[i].at
-	return at, min(most, p.size-at), p.end
+	first := sort.Search(len(p.batches), func(i int) bool { return p.batches[i].offset > offset }) - 1
+	batches = p.batches[first:]
+	for i, b := range batches {
+		if i > 0 && length+b.length > most {
+			return batches[:i], length, p.end
+		}
+		length += b.length
+	}
+	return batches, length, p.end
 }

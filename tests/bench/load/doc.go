@@ -16,6 +16,9 @@
 //	load flood -broker ADDRS -topic T -record BYTES -acks all|1 -compression none|lz4 [-spread] -for D
 //	    franz-go, as much as the broker takes, for a time
 //	load tail ...                                             the same, read at the same time
+//	load steady ... -kept K -mib N -retention BYTES -segment BYTES
+//	    the same after a fill up to the retention, with one record in 100 for topic K and a consumer at most
+//	    N MiB behind; it prints nothing, and fails if the consumer misses a record
 //	load pace -broker ADDRS -topic T -partitions P -rate R -record BYTES -for D
 //	    franz-go both ways, R records a second; the time from when one was due until it was received
 //	load groups -broker ADDRS -topic T -groups G -mib N       G groups read all of it at the same time

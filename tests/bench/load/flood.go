@@ -19,6 +19,8 @@ const (
 	floodRecords = 1 << 20
 )
 
+var floodBuffers = []kgo.Opt{kgo.MaxBufferedBytes(floodBytes), kgo.MaxBufferedRecords(floodRecords)}
+
 // producer returns the producer options that the flags select. All others keep franz-go's defaults.
 func (t task) producer() ([]kgo.Opt, error) {
 	options := []kgo.Opt{kgo.DefaultProduceTopic(t.topic)}
@@ -53,8 +55,7 @@ func flood(t task) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	client, err := t.client(append(options,
-		kgo.MaxBufferedBytes(floodBytes), kgo.MaxBufferedRecords(floodRecords))...)
+	client, err := t.client(append(options, floodBuffers...)...)
 	if err != nil {
 		return nil, err
 	}

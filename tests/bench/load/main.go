@@ -17,6 +17,7 @@ import (
 // task is what the command line asks for.
 type task struct {
 	broker, topic string
+	keptTopic     string
 	ca            string
 	partitions    int
 	mib, record   int
@@ -29,6 +30,8 @@ type task struct {
 	batch             int
 	rate              float64
 	groups            int
+
+	retention, segment int // bytes for each partition
 }
 
 var commands = map[string]func(task) (any, error){
@@ -43,6 +46,7 @@ var commands = map[string]func(task) (any, error){
 	"pace":     pace,
 	"groups":   groups,
 	"tail":     tail,
+	"steady":   steady,
 	"first":    first,
 	"probe":    probe,
 	"share":    share,
@@ -66,6 +70,9 @@ func run(args []string) error {
 	flags.StringVar(&t.broker, "broker", "", "address of the broker, or of several with commas between")
 	flags.StringVar(&t.ca, "ca", "", "file with the certificate of the brokers, for those with TLS")
 	flags.StringVar(&t.topic, "topic", "", "topic")
+	flags.StringVar(&t.keptTopic, "kept", "", "topic with a long retention")
+	flags.IntVar(&t.retention, "retention", 0, "retention.bytes of the topic")
+	flags.IntVar(&t.segment, "segment", 0, "segment.bytes of the topic")
 	flags.IntVar(&t.partitions, "partitions", 1, "partitions of the topic")
 	flags.IntVar(&t.mib, "mib", 1, "MiB of record values")
 	flags.IntVar(&t.passes, "passes", 1, "times that as much is consumed")

@@ -19,8 +19,14 @@ const deadline = 5 * time.Minute
 
 // produce sends records of random bytes, uncompressed, so that what is produced is what is on the wire.
 func produce(t task) (any, error) {
-	client, err := t.client(kgo.DefaultProduceTopic(t.topic),
-		kgo.ProducerBatchCompression(kgo.NoCompression()))
+	options, err := t.producer()
+	if err != nil {
+		return nil, err
+	}
+	if t.spread {
+		options = append(options, floodBuffers...) // The batches are then as large as those of a flood.
+	}
+	client, err := t.client(options...)
 	if err != nil {
 		return nil, err
 	}

@@ -53,7 +53,10 @@ func (b *bench) chronik(name, program string, nodes int) ([]*system, error) {
 		if nodes > 1 {
 			fmt.Fprintf(&config, "raft = %q\n", raft[i])
 		}
-		if b.profile || b.actors {
+		if b.on.promptRetention {
+			fmt.Fprintf(&config, "[log]\nretention_check_interval = %q\n", retentionCheck)
+		}
+		if b.profile || b.actors || b.profileDir != "" {
 			config.WriteString("[admin]\npprof = true\n")
 		}
 		fmt.Fprintf(&config, "[[listeners]]\nname = \"secure\"\nbind = %q\n", s.tlsAddrs[i])

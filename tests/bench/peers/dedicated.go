@@ -27,6 +27,7 @@ type sizes struct {
 	recoveryMiB  [2]int        // data of the small and of the large node
 	replayMiB    int           // data written between the last checkpoint and a crash
 	compactedMiB int           // size of a log before its compaction
+	retainedMiB  int           // retention.bytes of all partitions together in the steady state
 
 	// The growth scenarios run with these sizes, and with growthFactor times as much.
 	joiningMembers, listedGroups, keys int
@@ -34,21 +35,21 @@ type sizes struct {
 
 var fullSizes = sizes{
 	idleTime: 10 * time.Second, connections: 10_000, partitions: 10_000, groups: 10_000, members: 1000,
-	recoveryMiB: [2]int{1 << 10, 8 << 10}, replayMiB: 160, compactedMiB: 512,
+	recoveryMiB: [2]int{1 << 10, 8 << 10}, replayMiB: 160, compactedMiB: 512, retainedMiB: 2000,
 	joiningMembers: 300, listedGroups: 1000, keys: 1_000_000,
 }
 
 // smallSizes (-small) show that the scenarios work. Their figures mean little.
 var smallSizes = sizes{
 	idleTime: time.Second, connections: 1000, partitions: 1000, groups: 1000, members: 200,
-	recoveryMiB: [2]int{8, 64}, replayMiB: 8, compactedMiB: 64,
+	recoveryMiB: [2]int{8, 64}, replayMiB: 8, compactedMiB: 64, retainedMiB: 256,
 	joiningMembers: 30, listedGroups: 100, keys: 100_000,
 }
 
 // dedicatedScenarios need Chronik's own settings or metrics, or a process that has done nothing else. Each
 // of them starts its own nodes.
 func dedicatedScenarios() []scenario {
-	all := slices.Concat(footprintScenarios(), restartScenarios(), coordinatorScenarios(),
+	all := slices.Concat(footprintScenarios(), restartScenarios(), storedScenarios(), coordinatorScenarios(),
 		compactionScenarios(), growthScenarios())
 	for i := range all {
 		all[i].on, all[i].cold, all[i].withoutKafka = dedicated, true, true
@@ -118,6 +119,9 @@ func (s *system) startTimed(ctx context.Context) (float64, error) {
 
 func millisecondsSince(t time.Time) float64 { return time.Since(t).Seconds() * 1e3 }
 
+// errNoMetric is what counter returns for a metric that the broker does not export.
+var errNoMetric = errors.New("the broker has no metric")
+
 // counter returns the value of one of the first node's Prometheus metrics.
 func (s *system) counter(ctx context.Context, name string) (float64, error) {
 	var text []byte
@@ -133,7 +137,7 @@ func (s *system) counter(ctx context.Context, name string) (float64, error) {
 			return strconv.ParseFloat(strings.TrimSpace(value), 64)
 		}
 	}
-	return 0, fmt.Errorf("the broker has no metric %s", name)
+	return 0, fmt.Errorf("%w %s", errNoMetric, name)
 }
 
 // poll calls check at every interval until it reports true or fails, for waitTimeout at most.

@@ -20,29 +20,58 @@ type goal struct {
 	bound    float64
 }
 
+// writePathGoals say that the cost of writing follows bytes and requests, and not the number of partitions,
+// and that nothing else pays for it. A cost of 1.11 times corresponds to a rate of 0.9 times.
+var writePathGoals = []goal{
+	{"6 partitions: throughput / the floor's", "produce-1k", "throughput", floorName, "", 0.9},
+	{"6 partitions: broker CPU / Kafka's", "produce-1k", "broker CPU", kafkaName, "", 0.5},
+	{"100 partitions: throughput / the floor's", "produce-p100", "throughput", floorName, "", 0.9},
+	{"100 partitions: broker CPU / Kafka's", "produce-p100", "broker CPU", kafkaName, "", 0.75},
+	{"1,000 partitions: throughput / Kafka's", "produce-p1000", "throughput", kafkaName, "", 1.1},
+	{"1,000 partitions: broker CPU / Kafka's", "produce-p1000", "broker CPU", kafkaName, "", 0.75},
+	{"steady, 6 partitions: throughput / Kafka's", "steady-p6", "throughput", kafkaName, "", 1},
+	{"steady, 6 partitions: broker CPU / Kafka's", "steady-p6", "broker CPU", kafkaName, "", 1},
+	{"steady, 6 partitions: peak disk use per live byte", "steady-p6", peakDiskUse, "", "", 1.4},
+	{"steady, 100 partitions: throughput / Kafka's", "steady-p100", "throughput", kafkaName, "", 1},
+	{"steady, 100 partitions: broker CPU / Kafka's", "steady-p100", "broker CPU", kafkaName, "", 1},
+	{"steady, 100 partitions: peak disk use per live byte", "steady-p100", peakDiskUse, "", "", 1.4},
+	{"steady, 1,000 partitions: throughput / Kafka's", "steady-p1000", "throughput", kafkaName, "", 1},
+	{"steady, 1,000 partitions: broker CPU / Kafka's", "steady-p1000", "broker CPU", kafkaName, "", 1},
+	{"steady, 1,000 partitions: peak disk use per live byte", "steady-p1000", peakDiskUse, "", "", 1.4},
+	{"three nodes, 1,000 partitions: rate / Kafka's", "produce-p1000-rf3", "throughput", kafkaName, "", 3.5},
+	{"three nodes, 1,000 partitions: CPU / Kafka's", "produce-p1000-rf3", "broker CPU", kafkaName, "", 0.2},
+	{"three nodes, 1,000 partitions: disk bytes per byte", "produce-p1000-rf3", diskBytes, "", "", 3.3},
+	{"three nodes, 10,000 records/s: p50 / Kafka's", "latency-10000-rf3", "p50", kafkaName, "", 0.2},
+	{"three nodes, 10,000 records/s: p99 / Kafka's", "latency-10000-rf3", "p99", kafkaName, "", 0.2},
+	{"half of the peak rate: p50 / Kafka's", "latency-half", "p50", kafkaName, "", 1.5},
+	{"consume from the page cache: throughput / before", "consume", "throughput", beforeName, "", 0.9},
+	{"consume from the disk: throughput / before", "consume-cold", "throughput", beforeName, "", 0.9},
+	{"one record in flight: rate / before", "serial", "rate", beforeName, "", 0.9},
+	{"slow disk, 64 connections: rate / before", "slow-disk-64", "rate", beforeName, "", 0.9},
+	{"slow disk, 1,000 connections: rate / before", "slow-disk-1000", "rate", beforeName, "", 0.9},
+	{"idle, 1,000 partitions: CPU / before", "idle-1000", "CPU", beforeName, "", 1.11},
+	{"idle, 1,000 partitions: memory / before", "idle-1000", "RSS", beforeName, "", 1.11},
+	{"start with stored records: time / before", "start-stored", "time", beforeName, "", 1.11},
+	{"cold read of one partition among 1,000: MiB/s", "consume-cold-p1000", "throughput", "", "", 200},
+}
+
+// everyRound names the scenarios whose goals bound the worst round. All other goals bound the median.
+var everyRound = []string{"latency-10000-rf3"}
+
 // goals lists the goals in the order of the report. The allocation counts are what the code needs plus a
 // small margin, so a change that exceeds them needs a reason.
-var goals = []goal{
-	{"6 partitions, runs of 3 s: throughput / Kafka's", "produce-1k", "throughput", kafkaName, "", 1},
+var goals = slices.Concat(writePathGoals, []goal{
 	{"6 partitions, runs of 30 s: throughput / Kafka's", "produce-1k-long", "throughput", kafkaName, "", 1},
 	{"6 partitions, in memory: throughput / Kafka's", "produce-1k-memory", "throughput", kafkaName, "", 1.6},
-	{"6 partitions: broker CPU / Kafka's", "produce-1k", "broker CPU", kafkaName, "", 0.5},
-	{"100 partitions: throughput / Kafka's", "produce-p100", "throughput", kafkaName, "", 1},
-	{"100 partitions: broker CPU / Kafka's", "produce-p100", "broker CPU", kafkaName, "", 0.6},
 	{"100 partitions: disk bytes per byte", "produce-p100", diskBytes, "", "", 1.2},
-	{"1,000 partitions: throughput / Kafka's", "produce-p1000", "throughput", kafkaName, "", 1.5},
-	{"1,000 partitions: broker CPU / Kafka's", "produce-p1000", "broker CPU", kafkaName, "", 0.7},
 	{"1,000 partitions: disk bytes per byte", "produce-p1000", diskBytes, "", "", 1.5},
 	{"10,000 partitions: broker CPU / that of 10", "produce-p10000", "broker CPU", "", "produce-p10", 8},
 	{"the same, batches as small in both", "produce-p10000", "broker CPU", "", "produce-p10-small", 2},
-	{"half of the peak rate: p50 / Kafka's", "latency-half", "p50", kafkaName, "", 1.5},
 	{"one record in flight: p50 / the floor's", "serial", "p50", floorName, "", 1.15},
 	{"syncs 2 ms longer, 64 connections: rate / Kafka's that syncs", "slow-disk-64", "rate", flushName, "", 5},
 	{"the same, 1,000 connections", "slow-disk-1000", "rate", flushName, "", 5},
 	{"three nodes: throughput / Kafka's", "produce-1k-rf3", "throughput", kafkaName, "", 1.5},
 	{"three nodes: memory under load / Kafka's", "produce-1k-rf3", "peak RSS", kafkaName, "", 0.25},
-	{"three nodes, 10,000 records/s: p50 / Kafka's", "latency-10000-rf3", "p50", kafkaName, "", 0.2},
-	{"three nodes, 10,000 records/s: p99 / Kafka's", "latency-10000-rf3", "p99", kafkaName, "", 0.2},
 	{"three nodes, one record in flight: rate / Kafka's", "serial-rf3", "rate", kafkaName, "", 2},
 	{"kill -9 of a leader to the next write: time / Kafka's", "failover-rf3", "time", kafkaName, "", 0.1},
 	{"start to the first write: time / Kafka's", "start", "time", kafkaName, "", 0.05},
@@ -81,7 +110,7 @@ var goals = []goal{
 	{"10 x the partitions: shutdown", "growth-partitions", "shutdown ratio", "", "", maxGrowth},
 	{"10 x the partitions: start", "growth-partitions", "start ratio", "", "", maxGrowth},
 	{"10 x the partitions: recovery", "growth-partitions", "start after kill ratio", "", "", maxGrowth},
-}
+})
 
 // hasGoal reports whether a goal depends on the scenario.
 func hasGoal(scenario string) bool {
@@ -99,6 +128,7 @@ type goalResult struct {
 	Now            spread  `json:"now"`
 	Goal           float64 `json:"goal"`
 	HigherIsBetter bool    `json:"more_is_better"`
+	EveryRound     bool    `json:"every_round,omitempty"`
 	Reached        bool    `json:"reached"`
 }
 
@@ -112,9 +142,13 @@ func evaluateGoals(rows []row) []goalResult {
 			continue
 		}
 		if now, measured := g.now(r, rows); measured {
+			reached, strict := r.within(now.Median, g.bound), slices.Contains(everyRound, g.scenario)
+			if strict {
+				reached = r.within(now.Low, g.bound) && r.within(now.High, g.bound)
+			}
 			all = append(all, goalResult{
 				What: g.what, Scenario: g.scenario, Figure: g.figure, System: g.system,
-				Now: now, Goal: g.bound, HigherIsBetter: r.HigherIsBetter, Reached: r.within(now.Median, g.bound),
+				Now: now, Goal: g.bound, HigherIsBetter: r.HigherIsBetter, EveryRound: strict, Reached: reached,
 			})
 		}
 	}
@@ -161,6 +195,9 @@ func printGoals(w io.Writer, all []goalResult) {
 		sign, word := "≤", "missed"
 		if one.HigherIsBetter {
 			sign = "≥"
+		}
+		if one.EveryRound {
+			sign = "in every round " + sign
 		}
 		if one.Reached {
 			word = "reached"

@@ -65,3 +65,36 @@ func TestGoalsAreEvaluated(t *testing.T) {
 		t.Errorf("got a goal of which nothing was measured: %s", text.String())
 	}
 }
+
+func TestOneBadRoundMissesAGoalForEveryRound(t *testing.T) {
+	ratios := map[string]ratio{kafkaName: {spread: spread{Median: 0.1, Low: 0.1, High: 9}}}
+	for scenario, want := range map[string]bool{"latency-10000-rf3": false, "latency-half": true} {
+		got := evaluateGoals([]row{{Scenario: scenario, Figure: "p50", Ratios: ratios}})
+		if len(got) != 1 || got[0].Reached != want {
+			t.Errorf("%s: got %+v, want reached %v", scenario, got, want)
+		}
+	}
+}
+
+func TestWritePathRunsOnlyTheSystemsThatItCompares(t *testing.T) {
+	chosen, err := choose(writePathSet)
+	if err != nil {
+		t.Fatal(err)
+	}
+	got := map[string]string{}
+	for _, sc := range chosen {
+		for _, name := range append([]string{chronikName, beforeName, kafkaName}, everyone...) {
+			if sc.includes(&system{name: name}) {
+				got[sc.name] += name + " "
+			}
+		}
+	}
+	for name, want := range map[string]string{
+		"produce-1k": "chronik kafka floor ", "steady-p6": "chronik kafka ", "serial": "chronik before ",
+		"consume-cold-p1000": "chronik ", "produce-lz4": "",
+	} {
+		if got[name] != want {
+			t.Errorf("%s: got %q, want %q", name, got[name], want)
+		}
+	}
+}

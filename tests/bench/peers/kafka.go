@@ -62,6 +62,10 @@ func makeKafka(ctx context.Context, b *bench, nodes int) ([]*system, error) {
 			fmt.Sprint("share.coordinator.state.topic.replication.factor=", nodes),
 			fmt.Sprint("share.coordinator.state.topic.min.isr=", min(nodes, 2)),
 		}
+		if b.on.promptRetention {
+			settings = append(settings, "log.initial.task.delay.ms=0",
+				fmt.Sprint("log.retention.check.interval.ms=", retentionCheck.Milliseconds()))
+		}
 		path := filepath.Join(dir, "server.properties")
 		if err := os.WriteFile(path, []byte(strings.Join(settings, "\n")+"\n"), 0o600); err != nil {
 			return nil, err

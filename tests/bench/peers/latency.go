@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -50,7 +51,7 @@ func (b *bench) paceArgs(s *system, topic string, rate float64, partitions int) 
 }
 
 // paced returns the duration of a fixed-rate run. It is longer than a flood, to sample the tail latency.
-func (b *bench) paced() time.Duration { return 4 * b.duration }
+func (b *bench) paced() time.Duration { return cmp.Or(b.fixedRate, 4*b.duration) }
 
 func latencies(paced stats.FixedRateResult) figures {
 	l := paced.Latency
@@ -63,10 +64,10 @@ func latencies(paced stats.FixedRateResult) figures {
 // paceHalf goes at half the rate that the slower system reached in the floods before.
 func paceHalf(ctx context.Context, b *bench, s *system) (figures, error) {
 	chronik, kafka := b.peaks[chronikName], b.peaks[kafkaName]
-	if chronik == 0 || kafka == 0 {
-		return nil, fmt.Errorf("latency-half needs a produce scenario of both systems before it")
+	if chronik == 0 {
+		return nil, fmt.Errorf("latency-half needs a produce scenario before it")
 	}
-	return pace(min(chronik, kafka)/2)(ctx, b, s)
+	return pace(min(chronik, cmp.Or(kafka, chronik))/2)(ctx, b, s)
 }
 
 const restartRate = 5000

@@ -40,6 +40,15 @@ type bench struct {
 	short    bool
 	memory   bool // the folder may lie in memory
 
+	longRounds int
+	steady     time.Duration // of a steady-state run
+	fixedRate  time.Duration // of a run at a fixed rate; 0: four times duration
+	storedMiB  int
+	profileDir string // for CPU profiles; empty: none are taken
+
+	scenario string // the current scenario; empty while nothing is measured
+	round    int    // its current round, from 0
+
 	on   testbed // the current testbed
 	data string  // folder for the files of its nodes
 
@@ -68,10 +77,16 @@ func run(ctx context.Context, args []string) error {
 	var wanted, systems, folder, bundle string
 	flags := flag.NewFlagSet("bench-peers", flag.ContinueOnError)
 	flags.StringVar(&wanted, "scenarios", "peers", "comma-separated names, glob patterns, or the sets "+
-		"peers, broker, goals and published; list prints the names")
+		"peers, broker, goals, published and write-path; list prints the names")
 	flags.StringVar(&systems, "systems", "chronik,kafka,kafka-flush,nats,nats-always,floor", "systems to run")
 	flags.IntVar(&b.rounds, "rounds", 5, "alternating runs of a scenario; without a goal at most three")
-	flags.DurationVar(&b.duration, "for", 3*time.Second, "length of one run; at a fixed rate four times as long")
+	flags.DurationVar(&b.duration, "for", 3*time.Second, "length of one run")
+	flags.DurationVar(&b.fixedRate, "fixed-rate-for", 0, "length of a run at a fixed rate; 0: four times -for")
+	flags.DurationVar(&b.steady, "steady", 5*time.Minute, "length of a steady-state run, with its warm-up")
+	flags.IntVar(&b.longRounds, "long-rounds", 3, "most rounds of a long scenario")
+	flags.IntVar(&b.storedMiB, "stored-mib", 2048, "MiB of records for start-stored and consume-cold-p1000")
+	flags.IntVar(&b.sizes.retainedMiB, "retained-mib", b.sizes.retainedMiB, "MiB retained in the steady state")
+	flags.StringVar(&b.profileDir, "cpuprofile", "", "save Chronik's CPU profiles in this directory")
 	flags.IntVar(&b.readMiB, "mib", 1024, "MiB that consumers read")
 	flags.DurationVar(&b.warm, "warm", 5*time.Second, "load on each system before it is measured; 0: none")
 	flags.BoolVar(&b.profile, "pprof", false, "let Chronik serve profiles and print where")
@@ -113,6 +128,10 @@ func run(ctx context.Context, args []string) error {
 	if err != nil {
 		return err
 	}
+	if wanted == writePathSet && b.programs.before == "" {
+		return errors.New("the write-path scenarios compare with another build; name its server with -before")
+	}
+	b.systems = slices.DeleteFunc(b.systems, func(name string) bool { return !anyIncludes(chosen, name) })
 	return b.measure(ctx, folder, chosen)
 }
 
@@ -139,11 +158,12 @@ func (b *bench) measure(ctx context.Context, folder string, chosen []*scenario) 
 			break
 		}
 	}
-	return errors.Join(err, b.report())
+	return errors.Join(err, b.report(err != nil))
 }
 
-// report prints the results, also of an interrupted run. With -short it fails if there is a regression.
-func (b *bench) report() error {
+// report prints the results, also of an interrupted run. It fails if Chronik failed a scenario, and with
+// -short if there is a regression.
+func (b *bench) report(interrupted bool) error {
 	printTable(os.Stdout, b.rows, b.systems)
 	printFailures(os.Stdout, b.failures)
 	printActorUsage(os.Stdout, b.kinds)
@@ -157,11 +177,16 @@ func (b *bench) report() error {
 		Command: "go run ./tests/bench/peers " + strings.Join(b.args, " "),
 		Date:    time.Now().UTC().Format(time.DateOnly),
 		Machine: machine, Versions: b.versions(), Rounds: b.rounds, Seconds: b.duration.Seconds(), Rows: b.rows,
-		Goals: evaluated, Actors: b.kinds, Failures: b.failures,
+		Goals: evaluated, Actors: b.kinds, Failures: b.failures, Interrupted: interrupted,
 	}
 	fmt.Println()
 	if err := r.write(b.jsonFile); err != nil {
 		return err
+	}
+	for _, f := range b.failures {
+		if f.System == chronikName {
+			return fmt.Errorf("%s failed in %s", f.System, f.Scenario)
+		}
 	}
 	if worse := regressions(b.rows); b.short && len(worse) > 0 {
 		slices.Sort(worse)

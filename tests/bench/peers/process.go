@@ -124,13 +124,17 @@ const (
 	// Processes are quiet when they use less than a tenth of a core for quietPeriod.
 	quietPeriod  = 200 * time.Millisecond
 	maxQuietWait = 3 * time.Second
+	// replicaDeletionWait is how much longer a broker gets for each replica of a deleted topic.
+	replicaDeletionWait = 5 * time.Millisecond
 )
 
-func awaitQuiet(processes []*process) error {
+func awaitQuiet(processes []*process) error { return awaitQuietFor(processes, maxQuietWait) }
+
+func awaitQuietFor(processes []*process, most time.Duration) error {
 	ticker := time.NewTicker(quietPeriod)
 	defer ticker.Stop()
 	before, err := usageOf(processes)
-	for begun := time.Now(); err == nil && time.Since(begun) < maxQuietWait; {
+	for begun := time.Now(); err == nil && time.Since(begun) < most; {
 		<-ticker.C
 		var now usage
 		if now, err = usageOf(processes); now.cpu-before.cpu <= quietPeriod/10 {

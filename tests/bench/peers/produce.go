@@ -4,6 +4,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io/fs"
 	"os"
@@ -103,14 +104,33 @@ func (b *bench) onTopic(
 	if err := awaitQuiet(s.nodes); err != nil {
 		return nil, err
 	}
+	kept := s.keptBytes(ctx)
+	stopProfile := b.profileCPU(ctx, s)
 	got, err := f(topic)
+	stopProfile()
 	if err != nil {
 		return nil, err
 	}
 	if err := s.deleteTopic(ctx, topic); err != nil {
 		return nil, err
 	}
-	return got, b.settle(s)
+	for until := time.Now().Add(keptWait); s.keptBytes(ctx) > kept && time.Now().Before(until); {
+		time.Sleep(100 * time.Millisecond)
+	}
+	err = awaitQuietFor(s.nodes, time.Duration(partitions*s.replicas)*replicaDeletionWait)
+	return got, errors.Join(err, b.settle(s))
+}
+
+// keptWait bounds the wait for Chronik to free the log files of a deleted topic. On a disk mounted with
+// discard, freeing them would stall the fsyncs of the next run.
+const keptWait = 5 * time.Second
+
+// keptBytes returns the size of the log files that the first node keeps, or 0 for a system without any.
+func (s *system) keptBytes(ctx context.Context) (kept float64) {
+	if len(s.http) > 0 {
+		kept, _ = s.counter(ctx, "chronik_wal_kept_bytes")
+	}
+	return kept
 }
 
 // nextTopic returns a name that was not used before.
@@ -155,6 +175,7 @@ const (
 
 // read runs one of the reading commands on the filled topic.
 func (b *bench) read(ctx context.Context, s *system, command string, args ...any) (figures, error) {
+	defer b.profileCPU(ctx, s)()
 	var moved stats.Throughput
 	used, err := usageDuring(s.nodes, func() (time.Duration, error) {
 		all := append([]any{command}, s.connectArgs()...)
@@ -177,26 +198,34 @@ func consumeCold(ctx context.Context, b *bench, s *system) (figures, error) {
 	if err := b.settle(s); err != nil {
 		return nil, err
 	}
-	for _, node := range s.nodes {
-		if err := evict(filepath.Dir(node.log)); err != nil {
-			return nil, err
-		}
+	if err := s.evict(); err != nil {
+		return nil, err
 	}
 	return b.read(ctx, s, "consume")
 }
 
-// evict drops the clean pages of all files below a folder from memory.
-func evict(dir string) error {
-	return filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
-		if err != nil || !entry.Type().IsRegular() {
-			return err
-		}
+// evict drops the clean pages of all files of a single node from memory.
+func (s *system) evict() error {
+	return eachFile(filepath.Dir(s.nodes[0].log), func(path string, _ fs.DirEntry) error {
 		file, err := os.Open(path)
 		if err != nil {
 			return err
 		}
 		defer file.Close()
 		return unix.Fadvise(int(file.Fd()), 0, 0, unix.FADV_DONTNEED)
+	})
+}
+
+// eachFile calls f for the regular files below dir. It skips those that a running broker removes meanwhile.
+func eachFile(dir string, f func(path string, entry fs.DirEntry) error) error {
+	return filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
+		if err == nil && entry.Type().IsRegular() {
+			err = f(path, entry)
+		}
+		if path != dir && errors.Is(err, fs.ErrNotExist) {
+			return nil
+		}
+		return err
 	})
 }
 

@@ -66,7 +66,9 @@ func rowsOf(sc *scenario, runs map[string][]figures) []row {
 		}
 		for name, all := range runs {
 			for _, one := range all {
-				r.Runs[name] = append(r.Runs[name], one[l.figure])
+				if value, measured := one[l.figure]; measured {
+					r.Runs[name] = append(r.Runs[name], value)
+				}
 			}
 		}
 		own := r.Runs[chronikName]
@@ -163,6 +165,8 @@ type result struct {
 	Goals    []goalResult      `json:"goals"`
 	Actors   []kindUsage       `json:"actors,omitempty"`
 	Failures []failure         `json:"failures,omitempty"`
+	// Interrupted says that the run ended before all scenarios were measured.
+	Interrupted bool `json:"interrupted,omitempty"`
 }
 
 // write writes indented JSON to the file, or one line of JSON to standard output if file is empty.

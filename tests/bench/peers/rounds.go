@@ -15,9 +15,10 @@ import (
 
 // start starts the systems that the chosen scenarios need. It returns them even with an error, for cleanup.
 func (b *bench) start(ctx context.Context, chosen []*scenario) ([]*system, error) {
+	needed := func(name string) bool { return slices.Contains(b.systems, name) && anyIncludes(chosen, name) }
 	var systems []*system
 	for _, one := range makers {
-		if !slices.ContainsFunc(one.names, func(name string) bool { return slices.Contains(b.systems, name) }) {
+		if !slices.ContainsFunc(one.names, needed) {
 			continue
 		}
 		made, err := b.make(ctx, one.make)
@@ -25,9 +26,7 @@ func (b *bench) start(ctx context.Context, chosen []*scenario) ([]*system, error
 			return systems, err
 		}
 		for _, s := range made {
-			if slices.Contains(b.systems, s.name) && slices.ContainsFunc(chosen, func(sc *scenario) bool {
-				return sc.includes(s)
-			}) {
+			if needed(s.name) {
 				systems = append(systems, s)
 			}
 		}
@@ -93,7 +92,7 @@ func (b *bench) warmUp(ctx context.Context, s *system) error {
 		return nil
 	}
 	rest := *b
-	rest.duration, rest.peaks = b.warm, map[string]float64{}
+	rest.duration, rest.peaks, rest.scenario = b.warm, map[string]float64{}, ""
 	_, err := base.run(ctx, &rest, s)
 	b.topics = rest.topics
 	return err
@@ -104,8 +103,11 @@ func (b *bench) roundsOf(sc *scenario) int {
 	if sc.once {
 		return 1
 	}
+	if sc.long {
+		return min(b.rounds, b.longRounds)
+	}
 	most := 3
-	if !sc.long && slices.ContainsFunc(goals, func(g goal) bool { return g.scenario == sc.name }) {
+	if slices.ContainsFunc(goals, func(g goal) bool { return g.scenario == sc.name }) {
 		most = b.rounds
 	}
 	return min(b.rounds, most)
@@ -120,10 +122,14 @@ func (b *bench) runScenario(ctx context.Context, sc *scenario, running []*system
 		}
 	}
 	systems := slices.DeleteFunc(slices.Clone(running), func(s *system) bool { return !sc.includes(s) })
+	timeout := runTimeout
+	if sc.extraTime != nil {
+		timeout += sc.extraTime(b)
+	}
 	fixtures := map[*system]cleanupFunc{}
 	if sc.fixture != nil {
 		for _, s := range slices.Clone(systems) {
-			cleanUp, err := withRunTimeout(ctx, func(ctx context.Context) (cleanupFunc, error) {
+			cleanUp, err := withTimeout(ctx, timeout, func(ctx context.Context) (cleanupFunc, error) {
 				return sc.fixture(ctx, b, s)
 			})
 			if err == nil {
@@ -135,10 +141,12 @@ func (b *bench) runScenario(ctx context.Context, sc *scenario, running []*system
 	}
 	runs := map[string][]figures{}
 	defer func() { b.rows = append(b.rows, rowsOf(sc, runs)...) }() // a run that ends early counts, too
+	defer func() { b.scenario = "" }()
 	for round := range b.roundsOf(sc) {
+		b.scenario, b.round = sc.name, round
 		for _, s := range slices.Clone(systems) {
 			begun := time.Now()
-			got, err := withRunTimeout(ctx, func(ctx context.Context) (figures, error) {
+			got, err := withTimeout(ctx, timeout, func(ctx context.Context) (figures, error) {
 				return b.runProfiled(ctx, sc, s)
 			})
 			if err != nil {
@@ -165,8 +173,10 @@ func (b *bench) runScenario(ctx context.Context, sc *scenario, running []*system
 // runTimeout bounds one run of a scenario, and the creation of its fixture.
 const runTimeout = 5 * time.Minute
 
-func withRunTimeout[T any](ctx context.Context, f func(context.Context) (T, error)) (T, error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, runTimeout, fmt.Errorf("it took longer than %v", runTimeout))
+func withTimeout[T any](
+	ctx context.Context, most time.Duration, f func(context.Context) (T, error),
+) (T, error) {
+	ctx, cancel := context.WithTimeoutCause(ctx, most, fmt.Errorf("it took longer than %v", most))
 	defer cancel()
 	got, err := f(ctx)
 	if err != nil && ctx.Err() != nil {
@@ -176,11 +186,13 @@ func withRunTimeout[T any](ctx context.Context, f func(context.Context) (T, erro
 }
 
 // skipSystem records that s has failed, and recreates it for the following scenarios. It returns the systems
-// that continue with sc. A failure of Chronik or of the floor ends the whole benchmark.
+// that continue with sc. A failure of Chronik or of the floor ends the whole benchmark, unless the nodes
+// existed only for the run that failed.
 func (b *bench) skipSystem(
 	ctx context.Context, sc *scenario, s *system, err error, systems, running []*system,
 ) ([]*system, error) {
-	if ctx.Err() != nil || s.name == chronikName || s.name == floorName {
+	isolated := sc.on.dedicated && sc.fixture == nil
+	if ctx.Err() != nil || !isolated && (s.name == chronikName || s.name == floorName) {
 		return nil, b.withLogs(s, fmt.Errorf("%s: %w", sc.name, err))
 	}
 	fmt.Fprintf(os.Stderr, "%s %s: left out: %v\n", sc.name, s.name, err)
@@ -193,6 +205,9 @@ func (b *bench) skipSystem(
 
 // recreate replaces the nodes of s, and of the systems that share them, with new ones.
 func (b *bench) recreate(ctx context.Context, sc *scenario, s *system, running []*system) error {
+	if sc.on.dedicated {
+		return nil // There are no shared nodes.
+	}
 	fresh, err := b.make(ctx, makerOf(s.name))
 	if err != nil {
 		return err

@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 )
 
 // figures are the values that one run measured, by name.
@@ -27,6 +28,8 @@ type scenario struct {
 	metrics []metric
 	// others are the systems that run the scenario in addition to Chronik and Kafka.
 	others []string
+	// only, if set, names all systems that run the scenario.
+	only []string
 	// cold scenarios come before the systems have been warmed up.
 	cold bool
 	// fixture, if set, creates the state that all rounds use, once for each system.
@@ -36,6 +39,8 @@ type scenario struct {
 	long bool
 	// once limits the scenario to one round.
 	once bool
+	// extraTime, if set, returns how much longer than runTimeout a run or the fixture may take.
+	extraTime func(b *bench) time.Duration
 	// withoutKafka excludes Kafka.
 	withoutKafka bool
 	// needs, if set, returns an error if the scenario cannot run here. The scenario is then skipped.
@@ -51,6 +56,9 @@ type (
 type cleanupFunc func(context.Context) error
 
 func (sc *scenario) includes(s *system) bool {
+	if sc.only != nil {
+		return slices.Contains(sc.only, s.name)
+	}
 	if s.name == kafkaName {
 		return !sc.withoutKafka
 	}
@@ -106,7 +114,7 @@ var latencyMetrics = []metric{
 // scenarios in the order in which they run.
 var scenarios = slices.Concat(idleScenarios(), []scenario{startScenario}, produceScenarios(),
 	readScenarios(), tlsScenarios(), paceScenarios(), shareScenarios(), officialScenarios(), clusterScenarios(),
-	slowScenarios(), groupCommitScenarios(), dedicatedScenarios())
+	slowScenarios(), groupCommitScenarios(), dedicatedScenarios(), steadyScenarios())
 
 // base is the case that the other floods differ from in one thing.
 var base = flood{record: 1024, partitions: 6, acks: "all", compression: "none"}
@@ -132,7 +140,7 @@ func produceScenarios() []scenario {
 	}
 	for _, partitions := range []int{1, 10, 100, 1000, maxPartitions} {
 		one := of(fmt.Sprintf("produce-p%d", partitions),
-			with(func(f *flood) { f.partitions, f.spread = partitions, true }))
+			with(func(f *flood) { f.partitions, f.spread = partitions, true }), floorName)
 		one.on, one.long = testbedFor(partitions), partitions >= maxPartitions
 		all = append(all, one)
 	}

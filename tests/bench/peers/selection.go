@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"path"
@@ -20,7 +21,26 @@ var published = map[string][]string{
 	"produce-1k-rf3": {flushName}, "latency-10000-rf3": nil, "failover-rf3": nil,
 }
 
-const publishedSet = "published"
+const (
+	publishedSet = "published"
+	writePathSet = "write-path"
+)
+
+// writePathSystems returns the systems that writePathGoals need in a scenario, or nil if it has no such goal.
+func writePathSystems(scenario string) (systems []string) {
+	for _, g := range writePathGoals {
+		if g.scenario == scenario {
+			systems = append(systems, chronikName, cmp.Or(g.system, chronikName))
+		}
+	}
+	slices.Sort(systems)
+	return slices.Compact(systems)
+}
+
+// anyIncludes reports whether the named system runs one of the chosen scenarios.
+func anyIncludes(chosen []*scenario, name string) bool {
+	return slices.ContainsFunc(chosen, func(sc *scenario) bool { return sc.includes(&system{name: name}) })
+}
 
 // matches reports whether selector, which is the name of a set or a glob pattern, selects the scenario.
 func (sc *scenario) matches(selector string) bool {
@@ -31,6 +51,8 @@ func (sc *scenario) matches(selector string) bool {
 		return sc.withoutKafka || sc.name == "produce-1k" || sc.name == "consume"
 	case "goals":
 		return hasGoal(sc.name)
+	case writePathSet:
+		return writePathSystems(sc.name) != nil
 	case publishedSet:
 		_, found := published[sc.name]
 		return found
@@ -49,7 +71,10 @@ func choose(list string) ([]*scenario, error) {
 	}
 	var chosen []*scenario
 	for _, sc := range scenarios {
-		if list == publishedSet {
+		switch list {
+		case writePathSet:
+			sc.only = writePathSystems(sc.name)
+		case publishedSet:
 			sc.others = published[sc.name]
 		}
 		if slices.ContainsFunc(selectors, sc.matches) {

@@ -25,6 +25,8 @@ type testbed struct {
 	manyPartitions bool
 	// dedicated means that no shared nodes run: each scenario starts its own.
 	dedicated bool
+	// promptRetention makes the brokers apply retention at every retentionCheck.
+	promptRetention bool
 }
 
 var (
@@ -35,12 +37,15 @@ var (
 	inMemory       = testbed{nodes: 1, memory: true}
 	manyPartitions = testbed{nodes: 1, manyPartitions: true}
 	dedicated      = testbed{nodes: 1, dedicated: true}
+	steadyState    = testbed{nodes: 1, dedicated: true, promptRetention: true}
 	// consumerSSD has about the fsync latency of an SSD without power-loss protection.
 	consumerSSD = testbed{nodes: 1, syncDelay: time.Millisecond}
 )
 
 // testbeds lists the testbeds in the order in which they run.
-var testbeds = []testbed{single, threeNodes, slowDisk, consumerSSD, inMemory, manyPartitions, dedicated}
+var testbeds = []testbed{
+	single, threeNodes, slowDisk, consumerSSD, inMemory, manyPartitions, dedicated, steadyState,
+}
 
 // maxPartitions is the partition count of the largest scenarios.
 const maxPartitions = 10_000

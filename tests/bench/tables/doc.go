@@ -1,5 +1,6 @@
 // Package tables generates the benchmark tables of README.md and docs/performance.md from
-// docs/performance.json. It has only tests, which fail if a table differs from the JSON.
+// docs/performance.json and docs/performance-write-path.json. It has only tests, which fail if a table
+// differs from the JSON.
 //
 //	make bench-publish                      measure, then rewrite the JSON and the tables
 //	go test ./tests/bench/tables -update    rewrite the tables from the JSON

@@ -18,6 +18,9 @@ type results struct {
 	Rows              []measurement
 	Goals             []goal
 	Failures          []struct{ Scenario, System string }
+	Interrupted       bool
+
+	writePath *results // the run of docs/performance-write-path.json
 }
 
 type measurement struct {
@@ -33,6 +36,7 @@ type goal struct {
 	Scenario, Figure, System string
 	Goal                     float64
 	HigherIsBetter           bool `json:"more_is_better"`
+	EveryRound               bool `json:"every_round"`
 	Reached                  bool
 }
 
@@ -44,9 +48,12 @@ func (r *results) describe() string {
 	_, _ = fmt.Sscan(m["memory"], &memoryKiB) // A missing value shows as 0.
 	fmt.Fprintf(&b, "- Machine: %s CPUs (%s), %.0f GiB of memory, Linux %s.\n",
 		m["cpus"], m["cpu"], memoryKiB/(1<<20), m["kernel"])
-	fmt.Fprintf(&b, "- Versions: Chronik %s, %s; Kafka %s, %s; %s.\n",
-		v["chronik"], v["go"], v["kafka"], v["java"], v["nats"])
+	fmt.Fprintf(&b, "- Versions: Chronik %s, %s; Kafka %s, %s%s.\n",
+		v["chronik"], v["go"], v["kafka"], v["java"], strings.TrimSuffix("; "+v["nats"], "; "))
 	fmt.Fprintf(&b, "- Run on %s, %d rounds of %g s: `%s`\n", r.Date, r.Rounds, r.Seconds, r.Command)
+	if r.Interrupted {
+		b.WriteString("- The run ended early, so scenarios or rounds are missing.\n")
+	}
 	for _, f := range r.Failures {
 		fmt.Fprintf(&b, "- `%s` failed in `%s`; only its completed rounds count.\n", f.System, f.Scenario)
 	}
@@ -69,6 +76,7 @@ func (r *results) render(t table) string {
 	lines := [][]string{{"measure", "Chronik", t.title, "ratio", "goal"}, slices.Repeat([]string{"---"}, 5)}
 	columns := 4
 	for _, one := range t.rows {
+		r := r.latest(one, t.system)
 		m, goal := r.find(one), r.goal(one, t.system)
 		if goal != "" {
 			columns = 5
@@ -94,16 +102,20 @@ func (r *results) find(one row) measurement {
 	return measurement{}
 }
 
+// median also says if rounds are missing.
 func (r *results) median(m measurement, system string) string {
-	runs := m.Runs[system]
-	if len(runs) == 0 {
-		return "not measured"
-	}
-	text := strings.TrimSpace(bench.Digits(bench.Median(runs)) + " " + m.Unit)
-	if len(runs) < r.Rounds {
-		text += fmt.Sprintf(" (%d of %d rounds)", len(runs), r.Rounds)
+	text := m.median(system)
+	if runs := len(m.Runs[system]); runs > 0 && runs < r.Rounds {
+		text += fmt.Sprintf(" (%d of %d rounds)", runs, r.Rounds)
 	}
 	return text
+}
+
+func (m measurement) median(system string) string {
+	if len(m.Runs[system]) == 0 {
+		return "not measured"
+	}
+	return strings.TrimSpace(bench.Digits(bench.Median(m.Runs[system])) + " " + m.Unit)
 }
 
 func (m measurement) ratio(system string) string {
@@ -111,25 +123,34 @@ func (m measurement) ratio(system string) string {
 	if !found {
 		return ""
 	}
+	if r.Low == r.High {
+		return bench.Digits(r.Median) + " x"
+	}
 	return fmt.Sprintf("%s x (%s to %s)", bench.Digits(r.Median), bench.Digits(r.Low), bench.Digits(r.High))
 }
 
 func (r *results) goal(one row, system string) string {
 	for _, g := range r.Goals {
-		if g.Scenario != one.scenario || g.Figure != one.figure || g.System != system && g.System != "" {
-			continue
+		if g.Scenario == one.scenario && g.Figure == one.figure && (g.System == system || g.System == "") {
+			return g.String()
 		}
-		text := fmt.Sprint("≤ ", g.Goal)
-		if g.HigherIsBetter {
-			text = fmt.Sprint("≥ ", g.Goal)
-		}
-		if g.System != "" {
-			text += " x"
-		}
-		if !g.Reached {
-			text += ", missed"
-		}
-		return text
 	}
 	return ""
+}
+
+func (g goal) String() string {
+	text := fmt.Sprint("≤ ", g.Goal)
+	if g.HigherIsBetter {
+		text = fmt.Sprint("≥ ", g.Goal)
+	}
+	if g.System != "" {
+		text += " x"
+	}
+	if g.EveryRound {
+		text += " in every round"
+	}
+	if !g.Reached {
+		text += ", missed"
+	}
+	return text
 }

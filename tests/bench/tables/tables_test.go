@@ -71,6 +71,14 @@ func TestTablesMatchTheJSON(t *testing.T) {
 	if err := json.Unmarshal(text, &r); err != nil {
 		t.Fatal(err)
 	}
+	r.writePath = &results{}
+	if text, err = os.ReadFile(root + "docs/performance-write-path.json"); err == nil {
+		err = json.Unmarshal(text, r.writePath)
+	}
+	if err != nil && !os.IsNotExist(err) {
+		t.Fatal(err)
+	}
+	page.Compare(t, root+performance, "bench-write-path", r.writePath.renderWritePath())
 	page.Compare(t, root+performance, "bench-run", r.describe())
 	for _, one := range tables {
 		page.Compare(t, root+one.file, "bench-"+one.name, r.render(one))

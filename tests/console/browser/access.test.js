@@ -43,19 +43,19 @@ test("a group is moved to a time in the zone of the reader, and back, when the m
   await page.getByRole("link", { name: "search-index" }).click();
   await page.getByText("240", { exact: true }).first().waitFor();
   assert.equal(await page.getByLabel("Offset", { exact: true }).isVisible(), false, "only what is chosen asks for more");
-  await page.getByLabel("what was written since a time").check();
-  await page.getByLabel("Date and time in Europe/Berlin").fill("2001-07-01T12:00");
-  await page.getByRole("button", { name: "Show the moves" }).click();
-  await page.getByText("Move group search-index?").waitFor();
+  await page.getByLabel("A timestamp").check();
+  await page.getByLabel("Date and time in Europe/Berlin").fill("2001-07-01 12:00:00");
+  await page.getByRole("button", { name: "Preview" }).click();
+  await page.getByText("Reset the offsets of group search-index?").waitFor();
   const again = await page.locator("input[name=again]").inputValue();
   assert.equal(new URLSearchParams(again).get("zone"), "120", "summer time in Berlin");
-  await page.getByRole("button", { name: "Move" }).click();
-  await page.getByText("Group search-index was moved.").waitFor();
+  await page.getByRole("button", { name: "Reset offsets" }).click();
+  await page.getByText("The offsets of group search-index were reset.").waitFor();
 
-  await page.getByLabel("the end, to skip what is there").check();
-  await page.getByRole("button", { name: "Show the moves" }).click();
+  await page.getByLabel("Latest, to skip what is there").check();
+  await page.getByRole("button", { name: "Preview" }).click();
   await page.getByText("1 001 records will be skipped").waitFor();
-  await page.getByRole("link", { name: "Leave it as it is" }).click();
+  await page.getByRole("link", { name: "Cancel" }).click();
   await page.getByText("1 001", { exact: true }).first().waitFor();
 });
 
@@ -74,14 +74,14 @@ test("a group with a hostile name is found, shown and deleted, and stays text", 
 
 test("a user is made, allowed to rule, and warned before they shut themselves out", async (t) => {
   const admin = await visit(t, "/access");
-  await admin.getByText("Make a user").click();
+  await admin.getByText("Create a user").click();
   await admin.getByLabel("Name").fill("lena");
-  await admin.getByLabel("Password").fill("long enough");
-  await admin.getByLabel("Once more").fill("long enough");
-  await admin.getByRole("button", { name: "Make" }).click();
-  await admin.getByText("User lena was made.").waitFor();
-  await admin.getByLabel("Do what").selectOption("everything, as an administrator");
-  await admin.getByRole("button", { name: "Show what that means" }).click();
+  await admin.getByLabel("Password", { exact: true }).fill("long enough");
+  await admin.getByLabel("Confirm password").fill("long enough");
+  await admin.getByRole("button", { name: "Create" }).click();
+  await admin.getByText("User lena was created.").waitFor();
+  await admin.getByLabel("Operation").selectOption("everything, as an administrator");
+  await admin.getByRole("button", { name: "Preview" }).click();
   await admin.getByText("lena may do everything.").waitFor();
   await admin.getByRole("button", { name: "Allow" }).click();
   await admin.getByRole("cell", { name: "the cluster", exact: true }).waitFor();
@@ -89,21 +89,21 @@ test("a user is made, allowed to rule, and warned before they shut themselves ou
   const lena = await visit(t, "/access/users/lena", "lena", "long enough", 1);
   await lena.getByRole("row", { name: "the cluster" }).getByRole("button", { name: "Remove everything on the cluster" }).click();
   await lena.getByText("You shut yourself out").waitFor();
-  await lena.getByRole("link", { name: "Leave it as it is" }).click();
+  await lena.getByRole("link", { name: "Cancel" }).click();
   await lena.getByRole("cell", { name: "the cluster", exact: true }).waitFor();
 });
 
 test("a quota is set for a user and deleted", async (t) => {
   const page = await visit(t, "/access/quotas");
   await page.getByLabel("User", { exact: true }).fill("lena");
-  await page.getByLabel("Write").fill("10MB");
-  await page.getByRole("button", { name: "Show what that means" }).click();
+  await page.getByLabel("Produce").fill("10MB");
+  await page.getByRole("button", { name: "Preview" }).click();
   await page.getByText("User lena: write").waitFor();
   await page.getByRole("button", { name: "Set" }).click();
   await page.getByRole("rowheader", { name: "user lena" }).waitFor();
   await page.getByRole("button", { name: "Delete…" }).click();
   await page.getByRole("button", { name: "Delete" }).click();
-  await page.getByText("Nobody is limited.").waitFor();
+  await page.getByText("There are no quotas.").waitFor();
 });
 
 test("these pages fit a phone, and a reader of the screen can name each field", async (t) => {

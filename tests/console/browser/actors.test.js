@@ -42,7 +42,7 @@ test("a node that dies is gone from the links, and its tree says so until it is 
   await tree.getByRole("link", { name: "link-1" }).waitFor();
 
   assert.equal(await stage.tell("kill 3"), "done");
-  await node.getByText("gone").waitFor();
+  await node.locator(".state").getByText("down").waitFor();
   await links.waitFor({ state: "detached" });
   await tree.getByText("Node 3 does not answer").waitFor();
 

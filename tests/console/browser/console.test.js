@@ -1,7 +1,7 @@
 // The console in a browser, on a cluster without logins.
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { complaints, open, start } from "./stage.js";
+import { complaints, eventually, open, start } from "./stage.js";
 
 /** @type {import("./stage.js").Stage} */
 let stage;
@@ -33,20 +33,28 @@ async function visit(t, path, node = 0) {
   return page;
 }
 
-test("a node that dies and comes back is seen without a reload", async (t) => {
+test("a node that dies gives one alarm until it is back, without a reload", async (t) => {
   const page = await visit(t, "/");
-  await page.getByText("All is well").waitFor();
-  const row = page.getByRole("row").filter({ has: page.getByRole("rowheader", { name: "3" }) });
+  await page.getByText("The cluster is healthy").waitFor();
+  const row = page.getByRole("row").filter({ has: page.getByRole("rowheader", { name: "Node 3" }) });
   assert.equal(await stage.tell("kill 3"), "done");
-  await row.getByText("gone").waitFor();
-  await page.getByText("Node 3 cannot be reached").first().waitFor();
+  await row.getByText("down").waitFor();
+  const alarms = page.getByRole("region", { name: "Health" }).getByRole("listitem");
+  await eventually(async () => {
+    const texts = await alarms.allInnerTexts();
+    assert.equal(texts.length, 1, texts.join("\n"));
+    assert.match(texts.join(), /^Node 3 .*under-replicated/s);
+    assert.doesNotMatch(texts.join(), /rpc|transport|dial/i);
+    assert.equal(await page.locator(".message").count(), 0);
+    assert.equal(await page.getByText("The figures lack node 3").count(), 1);
+  });
   assert.equal(await stage.tell("run 3"), "done");
-  await page.getByText("All is well").waitFor();
+  await page.getByText("The cluster is healthy").waitFor();
 });
 
 test("a page whose own node dies says so and goes on when it is back", async (t) => {
   const page = await visit(t, "/", 1);
-  await page.getByText("All is well").waitFor();
+  await page.getByText("The cluster is healthy").waitFor();
   assert.equal(await stage.tell("kill 2"), "done");
   await page.getByText("no answer from the node").waitFor();
   assert.equal(await stage.tell("run 2"), "done");
@@ -68,6 +76,7 @@ test("a topic is made, found, changed and deleted by its name", async (t) => {
   await page.keyboard.press("Enter");
   await page.getByRole("link", { name: "lamps.sold" }).click();
 
+  await page.getByRole("link", { name: "Configuration" }).click();
   await page.getByRole("button", { name: "Delete…" }).click();
   await page.getByText("Delete topic lamps.sold?").waitFor();
   await page.getByLabel("Type lamps.sold to go on").fill("lamps.sold");
@@ -77,7 +86,7 @@ test("a topic is made, found, changed and deleted by its name", async (t) => {
 });
 
 test("names of others stay text, also when the page goes on", async (t) => {
-  const page = await visit(t, "/topics/orders");
+  const page = await visit(t, "/topics/orders/groups");
   await page.getByRole("rowheader", { name: "<img src=x onerror=" }).waitFor();
   await page.evaluate(() => new Promise((resolve) => {
     new EventSource(location.href).addEventListener("live", resolve); // the page hears the same
@@ -87,12 +96,10 @@ test("names of others stay text, also when the page goes on", async (t) => {
 });
 
 test("what a person has opened stays open while numbers change", async (t) => {
-  const page = await visit(t, "/topics/payments");
-  const summary = page.getByText(/^All \d+ configs$/);
-  await summary.click();
-  const records = page.locator(".figures dd").first();
-  const before = await records.textContent();
-  await page.waitForFunction((old) => document.querySelector(".figures dd")?.textContent !== old, before);
+  const page = await visit(t, "/topics?q=payments");
+  await page.getByText("Create a topic").click();
+  const before = await page.locator("tbody").textContent();
+  await page.waitForFunction((old) => document.querySelector("tbody")?.textContent !== old, before);
   assert.equal(await page.locator("details[open]").count(), 1);
 });
 
@@ -100,7 +107,10 @@ test("all pages fit a phone, go on, and have names for a reader of the screen", 
   const first = await visit(t, "/");
   const menu = await first.locator("nav a").evaluateAll((links) => links.map((link) => link.getAttribute("href") ?? ""));
   assert.ok(menu.length > 1, "there is more than one page");
-  for (const path of [...menu, "/topics/orders", "/groups/billing", `/groups/${encodeURIComponent(stage.hostile)}`]) {
+  const details = [
+    "/topics/orders", "/groups/billing", "/nodes/2", "/nodes/2/config", "/clients/connections",
+  ];
+  for (const path of [...menu, ...details, `/groups/${encodeURIComponent(stage.hostile)}`]) {
     const page = await visit(t, path);
     await page.setViewportSize({ width: 360, height: 740 });
     assert.equal(await page.locator("main img, main .message.bad").count(), 0, `${path} has failed`);

@@ -1,35 +1,35 @@
-// Takes a picture of each page, light and dark, narrow and wide, into a folder: node shots.js FOLDER [PATH...]
+// Takes pictures of every page at 1400 and 800 pixels, light and dark: node shots.js FOLDER [PATH...]
+// It starts a stage and lets its traffic run for SETTLE milliseconds, two minutes by default. To use a
+// running console instead, set CONSOLE to its URL, and CONSOLE_USER and CONSOLE_PASSWORD if it has logins.
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
+import { setTimeout } from "node:timers/promises";
+import { colorSchemes, eachPage, layoutFaults, paths, resize, widths } from "./pages.js";
 import { open, start } from "./stage.js";
 
-const [folder, ...paths] = process.argv.slice(2);
+const [folder, ...chosen] = process.argv.slice(2);
 if (!folder) throw new Error("name a folder: node shots.js FOLDER [PATH...]");
-if (paths.length === 0) paths.push("/", "/topics", "/topics/orders");
-
-const looks = [
-  { name: "light", width: 1280, height: 860, colorScheme: /** @type {const} */ ("light") },
-  { name: "dark", width: 1280, height: 860, colorScheme: /** @type {const} */ ("dark") },
-  { name: "phone", width: 390, height: 844, colorScheme: /** @type {const} */ ("light") },
-  { name: "wall", width: 2560, height: 1300, colorScheme: /** @type {const} */ ("dark") },
-];
-
 await mkdir(folder, { recursive: true });
-const running = process.env.CONSOLE;
-const stage = running ? undefined : await start();
-const base = running ?? stage?.consoles[0];
+
+const { CONSOLE: running, CONSOLE_USER: user = "", CONSOLE_PASSWORD: password = "", SETTLE } = process.env;
+const stage = running
+  ? { consoles: [running], user, password, end: async () => {} }
+  : await start("-logins", "-traffic");
+await setTimeout(Number(SETTLE ?? (running ? 0 : 120_000)));
 const { browser, end } = await open();
-for (const path of paths) {
+try {
   const page = await browser.newPage();
-  await page.goto(base + path);
-  await page.waitForTimeout(Number(process.env.SETTLE ?? 6000)); // for a few changes, so that there are rates
-  for (const { name, width, height, colorScheme } of looks) {
-    await page.setViewportSize({ width, height });
-    await page.emulateMedia({ colorScheme });
-    const file = `${path.replace(/[^a-z0-9]+/gi, "-").replace(/^-|-$/g, "") || "overview"}-${name}.png`;
-    await page.screenshot({ path: join(folder, file) });
-  }
-  await page.close();
+  await eachPage(page, stage, chosen.length > 0 ? chosen : paths, async (name) => {
+    for (const width of widths) {
+      for (const colorScheme of colorSchemes) {
+        await page.emulateMedia({ colorScheme, reducedMotion: "reduce" });
+        await resize(page, width);
+        await page.screenshot({ path: join(folder, `${name}-${width}-${colorScheme}.png`), fullPage: true });
+      }
+      for (const fault of await layoutFaults(page)) console.log(`${name} at ${width}: ${fault}`);
+    }
+  });
+} finally {
+  await end();
+  await stage.end();
 }
-await end();
-await stage?.end();

@@ -4,12 +4,13 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
+import { setTimeout } from "node:timers/promises";
 import { chromium } from "playwright-core";
 
 const repository = new URL("../../..", import.meta.url).pathname;
 
 // Every wait for the browser ends after this many milliseconds. That catches hangs, and is no bound on speed.
-const deadline = 180_000;
+const deadline = Number(process.env.DEADLINE ?? 180_000);
 
 /**
  * @typedef {object} Stage
@@ -17,7 +18,7 @@ const deadline = 180_000;
  * @property {string} user who may do everything
  * @property {string} password
  * @property {string} hostile a name that must stay text
- * @property {(command: string) => Promise<string>} tell "kill 2" or "run 2"
+ * @property {(command: string) => Promise<string>} tell "kill 2", "run 2" or "figures"
  * @property {() => Promise<void>} end
  */
 
@@ -109,4 +110,18 @@ export function complaints(page) {
     if (message.type() === "error") heard.push(message.text());
   });
   return heard;
+}
+
+/**
+ * Repeats check until it passes. After the deadline, its last error is thrown.
+ * @param {() => Promise<void>} check
+ */
+export async function eventually(check) {
+  for (const end = Date.now() + deadline; ; await setTimeout(500)) {
+    try {
+      return await check();
+    } catch (error) {
+      if (Date.now() > end) throw error;
+    }
+  }
 }

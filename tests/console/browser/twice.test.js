@@ -18,9 +18,9 @@ test("two clicks write one record, and a refusal can be read at leisure", async 
     await route.continue();
   });
   await page.goto(`${stage.consoles[0]}/records?topic=orders`);
-  await page.getByText("Write a record", { exact: true }).click();
+  await page.getByText("Produce a record", { exact: true }).click();
   await page.locator("#new-value").fill("once");
-  await page.getByRole("button", { name: "Write", exact: true }).evaluate((/** @type {HTMLElement} */ button) => {
+  await page.getByRole("button", { name: "Produce", exact: true }).evaluate((/** @type {HTMLElement} */ button) => {
     button.click();
     setTimeout(() => {
       button.click();
@@ -30,15 +30,15 @@ test("two clicks write one record, and a refusal can be read at leisure", async 
   await page.getByText("Written to partition").waitFor();
   assert.equal(sent, 1);
 
-  // The numbers of the topic go on, and the reason is there still.
-  await page.goto(`${stage.consoles[0]}/topics/payments`);
-  await page.locator("#key").fill("no.such.config");
-  await page.locator("#value").fill("1");
-  await page.getByRole("button", { name: "Change" }).click();
+  // The numbers of the topics go on, and the reason is there still.
+  await page.goto(`${stage.consoles[0]}/topics`);
+  await page.getByText("Create a topic").click();
+  await page.locator("#name").fill("payments");
+  await page.getByRole("button", { name: "Create" }).click();
   const reason = page.locator(".message.bad");
   await reason.waitFor();
-  const records = page.locator("#live dd").first();
+  const records = page.locator("#live tbody").first();
   const before = await records.textContent();
-  await page.waitForFunction((old) => document.querySelector("#live dd")?.textContent !== old, before);
+  await page.waitForFunction((old) => document.querySelector("#live tbody")?.textContent !== old, before);
   assert.ok(await reason.isVisible());
 });

@@ -114,6 +114,7 @@ func rebalance(seeds []string, client, protocol string, replicas int, file strin
 	name := "interop-groups-" + client + "-" + protocol
 	lags, err := groups.Run(groups.Options{
 		Seeds: seeds, Protocol: protocol, Topic: name, Group: name, Replicas: replicas, Host: command,
+		InlineHeartbeats: client == "kafkajs",
 	})
 	if err != nil || file == "" {
 		return err

@@ -22,6 +22,16 @@ type cluster struct {
 	ctx     context.Context
 	client  *kgo.Client
 	admin   *kadm.Client
+
+	logs     map[string]topicLogs // the result of the last call of listLogs
+	unlisted error                // why the list of groups may be incomplete
+	quiet    bool                 // the caller reports what is unknown, so no notes are written
+}
+
+func (c *cluster) note(format string, values ...any) {
+	if !c.quiet {
+		c.session.Note(format, values...)
+	}
 }
 
 func connect(s *ops.Session) (*cluster, error) {
@@ -42,7 +52,6 @@ func (c *cluster) list() ([]*group, error) {
 // responses, and is returned once.
 func (c *cluster) listed(shards []kgo.ResponseShard) ([]*group, error) {
 	var found []*group
-	var failed error
 	answered := false
 	for _, shard := range shards {
 		err := shard.Err
@@ -57,14 +66,14 @@ func (c *cluster) listed(shards []kgo.ResponseShard) ([]*group, error) {
 			err = kerr.ErrorForCode(answer.ErrorCode)
 		}
 		if err != nil {
-			failed = fmt.Errorf("node %d does not list its groups: %w", shard.Meta.NodeID, err)
-			c.session.Note("%v", failed)
+			c.unlisted = fmt.Errorf("node %d does not list its groups: %w", shard.Meta.NodeID, err)
+			c.note("%v", c.unlisted)
 			continue
 		}
 		answered = true
 	}
-	if !answered && failed != nil {
-		return nil, failed
+	if !answered && c.unlisted != nil {
+		return nil, c.unlisted
 	}
 	sortByName(found)
 	return slices.CompactFunc(found, func(a, b *group) bool { return a.Name == b.Name }), nil
@@ -93,11 +102,25 @@ func (c *cluster) pick(patterns []string) ([]*group, error) {
 	return chosen, nil
 }
 
-// missing returns the error for a group that is not listed: it does not exist, or the user is not authorized
-// to see it.
+// existing returns the listed groups that have one of the names, or all if there are no names.
+func (c *cluster) existing(names []string) ([]*group, error) {
+	wanted := make(map[string]bool, len(names))
+	for _, name := range names {
+		wanted[name] = true
+	}
+	all, err := c.list()
+	return slices.DeleteFunc(all, func(g *group) bool { return len(names) > 0 && !wanted[g.Name] }), err
+}
+
+// missing returns the error for a group that is not listed: it does not exist, the user is not authorized to
+// see it, or its coordinator is not available.
 func (c *cluster) missing(name string) error {
-	if _, err := c.admin.DescribeGroups(c.ctx, name); errors.Is(err, kerr.GroupAuthorizationFailed) {
+	described, err := c.admin.DescribeGroups(c.ctx, name)
+	switch {
+	case errors.Is(err, kerr.GroupAuthorizationFailed):
 		return fmt.Errorf("group %s: %w", show.Text(name), err)
+	case c.unlisted != nil && (err != nil || kerr.IsRetriable(described[name].Err)):
+		return fmt.Errorf("cannot tell whether group %s exists: %w", show.Text(name), errNoAnswer)
 	}
 	return fmt.Errorf("there is no group %s", show.Text(name))
 }
@@ -111,5 +134,6 @@ func (c *cluster) described(patterns []string) ([]*group, error) {
 	if err := c.describe(groups); err != nil {
 		return nil, err
 	}
-	return groups, c.fetchOffsets(groups)
+	c.fetchOffsets(groups)
+	return groups, c.measureLag(groups)
 }

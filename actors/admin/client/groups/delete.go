@@ -70,17 +70,12 @@ func printLosses(s *ops.Session, groups []*group) error {
 		if len(one.Positions) == 0 {
 			losses = append(losses, loss{Group: one.Name})
 		}
-		for _, topic := range one.topics() {
-			lost := loss{Group: one.Name, Topic: topic}
-			for _, position := range one.Positions {
-				if position.Topic == topic && position.Offset != nil {
-					lost.Positions++
-					if position.Lag != nil {
-						lost.Lag = new(valueOr(lost.Lag, 0) + *position.Lag)
-					}
-				}
-			}
-			losses = append(losses, lost)
+		byTopic := make(map[string][]*position)
+		for _, position := range one.Positions {
+			byTopic[position.Topic] = append(byTopic[position.Topic], position)
+		}
+		for _, topic := range keysOf(byTopic) {
+			losses = append(losses, lossOf(one.Name, byTopic[topic]))
 		}
 	}
 	if s.JSON {
@@ -95,4 +90,20 @@ func printLosses(s *ops.Session, groups []*group) error {
 		table.Row(one.Group, topic, one.Positions, lag)
 	}
 	return table.End()
+}
+
+// lossOf sums up a group's positions in one topic. The lag is nil unless it is known for all of them.
+func lossOf(name string, positions []*position) loss {
+	lost := loss{Group: name, Topic: positions[0].Topic, Lag: new(int64)}
+	for _, one := range positions {
+		if one.Offset != nil {
+			lost.Positions++
+		}
+		if one.Lag == nil {
+			lost.Lag = nil
+		} else if lost.Lag != nil {
+			*lost.Lag += *one.Lag
+		}
+	}
+	return lost
 }

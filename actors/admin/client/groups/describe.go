@@ -11,6 +11,9 @@ import (
 	"github.com/chronik-go/chronik/actors/admin/client/show"
 )
 
+// errNoAnswer stands for a part of a group that no response has contained.
+var errNoAnswer = errors.New("its coordinator does not answer")
+
 // describe asks for the members. Each type of group has a request of its own; groups of other types keep what
 // the list has.
 func (c *cluster) describe(groups []*group) error {
@@ -18,8 +21,10 @@ func (c *cluster) describe(groups []*group) error {
 	byName := make(map[string]*group)
 	for _, one := range groups {
 		byName[one.Name] = one
+		one.membersErr = errNoAnswer
 		names[one.Type] = append(names[one.Type], one.Name)
 	}
+	c.describeStreams(groups)
 	classic := append(names[classicType], names[""]...)
 	if len(classic) > 0 {
 		found, err := c.admin.DescribeGroups(c.ctx, classic...)
@@ -54,6 +59,11 @@ func (c *cluster) describe(groups []*group) error {
 	return nil
 }
 
+// withMembers returns the groups that are worth describing if only their members are of interest.
+func withMembers(groups []*group) []*group {
+	return slices.DeleteFunc(slices.Clone(groups), func(g *group) bool { return g.State == "Empty" })
+}
+
 // toleratePartial turns the failure of some nodes into a note. It returns err if all nodes have failed, or if
 // err is of another kind.
 func (c *cluster) toleratePartial(err error) error {
@@ -61,7 +71,7 @@ func (c *cluster) toleratePartial(err error) error {
 	if err == nil || !some || shards.AllFailed {
 		return err
 	}
-	c.session.Note("not all is known: %v", err)
+	c.note("not all is known: %v", err)
 	return nil
 }
 
@@ -70,12 +80,16 @@ func (c *cluster) toleratePartial(err error) error {
 func (g *group) applyDescription(
 	state, assignor string, coordinator kadm.BrokerDetail, members []member, err error, c *cluster,
 ) {
-	if err != nil {
-		c.session.Note("group %s: %v", show.Text(g.Name), err)
+	if g.membersErr = err; err != nil {
+		c.note("group %s: %v", show.Text(g.Name), err)
 		return
 	}
 	slices.SortFunc(members, func(a, b member) int { return cmp.Compare(a.name(), b.name()) })
 	g.State, g.Assignor, g.Coordinator, g.Members = state, assignor, coordinator.NodeID, members
+	for i := range members {
+		g.subscribed = append(g.subscribed, members[i].subscribed...)
+		g.subscribed = append(g.subscribed, keysOf(members[i].Partitions)...)
+	}
 }
 
 func classicMembers(found []kadm.DescribedGroupMember) []member {
@@ -84,6 +98,9 @@ func classicMembers(found []kadm.DescribedGroupMember) []member {
 		members[i] = member{
 			ID: one.MemberID, Instance: valueOr(one.InstanceID, ""), Client: one.ClientID, Host: host(one.ClientHost),
 			Partitions: make(map[string][]int32),
+		}
+		if joined, is := one.Join.AsConsumer(); is {
+			members[i].subscribed = joined.Topics
 		}
 		if assigned, is := one.Assigned.AsConsumer(); is {
 			for _, topic := range assigned.Topics {
@@ -100,6 +117,8 @@ func consumerMembers(found []kadm.ConsumerGroupMember) []member {
 		members[i] = member{
 			ID: one.MemberID, Instance: valueOr(one.InstanceID, ""), Client: one.ClientID, Host: host(one.ClientHost),
 			Partitions: sortedAssignment(one.Assignment),
+			// Only the target assignment shows which topics a regular expression matches.
+			subscribed: append(one.TargetAssignment.Topics(), one.SubscribedTopics...),
 		}
 	}
 	return members
@@ -110,7 +129,7 @@ func shareMembers(found []kadm.ShareGroupMember) []member {
 	for i, one := range found {
 		members[i] = member{
 			ID: one.MemberID, Client: one.ClientID, Host: host(one.ClientHost),
-			Partitions: sortedAssignment(one.Assignment),
+			Partitions: sortedAssignment(one.Assignment), subscribed: one.SubscribedTopicNames,
 		}
 	}
 	return members

@@ -14,6 +14,7 @@ const (
 	classicType  = "classic"
 	consumerType = "consumer"
 	shareType    = "share"
+	streamsType  = "streams"
 )
 
 // group is the description of a group. Unknown values are nil.
@@ -24,11 +25,17 @@ type group struct {
 	Assignor    string      `json:"assignor,omitempty"`
 	Coordinator int32       `json:"coordinator"`
 	Lag         *int64      `json:"lag"`
+	LagAtLeast  bool        `json:"lag_at_least,omitempty"` // Lag lacks some partitions
 	Behind      *float64    `json:"lag_seconds"`
 	AtLeast     bool        `json:"lag_seconds_at_least,omitempty"` // not all partitions could be looked at
 	Members     []member    `json:"members"`
 	Positions   []*position `json:"partitions"`
 	unknown     int         // partitions that the lag lacks
+
+	subscribed []string // the topics of the members, until measureLag has made positions for them
+	membersErr error    // why the members and their subscriptions are unknown
+	offsetsErr error    // why the committed offsets are unknown
+	topicsErr  error    // why the partitions of one of its topics are unknown
 }
 
 // member is a client in a group.
@@ -38,6 +45,7 @@ type member struct {
 	Client     string             `json:"client"`
 	Host       string             `json:"host"`
 	Partitions map[string][]int32 `json:"partitions"` // by topic
+	subscribed []string
 }
 
 // position holds a group's committed offset and lag in one partition, and the member that it is assigned to.
@@ -50,6 +58,7 @@ type position struct {
 	Lag       *int64   `json:"lag"`
 	Behind    *float64 `json:"lag_seconds"` // age of the next record
 	Member    string   `json:"member,omitempty"`
+	failed    bool     // it is unknown whether the group has an offset here
 }
 
 func sortByName(groups []*group) {
@@ -93,17 +102,24 @@ func Ranges(sorted []int32) string {
 	return strings.Join(parts, ",")
 }
 
-// topics returns the topics that the group has a position in or reads.
+// topics returns the topics that the group has positions in or subscribes to, sorted.
 func (g *group) topics() []string {
-	var names []string
-	for _, one := range g.Positions {
-		names = append(names, one.Topic)
+	names := slices.Clone(g.subscribed)
+	for i, one := range g.Positions {
+		if i == 0 || one.Topic != g.Positions[i-1].Topic {
+			names = append(names, one.Topic)
+		}
 	}
 	slices.Sort(names)
 	return slices.Compact(names)
 }
 
-// sum adds up the partitions.
+// incomplete reports whether the group may have lag that is not counted.
+func (g *group) incomplete() bool {
+	return g.unknown > 0 || cmp.Or(g.membersErr, g.offsetsErr, g.topicsErr) != nil
+}
+
+// sum adds up the partitions. A sum that lacks some of them is a lower bound, or unknown if it would be 0.
 func (g *group) sum() {
 	for _, one := range g.Positions {
 		if one.Lag == nil {
@@ -118,7 +134,15 @@ func (g *group) sum() {
 			g.AtLeast = true
 		}
 	}
-	g.AtLeast = g.AtLeast && g.Behind != nil
+	g.Lag, g.LagAtLeast = lowerBound(g.Lag, g.incomplete())
+	g.Behind, g.AtLeast = lowerBound(g.Behind, g.AtLeast || g.incomplete())
+}
+
+func lowerBound[T int64 | float64](sum *T, incomplete bool) (value *T, atLeast bool) {
+	if incomplete && valueOr(sum, 0) == 0 {
+		return nil, false
+	}
+	return sum, incomplete
 }
 
 func valueOr[T any](known *T, otherwise T) T {

@@ -20,7 +20,8 @@ func TestTargets(t *testing.T) {
 		"start": {kind: toStart}, " Earliest ": {kind: toStart}, "END": {kind: toEnd},
 		"0": {kind: toOffset}, "12": {kind: toOffset, number: 12},
 		"+5": {kind: byRecords, number: 5}, "-5": {kind: byRecords, number: -5},
-		"2h": {kind: toTimestamp, moment: now.Add(-2 * time.Hour)},
+		"2 131": {kind: toOffset, number: 2131},
+		"2h":    {kind: toTimestamp, moment: now.Add(-2 * time.Hour)},
 	} {
 		if got, err := parseTarget(text, now); err != nil || got != want {
 			t.Errorf("%q: got %+v, %v, want %+v", text, got, err, want)
@@ -94,7 +95,7 @@ func FuzzSeek(f *testing.F) {
 func TestUnknownLagIsNotNone(t *testing.T) {
 	one := group{Positions: []*position{{Lag: new(int64(0))}, {Partition: 1}}}
 	one.sum()
-	if got, want := one.sentence(), "0 records behind, 1 partition unknown"; !strings.HasSuffix(got, want) {
+	if got, want := one.sentence(), "lag unknown"; !strings.HasSuffix(got, want) || one.Lag != nil {
 		t.Errorf("got %q, want %q at its end", got, want)
 	}
 }

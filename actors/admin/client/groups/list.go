@@ -1,10 +1,12 @@
 package groups
 
 import (
+	"slices"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/admin/client/ops"
 	"github.com/chronik-go/chronik/actors/admin/client/show"
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 )
 
 // unknown is what tables have for what is not known, and none for what there is not.
@@ -16,8 +18,15 @@ const (
 // List prints one line for each group.
 type List struct {
 	Group []string // Names, or patterns with * and ?.
-	Ages  int      // The limit on partitions whose time lag is measured. 0 means maxAges.
+	Ages  int      // The limit on partitions whose time lag is measured. 0 means maxAges; see NoAges.
+	Topic string   // If it is set, only the groups that read this topic are listed, with their lag in it.
+
+	MembersOnly bool // No offsets are fetched, so the lag is unknown and Topic has no effect.
+	SkipMissing bool // Group has exact names, and those that do not exist are left out.
 }
+
+// NoAges is the value of Ages with which no record is read, so that only the lag in records is known.
+const NoAges = -1
 
 // summary is what is printed about a group in a list.
 type summary struct {
@@ -29,11 +38,13 @@ type summary struct {
 	Lag     *int64   `json:"lag"`
 	Behind  *float64 `json:"lag_seconds"`
 	AtLeast bool     `json:"lag_seconds_at_least,omitempty"`
+
+	LagAtLeast bool `json:"lag_at_least,omitempty"`
 }
 
 // Run lists the groups.
 func (l *List) Run(s *ops.Session) error {
-	groups, err := read(s, l.Group, l.Ages)
+	groups, err := l.read(s, withMembers)
 	if err != nil {
 		return err
 	}
@@ -43,14 +54,15 @@ func (l *List) Run(s *ops.Session) error {
 			all[i] = summary{
 				Name: one.Name, Type: one.Type, State: one.State, Members: len(one.Members),
 				Topics: len(one.topics()), Lag: one.Lag, Behind: one.Behind, AtLeast: one.AtLeast,
+				LagAtLeast: one.LagAtLeast,
 			}
 		}
 		return s.Value(all)
 	}
 	table := s.Table("GROUP", "TYPE", "STATE", "MEMBERS", "TOPICS", "LAG", "BEHIND")
 	for _, one := range groups {
-		lag, behind := count(one.Lag), one.behind()
-		if len(one.Positions) == 0 {
+		lag, behind := one.lag(), one.behind()
+		if len(one.Positions) == 0 && !one.incomplete() {
 			lag, behind = show.Right(none), show.Right(none)
 		}
 		table.Row(one.Name, one.Type, one.State, len(one.Members), len(one.topics()), lag, behind)
@@ -58,18 +70,39 @@ func (l *List) Run(s *ops.Session) error {
 	return table.End()
 }
 
-// read returns groups with all that is printed about them. Ages bounds how many ages are looked up, 0: as
-// many as it takes.
-func read(s *ops.Session, patterns []string, ages int) ([]*group, error) {
+// read returns the groups with their lag. It asks for the members of those that toDescribe selects.
+func (l *List) read(s *ops.Session, toDescribe func([]*group) []*group) ([]*group, error) {
 	c, err := connect(s)
 	if err != nil {
 		return nil, err
 	}
-	groups, err := c.described(patterns)
+	pick := c.pick
+	if l.SkipMissing {
+		pick = c.existing
+	}
+	groups, err := pick(l.Group)
 	if err != nil {
 		return nil, err
 	}
-	if err := c.measureTimeLag(groups, ages); err != nil {
+	described := toDescribe(groups)
+	if l.Topic != "" { // One group that the user may not describe would fail the list of every topic.
+		described = slices.DeleteFunc(described, func(g *group) bool {
+			return s.Lacks(acl.Describe, acl.Group(g.Name))
+		})
+	}
+	if err := c.describe(described); err != nil {
+		return nil, err
+	}
+	if l.MembersOnly {
+		return groups, nil
+	}
+	if c.fetchOffsets(groups); l.Topic != "" {
+		groups = onlyTopic(groups, l.Topic)
+	}
+	if err := c.measureLag(groups); err != nil {
+		return nil, err
+	}
+	if err := c.measureTimeLag(groups, l.Ages); err != nil {
 		return nil, err
 	}
 	for _, one := range groups {
@@ -83,6 +116,13 @@ func count(known *int64) show.Cell {
 		return show.Right(unknown)
 	}
 	return show.Right(show.Count(*known))
+}
+
+func (g *group) lag() show.Cell {
+	if g.LagAtLeast {
+		return show.Right("> " + show.Count(*g.Lag))
+	}
+	return count(g.Lag)
 }
 
 func (g *group) behind() show.Cell {

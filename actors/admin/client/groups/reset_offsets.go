@@ -94,7 +94,10 @@ func (c *cluster) emptyGroup(name string, mayBeNew bool) (*group, error) {
 		if err := one.inUse("moved"); err != nil {
 			return nil, err
 		}
-		return one, c.fetchOffsets([]*group{one})
+		if c.fetchOffsets([]*group{one}); one.offsetsErr != nil {
+			return nil, fmt.Errorf("group %s: %w", show.Text(name), one.offsetsErr)
+		}
+		return one, nil
 	}
 	if err := c.missing(name); errors.Is(err, kerr.GroupAuthorizationFailed) || !mayBeNew {
 		return nil, err

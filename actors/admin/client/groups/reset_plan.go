@@ -35,7 +35,7 @@ func (c *cluster) plan(g *group, to target, selections []selection) ([]move, err
 	if err != nil {
 		return nil, err
 	}
-	offsetResolver, err := c.offsetResolver(to, like, selections)
+	offsetResolver, err := c.offsetResolver(to.resolve(partitions), like, selections)
 	if err != nil {
 		return nil, err
 	}
@@ -88,31 +88,31 @@ func expandPatterns(topics []string, selections []selection) ([]selection, error
 
 // partitions returns what was chosen, with the bounds of each partition and the group's position.
 func (c *cluster) partitions(g *group, selections []selection) ([]*position, error) {
-	starts, ends, err := c.bounds(topicsOf(selections))
-	if err != nil {
+	if err := c.listLogs(topicsOf(selections)); err != nil {
 		return nil, err
 	}
-	now := make(map[topicPartition]*int64)
+	now := make(map[topicPartition]position)
 	for _, one := range g.Positions {
-		now[topicPartition{one.Topic, one.Partition}] = one.Offset
+		now[topicPartition{one.Topic, one.Partition}] = *one
 	}
 	found := make(map[topicPartition]*position)
 	for _, chosen := range selections {
-		if problem, is := ends.Lookup(chosen.topic, -1); is {
-			return nil, fmt.Errorf("topic %s: %w", show.Text(chosen.topic), problem.Err)
+		logs := c.logs[chosen.topic]
+		if logs.err != nil {
+			return nil, fmt.Errorf("topic %s: %w", show.Text(chosen.topic), logs.err)
 		}
 		for number := range chosen.partitions {
-			if _, there := ends.Lookup(chosen.topic, number); !there {
+			if logs.partitions[number] == nil {
 				return nil, fmt.Errorf("topic %s has no partition %d", show.Text(chosen.topic), number)
 			}
 		}
-		for number := range ends[chosen.topic] {
+		for number, log := range logs.partitions {
 			if chosen.partitions != nil && !chosen.partitions[number] {
 				continue
 			}
 			at := topicPartition{chosen.topic, number}
-			one := &position{Topic: at.topic, Partition: number, Offset: now[at]}
-			if one.measure(starts, ends); one.End == nil {
+			one := &position{Topic: at.topic, Partition: number, Offset: now[at].Offset, failed: now[at].failed}
+			if one.measure(log); one.Lag == nil {
 				return nil, fmt.Errorf("partition %d of %s does not answer; try again", number, show.Text(at.topic))
 			}
 			found[at] = one
@@ -179,9 +179,7 @@ func (c *cluster) offsetResolver(
 func (p *position) moved(then int64) move {
 	then = min(max(then, *p.Start), *p.End)
 	one := move{Topic: p.Topic, Partition: p.Partition, Now: p.Offset, Then: then}
-	if p.Offset != nil {
-		now := min(p.next(), *p.End)
-		one.Skipped, one.Repeated = max(0, then-now), max(0, now-then)
-	}
+	now := min(p.next(), *p.End)
+	one.Skipped, one.Repeated = max(0, then-now), max(0, now-then)
 	return one
 }

@@ -13,12 +13,12 @@ import (
 // Show prints all about some groups.
 type Show struct {
 	Group []string // Names, or patterns with * and ?.
-	Ages  int      // The limit on partitions whose time lag is measured. 0 means maxAges.
+	Ages  int      // The limit on partitions whose time lag is measured. 0 means maxAges; see NoAges.
 }
 
 // Run shows the groups.
 func (d *Show) Run(s *ops.Session) error {
-	groups, err := read(s, d.Group, d.Ages)
+	groups, err := (&List{Group: d.Group, Ages: d.Ages}).read(s, slices.Clone)
 	if err != nil {
 		return err
 	}
@@ -64,6 +64,8 @@ func (g *group) print(s *ops.Session) error {
 		position, member := show.Right(none), none
 		if one.Offset != nil {
 			position = show.Right(fmt.Sprint(*one.Offset))
+		} else if one.failed {
+			position = show.Right(unknown)
 		}
 		if one.Member != "" {
 			member = one.Member
@@ -83,8 +85,12 @@ func (g *group) sentence() string {
 	kind := strings.TrimSpace(show.Text(g.Type) + " group")
 	parts := []string{kind, show.Text(g.State), plural(len(g.Members), "member")}
 	switch {
+	case g.Lag == nil && g.incomplete():
+		parts = append(parts, "lag unknown")
 	case g.Lag == nil:
-	case *g.Lag == 0 && g.unknown == 0:
+	case g.LagAtLeast:
+		parts = append(parts, "at least "+plural(int(*g.Lag), "record")+" behind")
+	case *g.Lag == 0:
 		parts = append(parts, "nothing left to read")
 	default:
 		parts = append(parts, plural(int(*g.Lag), "record")+" behind")

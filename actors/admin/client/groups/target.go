@@ -37,18 +37,35 @@ func parseTarget(text string, now time.Time) (target, error) {
 	case "end", "latest":
 		return target{kind: toEnd}, nil
 	}
-	if number, err := strconv.ParseInt(text, 10, 64); err == nil {
+	if number, err := ops.ParseNumber(text); err == nil {
 		if strings.HasPrefix(text, "+") || strings.HasPrefix(text, "-") {
 			return target{kind: byRecords, number: number}, nil
 		}
-		return target{kind: toOffset, number: number}, nil
+		at, err := ops.ParsePosition(text, now)
+		return target{kind: toOffset, number: number, moment: at.Time}, err
 	}
 	moment, err := ops.ParseTime(text, now)
 	if err != nil {
 		return target{}, ops.Misuse("--to: %q is no place; write start, end, an offset, +100 or -100 records "+
-			"from where the group is, or a time: %s", text, ops.TimeHelp)
+			"from where the group is, or a time: %v", text, err)
 	}
 	return target{kind: toTimestamp, moment: moment}, nil
+}
+
+// resolve turns an offset into a time if it is a plausible Unix time far beyond the end of all partitions.
+func (t target) resolve(partitions []*position) target {
+	if t.kind != toOffset {
+		return t
+	}
+	var highest int64
+	for _, one := range partitions {
+		highest = max(highest, *one.End)
+	}
+	at := ops.Position{Kind: ops.AtOffset, Offset: t.number, Time: t.moment}.Resolve(highest)
+	if at.Kind == ops.AtTime {
+		return target{kind: toTimestamp, moment: at.Time}
+	}
+	return t
 }
 
 // selection is a parsed element of Seek.Topic.

@@ -9,7 +9,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -33,8 +32,8 @@ const (
 // largest lag in their group are measured.
 func (c *cluster) measureTimeLag(groups []*group, most int) error {
 	wanted := furthest(groups)
-	if most > 0 {
-		wanted = wanted[:min(len(wanted), most)]
+	if most != 0 {
+		wanted = wanted[:min(len(wanted), max(most, 0))]
 	}
 	if len(wanted) > maxAges {
 		wanted = wanted[:maxAges]
@@ -43,14 +42,6 @@ func (c *cluster) measureTimeLag(groups []*group, most int) error {
 	}
 	if len(wanted) == 0 {
 		return nil
-	}
-	names := make(map[string]bool)
-	for _, one := range wanted {
-		names[one.Topic] = true
-	}
-	topics, err := c.admin.ListTopics(c.ctx, keysOf(names)...)
-	if err != nil {
-		return err
 	}
 	progress := c.session.Progress("looked at partitions", int64(len(wanted)), func(n int64) string {
 		return plural(int(n), "partition")
@@ -64,7 +55,7 @@ func (c *cluster) measureTimeLag(groups []*group, most int) error {
 			defer progress.Add(1)
 			var timestamp time.Time
 			err := ops.CatchPanic(func() (err error) {
-				timestamp, err = c.nextTimestamp(ctx, topics[one.Topic], one)
+				timestamp, err = c.nextTimestamp(ctx, one)
 				return err
 			})
 			if err != nil {
@@ -106,7 +97,6 @@ func furthest(groups []*group) []*position {
 			case position.Lag == nil:
 			case *position.Lag == 0:
 				position.Behind = new(0.0)
-			case position.Offset == nil: // of a share group: only its coordinator knows where that is
 			default:
 				behind = append(behind, position)
 			}
@@ -126,17 +116,18 @@ func furthest(groups []*group) []*position {
 
 // nextTimestamp returns the timestamp of the next unread record. If only transaction markers are left, it
 // returns the current time.
-func (c *cluster) nextTimestamp(ctx context.Context, topic kadm.TopicDetail, p *position) (time.Time, error) {
+func (c *cluster) nextTimestamp(ctx context.Context, p *position) (time.Time, error) {
 	if c.session.Lacks(acl.Read, acl.Topic(p.Topic)) {
 		return time.Time{}, kerr.TopicAuthorizationFailed
 	}
-	partition, there := topic.Partitions[p.Partition]
-	if !there || partition.Leader < 0 {
-		return time.Time{}, cmp.Or(topic.Err, errors.New("it has no leader"))
+	topic := c.logs[p.Topic]
+	partition, there := topic.partitions[p.Partition]
+	if !there || partition.leader < 0 {
+		return time.Time{}, cmp.Or(topic.err, errors.New("it has no leader"))
 	}
-	leader, offset := c.client.Broker(int(partition.Leader)), p.next()
+	leader, offset := c.client.Broker(int(partition.leader)), p.next()
 	for range maxMarkers {
-		answer, err := fetchBatch(ctx, leader.RetriableRequest, fetchOne(topic, p.Partition, offset))
+		answer, err := fetchBatch(ctx, leader.RetriableRequest, fetchOne(topic.id, p, offset))
 		if err != nil {
 			return time.Time{}, err
 		}
@@ -185,11 +176,11 @@ func fetchBatch(
 }
 
 // fetchOne asks for the one batch that has an offset: a leader sends at least that, however small the limits.
-func fetchOne(topic kadm.TopicDetail, partition int32, offset int64) *kmsg.FetchRequest {
+func fetchOne(topicID [16]byte, p *position, offset int64) *kmsg.FetchRequest {
 	part := kmsg.NewFetchRequestTopicPartition()
-	part.Partition, part.FetchOffset, part.PartitionMaxBytes = partition, offset, 1
+	part.Partition, part.FetchOffset, part.PartitionMaxBytes = p.Partition, offset, 1
 	one := kmsg.NewFetchRequestTopic()
-	one.Topic, one.TopicID, one.Partitions = topic.Topic, topic.ID, []kmsg.FetchRequestTopicPartition{part}
+	one.Topic, one.TopicID, one.Partitions = p.Topic, topicID, []kmsg.FetchRequestTopicPartition{part}
 	request := kmsg.NewPtrFetchRequest()
 	request.MaxBytes, request.Topics = 1, []kmsg.FetchRequestTopic{one}
 	return request

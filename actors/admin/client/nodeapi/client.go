@@ -172,9 +172,31 @@ func (a *Client) Tree(ctx context.Context) (admin.Tree, error) {
 	return tree, a.Read(ctx, "/admin/tree", &tree)
 }
 
+// BinaryTree is like Tree, in an encoding that is faster to read. It is for calls within a cluster.
+func (a *Client) BinaryTree(ctx context.Context) (tree admin.Tree, err error) {
+	decode := func(body []byte) (err error) {
+		tree, err = admin.DecodeTree(body)
+		return err
+	}
+	err = a.callAndDecode(ctx, RequestTimeout, http.MethodGet, admin.BinaryTreePath, nil, decode)
+	return tree, err
+}
+
 // Read sends a GET request for path and decodes the JSON response.
 func (a *Client) Read(ctx context.Context, path string, into any) error {
 	return a.callJSON(ctx, RequestTimeout, http.MethodGet, path, nil, into)
+}
+
+// Clients returns the open Kafka connections of the node.
+func (a *Client) Clients(ctx context.Context) (clients admin.Clients, err error) {
+	err = a.Read(ctx, "/admin/clients", &clients)
+	return clients, err
+}
+
+// Config returns the settings that the node was started with. For an older node, LacksRoute(err) is true.
+func (a *Client) Config(ctx context.Context) (settings admin.NodeConfig, err error) {
+	err = a.Read(ctx, "/admin/config", &settings)
+	return settings, err
 }
 
 // KillClients closes the selected connections of the node, and returns them.
@@ -188,6 +210,13 @@ func (a *Client) KillClients(ctx context.Context, selection admin.KillClients) (
 func (a *Client) callJSON(
 	ctx context.Context, within time.Duration, method, path string, request, into any,
 ) error {
+	decode := func(body []byte) error { return json.Unmarshal(body, into) }
+	return a.callAndDecode(ctx, within, method, path, request, decode)
+}
+
+func (a *Client) callAndDecode(
+	ctx context.Context, within time.Duration, method, path string, request any, decode func([]byte) error,
+) error {
 	code, body, err := a.Call(ctx, within, method, path, request)
 	switch {
 	case err != nil:
@@ -198,7 +227,7 @@ func (a *Client) callJSON(
 		return fmt.Errorf("%s at %s has more to tell than the %d MiB that this command reads",
 			a.name(), a.base, MaxResponseBytes>>20)
 	}
-	if err := json.Unmarshal(body, into); err != nil {
+	if err := decode(body); err != nil {
 		return undecodable(a.base, err)
 	}
 	return nil

@@ -1,44 +1,108 @@
 package ops
 
 import (
+	"cmp"
+	"errors"
+	"regexp"
+	"strconv"
 	"strings"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/config"
 )
 
-// TimeHelp lists the formats of ParseTime, for help texts and errors.
-const TimeHelp = `"10m" or "2d" ago, "2026-12-24", "2026-12-24 10:30" or "2026-12-24T10:30:05Z"`
+// TimeHelp lists the main formats of ParseTime, for help texts and errors.
+const TimeHelp = `"10m" or "2d" ago, "2026-12-24", "2026-12-24 10:30", "2026-12-24T10:30:05Z", ` +
+	`or seconds or milliseconds since 1970`
 
-// timeLayouts are the accepted formats. A time without a zone is local time.
-var timeLayouts = []string{
-	time.RFC3339Nano, "2006-01-02T15:04Z07:00",
-	"2006-01-02T15:04:05.999999999", "2006-01-02T15:04", time.DateOnly,
-}
+// maxTimeBytes is more than any spelling of a time needs.
+const maxTimeBytes = 200
 
-// ParseTime parses a point in time, given as a duration before now or as a date and time. The result is never
-// before the Unix epoch, because negative timestamps have special meanings in Kafka.
+// errNoTime is the cause for a text that resembles none of the formats.
+var errNoTime = errors.New("write " + TimeHelp)
+
+// ParseTime is ParseTimestamp for a time that is looked up in a log. The result is never before the Unix
+// epoch, because negative timestamps have special meanings in Kafka's requests.
 func ParseTime(text string, now time.Time) (time.Time, error) {
-	found, err := parseTime(text, now)
+	found, err := ParseTimestamp(text, now)
 	if first := time.UnixMilli(0); err == nil && found.Before(first) {
 		return first, nil
 	}
 	return found, err
 }
 
+// ParseTimestamp parses a duration before now, a Unix time, or a date with an optional time and zone. A text
+// without a zone is in the location of now. A text with more than one meaning is a *MisuseError that says so.
+func ParseTimestamp(text string, now time.Time) (time.Time, error) {
+	found, err := parseTime(text, now)
+	if err != nil {
+		return time.Time{}, Misuse("%.100q is no point in time: %v", text, err)
+	}
+	return found, nil
+}
+
 func parseTime(text string, now time.Time) (time.Time, error) {
-	text = strings.TrimSuffix(strings.TrimSpace(text), " ago")
-	if ago, err := config.ParseDuration(text); err == nil && ago >= 0 && text != "0" && text != "unlimited" {
+	if len(text) > maxTimeBytes {
+		return time.Time{}, errNoTime
+	}
+	// The two most common forms in files avoid the regular expressions, which cost more than producing a record.
+	if text != "" && strings.TrimLeft(text, "0123456789") == "" {
+		return parseUnixTime(text, "", "")
+	}
+	if wall, err := time.Parse(time.DateTime, strings.Replace(text, "T", " ", 1)); err == nil {
+		return inZone(wall, "", now.Location())
+	}
+	text = normalizeSpaces(text)
+	if parts := unixTime.FindStringSubmatch(ungroup(text)); parts != nil {
+		return parseUnixTime(parts[1], parts[2], parts[3])
+	}
+	if strings.EqualFold(text, "now") {
+		return now, nil
+	}
+	if ago, err := config.ParseDuration(shortUnits.Replace(strings.ToLower(text))); err == nil && ago >= 0 {
+		if capitalM.MatchString(text) {
+			return time.Time{}, errors.New("the unit M may mean months or minutes; write, for example, 30d or 10m")
+		}
 		return now.Add(-ago), nil
 	}
-	dated := strings.ToUpper(strings.Replace(text, " ", "T", 1))
-	if zoneless, is := strings.CutSuffix(dated, " UTC"); is { // as commands print it
-		dated = zoneless + "Z"
+	return parseDateTime(strings.ToUpper(text), now.Location())
+}
+
+// shortUnits turns "2 hours ago" into "2h".
+var shortUnits = strings.NewReplacer(" ago", "", " days", "d", " day", "d", " hours", "h", " hour", "h",
+	" minutes", "m", " minute", "m", " seconds", "s", " second", "s")
+
+var capitalM = regexp.MustCompile(`\dM([^Ss]|$)`)
+
+var unixTime = regexp.MustCompile(`^@?(\d+)(?:[.,](\d+))?(?:[eE]\+?(\d\d?))?$`)
+
+// A Unix time has the unit that puts it between 1980 and 2200. That holds for at most one unit, and for none
+// if the digits are a date such as 20261224 or 202612241030.
+const (
+	minUnixSeconds = 315_532_800
+	maxUnixSeconds = 7_258_118_400
+)
+
+// parseUnixTime takes the digits of a number. It avoids floating point, which would change the last digits.
+func parseUnixTime(whole, fraction, exponent string) (time.Time, error) {
+	const nanoDigits, minSignificant = 9, 9
+	if exponent != "" && len(whole+fraction) < minSignificant {
+		return time.Time{}, errors.New("the number was rounded, as spreadsheets do; save it with all digits")
 	}
-	for _, layout := range timeLayouts {
-		if found, err := time.ParseInLocation(layout, dated, now.Location()); err == nil {
-			return found, nil
+	shift := atoi(exponent)
+	digits, point := whole+fraction+strings.Repeat("0", shift+nanoDigits), len(whole)+shift
+	for at := point; at > 0 && at >= point-nanoDigits; at -= 3 {
+		seconds, err := strconv.ParseInt(digits[:at], 10, 64)
+		if err == nil && seconds >= minUnixSeconds && seconds < maxUnixSeconds {
+			return time.Unix(seconds, int64(atoi(digits[at:at+nanoDigits]))), nil
 		}
 	}
-	return time.Time{}, Misuse("%q is no point in time: write %s", text, TimeHelp)
+	return time.Time{}, errors.New("its unit is unclear, since it is not between 1980 and 2200 in seconds, " +
+		"milliseconds, microseconds or nanoseconds since 1970; write a date such as 2026-12-24T10:30:05Z")
+}
+
+// atoi converts up to nine digits that a regular expression has matched.
+func atoi(digits string) int {
+	number, _ := strconv.Atoi(cmp.Or(digits, "0")) // An optional part that is absent counts as 0.
+	return number
 }

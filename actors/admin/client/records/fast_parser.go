@@ -3,7 +3,10 @@ package records
 import (
 	"bytes"
 	"encoding/base64"
+	"encoding/json"
 	"strconv"
+	"unicode/utf16"
+	"unicode/utf8"
 )
 
 // fastParser parses the lines that read --json prints, and most that other programs write. It exists because
@@ -34,15 +37,13 @@ func (q *fastParser) parse(source []byte, into *line) bool {
 			field = 1
 			_, ok = q.quoted()
 		case "partition":
-			var partition int64
-			partition, ok = q.number(32)
-			number := int32(partition)
-			field, into.Partition = 2, &number
+			field, into.Partition.given = 2, true
+			into.Partition.value, ok = q.number(32)
 		case "offset":
-			field = 4
-			into.Offset, ok = q.number(64)
+			field, into.Offset.given = 4, true
+			into.Offset.value, ok = q.number(64)
 		case "time":
-			field, ok = 8, q.time(&into.Time)
+			field, ok = 8, q.text(&into.Time)
 		case "headers":
 			field, ok = 16, q.headers(into)
 		case "key":
@@ -107,19 +108,43 @@ func (q *fastParser) quoted() ([]byte, bool) {
 		case b < ' ':
 			return nil, false
 		case b == '\\':
-			if i+1 == len(q.rest) {
+			plain, size := decodeEscape(q.rest[i:])
+			if size == 0 {
 				return nil, false
 			}
-			plain := escapedBytes[q.rest[i+1]]
-			if plain == 0 { // \u, and what is wrong
-				return nil, false
-			}
-			copied = append(append(copied, q.rest[from:i]...), plain)
-			i++
+			copied = utf8.AppendRune(append(copied, q.rest[from:i]...), plain)
+			i += size - 1
 			from = i + 1
 		}
 	}
 	return nil, false
+}
+
+// decodeEscape returns the character and the length of the escape sequence at the start of text. The length
+// is 0 if the sequence is invalid or is half of a surrogate pair without the other half.
+func decodeEscape(text []byte) (rune, int) {
+	if len(text) > 1 && escapedBytes[text[1]] != 0 {
+		return rune(escapedBytes[text[1]]), 2
+	}
+	first, size := decodeUTF16Escape(text)
+	if !utf16.IsSurrogate(first) {
+		return first, size
+	}
+	second, _ := decodeUTF16Escape(text[size:])
+	if pair := utf16.DecodeRune(first, second); pair != utf8.RuneError {
+		return pair, 2 * size
+	}
+	return 0, 0
+}
+
+func decodeUTF16Escape(text []byte) (rune, int) {
+	const size = len(`\u0000`)
+	if len(text) >= size && string(text[:2]) == `\u` {
+		if unit, err := strconv.ParseUint(string(text[2:size]), 16, 16); err == nil {
+			return rune(unit), size
+		}
+	}
+	return 0, 0
 }
 
 // escapedBytes has what a letter behind a backslash stands for.
@@ -141,21 +166,26 @@ func (q *fastParser) number(bits int) (int64, bool) {
 	return number, err == nil
 }
 
-func (q *fastParser) time(into *timestamp) bool {
-	before := q.rest
-	_, ok := q.quoted()
-	return ok && into.Time.UnmarshalJSON(before[:len(before)-len(q.rest)]) == nil
-}
-
 var null = []byte("null")
 
+// text reads null, a string, an object or a whole number.
 func (q *fastParser) text(into *text) (ok bool) {
 	into.given = true
-	if rest, is := bytes.CutPrefix(q.rest, null); is {
-		q.rest = rest
-		return true
+	switch start := q.rest; {
+	case len(start) == 0:
+	case start[0] == '"':
+		into.bytes, ok = q.quoted()
+	case bytes.HasPrefix(start, null):
+		q.rest, ok = start[len(null):], true
+	case start[0] == '{':
+		var compact bytes.Buffer
+		end, err := scanBraces(start, new(0))
+		ok = err == nil && json.Compact(&compact, start[:end]) == nil
+		into.bytes, q.rest = compact.Bytes(), start[end:]
+	default:
+		_, ok = q.number(64)
+		into.bytes = start[:len(start)-len(q.rest)]
 	}
-	into.bytes, ok = q.quoted()
 	return ok
 }
 

@@ -7,84 +7,138 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/twmb/franz-go/pkg/kgo"
 	"golang.org/x/text/encoding/unicode"
-
-	"github.com/chronik-go/chronik/actors/admin/client/show"
 )
-
-// input cuts what is read into records.
-type input struct {
-	in     *bufio.Reader
-	most   int // bytes that a line may have
-	number int // of the last line
-	parse  func(line []byte) (*kgo.Record, error)
-}
 
 const buffered = 256 << 10
 
 // byteOrderMark is written by some editors at the start of a file. It is not part of the text.
-var byteOrderMark = []byte("\ufeff")
+const byteOrderMark = "\ufeff"
 
-func newInput(in io.Reader, most int, parse func([]byte) (*kgo.Record, error)) *input {
-	return &input{in: bufio.NewReaderSize(in, buffered), most: most, parse: parse}
+var errTooLong = errors.New("it is larger than the topic allows (max.message.bytes)")
+
+// input splits text into lines. A line ends with LF or CRLF. A lone CR is data, unless splitCR is set or the
+// first buffer of the input has a CR and no LF.
+type input struct {
+	in       *bufio.Reader
+	maxBytes int  // The limit for a line, and for a record of several lines.
+	number   int  // The number of the last line, from 1.
+	splitCR  bool // A lone CR ends a line too.
+	textOnly bool // The format has no zero bytes, so one at the start reveals UTF-16.
+	borrow   bool // A line is valid only until the next is read, which saves a copy.
 }
 
-// next returns the next record, io.EOF after the last.
-func (i *input) next() (*kgo.Record, error) {
-	for {
-		line, err := i.line()
-		if err != nil {
-			return nil, err
-		}
-		record, err := i.parse(line)
-		if err != nil {
-			return nil, fmt.Errorf("line %d: %w", i.number, err)
-		}
-		if record != nil { // a line may have none
-			return record, nil
-		}
-	}
+func newInput(in io.Reader, maxBytes int) *input {
+	return &input{in: bufio.NewReaderSize(&stickyReader{in: in}, buffered), maxBytes: maxBytes}
 }
 
-// inUTF8 reads a file in UTF-16, which PowerShell writes and marks as such, as the text that it means. All
-// else stays as it is: lines may have any bytes.
-func inUTF8(in *bufio.Reader) *bufio.Reader {
-	first, _ := in.Peek(1) // for a second one a person might have to type more
-	if len(first) == 0 || first[0] < 0xfe {
-		return in
-	}
-	if start, _ := in.Peek(2); string(start) != "\xff\xfe" && string(start) != "\xfe\xff" {
-		return in
-	}
-	decoder := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewDecoder()
-	return bufio.NewReaderSize(decoder.Reader(in), buffered)
+// stickyReader repeats the first error of a reader. A terminal reports Ctrl-D only once, and Peek drops it.
+type stickyReader struct {
+	in  io.Reader
+	err error
 }
 
-// line returns the next line without its end. It belongs to the caller.
+func (r *stickyReader) Read(into []byte) (n int, err error) {
+	if r.err == nil {
+		n, r.err = r.in.Read(into)
+	}
+	return n, r.err
+}
+
+// atLine adds a line number to an error. It returns nil and io.EOF unchanged.
+func atLine(number int, err error) error {
+	if err == nil || errors.Is(err, io.EOF) {
+		return err
+	}
+	return fmt.Errorf("line %d: %w", number, err)
+}
+
+// line returns the next line without its end, or io.EOF. An empty line is not nil.
 func (i *input) line() ([]byte, error) {
-	if i.number == 0 {
-		i.in = inUTF8(i.in)
+	if i.number++; i.number == 1 {
+		i.detectEncoding()
+		i.detectLineEnds()
 	}
-	i.number++
-	var line []byte
-	for {
-		chunk, err := i.in.ReadSlice('\n')
-		if i.number == 1 && line == nil {
-			chunk = bytes.TrimPrefix(chunk, byteOrderMark)
+	for line := []byte{}; ; {
+		chunk, err := i.chunk()
+		if i.borrow && err == nil && len(line) == 0 && !i.splitCR {
+			line = chunk
+		} else {
+			line = append(line, chunk...)
 		}
-		line = append(line, chunk...)
 		switch {
-		case len(line) > i.most+len("\r\n"):
-			return nil, fmt.Errorf("line %d: it has more than the %s that the topic takes (max.message.bytes)",
-				i.number, show.Bytes(int64(i.most)))
+		case len(line) > i.maxBytes+len("\r\n"):
+			return nil, errTooLong
 		case err == nil:
-			line = line[:len(line)-1]
-			return bytes.TrimSuffix(line, []byte("\r")), nil
+			if line[len(line)-1] == '\r' {
+				i.skip("\n")
+			}
+			return bytes.TrimSuffix(line[:len(line)-1], []byte("\r")), nil
 		case errors.Is(err, io.EOF) && len(line) > 0:
 			return line, nil
 		case !errors.Is(err, bufio.ErrBufferFull):
 			return nil, err
 		}
+	}
+}
+
+// chunk is ReadSlice for the characters that end a line.
+func (i *input) chunk() ([]byte, error) {
+	if !i.splitCR {
+		return i.in.ReadSlice('\n')
+	}
+	if _, err := i.in.Peek(1); err != nil {
+		return nil, err
+	}
+	ahead := i.peek(i.in.Buffered())
+	if at := bytes.IndexAny(ahead, "\r\n"); at >= 0 {
+		return i.in.ReadSlice(ahead[at])
+	}
+	_, _ = i.in.Discard(len(ahead)) // The bytes are buffered.
+	return ahead, bufio.ErrBufferFull
+}
+
+// detectEncoding decodes UTF-16, which PowerShell and spreadsheets write, and drops byte order marks.
+func (i *input) detectEncoding() {
+	if string(i.peek(1)) == "\n" { // For a second byte, a user would have to type another line.
+		return
+	}
+	if start := string(i.peek(2)); len(start) == 2 {
+		little := start == "\xff\xfe" || i.textOnly && start[1] == 0
+		if little || start == "\xfe\xff" || i.textOnly && start[0] == 0 {
+			order := unicode.BigEndian
+			if little {
+				order = unicode.LittleEndian
+			}
+			i.in = bufio.NewReaderSize(unicode.UTF16(order, unicode.UseBOM).NewDecoder().Reader(i.in), buffered)
+		}
+	}
+	i.skip(byteOrderMark)
+}
+
+// detectLineEnds sets splitCR if the input has only CR as line end. It waits for no more than the first LF.
+func (i *input) detectLineEnds() {
+	for seen := 0; !i.splitCR; {
+		ahead := i.peek(max(seen+1, i.in.Buffered()))
+		if bytes.IndexByte(ahead[seen:], '\n') >= 0 {
+			return
+		}
+		if len(ahead) == seen {
+			i.splitCR = bytes.IndexByte(ahead, '\r') >= 0
+			return
+		}
+		seen = len(ahead)
+	}
+}
+
+func (i *input) peek(n int) []byte {
+	ahead, _ := i.in.Peek(n) // The next read returns the same error.
+	return ahead
+}
+
+// skip drops prefix if it is next.
+func (i *input) skip(prefix string) {
+	if string(i.peek(1)) == prefix[:1] && string(i.peek(len(prefix))) == prefix {
+		_, _ = i.in.Discard(len(prefix)) // The bytes are buffered.
 	}
 }

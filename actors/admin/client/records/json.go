@@ -28,21 +28,28 @@ func AppendLine(b []byte, record *kgo.Record) []byte {
 	b = appendTime(append(b, `,"time":`...), record.Timestamp)
 	b = appendBytes(append(b, ','), "key", record.Key)
 	b = appendBytes(append(b, ','), "value", record.Value)
-	b = append(b, `,"headers":[`...)
-	for i, header := range record.Headers {
+	return append(appendHeaders(append(b, `,"headers":`...), record.Headers), "}\n"...)
+}
+
+func appendHeaders(b []byte, headers []kgo.RecordHeader) []byte {
+	b = append(b, '[')
+	for i, header := range headers {
 		if i > 0 {
 			b = append(b, ',')
 		}
 		b = appendBytes(append(b, '{'), "key", []byte(header.Key))
 		b = append(appendBytes(append(b, ','), "value", header.Value), '}')
 	}
-	return append(b, "]}\n"...)
+	return append(b, ']')
 }
+
+// hasDate reports whether appendTime writes a time as a date.
+func hasDate(when time.Time) bool { return when.Unix() >= 0 && when.UTC().Year() <= 9999 }
 
 // appendTime writes a time as people read it, or its milliseconds if that has no year of four digits.
 func appendTime(b []byte, when time.Time) []byte {
 	when = when.UTC()
-	if when.Before(time.Unix(0, 0)) || when.Year() > 9999 {
+	if !hasDate(when) {
 		return strconv.AppendInt(b, when.UnixMilli(), 10)
 	}
 	return append(when.AppendFormat(append(b, '"'), timeLayout), '"')

@@ -6,19 +6,22 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
+	"strconv"
+	"strings"
 	"time"
 	"unicode/utf8"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// line is what a line of JSON can have. Offset and topic say where the record was; it gets others now.
+// line has the fields of a record in JSON. Topic and Offset say where it was read, and are not written.
 type line struct {
-	Topic     string    `json:"topic"`
-	Partition *int32    `json:"partition"`
-	Offset    int64     `json:"offset"`
-	Time      timestamp `json:"time"`
-	Headers   []header  `json:"headers"`
+	Topic     text    `json:"topic"`
+	Partition integer `json:"partition"`
+	Offset    integer `json:"offset"`
+	Time      text    `json:"time"`
+	Headers   headers `json:"headers"`
 
 	Key         text    `json:"key"`
 	KeyBase64   encoded `json:"key_base64"`
@@ -26,71 +29,28 @@ type line struct {
 	ValueBase64 encoded `json:"value_base64"`
 }
 
-type header struct {
-	Key         text    `json:"key"`
-	KeyBase64   encoded `json:"key_base64"`
-	Value       text    `json:"value"`
-	ValueBase64 encoded `json:"value_base64"`
+// toolLine adds the fields that kcat -J and rpk topic consume print. The fields with which they report that
+// a value is left out (payload_error, value_size) are deliberately unknown, and thus refused.
+type toolLine struct {
+	line
+	Payload   text `json:"payload"`
+	TS        text `json:"ts"`
+	Timestamp text `json:"timestamp"`
+
+	TSType        text `json:"tstype"`
+	Broker        text `json:"broker"`
+	KeySchemaID   text `json:"key_schema_id"`
+	ValueSchemaID text `json:"value_schema_id"`
 }
 
-// text is a string or null, and remembers whether it was there.
-type text struct {
-	given bool
-	bytes []byte // nil for null
-}
+var errTrailing = errors.New("there is more behind the record: each needs a line of its own")
 
-func (t *text) UnmarshalJSON(source []byte) error {
-	t.given = true
-	if string(source) == "null" {
-		return nil
-	}
-	if source[0] != '"' {
-		return fmt.Errorf("%.20s is no text: put it in quotes", source)
-	}
-	if bytes.IndexByte(source, '\\') < 0 { // most texts stand there as they are
-		t.bytes = bytes.Clone(source[1 : len(source)-1])
-		return nil
-	}
-	var plain string
-	err := json.Unmarshal(source, &plain)
-	t.bytes = []byte(plain)
-	return err
-}
-
-// encoded is bytes in base64.
-type encoded struct{ text }
-
-func (e *encoded) UnmarshalJSON(source []byte) error {
-	e.given = true
-	err := json.Unmarshal(source, &e.bytes)
-	if err == nil && e.bytes == nil {
-		return errors.New("null is not base64")
-	}
-	return err
-}
-
-// timestamp is a time in RFC 3339 or in Unix milliseconds. Null leaves it zero.
-type timestamp struct{ time.Time }
-
-func (m *timestamp) UnmarshalJSON(source []byte) error {
-	var milliseconds int64
-	if source[0] != '"' {
-		err := json.Unmarshal(source, &milliseconds)
-		if err == nil && string(source) != "null" {
-			m.Time = time.UnixMilli(milliseconds)
-		}
-		return err
-	}
-	return m.Time.UnmarshalJSON(source)
-}
-
-// lines parses records from JSON lines, with fastParser where possible and otherwise with encoding/json. It
-// must not be used after an error. The decoder is reused, because creating one costs more than decoding a
-// line.
+// lines parses records from JSON objects. It must not be used after an error. The decoder is reused, because
+// creating one costs more than decoding a line.
 type lines struct {
 	decoder *json.Decoder
 	source  bytes.Reader
-	fed     int64 // bytes that the decoder was given
+	fed     int64 // The bytes that the decoder was given.
 }
 
 func newLines() *lines {
@@ -100,47 +60,90 @@ func newLines() *lines {
 	return l
 }
 
-// parse reads a record from a line, which belongs to the record then. Its partition is -1 if the line has
-// none.
+// parseFast returns neither a record nor an error if fastParser does not know the form of source. The record
+// refers to the memory of source.
+func parseFast(source []byte) (*kgo.Record, error) {
+	var one line
+	if !utf8.Valid(source) || !new(fastParser).parse(bytes.TrimSpace(source), &one) {
+		return nil, nil
+	}
+	return one.record()
+}
+
+// parse reads a record from one JSON object. Its partition is anyPartition if the object names none.
 func (l *lines) parse(source []byte) (*kgo.Record, error) {
 	if !utf8.Valid(source) {
 		return nil, errors.New("it is no UTF-8: bytes that are no text belong in value_base64")
 	}
 	source = bytes.TrimSpace(source)
-	var one line
-	if new(fastParser).parse(source, &one) {
-		return one.record()
+	l.source.Reset(source)
+	l.fed += int64(len(source))
+	var one toolLine
+	if err := l.decoder.Decode(&one); err != nil {
+		return nil, explainJSON(err)
 	}
-	one = line{}
-	if err := l.decode(source, &one); err != nil {
-		return nil, err
+	if l.decoder.InputOffset() != l.fed {
+		return nil, errTrailing
 	}
 	return one.record()
 }
 
-func (l *lines) decode(source []byte, into *line) error {
-	l.source.Reset(source)
-	l.fed += int64(len(source))
-	if err := l.decoder.Decode(into); err != nil {
-		if errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, io.EOF) {
-			err = errors.New("the JSON ends too early: each record needs a line of its own")
-		}
-		return err
+// explainJSON rewords the errors of encoding/json for the author of the input.
+func explainJSON(err error) error {
+	switch name, unknown := strings.CutPrefix(err.Error(), "json: unknown field "); {
+	case unknown:
+		return fmt.Errorf("a record has no field %.100s, only key, value, headers, time and partition; "+
+			`put your own fields into "value"`, name)
+	case errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, io.EOF):
+		return errUnclosed
+	case errors.As(err, new(*json.SyntaxError)):
+		return fmt.Errorf("it is not valid JSON: %w", err)
 	}
-	if l.decoder.InputOffset() != l.fed {
-		return errors.New("there is more behind the record: each needs a line of its own")
-	}
-	return nil
+	return err
 }
 
-func (l *line) record() (*kgo.Record, error) {
-	record := &kgo.Record{Timestamp: l.Time.Time, Partition: -1}
-	if l.Partition != nil {
-		if record.Partition = *l.Partition; record.Partition < 0 {
-			return nil, fmt.Errorf("partition %d cannot be", record.Partition)
+func (l *toolLine) record() (*kgo.Record, error) {
+	if l.Payload.given {
+		if l.Value.given {
+			return nil, errors.New("it has both value and payload")
+		}
+		l.Value = l.Payload
+	}
+	exported := l.Topic.given && l.Partition.given && l.Offset.given
+	if exported && l.Timestamp.given && !l.ValueBase64.given {
+		l.Value.given = true // rpk leaves out the value of a tombstone.
+	}
+	var exact time.Time
+	for _, other := range []text{l.TS, l.Timestamp} {
+		if !other.given {
+			continue
+		}
+		if l.Time.given {
+			return nil, errors.New("it has more than one of time, timestamp and ts")
+		}
+		l.Time = other
+		if millis, err := strconv.ParseInt(string(other.bytes), 10, 64); err == nil && exported {
+			exact, l.Time.bytes = time.UnixMilli(millis), nil // Both tools print the stored milliseconds.
 		}
 	}
-	var err error
+	record, err := l.line.record()
+	if err == nil && !exact.IsZero() {
+		record.Timestamp = exact
+	}
+	return record, err
+}
+
+func (l *line) record() (record *kgo.Record, err error) {
+	record = &kgo.Record{Partition: anyPartition}
+	if l.Partition.given {
+		if l.Partition.value < 0 || l.Partition.value > math.MaxInt32 {
+			return nil, fmt.Errorf("there is no partition %d", l.Partition.value)
+		}
+		record.Partition = int32(l.Partition.value)
+	}
+	if record.Timestamp, err = parseRecordTime(l.Time.bytes, l.Offset.given); err != nil {
+		return nil, err
+	}
 	if record.Key, err = oneOf("key", l.Key, l.KeyBase64); err != nil {
 		return nil, err
 	}
@@ -150,29 +153,8 @@ func (l *line) record() (*kgo.Record, error) {
 	if !l.Value.given && !l.ValueBase64.given {
 		return nil, errors.New(`it has no value; "value":null deletes what has the key`)
 	}
-	for _, one := range l.Headers {
-		key, err := oneOf("key", one.Key, one.KeyBase64)
-		if err != nil {
-			return nil, fmt.Errorf("header: %w", err)
-		}
-		if key == nil {
-			return nil, errors.New("a header has no key")
-		}
-		value, err := oneOf("value", one.Value, one.ValueBase64)
-		if err != nil {
-			return nil, fmt.Errorf("header %q: %w", key, err)
-		}
-		record.Headers = append(record.Headers, kgo.RecordHeader{Key: string(key), Value: value})
+	if err := l.Headers.addTo(record); err != nil {
+		return nil, err
 	}
 	return record, nil
-}
-
-func oneOf(name string, plain text, base64 encoded) ([]byte, error) {
-	if plain.given && base64.given {
-		return nil, fmt.Errorf("it has both %s and %s_base64", name, name)
-	}
-	if base64.given {
-		return base64.bytes, nil
-	}
-	return plain.bytes, nil
 }

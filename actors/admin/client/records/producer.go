@@ -36,12 +36,15 @@ type producer struct {
 	failed   chan struct{}  // closed at the first failure
 	throttle *throttle
 
+	retainedFrom int64 // The oldest timestamp that the topic keeps, in Unix milliseconds.
+
 	sending sync.Mutex
 	stopped bool // guarded by sending
 
 	mu      sync.Mutex
 	written map[int32]*span
 	count   int64
+	expired int64 // The acknowledged records from before retainedFrom.
 	err     error // the first failure
 }
 
@@ -65,7 +68,7 @@ func newProducer(s *ops.Session, to *target, codec kgo.CompressionCodec) (*produ
 	)
 	alive, giveUp := context.WithCancel(context.WithoutCancel(s.Context))
 	return &producer{
-		client: client, alive: alive, giveUp: giveUp, throttle: throttle,
+		client: client, alive: alive, giveUp: giveUp, throttle: throttle, retainedFrom: to.retainedFrom(),
 		topic: to.topic, failed: make(chan struct{}), written: map[int32]*span{},
 	}, err
 }
@@ -184,6 +187,9 @@ func (p *producer) onProduced(record *kgo.Record, err error) {
 		return
 	}
 	p.count++
+	if millis := record.Timestamp.UnixMilli(); millis >= 0 && millis < p.retainedFrom {
+		p.expired++
+	}
 	if p.progress != nil {
 		p.progress.Add(int64(len(record.Key) + len(record.Value) + 1))
 	}
@@ -197,9 +203,12 @@ func (p *producer) onProduced(record *kgo.Record, err error) {
 }
 
 // report says what was written.
-func (p *producer) report(s *ops.Session) error {
+func (p *producer) report(s *ops.Session, to *target) error {
 	p.mu.Lock() // a response may still come to what was given up
 	defer p.mu.Unlock()
+	if p.expired > 0 {
+		to.warnExpired(s, p.expired)
+	}
 	spans := []*span{}
 	for _, number := range slices.Sorted(maps.Keys(p.written)) {
 		spans = append(spans, p.written[number])
@@ -209,7 +218,8 @@ func (p *producer) report(s *ops.Session) error {
 			Topic      string  `json:"topic"`
 			Records    int64   `json:"records"`
 			Partitions []*span `json:"partitions"`
-		}{p.topic, p.count, spans})
+			Expired    int64   `json:"older_than_retention,omitempty"`
+		}{p.topic, p.count, spans, p.expired})
 	}
 	if len(spans) != 1 {
 		if err := s.Line("%s written to %s", records(p.count), show.Text(p.topic)); err != nil || len(spans) == 0 {
@@ -230,12 +240,7 @@ func (p *producer) report(s *ops.Session) error {
 }
 
 // records counts in words.
-func records(count int64) string {
-	if count == 1 {
-		return "1 record"
-	}
-	return show.Count(count) + " records"
-}
+func records(count int64) string { return show.Counted(count, "record", "records") }
 
 // anyPartition is the partition of a record that goes by its key.
 const anyPartition = -1

@@ -45,12 +45,12 @@ func FuzzJSON(f *testing.F) {
 // One decoder reads line after line, and a broken one is noticed where it is.
 func TestLinesAreReadOneByOne(t *testing.T) {
 	lines := newLines()
-	for _, text := range []string{`{"value":"a"}`, ` {"value":"\u0062"} `, `{"key":null,"value":"c","time":1}`} {
+	for _, text := range []string{`{"value":"a"}`, ` {"value":"\u0062"} `, `{"key":null,"value":"c","time":0}`} {
 		if record, err := lines.parse([]byte(text)); err != nil || len(record.Value) != 1 {
 			t.Errorf("%s: got %+v and error %v", text, record, err)
 		}
 	}
-	for _, text := range []string{`{"value":"a"} x`, `{"value":"a"}{"value":"b"}`, `{"value":`, `{"value":1}`, `"a"`} {
+	for _, text := range []string{`{"value":"a"} x`, `{"value":"a"}{"value":"b"}`, `{"value":`, `"a"`} {
 		lines := newLines()
 		if _, err := lines.parse([]byte(`{"value":"a"}`)); err != nil {
 			t.Fatal(err)
@@ -67,11 +67,10 @@ func BenchmarkParse(b *testing.B) {
 		Topic: "orders", Offset: 123456, Timestamp: time.UnixMilli(1796119260123), Key: []byte("key7"),
 		Value: []byte(strings.Repeat("some text of a log ", 5)),
 	})
-	lines := newLines()
 	b.SetBytes(int64(len(text)))
 	b.ReportAllocs()
 	for b.Loop() {
-		if _, err := lines.parse(text); err != nil {
+		if record, err := parseFast(text); record == nil {
 			b.Fatal(err)
 		}
 	}
@@ -92,6 +91,17 @@ func FuzzParseLine(f *testing.F) {
 	})
 }
 
+func TestCommonLinesTakeTheFastPath(t *testing.T) {
+	for text, want := range map[string]string{
+		`{"value": "\u00f6\ud83d\ude00"}`:                      "~=ö😀",
+		`{"key": 7, "value": {"a": 1}, "time": 1798108200123}`: `7={"a":1} @1798108200123`,
+	} {
+		if record, err := parseFast([]byte(text)); record == nil || summarize([]*kgo.Record{record}) != want {
+			t.Errorf("%s: got %+v, %v, want %s", text, record, err, want)
+		}
+	}
+}
+
 // FuzzFastParser: what is read quickly means what the decoder finds in it.
 func FuzzFastParser(f *testing.F) {
 	for _, text := range []string{
@@ -99,20 +109,22 @@ func FuzzFastParser(f *testing.F) {
 		`{"value":"{\"a\":\"b\\n\"}", "headers": [{"key":"a","value":null},{"key_base64":"/w==","value_base64":""}]}`,
 		`{"value":"a","value":null}`, `{"partition":007,"value":""}`, `{"offset":-0,"value":"\/\u0041"}`, `{"value":"a",}`, `{,"value":"a"}`,
 		`{"value":null,"key":"a","headers":[,]}`, `{"partition":4294967296,"value":"a"}`, `{"Value":"a"}`, `{"value":"a" } `,
+		`{"value":"\u00f6\u0000\ud83d\ude00"}`, `{"value":"\ud83dx"}`, `{"value":"\ude00\ud83d"}`, `{"value":"\u+0f6"}`, `{"value":"\`,
+		`{"key":7,"value":{"a": ["}", {}]},"time":1798108200}`, `{"value":{"a"}}`, `{"value":1.5}`, `{"value":01}`, `{"value":`,
 	} {
 		f.Add([]byte(text))
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {
 		text = bytes.TrimSpace(text)
-		var fast, slow line
+		var fast line
 		if !utf8.Valid(text) || !new(fastParser).parse(bytes.Clone(text), &fast) {
 			return
 		}
-		if err := newLines().decode(text, &slow); err != nil {
-			t.Fatalf("%s: it is refused, and was read: %v", text, err)
-		}
 		got, err := fast.record()
-		want, wantErr := slow.record()
+		want, wantErr := newLines().parse(text)
+		if got != nil && want != nil && !bytes.Contains(fast.Time.bytes, []byte(":")) {
+			got.Timestamp = want.Timestamp // It may be relative to the present.
+		}
 		if !reflect.DeepEqual(got, want) || fmt.Sprint(err) != fmt.Sprint(wantErr) {
 			t.Errorf("%s: got %+v, %v, want %+v, %v", text, got, err, want, wantErr)
 		}
@@ -122,20 +134,20 @@ func FuzzFastParser(f *testing.F) {
 // A file means the same records however an editor or a shell has saved it; bytes that are no text stay as they are.
 func TestFilesMeanTheSameHoweverTheyAreSaved(t *testing.T) {
 	for text, want := range map[string]string{
-		"größe\nb": "größe|b", "\ufeffgröße\r\nb\r\n": "größe|b", "\xff\xfea\x00\r\x00\n\x00\xf6\x00": "a|ö",
+		"a\rb\r\rc\r": "a|b||c", "a\rb\nc": "a\rb|c", "größe\nb": "größe|b", "\ufeffgröße\r\nb\r\n": "größe|b", "\xff\xfea\x00\r\x00\n\x00\xf6\x00": "a|ö",
 		"\xfe\xff\x00a\x00\n\x00\xf6": "a|ö", "\xff\x00\n\xfe": "\xff\x00|\xfe", "\xff": "\xff", "\n": "", "": "",
 	} {
-		in := newInput(strings.NewReader(text), 100, func(line []byte) (*kgo.Record, error) { return &kgo.Record{Value: line}, nil })
+		in := newInput(strings.NewReader(text), 100)
 		var got []string
 		for {
-			record, err := in.next()
+			line, err := in.line()
 			if errors.Is(err, io.EOF) {
 				break
 			}
 			if err != nil {
 				t.Fatal(err)
 			}
-			got = append(got, string(record.Value))
+			got = append(got, string(line))
 		}
 		if strings.Join(got, "|") != want {
 			t.Errorf("%q: got %q, want %q", text, got, want)
@@ -152,15 +164,16 @@ func FuzzInput(f *testing.F) {
 			return // it is another text
 		}
 		most = max(1, most%1000)
-		in := newInput(strings.NewReader(text), most, func(line []byte) (*kgo.Record, error) {
-			return &kgo.Record{Value: line}, nil
-		})
+		in := newInput(strings.NewReader(text), most)
+		if !strings.Contains(text, "\n") {
+			text = strings.ReplaceAll(text, "\r", "\n")
+		}
 		want := strings.Split(strings.TrimPrefix(text, "\ufeff"), "\n")
 		if want[len(want)-1] == "" {
 			want = want[:len(want)-1]
 		}
 		for i := 0; ; i++ {
-			record, err := in.next()
+			line, err := in.line()
 			switch {
 			case errors.Is(err, io.EOF) && i == len(want):
 				return
@@ -168,8 +181,8 @@ func FuzzInput(f *testing.F) {
 				return
 			case err != nil:
 				t.Fatalf("line %d: got %v", i+1, err)
-			case string(record.Value) != strings.TrimSuffix(want[i], "\r") && string(record.Value) != want[i]:
-				t.Fatalf("line %d: got %q, want %q", i+1, record.Value, want[i])
+			case string(line) != strings.TrimSuffix(want[i], "\r") && string(line) != want[i]:
+				t.Fatalf("line %d: got %q, want %q", i+1, line, want[i])
 			}
 		}
 	})

@@ -3,7 +3,9 @@ package records
 import (
 	"errors"
 	"fmt"
+	"math"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -21,11 +23,16 @@ type target struct {
 	topic           string
 	partitions      int
 	maxMessageBytes int // bytes of a batch with one record
+
+	retention      time.Duration // The age of a timestamp at which its record may be deleted. Negative: never.
+	retentionKnown bool          // If it is false, retention is Kafka's default.
 }
 
 const (
 	defaultMaxMessageBytes = 1<<20 + 12 // max.message.bytes unless somebody has changed it
 	maxRecordBytes         = 64 << 20   // memory that one record may take here
+
+	defaultRetention = 7 * 24 * time.Hour
 
 	createdWithin = 3 * time.Second // a topic that the cluster creates when it is asked for
 )
@@ -47,7 +54,9 @@ func openTarget(s *ops.Session, topic string) (*target, error) {
 			if created {
 				s.Note("topic %s is new; the cluster has made it", show.Text(topic))
 			}
-			return &target{topic, len(found[topic].Partitions), maxMessageBytes(s, admin, topic)}, nil
+			to := &target{topic: topic, partitions: len(found[topic].Partitions)}
+			to.readConfigs(s, admin)
+			return to, nil
 		}
 		missing := problem == nil || errors.Is(problem, kerr.UnknownTopicOrPartition)
 		if !missing && !errors.Is(problem, kerr.LeaderNotAvailable) {
@@ -77,24 +86,48 @@ func openTarget(s *ops.Session, topic string) (*target, error) {
 	}
 }
 
-// maxMessageBytes returns the topic's max.message.bytes, or Kafka's default if the config cannot be read.
-func maxMessageBytes(s *ops.Session, admin *kadm.Client, topic string) int {
-	found, err := admin.DescribeTopicConfigs(s.Context, topic)
-	if err != nil {
-		return defaultMaxMessageBytes
-	}
-	settings, err := found.On(topic, nil)
-	if err != nil || settings.Err != nil {
-		return defaultMaxMessageBytes
-	}
-	for _, one := range settings.Configs {
-		if one.Key == "max.message.bytes" && one.Value != nil {
-			if bytes, err := strconv.Atoi(*one.Value); err == nil && bytes > 0 {
-				return min(bytes, maxRecordBytes)
-			}
+// readConfigs sets the size limit and the retention.
+func (t *target) readConfigs(s *ops.Session, admin *kadm.Client) {
+	found, _ := admin.DescribeTopicConfigs(s.Context, t.topic) // Without them, Kafka's defaults are assumed.
+	configs := map[string]string{}
+	for _, topic := range found {
+		for _, one := range topic.Configs {
+			configs[one.Key] = one.MaybeValue()
 		}
 	}
-	return defaultMaxMessageBytes
+	t.maxMessageBytes = defaultMaxMessageBytes
+	if bytes, err := strconv.Atoi(configs["max.message.bytes"]); err == nil && bytes > 0 {
+		t.maxMessageBytes = min(bytes, maxRecordBytes)
+	}
+	millis, err := strconv.ParseInt(configs["retention.ms"], 10, 64)
+	switch t.retentionKnown = err == nil; {
+	case err != nil:
+		t.retention = defaultRetention
+	case !strings.Contains(configs["cleanup.policy"], "delete"),
+		configs["message.timestamp.type"] == "LogAppendTime", millis > math.MaxInt64/int64(time.Millisecond):
+		t.retention = -1
+	default:
+		t.retention = time.Duration(millis) * time.Millisecond
+	}
+}
+
+// retainedFrom returns the oldest timestamp that retention keeps now, in Unix milliseconds.
+func (t *target) retainedFrom() int64 {
+	if t.retention < 0 {
+		return 0
+	}
+	return time.Now().Add(-t.retention).UnixMilli()
+}
+
+// warnExpired warns that count records were written with a timestamp before retainedFrom.
+func (t *target) warnExpired(s *ops.Session, count int64) {
+	retention := show.Time(t.retention)
+	if !t.retentionKnown {
+		retention = "it cannot be read; the default is " + retention
+	}
+	s.Note("warning: %s older than the retention of topic %s (%s) and may be deleted at any moment; "+
+		"raise retention.ms, or write without times",
+		show.Counted(count, "record is", "records are"), show.Text(t.topic), retention)
 }
 
 // batchBytes returns the batch size limit for a topic. franz-go also calls it with an empty name for the

@@ -75,14 +75,15 @@ func PlanSummary(p *admin.Plan) []string {
 	work := "nothing is being moved"
 	switch {
 	case p.Running+p.Waiting > 0:
-		work = fmt.Sprintf("%d moves are running and %d are waiting: %s",
-			p.Running, p.Waiting, Left(p.BytesLeft, p.SecondsLeft))
+		work = fmt.Sprintf("%s running and %s waiting: %s", Counted(p.Running, "move is", "moves are"),
+			Counted(p.Waiting, "is", "are"), Left(p.BytesLeft, p.SecondsLeft))
 	case p.Balancing:
 		work = "balancing goes on when the nodes are steady and have reported their sizes"
 	}
 	lines := []string{automatic, work}
 	if p.Held > 0 {
-		lines = append(lines, fmt.Sprintf("%d moves are held: they would start if automatic moves were on", p.Held))
+		lines = append(lines, Counted(p.Held, "move is held: it", "moves are held: they")+
+			" would start if automatic moves were on")
 	}
 	return lines
 }

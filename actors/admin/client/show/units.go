@@ -31,6 +31,14 @@ func Count(number int64) string {
 	return digits
 }
 
+// Counted writes a number with the singular or the plural of its noun: 1 replica, 1 200 records.
+func Counted[N ~int | ~int16 | ~int32 | ~int64](number N, one, many string) string {
+	if number == 1 {
+		return "1 " + one
+	}
+	return Count(int64(number)) + " " + many
+}
+
 // Time writes a length of time with its two largest units: 3d 4h, 2m 5s, 1.5s, 12ms.
 func Time(length time.Duration) string {
 	const day = 24 * time.Hour

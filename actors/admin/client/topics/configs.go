@@ -17,6 +17,7 @@ import (
 	"github.com/chronik-go/chronik/actors/admin/client/show"
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
+	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 )
 
 // hidden stands for the value of a sensitive config, which brokers do not return.
@@ -70,13 +71,31 @@ func settingOf(one *kadm.Config) setting {
 		found.Default = &found.Value
 		return found
 	}
-	for _, other := range one.Synonyms {
-		if other.Source != own && other.Value != nil {
-			found.Default = other.Value
-			break
-		}
-	}
+	found.Default = defaultOf(one)
 	return found
+}
+
+// defaultOf returns the value that a config would have if the topic did not set it, or nil if that is
+// unknown. Brokers list synonyms in their own units, such as log.retention.hours. Like Kafka, they list none
+// for some configs that no broker setting overrides, and Kafka's built-in default holds for those.
+func defaultOf(one *kadm.Config) *string {
+	definition := kafkaconfig.Topic.Lookup(one.Key)
+	for _, other := range one.Synonyms {
+		if other.Source == kmsg.ConfigSourceDynamicTopicConfig || other.Value == nil {
+			continue
+		}
+		if definition != nil {
+			layers := kafkaconfig.Layers{Broker: map[string]string{other.Key: *other.Value}}
+			if converted := layers.ResolveTopic(definition); converted.Source == kafkaconfig.SourceBroker {
+				return &converted.Value
+			}
+		}
+		return other.Value
+	}
+	if definition == nil || definition.NoDefault || len(one.Synonyms) == 0 { // Old brokers send no synonyms.
+		return nil
+	}
+	return new(definition.Default)
 }
 
 // setOn returns the configs that are set for a topic.
@@ -110,8 +129,11 @@ func Readable(key, value string) string {
 // inKafkasUnits converts values such as 7d and 1GiB to milliseconds and bytes. Other values are left for the
 // broker to validate.
 func inKafkasUnits(key, value string) string {
-	if _, err := strconv.ParseInt(value, 10, 64); err == nil {
-		return value
+	if number, _, _ := strings.Cut(value, " "); Readable(key, number) == value {
+		value = number
+	}
+	if number, err := ops.ParseNumber(value); err == nil {
+		return strconv.FormatInt(number, 10)
 	}
 	switch {
 	case strings.HasSuffix(key, ".ms"):
@@ -142,7 +164,7 @@ func split(words []string) (names []string, configs map[string]string, err error
 			continue
 		}
 		key, value = strings.ToLower(strings.TrimSpace(key)), strings.TrimSpace(value)
-		if _, takeSamples := configs[key]; takeSamples || key == "" {
+		if _, twice := configs[key]; twice || key == "" {
 			return nil, nil, ops.Misuse("%s: a config is KEY=VALUE, and each is given once", quoted(word))
 		}
 		if len(key) > maxStringBytes || len(value) > maxStringBytes {

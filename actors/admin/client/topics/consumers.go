@@ -1,15 +1,10 @@
 package topics
 
 import (
-	"errors"
-	"slices"
 	"strings"
 
-	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kerr"
-
+	"github.com/chronik-go/chronik/actors/admin/client/groups"
 	"github.com/chronik-go/chronik/actors/admin/client/ops"
-	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 )
 
 // reader is a consumer group that has read from a topic.
@@ -25,72 +20,24 @@ type topicConsumers struct {
 	gaps   reasons             // why there may be others
 }
 
-// consumersOf returns the groups that have committed offsets in topics. It finds only the groups that the
-// user may describe.
-func consumersOf(s *ops.Session, client *kadm.Client, topics []string) (*topicConsumers, error) {
-	ctx := s.Context
-	groups, err := client.ListGroups(ctx)
-	if !partial(err) {
-		return &topicConsumers{hidden: err}, ctx.Err()
+// consumersOf returns, for each topic, the groups that have offsets in it, subscribe to it or are assigned
+// its partitions. It finds only the groups that the user may describe.
+func consumersOf(s *ops.Session) (*topicConsumers, error) {
+	all, err := groups.ListConsumers(s)
+	found := &topicConsumers{of: map[string][]reader{}, hidden: err}
+	if all.Unlisted != nil {
+		found.gaps.add(reason{before: "Not all groups are known: " + all.Unlisted.Error()}, "")
 	}
-	found := &topicConsumers{of: map[string][]reader{}}
-	if err != nil {
-		found.gaps.add(reason{before: "Not all groups are known: " + err.Error()}, "")
-	}
-	var consumers, shares []string // the positions of share groups are asked for in another way
-	for _, one := range groups.Sorted() {
-		switch {
-		case s.Lacks(acl.Describe, acl.Group(one.Group)):
-			found.note(one, kerr.GroupAuthorizationFailed, nil, nil)
-		case one.ProtocolType == "share":
-			shares = append(shares, one.Group)
-		default:
-			consumers = append(consumers, one.Group)
+	for _, one := range all.Groups {
+		if one.Err != nil {
+			why := reason{"Groups that may read too, and could not be asked: ", ": " + one.Err.Error()}
+			found.gaps.add(why, one.Group)
+		}
+		for _, topic := range one.Topics {
+			found.of[topic] = append(found.of[topic], reader{one.Group, one.State})
 		}
 	}
-	committed := client.FetchManyOffsets(ctx, consumers...)
-	for _, name := range consumers {
-		one := committed[name]
-		reads := func(topic string) bool { return anyOffset(one.Fetched[topic]) }
-		found.note(groups[name], one.Err, topics, reads)
-	}
-	if len(shares) > 0 { // none would mean all
-		offsets, err := client.DescribeShareGroupOffsets(ctx, shares...)
-		if err != nil {
-			found.gaps.add(reason{before: "Not all share groups are known: " + err.Error()}, "")
-		}
-		for _, one := range offsets {
-			reads := func(topic string) bool { return len(one.Offsets[topic]) > 0 }
-			found.note(groups[one.Group], one.Err, topics, reads)
-		}
-	}
-	for _, readers := range found.of {
-		slices.SortFunc(readers, func(a, b reader) int { return strings.Compare(a.Group, b.Group) })
-	}
-	return found, ctx.Err()
-}
-
-// note adds a group to the topics that it reads, or to the gaps. One that was deleted meanwhile is neither.
-func (r *topicConsumers) note(
-	group kadm.ListedGroup, err error, topics []string, reads func(topic string) bool,
-) {
-	if err != nil && !errors.Is(err, kerr.GroupIDNotFound) {
-		r.gaps.add(reason{"Groups that may read too, and could not be asked: ", ": " + err.Error()}, group.Group)
-	}
-	for _, topic := range topics {
-		if reads(topic) {
-			r.of[topic] = append(r.of[topic], reader{group.Group, group.State})
-		}
-	}
-}
-
-func anyOffset(partitions map[int32]kadm.OffsetResponse) bool {
-	for _, one := range partitions {
-		if one.Err == nil && one.At >= 0 {
-			return true
-		}
-	}
-	return false
+	return found, s.Context.Err()
 }
 
 // in returns the groups of a topic for JSON output, or nil if they are unknown. If atLeast is set, the list

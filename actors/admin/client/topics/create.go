@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/chronik-go/chronik/actors/admin/client/ops"
+	"github.com/chronik-go/chronik/actors/admin/client/show"
 )
 
 // Create makes topics.
@@ -89,5 +90,5 @@ func (c *created) sentence() string {
 		return c.Name + " created"
 	}
 	return fmt.Sprintf("%s created with %s and %s", c.Name,
-		counted(int(c.Partitions), "partition", "partitions"), counted(int(c.Replicas), "replica", "replicas"))
+		show.Counted(c.Partitions, "partition", "partitions"), show.Counted(c.Replicas, "replica", "replicas"))
 }

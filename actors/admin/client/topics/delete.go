@@ -40,7 +40,7 @@ func (d *Delete) Run(s *ops.Session) error {
 		return err
 	}
 	names := namesOf(found)
-	groups, err := consumersOf(s, client, names)
+	groups, err := consumersOf(s)
 	if err != nil {
 		return err
 	}
@@ -56,7 +56,7 @@ func (d *Delete) Run(s *ops.Session) error {
 			return err
 		}
 	}
-	question := fmt.Sprintf("Delete %s with all records?", counted(len(topics), "topic", "topics"))
+	question := fmt.Sprintf("Delete %s with all records?", show.Counted(len(topics), "topic", "topics"))
 	if err := s.Confirm(d.Yes, question); err != nil {
 		return err
 	}
@@ -85,7 +85,7 @@ func report(s *ops.Session, topics []deletion, answers kadm.DeleteTopicResponses
 		return errors.Join(append(problems, s.Value(deleted))...)
 	}
 	if len(deleted) > 0 {
-		problems = append(problems, s.Line("%s deleted", counted(len(deleted), "topic", "topics")))
+		problems = append(problems, s.Line("%s deleted", show.Counted(len(deleted), "topic", "topics")))
 	}
 	return errors.Join(problems...)
 }

@@ -13,6 +13,8 @@ type Show struct {
 	Topics []string // Names, or patterns such as orders-*.
 	Rate   bool     // Measure the growth of the topics for two seconds.
 	All    bool     // Include configs that have their default value.
+
+	SkipGroups bool // Do not ask which groups read the topics. The list of groups is then empty.
 }
 
 // topicDetails is the full description of a topic.
@@ -42,9 +44,11 @@ func (c *Show) Run(s *ops.Session) error {
 	}
 	names := namesOf(found)
 	configs, noConfigs := optionalConfigs(s, client, names)
-	groups, err := consumersOf(s, client, names)
-	if err != nil {
-		return err
+	groups := new(topicConsumers)
+	if !c.SkipGroups {
+		if groups, err = consumersOf(s); err != nil {
+			return err
+		}
 	}
 	topics, described := make([]topicDetails, len(found)), describeAll(found, before, now)
 	noTiers := addTiers(s.Context, client, described, configs)
@@ -138,8 +142,12 @@ func (t *topicDetails) printPartitions(s *ops.Session) error {
 
 // summary is the topic in one line.
 func (t *topicDetails) summary() string {
-	line := fmt.Sprintf("%s with %s, %s records, %s", counted(t.Partitions, "partition", "partitions"),
-		counted(t.Replicas, "replica", "replicas"), text(t.Records, show.Count), text(t.Bytes, show.Bytes))
+	records := unknown + " records"
+	if t.Records != nil {
+		records = show.Counted(*t.Records, "record", "records")
+	}
+	line := fmt.Sprintf("%s with %s, %s, %s", show.Counted(t.Partitions, "partition", "partitions"),
+		show.Counted(t.Replicas, "replica", "replicas"), records, text(t.Bytes, show.Bytes))
 	if t.Replicas > 1 && t.DiskBytes != nil {
 		line += fmt.Sprintf(" (%s with all replicas)", show.Bytes(*t.DiskBytes))
 	}
@@ -150,12 +158,4 @@ func (t *topicDetails) summary() string {
 		line += fmt.Sprintf(", %s/s", show.Bytes(int64(*t.Rate.Bytes)))
 	}
 	return line + "; " + t.state()
-}
-
-// counted writes a number with its noun.
-func counted(number int, one, many string) string {
-	if number == 1 {
-		return "1 " + one
-	}
-	return show.Count(int64(number)) + " " + many
 }

@@ -48,6 +48,9 @@ func matchTopics(
 	if err := checkLength(words); err != nil {
 		return nil, err
 	}
+	if slices.Contains(words, "") {
+		return nil, ops.Misuse("the name of a topic is empty")
+	}
 	asked := words
 	if slices.ContainsFunc(words, isPattern) {
 		asked = nil // what matches can only be told from all

@@ -8,6 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // Times and sizes may be typed with units, and are shown with them; all else stays as it is.
@@ -17,6 +18,7 @@ func TestConfigsHaveUnitsForPeople(t *testing.T) {
 		{"retention.ms", "unlimited", "-1", "-1 (unlimited)"},
 		{"retention.bytes", "1GiB", "1073741824", "1073741824 (1.0 GiB)"},
 		{"flush.ms", "9223372036854775807", "9223372036854775807", "9223372036854775807"},
+		{"retention.ms", "604800000 (7d 0h)", "604800000", "604800000 (7d 0h)"},
 		{"min.insync.replicas", "2", "2", "2"},
 		{"cleanup.policy", "compact,delete", "compact,delete", "compact,delete"},
 		{"retention.ms", "soon", "soon", "soon"},
@@ -89,5 +91,15 @@ func TestUnknownsHaveReasons(t *testing.T) {
 		"Sizes of a, b, c and 2 others are unknown", "Records of a are unknown",
 	}) {
 		t.Errorf("got %q", got)
+	}
+}
+
+func TestDefaultsAreKnownAndInTheUnitOfTheConfig(t *testing.T) {
+	own := kadm.ConfigSynonym{Key: "retention.ms", Value: new("5"), Source: kmsg.ConfigSourceDynamicTopicConfig}
+	hours := kadm.ConfigSynonym{Key: "log.retention.hours", Value: new("2"), Source: kmsg.ConfigSourceStaticBrokerConfig}
+	for want, synonyms := range map[string][]kadm.ConfigSynonym{"604800000": {own}, "7200000": {own, hours}} {
+		if got := defaultOf(&kadm.Config{Key: own.Key, Synonyms: synonyms}); got == nil || *got != want {
+			t.Errorf("got %v, want %s", got, want)
+		}
 	}
 }

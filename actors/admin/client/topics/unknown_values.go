@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"github.com/chronik-go/chronik/actors/admin/client/ops"
+	"github.com/chronik-go/chronik/actors/admin/client/show"
 )
 
 // reason is a sentence around the names of the topics, or groups, that it is about.
@@ -38,7 +39,7 @@ func (r *reasons) lines() []string {
 		names := r.topics[why]
 		text := strings.Join(names[:min(len(names), named)], ", ")
 		if len(names) > named {
-			text += " and " + counted(len(names)-named, "other", "others")
+			text += " and " + show.Counted(len(names)-named, "other", "others")
 		}
 		lines[i] = why.before + text + why.after
 	}

@@ -11,6 +11,7 @@ export function follow() {
   /** @type {EventSource | undefined} */
   let source;
   let heard = Date.now();
+  let opened = heard;
   let watch = 0;
 
   const hear = () => {
@@ -20,6 +21,7 @@ export function follow() {
 
   const open = () => {
     source?.close();
+    opened = Date.now();
     source = new EventSource(location.href);
     source.addEventListener("alive", hear);
     source.addEventListener("gone", () => location.reload());
@@ -35,7 +37,8 @@ export function follow() {
       offline.textContent = "no answer from the node";
       offline.hidden = false;
     }
-    if (source?.readyState === EventSource.CLOSED) open();
+    // A proxy or a firewall can drop a stream without closing it.
+    if (source?.readyState === EventSource.CLOSED || Date.now() - Math.max(heard, opened) > silence) open();
   };
 
   const look = () => {

@@ -22,9 +22,17 @@ export function morph(element, markup) {
  */
 function children(now, next) {
   const wanted = [...next.childNodes];
+  const ids = new Set(wanted.map(idOf));
+  // An element with an id is never moved or replaced when its siblings come and go, so it keeps the focus.
+  const kept = new Map([...now.childNodes].map((node) => [idOf(node), node]));
+  kept.delete("");
   wanted.forEach((child, i) => {
+    const same = kept.get(idOf(child));
+    kept.delete(idOf(child));
+    while (same?.parentNode === now && now.childNodes[i] !== same) now.childNodes[i]?.remove();
     const old = now.childNodes[i];
     if (!old) now.appendChild(child);
+    else if (old !== same && idOf(old) && ids.has(idOf(old))) old.before(child);
     else if (!alike(old, child)) now.replaceChild(child, old);
     else if (old instanceof Element && child instanceof Element) adapt(old, child);
     else if (old.nodeValue !== child.nodeValue) old.nodeValue = child.nodeValue;
@@ -37,7 +45,12 @@ function children(now, next) {
  * @param {Node} b
  */
 function alike(a, b) {
-  return a.nodeName === b.nodeName && (!(a instanceof Element) || a.id === /** @type {Element} */ (b).id);
+  return a.nodeName === b.nodeName && idOf(a) === idOf(b);
+}
+
+/** @param {Node} node */
+function idOf(node) {
+  return node instanceof Element ? node.getAttribute("id") ?? "" : "";
 }
 
 /**
@@ -45,6 +58,7 @@ function alike(a, b) {
  * @param {Element} next
  */
 function adapt(now, next) {
+  if (now.hasAttribute("data-keep")) return; // A script owns its content.
   if (now instanceof HTMLTimeElement && now.dateTime === /** @type {HTMLTimeElement} */ (next).dateTime) return;
   for (const { name } of [...now.attributes]) {
     // A part that a person has opened stays open.

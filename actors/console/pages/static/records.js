@@ -1,4 +1,4 @@
-// Searches that go on by themselves, and records as JSON. Without it there are links for both.
+// Continues searches, expands records and copies them as JSON. Without scripts, links do the same.
 import { morph } from "./morph.js";
 import { showTimes } from "./times.js";
 
@@ -10,8 +10,15 @@ const batchSize = 200;
 
 /** @param {string} id */
 const part = (id) => document.getElementById(id);
-/** @param {number} milliseconds */
-const pause = (milliseconds) => new Promise((resolve) => window.setTimeout(resolve, milliseconds));
+
+/**
+ * @param {number} milliseconds
+ * @param {AbortSignal} signal ends the pause early
+ */
+const pause = (milliseconds, signal) => new Promise((resolve) => {
+  window.setTimeout(resolve, milliseconds);
+  signal.onabort = resolve;
+});
 
 /** Returns when the page can be seen: nobody searches for a page that is hidden. */
 async function seen() {
@@ -23,7 +30,7 @@ async function seen() {
 /**
  * Gets a page into an element that is not shown.
  * @param {string} address
- * @param {AbortSignal} signal
+ * @param {AbortSignal | null} signal
  */
 async function load(address, signal) {
   const answer = await fetch(address, { signal, headers: { Accept: "text/html" } });
@@ -42,10 +49,15 @@ async function load(address, signal) {
 function take(page, live) {
   const rows = [...page.querySelectorAll("#found > tr")];
   const found = /** @type {HTMLTableSectionElement} */ (part("found"));
+  const expanded = found.querySelector(".expanded");
+  const top = expanded?.getBoundingClientRect().top ?? 0;
   if (live) found.prepend(...rows);
   else found.append(...rows);
-  while (live && found.rows.length > most) found.rows[found.rows.length - 1]?.remove();
-  showTimes(found);
+  for (const row of rows) showTimes(row);
+  // An expanded record stays, because somebody is reading it.
+  const collapsed = live ? [...found.querySelectorAll("[data-at]:not(.expanded)")] : [];
+  for (const row of collapsed.slice(most)) row.remove();
+  if (expanded) scrollBy(0, expanded.getBoundingClientRect().top - top);
   /** @type {HTMLElement} */ (part("none")).hidden = found.rows.length > 0;
   offer(found.rows.length > 0);
   for (const id of ["more", "progress"]) {
@@ -53,7 +65,7 @@ function take(page, live) {
     if (old && next) old.replaceWith(next);
     else if (id === "more") old?.remove();
   }
-  const note = page.querySelector("#live > .message")?.textContent;
+  const note = page.querySelector("#notes > .message")?.textContent;
   if (note) say(`${part("progress")?.textContent} · ${note}`);
   return rows.length;
 }
@@ -69,12 +81,13 @@ async function search(found) {
   stop.addEventListener("click", halt, { once: true });
   addEventListener("pagehide", halt, { once: true });
   stop.hidden = false;
+  const live = part("more")?.dataset.runs === "live";
+  part("follow")?.setAttribute("aria-pressed", String(live));
   try {
     for (let more = part("more"); more instanceof HTMLAnchorElement && !end.signal.aborted; more = part("more")) {
       more.hidden = true; // it would leave what was found
-      const live = more.dataset.runs === "live";
       if (!live && found >= enough) break;
-      await pause(Number(more.dataset.wait));
+      await pause(Number(more.dataset.wait), end.signal);
       await seen();
       if (end.signal.aborted) break;
       const page = await load(more.href, end.signal);
@@ -85,12 +98,38 @@ async function search(found) {
     if (!end.signal.aborted) say(`Stopped: ${reason(error)}`);
   }
   stop.hidden = true;
+  part("follow")?.setAttribute("aria-pressed", "false");
+  if (live && end.signal.aborted) say("Paused");
   const more = part("more");
   if (more) more.hidden = false;
   more?.addEventListener("click", (event) => {
     event.preventDefault();
     search(0);
   }, { once: true });
+}
+
+/**
+ * Expands a record below its row, or collapses it. The node formats the JSON, since JSON.parse would round
+ * large numbers.
+ * @param {HTMLTableRowElement} row
+ */
+async function toggle(row) {
+  const expanded = row.classList.toggle("expanded");
+  row.querySelector(".expand")?.setAttribute("aria-expanded", String(expanded));
+  if (!expanded) return row.nextElementSibling?.remove();
+  const details = document.createElement("tr");
+  const cell = details.insertCell();
+  details.className = "details";
+  cell.colSpan = row.cells.length;
+  cell.textContent = "Loading…";
+  row.after(details);
+  try {
+    const page = await load(/** @type {HTMLAnchorElement} */ (row.querySelector("a")).href, null);
+    cell.replaceChildren(page.querySelector(".record") ?? page.querySelector(".message") ?? "No answer.");
+    showTimes(cell);
+  } catch (error) {
+    cell.textContent = `The record cannot be shown: ${reason(error)}`;
+  }
 }
 
 /** @param {unknown} error */
@@ -108,12 +147,14 @@ function say(text) {
 /** Returns all records of the page as lines of JSON. */
 async function lines() {
   const address = new URL(/** @type {HTMLAnchorElement} */ (part("download")).href);
-  const rows = [...document.querySelectorAll("#found > tr")].map((row) => /** @type {HTMLElement} */ (row).dataset.at);
+  const rows = [...document.querySelectorAll("#found > [data-at]")]
+    .map((row) => /** @type {HTMLElement} */ (row).dataset.at);
   const all = rows.length > 0 ? rows : (address.searchParams.get("at") ?? "").split(",");
   let text = "";
   for (let i = 0; i < all.length; i += batchSize) {
     address.searchParams.set("at", all.slice(i, i + batchSize).join(","));
     const answer = await fetch(address);
+    if (answer.redirected) throw new Error("the session has ended; log in again");
     if (!answer.ok) throw new Error(`the node answers ${answer.status}`);
     text += await answer.text();
   }
@@ -170,12 +211,18 @@ part("download")?.addEventListener("click", withLines(keep, "Downloaded."));
 part("copy")?.addEventListener("click", withLines(copy, "Copied."));
 offer(!part("download")?.hidden);
 
-// A date without a zone is meant in that of the reader.
-part("from")?.closest("form")?.addEventListener("submit", () => {
-  const from = /** @type {HTMLInputElement} */ (part("from"));
-  const [, day, time] = /^\s*(\d{4}-\d\d-\d\d)(?:[ T](\d\d:\d\d(?::\d\d)?))?\s*$/.exec(from.value) ?? [];
-  const at = new Date(`${day}T${time ?? "00:00"}`);
-  if (day && !Number.isNaN(at.getTime())) from.value = at.toISOString();
+// While the view is live, the Live button stops it. Otherwise it submits the filters.
+part("follow")?.addEventListener("click", (event) => {
+  if (part("follow")?.getAttribute("aria-pressed") !== "true") return;
+  event.preventDefault();
+  part("stop")?.click();
+});
+
+part("found")?.addEventListener("click", ({ target }) => {
+  if (!(target instanceof Element) || target.closest("a")) return;
+  const row = target.closest("tr[data-at]");
+  const selecting = !target.closest("button") && getSelection()?.isCollapsed === false;
+  if (row instanceof HTMLTableRowElement && !selecting) toggle(row);
 });
 
 if (part("more")?.dataset.runs) search(/** @type {HTMLTableSectionElement} */ (part("found")).rows.length);

@@ -22,6 +22,9 @@ type Options struct {
 	Group    string
 	Replicas int
 	Host     []string // the command that starts a host; seeds, topic, group, protocol and session are added
+	// InlineHeartbeats is set for a client that sends heartbeats only between its other work. How often it does
+	// so depends on the machine, so none of its members gets the short session timeout.
+	InlineHeartbeats bool
 }
 
 // run is one group on its way.
@@ -102,6 +105,9 @@ const (
 )
 
 func (r *run) start(host string, session time.Duration) func() error {
+	if r.InlineHeartbeats {
+		session = lasting
+	}
 	return func() error { return r.hosts.start(host, session) }
 }
 func (r *run) crash(host string) func() error { return func() error { return r.hosts.crash(host) } }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/actors/request/api/internal/common"
+	"github.com/chronik-go/chronik/internal/admintag"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -35,6 +36,9 @@ func DescribeCluster(env *request.Env, client request.Client, r *protocol.Reques
 	response.ControllerID = view.ControllerID(client.Listener)
 	if body.IncludeClusterAuthorizedOperations {
 		response.ClusterAuthorizedOperations = common.AuthorizedClusterOperations(env, client)
+	}
+	if _, asked := admintag.Find(&body.UnknownTags); asked && env.AdminURL != nil {
+		admintag.Endpoint{NodeID: env.NodeID, URL: env.AdminURL()}.AddTo(&response.UnknownTags)
 	}
 	fenced := body.Version >= 2 && body.IncludeFencedBrokers
 	for _, broker := range view.Brokers(client.Listener, fenced) {

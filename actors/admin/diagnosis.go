@@ -1,0 +1,297 @@
+package admin
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// diagnosis derives alarms from statuses. The find methods add the causes. The explain methods then attach
+// each symptom to its causes, or make it an alarm of its own if no known cause accounts for it.
+type diagnosis struct {
+	statuses []*Status
+	alarms   []*Alarm
+	outages  []*Alarm // the alarms about nodes that are missing from quorums
+}
+
+// add returns the alarm with the key of one, and appends one if there is none yet.
+func (d *diagnosis) add(one Alarm) *Alarm {
+	for _, known := range d.alarms {
+		if known.Key == one.Key {
+			return known
+		}
+	}
+	d.alarms = append(d.alarms, &one)
+	return &one
+}
+
+// addForNode adds an alarm whose text continues "node N".
+func (d *diagnosis) addForNode(kind string, node int32, text, advice string) *Alarm {
+	return d.add(Alarm{
+		Key: fmt.Sprintf("%s/%d", kind, node), Text: fmt.Sprintf("node %d %s", node, text), Advice: advice,
+		Nodes: []int32{node},
+	})
+}
+
+// naming returns the alarms that name at least one of the nodes.
+func naming(alarms []*Alarm, nodes ...int32) []*Alarm {
+	return slices.DeleteFunc(slices.Clone(alarms), func(a *Alarm) bool {
+		return !slices.ContainsFunc(a.Nodes, func(node int32) bool { return slices.Contains(nodes, node) })
+	})
+}
+
+// explain makes a symptom a consequence of its causes, or an alarm if there are none.
+func (d *diagnosis) explain(causes []*Alarm, symptom Alarm) {
+	if len(causes) == 0 {
+		d.add(symptom)
+	}
+	for _, cause := range causes {
+		if !slices.Contains(cause.Consequences, symptom.Text) {
+			cause.Consequences = append(cause.Consequences, symptom.Text)
+		}
+	}
+}
+
+// findUnreadyNodes adds what each node reports about itself.
+func (d *diagnosis) findUnreadyNodes() {
+	for _, s := range d.statuses {
+		switch {
+		case !s.Ready && s.Disk.Full:
+			d.addForNode("disk-full", s.NodeID, "takes no records: "+s.NotReady,
+				"free space on its disk, or shorten the retention of topics")
+		case !s.Ready:
+			d.outages = append(d.outages, d.addForNode("not-ready", s.NodeID, "does not serve: "+s.NotReady, ""))
+		}
+		if s.Offline > 0 {
+			d.addForNode("offline-replicas", s.NodeID, "has given up "+counted(s.Offline, "replica", "replicas"),
+				"its log says why")
+		}
+	}
+}
+
+// absence is what the other nodes say about a node that they cannot reach or that has not joined.
+type absence struct {
+	NodeStatus
+	from   []int32 // the nodes that cannot reach it
+	reason string  // the most telling link error
+	fault  bool    // the reason is a wrong configuration, not a stopped node
+	alarm  *Alarm
+}
+
+func (d *diagnosis) absences() map[int32]*absence {
+	found := map[int32]*absence{}
+	for _, s := range d.statuses {
+		nodes, broken := map[int32]NodeStatus{}, map[int32]string{}
+		for _, link := range s.Links {
+			if link.State != LinkUp { // Before the bootstrap a status has links but no nodes.
+				nodes[link.Node], broken[link.Node] = NodeStatus{ID: link.Node, Registered: true}, link.Error
+			}
+		}
+		for _, node := range s.Nodes {
+			nodes[node.ID] = node
+		}
+		for id, node := range nodes {
+			text, isBroken := broken[id]
+			if node.Repaired || node.Alive && node.Registered && !isBroken {
+				continue
+			}
+			one := cmp.Or(found[id], &absence{NodeStatus: node})
+			found[id], one.from = one, append(one.from, s.NodeID)
+			if reason, fault := classifyLinkError(text); one.reason == "" || fault && !one.fault {
+				one.reason, one.fault = reason, fault
+			}
+		}
+	}
+	return found
+}
+
+func (d *diagnosis) findUnreachableNodes() {
+	absent := d.absences()
+	// A broken link is reported from both ends. The node that most others miss is taken as the cause, and
+	// its alarm also names the other end, whose replicas fall out of the ISR for the same reason.
+	ids := slices.SortedFunc(maps.Keys(absent), func(a, b int32) int {
+		return cmp.Or(cmp.Compare(len(absent[b].from), len(absent[a].from)), cmp.Compare(a, b))
+	})
+	covered := map[[2]int32]*absence{} // by the node that is missed and the node that misses it
+	for _, id := range ids {
+		one := absent[id]
+		one.from = slices.DeleteFunc(one.from, func(from int32) bool {
+			reverse := covered[[2]int32{from, id}]
+			if reverse == nil || one.fault && !reverse.fault {
+				return false
+			}
+			reverse.alarm.Nodes = append(reverse.alarm.Nodes, id)
+			return true
+		})
+		if len(one.from) == 0 {
+			continue
+		}
+		for _, from := range one.from {
+			covered[[2]int32{id, from}] = one
+		}
+		kind, text := "unreachable", "cannot be reached from "+nodeList(one.from)
+		if !one.Registered {
+			kind, text = "not-joined", "is expected but has not joined"
+		}
+		if one.reason != "" {
+			text += ": " + one.reason
+		}
+		one.alarm = d.addForNode(kind, id, text, one.advice())
+		d.outages = append(d.outages, one.alarm)
+	}
+}
+
+func (a *absence) advice() string {
+	advice := "start it, or open its Raft port to the other nodes"
+	if a.fault {
+		advice = "compare the peer settings and certificates of these nodes"
+	}
+	switch {
+	case a.State == NodeMaintenance && !a.Restarting:
+		advice += fmt.Sprintf("; it is not repaired before chronik-server cluster maintenance off %d", a.ID)
+	case a.State == NodeActive && a.Failed:
+		advice += fmt.Sprintf("; if it will not come back, run chronik-server cluster remove-node %d", a.ID)
+	}
+	return advice
+}
+
+func (d *diagnosis) findLearners() {
+	for _, s := range d.statuses {
+		for _, node := range s.Nodes {
+			if node.Learner && node.Alive && node.Registered {
+				d.addForNode("learner", node.ID, "has no vote on the metadata yet",
+					"stop no node until it has caught up and become a voter")
+			}
+		}
+	}
+}
+
+func (d *diagnosis) explainController() {
+	if slices.ContainsFunc(d.statuses, func(s *Status) bool { return s.Controller < 0 }) {
+		d.explain(d.outages, Alarm{
+			Key: "no-controller", Text: "the metadata has no leader; topics and nodes cannot be changed",
+			Advice: "more than half of the metadata voters have to run and reach each other",
+		})
+	}
+}
+
+// explainPartitions takes its counts from the node with the worst view, since each node counts the partitions
+// of the whole cluster. A node that does not serve may not know the leaders yet, so it is the last choice.
+func (d *diagnosis) explainPartitions() {
+	views := slices.DeleteFunc(slices.Clone(d.statuses), func(s *Status) bool { return !s.knowsLeaders() })
+	if len(views) == 0 {
+		views = d.statuses
+	}
+	s := slices.MaxFunc(views, func(a, b *Status) int {
+		return cmp.Or(a.OfflineCount-b.OfflineCount, a.UnderReplicated-b.UnderReplicated)
+	})
+	if s.OfflineCount > 0 {
+		d.explainLeaderless(s)
+	}
+	if s.UnderReplicated > s.OfflineCount { // A partition without a leader counts as under-replicated too.
+		d.explainUnderReplicated(s)
+	}
+}
+
+// partitionOutages returns the outages that can affect the partitions of a status: those of nodes with
+// replicas or witnesses, and that of the reporting node, whose view may be incomplete.
+func (d *diagnosis) partitionOutages(s *Status) []*Alarm {
+	nodes := []int32{s.NodeID}
+	for _, node := range s.Nodes {
+		if node.Replicas+node.Witnesses > 0 {
+			nodes = append(nodes, node.ID)
+		}
+	}
+	return naming(d.outages, nodes...)
+}
+
+// explainLeaderless makes a separate alarm of the partitions without a leader whose nodes have no known
+// fault. It can tell that only of those that the status lists.
+func (d *diagnosis) explainLeaderless(s *Status) {
+	causes := d.partitionOutages(s)
+	for _, one := range d.statuses {
+		if one.Offline > 0 {
+			causes = append(causes, naming(d.alarms, one.NodeID)...)
+		}
+	}
+	unexplained := 0
+	if len(causes) > 0 && s.knowsLeaders() {
+		for _, p := range s.Unsettled {
+			if p.Leader < 0 && len(naming(causes, p.Replicas...)) == 0 {
+				unexplained++
+			}
+		}
+	}
+	if unexplained > 0 {
+		d.add(leaderless(unexplained))
+	}
+	if s.OfflineCount > unexplained {
+		d.explain(causes, leaderless(s.OfflineCount-unexplained))
+	}
+}
+
+func leaderless(partitions int) Alarm {
+	return Alarm{
+		Key: "no-leader", Text: counted(partitions, "partition has", "partitions have") + " no leader",
+		Advice: "if no election ends this within seconds, read the logs of the nodes with the replicas",
+	}
+}
+
+// knowsLeaders reports whether the node serves clients, which it does for consumers even with a full disk.
+func (s *Status) knowsLeaders() bool { return s.Ready || s.Disk.Full }
+
+// explainUnderReplicated adds an alarm for each node whose replicas lag although nothing else is wrong with
+// it.
+func (d *diagnosis) explainUnderReplicated(s *Status) {
+	const advice = "replicas rejoin the ISR when they have caught up; if they do not, check disks and network"
+	causes := d.partitionOutages(s)
+	for _, node := range s.Nodes {
+		if node.OutOfSync == 0 {
+			continue
+		}
+		if len(naming(d.alarms, node.ID)) == 0 {
+			text := "has " + counted(node.OutOfSync, "replica", "replicas") + " outside the ISR"
+			d.addForNode("out-of-sync", node.ID, text, advice)
+		}
+		causes = append(causes, naming(d.alarms, node.ID)...)
+	}
+	d.explain(causes, Alarm{
+		Key: "under-replicated", Advice: advice,
+		Text: counted(s.UnderReplicated, "partition is", "partitions are") + " under-replicated",
+	})
+}
+
+// explainObstacles reads one status only, since all nodes have copies of the controller's plan.
+func (d *diagnosis) explainObstacles() {
+	s := slices.MaxFunc(d.statuses, func(a, b *Status) int { return len(a.Obstacles) - len(b.Obstacles) })
+	for i, one := range s.Obstacles {
+		if one.Disk {
+			continue
+		}
+		causes := naming(d.outages, one.Node)
+		d.explain(causes, Alarm{Key: fmt.Sprintf("blocked/%d/%d", one.Node, i), Text: one.Text})
+	}
+}
+
+// counted returns a number followed by the words that agree with it.
+func counted(number int, singular, plural string) string {
+	if number == 1 {
+		return "1 " + singular
+	}
+	return strconv.Itoa(number) + " " + plural
+}
+
+// nodeList returns "node 1" or "nodes 1, 2".
+func nodeList(ids []int32) string {
+	var texts []string
+	for _, id := range slices.Sorted(slices.Values(ids)) {
+		texts = append(texts, strconv.Itoa(int(id)))
+	}
+	if len(texts) == 1 {
+		return "node " + texts[0]
+	}
+	return "nodes " + strings.Join(texts, ", ")
+}

@@ -1,0 +1,59 @@
+package admin
+
+import (
+	"regexp"
+	"strings"
+)
+
+// gRPC flattens the errors of the network and of TLS into text, so they can only be told apart by their
+// words.
+var (
+	grpcDescription = regexp.MustCompile(`connection error: desc = "(.*)"`)
+	grpcPrefixes    = regexp.MustCompile(`rpc error: code = \w+ desc = |transport: |[Ee]rror while dialing:? |` +
+		`error reading (server preface|from server): |authentication handshake failed: |\b(tls|x509|http2): `)
+	// linkFault matches the errors of a peer that answers but is refused, or refuses this node.
+	linkFault = regexp.MustCompile(`certificate|peer_secret|\bTLS\b|tls: |refuses this node|\[\[peers\]\]`)
+)
+
+// networkErrors are the ways in which a link to a stopped or cut-off node fails. Each pattern matches its own
+// text too, so that an error can be explained twice.
+var networkErrors = []struct {
+	pattern *regexp.Regexp
+	text    string
+}{
+	{regexp.MustCompile(`connection refused|actively refused`), "connection refused"},
+	{regexp.MustCompile(`no such host|lookup |cannot be resolved`), "its host name cannot be resolved"},
+	{regexp.MustCompile(`no route to|is unreachable|host is down`), "there is no route to its host"},
+	{regexp.MustCompile(`timeout|timed out|deadline exceeded|is silent|not answer`), "it does not answer"},
+	{regexp.MustCompile(`still asking to join`), "it is still asking to join a cluster"},
+	{
+		regexp.MustCompile(`EOF|reset by peer|broken pipe|clos(ed|ing)|goaway|RST_STREAM|canceled|has restarted|` +
+			`stopp(ed|ing)|is draining|is lost|stream has ended|connection of the same node`),
+		"the connection was closed",
+	},
+}
+
+// ExplainLinkError returns the cause of a failed peer link without the wording of gRPC.
+func ExplainLinkError(text string) string {
+	reason, _ := classifyLinkError(text)
+	return reason
+}
+
+// classifyLinkError also reports whether the cause is a fault that starting the peer would not end.
+func classifyLinkError(text string) (reason string, fault bool) {
+	if !linkFault.MatchString(text) {
+		for _, one := range networkErrors {
+			if one.pattern.MatchString(text) {
+				return one.text, false
+			}
+		}
+	}
+	if quoted := grpcDescription.FindStringSubmatch(text); quoted != nil {
+		text = strings.ReplaceAll(quoted[1], `\"`, `"`)
+	}
+	reason = strings.TrimSpace(grpcPrefixes.ReplaceAllString(text, ""))
+	if strings.Contains(text, "tls: ") || strings.Contains(text, "x509: ") {
+		reason = "the TLS handshake fails: " + reason
+	}
+	return reason, reason != ""
+}

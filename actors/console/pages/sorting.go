@@ -1,0 +1,200 @@
+package pages
+
+import (
+	"cmp"
+	"maps"
+	"math"
+	"net/url"
+	"slices"
+	"strings"
+)
+
+// column describes the heading of a table column, and how rows of type T are sorted by it.
+type column[T any] struct {
+	key     string // The name in URLs: sort=lag is ascending, and sort=-lag descending.
+	title   string
+	numeric bool // The column is aligned to the right.
+	// descending is the direction after the first click.
+	descending bool
+	isDefault  bool
+	compare    func(a, b T) int // It is nil if the column cannot be sorted.
+	known      func(T) bool     // Rows without a known value come last in both directions.
+}
+
+// textColumn sorts without regard to letter case, and numbers in the text by value: orders-9, orders-10.
+func textColumn[T any](key, title string, value func(T) string) column[T] {
+	return column[T]{
+		key: key, title: title, known: func(row T) bool { return value(row) != "" },
+		compare: func(a, b T) int { return compareNatural(value(a), value(b)) },
+	}
+}
+
+type quantity interface {
+	~int | ~int32 | ~int64 | ~uint64 | ~float64
+}
+
+// numberColumn sorts by a number, the largest first. NaN means unknown.
+func numberColumn[T any, N quantity](key, title string, value func(T) N) column[T] {
+	return column[T]{
+		key: key, title: title, numeric: true, descending: true,
+		known:   func(row T) bool { return !math.IsNaN(float64(value(row))) },
+		compare: func(a, b T) int { return cmp.Compare(value(a), value(b)) },
+	}
+}
+
+// optionalColumn is like numberColumn, for a number that is nil if it is unknown.
+func optionalColumn[T any, N quantity](key, title string, value func(T) *N) column[T] {
+	c := numberColumn(key, title, func(row T) N { return *value(row) })
+	c.known = func(row T) bool { return value(row) != nil }
+	return c
+}
+
+// plainColumn cannot be sorted. It is for buttons and descriptions.
+func plainColumn[T any](title string) column[T] { return column[T]{title: title} }
+
+// byDefault makes the column the one to sort by if the URL names none.
+func (c column[T]) byDefault() column[T] {
+	c.isDefault = true
+	return c
+}
+
+// ascending makes the smallest number come first, which suits ids.
+func (c column[T]) ascending() column[T] {
+	c.descending = false
+	return c
+}
+
+// left aligns the heading of a numeric column to the left, for cells that show the number as words.
+func (c column[T]) left() column[T] {
+	c.numeric = false
+	return c
+}
+
+// sortOrder is the order in which a URL asks for the rows of a table.
+type sortOrder[T any] struct {
+	columns    []column[T]
+	by         column[T] // The zero value leaves the rows in their order.
+	descending bool
+	query      url.Values
+	prefix     string // It precedes the names of this table's URL parameters.
+}
+
+// sortOrderOf reads the URL parameter prefix+"sort". An unknown column gives a note and the default order.
+func sortOrderOf[T any](v *pageRequest, prefix string, columns []column[T]) sortOrder[T] {
+	o := sortOrder[T]{columns: columns, query: v.query, prefix: prefix}
+	key, descending := strings.CutPrefix(strings.ToLower(strings.TrimSpace(v.query.Get(prefix+"sort"))), "-")
+	var keys []string
+	for _, c := range columns {
+		switch {
+		case c.compare == nil:
+			continue
+		case c.key == key:
+			o.by, o.descending = c, descending
+			return o
+		case c.isDefault:
+			o.by, o.descending = c, c.descending
+		}
+		keys = append(keys, c.key)
+	}
+	if key != "" && len(keys) > 0 {
+		v.note("The table cannot be sorted by “" + key + "”, only by " + strings.Join(keys, ", ") + ".")
+	}
+	return o
+}
+
+// sort is stable, so that rows with equal values keep their places across pages and live updates.
+func (o sortOrder[T]) sort(rows []T) { slices.SortStableFunc(rows, o.compare) }
+
+func (o sortOrder[T]) compare(a, b T) int {
+	if o.by.compare == nil {
+		return 0
+	}
+	switch knownA, knownB := o.by.known(a), o.by.known(b); {
+	case !knownA && !knownB:
+		return 0
+	case !knownA:
+		return 1
+	case !knownB:
+		return -1
+	case o.descending:
+		return o.by.compare(b, a)
+	}
+	return o.by.compare(a, b)
+}
+
+// heading is what the template "columns" needs of a column.
+type heading struct {
+	Title   string
+	Numeric bool
+	ID      string // The id of the link, by which the next page returns the focus to it.
+	Link    string // It sorts by the column or reverses the order, and is empty for a plain column.
+	Sorted  string // The value of aria-sort, or empty.
+}
+
+// Headings returns the headings of the table. Their links lead to its first page and keep the rest of the
+// URL.
+func (o sortOrder[T]) Headings() []heading {
+	headings := make([]heading, len(o.columns))
+	for i, c := range o.columns {
+		h := &headings[i]
+		h.Title, h.Numeric = c.title, c.numeric
+		if c.compare == nil {
+			continue
+		}
+		next, descending := c.key, c.descending
+		if c.key == o.by.key {
+			h.Sorted, descending = "ascending", !o.descending
+			if o.descending {
+				h.Sorted = "descending"
+			}
+		}
+		if descending {
+			next = "-" + next
+		}
+		h.ID, h.Link = o.prefix+"sort-"+c.key, linkWith(o.query, o.prefix+"sort", next, o.prefix+"page")
+	}
+	return headings
+}
+
+// linkWith returns a relative URL with the parameters of query, of which one is set and some are dropped.
+func linkWith(query url.Values, key, value string, drop ...string) string {
+	changed := queryWithout(query, drop...)
+	changed.Set(key, value)
+	return "?" + changed.Encode()
+}
+
+func queryWithout(query url.Values, keys ...string) url.Values {
+	rest := url.Values{}
+	maps.Copy(rest, query)
+	for _, key := range keys {
+		rest.Del(key)
+	}
+	return rest
+}
+
+// compareNatural ignores letter case and compares runs of digits by value. Package x/text/collate can do that
+// too, but its tables would add more than a megabyte to the program.
+func compareNatural(a, b string) int {
+	x, y := strings.ToLower(a), strings.ToLower(b)
+	for x != "" && y != "" {
+		i, j := leadingDigits(x), leadingDigits(y)
+		order := cmp.Compare(x[0], y[0])
+		if i > 0 && j > 0 {
+			m, n := strings.TrimLeft(x[:i], "0"), strings.TrimLeft(y[:j], "0")
+			order = cmp.Or(cmp.Compare(len(m), len(n)), strings.Compare(m, n))
+		}
+		if order != 0 {
+			return order
+		}
+		x, y = x[max(i, 1):], y[max(j, 1):]
+	}
+	return cmp.Or(cmp.Compare(len(x), len(y)), strings.Compare(a, b))
+}
+
+func leadingDigits(text string) int {
+	n := 0
+	for n < len(text) && '0' <= text[n] && text[n] <= '9' {
+		n++
+	}
+	return n
+}

@@ -1,0 +1,117 @@
+package pages
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/chronik-go/chronik/actors/admin/client/topics"
+)
+
+func setConfig(v *pageRequest) (flash, to string, err error) {
+	name := v.value("topic")
+	key, value := strings.ToLower(strings.TrimSpace(v.form.Get("key"))), strings.TrimSpace(v.form.Get("value"))
+	if err := checkTopic(name); err != nil {
+		return "", "", err
+	}
+	change := &topics.Set{Words: []string{name, key + "=" + value}}
+	if value == "" {
+		change = &topics.Set{Words: []string{name}, Reset: []string{key}}
+	}
+	if err := v.run(change, nil); err != nil {
+		return "", "", err
+	}
+	if value == "" {
+		return key + " has its default again.", "", nil
+	}
+	return key + " is " + value + " now.", "", nil
+}
+
+func planPartitions(v *pageRequest) (*plan, error) {
+	wanted, err := v.partitionCount()
+	if err != nil {
+		return nil, err
+	}
+	t, err := v.topic(withoutGroups)
+	if err != nil {
+		return nil, err
+	}
+	if int(wanted) <= t.Partitions {
+		return nil, misuse("%s has %s already, and they cannot become fewer.", t.Name,
+			plural(t.Partitions, "partition", "partitions"))
+	}
+	return &plan{
+		Title: "Add " + plural(int(wanted)-t.Partitions, "partition", "partitions") + " to " + t.Name + "?",
+		Sentences: []string{
+			"There can never be fewer again.",
+			"New records with a key may go to another partition than older ones with the same key.",
+		},
+		Button: "Add",
+	}, nil
+}
+
+func addPartitions(v *pageRequest) (flash, to string, err error) {
+	wanted, err := v.partitionCount()
+	if err != nil {
+		return "", "", err
+	}
+	err = v.run(&topics.Set{Words: []string{v.value("topic")}, Partitions: int32(wanted)}, nil)
+	return "There are " + plural(int(wanted), "partition", "partitions") + " now.", "", err
+}
+
+func planDeletion(v *pageRequest) (*plan, error) {
+	t, err := v.topic(withGroups)
+	if err != nil {
+		return nil, err
+	}
+	p := &plan{Title: "Delete topic " + t.Name + "?", Word: t.Name, Button: "Delete for good"}
+	p.Sentences = []string{
+		number(t.Records, func(n float64) string { return plural(int(n), "record", "records") }) + " (" +
+			bytesText(t.Bytes) +
+			") will be gone. Nothing brings them back.",
+	}
+	for _, one := range t.Groups {
+		p.Sentences = append(p.Sentences, "Group "+one.Group+" consumes it.")
+	}
+	return p, nil
+}
+
+func deleteTopic(v *pageRequest) (flash, to string, err error) {
+	name := v.value("topic")
+	if err := checkTopic(name); err != nil {
+		return "", "", err
+	}
+	if strings.TrimSpace(v.form.Get("word")) != name { // the question has seen to it
+		return "", "", errors.New("nothing was deleted: the name of the topic has to be typed")
+	}
+	if err := v.run(&topics.Delete{Topics: []string{name}, Yes: true}, nil); err != nil {
+		return "", "", err
+	}
+	v.awaitMetadata(func() bool {
+		names, err := v.topicNames()
+		return err != nil || !slices.Contains(names, name)
+	})
+	return "Topic " + name + " was deleted.", "/topics", nil
+}
+
+// awaitMetadata polls done for up to settleTime, so that the next page shows a change that has yet to reach
+// this node's metadata.
+func (v *pageRequest) awaitMetadata(done func() bool) {
+	ctx, cancel := context.WithTimeout(v.ctx, settleTime)
+	defer cancel()
+	for {
+		v.clientPool.renew(v.who)
+		if done() {
+			return
+		}
+		select {
+		case <-time.After(settleTime / 20):
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+const settleTime = 2 * time.Second

@@ -1,0 +1,98 @@
+package exporter
+
+import (
+	"context"
+	"errors"
+
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/raftactor/link"
+)
+
+// leaderQueries are the lag queries of one snapshot.
+type leaderQueries struct {
+	byNode   map[int32]*leaderQuery
+	capacity int // the expected number of positions in a query
+}
+
+// leaderQuery is the lag query for one partition leader.
+type leaderQuery struct {
+	Locate
+	node    int32
+	version byte
+	indexes []int // the index in lagSnapshot.positions for each position
+}
+
+func (q leaderQueries) add(node int32, at Position, index int) {
+	if node == partition.NoLeader {
+		return
+	}
+	one := q.byNode[node]
+	if one == nil {
+		one = &leaderQuery{node: node, version: queryVersion, indexes: make([]int, 0, q.capacity)}
+		one.Positions, q.byNode[node] = make([]Position, 0, q.capacity), one
+	}
+	one.Positions, one.indexes = append(one.Positions, at), append(one.indexes, index)
+}
+
+// leaderResponse is one node's response to a lag query.
+type leaderResponse struct {
+	Located
+	query *leaderQuery
+}
+
+// queryLeaders sends the queries and waits up to queryTimeout. A node that cannot decode its query runs an
+// older version, and is asked again in the first format.
+func (p *Page) queryLeaders(ctx context.Context, r *lagSnapshot, queries leaderQueries, skipTimes bool) {
+	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
+	defer cancel()
+	answers := make(chan leaderResponse, len(queries.byNode))
+	for _, one := range queries.byNode {
+		one.SkipTimes = skipTimes
+		p.ask(one, answers)
+	}
+	for pending := len(queries.byNode); pending > 0; {
+		select {
+		case m := <-answers:
+			if m.query.version > firstVersion && errors.Is(m.Err, link.RemoteError{Text: errBadQuery.Error()}) {
+				m.query.version = firstVersion
+				p.ask(m.query, answers)
+				continue
+			}
+			pending--
+			for n, backlog := range m.Backlogs {
+				r.positions[m.query.indexes[n]].Backlog = backlog
+			}
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// ask sends a lag query to one node. A failure yields a response without backlogs.
+func (p *Page) ask(q *leaderQuery, answers chan<- leaderResponse) {
+	request := q.Locate
+	request.ReplyTo = kit.AddressFor("scrape", func(m any) {
+		answer := leaderResponse{query: q}
+		switch m := m.(type) {
+		case Located:
+			answer.Located = m
+		case link.Returned:
+			if answer.Err = m.Err; m.Err == nil {
+				answer.Backlogs, answer.Err = decodeBacklogs(m.Body, q.Positions)
+			}
+		}
+		answers <- answer
+	})
+	switch {
+	case q.node == p.options.NodeID:
+		p.options.Exporter.Tell(request)
+	case p.options.Links == nil:
+		request.Refuse(link.ErrDown)
+	default:
+		p.options.Links.Link(q.node).Tell(link.Call{
+			Node: q.node, Service: link.ServiceExporter, Body: encodeQuery(q.version, request),
+			Timeout: queryTimeout, ReplyTo: request.ReplyTo,
+		})
+	}
+}

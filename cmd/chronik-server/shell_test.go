@@ -1,0 +1,53 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/chronik-go/chronik/actors/broker"
+	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/storage/vfs"
+)
+
+// shell runs command lines in an environment.
+type shell struct {
+	t       *testing.T
+	environ []string
+}
+
+func (s shell) with(more ...string) shell { return shell{s.t, slices.Concat(more, s.environ)} }
+
+// run checks the exit status and the output, in which the secret "hush" must not appear. It returns stdout.
+func (s shell) run(status int, line string, wants ...string) string {
+	s.t.Helper()
+	got := runWith(nil, nil, s.environ, strings.Fields(line)...)
+	output := got.stdout.String() + got.stderr.String()
+	if got.status != status || strings.Contains(output, "hush") {
+		s.t.Errorf("%s with %q: got status %d, want %d and no secret:\n%s", line, s.environ, got.status, status, output)
+	}
+	expect(s.t, output, wants...)
+	return got.stdout.String()
+}
+
+// liveNode is a cluster of one node, with its data in memory.
+type liveNode struct{ kafka, admin, file string }
+
+func startNode(t *testing.T, change func(*config.Config)) liveNode {
+	t.Helper()
+	settings := config.Default()
+	settings.DataDir, settings.Bind.Kafka, settings.Bind.Metrics = "data", "127.0.0.1:0", "127.0.0.1:0"
+	settings.Storage.ReserveBytes, settings.Storage.WALFileBytes = 0, 4<<20
+	if change != nil {
+		change(&settings)
+	}
+	running, err := broker.Start(t.Context(), broker.Options{Config: settings, FS: vfs.NewMem()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = running.Stop(context.Background()) })
+	text := fmt.Sprintf("bind = {kafka = %q, metrics = %q}\nadmin.api_key = %q\n", running.Addr(), running.AdminAddr(), settings.Admin.APIKey)
+	return liveNode{running.Addr(), running.AdminAddr(), configFile(t, text)}
+}

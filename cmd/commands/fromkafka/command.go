@@ -1,0 +1,63 @@
+package fromkafka
+
+import (
+	"strings"
+
+	"github.com/chronik-go/chronik/actors/admin/client/ops"
+	"github.com/chronik-go/chronik/actors/admin/client/show"
+	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/cmd/commands/session"
+)
+
+// Command is chronik-server config from-kafka.
+type Command struct {
+	File string `arg:"" name:"file" help:"The server.properties of one broker."`
+	JSON bool   `name:"json" help:"Print JSON, for programs: configuration, to_do and no_counterpart."`
+}
+
+// report is the result of a conversion.
+type report struct {
+	Configuration string    `json:"configuration"`
+	ToDo          []finding `json:"to_do"`
+	NoCounterpart []finding `json:"no_counterpart"`
+}
+
+type finding struct {
+	Property string `json:"property"`
+	Text     string `json:"text"`
+}
+
+// Where returns the flags of a session that does not connect.
+func (c *Command) Where() *session.Flags { return &session.Flags{JSON: c.JSON} }
+
+// Run prints the configuration. If that goes to a file or a pipe, the tasks go to standard error too.
+func (c *Command) Run(s *session.Session) error {
+	file, err := session.ReadProperties(config.FilePath(c.File, s.Environ))
+	if err != nil {
+		return err
+	}
+	result, err := convert(file)
+	if err != nil {
+		return ops.Misuse("%s: %v", c.File, err)
+	}
+	if s.JSON {
+		return s.Value(result)
+	}
+	tasks := comment("To do:", result.ToDo)
+	if !s.Terminal() {
+		s.Note("%s# Properties without a counterpart, listed at the end: %d", tasks, len(result.NoCounterpart))
+	}
+	rest := comment("Without a counterpart:", result.NoCounterpart)
+	return s.Line("%s", strings.TrimSpace(tasks+"\n"+result.Configuration+"\n"+rest))
+}
+
+func comment(title string, findings []finding) string {
+	if len(findings) == 0 {
+		return ""
+	}
+	lines := []string{"# " + title}
+	for _, one := range findings {
+		lines = append(lines, "#   "+show.Text(one.Property+": "+one.Text))
+	}
+	return strings.Join(lines, "\n") + "\n"
+}

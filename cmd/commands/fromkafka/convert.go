@@ -1,0 +1,151 @@
+package fromkafka
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/pelletier/go-toml/v2"
+
+	"github.com/chronik-go/chronik/actors/broker"
+	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+	"github.com/chronik-go/chronik/cmd/commands/session/properties"
+)
+
+// table is a TOML table whose keys may be dotted.
+type table map[string]any
+
+// conversion is the state while one file is converted.
+type conversion struct {
+	report
+	file             *properties.File
+	settings         table
+	origins          map[string]string // It has the property from which each setting has come.
+	listeners, peers []table
+	problems         []error
+}
+
+func convert(file *properties.File) (report, error) {
+	c := conversion{file: file, settings: table{}, origins: map[string]string{}}
+	c.ToDo, c.NoCounterpart = []finding{}, []finding{}
+	known := func(name string) bool { return kafkaconfig.Broker.Lookup(name) != nil }
+	if !slices.ContainsFunc(file.Unused(), known) || len(file.Servers()) > 0 {
+		return report{}, errors.New("is not the configuration of a Kafka broker")
+	}
+	if strings.EqualFold(file.Get("process.roles"), "controller") {
+		return report{}, errors.New("process.roles: every node is a controller here; convert a broker's file")
+	}
+	endpoints := c.readEndpoints()
+	c.convertSettings(endpoints)
+	c.convertDataDir()
+	c.convertAccess()
+	if len(c.problems) == 0 {
+		c.convertListeners(endpoints)
+		c.convertQuorum(endpoints)
+		c.listUnused()
+	}
+	if len(c.problems) == 0 {
+		c.validate()
+	}
+	return c.report, errors.Join(c.problems...)
+}
+
+func (c *conversion) task(property, format string, values ...any) {
+	if one := (finding{property, fmt.Sprintf(format, values...)}); !slices.Contains(c.ToDo, one) {
+		c.ToDo = append(c.ToDo, one)
+	}
+}
+
+func (c *conversion) refuse(property, format string, values ...any) {
+	c.problems = append(c.problems, fmt.Errorf("%s: %s", property, fmt.Sprintf(format, values...)))
+}
+
+// protective matches the properties whose loss may let clients do more than before.
+var protective = regexp.MustCompile(
+	`(^|\.)(ssl|sasl|security|principal|authorizer|delegation|policy\.class|reauth)\.|^delete\.topic\.enable$`)
+
+// listUnused accounts for the remaining properties. It prints none of their values, which may be secret.
+func (c *conversion) listUnused() {
+	for _, name := range c.file.Unused() {
+		definition := kafkaconfig.Broker.Lookup(name)
+		active := definition != nil && definition.Effect == kafkaconfig.Active
+		one := finding{name, "There is no such setting."}
+		switch {
+		case active && strings.EqualFold(definition.Default, c.file.Get(name)):
+			one.Text = "This value is the default."
+		case strings.HasSuffix(name, "sasl.jaas.config"):
+			one.Text = "Users are stored in the cluster."
+		case strings.HasPrefix(name, "zookeeper."):
+			one.Text = "There is no ZooKeeper."
+		case protective.MatchString(name):
+			one.Text = "This security setting is NOT applied; check that you can do without it."
+			c.ToDo = append(c.ToDo, one)
+		case active && definition.Dynamic:
+			c.task(name, "Set it on the running cluster, before any import: kafka-configs.sh --alter "+
+				"--entity-type brokers --entity-default --add-config %s=VALUE", name)
+			continue
+		case definition != nil && !active:
+			one.Text = definition.Documentation()
+		}
+		c.NoCounterpart = append(c.NoCounterpart, one)
+	}
+}
+
+// essential matches the settings whose defaults would weaken security, delete records or change the node.
+var essential = regexp.MustCompile(`^(access\.|oauth\.|log\.retention_(time|bytes)|node_id)`)
+
+// validate loads the result as a node would. A refused setting becomes a task, unless it is essential.
+func (c *conversion) validate() {
+	c.Configuration = c.render()
+	loaded, notes, err := config.Load(config.Source{Path: "result", Text: []byte(c.Configuration)})
+	if refused, is := errors.AsType[*config.Error](err); is {
+		key, reason := refused.Problems[0].Key, refused.Problems[0].Reason
+		property, converted := c.origins[key]
+		if !converted || essential.MatchString(key) {
+			c.refuse(cmp.Or(property, key), "%s", reason)
+			return
+		}
+		c.task(property, "%s = %v was left out: %s.", key, c.settings[key], reason)
+		delete(c.settings, key)
+		delete(c.origins, key)
+		c.validate()
+		return
+	}
+	for _, reason := range broker.Problems(loaded) {
+		c.problems = append(c.problems, errors.New(reason))
+	}
+	for _, note := range notes {
+		c.task("the result", "%s.", note)
+	}
+}
+
+func (c *conversion) render() string {
+	var text strings.Builder
+	for _, one := range config.Settings() {
+		c.settings.write(&text, one.Key)
+	}
+	for _, one := range c.listeners {
+		text.WriteString("\n[[listeners]]\n")
+		one.write(&text, "name", "bind", "advertise", "sasl",
+			"tls.cert", "tls.clients", "tls.ca", "tls.names")
+	}
+	for _, one := range c.peers {
+		text.WriteString("\n[[peers]]\n")
+		one.write(&text, "id", "kafka", "raft")
+	}
+	return text.String()
+}
+
+// write prints those of the keys that have a value.
+func (t table) write(text *strings.Builder, keys ...string) {
+	for _, key := range keys {
+		if t[key] != nil && t[key] != "" {
+			line, _ := toml.Marshal(table{"v": t[key]}) // Text, numbers and lists can always be encoded.
+			text.WriteString(key + strings.TrimPrefix(string(line), "v"))
+		}
+	}
+}

@@ -1,0 +1,183 @@
+package fromkafka
+
+import (
+	"cmp"
+	"net"
+	"slices"
+	"strings"
+
+	"github.com/chronik-go/chronik/actors/config"
+)
+
+// maxEntries bounds the lists of listeners, mechanisms and voters.
+const maxEntries = 100
+
+var securityProtocols = []string{"plaintext", "ssl", "sasl_plaintext", "sasl_ssl"}
+
+// endpoint is a listener of the Kafka broker. Its name and its security protocol are in lower case.
+type endpoint struct {
+	name, security  string
+	bind, advertise string
+	mechanisms      []string
+	controller      bool
+}
+
+func (e endpoint) prefix() string  { return "listener.name." + e.name + "." }
+func (e endpoint) encrypted() bool { return strings.HasSuffix(e.security, "ssl") }
+
+// lookup returns a property as it applies to one listener.
+func (c *conversion) lookup(e endpoint, name string) (property, value string) {
+	return c.file.Lookup(e.prefix()+name, name)
+}
+
+// list returns the elements of the first of the properties that is set, in lower case.
+func (c *conversion) list(names ...string) []string {
+	elements := c.file.List(names...)
+	if len(elements) > maxEntries {
+		c.refuse(names[0], "has more than %d entries", maxEntries)
+		return nil
+	}
+	for i := range elements {
+		elements[i] = strings.ToLower(elements[i])
+	}
+	return elements
+}
+
+// pairs returns the elements of a property, split at a separator.
+func (c *conversion) pairs(name, separator string) map[string]string {
+	all := map[string]string{}
+	for _, element := range c.list(name) {
+		key, value, found := strings.Cut(element, separator)
+		if _, twice := all[key]; twice || !found {
+			c.refuse(name, "each entry needs a name of its own, followed by %s", separator)
+			break
+		}
+		all[key] = value
+	}
+	return all
+}
+
+func (c *conversion) readEndpoints() (all []endpoint) {
+	bound, advertised := c.list("listeners"), c.pairs("advertised.listeners", "://")
+	if len(bound) == 0 { // Kafka before 3.0 has these properties too.
+		port := cmp.Or(c.file.Get("port"), "9092")
+		bound = []string{"plaintext://" + net.JoinHostPort(c.file.Get("host.name"), port)}
+	}
+	protocols, controllers := c.pairs("listener.security.protocol.map", ":"), c.list("controller.listener.names")
+	for i, element := range bound {
+		name, address, _ := strings.Cut(element, "://")
+		one := endpoint{
+			name: name, security: cmp.Or(protocols[name], name), bind: address, advertise: advertised[name],
+			controller: slices.Contains(controllers, name),
+		}
+		delete(advertised, name)
+		switch _, _, err := net.SplitHostPort(address); {
+		case err != nil:
+			c.refuse("listeners", "entry %d is not NAME://HOST:PORT", i+1)
+		case slices.Contains(securityProtocols, one.security):
+		case one.controller && len(protocols) == 0:
+			one.security = "plaintext"
+		default:
+			c.refuse("listener.security.protocol.map", "has no valid protocol for the listener %s", name)
+		}
+		if strings.HasPrefix(one.security, "sasl") {
+			enabled := c.list(one.prefix()+"sasl.enabled.mechanisms", "sasl.enabled.mechanisms")
+			one.mechanisms = strings.Fields(cmp.Or(strings.ToUpper(strings.Join(enabled, " ")), "GSSAPI"))
+		}
+		all = append(all, one)
+	}
+	if len(advertised) > 0 {
+		c.refuse("advertised.listeners", "names a listener that listeners does not have")
+	}
+	if !slices.ContainsFunc(all, func(one endpoint) bool { return !one.controller }) {
+		c.refuse("listeners", "has no listener for clients")
+	}
+	return all
+}
+
+func (c *conversion) convertListeners(endpoints []endpoint) {
+	for _, one := range endpoints {
+		if one.controller {
+			continue
+		}
+		listener := table{"name": one.name, "bind": one.bind, "advertise": one.advertise}
+		if one.name == "admin" { // The HTTP listener has this name.
+			listener["name"] = "admin-kafka"
+		}
+		if one.mechanisms != nil {
+			listener["sasl"] = c.convertMechanisms(one)
+		}
+		if one.encrypted() {
+			c.convertTLS(one, listener)
+		}
+		c.listeners = append(c.listeners, listener)
+	}
+	if c.settings["access.acls"] != nil || slices.ContainsFunc(c.listeners, func(one table) bool {
+		return one["sasl"] != nil || one["tls.clients"] == config.CertificatesRequired
+	}) {
+		c.settings["admin.require_login"] = true // Kafka does not trust callers on its own machine either.
+	}
+}
+
+// convertMechanisms returns at least one mechanism, so that the listener never becomes anonymous.
+func (c *conversion) convertMechanisms(e endpoint) (kept []string) {
+	const property = "sasl.enabled.mechanisms"
+	hasIssuer := c.settings["oauth.issuer"] != nil && c.settings["oauth.audience"] != nil
+	for _, one := range e.mechanisms {
+		switch {
+		case one == config.OAuthBearer && !hasIssuer:
+			c.task(property, "OAUTHBEARER was left out of %s: it needs oauth.issuer and oauth.audience.", e.name)
+		case one == config.OAuthBearer, one == config.Plain, one == config.ScramSHA256, one == config.ScramSHA512:
+			kept = append(kept, one)
+		default:
+			c.task(property, "%s is not supported; the clients of %s need another mechanism.", one, e.name)
+		}
+	}
+	if len(kept) == 0 {
+		kept = []string{config.ScramSHA512}
+	}
+	if !slices.Equal(kept, []string{config.OAuthBearer}) {
+		c.task(property, "Passwords were not copied. Set CHRONIK_ACCESS_FIRST_USER=NAME:PASSWORD for the first "+
+			"start, and create the other users with chronik-server user set.")
+	}
+	return kept
+}
+
+func (c *conversion) convertTLS(e endpoint, listener table) {
+	listener["tls.cert"] = c.pemFile(e, "keystore")
+	clients := c.file.Get(e.prefix() + "ssl.client.auth")
+	if e.security == "ssl" { // With SASL, only the prefixed property counts (KIP-684).
+		_, clients = c.lookup(e, "ssl.client.auth")
+	}
+	if clients = strings.ToLower(clients); clients != "" && clients != config.NoCertificates {
+		listener["tls.clients"], listener["tls.ca"] = clients, c.pemFile(e, "truststore")
+		_, listener["tls.names"] = c.lookup(e, "ssl.principal.mapping.rules")
+	}
+}
+
+// pemFile returns the PEM file for a listener's "keystore" or "truststore". If that has yet to be made, a
+// task says how, and no node starts until then.
+func (c *conversion) pemFile(e endpoint, store string) string {
+	property, path := c.lookup(e, "ssl."+store+".location")
+	_, kind := c.lookup(e, "ssl."+store+".type")
+	_, keyPassword := c.lookup(e, "ssl.key.password")
+	for _, rest := range []string{"password", "key", "certificate.chain", "certificates"} {
+		c.lookup(e, "ssl."+store+"."+rest) // The tasks below cover these properties.
+	}
+	isPEM := strings.EqualFold(kind, "PEM")
+	switch {
+	case path == "":
+		path = "/etc/chronik/" + e.name + "-" + store
+		c.task("ssl."+store, "Save the %s of %s as %s.pem, unencrypted.", store, e.name, path)
+	case isPEM && (keyPassword == "" || store == "truststore"):
+		return path
+	case isPEM:
+		c.task(property, "Save the certificates and the decrypted key (openssl pkey) as %s.pem.", path)
+	case store == "truststore":
+		c.task(property, "Save the output of keytool -list -rfc -keystore STORE as %s.pem.", path)
+	default:
+		c.task(property, "Save the output of openssl pkcs12 -nodes -in STORE as %s.pem, with mode 0600. "+
+			"Convert a JKS store first, with keytool -importkeystore -deststoretype PKCS12.", path)
+	}
+	return path + ".pem"
+}

@@ -1,0 +1,67 @@
+package offline
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/chronik-go/chronik/actors/admin/client/show"
+	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/storage/vfs"
+)
+
+// Command is chronik-server storage.
+type Command struct {
+	Config *string `short:"c" name:"config" placeholder:"FILE" help:"Configuration of this node ($CHRONIK_CONFIG)."`
+
+	Sort SortCommand `cmd:"" help:"Move the records of a stopped node from the write-ahead log into Kafka segments, for Kafka's tools or an earlier version."`
+}
+
+// SortCommand is chronik-server storage sort.
+type SortCommand struct {
+	JSON bool `name:"json" help:"Print JSON, for programs."`
+}
+
+// Report is the result of Sort.
+type Report struct {
+	// Partitions is the number of partitions that were changed.
+	Partitions  int   `json:"partitions"`
+	SortedBytes int64 `json:"sorted_bytes"`
+	// PendingBatches stay in the WAL as Raft entries, which a start of any version replays.
+	PendingBatches int `json:"pending_batches"`
+	// MetadataFormat is the format that a version has to read, or 0 if the cluster has not recorded one.
+	MetadataFormat int32 `json:"metadata_format"`
+	// AwaitingBucket are the partitions whose eviction of local records is not complete.
+	AwaitingBucket []string `json:"awaiting_bucket"`
+}
+
+// Run sorts the data directory and prints the report.
+func (*SortCommand) Run(ctx context.Context, settings *config.Config, out *show.Printer) error {
+	report, err := Sort(ctx, vfs.OS(), settings)
+	if err != nil {
+		return err
+	}
+	if out.JSON {
+		return out.Value(report)
+	}
+	_, err = fmt.Fprintln(out, strings.Join(report.lines(), "\n"))
+	return err
+}
+
+func (r *Report) lines() []string {
+	var lines []string
+	if r.PendingBatches > 0 {
+		lines = append(lines, fmt.Sprintf("batches that only a running node can apply: %d; they stay in the "+
+			"write-ahead log, where earlier versions find them and Kafka's tools do not", r.PendingBatches))
+	}
+	if r.MetadataFormat > 0 {
+		lines = append(lines, fmt.Sprintf("note: the metadata keeps format %d; for a downgrade, choose a "+
+			"version that has \"cluster plan\"", r.MetadataFormat))
+	}
+	if len(r.AwaitingBucket) > 0 {
+		lines = append(lines, "a version without \"backup orphans\" cannot open these partitions until this node "+
+			"has verified their objects in the bucket: "+strings.Join(r.AwaitingBucket, ", "))
+	}
+	return append(lines, fmt.Sprintf("sorted %s into segment files; partitions changed: %d",
+		show.Bytes(r.SortedBytes), r.Partitions))
+}

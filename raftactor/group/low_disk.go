@@ -1,0 +1,62 @@
+package group
+
+import (
+	"slices"
+
+	"go.etcd.io/raft/v3"
+	"go.etcd.io/raft/v3/raftpb"
+)
+
+// Refuses reports whether a follower has no disk space for the data of an entry. For nil it reports whether
+// it still refuses any.
+type Refuses func(data []byte) bool
+
+// lowDisk is the state of a follower that refuses entries. It goes on voting and answering heartbeats, and
+// falls out of the ISR. For the leader this is the same as lost messages.
+//
+// The command that would free space may lie behind the refused entries. So the follower starts snapshot
+// transfers on its own, from which its state machine learns what it may delete (applier.ErrLowDisk).
+type lowDisk struct {
+	refuses Refuses // nil: takes all entries
+	term    uint64  // of the leader whose entry was refused; 0 while entries are taken
+	ticks   int     // since the last snapshot transfer
+}
+
+// limitAppend returns the part of a MsgApp that this replica has space for, or nil to drop the message.
+// Appends beyond a refused entry are dropped, since a rejection would have the leader send it again at once.
+func (c *Core) limitAppend(m *raftpb.Message) *raftpb.Message {
+	d := &c.lowDisk
+	if d.refuses == nil || m.GetTerm() < c.term {
+		return m
+	}
+	if d.term == m.GetTerm() && d.refuses(nil) {
+		if c.drainReady(); m.GetIndex() > c.last {
+			return nil
+		}
+	} else {
+		d.term, d.ticks = 0, 0
+	}
+	refused := slices.IndexFunc(m.GetEntries(), func(e *raftpb.Entry) bool {
+		return e.GetType() == raftpb.EntryNormal && len(e.GetData()) > 0 && d.refuses(e.GetData())
+	})
+	if refused < 0 {
+		return m
+	}
+	d.term = m.GetTerm()
+	return &raftpb.Message{
+		Type: m.Type, From: m.From, To: m.To, Term: m.Term, LogTerm: m.LogTerm, Index: m.Index, Commit: m.Commit,
+		Entries: m.Entries[:refused:refused],
+	}
+}
+
+// tickLowDisk starts a snapshot transfer from time to time while entries are refused.
+func (c *Core) tickLowDisk() {
+	d := &c.lowDisk
+	if d.term == 0 || d.term != c.term || c.leader == raft.None || c.snapshotTransfer.running {
+		return
+	}
+	if d.ticks++; d.ticks%snapshotRetryTicks == 0 && d.refuses(nil) {
+		c.snapshotTransfer.running = true
+		c.effects().CatchUps = append(c.effects().CatchUps, CatchUp{From: c.leader})
+	}
+}

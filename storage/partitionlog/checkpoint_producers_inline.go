@@ -1,0 +1,85 @@
+package partitionlog
+
+import (
+	"cmp"
+	"encoding/binary"
+	"slices"
+
+	"github.com/chronik-go/chronik/protocol"
+)
+
+// A small producer table is part of the State, which saves each checkpoint a file and two fsyncs. All numbers
+// are zigzag varints. For each producer, by ascending id:
+//
+//	id, epoch, coordinator epoch, timestamp, first offset of the transaction, updated, number of batches
+//	for each batch: last offset - updated, last offset - base offset, timestamp - that of the producer,
+//	                last sequence - that of the batch before
+//
+// That takes about 50 bytes for a producer. The head of each WAL file repeats all States, so the logs of a
+// node share inlineProducers, within the two limits for one log.
+const (
+	inlineProducers    = 128 << 10
+	minInlineProducers = 16
+	maxInlineProducers = 256
+)
+
+// inlinesProducers reports whether the producer table is small enough for the State.
+func (l *Log) inlinesProducers() bool {
+	s := l.config.shared
+	if s == nil {
+		return false
+	}
+	share := inlineProducers / max(1, int(s.open.Load()))
+	return l.producers.Len() <= min(max(share, minInlineProducers), maxInlineProducers)
+}
+
+// sorted returns the producers by ascending id.
+func (t *Producers) sorted() []*producer {
+	producers := make([]*producer, 0, t.Len())
+	t.each(func(p *producer) { producers = append(producers, p) })
+	slices.SortFunc(producers, func(a, b *producer) int { return cmp.Compare(a.id, b.id) })
+	return producers
+}
+
+func encodeInlineProducers(t *Producers) (data []byte) {
+	put := func(values ...int64) {
+		for _, value := range values {
+			data = binary.AppendVarint(data, value)
+		}
+	}
+	for _, p := range t.sorted() {
+		put(p.id, int64(p.epoch), int64(p.coordinatorEpoch), p.lastTimestamp, int64(p.txnFirstOffset),
+			int64(p.updated), int64(p.count))
+		sequence := int32(0)
+		for _, m := range p.batches[:p.count] {
+			put(int64(m.LastOffset-p.updated), int64(m.LastOffset-m.BaseOffset), m.Timestamp-p.lastTimestamp,
+				int64(m.LastSequence-sequence))
+			sequence = m.LastSequence
+		}
+	}
+	return data
+}
+
+func parseInlineProducers(data []byte, limit int) (*Producers, error) {
+	t, d := NewProducers(limit), decoder{data: data}
+	for len(d.data) > 0 {
+		p := producer{
+			id: d.signed(), epoch: int16(d.signed()), coordinatorEpoch: int32(d.signed()), lastTimestamp: d.signed(),
+			txnFirstOffset: protocol.Offset(d.signed()), updated: protocol.Offset(d.signed()),
+		}
+		var m BatchMeta
+		for n := d.signed(); n > 0 && !d.failed; n-- {
+			m.LastOffset = p.updated + protocol.Offset(d.signed())
+			m.BaseOffset = m.LastOffset - protocol.Offset(d.signed())
+			m.Timestamp = p.lastTimestamp + d.signed()
+			m.LastSequence += int32(d.signed())
+			p.remember(m)
+		}
+		if d.failed || t.find(p.id) != nil {
+			return nil, errState
+		}
+		t.own(p.id)
+		t.insert(p)
+	}
+	return t, nil
+}

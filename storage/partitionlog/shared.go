@@ -1,0 +1,156 @@
+package partitionlog
+
+import (
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/storage/sharedlog"
+	"github.com/chronik-go/chronik/storage/wal"
+)
+
+// Shared connects the logs of a node with the shared log and with the sorter. Any goroutine may use it.
+type Shared struct {
+	store      *sharedlog.Store
+	backlogged atomic.Bool
+	open       atomic.Int64 // len(logs)
+	indexBytes atomic.Int64 // of the active segments' indexes in memory, as of their last capture
+
+	mu      sync.Mutex
+	logs    map[wal.GroupID]*Log
+	pending map[wal.GroupID]bool // logs that have work for the sorter
+	wake    func()
+
+	damage   map[damageKey]*Damage
+	onDamage func()
+}
+
+// NewShared returns the Shared of a node.
+func NewShared(store *sharedlog.Store) *Shared {
+	return &Shared{
+		store: store, logs: map[wal.GroupID]*Log{}, pending: map[wal.GroupID]bool{},
+		damage: map[damageKey]*Damage{},
+	}
+}
+
+// Store returns the catalog of the shared log.
+func (s *Shared) Store() *sharedlog.Store { return s.store }
+
+// Attach returns the configuration of a log that leaves the batches of a Raft group in the shared log. If s
+// is nil, the log writes all batches to its segment files.
+func (s *Shared) Attach(c Config, group wal.GroupID) Config {
+	c.shared, c.group = s, group
+	return c
+}
+
+// SetBacklogged says whether the sorter is too far behind. Meanwhile the logs write new batches to their
+// segment files themselves, which slows the producers down and keeps the backlog from growing.
+func (s *Shared) SetBacklogged(backlogged bool) { s.backlogged.Store(backlogged) }
+
+// OnPending sets a function that is called when TakePending has a result again. It must not block.
+func (s *Shared) OnPending(wake func()) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.wake = wake
+}
+
+// TakePending returns the groups whose logs have asked for a Sort since the last call, in ascending order.
+func (s *Shared) TakePending() []wal.GroupID {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	groups := slices.Sorted(maps.Keys(s.pending))
+	clear(s.pending)
+	return groups
+}
+
+// OpenLogs returns how many logs are open.
+func (s *Shared) OpenLogs() int64 { return s.open.Load() }
+
+// Size returns the sum of View.Size over the open logs.
+func (s *Shared) Size() (size int64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, l := range s.logs {
+		size += l.View().Size()
+	}
+	return size
+}
+
+// Starts returns the base offset of the first segment of each open log.
+func (s *Shared) Starts() map[wal.GroupID]protocol.Offset {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	starts := make(map[wal.GroupID]protocol.Offset, len(s.logs))
+	for group, l := range s.logs {
+		starts[group] = l.View().segments[0].base
+	}
+	return starts
+}
+
+func (s *Shared) log(group wal.GroupID) *Log {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.logs[group]
+}
+
+// register makes an open log known to the sorter, in the place of an earlier log of its group.
+func (l *Log) register() {
+	s := l.config.shared
+	if s == nil {
+		return
+	}
+	s.mu.Lock()
+	s.logs[l.config.group] = l
+	s.open.Store(int64(len(s.logs)))
+	s.mu.Unlock()
+}
+
+func (l *Log) unregister() {
+	s := l.config.shared
+	if s == nil {
+		return
+	}
+	l.countIndex(0)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.logs[l.config.group] == l {
+		delete(s.logs, l.config.group)
+		s.open.Store(int64(len(s.logs)))
+	}
+}
+
+// askSorter has the sorter visit the log.
+func (l *Log) askSorter() {
+	s := l.config.shared
+	if s == nil {
+		return
+	}
+	s.mu.Lock()
+	first, wake := len(s.pending) == 0, s.wake
+	s.pending[l.config.group] = true
+	s.mu.Unlock()
+	if first && wake != nil {
+		wake()
+	}
+}
+
+// activeIndexBytes is the memory for the indexes of all active segments of a node.
+const activeIndexBytes = 128 << 20
+
+// countIndex reports how many bytes of the active segment's index are in memory.
+func (l *Log) countIndex(bytes int) {
+	if s := l.config.shared; s != nil {
+		s.indexBytes.Add(int64(bytes - l.countedIndex))
+		l.countedIndex = bytes
+	}
+}
+
+// indexOverBudget reports whether the active segment should be closed, so that its index can leave memory.
+// That holds for a log with more than its share while the node exceeds activeIndexBytes.
+func (l *Log) indexOverBudget() bool {
+	s := l.config.shared
+	return s != nil && s.indexBytes.Load() > activeIndexBytes &&
+		int64(l.countedIndex)*s.open.Load() > activeIndexBytes
+}

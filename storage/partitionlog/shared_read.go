@@ -1,0 +1,166 @@
+package partitionlog
+
+import (
+	"errors"
+	"time"
+
+	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/storage/sharedlog"
+	"github.com/chronik-go/chronik/storage/vfs"
+)
+
+// acquire returns the content of the segment for reading, with one reference for the caller. For a segment
+// with shared ranges that is a mixedFile.
+func (sp *span) acquire() (*handle, error) {
+	if len(sp.sharedRanges()) == 0 {
+		return sp.Segment.acquire()
+	}
+	if sp.gone.Load() {
+		return nil, sp.lostForGood()
+	}
+	m := &mixedFile{segment: sp.Segment, pieces: sp.files.store.NewPieces()}
+	m.handle.file, m.handle.mixed = m, m
+	m.handle.refs.Store(1)
+	return &m.handle, nil
+}
+
+// mixedFile reads a segment as if all of it were in its file. It implements only ReadAt, Fd and Close.
+type mixedFile struct {
+	vfs.File
+	handle  handle
+	segment *Segment
+
+	// The bytes of a Region are pinned: they stay readable whatever the sorter and retention do.
+	from   SegmentPosition
+	pieces sharedlog.Pieces
+	own    *handle // the segment's file, if pieces has a part of it
+}
+
+// pin opens the files that have the bytes between two positions. It returns the position that it has reached,
+// and the reason if that is before to. If sp is not nil, it verifies the parts in the segment's file.
+func (m *mixedFile) pin(from, to SegmentPosition, sp *span) (SegmentPosition, error) {
+	m.from = from
+	for at := from; at < to; at = from + m.pieces.Len() {
+		var err error
+		if r, end := m.segment.sharedRanges().part(at, to); r == nil {
+			err = m.pinOwn(at, end, sp)
+		} else if err = m.segment.addShared(&m.pieces, r, at, end, false); err != nil {
+			if r, _ = m.segment.sharedRanges().part(from+m.pieces.Len(), to); r == nil {
+				continue // the sorter has copied these bytes meanwhile
+			}
+		}
+		if err != nil {
+			return from + m.pieces.Len(), m.segment.sharedError(err)
+		}
+	}
+	return to, nil
+}
+
+func (m *mixedFile) pinOwn(from, to SegmentPosition, sp *span) (err error) {
+	if m.own == nil {
+		if m.own, err = m.segment.acquire(); err != nil {
+			return err
+		}
+	}
+	if sp != nil && from < sp.checked.limit {
+		var good SegmentPosition
+		good, err = sp.ensure(m, from, to)
+		if to = min(to, good); to <= from {
+			return err
+		}
+	}
+	m.pieces.AddFile(m.own.file, from, to-from)
+	return err
+}
+
+// sharedError translates an error of the shared log. A batch is gone from there only if a newer view has it
+// elsewhere or has deleted it.
+func (s *Segment) sharedError(err error) error {
+	switch {
+	case !errors.Is(err, sharedlog.ErrGone):
+		return err
+	case s.gone.Load():
+		return s.lostForGood()
+	}
+	return errReplaced
+}
+
+// ReadAt implements vfs.File.
+func (m *mixedFile) ReadAt(p []byte, position SegmentPosition) (done int, err error) {
+	end := position + int64(len(p))
+	if position >= m.from && end <= m.from+m.pieces.Len() {
+		return m.pieces.ReadAt(p, position-m.from)
+	}
+	for done < len(p) && (err == nil || err == sharedlog.ErrManyPieces) {
+		part := mixedFile{segment: m.segment, pieces: m.segment.files.store.NewPieces()}
+		_, err = part.pin(position+int64(done), end, nil)
+		n, readErr := part.pieces.ReadAt(p[done:][:part.pieces.Len()], 0)
+		_ = part.Close()
+		if done += n; readErr != nil {
+			return done, readErr
+		}
+	}
+	return done, err
+}
+
+// Fd implements vfs.File.
+func (m *mixedFile) Fd() (uintptr, bool) { return 0, false }
+
+// Close implements vfs.File.
+func (m *mixedFile) Close() error {
+	m.pieces.Close()
+	if m.own != nil {
+		m.own.release()
+	}
+	return nil
+}
+
+// locateShared returns the position and the size of the batch in a range that holds an offset.
+func (s *Segment) locateShared(r *sharedRange, offset protocol.Offset) (SegmentPosition, int, error) {
+	if r.missing() {
+		return 0, 0, s.missingError(r)
+	}
+	b, err := s.files.store.Find(r.group, offset)
+	return r.position(b.At), b.Size, s.sharedError(err)
+}
+
+// sharedBatchAt returns the batch that has the byte at a position, or false if that is not in the shared log.
+func (s *Segment) sharedBatchAt(position SegmentPosition) (found sharedlog.Batch, ok bool) {
+	r, _ := s.sharedRanges().part(position, position+1)
+	if r == nil {
+		return found, false
+	}
+	return s.batchIn(r, position)
+}
+
+func (s *Segment) batchIn(r *sharedRange, position SegmentPosition) (found sharedlog.Batch, ok bool) {
+	at := r.address(position)
+	err := s.files.store.Each(r.group, at, at+1, func(b sharedlog.Batch) error {
+		found = b
+		return nil
+	})
+	return found, err == nil
+}
+
+// withoutPartialBatch moves the end of a read back to the start of a large batch in the shared log that it
+// would cut. Clients discard such a part, and reading it from its distant place disturbs the kernel's
+// read-ahead.
+func (sp *span) withoutPartialBatch(end SegmentPosition) SegmentPosition {
+	r, _ := sp.sharedRanges().part(end, end+1)
+	if r == nil || end == sp.size {
+		return end
+	}
+	if b, ok := sp.batchIn(r, end); ok && b.Size >= sharedlog.SendBytes {
+		return r.position(b.At)
+	}
+	return end
+}
+
+// writtenAt returns when the last batch of the segment was written to a file.
+func (sp *span) writtenAt() (time.Time, error) {
+	if b, ok := sp.sharedBatchAt(sp.size - 1); ok {
+		return sp.files.store.Written(b)
+	}
+	file, err := sp.files.fs.Stat(sp.Name())
+	return file.ModTime, err
+}

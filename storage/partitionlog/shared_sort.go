@@ -1,0 +1,285 @@
+package partitionlog
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/chronik-go/chronik/actors/kit/planted"
+	"github.com/chronik-go/chronik/storage/sharedlog"
+	"github.com/chronik-go/chronik/storage/wal"
+)
+
+// Sort copies batches of one log from the shared log to their positions in the segment files. It runs on the
+// sorter's goroutine while the owner of the log goes on. Only one Sort of a log may have uncommitted copies.
+//
+//	step                                          after a power failure
+//	1. Copy writes the batches                    the State names the ranges, so the copy is ignored
+//	2. Commit fsyncs them and drops the ranges    the same
+//	3. a checkpoint records the remaining ranges  the copy is durable, and so is the name of its file
+//	4. the shared log drops unclaimed files       no State refers to them
+//
+// Only batches below the last checkpoint are sorted. Their positions are final, so a repeated copy writes the
+// same bytes.
+type Sort struct {
+	log    *Log
+	wanted []sharedlog.Claim // offsets that are still to be copied, ascending
+	copies []sortedCopy
+
+	// Damaged are the batches that failed their verification. They stay in the shared log.
+	Damaged []*sharedlog.DamagedError
+}
+
+// sortedCopy is a range that is written to its segment file and not yet synced.
+type sortedCopy struct {
+	sharedRange
+	segment  *Segment
+	file     *handle
+	diverged bool // Segment.diverged when the file was opened
+}
+
+// BeginSort begins to sort the given offsets of a group's log, and those that the log itself wants sorted. It
+// returns nil if the log is not open. The caller must close the result.
+func (s *Shared) BeginSort(group wal.GroupID, offsets []sharedlog.Claim) *Sort {
+	l := s.log(group)
+	if l == nil {
+		return nil
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return &Sort{log: l, wanted: sharedlog.Merge(slices.Concat(offsets, l.wantsSorted()))}
+}
+
+const (
+	// Each shared range takes space in the State. A log with more than manyRanges has the oldest of those
+	// sorted that are smaller than smallRange.
+	manyRanges = 32
+	smallRange = 64 << 20
+)
+
+// wantsSorted returns the closed segments that compaction waits for, and small ranges if there are many.
+func (l *Log) wantsSorted() (offsets []sharedlog.Claim) {
+	ranges := l.captureShared().ranges
+	for i, r := range ranges {
+		excess := len(ranges) > manyRanges && i < len(ranges)-manyRanges/2 && r.to-r.from < smallRange
+		if r.base < l.sortable && !r.missing() && (excess || l.config.Compact && r.base < l.active.base) {
+			offsets = append(offsets, sharedlog.Claim{Group: r.group, Base: r.base, Next: r.next})
+		}
+	}
+	return offsets
+}
+
+// maybeAskSorter is called after a checkpoint, and asks for the work that checkpoints leave out.
+func (l *Log) maybeAskSorter() {
+	if l.config.shared != nil && (len(l.wantsSorted()) > 0 || slices.ContainsFunc(l.segments, l.indexLags)) {
+		l.askSorter()
+	}
+}
+
+// Done reports whether nothing is left to copy.
+func (s *Sort) Done() bool { return len(s.wanted) == 0 }
+
+// Files returns how many segment files are open for the next Commit, at most.
+func (s *Sort) Files() int { return len(s.copies) }
+
+// Copy verifies and copies the next batches, about as many as fit in buffer, and returns their size. It
+// starts their write-back and does not wait for it. An error leaves the log as it is.
+func (s *Sort) Copy(buffer []byte) (int64, error) {
+	if s.Done() {
+		return 0, nil
+	}
+	if err := s.log.files.ensureDirectory(); err != nil { // before next, which holds up the owner
+		return 0, err
+	}
+	c, err := s.next()
+	if c.segment == nil {
+		return 0, err
+	}
+	if err = s.copy(&c, buffer); err != nil || c.to == c.from {
+		c.file.release()
+		return 0, err
+	}
+	if n := len(s.copies) - 1; n >= 0 && s.copies[n].file == c.file && s.copies[n].to == c.from {
+		s.copies[n].next, s.copies[n].to = c.next, c.to
+		c.file.release()
+	} else {
+		s.copies = append(s.copies, c)
+	}
+	return c.to - c.from, nil
+}
+
+// next opens the segment of the first range that has wanted batches. The result has no segment if there is
+// none. It holds the lock of the log, so that no file is created for a partition that was deleted.
+func (s *Sort) next() (sortedCopy, error) {
+	l := s.log
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if err := l.sortError(); err != nil {
+		return sortedCopy{}, err
+	}
+	for ; len(s.wanted) > 0; s.wanted = s.wanted[1:] {
+		w := &s.wanted[0]
+		w.Next = min(w.Next, l.sortable)
+		for _, segment := range l.segments[max(0, l.View().find(w.Base)):] {
+			for _, r := range segment.sharedRanges() {
+				if max(r.base, w.Base) >= min(r.next, w.Next) || r.missing() || segment.longer.Load() {
+					continue
+				}
+				w.Base = max(r.base, w.Base)
+				file, err := segment.acquireForAppend()
+				if err != nil {
+					return sortedCopy{}, err
+				}
+				return sortedCopy{r, segment, file, segment.diverged}, nil
+			}
+		}
+	}
+	return sortedCopy{}, nil
+}
+
+// ErrRestoring postpones a Sort while the State of a snapshot transfer may still enter the WAL. That State
+// names the shared ranges that the log had when it was made.
+var ErrRestoring = errors.New("a snapshot is being installed")
+
+func (l *Log) sortError() error {
+	switch {
+	case !l.files.owner():
+		return ErrClosed
+	case l.installing:
+		return ErrRestoring
+	}
+	return l.usable()
+}
+
+// copy narrows c to the next wanted batches and writes them. It skips a damaged batch.
+func (s *Sort) copy(c *sortedCopy, buffer []byte) error {
+	store, w, whole := s.log.files.store, &s.wanted[0], c.sharedRange
+	first, err := store.Find(c.group, w.Base)
+	if err != nil {
+		return err
+	}
+	var batches []sharedlog.Batch
+	limit, end := min(first.At+int64(len(buffer)), whole.address(whole.to)), first.At
+	err = store.Each(c.group, first.At, limit, func(b sharedlog.Batch) error {
+		if b.Base < w.Next {
+			batches, end = append(batches, b), b.At+int64(b.Size)
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	pieces := store.NewPieces()
+	defer pieces.Close()
+	err = c.segment.addShared(&pieces, &whole, whole.position(first.At), whole.position(end), true)
+	c.base, c.from = first.Base, whole.position(first.At)
+	c.to = c.from + pieces.Len()
+	for _, b := range batches {
+		if whole.position(b.At) < c.to {
+			c.next, w.Base = b.Next, b.Next
+		}
+	}
+	if damaged, is := errors.AsType[*sharedlog.DamagedError](err); is {
+		s.Damaged, w.Base = append(s.Damaged, damaged), damaged.Batch.Next
+	} else if err != nil && err != sharedlog.ErrManyPieces {
+		return err
+	}
+	return c.write(&pieces, buffer)
+}
+
+func (c *sortedCopy) write(pieces *sharedlog.Pieces, buffer []byte) error {
+	for at := c.from; at < c.to; at += int64(len(buffer)) {
+		part := buffer[:min(int64(len(buffer)), c.to-at)]
+		if _, err := pieces.ReadAt(part, at-c.from); err != nil {
+			return err
+		}
+		err := c.segment.write(c.file, func() error {
+			_, err := c.file.file.WriteAt(part, at)
+			return err
+		})
+		if err != nil {
+			return fmt.Errorf("write %s at %d: %w", c.segment.Name(), at, err)
+		}
+		c.segment.writeBack(c.file, at, at+int64(len(part)))
+	}
+	return nil
+}
+
+// Commit makes the copies durable and has readers use them. It also writes the index files that lag far
+// behind, so that the next checkpoint finds nothing to write. It reports whether the log needs a checkpoint
+// to release batches in the shared log. After a failed fsync the log accepts no more writes.
+func (s *Sort) Commit() (checkpoint bool, err error) {
+	defer s.Close()
+	l := s.log
+	for i, c := range s.copies {
+		if planted.RecordUnsyncedSort {
+			c.file.unpin(anyWrites)
+		} else if i == 0 || c.file != s.copies[i-1].file {
+			if err := c.segment.sync(c.file); err != nil {
+				return false, l.files.fail(err)
+			}
+		}
+		l.preloadIndex(c.segment)
+	}
+	rest, checkpoint, err := s.dropRanges()
+	if err != nil {
+		return false, err
+	}
+	return checkpoint, rest.flushSegments()
+}
+
+// preloadIndex loads the index of a segment without holding up the owner. That rebuilds the index if an
+// earlier process did not write its files.
+func (l *Log) preloadIndex(s *Segment) {
+	v := l.View()
+	if i := v.find(s.base); i >= 0 && v.segments[i] == s {
+		sp := v.span(i)
+		_, _ = sp.indexes() // readers that need the index get the error
+	}
+}
+
+// dropRanges removes the copied ranges from their segments, and captures what remains to be written.
+func (s *Sort) dropRanges() (rest *capture, checkpoint bool, err error) {
+	l := s.log
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if err := l.sortError(); err != nil {
+		return nil, false, err
+	}
+	sorted := map[*Segment]bool{}
+	for _, c := range s.copies {
+		if c.segment.base < l.segments[0].base || c.segment.diverged != c.diverged {
+			continue // the segment is deleted, or its file is being replaced by a shorter one
+		}
+		c.segment.setSharedRanges(c.segment.sharedRanges().without(c.sharedRange))
+		sorted[c.segment] = true
+		if c.segment != l.last() && len(c.segment.sharedRanges()) == 0 {
+			l.files.manifestWanted.Add(1)
+		}
+	}
+	if sorted[l.last()] {
+		_ = l.load() // so that its index files can catch up; the next append reports an error
+	}
+	l.publish()
+	rest = &capture{files: l.files}
+	for _, segment := range l.segments {
+		if sorted[segment] || l.indexLags(segment) {
+			one := l.captureSegment(segment)
+			one.lazy = false
+			rest.segments = append(rest.segments, one)
+		}
+	}
+	l.captureManifest(rest)
+	return rest, len(sorted) > 0 || len(l.retired) > 0, nil
+}
+
+// Close gives up the copies that are not committed. The Sort may go on with the next batches.
+func (s *Sort) Close() {
+	for _, c := range s.copies {
+		if c.segment.gone.Load() {
+			c.file.unpin(anyWrites)
+		}
+		c.file.release()
+	}
+	s.copies = nil
+}

@@ -1,0 +1,37 @@
+// Package sharedlog serves record batches from the files of the write-ahead log (WAL), where they were first
+// written. All partitions of a node share these files, so a produce request costs one write and one fsync
+// however many partitions it names.
+//
+// The Store is the wal.Keeper. It notes the place of every batch that the WAL writes, and takes over each
+// file that no replay needs any more. Such a file is called kept.
+//
+// # Runs and addresses
+//
+// A run is a sequence of batches of one Raft group in one file, with consecutive offsets and one leader
+// epoch. Memory holds one summary for each run. The places of its batches are in the index of the file, and
+// in a cache of fixed size. A batch replaces all earlier batches of its group from its offset on, as its Raft
+// entry does. The Store does not know which batches are committed; partitions ask only for those that are.
+//
+// Each batch has an Address. Consecutive batches of a group have consecutive addresses, as if they lay in one
+// file, so a partition can translate a position in a segment by an addition. Addresses are not stored.
+//
+// # Which files are needed
+//
+// The checkpoint of a partition names the offsets that are only in the shared log: its claims. A run in a
+// kept file is live while a durable checkpoint claims any of it, and a file goes when it has no live run.
+// Claims come from the WAL and not from running partitions, so an offline replica keeps its batches.
+//
+// # Indexes
+//
+// <sequence>.index lies beside <sequence>.wal; index.go has its format. It is derived from that file alone.
+// Nothing waits for it, and a missing index, or a damaged run in one, costs a scan of the file.
+//
+// # Checks
+//
+// A batch is compared with its checksum and its index entry before it is first served, unless this process
+// wrote or replayed its file recently (Store.Distrust). A batch that fails is a *DamagedError. Its neighbours
+// stay readable, because the index has the place of each batch.
+//
+// The package has no goroutine, clock or logger; storage/sorter drives it. It is not part of the supported
+// API.
+package sharedlog

@@ -1,0 +1,107 @@
+package sharedlog
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/storage/wal"
+)
+
+// Replayed implements wal.Keeper. It builds the catalog from the indexes of the kept files and from the
+// replayed batches, in the order of the files.
+func (s *Store) Replayed(kept []uint32) error {
+	claims := s.claimsByWriter()
+	if claims[UnknownClaim.Group] != nil {
+		return errUnknownClaim
+	}
+	damaged, err := s.removeStaleIndexes(kept)
+	if err != nil {
+		return err
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	sequences := slices.AppendSeq(slices.Clone(kept), maps.Keys(s.replayed))
+	slices.Sort(sequences)
+	for _, sequence := range sequences {
+		if err := s.load(sequence, claims); err != nil {
+			return fmt.Errorf("find the batches in %s: %w", wal.FilePath(s.dir, sequence), err)
+		}
+	}
+	for _, sequence := range damaged {
+		s.files[sequence].damaged.Store(true)
+	}
+	s.replayed = nil
+	s.markSuspects()
+	s.changes.Add(1)
+	return nil
+}
+
+// load adds the batches of one file.
+func (s *Store) load(sequence uint32, claims claimTable) (err error) {
+	batches, replayed := s.replayed[sequence]
+	f := &file{sequence: sequence, kept: !replayed}
+	f.trusted.Store(replayed)
+	s.files[sequence] = f
+	if f.kept {
+		var runs []groupRun
+		if runs, f.indexed = s.readSummaries(f); f.indexed {
+			return s.loadRuns(runs, claims)
+		}
+		batches, err = s.scan(f)
+		if _, damaged := errors.AsType[*wal.CorruptError](err); err != nil && !damaged {
+			return err
+		}
+	}
+	for i := range batches {
+		b := &batches[i]
+		f.noteInherited(b.size)
+		if err := s.truncateExactly(b.group, b.base); err != nil {
+			return err
+		}
+		s.addBatch(f, b)
+	}
+	return nil
+}
+
+// loadRuns adds the claimed runs of an index.
+func (s *Store) loadRuns(runs []groupRun, claims claimTable) error {
+	for i := range runs {
+		r := &runs[i]
+		r.file.noteInherited(r.bytes)
+		if claims[r.group].liveBytes(&r.run) == 0 {
+			continue
+		}
+		if err := s.truncateExactly(r.group, r.base); err != nil {
+			return err
+		}
+		s.addRun(s.streamOf(r.group), r.run)
+	}
+	return nil
+}
+
+// noteInherited notes that a file of an earlier process may have a batch of that size. The sockets of a
+// process that has ended may still be sending from the file.
+func (f *file) noteInherited(size uint32) {
+	if size >= SendBytes {
+		f.sent.Store(true)
+	}
+}
+
+// truncateExactly truncates a stream, and reads the entries of a run that is cut, so that the next batch gets
+// a consecutive address.
+func (s *Store) truncateExactly(group wal.GroupID, offset protocol.Offset) (err error) {
+	st := s.streamOf(group)
+	if n := len(st.runs); n == 0 || st.runs[n-1].next <= offset {
+		return nil
+	}
+	if r := &st.runs[st.after(offset)]; r.base < offset && r.block == nil {
+		if r.block, err = s.loadBlock(group, r); err != nil {
+			return err
+		}
+	}
+	st.truncate(offset)
+	return nil
+}

@@ -1,0 +1,155 @@
+package sharedlog
+
+import (
+	"errors"
+	"math"
+	"sync"
+	"sync/atomic"
+
+	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/vfs"
+	"github.com/chronik-go/chronik/storage/wal"
+)
+
+// Claim says that a checkpoint needs the batches that a Raft group wrote from Base up to Next. After an
+// unclean recovery, Group may be a predecessor of the group that has the checkpoint.
+type Claim struct {
+	Group      wal.GroupID
+	Base, Next protocol.Offset
+}
+
+// UnknownClaim stands for the claims of a checkpoint that cannot be decoded. It may need any file, so the
+// Store then refuses to open, and to collect.
+var UnknownClaim = Claim{Group: math.MaxUint64}
+
+var errUnknownClaim = errors.New("a partition has a checkpoint that this version cannot read; " +
+	"start the version that wrote it, or a later one")
+
+// Store is the catalog of the batches in the files of one WAL. Any goroutine may read batches. The methods of
+// wal.Keeper belong to the owner of the WAL, and those in collect.go and WriteIndexes to one other goroutine.
+type Store struct {
+	fs       vfs.FS
+	dir      string
+	claimsOf func(machine []byte) []Claim
+
+	mu       sync.RWMutex // never held during I/O once the WAL is open
+	files    map[uint32]*file
+	streams  map[wal.GroupID]*stream
+	claims   map[wal.GroupID][]Claim // by the group that has the checkpoint
+	end      Address                 // above all addresses so far
+	replayed map[uint32][]placed     // nil once the WAL is open
+	suspects bool                    // files may be marked as suspect
+
+	changes, removals atomic.Uint64
+	blocks            blockCache
+	handles           handles
+}
+
+var _ wal.Keeper = (*Store)(nil)
+
+// file is a WAL file with batches.
+type file struct {
+	sequence uint32
+	kept     bool
+	indexed  bool
+	// suspect marks a file without an index while claimed batches are missing. They may be in a damaged part
+	// of it, so it is not deleted.
+	suspect bool
+	size    int64       // 0 until Collect has asked for it
+	trusted atomic.Bool // its batches are served without verification
+	// sent says that a socket may still refer to its pages after sendfile, so it must not be overwritten.
+	sent    atomic.Bool
+	gone    atomic.Bool
+	damaged atomic.Bool // see damage_marker.go
+}
+
+// placed is a batch with its place in a file.
+type placed struct {
+	group          wal.GroupID
+	base, next     protocol.Offset
+	maxTimestamp   int64
+	epoch          protocol.LeaderEpoch
+	position, size uint32
+}
+
+// place returns false for an entry that is not a batch.
+func place(position int64, group wal.GroupID, data []byte) (placed, bool) {
+	h, ok := batch.PeekHeader(data)
+	return placed{
+		group: group, base: h.BaseOffset, next: h.NextOffset(), maxTimestamp: h.MaxTimestamp,
+		epoch: h.LeaderEpoch, position: uint32(position), size: uint32(len(data)),
+	}, ok && h.Size == len(data)
+}
+
+// New returns the Store for the WAL in dir, to be passed to wal.Open. claims decodes wal.Checkpoint.Machine.
+// If it is nil, every checkpoint claims all batches of its group.
+func New(fs vfs.FS, dir string, claims func(machine []byte) []Claim) *Store {
+	return &Store{
+		fs: fs, dir: dir, claimsOf: claims, files: map[uint32]*file{}, streams: map[wal.GroupID]*stream{},
+		claims: map[wal.GroupID][]Claim{}, replayed: map[uint32][]placed{},
+	}
+}
+
+// Add implements wal.Keeper.
+func (s *Store) Add(sequence uint32, position int64, group wal.GroupID, data []byte) bool {
+	b, ok := place(position, group, data)
+	if !ok {
+		return false
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.replayed != nil {
+		s.replayed[sequence] = append(s.replayed[sequence], b)
+		return true
+	}
+	f := s.files[sequence]
+	if f == nil {
+		f = &file{sequence: sequence}
+		f.trusted.Store(true)
+		s.files[sequence] = f
+	}
+	s.addBatch(f, &b)
+	return true
+}
+
+// Checkpointed implements wal.Keeper.
+func (s *Store) Checkpointed(group wal.GroupID, machine []byte) {
+	claims := []Claim{{Group: group, Next: lastOffset}}
+	if s.claimsOf != nil {
+		claims = s.claimsOf(machine)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.claims[group] = claims
+	s.changes.Add(1)
+}
+
+// lastOffset is above the offsets of all batches.
+const lastOffset = protocol.Offset(1<<63 - 1)
+
+// Removed implements wal.Keeper.
+func (s *Store) Removed(group wal.GroupID) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.claims, group)
+	s.removals.Add(1)
+	s.changes.Add(1)
+}
+
+// Keep implements wal.Keeper.
+func (s *Store) Keep(sequence uint32) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.files[sequence].kept = true
+	s.changes.Add(1)
+}
+
+// Needs implements wal.Keeper.
+func (s *Store) Needs(sequence uint32) bool { return len(s.Extents(sequence, false)) > 0 }
+
+// Changes counts the events after which Collect may have another result.
+func (s *Store) Changes() uint64 { return s.changes.Load() }
+
+// Removals counts the groups that were removed since the WAL was opened.
+func (s *Store) Removals() uint64 { return s.removals.Load() }

@@ -1,0 +1,106 @@
+package sorter
+
+import (
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+
+	"github.com/chronik-go/chronik/storage/partitionlog"
+	"github.com/chronik-go/chronik/storage/sharedlog"
+	"github.com/chronik-go/chronik/storage/wal"
+)
+
+const (
+	// A step ends after stepBytes, or when it has stepFiles logs or open segment files.
+	stepBytes = 32 << 20
+	stepFiles = 16
+	// bufferBytes is how much is copied at once.
+	bufferBytes = 1 << 20
+)
+
+var buffers = sync.Pool{New: func() any { return new([bufferBytes]byte) }}
+
+// task is the work for one log.
+type task struct {
+	group   wal.GroupID
+	offsets []sharedlog.Claim
+	sort    *partitionlog.Sort // nil until it has begun
+	failed  error
+}
+
+// pass is a queue of tasks.
+type pass struct {
+	tasks       []*task
+	urgent      bool
+	oneStepEach bool
+}
+
+// newPass returns the pass that sorts the chosen files.
+func newPass(shared *partitionlog.Shared, chosen []choice, urgent bool) pass {
+	offsets := map[wal.GroupID][]sharedlog.Claim{}
+	for _, c := range chosen {
+		for _, e := range shared.Store().Extents(c.File, c.onlyFragmented) {
+			offsets[e.Owner] = append(offsets[e.Owner], e.Claim)
+		}
+	}
+	p := pass{urgent: urgent}
+	for _, group := range slices.Sorted(maps.Keys(offsets)) {
+		p.tasks = append(p.tasks, &task{group: group, offsets: offsets[group]})
+	}
+	return p
+}
+
+// newRequests returns the pass over the logs that have asked for the sorter. Each gets one step, so that a
+// large compacted topic does not hold up the others. A log with more to sort asks again at its checkpoint.
+func newRequests(shared *partitionlog.Shared) pass {
+	p := pass{oneStepEach: true}
+	for _, group := range shared.TakePending() {
+		p.tasks = append(p.tasks, &task{group: group})
+	}
+	return p
+}
+
+// outcome is the result of a step.
+type outcome struct {
+	bytes       int64
+	checkpoints []wal.GroupID // the groups that need one
+	finished    []*task
+}
+
+// step copies up to about limit bytes, and commits them.
+func (p *pass) step(shared *partitionlog.Shared, limit int64) (o outcome) {
+	var begun []*task
+	for files := 0; len(p.tasks) > 0 && o.bytes < limit && files < stepFiles; {
+		t := p.tasks[0]
+		if t.sort == nil {
+			t.sort = shared.BeginSort(t.group, t.offsets)
+		}
+		if t.sort == nil {
+			p.tasks = p.tasks[1:]
+			continue
+		}
+		defer t.sort.Close()
+		begun = append(begun, t)
+		for !t.sort.Done() && t.failed == nil && o.bytes < limit && files+t.sort.Files() < stepFiles {
+			buffer := buffers.Get().(*[bufferBytes]byte)
+			var bytes int64
+			bytes, t.failed = t.sort.Copy(buffer[:])
+			buffers.Put(buffer)
+			o.bytes += bytes
+		}
+		files += max(1, t.sort.Files())
+		if t.sort.Done() || t.failed != nil || p.oneStepEach {
+			p.tasks, o.finished = p.tasks[1:], append(o.finished, t)
+		}
+	}
+	for _, t := range begun {
+		checkpoint, err := t.sort.Commit()
+		t.failed = errors.Join(t.failed, err)
+		// If the offsets were sorted before, the request for that checkpoint was lost.
+		if checkpoint || len(t.offsets) > 0 {
+			o.checkpoints = append(o.checkpoints, t.group)
+		}
+	}
+	return o
+}

@@ -1,0 +1,22 @@
+package vfs
+
+// prefetcher is a File with a page cache.
+type prefetcher interface {
+	prefetch(offset, length int64)
+	cached(offset int64) bool
+}
+
+// Prefetch asks the system to begin reading a range of f into the page cache. It does not wait for the disk,
+// and does nothing where the system cannot do that.
+func Prefetch(f File, offset, length int64) {
+	if p, ok := f.(prefetcher); ok {
+		p.prefetch(offset, length)
+	}
+}
+
+// Cached reports whether the byte at an offset of f is known to be in memory, so that [Prefetch] would not
+// help.
+func Cached(f File, offset int64) bool {
+	p, ok := f.(prefetcher)
+	return !ok || p.cached(offset)
+}

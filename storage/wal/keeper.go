@@ -1,0 +1,157 @@
+package wal
+
+import (
+	"errors"
+	"fmt"
+	"path"
+
+	"github.com/chronik-go/chronik/storage/vfs"
+)
+
+// Keeper serves the data of entries from the files of the log, also after a checkpoint has dropped the
+// entries. The log calls it on the goroutine of its owner.
+type Keeper interface {
+	// Add receives each entry that is written or replayed, in log order, with the position of its data in a
+	// file. It reports whether the keeper wants that file. data is valid only during the call.
+	Add(file uint32, position int64, group GroupID, data []byte) bool
+	// Checkpointed receives Checkpoint.Machine of a group's current checkpoint, once that is durable.
+	Checkpointed(group GroupID, machine []byte)
+	// Removed is called once the removal of a group is durable.
+	Removed(group GroupID)
+	// Replayed is called once, after the calls for everything that Open has replayed. It hands over the
+	// files that the replay did not need, in ascending order.
+	Replayed(kept []uint32) error
+	// Keep hands over a file that no replay needs any more. The keeper deletes it or passes it to Reuse.
+	Keep(file uint32)
+	// Needs reports whether a checkpoint refers to data in a file that is not handed over yet.
+	Needs(file uint32) bool
+}
+
+// FilePath returns the name of a file of the log in dir.
+func FilePath(dir string, file uint32) string {
+	return path.Join(dir, fileName(uint64(file), logSuffix))
+}
+
+// notice is a checkpoint or a removal that the keeper learns of when its frame is durable.
+type notice struct {
+	frame   uint64
+	group   GroupID
+	machine []byte
+	removed bool
+}
+
+// offer shows the keeper an entry whose record begins at a position.
+func (w *WAL) offer(f *file, position int64, group GroupID, data []byte) {
+	if k := w.options.Keeper; k != nil && k.Add(uint32(f.sequence), position+recordHeaderSize, group, data) {
+		f.wanted = true
+	}
+}
+
+// noteForKeeper queues a notice about the last frame.
+func (w *WAL) noteForKeeper(n notice) {
+	if w.options.Keeper != nil {
+		n.frame = w.frame
+		w.notices = append(w.notices, n)
+	}
+}
+
+// notifyKeeper delivers the notices of durable frames.
+func (w *WAL) notifyKeeper() {
+	for len(w.notices) > 0 && w.notices[0].frame <= w.durable {
+		if n := w.notices[0]; n.removed {
+			w.options.Keeper.Removed(n.group)
+		} else {
+			w.options.Keeper.Checkpointed(n.group, n.machine)
+		}
+		w.notices[0] = notice{}
+		w.notices = w.notices[1:]
+	}
+}
+
+// retire gives the log files that the replay did not need to the keeper, or makes spares of them if there is
+// no keeper.
+func (w *WAL) retire(logs []uint64) error {
+	w.measure()
+	var unneeded []uint32
+	for _, sequence := range logs {
+		if w.files[uint32(sequence)] == nil {
+			unneeded = append(unneeded, uint32(sequence))
+		}
+	}
+	k := w.options.Keeper
+	if k == nil {
+		return w.Reuse(unneeded)
+	}
+	for _, id := range w.Groups() {
+		k.Checkpointed(id, w.groups[id].checkpoint.Machine)
+	}
+	return k.Replayed(unneeded)
+}
+
+// handOver gives a file to the keeper, without its unused end if that is large.
+func (w *WAL) handOver(f *file) {
+	if end := alignUp(f.end, pageSize); f.capacity-end > f.capacity/unusedShare {
+		_ = f.handle.Truncate(end) // after a failure the keeper counts the end as dead space
+	}
+	_ = f.handle.Close() // its frames are synced
+	w.options.Keeper.Keep(uint32(f.sequence))
+}
+
+// Reuse makes spares of files that the keeper no longer needs. They will be overwritten.
+func (w *WAL) Reuse(files []uint32) error {
+	if w.failed != nil || len(files) == 0 {
+		return w.failed
+	}
+	for _, sequence := range files {
+		name := FilePath(w.dir, sequence)
+		handle, err := w.fsys.OpenReadWrite(name)
+		if err != nil { // as when descriptors have run out
+			if err := w.fsys.Remove(name); err != nil && !vfs.IsNotExist(err) {
+				return fmt.Errorf("remove unneeded file: %w", err)
+			}
+			continue
+		}
+		if err := w.toSpare(handle, name, 0); err != nil {
+			return err
+		}
+	}
+	if err := w.names.Sync(); err != nil {
+		return w.fail(fmt.Errorf("sync %s: %w", w.dir, err))
+	}
+	return nil
+}
+
+// Release starts a new file if older ones have no live entries, so that these are reused or handed to the
+// keeper. With seal it also does so to hand over the current file. It then gives spare files beyond
+// Options.Spares back to the file system. It starts no file if the log could not take entries afterwards.
+func (w *WAL) Release(seal bool) error {
+	if err := w.Sync(); err != nil {
+		return err
+	}
+	if err := w.restoreReserve(); err != nil {
+		return err
+	}
+	worth, returning := false, 0
+	for _, f := range w.files {
+		if f.live > 0 {
+			continue
+		}
+		worth = worth || f != w.current || seal && f.wanted
+		if f.capacity >= w.least && !(f.wanted && w.options.Keeper.Needs(uint32(f.sequence))) {
+			returning++
+		}
+	}
+	if worth && returning == 0 && w.ready() <= reserveSpares {
+		if err := w.allocate(); errors.Is(err, ErrNoSpace) {
+			worth = false
+		} else if err != nil {
+			return err
+		}
+	}
+	if worth {
+		if err := w.roll(0); err != nil {
+			return err
+		}
+	}
+	return w.trim(w.wantedSpares())
+}
