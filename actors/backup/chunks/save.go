@@ -64,6 +64,9 @@ func (l *leaderLog) pack(from, to int64) (chunk manifest.Chunk, data []byte, thi
 		if err != nil {
 			return chunk, nil, 0, err
 		}
+		if bytes > left && chunk.End > from {
+			break // This batch does not fit, so it begins the next chunk.
+		}
 		batches, left = append(batches, found.committed...), left-bytes
 		chunk.End, thinned = min(int64(found.next), to), max(thinned, int64(found.thinned))
 	}
