@@ -141,6 +141,7 @@ func (c *collector) addResult(e event) {
 		for _, o := range c.pending[e.Package] {
 			if !c.quiet[[2]string{o.Package, o.Test}] {
 				text.WriteString(o.Output)
+				c.stage.noteFailure(strings.TrimSuffix(o.Output, "\n"))
 			}
 		}
 	}

@@ -86,7 +86,7 @@ func TestOnlyFailedAndUnfinishedTestsPrintTheirOutput(t *testing.T) {
 	c := newCollector(&out, "unit")
 	for _, e := range []event{
 		{Action: "output", Test: "TestGood", Output: "noise\n"}, {Action: "pass", Test: "TestGood"},
-		{Action: "output", Test: "TestBad", Output: "got 1, want 2\n"}, {Action: "fail", Test: "TestBad"},
+		{Action: "output", Test: "TestBad", Output: "a_test.go:7: got 1, want 2\n"}, {Action: "fail", Test: "TestBad"},
 		{Action: "output", Test: "TestHung", Output: "panic: test timed out\n"},
 		{Action: "output", Output: cpuPrefix + "1.5s\n"}, {Action: "fail", Elapsed: 2},
 	} {
@@ -97,7 +97,10 @@ func TestOnlyFailedAndUnfinishedTestsPrintTheirOutput(t *testing.T) {
 		}
 		c.add(line)
 	}
-	const want = "got 1, want 2 panic: test timed out FAIL unit storage 2.0 s, 1.5 s of CPU"
+	if got := strings.Join(c.stage.Failures, "|"); got != "a_test.go:7: got 1, want 2|panic: test timed out" {
+		t.Errorf("got %q for the report", got)
+	}
+	const want = "a_test.go:7: got 1, want 2 panic: test timed out FAIL unit storage 2.0 s, 1.5 s of CPU"
 	if got := strings.Join(strings.Fields(out.String()), " "); got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}

@@ -38,9 +38,9 @@ type result struct {
 // the command has left behind would otherwise keep the stage running for ever.
 const outputDelay = 10 * time.Second
 
-// failureLine matches how the scripts and Node's test runner report a failed check. The report repeats up to
-// maxFailures such lines of a failed stage.
-var failureLine = regexp.MustCompile(`^\s*(FAIL|not ok) |passed, [1-9]\d* failed`)
+// failureLine matches how Go tests, the scripts and Node's test runner report a failed check. The report
+// repeats up to maxFailures such lines of a failed stage.
+var failureLine = regexp.MustCompile(`^\s*(FAIL|not ok|panic:|\w+_test\.go:\d+:) |passed, [1-9]\d* failed`)
 
 const maxFailures = 10
 
@@ -51,11 +51,16 @@ func runStage(out io.Writer, results, name string, args []string) error {
 	command := exec.Command(args[0], args[1:]...)
 	err := s.run(command, func(line []byte) {
 		fmt.Fprintf(out, "%s: %s\n", name, line)
-		if len(s.Failures) < maxFailures && failureLine.Match(line) {
-			s.Failures = append(s.Failures, string(line))
-		}
+		s.noteFailure(string(line))
 	})
 	return s.finish(out, results, err)
+}
+
+// noteFailure keeps a line of output for the report if the line describes a failed check.
+func (s *stage) noteFailure(line string) {
+	if len(s.Failures) < maxFailures && failureLine.MatchString(line) {
+		s.Failures = append(s.Failures, line)
+	}
 }
 
 // run runs a command, passes each line of its standard output and error to onLine, and measures it.
