@@ -47,9 +47,12 @@ func TestEveryNodeKnowsWhetherThereIsABackupThatCanBeRead(t *testing.T) {
 		c.write("state", 0, 0, 1)
 		c.allSay(2*time.Second, "has no backup")
 		written := c.backup()
-		c.create("later", 1, compacted)
 		time.Sleep(100 * time.Millisecond)
 		c.isHealthy(1, 2, 3)
+		// A replica that opens after the first election is outside the ISR until the leader's next heartbeat, so
+		// the health is checked before the topic is created.
+		c.create("later", 1, compacted)
+		time.Sleep(100 * time.Millisecond)
 		if got := c.statusAt(1).Backup; got.Name != written.Name || got.NewestRecord.IsZero() || !slices.Equal(got.Uncovered, []string{"later"}) {
 			t.Errorf("got %+v, want %s without the later topic", got, written.Name)
 		}
