@@ -27,7 +27,7 @@ type List struct {
 
 // Run runs the command.
 func (c *List) Run(s *session.Session) error {
-	return (&groups.List{Group: c.Group}).Run(s.Ops())
+	return (&groups.List{Group: c.Group, RequireAll: true}).Run(s.Ops())
 }
 
 // Show is chronik-server group show.

@@ -137,3 +137,15 @@ func TestTheAgeIsAskedForAgainAfterAnEmptyAnswer(t *testing.T) {
 		}
 	})
 }
+
+func TestAListWithoutTheAnswerOfANodeIsIncomplete(t *testing.T) {
+	c := &cluster{quiet: true}
+	if _, err := c.listed([]kgo.ResponseShard{{Resp: kmsg.NewPtrListGroupsResponse()}, {Err: errNoAnswer}}); err != nil {
+		t.Fatal(err)
+	}
+	for patterns, complete := range map[string]bool{"": false, "billing shop-*": false, "billing": true} {
+		if err := c.checkComplete(strings.Fields(patterns)); (err == nil) != complete {
+			t.Errorf("group list %s: got %v", patterns, err)
+		}
+	}
+}

@@ -1,7 +1,9 @@
 package groups
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/admin/client/ops"
@@ -23,6 +25,7 @@ type List struct {
 
 	MembersOnly bool // No offsets are fetched, so the lag is unknown and Topic has no effect.
 	SkipMissing bool // Group has exact names, and those that do not exist are left out.
+	RequireAll  bool // Run prints the list and then fails if a node has not listed its groups.
 }
 
 // NoAges is the value of Ages with which no record is read, so that only the lag in records is known.
@@ -44,10 +47,30 @@ type summary struct {
 
 // Run lists the groups.
 func (l *List) Run(s *ops.Session) error {
-	groups, err := l.read(s, withMembers)
+	c, err := connect(s)
 	if err != nil {
 		return err
 	}
+	groups, err := l.read(c, withMembers)
+	if err != nil {
+		return err
+	}
+	if err := printList(s, groups); err != nil || !l.RequireAll {
+		return err
+	}
+	return c.checkComplete(l.Group)
+}
+
+// checkComplete returns an error if a node that has not answered may have groups that the patterns select.
+func (c *cluster) checkComplete(patterns []string) error {
+	exactNames := len(patterns) > 0 && !strings.ContainsAny(strings.Join(patterns, ""), "*?")
+	if c.unlisted == nil || exactNames {
+		return nil
+	}
+	return fmt.Errorf("the list may lack groups: %w", c.unlisted)
+}
+
+func printList(s *ops.Session, groups []*group) error {
 	if s.JSON {
 		all := make([]summary, len(groups))
 		for i, one := range groups {
@@ -71,11 +94,7 @@ func (l *List) Run(s *ops.Session) error {
 }
 
 // read returns the groups with their lag. It asks for the members of those that toDescribe selects.
-func (l *List) read(s *ops.Session, toDescribe func([]*group) []*group) ([]*group, error) {
-	c, err := connect(s)
-	if err != nil {
-		return nil, err
-	}
+func (l *List) read(c *cluster, toDescribe func([]*group) []*group) ([]*group, error) {
 	pick := c.pick
 	if l.SkipMissing {
 		pick = c.existing
@@ -87,7 +106,7 @@ func (l *List) read(s *ops.Session, toDescribe func([]*group) []*group) ([]*grou
 	described := toDescribe(groups)
 	if l.Topic != "" { // One group that the user may not describe would fail the list of every topic.
 		described = slices.DeleteFunc(described, func(g *group) bool {
-			return s.Lacks(acl.Describe, acl.Group(g.Name))
+			return c.session.Lacks(acl.Describe, acl.Group(g.Name))
 		})
 	}
 	if err := c.describe(described); err != nil {

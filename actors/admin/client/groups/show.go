@@ -18,7 +18,11 @@ type Show struct {
 
 // Run shows the groups.
 func (d *Show) Run(s *ops.Session) error {
-	groups, err := (&List{Group: d.Group, Ages: d.Ages}).read(s, slices.Clone)
+	c, err := connect(s)
+	if err != nil {
+		return err
+	}
+	groups, err := (&List{Group: d.Group, Ages: d.Ages}).read(c, slices.Clone)
 	if err != nil {
 		return err
 	}
