@@ -1,0 +1,20 @@
+package schema
+
+import "errors"
+
+// ErrLimit is wrapped by the error for a schema or payload that exceeds a limit.
+var ErrLimit = errors.New("limit exceeded")
+
+// Limits bound the cost of parsing and comparing a schema. All fields must be positive.
+type Limits struct {
+	Bytes      int // of the text of one schema
+	Depth      int // of nested brackets and braces in the text
+	References int // direct and indirect
+}
+
+// DefaultLimits are the default limits for a new schema.
+var DefaultLimits = Limits{Bytes: 1 << 20, Depth: 100, References: 100}
+
+// MaxLimits are the highest limits that can be configured. They apply to schemas that are already
+// registered, so lowering a limit makes no record unreadable.
+var MaxLimits = Limits{Bytes: 16 << 20, Depth: 1000, References: 1000}
