@@ -39,7 +39,10 @@ packaging/check/chart.sh "$work/dist"
 say "Compose files"
 mkdir "$work/dist/compose"
 for file in packaging/compose/*.yaml; do
-  docker-compose --file "$file" config --format json >"$work/dist/compose/$(basename "$file" .yaml).json"
+  name=$(basename "$file" .yaml)
+  docker-compose --file "$file" config --format json >"$work/dist/compose/$name.json"
+  docker-compose --file "$file" --file "packaging/compose/registry/$name.yaml" config --format json \
+    >"$work/dist/compose/$name-registry.json"
 done
 
 say "packages and image, in a copy of this machine"

@@ -38,7 +38,15 @@ for file in "$1"/compose/*.json; do
   client() { "${last[@]}" "$@" --server "${services[0]}:19092"; }
   echo hello | client write greetings
   [ "$(client read greetings)" = hello ]
+  if [[ $file == *-registry.json ]]; then
+    echo '"string"' >"$root/greeting.avsc"
+    client schema add greetings-value /greeting.avsc
+    [[ $(client schema list) == *greetings-value* ]]
+  fi
   kill -TERM "${containers[@]}"
   for container in "${containers[@]}"; do wait "$container" || { tail /run/*.log; exit 1; }; done
-  for name in "${services[@]}"; do ip netns delete "$name"; done
+  for i in "${!services[@]}"; do
+    ip link delete "port$i" # Deleting its namespace would free the name only later.
+    ip netns delete "${services[i]}"
+  done
 done

@@ -120,6 +120,7 @@ func TestValuesThatCannotWorkTogetherAreRefused(t *testing.T) {
 			[]string{settings("[[listeners]]\nname = 'a'\nbind = ':9094'\nadvertise = 'kafka.example'")},
 		},
 		{"secrets.files has to name the Secret", []string{settings("admin.tls.cert = '/secrets/tls.crt'")}},
+		{"registry.enabled is true", []string{"--set=registry.enabled=true", settings("registry.bind = 'off'")}},
 		{"nods", []string{"--set=nods=5"}},
 		{"/nodes", []string{"--set=nodes=0"}},
 		{"/storage/size", []string{"--set-string=storage.size=20"}},

@@ -42,6 +42,10 @@ resources:
 #   retention_time = "3d"
 settings: ""
 
+registry:
+  # Serves the schema registry at port 8081 of the Services. Its TLS and limits go into [registry] in settings.
+  enabled: false
+
 secrets:
   # Name of a Secret whose entries are settings, such as CHRONIK_PEER_SECRET, CHRONIK_ACCESS_FIRST_USER and
   # CHRONIK_ADMIN_API_KEY.

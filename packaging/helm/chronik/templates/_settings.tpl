@@ -50,3 +50,14 @@ wrong with them, the first node that gets them says, and the others go on as the
 {{- define "port" -}}
 {{ eq (int .) 9092 | ternary "kafka" (printf "kafka-%d" (int .)) }}
 {{- end }}
+
+{{/* The port at which other pods reach the schema registry, or nothing. */}}
+{{- define "registry.port" -}}
+{{- $enabled := (.Values.registry).enabled | default false -}}
+{{- $bind := dig "registry" "bind" "" (include "settings" . | fromJson) | default (ternary ":8081" "off" $enabled) -}}
+{{- if not (regexMatch `^(off$|127\.|localhost|\[::1\])` ($bind | trim | lower)) -}}
+  {{- regexFind ":[0-9]+$" (trim $bind) | trimPrefix ":" | default "8081" -}}
+{{- else if $enabled -}}
+  {{- fail (printf "settings: registry.bind is %s, which no client reaches, but registry.enabled is true" $bind) -}}
+{{- end -}}
+{{- end }}

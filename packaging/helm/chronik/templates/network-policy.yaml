@@ -21,3 +21,6 @@ spec:
         {{- range include "ports" . | fromJsonArray }}
         - port: {{ include "port" . }}
         {{- end }}
+        {{- with include "registry.port" . }}
+        - port: {{ . }}
+        {{- end }}

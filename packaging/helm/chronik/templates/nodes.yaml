@@ -101,6 +101,10 @@ spec:
               value: 0.0.0.0:10001
             - name: CHRONIK_BIND_RAFT
               value: 0.0.0.0:5001
+            {{- if and (.Values.registry).enabled (not (dig "registry" "bind" "" (include "settings" . | fromJson))) }}
+            - name: CHRONIK_REGISTRY_BIND
+              value: 0.0.0.0:8081
+            {{- end }}
             - name: CHRONIK_KUBERNETES_POD_ADDRESS
               value: "{{ .Release.Name }}-{id}.{{ include "domain" . }}:5001"
             {{- if ne $zones "none" }}
@@ -132,6 +136,9 @@ spec:
             {{- end }}
             - {name: raft, containerPort: 5001}
             - {name: http, containerPort: 10001}
+            {{- with include "registry.port" . }}
+            - {name: registry, containerPort: {{ . }}}
+            {{- end }}
           # Checks that the process is alive. The HTTP listener may want TLS and a certificate, of which Kubernetes has none.
           # After a crash a node reads its log first. That may take minutes on a slow disk.
           startupProbe:

@@ -10,6 +10,9 @@ spec:
     {{- range include "ports" . | fromJsonArray }}
     - {name: {{ include "port" . }}, port: {{ . }}, targetPort: {{ include "port" . }}}
     {{- end }}
+    {{- with include "registry.port" . }}
+    - {name: registry, port: {{ . }}, targetPort: registry}
+    {{- end }}
 ---
 # Gives each node a name of its own. Nodes have to find each other before they are ready.
 apiVersion: v1
@@ -27,3 +30,6 @@ spec:
     {{- end }}
     - {name: raft, port: 5001, targetPort: raft}
     - {name: http, port: 10001, targetPort: http}
+    {{- with include "registry.port" . }}
+    - {name: registry, port: {{ . }}, targetPort: registry}
+    {{- end }}
