@@ -28,6 +28,8 @@ var ladder = [][]string{
 	{"actors/backup/jobs"},
 	{"actors/backup/chunks"},
 	{"actors/backup/manifest"},
+	{"actors/registry/server"},
+	{"actors/registry/access"},
 	{"actors/listener", "actors/admin", "actors/config", "actors/local", "actors/exporter"},
 	{"actors/conn", "actors/local/pull", "actors/console/search"},
 	{"actors/request/api"},
@@ -37,6 +39,10 @@ var ladder = [][]string{
 	{"actors/request/share"},
 	{"actors/request/produce", "actors/request/fetch", "actors/request/call"},
 	{"actors/request"},
+	{"actors/registry/validation"},
+	{"actors/registry"},
+	{"actors/registry/rest"},
+	{"actors/registry/catalog"},
 	{"actors/audit", "actors/certs", "actors/login", "actors/quota", "actors/telemetry"},
 	{"actors/groups", "actors/transactions", "actors/shares"},
 	{"actors/shares/sharepartition"},
@@ -81,14 +87,17 @@ var ladder = [][]string{
 	{"storage/vfs"},
 	{"actors/kit"},
 	{"actors/kit/planted"},
+	{"schema/serde"},
+	{"schema/formats"},
+	{"schema/avro", "schema/protobuf", "schema/jsonschema"},
 	{"actors/memnet", "internal/pemfile", "internal/redact", "internal/slogbridge", "internal/spelling", "internal/admintag"},
 	{"protocol/batch"},
-	{"protocol", "actors/eventstore"},
+	{"protocol", "actors/eventstore", "schema"},
 	{"actors"}, // only the embedded package comments
 }
 
 // helpers are packages for tests: only tests and other helpers import them, and they may import anything.
-var helpers = []string{"chroniktest", "actors/groups/grouptest", "actors/kit/kittest", "actors/request/requesttest", "tests"}
+var helpers = []string{"chroniktest", "actors/groups/grouptest", "actors/kit/kittest", "actors/registry/registrytest", "actors/request/requesttest", "tests"}
 
 // reserved says who alone may import a library, and why.
 var reserved = map[string]reservation{
