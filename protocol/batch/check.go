@@ -25,6 +25,15 @@ type Rules struct {
 	Latest       int64
 	Deep         bool // also look into compressed records
 	Sparse       bool // accept only batches with a target offset: see Place
+
+	// Inspector, unless it is nil, sees every record while the batch is checked.
+	Inspector Inspector
+}
+
+// Inspector examines keys and values in the pass that validates a batch, which saves a second pass.
+type Inspector interface {
+	// Inspect is called for each record in order. A nil slice is null. Both are valid only during the call.
+	Inspect(key, value []byte)
 }
 
 // ShapeError reports that the records of a partition are not exactly one batch of a format that the client

@@ -7,8 +7,8 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// maxRecordErrors bounds how many records of one batch are named in a response.
-const maxRecordErrors = 100
+// MaxRecordErrors bounds how many records of one batch are named in a response.
+const MaxRecordErrors = 100
 
 // RecordError names one record that a topic's rules refuse.
 type RecordError struct {
@@ -40,7 +40,8 @@ func (r Rules) checkRecords(b Batch) error {
 		if err := v.plain(b[HeaderSize:]); err != nil {
 			return err
 		}
-	case r.Deep || r.NeedKeys || r.Timed && b.MaxTimestamp() < b.BaseTimestamp(): // some clients leave it out
+	case r.Deep, r.NeedKeys, r.Inspector != nil,
+		r.Timed && b.MaxTimestamp() < b.BaseTimestamp(): // some clients leave it out
 		if err := v.compressed(b); err != nil {
 			return err
 		}
@@ -71,7 +72,7 @@ type recordCheck struct {
 // plain walks records that are not compressed. It allocates nothing unless a record is refused.
 func (v *recordCheck) plain(rest []byte) error {
 	for v.seen < v.count {
-		one, size := parseFast(rest)
+		one, key, value, size := parseFast(rest)
 		if size == 0 {
 			var whole raw
 			body, after, ok := cutRecord(rest)
@@ -79,6 +80,9 @@ func (v *recordCheck) plain(rest []byte) error {
 				return protocol.Errorf(protocol.InvalidRecord, "record %d is broken", v.seen)
 			}
 			one, size = whole.outline(), len(rest)-len(after)
+			v.inspect(&whole)
+		} else if inspector := v.rules.Inspector; inspector != nil {
+			inspector.Inspect(key.in(rest), value.in(rest))
 		}
 		if err := v.record(one); err != nil {
 			return err
@@ -103,6 +107,7 @@ func (v *recordCheck) compressed(b Batch) error {
 		if err := s.nextRecord(&one); err != nil {
 			return v.unreadable(err, fmt.Sprintf("record %d", v.seen))
 		}
+		v.inspect(&one)
 		if err := v.record(one.outline()); err != nil {
 			return err
 		}
@@ -111,6 +116,12 @@ func (v *recordCheck) compressed(b Batch) error {
 		return v.unreadable(err, "behind the last record")
 	}
 	return nil
+}
+
+func (v *recordCheck) inspect(one *raw) {
+	if v.rules.Inspector != nil {
+		v.rules.Inspector.Inspect(one.key, one.value)
+	}
 }
 
 // codecError is an error of the decompression itself.
@@ -155,7 +166,7 @@ func (v *recordCheck) timestamp(at int64) {
 }
 
 func (v *recordCheck) refuse(message string) {
-	if len(v.errors) < maxRecordErrors {
+	if len(v.errors) < MaxRecordErrors {
 		v.errors = append(v.errors, RecordError{Index: v.seen, Message: message})
 	}
 }

@@ -191,8 +191,8 @@ func TestRefusedRecordsAreNamed(t *testing.T) {
 	}
 	many := make([]Record, 1000)
 	_, err = Rules{NeedKeys: true}.Check(Build(Options{}, many...))
-	if !errors.As(err, &refused) || len(refused.Records) != maxRecordErrors {
-		t.Errorf("got %d records named, want %d", len(refused.Records), maxRecordErrors)
+	if !errors.As(err, &refused) || len(refused.Records) != MaxRecordErrors {
+		t.Errorf("got %d records named, want %d", len(refused.Records), MaxRecordErrors)
 	}
 }
 

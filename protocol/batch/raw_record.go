@@ -24,22 +24,35 @@ func (r *raw) outline() outline {
 	return outline{r.timestampDelta, r.offsetDelta, r.key != nil}
 }
 
+// span locates a key or a value in a record. Unlike two slices, two spans are returned in registers.
+type span struct{ start, length int32 }
+
+// in returns the bytes of the span, or nil if it is null.
+func (s span) in(record []byte) []byte {
+	if s.length < 0 {
+		return nil
+	}
+	return record[s.start : s.start+s.length]
+}
+
 // parseFast is the fast path for the record at the start of data. It handles records that have no headers and
 // whose varints take one or two bytes, and returns the size including the length prefix. For any other
 // record, valid or not, the size is 0 and raw.parse must decide. This halves the time to validate small
 // records.
-func parseFast(data []byte) (one outline, size int) {
+func parseFast(data []byte) (one outline, key, value span, size int) {
 	length, at := shortVarint(data, 0)
 	size = at + int(length)
 	timestamp, at := shortVarint(data, at+1) // no attribute of a record is in use
 	offset, at := shortVarint(data, at)
-	key, at := shortVarint(data, at)
-	value, at := shortVarint(data, at+max(int(key), 0))
-	at += max(int(value), 0)
+	key.length, at = shortVarint(data, at)
+	key.start = int32(at)
+	value.length, at = shortVarint(data, at+max(int(key.length), 0))
+	value.start = int32(at)
+	at += max(int(value.length), 0)
 	if at != size-1 || at >= len(data) || data[at] != 0 { // the number of headers comes last
-		return outline{}, 0
+		return outline{}, span{}, span{}, 0
 	}
-	return outline{int64(timestamp), offset, key >= 0}, size
+	return outline{int64(timestamp), offset, key.length >= 0}, key, value, size
 }
 
 // shortVarint reads a zigzag varint of one or two bytes at data[at], and returns it with the position after

@@ -2,6 +2,7 @@ package batch
 
 import (
 	"encoding/binary"
+	"reflect"
 	"testing"
 )
 
@@ -44,7 +45,7 @@ func FuzzGlance(f *testing.F) {
 // sameAsParsed compares what glance says to what parse does, and returns whether it says anything.
 func sameAsParsed(t *testing.T, data []byte) bool {
 	t.Helper()
-	got, size := parseFast(data)
+	got, key, value, size := parseFast(data)
 	if size == 0 {
 		return false
 	}
@@ -53,6 +54,9 @@ func sameAsParsed(t *testing.T, data []byte) bool {
 	if !ok || !one.parse(body) || one.outline() != got || len(data)-len(rest) != size {
 		t.Fatalf("of %x got %+v in %d bytes, want %+v in %d, sound: %t",
 			data, got, size, one.outline(), len(data)-len(rest), ok)
+	}
+	if got, want := [][]byte{key.in(data), value.in(data)}, [][]byte{one.key, one.value}; !reflect.DeepEqual(got, want) {
+		t.Fatalf("of %x got key and value %#v, want %#v", data, got, want)
 	}
 	return true
 }
