@@ -135,6 +135,9 @@ func (s Set) matchSome(who *subject, operation Operation, kind ResourceType) mat
 		for _, named := range []Operation{operation, kmsg.ACLOperationAll} {
 			for _, allowed := range s.allowing.prefixesOf(allowKey(kind, named, principal, who.hostKey)) {
 				for b := range allowed.values {
+					if _, isSubject := b.Subject(); isSubject {
+						continue
+					}
 					if b.Pattern == everything || !s.match(who, operation, b.Pattern).denied() {
 						return match{rule: b}
 					}

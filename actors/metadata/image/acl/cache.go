@@ -3,8 +3,6 @@ package acl
 import (
 	"sync"
 	"sync/atomic"
-
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 const (
@@ -38,7 +36,7 @@ func (s Set) cachedMatch(q query) (m match) {
 	if who := s.cachedSubject(q.Question); q.some {
 		m = s.matchSome(who, q.Operation, q.on.Type)
 	} else {
-		m = s.match(who, q.Operation, Pattern{q.on, kmsg.ACLResourcePatternTypeLiteral})
+		m = s.matchResource(who, q.Operation, q.on)
 	}
 	s.cache.reserve(len(q.Principal) + len(q.Host) + len(q.on.Name))
 	s.cache.matches.Store(q, m)

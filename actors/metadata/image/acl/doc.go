@@ -15,6 +15,8 @@
 // A stored ACL that fails Binding.CheckUsable matches no client, as in Kafka, but its resource has an ACL.
 // Applying such a DENY to all hosts instead would let an upgrade lock out every client and administrator.
 //
+// A subject of the schema registry is a topic resource whose name begins with SubjectPrefix.
+//
 // A Set indexes its ACLs by resource, principal and host, and caches its decisions.
 //
 // The package does not authenticate clients: actors/conn supplies principals and hosts as strings. Any

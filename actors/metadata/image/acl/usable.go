@@ -21,6 +21,9 @@ func (b Binding) CheckUsable() error {
 	if err := CheckHost(b.Host); err != nil {
 		return invalid("The host %.100q %v", b.Host, err)
 	}
+	if err := b.checkSubject(); err != nil {
+		return err
+	}
 	return checkPrincipal(b.Principal)
 }
 
