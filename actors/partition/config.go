@@ -23,6 +23,7 @@ type Config struct {
 	Tiered               bool   // remote.storage.enable
 	Restored             string // the backup that a tiered topic was restored from; "": it was not
 	RestorePending       bool   // a restore is still loading records from a backup
+	SchemaValidation     kafkaconfig.SchemaValidation
 }
 
 // ConfigOf resolves the effective configuration of a topic from its config layers.
@@ -40,6 +41,7 @@ func ConfigOf(layers kafkaconfig.Layers) *Config {
 		Tiered:               effective.Tiered,
 		Restored:             effective.Restored,
 		RestorePending:       effective.RestorePending,
+		SchemaValidation:     kafkaconfig.SchemaValidationOf(layers.Topic),
 	}
 	if name := levelOf[c.Compression]; name != "" {
 		c.CompressionLevel, _ = strconv.Atoi(layers.TopicValue(name)) // checked when it was set

@@ -44,6 +44,9 @@ func (p *Planner) registerBroker(tail *image.Image, r RegisterBroker) (*metadata
 		return nil, refuse(protocol.InvalidRegistration, "Broker %d runs an older version, which cannot read the "+
 			"metadata of this cluster: upgrade it.", r.ID)
 	}
+	if err := checkValidatesSchemas(tail, r.ID, r.Features); err != nil {
+		return nil, err
+	}
 	register := registration(r)
 	command := &metadatapb.Command{Kind: &metadatapb.Command_RegisterBroker{RegisterBroker: register}}
 	if known == nil && (!tail.HasBrokers() || slices.Contains(tail.Founders(), r.ID)) {

@@ -57,7 +57,7 @@ func (p *Planner) checkTopic(tail *image.Image, name string, has, next image.Con
 		return refuse(protocol.InvalidConfig, "Topics can have tiered storage as soon as all brokers of the "+
 			"cluster run this version or a newer one.")
 	}
-	return nil
+	return checkSchemaValidation(tail, name, has, next)
 }
 
 // keepRestoreState protects the configs that a restore sets when it creates a topic. With another

@@ -49,7 +49,7 @@ func TestTopicConfigsAreDescribed(t *testing.T) {
 		)
 		resource := answer.Resources[0]
 		if resource.ErrorCode != 0 || resource.ResourceName != "a" ||
-			len(resource.Configs) != len(kafkaconfig.Topic.All())-3 { // all but those of backups and restores
+			len(resource.Configs) != len(kafkaconfig.Topic.All())-12 { // all but those of backups, restores and schemas
 			t.Fatalf("%d configs, code %d", len(resource.Configs), resource.ErrorCode)
 		}
 		own := configNamed(t, answer, "segment.bytes")

@@ -81,10 +81,11 @@ func Supported() Ranges {
 //	6       backups of records; topics that are closed to clients during their restore
 //	7       members of groups; groups in delegation tokens; ACLs for groups and ranges are enforced
 //	8       states of nodes; epochs, pins and reasons of assignments; automatic moves
+//	9       the topic configs for schema validation are enforced
 const Format = "chronik.format"
 
 // formatRead is the newest format that this program reads.
-const formatRead = 8
+const formatRead = 9
 
 // Registered returns the features with which a broker registers: those that it supports, and its Format. The
 // map belongs to the caller.

@@ -57,6 +57,9 @@ var kafkaTopicConfigs = map[string]struct {
 
 func TestTopicConfigsAreThoseOfKafka(t *testing.T) {
 	own := []string{RemoteBackup, RemoteRestored, RestorePending}
+	for _, d := range schemaDefinitions() {
+		own = append(own, d.Name)
+	}
 	all := slices.DeleteFunc(slices.Clone(Topic.All()), func(d *Definition) bool { return d.Hidden && slices.Contains(own, d.Name) })
 	if len(all) != len(kafkaTopicConfigs) {
 		t.Errorf("%d topic configs, Kafka has %d", len(all), len(kafkaTopicConfigs))

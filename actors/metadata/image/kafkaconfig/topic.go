@@ -56,8 +56,8 @@ const (
 	minBatchBytes = 14 // an empty record of the oldest format; what segments could be cut down to before 4.0
 )
 
-// Topic holds the topic configs of Kafka 4.4.
-var Topic = newTable([]Definition{
+// Topic holds the topic configs of Kafka 4.4, and the hidden ones that only this broker has.
+var Topic = newTable(append([]Definition{
 	{
 		Name: CleanupPolicy, Type: List, Default: PolicyDelete,
 		accept: oneOf(PolicyCompact, PolicyDelete), acceptList: true,
@@ -276,4 +276,4 @@ var Topic = newTable([]Definition{
 		Synonyms: []Synonym{{Name: "unclean.leader.election.enable"}},
 		Doc:      "A replica that misses acknowledged records never leads. " + GoingOn,
 	},
-})
+}, schemaDefinitions()...))
