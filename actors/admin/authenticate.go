@@ -97,15 +97,25 @@ func (o *Options) authenticate(r *http.Request, bootstrap bool) (caller, *refusa
 	case o.trustsLocal() && WhyNotLocal(r) == "":
 		// This precedes certificates because local commands present the node's own, which has no ACLs.
 		who.trusted = true
-	case access.Certificate != nil && r.TLS != nil && len(r.TLS.VerifiedChains) > 0 && signOfProxy(r) == "":
-		principal, err := access.Certificate(r.TLS.VerifiedChains[0][0])
-		if err != nil {
-			return who, failedLogin("SSL", "the client certificate maps to no principal", err.Error())
-		}
-		who.Principal = principal
+	case access.hasCertificate(r):
+		return access.logInByCertificate(r, who)
 	default:
 		return who, o.missingCredentials(r)
 	}
+	return who, nil
+}
+
+// hasCertificate reports whether a client certificate identifies the sender. That of a proxy does not.
+func (a *Access) hasCertificate(r *http.Request) bool {
+	return a.Certificate != nil && r.TLS != nil && len(r.TLS.VerifiedChains) > 0 && signOfProxy(r) == ""
+}
+
+func (a *Access) logInByCertificate(r *http.Request, who caller) (caller, *refusal) {
+	principal, err := a.Certificate(r.TLS.VerifiedChains[0][0])
+	if err != nil {
+		return who, failedLogin("SSL", "the client certificate maps to no principal", err.Error())
+	}
+	who.Principal = principal
 	return who, nil
 }
 

@@ -120,13 +120,18 @@ func (a *Access) check(who caller, route Route) *refusal {
 // refuse answers a request that is not served, and adds it to the audit log.
 func (o *Options) refuse(w http.ResponseWriter, route Route, who caller, refused *refusal) {
 	o.Access.audit(route, who, refused)
-	if logins := o.Access.Logins; logins != nil && refused.status == http.StatusUnauthorized {
-		w.Header().Add("WWW-Authenticate", `Basic realm="chronik", charset="UTF-8"`)
-		if slices.Contains(logins.Mechanisms(), login.OAuthBearer) {
-			w.Header().Add("WWW-Authenticate", `Bearer realm="chronik"`)
+	o.Access.challenge(w.Header(), refused)
+	http.Error(w, refused.answer, refused.status)
+}
+
+// challenge names the accepted authentication schemes in the header of a 401 response.
+func (a *Access) challenge(header http.Header, refused *refusal) {
+	if a.Logins != nil && refused.status == http.StatusUnauthorized {
+		header.Add("WWW-Authenticate", `Basic realm="chronik", charset="UTF-8"`)
+		if slices.Contains(a.Logins.Mechanisms(), login.OAuthBearer) {
+			header.Add("WWW-Authenticate", `Bearer realm="chronik"`)
 		}
 	}
-	http.Error(w, refused.answer, refused.status)
 }
 
 func (a *Access) audit(route Route, who caller, refused *refusal) {
