@@ -13,6 +13,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
+// ErrNoRegistry is wrapped by the error of Session.Registry if the node runs no schema registry and no other
+// registry is configured. Records are then shown as they are stored.
+var ErrNoRegistry = errors.New("there is no schema registry")
+
 // MisuseError reports invalid input from the user. The command line exits with status 2 for it, and the
 // console responds with 400.
 type MisuseError struct{ text string }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/sr"
 
 	"github.com/chronik-go/chronik/actors/admin/client/show"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
@@ -28,6 +29,8 @@ type Session struct {
 
 	// Client returns a Kafka client with additional options. The creator of the session closes it.
 	Client func(more ...kgo.Opt) (*kgo.Client, error)
+	// Registry returns a client for the schema registry, or an error that wraps ErrNoRegistry if there is none.
+	Registry func() (*sr.Client, error)
 	// Confirm is called before a change that cannot be undone, and its error ends the operation. If yes is set,
 	// the user has agreed in advance and Confirm must return nil.
 	Confirm func(yes bool, question string) error

@@ -39,6 +39,9 @@ func DescribeCluster(env *request.Env, client request.Client, r *protocol.Reques
 	}
 	if _, asked := admintag.Find(&body.UnknownTags); asked && env.AdminURL != nil {
 		admintag.Endpoint{NodeID: env.NodeID, URL: env.AdminURL()}.AddTo(&response.UnknownTags)
+		if env.RegistryURL != nil {
+			admintag.AddRegistry(&response.UnknownTags, env.RegistryURL())
+		}
 	}
 	fenced := body.Version >= 2 && body.IncludeFencedBrokers
 	for _, broker := range view.Brokers(client.Listener, fenced) {
