@@ -5,11 +5,13 @@ import "errors"
 // ErrLimit is wrapped by the error for a schema or payload that exceeds a limit.
 var ErrLimit = errors.New("limit exceeded")
 
-// Limits bound the cost of parsing and comparing a schema. All fields must be positive.
+// Limits bound the cost of parsing and comparing a schema. All numbers must be positive.
 type Limits struct {
 	Bytes      int // of the text of one schema
 	Depth      int // of nested brackets and braces in the text
 	References int // direct and indirect
+	// Lenient admits Avro schemas with invalid names or defaults, which other registries have accepted.
+	Lenient bool
 }
 
 // DefaultLimits are the default limits for a new schema.
@@ -17,4 +19,4 @@ var DefaultLimits = Limits{Bytes: 1 << 20, Depth: 100, References: 100}
 
 // MaxLimits are the highest limits that can be configured. They apply to schemas that are already
 // registered, so lowering a limit makes no record unreadable.
-var MaxLimits = Limits{Bytes: 16 << 20, Depth: 1000, References: 1000}
+var MaxLimits = Limits{Bytes: 16 << 20, Depth: 1000, References: 1000, Lenient: true}
