@@ -20,6 +20,8 @@ func TestPurposesBecomeACLs(t *testing.T) {
 		{Purpose{Who: "User:ann", What: "group", Names: []string{"topic:x"}, Hosts: []string{"10.0.0.1", "::1"}}, 2, "ann may read with group topic:x, from 10.0.0.1 and ::1"},
 		{Purpose{Who: "ann", What: "describe_configs", Names: []string{"cluster", "group:g"}}, 2, "ann may do describe-configs on the cluster and group g"},
 		{Purpose{Who: "ann", What: "read", Names: []string{"cluster"}}, 1, "ann may read topic cluster"},
+		{Purpose{Who: "ann", What: "write", Names: []string{"orders"}, Subjects: []string{"orders-*"}, Transactions: []string{"t"}}, 3, "ann may write to topic orders and subjects orders-*, with transaction t"},
+		{Purpose{Who: "ann", What: "read", Names: []string{"Subject::.eu:a/b.proto"}, Subjects: []string{"*"}}, 2, "ann may read subject :.eu:a/b.proto and all subjects"},
 		{Purpose{Who: "a\x1bb", What: "admin"}, 6, `a\x1bb may do everything`},
 	} {
 		rules, err := test.purpose.rules(kmsg.ACLPermissionTypeAllow)

@@ -69,15 +69,20 @@ func anyRule() *kmsg.DescribeACLsRequest {
 
 // ListACLs prints rules.
 type ListACLs struct {
-	Who string // A user, Group:NAME for a role, or * for everybody.
-	On  string // A topic, "cluster", or TYPE:NAME such as group:billing.
+	Who     string // A user, Group:NAME for a role, or * for everybody.
+	On      string // A topic, "cluster", or TYPE:NAME such as group:billing.
+	Subject string // A subject of the schema registry, in place of On.
 }
 
 // Run lists the rules.
 func (l *ListACLs) Run(s *ops.Session) error {
 	filter := anyRule()
-	if l.On != "" {
-		on, err := resourceOf(l.On)
+	name, err := resourceOrSubject(l.On, l.Subject)
+	if err != nil {
+		return err
+	}
+	if name != "" {
+		on, err := resourceOf(name)
 		if err != nil {
 			return err
 		}

@@ -18,6 +18,7 @@ type Explain struct {
 	Who     string   // A user.
 	What    string   // A Kafka operation.
 	On      string   // A topic, "cluster", or TYPE:NAME such as group:billing.
+	Subject string   // A subject of the schema registry, in place of On.
 	Host    string   // The client's address. Empty means one that no ACL names.
 	Claimed []string // The groups that the user's OAuth token claims.
 }
@@ -59,16 +60,20 @@ func (e *Explain) Run(s *ops.Session) error {
 }
 
 func (e *Explain) request() (*acl.ExplainRequest, error) {
-	if err := cmp.Or(checkType(e.Who), ops.CheckLineEnds(e.Who, e.On)); err != nil {
+	name, err := resourceOrSubject(e.On, e.Subject)
+	if err == nil && name == "" {
+		err = ops.Misuse("name a resource, or a subject with --subject")
+	}
+	if err := cmp.Or(err, checkType(e.Who), ops.CheckLineEnds(e.Who, name)); err != nil {
 		return nil, err
 	}
-	grants, err := (&Purpose{What: e.What, Names: []string{e.On}}).grants()
+	grants, err := (&Purpose{What: e.What, Names: []string{name}}).grants()
 	if err != nil {
 		return nil, err
 	}
 	on := grants[0].on
 	if on.Pattern != kmsg.ACLResourcePatternTypeLiteral || on.Name == wildcard {
-		return nil, ops.Misuse("%s stands for many resources, and a decision is about one", quoted(e.On))
+		return nil, ops.Misuse("%s stands for many resources, and a decision is about one", quoted(name))
 	}
 	asked := &acl.ExplainRequest{
 		Principal: principalOf(e.Who), Host: e.Host, Operation: grants[0].operation, Type: on.Type, Name: on.Name,

@@ -1,6 +1,7 @@
 package access
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -16,6 +17,7 @@ type Purpose struct {
 	Who          string   // A user, Group:NAME for a role, or * for everybody.
 	What         string   // "read", "write", "group", "admin" or a Kafka operation.
 	Names        []string // Resources. A trailing * makes a prefixed pattern.
+	Subjects     []string // Subjects of the schema registry. A trailing * makes a prefixed pattern.
 	Groups       []string // Consumer groups, with "read".
 	Transactions []string // Transactional ids, with "write".
 	Hosts        []string // IP addresses or CIDR ranges. Empty means any host.
@@ -66,7 +68,11 @@ func (p *Purpose) grants() ([]grant, error) {
 		}
 		all = append(all, grant{operation, on})
 	}
-	if len(all) == 0 {
+	subjects, err := p.subjectGrants(operation)
+	if err != nil {
+		return nil, err
+	}
+	if all = append(all, subjects...); len(all) == 0 {
 		return nil, ops.Misuse("%s what? Name topics, groups or others after it: see acl allow --help", p.What)
 	}
 	return p.withOthers(all, operation)
@@ -103,7 +109,7 @@ func (p *Purpose) withOthers(all []grant, operation kmsg.ACLOperation) ([]grant,
 
 // everything is what an administrator may do.
 func (p *Purpose) everything() ([]grant, error) {
-	if len(p.Names)+len(p.Groups)+len(p.Transactions) > 0 {
+	if len(p.Names)+len(p.Subjects)+len(p.Groups)+len(p.Transactions) > 0 {
 		return nil, ops.Misuse("an admin may do everything: there is nothing to name")
 	}
 	all := []grant{{kmsg.ACLOperationAll, cluster}}
@@ -122,7 +128,7 @@ func (p *Purpose) rules(permission kmsg.ACLPermissionType) ([]rule, error) {
 	if err := checkType(p.Who); err != nil {
 		return nil, err
 	}
-	names := slices.Concat([]string{p.Who}, p.Names, p.Groups, p.Transactions)
+	names := slices.Concat([]string{p.Who}, p.Names, p.Subjects, p.Groups, p.Transactions)
 	if err := ops.CheckLineEnds(names...); err != nil {
 		return nil, err
 	}
@@ -146,7 +152,7 @@ func (p *Purpose) rules(permission kmsg.ACLPermissionType) ([]rule, error) {
 			})
 		}
 	}
-	return rules, checkLength(p.Who)
+	return rules, cmp.Or(checkLength(p.Who), checkSubjectRules(rules))
 }
 
 // sentence says what the rules of a purpose mean: "ann may read topic orders, with group billing".
@@ -161,7 +167,7 @@ func (p *Purpose) sentence(permission kmsg.ACLPermissionType) string {
 	}
 	var things, others []string
 	for i, one := range grants {
-		if i < len(p.Names) {
+		if i < len(p.Names)+len(p.Subjects) {
 			things = append(things, one.on.String())
 		} else {
 			others = append(others, one.on.String())

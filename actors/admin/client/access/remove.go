@@ -1,6 +1,7 @@
 package access
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -16,6 +17,7 @@ type RemoveACLs struct {
 	Who          string   // A user, Group:NAME for a role, or * for everybody.
 	What         string   // "read", "write", "group", "admin" or a Kafka operation.
 	Names        []string // Resources, as in Purpose.
+	Subjects     []string // Subjects of the schema registry. A trailing * makes a prefixed pattern.
 	Groups       []string // Consumer groups, with "read".
 	Transactions []string // Transactional ids, with "write".
 	Hosts        []string // IP addresses or CIDR ranges. Empty means any host.
@@ -69,9 +71,16 @@ func (r *RemoveACLs) wanted() (func(rule) bool, error) {
 			return nil, ops.Misuse("--group goes with %s, and --transaction with %s: say what is removed",
 				toRead, toWrite)
 		}
-		return fromThere, checkLength(r.Who)
+		subjects, err := (&Purpose{Subjects: r.Subjects}).subjectGrants(kmsg.ACLOperationAny)
+		return func(one rule) bool {
+			return fromThere(one) &&
+				(len(r.Subjects) == 0 || slices.Contains(subjects, grant{kmsg.ACLOperationAny, one.resource()}))
+		}, cmp.Or(err, checkLength(r.Who))
 	}
-	purpose := Purpose{Who: r.Who, What: r.What, Names: r.Names, Groups: r.Groups, Transactions: r.Transactions}
+	purpose := Purpose{
+		Who: r.Who, What: r.What, Names: r.Names, Subjects: r.Subjects,
+		Groups: r.Groups, Transactions: r.Transactions,
+	}
 	grants, err := purpose.grants()
 	if err != nil {
 		return nil, err

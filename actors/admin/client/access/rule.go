@@ -80,6 +80,9 @@ func resourceOf(word string) (resource, error) {
 		return cluster, nil
 	}
 	kind, name, found := strings.Cut(word, ":")
+	if found && strings.EqualFold(kind, subjectWord) {
+		return subjectNamed(name)
+	}
 	for _, known := range kinds {
 		if found && strings.EqualFold(kind, known.word) {
 			if known.of == kmsg.ACLResourceTypeUser && name != wildcard {
@@ -93,6 +96,9 @@ func resourceOf(word string) (resource, error) {
 
 // String names a resource for people: "topic orders", "all groups".
 func (r resource) String() string {
+	if name, isSubject := (acl.Resource{Type: r.Type, Name: r.Name}).Subject(); isSubject {
+		return describeSubjects(name, r.Pattern)
+	}
 	for _, known := range kinds {
 		switch {
 		case known.of != r.Type:
