@@ -20,7 +20,7 @@ func (a *Actor) prepareAdminAccess() error {
 	}
 	*access = admin.Access{
 		Env: a.shared.Env, PublicMetrics: settings.Admin.PublicMetrics,
-		Starting: func() bool { return errors.Is(report.Ready(), errStarting) },
+		Starting: report.isStarting,
 	}
 	// Where ACLs do not deny by default, every certificate of the CA would be that of an administrator, also
 	// a scraper's. The operator has to ask for that.
@@ -32,15 +32,9 @@ func (a *Actor) prepareAdminAccess() error {
 		}
 		access.Certificate = names.Principal
 	}
-	if !settings.HasLogins() {
+	if access.Logins = a.httpLogins(); access.Logins == nil {
 		return nil
 	}
-	mechanisms := []string{login.Plain}
-	// An [oauth] table that nothing else uses must not make every holder of a token an administrator.
-	if settings.NeedsTokenIssuers() || access.DeniesByDefault {
-		mechanisms = append(mechanisms, login.OAuthBearer)
-	}
-	access.Logins = a.newAuthenticator(mechanisms)
 	access.RequireLogin, access.RequireTLS = settings.Admin.RequireLogin, settings.Admin.RequireTLS
 	if a.storage.Dir.ClusterID() != "" || settings.Access.FirstUser == "" {
 		return nil
@@ -54,6 +48,24 @@ func (a *Actor) prepareAdminAccess() error {
 	})
 	return err
 }
+
+// httpLogins returns the authenticator for the passwords and tokens of an HTTP listener, or nil while logins
+// are off.
+func (a *Actor) httpLogins() *login.Authenticator {
+	settings := &a.options.Config
+	if !settings.HasLogins() {
+		return nil
+	}
+	mechanisms := []string{login.Plain}
+	// An [oauth] table that nothing else uses must not make every holder of a token an administrator.
+	if settings.NeedsTokenIssuers() || settings.Access.ACLs && !settings.Access.OpenUnruled {
+		mechanisms = append(mechanisms, login.OAuthBearer)
+	}
+	return a.newAuthenticator(mechanisms)
+}
+
+// isStarting reports whether the node has yet to catch up with the metadata.
+func (r *report) isStarting() bool { return errors.Is(r.Ready(), errStarting) }
 
 // secureAdmin sets the options of the HTTP listener that concern access.
 func (a *Actor) secureAdmin(options *admin.Options) {

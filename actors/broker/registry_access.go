@@ -1,0 +1,27 @@
+package broker
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/chronik-go/chronik/actors/admin"
+	"github.com/chronik-go/chronik/actors/certs"
+	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/actors/registry/access"
+)
+
+// newRegistryAccess decides which credentials the schema registry accepts. It requires a login if any Kafka
+// listener does, because a listener without one is usually bound to a private address.
+func (a *Actor) newRegistryAccess() (*access.Control, error) {
+	settings := &a.options.Config
+	names, err := certs.ParsePrincipalRules(settings.Registry.TLS.Names)
+	if err != nil {
+		return nil, fmt.Errorf("registry.tls.names: %w", err)
+	}
+	return access.New(admin.Access{
+		Env: a.shared.Env, Starting: a.report.isStarting, Logins: a.httpLogins(), Certificate: names.Principal,
+		RequireLogin: slices.ContainsFunc(settings.Listeners, func(l config.Listener) bool {
+			return l.RequiresAuth()
+		}),
+	}), nil
+}
