@@ -1,0 +1,195 @@
+package jsonschema
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+
+	library "github.com/santhosh-tekuri/jsonschema/v6"
+
+	"github.com/chronik-go/chronik/schema"
+)
+
+// The library needs absolute URLs, so a schema without $id gets rootURL. Error messages omit both constants.
+const (
+	baseURL = "registry://schemas/"
+	rootURL = baseURL + "-root-"
+)
+
+// The library's time grows with the square of these counts, which cover a schema and its dependencies.
+const (
+	maxSubschemas   = 20_000  // objects and booleans
+	maxTargets      = 2000    // different values of $ref
+	maxResources    = 1000    // values of $id that are more than a fragment
+	maxPointerBytes = 8 << 20 // the sum of the lengths of the JSON pointers to all values
+)
+
+// recursiveAnchor stands for $recursiveAnchor among the names of dynamic anchors.
+const recursiveAnchor = ""
+
+// compiler turns a schema and its dependencies into nodes.
+type compiler struct {
+	library      *library.Compiler
+	dependencies []dependency
+	bases        []*url.URL // against which the name of a dependency may be resolved
+	patterns     patternSet
+	nodes        map[*library.Schema]*node
+	err          error // of the conversion to nodes
+
+	subschemas, resources, pointerBytes int
+	targets                             map[string]bool
+	anchors                             map[string]int // how often each dynamic anchor is declared
+}
+
+type dependency struct {
+	name     *url.URL
+	document any
+}
+
+func compile(document any, dependencies []schema.Dependency) (*node, error) {
+	c := &compiler{
+		library: library.NewCompiler(), patterns: patternSet{bySource: map[string]*pattern{}},
+		nodes: map[*library.Schema]*node{}, targets: map[string]bool{}, anchors: map[string]int{},
+	}
+	for _, d := range slices.Backward(dependencies) {
+		value, _, err := decodeJSON([]byte(d.Text), schema.MaxLimits.Depth)
+		name, nameErr := url.Parse(d.Name)
+		if err = cmp.Or(err, nameErr); err != nil {
+			return nil, fmt.Errorf("reference %q: %w", d.Name, err)
+		}
+		c.dependencies = append(c.dependencies, dependency{name, value})
+	}
+	c.library.DefaultDraft(library.Draft7)
+	c.library.UseLoader(c)
+	c.library.UseRegexpEngine(c.patterns.compile)
+	document, err := c.admit(rootURL, document)
+	if err != nil {
+		return nil, err
+	}
+	if err := c.library.AddResource(rootURL, document); err != nil {
+		return nil, err
+	}
+	compiled, err := c.library.Compile(rootURL)
+	if c.patterns.size > maxPatternSize {
+		return nil, errPatternSize
+	}
+	if err != nil {
+		return nil, describeError(err)
+	}
+	root := c.convert(compiled)
+	finished := map[*node]bool{}
+	for _, n := range c.nodes {
+		if hasCycle(n, finished) {
+			return nil, errors.New("a $ref leads back to itself without passing through a property or an item")
+		}
+	}
+	return root, c.err
+}
+
+// Load returns the dependency that an absolute URL stands for. It replaces the library's file loader.
+func (c *compiler) Load(address string) (any, error) {
+	for _, base := range c.bases {
+		for _, d := range c.dependencies {
+			if resolve(base, d.name) == address {
+				return c.admit(address, d.document)
+			}
+		}
+	}
+	for _, d := range c.dependencies {
+		if idOf(d.document) == address {
+			return c.admit(address, d.document)
+		}
+	}
+	return nil, errors.New("it is not among the schema's references, and URLs and files are never read")
+}
+
+func resolve(base, name *url.URL) string {
+	address, _, _ := strings.Cut(base.ResolveReference(name).String(), "#")
+	return address
+}
+
+func idOf(value any) string {
+	id, _, _ := strings.Cut(cmp.Or(stringMember(value, "$id"), stringMember(value, "id")), "#")
+	return id
+}
+
+// admit counts a document against the limits, and returns the copy of it that the library may compile.
+func (c *compiler) admit(address string, document any) (any, error) {
+	base, err := url.Parse(address)
+	if err != nil {
+		return nil, err
+	}
+	c.addBase(base)
+	document = withNormalNumbers(document)
+	c.survey(document, base, len(address))
+	switch {
+	case c.subschemas > maxSubschemas:
+		return nil, fmt.Errorf("%w: more than %d objects and booleans", schema.ErrLimit, maxSubschemas)
+	case len(c.targets) > maxTargets:
+		return nil, fmt.Errorf("%w: more than %d different values of $ref", schema.ErrLimit, maxTargets)
+	case c.resources > maxResources:
+		return nil, fmt.Errorf("%w: more than %d values of $id", schema.ErrLimit, maxResources)
+	case c.pointerBytes > maxPointerBytes:
+		return nil, fmt.Errorf("%w: too many values are nested under long names", schema.ErrLimit)
+	}
+	adapt(document)
+	return document, nil
+}
+
+func (c *compiler) addBase(base *url.URL) {
+	directory := base.ResolveReference(&url.URL{Path: "."})
+	if !slices.ContainsFunc(c.bases, func(known *url.URL) bool { return *known == *directory }) {
+		c.bases = append(c.bases, directory)
+	}
+}
+
+// survey visits all values and not only subschemas, because a $ref can make a subschema of any object.
+func (c *compiler) survey(value any, base *url.URL, pointerBytes int) {
+	if c.pointerBytes += pointerBytes; c.pointerBytes > maxPointerBytes || c.resources > maxResources {
+		return
+	}
+	switch value := value.(type) {
+	case bool:
+		c.subschemas++
+	case []any:
+		for _, item := range value {
+			c.survey(item, base, pointerBytes+4)
+		}
+	case map[string]any:
+		c.subschemas++
+		if id, err := url.Parse(idOf(value)); err == nil && idOf(value) != "" {
+			c.resources++
+			base, pointerBytes = base.ResolveReference(id), pointerBytes+len(idOf(value))
+			c.addBase(base)
+		}
+		for _, name := range sortedKeys(value) {
+			switch text, isText := value[name].(string); {
+			case isText && (name == "$ref" || name == "$dynamicRef" || name == "$recursiveRef"):
+				c.targets[text] = true
+			case isText && name == "$dynamicAnchor", name == "$recursiveAnchor":
+				c.anchors[text]++
+			}
+			c.survey(value[name], base, pointerBytes+1+len(name))
+		}
+	}
+}
+
+// describeError shortens an error of the library to one line about one cause.
+func describeError(err error) error {
+	relative := strings.NewReplacer(rootURL, "", baseURL, "", "\n", " ").Replace
+	if load, ok := errors.AsType[*library.LoadURLError](err); ok {
+		return fmt.Errorf("cannot resolve %.200q: %w", relative(load.URL), load.Err)
+	}
+	if invalid, ok := errors.AsType[*library.SchemaValidationError](err); ok {
+		if cause, ok := errors.AsType[*library.ValidationError](invalid.Err); ok {
+			for len(cause.Causes) > 0 {
+				cause = cause.Causes[0]
+			}
+			err = errors.New(strings.TrimSuffix(invalid.URL, "#") + " " + cause.Error())
+		}
+	}
+	return fmt.Errorf("invalid JSON schema: %.500s", strings.TrimSpace(relative(err.Error())))
+}

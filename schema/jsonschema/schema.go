@@ -1,0 +1,90 @@
+package jsonschema
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/chronik-go/chronik/schema"
+)
+
+// parsed implements schema.Schema. It is immutable.
+type parsed struct {
+	root         *node
+	dependencies []schema.Dependency
+	title        string
+	canonical    string
+	normalized   string
+	bytes        int // of the canonical text and of the dependencies
+}
+
+// Parse parses a JSON schema. The error wraps schema.ErrLimit if the schema is too deep or too complex.
+func Parse(source schema.Source, limits schema.Limits) (schema.Schema, error) {
+	document, _, err := decodeJSON([]byte(source.Text), limits.Depth)
+	if err != nil {
+		return nil, err
+	}
+	root, err := compile(document, source.Dependencies)
+	if err != nil {
+		return nil, err
+	}
+	canonical, err := compact([]byte(source.Text))
+	if err != nil {
+		return nil, err
+	}
+	sortSets(document)
+	p := &parsed{
+		root: root, title: stringMember(document, "title"), bytes: len(canonical),
+		canonical: string(canonical), normalized: normalText(document),
+		dependencies: slices.Clone(source.Dependencies),
+	}
+	for _, dependency := range source.Dependencies {
+		p.bytes += len(dependency.Text)
+	}
+	return p, nil
+}
+
+func (p *parsed) Type() schema.Type  { return schema.JSON }
+func (p *parsed) Name() string       { return p.title }
+func (p *parsed) Canonical() string  { return p.canonical }
+func (p *parsed) Normalized() string { return p.normalized }
+
+func (p *parsed) Validate(payload []byte) error {
+	value, members, err := decodeJSON(payload, maxPayloadDepth)
+	if err != nil {
+		return err
+	}
+	if countMembers(value) != members {
+		return errors.New("an object has the same property twice") // Parsers disagree on which one counts.
+	}
+	b := validationBudget(p.bytes, len(payload))
+	found := b.validate(p.root, value, nil)
+	if b.err != nil {
+		return fmt.Errorf("cannot validate the value: %w", b.err)
+	}
+	if found != nil {
+		return found
+	}
+	return nil
+}
+
+// Decode shows a payload even if a pattern cannot be evaluated, so that the records remain readable.
+func (p *parsed) Decode(payload []byte) ([]byte, error) {
+	if err := p.Validate(payload); err != nil && !errors.Is(err, errUnsupportedPattern) {
+		return nil, err
+	}
+	return compact(payload)
+}
+
+func (p *parsed) Encode(json []byte, message string) ([]byte, error) {
+	if message != "" {
+		return nil, fmt.Errorf("a JSON schema has no message %q: only Protobuf has messages", message)
+	}
+	if err := p.Validate(json); err != nil {
+		return nil, err
+	}
+	return compact(json)
+}
+
+func trimBOM(text []byte) []byte { return bytes.TrimPrefix(text, []byte("\uFEFF")) }
