@@ -42,6 +42,7 @@ const peersVariable = "CHRONIK_CLUSTER_PEERS"
 // cliVariables are the environment variables of the CLI. A node ignores them without a warning.
 var cliVariables = []string{
 	"CHRONIK_SERVER", "CHRONIK_PROFILE", "CHRONIK_PROFILES", "CHRONIK_USER", "CHRONIK_PASSWORD",
+	"CHRONIK_REGISTRY_URL", "CHRONIK_REGISTRY_USER", "CHRONIK_REGISTRY_PASSWORD", "CHRONIK_REGISTRY_TOKEN",
 }
 
 // maxFileBytes is the largest configuration file, so that a wrong path to something large is noticed at once.

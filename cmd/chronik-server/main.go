@@ -33,6 +33,7 @@ import (
 	"github.com/chronik-go/chronik/cmd/commands/offline"
 	"github.com/chronik-go/chronik/cmd/commands/profiles"
 	"github.com/chronik-go/chronik/cmd/commands/records"
+	"github.com/chronik-go/chronik/cmd/commands/schemas"
 	"github.com/chronik-go/chronik/cmd/commands/session"
 	"github.com/chronik-go/chronik/cmd/commands/settings"
 	"github.com/chronik-go/chronik/cmd/commands/topics"
@@ -56,6 +57,7 @@ type commandLine struct {
 	Start  startCommand    `cmd:"" help:"Run a node until SIGTERM or SIGINT."`
 	Topic  topics.Command  `cmd:"" help:"List, show, create, change and delete topics."`
 	Group  groups.Command  `cmd:"" help:"List, show, move and delete consumer groups."`
+	Schema schemas.Command `cmd:"" help:"List, show, add, check, compare and delete the schemas of a schema registry."`
 	Client clients.Command `cmd:"" help:"List connected clients."`
 	Debug  bundle.Command  `cmd:"" help:"Collect diagnostic information."`
 	User   access.Users    `cmd:"" help:"List, create, change and delete users."`
@@ -97,6 +99,7 @@ type startCommand struct {
 	Config    *string  `short:"c" name:"config" placeholder:"FILE" help:"TOML file with settings ($CHRONIK_CONFIG)."`
 	Bind      *string  `name:"bind" placeholder:"ADDR" help:"Address of the Kafka listener: HOST, HOST:PORT or :PORT (default 0.0.0.0 and the port of this node in [[peers]], or 9092)."`
 	Advertise *string  `name:"advertise" placeholder:"HOST[:PORT]" help:"Address that clients connect to."`
+	Registry  bool     `name:"registry" help:"Run the schema registry, on port 8081 unless registry.bind has an address."`
 	NodeID    *string  `name:"node-id" placeholder:"N" help:"Id of this node (default 1)."`
 	Join      []string `name:"join" sep:"none" placeholder:"HOST:PORT,..." help:"Raft address of a running node whose cluster this node joins ($CHRONIK_JOIN)."`
 	User      *string  `name:"user" placeholder:"NAME" help:"Administrator who lets this node join, if it has no other proof; the password is in $CHRONIK_PASSWORD."`
@@ -195,7 +198,12 @@ func (line *commandLine) settings(environ []string, asking bool) (config.Config,
 	if len(line.Start.Join) > 0 { // With the last comma, an empty flag is an error and bootstraps no cluster.
 		source.Flags["join"] = strings.Join(line.Start.Join, ",") + ","
 	}
-	return config.Load(source)
+	loaded, notes, err := config.Load(source)
+	if line.Start.Registry && !loaded.Registry.IsOn() { // The flag does not replace a configured address.
+		source.Flags["registry.bind"] = config.On
+		return config.Load(source)
+	}
+	return loaded, notes, err
 }
 
 // printError writes err to standard error, with secrets redacted and control characters escaped.

@@ -27,6 +27,7 @@ func TestThePageOfCommandsIsComplete(t *testing.T) {
 	root := parserOf(t).Model.Node
 	fmt.Fprintf(&b, "Flags of every command:\n\n%s", flagsOf(root))
 	fmt.Fprintf(&b, "\nFlags of the commands that ask a cluster, marked with *:\n\n%s", tableOf(whereFlags(t)))
+	fmt.Fprintf(&b, "\nFurther flags of `schema`, `read`, `write` and `profile add`:\n\n%s", tableOf(sharedFlags(t, new(session.RegistryFlags))))
 	for _, leaf := range root.Leaves(true) {
 		var inherited []*kong.Flag
 		for group := leaf.Parent; group != nil && group.Parent != nil; group = group.Parent {
@@ -47,12 +48,17 @@ func TestThePageOfCommandsIsComplete(t *testing.T) {
 	page.Compare(t, "../../docs/commands.md", "commands", b.String())
 }
 
-func isWhere(flag *kong.Flag) bool { return flag.Group != nil && flag.Group.Key == session.Group }
+func isWhere(flag *kong.Flag) bool {
+	return flag.Group != nil && (flag.Group.Key == session.Group || flag.Group.Key == session.RegistryGroup)
+}
 
 // whereFlags are the flags that all commands in sessions share.
-func whereFlags(t *testing.T) []*kong.Flag {
+func whereFlags(t *testing.T) []*kong.Flag { return sharedFlags(t, new(session.Flags)) }
+
+// sharedFlags returns the flags of a struct that several commands embed.
+func sharedFlags(t *testing.T, embedded any) []*kong.Flag {
 	t.Helper()
-	parser, err := kong.New(&struct{ session.Flags }{}, whereGroup)
+	parser, err := kong.New(embedded, whereGroup)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,9 +11,11 @@ import (
 	"github.com/chronik-go/chronik/cmd/commands/session"
 )
 
-// whereGroup is the title of the flags that all commands in sessions share.
+// whereGroup has the titles of the flags that commands in sessions share.
 var whereGroup = kong.ExplicitGroups([]kong.Group{{
 	Key: session.Group, Title: "Where the cluster is, and who asks:",
+}, {
+	Key: session.RegistryGroup, Title: "Where the schema registry is:",
 }})
 
 // sessionFlags finds the flags of a command that works in a session; nil if it does not.

@@ -17,18 +17,28 @@ const maxSourceBytes = 64 << 20
 // Parse fetches the direct and indirect references of a schema, and parses the schema. A reference that names
 // no schema context is looked up in the context of subject.
 func Parse(ctx context.Context, client *sr.Client, subject string, s sr.Schema) (schema.Schema, error) {
-	parsed, _, err := parse(ctx, client, subject, s)
+	parsed, _, err := parse(ctx, client, subject, s, schema.MaxLimits)
+	return parsed, err
+}
+
+// ParseNew is like Parse, but refuses the mistakes that are tolerated only in registered schemas.
+func ParseNew(ctx context.Context, client *sr.Client, subject string, s sr.Schema) (schema.Schema, error) {
+	limits := schema.MaxLimits
+	limits.Lenient = false
+	parsed, _, err := parse(ctx, client, subject, s, limits)
 	return parsed, err
 }
 
 // parse is like Parse, and also returns the bytes of all texts.
-func parse(ctx context.Context, client *sr.Client, subject string, s sr.Schema) (schema.Schema, int, error) {
+func parse(
+	ctx context.Context, client *sr.Client, subject string, s sr.Schema, limits schema.Limits,
+) (schema.Schema, int, error) {
 	r := resolver{client: client, seen: map[sr.SchemaReference]bool{}, bytes: len(s.Schema)}
 	if err := r.resolve(ctx, subject, s.References); err != nil {
 		return nil, 0, err
 	}
 	source := schema.Source{Type: schema.Type(s.Type.String()), Text: s.Schema, Dependencies: r.dependencies}
-	parsed, err := formats.Parse(source, schema.MaxLimits)
+	parsed, err := formats.Parse(source, limits)
 	return parsed, r.bytes, err
 }
 

@@ -79,7 +79,7 @@ func (s *Serde) fetch(ctx context.Context, key cacheKey) cacheEntry {
 	if err != nil {
 		return cacheEntry{err: fmt.Errorf("%w: %w", ErrUnavailable, Explain(err))}
 	}
-	parsed, size, err := parse(ctx, s.client, prefix, found)
+	parsed, size, err := parse(ctx, s.client, prefix, found, schema.MaxLimits)
 	return cacheEntry{parsed: parsed, size: size, err: err}
 }
 

@@ -93,8 +93,8 @@ func (at *cursor) values(s *session.Session) []candidate {
 		if all, err := session.ReadProfiles(s.Environ); err == nil {
 			names = slices.Sorted(maps.Keys(all.Profile))
 		}
-	case "GROUP":
-		names = lookupNames(s, at.where, "GROUP")
+	case "GROUP", "SUBJECT":
+		names = lookupNames(s, at.where, kind)
 	}
 	var found []candidate
 	for _, name := range names {
@@ -110,10 +110,13 @@ func matching(all []candidate, typed string) []candidate {
 	})
 }
 
-// lookupNames lists the topics, groups or users of the cluster that the flags in where select. It never
-// prompts for a password, and ignores errors.
+// lookupNames lists the topics, groups, users or subjects of the cluster that the flags in where select. It
+// never prompts for a password, and ignores errors.
 func lookupNames(s *session.Session, where []string, kind string) []string {
-	flags := new(struct{ session.Flags })
+	flags := new(struct {
+		session.Flags
+		session.RegistryFlags
+	})
 	parser, err := kong.New(flags, kong.Exit(func(int) {}), kong.Writers(io.Discard, io.Discard),
 		kong.ExplicitGroups([]kong.Group{{Key: session.Group}}))
 	if err != nil {
@@ -126,8 +129,16 @@ func lookupNames(s *session.Session, where []string, kind string) []string {
 	defer cancel()
 	asking := session.New(session.World{
 		Context: ctx, Environ: s.Environ, Stdin: strings.NewReader(""), Stdout: io.Discard, Stderr: io.Discard,
-	}, &flags.Flags)
+	}, flags.WithRegistry(flags.RegistryFlags))
 	defer asking.Close()
+	if kind == "SUBJECT" {
+		registry, err := asking.Registry()
+		if err != nil {
+			return nil
+		}
+		subjects, _ := registry.Subjects(ctx) // After a failure there are no candidates.
+		return subjects
+	}
 	client, err := asking.Admin()
 	if err != nil {
 		return nil

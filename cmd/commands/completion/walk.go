@@ -7,6 +7,7 @@ import (
 	"github.com/alecthomas/kong"
 
 	"github.com/chronik-go/chronik/cmd/commands/session"
+	"github.com/chronik-go/chronik/schema"
 )
 
 // cursor is where on a command line the next word goes.
@@ -152,7 +153,7 @@ func (at *cursor) find(written string) *kong.Flag {
 
 // keep remembers a flag that says where the cluster is.
 func (at *cursor) keep(flag *kong.Flag, value string) {
-	if flag.Group != nil && flag.Group.Key == session.Group {
+	if flag.Group != nil && (flag.Group.Key == session.Group || flag.Group.Key == session.RegistryGroup) {
 		at.where = append(at.where, "--"+flag.Name+"="+value)
 	}
 }
@@ -161,6 +162,11 @@ func (at *cursor) keep(flag *kong.Flag, value string) {
 func (at *cursor) takes() (kind string, enum []string) {
 	if at.flag != nil && strings.HasSuffix(at.flag.Name, "profile") {
 		return "PROFILE", nil
+	}
+	if slices.Contains(at.node.Flags, at.flag) && at.node.Parent != nil && at.node.Parent.Name == "schema" {
+		if choices := schemaChoices(at.flag.PlaceHolder); choices != nil {
+			return "", choices
+		}
 	}
 	if at.flag != nil {
 		return kindOf(at.flag.PlaceHolder), enumOf(at.flag.Value)
@@ -176,6 +182,20 @@ func (at *cursor) takes() (kind string, enum []string) {
 		return kindOf(placeholder), enumOf(argument)
 	}
 	return kindOf(argument.Name), enumOf(argument)
+}
+
+// schemaChoices returns the values for a placeholder of the schema commands. Their flags are no enumerations,
+// because they accept further spellings.
+func schemaChoices(placeholder string) (choices []string) {
+	switch placeholder {
+	case "FORMAT":
+		return []string{"avro", "protobuf", "json"}
+	case "LEVEL":
+		for _, level := range schema.Levels {
+			choices = append(choices, string(level))
+		}
+	}
+	return choices
 }
 
 // kindOf returns the first word of a placeholder: TOPIC of "TOPIC[:PARTITIONS]".

@@ -31,6 +31,7 @@ func (o *output) Where() *session.Flags { return &session.Flags{JSON: o.JSON} }
 
 type addCommand struct {
 	session.Flags
+	session.RegistryFlags
 
 	Name    string `arg:"" name:"name" help:"Name of the profile."`
 	Use     bool   `name:"use" help:"Also make it the default."`
@@ -86,7 +87,7 @@ func (a *addCommand) profile(environ []string) (p session.Profile, err error) {
 	p = session.Profile{
 		AdminURL: text(a.AdminURL), User: text(a.User), PasswordFile: text(a.PasswordFile),
 		Mechanism: strings.ToUpper(text(a.Mechanism)), TLS: a.TLS, CA: text(a.CA), Cert: text(a.Cert),
-		Key: text(a.Key), CommandConfig: text(a.CommandConfig),
+		Key: text(a.Key), CommandConfig: text(a.CommandConfig), RegistryFlags: a.RegistryFlags,
 	}
 	p.Server = append(p.Server, a.Server...)
 	here, err := os.Getwd()

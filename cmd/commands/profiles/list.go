@@ -32,11 +32,20 @@ func (*listCommand) Run(s *session.Session) error {
 	if len(all.Profile) == 0 {
 		return s.Line("%s has no profiles; profile add saves one", show.Text(all.Path))
 	}
-	table := s.Table("PROFILE", "DEFAULT", "SERVER", "ADMIN URL", "USER", "TLS", "COMMAND CONFIG")
+	rows := rowsOf(all)
+	titles := []string{"PROFILE", "DEFAULT", "SERVER", "ADMIN URL", "USER", "TLS", "COMMAND CONFIG"}
+	if slices.ContainsFunc(rows, func(one row) bool { return one.RegistryURL != "" }) {
+		titles = append(titles, "REGISTRY URL")
+	}
+	table := s.Table(titles...)
 	mark := map[bool]string{true: "yes", false: "-"}
-	for _, one := range rowsOf(all) {
-		table.Row(one.Name, mark[one.Default], cmp.Or(strings.Join(one.Server, ","), "-"),
-			cmp.Or(one.AdminURL, "-"), cmp.Or(one.User, "-"), mark[one.TLS], cmp.Or(one.CommandConfig, "-"))
+	for _, one := range rows {
+		cells := []any{
+			one.Name, mark[one.Default], cmp.Or(strings.Join(one.Server, ","), "-"),
+			cmp.Or(one.AdminURL, "-"), cmp.Or(one.User, "-"), mark[one.TLS], cmp.Or(one.CommandConfig, "-"),
+			cmp.Or(one.RegistryURL, "-"),
+		}
+		table.Row(cells[:len(titles)]...)
 	}
 	return table.End()
 }
@@ -46,6 +55,7 @@ func rowsOf(all *session.Profiles) []row {
 	for _, name := range slices.Sorted(maps.Keys(all.Profile)) {
 		one := all.Profile[name]
 		one.AdminURL, one.TLS, one.Server = redact.URL(one.AdminURL), one.TLS || one.CA+one.Cert != "", nil
+		one.RegistryURL = redact.URL(one.RegistryURL)
 		for _, server := range all.Profile[name].Server {
 			one.Server = append(one.Server, redact.URL(strings.TrimSpace(server)))
 		}

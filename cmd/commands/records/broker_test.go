@@ -138,7 +138,7 @@ func TestAMemberComesBack(t *testing.T) {
 			session:  session.New(session.World{Context: ctx, Stdout: io.Discard, Stderr: io.Discard}, new(session.Flags)),
 			position: make(map[topicPartition]int64),
 		}
-		out := &output{out: bufio.NewWriter(io.Discard), shape: printed{append: records.AppendLine}}
+		out := &output{out: bufio.NewWriter(io.Discard), shape: printed{append: records.AppendDecodedLine}}
 		read := func() {
 			for records := []*kgo.Record(nil); len(records) == 0; {
 				var err error

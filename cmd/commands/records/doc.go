@@ -9,5 +9,7 @@
 //
 // With --follow (follow.go) and --group (member.go), the command does use franz-go's consumer.
 //
+// decode.go and encode.go connect both commands to a schema registry.
+//
 // This package is not part of the supported API.
 package records

@@ -25,9 +25,11 @@ type Shape struct {
 
 // printed appends what is printed for a record. What it appends can drive a terminal unless safe is true.
 type printed struct {
-	append func([]byte, *kgo.Record) []byte
+	append func([]byte, *kgo.Record, *records.Decoded) []byte
 	safe   bool
-	header string // It is printed before the first record.
+	header func(decodes bool) string // If it is not nil, its result is printed before the first record.
+
+	omitsKey, omitsValue bool
 }
 
 func (s *Shape) printed(asJSON, toFile bool) (printed, error) {
@@ -41,29 +43,38 @@ func (s *Shape) printed(asJSON, toFile bool) (printed, error) {
 		if err != nil {
 			return printed{}, ops.Misuse("--separator: %v", err)
 		}
-		csv := records.CSVOutput{Separator: cmp.Or(separator, ',')}
-		return printed{append: csv.AppendRow, header: csv.Header(toFile)}, nil
+		csv := &records.CSVOutput{Separator: cmp.Or(separator, ',')}
+		return printed{append: csv.AppendRow, header: func(decodes bool) string {
+			csv.Decoded = decodes
+			return csv.Header(toFile)
+		}}, nil
 	case s.Separator != "":
 		return printed{}, ops.Misuse("--separator needs --csv; for lines with keys there is --key-separator")
 	case asJSON:
-		return printed{append: records.AppendLine, safe: true}, nil
+		return printed{append: records.AppendDecodedLine, safe: true}, nil
 	case s.Hex:
 		return printed{append: appendHex, safe: true}, nil
 	case s.Format != nil:
-		formatter, err := kgo.NewRecordFormatter(likeKcat(*s.Format))
+		layout := likeKcat(*s.Format)
+		formatter, err := kgo.NewRecordFormatter(layout)
 		if err != nil {
 			return printed{}, ops.Misuse("--format: %v; read --help lists what it can have", err)
 		}
-		return printed{append: formatter.AppendRecord}, nil
+		return printed{
+			append: func(b []byte, record *kgo.Record, decoded *records.Decoded) []byte {
+				return formatter.AppendRecord(b, withJSON(record, decoded))
+			},
+			omitsKey: !strings.Contains(layout, "%k"), omitsValue: !strings.Contains(layout, "%v"),
+		}, nil
 	case s.KeySeparator != nil:
 		between := unescape(*s.KeySeparator)
-		return printed{append: func(b []byte, record *kgo.Record) []byte {
-			b = append(append(b, record.Key...), between...)
-			return append(append(b, record.Value...), '\n')
+		return printed{append: func(b []byte, record *kgo.Record, decoded *records.Decoded) []byte {
+			b = append(append(b, decoded.Key.Or(record.Key)...), between...)
+			return append(append(b, decoded.Value.Or(record.Value)...), '\n')
 		}}, nil
 	}
-	return printed{append: func(b []byte, record *kgo.Record) []byte {
-		return append(append(b, record.Value...), '\n')
+	return printed{omitsKey: true, append: func(b []byte, record *kgo.Record, decoded *records.Decoded) []byte {
+		return append(append(b, decoded.Value.Or(record.Value)...), '\n')
 	}}, nil
 }
 
@@ -100,14 +111,21 @@ var escapes = strings.NewReplacer(`\\`, `\`, `\t`, "\t", `\n`, "\n", `\r`, "\r",
 func unescape(text string) string { return escapes.Replace(text) }
 
 // appendHex writes a record as hexdump -C does, under a line that says where it is.
-func appendHex(b []byte, record *kgo.Record) []byte {
+func appendHex(b []byte, record *kgo.Record, decoded *records.Decoded) []byte {
 	b = fmt.Appendf(b, "%s, partition %d, offset %d, %s\n", show.Text(record.Topic), record.Partition,
 		record.Offset, record.Timestamp.UTC().Format(time.RFC3339Nano))
-	b = appendDump(b, "key", record.Key)
+	b = appendDecoded(appendDump(b, "key", record.Key), &decoded.Key)
 	for _, header := range record.Headers {
 		b = appendDump(b, "header "+show.Text(header.Key), header.Value)
 	}
-	return append(appendDump(b, "value", record.Value), '\n')
+	return append(appendDecoded(appendDump(b, "value", record.Value), &decoded.Value), '\n')
+}
+
+func appendDecoded(b []byte, field *records.DecodedField) []byte {
+	if field.JSON == nil {
+		return b
+	}
+	return fmt.Appendf(b, "%s schema %d: %s\n", field.Type, field.ID, show.EscapeJSON(field.JSON))
 }
 
 func appendDump(b []byte, name string, bytes []byte) []byte {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/chronik-go/chronik/actors/admin/client/records"
 	"github.com/chronik-go/chronik/actors/admin/client/show"
 	"github.com/chronik-go/chronik/cmd/commands/session"
 )
@@ -22,6 +23,9 @@ type output struct {
 	count    int64
 	terminal bool
 
+	decoder *decoder        // nil: records stay as they are stored
+	decoded records.Decoded // of the current record
+
 	out     *bufio.Writer
 	line    []byte
 	flushed time.Time
@@ -33,20 +37,42 @@ func (r *Read) printer(s *session.Session) (*output, error) {
 		return nil, err
 	}
 	shape, err := r.printed(s.JSON, isFile(s.Stdout))
+	if err != nil {
+		return nil, err
+	}
+	decoder, err := r.newDecoder(s)
+	if decoder != nil {
+		decoder.keys = !shape.omitsKey || r.WithKey != nil
+		decoder.values = !shape.omitsValue || r.WithValue != nil
+	}
 	return &output{
 		keep: keep, shape: shape, most: r.Count, terminal: s.Terminal(), flushed: time.Now(),
-		out: bufio.NewWriterSize(io.Writer(s.Printer), 64<<10),
+		out: bufio.NewWriterSize(io.Writer(s.Printer), 64<<10), decoder: decoder,
 	}, err
+}
+
+// begin prints the header, if the format has one.
+func (o *output) begin() error {
+	if o.shape.header == nil {
+		return nil
+	}
+	_, err := o.out.WriteString(o.shape.header(o.decoder != nil && o.decoder.hasRegistry()))
+	return err
 }
 
 // full reports whether as many records were printed as were asked for.
 func (o *output) full() bool { return o.most > 0 && o.count >= o.most }
 
 // take prints a record if it is wanted.
-func (o *output) take(record *kgo.Record) error {
-	if o.keep == nil || o.keep(record) {
+func (o *output) take(record *kgo.Record) (err error) {
+	if o.decoder != nil {
+		if o.decoded, err = o.decoder.decode(record); err != nil {
+			return err
+		}
+	}
+	if o.keep == nil || matches(o.keep, record, &o.decoded) {
 		o.count++
-		o.line = o.shape.append(o.line[:0], record)
+		o.line = o.shape.append(o.line[:0], record, &o.decoded)
 		if o.terminal && !o.shape.safe {
 			o.line = append(o.line[:0], show.Lines(string(o.line))...)
 		}

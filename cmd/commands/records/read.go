@@ -20,6 +20,7 @@ import (
 // Read is chronik-server read.
 type Read struct {
 	session.Flags
+	session.RegistryFlags
 	Shape
 
 	Topics      []string `arg:"" optional:"" name:"topic" help:"Topics to read."`
@@ -38,12 +39,21 @@ type Read struct {
 	WithKey     *string  `name:"key" placeholder:"TEXT" help:"Print only records with this key; /TEXT/ is a regular expression that fits a part of it."`
 	WithValue   *string  `name:"value" placeholder:"TEXT" help:"Print only records whose value contains this text or fits /TEXT/."`
 	WithHeaders []string `name:"header" sep:"none" placeholder:"NAME[=TEXT]" help:"Print only records with this header; /TEXT/ is a regular expression."`
+
+	NoDecode      bool    `name:"no-decode" aliases:"raw" xor:"decode" help:"Print and filter the stored bytes, also of keys and values that have a schema id."`
+	SchemaContext *string `name:"schema-context" xor:"decode" placeholder:"NAME" help:"Context of the schema registry in which ids are looked up (default the topic's schema.context)."`
 }
+
+// Where returns the flags of the session.
+func (r *Read) Where() *session.Flags { return r.WithRegistry(r.RegistryFlags) }
 
 // Help is printed by read --help.
 func (*Read) Help() string {
 	return `Records of several partitions are printed in the order of their times; within a partition the order of
-offsets is kept. With --json each record is one line, and write --json takes it; likewise with --csv.`
+offsets is kept. With --json each record is one line, and write --json takes it; likewise with --csv.
+
+If there is a schema registry, keys and values that have a schema id are printed and filtered as JSON.
+--json, --csv and --hex print that JSON in addition to the stored bytes.`
 }
 
 // Run reads.
@@ -71,7 +81,7 @@ func (r *Read) Run(s *session.Session) error {
 	if err := source.resolve(s.Context, parts, &from, &to); err != nil {
 		return err
 	}
-	if _, err := out.out.WriteString(out.shape.header); err != nil {
+	if err := out.begin(); err != nil {
 		return err
 	}
 	if r.Group != "" {
@@ -82,7 +92,7 @@ func (r *Read) Run(s *session.Session) error {
 	if r.Follow && s.Context.Err() != nil && errors.Is(err, context.Canceled) {
 		err = nil // Ctrl-C is the way to end it
 	}
-	return errors.Join(err, out.flush())
+	return errors.Join(err, out.flush(), out.decoder.finish())
 }
 
 // applyAliases translates the flags that are spelled as in Kafka's console consumer.

@@ -16,6 +16,7 @@ import (
 // Write is chronik-server write.
 type Write struct {
 	session.Flags
+	session.RegistryFlags
 
 	Topic string `arg:"" optional:"" name:"topic" help:"Topic to write to."`
 	File  string `arg:"" optional:"" name:"file" help:"File to read instead of standard input."`
@@ -36,7 +37,12 @@ type Write struct {
 	KeyColumn   string   `name:"key-column" xor:"key" placeholder:"NAME" help:"CSV column with the key (default the column key)."`
 	ValueColumn string   `name:"value-column" placeholder:"NAME" help:"CSV column with the value, in place of the whole row."`
 	TimeColumn  string   `name:"time-column" placeholder:"NAME" help:"CSV column with the time of the record."`
+
+	subjectFlags
 }
+
+// Where returns the flags of the session.
+func (w *Write) Where() *session.Flags { return w.WithRegistry(w.RegistryFlags) }
 
 // Help is printed by write --help.
 func (*Write) Help() string {
@@ -65,6 +71,10 @@ func (w *Write) Run(s *session.Session) error {
 	if err := w.check(); err != nil {
 		return err
 	}
+	encoders, err := w.encoders(s)
+	if err != nil {
+		return err
+	}
 	file, size, err := w.open(s)
 	if err != nil {
 		return err
@@ -73,7 +83,7 @@ func (w *Write) Run(s *session.Session) error {
 	write := records.Write{
 		Topic: w.Topic, Input: file, InputBytes: size, JSON: w.JSON, Whole: w.Whole, FixedKey: w.FixedKey,
 		Headers: w.Headers, Tombstones: w.Tombstones, Partition: w.Partition, ByKey: w.ByKey,
-		Compression: w.Compression, CSV: csv,
+		Compression: w.Compression, CSV: csv, Encoders: encoders,
 	}
 	if w.KeySeparator != nil {
 		write.KeySeparator = new(unescape(*w.KeySeparator))
@@ -149,7 +159,7 @@ func (w *Write) open(s *session.Session) (io.ReadCloser, int64, error) {
 	if !info.Mode().IsRegular() {
 		return struct{ io.ReadCloser }{file}, 0, nil
 	}
-	if w.JSON || w.CSV {
+	if w.JSON || w.CSV || w.KeySubject != nil || w.ValueSubject != nil {
 		return file, 0, nil // what is written is shorter than the file, nobody knows by how much
 	}
 	return file, info.Size(), nil

@@ -98,21 +98,24 @@ func (s *Session) logInTo(node *nodeapi.Client, preemptive bool) error {
 	if !logsIn {
 		return err
 	}
-	node.LogIn(func() (string, error) {
-		t := s.target
-		if mechanism != config.OAuthBearer && strings.Contains(t.User, ":") {
-			return "", ops.Misuse("user %q cannot log in over HTTP, which allows no colon in a name", t.User)
-		}
-		s.prompting.Lock()
-		defer s.prompting.Unlock()
-		if err := s.findPassword(); err != nil {
-			return "", err
-		}
-		if mechanism == config.OAuthBearer {
-			token, err := t.token(s.Context)
-			return "Bearer " + token, err
-		}
-		return "Basic " + base64.StdEncoding.EncodeToString([]byte(t.User+":"+t.Password)), nil
-	}, preemptive)
+	node.LogIn(func() (string, error) { return s.authorization(mechanism) }, preemptive)
 	return nil
+}
+
+// authorization returns the session's password or token as the value of an Authorization header.
+func (s *Session) authorization(mechanism string) (string, error) {
+	t := s.target
+	if mechanism != config.OAuthBearer && strings.Contains(t.User, ":") {
+		return "", ops.Misuse("user %q cannot log in over HTTP, which allows no colon in a name", t.User)
+	}
+	s.prompting.Lock()
+	defer s.prompting.Unlock()
+	if err := s.findPassword(); err != nil {
+		return "", err
+	}
+	if mechanism == config.OAuthBearer {
+		token, err := t.token(s.Context)
+		return "Bearer " + token, err
+	}
+	return "Basic " + base64.StdEncoding.EncodeToString([]byte(t.User+":"+t.Password)), nil
 }

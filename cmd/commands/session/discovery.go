@@ -36,6 +36,9 @@ type seed struct {
 	adminURL   string // It is empty if the HTTP listener is off or not known.
 	tagged     bool   // The broker knows admintag.Endpoint.
 	local      bool   // The address is one of this machine.
+
+	registryURL string // It is empty if the node runs no schema registry.
+	unsupported bool   // The broker does not serve DescribeCluster. It is set together with an error.
 }
 
 // NodeChoice says how Node has chosen among the nodes of the cluster. It matters to commands that are about
@@ -121,6 +124,7 @@ func (s *Session) describeSeed() (found seed, err error) {
 		endpoint, tagged := admintag.Find(&response.UnknownTags)
 		found.identity = identity{response.ClusterID, endpoint.NodeID}
 		found.address, found.adminURL, found.tagged = s.target.Server[i], endpoint.URL, tagged
+		found.registryURL = admintag.FindRegistry(&response.UnknownTags)
 		addresses, _ := net.DefaultResolver.LookupHost(s.Context, found.host()) // A failure means not local.
 		found.local = slices.ContainsFunc(addresses, isThisMachine)
 		for _, member := range response.Brokers {
@@ -130,6 +134,7 @@ func (s *Session) describeSeed() (found seed, err error) {
 		}
 		return found, nil
 	}
+	found.address, found.unsupported = s.target.Server[0], lacksDescribeCluster(s.Context, client, err)
 	return found, s.target.explainConnectError(err)
 }
 

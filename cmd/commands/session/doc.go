@@ -9,6 +9,9 @@
 // The SASL and TLS settings come from the same source, and flags or environment variables override them one
 // by one. The password of a profile is used only for that profile's user.
 //
+// A schema registry that is named by a URL has credentials of its own (registry.go). Without a URL, the node
+// is asked for its registry, which gets the cluster's credentials (registry_discovery.go).
+//
 // The file of profiles is ~/.config/chronik/profiles.toml ($CHRONIK_PROFILES):
 //
 //	use = "production"

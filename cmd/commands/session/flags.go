@@ -16,6 +16,8 @@ type Flags struct {
 	JSON         bool     `name:"json" group:"where" help:"Print JSON, for programs."`
 
 	CommandConfig *string `short:"F" name:"command-config" aliases:"consumer.config,producer.config" group:"where" placeholder:"FILE" help:"Take servers, TLS and SASL from the properties file of a Java or librdkafka client."`
+
+	registry RegistryFlags // Only the commands that use a schema registry have these flags.
 }
 
 // Group is the name of the group of these flags.

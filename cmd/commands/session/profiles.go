@@ -33,6 +33,8 @@ type Profile struct {
 	Key          string  `toml:"key,omitempty" json:"key,omitempty"`
 
 	CommandConfig string `toml:"command_config,omitempty" json:"command_config,omitempty"`
+
+	RegistryFlags
 }
 
 // Check reports what would keep a command from using the profile, without connecting.
@@ -42,8 +44,9 @@ func (p Profile) Check() error {
 	if err := t.inheritCommandConfig(); err != nil {
 		return err
 	}
-	if len(t.Server) == 0 && t.AdminURL == "" {
-		return ops.Misuse("a profile needs --server, --admin-url, or bootstrap.servers in --command-config")
+	if len(t.Server) == 0 && t.AdminURL == "" && t.RegistryURL == "" {
+		return ops.Misuse("a profile needs --server, --admin-url, --registry-url, " +
+			"or bootstrap.servers in --command-config")
 	}
 	_, _, loginErr := s.mechanism()
 	_, err := t.httpsConfig("")
@@ -53,7 +56,7 @@ func (p Profile) Check() error {
 	if err == nil && t.PasswordFile != "" {
 		err = s.findPassword()
 	}
-	return cmp.Or(slices.Clone(t.Server).complete(), loginErr, err)
+	return cmp.Or(slices.Clone(t.Server).complete(), loginErr, err, p.checkInProfile())
 }
 
 // servers are addresses of nodes. In a file a single one may stand without brackets.
@@ -112,7 +115,7 @@ func ParseProfiles(path, text string) (*Profiles, error) {
 
 // ResolvePaths resolves the relative paths of a profile against the directory of its file.
 func (p *Profile) ResolvePaths(folder string, environ []string) {
-	for _, file := range []*string{&p.PasswordFile, &p.CA, &p.Cert, &p.Key, &p.CommandConfig} {
+	for _, file := range append(p.files(), &p.PasswordFile, &p.CA, &p.Cert, &p.Key, &p.CommandConfig) {
 		if *file = config.FilePath(*file, environ); *file != "" && !filepath.IsAbs(*file) {
 			*file = filepath.Join(folder, *file)
 		}
@@ -124,7 +127,9 @@ func tomlProblem(path string, err error) string {
 		one := unknown.Errors[0]
 		line, _ := one.Position()
 		return fmt.Sprintf("%s:%d: %s is not known; a profile has server, user, password, password_file, "+
-			"mechanism, tls, ca, cert, key, admin_url and command_config", path, line, strings.Join(one.Key(), "."))
+			"mechanism, tls, ca, cert, key, admin_url, command_config, registry_url, registry_user, "+
+			"registry_password_file, registry_token_file, registry_ca, registry_cert and registry_key",
+			path, line, strings.Join(one.Key(), "."))
 	}
 	if wrong, ok := errors.AsType[*toml.DecodeError](err); ok {
 		line, _ := wrong.Position()

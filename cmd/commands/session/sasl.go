@@ -82,14 +82,7 @@ func (s *Session) findPassword() error {
 		return nil
 	}
 	if t.PasswordFile != "" {
-		text, err := readText(t.PasswordFile)
-		if err != nil {
-			return ops.Misuse("password: %v", err)
-		}
-		if t.Password = FirstLine(text); t.Password == "" {
-			return ops.Misuse("password: the first line of %s is empty", t.PasswordFile)
-		}
-		return nil
+		return readSecret("password", t.PasswordFile, &t.Password)
 	}
 	if t.file.OAuth != nil && strings.EqualFold(t.Mechanism, config.OAuthBearer) {
 		return nil
@@ -97,6 +90,21 @@ func (s *Session) findPassword() error {
 	password, err := s.AskSecret(fmt.Sprintf("Password of %s: ", t.User))
 	t.Password = password
 	return err
+}
+
+// readSecret stores the first line of a file in secret, unless path is empty. Errors begin with kind.
+func readSecret(kind, path string, secret *string) error {
+	if path == "" {
+		return nil
+	}
+	text, err := readText(path)
+	if err != nil {
+		return ops.Misuse("%s: %v", kind, err)
+	}
+	if *secret = FirstLine(text); *secret == "" {
+		return ops.Misuse("%s: the first line of %s is empty", kind, path)
+	}
+	return nil
 }
 
 // secretVariable returns a password from the environment as it is: blanks and quotes around it belong to it,

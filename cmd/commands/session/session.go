@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sasl"
+	"github.com/twmb/franz-go/pkg/sr"
 
 	"github.com/chronik-go/chronik/actors/admin/client/nodeapi"
 	"github.com/chronik-go/chronik/actors/admin/client/ops"
@@ -57,6 +58,9 @@ type Session struct {
 	open       []*kgo.Client
 	choice     NodeChoice
 
+	registry          *sr.Client // nil until it is needed
+	registryTransport *registryTransport
+
 	prompting sync.Mutex // the clients of several nodes may need the password at the same time
 }
 
@@ -69,12 +73,15 @@ func New(world World, flags *Flags) *Session {
 func (s *Session) Ops() *ops.Session {
 	return &ops.Session{
 		Context: s.Context, Printer: s.Printer, Notes: markTerminal(s.Stderr),
-		Client: s.Client, Confirm: s.Confirm, LoginOf: s.LoginOf,
+		Client: s.Client, Registry: s.Registry, Confirm: s.Confirm, LoginOf: s.LoginOf,
 	}
 }
 
 // Close closes all clients.
-func (s *Session) Close() { s.closeAfter(0) }
+func (s *Session) Close() {
+	s.closeAfter(0)
+	s.closeRegistry()
+}
 
 // closeAfter closes all clients but the first kept ones.
 func (s *Session) closeAfter(kept int) {
@@ -108,6 +115,9 @@ func (s *Session) Client(more ...kgo.Opt) (*kgo.Client, error) {
 	target, err := s.where()
 	if err != nil {
 		return nil, err
+	}
+	if len(target.Server) == 0 && target.byAdminURL && target.AdminURL == "" {
+		return nil, ops.Misuse("the profile has only a schema registry, and this command needs a server")
 	}
 	if err = target.listenerErr; target.byAdminURL && target.clusterID == "" {
 		err = s.discoverServers()

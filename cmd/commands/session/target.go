@@ -116,7 +116,7 @@ func ofProfile(name string, environ []string) (*target, error) {
 	if err := found.inheritCommandConfig(); err != nil {
 		return nil, err
 	}
-	if found.byAdminURL = len(found.Server) == 0; found.byAdminURL && found.AdminURL == "" {
+	if found.byAdminURL = len(found.Server) == 0; found.byAdminURL && found.AdminURL+found.RegistryURL == "" {
 		return nil, ops.Misuse("%s: profile %s has no server", all.Path, name)
 	}
 	return found, nil

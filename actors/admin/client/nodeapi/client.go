@@ -69,7 +69,7 @@ func At(base, key string, encryption *tls.Config) *Client {
 		// A redirect could take the credentials to another host, or to plain HTTP.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}}
-	if key != "" && !isConfidential(base) {
+	if key != "" && !IsConfidential(base) {
 		client.key, client.keyOmitted = "", true
 	}
 	return client

@@ -22,13 +22,13 @@ type login struct {
 // LogIn gives the client credentials. The function authorization returns the value of that header. It may
 // prompt, and is called at most once: before the first request if preemptive is set, else after a refusal.
 func (a *Client) LogIn(authorization func() (string, error), preemptive bool) {
-	a.login = &login{authorization: sync.OnceValues(authorization), insecure: !isConfidential(a.base)}
+	a.login = &login{authorization: sync.OnceValues(authorization), insecure: !IsConfidential(a.base)}
 	a.login.needed.Store(preemptive && !a.login.insecure)
 }
 
-// isConfidential reports whether requests to a URL are encrypted or stay on this machine. It does not resolve
+// IsConfidential reports whether requests to a URL are encrypted or stay on this machine. It does not resolve
 // names, since DNS could return another address when the connection is made.
-func isConfidential(base string) bool {
+func IsConfidential(base string) bool {
 	at, err := url.Parse(base)
 	if err != nil {
 		return false

@@ -26,8 +26,9 @@ type CSV struct {
 // csvInput turns rows into records.
 type csvInput struct {
 	*CSV
-	rows csvRows
-	note func(format string, values ...any)
+	rows     csvRows
+	encoders Encoders
+	note     func(format string, values ...any)
 
 	names  []string       // The names of the columns, or nil until they are known.
 	fields map[string]int // The index of the column for each of recordColumns that has one.
@@ -69,10 +70,17 @@ func (c *csvInput) readHeader() (err error) {
 		columns[name] = i
 	}
 	c.fields = defaultFields(columns)
+	for _, name := range decodedColumns {
+		if index, found := columns[name]; found && c.has("encoding") {
+			c.fields[name] = index
+			c.rows.in.allowDecoded()
+		}
+	}
 	for _, chosen := range [][2]string{{"key", c.KeyColumn}, {"value", c.ValueColumn}, {"time", c.TimeColumn}} {
 		field, name := chosen[0], chosen[1]
 		if index, found := columns[strings.ToLower(strings.TrimSpace(name))]; found {
 			c.fields[field] = index
+			delete(c.fields, field+"_decoded")
 		} else if name != "" {
 			return fmt.Errorf("--%s-column: there is no column %q, only %.300s",
 				field, name, strings.Join(c.names, ", "))
@@ -168,7 +176,7 @@ func (c *csvInput) record(row []string) (*kgo.Record, error) {
 		one.Value.bytes = c.object(row)
 	}
 	if key := c.cell(row, "key"); key != "" {
-		one.Key.bytes = []byte(key)
+		one.Key = text{given: true, bytes: []byte(key)}
 	}
 	if partition := c.cell(row, "partition"); hasText(partition) {
 		if err := one.Partition.UnmarshalJSON([]byte(partition)); err != nil {
@@ -182,6 +190,10 @@ func (c *csvInput) record(row []string) (*kgo.Record, error) {
 		if err := one.decodeCell(word); err != nil {
 			return nil, err
 		}
+	}
+	key, value := []byte(c.cell(row, "key_decoded")), []byte(c.cell(row, "value_decoded"))
+	if err := c.encoders.preferDecoded(&one, key, value); err != nil {
+		return nil, err
 	}
 	return one.record()
 }

@@ -17,19 +17,26 @@ import (
 var recordColumns = []string{"topic", "partition", "offset", "time", "key", "value", "headers", "encoding"}
 
 // CSVOutput formats records as rows of CSV, from which Write restores them exactly.
-type CSVOutput struct{ Separator rune }
+type CSVOutput struct {
+	Separator rune
+	Decoded   bool // The rows also have the columns key_decoded and value_decoded.
+}
 
 // Header returns the first row. Excel needs the byte order mark to recognize UTF-8.
-func (o CSVOutput) Header(withBOM bool) string {
-	row := strings.Join(recordColumns, string(o.Separator)) + "\n"
+func (o *CSVOutput) Header(withBOM bool) string {
+	columns := recordColumns
+	if o.Decoded {
+		columns = slices.Concat(columns, decodedColumns)
+	}
+	row := strings.Join(columns, string(o.Separator)) + "\n"
 	if withBOM {
 		return byteOrderMark + row
 	}
 	return row
 }
 
-// AppendRow appends the row of a record.
-func (o CSVOutput) AppendRow(b []byte, record *kgo.Record) []byte {
+// AppendRow appends the row of a record. The argument decoded may be nil unless o.Decoded is set.
+func (o *CSVOutput) AppendRow(b []byte, record *kgo.Record, decoded *Decoded) []byte {
 	var encoding []string
 	if record.Key != nil && len(record.Key) == 0 {
 		encoding = append(encoding, "key:empty")
@@ -48,11 +55,15 @@ func (o CSVOutput) AppendRow(b []byte, record *kgo.Record) []byte {
 	if len(record.Headers) > 0 {
 		headers = string(appendHeaders(nil, record.Headers))
 	}
-	for i, cell := range []string{
+	cells := []string{
 		record.Topic, strconv.Itoa(int(record.Partition)), strconv.FormatInt(record.Offset, 10),
 		strings.Trim(string(appendTime(nil, record.Timestamp)), `"`), key, value, headers,
 		strings.Join(encoding, " "),
-	} {
+	}
+	if o.Decoded {
+		cells = append(cells, string(decoded.Key.JSON), string(decoded.Value.JSON))
+	}
+	for i, cell := range cells {
 		if i > 0 {
 			b = utf8.AppendRune(b, o.Separator)
 		}

@@ -65,7 +65,7 @@ const annotatedExport = "topic,partition,offset,time,key,value,headers,encoding,
 func TestColumnsThatAreNotWrittenAreNamed(t *testing.T) {
 	for input, want := range map[string]string{
 		annotatedExport: "Remark", "topic,value\nkitchen,21\n": "topic", "key,value\na,1\n": "",
-		CSVOutput{','}.Header(true) + "t,0,0,,k,v,,\n": "",
+		(&CSVOutput{Separator: ','}).Header(true) + "t,0,0,,k,v,,\n": "",
 	} {
 		w, got := Write{CSV: &CSV{}, Input: strings.NewReader(input)}, ""
 		note := func(format string, values ...any) { got += fmt.Sprintf(format, values...) }
@@ -150,8 +150,8 @@ func FuzzCSV(f *testing.F) {
 			Headers: []kgo.RecordHeader{{Key: string(data), Value: data}},
 		}
 		for separator, formula := range formulas {
-			out := CSVOutput{separator}
-			row := string(out.AppendRow(nil, want))
+			out := CSVOutput{Separator: separator}
+			row := string(out.AppendRow(nil, want, nil))
 			cells, err := (&csvRows{in: newInput(strings.NewReader(row), len(row)), separator: separator}).next()
 			if err != nil || formula.MatchString(strings.Join(cells, "\n")) {
 				t.Errorf("%q has a formula or is invalid: %v", row, err)

@@ -26,6 +26,8 @@ type input struct {
 	splitCR  bool // A lone CR ends a line too.
 	textOnly bool // The format has no zero bytes, so one at the start reveals UTF-16.
 	borrow   bool // A line is valid only until the next is read, which saves a copy.
+
+	hasDecoded bool // maxBytes includes maxDecodedBytes.
 }
 
 func newInput(in io.Reader, maxBytes int) *input {
@@ -67,7 +69,7 @@ func (i *input) line() ([]byte, error) {
 			line = append(line, chunk...)
 		}
 		switch {
-		case len(line) > i.maxBytes+len("\r\n"):
+		case i.isTooLong(line, len("\r\n")):
 			return nil, errTooLong
 		case err == nil:
 			if line[len(line)-1] == '\r' {
@@ -79,6 +81,20 @@ func (i *input) line() ([]byte, error) {
 		case !errors.Is(err, bufio.ErrBufferFull):
 			return nil, err
 		}
+	}
+}
+
+// isTooLong reports whether text exceeds the limit by more than slack bytes. Decoded fields raise the limit.
+func (i *input) isTooLong(text []byte, slack int) bool {
+	if len(text) > i.maxBytes+slack && i.textOnly && bytes.Contains(text, []byte(`_decoded":`)) {
+		i.allowDecoded()
+	}
+	return len(text) > i.maxBytes+slack
+}
+
+func (i *input) allowDecoded() {
+	if !i.hasDecoded {
+		i.hasDecoded, i.maxBytes = true, i.maxBytes+maxDecodedBytes
 	}
 }
 

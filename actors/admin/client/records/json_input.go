@@ -62,7 +62,7 @@ func (j *jsonInput) record() (*kgo.Record, error) {
 		if err != nil {
 			return nil, err
 		}
-		if object, j.rest = append(object, j.rest[:end]...), j.rest[end:]; len(object) > j.in.maxBytes {
+		if object, j.rest = append(object, j.rest[:end]...), j.rest[end:]; j.in.isTooLong(object, 0) {
 			return nil, errTooLong
 		}
 		if depth == 0 {

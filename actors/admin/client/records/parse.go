@@ -41,6 +41,12 @@ type toolLine struct {
 	Broker        text `json:"broker"`
 	KeySchemaID   text `json:"key_schema_id"`
 	ValueSchemaID text `json:"value_schema_id"`
+
+	// AppendDecodedLine adds these fields.
+	KeyDecoded       json.RawMessage `json:"key_decoded"`
+	ValueDecoded     json.RawMessage `json:"value_decoded"`
+	KeyDecodeError   text            `json:"key_decode_error"`
+	ValueDecodeError text            `json:"value_decode_error"`
 }
 
 var errTrailing = errors.New("there is more behind the record: each needs a line of its own")
@@ -51,6 +57,8 @@ type lines struct {
 	decoder *json.Decoder
 	source  bytes.Reader
 	fed     int64 // The bytes that the decoder was given.
+
+	encoders Encoders
 }
 
 func newLines() *lines {
@@ -84,6 +92,9 @@ func (l *lines) parse(source []byte) (*kgo.Record, error) {
 	}
 	if l.decoder.InputOffset() != l.fed {
 		return nil, errTrailing
+	}
+	if err := l.encoders.preferDecoded(&one.line, one.KeyDecoded, one.ValueDecoded); err != nil {
+		return nil, err
 	}
 	return one.record()
 }

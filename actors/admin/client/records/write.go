@@ -30,6 +30,7 @@ type Write struct {
 	Partition    *int32   // The partition of all records.
 	ByKey        bool     // Ignore the partitions that the input names.
 	Compression  string   // "none", "gzip", "snappy", "lz4" or "zstd".
+	Encoders     Encoders
 }
 
 // Interactive is the InputBytes of an input that a user types. No progress is shown for it.
@@ -88,19 +89,25 @@ const escapeFactor = 8
 func (w *Write) records(to *target, note func(string, ...any), borrow bool) func() (*kgo.Record, error) {
 	fixed := w.fixedFields()
 	if w.Whole {
-		return wholeFile(w.Input, fixed, to)
+		return w.wholeFile(fixed, to)
 	}
 	in := newInput(w.Input, escapeFactor*to.maxMessageBytes)
-	in.borrow, in.textOnly, in.splitCR = borrow, w.JSON || w.CSV != nil, w.CSV != nil
+	in.borrow, in.textOnly, in.splitCR = borrow, w.JSON || w.CSV != nil || w.Encoders.Value != nil, w.CSV != nil
 	var parse parser
 	switch {
 	case w.CSV != nil:
-		parse = (&csvInput{CSV: w.CSV, rows: csvRows{in: in, separator: w.CSV.Separator}, note: note}).next
+		rows := csvRows{in: in, separator: w.CSV.Separator}
+		parse = (&csvInput{CSV: w.CSV, rows: rows, note: note, encoders: w.Encoders}).next
 	case w.JSON:
-		parse = (&jsonInput{in: in, parser: newLines()}).next
+		objects := newLines()
+		objects.encoders = w.Encoders
+		parse = (&jsonInput{in: in, parser: objects}).next
 	default:
 		in.maxBytes = to.maxMessageBytes
 		parse = w.textParser(in, note)
+	}
+	if w.Encoders.Value != nil {
+		in.allowDecoded()
 	}
 	return func() (*kgo.Record, error) {
 		record, number, err := parse()
@@ -147,10 +154,13 @@ func (w *Write) complete(record, fixed *kgo.Record, to *target) error {
 		return fmt.Errorf("it is of partition %d, and topic %q has only 0 to %d: --by-key chooses among these",
 			record.Partition, to.topic, to.partitions-1)
 	}
+	if err := w.Encoders.apply(record); err != nil {
+		return err
+	}
 	return to.check(record)
 }
 
-// textParser makes a record of each line. Where lines have keys, it skips blank ones.
+// textParser makes a record of each line. Where lines have keys or are JSON, it skips blank ones.
 func (w *Write) textParser(in *input, note func(string, ...any)) parser {
 	var record *kgo.Record
 	return func() (*kgo.Record, int, error) {
@@ -161,6 +171,9 @@ func (w *Write) textParser(in *input, note func(string, ...any)) parser {
 			}
 			if in.number == 1 && bytes.IndexByte(line, '\r') >= 0 {
 				note("warning: the input has line feeds, so the carriage returns in line 1 are part of its record")
+			}
+			if w.Encoders.Value != nil && !w.Tombstones && len(bytes.TrimSpace(line)) == 0 {
+				continue
 			}
 			if record == nil || !in.borrow {
 				record = &kgo.Record{Partition: anyPartition}
@@ -181,20 +194,30 @@ func (w *Write) textParser(in *input, note func(string, ...any)) parser {
 }
 
 // wholeFile returns the input as one record.
-func wholeFile(file io.Reader, record kgo.Record, to *target) func() (*kgo.Record, error) {
+func (w *Write) wholeFile(record kgo.Record, to *target) func() (*kgo.Record, error) {
 	done := false
 	return func() (*kgo.Record, error) {
 		if done {
 			return nil, io.EOF
 		}
 		done = true
+		file, limit := w.Input, to.maxMessageBytes
+		if w.Encoders.Value != nil { // The input is text, and the topic's limit applies after encoding.
+			text := newInput(file, maxDecodedBytes)
+			text.textOnly = true
+			text.detectEncoding()
+			file, limit = text.in, text.maxBytes
+		}
 		var err error
-		if record.Value, err = io.ReadAll(io.LimitReader(file, int64(to.maxMessageBytes)+1)); err != nil {
+		if record.Value, err = io.ReadAll(io.LimitReader(file, int64(limit)+1)); err != nil {
 			return nil, err
 		}
-		if len(record.Value) > to.maxMessageBytes {
+		if len(record.Value) > limit {
 			return nil, fmt.Errorf("the input has more than the %s that topic %q takes (max.message.bytes)",
 				show.Bytes(int64(to.maxMessageBytes)), to.topic)
+		}
+		if err := w.Encoders.apply(&record); err != nil {
+			return nil, err
 		}
 		return &record, to.check(&record)
 	}

@@ -35,9 +35,9 @@ func AppendJSON(b []byte, text string) []byte {
 	return append(b, '"')
 }
 
-// escapeControls escapes the characters that encoding/json leaves alone but a terminal interprets: DEL, the
+// EscapeJSON escapes the characters that encoding/json leaves alone but a terminal interprets: DEL, the
 // C1 controls and bidirectional formatting marks. In a JSON document they occur only inside strings.
-func escapeControls(document []byte) []byte {
+func EscapeJSON(document []byte) []byte {
 	drives := func(r rune) bool { return r > '~' && isControl(r) }
 	if !bytes.ContainsFunc(document, drives) {
 		return document

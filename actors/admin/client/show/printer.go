@@ -47,7 +47,7 @@ func (p *Printer) Value(value any) error {
 	if err := encoder.Encode(value); err != nil {
 		return err
 	}
-	_, err := p.out.Write(escapeControls(document.Bytes()))
+	_, err := p.out.Write(EscapeJSON(document.Bytes()))
 	return err
 }
 

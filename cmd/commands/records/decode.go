@@ -1,0 +1,190 @@
+package records
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/chronik-go/chronik/actors/admin/client/ops"
+	"github.com/chronik-go/chronik/actors/admin/client/records"
+	"github.com/chronik-go/chronik/actors/admin/client/show"
+	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+	"github.com/chronik-go/chronik/cmd/commands/session"
+	"github.com/chronik-go/chronik/schema"
+	"github.com/chronik-go/chronik/schema/serde"
+)
+
+const (
+	// maxWarnings is how many undecodable records are named in a row. After that, one is named in each
+	// retryInterval and the others are counted.
+	maxWarnings = 5
+	// retryInterval is the time between two attempts to find a registry that does not answer.
+	retryInterval = 30 * time.Second
+)
+
+// decoder decodes records by their schema ids. It looks for the registry when the first record has an id, so
+// other topics are read without further requests.
+type decoder struct {
+	session       *session.Session
+	keys, values  bool              // These parts are printed or filtered, and thus decoded.
+	schemaContext *string           // If it is nil, each topic has that of its config.
+	contexts      map[string]string // by topic
+
+	serde      *serde.Serde
+	connectErr error // why serde is nil
+	attempted  time.Time
+
+	failed      int64 // records
+	warned      time.Time
+	unavailable error // the last failure of the registry, as opposed to a fault in the data
+}
+
+// newDecoder returns nil if the user wants the stored bytes.
+func (r *Read) newDecoder(s *session.Session) (*decoder, error) {
+	if r.NoDecode {
+		return nil, nil
+	}
+	_, err := s.ExternalRegistry()
+	return &decoder{session: s, schemaContext: r.SchemaContext, contexts: map[string]string{}}, err
+}
+
+// hasRegistry reports whether there may be a registry, also one that does not answer.
+func (d *decoder) hasRegistry() bool {
+	if d.serde == nil && !errors.Is(d.connectErr, ops.ErrNoRegistry) && time.Since(d.attempted) > retryInterval {
+		client, err := d.session.Registry()
+		if d.connectErr, d.attempted = err, time.Now(); err == nil {
+			d.serde = serde.New(client)
+		}
+	}
+	return !errors.Is(d.connectErr, ops.ErrNoRegistry)
+}
+
+// decode decodes the key and the value, and warns if it cannot. It fails only if the command is interrupted.
+func (d *decoder) decode(record *kgo.Record) (decoded records.Decoded, err error) {
+	if d.keys {
+		decoded.Key = d.decodeField(record.Topic, record.Key)
+	}
+	if d.values {
+		decoded.Value = d.decodeField(record.Topic, record.Value)
+	}
+	part, failure := "value", decoded.Value.Err
+	if failure == nil {
+		part, failure = "key", decoded.Key.Err
+	}
+	if failure == nil {
+		return decoded, nil
+	}
+	if err := d.session.Context.Err(); err != nil {
+		return decoded, err
+	}
+	if d.failed++; d.failed <= maxWarnings || time.Since(d.warned) > retryInterval {
+		d.warned = time.Now()
+		d.session.Note("warning: the %s at offset %d of %s-%d is not decoded: %s",
+			part, record.Offset, record.Topic, record.Partition, show.Text(failure.Error()))
+	}
+	return decoded, nil
+}
+
+func (d *decoder) decodeField(topic string, data []byte) (field records.DecodedField) {
+	id, _, hasHeader := schema.SplitHeader(data)
+	if !hasHeader || isCoordinatorTopic(topic) || !d.hasRegistry() {
+		return field
+	}
+	if d.serde != nil {
+		field.Decoded, field.Err = d.serde.DecodeIn(d.session.Context, d.contextOf(topic), data)
+	} else if id > 0 {
+		field.ID, field.Err = id, fmt.Errorf("%w: %v", serde.ErrUnavailable, d.connectErr)
+	}
+	switch {
+	case field.Err == nil:
+		return field
+	case errors.Is(field.Err, serde.ErrNoHeader):
+		return records.DecodedField{}
+	case errors.Is(field.Err, serde.ErrUnavailable) && d.session.Context.Err() == nil:
+		d.unavailable = field.Err
+	}
+	field.JSON = nil
+	return field
+}
+
+// isCoordinatorTopic reports whether the records of a topic begin with a version that resembles a header.
+func isCoordinatorTopic(topic string) bool {
+	return topic == "__consumer_offsets" || topic == "__transaction_state" || topic == "__share_group_state"
+}
+
+// contextOf returns the schema context of a topic's ids.
+func (d *decoder) contextOf(topic string) string {
+	if d.schemaContext != nil {
+		return *d.schemaContext
+	}
+	name, known := d.contexts[topic]
+	if !known {
+		var err error
+		if name, err = d.configuredContext(topic); err != nil {
+			d.session.Note("Note: decoding %s in the default schema context, because its configs cannot be read "+
+				"(%v); --schema-context names the context", topic, err)
+		}
+		d.contexts[topic] = name
+	}
+	return name
+}
+
+func (d *decoder) configuredContext(topic string) (string, error) {
+	admin, err := d.session.Admin()
+	if err != nil {
+		return "", err
+	}
+	all, err := admin.DescribeTopicConfigs(d.session.Context, topic)
+	if err != nil || len(all) == 0 {
+		return "", err
+	}
+	for _, config := range all[0].Configs {
+		if config.Key == kafkaconfig.SchemaContext {
+			return config.MaybeValue(), nil
+		}
+	}
+	return "", all[0].Err
+}
+
+// finish reports how many records were not decoded. That is an error only if the registry has failed, since
+// any binary data may resemble a header. The decoder may be nil.
+func (d *decoder) finish() error {
+	if d == nil || d.failed == 0 {
+		return nil
+	}
+	summary := show.Counted(d.failed, "record", "records") + " could not be decoded, so the stored bytes were " +
+		"used (--no-decode always uses them)"
+	if d.unavailable != nil {
+		return fmt.Errorf("%s: %v", summary, d.unavailable)
+	}
+	d.session.Note("warning: %s", summary)
+	return nil
+}
+
+// withJSON returns the record with the decoded key and value in place of the stored ones.
+func withJSON(record *kgo.Record, decoded *records.Decoded) *kgo.Record {
+	if decoded.Key.JSON == nil && decoded.Value.JSON == nil {
+		return record
+	}
+	readable := *record
+	readable.Key, readable.Value = decoded.Key.Or(record.Key), decoded.Value.Or(record.Value)
+	return &readable
+}
+
+// matches applies a filter to the decoded record. A key that is a string also matches without its quotes.
+func matches(keep func(*kgo.Record) bool, record *kgo.Record, decoded *records.Decoded) bool {
+	readable := withJSON(record, decoded)
+	if keep(readable) {
+		return true
+	}
+	if len(decoded.Key.JSON) == 0 || decoded.Key.JSON[0] != '"' {
+		return false
+	}
+	var key string
+	err := json.Unmarshal(decoded.Key.JSON, &key)
+	readable.Key = []byte(key) // With a decoded key, readable is a copy.
+	return err == nil && keep(readable)
+}

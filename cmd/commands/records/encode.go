@@ -1,0 +1,61 @@
+package records
+
+import (
+	"strings"
+
+	"github.com/chronik-go/chronik/actors/admin/client/ops"
+	"github.com/chronik-go/chronik/actors/admin/client/records"
+	"github.com/chronik-go/chronik/actors/admin/client/schemas"
+	"github.com/chronik-go/chronik/cmd/commands/session"
+	"github.com/chronik-go/chronik/schema/serde"
+)
+
+// subjectFlags select the schemas with which write encodes JSON.
+type subjectFlags struct {
+	ValueSubject *string `name:"value-subject" aliases:"subject" placeholder:"SUBJECT" help:"Each value is JSON, and is encoded with the schema of this subject."`
+	ValueVersion string  `name:"value-version" placeholder:"N" help:"Version of --value-subject (default latest)."`
+	ValueMessage string  `name:"value-message" placeholder:"NAME" help:"Protobuf message of --value-subject (default the first)."`
+	KeySubject   *string `name:"key-subject" placeholder:"SUBJECT" help:"Each key is JSON, and is encoded with the schema of this subject."`
+	KeyVersion   string  `name:"key-version" placeholder:"N" help:"Version of --key-subject (default latest)."`
+	KeyMessage   string  `name:"key-message" placeholder:"NAME" help:"Protobuf message of --key-subject (default the first)."`
+}
+
+// encoders fetches the schemas of the named subjects.
+func (w *Write) encoders(s *session.Session) (all records.Encoders, err error) {
+	switch hasKeys := w.JSON || w.CSV || w.FixedKey != nil || w.KeySeparator != nil; {
+	case w.KeySubject != nil && !hasKeys:
+		return all, ops.Misuse("--key-subject needs keys: give --key, --key-separator, --json or --csv")
+	case w.RegistryURL != "" && w.KeySubject == nil && w.ValueSubject == nil:
+		return all, ops.Misuse("--registry-url encodes nothing without --value-subject or --key-subject")
+	}
+	if all.Key, err = newEncoder(s, "key", w.KeySubject, w.KeyVersion, w.KeyMessage); err != nil {
+		return all, err
+	}
+	all.Value, err = newEncoder(s, "value", w.ValueSubject, w.ValueVersion, w.ValueMessage)
+	return all, err
+}
+
+// newEncoder returns the encoder for the part "key" or "value", or nil if that has no subject.
+func newEncoder(s *session.Session, part string, subject *string, version, message string,
+) (*serde.Encoder, error) {
+	switch {
+	case subject == nil && version+message != "":
+		return nil, ops.Misuse("--%[1]s-version and --%[1]s-message need --%[1]s-subject", part)
+	case subject == nil:
+		return nil, nil
+	case strings.TrimSpace(*subject) == "":
+		return nil, ops.Misuse("--%s-subject is empty", part)
+	}
+	if err := ops.CheckLineEnds(*subject); err != nil {
+		return nil, err
+	}
+	number, err := schemas.ParseVersion(version)
+	if err != nil {
+		return nil, err
+	}
+	client, err := s.Registry()
+	if err != nil {
+		return nil, err
+	}
+	return serde.New(client).Encoder(s.Context, *subject, number, strings.TrimSpace(message))
+}
