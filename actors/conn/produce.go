@@ -98,7 +98,7 @@ func (h *queuedProduce) propose(refused []uint64) {
 	}
 }
 
-// onVerified proposes the batches that the transaction coordinator has confirmed.
+// onVerified proposes the batches that have passed schema validation and transaction verification.
 func (a *Actor) onVerified(c *kit.Context, m produce.Verified) {
 	if a.isFirstHeld(m.Slot) {
 		a.produces[0].propose(m.Refused)

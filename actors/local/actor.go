@@ -34,8 +34,8 @@ type Actor struct {
 	open    map[uint64]*pending // by number
 	byChild map[string]uint64   // id of a child actor → number of its request
 	watches map[watchKey]kit.Address
-	// held has, by transactional id, the Produce that is being verified and those queued behind it.
-	held  map[string][]uint64
+	// held has the Produce that is being verified and those queued behind it.
+	held  map[orderKey][]uint64
 	drain *Drain // nil: not draining
 }
 
@@ -68,7 +68,7 @@ func Spec(options Options) kit.Spec {
 				},
 				client: request.Client{ID: clientID, Host: clientID, Listener: options.Listener},
 				open:   make(map[uint64]*pending), byChild: make(map[string]uint64),
-				watches: make(map[watchKey]kit.Address), held: make(map[string][]uint64),
+				watches: make(map[watchKey]kit.Address), held: make(map[orderKey][]uint64),
 			}
 		},
 		Log: &options.Log,
@@ -138,7 +138,7 @@ func (a *Actor) onUnwatch(c *kit.Context, key watchKey) {
 func (a *Actor) onChildFailed(c *kit.Context, m kit.ChildFailed) {
 	if number, known := a.byChild[m.Who.ID()]; known {
 		if one := a.open[number]; one.writing != nil {
-			defer a.unhold(c, one.produce.transaction(), number)
+			defer a.unhold(c, one.produce.orderKey(), number)
 		}
 		a.refuse(number, fmt.Errorf("request failed: %w", kit.ErrStopped))
 	}

@@ -17,7 +17,8 @@
 // A Produce is handled like a client's produce request with acks=all: the same checks, the same actors, and
 // Produced comes when the records are durable on a quorum. The appends of one sender are proposed in the
 // order in which they were sent; those of a transaction wait while an earlier one is being verified with the
-// transaction coordinator. A Request is any other request of Kafka's protocol.
+// transaction coordinator, and those of a partition while an earlier one awaits schema validation.
+// A Request is any other request of Kafka's protocol.
 //
 // The memory of the records counts towards the budget that all connections share. If the budget is
 // exhausted, a Produce fails at once.

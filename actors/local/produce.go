@@ -17,16 +17,16 @@ import (
 // produceVersion is the last version of the Produce API that identifies topics by name.
 const produceVersion = 12
 
-// writing is the state of a Produce: the equivalent produce request, and its appends while they wait for the
-// transaction coordinator.
+// writing is the state of a Produce: the equivalent produce request, and its appends while they wait for
+// schema validation or for the transaction coordinator.
 type writing struct {
 	request   *protocol.Request
 	since     time.Time
 	proposals []produce.Proposal
 }
 
-// onProduce starts a Produce. To keep their order, it queues a transactional Produce while an earlier one of
-// the same transaction is being verified.
+// onProduce starts a Produce. To keep their order, it queues a Produce while an earlier one with the same
+// orderKey is being verified.
 func (a *Actor) onProduce(c *kit.Context, m Produce) {
 	if len(m.Records) == 0 {
 		m.Refuse(protocol.Errorf(protocol.InvalidRecord, "no records"))
@@ -39,8 +39,8 @@ func (a *Actor) onProduce(c *kit.Context, m Produce) {
 	}
 	a.last++
 	a.open[a.last] = &pending{produce: m, cost: size, writing: &writing{request: r, since: c.Now()}}
-	if id := m.transaction(); id != "" && len(a.held[id]) > 0 {
-		a.held[id] = append(a.held[id], a.last)
+	if key := m.orderKey(); len(a.held[key]) > 0 {
+		a.held[key] = append(a.held[key], a.last)
 		return
 	}
 	a.beginProduce(c, a.last)
@@ -73,8 +73,8 @@ func (a *Actor) beginProduce(c *kit.Context, number uint64) (verifying bool) {
 		one.propose(nil)
 		return false
 	}
-	if id := one.produce.transaction(); len(a.held[id]) == 0 {
-		a.held[id] = append(a.held[id], number)
+	if key := one.produce.orderKey(); len(a.held[key]) == 0 {
+		a.held[key] = append(a.held[key], number)
 	}
 	return true
 }
@@ -91,34 +91,40 @@ func (p *pending) propose(refused []uint64) {
 	}
 }
 
-// onVerified proposes the appends that the transaction coordinator has confirmed.
+// onVerified proposes the appends that have passed schema validation and transaction verification.
 func (a *Actor) onVerified(c *kit.Context, m produce.Verified) {
 	if one := a.open[m.Slot]; one != nil && one.writing != nil {
 		one.propose(m.Refused)
-		a.unhold(c, one.produce.transaction(), m.Slot)
+		a.unhold(c, one.produce.orderKey(), m.Slot)
 	}
 }
 
 // unhold begins the requests that waited for a Produce, up to one that has to be verified itself.
-func (a *Actor) unhold(c *kit.Context, id string, number uint64) {
-	if len(a.held[id]) == 0 || a.held[id][0] != number {
+func (a *Actor) unhold(c *kit.Context, key orderKey, number uint64) {
+	if len(a.held[key]) == 0 || a.held[key][0] != number {
 		return
 	}
-	for len(a.held[id]) > 1 {
-		a.held[id] = a.held[id][1:]
-		if a.beginProduce(c, a.held[id][0]) {
+	for len(a.held[key]) > 1 {
+		a.held[key] = a.held[key][1:]
+		if a.beginProduce(c, a.held[key][0]) {
 			return
 		}
 	}
-	delete(a.held, id)
+	delete(a.held, key)
 }
 
-// transaction returns the transactional id, "" if there is none.
-func (m *Produce) transaction() string {
-	if m.Producer == nil {
-		return ""
+// orderKey identifies the Produce messages that must not overtake each other: those of one transactional id,
+// or else those for one partition.
+type orderKey struct {
+	transactionalID, topic string
+	partition              int32
+}
+
+func (m *Produce) orderKey() orderKey {
+	if m.Producer != nil && m.Producer.TransactionalID != "" {
+		return orderKey{transactionalID: m.Producer.TransactionalID}
 	}
-	return m.Producer.TransactionalID
+	return orderKey{topic: m.Topic, partition: m.Partition}
 }
 
 // produceRequest returns the equivalent produce request of a client, and the memory of its records in bytes.
@@ -171,12 +177,12 @@ func recordOf(from *pull.Record, now time.Time) batch.Record {
 
 // onWritten handles the result of a write actor. Appends that still awaited verification are never proposed.
 func (a *Actor) onWritten(c *kit.Context, m produce.Done) {
-	id := ""
+	var key orderKey
 	if one := a.open[m.Slot]; one != nil {
-		id = one.produce.transaction()
+		key = one.produce.orderKey()
 	}
 	a.written(m)
-	a.unhold(c, id, m.Slot)
+	a.unhold(c, key, m.Slot)
 }
 
 func (a *Actor) written(m produce.Done) {

@@ -21,6 +21,8 @@ type Actor struct {
 	verifyStart time.Time // when the coordinator was first asked
 	retryTimer  kit.Timer
 	backoff     time.Duration // the latest pause between attempts
+
+	validating *kit.BackgroundTasks // nil unless schemas are validated in the background
 }
 
 // Spec returns how to spawn the actor of a request whose appends are about to be proposed with its address
@@ -37,6 +39,8 @@ func (a *Actor) Receive(c *kit.Context) {
 	switch m := c.Message().(type) {
 	case kit.Started:
 		a.onStarted(c)
+	case validated:
+		a.onValidated(c, m)
 	case interbroker.Answered:
 		a.onAnswered(c, m)
 	case again:
@@ -47,14 +51,30 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.onExpired(c)
 	case kit.Stopping:
 		a.onStopping()
+	case kit.Stopped:
+		a.onStopped()
 	}
 }
 
 func (a *Actor) onStarted(c *kit.Context) {
 	a.timer = c.After(a.timeout, expired{})
 	if a.gather.Unverified() {
+		a.verifyNext(c)
+	}
+}
+
+// verifyNext starts the next check that the appends wait for. After the last one, it tells the connection
+// which appends it may propose.
+func (a *Actor) verifyNext(c *kit.Context) {
+	switch {
+	case len(a.gather.unvalidated) > 0:
+		a.validateSchemas(c)
+	case a.gather.Unverified():
 		a.verifyStart = c.Now()
 		a.ask(c)
+	default:
+		c.Parent().Tell(Verified{Slot: a.slot, Refused: a.gather.withdrawn()})
+		a.maybeFinish(c)
 	}
 }
 
@@ -82,10 +102,10 @@ func (a *Actor) onAnswered(c *kit.Context, m interbroker.Answered) {
 	a.decide(c, codes)
 }
 
-// decide applies the outcome of the verification and tells the connection which appends it may propose.
+// decide applies the outcome of the transaction's verification.
 func (a *Actor) decide(c *kit.Context, codes []protocol.Code) {
-	c.Parent().Tell(Verified{Slot: a.slot, Refused: a.gather.Verify(codes)})
-	a.maybeFinish(c)
+	a.gather.verifyTransaction(codes)
+	a.verifyNext(c)
 }
 
 func (a *Actor) onProposed(c *kit.Context, m group.Proposed) {
@@ -116,5 +136,11 @@ func (a *Actor) onStopping() {
 		if timer != nil {
 			timer.Stop()
 		}
+	}
+}
+
+func (a *Actor) onStopped() {
+	if a.validating != nil {
+		a.validating.End()
 	}
 }

@@ -201,7 +201,7 @@ func (b *planner) propose(replica *partition.Replica, records []byte,
 		b.gather.refuse(refOf(replica), answer, err)
 		return
 	}
-	checked, err := check(records, replica.Config(), b.request.Version, b.now)
+	checked, schemaRules, err := b.checkWithSchemas(replica, records)
 	if err != nil {
 		b.gather.refuse(refOf(replica), answer, err)
 		return
@@ -212,6 +212,9 @@ func (b *planner) propose(replica *partition.Replica, records []byte,
 			b.gather.refuse(refOf(replica), answer, err)
 			return
 		}
+	}
+	if schemaRules != nil {
+		b.gather.unvalidated = append(b.gather.unvalidated, unvalidated{one.Token, *schemaRules, checked.Batch})
 	}
 	b.proposals = append(b.proposals, one)
 	b.gather.expected = append(b.gather.expected, pendingAppend{

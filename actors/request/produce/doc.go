@@ -3,12 +3,12 @@
 //	actor     write-<id>
 //	parent    conn-<n>
 //	children  none
-//	owns      the response to one Produce request, its deadline, and the verification of its transaction
+//	owns      the response to one Produce request, its deadline, and the checks that its appends wait for
 //	on panic  stopped; the connection responds at once with REQUEST_TIMED_OUT for every partition
 //	loses     the results that it had collected; the records are still written
 //	mailbox   one by one
-//	blocks    never
-//	receives  group.Proposed, one per partition or two; interbroker.Answered; again, expired
+//	blocks    when it is stopped during schema validation, until the current record is decoded
+//	receives  group.Proposed, one per partition or two; interbroker.Answered; validated, again, expired
 //	sends     interbroker.Ask; group.Propose with group.AwaitMinISR; Verified and Done to its parent,
 //	          each once, and stops
 //
@@ -18,7 +18,8 @@
 //
 // The first batch of a transaction in a partition is verified with the transaction coordinator (KIP-890; see
 // txn_verification.go and partition.Verification). Until then the connection proposes nothing of this request
-// or of later ones, so that a producer's batches stay in order.
+// or of later ones, so that a producer's batches stay in order. The same holds for a batch whose schemas
+// cannot be validated at once (see schema_validation.go).
 //
 // A committed append is on the disks of a quorum. If min.insync.replicas is larger than the quorum, the write
 // actor also waits until the partition reports that enough replicas have the append.

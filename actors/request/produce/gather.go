@@ -22,6 +22,7 @@ type Gather struct {
 	open        int
 	failed      bool
 	transaction *transaction // nil if there are no transactional batches
+	unvalidated []unvalidated
 	hints       hints
 }
 
@@ -73,25 +74,39 @@ func (g *Gather) Open() int { return g.open }
 // Failed reports whether any partition has an error.
 func (g *Gather) Failed() bool { return g.failed }
 
-// Unverified reports whether the coordinator of the transaction has to be asked before anything is proposed.
-func (g *Gather) Unverified() bool { return g.transaction != nil && len(g.transaction.asked) > 0 }
+// Unverified reports whether the write actor has to validate schemas, or to ask the coordinator of the
+// transaction, before anything is proposed.
+func (g *Gather) Unverified() bool {
+	return len(g.unvalidated) > 0 || g.transaction != nil && len(g.transaction.asked) > 0
+}
 
-// Verify applies the coordinator's error codes to the unverified appends, and returns the tokens of the
-// appends that must not be proposed.
-func (g *Gather) Verify(codes []protocol.Code) (refused []uint64) {
+// verifyTransaction applies the coordinator's error codes to the appends that wait for them.
+func (g *Gather) verifyTransaction(codes []protocol.Code) {
 	t := g.transaction
 	for i, one := range t.asked {
-		err := t.refusal(codes[i])
-		if err == nil {
+		if err := t.refusal(codes[i]); err != nil {
+			g.withdraw(one.token, err)
+		} else {
 			one.verification.Confirm(t.epoch)
-			continue
 		}
-		refused = append(refused, one.token)
-		g.Answer(group.Proposed{Token: one.token, Err: err})
-		g.expected[one.token].answer.LogStartOffset = -1 // rejected before the log was consulted
 	}
 	t.asked = nil
-	return refused
+}
+
+// withdraw fails an append that has not been proposed.
+func (g *Gather) withdraw(token uint64, err error) {
+	g.Answer(group.Proposed{Token: token, Err: err})
+	g.expected[token].answer.LogStartOffset = -1 // rejected before the log was consulted
+}
+
+// withdrawn returns the tokens of the appends that must not be proposed, in ascending order.
+func (g *Gather) withdrawn() (tokens []uint64) {
+	for i := range g.expected {
+		if g.expected[i].answered {
+			tokens = append(tokens, uint64(i))
+		}
+	}
+	return tokens
 }
 
 // Response returns the response. It is complete when Open is 0.

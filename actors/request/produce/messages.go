@@ -11,6 +11,12 @@ type Verified struct {
 	Refused []uint64
 }
 
+// validated has the result of schema validation for each of Gather.unvalidated.
+type validated struct{ results []error }
+
+// IsReply implements kit.Reply: the request may have timed out meanwhile.
+func (validated) IsReply() {}
+
 // again signals that it is time to retry the verification with the transaction coordinator.
 type again struct{}
 

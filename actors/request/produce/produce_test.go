@@ -169,7 +169,7 @@ func TestTheLevelOfATopicsCodecHasEffect(t *testing.T) {
 			layers := kafkaconfig.Layers{Topic: map[string]string{
 				kafkaconfig.CompressionType: codec, "compression." + codec + ".level": level,
 			}}
-			taken, err := check(bytes.Clone(sent), partition.ConfigOf(layers), 9, 0)
+			taken, err := check(bytes.Clone(sent), partition.ConfigOf(layers), 9, 0, nil)
 			if err != nil {
 				t.Fatal(err)
 			}

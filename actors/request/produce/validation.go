@@ -14,10 +14,11 @@ const firstZstd = 7
 
 // check validates the records of one partition against the topic's config and returns their append. now is in
 // Unix milliseconds. A batch with a target offset is mirrored from another log, and keeps its timestamps and
-// codec.
-func check(records []byte, c *partition.Config, version int16, now int64) (partition.Append, error) {
+// codec. inspector may be nil.
+func check(records []byte, c *partition.Config, version int16, now int64, inspector batch.Inspector,
+) (partition.Append, error) {
 	rules := rulesOf(c, version, now)
-	rules.Sparse = batch.HasPlace(records)
+	rules.Sparse, rules.Inspector = batch.HasPlace(records), inspector
 	checked, err := rules.Check(records)
 	if err != nil {
 		return partition.Append{}, err
