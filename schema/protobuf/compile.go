@@ -191,7 +191,7 @@ func checkStandardOptions(owner protoreflect.FullName, declaration proto.Message
 // newHandler returns a handler that stops at the first error, except for errors that contain tolerated.
 func newHandler(tolerated string) *reporter.Handler {
 	return reporter.NewHandler(reporter.NewReporter(func(err reporter.ErrorWithPos) error {
-		if tolerated != "" && strings.Contains(err.Unwrap().Error(), ": "+tolerated) {
+		if tolerated != "" && strings.Contains(": "+err.Unwrap().Error(), ": "+tolerated) {
 			return nil
 		}
 		position := err.GetPosition()

@@ -13,10 +13,11 @@ import (
 	"github.com/chronik-go/chronik/schema"
 )
 
-// These limits bound the steps of compilation whose cost is not linear in the size of the text.
+// These limits bound the steps whose cost is not linear in the size of their input.
 const (
 	maxNameBytes   = 1024   // of a full name, which is repeated in the name of every member
 	maxMembers     = 10_000 // fields of a message, values of an enum, or options of a declaration
+	maxOneofFields = 1000   // the decoder clears all of them whenever it sets one
 	maxOptionParts = 32     // of an option name such as (a).b.c
 	maxImportPaths = 2000   // from one file through public imports; the linker searches each path
 )
@@ -99,6 +100,10 @@ func checkSizes(file *descriptorpb.FileDescriptorProto) error {
 		switch d := declaration.(type) {
 		case *descriptorpb.DescriptorProto:
 			members = len(d.Field) + len(d.ExtensionRange)
+			if largestOneof(d) > maxOneofFields {
+				return fmt.Errorf("%w: a oneof of %s has more than %d fields",
+					schema.ErrLimit, name, maxOneofFields)
+			}
 		case *descriptorpb.EnumDescriptorProto:
 			members = len(d.Value)
 		}
@@ -114,6 +119,17 @@ func checkSizes(file *descriptorpb.FileDescriptorProto) error {
 		}
 		return nil
 	})
+}
+
+func largestOneof(message *descriptorpb.DescriptorProto) int {
+	sizes, largest := map[int32]int{}, 0
+	for _, field := range message.Field {
+		if field.OneofIndex != nil {
+			sizes[*field.OneofIndex]++
+			largest = max(largest, sizes[*field.OneofIndex])
+		}
+	}
+	return largest
 }
 
 // walkDeclarations visits everything in a file that can have options, including the file.

@@ -42,7 +42,9 @@ func isGroup(field *fieldProto) bool {
 	return field.GetType() == descriptorpb.FieldDescriptorProto_TYPE_GROUP
 }
 
-func (p *printer) newScope(name protoreflect.FullName, messages []*messageProto, fields []*fieldProto) *scope {
+func (p *printer) newScope(
+	name protoreflect.FullName, messages []*messageProto, fields []*fieldProto,
+) *scope {
 	s := &scope{name: name, messages: messages, declares: map[*fieldProto]int{}, isImplicit: map[int]bool{}}
 	indexes := map[string]int{}
 	for i, message := range messages {

@@ -105,7 +105,7 @@ func (p *printer) options(source optionsProto) []option {
 	return options
 }
 
-// interpreted decodes the options again, because a serialized descriptor has custom options as unknown fields.
+// interpreted decodes the options again, because a decoded descriptor has custom options as unknown fields.
 func (p *printer) interpreted(source optionsProto) []option {
 	m := dynamicpb.NewMessage(source.ProtoReflect().Descriptor())
 	serialized, err := marshal(source)

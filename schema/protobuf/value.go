@@ -87,7 +87,9 @@ func (c *valueChecker) field(field protoreflect.FieldDescriptor, value protorefl
 	return nil
 }
 
-func (c *valueChecker) element(field protoreflect.FieldDescriptor, value protoreflect.Value, depth int) error {
+func (c *valueChecker) element(
+	field protoreflect.FieldDescriptor, value protoreflect.Value, depth int,
+) error {
 	if field.Message() != nil {
 		return c.message(value.Message(), depth+1)
 	}
