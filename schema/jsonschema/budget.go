@@ -10,7 +10,7 @@ import (
 // map lookup.
 const (
 	validationSteps        = 20_000
-	validationStepsPerByte = 100
+	validationStepsPerByte = 50
 	maxAlternativeSteps    = 5_000_000
 	comparisonSteps        = 5_000_000
 	comparisonStepsPerByte = 20

@@ -3,6 +3,7 @@ package jsonschema
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/chronik-go/chronik/schema"
 )
@@ -38,6 +39,9 @@ func (p *parsed) CheckReads(writer schema.Schema) []schema.Incompatibility {
 	} else if p.normalized != w.normalized || !slices.Equal(p.dependencies, w.dependencies) {
 		found.add("$", compare(p.root, w.root, comparisonSteps+comparisonStepsPerByte*(p.bytes+w.bytes)))
 	}
+	slices.SortStableFunc(found, func(a, b schema.Incompatibility) int {
+		return strings.Count(a.Path, ".") - strings.Count(b.Path, ".")
+	})
 	return found
 }
 

@@ -34,7 +34,8 @@ const recursiveAnchor = ""
 type compiler struct {
 	library      *library.Compiler
 	dependencies []dependency
-	bases        []*url.URL // against which the name of a dependency may be resolved
+	bases        map[string]bool // against which the names of the dependencies were resolved
+	byURL        map[string]any  // the documents of the dependencies
 	patterns     patternSet
 	nodes        map[*library.Schema]*node
 	err          error // of the conversion to nodes
@@ -53,6 +54,7 @@ func compile(document any, dependencies []schema.Dependency) (*node, error) {
 	c := &compiler{
 		library: library.NewCompiler(), patterns: patternSet{bySource: map[string]*pattern{}},
 		nodes: map[*library.Schema]*node{}, targets: map[string]bool{}, anchors: map[string]int{},
+		bases: map[string]bool{}, byURL: map[string]any{},
 	}
 	for _, d := range slices.Backward(dependencies) {
 		value, _, err := decodeJSON([]byte(d.Text), schema.MaxLimits.Depth)
@@ -91,12 +93,8 @@ func compile(document any, dependencies []schema.Dependency) (*node, error) {
 
 // Load returns the dependency that an absolute URL stands for. It replaces the library's file loader.
 func (c *compiler) Load(address string) (any, error) {
-	for _, base := range c.bases {
-		for _, d := range c.dependencies {
-			if resolve(base, d.name) == address {
-				return c.admit(address, d.document)
-			}
-		}
+	if document, ok := c.byURL[address]; ok {
+		return c.admit(address, document)
 	}
 	for _, d := range c.dependencies {
 		if idOf(d.document) == address {
@@ -139,11 +137,29 @@ func (c *compiler) admit(address string, document any) (any, error) {
 	return document, nil
 }
 
+// addBase makes each dependency available under its name relative to base. Earlier bases take precedence.
 func (c *compiler) addBase(base *url.URL) {
-	directory := base.ResolveReference(&url.URL{Path: "."})
-	if !slices.ContainsFunc(c.bases, func(known *url.URL) bool { return *known == *directory }) {
-		c.bases = append(c.bases, directory)
+	directory := resolve(base, &url.URL{Path: "."})
+	if c.bases[directory] {
+		return
 	}
+	c.bases[directory] = true
+	for _, d := range c.dependencies {
+		if address := resolve(base, d.name); c.byURL[address] == nil && c.pointerBytes <= maxPointerBytes {
+			c.byURL[address] = d.document
+			c.pointerBytes += len(address)
+		}
+	}
+}
+
+// absoluteUnderURN resolves a relative reference as if the schema had no $id, if that $id is a URN. The
+// library would resolve every such reference to the schema itself.
+func absoluteUnderURN(base *url.URL, reference string) string {
+	name, err := url.Parse(reference)
+	if err != nil || base.Opaque == "" || name.IsAbs() || name.Path == "" {
+		return reference
+	}
+	return baseURL + strings.TrimPrefix(reference, "/")
 }
 
 // survey visits all values and not only subschemas, because a $ref can make a subschema of any object.
@@ -169,6 +185,7 @@ func (c *compiler) survey(value any, base *url.URL, pointerBytes int) {
 			switch text, isText := value[name].(string); {
 			case isText && (name == "$ref" || name == "$dynamicRef" || name == "$recursiveRef"):
 				c.targets[text] = true
+				value[name] = absoluteUnderURN(base, text)
 			case isText && name == "$dynamicAnchor", name == "$recursiveAnchor":
 				c.anchors[text]++
 			}

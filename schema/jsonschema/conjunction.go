@@ -6,6 +6,9 @@ import (
 	"slices"
 )
 
+// maxOpenConditions limits the conditionals of a writer whose outcomes are tried in all combinations.
+const maxOpenConditions = 6
+
 // conjunction is the writer's side of a comparison: the values that are valid for all of several nodes. A
 // rule that overlooks one of its keywords assumes more values than there are, and so remains sound.
 type conjunction struct {
@@ -161,12 +164,16 @@ func (c *comparison) cases(w *conjunction) []*node {
 			}
 		}
 	}
+	var open []*node
 	for _, n := range w.members {
-		if n.condition != nil && !c.has(w, n.condition) && !c.excludes(w, n.condition) {
-			return []*node{negation(n.condition), n.condition}
+		if !c.has(w, n.condition) && !c.excludes(w, n.condition) {
+			open = append(open, n.condition)
 		}
 	}
-	return nil
+	if len(open) == 0 || len(open) > maxOpenConditions {
+		return nil
+	}
+	return []*node{negation(open[0]), open[0]}
 }
 
 func negation(n *node) *node {

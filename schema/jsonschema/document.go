@@ -19,12 +19,12 @@ func walkSchemas(value any, visit func(map[string]any)) {
 		return
 	}
 	visit(object)
-	for keyword, member := range object {
-		switch keyword {
+	for _, keyword := range sortedKeys(object) {
+		switch member := object[keyword]; keyword {
 		case "properties", "patternProperties", "definitions", "$defs", "dependencies", "dependentSchemas":
 			named, _ := member.(map[string]any)
-			for _, child := range named {
-				walkSchemas(child, visit)
+			for _, name := range sortedKeys(named) {
+				walkSchemas(named[name], visit)
 			}
 		case "allOf", "anyOf", "oneOf", "not", "if", "then", "else", "items", "prefixItems", "contains",
 			"additionalItems", "additionalProperties", "propertyNames", "unevaluatedItems",
