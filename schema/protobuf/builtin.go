@@ -40,8 +40,13 @@ var builtinDeclarations = map[string]string{
 		extend google.protobuf.EnumValueOptions { Meta enum_value_meta = 1088; }`,
 	"confluent/type/decimal.proto": `
 		message Decimal { bytes value = 1; uint32 precision = 2; int32 scale = 3; }`,
+	"confluent/type/variant.proto": `
+		message Variant { bytes metadata = 1; bytes value = 2; }`,
+	// Older Python clients import Decimal from this path.
+	"confluent/types/decimal.proto": `
+		import public "confluent/type/decimal.proto";`,
 	"google/type/calendar_period.proto": `
-		calendarperiod"; enum CalendarPeriod { CALENDAR_PERIOD_UNSPECIFIED = 0; DAY = 1; WEEK = 2;
+		enum CalendarPeriod { CALENDAR_PERIOD_UNSPECIFIED = 0; DAY = 1; WEEK = 2;
 			FORTNIGHT = 3; MONTH = 4; QUARTER = 5; HALF = 6; YEAR = 7; }`,
 	"google/type/color.proto": `
 		import "google/protobuf/wrappers.proto";
@@ -56,7 +61,7 @@ var builtinDeclarations = map[string]string{
 			google.protobuf.Duration utc_offset = 8; TimeZone time_zone = 9; } }
 		message TimeZone { string id = 1; string version = 2; }`,
 	"google/type/dayofweek.proto": `
-		dayofweek"; enum DayOfWeek { DAY_OF_WEEK_UNSPECIFIED = 0; MONDAY = 1; TUESDAY = 2;
+		enum DayOfWeek { DAY_OF_WEEK_UNSPECIFIED = 0; MONDAY = 1; TUESDAY = 2;
 			WEDNESDAY = 3; THURSDAY = 4; FRIDAY = 5; SATURDAY = 6; SUNDAY = 7; }`,
 	"google/type/decimal.proto": `
 		message Decimal { string value = 1; }`,
@@ -76,7 +81,7 @@ var builtinDeclarations = map[string]string{
 	"google/type/money.proto": `
 		message Money { string currency_code = 1; int64 units = 2; int32 nanos = 3; }`,
 	"google/type/month.proto": `
-		month"; enum Month { MONTH_UNSPECIFIED = 0; JANUARY = 1; FEBRUARY = 2; MARCH = 3; APRIL = 4;
+		enum Month { MONTH_UNSPECIFIED = 0; JANUARY = 1; FEBRUARY = 2; MARCH = 3; APRIL = 4;
 			MAY = 5; JUNE = 6; JULY = 7; AUGUST = 8; SEPTEMBER = 9; OCTOBER = 10; NOVEMBER = 11;
 			DECEMBER = 12; }`,
 	"google/type/phone_number.proto": `

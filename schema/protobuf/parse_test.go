@@ -194,7 +194,7 @@ func numbered(format string, count int) string {
 
 func TestSchemaLimits(t *testing.T) {
 	var dependencies []schema.Dependency
-	imports, long := ";", strings.Repeat("x", 1000)
+	imports, long := proto3, strings.Repeat("x", 1000)
 	for i := range 50 {
 		dependencies = append(dependencies, schema.Dependency{Name: fmt.Sprint(i), Text: imports})
 		imports += fmt.Sprintf(`import public "%d";`, i)
