@@ -1,6 +1,9 @@
 package jsonschema
 
-import "slices"
+import (
+	"maps"
+	"slices"
+)
 
 func (c *comparison) compareCombinators(r *node, w *conjunction) (found findings) {
 	for _, n := range r.allOf {
@@ -92,7 +95,7 @@ func (c *comparison) isPlainlyEmpty(w *conjunction) bool {
 	return slices.ContainsFunc(names(c, w.required), func(name string) bool {
 		property := c.propertyOf(w, name)
 		if len(property.enum) == 1 {
-			return !c.allows(property, property.enum[names(c, property.enum)[0]])
+			return !c.allows(property, slices.Collect(maps.Values(property.enum))[0])
 		}
 		return property.types == 0
 	})

@@ -34,7 +34,8 @@ func (c *comparison) compareObjects(r *node, w *conjunction) findings {
 	}
 	found.add(".*", refused)
 	if r.propertyNames != nil && !c.satisfiesNames(r.propertyNames, w) {
-		found.add("", refuse("PROPERTY_NAMES_NARROWED", "the reader's propertyNames may refuse the writer's names"))
+		found.add("", refuse("PROPERTY_NAMES_NARROWED",
+			"the reader's propertyNames may refuse the writer's names"))
 	}
 	for _, name := range names(c, r.dependents) {
 		if c.err != nil {

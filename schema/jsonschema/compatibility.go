@@ -46,7 +46,8 @@ func (p *parsed) CheckReads(writer schema.Schema) []schema.Incompatibility {
 }
 
 func compare(reader, writer *node, steps int) findings {
-	c := &comparison{classifier: newClassifier(&budget{steps: steps}, reader, writer), proofs: map[goal]*proof{}}
+	classes := newClassifier(&budget{steps: steps}, reader, writer)
+	c := &comparison{classifier: classes, proofs: map[goal]*proof{}}
 	found := c.includes(reader, c.conjoin(writer))
 	if c.err != nil {
 		return refuse("COMPARISON_INCOMPLETE", "the reader and the writer cannot be compared: %v", c.err)

@@ -97,7 +97,7 @@ func TestLargeSchemasAreComparedWithinTheBudget(t *testing.T) {
 func TestExhaustedBudgetNeverMeansCompatible(t *testing.T) {
 	for _, lines := range evolutions(t) {
 		narrow, wide := mustParse(t, lines[1]), mustParse(t, lines[2])
-		for steps := 0; steps < 2000 && lines[3] != "ok"; steps += 97 {
+		for steps := 0; steps < 2000 && lines[3] != "ok"; steps += 41 {
 			if compare(narrow.root, wide.root, steps) == nil {
 				t.Fatalf("%s is accepted with %d steps", lines[0], steps)
 			}

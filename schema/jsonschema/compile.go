@@ -21,8 +21,8 @@ const (
 
 // The library's time grows with the square of these counts, which cover a schema and its dependencies.
 const (
-	maxSubschemas   = 20_000  // objects and booleans
-	maxTargets      = 2000    // different values of $ref
+	maxSubschemas   = 10_000  // objects and booleans
+	maxTargets      = 1000    // different values of $ref
 	maxResources    = 1000    // values of $id that are more than a fragment
 	maxPointerBytes = 8 << 20 // the sum of the lengths of the JSON pointers to all values
 )

@@ -16,7 +16,7 @@ import (
 	"github.com/chronik-go/chronik/schema"
 )
 
-// Arithmetic is exact, so its cost grows with the digits and the exponent. Every float64 is within the limits.
+// Arithmetic is exact, so its cost grows with the digits and the exponent. Every float64 fits the limits.
 const (
 	maxDigits      = 400
 	maxExponent    = 400

@@ -47,7 +47,8 @@ func doubling(keyword string) string {
 func TestCanonicalKeepsAndNormalizedRemovesSpelling(t *testing.T) {
 	const canonical = `{"title":"<\u0041>","required":["b","a"],"default":{"enum":[2.50,1E2,9007199254740993]}}`
 	const normalized = `{"default":{"enum":[2.5,100,9007199254740993]},"required":["a","b"],"title":"<A>"}`
-	for _, text := range []string{canonical, "\uFEFF" + strings.ReplaceAll(canonical, ",", " ,\r\n\t") + "\r\n"} {
+	windows := "\uFEFF" + strings.ReplaceAll(canonical, ",", " ,\r\n\t") + "\r\n"
+	for _, text := range []string{canonical, windows} {
 		if s := mustParse(t, text); s.Canonical() != canonical || s.Normalized() != normalized || s.Name() != "<A>" {
 			t.Errorf("got %s, %s and %s", s.Canonical(), s.Normalized(), s.Name())
 		}
