@@ -1,0 +1,159 @@
+package catalog
+
+import (
+	"iter"
+	"math"
+
+	"github.com/cespare/xxhash/v2"
+	"github.com/google/btree"
+
+	"github.com/chronik-go/chronik/schema"
+)
+
+// All collections are copy-on-write B-trees: a snapshot takes constant time, and the records between two
+// snapshots are applied in place. A persistent map would copy a path for each record of the initial load.
+const treeDegree = 16
+
+// table is an ordered map from strings.
+type table[V any] struct{ *btree.BTreeG[row[V]] }
+
+type row[V any] struct {
+	key   string
+	value V
+}
+
+func newTable[V any]() table[V] {
+	return table[V]{btree.NewG(treeDegree, func(a, b row[V]) bool { return a.key < b.key })}
+}
+
+func (t table[V]) clone() table[V]         { return table[V]{t.Clone()} }
+func (t table[V]) set(key string, value V) { t.ReplaceOrInsert(row[V]{key, value}) }
+func (t table[V]) remove(key string)       { t.Delete(row[V]{key: key}) }
+
+func (t table[V]) get(key string) (V, bool) {
+	r, found := t.Get(row[V]{key: key})
+	return r.value, found
+}
+
+// from yields the rows in order, beginning at key.
+func (t table[V]) from(key string) iter.Seq2[string, V] {
+	return func(yield func(string, V) bool) {
+		t.AscendGreaterOrEqual(row[V]{key: key}, func(r row[V]) bool { return yield(r.key, r.value) })
+	}
+}
+
+// versionSet holds versions in the order of subject and number.
+type versionSet struct{ *btree.BTreeG[*Version] }
+
+func newVersionSet() versionSet {
+	return versionSet{btree.NewG(treeDegree, func(a, b *Version) bool { return compareVersions(a, b) < 0 })}
+}
+
+// from yields all versions in order, beginning at subject.
+func (s versionSet) from(subject string) iter.Seq[*Version] {
+	return func(yield func(*Version) bool) { s.AscendGreaterOrEqual(&Version{Subject: subject}, yield) }
+}
+
+// newestFirst yields the versions of one subject.
+func (s versionSet) newestFirst(subject string) iter.Seq[*Version] {
+	return func(yield func(*Version) bool) {
+		s.DescendLessOrEqual(&Version{Subject: subject, Number: math.MaxInt32}, func(v *Version) bool {
+			return v.Subject == subject && yield(v)
+		})
+	}
+}
+
+// find returns a version, or nil. The number may be Latest.
+func (s versionSet) find(subject string, number int32) *Version {
+	if s.Len() == 0 {
+		return nil
+	}
+	if number == Latest {
+		return first(s.newestFirst(subject))
+	}
+	v, _ := s.Get(&Version{Subject: subject, Number: number})
+	return v
+}
+
+func first(versions iter.Seq[*Version]) *Version {
+	for v := range versions {
+		return v
+	}
+	return nil
+}
+
+// index finds versions by a hash. Hashes can collide, so callers check each version that they get.
+type index struct{ *btree.BTreeG[indexEntry] }
+
+type indexEntry struct {
+	hash    uint64
+	version *Version // nil only in a search, where it sorts first
+}
+
+func newIndex() index {
+	return index{btree.NewG(treeDegree, func(a, b indexEntry) bool {
+		if a.hash != b.hash {
+			return a.hash < b.hash
+		}
+		return b.version != nil && (a.version == nil || compareVersions(a.version, b.version) < 0)
+	})}
+}
+
+// scan calls yield for the versions whose hash is between low and high inclusive, until it returns false.
+func (x index) scan(low, high uint64, yield func(*Version) bool) {
+	x.AscendGreaterOrEqual(indexEntry{hash: low}, func(e indexEntry) bool {
+		return e.hash <= high && yield(e.version)
+	})
+}
+
+// subjectBits masks the part of a hash in Catalog.byID that depends on the subject. The hash has 16 bits for
+// the context, 32 for the ID and 16 for the subject, so the versions of one ID are adjacent.
+const subjectBits = 1<<16 - 1
+
+func idHash(context string, id schema.ID) uint64 {
+	return xxhash.Sum64String(context)<<48 | uint64(uint32(id))<<16
+}
+
+func subjectIDHash(subject string, id schema.ID) uint64 {
+	return idHash(ContextOf(subject), id) | xxhash.Sum64String(subject)&subjectBits
+}
+
+func versionHash(subject string, number int32) uint64 {
+	return xxhash.Sum64String(subject) + uint64(number)
+}
+
+// contentKey says that an ID may have a text with some contentHash.
+type contentKey struct {
+	hash uint64
+	id   schema.ID
+}
+
+func contentKeyOf(v *Version) contentKey { return contentKey{contentHash(v.context(), v.Text), v.ID} }
+
+func (k contentKey) less(other contentKey) bool {
+	return k.hash < other.hash || k.hash == other.hash && k.id < other.id
+}
+
+// wordBytes marks the bytes that contentHash takes for parts of words.
+var wordBytes = func() (marks [256]bool) {
+	for _, c := range "0123456789_abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ" {
+		marks[c] = true
+	}
+	return marks
+}()
+
+// contentHash hashes the words of a schema regardless of their order. It needs no parser, and is still the
+// same for texts that differ in white space or in the order of JSON keys, as those of other registries do.
+func contentHash(context, text string) uint64 {
+	const multiplier = 0x9e3779b97f4a7c15
+	sum := xxhash.Sum64String(context)
+	for i := 0; i < len(text); i++ {
+		var word uint64
+		for ; i < len(text) && wordBytes[text[i]]; i++ {
+			word = word*257 + uint64(text[i])
+		}
+		word *= multiplier
+		sum += word ^ word>>29
+	}
+	return sum
+}

@@ -1,0 +1,163 @@
+package catalog
+
+import (
+	"crypto/sha256"
+	"slices"
+
+	"github.com/chronik-go/chronik/schema"
+)
+
+// maxComparedVersions is how many of a subject's newest versions a search parses if Catalog.byContent has no
+// match. That finds stored texts with other words, such as comments or qualified names.
+const maxComparedVersions = 256
+
+// forms holds the digests of a schema's canonical and normalized text.
+type forms struct{ canonical, normalized [sha256.Size]byte }
+
+func newForms(canonical, normalized string) forms {
+	return forms{sha256.Sum256([]byte(canonical)), sha256.Sum256([]byte(normalized))}
+}
+
+// formsOf returns nil if the stored text cannot be parsed.
+func (c *Catalog) formsOf(v *Version) *forms {
+	if v.forms.Load() == nil {
+		if parsed, err := c.parse(v); err == nil {
+			v.forms.Store(new(newForms(parsed.Canonical(), parsed.Normalized())))
+		}
+	}
+	return v.forms.Load()
+}
+
+// isRespelling reports whether two stored versions have the same schema. Karapace can format a schema anew
+// when it writes an ID again.
+func (c *Catalog) isRespelling(a, b *Version) bool {
+	if a.Type != b.Type || a.Text == b.Text {
+		return a.Type == b.Type
+	}
+	if formsA, formsB := c.formsOf(a), c.formsOf(b); formsA != nil && formsB != nil {
+		return formsA.normalized == formsB.normalized
+	}
+	return contentKeyOf(a) == contentKeyOf(b)
+}
+
+// Lookup returns the version of the proposal's subject that has its schema. A proposal without a contract
+// matches any contract.
+func (c *Catalog) Lookup(p *Proposal, filter Filter) (*Version, error) {
+	if !c.HasSubject(p.Subject, filter) {
+		return nil, subjectNotFound(p.Subject)
+	}
+	n, err := c.prepare(p, true)
+	if err != nil {
+		if v := c.findVerbatim(p, filter); v != nil {
+			return v, nil
+		}
+		return nil, err
+	}
+	v := n.findInSubject(filter, func(stored Contract) bool {
+		return p.Contract == Contract{} || stored.equal(p.Contract) || n.hasContract(stored)
+	})
+	if v == nil {
+		return nil, Errorf(CodeSchemaNotFound, "Schema not found")
+	}
+	return v, nil
+}
+
+// findVerbatim finds a version without parsing. Producers can thus keep using a schema that another registry
+// accepted and that the parser or the limits of this one refuse.
+func (c *Catalog) findVerbatim(p *Proposal, filter Filter) *Version {
+	for _, id := range c.idsLike(ContextOf(p.Subject), p.Text) {
+		v := c.VersionWithID(p.Subject, id, filter)
+		if v != nil && v.equal(&Definition{
+			Type: p.Type, Text: p.Text, References: p.References, contract: &p.Contract,
+		}) {
+			return v
+		}
+	}
+	return nil
+}
+
+// idsLike returns, in ascending order, the IDs whose text may have the same words as one of texts.
+func (c *Catalog) idsLike(context string, texts ...string) (ids []schema.ID) {
+	for _, text := range texts {
+		hash := contentHash(context, text)
+		c.byContent.AscendGreaterOrEqual(contentKey{hash: hash}, func(k contentKey) bool {
+			if k.hash == hash {
+				ids = append(ids, k.id)
+			}
+			return k.hash == hash
+		})
+	}
+	slices.Sort(ids)
+	return slices.Compact(ids)
+}
+
+// findInSubject returns a version of the subject that has the schema and an accepted contract, or nil.
+func (n *candidate) findInSubject(filter Filter, accepts func(Contract) bool) (found *Version) {
+	for _, id := range n.catalog.idsLike(n.context, n.texts[:]...) {
+		v := n.catalog.VersionWithID(n.Subject, id, filter)
+		if v != nil && (found == nil || n.prefers(v, found)) && n.hasSchema(v) && accepts(v.Contract()) {
+			found = v
+		}
+	}
+	if found != nil {
+		return found
+	}
+	for _, set := range n.catalog.sets(filter) {
+		compared := 0
+		for v := range set.newestFirst(n.Subject) {
+			if n.hasSchema(v) && accepts(v.Contract()) {
+				return v
+			}
+			if compared++; compared == maxComparedVersions {
+				break
+			}
+		}
+	}
+	return nil
+}
+
+// prefers orders two matching versions: one with the exact text comes first, and then the newer one.
+func (n *candidate) prefers(a, b *Version) bool {
+	if isExact := a.Text == n.definition.Text; isExact != (b.Text == n.definition.Text) {
+		return isExact
+	}
+	return a.Number > b.Number
+}
+
+// findInContext returns a version of any subject whose ID a new version can share, or nil.
+func (n *candidate) findInContext() *Version {
+	if v := n.findInSubject(SoftDeleted, n.hasContract); v != nil {
+		return v
+	}
+	for _, id := range n.catalog.idsLike(n.context, n.texts[:]...) {
+		if v := first(n.catalog.Usages(n.context, id)); v != nil && n.hasSchema(v) && n.hasContract(v.Contract()) {
+			return v
+		}
+	}
+	return nil
+}
+
+func (n *candidate) hasContract(stored Contract) bool { return stored.equal(n.definition.Contract()) }
+
+// hasSchema reports whether v has the candidate's type, references and text, apart from spelling.
+func (n *candidate) hasSchema(v *Version) bool {
+	if v.Type != n.definition.Type || !n.hasReferences(v.References) {
+		return false
+	}
+	if v.Text == n.definition.Text {
+		return true
+	}
+	stored := n.catalog.formsOf(v)
+	return stored != nil &&
+		(stored.canonical == n.forms.canonical || n.normalizes && stored.normalized == n.forms.normalized)
+}
+
+func (n *candidate) hasReferences(stored []Reference) bool {
+	if n.normalizes && len(stored) > 1 {
+		stored = slices.Compact(sortedReferences(stored))
+	}
+	return slices.EqualFunc(stored, n.definition.References, func(a, b Reference) bool {
+		a.Subject, b.Subject = Qualify(n.context, a.Subject), Qualify(n.context, b.Subject)
+		return a == b
+	})
+}

@@ -1,0 +1,152 @@
+package catalog
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/hashicorp/golang-lru/v2/simplelru"
+
+	"github.com/chronik-go/chronik/schema"
+	"github.com/chronik-go/chronik/schema/formats"
+)
+
+// The bounds of the cache of parsed schemas. Beyond them, the least recently used schema is dropped.
+const (
+	maxCachedSchemas   = 2048
+	maxCachedTextBytes = 8 << 20 // including dependencies; a single larger schema is still cached
+)
+
+// Parsed returns the schema with the ID, also if its versions are soft-deleted. It parses on first use.
+func (c *Catalog) Parsed(context string, id schema.ID) (schema.Schema, error) {
+	v := first(c.Usages(context, id))
+	if v == nil {
+		return nil, Errorf(CodeSchemaNotFound, "Schema %d not found", id)
+	}
+	return c.ParsedVersion(v)
+}
+
+// ParsedVersion returns the schema of a version, which may also be one that Register has just returned.
+func (c *Catalog) ParsedVersion(v *Version) (schema.Schema, error) {
+	parsed, err := c.parse(v)
+	if err != nil {
+		return nil, Errorf(CodeInvalidSchema, "The stored schema %d is invalid: %v", v.ID, err)
+	}
+	return parsed, nil
+}
+
+func (c *Catalog) parse(v *Version) (schema.Schema, error) {
+	if entry, found := c.cache.get(v.Definition); found {
+		return entry.parse()
+	}
+	// A missing reference is not cached: after compaction, it can come later in the log than its referrer.
+	r := resolver{catalog: c, limit: schema.MaxLimits.References}
+	if _, err := r.resolve(v.context(), v.References, All); err != nil {
+		return nil, err
+	}
+	source := schema.Source{Type: v.Type, Text: v.Text, Dependencies: r.dependencies}
+	return c.cache.add(v.Definition, source).parse()
+}
+
+// resolver collects the direct and indirect dependencies of one schema.
+type resolver struct {
+	catalog *Catalog
+	limit   int
+	mayRead func(subject string) bool // nil allows all
+
+	names        map[string]bool
+	dependencies []schema.Dependency
+}
+
+// resolve adds the dependencies, and returns the references with Latest replaced by a number. If several
+// references have one name, the first that it reaches applies.
+func (r *resolver) resolve(context string, references []Reference, filter Filter) ([]Reference, error) {
+	if r.names == nil {
+		r.names = map[string]bool{}
+	}
+	references = slices.Clone(references)
+	for i, reference := range references {
+		subject := Qualify(context, reference.Subject)
+		if r.mayRead != nil && !r.mayRead(subject) {
+			return nil, Errorf(CodeForbidden, "User is denied operation Read on Subject: %s", subject)
+		}
+		target := r.catalog.find(subject, reference.Version, Live)
+		if target == nil {
+			target = r.catalog.find(subject, reference.Version, filter)
+		}
+		if target == nil {
+			return nil, Errorf(CodeInvalidSchema, "Invalid schema: No schema reference found for subject %.200q "+
+				"and version %d", reference.Subject, reference.Version)
+		}
+		references[i].Version = target.Number
+		if r.names[reference.Name] {
+			continue
+		}
+		r.names[reference.Name] = true
+		if max(len(r.names), len(references)) > r.limit {
+			return nil, Errorf(CodeInvalidSchema,
+				"Invalid schema: it exceeds the limit of %d direct and indirect references", r.limit)
+		}
+		if _, err := r.resolve(target.context(), target.References, All); err != nil {
+			return nil, err
+		}
+		r.dependencies = append(r.dependencies, schema.Dependency{Name: reference.Name, Text: target.Text})
+	}
+	return references, nil
+}
+
+func sortedReferences(references []Reference) []Reference {
+	return slices.SortedStableFunc(slices.Values(references), func(a, b Reference) int {
+		return strings.Compare(a.Name, b.Name)
+	})
+}
+
+type parseCache struct {
+	mu        sync.Mutex
+	entries   *simplelru.LRU[*Definition, cacheEntry]
+	textBytes int
+}
+
+type cacheEntry struct {
+	parse     func() (schema.Schema, error) // parses once, outside the lock of the cache
+	textBytes int
+}
+
+func newParseCache() *parseCache {
+	c := &parseCache{}
+	entries, err := simplelru.NewLRU(maxCachedSchemas, func(_ *Definition, evicted cacheEntry) {
+		c.textBytes -= evicted.textBytes
+	})
+	if err != nil {
+		panic(fmt.Sprintf("BUG: got %v, want a cache", err))
+	}
+	c.entries = entries
+	return c
+}
+
+func (c *parseCache) get(d *Definition) (cacheEntry, bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.entries.Get(d)
+}
+
+func (c *parseCache) add(d *Definition, source schema.Source) cacheEntry {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if entry, found := c.entries.Get(d); found {
+		return entry
+	}
+	entry := cacheEntry{textBytes: len(source.Text), parse: sync.OnceValues(func() (schema.Schema, error) {
+		return formats.Parse(source, schema.MaxLimits)
+	})}
+	for _, dependency := range source.Dependencies {
+		entry.textBytes += len(dependency.Text)
+	}
+	c.textBytes += entry.textBytes
+	c.entries.Add(d, entry)
+	for c.textBytes > maxCachedTextBytes && c.entries.Len() > 1 {
+		c.entries.RemoveOldest()
+	}
+	return entry
+}

@@ -1,0 +1,137 @@
+package catalog
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/chronik-go/chronik/schema"
+	"github.com/chronik-go/chronik/schema/formats"
+)
+
+// maxAnnotationBytes bounds the JSON of a schema's references, metadata and rules together.
+const maxAnnotationBytes = 256 << 10
+
+// Proposal is a schema that a client wants to register, look up or check. It caches the results of parsing
+// and of compatibility checks, so that a second attempt on a newer snapshot is cheap. Only one goroutine may
+// use it at a time.
+type Proposal struct {
+	Subject    string
+	Type       schema.Type
+	Text       string // may be empty if there is a Contract, and then means the text of the latest version
+	References []Reference
+	Contract   Contract
+	ID         *schema.ID // required in mode Import
+	Version    int32      // 0 or less for the next one
+	Normalize  bool
+
+	Limits       schema.Limits
+	DefaultLevel schema.Level
+	// MayRead is asked about the subject of each direct and indirect reference. nil allows all.
+	MayRead func(subject string) bool
+
+	source     schema.Source
+	parsed     schema.Schema
+	parsedWith schema.Limits
+	texts      [3]string // as given, canonical and normalized
+	forms      forms
+	verdicts   map[comparison][]string
+}
+
+// candidate is a proposal as one snapshot interprets it.
+type candidate struct {
+	*Proposal
+	catalog    *Catalog
+	context    string
+	config     Config
+	normalizes bool
+	definition *Definition // what a new version would store
+}
+
+// prepare parses a proposal. A schema that already exists, in this registry or in one that is imported, is
+// parsed leniently and may refer to soft-deleted versions.
+func (c *Catalog) prepare(p *Proposal, isExisting bool) (*candidate, error) {
+	config := c.EffectiveConfig(p.Subject, p.DefaultLevel)
+	d := &Definition{Type: p.Type, Text: p.Text, References: p.References}
+	contract := p.Contract
+	if latest := c.find(p.Subject, Latest, Live); latest != nil && p.ID == nil {
+		if d.Text == "" && contract != (Contract{}) {
+			d.Type, d.Text, d.References = latest.Type, latest.Text, latest.References
+		}
+		contract.Metadata = cmp.Or(contract.Metadata, latest.Contract().Metadata)
+		contract.RuleSet = cmp.Or(contract.RuleSet, latest.Contract().RuleSet)
+	}
+	if p.ID == nil {
+		contract = config.complete(contract)
+	}
+	if !contract.equal(Contract{}) {
+		d.contract = &contract
+	}
+	err := cmp.Or(d.validate(p.Limits), p.Contract.RuleSet.validate())
+	if err != nil {
+		return nil, err
+	}
+	context := ContextOf(p.Subject)
+	normalizes := p.Normalize || config.Normalize != nil && *config.Normalize
+	if normalizes {
+		d.References = slices.Compact(sortedReferences(d.References))
+	}
+	filter := Live
+	if isExisting {
+		filter = All
+	}
+	r := resolver{catalog: c, limit: p.Limits.References, mayRead: p.MayRead}
+	if d.References, err = r.resolve(context, d.References, filter); err != nil {
+		return nil, err
+	}
+	limits := p.Limits
+	limits.Lenient = isExisting
+	source := schema.Source{Type: d.Type, Text: d.Text, Dependencies: r.dependencies}
+	if err := p.parse(source, limits); err != nil {
+		return nil, err
+	}
+	if d.Text = p.texts[1]; normalizes {
+		d.Text = p.texts[2]
+	}
+	return &candidate{p, c, context, config, normalizes, d}, nil
+}
+
+func (d *Definition) validate(limits schema.Limits) error {
+	switch {
+	case strings.TrimSpace(d.Text) == "":
+		return Errorf(CodeInvalidSchema, "Empty schema")
+	case len(d.Text) > limits.Bytes:
+		return Errorf(CodeSchemaTooLarge, "Schema is too large: its %d bytes exceed the limit of %d",
+			len(d.Text), limits.Bytes)
+	case len(mustMarshal([]any{d.References, d.contract})) > maxAnnotationBytes:
+		return Errorf(CodeSchemaTooLarge, "Schema is too large: its references, metadata and rules exceed the "+
+			"limit of %d bytes", maxAnnotationBytes)
+	}
+	byName := map[string]Reference{}
+	for _, r := range d.References {
+		if r.Name == "" || IsScope(r.Subject) {
+			return Errorf(CodeInvalidSchema, "Invalid schema: each reference needs a name and a subject")
+		}
+		if other, found := byName[r.Name]; found && other != r {
+			return Errorf(CodeInvalidSchema, "Invalid schema: two references have the name %.200q", r.Name)
+		}
+		byName[r.Name] = r
+	}
+	return nil
+}
+
+func (p *Proposal) parse(source schema.Source, limits schema.Limits) error {
+	if source.Type == p.source.Type && source.Text == p.source.Text && limits == p.parsedWith &&
+		slices.Equal(source.Dependencies, p.source.Dependencies) {
+		return nil
+	}
+	parsed, err := formats.Parse(source, limits)
+	if err != nil {
+		return Errorf(CodeInvalidSchema, "Invalid schema of type %s: %v", source.Type, err)
+	}
+	p.source, p.parsed, p.verdicts = source, parsed, map[comparison][]string{}
+	p.parsedWith = limits
+	p.texts = [3]string{source.Text, parsed.Canonical(), parsed.Normalized()}
+	p.forms = newForms(p.texts[1], p.texts[2])
+	return nil
+}

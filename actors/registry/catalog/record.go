@@ -1,0 +1,205 @@
+package catalog
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/tidwall/gjson"
+
+	"github.com/chronik-go/chronik/schema"
+	"github.com/chronik-go/chronik/schema/formats"
+)
+
+// Record is a record of the topic _schemas. A nil Value is a tombstone.
+type Record struct{ Key, Value []byte }
+
+// The values of keytype.
+const (
+	kindSchema        = "SCHEMA"
+	kindConfig        = "CONFIG"
+	kindMode          = "MODE"
+	kindDeleteSubject = "DELETE_SUBJECT"
+	kindClearSubject  = "CLEAR_SUBJECT"
+	kindContext       = "CONTEXT"
+	kindNoop          = "NOOP"
+)
+
+// key is the meaning of a record's key.
+type key struct {
+	kind    string
+	subject string // for kindContext, the context
+	version int32
+}
+
+// appendTo appends the canonical spelling of the key, which is Confluent's.
+func (k key) appendTo(b []byte) []byte {
+	b = append(append(b, `{"keytype":"`...), k.kind...)
+	switch {
+	case k.kind == kindContext:
+		b = appendQuoted(append(b, `","tenant":"default","context":`...), k.subject)
+	case k.subject == "" && k.kind != kindSchema:
+		b = append(b, `","subject":null`...)
+	default:
+		b = appendQuoted(append(b, `","subject":`...), k.subject)
+	}
+	if k.kind == kindSchema {
+		b = strconv.AppendInt(append(b, `,"version":`...), int64(k.version), 10)
+		return append(b, `,"magic":1}`...)
+	}
+	return append(b, `,"magic":0}`...)
+}
+
+func (k key) String() string { return string(k.appendTo(nil)) }
+
+// appendQuoted appends a JSON string. Unlike encoding/json, it escapes only what JSON requires.
+func appendQuoted(b []byte, text string) []byte {
+	b = append(b, '"')
+	for i := range len(text) {
+		switch c := text[i]; {
+		case c == '"' || c == '\\':
+			b = append(b, '\\', c)
+		case c < ' ':
+			b = fmt.Appendf(b, `\u%04X`, c)
+		default:
+			b = append(b, c)
+		}
+	}
+	return append(b, '"')
+}
+
+func (k key) record(value any) Record { return Record{k.appendTo(nil), mustMarshal(value)} }
+
+func mustMarshal(value any) []byte {
+	var b bytes.Buffer
+	encoder := json.NewEncoder(&b)
+	encoder.SetEscapeHTML(false)
+	if err := encoder.Encode(value); err != nil {
+		panic(fmt.Sprintf("BUG: got %v, want JSON for a %T", err, value))
+	}
+	return bytes.TrimSuffix(b.Bytes(), []byte("\n"))
+}
+
+func (v *Version) record() Record {
+	return v.key().record(struct {
+		Subject    string      `json:"subject"`
+		Version    int32       `json:"version"`
+		ID         schema.ID   `json:"id"`
+		Type       schema.Type `json:"schemaType,omitempty"`
+		References []Reference `json:"references,omitempty"`
+		Contract
+		Schema  string `json:"schema"`
+		Deleted bool   `json:"deleted"`
+	}{v.Subject, v.Number, v.ID, v.ExplicitType(), v.References, v.Contract(), v.Text, v.Deleted})
+}
+
+// deleteSubjectValue is the value of a DELETE_SUBJECT record.
+type deleteSubjectValue struct {
+	Subject string `json:"subject"`
+	Version int32  `json:"version"`
+}
+
+// decodeKey also returns the field seq of Redpanda's keys, or -1.
+func decodeKey(data []byte) (k key, sequence int64, err error) {
+	sequence = -1
+	err = eachField(data, func(name string, value gjson.Result) (ok bool) {
+		switch name {
+		case "keytype":
+			k.kind = value.Str
+		case "subject":
+			k.subject = Qualify(DefaultContext, detach(value))
+		case "context":
+			k.subject = canonicalContext(detach(value))
+		case "version":
+			k.version, ok = decodeInt32(value)
+			return ok
+		case "seq":
+			sequence = value.Int()
+			return value.Type == gjson.Number
+		default:
+			return true
+		}
+		return value.Type == gjson.String
+	})
+	if err == nil && k.kind == kindSchema && k.version < 1 {
+		err = errors.New("the version is missing")
+	}
+	return k, sequence, err
+}
+
+func decodeVersion(k key, data []byte) (*Version, error) {
+	v := &Version{Subject: k.subject, Number: k.version, ID: -1, Definition: &Definition{Type: schema.Avro}}
+	var hasText, hasContract bool
+	err := eachField(data, func(name string, value gjson.Result) bool {
+		switch name {
+		case "id":
+			id, ok := decodeInt32(value)
+			v.ID = schema.ID(id)
+			return ok
+		case "schema":
+			v.Text, hasText = detach(value), value.Type == gjson.String
+		case "schemaType":
+			var err error
+			v.Type, err = formats.ParseType(detach(value))
+			return err == nil && value.Type == gjson.String
+		case "deleted":
+			v.Deleted = value.Type == gjson.True
+			return value.IsBool()
+		case "references":
+			return json.Unmarshal([]byte(value.Raw), &v.References) == nil
+		case "metadata", "ruleSet":
+			hasContract = true
+		}
+		return true
+	})
+	if err != nil {
+		return nil, err
+	}
+	if !hasText || v.ID < 0 {
+		return nil, errors.New("the schema or its id is missing")
+	}
+	if hasContract {
+		v.contract = new(Contract)
+		err = json.Unmarshal(data, v.contract)
+	}
+	return v, err
+}
+
+// maxQuickValidationBytes bounds the input of gjson's validator, and so the depth of its recursion.
+const maxQuickValidationBytes = 64 << 10
+
+// eachField calls accept for the fields of a JSON object that are not null. It is several times faster than
+// encoding/json, which would dominate the time to load the topic.
+func eachField(data []byte, accept func(name string, value gjson.Result) bool) (err error) {
+	isValid := gjson.ValidBytes
+	if len(data) > maxQuickValidationBytes {
+		isValid = json.Valid
+	}
+	object := gjson.ParseBytes(data)
+	if !object.IsObject() || !isValid(data) {
+		return errors.New("not a JSON object")
+	}
+	object.ForEach(func(name, value gjson.Result) bool {
+		if value.Type != gjson.Null && !accept(name.Str, value) {
+			err = fmt.Errorf("the field %s cannot be %.40q", name.Str, value.Raw)
+		}
+		return err == nil
+	})
+	return err
+}
+
+// detach returns a string value that does not keep the whole record in memory.
+func detach(value gjson.Result) string {
+	if hasEscapes := len(value.Raw) != len(value.Str)+len(`""`); hasEscapes {
+		return value.Str
+	}
+	return strings.Clone(value.Str)
+}
+
+func decodeInt32(value gjson.Result) (int32, bool) {
+	n, err := strconv.ParseInt(value.Raw, 10, 32)
+	return int32(n), err == nil
+}

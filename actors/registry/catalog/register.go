@@ -1,0 +1,129 @@
+package catalog
+
+import (
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/chronik-go/chronik/schema"
+)
+
+// Register adds the proposal to its subject and returns the version. If the subject already has the schema,
+// Register returns that version and no records, in any mode.
+func (c *Catalog) Register(p *Proposal) ([]Record, *Version, error) {
+	if IsScope(p.Subject) || !isValidName(p.Subject) || strings.HasPrefix(p.Subject, globalScope) {
+		return nil, nil, invalidSubject(p.Subject)
+	}
+	isImport := c.EffectiveMode(p.Subject) == Import
+	n, err := c.prepare(p, isImport)
+	if err != nil {
+		// The subject may have the schema from a registry with other rules. If not, the first error is reported.
+		if v, _ := c.Lookup(p, Live); p.isSatisfiedBy(v) {
+			return nil, v, nil
+		}
+		return nil, nil, err
+	}
+	if v := n.findRegistered(); p.isSatisfiedBy(v) {
+		return nil, v, nil
+	}
+	if err := c.checkWritable(p.Subject); err != nil {
+		return nil, nil, err
+	}
+	v := &Version{Subject: p.Subject, Number: 1, Definition: n.definition}
+	if latest := c.find(p.Subject, Latest, All); latest != nil {
+		v.Number = latest.Number + 1
+	}
+	if isImport {
+		err = n.assignImported(v)
+	} else {
+		err = n.assignNext(v)
+	}
+	switch {
+	case err != nil:
+		return nil, nil, err
+	case v.Number < 0 || v.ID < 0: // An increment overflowed.
+		return nil, nil, Errorf(CodeNotPermitted, "The next id or version would exceed %d", math.MaxInt32)
+	case len(v.Text) > schema.MaxLimits.Bytes:
+		return nil, nil, Errorf(CodeSchemaTooLarge,
+			"Schema is too large: once formatted, it exceeds the limit of %d bytes", schema.MaxLimits.Bytes)
+	}
+	records := c.withRepairs()
+	if _, found := c.contexts.get(n.context); !found && n.context != DefaultContext {
+		value := map[string]string{"tenant": "default", "context": n.context}
+		records = append(records, key{kind: kindContext, subject: n.context}.record(value))
+	}
+	return append(records, v.record()), v, nil
+}
+
+// isSatisfiedBy reports whether v exists and has the ID and the number that the proposal asks for.
+func (p *Proposal) isSatisfiedBy(v *Version) bool {
+	return v != nil && (p.ID == nil || *p.ID == v.ID) && (p.Version <= 0 || p.Version == v.Number)
+}
+
+// findRegistered returns the live version that makes a new one unnecessary, or nil.
+func (n *candidate) findRegistered() *Version {
+	// A producer that knows nothing of contracts must not add its old schema again with an inherited contract.
+	acceptsAny := n.config.complete(n.Contract) == Contract{}
+	accepts := func(stored Contract) bool { return acceptsAny || n.hasContract(stored) }
+	var v *Version
+	switch {
+	case n.Version > 0:
+		v = n.catalog.find(n.Subject, n.Version, Live)
+	case n.ID != nil:
+		v = n.catalog.VersionWithID(n.Subject, *n.ID, Live)
+	default:
+		return n.findInSubject(Live, accepts)
+	}
+	if v != nil && n.hasSchema(v) && accepts(v.Contract()) {
+		return v
+	}
+	return nil
+}
+
+// assignNext checks compatibility, and gives v the ID that its schema already has or else a new one.
+func (n *candidate) assignNext(v *Version) error {
+	if n.ID != nil {
+		return Errorf(CodeNotPermitted, "Subject %s is not in import mode", n.Subject)
+	}
+	if n.Version > 0 && n.Version != v.Number {
+		return Errorf(CodeInvalidSchema, "Version is not one more than previous version")
+	}
+	if reasons := n.checkHistory(); len(reasons) > 0 {
+		return Errorf(CodeIncompatible, "Schema being registered is incompatible with an earlier schema for "+
+			"subject %q, details: [%s]", n.Subject, strings.Join(reasons, "; "))
+	}
+	if same := n.findInContext(); same != nil {
+		v.ID, v.Definition = same.ID, same.Definition
+	} else {
+		v.ID = n.catalog.MaxID(n.context) + 1
+	}
+	return nil
+}
+
+// assignImported gives v the ID and the number that the client chose, unless either has another meaning.
+func (n *candidate) assignImported(v *Version) error {
+	if n.ID == nil {
+		return Errorf(CodeNotPermitted, "Subject %s is not in read-write mode", n.Subject)
+	}
+	c := n.catalog
+	if v.ID = *n.ID; n.Version > 0 {
+		v.Number = n.Version
+	}
+	isAvailable := true
+	if owner := first(c.Usages(n.context, v.ID)); owner != nil {
+		isAvailable = n.hasSchema(owner) && n.hasContract(owner.Contract())
+		v.Definition = owner.Definition
+	} else if reserved, found := c.reservations.get(reservationName(n.context, v.ID)); found {
+		isAvailable = slices.ContainsFunc(n.texts[:], func(text string) bool {
+			return c.digest(n.context, v.Type, text, v.References) == reserved.Digest
+		})
+	}
+	if !isAvailable {
+		return Errorf(CodeNotPermitted, "Overwrite new schema with id %d is not permitted.", v.ID)
+	}
+	if old := c.find(v.Subject, v.Number, All); old != nil && old.ID != v.ID {
+		return Errorf(CodeNotPermitted, "Version %d of subject %s already has the id %d",
+			v.Number, v.Subject, old.ID)
+	}
+	return nil
+}

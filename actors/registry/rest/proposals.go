@@ -1,0 +1,107 @@
+package rest
+
+import (
+	"github.com/chronik-go/chronik/actors/registry/catalog"
+	"github.com/chronik-go/chronik/schema"
+	"github.com/chronik-go/chronik/schema/formats"
+)
+
+// readProposal returns a synced catalog and the schema in the request's body.
+func (q *request) readProposal() (*catalog.Catalog, *catalog.Proposal, error) {
+	var body schemaBody
+	if err := q.decodeBody(&body); err != nil {
+		return nil, nil, err
+	}
+	format, err := formats.ParseType(string(body.Type))
+	if err != nil {
+		return nil, nil, catalog.Errorf(catalog.CodeInvalidSchema, "Invalid schema type: %.200v", err)
+	}
+	c, err := q.syncSubject()
+	if err != nil {
+		return nil, nil, err
+	}
+	// Clients send -1 or 0 for "no ID", but 0 is also an ID that can be imported.
+	if body.ID != nil && (*body.ID < 0 || *body.ID == 0 && c.EffectiveMode(q.subject) != catalog.Import) {
+		body.ID = nil
+	}
+	permissions := map[string]bool{} // A refusal is audited once, however often the references are resolved.
+	mayRead := func(subject string) bool {
+		if _, found := permissions[subject]; !found {
+			permissions[subject] = q.caller.Authorize(Read, subject)
+		}
+		return permissions[subject]
+	}
+	return c, &catalog.Proposal{
+		Subject: q.subject, Type: format, Text: body.Schema, References: body.References,
+		Contract: body.Contract, ID: body.ID, Version: body.Version, Normalize: q.flag("normalize"),
+		Limits: q.Limits, DefaultLevel: q.Compatibility, MayRead: mayRead,
+	}, nil
+}
+
+func (q *request) register() (any, error) {
+	const action = "RegisterSchema"
+	c, p, err := q.readProposal()
+	if err != nil {
+		return nil, err
+	}
+	// The first attempt runs outside the store's write queue. It answers producers whose schema is already
+	// registered, and for the others it leaves the costly results in the proposal.
+	var records []catalog.Record
+	var v *catalog.Version
+	err = q.withParser(func() (err error) {
+		records, v, err = c.Register(p)
+		return err
+	})
+	if err != nil {
+		q.caller.Changed(action, q.subject, err)
+	} else if len(records) > 0 {
+		err = q.update(action, func(c *catalog.Catalog) (records []catalog.Record, err error) {
+			records, v, err = c.Register(p)
+			return records, err
+		})
+	}
+	if err != nil {
+		return nil, err
+	}
+	if v.Contract() != (catalog.Contract{}) {
+		return q.formatted(c, v) // The client needs the rules that the version inherited.
+	}
+	return map[string]schema.ID{"id": v.ID}, nil
+}
+
+func (q *request) lookup() (any, error) {
+	c, p, err := q.readProposal()
+	if err != nil {
+		return nil, err
+	}
+	var v *catalog.Version
+	err = q.withParser(func() (err error) {
+		v, err = c.Lookup(p, q.filter())
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	return q.formatted(c, v)
+}
+
+func (q *request) check() (any, error) {
+	c, p, err := q.readProposal()
+	if err != nil {
+		return nil, err
+	}
+	var reasons []string
+	err = q.withParser(func() (err error) {
+		if q.version == 0 {
+			reasons, err = c.Check(p)
+		} else {
+			reasons, err = c.CheckAgainst(p, q.version)
+		}
+		return err
+	})
+	response := map[string]any{"is_compatible": len(reasons) == 0}
+	if q.flag("verbose") {
+		response["messages"] = append([]string{}, reasons...)
+	}
+	return response, err
+}

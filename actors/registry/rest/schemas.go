@@ -1,0 +1,200 @@
+package rest
+
+import (
+	"cmp"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/chronik-go/chronik/actors/registry/catalog"
+	"github.com/chronik-go/chronik/schema"
+)
+
+// schemaBody is a schema in a request or a response.
+type schemaBody struct {
+	Subject    string              `json:"subject,omitempty"`
+	Version    int32               `json:"version,omitempty"`
+	ID         *schema.ID          `json:"id,omitempty"`
+	Type       schema.Type         `json:"schemaType,omitempty"`
+	References []catalog.Reference `json:"references,omitempty"`
+	catalog.Contract
+	Schema  string    `json:"schema"`
+	Deleted bool      `json:"deleted,omitempty"`
+	MaxID   schema.ID `json:"maxId,omitempty"`
+}
+
+func bodyOf(v *catalog.Version) schemaBody {
+	return schemaBody{
+		Subject: v.Subject, Version: v.Number, ID: &v.ID, Type: v.ExplicitType(), References: v.References,
+		Contract: v.Contract(), Schema: v.Text, Deleted: v.Deleted,
+	}
+}
+
+// formatted applies the parameter format. A format that the schema's type does not have is ignored.
+func (q *request) formatted(c *catalog.Catalog, v *catalog.Version) (schemaBody, error) {
+	body := bodyOf(v)
+	format := strings.ToLower(strings.TrimSpace(q.query.Get("format")))
+	applies := v.Type == schema.Protobuf && format == "serialized" ||
+		v.Type == schema.Avro && format == "resolved"
+	if !applies {
+		return body, nil
+	}
+	err := q.withParser(func() error {
+		parsed, err := c.ParsedVersion(v)
+		switch parsed := parsed.(type) {
+		case interface{ Serialized() (string, error) }:
+			body.Schema, err = parsed.Serialized()
+		case interface{ Resolved() (string, error) }:
+			body.Schema, err = parsed.Resolved()
+		}
+		return err
+	})
+	return body, err
+}
+
+func (q *request) getSchema() (any, error) { return q.schemaByID() }
+
+func (q *request) getSchemaText() (any, error) {
+	body, err := q.schemaByID()
+	return rawText(body.Schema), err
+}
+
+func (q *request) schemaByID() (schemaBody, error) {
+	var v *catalog.Version
+	c, err := q.Store.Current()
+	if err == nil && !q.flag("fetchMaxId") {
+		if context, isCertain := q.contextOfID(c); isCertain {
+			v, _ = q.readableUsage(c, context)
+		}
+	}
+	if v == nil {
+		if c, v, err = q.syncID(); err != nil {
+			return schemaBody{}, err
+		}
+	}
+	body, err := q.formatted(c, v)
+	body.Subject, body.Version, body.ID, body.Deleted = "", 0, nil, false
+	if q.flag("fetchMaxId") {
+		body.MaxID = c.MaxID(catalog.ContextOf(v.Subject))
+	}
+	return body, err
+}
+
+// contextOfID returns the context in which to look for the ID. A deserializer passes its subject without
+// knowing the context, so an unqualified subject selects the first context in which that subject has the ID.
+// The result is not certain if a newer catalog may select another context.
+func (q *request) contextOfID(c *catalog.Catalog) (context string, isCertain bool) {
+	given := q.query.Get("subject")
+	subject := c.ResolveAlias(catalog.Qualify(q.context, given))
+	context, name := catalog.SplitSubject(subject)
+	if name == "" || name != given || q.context != "" || c.VersionWithID(subject, q.id, catalog.All) != nil {
+		return context, true
+	}
+	contexts := c.Contexts()
+	for _, other := range contexts {
+		if c.VersionWithID(catalog.Qualify(other, name), q.id, catalog.All) != nil {
+			return other, false
+		}
+	}
+	return context, len(contexts) == 1
+}
+
+// readableUsage returns a version with the ID that the caller may read, or else one that it may not read.
+func (q *request) readableUsage(c *catalog.Catalog, context string) (readable, denied *catalog.Version) {
+	for v := range c.Usages(context, q.id) {
+		if q.caller.May(Read, v.Subject) {
+			return v, nil
+		}
+		denied = v
+	}
+	return nil, denied
+}
+
+// syncID returns a synced catalog and a readable version that has the ID. A refusal names no subject.
+func (q *request) syncID() (*catalog.Catalog, *catalog.Version, error) {
+	c, err := q.sync()
+	if err != nil {
+		return nil, nil, err
+	}
+	context, _ := q.contextOfID(c)
+	readable, denied := q.readableUsage(c, context)
+	v := cmp.Or(readable, denied)
+	if v == nil {
+		return nil, nil, catalog.Errorf(catalog.CodeSchemaNotFound, "Schema %d not found", q.id)
+	}
+	if !q.caller.Authorize(Read, v.Subject) {
+		return nil, nil, catalog.Errorf(catalog.CodeForbidden, "User is denied operation Read on schema %d", q.id)
+	}
+	return c, v, nil
+}
+
+// versionsOfID needs Read on each subject, because it tells which schema the subject has.
+func (q *request) versionsOfID() ([]*catalog.Version, error) {
+	c, v, err := q.syncID()
+	if err != nil {
+		return nil, err
+	}
+	return q.permitted(Read, c.VersionsOf(catalog.ContextOf(v.Subject), q.id, q.filter())), nil
+}
+
+func (q *request) listSubjectsOfID() (any, error) {
+	versions, err := q.versionsOfID()
+	return page(q, subjectsOf(versions)), err
+}
+
+func (q *request) listVersionsOfID() (any, error) {
+	type subjectVersion struct {
+		Subject string `json:"subject"`
+		Version int32  `json:"version"`
+	}
+	versions, err := q.versionsOfID()
+	var pairs []subjectVersion
+	for _, v := range versions {
+		pairs = append(pairs, subjectVersion{v.Subject, v.Number})
+	}
+	return page(q, pairs), err
+}
+
+func (q *request) listTypes() (any, error) {
+	return []schema.Type{schema.JSON, schema.Protobuf, schema.Avro}, nil
+}
+
+func (q *request) listSchemas() (any, error) {
+	c, err := q.sync()
+	if err != nil {
+		return nil, err
+	}
+	versions := q.permitted(Read, c.List(q.subjectPrefix(), q.filter()))
+	if q.flag("latestOnly") {
+		slices.Reverse(versions)
+		versions = slices.CompactFunc(versions, func(a, b *catalog.Version) bool { return a.Subject == b.Subject })
+		slices.Reverse(versions)
+	}
+	if ruleType := q.query.Get("ruleType"); ruleType != "" {
+		versions = slices.DeleteFunc(versions, func(v *catalog.Version) bool {
+			return !v.Contract().HasRuleOfType(ruleType)
+		})
+	}
+	return schemaList(page(q, versions)), nil
+}
+
+// schemaList is a response that is encoded one element at a time, because it may hold the whole registry.
+type schemaList []*catalog.Version
+
+func (l schemaList) writeTo(w io.Writer) error {
+	if len(l) == 0 {
+		return writeJSON(w, []schemaBody{})
+	}
+	separator := "["
+	for _, v := range l {
+		if _, err := io.WriteString(w, separator); err != nil {
+			return err
+		}
+		if err := writeJSON(w, bodyOf(v)); err != nil {
+			return err
+		}
+		separator = ","
+	}
+	_, err := io.WriteString(w, "]")
+	return err
+}
