@@ -120,7 +120,10 @@ func (b *builder) namedType(n *node, namespace string) (*node, error) {
 		return nil, err
 	}
 	if earlier := b.named[n.name]; earlier != nil {
-		if earlier.document == b.document || !bytes.Equal(earlier.body(), n.body()) {
+		// The canonical text has only the name at this place, so the name must resolve to the same type.
+		found, err := b.resolve(n.name, namespace)
+		if err != nil || found != earlier || earlier.document == b.document ||
+			!bytes.Equal(earlier.body(), n.body()) {
 			return nil, fmt.Errorf("the type %s is defined twice", n.name)
 		}
 		return earlier, nil

@@ -78,7 +78,9 @@ func (p *printer) namedType(n *node, enclosing string) any {
 	if namespace != enclosing {
 		out = append(out, member{"namespace", namespace})
 	}
-	out = append(out, p.doc(n.attributes)...)
+	if p.form != formNormalized || n.attributes.get("doc") != "" {
+		out = append(out, p.doc(n.attributes)...)
+	}
 	properties := p.properties(n.attributes, typeKeys)
 	switch n.kind {
 	case kindRecord:
@@ -98,7 +100,7 @@ func (p *printer) namedType(n *node, enclosing string) any {
 func (p *printer) field(f field, namespace string) object {
 	out := append(object{{"name", f.name}, {"type", p.node(f.node, namespace)}}, p.doc(f.attributes)...)
 	if f.hasDefault && p.form != formStructure {
-		out = append(out, member{"default", p.literal(f.defaultValue)})
+		out = append(out, member{"default", p.fieldDefault(f)})
 	}
 	order := f.attributes.get("order")
 	if text, ok := order.(string); ok {
@@ -108,6 +110,15 @@ func (p *printer) field(f field, namespace string) object {
 		out = append(out, member{"order", order})
 	}
 	return slices.Concat(out, p.aliases(f.aliases, ""), p.properties(f.attributes, fieldKeys))
+}
+
+func (p *printer) fieldDefault(f field) json.RawMessage {
+	if p.form == formNormalized && (f.node.kind == kindFloat || f.node.kind == kindDouble) {
+		if text, ok := javaDouble(scalarText(f.defaultValue)); ok {
+			return json.RawMessage(text)
+		}
+	}
+	return p.literal(f.defaultValue)
 }
 
 func (p *printer) doc(attributes object) object {
