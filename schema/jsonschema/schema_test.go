@@ -49,7 +49,8 @@ func TestCanonicalKeepsAndNormalizedRemovesSpelling(t *testing.T) {
 	const normalized = `{"default":{"enum":[2.5,100,9007199254740993]},"required":["a","b"],"title":"<A>"}`
 	windows := "\uFEFF" + strings.ReplaceAll(canonical, ",", " ,\r\n\t") + "\r\n"
 	for _, text := range []string{canonical, windows} {
-		if s := mustParse(t, text); s.Canonical() != canonical || s.Normalized() != normalized || s.Name() != "<A>" {
+		s := mustParse(t, text)
+		if s.Canonical() != canonical || s.Normalized() != normalized || s.Name() != "<A>" {
 			t.Errorf("got %s, %s and %s", s.Canonical(), s.Normalized(), s.Name())
 		}
 	}
