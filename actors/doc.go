@@ -15,6 +15,7 @@
 //
 //   - partition: the replicated state machine of one partition, and its waiting fetches
 //   - cleaner: log compaction
+//   - registry: the schema registry, and the validation of records against it
 //   - refetch: the repair of damaged batches from other replicas
 //   - tier, remotefetch: uploads to tiered storage and reads from it (KIP-405)
 //
@@ -84,6 +85,9 @@
 //	├─ recall                  remote fetch: downloads tiered records into a cache
 //	├─ tier                    uploads segments to the bucket, and deletes local and expired segments
 //	├─ backup                  writes backups to the bucket, and restores from them
+//	├─ registry                schema registry: follows the topic _schemas, and appends to it
+//	├─ registrylog             serves this node's replica of _schemas to the registries of all nodes
+//	├─ registryhttp            HTTP listener of the schema registry
 //	├─ listener-<name>         accepts connections
 //	│  └─ conn-<n>             serves one Kafka connection, and responds in request order
 //	│     ├─ write-<id>        collects the results of one produce request, and owns its deadline

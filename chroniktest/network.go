@@ -17,6 +17,10 @@ type nodeNetwork struct {
 	raft string // where the other nodes connect to
 	tcp  bool   // clients connect over the loopback interface
 
+	// registry is the address of the schema registry. Its connections do not count as leaked clients, since
+	// HTTP clients keep idle ones open.
+	registry string
+
 	clientConns *clientConns
 	mu          sync.Mutex
 	ended       bool
@@ -35,7 +39,7 @@ func (w *nodeNetwork) Listen(ctx context.Context, network, at string) (net.Liste
 	if err != nil {
 		return nil, err
 	}
-	one := &trackedListener{Listener: l, nodeNetwork: w, forClients: at != w.raft}
+	one := &trackedListener{Listener: l, nodeNetwork: w, forClients: at != w.raft && at != w.registry}
 	return one, w.enter(one)
 }
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/broker"
@@ -22,6 +23,8 @@ type node struct {
 	disk     *disk
 	process  *process // nil while it does not run
 	bound    string   // where clients reach it, from its first start on
+
+	registryURL string // It is set by the first start, if the node has a schema registry.
 }
 
 // process is one run of a node, from a start to a kill.
@@ -72,6 +75,12 @@ func (b *Broker) newNode(number int32) *node {
 	c.Groups.InitialRebalanceDelay, c.Groups.OffsetsPartitions = 0, statePartitions
 	c.Transactions.StatePartitions = statePartitions
 	c.Limits.PeerSilence = peerSilence
+	if b.plan.registry {
+		c.Registry.Bind = hostOf(number) + ":8081"
+		if b.plan.tcp {
+			c.Registry.Bind = "localhost:0" // Unlike the Kafka address, so that Listen can tell the two apart.
+		}
+	}
 	for _, change := range b.plan.configure {
 		change(&c)
 	}
@@ -89,7 +98,7 @@ func (n *node) start(ctx context.Context) error {
 	}
 	p := &process{log: &logWriter{logBuffer: n.of.log}, nodeNetwork: &nodeNetwork{
 		host: n.host, raft: raftAddress(number), tcp: n.of.plan.tcp, clientConns: n.of.clientConns,
-		open: make(map[closer]struct{}),
+		registry: n.settings.Registry.Bind, open: make(map[closer]struct{}),
 	}}
 	options := broker.Options{
 		Config: n.settings, Log: p.log.logger(number, n.settings.LogLevel), Clock: n.of.clock,
@@ -103,6 +112,10 @@ func (n *node) start(ctx context.Context) error {
 		return fmt.Errorf("start node %d: %w", number, err)
 	}
 	n.process, n.bound = p, p.running.Addr()
+	if url := p.running.RegistryURL(); url != n.registryURL {
+		n.registryURL = url
+		_, n.settings.Registry.Bind, _ = strings.Cut(url, "://")
+	}
 	if n.of.plan.tcp { // clients know the port
 		n.settings.Bind.Kafka, n.settings.Advertise.Kafka = n.bound, n.bound
 	}

@@ -13,6 +13,7 @@ type Option func(*plan)
 type plan struct {
 	nodes     int
 	tcp       bool
+	registry  bool
 	folder    string
 	topics    []topic
 	configure []func(*config.Config)

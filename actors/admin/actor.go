@@ -3,8 +3,6 @@ package admin
 import (
 	"context"
 	"crypto/tls"
-	"errors"
-	"fmt"
 	"io"
 	"net"
 	"net/http"
@@ -73,86 +71,41 @@ func Spec(options Options) kit.Spec {
 
 // server is the actor.
 type server struct {
-	options    Options
-	handler    http.Handler  // of the route table, without the console
-	listener   net.Listener  // nil while nothing is open; kept from the first moment on: no failure leaks it
-	http       *http.Server  // nil until it serves
-	generation int           // numbers the listeners, so that the end of an earlier one is ignored
-	queued     chan struct{} // semaphore for the relayed requests that are queued or running
-	relaying   chan struct{} // semaphore for the relayed requests that are running
-	restarts   kit.Restarts
+	options  Options
+	handler  http.Handler // of the route table, without the console
+	listener *Listener
+	queued   chan struct{} // semaphore for the relayed requests that are queued or running
+	relaying chan struct{} // semaphore for the relayed requests that are running
 }
 
 func newServer(options Options) *server {
-	if options.Listen == nil {
-		options.Listen = (&net.ListenConfig{}).Listen
-	}
-	return &server{
+	s := &server{
 		options: options,
 		handler: newHandler(options),
 		queued:  make(chan struct{}, maxQueuedRelays), relaying: make(chan struct{}, maxRunningRelays),
-		restarts: kit.Restarts{Limit: 5, Within: time.Minute, Min: 50 * time.Millisecond, Max: 5 * time.Second},
 	}
+	s.listener = NewListener(ListenerOptions{
+		Name: "HTTP listener", Setting: "bind.metrics", Address: options.Address, BindHost: options.BindHost,
+		TLS: options.TLS, MaxConnections: maxConnections, Listen: options.Listen, Report: s.report,
+		Handler: withPages(s.handler, options.Access.requireTLS(options.Pages)),
+	})
+	return s
 }
 
 // Receive implements kit.Actor.
 func (s *server) Receive(c *kit.Context) {
 	switch m := c.Message().(type) {
-	case kit.Started:
-		s.open(c)
-	case reopen:
-		s.open(c)
-	case served:
-		s.onServed(c, m)
 	case link.Incoming:
 		s.onIncoming(m)
-	case kit.Stopping:
-		s.close(c)
+	default:
+		s.listener.Receive(c)
 	}
 }
 
-// open binds the address and starts the server goroutine. A failure to bind is taken as permanent: the owner
-// gets Failed, and there is no retry.
-func (s *server) open(c *kit.Context) {
-	listener, err := s.options.Listen(context.Background(), "tcp", s.options.Address)
+func (s *server) report(addr net.Addr, err error) {
 	if err != nil {
-		s.options.Owner.Tell(Failed{Err: listenError(s.options.Address, err)})
+		s.options.Owner.Tell(Failed{Err: err})
 		return
 	}
-	s.listener = listener
-	s.generation++
-	s.http = newHTTPServer(withPages(s.handler, s.options.Access.requireTLS(s.options.Pages)), c.Log())
-	base := context.WithValue(context.Background(), bindHostKey{}, s.options.BindHost)
-	s.http.BaseContext = func(net.Listener) context.Context { return base }
-	limited := bound(listener)
-	s.http.ConnState = limited.trackState
-	go serve(s.http, encrypted(limited, s.options.TLS), c.Self(), s.generation)
-	s.options.Owner.Tell(Opened{Addr: listener.Addr()})
-}
-
-func (s *server) onServed(c *kit.Context, m served) {
-	if m.generation != s.generation || errors.Is(m.err, http.ErrServerClosed) {
-		return
-	}
-	s.close(c)
-	wait, again := s.restarts.Failed(c.Now())
-	if !again {
-		s.options.Owner.Tell(Failed{Err: fmt.Errorf("HTTP listener on %s: %w", s.options.Address, m.err)})
-		return
-	}
-	c.Log().Warn().Err(m.err).Dur("again_in", wait).Msg("HTTP listener failed; reopening it")
-	c.After(wait, reopen{})
-}
-
-// close cuts open requests: scrapers retry, and draining would take time.
-func (s *server) close(c *kit.Context) {
-	if s.http != nil {
-		if err := s.http.Close(); err != nil {
-			c.Log().Debug().Err(err).Msg("closing the HTTP listener")
-		}
-	}
-	if s.listener != nil {
-		_ = s.listener.Close() // the server has closed it, unless it had not begun to serve
-	}
-	s.http, s.listener = nil, nil
+	s.options.Owner.Tell(Opened{Addr: addr})
 }

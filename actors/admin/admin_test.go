@@ -291,7 +291,7 @@ func TestQuietConnectionsKeepNobodyOut(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	limited := bound(inner)
+	limited := bound(inner, maxConnections)
 	server := &http.Server{Handler: http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}), ConnState: limited.trackState}
 	done := make(chan error, 1)
 	go func() { done <- server.Serve(limited) }()
@@ -328,7 +328,7 @@ func TestConnectionsAreBounded(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		b := bound(inner)
+		b := bound(inner, maxConnections)
 		for range maxConnections {
 			b.slots <- struct{}{}
 		}

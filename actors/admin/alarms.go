@@ -87,5 +87,6 @@ func (s *Status) reportedProblems() (found []string) {
 		}
 		return found
 	}
-	return slices.Concat(s.DamageProblems, s.bucketProblems(), s.DriftProblems, s.AccessProblems)
+	return slices.Concat(s.DamageProblems, s.bucketProblems(), s.DriftProblems, s.AccessProblems,
+		s.Registry.problems())
 }

@@ -70,16 +70,29 @@ type consoleTransport struct {
 func (i consoleTransport) RoundTrip(request *http.Request) (*http.Response, error) {
 	i.who.optional = request.Context().Value(optionalKey{}) != nil
 	asked := request.Clone(context.WithValue(request.Context(), callerKey{}, i.who))
-	if asked.Body == nil {
-		asked.Body = http.NoBody
-	}
 	if query := asked.URL.Query(); !query.Has(nodeParameter) { // routes that are not relayed ignore it
 		query.Set(nodeParameter, strconv.Itoa(int(i.node)))
 		asked.URL.RawQuery = query.Encode()
 	}
+	return HandlerTransport{i.routes}.RoundTrip(asked)
+}
+
+// HandlerTransport serves requests with a handler in this process, whatever the host of their URL is.
+type HandlerTransport struct{ Handler http.Handler }
+
+// RoundTrip implements http.RoundTripper.
+func (t HandlerTransport) RoundTrip(request *http.Request) (*http.Response, error) {
+	asked := request.Clone(request.Context())
+	if asked.Body == nil {
+		asked.Body = http.NoBody
+	}
+	defer asked.Body.Close()
 	answer := &bufferedResponse{header: http.Header{}, status: http.StatusOK}
-	if err := i.serve(answer, asked); err != nil {
+	if err := t.serve(answer, asked); err != nil {
 		return nil, err
+	}
+	if answer.cut {
+		return nil, errResponseTooLarge
 	}
 	return &http.Response{
 		StatusCode: answer.status, ProtoMajor: 1, ProtoMinor: 1, Header: answer.header, Request: request,
@@ -89,12 +102,12 @@ func (i consoleTransport) RoundTrip(request *http.Request) (*http.Response, erro
 
 // serve calls the handler and turns a panic into an error, as net/http would: the caller may run on a
 // goroutine that does not recover.
-func (i consoleTransport) serve(answer *bufferedResponse, asked *http.Request) (err error) {
+func (t HandlerTransport) serve(answer *bufferedResponse, asked *http.Request) (err error) {
 	defer func() {
 		if reason := recover(); reason != nil {
 			err = fmt.Errorf("%s has failed: %v", asked.URL.Path, reason)
 		}
 	}()
-	i.routes.ServeHTTP(answer, asked)
+	t.Handler.ServeHTTP(answer, asked)
 	return nil
 }

@@ -1,11 +1,6 @@
 package admin
 
-import (
-	"errors"
-	"fmt"
-	"net"
-	"syscall"
-)
+import "net"
 
 // Opened tells the owner that the HTTP listener accepts connections at Addr.
 type Opened struct{ Addr net.Addr }
@@ -22,18 +17,3 @@ type served struct {
 
 // reopen is due after a back-off.
 type reopen struct{}
-
-// listenError says what can be done about an address that cannot be listened on.
-func listenError(address string, err error) error {
-	switch {
-	case errors.Is(err, syscall.EADDRINUSE):
-		return fmt.Errorf("HTTP listener: %s is taken by another process; "+
-			"set bind.metrics to a free address, or to off: %w", address, err)
-	case errors.Is(err, syscall.EACCES):
-		return fmt.Errorf("HTTP listener: %s needs privileges; "+
-			"set bind.metrics to a port above 1023: %w", address, err)
-	case errors.Is(err, syscall.EADDRNOTAVAIL):
-		return fmt.Errorf("HTTP listener: %s is not an address of this machine; set bind.metrics: %w", address, err)
-	}
-	return fmt.Errorf("HTTP listener on %s: %w", address, err)
-}

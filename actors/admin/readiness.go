@@ -74,11 +74,13 @@ func readyz(options Options) http.HandlerFunc {
 	}
 }
 
-// delaysRestart reports whether the status has a problem other than settings that differ between nodes.
+// delaysRestart reports whether the status has a problem other than settings that differ between nodes,
+// and other than a problem of the schema registry, which a restart cannot make worse.
 func (o *Options) delaysRestart() bool {
 	status := o.fullStatus()
 	return slices.ContainsFunc(status.Alarms, func(one Alarm) bool {
-		return !slices.Contains(status.DriftProblems, one.Text)
+		return !slices.Contains(status.DriftProblems, one.Text) &&
+			!slices.Contains(status.Registry.problems(), one.Text)
 	})
 }
 

@@ -3,6 +3,7 @@ package admin
 import (
 	"bufio"
 	"bytes"
+	"container/list"
 	"context"
 	"crypto/tls"
 	"fmt"
@@ -10,7 +11,6 @@ import (
 	"log"
 	"net"
 	"net/http"
-	"slices"
 	"sync"
 	"time"
 
@@ -54,6 +54,14 @@ func serve(server *http.Server, listener net.Listener, self kit.Address, generat
 		}
 	}()
 	self.Tell(served{generation: generation, err: server.Serve(listener)})
+}
+
+// drain waits for the requests in progress.
+func drain(server *http.Server, within time.Duration, done func()) {
+	defer done()
+	ctx, cancel := context.WithTimeout(context.Background(), within)
+	defer cancel()
+	_ = server.Shutdown(ctx) // The remaining requests are cut when the actor stops.
 }
 
 // encrypted puts TLS over the connections of a listener; nil leaves them as they are. The handshake is made
@@ -122,14 +130,16 @@ type boundedListener struct {
 	once   sync.Once
 
 	mu           sync.Mutex
-	idle         []net.Conn // connections without a running request, the longest idle first
-	evictPending bool       // a new client waits for the next connection that becomes idle
+	idle         list.List // connections without a running request, the longest idle first
+	idleAt       map[net.Conn]*list.Element
+	evictPending bool // a new client waits for the next connection that becomes idle
 }
 
-func bound(listener net.Listener) *boundedListener {
+func bound(listener net.Listener, connections int) *boundedListener {
 	return &boundedListener{
 		Listener: listener,
-		slots:    make(chan struct{}, maxConnections),
+		slots:    make(chan struct{}, connections),
+		idleAt:   map[net.Conn]*list.Element{},
 		closed:   make(chan struct{}),
 	}
 }
@@ -158,9 +168,12 @@ func (b *boundedListener) Accept() (net.Conn, error) {
 // trackState tracks which connections are idle. It is the ConnState hook of the server.
 func (b *boundedListener) trackState(conn net.Conn, state http.ConnState) {
 	b.mu.Lock()
-	b.idle = slices.DeleteFunc(b.idle, func(one net.Conn) bool { return one == conn })
+	if at := b.idleAt[conn]; at != nil {
+		b.idle.Remove(at)
+		delete(b.idleAt, conn)
+	}
 	if state == http.StateNew || state == http.StateIdle {
-		b.idle = append(b.idle, conn)
+		b.idleAt[conn] = b.idle.PushBack(conn)
 	}
 	wanted := b.evictPending
 	b.mu.Unlock()
@@ -173,10 +186,11 @@ func (b *boundedListener) trackState(conn net.Conn, state http.ConnState) {
 func (b *boundedListener) evictIdle() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.evictPending = len(b.idle) == 0
+	b.evictPending = b.idle.Len() == 0
 	if !b.evictPending {
-		_ = underTLS(b.idle[0]).Close() // its client comes again if it wants something
-		b.idle = b.idle[1:]
+		oldest := b.idle.Remove(b.idle.Front()).(net.Conn)
+		delete(b.idleAt, oldest)
+		_ = underTLS(oldest).Close() // its client comes again if it wants something
 	}
 }
 

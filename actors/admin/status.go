@@ -35,6 +35,8 @@ type Status struct {
 	InternalTopics     int `json:"internal_topics"`
 	InternalPartitions int `json:"internal_partitions"`
 
+	Registry *RegistryStatus `json:"registry,omitempty"` // nil if the schema registry is off
+
 	// Certificates are those of the listeners with TLS, and the CA files.
 	Certificates []Certificate `json:"certificates,omitempty"`
 	Backup       *BackupStatus `json:"backup,omitempty"` // nil without a bucket
@@ -63,6 +65,24 @@ type BackupStatus struct {
 	UncoveredCount int      `json:"uncovered_count"`
 	Restoring      []string `json:"restoring,omitempty"` // topics that are closed until their restore is complete
 	Problems       []string `json:"-"`                   // they become a part of Status.Problems
+}
+
+// RegistryStatus describes the schema registry of a node.
+type RegistryStatus struct {
+	URL      string `json:"url"`   // with the bound host, which may be a wildcard
+	Ready    bool   `json:"ready"` // the schemas are loaded, and there is no problem
+	Subjects int    `json:"subjects"`
+	Versions int    `json:"versions"`
+	Schemas  int    `json:"schemas"`
+	Problem  string `json:"problem,omitempty"` // it becomes a part of Status.Problems
+}
+
+// problems returns the problem of the registry, which may be nil, as a list.
+func (r *RegistryStatus) problems() []string {
+	if r == nil || r.Problem == "" {
+		return nil
+	}
+	return []string{r.Problem}
 }
 
 // MaxUncovered bounds BackupStatus.Uncovered.

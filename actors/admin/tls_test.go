@@ -53,7 +53,7 @@ func TestQuietEncryptedConnectionsKeepNobodyOut(t *testing.T) {
 		t.Fatal(err)
 	}
 	config, trusting := serverTLS(t)
-	limited := bound(inner)
+	limited := bound(inner, maxConnections)
 	server := &http.Server{Handler: http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}), ConnState: limited.trackState}
 	done := make(chan error, 1)
 	go func() { done <- server.Serve(encrypted(limited, config)) }()

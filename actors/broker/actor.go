@@ -23,6 +23,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/partition"
+	registryserver "github.com/chronik-go/chronik/actors/registry/server"
 	"github.com/chronik-go/chronik/actors/replicamanager"
 	"github.com/chronik-go/chronik/actors/telemetry"
 	"github.com/chronik-go/chronik/raftactor"
@@ -105,6 +106,9 @@ type Actor struct {
 	remote    *remote        // nil: the node has no bucket
 	listeners kafkaListeners // the Kafka listeners
 	security  *security
+
+	schemas           *schemaRegistry // nil if the schema registry is off
+	servesRegistryLog bool            // The actor registrylog has been spawned.
 
 	adminAccess admin.Access // outlives an HTTP listener that is rebuilt
 	adminURL    atomic.Value // a string, once the HTTP listener is bound
@@ -204,6 +208,10 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.onAdminOpened(c, m)
 	case admin.Failed:
 		a.onAdminFailed(c, m)
+	case registryserver.Bound:
+		a.onRegistryBound(c, m)
+	case link.Incoming:
+		a.onRegistryCall(c, m)
 	case server.Bound:
 		a.onPeersBound(c, m)
 	case metadata.Removed:
@@ -394,6 +402,9 @@ func (a *Actor) serve(c *kit.Context) {
 	if a.options.Config.Bind.Metrics != config.Off && a.http == nil {
 		return // onAdminOpened calls serve again
 	}
+	if !a.startRegistry(c) {
+		return // onRegistryBound calls serve again
+	}
 	a.phase = serving
 	if a.keepsHistory() {
 		a.spawn(c, nameHistory) // Any earlier, the replay of the metadata would look like new events.
@@ -407,8 +418,12 @@ func (a *Actor) serve(c *kit.Context) {
 	a.publish(nil)
 	a.export(c)
 	a.resumeDialing(c)
-	a.answer(Ready{Kafka: a.listeners.first(), Admin: a.http})
-	a.notify(Ready{Kafka: a.listeners.first(), Admin: a.http})
+	a.answer(a.ready())
+	a.notify(a.ready())
+}
+
+func (a *Actor) ready() Ready {
+	return Ready{Kafka: a.listeners.first(), Admin: a.http, RegistryURL: a.schemas.url()}
 }
 
 // export registers the node's metrics with the host's registry. A failure is only logged.
@@ -443,7 +458,7 @@ func (a *Actor) onAdminFailed(c *kit.Context, m admin.Failed) {
 func (a *Actor) onAwait(m Await) {
 	switch a.phase {
 	case serving:
-		m.ReplyTo.Tell(Ready{Kafka: a.listeners.first(), Admin: a.http})
+		m.ReplyTo.Tell(a.ready())
 	case stopping:
 		m.ReplyTo.Tell(Ready{Err: errStopping})
 	case failed:

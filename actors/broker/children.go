@@ -100,7 +100,10 @@ func (a *Actor) prepare(c *kit.Context) (err error) {
 	if err := a.secure(); err != nil {
 		return err
 	}
-	return a.prepareAdminAccess()
+	if err := a.prepareAdminAccess(); err != nil {
+		return err
+	}
+	return a.prepareRegistry(c)
 }
 
 // restartGrace is how long clients are still given the address of a broker that has stopped. In Kafka that
@@ -215,6 +218,8 @@ func (a *Actor) spawn(c *kit.Context, name string) {
 		c.Spawn(name, a.historySpec(c))
 	case nameTunnel:
 		c.Spawn(name, a.tunnelSpec())
+	case nameRegistry, nameRegistryLog, nameRegistryHTTP:
+		a.spawnRegistryActor(c, name)
 	case nameAdmin:
 		if a.options.Config.Bind.Metrics != config.Off {
 			c.Spawn(name, a.adminSpec(c))

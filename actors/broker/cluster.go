@@ -114,6 +114,7 @@ func (a *Actor) network(c *kit.Context) *raftactor.Network {
 				link.ServiceDeadLetter: c.Self().Child(nameShares).Child(shares.DLQWriterName),
 				link.ServiceBackup:     a.backupService(c),
 				link.ServiceSettings:   a.settingsService(),
+				link.ServiceRegistry:   c.Self(),
 			},
 		},
 	}

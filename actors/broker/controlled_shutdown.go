@@ -21,6 +21,7 @@ import (
 var stopOrder = []string{
 	nameLocal, nameAdmin, nameConsole, nameHistory, nameBackup, nameExporter, nameTelemetry, nameShares,
 	nameGroups, nameTransactions, nameTier, nameRemoteFetch, nameBrokers, nameRefetch, nameReconciler,
+	nameRegistryHTTP, nameRegistry, nameRegistryLog,
 	namePartitions, nameMetadata, nameRaft, nameAudit, nameStorage,
 }
 

@@ -18,7 +18,7 @@ func (a *Actor) onSubscribe(c *kit.Context, m Subscribe) {
 	c.Watch(m.Who)
 	switch a.phase {
 	case serving:
-		m.Who.Tell(Ready{Kafka: a.listeners.first(), Admin: a.http})
+		m.Who.Tell(a.ready())
 	case failed:
 		m.Who.Tell(Failed{Err: a.err})
 	}

@@ -22,6 +22,10 @@ func (a *Actor) boundDescriptors(c *kit.Context) (segments int) {
 		return maxOpenFiles // a system that has no such limit
 	}
 	most := int(min(uint64(limit.Cur), math.MaxInt32))
+	if registry := &a.options.Config.Registry; registry.IsOn() {
+		registry.Connections = min(registry.Connections, int32(most/8))
+		most -= int(registry.Connections)
+	}
 	configured := int(a.options.Config.Limits.Connections)
 	connections, segments := divideDescriptors(most, configured, maxOpenFiles)
 	a.sockets = most - min(reservedDescriptors, most/4) - segments

@@ -174,6 +174,9 @@ func (a *Actor) stopListeners(c *kit.Context) {
 // drainListeners asks all listeners to drain. The tunnel actor goes by image.Inside, which no listener can.
 func (a *Actor) drainListeners(c *kit.Context, within time.Duration) {
 	a.undrained = a.listeners.names()
+	if a.schemas != nil {
+		a.undrained = append(a.undrained, nameRegistryHTTP)
+	}
 	for _, actor := range a.undrained {
 		c.Self().Child(actor).Tell(listener.Drain{Name: listenerOf(actor), Within: within, ReplyTo: c.Self()})
 	}
@@ -182,6 +185,9 @@ func (a *Actor) drainListeners(c *kit.Context, within time.Duration) {
 func listenerOf(actor string) string {
 	if name, is := strings.CutPrefix(actor, listenerPrefix); is {
 		return name
+	}
+	if actor == nameRegistryHTTP {
+		return "schema registry" // The name of a Kafka listener has no space.
 	}
 	return image.Inside
 }

@@ -33,6 +33,8 @@ type Ready struct {
 	Kafka net.Addr
 	// Admin is the bound address of the HTTP listener, or nil if that listener is off.
 	Admin net.Addr
+	// RegistryURL is the URL at which the schema registry is bound, or "" if the registry is off.
+	RegistryURL string
 	// Err is nil if the node serves clients. Otherwise it is the reason, and the addresses are nil.
 	Err error
 }

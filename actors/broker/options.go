@@ -55,6 +55,7 @@ type Options struct {
 	// Network opens the node's listeners and its connections to peers. The default is TCP.
 	Network Network
 	// Transport carries the traffic between nodes. The default is gRPC over Network. Simulations replace it.
+	// The schema registry then has no HTTP listener, because a simulation cannot have its goroutines.
 	Transport Transport
 	// SlowSync is the fsync latency above which the WAL writes the next frame while the last one syncs. The
 	// default is 500 µs. A negative value always overlaps them, which is useful in simulations, whose disks

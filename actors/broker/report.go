@@ -42,6 +42,8 @@ type report struct {
 
 	issuerProblems atomic.Pointer[func() []string] // nil without a token issuer
 
+	schemas atomic.Pointer[schemaRegistry] // nil if the schema registry is off
+
 	plan      reconciler.Latest
 	removal   ownRemoval
 	elections elections
@@ -87,7 +89,7 @@ func (r *report) Status() admin.Status {
 		UptimeSeconds: r.now().Sub(r.begun).Seconds(), Kafka: state.kafka,
 		Brokers: len(i.Brokers()), Controller: r.current.Controller(),
 		Topics: i.TopicCount(), Partitions: i.PartitionCount(), Build: admin.ReadBuild(),
-		Backup: r.backupStatus(i), DamageProblems: r.damageProblems(),
+		Backup: r.backupStatus(i), DamageProblems: r.damageProblems(), Registry: r.schemas.Load().status(r.node),
 	}
 	for topic := range i.Topics() {
 		if topic.Internal() {

@@ -54,6 +54,9 @@ func sharedSettingsOf(c *config.Config) sharedSettings {
 	if on, isSet := c.Reconciler.Automatic(); isSet {
 		s[settingAutomaticMoves] = strings.ToLower(onOrOff(on))
 	}
+	if c.Registry.IsOn() {
+		s["registry.compatibility"] = c.Registry.Compatibility
+	}
 	if c.Access.ACLs {
 		s[settingOpenUnruled] = strconv.FormatBool(c.Access.OpenUnruled)
 		s[settingSuperUsers] = set(c.Access.Principals())

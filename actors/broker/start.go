@@ -106,6 +106,9 @@ func (r *Running) AdminAddr() string {
 	return r.ready.Admin.String()
 }
 
+// RegistryURL returns the URL at which the schema registry is bound, or "" if Config.Registry.Bind is off.
+func (r *Running) RegistryURL() string { return r.ready.RegistryURL }
+
 // Done returns a channel that receives an error when the node fails fatally. The caller should then call
 // Stop to release the node's resources. The channel is never closed.
 func (r *Running) Done() <-chan error { return r.failed }

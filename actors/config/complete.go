@@ -22,7 +22,7 @@ const (
 	metricsPortBase = 10000
 )
 
-// Off is the value of Bind.Kafka or Bind.Metrics that disables the listener.
+// Off is the value of Bind.Kafka, Bind.Metrics or Registry.Bind that disables the listener.
 const Off = "off"
 
 // Complete fills in the defaults that depend on other settings, and validates the configuration. notes are
@@ -51,6 +51,7 @@ func (c *Config) Complete() (notes []string, err error) {
 	c.completeBind(&found)
 	notes = append(notes, c.completeAdvertise(&found)...)
 	c.completeRaft(&found)
+	c.completeRegistry(&found)
 	c.validate(&found)
 	if len(found) > 0 {
 		return notes, &Error{Problems: found}

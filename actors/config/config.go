@@ -40,6 +40,7 @@ type Config struct {
 	Remote       Remote       `toml:"remote"`
 	Memory       Memory       `toml:"memory"`
 	Admin        Admin        `toml:"admin"`
+	Registry     Registry     `toml:"registry"`
 	Reconciler   Reconciler   `toml:"reconciler"`
 	Kubernetes   Kubernetes   `toml:"kubernetes"`
 
@@ -259,6 +260,8 @@ type Admin struct {
 	PublicMetrics bool `toml:"public_metrics" default:"false" help:"serve the metrics of topics and groups without credentials in spite of admin.require_login"`
 
 	ConsoleURL string `toml:"console_url" help:"address at which browsers reach the console behind a proxy, such as https://chronik.example; single sign-on returns there"`
+
+	Registry ExternalRegistry `toml:"registry"`
 }
 
 // AdminTLS is the table [admin.tls]. It enables HTTPS on the HTTP listener. The zero value means plain HTTP.

@@ -58,7 +58,9 @@ func (c *Config) validate(found *problems) {
 	v.transactions(c)
 	v.access(&c.Access)
 	v.clientMetrics(&c.ClientMetrics)
-	v.adminTLS(&c.Admin.TLS)
+	v.httpTLS("admin.tls.", &c.Admin.TLS)
+	v.registry(&c.Registry)
+	v.externalRegistry(c.Admin.Registry)
 	v.limits(c)
 	v.reconciler(&c.Reconciler)
 	v.kubernetes(c.Kubernetes)
@@ -183,15 +185,16 @@ func (v validator) access(a *Access) {
 	v.duration("access.reauthenticate", a.Reauthenticate, time.Second)
 }
 
-func (v validator) adminTLS(t *AdminTLS) {
+// httpTLS checks the TLS settings of an HTTP listener, whose keys begin with prefix.
+func (v validator) httpTLS(prefix string, t *AdminTLS) {
 	if t.Clients = strings.ToLower(t.Clients); t.Clients == "" {
 		t.Clients = NoCertificates
 	}
 	if t.Names != "" && t.Clients == NoCertificates {
-		v.found.add("", "admin.tls.names", "has no effect unless admin.tls.clients is requested or required")
+		v.found.add("", prefix+"names", "has no effect unless "+prefix+"clients is requested or required")
 	}
 	if t.Cert != "" || t.Key != "" || t.CA != "" || t.Clients != NoCertificates {
-		checkTLS(t.Cert, t.CA, t.Clients, func(key, reason string) { v.found.add("", "admin.tls."+key, reason) })
+		checkTLS(t.Cert, t.CA, t.Clients, func(key, reason string) { v.found.add("", prefix+key, reason) })
 	}
 }
 

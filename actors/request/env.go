@@ -14,6 +14,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/actors/quota"
+	"github.com/chronik-go/chronik/actors/registry"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/storage/wal"
@@ -42,9 +43,12 @@ type Env struct {
 	Log          zerolog.Logger
 	Now          func() time.Time
 	Audit        *audit.Recorder // the audit log; nil: auditing is off
+	Schemas      *registry.Store // the schema registry; nil: it is off
 
 	// AdminURL returns the URL at which the HTTP listener is bound, or "" if it is off. It may be nil.
 	AdminURL func() string
+	// RegistryURL returns the URL at which the schema registry is bound, or "" if it is off. It may be nil.
+	RegistryURL func() string
 
 	// SetLogLevel changes the log level of the process. It is nil if the broker cannot change the level.
 	SetLogLevel func(zerolog.Level)

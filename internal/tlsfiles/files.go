@@ -44,7 +44,21 @@ func adminHosts(c *config.Config) (hosts []string) {
 	if console, err := url.Parse(c.Admin.ConsoleURL); err == nil && console.Hostname() != "" {
 		hosts = append(hosts, console.Hostname())
 	}
-	bound, _, _ := net.SplitHostPort(c.Bind.Metrics)
+	return append(hosts, hostsOf(c, c.Bind.Metrics)...)
+}
+
+// Registry describes the listener of the schema registry. As with Admin, names are checked only in a renewal.
+func Registry(c *config.Config) Endpoint {
+	t := &c.Registry.TLS
+	return Endpoint{
+		certs.Files{Cert: t.Cert, Key: t.Key, CA: t.CA, Clients: t.Clients},
+		certs.Options{Listener: "registry", KeepHosts: hostsOf(c, c.Registry.Bind)},
+	}
+}
+
+// hostsOf returns the hosts of the configuration that lead to a listener with the address bind.
+func hostsOf(c *config.Config, bind string) (hosts []string) {
+	bound, _, _ := net.SplitHostPort(bind)
 	address, _ := netip.ParseAddr(bound) // A host name gives the zero address.
 	switch {
 	case address.IsLoopback() || bound == "localhost":
@@ -83,6 +97,7 @@ func CAFiles(c *config.Config) []CAFile {
 		}
 	}
 	add("client_metrics.ca", c.ClientMetrics.CA, c.ClientMetrics.Endpoint != "")
+	add("admin.registry.ca", c.Admin.Registry.CA, c.Admin.Console)
 	add("remote.ca", c.Remote.CA, c.Remote.URL != "")
 	if complete := len(c.TokenIssuers()) > len(c.Issuers); complete && c.OAuth.CA != "" {
 		files = append(files, CAFile{Setting: "oauth.ca", Path: c.OAuth.CA, Optional: !c.NeedsTokenIssuers()})

@@ -23,6 +23,7 @@ const (
 	ServiceBackup     Service = 10 // saving and loading the records of backups; problems with the bucket
 	ServiceReconciler Service = 11 // the usage of a node, and the plan of the controller
 	ServiceRefetch    Service = 12 // copies of batches that are damaged on the calling node
+	ServiceRegistry   Service = 13 // reads and appends of the schema registry's topic
 
 	ServiceAddresses Service = 16 // the known addresses of a node, to check its certificate against
 	ServiceSettings  Service = 17 // the security settings that all nodes should share

@@ -30,6 +30,12 @@ func checkTLS(settings *config.Config) (found tlsFindings) {
 			found.refuse("admin.tls.names", err)
 		}
 	}
+	if settings.Registry.IsOn() {
+		found.checkEndpoint("registry.tls", tlsfiles.Registry(settings))
+		if _, err := certs.ParsePrincipalRules(settings.Registry.TLS.Names); err != nil {
+			found.refuse("registry.tls.names", err)
+		}
+	}
 	if settings.Bind.Raft != "" {
 		found.checkEndpoint("peer_tls", tlsfiles.Peers(settings))
 	}

@@ -54,6 +54,8 @@ func productionProblems(c *config.Config) (problems []config.Problem) {
 func checkListeners(c *config.Config, require requireFunc) {
 	require(c.Bind.Kafka == config.Off, "bind.kafka",
 		`has neither TLS nor authentication; set it to "off" and use [[listeners]]`)
+	require(!c.Registry.IsOn() || c.Registry.TLS.Cert != "" || isLoopback(c.Registry.Bind), "registry.tls.cert",
+		"is missing, so passwords from other machines reach the schema registry over plain HTTP")
 	for _, one := range c.Listeners {
 		key := "listener " + one.Name
 		require(one.RequiresAuth(), key, `does not authenticate its clients; set sasl, or tls.clients = "required"`)
@@ -104,6 +106,7 @@ func checkURLs(c *config.Config, require requireFunc) {
 	}
 	check("remote.endpoint", c.Remote.Endpoint)
 	check("client_metrics.endpoint", c.ClientMetrics.Endpoint)
+	check("admin.registry.url", c.Admin.Registry.URL)
 	check("admin.console_url", c.Admin.ConsoleURL)
 	for _, one := range c.TokenIssuers() {
 		check("issuer "+one.Issuer+": jwks", one.JWKS)

@@ -46,6 +46,7 @@ const (
 	OffsetMetadataMaxBytes     = "offset.metadata.max.bytes"
 	OffsetsCheckInterval       = "offsets.retention.check.interval.ms"
 	OffsetsPartitions          = "offsets.topic.num.partitions"
+	RegistryTopicID            = "schema.registry.topic.id"
 	OffsetsReplication         = "offsets.topic.replication.factor"
 	OffsetsRetention           = "offsets.retention.minutes"
 	ProducerExpiration         = "producer.id.expiration.ms"
@@ -274,6 +275,10 @@ var Broker = newTable(slices.Concat(topicDefaults(), tuning(), absent(), forGrou
 	{
 		Name: TransactionsPartitions, Type: Int, Default: "50", accept: atLeast(1),
 		Doc: "Partitions of __transaction_state when it is created.",
+	},
+	{
+		Name: RegistryTopicID, Type: String, NoDefault: true, Dynamic: true, Hidden: true,
+		Doc: "Set by the schema registry: the id of its topic, by which it notices that the topic was deleted.",
 	},
 	{
 		Name: TransactionsReplication, Type: Short, Default: "3", accept: atLeast(1),

@@ -18,6 +18,7 @@ const (
 	LocalRetentionMillis   = "local.retention.ms"
 	MinCleanableRatio      = "min.cleanable.dirty.ratio"
 	MaxCompactionLag       = "max.compaction.lag.ms"
+	RegistryAccept         = "schema.registry.accept"
 	MaxMessageBytes        = "max.message.bytes"
 	MinCompactionLag       = "min.compaction.lag.ms"
 	MinInsyncReplicas      = "min.insync.replicas"
@@ -232,6 +233,10 @@ var Topic = newTable(append([]Definition{
 	{
 		Name: RemoteStorage, Type: Boolean, Default: "false",
 		Doc: "Whether segments are copied to tiered storage, the bucket of remote.url.",
+	},
+	{
+		Name: RegistryAccept, Type: String, NoDefault: true, Hidden: true,
+		Doc: "Makes the schema registry accept that its topic has lost records. Its problem names the value.",
 	},
 	{
 		Name: RestorePending, Type: String, NoDefault: true, Hidden: true,

@@ -10,6 +10,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+	"github.com/chronik-go/chronik/actors/registry"
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/actors/request/api/internal/common"
 	"github.com/chronik-go/chronik/actors/request/call"
@@ -189,7 +190,7 @@ func (m *metadataBuilder) missing() []string {
 		if topic.Topic == nil || topic.TopicID != [16]byte{} || m.Image.Topic(*topic.Topic) != nil {
 			continue
 		}
-		if image.InvalidTopicName(*topic.Topic) == "" && !reserved(*topic.Topic) &&
+		if image.InvalidTopicName(*topic.Topic) == "" && !m.reserved(*topic.Topic) &&
 			m.authorize(*topic.Topic) == protocol.None {
 			names = append(names, *topic.Topic)
 		}
@@ -197,7 +198,10 @@ func (m *metadataBuilder) missing() []string {
 	return firstOfEach(names, maxAutoCreate)
 }
 
-func reserved(name string) bool { return image.IsInternal(name) || name == image.MetadataTopic }
+func (m *metadataBuilder) reserved(name string) bool {
+	return image.IsInternal(name) || name == image.MetadataTopic ||
+		name == registry.Topic && m.Env.Schemas != nil
+}
 
 // firstOfEach removes repetitions and everything beyond the limit.
 func firstOfEach(names []string, limit int) []string {

@@ -1,0 +1,104 @@
+package config
+
+import (
+	"cmp"
+	"net"
+	"net/url"
+	"strings"
+
+	"github.com/chronik-go/chronik/schema"
+)
+
+// On is the value of Registry.Bind that enables the schema registry at its default address.
+const On = "on"
+
+const defaultRegistryPort = "8081"
+
+// Registry is the table [registry]: the settings of the built-in schema registry. The zero value means off.
+type Registry struct {
+	Bind          string `toml:"bind" default:"off" flag:"--registry" help:"address of the schema registry: HOST, HOST:PORT, :PORT, on or off; the defaults are the host of the first Kafka listener and port 8081"`
+	Compatibility string `toml:"compatibility" default:"BACKWARD" help:"compatibility level that applies until one is set with the API; use the same value on all nodes"`
+	SchemaBytes   Size   `toml:"schema_bytes" default:"1MiB" help:"maximum size of a new schema, up to 16MiB; 0 takes the default"`
+	SchemaDepth   int32  `toml:"schema_depth" default:"100" help:"maximum nesting of brackets and braces in a new schema, up to 1000; 0 takes the default"`
+	References    int32  `toml:"references" default:"100" help:"maximum number of direct and indirect references of a new schema, up to 1000; 0 takes the default"`
+	Connections   int32  `toml:"connections" default:"1024" help:"maximum number of connections to the schema registry; a further one replaces the one that has been idle longest; 0 takes the default"`
+
+	TLS RegistryTLS `toml:"tls"`
+}
+
+// RegistryTLS is the table [registry.tls]. It enables HTTPS. The zero value means plain HTTP.
+type RegistryTLS struct {
+	Cert    string `toml:"cert" is:"path" help:"PEM file with the certificate of the schema registry; empty: plain HTTP"`
+	Key     string `toml:"key" is:"path" help:"PEM file with the private key of registry.tls.cert, unless that file contains it"`
+	CA      string `toml:"ca" is:"path" help:"PEM file with the CAs that sign client certificates for the schema registry"`
+	Clients string `toml:"clients" default:"none" help:"none, requested or required: whether clients of the schema registry need a certificate"`
+	Names   string `toml:"names" help:"rules that map a client certificate to a principal, or DEFAULT for its subject (ssl.principal.mapping.rules)"`
+}
+
+// ExternalRegistry is the table [admin.registry]: a schema registry that the console uses in place of the
+// built-in one.
+type ExternalRegistry struct {
+	URL      string `toml:"url" help:"URL of an external schema registry for the console; empty: the built-in registry, if that is on"`
+	User     string `toml:"user" help:"user for HTTP Basic authentication at admin.registry.url"`
+	Password string `toml:"password" is:"secret" help:"password of admin.registry.user"`
+	CA       string `toml:"ca" is:"path" help:"PEM file with the CA of the certificate of admin.registry.url"`
+}
+
+// IsOn reports whether the node runs the schema registry.
+func (r *Registry) IsOn() bool { return keyword(r.Bind, Off) != Off }
+
+// completeRegistry leaves Off or a HOST:PORT in Registry.Bind. The default host is that of the first Kafka
+// listener, so a broker that serves only its own machine does not expose its registry.
+func (c *Config) completeRegistry(found *problems) {
+	r := &c.Registry
+	switch word := keyword(r.Bind, Off); {
+	case word == Off || word == "false":
+		r.Bind = Off
+		return
+	case word == On || word == "true":
+		r.Bind = ""
+	case strings.Trim(word, "0123456789") == "":
+		r.Bind = ":" + word
+	}
+	host := "127.0.0.1"
+	if listeners := c.KafkaListeners(); len(listeners) > 0 {
+		host, _, _ = net.SplitHostPort(listeners[0].Bind) // An invalid address is reported for its listener.
+	}
+	var err error
+	if r.Bind, err = hostPort(r.Bind, host, defaultRegistryPort); err != nil {
+		found.add("", "registry.bind", err.Error())
+	}
+}
+
+func (v validator) registry(r *Registry) {
+	defaults := Default().Registry
+	r.SchemaBytes = cmp.Or(r.SchemaBytes, defaults.SchemaBytes)
+	r.SchemaDepth = cmp.Or(r.SchemaDepth, defaults.SchemaDepth)
+	r.References = cmp.Or(r.References, defaults.References)
+	r.Connections = cmp.Or(r.Connections, defaults.Connections)
+	if level, err := schema.ParseLevel(cmp.Or(r.Compatibility, defaults.Compatibility)); err != nil {
+		v.found.add("", "registry.compatibility", err.Error())
+	} else {
+		r.Compatibility = string(level)
+	}
+	v.size("registry.schema_bytes", r.SchemaBytes, 1, Size(schema.MaxLimits.Bytes))
+	v.number("registry.schema_depth", int64(r.SchemaDepth), 1, int64(schema.MaxLimits.Depth))
+	v.number("registry.references", int64(r.References), 1, int64(schema.MaxLimits.References))
+	v.number("registry.connections", int64(r.Connections), 1, 100_000)
+	v.httpTLS("registry.tls.", (*AdminTLS)(&r.TLS))
+}
+
+func (v validator) externalRegistry(r ExternalRegistry) {
+	const key = "admin.registry.url"
+	switch at, err := url.Parse(r.URL); {
+	case r == ExternalRegistry{}:
+	case r.URL == "":
+		v.found.add("", key, "is missing; the other settings of [admin.registry] have no effect without it")
+	case err != nil || at.Hostname() == "" || at.Scheme != "http" && at.Scheme != "https":
+		v.found.add("", key, "is not a URL that begins with http:// or https://")
+	case at.User != nil:
+		v.found.add("", key, "contains credentials; use admin.registry.user and admin.registry.password")
+	case r.Password != "" && r.User == "":
+		v.found.add("", "admin.registry.user", "is missing, although admin.registry.password is set")
+	}
+}
