@@ -5,15 +5,15 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/google/btree"
-
 	"github.com/chronik-go/chronik/schema"
 )
 
 // Builder applies the records of the topic in order. Only one goroutine may use it at a time.
 type Builder struct {
 	state     Catalog
-	snapshot  *Catalog // nil if a record was applied after it
+	snapshot  *Catalog            // nil if a record was applied after it
+	latest    map[string]*Version // the highest live version of each subject; saves a search for each record
+	scanner   scanner
 	keyBuffer []byte
 
 	lastSequence   int64 // the seq of the last accepted Redpanda record, or -1
@@ -22,9 +22,9 @@ type Builder struct {
 
 // NewBuilder returns a builder with an empty catalog.
 func NewBuilder() *Builder {
-	return &Builder{lastSequence: -1, state: Catalog{
+	return &Builder{lastSequence: -1, latest: map[string]*Version{}, state: Catalog{
 		live: newVersionSet(), deleted: newVersionSet(),
-		byID: newIndex(), referrers: newIndex(), byContent: btree.NewG(treeDegree, contentKey.less),
+		byID: newIndex(), referrers: newIndex(), byContent: newContentIndex(),
 		configs: newTable[Config](), modes: newTable[Mode](),
 		contexts: newTable[struct{}](), maxIDs: newTable[schema.ID](),
 		reservations: newTable[reservation](), unwritten: newTable[struct{}](),
@@ -39,13 +39,13 @@ func (b *Builder) Snapshot() *Catalog {
 		c := &b.state
 		b.snapshot = &Catalog{
 			live: versionSet{c.live.Clone()}, deleted: versionSet{c.deleted.Clone()},
-			byID: index{c.byID.Clone()}, byContent: c.byContent.Clone(),
+			byID: index{c.byID.Clone()}, byContent: c.byContent,
 			referrers: index{c.referrers.Clone()},
 			configs:   c.configs.clone(), modes: c.modes.clone(),
 			contexts: c.contexts.clone(), maxIDs: c.maxIDs.clone(),
 			reservations: c.reservations.clone(), unwritten: c.unwritten.clone(),
 			spellings: c.spellings.clone(), orphans: c.orphans.clone(),
-			counts: c.counts, cache: c.cache,
+			counts: Counts{len(b.latest), c.live.Len(), c.counts.Schemas}, cache: c.cache,
 		}
 	}
 	return b.snapshot
@@ -55,7 +55,7 @@ func (b *Builder) Snapshot() *Catalog {
 // unchanged, if the record is unreadable or gives an ID a second meaning. A tombstone is accepted with any
 // key, because it is how an operator removes such a record.
 func (b *Builder) Apply(offset int64, r Record) error {
-	k, sequence, err := decodeKey(r.Key)
+	k, sequence, err := b.scanner.decodeKey(r.Key)
 	b.snapshot = nil
 	if len(r.Value) == 0 {
 		if err == nil {
@@ -126,7 +126,7 @@ func (b *Builder) applyTombstone(k key) {
 }
 
 func (b *Builder) applyVersion(k key, value []byte) error {
-	v, err := decodeVersion(k, value)
+	v, err := b.scanner.decodeVersion(k, value)
 	if err != nil {
 		return err
 	}
@@ -142,17 +142,16 @@ func (b *Builder) applyVersion(k key, value []byte) error {
 			return fmt.Errorf("id %d already belongs to a different schema", v.ID)
 		}
 	}
-	latest := c.live.find(v.Subject, Latest)
-	if c.deleted.Len() > 0 || latest != nil && latest.Number >= v.Number {
-		if old := c.find(v.Subject, v.Number, All); old != nil {
+	latest := b.latest[v.Subject]
+	if latest != nil && latest.Number >= v.Number || c.deleted.find(v.Subject, v.Number) != nil {
+		if old := c.find(v.Subject, v.Number, All); old != nil && old.ID == v.ID {
+			b.unlink(old)
+		} else if old != nil {
 			b.remove(old)
-			sameID, latest = first(c.Usages(v.context(), v.ID)), c.live.find(v.Subject, Latest)
 		}
 	}
 	if latest != nil {
 		v.Subject = latest.Subject // The versions of a subject share one string.
-	} else if !v.Deleted {
-		c.counts.Subjects++
 	}
 	b.link(v)
 	if sameID == nil {
@@ -161,7 +160,7 @@ func (b *Builder) applyVersion(k key, value []byte) error {
 		b.dropUnwrittenReservation(v)
 	}
 	if sameID == nil || sameID.Definition != v.Definition {
-		c.byContent.ReplaceOrInsert(contentKeyOf(v))
+		c.byContent.enqueue(contentChange{version: v})
 	}
 	return nil
 }
@@ -198,7 +197,7 @@ func (b *Builder) remove(v *Version) {
 	b.unlink(v)
 	if first(c.Usages(v.context(), v.ID)) == nil {
 		c.counts.Schemas--
-		c.byContent.Delete(contentKeyOf(v))
+		c.byContent.enqueue(contentChange{version: v, isRemoval: true})
 		b.reserve(v)
 	}
 }
@@ -210,7 +209,9 @@ func (b *Builder) link(v *Version) {
 		c.deleted.ReplaceOrInsert(v)
 	} else {
 		c.live.ReplaceOrInsert(v)
-		c.counts.Versions++
+		if latest := b.latest[v.Subject]; latest == nil || latest.Number < v.Number {
+			b.latest[v.Subject] = v
+		}
 	}
 	c.byID.ReplaceOrInsert(indexEntry{subjectIDHash(v.Subject, v.ID), v})
 	for _, r := range v.References {
@@ -224,9 +225,8 @@ func (b *Builder) unlink(v *Version) {
 		c.deleted.Delete(v)
 	} else {
 		c.live.Delete(v)
-		c.counts.Versions--
-		if !c.HasSubject(v.Subject, Live) {
-			c.counts.Subjects--
+		if b.latest[v.Subject] = c.live.find(v.Subject, Latest); b.latest[v.Subject] == nil {
+			delete(b.latest, v.Subject)
 		}
 	}
 	c.byID.Delete(indexEntry{subjectIDHash(v.Subject, v.ID), v})

@@ -5,8 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/google/btree"
-
 	"github.com/chronik-go/chronik/schema"
 )
 
@@ -15,7 +13,7 @@ import (
 type Catalog struct {
 	live, deleted versionSet
 	byID          index // every version, by subjectIDHash
-	byContent     *btree.BTreeG[contentKey]
+	byContent     *contentIndex
 	referrers     index // every version, by the versionHash of each of its references
 
 	configs  table[Config]

@@ -121,39 +121,3 @@ func subjectIDHash(subject string, id schema.ID) uint64 {
 func versionHash(subject string, number int32) uint64 {
 	return xxhash.Sum64String(subject) + uint64(number)
 }
-
-// contentKey says that an ID may have a text with some contentHash.
-type contentKey struct {
-	hash uint64
-	id   schema.ID
-}
-
-func contentKeyOf(v *Version) contentKey { return contentKey{contentHash(v.context(), v.Text), v.ID} }
-
-func (k contentKey) less(other contentKey) bool {
-	return k.hash < other.hash || k.hash == other.hash && k.id < other.id
-}
-
-// wordBytes marks the bytes that contentHash takes for parts of words.
-var wordBytes = func() (marks [256]bool) {
-	for _, c := range "0123456789_abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ" {
-		marks[c] = true
-	}
-	return marks
-}()
-
-// contentHash hashes the words of a schema regardless of their order. It needs no parser, and is still the
-// same for texts that differ in white space or in the order of JSON keys, as those of other registries do.
-func contentHash(context, text string) uint64 {
-	const multiplier = 0x9e3779b97f4a7c15
-	sum := xxhash.Sum64String(context)
-	for i := 0; i < len(text); i++ {
-		var word uint64
-		for ; i < len(text) && wordBytes[text[i]]; i++ {
-			word = word*257 + uint64(text[i])
-		}
-		word *= multiplier
-		sum += word ^ word>>29
-	}
-	return sum
-}

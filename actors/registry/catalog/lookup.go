@@ -3,6 +3,7 @@ package catalog
 import (
 	"crypto/sha256"
 	"slices"
+	"strings"
 
 	"github.com/chronik-go/chronik/schema"
 )
@@ -65,7 +66,7 @@ func (c *Catalog) Lookup(p *Proposal, filter Filter) (*Version, error) {
 // findVerbatim finds a version without parsing. Producers can thus keep using a schema that another registry
 // accepted and that the parser or the limits of this one refuse.
 func (c *Catalog) findVerbatim(p *Proposal, filter Filter) *Version {
-	for _, id := range c.idsLike(ContextOf(p.Subject), p.Text) {
+	for _, id := range c.byContent.idsLike(ContextOf(p.Subject), p.Text) {
 		v := c.VersionWithID(p.Subject, id, filter)
 		if v != nil && v.equal(&Definition{
 			Type: p.Type, Text: p.Text, References: p.References, contract: &p.Contract,
@@ -76,24 +77,9 @@ func (c *Catalog) findVerbatim(p *Proposal, filter Filter) *Version {
 	return nil
 }
 
-// idsLike returns, in ascending order, the IDs whose text may have the same words as one of texts.
-func (c *Catalog) idsLike(context string, texts ...string) (ids []schema.ID) {
-	for _, text := range texts {
-		hash := contentHash(context, text)
-		c.byContent.AscendGreaterOrEqual(contentKey{hash: hash}, func(k contentKey) bool {
-			if k.hash == hash {
-				ids = append(ids, k.id)
-			}
-			return k.hash == hash
-		})
-	}
-	slices.Sort(ids)
-	return slices.Compact(ids)
-}
-
 // findInSubject returns a version of the subject that has the schema and an accepted contract, or nil.
 func (n *candidate) findInSubject(filter Filter, accepts func(Contract) bool) (found *Version) {
-	for _, id := range n.catalog.idsLike(n.context, n.texts[:]...) {
+	for _, id := range n.catalog.byContent.idsLike(n.context, n.texts[:]...) {
 		v := n.catalog.VersionWithID(n.Subject, id, filter)
 		if v != nil && (found == nil || n.prefers(v, found)) && n.hasSchema(v) && accepts(v.Contract()) {
 			found = v
@@ -129,7 +115,7 @@ func (n *candidate) findInContext() *Version {
 	if v := n.findInSubject(SoftDeleted, n.hasContract); v != nil {
 		return v
 	}
-	for _, id := range n.catalog.idsLike(n.context, n.texts[:]...) {
+	for _, id := range n.catalog.byContent.idsLike(n.context, n.texts[:]...) {
 		if v := first(n.catalog.Usages(n.context, id)); v != nil && n.hasSchema(v) && n.hasContract(v.Contract()) {
 			return v
 		}
@@ -148,8 +134,14 @@ func (n *candidate) hasSchema(v *Version) bool {
 		return true
 	}
 	stored := n.catalog.formsOf(v)
-	return stored != nil &&
-		(stored.canonical == n.forms.canonical || n.normalizes && stored.normalized == n.forms.normalized)
+	return stored != nil && (stored.canonical == n.forms.canonical ||
+		stored.normalized == n.forms.normalized && (n.normalizes || n.isDescriptor()))
+}
+
+// isDescriptor reports whether the client sent a Protobuf descriptor in base64. A descriptor has lost the
+// spelling of its .proto file, so only the normalized texts can show that the two are the same schema.
+func (n *candidate) isDescriptor() bool {
+	return n.source.Type == schema.Protobuf && !strings.ContainsAny(n.source.Text, ";{")
 }
 
 func (n *candidate) hasReferences(stored []Reference) bool {

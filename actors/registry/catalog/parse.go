@@ -36,6 +36,13 @@ func (c *Catalog) ParsedVersion(v *Version) (schema.Schema, error) {
 	return parsed, nil
 }
 
+// AuthorizeReferences fails unless mayRead allows the subject of each direct and indirect reference of v.
+func (c *Catalog) AuthorizeReferences(v *Version, mayRead func(subject string) bool) error {
+	r := resolver{catalog: c, limit: schema.MaxLimits.References, mayRead: mayRead}
+	_, err := r.resolve(v.context(), v.References, All)
+	return err
+}
+
 func (c *Catalog) parse(v *Version) (schema.Schema, error) {
 	if entry, found := c.cache.get(v.Definition); found {
 		return entry.parse()

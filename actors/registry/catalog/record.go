@@ -6,9 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
-	"strings"
-
-	"github.com/tidwall/gjson"
 
 	"github.com/chronik-go/chronik/schema"
 	"github.com/chronik-go/chronik/schema/formats"
@@ -103,26 +100,29 @@ type deleteSubjectValue struct {
 }
 
 // decodeKey also returns the field seq of Redpanda's keys, or -1.
-func decodeKey(data []byte) (k key, sequence int64, err error) {
+func (s *scanner) decodeKey(data []byte) (k key, sequence int64, err error) {
 	sequence = -1
-	err = eachField(data, func(name string, value gjson.Result) (ok bool) {
-		switch name {
+	err = s.eachField(data, func(f field) (ok bool) {
+		switch string(f.name) {
 		case "keytype":
-			k.kind = value.Str
+			if k.kind = kindSchema; string(f.text) != kindSchema { // The usual kind needs no allocation.
+				k.kind = string(f.text)
+			}
 		case "subject":
-			k.subject = Qualify(DefaultContext, detach(value))
+			k.subject = Qualify(DefaultContext, string(f.text))
 		case "context":
-			k.subject = canonicalContext(detach(value))
+			k.subject = canonicalContext(string(f.text))
 		case "version":
-			k.version, ok = decodeInt32(value)
+			k.version, ok = f.int32()
 			return ok
 		case "seq":
-			sequence = value.Int()
-			return value.Type == gjson.Number
+			var err error
+			sequence, err = strconv.ParseInt(string(f.raw), 10, 64)
+			return err == nil
 		default:
 			return true
 		}
-		return value.Type == gjson.String
+		return f.isString()
 	})
 	if err == nil && k.kind == kindSchema && k.version < 1 {
 		err = errors.New("the version is missing")
@@ -130,26 +130,26 @@ func decodeKey(data []byte) (k key, sequence int64, err error) {
 	return k, sequence, err
 }
 
-func decodeVersion(k key, data []byte) (*Version, error) {
+func (s *scanner) decodeVersion(k key, data []byte) (*Version, error) {
 	v := &Version{Subject: k.subject, Number: k.version, ID: -1, Definition: &Definition{Type: schema.Avro}}
 	var hasText, hasContract bool
-	err := eachField(data, func(name string, value gjson.Result) bool {
-		switch name {
+	err := s.eachField(data, func(f field) bool {
+		switch string(f.name) {
 		case "id":
-			id, ok := decodeInt32(value)
+			id, ok := f.int32()
 			v.ID = schema.ID(id)
 			return ok
 		case "schema":
-			v.Text, hasText = detach(value), value.Type == gjson.String
+			v.Text, hasText = string(f.text), f.isString()
 		case "schemaType":
 			var err error
-			v.Type, err = formats.ParseType(detach(value))
-			return err == nil && value.Type == gjson.String
+			v.Type, err = formats.ParseType(string(f.text))
+			return err == nil && f.isString()
 		case "deleted":
-			v.Deleted = value.Type == gjson.True
-			return value.IsBool()
+			v.Deleted = string(f.raw) == "true"
+			return v.Deleted || string(f.raw) == "false"
 		case "references":
-			return json.Unmarshal([]byte(value.Raw), &v.References) == nil
+			return string(f.raw) == "[]" || json.Unmarshal(f.raw, &v.References) == nil
 		case "metadata", "ruleSet":
 			hasContract = true
 		}
@@ -166,40 +166,4 @@ func decodeVersion(k key, data []byte) (*Version, error) {
 		err = json.Unmarshal(data, v.contract)
 	}
 	return v, err
-}
-
-// maxQuickValidationBytes bounds the input of gjson's validator, and so the depth of its recursion.
-const maxQuickValidationBytes = 64 << 10
-
-// eachField calls accept for the fields of a JSON object that are not null. It is several times faster than
-// encoding/json, which would dominate the time to load the topic.
-func eachField(data []byte, accept func(name string, value gjson.Result) bool) (err error) {
-	isValid := gjson.ValidBytes
-	if len(data) > maxQuickValidationBytes {
-		isValid = json.Valid
-	}
-	object := gjson.ParseBytes(data)
-	if !object.IsObject() || !isValid(data) {
-		return errors.New("not a JSON object")
-	}
-	object.ForEach(func(name, value gjson.Result) bool {
-		if value.Type != gjson.Null && !accept(name.Str, value) {
-			err = fmt.Errorf("the field %s cannot be %.40q", name.Str, value.Raw)
-		}
-		return err == nil
-	})
-	return err
-}
-
-// detach returns a string value that does not keep the whole record in memory.
-func detach(value gjson.Result) string {
-	if hasEscapes := len(value.Raw) != len(value.Str)+len(`""`); hasEscapes {
-		return value.Str
-	}
-	return strings.Clone(value.Str)
-}
-
-func decodeInt32(value gjson.Result) (int32, bool) {
-	n, err := strconv.ParseInt(value.Raw, 10, 32)
-	return int32(n), err == nil
 }

@@ -24,18 +24,22 @@ func (q *request) readProposal() (*catalog.Catalog, *catalog.Proposal, error) {
 	if body.ID != nil && (*body.ID < 0 || *body.ID == 0 && c.EffectiveMode(q.subject) != catalog.Import) {
 		body.ID = nil
 	}
-	permissions := map[string]bool{} // A refusal is audited once, however often the references are resolved.
-	mayRead := func(subject string) bool {
+	return c, &catalog.Proposal{
+		Subject: q.subject, Type: format, Text: body.Schema, References: body.References,
+		Contract: body.Contract, ID: body.ID, Version: body.Version, Normalize: q.flag("normalize"),
+		Limits: q.Limits, DefaultLevel: q.Compatibility, MayRead: q.referenceAuthorizer(),
+	}, nil
+}
+
+// referenceAuthorizer returns a check of Read that audits each refused subject only once.
+func (q *request) referenceAuthorizer() func(subject string) bool {
+	permissions := map[string]bool{}
+	return func(subject string) bool {
 		if _, found := permissions[subject]; !found {
 			permissions[subject] = q.caller.Authorize(Read, subject)
 		}
 		return permissions[subject]
 	}
-	return c, &catalog.Proposal{
-		Subject: q.subject, Type: format, Text: body.Schema, References: body.References,
-		Contract: body.Contract, ID: body.ID, Version: body.Version, Normalize: q.flag("normalize"),
-		Limits: q.Limits, DefaultLevel: q.Compatibility, MayRead: mayRead,
-	}, nil
 }
 
 func (q *request) register() (any, error) {

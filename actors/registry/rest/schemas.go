@@ -45,7 +45,10 @@ func (q *request) formatted(c *catalog.Catalog, v *catalog.Version) (schemaBody,
 		case interface{ Serialized() (string, error) }:
 			body.Schema, err = parsed.Serialized()
 		case interface{ Resolved() (string, error) }:
-			body.Schema, err = parsed.Resolved()
+			// The resolved text contains the referenced schemas.
+			if err = c.AuthorizeReferences(v, q.referenceAuthorizer()); err == nil {
+				body.Schema, err = parsed.Resolved()
+			}
 		}
 		return err
 	})
@@ -90,13 +93,12 @@ func (q *request) contextOfID(c *catalog.Catalog) (context string, isCertain boo
 	if name == "" || name != given || q.context != "" || c.VersionWithID(subject, q.id, catalog.All) != nil {
 		return context, true
 	}
-	contexts := c.Contexts()
-	for _, other := range contexts {
+	for _, other := range c.Contexts() {
 		if c.VersionWithID(catalog.Qualify(other, name), q.id, catalog.All) != nil {
 			return other, false
 		}
 	}
-	return context, len(contexts) == 1
+	return context, false
 }
 
 // readableUsage returns a version with the ID that the caller may read, or else one that it may not read.

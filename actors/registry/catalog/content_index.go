@@ -1,0 +1,120 @@
+package catalog
+
+import (
+	"slices"
+	"sync"
+
+	"github.com/cespare/xxhash/v2"
+	"github.com/google/btree"
+
+	"github.com/chronik-go/chronik/schema"
+)
+
+// maxPendingRemovals bounds the deleted schemas that a contentIndex keeps in memory while nobody searches it.
+const maxPendingRemovals = 1024
+
+// contentIndex finds IDs by the text of their schema. It hashes texts at the next search and not when their
+// records are applied, which saves a quarter of the time to load the topic.
+//
+// All snapshots of a Builder share the index, so it can be newer than a snapshot. Callers check each ID against
+// their snapshot. An ID is missing only if it has since been permanently deleted.
+type contentIndex struct {
+	keysMu sync.Mutex // taken before pendingMu
+	keys   *btree.BTreeG[contentKey]
+
+	pendingMu sync.Mutex
+	pending   []contentChange
+	removals  int // in pending
+}
+
+type contentChange struct {
+	version   *Version
+	isRemoval bool
+}
+
+func newContentIndex() *contentIndex {
+	return &contentIndex{keys: btree.NewG(treeDegree, contentKey.less)}
+}
+
+func (x *contentIndex) enqueue(change contentChange) {
+	x.pendingMu.Lock()
+	if x.pending = append(x.pending, change); change.isRemoval {
+		x.removals++
+	}
+	isFull := x.removals >= maxPendingRemovals
+	x.pendingMu.Unlock()
+	// The builder does not wait for a search. The next change tries again.
+	if isFull && x.keysMu.TryLock() {
+		defer x.keysMu.Unlock()
+		x.applyPending()
+	}
+}
+
+// applyPending needs keysMu.
+func (x *contentIndex) applyPending() {
+	x.pendingMu.Lock()
+	pending := x.pending
+	x.pending, x.removals = nil, 0
+	x.pendingMu.Unlock()
+	for _, change := range pending {
+		if change.isRemoval {
+			x.keys.Delete(contentKeyOf(change.version))
+		} else {
+			x.keys.ReplaceOrInsert(contentKeyOf(change.version))
+		}
+	}
+}
+
+// idsLike returns, in ascending order, the IDs whose text may have the same words as one of texts.
+func (x *contentIndex) idsLike(context string, texts ...string) (ids []schema.ID) {
+	x.keysMu.Lock()
+	defer x.keysMu.Unlock()
+	x.applyPending()
+	for _, text := range texts {
+		hash := contentHash(context, text)
+		x.keys.AscendGreaterOrEqual(contentKey{hash: hash}, func(k contentKey) bool {
+			if k.hash == hash {
+				ids = append(ids, k.id)
+			}
+			return k.hash == hash
+		})
+	}
+	slices.Sort(ids)
+	return slices.Compact(ids)
+}
+
+// contentKey says that an ID may have a text with some contentHash.
+type contentKey struct {
+	hash uint64
+	id   schema.ID
+}
+
+func contentKeyOf(v *Version) contentKey { return contentKey{contentHash(v.context(), v.Text), v.ID} }
+
+func (k contentKey) less(other contentKey) bool {
+	return k.hash < other.hash || k.hash == other.hash && k.id < other.id
+}
+
+// wordBytes marks the bytes that contentHash takes for parts of words.
+var wordBytes = func() (marks [256]bool) {
+	for _, c := range "0123456789_abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ" {
+		marks[c] = true
+	}
+	return marks
+}()
+
+// contentHash hashes the words of a schema regardless of their order. It needs no parser, and is still the
+// same for texts that differ in white space or in the order of JSON keys, as those of other registries do.
+func contentHash(context, text string) uint64 {
+	const multiplier = 0x9e3779b97f4a7c15
+	sum := xxhash.Sum64String(context)
+	for i := 0; i < len(text); i++ {
+		var word uint64
+		for ; i < len(text) && wordBytes[text[i]]; i++ {
+			word = word*257 + uint64(text[i])
+		}
+		word *= multiplier
+		sum += word ^ word>>29
+	}
+	return sum
+}

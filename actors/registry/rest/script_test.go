@@ -1,0 +1,76 @@
+package rest_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/cockroachdb/datadriven"
+
+	"github.com/chronik-go/chronik/actors/registry/registrytest"
+	"github.com/chronik-go/chronik/actors/registry/rest"
+)
+
+// tenant may do everything with the subjects that have its prefix, and prints its audit entries.
+type tenant struct {
+	prefix string
+	out    *strings.Builder
+}
+
+func (c tenant) May(_ rest.Action, subject string) bool { return strings.HasPrefix(subject, c.prefix) }
+
+func (c tenant) Authorize(action rest.Action, subject string) bool {
+	if !c.May(action, subject) {
+		fmt.Fprintf(c.out, "  audit: denied %q\n", subject)
+	}
+	return c.May(action, subject)
+}
+
+func (c tenant) Changed(action, subject string, err error) {
+	if c.prefix != "" {
+		fmt.Fprintf(c.out, "  audit: %s %q succeeded=%t\n", action, subject, err == nil)
+	}
+}
+
+var backquoted = regexp.MustCompile("`[^`]*`")
+
+// send serves "METHOD TARGET BODY". Text in backquotes becomes a JSON string.
+func send(h http.Handler, line string, headers ...string) *httptest.ResponseRecorder {
+	method, remainder, _ := strings.Cut(line, " ")
+	target, body, _ := strings.Cut(remainder, " ")
+	r := httptest.NewRequest(method, target, strings.NewReader(backquoted.ReplaceAllStringFunc(body, func(text string) string {
+		quoted, _ := json.Marshal(strings.Trim(text, "`")) // A string always has a JSON form.
+		return string(quoted)
+	})))
+	for i := 0; i < len(headers); i += 2 {
+		r.Header.Set(headers[i], headers[i+1])
+	}
+	w := httptest.NewRecorder()
+	h.ServeHTTP(w, r)
+	return w
+}
+
+// TestScripts runs each file of testdata against a new registry. The command "send [as=PREFIX]" sends one
+// request for each line.
+func TestScripts(t *testing.T) {
+	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
+		var caller tenant
+		h := rest.Handler(rest.Options{
+			Store: registrytest.NewStore(), ClusterID: func() string { return "cluster" },
+			Authenticate: func(http.ResponseWriter, *http.Request) (rest.Caller, bool) { return caller, true },
+		})
+		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
+			caller = tenant{out: &strings.Builder{}}
+			d.MaybeScanArgs(t, "as", &caller.prefix)
+			for line := range strings.SplitSeq(d.Input, "\n") {
+				w := send(h, line)
+				fmt.Fprintln(caller.out, strings.TrimSpace(fmt.Sprint(w.Code, " ", w.Body)))
+			}
+			return caller.out.String()
+		})
+	})
+}
