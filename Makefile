@@ -5,7 +5,7 @@ SHELL       := bash
 MAKEFLAGS   += --no-print-directory
 .PHONY: help build run test test-changed lint unit race faults processes seeds report fuzz interop imports console \
         answers-record bench bench-peers bench-publish bench-embedded lint-bench bench-short measure sim sim-hours soak dist packages \
-        bench-cluster bench-write-path bench-console
+        bench-cluster bench-write-path bench-console bench-registry avro
 
 # Everything but `make race` is built in this one configuration, so Go compiles each package once. With -trimpath,
 # all checkouts share the build cache.
@@ -36,7 +36,7 @@ CONCURRENT := ./actors/broker ./actors/console/pages ./cmd/commands/backup ./cmd
               ./cmd/chronik-server ./cmd/commands/records ./raftactor/catchup ./raftactor/throttle ./storage/bucket \
               ./storage/vfs ./storage/walactor ./tests/monitoring ./tests/quota ./tests/rights ./tests/revocation \
               ./actors/admin/client/records ./actors/tunnel ./actors/eventstore ./actors/kafkaclient/connection \
-              ./tests/embedding ./tests/join
+              ./tests/embedding ./tests/join ./actors/registry/rest ./actors/registry/server ./schema/serde
 # In these packages only the tests named TestConcurrent... do.
 MIXED      := ./storage/partitionlog ./storage/wal ./storage/sharedlog ./storage/datadir ./actors/partition ./actors/quota
 # These tests of actors/conn move hundreds of megabytes, or count allocations.
@@ -108,6 +108,9 @@ interop: ## install real Kafka clients, run them against a node and compare ever
 
 imports: ## import topics from a real Apache Kafka; needs Java and Maven
 	@CHRONIK_IMPORT_MIB=20 $(RUNNER) test imports -timeout 30m -- ./tests/imports
+
+avro: ## compare 10,000 compatibility verdicts with Apache Avro's; needs Java and Maven
+	@CHRONIK_AVRO_JAVA=1 $(RUNNER) test avro -timeout 30m -- ./tests/avro
 
 console: ## use the console in Chromium, on a cluster of three
 	@$(RUNNER) stage console bash tests/console/run.sh
