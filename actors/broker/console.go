@@ -16,11 +16,23 @@ import (
 func (a *Actor) consoleSpec(c *kit.Context) kit.Spec {
 	options := console.Options{
 		NodeID: a.options.Config.NodeID, Tunnel: c.Self().Child(nameTunnel), Shared: a.shared, Log: a.options.Log,
+		Registry: a.security.consoleRegistry,
 	}
 	if a.keepsHistory() {
 		options.History = c.Self().Child(nameHistory)
 	}
 	return console.Spec(options)
+}
+
+// openConsoleRegistry selects the schema registry for the pages and searches of the console.
+func (a *Actor) openConsoleRegistry() (err error) {
+	switch settings := &a.options.Config; {
+	case settings.Admin.Registry.URL != "":
+		a.security.consoleRegistry, err = console.OpenExternalRegistry(settings.Admin.Registry)
+	case settings.Registry.IsOn():
+		a.security.consoleRegistry.BuiltIn = a.registryTransport
+	}
+	return err
 }
 
 // keepsHistory reports whether a console may ask for this node's history. In a cluster, that can be the
@@ -55,6 +67,7 @@ func (a *Actor) pagesOf(c *kit.Context, routes http.Handler) http.Handler {
 	if a.cluster != nil {
 		host.Links = a.cluster.peers
 	}
+	*console.RegistryOf(host) = a.security.consoleRegistry
 	a.pages = a.options.Pages(host)
 	return a.pages
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/chronik-go/chronik/actors/certs"
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/conn"
+	"github.com/chronik-go/chronik/actors/console"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/listener"
 	"github.com/chronik-go/chronik/actors/login"
@@ -28,6 +29,8 @@ type security struct {
 	authQueue    *login.Queue      // limits the CPU time of authentication on all listeners
 	http         *tls.Config       // of the HTTP listener; nil: plain HTTP
 	sockets      *listener.Sockets // counts the connections of all listeners
+
+	consoleRegistry console.Registry
 }
 
 func newSecurity(registry prometheus.Registerer) *security {
@@ -48,6 +51,9 @@ func (a *Actor) secure() error {
 			return fmt.Errorf("[admin.tls]: %w", err)
 		}
 		a.security.http = reloader.Server()
+	}
+	if err := a.openConsoleRegistry(); err != nil {
+		return err
 	}
 	a.monitorCAFiles()
 	for _, one := range a.listeners {
@@ -115,6 +121,7 @@ func (s *security) close() {
 	for _, reloader := range s.certMonitors {
 		reloader.Close()
 	}
+	s.consoleRegistry.Close()
 	if s.oauth != nil {
 		s.oauth.Close()
 	}

@@ -12,11 +12,12 @@ import (
 
 // Options configures the console actor.
 type Options struct {
-	NodeID  int32
-	Tunnel  kit.Address // serves the Kafka connections
-	History kit.Address // zero if the node keeps no history
-	Shared  *conn.Shared
-	Log     zerolog.Logger
+	NodeID   int32
+	Tunnel   kit.Address // serves the Kafka connections
+	History  kit.Address // zero if the node keeps no history
+	Registry Registry
+	Shared   *conn.Shared
+	Log      zerolog.Logger
 }
 
 // Actor runs the searches of console users. See the package comment for its card.

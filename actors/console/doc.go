@@ -19,6 +19,7 @@
 //
 // Host.Routes reaches the admin API of every node (package admin), whose route table authorizes the user.
 // History reads the time series and events that the nodes keep (package history).
+// Registry reaches the schema registry: the built-in one as the user, or an external one.
 //
 // # Authentication
 //

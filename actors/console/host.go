@@ -38,6 +38,8 @@ type Host struct {
 	URL    string               // the origin at which browsers reach the pages behind a proxy, or empty
 	Env    *request.Env
 	Log    zerolog.Logger
+
+	registry Registry
 }
 
 // Links provides the address of the peer link to each other node.

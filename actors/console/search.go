@@ -49,7 +49,12 @@ func (a *Actor) search(c *kit.Context, m Search) {
 	ours, theirs := memnet.Pipe(m.Who.Address, Address(a.options.NodeID))
 	a.options.Tunnel.Tell(tunnel.Enter{Who: tunnel.Client(m.Who), Listener: image.Inside, Socket: theirs})
 	a.spawned++
-	step := search.Spec(ours, m.Query, m.ReplyTo, a.options.Shared.Metrics.Answered, &a.options.Log)
+	var decoder search.Decoder
+	if m.Query.Registry == a.options.Registry.Name() {
+		topic := a.options.Shared.Env.Image().Topic(m.Query.Topic)
+		decoder = a.options.Registry.Decoder(m.Who, SchemaValidation(topic).Context, c.Now())
+	}
+	step := search.Spec(ours, m.Query, decoder, m.ReplyTo, a.options.Shared.Metrics.Answered, &a.options.Log)
 	c.Spawn(searchKind+strconv.FormatUint(a.spawned, 10), step)
 }
 

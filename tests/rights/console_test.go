@@ -47,6 +47,12 @@ var consoleRoutes = []consoleRoute{
 	{route: "GET /records/{topic}/{partition}/{offset}", needs: "Read Topic"},
 	{route: "POST /records write", needs: "Write Topic", query: "topic={topic}", form: "value=x"},
 	{route: "POST /records lines", needs: "Write Topic", query: "topic={topic}", form: `lines={"value":"x"}`},
+	{route: "GET /topics/{topic}/schemas", needs: "Describe Topic"},
+	// This node has no registry. TestSchemasFollowTheACLsOfEachUser in package pages checks the ACLs on subjects.
+	{route: "GET /schemas"},
+	{route: "GET /schemas/subjects/{subject}", status: 404},
+	{route: "GET /schemas/subjects/{subject}/diff", status: 404},
+	{route: "GET /schemas/ids/{id}", status: 404},
 	{route: "GET /groups", needs: "Describe Group or Describe Cluster", query: "q={prefix}", hides: "{group}"},
 	{route: "GET /groups/{group}", needs: "Describe Group"},
 	{route: "POST /groups/{group} move", needs: "Read Group, Read Topic", form: "to=end"},
@@ -164,7 +170,7 @@ func (s *scene) consoleRequest(user caller, line consoleRoute) (request, body, h
 	s.does(kmsg.AlterUserSCRAMCredentials, 0, alterUser)
 	fill := strings.NewReplacer(
 		"{$}", "", "{topic}", s.topic, "{fresh}", s.fresh, "{group}", s.group, "{user}", s.user, "{prefix}", s.prefix,
-		"{partition}", "0", "{offset}", "0", "{node}", "1", "{actor...}", "broker/exporter",
+		"{partition}", "0", "{offset}", "0", "{node}", "1", "{actor...}", "broker/exporter", "{subject}", "a", "{id}", "1",
 	).Replace
 	confirmed := func(form string) string {
 		if strings.HasPrefix(line.route, "POST /topics/") && strings.HasSuffix(line.route, " delete") {

@@ -42,7 +42,15 @@ var purposes = []struct{ Word, Text string }{
 	{"delete", "delete topics"}, {"alter", "add partitions to topics"},
 	{"describe-configs", "see configs of topics"}, {"alter-configs", "change configs of topics"},
 	{"everything", "everything with topics"},
+	{"read" + onSubjects, "read schemas of subjects"}, {"write" + onSubjects, "register schemas in subjects"},
+	{"describe" + onSubjects, "see that subjects are there"}, {"delete" + onSubjects, "delete subjects"},
+	{"describe-configs" + onSubjects, "see compatibility and mode of subjects"},
+	{"alter-configs" + onSubjects, "change compatibility and mode of subjects"},
+	{"everything" + onSubjects, "everything with subjects"},
 }
+
+// onSubjects ends the word of a purpose whose resources are subjects of the schema registry.
+const onSubjects = "-subjects"
 
 // Purposes are for the template.
 func (p *personShown) Purposes() any { return purposes }
@@ -172,10 +180,14 @@ func (v *pageRequest) rule() (one access.Purpose, deny bool) {
 		}
 		return names
 	}
-	return access.Purpose{
+	one = access.Purpose{
 		Who: v.value("user"), What: v.form.Get("what"), Names: lines("on"), Groups: lines("group"),
 		Transactions: lines("transaction"), Hosts: strings.Fields(v.form.Get("host")),
-	}, v.form.Get("may") == "not"
+	}
+	if what, found := strings.CutSuffix(one.What, onSubjects); found {
+		one.What, one.Names, one.Subjects = what, nil, one.Names
+	}
+	return one, v.form.Get("may") == "not"
 }
 
 func planRule(v *pageRequest) (*plan, error) {

@@ -13,6 +13,7 @@
 //	client_pool.go   the users' Kafka clients
 //	page.go          pages, actions and their confirmation
 //	request.go       what a page can call: operations, a Kafka client, the admin API
+//	registry.go      requests to the schema registry; records_schema.go decodes and encodes records
 //	live.go          live updates with server-sent events
 //	charts.go        the data of charts, from package history; static/charts.js draws it with uPlot
 //	load.go          the list of pages, and what the first console of a program sets up

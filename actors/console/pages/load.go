@@ -22,6 +22,7 @@ func load() {
 		addOverviewPage()
 		addRecordsPage()
 		addRecordPage()
+		addSchemaPages()
 		addTopicPage()
 		addTopicsPage()
 		addTreePage()

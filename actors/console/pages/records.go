@@ -41,6 +41,9 @@ type recordsShown struct {
 	Wait  int64  // milliseconds that it should wait before
 	Share string // of the ranges that was looked through: 12.5 %
 	Lines string // address of the rows as JSON
+
+	HasRegistry bool
+	Incomplete  string // The reason why the search may have missed matches, or empty.
 }
 
 // recordsAsked is what the form above the records has. All of it stands in the address.
@@ -65,6 +68,7 @@ func showRecords(v *pageRequest) (any, error) {
 		From: v.query.Get("from"), Partition: v.query.Get("partition"), Key: v.query.Get("key"),
 		Value: v.query.Get("value"), Header: v.query.Get("header"),
 	}}
+	shown.HasRegistry = v.hasRegistry()
 	if err := shown.find(v, topic); ops.IsMisuse(err) {
 		v.note(sentence(err)) // beside the form with what was typed
 	} else if err != nil {
@@ -81,7 +85,7 @@ func (r *recordsShown) find(v *pageRequest, topic kadm.TopicDetail) error {
 	}
 	query := search.Query{
 		Topic: r.Topic, Newest: from.Kind == ops.AtDefault, Filter: r.Asked.filter(),
-		Most: rowsOfPage, Cut: previewBytes,
+		Most: rowsOfPage, Cut: previewBytes, Registry: v.registryName(),
 	}
 	if _, err := query.Filter.Compile(); err != nil {
 		return misuse("The filter does not work: %v", err)
@@ -100,8 +104,9 @@ func (r *recordsShown) find(v *pageRequest, topic kadm.TopicDetail) error {
 	if err != nil {
 		return err
 	}
+	decoder := v.recordDecoder(r.Topic)
 	for i := range hits {
-		r.Rows = append(r.Rows, rowOf(r.Topic, &hits[i]))
+		r.Rows = append(r.Rows, rowOf(r.Topic, &hits[i], decoder))
 	}
 	r.paginate(v, cursor, found, from.Kind == ops.AtEnd)
 	if from.Kind == ops.AtEnd {
@@ -118,7 +123,7 @@ func recordHeadings(v *pageRequest, from ops.Position) []heading {
 	if from.Kind == ops.AtDefault || from.Kind == ops.AtEnd {
 		sorted, reversed = "descending", "oldest"
 	}
-	link := linkWith(v.query, "from", reversed, "at", "live")
+	link := linkWith(v.query, "from", reversed, "at", "live", undecodedParameter)
 	return []heading{
 		{Title: "Timestamp", ID: "sort-time", Sorted: sorted, Link: link}, {Title: "Partition", Numeric: true},
 		{Title: "Offset", Numeric: true}, {Title: "Key"}, {Title: "Value"}, {Title: "Headers"},
@@ -127,7 +132,7 @@ func recordHeadings(v *pageRequest, from ops.Position) []heading {
 
 // paginate sets the address of the next step and the progress of the search.
 func (r *recordsShown) paginate(v *pageRequest, cursor *searchCursor, found search.Found, live bool) {
-	before := cursor.left()
+	before, next := cursor.left(), r.trackUndecoded(v, found)
 	cursor.parts = slices.DeleteFunc(found.Parts, func(one search.Part) bool { return one.From >= one.Until })
 	r.Wait = found.Wait
 	if !live {
@@ -141,7 +146,7 @@ func (r *recordsShown) paginate(v *pageRequest, cursor *searchCursor, found sear
 		v.note("A search in so many partitions goes on in " + strconv.Itoa(kept) +
 			" of them only. Name a partition to search the others.")
 	}
-	r.More = v.path + linkWith(v.query, "at", text)
+	r.More = v.path + linkWith(next, "at", text)
 	switch {
 	case live && len(r.Rows) == rowsOfPage:
 		r.Runs, r.Wait = "live", max(r.Wait, backlogWait)

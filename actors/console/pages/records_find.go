@@ -1,6 +1,7 @@
 package pages
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -47,7 +48,7 @@ func notForYou(topic string) error {
 // not answer for is left as it was, and found later.
 func (v *pageRequest) find(query search.Query, topic kadm.TopicDetail) (search.Found, []search.Hit, error) {
 	byLeader := map[int32][]search.Part{}
-	var all search.Found
+	all := search.Found{Decodes: true}
 	for _, part := range query.Parts {
 		one, exists := topic.Partitions[part.Partition]
 		switch {
@@ -72,9 +73,10 @@ func (v *pageRequest) find(query search.Query, topic kadm.TopicDetail) (search.F
 			defer mu.Unlock()
 			if err != nil {
 				problems = append(problems, "Node "+strconv.Itoa(int(leader))+" does not search right now: "+err.Error())
-				found = search.Found{Parts: parts}
+				found = search.Found{Parts: parts, Decodes: true} // No record has been skipped.
 			}
 			all.Parts = append(all.Parts, found.Parts...)
+			all.Decodes, all.Undecoded = all.Decodes && found.Decodes, cmp.Or(all.Undecoded, found.Undecoded)
 			all.Bytes += found.Bytes
 			all.Wait = max(all.Wait, found.Wait)
 		})

@@ -29,19 +29,23 @@ type headerShown struct {
 	Value bytesShown
 }
 
-// bytesShown is a key or a value for people. What it is follows from its bytes alone; nobody guesses at
-// formats that begin with a number, as those of schema registries do.
+// bytesShown is a key or a value for people.
 type bytesShown struct {
-	Kind string // null, empty, text, JSON or bytes
+	Kind string // null, empty, text, JSON, decoded or bytes
 	Text string
 	Size int
 	Cut  bool // there is more
+
+	// Schema is set if the data names a schema. Then either Raw or Problem is set too.
+	Schema  *schemaLink
+	Raw     *bytesShown // The data before decoding.
+	Problem string      // The reason why the data is not decoded.
 }
 
-func rowOf(topic string, hit *search.Hit) recordRow {
+func rowOf(topic string, hit *search.Hit, decoder recordDecoder) recordRow {
 	row := recordRow{
 		Topic: topic, Partition: hit.Partition, Offset: hit.Offset, Time: time.UnixMilli(hit.Time),
-		Key: inLine(hit.Key), Value: inLine(hit.Value), MoreHeaders: hit.Short,
+		Key: decoder.inLine(hit.Key), Value: decoder.inLine(hit.Value), MoreHeaders: hit.Short,
 	}
 	for _, one := range hit.Headers {
 		row.Headers = append(row.Headers, headerShown{one.Key, inLine(one.Value)})

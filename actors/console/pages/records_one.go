@@ -47,10 +47,10 @@ func showRecord(v *pageRequest) (any, error) {
 	}
 	v.topicTabs(name, recordsTab)
 	v.title = name + ", partition " + v.value("partition") + ", offset " + v.value("offset")
-	hit := &hits[0]
+	hit, decoder := &hits[0], v.recordDecoder(name)
 	shown := &recordShown{recordRow: recordRow{
 		Topic: name, Partition: hit.Partition, Offset: hit.Offset, Time: time.UnixMilli(hit.Time),
-		Key: inFull(hit.Key), Value: inFull(hit.Value), MoreHeaders: hit.Short,
+		Key: decoder.inFull(hit.Key), Value: decoder.inFull(hit.Value), MoreHeaders: hit.Short,
 	}}
 	for _, one := range hit.Headers {
 		shown.Headers = append(shown.Headers, headerShown{one.Key, inFull(one.Value)})

@@ -12,8 +12,9 @@ import (
 // recordWritten is a record for write --json. What is nil there is null.
 type recordWritten struct {
 	Partition *int32          `json:"partition,omitempty"`
-	Key       *string         `json:"key"`
-	Value     *string         `json:"value"`
+	Key       []byte          `json:"key_base64,omitzero"`
+	Value     []byte          `json:"value_base64,omitzero"`
+	Tombstone json.RawMessage `json:"value,omitempty"` // It is null in place of Value.
 	Headers   []headerWritten `json:"headers"`
 }
 
@@ -27,14 +28,16 @@ type headerWritten struct {
 func writeRecord(v *pageRequest) (flash, to string, err error) {
 	record := recordWritten{Headers: []headerWritten{}}
 	if key := typed(v.form.Get("key")); key != "" || v.form.Has("empty") {
-		record.Key = &key
+		record.Key = []byte(key)
 	}
 	value := typed(v.form.Get("value"))
 	switch {
 	case !v.form.Has("null"):
-		record.Value = &value
+		record.Value = []byte(value)
 	case value != "":
 		return "", "", misuse("The value has text and should be null: clear one of them.")
+	default:
+		record.Tombstone = json.RawMessage("null")
 	}
 	for text := range strings.Lines(typed(v.form.Get("headers"))) {
 		if text = strings.TrimSuffix(text, "\n"); strings.TrimSpace(text) == "" {
@@ -52,6 +55,12 @@ func writeRecord(v *pageRequest) (flash, to string, err error) {
 	}
 	if partition >= 0 {
 		record.Partition = new(int32(partition))
+	}
+	if record.Key, err = v.encodeField("key", record.Key); err != nil {
+		return "", "", err
+	}
+	if record.Value, err = v.encodeField("value", record.Value); err != nil {
+		return "", "", err
 	}
 	line, err := json.Marshal(record)
 	if err != nil {

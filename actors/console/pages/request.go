@@ -149,7 +149,8 @@ func statusOf(err error) int {
 	var missing *missingError
 	switch {
 	case errors.As(err, &missing), errors.Is(err, kerr.UnknownTopicOrPartition),
-		errors.Is(err, kerr.GroupIDNotFound), errors.Is(err, history.ErrNotFound):
+		errors.Is(err, kerr.GroupIDNotFound), errors.Is(err, history.ErrNotFound),
+		registryStatus(err) == http.StatusNotFound:
 		return http.StatusNotFound
 	case isForbidden(err):
 		return http.StatusForbidden
@@ -168,5 +169,5 @@ func isForbidden(err error) bool {
 			return true
 		}
 	}
-	return nodeapi.IsDenied(err)
+	return nodeapi.IsDenied(err) || registryStatus(err) == http.StatusForbidden
 }

@@ -14,6 +14,7 @@ const (
 	overviewTab = ""
 	recordsTab  = "/records"
 	groupsTab   = "/groups"
+	schemasTab  = "/schemas"
 	configsTab  = "/configs"
 )
 
@@ -35,7 +36,7 @@ func (v *pageRequest) topicTabs(topic, current string) {
 	v.title = topic
 	v.tabs = []entry{
 		tab("Overview", overviewTab), tab("Records", recordsTab), tab("Consumer groups", groupsTab),
-		tab("Configuration", configsTab),
+		tab("Schemas", schemasTab), tab("Configuration", configsTab),
 	}
 }
 

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/rs/zerolog"
-	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/chronik-go/chronik/actors/kit"
 )
@@ -15,6 +14,7 @@ import (
 type Actor struct {
 	socket  net.Conn
 	query   Query
+	decoder Decoder
 	replyTo kit.Address // zero once the caller has its reply
 	// requests returns the number of Kafka requests that the node has served.
 	requests func() int64
@@ -22,12 +22,13 @@ type Actor struct {
 
 // Spec returns the specification of an actor that runs query and sends Found to replyTo. The actor owns
 // socket, a Kafka connection to this node. The function requests returns the number of requests that the node
-// has served; the step slows down while that number grows quickly.
+// has served; the step slows down while that number grows quickly. The decoder may be nil.
 func Spec(
-	socket net.Conn, query Query, replyTo kit.Address, requests func() int64, log *zerolog.Logger,
+	socket net.Conn, query Query, decoder Decoder, replyTo kit.Address, requests func() int64,
+	log *zerolog.Logger,
 ) kit.Spec {
 	return kit.Spec{Log: log, New: func() kit.Actor {
-		return &Actor{socket: socket, query: query, replyTo: replyTo, requests: requests}
+		return &Actor{socket: socket, query: query, decoder: decoder, replyTo: replyTo, requests: requests}
 	}}
 }
 
@@ -47,14 +48,15 @@ func (a *Actor) Receive(c *kit.Context) {
 
 func (a *Actor) onStarted(c *kit.Context) {
 	a.query.Parts = slices.Clone(a.query.Parts) // the step writes how far it has come into them
-	matches, err := a.query.check()
+	filter, err := a.query.check()
 	if err != nil {
 		a.answer(Found{Err: err})
 		c.Stop(c.Self())
 		return
 	}
 	one := &step{
-		socket: a.socket, query: a.query, matches: matches, to: c.Self(), cpuThrottle: newCPUThrottle(a.requests),
+		socket: a.socket, query: a.query, filter: filter, decoder: a.decoder, to: c.Self(),
+		cpuThrottle: newCPUThrottle(a.requests),
 	}
 	go one.run()
 }
@@ -75,16 +77,16 @@ const (
 )
 
 // check validates the query and compiles its filter.
-func (q *Query) check() (func(*kgo.Record) bool, error) {
+func (q *Query) check() (none compiledFilter, err error) {
 	if q.Most < 1 || q.Most > maxHits || q.Cut < 0 || q.Cut > maxCut || len(q.Parts) > maxParts {
-		return nil, fmt.Errorf("a search for %d records in %d ranges with %d bytes of each is not possible",
+		return none, fmt.Errorf("a search for %d records in %d ranges with %d bytes of each is not possible",
 			q.Most, len(q.Parts), q.Cut)
 	}
 	for i := range q.Parts {
 		if one := &q.Parts[i]; one.From < 0 || len(one.Hits) > 0 {
-			return nil, fmt.Errorf("partition %d cannot be searched from offset %d", one.Partition, one.From)
+			return none, fmt.Errorf("partition %d cannot be searched from offset %d", one.Partition, one.From)
 		}
 		q.Parts[i].Problem = 0
 	}
-	return q.Filter.Compile()
+	return q.Filter.compile()
 }

@@ -23,6 +23,12 @@
 // A step sends ordinary Fetch requests over a connection that package console opens for the user, so the
 // user's ACLs and quotas apply.
 //
+// # Schemas
+//
+// With a Decoder, the filter also sees the JSON form of keys and values that name a schema (decode.go). Found
+// tells the caller whether the node has decoded at all, and names a record that it could not decode. In both
+// cases the search may have missed matches.
+//
 // # CPU throttling
 //
 // A step works for 100 µs and then pauses nineteen times as long, even within a batch or a response

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -23,49 +24,61 @@ func (f Filter) Any() bool { return f.Key == nil && f.Value == nil && len(f.Head
 // Compile returns a predicate that reports whether a record matches. The error for an invalid regular
 // expression begins with the name of the field.
 func (f Filter) Compile() (func(*kgo.Record) bool, error) {
-	var all []func(*kgo.Record) bool
+	c, err := f.compile()
+	if err != nil {
+		return nil, err
+	}
+	return func(record *kgo.Record) bool {
+		return c.key.matches(record.Key) && c.value.matches(record.Value) && c.matchesHeaders(record)
+	}, nil
+}
+
+// matcher tests a key or a value. The nil matcher accepts everything, and no other one accepts null.
+type matcher func([]byte) bool
+
+func (m matcher) matches(data []byte) bool { return m == nil || data != nil && m(data) }
+
+type compiledFilter struct {
+	key, value matcher
+	headers    []func(kgo.RecordHeader) bool
+}
+
+func (f Filter) compile() (c compiledFilter, err error) {
 	if f.Key != nil {
-		fits, err := pattern("key", *f.Key, bytes.Equal)
-		if err != nil {
-			return nil, err
+		if c.key, err = pattern("key", *f.Key, bytes.Equal); err != nil {
+			return c, err
 		}
-		all = append(all, func(record *kgo.Record) bool { return record.Key != nil && fits(record.Key) })
 	}
 	if f.Value != nil {
-		fits, err := pattern("value", *f.Value, bytes.Contains)
-		if err != nil {
-			return nil, err
+		if c.value, err = pattern("value", *f.Value, bytes.Contains); err != nil {
+			return c, err
 		}
-		all = append(all, func(record *kgo.Record) bool { return record.Value != nil && fits(record.Value) })
 	}
 	for _, header := range f.Headers {
 		name, text, hasText := strings.Cut(header, "=")
 		fits, err := pattern("header", text, bytes.Equal)
 		if err != nil {
-			return nil, err
+			return c, err
 		}
-		all = append(all, func(record *kgo.Record) bool {
-			for _, one := range record.Headers {
-				if one.Key == name && (!hasText || fits(one.Value)) {
-					return true
-				}
-			}
-			return false
+		c.headers = append(c.headers, func(one kgo.RecordHeader) bool {
+			return one.Key == name && (!hasText || fits(one.Value))
 		})
 	}
-	return func(record *kgo.Record) bool {
-		for _, fits := range all {
-			if !fits(record) {
-				return false
-			}
+	return c, nil
+}
+
+func (c *compiledFilter) matchesHeaders(record *kgo.Record) bool {
+	for _, fits := range c.headers {
+		if !slices.ContainsFunc(record.Headers, fits) {
+			return false
 		}
-		return true
-	}, nil
+	}
+	return true
 }
 
 // pattern returns a matcher for a literal text or a regular expression between slashes. Go's regular
 // expressions run in linear time, so untrusted ones are safe.
-func pattern(field, text string, plain func(have, want []byte) bool) (func([]byte) bool, error) {
+func pattern(field, text string, plain func(have, want []byte) bool) (matcher, error) {
 	if len(text) < 2 || text[0] != '/' || text[len(text)-1] != '/' {
 		want := []byte(text)
 		return func(have []byte) bool { return plain(have, want) }, nil

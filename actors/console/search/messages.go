@@ -8,6 +8,10 @@ type Query struct {
 	Filter Filter `json:"filter"`
 	Most   int    `json:"most"` // The maximum number of records to return.
 	Cut    int    `json:"cut"`  // Keys, values and headers are truncated to this many bytes.
+
+	// Registry names the schema registry with which to decode keys and values. A node decodes nothing if
+	// Registry is empty, or if its own console uses another registry.
+	Registry string `json:"registry,omitempty"`
 }
 
 // Part is the offset range [From, Until) of one partition.
@@ -29,6 +33,18 @@ type Found struct {
 	Bytes int64  `json:"bytes"`          // The size of the fetched batches.
 	Wait  int64  `json:"wait,omitempty"` // The throttle time of the user's quota, in milliseconds.
 	Err   error  `json:"-"`
+
+	// Decodes confirms that the node has used Query.Registry. Older versions ignore that field.
+	Decodes bool `json:"decodes,omitempty"`
+	// Undecoded is the first record that might have matched if it could have been decoded, or nil.
+	Undecoded *Undecoded `json:"undecoded,omitempty"`
+}
+
+// Undecoded is a record whose key or value names a schema, but could not be decoded.
+type Undecoded struct {
+	Partition int32  `json:"partition"`
+	Offset    int64  `json:"offset"`
+	Problem   string `json:"problem"`
 }
 
 // IsReply implements kit.Reply: a browser may have gone.
@@ -55,6 +71,16 @@ type Header struct {
 type Bytes struct {
 	Data []byte `json:"data"`
 	Size int    `json:"size"` // of the whole
+
+	// Decoded is set if the node decodes, and Data is truncated and names a schema.
+	Decoded *Decoded `json:"decoded,omitempty"`
+}
+
+// Decoded is a key or a value as JSON, or the reason why it could not be decoded.
+type Decoded struct {
+	JSON    []byte `json:"json,omitempty"` // It is truncated to Query.Cut.
+	Size    int    `json:"size,omitempty"` // The length of the whole JSON text.
+	Problem string `json:"problem,omitempty"`
 }
 
 // Whole reports whether Data is complete.

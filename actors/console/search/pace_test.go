@@ -6,8 +6,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kgo"
-
 	"github.com/chronik-go/chronik/actors/memnet"
 	"github.com/chronik-go/chronik/protocol/batch"
 )
@@ -67,8 +65,7 @@ func TestALargeBatchIsReadLittleByLittle(t *testing.T) {
 		go logs{{large}}.serve(slow{theirs})
 		s := &step{
 			socket: ours, begun: time.Now(), cpuThrottle: newCPUThrottle(noRequests),
-			matches: func(*kgo.Record) bool { return true },
-			query:   Query{Topic: "things", Most: 1, Cut: 1, Parts: []Part{{Until: 1}}},
+			query: Query{Topic: "things", Most: 1, Cut: 1, Parts: []Part{{Until: 1}}},
 		}
 		begun := time.Now()
 		if err := s.search(); err != nil || len(s.query.Parts[0].Hits) != 1 {

@@ -29,7 +29,8 @@ const (
 type step struct {
 	socket  net.Conn
 	query   Query
-	matches func(*kgo.Record) bool
+	filter  compiledFilter
+	decoder Decoder // It is nil if the step decodes nothing.
 	to      kit.Address
 
 	cpuThrottle cpuThrottle
@@ -39,6 +40,7 @@ type step struct {
 	kept        int
 	number      int32
 	buffer      []byte // of the last response
+	undecoded   *Undecoded
 }
 
 // run ends when the time of the step is over, when enough is found, or with the connection.
@@ -53,7 +55,10 @@ func (s *step) run() {
 	if err == nil {
 		_ = Order(s.query.Parts, s.query.Most, s.query.Newest) // leaves in the parts what the response has
 	}
-	s.to.Tell(stepped{Found{Parts: s.query.Parts, Bytes: s.bytes, Wait: s.wait, Err: err}})
+	s.to.Tell(stepped{Found{
+		Parts: s.query.Parts, Bytes: s.bytes, Wait: s.wait, Err: err,
+		Decodes: s.decoder != nil, Undecoded: s.undecoded,
+	}})
 }
 
 // search scans the ranges round-robin, one chunk or window at a time.

@@ -142,6 +142,7 @@ func (s *step) keep(record *kgo.Record) Hit {
 		Partition: record.Partition, Offset: record.Offset, Time: record.Timestamp.UnixMilli(),
 		Key: cut(record.Key), Value: cut(record.Value),
 	}
+	hit.Key.Decoded, hit.Value.Decoded = s.decodeTruncated(record.Key), s.decodeTruncated(record.Value)
 	most := s.kept + 2*s.query.Cut + fewBytes
 	for _, one := range record.Headers {
 		if hit.Short = s.kept > most; hit.Short {

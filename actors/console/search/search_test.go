@@ -131,7 +131,7 @@ func (l logs) scan(t *testing.T, query Query) Found {
 	go l.serve(theirs)
 	answer := make(chan Found, 1)
 	caller := kit.AddressFor("caller", func(m any) { answer <- m.(Found) })
-	system.Spawn("search-1", Spec(ours, query, caller, noRequests, nil))
+	system.Spawn("search-1", Spec(ours, query, nil, caller, noRequests, nil))
 	select {
 	case found := <-answer:
 		if found.Err != nil {
@@ -252,7 +252,7 @@ func TestWhoAsksIsAnswered(t *testing.T) {
 		} {
 			ours, theirs := memnet.Pipe("person:1", "node-1:1")
 			test.upset(theirs, func() kit.Address {
-				return system.Spawn("search-"+strings.ReplaceAll(name, " ", "."), Spec(ours, test.query, caller, noRequests, nil))
+				return system.Spawn("search-"+strings.ReplaceAll(name, " ", "."), Spec(ours, test.query, nil, caller, noRequests, nil))
 			})
 			select {
 			case found := <-answers:

@@ -5,7 +5,7 @@ import { eachPage, layoutFaults, paths, resize, widths } from "./pages.js";
 import { open, start } from "./stage.js";
 
 test("every page fits its window", async (t) => {
-  const [stage, chromium] = await Promise.all([start("-logins"), open()]);
+  const [stage, chromium] = await Promise.all([start("-logins", "-registry"), open()]);
   t.after(async () => {
     await chromium.end();
     await stage.end();

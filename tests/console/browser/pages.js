@@ -4,6 +4,8 @@
 export const paths = [
   "/", "/topics", "/topics/orders", "/topics/orders/records", "/topics/orders/groups",
   "/topics/orders/configs", "/records", "/records/orders/0/1", "/groups", "/groups/search-index",
+  "/schemas", "/schemas/subjects/invoices-value", "/schemas/subjects/invoices-value/diff", "/schemas/ids/4",
+  "/topics/invoices/schemas", "/topics/invoices/records",
   "/clients", "/clients/connections", "/nodes", "/nodes/1", "/nodes/1/config", "/plan",
   "/access", "/access/users/ann", "/access/quotas", "/tree", "/tree/1/broker/raft", "/no-such-page",
 ];

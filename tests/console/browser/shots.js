@@ -14,7 +14,7 @@ await mkdir(folder, { recursive: true });
 const { CONSOLE: running, CONSOLE_USER: user = "", CONSOLE_PASSWORD: password = "", SETTLE } = process.env;
 const stage = running
   ? { consoles: [running], user, password, end: async () => {} }
-  : await start("-logins", "-traffic");
+  : await start("-logins", "-registry", "-traffic");
 await setTimeout(Number(SETTLE ?? (running ? 0 : 120_000)));
 const { browser, end } = await open();
 try {

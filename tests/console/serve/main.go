@@ -16,11 +16,12 @@ import (
 )
 
 var (
-	logins  = flag.Bool("logins", false, "have people log in")
-	many    = flag.Bool("many", false, "make 10,000 partitions and 1,000 groups")
-	issuer  = flag.String("issuer", "", "with -logins: offer single sign-on at this tests/console/provider")
-	traffic = flag.Bool("traffic", false, "run producers and consumers with varying rates, for screenshots")
-	still   = flag.Bool("still", false, "write nothing after the start, and add groups of more kinds")
+	logins   = flag.Bool("logins", false, "have people log in")
+	many     = flag.Bool("many", false, "make 10,000 partitions and 1,000 groups")
+	issuer   = flag.String("issuer", "", "with -logins: offer single sign-on at this tests/console/provider")
+	traffic  = flag.Bool("traffic", false, "run producers and consumers with varying rates, for screenshots")
+	registry = flag.Bool("registry", false, "run the schema registry, with some subjects and encoded records")
+	still    = flag.Bool("still", false, "write nothing after the start, and add groups of more kinds")
 )
 
 func main() {
@@ -40,7 +41,8 @@ func run() error {
 	starting, started := context.WithTimeout(ctx, startTime)
 	defer started()
 	log := zerolog.New(os.Stderr).Level(zerolog.WarnLevel)
-	cluster, err := stage.Start(starting, stage.Options{Logins: *logins, Issuer: *issuer, Log: log})
+	options := stage.Options{Logins: *logins, Issuer: *issuer, Registry: *registry, Log: log}
+	cluster, err := stage.Start(starting, options)
 	if err != nil {
 		return err
 	}
@@ -49,6 +51,11 @@ func run() error {
 	}
 	if *issuer != "" {
 		if err := cluster.GrantGroups(starting); err != nil {
+			return err
+		}
+	}
+	if *registry {
+		if err := cluster.FurnishSchemas(starting); err != nil {
 			return err
 		}
 	}

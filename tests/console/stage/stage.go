@@ -29,9 +29,10 @@ const (
 
 // Options say what to start.
 type Options struct {
-	Logins bool   // people log in, and may do what ACLs allow
-	Issuer string // is the URL of an OpenID provider for single sign-on, or empty
-	Log    zerolog.Logger
+	Logins   bool   // people log in, and may do what ACLs allow
+	Issuer   string // is the URL of an OpenID provider for single sign-on, or empty
+	Registry bool   // turns the schema registry on
+	Log      zerolog.Logger
 }
 
 // Stage is a running cluster.
@@ -90,6 +91,9 @@ func (s *Stage) settings(peer config.Peer, peers []config.Peer) config.Config {
 		c.Access.FirstUser = Admin + ":" + Password
 	} else {
 		c.Bind.Kafka, c.Advertise.Kafka = peer.Kafka, peer.Kafka
+	}
+	if s.options.Registry {
+		c.Registry.Bind = config.On
 	}
 	if s.options.Issuer != "" {
 		c.Issuers = []config.OAuth{issuerSettings(s.options.Issuer)}

@@ -1,0 +1,87 @@
+package search
+
+import (
+	"bytes"
+	"encoding/json"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// Decoder converts a key or a value to JSON. It returns nil and no error for data that names no schema. It
+// may wait for a schema registry, so a step calls it on its goroutine and never in a turn of the actor.
+type Decoder func(data []byte) ([]byte, error)
+
+// maxProblemBytes limits the text of a decoding error, which may quote a payload or a registry's response.
+const maxProblemBytes = 400
+
+// Decode returns the first cut bytes of the JSON for data, or nil if data names no schema.
+func (d Decoder) Decode(data []byte, cut int) *Decoded {
+	text, err := d(data)
+	switch {
+	case err != nil:
+		return &Decoded{Problem: problemOf(err)}
+	case text == nil:
+		return nil
+	}
+	return &Decoded{JSON: bytes.Clone(text[:min(len(text), cut)]), Size: len(text)}
+}
+
+func problemOf(err error) string {
+	text := err.Error()
+	if len(text) > maxProblemBytes {
+		return strings.ToValidUTF8(text[:maxProblemBytes], "") + "…"
+	}
+	return text
+}
+
+// matches reports whether a record passes the filter. A key or a value may match as bytes or as JSON. If only
+// a decoding error keeps the record from matching, the step reports that in Found.Undecoded.
+func (s *step) matches(record *kgo.Record) bool {
+	if !s.filter.matchesHeaders(record) {
+		return false
+	}
+	key, keyErr := s.matchesField(s.filter.key, record.Key)
+	if !key && keyErr == nil {
+		return false
+	}
+	value, err := s.matchesField(s.filter.value, record.Value)
+	if value {
+		err = keyErr
+	}
+	if err != nil && s.undecoded == nil {
+		s.undecoded = &Undecoded{Partition: record.Partition, Offset: record.Offset, Problem: problemOf(err)}
+	}
+	return key && value
+}
+
+func (s *step) matchesField(pattern matcher, data []byte) (bool, error) {
+	if matched := pattern.matches(data); matched || s.decoder == nil {
+		return matched, nil
+	}
+	text, err := s.decoder(data)
+	if len(text) == 0 && err == nil {
+		return false, nil
+	}
+	s.cpuThrottle.maybePause()
+	if err != nil {
+		return false, err
+	}
+	var unquoted string // Keys are often strings, which users type without the quotes of JSON.
+	isString := text[0] == '"' && json.Unmarshal(text, &unquoted) == nil
+	return pattern(text) || isString && pattern([]byte(unquoted)), nil
+}
+
+// decodeTruncated decodes a key or a value that is longer than Query.Cut. The caller of the search can decode
+// the others itself, and does so only for the hits that it shows.
+func (s *step) decodeTruncated(data []byte) *Decoded {
+	if s.decoder == nil || len(data) <= s.query.Cut {
+		return nil
+	}
+	decoded := s.decoder.Decode(data, s.query.Cut)
+	if decoded != nil {
+		s.kept += len(decoded.JSON) + len(decoded.Problem)
+		s.cpuThrottle.maybePause()
+	}
+	return decoded
+}

@@ -1,0 +1,43 @@
+package search
+
+import (
+	"bytes"
+	"errors"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+func TestOnlyARecordThatMightMatchIsReportedAsUndecoded(t *testing.T) {
+	decoder := func(data []byte) ([]byte, error) {
+		switch {
+		case string(data) == "encoded":
+			return []byte(`"lamp"`), nil
+		case bytes.HasPrefix(data, []byte("broken")):
+			return nil, errors.New("truncated")
+		}
+		return nil, nil
+	}
+	filter, err := Filter{Key: new("lamp"), Value: new("lamp")}.compile()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, test := range []struct {
+		key, value         string
+		matches, undecoded bool
+	}{
+		{"encoded", "encoded", true, false},
+		{"lamp", "broken lamp", true, false},
+		{"lamp", "broken", false, true},
+		{"broken", "encoded", false, true},
+		{"broken", "broken", false, true},
+		{"broken", "chair", false, false},
+		{"chair", "broken", false, false},
+	} {
+		s := &step{filter: filter, decoder: decoder, cpuThrottle: newCPUThrottle(noRequests)}
+		matches := s.matches(&kgo.Record{Key: []byte(test.key), Value: []byte(test.value)})
+		if matches != test.matches || (s.undecoded != nil) != test.undecoded {
+			t.Errorf("%+v: got %t, %+v", test, matches, s.undecoded)
+		}
+	}
+}
