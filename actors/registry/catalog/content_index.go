@@ -16,7 +16,7 @@ const maxPendingRemovals = 1024
 // contentIndex finds IDs by the text of their schema. It hashes texts at the next search and not when their
 // records are applied, which saves a quarter of the time to load the topic.
 //
-// All snapshots of a Builder share the index, so it can be newer than a snapshot. Callers check each ID against
+// All snapshots of a Builder share the index, so it can be newer than a snapshot. Callers check each ID in
 // their snapshot. An ID is missing only if it has since been permanently deleted.
 type contentIndex struct {
 	keysMu sync.Mutex // taken before pendingMu

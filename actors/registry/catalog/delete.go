@@ -85,7 +85,7 @@ func (c *Catalog) deleteVersions(versions []*Version, permanent bool, soft Recor
 	for _, v := range versions {
 		selected[v] = true
 	}
-	// A soft-deleted schema can still be read by its ID, so it prevents the permanent deletion of its references.
+	// A soft-deleted schema can still be read by its ID, so its references have to stay.
 	referrers, records := Live, []Record{soft}
 	if permanent {
 		referrers, records = All, c.permanentDeletion(versions, selected)

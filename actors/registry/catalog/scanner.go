@@ -11,7 +11,7 @@ import (
 var errNotObject = errors.New("not a JSON object")
 
 // scanner reads the fields of a JSON object in one pass and without allocating. Decoding dominates the time
-// to load the topic, and JSON libraries pass over each schema three times or more: to validate it, to find its
+// to load the topic, and JSON libraries pass over each schema three times: to validate it, to find its
 // end and to unescape it. Whatever is rare in a record is left to encoding/json.
 type scanner struct {
 	rest       []byte
