@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/config"
@@ -18,6 +19,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/chroniktest"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/schema"
 )
 
 const (
@@ -40,11 +42,36 @@ func BenchmarkAuthorization(b *testing.B) {
 		},
 	} {
 		b.Run(name, func(b *testing.B) {
-			open := producerOf(b, chroniktest.Start(b, chroniktest.Topics(1, benchTopic)))
-			guarded := producerOf(b, startWithACLs(b, shape))
+			open := producerOf(b, chroniktest.Start(b, chroniktest.Topics(1, benchTopic)), benchTopic, records(batch.Options{}))
+			guarded := producerOf(b, startWithACLs(b, shape), benchTopic, records(batch.Options{}))
 			for _, inFlight := range []int{1, 5, 50} {
 				b.Run(fmt.Sprint("in-flight=", inFlight), func(b *testing.B) { compareCPU(b, open, guarded, inFlight) })
 			}
+		})
+	}
+}
+
+// BenchmarkSchemaValidation compares the CPU time of uncompressed produce requests for a topic with schema
+// validation with that for a topic without. The network is in memory, and the client only repeats a prepared
+// frame, so nearly all of the time is the broker's. A round writes up to 22 MB to the temporary directory.
+func BenchmarkSchemaValidation(b *testing.B) {
+	for _, load := range []struct {
+		level          string
+		records, bytes int
+	}{{"id", 1, 100}, {"id", 150, 100}, {"id", 1000, 100}, {"id", 16, 1000}, {"payload", 150, 100}} {
+		b.Run(fmt.Sprintf("%s/%dx%dB", load.level, load.records, load.bytes), func(b *testing.B) {
+			running := chroniktest.Start(b, chroniktest.SchemaRegistry(), chroniktest.Folder(b.TempDir()))
+			client := running.Client(b)
+			producerWith := func(level string) producer {
+				createValidated(b, client, level, 1, level)
+				text := make([]byte, load.bytes-schema.HeaderSize-2)
+				value := append(binary.AppendVarint(schema.AppendHeader(nil, register(b, running, level, `"string"`)), int64(len(text))), text...)
+				if err := client.ProduceSync(b.Context(), &kgo.Record{Topic: level, Value: value}).FirstErr(); err != nil {
+					b.Fatal(err)
+				}
+				return producerOf(b, running, level, batchOf(batch.Options{}, slices.Repeat([][]byte{value}, load.records)...))
+			}
+			compareCPU(b, producerWith("off"), producerWith(load.level), 5)
 		})
 	}
 }
@@ -97,7 +124,7 @@ func startWithACLs(b *testing.B, shape func(*creation, int)) *chroniktest.Broker
 // producer sends a round of requests, and returns the nanoseconds of CPU for each.
 type producer func(b *testing.B, inFlight int) float64
 
-func producerOf(b *testing.B, running *chroniktest.Broker) producer {
+func producerOf(b *testing.B, running *chroniktest.Broker, topic string, sent []byte) producer {
 	check := func(_ int, err error) {
 		if err != nil {
 			b.Fatal(err)
@@ -108,7 +135,7 @@ func producerOf(b *testing.B, running *chroniktest.Broker) producer {
 	check(0, conn.SetDeadline(time.Now().Add(patience)))
 	b.Cleanup(func() { _ = conn.Close() }) // Nothing more is sent.
 	request := &kmsg.ProduceRequest{Version: 8, Acks: -1, TimeoutMillis: 30_000, Topics: []kmsg.ProduceRequestTopic{{
-		Topic: benchTopic, Partitions: []kmsg.ProduceRequestTopicPartition{{Records: records(batch.Options{})}},
+		Topic: topic, Partitions: []kmsg.ProduceRequestTopicPartition{{Records: sent}},
 	}}}
 	frame, reply := formatter.AppendRequest(nil, request, 1), make([]byte, 1024)
 	cpu := func() int64 {

@@ -14,7 +14,9 @@
 //	scene_test      a topic, a group and a producer for one line, and what an administrator sees of them
 //	fill_test       fills the fields of a request with the resource names of a scene
 //	roles_test      members of roles and acl explain, which are tagged fields of the ACL APIs
-//	bench_test      the CPU time that authorization adds to a produce request
+//	bench_test      the CPU time that authorization and schema validation add to a produce request
+//	registry_test   the logins of the schema registry, and a line for each route with its permission
+//	validation_test the records that a topic with schema validation accepts, on every way into the broker
 //	tokens_test     delegation tokens, their owners, and the authentication that they require
 //	hidden_test     topics that assignments and responses about groups must not show
 //	routes_test     a line for each route of the admin API, with its permission
