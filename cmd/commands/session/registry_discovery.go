@@ -51,8 +51,8 @@ func (s *Session) discoverRegistry() (*sr.Client, error) {
 		}
 		failures = append(failures, address+": "+err.Error())
 	}
-	return nil, fmt.Errorf("the schema registry of node %d is bound to %s, which cannot be used from here (%s); "+
-		"give its address with --registry-url", found.Node, bound.Host, strings.Join(failures, "; "))
+	return nil, fmt.Errorf("the schema registry of node %d is bound to %s, which cannot be used from here "+
+		"(%s); give its address with --registry-url", found.Node, bound.Host, strings.Join(failures, "; "))
 }
 
 // lacksDescribeCluster reports whether DescribeCluster has failed with err because the broker is another

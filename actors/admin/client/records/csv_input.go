@@ -32,6 +32,8 @@ type csvInput struct {
 
 	names  []string       // The names of the columns, or nil until they are known.
 	fields map[string]int // The index of the column for each of recordColumns that has one.
+
+	unquoted map[string]bool // The columns for which the schema of the value takes no string.
 }
 
 // next returns the next record and the number of its first line.
@@ -68,6 +70,9 @@ func (c *csvInput) readHeader() (err error) {
 			return fmt.Errorf("the header has the column %.100q twice", name)
 		}
 		columns[name] = i
+	}
+	if c.encoders.Value != nil {
+		c.unquoted = c.encoders.Value.UnquotedFields()
 	}
 	c.fields = defaultFields(columns)
 	for _, name := range decodedColumns {
@@ -219,17 +224,26 @@ func (l *line) decodeCell(word string) (err error) {
 	return nil
 }
 
-// object returns a row as JSON. All cells are strings, since CSV does not say whether 007 or 1,5 is a number.
+// object returns a row as JSON. Cells are strings unless a schema says otherwise, since CSV does not say
+// whether 007 or 1,5 is a number.
 func (c *csvInput) object(row []string) []byte {
 	b := []byte{'{'}
 	for i, name := range c.names {
-		if name == "" {
+		if name == "" || c.unquoted[name] && !hasText(row[i]) {
 			continue
 		}
 		if len(b) > 1 {
 			b = append(b, ',')
 		}
-		b = show.AppendJSON(append(show.AppendJSON(b, name), ':'), row[i])
+		b = append(show.AppendJSON(b, name), ':')
+		switch cell := strings.TrimSpace(row[i]); {
+		case c.unquoted[name] && (strings.EqualFold(cell, "true") || strings.EqualFold(cell, "false")):
+			b = append(b, strings.ToLower(cell)...)
+		case c.unquoted[name] && json.Valid([]byte(cell)):
+			b = append(b, cell...)
+		default:
+			b = show.AppendJSON(b, row[i])
+		}
 	}
 	return append(b, '}')
 }
