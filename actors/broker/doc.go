@@ -6,7 +6,7 @@
 //	parent    none, or whoever embeds the node
 //	children  storage, raft, metadata, audit, partitions, brokers, groups, transactions, exporter, refetch,
 //	          telemetry, shares, recall, tier, backup, local, tunnel, console, listener-<name>, admin,
-//	          producer, reconciler, history
+//	          producer, reconciler, history, registry, registrylog, registryhttp
 //	owns      the order in which children start and stop; the backoff between their restarts
 //	on panic  the node stops
 //	loses     nothing that is not in the write-ahead log
@@ -21,7 +21,7 @@
 //	          link.Refused, link.Up, link.Returned, askSettings, rebuild, Send, describeEndpoint,
 //	          *kit.HostRequest, hostStopping, Stopped, kafkaclient.Drained,
 //	          kafkaclient.Continuation, metadata.Submitted,
-//	          retryTopic, maintenanceBegun, checkMaintenance
+//	          retryTopic, maintenanceBegun, checkMaintenance, registryserver.Bound, link.Incoming
 //	sends     Ready, Failed, LeaderChanged and Stopped; requests to local; listener.Open, listener.Drain,
 //	          local.Drain, metadata.Announce, coordinatorkit.Look, raftactor.Subscribe, raftactor.Resign,
 //	          janitor.CheckpointNow, link.Call, metadata.Submit

@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"context"
 	"fmt"
 	"net"
 	"net/http"
@@ -34,7 +35,7 @@ const (
 type schemaRegistry struct {
 	store  *registry.Store
 	access *access.Control
-	api    rest.Options
+	api    http.Handler // The listener and the console share it, and so they share its bounds.
 	scheme string
 	bound  atomic.Pointer[server.Bound] // nil until the listener has reported
 
@@ -54,20 +55,20 @@ func (a *Actor) prepareRegistry(c *kit.Context) (err error) {
 	if r.access, err = a.newRegistryAccess(); err != nil {
 		return err
 	}
-	r.api = rest.Options{
-		Store: r.store, Authenticate: r.access.Authenticate, Compatibility: schema.Level(settings.Compatibility),
+	r.api = rest.Handler(rest.Options{
+		Store: r.store, Authenticate: r.authenticate, Compatibility: schema.Level(settings.Compatibility),
 		Limits: schema.Limits{
 			Bytes: int(settings.SchemaBytes), Depth: int(settings.SchemaDepth), References: int(settings.References),
 		},
 		ClusterID: func() string { return env.Image().ClusterID() }, Log: a.options.Log,
-	}
+	})
 	requests := promauto.With(a.options.registry).NewCounterVec(prometheus.CounterOpts{
 		Name: "chronik_registry_requests_total", Help: "HTTP requests to the schema registry, by status code.",
 	}, []string{"code"})
 	host, _, _ := net.SplitHostPort(settings.Bind) // The configuration is complete.
 	r.listener = server.Options{
 		Address: settings.Bind, BindHost: host, MaxConnections: int(settings.Connections),
-		Handler: promhttp.InstrumentHandlerCounter(requests, rest.Handler(r.api)),
+		Handler: promhttp.InstrumentHandlerCounter(requests, r.api),
 		Listen:  a.options.listen(), Owner: c.Self(), Log: a.options.Log,
 	}
 	if settings.TLS.Cert != "" {
@@ -160,9 +161,22 @@ func (a *Actor) registryTransport(principal string, groups acl.Groups, host stri
 	if r == nil {
 		return nil
 	}
-	options := r.api
-	options.Authenticate = r.access.As(principal, groups, host)
-	return admin.HandlerTransport{Handler: rest.Handler(options)}
+	as := authenticateFunc(r.access.As(principal, groups, host))
+	return admin.HandlerTransport{Handler: http.HandlerFunc(func(w http.ResponseWriter, request *http.Request) {
+		r.api.ServeHTTP(w, request.WithContext(context.WithValue(request.Context(), authenticateKey{}, as)))
+	})}
+}
+
+type (
+	authenticateFunc func(http.ResponseWriter, *http.Request) (rest.Caller, bool)
+	authenticateKey  struct{} // the context key of the authenticateFunc of an in-process request
+)
+
+func (r *schemaRegistry) authenticate(w http.ResponseWriter, request *http.Request) (rest.Caller, bool) {
+	if as, inProcess := request.Context().Value(authenticateKey{}).(authenticateFunc); inProcess {
+		return as(w, request)
+	}
+	return r.access.Authenticate(w, request)
 }
 
 // url returns where the listener is bound, or "" if it is not. The receiver may be nil.

@@ -7,9 +7,9 @@ import (
 	"slices"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/registry/catalog"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
-	"github.com/chronik-go/chronik/schema"
 )
 
 var errLogChanged = errors.New("the topic " + Topic + " was compacted, truncated or replaced meanwhile")
@@ -67,8 +67,8 @@ func (a *Actor) onAppend(c *kit.Context, m Append) {
 	case len(a.appends) >= maxAppends:
 		m.Refuse(ErrBusy)
 	case int64(len(one.batch)) > limit:
-		m.Refuse(fmt.Errorf("%w: the change has %d bytes, and max.message.bytes of the topic %s is %d",
-			schema.ErrLimit, len(one.batch), Topic, limit))
+		m.Refuse(catalog.Errorf(catalog.CodeSchemaTooLarge,
+			"The change has %d bytes, and max.message.bytes of the topic %s is %d", len(one.batch), Topic, limit))
 	case m.At.Group != a.log.group || !a.log.caughtUp:
 		m.Refuse(ErrConflict)
 	default:

@@ -47,7 +47,9 @@
 // The numbers in the calls of link.ServiceRegistry are big endian, and each flag has one byte.
 //
 //	request   | version 1 | operation u8 | group u64 | offset i64 | batch, in an append |
-//	response  | version 1 | start i64 | end i64 | next i64 | compacted | emptied | refused | batches or reason |
+//	response  | version 1 | start i64 | end i64 | next i64 | compacted | emptied | refused | payload |
+//
+// The payload has the batches of a read, or the reason of a refusal.
 //
 // The package knows neither HTTP nor schema formats. It is imported by the request packages, by
 // actors/registry/validation and by actors/broker.

@@ -12,7 +12,7 @@ type follower struct {
 	*replay
 	group       wal.GroupID
 	published   *replay         // the replay that the store's snapshot has come from
-	start, end  protocol.Offset // the highest log start offset and last stable offset that a replica has reported
+	start, end  protocol.Offset // the highest log start offset and last stable offset of any response
 	emptied     bool            // See responseHeader.Emptied.
 	readErr     error           // why the log cannot be read further
 	failedReads int             // since the last successful one
@@ -54,8 +54,8 @@ func (a *Actor) maybeRead(c *kit.Context) {
 		return
 	}
 	a.log.reading, a.log.readDue = true, false
-	from := a.log.replay
-	a.call(c, a.source(), encode(requestHeader{opRead, a.log.position()}, nil), func(c *kit.Context, r response) {
+	from, body := a.log.replay, encode(requestHeader{opRead, a.log.position()}, nil)
+	a.call(c, a.source(), body, func(c *kit.Context, r response) {
 		if a.log.reading = false; from == a.log.replay {
 			a.onRead(c, r)
 		}
@@ -68,7 +68,7 @@ func (a *Actor) source() int32 {
 	switch {
 	case a.log.failedReads > 0:
 		return replicas[a.log.failedReads%len(replicas)].Broker()
-	case local != nil && (a.log.next >= a.log.end || a.log.next < local.View().LastStable()):
+	case local != nil && local.View().LastStable() >= a.log.end:
 		return a.options.Node
 	}
 	return a.leader()
@@ -78,6 +78,7 @@ func (a *Actor) onRead(c *kit.Context, r response) {
 	log, before := &a.log, a.log.next
 	if r.err == nil {
 		a.decideAppends(r)
+		log.end = max(log.end, r.End)
 		if r.Compacted && log.caughtUp {
 			log.restart() // The removed records may include tombstones for what the catalog still has.
 			return

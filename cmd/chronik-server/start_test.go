@@ -213,3 +213,13 @@ func TestHelpAndVersion(t *testing.T) {
 		t.Errorf("version: status %d: %s", o.status, o.stdout.String())
 	}
 }
+
+func TestTheRegistryFlagKeepsAConfiguredAddress(t *testing.T) {
+	line := commandLine{Start: startCommand{Registry: true}}
+	for configured, want := range map[string]string{"": "0.0.0.0:8081", "off": "0.0.0.0:8081", "localhost:9000": "localhost:9000"} {
+		got, _, err := line.settings([]string{"CHRONIK_REGISTRY_BIND=" + configured}, false)
+		if err != nil || got.Registry.Bind != want {
+			t.Errorf("%q: got %q and %v, want %q", configured, got.Registry.Bind, err, want)
+		}
+	}
+}

@@ -178,6 +178,7 @@ func (c *cluster) startNode(
 	settings.DataDir = fmt.Sprint("/data-", self.ID)
 	settings.NodeID, settings.Peers, settings.PeerSecret = self.ID, peers, "all-nodes-are-in-one-process"
 	settings.Bind.Kafka, settings.Bind.Raft, settings.Bind.Metrics = self.Kafka, self.Raft, "127.0.0.1:0"
+	settings.Registry.Bind = "127.0.0.1:0"
 	settings.Storage.ReserveBytes, settings.Storage.WALFileBytes = 0, 4<<20
 	settings.Groups.OffsetsPartitions, settings.Transactions.StatePartitions = 4, 4
 	settings.Remote.URL = "/bucket"                               // for the actors that only a node with a bucket has

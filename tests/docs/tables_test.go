@@ -88,6 +88,7 @@ func registered(t *testing.T) []metric {
 	settings.Bind.Metrics = config.Off
 	settings.Storage.ReserveBytes, settings.Storage.WALFileBytes = 0, 4<<20
 	settings.Remote.URL = "/bucket" // and so has a node with a bucket
+	settings.Registry.Bind = config.On
 	seen := new(registry)
 	node, err := broker.Start(ctx, broker.Options{
 		Config: settings, FS: vfs.NewMem(), Network: memnet.New(), Metrics: seen,

@@ -9,6 +9,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/actors/registry"
 )
 
 // aclPlan says what an import does about each ACL that only one of the clusters has.
@@ -138,6 +140,8 @@ func (r *run) selectsACL(one permission) bool {
 	switch {
 	case one.Kind != kmsg.ACLResourceTypeTopic || one.isWildcard():
 		return true
+	case strings.HasPrefix(one.Name, "/"): // The ACLs of subjects go with the topic of the schema registry.
+		return r.command.selects(registry.Topic)
 	case one.Pattern != kmsg.ACLResourcePatternTypePrefixed:
 		return r.command.selects(one.Name)
 	}

@@ -41,6 +41,8 @@ func TestWhichACLsGoWithTheSelectedTopics(t *testing.T) {
 		{"orders", "", "+ord +ord* +orders-* -ordinals -secret*", "+ord* -ordinals"},
 		{"a-*", "", "+a-later +a-b* +a* +b*", "+a-later +a-b* +a*"},
 		{"", "test* x", "+test-1 +test-* +te* -test-2 +x +x*", "+te* -test-2 +x*"},
+		{"_schemas", "", "+/subjects/a +/subjects/b* +a", "+/subjects/a +/subjects/b*"},
+		{"", "_schemas", "+/subjects/a +a", "+a"},
 		{"", "", "+foreign -foreign", "-foreign"},
 	} {
 		r := &run{

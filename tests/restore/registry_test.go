@@ -1,0 +1,95 @@
+package restore
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/sr"
+
+	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/cmd/commands/backup"
+	"github.com/chronik-go/chronik/cmd/commands/imports"
+)
+
+// withRegistries runs a test on two clusters that share a bucket. The source has the schemas 1 and 2, and the
+// registry of the target has served a read.
+func withRegistries(t *testing.T, backupTopics string, test func(source, target *cluster)) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), deadline)
+		defer cancel()
+		defer time.Sleep(time.Minute)
+		shared := newBucket(1)
+		start := func() *cluster {
+			c := newCluster(ctx, 1, shared.newDisk, func(s *config.Config) {
+				s.Storage.ReserveBytes, s.Storage.WALFileBytes = 0, 1<<20
+				s.Registry.Bind, s.Remote.URL, s.Remote.BackupTopics = config.On, mountPoint, backupTopics
+			})
+			c.start()
+			return c
+		}
+		if err := catch(func() {
+			source := start()
+			defer source.stop()
+			target := start()
+			defer target.stop()
+			_, err := target.registry().Subjects(ctx)
+			must(err, source.register(1), source.register(2))
+			time.Sleep(propagation)
+			test(source, target)
+		}); err != nil {
+			t.Fatal(err)
+		}
+	})
+}
+
+func (c *cluster) registry() *sr.Client {
+	transport := &http.Transport{DialContext: c.network.DialContext, DisableKeepAlives: true}
+	client, err := sr.NewClient(sr.URLs(c.nodes[0].RegistryURL()), sr.HTTPClient(&http.Client{Transport: transport}))
+	must(err)
+	return client
+}
+
+// register registers the schema with a number, and fails unless that number is its id.
+func (c *cluster) register(number int) error {
+	schema := sr.Schema{Schema: fmt.Sprintf(`{"type":"fixed","name":"f","size":%d}`, number)}
+	id, err := c.registry().RegisterSchema(c.ctx, fmt.Sprint("s", number), schema, -1, -1)
+	if err == nil && id != number {
+		err = fmt.Errorf("got the id %d, want %d", id, number)
+	}
+	return err
+}
+
+func TestRegistryKeepsItsIDsInARepeatedImport(t *testing.T) {
+	withRegistries(t, "compacted", func(source, target *cluster) {
+		command := &imports.Command{AtOnce: 1, Yes: true}
+		command.Connect = func(...kgo.Opt) (*kgo.Client, error) { return source.client, nil }
+		must(target.run(command, nil), target.register(2), source.register(3))
+		must(target.run(command, nil), target.register(4), target.register(3), target.register(1))
+	})
+}
+
+func TestRegistryKeepsItsIDsInARestore(t *testing.T) {
+	withRegistries(t, "compacted", func(source, target *cluster) {
+		must(source.run(&backup.Backup{}, nil))
+		source.stop()
+		must(target.run(&backup.Restore{From: mountPoint, Yes: true}, nil))
+		must(target.register(3), target.register(2), target.register(1))
+	})
+}
+
+func TestRegistryRefusesWritesAfterARestoreWithoutItsRecords(t *testing.T) {
+	withRegistries(t, "none", func(source, target *cluster) {
+		must(source.run(&backup.Backup{}, nil))
+		source.stop()
+		must(target.run(&backup.Restore{From: mountPoint, Yes: true}, nil))
+		if err := target.register(3); err == nil || !strings.Contains(err.Error(), "has lost") {
+			failf("got %v, want a refusal", err)
+		}
+	})
+}
