@@ -12,11 +12,11 @@ install_system() {
   local missing=()
   has() { command -v "$1" >/dev/null; }
   any_of kcat suites && ! has kcat && missing+=(kcat)
-  any_of confluent kafkapython logins transactions shares suites groups exactly-once && ! python3 -c 'import ensurepip, venv' && missing+=(python3 python3-venv)
+  any_of confluent kafkapython logins transactions shares suites groups exactly-once schemas && ! python3 -c 'import ensurepip, venv' && missing+=(python3 python3-venv)
   any_of java tools dump logins transactions shares streams restore tiered groups exactly-once && ! has javac && missing+=(default-jdk-headless)
   any_of java tools dump logins transactions shares streams restore tiered groups exactly-once && ! has mvn && missing+=(maven)
-  any_of kafkajs logins groups suites && ! has node && missing+=(nodejs)
-  any_of kafkajs logins groups suites && ! has npm && missing+=(npm)
+  any_of kafkajs logins groups suites schemas && ! has node && missing+=(nodejs)
+  any_of kafkajs logins groups suites schemas && ! has npm && missing+=(npm)
   apt_install "${missing[@]}"
 }
 
@@ -52,6 +52,16 @@ fill_kafkajs() {
   cp "$here"/kafkajs/*.mjs "$here"/kafkajs/package*.json "$here/kafkajs/.npmrc" "$1" && (cd "$1" && npm ci --no-audit --no-fund)
 }
 install_kafkajs() { link kafkajs fill_kafkajs "$here"/kafkajs/*.mjs "$here"/kafkajs/package*.json; }
+
+fill_serializers() {
+  cp "$here"/schemas/{package*.json,.npmrc} "$1" && (cd "$1" && npm ci --ignore-scripts) && python3 -m venv "$1/venv" &&
+    "$1/venv/bin/pip" install -q --disable-pip-version-check -r "$here/schemas/requirements.txt"
+}
+install_schemas() { # Node.js looks for packages beside a script, so the scripts are copied.
+  link serializers fill_serializers "$here"/schemas/{package*.json,requirements.txt} <(python3 -VV; command -v python3) &&
+    cp -r "$here/schemas" "$work" && ln -s "$work"/serializers/{node_modules,venv} "$work/schemas" &&
+    (cd "$here/go" && go build -o "$work/schemas/franz" ./schemas)
+}
 
 # install_programs makes what tests/txn runs: programs that take their arguments and know nothing of paths.
 install_programs() {
@@ -100,7 +110,8 @@ install_all() {
    any_of suites groups && install older
    touch "$work/installed/older"
    wanted exactly-once && installed java && install programs
-   touch "$work/installed/programs") &
+   touch "$work/installed/programs"
+   wanted schemas && install schemas) &
   beside+=($!)
   install go # needed by everything else here
   [ -n "${BOOTSTRAP:-}" ] || [ "$clients" = exactly-once ] || install server

@@ -12,7 +12,7 @@ records=${RECORDS:-100000}
 suites=${SUITES:-$root/../shared/suites}
 nodes=${NODES:-1}
 [ "$nodes" -gt 1 ] && ONLY=${ONLY:-groups,suites}
-clients=${ONLY:-kcat,franz,sarama,kafkago,confluent,kafkapython,java,tools,kafkajs,logins,transactions,dataset,dump,shares,streams,restore,tiered,suites,groups,exactly-once}
+clients=${ONLY:-kcat,franz,sarama,kafkago,confluent,kafkapython,java,tools,kafkajs,logins,transactions,dataset,dump,shares,streams,restore,tiered,schemas,suites,groups,exactly-once}
 export CGO_ENABLED=0 GOFLAGS=-trimpath PYTHONDONTWRITEBYTECODE=1 KAFKAJS_NO_PARTITIONER_WARNING=1 NODE_NO_WARNINGS=1
 brokers=() lanes=() beside=() bootstrap='' session=''
 mkdir -p "$work/logs" "$work/results" "$work/lags" "$work/installed"
@@ -121,6 +121,7 @@ own() { # own CLIENT
     streams-tools) bash "$here/streams.sh" "$bootstrap" "$(java_path)" ;;
     restore-java) bash "$here/restore.sh" "$work/chronik-server" "$(java_path)" $("$work/interop" ports 2) ;;
     tiered-tools) bash "$here/tiered.sh" "$bootstrap" "$(java_path)" "$data" ;;
+    schemas) bash "$here/schemas.sh" "$work/chronik-server" "$work/schemas" $("$work/interop" ports 2) ;;
     dump-tools) go_test kafka-dump ./storage/partitionlog KafkasOwnTool ;;
     dataset) "$work/interop" dataset -bootstrap "$bootstrap" ;;
   esac
@@ -215,7 +216,7 @@ needs() {
   case $1 in
     java | tools | *-java | *-tools) echo java ;;
     confluent | kafkapython | *-confluent) echo python ;;
-    kafkajs) echo kafkajs ;;
+    kafkajs | schemas) echo "$1" ;;
   esac
 }
 
@@ -323,7 +324,7 @@ any_of kcat franz sarama kafkago confluent kafkapython java tools kafkajs transa
 beside+=($!)
 lane transactions-franz franz kcat dataset transactions-java java tools &
 lanes+=($!)
-lane sarama kafkago transactions-confluent kafkapython confluent kafkajs &
+lane sarama kafkago transactions-confluent kafkapython confluent kafkajs $([ -n "${BOOTSTRAP:-}" ] || echo schemas) &
 lanes+=($!)
 # This lane mostly waits, for locks to end and for members. A node that others have started may have no bucket.
 lane shares-java shares-confluent shares-tools streams-tools dump-tools ${data:+tiered-tools} \
