@@ -1,9 +1,11 @@
 package catalog
 
 import (
+	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math/bits"
 	"slices"
 	"strconv"
 )
@@ -87,6 +89,7 @@ func (s *scanner) readString(buffer *[]byte) bool {
 	out := slices.Grow(*buffer, len(in))[:len(in)]
 	length, isDecoded := 0, true
 	for i := 1; i < len(in); i++ {
+		i, length = copyPlain(in, out, i, length)
 		c := in[i]
 		if c == '\\' && i+1 < len(in) {
 			i++
@@ -110,6 +113,28 @@ func (s *scanner) readString(buffer *[]byte) bool {
 		length++
 	}
 	return false
+}
+
+// copyPlain copies ordinary characters and escaped quotes from in[from:] to out[to:], eight bytes at a time.
+// It stops before the end of in or at any other character, and returns the new positions.
+func copyPlain(in, out []byte, from, to int) (int, int) {
+	const ones, highBits = 0x0101010101010101, 0x8080808080808080
+	for from+9 < len(in) {
+		word := binary.LittleEndian.Uint64(in[from : from+8])
+		binary.LittleEndian.PutUint64(out[to:to+8], word)
+		// A subtraction sets the high bit of the first quote, backslash or control character.
+		special := (((word ^ ones*'"') - ones) | ((word ^ ones*'\\') - ones) | (word - ones*' ')) &^ word & highBits
+		plain := bits.TrailingZeros64(special) >> 3
+		if from, to = from+plain, to+plain; special == 0 {
+			continue
+		}
+		if in[from] != '\\' || in[from+1] != '"' {
+			break
+		}
+		out[to] = '"'
+		from, to = from+2, to+1
+	}
+	return from, to
 }
 
 // skipValue consumes a value that is not a string, if a valid one is next.
