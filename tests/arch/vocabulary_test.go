@@ -30,10 +30,11 @@ var retiredNames = map[string]string{
 	"standing": "replica state", "visit": "connection statistics", "withheld": "delayed", "yielding": "witness removal",
 }
 
-// releasedNames contain a retired word, and have to stay because a release has published them.
+// releasedNames contain a retired word, and have to stay because a release or a library has published them.
 var releasedNames = []string{
 	"Founder", "Founders", "GetFounders", "Placer", // fields and methods that the supported API exposes
 	"Standing", "Succession", "GetSuccession", "PartitionSuccession", // generated from the metadata's protobuf schema
+	"SimpleVisitor", "DoVisitExtensionRangeNode", // of protocompile
 }
 
 var (
