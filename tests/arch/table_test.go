@@ -167,6 +167,7 @@ var allowed = map[string]string{
 	"actors/broker/node_progress.go":   "runs on the goroutines of the HTTP listener, which may wait",
 	"actors/broker/node_removal.go":    "runs on the goroutines of the HTTP listener, which may wait",
 	"actors/broker/backup.go":          "runs on the goroutines of the HTTP listener, which may wait",
+	"actors/registry/store.go":         "runs on the goroutines of HTTP requests and background tasks, which may wait",
 	"actors/tier/throttle.go":          "runs in background tasks, which may wait",
 	"actors/tier/upload.go":            "runs in background tasks, which may wait",
 	"storage/walactor/stall.go":        "watches from outside whether the disk answers during a turn",
