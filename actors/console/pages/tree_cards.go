@@ -71,7 +71,7 @@ func parseSources() *actorDocs {
 				return err
 			}
 			text, err := files.ReadFile(name)
-			if one := readCard(commentOf(string(text))); one != nil {
+			for _, one := range readCards(commentOf(string(text))) {
 				one.Package = path.Join(folder, path.Dir(name))
 				k.cards = append(k.cards, one)
 			}
@@ -116,6 +116,21 @@ func commentOf(source string) string {
 		text.WriteString(strings.TrimPrefix(comment, " "))
 	}
 	return text.String()
+}
+
+// readCards returns the cards in the comment of a package, which may have more than one actor.
+func readCards(comment string) (cards []*card) {
+	const start = "\n\tactor  "
+	intro, _, _ := strings.Cut(comment, "\n\n")
+	for i, part := range strings.Split(comment, start) {
+		if i > 0 {
+			part = intro + "\n" + start + part
+		}
+		if one := readCard(part); one != nil {
+			cards = append(cards, one)
+		}
+	}
+	return cards
 }
 
 // readCard finds the card in the comment of a package: lines of a key, at least two blanks, and a text, which
