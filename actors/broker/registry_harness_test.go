@@ -34,6 +34,7 @@ type registryNode struct {
 	options Options
 	host    *memnet.Host
 	api     *sr.Client
+	fired   sync.Map // the ids of the faults that have fired
 }
 
 // testRegistry runs a test on a new cluster. change may be nil.
@@ -47,7 +48,7 @@ func testRegistry(t *testing.T, size int, change func(*config.Config), test func
 			host := peer.Raft[:1]
 			n := &registryNode{node: node{t: t, network: network}, host: network.Host(host)}
 			n.options = optionsFor(memoryDisk(), network, host)
-			n.options.Network, n.options.Faults = n.host, new(kit.Faults)
+			n.options.Network, n.options.Faults = n.host, &kit.Faults{OnStruck: func(s kit.Struck) { n.fired.Store(s.Fault, true) }}
 			s := &n.options.Config
 			s.NodeID, s.Bind.Metrics, s.Registry.Bind = int32(i+1), host+":80", config.On
 			s.Transactions.StatePartitions, s.Log.CompactionCheckInterval = 1, time.Second
@@ -199,5 +200,11 @@ func (c *registryCluster) produce(records ...*kgo.Record) {
 
 func (c *registryCluster) inject(n *registryNode, fault kit.Fault) {
 	c.Helper()
-	c.succeed(n.options.Faults.Add(fault))
+	id, err := n.options.Faults.Add(fault)
+	c.must(err)
+	c.Cleanup(func() {
+		if _, fired := n.fired.Load(id); !fired {
+			c.Errorf("the fault %+v has not fired", fault)
+		}
+	})
 }

@@ -98,7 +98,7 @@ func TestRegistryWaitsForAnImageThatHasTheTopic(t *testing.T) {
 	testRegistry(t, 3, nil, func(c *registryCluster) {
 		controller := int(c.nodes[0].status(c.ctx).Controller)
 		lagging := c.nodes[controller%3]
-		c.inject(lagging, kit.Fault{Path: "broker/raft/group-*metadata*/applier", Do: kit.Stall})
+		c.inject(lagging, kit.Fault{Path: "broker/raft/group-meta/applier", Do: kit.Stall})
 		defer lagging.options.Faults.Clear()
 		c.register(c.nodes[controller-1], "a", 1)
 		if lagging.status(c.ctx).Topics != 0 {

@@ -134,16 +134,15 @@ func (a *Actor) advance(c *kit.Context) {
 
 // refreshImage takes the newest metadata image, and starts over if the topic has another log than before.
 func (a *Actor) refreshImage() {
+	before := a.topic
 	a.image = a.options.Image()
 	a.topic = a.image.Topic(Topic)
 	a.partition, _ = a.topic.Partition(0)
-	if a.partition.Group == a.log.group {
-		return
-	}
-	a.log = newFollower(a.partition.Group)
-	clear(a.calls)
-	for _, one := range a.syncs {
-		one.confirmed = false
+	switch {
+	case a.partition.Group != a.log.group:
+		a.startOver()
+	case acceptedOrigin(a.topic) != acceptedOrigin(before):
+		a.discardState()
 	}
 }
 

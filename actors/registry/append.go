@@ -69,7 +69,7 @@ func (a *Actor) onAppend(c *kit.Context, m Append) {
 	case int64(len(one.batch)) > limit:
 		m.Refuse(catalog.Errorf(catalog.CodeSchemaTooLarge,
 			"The change has %d bytes, and max.message.bytes of the topic %s is %d", len(one.batch), Topic, limit))
-	case m.At.Group != a.log.group || !a.log.caughtUp:
+	case m.At.Group != a.log.group || m.At.Next > a.log.next || !a.log.caughtUp:
 		m.Refuse(ErrConflict)
 	default:
 		one.timer = c.After(RequestTimeout, appendExpired{one})

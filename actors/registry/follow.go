@@ -35,7 +35,24 @@ func (f *follower) learn(r response) {
 	f.readDue = f.readDue || f.next < f.end
 }
 
-func (f *follower) restart() { f.replay, f.readDue = newReplay(), true }
+// startOver forgets what the actor has read, and its calls.
+func (a *Actor) startOver() {
+	a.log = newFollower(a.partition.Group)
+	clear(a.calls)
+	for _, one := range a.syncs {
+		one.confirmed = false
+	}
+}
+
+// discardState starts over after the log has lost records. The snapshot goes too, since its ids may be given
+// to other schemas now.
+func (a *Actor) discardState() {
+	a.startOver()
+	a.options.Store.state.Store(new(state))
+	for _, one := range a.appends {
+		one.fail(errLogChanged)
+	}
+}
 
 func (a *Actor) onPoll(c *kit.Context) {
 	a.log.readDue, a.log.recordDue = true, true
@@ -54,11 +71,10 @@ func (a *Actor) maybeRead(c *kit.Context) {
 		return
 	}
 	a.log.reading, a.log.readDue = true, false
-	from, body := a.log.replay, encode(requestHeader{opRead, a.log.position()}, nil)
-	a.call(c, a.source(), body, func(c *kit.Context, r response) {
-		if a.log.reading = false; from == a.log.replay {
-			a.onRead(c, r)
-		}
+	node := a.source()
+	a.call(c, node, encode(requestHeader{opRead, a.log.position()}, nil), func(c *kit.Context, r response) {
+		a.log.reading = false
+		a.onRead(c, node, r)
 	})
 }
 
@@ -68,19 +84,21 @@ func (a *Actor) source() int32 {
 	switch {
 	case a.log.failedReads > 0:
 		return replicas[a.log.failedReads%len(replicas)].Broker()
+	case a.log.next < a.log.firstEnd:
+		return a.log.firstNode
 	case local != nil && local.View().LastStable() >= a.log.end:
 		return a.options.Node
 	}
 	return a.leader()
 }
 
-func (a *Actor) onRead(c *kit.Context, r response) {
+func (a *Actor) onRead(c *kit.Context, node int32, r response) {
 	log, before := &a.log, a.log.next
 	if r.err == nil {
 		a.decideAppends(r)
 		log.end = max(log.end, r.End)
-		if r.Compacted && log.caughtUp {
-			log.restart() // The removed records may include tombstones for what the catalog still has.
+		if !log.admit(node, r) {
+			log.replay, log.readDue = newReplay(), true
 			return
 		}
 		r.err = log.apply(r)
@@ -119,9 +137,6 @@ func (a *Actor) onReadFailed(c *kit.Context, r response) {
 // its snapshot, so lookups go on.
 func (a *Actor) publish(c *kit.Context) {
 	log, old := &a.log, a.options.Store.state.Load()
-	if log.caughtUp && log.from < log.start && a.isLossAccepted() {
-		log.restart() // The operator has accepted the loss of records, and all nodes have to forget them.
-	}
 	now := state{Snapshot: old.Snapshot, problem: a.findProblem()}
 	switch {
 	case log.caughtUp && (log.published != log.replay || old.Position != log.position()):

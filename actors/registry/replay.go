@@ -15,9 +15,13 @@ const maxUnreadable = 10_000
 // replay builds the catalog from the batches of the topic.
 type replay struct {
 	builder  *catalog.Builder
-	from     protocol.Offset // the log start offset when the replay began
 	next     protocol.Offset
 	caughtUp bool // The replay has reached the end of the log at least once.
+
+	// firstNode has answered the first read, when its log ended at firstEnd. firstEnd becomes 0 when another
+	// node answers a read.
+	firstNode int32
+	firstEnd  protocol.Offset
 
 	// unreadable has the records that the catalog has refused, by the hash of their key. A later record with
 	// the same key replaces such a record, as it does in compaction.
@@ -34,11 +38,20 @@ func newReplay() *replay {
 	return &replay{builder: catalog.NewBuilder(), unreadable: map[[sha256.Size]byte]unreadableRecord{}}
 }
 
+// admit notes the node that has answered a read at r.next, and reports whether the replay can go on with it.
+// Compaction is harmless only within the log that the replay began with. Elsewhere it may have removed the
+// tombstone of a record that the replay has applied.
+func (r *replay) admit(node int32, read response) bool {
+	if r.next == 0 {
+		r.firstNode, r.firstEnd = node, read.End
+	} else if node != r.firstNode {
+		r.firstEnd = 0
+	}
+	return !read.Compacted || r.next < r.firstEnd
+}
+
 // apply applies the response to a read at r.next. After an error, the next read continues at r.next.
 func (r *replay) apply(read response) error {
-	if r.next == 0 {
-		r.from = read.Start
-	}
 	r.next = max(r.next, read.Start)
 	for data := read.batches; len(data) > 0; {
 		b, rest, err := batch.Split(data)

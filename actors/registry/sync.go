@@ -46,9 +46,14 @@ func (a *Actor) maybeConfirm(c *kit.Context) {
 		return
 	}
 	a.log.confirming = true
+	known := a.log.end
 	then := func(c *kit.Context, r response) {
 		if a.log.confirming = false; r.err != nil {
 			a.pause(c, r.err)
+			return
+		}
+		if r.End < known { // The only replica has lost its disk.
+			a.discardState()
 			return
 		}
 		a.log.learn(r)

@@ -60,7 +60,7 @@ func (a *Actor) findProblem() problem {
 	case log.oldest.reason != "":
 		return topicProblem("has an unreadable record at offset %d (%s); write a corrected record or a "+
 			"tombstone with its key", log.oldest.offset, log.oldest.reason)
-	case !log.caughtUp || a.isLossAccepted():
+	case !log.caughtUp || acceptedOrigin(a.topic) == a.origin():
 		return problem{}
 	case log.start > 0:
 		return topicProblem("has lost its records before offset %d; %s, or %s", log.start, restore, a.howToAccept())
@@ -108,10 +108,13 @@ func (a *Actor) topicRequest() controller.CreateTopic {
 // origin identifies the beginning of the existing topic's log, as TOPICID:STARTOFFSET.
 func (a *Actor) origin() string { return fmt.Sprintf("%s:%d", a.topic.ID, a.log.start) }
 
-// isLossAccepted reports whether the operator has accepted the log as it begins now. The config has the
-// origin as its value, so that it does not cover a later loss.
-func (a *Actor) isLossAccepted() bool {
-	return strings.TrimSpace(a.topic.Configs[kafkaconfig.RegistryAccept]) == a.origin()
+// acceptedOrigin returns the origin for which the operator has accepted a loss of records, or "". A later
+// deletion or truncation changes the origin, and is therefore not covered.
+func acceptedOrigin(topic *image.Topic) string {
+	if topic == nil {
+		return ""
+	}
+	return strings.TrimSpace(topic.Configs[kafkaconfig.RegistryAccept])
 }
 
 func (a *Actor) howToAccept() string {
