@@ -63,6 +63,7 @@ func newCampaignOn(w *world, random *rand.Rand, results *table) *campaign {
 	w.t.Cleanup(func() { c.prober.Close() })
 	c.awaitService("at the start")
 	c.awaitCoordinators()
+	c.awaitRegistration()
 	c.settle()
 	return c
 }

@@ -25,6 +25,7 @@ func (c *campaign) checkHistory() {
 	c.t.Logf("%d records acked; slowest requests: %s", c.load.ledger.count(), c.load.slowest())
 	c.load.ledger.verifyTransactions(c.committed())
 	c.load.ledger.verify(c.content())
+	c.checkSchemas()
 	c.load.ledger.report(c.t)
 }
 

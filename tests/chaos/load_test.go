@@ -19,6 +19,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/broker"
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/tests/schemahistory"
 	"github.com/chronik-go/chronik/tests/sharedlogtest"
 )
 
@@ -47,20 +48,21 @@ const (
 
 // load is what the clients do.
 type load struct {
-	world  *world
-	ledger *ledger
-	errors atomic.Int64 // that clients saw: answers with an error, connections that closed
-	ctx    context.Context
-	end    context.CancelFunc
-	all    sync.WaitGroup
-	orders [16]byte // id of the topic
+	world   *world
+	ledger  *ledger
+	schemas *schemahistory.History
+	errors  atomic.Int64 // that clients saw: answers with an error, connections that closed
+	ctx     context.Context
+	end     context.CancelFunc
+	all     sync.WaitGroup
+	orders  [16]byte // id of the topic
 
 	mu   sync.Mutex
 	slow map[string]time.Duration // by what a client does: the longest that it took, retries included
 }
 
 func (w *world) load() *load {
-	l := &load{world: w, ledger: newLedger(), slow: map[string]time.Duration{}}
+	l := &load{world: w, ledger: newLedger(), schemas: schemahistory.New(), slow: map[string]time.Duration{}}
 	l.ctx, l.end = context.WithCancel(context.Background())
 	l.create()
 	for p := range int32(partitions) {
@@ -72,6 +74,9 @@ func (w *world) load() *load {
 		l.all.Go(func() { l.embed(n) })
 		l.all.Go(func() { l.look(n) })
 		l.all.Go(func() { l.seal(n) })
+	}
+	for range 2 {
+		l.all.Go(l.registerSchemas)
 	}
 	l.all.Go(l.group)
 	l.all.Go(l.commit)

@@ -31,7 +31,7 @@ func TestCrashDoesNotHoldUpAStop(t *testing.T) {
 		parts := []string{
 			"broker/storage/janitor", "broker/raft", "broker/raft/group-*", "broker/raft/group-*/applier",
 			"broker/listener-kafka", "broker/partitions", "broker/partitions/**", "broker/metadata", "broker/groups",
-			"broker/local", "broker/storage/sorter",
+			"broker/local", "broker/storage/sorter", "broker/registry*",
 		}
 		n, done, hit, slowest := w.nodes[0], 0, 0, time.Duration(0)
 		// Most faults wait for a message that a stop does not bring, so the test goes on until enough have struck.

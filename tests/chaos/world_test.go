@@ -149,6 +149,7 @@ func settings(self config.Peer, peers []config.Peer) config.Config {
 	c.Groups.ConsumerHeartbeat, c.Groups.ConsumerMinHeartbeat = 100*time.Millisecond, 100*time.Millisecond
 	c.Groups.ConsumerSessionTime, c.Groups.ConsumerMinSession = 3*time.Second, 3*time.Second
 	c.Admin.APIKey = adminKey // a network in memory has no loopback
+	c.Registry.Bind = host + ":8081"
 	guard(&c)
 	return c
 }

@@ -34,6 +34,7 @@ type bug struct {
 
 	inApplications string // what the checks of TestApplications say of it; "": TestSeeds finds it
 	inReconciler   string // likewise for TestReconcilerSeeds
+	inRegistry     string // likewise for TestRegistrySeeds
 }
 
 // bugs are those that need no build of their own; those of the tag simbugs are in planted_test.go.
@@ -41,6 +42,8 @@ var bugs = []bug{
 	{name: "no fsync", within: 20, lie: inLog},
 	{name: "vote forgotten", within: 200, skip: 164, tamper: forgetVote},
 	{name: "deleted user kept", within: 20, logins: true, tamper: keepDeleted()},
+	{name: "target offset ignored", within: 20, inRegistry: "belongs to a different schema", tamper: dropTargetOffset},
+	{name: "stale schemas read", within: 20, inRegistry: "is missing", tamper: skipConfirmation},
 }
 
 // forgetVote takes the vote out of what the log is asked to make durable.
@@ -117,6 +120,9 @@ func find(t *testing.T, b *bug) {
 		}
 		if b.inReconciler != "" {
 			o, want = reconcilerOptions(seed), b.inReconciler
+		}
+		if b.inRegistry != "" {
+			o, want = registryOptions(seed), b.inRegistry
 		}
 		o.bug = b
 		var r result

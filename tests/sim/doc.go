@@ -5,6 +5,7 @@
 //	go test ./tests/sim -run TestSeeds -seed 7 -seeds 1 -story    one seed, with all that happens in it
 //	go test ./tests/sim -run TestApplications -seeds 100          the client actors of applications
 //	go test ./tests/sim -run TestReconcilerSeeds -seeds 100       repair, drain and balance under faults
+//	go test ./tests/sim -run TestRegistrySeeds -seeds 100         the schema registry under faults
 //	go test -tags simbugs -run Planted ./tests/sim                do the checks find planted bugs?
 //	make sim                                                      new seeds for SIMTIME, on all CPUs
 //	make sim SIMTIME=6m SIM="-nodes 3"                            only clusters of three nodes
@@ -110,6 +111,13 @@
 // miss no record and keep the order, and the chain must repeat none. A record of the workers is done, is in
 // the dead-letter topic, or a node has logged that it could not be written there. After the faults, all must
 // catch up and take new records.
+//
+// # Schema registry
+//
+// TestRegistrySeeds has its own seeds, in which six clients register, read and delete schemas through the
+// registry actors of all nodes. Besides the faults of the cluster, the leader of _schemas crashes during
+// writes, the registry's actors panic, and the topic is moved and compacted. Package tests/schemahistory
+// checks each response. At the end every node must have all schemas, before and after a crash of all nodes.
 //
 // # Time bounds
 //

@@ -18,7 +18,7 @@ type ledger struct {
 // counts tell how much was really tried.
 type counts struct {
 	plain, idempotent, repeated, committed, aborted, commits, offsets, read, compared, handed int
-	logins, refused, changed, shared                                                          int
+	logins, refused, changed, shared, schemas, compacted                                      int
 }
 
 func (c *counts) add(other counts) {
@@ -36,6 +36,8 @@ func (c *counts) add(other counts) {
 	c.refused += other.refused
 	c.changed += other.changed
 	c.shared += other.shared
+	c.schemas += other.schemas
+	c.compacted += other.compacted
 }
 
 // reading is what one reader got of a partition, and how many transactions there were when it began.

@@ -102,6 +102,9 @@ func (o *options) again() string {
 	if o.applications {
 		test = "TestApplications"
 	}
+	if o.registry {
+		test = "TestRegistrySeeds"
+	}
 	return fmt.Sprintf("again: go test ./tests/sim -run %s -seed %d -seeds 1 -story", test, o.seed)
 }
 
@@ -189,6 +192,10 @@ func (s *total) report(took time.Duration) string {
 		s.counts.plain, s.counts.idempotent, s.counts.repeated, s.counts.committed, s.counts.aborted, s.counts.commits,
 		s.counts.read, s.counts.offsets, s.counts.compared, s.counts.handed, s.counts.shared,
 		s.counts.logins, s.counts.refused, s.counts.changed)
+	if s.counts.schemas > 0 {
+		text += fmt.Sprintf("%d schemas registered; %d records of _schemas removed by compaction\n",
+			s.counts.schemas, s.counts.compacted)
+	}
 	text += fmt.Sprintf("shared log: %v\n", s.sorter)
 	return text + fmt.Sprintf("virtual hours with faults: %.1f\nacknowledged records: %d\nmoves: %s\nfaults: %s",
 		s.length.Hours(), s.records, listCounts(s.moves), listCounts(s.faults))

@@ -36,7 +36,7 @@ type exported struct {
 	Turns   uint64
 	Crashes int
 	Pulls   int
-	Counts  [14]int
+	Counts  [16]int
 	Faults  map[string]int
 	Used    map[int]time.Duration
 	Moves   map[string]int
@@ -48,9 +48,9 @@ type exported struct {
 func (s *total) export() *exported {
 	c := s.counts
 	return &exported{s.seeds, s.virtual, s.turns, s.crashes, s.pulls,
-		[14]int{
+		[16]int{
 			c.plain, c.idempotent, c.repeated, c.committed, c.aborted, c.commits, c.offsets, c.read, c.compared, c.handed,
-			c.logins, c.refused, c.changed, c.shared,
+			c.logins, c.refused, c.changed, c.shared, c.schemas, c.compacted,
 		}, s.faults, s.used, s.moves, s.records, s.length, s.sorter}
 }
 
@@ -69,7 +69,9 @@ func (s *total) merge(e *exported) {
 	addCounts(s.faults, e.Faults)
 	addCounts(s.moves, e.Moves)
 	c := e.Counts
-	s.counts.add(counts{c[0], c[1], c[2], c[3], c[4], c[5], c[6], c[7], c[8], c[9], c[10], c[11], c[12], c[13]})
+	s.counts.add(counts{
+		c[0], c[1], c[2], c[3], c[4], c[5], c[6], c[7], c[8], c[9], c[10], c[11], c[12], c[13], c[14], c[15],
+	})
 }
 
 // soakTime returns the duration of a soak run.

@@ -41,6 +41,7 @@ type options struct {
 	script func(*world)  // takes the place of the ordinary run, beginning with nodes that are off; nil: none
 
 	applications bool   // the run belongs to TestApplications
+	registry     bool   // the run belongs to TestRegistrySeeds
 	noGroup      bool   // there is no consumer group, whose heartbeats cannot be slowed down
 	largeFiles   bool   // the nodes keep the default sizes of their files
 	minISR       string // min.insync.replicas of the topics; "": the default
