@@ -176,7 +176,8 @@ func relativeName(full, enclosing string) string {
 }
 
 func without(attributes object, keys ...string) object {
-	return slices.DeleteFunc(slices.Clone(attributes), func(m member) bool { return slices.Contains(keys, m.key) })
+	isListed := func(m member) bool { return slices.Contains(keys, m.key) }
+	return slices.DeleteFunc(slices.Clone(attributes), isListed)
 }
 
 func arrayOf[T any](items []T, convert func(T) any) []any {
