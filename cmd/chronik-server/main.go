@@ -134,6 +134,10 @@ func run(p process) int {
 	exited := -1
 	parser := newParser(&line, kong.Writers(p.stdout, p.stderr),
 		kong.Exit(func(status int) { exited = status }))
+	if err := checkVersionFlag(parser.Model.Node, p.args); err != nil {
+		printError(p, err)
+		return exitUsage
+	}
 	parsed, err := parser.Parse(completion.FlagsFirst(parser.Model.Node, p.args))
 	switch {
 	case exited >= 0: // --help or --version was served

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"reflect"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	"github.com/alecthomas/kong"
 
 	"github.com/chronik-go/chronik/actors/admin"
+	"github.com/chronik-go/chronik/cmd/commands/completion"
 )
 
 // commandAliases are the names that Kafka's tools and rpk have for commands, by name or by full path.
@@ -93,6 +95,18 @@ func normalizeEnum(target reflect.Value, choices []string) {
 			}
 		}
 	}
+}
+
+// checkVersionFlag refuses --version in a schema command, where users mean the version of a subject. The
+// parser would print the version of the program and exit with status 0.
+func checkVersionFlag(root *kong.Node, args []string) error {
+	command, _ := completion.FirstUnknown(root, args)
+	isVersion := func(word string) bool { return word == "-V" || strings.HasPrefix(word+"=", "--version=") }
+	if strings.HasPrefix(pathOf(command), "schema ") && slices.ContainsFunc(args, isVersion) {
+		return errors.New("--version is the version of this program; " +
+			"show, diff and delete take the version of a subject as an argument: schema show SUBJECT 3")
+	}
+	return nil
 }
 
 // pathOf returns the words that select a command, such as "topic list".

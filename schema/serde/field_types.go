@@ -12,15 +12,20 @@ var unquotedTypes = []string{
 	"null", "boolean", "int", "long", "float", "double", "integer", "number", "array", "map", "record", "object",
 }
 
-// UnquotedFields returns the top-level fields that are known to take no string, such as numbers. It is for
-// input without types, like CSV. It does not follow references.
-func (e *Encoder) UnquotedFields() map[string]bool {
-	unquoted := map[string]bool{}
+// FieldType is what is known about the values of a field.
+type FieldType struct {
+	Unquoted bool // The field takes no string, but for example a number.
+	Nullable bool
+}
+
+// FieldTypes describes the top-level fields, for input without types such as CSV. It follows no references.
+func (e *Encoder) FieldTypes() map[string]FieldType {
+	types := map[string]FieldType{}
 	if e.parsed.Type() == schema.Protobuf {
 		for name, value := range e.zeroValues() {
-			unquoted[name] = value[0] != '"'
+			types[name] = FieldType{Unquoted: value[0] != '"'}
 		}
-		return unquoted
+		return types
 	}
 	var document struct {
 		Fields     []map[string]any // of Avro
@@ -29,12 +34,12 @@ func (e *Encoder) UnquotedFields() map[string]bool {
 	_ = json.Unmarshal([]byte(e.parsed.Canonical()), &document) // A schema of another shape has no fields.
 	for _, field := range document.Fields {
 		name, _ := field["name"].(string)
-		unquoted[name] = isUnquoted(field)
+		types[name] = fieldTypeOf(field)
 	}
 	for name, property := range document.Properties {
-		unquoted[name] = isUnquoted(property)
+		types[name] = fieldTypeOf(property)
 	}
-	return unquoted
+	return types
 }
 
 // zeroValues returns the fields of an empty Protobuf message, or nil if the message has required fields.
@@ -49,14 +54,18 @@ func (e *Encoder) zeroValues() (fields map[string]json.RawMessage) {
 	return fields
 }
 
-func isUnquoted(definition any) bool {
+func fieldTypeOf(definition any) (found FieldType) {
 	switch value := definition.(type) {
 	case string:
-		return slices.Contains(unquotedTypes, value)
+		return FieldType{Unquoted: slices.Contains(unquotedTypes, value), Nullable: value == "null"}
 	case map[string]any:
-		return isUnquoted(value["type"])
+		return fieldTypeOf(value["type"])
 	case []any:
-		return !slices.ContainsFunc(value, func(branch any) bool { return !isUnquoted(branch) })
+		found.Unquoted = true
+		for _, branch := range value {
+			one := fieldTypeOf(branch)
+			found = FieldType{Unquoted: found.Unquoted && one.Unquoted, Nullable: found.Nullable || one.Nullable}
+		}
 	}
-	return false
+	return found
 }

@@ -55,6 +55,19 @@ func TestSchemaFormatsAreEncodedAndDecoded(t *testing.T) {
 	}
 }
 
+func TestSchemaDecidesWhatAnEmptyCellMeans(t *testing.T) {
+	run := withRegistry(t)
+	run("schema add rows -").reads(`{"type":"record","name":"R","fields":[{"name":"id","type":"int"},
+		{"name":"a","type":["null","int"]},{"name":"b","type":"int","default":5},{"name":"c","type":"string"}]}`).succeeds(t)
+	run("write T --csv --value-subject rows").reads("id,a,b,c\n1,,,\n").succeeds(t)
+	run("read T").prints(t, `{"id":1,"a":null,"b":5,"c":""}`+"\n")
+}
+
+func TestSchemaCommandsRefuseTheVersionFlag(t *testing.T) {
+	chronik(t, "schema", "delete", "orders", "--version", "1").fails(t, 2, "as an argument")
+	chronik(t, "schema", "check", "orders", "-", "--version=1").fails(t, 2, "as an argument")
+}
+
 func TestSchemaRecordsInEveryOutputFormat(t *testing.T) {
 	const stored = "\x00\x00\x00\x00\x01\xd8\x04\x081010\x01"
 	run := withRegistry(t)
@@ -88,10 +101,10 @@ func TestSchemaRecordsInEveryOutputFormat(t *testing.T) {
 }
 
 func TestSchemaNamesDoNotCountTowardsTheSizeOfARecord(t *testing.T) {
-	run, name := withRegistry(t), strings.Repeat("n", 20_000)
-	run("topic set T COPY max.message.bytes=1024 --yes").succeeds(t)
-	run("schema add wide -").reads(`{"type":"record","name":"R","fields":[{"name":"` + name + `","type":"int"}]}`).succeeds(t)
-	run("write T --value-subject wide").reads(`{"` + name + `":1}`).succeeds(t)
+	run, name := withRegistry(t), strings.Repeat("n", 500)
+	run("topic set T COPY max.message.bytes=1024").succeeds(t)
+	run("schema add wide -").reads(`{"type":"array","items":{"type":"enum","name":"E","symbols":["` + name + `"]}}`).succeeds(t)
+	run("write T --value-subject wide").reads(`["` + strings.Repeat(name+`","`, 50) + name + `"]`).succeeds(t)
 	for _, format := range []string{" --json", " --csv"} {
 		run("write COPY" + format).reads(run("read T" + format).succeeds(t)).succeeds(t)
 	}

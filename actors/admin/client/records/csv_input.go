@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/chronik-go/chronik/actors/admin/client/show"
+	"github.com/chronik-go/chronik/schema/serde"
 )
 
 // CSV says how rows become records. The cells are the fields of the record if the table has all columns of
@@ -33,7 +34,7 @@ type csvInput struct {
 	names  []string       // The names of the columns, or nil until they are known.
 	fields map[string]int // The index of the column for each of recordColumns that has one.
 
-	unquoted map[string]bool // The columns for which the schema of the value takes no string.
+	types map[string]serde.FieldType // The types of the columns in the schema of the value, if it has one.
 }
 
 // next returns the next record and the number of its first line.
@@ -72,7 +73,7 @@ func (c *csvInput) readHeader() (err error) {
 		columns[name] = i
 	}
 	if c.encoders.Value != nil {
-		c.unquoted = c.encoders.Value.UnquotedFields()
+		c.types = c.encoders.Value.FieldTypes()
 	}
 	c.fields = defaultFields(columns)
 	for _, name := range decodedColumns {
@@ -229,7 +230,8 @@ func (l *line) decodeCell(word string) (err error) {
 func (c *csvInput) object(row []string) []byte {
 	b := []byte{'{'}
 	for i, name := range c.names {
-		if name == "" || c.unquoted[name] && !hasText(row[i]) {
+		field := c.types[name]
+		if name == "" || field.Unquoted && !field.Nullable && !hasText(row[i]) {
 			continue
 		}
 		if len(b) > 1 {
@@ -237,9 +239,11 @@ func (c *csvInput) object(row []string) []byte {
 		}
 		b = append(show.AppendJSON(b, name), ':')
 		switch cell := strings.TrimSpace(row[i]); {
-		case c.unquoted[name] && (strings.EqualFold(cell, "true") || strings.EqualFold(cell, "false")):
+		case field.Unquoted && cell == "":
+			b = append(b, "null"...)
+		case field.Unquoted && (strings.EqualFold(cell, "true") || strings.EqualFold(cell, "false")):
 			b = append(b, strings.ToLower(cell)...)
-		case c.unquoted[name] && json.Valid([]byte(cell)):
+		case field.Unquoted && json.Valid([]byte(cell)):
 			b = append(b, cell...)
 		default:
 			b = show.AppendJSON(b, row[i])
