@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"slices"
 	"syscall"
 	"testing"
@@ -78,10 +79,14 @@ func BenchmarkSchemaValidation(b *testing.B) {
 
 func compareCPU(b *testing.B, open, guarded producer, inFlight int) {
 	var with, without, ratios []float64
+	random := rand.New(rand.NewPCG(1, 1))
 	for b.Loop() {
-		first, both, last := open(b, inFlight), guarded(b, inFlight)+guarded(b, inFlight), open(b, inFlight)
-		with, without = append(with, both/2), append(without, (first+last)/2)
-		ratios = append(ratios, both/(first+last))
+		var used [2]float64
+		// In a fixed order, periodic work such as starting a WAL file could always fall to the same side.
+		for _, turn := range random.Perm(4) {
+			used[turn%2] += []producer{open, guarded}[turn%2](b, inFlight) / 2
+		}
+		without, with, ratios = append(without, used[0]), append(with, used[1]), append(ratios, used[1]/used[0])
 	}
 	for unit, values := range map[string][]float64{"cpu-ns/with": with, "cpu-ns/without": without, "cpu-ratio": ratios} {
 		slices.Sort(values)

@@ -170,8 +170,8 @@ func TestTokensAndCertificatesAreLoginsOfTheRegistry(t *testing.T) {
 			n.ruleFor(principal, allowSubjects("orders"))
 			n.expect(user, registerOrders, stringSchema, 200)
 		}
-		for _, stranger := range []caller{secure, certified.with("Via", "1.1 proxy"), bearer(oidcmock.Claims{"exp": 1})} {
-			n.expect(stranger, registerOrders, stringSchema, 401)
+		for _, unknown := range []caller{secure, certified.with("Via", "1.1 proxy"), bearer(oidcmock.Claims{"exp": 1})} {
+			n.expect(unknown, registerOrders, stringSchema, 401)
 		}
 	})
 }

@@ -1,6 +1,7 @@
 package rights
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -127,8 +128,12 @@ func TestValidationKeepsTheOrderOnEveryWayIn(t *testing.T) {
 				n.t.Errorf("got %v", err)
 			}
 		}
-		synctest.Wait()
-		stored := tunneled.PollFetches(n.t.Context()).Records()
+		ctx, cancel := context.WithTimeout(n.t.Context(), patience)
+		defer cancel()
+		var stored []*kgo.Record
+		for len(stored) < 2*len(sent) && ctx.Err() == nil {
+			stored = append(stored, tunneled.PollFetches(ctx).Records()...)
+		}
 		if !slices.EqualFunc(stored, slices.Repeat(sent, 2), func(r *kgo.Record, value []byte) bool { return slices.Equal(r.Value, value) }) {
 			n.t.Errorf("the %d stored records differ from those that were sent", len(stored))
 		}
@@ -165,5 +170,34 @@ func TestEveryNodeAcceptsANewSchemaAtOnce(t *testing.T) {
 				t.Fatalf("version %d: %v", i+1, err)
 			}
 		}
+	})
+}
+
+func TestWithoutAQuorumOfTheRegistryOnlyUnknownIDsAreRetried(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cluster := chroniktest.Start(t, chroniktest.Nodes(3), chroniktest.SchemaRegistry())
+		register(t, cluster, "orders", `"string"`)
+		n := &node{t: t, conn: must(cluster.Dial(t.Context(), "tcp", cluster.Addrs()[0]))}
+		defer n.conn.Close()
+		n.ask(&kmsg.CreateTopicsRequest{Version: 7, TimeoutMillis: 30_000, Topics: []kmsg.CreateTopicsRequestTopic{{
+			Topic: "orders", NumPartitions: -1, ReplicationFactor: -1,
+			ReplicaAssignment: []kmsg.CreateTopicsRequestTopicReplicaAssignment{{Replicas: []int32{1}}},
+			Configs:           []kmsg.CreateTopicsRequestTopicConfig{{Name: kafkaconfig.ValueValidation, Value: new("id")}},
+		}}})
+		synctest.Wait()
+		expect := func(value []byte, timeoutMillis int32, want protocol.Code, offset int64) {
+			t.Helper()
+			request := producing(batchOf(batch.Options{}, value))
+			request.TimeoutMillis = timeoutMillis
+			if got := n.produce(request)[0]; protocol.Code(got.ErrorCode) != want || got.BaseOffset != offset {
+				t.Errorf("got %v at offset %d, want %v at %d", protocol.Code(got.ErrorCode), got.BaseOffset, want, offset)
+			}
+		}
+		expect(validValue, 30_000, protocol.None, 0)
+		cluster.Cut(1)
+		expect(unknownID, 100, protocol.RequestTimedOut, -1)
+		expect(unknownID, 30_000, protocol.NotEnoughReplicas, -1)
+		expect(validValue, 30_000, protocol.None, 1)
+		cluster.Heal(1)
 	})
 }

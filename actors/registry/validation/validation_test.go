@@ -40,7 +40,7 @@ func (r *laggingRegistry) Sync(ctx context.Context) (*catalog.Catalog, error) {
 }
 
 // filledCatalog has the IDs 1 to 5 in the default context, and 1 in the context eu.
-func filledCatalog(t *testing.T) *catalog.Catalog {
+func filledCatalog(t testing.TB) *catalog.Catalog {
 	store := registrytest.NewStore()
 	for _, one := range [][3]string{
 		{"t-value", "AVRO", `"string"`},
@@ -81,7 +81,7 @@ func batchOf(values ...[]byte) batch.Batch {
 	return batch.Build(batch.Options{}, records...)
 }
 
-func acceptedAtOnce(t *testing.T, registry Registry, rules *Rules, b batch.Batch) bool {
+func acceptedAtOnce(t testing.TB, registry Registry, rules *Rules, b batch.Batch) bool {
 	fastPath := NewFastPath(registry, rules)
 	if _, err := (batch.Rules{Inspector: fastPath}).Check(b); err != nil {
 		t.Fatal(err)
@@ -198,4 +198,25 @@ func TestDecodingIsBounded(t *testing.T) {
 	if err := validator.Validate(ctx, rules, batchOf(framed(1, strings.Repeat("x", largePayloadBytes+1)))); !errors.Is(err, context.Canceled) {
 		t.Errorf("a large payload of a request that has ended: got %v", err)
 	}
+}
+
+// BenchmarkFastPath checks a batch of 150 records of 100 bytes, with and without ID validation.
+func BenchmarkFastPath(b *testing.B) {
+	registry, rules := &laggingRegistry{local: filledCatalog(b)}, rulesOf(byID)
+	sent := batchOf(slices.Repeat([][]byte{framed(1, strings.Repeat("x", 95))}, 150)...)
+	b.Run("off", func(b *testing.B) {
+		for b.Loop() {
+			if _, err := batch.Check(sent, 0); err != nil {
+				b.Fatal(err)
+			}
+		}
+	})
+	b.Run("id", func(b *testing.B) {
+		b.ReportAllocs()
+		for b.Loop() {
+			if !acceptedAtOnce(b, registry, rules, sent) {
+				b.Fatal("the batch is not accepted")
+			}
+		}
+	})
 }
