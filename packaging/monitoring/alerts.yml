@@ -201,6 +201,15 @@ groups:
           description: "They are not repaired if they fail. End that with `chronik-server cluster maintenance off`."
           runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operating.md#alerts
 
+      - alert: ChronikRegistryNotReady
+        expr: chronik_registry_ready == 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "The schema registry of {{ $labels.instance }} accepts no schemas"
+          description: "It cannot read the topic _schemas, or could give out an id twice. `chronik-server cluster status` names the cause."
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operating.md#alerts
+
   # The kafka_consumergroup_* series cover classic, consumer, streams and share groups.
   - name: chronik-groups
     rules:

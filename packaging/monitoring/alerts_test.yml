@@ -137,6 +137,17 @@ tests:
           - {labels: '{alertname="ChronikRackAtRisk"}', value: 1}
           - {labels: '{alertname="ChronikLongMaintenance"}', value: 1}
 
+  - name: one registry refuses writes, and another has only restarted
+    interval: 1m
+    input_series:
+      - {series: 'chronik_registry_ready{instance="a"}', values: "0x10"}
+      - {series: 'chronik_registry_ready{instance="b"}', values: "1x8 0x1"}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="ChronikRegistryNotReady",instance="a"}', value: 1}
+
   - name: all is well
     interval: 1m
     input_series:
