@@ -26,7 +26,7 @@ PROCESSES  := ./tests/cluster ./tests/txn ./tests/tiered ./tests/crash ./tests/s
 # These packages take more seeds or larger inputs without -short.
 SEEDED     := ./tests/powerloss ./storage ./storage/partitionlog ./storage/wal ./raftactor ./raftactor/group \
               ./protocol/batch ./actors/conn ./actors/kit ./actors/metadata ./actors/groups/consumer \
-              ./actors/groups/groupactor ./actors/transactions/coordinator
+              ./actors/groups/groupactor ./actors/transactions/coordinator ./actors/registry/catalog ./schema/protobuf
 # The tests of these packages run several goroutines. All others run on one, where the race detector finds nothing.
 CONCURRENT := ./actors/broker ./actors/console/pages ./cmd/commands/backup ./cmd/commands/imports ./chroniktest ./actors/login \
               ./raftactor/link% ./actors/admin ./actors/audit ./actors/certs ./actors/console ./actors/coordinatorkit \
@@ -36,7 +36,7 @@ CONCURRENT := ./actors/broker ./actors/console/pages ./cmd/commands/backup ./cmd
               ./cmd/chronik-server ./cmd/commands/records ./raftactor/catchup ./raftactor/throttle ./storage/bucket \
               ./storage/vfs ./storage/walactor ./tests/monitoring ./tests/quota ./tests/rights ./tests/revocation \
               ./actors/admin/client/records ./actors/tunnel ./actors/eventstore ./actors/kafkaclient/connection \
-              ./tests/embedding ./tests/join ./actors/registry/rest ./actors/registry/server ./schema/serde
+              ./tests/embedding ./tests/join ./actors/registry/rest ./schema/serde
 # In these packages only the tests named TestConcurrent... do.
 MIXED      := ./storage/partitionlog ./storage/wal ./storage/sharedlog ./storage/datadir ./actors/partition ./actors/quota
 # These tests of actors/conn move hundreds of megabytes, or count allocations.
@@ -159,7 +159,7 @@ measure: bench-short ## print a few figures in real time: bench-short, a failove
 	  go test -vet=off -run "^$$" -bench Guessers/TLS -benchtime 2x ./tests/hostile'
 
 sim: ## simulate clusters, repairs and applications for SIMTIME (1m) each, with new seeds, and check that planted bugs are found
-	CHRONIK_SIM_TIME=$(SIMTIME) go test -timeout 0 -count=1 -v -run '^Test(Seeds|ReconcilerSeeds|Applications)$$' ./tests/sim $(SIM)
+	CHRONIK_SIM_TIME=$(SIMTIME) go test -timeout 0 -count=1 -v -run '^Test(Seeds|ReconcilerSeeds|RegistrySeeds|Applications)$$' ./tests/sim $(SIM)
 	go test -timeout 0 -count=1 -v -tags simbugs -run '^TestPlanted' ./tests/sim | grep -v -- '--- PASS: .*/.*/\|=== RUN'
 
 sim-hours: ## simulate 10 hours of steady load, then SIMHOURS (1000) virtual hours of faults and repairs, with new seeds
