@@ -33,10 +33,11 @@ func BenchmarkLargeRegistry(b *testing.B) {
 	fillRegistry(b, c)
 	n.Stop()
 	n.Start()
-	offWhenReady := n.RSS()
+	offWhenReady, offCPU := n.RSS(), n.CPU()
 	forEachID(b, func(int) error { return checkHealth(client, n) })
 	offInUse, url := n.RSS(), enableRegistry(b, n)
-	b.Logf("with the registry off: %d MiB when ready, %d MiB in use", offWhenReady>>20, offInUse>>20)
+	b.Logf("with the registry off: %d MiB when ready, %d MiB in use, %.0f health checks/cpu-s",
+		offWhenReady>>20, offInUse>>20, registryVersions/(n.CPU()-offCPU).Seconds())
 	sums := map[string]float64{}
 	for b.Loop() {
 		n.Stop()
