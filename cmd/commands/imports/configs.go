@@ -194,17 +194,14 @@ func (c *cluster) dropUnsupported(
 		}
 	}
 	var out []leftOut
-	trial := trialName()
 	for one, topics := range users {
-		answers, err := c.admin.ValidateCreateTopics(ctx, 1, 1, map[string]*string{one.key: &one.value}, trial)
+		reason, err := c.whyUnsupported(ctx, one.key, one.value)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", c.role, err)
 		}
-		answer := answers[trial]
-		if !errors.Is(answer.Err, kerr.InvalidConfig) {
-			continue // other errors come back with the real topic, if they concern it
+		if reason == "" {
+			continue
 		}
-		reason := cmp.Or(answer.ErrMessage, answer.Err.Error())
 		out = append(out, leftOut{Key: one.key, Value: one.value, Reason: reason, Topics: topics})
 		for _, topic := range topics {
 			delete(configs[topic], one.key)
@@ -214,6 +211,23 @@ func (c *cluster) dropUnsupported(
 		return cmp.Or(cmp.Compare(a.Key, b.Key), cmp.Compare(a.Value, b.Value))
 	})
 	return out, nil
+}
+
+// whyUnsupported returns why topics of the cluster cannot have a config, or "" if they can.
+func (c *cluster) whyUnsupported(ctx context.Context, key, value string) (string, error) {
+	trial := trialName()
+	answers, err := c.admin.ValidateCreateTopics(ctx, 1, 1, map[string]*string{key: &value}, trial)
+	if err != nil {
+		return "", err
+	}
+	// Other errors come back with the real topic, if they concern it.
+	if answer := answers[trial]; errors.Is(answer.Err, kerr.InvalidConfig) {
+		return cmp.Or(answer.ErrMessage, answer.Err.Error()), nil
+	}
+	if lacks, err := c.lacksRegistryFor(ctx, key, value); !lacks {
+		return "", err
+	}
+	return "its schema registry is off", nil
 }
 
 // trialName returns the name of a topic that does not exist and is never created.

@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/chroniktest"
 	"github.com/chronik-go/chronik/cmd/commands/session"
 )
 
@@ -50,6 +51,22 @@ func TestConfigsThatTheSourceRemovesAreRemoved(t *testing.T) {
 		m.begin(Command{})
 		m.imports(Command{})
 		m.equal(m.to.own("a"), "map[delete.retention.ms:8 flush.messages:3]")
+	})
+}
+
+func TestSchemaValidationIsCopiedOnlyToAClusterWithARegistry(t *testing.T) {
+	testMove(t, func(m move) {
+		m.from.create("a")
+		m.from.put("a", 0, "k=1")
+		m.from.set("a", "confluent.value.schema.validation=true")
+		m.contains(m.imports(Command{}), "confluent.value.schema.validation=true (its schema registry is off)")
+		m.equal(m.to.own("a"), "map[]")
+
+		m.to.broker = chroniktest.Start(m.T, chroniktest.SchemaRegistry())
+		m.to.cluster = clusterOf(m.T, m.to.broker)
+		m.imports(Command{})
+		m.equal(m.to.own("a"), "map[confluent.value.schema.validation:true]")
+		m.equal(m.to.records("a"), "0:k=1")
 	})
 }
 
