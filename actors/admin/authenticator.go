@@ -15,7 +15,7 @@ type Authenticator struct {
 
 // LoginError says why a request is not authenticated.
 type LoginError struct {
-	Status  int    // 401, or 503 if the client should try again
+	Status  int    // 401, 403, or 503 if the client should try again
 	Message string // It never reveals whether a user exists.
 }
 
@@ -41,6 +41,11 @@ func (a *Authenticator) Authenticate(header http.Header, r *http.Request) (reque
 		who, refused = access.logInByCertificate(r, who)
 	case access.RequireLogin:
 		refused = failedLogin("HTTP", "this needs a login", "the request has no credentials")
+		who.optional = r.URL.Path == "/" // Commands and probes identify the listener there before any login.
+	case isFromForeignPage(r):
+		return who.Client, &LoginError{
+			http.StatusForbidden, "without a login, a browser on this machine must use a page on localhost",
+		}
 	default:
 		who.Principal = request.Anonymous
 	}
@@ -50,4 +55,10 @@ func (a *Authenticator) Authenticate(header http.Header, r *http.Request) (reque
 	a.access.audit(Route{}, who, refused)
 	a.access.challenge(header, refused)
 	return who.Client, &LoginError{refused.status, refused.answer}
+}
+
+// isFromForeignPage reports whether a page has sent r over loopback to a host name that is not this
+// machine's. Any site can make its own name resolve to 127.0.0.1, and so pass a check of the origin.
+func isFromForeignPage(r *http.Request) bool {
+	return r.Header.Get("Origin") != "" && isLoopback(hostOf(r.RemoteAddr)) && !isOwnHost(r.Context(), r.Host)
 }

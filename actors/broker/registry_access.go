@@ -18,9 +18,11 @@ func (a *Actor) newRegistryAccess() (*access.Control, error) {
 	if err != nil {
 		return nil, fmt.Errorf("registry.tls.names: %w", err)
 	}
+	// A certificate is no login if a header names a proxy. Its holder must not become anonymous that way.
+	needsCertificate := settings.HasLogins() && settings.Registry.TLS.Clients == config.CertificatesRequired
 	return access.New(admin.Access{
 		Env: a.shared.Env, Starting: a.report.isStarting, Logins: a.httpLogins(), Certificate: names.Principal,
-		RequireLogin: slices.ContainsFunc(settings.Listeners, func(l config.Listener) bool {
+		RequireLogin: needsCertificate || slices.ContainsFunc(settings.Listeners, func(l config.Listener) bool {
 			return l.RequiresAuth()
 		}),
 	}), nil
