@@ -10,7 +10,8 @@ type Limits struct {
 	Bytes      int // of the text of one schema
 	Depth      int // of nested brackets and braces in the text
 	References int // direct and indirect
-	// Lenient admits Avro schemas with invalid names or defaults, which other registries have accepted.
+	// Lenient admits what other registries have accepted: invalid names or defaults in Avro, and missing
+	// imports in Protobuf if no type of theirs is used.
 	Lenient bool
 }
 

@@ -108,12 +108,9 @@ func (c *comparison) messages(pair messagePair) {
 			c.report("REQUIRED_FIELD_REMOVED", writer.FullName(),
 				"the reader lacks the writer's required field %d", number)
 		}
-		if oneof := oneofName(writer); oneof != "" && oneofName(reader) != oneof {
-			if pair.reader.Oneofs().ByName(oneof) != nil {
-				c.report("ONEOF_FIELD_REMOVED", writer.FullName(),
-					"the reader's oneof %s lacks the writer's field %d", oneof, number)
-			}
-		}
+	}
+	for i := range pair.writer.Oneofs().Len() {
+		c.removedFromOneof(pair.reader, pair.writer.Oneofs().Get(i))
 	}
 	for i := range pair.reader.RequiredNumbers().Len() {
 		if number := pair.reader.RequiredNumbers().Get(i); !isRequired(writers[number]) {
@@ -136,6 +133,27 @@ func oneofName(field protoreflect.FieldDescriptor) protoreflect.Name {
 		return ""
 	}
 	return field.ContainingOneof().Name()
+}
+
+// removedFromOneof reports the fields of a writer's oneof that the reader lacks, unless the reader has
+// neither the oneof nor any of its fields.
+func (c *comparison) removedFromOneof(
+	reader protoreflect.MessageDescriptor, writer protoreflect.OneofDescriptor,
+) {
+	var removed []protoreflect.FieldDescriptor
+	for i := range writer.Fields().Len() {
+		if field := writer.Fields().Get(i); reader.Fields().ByNumber(field.Number()) == nil {
+			removed = append(removed, field)
+		}
+	}
+	isGone := len(removed) == writer.Fields().Len() && reader.Oneofs().ByName(writer.Name()) == nil
+	if isGone || writer.IsSynthetic() {
+		return
+	}
+	for _, field := range removed {
+		c.report("ONEOF_FIELD_REMOVED", field.FullName(),
+			"the reader lacks field %d of the writer's oneof %s", field.Number(), writer.Name())
+	}
 }
 
 // oneof reports the fields of a reader's oneof that the writer can set at the same time.

@@ -46,6 +46,8 @@ func TestCompatibilityRules(t *testing.T) {
 		{"repeated int32 a = 1;", "int32 a = 1;", "M.a FIELD_NUMERIC_LABEL_CHANGED"},
 		{"optional int32 a = 1;", "repeated int32 a = 1;", "M.a FIELD_NUMERIC_LABEL_CHANGED"},
 		{"message X {}", "", "M.X MESSAGE_REMOVED"},
+		{both, "A a = 1; oneof o { B b = 2; }", ""},
+		{both, "oneof renamed { B b = 2; }", "M.a ONEOF_FIELD_REMOVED"},
 		{both, "oneof o { A a = 1; }", "M.b ONEOF_FIELD_REMOVED"},
 		{"A a = 1; B b = 2;", both, "M.b MULTIPLE_FIELDS_MOVED_TO_ONEOF"},
 		{"A a = 1; oneof o { B b = 2; }", both, "M.a FIELD_MOVED_TO_EXISTING_ONEOF"},

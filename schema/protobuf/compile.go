@@ -28,6 +28,7 @@ type compiler struct {
 	publicPaths map[string]int         // the number of chains of public imports that begin at a file
 	symbols     linker.Symbols
 	files       *protoregistry.Files
+	lenient     bool // whether a missing import counts as an empty file, as in Confluent's registry
 }
 
 func newCompiler(dependencies []schema.Dependency) *compiler {
@@ -147,7 +148,9 @@ func (c *compiler) load(path string) error {
 	}
 	text, found := c.texts[path]
 	if !found {
-		if text, found = builtinText(path); !found {
+		if text, found = builtinText(path); !found && c.lenient {
+			text = `syntax = "proto3";`
+		} else if !found {
 			return errors.New("no reference of the schema has this name, and it is not a built-in file")
 		}
 	}

@@ -134,19 +134,19 @@ func largestOneof(message *descriptorpb.DescriptorProto) int {
 
 // walkDeclarations visits everything in a file that can have options, including the file.
 func walkDeclarations(
-	file *descriptorpb.FileDescriptorProto, visit func(protoreflect.FullName, proto.Message) error,
+	file *descriptorpb.FileDescriptorProto, each func(protoreflect.FullName, proto.Message) error,
 ) error {
-	if err := visit("the file", file); err != nil {
+	if err := each("the file", file); err != nil {
 		return err
 	}
 	return walk.DescriptorProtos(file, func(name protoreflect.FullName, declaration proto.Message) error {
 		message, _ := declaration.(*descriptorpb.DescriptorProto)
 		for _, extensions := range message.GetExtensionRange() {
-			if err := visit(name, extensions); err != nil {
+			if err := each(name, extensions); err != nil {
 				return err
 			}
 		}
-		return visit(name, declaration)
+		return each(name, declaration)
 	})
 }
 

@@ -21,10 +21,11 @@ type Schema struct {
 }
 
 // Parse returns the *Schema for the text of a .proto file or a FileDescriptorProto in base64. Dependencies
-// can have either form too. Of the limits, Parse applies only Depth.
+// can have either form too. Of the limits, Parse applies only Depth and Lenient.
 func Parse(source schema.Source, limits schema.Limits) (_ schema.Schema, err error) {
 	defer recoverAsError(&err)
 	c := newCompiler(source.Dependencies)
+	c.lenient = limits.Lenient
 	path := c.rootPath()
 	parsed, err := c.parse(path, source.Text, limits.Depth)
 	if err != nil {
