@@ -24,14 +24,14 @@ func newClassifier(b *budget, roots ...*node) *classifier {
 	var recursive []*node
 	isRecursive := map[*node]bool{nil: false}
 	children := map[*node][]*node{}
-	var visit func(*node) bool
-	visit = func(n *node) (found bool) {
+	var walk func(*node) bool
+	walk = func(n *node) (found bool) {
 		if known, ok := isRecursive[n]; ok {
 			return known
 		}
 		isRecursive[n], children[n] = true, n.children()
 		for _, child := range children[n] {
-			found = visit(child) || found
+			found = walk(child) || found
 		}
 		if isRecursive[n] = found; found {
 			recursive = append(recursive, n)
@@ -40,7 +40,7 @@ func newClassifier(b *budget, roots ...*node) *classifier {
 		return found
 	}
 	for _, root := range roots {
-		visit(root)
+		walk(root)
 	}
 	for count := 0; b.err == nil; {
 		byKey, next := map[string]class{}, make([]class, len(recursive))

@@ -9,27 +9,27 @@ import (
 )
 
 // walkSchemas visits a schema, or a list of schemas, and the subschemas. It skips data, such as a default.
-func walkSchemas(value any, visit func(map[string]any)) {
+func walkSchemas(value any, each func(map[string]any)) {
 	list, _ := value.([]any)
 	for _, item := range list {
-		walkSchemas(item, visit)
+		walkSchemas(item, each)
 	}
 	object, ok := value.(map[string]any)
 	if !ok {
 		return
 	}
-	visit(object)
+	each(object)
 	for _, keyword := range sortedKeys(object) {
 		switch member := object[keyword]; keyword {
 		case "properties", "patternProperties", "definitions", "$defs", "dependencies", "dependentSchemas":
 			named, _ := member.(map[string]any)
 			for _, name := range sortedKeys(named) {
-				walkSchemas(named[name], visit)
+				walkSchemas(named[name], each)
 			}
 		case "allOf", "anyOf", "oneOf", "not", "if", "then", "else", "items", "prefixItems", "contains",
 			"additionalItems", "additionalProperties", "propertyNames", "unevaluatedItems",
 			"unevaluatedProperties":
-			walkSchemas(member, visit)
+			walkSchemas(member, each)
 		}
 	}
 }
