@@ -80,7 +80,12 @@ func Explain(err error) error {
 		return explainedError{err, fmt.Sprintf("%s answers %d %s; check the URL of the schema registry",
 			refused.URL, refused.StatusCode, http.StatusText(refused.StatusCode))}
 	}
-	return explainedError{err, fmt.Sprintf("%.10000s (error code %d)", refused.Message, refused.ErrorCode)}
+	// The reasons for an incompatibility are followed by entries that repeat the earlier version.
+	message, _, isCut := strings.Cut(refused.Message, "; {oldSchemaVersion:")
+	if isCut {
+		message += "]"
+	}
+	return explainedError{err, fmt.Sprintf("%.10000s (error code %d)", message, refused.ErrorCode)}
 }
 
 type explainedError struct {

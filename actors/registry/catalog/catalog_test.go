@@ -290,3 +290,14 @@ func TestHasIDDoesNotAllocate(t *testing.T) {
 		t.Errorf("got %v allocations", allocations)
 	}
 }
+
+func TestNumberOfARemovedReferenceIsNotUsedAgain(t *testing.T) {
+	p := newTopic(t)
+	target := p.register(propose("item", fixed(1)))
+	p.register(propose("list", `{"type":"array","items":"F"}`, Reference{"F", "item", 1}))
+	p.must(p.Snapshot().DeleteSubject("list", false))
+	p.append(Record{Key: target.record().Key}) // Another registry allows this deletion.
+	if v := p.register(propose("item", fixed(2))); v.Number != 2 {
+		t.Fatalf("got version %d, to which the list's ID still refers", v.Number)
+	}
+}

@@ -6,6 +6,9 @@ import (
 	"github.com/chronik-go/chronik/schema"
 )
 
+// maxQuotedSchema is how many characters of the earlier schema a refusal quotes.
+const maxQuotedSchema = 1000
+
 // comparison is the key of a cached compatibility check.
 type comparison struct {
 	level   schema.Level
@@ -71,5 +74,14 @@ func (n *candidate) check(v *Version) (reasons []string) {
 	for _, reason := range verdict {
 		reasons = append(reasons, fmt.Sprintf("version %d, %s: %s", v.Number, level, reason))
 	}
-	return reasons
+	if len(reasons) == 0 {
+		return nil
+	}
+	// Confluent's registry ends its messages with these entries.
+	text := "'" + v.Text + "'"
+	if len(v.Text) > maxQuotedSchema {
+		text = fmt.Sprintf("<truncated> '%.*s...'", maxQuotedSchema, v.Text)
+	}
+	return append(reasons, fmt.Sprintf("{oldSchemaVersion: %d}", v.Number), "{oldSchema: "+text+"}",
+		fmt.Sprintf("{compatibility: '%s'}", level))
 }

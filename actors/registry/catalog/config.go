@@ -3,6 +3,7 @@ package catalog
 import (
 	"cmp"
 	"encoding/json"
+	"strings"
 
 	"github.com/chronik-go/chronik/schema"
 )
@@ -17,6 +18,7 @@ const maxConfigBytes = 256 << 10
 type Config struct {
 	Alias              *string      `json:"alias,omitempty"`
 	Normalize          *bool        `json:"normalize,omitempty"`
+	ValidateNewSchemas *bool        `json:"validateNewSchemas,omitempty"`
 	Level              schema.Level `json:"compatibilityLevel,omitempty"`
 	CompatibilityGroup *string      `json:"compatibilityGroup,omitempty"`
 	DefaultMetadata    *Metadata    `json:"defaultMetadata,omitempty"`
@@ -29,6 +31,7 @@ type Config struct {
 func (c Config) or(fallback Config) Config {
 	return Config{
 		cmp.Or(c.Alias, fallback.Alias), cmp.Or(c.Normalize, fallback.Normalize),
+		cmp.Or(c.ValidateNewSchemas, fallback.ValidateNewSchemas),
 		cmp.Or(c.Level, fallback.Level), cmp.Or(c.CompatibilityGroup, fallback.CompatibilityGroup),
 		cmp.Or(c.DefaultMetadata, fallback.DefaultMetadata),
 		cmp.Or(c.OverrideMetadata, fallback.OverrideMetadata),
@@ -72,6 +75,20 @@ func (c *Catalog) ResolveAlias(subject string) string {
 		return Qualify(ContextOf(subject), *config.Alias)
 	}
 	return subject
+}
+
+// Aliases returns the sorted aliases that begin with prefix, by their target. The prefix is as for List.
+func (c *Catalog) Aliases(prefix string) map[string][]string {
+	context, namePrefix := SplitSubject(prefix)
+	aliases := map[string][]string{}
+	for subject := range c.configs.from("") {
+		own, name := SplitSubject(subject)
+		target := c.ResolveAlias(subject)
+		if target != subject && (own == context || context == AnyContext) && strings.HasPrefix(name, namePrefix) {
+			aliases[target] = append(aliases[target], subject)
+		}
+	}
+	return aliases
 }
 
 // SetConfig changes the fields that are set in update.

@@ -8,6 +8,9 @@ import (
 	"slices"
 )
 
+// versionProperty is a metadata property that the registry sets to the number of the version.
+const versionProperty = "confluent:version"
+
 // Contract is the metadata and the rules of a schema. The registry stores them, and clients act on them.
 type Contract struct {
 	Metadata *Metadata `json:"metadata,omitempty"`
@@ -29,7 +32,7 @@ type RuleSet struct {
 	EnableAt       string `json:"enableAt,omitempty"`
 }
 
-// Rule is a JSON object, of which the registry interprets only the name and the type.
+// Rule is a JSON object, of which the registry interprets only the name, the type and the mode.
 type Rule map[string]any
 
 // Property is the value of a metadata property.
@@ -65,6 +68,26 @@ func (c Contract) equal(other Contract) bool {
 		return mustMarshal(Contract{cmp.Or(c.Metadata, &Metadata{}), cmp.Or(c.RuleSet, &RuleSet{})})
 	}
 	return c == other || bytes.Equal(encode(c), encode(other))
+}
+
+// matches is like equal, but ignores versionProperty unless c has it.
+func (c Contract) matches(stored Contract) bool {
+	if c.Property(versionProperty) == "" {
+		stored = stored.withVersion("")
+	}
+	return c.equal(stored)
+}
+
+// withVersion returns c with versionProperty set, or removed if number is empty.
+func (c Contract) withVersion(number string) Contract {
+	if c.Property(versionProperty) == number {
+		return c
+	}
+	c.Metadata = c.Metadata.merge(&Metadata{Properties: map[string]Property{versionProperty: Property(number)}})
+	if number == "" {
+		delete(c.Metadata.Properties, versionProperty)
+	}
+	return c
 }
 
 // merge returns m with the entries of over added or replaced. Either may be nil.
@@ -108,6 +131,18 @@ func (s *RuleSet) validate() error {
 	for _, rules := range [][]Rule{s.MigrationRules, s.DomainRules, s.EncodingRules} {
 		if names := ruleNames(rules); names[""] || len(names) < len(rules) {
 			return Errorf(CodeInvalidRuleSet, "Invalid rule set: each rule needs a name of its own")
+		}
+	}
+	return cmp.Or(checkModes(s.MigrationRules, "UPGRADE", "DOWNGRADE", "UPDOWN"),
+		checkModes(slices.Concat(s.DomainRules, s.EncodingRules), "WRITE", "READ", "WRITEREAD"))
+}
+
+// checkModes refuses a rule with a mode in which no serializer would execute it.
+func checkModes(rules []Rule, modes ...string) error {
+	for _, r := range rules {
+		if mode, _ := r["mode"].(string); mode != "" && !slices.Contains(modes, mode) {
+			return Errorf(CodeInvalidRuleSet, "Invalid rule set: the mode of rule %.100q must be one of %v",
+				r.name(), modes)
 		}
 	}
 	return nil

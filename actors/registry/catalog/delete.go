@@ -8,10 +8,10 @@ import (
 )
 
 // DeleteVersion deletes one version and returns its number. Only a soft-deleted version can be deleted
-// permanently.
+// permanently. While the subject has live versions, Latest is one of them.
 func (c *Catalog) DeleteVersion(subject string, number int32, permanent bool) ([]Record, int32, error) {
 	filter := All
-	if number == Latest && !permanent {
+	if number == Latest && (!permanent || c.HasSubject(subject, Live)) {
 		filter = Live
 	}
 	v, err := c.Version(subject, number, filter)

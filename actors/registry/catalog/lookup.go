@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/chronik-go/chronik/schema"
+	"github.com/chronik-go/chronik/schema/formats"
 )
 
 // maxComparedVersions is how many of a subject's newest versions a search parses if Catalog.byContent has no
@@ -13,20 +14,43 @@ import (
 const maxComparedVersions = 256
 
 // forms holds the digests of a schema's canonical and normalized text.
-type forms struct{ canonical, normalized [sha256.Size]byte }
+type forms struct {
+	canonical, normalized [sha256.Size]byte
+	resolved              *forms // of a stored Avro schema with its references inlined, or nil
+}
 
 func newForms(canonical, normalized string) forms {
-	return forms{sha256.Sum256([]byte(canonical)), sha256.Sum256([]byte(normalized))}
+	return forms{canonical: sha256.Sum256([]byte(canonical)), normalized: sha256.Sum256([]byte(normalized))}
 }
 
 // formsOf returns nil if the stored text cannot be parsed.
 func (c *Catalog) formsOf(v *Version) *forms {
 	if v.forms.Load() == nil {
 		if parsed, err := c.parse(v); err == nil {
-			v.forms.Store(new(newForms(parsed.Canonical(), parsed.Normalized())))
+			f := newForms(parsed.Canonical(), parsed.Normalized())
+			if len(v.References) > 0 {
+				f.resolved = resolvedForms(parsed)
+			}
+			v.forms.Store(&f)
 		}
 	}
 	return v.forms.Load()
+}
+
+// resolvedForms returns nil if the references of the schema cannot be inlined.
+func resolvedForms(parsed schema.Schema) *forms {
+	resolvable, ok := parsed.(interface{ Resolved() (string, error) })
+	if !ok {
+		return nil
+	}
+	text, err := resolvable.Resolved()
+	if err == nil {
+		parsed, err = formats.Parse(schema.Source{Type: parsed.Type(), Text: text}, schema.MaxLimits)
+	}
+	if err != nil {
+		return nil
+	}
+	return new(newForms(parsed.Canonical(), parsed.Normalized()))
 }
 
 // isRespelling reports whether two stored versions have the same schema. Karapace can format a schema anew
@@ -55,7 +79,7 @@ func (c *Catalog) Lookup(p *Proposal, filter Filter) (*Version, error) {
 		return nil, err
 	}
 	v := n.findInSubject(filter, func(stored Contract) bool {
-		return p.Contract == Contract{} || stored.equal(p.Contract) || n.hasContract(stored)
+		return p.Contract == Contract{} || p.Contract.matches(stored) || n.definition.Contract().matches(stored)
 	})
 	if v == nil {
 		return nil, Errorf(CodeSchemaNotFound, "Schema not found")
@@ -91,7 +115,7 @@ func (n *candidate) findInSubject(filter Filter, accepts func(Contract) bool) (f
 	for _, set := range n.catalog.sets(filter) {
 		compared := 0
 		for v := range set.newestFirst(n.Subject) {
-			if n.hasSchema(v) && accepts(v.Contract()) {
+			if (n.hasSchema(v) || n.inlines(v)) && accepts(v.Contract()) {
 				return v
 			}
 			if compared++; compared == maxComparedVersions {
@@ -112,7 +136,7 @@ func (n *candidate) prefers(a, b *Version) bool {
 
 // findInContext returns a version of any subject whose ID a new version can share, or nil.
 func (n *candidate) findInContext() *Version {
-	if v := n.findInSubject(SoftDeleted, n.hasContract); v != nil {
+	if v := n.findInSubject(SoftDeleted, n.hasContract); v != nil && n.hasSchema(v) {
 		return v
 	}
 	for _, id := range n.catalog.byContent.idsLike(n.context, n.texts[:]...) {
@@ -133,7 +157,20 @@ func (n *candidate) hasSchema(v *Version) bool {
 	if v.Text == n.definition.Text {
 		return true
 	}
+	return n.hasForms(n.catalog.formsOf(v))
+}
+
+// inlines reports whether the candidate is v with its references inlined. That is how a serializer sends the
+// schema of a generated Avro class.
+func (n *candidate) inlines(v *Version) bool {
+	if v.Type != schema.Avro || n.definition.Type != v.Type || len(v.References) == 0 || len(n.References) > 0 {
+		return false
+	}
 	stored := n.catalog.formsOf(v)
+	return stored != nil && n.hasForms(stored.resolved)
+}
+
+func (n *candidate) hasForms(stored *forms) bool {
 	return stored != nil && (stored.canonical == n.forms.canonical ||
 		stored.normalized == n.forms.normalized && (n.normalizes || n.isDescriptor()))
 }

@@ -45,6 +45,7 @@ type candidate struct {
 	context    string
 	config     Config
 	normalizes bool
+	isNumbered bool        // whether a new version gets versionProperty
 	definition *Definition // what a new version would store
 }
 
@@ -61,8 +62,9 @@ func (c *Catalog) prepare(p *Proposal, isExisting bool) (*candidate, error) {
 		contract.Metadata = cmp.Or(contract.Metadata, latest.Contract().Metadata)
 		contract.RuleSet = cmp.Or(contract.RuleSet, latest.Contract().RuleSet)
 	}
+	isNumbered := contract.Property(versionProperty) != ""
 	if p.ID == nil {
-		contract = config.complete(contract)
+		contract = config.complete(contract).withVersion(p.Contract.Property(versionProperty))
 	}
 	if !contract.equal(Contract{}) {
 		d.contract = &contract
@@ -85,7 +87,7 @@ func (c *Catalog) prepare(p *Proposal, isExisting bool) (*candidate, error) {
 		return nil, err
 	}
 	limits := p.Limits
-	limits.Lenient = isExisting
+	limits.Lenient = isExisting || config.ValidateNewSchemas != nil && !*config.ValidateNewSchemas
 	source := schema.Source{Type: d.Type, Text: d.Text, Dependencies: r.dependencies}
 	if err := p.parse(source, limits); err != nil {
 		return nil, err
@@ -93,7 +95,7 @@ func (c *Catalog) prepare(p *Proposal, isExisting bool) (*candidate, error) {
 	if d.Text = p.texts[1]; normalizes {
 		d.Text = p.texts[2]
 	}
-	return &candidate{p, c, context, config, normalizes, d}, nil
+	return &candidate{p, c, context, config, normalizes, isNumbered, d}, nil
 }
 
 func (d *Definition) validate(limits schema.Limits) error {

@@ -3,6 +3,7 @@ package catalog
 import (
 	"math"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/chronik-go/chronik/schema"
@@ -64,7 +65,7 @@ func (p *Proposal) isSatisfiedBy(v *Version) bool {
 func (n *candidate) findRegistered() *Version {
 	// A producer that knows nothing of contracts must not add its old schema again with an inherited contract.
 	acceptsAny := n.config.complete(n.Contract) == Contract{}
-	accepts := func(stored Contract) bool { return acceptsAny || n.hasContract(stored) }
+	accepts := func(stored Contract) bool { return acceptsAny || n.definition.Contract().matches(stored) }
 	var v *Version
 	switch {
 	case n.Version > 0:
@@ -85,12 +86,20 @@ func (n *candidate) assignNext(v *Version) error {
 	if n.ID != nil {
 		return Errorf(CodeNotPermitted, "Subject %s is not in import mode", n.Subject)
 	}
+	// Confluent's registry removes versions to which soft-deleted ones still refer. Using such a number again
+	// would change the meaning of the referring ID.
+	for len(n.catalog.Referrers(v, All)) > 0 {
+		v.Number++
+	}
 	if n.Version > 0 && n.Version != v.Number {
 		return Errorf(CodeInvalidSchema, "Version is not one more than previous version")
 	}
 	if reasons := n.checkHistory(); len(reasons) > 0 {
 		return Errorf(CodeIncompatible, "Schema being registered is incompatible with an earlier schema for "+
 			"subject %q, details: [%s]", n.Subject, strings.Join(reasons, "; "))
+	}
+	if n.isNumbered {
+		n.definition.contract = new(n.definition.Contract().withVersion(strconv.Itoa(int(v.Number))))
 	}
 	if same := n.findInContext(); same != nil {
 		v.ID, v.Definition = same.ID, same.Definition

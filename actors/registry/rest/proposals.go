@@ -1,6 +1,8 @@
 package rest
 
 import (
+	"errors"
+
 	"github.com/chronik-go/chronik/actors/registry/catalog"
 	"github.com/chronik-go/chronik/schema"
 	"github.com/chronik-go/chronik/schema/formats"
@@ -80,7 +82,10 @@ func (q *request) lookup() (any, error) {
 	}
 	var v *catalog.Version
 	err = q.withParser(func() (err error) {
-		v, err = c.Lookup(p, q.filter())
+		v, err = q.searchContexts(c, func(subject string) (*catalog.Version, error) {
+			p.Subject = subject
+			return c.Lookup(p, q.filter())
+		})
 		return err
 	})
 	if err != nil {
@@ -103,6 +108,10 @@ func (q *request) check() (any, error) {
 		}
 		return err
 	})
+	refusal, ok := errors.AsType[*catalog.Error](err)
+	if ok && refusal.Code == catalog.CodeInvalidSchema && q.flag("verbose") {
+		reasons, err = []string{refusal.Message}, nil
+	}
 	response := map[string]any{"is_compatible": len(reasons) == 0}
 	if q.flag("verbose") {
 		response["messages"] = append([]string{}, reasons...)

@@ -72,7 +72,7 @@ func (q *request) parseQuery() (err error) {
 		case "limit":
 			q.limit, err = strconv.Atoi(value)
 		case "defaultToGlobal", "deleted", "deletedAsNegative", "deletedOnly", "fetchMaxId", "force",
-			"latestOnly", "normalize", "permanent", "verbose":
+			"aliases", "includeSubjects", "latestOnly", "normalize", "permanent", "verbose":
 			var isSet bool
 			isSet, err = strconv.ParseBool(value)
 			values[0] = strconv.FormatBool(isSet)

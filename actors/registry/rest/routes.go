@@ -46,6 +46,8 @@ var routes = []route{
 	newRoute("DELETE /subjects/{subject}/versions/{version}", Delete, (*request).deleteVersion),
 	newRoute("GET /subjects/{subject}/versions/{version}/schema", Read, (*request).getVersionText),
 	newRoute("GET /subjects/{subject}/versions/{version}/referencedby", Read, (*request).listReferrers),
+	// Redpanda also has this spelling.
+	newRoute("GET /subjects/{subject}/versions/{version}/referencedBy", Read, (*request).listReferrers),
 
 	newRoute("POST /compatibility/subjects/{subject}/versions", Read, (*request).check),
 	newRoute("POST /compatibility/subjects/{subject}/versions/{version}", Read, (*request).check),

@@ -3,6 +3,7 @@ package rest
 import (
 	"cmp"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 
@@ -18,9 +19,11 @@ type schemaBody struct {
 	Type       schema.Type         `json:"schemaType,omitempty"`
 	References []catalog.Reference `json:"references,omitempty"`
 	catalog.Contract
-	Schema  string    `json:"schema"`
-	Deleted bool      `json:"deleted,omitempty"`
-	MaxID   schema.ID `json:"maxId,omitempty"`
+	Schema   string    `json:"schema"`
+	Deleted  bool      `json:"deleted,omitempty"`
+	MaxID    schema.ID `json:"maxId,omitempty"`
+	Aliases  []string  `json:"aliases,omitempty"`
+	Subjects []string  `json:"subjects,omitempty"` // Karapace's REST proxy asks for them
 }
 
 func bodyOf(v *catalog.Version) schemaBody {
@@ -65,7 +68,7 @@ func (q *request) getSchemaText() (any, error) {
 func (q *request) schemaByID() (schemaBody, error) {
 	var v *catalog.Version
 	c, err := q.Store.Current()
-	if err == nil && !q.flag("fetchMaxId") {
+	if err == nil && !q.flag("fetchMaxId") && !q.flag("includeSubjects") {
 		if context, isCertain := q.contextOfID(c); isCertain {
 			v, _ = q.readableUsage(c, context)
 		}
@@ -77,6 +80,9 @@ func (q *request) schemaByID() (schemaBody, error) {
 	}
 	body, err := q.formatted(c, v)
 	body.Subject, body.Version, body.ID, body.Deleted = "", 0, nil, false
+	if q.flag("includeSubjects") {
+		body.Subjects = subjectsOf(q.permitted(Read, c.VersionsOf(catalog.ContextOf(v.Subject), q.id, q.filter())))
+	}
 	if q.flag("fetchMaxId") {
 		body.MaxID = c.MaxID(catalog.ContextOf(v.Subject))
 	}
@@ -166,7 +172,15 @@ func (q *request) listSchemas() (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	versions := q.permitted(Read, c.List(q.subjectPrefix(), q.filter()))
+	prefix := catalog.Qualify(q.context, "")
+	if q.query.Has("subjectPrefix") {
+		prefix = q.subjectPrefix()
+	}
+	list := schemaList{versions: c.List(prefix, q.filter())}
+	if q.flag("aliases") {
+		q.addAliases(c, prefix, &list)
+	}
+	versions := q.permitted(Read, list.versions)
 	if q.flag("latestOnly") {
 		slices.Reverse(versions)
 		versions = slices.CompactFunc(versions, func(a, b *catalog.Version) bool { return a.Subject == b.Subject })
@@ -177,22 +191,42 @@ func (q *request) listSchemas() (any, error) {
 			return !v.Contract().HasRuleOfType(ruleType)
 		})
 	}
-	return schemaList(page(q, versions)), nil
+	list.versions = page(q, versions)
+	return list, nil
+}
+
+// addAliases adds the readable aliases that begin with prefix, and the versions of their targets.
+func (q *request) addAliases(c *catalog.Catalog, prefix string, list *schemaList) {
+	listed := subjectsOf(list.versions)
+	list.aliases = c.Aliases(prefix)
+	isDenied := func(alias string) bool { return !q.caller.May(Read, alias) }
+	for _, target := range slices.Sorted(maps.Keys(list.aliases)) {
+		list.aliases[target] = slices.DeleteFunc(list.aliases[target], isDenied)
+		if _, found := slices.BinarySearch(listed, target); !found && len(list.aliases[target]) > 0 {
+			versions, _ := c.Versions(target, q.filter()) // The target of an alias need not exist.
+			list.versions = append(list.versions, versions...)
+		}
+	}
 }
 
 // schemaList is a response that is encoded one element at a time, because it may hold the whole registry.
-type schemaList []*catalog.Version
+type schemaList struct {
+	versions []*catalog.Version
+	aliases  map[string][]string // by subject
+}
 
 func (l schemaList) writeTo(w io.Writer) error {
-	if len(l) == 0 {
+	if len(l.versions) == 0 {
 		return writeJSON(w, []schemaBody{})
 	}
 	separator := "["
-	for _, v := range l {
+	for _, v := range l.versions {
 		if _, err := io.WriteString(w, separator); err != nil {
 			return err
 		}
-		if err := writeJSON(w, bodyOf(v)); err != nil {
+		body := bodyOf(v)
+		body.Aliases = l.aliases[v.Subject]
+		if err := writeJSON(w, body); err != nil {
 			return err
 		}
 		separator = ","

@@ -11,6 +11,8 @@ import (
 type configUpdate struct {
 	catalog.Config
 	Compatibility schema.Level `json:"compatibility,omitempty"`
+	// Fields are never checked against reserved names, so a response has false if the request has any value.
+	ValidateFields *bool `json:"validateFields,omitempty"`
 }
 
 type modeBody struct {
@@ -57,6 +59,9 @@ func (q *request) setConfig() (any, error) {
 		}
 	}
 	body.Compatibility, body.Level = config.Level, ""
+	if body.ValidateFields != nil {
+		body.ValidateFields = new(false)
+	}
 	return body, q.update("SetSchemaConfig", func(c *catalog.Catalog) ([]catalog.Record, error) {
 		return c.SetConfig(q.subject, config)
 	})
@@ -76,8 +81,9 @@ func (q *request) getMode() (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if _, found := c.Mode(q.subject); found || q.inherits() {
-		return modeBody{c.EffectiveMode(q.subject)}, nil
+	mode := c.EffectiveMode(q.subject)
+	if _, found := c.Mode(q.subject); found || q.inherits() || mode == catalog.ReadOnlyOverride {
+		return modeBody{mode}, nil
 	}
 	return nil, catalog.Errorf(catalog.CodeModeNotFound,
 		"Subject '%s' does not have subject-level mode configured", q.subject)

@@ -88,7 +88,9 @@ func (q *request) syncVersion(filter catalog.Filter) (*catalog.Catalog, *catalog
 	if err != nil {
 		return nil, nil, err
 	}
-	v, err := c.Version(q.subject, q.version, filter)
+	v, err := q.searchContexts(c, func(subject string) (*catalog.Version, error) {
+		return c.Version(subject, q.version, filter)
+	})
 	return c, v, err
 }
 

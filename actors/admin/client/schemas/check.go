@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/sr"
@@ -129,6 +130,12 @@ func (s *subject) requestCheck(ctx context.Context, route string, proposed sr.Sc
 		return nil, nil
 	case len(response.Messages) == 0:
 		return []string{"the registry gives no reason"}, nil
+	}
+	// The reasons are followed by entries that repeat the earlier version.
+	if end := slices.IndexFunc(response.Messages, func(message string) bool {
+		return strings.HasPrefix(message, "{oldSchemaVersion:")
+	}); end > 0 {
+		return response.Messages[:end], nil
 	}
 	return response.Messages, nil
 }
