@@ -98,6 +98,7 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.onResponse(c, m.Token, decodeResponse(m.Body, m.Err))
 	case link.Answer:
 		a.onResponse(c, m.Token, decodeResponse(m.Body, m.Err))
+		releaseBuffer(m.Body)
 	case metadata.Submitted:
 		a.onResponse(c, m.Token, response{err: m.Err})
 	case callExpired:

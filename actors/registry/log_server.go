@@ -113,6 +113,7 @@ func (s *logServer) read(p proposal, from protocol.Offset) {
 	}
 	header.Emptied = s.isEmptied(p.replica)
 	respond(p.call, header, batches)
+	releaseBuffer(batches)
 }
 
 func (s *logServer) isEmptied(replica *partition.Replica) bool {

@@ -51,7 +51,7 @@ func readRegion(view *partitionlog.View, from protocol.Offset) (data []byte, _ b
 		return nil, batch.Aborted{}, err
 	}
 	defer region.Release()
-	data = make([]byte, region.Length)
+	data = newBuffer(int(region.Length))
 	if n, err := region.ReadAt(data, 0); n < len(data) {
 		return nil, batch.Aborted{}, err
 	}

@@ -41,7 +41,8 @@ type response struct {
 }
 
 func encode[H requestHeader | responseHeader](header H, payload []byte) []byte {
-	body, _ := binary.Append([]byte{wireVersion}, binary.BigEndian, header) // A fixed size cannot fail.
+	body := append(newBuffer(1 + binary.Size(header) + len(payload))[:0], wireVersion)
+	body, _ = binary.Append(body, binary.BigEndian, header) // A fixed size cannot fail.
 	return append(body, payload...)
 }
 
