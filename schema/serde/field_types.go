@@ -2,6 +2,7 @@ package serde
 
 import (
 	"encoding/json"
+	"fmt"
 	"slices"
 
 	"github.com/chronik-go/chronik/schema"
@@ -15,15 +16,16 @@ var unquotedTypes = []string{
 // FieldType is what is known about the values of a field.
 type FieldType struct {
 	Unquoted bool // The field takes no string, but for example a number.
+	Named    bool // The type is defined elsewhere, and may be an object or an array.
 	Nullable bool
 }
 
-// FieldTypes describes the top-level fields, for input without types such as CSV. It follows no references.
-func (e *Encoder) FieldTypes() map[string]FieldType {
+// FieldTypes describes top-level fields, for input without types such as CSV. It follows no references.
+func (e *Encoder) FieldTypes(names []string) map[string]FieldType {
 	types := map[string]FieldType{}
 	if e.parsed.Type() == schema.Protobuf {
-		for name, value := range e.zeroValues() {
-			types[name] = FieldType{Unquoted: value[0] != '"'}
+		for _, name := range names {
+			types[name] = e.protobufFieldType(name)
 		}
 		return types
 	}
@@ -42,29 +44,37 @@ func (e *Encoder) FieldTypes() map[string]FieldType {
 	return types
 }
 
-// zeroValues returns the fields of an empty Protobuf message, or nil if the message has required fields.
-func (e *Encoder) zeroValues() (fields map[string]json.RawMessage) {
-	payload, err := e.parsed.Encode([]byte("{}"), e.message)
-	if err != nil {
-		return nil
+// protobufFieldType tries which values a field accepts. It finds nothing in a message with required fields.
+func (e *Encoder) protobufFieldType(name string) FieldType {
+	accepts := func(value string) bool {
+		_, err := e.parsed.Encode(fmt.Appendf(nil, "{%q:%s}", name, value), e.message)
+		return err == nil
 	}
-	if decoded, err := e.parsed.Decode(payload); err != nil || json.Unmarshal(decoded, &fields) != nil {
-		return nil
+	if accepts(`""`) || !accepts("null") {
+		return FieldType{}
 	}
-	return fields
+	isScalar := accepts("true") || accepts(`"0"`)
+	return FieldType{Unquoted: isScalar, Named: !isScalar}
 }
 
 func fieldTypeOf(definition any) (found FieldType) {
 	switch value := definition.(type) {
 	case string:
-		return FieldType{Unquoted: slices.Contains(unquotedTypes, value), Nullable: value == "null"}
+		found = FieldType{Unquoted: slices.Contains(unquotedTypes, value), Nullable: value == "null"}
+		found.Named = !found.Unquoted && !slices.Contains([]string{"string", "bytes", "fixed"}, value)
 	case map[string]any:
-		return fieldTypeOf(value["type"])
+		for _, keyword := range []string{"type", "anyOf", "oneOf"} {
+			if value[keyword] != nil {
+				return fieldTypeOf(value[keyword])
+			}
+		}
+		found.Named = value["$ref"] != nil
 	case []any:
-		found.Unquoted = true
+		found.Unquoted, found.Named = true, true
 		for _, branch := range value {
 			one := fieldTypeOf(branch)
-			found = FieldType{Unquoted: found.Unquoted && one.Unquoted, Nullable: found.Nullable || one.Nullable}
+			found.Unquoted, found.Nullable = found.Unquoted && one.Unquoted, found.Nullable || one.Nullable
+			found.Named = found.Named && (one.Named || one.Unquoted)
 		}
 	}
 	return found

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/chronik-go/chronik/actors/registry/registrytest"
@@ -19,12 +20,15 @@ const (
 	anOrder       = `{"amount":300,"city":"1010","paid":true}`
 )
 
+// schemaTopics numbers the topics of withRegistry.
+var schemaTopics atomic.Int32
+
 // withRegistry starts an external registry, and returns a function that prepares command lines for it and for the shared
 // node, which runs none. In a line, T stands for a new topic and COPY for another.
 func withRegistry(t *testing.T) func(line string) *call {
 	registry := httptest.NewServer(registrytest.Handler())
 	t.Cleanup(registry.Close)
-	topic := "schemas-" + registry.URL[strings.LastIndexByte(registry.URL, ':')+1:]
+	topic := fmt.Sprint("schemas-", schemaTopics.Add(1))
 	chronik(t, "topic", "create", topic, topic+"-copy", "--partitions", "1").succeeds(t)
 	return func(line string) *call {
 		line = strings.NewReplacer(" T", " "+topic, " COPY", " "+topic+"-copy").Replace(line)
@@ -63,6 +67,22 @@ func TestSchemaDecidesWhatAnEmptyCellMeans(t *testing.T) {
 	run("read T").prints(t, `{"id":1,"a":null,"b":5,"c":""}`+"\n")
 }
 
+func TestSchemaTypesWithNamesInCells(t *testing.T) {
+	const want = `{"a":{"n":1},"b":{"n":2},"paid":true,"text":"{}"`
+	for text, end := range map[string]string{
+		`{"type":"record","name":"R","fields":[{"name":"a","type":{"type":"record","name":"M","fields":[{"name":"n","type":"int"}]}},
+		{"name":"b","type":"M"},{"name":"paid","type":"boolean"},{"name":"text","type":"string"},{"name":"c","type":["null","M"]}]}`: `,"c":null}`,
+		`syntax = "proto3"; message R { M a = 1; M b = 2; optional bool paid = 3; string text = 4; M c = 5; } message M { int32 n = 1; }`: "}",
+		`{"properties":{"a":{"type":"object"},"b":{"$ref":"#/properties/a"},"c":{"$ref":"#/properties/a"},
+		"paid":{"anyOf":[{"type":"boolean"},{"type":"null"}]},"text":{"type":["string","null"]}}}`: "}",
+	} {
+		run := withRegistry(t)
+		run("schema add rows -").reads(text).succeeds(t)
+		run("write T --csv --value-subject rows").reads("a,b,paid,text,c\n" + `"{""n"":1}","{""n"":2}",TRUE,{},`).succeeds(t)
+		run("read T").prints(t, want+end+"\n")
+	}
+}
+
 func TestSchemaCommandsRefuseTheVersionFlag(t *testing.T) {
 	chronik(t, "schema", "delete", "orders", "--version", "1").fails(t, 2, "as an argument")
 	chronik(t, "schema", "check", "orders", "-", "--version=1").fails(t, 2, "as an argument")
@@ -79,6 +99,7 @@ func TestSchemaRecordsInEveryOutputFormat(t *testing.T) {
 	run("read T --key-separator =").prints(t, "\"42\"=\n\"ann\"="+anOrder+"\n")
 	run(`read T --key ann --value "amount":300 --format %o:%k:%v`).prints(t, `1:"ann":`+anOrder)
 	run("read T --hex").prints(t, "AVRO schema 1: "+anOrder+"\n\n")
+	run("read T --group T --value city --registry-url http://"+nowhere).fails(t, 1, "not committed")
 	run("read T --group T").prints(t, anOrder+"\n")
 	run("read T --no-decode").prints(t, stored+"\n")
 	run("read T").with("CHRONIK_REGISTRY_URL=").prints(t, stored+"\n")
@@ -176,10 +197,11 @@ access = {acls = true, first_user = "%s:%s"}
 		return chronik(t, strings.Fields(line)...).as(admin, password).with("CHRONIK_SERVER=" + secured)
 	}
 	run("schema add names - --config " + file).reads(`"string"`).succeeds(t)
-	run("schema add :.test:orders -").reads(avroOrder).succeeds(t)
+	run("schema add :.test:orders-value -").reads(avroOrder).succeeds(t)
 	run("schema check names -").reads(`"int"`).fails(t, 1, "not compatible")
-	run("topic create orders schema.context=test").succeeds(t)
-	run("write orders --value-subject :.test:orders").reads(anOrder).succeeds(t)
+	run("topic create orders schema.context=test value.schema.validation=id").succeeds(t)
+	run("write orders").reads(anOrder).fails(t, 1, "schema validation", "--value-subject")
+	run("write orders --value-subject :.test:orders-value").reads(anOrder).succeeds(t)
 	run("read orders").prints(t, anOrder+"\n")
 	run("read orders --schema-context .").fails(t, 0, "not decoded")
 	run("schema show names --registry-url http://"+registry).fails(t, 1) // A URL does not get the cluster's login.

@@ -32,6 +32,7 @@ type decoder struct {
 	keys, values  bool              // These parts are printed or filtered, and thus decoded.
 	schemaContext *string           // If it is nil, each topic has that of its config.
 	contexts      map[string]string // by topic
+	commits       bool              // The command commits the offsets of a group.
 
 	serde      *serde.Serde
 	connectErr error // why serde is nil
@@ -48,7 +49,9 @@ func (r *Read) newDecoder(s *session.Session) (*decoder, error) {
 		return nil, nil
 	}
 	_, err := s.ExternalRegistry()
-	return &decoder{session: s, schemaContext: r.SchemaContext, contexts: map[string]string{}}, err
+	return &decoder{
+		session: s, schemaContext: r.SchemaContext, contexts: map[string]string{}, commits: r.Group != "",
+	}, err
 }
 
 // hasRegistry reports whether there may be a registry, also one that does not answer.
@@ -62,7 +65,8 @@ func (d *decoder) hasRegistry() bool {
 	return !errors.Is(d.connectErr, ops.ErrNoRegistry)
 }
 
-// decode decodes the key and the value, and warns if it cannot. It fails only if the command is interrupted.
+// decode decodes the key and the value, and warns if it cannot. It fails if the command is interrupted,
+// or if a group would move past a record that a later run could decode.
 func (d *decoder) decode(record *kgo.Record) (decoded records.Decoded, err error) {
 	if d.keys {
 		decoded.Key = d.decodeField(record.Topic, record.Key)
@@ -79,6 +83,10 @@ func (d *decoder) decode(record *kgo.Record) (decoded records.Decoded, err error
 	}
 	if err := d.session.Context.Err(); err != nil {
 		return decoded, err
+	}
+	if d.commits && d.unavailable != nil {
+		return decoded, fmt.Errorf("offset %d of %s-%d cannot be decoded, and is not committed (--no-decode reads "+
+			"the stored bytes): %v", record.Offset, record.Topic, record.Partition, d.unavailable)
 	}
 	if d.failed++; d.failed <= maxWarnings || time.Since(d.warned) > retryInterval {
 		d.warned = time.Now()

@@ -155,6 +155,7 @@ func TestReferences(t *testing.T) {
 		sh.run(0, "diff "+prefix+"cart", "order:1\n+reference Order=")
 		sh.run(0, "diff "+prefix+"cart cart.avsc", "do not differ")
 	}
+	sh.run(1, "add cart cart.avsc", "--reference")
 	sh.run(2, "add cart cart.avsc -r order", "NAME=SUBJECT")
 	sh.run(1, "delete order --yes", "42206")
 }
@@ -251,4 +252,18 @@ func TestListShowsSubjectsThatCannotBeRead(t *testing.T) {
 	sh := newShell(t, answering("GET /subjects/orders/", 403, `{"error_code":40301,"message":"denied"}`))
 	sh.run(0, "add orders 1.avsc")
 	sh.run(0, "list", "orders", "?", "may not read")
+}
+
+func TestAnAliasIsNotMistakenForItsTarget(t *testing.T) {
+	registry := registrytest.Handler()
+	request := httptest.NewRequest(http.MethodPut, "/config/old", strings.NewReader(`{"alias":"orders"}`))
+	request.Header.Set("Content-Type", "application/json")
+	registry.ServeHTTP(httptest.NewRecorder(), request)
+	sh := newShell(t, registry)
+	sh.run(0, "add orders 1.avsc --compatibility none")
+	sh.run(0, "check old 3.avsc", "not compared")
+	sh.run(1, "compatibility old --set full", `alias of "orders"`)
+	sh.run(1, "delete old --permanent --yes", `alias of "orders"`)
+	sh.run(0, "compatibility old --reset", "has no versions")
+	sh.run(0, "show orders", "NONE")
 }

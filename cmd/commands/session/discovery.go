@@ -39,6 +39,8 @@ type seed struct {
 
 	registryURL string // It is empty if the node runs no schema registry.
 	unsupported bool   // The broker does not serve DescribeCluster. It is set together with an error.
+
+	brokers []kmsg.DescribeClusterResponseBroker
 }
 
 // NodeChoice says how Node has chosen among the nodes of the cluster. It matters to commands that are about
@@ -124,7 +126,7 @@ func (s *Session) describeSeed() (found seed, err error) {
 		endpoint, tagged := admintag.Find(&response.UnknownTags)
 		found.identity = identity{response.ClusterID, endpoint.NodeID}
 		found.address, found.adminURL, found.tagged = s.target.Server[i], endpoint.URL, tagged
-		found.registryURL = admintag.FindRegistry(&response.UnknownTags)
+		found.registryURL, found.brokers = admintag.FindRegistry(&response.UnknownTags), response.Brokers
 		addresses, _ := net.DefaultResolver.LookupHost(s.Context, found.host()) // A failure means not local.
 		found.local = slices.ContainsFunc(addresses, isThisMachine)
 		for _, member := range response.Brokers {

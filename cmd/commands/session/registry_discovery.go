@@ -9,7 +9,9 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -18,13 +20,15 @@ import (
 	"github.com/chronik-go/chronik/actors/admin/client/nodeapi"
 	"github.com/chronik-go/chronik/actors/admin/client/ops"
 	"github.com/chronik-go/chronik/actors/certs"
+	"github.com/chronik-go/chronik/internal/admintag"
 	"github.com/chronik-go/chronik/schema/serde"
 )
 
 // clusterIDHeader is in the built-in registry's response to GET /, even if that refuses the caller.
 const clusterIDHeader = "Chronik-Cluster-Id"
 
-// discoverRegistry returns a client for the registry of the node that has the target's Kafka address.
+// discoverRegistry returns a client for the registry of the node that has the target's Kafka address, or
+// else for that of another node.
 func (s *Session) discoverRegistry() (*sr.Client, error) {
 	if s.Connect != nil {
 		return nil, ops.ErrNoRegistry
@@ -33,13 +37,23 @@ func (s *Session) discoverRegistry() (*sr.Client, error) {
 	if err != nil && !found.unsupported {
 		return nil, err
 	}
+	if found.registryURL == "" && found.tagged && len(found.brokers) > 1 {
+		if found, err = s.nodeWithRegistry(found); err != nil {
+			return nil, err
+		}
+	}
 	bound, err := url.Parse(found.registryURL)
 	if err != nil || found.registryURL == "" {
 		return nil, fmt.Errorf("%w at %s: start the node with --registry, or name a registry with --registry-url",
 			ops.ErrNoRegistry, found.address)
 	}
+	verified := s.target.TLS || s.target.settings != nil
+	if bound.Scheme == "https" && !verified && !slices.Contains(s.target.Server, found.address) { // See hosts.
+		return nil, fmt.Errorf("the schema registry runs on node %d: give --server %s, or --registry-url",
+			found.Node, found.address)
+	}
 	var failures []string
-	for _, host := range found.hosts(bound, s.target.TLS || s.target.settings != nil) {
+	for _, host := range found.hosts(bound, verified) {
 		encryption, err := s.registryTLS(host)
 		if err != nil {
 			return nil, err
@@ -53,6 +67,40 @@ func (s *Session) discoverRegistry() (*sr.Client, error) {
 	}
 	return nil, fmt.Errorf("the schema registry of node %d is bound to %s, which cannot be used from here "+
 		"(%s); give its address with --registry-url", found.Node, bound.Host, strings.Join(failures, "; "))
+}
+
+// nodeWithRegistry asks the other nodes of the cluster, and returns the first that runs a registry, or else
+// first. It ignores nodes that do not answer, so that a cluster without a registry stays readable.
+func (s *Session) nodeWithRegistry(first seed) (seed, error) {
+	defer s.closeAfter(len(s.open))
+	client, err := s.Client()
+	if err != nil {
+		return first, err
+	}
+	ctx, cancel := context.WithTimeout(s.Context, dialTimeout)
+	defer cancel()
+	urls := make([]string, len(first.brokers))
+	var requests sync.WaitGroup
+	for i, broker := range first.brokers {
+		requests.Go(func() {
+			request := kmsg.NewPtrDescribeClusterRequest()
+			admintag.Endpoint{}.AddTo(&request.UnknownTags)
+			if response, err := request.RequestWith(ctx, client.Broker(int(broker.NodeID))); err == nil {
+				urls[i] = admintag.FindRegistry(&response.UnknownTags)
+			}
+		})
+	}
+	requests.Wait()
+	for i, broker := range first.brokers {
+		if urls[i] != "" {
+			return seed{
+				identity: identity{first.Cluster, broker.NodeID}, registryURL: urls[i],
+				address: net.JoinHostPort(broker.Host, strconv.Itoa(int(broker.Port))),
+				local:   first.local && (isThisMachine(broker.Host) || broker.Host == first.advertised),
+			}, nil
+		}
+	}
+	return first, nil
 }
 
 // lacksDescribeCluster reports whether DescribeCluster has failed with err because the broker is another

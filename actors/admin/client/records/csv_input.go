@@ -73,7 +73,7 @@ func (c *csvInput) readHeader() (err error) {
 		columns[name] = i
 	}
 	if c.encoders.Value != nil {
-		c.types = c.encoders.Value.FieldTypes()
+		c.types = c.encoders.Value.FieldTypes(c.names)
 	}
 	c.fields = defaultFields(columns)
 	for _, name := range decodedColumns {
@@ -230,15 +230,18 @@ func (l *line) decodeCell(word string) (err error) {
 func (c *csvInput) object(row []string) []byte {
 	b := []byte{'{'}
 	for i, name := range c.names {
-		field := c.types[name]
-		if name == "" || field.Unquoted && !field.Nullable && !hasText(row[i]) {
+		field, cell := c.types[name], strings.TrimSpace(row[i])
+		if field.Named && (cell == "" || cell[0] == '{' || cell[0] == '[') {
+			field.Unquoted = true
+		}
+		if name == "" || field.Unquoted && !field.Nullable && cell == "" {
 			continue
 		}
 		if len(b) > 1 {
 			b = append(b, ',')
 		}
 		b = append(show.AppendJSON(b, name), ':')
-		switch cell := strings.TrimSpace(row[i]); {
+		switch {
 		case field.Unquoted && cell == "":
 			b = append(b, "null"...)
 		case field.Unquoted && (strings.EqualFold(cell, "true") || strings.EqualFold(cell, "false")):

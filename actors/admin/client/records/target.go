@@ -16,6 +16,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/admin/client/ops"
 	"github.com/chronik-go/chronik/actors/admin/client/show"
+	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 )
 
 // target is the topic that is written to.
@@ -26,6 +27,8 @@ type target struct {
 
 	retention      time.Duration // The age of a timestamp at which its record may be deleted. Negative: never.
 	retentionKnown bool          // If it is false, retention is Kafka's default.
+
+	validatesSchemas bool // It is false if the configs cannot be read.
 }
 
 const (
@@ -86,7 +89,7 @@ func openTarget(s *ops.Session, topic string) (*target, error) {
 	}
 }
 
-// readConfigs sets the size limit and the retention.
+// readConfigs sets the fields that depend on the configs of the topic.
 func (t *target) readConfigs(s *ops.Session, admin *kadm.Client) {
 	found, _ := admin.DescribeTopicConfigs(s.Context, t.topic) // Without them, Kafka's defaults are assumed.
 	configs := map[string]string{}
@@ -95,6 +98,7 @@ func (t *target) readConfigs(s *ops.Session, admin *kadm.Client) {
 			configs[one.Key] = one.MaybeValue()
 		}
 	}
+	t.validatesSchemas = kafkaconfig.SchemaValidationOf(configs).Enabled()
 	t.maxMessageBytes = defaultMaxMessageBytes
 	if bytes, err := strconv.Atoi(configs["max.message.bytes"]); err == nil && bytes > 0 {
 		t.maxMessageBytes = min(bytes, maxRecordBytes)
@@ -152,4 +156,13 @@ func (t *target) check(record *kgo.Record) error {
 			show.Count(int64(size)), t.topic, show.Count(int64(t.maxMessageBytes)))
 	}
 	return nil
+}
+
+// explainRefusal adds the likely cause to INVALID_RECORD, because franz-go drops the message of the broker.
+func (t *target) explainRefusal(err error) error {
+	if !t.validatesSchemas || !errors.Is(err, kerr.InvalidRecord) {
+		return err
+	}
+	return fmt.Errorf("%w; topic %q has schema validation, so records must be encoded with its subjects "+
+		"(--value-subject, --key-subject), and every node must run the schema registry", err, t.topic)
 }

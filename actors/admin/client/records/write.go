@@ -57,7 +57,7 @@ func (w *Write) Run(s *ops.Session) error {
 		producer.progress = s.Progress("wrote", w.InputBytes, show.Bytes)
 	}
 	err = producer.writeAll(s.Context, w.records(target, s.Note, false))
-	return errors.Join(producer.report(s, target), err)
+	return errors.Join(producer.report(s, target), target.explainRefusal(err))
 }
 
 // validate parses all of an input that can be read twice, and rewinds it.

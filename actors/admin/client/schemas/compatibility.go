@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"net/http"
 	"strings"
 
@@ -86,9 +87,13 @@ func parseLevel(text string) (schema.Level, error) {
 	return level, nil
 }
 
-// level returns the subject's own level, or else the default.
+// level returns the subject's own level, or else the default. An alias has the level of its target.
 func (s *subject) level(ctx context.Context) (schema.Level, error) {
 	found := s.client.Compatibility(sr.WithParams(ctx, sr.DefaultToGlobal), s.name)[0]
+	if found.Alias != "" {
+		target := serde.Qualify(serde.ContextOf(s.name), found.Alias)
+		found = s.client.Compatibility(sr.WithParams(ctx, sr.DefaultToGlobal), target)[0]
+	}
 	if isUnconfigured(found.Err) || found.Err == nil && found.Level == 0 { // The parameter was ignored.
 		found = s.client.Compatibility(ctx)[0]
 	}
@@ -99,9 +104,23 @@ func (s *subject) level(ctx context.Context) (schema.Level, error) {
 }
 
 func (s *subject) setLevel(ctx context.Context, level schema.Level) error {
+	if err := s.refuseAlias(ctx); err != nil {
+		return err
+	}
 	var request sr.SetCompatibility
 	if err := request.Level.UnmarshalText([]byte(level)); err != nil {
 		return err
 	}
 	return s.explain(s.client.SetCompatibility(ctx, request, s.name)[0].Err)
+}
+
+// refuseAlias fails if the subject is known to be an alias. A level of an alias has no effect, and deleting
+// an alias deletes its target.
+func (s *subject) refuseAlias(ctx context.Context) error {
+	// An error usually means that the subject has no config, or that the user may not read it.
+	if target := s.client.Compatibility(ctx, s.name)[0].Alias; target != "" && s.name != sr.GlobalSubject {
+		return fmt.Errorf("nothing was changed: %q is an alias of %q; name that subject, or remove the alias with "+
+			"schema compatibility --reset", s.name, target)
+	}
+	return nil
 }

@@ -32,6 +32,9 @@ func (d *Delete) Run(s *ops.Session) error {
 	if err != nil {
 		return err
 	}
+	if err := subject.refuseAlias(s.Context); err != nil {
+		return err
+	}
 	versions, anyActive, err := d.plan(s.Context, subject)
 	if err != nil {
 		return err

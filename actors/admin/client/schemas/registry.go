@@ -54,6 +54,8 @@ func (s *subject) explain(err error) error {
 		return serde.Explain(err)
 	case serde.HasCode(err, sr.ErrSubjectNotFound):
 		return fmt.Errorf("subject %q: %w; schema list shows the subjects", s.name, serde.Explain(err))
+	case serde.HasCode(err, sr.ErrInvalidSchema) && strings.Contains(err.Error(), "reference"):
+		return fmt.Errorf("subject %q: %w; --reference NAME=SUBJECT names a reference", s.name, serde.Explain(err))
 	}
 	return fmt.Errorf("subject %q: %w", s.name, serde.Explain(err))
 }
