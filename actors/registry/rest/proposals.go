@@ -82,10 +82,7 @@ func (q *request) lookup() (any, error) {
 	}
 	var v *catalog.Version
 	err = q.withParser(func() (err error) {
-		v, err = q.searchContexts(c, func(subject string) (*catalog.Version, error) {
-			p.Subject = subject
-			return c.Lookup(p, q.filter())
-		})
+		v, err = c.Lookup(p, q.filter())
 		return err
 	})
 	if err != nil {

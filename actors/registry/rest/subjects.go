@@ -88,9 +88,7 @@ func (q *request) syncVersion(filter catalog.Filter) (*catalog.Catalog, *catalog
 	if err != nil {
 		return nil, nil, err
 	}
-	v, err := q.searchContexts(c, func(subject string) (*catalog.Version, error) {
-		return c.Version(subject, q.version, filter)
-	})
+	v, err := c.Version(q.subject, q.version, filter)
 	return c, v, err
 }
 
