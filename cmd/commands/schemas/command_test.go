@@ -267,3 +267,9 @@ func TestAnAliasIsNotMistakenForItsTarget(t *testing.T) {
 	sh.run(0, "compatibility old --reset", "has no versions")
 	sh.run(0, "show orders", "NONE")
 }
+
+func TestAddRegistersASchemaThatWasFoundInAnotherContext(t *testing.T) {
+	sh := newShell(t, answering("POST /subjects/orders", 200, `{"subject":":.test:orders","version":1,"id":1}`))
+	sh.run(0, "add orders 1.avsc")
+	sh.run(0, "show orders", "1 (of 1)")
+}

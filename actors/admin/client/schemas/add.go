@@ -47,6 +47,9 @@ func (a *Add) Run(s *ops.Session) error {
 	if err != nil && !isNew {
 		return subject.explain(err)
 	}
+	// Confluent's lookup also searches other schema contexts. Only registering shows whether it has done so.
+	foundIn := found.Subject
+	isNew = isNew || serde.ContextOf(foundIn) != serde.ContextOf(subject.name)
 	if level != "" {
 		if err := changeLevel(s, subject, proposed, level, isNew); err != nil {
 			return err
@@ -56,6 +59,7 @@ func (a *Add) Run(s *ops.Session) error {
 		if found, err = subject.register(ctx, proposed); err != nil {
 			return err
 		}
+		isNew = foundIn == "" || foundIn != found.Subject
 	}
 	if s.JSON {
 		return s.Value(addedSchema{a.Subject, found.Version, found.ID, proposed.Type, isNew})
