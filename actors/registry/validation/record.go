@@ -13,7 +13,7 @@ import (
 // Decoding can take many times the memory of a payload, and a small compressed batch can hold a huge one.
 const (
 	// maxPayloadBytes is the largest payload that is decoded, unless the topic's max.message.bytes is larger.
-	maxPayloadBytes = 8 << 20
+	maxPayloadBytes = 2 << 20
 	// Only largePayloads payloads above largePayloadBytes are decoded at a time. Smaller ones never wait.
 	largePayloadBytes = 128 << 10
 	largePayloads     = 2
