@@ -116,7 +116,7 @@ func evaluate(c *catalog.Catalog, q schemahistory.Request) (records []catalog.Re
 	if err != nil {
 		r.ErrorCode = err.(*catalog.Error).Code
 	} else if v != nil {
-		r = schemahistory.Response{ID: int(v.ID), Version: int(v.Number), Schema: v.Text}
+		r = schemahistory.Response{ID: int(v.ID), Version: int(v.Number), Schema: v.Text()}
 	}
 	return records, r
 }

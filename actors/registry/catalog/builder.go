@@ -14,6 +14,7 @@ type Builder struct {
 	snapshot  *Catalog            // nil if a record was applied after it
 	latest    map[string]*Version // the highest live version of each subject; saves a search for each record
 	scanner   scanner
+	texts     textEncoder
 	keyBuffer []byte
 
 	lastSequence   int64 // the seq of the last accepted Redpanda record, or -1
@@ -126,7 +127,8 @@ func (b *Builder) applyTombstone(k key) {
 }
 
 func (b *Builder) applyVersion(k key, value []byte) error {
-	v, err := b.scanner.decodeVersion(k, value)
+	latest := b.latest[k.subject]
+	v, err := b.decodeVersion(k, value, latest)
 	if err != nil {
 		return err
 	}
@@ -142,7 +144,6 @@ func (b *Builder) applyVersion(k key, value []byte) error {
 			return fmt.Errorf("id %d already belongs to a different schema", v.ID)
 		}
 	}
-	latest := b.latest[v.Subject]
 	if latest != nil && latest.Number >= v.Number || c.deleted.find(v.Subject, v.Number) != nil {
 		if old := c.find(v.Subject, v.Number, All); old != nil && old.ID == v.ID {
 			b.unlink(old)

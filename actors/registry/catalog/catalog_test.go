@@ -208,7 +208,7 @@ func TestImportedTextIsFoundByContent(t *testing.T) {
 		{`not Avro`, "s", `not Avro`},
 	} {
 		p := newTopic(t, foreign("s", 1, 70, test.stored), foreign("s", 2, 71, `"long"`))
-		if v := p.register(propose(test.subject, test.sent)); v.ID != 70 || v.Number != 1 || v.Text != test.stored {
+		if v := p.register(propose(test.subject, test.sent)); v.ID != 70 || v.Number != 1 || v.Text() != test.stored {
 			t.Errorf("%v: registered %s", test, v.record())
 		}
 		if v, err := p.Snapshot().Lookup(propose(test.subject, test.sent), Live); err != nil || v.ID != 70 {

@@ -99,11 +99,11 @@ func checkInvariants(t *testing.T, c *Catalog, meanings map[string]string) {
 	for v := range c.WithPrefix(":*:", All) {
 		r := resolver{catalog: c, limit: 100}
 		_, err := r.resolve(v.context(), v.References, All)
-		id, meaning := fmt.Sprint(v.context(), v.ID), fmt.Sprint(v.Text, r.dependencies)
+		id, meaning := fmt.Sprint(v.context(), v.ID), fmt.Sprint(v.Text(), r.dependencies)
 		if old, found := meanings[id]; err != nil || found && old != meaning {
 			t.Fatalf("id %s was %s, and is now %s, %v", id, old, meaning, err)
 		}
-		if !slices.Contains(c.byContent.idsLike(v.context(), v.Text), v.ID) {
+		if !slices.Contains(c.byContent.idsLike(v.context(), v.Text()), v.ID) {
 			t.Fatalf("id %s cannot be found by content", id)
 		}
 		meanings[id], ids[id] = meaning, true

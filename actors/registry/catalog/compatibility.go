@@ -78,9 +78,9 @@ func (n *candidate) check(v *Version) (reasons []string) {
 		return nil
 	}
 	// Confluent's registry ends its messages with these entries.
-	text := "'" + v.Text + "'"
-	if len(v.Text) > maxQuotedSchema {
-		text = fmt.Sprintf("<truncated> '%.*s...'", maxQuotedSchema, v.Text)
+	text := "'" + v.Text() + "'"
+	if len(v.Text()) > maxQuotedSchema {
+		text = fmt.Sprintf("<truncated> '%.*s...'", maxQuotedSchema, v.Text())
 	}
 	return append(reasons, fmt.Sprintf("{oldSchemaVersion: %d}", v.Number), "{oldSchema: "+text+"}",
 		fmt.Sprintf("{compatibility: '%s'}", level))

@@ -89,7 +89,7 @@ type contentKey struct {
 	id   schema.ID
 }
 
-func contentKeyOf(v *Version) contentKey { return contentKey{contentHash(v.context(), v.Text), v.ID} }
+func contentKeyOf(v *Version) contentKey { return contentKey{contentHash(v.context(), v.Text()), v.ID} }
 
 func (k contentKey) less(other contentKey) bool {
 	return k.hash < other.hash || k.hash == other.hash && k.id < other.id

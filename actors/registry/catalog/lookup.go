@@ -56,7 +56,7 @@ func resolvedForms(parsed schema.Schema) *forms {
 // isRespelling reports whether two stored versions have the same schema. Karapace can format a schema anew
 // when it writes an ID again.
 func (c *Catalog) isRespelling(a, b *Version) bool {
-	if a.Type != b.Type || a.Text == b.Text {
+	if a.Type != b.Type || a.Text() == b.Text() {
 		return a.Type == b.Type
 	}
 	if formsA, formsB := c.formsOf(a), c.formsOf(b); formsA != nil && formsB != nil {
@@ -93,7 +93,7 @@ func (c *Catalog) findVerbatim(p *Proposal, filter Filter) *Version {
 	for _, id := range c.byContent.idsLike(ContextOf(p.Subject), p.Text) {
 		v := c.VersionWithID(p.Subject, id, filter)
 		if v != nil && v.equal(&Definition{
-			Type: p.Type, Text: p.Text, References: p.References, contract: &p.Contract,
+			Type: p.Type, text: storedText{literal: p.Text}, References: p.References, contract: &p.Contract,
 		}) {
 			return v
 		}
@@ -128,7 +128,7 @@ func (n *candidate) findInSubject(filter Filter, accepts func(Contract) bool) (f
 
 // prefers orders two matching versions: one with the exact text comes first, and then the newer one.
 func (n *candidate) prefers(a, b *Version) bool {
-	if isExact := a.Text == n.definition.Text; isExact != (b.Text == n.definition.Text) {
+	if isExact := a.Text() == n.definition.Text(); isExact != (b.Text() == n.definition.Text()) {
 		return isExact
 	}
 	return a.Number > b.Number
@@ -154,7 +154,7 @@ func (n *candidate) hasSchema(v *Version) bool {
 	if v.Type != n.definition.Type || !n.hasReferences(v.References) {
 		return false
 	}
-	if v.Text == n.definition.Text {
+	if v.Text() == n.definition.Text() {
 		return true
 	}
 	return n.hasForms(n.catalog.formsOf(v))

@@ -52,7 +52,7 @@ func (c *Catalog) parse(v *Version) (schema.Schema, error) {
 	if _, err := r.resolve(v.context(), v.References, All); err != nil {
 		return nil, err
 	}
-	source := schema.Source{Type: v.Type, Text: v.Text, Dependencies: r.dependencies}
+	source := schema.Source{Type: v.Type, Text: v.Text(), Dependencies: r.dependencies}
 	return c.cache.add(v.Definition, source).parse()
 }
 
@@ -98,7 +98,7 @@ func (r *resolver) resolve(context string, references []Reference, filter Filter
 		if _, err := r.resolve(target.context(), target.References, All); err != nil {
 			return nil, err
 		}
-		r.dependencies = append(r.dependencies, schema.Dependency{Name: reference.Name, Text: target.Text})
+		r.dependencies = append(r.dependencies, schema.Dependency{Name: reference.Name, Text: target.Text()})
 	}
 	return references, nil
 }

@@ -53,11 +53,11 @@ type candidate struct {
 // parsed leniently and may refer to soft-deleted versions.
 func (c *Catalog) prepare(p *Proposal, isExisting bool) (*candidate, error) {
 	config := c.EffectiveConfig(p.Subject, p.DefaultLevel)
-	d := &Definition{Type: p.Type, Text: p.Text, References: p.References}
+	d := &Definition{Type: p.Type, text: storedText{literal: p.Text}, References: p.References}
 	contract := p.Contract
 	if latest := c.find(p.Subject, Latest, Live); latest != nil && p.ID == nil {
-		if d.Text == "" && contract != (Contract{}) {
-			d.Type, d.Text, d.References = latest.Type, latest.Text, latest.References
+		if d.Text() == "" && contract != (Contract{}) {
+			d.Type, d.text.literal, d.References = latest.Type, latest.Text(), latest.References
 		}
 		contract.Metadata = cmp.Or(contract.Metadata, latest.Contract().Metadata)
 		contract.RuleSet = cmp.Or(contract.RuleSet, latest.Contract().RuleSet)
@@ -88,23 +88,23 @@ func (c *Catalog) prepare(p *Proposal, isExisting bool) (*candidate, error) {
 	}
 	limits := p.Limits
 	limits.Lenient = isExisting || config.ValidateNewSchemas != nil && !*config.ValidateNewSchemas
-	source := schema.Source{Type: d.Type, Text: d.Text, Dependencies: r.dependencies}
+	source := schema.Source{Type: d.Type, Text: d.Text(), Dependencies: r.dependencies}
 	if err := p.parse(source, limits); err != nil {
 		return nil, err
 	}
-	if d.Text = p.texts[1]; normalizes {
-		d.Text = p.texts[2]
+	if d.text.literal = p.texts[1]; normalizes {
+		d.text.literal = p.texts[2]
 	}
 	return &candidate{p, c, context, config, normalizes, isNumbered, d}, nil
 }
 
 func (d *Definition) validate(limits schema.Limits) error {
 	switch {
-	case strings.TrimSpace(d.Text) == "":
+	case strings.TrimSpace(d.Text()) == "":
 		return Errorf(CodeInvalidSchema, "Empty schema")
-	case len(d.Text) > limits.Bytes:
+	case len(d.Text()) > limits.Bytes:
 		return Errorf(CodeSchemaTooLarge, "Schema is too large: its %d bytes exceed the limit of %d",
-			len(d.Text), limits.Bytes)
+			len(d.Text()), limits.Bytes)
 	case len(mustMarshal([]any{d.References, d.contract})) > maxAnnotationBytes:
 		return Errorf(CodeSchemaTooLarge, "Schema is too large: its references, metadata and rules exceed the "+
 			"limit of %d bytes", maxAnnotationBytes)

@@ -90,7 +90,7 @@ func (v *Version) record() Record {
 		Contract
 		Schema  string `json:"schema"`
 		Deleted bool   `json:"deleted"`
-	}{v.Subject, v.Number, v.ID, v.ExplicitType(), v.References, v.Contract(), v.Text, v.Deleted})
+	}{v.Subject, v.Number, v.ID, v.ExplicitType(), v.References, v.Contract(), v.Text(), v.Deleted})
 }
 
 // deleteSubjectValue is the value of a DELETE_SUBJECT record.
@@ -130,17 +130,22 @@ func (s *scanner) decodeKey(data []byte) (k key, sequence int64, err error) {
 	return k, sequence, err
 }
 
-func (s *scanner) decodeVersion(k key, data []byte) (*Version, error) {
+// decodeVersion reads the value of a SCHEMA record. latest is the subject's latest version so far, or nil.
+func (b *Builder) decodeVersion(k key, data []byte, latest *Version) (*Version, error) {
+	var base *storedText
+	if latest != nil {
+		base = &latest.text
+	}
 	v := &Version{Subject: k.subject, Number: k.version, ID: -1, Definition: &Definition{Type: schema.Avro}}
 	var hasText, hasContract bool
-	err := s.eachField(data, func(f field) bool {
+	err := b.scanner.eachField(data, func(f field) bool {
 		switch string(f.name) {
 		case "id":
 			id, ok := f.int32()
 			v.ID = schema.ID(id)
 			return ok
 		case "schema":
-			v.Text, hasText = string(f.text), f.isString()
+			v.text, hasText = b.texts.encode(f.text, base), f.isString()
 		case "schemaType":
 			var err error
 			v.Type, err = formats.ParseType(string(f.text))

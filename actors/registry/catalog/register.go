@@ -44,7 +44,7 @@ func (c *Catalog) Register(p *Proposal) ([]Record, *Version, error) {
 		return nil, nil, err
 	case v.Number < 0 || v.ID < 0: // An increment overflowed.
 		return nil, nil, Errorf(CodeNotPermitted, "The next id or version would exceed %d", math.MaxInt32)
-	case len(v.Text) > schema.MaxLimits.Bytes:
+	case len(v.Text()) > schema.MaxLimits.Bytes:
 		return nil, nil, Errorf(CodeSchemaTooLarge,
 			"Schema is too large: once formatted, it exceeds the limit of %d bytes", schema.MaxLimits.Bytes)
 	}

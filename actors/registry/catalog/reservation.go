@@ -33,7 +33,7 @@ func (r reservation) record() Record {
 }
 
 func (c *Catalog) reservationOf(v *Version) reservation {
-	return reservation{v.context(), v.ID, c.digest(v.context(), v.Type, v.Text, v.References)}
+	return reservation{v.context(), v.ID, c.digest(v.context(), v.Type, v.Text(), v.References)}
 }
 
 // digest identifies a schema. It covers the IDs of the references, because a subject and a version number can

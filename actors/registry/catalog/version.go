@@ -24,8 +24,8 @@ type Version struct {
 // Definition is what an ID stands for. Versions with the same ID and text share one.
 type Definition struct {
 	Type       schema.Type
-	Text       string
 	References []Reference
+	text       storedText
 	contract   *Contract // nil if it is empty
 	// forms is set when the text is first compared with a proposal, so that it is parsed only once for that.
 	forms atomic.Pointer[forms]
@@ -38,6 +38,9 @@ type Reference struct {
 	Subject string `json:"subject"`
 	Version int32  `json:"version"`
 }
+
+// Text returns the text of the schema.
+func (d *Definition) Text() string { return d.text.String() }
 
 // Contract returns the metadata and rules of the schema.
 func (d *Definition) Contract() Contract {
@@ -56,7 +59,7 @@ func (d *Definition) ExplicitType() schema.Type {
 }
 
 func (d *Definition) equal(other *Definition) bool {
-	return d.Type == other.Type && d.Text == other.Text && slices.Equal(d.References, other.References) &&
+	return d.Type == other.Type && d.Text() == other.Text() && slices.Equal(d.References, other.References) &&
 		d.Contract().equal(other.Contract())
 }
 

@@ -29,7 +29,7 @@ type schemaBody struct {
 func bodyOf(v *catalog.Version) schemaBody {
 	return schemaBody{
 		Subject: v.Subject, Version: v.Number, ID: &v.ID, Type: v.ExplicitType(), References: v.References,
-		Contract: v.Contract(), Schema: v.Text, Deleted: v.Deleted,
+		Contract: v.Contract(), Schema: v.Text(), Deleted: v.Deleted,
 	}
 }
 

@@ -1,0 +1,76 @@
+package catalog
+
+import (
+	"bytes"
+	"slices"
+)
+
+// maxDeltas bounds a chain of deltas. It thereby bounds the cost of rebuilding a text, and the number of
+// deleted texts that stay in memory as its bases.
+const maxDeltas = 15
+
+// storedText is the immutable text of a schema in memory. A version usually differs from the previous one in
+// one place, so it is stored as a delta. A compressor would save less and would slow down the start.
+type storedText struct {
+	base       *storedText // nil if literal is the whole text
+	literal    string      // It replaces all of the base except for the head and the tail.
+	head, tail int32       // lengths in bytes
+	deltas     int32       // in the chain that ends here
+}
+
+func (t *storedText) String() string {
+	if t.base == nil {
+		return t.literal
+	}
+	var buffer [2048]byte
+	return string(t.rebuild(buffer[:0]))
+}
+
+// rebuild overwrites buffer with the text, and returns it.
+func (t *storedText) rebuild(buffer []byte) []byte {
+	if t.base == nil {
+		return append(buffer[:0], t.literal...)
+	}
+	buffer = t.base.rebuild(buffer)
+	tail, tailStart := buffer[len(buffer)-int(t.tail):], int(t.head)+len(t.literal)
+	buffer = slices.Grow(buffer[:t.head], len(t.literal)+len(tail))
+	buffer = append(buffer[:tailStart], tail...)
+	copy(buffer[t.head:], t.literal)
+	return buffer
+}
+
+// textEncoder makes stored texts, and reuses its buffer.
+type textEncoder struct{ buffer []byte }
+
+// encode copies text, as a delta if it has at least half in common with base. base may be nil.
+func (e *textEncoder) encode(text []byte, base *storedText) storedText {
+	if base == nil || base.deltas == maxDeltas {
+		return storedText{literal: string(text)}
+	}
+	e.buffer = base.rebuild(e.buffer)
+	head := commonPrefix(text, e.buffer)
+	tail := commonSuffix(text[head:], e.buffer[head:])
+	if 2*(head+tail) < max(len(text), len(e.buffer)) {
+		return storedText{literal: string(text)}
+	}
+	return storedText{base, string(text[head : len(text)-tail]), int32(head), int32(tail), base.deltas + 1}
+}
+
+func commonPrefix(a, b []byte) (length int) {
+	const block = 32
+	limit := min(len(a), len(b))
+	for length+block <= limit && bytes.Equal(a[length:length+block], b[length:length+block]) {
+		length += block
+	}
+	for length < limit && a[length] == b[length] {
+		length++
+	}
+	return length
+}
+
+func commonSuffix(a, b []byte) (length int) {
+	for length < min(len(a), len(b)) && a[len(a)-1-length] == b[len(b)-1-length] {
+		length++
+	}
+	return length
+}
