@@ -2,8 +2,10 @@ package cluster
 
 import (
 	"context"
+	"flag"
 	"fmt"
 	"net/http"
+	"slices"
 	"testing"
 	"time"
 
@@ -15,7 +17,9 @@ import (
 	"github.com/chronik-go/chronik/tests/topics"
 )
 
-const registryVersions, registrySubjects = 100_000, 10_000
+const registryVersions = 100_000
+
+var registrySubjects = flag.Int("subjects", 10_000, "the number of subjects in BenchmarkLargeRegistry")
 
 // BenchmarkLargeRegistry restarts a node with GOMAXPROCS=1 whose registry has 100,000 distinct schemas. It
 // reports:
@@ -60,40 +64,46 @@ func BenchmarkLargeRegistry(b *testing.B) {
 	for unit, sum := range sums {
 		b.ReportMetric(sum/float64(b.N), unit)
 	}
-	b.ReportMetric(float64(len(orderSchema(1))), "bytes/schema")
 	b.ReportMetric(0, "ns/op")
 }
 
-func orderSubject(id int) string { return fmt.Sprintf("shop.orders-%d-value", id%registrySubjects) }
+func orderSubject(id int) string { return fmt.Sprintf("shop.orders-%d-value", id%*registrySubjects) }
 
+// orderSchema returns a schema of about 500 bytes. Of ten successive versions, each has one more field.
 func orderSchema(id int) string {
-	return fmt.Sprintf(`{"type":"record","name":"Order","namespace":"com.example.shop","fields":[`+
+	text := fmt.Sprintf(`{"type":"record","name":"Order%d","namespace":"com.example.shop","fields":[`+
 		`{"name":"id","type":"string"},{"name":"customer","type":"string"},`+
-		`{"name":"created","type":{"type":"long","logicalType":"timestamp-millis"}},`+
-		`{"name":"status","type":{"type":"enum","name":"Status","symbols":["OPEN","PAID","SHIPPED"]}},`+
-		`{"name":"items","type":{"type":"array","items":"string"}},`+
-		`{"name":"total","type":"double","doc":"The price with all taxes"},`+
-		`{"name":"note%06d","type":["null","string"],"default":null}]}`, id)
+		`{"name":"created","type":{"type":"long","logicalType":"timestamp-millis"}}`, id%(registryVersions/10))
+	for field := range (id - 1) / (registryVersions / 10) {
+		text += fmt.Sprintf(`,{"name":"note%d","type":["null","string"],"default":null}`, field)
+	}
+	return text + "]}"
 }
 
-// fillRegistry produces the versions to _schemas. Like a registration, each has a batch of its own, because
-// two records exceed the producer's limit.
+// fillRegistry produces the versions to _schemas.
 func fillRegistry(b *testing.B, c *lab.Cluster) {
 	c.CreateWith(func(ctx context.Context, client *kgo.Client) error {
 		return topics.CreateReplicated(ctx, client, schemasTopic, 1, 1, map[string]string{"cleanup.policy": "compact"})
 	})
-	client := c.Client(c.Node(1), kgo.DefaultProduceTopic(schemasTopic), kgo.DisableIdempotentWrite(),
-		kgo.MaxProduceRequestsInflightPerBroker(64), kgo.ProducerBatchCompression(kgo.NoCompression()),
-		kgo.ProducerBatchMaxBytes(int32(2*len(orderSchema(1)))))
-	defer client.Close()
 	var records []*kgo.Record
 	for id := 1; id <= registryVersions; id++ {
-		version := fmt.Sprintf(`"subject":%q,"version":%d`, orderSubject(id), (id-1)/registrySubjects+1)
+		version := fmt.Sprintf(`"subject":%q,"version":%d`, orderSubject(id), (id-1)/(*registrySubjects)+1)
 		records = append(records, &kgo.Record{
 			Key:   fmt.Appendf(nil, `{"keytype":"SCHEMA",%s,"magic":1}`, version),
 			Value: fmt.Appendf(nil, `{%s,"id":%d,"schema":%q,"deleted":false}`, version, id, orderSchema(id)),
 		})
 	}
+	for sameSize := range slices.Chunk(records, registryVersions/10) {
+		produceSingly(b, c, sameSize)
+	}
+}
+
+// produceSingly gives each record a batch of its own, as a registration does: two exceed the producer's limit.
+func produceSingly(b *testing.B, c *lab.Cluster, records []*kgo.Record) {
+	client := c.Client(c.Node(1), kgo.DefaultProduceTopic(schemasTopic), kgo.DisableIdempotentWrite(),
+		kgo.MaxProduceRequestsInflightPerBroker(64), kgo.ProducerBatchCompression(kgo.NoCompression()),
+		kgo.ProducerBatchMaxBytes(int32(2*(len(records[0].Key)+len(records[0].Value)))))
+	defer client.Close()
 	ctx, cancel := context.WithTimeout(b.Context(), 10*time.Minute)
 	defer cancel()
 	if err := client.ProduceSync(ctx, records...).FirstErr(); err != nil {
