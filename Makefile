@@ -141,7 +141,7 @@ bench-console: ## measure the console's pages, its history and an idle node with
 	go test -vet=off -run '^$$' -bench LargeNode -benchtime 1x -v ./tests/console/load $(BENCH)
 
 bench-registry: ## measure a schema registry with 100,000 versions, and the cost of schema validation; three minutes
-	go test -vet=off -run '^$$' -bench LargeRegistry -benchtime 3x ./tests/cluster $(BENCH)
+	go test -vet=off -run '^$$' -bench LargeRegistry -benchtime 5x ./tests/cluster $(BENCH)
 	go test -vet=off -run '^$$' -bench SchemaValidation -benchtime 100x ./tests/rights $(BENCH)
 
 lint-bench: ## lint the embedded benchmark, which is a module of its own and needs NATS

@@ -1,11 +1,16 @@
 package cluster
 
 import (
+	"bufio"
 	"context"
 	"flag"
 	"fmt"
+	"io"
+	"net"
 	"net/http"
+	"runtime"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -21,48 +26,56 @@ const registryVersions = 100_000
 
 var registrySubjects = flag.Int("subjects", 10_000, "the number of subjects in BenchmarkLargeRegistry")
 
-// BenchmarkLargeRegistry restarts a node with GOMAXPROCS=1 whose registry has 100,000 distinct schemas. It
-// reports:
+// BenchmarkLargeRegistry restarts a node whose registry has 100,000 distinct schemas. It reports the medians of:
 //
-//	ms-until-ready      from the broker's readiness until the newest id is served
-//	cpu-ms-until-ready  the server's CPU time in that interval
-//	MiB-when-ready      the resident memory at that moment, less that of the same node with the registry off
-//	MiB-in-use          the same after a lookup by content and a lookup of every id. The node with the
-//	                    registry off has served as many health checks, so both heaps include garbage
-//	lookups/cpu-s       lookups by id over 16 connections, per second of the server's CPU time
+//	ms-until-ready         from the broker's readiness until the newest id is served
+//	ms-until-ready-1-core  the same with GOMAXPROCS=1, which also applies to the following figures
+//	MiB-when-ready         the resident memory at that moment, less that of the node with the registry off
+//	MiB-in-use             the same after a lookup by content and a lookup of every id. The node with the
+//	                       registry off has served as many health checks, so both heaps include garbage
+//	lookups/s              lookups by id over 16 connections
+//	health-checks/s        GET /healthz in the same way, which shows the cost of HTTP alone
 func BenchmarkLargeRegistry(b *testing.B) {
-	c := newCluster(b, lab.Options{Nodes: 1, Env: []string{"GOMAXPROCS=1"}})
-	n, client := c.Node(1), registryClient(b)
+	c := newCluster(b, lab.Options{Nodes: 1})
+	n, client, figures := c.Node(1), registryClient(b), map[string][]float64{}
+	report := func(unit string, value float64) { figures[unit] = append(figures[unit], value) }
+	restart := func(cores int) {
+		n.Stop()
+		n.Env = append(n.Env, fmt.Sprint("GOMAXPROCS=", cores))
+		n.Start()
+	}
+	checkHealth := func() float64 { return getRate(b, n.HTTP, func(int) string { return "/healthz" }) }
 	n.Start()
 	fillRegistry(b, c)
-	n.Stop()
-	n.Start()
-	offWhenReady, offCPU := n.RSS(), n.CPU()
-	forEachID(b, func(int) error { return checkHealth(client, n) })
+	restart(1)
+	offWhenReady := n.RSS()
+	checkHealth()
 	offInUse, url := n.RSS(), enableRegistry(b, n)
-	b.Logf("with the registry off: %d MiB when ready, %d MiB in use, %.0f health checks/cpu-s",
-		offWhenReady>>20, offInUse>>20, registryVersions/(n.CPU()-offCPU).Seconds())
-	sums := map[string]float64{}
-	for b.Loop() {
-		n.Stop()
-		n.Start()
-		begun, before := time.Now(), n.CPU()
+	load := func(cores int) float64 {
+		restart(cores)
+		begun := time.Now()
 		c.Until(lab.Patience, "the registry is ready", func(ctx context.Context) error {
 			return readSchema(ctx, client, url, schemahistory.GetByID, registryVersions) // It waits for the load.
 		})
-		sums["ms-until-ready"] += time.Since(begun).Seconds() * 1000
-		sums["cpu-ms-until-ready"] += (n.CPU() - before).Seconds() * 1000
-		sums["MiB-when-ready"] += float64(n.RSS()-offWhenReady) / (1 << 20)
+		return time.Since(begun).Seconds() * 1000
+	}
+	for b.Loop() {
+		report("ms-until-ready", load(runtime.NumCPU()))
+		report("ms-until-ready-1-core", load(1))
+		report("MiB-when-ready", float64(n.RSS()-offWhenReady)/(1<<20))
 		if err := readSchema(b.Context(), client, url, schemahistory.Lookup, 1); err != nil {
 			b.Fatal(err)
 		}
-		before = n.CPU()
-		forEachID(b, func(id int) error { return readSchema(b.Context(), client, url, schemahistory.GetByID, id) })
-		sums["lookups/cpu-s"] += registryVersions / (n.CPU() - before).Seconds()
-		sums["MiB-in-use"] += float64(n.RSS()-offInUse) / (1 << 20)
+		report("lookups/s", getRate(b, strings.TrimPrefix(url, "http://"), func(id int) string {
+			return fmt.Sprint("/schemas/ids/", id)
+		}))
+		report("MiB-in-use", float64(n.RSS()-offInUse)/(1<<20))
+		report("health-checks/s", checkHealth())
 	}
-	for unit, sum := range sums {
-		b.ReportMetric(sum/float64(b.N), unit)
+	for unit, values := range figures {
+		slices.Sort(values)
+		b.Logf("%s: %.0f", unit, values)
+		b.ReportMetric(values[len(values)/2], unit)
 	}
 	b.ReportMetric(0, "ns/op")
 }
@@ -120,21 +133,22 @@ func readSchema(ctx context.Context, client *http.Client, url string, how schema
 	return err
 }
 
-func checkHealth(client *http.Client, n *lab.Node) error {
-	response, err := client.Head("http://" + n.HTTP + "/healthz")
-	if err != nil {
-		return err
-	}
-	return response.Body.Close()
-}
-
-func forEachID(b *testing.B, request func(id int) error) {
+// getRate requests the path of every id, and returns the responses per second. It writes to the connections
+// itself, because http.Client needs more CPU time than the server and would leave that idle.
+func getRate(b *testing.B, address string, path func(id int) string) float64 {
 	const connections, stride = 16, 7919 // The stride is a prime, so it visits each id once.
 	var readers errgroup.Group
+	begun := time.Now()
 	for first := range connections {
-		readers.Go(func() (err error) {
+		readers.Go(func() error {
+			conn, err := net.Dial("tcp", address)
+			if err != nil {
+				return err
+			}
+			defer conn.Close()
+			buffered, err := bufio.NewReader(conn), conn.SetDeadline(begun.Add(10*time.Minute))
 			for i := first; i < registryVersions && err == nil; i += connections {
-				err = request(i*stride%registryVersions + 1)
+				err = getOK(conn, buffered, path(i*stride%registryVersions+1))
 			}
 			return err
 		})
@@ -142,4 +156,19 @@ func forEachID(b *testing.B, request func(id int) error) {
 	if err := readers.Wait(); err != nil {
 		b.Fatal(err)
 	}
+	return registryVersions / time.Since(begun).Seconds()
+}
+
+func getOK(w io.Writer, r *bufio.Reader, path string) error {
+	if _, err := fmt.Fprintf(w, "GET %s HTTP/1.1\r\nHost: localhost\r\nUser-Agent: bench\r\n\r\n", path); err != nil {
+		return err
+	}
+	response, err := http.ReadResponse(r, nil)
+	if err != nil {
+		return err
+	}
+	if response.StatusCode != http.StatusOK {
+		return fmt.Errorf("GET %s: %s", path, response.Status)
+	}
+	return response.Body.Close() // It reads the rest of the body.
 }
