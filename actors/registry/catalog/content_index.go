@@ -89,7 +89,11 @@ type contentKey struct {
 	id   schema.ID
 }
 
-func contentKeyOf(v *Version) contentKey { return contentKey{contentHash(v.context(), v.Text()), v.ID} }
+// contentKeyOf avoids Version.Text, because the first search would then allocate a copy of every schema.
+func contentKeyOf(v *Version) contentKey {
+	var buffer [usualTextBytes]byte
+	return contentKey{contentHash(v.context(), v.text.rebuild(buffer[:0])), v.ID}
+}
 
 func (k contentKey) less(other contentKey) bool {
 	return k.hash < other.hash || k.hash == other.hash && k.id < other.id
@@ -105,7 +109,7 @@ var wordBytes = func() (marks [256]bool) {
 
 // contentHash hashes the words of a schema regardless of their order. It needs no parser, and is still the
 // same for texts that differ in white space or in the order of JSON keys, as those of other registries do.
-func contentHash(context, text string) uint64 {
+func contentHash[T string | []byte](context string, text T) uint64 {
 	const multiplier = 0x9e3779b97f4a7c15
 	sum := xxhash.Sum64String(context)
 	for i := 0; i < len(text); i++ {

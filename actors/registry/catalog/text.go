@@ -9,6 +9,9 @@ import (
 // deleted texts that stay in memory as its bases.
 const maxDeltas = 15
 
+// usualTextBytes is the size of a buffer on the stack in which most texts can be rebuilt.
+const usualTextBytes = 2048
+
 // storedText is the immutable text of a schema in memory. A version usually differs from the previous one in
 // one place, so it is stored as a delta. A compressor would save less and would slow down the start.
 type storedText struct {
@@ -22,7 +25,7 @@ func (t *storedText) String() string {
 	if t.base == nil {
 		return t.literal
 	}
-	var buffer [2048]byte
+	var buffer [usualTextBytes]byte
 	return string(t.rebuild(buffer[:0]))
 }
 

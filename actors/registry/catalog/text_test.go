@@ -43,3 +43,11 @@ func TestAVersionStoresOnlyWhatHasChanged(t *testing.T) {
 		t.Errorf("got %s, of which %q is stored", v.Text(), v.text.literal)
 	}
 }
+
+func TestHashingATextDoesNotAllocate(t *testing.T) {
+	text := new(textEncoder).encode([]byte(order(1)), &storedText{literal: order(0)})
+	v := &Version{Definition: &Definition{text: text}}
+	if got := testing.AllocsPerRun(10, func() { contentKeyOf(v) }); got != 0 {
+		t.Errorf("got %v allocations", got)
+	}
+}
