@@ -49,7 +49,7 @@ func TestTopicConfigsAreDescribed(t *testing.T) {
 		)
 		resource := answer.Resources[0]
 		if resource.ErrorCode != 0 || resource.ResourceName != "a" ||
-			len(resource.Configs) != len(kafkaconfig.Topic.All())-12 { // all but those of backups, restores and schemas
+			len(resource.Configs) != 38 { // Kafka has that many, and the others are hidden.
 			t.Fatalf("%d configs, code %d", len(resource.Configs), resource.ErrorCode)
 		}
 		own := configNamed(t, answer, "segment.bytes")

@@ -56,7 +56,7 @@ var kafkaTopicConfigs = map[string]struct {
 }
 
 func TestTopicConfigsAreThoseOfKafka(t *testing.T) {
-	own := []string{RemoteBackup, RemoteRestored, RestorePending}
+	own := []string{RemoteBackup, RemoteRestored, RestorePending, RegistryAccept}
 	for _, d := range schemaDefinitions() {
 		own = append(own, d.Name)
 	}
