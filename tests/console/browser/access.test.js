@@ -80,7 +80,7 @@ test("a user is made, allowed to rule, and warned before they shut themselves ou
   await admin.getByLabel("Confirm password").fill("long enough");
   await admin.getByRole("button", { name: "Create" }).click();
   await admin.getByText("User lena was created.").waitFor();
-  await admin.getByLabel("Operation").selectOption("everything, as an administrator");
+  await admin.getByLabel("Operation", { exact: true }).selectOption("everything, as an administrator");
   await admin.getByRole("button", { name: "Preview" }).click();
   await admin.getByText("lena may do everything.").waitFor();
   await admin.getByRole("button", { name: "Allow" }).click();
