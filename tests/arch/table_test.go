@@ -91,7 +91,7 @@ var ladder = [][]string{
 	{"schema/formats"},
 	{"schema/avro", "schema/protobuf", "schema/jsonschema"},
 	{"actors/memnet", "internal/pemfile", "internal/redact", "internal/slogbridge", "internal/spelling", "internal/admintag"},
-	{"protocol/batch"},
+	{"protocol/batch", "internal/persistent"},
 	{"protocol", "actors/eventstore", "schema"},
 	{"actors"}, // only the embedded package comments
 }

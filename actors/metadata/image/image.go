@@ -11,6 +11,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/metadata/image/quotas"
 	"github.com/chronik-go/chronik/actors/metadata/image/users"
+	"github.com/chronik-go/chronik/internal/persistent"
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
@@ -21,9 +22,9 @@ const MetadataGroup wal.GroupID = 1
 type Image struct {
 	clusterID      string
 	version        uint64
-	topics         *immutable.SortedMap[string, *Topic]
-	ids            *immutable.Map[TopicID, *Topic]
-	collisions     *immutable.Map[string, string] // unified name → name
+	topics         persistent.SortedMap[string, *Topic]
+	ids            persistent.Map[TopicID, *Topic]
+	collisions     persistent.Map[string, string] // unified name → name
 	partitions     int
 	assigned       map[int32]Assigned
 	brokers        map[int32]*Broker
@@ -52,9 +53,9 @@ type Image struct {
 // New returns the image before the first command: no cluster has been formed.
 func New() *Image {
 	return &Image{
-		topics:     immutable.NewSortedMap[string, *Topic](nil),
-		ids:        immutable.NewMap[TopicID, *Topic](idHasher{}),
-		collisions: immutable.NewMap[string, string](nil),
+		topics:     persistent.Sorted(immutable.NewSortedMap[string, *Topic](nil)),
+		ids:        persistent.Hashed(immutable.NewMap[TopicID, *Topic](idHasher{})),
+		collisions: persistent.Hashed(immutable.NewMap[string, string](nil)),
 		nextGroup:  MetadataGroup + 1,
 		assigned:   make(map[int32]Assigned),
 
@@ -85,17 +86,7 @@ func (i *Image) TopicByID(id TopicID) *Topic {
 func (i *Image) Topics() iter.Seq[*Topic] { return i.TopicsFrom("") }
 
 // TopicsFrom iterates over the topics whose name is not before the given one, in the order of their names.
-func (i *Image) TopicsFrom(name string) iter.Seq[*Topic] {
-	return func(yield func(*Topic) bool) {
-		iterator := i.topics.Iterator()
-		iterator.Seek(name)
-		for !iterator.Done() {
-			if _, topic, _ := iterator.Next(); !yield(topic) {
-				return
-			}
-		}
-	}
-}
+func (i *Image) TopicsFrom(name string) iter.Seq[*Topic] { return i.topics.ValuesFrom(name) }
 
 // TopicCount returns the number of topics.
 func (i *Image) TopicCount() int { return i.topics.Len() }

@@ -8,6 +8,7 @@ import (
 	"github.com/benbjohnson/immutable"
 
 	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
+	"github.com/chronik-go/chronik/internal/persistent"
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
@@ -182,7 +183,8 @@ func (i *Image) restoreTopics(topics []*metadatapb.Topic) error {
 		}
 		i.recount(nil, topic)
 	}
-	i.topics, i.ids, i.collisions = byName.Map(), byID.Map(), collisions.Map()
+	i.topics, i.ids = persistent.Sorted(byName.Map()), persistent.Hashed(byID.Map())
+	i.collisions = persistent.Hashed(collisions.Map())
 	return nil
 }
 

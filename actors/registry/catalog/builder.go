@@ -39,9 +39,9 @@ func (b *Builder) Snapshot() *Catalog {
 	if b.snapshot == nil {
 		c := &b.state
 		b.snapshot = &Catalog{
-			live: versionSet{c.live.Clone()}, deleted: versionSet{c.deleted.Clone()},
-			byID: index{c.byID.Clone()}, byContent: c.byContent,
-			referrers: index{c.referrers.Clone()},
+			live: c.live.clone(), deleted: c.deleted.clone(),
+			byID: c.byID.clone(), byContent: c.byContent,
+			referrers: c.referrers.clone(),
 			configs:   c.configs.clone(), modes: c.modes.clone(),
 			contexts: c.contexts.clone(), maxIDs: c.maxIDs.clone(),
 			reservations: c.reservations.clone(), unwritten: c.unwritten.clone(),

@@ -52,11 +52,12 @@ func (c *Catalog) tombstones(canonical string) (records []Record) {
 // withRepairs returns the records of a change, preceded by those that make another registry's permanent
 // deletions safe from compaction: the reservations of their IDs, and the tombstones that they lack.
 func (c *Catalog) withRepairs(change ...Record) (records []Record) {
-	c.unwritten.Descend(func(r row[struct{}]) bool {
-		reserved, _ := c.reservations.get(r.key)
-		records = append(records, reserved.record())
-		return len(records) < maxRepairs
-	})
+	for name := range c.unwritten.descending() {
+		reserved, _ := c.reservations.get(name)
+		if records = append(records, reserved.record()); len(records) >= maxRepairs {
+			break
+		}
+	}
 	for canonical := range c.orphans.from("") {
 		if len(records) >= maxRepairs {
 			break

@@ -20,7 +20,7 @@ const maxPendingRemovals = 1024
 // their snapshot. An ID is missing only if it has since been permanently deleted.
 type contentIndex struct {
 	keysMu sync.Mutex // taken before pendingMu
-	keys   *btree.BTreeG[contentKey]
+	keys   tree[contentKey]
 
 	pendingMu sync.Mutex
 	pending   []contentChange
@@ -72,7 +72,7 @@ func (x *contentIndex) idsLike(context string, texts ...string) (ids []schema.ID
 	x.applyPending()
 	for _, text := range texts {
 		hash := contentHash(context, text)
-		x.keys.AscendGreaterOrEqual(contentKey{hash: hash}, func(k contentKey) bool {
+		concrete(x.keys).AscendGreaterOrEqual(contentKey{hash: hash}, func(k contentKey) bool {
 			if k.hash == hash {
 				ids = append(ids, k.id)
 			}

@@ -12,10 +12,23 @@ import (
 
 // All collections are copy-on-write B-trees: a snapshot takes constant time, and the records between two
 // snapshots are applied in place. A persistent map would copy a path for each record of the initial load.
+//
+// No field or method signature that Catalog reaches names a B-tree type, because Go would then compile the
+// B-trees again in each package that reaches Catalog. See package internal/persistent.
 const treeDegree = 16
 
 // table is an ordered map from strings.
-type table[V any] struct{ *btree.BTreeG[row[V]] }
+type table[V any] interface {
+	Len() int
+	clone() table[V]
+	get(key string) (V, bool)
+	set(key string, value V)
+	remove(key string)
+	from(key string) iter.Seq2[string, V] // in ascending order, beginning at key
+	descending() iter.Seq[string]
+}
+
+type treeTable[V any] struct{ *btree.BTreeG[row[V]] }
 
 type row[V any] struct {
 	key   string
@@ -23,43 +36,60 @@ type row[V any] struct {
 }
 
 func newTable[V any]() table[V] {
-	return table[V]{btree.NewG(treeDegree, func(a, b row[V]) bool { return a.key < b.key })}
+	return treeTable[V]{btree.NewG(treeDegree, func(a, b row[V]) bool { return a.key < b.key })}
 }
 
-func (t table[V]) clone() table[V]         { return table[V]{t.Clone()} }
-func (t table[V]) set(key string, value V) { t.ReplaceOrInsert(row[V]{key, value}) }
-func (t table[V]) remove(key string)       { t.Delete(row[V]{key: key}) }
+func (t treeTable[V]) clone() table[V]         { return treeTable[V]{t.Clone()} }
+func (t treeTable[V]) set(key string, value V) { t.ReplaceOrInsert(row[V]{key, value}) }
+func (t treeTable[V]) remove(key string)       { t.Delete(row[V]{key: key}) }
 
-func (t table[V]) get(key string) (V, bool) {
+func (t treeTable[V]) get(key string) (V, bool) {
 	r, found := t.Get(row[V]{key: key})
 	return r.value, found
 }
 
-// from yields the rows in order, beginning at key.
-func (t table[V]) from(key string) iter.Seq2[string, V] {
+func (t treeTable[V]) from(key string) iter.Seq2[string, V] {
 	return func(yield func(string, V) bool) {
 		t.AscendGreaterOrEqual(row[V]{key: key}, func(r row[V]) bool { return yield(r.key, r.value) })
 	}
 }
 
+func (t treeTable[V]) descending() iter.Seq[string] {
+	return func(yield func(string) bool) { t.Descend(func(r row[V]) bool { return yield(r.key) }) }
+}
+
+// tree is a *btree.BTreeG[T].
+type tree[T any] interface {
+	Len() int
+	Get(T) (T, bool)
+	ReplaceOrInsert(T) (T, bool)
+	Delete(T) (T, bool)
+}
+
+// concrete returns the B-tree itself. Scans use it, since a callback of an interface method is allocated.
+func concrete[T any](t tree[T]) *btree.BTreeG[T] { return t.(*btree.BTreeG[T]) }
+
 // versionSet holds versions in the order of subject and number.
-type versionSet struct{ *btree.BTreeG[*Version] }
+type versionSet struct{ tree[*Version] }
 
 func newVersionSet() versionSet {
 	return versionSet{btree.NewG(treeDegree, func(a, b *Version) bool { return compareVersions(a, b) < 0 })}
 }
 
+func (s versionSet) clone() versionSet { return versionSet{concrete(s.tree).Clone()} }
+
 // from yields all versions in order, beginning at subject.
 func (s versionSet) from(subject string) iter.Seq[*Version] {
-	return func(yield func(*Version) bool) { s.AscendGreaterOrEqual(&Version{Subject: subject}, yield) }
+	return func(yield func(*Version) bool) {
+		concrete(s.tree).AscendGreaterOrEqual(&Version{Subject: subject}, yield)
+	}
 }
 
 // newestFirst yields the versions of one subject.
 func (s versionSet) newestFirst(subject string) iter.Seq[*Version] {
 	return func(yield func(*Version) bool) {
-		s.DescendLessOrEqual(&Version{Subject: subject, Number: math.MaxInt32}, func(v *Version) bool {
-			return v.Subject == subject && yield(v)
-		})
+		last := &Version{Subject: subject, Number: math.MaxInt32}
+		concrete(s.tree).DescendLessOrEqual(last, func(v *Version) bool { return v.Subject == subject && yield(v) })
 	}
 }
 
@@ -83,7 +113,7 @@ func first(versions iter.Seq[*Version]) *Version {
 }
 
 // index finds versions by a hash. Hashes can collide, so callers check each version that they get.
-type index struct{ *btree.BTreeG[indexEntry] }
+type index struct{ tree[indexEntry] }
 
 type indexEntry struct {
 	hash    uint64
@@ -99,9 +129,11 @@ func newIndex() index {
 	})}
 }
 
+func (x index) clone() index { return index{concrete(x.tree).Clone()} }
+
 // scan calls yield for the versions whose hash is between low and high inclusive, until it returns false.
 func (x index) scan(low, high uint64, yield func(*Version) bool) {
-	x.AscendGreaterOrEqual(indexEntry{hash: low}, func(e indexEntry) bool {
+	concrete(x.tree).AscendGreaterOrEqual(indexEntry{hash: low}, func(e indexEntry) bool {
 		return e.hash <= high && yield(e.version)
 	})
 }

@@ -111,7 +111,7 @@ func sortedReferences(references []Reference) []Reference {
 
 type parseCache struct {
 	mu        sync.Mutex
-	entries   *simplelru.LRU[*Definition, cacheEntry]
+	entries   simplelru.LRUCache[*Definition, cacheEntry]
 	textBytes int
 }
 

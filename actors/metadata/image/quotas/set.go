@@ -4,13 +4,15 @@ import (
 	"iter"
 
 	"github.com/benbjohnson/immutable"
+
+	"github.com/chronik-go/chronik/internal/persistent"
 )
 
 // Set holds the quotas of a cluster. It is immutable, and any goroutine may read it. A nil Set is empty.
 // Every change yields a new pointer, so a caller that caches lookups can compare pointers to invalidate its
 // cache.
 type Set struct {
-	entries *immutable.SortedMap[Entity, Values]
+	entries persistent.SortedMap[Entity, Values]
 	count   [keys]int // how many entities have a limit of each key
 }
 
@@ -55,13 +57,8 @@ func (s *Set) Has(k Key) bool { return s != nil && k < keys && s.count[k] > 0 }
 // All iterates over the entities that have limits, in a fixed order.
 func (s *Set) All() iter.Seq2[Entity, Values] {
 	return func(yield func(Entity, Values) bool) {
-		if s == nil {
-			return
-		}
-		for i := s.entries.Iterator(); !i.Done(); {
-			if e, values, _ := i.Next(); !yield(e, values) {
-				return
-			}
+		if s != nil {
+			s.entries.All()(yield)
 		}
 	}
 }
@@ -98,7 +95,7 @@ func (s *Set) set(e Entity, k Key, value float64) *Set {
 	if before == value {
 		return s
 	}
-	next := Set{entries: immutable.NewSortedMap[Entity, Values](byEntity{})}
+	next := Set{entries: persistent.Sorted(immutable.NewSortedMap[Entity, Values](byEntity{}))}
 	if s != nil {
 		next = *s
 	}

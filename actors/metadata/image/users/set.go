@@ -6,12 +6,14 @@ import (
 	"strings"
 
 	"github.com/benbjohnson/immutable"
+
+	"github.com/chronik-go/chronik/internal/persistent"
 )
 
 // Set holds the SCRAM credentials of a cluster. It is immutable, and any goroutine may read it. The zero
 // value is empty.
 type Set struct {
-	credentials *immutable.SortedMap[Key, Credential] // nil: none
+	credentials persistent.SortedMap[Key, Credential] // nil: none
 }
 
 type byKey struct{}
@@ -40,13 +42,8 @@ func (s Set) Find(user string, m Mechanism) (Credential, bool) {
 // All iterates over the credentials in the order of users and mechanisms.
 func (s Set) All() iter.Seq2[Key, Credential] {
 	return func(yield func(Key, Credential) bool) {
-		if s.credentials == nil {
-			return
-		}
-		for i := s.credentials.Iterator(); !i.Done(); {
-			if key, credential, _ := i.Next(); !yield(key, credential) {
-				return
-			}
+		if s.credentials != nil {
+			s.credentials.All()(yield)
 		}
 	}
 }
@@ -54,7 +51,7 @@ func (s Set) All() iter.Seq2[Key, Credential] {
 // With returns the set with a credential, in the place of the one before if there is one.
 func (s Set) With(key Key, c Credential) Set {
 	if s.credentials == nil {
-		s.credentials = immutable.NewSortedMap[Key, Credential](byKey{})
+		s.credentials = persistent.Sorted(immutable.NewSortedMap[Key, Credential](byKey{}))
 	}
 	s.credentials = s.credentials.Set(key, c)
 	return s

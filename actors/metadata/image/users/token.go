@@ -13,6 +13,7 @@ import (
 
 	"github.com/benbjohnson/immutable"
 
+	"github.com/chronik-go/chronik/internal/persistent"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -98,7 +99,7 @@ func (t Token) Check() error {
 // Tokens is the delegation tokens of a cluster. It never changes; any goroutine may read it. The zero value
 // is empty.
 type Tokens struct {
-	byID *immutable.SortedMap[string, Token] // nil: none
+	byID persistent.SortedMap[string, Token] // nil: none
 }
 
 // Len returns the number of tokens, including expired ones that have not been removed yet.
@@ -137,13 +138,8 @@ func (s Tokens) ByDigest(digest []byte) (Token, bool) {
 // All iterates over the tokens in the order of their ids.
 func (s Tokens) All() iter.Seq[Token] {
 	return func(yield func(Token) bool) {
-		if s.byID == nil {
-			return
-		}
-		for i := s.byID.Iterator(); !i.Done(); {
-			if _, t, _ := i.Next(); !yield(t) {
-				return
-			}
+		if s.byID != nil {
+			s.byID.ValuesFrom("")(yield)
 		}
 	}
 }
@@ -151,7 +147,7 @@ func (s Tokens) All() iter.Seq[Token] {
 // With returns the set with a token, in the place of the one before if there is one.
 func (s Tokens) With(t Token) Tokens {
 	if s.byID == nil {
-		s.byID = immutable.NewSortedMap[string, Token](byID{})
+		s.byID = persistent.Sorted(immutable.NewSortedMap[string, Token](byID{}))
 	}
 	s.byID = s.byID.Set(t.ID, t)
 	return s
