@@ -2,11 +2,11 @@ package lab
 
 import (
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"errors"
 	"fmt"
+	"time"
 
+	"github.com/cespare/xxhash/v2"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -17,50 +17,50 @@ import (
 
 // SameReplicas checks that all replicas of a topic hold the same bytes up to the log size; segment boundaries
 // may differ. It retries, because a replica in the ISR may not have the last batch yet.
-func (c *Cluster) SameReplicas(ctx context.Context, of string, partitions []Partition) error {
-	return Poll(ctx, Patience, func(ctx context.Context) error { return c.compareReplicas(ctx, of, partitions) })
-}
-
-func (c *Cluster) compareReplicas(ctx context.Context, of string, partitions []Partition) error {
-	sizes := map[int32]map[int32]int64{}
-	for _, n := range c.Running() {
-		known, err := n.Sizes(ctx, of)
+func (c *Cluster) SameReplicas(ctx context.Context, topic string, partitions []Partition) error {
+	for index, partition := range partitions {
+		err := Poll(ctx, Patience, func(ctx context.Context) error {
+			return c.compareReplicas(ctx, topic, int32(index), partition.Replicas)
+		})
 		if err != nil {
-			return err
-		}
-		sizes[n.ID] = known
-	}
-	for number, partition := range partitions {
-		name := fmt.Sprintf("%s-%d", of, number)
-		first := ""
-		for _, id := range partition.Replicas {
-			sum, err := c.Node(id).digest(ctx, of, int32(number), sizes[id][int32(number)])
-			if err != nil {
-				return err
-			}
-			if first == "" {
-				first = sum
-			}
-			if sum != first {
-				return fmt.Errorf("%s: node %d holds other bytes than node %d", name, id, partition.Replicas[0])
-			}
+			return fmt.Errorf("%s-%d: %w", topic, index, err)
 		}
 	}
 	return nil
 }
 
-// digest returns the SHA-256 of the first size bytes of a replica. It fetches them from the node, because
-// they may be in the write-ahead log.
-func (n *Node) digest(ctx context.Context, topic string, partition int32, size int64) (string, error) {
+func (c *Cluster) compareReplicas(ctx context.Context, topic string, partition int32, nodes []int32) error {
+	var first uint64
+	for i, id := range nodes {
+		switch sum, err := c.Node(id).digest(ctx, topic, partition); {
+		case err != nil:
+			return fmt.Errorf("node %d: %w", id, err)
+		case i == 0:
+			first = sum
+		case sum != first:
+			return fmt.Errorf("node %d holds other bytes than node %d", id, nodes[0])
+		}
+	}
+	return nil
+}
+
+// digest returns a hash of a replica. It fetches the bytes from the node, because they may be in the
+// write-ahead log. A cryptographic hash would take most of the time on a CPU without instructions for it.
+func (n *Node) digest(ctx context.Context, topic string, partition int32) (uint64, error) {
+	sizes, err := n.Sizes(ctx, topic)
+	size, found := sizes[partition]
+	if err != nil || !found {
+		return 0, errors.Join(errors.New("the size of the replica is unknown"), err)
+	}
 	versions := kversion.Stable()
 	versions.SetMaxKeyVersion(kmsg.Fetch.Int16(), lastFetchByName)
 	client, err := kgo.NewClient(append(n.cluster.Impatient(n.Kafka), kgo.MaxVersions(versions),
 		kgo.RequestTimeoutOverhead(Patience), kgo.BrokerMaxReadBytes(1<<30))...)
 	if err != nil {
-		return "", err
+		return 0, err
 	}
 	defer client.Close()
-	hash, wanted := sha256.New(), kmsg.NewFetchRequestTopicPartition()
+	hash, wanted := xxhash.New(), kmsg.NewFetchRequestTopicPartition()
 	wanted.Partition, wanted.PartitionMaxBytes = partition, 8<<20
 	for size > 0 {
 		request := kmsg.NewPtrFetchRequest()
@@ -68,9 +68,11 @@ func (n *Node) digest(ctx context.Context, topic string, partition int32, size i
 		request.Topics = []kmsg.FetchRequestTopic{
 			{Topic: topic, Partitions: []kmsg.FetchRequestTopicPartition{wanted}},
 		}
+		begun := time.Now()
 		answer, err := request.RequestWith(ctx, client.SeedBrokers()[0])
 		if err != nil || len(answer.Topics) == 0 {
-			return "", errors.Join(fmt.Errorf("node %d does not serve %s", n.ID, topic), err)
+			return 0, errors.Join(
+				fmt.Errorf("the fetch at offset %d has failed after %s", wanted.FetchOffset, time.Since(begun)), err)
 		}
 		got, before := answer.Topics[0].Partitions[0], size
 		b, rest, err := batch.Split(got.RecordBatches)
@@ -79,11 +81,10 @@ func (n *Node) digest(ctx context.Context, topic string, partition int32, size i
 			size, wanted.FetchOffset = size-int64(len(b)), int64(b.LastOffset())+1
 		}
 		if size == before {
-			return "", errors.Join(fmt.Errorf("node %d lacks %d bytes of %s-%d", n.ID, size, topic, partition),
-				kerr.ErrorForCode(got.ErrorCode))
+			return 0, errors.Join(fmt.Errorf("%d bytes are missing", size), kerr.ErrorForCode(got.ErrorCode))
 		}
 	}
-	return hex.EncodeToString(hash.Sum(nil)), nil
+	return hash.Sum64(), nil
 }
 
 // lastFetchByName is the last version of Fetch that needs no topic id.
