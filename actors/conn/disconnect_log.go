@@ -44,7 +44,8 @@ func (m *Metrics) LogDisconnect(log *zerolog.Logger, reason string, err error) {
 func worthLogging(reason string, err error) bool {
 	switch reason {
 	case endedByWrite:
-		return errors.Is(err, errKeepsDeleted) || errors.Is(err, errKeepsMemory) || errors.Is(err, errNotRead)
+		return errors.Is(err, errKeepsDeleted) || errors.Is(err, errKeepsMemory) || errors.Is(err, errNotRead) ||
+			errors.Is(err, errReadSegment) || errors.Is(err, errWriterPanic)
 	case endedIdle:
 		return errors.Is(err, errStalled)
 	}

@@ -66,10 +66,12 @@ func (f *flush) sendPart(file int, at int64, most int) (n int, err error) {
 	switch {
 	case waitErr != nil:
 		return 0, waitErr
+	case err == unix.EIO:
+		return 0, fmt.Errorf("%w: sendfile: %w", errReadSegment, err)
 	case err != nil:
 		return 0, fmt.Errorf("sendfile: %w", err)
 	case n == 0:
-		return 0, fmt.Errorf("sendfile: segment ends before %d: %w", at, io.ErrUnexpectedEOF)
+		return 0, fmt.Errorf("%w: it ends before %d: %w", errReadSegment, at, io.ErrUnexpectedEOF)
 	}
 	return n, nil
 }

@@ -149,7 +149,7 @@ func (w *writer) write(replies []reply) (err error) {
 			scratches.Put(f.whole)
 		}
 		if reason := recover(); reason != nil {
-			err = fmt.Errorf("writer failed: %v", reason)
+			err = fmt.Errorf("%w: %v", errWriterPanic, reason)
 		}
 		if err == nil {
 			err = w.socket.SetWriteDeadline(time.Time{})
@@ -208,7 +208,7 @@ func (f *flush) region(r *partitionlog.Region) error {
 		return err
 	}
 	if _, err := r.ReadAt(piece, 0); err != nil {
-		return fmt.Errorf("read segment: %w", err)
+		return fmt.Errorf("%w: %w", errReadSegment, err)
 	}
 	return f.bytes(piece)
 }
@@ -273,6 +273,8 @@ func (f *flush) pinned() (memory, deleted bool) {
 }
 
 var (
+	errReadSegment  = errors.New("read segment")
+	errWriterPanic  = errors.New("writer failed")
 	errKeepsDeleted = errors.New("client takes too long to read what has been deleted")
 	errKeepsMemory  = errors.New("client takes too long to read a large answer, and others wait for the memory")
 )
@@ -323,7 +325,7 @@ func (f *flush) copyFile(r *partitionlog.Region, at, end int64) error {
 			if err == nil {
 				err = io.ErrUnexpectedEOF
 			}
-			return fmt.Errorf("read segment: %w", err)
+			return fmt.Errorf("%w: %w", errReadSegment, err)
 		}
 		if err := f.bytes(part); err != nil {
 			return err
