@@ -54,7 +54,8 @@ func (a *Actor) findProblem() problem {
 	case len(a.topic.Partitions) > 1:
 		return topicProblem("has %d partitions and must have one; %s", len(a.topic.Partitions), restore)
 	case !a.isCompacted():
-		return topicProblem("must have cleanup.policy=compact; set that config, unless an import is running")
+		return topicProblem("must have cleanup.policy=compact; wait for a running import or repeat an " +
+			"interrupted import, and set that config yourself only if there was none")
 	case log.readErr != nil:
 		return topicProblem("cannot be read (%v); if that lasts, %s", log.readErr, restore)
 	case log.oldest.reason != "":

@@ -169,7 +169,12 @@ func (r *run) releaseRest(s *session.Session) {
 	defer cancel()
 	var names []string
 	for _, one := range r.Topics {
-		if one.held && r.release(ctx, one) != nil {
+		if !one.held {
+			continue
+		}
+		if err := r.release(ctx, one); errors.Is(err, errRegistryIncomplete) {
+			s.Note("The copy of %s is incomplete, so %v.", one.Name, err)
+		} else if err != nil {
 			names = append(names, one.Name)
 		}
 	}
@@ -214,9 +219,13 @@ func (r *run) report(s *session.Session) error {
 		compared = ""
 	}
 	rate := int64(float64(r.Bytes) / max(r.Seconds, 0.001))
-	err := s.Line("%s copied%s: %s offsets, %s in %s (%s/s). They have all that was committed at %s.",
+	upTo := ""
+	if len(r.active()) > 0 {
+		upTo = fmt.Sprintf(" They have all that was committed at %s.", r.UpTo.Format(time.TimeOnly))
+	}
+	err := s.Line("%s copied%s: %s offsets, %s in %s (%s/s).%s",
 		counted(len(r.active()), "topic", "topics"), compared, show.Count(records), show.Bytes(r.Bytes),
-		show.Time(time.Duration(r.Seconds*float64(time.Second))), show.Bytes(rate), r.UpTo.Format(time.TimeOnly))
+		show.Time(time.Duration(r.Seconds*float64(time.Second))), show.Bytes(rate), upTo)
 	placed := 0
 	for _, one := range r.Groups {
 		if one.Positions > 0 {

@@ -3,6 +3,7 @@ package imports
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"github.com/chronik-go/chronik/actors/admin/client/ops"
+	"github.com/chronik-go/chronik/actors/registry"
 )
 
 // held are the temporary configs of a topic while it is copied. They suspend retention and compaction until
@@ -86,8 +88,15 @@ func (r *run) create(ctx context.Context, one *work) error {
 	return nil
 }
 
+// errRegistryIncomplete keeps an incomplete copy of the schema registry's topic held. The registry refuses
+// writes to a held topic. Otherwise it would give out the ids of the missing schemas again.
+var errRegistryIncomplete = errors.New("the schema registry refuses writes until an import has succeeded")
+
 // release gives a held topic the configs that it keeps, and records how far it was copied.
 func (r *run) release(ctx context.Context, one *work) error {
+	if one.Name == registry.Topic && !one.isComplete() {
+		return errRegistryIncomplete
+	}
 	if !r.wants(configsPart) { // The operator may have changed configs while the topic was held.
 		if now := r.to.configs(ctx, []string{one.Name})[one.Name]; now.err == nil {
 			one.own = withoutHold(now.own, &stateValue{Held: true, Saved: one.own})
