@@ -51,11 +51,14 @@ type removeCommand struct {
 	Name string `arg:"" name:"profile" help:"Name of the profile."`
 }
 
-var validName = regexp.MustCompile(`^[\pL\pN][\pL\pN ._-]{0,99}$`)
+// isValidName compiles its expression on each call. That allocates 4 MB, which other commands need not pay.
+func isValidName(name string) bool {
+	return regexp.MustCompile(`^[\pL\pN][\pL\pN ._-]{0,99}$`).MatchString(name)
+}
 
 func (a *addCommand) Run(s *session.Session) error {
 	name := strings.TrimSpace(a.Name)
-	if !validName.MatchString(name) {
+	if !isValidName(name) {
 		return ops.Misuse("the name of a profile has 1 to 100 letters, digits, spaces, dots, _ and -, " +
 			"and begins with a letter or digit")
 	}
