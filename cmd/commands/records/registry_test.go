@@ -3,6 +3,7 @@ package records
 import (
 	"errors"
 	"io"
+	"strings"
 	"testing"
 	"time"
 
@@ -19,8 +20,10 @@ func TestTheRegistryOfAnotherNodeIsFound(t *testing.T) {
 			c.Registry.Bind = "127.0.0.1:0"
 		}
 	}))
-	world := session.World{Context: t.Context(), Environ: []string{"HOME=" + t.TempDir()}, Stdout: io.Discard, Stderr: io.Discard}
+	var warnings strings.Builder
+	world := session.World{Context: t.Context(), Environ: []string{"HOME=" + t.TempDir()}, Stdout: io.Discard, Stderr: &warnings}
 	listSubjects := func() error {
+		warnings.Reset()
 		s := session.New(world, &session.Flags{Server: b.Addrs()[:1]})
 		defer s.Close()
 		registry, err := s.Registry()
@@ -29,12 +32,17 @@ func TestTheRegistryOfAnotherNodeIsFound(t *testing.T) {
 		}
 		return err
 	}
-	// The discovery ignores a node that answers slowly, so it is repeated on a busy machine.
+	// The discovery warns of a node that answers slowly, and is then repeated.
 	err := listSubjects()
-	for begun := time.Now(); errors.Is(err, ops.ErrNoRegistry) && time.Since(begun) < kittest.Deadline; {
+	for begun := time.Now(); warnings.Len() > 0 && time.Since(begun) < kittest.Deadline; {
 		err = listSubjects()
 	}
 	if err != nil {
 		t.Fatal(err)
+	}
+
+	b.Kill(3)
+	if err := listSubjects(); !errors.Is(err, ops.ErrNoRegistry) || !strings.Contains(warnings.String(), "node 3 does not answer") {
+		t.Errorf("without the registry's node: got %v and the warnings %q", err, warnings.String())
 	}
 }

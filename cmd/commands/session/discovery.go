@@ -115,6 +115,7 @@ func (s *Session) describeSeed() (found seed, err error) {
 	}
 	for i, one := range client.SeedBrokers() {
 		request := kmsg.NewPtrDescribeClusterRequest()
+		request.IncludeFencedBrokers = true
 		admintag.Endpoint{}.AddTo(&request.UnknownTags)
 		var response *kmsg.DescribeClusterResponse
 		if response, err = request.RequestWith(s.Context, one); err == nil {

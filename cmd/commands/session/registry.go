@@ -239,6 +239,8 @@ func (t *registryTransport) RoundTrip(request *http.Request) (*http.Response, er
 	switch {
 	case errors.As(err, new(x509.UnknownAuthorityError)):
 		return nil, fmt.Errorf("%w; name the CA with --registry-ca", err)
+	case err != nil && strings.Contains(err.Error(), "tls: certificate required"): // The alert is unexported.
+		return nil, fmt.Errorf("%w; give a certificate of the registry's CA with --registry-cert", err)
 	case err == nil && response.StatusCode == http.StatusUnauthorized && t.advice != "":
 		_ = response.Body.Close() // The body is not shown, since it may repeat the credentials.
 		return nil, fmt.Errorf("the registry wants a valid login (401 Unauthorized): %s", t.advice)

@@ -70,7 +70,8 @@ func (s *Session) discoverRegistry() (*sr.Client, error) {
 }
 
 // nodeWithRegistry asks the other nodes of the cluster, and returns the first that runs a registry, or else
-// first. It ignores nodes that do not answer, so that a cluster without a registry stays readable.
+// first. A node that does not answer causes only a warning, so that a cluster without a registry stays
+// readable.
 func (s *Session) nodeWithRegistry(first seed) (seed, error) {
 	defer s.closeAfter(len(s.open))
 	client, err := s.Client()
@@ -79,14 +80,17 @@ func (s *Session) nodeWithRegistry(first seed) (seed, error) {
 	}
 	ctx, cancel := context.WithTimeout(s.Context, dialTimeout)
 	defer cancel()
-	urls := make([]string, len(first.brokers))
+	urls, answered := make([]string, len(first.brokers)), make([]bool, len(first.brokers))
 	var requests sync.WaitGroup
 	for i, broker := range first.brokers {
+		if answered[i] = broker.NodeID == first.Node; answered[i] || broker.IsFenced {
+			continue
+		}
 		requests.Go(func() {
 			request := kmsg.NewPtrDescribeClusterRequest()
 			admintag.Endpoint{}.AddTo(&request.UnknownTags)
 			if response, err := request.RequestWith(ctx, client.Broker(int(broker.NodeID))); err == nil {
-				urls[i] = admintag.FindRegistry(&response.UnknownTags)
+				urls[i], answered[i] = admintag.FindRegistry(&response.UnknownTags), response.ErrorCode == 0
 			}
 		})
 	}
@@ -98,6 +102,11 @@ func (s *Session) nodeWithRegistry(first seed) (seed, error) {
 				address: net.JoinHostPort(broker.Host, strconv.Itoa(int(broker.Port))),
 				local:   first.local && (isThisMachine(broker.Host) || broker.Host == first.advertised),
 			}, nil
+		}
+	}
+	for i, broker := range first.brokers {
+		if !answered[i] && s.Context.Err() == nil {
+			s.Note("warning: node %d does not answer; if it runs a schema registry, that is not used", broker.NodeID)
 		}
 	}
 	return first, nil
