@@ -28,12 +28,12 @@ PATH=$PATH:$tools/conda/bin
 
 say "build for this machine"
 arch=$(go env GOARCH)
-go run -C packaging/dist . -only "linux/$arch" -out "$work/dist"
+GOGC=400 go run -C packaging/dist . -only "linux/$arch" -out "$work/dist"
 (cd "$work/dist" && sha256sum --quiet --check SHA256SUMS)
 
 say "Helm chart"
-go vet -C packaging/dist .
-go test -C packaging/dist -count=1 -short .
+GOGC=400 go vet -C packaging/dist .
+GOGC=400 go test -C packaging/dist -count=1 -short .
 packaging/check/chart.sh "$work/dist"
 
 say "Compose files"

@@ -13,10 +13,10 @@ apt_install "${missing[@]}"
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-CGO_ENABLED=0 go build -trimpath -o "$work/stage" ./tests/console/serve
+CGO_ENABLED=0 GOGC=400 go build -trimpath -o "$work/stage" ./tests/console/serve
 # The provider is a module of its own, which make lint does not reach. The tag leaves out its tracing.
-CGO_ENABLED=0 go build -C tests/console/provider -trimpath -tags no_otel -o "$work/provider" .
-CGO_ENABLED=0 go vet -C tests/console/provider -trimpath -tags no_otel .
+CGO_ENABLED=0 GOGC=400 go build -C tests/console/provider -trimpath -tags no_otel -o "$work/provider" .
+CGO_ENABLED=0 GOGC=400 go vet -C tests/console/provider -trimpath -tags no_otel .
 cd tests/console/browser
 npm ci --silent --no-audit --no-fund
 npm run --silent check

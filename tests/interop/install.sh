@@ -2,8 +2,8 @@
 # and linked into $work.
 . "$root/tests/install.sh"
 
-install_go() { (cd "$here/go" && go build -o "$work/interop" .); }
-install_checks() { (cd "$here/go" && go vet ./... && go test ./...); }
+install_go() { (cd "$here/go" && GOGC=400 go build -o "$work/interop" .); }
+install_checks() { (cd "$here/go" && GOGC=400 go vet ./... && GOGC=400 go test ./...); }
 install_server() { (cd "$root" && go run -exec cp ./cmd/chronik-server "$work/chronik-server"); }
 
 # install_system gets what the package manager of Debian and its kin has: kcat, and the runtimes and tools by
@@ -60,7 +60,7 @@ fill_serializers() {
 install_schemas() { # Node.js looks for packages beside a script, so the scripts are copied.
   link serializers fill_serializers "$here"/schemas/{package*.json,requirements.txt} <(python3 -VV; command -v python3) &&
     cp -r "$here/schemas" "$work" && ln -s "$work"/serializers/{node_modules,venv} "$work/schemas" &&
-    (cd "$here/go" && go build -o "$work/schemas/franz" ./schemas)
+    (cd "$here/go" && GOGC=400 go build -o "$work/schemas/franz" ./schemas)
 }
 
 # install_programs makes what tests/txn runs: programs that take their arguments and know nothing of paths.

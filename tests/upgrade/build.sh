@@ -17,7 +17,7 @@ if [ ! -x "$cache/chronik-server" ]; then
   sources=$(mktemp -d "$cache/sources.XXXXXX")
   trap 'rm -rf "$sources"' EXIT
   git archive "$commit" | tar -x -C "$sources"
-  CGO_ENABLED=0 GOFLAGS=-trimpath GOWORK=off go build -C "$sources" -buildvcs=false ./cmd/chronik-server >&2
+  CGO_ENABLED=0 GOGC=400 GOFLAGS=-trimpath GOWORK=off go build -C "$sources" -buildvcs=false ./cmd/chronik-server >&2
   mv "$sources/chronik-server" "$cache/" # It appears whole or not at all, also when two runs build at once.
 fi
 echo "$cache/chronik-server"
