@@ -39,6 +39,8 @@ CONCURRENT := ./actors/broker ./actors/console/pages ./cmd/commands/backup ./cmd
               ./tests/embedding ./tests/join ./actors/registry/rest ./schema/serde
 # In these packages only the tests named TestConcurrent... do.
 MIXED      := ./storage/partitionlog ./storage/wal ./storage/sharedlog ./storage/datadir ./actors/partition ./actors/quota
+# These tests of the concurrent packages compute for a long time on one goroutine.
+SEQUENTIAL := ModelOfReassignment|CommandsInDocumentsAreUnderstood|AliasesParseLikeTheirNames
 # These tests of actors/conn move hundreds of megabytes, or count allocations.
 BULK       := KeepToTheirQuotas|LongPollsHoldNo|AllocationsPerRequest|BudgetHoldsBack|RecordInFlightCosts|PiecesArrive|TenThousand
 
@@ -72,7 +74,7 @@ lint: ## run gofmt, go vet and the staticcheck that go.mod pins
 	  go vet $(PACKAGES); go run honnef.co/go/tools/cmd/staticcheck $(PACKAGES)'
 
 race: ## run the tests of concurrent code under the race detector, which needs a C compiler
-	@$(RUNNER) test race -race -short -timeout 30m -- $(call among,$(CONCURRENT))
+	@$(RUNNER) test race -race -short -timeout 30m -skip '$(SEQUENTIAL)' -- $(call among,$(CONCURRENT))
 	@$(RUNNER) test race-mixed -race -short -timeout 30m -run '^TestConcurrent' -- $(call among,$(MIXED))
 	@$(RUNNER) test race-conn -race -short -timeout 30m -skip '$(BULK)' -- $(call among,./actors/conn)
 	@$(RUNNER) test race-chaos -race -short -timeout 30m -tags synctests -- $(call among,./tests/chaos)
@@ -80,9 +82,10 @@ race: ## run the tests of concurrent code under the race detector, which needs a
 faults: ## run `processes` and `seeds` side by side
 	@$(MAKE) -j 2 -k processes seeds
 
+# Eight tests at once keep two cores busy. With more, each gets so little CPU time that it nears its deadlines.
 processes: ## kill, freeze, cut off and upgrade real servers; hostile clients; bad buckets; all commands
 	@$(if $(call among,$(PROCESSES)),go run -exec true ./cmd/chronik-server)
-	@$(RUNNER) test processes -p 3 -parallel 6 -timeout 40m -- $(call among,$(PROCESSES))
+	@$(RUNNER) test processes -p 2 -parallel 4 -timeout 40m -- $(call among,$(PROCESSES))
 
 seeds: ## simulate clusters, crash actors and cut the power, with all seeds; check that planted bugs are found
 	@$(RUNNER) test sim -tags simbugs -timeout 40m -- $(call among,./tests/sim ./tests/restore)
