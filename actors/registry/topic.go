@@ -55,7 +55,7 @@ func (a *Actor) findProblem() problem {
 		return topicProblem("has %d partitions and must have one; %s", len(a.topic.Partitions), restore)
 	case !a.isCompacted():
 		return topicProblem("must have cleanup.policy=compact; wait for a running import or repeat an " +
-			"interrupted import, and set that config yourself only if there was none")
+			"interrupted import, and set that config yourself only if the topic is complete")
 	case log.readErr != nil:
 		return topicProblem("cannot be read (%v); if that lasts, %s", log.readErr, restore)
 	case log.oldest.reason != "":

@@ -90,11 +90,11 @@ func (r *run) create(ctx context.Context, one *work) error {
 
 // errRegistryIncomplete keeps an incomplete copy of the schema registry's topic held. The registry refuses
 // writes to a held topic. Otherwise it would give out the ids of the missing schemas again.
-var errRegistryIncomplete = errors.New("the schema registry refuses writes until an import has succeeded")
+var errRegistryIncomplete = errors.New("the schema registry is not ready until an import has succeeded")
 
 // release gives a held topic the configs that it keeps, and records how far it was copied.
 func (r *run) release(ctx context.Context, one *work) error {
-	if one.Name == registry.Topic && !one.isComplete() {
+	if one.Name == registry.Topic && !r.schemasCopied {
 		return errRegistryIncomplete
 	}
 	if !r.wants(configsPart) { // The operator may have changed configs while the topic was held.

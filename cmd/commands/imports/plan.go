@@ -35,11 +35,6 @@ type work struct {
 
 func (w *work) failed() bool { return w.Problem != "" }
 
-// isComplete reports whether the copy has all records that the source is known to have committed.
-func (w *work) isComplete() bool {
-	return !w.failed() && !slices.ContainsFunc(w.parts, func(p part) bool { return p.end < p.there.stable })
-}
-
 // part is one partition of a topic.
 type part struct {
 	there    span            // what the source has

@@ -36,7 +36,12 @@ func TestAnIncompleteRegistryGivesOutNoID(t *testing.T) {
 		failed := m.begin(Command{})
 		m.equal(register(m.from, "long"), "2 <nil>")
 		failed.failTopic(failed.Topics[0], errors.New("the source is down"))
-		failed.releaseAll(m.to.ctx)
+		m.to.must(failed.finish(m.to.ctx))
+		m.contains(register(m.to, "string"), "refuses writes")
+
+		behindTransaction := m.begin(Command{})
+		behindTransaction.Open = []string{"_schemas-0"}
+		m.to.must(behindTransaction.finish(m.to.ctx))
 		m.contains(register(m.to, "string"), "refuses writes")
 
 		m.imports(Command{})

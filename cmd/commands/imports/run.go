@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/chronik-go/chronik/actors/admin/client/show"
+	"github.com/chronik-go/chronik/actors/registry"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -32,6 +33,7 @@ type run struct {
 	positionsErr  error                      // why there are none
 	progress      *show.Progress
 	written       atomic.Int64 // bytes
+	schemasCopied bool         // The last round has ended with all records of the schema registry's topic.
 }
 
 // result is what is printed.
@@ -291,6 +293,8 @@ func (r *run) releaseAll(ctx context.Context) {
 
 // finish applies the final topic configs, the group offsets and the ACLs.
 func (r *run) finish(ctx context.Context) error {
+	r.schemasCopied = !slices.Contains(r.Open, topicPartition{registry.Topic, 0}.String()) &&
+		slices.ContainsFunc(r.active(), func(one *work) bool { return one.Name == registry.Topic })
 	r.releaseAll(ctx)
 	r.fail(r.positionsErr)
 	r.syncGroups(ctx)
