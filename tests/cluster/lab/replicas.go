@@ -18,6 +18,8 @@ import (
 // SameReplicas checks that all replicas of a topic hold the same bytes up to the log size; segment boundaries
 // may differ. It retries, because a replica in the ISR may not have the last batch yet.
 func (c *Cluster) SameReplicas(ctx context.Context, topic string, partitions []Partition) error {
+	ctx, cancel := context.WithTimeout(ctx, Patience)
+	defer cancel()
 	for index, partition := range partitions {
 		err := Poll(ctx, Patience, func(ctx context.Context) error {
 			return c.compareReplicas(ctx, topic, int32(index), partition.Replicas)
