@@ -19,25 +19,11 @@ import (
 
 func TestMain(m *testing.M) { kittest.VerifyMain(m) }
 
-// patience is the deadline against hangs.
-const patience = 3 * time.Minute
-
 // bounded returns a context that ends with the test, or when patience has run out.
 func bounded(t testing.TB) context.Context {
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	t.Cleanup(cancel)
 	return ctx
-}
-
-// receive returns the next value of a channel, or ends the test when patience has run out.
-func receive[T any](t testing.TB, from <-chan T) (value T) {
-	t.Helper()
-	select {
-	case value = <-from:
-	case <-time.After(patience):
-		t.Fatalf("got no %T within %v", value, patience)
-	}
-	return value
 }
 
 func produce(t testing.TB, client *kgo.Client, values ...string) {

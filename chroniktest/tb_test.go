@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 )
 
 // run is a test inside a test, or inside an example, which has none.
@@ -67,4 +68,18 @@ func inTest(test func(t testing.TB)) {
 	if r := tried(test); r.failed {
 		fmt.Println(strings.Join(r.output, "\n"))
 	}
+}
+
+// patience is the deadline against hangs.
+const patience = 3 * time.Minute
+
+// receive returns the next value of a channel, or ends the test when patience has run out.
+func receive[T any](t testing.TB, from <-chan T) (value T) {
+	t.Helper()
+	select {
+	case value = <-from:
+	case <-time.After(patience):
+		t.Fatalf("got no %T within %v", value, patience)
+	}
+	return value
 }

@@ -24,9 +24,20 @@ const apiFile = "api.txt"
 // same values.
 func TestTheGoAPIIsCompatible(t *testing.T) {
 	t.Parallel()
+	supported, compiled := loadSupported(t)
+	present := flatten(supported)
+	for release, text := range recorded(t, apiFile, present) {
+		for _, one := range apiBreaks(t, text, present, compiled) {
+			t.Errorf("incompatible with %s/%s: %s", release, apiFile, one)
+		}
+	}
+}
+
+// loadSupported returns the supported packages, and an importer for their dependencies.
+func loadSupported(t *testing.T) (supported []*types.Package, compiled types.Importer) {
+	t.Helper()
 	paths := supportedPackages(t)
-	compiled := compiledPackages(t, paths)
-	var supported []*types.Package
+	compiled = compiledPackages(t, paths)
 	for _, path := range paths {
 		loaded, err := compiled.Import(path)
 		if err != nil {
@@ -34,12 +45,7 @@ func TestTheGoAPIIsCompatible(t *testing.T) {
 		}
 		supported = append(supported, loaded)
 	}
-	present := flatten(supported)
-	for release, text := range recorded(t, apiFile, present) {
-		for _, one := range apiBreaks(t, text, present, compiled) {
-			t.Errorf("incompatible with %s/%s: %s", release, apiFile, one)
-		}
-	}
+	return supported, compiled
 }
 
 // firstColumn finds the names in a table of the manual.

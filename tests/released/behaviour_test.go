@@ -20,7 +20,7 @@ func TestRunningNodesAreCompatible(t *testing.T) {
 	seen := newObservations()
 	var scenarios sync.WaitGroup
 	for name, play := range map[string]func(*scenario){
-		"single node": playSingleNode, "cluster": playCluster, "start": playStart,
+		"single node": playSingleNode, "cluster": playCluster, "start": playStart, "registry": playRegistry,
 	} {
 		scenarios.Go(func() { t.Run(name, func(t *testing.T) { play(newScenario(t, seen)) }) })
 	}
@@ -47,15 +47,24 @@ func newObservations() *observations {
 	return &observations{routes: baseline{}, outputs: baseline{}, metrics: baseline{}}
 }
 
-// registration finds the patterns that the HTTP listener registers.
-var registration = regexp.MustCompile(`(?:Handle|HandleFunc|route)\("([A-Z]+ /[^"]*?)(?:\{\$\})?"`)
+// registrations find the patterns of the HTTP listener and of the schema registry, by the prefix of their subjects.
+var registrations = map[string]*regexp.Regexp{
+	"":             regexp.MustCompile(`\broute\("([A-Z]+ /[^"]*?)(?:\{\$\})?"`),
+	registryPrefix: regexp.MustCompile(`\bnewRoute\("([A-Z]+ /[^"]*)"`),
+}
 
 // checkCoverage keeps a release from being recorded while it has a route or a command that no scenario uses.
 func checkCoverage(t *testing.T, seen *observations) {
 	t.Helper()
-	for route := range inSources(t, registration, "actors/admin") {
-		if seen.routes[route] == nil {
-			t.Errorf("no scenario gets an answer from %s", route)
+	for prefix, registration := range registrations {
+		routes := inSources(t, registration, "actors")
+		if len(routes) == 0 {
+			t.Errorf("%s finds no route in the sources", registration)
+		}
+		for route := range routes {
+			if seen.routes[prefix+route] == nil {
+				t.Errorf("no scenario gets an answer from %s", prefix+route)
+			}
 		}
 	}
 	lines := slices.Collect(maps.Keys(seen.outputs))

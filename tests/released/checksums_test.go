@@ -38,13 +38,18 @@ func TestRecordsAreComplete(t *testing.T) {
 		file, prefix string
 		subjects     int
 	}{
-		{"eb4f33c/settings.txt", "", 86},
-		{"eb4f33c/metrics.txt", "chronik_", 47},
-		{"eb4f33c/routes.txt", "", 18},
-		{"bd3b152b/settings.txt", "", 118},
-		{"bd3b152b/metrics.txt", "chronik_", 92},
-		{"bd3b152b/routes.txt", "", 28},
-		{"bd3b152b/flags.txt", "", 46},
+		{"0.1.0/settings.txt", "", 86},
+		{"0.1.0/metrics.txt", "chronik_", 47},
+		{"0.1.0/routes.txt", "", 18},
+		{"0.2.0/settings.txt", "", 118},
+		{"0.2.0/metrics.txt", "chronik_", 92},
+		{"0.2.0/routes.txt", "", 28},
+		{"0.2.0/flags.txt", "", 46},
+		{"0.3.0/settings.txt", "", 170},
+		{"0.3.0/metrics.txt", "chronik_", 114},
+		{"0.3.0/routes.txt", "", 76},
+		{"0.3.0/flags.txt", "", 98},
+		{"0.3.0/exposed.txt", "", 238},
 	} {
 		if recording() && filepath.Dir(want.file) == *record {
 			continue

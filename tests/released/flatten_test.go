@@ -23,7 +23,12 @@ import (
 // The export Record of the supported package broker becomes Broker_Record. A type that no supported package has a name
 // for becomes unexported, such as batch_Header. Types of other modules are imported.
 func flatten(supported []*types.Package) string {
-	f := flattener{names: map[*types.TypeName]string{}, imports: map[string]string{}, taken: map[string]bool{}}
+	return declareAll(supported).source()
+}
+
+// declareAll finds the exposed types, and declares them and the exports.
+func declareAll(supported []*types.Package) *flattener {
+	f := &flattener{names: map[*types.TypeName]string{}, imports: map[string]string{}, taken: map[string]bool{}}
 	var exports []types.Object
 	for _, one := range supported {
 		for _, name := range one.Scope().Names() {
@@ -40,7 +45,10 @@ func flatten(supported []*types.Package) string {
 		f.declareType(f.exposed[i])
 	}
 	f.declareSeals()
+	return f
+}
 
+func (f *flattener) source() string {
 	source := "// The exports of the supported packages and all types that they expose. Broker_Record is broker.Record.\n" +
 		"package api\n\nimport (\n"
 	for _, path := range slices.Sorted(maps.Keys(f.imports)) {

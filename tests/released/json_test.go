@@ -17,7 +17,7 @@ var (
 	// transientKeys appear only when something is slow or under way. TestOptionalJSONKeysKeepTheirNames guards them.
 	transientKeys = []string{
 		"carried_groups", "carried_partitions", "done", "error", "groups_at_least", "lag_seconds_at_least", "problem",
-		"total", "voteless",
+		"total", "voteless", "out_of_sync", "repair_in_seconds", "restarting", "rebalancing",
 	}
 	// numberOrNullKeys hold numbers that a command prints as null when a node is slow to answer.
 	numberOrNullKeys = []string{"bytes", "bytes_per_second", "disk_bytes", "lag_seconds", "records_per_second"}

@@ -24,7 +24,7 @@ const (
 )
 
 var (
-	record = flag.String("record", "", "record the sources as a release of this name, usually its commit")
+	record = flag.String("record", "", "record the sources as the release of this number")
 	tree   = flag.String("tree", workingTree, "with -record: a checkout of the release")
 	server = flag.String("server", "", "with -tree: the chronik-server that was built from that checkout")
 )

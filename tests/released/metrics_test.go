@@ -34,7 +34,7 @@ func metricsOn(page []byte) baseline {
 // awaitedMetrics returns the metrics whose series a scenario has to wait for. The manual lists all that a node
 // registers, which tests/docs ensures. A new release needs them all. A comparison needs only those of the releases,
 // and does not wait for a metric that is no longer registered.
-func awaitedMetrics(t *testing.T) (names []string) {
+func awaitedMetrics(t *testing.T, scenario string) (names []string) {
 	t.Helper()
 	var released string
 	for _, path := range glob(t, releaseDir("*"), metricsFile) {
@@ -44,12 +44,20 @@ func awaitedMetrics(t *testing.T) (names []string) {
 	_, table, _ := strings.Cut(string(readFile(t, filepath.Join(*tree, "docs/operating.md"))), "<!-- metrics -->")
 	table, _, _ = strings.Cut(table, "<!-- /metrics -->")
 	for _, row := range firstColumn.FindAllStringSubmatch(table, -1) {
-		if _, needed := known[row[1]]; needed || recording() {
+		if _, needed := known[row[1]]; (needed || recording()) && scenarioOf(row[1]) == scenario {
 			names = append(names, row[1])
 		}
 	}
 	return names
 }
 
-// isLinkMetric reports whether a metric has series only in a cluster.
-func isLinkMetric(name string) bool { return strings.HasPrefix(name, "chronik_link_") }
+// scenarioOf returns where a metric has series: "link" and "reconciler" in a cluster, "registry" on a node with a
+// schema registry, and "node" everywhere.
+func scenarioOf(metric string) string {
+	for _, part := range []string{"link", "reconciler", "registry"} {
+		if strings.HasPrefix(metric, "chronik_"+part+"_") {
+			return part
+		}
+	}
+	return "node"
+}

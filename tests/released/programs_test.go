@@ -15,6 +15,9 @@ import (
 var examples = map[string][]string{
 	"broker":      {"actors/broker/example_test.go"},
 	"chroniktest": {"chroniktest/example_test.go", "chroniktest/tb_test.go"},
+	"eventstore":  {"actors/eventstore/example_test.go"},
+	"kit":         {"actors/kit/example_test.go"},
+	"memnet":      {"actors/memnet/example_test.go"},
 }
 
 // launcher is the main package that runs the example that its argument names. The examples have timeouts of a few
@@ -46,17 +49,20 @@ func TestFrozenProgramsRun(t *testing.T) {
 	if recording() {
 		freezeExamples(t)
 	}
+	here := strings.TrimSpace(string(goCommand(t, ".", "list")))
 	var imports, entries string
 	outputs := map[string]string{}
 	for number, dir := range glob(t, releaseDir("*"), "programs", "*") {
-		imports += fmt.Sprintf("import p%d %q\n", number, module+"/tests/released/"+dir)
+		imports += fmt.Sprintf("import p%d %q\n", number, here+"/"+dir)
 		for _, example := range examplesIn(t, dir) {
 			name := strings.TrimPrefix(dir, "testdata/") + "/Example" + example.Name
 			entries += fmt.Sprintf("%q: p%d.Example%s,\n", name, number, example.Name)
-			outputs[name] = example.Output
+			if example.Output != "" || example.EmptyOutput { // Like go test, this only compiles the others.
+				outputs[name] = example.Output
+			}
 		}
 	}
-	program := buildWith(t, workingTree, "tests/released/testdata/programs/main.go", fmt.Appendf(nil, launcher, imports, entries))
+	program := buildWith(t, ".", "testdata/programs/main.go", fmt.Appendf(nil, launcher, imports, entries))
 	for name, want := range outputs {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -64,6 +70,19 @@ func TestFrozenProgramsRun(t *testing.T) {
 				t.Errorf("got:\n%swant:\n%s", got, want)
 			}
 		})
+	}
+}
+
+// The main packages that a release has in its directory examples compile against the working tree.
+func TestFrozenCommandsCompile(t *testing.T) {
+	t.Parallel()
+	for _, file := range glob(t, *tree, "examples", "*", "*.go") {
+		if recording() && !strings.HasSuffix(file, "_test.go") {
+			writeFile(t, filepath.Join(releaseDir(*record), strings.TrimPrefix(file, filepath.Clean(*tree))), readFile(t, file))
+		}
+	}
+	for _, dir := range glob(t, releaseDir("*"), "examples", "*") {
+		goCommand(t, dir, "list", "-export") // This compiles the package, and does not link it.
 	}
 }
 

@@ -26,6 +26,11 @@ func newClient(s *scenario, options ...kgo.Opt) *kgo.Client {
 	return client
 }
 
+// connectAs opens a connection with a client id.
+func connectAs(s *scenario, id string) {
+	s.must(newClient(s, kgo.ClientID(id), kgo.ConnIdleTimeout(node.Deadline)).Ping(s.context()))
+}
+
 // joinGroup adds a static member to a group. The member commits nothing, so the group keeps its lag.
 func joinGroup(s *scenario, group, topic string) {
 	member := newClient(s, kgo.ConsumerGroup(group), kgo.InstanceID("member"), kgo.ConsumeTopics(topic),

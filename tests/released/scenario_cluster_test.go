@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"os/exec"
-	"slices"
 
 	"github.com/chronik-go/chronik/tests/node"
 )
@@ -25,6 +24,8 @@ func playCluster(s *scenario) {
 	s.run("cluster ready")
 	s.run("cluster found --without 2")
 	s.must(first.Await(s.context()))
+	s.situation = "on the controller"
+	s.scrape("/metrics", awaitedMetrics(s.t, "reconciler")...)
 
 	s.situation = "in a cluster"
 	second := s.start("B", "node_id = 2"+peersSettings)
@@ -34,12 +35,13 @@ func playCluster(s *scenario) {
 	s.run("topic create orders --partitions 2 --copies 2")
 	s.call("GET /admin/status?node=2", "", settled...)
 	s.call("GET /readyz?include=copies", "")
-	s.scrape("/metrics", slices.DeleteFunc(awaitedMetrics(s.t), func(name string) bool { return !isLinkMetric(name) })...)
+	s.scrape("/metrics", awaitedMetrics(s.t, "link")...)
 	s.call("POST /admin/found", `{"without":[2]}`)
 	s.call("POST /admin/rebalance", "")
 	s.call("POST /admin/raise-copies", "")
 	s.run("cluster rebalance")
 	s.run("cluster raise-copies")
+	playPlacement(s)
 	s.run("cluster add-node 3 --kafka $C_KAFKA --raft $C_RAFT --wal $C_WAL")
 	s.run("cluster remove-node 3")
 	s.call("POST /admin/add-node", `{"node_id":4,"kafka_addr":"$D_KAFKA","raft_addr":"$D_RAFT","wal_addr":"$D_WAL"}`)
@@ -48,7 +50,7 @@ func playCluster(s *scenario) {
 
 	s.situation = "a node is down"
 	second.Kill()
-	s.call("GET /admin/status", "", `"alive":false`, `"isr":\[\d`)
+	s.call("GET /admin/status", "", `"alive":false`, `"consequences"`, `"isr":\[\d`)
 	s.run("cluster status")
 
 	s.situation = "all nodes are down"
@@ -57,6 +59,39 @@ func playCluster(s *scenario) {
 	s.run("topic list")
 	s.run("recover --without 3")
 	s.run("recover --without 2")
+}
+
+// playPlacement steers the reconciler, and leaves the cluster as it was.
+func playPlacement(s *scenario) {
+	s.variables["id"] = "2"
+	s.run("cluster automatic-moves off --json")
+	s.call("POST /admin/automatic-moves", `{"on":true}`)
+	s.call("POST /admin/rebalance/keep-manual", "")
+	s.run("cluster rebalance --keep-manual --json")
+	s.run("cluster add-replicas --json")
+	s.call("GET /admin/plan", "", `"moves":\[\]`)
+	s.run("cluster plan --json")
+	s.call("GET /admin/nodes/{id}", "")
+	s.run("cluster status --wait 3m --json")
+	s.run("cluster ready --replicas --healthy --wait 3m --json")
+	s.run("cluster maintenance on 2 --json")
+	s.call("POST /admin/maintenance", `{"node_id":2,"on":false}`)
+	s.call("POST /admin/cancel-removal", `{"node_id":2}`)
+	s.run("cluster remove-node 2 --cancel --json")
+	s.run("kubernetes scale 2 --wait 1ms --service-account $DIR")
+}
+
+// playFiles runs the commands that only read and write files.
+func playFiles(s *scenario) {
+	writeFile(s.t, s.expand("$DIR/server.properties"), []byte("node.id=1\nnum.partitions=3\nnum.io.threads=8\n"))
+	s.run("config from-kafka $DIR/server.properties --json")
+	s.run("kubernetes zone $DIR/zone --label zone --zone east --service-account $DIR")
+	s.run("profile add tests --server $A_KAFKA --json")
+	s.run("profile use tests --json")
+	s.run("profile list --json")
+	s.run("profile use --none")
+	s.run("profile remove tests --json")
+	s.run("storage sort --json")
 }
 
 // playStart runs the commands that need no node, and starts and stops one.
@@ -71,6 +106,7 @@ func playStart(s *scenario) {
 	started := s.launch("A", "node_id = 1"+peersSettings)
 	for _, line := range []string{
 		"version", "--help", "unknown", "version --unknown", "completion bash", "completion zsh", "completion fish",
+		"--version", "help topic create",
 	} {
 		s.run(line)
 	}
@@ -80,6 +116,7 @@ func playStart(s *scenario) {
 	s.must(started.Await(s.context()))
 
 	s.situation = "the node runs already"
+	s.run("storage sort --json")
 	s.run("start")
 
 	s.situation = "until SIGTERM"
@@ -92,4 +129,7 @@ func playStart(s *scenario) {
 		status = exit.ExitCode()
 	}
 	s.noteOutput("start", status, nil)
+
+	s.situation = ""
+	playFiles(s)
 }

@@ -3,7 +3,6 @@ package released
 import (
 	"os"
 	"path/filepath"
-	"slices"
 
 	"github.com/chronik-go/chronik/tests/certs/authority"
 )
@@ -96,6 +95,9 @@ func playAccess(s *scenario) {
 	s.run("acl allow ann read orders --group billing --json")
 	s.run("acl deny ann write orders --json")
 	s.run("acl list --json")
+	s.run("role add payments ann --json")
+	s.run("role list --json")
+	s.run("acl explain ann read orders --json")
 	s.run("quota set user=ann --write 10MB --read 10MB --cpu 50 --changes 10 --json")
 	s.run("quota list --json")
 	const asAnn = " --server $A_SECURE --tls --ca $DIR/ca.pem --user ann --password-file $DIR/password"
@@ -105,6 +107,11 @@ func playAccess(s *scenario) {
 
 func playTools(s *scenario) {
 	s.run("client list --json")
+	connectAs(s, "first")
+	s.run("client kill --client-id first --json")
+	connectAs(s, "second")
+	s.call("POST /admin/clients/kill", `{"client_id":"second"}`)
+	s.run("config check $A_CONFIG --production --json")
 	s.run("config show --json")
 	s.run("config show --node 1 --json")
 	s.run("config check $A_CONFIG --json")
@@ -119,7 +126,7 @@ func playRoutes(s *scenario) {
 	for _, request := range []string{
 		"GET /", "GET /healthz", "GET /readyz", "GET /readyz?exclude=disk", "GET /admin/health", "GET /admin/clients",
 		"GET /admin/log", "GET /debug/pprof/", "GET /debug/pprof/cmdline", "GET /debug/pprof/symbol",
-		"GET /debug/pprof/profile?seconds=1", "GET /debug/pprof/trace?seconds=0.01",
+		"GET /debug/pprof/profile?seconds=1", "GET /debug/pprof/trace?seconds=0.01", "GET /admin/config",
 	} {
 		s.call(request, "")
 	}
@@ -136,6 +143,16 @@ func playBackups(s *scenario) {
 	s.job("POST /admin/backup", "")
 	s.job("GET /admin/backups", "")
 	s.job("POST /admin/restore", `{}`)
+	s.run("backup list --json")
+	s.run("backup verify --json")
+	s.run("backup orphans --json")
+	s.job("POST /admin/backups/verify", "")
+	s.job("GET /admin/orphans", "")
+	s.job("POST /admin/orphans/remove", `{}`)
+	s.job("POST /admin/orphans/remove", `{"digest":"outdated"}`)
+	s.job("POST /admin/restore/topics", `{"topics":["archive"],"as":"copy","dry_run":true}`)
+	s.run("restore --topic archive --as copy --yes --json")
+	s.run("backup") // Otherwise a later restore would report the copy only if it is uploaded by then.
 }
 
 // playFaults makes one actor fail and then stall, so that the tree has all its optional keys.
@@ -149,6 +166,8 @@ func playFaults(s *scenario) {
 	s.call("POST /admin/faults", `{"path":"$ACTOR","message":"$MESSAGE","do":"stall"}`)
 	s.until(func() error { return provoke(s, `"held_ms"`) })
 	s.call("GET /admin/tree", "", `"holding"`, `"held_ms"`, `"restarts"`, `"last_failure_at"`)
+	s.run("tree --json")
+	s.run("fault list --json")
 	s.call("DELETE /admin/faults", "")
 	s.call("POST /admin/faults", `{"path":"none","message":"none","nth":2,"one_in":2,"seed":2,"times":2,`+
 		`"point":"middle","step":2,"do":"stall","for_ms":2}`)
@@ -156,6 +175,9 @@ func playFaults(s *scenario) {
 	s.call("GET /admin/faults", "")
 	s.call("POST /admin/clock", `{"jump_ms":1}`)
 	s.run("fault clock --by=1ms")
+	s.run("fault clock --by=1ms --json")
+	s.run("fault add none --json")
+	s.run("fault clear --json")
 }
 
 // playMetrics causes the events without which some metrics have no series.
@@ -173,7 +195,7 @@ func playMetrics(s *scenario) {
 	s.must(os.Rename(backups+".away", backups))
 
 	defer exceedConnections(s)()
-	s.scrape("/metrics", slices.DeleteFunc(awaitedMetrics(s.t), isLinkMetric)...)
+	s.scrape("/metrics", awaitedMetrics(s.t, "node")...)
 	s.scrape("/metrics/kafka", "kafka_consumergroup_lag", "kafka_consumergroup_lag_seconds", "kafka_consumergroup_lag_sum")
 }
 
@@ -190,6 +212,8 @@ func playMove(s *scenario) {
 func playDeletions(s *scenario) {
 	s.run("group delete idle --yes --json")
 	s.run("quota delete user=ann --yes --json")
+	s.run("role remove payments ann --yes --json")
+	s.run("topic trim orders --before 1 --yes --json")
 	s.run("acl remove ann --yes --json")
 	s.run("user delete ann --yes --json")
 	s.run("topic delete orders")

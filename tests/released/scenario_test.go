@@ -145,7 +145,7 @@ func (s *scenario) run(line string, input ...string) {
 		for i := range args {
 			args[i] = s.expand(args[i])
 		}
-		environment := []string{"CHRONIK_CONFIG=" + s.target.config}
+		environment := []string{"CHRONIK_CONFIG=" + s.target.config, s.expand("CHRONIK_PROFILES=$DIR/profiles.toml")}
 		stdout, stderr, status := execute(s.t, *server, environment, strings.Join(input, "\n"), args...)
 		if status != 0 && timedOut.Match(stderr) {
 			return fmt.Errorf("%s: %s", line, stderr)
@@ -182,12 +182,21 @@ func (a answer) unrouted() bool {
 // apiKey is the key of nodes whose configuration has one.
 const apiKey = "key-for-tests"
 
-// send sends a request, written as "METHOD PATH", to the target.
+// send sends a request, written as "METHOD PATH", to the target. A wildcard such as {id} in the path stands
+// for the variable of that name.
 func (s *scenario) send(request, body string) (answer, error) {
+	address := s.target.http
+	request, toRegistry := strings.CutPrefix(request, registryPrefix)
+	if toRegistry {
+		address = s.expand("$REGISTRY")
+	}
+	request = strings.ReplaceAll(request, "{", "${")
 	method, path, _ := strings.Cut(s.expand(request), " ")
-	sent, err := http.NewRequestWithContext(s.context(), method, "http://"+s.target.http+path, strings.NewReader(s.expand(body)))
+	sent, err := http.NewRequestWithContext(s.context(), method, "http://"+address+path, strings.NewReader(s.expand(body)))
 	s.must(err)
-	if s.situation != withoutKey {
+	if toRegistry {
+		sent.Header.Set("Content-Type", "application/json")
+	} else if s.situation != withoutKey {
 		sent.Header.Set("X-API-Key", apiKey)
 	}
 	response, err := http.DefaultTransport.RoundTrip(sent)
@@ -260,7 +269,7 @@ func (s *scenario) noteAnswer(request, body string, got answer) {
 		prefix = "(" + prefix + ") "
 	}
 	facts := []string{fmt.Sprint("status ", got.status), "media type " + got.mediaType}
-	if got.mediaType == "application/json" {
+	if strings.HasSuffix(got.mediaType, "json") {
 		facts = append(facts, jsonKeys(got.body)...)
 	}
 	s.seen.mu.Lock()

@@ -3,6 +3,7 @@ package upgrade
 import (
 	"context"
 	"encoding/base64"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"hash/crc32"
@@ -15,11 +16,15 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 )
 
-func (d *description) addACLs(ctx context.Context) error {
+func anyACL() *kmsg.DescribeACLsRequest {
 	request := kmsg.NewPtrDescribeACLsRequest()
 	request.ResourceType, request.ResourcePatternType = kmsg.ACLResourceTypeAny, kmsg.ACLResourcePatternTypeAny
 	request.Operation, request.PermissionType = kmsg.ACLOperationAny, kmsg.ACLPermissionTypeAny
-	answer, err := request.RequestWith(ctx, d.client)
+	return request
+}
+
+func (d *description) addACLs(ctx context.Context) error {
+	answer, err := anyACL().RequestWith(ctx, d.client)
 	if err != nil {
 		return err
 	}
@@ -33,6 +38,30 @@ func (d *description) addACLs(ctx context.Context) error {
 	}
 	d.sorted(lines)
 	return kerr.ErrorForCode(answer.ErrorCode)
+}
+
+// membersTag is the tagged field of DescribeACLs that has the members of roles. Releases before 0.3.0 ignore it.
+const membersTag = 0x4348
+
+func (d *description) addRoles(ctx context.Context) error {
+	request := anyACL()
+	request.UnknownTags.Set(membersTag, []byte("{}"))
+	answer, err := request.RequestWith(ctx, d.client)
+	if err != nil {
+		return err
+	}
+	var members []struct{ Group, Principal string }
+	answer.UnknownTags.Each(func(tag uint32, value []byte) {
+		if tag == membersTag {
+			err = json.Unmarshal(value, &members)
+		}
+	})
+	var lines []string
+	for _, member := range members {
+		lines = append(lines, fmt.Sprintf("role %s has %s", member.Group, member.Principal))
+	}
+	d.sorted(lines)
+	return errors.Join(err, kerr.ErrorForCode(answer.ErrorCode))
 }
 
 func (d *description) addQuotas(ctx context.Context) error {

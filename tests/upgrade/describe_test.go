@@ -46,6 +46,7 @@ func describe(ctx context.Context, at endpoint, restored bool) (d *description, 
 	defer d.client.Close()
 	for _, add := range []func(context.Context) error{
 		d.addTopics, d.addConfigs, d.addRecords, d.addGroups, d.addTransactions, d.addACLs, d.addQuotas, d.addUsers,
+		d.addRoles, d.addSchemas,
 	} {
 		if err := add(ctx); err != nil {
 			return d, err

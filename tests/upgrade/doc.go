@@ -3,7 +3,7 @@
 //
 // # Recordings
 //
-// A recording in testdata is what the server of an older commit wrote. Its name has the commit, the number of
+// A recording in testdata is what the server of a release wrote. Its name has the release, the number of
 // nodes, how they ended (stopped, or killed with SIGKILL) and the size of their write-ahead log files.
 //
 //	NAME.tar.zst        the data directories, the configuration files and the bucket, which is a folder
@@ -13,28 +13,33 @@
 // All recordings have topics with one, two and three replicas, a compacted topic, a topic that was deleted
 // and created again, a topic whose first records were deleted, small batches, large batches that the
 // write-ahead log only refers to, committed, aborted and open transactions, offsets, configs and ACLs. Those
-// from bd3b152b on also have compressed batches, a classic, a consumer, a share and a streams group with a
+// from 0.2.0 on also have compressed batches, a classic, a consumer, a share and a streams group with a
 // member each, SCRAM users, a delegation token, quotas, a tiered topic whose first records are only in the
-// bucket, and a backup.
+// bucket, and a backup. Those from 0.3.0 on add records that are only in the shared log, a half-sorted
+// partition, roles, schemas, a topic that validates them, an event store, and two backups with chunks. In the
+// recording of four nodes, node 4 has joined with one address, and the drain of node 3 is under way.
 //
 // The tests open each recording with the code of the working tree and compare its report with the recorded
 // one. They run in virtual time that starts at the time of the recording, so nothing in it ever expires.
 //
 // Recordings never change: a version that cannot open them cannot open somebody's data. This command adds
-// those of a new release and checks them:
+// those of a new release and checks them. It needs the sources of that release, which write the event store:
 //
-//	go test ./tests/upgrade -run 'Directories|Backups' -record COMMIT
+//	go test ./tests/upgrade -run 'Directories|Backups|States' -record NUMBER
 //
 // # Rolling upgrades
 //
-// TestNodeByNode replaces the latest release on the nodes of a cluster under load, and puts it back on some
+// TestNodeByNode replaces a release on the nodes of a cluster under load, and puts it back on some
 // nodes, after storage sort, while others still have it.
 // TestNodesOfTwoVersionsChangeTheSameCluster changes topics, configs, ACLs
 // and groups through nodes of both versions, and TestNodeOfTheOlderVersionCanBeRemoved removes a node.
 //
-// build.sh names the latest release and builds its server from the git history, so these tests need git and a
-// clone that has that commit. The user's cache directory keeps the server; run the script alone to build it
-// in advance.
+// Each of them has a subtest for the latest release, and from_0.2.0 for nodes that have no reconciler.
+// -skip /from_0.2.0 leaves out the latter, and the build of that release.
+//
+// build.sh builds the server of a release from the git history, so these tests need git and a clone that has
+// the commits of ../released/releases.txt. The user's cache directory keeps the server; run the script alone to
+// build it in advance.
 //
 // This package is not part of the supported API.
 package upgrade

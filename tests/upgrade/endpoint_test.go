@@ -19,8 +19,8 @@ import (
 // endpoint says how to reach one node, which is a process of an older version or runs in this process. The same
 // code therefore asks both versions.
 type endpoint struct {
-	dial              func(ctx context.Context, network, address string) (net.Conn, error)
-	kafka, sasl, http string // the addresses of its listeners
+	dial                        func(ctx context.Context, network, address string) (net.Conn, error)
+	kafka, sasl, http, registry string // the addresses of its listeners
 }
 
 // connect returns a client that does not log in, and so is a super user.

@@ -27,6 +27,12 @@ func (f *filler) addACLs() error {
 	return nil
 }
 
+// addRoles lets the user reader see a topic only as the member of a role, which the user other has left.
+func (f *filler) addRoles() error {
+	return errors.Join(f.command("role add auditors reader other"), f.command("role remove auditors other --yes"),
+		f.command("acl allow Group:auditors read zipped"))
+}
+
 // addQuotas adds quotas for each kind of entity. They are too high to slow the tests down.
 func (f *filler) addQuotas() error {
 	user := kadm.ClientQuotaEntityComponent{Type: "user", Name: new("reader")}
@@ -47,12 +53,13 @@ func (f *filler) addQuotas() error {
 	return err
 }
 
-// addUsers adds a user with both SCRAM mechanisms, one with a single mechanism, and a delegation token.
+// addUsers adds a user with both SCRAM mechanisms, two with a single mechanism, and a delegation token.
 func (f *filler) addUsers() error {
 	for _, user := range []kadm.UpsertSCRAM{
 		{User: "reader", Mechanism: kadm.ScramSha256, Iterations: 4096},
 		{User: "reader", Mechanism: kadm.ScramSha512, Iterations: 4096},
 		{User: "other", Mechanism: kadm.ScramSha512, Iterations: 5000},
+		{User: registryUser, Mechanism: kadm.ScramSha256, Iterations: 4096},
 	} {
 		user.Password = passwordOf(user.User)
 		results, err := kadm.NewClient(f.client).AlterUserSCRAMs(f.ctx, nil, []kadm.UpsertSCRAM{user})

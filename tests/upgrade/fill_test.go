@@ -5,8 +5,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -14,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/actors/backup/jobs"
 	"github.com/chronik-go/chronik/tests/cluster/lab"
 	"github.com/chronik-go/chronik/tests/node"
 	"github.com/chronik-go/chronik/tests/topics"
@@ -42,14 +45,16 @@ type filler struct {
 	cluster  *lab.Cluster
 	endpoint endpoint
 	client   *kgo.Client
-	restart  func() // stops all nodes and starts them again
+	restart  func(env ...string) // stops all nodes and starts them again, with further settings
 }
 
 func (f *filler) fill(ctx context.Context) error {
 	for _, step := range []func() error{
-		f.addPlain, f.addCompacted, f.addTiered, f.awaitCleanup, f.addUploaded, f.addDeleted, f.addCompressed,
-		f.addOffsets, f.addTransactions, f.addConfigs, f.addACLs, f.addQuotas, f.addUsers, f.addLarge,
-		f.addMembers, // Members come last, because their sessions must not expire before the nodes end.
+		f.addPlain, f.addCompacted, f.addTiered, f.addSorted, f.awaitCleanup, f.addBackup, f.addUnsorted,
+		f.addUploaded, f.addDeleted, f.addCompressed, f.addOffsets, f.addTransactions, f.addConfigs, f.addACLs,
+		f.addQuotas, f.addUsers, f.addRoles, f.addSchemas, f.addEvents, f.addLarge, f.addJoinedNode,
+		f.addMembers, // Members come late, because their sessions must not expire before the nodes end.
+		f.addBackup,
 	} {
 		var cancel context.CancelFunc
 		f.ctx, cancel = context.WithTimeout(ctx, node.Deadline)
@@ -67,6 +72,20 @@ func (f *filler) until(what string, step func() error) error {
 		return fmt.Errorf("%s: %w", what, err)
 	}
 	return nil
+}
+
+// command runs a command line against node 1.
+func (f *filler) command(line string) error {
+	if output, err := f.cluster.Node(1).Command(strings.Fields(line)...); err != nil {
+		return fmt.Errorf("%s: %w: %s", line, err, output)
+	}
+	return nil
+}
+
+func (f *filler) addBackup() error {
+	f.cluster.AwaitInSync(node.Deadline, compacted, halfSorted)
+	_, err := runJob[jobs.Written](f.ctx, f.endpoint, http.MethodPost, "/admin/backup", nil)
+	return err
 }
 
 func (f *filler) create(name string, partitions int32, replicas int16, configs map[string]string) error {
@@ -139,7 +158,7 @@ func (f *filler) addTiered() error {
 // awaitCleanup returns when every node has compacted the compacted topic and removed the first segment of the
 // tiered one. Both wait for a checkpoint, which the stop of a node writes.
 func (f *filler) awaitCleanup() error {
-	f.restart()
+	f.restart(earlyCheckpoints()...)
 	return f.until("compaction and removal", func() error {
 		for _, n := range f.cluster.Members() {
 			if _, err := os.Stat(filepath.Join(n.Data, "topics", compacted+"-0", "chronik-compaction")); err != nil {

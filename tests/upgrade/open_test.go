@@ -29,6 +29,9 @@ func TestDirectoriesOfOlderVersions(t *testing.T) {
 		if err != nil || len(files) == 0 {
 			t.Fatalf("got the configuration files %v, %v", files, err)
 		}
+		if r.hasDrain() {
+			files = r.finishDrain(t, files)
+		}
 		c := r.start(t, files...)
 		c.awaitDescription(r.want, false)
 		// Retention, compaction and the removal of orphans from the bucket run meanwhile, and must spare everything.
@@ -37,10 +40,17 @@ func TestDirectoriesOfOlderVersions(t *testing.T) {
 		for _, file := range files {
 			_, err := offline.Sort(t.Context(), vfs.OS(), new(r.load(t, file)))
 			must(t, err)
+			if r.extended() {
+				must(t, checkSorted(r.load(t, file).DataDir, sortedRecord, sharedTail, sharedRecord))
+			}
 		}
 
 		c = r.start(t, files...)
 		c.resume(c.awaitDescription(r.want, false))
+		if r.extended() {
+			c.resumeSchemas()
+			c.resumeEvents()
+		}
 		c.stop()
 		for _, pattern := range []string{"data*/*stray*", "data*/*/*stray*"} {
 			if aside, _ := filepath.Glob(filepath.Join(r.dir, pattern)); len(aside) > 0 { // The pattern is valid.
@@ -63,7 +73,7 @@ func (c *cluster) resume(d *description) {
 		must(c.t, beat(ctx, client))
 	}
 	for _, topic := range d.topics {
-		if topic.IsInternal {
+		if topic.IsInternal || !takesAnyRecord(*topic.Topic) {
 			continue
 		}
 		for _, p := range topic.Partitions {
@@ -78,6 +88,11 @@ func (c *cluster) resume(d *description) {
 		after, err := describe(ctx, c.endpoint, false)
 		return errors.Join(err, checkCommitted(after.String()))
 	})
+}
+
+// takesAnyRecord is false for the topics that resumeSchemas and resumeEvents write to.
+func takesAnyRecord(topic string) bool {
+	return topic != schemasTopic && topic != validated && !strings.HasPrefix(topic, eventsTopic)
 }
 
 func commitOpenTransaction(ctx context.Context, client *kgo.Client) error {

@@ -3,34 +3,34 @@ package upgrade
 import (
 	"bytes"
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"io/fs"
-	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
 
-	"github.com/chronik-go/chronik/actors/backup/jobs"
 	"github.com/chronik-go/chronik/tests/cluster/lab"
 	"github.com/chronik-go/chronik/tests/node"
 )
 
-var record = flag.String("record", "", "a commit whose server first writes new recordings into testdata")
+var record = flag.String("record", "", "a release whose server first writes new recordings into testdata")
 
-// recordRelease has the server of a commit write its recordings.
-func recordRelease(t *testing.T, commit string) {
-	binary, err := build(commit)
-	must(t, err)
+// recordRelease has the server of a release write its recordings.
+func recordRelease(t *testing.T, release string) {
+	binary := serverOf(t, release)
 	t.Run("record", func(t *testing.T) {
 		for _, r := range []recorder{
 			{nodes: 1, end: "stopped", walFileBytes: "1MiB"}, {nodes: 1, end: "killed", walFileBytes: "64MiB"},
 			{nodes: 3, end: "stopped", walFileBytes: "1MiB"}, {nodes: 3, end: "killed", walFileBytes: "1MiB"},
+			{nodes: joinedNode, end: "killed", walFileBytes: "1MiB"},
 		} {
-			r.binary, r.name = binary, fmt.Sprintf("%s-%d-%s-%s", commit, r.nodes, r.end, r.walFileBytes)
+			r.binary, r.name = binary, fmt.Sprintf("%s-%d-%s-%s", release, r.nodes, r.end, r.walFileBytes)
 			t.Run(r.name, func(t *testing.T) {
 				t.Parallel()
 				r.run(t)
@@ -51,20 +51,25 @@ func (r recorder) run(t *testing.T) {
 	if _, err := os.Stat(path + archiveSuffix); err == nil {
 		t.Fatalf("%s exists, and a recording never changes", path)
 	}
-	c, at, dir := r.start(t, r.nodes)
+	c, at, dir := r.start(t, r.nodes, append(earlyCheckpoints(), "CHRONIK_STORAGE_SORT_AFTER=1s")...)
 	client, err := at.connect()
 	must(t, err)
 	defer client.Close()
-	f := filler{cluster: c, endpoint: at, client: client, restart: func() { stopAll(t, c); c.StartAll() }}
+	f := filler{cluster: c, endpoint: at, client: client, restart: func(env ...string) {
+		stopAll(t, c)
+		for _, n := range c.Nodes {
+			n.Env = slices.Concat(settings(dir, r.walFileBytes), env, []string{slowMoves})
+		}
+		c.StartAll()
+	}}
 	must(t, f.fill(t.Context()))
-	ctx, cancel := context.WithTimeout(t.Context(), node.Deadline)
-	defer cancel()
-	_, err = runJob[jobs.Written](ctx, at, http.MethodPost, "/admin/backup", nil)
-	must(t, err)
 	described := settledDescription(c, at, false)
+	if r.nodes == joinedNode {
+		beginDrain(c, at)
+	}
 	now := time.Now().UTC().Format(time.RFC3339Nano) + "\n"
 	if r.end == "killed" {
-		for _, n := range c.Members() {
+		for _, n := range c.Nodes {
 			n.Kill()
 		}
 	} else {
@@ -77,20 +82,27 @@ func (r recorder) run(t *testing.T) {
 	must(t, os.WriteFile(path+restoredSuffix, []byte(now+restored), 0o644))
 }
 
-// start starts a cluster with a SASL listener on each node. It returns the directory that has the configuration
-// files, the data directories and the bucket.
-func (r recorder) start(t *testing.T, nodes int) (c *lab.Cluster, at endpoint, dir string) {
-	c = lab.New(t, lab.Options{Binary: r.binary, Nodes: nodes, Warnings: []string{""}})
+// start starts the initial nodes of a cluster, each with a SASL listener and a schema registry. It returns the
+// directory that has the configuration files, the data directories and the bucket.
+func (r recorder) start(t *testing.T, nodes int, env ...string) (c *lab.Cluster, at endpoint, dir string) {
+	initial := min(nodes, joinedNode-1)
+	c = lab.New(t, lab.Options{Binary: r.binary, Nodes: initial, Spare: nodes - initial, Warnings: []string{""}})
 	at, dir = endpointOf(c), filepath.Dir(c.Node(1).Data)
 	must(t, os.Mkdir(bucketIn(dir), 0o755))
-	for _, n := range c.Members() {
-		address, err := node.FreeAddress()
-		must(t, err)
+	for _, n := range c.Nodes {
+		sasl, saslErr := node.FreeAddress()
+		registry, registryErr := node.FreeAddress()
 		file := filepath.Join(dir, fmt.Sprintf("node%d.toml", n.ID))
 		text, err := os.ReadFile(file)
-		must(t, err)
-		must(t, os.WriteFile(file, append(text, saslListener(address)...), 0o600))
-		n.Env, at.sasl = settings(dir, r.walFileBytes), address
+		must(t, errors.Join(saslErr, registryErr, err))
+		if n.ID == joinedNode {
+			text, _, _ = bytes.Cut(text, []byte("\n[[peers]]"))
+		}
+		must(t, os.WriteFile(file, append(text, saslListener(sasl)+registryListener(registry)...), 0o600))
+		n.Env = append(settings(dir, r.walFileBytes), env...)
+		if n.ID == 1 {
+			at.sasl, at.registry = sasl, registry
+		}
 	}
 	c.StartAll()
 	return c, at, dir
@@ -142,8 +154,8 @@ func stopAll(t *testing.T, c *lab.Cluster) {
 	}
 }
 
-// makeRelocatable makes the paths in the configuration files relative, and fails if another file names the
-// directory.
+// makeRelocatable makes the paths in the configuration files relative, puts dirVariable into the claims of the
+// bucket, and fails if another file names the directory.
 func makeRelocatable(dir string) error {
 	return filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {
@@ -152,6 +164,9 @@ func makeRelocatable(dir string) error {
 		content, err := os.ReadFile(path)
 		if err != nil || !bytes.Contains(content, []byte(dir)) {
 			return err
+		}
+		if entry.Name() == claimFile {
+			return os.WriteFile(path, bytes.ReplaceAll(content, []byte(dir), []byte(dirVariable)), 0o600)
 		}
 		if !strings.HasSuffix(path, ".toml") {
 			return fmt.Errorf("%s contains the path of its directory", path)

@@ -60,7 +60,12 @@ type recording struct {
 	dir          string
 	walFileBytes string
 	want         string // what the older version reported
+	release      string
+	env          []string // in addition to settings
 }
+
+// extended reports whether the recording has what came with release 0.3.0: see the package comment.
+func (r recording) extended() bool { return r.release != "0.1.0" && r.release != "0.2.0" }
 
 // eachRecording runs a test for each archive that has a text file with the suffix. The test runs in virtual time,
 // which starts at the moment of the recording. So nothing has expired, whatever the date is, and no session
@@ -75,6 +80,7 @@ func eachRecording(t *testing.T, suffix string, test func(*testing.T, recording)
 		t.Run(filepath.Base(name), func(t *testing.T) {
 			t.Parallel()
 			r := recording{dir: t.TempDir(), walFileBytes: name[strings.LastIndex(name, "-")+1:]}
+			r.release, _, _ = strings.Cut(filepath.Base(name), "-")
 			must(t, unpack(name+archiveSuffix, r.dir))
 			must(t, os.MkdirAll(bucketIn(r.dir), 0o755)) // The oldest recordings have no bucket.
 			text, err := os.ReadFile(file)
@@ -96,6 +102,8 @@ type cluster struct {
 	t        *testing.T
 	nodes    []*broker.Running
 	endpoint endpoint
+	// drained says that replicas have moved since the recording, so that only their number can be compared.
+	drained bool
 }
 
 // start starts a node for each configuration file. The nodes stop at the end of the test, or earlier by stop.
@@ -103,6 +111,7 @@ func (r recording) start(t *testing.T, files ...string) *cluster {
 	t.Helper()
 	network := memnet.New()
 	c := &cluster{t: t, nodes: make([]*broker.Running, len(files)), endpoint: endpoint{dial: network.DialContext}}
+	c.drained = r.hasDrain()
 	t.Cleanup(c.stop)
 	log := zerolog.New(zerolog.SyncWriter(t.Output())).Level(zerolog.WarnLevel)
 	ctx, cancel := context.WithTimeout(t.Context(), virtualDeadline)
@@ -113,6 +122,7 @@ func (r recording) start(t *testing.T, files ...string) *cluster {
 		for _, listener := range loaded.Listeners {
 			c.endpoint.sasl = listener.Bind
 		}
+		c.endpoint.registry = loaded.Registry.Bind
 		starts.Go(func() {
 			running, err := broker.Start(ctx, broker.Options{Config: loaded, Network: network, Log: log})
 			if c.nodes[i] = running; err != nil {
@@ -131,7 +141,8 @@ func (r recording) start(t *testing.T, files ...string) *cluster {
 func (r recording) load(t *testing.T, file string) config.Config {
 	text, err := os.ReadFile(file)
 	must(t, err)
-	loaded, _, err := config.Load(config.Source{Path: file, Text: text, Environ: settings(r.dir, r.walFileBytes)})
+	env := append(settings(r.dir, r.walFileBytes), r.env...)
+	loaded, _, err := config.Load(config.Source{Path: file, Text: text, Environ: env})
 	must(t, err)
 	loaded.DataDir = filepath.Join(r.dir, loaded.DataDir)
 	return loaded
@@ -160,8 +171,13 @@ func (c *cluster) stop() {
 func (c *cluster) awaitDescription(want string, restored bool) (d *description) {
 	c.t.Helper()
 	c.until(func(ctx context.Context) (err error) {
-		if d, err = describe(ctx, c.endpoint, restored); err == nil && d.String() != want {
-			err = fmt.Errorf("the description differs:\n%s", difference(d.String(), want))
+		d, err = describe(ctx, c.endpoint, restored)
+		got := d.String()
+		if c.drained {
+			got, want = withoutPlacement(got), withoutPlacement(want)
+		}
+		if err == nil && got != want {
+			err = fmt.Errorf("the description differs:\n%s", difference(got, want))
 		}
 		return err
 	})

@@ -12,19 +12,20 @@ import (
 
 // TestNodeOfTheOlderVersionCanBeRemoved removes node 3, which is never upgraded, while node 1 has the present
 // version and node 2 the older one. The command goes to the node that is not the controller.
-func TestNodeOfTheOlderVersionCanBeRemoved(t *testing.T) {
-	t.Parallel()
+func TestNodeOfTheOlderVersionCanBeRemoved(t *testing.T) { fromReleases(t, removeOldNodes) }
+
+func removeOldNodes(t *testing.T, release string) {
 	for _, controller := range []int32{1, 2} {
 		for _, dead := range []bool{false, true} {
 			t.Run(fmt.Sprintf("controller %d, dead %v", controller, dead), func(t *testing.T) {
-				removeOldNode(t, controller, dead)
+				removeOldNode(t, release, controller, dead)
 			})
 		}
 	}
 }
 
-func removeOldNode(t *testing.T, controller int32, dead bool) {
-	c := startReleased(t)
+func removeOldNode(t *testing.T, release string, controller int32, dead bool) {
+	c := startReleased(t, release)
 	c.Expect("node stops serving clients", "stopped after an error", "lost its majority", "lost the majority")
 	names := []string{"one", "two", "three"}
 	for at, name := range names {
@@ -55,7 +56,9 @@ func removeOldNode(t *testing.T, controller int32, dead bool) {
 		c.Node(3).AwaitEnd()
 	}
 	upgrade(c.Node(2))
-	awaitOutput(c, c.Node(2), "cluster automatic-moves on", "cluster", "status")
+	if release == withoutReconciler {
+		awaitOutput(c, c.Node(2), "cluster automatic-moves on", "cluster", "status")
+	}
 	awaitOutput(c, c.Node(2), "on", "cluster", "automatic-moves", "on")
 }
 

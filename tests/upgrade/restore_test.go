@@ -30,7 +30,11 @@ metrics = "127.0.0.1:10001"
 func TestBackupsOfOlderVersions(t *testing.T) {
 	eachRecording(t, restoredSuffix, func(t *testing.T, r recording) {
 		file := filepath.Join(r.dir, "restored.toml")
-		must(t, os.WriteFile(file, []byte(newNode+saslListener("127.0.0.1:9093")), 0o600))
+		text := newNode + saslListener("127.0.0.1:9093")
+		if r.extended() {
+			text += registryListener("127.0.0.1:8081")
+		}
+		must(t, os.WriteFile(file, []byte(text), 0o600))
 		c := r.start(t, file)
 		ctx, cancel := context.WithTimeout(t.Context(), virtualDeadline)
 		defer cancel()
@@ -41,6 +45,10 @@ func TestBackupsOfOlderVersions(t *testing.T) {
 			t.Errorf("the report of the restore differs:\n%s", difference(report, wantReport))
 		}
 		c.awaitDescription(want, true)
+		if r.extended() {
+			c.resumeSchemas()
+			c.resumeEvents()
+		}
 	})
 }
 

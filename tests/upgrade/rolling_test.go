@@ -25,8 +25,9 @@ type step struct {
 
 // TestNodeByNode replaces the version of one node after the other while clients write, to topics with two and
 // three copies. Everything is served meanwhile, and a node can go back while another one has the old version.
-func TestNodeByNode(t *testing.T) {
-	t.Parallel()
+func TestNodeByNode(t *testing.T) { fromReleases(t, upgradeNodeByNode) }
+
+func upgradeNodeByNode(t *testing.T, release string) {
 	for name, steps := range map[string][]step{
 		"forward": {{node: 1}, {node: 2}, {node: 3}},
 		"and back": {
@@ -34,7 +35,7 @@ func TestNodeByNode(t *testing.T) {
 			{node: 1}, {node: 3},
 		},
 	} {
-		t.Run(name, func(t *testing.T) { replaceNodes(t, steps) })
+		t.Run(name, func(t *testing.T) { replaceNodes(t, release, steps) })
 	}
 }
 
@@ -50,13 +51,13 @@ var expectedWarnings = []string{
 	`^peer says what this version does not understand$`, // An older node logs this about additions of a newer one.
 }
 
-// startReleased starts three nodes of the latest release. Their time limits are too long for a slow machine to
+// startReleased starts three nodes of a release. Their time limits are too long for a slow machine to
 // reach them.
-func startReleased(t *testing.T, env ...string) *lab.Cluster {
+func startReleased(t *testing.T, release string, env ...string) *lab.Cluster {
 	t.Helper()
 	deadline := node.Deadline.String()
 	c := lab.New(t, lab.Options{
-		Binary: released(t), Nodes: 3, Warnings: expectedWarnings,
+		Binary: serverOf(t, release), Nodes: 3, Warnings: expectedWarnings,
 		Env: append(env,
 			"CHRONIK_STORAGE_RESERVE_BYTES=0", "CHRONIK_STORAGE_WAL_FILE_BYTES=4MiB", "CHRONIK_TOPICS_AUTO_CREATE=false",
 			"CHRONIK_LIMITS_HOLD_TIME=unlimited", "CHRONIK_LIMITS_PEER_SILENCE="+deadline,
@@ -66,9 +67,9 @@ func startReleased(t *testing.T, env ...string) *lab.Cluster {
 	return c
 }
 
-func replaceNodes(t *testing.T, steps []step) {
+func replaceNodes(t *testing.T, release string, steps []step) {
 	t.Parallel()
-	c := startReleased(t)
+	c := startReleased(t, release)
 	names := []string{"three", "two"}
 	var loads []*load.Load
 	for i, name := range names {
@@ -97,7 +98,7 @@ func replaceNodes(t *testing.T, steps []step) {
 			if output, err := n.Command("storage", "sort", "--json"); err != nil || !strings.Contains(output, `"sorted_bytes"`) {
 				t.Fatalf("sort node %d: %v\n%s", n.ID, err, output)
 			}
-			n.Binary = released(t)
+			n.Binary = serverOf(t, release)
 		}
 		await(c, loads)
 		n.Start()

@@ -19,7 +19,7 @@ import (
 
 func init() {
 	commands, settings := map[string][]string{}, map[string][]string{}
-	for _, leaf := range kong.Must(&commandLine{}, whereGroup).Model.Leaves(false) {
+	for _, leaf := range newParser(&commandLine{}).Model.Leaves(false) {
 		name, facts := probeCommand(leaf)
 		commands[name] = facts
 	}
@@ -28,6 +28,7 @@ func init() {
 	}
 	tables := map[string][]string{
 		"[[peers]]":     probeKeys(reflect.TypeFor[config.Peer](), ""),
+		"[[issuers]]":   probeKeys(reflect.TypeFor[config.OAuth](), ""),
 		"[[listeners]]": probeKeys(reflect.TypeFor[config.Listener](), ""),
 	}
 	all := map[string]any{"Commands": commands, "Settings": settings, "Tables": tables}
