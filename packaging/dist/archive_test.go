@@ -94,7 +94,7 @@ func TestArchivesForMacOSCanBeUsedThere(t *testing.T) {
 		}
 		checkMachO(t, mac, program)
 		info, err := buildinfo.Read(bytes.NewReader(program))
-		if err != nil || info.Main.Version != "v"+r.version {
+		if err != nil || r.versionOf(info.Main.Version) != r.version {
 			t.Errorf("%s: the program is of version %s, %v, want v%s", mac, info.Main.Version, err, r.version)
 		}
 	}

@@ -22,7 +22,7 @@ func (r *release) chart() error {
 		}
 		text, err := os.ReadFile(path)
 		if filepath.Base(path) == "Chart.yaml" {
-			text = []byte(strings.ReplaceAll(string(text), "0.0.0-dev", r.version))
+			text = []byte(strings.ReplaceAll(string(text), r.next+"-dev", r.version))
 		}
 		entries = append(entries, entry{name: filepath.ToSlash(relative), text: text})
 		return err

@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"strings"
 	"time"
@@ -37,6 +38,7 @@ func choose(only string) ([]target, error) {
 // release is one version of the program, compiled.
 type release struct {
 	version  string    // as semantic versioning writes it, without the v: "0.1.0"
+	next     string    // the number in the first heading of the changelog
 	revision string    // the commit
 	time     time.Time // of the commit. Each file gets it, so that the same sources give the same bytes
 	notices  []byte    // the licences of what is linked in
@@ -104,9 +106,26 @@ func (r *release) identify(program string) error {
 	if r.time.IsZero() {
 		return errors.New("the sources are in no git checkout, so nobody knows their version; clone the repository")
 	}
-	r.version = strings.TrimPrefix(info.Main.Version, "v")
+	changelog, err := os.ReadFile(filepath.Join(root, "CHANGELOG.md"))
+	if err != nil {
+		return err
+	}
+	_, heading, _ := strings.Cut(string(changelog), "\n## [")
+	r.next, _, _ = strings.Cut(heading, "]")
+	r.version = r.versionOf(info.Main.Version)
 	fmt.Fprintln(os.Stderr, "version", r.version)
 	return nil
+}
+
+// untagged matches the time and the commit in the version that Go gives to a commit without a tag.
+var untagged = regexp.MustCompile(`\d{14}-[0-9a-f]{12}.*`)
+
+// versionOf turns the version of the module into the one that the program prints, without the v.
+func (r *release) versionOf(module string) string {
+	if commit := untagged.FindString(module); commit != "" {
+		return r.next + "-" + commit
+	}
+	return strings.TrimPrefix(module, "v")
 }
 
 // packageVersion converts a version for dpkg and rpm, in which a tilde sorts a pre-release before its
