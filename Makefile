@@ -20,31 +20,31 @@ SIMTIME  ?= 1m
 SIMHOURS ?= 1000
 
 # These packages start server processes, and mostly wait for them. The longest come first.
-PROCESSES  := ./tests/cluster ./tests/txn ./tests/tiered ./tests/crash ./tests/shares ./tests/upgrade ./tests/hostile \
-              ./tests/hostile/smallnode ./tests/commands ./tests/pages ./tests/released ./tests/disk ./tests/packages \
-              ./tests/certs ./tests/bench/peers ./examples/shop
+PROCESSES  := ./tests/process/cluster ./tests/process/txn ./tests/process/tiered ./tests/process/crash ./tests/process/shares ./tests/compat/upgrade ./tests/process/hostile \
+              ./tests/process/hostile/smallnode ./tests/process/commands ./tests/repo/pages ./tests/compat/released ./tests/process/disk ./tests/interop/packages \
+              ./tests/process/certs ./tests/bench/peers ./examples/shop
 # These packages take more seeds or larger inputs without -short.
-SEEDED     := ./tests/powerloss ./storage ./storage/partitionlog ./storage/wal ./raftactor ./raftactor/group \
-              ./protocol/batch ./actors/conn ./actors/kit ./actors/metadata ./actors/groups/consumer \
-              ./actors/groups/groupactor ./actors/transactions/coordinator ./actors/registry/catalog ./schema/protobuf
+SEEDED     := ./tests/seeded/powerloss ./storage ./storage/partitionlog ./storage/wal ./raftactor ./raftactor/group \
+              ./protocol/batch ./actors/frontend/conn ./actors/kit ./actors/metadata ./actors/coordinator/groups/consumer \
+              ./actors/coordinator/groups/groupactor ./actors/coordinator/transactions/coordinator ./actors/registry/catalog ./schema/protobuf
 # The tests of these packages run several goroutines. All others run on one, where the race detector finds nothing.
 CONCURRENT := ./actors/broker ./actors/console/pages ./cmd/commands/backup ./cmd/commands/imports ./chroniktest ./actors/login \
-              ./raftactor/link% ./actors/admin ./actors/audit ./actors/certs ./actors/console ./actors/coordinatorkit \
-              ./actors/exporter ./actors/history ./actors/groups/coordinator ./actors/kit% ./actors/listener ./actors/local \
-              ./actors/memnet ./actors/refetch ./actors/metadata ./actors/replicamanager ./actors/request/fetch \
-              ./actors/request/produce ./actors/telemetry ./actors/tier ./actors/transactions/coordinator \
+              ./raftactor/link% ./actors/ops/admin ./actors/audit ./actors/login/certs ./actors/console ./actors/coordinator/coordinatorkit \
+              ./actors/ops/exporter ./actors/console/history ./actors/coordinator/groups/coordinator ./actors/kit% ./actors/frontend/listener ./actors/local \
+              ./actors/memnet ./actors/partition/refetch ./actors/metadata ./actors/partition/replicamanager ./actors/request/fetch \
+              ./actors/request/produce ./actors/request/telemetry ./actors/partition/tier ./actors/coordinator/transactions/coordinator \
               ./cmd/chronik-server ./cmd/commands/records ./raftactor/catchup ./raftactor/throttle ./storage/bucket \
-              ./storage/vfs ./storage/walactor ./tests/monitoring ./tests/quota ./tests/rights ./tests/revocation \
-              ./actors/admin/client/records ./actors/tunnel ./actors/eventstore ./actors/kafkaclient/connection \
-              ./tests/embedding ./tests/join ./actors/registry/rest ./schema/serde
+              ./storage/vfs ./storage/walactor ./tests/inprocess/monitoring ./tests/inprocess/quota ./tests/inprocess/rights ./tests/inprocess/revocation \
+              ./actors/adminclient/records ./actors/frontend/tunnel ./actors/eventstore ./actors/kafkaclient/connection \
+              ./tests/inprocess/embedding ./tests/inprocess/join ./actors/registry/rest ./schema/serde
 # In these packages only the tests named TestConcurrent... do.
 MIXED      := ./storage/partitionlog ./storage/wal ./storage/sharedlog ./storage/datadir ./actors/partition ./actors/quota
 # These tests of the concurrent packages compute for a long time on one goroutine.
 SEQUENTIAL := ModelOfReassignment|CommandsInDocumentsAreUnderstood|AliasesParseLikeTheirNames
-# These tests of actors/conn move hundreds of megabytes, or count allocations.
+# These tests of actors/frontend/conn move hundreds of megabytes, or count allocations.
 BULK       := KeepToTheirQuotas|LongPollsHoldNo|AllocationsPerRequest|BudgetHoldsBack|RecordInFlightCosts|PiecesArrive|TenThousand
 
-RUNNER   = go run ./tests/runner
+RUNNER   = go run ./tests/harness/runner
 # SELECTED lists the directories of PACKAGES, and $(call among,PATTERNS) those of them that match, in the given order.
 SELECTED = $(eval SELECTED := $(subst $(shell go list -m),.,$(shell go list $(PACKAGES) || echo FAILED)))$(CHECKED)
 CHECKED  = $(if $(filter FAILED,$(SELECTED)),$(error go list $(PACKAGES) has failed),$(SELECTED))
@@ -67,7 +67,7 @@ test-changed: ## run the Go tests that the changes since the commit SINCE (HEAD)
 	  else $(MAKE) test race faults PACKAGES="$$packages"; fi
 
 unit:
-	@$(RUNNER) test unit -short -timeout 20m -- $(filter-out $(PROCESSES) ./tests/chaos ./tests/imports,$(SELECTED))
+	@$(RUNNER) test unit -short -timeout 20m -- $(filter-out $(PROCESSES) ./tests/seeded/chaos ./tests/interop/imports,$(SELECTED))
 
 lint: ## run gofmt, go vet and the staticcheck that go.mod pins
 	@GOGC=400 $(RUNNER) stage lint bash -euc '! gofmt -l */ | sed "s/^/not formatted: /" | grep .  || exit 1; \
@@ -76,8 +76,8 @@ lint: ## run gofmt, go vet and the staticcheck that go.mod pins
 race: ## run the tests of concurrent code under the race detector, which needs a C compiler
 	@$(RUNNER) test race -race -short -timeout 30m -skip '$(SEQUENTIAL)' -- $(call among,$(CONCURRENT))
 	@$(RUNNER) test race-mixed -race -short -timeout 30m -run '^TestConcurrent' -- $(call among,$(MIXED))
-	@$(RUNNER) test race-conn -race -short -timeout 30m -skip '$(BULK)' -- $(call among,./actors/conn)
-	@$(RUNNER) test race-chaos -race -short -timeout 30m -tags synctests -- $(call among,./tests/chaos)
+	@$(RUNNER) test race-conn -race -short -timeout 30m -skip '$(BULK)' -- $(call among,./actors/frontend/conn)
+	@$(RUNNER) test race-chaos -race -short -timeout 30m -tags synctests -- $(call among,./tests/seeded/chaos)
 
 faults: ## run `processes` and `seeds` side by side
 	@$(MAKE) -j 2 -k processes seeds
@@ -88,8 +88,8 @@ processes: ## kill, freeze, cut off and upgrade real servers; hostile clients; b
 	@$(RUNNER) test processes -p 2 -parallel 4 -timeout 40m -- $(call among,$(PROCESSES))
 
 seeds: ## simulate clusters, crash actors and cut the power, with all seeds; check that planted bugs are found
-	@$(RUNNER) test sim -tags simbugs -timeout 40m -- $(call among,./tests/sim ./tests/restore)
-	@$(RUNNER) test chaos -tags synctests -timeout 40m -- $(call among,./tests/chaos)
+	@$(RUNNER) test sim -tags simbugs -timeout 40m -- $(call among,./tests/seeded/sim ./tests/seeded/restore)
+	@$(RUNNER) test chaos -tags synctests -timeout 40m -- $(call among,./tests/seeded/chaos)
 	@$(RUNNER) test seeds -timeout 40m -- $(call among,$(SEEDED))
 
 report: ## print the time of each stage that has run, and the 20 slowest tests
@@ -110,16 +110,16 @@ interop: ## install real Kafka clients, run them against a node and compare ever
 	@$(RUNNER) stage interop bash tests/interop/run.sh
 
 imports: ## import topics from a real Apache Kafka; needs Java and Maven
-	@CHRONIK_IMPORT_MIB=20 $(RUNNER) test imports -timeout 30m -- ./tests/imports
+	@CHRONIK_IMPORT_MIB=20 $(RUNNER) test imports -timeout 30m -- ./tests/interop/imports
 
 avro: ## compare 10,000 compatibility verdicts with Apache Avro's; needs Java and Maven
-	@CHRONIK_AVRO_JAVA=1 $(RUNNER) test avro -timeout 30m -- ./tests/avro
+	@CHRONIK_AVRO_JAVA=1 $(RUNNER) test avro -timeout 30m -- ./tests/interop/avro
 
 console: ## use the console in Chromium, on a cluster of three
-	@$(RUNNER) stage console bash tests/console/run.sh
+	@$(RUNNER) stage console bash tests/interop/console/run.sh
 
-answers-record: ## ask Apache Kafka what tests/answers compares with; needs Java and Maven
-	go test -count=1 -timeout 30m ./tests/answers -record
+answers-record: ## ask Apache Kafka what tests/inprocess/answers compares with; needs Java and Maven
+	go test -count=1 -timeout 30m ./tests/inprocess/answers -record
 
 bench: ## measure the broker alone and beside a minimal program (the floor); needs only Go
 	go run ./tests/bench/peers -scenarios broker -systems chronik,floor -for 2s $(BENCH)
@@ -137,15 +137,15 @@ bench-write-path: ## measure the write path's goals beside Kafka, the floor and 
 	go test -count=1 ./tests/bench/tables -update
 
 bench-cluster: ## measure a fourth node, the loss of a rack and 10,000 partitions with real processes; five minutes
-	go test -vet=off -run '^$$' -bench 'AddNode|RackLoss|ManyPartitions' -benchtime 1x ./tests/cluster $(BENCH)
+	go test -vet=off -run '^$$' -bench 'AddNode|RackLoss|ManyPartitions' -benchtime 1x ./tests/process/cluster $(BENCH)
 
 bench-console: ## measure the console's pages, its history and an idle node with 10,000 partitions and 1,000 groups; four minutes
-	go test -vet=off -run '^$$' -bench Day -benchtime 1x ./actors/history/internal/store
-	go test -vet=off -run '^$$' -bench LargeNode -benchtime 1x -v ./tests/console/load $(BENCH)
+	go test -vet=off -run '^$$' -bench Day -benchtime 1x ./actors/console/history/internal/store
+	go test -vet=off -run '^$$' -bench LargeNode -benchtime 1x -v ./tests/interop/console/load $(BENCH)
 
 bench-registry: ## measure a schema registry with 100,000 versions, and the cost of schema validation; three minutes
-	go test -vet=off -run '^$$' -bench LargeRegistry -benchtime 5x ./tests/cluster $(BENCH)
-	go test -vet=off -run '^$$' -bench SchemaValidation -benchtime 100x ./tests/rights $(BENCH)
+	go test -vet=off -run '^$$' -bench LargeRegistry -benchtime 5x ./tests/process/cluster $(BENCH)
+	go test -vet=off -run '^$$' -bench SchemaValidation -benchtime 100x ./tests/inprocess/rights $(BENCH)
 
 lint-bench: ## lint the embedded benchmark, which is a module of its own and needs NATS
 	@GOGC=400 $(RUNNER) stage lint-bench bash -euc 'staticcheck=$$(go tool -n staticcheck); \
@@ -159,19 +159,19 @@ bench-short: ## one node beside the floor in a minute; fails when a ratio is gro
 
 measure: bench-short ## print a few figures in real time: bench-short, a failover, an idle cluster, a latency under attack
 	@$(RUNNER) stage measure bash -ec 'tests/cluster/measure.sh --quick; \
-	  go test -vet=off -run "^$$" -bench Guessers/TLS -benchtime 2x ./tests/hostile'
+	  go test -vet=off -run "^$$" -bench Guessers/TLS -benchtime 2x ./tests/process/hostile'
 
 sim: ## simulate clusters, repairs and applications for SIMTIME (1m) each, with new seeds, and check that planted bugs are found
-	CHRONIK_SIM_TIME=$(SIMTIME) go test -timeout 0 -count=1 -v -run '^Test(Seeds|ReconcilerSeeds|RegistrySeeds|Applications)$$' ./tests/sim $(SIM)
-	go test -timeout 0 -count=1 -v -tags simbugs -run '^TestPlanted' ./tests/sim | grep -v -- '--- PASS: .*/.*/\|=== RUN'
+	CHRONIK_SIM_TIME=$(SIMTIME) go test -timeout 0 -count=1 -v -run '^Test(Seeds|ReconcilerSeeds|RegistrySeeds|Applications)$$' ./tests/seeded/sim $(SIM)
+	go test -timeout 0 -count=1 -v -tags simbugs -run '^TestPlanted' ./tests/seeded/sim | grep -v -- '--- PASS: .*/.*/\|=== RUN'
 
 sim-hours: ## simulate 10 hours of steady load, then SIMHOURS (1000) virtual hours of faults and repairs, with new seeds
-	CHRONIK_SIM_TIME=24h go test -timeout 0 -count=1 -v -run '^Test(SteadyLoadMovesNothing|LongRuns)$$' ./tests/sim \
+	CHRONIK_SIM_TIME=24h go test -timeout 0 -count=1 -v -run '^Test(SteadyLoadMovesNothing|LongRuns)$$' ./tests/seeded/sim \
 	  -steady 10h -hours $(SIMHOURS) $(SIM)
 
 soak: ## ten thousand crashes of actors, then crash, transaction and hostile-client runs for SOAKTIME (30m)
-	CHRONIK_CHAOS_CRASHES=10000 go test -timeout 0 -count=1 -tags synctests -v ./tests/chaos
-	CHRONIK_SOAK=$(SOAKTIME) go test -timeout 0 -count=1 -parallel 6 -v ./tests/crash ./tests/txn ./tests/hostile
+	CHRONIK_CHAOS_CRASHES=10000 go test -timeout 0 -count=1 -tags synctests -v ./tests/seeded/chaos
+	CHRONIK_SOAK=$(SOAKTIME) go test -timeout 0 -count=1 -parallel 6 -v ./tests/process/crash ./tests/process/txn ./tests/process/hostile
 	CHRONIK_SOAK=$(SOAKTIME) ONLY=exactly-once bash tests/interop/run.sh
 
 dist: ## build archives, packages, images and the Helm chart, with checksums, in dist/

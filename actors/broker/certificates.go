@@ -3,9 +3,9 @@ package broker
 import (
 	"fmt"
 
-	"github.com/chronik-go/chronik/actors/admin"
-	"github.com/chronik-go/chronik/actors/certs"
-	"github.com/chronik-go/chronik/internal/tlsfiles"
+	"github.com/chronik-go/chronik/actors/login/certs"
+	"github.com/chronik-go/chronik/actors/login/tlsfiles"
+	"github.com/chronik-go/chronik/actors/ops/admin"
 )
 
 // watchCertificate loads the certificate of a listener, and reloads it on every change until the node stops.

@@ -3,8 +3,8 @@ package broker
 import (
 	"context"
 
-	"github.com/chronik-go/chronik/actors/admin"
-	"github.com/chronik-go/chronik/actors/conn"
+	"github.com/chronik-go/chronik/actors/frontend/conn"
+	"github.com/chronik-go/chronik/actors/ops/admin"
 )
 
 // Clients lists the open connections.

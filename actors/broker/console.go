@@ -4,11 +4,11 @@ import (
 	"net/http"
 
 	"github.com/chronik-go/chronik/actors/console"
-	"github.com/chronik-go/chronik/actors/exporter"
-	"github.com/chronik-go/chronik/actors/history"
+	"github.com/chronik-go/chronik/actors/console/history"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/login"
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/ops/exporter"
 )
 
 // consoleSpec returns the spec of the console actor. It runs even on nodes that serve no pages, because the

@@ -3,7 +3,7 @@ package broker
 import (
 	"fmt"
 
-	"github.com/chronik-go/chronik/actors/refetch"
+	"github.com/chronik-go/chronik/actors/partition/refetch"
 )
 
 const nameRefetch = "refetch"

@@ -5,10 +5,10 @@ import (
 	"context"
 	"net"
 
+	"github.com/chronik-go/chronik/actors/frontend/tunnel"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/request"
-	"github.com/chronik-go/chronik/actors/tunnel"
 )
 
 // insideDialer returns the seed address and the dial function of a Kafka client in this process, which

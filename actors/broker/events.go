@@ -5,7 +5,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/partition"
-	"github.com/chronik-go/chronik/actors/replicamanager"
+	"github.com/chronik-go/chronik/actors/partition/replicamanager"
 )
 
 // onSubscribe first sends the past events, so that a late subscriber knows as much as an early one.

@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/chronik-go/chronik/actors/admin"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/metadata/image"
-	"github.com/chronik-go/chronik/actors/reconciler"
+	"github.com/chronik-go/chronik/actors/ops/admin"
+	"github.com/chronik-go/chronik/actors/ops/reconciler"
 )
 
 // plan returns the controller's report, with the moves that are held because automatic moves are off.

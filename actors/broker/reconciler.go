@@ -4,7 +4,7 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/placement"
-	"github.com/chronik-go/chronik/actors/reconciler"
+	"github.com/chronik-go/chronik/actors/ops/reconciler"
 )
 
 func (a *Actor) reconcilerSpec(c *kit.Context) kit.Spec {

@@ -11,14 +11,14 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promauto"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
-	"github.com/chronik-go/chronik/actors/admin"
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/login/tlsfiles"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
+	"github.com/chronik-go/chronik/actors/ops/admin"
+	"github.com/chronik-go/chronik/actors/ops/registry/access"
+	"github.com/chronik-go/chronik/actors/ops/registry/server"
 	"github.com/chronik-go/chronik/actors/registry"
-	"github.com/chronik-go/chronik/actors/registry/access"
 	"github.com/chronik-go/chronik/actors/registry/rest"
-	"github.com/chronik-go/chronik/actors/registry/server"
-	"github.com/chronik-go/chronik/internal/tlsfiles"
 	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/schema"
 )

@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/chronik-go/chronik/actors/admin"
-	"github.com/chronik-go/chronik/actors/certs"
 	"github.com/chronik-go/chronik/actors/config"
-	"github.com/chronik-go/chronik/actors/registry/access"
+	"github.com/chronik-go/chronik/actors/login/certs"
+	"github.com/chronik-go/chronik/actors/ops/admin"
+	"github.com/chronik-go/chronik/actors/ops/registry/access"
 )
 
 // newRegistryAccess decides which credentials the schema registry accepts. It requires a login if any Kafka

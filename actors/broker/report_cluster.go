@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/chronik-go/chronik/actors/admin"
 	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/raftactor/link"
 )

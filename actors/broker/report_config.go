@@ -1,8 +1,8 @@
 package broker
 
 import (
-	"github.com/chronik-go/chronik/actors/admin"
 	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/actors/ops/admin"
 )
 
 // configReporter returns the function that describes a node's settings for the admin API.

@@ -3,11 +3,11 @@ package broker
 import (
 	"time"
 
-	"github.com/chronik-go/chronik/actors/admin"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/ops/admin"
 )
 
 // With reconciler.maintenance_on_stop, a node is in maintenance from its controlled shutdown until it has

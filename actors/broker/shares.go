@@ -1,12 +1,12 @@
 package broker
 
 import (
+	"github.com/chronik-go/chronik/actors/coordinator/shares"
+	"github.com/chronik-go/chronik/actors/coordinator/shares/deadletter"
+	"github.com/chronik-go/chronik/actors/coordinator/shares/sharepartition"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
-	"github.com/chronik-go/chronik/actors/shares"
-	"github.com/chronik-go/chronik/actors/shares/deadletter"
-	"github.com/chronik-go/chronik/actors/shares/sharepartition"
 )
 
 // sharesSpec returns the spec of the actor that manages this node's share-partitions (KIP-932).

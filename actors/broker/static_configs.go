@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/chronik-go/chronik/actors/cleaner"
 	"github.com/chronik-go/chronik/actors/config"
 	kafka "github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+	"github.com/chronik-go/chronik/actors/partition/cleaner"
 )
 
 // Problems returns a sentence for each setting that would keep a node from starting although it has passed

@@ -3,9 +3,9 @@ package broker
 import (
 	"fmt"
 
-	"github.com/chronik-go/chronik/actors/admin"
 	"github.com/chronik-go/chronik/actors/config"
-	"github.com/chronik-go/chronik/actors/telemetry"
+	"github.com/chronik-go/chronik/actors/ops/admin"
+	"github.com/chronik-go/chronik/actors/request/telemetry"
 	"github.com/chronik-go/chronik/internal/pemfile"
 )
 

@@ -14,7 +14,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/chronik-go/chronik/actors/memnet"
-	"github.com/chronik-go/chronik/tests/certs/authority"
+	"github.com/chronik-go/chronik/tests/harness/authority"
 )
 
 // TestClientsReportWhatTheyAreAskedFor configures a subscription and lets franz-go produce: it reports by itself, the

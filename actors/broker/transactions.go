@@ -1,12 +1,12 @@
 package broker
 
 import (
+	"github.com/chronik-go/chronik/actors/coordinator/transactions"
+	"github.com/chronik-go/chronik/actors/coordinator/transactions/coordinator"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/features"
 	"github.com/chronik-go/chronik/actors/partition"
-	"github.com/chronik-go/chronik/actors/transactions"
-	"github.com/chronik-go/chronik/actors/transactions/coordinator"
 )
 
 // maxTransactionalIDs bounds the ids of one partition of __transaction_state.

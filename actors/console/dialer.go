@@ -4,8 +4,8 @@ import (
 	"context"
 	"net"
 
+	"github.com/chronik-go/chronik/actors/frontend/tunnel"
 	"github.com/chronik-go/chronik/actors/metadata/image"
-	"github.com/chronik-go/chronik/actors/tunnel"
 )
 
 // Address returns the pseudo-address under which Host.Dial reaches a node, such as node-3:1.

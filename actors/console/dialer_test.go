@@ -7,9 +7,9 @@ import (
 	"testing/synctest"
 
 	"github.com/chronik-go/chronik/actors/console/search"
+	"github.com/chronik-go/chronik/actors/frontend/tunnel"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
-	"github.com/chronik-go/chronik/actors/tunnel"
 	"github.com/chronik-go/chronik/raftactor/link"
 )
 

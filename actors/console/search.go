@@ -8,10 +8,10 @@ import (
 	"strings"
 
 	"github.com/chronik-go/chronik/actors/console/search"
+	"github.com/chronik-go/chronik/actors/frontend/tunnel"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/memnet"
 	"github.com/chronik-go/chronik/actors/metadata/image"
-	"github.com/chronik-go/chronik/actors/tunnel"
 	"github.com/chronik-go/chronik/raftactor/link"
 )
 

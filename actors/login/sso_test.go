@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/chronik-go/chronik/tests/oidcmock"
+	"github.com/chronik-go/chronik/tests/harness/oidcmock"
 )
 
 // signOn runs the flow for a person. Each change may alter what the console has when the browser returns.

@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/chronik-go/chronik/tests/oidcmock"
+	"github.com/chronik-go/chronik/tests/harness/oidcmock"
 )
 
 // discovering returns the options of an issuer that is found by discovery.

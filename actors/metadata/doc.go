@@ -44,7 +44,7 @@
 //
 // # Removing a broker or replacing its disk
 //
-// Once actors/reconciler has drained a broker, the broker is demoted to a learner and then
+// Once actors/ops/reconciler has drained a broker, the broker is demoted to a learner and then
 // unregistered (unregister.go). A broker with a new, empty disk is registered only if the other brokers
 // have all its data (disk_replacement.go). A controlled shutdown changes no metadata, and the broker stays
 // registered: see raftactor/controlled_shutdown.go.
@@ -92,7 +92,7 @@
 // # What it does not do
 //
 // The package does not parse Kafka requests, does not validate changes (package controller does), and does
-// not know the leader or ISR of a partition. It is imported by actors/replicamanager, the request packages
+// not know the leader or ISR of a partition. It is imported by actors/partition/replicamanager, the request packages
 // and actors/broker.
 //
 // This package is not part of the supported API.

@@ -39,7 +39,7 @@
 // meter for each key.
 //
 // While no limit of a key is set, a check costs one lookup in the metadata image. The package does not
-// enforce throttle times; actors/conn and actors/request/api do. It is imported by those and by
+// enforce throttle times; actors/frontend/conn and actors/request/api do. It is imported by those and by
 // actors/broker.
 //
 // The types that the supported packages expose through request.Env keep their names. Apart from that, this

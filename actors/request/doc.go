@@ -11,7 +11,7 @@
 // concerns. Nothing is checked unless ACLs are enforced.
 //
 // The package has no mutable state: Env is built once and never changes. It is imported by the packages above
-// and by those that pass requests to them, such as actors/conn, actors/local and actors/broker.
+// and by those that pass requests to them, such as actors/frontend/conn, actors/local and actors/broker.
 //
 // Env and the types that it exposes are supported, because they can be reached from local.Options. The rest
 // of this package is not part of the supported API.

@@ -11,7 +11,7 @@ import (
 	"github.com/chronik-go/chronik/actors/broker"
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/storage/vfs"
-	"github.com/chronik-go/chronik/tests/certs/authority"
+	"github.com/chronik-go/chronik/tests/harness/authority"
 )
 
 func TestCommandsLogInToTheHTTPListener(t *testing.T) {

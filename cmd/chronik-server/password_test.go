@@ -12,7 +12,7 @@ import (
 	"github.com/chronik-go/chronik/actors/broker"
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/storage/vfs"
-	"github.com/chronik-go/chronik/tests/certs/authority"
+	"github.com/chronik-go/chronik/tests/harness/authority"
 )
 
 // The node closes revoked connections, the files are in UTF-16, and the command's configuration has another

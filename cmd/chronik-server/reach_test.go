@@ -11,9 +11,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/chronik-go/chronik/actors/admin"
-	"github.com/chronik-go/chronik/actors/certs"
-	"github.com/chronik-go/chronik/tests/certs/authority"
+	"github.com/chronik-go/chronik/actors/login/certs"
+	"github.com/chronik-go/chronik/actors/ops/admin"
+	"github.com/chronik-go/chronik/tests/harness/authority"
 )
 
 // TestCommandsReachANodeWithTLS asks nodes with and without TLS by configurations that fit them, or do not.

@@ -13,7 +13,7 @@ import (
 
 	"github.com/chronik-go/chronik/cmd/commands/completion"
 	"github.com/chronik-go/chronik/cmd/commands/session"
-	"github.com/chronik-go/chronik/tests/docs/page"
+	"github.com/chronik-go/chronik/tests/harness/page"
 )
 
 func parserOf(t *testing.T) *kong.Kong {
@@ -136,7 +136,7 @@ func TestCommandsInDocumentsAreUnderstood(t *testing.T) {
 
 // Command lines of released versions are understood for good.
 func TestReleasedCommandLinesAreUnderstood(t *testing.T) {
-	lists, err := filepath.Glob("../../tests/released/testdata/*/commands.txt")
+	lists, err := filepath.Glob("../../tests/compat/released/testdata/*/commands.txt")
 	if err != nil || len(lists) == 0 {
 		t.Fatalf("got no lists of commands: %v", err)
 	}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/cmd/commands/completion"
-	testnode "github.com/chronik-go/chronik/tests/node"
+	testnode "github.com/chronik-go/chronik/tests/harness/node"
 )
 
 // Every command has the connection flags and goes to the address that they select, unless it is listed here.

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/chronik-go/chronik/tests/node"
+	"github.com/chronik-go/chronik/tests/harness/node"
 )
 
 // TestMain makes the test binary act as the program in the processes that the test starts.

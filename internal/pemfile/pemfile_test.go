@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/internal/pemfile"
-	"github.com/chronik-go/chronik/tests/certs/authority"
+	"github.com/chronik-go/chronik/tests/harness/authority"
 )
 
 func file(parts ...[]byte) pemfile.File {

@@ -37,4 +37,4 @@ else
 fi
 # The other tests of the folder need no Prometheus, and run with the other Go tests.
 cd ../..
-PROMETHEUS=$(command -v prometheus) go run ./tests/runner test dashboards -run '^TestDashboardsShowData$' -- ./tests/monitoring
+PROMETHEUS=$(command -v prometheus) go run ./tests/harness/runner test dashboards -run '^TestDashboardsShowData$' -- ./tests/inprocess/monitoring

@@ -6,7 +6,7 @@
 //	<cluster>/topics/<topic>-<topic id>/<partition>/<base>-<end>-<owner>-<unique>.log      record batches
 //	<cluster>/topics/<topic>-<topic id>/<partition>/<base>-<end>-<owner>-<unique>.index    their index
 //	<cluster>/topics/<topic>-<topic id>/<partition>/<kind>-<owner>-<unique>.list           a segment list
-//	<cluster>/backups/...                 see actors/backup
+//	<cluster>/backups/...                 see actors/ops/backup
 //
 // <cluster> is the id of the first owner, so that a restore moves nothing. <base> is the first offset of a
 // remote segment and <end> the one after its last, 20 digits each. <owner> is the number of the owner that
@@ -39,7 +39,7 @@
 //
 // It does not know which segments a partition has: that is the replicated state of the partition. Only a
 // restore, which has no such state, goes by the objects (Inspect). Its functions wait for the bucket, so no
-// actor calls them in a turn. Imported by actors/tier, actors/remotefetch, actors/backup and actors/broker.
+// actor calls them in a turn. Imported by actors/partition/tier, actors/partition/remotefetch, actors/ops/backup and actors/broker.
 //
 // This package is not part of the supported API.
 package archive

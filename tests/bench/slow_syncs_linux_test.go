@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/chronik-go/chronik/tests/node"
+	"github.com/chronik-go/chronik/tests/harness/node"
 )
 
 func TestMain(m *testing.M) {

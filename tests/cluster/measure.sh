@@ -7,11 +7,11 @@ set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 export CGO_ENABLED=0 GOFLAGS=-trimpath
 if [ "${1:-}" = --quick ]; then
-  exec go test -vet=off -timeout 10m -run '^$' -bench 'Failover|IdleCluster' -benchtime 1x ./tests/cluster
+  exec go test -vet=off -timeout 10m -run '^$' -bench 'Failover|IdleCluster' -benchtime 1x ./tests/process/cluster
 fi
 log=${LOG:-$(mktemp)}
 status=0
-CHRONIK_CLUSTER=full go test -count=1 -timeout 4h -v -run "${1:-.}" ./tests/cluster >"$log" 2>&1 || status=$?
+CHRONIK_CLUSTER=full go test -count=1 -timeout 4h -v -run "${1:-.}" ./tests/process/cluster >"$log" 2>&1 || status=$?
 grep -E '^\|' "$log" || true
 grep -E '^ *--- (FAIL|SKIP)' "$log" || true
 [ -n "${LOG:-}" ] || { [ "$status" -eq 0 ] && rm "$log"; } || echo "what the tests said: $log"

@@ -63,7 +63,7 @@ install_schemas() { # Node.js looks for packages beside a script, so the scripts
     (cd "$here/go" && GOGC=400 go build -o "$work/schemas/franz" ./schemas)
 }
 
-# install_programs makes what tests/txn runs: programs that take their arguments and know nothing of paths.
+# install_programs makes what tests/process/txn runs: programs that take their arguments and know nothing of paths.
 install_programs() {
   mkdir -p "$work/programs"
   program() {

@@ -151,7 +151,7 @@ group_lane() { # group_lane CLIENT:PROTOCOL...: one after the other
 go_test() {
   local output status
   output=$(cd "$root" && CHRONIK_TXN_PROGRAMS=$work/programs CHRONIK_KAFKA_CLASSPATH=$(java_path) \
-    go run ./tests/runner test "$1" -timeout 0 -parallel 2 -run "$3" -- "$2" 2>&1)
+    go run ./tests/harness/runner test "$1" -timeout 0 -parallel 2 -run "$3" -- "$2" 2>&1)
   status=$?
   sed -E "s/^$1: ([0-9]+ passed)/\1/" <<<"$output"
   if [ "$status" -ne 0 ] || ! grep -q ' 0 failed, 0 skipped$' <<<"$output"; then
@@ -252,7 +252,7 @@ login_lane() {
 
 exactly_once() { # Each test kills the nodes of a cluster of its own.
   installed programs
-  record exactly-once go_test exactly-once ./tests/txn 'OtherClients|EveryWord|StreamsGroup'
+  record exactly-once go_test exactly-once ./tests/process/txn 'OtherClients|EveryWord|StreamsGroup'
 }
 
 # others CLIENT N SKIP: N topics that others wrote, spread from the SKIPth on, of codecs that the client can read.

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chronik-go/chronik/actors/admin/client/access"
-	"github.com/chronik-go/chronik/actors/admin/client/ops"
+	"github.com/chronik-go/chronik/actors/adminclient/access"
+	"github.com/chronik-go/chronik/actors/adminclient/ops"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/metadata/image/users"
 )

@@ -11,7 +11,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/console"
-	"github.com/chronik-go/chronik/actors/history"
+	"github.com/chronik-go/chronik/actors/console/history"
 )
 
 func addChartsPage() { add(page{name: "charts", path: "/charts", send: sendCharts}) }

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/chronik-go/chronik/actors/admin"
-	"github.com/chronik-go/chronik/actors/admin/client/nodeapi"
+	"github.com/chronik-go/chronik/actors/adminclient/nodeapi"
+	"github.com/chronik-go/chronik/actors/ops/admin"
 )
 
 func addClientsPages() {

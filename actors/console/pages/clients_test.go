@@ -7,7 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/chronik-go/chronik/tests/console/stage"
+	"github.com/chronik-go/chronik/tests/interop/console/stage"
 )
 
 func TestAProgramIsOneClientWithItsConnectionsToAllNodes(t *testing.T) {

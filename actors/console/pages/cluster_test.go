@@ -21,7 +21,7 @@ import (
 	"github.com/chronik-go/chronik/actors/console/pages"
 	"github.com/chronik-go/chronik/actors/memnet"
 	"github.com/chronik-go/chronik/storage/vfs"
-	"github.com/chronik-go/chronik/tests/console/stage"
+	"github.com/chronik-go/chronik/tests/interop/console/stage"
 )
 
 // requestTimeout is the deadline against hangs.

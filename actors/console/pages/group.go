@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/chronik-go/chronik/actors/admin/client/groups"
+	"github.com/chronik-go/chronik/actors/adminclient/groups"
 )
 
 func addGroupPage() {

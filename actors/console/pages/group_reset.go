@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/chronik-go/chronik/actors/admin/client/groups"
-	"github.com/chronik-go/chronik/actors/admin/client/ops"
-	"github.com/chronik-go/chronik/actors/admin/client/show"
+	"github.com/chronik-go/chronik/actors/adminclient/groups"
+	"github.com/chronik-go/chronik/actors/adminclient/ops"
+	"github.com/chronik-go/chronik/actors/adminclient/show"
 )
 
 // moveRow is what group seek prints about a partition before it moves the group.

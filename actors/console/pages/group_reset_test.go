@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/chronik-go/chronik/tests/console/stage"
+	"github.com/chronik-go/chronik/tests/interop/console/stage"
 )
 
 // TestAGroupIsMovedWhenItsMovesWereSeen: to each kind of place, and wrong ones are refused in words of the

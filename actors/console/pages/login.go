@@ -7,9 +7,9 @@ import (
 	"net/url"
 	"strings"
 
-	"github.com/chronik-go/chronik/actors/admin"
 	"github.com/chronik-go/chronik/actors/console"
 	"github.com/chronik-go/chronik/actors/login"
+	"github.com/chronik-go/chronik/actors/ops/admin"
 )
 
 // refusal returns why a request is refused, or "". Only a console without authentication refuses here: it

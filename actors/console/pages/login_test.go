@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/chronik-go/chronik/tests/console/stage"
+	"github.com/chronik-go/chronik/tests/interop/console/stage"
 )
 
 // TestPagesOfOthersCannotAct: a form that another site sends in the name of somebody who has logged in does

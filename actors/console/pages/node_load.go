@@ -4,7 +4,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/chronik-go/chronik/actors/history"
+	"github.com/chronik-go/chronik/actors/console/history"
 )
 
 // nodeLoad is a node with its throughput and the forecast for its disk.

@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/chronik-go/chronik/actors/admin"
-	"github.com/chronik-go/chronik/actors/history"
+	"github.com/chronik-go/chronik/actors/console/history"
+	"github.com/chronik-go/chronik/actors/ops/admin"
 )
 
 func TestTheDiskForecastIsThatOfTheWorstNode(t *testing.T) {

@@ -3,7 +3,7 @@ package pages_test
 import (
 	"testing"
 
-	"github.com/chronik-go/chronik/tests/console/stage"
+	"github.com/chronik-go/chronik/tests/interop/console/stage"
 )
 
 func TestANodeShowsItsOwnConfigurationWithoutSecrets(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/chronik-go/chronik/actors/admin"
+	"github.com/chronik-go/chronik/actors/ops/admin"
 )
 
 // moves summarizes the partition reassignments in progress.

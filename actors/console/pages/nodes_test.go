@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/chronik-go/chronik/tests/console/stage"
+	"github.com/chronik-go/chronik/tests/interop/console/stage"
 )
 
 // TestANodeIsAnnouncedAndTakenBack: who is expected is shown with the configuration that it needs, until it is

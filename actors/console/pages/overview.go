@@ -3,10 +3,10 @@ package pages
 import (
 	"time"
 
-	"github.com/chronik-go/chronik/actors/admin"
 	"github.com/chronik-go/chronik/actors/console"
-	"github.com/chronik-go/chronik/actors/history"
+	"github.com/chronik-go/chronik/actors/console/history"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
+	"github.com/chronik-go/chronik/actors/ops/admin"
 )
 
 func addOverviewPage() {

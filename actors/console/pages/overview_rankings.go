@@ -5,7 +5,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/chronik-go/chronik/actors/history"
+	"github.com/chronik-go/chronik/actors/console/history"
 )
 
 // rankedRows is how many rows each ranking of the overview has.

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/chronik-go/chronik/actors/admin"
+	"github.com/chronik-go/chronik/actors/ops/admin"
 )
 
 // page is one address of the console. Its template is templates/<name>.html.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/chronik-go/chronik/tests/console/stage"
+	"github.com/chronik-go/chronik/tests/interop/console/stage"
 )
 
 // between returns what stands between two texts, "" if they are not there.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/chronik-go/chronik/tests/console/stage"
+	"github.com/chronik-go/chronik/tests/interop/console/stage"
 )
 
 // TestWhoMayNotGetsASentenceAndNothingHappens: the console does with each user what Kafka's protocol lets

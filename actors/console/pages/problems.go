@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/chronik-go/chronik/actors/admin"
+	"github.com/chronik-go/chronik/actors/ops/admin"
 )
 
 // problem is an alarm as the overview shows it.

@@ -3,7 +3,7 @@ package pages
 import (
 	"testing"
 
-	"github.com/chronik-go/chronik/actors/admin"
+	"github.com/chronik-go/chronik/actors/ops/admin"
 )
 
 func TestANodeWithoutAStatusIsOneAlarm(t *testing.T) {

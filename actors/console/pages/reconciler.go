@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/chronik-go/chronik/actors/admin"
-	"github.com/chronik-go/chronik/actors/admin/client/show"
-	"github.com/chronik-go/chronik/actors/reconciler"
+	"github.com/chronik-go/chronik/actors/adminclient/show"
+	"github.com/chronik-go/chronik/actors/ops/admin"
+	"github.com/chronik-go/chronik/actors/ops/reconciler"
 )
 
 func addReconcilerPage() {

@@ -3,7 +3,7 @@ package pages
 import (
 	"fmt"
 
-	"github.com/chronik-go/chronik/actors/admin"
+	"github.com/chronik-go/chronik/actors/ops/admin"
 )
 
 func planMaintenance(v *pageRequest) (*plan, error) {

@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/chronik-go/chronik/tests/console/stage"
+	"github.com/chronik-go/chronik/tests/interop/console/stage"
 )
 
 // TestTheNewestRecordsAreOnTop: a topic opens with its newest records of all partitions, whichever nodes lead

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/chronik-go/chronik/actors/admin/client/records"
+	"github.com/chronik-go/chronik/actors/adminclient/records"
 )
 
 // recordWritten is a record for write --json. What is nil there is null.

@@ -23,7 +23,7 @@ import (
 	"github.com/chronik-go/chronik/actors/registry/catalog"
 	"github.com/chronik-go/chronik/actors/registry/registrytest"
 	"github.com/chronik-go/chronik/schema/serde"
-	"github.com/chronik-go/chronik/tests/console/stage"
+	"github.com/chronik-go/chronik/tests/interop/console/stage"
 )
 
 const (

@@ -9,9 +9,9 @@ import (
 	"net/url"
 	"time"
 
-	"github.com/chronik-go/chronik/actors/admin"
 	"github.com/chronik-go/chronik/actors/console"
 	"github.com/chronik-go/chronik/actors/login"
+	"github.com/chronik-go/chronik/actors/ops/admin"
 )
 
 // maxReturnBytes bounds the return address within a state, since providers limit the length of that. A

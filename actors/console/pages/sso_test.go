@@ -21,8 +21,8 @@ import (
 	"github.com/chronik-go/chronik/actors/console/pages"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/login"
-	"github.com/chronik-go/chronik/tests/console/stage"
-	"github.com/chronik-go/chronik/tests/oidcmock"
+	"github.com/chronik-go/chronik/tests/harness/oidcmock"
+	"github.com/chronik-go/chronik/tests/interop/console/stage"
 )
 
 // ssoCluster is a cluster whose consoles have the providers "staff" and "broken". Node 3 is behind a TLS proxy.

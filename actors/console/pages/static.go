@@ -15,7 +15,7 @@ import (
 )
 
 // embedded has unmodified copies of libraries in static/third_party, whose versions are pinned in
-// tests/console/browser/package.json. The folder is not called vendor, which module zips leave out.
+// tests/interop/console/browser/package.json. The folder is not called vendor, which module zips leave out.
 //
 //go:embed static templates
 var embedded embed.FS

@@ -4,7 +4,7 @@ import (
 	"math"
 
 	"github.com/chronik-go/chronik/actors/console"
-	"github.com/chronik-go/chronik/actors/history"
+	"github.com/chronik-go/chronik/actors/console/history"
 )
 
 // summary returns the last sample of all topics and groups, and notes on the page what it lacks.

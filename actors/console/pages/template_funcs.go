@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/chronik-go/chronik/actors/admin/client/show"
+	"github.com/chronik-go/chronik/actors/adminclient/show"
 )
 
 // functions returns those of templates. Numbers may be pointers; what is unknown is shown as a dash.

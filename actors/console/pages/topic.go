@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/chronik-go/chronik/actors/admin/client/topics"
+	"github.com/chronik-go/chronik/actors/adminclient/topics"
 )
 
 // The paths of a topic's tabs below /topics/NAME.

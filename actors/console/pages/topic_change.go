@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/chronik-go/chronik/actors/admin/client/topics"
+	"github.com/chronik-go/chronik/actors/adminclient/topics"
 )
 
 func setConfig(v *pageRequest) (flash, to string, err error) {

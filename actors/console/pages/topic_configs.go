@@ -1,6 +1,6 @@
 package pages
 
-import "github.com/chronik-go/chronik/actors/admin/client/topics"
+import "github.com/chronik-go/chronik/actors/adminclient/topics"
 
 type configRow struct {
 	Key     string  `json:"key"`

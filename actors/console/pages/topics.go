@@ -12,8 +12,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/chronik-go/chronik/actors/admin/client/topics"
-	"github.com/chronik-go/chronik/actors/history"
+	"github.com/chronik-go/chronik/actors/adminclient/topics"
+	"github.com/chronik-go/chronik/actors/console/history"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 )
 

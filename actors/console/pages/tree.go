@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/chronik-go/chronik/actors/admin"
+	"github.com/chronik-go/chronik/actors/ops/admin"
 )
 
 func addTreePage() {

@@ -16,7 +16,7 @@ import (
 
 // card is what the source says about an actor, in the doc.go of its package.
 type card struct {
-	Package      string // actors/conn
+	Package      string // actors/frontend/conn
 	About        string // the first sentence about the package
 	Lines        []cardLine
 	kind, parent string

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/chronik-go/chronik/actors/admin"
+	"github.com/chronik-go/chronik/actors/ops/admin"
 )
 
 // TestEveryActorOfTheDrawingHasItsCard: what the sources say about an actor is in the program, under the way
@@ -30,9 +30,9 @@ func TestEveryActorOfTheDrawingHasItsCard(t *testing.T) {
 		}
 	}
 	for kinds, where := range map[string]string{
-		"broker/groups/coordinator":       "actors/groups/coordinator",
-		"broker/transactions/coordinator": "actors/transactions/coordinator",
-		"broker/console/conn":             "actors/conn",
+		"broker/groups/coordinator":       "actors/coordinator/groups/coordinator",
+		"broker/transactions/coordinator": "actors/coordinator/transactions/coordinator",
+		"broker/console/conn":             "actors/frontend/conn",
 		"broker/raft/group/applier":       "raftactor/applier",
 	} {
 		if c := k.cardOf(kinds); c == nil || c.Package != where {

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/chronik-go/chronik/actors/admin"
+	"github.com/chronik-go/chronik/actors/ops/admin"
 )
 
 // treeRow is a row of the supervision tree: one actor, or many of one kind.

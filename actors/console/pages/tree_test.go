@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/chronik-go/chronik/tests/console/stage"
+	"github.com/chronik-go/chronik/tests/interop/console/stage"
 )
 
 // TestTheTreeOfAnyNode: each node shows the actors of all, and an actor has a page with its card.

@@ -13,7 +13,7 @@ const NoBroker int32 = -1
 
 // QuorumCheck holds what is known about a partition that may have lost its Raft quorum. Its methods decide
 // whether the partition needs unclean recovery, and whether a disk is safe to replace. See
-// actors/replicamanager/unclean_recovery.go for the whole procedure.
+// actors/partition/replicamanager/unclean_recovery.go for the whole procedure.
 type QuorumCheck struct {
 	Image     *image.Image
 	Partition image.Partition

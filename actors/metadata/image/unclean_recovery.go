@@ -12,7 +12,7 @@ import (
 // replicas cannot reach the group if they come back after all.
 //
 // The image knows neither the voters nor the ends of their logs, so it decides nothing. The node that
-// collected the replica states (actors/replicamanager/unclean_recovery.go) names the seed replicas, which
+// collected the replica states (actors/partition/replicamanager/unclean_recovery.go) names the seed replicas, which
 // become the initial voters of the new group; the stored command calls them heirs. Every image applies that
 // choice unless it is stale, because the partition has another group by now or a seed has lost its disk.
 //

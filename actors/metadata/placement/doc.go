@@ -23,8 +23,8 @@
 // Every step chooses its destinations by rack first, so no later step undoes an earlier one. A move cannot
 // lose data, because a Raft group removes a replica only after the new one has caught up.
 //
-// The package neither observes the cluster nor changes it; actors/reconciler does both. It is imported by
-// actors/metadata, its controller, actors/reconciler and actors/broker.
+// The package neither observes the cluster nor changes it; actors/ops/reconciler does both. It is imported by
+// actors/metadata, its controller, actors/ops/reconciler and actors/broker.
 //
 // This package is not part of the supported API.
 package placement

@@ -11,7 +11,7 @@
 // records become available again when the leader changes.
 //
 // The package is pure: it uses no actor, clock or file. It is imported by actors/partition and by the
-// packages that implement share groups, such as actors/shares/sharepartition.
+// packages that implement share groups, such as actors/coordinator/shares/sharepartition.
 //
 // This package is not part of the supported API.
 package shares

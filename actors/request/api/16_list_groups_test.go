@@ -7,9 +7,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/chronik-go/chronik/actors/coordinatorkit"
-	"github.com/chronik-go/chronik/actors/groups/coordinator"
-	"github.com/chronik-go/chronik/actors/groups/groupactor"
+	"github.com/chronik-go/chronik/actors/coordinator/coordinatorkit"
+	"github.com/chronik-go/chronik/actors/coordinator/groups/coordinator"
+	"github.com/chronik-go/chronik/actors/coordinator/groups/groupactor"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/request/api/internal/groups"
 	"github.com/chronik-go/chronik/actors/request/call"

@@ -7,8 +7,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/chronik-go/chronik/actors/coordinatorkit"
-	"github.com/chronik-go/chronik/actors/groups/groupactor"
+	"github.com/chronik-go/chronik/actors/coordinator/coordinatorkit"
+	"github.com/chronik-go/chronik/actors/coordinator/groups/groupactor"
+	"github.com/chronik-go/chronik/actors/coordinator/transactions/coordinator"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
@@ -17,7 +18,6 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/actors/request/api/internal/common"
-	"github.com/chronik-go/chronik/actors/transactions/coordinator"
 	"github.com/chronik-go/chronik/protocol"
 )
 

@@ -21,7 +21,7 @@
 //	done              the actor stops, and later replies are dropped
 //
 // The package knows no particular API. It is imported by the handlers under actors/request/api and by the
-// packages that run their tasks, such as actors/conn.
+// packages that run their tasks, such as actors/frontend/conn.
 //
 // This package is not part of the supported API.
 package call

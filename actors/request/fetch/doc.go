@@ -31,7 +31,7 @@
 // applied.
 //
 // Records are not copied: a response refers to regions of segment files, which go from the page cache to the
-// socket. The actor is spawned by actors/conn.
+// socket. The actor is spawned by actors/frontend/conn.
 //
 // Sessions is supported, because it can be reached from local.Options. The rest of this package is not part
 // of the supported API.

@@ -5,14 +5,14 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/chronik-go/chronik/actors/coordinator/shares"
+	"github.com/chronik-go/chronik/actors/coordinator/shares/deadletter"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
 	"github.com/chronik-go/chronik/actors/partition"
 	kept "github.com/chronik-go/chronik/actors/partition/shares"
-	"github.com/chronik-go/chronik/actors/shares"
-	"github.com/chronik-go/chronik/actors/shares/deadletter"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/raftactor/group"
 )

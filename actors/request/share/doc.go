@@ -31,7 +31,7 @@
 // up to it.
 //
 // Records are not copied: like a Fetch response, the response refers to regions of segment files. The actor
-// is spawned by actors/conn.
+// is spawned by actors/frontend/conn.
 //
 // This package is not part of the supported API.
 package share

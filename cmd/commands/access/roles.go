@@ -1,7 +1,7 @@
 package access
 
 import (
-	"github.com/chronik-go/chronik/actors/admin/client/access"
+	"github.com/chronik-go/chronik/actors/adminclient/access"
 	"github.com/chronik-go/chronik/cmd/commands/session"
 )
 

@@ -10,8 +10,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
-	"github.com/chronik-go/chronik/actors/backup/jobs"
 	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/actors/ops/backup/jobs"
 )
 
 func TestARestoredClusterRemovesOnlyTheSegmentsThatItHasAdopted(t *testing.T) {

@@ -7,10 +7,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/chronik-go/chronik/actors/admin"
-	"github.com/chronik-go/chronik/actors/admin/client/nodeapi"
-	"github.com/chronik-go/chronik/actors/backup/jobs"
+	"github.com/chronik-go/chronik/actors/adminclient/nodeapi"
 	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/actors/ops/admin"
+	"github.com/chronik-go/chronik/actors/ops/backup/jobs"
 )
 
 func (c *cluster) statusAt(node int32) admin.Status {

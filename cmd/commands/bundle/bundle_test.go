@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/chronik-go/chronik/actors/admin/client/nodeapi"
+	"github.com/chronik-go/chronik/actors/adminclient/nodeapi"
 	"github.com/chronik-go/chronik/actors/config"
 )
 

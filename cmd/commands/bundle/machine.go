@@ -8,7 +8,7 @@ import (
 	"runtime"
 	"time"
 
-	"github.com/chronik-go/chronik/actors/admin"
+	"github.com/chronik-go/chronik/actors/ops/admin"
 )
 
 // machine says where the command runs, which is often the machine of a node.

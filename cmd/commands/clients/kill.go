@@ -6,9 +6,9 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/chronik-go/chronik/actors/admin"
-	"github.com/chronik-go/chronik/actors/admin/client/nodeapi"
-	"github.com/chronik-go/chronik/actors/admin/client/ops"
+	"github.com/chronik-go/chronik/actors/adminclient/nodeapi"
+	"github.com/chronik-go/chronik/actors/adminclient/ops"
+	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/cmd/commands/session"
 )
 

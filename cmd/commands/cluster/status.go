@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/chronik-go/chronik/actors/admin"
-	"github.com/chronik-go/chronik/actors/admin/client/show"
-	"github.com/chronik-go/chronik/actors/reconciler"
+	"github.com/chronik-go/chronik/actors/adminclient/show"
+	"github.com/chronik-go/chronik/actors/ops/admin"
+	"github.com/chronik-go/chronik/actors/ops/reconciler"
 )
 
 // printStatus prints the state of a cluster in readable form.

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/chronik-go/chronik/actors/admin/client/nodeapi"
-	"github.com/chronik-go/chronik/actors/admin/client/show"
+	"github.com/chronik-go/chronik/actors/adminclient/nodeapi"
+	"github.com/chronik-go/chronik/actors/adminclient/show"
 )
 
 // errStoppedWatching says that --within has passed, or that the command was interrupted.

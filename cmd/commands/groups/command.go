@@ -6,7 +6,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"github.com/chronik-go/chronik/actors/admin/client/groups"
+	"github.com/chronik-go/chronik/actors/adminclient/groups"
 	"github.com/chronik-go/chronik/cmd/commands/session"
 )
 

@@ -23,7 +23,7 @@ import (
 	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/storage"
 	"github.com/chronik-go/chronik/storage/vfs"
-	"github.com/chronik-go/chronik/tests/topics"
+	"github.com/chronik-go/chronik/tests/harness/topics"
 )
 
 const partitions, perPartition = 2, 70

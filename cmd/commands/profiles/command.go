@@ -8,8 +8,8 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/chronik-go/chronik/actors/admin/client/ops"
-	"github.com/chronik-go/chronik/actors/admin/client/show"
+	"github.com/chronik-go/chronik/actors/adminclient/ops"
+	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/cmd/commands/session"
 )
 

@@ -5,8 +5,8 @@ import (
 	"math"
 	"time"
 
-	"github.com/chronik-go/chronik/actors/admin/client/ops"
-	"github.com/chronik-go/chronik/actors/admin/client/show"
+	"github.com/chronik-go/chronik/actors/adminclient/ops"
+	"github.com/chronik-go/chronik/actors/adminclient/show"
 )
 
 // resolve decides whether the numbers of --from and --to are offsets or times, and refuses a range that lies

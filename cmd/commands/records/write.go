@@ -8,8 +8,8 @@ import (
 
 	"github.com/mattn/go-isatty"
 
-	"github.com/chronik-go/chronik/actors/admin/client/ops"
-	"github.com/chronik-go/chronik/actors/admin/client/records"
+	"github.com/chronik-go/chronik/actors/adminclient/ops"
+	"github.com/chronik-go/chronik/actors/adminclient/records"
 	"github.com/chronik-go/chronik/cmd/commands/session"
 )
 

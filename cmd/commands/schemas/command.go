@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"os"
 
-	"github.com/chronik-go/chronik/actors/admin/client/ops"
-	"github.com/chronik-go/chronik/actors/admin/client/schemas"
+	"github.com/chronik-go/chronik/actors/adminclient/ops"
+	"github.com/chronik-go/chronik/actors/adminclient/schemas"
 	"github.com/chronik-go/chronik/cmd/commands/session"
 )
 

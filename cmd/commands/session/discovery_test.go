@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/chronik-go/chronik/actors/admin"
+	"github.com/chronik-go/chronik/actors/ops/admin"
 )
 
 func TestADerivedAddressIsVerifiedWithoutCredentials(t *testing.T) {

@@ -3,9 +3,9 @@ package settings
 import (
 	"fmt"
 
-	"github.com/chronik-go/chronik/actors/certs"
 	"github.com/chronik-go/chronik/actors/config"
-	"github.com/chronik-go/chronik/internal/tlsfiles"
+	"github.com/chronik-go/chronik/actors/login/certs"
+	"github.com/chronik-go/chronik/actors/login/tlsfiles"
 )
 
 // tlsFindings are the result of checking the certificate files of a configuration.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/config"
-	"github.com/chronik-go/chronik/tests/certs/authority"
+	"github.com/chronik-go/chronik/tests/harness/authority"
 )
 
 func TestCertificatesAreCheckedAgainstTheSettings(t *testing.T) {

@@ -4,8 +4,8 @@ import (
 	"math"
 	"strings"
 
-	"github.com/chronik-go/chronik/actors/admin/client/ops"
-	"github.com/chronik-go/chronik/actors/admin/client/topics"
+	"github.com/chronik-go/chronik/actors/adminclient/ops"
+	"github.com/chronik-go/chronik/actors/adminclient/topics"
 	"github.com/chronik-go/chronik/cmd/commands/session"
 )
 

@@ -18,7 +18,7 @@ import (
 	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/raftactor/link/server"
 	"github.com/chronik-go/chronik/raftactor/link/wire"
-	"github.com/chronik-go/chronik/tests/certs/authority"
+	"github.com/chronik-go/chronik/tests/harness/authority"
 )
 
 // hosted makes a node do what its host does: a hello makes the link to its sender dial.

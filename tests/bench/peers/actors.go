@@ -12,7 +12,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/chronik-go/chronik/actors/admin"
+	"github.com/chronik-go/chronik/actors/ops/admin"
 	stats "github.com/chronik-go/chronik/tests/bench"
 )
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/chronik-go/chronik/actors/admin"
+	"github.com/chronik-go/chronik/actors/ops/admin"
 )
 
 // The busiest actor of a kind has the part of its time that it has of its messages. Those that come and go

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/chronik-go/chronik/tests/node"
+	"github.com/chronik-go/chronik/tests/harness/node"
 )
 
 // addresses returns count free loopback addresses.

@@ -5,7 +5,7 @@ import (
 	"os"
 	"testing"
 
-	"github.com/chronik-go/chronik/tests/docs/page"
+	"github.com/chronik-go/chronik/tests/harness/page"
 )
 
 const (

@@ -19,7 +19,7 @@
 //
 // A Set indexes its ACLs by resource, principal and host, and caches its decisions.
 //
-// The package does not authenticate clients: actors/conn supplies principals and hosts as strings. Any
+// The package does not authenticate clients: actors/frontend/conn supplies principals and hosts as strings. Any
 // package above storage may import it.
 //
 // The types that are reachable from local.Options keep their exported names.

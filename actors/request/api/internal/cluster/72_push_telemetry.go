@@ -8,7 +8,7 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/actors/request/call"
-	"github.com/chronik-go/chronik/actors/telemetry"
+	"github.com/chronik-go/chronik/actors/request/telemetry"
 	"github.com/chronik-go/chronik/protocol"
 )
 

@@ -3,7 +3,7 @@ package groups
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/chronik-go/chronik/actors/groups/consumer"
+	"github.com/chronik-go/chronik/actors/coordinator/groups/consumer"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/metadata/image/features"
 	"github.com/chronik-go/chronik/actors/request"

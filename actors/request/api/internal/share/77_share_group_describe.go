@@ -3,7 +3,7 @@ package share
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/chronik-go/chronik/actors/groups/share"
+	"github.com/chronik-go/chronik/actors/coordinator/groups/share"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/actors/request/api/internal/common"

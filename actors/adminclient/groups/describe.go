@@ -1,0 +1,152 @@
+package groups
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+
+	"github.com/chronik-go/chronik/actors/adminclient/show"
+)
+
+// errNoAnswer stands for a part of a group that no response has contained.
+var errNoAnswer = errors.New("its coordinator does not answer")
+
+// describe asks for the members. Each type of group has a request of its own; groups of other types keep what
+// the list has.
+func (c *cluster) describe(groups []*group) error {
+	names := make(map[string][]string)
+	byName := make(map[string]*group)
+	for _, one := range groups {
+		byName[one.Name] = one
+		one.membersErr = errNoAnswer
+		names[one.Type] = append(names[one.Type], one.Name)
+	}
+	c.describeStreams(groups)
+	classic := append(names[classicType], names[""]...)
+	if len(classic) > 0 {
+		found, err := c.admin.DescribeGroups(c.ctx, classic...)
+		if err := c.toleratePartial(err); err != nil {
+			return err
+		}
+		for _, one := range found {
+			members := classicMembers(one.Members)
+			byName[one.Group].applyDescription(one.State, one.Protocol, one.Coordinator, members, one.Err, c)
+		}
+	}
+	if len(names[consumerType]) > 0 {
+		found, err := c.admin.DescribeConsumerGroups(c.ctx, names[consumerType]...)
+		if err := c.toleratePartial(err); err != nil {
+			return err
+		}
+		for _, one := range found {
+			members := consumerMembers(one.Members)
+			byName[one.Group].applyDescription(one.State, one.AssignorName, one.Coordinator, members, one.Err, c)
+		}
+	}
+	if len(names[shareType]) > 0 {
+		found, err := c.admin.DescribeShareGroups(c.ctx, names[shareType]...)
+		if err := c.toleratePartial(err); err != nil {
+			return err
+		}
+		for _, one := range found {
+			members := shareMembers(one.Members)
+			byName[one.GroupID].applyDescription(one.GroupState, one.Assignor, one.Coordinator, members, one.Err, c)
+		}
+	}
+	return nil
+}
+
+// withMembers returns the groups that are worth describing if only their members are of interest.
+func withMembers(groups []*group) []*group {
+	return slices.DeleteFunc(slices.Clone(groups), func(g *group) bool { return g.State == "Empty" })
+}
+
+// toleratePartial turns the failure of some nodes into a note. It returns err if all nodes have failed, or if
+// err is of another kind.
+func (c *cluster) toleratePartial(err error) error {
+	shards, some := errors.AsType[*kadm.ShardErrors](err)
+	if err == nil || !some || shards.AllFailed {
+		return err
+	}
+	c.note("not all is known: %v", err)
+	return nil
+}
+
+// applyDescription stores the coordinator's description. A group that was deleted since it was listed keeps
+// the listed values.
+func (g *group) applyDescription(
+	state, assignor string, coordinator kadm.BrokerDetail, members []member, err error, c *cluster,
+) {
+	if g.membersErr = err; err != nil {
+		c.note("group %s: %v", show.Text(g.Name), err)
+		return
+	}
+	slices.SortFunc(members, func(a, b member) int { return cmp.Compare(a.name(), b.name()) })
+	g.State, g.Assignor, g.Coordinator, g.Members = state, assignor, coordinator.NodeID, members
+	for i := range members {
+		g.subscribed = append(g.subscribed, members[i].subscribed...)
+		g.subscribed = append(g.subscribed, keysOf(members[i].Partitions)...)
+	}
+}
+
+func classicMembers(found []kadm.DescribedGroupMember) []member {
+	members := make([]member, len(found))
+	for i, one := range found {
+		members[i] = member{
+			ID: one.MemberID, Instance: valueOr(one.InstanceID, ""), Client: one.ClientID, Host: host(one.ClientHost),
+			Partitions: make(map[string][]int32),
+		}
+		if joined, is := one.Join.AsConsumer(); is {
+			members[i].subscribed = joined.Topics
+		}
+		if assigned, is := one.Assigned.AsConsumer(); is {
+			for _, topic := range assigned.Topics {
+				members[i].Partitions[topic.Topic] = slices.Sorted(slices.Values(topic.Partitions))
+			}
+		}
+	}
+	return members
+}
+
+func consumerMembers(found []kadm.ConsumerGroupMember) []member {
+	members := make([]member, len(found))
+	for i, one := range found {
+		members[i] = member{
+			ID: one.MemberID, Instance: valueOr(one.InstanceID, ""), Client: one.ClientID, Host: host(one.ClientHost),
+			Partitions: sortedAssignment(one.Assignment),
+			// Only the target assignment shows which topics a regular expression matches.
+			subscribed: append(one.TargetAssignment.Topics(), one.SubscribedTopics...),
+		}
+	}
+	return members
+}
+
+func shareMembers(found []kadm.ShareGroupMember) []member {
+	members := make([]member, len(found))
+	for i, one := range found {
+		members[i] = member{
+			ID: one.MemberID, Client: one.ClientID, Host: host(one.ClientHost),
+			Partitions: sortedAssignment(one.Assignment), subscribed: one.SubscribedTopicNames,
+		}
+	}
+	return members
+}
+
+// host leaves out the slash that Java puts before addresses.
+func host(text string) string {
+	if len(text) > 1 && text[0] == '/' {
+		return text[1:]
+	}
+	return text
+}
+
+// plural writes a number with its word: "1 member", "3 members".
+func plural(number int, word string) string {
+	if number == 1 {
+		return "1 " + word
+	}
+	return fmt.Sprintf("%s %ss", show.Count(int64(number)), word)
+}

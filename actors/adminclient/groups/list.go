@@ -1,0 +1,166 @@
+package groups
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/chronik-go/chronik/actors/adminclient/ops"
+	"github.com/chronik-go/chronik/actors/adminclient/show"
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
+)
+
+// unknown is what tables have for what is not known, and none for what there is not.
+const (
+	unknown = "?"
+	none    = "-"
+)
+
+// List prints one line for each group.
+type List struct {
+	Group []string // Names, or patterns with * and ?.
+	Ages  int      // The limit on partitions whose time lag is measured. 0 means maxAges; see NoAges.
+	Topic string   // If it is set, only the groups that read this topic are listed, with their lag in it.
+
+	MembersOnly bool // No offsets are fetched, so the lag is unknown and Topic has no effect.
+	SkipMissing bool // Group has exact names, and those that do not exist are left out.
+	RequireAll  bool // Run prints the list and then fails if a node has not listed its groups.
+}
+
+// NoAges is the value of Ages with which no record is read, so that only the lag in records is known.
+const NoAges = -1
+
+// summary is what is printed about a group in a list.
+type summary struct {
+	Name    string   `json:"name"`
+	Type    string   `json:"type"`
+	State   string   `json:"state"`
+	Members int      `json:"members"`
+	Topics  int      `json:"topics"`
+	Lag     *int64   `json:"lag"`
+	Behind  *float64 `json:"lag_seconds"`
+	AtLeast bool     `json:"lag_seconds_at_least,omitempty"`
+
+	LagAtLeast bool `json:"lag_at_least,omitempty"`
+}
+
+// Run lists the groups.
+func (l *List) Run(s *ops.Session) error {
+	c, err := connect(s)
+	if err != nil {
+		return err
+	}
+	groups, err := l.read(c, withMembers)
+	if err != nil {
+		return err
+	}
+	if err := printList(s, groups); err != nil || !l.RequireAll {
+		return err
+	}
+	return c.checkComplete(l.Group)
+}
+
+// checkComplete returns an error if a node that has not answered may have groups that the patterns select.
+func (c *cluster) checkComplete(patterns []string) error {
+	exactNames := len(patterns) > 0 && !strings.ContainsAny(strings.Join(patterns, ""), "*?")
+	if c.unlisted == nil || exactNames {
+		return nil
+	}
+	return fmt.Errorf("the list may lack groups: %w", c.unlisted)
+}
+
+func printList(s *ops.Session, groups []*group) error {
+	if s.JSON {
+		all := make([]summary, len(groups))
+		for i, one := range groups {
+			all[i] = summary{
+				Name: one.Name, Type: one.Type, State: one.State, Members: len(one.Members),
+				Topics: len(one.topics()), Lag: one.Lag, Behind: one.Behind, AtLeast: one.AtLeast,
+				LagAtLeast: one.LagAtLeast,
+			}
+		}
+		return s.Value(all)
+	}
+	table := s.Table("GROUP", "TYPE", "STATE", "MEMBERS", "TOPICS", "LAG", "BEHIND")
+	for _, one := range groups {
+		lag, behind := one.lag(), one.behind()
+		if len(one.Positions) == 0 && !one.incomplete() {
+			lag, behind = show.Right(none), show.Right(none)
+		}
+		table.Row(one.Name, one.Type, one.State, len(one.Members), len(one.topics()), lag, behind)
+	}
+	return table.End()
+}
+
+// read returns the groups with their lag. It asks for the members of those that toDescribe selects.
+func (l *List) read(c *cluster, toDescribe func([]*group) []*group) ([]*group, error) {
+	pick := c.pick
+	if l.SkipMissing {
+		pick = c.existing
+	}
+	groups, err := pick(l.Group)
+	if err != nil {
+		return nil, err
+	}
+	described := toDescribe(groups)
+	if l.Topic != "" { // One group that the user may not describe would fail the list of every topic.
+		described = slices.DeleteFunc(described, func(g *group) bool {
+			return c.session.Lacks(acl.Describe, acl.Group(g.Name))
+		})
+	}
+	if err := c.describe(described); err != nil {
+		return nil, err
+	}
+	if l.MembersOnly {
+		return groups, nil
+	}
+	if c.fetchOffsets(groups); l.Topic != "" {
+		groups = onlyTopic(groups, l.Topic)
+	}
+	if err := c.measureLag(groups); err != nil {
+		return nil, err
+	}
+	if err := c.measureTimeLag(groups, l.Ages); err != nil {
+		return nil, err
+	}
+	for _, one := range groups {
+		one.sum()
+	}
+	return groups, nil
+}
+
+func count(known *int64) show.Cell {
+	if known == nil {
+		return show.Right(unknown)
+	}
+	return show.Right(show.Count(*known))
+}
+
+func (g *group) lag() show.Cell {
+	if g.LagAtLeast {
+		return show.Right("> " + show.Count(*g.Lag))
+	}
+	return count(g.Lag)
+}
+
+func (g *group) behind() show.Cell {
+	if g.Behind != nil && g.AtLeast {
+		return show.Right("> " + length(*g.Behind))
+	}
+	return seconds(g.Behind)
+}
+
+func seconds(known *float64) show.Cell {
+	if known == nil {
+		return show.Right(unknown)
+	}
+	return show.Right(length(*known))
+}
+
+func length(seconds float64) string {
+	if seconds == 0 {
+		return none
+	}
+	return show.Time(time.Duration(seconds * float64(time.Second)))
+}

@@ -1,0 +1,184 @@
+package groups
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/chronik-go/chronik/actors/adminclient/ops"
+	"github.com/chronik-go/chronik/actors/adminclient/show"
+)
+
+// Seek resets the offsets of a group that has no members.
+type Seek struct {
+	Group string   // It may be a new group if Topic is set.
+	To    string   // "start", "end", an offset, a shift such as "-100", or a time for ops.Moment.
+	Like  string   // A group whose offsets are copied, in place of To.
+	Topic []string // Selections such as "orders" or "orders:0-3,7". Empty means all topics of the group.
+	Yes   bool     // Skip the confirmation.
+}
+
+// move is what happens to one position.
+type move struct {
+	Topic     string `json:"topic"`
+	Partition int32  `json:"partition"`
+	Now       *int64 `json:"now"`
+	Then      int64  `json:"then"`
+	Skipped   int64  `json:"skipped"`  // records that the group will not read
+	Repeated  int64  `json:"repeated"` // records that it will read again
+}
+
+// Run shows the moves and makes them.
+func (k *Seek) Run(s *ops.Session) error {
+	to := target{kind: likeGroup, group: k.Like}
+	if k.Like == "" {
+		var err error
+		if to, err = parseTarget(k.To, time.Now()); err != nil {
+			return err
+		}
+	}
+	selections := make([]selection, len(k.Topic))
+	for i, text := range k.Topic {
+		var err error
+		if selections[i], err = parseSelection(text); err != nil {
+			return err
+		}
+	}
+	c, err := connect(s)
+	if err != nil {
+		return err
+	}
+	one, err := c.emptyGroup(k.Group, len(selections) > 0)
+	if err != nil {
+		return err
+	}
+	moves, err := c.plan(one, to, selections)
+	if err != nil {
+		return err
+	}
+	if err := printMoves(s, moves); err != nil {
+		return err
+	}
+	if len(moves) == 0 {
+		return fmt.Errorf("group %s has no position to move; --topic gives it one", show.Text(one.Name))
+	}
+	if err := s.Confirm(k.Yes, fmt.Sprintf("Move group %s?", show.Text(one.Name))); err != nil {
+		return err
+	}
+	return c.commit(one, moves)
+}
+
+// emptyGroup returns the named group if it has no members, so that its offsets may be changed. If mayBeNew is
+// set, the group need not exist.
+func (c *cluster) emptyGroup(name string, mayBeNew bool) (*group, error) {
+	all, err := c.list()
+	if err != nil {
+		return nil, err
+	}
+	for _, one := range all {
+		if one.Name != name {
+			continue
+		}
+		if !slices.Contains([]string{"", classicType, consumerType, shareType}, one.Type) {
+			return nil, fmt.Errorf("%s is a %s group; only classic, consumer and share groups can be moved",
+				show.Text(name), show.Text(one.Type))
+		}
+		if err := c.describe([]*group{one}); err != nil {
+			return nil, err
+		}
+		if err := one.inUse("moved"); err != nil {
+			return nil, err
+		}
+		if c.fetchOffsets([]*group{one}); one.offsetsErr != nil {
+			return nil, fmt.Errorf("group %s: %w", show.Text(name), one.offsetsErr)
+		}
+		return one, nil
+	}
+	if err := c.missing(name); errors.Is(err, kerr.GroupAuthorizationFailed) || !mayBeNew {
+		return nil, err
+	}
+	return &group{Name: name}, nil
+}
+
+// inUse returns an error if the group has members, which would miss the change or overwrite it.
+func (g *group) inUse(change string) error {
+	if len(g.Members) == 0 {
+		return nil
+	}
+	const named = 3
+	var clients []string
+	for i := range g.Members[:min(len(g.Members), named)] {
+		one := &g.Members[i]
+		clients = append(clients, show.Text(one.Client+" at "+one.Host))
+	}
+	if len(g.Members) > named {
+		clients = append(clients, "…")
+	}
+	return fmt.Errorf("group %s has %s (%s): it can be %s when they have stopped", show.Text(g.Name),
+		plural(len(g.Members), "member"), strings.Join(clients, ", "), change)
+}
+
+func printMoves(s *ops.Session, moves []move) error {
+	if s.JSON {
+		return s.Value(append([]move{}, moves...))
+	}
+	table := s.Table("TOPIC", "PARTITION", "NOW", "THEN", "RECORDS")
+	for _, one := range moves {
+		now, records := show.Right(none), "the same"
+		if one.Now != nil {
+			now = show.Right(fmt.Sprint(*one.Now))
+		} else {
+			records = none
+		}
+		switch {
+		case one.Skipped > 0:
+			records = show.Count(one.Skipped) + " skipped"
+		case one.Repeated > 0:
+			records = show.Count(one.Repeated) + " repeated"
+		}
+		table.Row(one.Topic, one.Partition, now, one.Then, show.Right(records))
+	}
+	return table.End()
+}
+
+// commit writes the new positions, all in one request: the coordinator stores them together. Those of a share
+// group are stored by the leaders of the partitions.
+func (c *cluster) commit(g *group, moves []move) error {
+	offsets := make(kadm.Offsets)
+	for _, one := range moves {
+		offsets.Add(kadm.Offset{Topic: one.Topic, Partition: one.Partition, At: one.Then, LeaderEpoch: -1})
+	}
+	var err error
+	if g.Type == shareType {
+		err = c.alterShares(g.Name, offsets)
+	} else {
+		var answers kadm.OffsetResponses
+		if answers, err = c.admin.CommitOffsets(c.ctx, g.Name, offsets); err == nil {
+			err = answers.Error()
+		}
+	}
+	switch {
+	case errors.Is(err, kerr.UnknownMemberID), errors.Is(err, kerr.IllegalGeneration),
+		errors.Is(err, kerr.NonEmptyGroup), errors.Is(err, kerr.StaleMemberEpoch),
+		errors.Is(err, kerr.RebalanceInProgress):
+		return fmt.Errorf("group %s has got members in the meantime: it can be moved when they have stopped (%w)",
+			show.Text(g.Name), err)
+	case err != nil:
+		return fmt.Errorf("group %s: %w", show.Text(g.Name), err)
+	}
+	c.session.Note("moved group %s in %s", show.Text(g.Name), plural(len(moves), "partition"))
+	return nil
+}
+
+func (c *cluster) alterShares(name string, offsets kadm.Offsets) error {
+	answers, err := c.admin.AlterShareGroupOffsets(c.ctx, name, offsets)
+	if err != nil {
+		return err
+	}
+	return answers.Error()
+}

@@ -1,0 +1,121 @@
+package groups
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/chronik-go/chronik/actors/adminclient/ops"
+	"github.com/chronik-go/chronik/actors/adminclient/show"
+)
+
+// Show prints all about some groups.
+type Show struct {
+	Group []string // Names, or patterns with * and ?.
+	Ages  int      // The limit on partitions whose time lag is measured. 0 means maxAges; see NoAges.
+}
+
+// Run shows the groups.
+func (d *Show) Run(s *ops.Session) error {
+	c, err := connect(s)
+	if err != nil {
+		return err
+	}
+	groups, err := (&List{Group: d.Group, Ages: d.Ages}).read(c, slices.Clone)
+	if err != nil {
+		return err
+	}
+	if s.JSON {
+		for _, one := range groups { // an empty list reads better than null
+			one.Members = append([]member{}, one.Members...)
+			one.Positions = append([]*position{}, one.Positions...)
+		}
+		return s.Value(groups)
+	}
+	for i, one := range groups {
+		if i > 0 {
+			if err := s.Line(""); err != nil {
+				return err
+			}
+		}
+		if err := one.print(s); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (g *group) print(s *ops.Session) error {
+	if err := s.Line("%s: %s", s.Title(show.Text(g.Name)), g.sentence()); err != nil {
+		return err
+	}
+	if len(g.Members) > 0 {
+		members := s.Table("MEMBER", "CLIENT", "HOST", "PARTITIONS")
+		for i := range g.Members {
+			one := &g.Members[i]
+			members.Row(one.name(), one.Client, one.Host, one.reads())
+		}
+		if err := members.End(); err != nil {
+			return err
+		}
+	}
+	if len(g.Positions) == 0 {
+		return nil
+	}
+	table := s.Table("TOPIC", "PARTITION", "POSITION", "END", "LAG", "BEHIND", "MEMBER")
+	for _, one := range g.Positions {
+		position, member := show.Right(none), none
+		if one.Offset != nil {
+			position = show.Right(fmt.Sprint(*one.Offset))
+		} else if one.failed {
+			position = show.Right(unknown)
+		}
+		if one.Member != "" {
+			member = one.Member
+		}
+		end := show.Right(unknown)
+		if one.End != nil {
+			end = show.Right(fmt.Sprint(*one.End))
+		}
+		table.Row(one.Topic, one.Partition, position, end, count(one.Lag), seconds(one.Behind), member)
+	}
+	return table.End()
+}
+
+// sentence says how the group is: "consumer group, Stable, 2 members, 1 200 records behind, the oldest from
+// 3m 2s ago".
+func (g *group) sentence() string {
+	kind := strings.TrimSpace(show.Text(g.Type) + " group")
+	parts := []string{kind, show.Text(g.State), plural(len(g.Members), "member")}
+	switch {
+	case g.Lag == nil && g.incomplete():
+		parts = append(parts, "lag unknown")
+	case g.Lag == nil:
+	case g.LagAtLeast:
+		parts = append(parts, "at least "+plural(int(*g.Lag), "record")+" behind")
+	case *g.Lag == 0:
+		parts = append(parts, "nothing left to read")
+	default:
+		parts = append(parts, plural(int(*g.Lag), "record")+" behind")
+	}
+	if g.Lag != nil && g.unknown > 0 {
+		parts = append(parts, plural(g.unknown, "partition")+" unknown")
+	}
+	if g.Behind != nil && *g.Behind > 0 {
+		parts = append(parts, "the oldest from "+length(*g.Behind)+" ago")
+	}
+	return strings.Join(parts, ", ")
+}
+
+// reads lists the partitions of a member: "orders 0-3,7; refunds 1".
+func (m *member) reads() string {
+	var parts []string
+	for _, topic := range slices.Sorted(maps.Keys(m.Partitions)) {
+		parts = append(parts, topic+" "+Ranges(m.Partitions[topic]))
+	}
+	if len(parts) == 0 {
+		return none
+	}
+	return strings.Join(parts, "; ")
+}

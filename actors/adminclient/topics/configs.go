@@ -1,0 +1,179 @@
+package topics
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/actors/adminclient/ops"
+	"github.com/chronik-go/chronik/actors/adminclient/show"
+	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
+	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+)
+
+// hidden stands for the value of a sensitive config, which brokers do not return.
+const hidden = "(hidden)"
+
+// setting is what is printed about one config of a topic.
+type setting struct {
+	Key     string  `json:"key"`
+	Value   string  `json:"value"`
+	Default *string `json:"default"` // of this cluster: what holds without the topic's own; nil: it does not say
+	Set     bool    `json:"set"`     // for the topic
+}
+
+// configsOf returns the configs of topics, by name.
+func configsOf(ctx context.Context, client *kadm.Client, names []string) (map[string][]setting, error) {
+	answers, err := client.DescribeTopicConfigs(ctx, names...)
+	if err != nil {
+		return nil, fmt.Errorf("configs: %w", err)
+	}
+	found := make(map[string][]setting, len(answers))
+	for _, one := range answers {
+		if err := ops.Refused(one.Err, one.ErrMessage); err != nil {
+			return nil, fmt.Errorf("configs of %s: %w", quoted(one.Name), err)
+		}
+		settings := make([]setting, len(one.Configs))
+		for i := range one.Configs {
+			settings[i] = settingOf(&one.Configs[i])
+		}
+		found[one.Name] = settings
+	}
+	return found, nil
+}
+
+// optionalConfigs is like configsOf, but sends no request that is known to be refused.
+func optionalConfigs(s *ops.Session, client *kadm.Client, names []string) (map[string][]setting, error) {
+	for _, name := range names {
+		if s.Lacks(acl.DescribeConfigs, acl.Topic(name)) {
+			return nil, fmt.Errorf("configs of %s: %w", quoted(name), kerr.TopicAuthorizationFailed)
+		}
+	}
+	return configsOf(s.Context, client, names)
+}
+
+func settingOf(one *kadm.Config) setting {
+	const own = kmsg.ConfigSourceDynamicTopicConfig
+	found := setting{Key: one.Key, Value: one.MaybeValue(), Set: one.Source == own}
+	if one.Sensitive {
+		found.Value = hidden
+	}
+	if !found.Set {
+		found.Default = &found.Value
+		return found
+	}
+	found.Default = defaultOf(one)
+	return found
+}
+
+// defaultOf returns the value that a config would have if the topic did not set it, or nil if that is
+// unknown. Brokers list synonyms in their own units, such as log.retention.hours. Like Kafka, they list none
+// for some configs that no broker setting overrides, and Kafka's built-in default holds for those.
+func defaultOf(one *kadm.Config) *string {
+	definition := kafkaconfig.Topic.Lookup(one.Key)
+	for _, other := range one.Synonyms {
+		if other.Source == kmsg.ConfigSourceDynamicTopicConfig || other.Value == nil {
+			continue
+		}
+		if definition != nil {
+			layers := kafkaconfig.Layers{Broker: map[string]string{other.Key: *other.Value}}
+			if converted := layers.ResolveTopic(definition); converted.Source == kafkaconfig.SourceBroker {
+				return &converted.Value
+			}
+		}
+		return other.Value
+	}
+	if definition == nil || definition.NoDefault || len(one.Synonyms) == 0 { // Old brokers send no synonyms.
+		return nil
+	}
+	return new(definition.Default)
+}
+
+// setOn returns the configs that are set for a topic.
+func setOn(settings []setting) map[string]string {
+	found := map[string]string{}
+	for _, one := range settings {
+		if one.Set {
+			found[one.Key] = one.Value
+		}
+	}
+	return found
+}
+
+// Readable appends the meaning of a duration or size to a config value: "604800000 (7d 0h)".
+func Readable(key, value string) string {
+	number, err := strconv.ParseInt(value, 10, 64)
+	isTime, isSize := strings.HasSuffix(key, ".ms"), strings.HasSuffix(key, ".bytes")
+	switch {
+	case err != nil || !isTime && !isSize:
+		return value
+	case number == config.Unlimited && strings.HasPrefix(key, "retention."):
+		return value + " (unlimited)"
+	case isTime && number >= 1000 && number <= math.MaxInt64/int64(time.Millisecond):
+		return value + " (" + show.Time(time.Duration(number)*time.Millisecond) + ")"
+	case isSize && number >= 1024 && number < math.MaxInt64:
+		return value + " (" + show.Bytes(number) + ")"
+	}
+	return value
+}
+
+// inKafkasUnits converts values such as 7d and 1GiB to milliseconds and bytes. Other values are left for the
+// broker to validate.
+func inKafkasUnits(key, value string) string {
+	if number, _, _ := strings.Cut(value, " "); Readable(key, number) == value {
+		value = number
+	}
+	if number, err := ops.ParseNumber(value); err == nil {
+		return strconv.FormatInt(number, 10)
+	}
+	switch {
+	case strings.HasSuffix(key, ".ms"):
+		if length, err := config.ParseDuration(value); err == nil {
+			if length == config.Unlimited {
+				return strconv.Itoa(config.Unlimited)
+			}
+			return strconv.FormatInt(length.Milliseconds(), 10)
+		}
+	case strings.HasSuffix(key, ".bytes"):
+		if size, err := config.ParseSize(value); err == nil {
+			return strconv.FormatInt(int64(size), 10)
+		}
+	}
+	return value
+}
+
+// split separates arguments into topic names and KEY=VALUE configs. A topic name cannot contain an equals
+// sign.
+func split(words []string) (names []string, configs map[string]string, err error) {
+	configs = map[string]string{}
+	for _, word := range words {
+		key, value, isConfig := strings.Cut(word, "=")
+		if !isConfig {
+			if !slices.Contains(names, word) {
+				names = append(names, word)
+			}
+			continue
+		}
+		key, value = strings.ToLower(strings.TrimSpace(key)), strings.TrimSpace(value)
+		if _, twice := configs[key]; twice || key == "" {
+			return nil, nil, ops.Misuse("%s: a config is KEY=VALUE, and each is given once", quoted(word))
+		}
+		if len(key) > maxStringBytes || len(value) > maxStringBytes {
+			return nil, nil, ops.Misuse("%s is too long: a config has %d bytes at most", quoted(word), maxStringBytes)
+		}
+		configs[key] = inKafkasUnits(key, value)
+	}
+	if len(names) == 0 {
+		return nil, nil, ops.Misuse("no topic is named")
+	}
+	return names, configs, checkLength(names)
+}

@@ -1,0 +1,98 @@
+package topics
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/chronik-go/chronik/actors/adminclient/ops"
+	"github.com/chronik-go/chronik/actors/adminclient/show"
+)
+
+// List prints one line for each topic.
+type List struct {
+	Topics   []string // Names, or patterns such as orders-*.
+	Internal bool     // Include internal topics.
+	Rate     bool     // Measure the growth of the topics for two seconds.
+	Configs  bool     // Include the configs that are set on each topic.
+	By       string   // The sort order: "name", "size" or "records".
+}
+
+// Run lists the topics. Sizes are those of one replica.
+func (l *List) Run(s *ops.Session) error {
+	client, err := s.Admin()
+	if err != nil {
+		return err
+	}
+	found, err := matchTopics(s.Context, client, l.Topics, l.Internal)
+	if err != nil {
+		return err
+	}
+	before, now, err := takeSamples(s, client, found, l.Rate)
+	if err != nil {
+		return err
+	}
+	topics := describeAll(found, before, now)
+	if l.Configs {
+		configs, err := configsOf(s.Context, client, namesOf(found))
+		if err != nil {
+			return err
+		}
+		for i := range topics {
+			topics[i].Configs = setOn(configs[topics[i].Name])
+		}
+	}
+	if !s.JSON {
+		now.noteUnknown(s, found, topics)
+	}
+	l.sort(topics)
+	if s.JSON {
+		return s.Value(topics)
+	}
+	return l.print(s, topics)
+}
+
+func (l *List) sort(topics []topic) {
+	slices.SortStableFunc(topics, func(a, b topic) int {
+		switch l.By {
+		case "size":
+			return compareUnknownLast(a.Bytes, b.Bytes)
+		case "records":
+			return compareUnknownLast(a.Records, b.Records)
+		}
+		return 0 // they are ordered by name
+	})
+}
+
+func (l *List) print(s *ops.Session, topics []topic) error {
+	titles := []string{"TOPIC", "PARTITIONS", "REPLICAS", "RECORDS", "SIZE"}
+	if l.Rate {
+		titles = append(titles, "RECORDS/S", "BYTES/S")
+	}
+	titles = append(titles, "STATE")
+	if l.Configs {
+		titles = append(titles, "CONFIGS")
+	}
+	table := s.Table(titles...)
+	for _, one := range topics {
+		row := []any{one.Name, one.Partitions, one.Replicas, countCell(one.Records), bytesCell(one.Bytes)}
+		if l.Rate {
+			row = append(row, rateCell(one.Rate.Records, show.Count), rateCell(one.Rate.Bytes, show.Bytes))
+		}
+		row = append(row, one.stateCell(s.Printer))
+		if l.Configs {
+			row = append(row, pairs(one.Configs))
+		}
+		table.Row(row...)
+	}
+	return table.End()
+}
+
+// pairs writes configs on one line: "cleanup.policy=compact retention.ms=60000".
+func pairs(configs map[string]string) string {
+	var texts []string
+	for _, key := range slices.Sorted(maps.Keys(configs)) {
+		texts = append(texts, key+"="+configs[key])
+	}
+	return strings.Join(texts, " ")
+}

@@ -1,0 +1,87 @@
+package history
+
+import (
+	"context"
+	"time"
+
+	"github.com/chronik-go/chronik/actors/console/history/internal/store"
+	"github.com/chronik-go/chronik/actors/coordinator/coordinatorkit"
+	"github.com/chronik-go/chronik/actors/frontend/conn"
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/ops/exporter"
+	"github.com/chronik-go/chronik/actors/request"
+	"github.com/chronik-go/chronik/raftactor/link"
+	"github.com/chronik-go/chronik/storage/janitor"
+)
+
+// Options are the sources of the history. The functions are called on a background task.
+type Options struct {
+	Env          *request.Env
+	StartedAt    time.Time // of the node
+	Disk         *janitor.Space
+	Load         func() conn.Load
+	Lags         func(context.Context) []exporter.GroupLag
+	Coordinators *coordinatorkit.Loaded // of the groups
+}
+
+// Actor records the history of a node. See the package comment for its card.
+type Actor struct {
+	options Options
+	sampler *sampler // only the background task uses it
+	tasks   kit.BackgroundTasks
+	core    core
+}
+
+// Spec returns how to spawn the actor.
+func Spec(options Options) kit.Spec {
+	return kit.Spec{
+		New: func() kit.Actor {
+			return &Actor{options: options, sampler: newSampler(options), core: newCore(options.Env.NodeID)}
+		},
+		Log: &options.Env.Log,
+	}
+}
+
+// Receive implements kit.Actor.
+func (a *Actor) Receive(c *kit.Context) {
+	switch m := c.Message().(type) {
+	case kit.Started, tick:
+		a.sample(c)
+	case sampled:
+		a.onSampled(c, m)
+	case Read:
+		m.replyTo.Tell(answered{report: a.core.report(m.selection)})
+	case link.Incoming:
+		a.onIncoming(m)
+	case kit.Stopped:
+		a.tasks.End()
+	}
+}
+
+// sample measures in the background, because the lag has to be asked of the groups and of other nodes.
+func (a *Actor) sample(c *kit.Context) {
+	var result *measurement
+	a.tasks.Go(c, func(ctx context.Context) error {
+		result = a.sampler.measure(ctx)
+		return nil
+	}, func(err error) any { return sampled{result, err} })
+}
+
+func (a *Actor) onSampled(c *kit.Context, m sampled) {
+	if m.err != nil {
+		panic("BUG: got a failed sample, want a measurement: " + m.err.Error())
+	}
+	a.core.record(m.measurement)
+	now, interval := c.Now(), time.Duration(store.Tiers[finestTier(a.options.Env.Image())].Step)*time.Second
+	c.After(now.Add(minSampleSpan).Truncate(interval).Add(interval+kit.Beat).Sub(now), tick{})
+}
+
+func (a *Actor) onIncoming(m link.Incoming) {
+	var wanted selection
+	if err := decode(m.Body, &wanted); err != nil {
+		m.Refuse(err)
+		return
+	}
+	body, err := encode(a.core.report(wanted))
+	m.ReplyTo.Tell(link.Answer{Token: m.Token, Body: body, Err: err})
+}

@@ -1,0 +1,260 @@
+package coordinator
+
+import (
+	"math"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"github.com/chronik-go/chronik/actors/coordinator/coordinatorkit"
+	"github.com/chronik-go/chronik/actors/coordinator/groups/groupactor"
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/raftactor/group"
+)
+
+// Options configure the group coordinator of one partition.
+type Options struct {
+	Replica         *partition.Replica
+	Epoch           protocol.LeaderEpoch // leader epoch in which this coordinator runs; 0: any
+	Settings        *groupactor.Settings
+	CleanupInterval time.Duration // time between two checks for expired offsets and groups
+	Low             func() bool   // reports whether the disk is too full to accept writes
+	Expressions     kit.Address   // the expressions actor, by name
+	Loaded          func()        // called when the log has been read
+	Log             zerolog.Logger
+}
+
+// maxBatch bounds the messages of one turn.
+const maxBatch = 1024
+
+// minTickInterval is the least time between two wake-ups of groups, so that many deadlines share one.
+const minTickInterval = 10 * time.Millisecond
+
+// Actor coordinates one partition. See the package comment for its card.
+type Actor struct {
+	options   Options
+	groups    map[string]*groupHandle
+	names     map[string]*groupHandle // by the name of the actor
+	order     []*groupHandle          // cache, sorted by group id; nil after a group was added or removed
+	spawned   uint64
+	reloading map[string]bool // failed groups that are not reloaded yet; their requests must be retried
+	restarts  kit.Restarts
+	waiting   []string // failed groups that the next load will read
+
+	loader *loader // nil unless the log is being loaded
+	loaded bool    // the initial load is complete
+
+	pending   []groupactor.Write // writes collected in this turn
+	proposals coordinatorkit.Proposals[[]groupactor.Write]
+	markers   markers
+	reads     reads
+
+	wakes    kit.Pending[string, *groupHandle]
+	timer    kit.Timer
+	timerFor time.Time
+}
+
+// groupHandle is the coordinator's handle of a group actor.
+type groupHandle struct {
+	group   string
+	name    string
+	address kit.Address
+	sent    uint64 // number of requests forwarded to the actor
+	listing *listing
+}
+
+// Spec returns how to spawn the coordinator of a partition.
+func Spec(options Options) kit.Spec {
+	return kit.Spec{
+		New: func() kit.Actor {
+			return &Actor{
+				options: options, groups: map[string]*groupHandle{}, names: map[string]*groupHandle{},
+				reloading: map[string]bool{}, markers: newMarkers(),
+				restarts: kit.Restarts{
+					Limit: kit.NoLimit, Within: time.Minute, Min: 10 * time.Millisecond, Max: 10 * time.Second,
+				},
+			}
+		},
+		Mailbox: kit.Batched(maxBatch),
+		Log:     &options.Log,
+	}
+}
+
+// Receive implements kit.Actor.
+func (a *Actor) Receive(c *kit.Context) {
+	switch m := c.Message().(type) {
+	case kit.Started:
+		a.onStarted(c)
+	case kit.Batch:
+		for message := range m.All() {
+			a.on(c, message)
+		}
+		a.flush(c)
+		a.confirm(c)
+	case kit.ChildFailed:
+		a.onChildFailed(c, m)
+	case kit.Stopping:
+		refuse(a.reads.inflight, protocol.NotCoordinator)
+		refuse(a.reads.next, protocol.NotCoordinator)
+		for _, one := range a.groups {
+			a.options.Settings.Metrics.RemoveGroup(one.listing)
+		}
+	}
+}
+
+func (a *Actor) on(c *kit.Context, message any) {
+	switch m := message.(type) {
+	case groupactor.Ask:
+		a.onAsk(c, m)
+	case groupactor.Write:
+		a.pending = append(a.pending, m)
+	case group.Proposed:
+		a.onProposed(c, m)
+	case groupactor.WakeAt:
+		a.onWakeAt(c, m)
+	case groupactor.Vacant:
+		a.onVacant(c, m)
+	case groupactor.Forget:
+		a.tellAll(m)
+	case List:
+		a.onList(m)
+	case tick:
+		a.onTick(c)
+	case cleanup:
+		a.tellAll(groupactor.Expire{})
+	case settle:
+		a.proposals.Barrier(c, a.options.Replica.Core, a.options.Epoch)
+	case readOn:
+		a.onReadOn(c)
+	case partition.Woken, followOn:
+		a.onFollow(c, message)
+	case heal:
+		a.onHeal(c, m)
+	case coordinatorkit.Overdue:
+		a.proposals.CheckTimeouts(c)
+	}
+}
+
+func (a *Actor) onStarted(c *kit.Context) {
+	c.Every(a.options.CleanupInterval, cleanup{})
+	a.proposals.Watch(c)
+	a.read(c, nil)
+}
+
+// onAsk forwards a request to its group. It spawns a missing group if the request is one that creates groups.
+func (a *Actor) onAsk(c *kit.Context, m groupactor.Ask) {
+	if !a.loaded || a.reloading[m.Group] {
+		m.Answer(protocol.CoordinatorLoadInProgress, nil)
+		return
+	}
+	if answer := groupactor.Invalid(m.Body, a.options.Settings); answer != nil {
+		m.Answer(protocol.None, answer)
+		return
+	}
+	if len(m.Group) > math.MaxInt16 { // no key in the log can hold it
+		m.Answer(protocol.InvalidGroupID, nil)
+		return
+	}
+	if _, reads := m.Body.(groupactor.Fetch); reads {
+		a.reads.wait(m)
+		return
+	}
+	one := a.groups[m.Group]
+	if one == nil {
+		if !groupactor.Creates(m.Body) {
+			m.Answer(groupactor.Missing(m.Body), nil)
+			return
+		}
+		one = a.spawn(c, m.Group, groupactor.State{})
+	}
+	one.forward(m)
+}
+
+// forward sends a request to the group's actor and counts it.
+func (one *groupHandle) forward(m groupactor.Ask) {
+	one.sent++
+	one.address.Tell(m)
+}
+
+func (a *Actor) tellAll(message any) {
+	for _, one := range a.inOrder() {
+		one.address.Tell(message)
+	}
+}
+
+// inOrder returns all groups in the order of their names.
+func (a *Actor) inOrder() []*groupHandle {
+	if a.order == nil {
+		a.order = make([]*groupHandle, 0, len(a.groups))
+		for _, one := range kit.InOrder(a.groups) {
+			a.order = append(a.order, one)
+		}
+	}
+	return a.order
+}
+
+// onVacant removes a group that has never been stored or is gone, unless a request is on its way to it.
+func (a *Actor) onVacant(c *kit.Context, m groupactor.Vacant) {
+	one := a.names[m.Group.Name()]
+	if one == nil || a.groups[one.group] != one || one.sent != m.Handled {
+		return
+	}
+	a.drop(one)
+	c.Stop(one.address)
+}
+
+func (a *Actor) drop(one *groupHandle) {
+	a.order = nil
+	delete(a.groups, one.group)
+	delete(a.names, one.name)
+	a.options.Settings.Metrics.RemoveGroup(one.listing)
+	a.wakes.Take(one.name)
+}
+
+// onList answers with the summaries that the groups publish.
+func (a *Actor) onList(m List) {
+	if !a.loaded {
+		m.ReplyTo.Tell(Listed{Token: m.Token, Code: protocol.CoordinatorLoadInProgress})
+		return
+	}
+	answer := Listed{Token: m.Token, Groups: make([]*groupactor.Summary, 0, len(a.groups))}
+	for _, one := range a.inOrder() {
+		if summary := one.listing.Load(); summary != nil && summary.State != "Dead" {
+			answer.Groups = append(answer.Groups, summary)
+		}
+	}
+	m.ReplyTo.Tell(answer)
+}
+
+// onWakeAt notes a wake-up. There is one timer for all groups.
+func (a *Actor) onWakeAt(c *kit.Context, m groupactor.WakeAt) {
+	if one := a.names[m.Group.Name()]; one != nil {
+		a.wakes.Add(one.name, one, m.At)
+		a.arm(c)
+	}
+}
+
+func (a *Actor) arm(c *kit.Context) {
+	if a.wakes.Len() == 0 {
+		return
+	}
+	next := a.wakes.Next()
+	if a.timer != nil {
+		if !next.Before(a.timerFor) {
+			return
+		}
+		a.timer.Stop()
+	}
+	a.timerFor = next
+	a.timer = c.After(max(next.Sub(c.Now()), minTickInterval), tick{})
+}
+
+func (a *Actor) onTick(c *kit.Context) {
+	a.timer = nil
+	for _, one := range a.wakes.Expire(c.Now()) {
+		one.address.Tell(groupactor.Tick{})
+	}
+	a.arm(c)
+}

@@ -1,0 +1,73 @@
+package coordinator
+
+import (
+	"net/url"
+	"strconv"
+	"sync/atomic"
+
+	"github.com/chronik-go/chronik/actors/coordinator/groups/groupactor"
+	"github.com/chronik-go/chronik/actors/kit"
+)
+
+// listing is where a group publishes its summary.
+type listing = atomic.Pointer[groupactor.Summary]
+
+// maxNameBytes is the maximum number of bytes of a group id that appear in an actor name.
+const maxNameBytes = 100
+
+// spawn starts the actor of a group. Its name has a sequence number, so that it can start while its
+// predecessor is still stopping. The group id is escaped, because a slash separates the parts of an actor
+// path.
+func (a *Actor) spawn(c *kit.Context, group string, state groupactor.State) *groupHandle {
+	a.spawned++
+	shown := url.PathEscape(group[:min(len(group), maxNameBytes)])
+	one := &groupHandle{
+		group: group, name: "consumers-" + shown + "." + strconv.FormatUint(a.spawned, 10), listing: &listing{},
+	}
+	one.address = c.Spawn(one.name, groupactor.Spec(groupactor.Options{
+		Group: group, Settings: a.options.Settings, State: state, Listing: one.listing,
+		Expressions: a.options.Expressions,
+		Log:         *c.Log(), // The group adds its id to each line; its own logger would cost half a KiB.
+	}))
+	a.order = nil
+	a.groups[group] = one
+	a.names[one.name] = one
+	a.options.Settings.Metrics.AddGroup(one.listing, one.address)
+	for producer, last := range state.Pending.Producers() {
+		a.markers.opened(producer, group, last)
+	}
+	return one
+}
+
+// onChildFailed forgets the actor of a group and reads the group again after a pause.
+func (a *Actor) onChildFailed(c *kit.Context, m kit.ChildFailed) {
+	one := a.names[m.Who.Name()]
+	if one == nil {
+		return
+	}
+	a.drop(one)
+	a.reloading[one.group] = true
+	wait, _ := a.restarts.Failed(c.Now()) // restarts are unlimited, so there is always a backoff
+	c.After(wait, heal{one.group})
+}
+
+// onHeal queues a failed group for reloading. It first proposes the writes of this turn, because they may
+// include writes that the group made before it failed.
+func (a *Actor) onHeal(c *kit.Context, m heal) {
+	a.flush(c)
+	a.waiting = append(a.waiting, m.group)
+	a.maybeReload(c)
+}
+
+// maybeReload starts one load for all queued groups, unless a load is running.
+func (a *Actor) maybeReload(c *kit.Context) {
+	if a.loader != nil || len(a.waiting) == 0 {
+		return
+	}
+	only := map[string]bool{}
+	for _, group := range a.waiting {
+		only[group] = true
+	}
+	a.waiting = nil
+	a.read(c, only)
+}

@@ -1,0 +1,69 @@
+package coordinator
+
+import (
+	"time"
+
+	"github.com/chronik-go/chronik/actors/coordinator/groups/groupactor"
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/raftactor/group"
+)
+
+// reads holds the offset fetches, which are served from memory. Each waits for a leadership check that began
+// after its arrival, because another leader may have been elected and accepted later offsets. One check is in
+// flight at a time, and requests that arrive meanwhile share the next check.
+type reads struct {
+	token    uint64 // token of the check in flight; 0 if none
+	since    time.Time
+	inflight []groupactor.Ask
+	next     []groupactor.Ask
+}
+
+// confirmTimeout is the time after which a leadership check is replaced by a new one, so that a lost reply
+// does not block later requests.
+const confirmTimeout = 5 * time.Second
+
+func (r *reads) wait(m groupactor.Ask) { r.next = append(r.next, m) }
+
+// answers reports whether m is the reply to the leadership check in flight.
+func (r *reads) answers(m group.Proposed) bool { return r.token != 0 && r.token == m.Token }
+
+// refuse fails the waiting requests with code.
+func refuse(waiting []groupactor.Ask, code protocol.Code) {
+	for _, one := range waiting {
+		one.Answer(code, nil)
+	}
+}
+
+// confirm starts a leadership check for the waiting requests, unless an earlier check is in flight and has
+// not timed out.
+func (a *Actor) confirm(c *kit.Context) {
+	if len(a.reads.next) == 0 || a.reads.token != 0 && c.Now().Sub(a.reads.since) < confirmTimeout {
+		return
+	}
+	refuse(a.reads.inflight, protocol.CoordinatorNotAvailable)
+	a.reads = reads{token: a.proposals.Token(), since: c.Now(), inflight: a.reads.next}
+	check := group.Confirm{Term: uint64(a.options.Epoch)}
+	a.options.Replica.Core.Tell(group.Propose{Request: check, ReplyTo: c.Self(), Token: a.reads.token})
+}
+
+// onConfirmed passes on the requests that waited for the confirmation. Their group may have gone or failed
+// since.
+func (a *Actor) onConfirmed(err error) {
+	inflight := a.reads.inflight
+	a.reads.token, a.reads.inflight = 0, nil
+	a.catchUp()
+	for _, m := range inflight {
+		one := a.groups[m.Group]
+		switch {
+		case err != nil:
+			m.Answer(codeOf(err), nil)
+		case a.reloading[m.Group]:
+			m.Answer(protocol.CoordinatorLoadInProgress, nil)
+		case one == nil:
+			m.Answer(groupactor.Missing(m.Body), nil)
+		default:
+			one.forward(m)
+		}
+	}
+}

@@ -1,0 +1,190 @@
+package coordinator
+
+import (
+	"bytes"
+	"time"
+
+	"github.com/chronik-go/chronik/actors/coordinator/coordinatorkit"
+	"github.com/chronik-go/chronik/actors/coordinator/groups/groupactor"
+	"github.com/chronik-go/chronik/actors/coordinator/groups/offsets"
+	"github.com/chronik-go/chronik/actors/coordinator/groups/records"
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog"
+)
+
+// loadRetryDelay is the delay before the load is retried after a read error or a failed leadership check.
+const loadRetryDelay = time.Second
+
+// loader is the state of one pass over the coordinator's log.
+type loader struct {
+	only   map[string]bool // groups to load; nil: all
+	next   protocol.Offset
+	end    protocol.Offset
+	begun  time.Time
+	log    coordinatorkit.LogReader
+	found  map[string]*groupactor.State
+	open   map[int64]map[*groupactor.State]bool // groups with pending offsets, by producer id
+	broken int                                  // values that could not be read
+}
+
+// read starts to load the log. A predecessor may have left writes in flight, so the load first waits until
+// the Raft group has decided all earlier proposals.
+func (a *Actor) read(c *kit.Context, only map[string]bool) {
+	a.loader = &loader{
+		only: only, begun: c.Now(), found: map[string]*groupactor.State{},
+		open: map[int64]map[*groupactor.State]bool{},
+	}
+	a.proposals.Barrier(c, a.options.Replica.Core, a.options.Epoch)
+}
+
+// onBarrier starts to read the log up to its current end, or schedules a retry if the barrier has failed.
+func (a *Actor) onBarrier(c *kit.Context, err error) {
+	if err != nil {
+		c.After(loadRetryDelay, settle{})
+		return
+	}
+	view := a.options.Replica.View()
+	a.loader.next, a.loader.end = view.Start(), view.End()
+	c.Self().Tell(readOn{})
+}
+
+// onReadOn reads the next chunk, or builds the groups after the last one.
+func (a *Actor) onReadOn(c *kit.Context) {
+	r := a.loader
+	if r.next < r.end {
+		err := r.readChunk(a.options.Replica.View())
+		if err != nil {
+			c.Log().Error().Err(err).Int64("offset", int64(r.next)).
+				Msg("cannot read __consumer_offsets; retrying")
+			c.After(loadRetryDelay, readOn{})
+			return
+		}
+		c.Self().Tell(readOn{})
+		return
+	}
+	a.loader = nil
+	if r.broken > 0 {
+		c.Log().Error().Int("records", r.broken).
+			Msg("skipped records of __consumer_offsets that cannot be decoded")
+	}
+	a.markers.from(r.end)
+	a.markers.watched = false
+	for id, state := range kit.InOrder(r.found) {
+		if !state.Empty() {
+			a.spawn(c, id, *state)
+		}
+	}
+	for id := range r.only {
+		delete(a.reloading, id)
+	}
+	if r.only == nil {
+		a.loaded = true
+		a.options.Loaded()
+		event := c.Log().Debug()
+		if len(a.groups) > 0 {
+			event = c.Log().Info()
+		}
+		event.Int("groups", len(a.groups)).Dur("took", c.Now().Sub(r.begun)).Msg("coordinating groups")
+	}
+	a.maybeReload(c)
+	a.follow(c)
+}
+
+// readChunk reads and applies the next chunk of the log.
+func (r *loader) readChunk(view *partitionlog.View) (err error) {
+	r.next, err = r.log.ReadChunk(view, r.next, r.end, r.batch)
+	return err
+}
+
+// batch applies the records of one batch. Transactional offsets stay pending until their marker.
+func (r *loader) batch(b batch.Batch) error {
+	if b.IsControl() {
+		if commit, ends := b.Ends(); ends {
+			r.ended(b.ProducerID(), int64(b.BaseOffset()), commit)
+		}
+		return nil
+	}
+	return b.Records(func(record batch.Record) bool {
+		switch key := records.Key(record.Key).(type) {
+		case records.OffsetKey:
+			r.offset(b, key, record.Value)
+		case records.GroupKey:
+			if state := r.state(key.Group); state != nil {
+				state.Record = bytes.Clone(record.Value)
+			}
+		case records.EpochGroupKey:
+			r.epochGroupRecord(key, record)
+		}
+		return true
+	})
+}
+
+// ended applies a producer's transaction marker to all groups with pending offsets.
+func (r *loader) ended(producer, at int64, commit bool) {
+	for state := range r.open[producer] {
+		state.Pending.End(producer, at, commit, &state.Offsets)
+	}
+	delete(r.open, producer)
+}
+
+func (r *loader) offset(b batch.Batch, key records.OffsetKey, value []byte) {
+	state := r.state(key.Group)
+	if state == nil {
+		return
+	}
+	at := offsets.TopicPartition{Topic: key.Topic, Partition: key.Partition}
+	if value == nil {
+		state.Offsets.Remove(at)
+		state.Pending.Remove(at)
+		return
+	}
+	o, err := records.ReadOffset(value)
+	if err != nil {
+		r.broken++
+		return
+	}
+	o.At = int64(b.BaseOffset())
+	if !b.IsTransactional() {
+		state.Offsets.Put(at, o)
+		return
+	}
+	producer := b.ProducerID()
+	state.Pending.Put(producer, at, o)
+	if r.open[producer] == nil {
+		r.open[producer] = map[*groupactor.State]bool{}
+	}
+	r.open[producer][state] = true
+}
+
+// epochGroupRecord applies a record of a consumer, share or streams group.
+func (r *loader) epochGroupRecord(key records.EpochGroupKey, record batch.Record) {
+	state, value := r.state(key.Group), record.Value
+	switch {
+	case state == nil:
+	case value == nil:
+		delete(state.EpochRecords, key)
+	case state.EpochRecords == nil:
+		state.EpochRecords = map[records.EpochGroupKey][]byte{key: bytes.Clone(value)}
+	default:
+		state.EpochRecords[key] = bytes.Clone(value)
+	}
+	if state != nil && key.Kind == records.EpochKind {
+		state.Since = time.UnixMilli(record.Timestamp)
+	}
+}
+
+// state returns the loaded state of a group, creating it if needed. It returns nil if this load excludes the
+// group.
+func (r *loader) state(group string) *groupactor.State {
+	if r.only != nil && !r.only[group] {
+		return nil
+	}
+	state := r.found[group]
+	if state == nil {
+		state = &groupactor.State{}
+		r.found[group] = state
+	}
+	return state
+}

@@ -1,0 +1,44 @@
+package coordinator
+
+import (
+	"github.com/chronik-go/chronik/actors/coordinator/groups/groupactor"
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/protocol"
+)
+
+// List asks for the groups of this coordinator. Answered with Listed.
+type List struct {
+	ReplyTo kit.Address
+	Token   uint64
+}
+
+// Refuse implements kit.Request: the list is empty, because another coordinator now lists these groups.
+func (m List) Refuse(error) { m.ReplyTo.Tell(Listed{Token: m.Token}) }
+
+// Listed answers List. Code is COORDINATOR_LOAD_IN_PROGRESS while the log is being read.
+type Listed struct {
+	Token  uint64
+	Code   protocol.Code
+	Groups []*groupactor.Summary
+}
+
+// IsReply implements kit.Reply.
+func (Listed) IsReply() {}
+
+// tick says that a group wants to be woken.
+type tick struct{}
+
+// cleanup says that it is time to check for expired offsets and groups.
+type cleanup struct{}
+
+// settle retries the leadership check that precedes loading the log.
+type settle struct{}
+
+// readOn makes the actor load the next chunk of the log.
+type readOn struct{}
+
+// followOn resumes the scan for transaction markers.
+type followOn struct{}
+
+// heal ends the backoff after which a failed group is reloaded.
+type heal struct{ group string }

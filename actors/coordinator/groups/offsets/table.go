@@ -1,0 +1,106 @@
+package offsets
+
+import (
+	"cmp"
+	"iter"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/chronik-go/chronik/actors/coordinator/groups/records"
+)
+
+// TopicPartition is a partition of a topic.
+type TopicPartition struct {
+	Topic     string
+	Partition int32
+}
+
+func (p TopicPartition) compare(other TopicPartition) int {
+	return cmp.Or(cmp.Compare(p.Topic, other.Topic), cmp.Compare(p.Partition, other.Partition))
+}
+
+// Table holds the offsets of one group. The zero value is empty.
+type Table struct {
+	topics map[string]map[int32]records.Offset
+	count  int
+}
+
+// Len returns the number of offsets.
+func (t *Table) Len() int { return t.count }
+
+// Put stores the offset of a partition, replacing any previous offset.
+func (t *Table) Put(at TopicPartition, o records.Offset) {
+	partitions := t.topics[at.Topic]
+	if partitions == nil {
+		if t.topics == nil {
+			t.topics = map[string]map[int32]records.Offset{}
+		}
+		partitions = map[int32]records.Offset{}
+		t.topics[at.Topic] = partitions
+	}
+	if _, known := partitions[at.Partition]; !known {
+		t.count++
+	}
+	partitions[at.Partition] = o
+}
+
+// Get returns an offset, false if there is none.
+func (t *Table) Get(at TopicPartition) (records.Offset, bool) {
+	o, found := t.topics[at.Topic][at.Partition]
+	return o, found
+}
+
+// Remove takes an offset out.
+func (t *Table) Remove(at TopicPartition) {
+	partitions := t.topics[at.Topic]
+	if _, known := partitions[at.Partition]; !known {
+		return
+	}
+	t.count--
+	delete(partitions, at.Partition)
+	if len(partitions) == 0 {
+		delete(t.topics, at.Topic)
+	}
+}
+
+// All iterates over all offsets, in no particular order.
+func (t *Table) All() iter.Seq2[TopicPartition, records.Offset] {
+	return func(yield func(TopicPartition, records.Offset) bool) {
+		for topic, partitions := range t.topics {
+			for index, o := range partitions {
+				if !yield(TopicPartition{topic, index}, o) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// Partitions returns the sorted partitions whose offsets satisfy keep. A nil keep selects all.
+func (t *Table) Partitions(keep func(TopicPartition, records.Offset) bool) []TopicPartition {
+	var found []TopicPartition
+	for _, topic := range slices.Sorted(maps.Keys(t.topics)) {
+		partitions := t.topics[topic]
+		for _, index := range slices.Sorted(maps.Keys(partitions)) {
+			at := TopicPartition{topic, index}
+			if keep == nil || keep(at, partitions[index]) {
+				found = append(found, at)
+			}
+		}
+	}
+	return found
+}
+
+// Expired reports whether an offset's retention time has passed. The time counts from the commit or from
+// used, whichever is later. A retention time that the commit has requested overrides retention.
+func Expired(o records.Offset, used, now time.Time, retention time.Duration) bool {
+	committed := time.UnixMilli(o.Committed)
+	if o.Expires >= 0 {
+		retention = time.UnixMilli(o.Expires).Sub(committed)
+	}
+	if used.Before(committed) {
+		used = committed
+	}
+	return now.Sub(used) >= retention
+}

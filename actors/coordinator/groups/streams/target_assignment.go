@@ -1,0 +1,176 @@
+package streams
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/actors/coordinator/groups/records"
+	"github.com/chronik-go/chronik/actors/coordinator/groups/sticky"
+)
+
+// advance applies a member's heartbeat, bumps the group epoch if necessary, and reconciles the member one
+// step towards its target assignment. It returns the updated member.
+//
+// A member that has missed a response is not reconciled until it has learned its current epoch. The
+// coordinator accepts only the current and the previous epoch, so a second lost response would get the member
+// fenced.
+func (g *Group) advance(now time.Time, from admitted, next *member, topology *records.Topology,
+	r *kmsg.StreamsGroupHeartbeatRequest, p *plan,
+) *member {
+	if len(g.members) == 0 {
+		g.delayUntil, g.shutdown = now.Add(g.settings.Delay), ""
+	}
+	if from.replaces != nil {
+		g.replace(from.replaces, from.m)
+	}
+	if from.isNew {
+		g.known[next.id] = &volatileState{}
+	}
+	if from.isNew || !next.sameMetadata(from.m) {
+		g.put(next)
+		g.write(records.StreamsMemberKind, next.id, records.StreamsMemberValue(next.record()))
+	}
+	if topology != g.topology {
+		g.saveUndo()
+		g.topology = topology
+		g.write(records.StreamsTopologyKind, "", records.StreamsTopologyValue(topology))
+	}
+	g.recordOwned(r, next)
+	joins := from.isNew && from.replaces == nil
+	g.refresh(p, joins || !next.sameAssignorInput(from.m) || g.warmedUp(next))
+	g.undone = false
+	g.maybeUpdateTarget(now, p)
+	m := next
+	if !from.missed {
+		m = g.reconcile(next, ownedBy(r))
+	}
+	if r.MemberEpoch == 0 {
+		g.volatileOf(m.id).acked = nil
+	}
+	if !m.sameAssignment(next) || from.isNew {
+		g.put(m)
+		g.write(records.StreamsCurrentKind, m.id, records.StreamsCurrentValue(m.current()))
+	}
+	return m
+}
+
+// replace replaces a static member with its successor, which takes over its target assignment.
+func (g *Group) replace(old, next *member) {
+	target := g.target[old.id]
+	g.erase(old)
+	g.put(next)
+	g.target[next.id] = target
+	g.write(records.StreamsTargetKind, next.id, records.StreamsTargetValue(target))
+}
+
+// erase removes a member with all its records.
+func (g *Group) erase(m *member) {
+	g.drop(m.id)
+	delete(g.target, m.id)
+	g.write(records.StreamsCurrentKind, m.id, nil)
+	g.write(records.StreamsTargetKind, m.id, nil)
+	g.write(records.StreamsMemberKind, m.id, nil)
+}
+
+// emptyEpoch is the epoch of a group before its first member joins, as in Kafka.
+const emptyEpoch = 1
+
+// refresh begins the next epoch if bump is set, or if the topics of the topology or the configs have changed.
+func (g *Group) refresh(p *plan, bump bool) {
+	validated := int32(-1)
+	if p.tasks != nil {
+		validated = g.topology.Epoch
+	}
+	configs := g.settings.configs()
+	if !bump && p.hash == g.hash && validated == g.validated && maps.Equal(configs, g.configs) {
+		return
+	}
+	g.saveUndo()
+	g.epoch = max(g.epoch, emptyEpoch) + 1
+	g.hash, g.validated, g.configs = p.hash, validated, configs
+	g.writeEpoch()
+}
+
+func (g *Group) writeEpoch() {
+	g.write(records.StreamsEpochKind, "", records.StreamsEpochValue(&records.StreamsEpoch{
+		Epoch: g.epoch, Hash: g.hash, Validated: g.validated, Configs: g.configs,
+	}))
+}
+
+// configs are the configs that assignments depend on, by their names in the log.
+func (s *Settings) configs() map[string]string {
+	configs := map[string]string{"num.standby.replicas": strconv.Itoa(s.Standbys)}
+	if len(s.Tags) > 0 {
+		configs["rack.aware.assignment.tags"] = strings.Join(s.Tags, ",")
+	}
+	return configs
+}
+
+// assignmentDelay returns the time until the next target assignment may be computed.
+func (g *Group) assignmentDelay(now time.Time) time.Duration {
+	next := g.delayUntil
+	if again := g.assignedAt.Add(g.settings.Interval); !g.assignedAt.IsZero() && again.After(next) {
+		next = again
+	}
+	return max(0, next.Sub(now))
+}
+
+// maybeUpdateTarget computes the target assignment for the current group epoch if it is missing and due.
+func (g *Group) maybeUpdateTarget(now time.Time, p *plan) {
+	if g.epoch <= g.targetEpoch || len(g.members) == 0 || g.assignmentDelay(now) > 0 {
+		return
+	}
+	g.saveUndo()
+	target := map[string]records.Roles{} // stays empty while topics are missing
+	if p.tasks != nil {
+		target = g.staged(sticky.Assign(g.assignorInput(p)))
+	}
+	for _, id := range slices.Sorted(maps.Keys(g.members)) {
+		before, known := g.target[id]
+		if known && before.Equal(target[id]) {
+			continue
+		}
+		g.target[id] = target[id]
+		g.write(records.StreamsTargetKind, id, records.StreamsTargetValue(target[id]))
+	}
+	g.targetEpoch, g.assignedAt = g.epoch, now
+	g.write(records.StreamsTargetEpochKind, "", records.StreamsTargetEpochValue(g.epoch, now.UnixMilli()))
+}
+
+// assignorInput returns the group as input for the sticky assignor.
+func (g *Group) assignorInput(p *plan) sticky.Group {
+	in := sticky.Group{Standbys: g.settings.Standbys, Tags: g.settings.Tags}
+	for i := range g.topology.Subtopologies {
+		s := &g.topology.Subtopologies[i]
+		in.Parts = append(in.Parts, sticky.Part{
+			Subtopology: s.SubtopologyID, Tasks: p.tasks[s.SubtopologyID], Stateful: len(s.StateChangelogTopics) > 0,
+		})
+	}
+	for id, m := range g.members {
+		one := sticky.Member{ID: id, Process: m.process, Tags: m.tags, Previous: g.target[id]}
+		one.TaskOffsets = maps.Clone(g.volatileOf(id).offsets)
+		for _, t := range m.assigned.Replicas() {
+			if one.TaskOffsets == nil {
+				one.TaskOffsets = map[records.Task]int64{}
+			}
+			one.TaskOffsets[t] = max(one.TaskOffsets[t], 0)
+		}
+		in.Members = append(in.Members, one)
+	}
+	return in
+}
+
+// inOrder returns a topology with its subtopologies in the order of their ids.
+func inOrder(t *records.Topology) *records.Topology {
+	c := *t
+	c.Subtopologies = slices.Clone(t.Subtopologies)
+	slices.SortFunc(c.Subtopologies, func(a, b kmsg.StreamsGroupHeartbeatRequestTopologySubtopology) int {
+		return strings.Compare(a.SubtopologyID, b.SubtopologyID)
+	})
+	return &c
+}

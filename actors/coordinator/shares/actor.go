@@ -1,0 +1,151 @@
+package shares
+
+import (
+	"net/url"
+	"strconv"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"github.com/chronik-go/chronik/actors/coordinator/shares/deadletter"
+	"github.com/chronik-go/chronik/actors/coordinator/shares/sharepartition"
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/protocol"
+)
+
+// Options configure the share-partition manager.
+type Options struct {
+	Table   *partition.Table
+	Image   func() *image.Image // returns the current metadata image
+	Configs func(group string) kafkaconfig.Share
+	DLQ     deadletter.Options // options of the dead-letter queue writer
+	Metrics *sharepartition.Metrics
+	Log     zerolog.Logger
+}
+
+// Actor is the share-partition manager. See the package comment for its card.
+type Actor struct {
+	options    Options
+	partitions map[sharepartition.Key]kit.Address
+	keys       map[string]sharepartition.Key // by child actor name
+	spawned    uint64
+	restarts   kit.Restarts  // restart backoff of the DLQ writer
+	backoff    time.Duration // delay before the DLQ writer is respawned
+}
+
+// DLQWriterName is the actor name of the dead-letter queue writer. It cannot collide with the name of a
+// share-partition actor.
+const DLQWriterName = "letters"
+
+// maxNameBytes is the maximum number of bytes of a group id that appear in an actor name.
+const maxNameBytes = 60
+
+// respawnDLQWriter ends the backoff after a failure of the dead-letter queue writer.
+type respawnDLQWriter struct{}
+
+// Spec returns how to spawn the manager.
+func Spec(options Options) kit.Spec {
+	return kit.Spec{
+		New: func() kit.Actor {
+			return &Actor{
+				options: options, partitions: map[sharepartition.Key]kit.Address{}, keys: map[string]sharepartition.Key{},
+				restarts: kit.Restarts{
+					Limit: kit.NoLimit, Within: time.Minute, Min: 10 * time.Millisecond, Max: 10 * time.Second,
+				},
+			}
+		},
+		Log: &options.Log,
+	}
+}
+
+// Receive implements kit.Actor.
+func (a *Actor) Receive(c *kit.Context) {
+	switch m := c.Message().(type) {
+	case kit.Started, respawnDLQWriter:
+		a.spawnDLQWriter(c)
+	case sharepartition.Acquire:
+		a.onAcquire(c, m)
+	case sharepartition.Acknowledge:
+		a.onAcknowledge(c, m)
+	case sharepartition.Pass:
+		a.partitions[m.Key].Tell(m)
+	case sharepartition.Leave:
+		a.partitions[m.Key].Tell(m)
+	case sharepartition.Reload:
+		a.partitions[m.Key].Tell(m)
+	case kit.ChildFailed:
+		a.onChildFailed(c, m)
+	case kit.Terminated:
+		a.onTerminated(c, m)
+	}
+}
+
+func (a *Actor) spawnDLQWriter(c *kit.Context) {
+	c.Spawn(DLQWriterName, deadletter.Spec(a.options.DLQ))
+	for _, key := range kit.InOrder(a.keys) {
+		a.partitions[key].Tell(sharepartition.DLQWriterStarted{})
+	}
+}
+
+func (a *Actor) onAcquire(c *kit.Context, m sharepartition.Acquire) {
+	if to := a.findOrSpawn(c, m.Key); !to.IsZero() {
+		to.Tell(m)
+		return
+	}
+	m.ReplyTo.Tell(sharepartition.Acquired{Token: m.Token, Code: protocol.NotLeaderOrFollower})
+}
+
+func (a *Actor) onAcknowledge(c *kit.Context, m sharepartition.Acknowledge) {
+	if to := a.findOrSpawn(c, m.Key); !to.IsZero() {
+		to.Tell(m)
+		return
+	}
+	m.ReplyTo.Tell(sharepartition.Acknowledged{Token: m.Token, Code: protocol.NotLeaderOrFollower})
+}
+
+// findOrSpawn returns the actor of a share-partition, spawning it on first use. It returns the zero Address
+// if there is no such actor and this node does not lead the partition.
+func (a *Actor) findOrSpawn(c *kit.Context, key sharepartition.Key) kit.Address {
+	if known := a.partitions[key]; !known.IsZero() {
+		return known
+	}
+	replica := a.options.Table.LookupID(key.Topic, key.Partition)
+	if replica == nil || !replica.Leadership().Ready {
+		return kit.Address{}
+	}
+	a.spawned++ // A unique name lets the actor start while its predecessor is still stopping.
+	shown := url.PathEscape(key.Group[:min(len(key.Group), maxNameBytes)])
+	name := "share-" + shown + "-" + replica.Name() + "." + strconv.FormatUint(a.spawned, 10)
+	a.partitions[key] = c.Spawn(name, sharepartition.Spec(sharepartition.Options{
+		Key: key, Replica: replica, DLQWriter: c.Self().Child(DLQWriterName), Metrics: a.options.Metrics,
+		Image:    a.options.Image,
+		Settings: func() sharepartition.Settings { return settingsOf(a.options.Configs(key.Group)) }, Log: c.Log(),
+	}))
+	a.keys[name] = key
+	return a.partitions[key]
+}
+
+// onChildFailed computes the backoff before a failed DLQ writer is respawned. A failed share-partition is
+// respawned by the next request for it.
+func (a *Actor) onChildFailed(c *kit.Context, m kit.ChildFailed) {
+	if m.Who.Name() == DLQWriterName {
+		a.backoff, _ = a.restarts.Failed(c.Now()) // restarts are unlimited, so there is always a backoff
+	}
+}
+
+func (a *Actor) onTerminated(c *kit.Context, m kit.Terminated) {
+	name := m.Who.Name()
+	if name == DLQWriterName {
+		c.After(a.backoff, respawnDLQWriter{})
+		return
+	}
+	if key, known := a.keys[name]; known {
+		delete(a.keys, name)
+		if a.partitions[key].Equal(m.Who) {
+			delete(a.partitions, key)
+		}
+	}
+}

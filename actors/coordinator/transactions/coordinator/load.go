@@ -1,0 +1,106 @@
+package coordinator
+
+import (
+	"bytes"
+	"time"
+
+	"github.com/chronik-go/chronik/actors/coordinator/coordinatorkit"
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog"
+)
+
+// loadRetryDelay is the delay before the load is retried after a read error or a failed leadership check.
+const loadRetryDelay = time.Second
+
+// loader is the state of one pass over the coordinator's log.
+type loader struct {
+	next  protocol.Offset
+	end   protocol.Offset
+	begun time.Time
+	log   coordinatorkit.LogReader
+	found map[string][]byte // the newest value of each id
+}
+
+// read starts to load the log. A predecessor may have left writes in flight, so the load first waits until
+// the Raft group has decided all earlier proposals.
+func (a *Actor) read(c *kit.Context) {
+	a.loader = &loader{begun: c.Now(), found: map[string][]byte{}}
+	a.proposals.Barrier(c, a.options.Replica.Core, a.options.Epoch)
+}
+
+// onBarrier starts to read the log up to its current end, or schedules a retry if the barrier has failed.
+func (a *Actor) onBarrier(c *kit.Context, code protocol.Code) {
+	if code != protocol.None {
+		c.After(loadRetryDelay, settle{})
+		return
+	}
+	view := a.options.Replica.View()
+	a.loader.next, a.loader.end = view.Start(), view.End()
+	c.Self().Tell(readOn{})
+}
+
+// onReadOn reads the next chunk, or begins to coordinate after the last one.
+func (a *Actor) onReadOn(c *kit.Context) {
+	r := a.loader
+	if r == nil {
+		return
+	}
+	if r.next >= r.end {
+		a.load(c, r)
+		return
+	}
+	if err := r.readChunk(a.options.Replica.View()); err != nil {
+		c.Log().Error().Err(err).Int64("offset", int64(r.next)).
+			Msg("cannot read __transaction_state; retrying")
+		c.After(loadRetryDelay, readOn{})
+		return
+	}
+	c.Self().Tell(readOn{})
+}
+
+// load takes over the records that were read. A value that cannot be decoded is logged and skipped: its
+// decision is lost, and an operator has to end the transaction.
+func (a *Actor) load(c *kit.Context, r *loader) {
+	a.loader = nil
+	for id, value := range kit.InOrder(r.found) {
+		record, err := readRecord(value)
+		if err != nil {
+			c.Log().Error().Err(err).Str("id", id).
+				Msg("skipped a record of __transaction_state that cannot be decoded")
+			continue
+		}
+		a.core.load(id, &record)
+	}
+	a.options.Loaded()
+	event := c.Log().Debug()
+	if len(r.found) > 0 {
+		event = c.Log().Info()
+	}
+	event.Int("ids", len(r.found)).Dur("took", c.Now().Sub(r.begun)).Msg("coordinating transactions")
+	a.core.resume(c.Now())
+}
+
+// readChunk reads and applies the next chunk of the log.
+func (r *loader) readChunk(view *partitionlog.View) (err error) {
+	r.next, err = r.log.ReadChunk(view, r.next, r.end, r.batch)
+	return err
+}
+
+func (r *loader) batch(b batch.Batch) error {
+	if b.IsControl() {
+		return nil
+	}
+	return b.Records(func(record batch.Record) bool {
+		id, is := readKey(record.Key)
+		switch {
+		case !is:
+		case record.Value == nil:
+			delete(r.found, id)
+		default:
+			r.found[id] = bytes.Clone(record.Value)
+		}
+		return true
+	})
+}

@@ -1,0 +1,93 @@
+package listener
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"github.com/chronik-go/chronik/actors/frontend/conn"
+	"github.com/chronik-go/chronik/actors/kit"
+)
+
+// The bounds of the backoff after a failed accept. The usual cause is that the process has no file
+// descriptor left: trying again at once would spin until somebody closes one.
+const (
+	minBackoff = 5 * time.Millisecond
+	maxBackoff = time.Second
+)
+
+// acceptor is the goroutine of the accept loop. It counts connections before it tells the actor of them, so
+// that a flood is refused here and does not fill a mailbox.
+type acceptor struct {
+	listener net.Listener
+	to       kit.Address
+	sockets  *Sockets
+	limit    func() int64
+	onAccept func() // see Options.OnAccept
+	stop     chan struct{}
+	metrics  *conn.Metrics
+	log      *zerolog.Logger
+}
+
+// run accepts until the listener is closed.
+func (a *acceptor) run() {
+	defer func() {
+		if reason := recover(); reason != nil {
+			a.to.Tell(acceptEnded{err: fmt.Errorf("accept loop failed: %v", reason)})
+		}
+	}()
+	a.to.Tell(acceptEnded{err: a.accept()})
+}
+
+func (a *acceptor) accept() error {
+	pause := minBackoff
+	for {
+		socket, err := a.listener.Accept()
+		switch {
+		case errors.Is(err, net.ErrClosed):
+			return nil
+		case err != nil:
+			a.to.Tell(acceptFailed{err: err})
+			if !a.wait(pause) {
+				return nil
+			}
+			pause = min(2*pause, maxBackoff)
+			continue
+		}
+		pause = minBackoff
+		a.take(socket)
+	}
+}
+
+// take hands a socket to the actor, or closes it when there are too many.
+func (a *acceptor) take(socket net.Conn) {
+	if a.sockets.all.Add(1) > a.limit() {
+		a.sockets.all.Add(-1)
+		a.metrics.Reject(socket, conn.RefusedTotal)
+		a.metrics.LogDisconnect(a.log, conn.RefusedTotal, tooMany(int(a.limit()), "in all"))
+		return
+	}
+	a.onAccept()
+	a.to.Tell(accepted{socket: socket, sockets: a.sockets})
+}
+
+// tooMany says which limit a client has reached.
+func tooMany(limit int, of string) error {
+	return fmt.Errorf("%d connections %s are open already; "+
+		"limits.connections, or the dynamic max.connections, allows no more", limit, of)
+}
+
+// wait pauses, and returns false if the listener stops meanwhile.
+func (a *acceptor) wait(pause time.Duration) bool {
+	timer := time.NewTimer(pause)
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+		return true
+	case <-a.stop:
+		return false
+	}
+}

@@ -1,0 +1,270 @@
+package listener
+
+import (
+	"context"
+	"math"
+	"net"
+	"strconv"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"github.com/chronik-go/chronik/actors/frontend/conn"
+	"github.com/chronik-go/chronik/actors/kit"
+)
+
+// Defaults of Options.
+const (
+	DefaultMaxConnections = 20_000
+	DefaultMaxPerHost     = 20_000
+)
+
+// Options configure a listener.
+type Options struct {
+	Config         conn.ListenerConfig // the listener's name, TLS and SASL
+	Address        string              // host:port; port 0 takes a free one
+	MaxConnections int                 // further connections are closed at once; 0: DefaultMaxConnections
+	MaxPerHost     int                 // the limit for each client address; 0: DefaultMaxPerHost
+	// PerHost, if set, returns the connection limit of a client address, and overrides MaxPerHost.
+	PerHost func(host string) int
+	// Sockets counts the open connections. Listeners that share it share the limits. If it is nil, the
+	// listener counts alone.
+	Sockets *Sockets
+	// OnAccept, if set, is called after a connection has taken a file descriptor, before the next accept.
+	OnAccept func()
+	// DynamicMax, if set, returns the current max.connections, which caps the other limits.
+	DynamicMax func() int
+	Paused     bool // bind at once, but accept only after Open; clients wait in the backlog
+	Events     kit.Address
+	Shared     *conn.Shared
+	// Listen opens the address; nil: TCP.
+	Listen func(ctx context.Context, network, address string) (net.Listener, error)
+	Log    zerolog.Logger
+}
+
+// Actor accepts connections at one address. See the package comment for its card.
+type Actor struct {
+	options   Options
+	listener  net.Listener
+	accepting bool
+	stop      chan struct{}
+	hosts     map[string]string // address of a connection's actor → client host
+	accepted  uint64            // for the names of connections
+	failures  int               // consecutive failed accepts
+	drain     *Drain
+	timer     kit.Timer
+
+	credentials credentials // at the last poll
+	poll        kit.Timer   // of the next poll
+}
+
+// Spec returns the kit.Spec of a listener.
+func Spec(options Options) kit.Spec {
+	if options.MaxConnections <= 0 {
+		options.MaxConnections = DefaultMaxConnections
+	}
+	if options.Listen == nil {
+		options.Listen = (&net.ListenConfig{KeepAliveConfig: keepAlive}).Listen
+	}
+	if options.MaxPerHost <= 0 {
+		options.MaxPerHost = DefaultMaxPerHost
+	}
+	if most := options.MaxPerHost; options.PerHost == nil {
+		options.PerHost = func(string) int { return most }
+	}
+	if options.Sockets == nil {
+		options.Sockets = new(Sockets)
+	}
+	if options.OnAccept == nil {
+		options.OnAccept = func() {}
+	}
+	if options.DynamicMax == nil {
+		options.DynamicMax = func() int { return math.MaxInt }
+	}
+	return kit.Spec{
+		New: func() kit.Actor {
+			return &Actor{options: options, stop: make(chan struct{}), hosts: make(map[string]string)}
+		},
+		Log: &options.Log,
+	}
+}
+
+// Receive implements kit.Actor.
+func (a *Actor) Receive(c *kit.Context) {
+	switch m := c.Message().(type) {
+	case kit.Started:
+		a.onStarted(c)
+	case Open:
+		a.onOpen(c)
+	case accepted:
+		a.onAccepted(c, m)
+	case acceptFailed:
+		a.onAcceptFailed(c, m)
+	case acceptEnded:
+		a.onAcceptEnded(m)
+	case kit.Terminated:
+		a.onTerminated(m)
+	case pollDue:
+		a.pollCredentials(c)
+	case Drain:
+		a.onDrain(c, m)
+	case drainExpired:
+		a.onDrainExpired(c)
+	case kit.Stopping:
+		a.onStopping()
+	}
+}
+
+// onStarted binds the address, so that it is known and taken before anything is served there.
+func (a *Actor) onStarted(c *kit.Context) {
+	bound, err := a.options.Listen(context.Background(), "tcp", a.options.Address)
+	if err != nil {
+		a.options.Events.Tell(Bound{Name: a.options.Config.Name, Err: err})
+		c.Stop(c.Self())
+		return
+	}
+	a.listener = bound
+	a.options.Events.Tell(Bound{Name: a.options.Config.Name, Addr: bound.Addr()})
+	if !a.options.Paused {
+		a.onOpen(c)
+	}
+}
+
+// onOpen starts the accept loop.
+func (a *Actor) onOpen(c *kit.Context) {
+	if a.accepting || a.listener == nil || a.drain != nil {
+		return
+	}
+	a.accepting = true
+	loop := &acceptor{
+		listener: a.listener, to: c.Self(), sockets: a.options.Sockets, limit: a.limit, stop: a.stop,
+		onAccept: a.options.OnAccept, metrics: a.options.Shared.Metrics, log: c.Log(),
+	}
+	a.pollCredentials(c)
+	go loop.run()
+	c.Log().Info().Stringer("address", a.listener.Addr()).Msg("listening")
+}
+
+// limit returns how many connections may be open as of now.
+func (a *Actor) limit() int64 { return int64(min(a.options.MaxConnections, a.options.DynamicMax())) }
+
+// keepAlive finds clients whose machine has disappeared without closing the connection, within about three
+// minutes.
+var keepAlive = net.KeepAliveConfig{Enable: true, Idle: time.Minute, Interval: 20 * time.Second, Count: 6}
+
+// onAccepted spawns a connection actor for a socket, unless the listener is draining or the host is at its
+// limit.
+func (a *Actor) onAccepted(c *kit.Context, m accepted) {
+	a.failures = 0
+	host := conn.HostOf(m.socket.RemoteAddr())
+	most := min(a.options.PerHost(host), a.options.DynamicMax())
+	if open := a.options.Sockets.acquire(host); a.drain != nil || open > most {
+		a.release(host)
+		metrics := a.options.Shared.Metrics
+		metrics.Reject(m.socket, conn.RefusedHost)
+		if a.drain == nil {
+			metrics.LogDisconnect(c.Log(), conn.RefusedHost, tooMany(most, "of the host "+host))
+		}
+		return
+	}
+	a.accepted++
+	number := strconv.FormatUint(a.accepted, 10)
+	log := c.Log().With().Str("conn", number).Str("peer", m.socket.RemoteAddr().String()).Logger()
+	child := c.Spawn("conn-"+number, conn.Spec(a.options.Shared, m.socket, &a.options.Config, &log))
+	a.hosts[child.ID()] = host
+}
+
+// release removes a connection from the counts.
+func (a *Actor) release(host string) {
+	a.options.Sockets.release(host)
+	a.options.Sockets.all.Add(-1)
+}
+
+// onAcceptFailed logs only the first of consecutive failures, since they repeat while file descriptors are
+// exhausted.
+func (a *Actor) onAcceptFailed(c *kit.Context, m acceptFailed) {
+	a.options.Shared.Metrics.Refused(conn.RefusedAccept)
+	if a.failures++; a.failures == 1 {
+		c.Log().Error().Err(m.err).Msg("cannot accept connections")
+	}
+}
+
+// onAcceptEnded makes the actor fail if the loop did: its supervisor rebuilds it.
+func (a *Actor) onAcceptEnded(m acceptEnded) {
+	if m.err != nil {
+		panic(m.err)
+	}
+}
+
+// onTerminated forgets a connection.
+func (a *Actor) onTerminated(m kit.Terminated) {
+	host, known := a.hosts[m.Who.ID()]
+	if !known {
+		return
+	}
+	delete(a.hosts, m.Who.ID())
+	a.release(host)
+	a.maybeDrained(0)
+}
+
+// onDrain closes the listening socket and drains the connections, for controlled shutdown. A second Drain
+// replaces the first.
+func (a *Actor) onDrain(c *kit.Context, m Drain) {
+	a.maybeDrained(len(a.hosts))
+	a.drain = &m
+	a.closeSocket()
+	for _, child := range c.Children() {
+		child.Tell(conn.Drain{Within: m.Within})
+	}
+	a.timer = c.After(m.Within, drainExpired{})
+	if len(a.hosts) == 0 {
+		a.maybeDrained(0)
+	}
+}
+
+// onDrainExpired closes the remaining connections.
+func (a *Actor) onDrainExpired(c *kit.Context) {
+	for _, child := range c.Children() {
+		c.Stop(child)
+	}
+	a.maybeDrained(len(a.hosts))
+}
+
+// maybeDrained replies to Drain when no connection is left, or when the remaining cut connections were
+// closed by force.
+func (a *Actor) maybeDrained(cut int) {
+	if a.drain == nil || (len(a.hosts) > 0 && cut == 0) {
+		return
+	}
+	a.drain.ReplyTo.Tell(Drained{Name: a.options.Config.Name, Cut: cut})
+	a.drain = &Drain{}
+	if a.timer != nil {
+		a.timer.Stop()
+	}
+}
+
+// closeSocket closes the listening socket; the accept loop ends with it.
+func (a *Actor) closeSocket() {
+	select {
+	case <-a.stop:
+	default:
+		close(a.stop)
+		if a.listener != nil {
+			_ = a.listener.Close() // the address is free either way
+		}
+	}
+}
+
+// onStopping also releases the counts of the connections that stop with the listener, since other listeners
+// may share Sockets.
+func (a *Actor) onStopping() {
+	if a.poll != nil {
+		a.poll.Stop()
+	}
+	a.closeSocket()
+	a.maybeDrained(len(a.hosts))
+	for id, host := range a.hosts {
+		delete(a.hosts, id)
+		a.release(host)
+	}
+}

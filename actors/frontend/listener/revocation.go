@@ -1,0 +1,38 @@
+package listener
+
+import (
+	"time"
+
+	"github.com/chronik-go/chronik/actors/frontend/conn"
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata/image/users"
+)
+
+// credentialPollInterval is how often a listener looks for changed credentials. A subscription to the
+// metadata would be quicker, but a script that creates thousands of users would then wake every connection
+// thousands of times.
+const credentialPollInterval = time.Second
+
+// credentials identifies one version of the cluster's passwords and delegation tokens. Both sets are
+// immutable, so == notices every change.
+type credentials struct {
+	passwords users.Set
+	tokens    users.Tokens
+}
+
+// pollCredentials has all connections check their credentials if any credential has changed. A connection
+// also checks when its client has authenticated, which covers the changes before that moment.
+func (a *Actor) pollCredentials(c *kit.Context) {
+	env := a.options.Shared.Env
+	if a.options.Config.Authenticator == nil || !env.Settings.Access.DisconnectRevoked {
+		return
+	}
+	image := env.Image()
+	if current := (credentials{image.Users(), image.Tokens()}); current != a.credentials {
+		a.credentials = current
+		for _, child := range c.Children() {
+			child.Tell(conn.CheckCredential{})
+		}
+	}
+	a.poll = c.After(credentialPollInterval, pollDue{})
+}

@@ -1,8 +1,0 @@
-// Package membership holds what the members of consumer (KIP-848), share (KIP-932) and streams (KIP-1071)
-// groups have in common: reconciliation states, special epochs, deadlines and errors. Packages consumer and
-// streams document the state transitions.
-//
-// The package is pure. Imported by actors/groups/consumer, actors/groups/share and actors/groups/streams.
-//
-// This package is not part of the supported API.
-package membership

@@ -1,0 +1,73 @@
+package chunks
+
+import "github.com/chronik-go/chronik/actors/ops/backup/manifest"
+
+// Request is one step of a backup or a restore. Exactly one of its fields is set. Nodes send requests and
+// responses to each other as JSON, so their fields keep their names.
+type Request struct {
+	Describe []Partition `json:",omitempty"`
+	Save     *Save       `json:",omitempty"`
+	Load     *Load       `json:",omitempty"`
+}
+
+// Partition names a partition of this cluster.
+type Partition struct {
+	Topic manifest.TopicID
+	Index int32
+}
+
+// Save asks for the next chunk of a partition to be uploaded.
+type Save struct {
+	Partition
+	From, To int64 // the chunk may end before To, and begins after From if those records are gone
+	Backup   manifest.Name
+	// Known are chunks in the bucket that begin at From. One with the same content is used instead of an upload.
+	Known []manifest.ChunkID
+	// Expect is a batch that the log had at the previous backup. If the log has diverged, nothing is
+	// uploaded.
+	Expect *manifest.Fingerprint
+}
+
+// Load asks that the records of a source below the end of a range be appended at their offsets, as far as the
+// partition lacks them. Without a source, the start and the end of the log are moved up to those of the
+// range.
+type Load struct {
+	Partition
+	Source *Source
+	Range  manifest.Range
+}
+
+// Response answers a Request.
+type Response struct {
+	Logs  []Log // answers Describe, in the same order
+	Saved Saved
+	// Unusable says why the records of a Load cannot be had; it is empty if the partition has them.
+	Unusable string
+	// BucketError says why the leader could not use the bucket, after all retries.
+	BucketError string
+}
+
+// Log is the state of a partition at its leader.
+type Log struct {
+	Error string // why the rest is not known
+
+	Group         uint64
+	Epoch         int32
+	Start, Stable int64 // the log start offset and the last stable offset
+	// Untiered is the offset from which on tiered storage does not have the records. Chunks begin there.
+	Untiered int64
+	Bytes    int64 // on the local disk
+	Uploads  *manifest.Uploads
+	// See partitionlog.CompactionState for these.
+	Compacted, Mapped, Purged int64
+}
+
+// Saved answers Save.
+type Saved struct {
+	Diverged bool           // the log does not have the batch of Save.Expect
+	Chunk    manifest.Chunk // has no bytes and no object if its offsets have no committed records
+	Uploaded bool           // false if a known chunk had the same content
+	Mapped   int64          // see manifest.Records
+	// Before and After are the states of the log around the read.
+	Before, After Log
+}

@@ -1,0 +1,291 @@
+package backup
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/ops/backup/chunks"
+	"github.com/chronik-go/chronik/actors/ops/backup/jobs"
+	"github.com/chronik-go/chronik/raftactor/link"
+)
+
+// The package comment says what these are for.
+const (
+	tickInterval    = time.Second
+	pollTimeout     = 5 * time.Second
+	probeInterval   = 30 * time.Second
+	reprobeInterval = 3 * time.Second
+	startupGrace    = 5 * time.Second
+	overdueFactor   = 3
+	overdueMargin   = time.Minute
+)
+
+// maxDamagedReported bounds nodeHealth.Damaged. A further verification finds the others again.
+const maxDamagedReported = 1000
+
+// Health is what a node knows about the backups of its cluster and about the bucket. It is immutable.
+type Health struct {
+	Newest   *jobs.Written // nil if this node knows no backup
+	Problems []string      // a sentence for each, of all nodes
+}
+
+// nodeHealth is what a node answers, as JSON, to a call without a body.
+type nodeHealth struct {
+	Newest   string   // the name of the newest backup that it knows
+	Problems []string // those of that node alone
+	Topics   string   // its remote.backup_topics
+	Damaged  []string // chunks that its last verification has found damaged
+}
+
+// monitor is the part of the actor's state that Health is made from.
+type monitor struct {
+	since    time.Time // the start of the actor, or the end of a restore
+	newest   *jobs.Written
+	writeErr error        // of the last backup of this node, unless there has been a newer one
+	verified *jobs.Report // the last verification of the newest backup at this node; nil: none
+
+	probing    bool
+	probed     time.Time // when the last probe ended; zero if one is due
+	probeErr   error
+	generation int // incremented to invalidate the result of a running probe
+
+	peers  map[int32]nodeHealth
+	polled map[int32]bool // the nodes whose answer is awaited
+}
+
+// NoBucket returns the problem of a node without a bucket in a cluster that uses one.
+func NoBucket(node int32) error {
+	return fmt.Errorf("node %d has no remote.url, so it neither uploads nor backs up records", node)
+}
+
+// WithoutBucket returns a stub for the backup actor on a node without a bucket. The stub calls asked whenever
+// a node with a bucket polls this node's health.
+func WithoutBucket(node int32, asked func()) kit.Address {
+	return kit.AddressFor("backup", func(message any) {
+		if m, is := message.(link.Incoming); is && len(m.Body) > 0 {
+			answerJSON(m, chunks.Response{BucketError: "it has no remote.url"})
+		} else if is {
+			asked()
+			answerJSON(m, nodeHealth{Problems: []string{NoBucket(node).Error()}})
+		}
+	})
+}
+
+func answerJSON(m link.Incoming, answer any) {
+	body, err := json.Marshal(answer)
+	m.ReplyTo.Tell(link.Answer{Token: m.Token, Body: body, Err: err})
+}
+
+// peerNodes returns the other nodes, once all run a version that has this service.
+func (a *Actor) peerNodes() (nodes []int32) {
+	env := a.options.Node.Env
+	if i := env.Image(); a.options.Node.Link != nil && i.Reads(image.RecordBackupFormat) {
+		for _, broker := range i.Brokers() {
+			if broker.ID != env.NodeID {
+				nodes = append(nodes, broker.ID)
+			}
+		}
+	}
+	return nodes
+}
+
+// onTick asks the other nodes for their problems, and the bucket if that is due.
+func (a *Actor) onTick(c *kit.Context) {
+	m, nodes := &a.monitor, a.peerNodes()
+	maps.DeleteFunc(m.peers, func(node int32, _ nodeHealth) bool { return !slices.Contains(nodes, node) })
+	for _, node := range nodes {
+		if !m.polled[node] {
+			m.polled[node] = true
+			a.options.Node.Link(node).Tell(link.Call{
+				Node: node, Service: link.ServiceBackup, Timeout: pollTimeout, ReplyTo: c.Self(), Token: uint64(node),
+			})
+		}
+	}
+	a.maybeProbe(c)
+	a.publish(c)
+}
+
+// onReturned notes the problems of another node. That a node does not answer is in the status anyway.
+func (a *Actor) onReturned(c *kit.Context, m link.Returned) {
+	node := int32(m.Token)
+	delete(a.monitor.polled, node)
+	delete(a.monitor.peers, node)
+	var health nodeHealth
+	if m.Err == nil && json.Unmarshal(m.Body, &health) == nil {
+		a.monitor.peers[node] = health
+		a.options.Node.Store.Distrust(health.Damaged)
+	}
+	a.publish(c)
+}
+
+// announce tells the other nodes that there is a new backup, or that the bucket has become this cluster's.
+func (a *Actor) announce(c *kit.Context) {
+	for _, node := range a.peerNodes() {
+		a.options.Node.Link(node).Tell(link.Notice{Service: link.ServiceBackup})
+	}
+	a.monitor.probeErr = nil
+	a.onBucketChanged(c)
+}
+
+func (a *Actor) onBucketChanged(c *kit.Context) {
+	a.monitor.generation++
+	a.monitor.probed, a.monitor.writeErr = time.Time{}, nil
+	a.maybeProbe(c)
+}
+
+// maybeProbe reads the owner of the bucket and looks for a newer backup, if that is due.
+func (a *Actor) maybeProbe(c *kit.Context) {
+	m, node, pause := &a.monitor, a.options.Node, probeInterval
+	elsewhere := ""
+	for _, peer := range m.peers {
+		elsewhere = max(elsewhere, peer.Newest)
+	}
+	if m.probeErr != nil || m.newest == nil && elsewhere != "" {
+		pause = reprobeInterval
+	}
+	if m.probing || c.Now().Sub(m.probed).Abs() < pause || node.Env.Image().ClusterID() == "" {
+		return
+	}
+	m.probing = true
+	result := probed{generation: m.generation, newest: m.newest}
+	a.tasks.Go(c, func(ctx context.Context) (err error) {
+		result.newest, err = node.Newest(ctx, result.newest)
+		if result.newest == nil && err == nil && elsewhere != "" {
+			err = fmt.Errorf("%s lacks backup %s, which another node sees: all nodes need the same bucket, and a "+
+				"folder has to be shared among them", node.Store, elsewhere)
+		}
+		return err
+	}, func(err error) any {
+		result.err = err
+		return result
+	})
+}
+
+func (a *Actor) onProbed(c *kit.Context, result probed) {
+	m := &a.monitor
+	if m.probing = false; result.generation != m.generation {
+		a.maybeProbe(c)
+		return
+	}
+	if result.newest != nil && result.newest != m.newest && !result.newest.Time.Before(m.since) {
+		m.writeErr = nil // another node has written one
+	}
+	m.newest, m.probeErr, m.probed = result.newest, result.err, c.Now()
+	a.publish(c)
+}
+
+// noteVerified keeps the result of a verification of the newest backup. Later backups may share what is wrong
+// with it, so only another verification ends the problem.
+func (a *Actor) noteVerified(report *jobs.Report, newest bool) {
+	a.options.Node.Store.Distrust(report.DamagedChunks)
+	if newest && len(report.Backup.Unsaved) == 0 { // an incomplete backup is a problem by itself
+		a.monitor.verified = report
+	}
+}
+
+// uploading is what a node with an Options.UploadProblem cannot do.
+const uploading = "upload records, or find them in the bucket"
+
+// withUploadProblem adds the first upload problem of any node to the error of a restore. A partition that
+// cannot adopt its segments only tells the restore that it is not ready, while its node knows the cause.
+func (a *Actor) withUploadProblem(err error) error {
+	problems := a.ownHealth(a.options.UploadProblem.Load()).Problems
+	for _, node := range slices.Sorted(maps.Keys(a.monitor.peers)) {
+		problems = append(problems, a.monitor.peers[node].Problems...)
+	}
+	for _, problem := range problems {
+		if strings.Contains(problem, uploading) {
+			return fmt.Errorf("%w. Meanwhile %s", err, problem)
+		}
+	}
+	return err
+}
+
+// ownHealth returns the problems that other nodes cannot see by themselves.
+func (a *Actor) ownHealth(upload *error) (health nodeHealth) {
+	m := &a.monitor
+	health.Topics = a.options.Node.Topics
+	add := func(what string, err *error) {
+		if err != nil && *err != nil {
+			health.Problems = append(health.Problems,
+				fmt.Sprintf("node %d cannot %s: %v", a.options.Node.Env.NodeID, what, *err))
+		}
+	}
+	add(uploading, upload)
+	add("read records from the bucket", a.options.ReadProblem.Load())
+	if add("write a backup", &m.writeErr); m.writeErr == nil {
+		add("use the bucket", &m.probeErr)
+	}
+	if v := m.verified; v != nil && len(v.Problems) > 0 {
+		health.Damaged = v.DamagedChunks[:min(len(v.DamagedChunks), maxDamagedReported)]
+		health.Problems = append(health.Problems, fmt.Sprintf("backup %s failed its verification at node %d: %s; "+
+			"write a new one and verify that there", v.Backup.Name, a.options.Node.Env.NodeID, v.Problems[0]))
+	}
+	if m.newest != nil {
+		if health.Newest = m.newest.Name; m.newest.NotPruned != "" {
+			err := errors.New(m.newest.NotPruned)
+			add("remove old backups", &err)
+		}
+	}
+	return health
+}
+
+// backupProblems says what is wrong with the newest backup. A node that has just started gives the schedule
+// time for its first one.
+func (a *Actor) backupProblems(now time.Time) (problems []string) {
+	m, interval := &a.monitor, a.options.Interval
+	running := now.Sub(m.since).Abs()
+	if m.newest == nil {
+		if m.probeErr == nil && (running >= startupGrace || interval < 0 && !m.probed.IsZero()) {
+			problems = append(problems, fmt.Sprintf("%s has no backup; chronik-server backup writes one",
+				a.options.Node.Store))
+		}
+		return problems
+	}
+	for _, unsaved := range m.newest.Unsaved {
+		problems = append(problems, "the last backup is not complete: "+unsaved)
+	}
+	age := now.Sub(m.newest.Time)
+	if interval > 0 && running >= overdueMargin && (age-overdueMargin)/overdueFactor > interval {
+		problems = append(problems, fmt.Sprintf("the last backup is of %s, although one is due every %s",
+			m.newest.Time.Format(time.RFC3339), interval))
+	}
+	return problems
+}
+
+// publish stores the current Health. It omits this node's upload problem, for which the status has its own
+// field.
+func (a *Actor) publish(c *kit.Context) {
+	problems := append(a.backupProblems(c.Now()), a.ownHealth(nil).Problems...)
+	topics := map[int32]string{a.options.Node.Env.NodeID: a.options.Node.Topics}
+	for _, node := range slices.Sorted(maps.Keys(a.monitor.peers)) {
+		peer := a.monitor.peers[node]
+		if problems = append(problems, peer.Problems...); peer.Topics != "" {
+			topics[node] = peer.Topics
+		}
+	}
+	a.options.Health.Store(&Health{Newest: a.monitor.newest, Problems: append(problems, topicsDrift(topics)...)})
+}
+
+// topicsDrift compares remote.backup_topics of each node with that of the lowest node id. All nodes thus
+// report a difference in the same words, and the console shows one alarm for it.
+func topicsDrift(byNode map[int32]string) (problems []string) {
+	nodes := slices.Sorted(maps.Keys(byNode))
+	seen := map[string]bool{byNode[nodes[0]]: true}
+	for _, node := range nodes {
+		if value := byNode[node]; !seen[value] {
+			seen[value] = true
+			problems = append(problems, fmt.Sprintf("remote.backup_topics is %q on node %d and %q on node %d, so "+
+				"backups differ by the node that writes them", byNode[nodes[0]], nodes[0], value, node))
+		}
+	}
+	return problems
+}

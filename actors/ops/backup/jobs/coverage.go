@@ -1,0 +1,62 @@
+package jobs
+
+import (
+	"slices"
+	"time"
+
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+	"github.com/chronik-go/chronik/actors/ops/backup/manifest"
+)
+
+// covers reports whether backups are to have the records of a topic.
+func (n *Node) covers(i *image.Image, topic *image.Topic) bool {
+	if !i.Reads(image.RecordBackupFormat) {
+		return false
+	}
+	if included, set := kafkaconfig.BackupChoice(topic.Configs); set {
+		return included
+	}
+	return n.Topics == "all" ||
+		n.Topics == "compacted" && kafkaconfig.EffectiveTopic(n.Env.Layers(i, topic)).Compact
+}
+
+// TopicCoverage says how recent the records of a topic in the bucket are.
+type TopicCoverage struct {
+	Name         string           `json:"name"`
+	ID           manifest.TopicID `json:"id"`
+	InBackup     bool             `json:"records_in_backup"` // else only tiered storage has records
+	NewestRecord time.Time        `json:"newest_record,omitzero"`
+}
+
+// coverageOf returns the topics whose new records get into the bucket, and the names of the others.
+func coverageOf(m *manifest.Manifest) (covered []TopicCoverage, uncovered []string) {
+	covered, uncovered = []TopicCoverage{}, []string{}
+	for i := range m.Topics {
+		if t := &m.Topics[i]; t.Covered || kafkaconfig.Uploads(t.Configs) {
+			covered = append(covered, TopicCoverage{t.Name, t.ID, t.Covered, t.NewestRecord()})
+		} else {
+			uncovered = append(uncovered, t.Name)
+		}
+	}
+	return covered, uncovered
+}
+
+// Uncovered returns the names of the topics of a cluster whose records neither a backup, which may be nil,
+// nor tiered storage has.
+func Uncovered(i *image.Image, newest *Written) []string {
+	saved, names := map[manifest.TopicID]bool{}, []string{}
+	if newest != nil {
+		for _, one := range newest.Coverage {
+			saved[one.ID] = one.InBackup
+		}
+	}
+	for topic := range i.Topics() {
+		covered := saved[manifest.TopicID(topic.ID)] || kafkaconfig.Uploads(topic.Configs)
+		if !covered && !topic.Internal() && !isPending(topic) {
+			names = append(names, topic.Name)
+		}
+	}
+	slices.Sort(names)
+	return names
+}

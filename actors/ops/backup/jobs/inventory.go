@@ -1,0 +1,229 @@
+package jobs
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+	"github.com/chronik-go/chronik/actors/ops/backup/chunks"
+	"github.com/chronik-go/chronik/actors/ops/backup/manifest"
+	"github.com/chronik-go/chronik/storage/archive"
+	"github.com/chronik-go/chronik/storage/partitionlog"
+)
+
+// inventory lists the segments and chunks of one partition in the bucket.
+type inventory struct {
+	topic   *Topic
+	index   int32
+	was     manifest.Partition // as the backup has it, less what is not wanted
+	expired int64              // the offset below which the cluster has deleted its segments on purpose
+
+	segments, saved []Range         // the offsets that tiered storage and the backup have
+	sources         []chunks.Source // the objects with those offsets, by their start
+	problems        []string        // objects that should be there and cannot be used
+	ignored         []string        // objects of uploads that were not finished
+}
+
+func (v *inventory) String() string { return fmt.Sprintf("%s-%d", v.topic.source.Name, v.index) }
+
+// offsets returns the restorable offsets. live is the restored partition, or nil before it is created.
+func (v *inventory) offsets(live *extent) Partition {
+	available := union(v.segments, v.saved)
+	if live != nil && live.log != nil && live.log.Uploads != nil && v.topic.adopts() {
+		// Objects that have arrived since the partition adopted its segments are not a part of it.
+		available = without(available, without([]Range{{End: live.log.Untiered}}, live.log.Uploads.Ranges))
+	}
+	return partitionOf(v.topic.Tiered || v.topic.Covered, v.index, v.was, available, live)
+}
+
+// markLost removes the offsets of an unusable source from the inventory, and records the reason.
+func (v *inventory) markLost(source *chunks.Source, reason string) {
+	if source.Chunk != nil {
+		v.saved = without(v.saved, []Range{source.Range})
+	} else {
+		v.segments = without(v.segments, []Range{source.Range})
+	}
+	v.addProblem(source.Range, reason)
+}
+
+func (v *inventory) addProblem(offsets Range, reason string) {
+	v.problems = append(v.problems,
+		fmt.Sprintf("%s, offsets %d-%d: %s", v, offsets.Start, offsets.End-1, reason))
+}
+
+// inventoriesOf returns an empty inventory for each partition of some topics, in order.
+func inventoriesOf(topics ...*Topic) (all []*inventory) {
+	for _, topic := range topics {
+		for index := range int32(len(topic.Partitions)) {
+			all = append(all, &inventory{topic: topic, index: index, was: topic.was.Partition(index)})
+		}
+	}
+	return all
+}
+
+// takeInventory lists the objects of partitions and checks their sizes. It reads no records.
+func (r *restore) takeInventory(ctx context.Context, all []*inventory) error {
+	listing, err := r.Store.listChunks(ctx, r.ownership.Root)
+	if err != nil {
+		return err
+	}
+	done := r.progress.counter("listing partitions", len(all))
+	return each(ctx, len(all), func(ctx context.Context, i int) error {
+		defer done()
+		v, source := all[i], all[i].topic.source
+		origin := partitionlog.Origin{Topic: source.Name, TopicID: source.ID, Partition: v.index}
+		if v.topic.Tiered {
+			backup := baselineOf(source.owner, v.was)
+			found, err := archive.Inspect(ctx, r.Store.prefix.Bucket(), r.ownership, origin, backup)
+			if err != nil {
+				return err
+			}
+			r.addSegments(v, origin, found)
+		}
+		v.addChunks(r.ownership.Root, origin, listing, r.adoptedEnd(v))
+		if v.was.Unsaved != "" {
+			v.problems = append(v.problems, fmt.Sprintf("the newest records of %s were not saved (%s), so groups may "+
+				"be ahead of them; backup list shows the complete backups", v, v.was.Unsaved))
+		}
+		slices.SortStableFunc(v.sources, func(a, b chunks.Source) int { return cmp.Compare(a.Start, b.Start) })
+		return nil
+	})
+}
+
+func (r *restore) addSegments(v *inventory, origin partitionlog.Origin, found archive.Inspection) {
+	// Segments that this cluster has uploaded since it took over the bucket are not part of the restore.
+	resumed := r.takesOver && r.ownership.Cluster == r.Env.Image().ClusterID()
+	wanted := func(id partitionlog.RemoteID) bool {
+		return int64(id.End) > v.was.Start && (!resumed || id.Owner != r.ownership.Owner)
+	}
+	for _, segment := range found.Segments {
+		if source := chunks.SegmentSource(r.ownership.Root, origin, segment); wanted(segment.RemoteID) {
+			v.sources, v.segments = append(v.sources, source), append(v.segments, source.Range)
+		}
+	}
+	v.segments = union(v.segments)
+	explained := []Range{{End: max(v.was.Start, v.expired)}}
+	for _, one := range found.Unusable {
+		switch offsets := (Range{Start: int64(one.Base), End: int64(one.End)}); {
+		case !wanted(one.RemoteID):
+		case one.Damaged:
+			v.addProblem(offsets, one.Object+": "+one.Reason)
+			explained = append(explained, offsets)
+		default:
+			v.ignored = append(v.ignored, one.Object)
+		}
+	}
+	// The rebuilding of a cluster takes what there is of a tiered topic that the backup does not cover.
+	if r.takesOver && !v.topic.Covered {
+		return
+	}
+	for _, gone := range without(r.expectedSegments(v), union(v.segments, explained)) {
+		if !r.takesOver || !v.mayHaveExpired(gone, r.Env.Now()) {
+			v.addProblem(gone, "their segments are no longer in the bucket")
+		}
+	}
+}
+
+// adoptedEnd returns where the segments end that a partition adopts. Chunks can only be appended after them.
+func (r *restore) adoptedEnd(v *inventory) int64 {
+	if len(r.opts.Topics) > 0 || len(v.segments) == 0 {
+		return 0
+	}
+	return v.segments[len(v.segments)-1].End
+}
+
+// expectedSegments returns the offsets that only segments can bring back: those that were uploaded at the
+// time of the backup, and those between them and the last segment.
+func (r *restore) expectedSegments(v *inventory) (expected []Range) {
+	if v.was.Uploads != nil {
+		expected = v.was.Uploads.Ranges
+	}
+	if len(v.segments) == 0 {
+		return expected
+	}
+	since := Range{Start: v.segments[0].Start, End: v.segments[len(v.segments)-1].End}
+	switch records := v.was.Records; {
+	case records != nil && r.adoptedEnd(v) > 0:
+		since.Start = records.Start
+	case records != nil:
+		since.Start = records.End
+	case len(expected) > 0:
+		since.Start = expected[len(expected)-1].End
+	}
+	return union(expected, []Range{since})
+}
+
+// mayHaveExpired reports whether retention can have removed the segments with some offsets since the backup.
+func (v *inventory) mayHaveExpired(gone Range, now time.Time) bool {
+	configs := manifest.Configs{}
+	maps.Copy(configs, v.topic.was.Inherited)
+	maps.Copy(configs, v.topic.configs)
+	retention := retentionOf(kafkaconfig.Layers{Topic: configs})
+	tooOld := func(timestamp int64) bool {
+		return retention.RetentionMs >= 0 && now.UnixMilli()-timestamp > retention.RetentionMs
+	}
+	switch uploads := v.was.Uploads; {
+	case uploads == nil:
+		return false
+	case len(v.segments) == 0:
+		return tooOld(uploads.MaxTimestamp)
+	default:
+		return gone.End <= v.segments[0].Start && (retention.RetentionBytes >= 0 || tooOld(uploads.FirstTimestamp))
+	}
+}
+
+// retentionOf returns the configs of the log of a topic once its restore is complete.
+func retentionOf(layers kafkaconfig.Layers) partitionlog.Config {
+	layers.Topic = maps.Clone(layers.Topic)
+	delete(layers.Topic, kafkaconfig.RestorePending)
+	return kafkaconfig.EffectiveTopic(layers).Log
+}
+
+// addChunks adds the records of the backup from an offset on.
+func (v *inventory) addChunks(root string, origin partitionlog.Origin, listing chunkListing, from int64) {
+	records := v.was.Records
+	if records == nil {
+		return
+	}
+	v.saved = union([]Range{{Start: max(records.Start, from), End: records.End}})
+	for _, chunk := range records.Chunks {
+		source := chunks.ChunkSource(root, origin, chunk)
+		switch bytes, has := listing[source.Name]; {
+		case chunk.End <= max(v.was.Start, from) || len(without([]Range{source.Range}, v.segments)) == 0:
+		case !has:
+			v.markLost(&source, source.Name+" is missing")
+		case bytes != chunk.Bytes:
+			v.markLost(&source, fmt.Sprintf("%s has %d bytes instead of %d", source.Name, bytes, chunk.Bytes))
+		default:
+			v.sources = append(v.sources, source)
+		}
+	}
+}
+
+// summarize puts the offsets and problems of all partitions into the report. live has the restored partitions
+// in the order of the inventories, or is nil.
+func (r *restore) summarize(live []*extent) {
+	r.report.Problems, r.report.Ignored = nil, nil
+	for i, v := range r.inventories {
+		var now *extent
+		if live != nil {
+			now = live[i]
+		}
+		v.topic.Partitions[v.index] = v.offsets(now)
+		r.report.Problems = append(r.report.Problems, v.problems...)
+		r.report.Ignored = append(r.report.Ignored, v.ignored...)
+	}
+}
+
+// checkProblems refuses to go on without records that the bucket should have, unless the operator agrees.
+func (r *restore) checkProblems(problems []string) error {
+	if len(problems) == 0 || r.opts.AllowMissing {
+		return nil
+	}
+	return fmt.Errorf("some records cannot be restored: %s. Put the objects back, choose another --backup, or "+
+		"go on without the records with --allow-missing", listed(problems, "; "))
+}

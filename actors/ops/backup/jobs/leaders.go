@@ -1,0 +1,109 @@
+package jobs
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/ops/backup/chunks"
+	"github.com/chronik-go/chronik/actors/ops/backup/manifest"
+	"github.com/chronik-go/chronik/raftactor/link"
+)
+
+// errDeleted ends the work on a partition whose topic is gone.
+var errDeleted = errors.New("the topic was deleted meanwhile")
+
+// bucketFailure says that the leader of a partition cannot use the bucket.
+type bucketFailure struct {
+	node  int32
+	cause string
+}
+
+func (e bucketFailure) Error() string { return fmt.Sprintf("node %d: %s", e.node, e.cause) }
+
+// callNode sends a request to a partition leader, which may be this node, and waits for the response.
+func (n *Node) callNode(ctx context.Context, node int32, r chunks.Request, timeout time.Duration,
+) (response chunks.Response, err error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	switch {
+	case node < 0:
+		return response, errNoLeader
+	case node == n.Env.NodeID:
+		return n.Chunks.Serve(ctx, r)
+	}
+	body, err := json.Marshal(r)
+	if err != nil {
+		return response, err
+	}
+	returned, err := await[link.Returned](ctx, n.Link(node), func(replyTo kit.Address) any {
+		return link.Call{Node: node, Service: link.ServiceBackup, Body: body, Timeout: timeout, ReplyTo: replyTo}
+	})
+	if err = errors.Join(err, returned.Err); err != nil {
+		return response, fmt.Errorf("node %d: %w", node, err)
+	}
+	return response, json.Unmarshal(returned.Body, &response)
+}
+
+// Answer handles a JSON chunks.Request from another node, and returns the JSON response.
+func (n *Node) Answer(ctx context.Context, body []byte) ([]byte, error) {
+	var request chunks.Request
+	if err := json.Unmarshal(body, &request); err != nil {
+		return nil, err
+	}
+	response, err := n.Chunks.Serve(ctx, request)
+	if err != nil {
+		return nil, err
+	}
+	return json.Marshal(response)
+}
+
+// callLeader sends a request to a partition's leader, and retries across leader changes for up to limit.
+func (n *Node) callLeader(ctx context.Context, p chunks.Partition, r chunks.Request, limit time.Duration,
+) (chunks.Response, error) {
+	for wait := (backoff{limit: limit}); ; {
+		topic := n.Env.Image().TopicByID(image.TopicID(p.Topic))
+		if topic == nil {
+			return chunks.Response{}, errDeleted
+		}
+		leader := n.leader(topic, p.Index)
+		response, err := n.callNode(ctx, leader, r, transferTimeout)
+		if response.BucketError != "" {
+			return response, bucketFailure{leader, response.BucketError}
+		}
+		if err == nil || !wait.pause(ctx) {
+			return response, err
+		}
+	}
+}
+
+func (e *extent) partition() chunks.Partition {
+	return chunks.Partition{Topic: manifest.TopicID(e.topic.ID), Index: e.index}
+}
+
+// describeAt asks a node for the state of the logs of partitions that it leads.
+func (n *Node) describeAt(ctx context.Context, leader int32, batch []*extent) {
+	var request chunks.Request
+	for _, one := range batch {
+		request.Describe = append(request.Describe, one.partition())
+	}
+	response, err := n.callNode(ctx, leader, request, requestTimeout)
+	for i, one := range batch {
+		switch {
+		case err != nil:
+			one.err = err
+		case response.BucketError != "":
+			one.err = bucketFailure{leader, response.BucketError}
+		case len(response.Logs) != len(batch):
+			one.err = errNotAnswered
+		case response.Logs[i].Error != "":
+			one.err = errors.New(response.Logs[i].Error)
+		default:
+			one.log, one.err = &response.Logs[i], nil
+		}
+	}
+}

@@ -1,0 +1,186 @@
+package jobs
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync/atomic"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/ops/backup/manifest"
+	"github.com/chronik-go/chronik/protocol"
+)
+
+const (
+	findCoordinatorVersion = 3
+	offsetCommitVersion    = 8
+)
+
+// groupOffset is a position in a topic of the restored cluster.
+type groupOffset struct {
+	manifest.Position
+	topic string
+}
+
+// errHasMembers says why a group takes no positions.
+var errHasMembers = errors.New("it has members already")
+
+func (r *restore) commitConsumerGroups(ctx context.Context) error { return r.commitAll(ctx, false) }
+
+func (r *restore) commitShareGroups(ctx context.Context) error { return r.commitAll(ctx, true) }
+
+// commitAll commits the offsets of the consumer groups or of the share groups. An offset beyond the restored
+// log is lowered to the log end: new records reuse the offsets of lost ones, and the group must not skip
+// them.
+func (r *restore) commitAll(ctx context.Context, share bool) error {
+	groups := slices.DeleteFunc(slices.Clone(r.backup.Groups), func(g manifest.Group) bool {
+		return g.Share != share
+	})
+	topics := map[manifest.TopicID]*Topic{}
+	for _, one := range r.report.Topics {
+		topics[one.source.ID] = one
+	}
+	var moved atomic.Int64
+	refusals, done := make([]error, len(groups)), r.progress.counter("setting positions of groups", len(groups))
+	err := each(ctx, len(groups), func(ctx context.Context, i int) error {
+		positions, changed := clamped(groups[i].Positions, topics)
+		moved.Add(int64(changed))
+		for batch := range slices.Chunk(positions, perRequest) {
+			refused, err := r.commit(ctx, &groups[i], batch)
+			if err != nil {
+				return fmt.Errorf("set the positions of group %q: %w", groups[i].Name, err)
+			}
+			refusals[i] = cmp.Or(refusals[i], refused)
+		}
+		done()
+		return nil
+	})
+	for i, refused := range refusals {
+		if refused != nil {
+			r.note("Some positions of group %q are not set: %v.", groups[i].Name, refused)
+		}
+	}
+	if count := moved.Load(); count > 0 {
+		r.note("Positions of groups that were outside of what came back are moved to its start or end: %d.", count)
+	}
+	return err
+}
+
+// clamped clamps group offsets to the restored range of their partitions, and counts those that it changed.
+func clamped(
+	positions []manifest.Position, topics map[manifest.TopicID]*Topic,
+) (all []groupOffset, moved int) {
+	for _, one := range positions {
+		topic := topics[one.Topic]
+		if topic == nil || one.Partition < 0 || int(one.Partition) >= len(topic.Partitions) {
+			continue
+		}
+		p := &topic.Partitions[one.Partition]
+		if offset := min(max(one.Offset, p.Start), p.End); offset != one.Offset {
+			one.Offset = offset
+			moved++
+		}
+		all = append(all, groupOffset{one, topic.Name})
+	}
+	return all, moved
+}
+
+// commit commits offsets, and retries until the group has a coordinator. The result refused is a permanent
+// rejection, which repeating the restore would not fix.
+func (r *restore) commit(
+	ctx context.Context, group *manifest.Group, batch []groupOffset,
+) (refused, err error) {
+	name, send := string(group.Name), r.commitOffsets
+	if group.Share {
+		send = r.alterShares
+	}
+	for wait := (backoff{limit: stallTimeout}); ; {
+		coordinator, err := r.findCoordinator(ctx, name)
+		if err == nil {
+			err = send(ctx, coordinator, name, batch)
+		}
+		switch protocol.CodeOf(err) {
+		case protocol.None:
+			return nil, nil
+		case protocol.UnknownMemberID, protocol.NonEmptyGroup, protocol.IllegalGeneration,
+			protocol.RebalanceInProgress, protocol.StaleMemberEpoch:
+			if !r.takesOver { // the group may be at work on other topics
+				return errHasMembers, nil
+			}
+			return nil, fmt.Errorf("%w, so stop them first: %w", errHasMembers, err)
+		case protocol.InvalidGroupID, protocol.GroupIDNotFound, protocol.OffsetMetadataTooLarge,
+			protocol.InvalidCommitOffsetSize, protocol.UnsupportedVersion:
+			return err, nil
+		}
+		if !wait.pause(ctx) {
+			return nil, err
+		}
+	}
+}
+
+// findCoordinator returns a group's coordinator. If none is known it sends FindCoordinator like a client,
+// which also creates the offsets topic.
+func (n *Node) findCoordinator(ctx context.Context, group string) (int32, error) {
+	if known := n.Env.Coordinator(image.OffsetsTopic, group); known >= 0 {
+		return known, nil
+	}
+	r := &kmsg.FindCoordinatorRequest{Version: findCoordinatorVersion, CoordinatorKey: group}
+	response, err := ask[*kmsg.FindCoordinatorResponse](ctx, n, n.Env.NodeID, r)
+	if err != nil {
+		return 0, err
+	}
+	return response.NodeID, errorOf(response.ErrorCode)
+}
+
+// commitOffsets names no leader epochs: those of the old cluster mean nothing here.
+func (n *Node) commitOffsets(
+	ctx context.Context, coordinator int32, group string, batch []groupOffset,
+) error {
+	r := kmsg.NewPtrOffsetCommitRequest()
+	r.Version, r.Group = offsetCommitVersion, group
+	for _, one := range batch {
+		if len(r.Topics) == 0 || r.Topics[len(r.Topics)-1].Topic != one.topic {
+			r.Topics = append(r.Topics, kmsg.OffsetCommitRequestTopic{Topic: one.topic})
+		}
+		topic, p := &r.Topics[len(r.Topics)-1], kmsg.NewOffsetCommitRequestTopicPartition()
+		p.Partition, p.Offset, p.Metadata = one.Partition, one.Offset, kmsg.StringPtr(string(one.Metadata))
+		topic.Partitions = append(topic.Partitions, p)
+	}
+	response, err := ask[*kmsg.OffsetCommitResponse](ctx, n, coordinator, r)
+	if err != nil {
+		return err
+	}
+	for _, topic := range response.Topics {
+		for _, p := range topic.Partitions {
+			err = cmp.Or(err, errorOf(p.ErrorCode))
+		}
+	}
+	return err
+}
+
+func (n *Node) alterShares(ctx context.Context, coordinator int32, group string, batch []groupOffset) error {
+	r := &kmsg.AlterShareGroupOffsetsRequest{GroupID: group}
+	for _, one := range batch {
+		if len(r.Topics) == 0 || r.Topics[len(r.Topics)-1].Topic != one.topic {
+			r.Topics = append(r.Topics, kmsg.AlterShareGroupOffsetsRequestTopic{Topic: one.topic})
+		}
+		topic := &r.Topics[len(r.Topics)-1]
+		topic.Partitions = append(topic.Partitions,
+			kmsg.AlterShareGroupOffsetsRequestTopicPartition{Partition: one.Partition, StartOffset: one.Offset})
+	}
+	response, err := ask[*kmsg.AlterShareGroupOffsetsResponse](ctx, n, coordinator, r)
+	if err != nil {
+		return err
+	}
+	err = errorOf(response.ErrorCode)
+	for _, topic := range response.Topics {
+		for _, p := range topic.Partitions {
+			err = cmp.Or(err, errorOf(p.ErrorCode))
+		}
+	}
+	return err
+}

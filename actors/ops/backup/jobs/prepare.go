@@ -1,0 +1,280 @@
+package jobs
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/chronik-go/chronik/actors/metadata/controller"
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+	"github.com/chronik-go/chronik/actors/ops/backup/manifest"
+	"github.com/chronik-go/chronik/storage/bucket"
+)
+
+// plan finds out what the restore will do, and whether it may. It changes nothing.
+func (r *restore) plan(ctx context.Context) error {
+	r.progress("reading the backup", 0, 0)
+	i, err := r.current(ctx)
+	if err != nil {
+		return err
+	}
+	if err := r.checkCluster(i); err != nil {
+		return err
+	}
+	wanted, err := r.wanted(ctx, i)
+	if err != nil {
+		return err
+	}
+	p := r.newPlanner(i)
+	if _, err := r.choose(ctx, wanted, p); err != nil {
+		return err
+	}
+	if err := checkAccessFormat(p.backup, i); err != nil {
+		return err
+	}
+	if err := r.planTopics(ctx, p); err != nil {
+		return err
+	}
+	r.noteSettings(i)
+	if err := checkTopics(i, r.report.Topics, p.layers); err != nil {
+		return err
+	}
+	if err := r.takeInventory(ctx, r.inventories); err != nil {
+		return err
+	}
+	r.noteExpired(p.layers)
+	if r.summarize(nil); r.opts.DryRun {
+		return nil
+	}
+	return r.checkProblems(r.report.Problems)
+}
+
+func (r *restore) newPlanner(i *image.Image) *planner {
+	return &planner{image: i, nodes: len(i.Brokers()), layers: r.Env.Layers(i, nil)}
+}
+
+// planTopics decides which topics come back from the chosen backup and from tiered storage.
+func (r *restore) planTopics(ctx context.Context, p *planner) (err error) {
+	if p.folders, err = r.folders(ctx); err != nil {
+		return err
+	}
+	if err := r.dateFolders(ctx, p.folders, p.backup.TopicsByID()); err != nil {
+		return err
+	}
+	p.layers.Default = defaultsOf(p.backup, p.image)
+	topics, notes := p.topics()
+	r.backup, r.report.Topics, r.inventories = p.backup, append([]*Topic{}, topics...), inventoriesOf(topics...)
+	r.report.Notes = append(r.report.Notes, notes...)
+	return nil
+}
+
+func checkFormat(i *image.Image) error {
+	if !i.Reads(image.RecordBackupFormat) {
+		return errors.New("a restore needs all nodes of the cluster to have started, with this version or a " +
+			"newer one; chronik-server cluster status shows them")
+	}
+	return nil
+}
+
+// checkAccessFormat refuses a backup with roles or ACLs that a node of the cluster is too old for.
+func checkAccessFormat(m *manifest.Manifest, i *image.Image) error {
+	for _, one := range accessChanges(m, i) {
+		if err := controller.CheckFormat(i, one.request); err != nil {
+			return fmt.Errorf("upgrade all nodes before restoring the %s of this backup: %w", one.what, err)
+		}
+	}
+	return nil
+}
+
+// checkCluster refuses a cluster that is not ready for a restore.
+func (r *restore) checkCluster(i *image.Image) error {
+	if err := checkFormat(i); err != nil {
+		return err
+	}
+	if own := userTopics(i); len(own) > 0 && r.ownership.Cluster != i.ClusterID() {
+		return fmt.Errorf("a restore needs a new cluster, and this one has topics: %s; if clients have made them, "+
+			"stop the clients and delete the topics. --topic restores single topics", named(own))
+	}
+	return nil
+}
+
+// checkTopics finds out before anything is changed what the controller would refuse: configs, and names that
+// clients have taken while a restore was under way.
+func checkTopics(i *image.Image, topics []*Topic, layers kafkaconfig.Layers) error {
+	var taken []string
+	for _, one := range topics {
+		if err := kafkaconfig.ValidateTopic(one.configs, nil, layers); err != nil {
+			return fmt.Errorf("the configs of topic %s do not fit the defaults of this cluster: %w", one.Name, err)
+		}
+		name := one.Name
+		if other, collides := i.Colliding(name); collides {
+			name = other
+		}
+		if has := i.Topic(name); has != nil && has.ID != image.TopicID(one.ID) {
+			taken = append(taken, name)
+		}
+	}
+	if len(taken) > 0 {
+		return fmt.Errorf("other topics have the names of those that are to be restored: %s; stop the clients "+
+			"that make them, and delete them", named(taken))
+	}
+	return nil
+}
+
+// choose reads the backup of a name, or for "" the newest one that is intact. It returns what is wrong with
+// those that it has passed over.
+func (r *restore) choose(ctx context.Context, wanted string, p *planner) ([]error, error) {
+	p.backup, p.object, r.report.Backup, r.report.Notes = new(manifest.Manifest), None, nil, []string{}
+	all, err := r.Store.list(ctx, r.ownership)
+	if err != nil {
+		return nil, err
+	}
+	which, m, skipped, err := r.open(ctx, all, wanted, p)
+	switch {
+	case err != nil:
+		return nil, err
+	case m == nil && len(skipped) > 0:
+		return nil, fmt.Errorf("no backup can be read; --backup %s restores the records of tiered topics alone: %w",
+			None, skipped[0])
+	case m == nil:
+		r.note("No backup is used: only tiered topics come back, and no configs, users, ACLs, quotas or " +
+			"positions of groups.")
+		return nil, nil
+	}
+	for _, problem := range skipped {
+		r.note("The older backup %s is used, because %v.", which.name, problem)
+	}
+	summary := summaryOf(which, m)
+	p.backup, p.object, p.owner, r.report.Backup = m, which.Name, which.name.Owner, &summary
+	return skipped, nil
+}
+
+// wanted returns the name of the backup to use, "" for the newest. Once a restore has created topics it goes
+// on with the backup that it began with, since they have their records and offsets from that.
+func (r *restore) wanted(ctx context.Context, i *image.Image) (string, error) {
+	if r.ownership.Cluster != i.ClusterID() || len(userTopics(i)) == 0 {
+		return r.opts.Backup, nil
+	}
+	text, err := r.Store.prefix.Bucket().Read(ctx, r.choiceObject(), maxChoiceBytes)
+	if err != nil && !errors.Is(err, bucket.ErrMissing) {
+		return "", err
+	}
+	begun := strings.TrimSpace(string(text))
+	for object := range restoredFrom(i) {
+		begun = path.Base(object)
+	}
+	if begun != "" && r.opts.Backup != "" && r.opts.Backup != begun {
+		return "", fmt.Errorf("the restore was begun with --backup %s; finish it with that, or delete all topics "+
+			"first", begun)
+	}
+	return cmp.Or(begun, r.opts.Backup), nil
+}
+
+// maxChoiceBytes bounds the object that has the name of the backup which a restore has begun with.
+const maxChoiceBytes = 64
+
+func (r *restore) choiceObject() string {
+	return fmt.Sprintf("%s/%d-choice.txt", r.ownership.Backups(), r.ownership.Owner)
+}
+
+// recordChoice stores the name of the backup before the first topic is created.
+func (r *restore) recordChoice(ctx context.Context) error {
+	name, b := None, r.Store.prefix.Bucket()
+	if r.report.Backup != nil {
+		name = r.report.Backup.Name
+	}
+	text, err := b.Read(ctx, r.choiceObject(), maxChoiceBytes)
+	if err == nil && string(text) != name+"\n" {
+		err = cmp.Or(b.Remove(ctx, r.choiceObject()), bucket.ErrMissing)
+	}
+	if errors.Is(err, bucket.ErrMissing) {
+		err = b.Put(ctx, r.choiceObject(), bucket.BodyOf([]byte(name+"\n")))
+	}
+	return err
+}
+
+func userTopics(i *image.Image) (names []string) {
+	for topic := range i.Topics() {
+		if !topic.Internal() {
+			names = append(names, topic.Name)
+		}
+	}
+	return names
+}
+
+// open reads the backup of a name, and tells the planner whether it is older than the newest that can be
+// read.
+func (r *restore) open(ctx context.Context, all []stored, wanted string, p *planner,
+) (which stored, m *manifest.Manifest, skipped []error, err error) {
+	switch wanted {
+	case None:
+		return stored{}, nil, nil, nil
+	case "":
+		return r.Store.newest(ctx, all)
+	}
+	at := slices.IndexFunc(all, func(one stored) bool { return one.name.String() == wanted })
+	if at < 0 {
+		return stored{}, nil, nil, r.Store.errNoBackup(wanted)
+	}
+	_, newer, _, err := r.Store.newest(ctx, all[:at])
+	if p.older = newer != nil || errors.Is(err, manifest.ErrNewer); err != nil && !p.older {
+		return stored{}, nil, nil, err
+	}
+	m, err = r.Store.open(ctx, all[at])
+	return all[at], m, nil, err
+}
+
+// noteSettings says which settings do not come back as they were.
+func (r *restore) noteSettings(i *image.Image) {
+	if own := ownUsers(r.backup, i); len(own) > 0 {
+		r.note("These users exist here already, and keep their passwords: %s.",
+			named(slices.Sorted(maps.Keys(own))))
+	}
+	defaults := defaultsOf(r.backup, i)
+	var other []string
+	for _, name := range slices.Sorted(maps.Keys(r.backup.Defaults)) {
+		throttles := name == kafkaconfig.LeaderThrottle || name == kafkaconfig.FollowerThrottle
+		if value, set := defaults[name]; !throttles && (!set || value != r.backup.Defaults[name]) {
+			other = append(other, name)
+		}
+	}
+	if len(other) > 0 {
+		r.note("These configs of all brokers are set here already, or not valid here, and stay as they are: %s.",
+			named(other))
+	}
+	if len(r.backup.ACLs) > 0 && !r.Env.Settings.Access.Enforced {
+		r.note("This node does not enforce ACLs, so those of the backup have no effect until access.acls is on.")
+	}
+	if unusable := unusableACLs(r.backup); len(unusable) > 0 {
+		r.note("These ACLs come back as they were, but match no client; the status says why: %s.", named(unusable))
+	}
+	if summary := r.report.Backup; summary != nil && !summary.Complete() {
+		r.note("Some partitions or groups did not answer when the backup was made, so it may have older offsets " +
+			"for them, or none.")
+	}
+}
+
+// noteExpired names the topics of which retention will remove restored records at once.
+func (r *restore) noteExpired(layers kafkaconfig.Layers) {
+	var names []string
+	for _, v := range r.inventories {
+		layers.Topic = v.topic.configs
+		if len(v.sources) == 0 || v.sources[0].MaxTimestamp < 0 {
+			continue
+		}
+		retention := retentionOf(layers).RetentionMs
+		if retention >= 0 && r.Env.Now().UnixMilli()-v.sources[0].MaxTimestamp > retention {
+			names = append(names, v.topic.Name)
+		}
+	}
+	if len(names) > 0 {
+		r.note("These topics have records older than their retention.ms, which go soon after the restore unless "+
+			"it is raised: %s.", named(slices.Compact(names)))
+	}
+}

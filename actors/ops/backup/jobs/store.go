@@ -1,0 +1,253 @@
+package jobs
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"path"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/chronik-go/chronik/actors/ops/backup/manifest"
+	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/storage/archive"
+	"github.com/chronik-go/chronik/storage/bucket"
+	"github.com/chronik-go/chronik/storage/partitionlog"
+)
+
+// None is the backup name that selects a restore from tiered storage alone.
+const None = "none"
+
+// maxStarts bounds the backups whose start offsets are kept in memory. A cluster is restored from one.
+const maxStarts = 4
+
+// errOvertaken says that another node has written a backup since this one began.
+var errOvertaken = errors.New("other nodes write backups at the same time")
+
+// Store reads and writes the backups in a bucket. It is safe for concurrent use.
+type Store struct {
+	prefix *archive.Prefix
+
+	// These cache what was read of the backups in the last listing.
+	times      sync.Map // stored → time.Time
+	references sync.Map // stored → *references
+
+	damaged sync.Map // string → bool: the names of chunks that no further backup may refer to
+
+	reading chan struct{} // guards starts; unlike with a mutex, a wait can be cancelled
+	starts  map[string]map[manifest.TopicID]*manifest.Topic
+}
+
+// NewStore returns the Store for a cluster's bucket prefix.
+func NewStore(prefix *archive.Prefix) *Store {
+	return &Store{
+		prefix: prefix, reading: make(chan struct{}, 1), starts: map[string]map[manifest.TopicID]*manifest.Topic{},
+	}
+}
+
+// String returns the URL of the bucket.
+func (s *Store) String() string { return s.prefix.Bucket().String() }
+
+// Distrust marks chunks as damaged, so that this node's next backup uploads their records again.
+func (s *Store) Distrust(objects []string) {
+	for _, object := range objects {
+		s.damaged.Store(object, true)
+	}
+}
+
+// stored is a backup in a listing.
+type stored struct {
+	bucket.Object
+	name manifest.Name
+}
+
+// list returns the backups from new to old. Other objects in their folder are left out.
+func (s *Store) list(ctx context.Context, ownership archive.Ownership) ([]stored, error) {
+	objects, err := s.prefix.Bucket().List(ctx, ownership.Backups())
+	if err != nil {
+		return nil, err
+	}
+	var all []stored
+	for _, one := range objects {
+		if name, is := manifest.ParseName(path.Base(one.Name)); is && objectOf(ownership, name) == one.Name {
+			all = append(all, stored{one, name})
+		}
+	}
+	slices.SortFunc(all, func(a, b stored) int { return b.name.Compare(a.name) })
+	for _, cache := range []*sync.Map{&s.times, &s.references} {
+		for one := range cache.Range {
+			if !slices.Contains(all, one.(stored)) {
+				cache.Delete(one)
+			}
+		}
+	}
+	return all, nil
+}
+
+func objectOf(ownership archive.Ownership, name manifest.Name) string {
+	return ownership.Backups() + "/" + name.String()
+}
+
+// read returns a backup. One that looks damaged is read once more, since that may have happened on the way.
+func (s *Store) read(ctx context.Context, object string) (m *manifest.Manifest, err error) {
+	for range 2 {
+		var data []byte
+		if data, err = s.prefix.Bucket().Read(ctx, object, manifest.MaxBytes); err != nil {
+			return nil, err
+		}
+		if m, err = manifest.Decode(data); err == nil {
+			return m, nil
+		}
+	}
+	return nil, fmt.Errorf("backup %s in %s %w", path.Base(object), s, err)
+}
+
+// open is read for a backup whose size is known.
+func (s *Store) open(ctx context.Context, one stored) (*manifest.Manifest, error) {
+	if one.Bytes > manifest.MaxBytes {
+		return nil, fmt.Errorf("backup %s in %s %w: it has %d bytes", one.name, s, manifest.ErrDamaged, one.Bytes)
+	}
+	return s.read(ctx, one.Name)
+}
+
+// newest returns the newest backup that can be read, nil if there is none, and what is wrong with newer ones.
+// Only what is wrong with a backup itself makes it take an older one, never a bucket that does not answer.
+func (s *Store) newest(ctx context.Context, all []stored,
+) (which stored, m *manifest.Manifest, skipped []error, err error) {
+	for _, one := range all {
+		m, err := s.open(ctx, one)
+		if !errors.Is(err, manifest.ErrDamaged) && !errors.Is(err, bucket.ErrMissing) {
+			return one, m, skipped, err
+		}
+		skipped = append(skipped, err)
+	}
+	return stored{}, nil, skipped, nil
+}
+
+// nextName returns the name of the backup that follows all.
+func nextName(ownership archive.Ownership, all []stored) manifest.Name {
+	name := manifest.Name{Owner: ownership.Owner, Sequence: 1}
+	for _, one := range all {
+		name.Sequence = max(name.Sequence, one.name.Sequence+1)
+	}
+	return name
+}
+
+// checkNext returns all backups, or errOvertaken if a name is no longer the next one.
+func (s *Store) checkNext(ctx context.Context, name manifest.Name) ([]stored, error) {
+	ownership, err := s.acquire(ctx)
+	if err != nil {
+		return nil, err
+	}
+	all, err := s.list(ctx, ownership)
+	if err == nil && nextName(ownership, all) != name {
+		err = errOvertaken
+	}
+	return all, err
+}
+
+// put stores a backup and reads it back.
+func (s *Store) put(
+	ctx context.Context, ownership archive.Ownership, name manifest.Name, m *manifest.Manifest,
+) (stored, error) {
+	data, err := manifest.Encode(m)
+	if err != nil {
+		return stored{}, err
+	}
+	one := stored{bucket.Object{Name: objectOf(ownership, name), Bytes: int64(len(data))}, name}
+	switch err = s.prefix.Bucket().Put(ctx, one.Name, bucket.BodyOf(data)); {
+	case errors.Is(err, bucket.ErrExists):
+		err = errOvertaken
+	case err == nil:
+		_, err = s.read(ctx, one.Name)
+	}
+	return one, err
+}
+
+// acquire checks that this cluster owns the bucket and is not partially restored. A backup of a partially
+// restored cluster would become the newest backup while lacking data.
+func (s *Store) acquire(ctx context.Context) (archive.Ownership, error) {
+	return s.settled(s.prefix.Acquire(ctx))
+}
+
+// settled returns its arguments, with an error if the restore of the bucket's owner is incomplete.
+func (s *Store) settled(ownership archive.Ownership, err error) (archive.Ownership, error) {
+	if err == nil && !ownership.Settled {
+		err = s.errUnsettled()
+	}
+	return ownership, err
+}
+
+func (s *Store) errUnsettled() error {
+	return fmt.Errorf("the restore from %s is not complete; if it does not run any more, repeat "+
+		"chronik-server restore", s)
+}
+
+func (s *Store) errNoBackup(name string) error {
+	return fmt.Errorf("%s has no backup %q; chronik-server backup --list shows what it has", s, name)
+}
+
+// timeOf returns when a backup was made, zero if it has no header.
+func (s *Store) timeOf(ctx context.Context, one stored) (time.Time, error) {
+	if known, is := s.times.Load(one); is {
+		return known.(time.Time), nil
+	}
+	if one.Bytes < manifest.HeaderBytes {
+		return time.Time{}, nil
+	}
+	header := make([]byte, manifest.HeaderBytes)
+	err := s.prefix.Bucket().ReadAt(ctx, one.Name, header, 0)
+	if err != nil && !errors.Is(err, bucket.ErrMissing) { // another node may have removed it
+		return time.Time{}, err
+	}
+	when, is := manifest.TimeOf(header)
+	if is {
+		s.times.Store(one, when)
+	}
+	return when, nil
+}
+
+// Baseline returns the state of a partition in the backup stored as object. The result is zero if the backup
+// is None, lacks the partition, or has been removed. In the last case deleted records may reappear, which is
+// better than a partition that stays offline.
+func (s *Store) Baseline(ctx context.Context, object string, of partitionlog.Origin,
+) (none archive.Baseline, err error) {
+	name, is := manifest.ParseName(path.Base(object))
+	if !is {
+		return none, nil
+	}
+	select {
+	case s.reading <- struct{}{}:
+		defer func() { <-s.reading }()
+	case <-ctx.Done():
+		return none, ctx.Err()
+	}
+	topics, known := s.starts[object]
+	if !known {
+		m, err := s.read(ctx, object)
+		if errors.Is(err, bucket.ErrMissing) {
+			return none, nil
+		}
+		if err != nil {
+			return none, err
+		}
+		if len(s.starts) >= maxStarts {
+			clear(s.starts)
+		}
+		topics = m.TopicsByID()
+		s.starts[object] = topics
+	}
+	return baselineOf(name.Owner, topics[of.TopicID].Partition(of.Partition)), nil
+}
+
+func baselineOf(owner uint32, p manifest.Partition) archive.Baseline {
+	b := archive.Baseline{Start: protocol.Offset(p.Start)}
+	if p.Records != nil {
+		b.Owner, b.Group, b.Saved = owner, uint32(p.Records.Group), protocol.Offset(p.Records.Start)
+	} else if p.Unsaved != "" { // it has no records of its own, but takes none of a later cluster either
+		b.Owner, b.Group, b.Saved = owner, math.MaxUint32, math.MaxInt64
+	}
+	return b
+}

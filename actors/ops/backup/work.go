@@ -1,0 +1,45 @@
+package backup
+
+import (
+	"context"
+
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/ops/backup/jobs"
+)
+
+// work is the immutable input of a job's background task.
+type work struct {
+	node  *jobs.Node
+	actor kit.Address
+	job   uint64
+	Task
+}
+
+// start runs the job as a background task, which sends finished to the actor.
+func (w work) start(c *kit.Context, tasks *kit.BackgroundTasks) {
+	var result any
+	tasks.Go(c, func(ctx context.Context) (err error) {
+		result, err = w.do(ctx)
+		return err
+	}, func(err error) any {
+		if err != nil {
+			return finished{job: w.job, err: err}
+		}
+		return finished{job: w.job, result: result}
+	})
+}
+
+func (w work) do(ctx context.Context) (any, error) {
+	tell := func(step string, done, total int) { w.actor.Tell(progressed{w.job, step, done, total}) }
+	switch w.Kind {
+	case List:
+		return w.node.List(ctx)
+	case Restore:
+		return w.node.Restore(ctx, w.Options, tell)
+	case Verify:
+		return w.node.Verify(ctx, w.Options.Backup, tell)
+	case Orphans:
+		return w.node.Orphans(ctx, w.Digest, tell)
+	}
+	return w.node.Backup(ctx, tell)
+}

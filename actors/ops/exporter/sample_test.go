@@ -1,0 +1,76 @@
+package exporter
+
+import (
+	"reflect"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/chronik-go/chronik/actors/coordinator/groups/groupactor"
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata/interbroker"
+	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/actors/partition/shares"
+	"github.com/chronik-go/chronik/actors/request/requesttest"
+	groupcore "github.com/chronik-go/chronik/raftactor/group"
+	"github.com/chronik-go/chronik/raftactor/link"
+	"github.com/chronik-go/chronik/storage/vfs"
+)
+
+func TestASampleHasAllPartitionsAndReadsNoDisk(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		disk := &slowDisk{FS: vfs.NewMem()}
+		w := newWorldOn(t, disk)
+		w.CreateTopic("orders", 2, nil)
+		w.Append("orders", 0, "a", "b", "c", "d", "e")
+		w.Append("orders", 1, "a", "b")
+		w.commit(`"readers"`, "orders", 2, 0)
+		w.InitShares("share", "orders", 0, 1)
+		w.Replica("orders", 0).Core.Tell(groupcore.Propose{Request: partition.WriteShares{
+			Group: "share", StateEpoch: 1, Epoch: requesttest.Epoch, Start: -1,
+			Batches: []shares.Batch{{First: 3, Last: 4, State: shares.Acknowledged, Deliveries: 1}},
+		}})
+		listing := new(atomic.Pointer[groupactor.Summary])
+		listing.Store(&groupactor.Summary{Group: "share", Type: "share"})
+		w.groups.AddGroup(listing, kit.AddressFor("share", func(m any) {
+			asked := m.(groupactor.ReadOffsets)
+			asked.ReplyTo.Tell(groupactor.OffsetsRead{Token: asked.Token, Topics: []string{"orders", "none", "orders"}})
+		}))
+		synctest.Wait()
+		disk.readTime.Store(int64(time.Millisecond))
+		began := time.Now()
+		want := []GroupLag{
+			{`"readers"`, "classic", "Empty", 0, true, []TopicLag{{"orders", 5, 2, 1, true}}},
+			{"share", "share", "", 0, true, []TopicLag{{"orders", 4, 1, 1, true}}},
+		}
+		if got := w.page.Lags(t.Context()); !reflect.DeepEqual(got, want) || time.Since(began) > 0 {
+			t.Errorf("got %+v after %v, want %+v at once", got, time.Since(began), want)
+		}
+	})
+}
+
+// olderPeers know only the first format. Both partitions that they are asked about end at offset 9.
+type olderPeers struct{ interbroker.Links }
+
+func (olderPeers) Link(int32) kit.Address {
+	return kit.AddressFor("link", func(m any) {
+		if call := m.(link.Call); call.Body[0] == 1 {
+			call.ReplyTo.Tell(link.Returned{Body: []byte{1, 10, 50, 10, 50}})
+		} else {
+			call.Refuse(link.RemoteError{Text: "cannot decode a question about partitions"})
+		}
+	})
+}
+
+func TestAnOlderLeaderGivesTheLagBehindCommits(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r, queries := &lagSnapshot{positions: make([]position, 2)}, leaderQueries{byNode: map[int32]*leaderQuery{}}
+		queries.add(2, Position{Offset: 4}, 0)
+		queries.add(2, Position{Partition: 1}, 1)
+		NewPage(Options{NodeID: 1, Links: olderPeers{}}).queryLeaders(t.Context(), r, queries, true)
+		if r.positions[0].Lag != 5 || r.positions[1].Lag != notKnown {
+			t.Errorf("got %+v, want 5 and unknown", r.positions)
+		}
+	})
+}

@@ -1,0 +1,135 @@
+package reconciler
+
+import (
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata"
+	"github.com/chronik-go/chronik/actors/metadata/controller"
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/placement"
+	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/actors/partition/replicamanager"
+	"github.com/chronik-go/chronik/raftactor"
+	"github.com/chronik-go/chronik/raftactor/link"
+)
+
+// Options holds the dependencies and settings of the reconciler.
+type Options struct {
+	NodeID     int32
+	Image      func() *image.Image
+	Controller func() int32
+	Peers      Peers
+	Table      *partition.Table
+	Leaders    *partition.Leaders
+	Disk       func() placement.Disk // without Disk.Replicas
+	Latest     *Latest               // where the summary of the newest Report is published
+
+	Metadata, Partitions, Raft kit.Address
+
+	Settings placement.Settings // its field Automatic is ignored
+	// Automatic overrides the switch in the image, unless it is image.MovesUndecided.
+	Automatic image.AutomaticMoves
+	MoveRate  int64 // bytes per second, for the first estimate of the time left; not positive if unlimited
+	Log       zerolog.Logger
+}
+
+// Peers is the reconciler's view of the links to the other nodes.
+type Peers interface {
+	Hello(node int32) (link.Hello, bool) // of a node whose link is up
+	Link(node int32) kit.Address
+}
+
+// Actor is the reconciler. See the package comment for its card.
+type Actor struct {
+	options  Options
+	caughtUp bool // the image has everything that was committed before this node started
+	liveness liveness
+	usage    usage
+	progress progress
+	removals map[int32]*removal
+
+	token      uint64
+	submitted  map[uint64]struct{}        // the moves of the last round that the controller has not answered
+	findings   *controller.RecordFindings // of the last round, until they are submitted
+	describing map[uint64]Describe        // requests that were passed on to the controller
+	report     Report                     // of the last round
+	reported   time.Time
+	obstacles  map[int32]bool // the nodes whose obstacles have been logged
+
+	timer kit.Timer // of the next round; nil if none is scheduled
+	soon  bool      // the timer was set because something has changed
+}
+
+// round is the timer message that starts a round.
+type round struct{}
+
+// resubscribe is the timer message that subscribes to the actors that were restarted.
+type resubscribe struct{}
+
+// resubscribeAfter is long enough for the broker to restart the metadata actor.
+const resubscribeAfter = 100 * time.Millisecond
+
+// Spec returns how to spawn the reconciler.
+func Spec(options Options) kit.Spec {
+	return kit.Spec{Log: &options.Log, New: func() kit.Actor {
+		return &Actor{
+			options: options, liveness: liveness{}, progress: progress{}, removals: map[int32]*removal{},
+			submitted: map[uint64]struct{}{}, describing: map[uint64]Describe{},
+			token: kit.Random.Uint64() >> 2, // replies to an earlier actor of this name match no token
+		}
+	}}
+}
+
+// Receive implements kit.Actor.
+func (a *Actor) Receive(c *kit.Context) {
+	switch m := c.Message().(type) {
+	case kit.Started, resubscribe:
+		c.Watch(a.options.Metadata) // first, so that no restart goes unnoticed
+		a.options.Metadata.Tell(metadata.Subscribe{Who: c.Self(), Reconciler: true})
+	case kit.Terminated:
+		c.After(resubscribeAfter, resubscribe{})
+	case metadata.ImageChanged:
+		a.onImageChanged(c, m)
+	case metadata.ControllerChanged, link.Up, link.Down:
+		a.onChange(c)
+	case metadata.DrainRequested:
+		a.onDrainRequested(c, m)
+	case round:
+		a.onRound(c)
+	case metadata.Submitted:
+		a.onSubmitted(c, m)
+	case replicamanager.ForceRemoved:
+		a.onForceRemoved(m)
+	case Describe:
+		a.onDescribe(c, m)
+	case link.Incoming:
+		a.onIncoming(c, m)
+	case link.Returned:
+		a.onReturned(c, m)
+	case kit.Stopping:
+		for _, waiting := range kit.InOrder(a.describing) {
+			waiting.Refuse(kit.ErrStopped)
+		}
+	}
+}
+
+// onImageChanged also subscribes to the links, because a restart of the Raft host restarts the metadata
+// actor.
+func (a *Actor) onImageChanged(c *kit.Context, m metadata.ImageChanged) {
+	if m.First {
+		a.options.Raft.Tell(raftactor.Subscribe{Who: c.Self()})
+	}
+	a.caughtUp = a.caughtUp || m.CaughtUp
+	a.onChange(c)
+}
+
+func (a *Actor) nextToken() uint64 {
+	a.token++
+	return a.token
+}
+
+// controls reports whether this node is the controller.
+func (a *Actor) controls() bool { return a.caughtUp && a.options.Controller() == a.options.NodeID }

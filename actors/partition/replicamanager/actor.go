@@ -1,0 +1,230 @@
+package replicamanager
+
+import (
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata"
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/actors/partition/cleaner"
+	"github.com/chronik-go/chronik/raftactor"
+	"github.com/chronik-go/chronik/raftactor/group"
+	"github.com/chronik-go/chronik/raftactor/link"
+	"github.com/chronik-go/chronik/storage/wal"
+	"github.com/chronik-go/chronik/storage/walactor"
+)
+
+// Options holds the dependencies and settings of the replica manager.
+type Options struct {
+	NodeID int32
+	// Directory is the id of this node's data directory. If the node's registration names another
+	// directory, the node hosts no replicas: either the image predates the loss of its disk, or another
+	// node uses the same node id. The zero value disables the check.
+	Directory [16]byte
+	Table     *partition.Table
+	Leaders   *partition.Leaders
+	Metadata  kit.Address
+	Peers     Peers // nil on a node without peers
+	Partition *partition.Options
+	// Known lists the Raft groups that were in the WAL when the process started.
+	Known []wal.GroupID
+	// Deleted reports whether the topic of such a group is known to have been deleted.
+	Deleted func(wal.GroupID) bool
+	// WAL takes walactor.Load, for the groups of other topics that the image lacks.
+	WAL kit.Address
+	// Configure derives the effective configuration of a topic from the image.
+	Configure func(*image.Image, *image.Topic) *partition.Config
+	// Moved receives a Moved message whenever any partition of the cluster changes leader. It may be zero.
+	Moved kit.Address
+	// RetentionInterval is the time between two retention sweeps.
+	RetentionInterval time.Duration
+	// ProducerExpiration returns how long the state of an idle producer is kept
+	// (producer.id.expiration.ms). If it is nil, DefaultProducerExpiration applies.
+	ProducerExpiration func() time.Duration
+	// BalanceInterval is the time between two rounds of preferred leader election. Zero means
+	// DefaultBalanceInterval.
+	BalanceInterval time.Duration
+	// Cleaner configures log compaction, which nil disables. The manager sets its Table field.
+	Cleaner *cleaner.Options
+	Log     zerolog.Logger
+}
+
+// DefaultProducerExpiration is Kafka's default for producer.id.expiration.ms.
+const DefaultProducerExpiration = 24 * time.Hour
+
+// DefaultBalanceInterval gives a node that has come back time to catch up before it leads again.
+const DefaultBalanceInterval = 10 * time.Second
+
+// Peers is the manager's view of the links to other nodes. Leaving reports whether a node has announced its
+// controlled shutdown.
+type Peers interface {
+	Alive(node int32) bool
+	Leaving(node int32) bool
+	Hello(node int32) (link.Hello, bool) // of a node whose link is up
+	Nodes() []int32
+	Link(node int32) kit.Address // takes link.Notice and link.Call
+}
+
+// Actor is the manager. See the package comment for its card.
+type Actor struct {
+	options       Options
+	image         *image.Image // nil until the metadata log has caught up after startup
+	behind        bool         // images were skipped, so the next one is reconciled in full
+	names         map[string]*hosted
+	stash         map[string]*hosted             // replicas waiting for the child of the same name to stop
+	followed      map[image.TopicID]*image.Topic // the topics as they were when their groups were tracked
+	cleared       bool                           // the scan for stray directories has run
+	strays        map[wal.GroupID]stray
+	unknown       unknownGroups
+	leaderWaiters leaderWaiters
+
+	tracked      map[wal.GroupID]*trackedPartition
+	fullSyncs    map[int32]map[wal.GroupID]struct{} // by node: groups in its full sync so far
+	unannounced  map[wal.GroupID]struct{}           // groups whose leadership is yet to be announced
+	refreshing   bool                               // the refreshLeaders timer is running
+	refreshAfter time.Duration                      // current backoff of that timer
+	completing   map[wal.GroupID]removalReport
+	barrier      readBarrier
+	transfers    pendingTransfers
+
+	transferQueue []wal.GroupID // groups whose leadership is to go to another node, the oldest first
+
+	recovery  recovery
+	witnesses witnesses
+	cleaner   kit.Spec
+	cleaning  kit.Restarts // restart backoff of the cleaner
+}
+
+// Spec returns how to spawn the manager.
+func Spec(options Options) kit.Spec {
+	if options.BalanceInterval <= 0 {
+		options.BalanceInterval = DefaultBalanceInterval
+	}
+	if options.ProducerExpiration == nil {
+		options.ProducerExpiration = func() time.Duration { return DefaultProducerExpiration }
+	}
+	if options.Leaders == nil {
+		options.Leaders = partition.NewLeaders()
+	}
+	var cleaning kit.Spec
+	if options.Cleaner != nil {
+		one := *options.Cleaner
+		one.Table = options.Table
+		cleaning = cleaner.Spec(one)
+	}
+	return kit.Spec{
+		New: func() kit.Actor {
+			return &Actor{
+				cleaner: cleaning, cleaning: cleanerRestarts,
+				options: options, names: map[string]*hosted{}, stash: map[string]*hosted{},
+				followed: map[image.TopicID]*image.Topic{}, strays: map[wal.GroupID]stray{},
+				tracked: map[wal.GroupID]*trackedPartition{}, fullSyncs: map[int32]map[wal.GroupID]struct{}{},
+				unannounced: map[wal.GroupID]struct{}{},
+				completing:  map[wal.GroupID]removalReport{},
+				recovery:    newRecovery(), witnesses: newWitnesses(),
+			}
+		},
+		Log: &options.Log,
+	}
+}
+
+// Receive implements kit.Actor.
+func (a *Actor) Receive(c *kit.Context) {
+	switch m := c.Message().(type) {
+	case kit.Started:
+		a.onStarted(c)
+	case metadata.ImageChanged:
+		a.onImageChanged(c, m)
+	case AwaitLeaders:
+		a.onAwaitLeaders(m)
+	case partition.Led:
+		a.onLed(c, m)
+	case partition.Deleted:
+		a.onDeleted(c, m)
+	case kit.Terminated:
+		a.onTerminated(c, m)
+	case rebuild:
+		a.onRebuild(c, m)
+	case clean:
+		a.spawnCleaner(c)
+	case resubscribe:
+		a.onResubscribe(c)
+	case sweep:
+		a.onRetain(c)
+	case Retain:
+		a.onRetain(c)
+	case group.Proposed:
+		if m.Token&confirmToken != 0 {
+			a.onConfirmed(c, m)
+		} else {
+			a.onRetained(c, m)
+		}
+	case raftactor.Stopped:
+		if !a.onWitnessStopped(c, m) {
+			a.onStrayForgotten(c, m)
+		}
+	case walactor.Loaded:
+		a.onUnknownGroupLoaded(c, m)
+	case copyStray:
+		a.onCopyStray(c)
+	case kit.Stopping:
+		a.onStopping(c)
+	default:
+		a.receiveCluster(c, m)
+	}
+}
+
+// receiveCluster handles the messages that occur only in a cluster of several nodes.
+func (a *Actor) receiveCluster(c *kit.Context, message any) {
+	switch m := message.(type) {
+	case link.Up:
+		a.onUp(c, m)
+	case link.Down:
+		a.onDown(c, m)
+	case link.Noticed:
+		a.onNoticed(c, m)
+	case announce:
+		a.onAnnounce()
+	case refreshLeaders:
+		a.onRefreshLeaders(c)
+	case metadata.Submitted:
+		a.onCompleted(c, m)
+	case complete:
+		a.onComplete(c, m)
+	case retryBarrier:
+		a.sendBarrier(c)
+	case transferQueued:
+		a.onTransferQueued(c)
+	case balance:
+		a.onBalance(c)
+	case checkWitnesses:
+		a.onCheckWitnesses(c)
+	case raftactor.Started:
+		a.onWitnessStarted(c, m)
+	case raftactor.Described:
+		a.onWitnessesDescribed(c, m)
+	case raftactor.Offline:
+		a.onWitnessOffline(c, m)
+	case TransferLeadership:
+		a.onTransferLeadership(c, m)
+	case link.Incoming:
+		a.onIncoming(c, m)
+	case ForceRemove:
+		a.onForceRemove(c, m)
+	case metadata.CheckDiskReplacement:
+		a.onCheckDiskReplacement(c, m)
+	case checkQuorumLoss:
+		a.onCheckQuorumLoss(c)
+	case group.ReplicaDescribed:
+		a.onReplicaState(c, m)
+	case stateDeadline:
+		a.finishQuery(c, m)
+	case group.Transferred:
+		a.onTransferred(c, m)
+	case link.Returned:
+		a.onReturned(c, m)
+	}
+}

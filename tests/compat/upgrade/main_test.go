@@ -1,0 +1,65 @@
+package upgrade
+
+import (
+	"bytes"
+	"os"
+	"os/exec"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/chronik-go/chronik/tests/harness/node"
+)
+
+// current is the path of the server of the working tree.
+var current string
+
+func TestMain(m *testing.M) { os.Exit(node.Main(&current, m.Run)) }
+
+// withoutReconciler is the last release that neither stores drains nor moves replicas by itself. The product has
+// code for clusters with such nodes, which no later release would exercise.
+const withoutReconciler = "0.2.0"
+
+// fromReleases runs a test for each release that rolling upgrades start from, in subtests such as from_0.2.0.
+func fromReleases(t *testing.T, test func(t *testing.T, release string)) {
+	t.Parallel()
+	for _, release := range []string{latestRelease(t), withoutReconciler} {
+		t.Run("from "+release, func(t *testing.T) {
+			t.Parallel()
+			test(t, release)
+		})
+	}
+}
+
+// latestRelease returns the number in the last row of the table of releases.
+func latestRelease(t *testing.T) string {
+	table, err := os.ReadFile("../released/releases.txt")
+	must(t, err)
+	words := strings.Fields(string(table))
+	return words[len(words)-2]
+}
+
+// building keeps parallel tests from building the same server.
+var building sync.Mutex
+
+// serverOf returns the path of the server of a release, which build.sh builds when it is first needed.
+func serverOf(t *testing.T, release string) string {
+	t.Helper()
+	building.Lock()
+	defer building.Unlock()
+	var messages bytes.Buffer
+	command := exec.Command("bash", "build.sh", release)
+	command.Stderr = &messages
+	path, err := command.Output()
+	if err != nil {
+		t.Fatalf("build the server of %s: %v\n%s", release, err, &messages)
+	}
+	return strings.TrimSpace(string(path))
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}

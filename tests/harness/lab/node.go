@@ -1,0 +1,171 @@
+package lab
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"sync"
+	"syscall"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/chronik-go/chronik/tests/harness/node"
+)
+
+// Node is one server: its addresses, its data directory and its latest process.
+type Node struct {
+	ID                int32
+	Kafka, Raft, HTTP string // addresses
+	Data              string
+	Binary            string   // what the node runs; empty: what all do
+	Env               []string // "CHRONIK_...=..." for its next process, after those for all nodes
+
+	cluster *Cluster
+	config  string
+	process *node.Process // the last one that was started
+	frozen  bool
+
+	mu      sync.Mutex
+	entries []Entry // of all its processes
+}
+
+// Launch starts the node without waiting until it is ready, and returns the start time.
+func (n *Node) Launch() time.Time {
+	n.cluster.t.Helper()
+	options := node.Options{
+		Binary: n.binary(), Config: n.config, Address: n.Kafka, HTTP: n.HTTP,
+		Env: slices.Concat(n.cluster.options.Env, n.Env), OnLog: n.keep,
+	}
+	if network := n.cluster.options.Network; network != nil {
+		options.Start = func(command *exec.Cmd) error { return network.Start(n.ID, command) }
+	}
+	begun := time.Now()
+	process, err := node.Launch(options)
+	if err != nil {
+		n.cluster.t.Fatalf("node %d: %v", n.ID, err)
+	}
+	n.process, n.frozen = process, false
+	return begun
+}
+
+func (n *Node) binary() string { return cmp.Or(n.Binary, n.cluster.options.Binary) }
+
+// AwaitReady returns when the node serves.
+func (n *Node) AwaitReady() {
+	n.cluster.t.Helper()
+	ctx, cancel := context.WithTimeout(n.cluster.t.Context(), Patience)
+	defer cancel()
+	if err := n.process.Await(ctx); err != nil {
+		n.cluster.t.Fatalf("node %d: %v", n.ID, err)
+	}
+}
+
+// Start starts the node and returns when it serves.
+func (n *Node) Start() {
+	n.cluster.t.Helper()
+	n.Launch()
+	n.AwaitReady()
+}
+
+// Running reports whether the process lives and is not frozen.
+func (n *Node) Running() bool {
+	if n.process == nil || n.frozen {
+		return false
+	}
+	select {
+	case <-n.process.Exited():
+		return false
+	default:
+		return true
+	}
+}
+
+// Kill ends the process with SIGKILL.
+func (n *Node) Kill() { n.process.Kill() }
+
+// Stop sends SIGTERM, and fails the test unless the node shuts down cleanly.
+func (n *Node) Stop() {
+	n.cluster.t.Helper()
+	if err := n.process.Stop(Patience); err != nil {
+		n.cluster.t.Fatalf("stop node %d: %v", n.ID, err)
+	}
+}
+
+// AwaitEnd returns when the process has ended by itself.
+func (n *Node) AwaitEnd() {
+	n.cluster.t.Helper()
+	n.cluster.Until(Patience, fmt.Sprintf("the end of node %d", n.ID), func(context.Context) error {
+		if n.Running() {
+			return errors.New("it runs")
+		}
+		return nil
+	})
+}
+
+// Ended waits for the process to exit and describes the result, such as "exit status 1".
+func (n *Node) Ended() string {
+	<-n.process.Exited()
+	return fmt.Sprint(n.process.Err())
+}
+
+// Freeze suspends the process with SIGSTOP. Its sockets stay open and accept data until their buffers are
+// full.
+func (n *Node) Freeze() {
+	n.cluster.t.Helper()
+	n.signal(syscall.SIGSTOP)
+	// Until the last thread has taken notice, the others go on.
+	if err := unix.Waitid(unix.P_PID, n.PID(), nil, unix.WSTOPPED, nil); err != nil {
+		n.cluster.t.Fatalf("node %d does not stop: %v", n.ID, err)
+	}
+	n.frozen = true
+}
+
+// Thaw resumes a frozen process.
+func (n *Node) Thaw() {
+	n.cluster.t.Helper()
+	n.signal(syscall.SIGCONT)
+	n.frozen = false
+}
+
+func (n *Node) signal(signal os.Signal) {
+	n.cluster.t.Helper()
+	if err := n.process.Signal(signal); err != nil {
+		n.cluster.t.Fatalf("node %d: send %s: %v", n.ID, signal, err)
+	}
+}
+
+// PID is the id of the process.
+func (n *Node) PID() int { return n.process.PID() }
+
+// Wipe removes the data of a node that does not run.
+func (n *Node) Wipe() {
+	n.cluster.t.Helper()
+	if n.Running() {
+		n.cluster.t.Fatalf("node %d runs; its data cannot be removed", n.ID)
+	}
+	if err := os.RemoveAll(n.Data); err != nil {
+		n.cluster.t.Fatal(err)
+	}
+}
+
+// Segments are the log files of a partition on this node, in the order of their offsets.
+func (n *Node) Segments(partition string) ([]string, error) {
+	files, err := filepath.Glob(filepath.Join(n.Data, "topics", partition, "*.log"))
+	slices.Sort(files) // the names are offsets with leading zeros
+	return files, err
+}
+
+// Command runs a subcommand of the server's binary with the configuration of this node, where the node runs.
+func (n *Node) Command(arguments ...string) (string, error) {
+	ctx, cancel := context.WithTimeout(n.cluster.t.Context(), Patience)
+	defer cancel()
+	command := exec.CommandContext(ctx, n.binary(), append(arguments, "--config", n.config)...)
+	output, err := command.CombinedOutput()
+	return string(output), err
+}

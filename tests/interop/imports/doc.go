@@ -1,0 +1,13 @@
+// Package imports tests the import command against a real Apache Kafka. It starts an import, kills it midway,
+// resumes it, and compares what consumers read from both clusters.
+//
+// Kafka needs Java and Maven, so the test runs only when CHRONIK_IMPORT_MIB sets the amount to copy:
+//
+//	CHRONIK_IMPORT_MIB=20 go test -count=1 ./tests/interop/imports        what make imports runs
+//	CHRONIK_IMPORT_MIB=1024 go test -count=1 -v ./tests/interop/imports   the full size, with figures
+//
+// Maven keeps Kafka in its local repository, ~/.m2. The class path is kept in chronik/ in the user's cache
+// directory, so Maven runs only when the version changes or a file is gone.
+//
+// This package is not part of the supported API.
+package imports

@@ -1,0 +1,93 @@
+package cluster
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/chronik-go/chronik/tests/harness/lab"
+	"github.com/chronik-go/chronik/tests/harness/topics"
+)
+
+// What a node warns of that is started while partitions on it have lost their majority.
+const leaderless = `^serving clients before all partitions have a leader$`
+
+// TestTheLastOfTwoNodesGoesOnAlone loses one of two nodes for good. The other one has all records, and no majority for
+// anything until somebody says so. Later it gets a new companion.
+func TestTheLastOfTwoNodesGoesOnAlone(t *testing.T) {
+	parallel(t)
+	c := newCluster(t, lab.Options{Nodes: 2, Warnings: []string{heldUp, linkLost, controllerLost, refounded, removed, leaderless}})
+	c.StartAll()
+	left, lost := c.Node(1), c.Node(2)
+	c.CreateWith(func(ctx context.Context, client *kgo.Client) error {
+		return topics.CreateAssigned(ctx, client, "pair", [][]int32{{2, 1}}, nil)
+	})
+	c.AwaitInSync(lab.Patience, "pair")
+	keep(t, c, "pair", 0, 20, "")
+	lost.Kill()
+	lost.Wipe()
+	refuses := func(why string, arguments ...string) {
+		t.Helper()
+		if out, err := left.Command(append([]string{"recover"}, arguments...)...); err == nil || !strings.Contains(out, why) {
+			t.Errorf("got %s, %v, want %q", out, err, why)
+		}
+	}
+	refuses("is in use by", "--without", "2")
+	left.Kill()
+	refuses("other nodes vote on the metadata too (2)", "--without", "3")
+	command(t, left, "recover", "--without", "2")
+	refuses("is the only voter already", "--without", "2")
+	if recopy(t, left.Data) { // now it would wait for node 2
+		command(t, left, "recover", "--without", "2")
+	}
+	left.Start()
+	command(t, left, "cluster", "remove-node", "2", "--force", "--within", "1s")
+	keep(t, c, "pair", 20, 21, "")
+	lost.Start()
+	awaitBrokers(c, 2)
+	command(t, left, "cluster", "raise-copies")
+	c.AwaitInSync(lab.Patience, "pair")
+	left.Kill()
+	left.Start()
+	kept(t, c, "pair", 21)
+}
+
+// recopy has a data directory look like a copy. It returns false if the file system cannot tell one.
+func recopy(t *testing.T, dir string) bool {
+	t.Helper()
+	name := filepath.Join(dir, "meta.properties")
+	card, err := os.ReadFile(name)
+	if err == nil {
+		err = os.WriteFile(name+".copy", card, 0o600)
+	}
+	if err == nil {
+		err = os.Rename(name+".copy", name)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return strings.Contains(string(card), "birth=")
+}
+
+// TestTheLastOfThreeNodesRemovesTheOthers does what `recover` says to do.
+func TestTheLastOfThreeNodesRemovesTheOthers(t *testing.T) {
+	parallel(t)
+	warnings := []string{heldUp, linkLost, controllerLost, refounded, removed, leaderless}
+	c := newCluster(t, lab.Options{Nodes: 3, Warnings: warnings})
+	c.StartAll()
+	left := c.Node(1)
+	command(t, left, "cluster", "status", "--wait", lab.Patience.String())
+	c.Node(3).Kill()
+	c.Node(2).Kill()
+	left.Kill()
+	command(t, left, "recover", "--without", "2,3")
+	left.Start()
+	for _, id := range []string{"2", "3"} {
+		command(t, left, "cluster", "remove-node", id, "--force", "--within", "10s")
+	}
+	command(t, left, "cluster", "status", "--wait", lab.Patience.String())
+}

@@ -1,0 +1,272 @@
+package arch
+
+import (
+	"context"
+	"fmt"
+	"go/parser"
+	"go/token"
+	"maps"
+	"net/http"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/rs/zerolog"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/actors/broker"
+	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/memnet"
+	"github.com/chronik-go/chronik/storage/vfs"
+)
+
+// TestLiveTreeIsTheOneInTheDrawing starts a cluster of three nodes, gives it work of every sort, and compares
+// the kinds of the actors that live in it, parent by parent, with the drawing in actors/doc.go.
+func TestLiveTreeIsTheOneInTheDrawing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		drawn, seen := drawnTree(t), &kinds{paths: map[string]bool{}}
+		ctx, cancel := context.WithTimeout(context.Background(), 3*time.Minute)
+		defer cancel()
+		c := &cluster{network: memnet.New(), disk: vfs.NewMem(), seen: seen}
+		c.work(ctx, t, c.startNodes(ctx, t), func() bool { return seen.count() >= len(drawn) })
+		alive := seen.all()
+		for path := range drawn {
+			if !alive[path] {
+				t.Errorf("actors/doc.go draws %s, but no such actor was alive", path)
+			}
+		}
+		for path := range alive {
+			if !drawn[path] {
+				t.Errorf("%s is alive, but actors/doc.go does not draw it", path)
+			}
+		}
+	})
+}
+
+// kinds are the paths of kinds of actors that have handled a message, such as broker/raft/group/applier. Actors
+// of requests live for microseconds, so they are noted when they act and not looked for.
+type kinds struct {
+	mu    sync.Mutex
+	paths map[string]bool
+}
+
+func (k *kinds) note(who kit.Address, _ any) {
+	parts := strings.Split(who.ID(), "/")
+	for i, part := range parts {
+		parts[i] = kindOf(part)
+	}
+	if parts[0] != "broker" {
+		return // the question of a test is an actor of its own
+	}
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.paths[strings.Join(parts, "/")] = true
+}
+
+func (k *kinds) all() map[string]bool {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return maps.Clone(k.paths)
+}
+
+func (k *kinds) count() int {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return len(k.paths)
+}
+
+// drawnTree reads the drawing: the paths of kinds, such as broker/raft/group/applier.
+func drawnTree(t *testing.T) map[string]bool {
+	t.Helper()
+	file, err := parser.ParseFile(token.NewFileSet(), "../../../actors/doc.go", nil, parser.ParseComments)
+	if err != nil {
+		t.Fatal(err)
+	}
+	paths := map[string]bool{}
+	var above []string
+	for line := range strings.Lines(file.Doc.Text()) {
+		depth, name, ok := drawnLine(strings.TrimPrefix(line, "\t"))
+		if !ok {
+			continue
+		}
+		above = append(above[:min(depth, len(above))], kindOf(name))
+		paths[strings.Join(above, "/")] = true
+	}
+	if len(paths) < 5 {
+		t.Fatalf("got %d actors out of the drawing, want a whole tree: %v", len(paths), paths)
+	}
+	return paths
+}
+
+// drawnLine reads one line of the drawing: three columns for each level, then the name.
+func drawnLine(line string) (depth int, name string, ok bool) {
+	runes := []rune(line)
+	at := slices.IndexFunc(runes, func(r rune) bool { return r >= 'a' && r <= 'z' })
+	if at < 0 || at%3 != 0 {
+		return 0, "", false
+	}
+	for _, r := range runes[:at] {
+		if !strings.ContainsRune("│├└─ ", r) {
+			return 0, "", false
+		}
+	}
+	branch := at >= 3 && (runes[at-3] == '├' || runes[at-3] == '└')
+	name, _, _ = strings.Cut(string(runes[at:]), " ")
+	return at / 3, name, branch || name == "broker"
+}
+
+func kindOf(name string) string {
+	kind, _, _ := strings.Cut(name, "-")
+	return kind
+}
+
+// cluster is what the nodes share. Each has a folder of the disk, and the bucket is another one.
+type cluster struct {
+	network *memnet.Network
+	disk    vfs.FS
+	seen    *kinds
+}
+
+// startNodes starts two nodes and adds a third one when they have a cluster, so it fetches what it has missed. It
+// returns their Kafka addresses.
+func (c *cluster) startNodes(ctx context.Context, t *testing.T) (seeds []string) {
+	t.Helper()
+	peers := make([]config.Peer, 3)
+	for i := range peers {
+		host := fmt.Sprint("node-", i+1)
+		peers[i] = config.Peer{ID: int32(i + 1), Kafka: host + ":9092", Raft: host + ":5001"}
+		seeds = append(seeds, peers[i].Kafka)
+	}
+	var first sync.WaitGroup
+	for _, peer := range peers[:2] {
+		first.Go(func() {
+			if one := c.startNode(ctx, t, peers[:2], peer); one != nil && peer.ID == 1 {
+				c.add(t, one.AdminAddr(), peers[2])
+			}
+		})
+	}
+	first.Wait()
+	c.startNode(ctx, t, peers, peers[2])
+	return seeds
+}
+
+// add has a running node let another one join.
+func (c *cluster) add(t *testing.T, address string, peer config.Peer) {
+	body := fmt.Sprintf(`{"node_id": %d, "kafka_addr": %q, "raft_addr": %q}`, peer.ID, peer.Kafka, peer.Raft)
+	transport := &http.Transport{DialContext: c.network.Host("127.0.0.1").DialContext, DisableKeepAlives: true}
+	client := &http.Client{Transport: transport, Timeout: time.Minute}
+	answer, err := client.Post("http://"+address+"/admin/add-node", "application/json", strings.NewReader(body))
+	if err != nil {
+		t.Error(err)
+		return
+	}
+	if err := answer.Body.Close(); err != nil || answer.StatusCode != http.StatusOK {
+		t.Errorf("add node %d: %s, %v", peer.ID, answer.Status, err)
+	}
+}
+
+func (c *cluster) startNode(
+	ctx context.Context, t *testing.T, peers []config.Peer, self config.Peer,
+) *broker.Running {
+	settings := config.Default()
+	settings.DataDir = fmt.Sprint("/data-", self.ID)
+	settings.NodeID, settings.Peers, settings.PeerSecret = self.ID, peers, "all-nodes-are-in-one-process"
+	settings.Bind.Kafka, settings.Bind.Raft, settings.Bind.Metrics = self.Kafka, self.Raft, "127.0.0.1:0"
+	settings.Registry.Bind = "127.0.0.1:0"
+	settings.Storage.ReserveBytes, settings.Storage.WALFileBytes = 0, 4<<20
+	settings.Groups.OffsetsPartitions, settings.Transactions.StatePartitions = 4, 4
+	settings.Remote.URL = "/bucket"                               // for the actors that only a node with a bucket has
+	settings.ReplicationFactor, settings.MinInsyncReplicas = 1, 1 // there will be many topics
+	running, err := broker.Start(ctx, broker.Options{
+		Config: settings, Log: zerolog.New(os.Stderr).Level(zerolog.WarnLevel), Trace: c.seen.note, Pages: look,
+		FS: c.disk, Network: c.network,
+		SlowSync: -1, // only a slow disk gets an actor for its syncs
+	})
+	if err != nil {
+		t.Errorf("start node %d: %v", self.ID, err)
+		return nil
+	}
+	embed(ctx, running)
+	t.Cleanup(func() {
+		ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
+		defer cancel()
+		if err := running.Stop(ctx); err != nil {
+			t.Errorf("stop node %d: %v", self.ID, err)
+		}
+	})
+	return running
+}
+
+// work keeps the nodes busy with requests that have actors of their own, until enough says so.
+func (c *cluster) work(ctx context.Context, t *testing.T, seeds []string, enough func() bool) {
+	t.Helper()
+	client, err := kgo.NewClient(kgo.SeedBrokers(seeds...), kgo.Dialer(c.network.DialContext), kgo.AllowAutoTopicCreation(),
+		kgo.ConsumeTopics("orders"), kgo.ConsumerGroup("readers"), kgo.FetchMaxWait(time.Second), kgo.ProducerLinger(0),
+		kgo.ProducerBatchCompression(kgo.NoCompression()),
+		kgo.DisableAutoCommit()) // a commit during a rebalance waits for a sync.Mutex, which stops virtual time
+	if err != nil {
+		t.Fatal(err)
+	}
+	polling := make(chan struct{})
+	defer func() { client.Close(); <-polling }()
+	go func() {
+		defer close(polling)
+		for ctx.Err() == nil {
+			fetches := client.PollFetches(ctx)
+			if fetches.IsClientClosed() || ctx.Err() != nil {
+				return
+			}
+			if errs := fetches.Errors(); len(errs) > 0 {
+				t.Errorf("poll: %v", errs)
+			}
+		}
+	}()
+	transact(ctx, t, client)
+	worksForAGroup(ctx, t, client, "orders")
+	large := make([]byte, 512<<10) // goes past the write-ahead log
+	for i := 0; !enough() && ctx.Err() == nil; i++ {
+		topic, value := "orders", []byte("one")
+		switch i % 50 {
+		case 1:
+			topic = fmt.Sprintf("orders-%d", i)
+		case 2:
+			value = large
+		}
+		if err := client.ProduceSync(ctx, &kgo.Record{Topic: topic, Value: value}).FirstErr(); err != nil {
+			t.Errorf("produce to %s: %v", topic, err)
+		}
+		time.Sleep(200 * time.Millisecond)
+	}
+}
+
+// transact begins a transaction in a topic and aborts it, so that a broker has to tell another one, or itself.
+func transact(ctx context.Context, t *testing.T, client *kgo.Client) {
+	t.Helper()
+	client.ProduceSync(ctx, &kgo.Record{Topic: "orders", Value: []byte("one")}) // makes the topic
+	init := kmsg.NewPtrInitProducerIDRequest()
+	init.TransactionalID, init.TransactionTimeoutMillis = kmsg.StringPtr("writers"), 60_000
+	init.ProducerID, init.ProducerEpoch = -1, -1
+	producer, err := init.RequestWith(ctx, client)
+	if err != nil || producer.ErrorCode != 0 {
+		t.Fatalf("got %+v, %v for a producer with a transactional id", producer, err)
+	}
+	add := kmsg.NewPtrAddPartitionsToTxnRequest()
+	add.TransactionalID, add.ProducerID, add.ProducerEpoch = "writers", producer.ProducerID, producer.ProducerEpoch
+	topic := kmsg.NewAddPartitionsToTxnRequestTopic()
+	topic.Topic, topic.Partitions = "orders", []int32{0}
+	add.Topics = append(add.Topics, topic)
+	if added, err := add.RequestWith(ctx, client); err != nil || added.Topics[0].Partitions[0].ErrorCode != 0 {
+		t.Fatalf("got %+v, %v for a partition of a transaction", added, err)
+	}
+	end := kmsg.NewPtrEndTxnRequest()
+	end.TransactionalID, end.ProducerID, end.ProducerEpoch = "writers", producer.ProducerID, producer.ProducerEpoch
+	if ended, err := end.RequestWith(ctx, client); err != nil || ended.ErrorCode != 0 {
+		t.Fatalf("got %+v, %v for the end of a transaction", ended, err)
+	}
+}

@@ -1,0 +1,148 @@
+package docs
+
+import (
+	"context"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/actors/broker"
+	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/actors/memnet"
+	"github.com/chronik-go/chronik/actors/ops/admin"
+	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/storage/vfs"
+	"github.com/chronik-go/chronik/tests/harness/page"
+)
+
+const root = "../../../"
+
+// The page of Kafka APIs has what is served.
+func TestTheTableOfAPIsIsComplete(t *testing.T) {
+	var b strings.Builder
+	b.WriteString("| key | API | versions |\n| --- | --- | --- |\n")
+	for _, served := range protocol.Versions() {
+		versions := fmt.Sprintf("%d-%d", served.Min, served.Max)
+		if served.Min == served.Max {
+			versions = fmt.Sprint(served.Min)
+		}
+		fmt.Fprintf(&b, "| %d | %s | %s |\n", served.Key, kafkaNames.Replace(kmsg.NameForKey(served.Key)), versions)
+	}
+	page.Compare(t, root+"docs/kafka.md", "apis", b.String())
+}
+
+// kafkaNames turns kmsg's names into Kafka's where they differ.
+var kafkaNames = strings.NewReplacer(
+	"ID", "Id", "ACL", "Acl", "SASL", "Sasl", "AlterPartitionAssignments", "AlterPartitionReassignments",
+)
+
+// The page of settings has all of them.
+func TestTheTableOfSettingsIsComplete(t *testing.T) {
+	page.Compare(t, root+"docs/configuration.md", "settings", config.Reference())
+}
+
+// The page for operators has every metric of a node, by what a node registers.
+func TestTheTableOfMetricsIsComplete(t *testing.T) {
+	page.Compare(t, root+"docs/operating.md", "metrics", metricsTable(t))
+}
+
+func metricsTable(t *testing.T) string {
+	t.Helper()
+	var b strings.Builder
+	b.WriteString("| metric | labels | meaning |\n| --- | --- | --- |\n")
+	for _, metric := range metrics(t) {
+		fmt.Fprintf(&b, "| `%s` | %s | %s |\n", metric.name, metric.labels, metric.help)
+	}
+	return b.String()
+}
+
+type metric struct{ name, labels, help string }
+
+// described is how a description prints itself: the library has no other way to read it.
+var described = regexp.MustCompile(`fqName: "(chronik_[a-z_]+)", help: "(.*?)",.* variableLabels: \{([^}]*)\}`)
+
+// metrics are those of a node, by name.
+var metrics = func() func(t *testing.T) []metric {
+	var once sync.Once
+	var found []metric
+	return func(t *testing.T) []metric {
+		t.Helper()
+		once.Do(func() { found = registered(t) })
+		return found
+	}
+}()
+
+func registered(t *testing.T) []metric {
+	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	defer cancel()
+	settings := config.Default()
+	settings.DataDir = "data"
+	settings.Peers = []config.Peer{{ID: 1, Kafka: "broker-1:9092", Raft: "broker-1:5001"}} // a cluster has more metrics
+	settings.Bind.Metrics = config.Off
+	settings.Storage.ReserveBytes, settings.Storage.WALFileBytes = 0, 4<<20
+	settings.Remote.URL = "/bucket" // and so has a node with a bucket
+	settings.Registry.Bind = config.On
+	seen := new(registry)
+	node, err := broker.Start(ctx, broker.Options{
+		Config: settings, FS: vfs.NewMem(), Network: memnet.New(), Metrics: seen,
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := node.Stop(ctx); err != nil {
+		t.Fatal(err)
+	}
+	slices.SortFunc(seen.metrics, func(a, b metric) int { return strings.Compare(a.name, b.name) })
+	return slices.Compact(seen.metrics)
+}
+
+// registry notes what is registered with it.
+type registry struct {
+	mu      sync.Mutex
+	metrics []metric
+}
+
+func (r *registry) Register(c prometheus.Collector) error {
+	descriptions := make(chan *prometheus.Desc)
+	go func() { defer close(descriptions); c.Describe(descriptions) }()
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for d := range descriptions {
+		if match := described.FindStringSubmatch(d.String()); match != nil {
+			r.metrics = append(r.metrics, metric{match[1], strings.ReplaceAll(match[3], ",", ", "), match[2]})
+		}
+	}
+	return nil
+}
+
+func (r *registry) MustRegister(all ...prometheus.Collector) {
+	for _, c := range all {
+		_ = r.Register(c)
+	}
+}
+
+func (r *registry) Unregister(prometheus.Collector) bool { return true }
+
+// The page of the admin API has every route with its permission.
+func TestTheTableOfRoutesIsComplete(t *testing.T) {
+	var b strings.Builder
+	b.WriteString("| route | permission | serves |\n| --- | --- | --- |\n")
+	for _, one := range admin.Table() {
+		needs := "`" + one.Operation.String() + "`"
+		switch one.Exposure {
+		case admin.Public:
+			needs = "public"
+		case admin.PublicByDefault, admin.PublicMetrics:
+			needs = "public, or " + needs + " with `require_login`"
+		}
+		fmt.Fprintf(&b, "| `%s` | %s | %s |\n", strings.TrimSuffix(one.Pattern, "{$}"), needs, one.Summary)
+	}
+	page.Compare(t, root+"docs/admin-api.md", "routes", b.String())
+}

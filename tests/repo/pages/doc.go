@@ -1,0 +1,13 @@
+// Package pages runs the procedures of the pages under docs/: the exact commands, on nodes that it starts, in
+// the order of the page. It compares the output of each command with the output on the page; numbers may
+// differ.
+//
+//	go test ./tests/repo/pages            run them
+//	go test ./tests/repo/pages -update    and write the output into the pages
+//
+// The pages name hosts such as node-1.example, and the test maps each host to a local directory. page.go
+// parses a page. machine.go substitutes local paths and addresses in the commands, and reverses the
+// substitution in their output.
+//
+// This package is not part of the supported API.
+package pages

@@ -1,0 +1,217 @@
+package pages
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/chronik-go/chronik/tests/harness/node"
+)
+
+// machine is one of those that a page speaks of.
+type machine struct {
+	name              string
+	root              string // its /
+	kafka, raft, http string
+	process           *node.Process
+}
+
+// world holds the machines of a page.
+type world struct {
+	t        *testing.T
+	binary   string
+	machines map[string]*machine
+}
+
+func newWorld(t *testing.T, binary string, count int) *world {
+	w := &world{t: t, binary: binary, machines: map[string]*machine{}}
+	for id := 1; id <= count; id++ {
+		m := &machine{name: fmt.Sprintf("node-%d", id), root: t.TempDir()}
+		for _, address := range []*string{&m.kafka, &m.raft, &m.http} {
+			var err error
+			if *address, err = node.FreeAddress(); err != nil {
+				t.Fatal(err)
+			}
+		}
+		for _, folder := range []string{"etc/chronik", "var/lib", "backup"} {
+			if err := os.MkdirAll(filepath.Join(m.root, folder), 0o755); err != nil {
+				t.Fatal(err)
+			}
+		}
+		w.machines[m.name] = m
+	}
+	t.Cleanup(w.end)
+	return w
+}
+
+func (w *world) end() {
+	for _, m := range w.machines {
+		if m.process != nil {
+			m.process.Kill()
+		}
+	}
+}
+
+// places returns pairs of what a page writes and what it is here, for one machine.
+func (w *world) places(m *machine) (pairs []string) {
+	for _, folder := range []string{"/etc/chronik", "/var/lib/chronik", "/backup"} {
+		pairs = append(pairs, folder, filepath.Join(m.root, folder))
+	}
+	for _, other := range w.machines {
+		pairs = append(pairs, other.name+".example:9092", other.kafka, other.name+".example:5001", other.raft)
+	}
+	return pairs
+}
+
+func (w *world) here(m *machine, text string) string {
+	return strings.NewReplacer(w.places(m)...).Replace(text)
+}
+
+func (w *world) there(m *machine, text string) string {
+	pairs := w.places(m)
+	for i := 0; i < len(pairs); i += 2 {
+		pairs[i], pairs[i+1] = pairs[i+1], pairs[i]
+	}
+	return strings.NewReplacer(pairs...).Replace(text)
+}
+
+// waiting matches the commands that give up after a time, and that go on where they were when they are
+// repeated.
+var waiting = regexp.MustCompile(` --(wait|within) `)
+
+// finish runs a step. A command that only ran out of the time that the page gives it is repeated, as a person
+// with a slow machine would repeat it.
+func (w *world) finish(s *step) (string, error) {
+	for begun := time.Now(); ; time.Sleep(100 * time.Millisecond) {
+		printed, err := w.do(s)
+		if err == nil || s.refuses() || !waiting.MatchString(s.text) || time.Since(begun) > node.Deadline {
+			return printed, err
+		}
+		if !strings.Contains(printed, "needs attention") && !strings.Contains(printed, "repeat the command") {
+			return printed, err
+		}
+	}
+}
+
+// copying is how a page brings a file to another machine.
+var copying = regexp.MustCompile(`^scp (/\S+) (node-[0-9])\.example:(/\S+)$`)
+
+// do runs a step and returns what it printed.
+func (w *world) do(s *step) (string, error) {
+	m := w.machines[s.machine]
+	switch {
+	case s.file != "":
+		return "", os.WriteFile(w.here(m, s.file), []byte(w.here(m, s.text)), 0o600)
+	case s.text == "systemctl start chronik":
+		return "", w.start(m)
+	case s.text == "systemctl stop chronik":
+		return "", w.stop(m)
+	case s.text == "journalctl -u chronik -n 1 -o cat | jq -r .error":
+		return w.exitReason(m)
+	case s.text == "systemctl restart chronik":
+		if err := w.stop(m); err != nil {
+			return "", err
+		}
+		return "", w.start(m)
+	}
+	if names := copying.FindStringSubmatch(s.text); names != nil {
+		text, err := os.ReadFile(w.here(m, names[1]))
+		if err != nil {
+			return "", err
+		}
+		to := w.machines[names[2]]
+		return "", os.WriteFile(w.here(to, names[3]), []byte(w.here(to, w.there(m, string(text)))), 0o600)
+	}
+	ctx, cancel := context.WithTimeout(w.t.Context(), node.Deadline)
+	defer cancel()
+	command := exec.CommandContext(ctx, "bash", "-c", w.here(m, s.text))
+	command.Dir = m.root
+	command.Env = append(w.environ(m), "PATH="+filepath.Dir(w.binary)+":"+os.Getenv("PATH"))
+	output, err := command.CombinedOutput()
+	return aligned(w.there(m, string(output))), err
+}
+
+// configFile is where packages have the settings, and the pages too.
+const configFile = "/etc/chronik/chronik.toml"
+
+// environ is what makes a machine of its own out of a folder: addresses on loopback that nobody else has.
+// A node counts as down only when its connections close, and not when this machine stalls.
+func (w *world) environ(m *machine) []string {
+	return append(os.Environ(), "CHRONIK_CONFIG="+w.here(m, configFile), "CHRONIK_BIND="+m.kafka,
+		"CHRONIK_BIND_METRICS="+m.http, "CHRONIK_STORAGE_RESERVE_BYTES=0",
+		fmt.Sprint("CHRONIK_LIMITS_PEER_SILENCE=", node.Deadline))
+}
+
+// start returns at once, as systemctl does for a service of this kind.
+func (w *world) start(m *machine) (err error) {
+	m.process, err = node.Launch(node.Options{
+		Binary: w.binary, Config: w.here(m, configFile), Address: m.kafka, HTTP: m.http, Env: w.environ(m),
+	})
+	return err
+}
+
+// stop ends a node in order, unless it has refused to start.
+func (w *world) stop(m *machine) error {
+	ctx, cancel := context.WithTimeout(w.t.Context(), node.Deadline)
+	defer cancel()
+	if m.process.Await(ctx) != nil {
+		m.process.Kill()
+		return nil
+	}
+	err := m.process.Stop(node.Deadline)
+	// It stopped by itself, which its page has to mention.
+	if strings.Contains(m.process.Log(), "chronik stopped after ") {
+		return nil
+	}
+	return err
+}
+
+// exitReason returns the last line that a node has logged before it ended by itself, as far as it
+// says why.
+func (w *world) exitReason(m *machine) (string, error) {
+	select {
+	case <-m.process.Exited():
+	case <-time.After(node.Deadline):
+		return "", fmt.Errorf("%s goes on", m.name)
+	}
+	lines := strings.Split(strings.TrimSpace(m.process.Log()), "\n")
+	var entry struct{ Error string }
+	if err := json.Unmarshal([]byte(lines[len(lines)-1]), &entry); err != nil {
+		return "", err
+	}
+	return w.there(m, entry.Error) + "\n", nil
+}
+
+// serving returns the addresses of the nodes that run.
+func (w *world) serving() (addresses []string) {
+	for _, m := range w.machines {
+		if m.process == nil {
+			continue
+		}
+		select {
+		case <-m.process.Exited():
+		default:
+			addresses = append(addresses, m.kafka)
+		}
+	}
+	return addresses
+}
+
+// logs returns the end of what each node has logged last.
+func (w *world) logs() string {
+	var b strings.Builder
+	for name, m := range w.machines {
+		if m.process != nil {
+			log := m.process.Log()
+			fmt.Fprintf(&b, "%s:\n%s\n", name, log[max(0, len(log)-6000):])
+		}
+	}
+	return b.String()
+}

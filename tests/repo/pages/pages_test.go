@@ -1,0 +1,170 @@
+package pages
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/chronik-go/chronik/tests/harness/node"
+)
+
+var update = flag.Bool("update", false, "write what the commands print into the pages")
+
+var server string
+
+func TestMain(m *testing.M) { os.Exit(node.Main(&server, m.Run)) }
+
+const nodesAndDisks = "../../../docs/nodes-and-disks.md"
+
+// TestNodesAndDisks does what the page says, from its first line to its last, while records are written
+// between its parts. None may get lost.
+func TestNodesAndDisks(t *testing.T) {
+	t.Parallel()
+	text, err := os.ReadFile(nodesAndDisks)
+	if err != nil {
+		t.Fatal(err)
+	}
+	lines := strings.Split(string(text), "\n")
+	steps := read(lines)
+	w := newWorld(t, server, 4)
+	b := ledger{world: w}
+	answers := map[int][]string{} // by the number of the line before
+	for i := range steps {
+		s := &steps[i]
+		if i > 0 && s.heading != steps[i-1].heading {
+			b.check(steps[i-1].heading)
+		}
+		printed, err := w.finish(s)
+		got := strings.Split(strings.TrimRight(printed, "\n"), "\n")
+		t.Logf("%s: %s$ %s\n%s", s.heading, s.machine, s.text+s.file, printed)
+		if s.file != "" {
+			continue
+		}
+		answers[s.from] = got
+		if line, lacks := missing(s.output, got); lacks && !*update {
+			t.Errorf("%s: %q does not print %q but\n%s", s.heading, s.text, line, printed)
+		}
+		if err != nil && !s.refuses() {
+			t.Fatalf("%s: %q: %v\n%s%s", s.heading, s.text, err, printed, w.logs())
+		}
+	}
+	b.check(steps[len(steps)-1].heading)
+	if *update {
+		write(t, lines, steps, answers)
+	}
+}
+
+// write puts what was printed in place of what the page shows, unless it shows a part on purpose.
+func write(t *testing.T, lines []string, steps []step, answers map[int][]string) {
+	var page []string
+	at := 0
+	for i := range steps {
+		if s := &steps[i]; s.file == "" && !slices.Contains(s.output, "...") {
+			page = append(page, lines[at:s.from]...)
+			if got := answers[s.from]; len(got) > 1 || got[0] != "" {
+				page = append(page, got...)
+			}
+			at = s.from + len(s.output)
+		}
+	}
+	page = append(page, lines[at:]...)
+	if err := os.WriteFile(nodesAndDisks, []byte(strings.Join(page, "\n")), 0o644); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// ledger holds the acknowledged records.
+type ledger struct {
+	world   *world
+	written []string
+}
+
+const topic = "orders"
+
+// check reads all that was written so far, and writes more.
+func (b *ledger) check(after string) {
+	t := b.world.t
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), node.Deadline)
+	defer cancel()
+	client, err := kgo.NewClient(kgo.SeedBrokers(b.world.serving()...), kgo.AllowAutoTopicCreation(),
+		kgo.DefaultProduceTopic(topic), kgo.ConsumeTopics(topic), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()),
+		kgo.ProducerLinger(0), kgo.UnknownTopicRetries(-1), kgo.MetadataMinAge(100*time.Millisecond))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer client.Close()
+	seen := map[string]int{}
+	for len(seen) < len(b.written) {
+		fetches := client.PollFetches(ctx)
+		if err := fetches.Err(); err != nil {
+			t.Fatalf("after %q: %d of %d records are read: %v\n%s", after, len(seen), len(b.written), err, b.world.logs())
+		}
+		fetches.EachRecord(func(r *kgo.Record) { seen[string(r.Value)]++ })
+	}
+	for _, value := range b.written {
+		if seen[value] != 1 {
+			t.Fatalf("after %q record %q is there %d times\n%s", after, value, seen[value], b.world.logs())
+		}
+	}
+	for range 200 {
+		value := fmt.Sprint("record ", len(b.written))
+		if err := client.ProduceSync(ctx, kgo.StringRecord(value)).FirstErr(); err != nil {
+			t.Fatalf("after %q: write: %v\n%s", after, err, b.world.logs())
+		}
+		b.written = append(b.written, value)
+	}
+}
+
+// TestThePageQuotesWhatTheProgramSays looks for the sentences of its table in the sources.
+func TestThePageQuotesWhatTheProgramSays(t *testing.T) {
+	t.Parallel()
+	text, err := os.ReadFile(nodesAndDisks)
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, table, _ := strings.Cut(string(text), "| it says | do this |\n| --- | --- |\n")
+	table, _, _ = strings.Cut(table, "\n\n")
+	sources := sourcesOf(t, "../../../storage", "../../../raftactor", "../../../actors", "../../../cmd")
+	rows := strings.Split(table, "\n")
+	if len(rows) < 5 {
+		t.Fatalf("the table has only %d rows", len(rows))
+	}
+	for _, row := range rows {
+		quoted := strings.Split(row, "`")[1]
+		if !strings.Contains(sources, quoted) {
+			t.Errorf("no source says %q", quoted)
+		}
+	}
+}
+
+// joint is where a long text of a source goes on in the next line.
+var joint = regexp.MustCompile(`"\s*\+\s*"`)
+
+func sourcesOf(t *testing.T, folders ...string) string {
+	var all strings.Builder
+	for _, folder := range folders {
+		err := filepath.WalkDir(folder, func(path string, _ fs.DirEntry, err error) error {
+			if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
+				return err
+			}
+			text, err := os.ReadFile(path)
+			all.Write(text)
+			return err
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	return joint.ReplaceAllString(all.String(), "")
+}

@@ -1,0 +1,80 @@
+package chaos
+
+import (
+	"path/filepath"
+
+	"github.com/chronik-go/chronik/storage/vfs"
+	"github.com/chronik-go/chronik/tests/harness/damage"
+)
+
+// harm damages the disk of a stopped node as the provocation specifies, and sets n.mend to the operator's
+// remedy.
+func (c *campaign) harm(one provocation, n *node) {
+	data, err := filepath.Abs(n.config.DataDir)
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	whole := n.fs
+	switch {
+	case one.wipes:
+		n.fs = vfs.NewMem()
+	case one.older:
+		n.fs = n.copied
+	case one.lacks:
+		n.fs = whole.DurableClone()
+		which := damage.Parts[c.random.IntN(len(damage.Parts))]
+		name := which.Find(n.fs, data, c.random)
+		if name == "" {
+			return
+		}
+		damage.Remove(n.fs, name)
+		if len(c.world.nodes) == 1 || c.random.IntN(2) == 0 { // it is still there somewhere
+			n.mend = func() { damage.Bring(whole, n.fs, name) }
+			return
+		}
+	default:
+		return
+	}
+	n.mend = func() { n.fs = vfs.NewMem() } // a node of a cluster copies everything from the others
+}
+
+// startWithoutDisk starts a node as people do who forget to mount its disk, which is back for the next start.
+func (c *campaign) startWithoutDisk(n *node, mayStop bool) {
+	mounted := n.fs
+	n.fs = vfs.NewMem()
+	c.begin(n, mayStop)
+	n.cut()
+	n.fs, n.mend = mounted, func() { n.fs = vfs.NewMem() }
+}
+
+// begin starts a node after a provocation. If a fatal crash aborts the start, begin clears the faults and
+// retries.
+func (c *campaign) begin(n *node, mayStop bool) {
+	err := n.tryStart()
+	for range 2 {
+		if err == nil {
+			return
+		}
+		if !n.repairDirectory(err) {
+			if !mayStop {
+				c.load.ledger.violation("node %d does not start: %v", n.id, err)
+			}
+			n.faults.Clear()
+		}
+		err = n.tryStart()
+	}
+	if err != nil {
+		c.t.Errorf("start node %d: %v", n.id, err)
+	}
+}
+
+// repairDirectory applies n.mend once if err says that the node rejected its directory, and reports whether
+// it did.
+func (n *node) repairDirectory(err error) bool {
+	if n.mend == nil || !damage.Refused(err) {
+		return false
+	}
+	n.mend()
+	n.mend = nil
+	return true
+}

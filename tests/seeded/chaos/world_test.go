@@ -1,0 +1,349 @@
+package chaos
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"net"
+	"net/http"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/rs/zerolog"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/chronik-go/chronik/actors/broker"
+	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/memnet"
+	"github.com/chronik-go/chronik/storage/vfs"
+	"github.com/chronik-go/chronik/tests/harness/sharedlogtest"
+)
+
+// stepTimeout bounds each step of a test, in virtual time. A node that is repaired needs a hundredth of it.
+const stepTimeout = 60 * time.Second
+
+// retryPause lies between two attempts of a test. A loop without a pause would stop the virtual clock.
+const retryPause = 5 * time.Millisecond
+
+// world is a cluster in the test process, with an in-memory network and disks.
+type world struct {
+	t       *testing.T
+	network *network
+	latency latency      // a test may change it before it starts the nodes
+	turns   atomic.Int64 // of all actors
+	nodes   []*node
+	kinds   *kinds
+	hits    chan hit // faults that have struck
+}
+
+// hit records that an injected fault has triggered.
+type hit struct {
+	kit.Struck
+	node *node
+	at   time.Time
+	end  <-chan struct{} // closed when the actor has stopped
+}
+
+// node is a member of the cluster. It outlives the restarts of its broker.
+type node struct {
+	world  *world
+	id     int32
+	config config.Config
+	fs     *vfs.Mem
+	copied *vfs.Mem // an older copy of it
+	mend   func()   // puts right what was harmed, if the node refuses it; nil: nothing is, or the node took it
+	faults *kit.Faults
+	log    zerolog.Logger
+
+	mu        sync.Mutex
+	running   *broker.Running         // nil while it is down
+	actorTree *actorTree              // since the last start
+	observer  *sharedlogtest.Observer // since the last start
+	sorter    sharedlogtest.Counts    // of the brokers that have ended
+	sortSeed  uint64                  // chooses other settings of the sorter for each start
+	budgets   *budgets                // since the last start
+	quit      chan struct{}           // closed when the test stops the broker
+	failed    chan struct{}           // closed when the node has to stop by itself
+	reason    error                   // why
+	whole     map[string]bool         // actors that have to be there
+}
+
+func newWorld(t *testing.T, size int) *world {
+	w := newWorldOf(t, size)
+	w.found(w.nodes)
+	return w
+}
+
+// found bootstraps a cluster from nodes, and waits until all of them serve.
+func (w *world) found(nodes []*node) {
+	var started sync.WaitGroup
+	for _, n := range nodes {
+		started.Go(n.start)
+	}
+	started.Wait()
+}
+
+// newWorldOf returns a world whose nodes have not been started.
+func newWorldOf(t *testing.T, size int) *world {
+	w := &world{t: t, latency: usualLatency, kinds: newKinds(), hits: make(chan hit, 100)}
+	w.network = &network{memnet.New(), &w.latency}
+	var peers []config.Peer
+	for id := int32(1); int(id) <= size; id++ {
+		host := fmt.Sprintf("broker-%d", id)
+		peers = append(peers, config.Peer{ID: id, Kafka: host + ":9092", Raft: host + ":5001"})
+	}
+	for _, peer := range peers {
+		n := &node{world: w, id: peer.ID, fs: vfs.NewMem(), faults: new(kit.Faults), actorTree: newActorTree()}
+		n.faults.OnStruck, n.sortSeed = n.onStruck, uint64(n.id)
+		n.config, n.log = settings(peer, peers), zerolog.Nop()
+		if os.Getenv("CHRONIK_CHAOS_LOG") != "" {
+			n.log = w.logger(n.id)
+		}
+		w.nodes = append(w.nodes, n)
+	}
+	t.Cleanup(func() {
+		for _, n := range w.nodes {
+			n.faults.Clear()
+			n.stop()
+		}
+	})
+	return w
+}
+
+// logger tells what a node does, under the name of the test, since several clusters write side by side.
+func (w *world) logger(id int32) zerolog.Logger {
+	stamp := zerolog.HookFunc(func(e *zerolog.Event, _ zerolog.Level, _ string) {
+		e.Str("at", time.Now().Format(clock))
+	})
+	return zerolog.New(os.Stderr).Level(zerolog.WarnLevel).Hook(stamp).With().Str("test", w.t.Name()).
+		Int32("node", id).Logger()
+}
+
+// clock is the time format of both logs and violations, so that they can be correlated.
+const clock = "15:04:05.000"
+
+// adminKey lets the test change clusters.
+const adminKey = "key of the test"
+
+func settings(self config.Peer, peers []config.Peer) config.Config {
+	c := config.Default()
+	c.DataDir, c.NodeID = "data", self.ID
+	host, _, _ := net.SplitHostPort(self.Kafka)
+	c.Bind.Kafka, c.Advertise.Kafka, c.Bind.Metrics = self.Kafka, self.Kafka, host+":10000"
+	if len(peers) > 1 {
+		c.Peers, c.Bind.Raft = peers, self.Raft
+	}
+	c.Topics.Partitions, c.Groups.OffsetsPartitions, c.Transactions.StatePartitions = partitions, internal, internal
+	c.Storage.ReserveBytes, c.Storage.WALFileBytes, c.Storage.CheckpointBytes = 0, 1<<20, 1<<20
+	c.Log.SegmentBytes, c.Log.RetentionCheckInterval = 1<<20, 200*time.Millisecond
+	c.Log.CompactionCheckInterval = 100 * time.Millisecond
+	c.Transactions.AbortCheckInterval = 200 * time.Millisecond
+	c.Groups.InitialRebalanceDelay, c.Groups.MinSessionTime = 0, 100*time.Millisecond
+	c.Groups.ConsumerHeartbeat, c.Groups.ConsumerMinHeartbeat = 100*time.Millisecond, 100*time.Millisecond
+	c.Groups.ConsumerSessionTime, c.Groups.ConsumerMinSession = 3*time.Second, 3*time.Second
+	c.Admin.APIKey = adminKey // a network in memory has no loopback
+	c.Registry.Bind = host + ":8081"
+	guard(&c)
+	return c
+}
+
+// start starts the broker, and fails the test if it does not come up.
+func (n *node) start() {
+	if err := n.tryStart(); err != nil {
+		n.world.t.Errorf("start node %d: %v", n.id, err)
+	}
+}
+
+// tryStart starts the broker, and returns an error if it does not come up.
+func (n *node) tryStart() error {
+	ctx, cancel := context.WithTimeout(context.Background(), stepTimeout)
+	defer cancel()
+	tree, observer := newActorTree(), sharedlogtest.NewObserver()
+	n.mu.Lock()
+	n.observer = observer
+	n.sortSeed++
+	settings := n.config
+	settings.Storage.SortAfter, settings.Storage.SortRate = sharedlogtest.Settings(n.sortSeed)
+	n.actorTree, n.budgets, n.reason = tree, newBudgets(), nil
+	n.mu.Unlock()
+	running, err := broker.Start(ctx, broker.Options{
+		Config: settings, Log: n.log, FS: withSyncLatency(n.fs, n.world.latency.fsync), Network: n.world.network,
+		Faults: n.faults, Metrics: observer.Metrics,
+		SlowSync: -1, // the log writes on while others sync for it, however fast the disk is
+		Trace: func(who kit.Address, message any) {
+			n.world.chargeTurn()
+			path := who.ID()
+			observer.Trace(who, message)
+			tree.note(path, message)
+			n.world.kinds.note(path, message)
+		},
+	})
+	if err != nil {
+		return err
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.running, n.quit, n.failed = running, make(chan struct{}), make(chan struct{})
+	go n.watch(running, tree, n.quit, n.failed)
+	return nil
+}
+
+// watch records the error with which the broker shuts itself down.
+func (n *node) watch(running *broker.Running, tree *actorTree, quit, failed chan struct{}) {
+	select {
+	case err := <-running.Done():
+		n.mu.Lock()
+		n.reason = err
+		n.mu.Unlock()
+		close(failed)
+		tree.poke()
+	case <-quit:
+	}
+}
+
+// onStruck runs in the turn of the actor that is about to panic.
+func (n *node) onStruck(s kit.Struck) {
+	select {
+	case n.world.hits <- hit{Struck: s, node: n, at: time.Now(), end: n.alive().end(s.Actor)}:
+	default: // one of a burst that nobody waits for
+	}
+}
+
+// stop performs a controlled shutdown. An error fails the test, unless the broker had already failed.
+func (n *node) stop() {
+	ctx, cancel := context.WithTimeout(context.Background(), stepTimeout)
+	defer cancel()
+	_, broken := n.over()
+	tree := n.alive()
+	slow := time.AfterFunc(stepTimeout/3, func() {
+		n.world.t.Logf("node %d has not stopped after %v; there are still %v",
+			n.id, stepTimeout/3, slices.Sorted(maps.Keys(tree.all())))
+	})
+	defer slow.Stop()
+	if err := n.end(ctx); err != nil && !broken {
+		n.world.t.Errorf("stop node %d: %v", n.id, err)
+	}
+}
+
+// abandon attempts a controlled shutdown and ignores its error.
+func (n *node) abandon() {
+	ctx, cancel := context.WithTimeout(context.Background(), stepTimeout)
+	defer cancel()
+	_ = n.end(ctx) // a part of it may be about to fail
+}
+
+// cut stops the broker without a controlled shutdown.
+func (n *node) cut() {
+	ctx, cancel := context.WithDeadline(context.Background(), time.Unix(0, 0))
+	defer cancel()
+	_ = n.end(ctx) // it is over before it has begun
+}
+
+func (n *node) end(ctx context.Context) error {
+	n.mu.Lock()
+	running := n.running
+	n.running = nil
+	n.mu.Unlock()
+	if running == nil {
+		return nil
+	}
+	n.sorter.Add(n.observer.Counts())
+	close(n.quit)
+	return running.Stop(ctx)
+}
+
+// current returns the running broker, or nil if the node is down.
+func (n *node) current() *broker.Running {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.running
+}
+
+// alive returns the actor tree of the broker that was started last.
+func (n *node) alive() *actorTree {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.actorTree
+}
+
+// over reports whether the node had to stop by itself.
+func (n *node) over() (error, bool) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.running == nil {
+		return nil, false
+	}
+	select {
+	case <-n.failed:
+		return n.reason, true
+	default:
+		return nil, false
+	}
+}
+
+// crash makes an actor panic at a message that nobody else sends it. It returns false if the actor was gone before.
+func (n *node) crash(path string) bool {
+	running := n.current()
+	id, err := n.faults.Add(kit.Fault{Path: path, Message: "*.poke"})
+	if err != nil {
+		n.world.t.Fatal(err)
+	}
+	defer n.faults.Remove(id)
+	end := n.alive().end(path)
+	if !n.alive().has(path) {
+		return false
+	}
+	address := running.Broker()
+	for part := range strings.SplitSeq(strings.TrimPrefix(path, "broker/"), "/") {
+		address = address.Child(part)
+	}
+	address.Tell(poke{})
+	select {
+	case <-end:
+	case <-time.After(stepTimeout):
+		n.world.t.Errorf("%s of node %d cannot be crashed", path, n.id)
+	}
+	if !slices.ContainsFunc(n.faults.List(), func(one kit.FaultStatus) bool { return one.ID == id && one.Strikes > 0 }) {
+		return false
+	}
+	n.budgets.spend(path, time.Now())
+	return true
+}
+
+// poke is a message that nobody handles.
+type poke struct{}
+
+// client returns a client with a short backoff, which also retries when a connection closes before its first
+// response.
+func (w *world) client(options ...kgo.Opt) *kgo.Client {
+	var seeds []string
+	for _, n := range w.nodes {
+		seeds = append(seeds, n.config.Bind.Kafka)
+	}
+	client, err := kgo.NewClient(append([]kgo.Opt{
+		kgo.SeedBrokers(seeds...), kgo.Dialer(w.network.DialContext), kgo.ProducerLinger(0),
+		kgo.RetryBackoffFn(func(int) time.Duration { return 4 * retryPause }),
+		kgo.MetadataMinAge(10 * time.Millisecond), kgo.FetchMaxWait(200 * time.Millisecond), kgo.AlwaysRetryEOF(),
+	}, options...)...)
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	return client
+}
+
+// dialAny connects to one of the nodes.
+func (w *world) dialAny(ctx context.Context) (net.Conn, error) {
+	return w.network.DialContext(ctx, "tcp", w.nodes[rand.IntN(len(w.nodes))].config.Bind.Kafka)
+}
+
+// httpClient speaks to the HTTP listeners of the nodes.
+func (w *world) httpClient() *http.Client {
+	return &http.Client{Timeout: stepTimeout, Transport: &http.Transport{DialContext: w.network.DialContext}}
+}

@@ -1,0 +1,43 @@
+//go:build simbugs
+
+package sim
+
+import (
+	"github.com/chronik-go/chronik/actors/kit/planted"
+	shares "github.com/chronik-go/chronik/tests/harness/shares/history"
+)
+
+func init() {
+	bugs = append(bugs,
+		bug{name: "offsets stamped early", within: 20, plant: func(on bool) { planted.StampEarly = on }},
+		bug{name: "range off by one", within: 20, skip: 2, plant: func(on bool) { planted.ShortRange = on }},
+		bug{name: "producers forgotten", within: 20, skip: 2, plant: func(on bool) { planted.ForgetProducers = on }},
+		bug{name: "reply cut in a batch", within: 20, skip: 2, plant: func(on bool) { planted.CutReply = on }},
+		bug{name: "claimed file removed", within: 20, plant: func(on bool) { planted.RemoveClaimedFile = on }},
+		bug{name: "unsynced sort recorded", within: 20, plant: func(on bool) { planted.RecordUnsyncedSort = on }},
+		bug{name: "the forgetful node votes", within: 200, skip: 134, people: true, deed: "disk replaced",
+			plant: func(on bool) { planted.KeepVotes = on }},
+		bug{name: "a living group is given up", within: 120, skip: 38, people: true,
+			plant: func(on bool) { planted.GiveUpLiving = on }},
+		bug{name: "aborted by their markers", within: 60, skip: 3, plant: func(on bool) { planted.MarkerOrder = on }},
+		bug{name: "scratch used early", within: 100, skip: 92, plant: func(on bool) { planted.ScratchEarly = on }},
+		bug{name: "partition given away early", within: 20, plant: func(on bool) { planted.GiveAwayEarly = on }},
+		bug{name: "records in hand passed", within: 60, breaks: shares.Lost, plant: func(on bool) { planted.PassHeld = on }},
+		bug{name: "locks end together", within: 60, breaks: shares.Shared, plant: func(on bool) { planted.EndAllLocks = on }},
+		bug{name: "deliveries forgotten", within: 60, breaks: shares.Miscounted,
+			plant: func(on bool) { planted.ForgetDeliveries = on }},
+		bug{name: "accepted early", within: 60, skip: 17, breaks: shares.Returned, plant: func(on bool) { planted.AcceptEarly = on }},
+		bug{name: "returned records passed", within: 60, breaks: shares.Overtaken,
+			plant: func(on bool) { planted.PassReturned = on }},
+		bug{name: "retries renumbered", within: 20, skip: 3, inApplications: "stored twice",
+			plant: func(on bool) { planted.RenumberRetries = on }},
+		bug{name: "committed on delivery", within: 20, skip: 1, inApplications: "at least once",
+			plant: func(on bool) { planted.CommitOnDelivery = on }},
+		bug{name: "start of the batch committed", within: 20, skip: 1, inApplications: "exactly once",
+			plant: func(on bool) { planted.CommitBatchStart = on }},
+		bug{name: "repair without a replacement", within: 20, inReconciler: "drops a replica",
+			plant: func(on bool) { planted.RepairByDropping = on }},
+		bug{name: "balance ignores racks", within: 20, skip: 10, inReconciler: "replicas keep moving",
+			plant: func(on bool) { planted.BalanceAcrossRacks = on }},
+	)
+}
