@@ -4,8 +4,8 @@
 // Each SASL listener has an Authenticator. When a client selects a mechanism with SaslHandshake,
 // Authenticator.Begin starts an Exchange. Exchange.Step then takes the payload of each SaslAuthenticate
 // request and returns the payload of the response, until it yields an Identity or an Error. The package
-// knows neither sockets nor Kafka requests: actors/frontend/conn/sasl_authenticator.go has that side, including
-// re-authentication (KIP-368). Client certificates are handled by actors/login/certs.
+// knows neither sockets nor Kafka requests: actors/frontend/conn/sasl_authenticator.go has that side,
+// including re-authentication (KIP-368). Client certificates are handled by actors/login/certs.
 //
 //	mechanism      file                  the client's secret is checked against
 //	PLAIN          sasl_plain.go         the user's SCRAM credential

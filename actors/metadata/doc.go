@@ -92,8 +92,8 @@
 // # What it does not do
 //
 // The package does not parse Kafka requests, does not validate changes (package controller does), and does
-// not know the leader or ISR of a partition. It is imported by actors/partition/replicamanager, the request packages
-// and actors/broker.
+// not know the leader or ISR of a partition. It is imported by actors/partition/replicamanager, the request
+// packages and actors/broker.
 //
 // This package is not part of the supported API.
 package metadata

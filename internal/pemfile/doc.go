@@ -6,8 +6,8 @@
 // begin with # are comments. Package encoding/pem silently skips blocks in most of these forms, so it is not
 // used. Errors name the file and never quote a key.
 //
-// The package does not watch files and does not verify chains: actors/login/certs does both. It imports nothing of
-// Chronik, and any package may import it.
+// The package does not watch files and does not verify chains: actors/login/certs does both. It imports
+// nothing of Chronik, and any package may import it.
 //
 // This package is not part of the supported API.
 package pemfile

@@ -39,7 +39,8 @@
 //
 // It does not know which segments a partition has: that is the replicated state of the partition. Only a
 // restore, which has no such state, goes by the objects (Inspect). Its functions wait for the bucket, so no
-// actor calls them in a turn. Imported by actors/partition/tier, actors/partition/remotefetch, actors/ops/backup and actors/broker.
+// actor calls them in a turn. Imported by actors/partition/tier, actors/partition/remotefetch,
+// actors/ops/backup and actors/broker.
 //
 // This package is not part of the supported API.
 package archive

@@ -136,8 +136,8 @@
 //
 // The older part of a log may be in a bucket (KIP-405). A table lists the remote segments (remote_table.go).
 // All replicas change it by the same commands (ChangeRemote), and a snapshot transfer sends the table instead
-// of the remote records. This package never talks to the bucket; actors/partition/tier uploads and actors/partition/remotefetch
-// downloads:
+// of the remote records. This package never talks to the bucket; actors/partition/tier uploads and
+// actors/partition/remotefetch downloads:
 //
 //	uploader     Uploadable,         the next run of committed batches, verified, with an index of its parts
 //	             Pack

@@ -9,8 +9,8 @@ import (
 )
 
 // RemoteFetch is a request to download the index or one part of a remote segment (remote fetch, KIP-405). The
-// PartCache creates it on a miss, and actors/partition/remotefetch serves it. It ends with a successful Store or with
-// Refuse; readers wait until then. Only one goroutine at a time may use it.
+// PartCache creates it on a miss, and actors/partition/remotefetch serves it. It ends with a successful Store
+// or with Refuse; readers wait until then. Only one goroutine at a time may use it.
 type RemoteFetch struct {
 	Position, Bytes int64 // byte range in the segment; zero for an index
 

@@ -14,8 +14,8 @@
 // The accept loop is a goroutine of its own. It refuses connections above the total limit itself. After a
 // failed accept it pauses for 5 ms to 1 s instead of spinning.
 //
-// The listener neither reads from sockets nor knows the Kafka protocol; actors/frontend/conn does. Imported by
-// actors/broker.
+// The listener neither reads from sockets nor knows the Kafka protocol; actors/frontend/conn does. Imported
+// by actors/broker.
 //
 // This package is not part of the supported API.
 package listener

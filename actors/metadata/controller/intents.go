@@ -11,8 +11,8 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// The requests of this file store what an operator wants, and actors/ops/reconciler then works towards it. All of
-// them can be repeated.
+// The requests of this file store what an operator wants, and actors/ops/reconciler then works towards it.
+// All of them can be repeated.
 
 // Drain starts the removal of a broker. The options are those of image.Lifecycle, and replace the options of
 // an earlier Drain.

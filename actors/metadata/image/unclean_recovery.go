@@ -12,9 +12,9 @@ import (
 // replicas cannot reach the group if they come back after all.
 //
 // The image knows neither the voters nor the ends of their logs, so it decides nothing. The node that
-// collected the replica states (actors/partition/replicamanager/unclean_recovery.go) names the seed replicas, which
-// become the initial voters of the new group; the stored command calls them heirs. Every image applies that
-// choice unless it is stale, because the partition has another group by now or a seed has lost its disk.
+// collected the replica states (actors/partition/replicamanager/unclean_recovery.go) names the seed replicas,
+// which become the initial voters of the new group; the stored command calls them heirs. Every image applies
+// that choice unless it is stale, because the partition has another group by now or a seed has lost its disk.
 //
 // Each seed adopts its own log of the former group, including entries that it did not know to be committed:
 // they may have been acknowledged to producers. All other replicas join as in any reassignment, and

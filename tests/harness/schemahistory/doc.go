@@ -9,7 +9,8 @@
 // A client reads only what has been acknowledged, and deletes only its own subjects. So each request has one
 // correct outcome, and the checks need no clock.
 //
-// The package injects no faults. It is imported by tests/seeded/sim, tests/seeded/chaos and tests/process/cluster.
+// The package injects no faults. It is imported by tests/seeded/sim, tests/seeded/chaos and
+// tests/process/cluster.
 //
 // This package is not part of the supported API.
 package schemahistory

@@ -21,8 +21,8 @@
 //	go test -run '^$' -bench Crowd -benchtime 7x ./tests/process/hostile
 //	go test -run '^$' -bench Guessers -benchtime 15x ./tests/process/hostile
 //
-// The tests of actors/frontend/conn cover bad input on a single connection; this package covers the effect on other
-// clients. Package smallnode sends large requests to a node with little memory.
+// The tests of actors/frontend/conn cover bad input on a single connection; this package covers the effect on
+// other clients. Package smallnode sends large requests to a node with little memory.
 //
 // This package is not part of the supported API.
 package hostile

@@ -53,8 +53,8 @@
 //
 // One run in three has a share group (KIP-932), which consumes the records of the other clients. Its
 // consumers accept, release and reject records, renew acquisition locks or let them expire, and crash while
-// they hold acquired records. Package tests/harness/shares/history checks the responses that they receive. At the end
-// the group must have completed every record of its partitions.
+// they hold acquired records. Package tests/harness/shares/history checks the responses that they receive. At
+// the end the group must have completed every record of its partitions.
 //
 // One run in four also simulates operators (see operatorActions). They replace disks, delete parts of data
 // directories or restore older copies, start nodes without their disks, add and remove nodes, and vary
@@ -116,8 +116,9 @@
 //
 // TestRegistrySeeds has its own seeds, in which six clients register, read and delete schemas through the
 // registry actors of all nodes. Besides the faults of the cluster, the leader of _schemas crashes during
-// writes, the registry's actors panic, and the topic is moved and compacted. Package tests/harness/schemahistory
-// checks each response. At the end every node must have all schemas, before and after a crash of all nodes.
+// writes, the registry's actors panic, and the topic is moved and compacted. Package
+// tests/harness/schemahistory checks each response. At the end every node must have all schemas, before and
+// after a crash of all nodes.
 //
 // # Time bounds
 //

@@ -30,7 +30,8 @@
 //
 // The rules and codes are those of KIP-62, KIP-345, KIP-394, KIP-559 and KIP-814.
 //
-// The package knows nothing of actors, clocks, offsets and the log. Imported by actors/coordinator/groups/groupactor.
+// The package knows nothing of actors, clocks, offsets and the log. Imported by
+// actors/coordinator/groups/groupactor.
 //
 // This package is not part of the supported API.
 package classic

@@ -68,7 +68,8 @@
 // a row. A member with a new regular expression is answered once it is known what that matches. Heartbeats of
 // classic members notice new topics too.
 //
-// The package knows nothing of actors, clocks, offsets and the image. Imported by actors/coordinator/groups/groupactor.
+// The package knows nothing of actors, clocks, offsets and the image. Imported by
+// actors/coordinator/groups/groupactor.
 //
 // This package is not part of the supported API.
 package consumer

@@ -65,7 +65,8 @@
 //	records of one batch     writeBytes               further ones go into the next batch
 //	bytes read in one turn   coordinatorkit.ReadBytes the next turn goes on
 //
-// The coordinator knows nothing of a group but its name. Imported by actors/coordinator/groups and the request packages.
+// The coordinator knows nothing of a group but its name. Imported by actors/coordinator/groups and the
+// request packages.
 //
 // This package is not part of the supported API.
 package coordinator

@@ -24,7 +24,8 @@
 // There are at most as many expressions as members that subscribe by one: a group drops (Leave) an expression
 // that no member uses any more. Each is at most as long as a string of Kafka's protocol.
 //
-// The package knows nothing of members and assignments. Imported by actors/coordinator/groups and the packages below it.
+// The package knows nothing of members and assignments. Imported by actors/coordinator/groups and the
+// packages below it.
 //
 // This package is not part of the supported API.
 package expressions

@@ -78,8 +78,8 @@
 // has sent no more than that, so that no request is lost between the two.
 //
 // The actor does not know which partition its records go to or which node it is on. It publishes a Summary
-// for lists of groups. Imported by actors/coordinator/groups/coordinator, actors/coordinator/groups, actors/ops/exporter and the request
-// packages.
+// for lists of groups. Imported by actors/coordinator/groups/coordinator, actors/coordinator/groups,
+// actors/ops/exporter and the request packages.
 //
 // This package is not part of the supported API.
 package groupactor

@@ -2,7 +2,8 @@
 // groups have in common: reconciliation states, special epochs, deadlines and errors. Packages consumer and
 // streams document the state transitions.
 //
-// The package is pure. Imported by actors/coordinator/groups/consumer, actors/coordinator/groups/share and actors/coordinator/groups/streams.
+// The package is pure. Imported by actors/coordinator/groups/consumer, actors/coordinator/groups/share and
+// actors/coordinator/groups/streams.
 //
 // This package is not part of the supported API.
 package membership

@@ -14,8 +14,8 @@
 // # Share state
 //
 // The leader of each partition stores the group's delivery state for that partition (see package
-// actors/coordinator/shares/sharepartition). The group decides which partitions have share state, and assigns only those.
-// It changes their state through a StateOp, which the group's actor sends to the leaders:
+// actors/coordinator/shares/sharepartition). The group decides which partitions have share state, and assigns
+// only those. It changes their state through a StateOp, which the group's actor sends to the leaders:
 //
 //	a member subscribes to a topic, or a topic grows   the partitions are recorded as initializing
 //	that record is committed                           a StateOp asks their leaders to initialize the state
@@ -44,8 +44,8 @@
 //	messages.go     admin requests; StateOp
 //	record.go       the group's log records
 //
-// The package knows nothing of actors, clocks and the image. Imported by actors/coordinator/groups/groupactor and the
-// request packages.
+// The package knows nothing of actors, clocks and the image. Imported by actors/coordinator/groups/groupactor
+// and the request packages.
 //
 // This package is not part of the supported API.
 package share

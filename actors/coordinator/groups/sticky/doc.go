@@ -15,7 +15,8 @@
 //	active.go     active tasks
 //	standby.go    standby tasks
 //
-// The package knows nothing of epochs, warm-up tasks and topics. Imported by actors/coordinator/groups/streams.
+// The package knows nothing of epochs, warm-up tasks and topics. Imported by
+// actors/coordinator/groups/streams.
 //
 // This package is not part of the supported API.
 package sticky

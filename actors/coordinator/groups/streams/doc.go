@@ -63,7 +63,8 @@
 // a new target is due, only members without tasks are told that assignments are delayed, since that makes a
 // member stop working. When all members have left, the next one may come with another topology.
 //
-// The package knows nothing of actors, clocks, offsets and the image. Imported by actors/coordinator/groups/groupactor.
+// The package knows nothing of actors, clocks, offsets and the image. Imported by
+// actors/coordinator/groups/groupactor.
 //
 // This package is not part of the supported API.
 package streams

@@ -39,8 +39,8 @@
 // waiter gets Ready. It responds with Acquire, or with Pass if its client has stopped waiting, and only then
 // is the next waiter notified. So one record wakes one consumer, and an idle consumer causes no messages.
 //
-// The package does not deal with connections or Kafka's wire protocol. Imported by actors/coordinator/shares and
-// actors/request/share.
+// The package does not deal with connections or Kafka's wire protocol. Imported by actors/coordinator/shares
+// and actors/request/share.
 //
 // This package is not part of the supported API.
 package sharepartition

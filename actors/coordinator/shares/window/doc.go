@@ -25,7 +25,8 @@
 // runs leave no gaps. In the worst case, when no two neighbours are alike, an in-flight record costs two
 // runs.
 //
-// The package is pure: it uses no actors, clocks or logs. Imported by actors/coordinator/shares/sharepartition.
+// The package is pure: it uses no actors, clocks or logs. Imported by
+// actors/coordinator/shares/sharepartition.
 //
 // This package is not part of the supported API.
 package window

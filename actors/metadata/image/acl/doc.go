@@ -19,8 +19,8 @@
 //
 // A Set indexes its ACLs by resource, principal and host, and caches its decisions.
 //
-// The package does not authenticate clients: actors/frontend/conn supplies principals and hosts as strings. Any
-// package above storage may import it.
+// The package does not authenticate clients: actors/frontend/conn supplies principals and hosts as strings.
+// Any package above storage may import it.
 //
 // The types that are reachable from local.Options keep their exported names.
 // This package is not part of the supported API.
