@@ -19,7 +19,8 @@ func TestSharedTypesHideGenericContainers(t *testing.T) {
 			return
 		}
 		seen[of] = true
-		if strings.HasSuffix(of.PkgPath(), "/btree") || strings.HasSuffix(of.PkgPath(), "/immutable") {
+		if strings.HasSuffix(of.PkgPath(), "/btree") || strings.HasSuffix(of.PkgPath(), "/immutable") ||
+			strings.HasPrefix(of.Name(), "radix[") {
 			t.Errorf("%s is a %s; put it behind an interface, as internal/persistent does", path, of)
 			return
 		}

@@ -70,8 +70,8 @@ func (s Set) AllowsSome(q Question, kind ResourceType) bool {
 // q.Host is.
 func (s Set) DependsOnHost(q Question, on Resource) (depends bool) {
 	who := s.cachedSubject(q)
-	s.eachCovering(Pattern{on, kmsg.ACLResourcePatternTypeLiteral}, func(rules patternRules) {
-		who.eachOwn(rules, func(own principalRules) {
+	eachCovering(s, Pattern{on, kmsg.ACLResourcePatternTypeLiteral}, func(rules patternRules) {
+		eachOwn(who, rules, func(own principalRules) {
 			for list := range own.byHost.values {
 				depends = depends || slices.ContainsFunc(list, func(b *Binding) bool {
 					return b.Host != wildcard && b.concerns(q.Operation) && CheckHost(b.Host) == nil
@@ -93,15 +93,15 @@ func (m match) denied() bool { return m.rule != nil && m.rule.denies() }
 // match looks at the ACLs that cover all resources of a pattern. Of several ACLs with the same permission it
 // returns one with the narrowest pattern.
 func (s Set) match(who *subject, operation Operation, p Pattern) (m match) {
-	s.eachCovering(p, func(rules patternRules) {
+	eachCovering(s, p, func(rules patternRules) {
 		m.ruled = m.ruled || rules != nil
-		who.eachOwn(rules, func(own principalRules) { m.add(own, who, operation) })
+		eachOwn(who, rules, func(own principalRules) { addRules(&m, own, who, operation) })
 	})
 	return m
 }
 
-// add takes the ACLs of one pattern and principal into account.
-func (m *match) add(own principalRules, who *subject, operation Operation) {
+// addRules takes the ACLs of one pattern and principal into account in m.
+func addRules(m *match, own principalRules, who *subject, operation Operation) {
 	for length, list := range own.byHost.prefixesOf(who.denyKey) {
 		for _, b := range list {
 			if b.concerns(operation) && (b.denies() || !m.denied() && length <= len(who.hostKey)) {
@@ -113,10 +113,10 @@ func (m *match) add(own principalRules, who *subject, operation Operation) {
 
 // eachCovering calls fn with the ACLs of each pattern that covers all resources of p, the widest pattern
 // first.
-func (s Set) eachCovering(p Pattern, fn func(patternRules)) {
-	fn(s.byResource.get(Resource{p.Type, wildcard}.key()).literal)
+func eachCovering(s Set, p Pattern, fn func(patternRules)) {
+	fn(treesOf(s).byResource.get(Resource{p.Type, wildcard}.key()).literal)
 	key := p.key()
-	for length, rules := range s.byResource.prefixesOf(key) {
+	for length, rules := range treesOf(s).byResource.prefixesOf(key) {
 		fn(rules.prefixed)
 		if length == len(key) && p.Kind == kmsg.ACLResourcePatternTypeLiteral {
 			fn(rules.literal)
@@ -133,7 +133,7 @@ func (s Set) matchSome(who *subject, operation Operation, kind ResourceType) mat
 	everything := Pattern{Resource{kind, wildcard}, kmsg.ACLResourcePatternTypeLiteral}
 	for _, principal := range who.principals {
 		for _, named := range []Operation{operation, kmsg.ACLOperationAll} {
-			for _, allowed := range s.allowing.prefixesOf(allowKey(kind, named, principal, who.hostKey)) {
+			for _, allowed := range treesOf(s).allowing.prefixesOf(allowKey(kind, named, principal, who.hostKey)) {
 				for b := range allowed.values {
 					if _, isSubject := b.Subject(); isSubject {
 						continue

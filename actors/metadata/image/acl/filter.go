@@ -90,7 +90,7 @@ func (s Set) Matching(f Filter) iter.Seq[Binding] {
 			}
 			return true
 		}
-		pick(s.byResource, resource, func(rules resourceRules) bool {
+		pick(treesOf(s).byResource, resource, func(rules resourceRules) bool {
 			return pick(rules.literal, f.Principal, ofPrincipal) && pick(rules.prefixed, f.Principal, ofPrincipal)
 		})
 	}

@@ -36,12 +36,14 @@ func (s Set) MemberCount() int { return s.memberCount }
 // Members iterates over the memberships in the order of users and groups.
 func (s Set) Members() iter.Seq[Member] {
 	return func(yield func(Member) bool) {
-		s.groups.walk(func(ofUser *radix[Member]) bool { return ofUser.walk(yield) })
+		treesOf(s).groups.walk(func(ofUser *radix[Member]) bool { return ofUser.walk(yield) })
 	}
 }
 
 // HasMember reports whether a membership is in the set.
-func (s Set) HasMember(m Member) bool { return s.groups.get(m.Principal).get(m.Group) != Member{} }
+func (s Set) HasMember(m Member) bool {
+	return treesOf(s).groups.get(m.Principal).get(m.Group) != Member{}
+}
 
 // WithMember returns the set with one more membership, the same set if it has it.
 func (s Set) WithMember(m Member) Set { return s.putMember(m, true) }
@@ -53,10 +55,11 @@ func (s Set) putMember(m Member, present bool) Set {
 	if s.HasMember(m) == present {
 		return s
 	}
-	before := s.groups.get(m.Principal)
+	next := treesOf(s)
+	before := next.groups.get(m.Principal)
 	after := before.put(m.Group, m, present)
-	s.groups = s.groups.put(m.Principal, after, after != nil)
+	next.groups = next.groups.put(m.Principal, after, after != nil)
 	s.memberCount += after.len() - before.len()
-	s.cache = new(cache)
+	s.trees, s.cache = &next, new(cache)
 	return s
 }

@@ -10,13 +10,28 @@ import (
 // Set is the ACLs of a cluster and the members of its groups. It never changes; any goroutine may read it.
 // The zero value is empty. A change takes time by the length of the names, not by the size of the set.
 type Set struct {
+	// trees is a *trees. If a field or a method of Set named that type, each of the dozens of packages that
+	// reach a Set would compile the generic radix trees again.
+	trees any
+	cache *cache // Every change replaces it. It is nil in the zero value.
+
+	count, memberCount int
+}
+
+// trees are the indexes of a Set.
+type trees struct {
 	byResource *radix[resourceRules]    // All ACLs, by Resource.key.
 	allowing   *radix[*radix[*Binding]] // The ALLOWs, by allowKey and then by Binding.key.
 	unusable   *radix[*Binding]         // The ACLs that fail CheckUsable, by Binding.key.
 	groups     *radix[*radix[Member]]   // The memberships, by user and then by group.
-	cache      *cache                   // Every change replaces it. It is nil in the zero value.
+}
 
-	count, memberCount int
+// treesOf returns a copy of the roots of the set's indexes.
+func treesOf(s Set) trees {
+	if s.trees == nil {
+		return trees{}
+	}
+	return *s.trees.(*trees)
 }
 
 // resourceRules are the ACLs of the two patterns that have the same resource type and name.
@@ -65,18 +80,18 @@ func (s Set) All() iter.Seq[Binding] {
 
 // Unusable returns the first few of the ACLs that fail CheckUsable, DENYs first, and how many there are.
 func (s Set) Unusable(limit int) (first []Binding, total int) {
-	for b := range s.unusable.values {
+	for b := range treesOf(s).unusable.values {
 		if len(first) == limit {
 			break
 		}
 		first = append(first, *b)
 	}
-	return first, s.unusable.len()
+	return first, treesOf(s).unusable.len()
 }
 
 // Has reports whether an ACL is in the set.
 func (s Set) Has(b Binding) bool {
-	rules := s.byResource.get(b.Resource.key())
+	rules := treesOf(s).byResource.get(b.Resource.key())
 	list := (*rules.of(b.Kind)).get(b.Principal).byHost.get(hostKey(b.Host))
 	_, has := slices.BinarySearchFunc(list, &b, byEntry)
 	return has
@@ -92,7 +107,8 @@ func (s Set) Without(b Binding) Set { return s.put(&b, false) }
 
 func (s Set) put(b *Binding, present bool) Set {
 	resource, host := b.Resource.key(), hostKey(b.Host)
-	rules := s.byResource.get(resource)
+	next := treesOf(s)
+	rules := next.byResource.get(resource)
 	pattern := rules.of(b.Kind)
 	byHost := (*pattern).get(b.Principal).byHost
 	list := byHost.get(host)
@@ -106,15 +122,15 @@ func (s Set) put(b *Binding, present bool) Set {
 	}
 	byHost = byHost.put(host, list, len(list) > 0)
 	*pattern = (*pattern).put(b.Principal, principalRules{b.Principal, byHost}, byHost != nil)
-	s.byResource = s.byResource.put(resource, rules, rules != resourceRules{})
+	next.byResource = next.byResource.put(resource, rules, rules != resourceRules{})
 
 	if host == noHostKey || checkPrincipal(b.Principal) != nil {
-		s.unusable = s.unusable.put(b.key(), b, present)
+		next.unusable = next.unusable.put(b.key(), b, present)
 	} else if !b.denies() {
 		key := allowKey(b.Type, b.Operation, b.Principal, host)
-		allowed := s.allowing.get(key).put(b.key(), b, present)
-		s.allowing = s.allowing.put(key, allowed, allowed != nil)
+		allowed := next.allowing.get(key).put(b.key(), b, present)
+		next.allowing = next.allowing.put(key, allowed, allowed != nil)
 	}
-	s.cache = new(cache)
+	s.trees, s.cache = &next, new(cache)
 	return s
 }

@@ -14,7 +14,7 @@ type subject struct {
 
 func (s Set) newSubject(q Question) *subject {
 	principals := []string{q.Principal, everybody}
-	for member := range s.groups.get(q.Principal).values {
+	for member := range treesOf(s).groups.get(q.Principal).values {
 		principals = append(principals, GroupPrefix+member.Group)
 	}
 	for group := range q.Groups.All() {
@@ -38,7 +38,7 @@ func (who *subject) is(principal string) bool {
 
 // eachOwn calls fn with the ACLs of a pattern that name one of the subject's principals. It walks the
 // shorter of the two lists and searches the longer one.
-func (who *subject) eachOwn(rules patternRules, fn func(principalRules)) {
+func eachOwn(who *subject, rules patternRules, fn func(principalRules)) {
 	if rules.len() < len(who.principals) {
 		for one := range rules.values {
 			if who.is(one.principal) {
