@@ -17,6 +17,9 @@
 // Package server receives what peers send to this node. It passes on Incoming and Noticed, takes Answer, and
 // sends Greeted.
 //
+// Other packages build neither Call nor Answer. They declare a Method, which actors call with Send and
+// goroutines with Call, and which a service answers with Serve, or with Accept and later Answer.
+//
 // # Control path and data path
 //
 // The actor does the rare things: it decides when to dial and when a link is up. Frequent traffic bypasses

@@ -12,11 +12,18 @@ var (
 	ErrTimeout = errors.New("node has not answered in time")
 	// ErrBusy says that too much is under way already and nothing was sent: ask again later.
 	ErrBusy = errors.New("too much is waiting to be sent to the node")
+	// ErrTooOld says that the node has refused a Method because it runs an older version.
+	ErrTooOld = errors.New("node runs an older version")
 
 	// errSilent ends the session of a peer that does not answer but has not closed the connection: it may be
 	// frozen or cut off.
 	errSilent = errors.New("peer is silent")
 )
+
+// tooOldError is a refusal that also matches ErrTooOld. It keeps the text of the refusal.
+type tooOldError struct{ error }
+
+func (e tooOldError) Unwrap() []error { return []error{e.error, ErrTooOld} }
 
 // RemoteError is the error that the other node returned for a call or a request for data.
 type RemoteError struct{ Text string }
