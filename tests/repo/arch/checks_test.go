@@ -122,13 +122,11 @@ func TestChecksMeasureLines(t *testing.T) {
 	}
 }
 
-func TestChecksKnowTheLadder(t *testing.T) {
-	top, _ := rung("cmd/chronik-server")
-	bottom, ok := rung("protocol")
-	if !ok || top >= bottom {
+func TestChecksKnowTheLayers(t *testing.T) {
+	if top, bottom := layerOf("cmd/chronik-server"), layerOf("protocol"); top < 0 || top >= bottom {
 		t.Errorf("got %d for the top and %d for the bottom", top, bottom)
 	}
-	if _, ok := rung("actors/unheard/of"); ok {
-		t.Error("got a rung for a package that has none")
+	if layerOf("actors/unheard/of") >= 0 {
+		t.Error("got a layer for a package that has none")
 	}
 }

@@ -1,27 +1,19 @@
 package arch
 
 import (
-	"path"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 )
 
-// rung returns the place of a package on the ladder, the highest is 0. Its own name counts before a pattern.
-func rung(folder string) (int, bool) {
-	for i, patterns := range ladder {
-		if slices.Contains(patterns, folder) {
-			return i, true
-		}
+// layerOf returns the index of a package's group in layers, or -1.
+func layerOf(folder string) int {
+	if folder == "actors" { // This package only embeds the cards, so every group may import it.
+		return len(layers)
 	}
-	for i, patterns := range ladder {
-		for _, pattern := range patterns {
-			if matched, _ := path.Match(pattern, folder); matched {
-				return i, true
-			}
-		}
-	}
-	return 0, false
+	return slices.IndexFunc(layers, func(group string) bool { return within(folder, group) })
 }
 
 func TestImportsOnlyGoDown(t *testing.T) {
@@ -29,50 +21,43 @@ func TestImportsOnlyGoDown(t *testing.T) {
 		if isHelper(d.path) {
 			continue
 		}
-		from, ok := rung(d.path)
-		if !ok {
-			t.Errorf("%s is on no rung of the ladder in table_test.go: give it one", d.path)
-			continue
+		if layerOf(d.path) < 0 {
+			t.Errorf("%s is in none of the layers in table_test.go: move it into one", d.path)
 		}
 		for _, f := range d.files {
-			if !f.test {
-				checkImports(t, d, f, from)
+			for _, imported := range f.imports() {
+				switch folder, own := ours(imported); {
+				case !own:
+				case within(d.path, "internal") && within(folder, "actors"):
+					t.Errorf("%s imports %s, and internal imports nothing from actors", f.path, folder)
+				case f.test:
+				case isHelper(folder):
+					t.Errorf("%s imports %s, which is for tests only", f.path, folder)
+				case layerOf(folder) < layerOf(d.path):
+					t.Errorf("%s imports %s, which is in a higher layer: turn the dependency round", f.path, folder)
+				}
 			}
 		}
 	}
 }
 
-func checkImports(t *testing.T, d *directory, f *source, from int) {
-	t.Helper()
-	for _, imported := range f.imports() {
-		folder, ok := ours(imported)
-		if !ok {
-			continue
-		}
-		to, known := rung(folder)
-		switch {
-		case isHelper(folder):
-			t.Errorf("%s imports %s, which is for tests only", f.path, folder)
-		case !known: // reported by itself
-		case to < from:
-			t.Errorf("%s imports %s, which stands above %s on the ladder: turn the dependency round", f.path,
-				folder, d.path)
-		case to == from:
-			t.Errorf("%s imports %s, which stands beside %s: move what both need down", f.path, folder, d.path)
+func TestLayersNameOnlyWhatExists(t *testing.T) {
+	for _, group := range layers {
+		if !slices.ContainsFunc(everything(t), func(d *directory) bool { return within(d.path, group) }) {
+			t.Errorf("the layers in table_test.go name %s, which does not exist", group)
 		}
 	}
 }
 
-func TestLadderNamesOnlyWhatExists(t *testing.T) {
-	for _, patterns := range ladder {
-		for _, pattern := range patterns {
-			exists := slices.ContainsFunc(everything(t), func(d *directory) bool {
-				matched, _ := path.Match(pattern, d.path)
-				return matched
-			})
-			if !exists {
-				t.Errorf("the ladder in table_test.go has a rung for %s, which does not exist", pattern)
-			}
+func TestFoldersAreFew(t *testing.T) {
+	for parent, limit := range maxFolders {
+		entries, err := os.ReadDir(filepath.Join(root, parent))
+		if err != nil {
+			t.Fatal(err)
+		}
+		folders := slices.DeleteFunc(entries, func(entry os.DirEntry) bool { return !entry.IsDir() })
+		if len(folders) > limit {
+			t.Errorf("%s has %d folders, more than %d: put the new one into a group", parent, len(folders), limit)
 		}
 	}
 }

@@ -65,12 +65,12 @@ var directories = sync.OnceValues(func() ([]*directory, error) {
 	return all, err
 })
 
-// enter skips what is not ours: hidden folders, test data, other modules.
+// enter skips what is not ours: hidden folders, test data, the output of make, other modules.
 func enter(name, base string) error {
 	if name == root {
 		return nil
 	}
-	if strings.HasPrefix(base, ".") || base == "testdata" {
+	if strings.HasPrefix(base, ".") || base == "testdata" || name == filepath.Join(root, "bin") {
 		return filepath.SkipDir
 	}
 	if _, err := os.Stat(filepath.Join(name, "go.mod")); err == nil {
