@@ -1,57 +1,27 @@
 package broker
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"net"
-	"slices"
-	"strconv"
-	"sync/atomic"
 	"syscall"
 	"time"
 
-	"github.com/chronik-go/chronik/actors/audit"
+	"github.com/chronik-go/chronik/actors/broker/internal/changes"
+	"github.com/chronik-go/chronik/actors/broker/internal/report"
 	"github.com/chronik-go/chronik/actors/config"
-	"github.com/chronik-go/chronik/actors/console"
-	"github.com/chronik-go/chronik/actors/coordinator/coordinatorkit"
-	"github.com/chronik-go/chronik/actors/coordinator/groups/groupactor"
-	"github.com/chronik-go/chronik/actors/frontend/conn"
 	"github.com/chronik-go/chronik/actors/frontend/listener"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	registryserver "github.com/chronik-go/chronik/actors/ops/registry/server"
-	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/actors/partition/replicamanager"
-	"github.com/chronik-go/chronik/actors/request/telemetry"
 	"github.com/chronik-go/chronik/raftactor"
 	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/raftactor/link/server"
 	"github.com/chronik-go/chronik/storage"
 	"github.com/chronik-go/chronik/storage/datadir"
-)
-
-// The names of the child actors. actors/doc.go draws the supervision tree.
-const (
-	nameStorage      = "storage"
-	nameRaft         = "raft"
-	nameMetadata     = "metadata"
-	namePartitions   = "partitions"
-	nameBrokers      = "brokers"
-	nameAudit        = audit.Name
-	nameGroups       = "groups"
-	nameTransactions = "transactions"
-	nameLocal        = "local"
-	nameAdmin        = "admin"
-	nameReconciler   = "reconciler"
-	nameExporter     = "exporter"
-	nameTelemetry    = "telemetry"
-	nameConsole      = "console"
-	nameHistory      = "history"
-	nameTunnel       = "tunnel"
-	nameShares       = "shares"
 )
 
 const (
@@ -84,59 +54,27 @@ func (e notServing) Unwrap() error { return kit.ErrStopped }
 // Actor is the root of a node's supervision tree. Start, Props and Spec create it. The package comment lists
 // its children and messages.
 type Actor struct {
-	system  *kit.System
-	options Options
-	fail    func(error) // tells the owner of the node that it has to stop
-
-	report    *report
-	phase     phase
-	storage   storage.Opened
-	current   *metadata.Current
-	table     *partition.Table
-	leaders   *partition.Leaders
-	loaded    map[string]*coordinatorkit.Loaded // by the coordinators' internal topic
-	lost      *raftactor.OfflineReplicas
-	shared    *conn.Shared
-	groups    *groupactor.Metrics
-	clients   *telemetry.Metrics
-	otlp      telemetry.Collector
-	cluster   *cluster // the other nodes; nil for a cluster of one
-	handles   *partition.Options
-	refetch   kit.Spec
-	remote    *remote        // nil: the node has no bucket
-	listeners kafkaListeners // the Kafka listeners
-	security  *security
-
-	schemas           *schemaRegistry // nil if the schema registry is off
-	servesRegistryLog bool            // The actor registrylog has been spawned.
-
-	adminAccess admin.Access // outlives an HTTP listener that is rebuilt
-	adminURL    atomic.Value // a string, once the HTTP listener is bound
-
-	pages    console.Pages // nil without a console
-	http     net.Addr
-	raft     net.Addr // address of the peer listener; nil until it is bound
-	sockets  int      // file descriptors available for client connections
-	memory   memory   // memory limits of the children
-	waiting  []Await
-	unexport func() // removes the metrics from the host's registry; nil if they are not in it
-	restarts map[string]*kit.Restarts
-	raftDown bool // the Raft host has failed and has not terminated yet
-	caughtUp bool // the image has everything committed before this start
-	electing bool // startup has begun to wait for partition leaders
-	elected  bool // that wait has ended
-	creation topicCreation
-	stopping *Stop
-	draining bool // controlled shutdown has not reached its last step
+	node     *resources
+	children children
+	fail     func(error) // tells the owner of the node that it has to stop
+	phase    phase
 	err      error
+	raftDown bool // the Raft host has failed and has not terminated yet
 
-	checksMaintenance bool // a checkMaintenance is scheduled
+	waiting  []Await
+	dialing  []describeEndpoint // wait for the end of the startup
+	caughtUp bool               // the image has everything committed before this start
+	electing bool               // startup has begun to wait for partition leaders
+	elected  bool               // that wait has ended
+	creation topicCreation
 
-	undrained   []string // the listeners' actors that have not replied to Drain
+	stopping          *Stop
+	stopWaiters       []kit.Address // callers of any further Stop
+	draining          bool          // controlled shutdown has not reached its last step
+	undrained         children      // those that have not replied to listener.Drain
+	checksMaintenance bool          // a checkMaintenance is scheduled
+
 	application clientActors
-	dialing     []describeEndpoint // wait for the end of the startup
-
-	stopWaiters []kit.Address // callers of any further Stop
 	subscribers []Subscribe
 	notified    bool // the subscribers have been sent Stopped
 }
@@ -170,24 +108,10 @@ func Spec(system *kit.System, options Options, fail func(error)) kit.Spec {
 func spec(system *kit.System, options Options, fail func(error), configErr error) kit.Spec {
 	return kit.Spec{
 		New: func() kit.Actor {
-			a := &Actor{
-				system: system, options: options, fail: fail, err: configErr,
-				current: metadata.NewCurrent(), table: partition.NewTable(), leaders: partition.NewLeaders(),
-				loaded: map[string]*coordinatorkit.Loaded{
-					image.OffsetsTopic: {}, image.TransactionsTopic: {},
-				},
-				lost: new(raftactor.OfflineReplicas), listeners: newKafkaListeners(&options.Config),
-				restarts: map[string]*kit.Restarts{}, application: clientActors{options: options.Producer},
+			return &Actor{
+				node: newResources(system, options), fail: fail, err: configErr,
+				application: clientActors{options: options.Producer},
 			}
-			a.report = &report{
-				node: options.Config.NodeID, begun: system.Now(), current: a.current, table: a.table,
-				leaders: a.leaders, static: staticConfigs(options.Config), now: system.Now, tree: system.Tree,
-				needsPasswords: options.Config.NeedsPasswords(),
-			}
-			a.report.removal.left, a.report.removal.complete = context.WithCancel(context.Background())
-			a.report.settings.set(options.Config.NodeID, sharedSettingsOf(&options.Config))
-			a.report.state.Store(&reported{notReady: errStarting})
-			return a
 		},
 		Log: &options.Log,
 	}
@@ -255,57 +179,33 @@ func (a *Actor) Receive(c *kit.Context) {
 	case kit.Stopping:
 		a.onStopping(c)
 	case kit.Stopped:
-		a.closeRemote()
+		a.node.remote.close()
 	default:
 		a.receiveShutdown(c)
 	}
 }
 
 func (a *Actor) onStarted(c *kit.Context) {
+	r := a.node
+	r.root = c.Self()
+	r.changer = changes.New(r.system, r.report, r.child(nameMetadata), r.child(nameReconciler))
+	a.children = a.describeChildren()
 	if configErr := a.err; configErr != nil {
 		a.onFatal(c, configErr)
 		return
 	}
-	a.spawn(c, nameStorage)
+	a.start(c, atOnce)
 }
 
-// onStorageOpened spawns all other children, which depend on storage.
+// onStorageOpened spawns the children that depend on storage.
 func (a *Actor) onStorageOpened(c *kit.Context, m storage.Opened) {
-	a.storage = m
+	a.node.storage = m
 	a.phase = joining
-	if err := a.prepare(c); err != nil {
+	if err := a.node.prepare(c); err != nil {
 		a.onFatal(c, err)
 		return
 	}
-	if a.cluster != nil {
-		a.report.peers.Store(a.cluster.peers)
-	}
-	children := []string{
-		nameRaft, nameMetadata, nameAudit, namePartitions, nameBrokers, nameGroups, nameTransactions, nameExporter,
-		nameTelemetry, nameShares, nameRefetch,
-	}
-	if a.cluster != nil {
-		children = append(children, nameReconciler)
-	}
-	children = append(children, a.remoteChildren()...)
-	children = slices.Concat(children, a.listeners.names(), []string{nameLocal, nameConsole, nameAdmin})
-	for _, name := range children {
-		if a.spawn(c, name); a.phase == failed {
-			return
-		}
-	}
-	a.subscribe(c, nameRaft)
-	a.subscribe(c, nameMetadata)
-}
-
-// subscribe subscribes the broker to the events of a newly spawned child.
-func (a *Actor) subscribe(c *kit.Context, name string) {
-	switch name {
-	case nameMetadata:
-		c.Self().Child(name).Tell(metadata.Subscribe{Who: c.Self()})
-	case nameRaft:
-		c.Self().Child(name).Tell(raftactor.Subscribe{Who: c.Self()})
-	}
+	a.start(c, afterStorage)
 }
 
 // explainBindError adds the likely cause to an error from binding an address, if the cause is known.
@@ -327,25 +227,26 @@ func explainBindError(err error) error {
 // onPeersBound records the address of the peer listener. A failure to bind it is fatal.
 func (a *Actor) onPeersBound(c *kit.Context, m server.Bound) {
 	if m.Err != nil {
-		a.onFatal(c, fmt.Errorf("listen for peers on %s: %w", a.options.Config.Bind.Raft, explainBindError(m.Err)))
+		address := a.node.options.Config.Bind.Raft
+		a.onFatal(c, fmt.Errorf("listen for peers on %s: %w", address, explainBindError(m.Err)))
 		return
 	}
-	a.raft = m.Addr
+	a.node.raft = m.Addr
 }
 
 // onImageChanged stores the cluster id in the data directory when it first becomes known. Startup continues
 // once the metadata image has caught up and has this broker registered with its endpoints.
 func (a *Actor) onImageChanged(c *kit.Context, m metadata.ImageChanged) {
-	if id := m.Image.ClusterID(); id != "" && a.storage.Dir.ClusterID() == "" {
-		if err := a.storage.Dir.JoinCluster(id); err != nil {
+	if id := m.Image.ClusterID(); id != "" && a.node.storage.Dir.ClusterID() == "" {
+		if err := a.node.storage.Dir.JoinCluster(id); err != nil {
 			a.onFatal(c, err)
 			return
 		}
 	}
-	a.shared.Env.Quotas.Refresh()
+	a.node.shared.Env.Quotas.Refresh()
 	a.watchMaintenance(c)
 	a.caughtUp = a.caughtUp || m.CaughtUp
-	known := registered(m.Image, a.options.Config.NodeID, a.endpoints())
+	known := registered(m.Image, a.node.options.Config.NodeID, a.node.endpoints())
 	if a.phase != joining || !a.caughtUp || !known || a.electing || !a.ensureTopics(c, m.Image) {
 		return
 	}
@@ -371,9 +272,9 @@ func (a *Actor) onElectionOver(c *kit.Context) {
 		return
 	}
 	var missing []string
-	for topic := range a.current.Image().Topics() {
+	for topic := range a.node.current.Image().Topics() {
 		for _, p := range topic.Partitions {
-			if l := a.leaders.Of(p.Group); !l.Ready {
+			if l := a.node.leaders.Of(p.Group); !l.Ready {
 				known := fmt.Sprintf("%s-%d (node %d, epoch %d)", topic.Name, p.Index, l.Node, l.Epoch)
 				missing = append(missing, known)
 			}
@@ -399,48 +300,39 @@ func (a *Actor) serve(c *kit.Context) {
 		return
 	}
 	a.elected = true
-	if a.options.Config.Bind.Metrics != config.Off && a.http == nil {
+	if a.node.options.Config.Bind.Metrics != config.Off && a.node.http == nil {
 		return // onAdminOpened calls serve again
 	}
-	if !a.startRegistry(c) {
+	a.start(c, afterElections)
+	if a.children.named(nameRegistryHTTP).started && a.node.schemas.bound.Load() == nil {
 		return // onRegistryBound calls serve again
 	}
 	a.phase = serving
-	if a.keepsHistory() {
-		a.spawn(c, nameHistory) // Any earlier, the replay of the metadata would look like new events.
+	a.start(c, whenServing)
+	for _, child := range a.children {
+		if child.kafka {
+			c.Self().Child(child.name).Tell(listener.Open{})
+		}
 	}
-	a.tellListeners(c, listener.Open{})
-	a.warnOfOpenListeners(c)
-	a.warnOfFirstUser(c)
-	if a.report.lockedOut() {
-		c.Log().Warn().Msg(lockedOutWarning)
+	a.node.warnOfOpenListeners(c)
+	a.node.warnOfFirstUser(c)
+	if a.node.report.LockedOut() {
+		c.Log().Warn().Msg(report.LockedOutWarning)
 	}
-	a.publish(nil)
-	a.export(c)
+	a.node.publish(nil)
+	a.node.export(c)
 	a.resumeDialing(c)
 	a.answer(a.ready())
 	a.notify(a.ready())
 }
 
 func (a *Actor) ready() Ready {
-	return Ready{Kafka: a.listeners.first(), Admin: a.http, RegistryURL: a.schemas.url()}
-}
-
-// export registers the node's metrics with the host's registry. A failure is only logged.
-func (a *Actor) export(c *kit.Context) {
-	if a.options.Metrics == nil {
-		return
-	}
-	end, err := export(a.options.registry, a.options.Metrics, a.options.Config.NodeID)
-	if err != nil {
-		c.Log().Error().Err(err).Msg("cannot register this node's metrics with the given registry")
-	}
-	a.unexport = end
+	return Ready{Kafka: a.node.listeners.first(), Admin: a.node.http, RegistryURL: a.node.schemas.url()}
 }
 
 func (a *Actor) onAdminOpened(c *kit.Context, m admin.Opened) {
-	a.http = m.Addr
-	a.publishAdminURL()
+	a.node.http = m.Addr
+	a.node.report.SetAdminAddress(m.Addr, a.node.security != nil && a.node.security.http != nil)
 	if a.elected {
 		a.serve(c)
 	}
@@ -487,14 +379,14 @@ func (a *Actor) onFatal(c *kit.Context, err error) {
 		c.Log().Error().Err(err).Msg("node stops serving clients")
 	}
 	a.phase, a.err = failed, err
-	a.publish(err)
+	a.node.publish(err)
 	if a.alive(c, nameRaft) {
 		c.Stop(c.Self().Child(nameRaft))
 	}
 	a.answer(Ready{Err: err})
 	a.notify(Failed{Err: err})
-	if a.report.removal.lingers(c.Now()) {
-		c.After(lingerTime, lingered{})
+	if a.node.changer.Lingers(c.Now()) {
+		c.After(changes.LingerTime, lingered{})
 	} else {
 		a.fail(err)
 	}
@@ -509,7 +401,7 @@ func (a *Actor) onFatal(c *kit.Context, err error) {
 func (a *Actor) onMetadataOffline(c *kit.Context, m raftactor.Offline) {
 	switch a.phase {
 	case serving:
-		a.publish(fmt.Errorf("the replica of the metadata log is offline: %w", m.Err))
+		a.node.publish(fmt.Errorf("the replica of the metadata log is offline: %w", m.Err))
 	case joining: // startup would never finish
 		a.onFatal(c, fmt.Errorf("the replica of the metadata log cannot be started: %w", m.Err))
 	}
@@ -527,21 +419,5 @@ func (a *Actor) onPeerRefused(c *kit.Context, m link.Refused) {
 func (a *Actor) onDataLost(c *kit.Context, m raftactor.DataLost) {
 	reason := fmt.Sprintf("is incomplete: %v; restore what is missing, or empty the whole directory: then a "+
 		"node of a cluster copies everything from the others, and a single node starts empty", m.Err)
-	a.onFatal(c, &datadir.RefusedError{Dir: a.storage.Dir.Path(""), Reason: reason})
-}
-
-// publish updates the readiness and the other state that the HTTP listener reports.
-func (a *Actor) publish(notReady error) {
-	now := &reported{notReady: notReady}
-	if endpoints := a.listeners.endpoints(); len(endpoints) > 0 {
-		now.kafka = net.JoinHostPort(endpoints[0].Host, strconv.Itoa(int(endpoints[0].Port)))
-	}
-	if a.shared != nil {
-		metrics := a.shared.Metrics
-		now.connections, now.listConns, now.traffic = metrics.Open, metrics.Connections, metrics.Traffic
-	}
-	if a.security != nil {
-		now.certMonitors = a.security.certMonitors
-	}
-	a.report.state.Store(now)
+	a.onFatal(c, &datadir.RefusedError{Dir: a.node.storage.Dir.Path(""), Reason: reason})
 }

@@ -16,15 +16,6 @@ import (
 	"github.com/chronik-go/chronik/storage/janitor"
 )
 
-// stopOrder is the order in which the children stop after the Kafka listeners. Each child stops before the
-// children that it sends requests to.
-var stopOrder = []string{
-	nameLocal, nameAdmin, nameConsole, nameHistory, nameBackup, nameExporter, nameTelemetry, nameShares,
-	nameGroups, nameTransactions, nameTier, nameRemoteFetch, nameBrokers, nameRefetch, nameReconciler,
-	nameRegistryHTTP, nameRegistry, nameRegistryLog,
-	namePartitions, nameMetadata, nameRaft, nameAudit, nameStorage,
-}
-
 // receiveShutdown handles the messages that stop the node, and that end the maintenance of a stop.
 func (a *Actor) receiveShutdown(c *kit.Context) {
 	switch m := c.Message().(type) {
@@ -62,7 +53,7 @@ func (a *Actor) receiveShutdown(c *kit.Context) {
 func (a *Actor) onStop(c *kit.Context, m Stop) {
 	a.stopWaiters = append(a.stopWaiters, m.ReplyTo)
 	if m.Within == 0 {
-		m.Within = a.options.Config.Limits.DrainTime
+		m.Within = a.node.options.Config.Limits.DrainTime
 	}
 	if m.Within < 0 {
 		a.application.abort(c)
@@ -96,7 +87,7 @@ func (a *Actor) shutDown(c *kit.Context, m Stop) {
 	a.stopping = &m
 	a.answer(Ready{Err: errStopping})
 	was := a.phase
-	a.publish(errStopping)
+	a.node.publish(errStopping)
 	if a.phase != failed {
 		a.phase = stopping
 	}
@@ -112,8 +103,8 @@ func (a *Actor) shutDown(c *kit.Context, m Stop) {
 // onRemoved fails a node that was removed from the cluster. If a controlled shutdown is in progress, it
 // continues, and the removal is not an error.
 func (a *Actor) onRemoved(c *kit.Context, m metadata.Removed) {
-	if a.phase >= serving && a.current.Image().StateOf(a.report.node) == image.Removed {
-		a.report.removal.complete()
+	if a.phase >= serving && a.node.current.Image().StateOf(a.node.report.Node) == image.Removed {
+		a.node.changer.NoteOwnRemoval()
 	}
 	if a.phase == stopping {
 		c.Log().Info().AnErr("reason", m.Err).Msg("node was removed from the cluster while stopping")
@@ -145,13 +136,20 @@ func (a *Actor) onLeadershipTransferred(c *kit.Context, m raftactor.Resigned) {
 	// Stop the group coordinators first. Requests that wait for a rebalance would otherwise hold up the
 	// drain until its deadline.
 	c.Stop(c.Self().Child(nameGroups))
-	a.drainListeners(c, a.stopping.Within/2)
+	a.undrained = a.children.filter(func(child *child) bool { return child.started && child.drainAs != "" })
+	for _, child := range a.undrained {
+		drain := listener.Drain{Name: child.drainAs, Within: a.stopping.Within / 2, ReplyTo: c.Self()}
+		c.Self().Child(child.name).Tell(drain)
+	}
 }
 
 // onDrained drains the in-process requests (step 3) once all listeners have drained. Their deadline is
-// shorter, because they could already finish during step 2.
+// shorter, because they could already finish during step 2. A listener that has failed counts as drained.
 func (a *Actor) onDrained(c *kit.Context, m listener.Drained) {
-	if a.stopping == nil || !a.drained(c, m.Name) {
+	a.undrained = slices.DeleteFunc(a.undrained, func(child *child) bool {
+		return child.drainAs == m.Name || !a.alive(c, child.name)
+	})
+	if a.stopping == nil || len(a.undrained) > 0 {
 		return
 	}
 	a.stopListeners(c)
@@ -167,7 +165,7 @@ func (a *Actor) onLocalDrained(c *kit.Context) {
 	if a.stopping == nil {
 		return
 	}
-	a.storage.Janitor.Tell(janitor.CheckpointNow{Within: checkpointTime, ReplyTo: c.Self()})
+	a.node.storage.Janitor.Tell(janitor.CheckpointNow{Within: checkpointTime, ReplyTo: c.Self()})
 }
 
 func (a *Actor) onCheckpointsMade(c *kit.Context, m janitor.CheckpointsMade) {
@@ -195,15 +193,14 @@ func (a *Actor) maybeStopped(c *kit.Context) {
 	if a.stopping == nil || (a.draining && a.phase != failed) {
 		return
 	}
-	for _, name := range slices.Concat(a.listeners.names(), stopOrder) {
+	for _, child := range a.children.inStopOrder() {
 		switch {
-		case !a.alive(c, name):
+		case !a.alive(c, child.name):
 			continue
-		case name == nameAudit:
-			// Poison lets the actor first write the audit events in its mailbox, which exist nowhere else.
-			c.Poison(c.Self().Child(name))
+		case child.poison:
+			c.Poison(c.Self().Child(child.name))
 		default:
-			c.Stop(c.Self().Child(name))
+			c.Stop(c.Self().Child(child.name))
 		}
 		return
 	}
@@ -217,19 +214,7 @@ func (a *Actor) maybeStopped(c *kit.Context) {
 
 // end releases the node's shared resources and sends Stopped to callers and subscribers. It is idempotent.
 func (a *Actor) end(stopped Stopped) {
-	if a.unexport != nil {
-		a.unexport()
-		a.unexport = nil
-	}
-	if a.handles != nil {
-		a.handles.Handles.Settle()
-	}
-	a.security.close()
-	a.security = nil
-	if a.pages != nil {
-		a.pages.Close()
-		a.pages = nil
-	}
+	a.node.release()
 	if a.application.err != nil {
 		stopped.Err = errors.Join(stopped.Err, a.application.err)
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/chronik-go/chronik/actors/broker/internal/report"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/metadata/controller"
@@ -105,7 +106,7 @@ func cutConfig(text string) (name, value string, ok bool) {
 // ensureTopics reports whether all declared topics exist, and otherwise asks for the first missing one. Its
 // creation changes the image, whichever node has asked for it, and so leads to the next call.
 func (a *Actor) ensureTopics(c *kit.Context, i *image.Image) bool {
-	for _, declared := range a.options.Topics[a.creation.next:] {
+	for _, declared := range a.node.options.Topics[a.creation.next:] {
 		topic := i.Topic(declared.Name)
 		if topic == nil {
 			if !a.creation.submitted {
@@ -114,7 +115,7 @@ func (a *Actor) ensureTopics(c *kit.Context, i *image.Image) bool {
 			}
 			return false
 		}
-		layers := kafkaconfig.LayersOf(i, a.options.Config.NodeID, a.report.static, topic)
+		layers := kafkaconfig.LayersOf(i, a.node.options.Config.NodeID, a.node.report.Static, topic)
 		if differences := declared.differences(topic, layers); len(differences) > 0 {
 			c.Log().Warn().Str("topic", topic.Name).Strs("differences", differences).
 				Msg("existing topic differs from its declaration and is left unchanged")
@@ -141,7 +142,7 @@ func (t TopicSpec) differences(topic *image.Topic, layers kafkaconfig.Layers) []
 
 // submitTopic asks the controller directly, so no ACL applies: the topic is a part of the configuration.
 func (a *Actor) submitTopic(c *kit.Context) {
-	declared := a.options.Topics[a.creation.next]
+	declared := a.node.options.Topics[a.creation.next]
 	request := controller.CreateTopic{
 		Name: declared.Name, Partitions: int32(declared.Partitions), ReplicationFactor: controller.FromDefault,
 		Configs: map[string]*string{},
@@ -173,12 +174,12 @@ func (a *Actor) onTopicCreation(c *kit.Context) {
 // onTopicSubmitted fails the start or schedules another attempt. It does so after a success too, because the
 // topic may be deleted before this node's image shows it.
 func (a *Actor) onTopicSubmitted(c *kit.Context, err error) {
-	name := a.options.Topics[a.creation.next].Name
+	name := a.node.options.Topics[a.creation.next].Name
 	switch protocol.CodeOf(err) {
 	case protocol.None, protocol.TopicAlreadyExists:
 	case protocol.InvalidReplicationFactor, protocol.NotController, protocol.RequestTimedOut:
 		// The default replication factor is invalid for as long as too few brokers have registered.
-		a.publish(fmt.Errorf("%w: waiting to create topic %q: %w", errStarting, name, err))
+		a.node.publish(fmt.Errorf("%w: waiting to create topic %q: %w", report.ErrStarting, name, err))
 		if !c.Now().Before(a.creation.warnAt) {
 			a.creation.warnAt = c.Now().Add(topicWarnInterval)
 			c.Log().Warn().Err(err).Str("topic", name).Msg("startup waits until a declared topic can be created")

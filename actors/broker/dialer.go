@@ -5,13 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/chronik-go/chronik/actors/kafkaclient"
 	"github.com/chronik-go/chronik/actors/kafkaclient/connection"
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/internal/backoff"
 )
 
 var (
@@ -48,9 +48,7 @@ func (ask endpointSource) acrossRestarts(ctx context.Context, m describeEndpoint
 		if !errors.Is(err, kit.ErrStopped) || errors.Is(err, errProxyStopped) {
 			return endpoint, err
 		}
-		select {
-		case <-time.After(kafkaclient.Backoff(failures)):
-		case <-ctx.Done():
+		if backoff.Sleep(ctx, kafkaclient.Backoff(failures)) != nil {
 			return endpoint, err
 		}
 	}

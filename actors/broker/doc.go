@@ -68,6 +68,9 @@
 //
 // # Supervision
 //
+// The table in children.go describes each child: its spec, when it starts and stops, its restart policy, and
+// the calls of other nodes that it answers.
+//
 // A child that fails is restarted with a growing backoff. When the host of the Raft groups fails, metadata
 // and partitions are restarted too, since their groups are gone. Storage is never restarted: its failure is
 // fatal to the node.
@@ -134,8 +137,9 @@
 //
 // # Scope
 //
-// The requests of Kafka clients do not pass through the root actor. Imported by cmd and by programs that
-// embed a node.
+// The requests of Kafka clients do not pass through the root actor, and neither do the status
+// (internal/report) and cluster changes (internal/changes). Imported by cmd and by programs that embed a
+// node.
 //
 // This package is part of the supported API.
 package broker

@@ -39,7 +39,7 @@ func (m describeEndpoint) respond(endpoint connection.Endpoint, err error) {
 
 func (a *Actor) onDescribeEndpoint(c *kit.Context, m describeEndpoint) {
 	a.application.addMember(c, m.member)
-	seed := image.InsideOf(a.options.Config.NodeID)
+	seed := image.InsideOf(a.node.options.Config.NodeID)
 	endpoint := connection.Endpoint{
 		Seeds: []string{kafkaclient.AddressOf(seed.Host, seed.Port)}, ClientID: embeddedClientID,
 	}
@@ -51,7 +51,7 @@ func (a *Actor) onDescribeEndpoint(c *kit.Context, m describeEndpoint) {
 	case m.seedsOnly:
 		m.respond(endpoint, nil)
 	case a.phase == serving:
-		_, endpoint.Dial = a.insideDialer(c, cmp.Or(a.options.Principal, request.Anonymous))
+		endpoint.Dial = a.node.tunnelDialer().For(cmp.Or(a.node.options.Principal, request.Anonymous))
 		m.respond(endpoint, nil)
 	default:
 		a.dialing = slices.DeleteFunc(a.dialing, func(old describeEndpoint) bool { return old.abandoned() })

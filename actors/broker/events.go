@@ -25,10 +25,10 @@ func (a *Actor) onSubscribe(c *kit.Context, m Subscribe) {
 	if !m.Leaders {
 		return
 	}
-	i := a.current.Image()
+	i := a.node.current.Image()
 	for topic := range i.Topics() {
 		for _, p := range topic.Partitions {
-			known := a.leaders.Of(p.Group)
+			known := a.node.leaders.Of(p.Group)
 			if known.Node != partition.NoLeader {
 				m.Who.Tell(a.changeOf(topic.Name, p.Index, known))
 			}
@@ -51,7 +51,7 @@ func (a *Actor) unsubscribe(who kit.Address) bool {
 // onMoved notifies subscribers that a partition has a new leader or leader epoch.
 func (a *Actor) onMoved(c *kit.Context, m replicamanager.Moved) {
 	if m.Changed {
-		a.report.elections.note(c.Now())
+		a.node.report.Elections.Note(c.Now())
 	}
 	change := a.changeOf(m.Topic, m.Partition, m.Leadership)
 	for _, s := range a.subscribers {
@@ -64,7 +64,7 @@ func (a *Actor) onMoved(c *kit.Context, m replicamanager.Moved) {
 func (a *Actor) changeOf(topic string, index int32, l *partition.Leadership) LeaderChanged {
 	return LeaderChanged{
 		Topic: topic, Partition: index, Leader: l.Node, Epoch: int32(l.Epoch),
-		Here: l.Node == a.options.Config.NodeID && l.Ready,
+		Here: l.Node == a.node.options.Config.NodeID && l.Ready,
 	}
 }
 

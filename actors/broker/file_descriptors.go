@@ -15,26 +15,26 @@ const reservedDescriptors = 512
 // boundDescriptors lowers the limit of connections, if necessary, to the number of files that the process may
 // open, and returns the limit of open segment files. Go has already raised the soft limit to the hard one. A
 // node does not change more than that: the process may belong to another program.
-func (a *Actor) boundDescriptors(c *kit.Context) (segments int) {
+func (r *resources) boundDescriptors(c *kit.Context) (segments int) {
 	var limit unix.Rlimit
 	if err := unix.Getrlimit(unix.RLIMIT_NOFILE, &limit); err != nil {
-		a.sockets = math.MaxInt32
+		r.sockets = math.MaxInt32
 		return maxOpenFiles // a system that has no such limit
 	}
 	most := int(min(uint64(limit.Cur), math.MaxInt32))
-	if registry := &a.options.Config.Registry; registry.IsOn() {
+	if registry := &r.options.Config.Registry; registry.IsOn() {
 		registry.Connections = min(registry.Connections, int32(most/8))
 		most -= int(registry.Connections)
 	}
-	configured := int(a.options.Config.Limits.Connections)
+	configured := int(r.options.Config.Limits.Connections)
 	connections, segments := divideDescriptors(most, configured, maxOpenFiles)
-	a.sockets = most - min(reservedDescriptors, most/4) - segments
+	r.sockets = most - min(reservedDescriptors, most/4) - segments
 	if connections < configured || segments < maxOpenFiles {
 		c.Log().Info().Int("descriptors", most).Int("connections", connections).Int("configured", configured).
 			Int("segments", segments).
 			Msg("limits.connections and open segments are lowered to fit the open-file limit; raise ulimit -n")
 	}
-	a.options.Config.Limits.Connections = int32(connections)
+	r.options.Config.Limits.Connections = int32(connections)
 	return segments
 }
 

@@ -5,12 +5,11 @@ import (
 	"net"
 	"slices"
 	"strconv"
-	"strings"
-	"time"
 
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/frontend/conn"
 	"github.com/chronik-go/chronik/actors/frontend/listener"
+	"github.com/chronik-go/chronik/actors/frontend/tunnel"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/metadata/image"
@@ -34,39 +33,15 @@ type kafkaListeners []*kafkaListener
 
 func newKafkaListeners(settings *config.Config) kafkaListeners {
 	var all kafkaListeners
-	for _, one := range settings.KafkaListeners() {
-		all = append(all, &kafkaListener{settings: one})
+	for _, l := range settings.KafkaListeners() {
+		all = append(all, &kafkaListener{settings: l})
 	}
 	return all
 }
 
-// of returns the listener whose actor has the given name, or nil.
-func (ls kafkaListeners) of(name string) *kafkaListener {
-	listener, is := strings.CutPrefix(name, listenerPrefix)
-	if !is {
-		return nil
-	}
-	for _, one := range ls {
-		if one.settings.Name == listener {
-			return one
-		}
-	}
-	return nil
-}
-
-// names returns the names of the listeners' actors, and of the tunnel actor, which opens, drains and stops
-// with them.
-func (ls kafkaListeners) names() []string {
-	names := make([]string, len(ls))
-	for i, one := range ls {
-		names[i] = listenerPrefix + one.settings.Name
-	}
-	return append(names, nameTunnel)
-}
-
 // bound reports whether all listeners have bound their addresses.
 func (ls kafkaListeners) bound() bool {
-	return !slices.ContainsFunc(ls, func(one *kafkaListener) bool { return one.bound == nil })
+	return !slices.ContainsFunc(ls, func(l *kafkaListener) bool { return l.bound == nil })
 }
 
 // endpoints returns the advertised endpoints, or nil until all listeners are bound.
@@ -75,19 +50,19 @@ func (ls kafkaListeners) endpoints() []image.Endpoint {
 		return nil
 	}
 	endpoints := make([]image.Endpoint, len(ls))
-	for i, one := range ls {
-		endpoints[i] = one.endpoint
+	for i, l := range ls {
+		endpoints[i] = l.endpoint
 	}
 	return endpoints
 }
 
 // endpoints returns the endpoints that the node registers, or nil until all listeners are bound. A
 // registration needs an endpoint, so a node without listeners has its pseudo-address.
-func (a *Actor) endpoints() []image.Endpoint {
-	if len(a.listeners) == 0 {
-		return []image.Endpoint{image.InsideOf(a.options.Config.NodeID)}
+func (r *resources) endpoints() []image.Endpoint {
+	if len(r.listeners) == 0 {
+		return []image.Endpoint{image.InsideOf(r.options.Config.NodeID)}
 	}
-	return a.listeners.endpoints()
+	return r.listeners.endpoints()
 }
 
 // first returns the bound address of the first listener, which Ready.Kafka reports.
@@ -101,20 +76,20 @@ func (ls kafkaListeners) first() net.Addr {
 // onBound records a listener's address. Once all listeners are bound, it has the metadata actor register
 // their advertised endpoints.
 func (a *Actor) onBound(c *kit.Context, m listener.Bound) {
-	name := listenerPrefix + m.Name
-	one := a.listeners.of(name)
+	at := slices.IndexFunc(a.node.listeners, func(l *kafkaListener) bool { return l.settings.Name == m.Name })
+	l := a.node.listeners[at]
 	if m.Err != nil {
-		a.onFatal(c, fmt.Errorf("listen for Kafka clients on %s: %w", one.settings.Bind, explainBindError(m.Err)))
+		a.onFatal(c, fmt.Errorf("listen for Kafka clients on %s: %w", l.settings.Bind, explainBindError(m.Err)))
 		return
 	}
-	rebound := one.bound != nil
-	one.bound = m.Addr
-	one.endpoint = advertised(&one.settings, m.Addr)
-	if endpoints := a.listeners.endpoints(); endpoints != nil {
+	rebound := l.bound != nil
+	l.bound = m.Addr
+	l.endpoint = advertised(&l.settings, m.Addr)
+	if endpoints := a.node.listeners.endpoints(); endpoints != nil {
 		c.Self().Child(nameMetadata).Tell(metadata.Announce{Endpoints: endpoints})
 	}
 	if rebound && a.phase == serving {
-		c.Self().Child(name).Tell(listener.Open{})
+		c.Self().Child(listenerPrefix + m.Name).Tell(listener.Open{})
 	}
 }
 
@@ -138,83 +113,62 @@ func registered(i *image.Image, node int32, endpoints []image.Endpoint) bool {
 	return broker != nil && endpoints != nil && slices.Equal(broker.Endpoints, endpoints)
 }
 
-func (a *Actor) listenerSpec(c *kit.Context, one *kafkaListener) kit.Spec {
-	address := one.settings.Bind
-	if one.bound != nil {
-		address = one.bound.String() // the port that clients know
+func (r *resources) listenerSpec(l *kafkaListener) kit.Spec {
+	address := l.settings.Bind
+	if l.bound != nil {
+		address = l.bound.String() // the port that clients know
 	}
-	configs := a.configs()
+	configs := r.configs()
 	return listener.Spec(listener.Options{
-		Config: one.conn, Address: address, Paused: true,
-		MaxConnections: a.sockets, MaxPerHost: a.sockets, Sockets: a.security.sockets,
+		Config: l.conn, Address: address, Paused: true,
+		MaxConnections: r.sockets, MaxPerHost: r.sockets, Sockets: r.security.sockets,
 		PerHost: quotas.PerHost(func() (standard int, overrides string) {
 			now := configs()
 			return int(now.BrokerInt(kafka.MaxPerHost)), now.BrokerValue(kafka.MaxPerHostOverrides)
 		}),
-		OnAccept:   a.handles.Handles.Fit,
+		OnAccept:   r.handles.Handles.Fit,
 		DynamicMax: func() int { return int(configs().BrokerInt(kafka.MaxConnections)) },
-		Events:     c.Self(), Shared: a.shared, Log: a.options.Log, Listen: a.options.listen(),
+		Events:     r.root, Shared: r.shared, Log: r.options.Log, Listen: r.options.listen(),
 	})
-}
-
-// tellListeners sends a message to all Kafka listeners.
-func (a *Actor) tellListeners(c *kit.Context, message any) {
-	for _, name := range a.listeners.names() {
-		c.Self().Child(name).Tell(message)
-	}
 }
 
 // stopListeners stops all Kafka listeners, which closes their connections.
 func (a *Actor) stopListeners(c *kit.Context) {
-	for _, name := range a.listeners.names() {
-		c.Stop(c.Self().Child(name))
+	for _, child := range a.children {
+		if child.kafka {
+			c.Stop(c.Self().Child(child.name))
+		}
 	}
-}
-
-// drainListeners asks all listeners to drain. The tunnel actor goes by image.Inside, which no listener can.
-func (a *Actor) drainListeners(c *kit.Context, within time.Duration) {
-	a.undrained = a.listeners.names()
-	if a.schemas != nil {
-		a.undrained = append(a.undrained, nameRegistryHTTP)
-	}
-	for _, actor := range a.undrained {
-		c.Self().Child(actor).Tell(listener.Drain{Name: listenerOf(actor), Within: within, ReplyTo: c.Self()})
-	}
-}
-
-func listenerOf(actor string) string {
-	if name, is := strings.CutPrefix(actor, listenerPrefix); is {
-		return name
-	}
-	if actor == nameRegistryHTTP {
-		return "schema registry" // The name of a Kafka listener has no space.
-	}
-	return image.Inside
-}
-
-// drained marks the named listener as drained, and reports whether all listeners are. A listener that has
-// failed counts as drained.
-func (a *Actor) drained(c *kit.Context, name string) bool {
-	a.undrained = slices.DeleteFunc(a.undrained, func(actor string) bool {
-		return listenerOf(actor) == name || !a.alive(c, actor)
-	})
-	return len(a.undrained) == 0
 }
 
 // warnOfOpenListeners logs the listeners that give unauthenticated clients on other machines full access.
-func (a *Actor) warnOfOpenListeners(c *kit.Context) {
-	if access := &a.options.Config.Access; access.ACLs && !access.OpenUnruled {
+func (r *resources) warnOfOpenListeners(c *kit.Context) {
+	if access := &r.options.Config.Access; access.ACLs && !access.OpenUnruled {
 		return
 	}
 	var open []string
-	for _, one := range a.listeners {
-		address, real := one.bound.(*net.TCPAddr)
-		if real && !address.IP.IsLoopback() && !one.settings.RequiresAuth() {
-			open = append(open, one.settings.Name+" ("+address.String()+")")
+	for _, l := range r.listeners {
+		address, real := l.bound.(*net.TCPAddr)
+		if real && !address.IP.IsLoopback() && !l.settings.RequiresAuth() {
+			open = append(open, l.settings.Name+" ("+address.String()+")")
 		}
 	}
 	if len(open) > 0 {
 		c.Log().Warn().Strs("listeners", open).Msg("no login is needed: whoever reaches this machine can " +
 			"read and change everything; set sasl for a [[listeners]] entry, or bind to 127.0.0.1")
 	}
+}
+
+func (r *resources) tunnelDialer() tunnel.Dialer {
+	return tunnel.Dialer{
+		NodeID: r.options.Config.NodeID, Listener: image.Embedded, Actor: r.child(nameTunnel), Links: r.links(),
+	}
+}
+
+func (r *resources) tunnelSpec(paused bool) kit.Spec {
+	settings := &r.options.Config
+	return tunnel.Spec(tunnel.Options{
+		NodeID: settings.NodeID, Paused: paused, MaxConnections: int(settings.Limits.Connections),
+		Shared: r.shared, Log: r.options.Log,
+	})
 }

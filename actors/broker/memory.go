@@ -36,13 +36,13 @@ type memory struct {
 // boundMemory lowers the limits of requests, if necessary, to fit the memory limit of the process. The
 // runtime knows that limit, whether it was set by this program, the environment, or the program that this
 // node is part of.
-func (a *Actor) boundMemory(c *kit.Context) {
+func (r *resources) boundMemory(c *kit.Context) {
 	limit := debug.SetMemoryLimit(-1) // negative only reads it
-	a.memory = memory{limit: limit, cache: limit / cachePart}
+	r.memory = memory{limit: limit, cache: limit / cachePart}
 	if limit < lowMemory {
-		a.memory.socket = int(limit / socketsPart)
+		r.memory.socket = int(limit / socketsPart)
 	}
-	configured := a.options.Config.Limits
+	configured := r.options.Config.Limits
 	bounded := fitLimits(configured, config.Size(limit))
 	if bounded != configured {
 		c.Log().Info().Stringer("memory", config.Size(limit)).
@@ -50,7 +50,7 @@ func (a *Actor) boundMemory(c *kit.Context) {
 			Stringer("limits.request_bytes", bounded.RequestBytes).
 			Msg("the process may take little memory, so requests may, too; a higher memory.limit allows more")
 	}
-	a.options.Config.Limits = bounded
+	r.options.Config.Limits = bounded
 }
 
 // fitLimits lowers the request limits to fit a process with the given memory limit.

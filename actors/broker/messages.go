@@ -150,7 +150,7 @@ type electionOver struct{}
 // checkReadiness makes startup check again whether the node can serve clients.
 type checkReadiness struct{}
 
-// lingered is due lingerTime after a node has left its cluster.
+// lingered is due changes.LingerTime after a node has left its cluster.
 type lingered struct{}
 
 // shutdownExpired is the overall deadline of a controlled shutdown.

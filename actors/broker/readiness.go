@@ -22,7 +22,7 @@ func (a *Actor) onLeadersReady(c *kit.Context) {
 	if a.phase != joining || a.elected {
 		return
 	}
-	if !opened(a.table) || !a.coordinatorsLoaded(c) || a.awaitsPromotion() {
+	if !opened(a.node.table) || !a.coordinatorsLoaded(c) || a.awaitsPromotion() {
 		c.After(readinessInterval, checkReadiness{})
 		return
 	}
@@ -31,14 +31,14 @@ func (a *Actor) onLeadersReady(c *kit.Context) {
 
 // awaitsPromotion reports whether this node has yet to become a voter of the metadata quorum.
 func (a *Actor) awaitsPromotion() bool {
-	return slices.Contains(a.current.PendingVoters(), a.options.Config.NodeID)
+	return slices.Contains(a.node.current.PendingVoters(), a.node.options.Config.NodeID)
 }
 
 // coordinatorsLoaded reports whether this node's group and transaction coordinators have loaded their logs.
 // Until then, lists of groups and transactions would wrongly be empty. It also prompts the coordinators'
 // managers, which otherwise check only once a second.
 func (a *Actor) coordinatorsLoaded(c *kit.Context) bool {
-	if loaded(a.table, a.loaded) {
+	if loaded(a.node.table, a.node.loaded) {
 		return true
 	}
 	for _, name := range []string{nameGroups, nameTransactions} {
@@ -50,8 +50,8 @@ func (a *Actor) coordinatorsLoaded(c *kit.Context) bool {
 // loaded reports whether the coordinators of all partitions that are led here have read their logs.
 func loaded(table *partition.Table, topics map[string]*coordinatorkit.Loaded) bool {
 	all := true
-	for name, one := range topics {
-		if topic := table.Topic(name); topic != nil && !one.All(topic.Replicas) {
+	for name, coordinators := range topics {
+		if topic := table.Topic(name); topic != nil && !coordinators.All(topic.Replicas) {
 			all = false
 		}
 	}

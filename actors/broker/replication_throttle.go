@@ -22,11 +22,11 @@ type replicationThrottle struct {
 	index     throttleIndex
 }
 
-func (a *Actor) newReplicationThrottle() *replicationThrottle {
-	settings, configs := a.options.Config, a.configs()
+func (r *resources) newReplicationThrottle() *replicationThrottle {
+	settings, configs := r.options.Config, r.configs()
 	return &replicationThrottle{
 		node: settings.NodeID, moveRate: int64(settings.Reconciler.MoveRate),
-		slots: int64(settings.Limits.Catchups), image: a.current.Image, table: a.table,
+		slots: int64(settings.Limits.Catchups), image: r.current.Image, table: r.table,
 		brokerInt: func(name string) int64 { return configs().BrokerInt(name) },
 	}
 }

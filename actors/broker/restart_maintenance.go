@@ -26,8 +26,8 @@ type checkMaintenance struct{}
 // beginMaintenance is step 0 of a controlled shutdown. It never raises the metadata format, because the node
 // may be stopping for a rollback to its older version.
 func (a *Actor) beginMaintenance(c *kit.Context) {
-	i, self := a.current.Image(), c.Self()
-	wanted := a.options.Config.Reconciler.MaintenanceOnStop && len(i.Brokers()) > 1
+	i, self := a.node.current.Image(), c.Self()
+	wanted := a.node.options.Config.Reconciler.MaintenanceOnStop && len(i.Brokers()) > 1
 	if !wanted || i.Format() < image.PlacementFormat {
 		a.transferLeaderships(c)
 		return
@@ -47,7 +47,7 @@ func (a *Actor) onMaintenanceBegun(c *kit.Context, m maintenanceBegun) {
 
 // awaitsEndOfMaintenance ignores the setting, which may have been turned off during the restart.
 func (a *Actor) awaitsEndOfMaintenance() bool {
-	own := a.current.Image().Broker(a.options.Config.NodeID)
+	own := a.node.current.Image().Broker(a.node.options.Config.NodeID)
 	return own != nil && own.ForRestart && a.phase <= serving
 }
 
@@ -67,8 +67,8 @@ func (a *Actor) onCheckMaintenance(c *kit.Context) {
 	if a.phase != serving || !a.awaitsEndOfMaintenance() {
 		return
 	}
-	overdue := c.Now().Sub(a.report.begun) >= a.options.Config.Reconciler.RepairAfter
-	if overdue || admin.CheckCaughtUp(a.report.Status(), a.report.Cluster()) == nil {
+	overdue := c.Now().Sub(a.node.report.Begun) >= a.node.options.Config.Reconciler.RepairAfter
+	if overdue || admin.CheckCaughtUp(a.node.report.Status(), a.node.report.Cluster()) == nil {
 		a.submitMaintenance(c, false, maintenanceTime, func(error) {}) // The next check repeats a failed request.
 	}
 }
@@ -76,7 +76,7 @@ func (a *Actor) onCheckMaintenance(c *kit.Context) {
 // submitMaintenance calls done on the goroutine of another actor.
 func (a *Actor) submitMaintenance(c *kit.Context, on bool, within time.Duration, done func(error)) {
 	c.Self().Child(nameMetadata).Tell(metadata.Submit{
-		Request: controller.SetMaintenance{Broker: a.options.Config.NodeID, On: on, ForRestart: true},
+		Request: controller.SetMaintenance{Broker: a.node.options.Config.NodeID, On: on, ForRestart: true},
 		Timeout: within,
 		ReplyTo: kit.AddressFor("maintenance", func(message any) {
 			if submitted, is := message.(metadata.Submitted); is {

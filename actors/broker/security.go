@@ -8,6 +8,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/chronik-go/chronik/actors/broker/internal/report"
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/console"
 	"github.com/chronik-go/chronik/actors/frontend/conn"
@@ -18,6 +19,7 @@ import (
 	"github.com/chronik-go/chronik/actors/login/tlsfiles"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/metadata/image/users"
+	"github.com/chronik-go/chronik/actors/ops/admin"
 )
 
 // security holds the node's TLS and SASL state. It is created before any client connects, and survives
@@ -28,8 +30,10 @@ type security struct {
 	oauth        *login.OAuth      // nil without a token issuer
 	authQueue    *login.Queue      // limits the CPU time of authentication on all listeners
 	http         *tls.Config       // of the HTTP listener; nil: plain HTTP
+	peer         *tls.Config       // of the links between nodes; nil: they are not encrypted
 	sockets      *listener.Sockets // counts the connections of all listeners
 
+	adminAccess     admin.Access
 	consoleRegistry console.Registry
 }
 
@@ -40,73 +44,73 @@ func newSecurity(registry prometheus.Registerer) *security {
 }
 
 // secure sets up TLS and SASL for all listeners. Its errors are worded for operators.
-func (a *Actor) secure() error {
-	settings := &a.options.Config
-	if err := a.openOAuth(); err != nil {
+func (r *resources) secure() error {
+	settings := &r.options.Config
+	if err := r.openOAuth(); err != nil {
 		return err
 	}
 	if t := &settings.Admin.TLS; t.Cert != "" && settings.Bind.Metrics != config.Off {
-		reloader, err := a.watchCertificate(tlsfiles.Admin(settings))
+		reloader, err := r.watchCertificate(tlsfiles.Admin(settings))
 		if err != nil {
 			return fmt.Errorf("[admin.tls]: %w", err)
 		}
-		a.security.http = reloader.Server()
+		r.security.http = reloader.Server()
 	}
-	if err := a.openConsoleRegistry(); err != nil {
+	if err := r.openConsoleRegistry(); err != nil {
 		return err
 	}
-	a.monitorCAFiles()
-	for _, one := range a.listeners {
-		if err := a.secureListener(one); err != nil {
-			return fmt.Errorf("listener %s: %w", one.settings.Name, err)
+	r.monitorCAFiles()
+	for _, l := range r.listeners {
+		if err := r.secureListener(l); err != nil {
+			return fmt.Errorf("listener %s: %w", l.settings.Name, err)
 		}
 	}
 	return nil
 }
 
 // secureListener loads the certificate and creates the SASL authenticator of a listener, if it has them.
-func (a *Actor) secureListener(one *kafkaListener) error {
-	one.conn = conn.ListenerConfig{Name: one.settings.Name}
-	if one.settings.Encrypted() {
-		t := &one.settings.TLS
-		reloader, err := a.watchCertificate(tlsfiles.Listener(&one.settings))
+func (r *resources) secureListener(l *kafkaListener) error {
+	l.conn = conn.ListenerConfig{Name: l.settings.Name}
+	if l.settings.Encrypted() {
+		t := &l.settings.TLS
+		reloader, err := r.watchCertificate(tlsfiles.Listener(&l.settings))
 		if err != nil {
 			return err
 		}
-		one.conn.TLS = reloader.Server()
+		l.conn.TLS = reloader.Server()
 		if t.Clients != config.NoCertificates {
 			names, err := certs.ParsePrincipalRules(t.Names)
 			if err != nil {
 				return err
 			}
-			one.conn.CertPrincipal = names.Principal
+			l.conn.CertPrincipal = names.Principal
 		}
 	}
-	if len(one.settings.SASL) > 0 {
-		one.conn.Authenticator = a.newAuthenticator(one.settings.SASL)
+	if len(l.settings.SASL) > 0 {
+		l.conn.Authenticator = r.newAuthenticator(l.settings.SASL)
 	}
 	return nil
 }
 
 // newAuthenticator returns a SASL authenticator for the given mechanisms. It looks credentials up in the
 // latest metadata image.
-func (a *Actor) newAuthenticator(mechanisms []string) *login.Authenticator {
+func (r *resources) newAuthenticator(mechanisms []string) *login.Authenticator {
 	return login.New(login.Options{
 		Mechanisms: mechanisms,
 		Find: func(user string, m users.Mechanism) (users.Credential, bool) {
-			return a.current.Image().Users().Find(user, m)
+			return r.current.Image().Users().Find(user, m)
 		},
-		Token:          a.token,
-		OAuth:          a.security.oauth,
-		Secret:         func() []byte { return a.current.Image().Secret() },
-		Queue:          a.security.authQueue,
-		Reauthenticate: max(a.options.Config.Access.Reauthenticate, 0), // unlimited is negative
+		Token:          r.token,
+		OAuth:          r.security.oauth,
+		Secret:         func() []byte { return r.current.Image().Secret() },
+		Queue:          r.security.authQueue,
+		Reauthenticate: max(r.options.Config.Access.Reauthenticate, 0), // unlimited is negative
 	})
 }
 
 // token finds a delegation token that is valid now.
-func (a *Actor) token(id string, m users.Mechanism) (login.Token, bool) {
-	t, valid := a.current.Image().Tokens().Valid(id, a.options.Config.Access.TokenSecret, a.system.Now())
+func (r *resources) token(id string, m users.Mechanism) (login.Token, bool) {
+	t, valid := r.current.Image().Tokens().Valid(id, r.options.Config.Access.TokenSecret, r.system.Now())
 	return login.Token{
 		Owner: t.Owner, Groups: acl.NewGroups(t.Groups...), Credential: t.Credentials[m],
 		Until: time.UnixMilli(t.Expires),
@@ -150,34 +154,83 @@ func firstUser(access *config.Access) (users.Account, error) {
 
 // warnOfFirstUser warns if access.first_user names a user that does not exist. The setting has no effect
 // after cluster bootstrap, and operators would otherwise suspect the password.
-func (a *Actor) warnOfFirstUser(c *kit.Context) {
-	name, _ := a.options.Config.Access.First()
+func (r *resources) warnOfFirstUser(c *kit.Context) {
+	name, _ := r.options.Config.Access.First()
 	for _, m := range users.Mechanisms() {
-		if _, exists := a.current.Image().Users().Find(name, m); exists || name == "" {
+		if _, exists := r.current.Image().Users().Find(name, m); exists || name == "" {
 			return
 		}
 	}
 	c.Log().Warn().Str("user", name).Msg("there is no such user: access.first_user counts only when a cluster " +
-		"is formed; an administrator can make it with user set. Without one, " + lockedOutAdvice)
+		"is formed; an administrator can make it with user set. Without one, " + report.LockedOutAdvice)
 }
-
-const (
-	lockedOutAdvice = "restart one node with a listener without sasl on 127.0.0.1 and, if access.acls is on, " +
-		"with User:ANONYMOUS in access.super_users, and make a user there; see Locked out in docs/access.md"
-	lockedOutWarning = "no Kafka client can log in: every listener needs a password, and the cluster has no " +
-		"user. To get in, " + lockedOutAdvice
-)
-
-// lockedOut reports whether the listeners of this node need passwords while the cluster has none.
-func (r *report) lockedOut() bool { return r.needsPasswords && r.current.Image().Users().Len() == 0 }
 
 // listOf splits a comma-separated list, and drops blanks and empty items.
 func listOf(text string) []string {
 	var all []string
-	for one := range strings.SplitSeq(text, ",") {
-		if one = strings.TrimSpace(one); one != "" {
-			all = append(all, one)
+	for item := range strings.SplitSeq(text, ",") {
+		if item = strings.TrimSpace(item); item != "" {
+			all = append(all, item)
 		}
 	}
 	return all
+}
+
+// watchCertificate loads the certificate of a listener, and reloads it on every change until the node stops.
+func (r *resources) watchCertificate(endpoint tlsfiles.Endpoint) (*certs.Reloader, error) {
+	endpoint.Options.Log, endpoint.Options.Metrics = r.options.Log, r.security.metrics
+	reloader, err := certs.Open(endpoint.Files, endpoint.Options)
+	if err == nil {
+		r.security.certMonitors = append(r.security.certMonitors, reloader.Monitor)
+	}
+	return reloader, err
+}
+
+// monitorCAFiles watches the expiry of the CAs with which the node verifies servers. Whether an unusable file
+// stops the node is decided by the part that needs the file.
+func (r *resources) monitorCAFiles() {
+	for _, file := range tlsfiles.CAFiles(&r.options.Config) {
+		options := certs.Options{Listener: file.Setting, Log: r.options.Log, Metrics: r.security.metrics}
+		monitor, err := certs.MonitorCAs(file.Path, options)
+		if err != nil {
+			r.options.Log.Warn().Err(err).Str("setting", file.Setting).Msg("the expiry of a CA file is not watched")
+			continue
+		}
+		r.security.certMonitors = append(r.security.certMonitors, monitor)
+	}
+}
+
+// openOAuth begins to follow the keys of all token issuers, for the listeners, the admin routes and the
+// console. Without an issuer, r.security.oauth stays nil.
+func (r *resources) openOAuth() error {
+	settings := &r.options.Config
+	var issuers []login.OAuthOptions
+	for _, o := range settings.TokenIssuers() {
+		issuers = append(issuers, login.OAuthOptions{
+			Keys: o.JWKS, CA: o.CA, Issuer: o.Issuer, Refresh: o.Refresh, ClockSkew: o.ClockSkew,
+			Audience: listOf(o.Audience), AllowNoAudience: o.AllowNoAudience, Scope: listOf(o.Scope),
+			SubjectClaim: o.SubjectClaim, ScopeClaim: o.ScopeClaim, GroupsClaim: o.GroupsClaim,
+			UserPrefix: o.UserPrefix, GroupPrefix: o.GroupPrefix, Log: r.options.Log,
+			SSO: login.SSOOptions{
+				Name: o.Name, ClientID: o.ClientID, ClientSecret: o.ClientSecret,
+				Scopes:     strings.Fields(strings.ReplaceAll(o.ClientScopes, ",", " ")),
+				MaxSession: max(settings.Access.Reauthenticate, 0), // Unlimited is negative.
+			},
+		})
+	}
+	if len(issuers) == 0 {
+		return nil
+	}
+	oauth, err := login.OpenOAuth(issuers...)
+	problems := oauth.Problems
+	if err != nil {
+		if settings.NeedsTokenIssuers() {
+			return fmt.Errorf("token %w", err)
+		}
+		r.options.Log.Warn().Err(err).Msg("[oauth] cannot be used, so all tokens are refused")
+		problems = func() []string { return []string{"all tokens are refused: " + err.Error()} }
+	}
+	r.security.oauth = oauth
+	r.report.IssuerProblems = problems
+	return nil
 }

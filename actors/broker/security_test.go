@@ -22,12 +22,11 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
 	"github.com/chronik-go/chronik/actors/audit"
+	"github.com/chronik-go/chronik/actors/broker/internal/changes"
 	"github.com/chronik-go/chronik/actors/config"
-	"github.com/chronik-go/chronik/actors/frontend/conn"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/memnet"
 	"github.com/chronik-go/chronik/actors/ops/admin"
-	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/raftactor"
 	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/tests/harness/authority"
@@ -252,10 +251,7 @@ func TestAChangeThatGoesOnIsOneEvent(t *testing.T) {
 	system := kit.NewSystem(kit.SystemConfig{})
 	defer system.Shutdown()
 	got := make(chan any, 10)
-	a := &Actor{system: system, shared: &conn.Shared{Env: &request.Env{
-		Audit: audit.NewRecorder(kit.AddressFor("audit", func(message any) { got <- message })),
-	}}}
-	note := a.auditChange()
+	note := changes.Auditor(audit.NewRecorder(kit.AddressFor("audit", func(message any) { got <- message })), system.Now)
 	for range 3 {
 		note(admin.Caller{Host: "10.0.0.7"}, admin.RemoveNode{ID: 7}, fmt.Errorf("%w: wait", admin.ErrUnderWay))
 	}

@@ -136,8 +136,8 @@ func addressList(c config.Config, address func(config.Listener) string) string {
 }
 
 // configs returns a function that reads the current broker configs, including the dynamic ones.
-func (a *Actor) configs() func() kafka.Layers {
-	node, static, current := a.options.Config.NodeID, staticConfigs(a.options.Config), a.current
+func (r *resources) configs() func() kafka.Layers {
+	node, static, current := r.options.Config.NodeID, staticConfigs(r.options.Config), r.current
 	return func() kafka.Layers { return kafka.LayersOf(current.Image(), node, static, nil) }
 }
 

@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -8,15 +9,47 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 )
 
+// start spawns those children of a stage that have not been started yet.
+func (a *Actor) start(c *kit.Context, now stage) {
+	a.spawn(c, a.children.filter(func(child *child) bool {
+		return child.start == now && !child.started && (child.only == nil || child.only())
+	})...)
+}
+
+// spawn starts or restarts children, and then subscribes to their events.
+func (a *Actor) spawn(c *kit.Context, due ...*child) {
+	for _, child := range due {
+		if child.started = true; child.spec != nil {
+			c.Spawn(child.name, child.spec())
+			continue
+		}
+		spec, err := child.trySpec()
+		if err != nil {
+			a.onFatal(c, err)
+			return
+		}
+		c.Spawn(child.name, spec)
+	}
+	for _, child := range due {
+		if child.subscribe != nil {
+			c.Self().Child(child.name).Tell(child.subscribe)
+		}
+	}
+}
+
 // onChildFailed stops the parts that cannot go on without the failed child; onTerminated rebuilds them.
 func (a *Actor) onChildFailed(c *kit.Context, m kit.ChildFailed) {
-	switch m.Who.Name() {
-	case nameStorage:
-		a.onFatal(c, fmt.Errorf("storage failed: %v", m.Reason))
-	case nameRaft: // the Raft groups are gone, and their owners have to start them again
+	switch child := a.children.named(m.Who.Name()); {
+	case child == nil: // The next Send replaces the producer.
+	case child.restart == never:
+		a.onFatal(c, fmt.Errorf("%s failed: %v", child.name, m.Reason))
+	case child.name == nameRaft: // the Raft groups are gone, and their owners have to start them again
 		a.raftDown = true
-		c.Stop(c.Self().Child(namePartitions))
-		c.Stop(c.Self().Child(nameMetadata))
+		for _, owner := range a.children.inStopOrder() {
+			if owner.restart == withRaft {
+				c.Stop(c.Self().Child(owner.name))
+			}
+		}
 	}
 }
 
@@ -30,26 +63,21 @@ func (a *Actor) onTerminated(c *kit.Context, m kit.Terminated) {
 	if name == nameRaft {
 		a.raftDown = false // alive is accurate again
 	}
-	switch a.phase {
-	case stopping, failed:
+	switch child := a.children.named(name); {
+	case a.phase == stopping, a.phase == failed:
 		a.maybeStopped(c)
-		return
+	case child == nil: // The actor was a subscriber until just now.
+	case child.restart == never:
+		a.onFatal(c, fmt.Errorf("%s stopped", name))
+	default:
+		child.restarts = cmp.Or(child.restarts,
+			&kit.Restarts{Limit: 10, Within: time.Minute, Min: 10 * time.Millisecond, Max: 5 * time.Second})
+		if wait, ok := child.restarts.Failed(c.Now()); ok {
+			c.After(wait, rebuild{name})
+		} else {
+			a.onFatal(c, fmt.Errorf("%s keeps failing", name))
+		}
 	}
-	if name == nameStorage {
-		a.onFatal(c, fmt.Errorf("storage stopped"))
-		return
-	}
-	restarts := a.restarts[name]
-	if restarts == nil {
-		restarts = &kit.Restarts{Limit: 10, Within: time.Minute, Min: 10 * time.Millisecond, Max: 5 * time.Second}
-		a.restarts[name] = restarts
-	}
-	wait, ok := restarts.Failed(c.Now())
-	if !ok {
-		a.onFatal(c, fmt.Errorf("%s keeps failing", name))
-		return
-	}
-	c.After(wait, rebuild{name})
 }
 
 // onRebuild spawns a failed child again. The owners of Raft groups wait until the Raft host has been
@@ -58,12 +86,12 @@ func (a *Actor) onRebuild(c *kit.Context, m rebuild) {
 	if a.phase != joining && a.phase != serving {
 		return
 	}
-	if (m.name == nameMetadata || m.name == namePartitions) && (a.raftDown || !a.alive(c, nameRaft)) {
+	child := a.children.named(m.name)
+	if child.restart == withRaft && (a.raftDown || !a.alive(c, nameRaft)) {
 		c.After(rebuildAgain, m)
 		return
 	}
-	a.spawn(c, m.name)
-	a.subscribe(c, m.name)
+	a.spawn(c, child)
 }
 
 // rebuildAgain is the interval at which onRebuild checks whether the Raft host is back.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/ops/backup"
+	"github.com/chronik-go/chronik/actors/ops/backup/chunks"
 	"github.com/chronik-go/chronik/actors/ops/backup/jobs"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/actors/partition/remotefetch"
@@ -13,13 +14,6 @@ import (
 	"github.com/chronik-go/chronik/storage/archive"
 	"github.com/chronik-go/chronik/storage/bucket"
 	"github.com/chronik-go/chronik/storage/partitionlog"
-)
-
-// Names of the children that only a node with a bucket has.
-const (
-	nameTier        = "tier"
-	nameRemoteFetch = "recall"
-	nameBackup      = "backup"
 )
 
 // cacheDir is the directory, within the data directory, that caches remote fetches.
@@ -40,37 +34,37 @@ type remote struct {
 
 // openRemote prepares the bucket and its cache, if remote.url is set. It sends no request, so a node can
 // start while the bucket is unreachable.
-func (a *Actor) openRemote(c *kit.Context) error {
-	settings := &a.options.Config.Remote
+func (r *resources) openRemote() error {
+	settings := &r.options.Config.Remote
 	if settings.URL == "" {
 		return nil
 	}
 	opened, err := bucket.Open(bucket.Options{
 		URL: settings.URL, Endpoint: settings.Endpoint, Region: settings.Region, AccessKey: settings.AccessKey,
-		SecretKey: settings.SecretKey, CA: settings.CA, Role: settings.Role, FS: a.options.FS,
+		SecretKey: settings.SecretKey, CA: settings.CA, Role: settings.Role, FS: r.options.FS,
 		Addressing: settings.Addressing, Encryption: settings.Encryption, KMSKeyID: settings.KMSKeyID,
-		Count: tier.Counter(a.options.registry),
+		Count: tier.Counter(r.options.registry),
 	})
 	if err != nil {
 		return err
 	}
-	current, table, fetcher := a.current, a.table, c.Self().Child(nameRemoteFetch)
-	a.remote = &remote{prefix: archive.NewPrefix(opened,
+	current, table, fetcher := r.current, r.table, r.child(nameRemoteFetch)
+	r.remote = &remote{prefix: archive.NewPrefix(opened,
 		func() string { return current.Image().ClusterID() }, func() bool { return hasRemoteSegments(table) })}
-	a.remote.prefix.RecordOwnershipIn(a.options.FS, a.storage.Dir.Path(ownershipFile))
-	a.remote.backups, a.remote.metrics = jobs.NewStore(a.remote.prefix), backup.NewMetrics(a.options.registry)
-	a.report.backup.Store(new(backup.Health))
-	a.handles.Cache, err = partitionlog.OpenPartCache(a.options.FS, a.storage.Dir.Path(cacheDir),
-		int64(settings.CacheBytes), kit.Random.Uint32(), a.handles.Handles,
-		func(r *partitionlog.RemoteFetch) { fetcher.Tell(r) })
+	r.remote.prefix.RecordOwnershipIn(r.options.FS, r.storage.Dir.Path(ownershipFile))
+	r.remote.backups, r.remote.metrics = jobs.NewStore(r.remote.prefix), backup.NewMetrics(r.options.registry)
+	r.report.Backup.Store(new(backup.Health))
+	r.handles.Cache, err = partitionlog.OpenPartCache(r.options.FS, r.storage.Dir.Path(cacheDir),
+		int64(settings.CacheBytes), kit.Random.Uint32(), r.handles.Handles,
+		func(fetch *partitionlog.RemoteFetch) { fetcher.Tell(fetch) })
 	return err
 }
 
-// closeRemote closes the connections to the bucket after the children have stopped. They would otherwise
-// leak in a program that embeds the node.
-func (a *Actor) closeRemote() {
-	if a.remote != nil {
-		a.remote.prefix.Bucket().Rest()
+// close closes the connections to the bucket after the children have stopped. They would otherwise leak in a
+// program that embeds the node. The receiver may be nil.
+func (r *remote) close() {
+	if r != nil {
+		r.prefix.Bucket().Rest()
 	}
 }
 
@@ -85,32 +79,47 @@ func hasRemoteSegments(table *partition.Table) (has bool) {
 	return has
 }
 
-// remoteChildren returns the names of the children that work with the bucket.
-func (a *Actor) remoteChildren() []string {
-	if a.remote == nil {
-		return nil
-	}
-	return []string{nameRemoteFetch, nameTier, nameBackup}
-}
-
-func (a *Actor) remoteFetchSpec() kit.Spec {
+func (r *resources) remoteFetchSpec() kit.Spec {
 	return remotefetch.Spec(remotefetch.Options{
-		Table:  a.table,
-		Prefix: a.remote.prefix, Cache: a.handles.Cache, Metrics: a.options.registry, Log: a.options.Log,
-		Problem: &a.remote.readProblem,
+		Table:  r.table,
+		Prefix: r.remote.prefix, Cache: r.handles.Cache, Metrics: r.options.registry, Log: r.options.Log,
+		Problem: &r.remote.readProblem,
 	})
 }
 
-func (a *Actor) tierSpec() kit.Spec {
-	settings, current, backups := &a.options.Config, a.current, a.remote.backups
+func (r *resources) tierSpec() kit.Spec {
+	settings, current, backups := &r.options.Config, r.current, r.remote.backups
 	return tier.Spec(tier.Options{
-		Prefix: a.remote.prefix, Table: a.table, Janitor: a.storage.Janitor, Image: current.Image,
+		Prefix: r.remote.prefix, Table: r.table, Janitor: r.storage.Janitor, Image: current.Image,
 		IsController: func() bool { return current.Controller() == settings.NodeID },
 		Baseline:     backups.Baseline,
 		Keeps: func(ctx context.Context, id [16]byte) (bool, error) {
 			return backups.Keeps(ctx, current.Image(), id)
 		},
-		Lag: settings.Remote.Lag, Grace: settings.Remote.Grace, Problem: &a.report.bucket,
-		Metrics: a.options.registry, Log: a.options.Log,
+		Lag: settings.Remote.Lag, Grace: settings.Remote.Grace, Problem: &r.report.UploadProblem,
+		Metrics: r.options.registry, Log: r.options.Log,
 	})
+}
+
+func (r *resources) backupSpec() kit.Spec {
+	settings := &r.options.Config.Remote
+	node := &jobs.Node{
+		Env: r.shared.Env, Store: r.remote.backups, Chunks: chunks.NewLeader(r.table, r.remote.prefix),
+		Topics: settings.BackupTopics,
+	}
+	if r.peers != nil {
+		node.Link = r.peers.Link
+	}
+	return backup.Spec(backup.Options{
+		Node: node, Interval: settings.BackupInterval, Metrics: r.remote.metrics, Log: r.options.Log,
+		UploadProblem: &r.report.UploadProblem, ReadProblem: &r.remote.readProblem, Health: &r.report.Backup,
+	})
+}
+
+// backupService returns the address that handles the backup RPCs of other nodes.
+func (r *resources) backupService() kit.Address {
+	if r.options.Config.Remote.URL == "" {
+		return backup.WithoutBucket(r.report.Node, r.report.NoteBucketElsewhere)
+	}
+	return r.child(nameBackup)
 }

@@ -1,4 +1,4 @@
-package broker
+package changes
 
 import (
 	"cmp"
@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/ops/admin"
+	"github.com/chronik-go/chronik/internal/backoff"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -22,64 +22,60 @@ const (
 	// unregisterPoll.
 	unregisterTime = 3 * time.Second
 	unregisterPoll = 20 * time.Millisecond
-	// lingerTime is how long a removed node keeps its HTTP listener open after a request about its removal.
+	// LingerTime is how long a removed node keeps its HTTP listener open after a request about its removal.
 	// Without that, a command that watches the node could not tell its removal from a crash.
-	lingerTime = 3 * time.Second
+	LingerTime = 3 * time.Second
 )
 
-// ownRemoval connects the HTTP handlers with the removal of this node. Any goroutine may use it.
-type ownRemoval struct {
-	left     context.Context // done when this node has left the cluster
-	complete context.CancelFunc
-	asked    atomic.Pointer[time.Time] // when a request last concerned this node
-}
+// NoteOwnRemoval records that this node has left the cluster.
+func (c *Changer) NoteOwnRemoval() { c.markLeft() }
 
-// lingers reports whether this node has left, and a caller is likely to ask for its progress again.
-func (o *ownRemoval) lingers(now time.Time) bool {
-	asked := o.asked.Load()
-	return o.left.Err() != nil && asked != nil && now.Sub(*asked) < unregisterTime+lingerTime
+// Lingers reports whether this node has left, and a caller is likely to ask for its progress again.
+func (c *Changer) Lingers(now time.Time) bool {
+	asked := c.asked.Load()
+	return c.left.Err() != nil && asked != nil && now.Sub(*asked) < unregisterTime+LingerTime
 }
 
 // concerning prepares a request about a node. If that is this node, the context ends when it has left,
 // because the controller does not answer it any more.
-func (r changer) concerning(ctx context.Context, id int32) (context.Context, context.CancelFunc) {
-	if id != r.report.node {
+func (c *Changer) concerning(ctx context.Context, id int32) (context.Context, context.CancelFunc) {
+	if id != c.report.Node {
 		return ctx, func() {}
 	}
-	r.report.removal.asked.Store(new(r.report.now()))
+	c.asked.Store(new(c.report.Now()))
 	ctx, cancel := context.WithCancel(ctx)
-	stop := context.AfterFunc(r.report.removal.left, cancel)
+	stop := context.AfterFunc(c.left, cancel)
 	return ctx, func() { stop(); cancel() }
 }
 
 // hasLeftItself reports whether id is this node, and has been removed while it was running.
-func (r changer) hasLeftItself(id int32) bool {
-	return id == r.report.node && r.report.removal.left.Err() != nil
+func (c *Changer) hasLeftItself(id int32) bool {
+	return id == c.report.Node && c.left.Err() != nil
 }
 
 // remove stores the drain of a broker. It returns admin.ErrUnderWay until the reconciler has removed it.
-func (r changer) remove(ctx context.Context, m admin.RemoveNode) error {
-	ctx, cancel := r.concerning(ctx, m.ID)
+func (c *Changer) remove(ctx context.Context, m admin.RemoveNode) error {
+	ctx, cancel := c.concerning(ctx, m.ID)
 	defer cancel()
 	drain := controller.Drain{Broker: m.ID, FewerReplicas: m.Force || m.FewerReplicas}
 	if m.Force {
 		drain.ForceAfter = cmp.Or(time.Duration(m.SilenceMs)*time.Millisecond, defaultSilence)
 	}
 	var request any = drain
-	before := r.current.Image().Broker(m.ID)
+	before := c.current.Image().Broker(m.ID)
 	if before == nil { // it is only expected, or has left
 		request = controller.UnregisterBroker{ID: m.ID}
 	}
-	_, err := r.submit(ctx, request)
+	err := c.submit(ctx, request)
 	switch code := protocol.CodeOf(err); {
-	case r.hasLeftItself(m.ID):
+	case c.hasLeftItself(m.ID):
 		return nil
-	case code == protocol.BrokerIDNotRegistered && (request == drain || r.current.Image().Retired(m.ID)):
+	case code == protocol.BrokerIDNotRegistered && (request == drain || c.current.Image().Retired(m.ID)):
 		return nil
 	case code == protocol.RequestTimedOut:
 		return fmt.Errorf("%w: %w", admin.ErrUnderWay, err)
 	case err == nil && request == drain:
-		if err = r.drainOutcome(ctx, m.ID); err != nil && before.ForceAfter > 0 && !m.Force {
+		if err = c.drainOutcome(ctx, m.ID); err != nil && before.ForceAfter > 0 && !m.Force {
 			return fmt.Errorf("%w; the removal is no longer forced", err)
 		}
 	}
@@ -87,39 +83,36 @@ func (r changer) remove(ctx context.Context, m admin.RemoveNode) error {
 }
 
 // drainOutcome returns nil if a draining broker has left, and otherwise an error that says what remains.
-func (r changer) drainOutcome(ctx context.Context, id int32) error {
+func (c *Changer) drainOutcome(ctx context.Context, id int32) error {
 	underWay := admin.ErrUnderWay
-	if r.current.Image().Reads(image.PlacementFormat) {
+	if c.current.Image().Reads(image.PlacementFormat) {
 		underWay = admin.ErrStored
 	}
-	node := r.report.nodeProgress(r.current.Image(), id)
+	node := c.report.NodeProgress(c.current.Image(), id)
 	if node.Replicas+node.Witnesses == 0 {
-		r.awaitUnregistration(ctx, id)
+		c.awaitUnregistration(ctx, id)
 	}
-	if plan, err := r.describe(ctx, false); err == nil { // otherwise the answer lacks the obstacles
+	if plan, err := c.describe(ctx, false); err == nil { // otherwise the answer lacks the obstacles
 		addPlan(&node, &plan)
 	}
 	text := fmt.Sprintf("%d replicas are left on node %d", node.Replicas, id)
 	switch {
-	case r.current.Image().Broker(id) == nil:
+	case c.current.Image().Broker(id) == nil:
 		return nil
 	case node.Replicas == 0 && node.Witnesses > 0:
 		text = fmt.Sprintf("%d partitions of two replicas still need node %d, until both are in sync",
 			node.Witnesses, id)
-	case !r.report.alive(id):
+	case !c.report.Alive(id):
 		text += ", which does not answer"
 	}
 	parts := slices.Concat([]string{text}, node.Recoveries, node.Obstacles)
 	return fmt.Errorf("%w: %s", underWay, strings.Join(parts, "; "))
 }
 
-func (r changer) awaitUnregistration(ctx context.Context, id int32) {
+func (c *Changer) awaitUnregistration(ctx context.Context, id int32) {
 	ctx, cancel := context.WithTimeout(ctx, unregisterTime)
 	defer cancel()
-	for ctx.Err() == nil && r.current.Image().Broker(id) != nil {
-		select {
-		case <-ctx.Done():
-		case <-time.After(unregisterPoll):
-		}
+	for ctx.Err() == nil && c.current.Image().Broker(id) != nil {
+		_ = backoff.Sleep(ctx, unregisterPoll) // The loop checks ctx.
 	}
 }

@@ -1,4 +1,4 @@
-package broker
+package changes
 
 import (
 	"context"
@@ -27,20 +27,20 @@ import (
 const portAdvice = "join takes the Raft port of a running node (bind.raft, 5001 by default, the " +
 	"column RAFT of cluster status), not its Kafka port; a single node needs bind.raft to have one"
 
-// discoverer sends this node's discovery requests. It implements metadata.Discoverer.
-type discoverer struct {
-	settings config.Config
-	peers    *link.Peers
-	dir      *datadir.Dir
-	dial     func(ctx context.Context, network, address string) (net.Conn, error) // nil for TCP
+// Discoverer sends this node's discovery requests. It implements metadata.Discoverer.
+type Discoverer struct {
+	Settings config.Config
+	Peers    *link.Peers
+	Dir      *datadir.Dir
+	Dial     func(ctx context.Context, network, address string) (net.Conn, error) // nil for TCP
 }
 
 // Store implements metadata.Discoverer.
-func (d *discoverer) Store(addresses datadir.Addresses) error { return d.dir.SetAddresses(addresses) }
+func (d *Discoverer) Store(addresses datadir.Addresses) error { return d.Dir.SetAddresses(addresses) }
 
 // Ask implements metadata.Discoverer.
-func (d *discoverer) Ask(c *kit.Context, tasks *kit.BackgroundTasks, address string, join bool) {
-	body, err := json.Marshal(discovery.Request{Join: join, Kafka: d.kafka(), Incarnation: d.dir.Incarnation()})
+func (d *Discoverer) Ask(c *kit.Context, tasks *kit.BackgroundTasks, address string, join bool) {
+	body, err := json.Marshal(discovery.Request{Join: join, Kafka: d.kafka(), Incarnation: d.Dir.Incarnation()})
 	if err != nil {
 		panic("BUG: " + err.Error())
 	}
@@ -51,8 +51,8 @@ func (d *discoverer) Ask(c *kit.Context, tasks *kit.BackgroundTasks, address str
 		}
 		return result
 	}
-	if d.peers.HasTransport() {
-		d.peers.DiscoverOver(address, body, func(response []byte, err error) {
+	if d.Peers.HasTransport() {
+		d.Peers.DiscoverOver(address, body, func(response []byte, err error) {
 			result.Response, err = d.decode(response, err)
 			self.Tell(ended(err))
 		})
@@ -62,15 +62,15 @@ func (d *discoverer) Ask(c *kit.Context, tasks *kit.BackgroundTasks, address str
 		if join {
 			result.Response, err = d.join(ctx, address, body)
 		} else {
-			result.Response, err = d.decode(d.peers.Discover(ctx, address, body))
+			result.Response, err = d.decode(d.Peers.Discover(ctx, address, body))
 		}
 		return err
 	}, ended)
 }
 
 // kafka returns the advertised Kafka address, or "" if the configuration does not have its port.
-func (d *discoverer) kafka() string {
-	if address := d.settings.Advertise.Kafka; !strings.HasSuffix(address, ":0") {
+func (d *Discoverer) kafka() string {
+	if address := d.Settings.Advertise.Kafka; !strings.HasSuffix(address, ":0") {
 		return address
 	}
 	return ""
@@ -78,12 +78,12 @@ func (d *discoverer) kafka() string {
 
 // decode returns a response, unless it comes from a leaderless node that remembers a later state of this
 // node's directory. A forgotten machine must not stop the nodes of a cluster that were restored together.
-func (d *discoverer) decode(body []byte, err error) (discovery.Response, error) {
+func (d *Discoverer) decode(body []byte, err error) (discovery.Response, error) {
 	var response discovery.Response
 	if err == nil {
 		err = json.Unmarshal(body, &response)
 	}
-	if err == nil && !response.HasController && d.dir.Verify(response.Seen, link.AnyNode) != nil {
+	if err == nil && !response.HasController && d.Dir.Verify(response.Seen, link.AnyNode) != nil {
 		err = errors.New("that node has no leader, and has seen a newer data directory of this node")
 	}
 	return response, err
@@ -91,8 +91,8 @@ func (d *discoverer) decode(body []byte, err error) (discovery.Response, error) 
 
 // join asks a join address, which may also be that of an HTTP listener. If the connection is no proof, join
 // calls add-node with this node's credentials, so that exactly the rules of that command apply.
-func (d *discoverer) join(ctx context.Context, address string, body []byte) (discovery.Response, error) {
-	response, err := d.decode(d.peers.Discover(ctx, address, body))
+func (d *Discoverer) join(ctx context.Context, address string, body []byte) (discovery.Response, error) {
+	response, err := d.decode(d.Peers.Discover(ctx, address, body))
 	var adminURL string
 	switch {
 	case errors.Is(err, link.ErrNoDiscovery):
@@ -104,16 +104,16 @@ func (d *discoverer) join(ctx context.Context, address string, body []byte) (dis
 		if raft, adminURL, err = d.findRaftAddress(ctx, address, err); err != nil {
 			return response, fmt.Errorf("%s; %s", withoutSourcePorts(err), portAdvice)
 		}
-		response, err = d.decode(d.peers.Discover(ctx, raft, body))
+		response, err = d.decode(d.Peers.Discover(ctx, raft, body))
 	default:
 		if scheme, bound, _ := strings.Cut(response.AdminURL, "://"); scheme == "http" || scheme == "https" {
 			adminURL = scheme + "://" + onHostOf(address, bound)
 		}
 	}
-	if err != nil || response.Outcome != discovery.Unproven || !d.dir.Fresh() {
+	if err != nil || response.Outcome != discovery.Unproven || !d.Dir.Fresh() {
 		return response, err
 	}
-	node := admin.AddNode{ID: d.settings.NodeID, Kafka: d.kafka(), Raft: d.settings.Advertise.Raft}
+	node := admin.AddNode{ID: d.Settings.NodeID, Kafka: d.kafka(), Raft: d.Settings.Advertise.Raft}
 	if err = errors.New("that node has no HTTP listener"); adminURL != "" {
 		_, err = d.adminClient(adminURL).Change(ctx, "add-node", node)
 	}
@@ -128,7 +128,7 @@ func (d *discoverer) join(ctx context.Context, address string, body []byte) (dis
 
 // findRaftAddress returns the Raft address and the URL of the node whose HTTP listener is at address. If no
 // such listener answers, the error is cause.
-func (d *discoverer) findRaftAddress(
+func (d *Discoverer) findRaftAddress(
 	ctx context.Context, address string, cause error,
 ) (raft, url string, err error) {
 	url = "http://" + address
@@ -164,8 +164,8 @@ func onHostOf(named, other string) string {
 }
 
 // adminClient returns a client with this node's credentials for the HTTP listener at url.
-func (d *discoverer) adminClient(url string) *nodeapi.Client {
-	settings, login := &d.settings, d.settings.JoinLogin
+func (d *Discoverer) adminClient(url string) *nodeapi.Client {
+	settings, login := &d.Settings, d.Settings.JoinLogin
 	var encryption *tls.Config
 	if address, encrypted := strings.CutPrefix(url, "https://"); encrypted {
 		host, _, _ := net.SplitHostPort(address) // No certificate names an empty host.
@@ -174,7 +174,7 @@ func (d *discoverer) adminClient(url string) *nodeapi.Client {
 		encryption = certs.Client(files, host, login.CA, settings.PeerTLS.CA)
 	}
 	client := nodeapi.At(url, settings.Admin.APIKey, encryption)
-	client.DialEachRequest(d.dial)
+	client.DialEachRequest(d.Dial)
 	if login.Token != "" {
 		client.LogIn(func() (string, error) { return "Bearer " + login.Token, nil }, false)
 	} else if login.User != "" {

@@ -1,4 +1,4 @@
-package broker
+package changes
 
 import (
 	"errors"
@@ -6,20 +6,20 @@ import (
 	"slices"
 	"strings"
 	"sync/atomic"
+	"time"
 
 	"github.com/chronik-go/chronik/actors/audit"
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// auditChange returns the function with which the HTTP listener writes an admin change to the audit log. A
+// Auditor returns the function with which the HTTP listener writes an admin change to the audit log. A
 // script may repeat a change until it is done; these repetitions are recorded as one event.
-func (a *Actor) auditChange() func(by admin.Caller, change any, err error) {
-	recorder, now := a.shared.Env.Audit, a.system.Now
+func Auditor(recorder *audit.Recorder, now func() time.Time) func(by admin.Caller, change any, err error) {
 	var underWay atomic.Value
 	return func(by admin.Caller, change any, err error) {
 		event := audit.Event{
-			Kind: audit.Changed, Time: now(), Principal: by.User, Host: by.Host, Listener: nameAdmin,
+			Kind: audit.Changed, Time: now(), Principal: by.User, Host: by.Host, Listener: "admin",
 		}
 		event.Action = strings.TrimPrefix(fmt.Sprintf("%T", change), "admin.")
 		switch m := change.(type) {

@@ -1,4 +1,4 @@
-package broker
+package report
 
 import (
 	"testing"
@@ -7,11 +7,11 @@ import (
 
 // TestElectionsOfTheLastHour: what is older than an hour does not count any more.
 func TestElectionsOfTheLastHour(t *testing.T) {
-	var e elections
+	var e Elections
 	begun := time.Unix(1_800_000_000, 0)
 	for minute := range 90 {
-		e.note(begun.Add(time.Duration(minute) * time.Minute))
-		e.note(begun.Add(time.Duration(minute) * time.Minute))
+		e.Note(begun.Add(time.Duration(minute) * time.Minute))
+		e.Note(begun.Add(time.Duration(minute) * time.Minute))
 	}
 	end := begun.Add(89 * time.Minute)
 	if got := e.lastHour(end); got != 120 {

@@ -1,0 +1,181 @@
+package broker
+
+import (
+	"fmt"
+	"net"
+	"net/http"
+	"time"
+
+	"github.com/chronik-go/chronik/actors/broker/internal/changes"
+	"github.com/chronik-go/chronik/actors/broker/internal/report"
+	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/actors/console"
+	"github.com/chronik-go/chronik/actors/console/history"
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/login"
+	"github.com/chronik-go/chronik/actors/login/certs"
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/image/users"
+	"github.com/chronik-go/chronik/actors/ops/admin"
+	"github.com/chronik-go/chronik/actors/ops/exporter"
+)
+
+func (r *resources) adminSpec() kit.Spec {
+	clock, _ := r.options.Clock.(*kit.SetClock) // nil: it cannot be set
+	address := r.options.Config.Bind.Metrics
+	if r.http != nil {
+		address = r.http.String() // the port that scrapers know
+	}
+	options := admin.Options{
+		Address:  address,
+		APIKey:   r.options.Config.Admin.APIKey,
+		Pprof:    r.options.Config.Admin.Pprof,
+		Gatherer: r.options.registry,
+		Kafka:    exporter.NewPage(r.exported()).Write,
+		Ready:    r.report.Ready,
+		Status:   r.report.Status,
+		Cluster:  r.report.Cluster,
+		Clients:  r.report.Clients,
+		Config:   report.Config(r.options.Config),
+		Kill:     r.report.Kill,
+		Recent:   r.options.Recent,
+		Change:   r.changer.Change,
+		Plan:     r.changer.Plan,
+		Node:     r.changer.Progress,
+		Job:      changes.JobStarter(r.system, r.child(nameBackup), r.remote != nil),
+		Audit:    changes.Auditor(r.shared.Env.Audit, r.system.Now),
+		Tree:     func() ([]kit.Node, time.Time) { return r.system.Tree(), r.system.Now() },
+		Access:   r.security.adminAccess,
+		Warnings: r.options.Config.AdminWarnings(),
+		Listen:   r.options.listen(),
+		TLS:      r.security.http,
+		Faults:   r.options.Faults,
+		Clock:    clock,
+		Owner:    r.root,
+		Log:      r.options.Log,
+	}
+	if r.peers != nil {
+		options.Link = r.peers.Link
+	}
+	options.BindHost, _, _ = net.SplitHostPort(r.options.Config.Bind.Metrics) // the configuration was validated
+	options.Pages = r.pagesOf(admin.Routes(options))
+	return admin.Spec(options)
+}
+
+// exported returns the sources of the topic and group metrics.
+func (r *resources) exported() exporter.Options {
+	return exporter.Options{
+		NodeID: r.options.Config.NodeID, Version: admin.ReadBuild().Version, Image: r.current.Image,
+		Replicas: r.table, Leaders: r.leaders, Alive: r.report.Alive, Groups: r.groups,
+		Exporter: r.child(nameExporter), Now: r.system.Now, Links: r.links(),
+	}
+}
+
+// prepareAdminAccess decides which credentials the HTTP listener accepts.
+func (r *resources) prepareAdminAccess() error {
+	settings, access := &r.options.Config, &r.security.adminAccess
+	if settings.Bind.Metrics == config.Off {
+		return nil
+	}
+	*access = admin.Access{
+		Env: r.shared.Env, PublicMetrics: settings.Admin.PublicMetrics, Starting: r.report.IsStarting,
+	}
+	// Where ACLs do not deny by default, every certificate of the CA would be that of an administrator, also
+	// a scraper's. The operator has to ask for that.
+	access.DeniesByDefault = settings.Access.ACLs && !settings.Access.OpenUnruled
+	if rules := settings.Admin.TLS.Names; rules != "" || access.DeniesByDefault {
+		names, err := certs.ParsePrincipalRules(rules)
+		if err != nil {
+			return fmt.Errorf("admin.tls.names: %w", err)
+		}
+		access.Certificate = names.Principal
+	}
+	if access.Logins = r.httpLogins(); access.Logins == nil {
+		return nil
+	}
+	access.RequireLogin, access.RequireTLS = settings.Admin.RequireLogin, settings.Admin.RequireTLS
+	if r.storage.Dir.ClusterID() != "" || settings.Access.FirstUser == "" {
+		return nil
+	}
+	first, err := firstUser(&settings.Access)
+	access.FirstUser = login.New(login.Options{
+		Mechanisms: []string{login.Plain}, Queue: r.security.authQueue,
+		Find: func(user string, m users.Mechanism) (users.Credential, bool) {
+			return first.Credentials[m], user == first.Name
+		},
+	})
+	return err
+}
+
+// httpLogins returns the authenticator for the passwords and tokens of an HTTP listener, or nil while logins
+// are off.
+func (r *resources) httpLogins() *login.Authenticator {
+	settings := &r.options.Config
+	if !settings.HasLogins() {
+		return nil
+	}
+	mechanisms := []string{login.Plain}
+	// An [oauth] table that nothing else uses must not make every holder of a token an administrator.
+	if settings.NeedsTokenIssuers() || settings.Access.ACLs && !settings.Access.OpenUnruled {
+		mechanisms = append(mechanisms, login.OAuthBearer)
+	}
+	return r.newAuthenticator(mechanisms)
+}
+
+// consoleSpec returns the spec of the console actor. It runs even on nodes that serve no pages, because the
+// consoles of other nodes forward requests to it.
+func (r *resources) consoleSpec() kit.Spec {
+	options := console.Options{
+		NodeID: r.options.Config.NodeID, Tunnel: r.child(nameTunnel), Shared: r.shared, Log: r.options.Log,
+		Registry: r.security.consoleRegistry,
+	}
+	if r.keepsHistory() {
+		options.History = r.child(nameHistory)
+	}
+	return console.Spec(options)
+}
+
+// openConsoleRegistry selects the schema registry for the pages and searches of the console.
+func (r *resources) openConsoleRegistry() (err error) {
+	switch settings := &r.options.Config; {
+	case settings.Admin.Registry.URL != "":
+		r.security.consoleRegistry, err = console.OpenExternalRegistry(settings.Admin.Registry)
+	case settings.Registry.IsOn():
+		r.security.consoleRegistry.BuiltIn = r.registryTransport
+	}
+	return err
+}
+
+// keepsHistory reports whether a console may ask for this node's history. In a cluster, that can be the
+// console of another node.
+func (r *resources) keepsHistory() bool {
+	return r.options.Pages != nil && (r.options.Config.Admin.Console || r.peers != nil)
+}
+
+func (r *resources) historySpec() kit.Spec {
+	return history.Spec(history.Options{
+		Env: r.shared.Env, StartedAt: r.report.Begun, Disk: r.storage.Space, Load: r.shared.Metrics.Load,
+		Lags: exporter.NewPage(r.exported()).Lags, Coordinators: r.loaded[image.OffsetsTopic],
+	})
+}
+
+// pagesOf returns the console's HTTP handler, or nil without a console. The handler is created once, so that
+// sessions survive a restart of the HTTP listener.
+func (r *resources) pagesOf(routes http.Handler) http.Handler {
+	settings := &r.options.Config
+	if r.options.Pages == nil || !settings.Admin.Console {
+		return nil
+	}
+	if r.pages != nil {
+		return r.pages
+	}
+	host := &console.Host{
+		NodeID: settings.NodeID, Open: !settings.HasLogins(), TLS: r.security.http != nil,
+		Actor: r.child(nameConsole), Here: routes, Env: r.shared.Env, Log: r.options.Log,
+		Logins: r.newAuthenticator([]string{login.Plain}), Tests: r.options.Faults != nil,
+		OAuth: r.security.oauth, URL: settings.Admin.ConsoleURL, Links: r.links(),
+	}
+	*console.RegistryOf(host) = r.security.consoleRegistry
+	r.pages = r.options.Pages(host)
+	return r.pages
+}

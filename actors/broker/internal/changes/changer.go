@@ -1,0 +1,169 @@
+package changes
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/chronik-go/chronik/actors/broker/internal/report"
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata"
+	"github.com/chronik-go/chronik/actors/metadata/controller"
+	"github.com/chronik-go/chronik/actors/ops/admin"
+	"github.com/chronik-go/chronik/actors/ops/reconciler"
+)
+
+// errStandalone fails cluster changes on a node that has no peer listener.
+var errStandalone = errors.New("this node was started without [[peers]] and is a cluster of its own; " +
+	"set bind.raft: docs/nodes-and-disks.md says how others join it")
+
+// Changer lets HTTP handlers change the cluster and watch the progress. Methods with a context block.
+type Changer struct {
+	system               *kit.System
+	current              *metadata.Current
+	report               *report.Reporter
+	metadata, reconciler kit.Address
+
+	left     context.Context // done when this node has left the cluster
+	markLeft context.CancelFunc
+	asked    atomic.Pointer[time.Time] // when a request last concerned this node
+}
+
+// New returns the Changer of the node that has these two actors.
+func New(system *kit.System, node *report.Reporter, metadata, reconciler kit.Address) *Changer {
+	c := &Changer{
+		system: system, current: node.Current, report: node, metadata: metadata, reconciler: reconciler,
+	}
+	c.left, c.markLeft = context.WithCancel(context.Background())
+	return c
+}
+
+// Change carries out a request of the admin API, such as admin.AddNode.
+func (c *Changer) Change(ctx context.Context, change any) error {
+	if c.report.Peers == nil {
+		return errStandalone
+	}
+	switch m := change.(type) {
+	case admin.AddNode:
+		return c.submit(ctx, controller.ExpectBroker{ID: m.ID, Raft: m.Raft, Kafka: m.Kafka})
+	case admin.RemoveNode:
+		return c.remove(ctx, m)
+	case admin.CancelRemoval:
+		return c.submit(ctx, controller.CancelDrain{Broker: m.ID})
+	case admin.Maintenance:
+		return c.setMaintenance(ctx, *m.ID, *m.On)
+	case admin.AutomaticMoves:
+		return c.setAutomaticMoves(ctx, *m.On)
+	case admin.Bootstrap:
+		accepted, err := kit.Ask[metadata.BootstrapAccepted](ctx, c.system, c.metadata,
+			func(replyTo kit.Address) any {
+				return metadata.Bootstrap{Without: m.Without, ReplyTo: replyTo}
+			})
+		return errors.Join(err, accepted.Err)
+	case admin.AddReplicas:
+		return c.submit(ctx, controller.RaiseReplication{})
+	case admin.Rebalance:
+		return c.submit(ctx, controller.Rebalance{KeepManual: m.KeepManual})
+	}
+	return fmt.Errorf("unknown kind of change %T", change)
+}
+
+func (c *Changer) setMaintenance(ctx context.Context, id int32, on bool) error {
+	if err := c.submit(ctx, controller.SetMaintenance{Broker: id, On: on}); err != nil || !on {
+		return err
+	}
+	if left := c.report.NodeProgress(c.current.Image(), id).Transferable; left > 0 {
+		return fmt.Errorf("%w: node %d is in maintenance, and its leaders are moving away (%d left)",
+			admin.ErrStored, id, left)
+	}
+	return nil
+}
+
+// setAutomaticMoves stores the switch, unless the controller's setting would override it.
+func (c *Changer) setAutomaticMoves(ctx context.Context, on bool) error {
+	switch plan, err := c.describe(ctx, false); {
+	case errors.Is(err, reconciler.ErrOldController), plan.Automatic == reconciler.MovesUndecided:
+	case err != nil:
+		return err
+	case plan.Configured && on != (plan.Automatic == reconciler.MovesOn):
+		return fmt.Errorf("automatic moves stay %s, because reconciler.automatic_moves says so on node %d, "+
+			"the controller; change or remove that setting on all nodes", plan.Automatic, plan.Controller)
+	}
+	return c.submit(ctx, controller.SetAutomaticMoves{On: on})
+}
+
+// submit sends a request to the controller, and returns once this node's metadata image has the result.
+func (c *Changer) submit(ctx context.Context, request any) error {
+	submitted, err := kit.Ask[metadata.Submitted](ctx, c.system, c.metadata, func(replyTo kit.Address) any {
+		return metadata.Submit{Request: request, ReplyTo: replyTo}
+	})
+	return cmp.Or(err, submitted.Err)
+}
+
+// Plan returns the controller's report, with the moves that are held because automatic moves are off.
+func (c *Changer) Plan(ctx context.Context) (admin.Plan, error) { return c.describe(ctx, true) }
+
+func (c *Changer) describe(ctx context.Context, preview bool) (admin.Plan, error) {
+	if c.report.Peers == nil {
+		return admin.Plan{}, errStandalone
+	}
+	described, err := kit.Ask[reconciler.Described](ctx, c.system, c.reconciler, func(replyTo kit.Address) any {
+		return reconciler.Describe{Preview: preview, ReplyTo: replyTo}
+	})
+	if err = errors.Join(err, described.Err); err != nil && !errors.Is(err, reconciler.ErrOldController) {
+		err = fmt.Errorf("%w; %w", err, admin.ErrUnavailable)
+	}
+	return described.Report, err
+}
+
+// Progress describes the removal or maintenance of a node. It answers only if this node and the controller
+// agree on the state, so that a stale image never looks like a cancelled or completed removal.
+func (c *Changer) Progress(ctx context.Context, id int32) (admin.NodeProgress, error) {
+	ctx, cancel := c.concerning(ctx, id)
+	defer cancel()
+	plan, err := c.describe(ctx, false)
+	i := c.current.Image()
+	node := c.report.NodeProgress(i, id)
+	at := slices.IndexFunc(plan.Nodes, func(n reconciler.Node) bool { return n.ID == id })
+	switch {
+	case c.hasLeftItself(id):
+		if last := c.report.Plan.Load(); last != nil {
+			addPlan(&node, &admin.Plan{Controller: metadata.NoController, Recoveries: last.Recoveries})
+		}
+		return node, nil
+	case err != nil:
+		return node, err
+	case at < 0 && i.Broker(id) == nil && i.Retired(id):
+		node.State = admin.NodeRemoved // even if it is expected again
+	case at < 0 && i.Broker(id) == nil && i.Version() >= plan.Version:
+		return node, fmt.Errorf("node %d is not registered", id)
+	case at < 0 || plan.Nodes[at].State != node.State && plan.Version != i.Version():
+		return node, fmt.Errorf("the state of node %d is changing; %w", id, admin.ErrUnavailable)
+	}
+	addPlan(&node, &plan)
+	return node, nil
+}
+
+// addPlan adds what only the controller knows of a node.
+func addPlan(node *admin.NodeProgress, plan *admin.Plan) {
+	node.Controller = plan.Controller
+	for _, planned := range plan.Nodes {
+		if planned.ID == node.ID {
+			node.State, node.BytesLeft, node.SecondsLeft = planned.State, planned.BytesLeft, planned.SecondsLeft
+		}
+	}
+	for _, obstacle := range plan.Obstacles {
+		if obstacle.Node == node.ID {
+			node.Obstacles = append(node.Obstacles, obstacle.Text)
+		}
+	}
+	for _, recovery := range plan.Recoveries {
+		if recovery.Node == node.ID {
+			node.Recoveries = append(node.Recoveries, recovery.Text)
+		}
+	}
+}

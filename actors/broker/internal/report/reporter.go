@@ -1,0 +1,265 @@
+package report
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"sync/atomic"
+	"time"
+
+	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/actors/frontend/conn"
+	"github.com/chronik-go/chronik/actors/login/certs"
+	"github.com/chronik-go/chronik/actors/metadata"
+	"github.com/chronik-go/chronik/actors/ops/admin"
+	"github.com/chronik-go/chronik/actors/ops/backup"
+	"github.com/chronik-go/chronik/actors/ops/reconciler"
+	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/raftactor/link"
+	"github.com/chronik-go/chronik/storage/janitor"
+	"github.com/chronik-go/chronik/storage/partitionlog"
+)
+
+// Sources are the parts of a node that a Reporter reads. The node sets those of the second group once its
+// data directory is open, which is before anybody asks for a report.
+type Sources struct {
+	Now     func() time.Time
+	Current *metadata.Current
+	Table   *partition.Table
+	Leaders *partition.Leaders
+	Static  map[string]string // configs of the configuration file, by Kafka's names
+
+	Peers          *link.Peers // nil on a standalone node
+	Space          *janitor.Space
+	Logs           *partitionlog.Shared
+	Strays         func() int
+	IssuerProblems func() []string                        // nil without a token issuer
+	Registry       func(node int32) *admin.RegistryStatus // nil if the schema registry is off
+}
+
+// Reporter describes a node and its cluster. It reads only published values, so any goroutine may use it.
+type Reporter struct {
+	Sources
+	Node          int32
+	Begun         time.Time
+	UploadProblem atomic.Pointer[error]         // the last upload error; nil while uploads succeed
+	Backup        atomic.Pointer[backup.Health] // nil on a node without a bucket
+	Plan          reconciler.Latest
+	Elections     Elections
+
+	state           atomic.Pointer[State]
+	adminURL        atomic.Value
+	settings        atomic.Pointer[map[int32]Settings] // of this node and its peers
+	bucketElsewhere atomic.Pointer[time.Time]          // when a node with a bucket last asked this one
+	needsPasswords  bool                               // see config.Config.NeedsPasswords
+}
+
+// State has the values that only the root actor knows.
+type State struct {
+	NotReady     error // nil while clients are served
+	Kafka        string
+	Connections  *conn.Metrics // nil before there can be any
+	Certificates []*certs.Monitor
+}
+
+// ErrStarting is the reason why a node is not ready during its startup.
+var ErrStarting = errors.New("the node is starting")
+
+// New returns the Reporter of a node that starts now.
+func New(settings *config.Config, sources Sources) *Reporter {
+	r := &Reporter{
+		Sources: sources, Node: settings.NodeID, Begun: sources.Now(), needsPasswords: settings.NeedsPasswords(),
+	}
+	r.settings.Store(&map[int32]Settings{r.Node: SettingsOf(settings)})
+	r.Publish(State{NotReady: ErrStarting})
+	return r
+}
+
+// Publish replaces the state.
+func (r *Reporter) Publish(state State) { r.state.Store(&state) }
+
+// SetAdminAddress tells joining nodes and the command line where the admin API is.
+func (r *Reporter) SetAdminAddress(address net.Addr, encrypted bool) {
+	scheme := "http://"
+	if encrypted {
+		scheme = "https://"
+	}
+	r.adminURL.Store(scheme + address.String())
+}
+
+// AdminURL returns the URL of the admin API, or "" until the HTTP listener is bound.
+func (r *Reporter) AdminURL() string {
+	url, _ := r.adminURL.Load().(string)
+	return url
+}
+
+// Ready returns nil if the node serves Kafka clients and has disk space for producers, and otherwise the
+// reason.
+func (r *Reporter) Ready() error {
+	notReady := r.state.Load().NotReady
+	if notReady == nil {
+		return r.Space.Shortage()
+	}
+	if waits := r.Current.WaitReason(); waits != "" && errors.Is(notReady, ErrStarting) {
+		return fmt.Errorf("%w: %s", notReady, waits)
+	}
+	return notReady
+}
+
+// IsStarting reports whether the node has yet to catch up with the metadata.
+func (r *Reporter) IsStarting() bool { return errors.Is(r.Ready(), ErrStarting) }
+
+// Status describes the node.
+func (r *Reporter) Status() admin.Status {
+	state, i := r.state.Load(), r.Current.Image()
+	status := admin.Status{
+		NodeID: r.Node, ClusterID: i.ClusterID(), Ready: state.NotReady == nil,
+		Elections:     r.Elections.lastHour(r.Now()),
+		UptimeSeconds: r.Now().Sub(r.Begun).Seconds(), Kafka: state.Kafka,
+		Brokers: len(i.Brokers()), Controller: r.Current.Controller(),
+		Topics: i.TopicCount(), Partitions: i.PartitionCount(), Build: admin.ReadBuild(),
+		Backup: r.backupStatus(i), DamageProblems: r.damageProblems(), Strays: r.Strays(),
+		Disk: admin.Disk{
+			Full: r.Space.Low(), FreeBytes: r.Space.Free(), TotalBytes: r.Space.Total(), NeededBytes: r.Space.Needed(),
+		},
+	}
+	if r.Registry != nil {
+		status.Registry = r.Registry(r.Node)
+	}
+	for topic := range i.Topics() {
+		if topic.Internal() {
+			status.InternalTopics++
+			status.InternalPartitions += len(topic.Partitions)
+		}
+	}
+	if state.NotReady != nil {
+		status.NotReady = state.NotReady.Error()
+	}
+	status.DriftProblems = listenerProblems(i.Brokers())
+	r.reportDrift(&status)
+	if status.Ready && r.LockedOut() {
+		status.Warnings = append(status.Warnings, LockedOutWarning)
+	}
+	status.AccessProblems = append(status.AccessProblems, aclProblems(i.ACLs())...)
+	if problem := r.UploadProblem.Load(); problem != nil {
+		status.BucketProblem = (*problem).Error()
+	}
+	if r.IssuerProblems != nil {
+		status.AccessProblems = append(status.AccessProblems, r.IssuerProblems()...)
+	}
+	if state.Connections != nil {
+		status.Connections = state.Connections.Open()
+		traffic := state.Connections.Traffic()
+		status.Traffic = admin.Traffic{
+			BytesIn: traffic.BytesIn, BytesOut: traffic.BytesOut, Requests: traffic.Requests,
+			Writes: traffic.Writes, WritingSeconds: traffic.Writing.Seconds(),
+		}
+	}
+	reportCertificates(&status, state.Certificates)
+	r.Table.Each(func(topic *partition.Topic) bool {
+		for _, replica := range topic.Replicas {
+			count(&status, replica)
+		}
+		return true
+	})
+	return status
+}
+
+func count(status *admin.Status, replica *partition.Replica) {
+	if replica == nil {
+		return
+	}
+	status.Replicas++
+	switch {
+	case replica.Leadership().Ready:
+		status.Leaders++
+	case replica.Offline():
+		status.Offline++
+	}
+}
+
+// Clients lists the open connections.
+func (r *Reporter) Clients() []admin.Client {
+	clients := []admin.Client{}
+	for _, info := range r.connections() {
+		clients = append(clients, describeConnection(info))
+	}
+	return clients
+}
+
+// Kill closes the selected connections and returns them.
+func (r *Reporter) Kill(ctx context.Context, selection admin.KillClients) ([]admin.Client, error) {
+	clients := []admin.Client{}
+	var selected []conn.Info
+	for _, info := range r.connections() {
+		if client := describeConnection(info); selection.Matches(client) {
+			clients, selected = append(clients, client), append(selected, info)
+		}
+	}
+	return clients, conn.Kill(ctx, selected)
+}
+
+func (r *Reporter) connections() []conn.Info {
+	if metrics := r.state.Load().Connections; metrics != nil {
+		return metrics.Connections()
+	}
+	return nil
+}
+
+func describeConnection(info conn.Info) admin.Client {
+	return admin.Client{
+		Software: info.Software, Version: info.SoftwareVersion, ClientID: info.ID, User: info.Principal,
+		Address: info.Address, Listener: info.Listener, Since: info.Since,
+		Requests: info.Requests, BytesIn: info.BytesIn, BytesOut: info.BytesOut,
+	}
+}
+
+// Config returns the function that describes a node's settings for the admin API.
+func Config(settings config.Config) func() admin.NodeConfig {
+	return func() admin.NodeConfig {
+		standalone := config.Default()
+		_, _ = standalone.Complete() // The defaults are valid.
+		known, defaults := config.Settings(), standalone.Values()
+		described := admin.NodeConfig{NodeID: settings.NodeID}
+		for i, value := range settings.Values() {
+			setting := admin.Setting{Key: value.Key, Value: value.Text, Changed: true}
+			if i < len(known) { // The entries of lists follow, which have no defaults.
+				setting.Default, setting.Help = known[i].Default, known[i].Help
+				setting.Changed = value.Text != defaults[i].Text
+			}
+			if settings.GrowsWithCluster(value.Key) { // The field holds only a lower bound.
+				setting.Value, setting.Changed = setting.Default, false
+			}
+			described.Settings = append(described.Settings, setting)
+		}
+		return described
+	}
+}
+
+// Elections counts the partition leader changes of the cluster in each minute of the last hour. One
+// goroutine writes it, and any goroutine may read it.
+type Elections struct {
+	minutes [60]atomic.Uint64 // the minute since 1970 in the upper half, the count in the lower
+}
+
+// Note counts a leader change.
+func (e *Elections) Note(now time.Time) {
+	minute := uint64(now.Unix() / 60)
+	slot := &e.minutes[minute%uint64(len(e.minutes))]
+	if slot.Load()>>32 != minute {
+		slot.Store(minute << 32)
+	}
+	slot.Add(1)
+}
+
+// lastHour returns the number of leader changes in the hour before now.
+func (e *Elections) lastHour(now time.Time) int {
+	minute, sum := uint64(now.Unix()/60), 0
+	for i := range e.minutes {
+		if slot := e.minutes[i].Load(); slot>>32+uint64(len(e.minutes)) > minute {
+			sum += int(uint32(slot))
+		}
+	}
+	return sum
+}

@@ -1,0 +1,303 @@
+package broker
+
+import (
+	"fmt"
+	"net"
+	"strconv"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/chronik-go/chronik/actors/audit"
+	"github.com/chronik-go/chronik/actors/broker/internal/changes"
+	"github.com/chronik-go/chronik/actors/broker/internal/report"
+	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/actors/console"
+	"github.com/chronik-go/chronik/actors/coordinator/coordinatorkit"
+	"github.com/chronik-go/chronik/actors/coordinator/groups/groupactor"
+	"github.com/chronik-go/chronik/actors/frontend/conn"
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata"
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/image/quotas"
+	"github.com/chronik-go/chronik/actors/ops/admin"
+	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/actors/partition/refetch"
+	"github.com/chronik-go/chronik/actors/quota"
+	"github.com/chronik-go/chronik/actors/request"
+	"github.com/chronik-go/chronik/actors/request/fetch"
+	"github.com/chronik-go/chronik/actors/request/telemetry"
+	"github.com/chronik-go/chronik/internal/pemfile"
+	"github.com/chronik-go/chronik/raftactor"
+	"github.com/chronik-go/chronik/raftactor/link"
+	"github.com/chronik-go/chronik/storage"
+	"github.com/chronik-go/chronik/storage/partitionlog"
+	"github.com/chronik-go/chronik/storage/vfs"
+)
+
+// Bounds that all partition logs of the node share.
+const (
+	maxOpenFiles  = 4096
+	maxIndexBytes = 64 << 20
+	maxTailBytes  = 256 << 20
+)
+
+// resources has the state that the children of a node share, and that outlives their restarts. Its methods
+// create that state and the children's specs. When a child runs is up to Actor.
+type resources struct {
+	system    *kit.System
+	options   Options
+	root      kit.Address
+	report    *report.Reporter
+	changer   *changes.Changer
+	current   *metadata.Current
+	table     *partition.Table
+	leaders   *partition.Leaders
+	loaded    map[string]*coordinatorkit.Loaded // by the coordinators' internal topic
+	lost      *raftactor.OfflineReplicas
+	listeners kafkaListeners
+
+	// These are set once the data directory is open.
+	storage   storage.Opened
+	sockets   int    // file descriptors available for client connections
+	memory    memory // memory limits of the children
+	security  *security
+	peers     *link.Peers // nil on a standalone node
+	handles   *partition.Options
+	remote    *remote // nil: the node has no bucket
+	groups    *groupactor.Metrics
+	telemetry telemetry.Options
+	refetch   kit.Spec // made only once, because that registers metrics
+	shared    *conn.Shared
+	schemas   *schemaRegistry // nil if the schema registry is off
+
+	raft     net.Addr      // address of the peer listener; nil until it is bound
+	http     net.Addr      // the same for the HTTP listener
+	pages    console.Pages // nil without a console
+	unexport func()        // removes the metrics from the host's registry; nil if they are not in it
+}
+
+func newResources(system *kit.System, options Options) *resources {
+	r := &resources{
+		system: system, options: options,
+		current: metadata.NewCurrent(), table: partition.NewTable(), leaders: partition.NewLeaders(),
+		loaded: map[string]*coordinatorkit.Loaded{image.OffsetsTopic: {}, image.TransactionsTopic: {}},
+		lost:   new(raftactor.OfflineReplicas), listeners: newKafkaListeners(&options.Config),
+	}
+	r.report = report.New(&options.Config, report.Sources{
+		Now: system.Now, Current: r.current, Table: r.table, Leaders: r.leaders,
+		Static: staticConfigs(options.Config),
+	})
+	return r
+}
+
+func (r *resources) child(name string) kit.Address { return r.root.Child(name) }
+
+// links returns peers as an interface, which is nil on a standalone node.
+func (r *resources) links() link.Links {
+	if r.peers == nil {
+		return nil
+	}
+	return r.peers
+}
+
+// prepare creates the state that the children share, once the data directory is open.
+func (r *resources) prepare(c *kit.Context) (err error) {
+	openFiles := r.boundDescriptors(c)
+	r.boundMemory(c)
+	settings := r.options.Config
+	r.security = newSecurity(r.options.registry)
+	if err := r.joinNetwork(); err != nil {
+		return err
+	}
+	dir := r.storage.Dir.Path("topics")
+	if err := vfs.MkdirAllSync(r.options.FS, dir); err != nil {
+		return fmt.Errorf("make directory of the topics: %w", err)
+	}
+	if err := partitionlog.RemoveDeleted(r.options.FS, dir); err != nil {
+		return fmt.Errorf("finish removing deleted topics: %w", err)
+	}
+	r.handles = &partition.Options{
+		FS: r.options.FS, LogDir: dir, Shared: r.storage.Shared,
+		Handles: partitionlog.NewHandleCache(openFiles, min(maxIndexBytes, r.memory.cache)),
+		Raft:    r.child(nameRaft), Scarce: r.storage.Space.Scarce, Log: r.options.Log,
+		Deleted:      func(id [16]byte) bool { return r.current.Deleted(id) },
+		RefusesBatch: r.storage.Space.RefusesBatch,
+	}
+	// Copy these fields, because the accept loops call the function below even during shutdown.
+	free, open := r.sockets, r.security.sockets.Open
+	r.handles.Handles.Borrow(func() int { return free - open() })
+	if err := r.openRemote(); err != nil {
+		return err
+	}
+	r.table.Meter(r.options.registry)
+	r.groups = groupactor.NewMetrics(r.options.registry)
+	r.telemetry = telemetry.Options{
+		Node: settings.NodeID, Image: r.current.Image, Metrics: telemetry.NewMetrics(r.options.registry),
+		Log: r.options.Log,
+	}
+	if r.telemetry.Collector, err = loadCollector(&settings.ClientMetrics); err != nil {
+		return err
+	}
+	r.countStrays(dir)
+	r.refetch = refetch.Spec(refetch.Options{
+		NodeID: settings.NodeID, Shared: r.storage.Shared, Table: r.table, Image: r.current.Image,
+		Peers: r.peers, Janitor: r.storage.Janitor, Metrics: r.options.registry, Log: r.options.Log,
+	})
+	r.report.Peers, r.report.Space, r.report.Logs = r.peers, r.storage.Space, r.storage.Shared
+	budget := kit.NewBudget(int64(settings.Limits.RequestMemory))
+	sessions := fetch.NewSessions(int(settings.Limits.FetchSessions), kit.Random.Uint32())
+	sessions.Keep(r.memory.cache)
+	r.shared = &conn.Shared{
+		Env:      r.env(),
+		Budget:   budget,
+		Sessions: sessions,
+		Metrics:  conn.NewMetrics(r.options.registry, sessions, budget),
+		Settings: conn.Settings{
+			MaxRequestBytes: int(settings.Limits.RequestBytes), MaxHeldBytes: int64(settings.Limits.ConnectionMemory),
+			MaxInFlight: int(settings.Limits.Pipeline), MaxIdle: settings.Limits.IdleTime,
+			MaxStall: settings.Limits.StallTime, MaxWriteStall: settings.Limits.StallTime,
+			MaxAnswerBytes: r.memory.limit, SocketBytes: r.memory.socket,
+			ProduceBurst: int(settings.Limits.ProduceBurst),
+		},
+	}
+	if err := r.secure(); err != nil {
+		return err
+	}
+	if err := r.prepareAdminAccess(); err != nil {
+		return err
+	}
+	return r.prepareRegistry()
+}
+
+// loadCollector returns the collector for the metrics of clients, with the CAs of its file.
+func loadCollector(settings *config.ClientMetrics) (collector telemetry.Collector, err error) {
+	if settings.Endpoint == "" {
+		return collector, nil
+	}
+	collector.Endpoint, collector.Version = settings.Endpoint, admin.ReadBuild().Version
+	if collector.Headers, err = settings.ParseHeaders(); err != nil {
+		return collector, fmt.Errorf("client_metrics.headers: %w", err)
+	}
+	if collector.Roots, err = pemfile.SystemPoolWith(settings.CA); err != nil {
+		return collector, fmt.Errorf("client_metrics.ca: %w", err)
+	}
+	return collector, nil
+}
+
+// countStrays counts the renamed directories of unknown partitions. They are counted on request, since
+// operators remove them.
+func (r *resources) countStrays(dir string) {
+	fsys := r.options.FS
+	count := func() int {
+		strays, err := partitionlog.Strays(fsys, dir)
+		if err != nil {
+			return 0 // disk errors are reported elsewhere
+		}
+		return strays
+	}
+	r.report.Strays = count
+	r.options.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: "chronik_stray_partitions",
+		Help: "Renamed directories of unknown partitions, whose names end in -stray.",
+	}, func() float64 { return float64(count()) }))
+}
+
+// restartGrace is how long clients are still given the address of a broker that has stopped. In Kafka that
+// is the broker session timeout of nine seconds. Here it is about the time that a supervisor needs to
+// restart the node, as a compromise between clients: librdkafka hangs if the broker disappears before its
+// transaction has moved on (see package api), while franz-go without transaction version 2 sticks to a
+// coordinator as long as its address is listed.
+const restartGrace = 3 * time.Second
+
+// env is the state of this node for request handlers.
+func (r *resources) env() *request.Env {
+	settings := r.options.Config
+	env := &request.Env{
+		NodeID:       settings.NodeID,
+		Image:        r.current.Image,
+		Controller:   r.current.Controller,
+		Replicas:     r.table,
+		Leaders:      r.leaders,
+		Lost:         r.lost.Has,
+		Metadata:     r.child(nameMetadata),
+		Partitions:   r.child(namePartitions),
+		Brokers:      r.child(nameBrokers),
+		Groups:       r.child(nameGroups),
+		Transactions: r.child(nameTransactions),
+		Telemetry:    r.child(nameTelemetry),
+		Shares:       r.child(nameShares),
+		Disk:         r.storage.Space,
+		Settings: request.Settings{
+			RequestTimeout: settings.Limits.RequestTime,
+			ProduceTimeout: settings.Limits.ProduceTime,
+			FetchMaxBytes:  int32(settings.Limits.FetchBytes),
+			Static:         staticConfigs(settings),
+			Access: request.Access{
+				Enforced: settings.Access.ACLs, SuperUsers: settings.Access.Principals(),
+				Unruled: settings.Access.OpenUnruled, TokenSecret: settings.Access.TokenSecret,
+				DisconnectRevoked: settings.Access.DisconnectRevoked,
+			},
+		},
+		Log:         r.options.Log,
+		SetLogLevel: r.options.SetLogLevel,
+		Now:         r.system.Now,
+		AdminURL:    r.report.AdminURL,
+	}
+	env.Audit = audit.NewRecorder(r.child(nameAudit))
+	env.Quotas = quota.New(func() *quotas.Set { return r.current.Image().Quotas() }, quota.Options{
+		Now: r.system.Now, Metrics: r.options.registry,
+	})
+	if r.peers != nil {
+		env.Alive = r.peers.Alive
+		env.Returning = func(node int32) bool {
+			closed := r.peers.Closed(node)
+			return !closed.IsZero() && r.system.Now().Sub(closed) < restartGrace
+		}
+	}
+	return env
+}
+
+// publish updates the readiness and the other state that the HTTP listener reports.
+func (r *resources) publish(notReady error) {
+	state := report.State{NotReady: notReady}
+	if endpoints := r.listeners.endpoints(); len(endpoints) > 0 {
+		state.Kafka = net.JoinHostPort(endpoints[0].Host, strconv.Itoa(int(endpoints[0].Port)))
+	}
+	if r.shared != nil {
+		state.Connections = r.shared.Metrics
+	}
+	if r.security != nil {
+		state.Certificates = r.security.certMonitors
+	}
+	r.report.Publish(state)
+}
+
+// export registers the node's metrics with the host's registry. A failure is only logged.
+func (r *resources) export(c *kit.Context) {
+	if r.options.Metrics == nil {
+		return
+	}
+	end, err := export(r.options.registry, r.options.Metrics, r.options.Config.NodeID)
+	if err != nil {
+		c.Log().Error().Err(err).Msg("cannot register this node's metrics with the given registry")
+	}
+	r.unexport = end
+}
+
+// release closes what would outlive the node. It is idempotent.
+func (r *resources) release() {
+	if r.unexport != nil {
+		r.unexport()
+		r.unexport = nil
+	}
+	if r.handles != nil {
+		r.handles.Handles.Settle()
+	}
+	r.security.close()
+	r.security = nil
+	if r.pages != nil {
+		r.pages.Close()
+		r.pages = nil
+	}
+}

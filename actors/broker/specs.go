@@ -1,0 +1,213 @@
+package broker
+
+import (
+	crand "crypto/rand"
+	"fmt"
+	"strconv"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/actors/audit"
+	"github.com/chronik-go/chronik/actors/broker/internal/changes"
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/local"
+	"github.com/chronik-go/chronik/actors/metadata"
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/image/features"
+	kafka "github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+	"github.com/chronik-go/chronik/actors/metadata/interbroker"
+	"github.com/chronik-go/chronik/actors/metadata/placement"
+	"github.com/chronik-go/chronik/actors/ops/exporter"
+	"github.com/chronik-go/chronik/actors/ops/reconciler"
+	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/actors/partition/cleaner"
+	"github.com/chronik-go/chronik/actors/partition/replicamanager"
+	"github.com/chronik-go/chronik/actors/request"
+	"github.com/chronik-go/chronik/actors/request/api"
+	"github.com/chronik-go/chronik/actors/request/call"
+	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/raftactor"
+	"github.com/chronik-go/chronik/raftactor/link"
+	"github.com/chronik-go/chronik/storage"
+)
+
+func (r *resources) storageSpec() kit.Spec {
+	settings := r.options.Config
+	return storage.Spec(storage.Config{
+		FS: r.options.FS, Dir: settings.DataDir, WALDir: settings.Storage.WALDir, NodeID: settings.NodeID,
+		WALFileBytes:    int64(settings.Storage.WALFileBytes),
+		CheckpointBytes: int64(settings.Storage.CheckpointBytes),
+		SortAfter:       settings.Storage.SortAfter,
+		SortRate:        int64(settings.Storage.SortRate),
+		Claims:          partition.Claims,
+		ReserveBytes:    int64(settings.Storage.ReserveBytes),
+		SlowSync:        r.options.SlowSync,
+		Metrics:         r.options.registry, Log: r.options.Log,
+	})
+}
+
+func (r *resources) raftSpec(services map[link.Service]kit.Address) kit.Spec {
+	current := r.current
+	return raftactor.HostSpec(raftactor.Config{
+		WAL: r.storage.WAL, Janitor: r.storage.Janitor, Log: r.options.Log,
+		NodeOf:  func(replica uint64) int32 { return image.ReplicaID(replica).Broker() },
+		Network: r.network(services), Lost: r.lost, TailBytes: min(maxTailBytes, r.memory.cache),
+		InMaintenance: func(node int32) bool { return current.Image().StateOf(node) == image.Maintenance },
+	})
+}
+
+func (r *resources) metadataSpec() (kit.Spec, error) {
+	settings := r.options.Config
+	id, err := image.ParseTopicID(r.storage.Dir.ID()) // directory ids have the same form
+	if err != nil {
+		return kit.Spec{}, fmt.Errorf("id of the data directory: %w", err)
+	}
+	options := metadata.Options{
+		NodeID:    settings.NodeID,
+		Directory: id,
+		Endpoints: r.endpoints(),
+		Rack:      settings.Rack,
+		ClusterID: r.storage.Dir.ClusterID(),
+		Features:  features.Initial(),
+		Supported: features.Registered(),
+		Static:    staticConfigs(settings),
+		FS:        r.options.FS,
+		Dir:       r.storage.Dir.Path("metadata"),
+		Raft:      r.child(nameRaft),
+		Current:   r.current,
+		Random:    crand.Reader,
+		Log:       r.options.Log,
+		Identity:  r.storage.Dir,
+	}
+	if r.storage.Dir.ClusterID() == "" { // cluster bootstrap may have begun already
+		if options.First, err = firstUser(&settings.Access); err != nil {
+			return kit.Spec{}, err
+		}
+	}
+	if r.peers != nil {
+		options.Peers, options.Self = r.peers, r.peers.Self()
+		options.RaftAddress, options.Join = settings.Advertise.Raft, settings.JoinAddresses()
+		options.Discoverer = &changes.Discoverer{
+			Settings: settings, Peers: r.peers, Dir: r.storage.Dir, Dial: r.options.dial(),
+		}
+		options.Replicas = r.child(namePartitions)
+		for _, peer := range settings.Peers {
+			options.Configured = append(options.Configured, peer.ID)
+		}
+	}
+	return metadata.Spec(options)
+}
+
+func (r *resources) auditSpec() kit.Spec {
+	env := r.shared.Env
+	topic := &audit.Topic{
+		On: r.options.Config.Audit.Topic, Image: env.Image, Replicas: env.Replicas, Leaders: env.Leaders,
+		Metadata: env.Metadata, Low: env.Disk.Low, Links: r.links(),
+	}
+	return audit.Spec(audit.Options{
+		Node: env.NodeID, Recorder: env.Audit, Topic: topic, Log: r.options.Log,
+	})
+}
+
+func (r *resources) partitionsSpec() kit.Spec {
+	settings := r.options.Config
+	static, configs, cache := staticConfigs(settings), r.configs(), r.memory.cache
+	options := replicamanager.Options{
+		NodeID:    settings.NodeID,
+		Table:     r.table,
+		Leaders:   r.leaders,
+		Metadata:  r.child(nameMetadata),
+		Partition: r.handles,
+		Known:     r.storage.Groups,
+		Deleted:   r.current.DeletedGroup,
+		WAL:       r.storage.WAL,
+		Configure: func(i *image.Image, topic *image.Topic) *partition.Config {
+			return partition.ConfigOf(kafka.LayersOf(i, settings.NodeID, static, topic))
+		},
+		Moved:             r.root,
+		RetentionInterval: settings.Log.RetentionCheckInterval,
+		ProducerExpiration: func() time.Duration {
+			return time.Duration(configs().BrokerInt(kafka.ProducerExpiration)) * time.Millisecond
+		},
+		Cleaner: &cleaner.Options{
+			Pace: func() cleaner.Pace {
+				pace := paceOf(configs())
+				pace.KeyBytes = min(pace.KeyBytes, cache)
+				return pace
+			},
+			Scarce:  r.storage.Space.Scarce,
+			Janitor: r.storage.Janitor,
+			Metrics: r.options.registry,
+			Log:     r.options.Log,
+		},
+		Log: r.options.Log,
+	}
+	if id, err := image.ParseTopicID(r.storage.Dir.ID()); err == nil {
+		options.Directory = id
+	}
+	if r.peers != nil {
+		options.Peers = r.peers
+	}
+	return replicamanager.Spec(options)
+}
+
+// brokersSpec returns the spec of the actor for inter-broker RPCs. They use the same handlers as client
+// requests.
+func (r *resources) brokersSpec() kit.Spec {
+	env, log := r.shared.Env, r.options.Log
+	options := interbroker.Options{NodeID: env.NodeID, Links: r.links(), Serves: api.Serves, Log: log}
+	options.Handle = func(from int32, received *protocol.Request, answer func(kmsg.Response),
+	) (kmsg.Response, interbroker.Work) {
+		client := request.Client{ID: "broker-" + strconv.Itoa(int(from)), Listener: image.NoListener}
+		response, task := api.Handle(env, client, received)
+		if response != nil {
+			return response, interbroker.Work{}
+		}
+		done := kit.AddressFor("done", func(message any) { answer(message.(request.Done).Body) })
+		work := interbroker.Work{Spec: call.Spec(task, done, 0, &log)}
+		if ordered, is := task.(call.Ordered); is {
+			work.Begun = ordered.Send
+		}
+		return nil, work
+	}
+	return interbroker.Spec(options)
+}
+
+func (r *resources) reconcilerSpec() kit.Spec {
+	settings, space := &r.options.Config.Reconciler, r.storage.Space
+	options := reconciler.Options{
+		NodeID: r.options.Config.NodeID, Image: r.current.Image, Controller: r.current.Controller,
+		Peers: r.peers, Table: r.table, Leaders: r.leaders, Latest: &r.report.Plan,
+		Disk: func() placement.Disk {
+			_, disk, err := space.Describe()
+			if err != nil { // the janitor reports the error
+				return placement.Disk{}
+			}
+			// Without the reserved blocks, the percentage is the one that df prints.
+			return placement.Disk{Total: disk.Total - disk.Reserved, Free: disk.Free, Reserve: space.Needed()}
+		},
+		Metadata: r.child(nameMetadata), Partitions: r.child(namePartitions),
+		Raft: r.child(nameRaft),
+		Settings: placement.Settings{
+			RepairAfter: settings.RepairAfter, DiskPercent: int(settings.DiskPercent),
+			MovesPerNode: int(settings.MovesPerNode),
+		},
+		MoveRate: int64(settings.MoveRate), Log: r.options.Log,
+	}
+	if on, set := settings.Automatic(); on {
+		options.Automatic = image.MovesOn
+	} else if set {
+		options.Automatic = image.MovesOff
+	}
+	return reconciler.Spec(options)
+}
+
+func (r *resources) localSpec() kit.Spec {
+	return local.Spec(local.Options{
+		Env: r.shared.Env, Sessions: r.shared.Sessions, Budget: r.shared.Budget, Listener: image.NoListener,
+		Log: r.options.Log,
+	})
+}
+
+func (r *resources) exporterSpec() kit.Spec { return exporter.Spec(r.table, r.options.Log) }
