@@ -5,6 +5,8 @@ import (
 	"hash/crc32"
 	"maps"
 	"slices"
+
+	"github.com/chronik-go/chronik/internal/logreader"
 )
 
 const (
@@ -122,7 +124,7 @@ func (p *partition) loadCheckpoint() error {
 
 func (p *partition) readShards(from, to int64, each func(record) error) error {
 	for from < to {
-		records, next, err := p.checkpoints.fetch(from, oneBatch)
+		records, next, err := p.checkpoints.fetch(from, logreader.OneBatch)
 		if err != nil {
 			return err
 		}

@@ -4,29 +4,24 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/internal/backoff"
+	"github.com/chronik-go/chronik/internal/logreader"
+	"github.com/chronik-go/chronik/internal/retriable"
 )
 
-const (
-	scanBytes  = 1 << 20
-	oneBatch   = 1 // A broker returns the first batch even if it exceeds the limit (KIP-74).
-	minBackoff = 2 * time.Millisecond
-	maxBackoff = 500 * time.Millisecond
-)
+const scanBytes = 1 << 20
 
-var decompressor = kgo.DefaultDecompressor()
+var retryBackoff = backoff.Policy{Min: 2 * time.Millisecond, Max: 500 * time.Millisecond}
 
-// partitionLog reads and writes one partition of one topic. It sends its own fetch requests, because a
-// franz-go consumer has one position for each partition and reads ahead of it.
+// partitionLog reads and writes one partition of one topic.
 type partitionLog struct {
 	*topic
 	number int32
-	leader atomic.Pointer[kgo.Broker] // nil while the leader is unknown
 }
 
 func (l *partitionLog) String() string { return fmt.Sprintf("%s-%d", l.name, l.number) }
@@ -57,7 +52,7 @@ func (l *partitionLog) append(key string, value []byte) (offset int64, err error
 
 // read returns the record at offset, or ErrGap if it has been removed.
 func (l *partitionLog) read(offset int64) (record, error) {
-	records, _, err := l.fetch(offset, oneBatch)
+	records, _, err := l.fetch(offset, logreader.OneBatch)
 	if err != nil {
 		return record{}, err
 	}
@@ -77,30 +72,19 @@ func (l *partitionLog) decode(raw *kgo.Record) (record, error) {
 
 // fetch returns records from a committed offset on, and the offset after them.
 func (l *partitionLog) fetch(offset int64, maxBytes int32) (records []*kgo.Record, next int64, err error) {
-	err = l.atLeader(func(ctx context.Context, leader *kgo.Broker) error {
-		wanted := kmsg.NewFetchRequestTopicPartition()
-		wanted.Partition, wanted.FetchOffset, wanted.PartitionMaxBytes = l.number, offset, maxBytes
-		request := kmsg.NewPtrFetchRequest()
-		request.Topics = []kmsg.FetchRequestTopic{
-			{Topic: l.name, TopicID: l.id, Partitions: []kmsg.FetchRequestTopicPartition{wanted}},
+	err = l.atLeader(func(ctx context.Context, reader logreader.Reader) error {
+		fetched, err := reader.Fetch(ctx, offset, logreader.Options{MaxBytes: maxBytes})
+		if err == nil {
+			records, next, err = fetched.Records()
+		} else if errors.Is(err, kerr.OffsetOutOfRange) {
+			if next, err = reader.SkipDeleted(ctx, offset); err == nil {
+				return fmt.Errorf("%w: the records before offset %d were deleted", ErrGap, next)
+			}
 		}
-		response, err := request.RequestWith(ctx, leader)
-		if err != nil {
-			return err
-		}
-		if len(response.Topics) != 1 || len(response.Topics[0].Partitions) != 1 {
-			return errors.Join(errNoPartition, kerr.ErrorForCode(response.ErrorCode))
-		}
-		options := kgo.ProcessFetchPartitionOpts{Offset: offset, Topic: l.name, Partition: l.number}
-		fetched, after := kgo.ProcessFetchPartition(options, &response.Topics[0].Partitions[0], decompressor, nil)
-		records, next = fetched.Records, after
-		if errors.Is(fetched.Err, kerr.OffsetOutOfRange) {
-			return l.explainOutOfRange(ctx, leader, offset)
-		}
-		if fetched.Err == nil && next <= offset {
+		if errors.Is(err, logreader.ErrEmpty) || errors.Is(err, kerr.OffsetOutOfRange) {
 			return errBehind
 		}
-		return fetched.Err
+		return err
 	})
 	if err != nil {
 		return nil, 0, fmt.Errorf("read %s at offset %d: %w", l, offset, err)
@@ -108,33 +92,13 @@ func (l *partitionLog) fetch(offset int64, maxBytes int32) (records []*kgo.Recor
 	return records, next, nil
 }
 
-var (
-	errNoPartition = errors.New("the response lacks the partition")
-	errBehind      = errors.New("the leader's log ends before this offset")
-)
-
-// explainOutOfRange tells deleted records from a former leader that has not received them.
-func (l *partitionLog) explainOutOfRange(ctx context.Context, leader *kgo.Broker, offset int64) error {
-	start, err := l.listOffset(ctx, leader, logStart)
-	if err != nil {
-		return err
-	}
-	if offset < start {
-		return fmt.Errorf("%w: the records before offset %d were deleted", ErrGap, start)
-	}
-	return errBehind
-}
-
-// These are the special timestamps of ListOffsets.
-const (
-	logEnd   = -1
-	logStart = -2
-)
+// errBehind is retried, because a former leader may have answered that has not received the records.
+var errBehind = errors.New("the leader's log ends before this offset")
 
 // end returns the high watermark, which is too low if a former leader answers.
 func (l *partitionLog) end() (offset int64, err error) {
-	err = l.atLeader(func(ctx context.Context, leader *kgo.Broker) error {
-		offset, err = l.listOffset(ctx, leader, logEnd)
+	err = l.atLeader(func(ctx context.Context, reader logreader.Reader) error {
+		offset, err = reader.Offset(ctx, logreader.LogEnd)
 		return err
 	})
 	if err != nil {
@@ -143,37 +107,13 @@ func (l *partitionLog) end() (offset int64, err error) {
 	return offset, nil
 }
 
-func (l *partitionLog) listOffset(ctx context.Context, leader *kgo.Broker, timestamp int64) (int64, error) {
-	wanted := kmsg.NewListOffsetsRequestTopicPartition()
-	wanted.Partition, wanted.Timestamp = l.number, timestamp
-	request := kmsg.NewPtrListOffsetsRequest()
-	request.Topics = []kmsg.ListOffsetsRequestTopic{
-		{Topic: l.name, Partitions: []kmsg.ListOffsetsRequestTopicPartition{wanted}},
-	}
-	response, err := request.RequestWith(ctx, leader)
-	if err != nil {
-		return 0, err
-	}
-	if len(response.Topics) != 1 || len(response.Topics[0].Partitions) != 1 {
-		return 0, errNoPartition
-	}
-	answer := response.Topics[0].Partitions[0]
-	return answer.Offset, kerr.ErrorForCode(answer.ErrorCode)
-}
-
 // atLeader retries a request until the store's timeout, and looks the leader up again after each failure.
-func (l *partitionLog) atLeader(request func(context.Context, *kgo.Broker) error) error {
-	return l.store.retry(func(ctx context.Context) (err error) {
-		leader := l.leader.Load()
-		if leader == nil {
-			if leader, err = l.findLeader(ctx, l.number); err != nil {
-				return err
-			}
+func (l *partitionLog) atLeader(request func(context.Context, logreader.Reader) error) error {
+	return l.store.retry(func(ctx context.Context) error {
+		err := l.leaders.Do(ctx, l.name, l.number, func(r logreader.Reader) error { return request(ctx, r) })
+		if errors.Is(err, logreader.ErrRecreated) {
+			return fmt.Errorf("%w: %w", ErrGap, err)
 		}
-		if err = request(ctx, leader); err != nil {
-			leader = nil
-		}
-		l.leader.Store(leader)
 		return err
 	})
 }
@@ -183,19 +123,15 @@ func (s *Store) retry(attempt func(context.Context) error) error {
 	ctx, cancel := s.deadline()
 	defer cancel()
 	last := errors.New("no broker has confirmed the request")
-	for backoff := minBackoff; ctx.Err() == nil; backoff = min(2*backoff, maxBackoff) {
+	for retries := 0; ctx.Err() == nil; retries++ {
 		err := attempt(ctx)
-		code, answered := errors.AsType[*kerr.Error](err)
-		if err == nil || errors.Is(err, ErrGap) || answered && !code.Retriable {
+		if errors.Is(err, ErrGap) || !retriable.Error(err) {
 			return err
 		}
 		if ctx.Err() == nil {
 			last = err
 		}
-		select {
-		case <-time.After(backoff):
-		case <-ctx.Done():
-		}
+		_ = backoff.Sleep(ctx, retryBackoff.Pause(retries)) // The loop ends with ctx.
 	}
 	return fmt.Errorf("%w: %w", context.Cause(ctx), last)
 }

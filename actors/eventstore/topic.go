@@ -9,8 +9,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/internal/logreader"
 )
 
 // requiredConfig is a topic config that a new topic gets and an existing one must have.
@@ -34,7 +34,7 @@ var (
 type topic struct {
 	store      *Store
 	name       string
-	id         [16]byte
+	leaders    *logreader.Leaders
 	partitions int32
 }
 
@@ -43,7 +43,8 @@ func (s *Store) openTopic(name string, partitions int32, required []requiredConf
 	t := &topic{store: s, name: name}
 	var described kadm.ResourceConfig
 	err := s.retry(func(ctx context.Context) error {
-		metadata, err := t.metadata(ctx)
+		t.leaders = logreader.NewLeaders(s.client) // The topic id of the successful attempt counts.
+		metadata, err := t.leaders.Refresh(ctx, name)
 		if errors.Is(err, kerr.UnknownTopicOrPartition) {
 			if err := t.create(ctx, partitions, required); err != nil {
 				return err
@@ -52,7 +53,7 @@ func (s *Store) openTopic(name string, partitions int32, required []requiredConf
 		if err != nil {
 			return err
 		}
-		t.id, t.partitions = metadata.TopicID, int32(len(metadata.Partitions))
+		t.partitions = int32(len(metadata.Partitions))
 		all, err := kadm.NewClient(s.client).DescribeTopicConfigs(ctx, name)
 		if err != nil {
 			return err
@@ -94,35 +95,6 @@ func checkConfigs(configs []kadm.Config, required []requiredConfig) error {
 		}
 	}
 	return errors.Join(problems...)
-}
-
-func (t *topic) metadata(ctx context.Context) (*kmsg.MetadataResponseTopic, error) {
-	request := kmsg.NewPtrMetadataRequest()
-	request.Topics, request.AllowAutoTopicCreation = []kmsg.MetadataRequestTopic{{Topic: &t.name}}, false
-	response, err := request.RequestWith(ctx, t.store.client)
-	if err != nil {
-		return nil, err
-	}
-	if len(response.Topics) != 1 {
-		return nil, errors.New("the metadata lacks the topic")
-	}
-	return &response.Topics[0], kerr.ErrorForCode(response.Topics[0].ErrorCode)
-}
-
-func (t *topic) findLeader(ctx context.Context, number int32) (*kgo.Broker, error) {
-	metadata, err := t.metadata(ctx)
-	if err != nil {
-		return nil, err
-	}
-	if metadata.TopicID != t.id {
-		return nil, fmt.Errorf("%w: the topic was deleted and created again", ErrGap)
-	}
-	for _, p := range metadata.Partitions {
-		if p.Partition == number && p.Leader >= 0 {
-			return t.store.client.Broker(int(p.Leader)), nil
-		}
-	}
-	return nil, kerr.LeaderNotAvailable
 }
 
 func (t *topic) log(number int32) *partitionLog { return &partitionLog{topic: t, number: number} }

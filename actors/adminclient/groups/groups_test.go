@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
+	"github.com/chronik-go/chronik/internal/logreader"
 )
 
 // What follows --to is understood as people write it.
@@ -127,11 +128,12 @@ func TestAGroupThatMovesIsListedOnce(t *testing.T) {
 func TestTheAgeIsAskedForAgainAfterAnEmptyAnswer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		answers := [][]kmsg.FetchResponseTopicPartition{nil, {{HighWatermark: 9}}, {{RecordBatches: []byte("batch")}}}
-		got, err := fetchBatch(t.Context(), func(context.Context, kmsg.Request) (kmsg.Response, error) {
+		leader := logreader.RequestFunc(func(context.Context, kmsg.Request) (kmsg.Response, error) {
 			next := answers[0]
 			answers = answers[1:]
 			return &kmsg.FetchResponse{Topics: []kmsg.FetchResponseTopic{{Partitions: next}}}, nil
-		}, nil)
+		})
+		got, err := fetchBatch(t.Context(), logreader.Reader{Leader: leader}, 0)
 		if err != nil || string(got.RecordBatches) != "batch" {
 			t.Errorf("got %+v, %v", got, err)
 		}

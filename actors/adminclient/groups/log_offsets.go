@@ -8,12 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
-)
-
-// These timestamps make ListOffsets return the bounds of a log.
-const (
-	latestTimestamp   = -1
-	earliestTimestamp = -2
+	"github.com/chronik-go/chronik/internal/logreader"
 )
 
 // topicLogs describes all partitions of a topic, or says why they are unknown.
@@ -56,8 +51,8 @@ func (c *cluster) listLogs(topics []string) error {
 		}
 		c.logs[valueOr(topic.Topic, "")] = topicLogs{topic.TopicID, partitions, kerr.ErrorForCode(topic.ErrorCode)}
 	}
-	c.listOffsets(earliestTimestamp, func(log *partitionLog, offset int64) { log.start = offset })
-	c.listOffsets(latestTimestamp, func(log *partitionLog, offset int64) { log.end = offset })
+	c.listOffsets(logreader.LogStart, func(log *partitionLog, offset int64) { log.start = offset })
+	c.listOffsets(logreader.LogEnd, func(log *partitionLog, offset int64) { log.end = offset })
 	return c.ctx.Err()
 }
 

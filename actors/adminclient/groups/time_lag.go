@@ -10,12 +10,12 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
+	"github.com/chronik-go/chronik/internal/backoff"
+	"github.com/chronik-go/chronik/internal/logreader"
 )
 
 // Bounds of looking up how old records are. Each partition costs a request that brings one batch of records.
@@ -125,22 +125,22 @@ func (c *cluster) nextTimestamp(ctx context.Context, p *position) (time.Time, er
 	if !there || partition.leader < 0 {
 		return time.Time{}, cmp.Or(topic.err, errors.New("it has no leader"))
 	}
-	leader, offset := c.client.Broker(int(partition.leader)), p.next()
+	leader := logreader.RequestFunc(c.client.Broker(int(partition.leader)).RetriableRequest)
+	reader := logreader.Reader{Leader: leader, Topic: p.Topic, TopicID: topic.id, Partition: p.Partition}
+	offset := p.next()
 	for range maxMarkers {
-		answer, err := fetchBatch(ctx, leader.RetriableRequest, fetchOne(topic.id, p, offset))
+		fetched, err := fetchBatch(ctx, reader, offset)
 		if err != nil {
 			return time.Time{}, err
 		}
-		records, next := kgo.ProcessFetchPartition(kgo.ProcessFetchPartitionOpts{
-			Offset: offset, Topic: p.Topic, Partition: p.Partition,
-		}, answer, kgo.DefaultDecompressor(), nil)
+		records, next, err := fetched.Records()
 		switch {
-		case len(records.Records) > 0 && records.Records[0].Timestamp.UnixMilli() < 0:
+		case len(records) > 0 && records[0].Timestamp.UnixMilli() < 0:
 			return time.Time{}, errors.New("the record has no timestamp")
-		case len(records.Records) > 0:
-			return records.Records[0].Timestamp, nil
-		case records.Err != nil || next <= offset:
-			return time.Time{}, cmp.Or(records.Err, errors.New("the answer has no whole batch"))
+		case len(records) > 0:
+			return records[0].Timestamp, nil
+		case err != nil:
+			return time.Time{}, err
 		case p.End != nil && next >= *p.End:
 			return time.Now(), nil
 		}
@@ -149,39 +149,15 @@ func (c *cluster) nextTimestamp(ctx context.Context, p *position) (time.Time, er
 	return time.Time{}, fmt.Errorf("the next %d batches have no record", maxMarkers)
 }
 
-// fetchBatch sends a fetch of one partition until the response has a batch or an error, or ctx ends.
-func fetchBatch(
-	ctx context.Context, send func(context.Context, kmsg.Request) (kmsg.Response, error), r *kmsg.FetchRequest,
-) (*kmsg.FetchResponseTopicPartition, error) {
+// fetchBatch asks for the batch that has an offset until it gets the batch or an error, or ctx ends.
+func fetchBatch(ctx context.Context, reader logreader.Reader, offset int64) (logreader.Fetched, error) {
 	for {
-		answer, err := send(ctx, r)
-		if err != nil {
-			return nil, err
+		fetched, err := reader.Fetch(ctx, offset, logreader.Options{MaxBytes: logreader.OneBatch})
+		if !errors.Is(err, logreader.ErrEmpty) && !errors.Is(err, logreader.ErrNoPartition) {
+			return fetched, err
 		}
-		fetched := answer.(*kmsg.FetchResponse)
-		if err := kerr.ErrorForCode(fetched.ErrorCode); err != nil {
-			return nil, err
-		}
-		if len(fetched.Topics) > 0 && len(fetched.Topics[0].Partitions) > 0 {
-			if one := &fetched.Topics[0].Partitions[0]; one.ErrorCode != 0 || len(one.RecordBatches) > 0 {
-				return one, kerr.ErrorForCode(one.ErrorCode)
-			}
-		}
-		select {
-		case <-time.After(emptyPause):
-		case <-ctx.Done():
-			return nil, ctx.Err()
+		if err := backoff.Sleep(ctx, emptyPause); err != nil {
+			return fetched, err
 		}
 	}
-}
-
-// fetchOne asks for the one batch that has an offset: a leader sends at least that, however small the limits.
-func fetchOne(topicID [16]byte, p *position, offset int64) *kmsg.FetchRequest {
-	part := kmsg.NewFetchRequestTopicPartition()
-	part.Partition, part.FetchOffset, part.PartitionMaxBytes = p.Partition, offset, 1
-	one := kmsg.NewFetchRequestTopic()
-	one.Topic, one.TopicID, one.Partitions = p.Topic, topicID, []kmsg.FetchRequestTopicPartition{part}
-	request := kmsg.NewPtrFetchRequest()
-	request.MaxBytes, request.Topics = 1, []kmsg.FetchRequestTopic{one}
-	return request
 }

@@ -1,6 +1,7 @@
 package search
 
 import (
+	"context"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/internal/logreader"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -113,31 +115,29 @@ type chunk struct {
 // code in p.Problem.
 func (s *step) fetch(p *Part, at, floor int64, size int32, yield func(*kgo.Record) bool) (chunk, error) {
 	s.cpuThrottle.maybePause()
-	answer, err := s.roundTrip(s.request(p.Partition, at, size))
-	if err != nil {
-		return chunk{}, fmt.Errorf("read %s-%d from offset %d: %w", s.query.Topic, p.Partition, at, err)
+	reader := logreader.Reader{
+		Leader: logreader.RequestFunc(s.roundTrip), Topic: s.query.Topic, Partition: p.Partition,
 	}
-	s.wait = int64(answer.ThrottleMillis)
-	if len(answer.Topics) == 0 || len(answer.Topics[0].Partitions) == 0 { // so Kafka answers who is over a quota
-		p.Problem = answer.ErrorCode
-		p.drained = true
-		return chunk{next: at}, nil
-	}
-	one := &answer.Topics[0].Partitions[0]
-	if p.Problem = one.ErrorCode; p.Problem != 0 {
+	fetched, err := reader.Fetch(context.Background(), at, logreader.Options{MaxBytes: size, Committed: true})
+	s.wait, p.Problem = fetched.Throttle.Milliseconds(), fetched.ErrorCode
+	if p.drained = errors.Is(err, logreader.ErrNoPartition); p.drained || p.Problem != 0 {
 		return chunk{}, nil
 	}
-	got := chunk{next: at, size: len(one.RecordBatches)}
+	if err != nil && !errors.Is(err, logreader.ErrEmpty) {
+		return chunk{}, fmt.Errorf("read %s-%d from offset %d: %w", s.query.Topic, p.Partition, at, err)
+	}
+	got := chunk{next: at, size: len(fetched.RecordBatches)}
 	s.bytes += int64(got.size)
 	if got.size < 8 {
-		if at < one.LastStableOffset { // The records exist, so the next step asks for them again.
+		if at < fetched.LastStableOffset { // The records exist, so the next step asks for them again.
 			p.Problem = int16(protocol.RequestTimedOut)
 		}
 		got.size = 0
 		return got, nil
 	}
-	got.first = int64(binary.BigEndian.Uint64(one.RecordBatches))
-	if got.next, err = s.scanBatches(one, floor, yield); err == nil && got.next <= at {
+	got.first = int64(binary.BigEndian.Uint64(fetched.RecordBatches))
+	got.next, err = s.scanBatches(&fetched.FetchResponseTopicPartition, floor, yield)
+	if err == nil && got.next <= at {
 		err = errors.New("the answer has no whole batch")
 	}
 	if err != nil {
@@ -149,26 +149,14 @@ func (s *step) fetch(p *Part, at, floor int64, size int32, yield func(*kgo.Recor
 // fetchVersion is the last one that names topics instead of ids.
 const fetchVersion = 12
 
-func (s *step) request(partition int32, at int64, size int32) *kmsg.FetchRequest {
-	req := kmsg.NewPtrFetchRequest()
-	req.Version, req.SessionEpoch, req.IsolationLevel = fetchVersion, -1, 1 // no session, committed only
-	req.MaxBytes = size
-	topic := kmsg.NewFetchRequestTopic()
-	topic.Topic = s.query.Topic
-	one := kmsg.NewFetchRequestTopicPartition()
-	one.Partition, one.FetchOffset, one.PartitionMaxBytes = partition, at, size
-	topic.Partitions = append(topic.Partitions, one)
-	req.Topics = append(req.Topics, topic)
-	return req
-}
-
 var formatter = kmsg.NewRequestFormatter(kmsg.FormatterClientID("console"))
 
 // headBytes stand in front of the body of a response: the correlation id and no tagged fields.
 const headBytes = 4 + 1
 
-// roundTrip sends a request and reads its response, which is valid until the next call.
-func (s *step) roundTrip(req *kmsg.FetchRequest) (*kmsg.FetchResponse, error) {
+// roundTrip sends a fetch and reads its response, which is valid until the next call.
+func (s *step) roundTrip(_ context.Context, req kmsg.Request) (kmsg.Response, error) {
+	req.SetVersion(fetchVersion)
 	s.number++
 	s.cpuThrottle.own++
 	held := time.Duration(s.wait) * time.Millisecond // the connection reads nothing for so long
@@ -193,8 +181,7 @@ func (s *step) roundTrip(req *kmsg.FetchRequest) (*kmsg.FetchResponse, error) {
 	if err := s.receive(frame); err != nil {
 		return nil, err
 	}
-	answer := kmsg.NewPtrFetchResponse()
-	answer.Version = req.Version
+	answer := req.ResponseKind()
 	return answer, answer.ReadFrom(frame[headBytes:])
 }
 

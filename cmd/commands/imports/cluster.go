@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -14,43 +13,29 @@ import (
 
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
 	"github.com/chronik-go/chronik/cmd/commands/session"
+	"github.com/chronik-go/chronik/internal/backoff"
+	"github.com/chronik-go/chronik/internal/logreader"
+	"github.com/chronik-go/chronik/internal/retriable"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 )
 
 // Requests are retried with exponential backoff for retryTimeout, which covers a leader election, a node
 // restart or the clearing of a full disk.
-const (
-	retryTimeout = 2 * time.Minute
-	minBackoff   = 20 * time.Millisecond
-	maxBackoff   = 2 * time.Second
-)
+const retryTimeout = 2 * time.Minute
+
+var retryBackoff = backoff.Policy{Min: 20 * time.Millisecond, Max: 2 * time.Second}
 
 // cluster is a client of the source or the target cluster, with cached partition leaders.
 type cluster struct {
-	role   string // in errors: "the source"
-	client *kgo.Client
-	admin  *kadm.Client
-
-	mu     sync.Mutex
-	topics kadm.TopicDetails // cached metadata
-	ids    map[string]kadm.TopicID
+	role    string // in errors: "the source"
+	client  *kgo.Client
+	admin   *kadm.Client
+	leaders *logreader.Leaders
 }
 
 // errRecreated is returned when a topic is deleted and created again during the import.
 var errRecreated = errors.New("the topic was deleted and made anew meanwhile: run the command again")
-
-// checkTopicID verifies that a topic still has the id first seen. It detects nothing on a cluster without
-// ids.
-func (c *cluster) checkTopicID(topic string, id kadm.TopicID) error {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if known, found := c.ids[topic]; found && known != id {
-		return fmt.Errorf("%s, topic %s: %w", c.role, topic, errRecreated)
-	}
-	c.ids[topic] = id
-	return nil
-}
 
 // topicPartition identifies a partition.
 type topicPartition struct {
@@ -74,86 +59,37 @@ func connect(s *session.Session, role string) (*cluster, error) {
 }
 
 func newCluster(client *kgo.Client, role string) *cluster {
-	return &cluster{
-		role: role, client: client, admin: kadm.NewClient(client),
-		topics: kadm.TopicDetails{}, ids: map[string]kadm.TopicID{},
-	}
+	return &cluster{role, client, kadm.NewClient(client), logreader.NewLeaders(client)}
 }
 
 // uncached has kadm ask the cluster for metadata. Its cache may lack new partitions, or have deleted topics.
 func uncached(ctx context.Context) context.Context { return kadm.WithAuthorizedOps(ctx) }
 
-// find returns the metadata of a topic, from the cache if possible.
-func (c *cluster) find(ctx context.Context, name string) (kadm.TopicDetail, error) {
-	c.mu.Lock()
-	found, known := c.topics[name]
-	c.mu.Unlock()
-	if known {
-		return found, nil
-	}
-	all, err := c.admin.ListTopics(uncached(ctx), name)
-	if err != nil {
-		return found, err
-	}
-	if found = all[name]; found.Err != nil {
-		return found, found.Err
-	}
-	if err := c.checkTopicID(name, found.ID); err != nil {
-		return found, err
-	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.topics[name] = found
-	return found, nil
-}
-
-func (c *cluster) forget(name string) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	delete(c.topics, name)
-}
-
 // atLeader calls ask with the leader of a partition, and retries for up to retryTimeout.
-func (c *cluster) atLeader(
-	ctx context.Context, at topicPartition, ask func(*kgo.Broker, kadm.TopicID) error,
-) error {
-	return c.retry(ctx, at.topic, func(topic kadm.TopicDetail) error {
-		leader, there := topic.Partitions[at.number]
-		if !there {
-			return kerr.UnknownTopicOrPartition // it is new, and not all nodes have heard of it
-		}
-		if leader.Err != nil {
-			return leader.Err
-		}
-		return ask(c.client.Broker(int(leader.Leader)), topic.ID)
-	})
+func (c *cluster) atLeader(ctx context.Context, at topicPartition, ask func(logreader.Reader) error) error {
+	return c.retry(ctx, at.topic, func() error { return c.leaders.Do(ctx, at.topic, at.number, ask) })
 }
 
-// retry calls try with a topic's metadata, which it refreshes after each retriable error.
-func (c *cluster) retry(ctx context.Context, topic string, try func(kadm.TopicDetail) error) error {
-	err := retry(ctx, func() error {
-		found, err := c.find(ctx, topic)
-		if err != nil {
-			return err
-		}
-		return try(found)
-	}, func() { c.forget(topic) })
+// retry retries a request about a topic, and names the cluster and the topic in its error.
+func (c *cluster) retry(ctx context.Context, topic string, try func() error) error {
+	err := retry(ctx, try)
+	if errors.Is(err, logreader.ErrRecreated) {
+		err = errRecreated
+	}
 	if err != nil && ctx.Err() == nil {
 		return fmt.Errorf("%s, topic %s: %w", c.role, topic, err)
 	}
 	return err
 }
 
-// retry calls try until it succeeds, fails permanently or exceeds retryTimeout. It calls failed before each
-// retry.
-func retry(ctx context.Context, try func() error, failed func()) error {
-	for began, wait := time.Now(), minBackoff; ; wait = min(2*wait, maxBackoff) {
+// retry calls try until it succeeds, fails permanently or exceeds retryTimeout.
+func retry(ctx context.Context, try func() error) error {
+	for began, retries := time.Now(), 0; ; retries++ {
 		err := try()
 		if err == nil || ctx.Err() != nil || isFinal(err) || time.Since(began) > retryTimeout {
 			return err
 		}
-		failed()
-		if err := pause(ctx, wait); err != nil {
+		if err := backoff.Sleep(ctx, retryBackoff.Pause(retries)); err != nil {
 			return err
 		}
 	}
@@ -161,98 +97,47 @@ func retry(ctx context.Context, try func() error, failed func()) error {
 
 // isFinal reports whether err is not retriable.
 func isFinal(err error) bool {
-	if refused, ok := errors.AsType[*kerr.Error](err); ok {
-		return !refused.Retriable
-	}
-	return errors.Is(err, errMisplaced) || errors.Is(err, errRecreated)
-}
-
-func pause(ctx context.Context, length time.Duration) error {
-	timer := time.NewTimer(length)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-}
-
-// fetched is one partition of a Fetch response.
-type fetched struct {
-	records []byte // whole batches; the last one may be cut off
-	aborted []kmsg.FetchResponseTopicPartitionAbortedTransaction
+	recreated := errors.Is(err, errRecreated) || errors.Is(err, logreader.ErrRecreated)
+	return recreated || errors.Is(err, errMisplaced) || !retriable.Error(err)
 }
 
 // fetchWait is how long a leader may wait for records, which it may have to read from tiered storage.
 const fetchWait = 5 * time.Second
 
-// fetch reads committed records from an offset on, at most so many bytes, but one batch at least. Callers ask
-// only for offsets that the log has, so an empty answer is asked for again: the records are on their way from
-// tiered storage, or a quota holds them back. The error is kerr.OffsetOutOfRange if the log begins later or
-// ends earlier.
-func (c *cluster) fetch(
-	ctx context.Context, at topicPartition, from protocol.Offset, bytes int32,
-) (fetched, error) {
-	var found fetched
-	err := c.atLeader(ctx, at, func(leader *kgo.Broker, id kadm.TopicID) error {
-		part := kmsg.NewFetchRequestTopicPartition()
-		part.Partition, part.FetchOffset, part.PartitionMaxBytes = at.number, int64(from), bytes
-		topic := kmsg.NewFetchRequestTopic()
-		topic.Topic, topic.TopicID, topic.Partitions = at.topic, id, append(topic.Partitions, part)
-		req := kmsg.NewPtrFetchRequest()
-		req.MinBytes, req.MaxWaitMillis = 1, int32(fetchWait.Milliseconds())
-		req.MaxBytes, req.IsolationLevel, req.Topics = bytes, 1, append(req.Topics, topic)
-		response, err := leader.Request(ctx, req)
-		if err != nil {
-			return err
-		}
-		answer := response.(*kmsg.FetchResponse)
-		if err := kerr.ErrorForCode(answer.ErrorCode); err != nil {
-			return err
-		}
-		if len(answer.Topics) != 1 || len(answer.Topics[0].Partitions) != 1 {
-			return errors.New("the answer to a fetch lacks the partition")
-		}
-		one := &answer.Topics[0].Partitions[0]
-		found = fetched{one.RecordBatches, one.AbortedTransactions}
-		if one.ErrorCode == 0 && len(found.records) == 0 {
-			return fmt.Errorf("partition %d: nothing comes from offset %d on", at.number, from)
-		}
-		return kerr.ErrorForCode(one.ErrorCode)
-	})
-	return found, err
-}
+// errLogEnds is returned for a fetch beyond the end of the log.
+var errLogEnds = errors.New("the log ends")
 
-// These are the special timestamps of ListOffsets.
-const (
-	logEnd   = -1
-	logStart = -2
-)
+// fetch reads committed records from an offset on, at most loadBytes, but one batch at least. It also returns
+// the offset at which the log continues. If that is a later one, records were deleted, and it returns none.
+// Callers ask only for offsets that the log has had, so an empty answer is asked for again.
+func (c *cluster) fetch(
+	ctx context.Context, at topicPartition, from protocol.Offset,
+) (logreader.Fetched, protocol.Offset, error) {
+	var found logreader.Fetched
+	next, options := int64(from), logreader.Options{MaxBytes: loadBytes, MaxWait: fetchWait, Committed: true}
+	err := c.atLeader(ctx, at, func(reader logreader.Reader) (err error) {
+		switch found, err = reader.Fetch(ctx, next, options); {
+		case errors.Is(err, logreader.ErrEmpty):
+			err = fmt.Errorf("partition %d: nothing comes from offset %d on", at.number, from)
+		case errors.Is(err, kerr.OffsetOutOfRange):
+			next, err = reader.SkipDeleted(ctx, next)
+		}
+		return err
+	})
+	if errors.Is(err, kerr.OffsetOutOfRange) {
+		err = fmt.Errorf("%s, partition %s: %w before offset %d", c.role, at, errLogEnds, from)
+	}
+	return found, protocol.Offset(next), err
+}
 
 // offset asks where the log of a partition begins or ends.
 func (c *cluster) offset(ctx context.Context, at topicPartition, which int64) (protocol.Offset, error) {
-	found := protocol.NoOffset
-	err := c.atLeader(ctx, at, func(leader *kgo.Broker, _ kadm.TopicID) error {
-		part := kmsg.NewListOffsetsRequestTopicPartition()
-		part.Partition, part.Timestamp = at.number, which
-		topic := kmsg.NewListOffsetsRequestTopic()
-		topic.Topic, topic.Partitions = at.topic, append(topic.Partitions, part)
-		req := kmsg.NewPtrListOffsetsRequest()
-		req.ReplicaID, req.Topics = -1, append(req.Topics, topic)
-		response, err := leader.Request(ctx, req)
-		if err != nil {
-			return err
-		}
-		answer := response.(*kmsg.ListOffsetsResponse)
-		if len(answer.Topics) != 1 || len(answer.Topics[0].Partitions) != 1 {
-			return errors.New("the answer to a question for offsets lacks the partition")
-		}
-		one := &answer.Topics[0].Partitions[0]
-		found = protocol.Offset(one.Offset)
-		return kerr.ErrorForCode(one.ErrorCode)
+	var found int64
+	err := c.atLeader(ctx, at, func(reader logreader.Reader) (err error) {
+		found, err = reader.Offset(ctx, which)
+		return err
 	})
-	return found, err
+	return protocol.Offset(found), err
 }
 
 // errMisplaced is returned when a batch's offset is not the log end offset. Some or all batches of the
@@ -264,23 +149,23 @@ const produceTimeout = 30 * time.Second
 
 // write appends batches at their explicit offsets. After an error, some of them may have been written.
 func (c *cluster) write(ctx context.Context, at topicPartition, batches []batch.Batch) error {
-	return c.atLeader(ctx, at, func(leader *kgo.Broker, id kadm.TopicID) error {
-		answers, err := produce(ctx, leader, id, at.topic, at.number, batches)
+	return c.atLeader(ctx, at, func(target logreader.Reader) error {
+		answers, err := produce(ctx, target, batches)
 		if err != nil {
 			return err
 		}
-		for i, one := range answers {
-			err := kerr.ErrorForCode(one.ErrorCode)
+		for i, answer := range answers {
+			err := kerr.ErrorForCode(answer.ErrorCode)
 			offset, _ := batches[i].Place()
 			switch {
 			case errors.Is(err, kerr.OffsetOutOfRange):
 				return errMisplaced
-			case err != nil && one.ErrorMessage != nil:
-				return ops.Refused(err, *one.ErrorMessage)
+			case err != nil && answer.ErrorMessage != nil:
+				return ops.Refused(err, *answer.ErrorMessage)
 			case err != nil:
 				return err
-			case one.BaseOffset != int64(offset):
-				return fmt.Errorf("offset %d instead of %d: %w", one.BaseOffset, offset, errMisplaced)
+			case answer.BaseOffset != int64(offset):
+				return fmt.Errorf("offset %d instead of %d: %w", answer.BaseOffset, offset, errMisplaced)
 			}
 		}
 		return nil
@@ -289,22 +174,21 @@ func (c *cluster) write(ctx context.Context, at topicPartition, batches []batch.
 
 // produce sends batches for one partition in one request, and returns the answer to each.
 func produce(
-	ctx context.Context, leader *kgo.Broker, id kadm.TopicID, name string, number int32, batches []batch.Batch,
+	ctx context.Context, target logreader.Reader, batches []batch.Batch,
 ) ([]kmsg.ProduceResponseTopicPartition, error) {
 	topic := kmsg.NewProduceRequestTopic()
-	topic.Topic, topic.TopicID = name, id
-	for _, one := range batches {
+	topic.Topic, topic.TopicID = target.Topic, target.TopicID
+	for _, records := range batches {
 		part := kmsg.NewProduceRequestTopicPartition()
-		part.Partition, part.Records = number, one
+		part.Partition, part.Records = target.Partition, records
 		topic.Partitions = append(topic.Partitions, part)
 	}
 	req := kmsg.NewPtrProduceRequest()
 	req.Acks, req.TimeoutMillis, req.Topics = -1, int32(produceTimeout.Milliseconds()), append(req.Topics, topic)
-	response, err := leader.Request(ctx, req)
+	answer, err := req.RequestWith(ctx, target.Leader)
 	if err != nil {
 		return nil, err
 	}
-	answer := response.(*kmsg.ProduceResponse)
 	if len(answer.Topics) != 1 || len(answer.Topics[0].Partitions) != len(batches) {
 		return nil, errors.New("the answer lacks batches")
 	}
@@ -322,8 +206,8 @@ func (c *cluster) probe(ctx context.Context, topic string) error {
 	damaged.SetPlace(0)
 	damaged[batch.HeaderSize-1] ^= 1
 	var probeErr error
-	err := c.atLeader(ctx, topicPartition{topic, 0}, func(leader *kgo.Broker, id kadm.TopicID) error {
-		answer, err := produce(ctx, leader, id, topic, 0, []batch.Batch{damaged})
+	err := c.atLeader(ctx, topicPartition{topic, 0}, func(target logreader.Reader) error {
+		answer, err := produce(ctx, target, []batch.Batch{damaged})
 		if err != nil {
 			return err
 		}
@@ -345,15 +229,17 @@ func (c *cluster) probe(ctx context.Context, topic string) error {
 
 // addPartitions gives a topic as many partitions as the source has.
 func (c *cluster) addPartitions(ctx context.Context, topic string, partitions int) error {
-	return c.retry(ctx, topic, func(now kadm.TopicDetail) error {
-		if len(now.Partitions) >= partitions {
+	return c.retry(ctx, topic, func() error {
+		if _, err := c.leaders.Find(ctx, topic, int32(partitions-1)); err == nil { // It is usually cached.
 			return nil
+		}
+		if now, err := c.leaders.Refresh(ctx, topic); err != nil || len(now.Partitions) >= partitions {
+			return err
 		}
 		answers, err := c.admin.UpdatePartitions(ctx, partitions, topic)
 		if err == nil {
 			err = answers.Error()
 		}
-		c.forget(topic)
 		return err
 	})
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/chronik-go/chronik/chroniktest"
+	"github.com/chronik-go/chronik/internal/logreader"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 )
@@ -176,7 +177,7 @@ func TestAnInterruptedCopyEndsEqual(t *testing.T) {
 		if err := comparison.run(); err != nil || comparison.equal != 200 {
 			t.Errorf("got %d equal records, %v, want 200", comparison.equal, err)
 		}
-		if end, err := to.offset(bounded(t), orders, logEnd); err != nil || end != 200 {
+		if end, err := to.offset(bounded(t), orders, logreader.LogEnd); err != nil || end != 200 {
 			t.Errorf("the copy ends at %d, %v, want 200", end, err)
 		}
 	})

@@ -7,8 +7,7 @@ import (
 	"fmt"
 	"hash/maphash"
 
-	"github.com/twmb/franz-go/pkg/kerr"
-
+	"github.com/chronik-go/chronik/internal/logreader"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 )
@@ -35,7 +34,7 @@ var errDifferent = errors.New("the records differ")
 // logReader iterates over the committed records of a partition.
 type logReader struct {
 	// also returns the offset at which the log continues
-	fetch func(from protocol.Offset) (fetched, protocol.Offset, error)
+	fetch func(from protocol.Offset) (logreader.Fetched, protocol.Offset, error)
 	next  protocol.Offset
 	until protocol.Offset
 	start protocol.Offset // what is before it has been deleted
@@ -53,16 +52,8 @@ type entry struct {
 
 // logReader returns a reader for the offsets [from, until) of a partition.
 func (c *cluster) logReader(ctx context.Context, at topicPartition, from, until protocol.Offset) *logReader {
-	fetch := func(next protocol.Offset) (fetched, protocol.Offset, error) {
-		found, err := c.fetch(ctx, at, next, loadBytes)
-		if !errors.Is(err, kerr.OffsetOutOfRange) {
-			return found, next, err
-		}
-		start, err := c.offset(ctx, at, logStart)
-		if err == nil && start <= next {
-			err = fmt.Errorf("%s, partition %s: the log ends before offset %d", c.role, at, next)
-		}
-		return fetched{}, start, err
+	fetch := func(next protocol.Offset) (logreader.Fetched, protocol.Offset, error) {
+		return c.fetch(ctx, at, next)
 	}
 	return &logReader{next: from, until: until, fetch: fetch}
 }
@@ -106,10 +97,10 @@ func (r *logReader) all(yield func(batch.Batch, error) bool) {
 }
 
 // committed returns the batches of a fetch that have committed records, and the offset behind the last batch.
-func committed(found fetched, next protocol.Offset) ([]batch.Batch, protocol.Offset, error) {
+func committed(found logreader.Fetched, next protocol.Offset) ([]batch.Batch, protocol.Offset, error) {
 	t := translator{covered: next, seen: next}
 	var all []batch.Batch
-	err := t.each(found.records, found.aborted, func(b batch.Batch) error {
+	err := t.each(found.RecordBatches, found.AbortedTransactions, func(b batch.Batch) error {
 		all = append(all, b)
 		return nil
 	})

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/chronik-go/chronik/internal/logreader"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 )
@@ -12,11 +13,11 @@ import (
 // readingOf reads batches that are in memory.
 func readingOf(batches []batch.Batch, until protocol.Offset) *logReader {
 	done := false
-	return &logReader{until: until, fetch: func(next protocol.Offset) (fetched, protocol.Offset, error) {
-		var all fetched
+	return &logReader{until: until, fetch: func(next protocol.Offset) (logreader.Fetched, protocol.Offset, error) {
+		var all logreader.Fetched
 		if !done {
 			for _, b := range batches {
-				all.records = append(all.records, b...)
+				all.RecordBatches = append(all.RecordBatches, b...)
 			}
 		}
 		done = true
@@ -68,15 +69,15 @@ func TestAComparisonFindsEachDifference(t *testing.T) {
 // batchesEnd appends a hole up to the end, as brokers have it.
 func (r *logReader) batchesEnd(end protocol.Offset) {
 	inner := r.fetch
-	r.fetch = func(next protocol.Offset) (fetched, protocol.Offset, error) {
+	r.fetch = func(next protocol.Offset) (logreader.Fetched, protocol.Offset, error) {
 		found, at, err := inner(next)
 		rest := next
-		for records := found.records; len(records) > 0; {
+		for records := found.RecordBatches; len(records) > 0; {
 			one, more, _ := batch.Split(records)
 			rest, records = one.NextOffset(), more
 		}
 		if rest < end {
-			found.records = append(slices.Clone(found.records), batch.Filler(rest, end-1, 0)...)
+			found.RecordBatches = append(slices.Clone(found.RecordBatches), batch.Filler(rest, end-1, 0)...)
 		}
 		return found, at, err
 	}

@@ -10,6 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/chronik-go/chronik/internal/backoff"
+	"github.com/chronik-go/chronik/internal/logreader"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 )
@@ -35,15 +37,15 @@ type load []batch.Batch
 
 func (l load) bytes() int64 {
 	sum := 0
-	for _, one := range l {
-		sum += len(one)
+	for _, encoded := range l {
+		sum += len(encoded)
 	}
 	return int64(sum)
 }
 
 // copy continues the copy of a partition until it has all committed records below an offset.
-func (c *copier) copy(ctx context.Context, at topicPartition, until protocol.Offset) error {
-	end, err := c.to.offset(ctx, at, logEnd)
+func (c *copier) copy(ctx context.Context, partition topicPartition, until protocol.Offset) error {
+	end, err := c.to.offset(ctx, partition, logreader.LogEnd)
 	if err != nil || end >= until {
 		return err
 	}
@@ -51,14 +53,14 @@ func (c *copier) copy(ctx context.Context, at topicPartition, until protocol.Off
 	loads := make(chan load, 1)
 	group.Go(func() error {
 		defer close(loads)
-		return c.read(ctx, at, end, until, loads)
+		return c.read(ctx, partition, end, until, loads)
 	})
 	group.Go(func() error {
-		for one := range loads {
-			if err := c.write(ctx, at, one); err != nil {
+		for batches := range loads {
+			if err := c.write(ctx, partition, batches); err != nil {
 				return err
 			}
-			c.copied(one.bytes())
+			c.copied(batches.bytes())
 		}
 		return nil
 	})
@@ -67,96 +69,83 @@ func (c *copier) copy(ctx context.Context, at topicPartition, until protocol.Off
 
 // read fetches what the copy lacks.
 func (c *copier) read(
-	ctx context.Context, at topicPartition, from, until protocol.Offset, loads chan<- load,
+	ctx context.Context, partition topicPartition, from, until protocol.Offset, loads chan<- load,
 ) error {
 	t := translator{covered: from, seen: from}
-	send := func(one load) error {
+	send := func(batches load) error {
 		select {
-		case loads <- one:
+		case loads <- batches:
 			return nil
 		case <-ctx.Done():
 			return ctx.Err()
 		}
 	}
-	for moved := time.Now(); t.seen < until; {
-		found, err := c.from.fetch(ctx, at, t.seen, loadBytes)
-		if errors.Is(err, kerr.OffsetOutOfRange) {
-			if err := c.skipDeleted(ctx, at, &t); err != nil {
-				return err
-			}
+	for lastProgress := time.Now(); t.seen < until; {
+		fetched, next, err := c.from.fetch(ctx, partition, t.seen)
+		switch {
+		case errors.Is(err, errLogEnds):
+			return fmt.Errorf("%w, where the copy goes on. The topic was made anew: "+
+				"delete the copy to import it again", err)
+		case err != nil:
+			return err
+		case next > t.seen: // The source has deleted the records before next.
+			t.seen = next
 			continue
 		}
-		if err != nil {
-			return err
-		}
-		before := t.seen
-		batches, err := t.translate(found.records, found.aborted)
+		fetchOffset := t.seen
+		batches, err := t.translate(fetched.RecordBatches, fetched.AbortedTransactions)
 		switch {
 		case err != nil:
-			return fmt.Errorf("%s, partition %s: %w", c.from.role, at, err)
-		case t.seen > before:
-			moved = time.Now()
+			return fmt.Errorf("%s, partition %s: %w", c.from.role, partition, err)
+		case t.seen > fetchOffset:
+			lastProgress = time.Now()
 			if err := send(batches); err != nil {
 				return err
 			}
-		case time.Since(moved) > retryTimeout:
-			return fmt.Errorf("%s, partition %s: nothing comes from offset %d on", c.from.role, at, t.seen)
+		case time.Since(lastProgress) > retryTimeout:
+			return fmt.Errorf("%s, partition %s: nothing comes from offset %d on", c.from.role, partition, t.seen)
 		default: // A new leader may not know the high watermark yet.
-			if err := pause(ctx, minBackoff); err != nil {
+			if err := backoff.Sleep(ctx, retryBackoff.Min); err != nil {
 				return err
 			}
 		}
 	}
-	rest, err := t.finish(until)
+	fillers, err := t.finish(until)
 	if err != nil {
-		return fmt.Errorf("%s, partition %s: %w", c.from.role, at, err)
+		return fmt.Errorf("%s, partition %s: %w", c.from.role, partition, err)
 	}
 	c.end, c.gaps = t.covered, t.gaps
-	return send(rest)
-}
-
-// skipDeleted advances the translator to the source's log start offset.
-func (c *copier) skipDeleted(ctx context.Context, at topicPartition, t *translator) error {
-	start, err := c.from.offset(ctx, at, logStart)
-	if err != nil {
-		return err
-	}
-	if start <= t.seen {
-		return fmt.Errorf("%s, partition %s: the log ends before offset %d, where the copy goes on. The topic was "+
-			"made anew: delete the copy to import it again", c.from.role, at, t.seen)
-	}
-	t.seen = start
-	return nil
+	return send(fillers)
 }
 
 // write appends batches in order. After an ambiguous result it resumes from the target's log end offset.
-func (c *copier) write(ctx context.Context, at topicPartition, batches []batch.Batch) error {
+func (c *copier) write(ctx context.Context, partition topicPartition, batches []batch.Batch) error {
 	for began := time.Now(); len(batches) > 0; {
-		some := batches[:min(len(batches), loadBatches)]
-		err := c.to.write(ctx, at, some)
+		requestBatches := batches[:min(len(batches), loadBatches)]
+		err := c.to.write(ctx, partition, requestBatches)
 		if err == nil {
-			batches, began = batches[len(some):], time.Now()
+			batches, began = batches[len(requestBatches):], time.Now()
 			continue
 		}
 		if !errors.Is(err, errMisplaced) {
 			return err
 		}
-		end, err := c.to.offset(ctx, at, logEnd)
+		end, err := c.to.offset(ctx, partition, logreader.LogEnd)
 		if err != nil {
 			return err
 		}
-		left := after(batches, end)
-		first, next := placeOf(batches, end), placeOf(left, end)
+		remainder := after(batches, end)
+		first, next := placeOf(batches, end), placeOf(remainder, end)
 		if next != end && end > first || time.Since(began) > retryTimeout {
 			return fmt.Errorf("%s, partition %s: the log ends at offset %d, and the copy goes on at %d. Somebody "+
-				"else writes to the topic: delete it to import it anew", c.to.role, at, end, next)
+				"else writes to the topic: delete it to import it anew", c.to.role, partition, end, next)
 		}
-		if len(left) == len(batches) { // an earlier request is still being written, or the leader is a new one
-			if err := pause(ctx, minBackoff); err != nil {
+		if len(remainder) == len(batches) { // an earlier request is still being written, or the leader is a new one
+			if err := backoff.Sleep(ctx, retryBackoff.Min); err != nil {
 				return err
 			}
 		}
-		batches = left
+		batches = remainder
 	}
 	return nil
 }
@@ -179,22 +168,23 @@ func placeOf(batches []batch.Batch, end protocol.Offset) protocol.Offset {
 }
 
 // trim deletes the records of the copy before an offset.
-func (c *copier) trim(ctx context.Context, at topicPartition, start protocol.Offset) error {
-	now, err := c.to.offset(ctx, at, logStart)
-	if err != nil || now >= start {
+func (c *copier) trim(ctx context.Context, partition topicPartition, start protocol.Offset) error {
+	copyStart, err := c.to.offset(ctx, partition, logreader.LogStart)
+	if err != nil || copyStart >= start {
 		return err
 	}
 	offsets := kadm.Offsets{}
-	offsets.AddOffset(at.topic, at.number, int64(start), -1)
+	offsets.AddOffset(partition.topic, partition.number, int64(start), -1)
 	err = retry(ctx, func() error {
 		answers, err := c.to.admin.DeleteRecords(ctx, offsets)
 		if err = errors.Join(err, answers.Error()); errors.Is(err, kerr.PolicyViolation) {
 			return errors.New("the leader still has the topic as compacted")
 		}
 		return err
-	}, func() {})
+	})
 	if err != nil {
-		return fmt.Errorf("%s, partition %s: deleting what is before offset %d: %w", c.to.role, at, start, err)
+		return fmt.Errorf("%s, partition %s: deleting what is before offset %d: %w",
+			c.to.role, partition, start, err)
 	}
 	return nil
 }

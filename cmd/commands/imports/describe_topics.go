@@ -94,7 +94,7 @@ func (c *cluster) describeTopics(ctx context.Context, names []string) (found map
 			}
 		}
 		return err
-	}, func() {})
+	})
 	return found, cmp.Or(ctx.Err(), err)
 }
 
@@ -115,8 +115,8 @@ func (c *cluster) describeOnce(ctx context.Context, names []string) (map[string]
 		topic := &log{name: name, id: idText(one.ID), spans: make([]span, len(one.Partitions))}
 		if one.Err != nil {
 			topic.err = fmt.Errorf("%s: %w", c.role, one.Err)
-		} else {
-			topic.err = c.checkTopicID(name, one.ID)
+		} else if c.leaders.Recreated(name, one.ID) {
+			topic.err = fmt.Errorf("%s, topic %s: %w", c.role, name, errRecreated)
 		}
 		for _, part := range one.Partitions {
 			topic.copies = max(topic.copies, len(part.Replicas))

@@ -173,7 +173,7 @@ func (r *run) syncGroup(ctx context.Context, done *group, plan groupPlan) error 
 func (c *cluster) changeOffsets(ctx context.Context, done *group, plan groupPlan) error {
 	if len(plan.commit) > 0 {
 		commit := func() error { return c.admin.CommitAllOffsets(ctx, done.Name, plan.commit) }
-		if err := retry(ctx, commit, func() {}); err != nil {
+		if err := retry(ctx, commit); err != nil {
 			return err
 		}
 		plan.commit.Each(func(kadm.Offset) { done.Positions++ })

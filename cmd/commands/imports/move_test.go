@@ -14,6 +14,7 @@ import (
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/chroniktest"
 	"github.com/chronik-go/chronik/cmd/commands/session"
+	"github.com/chronik-go/chronik/internal/logreader"
 	"github.com/chronik-go/chronik/protocol/batch"
 )
 
@@ -125,8 +126,7 @@ func (s side) remove(topic string) {
 	s.t.Helper()
 	_, err := s.admin.DeleteTopic(s.ctx, topic)
 	s.must(err)
-	s.forget(topic)
-	delete(s.ids, topic)
+	s.leaders = logreader.NewLeaders(s.client)
 }
 
 func (s side) set(topic string, configs ...string) {

@@ -14,6 +14,8 @@ import (
 
 	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/actors/registry"
+	"github.com/chronik-go/chronik/internal/backoff"
+	"github.com/chronik-go/chronik/internal/logreader"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -137,7 +139,7 @@ func (r *run) copyAll(ctx context.Context) error {
 		if r.Open = r.short(goals); len(r.Open) == 0 || time.Since(since) > openTxnTimeout {
 			return nil
 		}
-		if err := pause(ctx, openTxnPollInterval); err != nil {
+		if err := backoff.Sleep(ctx, openTxnPollInterval); err != nil {
 			return err
 		}
 	}
@@ -146,7 +148,7 @@ func (r *run) copyAll(ctx context.Context) error {
 // refreshSource fetches the source's offsets. Group offsets come first, so that none is beyond a log end.
 func (r *run) refreshSource(ctx context.Context) error {
 	if r.wants(groupsPart) {
-		r.positionsErr = retry(ctx, func() error { return r.fetchPositions(ctx) }, func() {})
+		r.positionsErr = retry(ctx, func() error { return r.fetchPositions(ctx) })
 	}
 	var names []string
 	for _, one := range r.active() {
@@ -216,7 +218,7 @@ func (r *run) copyPartition(ctx context.Context, one *work, at topicPartition) e
 		return err
 	}
 	p.writing, p.end = false, max(p.end, p.there.stable, copier.end)
-	start, err := r.from.offset(ctx, at, logStart)
+	start, err := r.from.offset(ctx, at, logreader.LogStart)
 	if err != nil {
 		return err
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/chroniktest"
+	"github.com/chronik-go/chronik/internal/logreader"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -124,7 +125,7 @@ func TestATransactionThatStaysOpenIsNamed(t *testing.T) {
 		if err := r.copyAll(bounded(t)); err != nil || len(r.Open) > 0 {
 			t.Errorf("got %v, %v open", err, r.Open)
 		}
-		if end, err := to.offset(bounded(t), orders, logEnd); err != nil || end != 22 {
+		if end, err := to.offset(bounded(t), orders, logreader.LogEnd); err != nil || end != 22 {
 			t.Errorf("the copy ends at %d, %v, want 22", end, err)
 		}
 	})
@@ -150,7 +151,7 @@ func TestATopicThatIsMadeAnewIsNotMixed(t *testing.T) {
 		if err := r.copyAll(bounded(t)); err != nil || r.problem() == nil {
 			t.Error("the records of the new topic were added to those of the old one")
 		}
-		if end, err := to.offset(bounded(t), orders, logEnd); err != nil || end != protocol.Offset(10) {
+		if end, err := to.offset(bounded(t), orders, logreader.LogEnd); err != nil || end != protocol.Offset(10) {
 			t.Errorf("the copy ends at %d, %v, want 10", end, err)
 		}
 	})

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
+	"github.com/chronik-go/chronik/internal/logreader"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 )
@@ -168,7 +169,7 @@ func encodeState(key stateKey, value *stateValue) (record batch.Record, err erro
 func (c *cluster) appendState(ctx context.Context, records []batch.Record) error {
 	at := topicPartition{StateTopic, 0}
 	return retry(ctx, func() error {
-		end, err := c.offset(ctx, at, logEnd)
+		end, err := c.offset(ctx, at, logreader.LogEnd)
 		if err != nil {
 			return err
 		}
@@ -177,7 +178,7 @@ func (c *cluster) appendState(ctx context.Context, records []batch.Record) error
 			return fmt.Errorf("%s, topic %s: another import is writing to it", c.role, StateTopic)
 		}
 		return err
-	}, func() {})
+	})
 }
 
 func (r *run) topicKey(topic string) stateKey { return stateKey{Source: r.sourceID, Topic: topic} }

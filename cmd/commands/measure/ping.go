@@ -7,14 +7,15 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
 	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/cmd/commands/session"
+	"github.com/chronik-go/chronik/internal/backoff"
+	"github.com/chronik-go/chronik/internal/logreader"
+	"github.com/chronik-go/chronik/internal/retriable"
 )
 
 // Ping is chronik-server ping.
@@ -122,31 +123,27 @@ func milliseconds(length time.Duration) float64 { return float64(length.Microsec
 // pingTarget is the first partition of a topic.
 type pingTarget struct {
 	client *kgo.Client
-	topic  kadm.TopicDetail
+	reader logreader.Reader
 }
 
 // leaderTimeout bounds how long a new topic may take to get a leader.
 const leaderTimeout = 15 * time.Second
 
+// leaderBackoff is the pause before a leader is looked up again.
+const leaderBackoff = 20 * time.Millisecond
+
 // find waits until the topic can be used.
 func find(ctx context.Context, client *kgo.Client, name string) (*pingTarget, error) {
 	ctx, cancel := context.WithTimeout(ctx, leaderTimeout)
 	defer cancel()
-	admin := kadm.NewClient(client)
-	again := time.NewTicker(20 * time.Millisecond)
-	defer again.Stop()
 	for {
-		found, err := admin.ListTopics(ctx, name)
-		if err != nil {
+		reader, err := logreader.NewLeaders(client).Find(ctx, name, 0)
+		switch {
+		case err == nil:
+			return &pingTarget{client, reader}, nil
+		case !kerr.IsRetriable(err) && ctx.Err() == nil: // The client has already retried network errors.
 			return nil, err
-		}
-		topic := found[name]
-		if first, there := topic.Partitions[0]; there && topic.Err == nil && first.Leader >= 0 && first.Err == nil {
-			return &pingTarget{client, topic}, nil
-		}
-		select {
-		case <-again.C:
-		case <-ctx.Done():
+		case backoff.Sleep(ctx, leaderBackoff) != nil:
 			return nil, fmt.Errorf("topic %s has no leader: %w", name, ctx.Err())
 		}
 	}
@@ -154,7 +151,7 @@ func find(ctx context.Context, client *kgo.Client, name string) (*pingTarget, er
 
 // write returns the offset of the record when the cluster has acknowledged it.
 func (p *pingTarget) write(ctx context.Context) (int64, error) {
-	record := &kgo.Record{Topic: p.topic.Topic, Value: []byte("ping")}
+	record := &kgo.Record{Topic: p.reader.Topic, Value: []byte("ping")}
 	err := p.client.ProduceSync(ctx, record).FirstErr()
 	return record.Offset, err
 }
@@ -163,50 +160,16 @@ func (p *pingTarget) write(ctx context.Context) (int64, error) {
 func (p *pingTarget) read(ctx context.Context, offset int64) error {
 	ctx, cancel := context.WithTimeout(ctx, leaderTimeout)
 	defer cancel()
-	again := time.NewTicker(20 * time.Millisecond)
-	defer again.Stop()
 	for {
-		retriable, err := p.fetch(ctx, offset)
-		if err == nil || !retriable {
+		_, err := p.reader.Fetch(ctx, offset, logreader.Options{MaxBytes: 1 << 20, MaxWait: time.Second})
+		if errors.Is(err, logreader.ErrEmpty) {
+			err = fmt.Errorf("the record at offset %d was acknowledged and is not there", offset)
+		}
+		if !retriable.Error(err) || backoff.Sleep(ctx, leaderBackoff) != nil {
 			return err
 		}
-		select {
-		case <-again.C:
-		case <-ctx.Done():
-			return err
-		}
-		if now, err := find(ctx, p.client, p.topic.Topic); err == nil {
-			p.topic = now.topic
+		if now, err := find(ctx, p.client, p.reader.Topic); err == nil {
+			p.reader = now.reader
 		}
 	}
-}
-
-// fetch sends one Fetch request. A leader change, a network error and an empty response are retriable.
-func (p *pingTarget) fetch(ctx context.Context, offset int64) (retriable bool, err error) {
-	req := kmsg.NewPtrFetchRequest()
-	req.MaxWaitMillis, req.MinBytes, req.MaxBytes, req.SessionEpoch = 1000, 1, 1<<20, -1
-	topic := kmsg.NewFetchRequestTopic()
-	topic.Topic, topic.TopicID = p.topic.Topic, p.topic.ID
-	part := kmsg.NewFetchRequestTopicPartition()
-	part.FetchOffset, part.PartitionMaxBytes = offset, 1<<20
-	topic.Partitions = append(topic.Partitions, part)
-	req.Topics = append(req.Topics, topic)
-	answer, err := req.RequestWith(ctx, p.client.Broker(int(p.topic.Partitions[0].Leader)))
-	if err != nil {
-		return true, err
-	}
-	if err := kerr.ErrorForCode(answer.ErrorCode); err != nil {
-		return kerr.IsRetriable(err), err
-	}
-	if len(answer.Topics) == 0 || len(answer.Topics[0].Partitions) == 0 {
-		return true, errors.New("the cluster answers without the partition; a quota may hold it back")
-	}
-	got := answer.Topics[0].Partitions[0]
-	if err := kerr.ErrorForCode(got.ErrorCode); err != nil {
-		return kerr.IsRetriable(err), err
-	}
-	if len(got.RecordBatches) == 0 {
-		return true, fmt.Errorf("the record at offset %d was acknowledged and is not there", offset)
-	}
-	return false, nil
 }

@@ -8,6 +8,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
+
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/chroniktest"
 	"github.com/chronik-go/chronik/cmd/commands/session"
@@ -73,9 +75,11 @@ func TestPingFollowsTheLeader(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		first := target.topic.Partitions[0]
-		first.Leader = first.Leader%3 + 1 // where it was before
-		target.topic.Partitions[0] = first
+		topics, err := kadm.NewClient(target.client).ListTopics(ctx, "pings")
+		if err != nil {
+			t.Fatal(err)
+		}
+		target.reader.Leader = target.client.Broker(int(topics["pings"].Partitions[0].Leader%3 + 1)) // where it was before
 		if err := target.read(ctx, offset); err != nil {
 			t.Error(err)
 		}

@@ -9,7 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/chronik-go/chronik/actors/adminclient/ops"
+	"github.com/chronik-go/chronik/internal/backoff"
+	"github.com/chronik-go/chronik/internal/retriable"
 )
 
 // poller polls a consumer, and gives up on a partition that stays unreadable. By itself the consumer would
@@ -50,7 +51,7 @@ func (p *poller) poll(ctx context.Context, most time.Duration) ([]*kgo.Record, e
 		}
 	}
 	if retried && fetched.NumRecords() == 0 { // The consumer does not back off after errors that it passes on.
-		return nil, ops.Sleep(ctx, retryBackoff)
+		return nil, backoff.Sleep(ctx, retryBackoff)
 	}
 	return fetched.Records(), ctx.Err()
 }
@@ -83,11 +84,8 @@ func withHint(err error) error {
 
 // rejoins reports whether an error only says that the consumer is out of its group for a moment.
 func rejoins(err error) bool {
-	if _, out := errors.AsType[*kgo.ErrGroupSession](err); !out {
-		return false
-	}
-	code, answered := errors.AsType[*kerr.Error](err)
-	return !answered || code.Retriable || isFenced(err)
+	_, out := errors.AsType[*kgo.ErrGroupSession](err)
+	return out && (retriable.Error(err) || isFenced(err))
 }
 
 // isFenced reports whether the coordinator has removed the member from the group, as after its machine was

@@ -8,9 +8,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/chronik-go/chronik/actors/adminclient/ops"
+	"github.com/chronik-go/chronik/internal/backoff"
+	"github.com/chronik-go/chronik/internal/logreader"
+	"github.com/chronik-go/chronik/internal/retriable"
 )
 
 // Bounds of what is read ahead: all partitions share readAhead, but each gets a useful amount.
@@ -82,7 +83,7 @@ type stream struct {
 	part   partition // this and the rest are owned by the goroutine that fetches
 	moved  time.Time // when the cluster last had something to send, or throttled the client
 	size   int32
-	unpack kgo.Decompressor
+	reader logreader.Reader
 }
 
 type chunk struct {
@@ -92,13 +93,15 @@ type chunk struct {
 
 // stream begins to fetch a range, as one of several.
 func (s *source) stream(ctx context.Context, part *partition, limit *fetchLimit, rank, among int) *stream {
-	one := &stream{
+	opened := &stream{
 		of: part, rank: rank, at: part.next, chunks: make(chan chunk, 1), source: s, part: *part,
-		size:   int32(min(max(readAhead/chunksAhead/among, smallestChunk), largestChunk)),
-		unpack: kgo.DefaultDecompressor(), limit: limit,
+		size: int32(min(max(readAhead/chunksAhead/among, smallestChunk), largestChunk)), limit: limit,
+		reader: logreader.Reader{
+			Leader: s.client.Broker(int(part.leader)), Topic: part.topic, TopicID: part.id, Partition: part.number,
+		},
 	}
-	go one.fetchAll(ctx)
-	return one
+	go opened.fetchAll(ctx)
+	return opened
 }
 
 // fill makes sure that there is a record; it returns false at the end.
@@ -151,7 +154,7 @@ func (s *stream) advance(ctx context.Context) (records []*kgo.Record, err error)
 		if time.Since(s.moved) > silentWait {
 			s.source.noteDelay("waiting for the leader of %s, which has not sent offset %d yet", &s.part, before)
 		}
-		if err := ops.Sleep(ctx, retryBackoff); err != nil {
+		if err := backoff.Sleep(ctx, retryBackoff); err != nil {
 			return nil, err
 		}
 	}
@@ -167,124 +170,51 @@ func (s *stream) fetch(ctx context.Context) ([]*kgo.Record, error) {
 		if err == nil || ctx.Err() != nil {
 			return records, err
 		}
-		if !isRetriable(err) || time.Since(began) > retryTimeout {
+		final := errors.Is(err, errDamaged) || errors.Is(err, kerr.UnknownTopicOrPartition)
+		if final || !retriable.Error(err) || time.Since(began) > retryTimeout {
 			return nil, fmt.Errorf("read %s from offset %d: %w", &s.part, s.part.next, withHint(err))
 		}
 		if errors.Is(err, kerr.KafkaStorageError) || time.Since(began) > silentWait {
 			s.source.noteRetry(s.part.String(), err)
 		}
-		if err := ops.Sleep(ctx, retryBackoff); err != nil {
+		if err := backoff.Sleep(ctx, retryBackoff); err != nil {
 			return nil, err
 		}
-		s.findLeader(ctx)
+		// If the cluster names no leader, the next attempt finds out why. The topic id stays the first one.
+		if found, err := logreader.NewLeaders(s.source.client).Find(ctx, s.part.topic, s.part.number); err == nil {
+			s.reader.Leader = found.Leader
+		}
 	}
 }
 
 // errDamaged is part of the error for records that cannot be read, however often one asks.
 var errDamaged = errors.New("damaged records")
 
-// isRetriable reports whether a fetch may succeed when it is repeated.
-func isRetriable(err error) bool {
-	_, answered := errors.AsType[*kerr.Error](err)
-	if errors.Is(err, errDamaged) {
-		return false
-	}
-	return !answered || kerr.IsRetriable(err) && !errors.Is(err, kerr.UnknownTopicOrPartition)
-}
-
-// findLeader notes the present leader. If the cluster does not say, the next attempt finds out.
-func (s *stream) findLeader(ctx context.Context) {
-	found, err := s.source.admin.ListTopicsWithInternal(ctx, s.part.topic)
-	if err != nil {
-		return
-	}
-	if one, there := found[s.part.topic].Partitions[s.part.number]; there && one.Leader >= 0 {
-		s.part.leader = one.Leader
-	}
-}
-
+// fetchOnce sends one fetch, and advances the position, also past records that have expired.
 func (s *stream) fetchOnce(ctx context.Context) ([]*kgo.Record, error) {
-	answer, err := s.request().RequestWith(ctx, s.source.client.Broker(int(s.part.leader)))
-	if err != nil {
-		return nil, err
-	}
-	if err := kerr.ErrorForCode(answer.ErrorCode); err != nil {
-		return nil, err
-	}
-	if answer.ThrottleMillis > 0 {
+	options := logreader.Options{MaxBytes: s.size, MaxWait: longPoll, Committed: s.source.committed}
+	fetched, err := s.reader.Fetch(ctx, s.part.next, options)
+	if fetched.Throttle > 0 {
 		s.moved = time.Now()
 	}
-	if len(answer.Topics) == 0 || len(answer.Topics[0].Partitions) == 0 { // so Kafka answers who is over a quota
-		return nil, ops.Sleep(ctx, time.Duration(answer.ThrottleMillis)*time.Millisecond)
-	}
-	return s.open(ctx, &answer.Topics[0].Partitions[0])
-}
-
-func (s *stream) request() *kmsg.FetchRequest {
-	req := kmsg.NewPtrFetchRequest()
-	req.MaxWaitMillis = int32(longPoll.Milliseconds())
-	req.MinBytes, req.MaxBytes = 1, s.size
-	req.SessionEpoch = -1 // no session
-	req.IsolationLevel = s.isolation()
-	topic := kmsg.NewFetchRequestTopic()
-	topic.Topic, topic.TopicID = s.part.topic, s.part.id
-	one := kmsg.NewFetchRequestTopicPartition()
-	one.Partition, one.FetchOffset, one.PartitionMaxBytes = s.part.number, s.part.next, s.size
-	topic.Partitions = append(topic.Partitions, one)
-	req.Topics = append(req.Topics, topic)
-	return req
-}
-
-func (s *stream) isolation() int8 {
-	if s.source.committed {
-		return 1
-	}
-	return 0
-}
-
-// open decodes the records of a Fetch response and advances the position.
-func (s *stream) open(ctx context.Context, answer *kmsg.FetchResponseTopicPartition) ([]*kgo.Record, error) {
-	switch err := kerr.ErrorForCode(answer.ErrorCode); {
+	switch {
+	case errors.Is(err, logreader.ErrEmpty):
+		return nil, nil
+	case errors.Is(err, logreader.ErrNoPartition):
+		return nil, backoff.Sleep(ctx, fetched.Throttle)
 	case errors.Is(err, kerr.OffsetOutOfRange):
-		return nil, s.skipExpired(ctx)
+		s.part.next, err = s.reader.SkipDeleted(ctx, s.part.next)
+		return nil, err
 	case err != nil:
 		return nil, err
 	}
-	level := kgo.ReadUncommitted()
-	if s.source.committed {
-		level = kgo.ReadCommitted()
-	}
-	opened, next := kgo.ProcessFetchPartition(kgo.ProcessFetchPartitionOpts{
-		Offset: s.part.next, IsolationLevel: level, Topic: s.part.topic, Partition: s.part.number,
-	}, answer, s.unpack, nil)
-	records := opened.Records
+	records, next, err := fetched.Records()
 	for len(records) > 0 && records[len(records)-1].Offset >= s.part.until {
 		records = records[:len(records)-1]
 	}
-	switch {
-	case opened.Err != nil && len(records) == 0:
-		return nil, fmt.Errorf("%w: %w", errDamaged, opened.Err)
-	case next > s.part.next:
-		s.part.next = next
-	case len(answer.RecordBatches) > 0:
-		return nil, fmt.Errorf("%w: no whole batch in %d bytes", errDamaged, len(answer.RecordBatches))
+	if err != nil && len(records) == 0 {
+		return nil, fmt.Errorf("%w: %w", errDamaged, err)
 	}
+	s.part.next = next
 	return records, nil
-}
-
-// skipExpired goes on with the first record that is still there.
-func (s *stream) skipExpired(ctx context.Context) error {
-	first, err := s.source.admin.ListStartOffsets(ctx, s.part.topic)
-	if err != nil {
-		return err
-	}
-	low, err := at(first, &s.part)
-	if err != nil {
-		return err
-	}
-	if low <= s.part.next {
-		return kerr.OffsetOutOfRange
-	}
-	s.part.next = low
-	return nil
 }

@@ -2,6 +2,7 @@ package records
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"os"
 	"strings"
@@ -17,6 +18,7 @@ import (
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/chroniktest"
 	"github.com/chronik-go/chronik/cmd/commands/session"
+	"github.com/chronik-go/chronik/internal/logreader"
 )
 
 const tieredPartitions = 24
@@ -79,7 +81,11 @@ func TestReadPrintsAllOfATieredTopicOrFails(t *testing.T) {
 
 func TestAnEmptyAnswerIsNotTheEnd(t *testing.T) {
 	s := &stream{source: &source{}, part: partition{next: 3, until: 10}}
-	_, err := s.open(t.Context(), &kmsg.FetchResponseTopicPartition{HighWatermark: 10, LastStableOffset: 10})
+	s.reader.Leader = logreader.RequestFunc(func(context.Context, kmsg.Request) (kmsg.Response, error) {
+		empty := []kmsg.FetchResponseTopicPartition{{HighWatermark: 10, LastStableOffset: 10}}
+		return &kmsg.FetchResponse{Topics: []kmsg.FetchResponseTopic{{Partitions: empty}}}, nil
+	})
+	_, err := s.fetchOnce(t.Context())
 	if err != nil || s.part.next != 3 {
 		t.Errorf("got offset %d, %v; want 3", s.part.next, err)
 	}
