@@ -38,8 +38,8 @@ func TestALongListIsSearchedAndCut(t *testing.T) {
 		if len(l.Rows) > 0 {
 			first = l.Rows[0]
 		}
-		if l.Found != test.found || l.Pages != test.pages || first != test.first || (l.Previous() != "") != test.before {
-			t.Errorf("%s: got %d in %d pages from %q, before %q", test.query, l.Found, l.Pages, first, l.Previous())
+		if l.Found != test.found || l.Pages != test.pages || first != test.first || (l.Previous != "") != test.before {
+			t.Errorf("%s: got %d in %d pages from %q, before %q", test.query, l.Found, l.Pages, first, l.Previous)
 		}
 	}
 }

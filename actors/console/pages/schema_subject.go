@@ -78,7 +78,7 @@ func showSubject(v *pageRequest) (any, error) {
 	slices.Reverse(rows) // This is the default order, which leaves the sort little to do.
 	shown.Versions = tableOf(v, "versions", rows,
 		numberColumn("version", "Version", func(row versionRow) int { return row.Version }).byDefault(),
-		column[versionRow]{title: "ID", numeric: true}, plainColumn[versionRow]("Changes"))
+		plainNumberColumn[versionRow]("ID"), plainColumn[versionRow]("Changes"))
 	fillRows(v, shown.Versions.Rows, func(row *versionRow) error { return v.fillVersion(client, name, row) })
 	return shown, nil
 }

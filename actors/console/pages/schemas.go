@@ -73,8 +73,9 @@ func (v *pageRequest) subjectTable(topic string) (*subjectsShown, error) {
 	}
 	name := func(row subjectRow) string { return row.Name }
 	columns := []column[subjectRow]{
-		textColumn("name", "Subject", name).byDefault(), {title: "Format"},
-		{title: "Latest version", numeric: true}, {title: "ID", numeric: true}, {title: "Compatibility"},
+		textColumn("name", "Subject", name).byDefault(), plainColumn[subjectRow]("Format"),
+		plainNumberColumn[subjectRow]("Latest version"), plainNumberColumn[subjectRow]("ID"),
+		plainColumn[subjectRow]("Compatibility"),
 	}
 	if topic == "" {
 		columns = append(columns, plainColumn[subjectRow]("Topic"))

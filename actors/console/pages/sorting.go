@@ -5,28 +5,37 @@ import (
 	"maps"
 	"math"
 	"net/url"
-	"slices"
 	"strings"
 )
 
-// column describes the heading of a table column, and how rows of type T are sorted by it.
-type column[T any] struct {
-	key     string // The name in URLs: sort=lag is ascending, and sort=-lag descending.
-	title   string
-	numeric bool // The column is aligned to the right.
-	// descending is the direction after the first click.
-	descending bool
+// columnSpec describes the heading of a table column.
+type columnSpec struct {
+	key        string // The name in URLs (sort=lag, or sort=-lag to descend). It is empty for a plain column.
+	title      string
+	numeric    bool // The column is aligned to the right.
+	descending bool // This is the direction after the first click.
 	isDefault  bool
-	compare    func(a, b T) int // It is nil if the column cannot be sorted.
-	known      func(T) bool     // Rows without a known value come last in both directions.
+}
+
+// sortKey is the value of a cell. Keys are compared by number and then by text.
+type sortKey struct {
+	known  bool // Unknown values come last in both directions.
+	number float64
+	text   string
+}
+
+// column is a column of a table whose rows have type T.
+type column[T any] struct {
+	*columnSpec
+	sortKey func(T) sortKey
 }
 
 // textColumn sorts without regard to letter case, and numbers in the text by value: orders-9, orders-10.
 func textColumn[T any](key, title string, value func(T) string) column[T] {
-	return column[T]{
-		key: key, title: title, known: func(row T) bool { return value(row) != "" },
-		compare: func(a, b T) int { return compareNatural(value(a), value(b)) },
-	}
+	return column[T]{&columnSpec{key: key, title: title}, func(row T) sortKey {
+		text := value(row)
+		return sortKey{known: text != "", text: text}
+	}}
 }
 
 type quantity interface {
@@ -35,22 +44,31 @@ type quantity interface {
 
 // numberColumn sorts by a number, the largest first. NaN means unknown.
 func numberColumn[T any, N quantity](key, title string, value func(T) N) column[T] {
-	return column[T]{
-		key: key, title: title, numeric: true, descending: true,
-		known:   func(row T) bool { return !math.IsNaN(float64(value(row))) },
-		compare: func(a, b T) int { return cmp.Compare(value(a), value(b)) },
-	}
+	return column[T]{&columnSpec{key: key, title: title, numeric: true, descending: true}, func(row T) sortKey {
+		number := float64(value(row))
+		return sortKey{known: !math.IsNaN(number), number: number}
+	}}
 }
 
 // optionalColumn is like numberColumn, for a number that is nil if it is unknown.
 func optionalColumn[T any, N quantity](key, title string, value func(T) *N) column[T] {
-	c := numberColumn(key, title, func(row T) N { return *value(row) })
-	c.known = func(row T) bool { return value(row) != nil }
-	return c
+	return numberColumn(key, title, func(row T) float64 {
+		if number := value(row); number != nil {
+			return float64(*number)
+		}
+		return math.NaN()
+	})
 }
 
 // plainColumn cannot be sorted. It is for buttons and descriptions.
-func plainColumn[T any](title string) column[T] { return column[T]{title: title} }
+func plainColumn[T any](title string) column[T] {
+	return column[T]{columnSpec: &columnSpec{title: title}}
+}
+
+// plainNumberColumn is like plainColumn, but aligned to the right.
+func plainNumberColumn[T any](title string) column[T] {
+	return column[T]{columnSpec: &columnSpec{title: title, numeric: true}}
+}
 
 // byDefault makes the column the one to sort by if the URL names none.
 func (c column[T]) byDefault() column[T] {
@@ -70,29 +88,38 @@ func (c column[T]) left() column[T] {
 	return c
 }
 
+func specsOf[T any](columns []column[T]) []*columnSpec {
+	specs := make([]*columnSpec, len(columns))
+	for i, c := range columns {
+		specs[i] = c.columnSpec
+	}
+	return specs
+}
+
 // sortOrder is the order in which a URL asks for the rows of a table.
-type sortOrder[T any] struct {
-	columns    []column[T]
-	by         column[T] // The zero value leaves the rows in their order.
+type sortOrder struct {
+	columns    []*columnSpec
+	sorted     bool // If it is false, the rows stay in their order.
+	by         int  // The index of the column to sort by.
 	descending bool
 	query      url.Values
 	prefix     string // It precedes the names of this table's URL parameters.
 }
 
 // sortOrderOf reads the URL parameter prefix+"sort". An unknown column gives a note and the default order.
-func sortOrderOf[T any](v *pageRequest, prefix string, columns []column[T]) sortOrder[T] {
-	o := sortOrder[T]{columns: columns, query: v.query, prefix: prefix}
+func sortOrderOf(v *pageRequest, prefix string, columns []*columnSpec) sortOrder {
+	o := sortOrder{columns: columns, query: v.query, prefix: prefix}
 	key, descending := strings.CutPrefix(strings.ToLower(strings.TrimSpace(v.query.Get(prefix+"sort"))), "-")
 	var keys []string
-	for _, c := range columns {
+	for i, c := range columns {
 		switch {
-		case c.compare == nil:
+		case c.key == "":
 			continue
 		case c.key == key:
-			o.by, o.descending = c, descending
+			o.sorted, o.by, o.descending = true, i, descending
 			return o
 		case c.isDefault:
-			o.by, o.descending = c, c.descending
+			o.sorted, o.by, o.descending = true, i, c.descending
 		}
 		keys = append(keys, c.key)
 	}
@@ -102,24 +129,18 @@ func sortOrderOf[T any](v *pageRequest, prefix string, columns []column[T]) sort
 	return o
 }
 
-// sort is stable, so that rows with equal values keep their places across pages and live updates.
-func (o sortOrder[T]) sort(rows []T) { slices.SortStableFunc(rows, o.compare) }
-
-func (o sortOrder[T]) compare(a, b T) int {
-	if o.by.compare == nil {
+func (o sortOrder) compare(a, b sortKey) int {
+	switch {
+	case !a.known && !b.known:
 		return 0
-	}
-	switch knownA, knownB := o.by.known(a), o.by.known(b); {
-	case !knownA && !knownB:
-		return 0
-	case !knownA:
+	case !a.known:
 		return 1
-	case !knownB:
+	case !b.known:
 		return -1
 	case o.descending:
-		return o.by.compare(b, a)
+		a, b = b, a
 	}
-	return o.by.compare(a, b)
+	return cmp.Or(cmp.Compare(a.number, b.number), compareNatural(a.text, b.text))
 }
 
 // heading is what the template "columns" needs of a column.
@@ -133,16 +154,16 @@ type heading struct {
 
 // Headings returns the headings of the table. Their links lead to its first page and keep the rest of the
 // URL.
-func (o sortOrder[T]) Headings() []heading {
+func (o sortOrder) Headings() []heading {
 	headings := make([]heading, len(o.columns))
 	for i, c := range o.columns {
 		h := &headings[i]
 		h.Title, h.Numeric = c.title, c.numeric
-		if c.compare == nil {
+		if c.key == "" {
 			continue
 		}
 		next, descending := c.key, c.descending
-		if c.key == o.by.key {
+		if o.sorted && i == o.by {
 			h.Sorted, descending = "ascending", !o.descending
 			if o.descending {
 				h.Sorted = "descending"

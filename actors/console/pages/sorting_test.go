@@ -46,7 +46,7 @@ func TestHeadingsChangeOnlyTheirOwnTable(t *testing.T) {
 		{Title: "Lag", ID: "m-sort-lag", Link: "?m-sort=lag&page=2", Numeric: true, Sorted: "descending"},
 		{Title: "Actions"},
 	}
-	if got := tableOf(v, "m", nil, testColumns()...).Headings(); !slices.Equal(got, want) {
+	if got := tableOf(v, "m", nil, testColumns()...).Headings; !slices.Equal(got, want) {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
 }

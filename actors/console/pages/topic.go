@@ -1,7 +1,6 @@
 package pages
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -116,10 +115,7 @@ func showTopic(v *pageRequest) (any, error) {
 
 // nodeListColumn sorts the shortest list of nodes first, which brings under-replicated partitions to the top.
 func nodeListColumn(key, title string, nodes func(partitionRow) []int32) column[partitionRow] {
-	return column[partitionRow]{
-		key: key, title: title, known: func(partitionRow) bool { return true },
-		compare: func(a, b partitionRow) int {
-			return cmp.Or(cmp.Compare(len(nodes(a)), len(nodes(b))), slices.Compare(nodes(a), nodes(b)))
-		},
-	}
+	return column[partitionRow]{&columnSpec{key: key, title: title}, func(p partitionRow) sortKey {
+		return sortKey{known: true, number: float64(len(nodes(p))), text: joined(nodes(p), ",")}
+	}}
 }

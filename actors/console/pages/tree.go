@@ -19,7 +19,7 @@ type treeShown struct {
 	Nodes  []nodeTab
 	Rows   []treeRow
 	Sums   totals
-	Order  sortOrder[*treeRow]
+	Order  sortOrder
 	Failed []treeRow // the newest failures
 }
 
@@ -41,7 +41,7 @@ func showTree(v *pageRequest) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	shown := &treeShown{Node: node, Order: sortOrderOf(v, "", actorColumns())}
+	shown := &treeShown{Node: node, Order: sortOrderOf(v, "", specsOf(actorColumns()))}
 	for _, one := range status.Nodes {
 		if one.Registered {
 			shown.Nodes = append(shown.Nodes, nodeTab{one.ID, one.Alive})

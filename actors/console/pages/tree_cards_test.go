@@ -43,7 +43,7 @@ func TestEveryActorOfTheDrawingHasItsCard(t *testing.T) {
 
 // TestThousandsOfActorsAreAFewRows: connections are counted, and so is what they have below them.
 func TestThousandsOfActorsAreAFewRows(t *testing.T) {
-	d := drawTree(largeTree(), time.Now(), sortOrder[*treeRow]{})
+	d := drawTree(largeTree(), time.Now(), sortOrder{})
 	var text strings.Builder
 	for _, one := range d.rows {
 		fmt.Fprintf(&text, "%s%s ×%d %.0f/s %d waiting %s\n", one.Branch, one.Name, one.Count, one.PerSecond, one.Waiting,
@@ -88,7 +88,7 @@ func BenchmarkLargeTree(b *testing.B) {
 		if err := json.Unmarshal(text, &tree); err != nil {
 			b.Fatal(err)
 		}
-		drawn := drawTree(&tree, time.Now(), sortOrder[*treeRow]{})
+		drawn := drawTree(&tree, time.Now(), sortOrder{})
 		if _, err := execute("tree", "whole-live", &frame{Data: &treeShown{Rows: drawn.rows, Sums: drawn.sums}}); err != nil {
 			b.Fatal(err)
 		}

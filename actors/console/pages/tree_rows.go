@@ -69,7 +69,7 @@ func actorColumns() []column[*treeRow] {
 type drawing struct {
 	node  int32
 	now   time.Time
-	order sortOrder[*treeRow] // It sorts siblings.
+	order sortOrder // It sorts siblings.
 	rows  []treeRow
 	sums  totals
 	fails []treeRow // that have a failure behind them
@@ -82,7 +82,7 @@ type totals struct {
 }
 
 // drawTree returns the rows of a tree, top down.
-func drawTree(tree *admin.Tree, now time.Time, order sortOrder[*treeRow]) *drawing {
+func drawTree(tree *admin.Tree, now time.Time, order sortOrder) *drawing {
 	d := &drawing{node: tree.NodeID, now: now, order: order}
 	for i := range tree.Actors {
 		d.draw(&actorGroup{actors: []*admin.Actor{&tree.Actors[i]}}, "", "")
@@ -106,9 +106,10 @@ func (d *drawing) draw(l *actorGroup, own, others string) {
 	one.Branch = own
 	d.rows = append(d.rows, one)
 	below := l.children(one.Path)
-	if d.order.by.compare != nil {
+	if d.order.sorted {
+		key := actorColumns()[d.order.by].sortKey
 		slices.SortStableFunc(below, func(a, b *actorGroup) int {
-			return d.order.compare(new(d.row(a)), new(d.row(b)))
+			return d.order.compare(key(new(d.row(a))), key(new(d.row(b))))
 		})
 	}
 	for i, child := range below {
