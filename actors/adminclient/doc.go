@@ -9,7 +9,10 @@
 //
 // These packages parse no command line, open no terminal and find no cluster: their caller provides
 // connections, output and confirmation through an ops.Session. An operation has only the permissions of the
-// principal of those connections. The console runs operations with JSON output and decodes it.
+// principal of those connections.
+//
+// The method Run of an operation prints its result. Where the console needs that result, the method Result
+// returns it as a value, and Plan returns what Run would ask the user to confirm.
 //
 // This package is not part of the supported API.
 package client

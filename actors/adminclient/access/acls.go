@@ -14,7 +14,7 @@ import (
 )
 
 // find returns the ACLs that match a DescribeACLs filter, sorted.
-func find(s *ops.Session, client *kgo.Client, filter *kmsg.DescribeACLsRequest) ([]rule, error) {
+func find(s *ops.Session, client *kgo.Client, filter *kmsg.DescribeACLsRequest) ([]Rule, error) {
 	answer, err := filter.RequestWith(s.Context, client)
 	if err != nil {
 		return nil, err
@@ -28,7 +28,7 @@ func find(s *ops.Session, client *kgo.Client, filter *kmsg.DescribeACLsRequest) 
 // findOf returns the rules of one principal that a filter picks. Stored rules may have any type of principal,
 // so a name with a colon is tried as a principal before it is taken for the name of a user.
 func findOf(s *ops.Session, client *kgo.Client, filter *kmsg.DescribeACLsRequest, name string,
-) ([]rule, error) {
+) ([]Rule, error) {
 	if name != principalOf(name) && strings.Contains(name, ":") {
 		filter.Principal = &name
 		if rules, err := find(s, client, filter); err != nil || len(rules) > 0 {
@@ -39,11 +39,11 @@ func findOf(s *ops.Session, client *kgo.Client, filter *kmsg.DescribeACLsRequest
 	return find(s, client, filter)
 }
 
-func rulesOf(answer *kmsg.DescribeACLsResponse) []rule {
-	rules := []rule{}
+func rulesOf(answer *kmsg.DescribeACLsResponse) []Rule {
+	rules := []Rule{}
 	for _, on := range answer.Resources {
 		for _, one := range on.ACLs {
-			rules = append(rules, rule{
+			rules = append(rules, Rule{
 				Principal: one.Principal, Host: one.Host, Permission: one.PermissionType, Operation: one.Operation,
 				Type: on.ResourceType, Name: on.ResourceName, Pattern: on.ResourcePatternType,
 			})
@@ -74,17 +74,17 @@ type ListACLs struct {
 	Subject string // A subject of the schema registry, in place of On.
 }
 
-// Run lists the rules.
-func (l *ListACLs) Run(s *ops.Session) error {
+// Result returns the rules, sorted.
+func (l *ListACLs) Result(s *ops.Session) ([]Rule, error) {
 	filter := anyRule()
 	name, err := resourceOrSubject(l.On, l.Subject)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if name != "" {
 		on, err := resourceOf(name)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		filter.ResourceType, filter.ResourceName = on.Type, &on.Name
 		if filter.ResourcePatternType = on.Pattern; on.Pattern == kmsg.ACLResourcePatternTypeLiteral {
@@ -92,18 +92,21 @@ func (l *ListACLs) Run(s *ops.Session) error {
 		}
 	}
 	if err := checkLength(l.Who); err != nil {
-		return err
+		return nil, err
 	}
 	client, err := s.Client()
 	if err != nil {
-		return err
+		return nil, err
 	}
-	var rules []rule
 	if l.Who == "" {
-		rules, err = find(s, client, filter)
-	} else {
-		rules, err = findOf(s, client, filter, l.Who)
+		return find(s, client, filter)
 	}
+	return findOf(s, client, filter, l.Who)
+}
+
+// Run lists the rules.
+func (l *ListACLs) Run(s *ops.Session) error {
+	rules, err := l.Result(s)
 	switch {
 	case err != nil:
 		return err
@@ -162,7 +165,7 @@ func (p *Purpose) add(s *ops.Session, permission kmsg.ACLPermissionType) error {
 
 // joinResults joins the errors of a response that has one result for each rule. Identical errors are reported
 // once.
-func joinResults(rules []rule, answers int, problem func(int) error) error {
+func joinResults(rules []Rule, answers int, problem func(int) error) error {
 	if answers != len(rules) {
 		return fmt.Errorf("the cluster gave %d answers to %d questions", answers, len(rules))
 	}

@@ -27,7 +27,7 @@ type Explain struct {
 type explained struct {
 	acl.ExplainRequest
 	acl.Explanation
-	Rule *rule `json:"rule"` // nil unless an ACL decides
+	Rule *Rule `json:"rule"` // nil unless an ACL decides
 }
 
 // Run prints the decision and its reason. A denial is a result, not an error.
@@ -117,7 +117,7 @@ func verbOf(operation kmsg.ACLOperation) string {
 
 func (e *explained) cause() string {
 	if r := e.Rule; r != nil {
-		line := Lines([]rule{*r})[0]
+		line := Lines([]Rule{*r})[0]
 		return fmt.Sprintf("by the ACL: %s %s %s on %s from %s",
 			r.Permission, line.Who, line.May, line.On, line.From)
 	}

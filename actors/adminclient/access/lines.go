@@ -8,9 +8,6 @@ import (
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
 )
 
-// Rule is one ACL as acl list prints it with --json.
-type Rule = rule
-
 // Line is what one principal may do with a resource, or may not, in words.
 type Line struct {
 	Who    string // ann, everybody
@@ -45,7 +42,7 @@ func Lines(rules []Rule) []Line {
 	return lines
 }
 
-func alike(a, b rule) bool {
+func alike(a, b Rule) bool {
 	a.Operation = b.Operation
 	return a == b
 }

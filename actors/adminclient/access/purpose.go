@@ -121,7 +121,7 @@ func (p *Purpose) everything() ([]grant, error) {
 }
 
 // rules returns the ACLs that a purpose takes.
-func (p *Purpose) rules(permission kmsg.ACLPermissionType) ([]rule, error) {
+func (p *Purpose) rules(permission kmsg.ACLPermissionType) ([]Rule, error) {
 	if p.Who == "" {
 		return nil, ops.Misuse("the name of the user is empty")
 	}
@@ -143,10 +143,10 @@ func (p *Purpose) rules(permission kmsg.ACLPermissionType) ([]rule, error) {
 	if len(hosts) == 0 {
 		hosts = []string{wildcard}
 	}
-	var rules []rule
+	var rules []Rule
 	for _, one := range grants {
 		for _, host := range hosts {
-			rules = append(rules, rule{
+			rules = append(rules, Rule{
 				Principal: principalOf(p.Who), Host: host, Permission: permission, Operation: one.operation,
 				Type: one.on.Type, Name: one.on.Name, Pattern: one.on.Pattern,
 			})

@@ -16,17 +16,14 @@ import (
 	"github.com/chronik-go/chronik/actors/config"
 )
 
-// quota holds the limits of one quota entity.
-type quota struct {
+// Quota holds the limits of one quota entity.
+type Quota struct {
 	Entity []entityPart       `json:"entity"`
 	Limits map[string]float64 `json:"limits"` // by Kafka's names
 }
 
-// Quota is one as quota list prints it with --json.
-type Quota = quota
-
 // For names who has the quota, in the words of quota list.
-func (q *quota) For() string {
+func (q *Quota) For() string {
 	var entity kadm.ClientQuotaEntity
 	for _, part := range q.Entity {
 		entity = append(entity, kadm.ClientQuotaEntityComponent(part))
@@ -38,7 +35,7 @@ func (q *quota) For() string {
 type Limit struct{ What, Value string }
 
 // Limited returns what a quota limits.
-func (q *quota) Limited() []Limit {
+func (q *Quota) Limited() []Limit {
 	var all []Limit
 	for _, limit := range limits {
 		if value, set := q.Limits[limit.kafka]; set {
@@ -53,8 +50,8 @@ type entityPart struct {
 	Name *string `json:"name"` // null: all that have no quota of their own
 }
 
-func quotaOf(entity kadm.ClientQuotaEntity) quota {
-	one := quota{Entity: []entityPart{}, Limits: map[string]float64{}}
+func quotaOf(entity kadm.ClientQuotaEntity) Quota {
+	one := Quota{Entity: []entityPart{}, Limits: map[string]float64{}}
 	for _, part := range entity {
 		one.Entity = append(one.Entity, entityPart(part))
 	}
@@ -77,7 +74,7 @@ func bytesPerSecond(bytes float64) string { return show.Bytes(int64(bytes)) + "/
 
 func plain(number float64) string { return strconv.FormatFloat(number, 'f', -1, 64) }
 
-func printQuotas(s *ops.Session, quotas []quota) error {
+func printQuotas(s *ops.Session, quotas []Quota) error {
 	titles := []string{"FOR"}
 	for _, limit := range limits {
 		titles = append(titles, limit.title)
@@ -101,7 +98,7 @@ func printQuotas(s *ops.Session, quotas []quota) error {
 // include it. An empty entity matches all.
 func quotasOf(
 	s *ops.Session, client *kadm.Client, entity kadm.ClientQuotaEntity, strict bool,
-) ([]quota, error) {
+) ([]Quota, error) {
 	var wanted []kadm.DescribeClientQuotaComponent
 	for _, part := range entity {
 		one := kadm.DescribeClientQuotaComponent{Type: part.Type, MatchName: part.Name}
@@ -114,7 +111,7 @@ func quotasOf(
 	if err != nil {
 		return nil, err
 	}
-	quotas := []quota{}
+	quotas := []Quota{}
 	for _, described := range found {
 		one := quotaOf(described.Entity)
 		for _, value := range described.Values {
@@ -122,7 +119,7 @@ func quotasOf(
 		}
 		quotas = append(quotas, one)
 	}
-	slices.SortFunc(quotas, func(a, b quota) int {
+	slices.SortFunc(quotas, func(a, b Quota) int {
 		return cmp.Or(cmp.Compare(a.Entity[0].Type, b.Entity[0].Type), strings.Compare(a.For(), b.For()))
 	})
 	return quotas, nil
@@ -133,17 +130,22 @@ type ListQuotas struct {
 	Of []string // The quota entity: user=NAME, client=ID or ip=ADDRESS.
 }
 
-// Run lists the quotas.
-func (l *ListQuotas) Run(s *ops.Session) error {
+// Result returns the quotas.
+func (l *ListQuotas) Result(s *ops.Session) ([]Quota, error) {
 	entity, err := entityOf(l.Of)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	client, err := s.Admin()
 	if err != nil {
-		return err
+		return nil, err
 	}
-	quotas, err := quotasOf(s, client, entity, false)
+	return quotasOf(s, client, entity, false)
+}
+
+// Run lists the quotas.
+func (l *ListQuotas) Run(s *ops.Session) error {
+	quotas, err := l.Result(s)
 	switch {
 	case err != nil:
 		return err
@@ -225,7 +227,7 @@ func sentenceOf(entry kadm.AlterClientQuotaEntry) string {
 }
 
 // changed is what is printed for a program: the limits that were set.
-func (q *SetQuota) changed(entry kadm.AlterClientQuotaEntry) quota {
+func (q *SetQuota) changed(entry kadm.AlterClientQuotaEntry) Quota {
 	one := quotaOf(entry.Entity)
 	for _, operation := range entry.Ops {
 		if !operation.Remove {

@@ -39,7 +39,7 @@ func (r *RemoveACLs) Run(s *ops.Session) error {
 	if err != nil {
 		return err
 	}
-	rules = slices.DeleteFunc(rules, func(one rule) bool { return !wanted(one) })
+	rules = slices.DeleteFunc(rules, func(one Rule) bool { return !wanted(one) })
 	if len(rules) == 0 {
 		return fmt.Errorf("there is no such ACL of %s; acl list shows which there are", quoted(who(principal)))
 	}
@@ -61,8 +61,8 @@ func (r *RemoveACLs) Run(s *ops.Session) error {
 }
 
 // wanted returns which rules are meant.
-func (r *RemoveACLs) wanted() (func(rule) bool, error) {
-	fromThere := func(one rule) bool {
+func (r *RemoveACLs) wanted() (func(Rule) bool, error) {
+	fromThere := func(one Rule) bool {
 		return len(r.Hosts) == 0 ||
 			slices.ContainsFunc(r.Hosts, func(host string) bool { return acl.SameHost(host, one.Host) })
 	}
@@ -72,7 +72,7 @@ func (r *RemoveACLs) wanted() (func(rule) bool, error) {
 				toRead, toWrite)
 		}
 		subjects, err := (&Purpose{Subjects: r.Subjects}).subjectGrants(kmsg.ACLOperationAny)
-		return func(one rule) bool {
+		return func(one Rule) bool {
 			return fromThere(one) &&
 				(len(r.Subjects) == 0 || slices.Contains(subjects, grant{kmsg.ACLOperationAny, one.resource()}))
 		}, cmp.Or(err, checkLength(r.Who))
@@ -85,13 +85,13 @@ func (r *RemoveACLs) wanted() (func(rule) bool, error) {
 	if err != nil {
 		return nil, err
 	}
-	return func(one rule) bool {
+	return func(one Rule) bool {
 		return fromThere(one) && slices.Contains(grants, grant{one.Operation, one.resource()})
 	}, checkLength(r.Who)
 }
 
 // remove removes exactly these rules.
-func remove(s *ops.Session, client *kgo.Client, rules []rule) error {
+func remove(s *ops.Session, client *kgo.Client, rules []Rule) error {
 	request := kmsg.NewPtrDeleteACLsRequest()
 	for _, one := range rules {
 		filter := kmsg.NewDeleteACLsRequestFilter()

@@ -15,8 +15,8 @@ import (
 // wildcard matches every host, every user after "User:", and every resource of a type.
 const wildcard = "*"
 
-// rule is one ACL, in Kafka's terms.
-type rule struct {
+// Rule is one ACL, in Kafka's terms.
+type Rule struct {
 	Principal  string                      `json:"principal"`
 	Host       string                      `json:"host"`
 	Permission kmsg.ACLPermissionType      `json:"permission"`
@@ -33,10 +33,10 @@ type resource struct {
 	Pattern kmsg.ACLResourcePatternType
 }
 
-func (r *rule) resource() resource { return resource{r.Type, r.Name, r.Pattern} }
+func (r *Rule) resource() resource { return resource{r.Type, r.Name, r.Pattern} }
 
 // Binding returns the rule as the metadata has it.
-func (r *rule) Binding() acl.Binding {
+func (r *Rule) Binding() acl.Binding {
 	return acl.Binding{
 		Pattern: acl.Pattern{Resource: acl.Resource{Type: r.Type, Name: r.Name}, Kind: r.Pattern},
 		Entry:   acl.Entry{Principal: r.Principal, Host: r.Host, Operation: r.Operation, Permission: r.Permission},
@@ -132,8 +132,8 @@ func checkHosts(hosts []string) error {
 }
 
 // sorted orders rules by principal, resource and operation.
-func sorted(rules []rule) []rule {
-	slices.SortFunc(rules, func(a, b rule) int {
+func sorted(rules []Rule) []Rule {
+	slices.SortFunc(rules, func(a, b Rule) int {
 		return cmp.Or(strings.Compare(a.Principal, b.Principal), cmp.Compare(a.Type, b.Type),
 			strings.Compare(a.Name, b.Name), cmp.Compare(a.Pattern, b.Pattern),
 			cmp.Compare(a.Permission, b.Permission), strings.Compare(a.Host, b.Host),
@@ -143,7 +143,7 @@ func sorted(rules []rule) []rule {
 }
 
 // printRules writes a line for all operations that one principal has with a resource.
-func printRules(s *ops.Session, rules []rule) error {
+func printRules(s *ops.Session, rules []Rule) error {
 	table := s.Table("WHO", "MAY", "ON", "FROM")
 	for _, one := range Lines(rules) {
 		may := any(one.May)

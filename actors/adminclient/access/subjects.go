@@ -65,7 +65,7 @@ func resourceOrSubject(on, subject string) (string, error) {
 
 // checkSubjectRules refuses rules on subjects that can match no request. The cluster would refuse them too,
 // but would create the other rules of the same command.
-func checkSubjectRules(rules []rule) error {
+func checkSubjectRules(rules []Rule) error {
 	for _, one := range rules {
 		binding := one.Binding()
 		if _, isSubject := binding.Subject(); !isSubject {

@@ -18,7 +18,7 @@ var errNoRoles = errors.New("the broker knows neither roles nor acl explain: " +
 
 // describeTagged sends a DescribeACLs request with a tag, and decodes the same tag of the response into
 // result. It returns the ACLs of the response.
-func describeTagged(s *ops.Session, client *kgo.Client, tag acl.Tag, value, result any) ([]rule, error) {
+func describeTagged(s *ops.Session, client *kgo.Client, tag acl.Tag, value, result any) ([]Rule, error) {
 	request := anyRule()
 	request.Principal = new(userPrefix) // A broker that ignores the tag has no ACLs of this principal to list.
 	tag.Set(&request.UnknownTags, value)

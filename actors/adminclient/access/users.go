@@ -15,8 +15,8 @@ import (
 	"github.com/chronik-go/chronik/actors/config"
 )
 
-// user describes a user's SCRAM credentials.
-type user struct {
+// User describes a user's SCRAM credentials.
+type User struct {
 	Name        string       `json:"name"`
 	Credentials []credential `json:"credentials"`
 }
@@ -27,7 +27,7 @@ type credential struct {
 }
 
 // usersNamed returns users, all without names. One that does not exist is an error.
-func usersNamed(s *ops.Session, client *kadm.Client, names []string) ([]user, error) {
+func usersNamed(s *ops.Session, client *kadm.Client, names []string) ([]User, error) {
 	if err := checkLength(names...); err != nil {
 		return nil, err
 	}
@@ -36,7 +36,7 @@ func usersNamed(s *ops.Session, client *kadm.Client, names []string) ([]user, er
 	if err != nil {
 		return nil, err
 	}
-	users, problems := []user{}, []error(nil)
+	users, problems := []User{}, []error(nil)
 	for _, one := range found.Sorted() {
 		switch err := ops.Refused(one.Err, one.ErrMessage); {
 		case errors.Is(err, kerr.ResourceNotFound):
@@ -46,7 +46,7 @@ func usersNamed(s *ops.Session, client *kadm.Client, names []string) ([]user, er
 			problems = append(problems, fmt.Errorf("user %s: %w", quoted(one.User), err))
 			continue
 		}
-		described := user{Name: one.User, Credentials: []credential{}}
+		described := User{Name: one.User, Credentials: []credential{}}
 		for _, known := range one.CredInfos {
 			described.Credentials = append(described.Credentials,
 				credential{known.Mechanism.String(), known.Iterations})
@@ -56,7 +56,7 @@ func usersNamed(s *ops.Session, client *kadm.Client, names []string) ([]user, er
 	return users, errors.Join(problems...)
 }
 
-func printUsers(s *ops.Session, users []user) error {
+func printUsers(s *ops.Session, users []User) error {
 	table := s.Table("USER", "LOGS IN WITH")
 	for _, one := range users {
 		table.Row(one.Name, one.mechanisms())
@@ -64,7 +64,7 @@ func printUsers(s *ops.Session, users []user) error {
 	return table.End()
 }
 
-func (u *user) mechanisms() string {
+func (u *User) mechanisms() string {
 	names := make([]string, len(u.Credentials))
 	for i, one := range u.Credentials {
 		names[i] = one.Mechanism
@@ -77,13 +77,18 @@ type ListUsers struct {
 	Names []string
 }
 
-// Run lists the users.
-func (l *ListUsers) Run(s *ops.Session) error {
+// Result returns the users. A name without a password is an error.
+func (l *ListUsers) Result(s *ops.Session) ([]User, error) {
 	client, err := s.Admin()
 	if err != nil {
-		return err
+		return nil, err
 	}
-	users, err := usersNamed(s, client, l.Names)
+	return usersNamed(s, client, l.Names)
+}
+
+// Run lists the users.
+func (l *ListUsers) Run(s *ops.Session) error {
+	users, err := l.Result(s)
 	switch {
 	case err != nil:
 		return err
@@ -125,7 +130,7 @@ func (u *SetUser) Run(s *ops.Session) error {
 	if password == "" {
 		return ops.Misuse("the password is empty")
 	}
-	result := user{Name: u.Name}
+	result := User{Name: u.Name}
 	for _, mechanism := range changeOrder(ownCredential(s, client, u.Name), only) {
 		if only != "" && only != mechanism.String() {
 			if err := dropCredential(s, client, u.Name, mechanism); err != nil {
@@ -178,7 +183,7 @@ func changeOrder(login, kept string) []kadm.ScramMechanism {
 }
 
 // partialFailure wraps err with the mechanisms that already have the new password.
-func (u *SetUser) partialFailure(so user, err error) error {
+func (u *SetUser) partialFailure(so User, err error) error {
 	if len(so.Credentials) == 0 {
 		return fmt.Errorf("user %s: %w", quoted(u.Name), err)
 	}
@@ -228,7 +233,7 @@ func (d *DeleteUsers) Run(s *ops.Session) error {
 			return err
 		}
 	}
-	if i := slices.IndexFunc(users, func(one user) bool { return s.LoginOf(one.Name) != "" }); i >= 0 {
+	if i := slices.IndexFunc(users, func(one User) bool { return s.LoginOf(one.Name) != "" }); i >= 0 {
 		own := users[i]
 		users = append(slices.Delete(users, i, i+1), own) // Its deletion may close the connection.
 		s.Note("Warning: you are logged in as %s. Once that user is deleted, only another administrator "+
@@ -237,7 +242,7 @@ func (d *DeleteUsers) Run(s *ops.Session) error {
 	if err := s.Confirm(d.Yes, "Delete "+counted(len(users), "user")+"?"); err != nil {
 		return err
 	}
-	deleted, problems := []user{}, []error(nil)
+	deleted, problems := []User{}, []error(nil)
 	for _, one := range users {
 		if err := deleteUser(s, client, one); err != nil {
 			problems = append(problems, fmt.Errorf("user %s: %w", quoted(one.Name), err))
@@ -256,7 +261,7 @@ func (d *DeleteUsers) Run(s *ops.Session) error {
 	return errors.Join(problems...)
 }
 
-func deleteUser(s *ops.Session, client *kadm.Client, one user) error {
+func deleteUser(s *ops.Session, client *kadm.Client, one User) error {
 	for _, mechanism := range changeOrder(ownCredential(s, client, one.Name), "") {
 		if err := dropCredential(s, client, one.Name, mechanism); err != nil {
 			return err

@@ -44,21 +44,21 @@ func connect(s *ops.Session) (*cluster, error) {
 
 // list returns the groups that the user may see, sorted by name, with only the fields that ListGroups
 // reports. It adds a note for each node that fails.
-func (c *cluster) list() ([]*group, error) {
+func (c *cluster) list() ([]*Group, error) {
 	return c.listed(c.client.RequestSharded(c.ctx, kmsg.NewPtrListGroupsRequest()))
 }
 
 // listed merges the ListGroups responses of all nodes. A group whose coordinator is moving may be in two
 // responses, and is returned once.
-func (c *cluster) listed(shards []kgo.ResponseShard) ([]*group, error) {
-	var found []*group
+func (c *cluster) listed(shards []kgo.ResponseShard) ([]*Group, error) {
+	var found []*Group
 	answered := false
 	for _, shard := range shards {
 		err := shard.Err
 		if err == nil {
 			answer := shard.Resp.(*kmsg.ListGroupsResponse)
 			for _, one := range answer.Groups {
-				found = append(found, &group{
+				found = append(found, &Group{
 					Name: one.Group, Type: strings.ToLower(one.GroupType), State: one.GroupState,
 					Coordinator: shard.Meta.NodeID,
 				})
@@ -76,16 +76,16 @@ func (c *cluster) listed(shards []kgo.ResponseShard) ([]*group, error) {
 		return nil, c.unlisted
 	}
 	sortByName(found)
-	return slices.CompactFunc(found, func(a, b *group) bool { return a.Name == b.Name }), nil
+	return slices.CompactFunc(found, func(a, b *Group) bool { return a.Name == b.Name }), nil
 }
 
 // pick returns the groups that patterns fit; all without a pattern.
-func (c *cluster) pick(patterns []string) ([]*group, error) {
+func (c *cluster) pick(patterns []string) ([]*Group, error) {
 	all, err := c.list()
 	if err != nil || len(patterns) == 0 {
 		return all, err
 	}
-	byName, names := make(map[string]*group), make([]string, len(all))
+	byName, names := make(map[string]*Group), make([]string, len(all))
 	for i, one := range all {
 		byName[one.Name], names[i] = one, one.Name
 	}
@@ -95,7 +95,7 @@ func (c *cluster) pick(patterns []string) ([]*group, error) {
 			return nil, err
 		}
 	}
-	chosen := make([]*group, len(picked))
+	chosen := make([]*Group, len(picked))
 	for i, name := range picked {
 		chosen[i] = byName[name]
 	}
@@ -103,13 +103,13 @@ func (c *cluster) pick(patterns []string) ([]*group, error) {
 }
 
 // existing returns the listed groups that have one of the names, or all if there are no names.
-func (c *cluster) existing(names []string) ([]*group, error) {
+func (c *cluster) existing(names []string) ([]*Group, error) {
 	wanted := make(map[string]bool, len(names))
 	for _, name := range names {
 		wanted[name] = true
 	}
 	all, err := c.list()
-	return slices.DeleteFunc(all, func(g *group) bool { return len(names) > 0 && !wanted[g.Name] }), err
+	return slices.DeleteFunc(all, func(g *Group) bool { return len(names) > 0 && !wanted[g.Name] }), err
 }
 
 // missing returns the error for a group that is not listed: it does not exist, the user is not authorized to
@@ -126,7 +126,7 @@ func (c *cluster) missing(name string) error {
 }
 
 // described picks groups and asks for their members and positions.
-func (c *cluster) described(patterns []string) ([]*group, error) {
+func (c *cluster) described(patterns []string) ([]*Group, error) {
 	groups, err := c.pick(patterns)
 	if err != nil {
 		return nil, err

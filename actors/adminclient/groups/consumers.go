@@ -36,7 +36,7 @@ func ListConsumers(s *ops.Session) (Consumers, error) {
 	}
 	c.fetchOffsets(groups)
 	// A single group that the user may not describe would fail the description of all others.
-	permitted := slices.DeleteFunc(withMembers(groups), func(g *group) bool { return g.offsetsErr != nil })
+	permitted := slices.DeleteFunc(withMembers(groups), func(g *Group) bool { return g.offsetsErr != nil })
 	failed := c.describe(permitted)
 	found := Consumers{Unlisted: c.unlisted}
 	for _, one := range groups {
@@ -52,10 +52,10 @@ func ListConsumers(s *ops.Session) (Consumers, error) {
 }
 
 // onlyTopic returns the groups that read a topic, and removes their other topics.
-func onlyTopic(groups []*group, topic string) []*group {
+func onlyTopic(groups []*Group, topic string) []*Group {
 	for _, g := range groups {
-		g.Positions = slices.DeleteFunc(g.Positions, func(p *position) bool { return p.Topic != topic })
+		g.Positions = slices.DeleteFunc(g.Positions, func(p *Position) bool { return p.Topic != topic })
 		g.subscribed = slices.DeleteFunc(g.subscribed, func(name string) bool { return name != topic })
 	}
-	return slices.DeleteFunc(groups, func(g *group) bool { return len(g.Positions)+len(g.subscribed) == 0 })
+	return slices.DeleteFunc(groups, func(g *Group) bool { return len(g.Positions)+len(g.subscribed) == 0 })
 }

@@ -14,32 +14,44 @@ type Delete struct {
 	Yes   bool     // Skip the confirmation.
 }
 
-// loss describes the committed offsets in one topic that are deleted with a group.
-type loss struct {
+// Loss describes the committed offsets in one topic that are deleted with a group.
+type Loss struct {
 	Group     string `json:"group"`
 	Topic     string `json:"topic"`
 	Positions int    `json:"positions"`
 	Lag       *int64 `json:"lag"`
 }
 
-// Run shows what is lost and deletes the groups.
-func (d *Delete) Run(s *ops.Session) error {
+// Plan returns what Run would delete, and changes nothing.
+func (d *Delete) Plan(s *ops.Session) ([]Loss, error) {
+	_, groups, err := d.prepare(s)
+	return lossesOf(groups), err
+}
+
+// prepare describes the groups, and fails if one of them has members.
+func (d *Delete) prepare(s *ops.Session) (*cluster, []*Group, error) {
 	c, err := connect(s)
 	if err != nil {
-		return err
+		return nil, nil, err
 	}
 	groups, err := c.described(d.Group)
 	if err != nil {
-		return err
+		return nil, nil, err
 	}
 	var used []error
 	for _, one := range groups {
 		used = append(used, one.inUse("deleted"))
 	}
-	if err := errors.Join(used...); err != nil {
+	return c, groups, errors.Join(used...)
+}
+
+// Run shows what is lost and deletes the groups.
+func (d *Delete) Run(s *ops.Session) error {
+	c, groups, err := d.prepare(s)
+	if err != nil {
 		return err
 	}
-	if err := printLosses(s, groups); err != nil {
+	if err := printLosses(s, lossesOf(groups)); err != nil {
 		return err
 	}
 	question := fmt.Sprintf("Delete %s and forget these positions?", plural(len(groups), "group"))
@@ -64,13 +76,13 @@ func (d *Delete) Run(s *ops.Session) error {
 	return errors.Join(failed...)
 }
 
-func printLosses(s *ops.Session, groups []*group) error {
-	losses := []loss{}
+func lossesOf(groups []*Group) []Loss {
+	losses := []Loss{}
 	for _, one := range groups {
 		if len(one.Positions) == 0 {
-			losses = append(losses, loss{Group: one.Name})
+			losses = append(losses, Loss{Group: one.Name})
 		}
-		byTopic := make(map[string][]*position)
+		byTopic := make(map[string][]*Position)
 		for _, position := range one.Positions {
 			byTopic[position.Topic] = append(byTopic[position.Topic], position)
 		}
@@ -78,6 +90,10 @@ func printLosses(s *ops.Session, groups []*group) error {
 			losses = append(losses, lossOf(one.Name, byTopic[topic]))
 		}
 	}
+	return losses
+}
+
+func printLosses(s *ops.Session, losses []Loss) error {
 	if s.JSON {
 		return s.Value(losses)
 	}
@@ -93,8 +109,8 @@ func printLosses(s *ops.Session, groups []*group) error {
 }
 
 // lossOf sums up a group's positions in one topic. The lag is nil unless it is known for all of them.
-func lossOf(name string, positions []*position) loss {
-	lost := loss{Group: name, Topic: positions[0].Topic, Lag: new(int64)}
+func lossOf(name string, positions []*Position) Loss {
+	lost := Loss{Group: name, Topic: positions[0].Topic, Lag: new(int64)}
 	for _, one := range positions {
 		if one.Offset != nil {
 			lost.Positions++

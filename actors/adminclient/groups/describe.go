@@ -16,9 +16,9 @@ var errNoAnswer = errors.New("its coordinator does not answer")
 
 // describe asks for the members. Each type of group has a request of its own; groups of other types keep what
 // the list has.
-func (c *cluster) describe(groups []*group) error {
+func (c *cluster) describe(groups []*Group) error {
 	names := make(map[string][]string)
-	byName := make(map[string]*group)
+	byName := make(map[string]*Group)
 	for _, one := range groups {
 		byName[one.Name] = one
 		one.membersErr = errNoAnswer
@@ -60,8 +60,8 @@ func (c *cluster) describe(groups []*group) error {
 }
 
 // withMembers returns the groups that are worth describing if only their members are of interest.
-func withMembers(groups []*group) []*group {
-	return slices.DeleteFunc(slices.Clone(groups), func(g *group) bool { return g.State == "Empty" })
+func withMembers(groups []*Group) []*Group {
+	return slices.DeleteFunc(slices.Clone(groups), func(g *Group) bool { return g.State == "Empty" })
 }
 
 // toleratePartial turns the failure of some nodes into a note. It returns err if all nodes have failed, or if
@@ -77,14 +77,14 @@ func (c *cluster) toleratePartial(err error) error {
 
 // applyDescription stores the coordinator's description. A group that was deleted since it was listed keeps
 // the listed values.
-func (g *group) applyDescription(
-	state, assignor string, coordinator kadm.BrokerDetail, members []member, err error, c *cluster,
+func (g *Group) applyDescription(
+	state, assignor string, coordinator kadm.BrokerDetail, members []Member, err error, c *cluster,
 ) {
 	if g.membersErr = err; err != nil {
 		c.note("group %s: %v", show.Text(g.Name), err)
 		return
 	}
-	slices.SortFunc(members, func(a, b member) int { return cmp.Compare(a.name(), b.name()) })
+	slices.SortFunc(members, func(a, b Member) int { return cmp.Compare(a.Name(), b.Name()) })
 	g.State, g.Assignor, g.Coordinator, g.Members = state, assignor, coordinator.NodeID, members
 	for i := range members {
 		g.subscribed = append(g.subscribed, members[i].subscribed...)
@@ -92,10 +92,10 @@ func (g *group) applyDescription(
 	}
 }
 
-func classicMembers(found []kadm.DescribedGroupMember) []member {
-	members := make([]member, len(found))
+func classicMembers(found []kadm.DescribedGroupMember) []Member {
+	members := make([]Member, len(found))
 	for i, one := range found {
-		members[i] = member{
+		members[i] = Member{
 			ID: one.MemberID, Instance: valueOr(one.InstanceID, ""), Client: one.ClientID, Host: host(one.ClientHost),
 			Partitions: make(map[string][]int32),
 		}
@@ -111,10 +111,10 @@ func classicMembers(found []kadm.DescribedGroupMember) []member {
 	return members
 }
 
-func consumerMembers(found []kadm.ConsumerGroupMember) []member {
-	members := make([]member, len(found))
+func consumerMembers(found []kadm.ConsumerGroupMember) []Member {
+	members := make([]Member, len(found))
 	for i, one := range found {
-		members[i] = member{
+		members[i] = Member{
 			ID: one.MemberID, Instance: valueOr(one.InstanceID, ""), Client: one.ClientID, Host: host(one.ClientHost),
 			Partitions: sortedAssignment(one.Assignment),
 			// Only the target assignment shows which topics a regular expression matches.
@@ -124,10 +124,10 @@ func consumerMembers(found []kadm.ConsumerGroupMember) []member {
 	return members
 }
 
-func shareMembers(found []kadm.ShareGroupMember) []member {
-	members := make([]member, len(found))
+func shareMembers(found []kadm.ShareGroupMember) []Member {
+	members := make([]Member, len(found))
 	for i, one := range found {
-		members[i] = member{
+		members[i] = Member{
 			ID: one.MemberID, Client: one.ClientID, Host: host(one.ClientHost),
 			Partitions: sortedAssignment(one.Assignment), subscribed: one.SubscribedTopicNames,
 		}

@@ -17,20 +17,20 @@ const (
 	streamsType  = "streams"
 )
 
-// group is the description of a group. Unknown values are nil.
-type group struct {
-	Name        string      `json:"name"`
-	Type        string      `json:"type"`
-	State       string      `json:"state"`
-	Assignor    string      `json:"assignor,omitempty"`
-	Coordinator int32       `json:"coordinator"`
-	Lag         *int64      `json:"lag"`
-	LagAtLeast  bool        `json:"lag_at_least,omitempty"` // Lag lacks some partitions
-	Behind      *float64    `json:"lag_seconds"`
-	AtLeast     bool        `json:"lag_seconds_at_least,omitempty"` // not all partitions could be looked at
-	Members     []member    `json:"members"`
-	Positions   []*position `json:"partitions"`
-	unknown     int         // partitions that the lag lacks
+// Group is the description of a group. Unknown values are nil.
+type Group struct {
+	Name           string      `json:"name"`
+	Type           string      `json:"type"`
+	State          string      `json:"state"`
+	Assignor       string      `json:"assignor,omitempty"`
+	Coordinator    int32       `json:"coordinator"`
+	Lag            *int64      `json:"lag"`
+	LagAtLeast     bool        `json:"lag_at_least,omitempty"` // Lag lacks some partitions
+	TimeLag        *float64    `json:"lag_seconds"`
+	TimeLagAtLeast bool        `json:"lag_seconds_at_least,omitempty"` // not all partitions could be looked at
+	Members        []Member    `json:"members"`
+	Positions      []*Position `json:"partitions"`
+	unknown        int         // partitions that the lag lacks
 
 	subscribed []string // the topics of the members, until measureLag has made positions for them
 	membersErr error    // why the members and their subscriptions are unknown
@@ -38,8 +38,8 @@ type group struct {
 	topicsErr  error    // why the partitions of one of its topics are unknown
 }
 
-// member is a client in a group.
-type member struct {
+// Member is a client in a group.
+type Member struct {
 	ID         string             `json:"id"`
 	Instance   string             `json:"instance,omitempty"`
 	Client     string             `json:"client"`
@@ -48,30 +48,25 @@ type member struct {
 	subscribed []string
 }
 
-// position holds a group's committed offset and lag in one partition, and the member that it is assigned to.
-type position struct {
+// Position holds a group's committed offset and lag in one partition, and the member that it is assigned to.
+type Position struct {
 	Topic     string   `json:"topic"`
 	Partition int32    `json:"partition"`
 	Offset    *int64   `json:"position"` // of the next record that the group reads
 	Start     *int64   `json:"start"`
 	End       *int64   `json:"end"`
 	Lag       *int64   `json:"lag"`
-	Behind    *float64 `json:"lag_seconds"` // age of the next record
+	TimeLag   *float64 `json:"lag_seconds"` // age of the next record
 	Member    string   `json:"member,omitempty"`
 	failed    bool     // it is unknown whether the group has an offset here
 }
 
-func sortByName(groups []*group) {
-	slices.SortFunc(groups, func(a, b *group) int { return cmp.Compare(a.Name, b.Name) })
+func sortByName(groups []*Group) {
+	slices.SortFunc(groups, func(a, b *Group) int { return cmp.Compare(a.Name, b.Name) })
 }
 
-// name is what people call a member by.
-func (m *member) name() string {
-	if m.Instance != "" {
-		return m.Instance
-	}
-	return m.ID
-}
+// Name returns the instance id of a static member, and otherwise the member id.
+func (m Member) Name() string { return cmp.Or(m.Instance, m.ID) }
 
 // sortedAssignment converts an assignment to sorted partition numbers by topic.
 func sortedAssignment(set kadm.TopicsSet) map[string][]int32 {
@@ -85,8 +80,8 @@ func sortedAssignment(set kadm.TopicsSet) map[string][]int32 {
 	return partitions
 }
 
-// Ranges formats sorted partition numbers as ranges: 0-3,7.
-func Ranges(sorted []int32) string {
+// ranges formats sorted partition numbers as ranges: 0-3,7.
+func ranges(sorted []int32) string {
 	var parts []string
 	for first := 0; first < len(sorted); {
 		last := first
@@ -103,7 +98,7 @@ func Ranges(sorted []int32) string {
 }
 
 // topics returns the topics that the group has positions in or subscribes to, sorted.
-func (g *group) topics() []string {
+func (g *Group) topics() []string {
 	names := slices.Clone(g.subscribed)
 	for i, one := range g.Positions {
 		if i == 0 || one.Topic != g.Positions[i-1].Topic {
@@ -115,12 +110,12 @@ func (g *group) topics() []string {
 }
 
 // incomplete reports whether the group may have lag that is not counted.
-func (g *group) incomplete() bool {
+func (g *Group) incomplete() bool {
 	return g.unknown > 0 || cmp.Or(g.membersErr, g.offsetsErr, g.topicsErr) != nil
 }
 
 // sum adds up the partitions. A sum that lacks some of them is a lower bound, or unknown if it would be 0.
-func (g *group) sum() {
+func (g *Group) sum() {
 	for _, one := range g.Positions {
 		if one.Lag == nil {
 			g.unknown++
@@ -128,14 +123,14 @@ func (g *group) sum() {
 		}
 		g.Lag = new(*one.Lag + valueOr(g.Lag, 0))
 		switch {
-		case one.Behind != nil:
-			g.Behind = new(max(*one.Behind, valueOr(g.Behind, 0)))
+		case one.TimeLag != nil:
+			g.TimeLag = new(max(*one.TimeLag, valueOr(g.TimeLag, 0)))
 		default:
-			g.AtLeast = true
+			g.TimeLagAtLeast = true
 		}
 	}
 	g.Lag, g.LagAtLeast = lowerBound(g.Lag, g.incomplete())
-	g.Behind, g.AtLeast = lowerBound(g.Behind, g.AtLeast || g.incomplete())
+	g.TimeLag, g.TimeLagAtLeast = lowerBound(g.TimeLag, g.TimeLagAtLeast || g.incomplete())
 }
 
 func lowerBound[T int64 | float64](sum *T, incomplete bool) (value *T, atLeast bool) {

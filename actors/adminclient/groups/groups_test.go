@@ -46,15 +46,15 @@ func TestPartitionsAsRanges(t *testing.T) {
 			t.Errorf("%q: got %+v, want an error", text, got)
 		}
 	}
-	if got := Ranges([]int32{0, 1, 2, 5, 7, 8}); got != "0-2,5,7-8" {
+	if got := ranges([]int32{0, 1, 2, 5, 7, 8}); got != "0-2,5,7-8" {
 		t.Errorf("got %s", got)
 	}
 }
 
 // A move never leaves the partition, and counts only records that there are.
 func TestMovesCountRecords(t *testing.T) {
-	p := position{Offset: new(int64(2)), Start: new(int64(5)), End: new(int64(20))}
-	for then, want := range map[int64]move{
+	p := Position{Offset: new(int64(2)), Start: new(int64(5)), End: new(int64(20))}
+	for then, want := range map[int64]Move{
 		0: {Then: 5}, 8: {Then: 8, Skipped: 3}, 99: {Then: 20, Skipped: 15},
 	} {
 		want.Now = p.Offset
@@ -94,7 +94,7 @@ func FuzzSeek(f *testing.F) {
 
 // A group has nothing left to read only if that is known of all its partitions.
 func TestUnknownLagIsNotNone(t *testing.T) {
-	one := group{Positions: []*position{{Lag: new(int64(0))}, {Partition: 1}}}
+	one := Group{Positions: []*Position{{Lag: new(int64(0))}, {Partition: 1}}}
 	one.sum()
 	if got, want := one.sentence(), "lag unknown"; !strings.HasSuffix(got, want) || one.Lag != nil {
 		t.Errorf("got %q, want %q at its end", got, want)

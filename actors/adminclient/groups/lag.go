@@ -11,7 +11,7 @@ import (
 
 // measureLag gives each group a position with its lag for every partition of its topics. The members and the
 // offsets must have been fetched.
-func (c *cluster) measureLag(groups []*group) error {
+func (c *cluster) measureLag(groups []*Group) error {
 	topics := make(map[string]bool)
 	for _, one := range groups {
 		for _, topic := range one.topics() {
@@ -30,8 +30,8 @@ func (c *cluster) measureLag(groups []*group) error {
 }
 
 // measure adds the partitions without an offset to the positions, and sets their lag and their members.
-func (g *group) measure(logs map[string]topicLogs) {
-	found := make(map[topicPartition]*position, len(g.Positions))
+func (g *Group) measure(logs map[string]topicLogs) {
+	found := make(map[topicPartition]*Position, len(g.Positions))
 	for _, one := range g.Positions {
 		found[topicPartition{one.Topic, one.Partition}] = one
 	}
@@ -43,7 +43,7 @@ func (g *group) measure(logs map[string]topicLogs) {
 		for number, log := range logs[topic].partitions {
 			at := topicPartition{topic, number}
 			if found[at] == nil {
-				found[at] = &position{Topic: topic, Partition: number, failed: g.offsetsErr != nil}
+				found[at] = &Position{Topic: topic, Partition: number, failed: g.offsetsErr != nil}
 				g.Positions = append(g.Positions, found[at])
 			}
 			found[at].measure(log)
@@ -55,13 +55,13 @@ func (g *group) measure(logs map[string]topicLogs) {
 }
 
 // nameMembers says who reads each partition, which several members of a share group may do.
-func (g *group) nameMembers(positions map[topicPartition]*position) {
-	readers := make(map[*position]int)
+func (g *Group) nameMembers(positions map[topicPartition]*Position) {
+	readers := make(map[*Position]int)
 	for i := range g.Members {
 		for topic, numbers := range g.Members[i].Partitions {
 			for _, number := range numbers {
 				if p := positions[topicPartition{topic, number}]; p != nil {
-					p.Member = g.Members[i].name()
+					p.Member = g.Members[i].Name()
 					readers[p]++
 				}
 			}
@@ -76,7 +76,7 @@ func (g *group) nameMembers(positions map[topicPartition]*position) {
 
 // measure sets the lag. Deleted records do not count, not even in the lag that the cluster reports for a
 // share group. An offset beyond the end, as after a topic was recreated, has no lag.
-func (p *position) measure(log *partitionLog) {
+func (p *Position) measure(log *partitionLog) {
 	if log.start < 0 || log.end < 0 {
 		return
 	}
@@ -88,4 +88,4 @@ func (p *position) measure(log *partitionLog) {
 }
 
 // next returns the committed offset, or the log start offset if that is larger or nothing is committed.
-func (p *position) next() int64 { return max(valueOr(p.Offset, 0), valueOr(p.Start, 0)) }
+func (p *Position) next() int64 { return max(valueOr(p.Offset, 0), valueOr(p.Start, 0)) }

@@ -14,23 +14,23 @@ func TestOneRuleGivesTheLag(t *testing.T) {
 		"hidden":  {err: kerr.TopicAuthorizationFailed},
 		"future":  {err: kerr.UnknownTopicOrPartition},
 	}
-	at := func(offset int64, reported *int64) []*position {
-		return []*position{{Topic: "orders", Offset: &offset, Lag: reported}}
+	at := func(offset int64, reported *int64) []*Position {
+		return []*Position{{Topic: "orders", Offset: &offset, Lag: reported}}
 	}
 	for name, test := range map[string]struct {
-		group
+		Group
 		want string
 	}{
-		"one commit":             {group{Positions: at(100, nil)}, "90 records behind"},
-		"commit below the start": {group{Positions: at(3, nil)}, "180 records behind"},
-		"commit beyond the end":  {group{Positions: at(500, nil)}, "90 records behind"},
-		"subscription":           {group{subscribed: []string{"orders", "future"}}, "180 records behind"},
-		"share group":            {group{Positions: at(50, new(int64(5)))}, "95 records behind"},
-		"share below the start":  {group{Positions: at(0, new(int64(100)))}, "180 records behind"},
-		"unknown commits":        {group{subscribed: []string{"orders"}, offsetsErr: errNoAnswer}, "lag unknown"},
-		"unknown members":        {group{Positions: at(100, nil), membersErr: errNoAnswer}, "at least 90 records behind"},
-		"hidden topic":           {group{subscribed: []string{"orders", "hidden"}}, "at least 180 records behind"},
-		"no leader":              {group{subscribed: []string{"orders", "offline"}}, "at least 180 records behind, 1 partition unknown"},
+		"one commit":             {Group{Positions: at(100, nil)}, "90 records behind"},
+		"commit below the start": {Group{Positions: at(3, nil)}, "180 records behind"},
+		"commit beyond the end":  {Group{Positions: at(500, nil)}, "90 records behind"},
+		"subscription":           {Group{subscribed: []string{"orders", "future"}}, "180 records behind"},
+		"share group":            {Group{Positions: at(50, new(int64(5)))}, "95 records behind"},
+		"share below the start":  {Group{Positions: at(0, new(int64(100)))}, "180 records behind"},
+		"unknown commits":        {Group{subscribed: []string{"orders"}, offsetsErr: errNoAnswer}, "lag unknown"},
+		"unknown members":        {Group{Positions: at(100, nil), membersErr: errNoAnswer}, "at least 90 records behind"},
+		"hidden topic":           {Group{subscribed: []string{"orders", "hidden"}}, "at least 180 records behind"},
+		"no leader":              {Group{subscribed: []string{"orders", "offline"}}, "at least 180 records behind, 1 partition unknown"},
 	} {
 		test.measure(logs)
 		test.sum()
@@ -41,9 +41,9 @@ func TestOneRuleGivesTheLag(t *testing.T) {
 }
 
 func TestTheLagCanBeLimitedToOneTopic(t *testing.T) {
-	got := onlyTopic([]*group{
-		{Name: "both", Positions: []*position{{Topic: "a"}, {Topic: "b"}}, subscribed: []string{"c"}},
-		{Name: "other", Positions: []*position{{Topic: "b"}}},
+	got := onlyTopic([]*Group{
+		{Name: "both", Positions: []*Position{{Topic: "a"}, {Topic: "b"}}, subscribed: []string{"c"}},
+		{Name: "other", Positions: []*Position{{Topic: "b"}}},
 		{Name: "subscriber", subscribed: []string{"a"}},
 	}, "a")
 	if len(got) != 2 || strings.Join(got[0].topics(), " ") != "a" || got[1].Name != "subscriber" {

@@ -31,18 +31,39 @@ type List struct {
 // NoAges is the value of Ages with which no record is read, so that only the lag in records is known.
 const NoAges = -1
 
-// summary is what is printed about a group in a list.
-type summary struct {
-	Name    string   `json:"name"`
-	Type    string   `json:"type"`
-	State   string   `json:"state"`
-	Members int      `json:"members"`
-	Topics  int      `json:"topics"`
-	Lag     *int64   `json:"lag"`
-	Behind  *float64 `json:"lag_seconds"`
-	AtLeast bool     `json:"lag_seconds_at_least,omitempty"`
+// Summary holds the figures of a group. Unknown values are nil.
+type Summary struct {
+	Name           string   `json:"name"`
+	Type           string   `json:"type"`
+	State          string   `json:"state"`
+	Members        int      `json:"members"`
+	Topics         *int64   `json:"topics"`
+	Lag            *int64   `json:"lag"`
+	TimeLag        *float64 `json:"lag_seconds"`
+	TimeLagAtLeast bool     `json:"lag_seconds_at_least,omitempty"`
 
 	LagAtLeast bool `json:"lag_at_least,omitempty"`
+}
+
+// Result returns the summaries of the groups.
+func (l *List) Result(s *ops.Session) ([]*Summary, error) {
+	c, err := connect(s)
+	if err != nil {
+		return nil, err
+	}
+	groups, err := l.read(c, withMembers)
+	return summarize(groups), err
+}
+
+func summarize(groups []*Group) []*Summary {
+	summaries := make([]*Summary, len(groups))
+	for i, g := range groups {
+		summaries[i] = &Summary{
+			Name: g.Name, Type: g.Type, State: g.State, Members: len(g.Members), Topics: new(int64(len(g.topics()))),
+			Lag: g.Lag, LagAtLeast: g.LagAtLeast, TimeLag: g.TimeLag, TimeLagAtLeast: g.TimeLagAtLeast,
+		}
+	}
+	return summaries
 }
 
 // Run lists the groups.
@@ -70,17 +91,9 @@ func (c *cluster) checkComplete(patterns []string) error {
 	return fmt.Errorf("the list may lack groups: %w", c.unlisted)
 }
 
-func printList(s *ops.Session, groups []*group) error {
+func printList(s *ops.Session, groups []*Group) error {
 	if s.JSON {
-		all := make([]summary, len(groups))
-		for i, one := range groups {
-			all[i] = summary{
-				Name: one.Name, Type: one.Type, State: one.State, Members: len(one.Members),
-				Topics: len(one.topics()), Lag: one.Lag, Behind: one.Behind, AtLeast: one.AtLeast,
-				LagAtLeast: one.LagAtLeast,
-			}
-		}
-		return s.Value(all)
+		return s.Value(summarize(groups))
 	}
 	table := s.Table("GROUP", "TYPE", "STATE", "MEMBERS", "TOPICS", "LAG", "BEHIND")
 	for _, one := range groups {
@@ -94,7 +107,7 @@ func printList(s *ops.Session, groups []*group) error {
 }
 
 // read returns the groups with their lag. It asks for the members of those that toDescribe selects.
-func (l *List) read(c *cluster, toDescribe func([]*group) []*group) ([]*group, error) {
+func (l *List) read(c *cluster, toDescribe func([]*Group) []*Group) ([]*Group, error) {
 	pick := c.pick
 	if l.SkipMissing {
 		pick = c.existing
@@ -105,7 +118,7 @@ func (l *List) read(c *cluster, toDescribe func([]*group) []*group) ([]*group, e
 	}
 	described := toDescribe(groups)
 	if l.Topic != "" { // One group that the user may not describe would fail the list of every topic.
-		described = slices.DeleteFunc(described, func(g *group) bool {
+		described = slices.DeleteFunc(described, func(g *Group) bool {
 			return c.session.Lacks(acl.Describe, acl.Group(g.Name))
 		})
 	}
@@ -137,18 +150,18 @@ func count(known *int64) show.Cell {
 	return show.Right(show.Count(*known))
 }
 
-func (g *group) lag() show.Cell {
+func (g *Group) lag() show.Cell {
 	if g.LagAtLeast {
 		return show.Right("> " + show.Count(*g.Lag))
 	}
 	return count(g.Lag)
 }
 
-func (g *group) behind() show.Cell {
-	if g.Behind != nil && g.AtLeast {
-		return show.Right("> " + length(*g.Behind))
+func (g *Group) behind() show.Cell {
+	if g.TimeLag != nil && g.TimeLagAtLeast {
+		return show.Right("> " + length(*g.TimeLag))
 	}
-	return seconds(g.Behind)
+	return seconds(g.TimeLag)
 }
 
 func seconds(known *float64) show.Cell {

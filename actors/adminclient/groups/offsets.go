@@ -19,8 +19,8 @@ type topicPartition struct {
 }
 
 // fetchOffsets gives each group a position for each of its offsets, or sets its offsetsErr.
-func (c *cluster) fetchOffsets(groups []*group) {
-	consumers, shares := map[string]*group{}, map[string]*group{}
+func (c *cluster) fetchOffsets(groups []*Group) {
+	consumers, shares := map[string]*Group{}, map[string]*Group{}
 	for _, one := range groups {
 		one.offsetsErr = errNoAnswer
 		switch {
@@ -45,7 +45,7 @@ func (c *cluster) fetchOffsets(groups []*group) {
 	}
 }
 
-func (c *cluster) fetchCommits(groups map[string]*group) {
+func (c *cluster) fetchCommits(groups map[string]*Group) {
 	answers := c.admin.FetchManyOffsets(c.ctx, keysOf(groups)...)
 	for name, g := range groups {
 		answer, found := answers[name]
@@ -65,7 +65,7 @@ func (c *cluster) fetchCommits(groups map[string]*group) {
 
 // fetchShareOffsets sets the start offsets and the lag of share groups, which have no committed offsets. The
 // cluster computes their lag, since share consumers acknowledge records out of order.
-func (c *cluster) fetchShareOffsets(groups map[string]*group) {
+func (c *cluster) fetchShareOffsets(groups map[string]*Group) {
 	request := kmsg.NewPtrDescribeShareGroupOffsetsRequest()
 	for name := range groups {
 		request.Groups = append(request.Groups, kmsg.DescribeShareGroupOffsetsRequestGroup{GroupID: name})
@@ -85,7 +85,7 @@ func (c *cluster) fetchShareOffsets(groups map[string]*group) {
 	}
 }
 
-func (g *group) storeShareOffsets(answer *kmsg.DescribeShareGroupOffsetsResponseGroup) {
+func (g *Group) storeShareOffsets(answer *kmsg.DescribeShareGroupOffsetsResponseGroup) {
 	g.offsetsErr = kerr.ErrorForCode(answer.ErrorCode)
 	for _, topic := range answer.Topics {
 		for _, one := range topic.Partitions {
@@ -98,8 +98,8 @@ func (g *group) storeShareOffsets(answer *kmsg.DescribeShareGroupOffsetsResponse
 	}
 }
 
-func newPosition(topic string, partition int32, offset int64, failed bool) *position {
-	p := &position{Topic: topic, Partition: partition, failed: failed}
+func newPosition(topic string, partition int32, offset int64, failed bool) *Position {
+	p := &Position{Topic: topic, Partition: partition, failed: failed}
 	if !failed && offset >= 0 {
 		p.Offset = &offset
 	}
@@ -108,6 +108,6 @@ func newPosition(topic string, partition int32, offset int64, failed bool) *posi
 
 func keysOf[V any](set map[string]V) []string { return slices.Sorted(maps.Keys(set)) }
 
-func byTopicPartition(a, b *position) int {
+func byTopicPartition(a, b *Position) int {
 	return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 }

@@ -1,6 +1,7 @@
 package groups
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -23,8 +24,8 @@ type Seek struct {
 	Yes   bool     // Skip the confirmation.
 }
 
-// move is what happens to one position.
-type move struct {
+// Move is what happens to one position.
+type Move struct {
 	Topic     string `json:"topic"`
 	Partition int32  `json:"partition"`
 	Now       *int64 `json:"now"`
@@ -33,49 +34,64 @@ type move struct {
 	Repeated  int64  `json:"repeated"` // records that it will read again
 }
 
-// Run shows the moves and makes them.
-func (k *Seek) Run(s *ops.Session) error {
+// Plan returns the moves that Run would make, and changes nothing. It fails if there are none.
+func (k *Seek) Plan(s *ops.Session) ([]Move, error) {
+	_, _, moves, err := k.prepare(s)
+	return moves, cmp.Or(err, k.requireMoves(moves))
+}
+
+func (k *Seek) requireMoves(moves []Move) error {
+	if len(moves) == 0 {
+		return fmt.Errorf("group %s has no position to move; --topic gives it one", show.Text(k.Group))
+	}
+	return nil
+}
+
+func (k *Seek) prepare(s *ops.Session) (*cluster, *Group, []Move, error) {
 	to := target{kind: likeGroup, group: k.Like}
 	if k.Like == "" {
 		var err error
 		if to, err = parseTarget(k.To, time.Now()); err != nil {
-			return err
+			return nil, nil, nil, err
 		}
 	}
 	selections := make([]selection, len(k.Topic))
 	for i, text := range k.Topic {
 		var err error
 		if selections[i], err = parseSelection(text); err != nil {
-			return err
+			return nil, nil, nil, err
 		}
 	}
 	c, err := connect(s)
 	if err != nil {
-		return err
+		return nil, nil, nil, err
 	}
-	one, err := c.emptyGroup(k.Group, len(selections) > 0)
+	g, err := c.emptyGroup(k.Group, len(selections) > 0)
+	if err != nil {
+		return nil, nil, nil, err
+	}
+	moves, err := c.plan(g, to, selections)
+	return c, g, moves, err
+}
+
+// Run shows the moves and makes them.
+func (k *Seek) Run(s *ops.Session) error {
+	c, g, moves, err := k.prepare(s)
 	if err != nil {
 		return err
 	}
-	moves, err := c.plan(one, to, selections)
-	if err != nil {
+	if err := cmp.Or(printMoves(s, moves), k.requireMoves(moves)); err != nil {
 		return err
 	}
-	if err := printMoves(s, moves); err != nil {
+	if err := s.Confirm(k.Yes, fmt.Sprintf("Move group %s?", show.Text(g.Name))); err != nil {
 		return err
 	}
-	if len(moves) == 0 {
-		return fmt.Errorf("group %s has no position to move; --topic gives it one", show.Text(one.Name))
-	}
-	if err := s.Confirm(k.Yes, fmt.Sprintf("Move group %s?", show.Text(one.Name))); err != nil {
-		return err
-	}
-	return c.commit(one, moves)
+	return c.commit(g, moves)
 }
 
 // emptyGroup returns the named group if it has no members, so that its offsets may be changed. If mayBeNew is
 // set, the group need not exist.
-func (c *cluster) emptyGroup(name string, mayBeNew bool) (*group, error) {
+func (c *cluster) emptyGroup(name string, mayBeNew bool) (*Group, error) {
 	all, err := c.list()
 	if err != nil {
 		return nil, err
@@ -88,13 +104,13 @@ func (c *cluster) emptyGroup(name string, mayBeNew bool) (*group, error) {
 			return nil, fmt.Errorf("%s is a %s group; only classic, consumer and share groups can be moved",
 				show.Text(name), show.Text(one.Type))
 		}
-		if err := c.describe([]*group{one}); err != nil {
+		if err := c.describe([]*Group{one}); err != nil {
 			return nil, err
 		}
 		if err := one.inUse("moved"); err != nil {
 			return nil, err
 		}
-		if c.fetchOffsets([]*group{one}); one.offsetsErr != nil {
+		if c.fetchOffsets([]*Group{one}); one.offsetsErr != nil {
 			return nil, fmt.Errorf("group %s: %w", show.Text(name), one.offsetsErr)
 		}
 		return one, nil
@@ -102,11 +118,11 @@ func (c *cluster) emptyGroup(name string, mayBeNew bool) (*group, error) {
 	if err := c.missing(name); errors.Is(err, kerr.GroupAuthorizationFailed) || !mayBeNew {
 		return nil, err
 	}
-	return &group{Name: name}, nil
+	return &Group{Name: name}, nil
 }
 
 // inUse returns an error if the group has members, which would miss the change or overwrite it.
-func (g *group) inUse(change string) error {
+func (g *Group) inUse(change string) error {
 	if len(g.Members) == 0 {
 		return nil
 	}
@@ -123,9 +139,9 @@ func (g *group) inUse(change string) error {
 		plural(len(g.Members), "member"), strings.Join(clients, ", "), change)
 }
 
-func printMoves(s *ops.Session, moves []move) error {
+func printMoves(s *ops.Session, moves []Move) error {
 	if s.JSON {
-		return s.Value(append([]move{}, moves...))
+		return s.Value(append([]Move{}, moves...))
 	}
 	table := s.Table("TOPIC", "PARTITION", "NOW", "THEN", "RECORDS")
 	for _, one := range moves {
@@ -148,7 +164,7 @@ func printMoves(s *ops.Session, moves []move) error {
 
 // commit writes the new positions, all in one request: the coordinator stores them together. Those of a share
 // group are stored by the leaders of the partitions.
-func (c *cluster) commit(g *group, moves []move) error {
+func (c *cluster) commit(g *Group, moves []Move) error {
 	offsets := make(kadm.Offsets)
 	for _, one := range moves {
 		offsets.Add(kadm.Offset{Topic: one.Topic, Partition: one.Partition, At: one.Then, LeaderEpoch: -1})

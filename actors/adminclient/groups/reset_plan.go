@@ -14,7 +14,7 @@ import (
 // plan returns the new offsets, sorted by topic and partition. Without selections it covers all partitions of
 // the group's topics, even those without a committed offset, so that nothing depends on the clients'
 // auto.offset.reset.
-func (c *cluster) plan(g *group, to target, selections []selection) ([]move, error) {
+func (c *cluster) plan(g *Group, to target, selections []selection) ([]Move, error) {
 	topics := g.topics()
 	var like kadm.OffsetResponses
 	if to.kind == likeGroup {
@@ -39,7 +39,7 @@ func (c *cluster) plan(g *group, to target, selections []selection) ([]move, err
 	if err != nil {
 		return nil, err
 	}
-	var moves []move
+	var moves []Move
 	for _, one := range partitions {
 		if then, goes := offsetResolver(one); goes {
 			moves = append(moves, one.moved(then))
@@ -87,15 +87,15 @@ func expandPatterns(topics []string, selections []selection) ([]selection, error
 }
 
 // partitions returns what was chosen, with the bounds of each partition and the group's position.
-func (c *cluster) partitions(g *group, selections []selection) ([]*position, error) {
+func (c *cluster) partitions(g *Group, selections []selection) ([]*Position, error) {
 	if err := c.listLogs(topicsOf(selections)); err != nil {
 		return nil, err
 	}
-	now := make(map[topicPartition]position)
+	now := make(map[topicPartition]Position)
 	for _, one := range g.Positions {
 		now[topicPartition{one.Topic, one.Partition}] = *one
 	}
-	found := make(map[topicPartition]*position)
+	found := make(map[topicPartition]*Position)
 	for _, chosen := range selections {
 		logs := c.logs[chosen.topic]
 		if logs.err != nil {
@@ -111,14 +111,14 @@ func (c *cluster) partitions(g *group, selections []selection) ([]*position, err
 				continue
 			}
 			at := topicPartition{chosen.topic, number}
-			one := &position{Topic: at.topic, Partition: number, Offset: now[at].Offset, failed: now[at].failed}
+			one := &Position{Topic: at.topic, Partition: number, Offset: now[at].Offset, failed: now[at].failed}
 			if one.measure(log); one.Lag == nil {
 				return nil, fmt.Errorf("partition %d of %s does not answer; try again", number, show.Text(at.topic))
 			}
 			found[at] = one
 		}
 	}
-	sorted := make([]*position, 0, len(found))
+	sorted := make([]*Position, 0, len(found))
 	for _, one := range found {
 		sorted = append(sorted, one)
 	}
@@ -138,16 +138,16 @@ func topicsOf(selections []selection) []string {
 // partition is left alone.
 func (c *cluster) offsetResolver(
 	to target, like kadm.OffsetResponses, selections []selection,
-) (func(*position) (offset int64, goes bool), error) {
+) (func(*Position) (offset int64, goes bool), error) {
 	switch to.kind {
 	case toStart:
-		return func(p *position) (int64, bool) { return *p.Start, true }, nil
+		return func(p *Position) (int64, bool) { return *p.Start, true }, nil
 	case toEnd:
-		return func(p *position) (int64, bool) { return *p.End, true }, nil
+		return func(p *Position) (int64, bool) { return *p.End, true }, nil
 	case toOffset:
-		return func(*position) (int64, bool) { return to.number, true }, nil
+		return func(*Position) (int64, bool) { return to.number, true }, nil
 	case byRecords:
-		return func(p *position) (int64, bool) {
+		return func(p *Position) (int64, bool) {
 			if p.Offset == nil {
 				return 0, false
 			}
@@ -155,7 +155,7 @@ func (c *cluster) offsetResolver(
 			return min(p.next(), *p.End) + min(max(to.number, -length), length), true
 		}, nil
 	case likeGroup:
-		return func(p *position) (int64, bool) {
+		return func(p *Position) (int64, bool) {
 			other, has := like.Lookup(p.Topic, p.Partition)
 			return other.At, has
 		}, nil
@@ -167,7 +167,7 @@ func (c *cluster) offsetResolver(
 		if err := found.Error(); err != nil {
 			return nil, fmt.Errorf("looking for records of that time: %w", err)
 		}
-		return func(p *position) (int64, bool) {
+		return func(p *Position) (int64, bool) {
 			first, has := found.Lookup(p.Topic, p.Partition)
 			return first.Offset, has
 		}, nil
@@ -176,9 +176,9 @@ func (c *cluster) offsetResolver(
 }
 
 // moved clamps the offset then to the partition's log, and counts the records that the move skips or repeats.
-func (p *position) moved(then int64) move {
+func (p *Position) moved(then int64) Move {
 	then = min(max(then, *p.Start), *p.End)
-	one := move{Topic: p.Topic, Partition: p.Partition, Now: p.Offset, Then: then}
+	one := Move{Topic: p.Topic, Partition: p.Partition, Now: p.Offset, Then: then}
 	now := min(p.next(), *p.End)
 	one.Skipped, one.Repeated = max(0, then-now), max(0, now-then)
 	return one

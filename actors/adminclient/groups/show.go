@@ -1,6 +1,7 @@
 package groups
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -16,20 +17,25 @@ type Show struct {
 	Ages  int      // The limit on partitions whose time lag is measured. 0 means maxAges; see NoAges.
 }
 
-// Run shows the groups.
-func (d *Show) Run(s *ops.Session) error {
+// Result describes the groups.
+func (d *Show) Result(s *ops.Session) ([]*Group, error) {
 	c, err := connect(s)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	groups, err := (&List{Group: d.Group, Ages: d.Ages}).read(c, slices.Clone)
+	return (&List{Group: d.Group, Ages: d.Ages}).read(c, slices.Clone)
+}
+
+// Run shows the groups.
+func (d *Show) Run(s *ops.Session) error {
+	groups, err := d.Result(s)
 	if err != nil {
 		return err
 	}
 	if s.JSON {
 		for _, one := range groups { // an empty list reads better than null
-			one.Members = append([]member{}, one.Members...)
-			one.Positions = append([]*position{}, one.Positions...)
+			one.Members = append([]Member{}, one.Members...)
+			one.Positions = append([]*Position{}, one.Positions...)
 		}
 		return s.Value(groups)
 	}
@@ -46,15 +52,14 @@ func (d *Show) Run(s *ops.Session) error {
 	return nil
 }
 
-func (g *group) print(s *ops.Session) error {
+func (g *Group) print(s *ops.Session) error {
 	if err := s.Line("%s: %s", s.Title(show.Text(g.Name)), g.sentence()); err != nil {
 		return err
 	}
 	if len(g.Members) > 0 {
 		members := s.Table("MEMBER", "CLIENT", "HOST", "PARTITIONS")
-		for i := range g.Members {
-			one := &g.Members[i]
-			members.Row(one.name(), one.Client, one.Host, one.reads())
+		for _, member := range g.Members {
+			members.Row(member.Name(), member.Client, member.Host, cmp.Or(member.Assignment(), none))
 		}
 		if err := members.End(); err != nil {
 			return err
@@ -78,14 +83,14 @@ func (g *group) print(s *ops.Session) error {
 		if one.End != nil {
 			end = show.Right(fmt.Sprint(*one.End))
 		}
-		table.Row(one.Topic, one.Partition, position, end, count(one.Lag), seconds(one.Behind), member)
+		table.Row(one.Topic, one.Partition, position, end, count(one.Lag), seconds(one.TimeLag), member)
 	}
 	return table.End()
 }
 
 // sentence says how the group is: "consumer group, Stable, 2 members, 1 200 records behind, the oldest from
 // 3m 2s ago".
-func (g *group) sentence() string {
+func (g *Group) sentence() string {
 	kind := strings.TrimSpace(show.Text(g.Type) + " group")
 	parts := []string{kind, show.Text(g.State), plural(len(g.Members), "member")}
 	switch {
@@ -102,20 +107,17 @@ func (g *group) sentence() string {
 	if g.Lag != nil && g.unknown > 0 {
 		parts = append(parts, plural(g.unknown, "partition")+" unknown")
 	}
-	if g.Behind != nil && *g.Behind > 0 {
-		parts = append(parts, "the oldest from "+length(*g.Behind)+" ago")
+	if g.TimeLag != nil && *g.TimeLag > 0 {
+		parts = append(parts, "the oldest from "+length(*g.TimeLag)+" ago")
 	}
 	return strings.Join(parts, ", ")
 }
 
-// reads lists the partitions of a member: "orders 0-3,7; refunds 1".
-func (m *member) reads() string {
+// Assignment lists the partitions of a member: "orders 0-3,7; refunds 1".
+func (m Member) Assignment() string {
 	var parts []string
 	for _, topic := range slices.Sorted(maps.Keys(m.Partitions)) {
-		parts = append(parts, topic+" "+Ranges(m.Partitions[topic]))
-	}
-	if len(parts) == 0 {
-		return none
+		parts = append(parts, topic+" "+ranges(m.Partitions[topic]))
 	}
 	return strings.Join(parts, "; ")
 }

@@ -10,8 +10,8 @@ import (
 
 // describeStreams asks for the members of the streams groups (KIP-1071) among groups. The client library does
 // not route StreamsGroupDescribe, so each request goes to the node that has listed its groups.
-func (c *cluster) describeStreams(groups []*group) {
-	byNode, byName := map[int32][]string{}, map[string]*group{}
+func (c *cluster) describeStreams(groups []*Group) {
+	byNode, byName := map[int32][]string{}, map[string]*Group{}
 	for _, one := range groups {
 		if one.Type == streamsType {
 			byNode[one.Coordinator], byName[one.Name] = append(byNode[one.Coordinator], one.Name), one
@@ -36,7 +36,7 @@ func (c *cluster) describeStreams(groups []*group) {
 
 // streamsMembers converts active tasks to partitions: task n of a subtopology reads partition n of each of
 // its source topics.
-func streamsMembers(g *kmsg.StreamsGroupDescribeResponseGroup) []member {
+func streamsMembers(g *kmsg.StreamsGroupDescribeResponseGroup) []Member {
 	sources := map[string][]string{}
 	var all []string
 	if g.Topology != nil {
@@ -48,7 +48,7 @@ func streamsMembers(g *kmsg.StreamsGroupDescribeResponseGroup) []member {
 			sources[one.SubtopologyID], all = topics, append(all, topics...)
 		}
 	}
-	members := make([]member, len(g.Members))
+	members := make([]Member, len(g.Members))
 	for i, one := range g.Members {
 		var assigned kadm.TopicsSet
 		for _, tasks := range one.Assignment.ActiveTasks {
@@ -56,7 +56,7 @@ func streamsMembers(g *kmsg.StreamsGroupDescribeResponseGroup) []member {
 				assigned.Add(topic, tasks.Partitions...)
 			}
 		}
-		members[i] = member{
+		members[i] = Member{
 			ID: one.MemberID, Instance: valueOr(one.InstanceID, ""), Client: one.ClientID, Host: host(one.ClientHost),
 			Partitions: sortedAssignment(assigned), subscribed: all,
 		}

@@ -53,7 +53,7 @@ func parseTarget(text string, now time.Time) (target, error) {
 }
 
 // resolve turns an offset into a time if it is a plausible Unix time far beyond the end of all partitions.
-func (t target) resolve(partitions []*position) target {
+func (t target) resolve(partitions []*Position) target {
 	if t.kind != toOffset {
 		return t
 	}

@@ -30,7 +30,7 @@ const (
 // measureTimeLag sets the age of the next unread record of each partition. The Kafka protocol reveals it only
 // by fetching that record. If there are more partitions than maxAges or a positive most, those with the
 // largest lag in their group are measured.
-func (c *cluster) measureTimeLag(groups []*group, most int) error {
+func (c *cluster) measureTimeLag(groups []*Group, most int) error {
 	wanted := furthest(groups)
 	if most != 0 {
 		wanted = wanted[:min(len(wanted), max(most, 0))]
@@ -62,7 +62,7 @@ func (c *cluster) measureTimeLag(groups []*group, most int) error {
 				unknown.Add(1)
 				return fmt.Errorf("%s-%d: %w", one.Topic, one.Partition, err)
 			}
-			one.Behind = new(max(0, time.Since(timestamp)).Round(time.Millisecond).Seconds())
+			one.TimeLag = new(max(0, time.Since(timestamp)).Round(time.Millisecond).Seconds())
 			return nil
 		})
 	}
@@ -84,39 +84,39 @@ func (c *cluster) measureTimeLag(groups []*group, most int) error {
 
 // furthest returns the partitions with records to read: first the one of each group that is furthest behind,
 // then the second of each, and so on.
-func furthest(groups []*group) []*position {
+func furthest(groups []*Group) []*Position {
 	type ranked struct {
-		*position
+		*Position
 		rank int
 	}
 	var all []ranked
 	for _, one := range groups {
-		var behind []*position
+		var behind []*Position
 		for _, position := range one.Positions {
 			switch {
 			case position.Lag == nil:
 			case *position.Lag == 0:
-				position.Behind = new(0.0)
+				position.TimeLag = new(0.0)
 			default:
 				behind = append(behind, position)
 			}
 		}
-		slices.SortStableFunc(behind, func(a, b *position) int { return cmp.Compare(*b.Lag, *a.Lag) })
+		slices.SortStableFunc(behind, func(a, b *Position) int { return cmp.Compare(*b.Lag, *a.Lag) })
 		for rank, position := range behind {
 			all = append(all, ranked{position, rank})
 		}
 	}
 	slices.SortStableFunc(all, func(a, b ranked) int { return cmp.Compare(a.rank, b.rank) })
-	sorted := make([]*position, len(all))
+	sorted := make([]*Position, len(all))
 	for i, one := range all {
-		sorted[i] = one.position
+		sorted[i] = one.Position
 	}
 	return sorted
 }
 
 // nextTimestamp returns the timestamp of the next unread record. If only transaction markers are left, it
 // returns the current time.
-func (c *cluster) nextTimestamp(ctx context.Context, p *position) (time.Time, error) {
+func (c *cluster) nextTimestamp(ctx context.Context, p *Position) (time.Time, error) {
 	if c.session.Lacks(acl.Read, acl.Topic(p.Topic)) {
 		return time.Time{}, kerr.TopicAuthorizationFailed
 	}

@@ -101,7 +101,7 @@ func (p *producer) writeAll(ctx context.Context, next func() (*kgo.Record, error
 		err = p.err
 	}
 	if err != nil && !errors.Is(err, context.Canceled) {
-		return fmt.Errorf("%w (%s written before)", err, records(p.count))
+		return fmt.Errorf("%w (%s written before)", err, show.Counted(p.count, "record", "records"))
 	}
 	return err
 }
@@ -202,27 +202,35 @@ func (p *producer) onProduced(record *kgo.Record, err error) {
 	one.Last = record.Offset
 }
 
-// report says what was written.
-func (p *producer) report(s *ops.Session, to *target) error {
+// Written describes the records that the cluster has acknowledged.
+type Written struct {
+	Topic      string `json:"topic"`
+	Records    int64  `json:"records"`
+	Partitions []span `json:"partitions"`
+	Expired    int64  `json:"older_than_retention,omitempty"`
+}
+
+// result returns what was written, and warns of records that are older than the topic's retention.
+func (p *producer) result(s *ops.Session, to *target) *Written {
 	p.mu.Lock() // a response may still come to what was given up
 	defer p.mu.Unlock()
 	if p.expired > 0 {
 		to.warnExpired(s, p.expired)
 	}
-	spans := []*span{}
+	spans := []span{}
 	for _, number := range slices.Sorted(maps.Keys(p.written)) {
-		spans = append(spans, p.written[number])
+		spans = append(spans, *p.written[number])
 	}
+	return &Written{Topic: p.topic, Records: p.count, Partitions: spans, Expired: p.expired}
+}
+
+func (w *Written) print(s *ops.Session) error {
 	if s.JSON {
-		return s.Value(struct {
-			Topic      string  `json:"topic"`
-			Records    int64   `json:"records"`
-			Partitions []*span `json:"partitions"`
-			Expired    int64   `json:"older_than_retention,omitempty"`
-		}{p.topic, p.count, spans, p.expired})
+		return s.Value(w)
 	}
+	spans, total := w.Partitions, show.Counted(w.Records, "record", "records")+" written to "+show.Text(w.Topic)
 	if len(spans) != 1 {
-		if err := s.Line("%s written to %s", records(p.count), show.Text(p.topic)); err != nil || len(spans) == 0 {
+		if err := s.Line("%s", total); err != nil || len(spans) == 0 {
 			return err
 		}
 		table := s.Table("PARTITION", "RECORDS", "FIRST OFFSET", "LAST OFFSET")
@@ -235,12 +243,8 @@ func (p *producer) report(s *ops.Session, to *target) error {
 	if one.Records > 1 {
 		place = fmt.Sprintf("offsets %d to", one.First)
 	}
-	return s.Line("%s written to %s, partition %d, %s %d", records(p.count), show.Text(p.topic), one.Partition,
-		place, one.Last)
+	return s.Line("%s, partition %d, %s %d", total, one.Partition, place, one.Last)
 }
-
-// records counts in words.
-func records(count int64) string { return show.Counted(count, "record", "records") }
 
 // anyPartition is the partition of a record that goes by its key.
 const anyPartition = -1

@@ -38,26 +38,36 @@ const Interactive = -1
 
 // Run produces the records and prints the offsets that were acknowledged, also after an error.
 func (w *Write) Run(s *ops.Session) error {
-	target, err := openTarget(s, w.Topic)
-	if err != nil {
+	written, err := w.Result(s)
+	if written == nil {
 		return err
 	}
+	return errors.Join(written.print(s), err)
+}
+
+// Result produces the records and returns what was acknowledged, also with an error. The result is nil if the
+// operation fails before it reads the input.
+func (w *Write) Result(s *ops.Session) (*Written, error) {
+	target, err := openTarget(s, w.Topic)
+	if err != nil {
+		return nil, err
+	}
 	if w.Partition != nil && (*w.Partition < 0 || int(*w.Partition) >= target.partitions) {
-		return ops.Misuse("topic %q has no partition %d, only 0 to %d",
+		return nil, ops.Misuse("topic %q has no partition %d, only 0 to %d",
 			w.Topic, *w.Partition, target.partitions-1)
 	}
 	producer, err := newProducer(s, target, codecs[w.Compression])
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if err := w.validate(s.Context, target); err != nil {
-		return errors.Join(producer.report(s, target), fmt.Errorf("%w (nothing was written)", err))
+		return producer.result(s, target), fmt.Errorf("%w (nothing was written)", err)
 	}
 	if w.InputBytes != Interactive {
 		producer.progress = s.Progress("wrote", w.InputBytes, show.Bytes)
 	}
 	err = producer.writeAll(s.Context, w.records(target, s.Note, false))
-	return errors.Join(producer.report(s, target), target.explainRefusal(err))
+	return producer.result(s, target), target.explainRefusal(err)
 }
 
 // validate parses all of an input that can be read twice, and rewinds it.

@@ -124,7 +124,7 @@ func plan(
 	ctx context.Context, client *kadm.Client, topics []kadm.TopicDetail,
 	alter []kadm.AlterConfig, partitions int32,
 ) ([]changed, error) {
-	var now map[string][]setting
+	var now map[string][]Config
 	if len(alter) > 0 {
 		now, _ = configsOf(ctx, client, namesOf(topics)) // who may change configs need not be allowed to see them
 	}
@@ -147,7 +147,7 @@ func plan(
 	return planned, nil
 }
 
-func changeOf(wanted kadm.AlterConfig, now []setting) change {
+func changeOf(wanted kadm.AlterConfig, now []Config) change {
 	planned := change{Key: wanted.Name, After: "the default"}
 	if wanted.Value != nil {
 		planned.After = *wanted.Value
@@ -217,9 +217,9 @@ func (c *changed) print(s *ops.Session) error {
 		return s.Line("%s has so many partitions already", c.Name)
 	}
 	for _, one := range c.Configs {
-		line := fmt.Sprintf("%s: %s is %s", c.Name, one.Key, Readable(one.Key, one.After))
+		line := fmt.Sprintf("%s: %s is %s", c.Name, one.Key, readable(one.Key, one.After))
 		if one.Before != nil {
-			line += ", was " + Readable(one.Key, *one.Before)
+			line += ", was " + readable(one.Key, *one.Before)
 		}
 		if err := s.Line("%s", show.Text(line)); err != nil {
 			return err

@@ -23,28 +23,47 @@ import (
 // hidden stands for the value of a sensitive config, which brokers do not return.
 const hidden = "(hidden)"
 
-// setting is what is printed about one config of a topic.
-type setting struct {
+// Config is one config of a topic.
+type Config struct {
 	Key     string  `json:"key"`
 	Value   string  `json:"value"`
 	Default *string `json:"default"` // of this cluster: what holds without the topic's own; nil: it does not say
 	Set     bool    `json:"set"`     // for the topic
 }
 
+// Meaning returns the value with its unit.
+func (c Config) Meaning() string { return readable(c.Key, c.Value) }
+
+// DefaultMeaning returns the default with its unit, or ifUnknown.
+func (c Config) DefaultMeaning(ifUnknown string) string {
+	if c.Default == nil {
+		return ifUnknown
+	}
+	return readable(c.Key, *c.Default)
+}
+
+// Source returns "topic" if the value is set on the topic, and otherwise "default".
+func (c Config) Source() string {
+	if c.Set {
+		return "topic"
+	}
+	return "default"
+}
+
 // configsOf returns the configs of topics, by name.
-func configsOf(ctx context.Context, client *kadm.Client, names []string) (map[string][]setting, error) {
+func configsOf(ctx context.Context, client *kadm.Client, names []string) (map[string][]Config, error) {
 	answers, err := client.DescribeTopicConfigs(ctx, names...)
 	if err != nil {
 		return nil, fmt.Errorf("configs: %w", err)
 	}
-	found := make(map[string][]setting, len(answers))
+	found := make(map[string][]Config, len(answers))
 	for _, one := range answers {
 		if err := ops.Refused(one.Err, one.ErrMessage); err != nil {
 			return nil, fmt.Errorf("configs of %s: %w", quoted(one.Name), err)
 		}
-		settings := make([]setting, len(one.Configs))
+		settings := make([]Config, len(one.Configs))
 		for i := range one.Configs {
-			settings[i] = settingOf(&one.Configs[i])
+			settings[i] = configOf(&one.Configs[i])
 		}
 		found[one.Name] = settings
 	}
@@ -52,7 +71,7 @@ func configsOf(ctx context.Context, client *kadm.Client, names []string) (map[st
 }
 
 // optionalConfigs is like configsOf, but sends no request that is known to be refused.
-func optionalConfigs(s *ops.Session, client *kadm.Client, names []string) (map[string][]setting, error) {
+func optionalConfigs(s *ops.Session, client *kadm.Client, names []string) (map[string][]Config, error) {
 	for _, name := range names {
 		if s.Lacks(acl.DescribeConfigs, acl.Topic(name)) {
 			return nil, fmt.Errorf("configs of %s: %w", quoted(name), kerr.TopicAuthorizationFailed)
@@ -61,9 +80,9 @@ func optionalConfigs(s *ops.Session, client *kadm.Client, names []string) (map[s
 	return configsOf(s.Context, client, names)
 }
 
-func settingOf(one *kadm.Config) setting {
+func configOf(one *kadm.Config) Config {
 	const own = kmsg.ConfigSourceDynamicTopicConfig
-	found := setting{Key: one.Key, Value: one.MaybeValue(), Set: one.Source == own}
+	found := Config{Key: one.Key, Value: one.MaybeValue(), Set: one.Source == own}
 	if one.Sensitive {
 		found.Value = hidden
 	}
@@ -99,7 +118,7 @@ func defaultOf(one *kadm.Config) *string {
 }
 
 // setOn returns the configs that are set for a topic.
-func setOn(settings []setting) map[string]string {
+func setOn(settings []Config) map[string]string {
 	found := map[string]string{}
 	for _, one := range settings {
 		if one.Set {
@@ -109,8 +128,8 @@ func setOn(settings []setting) map[string]string {
 	return found
 }
 
-// Readable appends the meaning of a duration or size to a config value: "604800000 (7d 0h)".
-func Readable(key, value string) string {
+// readable appends the meaning of a duration or size to a config value: "604800000 (7d 0h)".
+func readable(key, value string) string {
 	number, err := strconv.ParseInt(value, 10, 64)
 	isTime, isSize := strings.HasSuffix(key, ".ms"), strings.HasSuffix(key, ".bytes")
 	switch {
@@ -129,7 +148,7 @@ func Readable(key, value string) string {
 // inKafkasUnits converts values such as 7d and 1GiB to milliseconds and bytes. Other values are left for the
 // broker to validate.
 func inKafkasUnits(key, value string) string {
-	if number, _, _ := strings.Cut(value, " "); Readable(key, number) == value {
+	if number, _, _ := strings.Cut(value, " "); readable(key, number) == value {
 		value = number
 	}
 	if number, err := ops.ParseNumber(value); err == nil {

@@ -18,7 +18,7 @@ type Delete struct {
 
 // deletion describes a topic that is about to be deleted.
 type deletion struct {
-	topic
+	Summary
 	Groups  []reader `json:"groups"`                    // null: the user may not see them
 	AtLeast bool     `json:"groups_at_least,omitempty"` // some groups could not be asked
 
@@ -46,7 +46,7 @@ func (d *Delete) Run(s *ops.Session) error {
 	}
 	topics, described := make([]deletion, len(found)), describeAll(found, nil, now)
 	for i, one := range described {
-		topics[i] = deletion{topic: one, readBy: groups.names(one.Name)}
+		topics[i] = deletion{Summary: one, readBy: groups.names(one.Name)}
 		topics[i].Groups, topics[i].AtLeast = groups.in(one.Name)
 	}
 	if !s.JSON {

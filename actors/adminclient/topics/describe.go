@@ -17,54 +17,66 @@ type Show struct {
 	SkipGroups bool // Do not ask which groups read the topics. The list of groups is then empty.
 }
 
-// topicDetails is the full description of a topic.
-type topicDetails struct {
-	topic
-	Details []partition `json:"partition_details"`
-	Configs []setting   `json:"configs"`                   // null: the user may not see them
+// Description is the full description of a topic.
+type Description struct {
+	Summary
+	Details []Partition `json:"partition_details"`
+	Configs []Config    `json:"configs"`                   // null: the user may not see them
 	Groups  []reader    `json:"groups"`                    // null: the user may not see them
 	AtLeast bool        `json:"groups_at_least,omitempty"` // some groups could not be asked
 
 	readBy string
 }
 
-// Run shows the topics.
-func (c *Show) Run(s *ops.Session) error {
+// Result describes the topics. Unless the session is for JSON, notes say why values are unknown.
+func (c *Show) Result(s *ops.Session) ([]Description, error) {
 	client, err := s.Admin()
 	if err != nil {
-		return err
+		return nil, err
 	}
 	found, err := matchTopics(s.Context, client, c.Topics, false)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	before, now, err := takeSamples(s, client, found, c.Rate)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	names := namesOf(found)
 	configs, noConfigs := optionalConfigs(s, client, names)
 	groups := new(topicConsumers)
 	if !c.SkipGroups {
 		if groups, err = consumersOf(s); err != nil {
-			return err
+			return nil, err
 		}
 	}
-	topics, described := make([]topicDetails, len(found)), describeAll(found, before, now)
+	topics, described := make([]Description, len(found)), describeAll(found, before, now)
 	noTiers := addTiers(s.Context, client, described, configs)
 	for i, one := range described {
-		topics[i] = topicDetails{
-			topic: one, Details: one.details, Configs: c.wanted(configs[one.Name]), readBy: groups.names(one.Name),
+		topics[i] = Description{
+			Summary: one, Details: one.details, Configs: c.wanted(configs[one.Name]), readBy: groups.names(one.Name),
 		}
 		topics[i].Groups, topics[i].AtLeast = groups.in(one.Name)
 	}
 	if s.JSON {
-		return s.Value(topics)
+		return topics, nil
 	}
 	now.noteUnknown(s, found, described)
 	groups.noteGaps(s)
 	if hidden := cmp.Or(noConfigs, noTiers); hidden != nil {
 		s.Note("Not all can be shown: %v", ops.Explain(hidden))
+	}
+	return topics, nil
+}
+
+// Run shows the topics.
+func (c *Show) Run(s *ops.Session) error {
+	topics, err := c.Result(s)
+	if err != nil {
+		return err
+	}
+	if s.JSON {
+		return s.Value(topics)
 	}
 	for i := range topics {
 		if i > 0 {
@@ -78,11 +90,11 @@ func (c *Show) Run(s *ops.Session) error {
 }
 
 // wanted leaves out the configs that have their default.
-func (c *Show) wanted(settings []setting) []setting {
+func (c *Show) wanted(settings []Config) []Config {
 	if settings == nil {
 		return nil
 	}
-	wanted := []setting{}
+	wanted := []Config{}
 	for _, one := range settings {
 		if one.Set || c.All {
 			wanted = append(wanted, one)
@@ -91,9 +103,9 @@ func (c *Show) wanted(settings []setting) []setting {
 	return wanted
 }
 
-func (t *topicDetails) print(s *ops.Session) error {
+func (t *Description) print(s *ops.Session) error {
 	_ = s.Line("%s", s.Title(show.Text(t.Name))) // the tables meet the same error, if there is one
-	_ = s.Line("%s", t.summary())
+	_ = s.Line("%s", t.headline())
 	if t.readBy != "" {
 		_ = s.Line("read by %s", show.Text(t.readBy))
 	}
@@ -103,17 +115,13 @@ func (t *topicDetails) print(s *ops.Session) error {
 	}
 	_ = s.Line("")
 	configs := s.Table("CONFIG", "VALUE", "DEFAULT")
-	for _, one := range t.Configs {
-		usual := unknown
-		if one.Default != nil {
-			usual = Readable(one.Key, *one.Default)
-		}
-		configs.Row(one.Key, Readable(one.Key, one.Value), usual)
+	for _, config := range t.Configs {
+		configs.Row(config.Key, config.Meaning(), config.DefaultMeaning(unknown))
 	}
 	return configs.End()
 }
 
-func (t *topicDetails) printPartitions(s *ops.Session) error {
+func (t *Description) printPartitions(s *ops.Session) error {
 	titles := []string{"PARTITION", "LEADER", "REPLICAS", "IN SYNC", "START", "END", "RECORDS", "SIZE"}
 	if len(t.Details) > 0 && t.Details[0].Tiers != nil {
 		titles = append(titles, "LOCAL START", "UPLOADED END")
@@ -130,7 +138,7 @@ func (t *topicDetails) printPartitions(s *ops.Session) error {
 		}
 		row := []any{
 			p.Partition, leader, nodes(p.Replicas), inSync, countCell(p.Start), countCell(p.End),
-			countCell(p.records()), bytesCell(p.Bytes),
+			countCell(p.Records()), bytesCell(p.Bytes),
 		}
 		if p.Tiers != nil {
 			row = append(row, countCell(p.Tiers.LocalStart), countCell(p.Tiers.UploadedEnd))
@@ -140,8 +148,8 @@ func (t *topicDetails) printPartitions(s *ops.Session) error {
 	return table.End()
 }
 
-// summary is the topic in one line.
-func (t *topicDetails) summary() string {
+// headline is the topic in one line.
+func (t *Description) headline() string {
 	records := unknown + " records"
 	if t.Records != nil {
 		records = show.Counted(*t.Records, "record", "records")

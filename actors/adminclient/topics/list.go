@@ -18,25 +18,25 @@ type List struct {
 	By       string   // The sort order: "name", "size" or "records".
 }
 
-// Run lists the topics. Sizes are those of one replica.
-func (l *List) Run(s *ops.Session) error {
+// Result returns the topics. Unless the session is for JSON, notes say why values are unknown.
+func (l *List) Result(s *ops.Session) ([]Summary, error) {
 	client, err := s.Admin()
 	if err != nil {
-		return err
+		return nil, err
 	}
 	found, err := matchTopics(s.Context, client, l.Topics, l.Internal)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	before, now, err := takeSamples(s, client, found, l.Rate)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	topics := describeAll(found, before, now)
 	if l.Configs {
 		configs, err := configsOf(s.Context, client, namesOf(found))
 		if err != nil {
-			return err
+			return nil, err
 		}
 		for i := range topics {
 			topics[i].Configs = setOn(configs[topics[i].Name])
@@ -46,14 +46,23 @@ func (l *List) Run(s *ops.Session) error {
 		now.noteUnknown(s, found, topics)
 	}
 	l.sort(topics)
+	return topics, nil
+}
+
+// Run lists the topics. Sizes are those of one replica.
+func (l *List) Run(s *ops.Session) error {
+	topics, err := l.Result(s)
+	if err != nil {
+		return err
+	}
 	if s.JSON {
 		return s.Value(topics)
 	}
 	return l.print(s, topics)
 }
 
-func (l *List) sort(topics []topic) {
-	slices.SortStableFunc(topics, func(a, b topic) int {
+func (l *List) sort(topics []Summary) {
+	slices.SortStableFunc(topics, func(a, b Summary) int {
 		switch l.By {
 		case "size":
 			return compareUnknownLast(a.Bytes, b.Bytes)
@@ -64,7 +73,7 @@ func (l *List) sort(topics []topic) {
 	})
 }
 
-func (l *List) print(s *ops.Session, topics []topic) error {
+func (l *List) print(s *ops.Session, topics []Summary) error {
 	titles := []string{"TOPIC", "PARTITIONS", "REPLICAS", "RECORDS", "SIZE"}
 	if l.Rate {
 		titles = append(titles, "RECORDS/S", "BYTES/S")

@@ -16,15 +16,15 @@ type tiers struct {
 }
 
 // isTiered reports whether the configs of a topic give it tiered storage.
-func isTiered(settings []setting) bool {
-	return slices.ContainsFunc(settings, func(one setting) bool {
+func isTiered(settings []Config) bool {
+	return slices.ContainsFunc(settings, func(one Config) bool {
 		return one.Key == "remote.storage.enable" && strings.EqualFold(strings.TrimSpace(one.Value), "true")
 	})
 }
 
 // addTiers fills in the tiers of the topics that have some. The error says why some are unknown: Kafka tells
 // the local start since 3.5, and how far uploads are since 3.9 (KIP-405, KIP-1005).
-func addTiers(ctx context.Context, client *kadm.Client, topics []topic, configs map[string][]setting) error {
+func addTiers(ctx context.Context, client *kadm.Client, topics []Summary, configs map[string][]Config) error {
 	var names []string
 	for i := range topics {
 		if isTiered(configs[topics[i].Name]) {
@@ -51,7 +51,7 @@ func addTiers(ctx context.Context, client *kadm.Client, topics []topic, configs 
 
 // uploadedEnd turns the last uploaded offset, which is -1 if there is none, into an end like that of the
 // partition.
-func uploadedEnd(listed kadm.ListedOffsets, topic string, p *partition) *int64 {
+func uploadedEnd(listed kadm.ListedOffsets, topic string, p *Partition) *int64 {
 	last, found := listed.Lookup(topic, p.Partition)
 	if !found || last.Err != nil || p.Start == nil {
 		return nil

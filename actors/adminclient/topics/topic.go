@@ -11,8 +11,8 @@ import (
 	"github.com/chronik-go/chronik/actors/adminclient/show"
 )
 
-// topic is the summary of a topic. Unknown values are nil, and null in JSON.
-type topic struct {
+// Summary holds the figures of a topic. Unknown values are nil, and null in JSON.
+type Summary struct {
 	Name       string `json:"name"`
 	ID         string `json:"id"`
 	Internal   bool   `json:"internal"`
@@ -28,11 +28,11 @@ type topic struct {
 
 	Configs map[string]string `json:"configs,omitempty"` // that are set for the topic
 
-	details []partition
+	details []Partition
 }
 
-// partition is what is printed about a partition.
-type partition struct {
+// Partition describes a partition. Unknown values are nil.
+type Partition struct {
 	Partition int32   `json:"partition"`
 	Leader    int32   `json:"leader"` // -1: none
 	Replicas  []int32 `json:"replicas"`
@@ -43,23 +43,23 @@ type partition struct {
 	Tiers     *tiers  `json:"tiers,omitempty"` // nil without tiered storage
 }
 
-func (p *partition) records() *int64 {
+// Records returns the number of offsets in the partition, or nil if that is unknown.
+func (p Partition) Records() *int64 {
 	if p.Start == nil || p.End == nil {
 		return nil
 	}
-	count := *p.End - *p.Start
-	return &count
+	return new(*p.End - *p.Start)
 }
 
 // describe puts together what is known about a topic. Without an earlier sample there is no rate.
-func describe(one *kadm.TopicDetail, before, now *sample) topic {
-	t := topic{
+func describe(one *kadm.TopicDetail, before, now *sample) Summary {
+	t := Summary{
 		Name: one.Topic, ID: base64.RawURLEncoding.EncodeToString(one.ID[:]), Internal: one.IsInternal,
 		Partitions: len(one.Partitions), Restoring: now.restoring[one.Topic],
 	}
 	var records, bytes, disks []*int64
 	for _, detail := range one.Partitions.Sorted() {
-		p := partition{
+		p := Partition{
 			Partition: detail.Partition, Leader: detail.Leader, Replicas: detail.Replicas, InSync: detail.ISR,
 			Start: offset(now.starts, one.Topic, detail.Partition), End: offset(now.ends, one.Topic, detail.Partition),
 			Bytes: now.size(detail.Leader, one.Topic, detail.Partition),
@@ -70,7 +70,7 @@ func describe(one *kadm.TopicDetail, before, now *sample) topic {
 		} else if len(p.InSync) < len(p.Replicas) {
 			t.Behind++
 		}
-		records, bytes = append(records, p.records()), append(bytes, p.Bytes)
+		records, bytes = append(records, p.Records()), append(bytes, p.Bytes)
 		for _, node := range p.Replicas {
 			disks = append(disks, now.size(node, one.Topic, detail.Partition))
 		}
@@ -84,8 +84,8 @@ func describe(one *kadm.TopicDetail, before, now *sample) topic {
 }
 
 // describeAll describes topics, in order.
-func describeAll(topics []kadm.TopicDetail, before, now *sample) []topic {
-	described := make([]topic, len(topics))
+func describeAll(topics []kadm.TopicDetail, before, now *sample) []Summary {
+	described := make([]Summary, len(topics))
 	for i := range topics {
 		described[i] = describe(&topics[i], before, now)
 	}
@@ -93,7 +93,7 @@ func describeAll(topics []kadm.TopicDetail, before, now *sample) []topic {
 }
 
 // state says in a few words whether a topic is well.
-func (t *topic) state() string {
+func (t *Summary) state() string {
 	switch {
 	case t.Leaderless > 0:
 		return fmt.Sprintf("%d without leader", t.Leaderless)
@@ -106,7 +106,7 @@ func (t *topic) state() string {
 }
 
 // stateCell is the state in its colour.
-func (t *topic) stateCell(p *show.Printer) show.Cell {
+func (t *Summary) stateCell(p *show.Printer) show.Cell {
 	switch {
 	case t.Leaderless > 0:
 		return show.Marked(t.state(), p.Bad)

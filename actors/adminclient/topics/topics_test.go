@@ -24,8 +24,8 @@ func TestConfigsHaveUnitsForPeople(t *testing.T) {
 		{"retention.ms", "soon", "soon", "soon"},
 	} {
 		sent := inKafkasUnits(test.key, test.typed)
-		if sent != test.sent || Readable(test.key, sent) != test.topicDetails {
-			t.Errorf("%s=%s: got %s and %s, want %s and %s", test.key, test.typed, sent, Readable(test.key, sent), test.sent, test.topicDetails)
+		if sent != test.sent || readable(test.key, sent) != test.topicDetails {
+			t.Errorf("%s=%s: got %s and %s, want %s and %s", test.key, test.typed, sent, readable(test.key, sent), test.sent, test.topicDetails)
 		}
 	}
 }

@@ -174,7 +174,7 @@ func refuseUntrimmable(
 	s *ops.Session, client *kadm.Client, topics []kadm.TopicDetail, plan []*trimming,
 ) error {
 	configs, _ := optionalConfigs(s, client, namesOf(topics)) // Without them, the brokers refuse later.
-	forbidsDelete := func(c setting) bool {
+	forbidsDelete := func(c Config) bool {
 		return c.Key == "cleanup.policy" && !strings.Contains(c.Value, "delete")
 	}
 	causes := map[string]error{}

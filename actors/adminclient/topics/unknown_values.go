@@ -47,7 +47,7 @@ func (r *reasons) lines() []string {
 }
 
 // noteUnknown says why the records, sizes or rates of topics are not known.
-func (l *sample) noteUnknown(s *ops.Session, found []kadm.TopicDetail, described []topic) {
+func (l *sample) noteUnknown(s *ops.Session, found []kadm.TopicDetail, described []Summary) {
 	if l.hidden != nil {
 		s.Note("Sizes are unknown: %v", ops.Explain(l.hidden))
 	}

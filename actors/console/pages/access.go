@@ -16,14 +16,6 @@ func addAccessPage() {
 	})
 }
 
-// userRow is what user list prints about a user.
-type userRow struct {
-	Name        string `json:"name"`
-	Credentials []struct {
-		Mechanism string `json:"mechanism"`
-	} `json:"credentials"`
-}
-
 // person is a user or a role that has a password, an ACL or a membership.
 type person struct {
 	Name     string // everybody is "*", and a role "Group:NAME"
@@ -98,13 +90,13 @@ func (v *pageRequest) accessTabs() {
 
 // everyPerson joins users, ACLs and memberships, by name.
 func (v *pageRequest) everyPerson() ([]*person, error) {
-	var users []userRow
-	if err := v.run(&access.ListUsers{}, &users); err != nil {
+	users, err := resultOf(v, (&access.ListUsers{}).Result)
+	if err != nil {
 		return nil, err
 	}
 	var rules []access.Rule
 	if !v.securityMode().NoRules { // else the cluster refuses to list them
-		if err := v.run(&access.ListACLs{}, &rules); err != nil {
+		if rules, err = resultOf(v, (&access.ListACLs{}).Result); err != nil {
 			return nil, err
 		}
 	}
@@ -160,14 +152,14 @@ func createUser(v *pageRequest) (flash, to string, err error) {
 	if name == "" || name == everybody || strings.HasPrefix(name, acl.GroupPrefix) {
 		return "", "", misuse("%q cannot be the name of a user.", name)
 	}
-	var users []userRow
-	if err := v.run(&access.ListUsers{}, &users); err != nil {
+	users, err := resultOf(v, (&access.ListUsers{}).Result)
+	if err != nil {
 		return "", "", err
 	}
-	if slices.ContainsFunc(users, func(one userRow) bool { return one.Name == name }) {
+	if slices.ContainsFunc(users, func(user access.User) bool { return user.Name == name }) {
 		return "", "", misuse("There is a user %s already. The page of that user changes the password.", name)
 	}
-	if err := v.run(&access.SetUser{Name: name, Password: password}, nil); err != nil {
+	if err := v.run(&access.SetUser{Name: name, Password: password}); err != nil {
 		return "", "", err
 	}
 	v.awaitMetadata(func() bool { return v.hasPassword(name) })

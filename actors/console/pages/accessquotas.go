@@ -51,8 +51,8 @@ type quotasShown struct {
 }
 
 func (v *pageRequest) quotas() ([]quotaShown, error) {
-	var found []access.Quota
-	if err := v.run(&access.ListQuotas{}, &found); err != nil {
+	found, err := resultOf(v, (&access.ListQuotas{}).Result)
+	if err != nil {
 		return nil, err
 	}
 	shown := make([]quotaShown, len(found))
@@ -186,7 +186,7 @@ func setQuota(v *pageRequest) (flash, to string, err error) {
 	if err != nil {
 		return "", "", err
 	}
-	if err := v.run(change, nil); err != nil {
+	if err := v.run(change); err != nil {
 		return "", "", err
 	}
 	says, err := change.Plan()
@@ -215,7 +215,7 @@ func deleteQuota(v *pageRequest) (flash, to string, err error) {
 	if err != nil {
 		return "", "", err
 	}
-	if err := v.run(&access.DeleteQuota{Of: of, Yes: true}, nil); err != nil {
+	if err := v.run(&access.DeleteQuota{Of: of, Yes: true}); err != nil {
 		return "", "", err
 	}
 	v.awaitMetadata(func() bool { return true })

@@ -100,7 +100,8 @@ func showPerson(v *pageRequest) (any, error) {
 		v.note("Quotas are not shown: that takes the permission DESCRIBE_CONFIGS on the cluster.")
 		return shown, nil
 	}
-	if err := v.run(&access.ListQuotas{Of: []string{"user=" + v.userName()}}, &shown.Quotas); err != nil {
+	quotas := &access.ListQuotas{Of: []string{"user=" + v.userName()}}
+	if shown.Quotas, err = resultOf(v, quotas.Result); err != nil {
 		v.note(sentence(err))
 	}
 	return shown, nil
@@ -135,7 +136,7 @@ func changePassword(v *pageRequest) (flash, to string, err error) {
 	if name == everybody {
 		return "", "", misuse("Everybody is no user who logs in.")
 	}
-	if err := v.run(&access.SetUser{Name: name, Password: password}, nil); err != nil {
+	if err := v.run(&access.SetUser{Name: name, Password: password}); err != nil {
 		return "", "", err
 	}
 	return "User " + name + " has the new password.", "", nil
@@ -146,7 +147,7 @@ func planUserDeletion(v *pageRequest) (*plan, error) {
 	if err := v.requireAlter(); err != nil {
 		return nil, err
 	}
-	if err := v.run(&access.ListUsers{Names: []string{name}}, nil); err != nil {
+	if err := v.run(&access.ListUsers{Names: []string{name}}); err != nil {
 		return nil, err
 	}
 	p := &plan{
@@ -163,7 +164,7 @@ func planUserDeletion(v *pageRequest) (*plan, error) {
 
 func deleteUser(v *pageRequest) (flash, to string, err error) {
 	name := v.userName()
-	if err := v.run(&access.DeleteUsers{Names: []string{name}, Yes: true}, nil); err != nil {
+	if err := v.run(&access.DeleteUsers{Names: []string{name}, Yes: true}); err != nil {
 		return "", "", err
 	}
 	v.awaitMetadata(func() bool { return !v.hasPassword(name) })
@@ -232,7 +233,7 @@ func addRule(v *pageRequest) (flash, to string, err error) {
 	if deny {
 		change = &access.Deny{Purpose: one}
 	}
-	if err := v.run(change, nil); err != nil {
+	if err := v.run(change); err != nil {
 		return "", "", err
 	}
 	v.awaitMetadata(func() bool { return v.haveRules(rules, true) })
@@ -297,7 +298,7 @@ func removeRules(v *pageRequest) (flash, to string, err error) {
 	if err != nil {
 		return "", "", err
 	}
-	if err := v.run(&access.RemoveRules{Rules: rules}, nil); err != nil {
+	if err := v.run(&access.RemoveRules{Rules: rules}); err != nil {
 		return "", "", err
 	}
 	v.awaitMetadata(func() bool { return v.haveRules(rules, false) })

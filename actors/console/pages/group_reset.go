@@ -2,7 +2,6 @@ package pages
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"hash/fnv"
 	"strconv"
@@ -14,38 +13,16 @@ import (
 	"github.com/chronik-go/chronik/actors/adminclient/show"
 )
 
-// moveRow is what group seek prints about a partition before it moves the group.
-type moveRow struct {
-	Topic     string `json:"topic"`
-	Partition int32  `json:"partition"`
-	Now       *int64 `json:"now"`
-	Then      int64  `json:"then"`
-	Skipped   int64  `json:"skipped"`
-	Repeated  int64  `json:"repeated"`
-}
-
 // maxMoves bounds the partitions that are listed before a group is moved.
 const maxMoves = 200
-
-// errPreview stops an operation at its confirmation, after it has printed its plan.
-var errPreview = errors.New("this was only to be shown")
-
-// preview runs an operation up to its confirmation, and decodes its plan. Nothing is changed.
-func (v *pageRequest) preview(one ops.Operation, into any) error {
-	err := v.runConfirmed(one, into, func(string) error { return errPreview })
-	if errors.Is(err, errPreview) {
-		return nil
-	}
-	return cmp.Or(err, errors.New("BUG: the command did not ask"))
-}
 
 // seek is the command that the form stands for.
 func (v *pageRequest) seek() (*groups.Seek, error) {
 	typed := func(field string) string { return strings.TrimSpace(v.form.Get(field)) }
-	one := &groups.Seek{Group: v.value("group"), Topic: topicSelections(typed("topics"))}
+	seek := &groups.Seek{Group: v.value("group"), Topic: topicSelections(typed("topics"))}
 	switch to := v.form.Get("to"); to {
 	case "start", "end":
-		one.To = to
+		seek.To = to
 	case "time":
 		now, err := nowIn(typed("zone"), time.UTC)
 		if err != nil {
@@ -55,28 +32,28 @@ func (v *pageRequest) seek() (*groups.Seek, error) {
 		if err != nil {
 			return nil, err
 		}
-		one.To = at.Format(time.RFC3339Nano)
+		seek.To = at.Format(time.RFC3339Nano)
 	case "offset":
 		offset, err := ops.ParseNumber(typed("offset"))
 		if err != nil || offset < 0 {
 			return nil, misuse("%q is no offset: write a number from 0 on", typed("offset"))
 		}
-		one.To = strconv.FormatInt(offset, 10)
+		seek.To = strconv.FormatInt(offset, 10)
 	case "records":
 		by, err := ops.ParseNumber(typed("records"))
 		if err != nil {
 			return nil, misuse("%q is no number of records: write 100 to skip so many, -100 to read them again",
 				typed("records"))
 		}
-		one.To = fmt.Sprintf("%+d", by)
+		seek.To = fmt.Sprintf("%+d", by)
 	case "like":
-		if one.Like = v.form.Get("like"); one.Like == "" {
+		if seek.Like = v.form.Get("like"); seek.Like == "" {
 			return nil, misuse("Name the group whose offsets to copy.")
 		}
 	default:
 		return nil, misuse("Choose what to reset the offsets to.")
 	}
-	return one, nil
+	return seek, nil
 }
 
 // topicSelections splits a list such as "orders:0-3 refunds". It also takes an assignment as the page prints
@@ -93,16 +70,16 @@ func topicSelections(text string) (selections []string) {
 }
 
 func planMove(v *pageRequest) (*plan, error) {
-	one, err := v.seek()
+	seek, err := v.seek()
 	if err != nil {
 		return nil, err
 	}
-	var moves []moveRow
-	if err := v.preview(one, &moves); err != nil {
+	moves, err := resultOf(v, seek.Plan)
+	if err != nil {
 		return nil, withoutFlags(err)
 	}
 	p := &plan{
-		Title: "Reset the offsets of group " + one.Group + "?", Button: "Reset offsets",
+		Title: "Reset the offsets of group " + seek.Group + "?", Button: "Reset offsets",
 		Head: []string{"Topic", "Partition", "Current offset", "New offset", "Skipped", "Repeated"}, Texts: 1,
 	}
 	skipped, repeated, moved, seen := 0, 0, 0, fnv.New64a()
@@ -151,15 +128,15 @@ func withoutFlags(err error) error {
 }
 
 func moveGroup(v *pageRequest) (flash, to string, err error) {
-	one, err := v.seek()
+	seek, err := v.seek()
 	if err != nil {
 		return "", "", err
 	}
-	one.Yes = true
-	if err := v.run(one, nil); err != nil {
+	seek.Yes = true
+	if err := v.run(seek); err != nil {
 		return "", "", withoutFlags(err)
 	}
-	return "The offsets of group " + one.Group + " were reset.", "", nil
+	return "The offsets of group " + seek.Group + " were reset.", "", nil
 }
 
 // planGroupDeletion says what is forgotten.
@@ -168,20 +145,17 @@ func planGroupDeletion(v *pageRequest) (*plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	var losses []struct {
-		Topic     string `json:"topic"`
-		Positions int    `json:"positions"`
-	}
-	if err := v.preview(&groups.Delete{Group: []string{g.Name}}, &losses); err != nil {
+	losses, err := resultOf(v, (&groups.Delete{Group: []string{g.Name}}).Plan)
+	if err != nil {
 		return nil, err
 	}
 	p := &plan{
 		Title: "Delete group " + g.Name + "?", Button: "Delete",
 		Head: []string{"Topic", "Committed offsets"}, Texts: 1,
 	}
-	for _, one := range losses {
-		if one.Positions > 0 {
-			p.Rows = append(p.Rows, []string{one.Topic, whole(float64(one.Positions))})
+	for _, loss := range losses {
+		if loss.Positions > 0 {
+			p.Rows = append(p.Rows, []string{loss.Topic, whole(float64(loss.Positions))})
 		}
 	}
 	p.Sentences = []string{"It has no committed offsets."}

@@ -12,22 +12,9 @@ func addGroupsPage() {
 	})
 }
 
-// groupRow is what group list prints about a group. A figure that is unknown is nil.
-type groupRow struct {
-	Name           string   `json:"name"`
-	Type           string   `json:"type"`
-	State          string   `json:"state"`
-	Members        int      `json:"members"`
-	Topics         *int64   `json:"topics"`
-	Lag            *int64   `json:"lag"`
-	LagAtLeast     bool     `json:"lag_at_least"`
-	TimeLag        *float64 `json:"lag_seconds"`
-	TimeLagAtLeast bool     `json:"lag_seconds_at_least"`
-}
-
-// Mood returns the CSS class for the group's state. A rebalance stands out, because it interrupts consumers.
-func (g groupRow) Mood() string {
-	switch g.State {
+// groupMood returns the CSS class for a group's state. A rebalance stands out: it interrupts consumers.
+func groupMood(state string) string {
+	switch state {
 	case "Stable":
 		return "good"
 	case "Empty", "":
@@ -39,7 +26,7 @@ func (g groupRow) Mood() string {
 // groupsShown is a table of all groups, or of those that consume Topic.
 type groupsShown struct {
 	Topic string
-	List  list[*groupRow]
+	List  list[*groups.Summary]
 }
 
 // listAges is how many partitions a list reads a record of, to measure the time lag. The partitions with the
@@ -47,8 +34,8 @@ type groupsShown struct {
 const listAges = 4 * rowsOfPage
 
 func showGroups(v *pageRequest) (any, error) {
-	var rows []*groupRow
-	if err := v.run(&groups.List{MembersOnly: true}, &rows); err != nil {
+	rows, err := resultOf(v, (&groups.List{MembersOnly: true}).Result)
+	if err != nil {
 		return nil, err
 	}
 	if len(rows) > rowsOfPage && v.query.Has("sort") {
@@ -70,52 +57,52 @@ func showTopicGroups(v *pageRequest) (any, error) {
 		return nil, err
 	}
 	v.topicTabs(t.Name, groupsTab)
-	var rows []*groupRow
-	if err := v.run(&groups.List{Topic: t.Name, Ages: groups.NoAges}, &rows); err != nil {
+	rows, err := resultOf(v, (&groups.List{Topic: t.Name, Ages: groups.NoAges}).Result)
+	if err != nil {
 		return nil, err
 	}
 	return v.groupTable(t.Name, rows)
 }
 
 // groupTable selects a page of rows and measures its lag, in one topic or, if topic is empty, in all.
-func (v *pageRequest) groupTable(topic string, rows []*groupRow) (*groupsShown, error) {
+func (v *pageRequest) groupTable(topic string, rows []*groups.Summary) (*groupsShown, error) {
 	for _, row := range rows {
 		if row.TimeLag = nil; row.Lag != nil && *row.Lag == 0 {
 			row.TimeLag = new(0.0)
 		}
 	}
-	name := func(g *groupRow) string { return g.Name }
-	columns := []column[*groupRow]{
+	name := func(g *groups.Summary) string { return g.Name }
+	columns := []column[*groups.Summary]{
 		textColumn("name", "Group", name).byDefault(),
-		textColumn("type", "Type", func(g *groupRow) string { return g.Type }),
-		textColumn("state", "State", func(g *groupRow) string { return g.State }),
-		numberColumn("members", "Members", func(g *groupRow) int { return g.Members }),
+		textColumn("type", "Type", func(g *groups.Summary) string { return g.Type }),
+		textColumn("state", "State", func(g *groups.Summary) string { return g.State }),
+		numberColumn("members", "Members", func(g *groups.Summary) int { return g.Members }),
 	}
 	if topic == "" {
-		columns = append(columns, optionalColumn("topics", "Topics", func(g *groupRow) *int64 { return g.Topics }))
+		columns = append(columns,
+			optionalColumn("topics", "Topics", func(g *groups.Summary) *int64 { return g.Topics }))
 	}
 	columns = append(columns,
-		optionalColumn("lag", "Lag", func(g *groupRow) *int64 { return g.Lag }),
-		optionalColumn("time-lag", "Time lag", func(g *groupRow) *float64 { return g.TimeLag }))
-	measure := func(some []*groupRow) error { return v.measureGroups(topic, some) }
+		optionalColumn("lag", "Lag", func(g *groups.Summary) *int64 { return g.Lag }),
+		optionalColumn("time-lag", "Time lag", func(g *groups.Summary) *float64 { return g.TimeLag }))
+	measure := func(some []*groups.Summary) error { return v.measureGroups(topic, some) }
 	found, err := measuredListOf(v, rows, name, measure, columns...)
 	return &groupsShown{Topic: topic, List: found}, err
 }
 
 // measureGroups replaces the figures of rows with current ones. A group that has gone is left without
 // figures.
-func (v *pageRequest) measureGroups(topic string, rows []*groupRow) error {
+func (v *pageRequest) measureGroups(topic string, rows []*groups.Summary) error {
 	request := &groups.List{Topic: topic, Ages: max(listAges, len(rows)), SkipMissing: true}
-	byName := make(map[string]*groupRow, len(rows))
+	byName := make(map[string]*groups.Summary, len(rows))
 	for _, row := range rows {
 		request.Group, byName[row.Name] = append(request.Group, row.Name), row
 		row.Topics, row.Lag, row.TimeLag = nil, nil, nil
 	}
-	var current []groupRow
-	err := v.run(request, &current)
-	for _, one := range current {
-		if row := byName[one.Name]; row != nil {
-			*row = one
+	current, err := resultOf(v, request.Result)
+	for _, group := range current {
+		if row := byName[group.Name]; row != nil {
+			*row = *group
 		}
 	}
 	return err

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/chronik-go/chronik/actors/adminclient/records"
+	"github.com/chronik-go/chronik/actors/adminclient/show"
 )
 
 // recordWritten is a record for write --json. What is nil there is null.
@@ -87,28 +88,21 @@ func (v *pageRequest) write(lines string) (flash, to string, err error) {
 	if err != nil {
 		return "", "", err
 	}
-	var answer struct {
-		Records    int `json:"records"`
-		Expired    int `json:"older_than_retention"`
-		Partitions []struct {
-			Partition int32 `json:"partition"`
-			Last      int64 `json:"last_offset"`
-		} `json:"partitions"`
-	}
 	command := &records.Write{
 		Topic: topic.Topic, Input: strings.NewReader(lines), JSON: true, Compression: "none",
 	}
-	if err := v.run(command, &answer); err != nil {
+	answer, err := resultOf(v, command.Result)
+	if err != nil {
 		return "", "", err
 	}
-	flash = plural(answer.Records, "record was", "records were") + " written."
+	flash = show.Counted(answer.Records, "record was", "records were") + " written."
 	if answer.Records == 1 && len(answer.Partitions) == 1 {
 		one := answer.Partitions[0]
 		flash = "Written to partition " + strconv.Itoa(int(one.Partition)) + " at offset " +
 			strconv.FormatInt(one.Last, 10) + "."
 	}
 	if answer.Expired > 0 {
-		flash += " Warning: " + plural(answer.Expired, "record is", "records are") +
+		flash += " Warning: " + show.Counted(answer.Expired, "record is", "records are") +
 			" older than the topic's retention.ms, and may be deleted at once."
 	}
 	return flash, "", nil

@@ -1,14 +1,13 @@
 package pages
 
 import (
-	"bytes"
-	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -44,25 +43,30 @@ func (s *site) pageRequest(ctx context.Context, r *http.Request) *pageRequest {
 	}
 }
 
-// run runs an operation of the admin client and decodes its JSON output, if any, into into, which may be nil.
-// The error can be shown to the user.
-func (v *pageRequest) run(one ops.Operation, into any) error { return v.runConfirmed(one, into, nil) }
+// run runs an operation of the admin client and discards its output. The error can be shown to the user.
+func (v *pageRequest) run(operation ops.Operation) error { return v.inSession(operation.Run) }
 
-// runConfirmed is like run, for an operation that asks for confirmation. It calls sure with the question, and
-// an error from sure ends the operation. The output up to that point is still decoded.
-func (v *pageRequest) runConfirmed(one ops.Operation, into any, sure func(question string) error) error {
-	var out, notes bytes.Buffer
+// resultOf is like run, for a method of an operation that returns a value.
+func resultOf[T any](v *pageRequest, method func(*ops.Session) (T, error)) (result T, err error) {
+	err = v.inSession(func(s *ops.Session) error {
+		result, err = method(s)
+		return err
+	})
+	return result, err
+}
+
+// inSession calls work with a session of the user, and adds the session's notes to the page. The session is
+// for JSON, so that operations leave out the notes that explain their tables.
+func (v *pageRequest) inSession(work func(*ops.Session) error) error {
+	var notes strings.Builder
 	var extra []*kgo.Client
 	s := &ops.Session{
-		Context: v.ctx, Printer: show.NewPrinter(&out, true, false), Notes: &notes,
-		Confirm: func(yes bool, question string) error {
-			switch {
-			case yes:
+		Context: v.ctx, Printer: show.NewPrinter(io.Discard, true, false), Notes: &notes,
+		Confirm: func(yes bool, _ string) error {
+			if yes {
 				return nil
-			case sure == nil:
-				return misuse("nothing was changed: this needs a confirmation")
 			}
-			return sure(question)
+			return misuse("nothing was changed: this needs a confirmation")
 		},
 		Client: func(more ...kgo.Opt) (*kgo.Client, error) {
 			if len(more) == 0 {
@@ -77,27 +81,21 @@ func (v *pageRequest) runConfirmed(one ops.Operation, into any, sure func(questi
 		LoginOf: func(string) string { return "" }, // The console's connections do not use SASL.
 		May:     func(operation acl.Operation, on acl.Resource) bool { return v.host.May(v.who, operation, on) },
 	}
-	err := one.Run(s)
+	err := work(s)
 	for _, client := range extra {
 		client.Close()
 	}
 	for note := range strings.Lines(notes.String()) {
 		v.note(strings.TrimSpace(note))
 	}
-	if into != nil && out.Len() > 0 { // also when the command was stopped at its question
-		err = cmp.Or(err, json.Unmarshal(out.Bytes(), into))
-	}
 	return ops.Explain(err)
 }
 
 // note says something above the page, once.
 func (v *pageRequest) note(text string) {
-	for _, existing := range v.notes {
-		if existing == text {
-			return
-		}
+	if !slices.Contains(v.notes, text) {
+		v.notes = append(v.notes, text)
 	}
-	v.notes = append(v.notes, text)
 }
 
 // client returns a Kafka client, which must not be closed.

@@ -22,6 +22,7 @@ func functions() template.FuncMap {
 		"path":   url.PathEscape,
 		"plural": plural,
 		"join":   func(values any, by string) string { return joined(values, by) },
+		"mood":   groupMood,
 		"full":   full,
 		"soon":   func(at time.Time) bool { return time.Until(at) < soon },
 	}

@@ -39,52 +39,28 @@ func (v *pageRequest) topicTabs(topic, current string) {
 	}
 }
 
-// topicShown is what topic show prints, and who reads the topic.
+// topicShown is the data of a topic's overview and of its tab Configuration.
 type topicShown struct {
 	topicRow
-	Details []partitionRow `json:"partition_details"`
-	Configs []configRow    `json:"configs"`
-	Groups  []struct {
-		Group string `json:"group"`
-	} `json:"groups"`
-
-	List       list[partitionRow] `json:"-"`
-	ConfigList list[configRow]    `json:"-"`
-}
-
-type partitionRow struct {
-	Partition int32   `json:"partition"`
-	Leader    int32   `json:"leader"`
-	Replicas  []int32 `json:"replicas"`
-	InSync    []int32 `json:"in_sync"`
-	Start     *int64  `json:"start"`
-	End       *int64  `json:"end"`
-	Bytes     *int64  `json:"bytes"`
-}
-
-// Records returns the number of offsets in the partition, or nil if that is unknown.
-func (p partitionRow) Records() *int64 {
-	if p.Start == nil || p.End == nil {
-		return nil
-	}
-	return new(*p.End - *p.Start)
+	Configs    []topics.Config // It is nil if the user may not see them.
+	List       list[topics.Partition]
+	ConfigList list[topics.Config]
 }
 
 // Finding the groups of a topic takes the offsets of every group, so it is done only where they are needed.
 const withGroups, withoutGroups = true, false
 
 // topic describes the topic that the URL names.
-func (v *pageRequest) topic(groups bool) (*topicShown, error) {
+func (v *pageRequest) topic(groups bool) (*topics.Description, error) {
 	name := v.value("topic")
 	if err := checkTopic(name); err != nil {
 		return nil, err
 	}
 	v.title = name
-	var found []*topicShown
-	err := v.run(&topics.Show{Topics: []string{name}, All: true, SkipGroups: !groups}, &found)
+	found, err := resultOf(v, (&topics.Show{Topics: []string{name}, All: true, SkipGroups: !groups}).Result)
 	switch {
 	case err == nil && len(found) == 1:
-		return found[0], nil
+		return &found[0], nil
 	case err == nil, strings.HasPrefix(err.Error(), "there is no topic"):
 		return nil, notFound("There is no topic %s.", name)
 	}
@@ -97,25 +73,26 @@ func showTopic(v *pageRequest) (any, error) {
 		return nil, err
 	}
 	v.topicTabs(t.Name, overviewTab)
-	t.setRates(new(v.summary()))
-	t.List = listOf(v, t.Details, func(p partitionRow) string { return joined(p.Partition, "") },
-		numberColumn("partition", "Partition", func(p partitionRow) int32 { return p.Partition }).
+	shown := &topicShown{topicRow: topicRow{Summary: t.Summary}, Configs: t.Configs}
+	shown.setRates(new(v.summary()))
+	shown.List = listOf(v, t.Details, func(p topics.Partition) string { return joined(p.Partition, "") },
+		numberColumn("partition", "Partition", func(p topics.Partition) int32 { return p.Partition }).
 			ascending().byDefault(),
-		numberColumn("leader", "Leader", func(p partitionRow) int32 { return p.Leader }).ascending(),
-		nodeListColumn("replicas", "Replicas", func(p partitionRow) []int32 { return p.Replicas }),
-		nodeListColumn("isr", "ISR", func(p partitionRow) []int32 { return p.InSync }),
-		optionalColumn("start", "Start offset", func(p partitionRow) *int64 { return p.Start }),
-		optionalColumn("end", "End offset", func(p partitionRow) *int64 { return p.End }),
-		optionalColumn("records", "Records", partitionRow.Records),
-		optionalColumn("size", "Size", func(p partitionRow) *int64 { return p.Bytes }))
-	overrides := slices.DeleteFunc(slices.Clone(t.Configs), func(c configRow) bool { return !c.Set })
-	t.ConfigList = tableOf(v, "configs", overrides, configColumns()...)
-	return t, nil
+		numberColumn("leader", "Leader", func(p topics.Partition) int32 { return p.Leader }).ascending(),
+		nodeListColumn("replicas", "Replicas", func(p topics.Partition) []int32 { return p.Replicas }),
+		nodeListColumn("isr", "ISR", func(p topics.Partition) []int32 { return p.InSync }),
+		optionalColumn("start", "Start offset", func(p topics.Partition) *int64 { return p.Start }),
+		optionalColumn("end", "End offset", func(p topics.Partition) *int64 { return p.End }),
+		optionalColumn("records", "Records", topics.Partition.Records),
+		optionalColumn("size", "Size", func(p topics.Partition) *int64 { return p.Bytes }))
+	overrides := slices.DeleteFunc(slices.Clone(t.Configs), func(c topics.Config) bool { return !c.Set })
+	shown.ConfigList = tableOf(v, "configs", overrides, configColumns()...)
+	return shown, nil
 }
 
 // nodeListColumn sorts the shortest list of nodes first, which brings under-replicated partitions to the top.
-func nodeListColumn(key, title string, nodes func(partitionRow) []int32) column[partitionRow] {
-	return column[partitionRow]{&columnSpec{key: key, title: title}, func(p partitionRow) sortKey {
+func nodeListColumn(key, title string, nodes func(topics.Partition) []int32) column[topics.Partition] {
+	return column[topics.Partition]{&columnSpec{key: key, title: title}, func(p topics.Partition) sortKey {
 		return sortKey{known: true, number: float64(len(nodes(p))), text: joined(nodes(p), ",")}
 	}}
 }

@@ -20,7 +20,7 @@ func setConfig(v *pageRequest) (flash, to string, err error) {
 	if value == "" {
 		change = &topics.Set{Words: []string{name}, Reset: []string{key}}
 	}
-	if err := v.run(change, nil); err != nil {
+	if err := v.run(change); err != nil {
 		return "", "", err
 	}
 	if value == "" {
@@ -57,7 +57,7 @@ func addPartitions(v *pageRequest) (flash, to string, err error) {
 	if err != nil {
 		return "", "", err
 	}
-	err = v.run(&topics.Set{Words: []string{v.value("topic")}, Partitions: int32(wanted)}, nil)
+	err = v.run(&topics.Set{Words: []string{v.value("topic")}, Partitions: int32(wanted)})
 	return "There are " + plural(int(wanted), "partition", "partitions") + " now.", "", err
 }
 
@@ -86,7 +86,7 @@ func deleteTopic(v *pageRequest) (flash, to string, err error) {
 	if strings.TrimSpace(v.form.Get("word")) != name { // the question has seen to it
 		return "", "", errors.New("nothing was deleted: the name of the topic has to be typed")
 	}
-	if err := v.run(&topics.Delete{Topics: []string{name}, Yes: true}, nil); err != nil {
+	if err := v.run(&topics.Delete{Topics: []string{name}, Yes: true}); err != nil {
 		return "", "", err
 	}
 	v.awaitMetadata(func() bool {

@@ -2,39 +2,13 @@ package pages
 
 import "github.com/chronik-go/chronik/actors/adminclient/topics"
 
-type configRow struct {
-	Key     string  `json:"key"`
-	Value   string  `json:"value"`
-	Default *string `json:"default"`
-	Set     bool    `json:"set"`
-}
-
-// Meaning is the value with its unit.
-func (c configRow) Meaning() string { return topics.Readable(c.Key, c.Value) }
-
-// DefaultMeaning is what would hold without the topic's own value.
-func (c configRow) DefaultMeaning() string {
-	if c.Default == nil {
-		return unknown
-	}
-	return topics.Readable(c.Key, *c.Default)
-}
-
-// Source says whether the value is set on the topic.
-func (c configRow) Source() string {
-	if c.Set {
-		return "topic"
-	}
-	return "default"
-}
-
-func configColumns() []column[configRow] {
-	source := textColumn("source", "Source", configRow.Source).byDefault()
+func configColumns() []column[topics.Config] {
+	source := textColumn("source", "Source", topics.Config.Source).byDefault()
 	source.descending = true // The configs that are set on the topic come first.
-	return []column[configRow]{
-		textColumn("name", "Config", func(c configRow) string { return c.Key }),
-		textColumn("value", "Value", configRow.Meaning),
-		textColumn("default", "Default", configRow.DefaultMeaning),
+	return []column[topics.Config]{
+		textColumn("name", "Config", func(c topics.Config) string { return c.Key }),
+		textColumn("value", "Value", topics.Config.Meaning),
+		textColumn("default", "Default", func(c topics.Config) string { return c.DefaultMeaning(unknown) }),
 		source,
 	}
 }
@@ -45,6 +19,6 @@ func showTopicConfigs(v *pageRequest) (any, error) {
 		return nil, err
 	}
 	v.topicTabs(t.Name, configsTab)
-	t.ConfigList = listOf(v, t.Configs, func(c configRow) string { return c.Key }, configColumns()...)
-	return t, nil
+	configs := listOf(v, t.Configs, func(c topics.Config) string { return c.Key }, configColumns()...)
+	return &topicShown{topicRow: topicRow{Summary: t.Summary}, Configs: t.Configs, ConfigList: configs}, nil
 }

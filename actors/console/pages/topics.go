@@ -24,19 +24,10 @@ func addTopicsPage() {
 	})
 }
 
-// topicRow is what topic list prints about a topic, and how it is doing.
+// topicRow is the summary of a topic with its throughput.
 type topicRow struct {
-	Name       string `json:"name"`
-	Internal   bool   `json:"internal"`
-	Partitions int    `json:"partitions"`
-	Replicas   int    `json:"copies"`
-	Records    *int64 `json:"records"`
-	Bytes      *int64 `json:"bytes"`
-	DiskBytes  *int64 `json:"disk_bytes"`
-	Leaderless int    `json:"partitions_without_leader"`
-	Behind     int    `json:"partitions_behind"`
-
-	RecordsIn, BytesIn *float64 `json:"-"` // per second
+	topics.Summary
+	RecordsIn, BytesIn *float64 // per second
 }
 
 // State says in a few words whether a topic is well.
@@ -107,10 +98,9 @@ func (v *pageRequest) measureTopics(rows []*topicRow) error {
 	for _, row := range rows {
 		request.Topics, byName[row.Name] = append(request.Topics, row.Name), row
 	}
-	var current []topicRow
-	err := v.run(request, &current)
-	for _, one := range current {
-		byName[one.Name].Records, byName[one.Name].Bytes = one.Records, one.Bytes
+	current, err := resultOf(v, request.Result)
+	for _, topic := range current {
+		byName[topic.Name].Records, byName[topic.Name].Bytes = topic.Records, topic.Bytes
 	}
 	return err
 }
@@ -169,7 +159,7 @@ func (c *client) listTopics(ctx context.Context) ([]topicRow, error) {
 }
 
 func topicRowOf(topic *kmsg.MetadataResponseTopic) topicRow {
-	row := topicRow{Name: *topic.Topic, Internal: topic.IsInternal, Partitions: len(topic.Partitions)}
+	row := topics.Summary{Name: *topic.Topic, Internal: topic.IsInternal, Partitions: len(topic.Partitions)}
 	for i := range topic.Partitions {
 		p := &topic.Partitions[i]
 		row.Replicas = max(row.Replicas, len(p.Replicas))
@@ -179,7 +169,7 @@ func topicRowOf(topic *kmsg.MetadataResponseTopic) topicRow {
 			row.Behind++
 		}
 	}
-	return row
+	return topicRow{Summary: row}
 }
 
 func createTopic(v *pageRequest) (flash, to string, err error) {
@@ -201,7 +191,7 @@ func createTopic(v *pageRequest) (flash, to string, err error) {
 		}
 	}
 	create := &topics.Create{Words: words, Partitions: int32(partitions), Replicas: int16(replicas)}
-	if err := v.run(create, nil); err != nil {
+	if err := v.run(create); err != nil {
 		return "", "", err
 	}
 	return "Topic " + name + " was created.", "/topics/" + name, nil
