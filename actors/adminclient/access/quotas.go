@@ -294,7 +294,7 @@ func (d *DeleteQuota) Run(s *ops.Session) error {
 			return err
 		}
 	}
-	if err := s.Confirm(d.Yes, "Delete "+counted(len(quotas), "quota")+"?"); err != nil {
+	if err := s.Confirm(d.Yes, "Delete "+show.Counted(len(quotas), "quota", "quotas")+"?"); err != nil {
 		return err
 	}
 	entry := kadm.AlterClientQuotaEntry{Entity: entity}
@@ -309,5 +309,5 @@ func (d *DeleteQuota) Run(s *ops.Session) error {
 	if s.JSON {
 		return s.Value(quotas)
 	}
-	return s.Line("%s deleted", counted(len(quotas), "quota"))
+	return s.Line("%s deleted", show.Counted(len(quotas), "quota", "quotas"))
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
+	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 )
 
@@ -48,7 +49,7 @@ func (r *RemoveACLs) Run(s *ops.Session) error {
 			return err
 		}
 	}
-	if err := s.Confirm(r.Yes, "Remove "+counted(len(rules), "ACL")+"?"); err != nil {
+	if err := s.Confirm(r.Yes, "Remove "+show.Counted(len(rules), "ACL", "ACLs")+"?"); err != nil {
 		return err
 	}
 	if err := remove(s, client, rules); err != nil {
@@ -57,7 +58,7 @@ func (r *RemoveACLs) Run(s *ops.Session) error {
 	if s.JSON {
 		return s.Value(rules)
 	}
-	return s.Line("%s removed", counted(len(rules), "ACL"))
+	return s.Line("%s removed", show.Counted(len(rules), "ACL", "ACLs"))
 }
 
 // wanted returns which rules are meant.

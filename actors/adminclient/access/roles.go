@@ -167,7 +167,8 @@ func (r *RemoveMembers) Run(s *ops.Session) error {
 				quoted(who(one.Principal)), quoted(group))
 		}
 	}
-	question := fmt.Sprintf("Remove %s from role %s?", counted(len(members), "user"), quoted(group))
+	question := fmt.Sprintf("Remove %s from role %s?",
+		show.Counted(len(members), "user", "users"), quoted(group))
 	if err := s.Confirm(r.Yes, question); err != nil {
 		return err
 	}

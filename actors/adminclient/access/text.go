@@ -28,14 +28,6 @@ func quoted(text string) string {
 	return `"` + show.Cut(show.Text(text), most) + `"`
 }
 
-// counted writes a number with its noun.
-func counted(number int, noun string) string {
-	if number == 1 {
-		return "1 " + noun
-	}
-	return show.Count(int64(number)) + " " + noun + "s"
-}
-
 // listed joins texts as in a sentence: "a, b and c".
 func listed(texts []string) string {
 	if len(texts) < 2 {

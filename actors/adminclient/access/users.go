@@ -239,7 +239,7 @@ func (d *DeleteUsers) Run(s *ops.Session) error {
 		s.Note("Warning: you are logged in as %s. Once that user is deleted, only another administrator "+
 			"can create it again.", quoted(own.Name))
 	}
-	if err := s.Confirm(d.Yes, "Delete "+counted(len(users), "user")+"?"); err != nil {
+	if err := s.Confirm(d.Yes, "Delete "+show.Counted(len(users), "user", "users")+"?"); err != nil {
 		return err
 	}
 	deleted, problems := []User{}, []error(nil)
@@ -254,7 +254,7 @@ func (d *DeleteUsers) Run(s *ops.Session) error {
 		return errors.Join(append(problems, s.Value(deleted))...)
 	}
 	if len(deleted) > 0 {
-		problems = append(problems, s.Line("%s deleted", counted(len(deleted), "user")))
+		problems = append(problems, s.Line("%s deleted", show.Counted(len(deleted), "user", "users")))
 		s.Note("Roles, ACLs and quotas stay, and count for a new user of the same name: " +
 			"see role remove, acl remove and quota delete.")
 	}

@@ -54,7 +54,7 @@ func (d *Delete) Run(s *ops.Session) error {
 	if err := printLosses(s, lossesOf(groups)); err != nil {
 		return err
 	}
-	question := fmt.Sprintf("Delete %s and forget these positions?", plural(len(groups), "group"))
+	question := "Delete " + show.Counted(len(groups), "group", "groups") + " and forget these positions?"
 	if err := s.Confirm(d.Yes, question); err != nil {
 		return err
 	}
@@ -72,7 +72,7 @@ func (d *Delete) Run(s *ops.Session) error {
 			failed = append(failed, fmt.Errorf("group %s: %w", show.Text(one.Group), one.Err))
 		}
 	}
-	s.Note("deleted %s", plural(len(names)-len(failed), "group"))
+	s.Note("deleted %s", show.Counted(len(names)-len(failed), "group", "groups"))
 	return errors.Join(failed...)
 }
 

@@ -3,7 +3,6 @@ package groups
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -141,12 +140,4 @@ func host(text string) string {
 		return text[1:]
 	}
 	return text
-}
-
-// plural writes a number with its word: "1 member", "3 members".
-func plural(number int, word string) string {
-	if number == 1 {
-		return "1 " + word
-	}
-	return fmt.Sprintf("%s %ss", show.Count(int64(number)), word)
 }

@@ -69,7 +69,7 @@ func (g *Group) nameMembers(positions map[topicPartition]*Position) {
 	}
 	for p, count := range readers {
 		if count > 1 {
-			p.Member = plural(count, "member")
+			p.Member = show.Counted(count, "member", "members")
 		}
 	}
 }

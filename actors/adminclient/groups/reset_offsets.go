@@ -136,7 +136,7 @@ func (g *Group) inUse(change string) error {
 		clients = append(clients, "…")
 	}
 	return fmt.Errorf("group %s has %s (%s): it can be %s when they have stopped", show.Text(g.Name),
-		plural(len(g.Members), "member"), strings.Join(clients, ", "), change)
+		show.Counted(len(g.Members), "member", "members"), strings.Join(clients, ", "), change)
 }
 
 func printMoves(s *ops.Session, moves []Move) error {
@@ -187,7 +187,8 @@ func (c *cluster) commit(g *Group, moves []Move) error {
 	case err != nil:
 		return fmt.Errorf("group %s: %w", show.Text(g.Name), err)
 	}
-	c.session.Note("moved group %s in %s", show.Text(g.Name), plural(len(moves), "partition"))
+	c.session.Note("moved group %s in %s", show.Text(g.Name),
+		show.Counted(len(moves), "partition", "partitions"))
 	return nil
 }
 

@@ -92,20 +92,20 @@ func (g *Group) print(s *ops.Session) error {
 // 3m 2s ago".
 func (g *Group) sentence() string {
 	kind := strings.TrimSpace(show.Text(g.Type) + " group")
-	parts := []string{kind, show.Text(g.State), plural(len(g.Members), "member")}
+	parts := []string{kind, show.Text(g.State), show.Counted(len(g.Members), "member", "members")}
 	switch {
 	case g.Lag == nil && g.incomplete():
 		parts = append(parts, "lag unknown")
 	case g.Lag == nil:
 	case g.LagAtLeast:
-		parts = append(parts, "at least "+plural(int(*g.Lag), "record")+" behind")
+		parts = append(parts, "at least "+show.Counted(*g.Lag, "record", "records")+" behind")
 	case *g.Lag == 0:
 		parts = append(parts, "nothing left to read")
 	default:
-		parts = append(parts, plural(int(*g.Lag), "record")+" behind")
+		parts = append(parts, show.Counted(*g.Lag, "record", "records")+" behind")
 	}
 	if g.Lag != nil && g.unknown > 0 {
-		parts = append(parts, plural(g.unknown, "partition")+" unknown")
+		parts = append(parts, show.Counted(g.unknown, "partition", "partitions")+" unknown")
 	}
 	if g.TimeLag != nil && *g.TimeLag > 0 {
 		parts = append(parts, "the oldest from "+length(*g.TimeLag)+" ago")

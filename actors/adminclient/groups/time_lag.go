@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
+	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/internal/backoff"
 	"github.com/chronik-go/chronik/internal/logreader"
@@ -38,13 +39,13 @@ func (c *cluster) measureTimeLag(groups []*Group, most int) error {
 	if len(wanted) > maxAges {
 		wanted = wanted[:maxAges]
 		c.session.Note("how old the next record is will be looked up in %s, those that are furthest behind",
-			plural(maxAges, "partition"))
+			show.Counted(maxAges, "partition", "partitions"))
 	}
 	if len(wanted) == 0 {
 		return nil
 	}
 	progress := c.session.Progress("looked at partitions", int64(len(wanted)), func(n int64) string {
-		return plural(int(n), "partition")
+		return show.Counted(n, "partition", "partitions")
 	})
 	ctx, cancel := context.WithTimeout(c.ctx, timeLagTimeout)
 	var unknown atomic.Int64
@@ -77,7 +78,7 @@ func (c *cluster) measureTimeLag(groups []*Group, most int) error {
 	progress.End()
 	if failed := unknown.Load(); failed > 0 && c.ctx.Err() == nil {
 		c.session.Note("how old the next record is could not be read in %s; %s",
-			plural(int(failed), "partition"), why)
+			show.Counted(failed, "partition", "partitions"), why)
 	}
 	return c.ctx.Err()
 }

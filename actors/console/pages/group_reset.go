@@ -102,14 +102,14 @@ func planMove(v *pageRequest) (*plan, error) {
 	}
 	if skipped > 0 {
 		p.Sentences = append(p.Sentences,
-			plural(skipped, "record", "records")+" will be skipped: the group does not read them.")
+			show.Counted(skipped, "record", "records")+" will be skipped: the group does not read them.")
 	}
 	if repeated > 0 {
-		p.Sentences = append(p.Sentences, plural(repeated, "record", "records")+" will be read again.")
+		p.Sentences = append(p.Sentences, show.Counted(repeated, "record", "records")+" will be read again.")
 	}
 	if rest := len(moves) - len(p.Rows); rest > 0 {
 		p.Sentences = append(p.Sentences,
-			plural(rest, "more partition is", "more partitions are")+" not listed here.")
+			show.Counted(rest, "more partition is", "more partitions are")+" not listed here.")
 	}
 	return p, nil
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/actors/ops/admin"
 )
 
@@ -156,15 +157,15 @@ func lacks(own *admin.Status, node *nodeRow) (found []string) {
 		found = append(found, sentence(errorText(status.NotReady)))
 	}
 	if status.Offline > 0 {
-		offline := plural(status.Offline, "replica is offline", "replicas are offline")
+		offline := show.Counted(status.Offline, "replica is offline", "replicas are offline")
 		found = append(found, offline+"; its log says why")
 	}
 	if status.BucketProblem != "" {
 		found = append(found, "It cannot upload records, or find them in the bucket: "+status.BucketProblem)
 	}
 	if status.Strays > 0 {
-		found = append(found, plural(status.Strays, "directory on its disk is", "directories on its disk are")+
-			" of partitions that nobody knows")
+		strays := show.Counted(status.Strays, "directory on its disk is", "directories on its disk are")
+		found = append(found, strays+" of partitions that nobody knows")
 	}
 	return found
 }

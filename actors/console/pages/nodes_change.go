@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/chronik-go/chronik/actors/adminclient/nodeapi"
+	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/actors/ops/admin"
 )
 
@@ -81,7 +82,7 @@ func planBalance(v *pageRequest) (*plan, error) {
 		if one.Registered {
 			replicas, leaders, count = replicas+one.Replicas, leaders+one.Leaders, count+1
 			p.Sentences = append(p.Sentences, fmt.Sprintf("Node %d has %s and leads %d.", one.ID,
-				plural(one.Replicas, "replica", "replicas"), one.Leaders))
+				show.Counted(one.Replicas, "replica", "replicas"), one.Leaders))
 		}
 	}
 	p.Sentences = append(p.Sentences,
@@ -93,7 +94,7 @@ func planBalance(v *pageRequest) (*plan, error) {
 		if v.form.Has("keep") {
 			fate = " placed by hand, and will stay."
 		}
-		p.Sentences = append(p.Sentences, plural(status.Pinned, "partition was", "partitions were")+fate)
+		p.Sentences = append(p.Sentences, show.Counted(status.Pinned, "partition was", "partitions were")+fate)
 	}
 	return p, nil
 }
@@ -115,7 +116,7 @@ func planAddReplicas(v *pageRequest) (*plan, error) {
 	return &plan{
 		Title: "Add the missing replicas?", Button: "Add replicas",
 		Sentences: []string{
-			plural(status.FewReplicas, "partition has", "partitions have") +
+			show.Counted(status.FewReplicas, "partition has", "partitions have") +
 				" fewer replicas than replication_factor says.",
 			"Their records are copied in the background, and take space on the disks of more nodes.",
 		},
@@ -165,10 +166,10 @@ func planRemoval(v *pageRequest) (*plan, error) {
 		add("It has never joined. The others expect it no longer.")
 		return p, nil
 	case node.Alive:
-		add(plural(node.Replicas, "replica moves", "replicas move") +
+		add(show.Counted(node.Replicas, "replica moves", "replicas move") +
 			" to other nodes first. Clients go on meanwhile.")
 	default:
-		add("It does not answer. Its " + plural(node.Replicas, "replica is", "replicas are") +
+		add("It does not answer. Its " + show.Counted(node.Replicas, "replica is", "replicas are") +
 			" made again on other nodes, from those that are left.")
 	}
 	if request.FewerReplicas {

@@ -3,6 +3,7 @@ package pages
 import (
 	"fmt"
 
+	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/actors/ops/admin"
 )
 
@@ -43,7 +44,7 @@ func cancelRemoval(v *pageRequest) (flash, to string, err error) {
 func planAutomaticOn(v *pageRequest) (*plan, error) {
 	held := "The plan cannot be read now, so it is not known which moves will start."
 	if current, err := v.node(v.host.NodeID).Plan(v.ctx); err == nil {
-		held = plural(current.Held, "move is", "moves are") + " held now, and will start."
+		held = show.Counted(current.Held, "move is", "moves are") + " held now, and will start."
 	}
 	return &plan{
 		Title: "Turn automatic moves on?", Button: "Turn on",

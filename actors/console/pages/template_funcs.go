@@ -20,7 +20,7 @@ func functions() template.FuncMap {
 		"length": func(n any) string { return number(n, lengthText) },
 		"time":   timeElement,
 		"path":   url.PathEscape,
-		"plural": plural,
+		"plural": show.Counted[int],
 		"join":   func(values any, by string) string { return joined(values, by) },
 		"mood":   groupMood,
 		"full":   full,
@@ -77,13 +77,6 @@ func rateText(perSecond float64) string {
 // lengthText writes a length of time that is given in seconds.
 func lengthText(seconds float64) string {
 	return show.Time(time.Duration(seconds * float64(time.Second)))
-}
-
-func plural(n int, one, more string) string {
-	if n == 1 {
-		return "1 " + one
-	}
-	return show.Count(int64(n)) + " " + more
 }
 
 func joined(values any, by string) string {

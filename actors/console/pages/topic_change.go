@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/actors/adminclient/topics"
 )
 
@@ -40,10 +41,10 @@ func planPartitions(v *pageRequest) (*plan, error) {
 	}
 	if int(wanted) <= t.Partitions {
 		return nil, misuse("%s has %s already, and they cannot become fewer.", t.Name,
-			plural(t.Partitions, "partition", "partitions"))
+			show.Counted(t.Partitions, "partition", "partitions"))
 	}
 	return &plan{
-		Title: "Add " + plural(int(wanted)-t.Partitions, "partition", "partitions") + " to " + t.Name + "?",
+		Title: "Add " + show.Counted(int(wanted)-t.Partitions, "partition", "partitions") + " to " + t.Name + "?",
 		Sentences: []string{
 			"There can never be fewer again.",
 			"New records with a key may go to another partition than older ones with the same key.",
@@ -58,7 +59,7 @@ func addPartitions(v *pageRequest) (flash, to string, err error) {
 		return "", "", err
 	}
 	err = v.run(&topics.Set{Words: []string{v.value("topic")}, Partitions: int32(wanted)})
-	return "There are " + plural(int(wanted), "partition", "partitions") + " now.", "", err
+	return "There are " + show.Counted(wanted, "partition", "partitions") + " now.", "", err
 }
 
 func planDeletion(v *pageRequest) (*plan, error) {
@@ -68,7 +69,7 @@ func planDeletion(v *pageRequest) (*plan, error) {
 	}
 	p := &plan{Title: "Delete topic " + t.Name + "?", Word: t.Name, Button: "Delete for good"}
 	p.Sentences = []string{
-		number(t.Records, func(n float64) string { return plural(int(n), "record", "records") }) + " (" +
+		number(t.Records, func(n float64) string { return show.Counted(int(n), "record", "records") }) + " (" +
 			bytesText(t.Bytes) +
 			") will be gone. Nothing brings them back.",
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/actors/ops/admin"
 )
 
@@ -172,7 +173,7 @@ func (d *drawing) row(l *actorGroup) treeRow {
 	}
 	t.State, t.Mood = "idle", "rest"
 	if busy > 0 {
-		t.State, t.Mood = plural(busy, "busy", "busy"), "good"
+		t.State, t.Mood = show.Counted(busy, "busy", "busy"), "good"
 	}
 	t.Fresh = d.now.Sub(t.FailedAt) < freshTime
 	return t
