@@ -116,10 +116,7 @@ func (w *topicWriter) onFlush(c *kit.Context) {
 			w.finishWrite(c, err)
 		}
 	default:
-		w.topic.Links.Link(leader.Node).Tell(link.Call{
-			Node: leader.Node, Service: link.ServiceAudit, Body: bytes.Join(w.next(), lineBreak), Timeout: timeout,
-			ReplyTo: c.Self(), Token: w.writing,
-		})
+		appendMethod.Send(w.topic.Links, leader.Node, w.next(), c.Self(), w.writing)
 	}
 }
 
@@ -127,9 +124,15 @@ var (
 	errNoLeader = errors.New("the topic has no leader here")
 	errTimeout  = errors.New("no answer came in time")
 	errDiskLow  = errors.New("the disk is nearly full")
-
-	lineBreak = []byte{'\n'}
 )
+
+// appendMethod forwards records to the leader of the topic, one on each line.
+var appendMethod = link.Method[[][]byte, link.None]{
+	Service: link.ServiceAudit, Timeout: timeout, Response: link.Empty,
+	Request: link.NewCodec(
+		func(records [][]byte) []byte { return bytes.Join(records, []byte("\n")) },
+		func(body []byte) ([][]byte, error) { return bytes.Split(body, []byte("\n")), nil }),
+}
 
 func (w *topicWriter) create(c *kit.Context) {
 	configs := make(map[string]*string, len(topicConfigs))
@@ -201,7 +204,7 @@ func (w *topicWriter) onProposed(c *kit.Context, m group.Proposed) {
 	}
 	if one, waits := w.forwarded[m.Token]; waits {
 		delete(w.forwarded, m.Token)
-		one.ReplyTo.Tell(link.Answer{Token: one.Token, Err: m.Err})
+		appendMethod.Answer(one, link.None{}, m.Err)
 	}
 }
 
@@ -244,13 +247,15 @@ func (w *topicWriter) finishWrite(c *kit.Context, err error) {
 // onIncoming writes the records of another node.
 func (w *topicWriter) onIncoming(c *kit.Context, m link.Incoming) {
 	kept, err := w.topic.Image().Topic(image.AuditTopic), errNoLeader
-	switch {
+	switch records, ok := appendMethod.Accept(m); {
+	case !ok:
+		return
 	case kept == nil:
 	case len(w.forwarded) >= maxForwarded:
 		err = link.ErrBusy
 	default:
 		_, replica := w.leader(kept)
-		err = w.propose(c, replica, bytes.Split(m.Body, lineBreak), w.last+1)
+		err = w.propose(c, replica, records, w.last+1)
 	}
 	if err != nil {
 		m.Refuse(err)

@@ -58,7 +58,8 @@ func (a *Actor) Receive(c *kit.Context) {
 func (a *Actor) onIncoming(c *kit.Context, m link.Incoming) {
 	switch request, err := tunnel.ParseCall(m.Body); {
 	case err == nil && request.Kind == tunnel.SearchCall:
-		a.onSearchCall(c, m, request)
+		m.Body = request.Body
+		a.onSearchCall(c, m, Person(request.Who))
 	case err == nil && request.Kind == tunnel.HistoryCall:
 		m.Body = request.Body
 		a.options.History.Tell(m)

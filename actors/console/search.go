@@ -1,8 +1,8 @@
 package console
 
 import (
+	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"strconv"
 	"strings"
@@ -79,60 +79,28 @@ func (s *searches) refuse() {
 	s.waiting = nil
 }
 
+var searchMethod = tunnel.NewMethod(link.JSON[search.Query](), link.JSON[search.Found]())
+
 // onSearchCall runs a search step for a console user on another node.
-func (a *Actor) onSearchCall(c *kit.Context, m link.Incoming, request tunnel.Call) {
-	var query search.Query
-	if err := json.Unmarshal(request.Body, &query); err != nil {
-		m.Refuse(err)
-		return
+func (a *Actor) onSearchCall(c *kit.Context, m link.Incoming, who Person) {
+	if query, ok := searchMethod.Accept(m); ok {
+		a.onSearch(c, Search{Who: who, Query: query, ReplyTo: kit.AddressFor("search", func(message any) {
+			if found, is := message.(search.Found); is {
+				searchMethod.Answer(m, found, found.Err)
+			}
+		})})
 	}
-	who := Person(request.Who)
-	a.onSearch(c, Search{Who: who, Query: query, ReplyTo: kit.AddressFor("search", func(message any) {
-		found, is := message.(search.Found)
-		if !is {
-			return
-		}
-		body, err := json.Marshal(found)
-		if err = errors.Join(found.Err, err); err != nil {
-			m.Refuse(err)
-			return
-		}
-		m.ReplyTo.Tell(link.Answer{Token: m.Token, Body: body})
-	})})
 }
 
 // Search runs one step of a search on node, which should lead the query's partitions, with the permissions of
 // who. A step usually takes less than a second. The caller must not use query afterwards.
 func (h *Host) Search(ctx context.Context, who Person, node int32, query search.Query) (search.Found, error) {
-	var found search.Found
 	if node != h.NodeID {
-		if h.Links == nil {
-			return found, link.ErrDown
-		}
-		body, err := json.Marshal(query)
-		if err != nil {
-			return found, err
-		}
-		call := tunnel.Call{Kind: tunnel.SearchCall, Who: tunnel.Client(who), Body: body}
-		body, err = tunnel.CallPeer(ctx, h.Links.Link(node), node, &call)
-		if err == nil {
-			err = json.Unmarshal(body, &found)
-		}
-		return found, err
+		call := tunnel.Call{Kind: tunnel.SearchCall, Who: tunnel.Client(who)}
+		return tunnel.CallPeer(ctx, h.Links, node, call, searchMethod, query)
 	}
-	answer := make(chan search.Found, 1)
-	h.Actor.Tell(Search{Who: who, Query: query, ReplyTo: kit.AddressFor("search", func(message any) {
-		if m, is := message.(search.Found); is {
-			select {
-			case answer <- m:
-			default: // a second answer, of an actor that has failed
-			}
-		}
-	})})
-	select {
-	case found = <-answer:
-		return found, found.Err
-	case <-ctx.Done():
-		return found, ctx.Err()
-	}
+	found, err := link.Await[search.Found](ctx, func(replyTo kit.Address) {
+		h.Actor.Tell(Search{Who: who, Query: query, ReplyTo: replyTo})
+	})
+	return found, cmp.Or(err, found.Err)
 }

@@ -77,8 +77,7 @@ func (q quorumCaller) answer(quorum *metadatapb.Quorum, i *image.Image, err erro
 	if err != nil {
 		outcome.Code, outcome.Message = int32(protocol.CodeOf(err)), err.Error()
 	}
-	body, err := metadatapb.EncodePeer(outcome)
-	q.replyTo.Tell(link.Answer{Token: q.token, Body: body, Err: err})
+	forwardMethod.Answer(link.Incoming{ReplyTo: q.replyTo, Token: q.token}, outcome, nil)
 }
 
 func (a *Actor) onDescribeQuorum(c *kit.Context, m DescribeQuorum) {
@@ -100,17 +99,10 @@ func (a *Actor) describe(c *kit.Context, q quorumCaller) {
 		a.core.Tell(group.DescribeMembers{ReplyTo: c.Self(), Token: token})
 		return
 	}
-	body, err := metadatapb.EncodePeer(&metadatapb.Question{
+	forwardMethod.Within(quorumTimeout).Send(a.options.Peers, node, &metadatapb.Question{
 		Hops: 1, TimeoutMs: quorumTimeout.Milliseconds(),
 		Kind: &metadatapb.Question_DescribeQuorum{DescribeQuorum: &metadatapb.DescribeQuorumRequest{}},
-	})
-	if err != nil {
-		panic("BUG: " + err.Error()) // there is no text in it
-	}
-	a.options.Peers.Link(node).Tell(link.Call{
-		Node: node, Service: link.ServiceMetadata, Body: body, Timeout: quorumTimeout,
-		ReplyTo: c.Self(), Token: token,
-	})
+	}, c.Self(), token)
 }
 
 func (a *Actor) onMembersDescribed(c *kit.Context, m group.MembersDescribed) {
@@ -134,11 +126,7 @@ func (a *Actor) onMembersDescribed(c *kit.Context, m group.MembersDescribed) {
 }
 
 func (a *Actor) onQuorumReturned(q quorumCaller, m link.Returned) {
-	outcome := &metadatapb.Outcome{}
-	err := m.Err
-	if err == nil {
-		err = metadatapb.DecodePeer(m.Body, outcome)
-	}
+	outcome, err := forwardMethod.Result(m)
 	if err != nil || outcome.GetCode() != int32(protocol.None) || outcome.GetQuorum() == nil {
 		q.answer(nil, a.image, errNotController)
 		return

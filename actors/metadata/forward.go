@@ -17,6 +17,25 @@ import (
 // broker that knows the leader better.
 const maxHops = 2
 
+// forwardMethod passes a request on to the controller.
+var forwardMethod = link.Method[*metadatapb.Question, *metadatapb.Outcome]{
+	Service: link.ServiceMetadata,
+	Request: link.Codec[*metadatapb.Question]{
+		Encode: func(question *metadatapb.Question) ([]byte, error) { return metadatapb.EncodePeer(question) },
+		Decode: func(body []byte) (*metadatapb.Question, error) {
+			question := &metadatapb.Question{}
+			return question, metadatapb.DecodePeer(body, question)
+		},
+	},
+	Response: link.Codec[*metadatapb.Outcome]{
+		Encode: func(outcome *metadatapb.Outcome) ([]byte, error) { return metadatapb.EncodePeer(outcome) },
+		Decode: func(body []byte) (*metadatapb.Outcome, error) {
+			outcome := &metadatapb.Outcome{}
+			return outcome, metadatapb.DecodePeer(body, outcome)
+		},
+	},
+}
+
 // forwardTarget returns the node to forward requests to while this node is not the controller. That is the
 // controller if it is reachable, and otherwise a cluster member, which may know or reach the controller.
 // The members are tried in turn, since a removed node may still believe that it is a member.
@@ -60,15 +79,10 @@ func (a *Actor) forward(c *kit.Context, one *proposal, node int32) {
 	}
 	remaining := max(one.deadline.Sub(c.Now()), time.Millisecond)
 	question.Hops, question.TimeoutMs = one.hops+1, remaining.Milliseconds()
-	body, err := metadatapb.EncodePeer(question)
+	err := forwardMethod.Within(remaining).TrySend(a.options.Peers, node, question, c.Self(), one.token)
 	if err != nil {
 		a.end(c, one, protocol.Errorf(protocol.InvalidRequest, "The request cannot be passed on: %v", err))
-		return
 	}
-	a.options.Peers.Link(node).Tell(link.Call{
-		Node: node, Service: link.ServiceMetadata, Body: body, Timeout: remaining,
-		ReplyTo: c.Self(), Token: one.token,
-	})
 }
 
 // end fails a proposal with err, if it is still open.
@@ -92,8 +106,8 @@ func (a *Actor) onReturned(c *kit.Context, m link.Returned) {
 		a.onCallFailed(c, one, m.Err)
 		return
 	}
-	outcome := &metadatapb.Outcome{}
-	if err := metadatapb.DecodePeer(m.Body, outcome); err != nil {
+	outcome, err := forwardMethod.Result(m)
+	if err != nil {
 		c.Log().Error().Err(err).Msg("cannot decode the controller's answer")
 		a.settle(c, one, nil, errLostLeadership)
 		return
@@ -150,10 +164,8 @@ func (a *Actor) settleApplied(c *kit.Context) {
 // onIncoming handles a request that another node has forwarded. If this node can neither propose nor
 // forward it, the response makes the sender retry.
 func (a *Actor) onIncoming(c *kit.Context, m link.Incoming) {
-	question := &metadatapb.Question{}
-	err := metadatapb.DecodePeer(m.Body, question)
-	if err != nil {
-		m.ReplyTo.Tell(link.Answer{Token: m.Token, Err: err})
+	question, ok := forwardMethod.Accept(m)
+	if !ok {
 		return
 	}
 	if question.GetDescribeQuorum() != nil {
@@ -162,7 +174,7 @@ func (a *Actor) onIncoming(c *kit.Context, m link.Incoming) {
 	}
 	request, err := controller.DecodeRequest(question)
 	if err != nil {
-		m.ReplyTo.Tell(link.Answer{Token: m.Token, Err: err})
+		m.Refuse(err)
 		return
 	}
 	one := &proposal{
@@ -203,9 +215,9 @@ func (a *Actor) answer(c *kit.Context, one *proposal, event image.Event, err err
 			outcome.Message = *text
 		}
 	}
-	body, err := metadatapb.EncodePeer(outcome)
-	if err != nil {
+	call := link.Incoming{ReplyTo: one.replyTo, Token: one.callerToken}
+	if err := forwardMethod.TryAnswer(call, outcome); err != nil {
 		c.Log().Error().Err(err).Msg("cannot encode the outcome of a metadata change")
+		call.Refuse(err)
 	}
-	one.replyTo.Tell(link.Answer{Token: one.callerToken, Body: body, Err: err})
 }

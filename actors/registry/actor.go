@@ -34,7 +34,7 @@ type Options struct {
 	Static    map[string]string   // the configs of the configuration file, by Kafka's names
 	Replicas  *partition.Table
 	Leaders   *partition.Leaders
-	Links     interface{ Link(node int32) kit.Address } // nil on a node without peers
+	Links     link.Links // nil on a node without peers
 	Metadata  kit.Address
 	LogServer kit.Address // this node's actor of LogServerSpec
 	DiskLow   func() bool
@@ -95,9 +95,9 @@ func (a *Actor) Receive(c *kit.Context) {
 	case Yield:
 		a.yield(c)
 	case link.Returned:
-		a.onResponse(c, m.Token, decodeResponse(m.Body, m.Err))
+		a.onResponse(c, m.Token, responseOf(m))
 	case link.Answer:
-		a.onResponse(c, m.Token, decodeResponse(m.Body, m.Err))
+		a.onResponse(c, m.Token, responseOf(link.Returned(m)))
 		releaseBuffer(m.Body)
 	case metadata.Submitted:
 		a.onResponse(c, m.Token, response{err: m.Err})
@@ -155,17 +155,16 @@ func (a *Actor) expect(c *kit.Context, then func(*kit.Context, response)) uint64
 }
 
 // call sends a request to the log server of a node, which may be this one.
-func (a *Actor) call(c *kit.Context, node int32, body []byte, then func(*kit.Context, response)) {
-	switch token := a.expect(c, then); {
+func (a *Actor) call(
+	c *kit.Context, node int32, header requestHeader, payload []byte, then func(*kit.Context, response),
+) {
+	switch request, token := (frame[requestHeader]{header, payload}), a.expect(c, then); {
 	case node == a.options.Node:
-		a.options.LogServer.Tell(link.Incoming{From: node, Body: body, ReplyTo: c.Self(), Token: token})
+		logMethod.SendLocal(a.options.LogServer, node, request, c.Self(), token)
 	case node == partition.NoLeader || a.options.Links == nil:
 		c.Self().Tell(link.Returned{Token: token, Err: errNoLeader})
 	default:
-		a.options.Links.Link(node).Tell(link.Call{
-			Node: node, Service: link.ServiceRegistry, Body: body, Timeout: callTimeout,
-			ReplyTo: c.Self(), Token: token,
-		})
+		logMethod.Send(a.options.Links, node, request, c.Self(), token)
 	}
 }
 

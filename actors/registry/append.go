@@ -96,7 +96,7 @@ func (a *Actor) sendAppends(c *kit.Context) {
 func (a *Actor) send(c *kit.Context, one *pendingAppend) {
 	one.inFlight = true
 	one.sends++
-	a.call(c, a.leader(), encode(requestHeader{opAppend, one.At}, one.batch), func(c *kit.Context, r response) {
+	a.call(c, a.leader(), requestHeader{opAppend, one.At}, one.batch, func(c *kit.Context, r response) {
 		switch {
 		case r.err == nil:
 			a.log.learn(r)
@@ -171,5 +171,5 @@ func (a *Actor) answerAppends(c *kit.Context) {
 
 // yield gives up this node's priority at the leader. If the call fails, the priority expires.
 func (a *Actor) yield(c *kit.Context) {
-	a.call(c, a.leader(), encode(requestHeader{opYield, a.log.position()}, nil), func(*kit.Context, response) {})
+	a.call(c, a.leader(), requestHeader{opYield, a.log.position()}, nil, func(*kit.Context, response) {})
 }

@@ -72,7 +72,7 @@ func (a *Actor) maybeRead(c *kit.Context) {
 	}
 	a.log.reading, a.log.readDue = true, false
 	node := a.source()
-	a.call(c, node, encode(requestHeader{opRead, a.log.position()}, nil), func(c *kit.Context, r response) {
+	a.call(c, node, requestHeader{opRead, a.log.position()}, nil, func(c *kit.Context, r response) {
 		a.log.reading = false
 		a.onRead(c, node, r)
 	})

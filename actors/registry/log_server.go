@@ -71,7 +71,8 @@ func (s *logServer) Receive(c *kit.Context) {
 }
 
 func (s *logServer) onIncoming(c *kit.Context, m link.Incoming) {
-	request, payload, err := decode[requestHeader](m.Body)
+	f, err := logMethod.Request.Decode(m.Body)
+	request, payload := f.header, f.payload
 	p := proposal{call: m, operation: request.Operation, replica: s.options.replica(request.Group)}
 	switch {
 	case err != nil:
@@ -97,7 +98,7 @@ func (s *logServer) onIncoming(c *kit.Context, m link.Incoming) {
 }
 
 func respond(m link.Incoming, header responseHeader, payload []byte) {
-	m.ReplyTo.Tell(link.Answer{Token: m.Token, Body: encode(header, payload)})
+	logMethod.Answer(m, frame[responseHeader]{header, payload}, nil)
 }
 
 // refuse answers with an error that a retry would not remove.

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/raftactor/link"
 )
 
 func TestAReplayAdmitsCompactionOnlyInTheLogThatItBeganWith(t *testing.T) {
@@ -26,13 +27,13 @@ func TestAReplayAdmitsCompactionOnlyInTheLogThatItBeganWith(t *testing.T) {
 }
 
 func TestATruncatedOrNewerResponseIsAnError(t *testing.T) {
-	body := encode(responseHeader{End: 7}, nil)
+	body := encode(frame[responseHeader]{header: responseHeader{End: 7}})
 	for size := range len(body) {
-		if decodeResponse(body[:size], nil).err == nil {
+		if responseOf(link.Returned{Body: body[:size]}).err == nil {
 			t.Errorf("got no error for %d of %d bytes", size, len(body))
 		}
 	}
-	if body[0]++; decodeResponse(body, nil).err == nil {
+	if body[0]++; responseOf(link.Returned{Body: body}).err == nil {
 		t.Error("got no error for an unknown version")
 	}
 }

@@ -64,7 +64,7 @@ func (a *Actor) maybeConfirm(c *kit.Context) {
 	}
 	switch {
 	case a.topic != nil:
-		a.call(c, a.leader(), encode(requestHeader{opConfirm, a.log.position()}, nil), then)
+		a.call(c, a.leader(), requestHeader{opConfirm, a.log.position()}, nil, then)
 	default:
 		// Another node may have created the topic. In that case the barrier brings the topic into the image, and
 		// refreshImage discards this call.

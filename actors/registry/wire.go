@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/raftactor/link"
 )
 
 // wireVersion is the first byte of every request and response. The package comment draws the format.
@@ -40,26 +41,37 @@ type response struct {
 	err     error
 }
 
-func encode[H requestHeader | responseHeader](header H, payload []byte) []byte {
-	body := append(newBuffer(1 + binary.Size(header) + len(payload))[:0], wireVersion)
-	body, _ = binary.Append(body, binary.BigEndian, header) // A fixed size cannot fail.
-	return append(body, payload...)
+// frame is a request or a response.
+type frame[H requestHeader | responseHeader] struct {
+	header  H
+	payload []byte
 }
 
-func decode[H requestHeader | responseHeader](body []byte) (header H, payload []byte, err error) {
+// logMethod is the call to the log server of a node.
+var logMethod = link.Method[frame[requestHeader], frame[responseHeader]]{
+	Service: link.ServiceRegistry, Timeout: callTimeout,
+	Request:  link.NewCodec(encode[requestHeader], decode[requestHeader]),
+	Response: link.NewCodec(encode[responseHeader], decode[responseHeader]),
+}
+
+func encode[H requestHeader | responseHeader](f frame[H]) []byte {
+	body := append(newBuffer(1 + binary.Size(f.header) + len(f.payload))[:0], wireVersion)
+	body, _ = binary.Append(body, binary.BigEndian, f.header) // A fixed size cannot fail.
+	return append(body, f.payload...)
+}
+
+func decode[H requestHeader | responseHeader](body []byte) (f frame[H], err error) {
 	if len(body) == 0 || body[0] != wireVersion {
-		return header, nil, fmt.Errorf("a message of the schema registry does not have version %d", wireVersion)
+		return f, fmt.Errorf("a message of the schema registry does not have version %d", wireVersion)
 	}
-	size, err := binary.Decode(body[1:], binary.BigEndian, &header)
-	return header, body[1+size:], err
+	size, err := binary.Decode(body[1:], binary.BigEndian, &f.header)
+	return frame[H]{f.header, body[1+size:]}, err
 }
 
-func decodeResponse(body []byte, err error) (r response) {
-	if err != nil {
-		return response{err: err}
+func responseOf(m link.Returned) response {
+	f, err := logMethod.Result(m)
+	if f.header.Refused {
+		f.payload, err = nil, fmt.Errorf("%s", f.payload)
 	}
-	if r.responseHeader, r.batches, r.err = decode[responseHeader](body); r.Refused {
-		r.batches, r.err = nil, fmt.Errorf("%s", r.batches)
-	}
-	return r
+	return response{responseHeader: f.header, batches: f.payload, err: err}
 }

@@ -52,7 +52,7 @@ func (a *Actor) Receive(c *kit.Context) {
 	case Read:
 		m.replyTo.Tell(answered{report: a.core.report(m.selection)})
 	case link.Incoming:
-		a.onIncoming(m)
+		readMethod.Serve(m, func(wanted selection) (*report, error) { return a.core.report(wanted), nil })
 	case kit.Stopped:
 		a.tasks.End()
 	}
@@ -74,14 +74,4 @@ func (a *Actor) onSampled(c *kit.Context, m sampled) {
 	a.core.record(m.measurement)
 	now, interval := c.Now(), time.Duration(store.Tiers[finestTier(a.options.Env.Image())].Step)*time.Second
 	c.After(now.Add(minSampleSpan).Truncate(interval).Add(interval+kit.Beat).Sub(now), tick{})
-}
-
-func (a *Actor) onIncoming(m link.Incoming) {
-	var wanted selection
-	if err := decode(m.Body, &wanted); err != nil {
-		m.Refuse(err)
-		return
-	}
-	body, err := encode(a.core.report(wanted))
-	m.ReplyTo.Tell(link.Answer{Token: m.Token, Body: body, Err: err})
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/console/history/internal/store"
+	"github.com/chronik-go/chronik/actors/frontend/tunnel"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
@@ -24,8 +25,8 @@ type Reader struct {
 	Env         *request.Env
 	MayDescribe func(acl.Resource) bool
 	Local       kit.Address // gets Read for this node
-	// Call delivers a body to the history actor of another node, and returns the body of the answer.
-	Call func(ctx context.Context, node int32, body []byte) ([]byte, error)
+	Links       link.Links  // nil: there are no other nodes
+	Who         tunnel.Client
 }
 
 // Chart returns the series that a query selects, or ErrDenied or ErrNotFound. The user needs Describe on the
@@ -119,7 +120,7 @@ func (r Reader) ask(
 					r.Env.Log.Error().Err(answers[n].err).Msg("cannot read the history of a node")
 				}
 			}()
-			answers[n] = r.askNode(ctx, node.ID, wanted)
+			answers[n].report, answers[n].err = r.askNode(ctx, node.ID, wanted)
 		})
 	}
 	all.Wait()
@@ -144,36 +145,14 @@ func cause(err error) string {
 	return "did not answer"
 }
 
-func (r Reader) askNode(ctx context.Context, node int32, wanted selection) answered {
+func (r Reader) askNode(ctx context.Context, node int32, wanted selection) (*report, error) {
 	if node == r.Env.NodeID {
-		return r.askLocal(ctx, wanted)
+		answer, err := link.Await[answered](ctx, func(replyTo kit.Address) { r.Local.Tell(Read{wanted, replyTo}) })
+		return answer.report, errors.Join(err, answer.err)
 	}
 	if !r.Env.IsAlive(node) {
-		return answered{err: link.ErrDown}
+		return nil, link.ErrDown
 	}
-	body, err := encode(wanted)
-	if err == nil {
-		body, err = r.Call(ctx, node, body)
-	}
-	if err != nil {
-		return answered{err: err}
-	}
-	result := new(report)
-	return answered{result, decode(body, result)}
-}
-
-func (r Reader) askLocal(ctx context.Context, wanted selection) answered {
-	answers := make(chan answered, 1)
-	r.Local.Tell(Read{wanted, kit.AddressFor("history", func(message any) {
-		select {
-		case answers <- message.(answered):
-		default: // This is a second answer, for an actor that has failed.
-		}
-	})})
-	select {
-	case answer := <-answers:
-		return answer
-	case <-ctx.Done():
-		return answered{err: ctx.Err()}
-	}
+	call := tunnel.Call{Kind: tunnel.HistoryCall, Who: r.Who}
+	return tunnel.CallPeer(ctx, r.Links, node, call, readMethod, wanted)
 }

@@ -7,6 +7,8 @@ import (
 	"math"
 
 	"github.com/chronik-go/chronik/actors/console/history/internal/store"
+	"github.com/chronik-go/chronik/actors/frontend/tunnel"
+	"github.com/chronik-go/chronik/raftactor/link"
 )
 
 // selection says what a Reader wants from each node.
@@ -79,15 +81,21 @@ const wireVersion = 1
 
 var errVersion = errors.New("the history of the other node has an unknown format")
 
-func encode(value any) ([]byte, error) {
+// readMethod asks another node for its report.
+var readMethod = tunnel.NewMethod(
+	link.Codec[selection]{Encode: encode[selection], Decode: decode[selection]},
+	link.Codec[*report]{Encode: encode[*report], Decode: decode[*report]})
+
+func encode[T any](value T) ([]byte, error) {
 	body := bytes.NewBuffer([]byte{wireVersion})
 	err := gob.NewEncoder(body).Encode(value)
 	return body.Bytes(), err
 }
 
-func decode(body []byte, into any) error {
+func decode[T any](body []byte) (value T, err error) {
 	if len(body) == 0 || body[0] != wireVersion {
-		return errVersion
+		return value, errVersion
 	}
-	return gob.NewDecoder(bytes.NewReader(body[1:])).Decode(into)
+	err = gob.NewDecoder(bytes.NewReader(body[1:])).Decode(&value)
+	return value, err
 }

@@ -1,12 +1,13 @@
 package tunnel
 
 import (
+	"context"
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"strings"
 
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
+	"github.com/chronik-go/chronik/raftactor/link"
 )
 
 // Kinds of calls, see the package comment.
@@ -104,8 +105,27 @@ func cutGroups(b []byte) (acl.Groups, []byte, error) {
 	}
 }
 
-// isVersionRefusal reports whether another node has refused a call for its version. Only the text of an error
-// crosses a link.
-func isVersionRefusal(err error) bool {
-	return err != nil && strings.Contains(err.Error(), "the call of a console has version")
+// NewMethod returns a method of link.ServiceConsole, whose request is the Body of a Call. Callers pass it to
+// CallPeer, and the service accepts it once ParseCall has removed the header.
+func NewMethod[Q, R any](request link.Codec[Q], response link.Codec[R]) link.Method[Q, R] {
+	return link.Method[Q, R]{
+		Service: link.ServiceConsole, Timeout: responseTimeout, Request: request, Response: response,
+		TooOld: link.RefusedWith("the call of a console has version"),
+	}
+}
+
+// CallPeer sends a request as the Body of call, and waits for the response. The error may wrap ErrNodeTooOld.
+func CallPeer[Q, R any](
+	ctx context.Context, links Links, node int32, call Call, method link.Method[Q, R], request Q,
+) (R, error) {
+	encode := method.Request.Encode
+	method.Request.Encode = func(request Q) (_ []byte, err error) {
+		call.Body, err = encode(request)
+		return call.encode(), err
+	}
+	response, err := method.Call(ctx, links, node, request)
+	if errors.Is(err, link.ErrTooOld) {
+		err = fmt.Errorf("node %d %w", node, ErrNodeTooOld)
+	}
+	return response, err
 }

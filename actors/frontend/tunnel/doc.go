@@ -55,6 +55,6 @@
 //	the wait for a relayed response        responseTimeout          the connection is closed
 //	a relayed connection without requests  idleTimeout              the serving node closes it
 //
-// The package authenticates nobody. It is imported by actors/broker and actors/console. This package is not
-// part of the supported API.
+// The package authenticates nobody. It is imported by actors/broker, actors/console and its history. This
+// package is not part of the supported API.
 package tunnel

@@ -10,7 +10,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/raftactor/link"
 )
 
@@ -22,6 +21,9 @@ const (
 
 // ErrNodeTooOld says that a node cannot act for a person with groups.
 var ErrNodeTooOld = errors.New("must be upgraded before it can serve people with groups from single sign-on")
+
+// relayMethod carries the frames of a Kafka request and its response.
+var relayMethod = NewMethod(link.Bytes, link.Bytes)
 
 // relayedConn is the client's end of a relay. It reports ErrNodeTooOld in place of a bare end of file, so
 // that the page names the cause.
@@ -42,7 +44,7 @@ func (c relayedConn) Read(b []byte) (int, error) {
 type relay struct {
 	socket net.Conn // the client is at its other end
 	node   int32
-	link   kit.Address
+	links  Links
 	who    Client
 	number uint64
 
@@ -56,7 +58,7 @@ func (r *relay) run() {
 		_ = recover() // a broken answer; the connection ends, and the client says so
 		_ = r.socket.Close()
 		over := Call{Kind: endNotice, number: r.number}
-		r.link.Tell(link.Notice{Service: link.ServiceConsole, Body: over.encode()})
+		r.links.Link(r.node).Tell(link.Notice{Service: link.ServiceConsole, Body: over.encode()})
 	}()
 	for {
 		frame, err := readFrame(r.socket)
@@ -64,8 +66,8 @@ func (r *relay) run() {
 			return
 		}
 		unwanted := requireAck(frame)
-		request := Call{Kind: kafkaCall, number: r.number, Who: r.who, Body: frame}
-		answer, err := CallPeer(context.Background(), r.link, r.node, &request)
+		call := Call{Kind: kafkaCall, number: r.number, Who: r.who}
+		answer, err := CallPeer(context.Background(), r.links, r.node, call, relayMethod, frame)
 		if errors.Is(err, ErrNodeTooOld) {
 			r.refusal.Store(&err)
 		}
@@ -76,29 +78,6 @@ func (r *relay) run() {
 		if err != nil || unwanted != nil || writeFrame(r.socket, answer) != nil {
 			return
 		}
-	}
-}
-
-// CallPeer sends a call over a peer link and waits for the response. The link always responds, with an error
-// if need be.
-func CallPeer(ctx context.Context, to kit.Address, node int32, request *Call) ([]byte, error) {
-	returned := make(chan link.Returned, 1)
-	to.Tell(link.Call{
-		Node: node, Service: link.ServiceConsole, Body: request.encode(), Timeout: responseTimeout,
-		ReplyTo: kit.AddressFor("console", func(message any) {
-			if m, is := message.(link.Returned); is {
-				returned <- m
-			}
-		}),
-	})
-	select {
-	case m := <-returned:
-		if isVersionRefusal(m.Err) {
-			return nil, fmt.Errorf("node %d %w", node, ErrNodeTooOld)
-		}
-		return m.Body, m.Err
-	case <-ctx.Done():
-		return nil, ctx.Err()
 	}
 }
 

@@ -148,6 +148,6 @@ func (t *relayServer) roundTrip(one relayedRequest) bool {
 		one.call.Refuse(fmt.Errorf("%w: %w", errEnded, err))
 		return false
 	}
-	one.call.ReplyTo.Tell(link.Answer{Token: one.call.Token, Body: response})
+	relayMethod.Answer(one.call, response, nil)
 	return true
 }

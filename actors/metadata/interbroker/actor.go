@@ -24,15 +24,17 @@ const (
 // specific error.
 const answerMargin = 100 * time.Millisecond
 
-// Links are the links to the other nodes.
-type Links interface {
-	Link(node int32) kit.Address
+// kafkaMethod carries a Kafka request. The response stays in bytes, since its layout depends on the request.
+var kafkaMethod = link.Method[*protocol.Request, []byte]{
+	Service: link.ServiceKafka, Response: link.Bytes,
+	Request: link.NewCodec(
+		func(r *protocol.Request) []byte { return protocol.AppendRequest(nil, r.Body) }, protocol.ParseRequest),
 }
 
 // Options holds the dependencies of the actor.
 type Options struct {
 	NodeID int32
-	Links  Links                // nil: there are no other nodes
+	Links  link.Links           // nil: there are no other nodes
 	Serves func(key int16) bool // reports whether Handle supports an API key
 	Handle Handle
 	Log    zerolog.Logger
@@ -66,10 +68,9 @@ type outgoing struct {
 
 // incoming is a request that this node is serving, for another node or for itself.
 type incoming struct {
-	replyTo kit.Address
-	token   uint64
-	header  protocol.Header
-	own     bool // sent by this node
+	call   link.Incoming // without its body
+	header protocol.Header
+	own    bool // sent by this node
 }
 
 // Spec returns how to spawn the actor.
@@ -121,16 +122,13 @@ func (a *Actor) onAsk(c *kit.Context, m Ask) {
 	a.last++
 	a.open.Add(a.last, outgoing{a.last, m}, c.Now().Add(m.Timeout+answerMargin))
 	a.armTimer(c)
+	header := protocol.Header{Key: m.Request.Key(), Version: m.Request.GetVersion()}
+	request := &protocol.Request{Header: header, Body: m.Request}
 	if m.Node == a.options.NodeID {
-		header := protocol.Header{Key: m.Request.Key(), Version: m.Request.GetVersion()}
-		one := incoming{replyTo: c.Self(), token: a.last, header: header, own: true}
-		a.serve(c, one, a.options.NodeID, &protocol.Request{Header: header, Body: m.Request})
+		a.serve(c, incoming{call: link.Incoming{From: m.Node, Token: a.last}, header: header, own: true}, request)
 		return
 	}
-	a.options.Links.Link(m.Node).Tell(link.Call{
-		Node: m.Node, Service: link.ServiceKafka, Body: protocol.AppendRequest(nil, m.Request),
-		Timeout: m.Timeout, ReplyTo: c.Self(), Token: a.last,
-	})
+	kafkaMethod.Within(m.Timeout).Send(a.options.Links, m.Node, request, c.Self(), a.last)
 }
 
 // onReturned relays the response of another node to the caller.
@@ -143,8 +141,7 @@ func (a *Actor) onReturned(m link.Returned) {
 		one.ask.Refuse(m.Err)
 		return
 	}
-	response, err := protocol.ReadAnswer(one.ask.Request, m.Body)
-	one.answer(response, err)
+	one.answer(protocol.ReadAnswer(one.ask.Request, m.Body))
 }
 
 func (q *outgoing) answer(response kmsg.Response, err error) {
@@ -153,26 +150,23 @@ func (q *outgoing) answer(response kmsg.Response, err error) {
 
 // onIncoming starts serving a request from another node.
 func (a *Actor) onIncoming(c *kit.Context, m link.Incoming) {
-	r, err := protocol.ParseRequest(m.Body)
-	switch {
-	case err != nil:
+	switch r, ok := kafkaMethod.Accept(m); {
+	case !ok:
 	case !a.options.Serves(r.Key):
-		err = errUnserved
+		m.Refuse(errUnserved)
 	case len(a.served) >= maxServed:
-		err = link.ErrBusy
+		m.Refuse(link.ErrBusy)
+	default:
+		m.Body = nil
+		a.serve(c, incoming{call: m, header: r.Header}, r)
 	}
-	if err != nil {
-		m.Refuse(err)
-		return
-	}
-	a.serve(c, incoming{replyTo: m.ReplyTo, token: m.Token, header: r.Header}, m.From, r)
 }
 
 // serve passes a request to Options.Handle, and spawns a child if the response takes time.
-func (a *Actor) serve(c *kit.Context, one incoming, from int32, r *protocol.Request) {
+func (a *Actor) serve(c *kit.Context, one incoming, r *protocol.Request) {
 	a.last++
 	number, self := a.last, c.Self()
-	response, work := a.options.Handle(from, r, func(response kmsg.Response) {
+	response, work := a.options.Handle(one.call.From, r, func(response kmsg.Response) {
 		self.Tell(Handled{Number: number, Response: response})
 	})
 	if response != nil {
@@ -213,20 +207,19 @@ func (a *Actor) finish(number uint64, response kmsg.Response, err error) {
 }
 
 func (a *Actor) reply(one incoming, response kmsg.Response, err error) {
-	if one.own {
-		if asked, open := a.open.Take(one.token); open {
+	switch {
+	case one.own:
+		if asked, open := a.open.Take(one.call.Token); open {
 			if err == nil {
 				response.SetVersion(one.header.Version)
 			}
 			asked.answer(response, err)
 		}
-		return
+	case err != nil:
+		one.call.Refuse(err)
+	default:
+		kafkaMethod.Answer(one.call, protocol.AppendAnswer(nil, one.header, response), nil)
 	}
-	answer := link.Answer{Token: one.token, Err: err}
-	if err == nil {
-		answer.Body = protocol.AppendAnswer(nil, one.header, response)
-	}
-	one.replyTo.Tell(answer)
 }
 
 // armTimer sets the timer to the earliest deadline. An early or needless expire is harmless as long as
@@ -258,7 +251,7 @@ func (a *Actor) onStopping() {
 	}
 	for _, one := range kit.InOrder(a.served) {
 		if !one.own {
-			one.replyTo.Tell(link.Answer{Token: one.token, Err: kit.ErrStopped})
+			one.call.Refuse(kit.ErrStopped)
 		}
 	}
 }

@@ -27,7 +27,7 @@ type world struct {
 	lost   bool                  // calls over links get no answer
 }
 
-// Link implements interbroker.Links.
+// Link implements link.Links.
 func (w *world) Link(node int32) kit.Address { return w.wires[node] }
 
 // done makes a child answer.

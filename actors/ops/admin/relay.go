@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -12,7 +13,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/raftactor/link"
 )
 
@@ -38,6 +38,24 @@ const (
 	hostHeader      = "X-Chronik-Host"
 )
 
+// relayMethod carries a relayed request. An older version accepts only GET.
+var relayMethod = link.Method[*http.Request, *http.Response]{
+	Service: link.ServicePages, Timeout: relayTimeout, TooOld: link.RefusedWith("changes are not passed on"),
+	Request:  httpCodec(http.ReadRequest),
+	Response: httpCodec(func(r *bufio.Reader) (*http.Response, error) { return http.ReadResponse(r, nil) }),
+}
+
+func httpCodec[T interface{ Write(io.Writer) error }](read func(*bufio.Reader) (T, error)) link.Codec[T] {
+	return link.Codec[T]{
+		Encode: func(message T) ([]byte, error) {
+			var body bytes.Buffer
+			err := message.Write(&body)
+			return body.Bytes(), err
+		},
+		Decode: func(body []byte) (T, error) { return read(bufio.NewReader(bytes.NewReader(body))) },
+	}
+}
+
 // relay has an authorized request answered by the node that it names. If that is this node, local answers.
 func (o *Options) relay(w http.ResponseWriter, r *http.Request, local http.HandlerFunc) {
 	wanted := r.URL.Query().Get(nodeParameter)
@@ -59,7 +77,7 @@ func (o *Options) relay(w http.ResponseWriter, r *http.Request, local http.Handl
 	answer, err := o.callPeer(r.Context(), int32(id), request)
 	if err != nil {
 		text := fmt.Sprintf("node %d does not answer: %v", id, err)
-		if strings.Contains(err.Error(), refusedByOldNode) {
+		if errors.Is(err, link.ErrTooOld) {
 			text = fmt.Sprintf("node %d runs an older version, which does not have %s", id, r.Pattern)
 		}
 		http.Error(w, text, http.StatusBadGateway)
@@ -73,9 +91,6 @@ func (o *Options) relay(w http.ResponseWriter, r *http.Request, local http.Handl
 	w.WriteHeader(answer.StatusCode)
 	_, _ = io.Copy(w, answer.Body) // fails only when the client has gone
 }
-
-// refusedByOldNode is the error of a node that accepts only GET over its peer links.
-const refusedByOldNode = "changes are not passed on"
 
 // relayedRequest returns the request for the other node. It names the caller and has no credentials.
 func relayedRequest(w http.ResponseWriter, r *http.Request) (*http.Request, error) {
@@ -113,24 +128,7 @@ func (o *Options) callPeer(ctx context.Context, node int32, request *http.Reques
 	if o.Link == nil {
 		return nil, fmt.Errorf("this node knows no others")
 	}
-	var body bytes.Buffer
-	if err := request.Write(&body); err != nil {
-		return nil, err
-	}
-	answers := make(chan link.Returned, 1)
-	o.Link(node).Tell(link.Call{
-		Node: node, Service: link.ServicePages, Body: body.Bytes(), Timeout: relayTimeout,
-		ReplyTo: kit.AddressFor("page", func(m any) { answers <- m.(link.Returned) }),
-	})
-	select {
-	case m := <-answers:
-		if m.Err != nil {
-			return nil, m.Err
-		}
-		return http.ReadResponse(bufio.NewReader(bytes.NewReader(m.Body)), request)
-	case <-ctx.Done():
-		return nil, ctx.Err()
-	}
+	return relayMethod.Call(ctx, link.LinksFunc(o.Link), node, request)
 }
 
 // onIncoming serves a request that another node has relayed, or refuses it if the queue is full.

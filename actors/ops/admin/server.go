@@ -1,8 +1,6 @@
 package admin
 
 import (
-	"bufio"
-	"bytes"
 	"container/list"
 	"context"
 	"crypto/tls"
@@ -82,9 +80,8 @@ func (s *server) serveRelayed(m link.Incoming) {
 			m.Refuse(fmt.Errorf("panic: %v", reason))
 		}
 	}()
-	request, err := http.ReadRequest(bufio.NewReader(bytes.NewReader(m.Body)))
-	if err != nil {
-		m.Refuse(err)
+	request, ok := relayMethod.Accept(m)
+	if !ok {
 		return
 	}
 	ctx := context.WithValue(context.Background(), callerKey{}, relayedCaller(request))
@@ -103,16 +100,10 @@ func (s *server) serveRelayed(m link.Incoming) {
 		m.Refuse(errResponseTooLarge)
 		return
 	}
-	answer := http.Response{
+	relayMethod.Answer(m, &http.Response{
 		StatusCode: shown.status, ProtoMajor: 1, ProtoMinor: 1, Header: shown.header,
 		ContentLength: int64(shown.body.Len()), Body: io.NopCloser(&shown.body),
-	}
-	var body bytes.Buffer
-	if err := answer.Write(&body); err != nil {
-		m.Refuse(err)
-		return
-	}
-	m.ReplyTo.Tell(link.Answer{Token: m.Token, Body: body.Bytes()})
+	}, nil)
 }
 
 type debugWriter struct{ log *zerolog.Logger }

@@ -12,6 +12,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/ops/backup/chunks"
 	"github.com/chronik-go/chronik/actors/ops/backup/jobs"
 	"github.com/chronik-go/chronik/raftactor/link"
 )
@@ -87,7 +88,7 @@ func (a *Actor) Receive(c *kit.Context) {
 	case link.Incoming:
 		a.onIncoming(c, m)
 	case served:
-		m.to.Tell(m.answer)
+		m.answer()
 	case link.Returned:
 		a.onReturned(c, m)
 	case link.Noticed:
@@ -117,19 +118,19 @@ func (a *Actor) onStarted(c *kit.Context) {
 // onIncoming answers another node, which asks for the health of this one or for a step of its job.
 func (a *Actor) onIncoming(c *kit.Context, m link.Incoming) {
 	if len(m.Body) == 0 {
-		answerJSON(m, a.ownHealth(a.options.UploadProblem.Load()))
+		healthMethod.Answer(m, a.ownHealth(a.options.UploadProblem.Load()), nil)
 		return
 	}
-	node, answer := a.options.Node, link.Answer{Token: m.Token}
-	a.tasks.Go(c, func(ctx context.Context) (err error) {
+	leader, response := a.options.Node.Chunks, chunks.Response{}
+	a.tasks.Go(c, func(ctx context.Context) error {
 		ctx, cancel := context.WithTimeout(ctx, m.Timeout)
 		defer cancel()
-		answer.Body, err = node.Answer(ctx, m.Body)
+		request, err := jobs.ChunksMethod.Request.Decode(m.Body)
+		if err == nil {
+			response, err = leader.Serve(ctx, request)
+		}
 		return err
-	}, func(err error) any {
-		answer.Err = err
-		return served{m.ReplyTo, answer}
-	})
+	}, func(err error) any { return served{m, response, err} })
 }
 
 // arm schedules a due message after a delay, capped at the backup interval.

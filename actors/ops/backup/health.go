@@ -2,7 +2,6 @@ package backup
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -37,7 +36,12 @@ type Health struct {
 	Problems []string      // a sentence for each, of all nodes
 }
 
-// nodeHealth is what a node answers, as JSON, to a call without a body.
+// healthMethod polls another node. Its empty request distinguishes it from jobs.ChunksMethod.
+var healthMethod = link.Method[link.None, nodeHealth]{
+	Service: link.ServiceBackup, Timeout: pollTimeout, Request: link.Empty, Response: link.JSON[nodeHealth](),
+}
+
+// nodeHealth is what a node tells the others about its backups.
 type nodeHealth struct {
 	Newest   string   // the name of the newest backup that it knows
 	Problems []string // those of that node alone
@@ -71,17 +75,12 @@ func NoBucket(node int32) error {
 func WithoutBucket(node int32, asked func()) kit.Address {
 	return kit.AddressFor("backup", func(message any) {
 		if m, is := message.(link.Incoming); is && len(m.Body) > 0 {
-			answerJSON(m, chunks.Response{BucketError: "it has no remote.url"})
+			jobs.ChunksMethod.Answer(m, chunks.Response{BucketError: "it has no remote.url"}, nil)
 		} else if is {
 			asked()
-			answerJSON(m, nodeHealth{Problems: []string{NoBucket(node).Error()}})
+			healthMethod.Answer(m, nodeHealth{Problems: []string{NoBucket(node).Error()}}, nil)
 		}
 	})
-}
-
-func answerJSON(m link.Incoming, answer any) {
-	body, err := json.Marshal(answer)
-	m.ReplyTo.Tell(link.Answer{Token: m.Token, Body: body, Err: err})
 }
 
 // peerNodes returns the other nodes, once all run a version that has this service.
@@ -104,9 +103,7 @@ func (a *Actor) onTick(c *kit.Context) {
 	for _, node := range nodes {
 		if !m.polled[node] {
 			m.polled[node] = true
-			a.options.Node.Link(node).Tell(link.Call{
-				Node: node, Service: link.ServiceBackup, Timeout: pollTimeout, ReplyTo: c.Self(), Token: uint64(node),
-			})
+			healthMethod.Send(link.LinksFunc(a.options.Node.Link), node, link.None{}, c.Self(), uint64(node))
 		}
 	}
 	a.maybeProbe(c)
@@ -118,8 +115,7 @@ func (a *Actor) onReturned(c *kit.Context, m link.Returned) {
 	node := int32(m.Token)
 	delete(a.monitor.polled, node)
 	delete(a.monitor.peers, node)
-	var health nodeHealth
-	if m.Err == nil && json.Unmarshal(m.Body, &health) == nil {
+	if health, err := healthMethod.Result(m); err == nil {
 		a.monitor.peers[node] = health
 		a.options.Node.Store.Distrust(health.Damaged)
 	}

@@ -2,6 +2,7 @@ package backup
 
 import (
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/ops/backup/chunks"
 	"github.com/chronik-go/chronik/actors/ops/backup/jobs"
 	"github.com/chronik-go/chronik/raftactor/link"
 )
@@ -93,9 +94,12 @@ func (probed) IsReply() {}
 
 // served brings the answer to a request of another node.
 type served struct {
-	to     kit.Address
-	answer link.Answer
+	call     link.Incoming
+	response chunks.Response
+	err      error
 }
 
+func (m served) answer() { jobs.ChunksMethod.Answer(m.call, m.response, m.err) }
+
 // Refuse sends the response to the other node even though the actor has stopped.
-func (m served) Refuse(error) { m.to.Tell(m.answer) }
+func (m served) Refuse(error) { m.answer() }

@@ -60,18 +60,11 @@ func (a *Actor) Receive(c *kit.Context) {
 }
 
 func (a *Actor) onIncoming(c *kit.Context, m link.Incoming) {
-	asked, version, err := decodeQuery(m.Body)
-	if err != nil {
-		m.Refuse(err)
-		return
+	if asked, ok := queryMethod.Accept(m); ok {
+		a.ask(c, asked.Locate, m.Timeout, func(backlogs []Backlog, err error) {
+			queryMethod.Answer(m, encodeBacklogs(asked.version, backlogs), err)
+		})
 	}
-	a.ask(c, asked, m.Timeout, func(backlogs []Backlog, err error) {
-		if err != nil {
-			m.Refuse(err)
-			return
-		}
-		m.ReplyTo.Tell(link.Answer{Token: m.Token, Body: encodeBacklogs(version, backlogs)})
-	})
 }
 
 // ask queues a query, or fails it with link.ErrBusy if the queue is full.

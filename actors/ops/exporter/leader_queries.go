@@ -17,9 +17,8 @@ type leaderQueries struct {
 
 // leaderQuery is the lag query for one partition leader.
 type leaderQuery struct {
-	Locate
+	versionedQuery
 	node    int32
-	version byte
 	indexes []int // the index in lagSnapshot.positions for each position
 }
 
@@ -29,8 +28,8 @@ func (q leaderQueries) add(node int32, at Position, index int) {
 	}
 	one := q.byNode[node]
 	if one == nil {
-		one = &leaderQuery{node: node, version: queryVersion, indexes: make([]int, 0, q.capacity)}
-		one.Positions, q.byNode[node] = make([]Position, 0, q.capacity), one
+		one = &leaderQuery{node: node, indexes: make([]int, 0, q.capacity)}
+		one.version, one.Positions, q.byNode[node] = queryVersion, make([]Position, 0, q.capacity), one
 	}
 	one.Positions, one.indexes = append(one.Positions, at), append(one.indexes, index)
 }
@@ -54,7 +53,7 @@ func (p *Page) queryLeaders(ctx context.Context, r *lagSnapshot, queries leaderQ
 	for pending := len(queries.byNode); pending > 0; {
 		select {
 		case m := <-answers:
-			if m.query.version > firstVersion && errors.Is(m.Err, link.RemoteError{Text: errBadQuery.Error()}) {
+			if m.query.version > firstVersion && errors.Is(m.Err, link.ErrTooOld) {
 				m.query.version = firstVersion
 				p.ask(m.query, answers)
 				continue
@@ -78,21 +77,15 @@ func (p *Page) ask(q *leaderQuery, answers chan<- leaderResponse) {
 		case Located:
 			answer.Located = m
 		case link.Returned:
-			if answer.Err = m.Err; m.Err == nil {
+			if _, answer.Err = queryMethod.Result(m); answer.Err == nil {
 				answer.Backlogs, answer.Err = decodeBacklogs(m.Body, q.Positions)
 			}
 		}
 		answers <- answer
 	})
-	switch {
-	case q.node == p.options.NodeID:
+	if q.node == p.options.NodeID {
 		p.options.Exporter.Tell(request)
-	case p.options.Links == nil:
-		request.Refuse(link.ErrDown)
-	default:
-		p.options.Links.Link(q.node).Tell(link.Call{
-			Node: q.node, Service: link.ServiceExporter, Body: encodeQuery(q.version, request),
-			Timeout: queryTimeout, ReplyTo: request.ReplyTo,
-		})
+	} else {
+		queryMethod.Send(p.options.Links, q.node, q.versionedQuery, request.ReplyTo, 0)
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/raftactor/link"
 )
 
 // A lag query between nodes lists positions, and its response lists their backlogs in the same order.
@@ -34,12 +35,23 @@ var (
 	errBadResponse = errors.New("cannot decode an answer about partitions")
 )
 
+// versionedQuery is a query and the version of its encoding.
+type versionedQuery struct {
+	Locate
+	version byte
+}
+
+// queryMethod carries a lag query. The response stays in bytes, since its layout depends on the query.
+var queryMethod = link.Method[versionedQuery, []byte]{
+	Service: link.ServiceExporter, Timeout: queryTimeout, TooOld: link.RefusedWith(errBadQuery.Error()),
+	Request: link.NewCodec(encodeQuery, decodeQuery), Response: link.Bytes,
+}
+
 // sameRun reports whether two consecutive positions can share the topic id and the group.
 func sameRun(a, b *Position) bool { return a.Topic == b.Topic && a.ShareGroup == b.ShareGroup }
 
-// encodeQuery encodes a query in the given version.
-func encodeQuery(version byte, m Locate) []byte {
-	positions, runs := m.Positions, 0
+func encodeQuery(m versionedQuery) []byte {
+	version, positions, runs := m.version, m.Positions, 0
 	for i := range positions {
 		if i == 0 || !sameRun(&positions[i], &positions[i-1]) {
 			runs++
@@ -70,17 +82,17 @@ func encodeQuery(version byte, m Locate) []byte {
 }
 
 // decodeQuery decodes a query, which may have up to maxOffsets positions.
-func decodeQuery(data []byte) (m Locate, version byte, err error) {
+func decodeQuery(data []byte) (versionedQuery, error) {
 	if len(data) == 0 || data[0] < firstVersion || data[0] > queryVersion {
-		return Locate{}, 0, errBadQuery
+		return versionedQuery{}, errBadQuery
 	}
-	version, d := data[0], decoder{rest: data[1:]}
-	m.SkipTimes = version > firstVersion && d.number(1) == 1
+	m, d := versionedQuery{version: data[0]}, decoder{rest: data[1:]}
+	m.SkipTimes = m.version > firstVersion && d.number(1) == 1
 	runs := d.number(uint64(len(d.rest) / minTopicBytes))
 	m.Positions = make([]Position, 0, min(len(d.rest)/minPositionBytes/4, maxOffsets))
 	for range runs {
 		at := Position{Topic: d.id()}
-		if version > firstVersion {
+		if m.version > firstVersion {
 			at.ShareGroup = d.groupID()
 		}
 		for range d.number(uint64(min(len(d.rest)/minPositionBytes, maxOffsets-len(m.Positions)))) {
@@ -90,9 +102,9 @@ func decodeQuery(data []byte) (m Locate, version byte, err error) {
 		}
 	}
 	if d.failed || len(d.rest) > 0 {
-		return Locate{}, 0, errBadQuery
+		return versionedQuery{}, errBadQuery
 	}
-	return m, version, nil
+	return m, nil
 }
 
 // encodeBacklogs encodes a response.

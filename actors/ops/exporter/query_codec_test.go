@@ -17,22 +17,23 @@ var somePositions = []Position{
 }
 
 func encodePositions(positions []Position) []byte {
-	return encodeQuery(queryVersion, Locate{Positions: positions})
+	return encodeQuery(versionedQuery{Locate{Positions: positions}, queryVersion})
 }
 
 func decodePositions(data []byte) ([]Position, error) {
-	m, _, err := decodeQuery(data)
+	m, err := decodeQuery(data)
 	return m.Positions, err
 }
 
 func TestTheFirstFormatKeepsItsBytes(t *testing.T) {
 	asked := Locate{Positions: somePositions[2:3]}
 	query := slices.Concat([]byte{1, 1, 2}, make([]byte, 15), []byte{1, 7, 5})
-	got, version, err := decodeQuery(query)
-	if err != nil || !slices.Equal(got.Positions, asked.Positions) || !slices.Equal(encodeQuery(version, asked), query) {
+	got, err := decodeQuery(query)
+	again := encodeQuery(versionedQuery{asked, got.version})
+	if err != nil || !slices.Equal(got.Positions, asked.Positions) || !slices.Equal(again, query) {
 		t.Errorf("got %+v, %v", got, err)
 	}
-	if got := encodeBacklogs(version, []Backlog{{End: 9, Since: 48, Lag: 4}}); !slices.Equal(got, []byte{1, 10, 50}) {
+	if got := encodeBacklogs(got.version, []Backlog{{End: 9, Since: 48, Lag: 4}}); !slices.Equal(got, []byte{1, 10, 50}) {
 		t.Errorf("got %v", got)
 	}
 }

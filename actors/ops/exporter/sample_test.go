@@ -9,7 +9,6 @@ import (
 
 	"github.com/chronik-go/chronik/actors/coordinator/groups/groupactor"
 	"github.com/chronik-go/chronik/actors/kit"
-	"github.com/chronik-go/chronik/actors/metadata/interbroker"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/actors/partition/shares"
 	"github.com/chronik-go/chronik/actors/request/requesttest"
@@ -51,7 +50,7 @@ func TestASampleHasAllPartitionsAndReadsNoDisk(t *testing.T) {
 }
 
 // olderPeers know only the first format. Both partitions that they are asked about end at offset 9.
-type olderPeers struct{ interbroker.Links }
+type olderPeers struct{ link.Links }
 
 func (olderPeers) Link(int32) kit.Address {
 	return kit.AddressFor("link", func(m any) {

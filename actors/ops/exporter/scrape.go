@@ -9,8 +9,8 @@ import (
 	"github.com/chronik-go/chronik/actors/coordinator/groups/groupactor"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image"
-	"github.com/chronik-go/chronik/actors/metadata/interbroker"
 	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/raftactor/link"
 )
 
 const (
@@ -31,8 +31,8 @@ type Options struct {
 	Leaders  *partition.Leaders
 	Alive    func(node int32) bool // of other nodes
 	Groups   *groupactor.Metrics
-	Exporter kit.Address       // the actor of this node, by name
-	Links    interbroker.Links // nil: there are no other nodes
+	Exporter kit.Address // the actor of this node, by name
+	Links    link.Links  // nil: there are no other nodes
 	Now      func() time.Time
 }
 

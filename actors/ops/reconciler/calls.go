@@ -1,7 +1,6 @@
 package reconciler
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"time"
@@ -18,10 +17,19 @@ const (
 	describeCall = 'd'
 )
 
-const (
-	pollTimeout     = 2 * time.Second
-	describeTimeout = 5 * time.Second
+var (
+	// pollMethod tells a node the summary of the controller's report, and asks for its usage.
+	pollMethod = link.Method[Report, *nodeUsage]{
+		Service: link.ServiceReconciler, Timeout: pollTimeout,
+		Request: link.JSON[Report](pollCall), Response: link.JSON[*nodeUsage](),
+	}
+	describeMethod = link.Method[Describe, Report]{
+		Service: link.ServiceReconciler, Timeout: 5 * time.Second,
+		Request: link.JSON[Describe](describeCall), Response: link.JSON[Report](),
+	}
 )
+
+const pollTimeout = 2 * time.Second
 
 // ErrNoController is wrapped by the error of a Describe that may succeed when it is repeated.
 var ErrNoController = errors.New("the controller cannot be reached")
@@ -57,25 +65,10 @@ func (a *Actor) onDescribe(c *kit.Context, m Describe) {
 	case !a.options.Image().Broker(leader).Reads(image.PlacementFormat):
 		m.Refuse(ErrOldController)
 	default:
-		a.describing[a.call(c, leader, describeCall, m, describeTimeout)] = m
+		token := a.nextToken()
+		a.describing[token] = m
+		describeMethod.Send(a.options.Peers, leader, m, c.Self(), token)
 	}
-}
-
-func (a *Actor) call(c *kit.Context, node int32, kind byte, body any, timeout time.Duration) (token uint64) {
-	token = a.nextToken()
-	a.options.Peers.Link(node).Tell(link.Call{
-		Node: node, Service: link.ServiceReconciler, Body: append([]byte{kind}, encode(body)...),
-		Timeout: timeout, ReplyTo: c.Self(), Token: token,
-	})
-	return token
-}
-
-func encode(value any) []byte {
-	data, err := json.Marshal(value)
-	if err != nil {
-		panic(fmt.Sprintf("BUG: got %v for a %T, want JSON", err, value))
-	}
-	return data
 }
 
 // maybePoll asks all nodes for their usage if it is too old, or older than the last intent.
@@ -96,7 +89,9 @@ func (a *Actor) maybePoll(c *kit.Context, in placement.Input, busy bool) {
 	}
 	for _, broker := range in.Image.Brokers() {
 		if broker.ID != a.options.NodeID && in.Nodes[broker.ID].Available && broker.Reads(image.PlacementFormat) {
-			u.poll.pending[a.call(c, broker.ID, pollCall, u.told, pollTimeout)] = broker.ID
+			token := a.nextToken()
+			u.poll.pending[token] = broker.ID
+			pollMethod.Send(a.options.Peers, broker.ID, u.told, c.Self(), token)
 		}
 	}
 	a.maybeEndPoll(c)
@@ -113,61 +108,41 @@ func (a *Actor) maybeEndPoll(c *kit.Context) {
 func (a *Actor) onReturned(c *kit.Context, m link.Returned) {
 	if waiting, is := a.describing[m.Token]; is {
 		delete(a.describing, m.Token)
-		var described Described
-		if err := decode(m, &described.Report); err != nil {
-			described.Err = fmt.Errorf("%w: %w", ErrNoController, err)
+		report, err := describeMethod.Result(m)
+		if err != nil {
+			err = fmt.Errorf("%w: %w", ErrNoController, err)
 		}
-		waiting.ReplyTo.Tell(described)
+		waiting.ReplyTo.Tell(Described{Report: report, Err: err})
 	}
 	if a.usage.poll == nil {
 		return
 	}
 	if node, is := a.usage.poll.pending[m.Token]; is {
 		delete(a.usage.poll.pending, m.Token)
-		if answer := new(nodeUsage); decode(m, answer) == nil { // otherwise the node counts as not measured
+		if answer, err := pollMethod.Result(m); err == nil && answer != nil { // otherwise it counts as not measured
 			a.usage.poll.answers[node] = answer
 		}
 		a.maybeEndPoll(c)
 	}
 }
 
-func decode(m link.Returned, into any) error {
-	if m.Err != nil {
-		return m.Err
-	}
-	return json.Unmarshal(m.Body, into)
-}
-
 func (a *Actor) onIncoming(c *kit.Context, m link.Incoming) {
-	answer, err := a.answer(c.Now(), m)
-	if err != nil {
-		m.Refuse(err)
+	if len(m.Body) > 0 && m.Body[0] == pollCall {
+		pollMethod.Serve(m, a.answerPoll)
 		return
 	}
-	m.ReplyTo.Tell(link.Answer{Token: m.Token, Body: encode(answer)})
+	describeMethod.Serve(m, func(request Describe) (Report, error) {
+		if !a.controls() {
+			return Report{}, errors.New("the node is not the controller")
+		}
+		return a.currentReport(c.Now(), request.Preview), nil
+	})
 }
 
-func (a *Actor) answer(now time.Time, m link.Incoming) (any, error) {
-	switch {
-	case len(m.Body) > 0 && m.Body[0] == pollCall:
-		var summary Report
-		if err := json.Unmarshal(m.Body[1:], &summary); err != nil {
-			return nil, err
-		}
-		a.options.Latest.store(summary)
-		if !a.caughtUp {
-			return nil, errors.New("the node has not opened its replicas yet")
-		}
-		return a.measure(), nil
-	case len(m.Body) > 0 && m.Body[0] == describeCall:
-		var request Describe
-		if err := json.Unmarshal(m.Body[1:], &request); err != nil {
-			return nil, err
-		}
-		if !a.controls() {
-			return nil, errors.New("the node is not the controller")
-		}
-		return a.currentReport(now, request.Preview), nil
+func (a *Actor) answerPoll(summary Report) (*nodeUsage, error) {
+	a.options.Latest.store(summary)
+	if !a.caughtUp {
+		return nil, errors.New("the node has not opened its replicas yet")
 	}
-	return nil, errors.New("unknown kind of call")
+	return a.measure(), nil
 }

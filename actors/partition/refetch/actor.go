@@ -93,8 +93,7 @@ func (a *actor) Receive(c *kit.Context) {
 	case link.Returned:
 		a.onReturned(c, m)
 	case link.Incoming:
-		body, err := serve(a.options.Table, m.Body)
-		m.ReplyTo.Tell(link.Answer{Token: m.Token, Body: body, Err: err})
+		readMethod.Serve(m, func(r request) ([]byte, error) { return serve(a.options.Table, r) })
 	case kit.Stopping:
 		a.options.Shared.OnDamage(nil)
 	}
@@ -168,10 +167,8 @@ func (a *actor) maybeCall(c *kit.Context) {
 	}
 	offset, bytes := j.repair.Wanted()
 	a.token++
-	a.options.Peers.Link(j.nodes[0]).Tell(link.Call{
-		Node: j.nodes[0], Service: link.ServiceRefetch, Timeout: callTimeout, ReplyTo: c.Self(), Token: a.token,
-		Body: request{version, j.TopicID, j.Partition, offset, int32(min(bytes, chunkBytes))}.encode(),
-	})
+	wanted := request{version, j.TopicID, j.Partition, offset, int32(min(bytes, chunkBytes))}
+	readMethod.Send(a.options.Peers, j.nodes[0], wanted, c.Self(), a.token)
 }
 
 func (a *actor) onReturned(c *kit.Context, m link.Returned) {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/raftactor/link/wire"
 )
 
@@ -14,6 +15,12 @@ const (
 	// chunkBytes bounds an answer, unless its first batch is larger.
 	chunkBytes = 1 << 20
 )
+
+// readMethod asks another replica for a copy of batches.
+var readMethod = link.Method[request, []byte]{
+	Service: link.ServiceRefetch, Timeout: callTimeout,
+	Request: link.NewCodec(request.encode, decodeRequest), Response: link.Bytes,
+}
 
 // request is the body of a call.
 type request struct {
@@ -29,13 +36,16 @@ func (r request) encode() []byte {
 	return body
 }
 
-// serve reads the batches that another node asks for.
-func serve(table *partition.Table, body []byte) ([]byte, error) {
-	var r request
+func decodeRequest(body []byte) (r request, err error) {
 	n, err := binary.Decode(body, binary.BigEndian, &r)
 	if err != nil || n != len(body) || r.Version != version {
-		return nil, errors.New("the request for batches is damaged, or of a newer version")
+		err = errors.New("the request for batches is damaged, or of a newer version")
 	}
+	return r, err
+}
+
+// serve reads the batches that another node asks for.
+func serve(table *partition.Table, r request) ([]byte, error) {
 	replica := table.LookupID(r.Topic, r.Partition)
 	if replica == nil || replica.View() == nil {
 		return nil, errors.New("the partition is not open on this node")

@@ -81,7 +81,7 @@ func (q *pendingTransfer) isOf(message any) bool {
 
 func (q *pendingTransfer) answer(err error) {
 	if q.peer {
-		q.replyTo.Tell(link.Answer{Token: q.token, Err: err})
+		transferMethod.Answer(link.Incoming{ReplyTo: q.replyTo, Token: q.token}, link.None{}, err)
 		return
 	}
 	q.replyTo.Tell(group.Transferred{Group: q.group, Token: q.token, Err: err})
@@ -105,10 +105,8 @@ func (a *Actor) onTransferLeadership(c *kit.Context, m TransferLeadership) {
 		one.answer(errTooMany)
 		return
 	}
-	a.options.Peers.Link(l.Node).Tell(link.Call{
-		Node: l.Node, Service: link.ServiceLeaders, Body: transferRequest{m.Group, m.To}.encode(),
-		Timeout: m.Timeout, ReplyTo: c.Self(), Token: token,
-	})
+	request := transferRequest{m.Group, m.To}
+	transferMethod.Within(m.Timeout).Send(a.options.Peers, l.Node, request, c.Self(), token)
 }
 
 // transfer asks the local Raft group to transfer its leadership to replica to (Raft thesis §3.10).
@@ -130,16 +128,9 @@ func (a *Actor) transfer(c *kit.Context, one pendingTransfer, to uint64) {
 func (a *Actor) onIncoming(c *kit.Context, m link.Incoming) {
 	if isStateRequest(m.Body) {
 		a.onStateRequest(c, m)
-		return
+	} else if r, ok := transferMethod.Accept(m); ok {
+		a.transfer(c, pendingTransfer{group: r.group, replyTo: m.ReplyTo, token: m.Token, peer: true}, r.to)
 	}
-	one := pendingTransfer{replyTo: m.ReplyTo, token: m.Token, peer: true}
-	h, err := decodeTransferRequest(m.Body)
-	if err != nil {
-		one.answer(err)
-		return
-	}
-	one.group = h.group
-	a.transfer(c, one, h.to)
 }
 
 // onStopping answers all requests that wait for this manager. Otherwise they would wait for their deadlines,

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"math"
 
+	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
@@ -21,6 +22,11 @@ const (
 )
 
 var errCall = errors.New("cannot decode a call about leaders: sent by a newer version")
+
+var transferMethod = link.Method[transferRequest, link.None]{
+	Service: link.ServiceLeaders,
+	Request: link.NewCodec(transferRequest.encode, decodeTransferRequest), Response: link.Empty,
+}
 
 func (h transferRequest) encode() []byte {
 	b := []byte{callVersion, callTransfer}

@@ -6,6 +6,7 @@ import (
 	"math"
 
 	"github.com/chronik-go/chronik/raftactor/group"
+	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
@@ -31,6 +32,12 @@ const (
 )
 
 var errStates = errors.New("cannot decode an answer about group members: sent by a newer version")
+
+var statesMethod = link.Method[[]wal.GroupID, []groupState]{
+	Service: link.ServiceLeaders, Timeout: 2 * stateTimeout,
+	Request:  link.NewCodec(encodeStateRequest, decodeStateRequest),
+	Response: link.NewCodec(encodeStates, decodeStates),
+}
 
 func encodeStateRequest(groups []wal.GroupID) []byte {
 	b := []byte{callVersion, callStates}

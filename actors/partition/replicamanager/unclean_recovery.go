@@ -203,10 +203,7 @@ func (a *Actor) requestStates(c *kit.Context, one *quorumCheck, node int32, grou
 		a.recovery.last++
 		token := recoveryToken | a.recovery.last
 		a.recovery.calls[token] = one.number
-		a.options.Peers.Link(node).Tell(link.Call{
-			Node: node, Service: link.ServiceLeaders, Body: encodeStateRequest(groups),
-			Timeout: 2 * stateTimeout, ReplyTo: c.Self(), Token: token,
-		})
+		statesMethod.Send(a.options.Peers, node, groups, c.Self(), token)
 	}
 }
 
@@ -257,7 +254,7 @@ func (a *Actor) finishQuery(c *kit.Context, m stateDeadline) {
 	}
 	delete(a.recovery.queries, m.number)
 	if g.peer != nil {
-		g.peer.ReplyTo.Tell(link.Answer{Token: g.peer.Token, Body: encodeStates(g.all)})
+		statesMethod.Answer(*g.peer, g.all, nil)
 		return
 	}
 	a.recordStates(c, g.quorumCheck, g.all)
@@ -265,7 +262,7 @@ func (a *Actor) finishQuery(c *kit.Context, m stateDeadline) {
 
 // onStateRequest handles another node's request for the states of local replicas.
 func (a *Actor) onStateRequest(c *kit.Context, m link.Incoming) {
-	groups, err := decodeStateRequest(m.Body)
+	groups, err := statesMethod.Request.Decode(m.Body)
 	if err != nil || len(a.recovery.queries) >= maxChecks {
 		m.Refuse(errors.Join(err, errTooManyChecks))
 		return
@@ -282,12 +279,9 @@ func (a *Actor) onStateResponse(c *kit.Context, m link.Returned) bool {
 		return false
 	}
 	delete(a.recovery.calls, m.Token)
-	var all []groupState
-	if m.Err == nil {
-		var err error
-		if all, err = decodeStates(m.Body); err != nil {
-			c.Log().Warn().Err(err).Msg("cannot decode an answer from another node")
-		}
+	all, err := statesMethod.Result(m)
+	if errors.Is(err, errStates) {
+		c.Log().Warn().Err(err).Msg("cannot decode an answer from another node")
 	}
 	a.recordStates(c, number, all)
 	return true

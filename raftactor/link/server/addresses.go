@@ -3,7 +3,6 @@ package server
 import (
 	"context"
 	"crypto/x509"
-	"strconv"
 	"strings"
 
 	"github.com/chronik-go/chronik/actors/kit"
@@ -11,8 +10,16 @@ import (
 )
 
 // lookupTimeout bounds a call of link.ServiceAddresses, so that the hello that waits for it is still answered
-// in time. The body of the call is a node id in decimal; the answer has addresses with spaces between them.
+// in time.
 const lookupTimeout = helloTimeout / 2
+
+// lookupMethod asks for the addresses of a node.
+var lookupMethod = link.Method[int32, []string]{
+	Service: link.ServiceAddresses, Timeout: lookupTimeout, Request: link.JSON[int32](),
+	Response: link.NewCodec(
+		func(addresses []string) []byte { return []byte(strings.Join(addresses, " ")) },
+		func(body []byte) ([]string, error) { return strings.Fields(string(body)), nil }),
+}
 
 func (h *handler) addresses(node int32) []string {
 	if h.config.Addresses == nil {
@@ -40,15 +47,12 @@ func (h *handler) confirmedByPeers(stream context.Context, node int32, leaf *x50
 		}
 	})
 	for _, other := range others {
-		peers.Link(other).Tell(link.Call{
-			Node: other, Service: link.ServiceAddresses, Body: []byte(strconv.Itoa(int(node))),
-			Timeout: lookupTimeout, ReplyTo: replyTo,
-		})
+		lookupMethod.Send(peers, other, node, replyTo, 0)
 	}
 	for range others {
 		select {
 		case answer := <-answers:
-			if answer.Err == nil && names(leaf, strings.Fields(string(answer.Body))...) {
+			if addresses, err := lookupMethod.Result(answer); err == nil && names(leaf, addresses...) {
 				return true
 			}
 		case <-ctx.Done():
@@ -60,14 +64,7 @@ func (h *handler) confirmedByPeers(stream context.Context, node int32, leaf *x50
 
 // answerLookup is link.ServiceAddresses.
 func (h *handler) answerLookup(message any) {
-	call, is := message.(link.Incoming)
-	if !is {
-		return
+	if call, is := message.(link.Incoming); is {
+		lookupMethod.Serve(call, func(node int32) ([]string, error) { return h.addresses(node), nil })
 	}
-	node, err := strconv.ParseInt(string(call.Body), 10, 32)
-	if err != nil {
-		call.Refuse(err)
-		return
-	}
-	call.ReplyTo.Tell(link.Answer{Token: call.Token, Body: []byte(strings.Join(h.addresses(int32(node)), " "))})
 }

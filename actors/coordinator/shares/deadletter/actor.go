@@ -208,12 +208,7 @@ func (a *Actor) append(c *kit.Context, token uint64, topic *image.Topic, setting
 			a.onAttemptDone(c, token, err)
 		}
 	default:
-		body := binary.BigEndian.AppendUint32(append([]byte(nil), topic.ID[:]...), uint32(index))
-		a.options.Links.Link(leader.Node).Tell(link.Call{
-			Node: leader.Node, Service: link.ServiceDeadLetter, Body: append(body, records...),
-			Timeout: requestTimeout,
-			ReplyTo: c.Self(), Token: token,
-		})
+		appendMethod.Send(a.options.Links, leader.Node, appendRequest{topic.ID, index, records}, c.Self(), token)
 	}
 }
 
@@ -236,7 +231,7 @@ func (a *Actor) propose(c *kit.Context, replica *partition.Replica, records batc
 func (a *Actor) onProposed(c *kit.Context, m group.Proposed) {
 	if one, waits := a.forwarded[m.Token]; waits {
 		delete(a.forwarded, m.Token)
-		one.ReplyTo.Tell(link.Answer{Token: one.Token, Err: m.Err})
+		appendMethod.Answer(one, link.None{}, m.Err)
 		return
 	}
 	a.onAttemptDone(c, m.Token, m.Err)
@@ -297,25 +292,42 @@ func (a *Actor) finish(c *kit.Context, token uint64) {
 	a.startQueued(c)
 }
 
-// onIncoming appends a batch that the DLQ writer of another node has forwarded. The body holds the topic id
-// (16 bytes), the partition index (4 bytes) and the record batch.
+// onIncoming appends a batch that the DLQ writer of another node has forwarded.
 func (a *Actor) onIncoming(c *kit.Context, m link.Incoming) {
-	const head = 16 + 4
-	err := error(link.ErrBusy)
-	if len(a.forwarded) < maxInflight {
-		err = errNoLeader
-		if len(m.Body) > head {
-			var records batch.Batch
-			index := int32(binary.BigEndian.Uint32(m.Body[16:]))
-			if records, err = batch.Check(m.Body[head:], len(m.Body)); err == nil {
-				a.last++
-				err = a.propose(c, a.options.Replicas.LookupID(image.TopicID(m.Body[:16]), index), records, a.last)
-			}
+	if len(a.forwarded) >= maxInflight {
+		m.Refuse(link.ErrBusy)
+	} else if r, ok := appendMethod.Accept(m); ok {
+		a.last++
+		if err := a.propose(c, a.options.Replicas.LookupID(r.topic, r.index), r.records, a.last); err != nil {
+			m.Refuse(err)
+			return
 		}
+		a.forwarded[a.last] = m
 	}
-	if err != nil {
-		m.Refuse(err)
-		return
+}
+
+// appendMethod forwards a batch to the leader of a DLQ partition.
+var appendMethod = link.Method[appendRequest, link.None]{
+	Service: link.ServiceDeadLetter, Timeout: requestTimeout,
+	Request: link.NewCodec(appendRequest.encode, decodeAppendRequest), Response: link.Empty,
+}
+
+// appendRequest is encoded as the topic id (16 bytes), the partition index (4 bytes) and the record batch.
+type appendRequest struct {
+	topic   image.TopicID
+	index   int32
+	records batch.Batch
+}
+
+func (r appendRequest) encode() []byte {
+	return append(binary.BigEndian.AppendUint32(r.topic[:], uint32(r.index)), r.records...)
+}
+
+func decodeAppendRequest(body []byte) (appendRequest, error) {
+	const head = 16 + 4
+	if len(body) <= head {
+		return appendRequest{}, errNoLeader
 	}
-	a.forwarded[a.last] = m
+	records, err := batch.Check(body[head:], len(body))
+	return appendRequest{image.TopicID(body), int32(binary.BigEndian.Uint32(body[16:])), records}, err
 }

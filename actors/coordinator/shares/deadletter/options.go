@@ -10,6 +10,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/raftactor/link"
 )
 
 // Options configure the dead-letter queue writer.
@@ -20,7 +21,7 @@ type Options struct {
 	Settings func(group string) Settings
 	Replicas *partition.Table
 	Leaders  *partition.Leaders // nil: there are no other nodes
-	Links    interface{ Link(node int32) kit.Address }
+	Links    link.Links
 	Metadata kit.Address
 	Low      func() bool   // reports whether the disk is too full to accept writes
 	Pause    time.Duration // backoff before the first retry; 0 means one second

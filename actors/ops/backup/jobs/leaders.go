@@ -2,12 +2,10 @@ package jobs
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"time"
 
-	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/ops/backup/chunks"
 	"github.com/chronik-go/chronik/actors/ops/backup/manifest"
@@ -25,6 +23,11 @@ type bucketFailure struct {
 
 func (e bucketFailure) Error() string { return fmt.Sprintf("node %d: %s", e.node, e.cause) }
 
+// ChunksMethod has the leader of a partition carry out a step of a job.
+var ChunksMethod = link.Method[chunks.Request, chunks.Response]{
+	Service: link.ServiceBackup, Request: link.JSON[chunks.Request](), Response: link.JSON[chunks.Response](),
+}
+
 // callNode sends a request to a partition leader, which may be this node, and waits for the response.
 func (n *Node) callNode(ctx context.Context, node int32, r chunks.Request, timeout time.Duration,
 ) (response chunks.Response, err error) {
@@ -36,30 +39,10 @@ func (n *Node) callNode(ctx context.Context, node int32, r chunks.Request, timeo
 	case node == n.Env.NodeID:
 		return n.Chunks.Serve(ctx, r)
 	}
-	body, err := json.Marshal(r)
-	if err != nil {
-		return response, err
+	if response, err = ChunksMethod.Within(timeout).Call(ctx, link.LinksFunc(n.Link), node, r); err != nil {
+		err = fmt.Errorf("node %d: %w", node, err)
 	}
-	returned, err := await[link.Returned](ctx, n.Link(node), func(replyTo kit.Address) any {
-		return link.Call{Node: node, Service: link.ServiceBackup, Body: body, Timeout: timeout, ReplyTo: replyTo}
-	})
-	if err = errors.Join(err, returned.Err); err != nil {
-		return response, fmt.Errorf("node %d: %w", node, err)
-	}
-	return response, json.Unmarshal(returned.Body, &response)
-}
-
-// Answer handles a JSON chunks.Request from another node, and returns the JSON response.
-func (n *Node) Answer(ctx context.Context, body []byte) ([]byte, error) {
-	var request chunks.Request
-	if err := json.Unmarshal(body, &request); err != nil {
-		return nil, err
-	}
-	response, err := n.Chunks.Serve(ctx, request)
-	if err != nil {
-		return nil, err
-	}
-	return json.Marshal(response)
+	return response, err
 }
 
 // callLeader sends a request to a partition's leader, and retries across leader changes for up to limit.

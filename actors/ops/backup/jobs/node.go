@@ -18,6 +18,7 @@ import (
 	"github.com/chronik-go/chronik/actors/ops/backup/chunks"
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/raftactor/link"
 )
 
 // Bounds of jobs; the package comment says what happens at them.
@@ -50,27 +51,10 @@ type Progress func(step string, done, total int)
 // errNoLeader is why a partition or a coordinator was not asked.
 var errNoLeader = errors.New("it has no leader")
 
-// await sends a request that is answered exactly once, and waits for that.
-func await[T any](ctx context.Context, to kit.Address, build func(replyTo kit.Address) any) (T, error) {
-	answers := make(chan T, 1)
-	to.Tell(build(kit.AddressFor("backup", func(message any) {
-		if answer, is := message.(T); is {
-			answers <- answer
-		}
-	})))
-	select {
-	case answer := <-answers:
-		return answer, nil
-	case <-ctx.Done():
-		var none T
-		return none, ctx.Err()
-	}
-}
-
 // submit has the controller make a change, and returns when the image of this node has it.
 func (n *Node) submit(ctx context.Context, change any) error {
-	submitted, err := await[metadata.Submitted](ctx, n.Env.Metadata, func(replyTo kit.Address) any {
-		return metadata.Submit{Request: change, ReplyTo: replyTo}
+	submitted, err := link.Await[metadata.Submitted](ctx, func(replyTo kit.Address) {
+		n.Env.Metadata.Tell(metadata.Submit{Request: change, ReplyTo: replyTo})
 	})
 	if err != nil {
 		return err
@@ -93,8 +77,8 @@ func ask[T kmsg.Response](ctx context.Context, n *Node, broker int32, r kmsg.Req
 	if broker < 0 {
 		return none, errNoLeader
 	}
-	answered, err := await[interbroker.Answered](ctx, n.Env.Brokers, func(replyTo kit.Address) any {
-		return interbroker.Ask{Node: broker, Request: r, Timeout: requestTimeout, ReplyTo: replyTo}
+	answered, err := link.Await[interbroker.Answered](ctx, func(replyTo kit.Address) {
+		n.Env.Brokers.Tell(interbroker.Ask{Node: broker, Request: r, Timeout: requestTimeout, ReplyTo: replyTo})
 	})
 	if err == nil {
 		err = answered.Err
