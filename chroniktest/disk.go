@@ -2,7 +2,6 @@ package chroniktest
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io/fs"
 	"sync/atomic"
@@ -14,9 +13,6 @@ import (
 	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/storage/walactor"
 )
-
-// errKilled fails every file operation of a killed node. The test never sees it.
-var errKilled = errors.New("the process was killed")
 
 // disk holds the files of a node across restarts. It includes the page cache, so a killed node loses nothing
 // that it has written.
@@ -50,20 +46,20 @@ func (n *node) fill(full bool) error {
 	n.disk.full.Store(full)
 	n.disk.looked.Store(&looked)
 	defer n.disk.looked.Store(nil)
-	if n.process == nil {
+	running := n.Running()
+	if running == nil {
 		return nil
 	}
-	running := n.process.running
 	storage := running.Broker().Child("storage")
 	storage.Child("wal").Tell(walactor.Subscribe{Who: storage.Child("janitor")})
 	ctx, cancel := context.WithTimeout(context.Background(), startTime)
 	defer cancel()
 	select {
 	case <-looked:
-	case err := <-running.Done():
-		return fmt.Errorf("node %d has stopped by itself: %w", n.settings.NodeID, err)
+	case <-n.Failed():
+		return n.failure()
 	case <-ctx.Done():
-		return fmt.Errorf("node %d does not look at its disk: %w", n.settings.NodeID, ctx.Err())
+		return fmt.Errorf("node %d does not look at its disk: %w", n.Config.NodeID, ctx.Err())
 	}
 	// The janitor replies only after it has finished the message during which it checked.
 	_, err := kit.Ask[janitor.CheckpointsMade](ctx, running.System(), storage, func(a kit.Address) any {
@@ -72,19 +68,12 @@ func (n *node) fill(full bool) error {
 	return err
 }
 
-// lease returns the file system for one run of the node. After end is called, all its operations fail.
-func (d *disk) lease() (files vfs.FS, end func()) {
-	var ended atomic.Bool
-	files = vfs.NewFaulty(d, func(op vfs.Op) error {
-		if ended.Load() {
-			return errKilled
-		}
-		if d.full.Load() && d.grows(op) {
-			return &fs.PathError{Op: string(op.Kind), Path: op.Name, Err: syscall.ENOSPC}
-		}
-		return nil
-	})
-	return files, func() { ended.Store(true) }
+// refuseIfFull fails the operations that need room while the disk is full.
+func (d *disk) refuseIfFull(op vfs.Op) error {
+	if d.full.Load() && d.grows(op) {
+		return &fs.PathError{Op: string(op.Kind), Path: op.Name, Err: syscall.ENOSPC}
+	}
+	return nil
 }
 
 // grows reports whether an operation needs room that a full disk does not have.

@@ -10,7 +10,7 @@ import (
 // The WAL renames its open files, and shrinks them to make room.
 func TestARenamedFileShrinksOnAFullDisk(t *testing.T) {
 	d := &disk{FS: vfs.NewMem()}
-	files, _ := d.lease()
+	files := vfs.NewFaulty(d, d.refuseIfFull)
 	file, err := files.Create("/1.wal")
 	if err != nil {
 		t.Fatal(err)

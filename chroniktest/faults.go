@@ -9,7 +9,7 @@ import (
 // their connections, and look for the new leaders or retry until the node is back.
 func (b *Broker) Kill(nodes ...int32) {
 	b.t.Helper()
-	b.each(nodes, (*node).kill)
+	b.each(nodes, (*node).Kill)
 }
 
 // Restart starts the nodes with the given ids on their existing data, or all nodes if no id is given, and
@@ -22,10 +22,10 @@ func (b *Broker) Restart(nodes ...int32) {
 		if err != nil {
 			return err
 		}
-		if err := each(picked, (*node).kill); err != nil {
+		if err := each(picked, (*node).Kill); err != nil {
 			return err
 		}
-		return b.start(picked)
+		return each(picked, (*node).start)
 	})
 }
 
@@ -33,13 +33,13 @@ func (b *Broker) Restart(nodes ...int32) {
 // still reach it. Its leaderships move to the other nodes if those still form a quorum.
 func (b *Broker) Cut(nodes ...int32) {
 	b.t.Helper()
-	b.each(nodes, func(one *node) error { one.host.Cut(); return nil })
+	b.each(nodes, func(one *node) error { one.Host().Cut(); return nil })
 }
 
 // Heal ends the network partition of the given nodes, or of all nodes if no id is given.
 func (b *Broker) Heal(nodes ...int32) {
 	b.t.Helper()
-	b.each(nodes, func(one *node) error { one.host.Heal(); return nil })
+	b.each(nodes, func(one *node) error { one.Host().Heal(); return nil })
 }
 
 // FillDisk makes the disks of the given nodes full, or of all nodes if no id is given. These nodes reject
@@ -82,14 +82,12 @@ func (b *Broker) end() {
 	for _, one := range b.nodes {
 		problems = append(problems, one.failure())
 	}
-	problems = append(problems, each(b.nodes, (*node).kill))
+	problems = append(problems, each(b.nodes, (*node).Kill))
 	if err := errors.Join(problems...); err != nil {
 		b.t.Errorf("chroniktest: %v", err)
 	}
 	if !failed {
 		b.checkLeakedGoroutines()
 	}
-	if text := b.log.text(); b.t.Failed() && text != "" {
-		b.t.Logf("the log of the broker:\n%s", text)
-	}
+	b.cluster.Log.PrintIfFailed(b.t)
 }

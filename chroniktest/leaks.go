@@ -11,6 +11,8 @@ import (
 	"strings"
 	"sync/atomic"
 	"time"
+
+	"github.com/chronik-go/chronik/chroniktest/testcluster"
 )
 
 // disconnectTime bounds how long the nodes take to notice that a client has closed its connection, on a busy
@@ -67,7 +69,7 @@ func (l label) goroutines() []string {
 // checkLeakedGoroutines fails the test if goroutines of the broker are still running.
 func (b *Broker) checkLeakedGoroutines() {
 	pause := time.Millisecond
-	for until := time.Now().Add(endTime); ; pause *= 2 {
+	for until := time.Now().Add(testcluster.KillTimeout); ; pause *= 2 {
 		left := b.label.goroutines()
 		if len(left) == 0 {
 			return

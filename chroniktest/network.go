@@ -10,10 +10,9 @@ import (
 	"github.com/chronik-go/chronik/actors/memnet"
 )
 
-// nodeNetwork is the network of one run of a node. It tracks the node's sockets, so that a kill can close
-// them.
+// nodeNetwork is the network of one run of a node. It tracks the connections of clients.
 type nodeNetwork struct {
-	host *memnet.Host
+	*memnet.Host
 	raft string // where the other nodes connect to
 	tcp  bool   // clients connect over the loopback interface
 
@@ -22,109 +21,46 @@ type nodeNetwork struct {
 	registry string
 
 	clientConns *clientConns
-	mu          sync.Mutex
-	ended       bool
-	open        map[closer]struct{} // all listeners and connections
 }
-
-type closer interface{ Close() error }
 
 // Listen implements broker.Network.
 func (w *nodeNetwork) Listen(ctx context.Context, network, at string) (net.Listener, error) {
-	listen := w.host.Listen
+	listen := w.Host.Listen
 	if w.tcp && at != w.raft {
 		listen = new(net.ListenConfig).Listen
 	}
-	l, err := listen(ctx, network, at)
-	if err != nil {
-		return nil, err
+	listener, err := listen(ctx, network, at)
+	if err != nil || at == w.raft || at == w.registry {
+		return listener, err
 	}
-	one := &trackedListener{Listener: l, nodeNetwork: w, forClients: at != w.raft && at != w.registry}
-	return one, w.enter(one)
+	return &clientListener{listener, w.clientConns}, nil
 }
 
-// DialContext implements broker.Network. Nodes dial only each other.
-func (w *nodeNetwork) DialContext(ctx context.Context, network, at string) (net.Conn, error) {
-	conn, err := w.host.DialContext(ctx, network, at)
-	if err != nil {
-		return nil, err
-	}
-	one := &socket{Conn: conn, nodeNetwork: w}
-	return one, w.enter(one)
-}
-
-// enter registers a socket for end to close.
-func (w *nodeNetwork) enter(one closer) error {
-	w.mu.Lock()
-	ended := w.ended
-	if !ended {
-		w.open[one] = struct{}{}
-	}
-	w.mu.Unlock()
-	if ended {
-		_ = one.Close() // it was not used yet
-		return net.ErrClosed
-	}
-	return nil
-}
-
-func (w *nodeNetwork) leave(one closer) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	delete(w.open, one)
-}
-
-// end closes everything at once, as the kernel does for a killed process.
-func (w *nodeNetwork) end() {
-	w.mu.Lock()
-	w.ended = true
-	open := w.open
-	w.open = nil
-	w.mu.Unlock()
-	for one := range open {
-		_ = one.Close() // the node may have closed it at the same time
-	}
-}
-
-// trackedListener is a listener of a node.
-type trackedListener struct {
+// clientListener accepts the connections of clients.
+type clientListener struct {
 	net.Listener
-	nodeNetwork *nodeNetwork
-	forClients  bool
+	clientConns *clientConns
 }
 
 // Accept implements net.Listener.
-func (d *trackedListener) Accept() (net.Conn, error) {
-	conn, err := d.Listener.Accept()
+func (l *clientListener) Accept() (net.Conn, error) {
+	conn, err := l.Listener.Accept()
 	if err != nil {
 		return nil, err
 	}
-	one := &socket{Conn: conn, nodeNetwork: d.nodeNetwork}
-	if d.forClients {
-		one.clientConn = d.nodeNetwork.clientConns.enter()
-	}
-	return one, d.nodeNetwork.enter(one)
+	return &socket{conn, l.clientConns.enter()}, nil
 }
 
-// Close implements net.Listener.
-func (d *trackedListener) Close() error {
-	d.nodeNetwork.leave(d)
-	return d.Listener.Close()
-}
-
-// socket is a connection of a node.
+// socket is the node's end of a client connection.
 type socket struct {
 	net.Conn
-	nodeNetwork *nodeNetwork
-	clientConn  *clientConn // nil if the other end is a node
+	clientConn *clientConn
 }
 
 // Read implements net.Conn.
 func (s *socket) Read(p []byte) (int, error) {
 	n, err := s.Conn.Read(p)
-	if s.clientConn != nil {
-		s.clientConn.sniffClientID(p[:n])
-	}
+	s.clientConn.sniffClientID(p[:n])
 	return n, err
 }
 
@@ -135,10 +71,7 @@ func (s *socket) CloseWrite() error {
 
 // Close implements net.Conn.
 func (s *socket) Close() error {
-	s.nodeNetwork.leave(s)
-	if s.clientConn != nil {
-		s.clientConn.leave()
-	}
+	s.clientConn.leave()
 	return s.Conn.Close()
 }
 

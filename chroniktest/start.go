@@ -2,7 +2,6 @@ package chroniktest
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net"
 	"testing"
@@ -10,17 +9,16 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/chronik-go/chronik/actors/memnet"
+	"github.com/chronik-go/chronik/chroniktest/testcluster"
 )
 
 // Broker is a single node or a cluster that runs for the duration of a test. It is safe for concurrent use.
 type Broker struct {
 	t           testing.TB
 	plan        plan
-	network     *memnet.Network
+	cluster     *testcluster.Cluster
 	clientConns *clientConns
 	clock       *clock
-	log         *logBuffer
 	label       label
 	nodes       []*node
 	turn        chan struct{} // a lock on the nodes; it holds a token while it is free
@@ -29,14 +27,16 @@ type Broker struct {
 // startTime bounds how long nodes take to serve, on a machine that is busy with other tests.
 const startTime = time.Minute
 
+// logLimit bounds the buffered log, in bytes. The oldest lines are dropped.
+const logLimit = 1 << 20
+
 // Start starts a broker and returns once it serves clients. It calls t.Fatalf if the broker cannot start.
 //
 // The broker stops when the test ends. The test fails if a client is still connected then.
 func Start(t testing.TB, options ...Option) *Broker {
 	t.Helper()
 	b := &Broker{
-		t: t, plan: plan{nodes: 1}, network: memnet.New(), clientConns: newClientConns(), log: new(logBuffer),
-		label: newLabel(), turn: make(chan struct{}, 1),
+		t: t, plan: plan{nodes: 1}, clientConns: newClientConns(), label: newLabel(), turn: make(chan struct{}, 1),
 	}
 	b.clock = newClock(b.label)
 	for _, option := range options {
@@ -45,12 +45,11 @@ func Start(t testing.TB, options ...Option) *Broker {
 	if err := b.plan.check(); err != nil {
 		t.Fatalf("chroniktest: %v", err)
 	}
-	for i := range b.plan.nodes {
-		b.nodes = append(b.nodes, b.newNode(int32(i+1)))
-	}
+	b.cluster = testcluster.New(b.plan.nodes, b.addNode)
+	b.cluster.Log.Limit = logLimit
 	b.turn <- struct{}{}
 	t.Cleanup(b.end)
-	if err := b.start(b.nodes); err != nil {
+	if err := each(b.nodes, (*node).start); err != nil {
 		t.Fatalf("chroniktest: %v", err)
 	}
 	if err := b.createInitialTopics(); err != nil {
@@ -100,7 +99,7 @@ const leaveTime = 2 * time.Second
 func (b *Broker) Addrs() []string {
 	addresses := make([]string, len(b.nodes))
 	for i, one := range b.nodes {
-		addresses[i] = one.address()
+		addresses[i] = one.bound
 	}
 	return addresses
 }
@@ -111,7 +110,7 @@ func (b *Broker) Dial(ctx context.Context, network, address string) (net.Conn, e
 	if b.plan.tcp {
 		return new(net.Dialer).DialContext(ctx, network, address)
 	}
-	return b.network.DialContext(ctx, network, address)
+	return b.cluster.Network.DialContext(ctx, network, address)
 }
 
 // change runs f while nobody else changes the nodes. It uses no mutex: a goroutine that waits for one keeps
@@ -141,24 +140,10 @@ func (b *Broker) pick(numbers []int32) ([]*node, error) {
 	return picked, nil
 }
 
-// each runs f for several nodes at the same time.
+// each runs f for several nodes at the same time, on goroutines that the leak check recognizes.
 func each(nodes []*node, f func(*node) error) error {
-	done := make(chan error, len(nodes))
-	for _, one := range nodes {
-		go func() {
-			one.of.label.mark()
-			done <- f(one)
-		}()
-	}
-	var all []error
-	for range nodes {
-		all = append(all, <-done)
-	}
-	return errors.Join(all...)
-}
-
-func (b *Broker) start(nodes []*node) error {
-	ctx, cancel := context.WithTimeout(context.Background(), startTime)
-	defer cancel()
-	return each(nodes, func(one *node) error { return one.start(ctx) })
+	return testcluster.Each(nodes, func(n *node) error {
+		n.of.label.mark()
+		return f(n)
+	})
 }

@@ -1,13 +1,10 @@
 package chroniktest
 
 import (
-	"context"
 	"fmt"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/chronik-go/chronik/actors/broker"
-	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -17,7 +14,7 @@ func (b *Broker) createInitialTopics() error {
 	coordinator := kmsg.NewPtrFindCoordinatorRequest()
 	coordinator.CoordinatorKeys = []string{"any"}
 	coordinator.SetVersion(4)
-	if _, err := b.ask(coordinator); err != nil {
+	if _, err := b.nodes[0].Request(coordinator); err != nil {
 		return fmt.Errorf("prepare for consumer groups: %w", err)
 	}
 	return b.create(b.plan.topics)
@@ -36,7 +33,7 @@ func (b *Broker) create(topics []topic) error {
 		request.Topics = append(request.Topics, asked)
 	}
 	request.SetVersion(7)
-	answer, err := b.ask(request)
+	answer, err := b.nodes[0].Request(request)
 	if err != nil {
 		return fmt.Errorf("create the topics: %w", err)
 	}
@@ -52,18 +49,4 @@ func (b *Broker) create(topics []topic) error {
 		return fmt.Errorf("create the topic %q: %s", one.Topic, reason)
 	}
 	return nil
-}
-
-// ask sends an in-process request to the first node.
-func (b *Broker) ask(request kmsg.Request) (kmsg.Response, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), startTime)
-	defer cancel()
-	running := b.nodes[0].process.running
-	got, err := kit.Ask[broker.Responded](ctx, running.System(), running.Broker(), func(a kit.Address) any {
-		return broker.Request{Body: request, ReplyTo: a}
-	})
-	if err != nil {
-		return nil, err
-	}
-	return got.Body, got.Err
 }

@@ -12,12 +12,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/broker"
-	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/console"
 	"github.com/chronik-go/chronik/actors/console/search"
 	"github.com/chronik-go/chronik/actors/kit"
-	"github.com/chronik-go/chronik/actors/memnet"
-	"github.com/chronik-go/chronik/storage/vfs"
+	"github.com/chronik-go/chronik/chroniktest/testcluster"
 )
 
 // blank is a console without pages.
@@ -49,40 +47,25 @@ func (c *counter) note(who kit.Address, message any) {
 // start runs one node in memory with a topic of one record, and returns what its pages would get.
 func start(t *testing.T, trace func(kit.Address, any)) *console.Host {
 	t.Helper()
-	settings := config.Default()
-	settings.DataDir, settings.Bind.Kafka, settings.Bind.Metrics = "data", "broker-1:9092", "broker-1:9093"
-	settings.Advertise.Kafka = settings.Bind.Kafka
-	settings.Storage.ReserveBytes, settings.Storage.WALFileBytes = 0, 4<<20
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	var host *console.Host
-	node, err := broker.Start(ctx, broker.Options{
-		Config: settings, FS: vfs.NewMem(), Network: memnet.New(), Trace: trace,
-		Pages: func(made *console.Host) console.Pages {
+	member := testcluster.Start(t, 1, func(n *testcluster.Node) {
+		n.Config.Bind.Metrics, n.Trace = "node-1:9093", trace
+		n.Pages = func(made *console.Host) console.Pages {
 			host = made
 			return blank{http.NotFoundHandler()}
-		},
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
-		defer cancel()
-		if err := node.Stop(ctx); err != nil {
-			t.Error(err)
 		}
-	})
+	}).StopAtEnd(t).Nodes[0]
 	create := kmsg.NewPtrCreateTopicsRequest()
 	topic := kmsg.NewCreateTopicsRequestTopic()
 	topic.Topic, topic.NumPartitions, topic.ReplicationFactor = "things", 1, 1
 	create.Topics, create.TimeoutMillis = append(create.Topics, topic), 10_000
 	create.SetVersion(7)
-	if _, err := kit.Ask[broker.Responded](ctx, node.System(), node.Broker(), func(a kit.Address) any {
-		return broker.Request{Body: create, ReplyTo: a}
-	}); err != nil {
+	if _, err := member.Request(create); err != nil {
 		t.Fatal(err)
 	}
+	node := member.Running()
 	written, err := kit.Ask[broker.Produced](ctx, node.System(), node.Broker(), func(a kit.Address) any {
 		return broker.Produce{Topic: "things", Records: []broker.Record{{Value: []byte("lamp")}}, ReplyTo: a}
 	})

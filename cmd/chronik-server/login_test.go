@@ -1,41 +1,32 @@
 package main
 
 import (
-	"context"
 	"crypto/x509/pkix"
 	"fmt"
 	"strings"
 	"testing"
-	"time"
 
-	"github.com/chronik-go/chronik/actors/broker"
 	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/chroniktest/testcluster"
 	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/tests/harness/authority"
 )
 
 func TestCommandsLogInToTheHTTPListener(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
-	defer cancel()
 	dir, ca := t.TempDir(), authority.New(t, "Example")
 	cert, key := ca.Issue(authority.Wish{Hosts: []string{"127.0.0.1"}}).Write(t, dir, "node")
 	ops, opsKey := ca.Issue(authority.Wish{Subject: pkix.Name{CommonName: "ops"}}).Write(t, dir, "ops")
 	roots := authority.File(t, dir, "ca.pem", ca.PEM())
-	settings := config.Default()
-	settings.DataDir, settings.Bind.Kafka, settings.Bind.Metrics = "data", "127.0.0.1:0", "127.0.0.1:0"
-	settings.Storage.ReserveBytes, settings.Storage.WALFileBytes, settings.Remote.URL = 0, 4<<20, "/bucket"
-	settings.Access.ACLs, settings.Access.FirstUser, settings.Access.SuperUsers = true, "root:p: ä", "User:CN=ops"
-	settings.Admin.RequireLogin, settings.Admin.Faults, settings.Admin.APIKey = true, true, testKey
-	settings.Admin.TLS = config.AdminTLS{Cert: cert, Key: key, CA: roots, Clients: "requested"}
-	disk := vfs.NewMem()
-	if err := vfs.MkdirAllSync(disk, settings.Remote.URL); err != nil {
-		t.Fatal(err)
-	}
-	running, err := broker.Start(ctx, broker.Options{Config: settings, FS: disk})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = running.Stop(ctx) }()
+	running := startOnLoopback(t, func(n *testcluster.Node) {
+		settings := &n.Config
+		settings.Remote.URL = "/bucket"
+		settings.Access.ACLs, settings.Access.FirstUser, settings.Access.SuperUsers = true, "root:p: ä", "User:CN=ops"
+		settings.Admin.RequireLogin, settings.Admin.Faults, settings.Admin.APIKey = true, true, testKey
+		settings.Admin.TLS = config.AdminTLS{Cert: cert, Key: key, CA: roots, Clients: "requested"}
+		if err := vfs.MkdirAllSync(n.Disk, settings.Remote.URL); err != nil {
+			t.Fatal(err)
+		}
+	})
 	url := "https://" + running.AdminAddr()
 	file := configFile(t, fmt.Sprintf("bind = {kafka = %q, metrics = %q}\nadmin.tls = {cert = %q, key = %q}\n", running.Addr(), running.AdminAddr(), cert, key))
 	profiles := authority.File(t, dir, "profiles.toml", fmt.Appendf(nil,

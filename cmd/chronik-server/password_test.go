@@ -1,41 +1,32 @@
 package main
 
 import (
-	"context"
 	"fmt"
 	"strings"
 	"testing"
-	"time"
 
 	"golang.org/x/text/encoding/unicode"
 
-	"github.com/chronik-go/chronik/actors/broker"
 	"github.com/chronik-go/chronik/actors/config"
-	"github.com/chronik-go/chronik/storage/vfs"
+	"github.com/chronik-go/chronik/chroniktest/testcluster"
 	"github.com/chronik-go/chronik/tests/harness/authority"
 )
 
 // The node closes revoked connections, the files are in UTF-16, and the command's configuration has another
 // certificate than the node, of the same CA.
 func TestAnAdministratorChangesTheirOwnPassword(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
-	defer cancel()
 	dir, ca := t.TempDir(), authority.New(t, "Example")
 	cert, key := ca.Issue(authority.Wish{Hosts: []string{"127.0.0.1"}}).Write(t, dir, "node")
 	other, otherKey := ca.Issue(authority.Wish{Hosts: []string{"other.example"}}).Write(t, dir, "other")
 	roots := authority.File(t, dir, "ca.pem", ca.PEM())
 	mechanisms := []string{config.ScramSHA256, config.ScramSHA512, config.Plain}
-	settings := config.Default()
-	settings.DataDir, settings.Bind.Kafka, settings.Bind.Metrics = "data", config.Off, config.Off
-	settings.Storage.ReserveBytes, settings.Storage.WALFileBytes = 0, 4<<20
-	settings.Access.ACLs, settings.Access.FirstUser, settings.Access.DisconnectRevoked = true, "root:first", true
-	settings.Listeners = []config.Listener{{Name: "safe", Bind: "127.0.0.1:0", SASL: mechanisms}}
-	settings.Listeners[0].TLS.Cert, settings.Listeners[0].TLS.Key = cert, key
-	running, err := broker.Start(ctx, broker.Options{Config: settings, FS: vfs.NewMem()})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = running.Stop(ctx) }()
+	running := startOnLoopback(t, func(n *testcluster.Node) {
+		settings := &n.Config
+		settings.Bind.Kafka, settings.Bind.Metrics = config.Off, config.Off
+		settings.Access.ACLs, settings.Access.FirstUser, settings.Access.DisconnectRevoked = true, "root:first", true
+		settings.Listeners = []config.Listener{{Name: "safe", Bind: "127.0.0.1:0", SASL: mechanisms}}
+		settings.Listeners[0].TLS.Cert, settings.Listeners[0].TLS.Key = cert, key
+	})
 	text := fmt.Sprintf("bind = {kafka = 'off', metrics = 'off'}\n[[listeners]]\nname = 'safe'\nbind = %q\nsasl = ['PLAIN']\ntls = {cert = %q, key = %q}\n", running.Addr(), other, otherKey)
 	node := " -u root -c " + configFile(t, text+fmt.Sprintf("[peer_tls]\ncert = %q\nkey = %q\nca = %q\n", other, otherKey, roots))
 	utf16 := func(name, text string, order unicode.Endianness) string {

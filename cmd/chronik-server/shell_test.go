@@ -1,15 +1,15 @@
 package main
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/chronik-go/chronik/actors/broker"
 	"github.com/chronik-go/chronik/actors/config"
-	"github.com/chronik-go/chronik/storage/vfs"
+	"github.com/chronik-go/chronik/chroniktest/testcluster"
 )
 
 // shell runs command lines in an environment.
@@ -32,22 +32,26 @@ func (s shell) run(status int, line string, wants ...string) string {
 	return got.stdout.String()
 }
 
+// startOnLoopback starts a node with real sockets, and with its data in memory.
+func startOnLoopback(t *testing.T, change func(*testcluster.Node)) *broker.Running {
+	t.Helper()
+	return testcluster.Start(t, 1, func(n *testcluster.Node) {
+		n.UseLoopback()
+		n.Config.Bind.Metrics, n.Timeout = "127.0.0.1:0", 5*time.Minute
+	}, change).Nodes[0].Running()
+}
+
 // liveNode is a cluster of one node, with its data in memory.
 type liveNode struct{ kafka, admin, file string }
 
 func startNode(t *testing.T, change func(*config.Config)) liveNode {
 	t.Helper()
-	settings := config.Default()
-	settings.DataDir, settings.Bind.Kafka, settings.Bind.Metrics = "data", "127.0.0.1:0", "127.0.0.1:0"
-	settings.Storage.ReserveBytes, settings.Storage.WALFileBytes = 0, 4<<20
-	if change != nil {
-		change(&settings)
-	}
-	running, err := broker.Start(t.Context(), broker.Options{Config: settings, FS: vfs.NewMem()})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = running.Stop(context.Background()) })
+	var settings *config.Config
+	running := startOnLoopback(t, func(n *testcluster.Node) {
+		if settings = &n.Config; change != nil {
+			change(settings)
+		}
+	})
 	text := fmt.Sprintf("bind = {kafka = %q, metrics = %q}\nadmin.api_key = %q\n", running.Addr(), running.AdminAddr(), settings.Admin.APIKey)
 	return liveNode{running.Addr(), running.AdminAddr(), configFile(t, text)}
 }

@@ -1,13 +1,11 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"os"
 	"path/filepath"
 	"strings"
-	"sync"
 	"syscall"
 	"testing"
 	"testing/synctest"
@@ -16,6 +14,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/chroniktest/testcluster"
 )
 
 // fakeNode stands for a broker: it ends when the test says so.
@@ -43,27 +42,9 @@ func (n *fakeNode) Stop(ctx context.Context) error {
 	return n.onStop(ctx)
 }
 
-// safeBuffer is written by the command and read by the test.
-type safeBuffer struct {
-	mu sync.Mutex
-	b  bytes.Buffer
-}
-
-func (s *safeBuffer) Write(p []byte) (int, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.b.Write(p)
-}
-
-func (s *safeBuffer) String() string {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.b.String()
-}
-
 type outcome struct {
 	status         int
-	stdout, stderr safeBuffer
+	stdout, stderr testcluster.Log
 }
 
 // runWith runs the command with a start function and signals that the test controls.

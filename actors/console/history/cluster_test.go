@@ -9,7 +9,6 @@ import (
 	"net/http"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -18,20 +17,17 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/chronik-go/chronik/actors/broker"
-	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/console"
 	"github.com/chronik-go/chronik/actors/console/history"
 	"github.com/chronik-go/chronik/actors/kit"
-	"github.com/chronik-go/chronik/actors/memnet"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
-	"github.com/chronik-go/chronik/storage/vfs"
+	"github.com/chronik-go/chronik/chroniktest/testcluster"
 )
 
 // cluster runs in virtual time, and has the topic orders with three partitions. It is read through node 1.
 type cluster struct {
 	*testing.T
-	network *memnet.Network
-	nodes   []*broker.Running
+	cluster *testcluster.Cluster
 	host    *console.Host
 	reader  history.Reader
 	client  *kgo.Client
@@ -49,27 +45,21 @@ var (
 	billing = history.Query{Scope: history.Group, Name: "billing", Range: time.Hour}
 )
 
-func run(t *testing.T, nodes int32, change func(*broker.Options), test func(*cluster)) {
+func run(t *testing.T, nodes int, change func(*broker.Options), test func(*cluster)) {
 	synctest.Test(t, func(t *testing.T) {
-		c := &cluster{T: t, network: memnet.New(), nodes: make([]*broker.Running, nodes)}
-		var peers []config.Peer
-		for id := int32(1); id <= nodes; id++ {
-			peers = append(peers, config.Peer{ID: id, Kafka: fmt.Sprintf("n%d:9092", id), Raft: fmt.Sprintf("n%d:5001", id)})
-		}
-		var started sync.WaitGroup
-		errs := make([]error, nodes)
-		for i, peer := range peers {
-			options := c.options(peer.ID, peers)
-			if change != nil {
-				change(&options)
+		c := &cluster{T: t}
+		c.cluster = testcluster.Start(t, nodes, func(n *testcluster.Node) {
+			s := &n.Config
+			s.Peers, s.Storage.CheckpointBytes = testcluster.Peers(nodes), 16<<20
+			s.Bind.Metrics, s.Groups.OffsetsPartitions = fmt.Sprint("127.0.0.1:", 10000+s.NodeID), 3
+			n.Pages = func(host *console.Host) console.Pages {
+				if s.NodeID == 1 {
+					c.host = host
+				}
+				return noPages{http.NotFoundHandler()}
 			}
-			started.Go(func() { c.nodes[i], errs[i] = broker.Start(t.Context(), options) })
-		}
-		started.Wait()
-		c.must(errs...)
-		t.Cleanup(func() {
-			for _, node := range c.nodes {
-				node.System().Shutdown()
+			if change != nil {
+				change(&n.Options)
 			}
 		})
 		c.reader, c.client = console.History(c.host, person), c.newClient()
@@ -82,19 +72,6 @@ func run(t *testing.T, nodes int32, change func(*broker.Options), test func(*clu
 	})
 }
 
-func (c *cluster) options(id int32, peers []config.Peer) broker.Options {
-	s := config.Default()
-	s.NodeID, s.Peers, s.DataDir, s.PeerSecret = id, peers, "data", "all-nodes-are-in-one-process"
-	s.Bind.Metrics, s.Groups.OffsetsPartitions = fmt.Sprint("127.0.0.1:", 10000+id), 3
-	s.Storage.WALFileBytes, s.Storage.CheckpointBytes, s.Storage.ReserveBytes = 4<<20, 16<<20, 0
-	return broker.Options{Config: s, FS: vfs.NewMem(), Network: c.network, Pages: func(host *console.Host) console.Pages {
-		if id == 1 {
-			c.host = host
-		}
-		return noPages{http.NotFoundHandler()}
-	}}
-}
-
 func (c *cluster) must(errs ...error) {
 	c.Helper()
 	if err := errors.Join(errs...); err != nil {
@@ -103,18 +80,14 @@ func (c *cluster) must(errs ...error) {
 }
 
 func (c *cluster) newClient(more ...kgo.Opt) *kgo.Client {
-	client, err := kgo.NewClient(append([]kgo.Opt{
-		kgo.SeedBrokers("n1:9092"), kgo.Dialer(c.network.DialContext), kgo.ProducerLinger(0),
+	return c.cluster.Client(c, append([]kgo.Opt{
 		kgo.MetadataMinAge(100 * time.Millisecond), kgo.RecordPartitioner(kgo.ManualPartitioner()),
-		kgo.ProducerBatchCompression(kgo.NoCompression()),
+		kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.ProducerLinger(0),
 	}, more...)...)
-	c.must(err)
-	c.Cleanup(client.Close)
-	return client
 }
 
 func (c *cluster) create() {
-	_, err := c.admin.CreateTopic(c.Context(), 3, int16(len(c.nodes)), nil, "orders")
+	_, err := c.admin.CreateTopic(c.Context(), 3, int16(len(c.cluster.Nodes)), nil, "orders")
 	c.must(err)
 }
 
@@ -251,8 +224,7 @@ func TestAStoppedNodeIsNamedAndCausesNoWrongSizeOrLag(t *testing.T) {
 		c.produce(4)
 		time.Sleep(30 * time.Second)
 		size := c.last(orders, history.Size)
-		c.nodes[2].System().Shutdown()
-		c.nodes = c.nodes[:2]
+		c.must(c.cluster.Nodes[2].Kill())
 		time.Sleep(20 * time.Second)
 		chart := c.chart(history.Query{Scope: history.Topic, Name: "orders", Range: 40 * time.Second})
 		c.once(chart.Notes, "node 3, which is unreachable")

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -14,13 +13,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
-	"github.com/twmb/franz-go/pkg/sasl/plain"
 
 	"github.com/chronik-go/chronik/actors/broker"
-	"github.com/chronik-go/chronik/actors/config"
-	"github.com/chronik-go/chronik/actors/console/pages"
-	"github.com/chronik-go/chronik/actors/memnet"
-	"github.com/chronik-go/chronik/storage/vfs"
+	"github.com/chronik-go/chronik/chroniktest/testcluster"
 	"github.com/chronik-go/chronik/tests/interop/console/stage"
 )
 
@@ -30,13 +25,12 @@ const requestTimeout = 2 * time.Minute
 // cluster is three nodes with their consoles, in memory and in the virtual time of testing/synctest. Pages leave
 // out what does not answer within a second or two, so in real time their content depends on the speed of the machine.
 type cluster struct {
-	t       *testing.T
-	ctx     context.Context // ends when patience has run out
-	logins  bool
-	network *memnet.Network
-	nodes   [3]*broker.Running
-	client  *kgo.Client
-	admin   *kadm.Client
+	*testcluster.Cluster
+	t      *testing.T
+	ctx    context.Context // ends when patience has run out
+	logins bool
+	client *kgo.Client
+	admin  *kadm.Client
 }
 
 // withoutLogins runs a test with a cluster whose consoles are open to browsers on the machines of its nodes.
@@ -54,62 +48,24 @@ func startCluster(t *testing.T, logins bool, changes ...func(*broker.Options)) *
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), requestTimeout)
 	t.Cleanup(cancel)
-	c := &cluster{t: t, ctx: ctx, logins: logins, network: memnet.New()}
-	var peers []config.Peer
-	for i := range c.nodes {
-		host := fmt.Sprint("broker-", i+1)
-		peers = append(peers, config.Peer{ID: int32(i + 1), Kafka: host + ":9092", Raft: host + ":5001"})
-	}
-	t.Cleanup(func() {
-		for _, peer := range peers {
-			c.kill(peer.ID)
+	t.Cleanup(func() { time.Sleep(time.Second) }) // net/http lingers on a connection with an unread request.
+	c := &cluster{t: t, ctx: ctx, logins: logins}
+	c.Cluster = testcluster.Start(t, 3, stage.Options{Logins: logins}.Configure, func(n *testcluster.Node) {
+		n.Config.Bind.Metrics = consoleAddress(n.Config.NodeID)
+		for _, change := range changes {
+			change(&n.Options)
 		}
-		time.Sleep(time.Second) // net/http lingers before it closes a connection with an unread request
 	})
-	var all sync.WaitGroup
-	errs := make([]error, len(peers))
-	for i, peer := range peers {
-		all.Go(func() {
-			options := broker.Options{
-				Config: c.settings(peer, peers), FS: vfs.NewMem(), Network: c.network, Pages: pages.New,
-			}
-			for _, change := range changes {
-				change(&options)
-			}
-			c.nodes[i], errs[i] = broker.Start(ctx, options)
-		})
-	}
-	all.Wait()
-	c.must(errs...)
 	c.client = c.newClient()
 	c.admin = kadm.NewClient(c.client)
 	return c
-}
-
-func (c *cluster) settings(self config.Peer, peers []config.Peer) config.Config {
-	s := config.Default()
-	s.NodeID, s.Peers, s.DataDir, s.PeerSecret = self.ID, peers, "data", "all-nodes-are-in-one-process"
-	s.Bind.Metrics, s.Admin.Faults = consoleAddress(self.ID), true
-	s.Storage.WALFileBytes, s.Storage.CheckpointBytes, s.Storage.ReserveBytes = 4<<20, 16<<20, 0
-	s.Groups.InitialRebalanceDelay, s.Groups.OffsetsPartitions = 0, 4
-	if c.logins {
-		s.Listeners = []config.Listener{{Name: "people", Bind: self.Kafka, SASL: []string{config.Plain}}}
-		s.Access.ACLs, s.Access.SuperUsers = true, "User:"+stage.Admin
-		s.Access.FirstUser = stage.Admin + ":" + stage.Password
-	}
-	return s
 }
 
 // consoleAddress returns the address of the HTTP listener of a node in the network in memory.
 func consoleAddress(node int32) string { return fmt.Sprint("127.0.0.1:", 10000+node) }
 
 // kill ends a node without an orderly stop, if it runs.
-func (c *cluster) kill(node int32) {
-	if running := c.nodes[node-1]; running != nil {
-		running.System().Shutdown()
-		c.nodes[node-1] = nil
-	}
-}
+func (c *cluster) kill(node int32) { c.must(c.Nodes[node-1].Kill()) }
 
 func (c *cluster) must(errs ...error) {
 	c.t.Helper()
@@ -132,24 +88,14 @@ func (c *cluster) eventually(what string, ok func() bool) {
 // newClient returns a Kafka client that ends with the test; it is that of stage.Admin where people log in.
 func (c *cluster) newClient(more ...kgo.Opt) *kgo.Client {
 	c.t.Helper()
-	options := []kgo.Opt{
-		kgo.SeedBrokers("broker-1:9092"), kgo.Dialer(c.network.DialContext), kgo.ProducerLinger(0),
-		kgo.MetadataMinAge(100 * time.Millisecond),
-	}
-	if c.logins {
-		options = append(options, kgo.SASL(plain.Auth{User: stage.Admin, Pass: stage.Password}.AsMechanism()))
-	}
-	client, err := kgo.NewClient(append(options, more...)...)
-	c.must(err)
-	c.t.Cleanup(client.Close)
-	return client
+	return c.Client(c.t, append(stage.Options{Logins: c.logins}.ClientOptions(), more...)...)
 }
 
 // browse returns a browser on the machine of a node. It sends a request when all nodes are idle, so each of them
 // has heard of the changes before.
 func (c *cluster) browse(node int32) *browser {
 	b := browse(c.t, "http://"+consoleAddress(node))
-	transport := &http.Transport{DialContext: c.network.Host("127.0.0.1").DialContext}
+	transport := &http.Transport{DialContext: c.Network.Host("127.0.0.1").DialContext}
 	c.t.Cleanup(transport.CloseIdleConnections)
 	b.Transport = whenIdle{transport}
 	return b
@@ -166,7 +112,7 @@ func (w whenIdle) RoundTrip(request *http.Request) (*http.Response, error) {
 // create makes a topic with a replica on each node.
 func (c *cluster) create(topic string, partitions int32) {
 	c.t.Helper()
-	_, err := c.admin.CreateTopic(c.ctx, partitions, int16(len(c.nodes)), nil, topic)
+	_, err := c.admin.CreateTopic(c.ctx, partitions, int16(len(c.Nodes)), nil, topic)
 	c.must(err)
 }
 

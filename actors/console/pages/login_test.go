@@ -1,7 +1,6 @@
 package pages_test
 
 import (
-	"context"
 	"net/http"
 	"strings"
 	"testing"
@@ -31,13 +30,11 @@ func TestPagesOfOthersCannotAct(t *testing.T) {
 // TestWithoutLoginsOnlyThisMachineIsLetIn: a name of the world outside that points here, and a proxy, get
 // nothing. The addresses are those of real sockets here.
 func TestWithoutLoginsOnlyThisMachineIsLetIn(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), requestTimeout)
-	defer cancel()
-	nodes, err := stage.Start(ctx, stage.Options{})
+	nodes, err := stage.Start(stage.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer nodes.Close()
+	defer nodes.Stop()
 	b := browse(t, nodes.Console(1))
 	for _, test := range []struct {
 		host, header string

@@ -50,8 +50,8 @@ func (b *browser) shows(path string, status int, texts ...string) string {
 func withRegistry(t *testing.T, test func(*cluster, *sr.Client, *browser)) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, true, func(o *broker.Options) { o.Config.Registry.Bind = config.On })
-		transport := &http.Transport{DialContext: c.network.DialContext, DisableKeepAlives: true}
-		client, err := serde.NewClient("http://broker-1:8081", transport, sr.BasicAuth(stage.Admin, stage.Password))
+		transport := &http.Transport{DialContext: c.Network.DialContext, DisableKeepAlives: true}
+		client, err := serde.NewClient("http://node-1:8081", transport, sr.BasicAuth(stage.Admin, stage.Password))
 		c.must(err)
 		c.create("invoices", 3)
 		c.must(stage.RegisterSchemas(c.ctx, client))

@@ -127,7 +127,7 @@ func (w *world) truncate(name string) (repair func()) {
 func (w *world) wantProblem(object string) {
 	w.t.Helper()
 	pass(40 * time.Second)
-	got := strings.Join(statusOf(w.t, w.network.DialContext, "node").Problems, "\n")
+	got := strings.Join(statusOf(w.t, w.Cluster.Dial, "node-1").Problems, "\n")
 	if !strings.Contains(got, object) || object == "" && strings.Contains(got, "/topics/") {
 		w.t.Errorf("got the problem %q, want one about %q", got, object)
 	}

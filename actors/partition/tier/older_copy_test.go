@@ -18,17 +18,17 @@ import (
 // had. The bucket keeps its objects.
 func (w *world) restartOn(disk *vfs.Mem) *vfs.Mem {
 	w.client.Close()
-	w.stop()
-	before, from, names := w.fs.DurableClone(), w.bucket(), w.objects()
+	must(w.t, w.Stop())
+	before, from, names := w.Disk.DurableClone(), w.bucket(), w.objects()
 	if disk != nil {
-		w.fs = disk
+		w.Disk = disk
 	}
 	for _, name := range without(names, w.objects()) {
 		data, err := from.Read(w.t.Context(), name, 1<<20)
 		must(w.t, err)
 		must(w.t, w.bucket().Put(w.t.Context(), name, bucket.BodyOf(data)))
 	}
-	w.start()
+	must(w.t, w.Start())
 	w.client = w.newClient(kgo.DefaultProduceTopic(topic), kgo.ProducerBatchCompression(kgo.NoCompression()))
 	w.admin = kadm.NewClient(w.client)
 	return before

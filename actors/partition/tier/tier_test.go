@@ -49,8 +49,8 @@ func TestClientsSeeOneLogAlsoAfterARestart(t *testing.T) {
 				}
 			}
 			w.read(0)
-			w.stop()
-			w.start()
+			must(w.t, w.Stop())
+			must(w.t, w.Start())
 			_ = w.client.Ping(w.t.Context()) // finds its connection closed
 			pass(time.Second)
 		}
@@ -192,16 +192,16 @@ func TestCrashesOfBothActorsCostNothing(t *testing.T) {
 		for _, point := range []kit.Point{kit.Before, kit.Middle, kit.After} {
 			for _, crash := range crashes {
 				crash.Point = point
-				id, err := w.faults.Add(crash)
+				id, err := w.Faults.Add(crash)
 				must(w.t, err)
 				from := w.written
 				w.write(50)
 				pass(15 * time.Second)
 				w.read(from)
-				if status := w.faults.List()[0]; status.Strikes == 0 && point != kit.Middle {
+				if status := w.Faults.List()[0]; status.Strikes == 0 && point != kit.Middle {
 					w.t.Errorf("%v has not struck", crash)
 				}
-				w.faults.Remove(id)
+				w.Faults.Remove(id)
 			}
 		}
 		pass(3 * grace)
@@ -307,7 +307,7 @@ func TestEvictedFilesGoAtOnceOnAQuietNode(t *testing.T) {
 	tiered(t, func(w *world) {
 		w.write(100)
 		pass(5 * time.Second)
-		names, err := w.fs.List("/data/topics/" + topic + "-0")
+		names, err := w.Disk.List("/data/topics/" + topic + "-0")
 		must(w.t, err)
 		if logs := slices.DeleteFunc(names, func(name string) bool { return !strings.HasSuffix(name, ".log") }); len(logs) > 4 {
 			w.t.Errorf("got %d segments on the disk, want those of local retention", len(logs))

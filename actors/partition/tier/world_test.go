@@ -14,10 +14,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/chronik-go/chronik/actors/broker"
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/kit"
-	"github.com/chronik-go/chronik/actors/memnet"
+	"github.com/chronik-go/chronik/chroniktest/testcluster"
 	"github.com/chronik-go/chronik/storage/bucket"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
@@ -30,12 +29,9 @@ const (
 
 // world is a node with a bucket in a folder, all in memory and in virtual time.
 type world struct {
+	*testcluster.Node
 	t       *testing.T
-	fs      *vfs.Mem
-	network *memnet.Network
-	faults  *kit.Faults
 	trouble atomic.Pointer[func(vfs.Op) error] // of the bucket
-	node    *broker.Running
 	client  *kgo.Client
 	admin   *kadm.Client
 	began   time.Time // the time of record 0; each one is a second later
@@ -51,11 +47,8 @@ func must(t testing.TB, err error) {
 
 // newWorld starts the node and makes a topic that keeps about two of its small segments on the disk.
 func newWorld(t *testing.T) *world {
-	w := &world{t: t, fs: vfs.NewMem(), network: memnet.New(), faults: new(kit.Faults)}
-	w.began = time.Now().Add(-24 * time.Hour)
-	must(t, vfs.MkdirAllSync(w.fs, "/bucket"))
-	w.start()
-	t.Cleanup(w.stop)
+	w := &world{t: t, began: time.Now().Add(-24 * time.Hour)}
+	w.Node = testcluster.Start(t, 1, w.configure).StopAtEnd(t).Nodes[0]
 	w.client = w.newClient(kgo.DefaultProduceTopic(topic), kgo.ProducerBatchCompression(kgo.NoCompression()))
 	w.admin = kadm.NewClient(w.client)
 	_, err := w.admin.CreateTopic(t.Context(), 1, 1, map[string]*string{
@@ -66,31 +59,24 @@ func newWorld(t *testing.T) *world {
 	return w
 }
 
-func (w *world) start() {
-	c := config.Default()
-	c.DataDir, c.Bind.Kafka, c.Advertise.Kafka, c.Bind.Metrics = "/data", "node:9092", "node:9092", "node:10001"
-	c.Storage.WALFileBytes, c.Storage.CheckpointBytes, c.Storage.ReserveBytes = 1<<20, 4<<20, 0
+func (w *world) configure(n *testcluster.Node) {
+	must(w.t, vfs.MkdirAllSync(n.Disk, "/bucket"))
+	c := &n.Config
+	c.DataDir, c.Bind.Metrics, n.Faults = "/data", "node-1:10001", new(kit.Faults)
+	c.Storage.WALFileBytes, c.Storage.CheckpointBytes = 1<<20, 4<<20
 	c.Groups.OffsetsPartitions, c.Log.RetentionCheckInterval = 1, 5*time.Second
 	c.Remote.URL, c.Remote.Grace, c.Remote.Lag, c.Remote.BackupInterval = "/bucket", grace, lag, config.Unlimited
-	fs := vfs.NewFaulty(w.fs, func(op vfs.Op) error {
+	n.Inject = func(op vfs.Op) error {
 		if trouble := w.trouble.Load(); trouble != nil && strings.HasPrefix(op.Name, "/bucket") {
 			return (*trouble)(op)
 		}
 		return nil
-	})
-	var err error
-	w.node, err = broker.Start(w.t.Context(), broker.Options{Config: c, FS: fs, Network: w.network, Faults: w.faults})
-	must(w.t, err)
+	}
 }
 
-func (w *world) stop() { must(w.t, w.node.Stop(context.Background())) }
-
 func (w *world) newClient(options ...kgo.Opt) *kgo.Client {
-	client, err := kgo.NewClient(append(options, kgo.SeedBrokers("node:9092"), kgo.Dialer(w.network.DialContext),
-		kgo.ProducerLinger(0), kgo.MetadataMinAge(100*time.Millisecond))...)
-	must(w.t, err)
-	w.t.Cleanup(client.Close)
-	return client
+	options = append(options, kgo.ProducerLinger(0), kgo.MetadataMinAge(100*time.Millisecond))
+	return w.Cluster.Client(w.t, options...)
 }
 
 func valueAt(offset int64) []byte { return bytes.Repeat(fmt.Appendf(nil, "%09d ", offset), 100) }
@@ -196,7 +182,7 @@ func (w *world) objects() (names []string) {
 }
 
 func (w *world) bucket() bucket.Bucket {
-	b, err := bucket.Open(bucket.Options{URL: "/bucket", FS: w.fs})
+	b, err := bucket.Open(bucket.Options{URL: "/bucket", FS: w.Disk})
 	must(w.t, err)
 	return b
 }

@@ -70,7 +70,7 @@ func TestARepairedNodeIsAWarningOnly(t *testing.T) {
 	inCluster(t, 4, settings, func(w *world) {
 		w.run(2, &automaticMovesCommand{State: "off"}).fails("stay on, because reconciler.automatic_moves")
 		w.create("orders", 4, 3)
-		w.kill[4]()
+		w.kill(4)
 		time.Sleep(5 * time.Second)
 		for id := int32(1); id <= 3; id++ {
 			w.run(id, &statusCommand{}).fails("down, repair in 2m")

@@ -33,7 +33,7 @@ func TestARemovalOutlastsItsCommandUntilItIsCancelled(t *testing.T) {
 		if got := w.run(3, &statusCommand{}).succeeds(); strings.Contains(got, "draining") {
 			w.t.Errorf("the drain goes on:\n%s", got)
 		}
-		contains(w.t, w.log.String(), `"CancelRemoval"`, `"MaintenanceOn"`, "BROKER:4")
+		contains(w.t, w.Log.String(), `"CancelRemoval"`, `"MaintenanceOn"`, "BROKER:4")
 	})
 }
 
@@ -45,9 +45,9 @@ func TestARemovalIsWatchedThroughARestartOfTheController(t *testing.T) {
 		asked := w.controller()
 		watching := w.run(asked, &removeNodeCommand{ID: 4, Within: deadline})
 		time.Sleep(time.Second)
-		w.kill[asked]()
+		w.kill(asked)
 		time.Sleep(5 * time.Second)
-		w.start(asked)
+		w.must(nil, w.Nodes[asked-1].Start())
 		w.blockDrains(false)
 		watching.succeeds("still trying", "node 4 has left")
 	})
@@ -86,7 +86,7 @@ func TestAnEmptyNodeLeavesWithinOneRequest(t *testing.T) {
 func TestAForcedRemovalNamesWhatWasLostEvenAfterwards(t *testing.T) {
 	inCluster(t, 3, nil, func(w *world) {
 		w.create("single", 3, 1)
-		w.kill[3]()
+		w.kill(3)
 		for asked := int32(1); asked <= 2; asked++ {
 			w.run(asked, &removeNodeCommand{ID: 3, Force: true, Within: 5 * time.Second}).
 				succeeds("is lost: single-", "lost all records", "node 3 has left")

@@ -5,12 +5,10 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
-	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	"github.com/rs/zerolog"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -18,88 +16,35 @@ import (
 	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/actors/broker"
 	"github.com/chronik-go/chronik/actors/config"
-	"github.com/chronik-go/chronik/actors/memnet"
-	"github.com/chronik-go/chronik/storage/vfs"
+	"github.com/chronik-go/chronik/chroniktest/testcluster"
 )
 
 // deadline bounds each wait, in virtual time.
 const deadline = 3 * time.Minute
 
-// world is a cluster in memory and in virtual time. Its slices are indexed by node id.
+// world is a cluster in memory and in virtual time.
 type world struct {
-	t       *testing.T
-	network *memnet.Network
-	options []broker.Options
-	kill    []func()
-	log     transcript
-}
-
-// transcript is output that can be read while it is written.
-type transcript struct {
-	mu   sync.Mutex
-	text strings.Builder
-}
-
-func (o *transcript) Write(data []byte) (int, error) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	return o.text.Write(data)
-}
-
-func (o *transcript) String() string {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	return o.text.String()
+	*testcluster.Cluster
+	t *testing.T
 }
 
 func inCluster(t *testing.T, nodes int32, change func(*config.Config), test func(*world)) {
 	synctest.Test(t, func(t *testing.T) {
-		w := &world{t: t, network: memnet.New(), options: make([]broker.Options, nodes+1), kill: make([]func(), nodes+1)}
-		var starting sync.WaitGroup
-		for id := int32(1); id <= nodes; id++ {
-			s := config.Default()
-			for peer := int32(1); peer <= nodes; peer++ {
-				host := fmt.Sprint("node-", peer)
-				s.Peers = append(s.Peers, config.Peer{ID: peer, Kafka: host + ":9092", Raft: host + ":5001"})
-			}
-			s.NodeID, s.DataDir, s.PeerSecret = id, "data", "all-nodes-are-in-one-process"
-			s.Bind.Metrics = fmt.Sprint("127.0.0.1:", 10000+id)
-			s.Storage.WALFileBytes, s.Storage.CheckpointBytes, s.Storage.ReserveBytes = 4<<20, 16<<20, 0
+		w := &world{t: t, Cluster: testcluster.Start(t, int(nodes), func(n *testcluster.Node) {
+			// Like the server process, the node ends as soon as it reports a fatal error.
+			n.OnFailure = func(running *broker.Running) { running.System().Shutdown() }
+			s := &n.Config
+			s.Peers, s.Bind.Metrics = testcluster.Peers(int(nodes)), fmt.Sprint("127.0.0.1:", 10000+s.NodeID)
+			s.Storage.CheckpointBytes, n.Timeout = 16<<20, deadline
 			if change != nil {
-				change(&s)
+				change(s)
 			}
-			log := zerolog.New(&w.log).Level(zerolog.InfoLevel)
-			w.options[id] = broker.Options{Config: s, FS: vfs.NewMem(), Network: w.network, Log: log}
-			starting.Go(func() { w.start(id) })
-		}
-		starting.Wait()
+		})}
 		for id := int32(1); id <= nodes; id++ {
 			w.run(id, &statusCommand{Wait: deadline}).succeeds()
 		}
 		test(w)
 	})
-}
-
-// start runs a node. Like the server process, the node ends as soon as it reports a fatal error.
-func (w *world) start(id int32) {
-	ctx, cancel := context.WithTimeout(w.t.Context(), deadline)
-	defer cancel()
-	running, err := broker.Start(ctx, w.options[id])
-	if err != nil {
-		w.t.Errorf("node %d: %v", id, err)
-		return
-	}
-	alive, kill := context.WithCancel(w.t.Context())
-	var process sync.WaitGroup
-	process.Go(func() {
-		select {
-		case <-running.Done():
-		case <-alive.Done():
-		}
-		running.System().Shutdown()
-	})
-	w.kill[id] = func() { kill(); process.Wait() }
-	w.t.Cleanup(w.kill[id])
 }
 
 func (w *world) must(_ any, err error) {
@@ -110,17 +55,16 @@ func (w *world) must(_ any, err error) {
 }
 
 func (w *world) node(id int32) *nodeapi.Client {
-	client := nodeapi.At("http://"+w.options[id].Config.Bind.Metrics, "", nil)
-	client.DialEachRequest(w.network.Host("127.0.0.1").DialContext)
+	client := nodeapi.At("http://"+w.Nodes[id-1].Config.Bind.Metrics, "", nil)
+	client.DialEachRequest(w.Network.Host("127.0.0.1").DialContext)
 	return client
 }
 
 func (w *world) kafka() *kadm.Client {
-	client, err := kgo.NewClient(kgo.SeedBrokers("node-1:9092"), kgo.Dialer(w.network.DialContext), kgo.DisableClientMetrics())
-	w.must(nil, err)
-	w.t.Cleanup(client.Close)
-	return kadm.NewClient(client)
+	return kadm.NewClient(w.Client(w.t, kgo.DisableClientMetrics()))
 }
+
+func (w *world) kill(id int32) { w.must(nil, w.Nodes[id-1].Kill()) }
 
 func (w *world) create(topic string, partitions int32, replicas int16) {
 	w.must(w.kafka().CreateTopic(w.t.Context(), partitions, replicas, nil, topic))
@@ -160,7 +104,7 @@ func (j inJSON) Run(ctx context.Context, node *nodeapi.Client, out *show.Printer
 // invocation is a command that runs in the background.
 type invocation struct {
 	t         *testing.T
-	out       transcript
+	out       testcluster.Log
 	done      chan error
 	interrupt func()
 }

@@ -15,10 +15,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/chronik-go/chronik/actors/broker"
 	"github.com/chronik-go/chronik/actors/config"
-	"github.com/chronik-go/chronik/actors/memnet"
 	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/chroniktest/testcluster"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/storage"
@@ -46,28 +45,24 @@ func label(partition, offset int) []byte {
 }
 
 func fill(t *testing.T, walDir string, recordBytes int) *filled {
-	f := &filled{settings: config.Default(), stopped: vfs.NewMem()}
-	s := &f.settings
-	s.DataDir, s.Bind.Kafka, s.Bind.Metrics, s.Log.SegmentBytes = "/data", "127.0.0.1:0", config.Off, 1<<20
-	s.Storage.ReserveBytes, s.Storage.WALFileBytes, s.Storage.WALDir = 0, 1<<20, walDir
+	f := new(filled)
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
-		network := memnet.New()
-		node, err := broker.Start(ctx, broker.Options{Config: *s, FS: f.stopped, Network: network})
-		must(t, err)
-		defer func() { must(t, node.Stop(ctx)) }()
-		client, err := kgo.NewClient(kgo.SeedBrokers(node.Addr()), kgo.Dialer(network.DialContext),
+		cluster := testcluster.Start(t, 1, func(n *testcluster.Node) {
+			s := &n.Config
+			s.DataDir, s.Log.SegmentBytes, s.Storage.WALFileBytes, s.Storage.WALDir = "/data", 1<<20, 1<<20, walDir
+			f.settings, f.stopped = *s, n.Disk
+		}).StopAtEnd(t)
+		client := cluster.Client(t,
 			kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerBatchCompression(kgo.NoCompression()))
-		must(t, err)
-		defer client.Close()
 		must(t, topics.Create(ctx, client, "orders", partitions, nil))
 		for i := range partitions * perPartition {
 			value := append(label(i%partitions, i/partitions), make([]byte, recordBytes)...)
 			record := &kgo.Record{Topic: "orders", Partition: int32(i % partitions), Value: value}
 			must(t, client.ProduceSync(ctx, record).FirstErr())
 		}
-		if _, err := Sort(ctx, f.stopped, s); err == nil || !strings.Contains(err.Error(), "in use") {
+		if _, err := Sort(ctx, f.stopped, &f.settings); err == nil || !strings.Contains(err.Error(), "in use") {
 			t.Errorf("got %v, want the directory of a running node refused", err)
 		}
 		f.crashed = f.stopped.DurableClone()

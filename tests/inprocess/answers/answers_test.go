@@ -66,7 +66,6 @@ func (s *script) cluster() (c cluster, err error) {
 
 func (s *script) check(t *testing.T, c cluster, page string) {
 	ns := startChronik(t, c)
-	defer ns.end()
 	p := &player{nodes: ns, size: c.Nodes, kept: values{}, lines: map[string]*line{}, given: patience, pause: 20 * time.Millisecond}
 	defer p.close()
 	if err := p.await(c.Nodes); err != nil {

@@ -55,7 +55,7 @@ func blockChild(t *testing.T, blocked int32) {
 	if n := wire.bytesRead.Load(); n > 3<<20+500_000 {
 		t.Errorf("fetched %d bytes, want at most the batch and two fetches, and the small records", n)
 	}
-	if n := len(describeBilling(t, server.client()).Members); n != 2 || p.log.has("removed this member") {
+	if n := len(describeBilling(t, server.client()).Members); n != 2 || p.log.Has("removed this member") {
 		t.Errorf("the member was removed from the group, which has %d members", n)
 	}
 	awaitMembers(server, 2)

@@ -93,7 +93,7 @@ func runChaos(t *testing.T, seed uint64) {
 func (w *chaos) pause(limit time.Duration) { time.Sleep(time.Duration(w.random.Int64N(int64(limit)))) }
 
 func (w *chaos) start(i int, disk *vfs.Mem) {
-	m := &machine{host: w.network.Host(fmt.Sprint("host-", i+1)), disk: disk}
+	m := &machine{host: w.network.Host(fmt.Sprint("node-", i+1)), disk: disk}
 	m.program = spawnNode(w.t, w.network, i+1, 3, vfs.NewFaulty(disk, m.onDiskOperation), configure(func(c *config.Config) {
 		c.Topics.AutoCreate = false
 		c.Groups.ConsumerSessionTime, c.Groups.ConsumerMinSession = 10*time.Second, 10*time.Second

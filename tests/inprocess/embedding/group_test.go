@@ -100,7 +100,7 @@ func TestChildThatEndsContinuesAfterItsLastDone(t *testing.T) {
 			}
 		})
 		got.expectNumbers(t, 0, 300)
-		if !p.log.has("group_test.go") {
+		if !p.log.Has("group_test.go") {
 			t.Error("the log lacks the stack trace of the panic")
 		}
 	})
@@ -190,7 +190,7 @@ func TestRecordsThatWereDeletedUnreadAreLogged(t *testing.T) {
 		options.From = broker.Latest
 		p.group(options, got.handle)
 		got.expectNumbers(t, 40, 100)
-		if !p.log.has("deleted before the group consumed them") {
+		if !p.log.Has("deleted before the group consumed them") {
 			t.Error("the log does not mention the deleted records")
 		}
 	})
@@ -235,7 +235,7 @@ func TestStopReportsAnUnfinishedBatch(t *testing.T) {
 		p.createTopic("orders", 1)
 		p.sendNumbers("orders", 0, 1)
 		group := p.group(billing, func(actor.Context, broker.Batch) {})
-		eventually(t, "the missing Done is logged", func() bool { return p.log.has("has not responded") })
+		eventually(t, "the missing Done is logged", func() bool { return p.log.Has("has not responded") })
 		expectError(t, ask[broker.Stopped](p, group, broker.Stop{}).Err, "orders-0 was not finished")
 		if sum := committedByBilling(p); sum != 0 {
 			t.Errorf("committed offset %d", sum)
@@ -313,7 +313,7 @@ func TestOutputWithoutExactlyOnceCommitsNothing(t *testing.T) {
 		p.createTopic("orders", 1)
 		p.sendNumbers("orders", 0, 10)
 		p.group(billing, func(c actor.Context, batch broker.Batch) { c.Respond(forward(batch, "invoices")) })
-		eventually(t, "the mistake is logged", func() bool { return p.log.has("needs ExactlyOnce") })
+		eventually(t, "the mistake is logged", func() bool { return p.log.Has("needs ExactlyOnce") })
 		time.Sleep(time.Second)
 		if sum := committedByBilling(p); sum != 0 {
 			t.Errorf("committed offset %d", sum)

@@ -1,7 +1,6 @@
 package embedding
 
 import (
-	"bytes"
 	"fmt"
 	"log/slog"
 	"strconv"
@@ -17,7 +16,7 @@ import (
 	"github.com/chronik-go/chronik/actors/broker"
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/memnet"
-	"github.com/chronik-go/chronik/internal/slogbridge"
+	"github.com/chronik-go/chronik/chroniktest/testcluster"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -27,31 +26,12 @@ type program struct {
 	system  *actor.ActorSystem
 	kafka   *actor.PID
 	network *memnet.Network
-	log     *logBuffer
+	log     *testcluster.Log
 }
-
-type logBuffer struct {
-	sync.Mutex
-	text bytes.Buffer
-}
-
-func (l *logBuffer) Write(line []byte) (int, error) {
-	l.Lock()
-	defer l.Unlock()
-	return l.text.Write(line)
-}
-
-func (l *logBuffer) String() string {
-	l.Lock()
-	defer l.Unlock()
-	return l.text.String()
-}
-
-func (l *logBuffer) has(text string) bool { return strings.Contains(l.String(), text) }
 
 // newProgram returns a program whose field kafka the caller sets.
 func newProgram(t *testing.T, network *memnet.Network) *program {
-	p := &program{t: t, network: network, log: new(logBuffer)}
+	p := &program{t: t, network: network, log: new(testcluster.Log)}
 	p.system = actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger {
 		return slog.New(slog.NewTextHandler(p.log, &slog.HandlerOptions{Level: slog.LevelWarn}))
 	}))
@@ -66,16 +46,8 @@ func newProgram(t *testing.T, network *memnet.Network) *program {
 }
 
 func nodeSettings(id, nodes int) config.Config {
-	c := config.Default()
-	c.NodeID, c.DataDir, c.Bind.Metrics = int32(id), "data", config.Off
-	c.Bind.Kafka = fmt.Sprintf("host-%d:9092", id)
-	c.Storage.WALFileBytes, c.Storage.ReserveBytes = 4<<20, 0
+	c := testcluster.Settings(int32(id), nodes)
 	c.Groups.OffsetsPartitions, c.Transactions.StatePartitions = 3, 3
-	for peer := 1; nodes > 1 && peer <= nodes; peer++ {
-		host := fmt.Sprintf("host-%d", peer)
-		c.PeerSecret = "all-nodes-are-in-one-process"
-		c.Peers = append(c.Peers, config.Peer{ID: int32(peer), Kafka: host + ":9092", Raft: host + ":5001"})
-	}
 	return c
 }
 
@@ -83,12 +55,7 @@ func nodeSettings(id, nodes int) config.Config {
 func startCluster(t *testing.T, nodes int, options ...broker.Option) (programs []*program) {
 	network := memnet.New()
 	for id := 1; id <= nodes; id++ {
-		p := newProgram(t, network)
-		p.kafka = p.system.Root.Spawn(broker.Props(nodeSettings(id, nodes), append([]broker.Option{
-			broker.WithNetwork(network.Host(fmt.Sprintf("host-%d", id))), broker.WithFileSystem(vfs.NewMem()),
-			broker.WithLogger(slogbridge.Logger(p.system.Logger())),
-		}, options...)...))
-		programs = append(programs, p)
+		programs = append(programs, spawnNode(t, network, id, nodes, vfs.NewMem(), options...))
 	}
 	for _, p := range programs {
 		must(t, ask[broker.Ready](p, p.kafka, broker.Await{}).Err)

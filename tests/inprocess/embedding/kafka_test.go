@@ -16,6 +16,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/chronik-go/chronik/actors/broker"
+	"github.com/chronik-go/chronik/chroniktest/testcluster"
 )
 
 // TestRemotePipeline runs against the Apache Kafka at CHRONIK_KAFKA_ADDRESS, and otherwise against Chronik.
@@ -79,7 +80,7 @@ func runPipeline(p *program) {
 func shareWithJava(p *program, address, classpath string) {
 	t, options, admin := p.t, p.temporaryTopic(), p.admin()
 	var ours collector
-	var theirs logBuffer
+	var theirs testcluster.Log
 	p.group(options, ours.handle)
 	java := exec.CommandContext(t.Context(), "java", "-XX:TieredStopAtLevel=1", "-cp", classpath,
 		"org.apache.kafka.tools.consumer.ConsoleConsumer", "--bootstrap-server", address, "--topic", options.Name,

@@ -35,7 +35,7 @@ func configure(change func(*config.Config)) broker.Option {
 func spawnNode(t *testing.T, network *memnet.Network, id, nodes int, disk vfs.FS, options ...broker.Option) *program {
 	p := newProgram(t, network)
 	p.kafka = p.system.Root.Spawn(broker.Props(nodeSettings(id, nodes), append([]broker.Option{
-		broker.WithNetwork(network.Host(fmt.Sprintf("host-%d", id))), broker.WithFileSystem(disk),
+		broker.WithNetwork(network.Host(fmt.Sprintf("node-%d", id))), broker.WithFileSystem(disk),
 		broker.WithLogger(slogbridge.Logger(p.system.Logger())),
 	}, options...)...))
 	return p
@@ -202,7 +202,7 @@ func TestOfflinePartitionFillsOnlyItsShareOfTheBuffer(t *testing.T) {
 		online := broker.Send{Topic: "orders", Partition: new(int32(0)), Value: make([]byte, 1000)}
 		offline := broker.Send{Topic: "orders", Partition: new(int32(1)), Value: online.Value}
 		must(t, p.sendAll(offline)[0].Err)
-		p.network.Host("host-3").Cut()
+		p.network.Host("node-3").Cut()
 		begun, replies := time.Now(), make(chan []broker.Sent, 1)
 		go func() { replies <- p.sendAll(slices.Repeat([]broker.Send{offline}, 200)...) }()
 		for range 15 {
@@ -222,7 +222,7 @@ func TestOfflinePartitionFillsOnlyItsShareOfTheBuffer(t *testing.T) {
 		if took := time.Since(begun); took < options.Timeout || took > options.Timeout+12*time.Second {
 			t.Errorf("the records timed out after %v, want %v and at most one request more", took, options.Timeout)
 		}
-		p.network.Host("host-3").Heal()
+		p.network.Host("node-3").Heal()
 		must(t, p.sendAll(offline)[0].Err)
 	})
 }

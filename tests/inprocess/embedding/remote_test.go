@@ -56,7 +56,7 @@ func (c *countedConn) Close() error {
 func connectRemote(server *program, o broker.RemoteOptions) (*program, *traffic) {
 	p, wire := newProgram(server.t, server.network), new(traffic)
 	if o.Seeds == nil {
-		o.Seeds = []string{"host-1:9092"}
+		o.Seeds = []string{"node-1:9092"}
 	}
 	o.Dial = func(ctx context.Context, network, address string) (net.Conn, error) {
 		conn, err := p.network.Host("client").DialContext(ctx, network, address)
@@ -74,16 +74,16 @@ func connectRemote(server *program, o broker.RemoteOptions) (*program, *traffic)
 // startSecured returns a node with TLS, SCRAM and sessions of 30 s, and the options that connect to it.
 func startSecured(t *testing.T) (*program, broker.RemoteOptions) {
 	ca := authority.New(t, "authority")
-	cert, key := ca.Issue(authority.Wish{Hosts: []string{"host-1"}}).Write(t, t.TempDir(), "server")
+	cert, key := ca.Issue(authority.Wish{Hosts: []string{"node-1"}}).Write(t, t.TempDir(), "server")
 	server := startCluster(t, 1, configure(func(c *config.Config) {
 		c.Access.FirstUser, c.Access.Reauthenticate = "app:the password", 30*time.Second
 		c.Listeners = []config.Listener{{
-			Name: "secure", Bind: "host-1:9094", SASL: []string{config.ScramSHA256},
+			Name: "secure", Bind: "node-1:9094", SASL: []string{config.ScramSHA256},
 			TLS: config.ListenerTLS{Cert: cert, Key: key},
 		}}
 	}))[0]
 	return server, broker.RemoteOptions{
-		Seeds: []string{"host-1:9094"}, TLS: &tls.Config{RootCAs: ca.Pool()},
+		Seeds: []string{"node-1:9094"}, TLS: &tls.Config{RootCAs: ca.Pool()},
 		SASL: scram.Auth{User: "app", Pass: "the password"}.AsSha256Mechanism(),
 	}
 }
@@ -117,7 +117,7 @@ func TestRemoteNamesWhyItCannotConnect(t *testing.T) {
 			"RemoteOptions.SASL":     func(o *broker.RemoteOptions) { o.SASL = nil },
 			"RemoteOptions.TLS":      func(o *broker.RemoteOptions) { o.TLS = nil },
 			"unknown authority": func(o *broker.RemoteOptions) {
-				o.Seeds, o.TLS = []string{"dead:9094,host-1:9094"}, &tls.Config{RootCAs: authority.New(t, "other").Pool()}
+				o.Seeds, o.TLS = []string{"dead:9094,node-1:9094"}, &tls.Config{RootCAs: authority.New(t, "other").Pool()}
 			},
 		} {
 			options := valid
@@ -143,7 +143,7 @@ func TestRemoteSkipsADeadFirstSeed(t *testing.T) {
 		server.network.Host("silent").Cut()
 		for _, dead := range []string{"refusing", "silent"} {
 			begun := time.Now()
-			p, _ := connectRemote(server, broker.RemoteOptions{Seeds: []string{dead + ":9092, host-1:9092"}})
+			p, _ := connectRemote(server, broker.RemoteOptions{Seeds: []string{dead + ":9092, node-1:9092"}})
 			var got collector
 			p.sendNumbers(dead, 0, 50)
 			p.group(broker.GroupOptions{Name: dead, Topics: []string{dead}, ExactlyOnce: true}, got.handle)

@@ -206,13 +206,13 @@ func TestWorkersFollowLeadersAndReportLostAcknowledgements(t *testing.T) {
 		}
 		for i, p := range programs { // One of the nodes is the coordinator.
 			eventually(t, "jobs run", func() bool { return log.count() >= 900*i+500 })
-			host := p.network.Host(fmt.Sprintf("host-%d", i+1))
+			host := p.network.Host(fmt.Sprintf("node-%d", i+1))
 			host.Cut()
 			eventually(t, "the other nodes have done all jobs", func() bool { return log.count() == 900*(i+1) })
 			host.Heal()
 			p.sendNumbers("jobs", 900*(i+1), 900*(i+2))
 		}
-		if !programs[0].log.has("cannot acknowledge finished jobs") {
+		if !programs[0].log.Has("cannot acknowledge finished jobs") {
 			t.Error("the log of the node that was cut off lacks its lost acknowledgements")
 		}
 	})
@@ -251,7 +251,7 @@ func TestWorkersSayWhyTheyCannotStart(t *testing.T) {
 			"is one of Topics":               {DeadLetterTopic: "jobs"},
 		} {
 			member := p.workers(options, func(actor.Context, broker.Job) { t.Error("got a job") })
-			if expectError(t, ask[broker.Ready](p, member, broker.Await{}).Err, want); !p.log.has(want) {
+			if expectError(t, ask[broker.Ready](p, member, broker.Await{}).Err, want); !p.log.Has(want) {
 				t.Errorf("the log lacks %q", want)
 			}
 		}
@@ -272,7 +272,7 @@ func TestWorkersUseTheConfigsOfAnOperator(t *testing.T) {
 			must(t, ask[broker.Ready](operator, member, broker.Await{}).Err)
 			must(t, ask[broker.Stopped](operator, member, broker.Stop{}).Err)
 		}
-		if !operator.log.has("keeping a config") {
+		if !operator.log.Has("keeping a config") {
 			t.Error("the log lacks the config that was kept")
 		}
 		_, err := operator.admin().CreateACLs(t.Context(), kadm.NewACLs().Allow("User:ANONYMOUS").Topics("jobs").
@@ -281,7 +281,7 @@ func TestWorkersUseTheConfigsOfAnOperator(t *testing.T) {
 
 		p := newProgram(t, operator.network)
 		p.kafka = p.system.Root.Spawn(broker.Remote(broker.RemoteOptions{
-			Seeds: []string{"host-1:9092"}, Dial: p.network.DialContext,
+			Seeds: []string{"node-1:9092"}, Dial: p.network.DialContext,
 		}))
 		expectError(t, ask[broker.Ready](p, p.workers(broker.WorkerOptions{}, nil), broker.Await{}).Err, "Preconfigured")
 		var calls atomic.Int64
@@ -322,7 +322,7 @@ func TestDeadLettersKeepLargeRecords(t *testing.T) {
 					t.Errorf("record %d has key %q and %d bytes, want %d", i, got.Key, len(got.Value), len(want[i]))
 				}
 			}
-			if logged := p.log.has("goes without content"); logged != limited {
+			if logged := p.log.Has("goes without content"); logged != limited {
 				t.Errorf("dropped content is logged: %v, want %v", logged, limited)
 			}
 		})

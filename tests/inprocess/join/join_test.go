@@ -90,7 +90,7 @@ func TestTheClusterOutlivesItsInitialVoters(t *testing.T) {
 		four.sees(3)
 		stop(four, five, six)
 		five.Join = ""
-		if err := vfs.WriteFileSync(six.disk, "/data/peers.addresses", []byte("damaged")); err != nil {
+		if err := vfs.WriteFileSync(six.Disk, "/data/peers.addresses", []byte("damaged")); err != nil {
 			w.Fatal(err)
 		}
 		serve(four, five, six)
@@ -188,7 +188,7 @@ func TestARemovedNodeLearnsThatWithoutALink(t *testing.T) {
 			before := w.logged("link is up")
 			n.fails("this node was removed from the cluster")
 			if count := w.logged("link is up") - before; count > 0 {
-				w.Errorf("%s got %d links", n.host, count)
+				w.Errorf("%s got %d links", n.Hostname, count)
 			}
 			serve(n.wipe())
 		}
@@ -205,10 +205,10 @@ func TestAnInterruptedJoinIsRepeated(t *testing.T) {
 		} {
 			n, left := w.node(int32(4+i), "node-2"), make(chan *vfs.Mem, 1)
 			cut := sync.OnceFunc(func() {
-				w.network.Host(n.host).Cut()
-				left <- n.disk.DurableClone()
+				n.Host().Cut()
+				left <- n.Disk.DurableClone()
 			})
-			n.trace = func(who kit.Address, message any) {
+			n.Trace = func(who kit.Address, message any) {
 				if strings.HasSuffix(who.ID(), "/metadata") && fmt.Sprintf("%T", message) == step {
 					cut()
 				}
@@ -217,13 +217,13 @@ func TestAnInterruptedJoinIsRepeated(t *testing.T) {
 			select {
 			case disk := <-left:
 				stop(n)
-				n.disk = disk
+				n.Disk = disk
 			case <-time.After(patience):
 				w.Fatalf("no %s has arrived", step)
 			}
 			// What the node has sent after the cut must not arrive, so its peers have to close the connections.
 			time.Sleep(time.Minute)
-			w.network.Host(n.host).Heal()
+			n.Host().Heal()
 			serve(n)
 			n.sees(4)
 			one.remove(n)

@@ -38,7 +38,7 @@ func TestANodeWithoutProofWaitsForAddNode(t *testing.T) {
 func TestAnAdminLoginIsProof(t *testing.T) {
 	inWorld(t, func(w *world) {
 		ca, dir, one := authority.New(w, "ca"), w.TempDir(), w.first()
-		pair := ca.Issue(authority.Wish{Hosts: []string{one.host}})
+		pair := ca.Issue(authority.Wish{Hosts: []string{one.Hostname}})
 		one.Admin.TLS.Cert, one.Admin.TLS.Key = pair.Write(w, dir, "http")
 		two, three, four := w.node(2, "https://node-1:10000"), w.node(3, "node-1"), w.node(4, "node-1")
 		for _, n := range w.nodes {
@@ -61,7 +61,7 @@ func TestCertificatesAsProof(t *testing.T) {
 		ca, dir := authority.New(w, "ca"), w.TempDir()
 		trusted := authority.File(w, dir, "ca.pem", ca.PEM())
 		certify := func(n *node, hosts ...string) *node {
-			cert, key := ca.Issue(authority.Wish{Hosts: hosts}).Write(w, dir, n.host)
+			cert, key := ca.Issue(authority.Wish{Hosts: hosts}).Write(w, dir, n.Hostname)
 			n.PeerSecret, n.PeerTLS = "", config.PeerTLS{Cert: cert, Key: key, CA: trusted, JoinHosts: "*-2, Node-6"}
 			return n
 		}

@@ -31,7 +31,7 @@ func (w *world) packaged() (one, four *node) {
 // shows waits until the node reports another node in a state, with or without replicas.
 func (n *node) shows(other *node, state string, replicas bool) {
 	n.w.Helper()
-	n.w.until(fmt.Sprint(other.host, " is ", state), func() error {
+	n.w.until(fmt.Sprint(other.Hostname, " is ", state), func() error {
 		s, err := n.status()
 		if err != nil {
 			return err

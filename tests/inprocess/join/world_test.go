@@ -1,25 +1,19 @@
 package join
 
 import (
-	"bytes"
-	"context"
 	"fmt"
 	"net/http"
 	"strings"
-	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	"github.com/rs/zerolog"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/chronik-go/chronik/actors/adminclient/nodeapi"
-	"github.com/chronik-go/chronik/actors/broker"
 	"github.com/chronik-go/chronik/actors/config"
-	"github.com/chronik-go/chronik/actors/kit"
-	"github.com/chronik-go/chronik/actors/memnet"
 	"github.com/chronik-go/chronik/actors/ops/admin"
+	"github.com/chronik-go/chronik/chroniktest/testcluster"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -31,33 +25,18 @@ const (
 // world is a network with machines.
 type world struct {
 	*testing.T
-	network *memnet.Network
+	cluster *testcluster.Cluster
 	nodes   []*node
-
-	mu  sync.Mutex
-	log bytes.Buffer
 }
 
-func (w *world) Write(line []byte) (int, error) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return w.log.Write(line)
-}
-
-func (w *world) logged(text string) int {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return strings.Count(w.log.String(), text)
-}
+func (w *world) logged(text string) int { return strings.Count(w.cluster.Log.String(), text) }
 
 func inWorld(t *testing.T, test func(w *world)) {
 	synctest.Test(t, func(t *testing.T) {
-		w := &world{T: t, network: memnet.New()}
+		w := &world{T: t, cluster: testcluster.Start(t, 0)}
 		defer func() {
 			stop(w.nodes...)
-			if time.Sleep(patience); t.Failed() {
-				t.Log(w.log.String())
-			}
+			time.Sleep(patience)
 		}()
 		test(w)
 	})
@@ -76,25 +55,18 @@ func (w *world) until(what string, check func() error) {
 
 // node is a machine with a configuration and a disk.
 type node struct {
-	config.Config
-	w     *world
-	host  string
-	disk  *vfs.Mem
-	trace func(kit.Address, any)
-
-	cancel  context.CancelFunc
-	started chan struct{} // closed when running and err are set
-	running *broker.Running
-	err     error
+	*testcluster.Node
+	*config.Config // points to the settings of Node
+	w              *world
 }
 
 // node returns the machine node-<id>, which joins the given addresses.
 func (w *world) node(id int32, join string) *node {
-	n := &node{Config: config.Default(), w: w, host: fmt.Sprint("node-", id), disk: vfs.NewMem()}
-	n.NodeID, n.Join, n.DataDir = id, join, "/data"
-	n.Bind.Kafka, n.Bind.Metrics = n.host+":9092", n.host+":10000"
+	member := w.cluster.Add(testcluster.Settings(id, 1))
+	n := &node{Node: member, Config: &member.Config, w: w}
+	n.Join, n.DataDir, n.Bind.Metrics, n.Timeout = join, "/data", n.Hostname+":10000", 2*patience
 	n.PeerSecret, n.Admin.APIKey = "the-secret-of-the-nodes", apiKey
-	n.Storage.WALFileBytes, n.Storage.CheckpointBytes, n.Storage.ReserveBytes = 1<<20, 4<<20, 0
+	n.Storage.WALFileBytes, n.Storage.CheckpointBytes = 1<<20, 4<<20
 	n.Groups.OffsetsPartitions = 1
 	w.nodes = append(w.nodes, n)
 	return n
@@ -112,7 +84,7 @@ func (w *world) initialVoters() (one, two, three *node) {
 	all := []*node{w.node(1, ""), w.node(2, ""), w.node(3, "")}
 	for _, n := range all {
 		for _, peer := range all {
-			n.Peers = append(n.Peers, config.Peer{ID: peer.NodeID, Kafka: peer.host, Raft: peer.host})
+			n.Peers = append(n.Peers, config.Peer{ID: peer.NodeID, Kafka: peer.Hostname, Raft: peer.Hostname})
 		}
 	}
 	serve(all...)
@@ -128,61 +100,35 @@ func (w *world) grown() (one, two, three *node) {
 }
 
 func (n *node) start() *node {
-	var ctx context.Context
-	ctx, n.cancel = context.WithTimeout(context.Background(), 2*patience)
-	n.started = make(chan struct{})
-	options := broker.Options{
-		Config: n.Config, FS: n.disk, Network: n.w.network.Host(n.host), Trace: n.trace,
-		Log: zerolog.New(n.w).Level(zerolog.InfoLevel).With().Timestamp().Str("on", n.host).Logger(),
-	}
-	go func() {
-		defer close(n.started)
-		n.running, n.err = broker.Start(ctx, options)
-	}()
+	n.Launch()
 	return n
 }
 
 // serve starts the nodes that are stopped, and waits until all serve.
 func serve(nodes ...*node) {
-	for _, n := range nodes {
-		if n.started == nil {
-			n.start()
-		}
-	}
-	for _, n := range nodes {
-		n.w.Helper()
-		if <-n.started; n.err != nil {
-			n.w.Fatalf("%s: %v", n.host, n.err)
-		}
+	nodes[0].w.Helper()
+	if err := testcluster.Each(nodes, (*node).Await); err != nil {
+		nodes[0].w.Fatal(err)
 	}
 }
 
 func stop(nodes ...*node) {
 	for _, n := range nodes {
-		if n.started == nil {
-			continue
-		}
-		n.cancel()
-		if <-n.started; n.running != nil {
-			ctx, cancel := context.WithTimeout(context.Background(), patience)
-			_ = n.running.Stop(ctx) // A node that was removed reports that again.
-			cancel()
-		}
-		n.started = nil
+		_ = n.StopWithin(patience) // A node that was removed reports that again.
 	}
 }
 
 func (n *node) wipe() *node {
 	stop(n)
-	n.disk = vfs.NewMem()
+	n.Disk = vfs.NewMem()
 	return n
 }
 
 // fails starts the node, and expects it to give up with an error that contains text.
 func (n *node) fails(text string) {
 	n.w.Helper()
-	if <-n.start().started; n.err == nil || !strings.Contains(n.err.Error(), text) {
-		n.w.Fatalf("%s: got %v, want %q", n.host, n.err, text)
+	if err := n.Start(); err == nil || !strings.Contains(err.Error(), text) {
+		n.w.Fatalf("%s: got %v, want %q", n.Hostname, err, text)
 	}
 	stop(n)
 }
@@ -191,7 +137,7 @@ func (n *node) fails(text string) {
 func (n *node) RoundTrip(request *http.Request) (*http.Response, error) {
 	request.URL.Host = n.Bind.Metrics
 	request.Header.Set(admin.APIKeyHeader, n.Admin.APIKey)
-	return (&http.Transport{DialContext: n.w.network.DialContext, DisableKeepAlives: true}).RoundTrip(request)
+	return n.Cluster.HTTPClient().Transport.RoundTrip(request)
 }
 
 func (n *node) status() (admin.Status, error) { return nodeapi.Over(n, n.NodeID).Status(n.w.Context()) }
@@ -205,14 +151,14 @@ func (n *node) showsSetting(key, want string) {
 		values[one.Key] = one.Value
 	}
 	if values[key] != want {
-		n.w.Errorf("%s shows %s as %q, %v, want %q", n.host, key, values[key], err, want)
+		n.w.Errorf("%s shows %s as %q, %v, want %q", n.Hostname, key, values[key], err, want)
 	}
 }
 
 // waits expects the status and the log to give text as the reason why the node does not serve.
 func (n *node) waits(text string) {
 	n.w.Helper()
-	n.w.until(n.host+" says "+text, func() error {
+	n.w.until(n.Hostname+" says "+text, func() error {
 		s, err := n.status()
 		if err == nil && (s.Ready || !strings.Contains(fmt.Sprint(s.Problems), text) || n.w.logged(text) == 0) {
 			err = fmt.Errorf("ready %v, problems %q", s.Ready, s.Problems)
@@ -224,7 +170,7 @@ func (n *node) waits(text string) {
 // sees waits until the node reports a healthy cluster of count nodes.
 func (n *node) sees(count int) {
 	n.w.Helper()
-	n.w.until(fmt.Sprint(n.host, " sees ", count), func() error {
+	n.w.until(fmt.Sprint(n.Hostname, " sees ", count), func() error {
 		s, err := n.status()
 		if err == nil && (len(s.Nodes) != count || len(s.Problems) > 0) {
 			err = fmt.Errorf("nodes %+v, problems %q", s.Nodes, s.Problems)
@@ -252,10 +198,4 @@ func (n *node) remove(others ...*node) {
 	}
 }
 
-func (n *node) client() *kgo.Client {
-	client, err := kgo.NewClient(kgo.SeedBrokers(n.Bind.Kafka), kgo.Dialer(n.w.network.DialContext))
-	if err != nil {
-		n.w.Fatal(err)
-	}
-	return client
-}
+func (n *node) client() *kgo.Client { return n.Cluster.Client(n.w, kgo.SeedBrokers(n.Addr())) }

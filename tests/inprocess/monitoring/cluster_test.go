@@ -5,120 +5,64 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
-	"github.com/rs/zerolog"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
 
-	"github.com/chronik-go/chronik/actors/broker"
-	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/kit"
-	"github.com/chronik-go/chronik/actors/memnet"
-	"github.com/chronik-go/chronik/storage/vfs"
+	"github.com/chronik-go/chronik/chroniktest/testcluster"
 	"github.com/chronik-go/chronik/tests/harness/node"
 	"github.com/chronik-go/chronik/tests/harness/topics"
 )
 
 // cluster has three nodes in this process, whose actors can be made to hang.
 type cluster struct {
-	t       *testing.T
-	nodes   []*broker.Running
-	faults  []*kit.Faults
-	client  *kgo.Client
-	network broker.Network
-	web     *http.Client
+	*testcluster.Cluster
+	t      *testing.T
+	client *kgo.Client
 }
 
 // startVirtual starts a cluster on memnet. The caller runs under testing/synctest.
 func startVirtual(t *testing.T) *cluster {
 	t.Helper()
-	port := 9000
-	return start(t, memnet.New(), config.Default().Limits.PeerSilence, func() (string, error) {
-		port++
-		return fmt.Sprint("127.0.0.1:", port), nil
-	})
+	return start(t)
 }
 
 // startOnSockets starts a cluster that other processes can reach. A stalled machine makes no node count as dead.
 func startOnSockets(t *testing.T) *cluster {
 	t.Helper()
-	return start(t, new(sockets), node.Deadline, node.FreeAddress)
-}
-
-// sockets is TCP as a broker.Network.
-type sockets struct {
-	net.ListenConfig
-	net.Dialer
-}
-
-func start(t *testing.T, network broker.Network, silence time.Duration, free func() (string, error)) *cluster {
-	t.Helper()
-	c := &cluster{t: t, nodes: make([]*broker.Running, 3), network: network, web: &http.Client{
-		Transport: &http.Transport{DialContext: network.DialContext, DisableKeepAlives: true},
-	}}
-	var peers []config.Peer
-	var seeds []string
-	for id := range c.nodes {
-		kafka, err := free()
-		raft, err2 := free()
+	peers := testcluster.Peers(3)
+	for i := range peers {
+		kafka, err := node.FreeAddress()
+		raft, err2 := node.FreeAddress()
 		if err := errors.Join(err, err2); err != nil {
 			t.Fatal(err)
 		}
-		peers = append(peers, config.Peer{ID: int32(id + 1), Kafka: kafka, Raft: raft})
-		seeds = append(seeds, kafka)
-		c.faults = append(c.faults, new(kit.Faults))
+		peers[i].Kafka, peers[i].Raft = kafka, raft
 	}
-	var starting sync.WaitGroup
-	for i := range c.nodes {
-		starting.Go(func() { c.start(i, peers, silence) })
-	}
-	if starting.Wait(); t.Failed() {
-		t.FailNow()
-	}
-	versions := kversion.Stable()
-	versions.SetMaxKeyVersion(kmsg.OffsetCommit.Int16(), 9) // later ones name topics by id
-	client, err := kgo.NewClient(kgo.SeedBrokers(seeds...), kgo.MaxVersions(versions),
-		kgo.Dialer(network.DialContext), kgo.MetadataMinAge(100*time.Millisecond), kgo.UnknownTopicRetries(-1),
-		kgo.RecordPartitioner(kgo.ManualPartitioner()))
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(client.Close)
-	c.client = client
-	return c
+	return start(t, func(n *testcluster.Node) {
+		n.UseLoopback()
+		s, self := &n.Config, peers[n.Config.NodeID-1]
+		s.Peers, s.Bind.Kafka, s.Bind.Raft, s.Limits.PeerSilence = peers, self.Kafka, self.Raft, node.Deadline
+	})
 }
 
-func (c *cluster) start(i int, peers []config.Peer, silence time.Duration) {
-	ctx, cancel := context.WithTimeout(context.Background(), node.Deadline)
-	defer cancel()
-	settings := config.Default()
-	settings.DataDir, settings.NodeID, settings.Peers = "data", peers[i].ID, peers
-	settings.Bind.Kafka, settings.Bind.Raft, settings.Bind.Metrics = peers[i].Kafka, peers[i].Raft, "127.0.0.1:0"
-	settings.Storage.ReserveBytes, settings.Storage.WALFileBytes = 0, 4<<20
-	settings.Limits.PeerSilence = silence
-	one, err := broker.Start(ctx, broker.Options{
-		Config: settings, Network: c.network, FS: vfs.NewMem(), Log: zerolog.Nop(), Faults: c.faults[i],
-	})
-	if err != nil {
-		c.t.Errorf("start node %d: %v", i+1, err)
-		return
-	}
-	c.nodes[i] = one
-	c.t.Cleanup(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), node.Deadline)
-		defer cancel()
-		if err := one.Stop(ctx); err != nil {
-			c.t.Errorf("stop node %d: %v", i+1, err)
-		}
-	})
+func start(t *testing.T, changes ...func(*testcluster.Node)) *cluster {
+	t.Helper()
+	c := testcluster.Start(t, 3, append(changes, func(n *testcluster.Node) {
+		n.Config.Bind.Metrics, n.Faults, n.Timeout = "127.0.0.1:0", new(kit.Faults), node.Deadline
+	})...).StopAtEnd(t)
+	versions := kversion.Stable()
+	versions.SetMaxKeyVersion(kmsg.OffsetCommit.Int16(), 9) // later ones name topics by id
+	client := c.Client(t, kgo.SeedBrokers(c.Addrs()...), kgo.MaxVersions(versions), kgo.UnknownTopicRetries(-1),
+		kgo.MetadataMinAge(100*time.Millisecond), kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	return &cluster{Cluster: c, t: t, client: client}
 }
 
 // fill makes a topic of so many partitions, each with records that were written a minute apart, the first one
@@ -188,12 +132,13 @@ func (c *cluster) until(ctx context.Context, what string, ask func() error) {
 }
 
 // get returns a page of a node.
-func (c *cluster) get(ctx context.Context, one *broker.Running, path string) (string, error) {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+one.AdminAddr()+path, http.NoBody)
+func (c *cluster) get(ctx context.Context, n *testcluster.Node, path string) (string, error) {
+	url := "http://" + n.Running().AdminAddr() + path
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, http.NoBody)
 	if err != nil {
 		return "", err
 	}
-	response, err := c.web.Do(request)
+	response, err := c.HTTPClient().Do(request)
 	if err != nil {
 		return "", err
 	}
@@ -206,8 +151,8 @@ func (c *cluster) get(ctx context.Context, one *broker.Running, path string) (st
 }
 
 // scrape returns the value of each series on a page of metrics.
-func (c *cluster) scrape(ctx context.Context, one *broker.Running, path string) (map[string]string, error) {
-	page, err := c.get(ctx, one, path)
+func (c *cluster) scrape(ctx context.Context, n *testcluster.Node, path string) (map[string]string, error) {
+	page, err := c.get(ctx, n, path)
 	if err != nil {
 		return nil, err
 	}

@@ -79,7 +79,7 @@ func TestAGroupWithoutACoordinatorIsNotCalledMissing(t *testing.T) {
 		c := startVirtual(t)
 		c.fill(ctx, "orders", 1)
 		c.commit(ctx, "readers", "orders", 1, 1)
-		if err := errors.Join(c.nodes[1].Stop(ctx), c.nodes[2].Stop(ctx)); err != nil {
+		if err := errors.Join(c.Nodes[1].Stop(), c.Nodes[2].Stop()); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(10 * time.Second) // The last node gives up its leaderships.
@@ -164,7 +164,7 @@ func TestTheStatusOfANewClusterAndOfAStoppedNode(t *testing.T) {
 		c := startVirtual(t)
 		c.lag(ctx)
 		status := func(index int) (s *admin.Status) {
-			text, err := c.get(ctx, c.nodes[index], "/admin/status")
+			text, err := c.get(ctx, c.Nodes[index], "/admin/status")
 			if err := errors.Join(err, json.Unmarshal([]byte(text), &s)); err != nil {
 				t.Fatal(err)
 			}
@@ -175,7 +175,7 @@ func TestTheStatusOfANewClusterAndOfAStoppedNode(t *testing.T) {
 			t.Errorf("got %+v, want one topic, one client with several connections, and no leader change", s)
 		}
 		led := status(2).Leaders
-		if err := c.nodes[2].Stop(ctx); err != nil {
+		if err := c.Nodes[2].Stop(); err != nil {
 			t.Fatal(err)
 		}
 		c.until(ctx, "the consequences of the stop", func() error {

@@ -122,7 +122,7 @@ func TestQueriesAskForWhatNodesServe(t *testing.T) {
 		}
 		c := startVirtual(t)
 		for _, path := range []string{"/metrics", "/metrics/kafka"} {
-			for _, one := range c.nodes {
+			for _, one := range c.Nodes {
 				page, err := c.get(ctx, one, path)
 				if err != nil {
 					t.Fatal(err)

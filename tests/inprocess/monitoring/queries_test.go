@@ -175,8 +175,8 @@ func (c *cluster) prometheus(program string) string {
 		// Kubernetes gives scrapes a label for the namespace.
 		"replacement: my-cluster", "replacement: my-cluster\n      - {target_label: namespace, replacement: kafka}",
 	}
-	for i, one := range c.nodes {
-		changes = append(changes, fmt.Sprintf("127.0.0.1:%d", 10001+i), one.AdminAddr())
+	for i, one := range c.Nodes {
+		changes = append(changes, fmt.Sprintf("127.0.0.1:%d", 10001+i), one.Running().AdminAddr())
 	}
 	dir := c.t.TempDir()
 	file := filepath.Join(dir, "prometheus.yml")

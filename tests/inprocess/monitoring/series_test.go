@@ -48,7 +48,7 @@ func expected() map[string]string {
 // merged returns the series of all nodes, and an error if two of them tell the same one.
 func (c *cluster) merged(ctx context.Context) (map[string]string, error) {
 	all, by := map[string]string{}, map[string]int{}
-	for i, one := range c.nodes {
+	for i, one := range c.Nodes {
 		found, err := c.scrape(ctx, one, "/metrics/kafka")
 		if err != nil {
 			return nil, err
@@ -116,7 +116,7 @@ func TestANodeThatHangsIsLeftOut(t *testing.T) {
 		defer cancel()
 		c := startVirtual(t)
 		c.lag(ctx)
-		hangs := c.faults[1]
+		hangs := c.Nodes[1].Faults
 		if _, err := hangs.Add(kit.Fault{Path: "broker/exporter", Do: kit.Stall, Times: -1}); err != nil {
 			t.Fatal(err)
 		}
@@ -124,7 +124,7 @@ func TestANodeThatHangsIsLeftOut(t *testing.T) {
 		all := 0
 		for _, i := range []int{0, 2} {
 			began, missing := time.Now(), 0
-			got, err := c.scrape(ctx, c.nodes[i], "/metrics/kafka")
+			got, err := c.scrape(ctx, c.Nodes[i], "/metrics/kafka")
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -42,7 +42,6 @@ func consumerJoin() *kmsg.ConsumerGroupHeartbeatRequest {
 func TestRegexIsAssignedOnlyTopicsThatTheClientMayDescribe(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := startNode(t)
-		defer n.stop()
 		r := consumerJoin()
 		r.SubscribedTopicRegex = new(".*")
 		assigned := func(want [16]byte) {
@@ -77,7 +76,6 @@ func TestRegexIsAssignedOnlyTopicsThatTheClientMayDescribe(t *testing.T) {
 func TestDescriptionsHideSubscribedTopics(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := startNode(t)
-		defer n.stop()
 		n.addTopic("orders")
 		names := []string{"merger", "orders"}
 		join := consumerJoin()
@@ -111,7 +109,6 @@ func (n *node) wantMergerHidden(r kmsg.Request) {
 func TestStreamsHeartbeatHidesTopicsOfANewerTopology(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := startNode(t)
-		defer n.stop()
 		n.addTopic("orders")
 		join := func(topic string, epoch int32) *kmsg.StreamsGroupHeartbeatRequest {
 			r := &kmsg.StreamsGroupHeartbeatRequest{Version: 1}

@@ -1,7 +1,6 @@
 package rights
 
 import (
-	"bytes"
 	"cmp"
 	"crypto/tls"
 	"encoding/base64"
@@ -9,15 +8,14 @@ import (
 	"net/http"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"testing/synctest"
 
-	"github.com/rs/zerolog"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/console/pages"
+	"github.com/chronik-go/chronik/chroniktest/testcluster"
 )
 
 const (
@@ -36,41 +34,27 @@ func requireLogin(c *config.Config) { c.Admin.RequireLogin = true }
 // onHTTPNode runs a test against a node that serves every route and has the user ann.
 func onHTTPNode(t *testing.T, change func(*config.Config), test func(*node, *nodeLog)) {
 	synctest.Test(t, func(t *testing.T) {
-		options, log := nodeOptions(withHTTP, change), &nodeLog{t: t}
-		options.Pages, options.Log = pages.New, zerolog.New(log).Level(zerolog.InfoLevel)
-		options.Recent = func() []byte { return []byte("a line of the log") }
-		n := startWith(t, options)
-		defer n.stop()
-		if len(options.Config.Listeners) > 0 {
+		n := startWith(t, configure(withHTTP, change), func(n *testcluster.Node) {
+			n.Pages, n.Recent = pages.New, func() []byte { return []byte("a line of the log") }
+		})
+		if len(n.Config.Listeners) > 0 {
 			_ = n.member("ann").conn.Close() // only the user is needed
 		}
-		test(n, log)
+		test(n, &nodeLog{&n.Cluster.Log, t})
 	})
 }
 
 type nodeLog struct {
-	t    *testing.T
-	mu   sync.Mutex
-	text bytes.Buffer
-}
-
-func (l *nodeLog) Write(line []byte) (int, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.text.Write(line)
+	*testcluster.Log
+	t *testing.T
 }
 
 // expect checks whether the log has a line with all the parts.
 func (l *nodeLog) expect(want bool, parts ...string) {
 	l.t.Helper()
 	synctest.Wait()
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	got := slices.ContainsFunc(strings.Split(l.text.String(), "\n"), func(line string) bool {
-		return !slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(line, part) })
-	})
-	if got != want {
-		l.t.Errorf("a line with %q is in the log: got %v, want %v\n%s", parts, got, want, &l.text)
+	if got := l.Has(parts...); got != want {
+		l.t.Errorf("a line with %q is in the log: got %v, want %v", parts, got, want)
 	}
 }
 
@@ -114,7 +98,7 @@ func (n *node) send(c caller, request, body string) (*http.Response, string) {
 	client := http.Client{
 		Timeout: patience, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 		Transport: &http.Transport{
-			DialContext:     n.network.Host(cmp.Or(c.from, "127.0.0.1")).DialContext,
+			DialContext:     n.Cluster.Network.Host(cmp.Or(c.from, "127.0.0.1")).DialContext,
 			TLSClientConfig: c.tls, DisableKeepAlives: true, DisableCompression: true,
 		},
 	}

@@ -1,7 +1,6 @@
 package rights
 
 import (
-	"context"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
@@ -10,7 +9,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"strings"
-	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -19,10 +17,9 @@ import (
 	"github.com/go-jose/go-jose/v4/jwt"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/chronik-go/chronik/actors/broker"
 	"github.com/chronik-go/chronik/actors/config"
-	"github.com/chronik-go/chronik/actors/memnet"
 	"github.com/chronik-go/chronik/actors/ops/admin"
+	"github.com/chronik-go/chronik/chroniktest/testcluster"
 	"github.com/chronik-go/chronik/tests/harness/authority"
 )
 
@@ -210,38 +207,17 @@ func TestAClientCertificateIsALoginOnlyWhereItIsSound(t *testing.T) {
 // Two of three nodes found a cluster. Then one of them is restarted alone.
 func TestLoginsWorkBeforeTheFoundingAndWithoutAQuorum(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := &node{t: t, network: memnet.New()}
-		optionsOf := func(id int32, http string) broker.Options {
-			options := nodeOptions(requireLogin, func(c *config.Config) {
-				for peer := int32(1); peer <= 3; peer++ {
-					c.Peers = append(c.Peers, config.Peer{ID: peer, Kafka: fmt.Sprintf("n%d:9092", peer), Raft: fmt.Sprintf("n%d:5001", peer)})
-				}
-				own := c.Peers[id-1]
-				c.NodeID, c.Bind.Metrics, c.Access.FirstUser = id, http, "root:first"
-				c.Bind.Kafka, c.Advertise.Kafka, c.Bind.Raft = own.Kafka, own.Kafka, own.Raft
-			})
-			options.Network = n.network
-			return options
-		}
-		start := func(options broker.Options) (stop func()) {
-			ctx, cancel := context.WithCancel(t.Context())
-			started := make(chan *broker.Running)
-			go func() {
-				running, _ := broker.Start(ctx, options) // without a quorum it ends with the context
-				started <- running
-			}()
+		c := testcluster.New(3, configure(requireLogin, func(c *config.Config) {
+			c.Bind.Metrics, c.Access.FirstUser = fmt.Sprint("localhost:", 10000+c.NodeID), "root:first"
+		}))
+		start := func(member *testcluster.Node) (stop func()) {
+			member.Launch()
 			time.Sleep(5 * time.Second)
-			return sync.OnceFunc(func() {
-				cancel()
-				if running := <-started; running != nil {
-					ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-					defer cancel()
-					_ = running.Stop(ctx) // the last node cannot hand over
-				}
-			})
+			return func() { _ = member.StopWithin(time.Minute) } // The last node cannot hand over.
 		}
-		first, root := optionsOf(1, httpAddress), local.as("root", "first")
-		stopFirst, stopSecond := start(first), start(optionsOf(2, "n2:10002"))
+		first, root := c.Nodes[0], local.as("root", "first")
+		n := &node{Node: first, t: t}
+		stopFirst, stopSecond := start(first), start(c.Nodes[1])
 		defer stopFirst()
 		defer stopSecond()
 		const found, without = "POST /admin/found", `{"without": [3]}`

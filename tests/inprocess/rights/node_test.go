@@ -1,7 +1,6 @@
 package rights
 
 import (
-	"context"
 	"encoding/binary"
 	"io"
 	"net"
@@ -9,72 +8,48 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/rs/zerolog"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/chronik-go/chronik/actors/broker"
 	"github.com/chronik-go/chronik/actors/config"
-	"github.com/chronik-go/chronik/actors/kit"
-	"github.com/chronik-go/chronik/actors/memnet"
 	"github.com/chronik-go/chronik/actors/request"
-	"github.com/chronik-go/chronik/storage/vfs"
+	"github.com/chronik-go/chronik/chroniktest/testcluster"
 )
 
 const (
 	nodeID          = 1
-	address         = "node:9092"
 	clientPrincipal = request.Anonymous
 	patience        = time.Hour // of the bubble
 )
 
 // node is a broker with a client whom ACLs concern, and an administrator whom they do not.
 type node struct {
-	t       *testing.T
-	network *memnet.Network
-	running *broker.Running
-	conn    net.Conn // of the client
-	sent    int32
-	scenes  int
+	*testcluster.Node
+	t      *testing.T
+	conn   net.Conn // of the client
+	sent   int32
+	scenes int
 }
 
 // startNode starts a node in a bubble, without disk and port.
 func startNode(t *testing.T, changes ...func(*config.Config)) *node {
-	return startWith(t, nodeOptions(changes...))
+	return startWith(t, configure(changes...))
 }
 
-func nodeOptions(changes ...func(*config.Config)) broker.Options {
-	settings := config.Default()
-	settings.NodeID, settings.DataDir = nodeID, "data"
-	settings.Bind.Kafka, settings.Advertise.Kafka, settings.Bind.Metrics = address, address, config.Off
-	settings.Storage.ReserveBytes, settings.Storage.WALFileBytes = 0, 4<<20
-	settings.Groups.OffsetsPartitions, settings.Transactions.StatePartitions = 1, 1
-	settings.Access.ACLs = true
-	for _, change := range changes {
-		change(&settings)
+func configure(changes ...func(*config.Config)) func(*testcluster.Node) {
+	return func(n *testcluster.Node) {
+		n.Config.Groups.OffsetsPartitions, n.Config.Transactions.StatePartitions = 1, 1
+		n.Config.Access.ACLs, n.Timeout = true, patience
+		for _, change := range changes {
+			change(&n.Config)
+		}
 	}
-	return broker.Options{Config: settings, Network: memnet.New(), FS: vfs.NewMem(), Log: zerolog.Nop()}
 }
 
-func startWith(t *testing.T, options broker.Options) *node {
-	network := options.Network.(*memnet.Network)
-	running, err := broker.Start(t.Context(), options)
-	if err != nil {
-		t.Fatal(err)
-	}
-	conn, err := network.DialContext(t.Context(), "tcp", address)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return &node{t: t, network: network, running: running, conn: conn}
-}
-
-func (n *node) stop() {
-	_ = n.conn.Close() // nothing more is sent
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
-	defer cancel()
-	if err := n.running.Stop(ctx); err != nil {
-		n.t.Error(err)
-	}
+func startWith(t *testing.T, changes ...func(*testcluster.Node)) *node {
+	c := testcluster.Start(t, 1, changes...).StopAtEnd(t)
+	conn := must(c.Dial(t.Context(), "tcp", c.Nodes[0].Addr()))
+	t.Cleanup(func() { _ = conn.Close() }) // Nothing more is sent.
+	return &node{Node: c.Nodes[0], t: t, conn: conn}
 }
 
 var formatter = kmsg.NewRequestFormatter(kmsg.FormatterClientID("rights"))
@@ -107,18 +82,11 @@ func (n *node) ask(r kmsg.Request) kmsg.Response {
 // administer sends a request of this process, for which there are no rules.
 func (n *node) administer(r kmsg.Request) kmsg.Response {
 	n.t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
-	defer cancel()
-	got, err := kit.Ask[broker.Responded](ctx, n.running.System(), n.running.Broker(), func(to kit.Address) any {
-		return broker.Request{Body: r, ReplyTo: to}
-	})
-	if err == nil {
-		err = got.Err
-	}
+	response, err := n.Request(r)
 	if err != nil {
 		n.t.Fatal(err)
 	}
-	return got.Body
+	return response
 }
 
 // rule replaces the ACLs of the client.

@@ -40,7 +40,6 @@ func (r row) hides(resource string) row      { r.hidden = resource; return r }
 func TestClientsNeedExactlyTheRightsThatKafkaDocuments(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := startNode(t)
-		defer n.stop()
 		n.allow("", everything(), nil)
 		offered := (&scene{node: n}).does(kmsg.ApiVersions, 3, software).(*kmsg.ApiVersionsResponse)
 		for _, api := range offered.ApiKeys {

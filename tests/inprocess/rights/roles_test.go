@@ -32,7 +32,6 @@ func (n *node) storedMembers() string {
 func TestRolesAndExplanationsNeedRightsOnTheCluster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := startNode(t)
-		defer n.stop()
 		self := []acl.Member{{Group: "ops", Principal: clientPrincipal}}
 		question := acl.ExplainRequest{Principal: clientPrincipal, Operation: acl.Read, Type: kmsg.ACLResourceTypeTopic, Name: "a"}
 		for _, one := range []struct {

@@ -37,7 +37,7 @@ func (n *node) member(name string) *node {
 			Name: name, Mechanism: 1, Iterations: 4096, Salt: salt, SaltedPassword: salted,
 		}},
 	})
-	conn, err := n.network.DialContext(n.t.Context(), "tcp", closed)
+	conn, err := n.Cluster.Network.DialContext(n.t.Context(), "tcp", closed)
 	if err != nil {
 		n.t.Fatal(err)
 	}
@@ -92,7 +92,6 @@ func (n *node) tokens() (seen []string) {
 func TestTokensOfOthersNeedRightsOnTheirOwners(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := startNode(t, withTokens)
-		defer n.stop()
 		ann, bob := n.member("ann"), n.member("bob")
 		defer func() { _, _ = ann.conn.Close(), bob.conn.Close() }() // nothing more is sent
 		want := func(what string, got any, want any) {
@@ -128,7 +127,6 @@ func TestTokensOfOthersNeedRightsOnTheirOwners(t *testing.T) {
 func TestTokensAreSeenByWhoHadThemMade(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := startNode(t, withTokens)
-		defer n.stop()
 		ann := n.member("ann")
 		defer func() { _ = ann.conn.Close() }() // nothing more is sent
 		n.grant(acl.CreateTokens, acl.User("User:bob"))

@@ -37,8 +37,7 @@ func createValidated(t testing.TB, client *kgo.Client, topic string, partitions 
 func onValidatingNode(t *testing.T, registryBind, level string, test func(*node)) {
 	synctest.Test(t, func(t *testing.T) {
 		n := startNode(t, func(c *config.Config) { c.Access.ACLs, c.Registry.Bind = false, registryBind })
-		defer n.stop()
-		client := must(n.running.Client())
+		client := must(n.Running().Client())
 		defer client.Close()
 		createValidated(t, client, "orders", 2, level)
 		if registryBind != config.Off {
@@ -73,7 +72,7 @@ func (n *node) produce(r *kmsg.ProduceRequest) []kmsg.ProduceResponseTopicPartit
 func TestAnInvalidBatchIsRefusedAndTheRestOfItsRequestIsWritten(t *testing.T) {
 	for level, invalid := range map[string][]byte{"id": unknownID, "payload": wrongPayload} {
 		onValidatingNode(t, httpAddress, level, func(n *node) {
-			client := must(n.running.Client(kgo.TransactionalID("tx")))
+			client := must(n.Running().Client(kgo.TransactionalID("tx")))
 			defer client.Close()
 			id, epoch, err := client.ProducerID(n.t.Context())
 			if err != nil {
@@ -117,11 +116,11 @@ func TestValidationKeepsTheOrderOnEveryWayIn(t *testing.T) {
 			return broker.Produce{Topic: "orders", Records: []broker.Record{{Value: value}}, ReplyTo: to}
 		}
 		for _, value := range sent {
-			n.running.Broker().Tell(local(value, kit.Address{}))
+			n.Running().Broker().Tell(local(value, kit.Address{}))
 		}
-		refused := must(kit.Ask[broker.Produced](n.t.Context(), n.running.System(), n.running.Broker(), func(to kit.Address) any { return local(wrongPayload, to) }))
+		refused := must(kit.Ask[broker.Produced](n.t.Context(), n.Running().System(), n.Running().Broker(), func(to kit.Address) any { return local(wrongPayload, to) }))
 
-		tunneled := must(n.running.Client(kgo.ConsumeTopics("orders")))
+		tunneled := must(n.Running().Client(kgo.ConsumeTopics("orders")))
 		defer tunneled.Close()
 		for _, err := range []error{refused.Err, tunneled.ProduceSync(n.t.Context(), &kgo.Record{Topic: "orders", Value: unknownID}).FirstErr()} {
 			if !strings.Contains(fmt.Sprint(err), "INVALID_RECORD") {

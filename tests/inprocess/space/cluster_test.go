@@ -7,22 +7,17 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"sync"
-	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"github.com/rs/zerolog"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/chronik-go/chronik/actors/broker"
 	"github.com/chronik-go/chronik/actors/config"
-	"github.com/chronik-go/chronik/actors/memnet"
-	"github.com/chronik-go/chronik/storage/vfs"
+	"github.com/chronik-go/chronik/chroniktest/testcluster"
 	"github.com/chronik-go/chronik/tests/harness/topics"
 )
 
@@ -39,21 +34,18 @@ const (
 )
 
 type cluster struct {
-	t       *testing.T
-	ctx     context.Context
-	network *memnet.Network
-	nodes   []*node
-	client  *kgo.Client
-	ends    map[string]int64 // by topic; each has one partition
+	*testcluster.Cluster
+	t      *testing.T
+	ctx    context.Context
+	nodes  []*node
+	client *kgo.Client
+	ends   map[string]int64 // by topic; each has one partition
 }
 
 type node struct {
 	*cluster
-	settings config.Config
-	disk     *vfs.Mem
-	running  *broker.Running
-	metrics  *prometheus.Registry
-	killed   *atomic.Bool
+	*testcluster.Node
+	metrics *prometheus.Registry
 }
 
 // run runs a test on a cluster with one node for each disk size. change may be nil.
@@ -61,83 +53,45 @@ func run(t *testing.T, disks []int64, change func(*config.Storage), test func(*t
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(context.Background(), 6*time.Hour)
 		defer cancel()
-		c := &cluster{t: t, ctx: ctx, network: memnet.New(), ends: map[string]int64{}}
-		var started sync.WaitGroup
-		for i, size := range disks {
-			n := &node{cluster: c, settings: settingsOf(i, len(disks)), disk: vfs.NewMem()}
-			if n.disk.SetCapacity(size); change != nil {
-				change(&n.settings.Storage)
+		c := &cluster{t: t, ctx: ctx, ends: map[string]int64{}}
+		c.Cluster = testcluster.Start(t, len(disks), func(member *testcluster.Node) {
+			n, s := &node{cluster: c, Node: member}, &member.Config
+			s.Storage.WALFileBytes, s.Storage.CheckpointBytes = fileBytes, 4*fileBytes
+			s.DataDir, s.Storage.ReserveBytes = "/data", 4*fileBytes
+			s.Log.SegmentBytes, s.Log.RetentionCheckInterval = fileBytes, checkEvery
+			if n.Disk.SetCapacity(disks[s.NodeID-1]); change != nil {
+				change(&s.Storage)
 			}
+			if *showLogs {
+				member.Log = member.Log.Output(t.Output())
+			}
+			n.resetMetrics()
 			c.nodes = append(c.nodes, n)
-			started.Go(n.start)
-			defer n.kill()
-		}
-		started.Wait()
+		})
 		c.client = c.newClient(kgo.RecordRetries(0), kgo.DisableIdempotentWrite(), kgo.ProducerLinger(0),
 			kgo.ProducerBatchCompression(kgo.NoCompression()))
-		defer c.client.Close()
 		test(t, c)
 	})
 }
 
-func settingsOf(index, nodes int) config.Config {
-	c := config.Default()
-	for id := int32(1); id <= int32(nodes); id++ {
-		c.Peers = append(c.Peers, config.Peer{
-			ID: id, Kafka: fmt.Sprintf("node-%d:9092", id), Raft: fmt.Sprintf("node-%d:5001", id),
-		})
-	}
-	self := c.Peers[index]
-	c.NodeID, c.DataDir = self.ID, "/data"
-	c.Bind.Kafka, c.Advertise.Kafka, c.Bind.Metrics = self.Kafka, self.Kafka, config.Off
-	if nodes == 1 {
-		c.Peers = nil
-	} else {
-		c.Bind.Raft, c.PeerSecret = self.Raft, "all-nodes-are-in-one-process"
-	}
-	c.Storage.WALFileBytes, c.Storage.CheckpointBytes = fileBytes, 4*fileBytes
-	c.Storage.ReserveBytes = 4 * fileBytes
-	c.Log.SegmentBytes, c.Log.RetentionCheckInterval = fileBytes, checkEvery
-	return c
+func (n *node) resetMetrics() {
+	n.metrics = prometheus.NewRegistry()
+	n.Metrics = n.metrics
 }
 
 func (n *node) start() {
-	killed, log := new(atomic.Bool), zerolog.Nop()
-	if *showLogs {
-		log = zerolog.New(n.t.Output()).Level(zerolog.InfoLevel).With().Timestamp().Logger()
-	}
-	n.killed, n.metrics = killed, prometheus.NewRegistry()
-	ctx, cancel := context.WithTimeout(n.ctx, time.Minute)
-	defer cancel()
-	var err error
-	n.running, err = broker.Start(ctx, broker.Options{
-		Config: n.settings, Log: log, Metrics: n.metrics,
-		Network: n.network.Host(fmt.Sprint("node-", n.settings.NodeID)),
-		FS: vfs.NewFaulty(n.disk, func(vfs.Op) error {
-			if killed.Load() {
-				return errors.New("the process was killed")
-			}
-			return nil
-		}),
-	})
-	n.must(err)
-}
-
-func (n *node) kill() {
-	if n.killed.Store(true); n.running != nil {
-		n.running.System().Shutdown()
-	}
-	n.running = nil
+	n.resetMetrics()
+	n.must(n.Start())
 }
 
 func (n *node) used() int64 {
-	space, err := n.disk.Free("/")
+	space, err := n.Disk.Free("/")
 	n.must(err)
 	return space.Total - space.Free
 }
 
 // takeRest plays another program that fills the disk to the last byte.
-func (n *node) takeRest() { n.disk.SetCapacity(n.used()) }
+func (n *node) takeRest() { n.Disk.SetCapacity(n.used()) }
 
 func (n *node) metric(name string) int64 {
 	families, err := n.metrics.Gather()
@@ -153,7 +107,7 @@ func (n *node) metric(name string) int64 {
 
 // records returns the bytes that DescribeLogDirs reports.
 func (n *node) records() int64 {
-	dirs, err := kadm.NewClient(n.client).DescribeBrokerLogDirs(n.ctx, n.settings.NodeID, nil)
+	dirs, err := kadm.NewClient(n.client).DescribeBrokerLogDirs(n.ctx, n.Config.NodeID, nil)
 	n.must(err)
 	return dirs.Size()
 }
@@ -167,10 +121,7 @@ func (n *node) checkBound(fixed int64) {
 }
 
 func (c *cluster) newClient(options ...kgo.Opt) *kgo.Client {
-	client, err := kgo.NewClient(append(options, kgo.SeedBrokers("node-1:9092"),
-		kgo.Dialer(c.network.DialContext), kgo.MetadataMinAge(100*time.Millisecond))...)
-	c.must(err)
-	return client
+	return c.Client(c.t, append(options, kgo.MetadataMinAge(100*time.Millisecond))...)
 }
 
 // create creates a topic on all nodes, led by the first.

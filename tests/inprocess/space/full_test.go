@@ -53,9 +53,9 @@ func TestADiskWithoutAFreeByteRecoversAfterRestarts(t *testing.T) {
 		c.fill("short", "long")
 		for i := range 5 {
 			if i == 3 {
-				c.must(n.running.Stop(c.ctx))
+				c.must(n.Stop())
 			}
-			n.kill()
+			c.must(n.Kill())
 			n.start()
 			time.Sleep(time.Duration(i) * time.Second)
 		}
@@ -70,7 +70,7 @@ func TestANodeStartsWhileAnotherProgramTakesAllThatIsFreed(t *testing.T) {
 		n := c.nodes[0]
 		c.must(c.produce(300, large, "short"))
 		for i := range 12 {
-			n.kill()
+			c.must(n.Kill())
 			n.takeRest()
 			n.start()
 			n.takeRest()
@@ -86,7 +86,7 @@ func TestAFullFollowerRecovers(t *testing.T) {
 	disks := []int64{largeDisk, largeDisk, smallDisk}
 	eachDeletion(t, disks, func(t *testing.T, c *cluster, remove func(*cluster)) {
 		follower := c.nodes[2]
-		follower.disk.SetCapacity(smallDisk / 2)
+		follower.Disk.SetCapacity(smallDisk / 2)
 		c.must(c.produce(80, large, "short", "short", "short", "short", "long"))
 		c.within(10*time.Second, "the follower leaves the ISR", func() bool { return c.inSync("long") == 2 })
 		time.Sleep(10 * time.Second)
@@ -94,7 +94,7 @@ func TestAFullFollowerRecovers(t *testing.T) {
 		c.within(freeTime, "the follower catches up", func() bool {
 			return c.inSync("long") == 3 && follower.records() == c.nodes[0].records()
 		})
-		c.nodes[1].kill()
+		c.must(c.nodes[1].Kill())
 		c.awaitRecovery()
 	})
 }
@@ -106,7 +106,7 @@ func TestAFullFollowerDeletesOnlyWhatItsLeaderHas(t *testing.T) {
 		c.must(c.produce(100, large, "short"))
 		follower.takeRest()
 		c.must(c.produce(100, large, "short"))
-		follower.kill()
+		c.must(follower.Kill())
 		follower.start()
 		time.Sleep(10 * time.Second)
 		behind := c.nodes[0].records() - follower.records()
@@ -115,7 +115,7 @@ func TestAFullFollowerDeletesOnlyWhatItsLeaderHas(t *testing.T) {
 		c.within(15*time.Second, "both have deleted the same segment", func() bool {
 			return behind > 0 && c.nodes[0].records()-follower.records() == behind
 		})
-		follower.disk.SetCapacity(smallDisk)
+		follower.Disk.SetCapacity(smallDisk)
 		c.within(freeTime, "the follower catches up", func() bool {
 			return c.inSync("short") == 3 && follower.records() == c.nodes[0].records()
 		})

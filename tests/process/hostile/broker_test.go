@@ -1,7 +1,6 @@
 package hostile
 
 import (
-	"context"
 	"os"
 	"runtime"
 	"slices"
@@ -13,10 +12,9 @@ import (
 	"github.com/rs/zerolog"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/chronik-go/chronik/actors/broker"
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/memnet"
-	"github.com/chronik-go/chronik/storage/vfs"
+	"github.com/chronik-go/chronik/chroniktest/testcluster"
 	"github.com/chronik-go/chronik/tests/harness/node"
 	"github.com/chronik-go/chronik/tests/process/hostile/clients"
 )
@@ -41,53 +39,45 @@ const (
 type victim struct {
 	t       testing.TB
 	address string
+	network *memnet.Network
 	dialer  clients.Dialer
 	metric  func(name string, labelValues ...string) float64
 }
 
 // startVirtual starts a broker with its network and disk in memory. The caller runs under testing/synctest.
-func startVirtual(t *testing.T, network *memnet.Network, changes ...func(*config.Config)) *victim {
+func startVirtual(t *testing.T, changes ...func(*config.Config)) *victim {
 	t.Helper()
-	options := broker.Options{Config: config.Default(), Network: network, FS: vfs.NewMem()}
-	options.Config.DataDir = "data"
-	return startVictim(t, options, network.DialContext, changes)
+	v := startVictim(t, changes, func(n *testcluster.Node) { n.Config.Bind.Kafka = "127.0.0.1:0" })
+	v.dialer = v.network.DialContext
+	return v
 }
 
 // startOnSockets starts a broker in this process, with real sockets and files.
 func startOnSockets(t *testing.T, changes ...func(*config.Config)) *victim {
 	t.Helper()
-	options := broker.Options{Config: config.Default()}
-	options.Config.DataDir = t.TempDir()
-	return startVictim(t, options, clients.TCP, changes)
+	return startVictim(t, changes, func(n *testcluster.Node) {
+		n.UseLoopback()
+		n.UseDirectory(t.TempDir())
+	})
 }
 
-func startVictim(t *testing.T, o broker.Options, dialer clients.Dialer, changes []func(*config.Config)) *victim {
+func startVictim(t *testing.T, changes []func(*config.Config), place func(*testcluster.Node)) *victim {
 	t.Helper()
-	settings := &o.Config
-	settings.Bind.Kafka, settings.Advertise.Kafka, settings.Bind.Metrics = "127.0.0.1:0", "127.0.0.1:0", config.Off
-	settings.Storage.ReserveBytes, settings.Storage.WALFileBytes = 0, 8<<20
-	settings.Groups.OffsetsPartitions, settings.Transactions.StatePartitions = 4, 4
-	settings.Limits.RequestMemory, settings.Limits.ConnectionMemory = requestMemory, connectionMemory
-	settings.Limits.RequestBytes, settings.Limits.FetchBytes = requestBytes, fetchBytes
-	settings.Limits.StallTime = stallTime
-	for _, change := range changes {
-		change(settings)
-	}
 	registry := prometheus.NewRegistry()
-	o.Metrics, o.Log = registry, zerolog.New(os.Stderr).Level(zerolog.ErrorLevel)
-	ctx, cancel := context.WithTimeout(context.Background(), node.Deadline)
-	defer cancel()
-	running, err := broker.Start(ctx, o)
-	must(t, err)
-	t.Cleanup(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), node.Deadline)
-		defer cancel()
-		if err := running.Stop(ctx); err != nil {
-			t.Errorf("stop: %v", err)
+	c := testcluster.Start(t, 1, place, func(n *testcluster.Node) {
+		n.Metrics, n.Log, n.Timeout = registry, zerolog.New(os.Stderr).Level(zerolog.ErrorLevel), node.Deadline
+		settings := &n.Config
+		settings.Storage.WALFileBytes = 8 << 20
+		settings.Groups.OffsetsPartitions, settings.Transactions.StatePartitions = 4, 4
+		settings.Limits.RequestMemory, settings.Limits.ConnectionMemory = requestMemory, connectionMemory
+		settings.Limits.RequestBytes, settings.Limits.FetchBytes = requestBytes, fetchBytes
+		settings.Limits.StallTime = stallTime
+		for _, change := range changes {
+			change(settings)
 		}
-	})
+	}).StopAtEnd(t)
 	metric := func(name string, values ...string) float64 { return gathered(t, registry, name, values) }
-	return &victim{t: t, address: running.Addr(), dialer: dialer, metric: metric}
+	return &victim{t: t, address: c.Nodes[0].Addr(), network: c.Network, dialer: clients.TCP, metric: metric}
 }
 
 // withStallTime sets how long a slow client may go without progress.

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/config"
-	"github.com/chronik-go/chronik/actors/memnet"
 	"github.com/chronik-go/chronik/tests/harness/node"
 	"github.com/chronik-go/chronik/tests/process/hostile/clients"
 )
@@ -63,7 +62,7 @@ func (v *victim) checkRequestMemory() {
 // has acted. No acknowledgement may wait for anything. BenchmarkCrowd measures what the crowd's CPU time adds.
 func TestNormalClientKeepsItsLatency(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		v := startVirtual(t, memnet.New(), withStallTime(config.Default().Limits.StallTime))
+		v := startVirtual(t, withStallTime(config.Default().Limits.StallTime))
 		v.fillBigTopic()
 		client := v.startSteady()
 		attackers := newAssault(v.dialer, v.address)

@@ -14,7 +14,6 @@ import (
 
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/login"
-	"github.com/chronik-go/chronik/actors/memnet"
 	"github.com/chronik-go/chronik/tests/harness/authority"
 	"github.com/chronik-go/chronik/tests/harness/node"
 	"github.com/chronik-go/chronik/tests/process/hostile/clients"
@@ -63,7 +62,7 @@ func TestGuessersLeaveOthersTheirLatency(t *testing.T) {
 	for kind, address := range map[string]string{plainKind: plainAddress, scramKind: plainAddress, secureKind: secureAddress} {
 		t.Run(kind, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				v := startVirtual(t, memnet.New(), withLogins(t, plainAddress, secureAddress))
+				v := startVirtual(t, withLogins(t, plainAddress, secureAddress))
 				client := v.startSteady()
 				attackers, refusals := newAssault(v.dialer, address), float64(scaled(200))
 				defer attackers.end()
@@ -87,10 +86,9 @@ func TestGuessersLeaveOthersTheirLatency(t *testing.T) {
 func TestGuessersGetOnlyTheirShareOfHandshakes(t *testing.T) {
 	const turn = time.Second / handshakeRate
 	synctest.Test(t, func(t *testing.T) {
-		network := memnet.New()
-		v := startVirtual(t, network, withLogins(t, plainAddress, secureAddress))
+		v := startVirtual(t, withLogins(t, plainAddress, secureAddress))
 		client := v.startSteady()
-		attackers := newAssault(network.Host("192.0.2.1").DialContext, secureAddress)
+		attackers := newAssault(v.network.Host("192.0.2.1").DialContext, secureAddress)
 		defer attackers.end()
 		attackers.add(map[string]int{secureScramKind: guessRate})
 		for second := 1; second <= scaled(10); second++ {
@@ -101,7 +99,7 @@ func TestGuessersGetOnlyTheirShareOfHandshakes(t *testing.T) {
 				t.Errorf("%d handshakes after %d s, want %d", got, second, allowed)
 			}
 		}
-		s, err := clients.Dialer(network.Host("192.0.2.2").DialContext).Dial(t.Context(), secureAddress)
+		s, err := clients.Dialer(v.network.Host("192.0.2.2").DialContext).Dial(t.Context(), secureAddress)
 		must(t, err)
 		defer s.Close()
 		begun, other := time.Now(), &attacker{Socket: s}

@@ -12,7 +12,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/chronik-go/chronik/actors/memnet"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/tests/process/hostile/clients"
 )
@@ -36,7 +35,7 @@ const moment = 8 * time.Millisecond
 // Afterwards nothing of the attack may be left in the broker.
 func inVirtualTime(t *testing.T, attack func(*testing.T, *victim, *clients.Steady)) {
 	synctest.Test(t, func(t *testing.T) {
-		v := startVirtual(t, memnet.New())
+		v := startVirtual(t)
 		client := v.startSteady()
 		attack(t, v, client)
 		client.Check()

@@ -13,13 +13,11 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/rs/zerolog"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/chronik-go/chronik/actors/broker"
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/kit"
-	"github.com/chronik-go/chronik/actors/memnet"
+	"github.com/chronik-go/chronik/chroniktest/testcluster"
 	"github.com/chronik-go/chronik/storage/bucket"
 	"github.com/chronik-go/chronik/storage/janitor"
 	"github.com/chronik-go/chronik/storage/vfs"
@@ -145,7 +143,7 @@ func (s *story) write(m *machine, count int) error {
 
 // tell goes through all steps, also those that an earlier incarnation has done.
 func (s *story) tell(m *machine) error {
-	if err := sharedlogtest.Seal(m.ctx, m.running); err != nil {
+	if err := sharedlogtest.Seal(m.ctx, m.node.Running()); err != nil {
 		return err
 	}
 	lab.Pass(m.ctx, 5*sortAfter)
@@ -208,64 +206,42 @@ func (s *story) check(m *machine) error {
 
 // machine is a node in this process, from its start to the loss of its power.
 type machine struct {
-	t       *testing.T
-	ctx     context.Context // ends with the power
-	cancel  context.CancelFunc
-	network *memnet.Network
-	running *broker.Running
-	client  *kgo.Client
+	t      *testing.T
+	ctx    context.Context // ends with the power
+	cancel context.CancelFunc
+	node   *testcluster.Node
+	client *kgo.Client
 
 	mu     sync.Mutex
 	left   int    // changes until the power fails
 	failed vfs.Op // at which it did
 	step   string // the kindOf a change at which it fails earlier
-	log    strings.Builder
 }
 
 func (s *story) boot(t *testing.T) *machine {
-	m := &machine{t: t, network: memnet.New(), left: math.MaxInt}
+	m := &machine{t: t, left: math.MaxInt}
 	m.ctx, m.cancel = context.WithTimeout(t.Context(), 10*time.Minute)
-	c := config.Default()
-	c.DataDir, c.Bind.Kafka, c.Bind.Metrics = "/data", "node:9092", config.Off
-	c.Storage.WALFileBytes, c.Storage.CheckpointBytes, c.Storage.ReserveBytes = 1<<20, 1<<20, 0
-	c.Storage.SortAfter = sortAfter
-	c.Remote.URL, c.Remote.Grace, c.Remote.BackupInterval = mountPoint, grace, config.Unlimited
 	volume := vfs.NewFaulty(s.volume, func(vfs.Op) error {
 		if s.onBucket != nil {
 			s.onBucket()
 		}
 		return nil
 	})
-	var err error
-	m.running, err = broker.Start(m.ctx, broker.Options{
-		Config: c, Network: m.network.Host("node"), Log: zerolog.New(m).Level(zerolog.InfoLevel),
-		FS: vfs.NewFaulty(vfs.Mount(s.disk, mountPoint, volume), m.inject),
-	})
-	must(t, err)
+	m.node = testcluster.Start(t, 1, func(n *testcluster.Node) {
+		n.FS, n.Inject = vfs.Mount(s.disk, mountPoint, volume), m.inject
+		c := &n.Config
+		c.DataDir, c.Storage.SortAfter = "/data", sortAfter
+		c.Storage.WALFileBytes, c.Storage.CheckpointBytes = 1<<20, 1<<20
+		c.Remote.URL, c.Remote.Grace, c.Remote.BackupInterval = mountPoint, grace, config.Unlimited
+	}).Nodes[0]
 	m.client = m.connect(kgo.ProducerBatchCompression(kgo.NoCompression()))
-	t.Cleanup(func() {
-		if m.end(); t.Failed() {
-			t.Log(m.log.String())
-		}
-	})
+	t.Cleanup(func() { m.end() })
 	return m
 }
 
-// Write keeps what the node logs while it has power.
-func (m *machine) Write(line []byte) (int, error) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.left >= 0 {
-		m.log.Write(line)
-	}
-	return len(line), nil
-}
-
 func (m *machine) connect(options ...kgo.Opt) *kgo.Client {
-	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(m.running.Addr()), kgo.Dialer(m.network.DialContext),
-		kgo.WithContext(m.ctx), kgo.ProducerLinger(0), kgo.DisableClientMetrics())...)
-	must(m.t, err)
-	return client
+	options = append(options, kgo.WithContext(m.ctx), kgo.ProducerLinger(0), kgo.DisableClientMetrics())
+	return m.node.Cluster.Client(m.t, options...)
 }
 
 func (m *machine) failAfter(changes int) {
@@ -308,11 +284,8 @@ func (m *machine) inject(op vfs.Op) error {
 func (m *machine) end() vfs.Op {
 	m.failAfter(-1)
 	m.cancel()
-	if m.client != nil {
-		m.client.Close()
-		m.running.System().Shutdown()
-		m.client = nil
-	}
+	m.client.Close()
+	must(m.t, m.node.Kill())
 	synctest.Wait()
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -331,7 +304,8 @@ func (m *machine) until(ask func() error) error {
 
 // checkpoint has one made, with which files go. By itself a node this idle would wait a quarter of an hour.
 func (m *machine) checkpoint() error {
-	_, err := kit.Ask[janitor.CheckpointsMade](m.ctx, m.running.System(), m.running.Broker().Child("storage"),
+	running := m.node.Running()
+	_, err := kit.Ask[janitor.CheckpointsMade](m.ctx, running.System(), running.Broker().Child("storage"),
 		func(replyTo kit.Address) any { return janitor.CheckpointNow{ReplyTo: replyTo} })
 	return err
 }

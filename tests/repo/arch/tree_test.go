@@ -7,7 +7,6 @@ import (
 	"go/token"
 	"maps"
 	"net/http"
-	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -15,14 +14,12 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/rs/zerolog"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/chronik-go/chronik/actors/broker"
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/kit"
-	"github.com/chronik-go/chronik/actors/memnet"
+	"github.com/chronik-go/chronik/chroniktest/testcluster"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -33,8 +30,7 @@ func TestLiveTreeIsTheOneInTheDrawing(t *testing.T) {
 		drawn, seen := drawnTree(t), &kinds{paths: map[string]bool{}}
 		ctx, cancel := context.WithTimeout(context.Background(), 3*time.Minute)
 		defer cancel()
-		c := &cluster{network: memnet.New(), disk: vfs.NewMem(), seen: seen}
-		c.work(ctx, t, c.startNodes(ctx, t), func() bool { return seen.count() >= len(drawn) })
+		startNodes(ctx, t, seen).work(ctx, t, func() bool { return seen.count() >= len(drawn) })
 		alive := seen.all()
 		for path := range drawn {
 			if !alive[path] {
@@ -127,39 +123,40 @@ func kindOf(name string) string {
 }
 
 // cluster is what the nodes share. Each has a folder of the disk, and the bucket is another one.
-type cluster struct {
-	network *memnet.Network
-	disk    vfs.FS
-	seen    *kinds
-}
+type cluster struct{ *testcluster.Cluster }
 
-// startNodes starts two nodes and adds a third one when they have a cluster, so it fetches what it has missed. It
-// returns their Kafka addresses.
-func (c *cluster) startNodes(ctx context.Context, t *testing.T) (seeds []string) {
+// startNodes starts two nodes and adds a third one when they have a cluster, so it fetches what it has
+// missed. Each node has a folder of the same disk, and the bucket is another one.
+func startNodes(ctx context.Context, t *testing.T, seen *kinds) *cluster {
 	t.Helper()
-	peers := make([]config.Peer, 3)
-	for i := range peers {
-		host := fmt.Sprint("node-", i+1)
-		peers[i] = config.Peer{ID: int32(i + 1), Kafka: host + ":9092", Raft: host + ":5001"}
-		seeds = append(seeds, peers[i].Kafka)
+	disk := vfs.NewMem()
+	configure := func(n *testcluster.Node) {
+		n.Disk, n.Trace, n.Pages, n.Timeout = disk, seen.note, look, 30*time.Second
+		n.SlowSync = -1 // only a slow disk gets an actor for its syncs
+		s := &n.Config
+		s.DataDir, s.Bind.Metrics, s.Registry.Bind = fmt.Sprint("/data-", s.NodeID), "127.0.0.1:0", "127.0.0.1:0"
+		s.Groups.OffsetsPartitions, s.Transactions.StatePartitions = 4, 4
+		s.Remote.URL = "/bucket"                        // for the actors that only a node with a bucket has
+		s.ReplicationFactor, s.MinInsyncReplicas = 1, 1 // there will be many topics
 	}
-	var first sync.WaitGroup
-	for _, peer := range peers[:2] {
-		first.Go(func() {
-			if one := c.startNode(ctx, t, peers[:2], peer); one != nil && peer.ID == 1 {
-				c.add(t, one.AdminAddr(), peers[2])
-			}
-		})
+	c := &cluster{testcluster.Start(t, 2, configure).StopAtEnd(t)}
+	for _, n := range c.Nodes {
+		embed(ctx, n.Running())
 	}
-	first.Wait()
-	c.startNode(ctx, t, peers, peers[2])
-	return seeds
+	third := c.Add(testcluster.Settings(3, 3))
+	configure(third)
+	c.add(t, c.Nodes[0].Running().AdminAddr(), third.Config.Peers[2])
+	if err := third.Start(); err != nil {
+		t.Fatal(err)
+	}
+	embed(ctx, third.Running())
+	return c
 }
 
 // add has a running node let another one join.
 func (c *cluster) add(t *testing.T, address string, peer config.Peer) {
 	body := fmt.Sprintf(`{"node_id": %d, "kafka_addr": %q, "raft_addr": %q}`, peer.ID, peer.Kafka, peer.Raft)
-	transport := &http.Transport{DialContext: c.network.Host("127.0.0.1").DialContext, DisableKeepAlives: true}
+	transport := &http.Transport{DialContext: c.Network.Host("127.0.0.1").DialContext, DisableKeepAlives: true}
 	client := &http.Client{Transport: transport, Timeout: time.Minute}
 	answer, err := client.Post("http://"+address+"/admin/add-node", "application/json", strings.NewReader(body))
 	if err != nil {
@@ -171,42 +168,10 @@ func (c *cluster) add(t *testing.T, address string, peer config.Peer) {
 	}
 }
 
-func (c *cluster) startNode(
-	ctx context.Context, t *testing.T, peers []config.Peer, self config.Peer,
-) *broker.Running {
-	settings := config.Default()
-	settings.DataDir = fmt.Sprint("/data-", self.ID)
-	settings.NodeID, settings.Peers, settings.PeerSecret = self.ID, peers, "all-nodes-are-in-one-process"
-	settings.Bind.Kafka, settings.Bind.Raft, settings.Bind.Metrics = self.Kafka, self.Raft, "127.0.0.1:0"
-	settings.Registry.Bind = "127.0.0.1:0"
-	settings.Storage.ReserveBytes, settings.Storage.WALFileBytes = 0, 4<<20
-	settings.Groups.OffsetsPartitions, settings.Transactions.StatePartitions = 4, 4
-	settings.Remote.URL = "/bucket"                               // for the actors that only a node with a bucket has
-	settings.ReplicationFactor, settings.MinInsyncReplicas = 1, 1 // there will be many topics
-	running, err := broker.Start(ctx, broker.Options{
-		Config: settings, Log: zerolog.New(os.Stderr).Level(zerolog.WarnLevel), Trace: c.seen.note, Pages: look,
-		FS: c.disk, Network: c.network,
-		SlowSync: -1, // only a slow disk gets an actor for its syncs
-	})
-	if err != nil {
-		t.Errorf("start node %d: %v", self.ID, err)
-		return nil
-	}
-	embed(ctx, running)
-	t.Cleanup(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
-		defer cancel()
-		if err := running.Stop(ctx); err != nil {
-			t.Errorf("stop node %d: %v", self.ID, err)
-		}
-	})
-	return running
-}
-
 // work keeps the nodes busy with requests that have actors of their own, until enough says so.
-func (c *cluster) work(ctx context.Context, t *testing.T, seeds []string, enough func() bool) {
+func (c *cluster) work(ctx context.Context, t *testing.T, enough func() bool) {
 	t.Helper()
-	client, err := kgo.NewClient(kgo.SeedBrokers(seeds...), kgo.Dialer(c.network.DialContext), kgo.AllowAutoTopicCreation(),
+	client, err := c.NewClient(kgo.SeedBrokers(c.Addrs()...), kgo.AllowAutoTopicCreation(),
 		kgo.ConsumeTopics("orders"), kgo.ConsumerGroup("readers"), kgo.FetchMaxWait(time.Second), kgo.ProducerLinger(0),
 		kgo.ProducerBatchCompression(kgo.NoCompression()),
 		kgo.DisableAutoCommit()) // a commit during a rebalance waits for a sync.Mutex, which stops virtual time

@@ -1,24 +1,20 @@
 package docs
 
 import (
-	"context"
 	"fmt"
 	"regexp"
 	"slices"
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/chronik-go/chronik/actors/broker"
 	"github.com/chronik-go/chronik/actors/config"
-	"github.com/chronik-go/chronik/actors/memnet"
 	"github.com/chronik-go/chronik/actors/ops/admin"
+	"github.com/chronik-go/chronik/chroniktest/testcluster"
 	"github.com/chronik-go/chronik/protocol"
-	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/tests/harness/page"
 )
 
@@ -80,23 +76,13 @@ var metrics = func() func(t *testing.T) []metric {
 }()
 
 func registered(t *testing.T) []metric {
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
-	defer cancel()
-	settings := config.Default()
-	settings.DataDir = "data"
-	settings.Peers = []config.Peer{{ID: 1, Kafka: "broker-1:9092", Raft: "broker-1:5001"}} // a cluster has more metrics
-	settings.Bind.Metrics = config.Off
-	settings.Storage.ReserveBytes, settings.Storage.WALFileBytes = 0, 4<<20
-	settings.Remote.URL = "/bucket" // and so has a node with a bucket
-	settings.Registry.Bind = config.On
 	seen := new(registry)
-	node, err := broker.Start(ctx, broker.Options{
-		Config: settings, FS: vfs.NewMem(), Network: memnet.New(), Metrics: seen,
+	cluster := testcluster.Start(t, 1, func(n *testcluster.Node) {
+		// A node has more metrics with peers, a bucket and a schema registry.
+		n.Config.Peers, n.Config.Remote.URL, n.Config.Registry.Bind = testcluster.Peers(1), "/bucket", config.On
+		n.Metrics = seen
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := node.Stop(ctx); err != nil {
+	if err := cluster.Stop(); err != nil {
 		t.Fatal(err)
 	}
 	slices.SortFunc(seen.metrics, func(a, b metric) int { return strings.Compare(a.name, b.name) })

@@ -54,7 +54,7 @@ func (w *world) member(options ...kgo.Opt) *kgo.Client {
 func (w *world) clientOf(mechanism sasl.Mechanism, options ...kgo.Opt) *kgo.Client {
 	var seeds []string
 	for _, n := range w.nodes {
-		seeds = append(seeds, closedAddress(n.config.Bind.Kafka))
+		seeds = append(seeds, closedAddress(n.Config.Bind.Kafka))
 	}
 	return w.client(append([]kgo.Opt{kgo.SeedBrokers(seeds...), kgo.SASL(mechanism)}, options...)...)
 }

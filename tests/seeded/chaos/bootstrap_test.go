@@ -12,6 +12,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/ops/admin"
+	"github.com/chronik-go/chronik/chroniktest/testcluster"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -22,10 +23,10 @@ func TestLateInitialVoterIsPromoted(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		w := newWorldOf(t, 3)
 		for _, n := range w.nodes {
-			n.config.ReplicationFactor = 2
+			n.Config.ReplicationFactor = 2
 		}
 		slow := kit.Fault{Path: "broker/raft/link-*", Nth: 3, Times: 1, Do: kit.Stall, For: 100 * time.Millisecond}
-		if _, err := w.nodes[0].faults.Add(slow); err != nil {
+		if _, err := w.nodes[0].Faults.Add(slow); err != nil {
 			t.Fatal(err)
 		}
 		w.found(w.nodes)
@@ -39,17 +40,17 @@ func TestLateInitialVoterIsPromoted(t *testing.T) {
 func TestNodeWithoutVoteSaysSo(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		w := newWorld(t, 3)
-		n, log := w.nodes[2], newNodeLog()
+		n, log := w.nodes[2], new(testcluster.Log)
 		n.stop()
-		n.fs, n.log = vfs.NewMem(), zerolog.New(log)
-		deaf, err := n.faults.Add(kit.Fault{
+		n.Disk, n.Log = vfs.NewMem(), zerolog.New(log)
+		deaf, err := n.Faults.Add(kit.Fault{
 			Path: "broker/metadata", Message: "group.ReplicaDescribed", Times: -1, Do: kit.Drop,
 		})
 		if err != nil {
 			t.Fatal(err)
 		}
 		n.start()
-		if len(log.lines("serving clients before this node votes")) != 1 {
+		if len(log.Lines("serving clients before this node votes")) != 1 {
 			t.Error("the node has not waited for its vote")
 		}
 		const forNext = "/readyz?include=copies"
@@ -63,7 +64,7 @@ func TestNodeWithoutVoteSaysSo(t *testing.T) {
 		if !n.crash("broker/metadata") {
 			t.Fatal("there is no metadata actor")
 		}
-		n.faults.Remove(deaf)
+		n.Faults.Remove(deaf)
 		ctx, cancel := context.WithTimeout(t.Context(), stepTimeout)
 		defer cancel()
 		for n.page(forNext) != "ready\n" {
@@ -80,7 +81,7 @@ func (n *node) page(path string) string {
 	t, client := n.world.t, n.world.httpClient()
 	t.Helper()
 	defer client.CloseIdleConnections()
-	get, err := http.NewRequest(http.MethodGet, "http://"+n.config.Bind.Metrics+path, nil)
+	get, err := http.NewRequest(http.MethodGet, "http://"+n.Config.Bind.Metrics+path, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

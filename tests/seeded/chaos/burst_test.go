@@ -47,18 +47,18 @@ func TestRestartLimitOfAPartStopsTheNode(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		w := newWorld(t, 1)
 		n := w.nodes[0]
-		if _, err := n.faults.Add(kit.Fault{Path: "broker/metadata", Message: "kit.Started", Times: -1}); err != nil {
+		if _, err := n.Faults.Add(kit.Fault{Path: "broker/metadata", Message: "kit.Started", Times: -1}); err != nil {
 			t.Fatal(err)
 		}
 		n.crash("broker/metadata")
-		await(t, n.failed, "the node stops")
-		if err, _ := n.over(); err == nil || err.Error() != "metadata keeps failing" {
+		await(t, n.Failed(), "the node stops")
+		if err := n.Failure(); err == nil || err.Error() != "metadata keeps failing" {
 			t.Errorf("got %v, want metadata keeps failing", err)
 		}
-		n.faults.Clear()
+		n.Faults.Clear()
 		n.stop()
 		n.start()
-		if n.current() == nil {
+		if n.Running() == nil {
 			t.Error("the node does not start again")
 		}
 	})

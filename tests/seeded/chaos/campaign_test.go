@@ -312,7 +312,7 @@ func (c *campaign) fire(plannedCrashes []plannedCrash, provoke func(), within ti
 	}
 	places := map[armed]int{}
 	for i, one := range plannedCrashes {
-		id, err := one.node.faults.Add(kit.Fault{
+		id, err := one.node.Faults.Add(kit.Fault{
 			Path: one.path, Message: literal.Replace(one.message), Point: one.point, Step: 1 + c.random.IntN(3),
 		})
 		if err != nil {
@@ -339,7 +339,7 @@ func (c *campaign) fire(plannedCrashes []plannedCrash, provoke func(), within ti
 		}
 	}
 	for one := range places {
-		one.node.faults.Remove(one.id)
+		one.node.Faults.Remove(one.id)
 	}
 	for len(c.world.hits) > 0 { // one that struck while the others were being removed
 		if one := <-c.world.hits; one.node != nil {
@@ -383,10 +383,9 @@ func (c *campaign) repair(mayStop bool, what string) (fatal bool) {
 		for _, n := range c.world.nodes {
 			tree := n.alive()
 			tree.await(ctx, func() bool {
-				_, over := n.over()
-				return over || tree.missing(n.whole) == ""
+				return n.Failure() != nil || tree.missing(n.whole) == ""
 			})
-			if err, over := n.over(); over {
+			if err := n.Failure(); err != nil {
 				fatal = true
 				n.stop()
 				// A node of a cluster may open its partitions when others serve them already.
@@ -414,7 +413,7 @@ func (c *campaign) repair(mayStop bool, what string) (fatal bool) {
 // missing returns an actor that has to be there and is not, "" if the trees are whole.
 func (c *campaign) missing() string {
 	for _, n := range c.world.nodes {
-		if n.current() == nil {
+		if n.Running() == nil {
 			return fmt.Sprintf("node %d", n.id)
 		}
 		if path := n.alive().missing(n.whole); path != "" {

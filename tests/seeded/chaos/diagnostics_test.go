@@ -15,7 +15,7 @@ import (
 func (c *campaign) diagnostics() string {
 	var text strings.Builder
 	for _, n := range c.world.nodes {
-		running := n.current()
+		running := n.Running()
 		if running == nil {
 			fmt.Fprintf(&text, "node %d is down\n", n.id)
 			continue

@@ -10,41 +10,41 @@ import (
 // harm damages the disk of a stopped node as the provocation specifies, and sets n.mend to the operator's
 // remedy.
 func (c *campaign) harm(one provocation, n *node) {
-	data, err := filepath.Abs(n.config.DataDir)
+	data, err := filepath.Abs(n.Config.DataDir)
 	if err != nil {
 		c.t.Fatal(err)
 	}
-	whole := n.fs
+	whole := n.Disk
 	switch {
 	case one.wipes:
-		n.fs = vfs.NewMem()
+		n.Disk = vfs.NewMem()
 	case one.older:
-		n.fs = n.copied
+		n.Disk = n.copied
 	case one.lacks:
-		n.fs = whole.DurableClone()
+		n.Disk = whole.DurableClone()
 		which := damage.Parts[c.random.IntN(len(damage.Parts))]
-		name := which.Find(n.fs, data, c.random)
+		name := which.Find(n.Disk, data, c.random)
 		if name == "" {
 			return
 		}
-		damage.Remove(n.fs, name)
+		damage.Remove(n.Disk, name)
 		if len(c.world.nodes) == 1 || c.random.IntN(2) == 0 { // it is still there somewhere
-			n.mend = func() { damage.Bring(whole, n.fs, name) }
+			n.mend = func() { damage.Bring(whole, n.Disk, name) }
 			return
 		}
 	default:
 		return
 	}
-	n.mend = func() { n.fs = vfs.NewMem() } // a node of a cluster copies everything from the others
+	n.mend = func() { n.Disk = vfs.NewMem() } // a node of a cluster copies everything from the others
 }
 
 // startWithoutDisk starts a node as people do who forget to mount its disk, which is back for the next start.
 func (c *campaign) startWithoutDisk(n *node, mayStop bool) {
-	mounted := n.fs
-	n.fs = vfs.NewMem()
+	mounted := n.Disk
+	n.Disk = vfs.NewMem()
 	c.begin(n, mayStop)
 	n.cut()
-	n.fs, n.mend = mounted, func() { n.fs = vfs.NewMem() }
+	n.Disk, n.mend = mounted, func() { n.Disk = vfs.NewMem() }
 }
 
 // begin starts a node after a provocation. If a fatal crash aborts the start, begin clears the faults and
@@ -59,7 +59,7 @@ func (c *campaign) begin(n *node, mayStop bool) {
 			if !mayStop {
 				c.load.ledger.violation("node %d does not start: %v", n.id, err)
 			}
-			n.faults.Clear()
+			n.Faults.Clear()
 		}
 		err = n.tryStart()
 	}

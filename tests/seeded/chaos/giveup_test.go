@@ -108,11 +108,11 @@ func (d *partitionPair) crashInALoop(victim int32) {
 	for len(hits) > 0 {
 		<-hits
 	}
-	id, err := n.faults.Add(kit.Fault{Path: fmt.Sprintf("broker/raft/group-%s-%d", orders, victim), Times: -1})
+	id, err := n.Faults.Add(kit.Fault{Path: fmt.Sprintf("broker/raft/group-%s-%d", orders, victim), Times: -1})
 	if err != nil {
 		d.t.Fatal(err)
 	}
-	defer n.faults.Remove(id)
+	defer n.Faults.Remove(id)
 	watched, late := after(2*time.Second), after(stepTimeout)
 	all := d.besides(victim, func() bool { return watched() && len(hits) >= giveUps || late() })
 	if slowest := slices.Max(all); slowest > 0 {
@@ -133,7 +133,7 @@ func (d *partitionPair) crashInALoop(victim int32) {
 func (d *partitionPair) comeBack(before []int64) {
 	d.t.Helper()
 	n := d.world.nodes[0]
-	n.faults.Clear()
+	n.Faults.Clear()
 	n.stop()
 	n.start()
 	for p, last := range before {

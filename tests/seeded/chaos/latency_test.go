@@ -88,13 +88,11 @@ func (c delayedConn) CloseWrite() error {
 	return c.Conn.(interface{ CloseWrite() error }).CloseWrite()
 }
 
-// withSyncLatency delays each fsync of the write-ahead log. Other files are synced under mutexes, where a delay would
-// stop the virtual clock.
-func withSyncLatency(disk vfs.FS, latency time.Duration) vfs.FS {
-	return vfs.NewFaulty(disk, func(op vfs.Op) error {
-		if op.Kind == vfs.OpSync && filepath.Base(filepath.Dir(op.Name)) == "wal" {
-			time.Sleep(latency)
-		}
-		return nil
-	})
+// delaySync delays each fsync of the write-ahead log. Other files are synced under mutexes, where a delay
+// would stop the virtual clock.
+func (w *world) delaySync(op vfs.Op) error {
+	if op.Kind == vfs.OpSync && filepath.Base(filepath.Dir(op.Name)) == "wal" {
+		time.Sleep(w.latency.fsync)
+	}
+	return nil
 }

@@ -436,7 +436,7 @@ func (l *load) transaction(client *kgo.Client, name string, commit bool) bool {
 // embed speaks to a node as actors of the same process do.
 func (l *load) embed(n *node) {
 	for i := 0; l.running(requestPace); i++ {
-		running := n.current()
+		running := n.Running()
 		if running == nil {
 			continue
 		}
@@ -463,7 +463,7 @@ func (l *load) embed(n *node) {
 			return broker.Request{Body: request, ReplyTo: a}
 		})
 		l.took("request of an actor", begun)
-		if ctx.Err() != nil && l.ctx.Err() == nil && n.current() == running {
+		if ctx.Err() != nil && l.ctx.Err() == nil && n.Running() == running {
 			l.ledger.violation("node %d did not answer an actor within %v: %v, %v, %v", n.id, requestDeadline, err,
 				fetchErr, requestErr)
 		}
@@ -476,7 +476,7 @@ func (l *load) look(n *node) {
 	client := l.world.httpClient()
 	defer client.CloseIdleConnections()
 	for l.running(topicPace) {
-		response, err := client.Get("http://" + n.config.Bind.Metrics + "/admin/tree")
+		response, err := client.Get("http://" + n.Config.Bind.Metrics + "/admin/tree")
 		if err == nil {
 			_, _ = io.Copy(io.Discard, response.Body) // it was cut off
 			_ = response.Body.Close()                 // nothing is left to read
@@ -487,7 +487,7 @@ func (l *load) look(n *node) {
 // seal keeps the sorter of a node busy, since the clients write too little to fill a file of the WAL.
 func (l *load) seal(n *node) {
 	for l.running(sealPace) {
-		if running := n.current(); running != nil {
+		if running := n.Running(); running != nil {
 			ctx, cancel := context.WithTimeout(l.ctx, sealPace)
 			_ = sharedlogtest.Seal(ctx, running) // Crashes interrupt it; the sorter's counts are checked at the end.
 			cancel()

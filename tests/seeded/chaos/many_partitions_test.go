@@ -12,14 +12,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rs/zerolog"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/chronik-go/chronik/actors/broker"
-	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/kit/kittest"
+	"github.com/chronik-go/chronik/chroniktest/testcluster"
 )
 
 // wide is a node on real files and sockets, since bytes of files take a way of their own there, with a topic of
@@ -52,36 +50,30 @@ func newWide(t *testing.T, partitions int32) *wide {
 		t: t, faults: new(kit.Faults), ledger: newLedger(), partitions: partitions,
 	}
 	w.faults.OnStruck = func(kit.Struck) { w.strikes.Add(1) }
-	self := config.Peer{ID: 1, Kafka: "127.0.0.1:0"}
-	c := settings(self, []config.Peer{self})
-	c.Storage.WALFileBytes, c.Storage.CheckpointBytes = 2<<20, 4<<20
-	c.Storage.SortAfter = time.Millisecond // Batches move while clients read them.
-	c.DataDir, c.Bind.Metrics, c.Advertise.Kafka = t.TempDir(), "127.0.0.1:0", ""
-	c.Listeners[0].Bind = "127.0.0.1:0"
+	n := testcluster.Start(t, 1, configureNode, func(n *testcluster.Node) {
+		n.UseLoopback()
+		n.UseDirectory(t.TempDir())
+		n.Faults, n.Timeout = w.faults, wideDeadline
+		c := &n.Config
+		c.Storage.WALFileBytes, c.Storage.CheckpointBytes = 2<<20, 4<<20
+		c.Storage.SortAfter = time.Millisecond // Batches move while clients read them.
+		c.Bind.Metrics, c.Registry.Bind, c.Listeners[0].Bind = "127.0.0.1:0", "127.0.0.1:0", "127.0.0.1:0"
+	}).Nodes[0]
 	ctx, cancel := context.WithTimeout(t.Context(), wideDeadline)
 	defer cancel()
-	running, err := broker.Start(ctx, broker.Options{Config: c, Log: zerolog.Nop(), Faults: w.faults})
-	if err != nil {
-		t.Fatal(err)
-	}
+	running := n.Running()
 	t.Cleanup(func() {
 		w.faults.Clear()
-		ctx, cancel := context.WithDeadline(context.Background(), time.Unix(0, 0))
-		defer cancel()
-		_ = running.Stop(ctx) // without notice: in order it would sync thousands of partitions
+		_ = n.StopWithin(-time.Hour) // A controlled shutdown would sync thousands of partitions.
 		// Stop waits only for some seconds, and the directory cannot be removed while actors still write to it.
 		for late := after(wideDeadline); len(running.Tree()) > 0 && !late(); {
 			time.Sleep(10 * retryPause)
 		}
 	})
 	w.address = running.Addr()
-	w.client, err = kgo.NewClient(kgo.SeedBrokers(w.address), kgo.RecordPartitioner(kgo.ManualPartitioner()),
+	w.client = n.Cluster.Client(t, kgo.RecordPartitioner(kgo.ManualPartitioner()),
 		kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.ProducerLinger(0), kgo.AlwaysRetryEOF(),
 		kgo.UnknownTopicRetries(-1))
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(w.client.Close)
 	w.id = w.fill(ctx, wideTopic, partitions, filled)
 	return w
 }

@@ -22,7 +22,7 @@ func (w *world) change(through *node, what string, request any) (changed admin.C
 	}
 	client := w.httpClient()
 	defer client.CloseIdleConnections()
-	url := fmt.Sprintf("http://%s/admin/%s", through.config.Bind.Metrics, what)
+	url := fmt.Sprintf("http://%s/admin/%s", through.Config.Bind.Metrics, what)
 	post, err := http.NewRequest(http.MethodPost, url, bytes.NewReader(body))
 	if err != nil {
 		return changed, err
@@ -78,12 +78,12 @@ func TestNodesComeAndGoWhileClientsWrite(t *testing.T) {
 		w := newWorldOf(t, 4)
 		members, spare := slices.Clone(w.nodes[:3]), w.nodes[3]
 		for _, n := range members {
-			n.config.Peers = n.config.Peers[:3]
+			n.Config.Peers = n.Config.Peers[:3]
 		}
 		w.found(members)
 		c := newCampaignOn(w, rand.New(rand.NewPCG(seedOf(t), 0)), newTable(3, 0))
 		for round := range 4 {
-			join := admin.AddNode{ID: spare.id, Kafka: spare.config.Bind.Kafka, Raft: spare.config.Bind.Raft}
+			join := admin.AddNode{ID: spare.id, Kafka: spare.Config.Bind.Kafka, Raft: spare.Config.Bind.Raft}
 			c.retryChange(members, "add-node", join)
 			spare.start()
 			place := c.random.IntN(len(members))
@@ -91,9 +91,9 @@ func TestNodesComeAndGoWhileClientsWrite(t *testing.T) {
 			members[place] = spare
 			c.retryChange(members, "remove-node", admin.RemoveNode{ID: leaving.id})
 			c.retryChange(members, "remove-node", admin.RemoveNode{ID: leaving.id}) // as if the answer had been lost
-			await(t, leaving.failed, fmt.Sprintf("node %d stops, which was taken out", leaving.id))
+			await(t, leaving.Failed(), fmt.Sprintf("node %d stops, which was taken out", leaving.id))
 			leaving.stop()
-			leaving.fs, spare = vfs.NewMem(), leaving
+			leaving.Disk, spare = vfs.NewMem(), leaving
 			c.prober.Close() // it never tries again, and would go on to ask the node that is gone
 			c.prober = c.newProber()
 			c.awaitService(fmt.Sprintf("in round %d, without node %d", round+1, leaving.id))

@@ -106,7 +106,7 @@ func (c *campaign) provoke() {
 	var beside []uint64
 	c.fire(plannedCrashes, func() { beside = c.carryOut(one, w.node, w.fatal) }, one.time())
 	for _, id := range beside {
-		w.node.faults.Remove(id)
+		w.node.Faults.Remove(id)
 	}
 	c.repair(w.fatal, describe(plannedCrashes))
 	for target, count := range c.world.kinds.counts() {
@@ -145,7 +145,7 @@ func (c *campaign) ready(one provocation, n *node) bool {
 			return false
 		}
 		if one.older {
-			n.copied = n.fs.CrashClone(c.random)
+			n.copied = n.Disk.CrashClone(c.random)
 		}
 	}
 	return true
@@ -158,7 +158,7 @@ func (c *campaign) carryOut(one provocation, n *node, mayStop bool) (beside []ui
 		return nil
 	case one.below:
 		for _, path := range children {
-			id, err := n.faults.Add(kit.Fault{Path: path})
+			id, err := n.Faults.Add(kit.Fault{Path: path})
 			if err != nil {
 				c.t.Fatal(err)
 			}

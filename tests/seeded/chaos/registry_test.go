@@ -7,7 +7,7 @@ import (
 )
 
 func (n *node) registryURL() string {
-	return "http://" + firstUser + ":" + firstPassword + "@" + n.config.Registry.Bind
+	return "http://" + firstUser + ":" + firstPassword + "@" + n.Config.Registry.Bind
 }
 
 // registerSchemas registers, reads and deletes schemas, with each request on a random node.
@@ -30,7 +30,7 @@ func (c *campaign) checkSchemas() {
 	defer client.CloseIdleConnections()
 	c.t.Logf("schema registry: %+v", history.Counts())
 	for _, n := range c.world.nodes {
-		if n.current() == nil {
+		if n.Running() == nil {
 			continue
 		}
 		for auditor, over := history.Auditor(), after(stepTimeout); ; time.Sleep(retryPause) {

@@ -49,15 +49,15 @@ func TestCrashOfARequestIsAnsweredAtOnce(t *testing.T) {
 					t.Fatal(err)
 				}
 				for range 10 {
-					id, err := w.nodes[0].faults.Add(one.fault)
+					id, err := w.nodes[0].Faults.Add(one.fault)
 					if err != nil {
 						t.Fatal(err)
 					}
 					took, code, err := ask(t, client, one.request())
-					if strikes := w.nodes[0].faults.List()[0].Strikes; strikes != 1 {
+					if strikes := w.nodes[0].Faults.List()[0].Strikes; strikes != 1 {
 						t.Errorf("got %d crashes, want one", strikes)
 					}
-					w.nodes[0].faults.Remove(id)
+					w.nodes[0].Faults.Remove(id)
 					closed := one.want == protocol.None
 					if took > atOnce || closed != (err != nil) || code != one.want {
 						t.Errorf("got %v, %v after %v, want %v or a connection that closes (%v)", code, err, took, one.want,
@@ -147,7 +147,7 @@ func crashManager(t *testing.T, fault kit.Fault) {
 	defer client.Close()
 	n := w.nodes[0]
 	end := n.alive().end(fault.Path)
-	if _, err := n.faults.Add(fault); err != nil {
+	if _, err := n.Faults.Add(fault); err != nil {
 		t.Fatal(err)
 	}
 	took, _, err := ask(t, client, createRequest())
@@ -155,7 +155,7 @@ func crashManager(t *testing.T, fault kit.Fault) {
 		t.Errorf("got %v after %v, want an answer at once", err, took)
 	}
 	await(t, end, fault.Path+" has stopped")
-	n.faults.Clear()
+	n.Faults.Clear()
 	begun := time.Now()
 	n.stop()
 	const lingerTime = time.Second // for which the node waits until the idle client closes its connection

@@ -62,7 +62,8 @@ func (c *campaign) pastTheLimit() {
 	c.done += strikes
 	c.table.addBurst(kind, strikes)
 	what := fmt.Sprintf("%d failures of %s on node %d", strikes, path, n.id)
-	err, over := n.over()
+	err := n.Failure()
+	over := err != nil
 	switch {
 	case end == stops && !over:
 		c.load.ledger.violation("%s: the node goes on", what)
@@ -122,11 +123,11 @@ func (c *campaign) crashRepeatedly(n *node, path string, end ending, failures in
 	for len(c.world.hits) > 0 {
 		<-c.world.hits
 	}
-	id, err := n.faults.Add(kit.Fault{Path: path, Message: "kit.Started", Times: failures - 1})
+	id, err := n.Faults.Add(kit.Fault{Path: path, Message: "kit.Started", Times: failures - 1})
 	if err != nil {
 		c.t.Fatal(err)
 	}
-	defer n.faults.Remove(id)
+	defer n.Faults.Remove(id)
 	n.crash(path)
 	strikes = 1
 	timer := time.NewTimer(stepTimeout)
@@ -146,7 +147,7 @@ func (c *campaign) crashRepeatedly(n *node, path string, end ending, failures in
 	if end == stops {
 		ctx, cancel := context.WithTimeout(context.Background(), stepTimeout)
 		defer cancel()
-		n.alive().await(ctx, func() bool { _, over := n.over(); return over })
+		n.alive().await(ctx, func() bool { return n.Failure() != nil })
 	}
 	return strikes
 }

@@ -1,7 +1,6 @@
 package chaos
 
 import (
-	"context"
 	"math/rand/v2"
 	"testing"
 	"time"
@@ -40,18 +39,18 @@ func TestCrashDoesNotHoldUpAStop(t *testing.T) {
 				Path: parts[random.IntN(len(parts))], Nth: 1 + random.IntN(6), Step: 1 + random.IntN(8),
 				Point: []kit.Point{kit.Before, kit.Middle, kit.After}[random.IntN(3)],
 			}
-			if _, err := n.faults.Add(fault); err != nil {
+			if _, err := n.Faults.Add(fault); err != nil {
 				t.Fatal(err)
 			}
 			begun := time.Now()
 			n.abandon()
 			took := time.Since(begun)
 			slowest = max(slowest, took)
-			hit += n.faults.List()[0].Strikes
+			hit += n.Faults.List()[0].Strikes
 			if took > stopTime {
 				t.Errorf("the node took %v to stop, with %+v", took, fault)
 			}
-			n.faults.Clear()
+			n.Faults.Clear()
 			n.start()
 		}
 		t.Logf("%d of %d stops had a crash; the slowest took %v", hit, done, slowest)
@@ -70,18 +69,16 @@ func TestLostAnswerDoesNotHoldUpAStop(t *testing.T) {
 		for _, answer := range []string{
 			"raftactor.Resigned", "listener.Drained", "local.Drained", "janitor.CheckpointsMade",
 		} {
-			if _, err := n.faults.Add(kit.Fault{Path: "broker", Message: answer, Do: kit.Drop}); err != nil {
+			if _, err := n.Faults.Add(kit.Fault{Path: "broker", Message: answer, Do: kit.Drop}); err != nil {
 				t.Fatal(err)
 			}
-			ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
-			if err := n.end(ctx); err != nil {
+			if err := n.end(2 * time.Second); err != nil {
 				t.Errorf("stop without %s: %v", answer, err)
 			}
-			cancel()
-			if n.faults.List()[0].Strikes != 1 {
+			if n.Faults.List()[0].Strikes != 1 {
 				t.Errorf("%s was not lost", answer)
 			}
-			n.faults.Clear()
+			n.Faults.Clear()
 			n.start()
 		}
 	})

@@ -1,11 +1,9 @@
 package chaos
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"net"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -16,67 +14,28 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/chroniktest/testcluster"
 )
 
-// nodeLog is what a node logs.
-type nodeLog struct {
-	mu   sync.Mutex
-	text bytes.Buffer
-	came chan struct{} // closed at the next line
-}
-
-func newNodeLog() *nodeLog { return &nodeLog{came: make(chan struct{})} }
-
-func (j *nodeLog) Write(line []byte) (int, error) {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	close(j.came)
-	j.came = make(chan struct{})
-	return j.text.Write(line)
-}
-
-// next returns a channel that is closed at the next line. Whoever takes it before he looks misses none.
-func (j *nodeLog) next() <-chan struct{} {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	return j.came
-}
-
-// lines returns those that hold all of the words.
-func (j *nodeLog) lines(words ...string) (found []string) {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	for line := range strings.Lines(j.text.String()) {
-		holds := true
-		for _, word := range words {
-			holds = holds && strings.Contains(line, word)
-		}
-		if holds {
-			found = append(found, strings.TrimSpace(line))
-		}
-	}
-	return found
-}
-
 // wedged is a node of which something hangs.
-func wedged(t *testing.T, fault kit.Fault) (log *nodeLog, client *kgo.Client, release func()) {
+func wedged(t *testing.T, fault kit.Fault) (log *testcluster.Log, client *kgo.Client, release func()) {
 	t.Helper()
 	w, log := sound(t)
 	client = w.sender(t)
 	writeAll(t, client, orders, partitions)
-	if _, err := w.nodes[0].faults.Add(fault); err != nil {
+	if _, err := w.nodes[0].Faults.Add(fault); err != nil {
 		t.Fatal(err)
 	}
-	return log, client, w.nodes[0].faults.Clear
+	return log, client, w.nodes[0].Faults.Clear
 }
 
 // sound is a node that tells soon of what hangs.
-func sound(t *testing.T) (w *world, log *nodeLog) {
+func sound(t *testing.T) (w *world, log *testcluster.Log) {
 	t.Helper()
-	w, log = newWorldOf(t, 1), newNodeLog()
+	w, log = newWorldOf(t, 1), new(testcluster.Log)
 	n := w.nodes[0]
-	n.config.Limits.HoldTime = 400 * time.Millisecond
-	n.log = zerolog.New(log)
+	n.Config.Limits.HoldTime = 400 * time.Millisecond
+	n.Log = zerolog.New(log)
 	n.start()
 	return w, log
 }
@@ -147,21 +106,12 @@ func awaitWrites(t *testing.T, client *kgo.Client, records ...*kgo.Record) {
 	}
 }
 
-func expectOneLine(t *testing.T, log *nodeLog, words ...string) {
+func expectOneLine(t *testing.T, log *testcluster.Log, words ...string) {
 	t.Helper()
-	late := time.After(stepTimeout)
-	for waiting := true; waiting; {
-		came := log.next()
-		if len(log.lines(words...)) > 0 {
-			break
-		}
-		select {
-		case <-came:
-		case <-late:
-			waiting = false
-		}
+	for late := after(stepTimeout); !log.Has(words...) && !late(); {
+		time.Sleep(retryPause)
 	}
-	if found := log.lines(words...); len(found) != 1 {
+	if found := log.Lines(words...); len(found) != 1 {
 		t.Errorf("got %d lines with %v, want one: %v", len(found), words, found)
 	} else {
 		t.Log(found[0])
@@ -216,7 +166,7 @@ func TestWedgedAppliers(t *testing.T) {
 		client, other := w.sender(t), w.sender(t)
 		writeAll(t, client, many, stuck)
 		writeAll(t, other, orders, partitions)
-		if _, err := w.nodes[0].faults.Add(kit.Fault{
+		if _, err := w.nodes[0].Faults.Add(kit.Fault{
 			Path: "broker/raft/group-many-*/applier", Message: "applier.Apply", Times: -1, Do: kit.Stall,
 		}); err != nil {
 			t.Fatal(err)
@@ -225,10 +175,10 @@ func TestWedgedAppliers(t *testing.T) {
 		all.Go(func() { expectTimeout(t, client, oneEach(many, stuck)...) })
 		expectService(t, other, 0)
 		all.Wait()
-		if got := w.nodes[0].faults.List()[0].Strikes; got < int(stuck) {
+		if got := w.nodes[0].Faults.List()[0].Strikes; got < int(stuck) {
 			t.Errorf("got %d appliers that hang, want %d", got, stuck)
 		}
-		w.nodes[0].faults.Clear()
+		w.nodes[0].Faults.Clear()
 		awaitWrites(t, client, oneEach(many, stuck)...)
 	})
 }
@@ -237,16 +187,16 @@ func TestWedgedAppliers(t *testing.T) {
 func TestWedgedPeer(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		w := newWorldOf(t, 3)
-		logs := []*nodeLog{newNodeLog(), newNodeLog()}
+		logs := []*testcluster.Log{new(testcluster.Log), new(testcluster.Log)}
 		for i, n := range w.nodes {
-			n.config.ReplicationFactor = 2
+			n.Config.ReplicationFactor = 2
 			if i < len(logs) {
-				n.log = zerolog.New(logs[i])
+				n.Log = zerolog.New(logs[i])
 			}
 		}
 		w.found(w.nodes)
 		w.nodes[2].stop()
-		deaf, err := w.network.Listen(t.Context(), "tcp", w.nodes[2].config.Bind.Raft)
+		deaf, err := w.network.Listen(t.Context(), "tcp", w.nodes[2].Config.Bind.Raft)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -2,7 +2,6 @@ package chaos
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"math/rand/v2"
 	"net"
@@ -19,9 +18,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/chronik-go/chronik/actors/broker"
-	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/kit"
-	"github.com/chronik-go/chronik/actors/memnet"
+	"github.com/chronik-go/chronik/chroniktest/testcluster"
 	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/tests/harness/sharedlogtest"
 )
@@ -53,25 +51,18 @@ type hit struct {
 
 // node is a member of the cluster. It outlives the restarts of its broker.
 type node struct {
+	*testcluster.Node
 	world  *world
 	id     int32
-	config config.Config
-	fs     *vfs.Mem
-	copied *vfs.Mem // an older copy of it
+	copied *vfs.Mem // an older copy of the disk
 	mend   func()   // puts right what was harmed, if the node refuses it; nil: nothing is, or the node took it
-	faults *kit.Faults
-	log    zerolog.Logger
 
 	mu        sync.Mutex
-	running   *broker.Running         // nil while it is down
 	actorTree *actorTree              // since the last start
 	observer  *sharedlogtest.Observer // since the last start
 	sorter    sharedlogtest.Counts    // of the brokers that have ended
 	sortSeed  uint64                  // chooses other settings of the sorter for each start
 	budgets   *budgets                // since the last start
-	quit      chan struct{}           // closed when the test stops the broker
-	failed    chan struct{}           // closed when the node has to stop by itself
-	reason    error                   // why
 	whole     map[string]bool         // actors that have to be there
 }
 
@@ -83,34 +74,29 @@ func newWorld(t *testing.T, size int) *world {
 
 // found bootstraps a cluster from nodes, and waits until all of them serve.
 func (w *world) found(nodes []*node) {
-	var started sync.WaitGroup
-	for _, n := range nodes {
-		started.Go(n.start)
+	if err := testcluster.Each(nodes, (*node).tryStart); err != nil {
+		w.t.Error(err)
 	}
-	started.Wait()
 }
 
 // newWorldOf returns a world whose nodes have not been started.
 func newWorldOf(t *testing.T, size int) *world {
 	w := &world{t: t, latency: usualLatency, kinds: newKinds(), hits: make(chan hit, 100)}
-	w.network = &network{memnet.New(), &w.latency}
-	var peers []config.Peer
-	for id := int32(1); int(id) <= size; id++ {
-		host := fmt.Sprintf("broker-%d", id)
-		peers = append(peers, config.Peer{ID: id, Kafka: host + ":9092", Raft: host + ":5001"})
-	}
-	for _, peer := range peers {
-		n := &node{world: w, id: peer.ID, fs: vfs.NewMem(), faults: new(kit.Faults), actorTree: newActorTree()}
-		n.faults.OnStruck, n.sortSeed = n.onStruck, uint64(n.id)
-		n.config, n.log = settings(peer, peers), zerolog.Nop()
+	cluster := testcluster.New(size, configureNode)
+	w.network = &network{cluster.Network, &w.latency}
+	for _, member := range cluster.Nodes {
+		n := &node{Node: member, world: w, id: member.Config.NodeID, actorTree: newActorTree()}
+		n.Faults, n.sortSeed = &kit.Faults{OnStruck: n.onStruck}, uint64(n.id)
+		n.Network, n.Inject = w.network, w.delaySync
+		n.SlowSync = -1 // The log writes on while others sync for it, however fast the disk is.
 		if os.Getenv("CHRONIK_CHAOS_LOG") != "" {
-			n.log = w.logger(n.id)
+			n.Log = w.logger(n.id)
 		}
 		w.nodes = append(w.nodes, n)
 	}
 	t.Cleanup(func() {
 		for _, n := range w.nodes {
-			n.faults.Clear()
+			n.Faults.Clear()
 			n.stop()
 		}
 	})
@@ -132,16 +118,12 @@ const clock = "15:04:05.000"
 // adminKey lets the test change clusters.
 const adminKey = "key of the test"
 
-func settings(self config.Peer, peers []config.Peer) config.Config {
-	c := config.Default()
-	c.DataDir, c.NodeID = "data", self.ID
-	host, _, _ := net.SplitHostPort(self.Kafka)
-	c.Bind.Kafka, c.Advertise.Kafka, c.Bind.Metrics = self.Kafka, self.Kafka, host+":10000"
-	if len(peers) > 1 {
-		c.Peers, c.Bind.Raft = peers, self.Raft
-	}
+func configureNode(n *testcluster.Node) {
+	n.Log, n.Timeout = zerolog.Nop(), stepTimeout
+	c := &n.Config
+	c.Bind.Metrics, c.PeerSecret = n.Hostname+":10000", ""
 	c.Topics.Partitions, c.Groups.OffsetsPartitions, c.Transactions.StatePartitions = partitions, internal, internal
-	c.Storage.ReserveBytes, c.Storage.WALFileBytes, c.Storage.CheckpointBytes = 0, 1<<20, 1<<20
+	c.Storage.WALFileBytes, c.Storage.CheckpointBytes = 1<<20, 1<<20
 	c.Log.SegmentBytes, c.Log.RetentionCheckInterval = 1<<20, 200*time.Millisecond
 	c.Log.CompactionCheckInterval = 100 * time.Millisecond
 	c.Transactions.AbortCheckInterval = 200 * time.Millisecond
@@ -149,63 +131,34 @@ func settings(self config.Peer, peers []config.Peer) config.Config {
 	c.Groups.ConsumerHeartbeat, c.Groups.ConsumerMinHeartbeat = 100*time.Millisecond, 100*time.Millisecond
 	c.Groups.ConsumerSessionTime, c.Groups.ConsumerMinSession = 3*time.Second, 3*time.Second
 	c.Admin.APIKey = adminKey // a network in memory has no loopback
-	c.Registry.Bind = host + ":8081"
-	guard(&c)
-	return c
+	c.Registry.Bind = n.Hostname + ":8081"
+	guard(c)
 }
 
 // start starts the broker, and fails the test if it does not come up.
 func (n *node) start() {
 	if err := n.tryStart(); err != nil {
-		n.world.t.Errorf("start node %d: %v", n.id, err)
+		n.world.t.Error(err)
 	}
 }
 
 // tryStart starts the broker, and returns an error if it does not come up.
 func (n *node) tryStart() error {
-	ctx, cancel := context.WithTimeout(context.Background(), stepTimeout)
-	defer cancel()
 	tree, observer := newActorTree(), sharedlogtest.NewObserver()
 	n.mu.Lock()
-	n.observer = observer
 	n.sortSeed++
-	settings := n.config
-	settings.Storage.SortAfter, settings.Storage.SortRate = sharedlogtest.Settings(n.sortSeed)
-	n.actorTree, n.budgets, n.reason = tree, newBudgets(), nil
+	n.Config.Storage.SortAfter, n.Config.Storage.SortRate = sharedlogtest.Settings(n.sortSeed)
+	n.actorTree, n.observer, n.budgets = tree, observer, newBudgets()
 	n.mu.Unlock()
-	running, err := broker.Start(ctx, broker.Options{
-		Config: settings, Log: n.log, FS: withSyncLatency(n.fs, n.world.latency.fsync), Network: n.world.network,
-		Faults: n.faults, Metrics: observer.Metrics,
-		SlowSync: -1, // the log writes on while others sync for it, however fast the disk is
-		Trace: func(who kit.Address, message any) {
-			n.world.chargeTurn()
-			path := who.ID()
-			observer.Trace(who, message)
-			tree.note(path, message)
-			n.world.kinds.note(path, message)
-		},
-	})
-	if err != nil {
-		return err
+	n.Metrics, n.OnFailure = observer.Metrics, func(*broker.Running) { tree.poke() }
+	n.Trace = func(who kit.Address, message any) {
+		n.world.chargeTurn()
+		path := who.ID()
+		observer.Trace(who, message)
+		tree.note(path, message)
+		n.world.kinds.note(path, message)
 	}
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	n.running, n.quit, n.failed = running, make(chan struct{}), make(chan struct{})
-	go n.watch(running, tree, n.quit, n.failed)
-	return nil
-}
-
-// watch records the error with which the broker shuts itself down.
-func (n *node) watch(running *broker.Running, tree *actorTree, quit, failed chan struct{}) {
-	select {
-	case err := <-running.Done():
-		n.mu.Lock()
-		n.reason = err
-		n.mu.Unlock()
-		close(failed)
-		tree.poke()
-	case <-quit:
-	}
+	return n.Start()
 }
 
 // onStruck runs in the turn of the actor that is about to panic.
@@ -218,52 +171,29 @@ func (n *node) onStruck(s kit.Struck) {
 
 // stop performs a controlled shutdown. An error fails the test, unless the broker had already failed.
 func (n *node) stop() {
-	ctx, cancel := context.WithTimeout(context.Background(), stepTimeout)
-	defer cancel()
-	_, broken := n.over()
+	broken := n.Failure() != nil
 	tree := n.alive()
 	slow := time.AfterFunc(stepTimeout/3, func() {
 		n.world.t.Logf("node %d has not stopped after %v; there are still %v",
 			n.id, stepTimeout/3, slices.Sorted(maps.Keys(tree.all())))
 	})
 	defer slow.Stop()
-	if err := n.end(ctx); err != nil && !broken {
-		n.world.t.Errorf("stop node %d: %v", n.id, err)
+	if err := n.end(stepTimeout); err != nil && !broken {
+		n.world.t.Error(err)
 	}
 }
 
-// abandon attempts a controlled shutdown and ignores its error.
-func (n *node) abandon() {
-	ctx, cancel := context.WithTimeout(context.Background(), stepTimeout)
-	defer cancel()
-	_ = n.end(ctx) // a part of it may be about to fail
-}
+// abandon attempts a controlled shutdown. It ignores the error, since an actor may be about to fail.
+func (n *node) abandon() { _ = n.end(stepTimeout) }
 
-// cut stops the broker without a controlled shutdown.
-func (n *node) cut() {
-	ctx, cancel := context.WithDeadline(context.Background(), time.Unix(0, 0))
-	defer cancel()
-	_ = n.end(ctx) // it is over before it has begun
-}
+// cut stops the broker without a controlled shutdown, which always reports a timeout.
+func (n *node) cut() { _ = n.end(-time.Hour) }
 
-func (n *node) end(ctx context.Context) error {
-	n.mu.Lock()
-	running := n.running
-	n.running = nil
-	n.mu.Unlock()
-	if running == nil {
-		return nil
+func (n *node) end(timeout time.Duration) error {
+	if n.Running() != nil {
+		n.sorter.Add(n.observer.Counts())
 	}
-	n.sorter.Add(n.observer.Counts())
-	close(n.quit)
-	return running.Stop(ctx)
-}
-
-// current returns the running broker, or nil if the node is down.
-func (n *node) current() *broker.Running {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	return n.running
+	return n.StopWithin(timeout)
 }
 
 // alive returns the actor tree of the broker that was started last.
@@ -273,29 +203,14 @@ func (n *node) alive() *actorTree {
 	return n.actorTree
 }
 
-// over reports whether the node had to stop by itself.
-func (n *node) over() (error, bool) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if n.running == nil {
-		return nil, false
-	}
-	select {
-	case <-n.failed:
-		return n.reason, true
-	default:
-		return nil, false
-	}
-}
-
 // crash makes an actor panic at a message that nobody else sends it. It returns false if the actor was gone before.
 func (n *node) crash(path string) bool {
-	running := n.current()
-	id, err := n.faults.Add(kit.Fault{Path: path, Message: "*.poke"})
+	running := n.Running()
+	id, err := n.Faults.Add(kit.Fault{Path: path, Message: "*.poke"})
 	if err != nil {
 		n.world.t.Fatal(err)
 	}
-	defer n.faults.Remove(id)
+	defer n.Faults.Remove(id)
 	end := n.alive().end(path)
 	if !n.alive().has(path) {
 		return false
@@ -310,7 +225,7 @@ func (n *node) crash(path string) bool {
 	case <-time.After(stepTimeout):
 		n.world.t.Errorf("%s of node %d cannot be crashed", path, n.id)
 	}
-	if !slices.ContainsFunc(n.faults.List(), func(one kit.FaultStatus) bool { return one.ID == id && one.Strikes > 0 }) {
+	if !slices.ContainsFunc(n.Faults.List(), func(one kit.FaultStatus) bool { return one.ID == id && one.Strikes > 0 }) {
 		return false
 	}
 	n.budgets.spend(path, time.Now())
@@ -325,7 +240,7 @@ type poke struct{}
 func (w *world) client(options ...kgo.Opt) *kgo.Client {
 	var seeds []string
 	for _, n := range w.nodes {
-		seeds = append(seeds, n.config.Bind.Kafka)
+		seeds = append(seeds, n.Config.Bind.Kafka)
 	}
 	client, err := kgo.NewClient(append([]kgo.Opt{
 		kgo.SeedBrokers(seeds...), kgo.Dialer(w.network.DialContext), kgo.ProducerLinger(0),
@@ -340,7 +255,7 @@ func (w *world) client(options ...kgo.Opt) *kgo.Client {
 
 // dialAny connects to one of the nodes.
 func (w *world) dialAny(ctx context.Context) (net.Conn, error) {
-	return w.network.DialContext(ctx, "tcp", w.nodes[rand.IntN(len(w.nodes))].config.Bind.Kafka)
+	return w.network.DialContext(ctx, "tcp", w.nodes[rand.IntN(len(w.nodes))].Config.Bind.Kafka)
 }
 
 // httpClient speaks to the HTTP listeners of the nodes.

@@ -11,14 +11,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rs/zerolog"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/chronik-go/chronik/actors/broker"
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/kit/kittest"
+	"github.com/chronik-go/chronik/chroniktest/testcluster"
 	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/storage/wal"
@@ -32,43 +31,27 @@ const (
 var firstWALFile = wal.FilePath(dataDir+"/wal", 1)
 
 // startBroker runs a whole broker with sockets on a file system in memory.
-func startBroker(t *testing.T, fs vfs.FS, changes ...func(*config.Storage)) *broker.Running {
+func startBroker(t *testing.T, fs vfs.FS, changes ...func(*config.Storage)) *testcluster.Node {
 	t.Helper()
-	settings := config.Default()
-	settings.DataDir = dataDir
-	settings.Bind.Kafka, settings.Advertise.Kafka, settings.Bind.Metrics = "127.0.0.1:0", "127.0.0.1:0", config.Off
-	settings.Storage.ReserveBytes, settings.Storage.WALFileBytes = 0, 1<<20
-	for _, change := range changes {
-		change(&settings.Storage)
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), kittest.Deadline)
-	defer cancel()
-	running, err := broker.Start(ctx, broker.Options{Config: settings, Log: zerolog.Nop(), FS: fs})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return running
+	return testcluster.Start(t, 1, func(n *testcluster.Node) {
+		n.UseLoopback()
+		n.FS, n.Timeout = fs, kittest.Deadline
+		n.Config.DataDir, n.Config.Storage.WALFileBytes = dataDir, 1<<20
+		for _, change := range changes {
+			change(&n.Config.Storage)
+		}
+	}).Nodes[0]
 }
 
 func sortAtOnce(s *config.Storage) { s.SortAfter = time.Nanosecond }
 
-func stopBroker(running *broker.Running) error {
-	ctx, cancel := context.WithTimeout(context.Background(), kittest.Deadline)
-	defer cancel()
-	return running.Stop(ctx)
-}
-
-func connect(t *testing.T, running *broker.Running) *kgo.Client {
+func connect(t *testing.T, running *testcluster.Node) *kgo.Client {
 	t.Helper()
-	client, err := kgo.NewClient(kgo.SeedBrokers(running.Addr()), kgo.AllowAutoTopicCreation(),
+	return running.Cluster.Client(t, kgo.AllowAutoTopicCreation(),
 		kgo.ProducerLinger(0), kgo.DefaultProduceTopic(faultTopic), kgo.DisableIdempotentWrite(),
 		// A request that timed out on a slow machine would be repeated, and write its record twice.
 		kgo.ProduceRequestTimeout(kittest.Deadline), kgo.RequestTimeoutOverhead(kittest.Deadline),
 		kgo.RecordDeliveryTimeout(kittest.Deadline))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return client
 }
 
 // fetchAt returns the batch at an offset, or the error of the broker.
@@ -109,12 +92,13 @@ func fetchLed(client *kgo.Client, offset int64) (batch.Batch, error) {
 }
 
 // whileItRuns returns a context that ends with a node, after which nobody answers any more, and why the node ended.
-func whileItRuns(t *testing.T, running *broker.Running) (context.Context, <-chan error) {
+func whileItRuns(t *testing.T, running *testcluster.Node) (context.Context, <-chan error) {
 	ctx, cancel := context.WithCancel(t.Context())
 	t.Cleanup(cancel)
-	reason := make(chan error, 1)
+	reason, failed := make(chan error, 1), running.Failed()
 	go func() {
-		reason <- <-running.Done()
+		<-failed
+		reason <- running.Failure()
 		cancel()
 	}()
 	return ctx, reason
@@ -155,7 +139,7 @@ func TestFailingSyncStopsTheNode(t *testing.T) {
 	case <-time.After(kittest.Deadline):
 		t.Fatal("the node goes on after a failed sync")
 	}
-	_ = stopBroker(running) // it says that the node had failed
+	_ = running.Stop() // it says that the node had failed
 	again := startBroker(t, disk.DurableClone())
 	reader := connect(t, again)
 	for n := range acked {
@@ -164,7 +148,7 @@ func TestFailingSyncStopsTheNode(t *testing.T) {
 		}
 	}
 	reader.Close()
-	if err := stopBroker(again); err != nil {
+	if err := again.Stop(); err != nil {
 		t.Error(err)
 	}
 }
@@ -187,7 +171,7 @@ func writeAndStop(t *testing.T) (disk *vfs.Mem, written []string) {
 		written = append(written, string(b))
 	}
 	client.Close()
-	if err := stopBroker(running); err != nil {
+	if err := running.Stop(); err != nil {
 		t.Fatal(err)
 	}
 	return disk, written
@@ -215,7 +199,7 @@ func sortAndStop(t *testing.T, disk *vfs.Mem, result error) {
 			t.Fatalf("%s is not freed: %v", firstWALFile, err)
 		}
 	}
-	if err := stopBroker(running); err != nil && result == nil {
+	if err := running.Stop(); err != nil && result == nil {
 		t.Error(err)
 	}
 }
@@ -233,7 +217,7 @@ func TestFailingSyncOfASortLosesNothing(t *testing.T) {
 		}
 	}
 	reader.Close()
-	if err := stopBroker(again); err != nil {
+	if err := again.Stop(); err != nil {
 		t.Error(err)
 	}
 }
@@ -289,5 +273,5 @@ func expectDamage(t *testing.T, disk *vfs.Mem, written []string, where string) {
 		t.Errorf("%s: nobody noticed", where)
 	}
 	client.Close()
-	_ = stopBroker(running) // a damaged partition may not be checkpointed
+	_ = running.Stop() // a damaged partition may not be checkpointed
 }

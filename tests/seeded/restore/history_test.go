@@ -96,7 +96,7 @@ func (h *history) run() {
 func (h *history) do(steps ...func()) {
 	for _, step := range steps {
 		h.step++
-		h.live.asked = 1 + h.random.Int32N(int32(len(h.live.nodes)))
+		h.live.asked = 1 + h.random.Int32N(int32(len(h.live.Nodes)))
 		step()
 		time.Sleep(propagation)
 		for _, t := range h.model.topics {

@@ -3,7 +3,6 @@ package restore
 import (
 	"context"
 	"fmt"
-	"net/http"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -49,8 +48,7 @@ func withRegistries(t *testing.T, backupTopics string, test func(source, target 
 }
 
 func (c *cluster) registry() *sr.Client {
-	transport := &http.Transport{DialContext: c.network.DialContext, DisableKeepAlives: true}
-	client, err := sr.NewClient(sr.URLs(c.nodes[0].RegistryURL()), sr.HTTPClient(&http.Client{Transport: transport}))
+	client, err := sr.NewClient(sr.URLs(c.Nodes[0].Running().RegistryURL()), sr.HTTPClient(c.HTTPClient()))
 	must(err)
 	return client
 }

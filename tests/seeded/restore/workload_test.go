@@ -304,8 +304,8 @@ func (h *history) commitOffset() {
 // wait gives sorting, uploads, retention and the removal of objects time, on a bucket that may fail.
 func (h *history) wait() {
 	h.logf("wait")
-	for _, node := range h.live.nodes {
-		must(sharedlogtest.Seal(h.ctx, node))
+	for _, node := range h.live.Nodes {
+		must(sharedlogtest.Seal(h.ctx, node.Running()))
 	}
 	h.bucket.setFault(h.randomFault())
 	time.Sleep(3 * time.Second)

@@ -15,13 +15,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rs/zerolog"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/chronik-go/chronik/actors/broker"
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/console/pages"
+	"github.com/chronik-go/chronik/chroniktest/testcluster"
 	"github.com/chronik-go/chronik/tests/harness/node"
 )
 
@@ -83,28 +82,16 @@ func BenchmarkSearch(b *testing.B) {
 // serve starts a node on a disk and returns the addresses of its console and for clients.
 func serve(b *testing.B) (base, kafka string) {
 	b.Helper()
-	kafka, err := node.FreeAddress()
-	if err != nil {
-		b.Fatal(err)
-	}
 	if *folder == "" {
 		*folder = b.TempDir()
 	}
-	settings := config.Default()
-	settings.DataDir = filepath.Join(*folder, "chronik-search")
-	settings.Bind.Kafka, settings.Advertise.Kafka, settings.Bind.Metrics = kafka, kafka, "127.0.0.1:0"
-	running, err := broker.Start(b.Context(), broker.Options{
-		Config: settings, Log: zerolog.New(io.Discard), Pages: pages.New,
-	})
-	if err != nil {
-		b.Fatal(err)
-	}
-	b.Cleanup(func() {
-		if err := running.Stop(context.Background()); err != nil {
-			b.Error(err)
-		}
-	})
-	return "http://" + running.AdminAddr(), kafka
+	n := testcluster.Start(b, 1, func(n *testcluster.Node) {
+		n.UseLoopback()
+		n.UseDirectory(filepath.Join(*folder, "chronik-search"))
+		n.Config.Storage, n.Config.Bind.Metrics = config.Default().Storage, "127.0.0.1:0"
+		n.Pages, n.Timeout = pages.New, node.Deadline
+	}).StopAtEnd(b).Nodes[0]
+	return "http://" + n.Running().AdminAddr(), n.Addr()
 }
 
 // fill writes the records. The key that is searched for comes once, behind a tenth of them.

@@ -42,7 +42,7 @@ func run() error {
 	defer started()
 	log := zerolog.New(os.Stderr).Level(zerolog.WarnLevel)
 	options := stage.Options{Logins: *logins, Issuer: *issuer, Registry: *registry, Log: log}
-	cluster, err := stage.Start(starting, options)
+	cluster, err := stage.Start(options)
 	if err != nil {
 		return err
 	}
@@ -89,7 +89,7 @@ func run() error {
 		fmt.Println(answer(ctx, cluster, observer, commands.Text()))
 	}
 	cancel()
-	return cluster.Close()
+	return cluster.Stop()
 }
 
 // answer does what a command says.
@@ -110,9 +110,9 @@ func answer(ctx context.Context, cluster *stage.Stage, observer *stage.Observer,
 	err := fmt.Errorf("no such command: %s", verb)
 	switch verb {
 	case "kill":
-		err = cluster.Kill(number)
+		err = cluster.Nodes[number-1].Kill()
 	case "run":
-		err = cluster.Run(ctx, number)
+		err = cluster.Nodes[number-1].Start()
 	}
 	if err != nil {
 		return err.Error()

@@ -3,7 +3,6 @@ package stage
 import (
 	"context"
 	"fmt"
-	"net/http"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -54,8 +53,7 @@ func (s *Stage) FurnishSchemas(ctx context.Context) error {
 	if s.options.Logins {
 		login = append(login, sr.BasicAuth(Admin, Password))
 	}
-	transport := &http.Transport{DialContext: s.network.DialContext, DisableKeepAlives: true}
-	registry, err := serde.NewClient("http://broker-1:8081", transport, login...)
+	registry, err := serde.NewClient("http://node-1:8081", s.HTTPClient().Transport, login...)
 	if err != nil {
 		return err
 	}
