@@ -7,10 +7,11 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/internal/backoff"
+	"github.com/chronik-go/chronik/internal/retriable"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -103,11 +104,10 @@ func ErrorOf(code int16, message *string) error {
 }
 
 // Retriable reports whether a request that failed with err may succeed when it is repeated. That holds for
-// all errors of the network, and for UNKNOWN_SERVER_ERROR, with which Chronik reports a failed actor.
+// all errors of the network, and for UNKNOWN_SERVER_ERROR, with which Chronik reports some failed actors.
 func Retriable(err error) bool {
 	if refusal, is := errors.AsType[*protocol.Error](err); is {
-		return refusal.Code == protocol.ConcurrentTransactions || refusal.Code == protocol.UnknownServerError ||
-			kerr.IsRetriable(kerr.ErrorForCode(int16(refusal.Code)))
+		return retriable.Code(int16(refusal.Code)) || refusal.Code == protocol.UnknownServerError
 	}
 	return err != nil
 }
@@ -115,7 +115,7 @@ func Retriable(err error) bool {
 // Backoff returns the pause after a number of consecutive failures. It starts short, because a new leader is
 // usually elected within milliseconds.
 func Backoff(failures int) time.Duration {
-	return min(2*time.Millisecond<<min(failures, 8), 500*time.Millisecond)
+	return backoff.Policy{Min: 2 * time.Millisecond, Max: 500 * time.Millisecond}.Pause(failures)
 }
 
 // AddressOf returns the Call.Address of a broker.

@@ -9,6 +9,8 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/rs/zerolog"
+
+	"github.com/chronik-go/chronik/internal/backoff"
 )
 
 // Supervision is the strategy that a parent applies when a child panics. A failed actor is always stopped. It
@@ -139,9 +141,6 @@ type Restarts struct {
 	streak   int         // failures since the child was last healthy
 }
 
-// maxDoublings keeps the growing wait from overflowing; Max is reached long before.
-const maxDoublings = 30
-
 // Failed records a failure and returns how long to wait before the restart. ok is false if the limit is
 // exceeded. The backoff starts at Min and doubles with each consecutive failure up to Max; wait is a random
 // duration between half of the backoff and all of it.
@@ -155,10 +154,7 @@ func (r *Restarts) Failed(now time.Time) (wait time.Duration, ok bool) {
 	} else {
 		r.failures = append(r.failures[:0], now)
 	}
-	wait = min(max(r.Max, r.Min), r.Min<<min(r.streak, maxDoublings))
-	if wait < r.Min { // overflow
-		wait = max(r.Max, r.Min)
-	}
+	wait = backoff.Policy{Min: r.Min, Max: r.Max}.Pause(r.streak)
 	r.streak++
 	return r.jitter(wait), true
 }

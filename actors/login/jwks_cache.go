@@ -8,15 +8,13 @@ import (
 	"time"
 
 	"github.com/rs/zerolog"
+
+	"github.com/chronik-go/chronik/internal/backoff"
 )
 
 const (
 	// keysPause is the minimum time between two JWKS refreshes that tokens with unknown keys trigger.
 	keysPause = 5 * time.Second
-
-	// keysRetry and maxKeysRetry bound the exponential backoff after a failed refresh.
-	keysRetry    = time.Second
-	maxKeysRetry = time.Minute
 
 	// fileRefresh is the maximum refresh interval of a JWKS in a local file, which is cheap to read.
 	fileRefresh = time.Minute
@@ -24,6 +22,9 @@ const (
 	// maxWaitingForKeys bounds the authentications that wait for a refresh.
 	maxWaitingForKeys = 1000
 )
+
+// keysBackoff paces the attempts after a failed refresh.
+var keysBackoff = backoff.Policy{Min: time.Second, Max: time.Minute}
 
 // jwksCache holds the latest JWKS of an issuer, and refreshes it on a background goroutine. The keys stay in
 // use until a refresh succeeds, so clients can authenticate while the provider is down. Only a token with an
@@ -89,7 +90,7 @@ func (k *jwksCache) close() {
 
 func (k *jwksCache) run(ctx context.Context, pause time.Duration) {
 	defer close(k.stopped)
-	retry := keysRetry
+	var retry time.Duration
 	var began time.Time
 	for failed := false; k.sleep(ctx, pause, began); {
 		began = time.Now()
@@ -102,9 +103,10 @@ func (k *jwksCache) run(ctx context.Context, pause time.Duration) {
 			k.log.Info().Msg("the JWKS can be read again")
 		}
 		if failed = err != nil; failed {
-			pause, retry = min(retry, k.refresh), min(2*retry, maxKeysRetry)
+			retry = keysBackoff.Next(retry)
+			pause = min(retry, k.refresh)
 		} else {
-			pause, retry = k.refresh, keysRetry
+			pause, retry = k.refresh, 0
 		}
 	}
 }

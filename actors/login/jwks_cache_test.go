@@ -145,7 +145,7 @@ func TestHowOftenKeysAreRead(t *testing.T) {
 		source.err.Store(&broken)
 		time.Sleep(2 * time.Hour)
 		source.reads.Store(0)
-		expect(time.Hour, int64(time.Hour/maxKeysRetry), "while it is down")
+		expect(time.Hour, int64(time.Hour/keysBackoff.Max), "while it is down")
 		if len(cache.newest().usable) != 1 {
 			t.Error("the keys are gone")
 		}

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/coreos/go-oidc/v3/oidc"
+
+	"github.com/chronik-go/chronik/internal/backoff"
 )
 
 // providerMetadata is the document of OpenID Connect Discovery 1.0, section 3.
@@ -77,12 +79,7 @@ func (d *discovery) startRetries() (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	running.Go(func() {
-		for {
-			select {
-			case <-ctx.Done():
-				return
-			case <-time.After(maxKeysRetry):
-			}
+		for backoff.Sleep(ctx, keysBackoff.Max) == nil {
 			if d.last.Load().err != nil {
 				_, _ = d.fetch(ctx) // It stores the outcome.
 			}

@@ -94,7 +94,7 @@ func TestAProviderThatIsDownIsReportedAndHoldsUpNoOther(t *testing.T) {
 		expectOutcome(t, oauth, partner.Token(), "connection refused")
 
 		partner.Down.Store(false)
-		time.Sleep(maxKeysRetry + time.Second)
+		time.Sleep(keysBackoff.Max + time.Second)
 		if problems := oauth.Problems(); problems != nil {
 			t.Errorf("after the provider's return: %q", problems)
 		}
@@ -116,11 +116,11 @@ func TestAFailedDiscoveryIsRepeatedWithoutASignOn(t *testing.T) {
 		if _, err := oauth.SSO()[0].AuthURL(t.Context(), NewAuthRequest("https://console.example"), "1"); err == nil {
 			t.Fatal("a sign-on began although the provider is down")
 		}
-		time.Sleep(3 * maxKeysRetry)
+		time.Sleep(3 * keysBackoff.Max)
 		expectProblem(t, oauth, "the endpoints")
 
 		provider.Down.Store(false)
-		time.Sleep(maxKeysRetry + time.Second)
+		time.Sleep(keysBackoff.Max + time.Second)
 		if problems := oauth.Problems(); problems != nil {
 			t.Errorf("after the provider's return: %q", problems)
 		}

@@ -138,7 +138,7 @@ func TestFailedStepIsTriedAgainAfterAPause(t *testing.T) {
 	p := s.next()
 	p.ReplyTo.Tell(group.Proposed{Token: p.Token, Err: group.ErrBusy})
 	s.core.ExpectNone(t)
-	s.clock.Advance(rejoinMax)
+	s.clock.Advance(rejoinBackoff.Max)
 	if _, is := s.next().Request.(controller.FormCluster); !is {
 		t.Error("bootstrapping the cluster was not tried again")
 	}

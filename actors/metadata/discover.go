@@ -8,6 +8,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/discovery"
+	"github.com/chronik-go/chronik/internal/backoff"
 	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/storage/datadir"
 )
@@ -75,9 +76,9 @@ func (a *Actor) scheduleDiscovery(c *kit.Context) {
 	case a.started:
 		s.pause = discoverInterval
 	case s.outcome == discovery.Unproven:
-		s.pause = min(max(2*s.pause, discoverInterval), unprovenInterval)
+		s.pause = backoff.Policy{Min: discoverInterval, Max: unprovenInterval}.Next(s.pause)
 	default:
-		s.pause = min(max(2*s.pause, rejoinMin), discoverInterval)
+		s.pause = backoff.Policy{Min: rejoinBackoff.Min, Max: discoverInterval}.Next(s.pause)
 	}
 	s.scheduled = true
 	c.After(s.pause, discover{})

@@ -6,6 +6,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/internal/backoff"
 	"github.com/chronik-go/chronik/raftactor/group"
 )
 
@@ -20,11 +21,8 @@ import (
 // the state machine, and only a leader announces them, so this actor polls its replica while a promotion is
 // pending.
 
-// Bounds of the backoff between two polls.
-const (
-	recountMin = 10 * time.Millisecond
-	recountMax = time.Second
-)
+// recountBackoff paces the polls.
+var recountBackoff = backoff.Policy{Min: 10 * time.Millisecond, Max: time.Second}
 
 // voterPoll is the timer and backoff for polling the voters.
 type voterPoll struct {
@@ -78,7 +76,7 @@ func (a *Actor) onRecount(c *kit.Context) {
 func (a *Actor) awaitVotes(c *kit.Context) bool {
 	missing := len(a.options.Current.PendingVoters()) > 0
 	if s := &a.voterPoll; missing && s.timer == nil {
-		s.pause = min(max(2*s.pause, recountMin), recountMax)
+		s.pause = recountBackoff.Next(s.pause)
 		s.timer = c.After(s.pause, recount{})
 	}
 	return missing

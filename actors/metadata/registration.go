@@ -8,6 +8,7 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/internal/backoff"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/raftactor"
 	"github.com/chronik-go/chronik/raftactor/applier"
@@ -19,11 +20,8 @@ import (
 // groupName is the name of the metadata log's group.
 const groupName = "meta"
 
-// Bounds of the backoff before a failed bootstrap or registration is retried.
-const (
-	rejoinMin = 50 * time.Millisecond
-	rejoinMax = time.Second
-)
+// rejoinBackoff paces the retries of a failed bootstrap or registration.
+var rejoinBackoff = backoff.Policy{Min: 50 * time.Millisecond, Max: time.Second}
 
 // membership is this broker's progress in registering with the cluster.
 //
@@ -332,7 +330,7 @@ func (a *Actor) onJoined(c *kit.Context, step purpose, event image.Event, err er
 		c.Parent().Tell(Removed{Err: err})
 	case err != nil:
 		c.Log().Warn().Err(err).Msg("broker could not register with the cluster; retrying")
-		s.pause = min(max(2*s.pause, rejoinMin), rejoinMax)
+		s.pause = rejoinBackoff.Next(s.pause)
 		s.waiting = true
 		if protocol.CodeOf(err) == protocol.BrokerNotAvailable {
 			s.why = err.Error()

@@ -7,15 +7,15 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"time"
+
+	"github.com/chronik-go/chronik/internal/backoff"
 )
 
-const (
-	// retryTime is the time after the first failure of a request within which new attempts begin.
-	retryTime = 10 * time.Second
-	// The back-off doubles from firstBackoff to maxBackoff. Jitter takes up to half of it away.
-	firstBackoff = 50 * time.Millisecond
-	maxBackoff   = 2 * time.Second
-)
+// retryTime is the time after the first failure of a request within which new attempts begin.
+const retryTime = 10 * time.Second
+
+// retryBackoff paces the attempts. Jitter takes up to half of each pause away.
+var retryBackoff = backoff.Policy{Min: 50 * time.Millisecond, Max: 2 * time.Second}
 
 // permanentError is a failure that a retry would meet again, and whose message needs no further explanation.
 type permanentError struct{ error }
@@ -33,7 +33,7 @@ func (e exhausted) Unwrap() error { return e.error }
 func retry(ctx context.Context, transient func(error) bool, attempt func() error) error {
 	var deadline time.Time
 	var last error
-	for backoff := firstBackoff; ; backoff = min(2*backoff, maxBackoff) {
+	for pause := retryBackoff.Min; ; pause = retryBackoff.Next(pause) {
 		err := attempt()
 		if err != nil && ctx.Err() != nil {
 			return cmp.Or(last, err)
@@ -48,9 +48,7 @@ func retry(ctx context.Context, transient func(error) bool, attempt func() error
 		if left <= 0 {
 			return exhausted{err}
 		}
-		select {
-		case <-time.After(min(backoff-rand.N(backoff/2), left)):
-		case <-ctx.Done():
+		if backoff.Sleep(ctx, min(pause-rand.N(pause/2), left)) != nil {
 			return err
 		}
 	}

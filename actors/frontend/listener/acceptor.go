@@ -10,14 +10,12 @@ import (
 
 	"github.com/chronik-go/chronik/actors/frontend/conn"
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/internal/backoff"
 )
 
-// The bounds of the backoff after a failed accept. The usual cause is that the process has no file
+// acceptBackoff paces the attempts after a failed accept. The usual cause is that the process has no file
 // descriptor left: trying again at once would spin until somebody closes one.
-const (
-	minBackoff = 5 * time.Millisecond
-	maxBackoff = time.Second
-)
+var acceptBackoff = backoff.Policy{Min: 5 * time.Millisecond, Max: time.Second}
 
 // acceptor is the goroutine of the accept loop. It counts connections before it tells the actor of them, so
 // that a flood is refused here and does not fill a mailbox.
@@ -43,7 +41,7 @@ func (a *acceptor) run() {
 }
 
 func (a *acceptor) accept() error {
-	pause := minBackoff
+	var pause time.Duration
 	for {
 		socket, err := a.listener.Accept()
 		switch {
@@ -51,13 +49,12 @@ func (a *acceptor) accept() error {
 			return nil
 		case err != nil:
 			a.to.Tell(acceptFailed{err: err})
-			if !a.wait(pause) {
+			if pause = acceptBackoff.Next(pause); !a.wait(pause) {
 				return nil
 			}
-			pause = min(2*pause, maxBackoff)
 			continue
 		}
-		pause = minBackoff
+		pause = 0
 		a.take(socket)
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/kafkaclient"
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/internal/backoff"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -97,7 +98,7 @@ func (m *member) onHeartbeat(c *kit.Context, r *kmsg.ShareGroupHeartbeatResponse
 
 func (m *member) onAccepted(c *kit.Context, r *kmsg.ShareGroupHeartbeatResponse) {
 	interval := time.Duration(r.HeartbeatIntervalMillis) * time.Millisecond
-	m.pause = max(min(2*m.pause, interval), minHeartbeatPause)
+	m.pause = backoff.Policy{Min: minHeartbeatPause, Max: interval}.Next(m.pause)
 	m.metadata.RefreshIfOld(c, c.Now())
 	if m.epoch == 0 {
 		c.Parent().Tell(kafkaclient.Joined{})

@@ -14,6 +14,7 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/ops/backup/chunks"
 	"github.com/chronik-go/chronik/actors/ops/backup/jobs"
+	"github.com/chronik-go/chronik/internal/backoff"
 	"github.com/chronik-go/chronik/raftactor/link"
 )
 
@@ -244,7 +245,7 @@ func (a *Actor) noteBackup(c *kit.Context, one *job, m finished) {
 	if written == nil || err == nil {
 		a.backoff = 0
 	} else { // each incomplete backup pushes out an older one
-		a.backoff = min(max(2*a.backoff, retryDelay), next)
+		a.backoff = backoff.Policy{Min: retryDelay, Max: next}.Next(a.backoff)
 	}
 	if err != nil {
 		next = max(a.backoff, retryDelay)

@@ -12,6 +12,7 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/internal/backoff"
 	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/storage/janitor"
 	"github.com/chronik-go/chronik/storage/partitionlog"
@@ -40,13 +41,13 @@ func Spec(o Options) kit.Spec {
 }
 
 const (
-	// The delay between two attempts doubles from minDelay to maxDelay.
-	minDelay = 2 * time.Second
-	maxDelay = 5 * time.Minute
 	// gatherTime is the delay before new damage is handled, since one block often has many batches.
 	gatherTime  = 10 * time.Millisecond
 	callTimeout = 10 * time.Second
 )
+
+// retryBackoff paces the attempts of one repair.
+var retryBackoff = backoff.Policy{Min: 2 * time.Second, Max: 5 * time.Minute}
 
 type (
 	found struct{} // the list of damage has a new element
@@ -139,7 +140,7 @@ func (a *actor) onTick(c *kit.Context) {
 		}
 	}
 	if len(a.jobs) > 0 {
-		a.tickAfter(c, minDelay)
+		a.tickAfter(c, retryBackoff.Min)
 	}
 	if idle {
 		a.maybeCall(c)
@@ -200,6 +201,6 @@ func (a *actor) endAttempt(c *kit.Context, j *job) {
 		j.logged = j.failed.Error()
 		j.describe(c.Log().Error()).Err(j.failed).Msg("cannot fetch damaged records again")
 	}
-	j.delay = min(max(2*j.delay, minDelay), maxDelay)
+	j.delay = retryBackoff.Next(j.delay)
 	j.due, j.failed, a.queue = c.Now().Add(j.delay), nil, a.queue[1:]
 }

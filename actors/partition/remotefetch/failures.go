@@ -7,17 +7,16 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/internal/backoff"
 	"github.com/chronik-go/chronik/storage/partitionlog"
 )
 
-const (
-	// maxFailures bounds the failed downloads that are tracked. A further failure is tracked when it recurs
-	// after one of these is resolved.
-	maxFailures = 256
-	// The back-off after a failed recheck doubles from minRecheckPause to maxRecheckPause.
-	minRecheckPause = time.Second
-	maxRecheckPause = 15 * time.Second
-)
+// maxFailures bounds the failed downloads that are tracked. A further failure is tracked when it recurs
+// after one of these is resolved.
+const maxFailures = 256
+
+// recheckBackoff paces the rechecks after one has failed.
+var recheckBackoff = backoff.Policy{Min: time.Second, Max: 15 * time.Second}
 
 // failures are the downloads that have failed and not succeeded since. They are repeated one at a time, so
 // that the problem ends also when no reader asks again.
@@ -78,7 +77,7 @@ func (a *actor) onRechecked(c *kit.Context, m rechecked) {
 	f := &a.failures
 	f.rechecking = false
 	if f.note(m.request, m.err); m.err != nil {
-		f.pause = min(max(2*f.pause, minRecheckPause), maxRecheckPause)
+		f.pause = recheckBackoff.Next(f.pause)
 		f.next = c.Now().Add(f.pause)
 	}
 	a.reviewFailures(c)

@@ -7,6 +7,7 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/internal/backoff"
 	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/storage/wal"
 )
@@ -22,11 +23,8 @@ const (
 	announceManyAfter = 20 * time.Millisecond
 )
 
-// Bounds of the backoff after which the other nodes are asked for the leaders of leaderless partitions.
-const (
-	refreshMin = 250 * time.Millisecond
-	refreshMax = 10 * time.Second
-)
+// refreshBackoff paces the requests to other nodes for the leaders of leaderless partitions.
+var refreshBackoff = backoff.Policy{Min: 250 * time.Millisecond, Max: 10 * time.Second}
 
 // trackedPartition identifies the partition that a Raft group replicates.
 type trackedPartition struct {
@@ -273,13 +271,8 @@ func (a *Actor) scheduleRefresh(c *kit.Context) {
 		return
 	}
 	a.refreshing = true
-	c.After(a.nextBackoff(), refreshLeaders{})
-}
-
-// nextBackoff doubles the refresh backoff, from refreshMin up to refreshMax, and returns it.
-func (a *Actor) nextBackoff() time.Duration {
-	a.refreshAfter = min(max(2*a.refreshAfter, refreshMin), refreshMax)
-	return a.refreshAfter
+	a.refreshAfter = refreshBackoff.Next(a.refreshAfter)
+	c.After(a.refreshAfter, refreshLeaders{})
 }
 
 func (a *Actor) onRefreshLeaders(c *kit.Context) {

@@ -156,7 +156,7 @@ func TestLeadersThatWereNotHeardOfAreAskedFor(t *testing.T) {
 	w.announced(2)
 	asked := 0
 	for range 40 {
-		w.clock.Advance(refreshMin)
+		w.clock.Advance(refreshBackoff.Min)
 		for _, a := range w.announced(2) {
 			if !a.ask {
 				t.Fatalf("got %+v, want a question", a)
@@ -170,9 +170,9 @@ func TestLeadersThatWereNotHeardOfAreAskedFor(t *testing.T) {
 	id := w.partition(topic(1)).Group
 	leads := []leadershipChange{{group: id, epoch: 4, leads: true, inSync: []int32{2}}}
 	w.hear(2, announcement{first: true, last: true, changes: leads})
-	w.clock.Advance(refreshMax)
+	w.clock.Advance(refreshBackoff.Max)
 	w.announced(2)
-	w.clock.Advance(10 * refreshMax)
+	w.clock.Advance(10 * refreshBackoff.Max)
 	if got := w.announced(2); len(got) != 0 {
 		t.Errorf("got %+v though every partition has a leader", got)
 	}

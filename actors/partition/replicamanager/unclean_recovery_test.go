@@ -95,7 +95,7 @@ func TestNothingFollowsFromTheSilenceOfOneOfTwo(t *testing.T) {
 	p := w.partition(topic(1))
 	w.metadata.All()
 	w.down[3] = true
-	w.clock.Advance(refreshMax)
+	w.clock.Advance(refreshBackoff.Max)
 	w.say(p.Group, replicaState(p.Replicas[0], p.Replicas...))
 	w.metadata.ExpectNone(t)
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/internal/backoff"
 	"github.com/chronik-go/chronik/storage/archive"
 	"github.com/chronik-go/chronik/storage/partitionlog"
 )
@@ -44,10 +45,10 @@ const (
 	tickInterval = time.Second
 	// maxTasks bounds the partitions that use the bucket concurrently.
 	maxTasks = 4
-	// The back-off after consecutive failures doubles from minBackoff to maxBackoff.
-	minBackoff = 250 * time.Millisecond
-	maxBackoff = 15 * time.Second
 )
+
+// retryBackoff paces an operation after consecutive failures.
+var retryBackoff = backoff.Policy{Min: 250 * time.Millisecond, Max: 15 * time.Second}
 
 // tick makes the actor examine all partitions.
 type tick struct{}
@@ -203,7 +204,7 @@ func (r *retry) after(now time.Time, err error) {
 		*r = retry{}
 		return
 	}
-	r.pause = min(max(2*r.pause, minBackoff), maxBackoff)
+	r.pause = retryBackoff.Next(r.pause)
 	r.err, r.next = err, now.Add(r.pause)
 }
 

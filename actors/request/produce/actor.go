@@ -95,7 +95,7 @@ func (a *Actor) onAnswered(c *kit.Context, m interbroker.Answered) {
 	t := a.gather.transaction
 	codes := t.codes(a.gather.expected, m)
 	if t.shouldRetry(codes) && c.Now().Sub(a.verifyStart) < verifyRetryTimeout {
-		a.backoff = min(max(2*a.backoff, minVerifyBackoff), maxVerifyBackoff)
+		a.backoff = verifyBackoff.Next(a.backoff)
 		a.retryTimer = c.After(a.backoff, again{})
 		return
 	}

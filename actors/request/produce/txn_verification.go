@@ -9,6 +9,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/interbroker"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/actors/request"
+	"github.com/chronik-go/chronik/internal/backoff"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 )
@@ -27,11 +28,9 @@ const verifyVersion = 5
 // exponential backoff (add.partitions.to.txn.retry.backoff.ms and .max.ms). A client that runs transactions
 // back to back arrives while the last markers are being written, which takes about a millisecond. The backoff
 // therefore starts at 1 ms instead of stalling the next transaction for 20 ms.
-const (
-	minVerifyBackoff   = time.Millisecond
-	maxVerifyBackoff   = 20 * time.Millisecond
-	verifyRetryTimeout = 100 * time.Millisecond
-)
+var verifyBackoff = backoff.Policy{Min: time.Millisecond, Max: 20 * time.Millisecond}
+
+const verifyRetryTimeout = 100 * time.Millisecond
 
 // transaction is the transaction of the batches of a request. Batches that may be the first in their
 // partition wait until the coordinator has confirmed that the partition takes part. A client of transaction

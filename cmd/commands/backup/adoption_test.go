@@ -12,6 +12,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/ops/backup/jobs"
+	"github.com/chronik-go/chronik/internal/backoff"
 )
 
 func TestARestoredClusterRemovesOnlyTheSegmentsThatItHasAdopted(t *testing.T) {
@@ -52,7 +53,7 @@ func removesOnlyAdoptedSegments(t *testing.T, listed bool) {
 	c.Restart(1)
 	wantLeft := func(after string, parts ...[]string) {
 		t.Helper()
-		c.must(pause(c.ctx, 8*time.Second))
+		c.must(backoff.Sleep(c.ctx, 8*time.Second))
 		got := slices.DeleteFunc(c.files("/topics/"), func(name string) bool { return filepath.Ext(name) == ".list" })
 		if want := slices.Concat(parts...); !slices.Equal(got, want) {
 			t.Fatalf("after %s the bucket has %v, want %v", after, got, want)

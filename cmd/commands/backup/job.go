@@ -1,7 +1,6 @@
 package backup
 
 import (
-	"context"
 	"fmt"
 	"net/http"
 	"time"
@@ -10,13 +9,11 @@ import (
 	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/cmd/commands/session"
+	"github.com/chronik-go/chronik/internal/backoff"
 )
 
-// The interval at which a job is polled doubles from minPollInterval to maxPollInterval.
-const (
-	minPollInterval = 5 * time.Millisecond
-	maxPollInterval = 250 * time.Millisecond
-)
+// pollBackoff paces the polls of a job.
+var pollBackoff = backoff.Policy{Min: 5 * time.Millisecond, Max: 250 * time.Millisecond}
 
 // call is the HTTP request that starts a job.
 type call struct {
@@ -41,24 +38,13 @@ func run[T any](s *session.Session, node *nodeapi.Client, begin call) (*T, error
 	result, shown := new(T), meter{session: s}
 	defer shown.end()
 	job, err := node.Job(s.Context, begin.method, begin.path, begin.body, result)
-	for length := minPollInterval; err == nil && job.UnderWay; length = min(2*length, maxPollInterval) {
+	for polls := 0; err == nil && job.UnderWay; polls++ {
 		shown.show(&job)
-		if err = pause(s.Context, length); err == nil {
+		if err = backoff.Sleep(s.Context, pollBackoff.Pause(polls)); err == nil {
 			job, err = node.Job(s.Context, http.MethodGet, "/admin/jobs/"+job.ID, nil, result)
 		}
 	}
 	return result, err
-}
-
-func pause(ctx context.Context, length time.Duration) error {
-	timer := time.NewTimer(length)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
 }
 
 // meter shows the steps of a job at a terminal, one after the other.

@@ -24,6 +24,7 @@ import (
 	"github.com/chronik-go/chronik/actors/ops/backup/jobs"
 	"github.com/chronik-go/chronik/chroniktest"
 	"github.com/chronik-go/chronik/cmd/commands/session"
+	"github.com/chronik-go/chronik/internal/backoff"
 )
 
 const apiKey = "the-key-of-these-tests"
@@ -123,7 +124,7 @@ func (c *cluster) must(errs ...error) {
 func (c *cluster) until(what string, holds func() bool) {
 	c.t.Helper()
 	for !holds() {
-		if pause(c.ctx, 10*time.Millisecond) != nil {
+		if backoff.Sleep(c.ctx, 10*time.Millisecond) != nil {
 			c.t.Fatalf("waited in vain until %s", what)
 		}
 	}

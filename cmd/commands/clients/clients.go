@@ -17,6 +17,7 @@ import (
 	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/cmd/commands/session"
+	"github.com/chronik-go/chronik/internal/backoff"
 )
 
 // Command is chronik-server client.
@@ -62,10 +63,8 @@ func (l *List) Run(s *session.Session) error {
 		s.Note("node %d is down, or cannot be reached by the others", id)
 	}
 	before := queryAll(s.Context, nodes, listClients)
-	select {
-	case <-s.Context.Done():
-		return s.Context.Err()
-	case <-time.After(rateInterval):
+	if err := backoff.Sleep(s.Context, rateInterval); err != nil {
+		return err
 	}
 	now := queryAll(s.Context, nodes, listClients)
 	if err := s.Context.Err(); err != nil {

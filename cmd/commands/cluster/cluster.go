@@ -9,6 +9,7 @@ import (
 	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/cmd/commands/session"
+	"github.com/chronik-go/chronik/internal/backoff"
 )
 
 // Command is chronik-server cluster. Its subcommands call the admin API of one node.
@@ -61,7 +62,8 @@ func (s *statusCommand) Run(ctx context.Context, node *nodeapi.Client, out *show
 	if s.Wait > 0 {
 		waiting, cancel := context.WithTimeout(ctx, s.Wait)
 		defer cancel()
-		for (err != nil || !status.Healthy()) && !nodeapi.IsDenied(err) && pause(waiting, statusEvery) {
+		for (err != nil || !status.Healthy()) && !nodeapi.IsDenied(err) &&
+			backoff.Sleep(waiting, statusEvery) == nil {
 			status, err = node.Status(ctx)
 		}
 	}
@@ -87,7 +89,7 @@ func (r *readyCommand) Run(ctx context.Context, node *nodeapi.Client, out *show.
 	if r.Wait > 0 {
 		waiting, cancel := context.WithTimeout(ctx, r.Wait)
 		defer cancel()
-		for err != nil && pause(waiting, statusEvery) {
+		for err != nil && backoff.Sleep(waiting, statusEvery) == nil {
 			message, err = r.check(ctx, node)
 		}
 	}
@@ -125,16 +127,4 @@ func (f *bootstrapCommand) Run(ctx context.Context, node *nodeapi.Client, out *s
 // reader has gone.
 func printLine(out *show.Printer, format string, values ...any) {
 	_ = out.Line("%s", show.Lines(fmt.Sprintf(format, values...)))
-}
-
-// pause returns false when the context ends before the time is over.
-func pause(ctx context.Context, length time.Duration) bool {
-	timer := time.NewTimer(length)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }

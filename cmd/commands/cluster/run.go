@@ -12,6 +12,7 @@ import (
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
 	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/cmd/commands/session"
+	"github.com/chronik-go/chronik/internal/backoff"
 	"github.com/chronik-go/chronik/internal/redact"
 )
 
@@ -73,7 +74,7 @@ func connect(s *session.Session, command AdminCommand) (*nodeapi.Client, error) 
 		}
 		*wait = time.Until(deadline)
 		final := err == nil || ops.IsMisuse(err) || errors.Is(err, kerr.SaslAuthenticationFailed)
-		if final || *wait <= 0 || !pause(s.Context, min(*wait, changeEvery)) {
+		if final || *wait <= 0 || backoff.Sleep(s.Context, min(*wait, changeEvery)) != nil {
 			return node, err
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/cmd/commands/session"
+	"github.com/chronik-go/chronik/internal/backoff"
 )
 
 // Tree draws the live supervision tree of a node.
@@ -49,7 +50,7 @@ func (t *Tree) Run(ctx context.Context, node *nodeapi.Client, out *show.Printer)
 				return err
 			}
 		}
-		if !t.Watch || !pause(ctx, t.Every) {
+		if !t.Watch || backoff.Sleep(ctx, t.Every) != nil {
 			return nil
 		}
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/adminclient/nodeapi"
 	"github.com/chronik-go/chronik/actors/adminclient/show"
+	"github.com/chronik-go/chronik/internal/backoff"
 )
 
 // errStoppedWatching says that --within has passed, or that the command was interrupted.
@@ -23,7 +24,8 @@ func watch(
 ) error {
 	waiting, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
-	for failures, every := 0, statusEvery; ; every = min(2*every, changeEvery) {
+	policy := backoff.Policy{Min: statusEvery, Max: changeEvery}
+	for failures, polls := 0, 0; ; polls++ {
 		done, err := poll()
 		switch {
 		case done:
@@ -37,7 +39,7 @@ func watch(
 				printLine(out, "still trying: %v", err)
 			}
 		}
-		if !pause(waiting, every) {
+		if backoff.Sleep(waiting, policy.Pause(polls)) != nil {
 			return errStoppedWatching
 		}
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/metadata/discovery"
+	"github.com/chronik-go/chronik/internal/backoff"
 	"github.com/chronik-go/chronik/raftactor/link"
 )
 
@@ -76,10 +77,8 @@ func (s *scaleCommand) scale(ctx context.Context, settings *config.Config, out i
 					"Secrets already: change replicas in an upgrade of its own", address, response.Reason)
 			}
 		}
-		select {
-		case <-ctx.Done():
+		if backoff.Sleep(ctx, askEvery) != nil {
 			return errors.New("interrupted; drains that have begun continue")
-		case <-time.After(askEvery):
 		}
 	}
 }

@@ -105,7 +105,7 @@ func (e *stateOps) answered(m interbroker.Answered) uint64 {
 	for _, at := range asked.partitions {
 		key := share.At(at.Topic, at.Partition)
 		code, known := codes[key]
-		if !known || retriable(code) {
+		if !known || missedLeader(code) {
 			one.left = append(one.left, at)
 		} else {
 			one.outcomes[key] = code
@@ -131,8 +131,9 @@ func (e *stateOps) ended(now time.Time, number uint64) (outcomes share.Outcomes,
 	return one.outcomes, true, false
 }
 
-// retriable reports whether a request that failed with code should be retried.
-func retriable(code protocol.Code) bool {
+// missedLeader reports whether code says that no ready leader has answered. Only then is a request repeated.
+// Other errors, even retriable ones such as a storage error, are the outcome of the operation.
+func missedLeader(code protocol.Code) bool {
 	switch code {
 	case protocol.NotLeaderOrFollower, protocol.UnknownTopicOrPartition, protocol.UnknownTopicID,
 		protocol.NotCoordinator, protocol.CoordinatorNotAvailable, protocol.CoordinatorLoadInProgress,

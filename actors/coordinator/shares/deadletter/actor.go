@@ -16,6 +16,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/internal/backoff"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/raftactor/group"
@@ -271,7 +272,8 @@ func (a *Actor) onAttemptDone(c *kit.Context, token uint64, err error) {
 
 // retry schedules the next attempt of a job, with a backoff that doubles with each failure.
 func (a *Actor) retry(c *kit.Context, token uint64, failures int) {
-	c.After(min(cmp.Or(a.options.Pause, minBackoff)<<(failures-1), maxBackoff), again{token})
+	policy := backoff.Policy{Min: cmp.Or(a.options.Pause, minBackoff), Max: maxBackoff}
+	c.After(policy.Pause(failures-1), again{token})
 }
 
 func (a *Actor) abandon(c *kit.Context, token uint64, err error) {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/coordinator/transactions/transaction"
 	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/internal/backoff"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -17,11 +18,8 @@ const (
 	maxSlow     = 64 // requests for slow partitions, to all brokers together
 )
 
-// Bounds of the backoff before a marker is resent. The backoff doubles with each attempt.
-const (
-	minBackoff = 20 * time.Millisecond
-	maxBackoff = time.Second
-)
+// markerBackoff paces the attempts to send a marker.
+var markerBackoff = backoff.Policy{Min: 20 * time.Millisecond, Max: time.Second}
 
 // pendingMarker is a marker that its partition has not confirmed.
 type pendingMarker struct {
@@ -42,7 +40,7 @@ func newPendingMarkers(markers []marker) []*pendingMarker {
 
 // backOff sets the time of the marker's next attempt.
 func (i *pendingMarker) backOff(now time.Time) {
-	i.due = now.Add(min(minBackoff<<min(i.attempts, 10), maxBackoff))
+	i.due = now.Add(markerBackoff.Pause(i.attempts))
 	i.attempts++
 }
 

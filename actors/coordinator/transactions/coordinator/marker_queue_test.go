@@ -27,7 +27,7 @@ func TestSlowPartitionHoldsUpNobodyElse(t *testing.T) {
 	}
 	// No answer comes in time.
 	m.onResponse(now, token, func(*pendingMarker) protocol.Code { return protocol.RequestTimedOut })
-	now = now.Add(maxBackoff)
+	now = now.Add(markerBackoff.Max)
 	m.route(now, m.due(now), leader)
 	tokens := map[transaction.TopicPartition]uint64{}
 	for range 2 {
@@ -77,7 +77,7 @@ func TestSlowPartitionsTakeTurns(t *testing.T) {
 	route()
 	token, _, _ := m.take(1)
 	m.onResponse(now, token, func(*pendingMarker) protocol.Code { return protocol.RequestTimedOut })
-	now = now.Add(maxBackoff)
+	now = now.Add(markerBackoff.Max)
 	m.route(now, m.due(now), leader)
 	for round := range 2 {
 		var tokens []uint64

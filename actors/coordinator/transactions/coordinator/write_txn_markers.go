@@ -154,7 +154,7 @@ func (a *Actor) onAnswered(c *kit.Context, m interbroker.Answered) {
 func (a *Actor) arm(c *kit.Context) {
 	next := earlier(a.markers.next(), earlier(a.core.parked.waiting.Next(), a.core.delayed.waiting.Next()))
 	if len(a.core.unfinished) > 0 && next.IsZero() {
-		next = c.Now().Add(maxBackoff)
+		next = c.Now().Add(markerBackoff.Max)
 	}
 	if next.IsZero() {
 		return
@@ -166,7 +166,7 @@ func (a *Actor) arm(c *kit.Context) {
 		a.timer.Stop()
 	}
 	a.timerFor = next
-	a.timer = c.After(max(next.Sub(c.Now()), minBackoff/2), again{})
+	a.timer = c.After(max(next.Sub(c.Now()), markerBackoff.Min/2), again{})
 }
 
 // earlier returns the earlier of two times, ignoring a zero time.

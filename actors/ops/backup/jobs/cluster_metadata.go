@@ -104,7 +104,7 @@ func (r *restore) apply(ctx context.Context, step string, changes []change) erro
 
 // submitWithRetry retries a change while there is no controller, or the request times out or is throttled.
 func (n *Node) submitWithRetry(ctx context.Context, request any) error {
-	for wait := (backoff{limit: stallTimeout}); ; {
+	for wait := (retrier{limit: stallTimeout}); ; {
 		err := n.submit(ctx, request)
 		switch protocol.CodeOf(err) {
 		case protocol.RequestTimedOut, protocol.NotController, protocol.ThrottlingQuotaExceeded:

@@ -40,7 +40,7 @@ func (n *Node) positions(ctx context.Context, i *image.Image, before *manifest.M
 		c.before[string(one.Name)], shares[string(one.Name)] = one, one.Share
 	}
 	complete := c.list(ctx, shares)
-	for wait := (backoff{limit: queryTimeout}); !complete && wait.pause(ctx); {
+	for wait := (retrier{limit: queryTimeout}); !complete && wait.pause(ctx); {
 		complete = c.list(ctx, shares)
 	}
 	var left []*manifest.Group
@@ -49,7 +49,7 @@ func (n *Node) positions(ctx context.Context, i *image.Image, before *manifest.M
 		groups[at] = manifest.Group{Name: []byte(name), Share: shares[name]}
 		left = append(left, &groups[at])
 	}
-	for wait := (backoff{limit: queryTimeout}); ; {
+	for wait := (retrier{limit: queryTimeout}); ; {
 		if err := each(ctx, len(left), func(ctx context.Context, at int) error {
 			c.fill(ctx, left[at])
 			return nil

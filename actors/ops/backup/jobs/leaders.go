@@ -48,7 +48,7 @@ func (n *Node) callNode(ctx context.Context, node int32, r chunks.Request, timeo
 // callLeader sends a request to a partition's leader, and retries across leader changes for up to limit.
 func (n *Node) callLeader(ctx context.Context, p chunks.Partition, r chunks.Request, limit time.Duration,
 ) (chunks.Response, error) {
-	for wait := (backoff{limit: limit}); ; {
+	for wait := (retrier{limit: limit}); ; {
 		topic := n.Env.Image().TopicByID(image.TopicID(p.Topic))
 		if topic == nil {
 			return chunks.Response{}, errDeleted

@@ -46,7 +46,7 @@ func extentsOf(topics []*image.Topic) []*extent {
 func (n *Node) askLeaders(ctx context.Context, all []*extent, limit time.Duration,
 	ask func(ctx context.Context, leader int32, batch []*extent), progress func(done int),
 ) (left []*extent, err error) {
-	left, wait := slices.Clone(all), backoff{limit: limit}
+	left, wait := slices.Clone(all), retrier{limit: limit}
 	for {
 		leaders, batches := n.byLeader(left)
 		err := each(ctx, len(batches), func(ctx context.Context, i int) error {

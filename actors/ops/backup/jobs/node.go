@@ -17,6 +17,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/interbroker"
 	"github.com/chronik-go/chronik/actors/ops/backup/chunks"
 	"github.com/chronik-go/chronik/actors/request"
+	"github.com/chronik-go/chronik/internal/backoff"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/raftactor/link"
 )
@@ -31,9 +32,10 @@ const (
 	stallTimeout     = 2 * time.Minute
 
 	requestTimeout = 10 * time.Second
-	minBackoff     = 10 * time.Millisecond
-	maxBackoff     = time.Second
 )
+
+// retryBackoff paces the attempts of a request.
+var retryBackoff = backoff.Policy{Min: 10 * time.Millisecond, Max: time.Second}
 
 // Node runs backup and restore jobs on one broker. It is safe for concurrent use.
 type Node struct {
@@ -145,31 +147,24 @@ func (progress Progress) counter(step string, total int) func() {
 	return func() { progress(step, int(done.Add(1)), total) }
 }
 
-// backoff paces retries exponentially, until limit has passed without progress.
-type backoff struct {
+// retrier paces retries exponentially, until limit has passed without progress.
+type retrier struct {
 	limit  time.Duration
 	since  time.Time // zero before the first pause, and after progress
 	length time.Duration
 }
 
 // pause sleeps before the next attempt. It returns false if the limit has passed or ctx is done.
-func (p *backoff) pause(ctx context.Context) bool {
-	if p.since.IsZero() {
-		p.since = time.Now()
+func (r *retrier) pause(ctx context.Context) bool {
+	if r.since.IsZero() {
+		r.since = time.Now()
 	}
-	if time.Since(p.since) >= p.limit {
+	if time.Since(r.since) >= r.limit {
 		return false
 	}
-	p.length = min(max(2*p.length, minBackoff), maxBackoff)
-	timer := time.NewTimer(p.length)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
+	r.length = retryBackoff.Next(r.length)
+	return backoff.Sleep(ctx, r.length) == nil
 }
 
 // reset restarts the time limit after progress.
-func (p *backoff) reset() { p.since = time.Time{} }
+func (r *retrier) reset() { r.since = time.Time{} }

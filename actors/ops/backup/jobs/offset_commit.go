@@ -98,7 +98,7 @@ func (r *restore) commit(
 	if group.Share {
 		send = r.alterShares
 	}
-	for wait := (backoff{limit: stallTimeout}); ; {
+	for wait := (retrier{limit: stallTimeout}); ; {
 		coordinator, err := r.findCoordinator(ctx, name)
 		if err == nil {
 			err = send(ctx, coordinator, name, batch)
