@@ -103,7 +103,7 @@ func (c *Catalog) findVerbatim(p *Proposal, filter Filter) *Version {
 
 // findInSubject returns a version of the subject that has the schema and an accepted contract, or nil.
 func (n *candidate) findInSubject(filter Filter, accepts func(Contract) bool) (found *Version) {
-	for _, id := range n.catalog.byContent.idsLike(n.context, n.texts[:]...) {
+	for _, id := range n.catalog.byContent.idsLike(n.context, n.texts.all()...) {
 		v := n.catalog.VersionWithID(n.Subject, id, filter)
 		if v != nil && (found == nil || n.prefers(v, found)) && n.hasSchema(v) && accepts(v.Contract()) {
 			found = v
@@ -139,7 +139,7 @@ func (n *candidate) findInContext() *Version {
 	if v := n.findInSubject(SoftDeleted, n.hasContract); v != nil && n.hasSchema(v) {
 		return v
 	}
-	for _, id := range n.catalog.byContent.idsLike(n.context, n.texts[:]...) {
+	for _, id := range n.catalog.byContent.idsLike(n.context, n.texts.all()...) {
 		if v := first(n.catalog.Usages(n.context, id)); v != nil && n.hasSchema(v) && n.hasContract(v.Contract()) {
 			return v
 		}

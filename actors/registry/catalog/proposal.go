@@ -33,10 +33,15 @@ type Proposal struct {
 	source     schema.Source
 	parsed     schema.Schema
 	parsedWith schema.Limits
-	texts      [3]string // as given, canonical and normalized
+	texts      proposalTexts
 	forms      forms
 	verdicts   map[comparison][]string
 }
+
+// proposalTexts are the texts under which the schema of a proposal may be stored.
+type proposalTexts struct{ given, canonical, normalized string }
+
+func (t proposalTexts) all() []string { return []string{t.given, t.canonical, t.normalized} }
 
 // candidate is a proposal as one snapshot interprets it.
 type candidate struct {
@@ -92,10 +97,13 @@ func (c *Catalog) prepare(p *Proposal, isExisting bool) (*candidate, error) {
 	if err := p.parse(source, limits); err != nil {
 		return nil, err
 	}
-	if d.text.literal = p.texts[1]; normalizes {
-		d.text.literal = p.texts[2]
+	if d.text.literal = p.texts.canonical; normalizes {
+		d.text.literal = p.texts.normalized
 	}
-	return &candidate{p, c, context, config, normalizes, isNumbered, d}, nil
+	return &candidate{
+		Proposal: p, catalog: c, context: context, config: config,
+		normalizes: normalizes, isNumbered: isNumbered, definition: d,
+	}, nil
 }
 
 func (d *Definition) validate(limits schema.Limits) error {
@@ -133,7 +141,7 @@ func (p *Proposal) parse(source schema.Source, limits schema.Limits) error {
 	}
 	p.source, p.parsed, p.verdicts = source, parsed, map[comparison][]string{}
 	p.parsedWith = limits
-	p.texts = [3]string{source.Text, parsed.Canonical(), parsed.Normalized()}
-	p.forms = newForms(p.texts[1], p.texts[2])
+	p.texts = proposalTexts{given: source.Text, canonical: parsed.Canonical(), normalized: parsed.Normalized()}
+	p.forms = newForms(p.texts.canonical, p.texts.normalized)
 	return nil
 }

@@ -123,7 +123,7 @@ func (n *candidate) assignImported(v *Version) error {
 		isAvailable = n.hasSchema(owner) && n.hasContract(owner.Contract())
 		v.Definition = owner.Definition
 	} else if reserved, found := c.reservations.get(reservationName(n.context, v.ID)); found {
-		isAvailable = slices.ContainsFunc(n.texts[:], func(text string) bool {
+		isAvailable = slices.ContainsFunc(n.texts.all(), func(text string) bool {
 			return c.digest(n.context, v.Type, text, v.References) == reserved.Digest
 		})
 	}

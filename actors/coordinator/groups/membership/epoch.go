@@ -9,10 +9,16 @@ import (
 // State is a member's reconciliation state. The values are stored in its current-assignment record.
 type State int8
 
-// The states of a member.
+// The states of a member (KIP-848). In a Streams group, tasks take the place of partitions.
 const (
-	Stable     State = 0
-	Unrevoked  State = 1
+	// Stable means that the member has nothing to revoke and waits for nothing. It leaves this state when a
+	// new target assignment takes a partition from it, or gives it one that another member still owns.
+	Stable State = 0
+	// Unrevoked means that the member must give up partitions, and gets no new ones until then. It leaves
+	// this state when it reports that it owns none of them, or is removed at its rebalance timeout.
+	Unrevoked State = 1
+	// Unreleased means that the member is in the target epoch, but other members still own some of its
+	// partitions. It gets each at its first heartbeat after the release, and is Stable once it has them all.
 	Unreleased State = 2
 )
 
