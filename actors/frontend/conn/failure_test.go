@@ -68,11 +68,11 @@ func TestFailedFetchActorIsAnsweredForAndReplaced(t *testing.T) {
 		broken.Store(true)
 		failing := fetchOf(6, "nowhere", 3, 0)
 		correlation := c.send(failing)
-		if got := c.receive(waiting, poll).(*kmsg.FetchResponse); protocol.Code(got.ErrorCode) != protocol.UnknownServerError || len(got.Topics) != 0 {
+		if got := c.receive(waiting, poll).(*kmsg.FetchResponse); protocol.Code(got.ErrorCode) != protocol.NotLeaderOrFollower || len(got.Topics) != 0 {
 			t.Fatalf("got %+v", got)
 		}
 		got := c.receive(correlation, failing).(*kmsg.FetchResponse)
-		if p := got.Topics[0].Partitions[0]; protocol.Code(p.ErrorCode) != protocol.UnknownServerError || p.Partition != 3 {
+		if p := got.Topics[0].Partitions[0]; protocol.Code(p.ErrorCode) != protocol.NotLeaderOrFollower || p.Partition != 3 {
 			t.Fatalf("got %+v", got)
 		}
 		broken.Store(false)

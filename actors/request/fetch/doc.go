@@ -5,7 +5,7 @@
 //	parent    conn-<n>
 //	children  none
 //	owns      the delayed fetches of the connection, and its waiters at partitions
-//	on panic  stopped; the connection responds with UNKNOWN_SERVER_ERROR, and the next fetch spawns a new actor
+//	on panic  stopped; the connection responds with a retriable error, and the next fetch spawns a new actor
 //	loses     nothing: the sessions are in Sessions, where the next actor finds them
 //	mailbox   batched, so that many wake-ups cause only one read
 //	blocks    on disk, when a cold read looks up an index or checks a segment for the first time

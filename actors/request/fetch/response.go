@@ -57,9 +57,13 @@ func (r *response) encode() Frame {
 
 // Failure returns the response to a request whose actor has failed. Before version 7 there is no code for the
 // whole response, so every partition carries it; from version 13 on, clients expect only the top-level code.
+//
+// The code is NOT_LEADER_OR_FOLLOWER, after which consumers refresh their metadata and fetch again.
+// librdkafka passes UNKNOWN_SERVER_ERROR and REQUEST_TIMED_OUT on to the application, which ends kcat.
+// KAFKA_STORAGE_ERROR would blame the disk, and clients before version 6 do not know it.
 func Failure(r *protocol.Request) Frame {
 	body := r.Body.(*kmsg.FetchRequest)
-	failure := response{header: r.Header, code: protocol.UnknownServerError, sessionID: body.SessionID}
+	failure := response{header: r.Header, code: protocol.NotLeaderOrFollower, sessionID: body.SessionID}
 	if body.Version < firstTopicIDs {
 		entries := entriesOf(body)
 		for i := range entries {

@@ -35,7 +35,7 @@ func TestCrashOfARequestIsAnsweredAtOnce(t *testing.T) {
 		},
 		{
 			"fetch", kit.Fault{Path: conn + "/fetch-*", Message: "fetch.Read"}, fetchRequest,
-			protocol.UnknownServerError,
+			protocol.NotLeaderOrFollower,
 		},
 		{"call", kit.Fault{Path: conn + "/call-*", Message: "metadata.Submitted"}, createRequest, protocol.None},
 		{"conn", kit.Fault{Path: conn, Message: "*.Done"}, createRequest, protocol.None},
