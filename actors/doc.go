@@ -3,47 +3,29 @@
 //
 // # Packages
 //
-// The client side accepts connections and serves Kafka requests:
+// Each folder imports only the folders that follow it in this list:
 //
-//   - listener, conn: sockets, request ordering and backpressure
-//   - request: a handler for each Kafka API, and authorization
-//   - login, certs, quota: SASL authentication, TLS certificates, client quotas
-//   - local: requests from actors of the same process
+//   - broker: the root actor, with the start and the controlled shutdown of a node
+//   - eventstore: a persistence provider for protoactor-go that keeps events and snapshots in Kafka topics
+//   - console: the web console, its record search, and a day of time series and events (history)
+//   - adminclient: the operations that the command line and the console share
+//   - ops: the HTTP APIs (admin, registry), backup and restore, topic and lag metrics (exporter), and the
+//     repair, drain and balance of a cluster (reconciler)
 //   - kafkaclient: the producer, consumer groups and workers of an application
-//
-// The data packages own the records of partitions:
-//
-//   - partition: the replicated state machine of one partition, and its waiting fetches
-//   - cleaner: log compaction
+//   - local: requests from actors of the same process
+//   - frontend: sockets, request ordering and backpressure (listener, conn), and Kafka connections from this
+//     process to any node without a Kafka port (tunnel)
+//   - request: a handler for each Kafka API, authorization, and client metrics (telemetry, KIP-714)
+//   - coordinator: consumer, share and Streams groups with their offsets (groups), share-partitions and their
+//     dead-letter queue (shares, KIP-932), transactions, and the code that they share (coordinatorkit)
 //   - registry: the schema registry, and the validation of records against it
-//   - refetch: the repair of damaged batches from other replicas
-//   - tier, remotefetch: uploads to tiered storage and reads from it (KIP-405)
-//
-// The coordination packages implement Kafka's coordinators:
-//
-//   - groups: consumer, share and Streams groups, and committed offsets
-//   - shares: share-partitions (KIP-932) and their dead-letter queue
-//   - transactions: the transaction coordinator
-//   - coordinatorkit: code that the group and transaction coordinators have in common
-//
-// The control packages decide what runs where:
-//
-//   - metadata: the controller, the metadata image and the bootstrap of a cluster
-//   - replicamanager: the replicas of this node, retention and unclean recovery
-//   - tunnel: Kafka connections from this process to any node, without a Kafka port
-//   - interbroker: Kafka requests from one broker to another
-//
-// The operations packages serve operators:
-//
-//   - admin, console: the HTTP API with its client, and the web console
-//   - history: a day of time series and events for the console
-//   - reconciler: repair, drain and balance of a cluster
-//   - backup: backup and restore
-//   - audit, exporter, telemetry: the audit log, topic and lag metrics, client metrics (KIP-714)
-//
-// The runtime packages assemble and run a node:
-//
-//   - broker, config: the root actor with start and controlled shutdown, and the settings
+//   - login, quota, audit: SASL authentication and TLS certificates, client quotas, and the audit log
+//   - partition: the replicated state machine of one partition and its waiting fetches; the replicas of this
+//     node, retention and unclean recovery (replicamanager); log compaction (cleaner); the repair of damaged
+//     batches from other replicas (refetch); and tiered storage (tier, remotefetch, KIP-405)
+//   - metadata: the controller, the metadata image, the bootstrap of a cluster, and Kafka requests from one
+//     broker to another (interbroker)
+//   - config: the settings
 //   - kit, memnet: the actor runtime, and an in-memory network
 //
 // Replication, including the ISR and snapshot transfer, is in the top-level directory raftactor. The
@@ -148,7 +130,6 @@
 //	raft                       It is restarted together with metadata and partitions.
 //	link, server               It is restarted with backoff. Queued messages are lost, as on a network.
 //	catchup                    Its group is restarted, and keeps the chunks that it has received.
-//	place                      The batch is written to the WAL instead.
 //	wal, storage               The node stops with an error, because the state of the disk is unknown.
 //
 // The only code of this package is Docs, from which the console shows the cards of actors. This package is
