@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/chroniktest/testcluster"
+	"github.com/chronik-go/chronik/internal/backoff"
 )
 
 // disconnectTime bounds how long the nodes take to notice that a client has closed its connection, on a busy
@@ -68,8 +69,8 @@ func (l label) goroutines() []string {
 
 // checkLeakedGoroutines fails the test if goroutines of the broker are still running.
 func (b *Broker) checkLeakedGoroutines() {
-	pause := time.Millisecond
-	for until := time.Now().Add(testcluster.KillTimeout); ; pause *= 2 {
+	policy := backoff.Policy{Min: time.Millisecond, Max: testcluster.KillTimeout}
+	for polls, until := 0, time.Now().Add(testcluster.KillTimeout); ; polls++ {
 		left := b.label.goroutines()
 		if len(left) == 0 {
 			return
@@ -79,6 +80,6 @@ func (b *Broker) checkLeakedGoroutines() {
 				strings.Join(left, "\n\n"))
 			return
 		}
-		time.Sleep(pause)
+		time.Sleep(policy.Pause(polls))
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/chronik-go/chronik/chroniktest/testcluster"
+	"github.com/chronik-go/chronik/internal/backoff"
 )
 
 // Broker is a single node or a cluster that runs for the duration of a test. It is safe for concurrent use.
@@ -66,7 +67,7 @@ func (b *Broker) Client(t testing.TB, options ...kgo.Opt) *kgo.Client {
 	ctx, cancel := context.WithCancel(context.Background())
 	all := []kgo.Opt{
 		kgo.WithContext(ctx), kgo.SeedBrokers(b.Addrs()...), kgo.Dialer(b.Dial), kgo.AllowAutoTopicCreation(),
-		kgo.ProducerLinger(0), kgo.MetadataMinAge(metadataMinAge), kgo.RetryBackoffFn(backoff),
+		kgo.ProducerLinger(0), kgo.MetadataMinAge(metadataMinAge), kgo.RetryBackoffFn(clientBackoff.Pause),
 	}
 	client, err := kgo.NewClient(append(all, options...)...)
 	if err != nil {
@@ -85,11 +86,8 @@ func (b *Broker) Client(t testing.TB, options ...kgo.Opt) *kgo.Client {
 // metadataMinAge is the shortest time between a client's metadata refreshes. The default of franz-go is 5 s.
 const metadataMinAge = 100 * time.Millisecond
 
-// backoff returns how long a client waits before it tries something again: from 20 ms to a quarter of a
-// second.
-func backoff(tries int) time.Duration {
-	return min(10*time.Millisecond<<min(tries, 10), 250*time.Millisecond)
-}
+// clientBackoff paces the retries of a client. franz-go counts them from 1, so the first pause is 20 ms.
+var clientBackoff = backoff.Policy{Min: 10 * time.Millisecond, Max: 250 * time.Millisecond}
 
 // leaveTime bounds how long a client tries to leave its group when the broker is gone.
 const leaveTime = 2 * time.Second

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -64,16 +63,4 @@ func (s *Session) Note(format string, values ...any) {
 // Progress starts a progress line for a long task. See show.NewProgress for the parameters.
 func (s *Session) Progress(what string, total int64, unit func(int64) string) *show.Progress {
 	return show.NewProgress(s.Notes, what, total, unit)
-}
-
-// Sleep waits for length. It returns the error of ctx if ctx ends first.
-func Sleep(ctx context.Context, length time.Duration) error {
-	timer := time.NewTimer(length)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
 }

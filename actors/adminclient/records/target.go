@@ -17,6 +17,7 @@ import (
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
 	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+	"github.com/chronik-go/chronik/internal/backoff"
 )
 
 // target is the topic that is written to.
@@ -72,7 +73,7 @@ func openTarget(s *ops.Session, topic string) (*target, error) {
 			return nil, fmt.Errorf("topic %q: %w", topic, problem)
 		}
 		if created {
-			if err := ops.Sleep(s.Context, retryBackoff); err != nil {
+			if err := backoff.Sleep(s.Context, retryBackoff); err != nil {
 				return nil, err
 			}
 			continue

@@ -10,6 +10,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
+	"github.com/chronik-go/chronik/internal/backoff"
 )
 
 const (
@@ -137,10 +138,8 @@ func takeSamples(s *ops.Session, client *kadm.Client, topics []kadm.TopicDetail,
 		if before, err = takeSample(s, client, topics); err != nil {
 			return nil, nil, err
 		}
-		select {
-		case <-time.After(rateInterval):
-		case <-s.Context.Done():
-			return nil, nil, s.Context.Err()
+		if err := backoff.Sleep(s.Context, rateInterval); err != nil {
+			return nil, nil, err
 		}
 	}
 	after, err = takeSample(s, client, topics)

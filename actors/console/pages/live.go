@@ -9,6 +9,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/chronik-go/chronik/internal/backoff"
 )
 
 // Bounds of live pages.
@@ -134,12 +136,7 @@ func (a *liveUpdates) leave(key rendererKey, changes chan []byte) {
 func (a *liveUpdates) run(running *renderer, one *page, v *pageRequest) {
 	defer logPanic(&a.site.host.Log)
 	pause, times := one.every, new(renderTimes)
-	for {
-		select {
-		case <-time.After(pause):
-		case <-v.ctx.Done():
-			return
-		}
+	for backoff.Sleep(v.ctx, pause) == nil {
 		begun := time.Now()
 		part := a.site.part(one, v)
 		pause = max(one.every, min(pauseFactor*times.cost(time.Since(begun))*a.running(), maxPause))

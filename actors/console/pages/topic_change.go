@@ -9,6 +9,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/actors/adminclient/topics"
+	"github.com/chronik-go/chronik/internal/backoff"
 )
 
 func setConfig(v *pageRequest) (flash, to string, err error) {
@@ -104,12 +105,7 @@ func (v *pageRequest) awaitMetadata(done func() bool) {
 	defer cancel()
 	for {
 		v.clientPool.renew(v.who)
-		if done() {
-			return
-		}
-		select {
-		case <-time.After(settleTime / 20):
-		case <-ctx.Done():
+		if done() || backoff.Sleep(ctx, settleTime/20) != nil {
 			return
 		}
 	}

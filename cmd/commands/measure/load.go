@@ -16,6 +16,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/cmd/commands/session"
+	"github.com/chronik-go/chronik/internal/backoff"
 )
 
 const (
@@ -176,7 +177,7 @@ func (l *load) read(s *session.Session, from, to map[int32]int64) (result, error
 
 // nextRecords polls until there are records. If none come for too long, it returns the cluster's last error.
 func nextRecords(ctx context.Context, client *kgo.Client) (kgo.Fetches, error) {
-	const backoff = 100 * time.Millisecond
+	const pause = 100 * time.Millisecond
 	waiting, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
 	cause := context.DeadlineExceeded
@@ -192,10 +193,7 @@ func nextRecords(ctx context.Context, client *kgo.Client) (kgo.Fetches, error) {
 		if fetched.NumRecords() > 0 {
 			return fetched, nil
 		}
-		select {
-		case <-time.After(backoff):
-		case <-waiting.Done():
-		}
+		_ = backoff.Sleep(waiting, pause) // The loop checks the context.
 	}
 	return nil, cmp.Or(ctx.Err(), fmt.Errorf("no record came for %s: %w", readTimeout, cause))
 }

@@ -82,6 +82,8 @@ var banned = map[string]string{
 	"sync.Cond":                "messages",
 	"sync.WaitGroup":           "Terminated of the children",
 	module + "/actors/kit.Ask": "Tell with a token, and Pending",
+
+	module + "/internal/backoff.Sleep": "Context.After",
 }
 
 // allowed lists the files that do what is banned, with the reason. Files that do not need it any more are
