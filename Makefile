@@ -3,14 +3,15 @@ SHELL       := bash
 .SHELLFLAGS := -eu -o pipefail -c
 .DEFAULT_GOAL := help
 MAKEFLAGS   += --no-print-directory
-.PHONY: help build run test test-changed lint unit race faults processes seeds report fuzz interop imports console \
-        answers-record bench bench-peers bench-publish bench-embedded lint-bench bench-short measure sim sim-hours soak dist packages \
+.PHONY: help build run test verify test-changed vet lint unit plain race faults processes seeds report fuzz interop imports console \
+        answers-record bench bench-peers bench-publish bench-embedded lint-modules bench-short measure sim sim-hours soak dist packages \
         bench-cluster bench-write-path bench-console bench-registry avro
 
 # Everything but `make race` is built in this one configuration, so Go compiles each package once. With -trimpath,
-# all checkouts share the build cache.
+# all checkouts share the build cache. Without debug information, compiling takes a sixth less CPU time; for a debugger,
+# use a plain `go build`. tests/goflags.sh has the same flags for scripts.
 export CGO_ENABLED := 0
-export GOFLAGS     := $(sort $(shell go env GOFLAGS) -trimpath)
+export GOFLAGS     := $(sort $(shell go env GOFLAGS) -trimpath -gcflags=all=-dwarf=false)
 
 PACKAGES ?= ./...
 SINCE    ?= HEAD
@@ -19,29 +20,12 @@ SOAKTIME ?= 30m
 SIMTIME  ?= 1m
 SIMHOURS ?= 1000
 
-# These packages start server processes, and mostly wait for them. The longest come first.
-PROCESSES  := ./tests/process/cluster ./tests/process/txn ./tests/process/tiered ./tests/process/crash ./tests/process/shares ./tests/compat/upgrade ./tests/process/hostile \
-              ./tests/process/hostile/smallnode ./tests/process/commands ./tests/repo/pages ./tests/compat/released ./tests/process/disk ./tests/interop/packages \
-              ./tests/process/certs ./tests/bench/peers ./examples/shop
-# These packages take more seeds or larger inputs without -short.
-SEEDED     := ./tests/seeded/powerloss ./storage ./storage/partitionlog ./storage/wal ./raftactor ./raftactor/group \
-              ./protocol/batch ./actors/frontend/conn ./actors/kit ./actors/metadata ./actors/coordinator/groups/consumer \
-              ./actors/coordinator/groups/groupactor ./actors/coordinator/transactions/coordinator ./actors/registry/catalog ./schema/protobuf
-# The tests of these packages run several goroutines. All others run on one, where the race detector finds nothing.
-CONCURRENT := ./actors/broker ./actors/console/pages ./cmd/commands/backup ./cmd/commands/imports ./chroniktest ./actors/login \
-              ./raftactor/link% ./actors/ops/admin ./actors/audit ./actors/login/certs ./actors/console ./actors/coordinator/coordinatorkit \
-              ./actors/ops/exporter ./actors/console/history ./actors/coordinator/groups/coordinator ./actors/kit% ./actors/frontend/listener ./actors/local \
-              ./actors/memnet ./actors/partition/refetch ./actors/metadata ./actors/partition/replicamanager ./actors/request/fetch \
-              ./actors/request/produce ./actors/request/telemetry ./actors/partition/tier ./actors/coordinator/transactions/coordinator \
-              ./cmd/chronik-server ./cmd/commands/records ./raftactor/catchup ./raftactor/throttle ./storage/bucket \
-              ./storage/vfs ./storage/walactor ./tests/inprocess/monitoring ./tests/inprocess/quota ./tests/inprocess/rights ./tests/inprocess/revocation \
-              ./actors/adminclient/records ./actors/frontend/tunnel ./actors/eventstore ./actors/kafkaclient/connection \
-              ./tests/inprocess/embedding ./tests/inprocess/join ./actors/registry/rest ./schema/serde
-# In these packages only the tests named TestConcurrent... do.
-MIXED      := ./storage/partitionlog ./storage/wal ./storage/sharedlog ./storage/datadir ./actors/partition ./actors/quota
-# These tests of the concurrent packages compute for a long time on one goroutine.
+# The folder of a package decides which target tests it. `make test` has all packages outside these folders.
+PROCESSES := ./tests/process/% ./tests/compat/% ./tests/interop/packages ./tests/repo/pages ./examples/%
+SEEDED    := ./tests/seeded/%
+# `make race` leaves out the tests that compute for a long time on one goroutine, and those that move hundreds of
+# megabytes or count allocations.
 SEQUENTIAL := ModelOfReassignment|CommandsInDocumentsAreUnderstood|AliasesParseLikeTheirNames
-# These tests of actors/frontend/conn move hundreds of megabytes, or count allocations.
 BULK       := KeepToTheirQuotas|LongPollsHoldNo|AllocationsPerRequest|BudgetHoldsBack|RecordInFlightCosts|PiecesArrive|TenThousand
 
 RUNNER   = go run ./tests/harness/runner
@@ -49,6 +33,8 @@ RUNNER   = go run ./tests/harness/runner
 SELECTED = $(eval SELECTED := $(subst $(shell go list -m),.,$(shell go list $(PACKAGES) || echo FAILED)))$(CHECKED)
 CHECKED  = $(if $(filter FAILED,$(SELECTED)),$(error go list $(PACKAGES) has failed),$(SELECTED))
 among    = $(foreach pattern,$(1),$(filter $(pattern),$(SELECTED)))
+# $(call marked,LINE) lists those of them whose doc.go has that line.
+marked   = $(patsubst %/doc.go,%,$(shell grep -lx '$(1)' /dev/null $(SELECTED:%=%/doc.go)))
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 14
@@ -59,24 +45,36 @@ build: ## build bin/chronik-server, one static binary
 run: build ## build and start one node: Kafka on port 9092, data in ./data
 	./bin/chronik-server start
 
-test: unit lint ## run the linters, and the tests that need no server process
+test: unit vet ## run go vet, and the unit and in-process tests; needs only Go
+
+verify: ## run every suite with all seeds and planted bugs; takes an hour, and needs Linux and root
+	@tests/verify.sh
 
 test-changed: ## run the Go tests that the changes since the commit SINCE (HEAD) can affect
 	@packages=$$($(RUNNER) affected '$(SINCE)' | xargs); \
 	  if [ -z "$$packages" ]; then echo "nothing has changed since $(SINCE)"; \
-	  else $(MAKE) test race faults PACKAGES="$$packages"; fi
+	  else $(MAKE) plain vet lint race faults PACKAGES="$$packages"; fi
 
 unit:
-	@$(RUNNER) test unit -short -timeout 20m -- $(filter-out $(PROCESSES) ./tests/seeded/chaos ./tests/interop/imports,$(SELECTED))
+	@$(RUNNER) test unit -short $(if $(CI),,-cached) -- $(filter-out $(PROCESSES) $(SEEDED),$(SELECTED))
 
-lint: ## run gofmt, go vet and the staticcheck that go.mod pins
+plain: ## run what a plain `go test ./...` runs: the tests of `make test` with all their seeds
+	@$(RUNNER) test plain -- $(PACKAGES)
+
+vet:
+	@$(RUNNER) stage vet go vet $(PACKAGES)
+
+lint: ## run gofmt and the staticcheck that go.mod pins
 	@GOGC=400 $(RUNNER) stage lint bash -euc '! gofmt -l */ | sed "s/^/not formatted: /" | grep .  || exit 1; \
-	  go vet $(PACKAGES); go run honnef.co/go/tools/cmd/staticcheck $(PACKAGES)'
+	  go run honnef.co/go/tools/cmd/staticcheck $(PACKAGES)'
+
+lint-modules: ## lint the embedded benchmark and the packager, which are modules of their own
+	@GOGC=400 $(RUNNER) stage lint-modules bash -euc 'staticcheck=$$(go tool -n staticcheck); \
+	  go vet -C packaging/dist .; cd tests/bench/embedded; go vet .; "$$staticcheck" .'
 
 race: ## run the tests of concurrent code under the race detector, which needs a C compiler
-	@$(RUNNER) test race -race -short -timeout 30m -skip '$(SEQUENTIAL)' -- $(call among,$(CONCURRENT))
-	@$(RUNNER) test race-mixed -race -short -timeout 30m -run '^TestConcurrent' -- $(call among,$(MIXED))
-	@$(RUNNER) test race-conn -race -short -timeout 30m -skip '$(BULK)' -- $(call among,./actors/frontend/conn)
+	@$(RUNNER) test race -race -short -timeout 30m -skip '$(SEQUENTIAL)|$(BULK)' -- $(call marked,//test:race)
+	@$(RUNNER) test race-mixed -race -short -timeout 30m -run '^TestConcurrent' -- $(call marked,//test:race TestConcurrent)
 	@$(RUNNER) test race-chaos -race -short -timeout 30m -tags synctests -- $(call among,./tests/seeded/chaos)
 
 faults: ## run `processes` and `seeds` side by side
@@ -85,12 +83,11 @@ faults: ## run `processes` and `seeds` side by side
 # Eight tests at once keep two cores busy. With more, each gets so little CPU time that it nears its deadlines.
 processes: ## kill, freeze, cut off and upgrade real servers; hostile clients; bad buckets; all commands
 	@$(if $(call among,$(PROCESSES)),go run -exec true ./cmd/chronik-server)
-	@$(RUNNER) test processes -p 2 -parallel 4 -timeout 40m -- $(call among,$(PROCESSES))
+	@$(RUNNER) test processes -p 2 -parallel 4 -timeout 40m -- $(call among,$(PROCESSES) ./tests/bench/peers)
 
 seeds: ## simulate clusters, crash actors and cut the power, with all seeds; check that planted bugs are found
-	@$(RUNNER) test sim -tags simbugs -timeout 40m -- $(call among,./tests/seeded/sim ./tests/seeded/restore)
+	@$(RUNNER) test seeds -tags simbugs -timeout 40m -- $(filter-out %/chaos,$(call among,$(SEEDED)))
 	@$(RUNNER) test chaos -tags synctests -timeout 40m -- $(call among,./tests/seeded/chaos)
-	@$(RUNNER) test seeds -timeout 40m -- $(call among,$(SEEDED))
 
 report: ## print the time of each stage that has run, and the 20 slowest tests
 	@$(RUNNER) report $(REPORT)
@@ -147,10 +144,6 @@ bench-registry: ## measure a schema registry with 100,000 versions, and the cost
 	go test -vet=off -run '^$$' -bench LargeRegistry -benchtime 5x ./tests/process/cluster $(BENCH)
 	go test -vet=off -run '^$$' -bench SchemaValidation -benchtime 100x ./tests/inprocess/rights $(BENCH)
 
-lint-bench: ## lint the embedded benchmark, which is a module of its own and needs NATS
-	@GOGC=400 $(RUNNER) stage lint-bench bash -euc 'staticcheck=$$(go tool -n staticcheck); \
-	  cd tests/bench/embedded; go vet .; "$$staticcheck" .'
-
 bench-embedded: ## measure the client actors beside franz-go and an embedded NATS JetStream; five minutes
 	go -C tests/bench/embedded run . $(BENCH)
 
@@ -179,3 +172,5 @@ dist: ## build archives, packages, images and the Helm chart, with checksums, in
 
 packages: ## install and run what `make dist` builds, in a copy of this machine; needs Linux and root
 	@$(RUNNER) stage packages bash -ec 'packaging/check.sh; packaging/monitoring/check.sh'
+
+include .ci/sample.mk

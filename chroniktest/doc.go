@@ -67,3 +67,5 @@
 // The package imports the whole broker, so only tests should import it. This package is part of the
 // supported API.
 package chroniktest
+
+//test:race

@@ -32,7 +32,6 @@ GOGC=400 go run -C packaging/dist . -only "linux/$arch" -out "$work/dist"
 (cd "$work/dist" && sha256sum --quiet --check SHA256SUMS)
 
 say "Helm chart"
-GOGC=400 go vet -C packaging/dist .
 GOGC=400 go test -C packaging/dist -count=1 -short .
 packaging/check/chart.sh "$work/dist"
 

@@ -143,3 +143,5 @@
 //
 // This package is part of the supported API.
 package broker
+
+//test:race

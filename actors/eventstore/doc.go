@@ -46,3 +46,5 @@
 //
 // The package is a Kafka client and imports nothing of the broker. This package is part of the supported API.
 package eventstore
+
+//test:race

@@ -29,3 +29,5 @@
 //
 // This package is part of the supported API.
 package local
+
+//test:race

@@ -15,3 +15,5 @@
 // The package knows nothing of Kafka or actors, and any package may import it. This package is part of the
 // supported API.
 package memnet
+
+//test:race

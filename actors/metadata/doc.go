@@ -97,3 +97,5 @@
 //
 // This package is not part of the supported API.
 package metadata
+
+//test:race

@@ -18,3 +18,5 @@
 //
 // This package is not part of the supported API.
 package main
+
+//test:race

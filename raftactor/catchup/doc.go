@@ -36,3 +36,5 @@
 //
 // This package is not part of the supported API.
 package catchup
+
+//test:race

@@ -78,3 +78,5 @@
 // This package is not part of the supported API, except for Transport and End, which broker.Options.Transport
 // exposes.
 package link
+
+//test:race

@@ -27,3 +27,5 @@
 //
 // This package is not part of the supported API.
 package bucket
+
+//test:race

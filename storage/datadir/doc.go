@@ -45,3 +45,5 @@
 //
 // This package is not part of the supported API.
 package datadir
+
+//test:race TestConcurrent

@@ -172,3 +172,5 @@
 //
 // This package is not part of the supported API.
 package partitionlog
+
+//test:race TestConcurrent

@@ -35,3 +35,5 @@
 // The package has no goroutine, clock or logger; storage/sorter drives it. It is not part of the supported
 // API.
 package sharedlog
+
+//test:race TestConcurrent

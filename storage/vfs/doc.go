@@ -31,3 +31,5 @@
 //
 // This package is part of the supported API.
 package vfs
+
+//test:race

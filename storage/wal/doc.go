@@ -118,3 +118,5 @@
 //
 // This package is not part of the supported API.
 package wal
+
+//test:race TestConcurrent

@@ -24,7 +24,7 @@ pid_of() {
 # build makes the binary, which costs next to nothing when it is up to date.
 build() {
   if command -v go >/dev/null; then
-    (cd "$root" && CGO_ENABLED=0 go build -trimpath -o bin/chronik-server ./cmd/chronik-server)
+    (cd "$root" && . tests/goflags.sh && go build -o bin/chronik-server ./cmd/chronik-server)
   elif [[ ! -x $server ]]; then
     fail "there is no $server, and no Go to build it"
   fi

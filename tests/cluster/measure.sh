@@ -5,7 +5,7 @@
 #   measure.sh --quick        one failover and one idle cluster in half a minute, with no verdict on the figures
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
-export CGO_ENABLED=0 GOFLAGS=-trimpath
+. tests/goflags.sh
 if [ "${1:-}" = --quick ]; then
   exec go test -vet=off -timeout 10m -run '^$' -bench 'Failover|IdleCluster' -benchtime 1x ./tests/process/cluster
 fi

@@ -13,7 +13,8 @@ suites=${SUITES:-$root/../shared/suites}
 nodes=${NODES:-1}
 [ "$nodes" -gt 1 ] && ONLY=${ONLY:-groups,suites}
 clients=${ONLY:-kcat,franz,sarama,kafkago,confluent,kafkapython,java,tools,kafkajs,logins,transactions,dataset,dump,shares,streams,restore,tiered,schemas,suites,groups,exactly-once}
-export CGO_ENABLED=0 GOFLAGS=-trimpath PYTHONDONTWRITEBYTECODE=1 KAFKAJS_NO_PARTITIONER_WARNING=1 NODE_NO_WARNINGS=1
+. "$root/tests/goflags.sh"
+export PYTHONDONTWRITEBYTECODE=1 KAFKAJS_NO_PARTITIONER_WARNING=1 NODE_NO_WARNINGS=1
 brokers=() lanes=() beside=() bootstrap='' session=''
 mkdir -p "$work/logs" "$work/results" "$work/lags" "$work/installed"
 

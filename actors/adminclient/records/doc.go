@@ -5,3 +5,5 @@
 //
 // This package is not part of the supported API.
 package records
+
+//test:race

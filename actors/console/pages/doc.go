@@ -54,3 +54,5 @@
 //
 // cmd/chronik-server passes New as broker.Options.Pages. This package is not part of the supported API.
 package pages
+
+//test:race

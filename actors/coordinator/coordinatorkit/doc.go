@@ -23,3 +23,5 @@
 //
 // This package is not part of the supported API.
 package coordinatorkit
+
+//test:race

@@ -80,3 +80,5 @@
 //
 // This package is not part of the supported API.
 package conn
+
+//test:race

@@ -19,3 +19,5 @@
 //
 // This package is not part of the supported API.
 package listener
+
+//test:race

@@ -7,3 +7,5 @@
 //
 // This package is not part of the supported API.
 package connection
+
+//test:race

@@ -20,3 +20,5 @@
 //
 // Only tests import this package. This package is not part of the supported API.
 package kittest
+
+//test:race

@@ -43,3 +43,5 @@
 //
 // This package is not part of the supported API.
 package certs
+
+//test:race

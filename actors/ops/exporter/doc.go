@@ -73,3 +73,5 @@
 //
 // This package is not part of the supported API.
 package exporter
+
+//test:race

@@ -116,3 +116,5 @@
 //
 // This package is not part of the supported API.
 package replicamanager
+
+//test:race

@@ -68,3 +68,5 @@
 //
 // This package is not part of the supported API.
 package tier
+
+//test:race

@@ -36,3 +36,5 @@
 // Sessions is supported, because it can be reached from local.Options. The rest of this package is not part
 // of the supported API.
 package fetch
+
+//test:race

@@ -35,3 +35,5 @@
 //
 // This package is not part of the supported API.
 package produce
+
+//test:race

@@ -53,3 +53,5 @@
 //
 // This package is not part of the supported API.
 package telemetry
+
+//test:race

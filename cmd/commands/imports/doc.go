@@ -37,3 +37,5 @@
 //
 // This package is not part of the supported API.
 package imports
+
+//test:race

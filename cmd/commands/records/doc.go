@@ -13,3 +13,5 @@
 //
 // This package is not part of the supported API.
 package records
+
+//test:race

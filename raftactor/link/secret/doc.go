@@ -50,3 +50,5 @@
 //
 // This package is not part of the supported API.
 package secret
+
+//test:race

@@ -8,10 +8,15 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/chronik-go/chronik/tests/harness/longsuite"
 )
 
 // A bundle runs in an empty folder, finds no program in the PATH, and leaves nothing behind.
 func TestBundleRunsByItself(t *testing.T) {
+	if !longsuite.Requested() {
+		t.Skip(longsuite.Advice)
+	}
 	t.Chdir("../../..")
 	bundle, folder := t.TempDir(), t.TempDir()
 	if err := run(t.Context(), []string{"-bundle", bundle, "-systems", "chronik,floor"}); err != nil {

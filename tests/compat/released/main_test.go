@@ -72,7 +72,7 @@ func goCommand(t *testing.T, dir string, args ...string) []byte {
 	oneGoCommand.Lock()
 	defer oneGoCommand.Unlock()
 	command := exec.CommandContext(t.Context(), "go", args...)
-	command.Dir, command.Env = dir, append(os.Environ(), "CGO_ENABLED=0", "GOFLAGS=-trimpath")
+	command.Dir, command.Env = dir, append(os.Environ(), "CGO_ENABLED=0", "GOFLAGS=-trimpath "+os.Getenv("GOFLAGS"))
 	var messages bytes.Buffer
 	command.Stderr = &messages
 	output, err := command.Output()

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Prints the path of the server of a release, such as 0.2.0, by default of the latest. The server is built from
-# the git history once and kept in the user's cache directory. It is built without cgo and with -trimpath, like the
+# the git history once and kept in the user's cache directory. It is built in the same configuration as the
 # tests, so Go's build cache already has every package that has not changed since that release.
 set -euo pipefail
 cd "$(dirname "$0")"
@@ -22,7 +22,8 @@ if [ ! -x "$cache/chronik-server" ]; then
   sources=$(mktemp -d "$cache/sources.XXXXXX")
   trap 'rm -rf "$sources"' EXIT
   git -C "$(git rev-parse --show-toplevel)" archive "$commit" | tar -x -C "$sources"
-  CGO_ENABLED=0 GOGC=400 GOFLAGS=-trimpath GOWORK=off go build -C "$sources" -buildvcs=false ./cmd/chronik-server >&2
+  . ../../goflags.sh
+  GOGC=400 GOWORK=off go build -C "$sources" -buildvcs=false ./cmd/chronik-server >&2
   mv "$sources/chronik-server" "$cache/" # It appears whole or not at all, also when two runs build at once.
 fi
 echo "$cache/chronik-server"

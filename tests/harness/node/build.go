@@ -6,13 +6,20 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+
+	"github.com/chronik-go/chronik/tests/harness/longsuite"
 )
 
 const server = "github.com/chronik-go/chronik/cmd/chronik-server"
 
 // Main provides the server binary, runs the tests and returns their exit status. Call it from TestMain. The
-// path of the binary goes to the variable that binary points to.
+// path of the binary goes to the variable that binary points to. Such tests are a long suite, which a plain
+// go test leaves out.
 func Main(binary *string, run func() int) int {
+	return longsuite.Main(func() int { return buildAndRun(binary, run) })
+}
+
+func buildAndRun(binary *string, run func() int) int {
 	if err := disableResultCache(); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		return 1
@@ -51,6 +58,5 @@ func Build(path string) error {
 // packages that a test imports, so it would report a pass after the server has changed. It stores no result
 // for a binary that has not written the log of the files that it opened.
 func disableResultCache() error {
-	flag.Parse()
 	return flag.Set("test.testlogfile", "")
 }

@@ -20,16 +20,16 @@ func TestChangesSelectTheTestsThatCanNoticeThem(t *testing.T) {
 		"tests/repo/pages":    {readsTree: true},
 		"tests/repo/arch":     {},
 	}
-	const server = "cmd/chronik-server tests/repo/arch tests/process/crash tests/harness/node"
+	const server = "cmd/chronik-server tests/harness/node tests/process/crash tests/repo/arch"
 	for file, want := range map[string]string{
-		"storage/log.go":             "broker cmd/chronik-server protocol storage tests/repo/arch tests/process/crash tests/harness/node",
+		"storage/log.go":             "broker cmd/chronik-server protocol storage tests/harness/node tests/process/crash tests/repo/arch",
 		"storage/log_test.go":        "storage tests/repo/arch",
 		"storage/testdata/old/a.go":  "storage tests/repo/arch",
 		"cmd/chronik-server/main.go": server,
 		"cmd/chronik-server/a/b.css": server + " tests/repo/pages",
 		"docs/testing.md":            "tests/repo/arch tests/repo/pages",
 		"removed/file.go":            "tests/repo/arch",
-		"go.sum":                     "broker client cmd/chronik-server protocol storage tests/repo/arch tests/process/crash tests/harness/node tests/repo/pages",
+		"go.sum":                     "broker client cmd/chronik-server protocol storage tests/harness/node tests/process/crash tests/repo/arch tests/repo/pages",
 		"":                           "",
 	} {
 		if got := strings.Join(affected(packages, strings.Fields(file)), " "); got != want {

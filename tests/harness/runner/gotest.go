@@ -12,20 +12,26 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/chronik-go/chronik/tests/harness/longsuite"
 )
 
 const (
 	module = "github.com/chronik-go/chronik/"
 
+	// cachedFlag lets a stage use Go's result cache. The CPU time of each package is then unknown, because
+	// -exec turns that cache off.
+	cachedFlag = "-cached"
 	// execCommand is the command by which go test starts each test binary through the runner.
 	execCommand = "exec"
 	// cpuPrefix begins the line in which that command prints the CPU time of the test binary.
 	cpuPrefix = "runner: CPU time "
 )
 
-// runTests runs go test on the packages. It never uses cached results. A stage without packages does nothing,
-// which is the usual case for most stages of make test-changed.
-func runTests(out io.Writer, results, name string, flags, packages []string) error {
+// runTests runs go test on the selected packages, and only on the named tests if the selection has any. A
+// stage without packages does nothing, which is the usual case for most stages of make test-changed.
+func runTests(out io.Writer, results, name string, flags, selection []string) error {
+	packages, tests := splitSelection(selection)
 	if len(packages) == 0 {
 		return nil
 	}
@@ -40,12 +46,19 @@ func runTests(out io.Writer, results, name string, flags, packages []string) err
 	if err != nil {
 		return err
 	}
+	fixed := []string{"test", "-json", "-vet=off"}
+	if index := slices.Index(flags, cachedFlag); index >= 0 {
+		flags = slices.Concat(flags[:index], flags[index+1:])
+	} else {
+		fixed = append(fixed, "-count=1", "-exec", "'"+self+"' "+execCommand)
+	}
+	if len(tests) > 0 {
+		fixed = append(fixed, "-run", runPattern(tests))
+	}
 	// The packages come before the flags, since go test passes everything after a flag of a test to that test.
-	fixed := []string{"test", "-json", "-count=1", "-vet=off", "-exec", "'" + self + "' " + execCommand}
 	command := exec.Command("go", slices.Concat(fixed, packages, flags)...)
-	command.Env = append(os.Environ(), "GOGC=400") // The compiler and the linker then need less CPU time.
 	if slices.Contains(flags, "-race") {
-		command.Env = append(command.Env, "CGO_ENABLED=1", "GORACE=atexit_sleep_ms=50")
+		command.Env = append(os.Environ(), "CGO_ENABLED=1", "GORACE=atexit_sleep_ms=50")
 	}
 	c, events := newCollector(out, name), bufio.NewWriter(file)
 	err = c.stage.run(command, func(line []byte) {
@@ -57,15 +70,14 @@ func runTests(out io.Writer, results, name string, flags, packages []string) err
 		err = errors.New("-run matches no test")
 	}
 	fmt.Fprintf(out, "%s: %d passed, %d failed, %d skipped\n", name, passed, failed, skipped)
+	err = errors.Join(err, checkPassed(tests, c.stage.Tests))
 	return c.stage.finish(out, results, errors.Join(err, events.Flush(), file.Close()))
 }
 
 // execTestBinary runs a test binary for go test and prints its CPU time, which go test does not report.
-// The binary runs with the default garbage collector, not with the setting for the compiler.
 func execTestBinary(args []string) error {
 	command := exec.Command(args[0], args[1:]...)
 	command.Stdout, command.Stderr = os.Stdout, os.Stderr
-	command.Env = slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "GOGC=") })
 	err := command.Run()
 	if state := command.ProcessState; state != nil {
 		fmt.Printf("%s%s\n", cpuPrefix, state.UserTime()+state.SystemTime())
@@ -116,6 +128,8 @@ func (c *collector) add(line []byte) {
 func (c *collector) addOutput(e event) {
 	if text, found := strings.CutPrefix(e.Output, cpuPrefix); found {
 		c.cpu[e.Package], _ = time.ParseDuration(strings.TrimSpace(text)) // An unreadable time shows as zero.
+	} else if e.Output == longsuite.Advice+"\n" {
+		c.stage.LeftOut = append(c.stage.LeftOut, e.Package)
 	} else if !strings.HasPrefix(e.Output, "=== ") {
 		c.pending[e.Package] = append(c.pending[e.Package], e)
 	}
@@ -145,8 +159,22 @@ func (c *collector) addResult(e event) {
 			}
 		}
 	}
-	fmt.Fprintf(c.out, "%s%s %-12s %-36s %8s, %8s of CPU\n",
-		&text, verdict, c.stage.Name, e.Package, seconds(r.Wall), seconds(r.CPU))
+	fmt.Fprintf(c.out, "%s%s %-12s %-44s %s\n", &text, verdict, c.stage.Name, e.Package, c.cost(r))
+}
+
+// cost returns the time that a package has taken, or the reason why none of its tests has run.
+func (c *collector) cost(r result) string {
+	for _, e := range c.pending[r.Package] {
+		for _, mark := range []string{"[no tests to run]", "(cached)"} {
+			if e.Test == "" && strings.Contains(e.Output, mark) {
+				return mark
+			}
+		}
+	}
+	if r.CPU == 0 {
+		return fmt.Sprintf("%8s", seconds(r.Wall))
+	}
+	return fmt.Sprintf("%8s, %8s of CPU", seconds(r.Wall), seconds(r.CPU))
 }
 
 // count counts tests by outcome, without their subtests.

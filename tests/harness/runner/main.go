@@ -11,9 +11,9 @@ import (
 )
 
 const usage = `usage:
-  runner test NAME FLAGS... -- PACKAGES...
+  runner test NAME FLAGS... -- PACKAGES... [TESTS...]
   runner stage NAME COMMAND...
-  runner report [-skips]
+  runner report [-skips | -budgets FILE]
   runner affected COMMIT`
 
 func main() {
@@ -43,7 +43,13 @@ func run(args []string) error {
 	case command == "stage" && len(args) > 1:
 		return runStage(os.Stdout, results, args[0], args[1:])
 	case command == "report" && (len(args) == 0 || slices.Equal(args, []string{"-skips"})):
-		return report(os.Stdout, results, len(args) == 1)
+		return report(os.Stdout, results, len(args) == 1, nil)
+	case command == "report" && len(args) == 2 && args[0] == "-budgets":
+		limits, err := readBudgets(args[1])
+		if err != nil {
+			return err
+		}
+		return report(os.Stdout, results, false, limits)
 	case command == "affected" && len(args) == 1:
 		packages, err := affectedSince(root, args[0])
 		fmt.Println(strings.Join(packages, "\n"))

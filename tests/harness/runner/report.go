@@ -16,20 +16,25 @@ import (
 const slowestTests = 20
 
 // report prints the stored stages. It fails if one of them has failed, and with failOnSkips also if a test
-// was skipped in every stage that contained it.
-func report(out io.Writer, results string, failOnSkips bool) error {
+// was skipped in every stage that contained it. With budgets, exactly the stages that they name must have run.
+func report(out io.Writer, results string, failOnSkips bool, limits budgets) error {
 	stages, err := loadStages(results)
 	if err != nil {
 		return err
 	}
-	printStages(out, stages)
+	printStages(out, stages, limits)
 	printSlowest(out, stages)
 	tests := outcomes(stages)
-	var problems []string
+	problems := limits.mismatches(stages)
 	for _, s := range stages {
 		if s.Failed {
 			problems = append(problems, "stage "+s.Name+" failed")
 			problems = append(problems, s.Failures...)
+		}
+		for _, dir := range s.LeftOut {
+			if failOnSkips && !slices.ContainsFunc(tests, func(r result) bool { return r.Package == dir }) {
+				problems = append(problems, "no stage has run the long suite "+dir)
+			}
 		}
 	}
 	for _, r := range tests {
@@ -73,16 +78,19 @@ func loadStages(results string) ([]stage, error) {
 	return stages, nil
 }
 
-func printStages(out io.Writer, stages []stage) {
-	const format = "%-20s %10s %10s %10s  %s\n"
-	fmt.Fprintf(out, "\n"+format, "stage", "start", "wall", "CPU", "result")
-	var end time.Duration
+func printStages(out io.Writer, stages []stage, limits budgets) {
+	const format = "%-20s %10s %10s %10s %14s  %s\n"
+	fmt.Fprintf(out, "\n"+format, "stage", "start", "wall", "CPU", "CPU budget", "result")
+	var end, cpu time.Duration
 	for _, s := range stages {
 		start := s.Start.Sub(stages[0].Start)
-		end = max(end, start+s.Wall)
-		fmt.Fprintf(out, format, s.Name, seconds(start), seconds(s.Wall), seconds(s.CPU), s.verdict())
+		if end = max(end, start+s.Wall); !s.Nested {
+			cpu += s.CPU
+		}
+		fmt.Fprintf(out, format,
+			s.Name, seconds(start), seconds(s.Wall), seconds(s.CPU), limits.cell(s.Name, s.CPU), s.verdict())
 	}
-	fmt.Fprintf(out, "The last stage ended after %s.\n", end.Round(time.Second))
+	fmt.Fprintf(out, format, totalBudget, "", seconds(end), seconds(cpu), limits.cell(totalBudget, cpu), "")
 }
 
 func printSlowest(out io.Writer, stages []stage) {

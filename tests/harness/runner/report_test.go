@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/chronik-go/chronik/tests/harness/longsuite"
 )
 
 func store(t *testing.T, results, name string, tests ...result) {
@@ -19,20 +21,35 @@ func store(t *testing.T, results, name string, tests ...result) {
 func TestATestThatNoStageRanFailsTheReport(t *testing.T) {
 	results := t.TempDir()
 	store(t, results, "race", result{Package: "p", Test: "TestMemory", Action: "skip"})
-	if err := report(io.Discard, results, false); err != nil {
+	if err := report(io.Discard, results, false, nil); err != nil {
 		t.Errorf("without -skips: got %v", err)
 	}
-	if err := report(io.Discard, results, true); err == nil || !strings.Contains(err.Error(), "p TestMemory") {
+	if err := report(io.Discard, results, true, nil); err == nil || !strings.Contains(err.Error(), "p TestMemory") {
 		t.Errorf("got %v, want an error that names the test", err)
 	}
 	store(t, results, "plain", result{Package: "p", Test: "TestMemory", Action: "pass"})
-	if err := report(io.Discard, results, true); err != nil {
+	if err := report(io.Discard, results, true, nil); err != nil {
 		t.Errorf("after another stage has run the test: got %v", err)
 	}
 }
 
+func TestALongSuiteThatNoStageRanFailsTheReport(t *testing.T) {
+	results, c := t.TempDir(), newCollector(io.Discard, "plain")
+	c.addOutput(event{Package: "p", Output: longsuite.Advice + "\n"})
+	if err := c.stage.finish(io.Discard, results, nil); err != nil {
+		t.Fatal(err)
+	}
+	if err := report(io.Discard, results, true, nil); err == nil || !strings.Contains(err.Error(), "long suite p") {
+		t.Errorf("got %v, want an error that names the suite", err)
+	}
+	store(t, results, "processes", result{Package: "p", Test: "TestKill", Action: "pass"})
+	if err := report(io.Discard, results, true, nil); err != nil {
+		t.Errorf("after another stage has run the suite: got %v", err)
+	}
+}
+
 func TestAReportWithoutResultsFails(t *testing.T) {
-	if err := report(io.Discard, t.TempDir(), false); err == nil {
+	if err := report(io.Discard, t.TempDir(), false, nil); err == nil {
 		t.Error("got no error")
 	}
 }
@@ -45,7 +62,7 @@ func TestTheReportListsTheTwentySlowestTests(t *testing.T) {
 	}
 	store(t, results, "unit", tests...)
 	var out strings.Builder
-	if err := report(&out, results, true); err != nil {
+	if err := report(&out, results, true, nil); err != nil {
 		t.Fatal(err)
 	}
 	for text, want := range map[string]bool{
@@ -64,7 +81,7 @@ func TestAFailedCommandFailsItsStageAndTheReport(t *testing.T) {
 	if err == nil || !strings.HasPrefix(out.String(), "lint: first\nlint: last\nstage lint: FAILED") {
 		t.Errorf("got %v and\n%s", err, &out)
 	}
-	if err := report(io.Discard, results, false); err == nil || !strings.Contains(err.Error(), "lint") {
+	if err := report(io.Discard, results, false, nil); err == nil || !strings.Contains(err.Error(), "lint") {
 		t.Errorf("got %v, want an error that names the stage", err)
 	}
 }
@@ -76,7 +93,7 @@ func TestTheReportRepeatsTheFailedChecksOfAScript(t *testing.T) {
 		t.Fatal("got no error")
 	}
 	const want = "stage interop failed\n  FAIL kcat: no records"
-	if err := report(io.Discard, results, false); err == nil || !strings.HasSuffix(err.Error(), want) {
+	if err := report(io.Discard, results, false, nil); err == nil || !strings.HasSuffix(err.Error(), want) {
 		t.Errorf("got %v, want %q at its end", err, want)
 	}
 }

@@ -19,8 +19,10 @@ type stage struct {
 	Start    time.Time
 	Wall     time.Duration
 	CPU      time.Duration
+	Nested   bool // The script of another stage has started this one, and counts its CPU time too.
 	Failed   bool
 	Failures []string // These are the first lines of the output that name a failed check.
+	LeftOut  []string // These packages are long suites that the stage has not requested.
 	Packages []result
 	Tests    []result // This includes subtests.
 }
@@ -44,11 +46,15 @@ var failureLine = regexp.MustCompile(`^\s*(FAIL|not ok|panic:|\w+_test\.go:\d+:)
 
 const maxFailures = 10
 
+// parentVariable gives the name of a stage to the stages that its command starts.
+const parentVariable = "CHRONIK_TEST_STAGE"
+
 // runStage runs a command and prefixes its output with the name of the stage, because stages run side by
 // side.
 func runStage(out io.Writer, results, name string, args []string) error {
 	s := &stage{Name: name}
 	command := exec.Command(args[0], args[1:]...)
+	command.Env = append(os.Environ(), parentVariable+"="+name)
 	err := s.run(command, func(line []byte) {
 		fmt.Fprintf(out, "%s: %s\n", name, line)
 		s.noteFailure(string(line))
@@ -67,7 +73,7 @@ func (s *stage) noteFailure(line string) {
 func (s *stage) run(command *exec.Cmd, onLine func(line []byte)) error {
 	lines := &lineWriter{onLine: onLine}
 	command.Stdout, command.Stderr, command.WaitDelay = lines, lines, outputDelay
-	s.Start = time.Now()
+	s.Start, s.Nested = time.Now(), os.Getenv(parentVariable) != ""
 	err := command.Run()
 	if len(lines.partial) > 0 {
 		onLine(lines.partial)

@@ -4,3 +4,5 @@
 //
 // It has only tests; nothing imports it. This package is not part of the supported API.
 package join
+
+//test:race

@@ -8,3 +8,5 @@
 //
 // This package is not part of the supported API.
 package monitoring
+
+//test:race

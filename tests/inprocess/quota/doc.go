@@ -10,3 +10,5 @@
 //
 // This package is not part of the supported API.
 package quota
+
+//test:race

@@ -4,3 +4,5 @@
 //
 // This package is not part of the supported API.
 package revocation
+
+//test:race

@@ -33,3 +33,5 @@
 //
 // This package is not part of the supported API.
 package rights
+
+//test:race

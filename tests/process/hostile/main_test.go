@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"os"
 	"testing"
+
+	"github.com/chronik-go/chronik/tests/harness/longsuite"
 )
 
 // hordeOf, in the environment, makes this program the process of the attackers. Its value is the broker's address.
@@ -12,7 +14,7 @@ const hordeOf = "CHRONIK_HORDE_OF"
 func TestMain(m *testing.M) {
 	address := os.Getenv(hordeOf)
 	if address == "" {
-		os.Exit(m.Run())
+		os.Exit(longsuite.Main(m.Run))
 	}
 	if err := runAttackProcess(address, os.Stdin, os.Stdout); err != nil {
 		fmt.Fprintln(os.Stderr, "horde:", err)

@@ -27,7 +27,8 @@
 // little of both as possible, which isolates the cost of tiering for producers. The flag needs 2 GB in
 // /dev/shm:
 //
-//	go test -timeout 0 -v -run '^$' -bench Producing -benchtime 1x ./tests/process/tiered -bytes 20000000000 -apart
+//	go test -timeout 0 -v -run '^$' -bench Producing -benchtime 1x ./tests/process/tiered \
+//	  -bytes 20000000000 -apart
 //
 // It has only tests; nothing imports it. This package is not part of the supported API.
 package tiered

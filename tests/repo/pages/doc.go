@@ -2,7 +2,7 @@
 // the order of the page. It compares the output of each command with the output on the page; numbers may
 // differ.
 //
-//	go test ./tests/repo/pages            run them
+//	go test ./tests/repo/pages -run .     run them
 //	go test ./tests/repo/pages -update    and write the output into the pages
 //
 // The pages name hosts such as node-1.example, and the test maps each host to a local directory. page.go

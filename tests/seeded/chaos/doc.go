@@ -8,7 +8,7 @@
 //
 // The tests run in the virtual time of testing/synctest, for which franz-go needs a build tag:
 //
-//	go test -tags synctests ./tests/seeded/chaos
+//	go test -tags synctests -timeout 1h ./tests/seeded/chaos
 //
 // This package is not part of the supported API.
 package chaos

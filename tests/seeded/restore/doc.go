@@ -6,8 +6,8 @@
 // must have produced what the model has. A command may fail only for a reason that the model knows, must
 // name that reason, and must succeed when it is repeated after the reason is gone.
 //
-//	go test ./tests/seeded/restore -run TestSeeds -seeds 1000 -v       many histories, and counts of their outcomes
-//	go test ./tests/seeded/restore -run TestSeeds -seed 7 -seeds 1     one history; -logs adds the logs of its nodes
+//	go test ./tests/seeded/restore -run TestSeeds -seeds 1000 -v       many histories, with their outcomes
+//	go test ./tests/seeded/restore -run TestSeeds -seed 7 -seeds 1     one history; -logs adds the nodes' logs
 //	go test ./tests/seeded/restore -run TestPlanted -tags simbugs      the model finds two deliberate bugs
 //	go test ./tests/seeded/restore -run none -bench . -benchtime 1x    backups of a compacted topic of 1 GiB
 //

@@ -1,7 +1,7 @@
 // Package sim is a deterministic simulation of whole clusters, in one process and in virtual time, with fault
 // injection.
 //
-//	go test ./tests/seeded/sim                                           144 seeds (4 with -short), and all scenarios
+//	go test ./tests/seeded/sim -timeout 1h                               144 seeds and all scenarios
 //	go test ./tests/seeded/sim -run TestSeeds -seed 7 -seeds 1 -story    one seed, with all that happens in it
 //	go test ./tests/seeded/sim -run TestApplications -seeds 100          the client actors of applications
 //	go test ./tests/seeded/sim -run TestReconcilerSeeds -seeds 100       repair, drain and balance under faults

@@ -15,6 +15,7 @@ import (
 	"time"
 	"weak"
 
+	"github.com/chronik-go/chronik/tests/harness/longsuite"
 	"github.com/chronik-go/chronik/tests/harness/sharedlogtest"
 )
 
@@ -46,7 +47,7 @@ func seeds(usual, short uint64) uint64 {
 // TestMain lets garbage gather: a run makes much of it and keeps little.
 func TestMain(m *testing.M) {
 	debug.SetGCPercent(400)
-	os.Exit(m.Run())
+	os.Exit(longsuite.Main(m.Run))
 }
 
 // nodesOf is how many nodes the cluster of a seed has; 0: people change that.

@@ -70,3 +70,5 @@
 //
 // This package is not part of the supported API.
 package coordinator
+
+//test:race

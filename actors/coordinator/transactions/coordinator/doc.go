@@ -91,3 +91,5 @@
 //
 // This package is not part of the supported API.
 package coordinator
+
+//test:race

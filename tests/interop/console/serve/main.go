@@ -18,7 +18,7 @@ import (
 var (
 	logins   = flag.Bool("logins", false, "have people log in")
 	many     = flag.Bool("many", false, "make 10,000 partitions and 1,000 groups")
-	issuer   = flag.String("issuer", "", "with -logins: offer single sign-on at this tests/interop/console/provider")
+	issuer   = flag.String("issuer", "", "with -logins: offer single sign-on at this instance of ../provider")
 	traffic  = flag.Bool("traffic", false, "run producers and consumers with varying rates, for screenshots")
 	registry = flag.Bool("registry", false, "run the schema registry, with some subjects and encoded records")
 	still    = flag.Bool("still", false, "write nothing after the start, and add groups of more kinds")

@@ -1,0 +1,10 @@
+package powerloss
+
+import (
+	"os"
+	"testing"
+
+	"github.com/chronik-go/chronik/tests/harness/longsuite"
+)
+
+func TestMain(m *testing.M) { os.Exit(longsuite.Main(m.Run)) }
