@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -21,7 +22,8 @@ var retryBackoff = backoff.Policy{Min: 2 * time.Millisecond, Max: 500 * time.Mil
 // partitionLog reads and writes one partition of one topic.
 type partitionLog struct {
 	*topic
-	number int32
+	number  int32
+	checked atomic.Bool // The topic id was checked before the first request to this partition.
 }
 
 func (l *partitionLog) String() string { return fmt.Sprintf("%s-%d", l.name, l.number) }
@@ -109,8 +111,14 @@ func (l *partitionLog) end() (offset int64, err error) {
 
 // atLeader retries a request until the store's timeout, and looks the leader up again after each failure.
 func (l *partitionLog) atLeader(request func(context.Context, logreader.Reader) error) error {
-	return l.store.retry(func(ctx context.Context) error {
-		err := l.leaders.Do(ctx, l.name, l.number, func(r logreader.Reader) error { return request(ctx, r) })
+	return l.store.retry(func(ctx context.Context) (err error) {
+		if !l.checked.Load() { // ListOffsets has no topic id, so it would not notice a new topic of that name.
+			_, err = l.leaders.Refresh(ctx, l.name)
+			l.checked.Store(err == nil)
+		}
+		if err == nil {
+			err = l.leaders.Do(ctx, l.name, l.number, func(r logreader.Reader) error { return request(ctx, r) })
+		}
 		if errors.Is(err, logreader.ErrRecreated) {
 			return fmt.Errorf("%w: %w", ErrGap, err)
 		}

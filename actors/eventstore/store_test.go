@@ -186,3 +186,13 @@ func TestDeletingLeavesAnOutdatedIncarnationFenced(t *testing.T) {
 		wantHistory(t, s, "a", "new-1", "new-2")
 	})
 }
+
+func TestARecreatedTopicIsNotTakenForAnEmptyOne(t *testing.T) {
+	withBroker(t, func(t *testing.T, b *chroniktest.Broker) {
+		s := open(t, b, Options{Partitions: 1})
+		_, err := kadm.NewClient(b.Client(t)).DeleteTopic(t.Context(), "actor-events")
+		check(t, err)
+		open(t, b, Options{Partitions: 1})
+		wantPanic(t, ErrGap, func() { s.GetState().PersistEvent("x", 0, wrapperspb.String("a")) })
+	})
+}

@@ -97,6 +97,11 @@ func (f *Fetched) Records() (records []*kgo.Record, next int64, err error) {
 	if decoded.Err == nil && next <= f.decoding.Offset {
 		return nil, next, fmt.Errorf("no whole batch in %d bytes", len(f.RecordBatches))
 	}
+	if decoded.Err != nil { // franz-go skips a batch of an unknown format, and the next fetch must fail at it.
+		if next = f.decoding.Offset; len(decoded.Records) > 0 {
+			next = decoded.Records[len(decoded.Records)-1].Offset + 1
+		}
+	}
 	return decoded.Records, next, decoded.Err
 }
 

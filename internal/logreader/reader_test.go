@@ -83,6 +83,8 @@ func TestRecordsAreThoseThatAConsumerGets(t *testing.T) {
 		BaseOffset: 3, Transactional: true, Control: true, Producer: &batch.Producer{ID: 7, Sequence: batch.NoSequence},
 	}, batch.Marker(false, 0, 0))
 	log := slices.Concat(pair(0), aborted, marker, pair(4))
+	unknown := pair(2)
+	unknown[16] = 9 // This is the magic byte.
 	damaged := bytes.Clone(log)
 	damaged[len(damaged)-1] ^= 1
 	for name, test := range map[string]struct {
@@ -95,7 +97,8 @@ func TestRecordsAreThoseThatAConsumerGets(t *testing.T) {
 		"committed":      {batches: log, committed: true, want: []int64{1, 4, 5}, next: 6},
 		"only a marker":  {batches: marker, next: 4},
 		"cut off":        {batches: log[:len(log)-1], want: []int64{1, 2}, next: 4},
-		"damaged":        {batches: damaged, fails: true, want: []int64{1, 2}, next: 4},
+		"damaged":        {batches: damaged, fails: true, want: []int64{1, 2}, next: 3},
+		"unknown format": {batches: slices.Concat(pair(0), unknown), fails: true, want: []int64{1}, next: 2},
 		"no whole batch": {batches: log[:30], fails: true, next: 1},
 	} {
 		leader := answering(answer{

@@ -180,10 +180,16 @@ func (s *stream) fetch(ctx context.Context) ([]*kgo.Record, error) {
 		if err := backoff.Sleep(ctx, retryBackoff); err != nil {
 			return nil, err
 		}
-		// If the cluster names no leader, the next attempt finds out why. The topic id stays the first one.
-		if found, err := logreader.NewLeaders(s.source.client).Find(ctx, s.part.topic, s.part.number); err == nil {
-			s.reader.Leader = found.Leader
-		}
+		s.findLeader(ctx)
+	}
+}
+
+// findLeader notes the present leader. If the cluster does not say, the next attempt finds out. It uses the
+// client's metadata cache, because the streams of thousands of partitions may lose their leader at once.
+func (s *stream) findLeader(ctx context.Context) {
+	topics, err := s.source.admin.ListTopicsWithInternal(ctx, s.part.topic)
+	if found, known := topics[s.part.topic].Partitions[s.part.number]; err == nil && known && found.Leader >= 0 {
+		s.reader.Leader = s.source.client.Broker(int(found.Leader))
 	}
 }
 
