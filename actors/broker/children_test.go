@@ -149,3 +149,26 @@ func TestCardNamesTheChildrenOfTheTable(t *testing.T) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }
+
+// The other tests take their expectations from the table. This one states what the table itself must say.
+func TestChildrenStopBeforeThoseThatTheyUse(t *testing.T) {
+	table := tableOfChildren()
+	for _, chain := range [][]string{
+		{nameTunnel, nameLocal, nameShares, nameGroups, nameTransactions, nameBrokers, namePartitions},
+		{nameAdmin, nameBackup, nameTier, nameRemoteFetch, namePartitions},
+		{nameRegistryHTTP, nameRegistry, nameRegistryLog, namePartitions},
+		{namePartitions, nameMetadata, nameRaft, nameAudit, nameStorage},
+	} {
+		got := table.inStopOrder().filter(func(c *child) bool { return slices.Contains(chain, c.name) }).names()
+		if !slices.Equal(got, chain) {
+			t.Errorf("got the stop order %v, want %v", got, chain)
+		}
+	}
+	policies := map[string]restartPolicy{nameStorage: never, nameMetadata: withRaft, namePartitions: withRaft}
+	for _, child := range table {
+		drains := child.kafka || child.name == nameRegistryHTTP
+		if child.restart != policies[child.name] || child.poison != (child.name == nameAudit) || drains != (child.drainAs != "") {
+			t.Errorf("%s has the wrong restart policy or way to stop: %+v", child.name, child)
+		}
+	}
+}

@@ -66,7 +66,7 @@ func (a *Actor) onTerminated(c *kit.Context, m kit.Terminated) {
 	switch child := a.children.named(name); {
 	case a.phase == stopping, a.phase == failed:
 		a.maybeStopped(c)
-	case child == nil: // The actor was a subscriber until just now.
+	case child == nil: // Only the children of the table are restarted.
 	case child.restart == never:
 		a.onFatal(c, fmt.Errorf("%s stopped", name))
 	default:

@@ -33,7 +33,7 @@ func aclProblems(rules acl.Set) (problems []string) {
 	named, total := rules.Unusable(maxNamedACLs)
 	for _, rule := range named {
 		problems = append(problems, fmt.Sprintf("the ACL %s matches no client. %s. Add the rule that was meant, "+
-			"then delete this rule with acl remove", rule, *protocol.MessageOf(rule.CheckUsable())))
+			"then delete this one with acl remove", rule, *protocol.MessageOf(rule.CheckUsable())))
 	}
 	if more := total - len(named); more == 1 {
 		problems = append(problems, "1 more ACL matches no client; acl list marks it")
