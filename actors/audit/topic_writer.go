@@ -42,7 +42,7 @@ type Topic struct {
 	Image    func() *image.Image
 	Replicas *partition.Table
 	Leaders  *partition.Leaders // nil: there are no other nodes
-	Links    interface{ Link(node int32) kit.Address }
+	Links    link.Links
 	Metadata kit.Address
 	Low      func() bool // the disk is nearly full: clients cannot write either
 }
@@ -247,13 +247,15 @@ func (w *topicWriter) finishWrite(c *kit.Context, err error) {
 // onIncoming writes the records of another node.
 func (w *topicWriter) onIncoming(c *kit.Context, m link.Incoming) {
 	kept, err := w.topic.Image().Topic(image.AuditTopic), errNoLeader
-	switch records, ok := appendMethod.Accept(m); {
-	case !ok:
-		return
+	switch {
 	case kept == nil:
 	case len(w.forwarded) >= maxForwarded:
 		err = link.ErrBusy
 	default:
+		records, ok := appendMethod.Accept(m)
+		if !ok {
+			return
+		}
 		_, replica := w.leader(kept)
 		err = w.propose(c, replica, records, w.last+1)
 	}

@@ -12,7 +12,6 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/chronik-go/chronik/actors/kit"
-	"github.com/chronik-go/chronik/actors/ops/backup/chunks"
 	"github.com/chronik-go/chronik/actors/ops/backup/jobs"
 	"github.com/chronik-go/chronik/internal/backoff"
 	"github.com/chronik-go/chronik/raftactor/link"
@@ -122,16 +121,20 @@ func (a *Actor) onIncoming(c *kit.Context, m link.Incoming) {
 		healthMethod.Answer(m, a.ownHealth(a.options.UploadProblem.Load()), nil)
 		return
 	}
-	leader, response := a.options.Node.Chunks, chunks.Response{}
+	leader := a.options.Node.Chunks
 	a.tasks.Go(c, func(ctx context.Context) error {
 		ctx, cancel := context.WithTimeout(ctx, m.Timeout)
 		defer cancel()
 		request, err := jobs.ChunksMethod.Request.Decode(m.Body)
-		if err == nil {
-			response, err = leader.Serve(ctx, request)
+		if err != nil {
+			return err
 		}
-		return err
-	}, func(err error) any { return served{m, response, err} })
+		response, err := leader.Serve(ctx, request)
+		if err != nil {
+			return err
+		}
+		return jobs.ChunksMethod.TryAnswer(m, response)
+	}, func(err error) any { return served{m, err} })
 }
 
 // arm schedules a due message after a delay, capped at the backup interval.

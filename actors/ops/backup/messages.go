@@ -2,7 +2,6 @@ package backup
 
 import (
 	"github.com/chronik-go/chronik/actors/kit"
-	"github.com/chronik-go/chronik/actors/ops/backup/chunks"
 	"github.com/chronik-go/chronik/actors/ops/backup/jobs"
 	"github.com/chronik-go/chronik/raftactor/link"
 )
@@ -92,14 +91,17 @@ type probed struct {
 // IsReply implements kit.Reply: the actor may have stopped.
 func (probed) IsReply() {}
 
-// served brings the answer to a request of another node.
+// served says that the task for a request of another node has ended. Without an error, it has answered.
 type served struct {
-	call     link.Incoming
-	response chunks.Response
-	err      error
+	call link.Incoming
+	err  error
 }
 
-func (m served) answer() { jobs.ChunksMethod.Answer(m.call, m.response, m.err) }
+func (m served) answer() {
+	if m.err != nil {
+		m.call.Refuse(m.err)
+	}
+}
 
-// Refuse sends the response to the other node even though the actor has stopped.
+// Refuse sends the task's error to the other node even though the actor has stopped.
 func (m served) Refuse(error) { m.answer() }
