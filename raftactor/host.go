@@ -107,9 +107,7 @@ func newHost(config Config) *host {
 	if config.NodeOf == nil {
 		config.NodeOf = nodeOf
 	}
-	if config.TailBytes == 0 {
-		config.TailBytes = defaultTailBytes
-	}
+	config.TailBytes = cmp.Or(config.TailBytes, defaultTailBytes)
 	if config.Lost == nil {
 		config.Lost = new(OfflineReplicas)
 	}

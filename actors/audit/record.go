@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"cmp"
 	"encoding/json"
 	"time"
 
@@ -45,9 +46,7 @@ func recordOf(e *Event) Record {
 		Time: e.Time.UTC(), Kind: e.Kind.String(), Principal: e.Principal, Host: e.Host, Listener: e.Listener,
 		Client: e.Client, Action: e.Action, Resources: e.Resources, Outcome: e.Outcome, Reason: e.Reason,
 	}
-	if r.Outcome == "" {
-		r.Outcome = done
-	}
+	r.Outcome = cmp.Or(r.Outcome, done)
 	return r
 }
 

@@ -194,9 +194,7 @@ func (c *Config) completeRaft(found *problems) {
 		return
 	}
 	c.Bind.Raft = bound
-	if c.Advertise.Raft == "" {
-		c.Advertise.Raft = own
-	}
+	c.Advertise.Raft = cmp.Or(c.Advertise.Raft, own)
 	bindHost, bindPort, _ := net.SplitHostPort(bound) // hostPort just made it
 	if wildcard(bindHost) {
 		bindHost, _, _ = net.SplitHostPort(cmp.Or(c.Advertise.Kafka, c.ownKafka())) // There may be no address.

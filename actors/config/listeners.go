@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"net"
 	"slices"
@@ -104,9 +105,7 @@ func (c *Config) completeListeners(found *problems) (notes []string) {
 			fmt.Sprintf("%d are listed; at most %d can be", len(c.Listeners), maxListeners))
 		return nil
 	}
-	if c.Bind.Kafka == "" {
-		c.Bind.Kafka = Off
-	}
+	c.Bind.Kafka = cmp.Or(c.Bind.Kafka, Off)
 	c.Listeners = slices.Clone(c.Listeners) // the caller's stay as they are
 	names, addresses := map[string]bool{}, map[string]string{}
 	if c.Bind.Kafka != Off {

@@ -51,18 +51,10 @@ func (v validator) remote(r *Remote, dataDir string) {
 // fillIn gives the defaults to programs that build a Config without this section, or with only a URL.
 func (r *Remote) fillIn() {
 	usual := Default().Remote
-	if r.CacheBytes == 0 {
-		r.CacheBytes = usual.CacheBytes
-	}
-	if r.Lag == 0 {
-		r.Lag = usual.Lag
-	}
-	if r.Grace == 0 {
-		r.Grace = usual.Grace
-	}
-	if r.BackupInterval == 0 {
-		r.BackupInterval = usual.BackupInterval
-	}
+	r.CacheBytes = cmp.Or(r.CacheBytes, usual.CacheBytes)
+	r.Lag = cmp.Or(r.Lag, usual.Lag)
+	r.Grace = cmp.Or(r.Grace, usual.Grace)
+	r.BackupInterval = cmp.Or(r.BackupInterval, usual.BackupInterval)
 	r.BackupTopics = keyword(r.BackupTopics, usual.BackupTopics)
 	r.Addressing = keyword(r.Addressing, usual.Addressing)
 	r.Encryption = keyword(r.Encryption, usual.Encryption)

@@ -1,6 +1,7 @@
 package metadata
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/chronik-go/chronik/actors/kit"
@@ -44,9 +45,7 @@ func (a *Actor) bootstrapStatus() bootstrapStatus {
 		without:    a.bootstrap.without,
 		hears:      a.clustered() && a.bootstrap.hears(a.reached()),
 	}
-	if s.cluster == "" {
-		s.cluster = a.options.ClusterID
-	}
+	s.cluster = cmp.Or(s.cluster, a.options.ClusterID)
 	identity := a.options.Identity
 	if identity != nil {
 		s.initialVoters = identity.InitialVoters()

@@ -2,6 +2,7 @@ package vfs
 
 import (
 	"errors"
+	"maps"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -49,9 +50,7 @@ func (n *inodes) rename(from, to string) {
 	if to == "" {
 		return
 	}
-	for name, node := range moved {
-		n.named[name] = node
-	}
+	maps.Copy(n.named, moved)
 }
 
 // lose performs a write that the disk will not get.

@@ -1,10 +1,10 @@
 package vfs
 
 import (
+	"cmp"
 	"fmt"
 	"io/fs"
 	"path"
-	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -191,12 +191,7 @@ func (m *Mem) List(dir string) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	names := make([]string, 0, len(node.names))
-	for name := range node.names {
-		names = append(names, name)
-	}
-	slices.Sort(names)
-	return names, nil
+	return sortedKeys(node.names), nil
 }
 
 // Stat implements FS.
@@ -269,10 +264,7 @@ func (m *Mem) Lock(name string) (File, error) {
 func (m *Mem) Free(string) (Space, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	total := m.capacity
-	if total == 0 {
-		total = 1 << 40
-	}
+	total := cmp.Or(m.capacity, 1<<40)
 	return Space{Free: max(total-m.used, 0), Total: total}, nil
 }
 

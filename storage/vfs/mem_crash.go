@@ -1,6 +1,7 @@
 package vfs
 
 import (
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"syscall"
@@ -86,9 +87,7 @@ func (c *crash) node(old *memNode) *memNode {
 
 func (c *crash) directory(old, fresh *memNode) {
 	names := make(map[string]*memNode, len(old.durableNames))
-	for name, node := range old.durableNames {
-		names[name] = node
-	}
+	maps.Copy(names, old.durableNames)
 	c.decide(old.changes)
 	for _, change := range old.changes {
 		if change.durable || !c.survives[change] {

@@ -1,6 +1,7 @@
 package wal
 
 import (
+	"cmp"
 	"crypto/rand"
 	"encoding/binary"
 	"path"
@@ -53,18 +54,12 @@ func (o Options) withDefaults(dir string) Options {
 	if o.Root == "" {
 		o.Root = path.Dir(dir)
 	}
-	if o.FileBytes == 0 {
-		o.FileBytes = 64 << 20
-	}
+	o.FileBytes = cmp.Or(o.FileBytes, 64<<20)
 	o.FileBytes = alignUp(min(max(o.FileBytes, 4*pageSize), maxFileBytes), pageSize)
-	if o.InitialFileBytes == 0 {
-		o.InitialFileBytes = o.FileBytes
-	}
+	o.InitialFileBytes = cmp.Or(o.InitialFileBytes, o.FileBytes)
 	o.InitialFileBytes = alignUp(min(max(o.InitialFileBytes, 4*pageSize), o.FileBytes), pageSize)
 	o.Spares = max(o.Spares, 3)
-	if o.KeepSpares == 0 {
-		o.KeepSpares = 8
-	}
+	o.KeepSpares = cmp.Or(o.KeepSpares, 8)
 	o.KeepSpares = max(o.KeepSpares, o.Spares)
 	if o.Incarnation == nil {
 		o.Incarnation = randomIncarnation

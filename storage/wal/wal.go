@@ -2,7 +2,6 @@ package wal
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/chronik-go/chronik/storage/vfs"
 )
@@ -129,12 +128,7 @@ func (w *WAL) writeSeal() error {
 
 // Groups returns the ids of all groups, ascending.
 func (w *WAL) Groups() []GroupID {
-	ids := make([]GroupID, 0, len(w.groups))
-	for id := range w.groups {
-		ids = append(ids, id)
-	}
-	slices.Sort(ids)
-	return ids
+	return sortedKeys(w.groups)
 }
 
 // fail remembers the first failure; nothing is written after it.

@@ -5,6 +5,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -43,7 +44,7 @@ type client struct {
 func (c client) verify(state tls.ConnectionState) error {
 	presented := state.PeerCertificates[0] // package tls refuses a server without one
 	own, ownErr := certificatesOf(c.files.Cert)
-	if len(own) > 0 && isIn(presented, own) {
+	if len(own) > 0 && slices.ContainsFunc(own, presented.Equal) {
 		return nil
 	}
 	var authorities []*x509.Certificate
@@ -83,12 +84,9 @@ func (c client) isFor(presented *x509.Certificate, own []*x509.Certificate) bool
 	for _, one := range own {
 		names = append(names, namesOf(one)...)
 	}
-	for _, name := range names {
-		if presented.VerifyHostname(name) == nil {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(names, func(name string) bool {
+		return presented.VerifyHostname(name) == nil
+	})
 }
 
 func namesOf(one *x509.Certificate) []string {
@@ -118,13 +116,4 @@ func certificatesOf(path string) ([]*x509.Certificate, error) {
 	}
 	bundle, err := read.Bundle(pemfile.Servers)
 	return bundle.CAs, err
-}
-
-func isIn(one *x509.Certificate, list []*x509.Certificate) bool {
-	for _, other := range list {
-		if one.Equal(other) {
-			return true
-		}
-	}
-	return false
 }

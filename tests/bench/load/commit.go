@@ -4,7 +4,6 @@ package main
 
 import (
 	"fmt"
-	"runtime"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -21,28 +20,14 @@ const (
 // commit keeps one offset commit in flight on each connection, each for a group of its own that has no
 // members: what is measured is the way of a commit through the coordinator, the log and back.
 func commit(t task) (any, error) {
-	runtime.LockOSThread()
-	sockets := make([]*socket, t.connections)
-	frames := make([][]byte, t.connections)
-	for i := range sockets {
-		var err error
-		if sockets[i], err = dial(t.broker); err != nil {
-			return nil, err
-		}
-		defer sockets[i].close()
+	return keepInFlight(t, func(i int, s *socket) ([]byte, error) {
 		group := fmt.Sprintf("bench-%d", i)
-		if err := awaitCoordinator(sockets[i], group); err != nil {
+		if err := awaitCoordinator(s, group); err != nil {
 			return nil, err
 		}
-		frames[i] = commitFrame(group, t.topic, i%t.partitions)
-		if err := committed(sockets[i], frames[i]); err != nil {
-			return nil, err
-		}
-	}
-	if t.connections == 1 {
-		return oneByOne(sockets[0], frames[0], t.duration)
-	}
-	return multiplex(sockets, frames, t.duration)
+		frame := commitFrame(group, t.topic, i%t.partitions)
+		return frame, committed(s, frame)
+	})
 }
 
 // awaitCoordinator repeats FindCoordinator until the group has a coordinator.

@@ -17,6 +17,15 @@ import (
 
 // small keeps one small produce request in flight on each connection.
 func small(t task) (any, error) {
+	return keepInFlight(t, func(i int, s *socket) ([]byte, error) {
+		frame := produceFrame(t.topic, i%t.partitions)
+		// A new topic may not be served at once.
+		return frame, retry(s, frame, produceErrorCode)
+	})
+}
+
+// keepInFlight opens the task's connections, and repeats on each the request that prepare returns for it.
+func keepInFlight(t task, prepare func(i int, s *socket) ([]byte, error)) (any, error) {
 	runtime.LockOSThread()
 	sockets := make([]*socket, t.connections)
 	frames := make([][]byte, t.connections)
@@ -26,9 +35,7 @@ func small(t task) (any, error) {
 			return nil, err
 		}
 		defer sockets[i].close()
-		frames[i] = produceFrame(t.topic, i%t.partitions)
-		// A new topic may not be served at once.
-		if err := retry(sockets[i], frames[i], produceErrorCode); err != nil {
+		if frames[i], err = prepare(i, sockets[i]); err != nil {
 			return nil, err
 		}
 	}

@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/internal/backoff"
 )
 
 // sizes are the amounts of data and state in the scenarios that run on dedicated nodes.
@@ -148,18 +150,9 @@ func poll(ctx context.Context, what string, interval time.Duration, check func()
 		if done, err := check(); done || err != nil {
 			return err
 		}
-		if err := sleep(ctx, interval); err != nil {
+		if err := backoff.Sleep(ctx, interval); err != nil {
 			return fmt.Errorf("%s: %w", what, err)
 		}
-	}
-}
-
-func sleep(ctx context.Context, duration time.Duration) error {
-	select {
-	case <-time.After(duration):
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/internal/backoff"
 	stats "github.com/chronik-go/chronik/tests/bench"
 )
 
@@ -62,7 +63,7 @@ func allocations(ctx context.Context, b *bench, s *system) (figures, error) {
 
 // idleRSS leaves the first node idle for a while, and returns its resident memory in bytes.
 func (b *bench) idleRSS(ctx context.Context, s *system) (float64, error) {
-	if err := sleep(ctx, b.sizes.idleTime); err != nil {
+	if err := backoff.Sleep(ctx, b.sizes.idleTime); err != nil {
 		return 0, err
 	}
 	rss, err := stats.RSS(s.nodes[0].pid())

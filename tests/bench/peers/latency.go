@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/chronik-go/chronik/internal/backoff"
 	stats "github.com/chronik-go/chronik/tests/bench"
 )
 
@@ -84,10 +85,9 @@ func paceRestart(ctx context.Context, b *bench, s *system) (figures, error) {
 			return nil, err
 		}
 		defer background.stop()
-		select {
-		case <-time.After(b.paced() / 2): // into the run, which begins to count after its warm-up
-		case <-ctx.Done():
-			return nil, ctx.Err()
+		// Wait into the run, which begins to count after its warm-up.
+		if err := backoff.Sleep(ctx, b.paced()/2); err != nil {
+			return nil, err
 		}
 		follower := s.nodes[(leader+1)%len(s.nodes)]
 		follower.kill()

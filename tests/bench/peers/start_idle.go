@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/chronik-go/chronik/internal/backoff"
 	stats "github.com/chronik-go/chronik/tests/bench"
 )
 
@@ -87,7 +88,7 @@ func idleFor(ctx context.Context, s *system, duration time.Duration) (figures, e
 		return nil, err
 	}
 	begun := time.Now()
-	if err := sleep(ctx, duration); err != nil {
+	if err := backoff.Sleep(ctx, duration); err != nil {
 		return nil, err
 	}
 	after, err := usageOf(s.nodes)

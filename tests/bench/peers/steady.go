@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/chronik-go/chronik/internal/backoff"
 	stats "github.com/chronik-go/chronik/tests/bench"
 )
 
@@ -87,7 +88,10 @@ func (f flood) runSteady(ctx context.Context, b *bench, s *system) (figures, err
 		}
 	}()
 	var samples []sample
-	for begun := time.Now(); time.Since(begun)+sampleInterval < b.steady && sleep(ctx, sampleInterval) == nil; {
+	for begun := time.Now(); time.Since(begun)+sampleInterval < b.steady; {
+		if backoff.Sleep(ctx, sampleInterval) != nil {
+			break
+		}
 		one, err := s.sample(ctx, f, begun)
 		if err != nil {
 			fail(err)

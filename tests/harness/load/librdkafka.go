@@ -3,6 +3,7 @@ package load
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	_ "embed"
 	"errors"
@@ -38,10 +39,7 @@ func FindLibrdkafka(ctx context.Context, folder string) (*Librdkafka, error) {
 	if _, err := exec.LookPath("kcat"); err == nil {
 		return &Librdkafka{Name: "kcat"}, nil
 	}
-	python := os.Getenv(pythonVariable)
-	if python == "" {
-		python = "python3"
-	}
+	python := cmp.Or(os.Getenv(pythonVariable), "python3")
 	if err := exec.CommandContext(ctx, python, "-c", "import confluent_kafka").Run(); err != nil {
 		return nil, fmt.Errorf("neither kcat nor confluent-kafka for %s is installed: %w", python, err)
 	}

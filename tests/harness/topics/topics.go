@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/internal/backoff"
 	"github.com/chronik-go/chronik/tests/harness/node"
 )
 
@@ -126,9 +127,7 @@ func Offsets(
 		if !errors.Is(err, kerr.LeaderNotAvailable) && !errors.Is(err, kerr.NotLeaderForPartition) {
 			return offsets, err
 		}
-		select {
-		case <-time.After(between):
-		case <-ctx.Done():
+		if backoff.Sleep(ctx, between) != nil {
 			return nil, err
 		}
 	}
