@@ -3,6 +3,7 @@ package show
 import (
 	"fmt"
 	"strconv"
+	"strings"
 	"time"
 )
 
@@ -57,4 +58,13 @@ func Time(length time.Duration) string {
 		return length.Round(100 * time.Microsecond).String()
 	}
 	return length.Round(time.Microsecond).String()
+}
+
+// IDs writes the ids of nodes in the given order, with separator between them.
+func IDs(ids []int32, separator string) string {
+	texts := make([]string, len(ids))
+	for i, id := range ids {
+		texts[i] = fmt.Sprint(id)
+	}
+	return strings.Join(texts, separator)
 }

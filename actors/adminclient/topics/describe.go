@@ -129,15 +129,15 @@ func (t *Description) printPartitions(s *ops.Session) error {
 	table := s.Table(titles...)
 	for i := range t.Details {
 		p := &t.Details[i]
-		leader, inSync := show.Right(fmt.Sprint(p.Leader)), show.Marked(nodes(p.InSync), nil)
+		leader, inSync := show.Right(fmt.Sprint(p.Leader)), show.Marked(show.IDs(p.InSync, ", "), nil)
 		if p.Leader < 0 {
 			leader = show.Marked("none", s.Bad)
 		}
 		if len(p.InSync) < len(p.Replicas) {
-			inSync = show.Marked(nodes(p.InSync), s.Odd)
+			inSync = show.Marked(show.IDs(p.InSync, ", "), s.Odd)
 		}
 		row := []any{
-			p.Partition, leader, nodes(p.Replicas), inSync, countCell(p.Start), countCell(p.End),
+			p.Partition, leader, show.IDs(p.Replicas, ", "), inSync, countCell(p.Start), countCell(p.End),
 			countCell(p.Records()), bytesCell(p.Bytes),
 		}
 		if p.Tiers != nil {

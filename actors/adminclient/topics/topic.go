@@ -4,7 +4,6 @@ import (
 	"encoding/base64"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
@@ -138,15 +137,6 @@ func text(number *int64, unit func(int64) string) string {
 		return unknown
 	}
 	return unit(*number)
-}
-
-// nodes writes a list of nodes: "1, 2, 3".
-func nodes(ids []int32) string {
-	texts := make([]string, len(ids))
-	for i, id := range ids {
-		texts[i] = fmt.Sprint(id)
-	}
-	return strings.Join(texts, ", ")
 }
 
 // compareUnknownLast orders the larger number first and those that are unknown last.

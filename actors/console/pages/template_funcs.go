@@ -21,7 +21,7 @@ func functions() template.FuncMap {
 		"time":   timeElement,
 		"path":   url.PathEscape,
 		"plural": show.Counted[int],
-		"join":   func(values any, by string) string { return joined(values, by) },
+		"join":   joined,
 		"mood":   groupMood,
 		"full":   full,
 		"soon":   func(at time.Time) bool { return time.Until(at) < soon },

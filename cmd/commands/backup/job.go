@@ -1,7 +1,6 @@
 package backup
 
 import (
-	"fmt"
 	"net/http"
 	"time"
 
@@ -74,8 +73,5 @@ func (m *meter) end() {
 
 // counted writes a number with its noun.
 func counted[T int | int64](number T, noun string) string {
-	if number == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%s %ss", show.Count(int64(number)), noun)
+	return show.Counted(number, noun, noun+"s")
 }

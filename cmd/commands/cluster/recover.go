@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strings"
 
+	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/raftactor/group"
@@ -71,7 +71,7 @@ func (r *Recover) Run(settings *config.Config, out io.Writer) (err error) {
 	fmt.Fprintf(out, "node %d is now the only voter: start it, and remove the lost nodes\n", settings.NodeID)
 	if len(others) > 1 {
 		fmt.Fprintf(out, "nodes %s must not come back with their data: empty their directories first\n",
-			joined(others))
+			show.IDs(others, ", "))
 	}
 	return nil
 }
@@ -96,11 +96,7 @@ func (r *Recover) check(others []int32) error {
 		return errors.New("this node is the only voter already: start it")
 	case missed:
 		return fmt.Errorf("other nodes vote on the metadata too (%s): start those that are not lost, since a "+
-			"majority is enough; if there is none, name all others with --without", joined(others))
+			"majority is enough; if there is none, name all others with --without", show.IDs(others, ", "))
 	}
 	return nil
-}
-
-func joined(nodes []int32) string {
-	return strings.ReplaceAll(strings.Trim(fmt.Sprint(nodes), "[]"), " ", ", ")
 }

@@ -115,7 +115,7 @@ func (w *removalWatcher) poll(ctx context.Context) (done bool, err error) {
 	case admin.NodeRemoved:
 		if w.request.Force && len(w.controllers) > 1 {
 			printLine(w.out, "warning: the controller has changed meanwhile, so partitions that lost their "+
-				"majority may be missing above; the logs of nodes %s name them all", joined(w.controllers))
+				"majority may be missing above; the logs of nodes %s name them all", show.IDs(w.controllers, ", "))
 		}
 		printLine(w.out, "node %d has left", p.ID)
 		return true, nil

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/adminclient/show"
@@ -192,13 +191,7 @@ func nodeName(id int32) string {
 	return fmt.Sprint(id)
 }
 
-func list(ids []int32) string {
-	texts := make([]string, len(ids))
-	for i, id := range ids {
-		texts[i] = fmt.Sprint(id)
-	}
-	return orDash(strings.Join(texts, ","))
-}
+func list(ids []int32) string { return orDash(show.IDs(ids, ",")) }
 
 // end writes a table with an empty line behind it.
 func end(out *show.Printer, table *show.Table) {

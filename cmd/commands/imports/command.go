@@ -84,7 +84,8 @@ func (c *Command) Run(s *session.Session) error {
 	if err := r.checkTarget(s.Context); err != nil {
 		return err
 	}
-	if err := s.Confirm(c.Yes, fmt.Sprintf("Copy %s?", counted(len(r.Topics), "topic", "topics"))); err != nil {
+	question := fmt.Sprintf("Copy %s?", show.Counted(len(r.Topics), "topic", "topics"))
+	if err := s.Confirm(c.Yes, question); err != nil {
 		return err
 	}
 	if err := r.work(s); err != nil {
@@ -224,7 +225,7 @@ func (r *run) report(s *session.Session) error {
 		upTo = fmt.Sprintf(" They have all that was committed at %s.", r.UpTo.Format(time.TimeOnly))
 	}
 	err := s.Line("%s copied%s: %s offsets, %s in %s (%s/s).%s",
-		counted(len(r.active()), "topic", "topics"), compared, show.Count(records), show.Bytes(r.Bytes),
+		show.Counted(len(r.active()), "topic", "topics"), compared, show.Count(records), show.Bytes(r.Bytes),
 		show.Time(time.Duration(r.Seconds*float64(time.Second))), show.Bytes(rate), upTo)
 	placed := 0
 	for _, one := range r.Groups {
@@ -236,11 +237,11 @@ func (r *run) report(s *session.Session) error {
 		}
 	}
 	if err == nil {
-		err = s.Line("%s, %s.", counted(placed, "group has its positions", "groups have their positions"),
-			counted(r.ACLs, "ACL added", "ACLs added"))
+		err = s.Line("%s, %s.", show.Counted(placed, "group has its positions", "groups have their positions"),
+			show.Counted(r.ACLs, "ACL added", "ACLs added"))
 	}
 	if err == nil && r.ACLsRemoved > 0 {
-		err = s.Line("%s.", counted(r.ACLsRemoved, "revoked ACL removed", "revoked ACLs removed"))
+		err = s.Line("%s.", show.Counted(r.ACLsRemoved, "revoked ACL removed", "revoked ACLs removed"))
 	}
 	if len(r.Users) > 0 {
 		s.Note("No cluster gives out passwords, so users have to be made anew: %s.", strings.Join(r.Users, ", "))
@@ -259,11 +260,4 @@ func (r *run) problem() error {
 			"when they have ended", few(r.Open)))
 	}
 	return errors.Join(all...)
-}
-
-func counted(number int, one, many string) string {
-	if number == 1 {
-		return "1 " + one
-	}
-	return show.Count(int64(number)) + " " + many
 }
