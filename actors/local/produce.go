@@ -11,7 +11,6 @@ import (
 	"github.com/chronik-go/chronik/actors/request/produce"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
-	"github.com/chronik-go/chronik/raftactor/group"
 )
 
 // produceVersion is the last version of the Produce API that identifies topics by name.
@@ -70,7 +69,7 @@ func (a *Actor) beginProduce(c *kit.Context, number uint64) (verifying bool) {
 	a.byChild[one.child.ID()] = number
 	w.proposals = proposals
 	if !unverified {
-		one.propose(nil)
+		produce.Propose(one.writing.proposals, one.child, nil)
 		return false
 	}
 	if key := one.produce.orderKey(); len(a.held[key]) == 0 {
@@ -79,22 +78,10 @@ func (a *Actor) beginProduce(c *kit.Context, number uint64) (verifying bool) {
 	return true
 }
 
-// propose sends the appends, except for those with one of the refused tokens.
-func (p *pending) propose(refused []uint64) {
-	for i := range p.writing.proposals {
-		one := &p.writing.proposals[i]
-		if len(refused) > 0 && refused[0] == one.Token {
-			refused = refused[1:]
-			continue
-		}
-		one.Replica.Core.Tell(group.Propose{Request: one.Append, ReplyTo: p.child, Token: one.Token})
-	}
-}
-
 // onVerified proposes the appends that have passed schema validation and transaction verification.
 func (a *Actor) onVerified(c *kit.Context, m produce.Verified) {
 	if one := a.open[m.Slot]; one != nil && one.writing != nil {
-		one.propose(m.Refused)
+		produce.Propose(one.writing.proposals, one.child, m.Refused)
 		a.unhold(c, one.produce.orderKey(), m.Slot)
 	}
 }

@@ -1,6 +1,7 @@
 package coordinatorkit
 
 import (
+	"errors"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
@@ -72,4 +73,20 @@ func (p *Proposals[W]) CheckTimeouts(c *kit.Context) {
 		}
 	}
 	p.checked = p.last
+}
+
+// CodeOf maps the errors of the partition's Raft group to codes for clients, as Kafka does: after a loss of
+// leadership this is not the coordinator any more, and a busy group makes the client retry. Any other error
+// maps to other.
+func CodeOf(err error, other protocol.Code) protocol.Code {
+	var notLeader group.ErrNotLeader
+	switch {
+	case err == nil:
+		return protocol.None
+	case errors.As(err, &notLeader), errors.Is(err, group.ErrLostLeadership), errors.Is(err, kit.ErrStopped):
+		return protocol.NotCoordinator
+	case errors.Is(err, group.ErrBusy):
+		return protocol.CoordinatorNotAvailable
+	}
+	return other
 }

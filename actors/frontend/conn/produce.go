@@ -9,7 +9,6 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/request/produce"
 	"github.com/chronik-go/chronik/protocol"
-	"github.com/chronik-go/chronik/raftactor/group"
 )
 
 // queuedProduce is a produce request whose appends wait. The first one is being verified by its write actor;
@@ -81,27 +80,15 @@ func (a *Actor) beginProduce(c *kit.Context, h *queuedProduce) (verifying bool) 
 	p.child, p.gather = h.child, gather
 	h.proposals = proposals
 	if !verifying {
-		h.propose(nil)
+		produce.Propose(h.proposals, h.child, nil)
 	}
 	return verifying
-}
-
-// propose sends the appends, except for those with one of the refused tokens.
-func (h *queuedProduce) propose(refused []uint64) {
-	for i := range h.proposals {
-		one := &h.proposals[i]
-		if len(refused) > 0 && refused[0] == one.Token {
-			refused = refused[1:]
-			continue
-		}
-		one.Replica.Core.Tell(group.Propose{Request: one.Append, ReplyTo: h.child, Token: one.Token})
-	}
 }
 
 // onVerified proposes the batches that have passed schema validation and transaction verification.
 func (a *Actor) onVerified(c *kit.Context, m produce.Verified) {
 	if a.isFirstHeld(m.Slot) {
-		a.produces[0].propose(m.Refused)
+		produce.Propose(a.produces[0].proposals, a.produces[0].child, m.Refused)
 		a.unhold()
 		a.proposeHeld(c)
 	}

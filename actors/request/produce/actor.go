@@ -144,3 +144,18 @@ func (a *Actor) onStopped() {
 		a.validating.End()
 	}
 }
+
+// Propose sends the appends of a request, except for those with one of the refused tokens, which are in the
+// order of the proposals. The replies go to replyTo, the actor of the request.
+func Propose(proposals []Proposal, replyTo kit.Address, refused []uint64) {
+	for i := range proposals {
+		proposal := &proposals[i]
+		if len(refused) > 0 && refused[0] == proposal.Token {
+			refused = refused[1:]
+			continue
+		}
+		proposal.Replica.Core.Tell(group.Propose{
+			Request: proposal.Append, ReplyTo: replyTo, Token: proposal.Token,
+		})
+	}
+}

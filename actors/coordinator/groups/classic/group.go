@@ -249,7 +249,7 @@ func (g *Group) remove(m *member, code protocol.Code) {
 }
 
 func (g *Group) endJoin(m *member, code protocol.Code) {
-	g.reply(m.join, joinRefused(code, m.id))
+	g.reply(m.join, JoinRefused(code, m.id))
 	m.join = 0
 }
 

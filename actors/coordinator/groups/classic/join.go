@@ -33,7 +33,7 @@ func Check(r *kmsg.JoinGroupRequest) *kmsg.JoinGroupResponse {
 		longest = max(longest, len(r.Protocols[i].Name))
 	}
 	if longest > math.MaxInt16 {
-		return joinRefused(protocol.InvalidRequest, r.MemberID)
+		return JoinRefused(protocol.InvalidRequest, r.MemberID)
 	}
 	return nil
 }
@@ -46,7 +46,7 @@ func (g *Group) Join(now time.Time, client Client, r *kmsg.JoinGroupRequest, t T
 		if code == protocol.GroupMaxSizeReached {
 			id = ""
 		}
-		g.reply(t, joinRefused(code, id))
+		g.reply(t, JoinRefused(code, id))
 		return
 	}
 	if r.MemberID == "" {
@@ -147,7 +147,7 @@ func (g *Group) joinNew(now time.Time, client Client, r *kmsg.JoinGroupRequest, 
 			g.pending = map[string]time.Time{}
 		}
 		g.pending[id] = now.Add(time.Duration(r.SessionTimeoutMillis) * time.Millisecond)
-		g.reply(t, joinRefused(protocol.MemberIDRequired, id))
+		g.reply(t, JoinRefused(protocol.MemberIDRequired, id))
 		return
 	}
 	g.addJoining(now, client, r, t, id)
@@ -169,14 +169,14 @@ func truncateUTF8(text string, size int) string {
 func (g *Group) joinKnown(now time.Time, client Client, r *kmsg.JoinGroupRequest, t Ticket) {
 	if _, given := g.pending[r.MemberID]; given {
 		if r.InstanceID != nil { // ids are given out to members without an instance only
-			g.reply(t, joinRefused(protocol.UnknownMemberID, r.MemberID))
+			g.reply(t, JoinRefused(protocol.UnknownMemberID, r.MemberID))
 			return
 		}
 		g.addJoining(now, client, r, t, r.MemberID)
 		return
 	}
 	if code := g.check(r.MemberID, r.InstanceID); code != protocol.None {
-		g.reply(t, joinRefused(code, r.MemberID))
+		g.reply(t, JoinRefused(code, r.MemberID))
 		return
 	}
 	m := g.index[r.MemberID]
@@ -195,7 +195,7 @@ func (g *Group) joinKnown(now time.Time, client Client, r *kmsg.JoinGroupRequest
 		g.update(now, client, r, t, m)
 		g.prepareRebalance(now)
 	default:
-		g.reply(t, joinRefused(protocol.UnknownMemberID, r.MemberID))
+		g.reply(t, JoinRefused(protocol.UnknownMemberID, r.MemberID))
 	}
 }
 
@@ -267,7 +267,8 @@ func (g *Group) memberList() []kmsg.JoinGroupResponseMember {
 	return list
 }
 
-func joinRefused(code protocol.Code, id string) *kmsg.JoinGroupResponse {
+// JoinRefused returns the JoinGroup response that carries an error code and a member id.
+func JoinRefused(code protocol.Code, id string) *kmsg.JoinGroupResponse {
 	response := kmsg.NewPtrJoinGroupResponse()
 	response.ErrorCode, response.MemberID, response.Generation = int16(code), id, -1
 	return response

@@ -1,6 +1,7 @@
 package classic
 
 import (
+	"maps"
 	"slices"
 	"time"
 
@@ -88,11 +89,7 @@ func (g *Group) afterRemoval(now time.Time) {
 
 // Tick handles expired deadlines: silent members are removed, rebalances end.
 func (g *Group) Tick(now time.Time) {
-	for id, deadline := range g.pending {
-		if !now.Before(deadline) {
-			delete(g.pending, id)
-		}
-	}
+	maps.DeleteFunc(g.pending, func(_ string, deadline time.Time) bool { return !now.Before(deadline) })
 	for _, m := range slices.Clone(g.members) {
 		if m.expires() && !now.Before(m.deadline) {
 			g.remove(m, protocol.UnknownMemberID)

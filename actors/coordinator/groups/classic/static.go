@@ -108,7 +108,7 @@ func (g *Group) onStaticRejoinSaved(now time.Time, s pendingSave, code protocol.
 		g.reply(s.ticket, s.response)
 		return
 	}
-	g.reply(s.ticket, joinRefused(code, ""))
+	g.reply(s.ticket, JoinRefused(code, ""))
 	if m := g.index[s.now]; m != nil {
 		if !m.waits() && g.index[s.before.id] == nil {
 			g.rename(m, s.before.id)

@@ -24,14 +24,14 @@ func (g *Group) Join(now time.Time, who client, r *kmsg.JoinGroupRequest, topics
 ) *kmsg.JoinGroupResponse {
 	from, code := g.admitClassic(r)
 	if code == protocol.None && from.m == nil {
-		return joinRefused(protocol.MemberIDRequired, g.settings.NewID())
+		return classic.JoinRefused(protocol.MemberIDRequired, g.settings.NewID())
 	}
 	if code != protocol.None {
-		return joinRefused(code, r.MemberID)
+		return classic.JoinRefused(code, r.MemberID)
 	}
 	subscription, err := subscriptionOf(r.Protocols[0].Metadata)
 	if err != nil {
-		return joinRefused(protocol.UnknownServerError, r.MemberID)
+		return classic.JoinRefused(protocol.UnknownServerError, r.MemberID)
 	}
 	next := from.m.withJoin(r, who, subscription)
 	has := ownedPartitions{owned: ownedByName(subscription.OwnedPartitions, topics), idle: true}
@@ -46,12 +46,6 @@ func (g *Group) Join(now time.Time, who client, r *kmsg.JoinGroupRequest, topics
 	kind, chosen := classic.ConsumerType, m.classic.Protocols[0].Name
 	response.MemberID, response.Generation = m.id, m.epoch
 	response.ProtocolType, response.Protocol = &kind, &chosen
-	return response
-}
-
-func joinRefused(code protocol.Code, id string) *kmsg.JoinGroupResponse {
-	response := kmsg.NewPtrJoinGroupResponse()
-	response.ErrorCode, response.MemberID, response.Generation = int16(code), id, -1
 	return response
 }
 

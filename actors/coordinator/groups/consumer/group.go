@@ -1,6 +1,8 @@
 package consumer
 
 import (
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/coordinator/groups/classic"
@@ -164,12 +166,7 @@ func (g *Group) SubscribesTo(topic string) bool {
 }
 
 // ConsumedTopics returns the topics that the members subscribe to, by name or by regular expression.
-func (g *Group) ConsumedTopics() (names []string) {
-	for name := range g.topics {
-		names = append(names, name)
-	}
-	return names
-}
+func (g *Group) ConsumedTopics() []string { return slices.Collect(maps.Keys(g.topics)) }
 
 // Take returns the records of the calls since the last Take. They must be written atomically.
 func (g *Group) Take() []batch.Record {

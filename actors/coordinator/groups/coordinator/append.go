@@ -1,8 +1,7 @@
 package coordinator
 
 import (
-	"errors"
-
+	"github.com/chronik-go/chronik/actors/coordinator/coordinatorkit"
 	"github.com/chronik-go/chronik/actors/coordinator/groups/groupactor"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/partition"
@@ -128,17 +127,6 @@ func (a *Actor) onProposed(c *kit.Context, m group.Proposed) {
 	a.follow(c)
 }
 
-// codeOf maps the errors of the partition's Raft group to codes for clients, as Kafka does: after a loss of
-// leadership this is not the coordinator any more, and a busy group makes the client retry.
-func codeOf(err error) protocol.Code {
-	var notLeader group.ErrNotLeader
-	switch {
-	case err == nil:
-		return protocol.None
-	case errors.As(err, &notLeader), errors.Is(err, group.ErrLostLeadership), errors.Is(err, kit.ErrStopped):
-		return protocol.NotCoordinator
-	case errors.Is(err, group.ErrBusy):
-		return protocol.CoordinatorNotAvailable
-	}
-	return protocol.CodeOf(err) // for example, the producer is fenced or has no ongoing transaction
-}
+// codeOf maps the error of a proposal to a code for clients. The partition's own errors keep their code: for
+// example, the producer is fenced or has no ongoing transaction.
+func codeOf(err error) protocol.Code { return coordinatorkit.CodeOf(err, protocol.CodeOf(err)) }

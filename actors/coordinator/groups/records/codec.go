@@ -3,6 +3,7 @@ package records
 import (
 	"encoding/binary"
 	"errors"
+	"fmt"
 )
 
 // errShort means that a value is truncated or contains an invalid length.
@@ -18,6 +19,12 @@ func (w *writer) int64(v int64) { w.data = binary.BigEndian.AppendUint64(w.data,
 func (w *writer) count(n int)   { w.data = binary.AppendUvarint(w.data, uint64(n)) }
 func (w *writer) list(n int)    { w.count(n + 1) }
 func (w *writer) noTags()       { w.count(0) }
+
+// end ends a value that has no tagged fields, and returns it.
+func (w *writer) end() []byte {
+	w.noTags()
+	return w.data
+}
 
 // plain appends a string with a 16-bit length, as record keys use it.
 func (w *writer) plain(text string) {
@@ -59,8 +66,9 @@ func (w *writer) partitions(p Partitions) {
 
 // reader decodes what writer encodes. After the first error, failed is set and all results are zero.
 type reader struct {
-	data   []byte
-	failed bool
+	data    []byte
+	version int16 // of the value, as open has read it
+	failed  bool
 }
 
 // take returns the next n bytes, which are part of the value.
@@ -174,7 +182,16 @@ func (r *reader) partitions() Partitions {
 	return PartitionsOf(lists)
 }
 
+// end skips the tagged fields that end a value, and returns the reader's error.
+func (r *reader) end() error {
+	r.tags(nil)
+	return r.err()
+}
+
 func (r *reader) err() error {
+	if r.version != 0 {
+		return fmt.Errorf("the value has version %d, which is not known", r.version)
+	}
 	if r.failed {
 		return errShort
 	}

@@ -1,10 +1,6 @@
 package records
 
-import (
-	"fmt"
-
-	"github.com/chronik-go/chronik/protocol/batch"
-)
+import "github.com/chronik-go/chronik/protocol/batch"
 
 // Kind is the type of a record of a consumer, share or streams group. It is stored as the version of the
 // record's key.
@@ -74,33 +70,28 @@ func begin() *writer {
 	return w
 }
 
-// open checks the version of a value.
-func open(data []byte) (*reader, error) {
+// open starts to read a value. If its version is not known, the reader has failed from the start.
+func open(data []byte) *reader {
 	r := &reader{data: data}
-	if version := r.int16(); version != 0 {
-		return nil, fmt.Errorf("the value has version %d, which is not known", version)
+	if r.version = r.int16(); r.version != 0 {
+		r.data, r.failed = nil, true
 	}
-	return r, r.err()
+	return r
 }
 
 // EpochValue encodes the record value of EpochKind and of TargetEpochKind.
 func EpochValue(epoch int32) []byte {
 	w := begin()
 	w.int32(epoch)
-	w.noTags()
-	return w.data
+	return w.end()
 }
 
 // ReadEpoch decodes a value that EpochValue has encoded. Later versions of Kafka add a hash of the topics,
 // which is left alone.
 func ReadEpoch(data []byte) (int32, error) {
-	r, err := open(data)
-	if err != nil {
-		return 0, err
-	}
+	r := open(data)
 	epoch := r.int32()
-	r.tags(nil)
-	return epoch, r.err()
+	return epoch, r.end()
 }
 
 // Topic is a topic that members of a group read.
@@ -121,16 +112,12 @@ func TopicsValue(topics []Topic) []byte {
 		w.list(0)
 		w.noTags()
 	}
-	w.noTags()
-	return w.data
+	return w.end()
 }
 
 // ReadTopics decodes a value that TopicsValue has encoded.
 func ReadTopics(data []byte) ([]Topic, error) {
-	r, err := open(data)
-	if err != nil {
-		return nil, err
-	}
+	r := open(data)
 	var topics []Topic
 	for range r.list() {
 		one := Topic{ID: r.topic(), Name: r.text(), Partitions: r.int32()}
@@ -142,27 +129,21 @@ func ReadTopics(data []byte) ([]Topic, error) {
 		r.tags(nil)
 		topics = append(topics, one)
 	}
-	r.tags(nil)
-	return topics, r.err()
+	return topics, r.end()
 }
 
 // TargetValue encodes the record value of TargetKind.
 func TargetValue(p Partitions) []byte {
 	w := begin()
 	w.partitions(p)
-	w.noTags()
-	return w.data
+	return w.end()
 }
 
 // ReadTarget decodes a value that TargetValue has encoded.
 func ReadTarget(data []byte) (Partitions, error) {
-	r, err := open(data)
-	if err != nil {
-		return nil, err
-	}
+	r := open(data)
 	p := r.partitions()
-	r.tags(nil)
-	return p, r.err()
+	return p, r.end()
 }
 
 // Current is the current assignment of a member.
@@ -181,20 +162,15 @@ func CurrentValue(c *Current) []byte {
 	w.int8(c.State)
 	w.partitions(c.Assigned)
 	w.partitions(c.Revoking)
-	w.noTags()
-	return w.data
+	return w.end()
 }
 
 // ReadCurrent decodes a value that CurrentValue has encoded.
 func ReadCurrent(data []byte) (Current, error) {
-	r, err := open(data)
-	if err != nil {
-		return Current{}, err
-	}
+	r := open(data)
 	c := Current{Epoch: r.int32(), Previous: r.int32(), State: r.int8()}
 	c.Assigned, c.Revoking = r.partitions(), r.partitions()
-	r.tags(nil)
-	return c, r.err()
+	return c, r.end()
 }
 
 // Regex is the topics that a regular expression matches.
@@ -210,17 +186,12 @@ func RegexValue(x *Regex) []byte {
 	w.texts(x.Topics)
 	w.int64(x.Version)
 	w.int64(x.Time)
-	w.noTags()
-	return w.data
+	return w.end()
 }
 
 // ReadRegex decodes a value that RegexValue has encoded.
 func ReadRegex(data []byte) (Regex, error) {
-	r, err := open(data)
-	if err != nil {
-		return Regex{}, err
-	}
+	r := open(data)
 	x := Regex{Topics: r.texts(), Version: r.int64(), Time: r.int64()}
-	r.tags(nil)
-	return x, r.err()
+	return x, r.end()
 }

@@ -41,14 +41,11 @@ func MemberValue(m *Member) []byte {
 	w.int32(m.RebalanceMillis)
 	w.maybeText(m.Assignor)
 	if m.Classic == nil {
-		w.noTags()
-		return w.data
+		return w.end()
 	}
 	payload := m.Classic.encode()
 	w.count(1)
-	w.count(classicTag)
-	w.count(len(payload))
-	w.data = append(w.data, payload...)
+	w.tag(classicTag, payload)
 	return w.data
 }
 
@@ -64,16 +61,12 @@ func (c *ClassicMember) encode() []byte {
 		w.data = append(w.data, c.Protocols[i].Metadata...)
 		w.noTags()
 	}
-	w.noTags()
-	return w.data
+	return w.end()
 }
 
 // ReadMember decodes a value that MemberValue has encoded.
 func ReadMember(data []byte) (Member, error) {
-	r, err := open(data)
-	if err != nil {
-		return Member{}, err
-	}
+	r := open(data)
 	m := Member{InstanceID: r.maybeText(), RackID: r.maybeText(), ClientID: r.text(), ClientHost: r.text()}
 	m.Names, m.Regex, m.RebalanceMillis = r.texts(), r.maybeText(), r.int32()
 	m.Assignor = r.maybeText()

@@ -27,19 +27,14 @@ func ShareMemberValue(m *ShareMember) []byte {
 	w.text(m.ClientID)
 	w.text(m.ClientHost)
 	w.texts(m.Names)
-	w.noTags()
-	return w.data
+	return w.end()
 }
 
 // ReadShareMember decodes a value that ShareMemberValue has encoded.
 func ReadShareMember(data []byte) (ShareMember, error) {
-	r, err := open(data)
-	if err != nil {
-		return ShareMember{}, err
-	}
+	r := open(data)
 	m := ShareMember{RackID: r.maybeText(), ClientID: r.text(), ClientHost: r.text(), Names: r.texts()}
-	r.tags(nil)
-	return m, r.err()
+	return m, r.end()
 }
 
 // ShareEpochValue encodes the record value of ShareEpochKind: the epoch, and a hash of the assignable
@@ -48,19 +43,14 @@ func ShareEpochValue(epoch int32, hash int64) []byte {
 	w := begin()
 	w.int32(epoch)
 	w.int64(hash)
-	w.noTags()
-	return w.data
+	return w.end()
 }
 
 // ReadShareEpoch decodes a value that ShareEpochValue has encoded.
 func ReadShareEpoch(data []byte) (epoch int32, hash int64, err error) {
-	r, err := open(data)
-	if err != nil {
-		return 0, 0, err
-	}
+	r := open(data)
 	epoch, hash = r.int32(), r.int64()
-	r.tags(nil)
-	return epoch, hash, r.err()
+	return epoch, hash, r.end()
 }
 
 // madeTag is the number of the tagged field that says when a target was made, in milliseconds.
@@ -74,9 +64,7 @@ func ShareTargetEpochValue(epoch int32, made time.Time) []byte {
 	payload := &writer{}
 	payload.int64(made.UnixMilli())
 	w.count(1)
-	w.count(madeTag)
-	w.count(len(payload.data))
-	w.data = append(w.data, payload.data...)
+	w.tag(madeTag, payload.data)
 	return w.data
 }
 
@@ -88,19 +76,14 @@ func ShareCurrentValue(c *Current) []byte {
 	w.int32(c.Previous)
 	w.int8(c.State)
 	w.partitions(c.Assigned)
-	w.noTags()
-	return w.data
+	return w.end()
 }
 
 // ReadShareCurrent decodes a value that ShareCurrentValue has encoded.
 func ReadShareCurrent(data []byte) (Current, error) {
-	r, err := open(data)
-	if err != nil {
-		return Current{}, err
-	}
+	r := open(data)
 	c := Current{Epoch: r.int32(), Previous: r.int32(), State: r.int8(), Assigned: r.partitions()}
-	r.tags(nil)
-	return c, r.err()
+	return c, r.end()
 }
 
 // ShareState lists the partitions whose share state is initializing or initialized for a group, and the
@@ -133,16 +116,12 @@ func ShareStateValue(s *ShareState) []byte {
 		w.text(s.Names[topic])
 		w.noTags()
 	}
-	w.noTags()
-	return w.data
+	return w.end()
 }
 
 // ReadShareState decodes a value that ShareStateValue has encoded.
 func ReadShareState(data []byte) (ShareState, error) {
-	r, err := open(data)
-	if err != nil {
-		return ShareState{}, err
-	}
+	r := open(data)
 	s := ShareState{Deleting: map[TopicID]bool{}, Names: map[TopicID]string{}}
 	for _, some := range []*Partitions{&s.Initializing, &s.Initialized} {
 		lists := map[TopicID][]int32{}
@@ -161,6 +140,5 @@ func ReadShareState(data []byte) (ShareState, error) {
 		s.Names[topic], s.Deleting[topic] = r.text(), true
 		r.tags(nil)
 	}
-	r.tags(nil)
-	return s, r.err()
+	return s, r.end()
 }

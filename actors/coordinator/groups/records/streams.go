@@ -52,10 +52,7 @@ func StreamsEpochValue(e *StreamsEpoch) []byte {
 
 // ReadStreamsEpoch decodes a value that StreamsEpochValue has encoded.
 func ReadStreamsEpoch(data []byte) (StreamsEpoch, error) {
-	r, err := open(data)
-	if err != nil {
-		return StreamsEpoch{}, err
-	}
+	r := open(data)
 	e := StreamsEpoch{Epoch: r.int32(), Hash: r.int64(), Validated: -1, Configs: map[string]string{}}
 	r.tags(func(tag int, payload []byte) {
 		field := &reader{data: payload}
@@ -107,16 +104,12 @@ func StreamsMemberValue(m *StreamsMember) []byte {
 		w.noTags()
 	}
 	w.pairs(m.Tags)
-	w.noTags()
-	return w.data
+	return w.end()
 }
 
 // ReadStreamsMember decodes a value that StreamsMemberValue has encoded.
 func ReadStreamsMember(data []byte) (StreamsMember, error) {
-	r, err := open(data)
-	if err != nil {
-		return StreamsMember{}, err
-	}
+	r := open(data)
 	m := StreamsMember{InstanceID: r.maybeText(), RackID: r.maybeText()}
 	m.ClientID, m.ClientHost = r.text(), r.text()
 	m.RebalanceMillis, m.TopologyEpoch, m.ProcessID = r.int32(), r.int32(), r.text()
@@ -125,8 +118,7 @@ func ReadStreamsMember(data []byte) (StreamsMember, error) {
 		r.tags(nil)
 	}
 	m.Tags = r.pairs()
-	r.tags(nil)
-	return m, r.err()
+	return m, r.end()
 }
 
 // StreamsTargetEpochValue encodes the record value of StreamsTargetEpochKind: the epoch, and when the target
@@ -135,8 +127,7 @@ func StreamsTargetEpochValue(epoch int32, made int64) []byte {
 	w := begin()
 	w.int32(epoch)
 	if made == 0 {
-		w.noTags()
-		return w.data
+		return w.end()
 	}
 	w.count(1)
 	at := &writer{}
@@ -147,10 +138,7 @@ func StreamsTargetEpochValue(epoch int32, made int64) []byte {
 
 // ReadStreamsTargetEpoch decodes a value that StreamsTargetEpochValue has encoded.
 func ReadStreamsTargetEpoch(data []byte) (epoch int32, made int64, err error) {
-	r, err := open(data)
-	if err != nil {
-		return 0, 0, err
-	}
+	r := open(data)
 	epoch = r.int32()
 	r.tags(func(tag int, payload []byte) {
 		if tag == timeTag {
@@ -166,19 +154,14 @@ func ReadStreamsTargetEpoch(data []byte) (epoch int32, made int64, err error) {
 func StreamsTargetValue(target Roles) []byte {
 	w := begin()
 	w.roles(target, nil)
-	w.noTags()
-	return w.data
+	return w.end()
 }
 
 // ReadStreamsTarget decodes a value that StreamsTargetValue has encoded.
 func ReadStreamsTarget(data []byte) (Roles, error) {
-	r, err := open(data)
-	if err != nil {
-		return Roles{}, err
-	}
+	r := open(data)
 	target := r.roles(nil)
-	r.tags(nil)
-	return target, r.err()
+	return target, r.end()
 }
 
 // StreamsCurrent is the current assignment of a member.
@@ -198,20 +181,15 @@ func StreamsCurrentValue(c *StreamsCurrent) []byte {
 	w.int8(c.State)
 	w.roles(c.Assigned, c.Since)
 	w.roles(c.Revoking, c.Since)
-	w.noTags()
-	return w.data
+	return w.end()
 }
 
 // ReadStreamsCurrent decodes a value that StreamsCurrentValue has encoded.
 func ReadStreamsCurrent(data []byte) (StreamsCurrent, error) {
-	r, err := open(data)
-	if err != nil {
-		return StreamsCurrent{}, err
-	}
+	r := open(data)
 	c := StreamsCurrent{Epoch: r.int32(), Previous: r.int32(), State: r.int8(), Since: map[Task]int32{}}
 	c.Assigned, c.Revoking = r.roles(c.Since), r.roles(c.Since)
-	r.tags(nil)
-	return c, r.err()
+	return c, r.end()
 }
 
 // Topology is the topology of a Kafka Streams application, as its members send it.
@@ -239,16 +217,12 @@ func StreamsTopologyValue(t *Topology) []byte {
 		}
 		w.noTags()
 	}
-	w.noTags()
-	return w.data
+	return w.end()
 }
 
 // ReadStreamsTopology decodes a value that StreamsTopologyValue has encoded.
 func ReadStreamsTopology(data []byte) (*Topology, error) {
-	r, err := open(data)
-	if err != nil {
-		return nil, err
-	}
+	r := open(data)
 	t := &Topology{Epoch: r.int32()}
 	for range r.list() {
 		s := kmsg.NewStreamsGroupHeartbeatRequestTopologySubtopology()
@@ -268,8 +242,7 @@ func ReadStreamsTopology(data []byte) (*Topology, error) {
 		}
 		t.Subtopologies = append(t.Subtopologies, s)
 	}
-	r.tags(nil)
-	return t, r.err()
+	return t, r.end()
 }
 
 // tag appends a tagged field with its payload.

@@ -110,11 +110,7 @@ func (g *Group) Settle(committed bool) {
 	}
 	g.before = nil
 	g.stateOps.settle(committed)
-	for id := range g.sessions {
-		if g.members[id] == nil {
-			delete(g.sessions, id)
-		}
-	}
+	maps.DeleteFunc(g.sessions, func(id string, _ time.Time) bool { return g.members[id] == nil })
 }
 
 // write queues a record for the log. A nil value is a tombstone.

@@ -52,14 +52,10 @@ func Restore(id string, values map[records.EpochGroupKey][]byte, settings *Setti
 	}
 	for name, m := range metadata {
 		has := current[name]
-		one := &member{
+		g.members[name] = &member{
 			id: name, client: client{ID: m.ClientID, Host: m.ClientHost}, names: m.Names,
-			epoch: has.Epoch, previous: has.Previous, assigned: has.Assigned,
+			epoch: has.Epoch, previous: has.Previous, assigned: has.Assigned, rack: records.OrEmpty(m.RackID),
 		}
-		if m.RackID != nil {
-			one.rack = *m.RackID
-		}
-		g.members[name] = one
 		g.renewSession(now, name)
 	}
 	g.stateOps.loadedEpoch = g.epoch

@@ -2,6 +2,7 @@ package streams
 
 import (
 	"math"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -103,10 +104,5 @@ func checkTopology(t *kmsg.StreamsGroupHeartbeatRequestTopology) error {
 
 // within reports whether all indexes are valid for a list of size elements.
 func within(indexes []int16, size int) bool {
-	for _, at := range indexes {
-		if at < 0 || int(at) >= size {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(indexes, func(at int16) bool { return at < 0 || int(at) >= size })
 }

@@ -25,9 +25,5 @@ func (g *Group) Settle(committed bool) {
 		g.state, g.undone = *g.undo, true
 	}
 	g.undo = nil
-	for id := range g.known {
-		if g.members[id] == nil {
-			delete(g.known, id)
-		}
-	}
+	maps.DeleteFunc(g.known, func(id string, _ *volatileState) bool { return g.members[id] == nil })
 }

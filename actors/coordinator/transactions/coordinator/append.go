@@ -1,8 +1,7 @@
 package coordinator
 
 import (
-	"errors"
-
+	"github.com/chronik-go/chronik/actors/coordinator/coordinatorkit"
 	"github.com/chronik-go/chronik/actors/coordinator/transactions/transaction"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/partition"
@@ -90,7 +89,7 @@ func (a *Actor) onProposed(c *kit.Context, m group.Proposed) {
 	if !open {
 		return
 	}
-	switch code := codeOf(m.Err); {
+	switch code := coordinatorkit.CodeOf(m.Err, protocol.UnknownServerError); {
 	case code == protocol.NotCoordinator:
 		c.Log().Info().Err(m.Err).Msg("transaction write was not committed here; restarting from the log")
 		c.Stop(c.Self())
@@ -102,19 +101,4 @@ func (a *Actor) onProposed(c *kit.Context, m group.Proposed) {
 		}
 		a.confirmed(p.answers, code)
 	}
-}
-
-// codeOf maps the errors of the partition's Raft group to codes for clients, as Kafka does: after a loss of
-// leadership this is not the coordinator any more, and a busy group makes the client retry.
-func codeOf(err error) protocol.Code {
-	var notLeader group.ErrNotLeader
-	switch {
-	case err == nil:
-		return protocol.None
-	case errors.As(err, &notLeader), errors.Is(err, group.ErrLostLeadership), errors.Is(err, kit.ErrStopped):
-		return protocol.NotCoordinator
-	case errors.Is(err, group.ErrBusy):
-		return protocol.CoordinatorNotAvailable
-	}
-	return protocol.UnknownServerError
 }

@@ -53,10 +53,7 @@ func (a *Actor) onSubmitted(c *kit.Context, m metadata.Submitted) {
 	}
 	delete(a.markers.checks, m.Token)
 	delete(a.markers.checking, tp.Topic)
-	code := protocol.None
-	if m.Err != nil {
-		code = protocol.CodeOf(m.Err)
-	}
+	code := protocol.CodeOf(m.Err)
 	topicGone := code == protocol.UnknownTopicOrPartition
 	if code != protocol.None && code != protocol.InvalidTopicException && !topicGone {
 		return // The check is repeated when the markers are retried.

@@ -64,15 +64,13 @@ func OffsetCommit(env *request.Env, client request.Client, r *protocol.Request) 
 
 func commitItem(topic *image.Topic, p *kmsg.OffsetCommitRequestTopicPartition, retention time.Duration,
 ) groupactor.CommitItem {
-	item := groupactor.CommitItem{
+	return groupactor.CommitItem{
 		TopicPartition: offsets.TopicPartition{Topic: topic.Name, Partition: p.Partition},
-		Offset:         records.Offset{TopicID: topic.ID, Offset: p.Offset, LeaderEpoch: p.LeaderEpoch},
-		Retention:      retention,
+		Offset: records.Offset{
+			TopicID: topic.ID, Offset: p.Offset, LeaderEpoch: p.LeaderEpoch, Metadata: records.OrEmpty(p.Metadata),
+		},
+		Retention: retention,
 	}
-	if p.Metadata != nil {
-		item.Metadata = *p.Metadata
-	}
-	return item
 }
 
 // offsetCommitBuilder builds an OffsetCommit response. outcomes has one code for each partition of the

@@ -65,15 +65,13 @@ func TxnOffsetCommit(env *request.Env, client request.Client, r *protocol.Reques
 
 func transactionalItem(topic *image.Topic, p *kmsg.TxnOffsetCommitRequestTopicPartition,
 ) groupactor.CommitItem {
-	item := groupactor.CommitItem{
+	return groupactor.CommitItem{
 		TopicPartition: offsets.TopicPartition{Topic: topic.Name, Partition: p.Partition},
-		Offset:         records.Offset{TopicID: topic.ID, Offset: p.Offset, LeaderEpoch: p.LeaderEpoch},
-		Retention:      -1,
+		Offset: records.Offset{
+			TopicID: topic.ID, Offset: p.Offset, LeaderEpoch: p.LeaderEpoch, Metadata: records.OrEmpty(p.Metadata),
+		},
+		Retention: -1,
 	}
-	if p.Metadata != nil {
-		item.Metadata = *p.Metadata
-	}
-	return item
 }
 
 // transactionalCommit is the task of a TxnOffsetCommit request.
