@@ -97,10 +97,9 @@ func (r recording) finishDrain(t *testing.T, files []string) []string {
 		}
 		return err
 	})
-	if err := c.nodes[drainedNode-1].Stop(t.Context()); err != nil && !strings.Contains(err.Error(), "removed") {
+	if err := c.Nodes[drainedNode-1].Stop(); err != nil && !strings.Contains(err.Error(), "removed") {
 		t.Errorf("stop the drained node: %v", err)
 	}
-	c.nodes[drainedNode-1] = nil
 	c.stop()
 	return slices.Delete(files, drainedNode-1, drainedNode)
 }

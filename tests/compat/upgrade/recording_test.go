@@ -5,18 +5,13 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	"github.com/rs/zerolog"
-
-	"github.com/chronik-go/chronik/actors/broker"
 	"github.com/chronik-go/chronik/actors/config"
-	"github.com/chronik-go/chronik/actors/memnet"
+	"github.com/chronik-go/chronik/chroniktest/testcluster"
 	"github.com/chronik-go/chronik/tests/harness/lab"
 )
 
@@ -99,8 +94,8 @@ func eachRecording(t *testing.T, suffix string, test func(*testing.T, recording)
 
 // cluster is a set of nodes of the working tree, which run in this process on a network in memory.
 type cluster struct {
+	*testcluster.Cluster
 	t        *testing.T
-	nodes    []*broker.Running
 	endpoint endpoint
 	// drained says that replicas have moved since the recording, so that only their number can be compared.
 	drained bool
@@ -109,31 +104,21 @@ type cluster struct {
 // start starts a node for each configuration file. The nodes stop at the end of the test, or earlier by stop.
 func (r recording) start(t *testing.T, files ...string) *cluster {
 	t.Helper()
-	network := memnet.New()
-	c := &cluster{t: t, nodes: make([]*broker.Running, len(files)), endpoint: endpoint{dial: network.DialContext}}
-	c.drained = r.hasDrain()
-	t.Cleanup(c.stop)
-	log := zerolog.New(zerolog.SyncWriter(t.Output())).Level(zerolog.WarnLevel)
-	ctx, cancel := context.WithTimeout(t.Context(), virtualDeadline)
-	defer cancel()
-	var starts sync.WaitGroup
-	for i, file := range files {
-		loaded := r.load(t, file)
-		for _, listener := range loaded.Listeners {
+	c := &cluster{Cluster: testcluster.New(0), t: t, drained: r.hasDrain()}
+	t.Cleanup(func() { c.Log.PrintIfFailed(t) })
+	c.StopAtEnd(t)
+	for _, file := range files {
+		n := c.Add(r.load(t, file))
+		n.UseDirectory(n.Config.DataDir)
+		n.Network, n.Timeout = c.Network, virtualDeadline // All recorded nodes were on one host.
+		for _, listener := range n.Config.Listeners {
 			c.endpoint.sasl = listener.Bind
 		}
-		c.endpoint.registry = loaded.Registry.Bind
-		starts.Go(func() {
-			running, err := broker.Start(ctx, broker.Options{Config: loaded, Network: network, Log: log})
-			if c.nodes[i] = running; err != nil {
-				t.Errorf("start node %d: %v", loaded.NodeID, err)
-			}
-		})
+		c.endpoint.registry = n.Config.Registry.Bind
 	}
-	if starts.Wait(); slices.Contains(c.nodes, nil) {
-		t.FailNow()
-	}
-	c.endpoint.kafka, c.endpoint.http = c.nodes[0].Addr(), c.nodes[0].AdminAddr()
+	must(t, c.Start())
+	first := c.Nodes[0].Running()
+	c.endpoint.dial, c.endpoint.kafka, c.endpoint.http = c.Network.DialContext, first.Addr(), first.AdminAddr()
 	return c
 }
 
@@ -148,23 +133,7 @@ func (r recording) load(t *testing.T, file string) config.Config {
 	return loaded
 }
 
-func (c *cluster) stop() {
-	ctx, cancel := context.WithTimeout(context.Background(), virtualDeadline)
-	defer cancel()
-	var stops sync.WaitGroup
-	for _, running := range c.nodes {
-		if running == nil {
-			continue
-		}
-		stops.Go(func() {
-			if err := running.Stop(ctx); err != nil {
-				c.t.Errorf("stop a node: %v", err)
-			}
-		})
-	}
-	stops.Wait()
-	c.nodes = nil
-}
+func (c *cluster) stop() { must(c.t, c.Stop()) }
 
 // awaitDescription returns when the cluster reports what is wanted. It asks again and again, because partitions
 // elect their leaders one by one.
