@@ -6,6 +6,7 @@ import (
 	"hash/crc32"
 
 	"github.com/chronik-go/chronik/actors/partition/shares"
+	"github.com/chronik-go/chronik/internal/bytereader"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/raftactor/applier"
 	"github.com/chronik-go/chronik/storage/partitionlog"
@@ -90,11 +91,11 @@ func splitState(state []byte) (log partitionlog.State, table []byte) {
 	if !sealed {
 		return state, nil // if it is damaged the log says so
 	}
-	size, n := binary.Uvarint(body)
-	if n <= 0 || size > uint64(len(body)-n) {
+	r := bytereader.New(body)
+	if log = r.Bytes(); r.Failed() {
 		return state, nil
 	}
-	return body[n : n+int(size) : n+int(size)], body[n+int(size):]
+	return log, r.Rest()
 }
 
 // decodeState decodes a checkpoint into the state of the log and the table of share groups.

@@ -89,10 +89,10 @@ func parseManifest(data []byte) ([]manifestEntry, error) {
 		data[0] != manifestVersion && data[0] != manifestVersionTransactions {
 		return nil, errManifest
 	}
-	d := decoder{data: data[1:n]}
-	count := d.unsigned()
-	if count > uint64(len(d.data)/minManifestEntry) {
-		return nil, fmt.Errorf("%w: %d entries in %d bytes", errManifest, count, len(d.data))
+	d := newDecoder(data[1:n])
+	count := d.Uvarint()
+	if count > uint64(d.Len()/minManifestEntry) {
+		return nil, fmt.Errorf("%w: %d entries in %d bytes", errManifest, count, d.Len())
 	}
 	entries := make([]manifestEntry, 0, count)
 	end := protocol.Offset(0)
@@ -101,7 +101,7 @@ func parseManifest(data []byte) ([]manifestEntry, error) {
 		base += d.offset()
 		e := manifestEntry{base: base, end: base + d.offset()}
 		e.size = int64(d.offset())
-		e.maxTimestamp = d.signed()
+		e.maxTimestamp = d.Varint()
 		e.maxOffset = base + d.offset()
 		e.mark.offsetEntries, e.mark.offsetCRC = d.count(), d.uint32()
 		e.mark.timeEntries, e.mark.timeCRC = d.count(), d.uint32()
@@ -109,13 +109,13 @@ func parseManifest(data []byte) ([]manifestEntry, error) {
 			e.mark.abortedEntries, e.mark.abortedCRC = d.count(), d.uint32()
 		}
 		e.known = true
-		if d.failed || e.base < end || !e.valid() {
+		if d.Failed() || e.base < end || !e.valid() {
 			return nil, errManifest
 		}
 		end = e.end
 		entries = append(entries, e)
 	}
-	if len(d.data) > 0 {
+	if d.Len() > 0 {
 		return nil, errManifest
 	}
 	return entries, nil

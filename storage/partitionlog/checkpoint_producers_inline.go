@@ -61,21 +61,21 @@ func encodeInlineProducers(t *Producers) (data []byte) {
 }
 
 func parseInlineProducers(data []byte, limit int) (*Producers, error) {
-	t, d := NewProducers(limit), decoder{data: data}
-	for len(d.data) > 0 {
+	t, d := NewProducers(limit), newDecoder(data)
+	for d.Len() > 0 {
 		p := producer{
-			id: d.signed(), epoch: int16(d.signed()), coordinatorEpoch: int32(d.signed()), lastTimestamp: d.signed(),
-			txnFirstOffset: protocol.Offset(d.signed()), updated: protocol.Offset(d.signed()),
+			id: d.Varint(), epoch: int16(d.Varint()), coordinatorEpoch: int32(d.Varint()), lastTimestamp: d.Varint(),
+			txnFirstOffset: protocol.Offset(d.Varint()), updated: protocol.Offset(d.Varint()),
 		}
 		var m BatchMeta
-		for n := d.signed(); n > 0 && !d.failed; n-- {
-			m.LastOffset = p.updated + protocol.Offset(d.signed())
-			m.BaseOffset = m.LastOffset - protocol.Offset(d.signed())
-			m.Timestamp = p.lastTimestamp + d.signed()
-			m.LastSequence += int32(d.signed())
+		for n := d.Varint(); n > 0 && !d.Failed(); n-- {
+			m.LastOffset = p.updated + protocol.Offset(d.Varint())
+			m.BaseOffset = m.LastOffset - protocol.Offset(d.Varint())
+			m.Timestamp = p.lastTimestamp + d.Varint()
+			m.LastSequence += int32(d.Varint())
 			p.remember(m)
 		}
-		if d.failed || t.find(p.id) != nil {
+		if d.Failed() || t.find(p.id) != nil {
 			return nil, errState
 		}
 		t.own(p.id)

@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"math"
 
+	"github.com/chronik-go/chronik/internal/bytereader"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -148,7 +150,7 @@ func decodeState(data State) (state, error) {
 		return state{}, fmt.Errorf("%w that this version can read: it has version %d, written by a newer one",
 			errState, data[0])
 	}
-	d := decoder{data: data[1:n]}
+	d := newDecoder(data[1:n])
 	s := state{start: d.offset(), end: d.offset(), first: d.offset()}
 	s.active = newIndexBuilder(d.offset())
 	a := &s.active
@@ -156,7 +158,7 @@ func decodeState(data State) (state, error) {
 	a.current.offsetEntries, a.current.offsetCRC = d.count(), d.uint32()
 	a.current.timeEntries, a.current.timeCRC = d.count(), d.uint32()
 	a.sinceEntry = int(d.count())
-	a.firstTimestamp, a.maxTimestamp = d.signed(), d.signed()
+	a.firstTimestamp, a.maxTimestamp = d.Varint(), d.Varint()
 	a.maxOffset = a.base + d.offset()
 	s.snapshotOffset = d.offset() - 1
 	s.epochs = d.epochs()
@@ -170,20 +172,20 @@ func decodeState(data State) (state, error) {
 	}
 	if data[0] >= stateVersionFuture {
 		s.future = d.future()
-		d.failed = d.failed || data[0] == stateVersionFuture && s.future == noFuture
+		d.FailIf(data[0] == stateVersionFuture && s.future == noFuture)
 	}
 	if data[0] >= stateVersionRemote {
 		s.remote, s.remoteStart = uint64(d.offset()), d.offset()
-		d.failed = d.failed || data[0] < stateVersionShared && s.remote == 0
+		d.FailIf(data[0] < stateVersionShared && s.remote == 0)
 	}
 	if data[0] >= stateVersionEviction {
 		s.evictTo = d.offset()
-		d.failed = d.failed || data[0] < stateVersionShared && s.evictTo <= s.start || s.evictTo > s.end
+		d.FailIf(data[0] < stateVersionShared && s.evictTo <= s.start || s.evictTo > s.end)
 	}
 	if data[0] >= stateVersionShared {
 		s.shared = d.sharedState()
 	}
-	if d.failed || len(d.data) > 0 || !s.valid() {
+	if !d.Done() || !s.valid() {
 		return state{}, errState
 	}
 	return s, nil
@@ -205,70 +207,24 @@ func (s *state) valid() bool {
 		a.base <= s.end && a.maxOffset <= s.end
 }
 
-// decoder takes bytes apart and remembers whether one was missing.
-type decoder struct {
-	data   []byte
-	failed bool
-}
+// decoder reads the fields that the formats of this package share.
+type decoder struct{ bytereader.Reader }
 
-func (d *decoder) unsigned() uint64 {
-	value, n := binary.Uvarint(d.data)
-	if n <= 0 {
-		d.failed, d.data = true, nil
-		return 0
-	}
-	d.data = d.data[n:]
-	return value
-}
-
-func (d *decoder) signed() int64 {
-	value, n := binary.Varint(d.data)
-	if n <= 0 {
-		d.failed, d.data = true, nil
-		return 0
-	}
-	d.data = d.data[n:]
-	return value
-}
+func newDecoder(data []byte) decoder { return decoder{bytereader.New(data)} }
 
 // offset reads a number that must not be negative as an int64.
-func (d *decoder) offset() protocol.Offset {
-	value := d.unsigned()
-	if value > 1<<63-1 {
-		d.failed = true
-		return 0
-	}
-	return protocol.Offset(value)
-}
+func (d *decoder) offset() protocol.Offset { return protocol.Offset(d.UvarintUpTo(math.MaxInt64)) }
 
 // count reads a number that must not be negative as an int32.
-func (d *decoder) count() int32 {
-	value := d.unsigned()
-	if value > 1<<31-1 {
-		d.failed = true
-		return 0
-	}
-	return int32(value)
-}
+func (d *decoder) count() int32 { return int32(d.UvarintUpTo(math.MaxInt32)) }
 
 // future reads a futureID.
-func (d *decoder) future() futureID {
-	value := d.unsigned()
-	if value > uint64(len(futureSuffixes)) {
-		d.failed = true
-		return noFuture
-	}
-	return futureID(value)
-}
+func (d *decoder) future() futureID { return futureID(d.UvarintUpTo(uint64(len(futureSuffixes)))) }
 
 func (d *decoder) uint32() uint32 {
-	if len(d.data) < 4 {
-		d.failed, d.data = true, nil
-		return 0
-	}
-	value := binary.BigEndian.Uint32(d.data)
-	d.data = d.data[4:]
-	return value
+	var value [4]byte
+	copy(value[:], d.Take(len(value)))
+	return binary.BigEndian.Uint32(value[:])
 }
 
 // encode appends the history to data in the form that decoder.epochs reads.
@@ -286,17 +242,13 @@ func (e epochs) encode(data []byte) []byte {
 // epochs reads the history. Each entry takes at least two bytes, which limits how many a short input can
 // claim.
 func (d *decoder) epochs() epochs {
-	n := d.unsigned()
-	if n > uint64(len(d.data)/2) {
-		d.failed = true
-		return nil
-	}
+	n := d.Count(2)
 	var history epochs
 	last := epochStart{}
-	for ; n > 0 && !d.failed; n-- {
+	for ; n > 0 && !d.Failed(); n-- {
 		epoch, start := int64(last.Epoch)+int64(d.count()), last.Start+d.offset()
 		if epoch > 1<<31-1 || start < 0 {
-			d.failed = true
+			d.Fail()
 			return nil
 		}
 		last = epochStart{protocol.LeaderEpoch(epoch), start}
@@ -319,16 +271,12 @@ func (o openTransactions) encode(data []byte) []byte {
 
 // transactions reads open transactions, each two bytes at least.
 func (d *decoder) transactions() (open openTransactions) {
-	n := d.unsigned()
-	if n > uint64(len(d.data)/2) {
-		d.failed = true
-		return nil
-	}
+	n := d.Count(2)
 	first := protocol.Offset(0)
-	for ; n > 0 && !d.failed; n-- {
+	for ; n > 0 && !d.Failed(); n-- {
 		producer := int64(d.offset())
 		if first += d.offset(); first < 0 {
-			d.failed = true
+			d.Fail()
 		}
 		open = append(open, openTransaction{first, producer})
 	}

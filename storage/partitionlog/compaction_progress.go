@@ -107,9 +107,7 @@ func (p *pass) encode(data []byte) []byte {
 
 func (d *decoder) pass() pass {
 	p := pass{limit: int64(d.offset())}
-	begun := d.unsigned()
-	d.failed = d.failed || begun > 1
-	p.begun, p.end, p.cleaned = begun == 1, d.offset(), d.offset()
+	p.begun, p.end, p.cleaned = d.UvarintUpTo(1) == 1, d.offset(), d.offset()
 	return p
 }
 
@@ -119,17 +117,13 @@ func parseProgress(data []byte) (progress, error) {
 		data[0] < progressVersion || data[0] > progressVersionPurge {
 		return progress{}, errProgress
 	}
-	d := decoder{data: data[1:n]}
+	d := newDecoder(data[1:n])
 	p := progress{compacted: d.offset()}
-	if length := d.unsigned(); length > 0 && !d.failed {
-		if length > uint64(len(d.data)) {
-			return progress{}, errProgress
-		}
-		entries, err := parseManifest(d.data[:length])
+	if manifest := d.Bytes(); len(manifest) > 0 {
+		entries, err := parseManifest(manifest)
 		if err != nil || len(entries) != 1 {
 			return progress{}, errProgress
 		}
-		d.data = d.data[length:]
 		p.swap = &swap{manifestEntry: entries[0], bases: d.bases()}
 		if !p.swap.valid() {
 			return progress{}, errProgress
@@ -141,7 +135,7 @@ func parseProgress(data []byte) (progress, error) {
 	if data[0] >= progressVersionPurge {
 		p.purged = d.offset()
 	}
-	if d.failed || len(d.data) > 0 {
+	if !d.Done() {
 		return progress{}, errProgress
 	}
 	return p, nil
@@ -149,12 +143,8 @@ func parseProgress(data []byte) (progress, error) {
 
 // bases reads ascending base offsets, each a byte at least.
 func (d *decoder) bases() (bases []protocol.Offset) {
-	count := d.unsigned()
-	if count > uint64(len(d.data)) {
-		d.failed = true
-	}
 	base := protocol.Offset(0)
-	for ; count > 0 && !d.failed; count-- {
+	for count := d.Count(1); count > 0 && !d.Failed(); count-- {
 		base += d.offset()
 		bases = append(bases, base)
 	}

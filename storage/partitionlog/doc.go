@@ -167,8 +167,8 @@
 // logs nothing. It does not decide when to delete: View.Expired says which offset retention would move the
 // log start to, and the caller makes that a command that all replicas apply.
 //
-// It imports protocol, protocol/batch, storage/vfs, storage/sharedlog and the types of storage/wal. Imported
-// by the partition's machine and the readers of the request packages.
+// It imports protocol, protocol/batch, internal/bytereader, storage/vfs, storage/sharedlog and the types of
+// storage/wal. Imported by the partition's machine and the readers of the request packages.
 //
 // This package is not part of the supported API.
 package partitionlog

@@ -49,14 +49,14 @@ func (c *RemoteChange) Encode(data []byte) []byte {
 
 // DecodeRemoteChange reads what Encode writes.
 func DecodeRemoteChange(data []byte) (*RemoteChange, error) {
-	d := decoder{data: data}
-	kind := d.unsigned()
+	d := newDecoder(data)
+	kind := d.Uvarint()
 	c := &RemoteChange{
-		Kind: RemoteKind(kind), Number: d.unsigned(), Version: d.unsigned(), Offset: d.offset(),
+		Kind: RemoteKind(kind), Number: d.Uvarint(), Version: d.Uvarint(), Offset: d.offset(),
 		Segments: d.segments(),
 	}
 	known := kind >= uint64(RemoteAdd) && kind <= uint64(RemoteAdopt)
-	if d.failed || len(d.data) > 0 || !known || c.Kind == RemoteAdd && len(c.Segments) != 1 {
+	if !d.Done() || !known || c.Kind == RemoteAdd && len(c.Segments) != 1 {
 		return nil, errors.New("unknown change of remote segments: written by a newer version?")
 	}
 	return c, nil

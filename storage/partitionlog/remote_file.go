@@ -32,9 +32,11 @@ func withChecksum(data []byte) []byte {
 func checked(data []byte, version byte) decoder {
 	n := len(data) - 4
 	if n < 1 || data[0] != version || crc32.Checksum(data[:n], castagnoli) != binary.BigEndian.Uint32(data[n:]) {
-		return decoder{failed: true}
+		var d decoder
+		d.Fail()
+		return d
 	}
-	return decoder{data: data[1:n]}
+	return newDecoder(data[1:n])
 }
 
 func remoteName(number uint64) string { return fileName(protocol.Offset(number), suffixRemote) }
@@ -93,7 +95,7 @@ func (o *opening) loadRemote() error {
 	}
 	d := checked(data, remoteVersion)
 	table := d.table()
-	if d.failed || len(d.data) > 0 || table.number != number {
+	if !d.Done() || table.number != number {
 		return &CorruptError{File: name, Reason: "it is no table of remote segments"}
 	}
 	l.remote = table.from(o.state.remoteStart)

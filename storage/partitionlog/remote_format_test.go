@@ -41,7 +41,7 @@ func TestTheFirstFormatsOfRemoteSegmentsAreRead(t *testing.T) {
 	}
 	d := checked(bytesOf(firstTable, withChecksum(table.encode([]byte{remoteVersion}))), remoteVersion)
 	read := d.table()
-	want(read, table, d.failed)
+	want(read, table, d.Failed())
 
 	index := &remoteIndex{
 		segment: segments[0], aborted: abortedIndex{}.with(abortedEntry{9, 20, 140, 141}),

@@ -70,21 +70,21 @@ var ErrChanged = errors.New("it is not what was uploaded: its checksum is wrong"
 func decodeRemoteIndex(data []byte, of RemoteID) (*remoteIndex, error) {
 	d := checked(data, remoteIndexVersion)
 	segments := d.segments()
-	if d.failed || len(segments) != 1 || segments[0].RemoteID != of {
+	if d.Failed() || len(segments) != 1 || segments[0].RemoteID != of {
 		return nil, ErrChanged
 	}
 	x := &remoteIndex{segment: segments[0]}
 	last := partEntry{end: of.Base}
-	for n := d.unsigned(); n > 0 && !d.failed; n-- {
+	for n := d.Uvarint(); n > 0 && !d.Failed(); n-- {
 		p := partEntry{base: last.end, end: last.end + protocol.Offset(d.count())}
 		p.position, p.bytes = last.position+last.bytes, int64(d.count())
-		p.maxTimestamp, p.crc = d.signed(), d.uint32()
-		d.failed = d.failed || p.end <= p.base || p.bytes == 0
+		p.maxTimestamp, p.crc = d.Varint(), d.uint32()
+		d.FailIf(p.end <= p.base || p.bytes == 0)
 		x.parts, last = append(x.parts, p), p
 	}
-	x.aborted = d.data
+	x.aborted = d.Rest()
 	whole := last.end == of.End && last.position+last.bytes == x.segment.Bytes
-	if d.failed || !whole || len(x.aborted)%abortedEntrySize != 0 {
+	if d.Failed() || !whole || len(x.aborted)%abortedEntrySize != 0 {
 		return nil, ErrChanged
 	}
 	return x, nil

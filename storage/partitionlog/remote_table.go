@@ -147,17 +147,14 @@ func (t *remoteTable) encode(data []byte) []byte {
 
 // table reads what remoteTable.encode writes.
 func (d *decoder) table() *remoteTable {
-	t := &remoteTable{number: d.unsigned(), version: d.unsigned(), start: d.offset(), end: d.offset()}
-	restored := d.unsigned()
-	t.restored, t.adoptedEnd, t.firstGroup = restored == 1, d.offset(), uint32(d.unsigned())
+	t := &remoteTable{number: d.Uvarint(), version: d.Uvarint(), start: d.offset(), end: d.offset()}
+	t.restored, t.adoptedEnd, t.firstGroup = d.UvarintUpTo(1) == 1, d.offset(), uint32(d.Uvarint())
 	t.epochs, t.segments = d.epochs(), d.segments()
 	t.bytes = bytesOf(t.segments)
 	inside := !slices.ContainsFunc(t.segments, func(s RemoteSegment) bool {
 		return s.End <= t.start || s.End > t.end
 	})
-	if t.number == 0 || restored > 1 || t.start > t.end || !inside || !t.epochs.valid() {
-		d.failed = true
-	}
+	d.FailIf(t.number == 0 || t.start > t.end || !inside || !t.epochs.valid())
 	return t
 }
 
@@ -183,22 +180,16 @@ const minEncodedSegment = 11
 
 // segments reads what encodeSegments writes.
 func (d *decoder) segments() []RemoteSegment {
-	n := d.unsigned()
-	if n > uint64(len(d.data)/minEncodedSegment) {
-		d.failed = true
-		return nil
-	}
+	n := d.Count(minEncodedSegment)
 	segments := make([]RemoteSegment, 0, n)
-	for before := (RemoteSegment{}); n > 0 && !d.failed; n-- {
+	for before := (RemoteSegment{}); n > 0 && !d.Failed(); n-- {
 		var s RemoteSegment
-		s.Base = before.End + protocol.Offset(d.signed())
+		s.Base = before.End + protocol.Offset(d.Varint())
 		s.End = s.Base + d.offset()
-		s.Owner, s.Group = uint32(d.unsigned()), uint32(d.unsigned())
+		s.Owner, s.Group = uint32(d.Uvarint()), uint32(d.Uvarint())
 		s.Unique, s.Bytes = d.uint32(), int64(d.count())
-		s.MaxTimestamp, s.Uploaded = before.MaxTimestamp+d.signed(), before.Uploaded+d.signed()
-		if s.Base < 0 || s.End <= s.Base || s.End <= before.End {
-			d.failed = true
-		}
+		s.MaxTimestamp, s.Uploaded = before.MaxTimestamp+d.Varint(), before.Uploaded+d.Varint()
+		d.FailIf(s.Base < 0 || s.End <= s.Base || s.End <= before.End)
 		segments, before = append(segments, s), s
 	}
 	return segments

@@ -528,10 +528,10 @@ func FuzzRemoteFormats(f *testing.F) {
 	f.Add(s.indexes[id][1 : len(s.indexes[id])-4])
 	f.Add((&RemoteChange{Kind: RemoteAdopt, Number: 1, Segments: v.Remote().Segments}).Encode(nil))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		d := decoder{data: data}
-		if table := d.table(); !d.failed {
-			again := decoder{data: table.encode(nil)}
-			if !bytes.Equal(again.table().encode(nil), table.encode(nil)) || again.failed {
+		d := newDecoder(data)
+		if table := d.table(); !d.Failed() {
+			again := newDecoder(table.encode(nil))
+			if !bytes.Equal(again.table().encode(nil), table.encode(nil)) || again.Failed() {
 				t.Error("a table reads differently the second time")
 			}
 		}

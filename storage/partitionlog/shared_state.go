@@ -51,30 +51,23 @@ func (s *sharedState) encode(data []byte) []byte {
 	return data
 }
 
-// bytes returns the next n bytes, or nil if there are fewer.
-func (d *decoder) bytes(n uint64) (data []byte) {
-	if n > uint64(len(d.data)) {
-		d.failed, d.data = true, nil
-	} else if n > 0 {
-		data, d.data = d.data[:n:n], d.data[n:]
-	}
-	return data
-}
-
 func (d *decoder) sharedState() (s sharedState) {
-	copy(s.topicID[:], d.bytes(uint64(len(s.topicID))))
-	s.noDirectory = d.unsigned() != 0
-	s.name = string(d.bytes(d.unsigned()))
-	s.producers = d.bytes(d.unsigned())
-	closed, err := parseManifest(d.bytes(d.unsigned()))
-	s.closed, d.failed = closed, d.failed || err != nil
+	copy(s.topicID[:], d.Take(len(s.topicID)))
+	s.noDirectory = d.Uvarint() != 0
+	s.name = string(d.Bytes())
+	if producers := d.Bytes(); len(producers) > 0 {
+		s.producers = producers
+	}
+	closed, err := parseManifest(d.Bytes())
+	d.FailIf(err != nil)
+	s.closed = closed
 	end := protocol.Offset(0)
-	for n := d.unsigned(); n > 0 && !d.failed; n-- {
-		r := sharedRange{group: wal.GroupID(d.unsigned()), base: d.offset()}
+	for n := d.Uvarint(); n > 0 && !d.Failed(); n-- {
+		r := sharedRange{group: wal.GroupID(d.Uvarint()), base: d.offset()}
 		r.next = r.base + d.offset()
 		r.from = int64(d.count())
 		r.to = r.from + int64(d.count())
-		d.failed = d.failed || r.base < end || r.next <= r.base || r.to <= r.from
+		d.FailIf(r.base < end || r.next <= r.base || r.to <= r.from)
 		s.ranges, end = append(s.ranges, r), r.next
 	}
 	return s

@@ -150,7 +150,7 @@ func isHeader(kind byte) bool {
 
 func decodeHeader(kind byte, body []byte) (header, error) {
 	var h header
-	d := decoder{data: body}
+	d := newDecoder(body)
 	if kind == chunkEviction {
 		h.evictTo = d.offset()
 	}
@@ -159,17 +159,16 @@ func decodeHeader(kind byte, body []byte) (header, error) {
 	}
 	if kind != chunkHeader {
 		h.purged = d.offset()
-		full := d.unsigned()
-		d.failed = d.failed || full > 1 || h.purged == 0 && (kind == chunkPurged || full == 1)
-		h.full = full == 1
+		h.full = d.UvarintUpTo(1) == 1
+		d.FailIf(h.purged == 0 && (kind == chunkPurged || h.full))
 	}
-	if d.failed || len(d.data) < len(h.topicID) {
+	if d.Failed() || d.Len() < len(h.topicID) {
 		return h, snapshotError("a header of %d bytes", len(body))
 	}
-	d.data = d.data[copy(h.topicID[:], d.data):]
+	copy(h.topicID[:], d.Take(len(h.topicID)))
 	h.start, h.from, h.end, h.producersEnd = d.offset(), d.offset(), d.offset(), d.offset()
 	h.epochs = d.epochs()
-	if d.failed || len(d.data) > 0 || !h.valid() {
+	if !d.Done() || !h.valid() {
 		return h, snapshotError("the parts of the header do not fit together")
 	}
 	return h, nil
@@ -211,11 +210,11 @@ func decodeHave(data []byte) (have, error) {
 		data[0] != haveVersion {
 		return h, errors.New("unknown format of the description of the replica's log")
 	}
-	d := decoder{data: data[1:n]}
-	d.data = d.data[copy(h.topicID[:], d.data):]
+	d := newDecoder(data[1:n])
+	copy(h.topicID[:], d.Take(len(h.topicID)))
 	h.end = d.offset()
 	epoch := d.offset() - 1
-	if d.failed || len(d.data) > 0 || epoch > 1<<31-1 {
+	if !d.Done() || epoch > 1<<31-1 {
 		return h, errors.New("inconsistent description of the replica's log")
 	}
 	h.epoch = protocol.LeaderEpoch(epoch)

@@ -6,6 +6,7 @@ import (
 	"math"
 
 	"github.com/chronik-go/chronik/actors/console/search"
+	"github.com/chronik-go/chronik/internal/bytereader"
 )
 
 // searchCursor holds the offset ranges that a search has left. It is encoded in the URL of the next step, so
@@ -68,20 +69,12 @@ func parseCursor(text string) (*searchCursor, error) {
 	if err != nil || len(b) == 0 || b[0] != cursorVersion {
 		return nil, broken
 	}
-	rest := b[1:]
-	next := func() int64 {
-		number, size := binary.Uvarint(rest)
-		if size <= 0 || number > math.MaxInt64 {
-			rest = nil
-			return -1
-		}
-		rest = rest[size:]
-		return int64(number)
-	}
+	r := bytereader.New(b[1:])
+	next := func() int64 { return int64(r.UvarintUpTo(math.MaxInt64)) }
 	t := &searchCursor{total: next()}
-	for before := int64(0); len(rest) > 0; {
+	for before := int64(0); r.Len() > 0; {
 		step, from, span := next(), next(), next()
-		if step < 0 || from < 0 || span < 0 || step > math.MaxInt32-before || span > math.MaxInt64-1-from {
+		if r.Failed() || step > math.MaxInt32-before || span > math.MaxInt64-1-from {
 			return nil, broken
 		}
 		before += step
@@ -91,7 +84,7 @@ func parseCursor(text string) (*searchCursor, error) {
 		}
 		t.parts = append(t.parts, part)
 	}
-	if t.total < 0 || len(t.parts) == 0 {
+	if len(t.parts) == 0 {
 		return nil, broken
 	}
 	return t, nil

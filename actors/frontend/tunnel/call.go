@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
+	"github.com/chronik-go/chronik/internal/bytereader"
 	"github.com/chronik-go/chronik/raftactor/link"
 )
 
@@ -66,43 +67,28 @@ func ParseCall(b []byte) (Call, error) {
 		return Call{}, fmt.Errorf("the call of a console has the unknown kind %d", b[1])
 	}
 	c := Call{Kind: b[1], number: binary.BigEndian.Uint64(b[2:])}
-	rest := b[head:]
-	var err error
-	for _, text := range []*string{&c.Who.Principal, &c.Who.Address} {
-		if *text, rest, err = cutText(rest); err != nil {
-			return Call{}, err
-		}
-	}
+	r := bytereader.New(b[head:])
+	c.Who.Principal, c.Who.Address = string(r.Bytes()), string(r.Bytes())
 	if b[0] == callVersion {
-		if c.Who.Groups, rest, err = cutGroups(rest); err != nil {
-			return Call{}, err
-		}
+		c.Who.Groups = readGroups(&r)
+	}
+	if r.Failed() {
+		return Call{}, errShortCall
 	}
 	if c.Who.Principal == "" && c.Kind != endNotice {
 		return Call{}, errors.New("the call of a console does not say who asks") // "" would be a broker
 	}
-	c.Body = rest
+	c.Body = r.Rest()
 	return c, nil
 }
 
-func cutText(b []byte) (text string, rest []byte, err error) {
-	length, size := binary.Uvarint(b)
-	if size <= 0 || length > uint64(len(b)-size) {
-		return "", nil, errShortCall
-	}
-	return string(b[size : size+int(length)]), b[size+int(length):], nil
-}
-
-// cutGroups reads names up to the empty text that ends them.
-func cutGroups(b []byte) (acl.Groups, []byte, error) {
+// readGroups reads names up to the empty text that ends them.
+func readGroups(r *bytereader.Reader) acl.Groups {
 	var names []string
-	for {
-		name, rest, err := cutText(b)
-		if err != nil || name == "" {
-			return acl.NewGroups(names...), rest, err
-		}
-		names, b = append(names, name), rest
+	for name := r.Bytes(); len(name) > 0; name = r.Bytes() {
+		names = append(names, string(name))
 	}
+	return acl.NewGroups(names...)
 }
 
 // NewMethod returns a method of link.ServiceConsole, whose request is the Body of a Call. Callers pass it to

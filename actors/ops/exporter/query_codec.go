@@ -5,7 +5,7 @@ import (
 	"errors"
 	"math"
 
-	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/internal/bytereader"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/raftactor/link"
 )
@@ -86,22 +86,23 @@ func decodeQuery(data []byte) (versionedQuery, error) {
 	if len(data) == 0 || data[0] < firstVersion || data[0] > queryVersion {
 		return versionedQuery{}, errBadQuery
 	}
-	m, d := versionedQuery{version: data[0]}, decoder{rest: data[1:]}
-	m.SkipTimes = m.version > firstVersion && d.number(1) == 1
-	runs := d.number(uint64(len(d.rest) / minTopicBytes))
-	m.Positions = make([]Position, 0, min(len(d.rest)/minPositionBytes/4, maxOffsets))
+	m, d := versionedQuery{version: data[0]}, bytereader.New(data[1:])
+	m.SkipTimes = m.version > firstVersion && d.UvarintUpTo(1) == 1
+	runs := d.Count(minTopicBytes)
+	m.Positions = make([]Position, 0, min(d.Len()/minPositionBytes/4, maxOffsets))
 	for range runs {
-		at := Position{Topic: d.id()}
+		var at Position
+		copy(at.Topic[:], d.Take(len(at.Topic)))
 		if m.version > firstVersion {
-			at.ShareGroup = d.groupID()
+			at.ShareGroup = string(d.BytesUpTo(maxGroupIDBytes))
 		}
-		for range d.number(uint64(min(len(d.rest)/minPositionBytes, maxOffsets-len(m.Positions)))) {
-			at.Partition = int32(d.number(math.MaxInt32))
-			at.Offset = protocol.Offset(d.number(math.MaxInt64))
+		for range d.CountUpTo(uint64(maxOffsets-len(m.Positions)), minPositionBytes) {
+			at.Partition = int32(d.UvarintUpTo(math.MaxInt32))
+			at.Offset = protocol.Offset(d.UvarintUpTo(math.MaxInt64))
 			m.Positions = append(m.Positions, at)
 		}
 	}
-	if d.failed || len(d.rest) > 0 {
+	if !d.Done() {
 		return versionedQuery{}, errBadQuery
 	}
 	return m, nil
@@ -128,16 +129,16 @@ func decodeBacklogs(data []byte, asked []Position) ([]Backlog, error) {
 	if len(data) < 1+minPositionBytes*len(asked) || data[0] < firstVersion || data[0] > queryVersion {
 		return nil, errBadResponse
 	}
-	d := decoder{rest: data[1:]}
+	d := bytereader.New(data[1:])
 	backlogs := make([]Backlog, len(asked))
 	for i := range backlogs {
 		one := unknownBacklog
-		one.End = protocol.Offset(d.number(math.MaxInt64)) - 1
-		one.Since = int64(d.number(math.MaxInt64)) - 2
+		one.End = protocol.Offset(d.UvarintUpTo(math.MaxInt64)) - 1
+		one.Since = int64(d.UvarintUpTo(math.MaxInt64)) - 2
 		switch {
 		case data[0] > firstVersion:
-			one.Lag = int64(d.number(math.MaxInt64)) - 1
-			one.ShareStart = protocol.Offset(d.number(math.MaxInt64)) - 1
+			one.Lag = int64(d.UvarintUpTo(math.MaxInt64)) - 1
+			one.ShareStart = protocol.Offset(d.UvarintUpTo(math.MaxInt64)) - 1
 		case one.End == protocol.NoOffset || asked[i].ShareGroup != "":
 		case asked[i].Offset > 0:
 			one.Lag = int64(max(one.End-asked[i].Offset, 0))
@@ -146,45 +147,8 @@ func decodeBacklogs(data []byte, asked []Position) ([]Backlog, error) {
 		}
 		backlogs[i] = one
 	}
-	if d.failed || len(d.rest) > 0 {
+	if !d.Done() {
 		return nil, errBadResponse
 	}
 	return backlogs, nil
-}
-
-// decoder reads from the front of the remaining bytes. After an error it returns zeros.
-type decoder struct {
-	rest   []byte
-	failed bool
-}
-
-// number reads an unsigned varint, and fails if it exceeds limit.
-func (d *decoder) number(limit uint64) uint64 {
-	value, size := binary.Uvarint(d.rest)
-	if d.failed || size <= 0 || value > limit {
-		d.failed = true
-		return 0
-	}
-	d.rest = d.rest[size:]
-	return value
-}
-
-func (d *decoder) id() (id image.TopicID) {
-	if d.failed || len(d.rest) < len(id) {
-		d.failed = true
-		return id
-	}
-	d.rest = d.rest[copy(id[:], d.rest):]
-	return id
-}
-
-func (d *decoder) groupID() string {
-	size := int(d.number(maxGroupIDBytes))
-	if size > len(d.rest) {
-		d.failed = true
-		return ""
-	}
-	id := string(d.rest[:size])
-	d.rest = d.rest[size:]
-	return id
 }

@@ -6,6 +6,7 @@ import (
 	"math"
 
 	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/internal/bytereader"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/storage/wal"
 )
@@ -98,76 +99,47 @@ func decodeAnnouncement(data []byte) (*announcement, error) {
 	if len(data) < 3 || data[0] != announcementVersion || data[1]&^(flagFirst|flagLast|flagAsk) != 0 {
 		return nil, errAnnouncement
 	}
-	d := decoder{rest: data[2:]}
+	d := newDecoder(data[2:])
 	a := &announcement{first: data[1]&flagFirst != 0, last: data[1]&flagLast != 0, ask: data[1]&flagAsk != 0}
-	count := d.number(maxChanges)
-	if count*minChangeBytes > uint64(len(d.rest)) {
-		return nil, errAnnouncement
-	}
-	a.changes = make([]leadershipChange, count)
+	a.changes = make([]leadershipChange, d.CountUpTo(maxChanges, minChangeBytes))
 	for i := range a.changes {
 		a.changes[i] = d.change()
 	}
-	if d.failed || len(d.rest) > 0 {
+	if !d.Done() {
 		return nil, errAnnouncement
 	}
 	return a, nil
 }
 
-// decoder reads from the front of the remaining bytes. After an error it returns zeros.
-type decoder struct {
-	rest   []byte
-	failed bool
-}
+// decoder reads the messages between replica managers, whose varints must be in their shortest encoding.
+type decoder struct{ bytereader.Reader }
 
-// number reads a uvarint, which must be at most limit and in its shortest encoding.
-func (d *decoder) number(limit uint64) uint64 {
-	value, size := binary.Uvarint(d.rest)
-	if d.failed || size <= 0 || value > limit || size > 1 && d.rest[size-1] == 0 {
-		d.failed = true
-		return 0
-	}
-	d.rest = d.rest[size:]
-	return value
-}
-
-func (d *decoder) byte() byte {
-	if d.failed || len(d.rest) == 0 {
-		d.failed = true
-		return 0
-	}
-	value := d.rest[0]
-	d.rest = d.rest[1:]
-	return value
-}
+func newDecoder(data []byte) decoder { return decoder{bytereader.NewShortest(data)} }
 
 func (d *decoder) change() leadershipChange {
-	c := leadershipChange{group: wal.GroupID(d.number(math.MaxUint64))}
-	c.epoch = protocol.LeaderEpoch(d.number(math.MaxInt32))
-	switch d.byte() {
+	c := leadershipChange{group: wal.GroupID(d.Uvarint())}
+	c.epoch = protocol.LeaderEpoch(d.UvarintUpTo(math.MaxInt32))
+	switch d.Byte() {
 	case 0:
 	case flagLeads:
 		c.leads = true
 		c.inSync, c.learns = d.brokers(), d.brokers()
 	default:
-		d.failed = true
+		d.Fail()
 	}
 	return c
 }
 
 // brokers reads ids in ascending order.
 func (d *decoder) brokers() []int32 {
-	count := d.number(maxMembers)
-	if count == 0 || count > uint64(len(d.rest)) {
-		d.failed = d.failed || count > 0
+	count := d.CountUpTo(maxMembers, 1)
+	if count == 0 {
 		return nil
 	}
 	brokers := make([]int32, count)
 	for i := range brokers {
-		brokers[i] = int32(d.number(math.MaxInt32))
-		if i > 0 && brokers[i] <= brokers[i-1] {
-			d.failed = true
-		}
+		brokers[i] = int32(d.UvarintUpTo(math.MaxInt32))
+		d.FailIf(i > 0 && brokers[i] <= brokers[i-1])
 	}
 	return brokers
 }

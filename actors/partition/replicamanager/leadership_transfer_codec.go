@@ -3,7 +3,6 @@ package replicamanager
 import (
 	"encoding/binary"
 	"errors"
-	"math"
 
 	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/storage/wal"
@@ -38,9 +37,9 @@ func decodeTransferRequest(data []byte) (transferRequest, error) {
 	if len(data) < 2 || data[0] != callVersion || data[1] != callTransfer {
 		return transferRequest{}, errCall
 	}
-	d := decoder{rest: data[2:]}
-	h := transferRequest{group: wal.GroupID(d.number(math.MaxUint64)), to: d.number(math.MaxUint64)}
-	if d.failed || len(d.rest) > 0 {
+	d := newDecoder(data[2:])
+	h := transferRequest{group: wal.GroupID(d.Uvarint()), to: d.Uvarint()}
+	if !d.Done() {
 		return transferRequest{}, errCall
 	}
 	return h, nil

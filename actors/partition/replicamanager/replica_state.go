@@ -3,7 +3,6 @@ package replicamanager
 import (
 	"encoding/binary"
 	"errors"
-	"math"
 
 	"github.com/chronik-go/chronik/raftactor/group"
 	"github.com/chronik-go/chronik/raftactor/link"
@@ -57,16 +56,12 @@ func decodeStateRequest(data []byte) ([]wal.GroupID, error) {
 	if !isStateRequest(data) {
 		return nil, errCall
 	}
-	d := decoder{rest: data[2:]}
-	count := d.number(maxStateGroups)
-	if count > uint64(len(d.rest)) {
-		return nil, errCall
-	}
-	groups := make([]wal.GroupID, count)
+	d := newDecoder(data[2:])
+	groups := make([]wal.GroupID, d.CountUpTo(maxStateGroups, 1))
 	for i := range groups {
-		groups[i] = wal.GroupID(d.number(math.MaxUint64))
+		groups[i] = wal.GroupID(d.Uvarint())
 	}
-	if d.failed || len(d.rest) > 0 {
+	if !d.Done() {
 		return nil, errCall
 	}
 	return groups, nil
@@ -119,33 +114,29 @@ func decodeStates(data []byte) ([]groupState, error) {
 	if len(data) == 0 || data[0] != statesVersion {
 		return nil, errStates
 	}
-	d := decoder{rest: data[1:]}
-	count := d.number(maxStateGroups)
-	if count > uint64(len(d.rest)) {
-		return nil, errStates
-	}
-	all := make([]groupState, count)
+	d := newDecoder(data[1:])
+	all := make([]groupState, d.CountUpTo(maxStateGroups, 1))
 	for i := range all {
 		all[i] = d.replicaState()
 	}
-	if d.failed || len(d.rest) > 0 {
+	if !d.Done() {
 		return nil, errStates
 	}
 	return all, nil
 }
 
 func (d *decoder) replicaState() (one groupState) {
-	one.group = wal.GroupID(d.number(math.MaxUint64))
+	one.group = wal.GroupID(d.Uvarint())
 	s := &one.replicaState
-	s.Replica = d.number(math.MaxUint64)
-	flags := d.byte()
+	s.Replica = d.Uvarint()
+	flags := d.Byte()
 	s.Leads, s.InstallingSnapshot = flags&flagStateLeads != 0, flags&flagStateSnapshot != 0
 	s.Witness, s.HasFormerLog = flags&flagStateWitness != 0, flags&flagStateFormerLog != 0
-	d.failed = d.failed || flags >= flagStateFormerLog<<1
-	s.LastTerm, s.Last = d.number(math.MaxUint64), d.number(math.MaxUint64)
-	s.Checkpoint = d.number(math.MaxUint64)
-	for range d.number(maxMemberships) {
-		m := group.Membership{Index: d.number(math.MaxUint64)}
+	d.FailIf(flags >= flagStateFormerLog<<1)
+	s.LastTerm, s.Last = d.Uvarint(), d.Uvarint()
+	s.Checkpoint = d.Uvarint()
+	for range d.UvarintUpTo(maxMemberships) {
+		m := group.Membership{Index: d.Uvarint()}
 		m.Voters, m.Outgoing, m.Learners = d.replicas(), d.replicas(), d.replicas()
 		s.Memberships = append(s.Memberships, m)
 	}
@@ -154,11 +145,9 @@ func (d *decoder) replicaState() (one groupState) {
 
 // replicas reads ids in ascending order. It returns nil for an empty list.
 func (d *decoder) replicas() (ids []uint64) {
-	for i := range d.number(maxMembers) {
-		ids = append(ids, d.number(math.MaxUint64))
-		if i > 0 && ids[i] <= ids[i-1] {
-			d.failed = true
-		}
+	for i := range d.UvarintUpTo(maxMembers) {
+		ids = append(ids, d.Uvarint())
+		d.FailIf(i > 0 && ids[i] <= ids[i-1])
 	}
 	return ids
 }

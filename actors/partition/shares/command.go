@@ -58,8 +58,8 @@ func (c *Command) Encode(data []byte) []byte {
 
 // Decode reads what Encode has written.
 func Decode(data []byte) (*Command, error) {
-	d := decoder{data: data}
-	c := &Command{Number: d.unsigned(), Kind: Kind(d.byte()), Group: d.string(), Start: -1}
+	d := newDecoder(data)
+	c := &Command{Number: d.Uvarint(), Kind: Kind(d.Byte()), Group: string(d.Bytes()), Start: -1}
 	switch c.Kind {
 	case Init:
 		c.Epoch, c.Start = d.epoch(), d.offset()-1
@@ -67,9 +67,9 @@ func Decode(data []byte) (*Command, error) {
 		c.Start, c.Batches = d.offset()-1, d.batches()
 	case Delete, Read:
 	default:
-		d.failed = true
+		d.Fail()
 	}
-	if d.failed || len(d.data) > 0 || !validBatches(c.Batches, 0) || (c.Number == 0) != (c.Kind == Read) {
+	if !d.Done() || !validBatches(c.Batches, 0) || (c.Number == 0) != (c.Kind == Read) {
 		return nil, ErrFormat
 	}
 	return c, nil

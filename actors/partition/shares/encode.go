@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/chronik-go/chronik/internal/bytereader"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -30,95 +31,43 @@ func (t *Table) Encode(data []byte) []byte {
 
 // DecodeTable reads what Table.Encode has written.
 func DecodeTable(data []byte) (Table, error) {
-	d := decoder{data: data}
-	t := Table{number: d.unsigned()}
-	n := d.unsigned()
-	if n > uint64(len(d.data)) { // each takes several bytes
-		return Table{}, ErrFormat
-	}
+	d := newDecoder(data)
+	t := Table{number: d.Uvarint()}
+	n := d.Count(1) // each takes several bytes
 	if n > 0 {
 		t.groups = make(map[string]*group, n)
 	}
 	for range n {
-		name := d.string()
+		name := string(d.Bytes())
 		g := &group{State: State{Epoch: d.epoch(), Start: d.offset() - 1, Batches: d.batches()}}
-		if d.failed || !validBatches(g.Batches, g.Start) {
+		if d.Failed() || !validBatches(g.Batches, g.Start) {
 			return Table{}, ErrFormat
 		}
 		t.groups[name] = g
 	}
-	if d.failed || len(d.data) > 0 || uint64(len(t.groups)) != n || n > t.number {
+	if !d.Done() || len(t.groups) != n || uint64(n) > t.number {
 		return Table{}, ErrFormat
 	}
 	return t, nil
 }
 
-// decoder reads values from the front of data, and records whether any was missing or invalid.
-type decoder struct {
-	data   []byte
-	failed bool
-}
+// decoder reads the fields of commands and tables.
+type decoder struct{ bytereader.Reader }
 
-func (d *decoder) fail() { d.failed, d.data = true, nil }
-
-func (d *decoder) unsigned() uint64 {
-	value, n := binary.Uvarint(d.data)
-	if n <= 0 {
-		d.fail()
-		return 0
-	}
-	d.data = d.data[n:]
-	return value
-}
-
-func (d *decoder) byte() byte {
-	if len(d.data) == 0 {
-		d.fail()
-		return 0
-	}
-	value := d.data[0]
-	d.data = d.data[1:]
-	return value
-}
-
-func (d *decoder) string() string {
-	n := d.unsigned()
-	if n > uint64(len(d.data)) {
-		d.fail()
-		return ""
-	}
-	value := string(d.data[:n])
-	d.data = d.data[n:]
-	return value
-}
+func newDecoder(data []byte) decoder { return decoder{bytereader.New(data)} }
 
 func (d *decoder) epoch() int32 {
-	value, n := binary.Varint(d.data)
-	if n <= 0 || value != int64(int32(value)) {
-		d.fail()
-		return 0
-	}
-	d.data = d.data[n:]
+	value := d.Varint()
+	d.FailIf(value != int64(int32(value)))
 	return int32(value)
 }
 
 // offset reads a number that must not be negative as an int64.
-func (d *decoder) offset() protocol.Offset {
-	value := d.unsigned()
-	if value > math.MaxInt64 {
-		d.fail()
-		return 0
-	}
-	return protocol.Offset(value)
-}
+func (d *decoder) offset() protocol.Offset { return protocol.Offset(d.UvarintUpTo(math.MaxInt64)) }
 
 // batches reads batches, of three bytes at least, which limits how many a short input can claim.
 func (d *decoder) batches() []Batch {
-	n := d.unsigned()
-	if n > uint64(len(d.data)/3) {
-		d.fail()
-		return nil
-	}
+	n := d.Count(3)
 	if n == 0 {
 		return nil
 	}
@@ -127,9 +76,9 @@ func (d *decoder) batches() []Batch {
 	for i := range batches {
 		first := next + d.offset()
 		last := first + d.offset()
-		what := d.unsigned()
+		what := d.Uvarint()
 		if first < next || last < first || last == math.MaxInt64 || what>>3 > math.MaxInt16 {
-			d.fail()
+			d.Fail()
 			return nil
 		}
 		batches[i] = Batch{First: first, Last: last, State: RecordState(what & 7), Deliveries: int16(what >> 3)}

@@ -7,6 +7,7 @@ import (
 	"google.golang.org/grpc/mem"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/internal/bytereader"
 )
 
 // version is the first byte of each frame.
@@ -102,8 +103,8 @@ func (s *source) read(b []byte) {
 
 // take returns a copy of the next n bytes. If fewer remain, it marks r as failed.
 func (s *source) take(r *reader, n uint64) []byte {
-	if r.bad || n > uint64(s.rest) {
-		r.fail()
+	if r.Failed() || n > uint64(s.rest) {
+		r.Fail()
 		return nil
 	}
 	if n == 0 {
@@ -130,20 +131,20 @@ func (f *Frame) decode(data mem.BufferSlice) error {
 		return fmt.Errorf("frame from a peer has version %d, this build reads %d: run compatible builds",
 			prefix[0], version)
 	}
-	r := reader{rest: prefix[1:]}
-	heads := r.uvarint()
-	if r.bad || len(r.rest) > 0 || heads > maxHeads || heads > uint64(bodies.rest) {
+	r := reader{bytereader.New(prefix[1:])}
+	heads := r.UvarintUpTo(maxHeads)
+	if !r.Done() || heads > uint64(bodies.rest) {
 		return errFrame
 	}
 	if uint64(cap(f.heads)) < heads {
 		f.heads = make([]byte, heads)
 	}
-	r.rest = f.heads[:heads]
-	bodies.read(r.rest)
-	for len(r.rest) > 0 {
+	bodies.read(f.heads[:heads])
+	r = reader{bytereader.New(f.heads[:heads])}
+	for r.Len() > 0 {
 		f.Items = append(f.Items, decodeItem(&r, &bodies))
 	}
-	if r.bad || bodies.rest > 0 {
+	if r.Failed() || bodies.rest > 0 {
 		f.Items = f.Items[:0]
 		return errFrame
 	}

@@ -81,17 +81,13 @@ func appendHello(b []byte, h *Hello) []byte {
 func decodeHello(r *reader) *Hello {
 	h := &Hello{
 		Node: r.int32(), Directory: r.string(maxHelloString), Cluster: r.string(maxHelloString),
-		State: State(r.byte()),
+		State: State(r.Byte()),
 	}
-	count := r.uvarint()
-	if count > maxInitialVoters || h.State < Fresh || h.State > Member {
-		r.fail()
-		return h
-	}
-	for range count {
+	r.FailIf(h.State < Fresh || h.State > Member)
+	for range r.UvarintUpTo(maxInitialVoters) {
 		h.Founders = append(h.Founders, InitialVoter{Node: r.int32(), Directory: r.string(maxHelloString)})
 	}
 	h.Raft, h.Build = r.string(maxHelloString), r.string(maxHelloString)
-	h.Feature, h.Instance = r.int32(), r.uvarint()
+	h.Feature, h.Instance = r.int32(), r.Uvarint()
 	return h
 }

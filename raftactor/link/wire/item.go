@@ -160,43 +160,43 @@ func appendItem(b []byte, bodies *bodies, i *Item) []byte {
 }
 
 func decodeItem(r *reader, bodies *source) Item {
-	i := Item{Kind: Kind(r.byte())}
+	i := Item{Kind: Kind(r.Byte())}
 	switch i.Kind {
 	case Greet, Welcome:
-		i.Hello, i.Number = decodeHello(r), r.uvarint()
+		i.Hello, i.Number = decodeHello(r), r.Uvarint()
 		return i
 	case Refuse, Sealed:
 		i.Text = r.string(maxText)
 		return i
 	case Join, Ping, Pong:
-		i.Number = r.uvarint()
+		i.Number = r.Uvarint()
 		return i
 	case Mark:
-		i.Mark = datadir.Mark{Starts: r.uvarint(), ID: r.uvarint(), Frame: r.uvarint()}
+		i.Mark = datadir.Mark{Starts: r.Uvarint(), ID: r.Uvarint(), Frame: r.Uvarint()}
 		return i
 	case Raft:
-		i.Group = wal.GroupID(r.uvarint())
+		i.Group = wal.GroupID(r.Uvarint())
 		i.Message = decodeMessage(r, bodies)
 		return i
 	case Call:
-		i.Number, i.Service = r.uvarint(), r.byte()
-		i.Timeout = time.Duration(min(r.uvarint(), maxTimeout)) * time.Millisecond
+		i.Number, i.Service = r.Uvarint(), r.Byte()
+		i.Timeout = time.Duration(min(r.Uvarint(), maxTimeout)) * time.Millisecond
 	case Return:
-		i.Number = r.uvarint()
-		if i.Failed = r.byte() != 0; i.Failed {
+		i.Number = r.Uvarint()
+		if i.Failed = r.Byte() != 0; i.Failed {
 			i.Text = r.string(maxText)
 		}
 	case Notice:
-		i.Service = r.byte()
+		i.Service = r.Byte()
 	case Request:
-		i.Hello, i.Number = decodeHello(r), r.uvarint()
-		i.Group = wal.GroupID(r.uvarint())
+		i.Hello, i.Number = decodeHello(r), r.Uvarint()
+		i.Group = wal.GroupID(r.Uvarint())
 	case Chunk:
 	default:
-		r.fail()
+		r.Fail()
 		return i
 	}
-	i.Body = bodies.take(r, r.uvarint())
+	i.Body = bodies.take(r, r.Uvarint())
 	return i
 }
 

@@ -153,22 +153,22 @@ type entry struct {
 func decodeMessage(r *reader, bodies *source) *raftpb.Message {
 	m := new(message)
 	m.kind = raftpb.MessageType(r.int32())
-	m.to, m.from = r.uvarint(), r.uvarint()
+	m.to, m.from = r.Uvarint(), r.Uvarint()
 	m.Type, m.To, m.From = &m.kind, &m.to, &m.from
-	flags := uint16(r.byte()) | uint16(r.byte())<<8
+	flags := uint16(r.Byte()) | uint16(r.Byte())<<8
 	for bit, field := range [...]**uint64{&m.Term, &m.LogTerm, &m.Index, &m.Commit, &m.Vote, &m.RejectHint} {
 		if flags&(1<<bit) != 0 {
-			m.fields[bit] = r.uvarint()
+			m.fields[bit] = r.Uvarint()
 			*field = &m.fields[bit]
 		}
 	}
 	if flags&hasContext != 0 {
-		m.Context = append([]byte{}, r.bytes(maxContext)...)
+		m.Context = append([]byte{}, r.BytesUpTo(maxContext)...)
 	}
 	if flags&hasSnapshot != 0 {
 		m.Snapshot = new(raftpb.Snapshot)
-		if err := proto.Unmarshal(bodies.take(r, r.uvarint()), m.Snapshot); err != nil {
-			r.fail()
+		if err := proto.Unmarshal(bodies.take(r, r.Uvarint()), m.Snapshot); err != nil {
+			r.Fail()
 		}
 	}
 	if flags&hasReject != 0 {
@@ -182,27 +182,27 @@ func decodeMessage(r *reader, bodies *source) *raftpb.Message {
 }
 
 func decodeEntries(r *reader, bodies *source, m *message) {
-	count := r.uvarint()
-	if count == 0 || count > uint64(len(r.rest)/smallestEntry) {
-		r.fail()
+	count := r.Count(smallestEntry)
+	if count == 0 {
+		r.Fail()
 		return
 	}
 	m.Entries = make([]*raftpb.Entry, count)
 	term, index := m.GetLogTerm(), m.GetIndex()
 	for i := range m.Entries {
 		e := new(entry)
-		flags := r.byte()
+		flags := r.Byte()
 		index++
 		if flags&sameTerm == 0 {
-			term = r.uvarint()
+			term = r.Uvarint()
 		}
 		if flags&nextIndex == 0 {
-			index = r.uvarint()
+			index = r.Uvarint()
 		}
 		e.kind, e.term, e.index = raftpb.EntryType(flags&entryType), term, index
 		e.Type, e.Term, e.Index = &e.kind, &e.term, &e.index
 		m.Entries[i] = &e.Entry
-		if e.Data = bodies.take(r, r.uvarint()); r.bad {
+		if e.Data = bodies.take(r, r.Uvarint()); r.Failed() {
 			return
 		}
 	}

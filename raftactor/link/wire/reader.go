@@ -1,62 +1,18 @@
 package wire
 
-import "encoding/binary"
+import (
+	"encoding/binary"
+	"math"
 
-// reader decodes the heads of a frame. The first error sets bad, and all later reads return zero values.
-type reader struct {
-	rest []byte
-	bad  bool
-}
+	"github.com/chronik-go/chronik/internal/bytereader"
+)
 
-func (r *reader) fail() { r.bad, r.rest = true, nil }
+// reader decodes the heads of a frame.
+type reader struct{ bytereader.Reader }
 
-func (r *reader) byte() byte {
-	if len(r.rest) == 0 {
-		r.fail()
-		return 0
-	}
-	b := r.rest[0]
-	r.rest = r.rest[1:]
-	return b
-}
+func (r *reader) int32() int32 { return int32(r.UvarintUpTo(math.MaxUint32)) }
 
-func (r *reader) uvarint() uint64 {
-	if len(r.rest) > 0 && r.rest[0] < 0x80 {
-		b := r.rest[0]
-		r.rest = r.rest[1:]
-		return uint64(b)
-	}
-	n, size := binary.Uvarint(r.rest)
-	if size <= 0 {
-		r.fail()
-		return 0
-	}
-	r.rest = r.rest[size:]
-	return n
-}
-
-func (r *reader) int32() int32 {
-	n := r.uvarint()
-	if n > 1<<32-1 {
-		r.fail()
-		return 0
-	}
-	return int32(uint32(n))
-}
-
-// bytes returns the bytes of a string, still in the memory of the heads.
-func (r *reader) bytes(limit int) []byte {
-	n := r.uvarint()
-	if n > uint64(limit) || n > uint64(len(r.rest)) {
-		r.fail()
-		return nil
-	}
-	b := r.rest[:n]
-	r.rest = r.rest[n:]
-	return b
-}
-
-func (r *reader) string(limit int) string { return string(r.bytes(limit)) }
+func (r *reader) string(limit uint64) string { return string(r.BytesUpTo(limit)) }
 
 func appendUvarint(b []byte, n uint64) []byte { return binary.AppendUvarint(b, n) }
 

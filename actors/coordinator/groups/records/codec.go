@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+
+	"github.com/chronik-go/chronik/internal/bytereader"
 )
 
 // errShort means that a value is truncated or contains an invalid length.
@@ -64,28 +66,18 @@ func (w *writer) partitions(p Partitions) {
 	}
 }
 
-// reader decodes what writer encodes. After the first error, failed is set and all results are zero.
+// reader decodes what writer encodes. After the first error, all results are zero.
 type reader struct {
-	data    []byte
+	bytereader.Reader
 	version int16 // of the value, as open has read it
-	failed  bool
 }
 
-// take returns the next n bytes, which are part of the value.
-func (r *reader) take(n int) []byte {
-	if r.failed || n < 0 || n > len(r.data) {
-		r.failed = true
-		return nil
-	}
-	taken := r.data[:n]
-	r.data = r.data[n:]
-	return taken
-}
+func newReader(data []byte) *reader { return &reader{Reader: bytereader.New(data)} }
 
 // number reads a signed big-endian integer of size bytes.
 func (r *reader) number(size int) int64 {
 	var v int64
-	for at, b := range r.take(size) {
+	for at, b := range r.Take(size) {
 		if at == 0 {
 			v = int64(int8(b))
 			continue
@@ -100,41 +92,31 @@ func (r *reader) int16() int16 { return int16(r.number(2)) }
 func (r *reader) int32() int32 { return int32(r.number(4)) }
 func (r *reader) int64() int64 { return r.number(8) }
 
-func (r *reader) count() int {
-	v, n := binary.Uvarint(r.data)
-	if n <= 0 || v > 1<<31 {
-		r.failed = true
-		return 0
-	}
-	r.take(n)
-	return int(v)
-}
+func (r *reader) count() int { return int(r.UvarintUpTo(1 << 31)) }
 
 // list reads the length of a compact array, which is -1 for null. It fails if fewer bytes than elements
 // remain.
 func (r *reader) list() int {
 	n := r.count() - 1
-	if n > len(r.data) {
-		r.failed = true
-	}
-	if r.failed {
+	r.FailIf(n > r.Len())
+	if r.Failed() {
 		return 0
 	}
 	return n
 }
 
-func (r *reader) plain() string { return string(r.take(int(r.int16()))) }
+func (r *reader) plain() string { return string(r.Take(int(r.int16()))) }
 
 func (r *reader) text() string { return string(r.bytes()) }
 
-func (r *reader) bytes() []byte { return r.take(max(r.list(), 0)) }
+func (r *reader) bytes() []byte { return r.Take(max(r.list(), 0)) }
 
 func (r *reader) maybeText() *string {
 	n := r.list()
 	if n < 0 {
 		return nil
 	}
-	text := string(r.take(n))
+	text := string(r.Take(n))
 	return &text
 }
 
@@ -150,8 +132,8 @@ func (r *reader) texts() []string {
 func (r *reader) tags(known func(tag int, payload []byte)) {
 	for range r.count() {
 		tag := r.count()
-		payload := r.take(r.count())
-		if r.failed {
+		payload := r.Take(r.count())
+		if r.Failed() {
 			return
 		}
 		if known != nil {
@@ -161,7 +143,7 @@ func (r *reader) tags(known func(tag int, payload []byte)) {
 }
 
 func (r *reader) topic() (id TopicID) {
-	copy(id[:], r.take(len(id)))
+	copy(id[:], r.Take(len(id)))
 	return id
 }
 
@@ -174,7 +156,7 @@ func (r *reader) partitions() Partitions {
 			list = append(list, r.int32())
 		}
 		r.tags(nil)
-		if r.failed {
+		if r.Failed() {
 			return nil
 		}
 		lists[topic] = list
@@ -192,7 +174,7 @@ func (r *reader) err() error {
 	if r.version != 0 {
 		return fmt.Errorf("the value has version %d, which is not known", r.version)
 	}
-	if r.failed {
+	if r.Failed() {
 		return errShort
 	}
 	return nil

@@ -36,7 +36,7 @@ type EpochGroupKey struct {
 
 // readEpochGroupKey decodes an EpochGroupKey. It returns nil if the key is malformed or of an unknown kind.
 func readEpochGroupKey(data []byte) any {
-	r := &reader{data: data}
+	r := newReader(data)
 	key := EpochGroupKey{Kind: Kind(r.int16())}
 	named, known := kinds[key.Kind]
 	if !known {
@@ -46,7 +46,7 @@ func readEpochGroupKey(data []byte) any {
 	if named {
 		key.Name = r.plain()
 	}
-	if r.failed {
+	if r.Failed() {
 		return nil
 	}
 	return key
@@ -72,9 +72,9 @@ func begin() *writer {
 
 // open starts to read a value. If its version is not known, the reader has failed from the start.
 func open(data []byte) *reader {
-	r := &reader{data: data}
+	r := newReader(data)
 	if r.version = r.int16(); r.version != 0 {
-		r.data, r.failed = nil, true
+		r.Fail()
 	}
 	return r
 }

@@ -80,7 +80,7 @@ func ReadMember(data []byte) (Member, error) {
 
 // readClassic decodes the payload of classicTag. A decoding error also fails the enclosing reader.
 func readClassic(whole *reader, payload []byte) *ClassicMember {
-	r := &reader{data: payload}
+	r := newReader(payload)
 	if r.int8() < 0 {
 		return nil
 	}
@@ -91,7 +91,7 @@ func readClassic(whole *reader, payload []byte) *ClassicMember {
 		c.Protocols = append(c.Protocols, p)
 	}
 	r.tags(nil)
-	whole.failed = whole.failed || r.failed
+	whole.FailIf(r.Failed())
 	return c
 }
 

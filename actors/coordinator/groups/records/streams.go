@@ -55,14 +55,14 @@ func ReadStreamsEpoch(data []byte) (StreamsEpoch, error) {
 	r := open(data)
 	e := StreamsEpoch{Epoch: r.int32(), Hash: r.int64(), Validated: -1, Configs: map[string]string{}}
 	r.tags(func(tag int, payload []byte) {
-		field := &reader{data: payload}
+		field := newReader(payload)
 		switch tag {
 		case validatedTag:
 			e.Validated = field.int32()
 		case configsTag:
 			e.Configs = field.pairs()
 		}
-		r.failed = r.failed || field.failed
+		r.FailIf(field.Failed())
 	})
 	return e, r.err()
 }
@@ -142,9 +142,9 @@ func ReadStreamsTargetEpoch(data []byte) (epoch int32, made int64, err error) {
 	epoch = r.int32()
 	r.tags(func(tag int, payload []byte) {
 		if tag == timeTag {
-			field := &reader{data: payload}
+			field := newReader(payload)
 			made = field.int64()
-			r.failed = r.failed || field.failed
+			r.FailIf(field.Failed())
 		}
 	})
 	return epoch, made, r.err()
@@ -237,7 +237,7 @@ func ReadStreamsTopology(data []byte) (*Topology, error) {
 			s.CopartitionGroups = append(s.CopartitionGroups, group)
 		}
 		r.tags(nil)
-		if r.failed {
+		if r.Failed() {
 			break
 		}
 		t.Subtopologies = append(t.Subtopologies, s)
@@ -324,15 +324,15 @@ func (r *reader) tasks(since map[Task]int32) Tasks {
 			if tag != sinceTag || since == nil {
 				return
 			}
-			epochs := &reader{data: payload}
+			epochs := newReader(payload)
 			for i := range epochs.list() {
 				if epoch := epochs.int32(); first+i < len(all) {
 					since[all[first+i]] = epoch
 				}
 			}
-			r.failed = r.failed || epochs.failed
+			r.FailIf(epochs.Failed())
 		})
-		if r.failed {
+		if r.Failed() {
 			return nil
 		}
 	}
@@ -364,7 +364,7 @@ func (r *reader) topics() []kmsg.TopicInfo {
 			r.tags(nil)
 		}
 		r.tags(nil)
-		if r.failed {
+		if r.Failed() {
 			return nil
 		}
 		list = append(list, one)
