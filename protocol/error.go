@@ -40,12 +40,10 @@ func CodeOf(err error) Code {
 	if err == nil {
 		return None
 	}
-	var answer *Error
-	if errors.As(err, &answer) {
+	if answer, ok := errors.AsType[*Error](err); ok {
 		return answer.Code
 	}
-	var unsupported *UnsupportedVersionError
-	if errors.As(err, &unsupported) {
+	if _, ok := errors.AsType[*UnsupportedVersionError](err); ok {
 		return UnsupportedVersion
 	}
 	if errors.Is(err, context.DeadlineExceeded) {

@@ -3,6 +3,7 @@ package raftactor
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -95,12 +96,7 @@ func (u *unit) restartDelay(now time.Time) (wait time.Duration, again bool) {
 
 // remove reports whether any waiting Stop asks to remove the group from the WAL.
 func (u *unit) remove() bool {
-	for _, s := range u.stops {
-		if s.Remove {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(u.stops, func(s Stop) bool { return s.Remove })
 }
 
 // asError returns the reason of a panic as an error.

@@ -179,7 +179,7 @@ func (w *topicWriter) propose(
 		records[i] = batch.Record{Timestamp: c.Now().UnixMilli(), Value: value}
 	}
 	replica.Core.Tell(group.Propose{
-		Request: partition.Append{Batch: batch.Build(batch.Options{}, records...), AppendTime: -1},
+		Request: partition.Append{Batch: batch.Build(batch.Options{}, records...)},
 		ReplyTo: c.Self(), Token: token,
 	})
 	return nil

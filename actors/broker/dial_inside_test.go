@@ -21,6 +21,7 @@ import (
 	"github.com/chronik-go/chronik/actors/frontend/tunnel"
 	"github.com/chronik-go/chronik/actors/memnet"
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/raftactor/link"
 )
 
 // portless is a node without Kafka listeners.
@@ -82,7 +83,7 @@ func TestClusterWithoutKafkaPortsServesItsPrograms(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			nodes, ctx := startPortless(t, memnet.New()), bounded(t)
 			if listener == image.Inside { // Links without tunnels make the dialer relay its requests.
-				nodes[0].dialer.Links = struct{ tunnel.Links }{nodes[0].dialer.Links}
+				nodes[0].dialer.Links = struct{ link.Links }{nodes[0].dialer.Links}
 			}
 			for _, acks := range []kgo.Acks{kgo.AllISRAcks(), kgo.NoAck()} {
 				producer := nodes[0].connect(kgo.RequiredAcks(acks), kgo.DisableIdempotentWrite())

@@ -3,6 +3,7 @@ package config
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/pelletier/go-toml/v2"
@@ -168,10 +169,5 @@ func lastPart(key string) string { return key[strings.LastIndexByte(key, '.')+1:
 
 // isTable reports whether some setting's key lies below name.
 func isTable(name string) bool {
-	for _, s := range settings {
-		if strings.HasPrefix(s.Key, name+".") {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(settings, func(s Setting) bool { return strings.HasPrefix(s.Key, name+".") })
 }

@@ -37,7 +37,7 @@ func (p *partition) maybeCheckpoint() {
 }
 
 func (p *partition) writeCheckpoint() error {
-	latest, _, err := p.lastShard()
+	latest, err := p.lastShard()
 	if err != nil {
 		return err
 	}
@@ -76,13 +76,14 @@ func (x *index) shards(storeID, next int64) []record {
 	return shards
 }
 
-// lastShard returns the last record of the checkpoints, if there is one, and the offset after it.
-func (p *partition) lastShard() (last record, end int64, err error) {
-	if end, err = p.checkpoints.end(); err != nil {
-		return last, 0, err
+// lastShard returns the last record of the checkpoints, if there is one.
+func (p *partition) lastShard() (last record, err error) {
+	end, err := p.checkpoints.end()
+	if err != nil {
+		return last, err
 	}
 	err = p.readShards(max(0, end-1), end, func(shard record) error { last = shard; return nil })
-	return last, end, err
+	return last, err
 }
 
 // loadCheckpoint reads backwards, in growing steps, until it has a full set of shards. The shards may belong

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"runtime/debug"
+	"slices"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -165,14 +166,8 @@ func (r *Restarts) forget(now time.Time) {
 	if r.Within <= 0 {
 		return
 	}
-	kept := r.failures[:0]
-	for _, at := range r.failures {
-		if now.Sub(at) < r.Within {
-			kept = append(kept, at)
-		}
-	}
-	r.failures = kept
-	if len(kept) == 0 {
+	r.failures = slices.DeleteFunc(r.failures, func(at time.Time) bool { return now.Sub(at) >= r.Within })
+	if len(r.failures) == 0 {
 		r.streak = 0
 	}
 }

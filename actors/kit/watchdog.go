@@ -51,7 +51,6 @@ type watchdog struct {
 	tick    atomic.Uint64
 	system  *System
 	workers *workers
-	after   time.Duration
 	every   time.Duration
 
 	// Under the lock of the workers.
@@ -67,7 +66,7 @@ type observation struct {
 }
 
 func newWatchdog(s *System, w *workers, after time.Duration) *watchdog {
-	d := &watchdog{system: s, workers: w, after: after, every: max(after/checksPerLimit, time.Millisecond)}
+	d := &watchdog{system: s, workers: w, every: max(after/checksPerLimit, time.Millisecond)}
 	d.tick.Store(1)
 	return d
 }

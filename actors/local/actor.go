@@ -89,7 +89,7 @@ func (a *Actor) Receive(c *kit.Context) {
 	case pull.Next:
 		a.watches[watchKey{m.ReplyTo, m.Token}].Tell(m)
 	case Unwatch:
-		a.onUnwatch(c, watchKey{m.ReplyTo, m.Token})
+		a.onUnwatch(watchKey{m.ReplyTo, m.Token})
 	case produce.Verified:
 		a.onVerified(c, m)
 	case produce.Done:
@@ -123,11 +123,11 @@ func (a *Actor) onWatch(c *kit.Context, m pull.Watch) {
 		return // there is no caller to send Next
 	}
 	key := watchKey{m.ReplyTo, m.Token}
-	a.onUnwatch(c, key)
+	a.onUnwatch(key)
 	a.watches[key] = c.Spawn(a.name("pull"), pull.WatchSpec(&a.pull, m))
 }
 
-func (a *Actor) onUnwatch(c *kit.Context, key watchKey) {
+func (a *Actor) onUnwatch(key watchKey) {
 	if one, known := a.watches[key]; known {
 		delete(a.watches, key)
 		one.Tell(pull.End{})

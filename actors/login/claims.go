@@ -39,7 +39,7 @@ type parsedToken struct {
 func parseToken(token string) (*parsedToken, error) {
 	signed, err := jwt.ParseSigned(token, algorithms)
 	if err != nil {
-		if wrong := new(jose.ErrUnexpectedSignatureAlgorithm); errors.As(err, &wrong) {
+		if wrong, ok := errors.AsType[*jose.ErrUnexpectedSignatureAlgorithm](err); ok {
 			return nil, invalid("a token signed with %s", quoted(string(wrong.Got)))
 		}
 		return nil, invalid("this is no signed JSON Web Token")

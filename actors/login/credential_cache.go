@@ -4,6 +4,7 @@ import (
 	"crypto/hmac"
 	"crypto/rand"
 	"crypto/sha256"
+	"maps"
 	"sync"
 	"time"
 
@@ -49,11 +50,7 @@ func (r *credentialCache) add(password string, c users.Credential) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if len(r.until) >= maxCacheEntries {
-		for old, until := range r.until {
-			if !now.Before(until) {
-				delete(r.until, old)
-			}
-		}
+		maps.DeleteFunc(r.until, func(_ [sha256.Size]byte, until time.Time) bool { return !now.Before(until) })
 	}
 	if len(r.until) < maxCacheEntries { // while the cache is full, new clients always use the Queue
 		r.until[hash] = now.Add(cacheTTL)

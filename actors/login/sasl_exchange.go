@@ -47,7 +47,7 @@ func (x *Exchange) Step(ctx context.Context, message []byte) (reply []byte, who 
 		return nil, nil, x.refuse("a message after the end of the SASL exchange")
 	}
 	reply, who, err = x.steps.step(ctx, x, message)
-	if bad := new(badToken); errors.As(err, &bad) {
+	if bad, ok := errors.AsType[*badToken](err); ok {
 		x.refusal = bad.refusal()
 		x.refusal.User = x.user
 		return []byte(x.refusal.Answer), nil, nil
@@ -96,8 +96,7 @@ func (x *Exchange) inTurn(ctx context.Context, work func(yield func())) error {
 
 // explain converts the error that ended the exchange to an *Error.
 func (x *Exchange) explain(err error) *Error {
-	var ready *Error
-	if errors.As(err, &ready) {
+	if ready, ok := errors.AsType[*Error](err); ok {
 		return ready
 	}
 	return x.refuse(err.Error())

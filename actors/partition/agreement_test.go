@@ -195,7 +195,7 @@ func (p *pair) write(id int64, w *writer) {
 	b := batch.Build(batch.Options{
 		Transactional: transactional, Producer: &batch.Producer{ID: id, Epoch: int16(w.epoch), Sequence: w.sequence},
 	}, batch.Record{Timestamp: p.now, Value: make([]byte, p.rng.IntN(60))})
-	r := Append{Batch: b, AppendTime: -1}
+	r := Append{Batch: b}
 	if transactional {
 		v, err := p.replicas[p.leader].replica.Verify(id, int16(w.epoch), w.sequence, false, p.now)
 		if err != nil {

@@ -80,8 +80,8 @@ func code(err error) protocol.Code { return protocol.CodeOf(err) }
 
 func TestBatchesAreStampedInTheOrderOfTheirProposals(t *testing.T) {
 	b := newBench(t)
-	first := b.propose(Append{Batch: records(3, nil), AppendTime: -1})
-	second := b.propose(Append{Batch: records(2, nil), AppendTime: -1})
+	first := b.propose(Append{Batch: records(3, nil)})
+	second := b.propose(Append{Batch: records(2, nil)})
 	results, err := b.machine.Apply([]applier.Entry{{Term: 5, Index: 1}, {Term: 5, Index: 2, Data: first.Data}, {Term: 5, Index: 3, Data: second.Data}})
 	if err != nil {
 		t.Fatal(err)
@@ -108,8 +108,8 @@ func TestBatchesAreStampedInTheOrderOfTheirProposals(t *testing.T) {
 func TestTheSumOfABatchIsThatOfItsBytes(t *testing.T) {
 	b := newBench(t)
 	for _, request := range []any{
-		Append{Batch: records(3, nil), AppendTime: -1},
-		Append{Batch: records(200, &batch.Producer{ID: 9, Epoch: 1, Sequence: 0}), AppendTime: -1},
+		Append{Batch: records(3, nil)},
+		Append{Batch: records(200, &batch.Producer{ID: 9, Epoch: 1, Sequence: 0})},
 		EndTransaction{TransactionMarker: partitionlog.TransactionMarker{ProducerID: 9, ProducerEpoch: 2}},
 	} {
 		p := b.propose(request)
@@ -129,9 +129,9 @@ func TestTheSumOfABatchIsThatOfItsBytes(t *testing.T) {
 func TestDuplicateOfABatchThatIsUnderWayGetsItsOffset(t *testing.T) {
 	b := newBench(t)
 	producer := &batch.Producer{ID: 9, Epoch: 0, Sequence: 0}
-	b.propose(Append{Batch: records(2, nil), AppendTime: -1})
-	original := b.propose(Append{Batch: records(4, producer), AppendTime: -1})
-	again := b.propose(Append{Batch: records(4, producer), AppendTime: -1})
+	b.propose(Append{Batch: records(2, nil)})
+	original := b.propose(Append{Batch: records(4, producer)})
+	again := b.propose(Append{Batch: records(4, producer)})
 	if original.Data == nil || again.Data != nil || !again.Wait {
 		t.Fatalf("got %+v, want an answer that waits for the original", again)
 	}
@@ -142,16 +142,16 @@ func TestDuplicateOfABatchThatIsUnderWayGetsItsOffset(t *testing.T) {
 
 func TestSequencesAreCheckedAgainstTheTail(t *testing.T) {
 	b := newBench(t)
-	b.propose(Append{Batch: records(4, &batch.Producer{ID: 9, Epoch: 1, Sequence: 0}), AppendTime: -1})
-	gap := b.propose(Append{Batch: records(1, &batch.Producer{ID: 9, Epoch: 1, Sequence: 5}), AppendTime: -1})
+	b.propose(Append{Batch: records(4, &batch.Producer{ID: 9, Epoch: 1, Sequence: 0})})
+	gap := b.propose(Append{Batch: records(1, &batch.Producer{ID: 9, Epoch: 1, Sequence: 5})})
 	if code(gap.Err) != protocol.OutOfOrderSequenceNumber {
 		t.Errorf("got %v for a gap, want OUT_OF_ORDER_SEQUENCE_NUMBER", gap.Err)
 	}
-	old := b.propose(Append{Batch: records(1, &batch.Producer{ID: 9, Epoch: 0, Sequence: 4}), AppendTime: -1})
+	old := b.propose(Append{Batch: records(1, &batch.Producer{ID: 9, Epoch: 0, Sequence: 4})})
 	if code(old.Err) != protocol.InvalidProducerEpoch {
 		t.Errorf("got %v for an old epoch, want INVALID_PRODUCER_EPOCH", old.Err)
 	}
-	next := b.propose(Append{Batch: records(1, &batch.Producer{ID: 9, Epoch: 1, Sequence: 4}), AppendTime: -1})
+	next := b.propose(Append{Batch: records(1, &batch.Producer{ID: 9, Epoch: 1, Sequence: 4})})
 	if next.Err != nil || batch.Batch(next.Data).BaseOffset() != 4 {
 		t.Errorf("got %+v, want the batch at 4: refused batches take no offset", next)
 	}
@@ -159,7 +159,7 @@ func TestSequencesAreCheckedAgainstTheTail(t *testing.T) {
 
 func TestDeleteRecordsRaisesTheLogStart(t *testing.T) {
 	b := newBench(t)
-	b.apply(b.propose(Append{Batch: records(10, nil), AppendTime: -1}).Data)
+	b.apply(b.propose(Append{Batch: records(10, nil)}).Data)
 	if beyond := b.propose(DeleteRecords{Offset: 11}); code(beyond.Err) != protocol.OffsetOutOfRange {
 		t.Errorf("got %v beyond the end, want OFFSET_OUT_OF_RANGE", beyond.Err)
 	}
@@ -178,7 +178,7 @@ func TestDeleteRecordsRaisesTheLogStart(t *testing.T) {
 
 func TestMachineFromACheckpointAppliesTheRestAgain(t *testing.T) {
 	b := newBench(t)
-	first := b.propose(Append{Batch: records(3, nil), AppendTime: -1}).Data
+	first := b.propose(Append{Batch: records(3, nil)}).Data
 	b.apply(first)
 	flush, err := b.machine.Capture()
 	if err != nil {
@@ -188,7 +188,7 @@ func TestMachineFromACheckpointAppliesTheRestAgain(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	second := b.propose(Append{Batch: records(2, nil), AppendTime: -1}).Data
+	second := b.propose(Append{Batch: records(2, nil)}).Data
 	b.apply(second)
 	for _, rebuild := range []bool{true, false} {
 		b.machine.Close()
@@ -205,7 +205,7 @@ func TestMachineFromACheckpointAppliesTheRestAgain(t *testing.T) {
 
 func TestDirectoryOfADeletedTopicOfTheSameNameMakesRoom(t *testing.T) {
 	b := newBench(t)
-	b.apply(b.propose(Append{Batch: records(3, nil), AppendTime: -1}).Data)
+	b.apply(b.propose(Append{Batch: records(3, nil)}).Data)
 	flush, err := b.machine.Capture()
 	if err != nil {
 		t.Fatal(err)
@@ -226,7 +226,7 @@ func TestDirectoryOfADeletedTopicOfTheSameNameMakesRoom(t *testing.T) {
 // between the WAL's forgetting the earlier replica and the removal of its files.
 func TestJoiningReplicaDoesNotTrustWhatAnEarlierOneLeft(t *testing.T) {
 	b := newBench(t)
-	b.apply(b.propose(Append{Batch: records(3, nil), AppendTime: -1}).Data)
+	b.apply(b.propose(Append{Batch: records(3, nil)}).Data)
 	flush, err := b.machine.Capture()
 	if err != nil {
 		t.Fatal(err)
@@ -274,9 +274,9 @@ func FuzzDecodeAdvanceStart(f *testing.F) {
 func TestProducersExpireAtTheSamePlaceEverywhere(t *testing.T) {
 	b := newBench(t)
 	silent := records(1, &batch.Producer{ID: 1, Sequence: 0})
-	b.apply(b.propose(Append{Batch: silent, AppendTime: -1}).Data)
+	b.apply(b.propose(Append{Batch: silent}).Data)
 	late := batch.Build(batch.Options{Producer: &batch.Producer{ID: 2}}, batch.Record{Timestamp: 5000})
-	b.apply(b.propose(Append{Batch: late, AppendTime: -1}).Data)
+	b.apply(b.propose(Append{Batch: late}).Data)
 
 	if got := b.replica.View().Producers(); got != 2 {
 		t.Fatalf("got %d producers, want 2", got)
@@ -286,7 +286,7 @@ func TestProducersExpireAtTheSamePlaceEverywhere(t *testing.T) {
 	}
 	prepared := b.propose(ExpireProducers{Before: 1000})
 	// Were it known still, 7 would not follow 0. As it is not, 7 is its first one at the second try.
-	returning := Append{Batch: records(1, &batch.Producer{ID: 1, Sequence: 7}), AppendTime: -1}
+	returning := Append{Batch: records(1, &batch.Producer{ID: 1, Sequence: 7})}
 	b.propose(returning)
 	next := b.propose(returning)
 	if next.Err != nil {
@@ -309,7 +309,7 @@ func TestProducersExpireAtTheSamePlaceEverywhere(t *testing.T) {
 func TestWhoCopiesOldRecordsIsNotSilent(t *testing.T) {
 	b := newBench(t)
 	for sequence := range int32(5) {
-		one := Append{Batch: records(1, &batch.Producer{ID: 1, Sequence: sequence}), AppendTime: -1}
+		one := Append{Batch: records(1, &batch.Producer{ID: 1, Sequence: sequence})}
 		if got := b.propose(one); got.Err != nil || got.Data == nil {
 			t.Fatalf("batch %d: got %+v, want it taken", sequence, got)
 		}

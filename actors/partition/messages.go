@@ -13,9 +13,6 @@ import (
 // epoch into the batch in place, so the caller gives up the bytes.
 type Append struct {
 	Batch batch.Batch
-	// AppendTime is the time that message.timestamp.type=LogAppendTime has put into the batch, in
-	// milliseconds since the epoch; -1 under CreateTime.
-	AppendTime int64
 	// Epoch, if it is not 0, is the only leader epoch in which the batch may be appended: a coordinator does
 	// not know what was written after its own epoch. In any other epoch it is refused with
 	// group.ErrNotLeader.

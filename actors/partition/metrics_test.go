@@ -35,7 +35,7 @@ func TestTrafficIsCountedByTopic(t *testing.T) {
 	table.Meter(registry)
 	table.Put(&Topic{Name: "orders", Replicas: []*Replica{b.replica}})
 	written := func(n int) int {
-		data := b.propose(Append{Batch: records(n, nil), AppendTime: -1}).Data
+		data := b.propose(Append{Batch: records(n, nil)}).Data
 		b.apply(data)
 		return len(data)
 	}
@@ -96,7 +96,7 @@ func BenchmarkCounting(b *testing.B) {
 	one.replica.traffic.Store(new(Traffic))
 	one.replica.leadership.Store(&Leadership{Node: 1, Ready: true})
 	for range 2000 {
-		one.apply(one.propose(Append{Batch: records(10, nil), AppendTime: -1}).Data)
+		one.apply(one.propose(Append{Batch: records(10, nil)}).Data)
 	}
 	appended := []batch.Batch{records(10, nil)}
 	b.Run("append", func(b *testing.B) {

@@ -11,7 +11,7 @@ import (
 func placed(from, last protocol.Offset) Append {
 	b := batch.Filler(from, last, 0)
 	b.SetPlace(from)
-	return Append{Batch: b, AppendTime: batch.NoTimestamp}
+	return Append{Batch: b}
 }
 
 // A batch that says where it belongs is written there once. What comes late, twice, or to a leader whose log ends

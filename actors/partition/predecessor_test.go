@@ -10,7 +10,7 @@ import (
 // afterPredecessor returns a replica that joins its group and finds the log of an earlier one in its place.
 func afterPredecessor(t *testing.T) *bench {
 	b := newBench(t)
-	b.apply(b.propose(Append{Batch: records(3, nil), AppendTime: -1}).Data)
+	b.apply(b.propose(Append{Batch: records(3, nil)}).Data)
 	flush, err := b.machine.Capture()
 	if err != nil {
 		t.Fatal(err)

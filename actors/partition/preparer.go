@@ -42,7 +42,7 @@ func (p *Preparer) Prepare(request any) applier.Prepared {
 	case Append:
 		return p.prepareAppend(r)
 	case AppendRestored:
-		return p.prepareAppend(Append{Batch: r.Batch, AppendTime: batch.NoTimestamp})
+		return p.prepareAppend(Append{Batch: r.Batch})
 	case EndTransaction:
 		return p.prepareEndTransaction(r)
 	case DeleteRecords:

@@ -139,11 +139,11 @@ func TestShareGroupsSurviveARestartAtAnyPoint(t *testing.T) {
 		entries = append(entries, p.Data)
 		points = append(points, point{b.capture(), len(entries)})
 	}
-	add(Append{Batch: records(20, nil), AppendTime: -1})
+	add(Append{Batch: records(20, nil)})
 	add(InitShares{Group: "workers", StateEpoch: 1, Start: 0})
 	for at := range protocol.Offset(6) {
 		add(accepted(2 * at))
-		add(Append{Batch: records(1, nil), AppendTime: -1})
+		add(Append{Batch: records(1, nil)})
 	}
 	add(WriteShares{Group: "workers", StateEpoch: 1, Epoch: 5, Start: 5})
 	add(InitShares{Group: "others", StateEpoch: 7, Start: -1})
@@ -179,13 +179,13 @@ func TestACopyBringsTheShareGroups(t *testing.T) {
 		leader.apply(data)
 		follower.apply(data)
 	}
-	both(Append{Batch: records(20, nil), AppendTime: -1})
+	both(Append{Batch: records(20, nil)})
 	both(InitShares{Group: "workers", StateEpoch: 1, Start: 0})
 	both(accepted(1))
 	before := follower.readShares()
 	missed := leader.propose(accepted(5)).Data
 	leader.apply(missed)
-	leader.do(Append{Batch: records(3, nil), AppendTime: -1})
+	leader.do(Append{Batch: records(3, nil)})
 	want := leader.readShares()
 
 	follower.restore(leader.snapshotChunks(follower.have()))
@@ -251,7 +251,7 @@ func TestDamagedShareGroupsOfACopyAreRefused(t *testing.T) {
 func TestASeedKeepsTheShareGroups(t *testing.T) {
 	leader, seed := newBench(t), newBench(t)
 	for _, request := range []any{
-		Append{Batch: records(20, nil), AppendTime: -1}, InitShares{Group: "workers", StateEpoch: 1}, accepted(1),
+		Append{Batch: records(20, nil)}, InitShares{Group: "workers", StateEpoch: 1}, accepted(1),
 	} {
 		data := leader.propose(request).Data
 		leader.apply(data)
@@ -260,7 +260,7 @@ func TestASeedKeepsTheShareGroups(t *testing.T) {
 	adopted := leader.propose(accepted(2)).Data // in the log of the seed, and not applied yet
 	leader.apply(adopted)
 	leader.do(accepted(3)) // nobody else has that
-	leader.do(Append{Batch: records(5, nil), AppendTime: -1})
+	leader.do(Append{Batch: records(5, nil)})
 	for i, chunk := range leader.snapshotChunks(seed.have())[:2] { // the header and the records
 		if err := seed.machine.Restore(chunk, i == 0); err != nil {
 			t.Fatal(err)
@@ -287,7 +287,7 @@ func TestASeedKeepsTheShareGroups(t *testing.T) {
 // any.
 func TestWithoutShareGroupsNothingChanges(t *testing.T) {
 	b := newBench(t)
-	b.do(Append{Batch: records(20, nil), AppendTime: -1})
+	b.do(Append{Batch: records(20, nil)})
 	if state := b.capture(); state[0] == sealMark {
 		t.Errorf("got checkpoint % x, want that of the log", state)
 	}
@@ -303,7 +303,7 @@ func TestShareCommandsAndBatchesGetTheirOwnResults(t *testing.T) {
 	for seed := range uint64(50) {
 		rng := rand.New(rand.NewPCG(seed, 1))
 		b := newBench(t)
-		b.do(Append{Batch: records(1, nil), AppendTime: -1})
+		b.do(Append{Batch: records(1, nil)})
 		b.do(InitShares{Group: "workers", StateEpoch: 1, Start: 0})
 		var entries []applier.Entry
 		var want []any
@@ -312,7 +312,7 @@ func TestShareCommandsAndBatchesGetTheirOwnResults(t *testing.T) {
 			request, result := any(accepted(0)), any(SharesWritten{})
 			switch rng.IntN(5) {
 			case 0, 1:
-				request = Append{Batch: records(2, nil), AppendTime: -1}
+				request = Append{Batch: records(2, nil)}
 				result = Appended{BaseOffset: next, AppendTime: -1}
 				next += 2
 			case 2:
@@ -374,7 +374,7 @@ func BenchmarkApply(b *testing.B) {
 	bench.do(InitShares{Group: "workers", StateEpoch: 1, Start: 0})
 	for name, request := range map[string]func(i int) any{
 		"Append": func(int) any {
-			return Append{Batch: batch.Build(batch.Options{}, batch.Record{Value: make([]byte, 1024)}), AppendTime: -1}
+			return Append{Batch: batch.Build(batch.Options{}, batch.Record{Value: make([]byte, 1024)})}
 		},
 		"WriteShares": func(i int) any {
 			one := accepted(protocol.Offset(2 * i))

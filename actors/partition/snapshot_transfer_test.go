@@ -65,7 +65,7 @@ func (b *bench) lead(n int) [][]byte {
 	for range n {
 		next := b.replica.View().End()
 		data := b.propose(Append{
-			Batch: records(2, &batch.Producer{ID: 7, Sequence: int32(next)}), AppendTime: -1,
+			Batch: records(2, &batch.Producer{ID: 7, Sequence: int32(next)}),
 		}).Data
 		b.apply(data)
 		entries = append(entries, data)
@@ -102,7 +102,7 @@ func TestFreshReplicaGetsWhatIsThereAndSkipsItsEntries(t *testing.T) {
 	follower.machine.Close()
 	follower.open(state, false)
 	follower.wantLog(5, 20)
-	again := follower.propose(Append{Batch: records(2, &batch.Producer{ID: 7, Sequence: 18}), AppendTime: -1})
+	again := follower.propose(Append{Batch: records(2, &batch.Producer{ID: 7, Sequence: 18})})
 	if again.Data != nil || !again.Answer.(Appended).Duplicate {
 		t.Errorf("got %+v, want the duplicate recognized: the producers were copied, too", again)
 	}
@@ -141,7 +141,7 @@ func TestCommandsOfAStateThatWasPassedChangeNothing(t *testing.T) {
 		follower.wantLog(9, 20)
 	}
 	follower.preparer = follower.machine.Lead(6)
-	next := follower.propose(Append{Batch: records(1, &batch.Producer{ID: 7, Sequence: 20}), AppendTime: -1})
+	next := follower.propose(Append{Batch: records(1, &batch.Producer{ID: 7, Sequence: 20})})
 	if next.Err != nil || batch.Batch(next.Data).BaseOffset() != 20 {
 		t.Errorf("got %+v, want the next batch of the producer at 20", next)
 	}
@@ -225,7 +225,7 @@ func TestALogThatIsCopiedAnewTakesTheNextEntries(t *testing.T) {
 	leader.replica.Reconfigure(config)
 	put := func(b *bench, key string, value []byte) []byte {
 		one := batch.Build(batch.Options{}, batch.Record{Key: []byte(key), Value: value})
-		data := b.propose(Append{Batch: one, AppendTime: -1}).Data
+		data := b.propose(Append{Batch: one}).Data
 		b.apply(data)
 		return data
 	}

@@ -57,28 +57,28 @@ func wantCode(t *testing.T, what string, err error, want protocol.Code) {
 
 func TestTransactionBeginsWithAVerificationAndEndsWithAMarker(t *testing.T) {
 	b := newBench(t)
-	unverified := b.propose(Append{Batch: transactional(9, 1, 0), AppendTime: -1})
+	unverified := b.propose(Append{Batch: transactional(9, 1, 0)})
 	wantCode(t, "unverified", unverified.Err, protocol.InvalidTxnState)
 
 	early, err := b.replica.Verify(9, 1, 0, false, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
-	asked := b.propose(Append{Batch: transactional(9, 1, 0), AppendTime: -1, Verification: early})
+	asked := b.propose(Append{Batch: transactional(9, 1, 0), Verification: early})
 	wantCode(t, "unconfirmed", asked.Err, protocol.InvalidTxnState)
 	v := b.verified(9, 1, 0)
 	if v != early || v.Confirmed(2) {
 		t.Error("a verification is that of one producer, and confirmed for one epoch")
 	}
-	b.commit(Append{Batch: transactional(9, 1, 0), AppendTime: -1, Verification: v})
+	b.commit(Append{Batch: transactional(9, 1, 0), Verification: v})
 	if stable := b.replica.View().LastStable(); stable != 0 {
 		t.Errorf("got last stable offset %d in a transaction, want its start", stable)
 	}
 	if again, err := b.replica.Verify(9, 1, 1, false, 0); again != nil || err != nil {
 		t.Errorf("got %v, %v, want no verification in a transaction that has begun", again, err)
 	}
-	b.commit(Append{Batch: transactional(9, 1, 1), AppendTime: -1})
-	plain := b.propose(Append{Batch: records(1, &batch.Producer{ID: 9, Epoch: 1, Sequence: 2}), AppendTime: -1})
+	b.commit(Append{Batch: transactional(9, 1, 1)})
+	plain := b.propose(Append{Batch: records(1, &batch.Producer{ID: 9, Epoch: 1, Sequence: 2})})
 	wantCode(t, "outside of the transaction", plain.Err, protocol.InvalidTxnState)
 
 	if got := b.commit(ending(9, 1, 4, 0, true)); got != (EndedTransaction{Offset: 2}) {
@@ -87,10 +87,10 @@ func TestTransactionBeginsWithAVerificationAndEndsWithAMarker(t *testing.T) {
 	if view := b.replica.View(); view.LastStable() != 3 || view.End() != 3 {
 		t.Errorf("got last stable offset %d of %d, want the end", view.LastStable(), view.End())
 	}
-	late := b.propose(Append{Batch: transactional(9, 1, 2), AppendTime: -1})
+	late := b.propose(Append{Batch: transactional(9, 1, 2)})
 	wantCode(t, "after the marker", late.Err, protocol.InvalidTxnState)
 	next := b.verified(9, 1, 2)
-	b.commit(Append{Batch: transactional(9, 1, 2), AppendTime: -1, Verification: next})
+	b.commit(Append{Batch: transactional(9, 1, 2), Verification: next})
 }
 
 // A verified answer of the coordinator may arrive after the transaction was aborted; the record would begin a
@@ -99,10 +99,10 @@ func TestMarkerTakesTheVerificationAway(t *testing.T) {
 	b := newBench(t)
 	v := b.verified(9, 1, 0)
 	b.commit(ending(9, 1, 4, 0, false))
-	late := b.propose(Append{Batch: transactional(9, 1, 0), AppendTime: -1, Verification: v})
+	late := b.propose(Append{Batch: transactional(9, 1, 0), Verification: v})
 	wantCode(t, "late", late.Err, protocol.InvalidTxnState)
 	b.verified(9, 1, 0)
-	stale := b.propose(Append{Batch: transactional(9, 1, 0), AppendTime: -1, Verification: v})
+	stale := b.propose(Append{Batch: transactional(9, 1, 0), Verification: v})
 	wantCode(t, "with the verification of another transaction", stale.Err, protocol.InvalidTxnState)
 }
 
@@ -112,30 +112,30 @@ func TestSequencesThatWereSeenWhileVerifyingCount(t *testing.T) {
 	b.verified(9, 1, 0)
 	v := b.verified(9, 1, 5)
 	for range 2 { // it may come again while the first one is still being verified
-		gap := b.propose(Append{Batch: transactional(9, 1, 5), AppendTime: -1, Verification: v})
+		gap := b.propose(Append{Batch: transactional(9, 1, 5), Verification: v})
 		wantCode(t, "before the first", gap.Err, protocol.NotEnoughReplicas)
 	}
-	b.commit(Append{Batch: transactional(9, 1, 0), AppendTime: -1, Verification: v})
+	b.commit(Append{Batch: transactional(9, 1, 0), Verification: v})
 
 	// A batch of the transaction before that comes again does not count: it is answered as a duplicate.
 	b.commit(ending(9, 1, 4, 0, true))
-	late := b.propose(Append{Batch: transactional(9, 1, 0), AppendTime: -1, Verification: b.verified(9, 1, 0)})
+	late := b.propose(Append{Batch: transactional(9, 1, 0), Verification: b.verified(9, 1, 0)})
 	if answer, is := late.Answer.(Appended); !is || !answer.Duplicate {
 		t.Errorf("got %+v, want a duplicate", late)
 	}
-	b.commit(Append{Batch: transactional(9, 1, 1), AppendTime: -1, Verification: b.verified(9, 1, 1)})
+	b.commit(Append{Batch: transactional(9, 1, 1), Verification: b.verified(9, 1, 1)})
 
 	fresh, err := b.replica.Verify(10, 1, 5, true, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
 	fresh.Confirm(1)
-	unknown := b.propose(Append{Batch: transactional(10, 1, 5), AppendTime: -1, Verification: fresh})
+	unknown := b.propose(Append{Batch: transactional(10, 1, 5), Verification: fresh})
 	wantCode(t, "a first batch of the second protocol", unknown.Err, protocol.OutOfOrderSequenceNumber)
 	if _, err := b.replica.Verify(10, 1, 0, true, 0); err != nil {
 		t.Fatal(err)
 	}
-	overtaking := b.propose(Append{Batch: transactional(10, 1, 5), AppendTime: -1, Verification: fresh})
+	overtaking := b.propose(Append{Batch: transactional(10, 1, 5), Verification: fresh})
 	wantCode(t, "the same after the first was seen", overtaking.Err, protocol.NotEnoughReplicas)
 }
 
@@ -146,10 +146,10 @@ func TestMarkersAreFenced(t *testing.T) {
 	wantCode(t, "older producer", b.propose(ending(9, 2, 4, 0, true)).Err, protocol.InvalidProducerEpoch)
 	wantCode(t, "older coordinator", b.propose(ending(9, 3, 3, 0, true)).Err, protocol.TransactionCoordinatorFenced)
 	b.commit(ending(9, 3, 4, 2, true)) // the same marker again
-	b.commit(Append{Batch: transactional(9, 3, 0), AppendTime: -1, Verification: b.verified(9, 3, 0)})
+	b.commit(Append{Batch: transactional(9, 3, 0), Verification: b.verified(9, 3, 0)})
 	wantCode(t, "late marker", b.propose(ending(9, 3, 5, 2, true)).Err, protocol.InvalidProducerEpoch)
 	b.commit(ending(9, 4, 5, 2, true))
-	old := b.propose(Append{Batch: transactional(9, 3, 1), AppendTime: -1})
+	old := b.propose(Append{Batch: transactional(9, 3, 1)})
 	wantCode(t, "data of the epoch before", old.Err, protocol.InvalidProducerEpoch)
 }
 
@@ -158,7 +158,7 @@ func TestBatchesWithoutSequencesAreNoDuplicates(t *testing.T) {
 	b := newBench(t)
 	v := b.verified(9, 1, batch.NoSequence)
 	for range 2 {
-		b.commit(Append{Batch: transactional(9, 1, batch.NoSequence), AppendTime: -1, Verification: v})
+		b.commit(Append{Batch: transactional(9, 1, batch.NoSequence), Verification: v})
 	}
 	if end := b.replica.View().End(); end != 2 {
 		t.Errorf("got end %d, want both", end)
@@ -167,7 +167,7 @@ func TestBatchesWithoutSequencesAreNoDuplicates(t *testing.T) {
 
 func TestNewLeaderKnowsTheOpenTransactions(t *testing.T) {
 	b := newBench(t)
-	b.commit(Append{Batch: transactional(9, 1, 0), AppendTime: -1, Verification: b.verified(9, 1, 0)})
+	b.commit(Append{Batch: transactional(9, 1, 0), Verification: b.verified(9, 1, 0)})
 	late := b.verified(10, 1, 0)
 	b.preparer = b.machine.Lead(6)
 	if v, err := b.replica.Verify(9, 1, 1, false, 0); v != nil || err != nil {
@@ -175,7 +175,7 @@ func TestNewLeaderKnowsTheOpenTransactions(t *testing.T) {
 	}
 	_, err := b.replica.Verify(9, 0, 1, false, 0)
 	wantCode(t, "older epoch", err, protocol.InvalidProducerEpoch)
-	stale := b.propose(Append{Batch: transactional(10, 1, 0), AppendTime: -1, Verification: late})
+	stale := b.propose(Append{Batch: transactional(10, 1, 0), Verification: late})
 	wantCode(t, "verified under the leader before", stale.Err, protocol.InvalidTxnState)
 }
 
@@ -183,14 +183,14 @@ func TestNewLeaderKnowsTheOpenTransactions(t *testing.T) {
 func TestOpenTransactionsAreBounded(t *testing.T) {
 	b := newBench(t)
 	b.replica.Reconfigure(&Config{Log: partitionlog.Config{RetentionBytes: -1, RetentionMs: -1, MaxProducers: 2}})
-	b.commit(Append{Batch: records(1, nil), AppendTime: -1})
+	b.commit(Append{Batch: records(1, nil)})
 	b.preparer = b.machine.Lead(5)
 	for id := range int64(2) {
-		b.commit(Append{Batch: transactional(id, 1, 0), AppendTime: -1, Verification: b.verified(id, 1, 0)})
+		b.commit(Append{Batch: transactional(id, 1, 0), Verification: b.verified(id, 1, 0)})
 	}
-	third := Append{Batch: transactional(2, 1, 0), AppendTime: -1, Verification: b.verified(2, 1, 0)}
+	third := Append{Batch: transactional(2, 1, 0), Verification: b.verified(2, 1, 0)}
 	wantCode(t, "one more", b.propose(third).Err, protocol.NotEnoughReplicas)
-	b.commit(Append{Batch: transactional(1, 1, 1), AppendTime: -1})
+	b.commit(Append{Batch: transactional(1, 1, 1)})
 	b.commit(ending(0, 1, 4, 0, true))
 	b.commit(third)
 }
@@ -198,16 +198,16 @@ func TestOpenTransactionsAreBounded(t *testing.T) {
 // DeleteRecords may take the beginning of a transaction; what is left of it is still open, or aborted.
 func TestDeletedRecordsOfATransaction(t *testing.T) {
 	b := newBench(t)
-	b.commit(Append{Batch: transactional(9, 1, 0), AppendTime: -1, Verification: b.verified(9, 1, 0)})
-	b.commit(Append{Batch: transactional(9, 1, 1), AppendTime: -1})
-	b.commit(Append{Batch: records(1, nil), AppendTime: -1})
+	b.commit(Append{Batch: transactional(9, 1, 0), Verification: b.verified(9, 1, 0)})
+	b.commit(Append{Batch: transactional(9, 1, 1)})
+	b.commit(Append{Batch: records(1, nil)})
 	for _, start := range []protocol.Offset{1, 3} {
 		b.commit(DeleteRecords{Offset: start})
 		if stable := b.replica.View().LastStable(); stable != start {
 			t.Errorf("got last stable offset %d, want the log start %d", stable, start)
 		}
 	}
-	b.commit(Append{Batch: transactional(9, 1, 2), AppendTime: -1})
+	b.commit(Append{Batch: transactional(9, 1, 2)})
 	b.commit(ending(9, 1, 4, 0, false))
 	view := b.replica.View()
 	region, err := view.ReadCommitted(3, 1000, true)
@@ -245,25 +245,25 @@ func TestVerificationsAreBounded(t *testing.T) {
 // carries, perhaps before that marker is written.
 func TestMarkerOfTheLastTransactionLeavesTheVerificationOfTheNext(t *testing.T) {
 	b := newBench(t)
-	b.commit(Append{Batch: transactional(9, 1, 0), AppendTime: -1, Verification: b.verified(9, 1, 0)})
+	b.commit(Append{Batch: transactional(9, 1, 0), Verification: b.verified(9, 1, 0)})
 	next, err := b.replica.Verify(9, 2, 0, true, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
 	b.commit(ending(9, 2, 0, 2, true))
 	next.Confirm(2)
-	b.commit(Append{Batch: transactional(9, 2, 0), AppendTime: -1, Verification: next})
+	b.commit(Append{Batch: transactional(9, 2, 0), Verification: next})
 	b.commit(ending(9, 3, 0, 2, true))
 
 	late := b.verified(9, 3, 0)
 	b.commit(ending(9, 4, 0, 2, false)) // ends what the late batch belongs to
-	refused := b.propose(Append{Batch: transactional(9, 3, 0), AppendTime: -1, Verification: late})
+	refused := b.propose(Append{Batch: transactional(9, 3, 0), Verification: late})
 	if refused.Err == nil {
 		t.Error("a batch began a transaction that was ended before")
 	}
 	first := b.verified(10, 3, 0)
 	b.commit(ending(10, 3, 0, 1, false)) // in the first generation the epoch tells nothing
-	old := b.propose(Append{Batch: transactional(10, 3, 0), AppendTime: -1, Verification: first})
+	old := b.propose(Append{Batch: transactional(10, 3, 0), Verification: first})
 	wantCode(t, "after a marker of the first generation", old.Err, protocol.InvalidTxnState)
 }
 

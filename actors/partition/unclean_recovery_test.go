@@ -15,7 +15,7 @@ func TestSeedRecoversDuringASnapshotTransfer(t *testing.T) {
 	for _, data := range leader.lead(3) {
 		seed.apply(data)
 	}
-	never := seed.propose(Append{Batch: records(5, nil), AppendTime: -1}).Data // only this replica has it
+	never := seed.propose(Append{Batch: records(5, nil)}).Data // only this replica has it
 	leader.preparer = leader.machine.Lead(6)
 	leader.lead(7)
 	chunks := leader.snapshotChunks(seed.have())
@@ -31,10 +31,10 @@ func TestSeedRecoversDuringASnapshotTransfer(t *testing.T) {
 		t.Fatal(err)
 	}
 	seed.preparer = seed.machine.Lead(101)
-	again := seed.propose(Append{Batch: records(2, &batch.Producer{ID: 7, Sequence: 18}), AppendTime: -1})
+	again := seed.propose(Append{Batch: records(2, &batch.Producer{ID: 7, Sequence: 18})})
 	if again.Data != nil || !again.Answer.(Appended).Duplicate {
 		t.Errorf("got %+v, want the duplicate recognized", again)
 	}
-	seed.apply(seed.propose(Append{Batch: records(2, &batch.Producer{ID: 7, Sequence: 20}), AppendTime: -1}).Data)
+	seed.apply(seed.propose(Append{Batch: records(2, &batch.Producer{ID: 7, Sequence: 20})}).Data)
 	seed.wantLog(0, 22)
 }

@@ -27,7 +27,7 @@ func TestUnknownProducerBeginsWithWhatComesFirst(t *testing.T) {
 			b := newBench(t)
 			for i, s := range steps {
 				p := b.propose(Append{
-					Batch: records(1, &batch.Producer{ID: 9, Sequence: s.sequence}), AppendTime: -1,
+					Batch: records(1, &batch.Producer{ID: 9, Sequence: s.sequence}),
 				})
 				if got := protocol.CodeOf(p.Err); got != s.want {
 					t.Fatalf("step %d: got %v for sequence %d, want %v", i, got, s.sequence, s.want)
@@ -43,7 +43,7 @@ func TestUnknownProducerWithItsNextEpochIsNoOther(t *testing.T) {
 	b := newBench(t)
 	taken := func(epoch int16, sequence int32) bool {
 		p := b.propose(Append{
-			Batch: records(1, &batch.Producer{ID: 9, Epoch: epoch, Sequence: sequence}), AppendTime: -1,
+			Batch: records(1, &batch.Producer{ID: 9, Epoch: epoch, Sequence: sequence}),
 		})
 		return p.Err == nil
 	}

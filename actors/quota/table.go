@@ -1,6 +1,7 @@
 package quota
 
 import (
+	"maps"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -71,11 +72,7 @@ func (t *table) meter(set *quotas.Set, of entry, now time.Duration) *meter {
 // evictIdle removes the meters without debt. It runs again when the table has doubled, so its amortized cost
 // per meter is constant.
 func (t *table) evictIdle(now time.Duration) {
-	for of, m := range t.meters {
-		if m.retire(now) {
-			delete(t.meters, of)
-		}
-	}
+	maps.DeleteFunc(t.meters, func(_ entry, m *meter) bool { return m.retire(now) })
 	t.lastEviction = now
 	t.evictAt = min(max(fewMeters, 2*len(t.meters)), maxMeters)
 }

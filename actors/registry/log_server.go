@@ -155,7 +155,7 @@ func (s *logServer) append(c *kit.Context, p proposal, at protocol.Offset, paylo
 	default:
 		s.enqueue(c, p.call.From)
 		b.SetPlace(at)
-		s.propose(c, p, partition.Append{Batch: b, AppendTime: batch.NoTimestamp})
+		s.propose(c, p, partition.Append{Batch: b})
 	}
 }
 

@@ -46,8 +46,8 @@ func (e *ShapeError) Error() string { return e.Cause.Error() }
 // Unwrap returns the code and message.
 func (e *ShapeError) Unwrap() error { return e.Cause }
 
-func shapeErrorf(code protocol.Code, format string, args ...any) error {
-	return &ShapeError{protocol.Errorf(code, format, args...)}
+func shapeErrorf(format string, args ...any) error {
+	return &ShapeError{protocol.Errorf(protocol.InvalidRecord, format, args...)}
 }
 
 // Check validates a produced batch like Rules.Check, with maxBytes as the only rule of the topic.
@@ -93,7 +93,7 @@ func (r Rules) Check(records []byte) (Batch, error) {
 		return nil, err
 	}
 	if b == nil {
-		return nil, shapeErrorf(protocol.InvalidRecord, "no record batch for the partition")
+		return nil, shapeErrorf("no record batch for the partition")
 	}
 	if err := r.checkFormat(b); err != nil {
 		return nil, err
@@ -102,7 +102,7 @@ func (r Rules) Check(records []byte) (Batch, error) {
 		if err != nil {
 			return nil, err
 		}
-		return nil, shapeErrorf(protocol.InvalidRecord, "more than one record batch for the partition")
+		return nil, shapeErrorf("more than one record batch for the partition")
 	}
 	if err := r.checkSizeAndCRC(b); err != nil {
 		return nil, err
@@ -147,7 +147,7 @@ func Split(records []byte) (b Batch, rest []byte, err error) {
 // checkFormat checks whether a client may send such a batch at all.
 func (r Rules) checkFormat(b Batch) error {
 	if b.Magic() != Magic {
-		return shapeErrorf(protocol.InvalidRecord, "record batch of magic %d, want %d", b.Magic(), Magic)
+		return shapeErrorf("record batch of magic %d, want %d", b.Magic(), Magic)
 	}
 	if len(b) < HeaderSize {
 		return protocol.Errorf(protocol.CorruptMessage, "record batch of %d bytes has no header", len(b))

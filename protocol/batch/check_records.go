@@ -131,7 +131,7 @@ type codecError struct{ error }
 // UNKNOWN_SERVER_ERROR, which is final for them, and here a message that names the cause.
 func (v *recordCheck) unreadable(err error, where string) error {
 	code := protocol.InvalidRecord
-	if damaged := new(codecError); errors.As(err, &damaged) {
+	if _, ok := errors.AsType[*codecError](err); ok {
 		code = protocol.UnknownServerError
 	}
 	return protocol.Errorf(code, "%s: %v", where, err)

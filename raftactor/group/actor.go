@@ -172,8 +172,6 @@ func (a *Actor) tellCore(message any) {
 		a.core.Applied(m)
 	case Tick:
 		a.core.Tick()
-	case Campaign:
-		a.core.Campaign()
 	case Unreachable:
 		a.core.Unreachable(m.Replica)
 	case ReplicaLost:

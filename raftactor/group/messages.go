@@ -189,9 +189,6 @@ type Resign struct{}
 // Tick is one tick of the host's clock. Only groups that are awake get ticks.
 type Tick struct{}
 
-// Campaign makes the replica start an election now.
-type Campaign struct{}
-
 // Awake tells the host whether the group wants ticks.
 type Awake struct {
 	Group       wal.GroupID

@@ -42,7 +42,7 @@ type RecoveryPlan struct {
 // PlanRecovery plans the recovery of a group from the states that some of its replicas have reported. listed
 // are all replicas that may have state of the group. gone reports whether a replica is permanently lost.
 func PlanRecovery(reported []ReplicaState, listed []uint64, gone func(replica uint64) bool) RecoveryPlan {
-	p := recoveryPlanner{reported: slices.Clone(reported), gone: gone}
+	p := recoveryPlanner{reported: slices.Clone(reported)}
 	p.reported = slices.DeleteFunc(p.reported, func(s ReplicaState) bool { return len(s.Memberships) == 0 })
 	slices.SortStableFunc(p.reported, func(a, b ReplicaState) int { return b.compare(&a) })
 	p.collect()
@@ -91,7 +91,6 @@ func compareFlags(a, b bool) int {
 // recoveryPlanner holds the inputs of PlanRecovery. reported is sorted with the most up-to-date log first.
 type recoveryPlanner struct {
 	reported []ReplicaState
-	gone     func(replica uint64) bool
 	possible []Membership // the newest committed membership, then those that may follow it
 }
 

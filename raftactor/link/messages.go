@@ -145,7 +145,7 @@ type ended struct {
 
 // returned delivers the response to the call with the given number.
 type returned struct {
-	attempt, number uint64
-	body            []byte
-	err             error
+	number uint64
+	body   []byte
+	err    error
 }

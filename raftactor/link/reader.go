@@ -52,7 +52,7 @@ func (r *reader) handle(item *wire.Item, now time.Duration) error {
 	case wire.Pong:
 		r.peer.measure(now - r.session.sentAt(item.Number))
 	case wire.Return:
-		m := returned{attempt: r.session.attempt, number: item.Number, body: item.Body}
+		m := returned{number: item.Number, body: item.Body}
 		if item.Failed {
 			m.err = RemoteError{Text: item.Text}
 		}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -103,13 +104,8 @@ func (s *s3) read(ctx context.Context, name string, limit int64) (data []byte, e
 
 func (s *s3) list(ctx context.Context, folder string) ([]Object, error) {
 	entries, err := s.entries(ctx, folder, true)
-	objects := entries[:0]
-	for _, entry := range entries {
-		if validName(entry.Name) { // consoles make an object with a slash at its end for a folder
-			objects = append(objects, entry)
-		}
-	}
-	return objects, err
+	// Consoles make an object with a slash at its end for a folder.
+	return slices.DeleteFunc(entries, func(entry Object) bool { return !validName(entry.Name) }), err
 }
 
 func (s *s3) folders(ctx context.Context, folder string) (names []string, err error) {

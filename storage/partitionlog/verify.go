@@ -124,8 +124,7 @@ func (sp *span) ensure(file vfs.File, from, to SegmentPosition) (SegmentPosition
 			return known.Position, known
 		}
 		err := sp.verifyChunk(file, chunk)
-		var broken *CorruptError
-		if errors.As(err, &broken) {
+		if broken, ok := errors.AsType[*CorruptError](err); ok {
 			c.markDamaged(chunk, broken)
 			sp.reportCorrupt(broken)
 			return broken.Position, broken

@@ -172,10 +172,7 @@ func (c *crash) torn(content *memContent, w contentChange, unit int64) {
 }
 
 func sortedKeys(names map[string]*memNode) []string {
-	keys := make([]string, 0, len(names))
-	for name := range names {
-		keys = append(keys, name)
-	}
+	keys := slices.AppendSeq(make([]string, 0, len(names)), maps.Keys(names))
 	slices.Sort(keys)
 	return keys
 }

@@ -3,6 +3,7 @@ package wal
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/chronik-go/chronik/storage/vfs"
@@ -374,10 +375,7 @@ func (r *recovery) apply(rec record) error {
 }
 
 func sortedKeys[K ~uint32 | ~uint64, V any](m map[K]V) []K {
-	keys := make([]K, 0, len(m))
-	for key := range m {
-		keys = append(keys, key)
-	}
+	keys := slices.AppendSeq(make([]K, 0, len(m)), maps.Keys(m))
 	slices.Sort(keys)
 	return keys
 }

@@ -9,7 +9,6 @@ type Stats struct {
 	LiveBytes int64 // valid bytes of all needed files, including heads
 	Written   int64 // bytes of frames since Open
 	Files     int   // files that are needed, the current one included
-	Dead      int   // files that become spares when the next one is started
 	Spares    int   // files that wait to be used
 	Groups    int
 	FileBytes int64     // space that another file takes
@@ -20,7 +19,7 @@ type Stats struct {
 // Stats returns the present figures. It looks at every group.
 func (w *WAL) Stats() Stats {
 	s := Stats{
-		Written: w.written, Spares: len(w.spares), Dead: w.dead(), Groups: len(w.groups), FileBytes: w.usual,
+		Written: w.written, Spares: len(w.spares), Groups: len(w.groups), FileBytes: w.usual,
 		Lacks: w.Lacks(),
 	}
 	for _, f := range w.files {

@@ -66,7 +66,7 @@ func newActor(c Config) *walActor {
 	return &walActor{
 		wal:         c.WAL,
 		metrics:     newMetrics(c.Metrics),
-		stall:       newStallWatch(c.Log, slowDisk),
+		stall:       newStallWatch(c.Log),
 		inflight:    newInflightFrames(c.SlowSync),
 		refused:     map[wal.GroupID]error{},
 		generations: generations{of: map[wal.GroupID]uint64{}},

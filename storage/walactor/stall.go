@@ -16,14 +16,13 @@ const stallAfter = time.Second
 // cannot. Its timer runs outside of the actor; it only logs.
 type stallWatch struct {
 	log     zerolog.Logger
-	waits   string // the text for the log
 	timer   *time.Timer
 	begun   time.Time
 	stalled atomic.Bool
 }
 
-func newStallWatch(log zerolog.Logger, waits string) *stallWatch {
-	w := &stallWatch{log: log, waits: waits}
+func newStallWatch(log zerolog.Logger) *stallWatch {
+	w := &stallWatch{log: log}
 	w.timer = time.AfterFunc(time.Hour, w.report)
 	w.timer.Stop()
 	return w
@@ -46,7 +45,7 @@ func (w *stallWatch) end() {
 // report runs in the timer's goroutine.
 func (w *stallWatch) report() {
 	w.stalled.Store(true)
-	w.log.Warn().Dur("after", stallAfter).Msg(w.waits)
+	w.log.Warn().Dur("after", stallAfter).Msg(slowDisk)
 }
 
 func (w *stallWatch) stop() { w.timer.Stop() }

@@ -216,7 +216,7 @@ func (synced) IsReply() {}
 
 func syncSpec(log zerolog.Logger) kit.Spec {
 	return kit.Spec{Log: &log, New: func() kit.Actor {
-		stall := newStallWatch(log, slowDisk)
+		stall := newStallWatch(log)
 		return kit.Func(func(c *kit.Context) {
 			switch m := c.Message().(type) {
 			case syncNow:

@@ -2,6 +2,7 @@ package groups
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -118,10 +119,7 @@ func (c *cluster) partitions(g *Group, selections []selection) ([]*Position, err
 			found[at] = one
 		}
 	}
-	sorted := make([]*Position, 0, len(found))
-	for _, one := range found {
-		sorted = append(sorted, one)
-	}
+	sorted := slices.AppendSeq(make([]*Position, 0, len(found)), maps.Values(found))
 	slices.SortFunc(sorted, byTopicPartition)
 	return sorted, nil
 }

@@ -102,7 +102,7 @@ func NewMethod[Q, R any](request link.Codec[Q], response link.Codec[R]) link.Met
 
 // CallPeer sends a request as the Body of call, and waits for the response. The error may wrap ErrNodeTooOld.
 func CallPeer[Q, R any](
-	ctx context.Context, links Links, node int32, call Call, method link.Method[Q, R], request Q,
+	ctx context.Context, links link.Links, node int32, call Call, method link.Method[Q, R], request Q,
 ) (R, error) {
 	encode := method.Request.Encode
 	method.Request.Encode = func(request Q) (_ []byte, err error) {

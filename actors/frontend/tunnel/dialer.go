@@ -19,12 +19,7 @@ type Dialer struct {
 	NodeID   int32
 	Listener string      // image.Inside or image.Embedded
 	Actor    kit.Address // gets Enter
-	Links    Links       // nil: there are no other nodes
-}
-
-// Links provides the peer link to each other node. Tunnels need a *link.Peers.
-type Links interface {
-	Link(node int32) kit.Address
+	Links    link.Links  // nil: there are no other nodes. Tunnels need a *link.Peers.
 }
 
 var errNoNode = errors.New("that is no node of this cluster")

@@ -44,7 +44,7 @@ func (c relayedConn) Read(b []byte) (int, error) {
 type relay struct {
 	socket net.Conn // the client is at its other end
 	node   int32
-	links  Links
+	links  link.Links
 	who    Client
 	number uint64
 

@@ -80,7 +80,7 @@ func (a *Actor) Receive(c *kit.Context) {
 	case fetch.Done:
 		a.onFetched(c, m)
 	case Next:
-		a.onNext(c)
+		a.onNext()
 	case End:
 		a.reading = false // the rest is not needed
 		c.Stop(c.Self())
@@ -159,7 +159,7 @@ func (a *Actor) onFetched(c *kit.Context, m fetch.Done) {
 	a.timer = c.After(nextTimeout, expired{a.turn})
 }
 
-func (a *Actor) onNext(c *kit.Context) {
+func (a *Actor) onNext() {
 	if a.reading || !a.isWatch {
 		return
 	}

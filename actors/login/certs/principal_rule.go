@@ -33,8 +33,7 @@ func newRule(pattern, replacement string) (*rule, error) {
 	inside, err := regexp.Compile(pattern)
 	if err != nil {
 		reason := err.Error()
-		var wrong *syntax.Error
-		if errors.As(err, &wrong) {
+		if wrong, ok := errors.AsType[*syntax.Error](err); ok {
 			reason = fmt.Sprintf("%s: %s", wrong.Code, wrong.Expr)
 		}
 		return nil, fmt.Errorf("the pattern %q cannot be used: %s; "+

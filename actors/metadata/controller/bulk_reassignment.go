@@ -25,7 +25,7 @@ func (p *Planner) Moves(tail *image.Image, request any) (requests []ReassignPart
 	}
 	var moves []placement.Move
 	if _, raises := request.(RaiseReplication); raises {
-		layers := p.layers(tail, nil)
+		layers := p.layers(tail)
 		moves = placement.RaiseReplication(in, func(topic string) int { return replicationFactor(layers, topic) })
 	} else {
 		moves = placement.RebalanceAtOnce(in)

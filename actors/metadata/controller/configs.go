@@ -27,7 +27,7 @@ func (p *Planner) alterConfig(tail *image.Image, r AlterConfig) (*metadatapb.Com
 		keepRestoreState(resource.current, next, r.Changes)
 		err = p.checkTopic(tail, resource.topic.Name, resource.current, next)
 	case resource.group != "":
-		err = kafkaconfig.ValidateGroup(next, resource.current, p.layers(tail, nil))
+		err = kafkaconfig.ValidateGroup(next, resource.current, p.layers(tail))
 	case resource.clientMetrics != "":
 		err = kafkaconfig.ValidateClientMetrics(next, resource.current)
 	default:
@@ -48,7 +48,7 @@ func (p *Planner) checkTopic(tail *image.Image, name string, has, next image.Con
 	if err := enforceCompaction(name, has, next); err != nil {
 		return err
 	}
-	if err := kafkaconfig.ValidateTopic(next, has, p.layers(tail, nil)); err != nil {
+	if err := kafkaconfig.ValidateTopic(next, has, p.layers(tail)); err != nil {
 		return err
 	}
 	if !kafkaconfig.IsTiered(next) {

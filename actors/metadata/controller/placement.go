@@ -24,7 +24,7 @@ func (p *Planner) placeTopic(tail *image.Image, r CreateTopic) ([]*metadatapb.As
 		return nil, refuse(protocol.InvalidPartitions,
 			"Number of partitions was set to an invalid non-positive value.")
 	}
-	layers := p.layers(tail, nil)
+	layers := p.layers(tail)
 	partitions, replicas := int64(r.Partitions), int64(r.ReplicationFactor)
 	if partitions == FromDefault {
 		partitions = layers.BrokerInt(kafkaconfig.NumPartitions)

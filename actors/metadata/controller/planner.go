@@ -169,9 +169,9 @@ func changesNothing(command *metadatapb.Command) bool {
 		tokens != nil && tokens.GetSet() == nil && len(tokens.GetRemove()) == 0
 }
 
-// layers returns the config layers of a topic on this broker.
-func (p *Planner) layers(i *image.Image, topic *image.Topic) kafkaconfig.Layers {
-	return kafkaconfig.LayersOf(i, p.broker, p.static, topic)
+// layers returns the config layers of this broker, without those of a topic.
+func (p *Planner) layers(i *image.Image) kafkaconfig.Layers {
+	return kafkaconfig.LayersOf(i, p.broker, p.static, nil)
 }
 
 func refuse(code protocol.Code, format string, args ...any) error {

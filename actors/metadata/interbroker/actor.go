@@ -53,17 +53,11 @@ type Work struct {
 // Actor sends requests to other brokers and serves theirs. See the package comment for its card.
 type Actor struct {
 	options Options
-	open    kit.Pending[uint64, outgoing]
+	open    kit.Pending[uint64, Ask]
 	served  map[uint64]incoming
 	last    uint64    // the last number given to an outgoing or incoming request
 	expiry  time.Time // when the expire timer fires; zero if it is not running
 	timer   kit.Timer // the expire timer; nil before its first use
-}
-
-// outgoing is a pending request of an actor on this node.
-type outgoing struct {
-	number uint64
-	ask    Ask
 }
 
 // incoming is a request that this node is serving, for another node or for itself.
@@ -120,7 +114,7 @@ func (a *Actor) onAsk(c *kit.Context, m Ask) {
 		return
 	}
 	a.last++
-	a.open.Add(a.last, outgoing{a.last, m}, c.Now().Add(m.Timeout+answerMargin))
+	a.open.Add(a.last, m, c.Now().Add(m.Timeout+answerMargin))
 	a.armTimer(c)
 	header := protocol.Header{Key: m.Request.Key(), Version: m.Request.GetVersion()}
 	request := &protocol.Request{Header: header, Body: m.Request}
@@ -138,14 +132,14 @@ func (a *Actor) onReturned(m link.Returned) {
 		return
 	}
 	if m.Err != nil {
-		one.ask.Refuse(m.Err)
+		one.Refuse(m.Err)
 		return
 	}
-	one.answer(protocol.ReadAnswer(one.ask.Request, m.Body))
+	one.answer(protocol.ReadAnswer(one.Request, m.Body))
 }
 
-func (q *outgoing) answer(response kmsg.Response, err error) {
-	q.ask.ReplyTo.Tell(Answered{Token: q.ask.Token, Response: response, Err: err})
+func (m Ask) answer(response kmsg.Response, err error) {
+	m.ReplyTo.Tell(Answered{Token: m.Token, Response: response, Err: err})
 }
 
 // onIncoming starts serving a request from another node.
@@ -238,7 +232,7 @@ func (a *Actor) armTimer(c *kit.Context) {
 
 func (a *Actor) onExpire(c *kit.Context) {
 	for _, one := range a.open.Expire(c.Now()) {
-		one.ask.Refuse(link.ErrTimeout)
+		one.Refuse(link.ErrTimeout)
 	}
 	a.expiry = time.Time{}
 	a.armTimer(c)
@@ -247,7 +241,7 @@ func (a *Actor) onExpire(c *kit.Context) {
 // onStopping answers all open requests.
 func (a *Actor) onStopping() {
 	for _, one := range a.open.Drain() {
-		one.ask.Refuse(kit.ErrStopped)
+		one.Refuse(kit.ErrStopped)
 	}
 	for _, one := range kit.InOrder(a.served) {
 		if !one.own {

@@ -187,7 +187,7 @@ func TestLagIsToldAlthoughTimesAreNotKnown(t *testing.T) {
 		for i := range all {
 			all[i] = int32(i)
 			replica := w.Replica("orders", all[i])
-			replica.Core.Tell(groupcore.Propose{Request: partition.Append{Batch: batch.Build(batch.Options{}, records...), AppendTime: -1}})
+			replica.Core.Tell(groupcore.Propose{Request: partition.Append{Batch: batch.Build(batch.Options{}, records...)}})
 			w.Eventually(func() bool { return replica.View().End() == protocol.Offset(len(records)) })
 		}
 		for i := range groups {

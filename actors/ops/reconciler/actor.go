@@ -38,8 +38,8 @@ type Options struct {
 
 // Peers is the reconciler's view of the links to the other nodes.
 type Peers interface {
+	link.Links
 	Hello(node int32) (link.Hello, bool) // of a node whose link is up
-	Link(node int32) kit.Address
 }
 
 // Actor is the reconciler. See the package comment for its card.

@@ -2,6 +2,7 @@ package cleaner
 
 import (
 	"errors"
+	"maps"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -131,11 +132,7 @@ func (a *cleaner) begin(c *kit.Context) (held []wal.GroupID) {
 		return nil
 	}
 	now := c.Now()
-	for replica, until := range a.skipUntil {
-		if now.After(until) {
-			delete(a.skipUntil, replica)
-		}
-	}
+	maps.DeleteFunc(a.skipUntil, func(_ *partition.Replica, until time.Time) bool { return now.After(until) })
 	replica, held := a.dirtiest(now.UnixMilli())
 	if replica == nil {
 		return held

@@ -154,8 +154,6 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.onResubscribe(c)
 	case sweep:
 		a.onRetain(c)
-	case Retain:
-		a.onRetain(c)
 	case group.Proposed:
 		if m.Token&confirmToken != 0 {
 			a.onConfirmed(c, m)

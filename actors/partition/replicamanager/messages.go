@@ -81,9 +81,6 @@ type BlockedPartition struct {
 	For       []int32
 }
 
-// Retain runs the retention sweep now instead of at its next turn.
-type Retain struct{}
-
 // sweep is the manager's own tick for retention.
 type sweep struct{}
 

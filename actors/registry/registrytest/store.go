@@ -3,7 +3,6 @@ package registrytest
 import (
 	"context"
 	"net/http"
-	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -17,7 +16,7 @@ type Store struct {
 
 	mu      sync.Mutex
 	builder *catalog.Builder
-	log     []catalog.Record
+	next    int64 // the offset of the next record
 }
 
 // NewStore returns an empty store.
@@ -48,10 +47,10 @@ func (s *Store) Update(_ context.Context, change func(*catalog.Catalog) ([]catal
 		return err
 	}
 	for _, r := range records {
-		if err := s.builder.Apply(int64(len(s.log)), r); err != nil {
+		if err := s.builder.Apply(s.next, r); err != nil {
 			return err
 		}
-		s.log = append(s.log, r)
+		s.next++
 	}
 	s.current.Store(s.builder.Snapshot())
 	return nil
@@ -62,11 +61,4 @@ func (s *Store) Append(records ...catalog.Record) error {
 	return s.Update(context.Background(), func(*catalog.Catalog) ([]catalog.Record, error) {
 		return records, nil
 	})
-}
-
-// Records returns the log.
-func (s *Store) Records() []catalog.Record {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return slices.Clone(s.log)
 }

@@ -268,8 +268,7 @@ func (i *item) readRegion(view *partitionlog.View, l limits, most int, oversize 
 // codeOf returns the code for a log that could not be read. Damage to our own data is a storage error: the
 // client tries another leader instead of skipping records.
 func codeOf(err error) protocol.Code {
-	var answer *protocol.Error
-	if errors.As(err, &answer) {
+	if answer, ok := errors.AsType[*protocol.Error](err); ok {
 		return answer.Code
 	}
 	return protocol.KafkaStorageError

@@ -24,7 +24,7 @@ func check(records []byte, c *partition.Config, version int16, now int64, inspec
 		return partition.Append{}, err
 	}
 	if rules.Sparse {
-		return partition.Append{Batch: checked, AppendTime: batch.NoTimestamp}, nil
+		return partition.Append{Batch: checked}, nil
 	}
 	if target, fixed := c.Codec(); fixed && target != checked.Codec() {
 		if checked, err = recompress(checked, target, c); err != nil {
@@ -33,9 +33,8 @@ func check(records []byte, c *partition.Config, version int16, now int64, inspec
 	}
 	if c.TimestampType == batch.LogAppendTime {
 		checked.SetLogAppendTime(now)
-		return partition.Append{Batch: checked, AppendTime: now}, nil
 	}
-	return partition.Append{Batch: checked, AppendTime: batch.NoTimestamp}, nil
+	return partition.Append{Batch: checked}, nil
 }
 
 // rulesOf returns the rules of a topic for batches.

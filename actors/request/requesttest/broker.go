@@ -211,7 +211,7 @@ func (b *Broker) Append(topic string, index int32, values ...string) batch.Batch
 		records[i] = batch.Record{Timestamp: time.Now().UnixMilli(), Key: []byte("key"), Value: []byte(value)}
 	}
 	built := batch.Build(batch.Options{}, records...)
-	b.propose(b.Replica(topic, index), partition.Append{Batch: built, AppendTime: -1})
+	b.propose(b.Replica(topic, index), partition.Append{Batch: built})
 	return built
 }
 
@@ -227,7 +227,7 @@ func (b *Broker) AppendTransactional(topic string, index int32, producer batch.P
 	if verification != nil {
 		verification.Confirm(producer.Epoch)
 	}
-	b.propose(replica, partition.Append{Batch: built, AppendTime: -1, Verification: verification})
+	b.propose(replica, partition.Append{Batch: built, Verification: verification})
 	return built
 }
 

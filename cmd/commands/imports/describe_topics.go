@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -131,10 +132,7 @@ func (c *cluster) measure(ctx context.Context, topics map[string]*log) error {
 	if len(topics) == 0 {
 		return nil
 	}
-	names := make([]string, 0, len(topics))
-	for name := range topics {
-		names = append(names, name)
-	}
+	names := slices.AppendSeq(make([]string, 0, len(topics)), maps.Keys(topics))
 	list := func(
 		offsets func(context.Context, ...string) (kadm.ListedOffsets, error), set func(*span, protocol.Offset),
 	) error {

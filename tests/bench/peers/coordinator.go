@@ -5,6 +5,8 @@ package main
 import (
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -144,9 +146,7 @@ func (p *offsetPoller) step(ctx context.Context) (bool, error) {
 // coordinators returns the coordinators that node knows for the pending groups.
 func (p *offsetPoller) coordinators(ctx context.Context, node int) (map[string]int32, error) {
 	r := kmsg.NewPtrFindCoordinatorRequest()
-	for name := range p.pending {
-		r.CoordinatorKeys = append(r.CoordinatorKeys, name)
-	}
+	r.CoordinatorKeys = slices.Collect(maps.Keys(p.pending))
 	response, err := r.RequestWith(ctx, p.client.Broker(node))
 	if err != nil {
 		return nil, fmt.Errorf("find coordinators: %p", err)

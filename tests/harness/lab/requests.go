@@ -129,7 +129,7 @@ func (c *Cluster) AwaitQuorum() Quorum {
 func (c *Cluster) Reassign(client *kgo.Client, name string, target map[int32][]int32) error {
 	return Poll(c.t.Context(), Patience, func(ctx context.Context) error {
 		err := reassign(ctx, client, name, target)
-		if code := new(kerr.Error); errors.As(err, &code) && !code.Retriable {
+		if code, ok := errors.AsType[*kerr.Error](err); ok && !code.Retriable {
 			return Permanent(err)
 		}
 		return err

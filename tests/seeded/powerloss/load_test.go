@@ -157,7 +157,7 @@ func (d *load) build(w *writer) *sent {
 func (d *load) send(log *partitionLedger, s *sent, replica *partition.Replica) {
 	s.attempts++
 	s.writer.inFlight++
-	request := partition.Append{Batch: slices.Clone(s.pristine), AppendTime: -1, Verification: d.verified(s, replica)}
+	request := partition.Append{Batch: slices.Clone(s.pristine), Verification: d.verified(s, replica)}
 	d.propose(replica, request, func(m group.Proposed) { d.answered(log, s, m) })
 }
 
@@ -314,7 +314,7 @@ func (d *load) checkProducer(log *partitionLedger, w *writer, replica *partition
 	}
 	d.again(log, w, replica)
 	far := batch.Build(batch.Options{Producer: &batch.Producer{ID: w.pid, Sequence: w.sequence + 7}}, batch.Record{})
-	d.propose(replica, partition.Append{Batch: far, AppendTime: -1}, func(m group.Proposed) {
+	d.propose(replica, partition.Append{Batch: far}, func(m group.Proposed) {
 		d.gaps++
 		if protocol.CodeOf(m.Err) != protocol.OutOfOrderSequenceNumber && !d.power.off {
 			d.broken("%s: producer %d left a gap and got %+v, want OUT_OF_ORDER_SEQUENCE_NUMBER", log.name, w.pid, m)

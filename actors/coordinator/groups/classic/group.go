@@ -1,6 +1,8 @@
 package classic
 
 import (
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -176,9 +178,7 @@ func (g *Group) ConsumedTopics() (names []string) {
 	if g.ProtocolType() != ConsumerType {
 		return nil
 	}
-	for name := range g.topics {
-		names = append(names, name)
-	}
+	names = slices.AppendSeq(names, maps.Keys(g.topics))
 	for _, m := range g.index {
 		var assigned kmsg.ConsumerMemberAssignment
 		if assigned.ReadFrom(m.assignment) == nil {

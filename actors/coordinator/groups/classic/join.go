@@ -3,6 +3,7 @@ package classic
 import (
 	"bytes"
 	"math"
+	"slices"
 	"time"
 	"unicode/utf8"
 
@@ -100,22 +101,14 @@ func (g *Group) supports(r *kmsg.JoinGroupRequest) bool {
 	if r.ProtocolType != g.protocolType {
 		return false
 	}
-	for _, p := range r.Protocols {
-		if g.known(p.Name) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(r.Protocols, func(p kmsg.JoinGroupRequestProtocol) bool {
+		return g.known(p.Name)
+	})
 }
 
 // known reports whether all members support a protocol.
 func (g *Group) known(name string) bool {
-	for _, m := range g.members {
-		if m.metadata(name) == nil {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(g.members, func(m *member) bool { return m.metadata(name) == nil })
 }
 
 func (m *member) metadata(name string) []byte {
@@ -232,15 +225,9 @@ func (m *member) set(client Client, r *kmsg.JoinGroupRequest) {
 
 // matches reports whether a request has the same protocols and metadata as the member's previous JoinGroup.
 func (m *member) matches(r *kmsg.JoinGroupRequest) bool {
-	if len(m.protocols) != len(r.Protocols) {
-		return false
-	}
-	for i, p := range r.Protocols {
-		if p.Name != m.protocols[i].Name || !bytes.Equal(p.Metadata, m.protocols[i].Metadata) {
-			return false
-		}
-	}
-	return true
+	return slices.EqualFunc(r.Protocols, m.protocols, func(a, b kmsg.JoinGroupRequestProtocol) bool {
+		return a.Name == b.Name && bytes.Equal(a.Metadata, b.Metadata)
+	})
 }
 
 // joined returns the JoinGroup response for a member of the current generation. Only the leader of a

@@ -164,8 +164,7 @@ func (g *Group) CheckCommit(now time.Time, generation int32, id string, instance
 // CheckTransactionalCommit is CheckCommit for offsets that are part of a transaction. Older producers name no
 // member, and the transaction may end while the group rebalances, so neither a member id nor a completed
 // rebalance is required (KIP-447).
-func (g *Group) CheckTransactionalCommit(_ time.Time, generation int32, id string, instance *string,
-) protocol.Code {
+func (g *Group) CheckTransactionalCommit(generation int32, id string, instance *string) protocol.Code {
 	switch {
 	case g.state == Dead:
 		return protocol.CoordinatorNotAvailable

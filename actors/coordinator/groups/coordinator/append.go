@@ -77,7 +77,7 @@ func (a *Actor) propose(c *kit.Context, writes []groupactor.Write, in *groupacto
 		}
 	}
 	token := a.proposals.Add(writes)
-	request, options := partition.Append{AppendTime: -1, Epoch: a.options.Epoch}, batch.Options{}
+	request, options := partition.Append{Epoch: a.options.Epoch}, batch.Options{}
 	if in != nil {
 		a.markers.begin(in.ProducerID, a.options.Replica.View().End())
 		request.Verification = in.Verification

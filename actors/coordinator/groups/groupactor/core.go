@@ -170,7 +170,7 @@ func (c *core) askStored(now time.Time, body any, t classic.Ticket) {
 	case DeleteOffsets:
 		c.deleteOffsets(r, t)
 	case Delete:
-		c.remove(now, t)
+		c.remove(t)
 	default:
 		c.answer(t, Missing(body), OtherType{})
 	}

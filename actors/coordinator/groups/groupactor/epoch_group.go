@@ -198,7 +198,7 @@ func (c *core) handle(now time.Time, q queued) {
 		}
 		return
 	}
-	if join, is := q.body.(*kmsg.JoinGroupRequest); is && c.maybeHandleJoin(now, q, join) {
+	if join, is := q.body.(*kmsg.JoinGroupRequest); is && c.maybeHandleJoin(q, join) {
 		return
 	}
 	if result := c.epochBased.group.Answer(now, q.client, q.body, at); result != nil {
@@ -279,7 +279,7 @@ func (c *core) begin(now time.Time, q queued, kind *kind, at topics) {
 // maybeHandleJoin handles a JoinGroup that is invalid or is sent to an empty epoch-based group, and reports
 // whether it did. An empty group becomes a classic group, unless its type has no committed offsets (a share
 // group).
-func (c *core) maybeHandleJoin(now time.Time, q queued, r *kmsg.JoinGroupRequest) bool {
+func (c *core) maybeHandleJoin(q queued, r *kmsg.JoinGroupRequest) bool {
 	session := time.Duration(r.SessionTimeoutMillis) * time.Millisecond
 	switch {
 	case session < c.settings.Classic.MinSession || session > c.settings.Classic.MaxSession:
@@ -349,7 +349,7 @@ func (c *core) checkCommit(now time.Time, r Commit) protocol.Code {
 	case c.epochBased.group == nil && r.Transaction == nil:
 		return c.classic.CheckCommit(now, r.Generation, r.MemberID, r.InstanceID)
 	case c.epochBased.group == nil:
-		return c.classic.CheckTransactionalCommit(now, r.Generation, r.MemberID, r.InstanceID)
+		return c.classic.CheckTransactionalCommit(r.Generation, r.MemberID, r.InstanceID)
 	case r.Transaction == nil:
 		return c.epochBased.group.Committers().CheckCommit(r.Generation, r.MemberID, r.Version)
 	case r.Generation < 0 && r.MemberID == "" && r.InstanceID == nil:

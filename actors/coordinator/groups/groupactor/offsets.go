@@ -147,7 +147,7 @@ func (c *core) tombstones(partitions []offsets.TopicPartition) []batch.Record {
 }
 
 // remove removes the whole group, if it has no members.
-func (c *core) remove(now time.Time, t classic.Ticket) {
+func (c *core) remove(t classic.Ticket) {
 	switch {
 	case !c.empty():
 		c.answer(t, protocol.NonEmptyGroup, nil)

@@ -223,7 +223,7 @@ func (a *Actor) propose(c *kit.Context, replica *partition.Replica, records batc
 		return errDiskLow
 	}
 	replica.Core.Tell(group.Propose{
-		Request: partition.Append{Batch: records, AppendTime: -1}, ReplyTo: c.Self(), Token: token,
+		Request: partition.Append{Batch: records}, ReplyTo: c.Self(), Token: token,
 	})
 	return nil
 }

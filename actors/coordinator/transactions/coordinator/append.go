@@ -67,7 +67,7 @@ func checkWrite(r *transaction.Record, bytes, largest int, low bool) protocol.Co
 
 func (a *Actor) propose(c *kit.Context, writes []write, list []batch.Record) {
 	a.submit(c, partition.Append{
-		Batch: batch.Build(batch.Options{}, list...), AppendTime: -1, Epoch: a.options.Epoch,
+		Batch: batch.Build(batch.Options{}, list...), Epoch: a.options.Epoch,
 	}, proposal{writes: writes})
 }
 

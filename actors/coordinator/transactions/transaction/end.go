@@ -43,7 +43,7 @@ func (t *Transaction) endV0(now time.Time, r End) Step {
 	case t.record.State == Ongoing:
 		next := t.prepared(now, r.Commit)
 		next.ClientVersion = Version0
-		return t.write(next, protocol.None, next.Producer)
+		return t.write(next, next.Producer)
 	case t.record.State == CompleteCommit && r.Commit, t.record.State == CompleteAbort && !r.Commit:
 		return Step{Producer: t.record.Producer}
 	}
@@ -111,7 +111,7 @@ func (t *Transaction) Abort(now time.Time, txnVersion int16, fresh int64) Step {
 	next := t.prepared(now, false)
 	next.Producer.Epoch, next.LastEpoch = nextEpoch(next.Producer.Epoch), NoEpoch
 	next.ClientVersion = Version0
-	return t.write(next, protocol.None, NoProducer)
+	return t.write(next, NoProducer)
 }
 
 // bump writes PrepareCommit or PrepareAbort with the next producer epoch, even if no transaction is ongoing.
@@ -129,7 +129,7 @@ func (t *Transaction) bump(now time.Time, commit bool, fresh int64) Step {
 	if t.record.State != Ongoing {
 		next.Started = now.UnixMilli()
 	}
-	return t.write(next, protocol.None, next.after())
+	return t.write(next, next.after())
 }
 
 // nextEpoch increments an epoch, saturating at math.MaxInt16, which fences every producer.

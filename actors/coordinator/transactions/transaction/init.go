@@ -51,7 +51,7 @@ func (t *Transaction) Init(now time.Time, r Init, txnVersion int16, fresh int64)
 	next.State, next.Producer, next.LastEpoch = Empty, producer, last
 	next.Next, next.Partitions, next.Started = NoProducerID, nil, NoTime
 	next.TimeoutMillis, next.Updated = r.TimeoutMillis, now.UnixMilli()
-	step := t.write(next, protocol.None, producer)
+	step := t.write(next, producer)
 	if producer == t.record.Producer { // a retry, which may itself be retried
 		t.pending.Previous = t.record.Previous
 	}

@@ -27,7 +27,7 @@ func (t *Transaction) Add(now time.Time, p Producer, partitions []TopicPartition
 		next.Started = now.UnixMilli()
 	}
 	next.State, next.Partitions, next.ClientVersion, next.Updated = Ongoing, all, txnVersion, now.UnixMilli()
-	return t.write(next, protocol.None, NoProducer)
+	return t.write(next, NoProducer)
 }
 
 // Verify says for each partition whether it is part of this producer's transaction: None, or

@@ -64,7 +64,7 @@ func (t *Transaction) Ending() bool {
 }
 
 // write makes next the pending record. The returned response is valid once that record is committed.
-func (t *Transaction) write(next Record, code protocol.Code, producer Producer) Step {
+func (t *Transaction) write(next Record, producer Producer) Step {
 	if t.pending != nil || t.removing {
 		panic(fmt.Sprintf("BUG: got a record in state %v while another one is being written", next.State))
 	}
@@ -73,7 +73,7 @@ func (t *Transaction) write(next Record, code protocol.Code, producer Producer) 
 	}
 	next.Previous = t.record.Producer.ID
 	t.pending = &next
-	return Step{Code: code, Producer: producer, Write: true}
+	return Step{Producer: producer, Write: true}
 }
 
 // Written applies the written record, or drops it if it was not committed. gone says that the id is not in
@@ -131,7 +131,7 @@ func (t *Transaction) Complete(now time.Time) Step {
 	}
 	next.Producer = t.record.after()
 	next.Next, next.Partitions, next.Updated = NoProducerID, nil, now.UnixMilli()
-	return t.write(next, protocol.None, NoProducer)
+	return t.write(next, NoProducer)
 }
 
 // after returns the producer id and epoch that apply once the prepared transaction is complete.

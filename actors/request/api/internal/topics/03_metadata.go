@@ -154,12 +154,9 @@ func (m *metadataBuilder) malformed() bool {
 	if m.request.Version >= 12 || m.all() {
 		return false
 	}
-	for _, topic := range m.request.Topics {
-		if topic.Topic == nil || topic.TopicID != [16]byte{} {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(m.request.Topics, func(topic kmsg.MetadataRequestTopic) bool {
+		return topic.Topic == nil || topic.TopicID != [16]byte{}
+	})
 }
 
 // authorize checks whether the client may describe a topic. If the topic does not exist and would be created,

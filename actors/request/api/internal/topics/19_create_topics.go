@@ -26,7 +26,7 @@ import (
 // An error would make the client retry and collide with its own topic.
 func CreateTopics(env *request.Env, client request.Client, r *protocol.Request) call.Task {
 	body := r.Body.(*kmsg.CreateTopicsRequest)
-	task := &topicCreation{client: client, request: body}
+	task := &topicCreation{client: client}
 	task.Env, task.Timeout = env, env.Timeout(body.TimeoutMillis)
 	names := make([]string, len(body.Topics))
 	for i := range body.Topics {
@@ -81,9 +81,8 @@ func newTopic(t *kmsg.CreateTopicsRequestTopic, validateOnly bool) controller.Cr
 // topicCreation is the task of a CreateTopics request.
 type topicCreation struct {
 	common.ChangeTask
-	client  request.Client
-	request *kmsg.CreateTopicsRequest
-	quota   mutationQuota
+	client request.Client
+	quota  mutationQuota
 }
 
 // Response implements call.Task.

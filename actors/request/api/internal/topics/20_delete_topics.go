@@ -26,7 +26,7 @@ import (
 // afterwards.
 func DeleteTopics(env *request.Env, client request.Client, r *protocol.Request) call.Task {
 	body := r.Body.(*kmsg.DeleteTopicsRequest)
-	task := &topicDeletion{client: client, version: body.Version}
+	task := &topicDeletion{client: client}
 	task.Env, task.Timeout = env, env.Timeout(body.TimeoutMillis)
 	current := env.Image()
 	switch wanted := wantedTopics(body); {
@@ -74,10 +74,9 @@ func wantedTopics(r *kmsg.DeleteTopicsRequest) []topicKey {
 // topicDeletion is the task of a DeleteTopics request. keys[i] belongs to items[i].
 type topicDeletion struct {
 	common.ChangeTask
-	client  request.Client
-	version int16
-	keys    []topicKey
-	quota   mutationQuota
+	client request.Client
+	keys   []topicKey
+	quota  mutationQuota
 }
 
 func (t *topicDeletion) add(key topicKey, item common.Change) {
