@@ -20,8 +20,8 @@
 //
 // All that a release has recorded must still hold, and there may be more. A new flag may exclude released
 // ones, and baseline_test.go lists the wrong results that were corrected. Only the set of exposed types must
-// not grow, unless exposed_test.go lists the addition. The oldest release, 0.1.0, has only names in most files,
-// and its commands.txt has command lines that the tests of cmd/chronik-server parse.
+// not grow, unless exposed_test.go lists the addition. The oldest release, 0.1.0, has only names in most
+// files, and its commands.txt has command lines that the tests of cmd/chronik-server parse.
 //
 // When a test fails, change the product: a record never changes. The steps of the scenarios are the subjects
 // of routes.txt and outputs.txt, so steps may be added but not edited.

@@ -38,8 +38,8 @@
 // -skip /from_0.2.0 leaves out the latter, and the build of that release.
 //
 // build.sh builds the server of a release from the git history, so these tests need git and a clone that has
-// the commits of ../released/releases.txt. The user's cache directory keeps the server; run the script alone to
-// build it in advance.
+// the commits of ../released/releases.txt. The user's cache directory keeps the server; run the script alone
+// to build it in advance.
 //
 // This package is not part of the supported API.
 package upgrade

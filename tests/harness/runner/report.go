@@ -16,7 +16,8 @@ import (
 const slowestTests = 20
 
 // report prints the stored stages. It fails if one of them has failed, and with failOnSkips also if a test
-// was skipped in every stage that contained it. With budgets, exactly the stages that they name must have run.
+// was skipped in every stage that contained it. With budgets, exactly the stages that they name must have
+// run.
 func report(out io.Writer, results string, failOnSkips bool, limits budgets) error {
 	stages, err := loadStages(results)
 	if err != nil {
