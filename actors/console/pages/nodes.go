@@ -105,7 +105,7 @@ func linksBetween(nodes []nodeShown) (table []linksFrom) {
 }
 
 func versionOf(build admin.Build) string {
-	if build.Version == "(devel)" && len(build.Revision) >= 8 {
+	if (build.Version == "(devel)" || strings.HasSuffix(build.Version, "-dev")) && len(build.Revision) >= 8 {
 		return build.Revision[:8]
 	}
 	return build.Version
