@@ -149,7 +149,7 @@ func (p *offsetPoller) coordinators(ctx context.Context, node int) (map[string]i
 	r.CoordinatorKeys = slices.Collect(maps.Keys(p.pending))
 	response, err := r.RequestWith(ctx, p.client.Broker(node))
 	if err != nil {
-		return nil, fmt.Errorf("find coordinators: %p", err)
+		return nil, fmt.Errorf("find coordinators: %w", err)
 	}
 	found := make(map[string]int32)
 	for _, c := range response.Coordinators {
@@ -173,7 +173,7 @@ func (p *offsetPoller) fetch(ctx context.Context, node int, groups []string) err
 	}
 	response, err := r.RequestWith(ctx, p.client.Broker(node))
 	if err != nil {
-		return fmt.Errorf("fetch offsets: %p", err)
+		return fmt.Errorf("fetch offsets: %w", err)
 	}
 	for _, group := range response.Groups {
 		if group.ErrorCode != 0 || group.Topics[0].Partitions[0].ErrorCode != 0 {
