@@ -58,6 +58,8 @@ func removeOldNode(t *testing.T, release string, controller int32, dead bool) {
 	upgrade(c.Node(2))
 	if release == withoutReconciler {
 		awaitOutput(c, c.Node(2), "cluster automatic-moves on", "cluster", "status")
+	} else {
+		awaitOutput(c, c.Node(2), `"automatic_moves": "on"`, "cluster", "plan", "--json")
 	}
 	awaitOutput(c, c.Node(2), "on", "cluster", "automatic-moves", "on")
 }
