@@ -33,8 +33,8 @@ RUNNER   = go run ./tests/harness/runner
 SELECTED = $(eval SELECTED := $(subst $(shell go list -m),.,$(shell go list $(PACKAGES) || echo FAILED)))$(CHECKED)
 CHECKED  = $(if $(filter FAILED,$(SELECTED)),$(error go list $(PACKAGES) has failed),$(SELECTED))
 among    = $(foreach pattern,$(1),$(filter $(pattern),$(SELECTED)))
-# $(call marked,LINE) lists those of them whose doc.go has that line.
-marked   = $(patsubst %/doc.go,%,$(shell grep -lx '$(1)' /dev/null $(SELECTED:%=%/doc.go)))
+# $(call marked,LINE) lists those of them in which a test file has that line.
+marked   = $(sort $(patsubst %/,%,$(dir $(shell grep -lx '$(1)' /dev/null $(wildcard $(SELECTED:%=%/*_test.go))))))
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 14

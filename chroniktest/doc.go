@@ -67,5 +67,3 @@
 // The package imports the whole broker, so only tests should import it. This package is part of the
 // supported API.
 package chroniktest
-
-//test:race

@@ -1,3 +1,5 @@
+//test:race
+
 package audit_test
 
 import (

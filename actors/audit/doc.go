@@ -53,5 +53,3 @@
 //
 // This package is not part of the supported API.
 package audit
-
-//test:race

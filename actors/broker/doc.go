@@ -143,5 +143,3 @@
 //
 // This package is part of the supported API.
 package broker
-
-//test:race

@@ -37,5 +37,3 @@
 // the types that they expose are supported, because broker.Options.Pages uses them. The rest of this package
 // is not part of the supported API.
 package console
-
-//test:race

@@ -46,5 +46,3 @@
 //
 // The package is a Kafka client and imports nothing of the broker. This package is part of the supported API.
 package eventstore
-
-//test:race

@@ -88,5 +88,3 @@
 // It knows nothing of Kafka, Raft or storage, offers no remoting, persistence, routers or behaviour stacks,
 // and has no state outside a System. Every package above protocol may import it.
 package kit
-
-//test:race

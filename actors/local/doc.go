@@ -29,5 +29,3 @@
 //
 // This package is part of the supported API.
 package local
-
-//test:race

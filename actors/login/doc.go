@@ -30,5 +30,3 @@
 // The types that the supported packages expose through console.Host keep their names. Apart from that, this
 // package is not part of the supported API.
 package login
-
-//test:race

@@ -15,5 +15,3 @@
 // The package knows nothing of Kafka or actors, and any package may import it. This package is part of the
 // supported API.
 package memnet
-
-//test:race

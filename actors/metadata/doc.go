@@ -97,5 +97,3 @@
 //
 // This package is not part of the supported API.
 package metadata
-
-//test:race

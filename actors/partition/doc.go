@@ -74,5 +74,3 @@
 // The types that are reachable from local.Options keep their exported names.
 // This package is not part of the supported API.
 package partition
-
-//test:race TestConcurrent

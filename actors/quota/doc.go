@@ -45,5 +45,3 @@
 // The types that the supported packages expose through request.Env keep their names. Apart from that, this
 // package is not part of the supported API.
 package quota
-
-//test:race TestConcurrent

@@ -1,3 +1,5 @@
+//test:race TestConcurrent
+
 package quota
 
 import (

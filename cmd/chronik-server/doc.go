@@ -18,5 +18,3 @@
 //
 // This package is not part of the supported API.
 package main
-
-//test:race

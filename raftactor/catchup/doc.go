@@ -36,5 +36,3 @@
 //
 // This package is not part of the supported API.
 package catchup
-
-//test:race

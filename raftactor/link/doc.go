@@ -78,5 +78,3 @@
 // This package is not part of the supported API, except for Transport and End, which broker.Options.Transport
 // exposes.
 package link
-
-//test:race

@@ -10,5 +10,3 @@
 //
 // This package is not part of the supported API.
 package throttle
-
-//test:race

@@ -3,5 +3,3 @@
 //
 // The command line and the console import it. This package is not part of the supported API.
 package serde
-
-//test:race

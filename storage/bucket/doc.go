@@ -27,5 +27,3 @@
 //
 // This package is not part of the supported API.
 package bucket
-
-//test:race

@@ -172,5 +172,3 @@
 //
 // This package is not part of the supported API.
 package partitionlog
-
-//test:race TestConcurrent

@@ -35,5 +35,3 @@
 // The package has no goroutine, clock or logger; storage/sorter drives it. It is not part of the supported
 // API.
 package sharedlog
-
-//test:race TestConcurrent

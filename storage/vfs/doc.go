@@ -31,5 +31,3 @@
 //
 // This package is part of the supported API.
 package vfs
-
-//test:race

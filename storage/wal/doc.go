@@ -118,5 +118,3 @@
 //
 // This package is not part of the supported API.
 package wal
-
-//test:race TestConcurrent

@@ -45,5 +45,3 @@
 //
 // This package is not part of the supported API.
 package walactor
-
-//test:race

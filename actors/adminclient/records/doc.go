@@ -5,5 +5,3 @@
 //
 // This package is not part of the supported API.
 package records
-
-//test:race

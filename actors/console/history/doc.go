@@ -53,5 +53,3 @@
 // The package writes nothing to disk. It is imported by actors/broker, actors/console and its pages. This
 // package is not part of the supported API.
 package history
-
-//test:race

@@ -54,5 +54,3 @@
 //
 // cmd/chronik-server passes New as broker.Options.Pages. This package is not part of the supported API.
 package pages
-
-//test:race

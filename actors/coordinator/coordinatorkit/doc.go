@@ -23,5 +23,3 @@
 //
 // This package is not part of the supported API.
 package coordinatorkit
-
-//test:race

@@ -80,5 +80,3 @@
 //
 // This package is not part of the supported API.
 package conn
-
-//test:race

@@ -19,5 +19,3 @@
 //
 // This package is not part of the supported API.
 package listener
-
-//test:race

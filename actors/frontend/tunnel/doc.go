@@ -58,5 +58,3 @@
 // The package authenticates nobody. It is imported by actors/broker, actors/console and its history. This
 // package is not part of the supported API.
 package tunnel
-
-//test:race

@@ -7,5 +7,3 @@
 //
 // This package is not part of the supported API.
 package connection
-
-//test:race

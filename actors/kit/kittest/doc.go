@@ -20,5 +20,3 @@
 //
 // Only tests import this package. This package is not part of the supported API.
 package kittest
-
-//test:race

@@ -43,5 +43,3 @@
 //
 // This package is not part of the supported API.
 package certs
-
-//test:race

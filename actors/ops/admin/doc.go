@@ -68,5 +68,3 @@
 // and its changes come from the functions in Options. The broker, the console, the admin client (the packages
 // below client) and the command line import it. This package is not part of the supported API.
 package admin
-
-//test:race

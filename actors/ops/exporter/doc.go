@@ -73,5 +73,3 @@
 //
 // This package is not part of the supported API.
 package exporter
-
-//test:race

@@ -26,5 +26,3 @@
 // The package does not search for damage. It is imported by actors/broker. This package is not part of the
 // supported API.
 package refetch
-
-//test:race

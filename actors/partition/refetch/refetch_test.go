@@ -1,3 +1,5 @@
+//test:race
+
 package refetch_test
 
 import (

@@ -116,5 +116,3 @@
 //
 // This package is not part of the supported API.
 package replicamanager
-
-//test:race

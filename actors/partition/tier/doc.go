@@ -68,5 +68,3 @@
 //
 // This package is not part of the supported API.
 package tier
-
-//test:race

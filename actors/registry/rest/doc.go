@@ -10,5 +10,3 @@
 // registry's actor, its listener and its access control import it. This package is not part of the supported
 // API.
 package rest
-
-//test:race

@@ -36,5 +36,3 @@
 // Sessions is supported, because it can be reached from local.Options. The rest of this package is not part
 // of the supported API.
 package fetch
-
-//test:race

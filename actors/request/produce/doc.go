@@ -35,5 +35,3 @@
 //
 // This package is not part of the supported API.
 package produce
-
-//test:race

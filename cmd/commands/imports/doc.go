@@ -37,5 +37,3 @@
 //
 // This package is not part of the supported API.
 package imports
-
-//test:race

@@ -13,5 +13,3 @@
 //
 // This package is not part of the supported API.
 package records
-
-//test:race

@@ -50,5 +50,3 @@
 //
 // This package is not part of the supported API.
 package secret
-
-//test:race

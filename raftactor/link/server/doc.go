@@ -43,5 +43,3 @@
 // This package is not part of the supported API, except for Transport, Listener and PeerConn, which
 // broker.Options.Transport exposes.
 package server
-
-//test:race

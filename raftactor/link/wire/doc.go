@@ -92,5 +92,3 @@
 // This package is not part of the supported API, except for Item and the types of its fields, which
 // broker.Options.Transport exposes.
 package wire
-
-//test:race

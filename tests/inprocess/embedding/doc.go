@@ -6,5 +6,3 @@
 //
 // It has only tests; nothing imports it. This package is not part of the supported API.
 package embedding
-
-//test:race

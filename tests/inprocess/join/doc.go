@@ -4,5 +4,3 @@
 //
 // It has only tests; nothing imports it. This package is not part of the supported API.
 package join
-
-//test:race

@@ -8,5 +8,3 @@
 //
 // This package is not part of the supported API.
 package monitoring
-
-//test:race

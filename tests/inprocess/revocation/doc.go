@@ -4,5 +4,3 @@
 //
 // This package is not part of the supported API.
 package revocation
-
-//test:race

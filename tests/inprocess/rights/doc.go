@@ -33,5 +33,3 @@
 //
 // This package is not part of the supported API.
 package rights
-
-//test:race

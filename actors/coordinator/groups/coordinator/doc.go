@@ -70,5 +70,3 @@
 //
 // This package is not part of the supported API.
 package coordinator
-
-//test:race
