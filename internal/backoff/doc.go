@@ -2,18 +2,8 @@
 //
 // A Policy has no state, reads no clock and draws no random numbers, so actors and the simulation can use it.
 // The caller keeps either its last pause or a count of its retries, and sets that to zero after a success. A
-// caller that needs jitter adds it from its own source. An actor passes the pause to its timer:
-//
-//	a.pause = retryBackoff.Next(a.pause)
-//	c.After(a.pause, retry{})
-//
-// A goroutine sleeps:
-//
-//	for retries := 0; attempt() != nil; retries++ {
-//		if err := backoff.Sleep(ctx, retryBackoff.Pause(retries)); err != nil {
-//			return err
-//		}
-//	}
+// caller that needs jitter adds it from its own source. An actor passes the pause to its timer, and a
+// goroutine to Sleep.
 //
 // This package is not part of the supported API.
 package backoff

@@ -3,7 +3,7 @@
 #   packaging/monitoring/check.sh
 # Prometheus is taken from PATH, or else from Debian (apt) or conda-forge (micromamba) into the user's cache
 # directory; nothing is installed on the machine. conda-forge has no promtool: then the alerts are only
-# loaded, and their tests do not run, which is a failure in CI.
+# loaded, and their tests do not run, which is a failure in make verify.
 set -euo pipefail
 cd "$(dirname "$0")"
 

@@ -7,7 +7,7 @@
 //	go run ./tests/bench/peers -scenarios list
 //	go run ./tests/bench/peers -scenarios produce-1k,serial -rounds 3 -for 10s
 //	go run ./tests/bench/peers -bundle DIR     gathers what a machine without Go and Maven needs for it
-//	go run ./tests/bench/peers -short          one node beside the floor program, for CI
+//	go run ./tests/bench/peers -short          one node beside the floor program, for make verify
 //
 // tests/bench/README.md has the method.
 //

@@ -33,7 +33,7 @@ func TestMain(m *testing.M) {
 	os.Exit(node.Main(&program, m.Run))
 }
 
-// deadline bounds every wait. It grows with the amount that is copied, beyond the 20 MiB that CI copies.
+// deadline bounds every wait. It grows with the amount that is copied, beyond the 20 MiB of make imports.
 func deadline() time.Duration { return node.Deadline + time.Duration(max(0, size-20))*time.Second }
 
 // bounded returns a context that ends with the test, or after the deadline.
