@@ -193,6 +193,7 @@ func TestARecreatedTopicIsNotTakenForAnEmptyOne(t *testing.T) {
 		_, err := kadm.NewClient(b.Client(t)).DeleteTopic(t.Context(), "actor-events")
 		check(t, err)
 		open(t, b, Options{Partitions: 1})
-		wantPanic(t, ErrGap, func() { s.GetState().PersistEvent("x", 0, wrapperspb.String("a")) })
+		_, err = s.partitions[0].events.end()
+		wantText(t, err, "the history has a gap: the topic was deleted and created again")
 	})
 }
