@@ -62,7 +62,7 @@ plain: ## run what a plain `go test ./...` runs: the tests of `make test` with a
 	@$(RUNNER) test plain -- $(PACKAGES)
 
 vet:
-	@$(RUNNER) stage vet go vet $(PACKAGES)
+	@GOGC=400 $(RUNNER) stage vet go vet $(PACKAGES)
 
 lint: ## run gofmt and the staticcheck that go.mod pins
 	@GOGC=400 $(RUNNER) stage lint bash -euc '! gofmt -l */ | sed "s/^/not formatted: /" | grep .  || exit 1; \

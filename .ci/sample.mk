@@ -1,0 +1,44 @@
+# The fixed sample of the long suites, which .ci/run runs after `make test`. `make verify` runs these suites whole.
+# Each test that is named here must exist and pass. The file budgets has the CPU time of each stage.
+.PHONY: ci-build ci-compat ci-processes ci-clients ci-console ci-seeds ci-chaos ci-race
+
+ci-build:
+	@GOGC=400 $(RUNNER) stage build go run -exec true ./cmd/chronik-server
+
+# The interfaces and the data of every release, and the rolling upgrade from the latest one.
+ci-compat:
+	@$(RUNNER) test compat -timeout 30m -skip /from_0.2.0 -- ./tests/compat/...
+
+# Kills at arbitrary moments, lost disks and full disks, which is where acknowledged records are at risk.
+ci-processes:
+	@$(RUNNER) test processes -parallel 3 -timeout 30m -- \
+	  ./tests/process/cluster TestLeaderKilled TestLeaderFrozen TestWholeClusterKilled TestWipedNodeDoesNotVote \
+	    TestDiskReplaced TestNodeAddedPartitionsMovedNodeRemoved \
+	  ./tests/process/crash TestNothingAcknowledgedIsLost TestKillsDuringCompactionLoseNoKey \
+	  ./tests/process/txn TestAChainTakesEveryRecordOnce \
+	  ./tests/process/shares TestConsumersShareRecordsUnderKills \
+	  ./tests/process/disk TestFullDisk \
+	  ./tests/process/certs TestLinksTakeRenewedCertificates \
+	  ./tests/process/commands TestATopicFromBeginningToEnd TestGroupsAreMoved TestImportingTopics \
+	  ./tests/process/hostile TestNonsenseClosesOnlyItsConnection TestBadBatchesAreRefusedWithTheirCode \
+	  ./tests/process/tiered TestPowerLossAtEachStep
+
+# The Java client and librdkafka, which most applications use. Each also reads what the others have written.
+ci-clients:
+	@ONLY=java,confluent,kcat,transactions RECORDS=10000 $(RUNNER) stage clients bash tests/interop/run.sh
+
+# The linters of the browser scripts, and every page in Chromium, also while a node dies.
+ci-console:
+	@$(RUNNER) stage console bash tests/interop/console/run.sh console.test.js records.test.js login.test.js
+
+# The first seeds of the simulation, of power loss and of restores. Most planted bugs show within a few seeds.
+ci-seeds:
+	@$(RUNNER) test seeds -short -timeout 30m -- $(filter-out %/chaos,$(call among,$(SEEDED)))
+
+# Crashes of every kind of actor, and hung actors. Such crashes have found files that were released twice.
+ci-chaos:
+	@$(RUNNER) test chaos -short -timeout 30m -tags synctests -- ./tests/seeded/chaos
+
+# The mailboxes, the peer links and the WAL, which share memory between goroutines.
+ci-race:
+	@$(RUNNER) test race -race -short -timeout 30m -- ./actors/kit ./raftactor/link/... ./storage/walactor

@@ -46,7 +46,8 @@ func runTests(out io.Writer, results, name string, flags, selection []string) er
 	if err != nil {
 		return err
 	}
-	fixed := []string{"test", "-json", "-vet=off"}
+	// The compiler and the linker need less CPU time with this GOGC. The tests keep the default.
+	fixed := []string{"test", "-json", "-vet=off", "-toolexec", "env GOGC=400"}
 	if index := slices.Index(flags, cachedFlag); index >= 0 {
 		flags = slices.Concat(flags[:index], flags[index+1:])
 	} else {
