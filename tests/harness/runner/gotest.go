@@ -39,7 +39,7 @@ func runTests(out io.Writer, results, name string, flags, selection []string) er
 	if err != nil {
 		return err
 	}
-	if err := os.MkdirAll(results, 0o755); err != nil {
+	if err := markUnfinished(results, name); err != nil {
 		return err
 	}
 	file, err := os.Create(filepath.Join(results, name+".events"))

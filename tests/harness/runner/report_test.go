@@ -48,6 +48,17 @@ func TestALongSuiteThatNoStageRanFailsTheReport(t *testing.T) {
 	}
 }
 
+func TestAnInterruptedStageDoesNotKeepItsEarlierPass(t *testing.T) {
+	results, meanwhile := t.TempDir(), t.TempDir()
+	store(t, results, "lint")
+	if err := runStage(io.Discard, results, "lint", []string{"cp", results + "/lint.json", meanwhile}); err != nil {
+		t.Fatal(err)
+	}
+	if err := report(io.Discard, meanwhile, false, nil); err == nil || !strings.Contains(err.Error(), "not finished") {
+		t.Errorf("got %v, want an unfinished stage", err)
+	}
+}
+
 func TestAReportWithoutResultsFails(t *testing.T) {
 	if err := report(io.Discard, t.TempDir(), false, nil); err == nil {
 		t.Error("got no error")

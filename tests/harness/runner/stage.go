@@ -52,6 +52,9 @@ const parentVariable = "CHRONIK_TEST_STAGE"
 // runStage runs a command and prefixes its output with the name of the stage, because stages run side by
 // side.
 func runStage(out io.Writer, results, name string, args []string) error {
+	if err := markUnfinished(results, name); err != nil {
+		return err
+	}
 	s := &stage{Name: name}
 	command := exec.Command(args[0], args[1:]...)
 	command.Env = append(os.Environ(), parentVariable+"="+name)
@@ -91,6 +94,16 @@ func (s *stage) finish(out io.Writer, results string, failure error) error {
 		failure = fmt.Errorf("stage %s failed: %w", s.Name, failure)
 	}
 	fmt.Fprintf(out, "stage %s: %s after %s, %s of CPU\n", s.Name, s.verdict(), seconds(s.Wall), seconds(s.CPU))
+	return errors.Join(failure, s.store(results))
+}
+
+// markUnfinished replaces the stage's earlier result, so that an interrupted stage is reported as failed.
+func markUnfinished(results, name string) error {
+	s := stage{Name: name, Start: time.Now(), Failed: true, Failures: []string{"it has not finished"}}
+	return s.store(results)
+}
+
+func (s *stage) store(results string) error {
 	text, err := json.Marshal(s)
 	if err == nil {
 		err = os.MkdirAll(results, 0o755)
@@ -98,7 +111,7 @@ func (s *stage) finish(out io.Writer, results string, failure error) error {
 	if err == nil {
 		err = os.WriteFile(filepath.Join(results, s.Name+".json"), text, 0o644)
 	}
-	return errors.Join(failure, err)
+	return err
 }
 
 func (s *stage) verdict() string {
