@@ -23,6 +23,7 @@ SIMHOURS ?= 1000
 # The folder of a package decides which target tests it. `make test` has all packages outside these folders.
 PROCESSES := ./tests/process/% ./tests/compat/% ./tests/interop/packages ./tests/repo/pages ./examples/%
 SEEDED    := ./tests/seeded/%
+INTEROP   := ./tests/interop/console/% ./tests/interop/imports
 # `make race` leaves out the tests that compute for a long time on one goroutine, and those that move hundreds of
 # megabytes or count allocations.
 SEQUENTIAL := ModelOfReassignment|CommandsInDocumentsAreUnderstood|AliasesParseLikeTheirNames
@@ -56,13 +57,13 @@ test-changed: ## run the Go tests that the changes since the commit SINCE (HEAD)
 	  else $(MAKE) plain vet lint race faults PACKAGES="$$packages"; fi
 
 unit:
-	@$(RUNNER) test unit -short $(if $(CI),,-cached) -- $(filter-out $(PROCESSES) $(SEEDED),$(SELECTED))
+	@$(RUNNER) test unit -short $(if $(CI),,-cached) -- $(filter-out $(PROCESSES) $(SEEDED) $(INTEROP),$(SELECTED))
 
 plain: ## run what a plain `go test ./...` runs: the tests of `make test` with all their seeds
 	@$(RUNNER) test plain -- $(PACKAGES)
 
 vet:
-	@GOGC=400 $(RUNNER) stage vet go vet $(PACKAGES)
+	@GOGC=off GOMEMLIMIT=1500MiB $(RUNNER) stage vet go vet $(PACKAGES)
 
 lint: ## run gofmt and the staticcheck that go.mod pins
 	@GOGC=400 $(RUNNER) stage lint bash -euc '! gofmt -l */ | sed "s/^/not formatted: /" | grep .  || exit 1; \

@@ -19,6 +19,9 @@ import (
 const (
 	module = "github.com/chronik-go/chronik/"
 
+	// toolEnvironment saves the compiler and the linker most of their garbage collections. The tests keep the
+	// default collector, because some of them measure memory.
+	toolEnvironment = "env GOGC=off GOMEMLIMIT=1500MiB"
 	// cachedFlag lets a stage use Go's result cache. The CPU time of each package is then unknown, because
 	// -exec turns that cache off.
 	cachedFlag = "-cached"
@@ -46,8 +49,7 @@ func runTests(out io.Writer, results, name string, flags, selection []string) er
 	if err != nil {
 		return err
 	}
-	// The compiler and the linker need less CPU time with this GOGC. The tests keep the default.
-	fixed := []string{"test", "-json", "-vet=off", "-toolexec", "env GOGC=400"}
+	fixed := []string{"test", "-json", "-vet=off", "-toolexec", toolEnvironment}
 	if index := slices.Index(flags, cachedFlag); index >= 0 {
 		flags = slices.Concat(flags[:index], flags[index+1:])
 	} else {
