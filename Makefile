@@ -48,7 +48,7 @@ run: build ## build and start one node: Kafka on port 9092, data in ./data
 
 test: unit vet ## run go vet, and the unit and in-process tests; needs only Go
 
-verify: ## run every suite with all seeds and planted bugs; takes an hour, and needs Linux and root
+verify: ## run every suite with all seeds and planted bugs; takes over an hour, and needs Linux and root
 	@tests/verify.sh
 
 test-changed: ## run the Go tests that the changes since the commit SINCE (HEAD) can affect
