@@ -47,7 +47,7 @@ var failureLine = regexp.MustCompile(`^\s*(FAIL|not ok|panic:|\w+_test\.go:\d+:)
 const maxFailures = 10
 
 // parentVariable gives the name of a stage to the stages that its command starts.
-const parentVariable = "CHRONIK_TEST_STAGE"
+const parentVariable = "RUNNER_STAGE"
 
 // runStage runs a command and prefixes its output with the name of the stage, because stages run side by
 // side.
