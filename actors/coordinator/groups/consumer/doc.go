@@ -62,11 +62,12 @@
 //	record.go             the group's log records
 //	describe.go           ConsumerGroupDescribe; validation of offset commits and fetches
 //
-// The rules and codes are those of KIP-848, KIP-1082, KIP-1251 and Kafka 4. Chronik is more lenient in five
+// The rules and codes are those of KIP-848, KIP-1082, KIP-1251 and Kafka 4. Chronik is more lenient in six
 // points. A member that rejoins under its id keeps its partitions. A member that missed the response which
 // revokes a partition is not fenced for still having it, and neither is one that misses several responses in
 // a row. A member with a new regular expression is answered once it is known what that matches. Heartbeats of
-// classic members notice new topics too.
+// classic members notice new topics too. An assignment that changes within a member epoch is repeated until
+// the member reports it.
 //
 // The package knows nothing of actors, clocks, offsets and the image. Imported by
 // actors/coordinator/groups/groupactor.

@@ -117,6 +117,7 @@ type timers struct {
 	acked      records.Partitions // assigned partitions that the member has reported as owned
 	unreported bool               // the member was loaded from the log and has not reported since
 	assumed    bool               // acked is a guess, until the requested report arrives
+	resend     bool               // the member may have missed its assignment, so responses repeat it
 }
 
 // New returns an empty group.

@@ -29,14 +29,33 @@ func (g *Group) Heartbeat(now time.Time, who client, r *kmsg.ConsumerGroupHeartb
 	m := g.advance(now, from, from.m.withRequest(r, who), g.recordOwned(r, from.m), topics)
 	g.renewSession(now, m)
 	g.watchRevocation(now, from.m, m)
+	g.updateResend(r, from.m, m)
 	response := kmsg.NewPtrConsumerGroupHeartbeatResponse()
 	id := m.id // copied, as the group may change while the response is encoded
 	response.MemberID, response.MemberEpoch = &id, m.epoch
 	response.HeartbeatIntervalMillis = int32(g.interval(now, from).Milliseconds())
-	if isFullRequest(r) || from.missed || !m.assigned.Equal(from.m.assigned) {
+	if isFullRequest(r) || from.missed || g.timersOf(m.id).resend || !m.assigned.Equal(from.m.assigned) {
 		response.Assignment = assignmentOf(m.assigned)
 	}
 	return response
+}
+
+// updateResend decides whether responses repeat a member's assignment. An assignment that changes within a
+// member epoch is repeated until the member reports it, because nothing else shows that it was lost:
+//
+//  1. A response revokes partitions, or adds released ones, and keeps the member epoch.
+//  2. The heartbeat times out in the client, which discards the response.
+//  3. KIP-848 expects a full request next, but librdkafka sends only its id and its epoch, which is current.
+//
+// The loss of a response with a new epoch shows in the epoch of the next request; see admitInEpoch.
+func (g *Group) updateResend(r *kmsg.ConsumerGroupHeartbeatRequest, before, m *member) {
+	timers := g.timersOf(m.id)
+	switch {
+	case r.MemberEpoch == m.epoch && !m.assigned.Equal(before.assigned):
+		timers.resend = true
+	case r.MemberEpoch == 0, timers.resend && r.Topics != nil && ownedBy(r.Topics).Equal(before.assigned):
+		timers.resend = false
+	}
 }
 
 // minInterval bounds a shortened heartbeat interval. librdkafka uses the interval as the timeout of its next

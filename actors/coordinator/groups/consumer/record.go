@@ -46,7 +46,8 @@ func Restore(id string, values map[records.EpochGroupKey][]byte, settings *Setti
 		g.restoreAccess(m)
 		g.put(m)
 		g.renewSession(now, m)
-		g.timersOf(name).unreported = true
+		timers := g.timersOf(name)
+		timers.unreported, timers.resend = true, true
 		// A static member that is temporarily away has nothing to revoke, though its state may say so.
 		if len(m.revoking) > 0 && m.classic == nil {
 			g.timersOf(name).rebalance = g.deadlines.Set(now.Add(m.rebalance))
