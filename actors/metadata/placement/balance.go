@@ -7,8 +7,13 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
 )
 
-// observeTraffic is how long the traffic has to be measured before it alone moves leaders.
-const observeTraffic = 5 * time.Minute
+const (
+	// minObserved is how long the traffic has to be measured before it counts at all. A shorter sample mostly
+	// shows which clients have just paused for a move, and leaders that follow it stay uneven for long.
+	minObserved = SettleTime
+	// observeTraffic is how long the traffic has to be measured before it alone moves leaders.
+	observeTraffic = 5 * time.Minute
+)
 
 // balance plans the moves that even out the nodes, and returns the next state of the balancing.
 //

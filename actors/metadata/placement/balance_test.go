@@ -168,3 +168,19 @@ func TestBalancingEndsAlthoughTheSourceOfAMoveHasDied(t *testing.T) {
 		t.Error("the balancing has not ended")
 	}
 }
+
+// Clients pause while their partition moves, so the traffic of a few seconds is uneven under an even load.
+func TestTrafficOfAFewSecondsDoesNotMakeTheLeadersUneven(t *testing.T) {
+	eachSeed(t, func(t *testing.T, rng *rand.Rand) {
+		c := newCluster(t, "---")
+		c.observed = 4 * time.Second
+		c.create(50, 3, func() placement.Load { return placement.Load{Bytes: mib, Traffic: mib + rng.Int64N(2*mib)} })
+		c.join("-")
+		c.settle()
+		for id, share := range c.shares() {
+			if share.leaders != 12 && share.leaders != 13 {
+				t.Errorf("node %d leads %d of 50 partitions", id, share.leaders)
+			}
+		}
+	})
+}

@@ -32,6 +32,7 @@ type cluster struct {
 	disks    map[int32]int64
 	loads    map[wal.GroupID]placement.Load
 	settings placement.Settings
+	observed time.Duration
 	last     int32
 	copied   int // replicas
 }
@@ -44,7 +45,7 @@ func newCluster(t testing.TB, racks string) *cluster {
 	}
 	c := &cluster{
 		TB: t, image: image.New(), down: map[int32]time.Duration{}, disks: map[int32]int64{},
-		loads:    map[wal.GroupID]placement.Load{},
+		loads: map[wal.GroupID]placement.Load{}, observed: time.Hour,
 		settings: placement.Settings{Automatic: true, RepairAfter: 15 * time.Minute, DiskPercent: 80, MovesPerNode: 16},
 	}
 	c.planner = planner.In(controller.Cluster{Alive: c.up})
@@ -140,7 +141,7 @@ func (c *cluster) input() placement.Input {
 		c.loads[p.Group] = load
 	}
 	in := placement.Input{
-		Image: c.image, Nodes: map[int32]placement.Node{}, Settings: c.settings, Observed: time.Hour,
+		Image: c.image, Nodes: map[int32]placement.Node{}, Settings: c.settings, Observed: c.observed,
 		Load: func(group wal.GroupID) placement.Load { return c.loads[group] },
 	}
 	for id, s := range c.shares() {

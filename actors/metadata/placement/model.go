@@ -82,6 +82,9 @@ func (m *model) addPartition(topic *image.Topic, stored *image.Partition) {
 	if m.Load != nil {
 		p.Load = m.Load(stored.Group)
 	}
+	if m.Observed < minObserved {
+		p.Traffic = 0
+	}
 	for _, replica := range stored.Replicas {
 		n := m.byID[replica.Broker()]
 		n.hostsReplicas = true
