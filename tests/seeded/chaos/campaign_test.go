@@ -399,7 +399,7 @@ func (c *campaign) repair(mayStop bool, what string) (fatal bool) {
 		if missing == "" {
 			if missing = c.serve(0, 1, 2); missing == "" {
 				for _, n := range c.world.nodes {
-					n.mend = nil // it has opened everything
+					n.remedy = nil // it has opened everything
 				}
 				return fatal
 			}

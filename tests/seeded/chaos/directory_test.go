@@ -7,7 +7,7 @@ import (
 	"github.com/chronik-go/chronik/tests/harness/damage"
 )
 
-// harm damages the disk of a stopped node as the provocation specifies, and sets n.mend to the operator's
+// harm damages the disk of a stopped node as the provocation specifies, and sets n.remedy to the operator's
 // remedy.
 func (c *campaign) harm(one provocation, n *node) {
 	data, err := filepath.Abs(n.Config.DataDir)
@@ -29,13 +29,13 @@ func (c *campaign) harm(one provocation, n *node) {
 		}
 		damage.Remove(n.Disk, name)
 		if len(c.world.nodes) == 1 || c.random.IntN(2) == 0 { // it is still there somewhere
-			n.mend = func() { damage.Bring(whole, n.Disk, name) }
+			n.remedy = func() { damage.Bring(whole, n.Disk, name) }
 			return
 		}
 	default:
 		return
 	}
-	n.mend = func() { n.Disk = vfs.NewMem() } // a node of a cluster copies everything from the others
+	n.remedy = func() { n.Disk = vfs.NewMem() } // a node of a cluster copies everything from the others
 }
 
 // startWithoutDisk starts a node as people do who forget to mount its disk, which is back for the next start.
@@ -44,7 +44,7 @@ func (c *campaign) startWithoutDisk(n *node, mayStop bool) {
 	n.Disk = vfs.NewMem()
 	c.begin(n, mayStop)
 	n.cut()
-	n.Disk, n.mend = mounted, func() { n.Disk = vfs.NewMem() }
+	n.Disk, n.remedy = mounted, func() { n.Disk = vfs.NewMem() }
 }
 
 // begin starts a node after a provocation. If a fatal crash aborts the start, begin clears the faults and
@@ -68,13 +68,13 @@ func (c *campaign) begin(n *node, mayStop bool) {
 	}
 }
 
-// repairDirectory applies n.mend once if err says that the node rejected its directory, and reports whether
+// repairDirectory applies n.remedy once if err says that the node rejected its directory, and reports whether
 // it did.
 func (n *node) repairDirectory(err error) bool {
-	if n.mend == nil || !damage.Refused(err) {
+	if n.remedy == nil || !damage.Refused(err) {
 		return false
 	}
-	n.mend()
-	n.mend = nil
+	n.remedy()
+	n.remedy = nil
 	return true
 }

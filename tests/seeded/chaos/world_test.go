@@ -55,7 +55,7 @@ type node struct {
 	world  *world
 	id     int32
 	copied *vfs.Mem // an older copy of the disk
-	mend   func()   // puts right what was harmed, if the node refuses it; nil: nothing is, or the node took it
+	remedy func()   // puts right what was harmed, if the node refuses it; nil: nothing is, or the node took it
 
 	mu        sync.Mutex
 	actorTree *actorTree              // since the last start
