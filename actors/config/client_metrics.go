@@ -11,9 +11,9 @@ import (
 
 // ClientMetrics is the table [client_metrics]. It configures the forwarding of client telemetry (KIP-714).
 type ClientMetrics struct {
-	Endpoint string `toml:"endpoint" help:"URL of an OpenTelemetry collector that client metrics (KIP-714) are forwarded to, such as http://collector:4318; empty: they are only aggregated at /metrics"`
-	Headers  string `toml:"headers" is:"secret" help:"HTTP headers for the OpenTelemetry collector: NAME=VALUE,NAME=VALUE with percent-encoded values, as in OTEL_EXPORTER_OTLP_HEADERS"`
-	CA       string `toml:"ca" is:"path" help:"PEM file with the CA of the OpenTelemetry collector's certificate, trusted in addition to the system's CAs"`
+	Endpoint string `toml:"endpoint" scope:"node" help:"URL of an OpenTelemetry collector that client metrics (KIP-714) are forwarded to, such as http://collector:4318; empty: they are only aggregated at /metrics"`
+	Headers  string `toml:"headers" scope:"node" is:"secret" help:"HTTP headers for the OpenTelemetry collector: NAME=VALUE,NAME=VALUE with percent-encoded values, as in OTEL_EXPORTER_OTLP_HEADERS"`
+	CA       string `toml:"ca" scope:"node" is:"path" help:"PEM file with the CA of the OpenTelemetry collector's certificate, trusted in addition to the system's CAs"`
 }
 
 // ParseHeaders returns the headers for the collector. Its errors do not quote the setting, which is secret.

@@ -9,19 +9,19 @@ import (
 // it. The help tag of each field documents it, and the toml tags along its path form its key, such as
 // log.segment_bytes.
 type Config struct {
-	Enabled           bool   `toml:"enabled" default:"true" help:"false ignores [[peers]] and join, so that a cluster's file can start a single node"`
-	NodeID            int32  `toml:"node_id" default:"1" flag:"--node-id" help:"id of this node; it never changes for a data directory"`
-	DataDir           string `toml:"data_dir" is:"path" default:"./data" flag:"--data-dir" help:"directory for all data of this node (log.dirs)"`
-	LogLevel          string `toml:"log_level" default:"info" flag:"--log-level" help:"lowest level that is logged: trace, debug, info, warn or error"`
-	Rack              string `toml:"rack" help:"location of the node (broker.rack): replicas are spread over racks, and clients that name their rack read from a replica in it"`
-	ReplicationFactor int16  `toml:"replication_factor" default:"the number of nodes, 3 at most" help:"replication factor of topics that are created without one (default.replication.factor); at most the number of nodes; 0 takes the default"`
-	MinInsyncReplicas int16  `toml:"min_insync_replicas" default:"2 with three replicas or more, else 1" help:"default of the topic config min.insync.replicas; 0 takes the default"`
+	Enabled           bool   `toml:"enabled" scope:"node" default:"true" help:"false ignores [[peers]] and join, so that a cluster's file can start a single node"`
+	NodeID            int32  `toml:"node_id" scope:"node" default:"1" flag:"--node-id" help:"id of this node; it never changes for a data directory"`
+	DataDir           string `toml:"data_dir" scope:"node" is:"path" default:"./data" flag:"--data-dir" help:"directory for all data of this node (log.dirs)"`
+	LogLevel          string `toml:"log_level" scope:"node" default:"info" flag:"--log-level" help:"lowest level that is logged: trace, debug, info, warn or error"`
+	Rack              string `toml:"rack" scope:"node" help:"location of the node (broker.rack): replicas are spread over racks, and clients that name their rack read from a replica in it"`
+	ReplicationFactor int16  `toml:"replication_factor" scope:"cluster" default:"the number of nodes, 3 at most" help:"replication factor of topics that are created without one (default.replication.factor); at most the number of nodes; 0 takes the default"`
+	MinInsyncReplicas int16  `toml:"min_insync_replicas" scope:"cluster" default:"2 with three replicas or more, else 1" help:"default of the topic config min.insync.replicas; 0 takes the default"`
 
-	Join string `toml:"join" flag:"--join" help:"Raft addresses of running nodes, as HOST:PORT separated by commas: a node with an empty data directory joins their cluster, and never bootstraps one"`
+	Join string `toml:"join" scope:"node" flag:"--join" help:"Raft addresses of running nodes, as HOST:PORT separated by commas: a node with an empty data directory joins their cluster, and never bootstraps one"`
 
 	Bind       Bind      `toml:"bind"`
 	Advertise  Advertise `toml:"advertise"`
-	PeerSecret string    `toml:"peer_secret" is:"secret" help:"shared secret with which nodes authenticate each other when [peer_tls] is not set; during a rotation, the old and the new secret separated by a space, where the word none stands for nodes without a secret"`
+	PeerSecret string    `toml:"peer_secret" scope:"node" is:"secret" help:"shared secret with which nodes authenticate each other when [peer_tls] is not set; during a rotation, the old and the new secret separated by a space, where the word none stands for nodes without a secret"`
 
 	Listeners    []Listener   `toml:"listeners"`
 	Peers        []Peer       `toml:"peers"`
@@ -46,6 +46,9 @@ type Config struct {
 
 	ClientMetrics ClientMetrics `toml:"client_metrics"`
 
+	named               []string // the keys of cluster scope that Load has found in a source, or that Set was given
+	loaded              bool
+	defaultListener     bool
 	dataDirWritten      string
 	replicationDefaults replicationDefaults
 }
@@ -57,19 +60,19 @@ func (c *Config) DataDirAsWritten() string { return c.dataDirWritten }
 
 // Bind is the table [bind]: the addresses that the node listens on. Port 0 picks a free port.
 type Bind struct {
-	Kafka   string `toml:"kafka" default:"all addresses, port of the own [[peers]] entry or 9092" env:"CHRONIK_BIND,CHRONIK_BIND_ADDR" flag:"--bind" help:"address of the plaintext Kafka listener: HOST, HOST:PORT or :PORT; off disables it, which is the default if there are [[listeners]]"`
-	Metrics string `toml:"metrics" default:"127.0.0.1:(10000 + node id)" help:"address of the HTTP listener for metrics, health and administration; off disables it"`
-	WAL     string `toml:"wal" help:"ignored, and accepted for compatibility: the WAL has no port"`
-	Raft    string `toml:"raft" default:"host of bind.kafka, port of the own [[peers]] entry or 5001; 5000 + node id if join is on loopback" help:"address of the listener for Raft and other traffic between nodes; a node without [[peers]] or join opens it only if this is set"`
+	Kafka   string `toml:"kafka" scope:"node" default:"all addresses, port of the own [[peers]] entry or 9092" env:"CHRONIK_BIND,CHRONIK_BIND_ADDR" flag:"--bind" help:"address of the plaintext Kafka listener: HOST, HOST:PORT or :PORT; off disables it, which is the default if there are [[listeners]]"`
+	Metrics string `toml:"metrics" scope:"node" default:"127.0.0.1:(10000 + node id)" help:"address of the HTTP listener for metrics, health and administration; off disables it"`
+	WAL     string `toml:"wal" scope:"node" help:"ignored, and accepted for compatibility: the WAL has no port"`
+	Raft    string `toml:"raft" scope:"node" default:"host of bind.kafka, port of the own [[peers]] entry or 5001; 5000 + node id if join is on loopback" help:"address of the listener for Raft and other traffic between nodes; a node without [[peers]] or join opens it only if this is set"`
 }
 
 // Advertise is the table [advertise]: the addresses at which clients and peers are told to reach the node.
 type Advertise struct {
-	Kafka     string `toml:"kafka" default:"the own [[peers]] entry, else the bound host; for a wildcard localhost, or the machine's name if join names another machine" env:"CHRONIK_ADVERTISE,CHRONIK_ADVERTISED_ADDR" flag:"--advertise" help:"address of the bind.kafka listener that is advertised to clients (advertised.listeners): HOST or HOST:PORT; the port defaults to the listener's"`
-	KafkaPort int32  `toml:"kafka_port" default:"0" env:"CHRONIK_ADVERTISED_PORT" help:"port that is advertised to clients in place of the port of advertise.kafka; 0 changes nothing"`
-	Metrics   string `toml:"metrics" help:"ignored, and accepted for compatibility"`
-	WAL       string `toml:"wal" help:"ignored, and accepted for compatibility: the WAL has no port"`
-	Raft      string `toml:"raft" default:"the own [[peers]] entry, else as bind.raft, with the host of advertise.kafka for a wildcard" help:"address of the bind.raft listener that is advertised to the other nodes"`
+	Kafka     string `toml:"kafka" scope:"node" default:"the own [[peers]] entry, else the bound host; for a wildcard localhost, or the machine's name if join names another machine" env:"CHRONIK_ADVERTISE,CHRONIK_ADVERTISED_ADDR" flag:"--advertise" help:"address of the bind.kafka listener that is advertised to clients (advertised.listeners): HOST or HOST:PORT; the port defaults to the listener's"`
+	KafkaPort int32  `toml:"kafka_port" scope:"node" default:"0" env:"CHRONIK_ADVERTISED_PORT" help:"port that is advertised to clients in place of the port of advertise.kafka; 0 changes nothing"`
+	Metrics   string `toml:"metrics" scope:"node" help:"ignored, and accepted for compatibility"`
+	WAL       string `toml:"wal" scope:"node" help:"ignored, and accepted for compatibility: the WAL has no port"`
+	Raft      string `toml:"raft" scope:"node" default:"the own [[peers]] entry, else as bind.raft, with the host of advertise.kafka for a wildcard" help:"address of the bind.raft listener that is advertised to the other nodes"`
 }
 
 // Peer is an entry of [[peers]], which lists the first nodes of a cluster and is the same on all of them. ID
@@ -86,79 +89,82 @@ type Peer struct {
 
 // PeerTLS is the table [peer_tls]. It enables mutual TLS between nodes. The zero value means plain TCP.
 type PeerTLS struct {
-	Cert string `toml:"cert" is:"path" help:"PEM file with this node's certificate for connections between nodes; leave cert, key and ca empty for plain TCP"`
-	Key  string `toml:"key" is:"path" help:"PEM file with the private key of peer_tls.cert"`
-	CA   string `toml:"ca" is:"path" help:"PEM file with the CAs that sign the certificates of all nodes"`
+	Cert string `toml:"cert" scope:"node" is:"path" help:"PEM file with this node's certificate for connections between nodes; leave cert, key and ca empty for plain TCP"`
+	Key  string `toml:"key" scope:"node" is:"path" help:"PEM file with the private key of peer_tls.cert"`
+	CA   string `toml:"ca" scope:"node" is:"path" help:"PEM file with the CAs that sign the certificates of all nodes"`
 
-	JoinHosts string `toml:"join_hosts" help:"hosts, or patterns such as *.kafka.example, separated by commas: a certificate from peer_tls.ca for such a host lets a new node join without a login"`
+	JoinHosts string `toml:"join_hosts" scope:"node" help:"hosts, or patterns such as *.kafka.example, separated by commas: a certificate from peer_tls.ca for such a host lets a new node join without a login"`
 }
 
 // Topics is the table [topics]: the defaults for topic creation.
 type Topics struct {
-	AutoCreate bool  `toml:"auto_create" default:"true" help:"create a topic when a client asks for its metadata (auto.create.topics.enable)"`
-	Partitions int32 `toml:"partitions" default:"1" help:"partition count of topics that are created without one (num.partitions)"`
+	AutoCreate bool  `toml:"auto_create" scope:"cluster" default:"true" help:"create a topic when a client asks for its metadata (auto.create.topics.enable)"`
+	Partitions int32 `toml:"partitions" scope:"cluster" default:"1" help:"partition count of topics that are created without one (num.partitions)"`
+
+	// ProtectAll is the opposite of Kafka's config, so that the zero value allows deletion.
+	ProtectAll bool `toml:"protect_all" scope:"cluster" default:"false" help:"refuse to delete any topic; true means delete.topic.enable=false"`
 }
 
 // Log is the table [log]: the defaults of topic configs, and the settings of retention and compaction.
 type Log struct {
-	SegmentBytes            Size          `toml:"segment_bytes" default:"1GiB" help:"size at which a log segment is rolled (segment.bytes)"`
-	SegmentTime             time.Duration `toml:"segment_time" default:"7d" help:"age at which a log segment is rolled (segment.ms)"`
-	RetentionBytes          Size          `toml:"retention_bytes" default:"unlimited" help:"size of a partition above which its oldest segments are deleted (retention.bytes)"`
-	RetentionTime           time.Duration `toml:"retention_time" default:"7d" help:"age above which segments are deleted; unlimited keeps them (retention.ms)"`
-	RetentionCheckInterval  time.Duration `toml:"retention_check_interval" default:"5m" help:"how often to look for segments that retention deletes (log.retention.check.interval.ms)"`
-	ProducerExpiration      time.Duration `toml:"producer_expiration" default:"1d" help:"how long a partition remembers an idle producer (producer.id.expiration.ms)"`
-	CompactionCheckInterval time.Duration `toml:"compaction_check_interval" default:"15s" help:"how often to look for logs to compact (log.cleaner.backoff.ms)"`
-	CompactionRate          Size          `toml:"compaction_rate" default:"32MiB" help:"bytes per second that compaction may read and write (log.cleaner.io.max.bytes.per.second)"`
-	CompactionMemory        Size          `toml:"compaction_memory" default:"64MiB" help:"memory for keys during a compaction; more keys go through a temporary file (log.cleaner.dedupe.buffer.size)"`
-	MaxMessageBytes         Size          `toml:"max_message_bytes" default:"1048588" help:"largest record batch that is accepted (max.message.bytes)"`
-	IndexIntervalBytes      Size          `toml:"index_interval_bytes" default:"4KiB" help:"bytes of log between two index entries (index.interval.bytes)"`
-	IndexBytes              Size          `toml:"index_bytes" default:"10MiB" help:"largest index of a segment (segment.index.bytes)"`
+	SegmentBytes            Size          `toml:"segment_bytes" scope:"cluster" default:"1GiB" help:"size at which a log segment is rolled (segment.bytes)"`
+	SegmentTime             time.Duration `toml:"segment_time" scope:"cluster" default:"7d" help:"age at which a log segment is rolled (segment.ms)"`
+	RetentionBytes          Size          `toml:"retention_bytes" scope:"cluster" default:"unlimited" help:"size of a partition above which its oldest segments are deleted (retention.bytes)"`
+	RetentionTime           time.Duration `toml:"retention_time" scope:"cluster" default:"7d" help:"age above which segments are deleted; unlimited keeps them (retention.ms)"`
+	RetentionCheckInterval  time.Duration `toml:"retention_check_interval" scope:"node" default:"5m" help:"how often to look for segments that retention deletes (log.retention.check.interval.ms)"`
+	ProducerExpiration      time.Duration `toml:"producer_expiration" scope:"cluster" default:"1d" help:"how long a partition remembers an idle producer (producer.id.expiration.ms)"`
+	CompactionCheckInterval time.Duration `toml:"compaction_check_interval" scope:"node" default:"15s" help:"how often to look for logs to compact (log.cleaner.backoff.ms)"`
+	CompactionRate          Size          `toml:"compaction_rate" scope:"node" default:"32MiB" help:"bytes per second that compaction may read and write (log.cleaner.io.max.bytes.per.second)"`
+	CompactionMemory        Size          `toml:"compaction_memory" scope:"node" default:"64MiB" help:"memory for keys during a compaction; more keys go through a temporary file (log.cleaner.dedupe.buffer.size)"`
+	MaxMessageBytes         Size          `toml:"max_message_bytes" scope:"cluster" default:"1048588" help:"largest record batch that is accepted (max.message.bytes)"`
+	IndexIntervalBytes      Size          `toml:"index_interval_bytes" scope:"node" default:"4KiB" help:"bytes of log between two index entries (index.interval.bytes)"`
+	IndexBytes              Size          `toml:"index_bytes" scope:"node" default:"10MiB" help:"largest index of a segment (segment.index.bytes)"`
 }
 
 // Groups is the table [groups]: the settings of the group coordinator. The fields that begin with Consumer
 // apply to the consumer group protocol of KIP-848.
 type Groups struct {
-	OffsetsPartitions      int32         `toml:"offsets_partitions" default:"50" help:"partitions of __consumer_offsets when it is created (offsets.topic.num.partitions)"`
-	OffsetsReplication     int32         `toml:"offsets_replication_factor" default:"the number of nodes, 3 at most" help:"replicas of __consumer_offsets when it is created (offsets.topic.replication.factor); 0 takes the default"`
-	OffsetsRetention       time.Duration `toml:"offsets_retention" default:"7d" help:"how long offsets are kept after the last member has left their group (offsets.retention.minutes)"`
-	RetentionCheckInterval time.Duration `toml:"retention_check_interval" default:"10m" help:"how often to look for offsets and groups that expire (offsets.retention.check.interval.ms)"`
-	OffsetMetadataBytes    Size          `toml:"offset_metadata_bytes" default:"4096" help:"maximum size of the metadata of a committed offset (offset.metadata.max.bytes)"`
-	InitialRebalanceDelay  time.Duration `toml:"initial_rebalance_delay" default:"3s" help:"how long an empty group waits for more members before its first rebalance (group.initial.rebalance.delay.ms)"`
-	MinSessionTime         time.Duration `toml:"min_session_time" default:"6s" help:"shortest session timeout that a member of a classic group may ask for (group.min.session.timeout.ms)"`
-	MaxSessionTime         time.Duration `toml:"max_session_time" default:"30m" help:"longest session timeout that a member of a classic group may ask for (group.max.session.timeout.ms)"`
-	MaxSize                int32         `toml:"max_size" default:"2147483647" help:"maximum number of members in a classic group (group.max.size)"`
-	ConsumerSessionTime    time.Duration `toml:"consumer_session_time" default:"45s" help:"session timeout of KIP-848 consumer groups: a member without a heartbeat for this long is removed (group.consumer.session.timeout.ms)"`
-	ConsumerHeartbeat      time.Duration `toml:"consumer_heartbeat_interval" default:"5s" help:"heartbeat interval of the members of KIP-848 consumer groups (group.consumer.heartbeat.interval.ms)"`
-	ConsumerMinSession     time.Duration `toml:"consumer_min_session_time" default:"45s" help:"smallest consumer.session.timeout.ms that a group may be configured with (group.consumer.min.session.timeout.ms)"`
-	ConsumerMaxSession     time.Duration `toml:"consumer_max_session_time" default:"60s" help:"largest consumer.session.timeout.ms that a group may be configured with (group.consumer.max.session.timeout.ms)"`
-	ConsumerMinHeartbeat   time.Duration `toml:"consumer_min_heartbeat_interval" default:"5s" help:"smallest consumer.heartbeat.interval.ms that a group may be configured with (group.consumer.min.heartbeat.interval.ms)"`
-	ConsumerMaxHeartbeat   time.Duration `toml:"consumer_max_heartbeat_interval" default:"15s" help:"largest consumer.heartbeat.interval.ms that a group may be configured with (group.consumer.max.heartbeat.interval.ms)"`
-	ConsumerMaxSize        int32         `toml:"consumer_max_size" default:"2147483647" help:"maximum number of members in a KIP-848 consumer group (group.consumer.max.size)"`
-	ConsumerAssignors      string        `toml:"consumer_assignors" default:"uniform,range" help:"server-side assignors that KIP-848 consumer groups may choose from; the first is the default (group.consumer.assignors)"`
-	ConsumerMigration      string        `toml:"consumer_migration_policy" default:"bidirectional" help:"directions in which a group with members may migrate between the classic and the KIP-848 protocol: bidirectional, upgrade, downgrade or disabled (group.consumer.migration.policy)"`
+	OffsetsPartitions      int32         `toml:"offsets_partitions" scope:"cluster" default:"50" help:"partitions of __consumer_offsets when it is created (offsets.topic.num.partitions)"`
+	OffsetsReplication     int32         `toml:"offsets_replication_factor" scope:"cluster" default:"the number of nodes, 3 at most" help:"replicas of __consumer_offsets when it is created (offsets.topic.replication.factor); 0 takes the default"`
+	OffsetsRetention       time.Duration `toml:"offsets_retention" scope:"cluster" default:"7d" help:"how long offsets are kept after the last member has left their group (offsets.retention.minutes)"`
+	RetentionCheckInterval time.Duration `toml:"retention_check_interval" scope:"node" default:"10m" help:"how often to look for offsets and groups that expire (offsets.retention.check.interval.ms)"`
+	OffsetMetadataBytes    Size          `toml:"offset_metadata_bytes" scope:"node" default:"4096" help:"maximum size of the metadata of a committed offset (offset.metadata.max.bytes)"`
+	InitialRebalanceDelay  time.Duration `toml:"initial_rebalance_delay" scope:"node" default:"3s" help:"how long an empty group waits for more members before its first rebalance (group.initial.rebalance.delay.ms)"`
+	MinSessionTime         time.Duration `toml:"min_session_time" scope:"node" default:"6s" help:"shortest session timeout that a member of a classic group may ask for (group.min.session.timeout.ms)"`
+	MaxSessionTime         time.Duration `toml:"max_session_time" scope:"node" default:"30m" help:"longest session timeout that a member of a classic group may ask for (group.max.session.timeout.ms)"`
+	MaxSize                int32         `toml:"max_size" scope:"node" default:"2147483647" help:"maximum number of members in a classic group (group.max.size)"`
+	ConsumerSessionTime    time.Duration `toml:"consumer_session_time" scope:"node" default:"45s" help:"session timeout of KIP-848 consumer groups: a member without a heartbeat for this long is removed (group.consumer.session.timeout.ms)"`
+	ConsumerHeartbeat      time.Duration `toml:"consumer_heartbeat_interval" scope:"node" default:"5s" help:"heartbeat interval of the members of KIP-848 consumer groups (group.consumer.heartbeat.interval.ms)"`
+	ConsumerMinSession     time.Duration `toml:"consumer_min_session_time" scope:"node" default:"45s" help:"smallest consumer.session.timeout.ms that a group may be configured with (group.consumer.min.session.timeout.ms)"`
+	ConsumerMaxSession     time.Duration `toml:"consumer_max_session_time" scope:"node" default:"60s" help:"largest consumer.session.timeout.ms that a group may be configured with (group.consumer.max.session.timeout.ms)"`
+	ConsumerMinHeartbeat   time.Duration `toml:"consumer_min_heartbeat_interval" scope:"node" default:"5s" help:"smallest consumer.heartbeat.interval.ms that a group may be configured with (group.consumer.min.heartbeat.interval.ms)"`
+	ConsumerMaxHeartbeat   time.Duration `toml:"consumer_max_heartbeat_interval" scope:"node" default:"15s" help:"largest consumer.heartbeat.interval.ms that a group may be configured with (group.consumer.max.heartbeat.interval.ms)"`
+	ConsumerMaxSize        int32         `toml:"consumer_max_size" scope:"node" default:"2147483647" help:"maximum number of members in a KIP-848 consumer group (group.consumer.max.size)"`
+	ConsumerAssignors      string        `toml:"consumer_assignors" scope:"node" default:"uniform,range" help:"server-side assignors that KIP-848 consumer groups may choose from; the first is the default (group.consumer.assignors)"`
+	ConsumerMigration      string        `toml:"consumer_migration_policy" scope:"node" default:"bidirectional" help:"directions in which a group with members may migrate between the classic and the KIP-848 protocol: bidirectional, upgrade, downgrade or disabled (group.consumer.migration.policy)"`
 }
 
 // Transactions is the table [transactions]: the settings of the transaction coordinator.
 type Transactions struct {
-	StatePartitions     int32         `toml:"state_partitions" default:"50" help:"partitions of __transaction_state when it is created (transaction.state.log.num.partitions)"`
-	StateReplication    int32         `toml:"state_replication_factor" default:"the number of nodes, 3 at most" help:"replicas of __transaction_state when it is created (transaction.state.log.replication.factor); 0 takes the default"`
-	MaxTime             time.Duration `toml:"max_time" default:"15m" help:"longest transaction timeout that a producer may ask for (transaction.max.timeout.ms)"`
-	IDExpiration        time.Duration `toml:"id_expiration" default:"7d" help:"how long an unused transactional id is kept (transactional.id.expiration.ms)"`
-	AbortCheckInterval  time.Duration `toml:"abort_check_interval" default:"10s" help:"how often to look for transactions that have timed out (transaction.abort.timed.out.transaction.cleanup.interval.ms)"`
-	ExpiryCheckInterval time.Duration `toml:"expiry_check_interval" default:"1h" help:"how often to look for transactional ids that expire (transaction.remove.expired.transaction.cleanup.interval.ms)"`
+	StatePartitions     int32         `toml:"state_partitions" scope:"cluster" default:"50" help:"partitions of __transaction_state when it is created (transaction.state.log.num.partitions)"`
+	StateReplication    int32         `toml:"state_replication_factor" scope:"cluster" default:"the number of nodes, 3 at most" help:"replicas of __transaction_state when it is created (transaction.state.log.replication.factor); 0 takes the default"`
+	MaxTime             time.Duration `toml:"max_time" scope:"node" default:"15m" help:"longest transaction timeout that a producer may ask for (transaction.max.timeout.ms)"`
+	IDExpiration        time.Duration `toml:"id_expiration" scope:"cluster" default:"7d" help:"how long an unused transactional id is kept (transactional.id.expiration.ms)"`
+	AbortCheckInterval  time.Duration `toml:"abort_check_interval" scope:"node" default:"10s" help:"how often to look for transactions that have timed out (transaction.abort.timed.out.transaction.cleanup.interval.ms)"`
+	ExpiryCheckInterval time.Duration `toml:"expiry_check_interval" scope:"node" default:"1h" help:"how often to look for transactional ids that expire (transaction.remove.expired.transaction.cleanup.interval.ms)"`
 }
 
 // Access is the table [access]: the authentication and authorization settings that all listeners share.
 type Access struct {
-	ACLs        bool   `toml:"acls" default:"false" help:"enforce ACLs, and allow them to be changed (authorizer.class.name); use the same value on all nodes"`
-	SuperUsers  string `toml:"super_users" help:"principals that ACLs do not restrict, separated by semicolons, such as User:admin;Group:ops (super.users)"`
-	OpenUnruled bool   `toml:"open_unruled" default:"false" help:"allow everybody to use resources that have no ACL (allow.everyone.if.no.acl.found)"`
+	ACLs        bool   `toml:"acls" scope:"cluster" default:"false" help:"enforce ACLs, and allow them to be changed (authorizer.class.name)"`
+	SuperUsers  string `toml:"super_users" scope:"cluster" help:"principals that ACLs do not restrict, separated by semicolons, such as User:admin;Group:ops (super.users)"`
+	OpenUnruled bool   `toml:"open_unruled" scope:"cluster" default:"false" help:"allow everybody to use resources that have no ACL (allow.everyone.if.no.acl.found)"`
 
-	FirstUser      string        `toml:"first_user" is:"secret" help:"NAME:PASSWORD of a SASL user with all permissions, who is created once, at cluster bootstrap"`
-	TokenSecret    string        `toml:"token_secret" is:"secret" help:"secret from which the HMACs of delegation tokens are derived, the same on all nodes; empty disables delegation tokens (delegation.token.secret.key)"`
-	Reauthenticate time.Duration `toml:"reauthenticate" default:"unlimited" help:"maximum lifetime of a SASL session; a client that does not re-authenticate in time (KIP-368) is disconnected (connections.max.reauth.ms)"`
+	FirstUser      string        `toml:"first_user" scope:"node" is:"secret" help:"NAME:PASSWORD of a SASL user with all permissions, who is created once, at cluster bootstrap"`
+	TokenSecret    string        `toml:"token_secret" scope:"node" is:"secret" help:"secret from which the HMACs of delegation tokens are derived, the same on all nodes; empty disables delegation tokens (delegation.token.secret.key)"`
+	Reauthenticate time.Duration `toml:"reauthenticate" scope:"cluster" default:"unlimited" help:"maximum lifetime of a SASL session; a client that does not re-authenticate in time (KIP-368) is disconnected (connections.max.reauth.ms)"`
 
-	DisconnectRevoked bool `toml:"disconnect_revoked" default:"false" help:"close a connection when its user is deleted, its password is changed, or its token expires; use the same value on all nodes"`
+	DisconnectRevoked bool `toml:"disconnect_revoked" scope:"cluster" default:"false" help:"close a connection when its user is deleted, its password is changed, or its token expires"`
 }
 
 // First splits FirstUser into a name and a password. Both are empty if FirstUser is.
@@ -181,94 +187,93 @@ func (a *Access) Principals() []string {
 // Limits is the table [limits]. It bounds the connections, memory, time and bandwidth that clients and peers
 // can use.
 type Limits struct {
-	Connections      int32         `toml:"connections" default:"20000" help:"maximum number of client connections (max.connections); further ones are closed. It is lowered to fit the open-file limit"`
-	IdleTime         time.Duration `toml:"idle_time" default:"10m" help:"a client connection without requests is closed after this time (connections.max.idle.ms)"`
-	StallTime        time.Duration `toml:"stall_time" default:"30s" help:"a connection is closed when a client stalls for this long in the middle of a request or response, or when the rest of a request gets no memory for this long, but at least 30s"`
-	RequestBytes     Size          `toml:"request_bytes" default:"100MiB" help:"maximum size of a request; a larger one closes its connection (socket.request.max.bytes)"`
-	RequestMemory    Size          `toml:"request_memory" default:"256MiB" help:"memory for the outstanding requests of all connections; further requests wait (queued.max.request.bytes)"`
-	ConnectionMemory Size          `toml:"connection_memory" default:"16MiB" help:"memory for the outstanding requests of one connection; at this limit its next request is not read"`
-	ProduceBurst     int32         `toml:"produce_burst" default:"4, or 1 if limits.connection_memory is set" help:"one connection may hold this many times limits.connection_memory in produce requests over 64 KiB, while half of limits.request_memory is free; 0 takes the default"`
-	Pipeline         int32         `toml:"pipeline" default:"256" help:"maximum number of outstanding requests on one connection; further ones wait"`
-	ProduceTime      time.Duration `toml:"produce_time" default:"10s" help:"time limit of a produce request; with acks=all the client's own timeout counts instead"`
-	RequestTime      time.Duration `toml:"request_time" default:"30s" help:"time limit of requests other than Produce"`
-	FetchBytes       Size          `toml:"fetch_bytes" default:"55MiB" help:"maximum size of a fetch response, whatever the client asks for (fetch.max.bytes)"`
-	FetchSessions    int32         `toml:"fetch_sessions" default:"1000" help:"maximum number of incremental fetch sessions (KIP-227); further clients send full fetch requests"`
-	PeerQueue        Size          `toml:"peer_queue" default:"64MiB" help:"maximum size of the send queue to each other node; further messages are dropped, and Raft sends them again"`
-	PeerSilence      time.Duration `toml:"peer_silence" default:"500ms" help:"another node counts as dead when nothing is heard from it for this long; it is pinged every 100 ms"`
-	CatchupRate      Size          `toml:"catchup_rate" default:"512MiB" help:"total bytes per second that this node sends in snapshot transfers to replicas that are catching up"`
-	Catchups         int32         `toml:"catchups" default:"4" help:"maximum number of concurrent snapshot transfers; further ones wait"`
-	HoldTime         time.Duration `toml:"hold_time" default:"1s" help:"an actor that takes longer than this to handle one message is logged and counted in chronik_actor_slow_total; unlimited disables the check"`
-	DrainTime        time.Duration `toml:"drain_time" default:"15s" help:"time budget of a controlled shutdown, in which the node transfers its leaderships and finishes outstanding requests"`
+	Connections      int32         `toml:"connections" scope:"node" default:"20000" help:"maximum number of client connections (max.connections); further ones are closed. It is lowered to fit the open-file limit"`
+	IdleTime         time.Duration `toml:"idle_time" scope:"node" default:"10m" help:"a client connection without requests is closed after this time (connections.max.idle.ms)"`
+	StallTime        time.Duration `toml:"stall_time" scope:"node" default:"30s" help:"a connection is closed when a client stalls for this long in the middle of a request or response, or when the rest of a request gets no memory for this long, but at least 30s"`
+	RequestBytes     Size          `toml:"request_bytes" scope:"node" default:"100MiB" help:"maximum size of a request; a larger one closes its connection (socket.request.max.bytes)"`
+	RequestMemory    Size          `toml:"request_memory" scope:"node" default:"256MiB" help:"memory for the outstanding requests of all connections; further requests wait (queued.max.request.bytes)"`
+	ConnectionMemory Size          `toml:"connection_memory" scope:"node" default:"16MiB" help:"memory for the outstanding requests of one connection; at this limit its next request is not read"`
+	ProduceBurst     int32         `toml:"produce_burst" scope:"node" default:"4, or 1 if limits.connection_memory is set" help:"one connection may hold this many times limits.connection_memory in produce requests over 64 KiB, while half of limits.request_memory is free; 0 takes the default"`
+	Pipeline         int32         `toml:"pipeline" scope:"node" default:"256" help:"maximum number of outstanding requests on one connection; further ones wait"`
+	ProduceTime      time.Duration `toml:"produce_time" scope:"node" default:"10s" help:"time limit of a produce request; with acks=all the client's own timeout counts instead"`
+	RequestTime      time.Duration `toml:"request_time" scope:"node" default:"30s" help:"time limit of requests other than Produce"`
+	FetchBytes       Size          `toml:"fetch_bytes" scope:"node" default:"55MiB" help:"maximum size of a fetch response, whatever the client asks for (fetch.max.bytes)"`
+	FetchSessions    int32         `toml:"fetch_sessions" scope:"node" default:"1000" help:"maximum number of incremental fetch sessions (KIP-227); further clients send full fetch requests"`
+	PeerQueue        Size          `toml:"peer_queue" scope:"node" default:"64MiB" help:"maximum size of the send queue to each other node; further messages are dropped, and Raft sends them again"`
+	PeerSilence      time.Duration `toml:"peer_silence" scope:"node" default:"500ms" help:"another node counts as dead when nothing is heard from it for this long; it is pinged every 100 ms"`
+	CatchupRate      Size          `toml:"catchup_rate" scope:"node" default:"512MiB" help:"total bytes per second that this node sends in snapshot transfers to replicas that are catching up"`
+	Catchups         int32         `toml:"catchups" scope:"node" default:"4" help:"maximum number of concurrent snapshot transfers; further ones wait"`
+	HoldTime         time.Duration `toml:"hold_time" scope:"node" default:"1s" help:"an actor that takes longer than this to handle one message is logged and counted in chronik_actor_slow_total; unlimited disables the check"`
+	DrainTime        time.Duration `toml:"drain_time" scope:"node" default:"15s" help:"time budget of a controlled shutdown, in which the node transfers its leaderships and finishes outstanding requests"`
 }
 
 // Storage is the table [storage]: the settings of the write-ahead log (WAL) and the reserve of free disk
 // space.
 type Storage struct {
-	WALDir          string `toml:"wal_dir" is:"path" default:"wal in data_dir" help:"directory for the write-ahead log (WAL), outside data_dir and not shared with other nodes; useful on a separate disk with fast fsync. To change it, stop the node and move the files"`
-	WALFileBytes    Size   `toml:"wal_file_bytes" default:"64MiB" help:"size of each file of the write-ahead log; files are allocated in full. With the default size, a new node starts with files of 1MiB, which double as the log is written"`
-	CheckpointBytes Size   `toml:"checkpoint_bytes" default:"256MiB" help:"bytes of write-ahead log between checkpoints; limits how long a start after a crash takes"`
-	PlaceBytes      Size   `toml:"place_bytes" default:"0" help:"deprecated and ignored: every batch is written to the write-ahead log"`
-	ReserveBytes    Size   `toml:"reserve_bytes" default:"256MiB" help:"free disk space below which producers are refused; they are served again at 1.25 times this"`
+	WALDir          string `toml:"wal_dir" scope:"node" is:"path" default:"wal in data_dir" help:"directory for the write-ahead log (WAL), outside data_dir and not shared with other nodes; useful on a separate disk with fast fsync. To change it, stop the node and move the files"`
+	WALFileBytes    Size   `toml:"wal_file_bytes" scope:"node" default:"64MiB" help:"size of each file of the write-ahead log; files are allocated in full. With the default size, a new node starts with files of 1MiB, which double as the log is written"`
+	CheckpointBytes Size   `toml:"checkpoint_bytes" scope:"node" default:"256MiB" help:"bytes of write-ahead log between checkpoints; limits how long a start after a crash takes"`
+	PlaceBytes      Size   `toml:"place_bytes" scope:"node" default:"0" help:"deprecated and ignored: every batch is written to the write-ahead log"`
+	ReserveBytes    Size   `toml:"reserve_bytes" scope:"node" default:"256MiB" help:"free disk space below which producers are refused; they are served again at 1.25 times this"`
 
-	SortAfter time.Duration `toml:"sort_after" default:"15m" help:"age at which small or scattered batches are copied from the write-ahead log into the segment files of their partition, and time for which a log file may stay a quarter dead; 0 takes the default"`
-	SortRate  Size          `toml:"sort_rate" default:"128MiB" help:"bytes a second that are copied from the write-ahead log into segment files; it does not apply while the copying has to free disk space or memory. 0 takes the default; may be unlimited"`
+	SortAfter time.Duration `toml:"sort_after" scope:"node" default:"15m" help:"age at which small or scattered batches are copied from the write-ahead log into the segment files of their partition, and time for which a log file may stay a quarter dead; 0 takes the default"`
+	SortRate  Size          `toml:"sort_rate" scope:"node" default:"128MiB" help:"bytes a second that are copied from the write-ahead log into segment files; it does not apply while the copying has to free disk space or memory. 0 takes the default; may be unlimited"`
 }
 
-// Remote is the table [remote]: the bucket for tiered storage (KIP-405) and backups. It must be the same on
-// all nodes.
+// Remote is the table [remote]: the bucket for tiered storage (KIP-405) and backups.
 type Remote struct {
-	URL            string        `toml:"url" help:"bucket for the old segments of topics with remote.storage.enable, and for backups: s3://bucket/prefix, or a directory that all nodes share; empty: no tiered storage and no backups"`
-	Endpoint       string        `toml:"endpoint" help:"URL of an S3-compatible service, such as https://s3.example.com:9000; empty: Amazon S3"`
-	Region         string        `toml:"region" help:"region of the bucket; empty: AWS_REGION, else Amazon is asked and other services get us-east-1"`
-	AccessKey      string        `toml:"access_key" help:"S3 access key id for the bucket; empty: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, else the shared credentials file"`
-	SecretKey      string        `toml:"secret_key" is:"secret" help:"S3 secret access key that belongs to remote.access_key"`
-	Role           bool          `toml:"role" default:"false" help:"use the IAM role of the machine or the pod if no S3 access key is found"`
-	CA             string        `toml:"ca" is:"path" help:"PEM file with the CA of the certificate of remote.endpoint, trusted in addition to the system's CAs"`
-	Addressing     string        `toml:"addressing" default:"auto" help:"S3 addressing style: path (endpoint/bucket), virtual-host (bucket.endpoint), or auto, which is virtual-host at Amazon, Google and Alibaba and path elsewhere"`
-	Encryption     string        `toml:"encryption" default:"none" help:"server-side encryption that uploads ask for: sse-s3, sse-kms, or none, which leaves it to the default of the bucket"`
-	KMSKeyID       string        `toml:"kms_key_id" help:"id, alias or ARN of the KMS key for sse-kms; empty: the default key of the service"`
-	CacheBytes     Size          `toml:"cache_bytes" default:"1GiB" help:"size of the cache in data_dir for remote fetches from the bucket; at least 32MiB; 0 takes the default"`
-	Lag            time.Duration `toml:"lag" default:"1h" help:"time after which records of the active segment are uploaded to the bucket; unlimited waits until the segment is rolled; 0 takes the default"`
-	Grace          time.Duration `toml:"grace" default:"1h" help:"how long an object that no partition refers to stays in the bucket; 0 takes the default"`
-	BackupInterval time.Duration `toml:"backup_interval" default:"5m" help:"how often a backup is written to the bucket; unlimited: only on request; 0 takes the default"`
-	BackupTopics   string        `toml:"backup_topics" default:"compacted" help:"the topics whose records a backup includes: compacted, all or none; the topic config remote.backup.enable overrides it"`
+	URL            string        `toml:"url" scope:"cluster" help:"bucket for the old segments of topics with remote.storage.enable, and for backups: s3://bucket/prefix, or a directory that all nodes share; empty: no tiered storage and no backups"`
+	Endpoint       string        `toml:"endpoint" scope:"node" help:"URL of an S3-compatible service, such as https://s3.example.com:9000; empty: Amazon S3"`
+	Region         string        `toml:"region" scope:"node" help:"region of the bucket; empty: AWS_REGION, else Amazon is asked and other services get us-east-1"`
+	AccessKey      string        `toml:"access_key" scope:"node" help:"S3 access key id for the bucket; empty: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, else the shared credentials file"`
+	SecretKey      string        `toml:"secret_key" scope:"node" is:"secret" help:"S3 secret access key that belongs to remote.access_key"`
+	Role           bool          `toml:"role" scope:"node" default:"false" help:"use the IAM role of the machine or the pod if no S3 access key is found"`
+	CA             string        `toml:"ca" scope:"node" is:"path" help:"PEM file with the CA of the certificate of remote.endpoint, trusted in addition to the system's CAs"`
+	Addressing     string        `toml:"addressing" scope:"node" default:"auto" help:"S3 addressing style: path (endpoint/bucket), virtual-host (bucket.endpoint), or auto, which is virtual-host at Amazon, Google and Alibaba and path elsewhere"`
+	Encryption     string        `toml:"encryption" scope:"cluster" default:"none" help:"server-side encryption that uploads ask for: sse-s3, sse-kms, or none, which leaves it to the default of the bucket"`
+	KMSKeyID       string        `toml:"kms_key_id" scope:"cluster" help:"id, alias or ARN of the KMS key for sse-kms; empty: the default key of the service"`
+	CacheBytes     Size          `toml:"cache_bytes" scope:"node" default:"1GiB" help:"size of the cache in data_dir for remote fetches from the bucket; at least 32MiB; 0 takes the default"`
+	Lag            time.Duration `toml:"lag" scope:"cluster" default:"1h" help:"time after which records of the active segment are uploaded to the bucket; unlimited waits until the segment is rolled; 0 takes the default"`
+	Grace          time.Duration `toml:"grace" scope:"cluster" default:"1h" help:"how long an object that no partition refers to stays in the bucket; 0 takes the default"`
+	BackupInterval time.Duration `toml:"backup_interval" scope:"cluster" default:"5m" help:"how often a backup is written to the bucket; unlimited: only on request; 0 takes the default"`
+	BackupTopics   string        `toml:"backup_topics" scope:"cluster" default:"compacted" help:"the topics whose records a backup includes: compacted, all or none; the topic config remote.backup.enable overrides it"`
 }
 
 // Memory is the table [memory], which tunes the garbage collector of chronik-server. GOMEMLIMIT and GOGC in
 // the environment take precedence. An embedded node ignores the table.
 type Memory struct {
-	Limit     Size  `toml:"limit" default:"0" help:"soft memory limit of the garbage collector, like GOMEMLIMIT; 0 takes 60 % of what the machine or container has, and leaves the rest to the page cache"`
-	GCPercent int32 `toml:"gc_percent" default:"100" help:"how much the heap may grow between two collections, in percent of its live data, which counts as at least 64 MiB; 20 while live data grows slowly"`
+	Limit     Size  `toml:"limit" scope:"node" default:"0" help:"soft memory limit of the garbage collector, like GOMEMLIMIT; 0 takes 60 % of what the machine or container has, and leaves the rest to the page cache"`
+	GCPercent int32 `toml:"gc_percent" scope:"node" default:"100" help:"how much the heap may grow between two collections, in percent of its live data, which counts as at least 64 MiB; 20 while live data grows slowly"`
 }
 
 // Audit is the table [audit]. Audit events are always written to the node's log, and optionally to a topic.
 type Audit struct {
-	Topic bool `toml:"topic" default:"false" help:"write audit events to the topic __chronik_audit, in addition to the node's log"`
+	Topic bool `toml:"topic" scope:"cluster" default:"false" help:"write audit events to the topic __chronik_audit, in addition to the node's log"`
 }
 
 // Admin is the table [admin]: the settings of the HTTP listener, which serves metrics, admin routes and the
 // console.
 type Admin struct {
 	TLS     AdminTLS `toml:"tls"`
-	APIKey  string   `toml:"api_key" is:"secret" env:"CHRONIK_ADMIN_API_KEY" help:"API key that authorizes every admin route, in the header X-API-Key; with it, callers on this machine need credentials, too"`
-	Console bool     `toml:"console" default:"true" help:"serve the web console at / of the HTTP listener"`
-	Pprof   bool     `toml:"pprof" default:"false" help:"serve Go profiles at /debug/pprof of the HTTP listener"`
-	Faults  bool     `toml:"faults" default:"false" help:"serve /admin/faults, which injects failures into actors; for tests only"`
+	APIKey  string   `toml:"api_key" scope:"node" is:"secret" env:"CHRONIK_ADMIN_API_KEY" help:"API key that authorizes every admin route, in the header X-API-Key; with it, callers on this machine need credentials, too"`
+	Console bool     `toml:"console" scope:"node" default:"true" help:"serve the web console at / of the HTTP listener"`
+	Pprof   bool     `toml:"pprof" scope:"node" default:"false" help:"serve Go profiles at /debug/pprof of the HTTP listener"`
+	Faults  bool     `toml:"faults" scope:"node" default:"false" help:"serve /admin/faults, which injects failures into actors; for tests only"`
 
-	RequireLogin  bool `toml:"require_login" default:"false" help:"if authentication or ACLs are on, require credentials for the admin routes from callers on this machine too, and also for the status, the actor tree, profiles and the metrics of topics and groups"`
-	RequireTLS    bool `toml:"require_tls" default:"false" help:"if authentication or ACLs are on, refuse plain HTTP from other machines for the console and for routes that need credentials"`
-	PublicMetrics bool `toml:"public_metrics" default:"false" help:"serve the metrics of topics and groups without credentials in spite of admin.require_login"`
+	RequireLogin  bool `toml:"require_login" scope:"cluster" default:"false" help:"if authentication or ACLs are on, require credentials for the admin routes from callers on this machine too, and also for the status, the actor tree, profiles and the metrics of topics and groups"`
+	RequireTLS    bool `toml:"require_tls" scope:"cluster" default:"false" help:"if authentication or ACLs are on, refuse plain HTTP from other machines for the console and for routes that need credentials"`
+	PublicMetrics bool `toml:"public_metrics" scope:"cluster" default:"false" help:"serve the metrics of topics and groups without credentials in spite of admin.require_login"`
 
-	ConsoleURL string `toml:"console_url" help:"address at which browsers reach the console behind a proxy, such as https://chronik.example; single sign-on returns there"`
+	ConsoleURL string `toml:"console_url" scope:"node" help:"address at which browsers reach the console behind a proxy, such as https://chronik.example; single sign-on returns there"`
 
 	Registry ExternalRegistry `toml:"registry"`
 }
 
 // AdminTLS is the table [admin.tls]. It enables HTTPS on the HTTP listener. The zero value means plain HTTP.
 type AdminTLS struct {
-	Cert    string `toml:"cert" is:"path" help:"PEM file with the certificate of the HTTP listener; empty: plain HTTP"`
-	Key     string `toml:"key" is:"path" help:"PEM file with the private key of admin.tls.cert, unless that file contains it"`
-	CA      string `toml:"ca" is:"path" help:"PEM file with the CAs that sign client certificates for the HTTP listener; the commands of chronik-server trust them too"`
-	Clients string `toml:"clients" default:"none" help:"none, requested or required: whether clients of the HTTP listener need a certificate"`
-	Names   string `toml:"names" help:"rules that map a client certificate to a principal, or DEFAULT for its subject (ssl.principal.mapping.rules); if set, a certificate authenticates its client even without access.acls"`
+	Cert    string `toml:"cert" scope:"node" is:"path" help:"PEM file with the certificate of the HTTP listener; empty: plain HTTP"`
+	Key     string `toml:"key" scope:"node" is:"path" help:"PEM file with the private key of admin.tls.cert, unless that file contains it"`
+	CA      string `toml:"ca" scope:"node" is:"path" help:"PEM file with the CAs that sign client certificates for the HTTP listener; the commands of chronik-server trust them too"`
+	Clients string `toml:"clients" scope:"cluster" default:"none" help:"none, requested or required: whether clients of the HTTP listener need a certificate"`
+	Names   string `toml:"names" scope:"cluster" help:"rules that map a client certificate to a principal, or DEFAULT for its subject (ssl.principal.mapping.rules); if set, a certificate authenticates its client even without access.acls"`
 }

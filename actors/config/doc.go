@@ -8,9 +8,10 @@
 // and the nearest known key, and a value that does not parse is an error too. Validation collects all
 // problems, so that a file can be corrected in one go.
 //
-// Topic configs are stored in the metadata log; the settings here are only their defaults. Settings do not
-// change while the node runs. The package reads neither files nor the environment: the caller passes both in
-// a Source.
+// Topic configs are stored in the metadata log; the settings here are only their defaults. A setting of
+// ClusterScope has one value for all nodes, for which a Config is only one source: see
+// docs/cluster-settings.md. The package reads neither files nor the environment: the caller passes both in a
+// Source.
 //
 // This package is part of the supported API.
 package config

@@ -19,10 +19,10 @@ const raftPortBase = 5000
 // JoinLogin is the table [join_login]: the login with which a joining node calls cluster add-node, if neither
 // peer_secret nor its certificate proves that it may join.
 type JoinLogin struct {
-	User     string `toml:"user" flag:"--user" help:"user as whom a joining node calls cluster add-node if it has no other proof; with join, CHRONIK_USER is the default"`
-	Password string `toml:"password" is:"secret" help:"password of join_login.user; with join, CHRONIK_PASSWORD is the default"`
-	Token    string `toml:"token" is:"secret" help:"OAuth access token, in place of join_login.user"`
-	CA       string `toml:"ca" is:"path" flag:"--ca" help:"PEM file with the CAs of the HTTPS listener that a joining node calls, besides admin.tls.ca and peer_tls.ca"`
+	User     string `toml:"user" scope:"node" flag:"--user" help:"user as whom a joining node calls cluster add-node if it has no other proof; with join, CHRONIK_USER is the default"`
+	Password string `toml:"password" scope:"node" is:"secret" help:"password of join_login.user; with join, CHRONIK_PASSWORD is the default"`
+	Token    string `toml:"token" scope:"node" is:"secret" help:"OAuth access token, in place of join_login.user"`
+	CA       string `toml:"ca" scope:"node" is:"path" flag:"--ca" help:"PEM file with the CAs of the HTTPS listener that a joining node calls, besides admin.tls.ca and peer_tls.ca"`
 }
 
 // JoinAddresses returns the addresses in Join. After Complete they have the form HOST:PORT.

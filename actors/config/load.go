@@ -73,6 +73,7 @@ func Load(source Source) (Config, []string, error) {
 	if len(found) > 0 { // Values that did not parse would only cause further, confusing problems.
 		return c, notes, &Error{Problems: found}
 	}
+	c.noteNamed(source.origins)
 	c.findNodeID(&source, &found)
 	c.applyLoginVariables(source.Environ)
 	c.applyAdvertiseVariables(&source, &found)

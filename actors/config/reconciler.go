@@ -6,16 +6,15 @@ import (
 	"time"
 )
 
-// Reconciler is the table [reconciler]: the settings of repair and balancing. MoveRate and
-// MaintenanceOnStop apply to each node, and the other fields to the node that is the controller.
+// Reconciler is the table [reconciler]: the settings of repair and balancing.
 type Reconciler struct {
-	AutomaticMoves string        `toml:"automatic_moves" is:"switch" help:"on or off: whether replicas move without a command, for repair, racks, disks and balance; if it is not set, the command cluster automatic-moves decides, and before that they are on in a new cluster and off in an upgraded one"`
-	RepairAfter    time.Duration `toml:"repair_after" default:"15m" help:"how long a node has to be unreachable before its replicas and its metadata vote are replaced"`
-	DiskPercent    int32         `toml:"disk_percent" default:"80" help:"how full a disk may be, in percent, before replicas move to nodes with room"`
-	MovesPerNode   int32         `toml:"moves_per_node" default:"16" help:"maximum number of moves that a node sends or receives at a time; balancing uses half of them"`
-	MoveRate       Size          `toml:"move_rate" default:"32MiB" help:"bytes per second that this node sends, and that it receives, for the moves of the reconciler; unlimited leaves only limits.catchup_rate"`
+	AutomaticMoves string        `toml:"automatic_moves" scope:"cluster" is:"switch" help:"on or off: whether replicas move without a command, for repair, racks, disks and balance; if it is not set, the command cluster automatic-moves decides, and before that they are on in a new cluster and off in an upgraded one"`
+	RepairAfter    time.Duration `toml:"repair_after" scope:"cluster" default:"15m" help:"how long a node has to be unreachable before its replicas and its metadata vote are replaced"`
+	DiskPercent    int32         `toml:"disk_percent" scope:"cluster" default:"80" help:"how full a disk may be, in percent, before replicas move to nodes with room"`
+	MovesPerNode   int32         `toml:"moves_per_node" scope:"cluster" default:"16" help:"maximum number of moves that a node sends or receives at a time; balancing uses half of them"`
+	MoveRate       Size          `toml:"move_rate" scope:"node" default:"32MiB" help:"bytes per second that this node sends, and that it receives, for the moves of the reconciler; unlimited leaves only limits.catchup_rate"`
 
-	MaintenanceOnStop bool `toml:"maintenance_on_stop" default:"false" help:"whether an orderly stop puts this node into maintenance until it is back and has caught up; a node that stays away is repaired after twice repair_after; the packages and the Helm chart set it"`
+	MaintenanceOnStop bool `toml:"maintenance_on_stop" scope:"node" default:"false" help:"whether an orderly stop puts this node into maintenance until it is back and has caught up; a node that stays away is repaired after twice repair_after; the packages and the Helm chart set it"`
 }
 
 // Automatic returns the meaning of AutomaticMoves, and false for set if it has none.

@@ -8,14 +8,15 @@ import (
 // Reference returns the table of all settings in Markdown, as it stands in docs/configuration.md.
 func Reference() string {
 	var b strings.Builder
-	b.WriteString("| key | kind | default | environment, flag | what it does |\n")
-	b.WriteString("| --- | --- | --- | --- | --- |\n")
+	b.WriteString("| key | scope | kind | default | environment, flag | what it does |\n")
+	b.WriteString("| --- | --- | --- | --- | --- | --- |\n")
 	for _, s := range settings {
 		names := "`" + strings.Join(s.Env, "`, `") + "`"
 		if s.Flag != "" {
 			names += ", `" + s.Flag + "`"
 		}
-		fmt.Fprintf(&b, "| `%s` | %s | %s | %s | %s |\n", s.Key, s.Kind, s.shownDefault(), names, s.Help)
+		fmt.Fprintf(&b, "| `%s` | %s | %s | %s | %s | %s |\n",
+			s.Key, s.Scope, s.Kind, s.shownDefault(), names, s.Help)
 	}
 	return b.String()
 }

@@ -16,32 +16,32 @@ const defaultRegistryPort = "8081"
 
 // Registry is the table [registry]: the settings of the built-in schema registry. The zero value means off.
 type Registry struct {
-	Bind          string `toml:"bind" default:"off" flag:"--registry" help:"address of the schema registry: HOST, HOST:PORT, :PORT, on or off; the defaults are the host of the first Kafka listener and port 8081"`
-	Compatibility string `toml:"compatibility" default:"BACKWARD" help:"compatibility level that applies until one is set with the API; use the same value on all nodes"`
-	SchemaBytes   Size   `toml:"schema_bytes" default:"1MiB" help:"maximum size of a new schema, up to 16MiB; 0 takes the default"`
-	SchemaDepth   int32  `toml:"schema_depth" default:"100" help:"maximum nesting of brackets and braces in a new schema, up to 1000; 0 takes the default"`
-	References    int32  `toml:"references" default:"100" help:"maximum number of direct and indirect references of a new schema, up to 1000; 0 takes the default"`
-	Connections   int32  `toml:"connections" default:"1024" help:"maximum number of connections to the schema registry; a further one replaces the one that has been idle longest; 0 takes the default"`
+	Bind          string `toml:"bind" scope:"node" default:"off" flag:"--registry" help:"address of the schema registry: HOST, HOST:PORT, :PORT, on or off; the defaults are the host of the first Kafka listener and port 8081"`
+	Compatibility string `toml:"compatibility" scope:"cluster" default:"BACKWARD" help:"compatibility level that applies until one is set with the API"`
+	SchemaBytes   Size   `toml:"schema_bytes" scope:"node" default:"1MiB" help:"maximum size of a new schema, up to 16MiB; 0 takes the default"`
+	SchemaDepth   int32  `toml:"schema_depth" scope:"node" default:"100" help:"maximum nesting of brackets and braces in a new schema, up to 1000; 0 takes the default"`
+	References    int32  `toml:"references" scope:"node" default:"100" help:"maximum number of direct and indirect references of a new schema, up to 1000; 0 takes the default"`
+	Connections   int32  `toml:"connections" scope:"node" default:"1024" help:"maximum number of connections to the schema registry; a further one replaces the one that has been idle longest; 0 takes the default"`
 
 	TLS RegistryTLS `toml:"tls"`
 }
 
 // RegistryTLS is the table [registry.tls]. It enables HTTPS. The zero value means plain HTTP.
 type RegistryTLS struct {
-	Cert    string `toml:"cert" is:"path" help:"PEM file with the certificate of the schema registry; empty: plain HTTP"`
-	Key     string `toml:"key" is:"path" help:"PEM file with the private key of registry.tls.cert, unless that file contains it"`
-	CA      string `toml:"ca" is:"path" help:"PEM file with the CAs that sign client certificates for the schema registry"`
-	Clients string `toml:"clients" default:"none" help:"none, requested or required: whether clients of the schema registry need a certificate"`
-	Names   string `toml:"names" help:"rules that map a client certificate to a principal, or DEFAULT for its subject (ssl.principal.mapping.rules)"`
+	Cert    string `toml:"cert" scope:"node" is:"path" help:"PEM file with the certificate of the schema registry; empty: plain HTTP"`
+	Key     string `toml:"key" scope:"node" is:"path" help:"PEM file with the private key of registry.tls.cert, unless that file contains it"`
+	CA      string `toml:"ca" scope:"node" is:"path" help:"PEM file with the CAs that sign client certificates for the schema registry"`
+	Clients string `toml:"clients" scope:"cluster" default:"none" help:"none, requested or required: whether clients of the schema registry need a certificate"`
+	Names   string `toml:"names" scope:"cluster" help:"rules that map a client certificate to a principal, or DEFAULT for its subject (ssl.principal.mapping.rules)"`
 }
 
 // ExternalRegistry is the table [admin.registry]: a schema registry that the console uses in place of the
 // built-in one.
 type ExternalRegistry struct {
-	URL      string `toml:"url" help:"URL of an external schema registry for the console; empty: the built-in registry, if that is on"`
-	User     string `toml:"user" help:"user for HTTP Basic authentication at admin.registry.url"`
-	Password string `toml:"password" is:"secret" help:"password of admin.registry.user"`
-	CA       string `toml:"ca" is:"path" help:"PEM file with the CA of the certificate of admin.registry.url"`
+	URL      string `toml:"url" scope:"node" help:"URL of an external schema registry for the console; empty: the built-in registry, if that is on"`
+	User     string `toml:"user" scope:"node" help:"user for HTTP Basic authentication at admin.registry.url"`
+	Password string `toml:"password" scope:"node" is:"secret" help:"password of admin.registry.user"`
+	CA       string `toml:"ca" scope:"node" is:"path" help:"PEM file with the CA of the certificate of admin.registry.url"`
 }
 
 // IsOn reports whether the node runs the schema registry.

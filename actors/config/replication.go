@@ -50,15 +50,21 @@ func (c *Config) GrowsWithCluster(key string) bool {
 	if c.Bind.Raft == "" || len(c.Peers) >= defaultReplication {
 		return false
 	}
-	switch filled := c.replicationDefaults; key {
+	value, filled, is := c.replicationSetting(key)
+	return is && value == filled
+}
+
+// replicationSetting returns the value of a replication setting, and the default that Complete has filled in.
+func (c *Config) replicationSetting(key string) (value, filled int32, is bool) {
+	switch defaults := c.replicationDefaults; key {
 	case "replication_factor":
-		return c.ReplicationFactor == filled.factor
+		return int32(c.ReplicationFactor), int32(defaults.factor), true
 	case "min_insync_replicas":
-		return c.MinInsyncReplicas == filled.minInsync
+		return int32(c.MinInsyncReplicas), int32(defaults.minInsync), true
 	case "groups.offsets_replication_factor":
-		return c.Groups.OffsetsReplication == filled.offsets
+		return c.Groups.OffsetsReplication, defaults.offsets, true
 	case "transactions.state_replication_factor":
-		return c.Transactions.StateReplication == filled.state
+		return c.Transactions.StateReplication, defaults.state, true
 	}
-	return false
+	return 0, 0, false
 }

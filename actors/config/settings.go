@@ -25,6 +25,8 @@ type Setting struct {
 	// Flag is the command-line flag that sets the value, such as "--bind", or empty.
 	Flag string
 	Help string
+	// Scope is NodeScope or ClusterScope.
+	Scope string
 
 	path     []int // of the field, for reflect
 	isPath   bool  // the text names a file or a folder
@@ -68,7 +70,7 @@ func describe(t reflect.Type, path []int, prefix string) []Setting {
 func setting(field reflect.StructField, key string, path []int) Setting {
 	s := Setting{
 		Key: key, Kind: kindOf(field.Type), Default: field.Tag.Get("default"),
-		Flag: field.Tag.Get("flag"), Help: field.Tag.Get("help"), path: path,
+		Flag: field.Tag.Get("flag"), Help: field.Tag.Get("help"), Scope: field.Tag.Get("scope"), path: path,
 		isPath: field.Tag.Get("is") == "path", isSecret: field.Tag.Get("is") == "secret",
 	}
 	s.isSwitch = field.Tag.Get("is") == "switch"

@@ -64,7 +64,7 @@ func (e *Env) May(c Client, operation acl.Operation, on acl.Resource) bool {
 		return true
 	}
 	// Decide never refuses what the ACLs allow, so the usual request skips its search for super users.
-	access, rules, q := &e.Settings.Access, e.Image().ACLs(), questionOf(c, operation)
+	access, rules, q := e.Access(), e.Image().ACLs(), questionOf(c, operation)
 	return rules.Allows(q, on, access.Unruled) || access.Decide(rules, q, on).Allowed
 }
 
@@ -91,7 +91,7 @@ func (e *Env) Operations(c Client, supported int32, on acl.Resource) int32 {
 
 // exemptFromACLs reports whether client c is exempt from ACLs: either they are not enforced, or c is a broker
 // or the embedding program.
-func (e *Env) exemptFromACLs(c Client) bool { return !e.Settings.Access.Enforced || c.Principal == "" }
+func (e *Env) exemptFromACLs(c Client) bool { return !e.Access().Enforced || c.Principal == "" }
 
 func questionOf(c Client, operation acl.Operation) acl.Question {
 	return acl.Question{Principal: c.Principal, Host: c.Host, Operation: operation, Groups: c.Groups}

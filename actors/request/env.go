@@ -45,6 +45,9 @@ type Env struct {
 	Audit        *audit.Recorder // the audit log; nil: auditing is off
 	Schemas      *registry.Store // the schema registry; nil: it is off
 
+	// ClusterAccess returns the authorization settings of the cluster. If it is nil, Settings.Access applies.
+	ClusterAccess func() *Access
+
 	// AdminURL returns the URL at which the HTTP listener is bound, or "" if it is off. It may be nil.
 	AdminURL func() string
 	// RegistryURL returns the URL at which the schema registry is bound, or "" if it is off. It may be nil.
@@ -79,8 +82,16 @@ type Settings struct {
 	FetchMaxBytes int32
 	// Static holds the configs of the broker's configuration file by Kafka's names.
 	Static map[string]string
-	// Access configures the authorization of clients.
+	// Access is the authorization configuration of this broker's own file. Env.Access returns the one in effect.
 	Access Access
+}
+
+// Access returns the authorization settings that are in effect now. The result must not be changed.
+func (e *Env) Access() *Access {
+	if e.ClusterAccess != nil {
+		return e.ClusterAccess()
+	}
+	return &e.Settings.Access
 }
 
 // Layers returns the config sources of a topic on this broker, from which its effective configs are resolved.

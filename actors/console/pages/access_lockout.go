@@ -53,7 +53,7 @@ func (v *pageRequest) checkLockout(rules acl.Set, gone string) []string {
 		return nil // nobody logs in, and so nobody is shut out
 	}
 	env := v.host.Env
-	before := &adminAccess{Access: env.Settings.Access, rules: env.Image().ACLs()}
+	before := &adminAccess{Access: *env.Access(), rules: env.Image().ACLs()}
 	for key := range env.Image().Users().All() {
 		before.passwords = append(before.passwords, key.User)
 	}

@@ -19,7 +19,7 @@ var (
 // checkCredential closes the connection if its credential was revoked or has expired. Otherwise it schedules
 // another check for the time of the expiry.
 func (a *Actor) checkCredential(c *kit.Context) {
-	if a.validity == nil || a.phase == closed || !a.shared.Env.Settings.Access.DisconnectRevoked {
+	if a.validity == nil || a.phase == closed || !a.shared.Env.Access().DisconnectRevoked {
 		return
 	}
 	if a.expiry != nil {

@@ -24,7 +24,7 @@ type credentials struct {
 // also checks when its client has authenticated, which covers the changes before that moment.
 func (a *Actor) pollCredentials(c *kit.Context) {
 	env := a.options.Shared.Env
-	if a.options.Config.Authenticator == nil || !env.Settings.Access.DisconnectRevoked {
+	if a.options.Config.Authenticator == nil || !env.Access().DisconnectRevoked {
 		return
 	}
 	image := env.Image()

@@ -100,7 +100,7 @@ func (m *model) moveOff(p *partition, from *node, reason image.Reason, fewer boo
 	to := m.destination(p, from, (*node).eligible)
 	if to == nil {
 		spare := slices.ContainsFunc(m.nodes, func(n *node) bool {
-			runs := n.eligible() || n.State == image.Maintenance
+			runs := n.eligible() || n.State == image.Maintenance || n.excluded && n.Available
 			return runs && !slices.Contains(p.replicas, n)
 		})
 		if !fewer || spare || len(p.replicas) == 1 {

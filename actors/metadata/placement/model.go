@@ -27,8 +27,9 @@ type model struct {
 type node struct {
 	Node
 	image.Lifecycle
-	id   int32
-	rack int // see rackNumbers
+	id       int32
+	rack     int  // see rackNumbers
+	excluded bool // see image.Image.Excluded
 
 	replicas  share // weighted by bytes
 	leaders   share // preferred leaders, weighted by traffic
@@ -60,7 +61,7 @@ func newModel(in Input, limit int) *model {
 	brokers := in.Image.Brokers()
 	for at, rack := range rackNumbers(brokers) {
 		n := &node{Node: in.Nodes[brokers[at].ID], Lifecycle: brokers[at].Lifecycle, id: brokers[at].ID, rack: rack}
-		if n.Unstored != nil {
+		if n.excluded = in.Image.Excluded(n.id); n.Unstored != nil {
 			n.Lifecycle = *n.Unstored
 		}
 		m.nodes, m.byID[n.id] = append(m.nodes, n), n
@@ -140,11 +141,11 @@ func (m *model) led(p *partition) bool {
 }
 
 // usable reports whether a node can take replicas now.
-func (n *node) usable() bool { return n.Available && n.State == image.Active }
+func (n *node) usable() bool { return n.Available && n.State == image.Active && !n.excluded }
 
 // eligible reports whether a node is usable, or may just be restarting.
 func (n *node) eligible() bool {
-	return (n.State == image.Active || n.ForRestart) && !n.Failed && !n.down()
+	return (n.State == image.Active || n.ForRestart) && !n.Failed && !n.down() && !n.excluded
 }
 
 // down reports whether a node has been unavailable for longer than a restart takes.

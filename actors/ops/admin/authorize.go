@@ -104,6 +104,7 @@ func (a *Access) check(who caller, route Route) *refusal {
 	}
 	client, env := who.Client, *a.Env
 	if !a.hasMetadata() {
+		env.Settings.Access, env.ClusterAccess = *env.Access(), nil
 		env.Settings.Access.Unruled = false // ACLs that are not loaded yet must not count as absent
 	}
 	client.Principal = cmp.Or(client.Principal, request.Anonymous) // the empty principal is that of a broker

@@ -82,10 +82,11 @@ func Supported() Ranges {
 //	7       members of groups; groups in delegation tokens; ACLs for groups and ranges are enforced
 //	8       states of nodes; epochs, pins and reasons of assignments; automatic moves
 //	9       the topic configs for schema validation are enforced
+//	10      the policy of the cluster and protected topics are enforced; desired replication factors
 const Format = "chronik.format"
 
 // formatRead is the newest format that this program reads.
-const formatRead = 9
+const formatRead = 10
 
 // Registered returns the features with which a broker registers: those that it supports, and its Format. The
 // map belongs to the caller.

@@ -17,8 +17,8 @@ const (
 
 // static returns the value of a config in the static layer.
 func (l Layers) static(name string) (value string, set bool) {
-	value, set = l.Static[name]
-	if l.image == nil || !strings.Contains(l.Static[Unconfigured], name) {
+	value, set = l.configured(name)
+	if growing, _ := l.configured(Unconfigured); l.image == nil || !strings.Contains(growing, name) {
 		return value, set
 	}
 	var grown int64

@@ -248,7 +248,7 @@ func (r *restore) noteSettings(i *image.Image) {
 		r.note("These configs of all brokers are set here already, or not valid here, and stay as they are: %s.",
 			named(other))
 	}
-	if len(r.backup.ACLs) > 0 && !r.Env.Settings.Access.Enforced {
+	if len(r.backup.ACLs) > 0 && !r.Env.Access().Enforced {
 		r.note("This node does not enforce ACLs, so those of the backup have no effect until access.acls is on.")
 	}
 	if unusable := unusableACLs(r.backup); len(unusable) > 0 {

@@ -33,7 +33,7 @@ type caller struct {
 
 // May implements rest.Caller.
 func (c *caller) May(action rest.Action, subject string) bool {
-	if !c.env.Settings.Access.Enforced {
+	if !c.env.Access().Enforced {
 		return true // This saves a list of subjects one allocation for each.
 	}
 	operation, resource := permission(action, subject)

@@ -63,7 +63,7 @@ func appendACL(response *kmsg.DescribeACLsResponse, one acl.Binding) {
 // notEnforced returns SECURITY_DISABLED if the broker does not enforce ACLs, and err otherwise. Such a broker
 // rejects requests about ACLs, because an ACL that protects nothing is worse than none.
 func notEnforced(env *request.Env, err error) error {
-	if !env.Settings.Access.Enforced {
+	if !env.Access().Enforced {
 		return protocol.Errorf(protocol.SecurityDisabled,
 			"No Authorizer is configured on the broker: access.acls is false.")
 	}

@@ -96,7 +96,7 @@ func (a *credentialAlteration) tokenRemovals(counts func(users.Key) bool) (remov
 			owners[acl.UserPrefix+item.Name] = item.Name
 		}
 	}
-	if len(owners) == 0 || !a.Env.Settings.Access.DisconnectRevoked {
+	if len(owners) == 0 || !a.Env.Access().DisconnectRevoked {
 		return nil
 	}
 	for token := range a.Env.Image().Tokens().All() {

@@ -21,7 +21,7 @@ func explainDecision(env *request.Env, data []byte, response *kmsg.DescribeACLsR
 		Principal: asked.Principal, Host: asked.Host, Operation: asked.Operation,
 		Groups: acl.NewGroups(asked.Claimed...),
 	}
-	decision := env.Settings.Access.Decide(rules, q, on)
+	decision := env.Access().Decide(rules, q, on)
 	if decision.Rule != nil {
 		appendACL(response, *decision.Rule)
 	}
