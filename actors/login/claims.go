@@ -55,51 +55,50 @@ func parseToken(token string) (*parsedToken, error) {
 // claims. Audience and times come before the signature, so that only a token that is otherwise valid can
 // cause the keys to be fetched.
 func (i *tokenIssuer) checkAccessToken(token *parsedToken, now time.Time) (owner tokenOwner, err error) {
-	if owner, err = i.ownerOf(token.claims); err != nil {
+	r := i.rules()
+	if owner, err = r.ownerOf(token.claims); err != nil {
 		return owner, err
 	}
-	err = cmp.Or(i.checkAudience(token.registered.Audience), i.checkTimes(token.registered, now))
+	err = cmp.Or(r.checkAudience(token.registered.Audience), r.checkTimes(token.registered, now))
 	if err != nil {
 		return owner, invalid("a token of %s %v", quoted(owner.user), err)
 	}
 	if err := i.keys.verify(token.signed); err != nil {
 		return owner, err
 	}
-	if err := i.checkScope(token.claims[i.options.ScopeClaim], owner.user); err != nil {
+	if err := r.checkScope(token.claims[r.options.ScopeClaim], owner.user); err != nil {
 		return owner, err
 	}
-	owner.until = i.expiry(token.registered, now)
-	owner.groups, err = i.groupsOf(token.claims, owner.user)
-	return owner, err
+	return r.admit(claimSources{token.claims}, r.expiry(token.registered, now))
 }
 
 // expiry returns when the session ends for a token that has passed checkTimes.
-func (i *tokenIssuer) expiry(claims jwt.Claims, now time.Time) time.Time {
+func (r *tokenRules) expiry(claims jwt.Claims, now time.Time) time.Time {
 	until := claims.Expiry.Time()
 	if now.Before(until) {
 		return until
 	}
-	return until.Add(i.options.ClockSkew) // The issuer's clock may be behind.
+	return until.Add(r.options.ClockSkew) // The issuer's clock may be behind.
 }
 
-func (i *tokenIssuer) checkAudience(audience jwt.Audience) error {
+func (r *tokenRules) checkAudience(audience jwt.Audience) error {
 	switch {
-	case len(audience) == 0 && !i.options.AllowNoAudience:
+	case len(audience) == 0 && !r.options.AllowNoAudience:
 		return errors.New("without an audience, which only allow_no_audience permits")
-	case len(audience) > 0 && !slices.ContainsFunc(i.options.Audience, audience.Contains):
+	case len(audience) > 0 && !slices.ContainsFunc(r.options.Audience, audience.Contains):
 		return fmt.Errorf("for another audience, %s", quoted(strings.Join(audience, ",")))
 	}
 	return nil
 }
 
-func (i *tokenIssuer) checkTimes(claims jwt.Claims, now time.Time) error {
+func (r *tokenRules) checkTimes(claims jwt.Claims, now time.Time) error {
 	switch {
 	case claims.Expiry == nil:
 		return errors.New("without an end")
 	case claims.IssuedAt == nil:
 		return errors.New("that does not say when it was issued")
 	}
-	err := claims.ValidateWithLeeway(jwt.Expected{Time: now}, i.options.ClockSkew)
+	err := claims.ValidateWithLeeway(jwt.Expected{Time: now}, r.options.ClockSkew)
 	switch {
 	case errors.Is(err, jwt.ErrExpired):
 		return fmt.Errorf("that ended at %s", claims.Expiry.Time().UTC().Format(time.RFC3339))
@@ -113,7 +112,7 @@ func (i *tokenIssuer) checkTimes(claims jwt.Claims, now time.Time) error {
 
 // checkScope rejects a token that lacks a required scope. The claim is a space-separated string (RFC 8693)
 // or a list.
-func (i *tokenIssuer) checkScope(claim json.RawMessage, subject string) error {
+func (r *tokenRules) checkScope(claim json.RawMessage, subject string) error {
 	var scopes []string
 	var text string
 	switch {
@@ -121,13 +120,13 @@ func (i *tokenIssuer) checkScope(claim json.RawMessage, subject string) error {
 	case json.Unmarshal(claim, &text) == nil:
 		scopes = strings.Fields(text)
 	case json.Unmarshal(claim, &scopes) != nil:
-		return invalid("a token of %s whose claim %s is no text", quoted(subject), i.options.ScopeClaim)
+		return invalid("a token of %s whose claim %s is no text", quoted(subject), r.options.ScopeClaim)
 	}
-	for _, needed := range i.options.Scope {
+	for _, needed := range r.options.Scope {
 		if !slices.Contains(scopes, needed) {
 			return &badToken{
 				status: "insufficient_scope",
-				scope:  strings.Join(i.options.Scope, " "),
+				scope:  strings.Join(r.options.Scope, " "),
 				cause:  fmt.Sprintf("a token of %s without the scope %s", quoted(subject), quoted(needed)),
 			}
 		}

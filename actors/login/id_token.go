@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/coreos/go-oidc/v3/oidc"
@@ -27,7 +26,9 @@ func (k *jwksCache) VerifySignature(ctx context.Context, token string) ([]byte, 
 }
 
 // verifyIDToken validates an ID token as OpenID Connect Core, section 3.1.3.7, requires.
-func (s *SSO) verifyIDToken(ctx context.Context, token, nonce string) (*parsedToken, error) {
+func (s *SSO) verifyIDToken(
+	ctx context.Context, rules *tokenRules, token, nonce string,
+) (*parsedToken, error) {
 	switch {
 	case token == "":
 		return nil, errors.New("the provider sent no ID token")
@@ -39,7 +40,7 @@ func (s *SSO) verifyIDToken(ctx context.Context, token, nonce string) (*parsedTo
 		return nil, err
 	}
 	// The library has no setting for the clock skew, so the times are checked as those of access tokens are.
-	if err := s.issuer.checkTimes(parsed.registered, time.Now()); err != nil {
+	if err := rules.checkTimes(parsed.registered, time.Now()); err != nil {
 		return nil, fmt.Errorf("an ID token %w", err)
 	}
 	config := &oidc.Config{ClientID: s.options.ClientID, SkipExpiryCheck: true}
@@ -61,56 +62,24 @@ func (s *SSO) verifyIDToken(ctx context.Context, token, nonce string) (*parsedTo
 	return parsed, nil
 }
 
-// claimSources are the sets of claims from which the user's name and groups are read.
-type claimSources struct {
-	options      *OAuthOptions
-	name, groups claimSet // Each is nil until a set has the claim.
-}
-
-// offer takes a set of claims as the source of whatever has none yet.
-func (c *claimSources) offer(claims claimSet) {
-	if c.name == nil && claims[c.options.SubjectClaim] != nil {
-		c.name = claims
-	}
-	// A malformed claim counts as present, and groupsOf reports its error.
-	if _, present, _ := claims.groupNames(c.options.GroupsClaim); c.groups == nil && present {
-		c.groups = claims
-	}
-}
-
-func (c *claimSources) complete() bool {
-	return c.name != nil && (c.groups != nil || c.options.GroupsClaim == "")
-}
-
 // ownerOf returns the user of a verified ID token. Providers leave claims out of ID tokens that Kafka clients
 // get in their access tokens. So that a person has the same rights in both places, a missing claim is taken
 // from the access token, and then from the UserInfo endpoint.
 func (s *SSO) ownerOf(
-	ctx context.Context, id *parsedToken, accessToken, userInfoURL string,
+	ctx context.Context, rules *tokenRules, id *parsedToken, accessToken, userInfoURL string,
 ) (tokenOwner, error) {
-	sources := claimSources{options: &s.issuer.options}
-	sources.offer(id.claims)
-	if !sources.complete() {
-		sources.offer(s.accessTokenClaims(accessToken, id))
+	sources := claimSources{id.claims}
+	if rules.lacksClaims(sources) {
+		sources = append(sources, s.accessTokenClaims(accessToken, id))
 	}
-	if !sources.complete() && userInfoURL != "" {
+	if rules.lacksClaims(sources) && userInfoURL != "" {
 		claims, err := s.userInfo(ctx, userInfoURL, accessToken, id)
 		if err != nil {
 			return tokenOwner{}, err
 		}
-		sources.offer(claims)
+		sources = append(sources, claims)
 	}
-	owner, err := s.issuer.ownerOf(sources.name)
-	if err != nil {
-		return owner, err
-	}
-	unverified := strings.Trim(string(sources.name["email_verified"]), `"`) == "false"
-	if s.issuer.options.SubjectClaim == "email" && unverified {
-		return owner, fmt.Errorf("the provider has not verified the email address %s", quoted(owner.subject))
-	}
-	owner.until = s.issuer.expiry(id.registered, time.Now())
-	owner.groups, err = s.issuer.groupsOf(sources.groups, owner.user)
-	return owner, err
+	return rules.admit(sources, rules.expiry(id.registered, time.Now()))
 }
 
 // accessTokenClaims returns nil unless the issuer has signed the access token for the ID token's subject.
@@ -130,7 +99,7 @@ func (s *SSO) accessTokenClaims(token string, id *parsedToken) claimSet {
 func (s *SSO) userInfo(ctx context.Context, address, accessToken string, id *parsedToken) (claimSet, error) {
 	data, err := fetchJSON(ctx, s.issuer.client, address, accessToken)
 	if err != nil {
-		return nil, busy("the ID token lacks the user's name or groups, and UserInfo failed: " + err.Error())
+		return nil, busy("the ID token lacks a claim that is needed, and UserInfo failed: " + err.Error())
 	}
 	var claims claimSet
 	if json.Unmarshal(data, &claims) != nil {

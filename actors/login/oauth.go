@@ -26,6 +26,10 @@ type OAuthOptions struct {
 	// Scope lists the scopes that an access token must have. It may be empty.
 	Scope []string
 
+	// RequiredClaims are entries NAME=VALUE that must all hold, also at single sign-on. A claim that is a list
+	// must contain the value. A malformed entry holds for no token.
+	RequiredClaims []string
+
 	ClockSkew    time.Duration // how far the issuer's clock may be off
 	SubjectClaim string        // the claim with the user name. Empty: sub
 	ScopeClaim   string        // the claim with the scopes. Empty: scope
@@ -40,6 +44,11 @@ type OAuthOptions struct {
 
 	// SSO enables single sign-on at this issuer if it has a ClientID.
 	SSO SSOOptions
+
+	// Current, if it is not nil, is called at each validation, from any goroutine. Its result replaces
+	// Audience, AllowNoAudience, Scope, RequiredClaims, ClockSkew, the names of claims, the prefixes and
+	// SSO.MaxSession. With an empty Audience, no token that names an audience is accepted.
+	Current func() OAuthOptions
 
 	// Transport, if it is not nil, carries the requests to the provider in place of the network.
 	Transport http.RoundTripper
@@ -65,9 +74,8 @@ func OpenOAuth(issuers ...OAuthOptions) (*OAuth, error) {
 			o.Close()
 			return nil, fmt.Errorf("issuer %s: %w", options.Issuer, err)
 		}
-		for _, other := range issuers {
-			issuer.users.reserve(other.UserPrefix)
-			issuer.groups.reserve(other.GroupPrefix)
+		for _, other := range o.issuers {
+			issuer.others, other.others = append(issuer.others, other), append(other.others, issuer)
 		}
 		o.issuers = append(o.issuers, issuer)
 		if options.SSO.ClientID != "" {

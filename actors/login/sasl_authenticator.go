@@ -46,6 +46,9 @@ type Options struct {
 	// Reauthenticate is the maximum lifetime of a SASL session (connections.max.reauth.ms, KIP-368). Zero
 	// means no limit.
 	Reauthenticate time.Duration
+
+	// CurrentReauthenticate, if it is not nil, is called at each login, and replaces Reauthenticate.
+	CurrentReauthenticate func() time.Duration
 }
 
 // Token is a delegation token (KIP-48). A client that authenticates with it acts as its owner.
@@ -80,6 +83,9 @@ func New(o Options) *Authenticator {
 	})
 	if o.Queue == nil {
 		o.Queue = NewQueue()
+	}
+	if o.CurrentReauthenticate == nil {
+		o.CurrentReauthenticate = func() time.Duration { return o.Reauthenticate }
 	}
 	return &Authenticator{options: o, decoys: newDecoys(o.Secret), credentialCache: newCredentialCache()}
 }

@@ -89,15 +89,16 @@ func (s *SSO) Finish(
 			return err
 		}
 		idToken, _ := tokens.Extra("id_token").(string) // verifyIDToken refuses the empty token.
-		verified, err := s.verifyIDToken(ctx, idToken, request.Nonce)
+		rules := s.issuer.rules()
+		verified, err := s.verifyIDToken(ctx, rules, idToken, request.Nonce)
 		if err != nil {
 			return err
 		}
-		owner, err := s.ownerOf(ctx, verified, tokens.AccessToken, metadata.UserInfoURL)
+		owner, err := s.ownerOf(ctx, rules, verified, tokens.AccessToken, metadata.UserInfoURL)
 		if err != nil {
 			return err
 		}
-		if limit := s.options.MaxSession; limit > 0 && time.Until(owner.until) > limit {
+		if limit := rules.options.SSO.MaxSession; limit > 0 && time.Until(owner.until) > limit {
 			owner.until = time.Now().Add(limit)
 		}
 		result = SignOn{Identity: *owner.identity(), LogoutURL: s.logoutURL(metadata, idToken, loggedOutURL)}

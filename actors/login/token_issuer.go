@@ -10,15 +10,15 @@ import (
 	"time"
 )
 
-// tokenIssuer is one trusted issuer. It shares nothing with the others, so its outage does not affect them.
+// tokenIssuer is one trusted issuer. It shares no keys with the others, so its outage does not affect them.
 type tokenIssuer struct {
-	options       OAuthOptions
-	client        *http.Client
-	discovery     *discovery // nil if the keys are configured and there is no single sign-on
-	stopRetries   func()     // of the discovery; nil without one
-	keys          *jwksCache
-	remote        bool // Reading the keys needs the network.
-	users, groups namespace
+	options     OAuthOptions
+	client      *http.Client
+	discovery   *discovery // nil if the keys are configured and there is no single sign-on
+	stopRetries func()     // of the discovery; nil without one
+	keys        *jwksCache
+	remote      bool           // Reading the keys needs the network.
+	others      []*tokenIssuer // Their prefixes are reserved.
 }
 
 func openIssuer(o OAuthOptions) (*tokenIssuer, error) {
@@ -54,7 +54,6 @@ func loadIssuer(o OAuthOptions) (_ *tokenIssuer, err error) {
 		return nil, err
 	}
 	i := &tokenIssuer{options: o, remote: true}
-	i.users.prefix, i.groups.prefix = o.UserPrefix, o.GroupPrefix
 	discovers := o.Keys == "" || o.SSO.ClientID != ""
 	if discovers || isHTTP(o.Keys) {
 		if i.client, err = newClient(o.CA); err != nil {
@@ -88,12 +87,11 @@ func (o *OAuthOptions) complete() error {
 	switch {
 	case o.Issuer == "":
 		return errors.New("OAUTHBEARER needs the issuer of its tokens: without it, anybody's would do")
-	case len(o.Audience) == 0 && !o.AllowNoAudience && o.SSO.ClientID == "":
+	case len(o.Audience) == 0 && !o.AllowNoAudience && o.SSO.ClientID == "" && o.Current == nil:
 		return errors.New("OAUTHBEARER needs an audience: without it, tokens for other services would do")
 	case o.ClockSkew < 0:
 		return errors.New("the clock skew of OAUTHBEARER cannot be negative")
 	}
-	o.SubjectClaim, o.ScopeClaim = cmp.Or(o.SubjectClaim, "sub"), cmp.Or(o.ScopeClaim, "scope")
 	o.Refresh, o.pause = cmp.Or(max(o.Refresh, 0), time.Hour), cmp.Or(o.pause, keysPause)
 	return nil
 }

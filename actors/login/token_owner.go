@@ -1,6 +1,7 @@
 package login
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"strings"
@@ -47,12 +48,12 @@ func (n *namespace) qualify(name string) (string, bool) {
 }
 
 // ownerOf returns the subject and the user that the claims name.
-func (i *tokenIssuer) ownerOf(claims claimSet) (tokenOwner, error) {
-	subject, err := textClaim(claims[i.options.SubjectClaim])
+func (r *tokenRules) ownerOf(claims claimSet) (tokenOwner, error) {
+	subject, err := textClaim(claims[r.options.SubjectClaim])
 	if err != nil {
-		return tokenOwner{}, invalid("a token whose claim %s %v", i.options.SubjectClaim, err)
+		return tokenOwner{}, invalid("a token whose claim %s %v", r.options.SubjectClaim, err)
 	}
-	user, own := i.users.qualify(subject)
+	user, own := r.users.qualify(subject)
 	if !own {
 		return tokenOwner{}, invalid("a token whose user %s has the prefix of another issuer", quoted(user))
 	}
@@ -61,18 +62,18 @@ func (i *tokenIssuer) ownerOf(claims claimSet) (tokenOwner, error) {
 
 // groupsOf returns the groups that the claims of a user name. Groups that cannot all be read are an error,
 // because a DENY rule may name the missing group.
-func (i *tokenIssuer) groupsOf(claims claimSet, user string) (acl.Groups, error) {
-	path := i.options.GroupsClaim
+func (r *tokenRules) groupsOf(claims claimSet, user string) (acl.Groups, error) {
+	path := r.options.GroupsClaim
 	if path == "" {
 		return acl.Groups{}, nil
 	}
-	names, _, err := claims.groupNames(path)
+	names, err := claims.groupNames(path)
 	if err != nil {
 		return acl.Groups{}, invalid("a token of %s whose claim %s %v", quoted(user), path, err)
 	}
 	for n, name := range names {
 		var own bool
-		if names[n], own = i.groups.qualify(name); !own {
+		if names[n], own = r.groups.qualify(name); !own {
 			return acl.Groups{}, invalid("a token of %s whose group %s has the prefix of another issuer",
 				quoted(user), quoted(names[n]))
 		}
@@ -80,15 +81,15 @@ func (i *tokenIssuer) groupsOf(claims claimSet, user string) (acl.Groups, error)
 	return acl.NewGroups(names...), nil
 }
 
-// groupNames reads the claim at path, a list of names or one name, and reports whether the claim is present.
+// groupNames reads the claim at path, a list of names or one name.
 // A text is not split, since the names of LDAP groups contain spaces and commas.
-func (c claimSet) groupNames(path string) (names []string, present bool, err error) {
+func (c claimSet) groupNames(path string) (names []string, err error) {
 	if c.isHeldBack(path) {
-		return nil, true, errors.New("is left out by the provider, as for a user in too many groups (overage)")
+		return nil, errors.New("is left out by the provider, as for a user in too many groups (overage)")
 	}
 	claim, err := c.find(path)
 	if claim == nil {
-		return nil, err != nil, err
+		return nil, err
 	}
 	values, isList := claim.([]any)
 	if !isList {
@@ -97,13 +98,13 @@ func (c claimSet) groupNames(path string) (names []string, present bool, err err
 	for _, value := range values {
 		name, isText := value.(string)
 		if !isText {
-			return nil, true, errors.New("is neither a text nor a list of texts")
+			return nil, errors.New("is neither a text nor a list of texts")
 		}
 		if name != "" {
 			names = append(names, name)
 		}
 	}
-	return names, true, nil
+	return names, nil
 }
 
 // isHeldBack reports whether the token says that the claim at path has to be fetched elsewhere: by a
@@ -128,7 +129,9 @@ func (c claimSet) isHeldBack(path string) bool {
 // URLs do, so the longest name that exists wins.
 func (c claimSet) find(path string) (value any, err error) {
 	if claim := c[path]; claim != nil {
-		if json.Unmarshal(claim, &value) != nil {
+		decoder := json.NewDecoder(bytes.NewReader(claim))
+		decoder.UseNumber() // A float64 would make long ids equal.
+		if decoder.Decode(&value) != nil {
 			return nil, errors.New("is malformed")
 		}
 		return value, nil
