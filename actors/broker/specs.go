@@ -193,7 +193,7 @@ func (r *resources) reconcilerSpec() kit.Spec {
 			RepairAfter: settings.RepairAfter, DiskPercent: int(settings.DiskPercent),
 			MovesPerNode: int(settings.MovesPerNode),
 		},
-		MoveRate: int64(settings.MoveRate), Log: r.options.Log,
+		MoveRate: int64(settings.MoveRate), Static: r.report.Static, Log: r.options.Log,
 	}
 	if on, set := settings.Automatic(); on {
 		options.Automatic = image.MovesOn

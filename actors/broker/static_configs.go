@@ -40,7 +40,7 @@ func staticConfigs(c config.Config) map[string]string {
 		{"groups.offsets_replication_factor", kafka.OffsetsReplication},
 		{"transactions.state_replication_factor", kafka.TransactionsReplication},
 	} {
-		if c.GrowsWithCluster(one.key) {
+		if c.GrowsWithCluster(one.key) || one.name == kafka.MinInsyncReplicas && c.DefaultsMinInsync() {
 			static[kafka.Unconfigured] += one.name + " "
 		}
 	}

@@ -54,6 +54,11 @@ func (c *Config) GrowsWithCluster(key string) bool {
 	return is && value == filled
 }
 
+// DefaultsMinInsync reports whether this is a node of a cluster and min_insync_replicas is not configured.
+func (c *Config) DefaultsMinInsync() bool {
+	return c.Bind.Raft != "" && c.MinInsyncReplicas == c.replicationDefaults.minInsync
+}
+
 // replicationSetting returns the value of a replication setting, and the default that Complete has filled in.
 func (c *Config) replicationSetting(key string) (value, filled int32, is bool) {
 	switch defaults := c.replicationDefaults; key {

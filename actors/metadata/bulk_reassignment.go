@@ -6,7 +6,7 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// planProgress tracks a request, such as RaiseReplication, that expands to reassignments of many topics.
+// planProgress tracks a request that expands to reassignments of many topics: see controller.IsPlan.
 type planProgress struct {
 	left int // reassignments not yet committed
 	done image.ReassignmentsPlanned

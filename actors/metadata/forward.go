@@ -63,7 +63,8 @@ func (a *Actor) forwardTarget() (int32, bool) {
 
 // forward sends a change to another node.
 func (a *Actor) forward(c *kit.Context, one *proposal, node int32) {
-	if _, is := one.request.(controller.RaiseReplication); is { // unknown to older versions
+	_, grows := one.request.(controller.AddReplicas)
+	if grows && controller.IsPlan(a.image, one.request) { // Older versions cannot decode the request.
 		a.proposals.open.Take(one.token)
 		a.executePlan(c, one)
 		return

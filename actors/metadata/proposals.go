@@ -60,7 +60,7 @@ func (p *proposal) idempotent() bool {
 	switch p.request.(type) {
 	case controller.RegisterBroker, controller.CompleteReassignment, controller.AllocateProducerIDs,
 		controller.ForceReconfigure, controller.Drain, controller.CancelDrain, controller.SetMaintenance,
-		controller.SetAutomaticMoves:
+		controller.SetAutomaticMoves, controller.AddReplicas:
 		return true
 	}
 	return false

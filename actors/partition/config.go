@@ -20,6 +20,7 @@ type Config struct {
 	CompressionLevel     int    // see batch.Options; 0 is the codec's default
 	Compact              bool   // records need keys
 	MinInsyncReplicas    int    // for acks=all
+	MinInsyncGrown       bool   // see kafkaconfig.Effective
 	Tiered               bool   // remote.storage.enable
 	Restored             string // the backup that a tiered topic was restored from; "": it was not
 	RestorePending       bool   // a restore is still loading records from a backup
@@ -38,6 +39,7 @@ func ConfigOf(layers kafkaconfig.Layers) *Config {
 		Compression:          layers.TopicValue(kafkaconfig.CompressionType),
 		Compact:              effective.Compact,
 		MinInsyncReplicas:    int(effective.MinInsyncReplicas),
+		MinInsyncGrown:       effective.MinInsyncGrown,
 		Tiered:               effective.Tiered,
 		Restored:             effective.Restored,
 		RestorePending:       effective.RestorePending,

@@ -7,6 +7,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/raftactor/group"
 	"github.com/chronik-go/chronik/storage/partitionlog"
 	"github.com/chronik-go/chronik/storage/vfs"
@@ -95,7 +96,8 @@ func (r *Replica) InSync() int {
 }
 
 // MinInSync returns the ISR size that an append with acks=all requires: min.insync.replicas, or the number
-// of assigned replicas if that is smaller.
+// of assigned replicas if that is smaller. A default that has only grown with the cluster applies once three
+// replicas vote, so that it blocks neither a smaller partition nor one whose new replicas are catching up.
 func (r *Replica) MinInSync() int {
 	assigned := len(group.WithoutWitnesses(r.Voters))
 	if want := r.Want(); want != nil && len(want.Voters) > 0 {
@@ -103,6 +105,15 @@ func (r *Replica) MinInSync() int {
 	}
 	if assigned == 0 { // not known yet
 		return r.Config().MinInsyncReplicas
+	}
+	if r.Config().MinInsyncGrown {
+		voting := assigned
+		if members := r.Members(); members != nil && r.Leadership().Ready {
+			voting = min(voting, len(group.WithoutWitnesses(members.Voters)))
+		}
+		if voting < kafkaconfig.FullReplication {
+			return 1
+		}
 	}
 	return min(r.Config().MinInsyncReplicas, assigned)
 }

@@ -13,7 +13,7 @@ import (
 )
 
 // Topic is the name of the topic that has the state of the registry.
-const Topic = "_schemas"
+const Topic = image.SchemasTopic
 
 // segmentBytes is the segment.bytes of a new topic. It bounds the part of the log that is not compacted.
 const segmentBytes = 128 << 20
@@ -92,10 +92,8 @@ func (a *Actor) maxMessageBytes() int64 {
 // topicRequest returns the request that creates the topic. Records are useless without their schemas, so the
 // topic gets at least as many replicas as other topics and as the offsets of groups.
 func (a *Actor) topicRequest() controller.CreateTopic {
-	layers := a.layers()
-	replicas := max(layers.BrokerInt(kafkaconfig.DefaultReplicationFactor),
-		layers.BrokerInt(kafkaconfig.OffsetsReplication))
-	replicas = min(replicas, int64(max(1, a.image.Size())))
+	replicas, _ := kafkaconfig.ReplicationFactor(a.layers(), Topic)
+	replicas = min(replicas, max(1, a.image.Size()))
 	return controller.CreateTopic{
 		Name: Topic, Partitions: 1, ReplicationFactor: int16(replicas),
 		Configs: map[string]*string{

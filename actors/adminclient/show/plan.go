@@ -124,6 +124,7 @@ var reasons = map[string]string{
 	image.ForRacks.String():   "one rack holds its majority",
 	image.ForDisk.String():    "a disk is too full",
 	image.ForBalance.String(): "the load is uneven",
+	image.ForGrowth.String():  "it has too few replicas",
 }
 
 // MoveReason says why a move is made.

@@ -5,12 +5,12 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/placement"
 )
 
-// IsPlan reports whether a request becomes reassignments of many topics, so that Moves has to be called. A
-// Rebalance does so only while it cannot be stored, because a broker runs an older version.
+// IsPlan reports whether a request becomes reassignments of many topics, so that Moves has to be called. An
+// intent does so only while it cannot be stored, because a broker runs an older version.
 func IsPlan(i *image.Image, request any) bool {
 	switch r := request.(type) {
-	case RaiseReplication:
-		return true
+	case AddReplicas:
+		return len(r.Topics) == 0 && !i.Reads(image.PolicyFormat)
 	case Rebalance:
 		return !r.KeepManual && !i.Reads(image.PlacementFormat)
 	}
@@ -19,14 +19,13 @@ func IsPlan(i *image.Image, request any) bool {
 
 // Moves expands a request for which IsPlan is true into reassignments, one for each topic that changes.
 func (p *Planner) Moves(tail *image.Image, request any) (requests []ReassignPartitions) {
-	in := placement.Input{Image: tail, Nodes: make(map[int32]placement.Node)}
+	in := placement.Input{Image: tail, Configs: p.layers(tail), Nodes: make(map[int32]placement.Node)}
 	for _, broker := range tail.Brokers() {
 		in.Nodes[broker.ID] = placement.Node{Available: p.available(broker.ID, broker), For: placement.SettleTime}
 	}
 	var moves []placement.Move
-	if _, raises := request.(RaiseReplication); raises {
-		layers := p.layers(tail)
-		moves = placement.RaiseReplication(in, func(topic string) int { return replicationFactor(layers, topic) })
+	if _, grows := request.(AddReplicas); grows {
+		moves = placement.GrowAtOnce(in)
 	} else {
 		moves = placement.RebalanceAtOnce(in)
 	}

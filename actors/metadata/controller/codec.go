@@ -97,6 +97,9 @@ func encodeReassignment(request any) (*metadatapb.Question, bool) {
 		}}, true
 	case SetAutomaticMoves:
 		return &metadatapb.Question{Kind: &metadatapb.Question_SetAutomaticMoves{SetAutomaticMoves: r.On}}, true
+	case AddReplicas:
+		return &metadatapb.Question{Kind: &metadatapb.Question_AddReplicas{
+			AddReplicas: &metadatapb.AddReplicasRequest{Topics: r.Topics}}}, true
 	case Rebalance:
 		return &metadatapb.Question{Kind: &metadatapb.Question_Rebalance{
 			Rebalance: &metadatapb.RebalanceRequest{KeepManual: r.KeepManual}}}, true
@@ -187,6 +190,8 @@ func decodeReassignment(q *metadatapb.Question) (any, error) {
 		return SetMaintenance{Broker: r.GetBroker(), On: r.GetOn(), ForRestart: r.GetForRestart()}, nil
 	case *metadatapb.Question_SetAutomaticMoves:
 		return SetAutomaticMoves{On: k.SetAutomaticMoves}, nil
+	case *metadatapb.Question_AddReplicas:
+		return AddReplicas{Topics: k.AddReplicas.GetTopics()}, nil
 	case *metadatapb.Question_Rebalance:
 		return Rebalance{KeepManual: k.Rebalance.GetKeepManual()}, nil
 	}

@@ -49,6 +49,7 @@ func requests() []any {
 		controller.Rebalance{KeepManual: true},
 		controller.Drain{Broker: 3, FewerReplicas: true},
 		controller.Rebalance{},
+		controller.AddReplicas{Topics: []string{"orders"}},
 		controller.UpdateFeatures{ValidateOnly: true, Updates: []features.Update{
 			{Name: "f", Level: 2, Upgrade: features.UpgradeOnly}, {Name: "g", Upgrade: features.SafeDowngrade}}},
 		controller.AlterMembers{Add: aliceInOps, Remove: aliceInOps},

@@ -24,6 +24,7 @@
 //	Drain, CancelDrain    AlterPlacement         image.PlacementAltered
 //	SetMaintenance        AlterPlacement         image.PlacementAltered
 //	SetAutomaticMoves     AlterPlacement         image.PlacementAltered
+//	AddReplicas           AlterPlacement         image.PlacementAltered
 //	Rebalance             AlterPlacement         image.PlacementAltered
 //	RecordFindings        AlterPlacement         image.PlacementAltered
 //	AllocateProducerIDs   AllocateProducerIds    image.ProducerIDsAllocated
@@ -38,8 +39,8 @@
 //	SweepTokens           AlterTokens            image.TokensAltered
 //	FormCluster           FormCluster            image.ClusterFormed
 //
-// Package placement chooses the brokers of replicas. RaiseReplication expands to one ReassignPartitions for
-// each affected topic: see Planner.Moves. For unclean recovery, quorum_loss.go plans a ForceReconfigure and
+// Package placement chooses the brokers of replicas. An intent that older brokers cannot store expands to
+// ReassignPartitions: see Planner.Moves. For unclean recovery, quorum_loss.go plans a ForceReconfigure and
 // unclean_recovery.go validates it. The controller neither elects partition leaders nor shrinks the ISR; each
 // partition's Raft group does both.
 //

@@ -69,6 +69,8 @@ func (p *Planner) planPlacement(tail *image.Image, request any) (Plan, error) {
 		return alterPlacement(tail, &metadatapb.AlterPlacement{
 			Balancing: new(uint32(image.BalancingOnRequest)), Unpin: !r.KeepManual,
 		})
+	case AddReplicas:
+		return p.addReplicas(tail, r)
 	case RecordFindings:
 		return recordFindings(tail, r)
 	case MoveReplicas:

@@ -13,7 +13,7 @@ import (
 
 // requireFormat marks a command if it is the first one in image.PlacementFormat.
 func requireFormat(tail *image.Image, command *metadatapb.Command) {
-	if tail.Format() >= image.PlacementFormat {
+	if max(tail.Format(), command.GetFormat()) >= image.PlacementFormat {
 		return
 	}
 	pinned := (*metadatapb.Assignment).GetPinned
@@ -34,6 +34,10 @@ func checkPlacementFormat(i *image.Image, request any) error {
 		return requirePlacement(i, "Maintenance")
 	case SetAutomaticMoves:
 		return requirePlacement(i, "Switching automatic moves")
+	case AddReplicas:
+		if len(r.Topics) > 0 {
+			return requireReaders(i, image.PolicyFormat, "Adding replicas to single topics")
+		}
 	case Rebalance:
 		if r.KeepManual {
 			return requirePlacement(i, "Keeping manual assignments")
@@ -43,7 +47,11 @@ func checkPlacementFormat(i *image.Image, request any) error {
 }
 
 func requirePlacement(i *image.Image, what string) error {
-	if i.Reads(image.PlacementFormat) {
+	return requireReaders(i, image.PlacementFormat, what)
+}
+
+func requireReaders(i *image.Image, format int32, what string) error {
+	if i.Reads(format) {
 		return nil
 	}
 	return refuse(protocol.UnsupportedVersion, "%s is possible as soon as all brokers of the cluster "+

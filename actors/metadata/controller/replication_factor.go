@@ -3,22 +3,38 @@ package controller
 import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
+	"github.com/chronik-go/chronik/protocol"
 )
 
-// RaiseReplication adds replicas to partitions that are below the configured replication factor, such as
-// those created when the cluster had fewer brokers. It never removes replicas.
-type RaiseReplication struct{}
+// AddReplicas stores that topics are to grow to their default replication factor, also on brokers that join
+// later. Without Topics it applies to all that exist. It never removes replicas.
+type AddReplicas struct{ Topics []string }
 
-// replicationFactor returns the replication factor with which a topic would be created now.
-func replicationFactor(layers kafkaconfig.Layers, topic string) int {
-	name := kafkaconfig.DefaultReplicationFactor
-	switch topic {
-	case image.OffsetsTopic:
-		name = kafkaconfig.OffsetsReplication
-	case image.TransactionsTopic:
-		name = kafkaconfig.TransactionsReplication
+func (p *Planner) addReplicas(tail *image.Image, r AddReplicas) (Plan, error) {
+	names := r.Topics
+	for _, name := range names {
+		if tail.Topic(name) == nil {
+			return Plan{}, refuse(protocol.UnknownTopicOrPartition, "Unable to find a topic named %s.", name)
+		}
 	}
-	return int(layers.BrokerInt(name))
+	if len(names) == 0 {
+		names = []string{image.OtherTopics}
+		for topic := range tail.Topics() {
+			if kafkaconfig.GrowsWithCluster(topic.Name) {
+				names = append(names, topic.Name)
+			}
+		}
+	}
+	change := &metadatapb.AlterPlacement{DesiredReplicas: make(map[string]int32)}
+	for _, name := range names {
+		_, factor := kafkaconfig.ReplicationFactor(p.layers(tail), name)
+		change.DesiredReplicas[name] = int32(factor)
+	}
+	command := &metadatapb.Command{
+		Kind: &metadatapb.Command_AlterPlacement{AlterPlacement: change}, Format: image.PolicyFormat,
+	}
+	return finish(tail, command, requireReaders(tail, image.PolicyFormat, "This change"), false)
 }
 
 // BelowReplicationFactor counts the partitions that have fewer assigned replicas than a broker's
@@ -26,7 +42,7 @@ func replicationFactor(layers kafkaconfig.Layers, topic string) int {
 func BelowReplicationFactor(i *image.Image, broker int32, static map[string]string) (partitions int) {
 	layers := kafkaconfig.LayersOf(i, broker, static, nil)
 	for topic := range i.Topics() {
-		want := replicationFactor(layers, topic.Name)
+		want, _ := kafkaconfig.ReplicationFactor(layers, topic.Name)
 		for _, p := range topic.Partitions {
 			if len(p.Target()) < want {
 				partitions++

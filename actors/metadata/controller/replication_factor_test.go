@@ -10,7 +10,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 )
 
-// TestReplicationIsRaised is what follows when a cluster of one has grown. Internal topics have factors of their
+// TestReplicationIsRaised covers a cluster that cannot store the intent. Internal topics have factors of their
 // own.
 func TestReplicationIsRaised(t *testing.T) {
 	static := map[string]string{
@@ -28,7 +28,7 @@ func TestReplicationIsRaised(t *testing.T) {
 		t.Errorf("%d partitions have fewer replicas, want 5", few)
 	}
 	raise := func() (moved []string) {
-		moves := w.planner.Moves(w.tail, controller.RaiseReplication{})
+		moves := w.planner.Moves(w.tail, controller.AddReplicas{})
 		for _, move := range moves {
 			moved = append(moved, w.do(move).(image.PartitionsReassigned).Topic.Name)
 		}
@@ -62,7 +62,7 @@ func TestReplicationIsRaisedAsFarAsThereAreBrokers(t *testing.T) {
 	w := newWorld(t, 3, map[string]string{kafkaconfig.DefaultReplicationFactor: "3"})
 	w.do(onBrokers("one", 1))
 	w.planner = w.planner.In(controller.Cluster{Alive: func(id int32) bool { return id != 3 }})
-	moves := w.planner.Moves(w.tail, controller.RaiseReplication{})
+	moves := w.planner.Moves(w.tail, controller.AddReplicas{})
 	if len(moves) != 1 || !slices.Equal(moves[0].Partitions[0].Brokers, []int32{1, 2}) {
 		t.Errorf("got %+v", moves)
 	}

@@ -38,6 +38,9 @@ func (i *Image) reassignPartitions(c *metadatapb.ReassignPartitions) (Event, err
 		if !next.Reassigning() {
 			next.Reason = ByHand
 		}
+		if next.desire(p.DesiredReplicas); one.GetPin() {
+			next.DesiredReplicas = 0
+		}
 		changed.Partitions[p.Index] = next
 		touched = append(touched, p.Index)
 	}
@@ -125,6 +128,7 @@ func (i *Image) completeReassignment(c *metadatapb.CompleteReassignment) (Event,
 	changed.Partitions = slices.Clone(topic.Partitions)
 	p.Replicas, p.Adding, p.Removing, p.Aborted, p.Lost = target, nil, nil, nil, nil
 	p.Reason = ByHand
+	p.desire(p.DesiredReplicas)
 	changed.Partitions[p.Index] = p
 	i.putTopic(&changed)
 	return ReassignmentCompleted{Topic: &changed, Partition: p.Index}, nil

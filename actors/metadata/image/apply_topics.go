@@ -105,6 +105,9 @@ func (i *Image) appendPartitions(old []Partition, added []*metadatapb.Assignment
 			NextAddition: 1,
 			Pinned:       assignment.GetPinned(),
 		}
+		if len(old) > 0 && !p.Pinned { // It begins with the factor of the first partition, and grows with it.
+			p.desire(old[0].DesiredReplicas)
+		}
 		if err := i.addInitialWitness(&p, assignment); err != nil {
 			return nil, err
 		}

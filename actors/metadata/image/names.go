@@ -15,6 +15,12 @@ const (
 	MetadataTopic = "__cluster_metadata"
 )
 
+// The topics of the schema registry and of the import command. Clients do not see them as internal.
+const (
+	SchemasTopic = "_schemas"
+	ImportTopic  = "__chronik_import"
+)
+
 // maxTopicName is Kafka's bound on the length of a topic name: directory names add a partition number.
 const maxTopicName = 249
 

@@ -72,6 +72,9 @@ type Partition struct {
 	Epoch  uint64
 	Pinned bool   // a client chose the brokers, so only a repair or a drain moves the replicas
 	Reason Reason // why the partition is being reassigned
+	// DesiredReplicas is the replication factor that an operator has asked the partition to grow to. It is 0
+	// again once that is reached, or a client has reassigned the partition.
+	DesiredReplicas int32
 
 	// Former lists the partition's earlier Raft groups, the newest first: see unclean_recovery.go.
 	Former []wal.GroupID

@@ -1,6 +1,7 @@
 package image
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -77,14 +78,15 @@ const (
 	ForRacks
 	ForDisk
 	ForBalance
+	ForGrowth // the partition has fewer replicas than it should
 )
 
 // String returns the name of the reason.
 func (r Reason) String() string {
-	if r > ForBalance {
+	if r > ForGrowth {
 		return "unknown"
 	}
-	return [...]string{"manual", "repair", "drain", "racks", "disk", "balance"}[r]
+	return [...]string{"manual", "repair", "drain", "racks", "disk", "balance", "growth"}[r]
 }
 
 // StateOf returns the state of a node. A node that has yet to register, for the first time or again, is
@@ -105,7 +107,7 @@ func (i *Image) AutomaticMoves() AutomaticMoves { return i.automaticMoves }
 // Balancing returns whether the reconciler is evening out the replicas.
 func (i *Image) Balancing() Balancing { return i.balancing }
 
-// PlacementVersion returns the image version at which a Lifecycle, AutomaticMoves or Balancing was last set.
+// PlacementVersion returns the image version at which the desired state of this file was last changed.
 // A plan that was made for an earlier one is stale.
 func (i *Image) PlacementVersion() uint64 { return i.placementVersion }
 
@@ -138,8 +140,36 @@ func (i *Image) alterPlacement(c *metadatapb.AlterPlacement) (Event, error) {
 	if c.GetUnpin() {
 		i.unpin()
 	}
+	if factors := c.GetDesiredReplicas(); len(factors) > 0 {
+		i.desireReplicas(factors)
+	}
 	i.placementVersion = i.version
 	return PlacementAltered{}, nil
+}
+
+// OtherTopics stands for all topics that a command with desired replication factors does not name.
+const OtherTopics = ""
+
+func (i *Image) desireReplicas(factors map[string]int32) {
+	for topic := range i.Topics() {
+		factor := cmp.Or(factors[topic.Name], factors[OtherTopics])
+		if factor <= 0 {
+			continue
+		}
+		changed := *topic
+		changed.Partitions = slices.Clone(topic.Partitions)
+		for index := range changed.Partitions {
+			changed.Partitions[index].desire(factor)
+		}
+		i.putTopic(&changed)
+	}
+}
+
+// desire sets DesiredReplicas, or clears it if the partition has that many however its reassignment ends.
+func (p *Partition) desire(factor int32) {
+	if p.DesiredReplicas = factor; int(factor) <= min(len(p.Original()), len(p.Target())) {
+		p.DesiredReplicas = 0
+	}
 }
 
 func (i *Image) unpin() {

@@ -21,7 +21,7 @@ func partitionTo(p Partition) *metadatapb.Partition {
 		Witness:   uint64(p.Witness),
 		Dismissed: idsTo(p.Dismissed),
 
-		Epoch: p.Epoch, Pinned: p.Pinned, Reason: uint32(p.Reason),
+		Epoch: p.Epoch, Pinned: p.Pinned, Reason: uint32(p.Reason), DesiredReplicas: p.DesiredReplicas,
 	}
 	if !slices.Equal(p.Founders, p.Replicas) {
 		stored.Founders = idsTo(p.Founders)
@@ -50,6 +50,7 @@ func partitionFrom(stored *metadatapb.Partition) (Partition, error) {
 		Dismissed: idsFrom(stored.GetDismissed()),
 
 		Epoch: stored.GetEpoch(), Pinned: stored.GetPinned(), Reason: Reason(stored.GetReason()),
+		DesiredReplicas: stored.GetDesiredReplicas(),
 	}
 	if p.Founders == nil {
 		p.Founders = p.Replicas

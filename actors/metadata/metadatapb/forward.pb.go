@@ -110,6 +110,7 @@ type Question struct {
 	//	*Question_CancelDrain
 	//	*Question_SetMaintenance
 	//	*Question_SetAutomaticMoves
+	//	*Question_AddReplicas
 	Kind          isQuestion_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -409,6 +410,15 @@ func (x *Question) GetSetAutomaticMoves() bool {
 	return false
 }
 
+func (x *Question) GetAddReplicas() *AddReplicasRequest {
+	if x != nil {
+		if x, ok := x.Kind.(*Question_AddReplicas); ok {
+			return x.AddReplicas
+		}
+	}
+	return nil
+}
+
 type isQuestion_Kind interface {
 	isQuestion_Kind()
 }
@@ -521,6 +531,10 @@ type Question_SetAutomaticMoves struct {
 	SetAutomaticMoves bool `protobuf:"varint,29,opt,name=set_automatic_moves,json=setAutomaticMoves,proto3,oneof"`
 }
 
+type Question_AddReplicas struct {
+	AddReplicas *AddReplicasRequest `protobuf:"bytes,35,opt,name=add_replicas,json=addReplicas,proto3,oneof"` // since format 10
+}
+
 func (*Question_CreateTopic) isQuestion_Kind() {}
 
 func (*Question_DeleteTopic) isQuestion_Kind() {}
@@ -574,6 +588,8 @@ func (*Question_CancelDrain) isQuestion_Kind() {}
 func (*Question_SetMaintenance) isQuestion_Kind() {}
 
 func (*Question_SetAutomaticMoves) isQuestion_Kind() {}
+
+func (*Question_AddReplicas) isQuestion_Kind() {}
 
 // SeatWitnessesRequest asks for the witnesses that partitions of a topic lack.
 type SeatWitnessesRequest struct {
@@ -1437,6 +1453,50 @@ func (x *RebalanceRequest) GetKeepManual() bool {
 	return false
 }
 
+type AddReplicasRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Topics        []string               `protobuf:"bytes,1,rep,name=topics,proto3" json:"topics,omitempty"` // empty for all
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AddReplicasRequest) Reset() {
+	*x = AddReplicasRequest{}
+	mi := &file_forward_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AddReplicasRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AddReplicasRequest) ProtoMessage() {}
+
+func (x *AddReplicasRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_forward_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AddReplicasRequest.ProtoReflect.Descriptor instead.
+func (*AddReplicasRequest) Descriptor() ([]byte, []int) {
+	return file_forward_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *AddReplicasRequest) GetTopics() []string {
+	if x != nil {
+		return x.Topics
+	}
+	return nil
+}
+
 type DescribeQuorumRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1445,7 +1505,7 @@ type DescribeQuorumRequest struct {
 
 func (x *DescribeQuorumRequest) Reset() {
 	*x = DescribeQuorumRequest{}
-	mi := &file_forward_proto_msgTypes[14]
+	mi := &file_forward_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1457,7 +1517,7 @@ func (x *DescribeQuorumRequest) String() string {
 func (*DescribeQuorumRequest) ProtoMessage() {}
 
 func (x *DescribeQuorumRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[14]
+	mi := &file_forward_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1470,7 +1530,7 @@ func (x *DescribeQuorumRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeQuorumRequest.ProtoReflect.Descriptor instead.
 func (*DescribeQuorumRequest) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{14}
+	return file_forward_proto_rawDescGZIP(), []int{15}
 }
 
 type UpdateFeaturesRequest struct {
@@ -1483,7 +1543,7 @@ type UpdateFeaturesRequest struct {
 
 func (x *UpdateFeaturesRequest) Reset() {
 	*x = UpdateFeaturesRequest{}
-	mi := &file_forward_proto_msgTypes[15]
+	mi := &file_forward_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1495,7 +1555,7 @@ func (x *UpdateFeaturesRequest) String() string {
 func (*UpdateFeaturesRequest) ProtoMessage() {}
 
 func (x *UpdateFeaturesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[15]
+	mi := &file_forward_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1508,7 +1568,7 @@ func (x *UpdateFeaturesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateFeaturesRequest.ProtoReflect.Descriptor instead.
 func (*UpdateFeaturesRequest) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{15}
+	return file_forward_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *UpdateFeaturesRequest) GetUpdates() []*FeatureUpdate {
@@ -1536,7 +1596,7 @@ type FeatureUpdate struct {
 
 func (x *FeatureUpdate) Reset() {
 	*x = FeatureUpdate{}
-	mi := &file_forward_proto_msgTypes[16]
+	mi := &file_forward_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1548,7 +1608,7 @@ func (x *FeatureUpdate) String() string {
 func (*FeatureUpdate) ProtoMessage() {}
 
 func (x *FeatureUpdate) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[16]
+	mi := &file_forward_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1561,7 +1621,7 @@ func (x *FeatureUpdate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FeatureUpdate.ProtoReflect.Descriptor instead.
 func (*FeatureUpdate) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{16}
+	return file_forward_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *FeatureUpdate) GetName() string {
@@ -1594,7 +1654,7 @@ type CreateAclsRequest struct {
 
 func (x *CreateAclsRequest) Reset() {
 	*x = CreateAclsRequest{}
-	mi := &file_forward_proto_msgTypes[17]
+	mi := &file_forward_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1606,7 +1666,7 @@ func (x *CreateAclsRequest) String() string {
 func (*CreateAclsRequest) ProtoMessage() {}
 
 func (x *CreateAclsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[17]
+	mi := &file_forward_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1619,7 +1679,7 @@ func (x *CreateAclsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateAclsRequest.ProtoReflect.Descriptor instead.
 func (*CreateAclsRequest) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{17}
+	return file_forward_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *CreateAclsRequest) GetAcls() []*Acl {
@@ -1638,7 +1698,7 @@ type DeleteAclsRequest struct {
 
 func (x *DeleteAclsRequest) Reset() {
 	*x = DeleteAclsRequest{}
-	mi := &file_forward_proto_msgTypes[18]
+	mi := &file_forward_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1650,7 +1710,7 @@ func (x *DeleteAclsRequest) String() string {
 func (*DeleteAclsRequest) ProtoMessage() {}
 
 func (x *DeleteAclsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[18]
+	mi := &file_forward_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1663,7 +1723,7 @@ func (x *DeleteAclsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteAclsRequest.ProtoReflect.Descriptor instead.
 func (*DeleteAclsRequest) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{18}
+	return file_forward_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *DeleteAclsRequest) GetFilters() []*AclFilter {
@@ -1684,7 +1744,7 @@ type AlterQuotaRequest struct {
 
 func (x *AlterQuotaRequest) Reset() {
 	*x = AlterQuotaRequest{}
-	mi := &file_forward_proto_msgTypes[19]
+	mi := &file_forward_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1696,7 +1756,7 @@ func (x *AlterQuotaRequest) String() string {
 func (*AlterQuotaRequest) ProtoMessage() {}
 
 func (x *AlterQuotaRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[19]
+	mi := &file_forward_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1709,7 +1769,7 @@ func (x *AlterQuotaRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlterQuotaRequest.ProtoReflect.Descriptor instead.
 func (*AlterQuotaRequest) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{19}
+	return file_forward_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *AlterQuotaRequest) GetEntity() []*EntityPart {
@@ -1746,7 +1806,7 @@ type LimitTokenRequest struct {
 
 func (x *LimitTokenRequest) Reset() {
 	*x = LimitTokenRequest{}
-	mi := &file_forward_proto_msgTypes[20]
+	mi := &file_forward_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1758,7 +1818,7 @@ func (x *LimitTokenRequest) String() string {
 func (*LimitTokenRequest) ProtoMessage() {}
 
 func (x *LimitTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[20]
+	mi := &file_forward_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1771,7 +1831,7 @@ func (x *LimitTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LimitTokenRequest.ProtoReflect.Descriptor instead.
 func (*LimitTokenRequest) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{20}
+	return file_forward_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *LimitTokenRequest) GetDigest() []byte {
@@ -1820,7 +1880,7 @@ type LimitChange struct {
 
 func (x *LimitChange) Reset() {
 	*x = LimitChange{}
-	mi := &file_forward_proto_msgTypes[21]
+	mi := &file_forward_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1832,7 +1892,7 @@ func (x *LimitChange) String() string {
 func (*LimitChange) ProtoMessage() {}
 
 func (x *LimitChange) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[21]
+	mi := &file_forward_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1845,7 +1905,7 @@ func (x *LimitChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LimitChange.ProtoReflect.Descriptor instead.
 func (*LimitChange) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{21}
+	return file_forward_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *LimitChange) GetKey() string {
@@ -1885,7 +1945,7 @@ type AclFilter struct {
 
 func (x *AclFilter) Reset() {
 	*x = AclFilter{}
-	mi := &file_forward_proto_msgTypes[22]
+	mi := &file_forward_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1897,7 +1957,7 @@ func (x *AclFilter) String() string {
 func (*AclFilter) ProtoMessage() {}
 
 func (x *AclFilter) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[22]
+	mi := &file_forward_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1910,7 +1970,7 @@ func (x *AclFilter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AclFilter.ProtoReflect.Descriptor instead.
 func (*AclFilter) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{22}
+	return file_forward_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *AclFilter) GetResourceType() int32 {
@@ -1977,7 +2037,7 @@ type Outcome struct {
 
 func (x *Outcome) Reset() {
 	*x = Outcome{}
-	mi := &file_forward_proto_msgTypes[23]
+	mi := &file_forward_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1989,7 +2049,7 @@ func (x *Outcome) String() string {
 func (*Outcome) ProtoMessage() {}
 
 func (x *Outcome) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[23]
+	mi := &file_forward_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2002,7 +2062,7 @@ func (x *Outcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outcome.ProtoReflect.Descriptor instead.
 func (*Outcome) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{23}
+	return file_forward_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Outcome) GetCode() int32 {
@@ -2081,7 +2141,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_forward_proto_msgTypes[24]
+	mi := &file_forward_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2093,7 +2153,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[24]
+	mi := &file_forward_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2106,7 +2166,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{24}
+	return file_forward_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Event) GetKind() isEvent_Kind {
@@ -2458,7 +2518,7 @@ type PlacementAltered struct {
 
 func (x *PlacementAltered) Reset() {
 	*x = PlacementAltered{}
-	mi := &file_forward_proto_msgTypes[25]
+	mi := &file_forward_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2470,7 +2530,7 @@ func (x *PlacementAltered) String() string {
 func (*PlacementAltered) ProtoMessage() {}
 
 func (x *PlacementAltered) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[25]
+	mi := &file_forward_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2483,7 +2543,7 @@ func (x *PlacementAltered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlacementAltered.ProtoReflect.Descriptor instead.
 func (*PlacementAltered) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{25}
+	return file_forward_proto_rawDescGZIP(), []int{26}
 }
 
 type ClusterFormed struct {
@@ -2495,7 +2555,7 @@ type ClusterFormed struct {
 
 func (x *ClusterFormed) Reset() {
 	*x = ClusterFormed{}
-	mi := &file_forward_proto_msgTypes[26]
+	mi := &file_forward_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2507,7 +2567,7 @@ func (x *ClusterFormed) String() string {
 func (*ClusterFormed) ProtoMessage() {}
 
 func (x *ClusterFormed) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[26]
+	mi := &file_forward_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2520,7 +2580,7 @@ func (x *ClusterFormed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterFormed.ProtoReflect.Descriptor instead.
 func (*ClusterFormed) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{26}
+	return file_forward_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ClusterFormed) GetClusterId() string {
@@ -2541,7 +2601,7 @@ type BrokerRegistered struct {
 
 func (x *BrokerRegistered) Reset() {
 	*x = BrokerRegistered{}
-	mi := &file_forward_proto_msgTypes[27]
+	mi := &file_forward_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2553,7 +2613,7 @@ func (x *BrokerRegistered) String() string {
 func (*BrokerRegistered) ProtoMessage() {}
 
 func (x *BrokerRegistered) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[27]
+	mi := &file_forward_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2566,7 +2626,7 @@ func (x *BrokerRegistered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BrokerRegistered.ProtoReflect.Descriptor instead.
 func (*BrokerRegistered) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{27}
+	return file_forward_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *BrokerRegistered) GetBroker() *Broker {
@@ -2600,7 +2660,7 @@ type PartitionsCreated struct {
 
 func (x *PartitionsCreated) Reset() {
 	*x = PartitionsCreated{}
-	mi := &file_forward_proto_msgTypes[28]
+	mi := &file_forward_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2612,7 +2672,7 @@ func (x *PartitionsCreated) String() string {
 func (*PartitionsCreated) ProtoMessage() {}
 
 func (x *PartitionsCreated) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[28]
+	mi := &file_forward_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2625,7 +2685,7 @@ func (x *PartitionsCreated) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionsCreated.ProtoReflect.Descriptor instead.
 func (*PartitionsCreated) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{28}
+	return file_forward_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *PartitionsCreated) GetTopic() *Topic {
@@ -2652,7 +2712,7 @@ type BrokerConfigured struct {
 
 func (x *BrokerConfigured) Reset() {
 	*x = BrokerConfigured{}
-	mi := &file_forward_proto_msgTypes[29]
+	mi := &file_forward_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2664,7 +2724,7 @@ func (x *BrokerConfigured) String() string {
 func (*BrokerConfigured) ProtoMessage() {}
 
 func (x *BrokerConfigured) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[29]
+	mi := &file_forward_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2677,7 +2737,7 @@ func (x *BrokerConfigured) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BrokerConfigured.ProtoReflect.Descriptor instead.
 func (*BrokerConfigured) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{29}
+	return file_forward_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *BrokerConfigured) GetBroker() int32 {
@@ -2705,7 +2765,7 @@ type ProducerIdsAllocated struct {
 
 func (x *ProducerIdsAllocated) Reset() {
 	*x = ProducerIdsAllocated{}
-	mi := &file_forward_proto_msgTypes[30]
+	mi := &file_forward_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2717,7 +2777,7 @@ func (x *ProducerIdsAllocated) String() string {
 func (*ProducerIdsAllocated) ProtoMessage() {}
 
 func (x *ProducerIdsAllocated) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[30]
+	mi := &file_forward_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2730,7 +2790,7 @@ func (x *ProducerIdsAllocated) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProducerIdsAllocated.ProtoReflect.Descriptor instead.
 func (*ProducerIdsAllocated) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{30}
+	return file_forward_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ProducerIdsAllocated) GetBroker() int32 {
@@ -2765,7 +2825,7 @@ type TokensAltered struct {
 
 func (x *TokensAltered) Reset() {
 	*x = TokensAltered{}
-	mi := &file_forward_proto_msgTypes[31]
+	mi := &file_forward_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2777,7 +2837,7 @@ func (x *TokensAltered) String() string {
 func (*TokensAltered) ProtoMessage() {}
 
 func (x *TokensAltered) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[31]
+	mi := &file_forward_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2790,7 +2850,7 @@ func (x *TokensAltered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokensAltered.ProtoReflect.Descriptor instead.
 func (*TokensAltered) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{31}
+	return file_forward_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *TokensAltered) GetId() string {
@@ -2825,7 +2885,7 @@ type CredentialAltered struct {
 
 func (x *CredentialAltered) Reset() {
 	*x = CredentialAltered{}
-	mi := &file_forward_proto_msgTypes[32]
+	mi := &file_forward_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2837,7 +2897,7 @@ func (x *CredentialAltered) String() string {
 func (*CredentialAltered) ProtoMessage() {}
 
 func (x *CredentialAltered) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[32]
+	mi := &file_forward_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2850,7 +2910,7 @@ func (x *CredentialAltered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CredentialAltered.ProtoReflect.Descriptor instead.
 func (*CredentialAltered) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{32}
+	return file_forward_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *CredentialAltered) GetUser() string {
@@ -2885,7 +2945,7 @@ type PartitionsReassigned struct {
 
 func (x *PartitionsReassigned) Reset() {
 	*x = PartitionsReassigned{}
-	mi := &file_forward_proto_msgTypes[33]
+	mi := &file_forward_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2897,7 +2957,7 @@ func (x *PartitionsReassigned) String() string {
 func (*PartitionsReassigned) ProtoMessage() {}
 
 func (x *PartitionsReassigned) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[33]
+	mi := &file_forward_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2910,7 +2970,7 @@ func (x *PartitionsReassigned) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionsReassigned.ProtoReflect.Descriptor instead.
 func (*PartitionsReassigned) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{33}
+	return file_forward_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *PartitionsReassigned) GetTopic() *Topic {
@@ -2944,7 +3004,7 @@ type ReassignmentsPlanned struct {
 
 func (x *ReassignmentsPlanned) Reset() {
 	*x = ReassignmentsPlanned{}
-	mi := &file_forward_proto_msgTypes[34]
+	mi := &file_forward_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2956,7 +3016,7 @@ func (x *ReassignmentsPlanned) String() string {
 func (*ReassignmentsPlanned) ProtoMessage() {}
 
 func (x *ReassignmentsPlanned) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[34]
+	mi := &file_forward_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2969,7 +3029,7 @@ func (x *ReassignmentsPlanned) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReassignmentsPlanned.ProtoReflect.Descriptor instead.
 func (*ReassignmentsPlanned) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{34}
+	return file_forward_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ReassignmentsPlanned) GetPartitions() int32 {
@@ -2998,7 +3058,7 @@ type Refounded struct {
 
 func (x *Refounded) Reset() {
 	*x = Refounded{}
-	mi := &file_forward_proto_msgTypes[35]
+	mi := &file_forward_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3010,7 +3070,7 @@ func (x *Refounded) String() string {
 func (*Refounded) ProtoMessage() {}
 
 func (x *Refounded) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[35]
+	mi := &file_forward_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3023,7 +3083,7 @@ func (x *Refounded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Refounded.ProtoReflect.Descriptor instead.
 func (*Refounded) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{35}
+	return file_forward_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Refounded) GetTopic() string {
@@ -3057,7 +3117,7 @@ type ReassignmentCompleted struct {
 
 func (x *ReassignmentCompleted) Reset() {
 	*x = ReassignmentCompleted{}
-	mi := &file_forward_proto_msgTypes[36]
+	mi := &file_forward_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3069,7 +3129,7 @@ func (x *ReassignmentCompleted) String() string {
 func (*ReassignmentCompleted) ProtoMessage() {}
 
 func (x *ReassignmentCompleted) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[36]
+	mi := &file_forward_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3082,7 +3142,7 @@ func (x *ReassignmentCompleted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReassignmentCompleted.ProtoReflect.Descriptor instead.
 func (*ReassignmentCompleted) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{36}
+	return file_forward_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ReassignmentCompleted) GetTopic() *Topic {
@@ -3112,7 +3172,7 @@ type Quorum struct {
 
 func (x *Quorum) Reset() {
 	*x = Quorum{}
-	mi := &file_forward_proto_msgTypes[37]
+	mi := &file_forward_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3124,7 +3184,7 @@ func (x *Quorum) String() string {
 func (*Quorum) ProtoMessage() {}
 
 func (x *Quorum) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[37]
+	mi := &file_forward_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3137,7 +3197,7 @@ func (x *Quorum) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quorum.ProtoReflect.Descriptor instead.
 func (*Quorum) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{37}
+	return file_forward_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Quorum) GetLeader() int32 {
@@ -3181,7 +3241,7 @@ type QuorumMember struct {
 
 func (x *QuorumMember) Reset() {
 	*x = QuorumMember{}
-	mi := &file_forward_proto_msgTypes[38]
+	mi := &file_forward_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3193,7 +3253,7 @@ func (x *QuorumMember) String() string {
 func (*QuorumMember) ProtoMessage() {}
 
 func (x *QuorumMember) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[38]
+	mi := &file_forward_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3206,7 +3266,7 @@ func (x *QuorumMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QuorumMember.ProtoReflect.Descriptor instead.
 func (*QuorumMember) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{38}
+	return file_forward_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *QuorumMember) GetReplica() uint64 {
@@ -3267,7 +3327,7 @@ type Standing struct {
 
 func (x *Standing) Reset() {
 	*x = Standing{}
-	mi := &file_forward_proto_msgTypes[39]
+	mi := &file_forward_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3279,7 +3339,7 @@ func (x *Standing) String() string {
 func (*Standing) ProtoMessage() {}
 
 func (x *Standing) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[39]
+	mi := &file_forward_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3292,7 +3352,7 @@ func (x *Standing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standing.ProtoReflect.Descriptor instead.
 func (*Standing) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{39}
+	return file_forward_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Standing) GetState() State {
@@ -3383,7 +3443,7 @@ type Founder struct {
 
 func (x *Founder) Reset() {
 	*x = Founder{}
-	mi := &file_forward_proto_msgTypes[40]
+	mi := &file_forward_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3395,7 +3455,7 @@ func (x *Founder) String() string {
 func (*Founder) ProtoMessage() {}
 
 func (x *Founder) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[40]
+	mi := &file_forward_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3408,7 +3468,7 @@ func (x *Founder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Founder.ProtoReflect.Descriptor instead.
 func (*Founder) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{40}
+	return file_forward_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Founder) GetNode() int32 {
@@ -3429,7 +3489,7 @@ var File_forward_proto protoreflect.FileDescriptor
 
 const file_forward_proto_rawDesc = "" +
 	"\n" +
-	"\rforward.proto\x12\x13chronik.metadata.v1\x1a\x0emetadata.proto\"\xf4\x10\n" +
+	"\rforward.proto\x12\x13chronik.metadata.v1\x1a\x0emetadata.proto\"\xc2\x11\n" +
 	"\bQuestion\x12\x12\n" +
 	"\x04hops\x18\x01 \x01(\rR\x04hops\x12\x1d\n" +
 	"\n" +
@@ -3465,7 +3525,8 @@ const file_forward_proto_rawDesc = "" +
 	"\ralter_members\x18\x1a \x01(\v2!.chronik.metadata.v1.AlterMembersH\x00R\falterMembers\x12#\n" +
 	"\fcancel_drain\x18\x1b \x01(\x05H\x00R\vcancelDrain\x12R\n" +
 	"\x0fset_maintenance\x18\x1c \x01(\v2'.chronik.metadata.v1.MaintenanceRequestH\x00R\x0esetMaintenance\x120\n" +
-	"\x13set_automatic_moves\x18\x1d \x01(\bH\x00R\x11setAutomaticMovesB\x06\n" +
+	"\x13set_automatic_moves\x18\x1d \x01(\bH\x00R\x11setAutomaticMoves\x12L\n" +
+	"\fadd_replicas\x18# \x01(\v2'.chronik.metadata.v1.AddReplicasRequestH\x00R\vaddReplicasB\x06\n" +
 	"\x04kind\"z\n" +
 	"\x14SeatWitnessesRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12-\n" +
@@ -3539,7 +3600,9 @@ const file_forward_proto_rawDesc = "" +
 	"\x06silent\x18\x03 \x03(\x05R\x06silent\"3\n" +
 	"\x10RebalanceRequest\x12\x1f\n" +
 	"\vkeep_manual\x18\x01 \x01(\bR\n" +
-	"keepManual\"\x17\n" +
+	"keepManual\",\n" +
+	"\x12AddReplicasRequest\x12\x16\n" +
+	"\x06topics\x18\x01 \x03(\tR\x06topics\"\x17\n" +
 	"\x15DescribeQuorumRequest\"z\n" +
 	"\x15UpdateFeaturesRequest\x12<\n" +
 	"\aupdates\x18\x01 \x03(\v2\".chronik.metadata.v1.FeatureUpdateR\aupdates\x12#\n" +
@@ -3706,7 +3769,7 @@ func file_forward_proto_rawDescGZIP() []byte {
 }
 
 var file_forward_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_forward_proto_msgTypes = make([]protoimpl.MessageInfo, 41)
+var file_forward_proto_msgTypes = make([]protoimpl.MessageInfo, 42)
 var file_forward_proto_goTypes = []any{
 	(State)(0),                       // 0: chronik.metadata.v1.State
 	(*Question)(nil),                 // 1: chronik.metadata.v1.Question
@@ -3723,131 +3786,133 @@ var file_forward_proto_goTypes = []any{
 	(*SucceedRequest)(nil),           // 12: chronik.metadata.v1.SucceedRequest
 	(*PartitionSuccession)(nil),      // 13: chronik.metadata.v1.PartitionSuccession
 	(*RebalanceRequest)(nil),         // 14: chronik.metadata.v1.RebalanceRequest
-	(*DescribeQuorumRequest)(nil),    // 15: chronik.metadata.v1.DescribeQuorumRequest
-	(*UpdateFeaturesRequest)(nil),    // 16: chronik.metadata.v1.UpdateFeaturesRequest
-	(*FeatureUpdate)(nil),            // 17: chronik.metadata.v1.FeatureUpdate
-	(*CreateAclsRequest)(nil),        // 18: chronik.metadata.v1.CreateAclsRequest
-	(*DeleteAclsRequest)(nil),        // 19: chronik.metadata.v1.DeleteAclsRequest
-	(*AlterQuotaRequest)(nil),        // 20: chronik.metadata.v1.AlterQuotaRequest
-	(*LimitTokenRequest)(nil),        // 21: chronik.metadata.v1.LimitTokenRequest
-	(*LimitChange)(nil),              // 22: chronik.metadata.v1.LimitChange
-	(*AclFilter)(nil),                // 23: chronik.metadata.v1.AclFilter
-	(*Outcome)(nil),                  // 24: chronik.metadata.v1.Outcome
-	(*Event)(nil),                    // 25: chronik.metadata.v1.Event
-	(*PlacementAltered)(nil),         // 26: chronik.metadata.v1.PlacementAltered
-	(*ClusterFormed)(nil),            // 27: chronik.metadata.v1.ClusterFormed
-	(*BrokerRegistered)(nil),         // 28: chronik.metadata.v1.BrokerRegistered
-	(*PartitionsCreated)(nil),        // 29: chronik.metadata.v1.PartitionsCreated
-	(*BrokerConfigured)(nil),         // 30: chronik.metadata.v1.BrokerConfigured
-	(*ProducerIdsAllocated)(nil),     // 31: chronik.metadata.v1.ProducerIdsAllocated
-	(*TokensAltered)(nil),            // 32: chronik.metadata.v1.TokensAltered
-	(*CredentialAltered)(nil),        // 33: chronik.metadata.v1.CredentialAltered
-	(*PartitionsReassigned)(nil),     // 34: chronik.metadata.v1.PartitionsReassigned
-	(*ReassignmentsPlanned)(nil),     // 35: chronik.metadata.v1.ReassignmentsPlanned
-	(*Refounded)(nil),                // 36: chronik.metadata.v1.Refounded
-	(*ReassignmentCompleted)(nil),    // 37: chronik.metadata.v1.ReassignmentCompleted
-	(*Quorum)(nil),                   // 38: chronik.metadata.v1.Quorum
-	(*QuorumMember)(nil),             // 39: chronik.metadata.v1.QuorumMember
-	(*Standing)(nil),                 // 40: chronik.metadata.v1.Standing
-	(*Founder)(nil),                  // 41: chronik.metadata.v1.Founder
-	(*RegisterBroker)(nil),           // 42: chronik.metadata.v1.RegisterBroker
-	(*UnregisterBroker)(nil),         // 43: chronik.metadata.v1.UnregisterBroker
-	(*ExpectBroker)(nil),             // 44: chronik.metadata.v1.ExpectBroker
-	(*ReassignPartitions)(nil),       // 45: chronik.metadata.v1.ReassignPartitions
-	(*CompleteReassignment)(nil),     // 46: chronik.metadata.v1.CompleteReassignment
-	(*AllocateProducerIds)(nil),      // 47: chronik.metadata.v1.AllocateProducerIds
-	(*AlterCredential)(nil),          // 48: chronik.metadata.v1.AlterCredential
-	(*Token)(nil),                    // 49: chronik.metadata.v1.Token
-	(*AlterMembers)(nil),             // 50: chronik.metadata.v1.AlterMembers
-	(*Seat)(nil),                     // 51: chronik.metadata.v1.Seat
-	(*Reassignment)(nil),             // 52: chronik.metadata.v1.Reassignment
-	(*Assignment)(nil),               // 53: chronik.metadata.v1.Assignment
-	(*Succession)(nil),               // 54: chronik.metadata.v1.Succession
-	(*Acl)(nil),                      // 55: chronik.metadata.v1.Acl
-	(*EntityPart)(nil),               // 56: chronik.metadata.v1.EntityPart
-	(*Broker)(nil),                   // 57: chronik.metadata.v1.Broker
-	(*Expected)(nil),                 // 58: chronik.metadata.v1.Expected
-	(*Topic)(nil),                    // 59: chronik.metadata.v1.Topic
-	(*UpdateFeatures)(nil),           // 60: chronik.metadata.v1.UpdateFeatures
-	(*AlterAcls)(nil),                // 61: chronik.metadata.v1.AlterAcls
-	(*Quota)(nil),                    // 62: chronik.metadata.v1.Quota
+	(*AddReplicasRequest)(nil),       // 15: chronik.metadata.v1.AddReplicasRequest
+	(*DescribeQuorumRequest)(nil),    // 16: chronik.metadata.v1.DescribeQuorumRequest
+	(*UpdateFeaturesRequest)(nil),    // 17: chronik.metadata.v1.UpdateFeaturesRequest
+	(*FeatureUpdate)(nil),            // 18: chronik.metadata.v1.FeatureUpdate
+	(*CreateAclsRequest)(nil),        // 19: chronik.metadata.v1.CreateAclsRequest
+	(*DeleteAclsRequest)(nil),        // 20: chronik.metadata.v1.DeleteAclsRequest
+	(*AlterQuotaRequest)(nil),        // 21: chronik.metadata.v1.AlterQuotaRequest
+	(*LimitTokenRequest)(nil),        // 22: chronik.metadata.v1.LimitTokenRequest
+	(*LimitChange)(nil),              // 23: chronik.metadata.v1.LimitChange
+	(*AclFilter)(nil),                // 24: chronik.metadata.v1.AclFilter
+	(*Outcome)(nil),                  // 25: chronik.metadata.v1.Outcome
+	(*Event)(nil),                    // 26: chronik.metadata.v1.Event
+	(*PlacementAltered)(nil),         // 27: chronik.metadata.v1.PlacementAltered
+	(*ClusterFormed)(nil),            // 28: chronik.metadata.v1.ClusterFormed
+	(*BrokerRegistered)(nil),         // 29: chronik.metadata.v1.BrokerRegistered
+	(*PartitionsCreated)(nil),        // 30: chronik.metadata.v1.PartitionsCreated
+	(*BrokerConfigured)(nil),         // 31: chronik.metadata.v1.BrokerConfigured
+	(*ProducerIdsAllocated)(nil),     // 32: chronik.metadata.v1.ProducerIdsAllocated
+	(*TokensAltered)(nil),            // 33: chronik.metadata.v1.TokensAltered
+	(*CredentialAltered)(nil),        // 34: chronik.metadata.v1.CredentialAltered
+	(*PartitionsReassigned)(nil),     // 35: chronik.metadata.v1.PartitionsReassigned
+	(*ReassignmentsPlanned)(nil),     // 36: chronik.metadata.v1.ReassignmentsPlanned
+	(*Refounded)(nil),                // 37: chronik.metadata.v1.Refounded
+	(*ReassignmentCompleted)(nil),    // 38: chronik.metadata.v1.ReassignmentCompleted
+	(*Quorum)(nil),                   // 39: chronik.metadata.v1.Quorum
+	(*QuorumMember)(nil),             // 40: chronik.metadata.v1.QuorumMember
+	(*Standing)(nil),                 // 41: chronik.metadata.v1.Standing
+	(*Founder)(nil),                  // 42: chronik.metadata.v1.Founder
+	(*RegisterBroker)(nil),           // 43: chronik.metadata.v1.RegisterBroker
+	(*UnregisterBroker)(nil),         // 44: chronik.metadata.v1.UnregisterBroker
+	(*ExpectBroker)(nil),             // 45: chronik.metadata.v1.ExpectBroker
+	(*ReassignPartitions)(nil),       // 46: chronik.metadata.v1.ReassignPartitions
+	(*CompleteReassignment)(nil),     // 47: chronik.metadata.v1.CompleteReassignment
+	(*AllocateProducerIds)(nil),      // 48: chronik.metadata.v1.AllocateProducerIds
+	(*AlterCredential)(nil),          // 49: chronik.metadata.v1.AlterCredential
+	(*Token)(nil),                    // 50: chronik.metadata.v1.Token
+	(*AlterMembers)(nil),             // 51: chronik.metadata.v1.AlterMembers
+	(*Seat)(nil),                     // 52: chronik.metadata.v1.Seat
+	(*Reassignment)(nil),             // 53: chronik.metadata.v1.Reassignment
+	(*Assignment)(nil),               // 54: chronik.metadata.v1.Assignment
+	(*Succession)(nil),               // 55: chronik.metadata.v1.Succession
+	(*Acl)(nil),                      // 56: chronik.metadata.v1.Acl
+	(*EntityPart)(nil),               // 57: chronik.metadata.v1.EntityPart
+	(*Broker)(nil),                   // 58: chronik.metadata.v1.Broker
+	(*Expected)(nil),                 // 59: chronik.metadata.v1.Expected
+	(*Topic)(nil),                    // 60: chronik.metadata.v1.Topic
+	(*UpdateFeatures)(nil),           // 61: chronik.metadata.v1.UpdateFeatures
+	(*AlterAcls)(nil),                // 62: chronik.metadata.v1.AlterAcls
+	(*Quota)(nil),                    // 63: chronik.metadata.v1.Quota
 }
 var file_forward_proto_depIdxs = []int32{
 	3,  // 0: chronik.metadata.v1.Question.create_topic:type_name -> chronik.metadata.v1.CreateTopicRequest
 	4,  // 1: chronik.metadata.v1.Question.delete_topic:type_name -> chronik.metadata.v1.DeleteTopicRequest
 	6,  // 2: chronik.metadata.v1.Question.create_partitions:type_name -> chronik.metadata.v1.CreatePartitionsRequest
 	7,  // 3: chronik.metadata.v1.Question.alter_config:type_name -> chronik.metadata.v1.AlterConfigRequest
-	42, // 4: chronik.metadata.v1.Question.register_broker:type_name -> chronik.metadata.v1.RegisterBroker
-	43, // 5: chronik.metadata.v1.Question.unregister_broker:type_name -> chronik.metadata.v1.UnregisterBroker
-	44, // 6: chronik.metadata.v1.Question.expect_broker:type_name -> chronik.metadata.v1.ExpectBroker
+	43, // 4: chronik.metadata.v1.Question.register_broker:type_name -> chronik.metadata.v1.RegisterBroker
+	44, // 5: chronik.metadata.v1.Question.unregister_broker:type_name -> chronik.metadata.v1.UnregisterBroker
+	45, // 6: chronik.metadata.v1.Question.expect_broker:type_name -> chronik.metadata.v1.ExpectBroker
 	9,  // 7: chronik.metadata.v1.Question.reassign_partition:type_name -> chronik.metadata.v1.ReassignPartitionRequest
-	45, // 8: chronik.metadata.v1.Question.reassign_partitions:type_name -> chronik.metadata.v1.ReassignPartitions
-	46, // 9: chronik.metadata.v1.Question.complete_reassignment:type_name -> chronik.metadata.v1.CompleteReassignment
+	46, // 8: chronik.metadata.v1.Question.reassign_partitions:type_name -> chronik.metadata.v1.ReassignPartitions
+	47, // 9: chronik.metadata.v1.Question.complete_reassignment:type_name -> chronik.metadata.v1.CompleteReassignment
 	10, // 10: chronik.metadata.v1.Question.drain:type_name -> chronik.metadata.v1.DrainRequest
 	14, // 11: chronik.metadata.v1.Question.rebalance:type_name -> chronik.metadata.v1.RebalanceRequest
-	47, // 12: chronik.metadata.v1.Question.allocate_producer_ids:type_name -> chronik.metadata.v1.AllocateProducerIds
-	15, // 13: chronik.metadata.v1.Question.describe_quorum:type_name -> chronik.metadata.v1.DescribeQuorumRequest
-	16, // 14: chronik.metadata.v1.Question.update_features:type_name -> chronik.metadata.v1.UpdateFeaturesRequest
-	18, // 15: chronik.metadata.v1.Question.create_acls:type_name -> chronik.metadata.v1.CreateAclsRequest
-	19, // 16: chronik.metadata.v1.Question.delete_acls:type_name -> chronik.metadata.v1.DeleteAclsRequest
+	48, // 12: chronik.metadata.v1.Question.allocate_producer_ids:type_name -> chronik.metadata.v1.AllocateProducerIds
+	16, // 13: chronik.metadata.v1.Question.describe_quorum:type_name -> chronik.metadata.v1.DescribeQuorumRequest
+	17, // 14: chronik.metadata.v1.Question.update_features:type_name -> chronik.metadata.v1.UpdateFeaturesRequest
+	19, // 15: chronik.metadata.v1.Question.create_acls:type_name -> chronik.metadata.v1.CreateAclsRequest
+	20, // 16: chronik.metadata.v1.Question.delete_acls:type_name -> chronik.metadata.v1.DeleteAclsRequest
 	12, // 17: chronik.metadata.v1.Question.succeed:type_name -> chronik.metadata.v1.SucceedRequest
 	2,  // 18: chronik.metadata.v1.Question.seat_witnesses:type_name -> chronik.metadata.v1.SeatWitnessesRequest
-	48, // 19: chronik.metadata.v1.Question.alter_credential:type_name -> chronik.metadata.v1.AlterCredential
-	20, // 20: chronik.metadata.v1.Question.alter_quota:type_name -> chronik.metadata.v1.AlterQuotaRequest
-	49, // 21: chronik.metadata.v1.Question.create_token:type_name -> chronik.metadata.v1.Token
-	21, // 22: chronik.metadata.v1.Question.limit_token:type_name -> chronik.metadata.v1.LimitTokenRequest
-	50, // 23: chronik.metadata.v1.Question.alter_members:type_name -> chronik.metadata.v1.AlterMembers
+	49, // 19: chronik.metadata.v1.Question.alter_credential:type_name -> chronik.metadata.v1.AlterCredential
+	21, // 20: chronik.metadata.v1.Question.alter_quota:type_name -> chronik.metadata.v1.AlterQuotaRequest
+	50, // 21: chronik.metadata.v1.Question.create_token:type_name -> chronik.metadata.v1.Token
+	22, // 22: chronik.metadata.v1.Question.limit_token:type_name -> chronik.metadata.v1.LimitTokenRequest
+	51, // 23: chronik.metadata.v1.Question.alter_members:type_name -> chronik.metadata.v1.AlterMembers
 	11, // 24: chronik.metadata.v1.Question.set_maintenance:type_name -> chronik.metadata.v1.MaintenanceRequest
-	51, // 25: chronik.metadata.v1.SeatWitnessesRequest.left:type_name -> chronik.metadata.v1.Seat
-	52, // 26: chronik.metadata.v1.CreateTopicRequest.assignments:type_name -> chronik.metadata.v1.Reassignment
-	5,  // 27: chronik.metadata.v1.CreateTopicRequest.configs:type_name -> chronik.metadata.v1.OptionalConfig
-	53, // 28: chronik.metadata.v1.CreatePartitionsRequest.assignments:type_name -> chronik.metadata.v1.Assignment
-	8,  // 29: chronik.metadata.v1.AlterConfigRequest.changes:type_name -> chronik.metadata.v1.ConfigChange
-	13, // 30: chronik.metadata.v1.SucceedRequest.partitions:type_name -> chronik.metadata.v1.PartitionSuccession
-	54, // 31: chronik.metadata.v1.PartitionSuccession.succession:type_name -> chronik.metadata.v1.Succession
-	17, // 32: chronik.metadata.v1.UpdateFeaturesRequest.updates:type_name -> chronik.metadata.v1.FeatureUpdate
-	55, // 33: chronik.metadata.v1.CreateAclsRequest.acls:type_name -> chronik.metadata.v1.Acl
-	23, // 34: chronik.metadata.v1.DeleteAclsRequest.filters:type_name -> chronik.metadata.v1.AclFilter
-	56, // 35: chronik.metadata.v1.AlterQuotaRequest.entity:type_name -> chronik.metadata.v1.EntityPart
-	22, // 36: chronik.metadata.v1.AlterQuotaRequest.limits:type_name -> chronik.metadata.v1.LimitChange
-	25, // 37: chronik.metadata.v1.Outcome.event:type_name -> chronik.metadata.v1.Event
-	38, // 38: chronik.metadata.v1.Outcome.quorum:type_name -> chronik.metadata.v1.Quorum
-	27, // 39: chronik.metadata.v1.Event.cluster_formed:type_name -> chronik.metadata.v1.ClusterFormed
-	28, // 40: chronik.metadata.v1.Event.broker_registered:type_name -> chronik.metadata.v1.BrokerRegistered
-	57, // 41: chronik.metadata.v1.Event.broker_unregistered:type_name -> chronik.metadata.v1.Broker
-	58, // 42: chronik.metadata.v1.Event.broker_expected:type_name -> chronik.metadata.v1.Expected
-	59, // 43: chronik.metadata.v1.Event.topic_created:type_name -> chronik.metadata.v1.Topic
-	59, // 44: chronik.metadata.v1.Event.topic_deleted:type_name -> chronik.metadata.v1.Topic
-	29, // 45: chronik.metadata.v1.Event.partitions_created:type_name -> chronik.metadata.v1.PartitionsCreated
-	59, // 46: chronik.metadata.v1.Event.topic_configured:type_name -> chronik.metadata.v1.Topic
-	30, // 47: chronik.metadata.v1.Event.broker_configured:type_name -> chronik.metadata.v1.BrokerConfigured
-	31, // 48: chronik.metadata.v1.Event.producer_ids_allocated:type_name -> chronik.metadata.v1.ProducerIdsAllocated
-	34, // 49: chronik.metadata.v1.Event.partitions_reassigned:type_name -> chronik.metadata.v1.PartitionsReassigned
-	37, // 50: chronik.metadata.v1.Event.reassignment_completed:type_name -> chronik.metadata.v1.ReassignmentCompleted
-	35, // 51: chronik.metadata.v1.Event.reassignments_planned:type_name -> chronik.metadata.v1.ReassignmentsPlanned
-	60, // 52: chronik.metadata.v1.Event.features_updated:type_name -> chronik.metadata.v1.UpdateFeatures
-	61, // 53: chronik.metadata.v1.Event.acls_altered:type_name -> chronik.metadata.v1.AlterAcls
-	33, // 54: chronik.metadata.v1.Event.credential_altered:type_name -> chronik.metadata.v1.CredentialAltered
-	62, // 55: chronik.metadata.v1.Event.quota_altered:type_name -> chronik.metadata.v1.Quota
-	32, // 56: chronik.metadata.v1.Event.tokens_altered:type_name -> chronik.metadata.v1.TokensAltered
-	50, // 57: chronik.metadata.v1.Event.members_altered:type_name -> chronik.metadata.v1.AlterMembers
-	26, // 58: chronik.metadata.v1.Event.placement_altered:type_name -> chronik.metadata.v1.PlacementAltered
-	57, // 59: chronik.metadata.v1.BrokerRegistered.broker:type_name -> chronik.metadata.v1.Broker
-	57, // 60: chronik.metadata.v1.BrokerRegistered.previous:type_name -> chronik.metadata.v1.Broker
-	59, // 61: chronik.metadata.v1.BrokerRegistered.topics:type_name -> chronik.metadata.v1.Topic
-	59, // 62: chronik.metadata.v1.PartitionsCreated.topic:type_name -> chronik.metadata.v1.Topic
-	59, // 63: chronik.metadata.v1.PartitionsReassigned.topic:type_name -> chronik.metadata.v1.Topic
-	36, // 64: chronik.metadata.v1.PartitionsReassigned.refounded:type_name -> chronik.metadata.v1.Refounded
-	36, // 65: chronik.metadata.v1.ReassignmentsPlanned.refounded:type_name -> chronik.metadata.v1.Refounded
-	59, // 66: chronik.metadata.v1.ReassignmentCompleted.topic:type_name -> chronik.metadata.v1.Topic
-	39, // 67: chronik.metadata.v1.Quorum.members:type_name -> chronik.metadata.v1.QuorumMember
-	0,  // 68: chronik.metadata.v1.Standing.state:type_name -> chronik.metadata.v1.State
-	41, // 69: chronik.metadata.v1.Standing.founders:type_name -> chronik.metadata.v1.Founder
-	70, // [70:70] is the sub-list for method output_type
-	70, // [70:70] is the sub-list for method input_type
-	70, // [70:70] is the sub-list for extension type_name
-	70, // [70:70] is the sub-list for extension extendee
-	0,  // [0:70] is the sub-list for field type_name
+	15, // 25: chronik.metadata.v1.Question.add_replicas:type_name -> chronik.metadata.v1.AddReplicasRequest
+	52, // 26: chronik.metadata.v1.SeatWitnessesRequest.left:type_name -> chronik.metadata.v1.Seat
+	53, // 27: chronik.metadata.v1.CreateTopicRequest.assignments:type_name -> chronik.metadata.v1.Reassignment
+	5,  // 28: chronik.metadata.v1.CreateTopicRequest.configs:type_name -> chronik.metadata.v1.OptionalConfig
+	54, // 29: chronik.metadata.v1.CreatePartitionsRequest.assignments:type_name -> chronik.metadata.v1.Assignment
+	8,  // 30: chronik.metadata.v1.AlterConfigRequest.changes:type_name -> chronik.metadata.v1.ConfigChange
+	13, // 31: chronik.metadata.v1.SucceedRequest.partitions:type_name -> chronik.metadata.v1.PartitionSuccession
+	55, // 32: chronik.metadata.v1.PartitionSuccession.succession:type_name -> chronik.metadata.v1.Succession
+	18, // 33: chronik.metadata.v1.UpdateFeaturesRequest.updates:type_name -> chronik.metadata.v1.FeatureUpdate
+	56, // 34: chronik.metadata.v1.CreateAclsRequest.acls:type_name -> chronik.metadata.v1.Acl
+	24, // 35: chronik.metadata.v1.DeleteAclsRequest.filters:type_name -> chronik.metadata.v1.AclFilter
+	57, // 36: chronik.metadata.v1.AlterQuotaRequest.entity:type_name -> chronik.metadata.v1.EntityPart
+	23, // 37: chronik.metadata.v1.AlterQuotaRequest.limits:type_name -> chronik.metadata.v1.LimitChange
+	26, // 38: chronik.metadata.v1.Outcome.event:type_name -> chronik.metadata.v1.Event
+	39, // 39: chronik.metadata.v1.Outcome.quorum:type_name -> chronik.metadata.v1.Quorum
+	28, // 40: chronik.metadata.v1.Event.cluster_formed:type_name -> chronik.metadata.v1.ClusterFormed
+	29, // 41: chronik.metadata.v1.Event.broker_registered:type_name -> chronik.metadata.v1.BrokerRegistered
+	58, // 42: chronik.metadata.v1.Event.broker_unregistered:type_name -> chronik.metadata.v1.Broker
+	59, // 43: chronik.metadata.v1.Event.broker_expected:type_name -> chronik.metadata.v1.Expected
+	60, // 44: chronik.metadata.v1.Event.topic_created:type_name -> chronik.metadata.v1.Topic
+	60, // 45: chronik.metadata.v1.Event.topic_deleted:type_name -> chronik.metadata.v1.Topic
+	30, // 46: chronik.metadata.v1.Event.partitions_created:type_name -> chronik.metadata.v1.PartitionsCreated
+	60, // 47: chronik.metadata.v1.Event.topic_configured:type_name -> chronik.metadata.v1.Topic
+	31, // 48: chronik.metadata.v1.Event.broker_configured:type_name -> chronik.metadata.v1.BrokerConfigured
+	32, // 49: chronik.metadata.v1.Event.producer_ids_allocated:type_name -> chronik.metadata.v1.ProducerIdsAllocated
+	35, // 50: chronik.metadata.v1.Event.partitions_reassigned:type_name -> chronik.metadata.v1.PartitionsReassigned
+	38, // 51: chronik.metadata.v1.Event.reassignment_completed:type_name -> chronik.metadata.v1.ReassignmentCompleted
+	36, // 52: chronik.metadata.v1.Event.reassignments_planned:type_name -> chronik.metadata.v1.ReassignmentsPlanned
+	61, // 53: chronik.metadata.v1.Event.features_updated:type_name -> chronik.metadata.v1.UpdateFeatures
+	62, // 54: chronik.metadata.v1.Event.acls_altered:type_name -> chronik.metadata.v1.AlterAcls
+	34, // 55: chronik.metadata.v1.Event.credential_altered:type_name -> chronik.metadata.v1.CredentialAltered
+	63, // 56: chronik.metadata.v1.Event.quota_altered:type_name -> chronik.metadata.v1.Quota
+	33, // 57: chronik.metadata.v1.Event.tokens_altered:type_name -> chronik.metadata.v1.TokensAltered
+	51, // 58: chronik.metadata.v1.Event.members_altered:type_name -> chronik.metadata.v1.AlterMembers
+	27, // 59: chronik.metadata.v1.Event.placement_altered:type_name -> chronik.metadata.v1.PlacementAltered
+	58, // 60: chronik.metadata.v1.BrokerRegistered.broker:type_name -> chronik.metadata.v1.Broker
+	58, // 61: chronik.metadata.v1.BrokerRegistered.previous:type_name -> chronik.metadata.v1.Broker
+	60, // 62: chronik.metadata.v1.BrokerRegistered.topics:type_name -> chronik.metadata.v1.Topic
+	60, // 63: chronik.metadata.v1.PartitionsCreated.topic:type_name -> chronik.metadata.v1.Topic
+	60, // 64: chronik.metadata.v1.PartitionsReassigned.topic:type_name -> chronik.metadata.v1.Topic
+	37, // 65: chronik.metadata.v1.PartitionsReassigned.refounded:type_name -> chronik.metadata.v1.Refounded
+	37, // 66: chronik.metadata.v1.ReassignmentsPlanned.refounded:type_name -> chronik.metadata.v1.Refounded
+	60, // 67: chronik.metadata.v1.ReassignmentCompleted.topic:type_name -> chronik.metadata.v1.Topic
+	40, // 68: chronik.metadata.v1.Quorum.members:type_name -> chronik.metadata.v1.QuorumMember
+	0,  // 69: chronik.metadata.v1.Standing.state:type_name -> chronik.metadata.v1.State
+	42, // 70: chronik.metadata.v1.Standing.founders:type_name -> chronik.metadata.v1.Founder
+	71, // [71:71] is the sub-list for method output_type
+	71, // [71:71] is the sub-list for method input_type
+	71, // [71:71] is the sub-list for extension type_name
+	71, // [71:71] is the sub-list for extension extendee
+	0,  // [0:71] is the sub-list for field type_name
 }
 
 func init() { file_forward_proto_init() }
@@ -3884,11 +3949,12 @@ func file_forward_proto_init() {
 		(*Question_CancelDrain)(nil),
 		(*Question_SetMaintenance)(nil),
 		(*Question_SetAutomaticMoves)(nil),
+		(*Question_AddReplicas)(nil),
 	}
 	file_forward_proto_msgTypes[1].OneofWrappers = []any{}
 	file_forward_proto_msgTypes[4].OneofWrappers = []any{}
-	file_forward_proto_msgTypes[22].OneofWrappers = []any{}
-	file_forward_proto_msgTypes[24].OneofWrappers = []any{
+	file_forward_proto_msgTypes[23].OneofWrappers = []any{}
+	file_forward_proto_msgTypes[25].OneofWrappers = []any{
 		(*Event_ClusterFormed)(nil),
 		(*Event_BrokerRegistered)(nil),
 		(*Event_BrokerUnregistered)(nil),
@@ -3918,7 +3984,7 @@ func file_forward_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_forward_proto_rawDesc), len(file_forward_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   41,
+			NumMessages:   42,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -2365,8 +2365,10 @@ type AlterPlacement struct {
 	AutomaticMoves *uint32                `protobuf:"varint,2,opt,name=automatic_moves,json=automaticMoves,proto3,oneof" json:"automatic_moves,omitempty"` // an image.AutomaticMoves
 	Balancing      *uint32                `protobuf:"varint,3,opt,name=balancing,proto3,oneof" json:"balancing,omitempty"`                                 // an image.Balancing
 	Unpin          bool                   `protobuf:"varint,4,opt,name=unpin,proto3" json:"unpin,omitempty"`                                               // all partitions may be moved again
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// Replication factors to grow to, by topic. The empty name stands for all other topics. Since format 10.
+	DesiredReplicas map[string]int32 `protobuf:"bytes,5,rep,name=desired_replicas,json=desiredReplicas,proto3" json:"desired_replicas,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *AlterPlacement) Reset() {
@@ -2425,6 +2427,13 @@ func (x *AlterPlacement) GetUnpin() bool {
 		return x.Unpin
 	}
 	return false
+}
+
+func (x *AlterPlacement) GetDesiredReplicas() map[string]int32 {
+	if x != nil {
+		return x.DesiredReplicas
+	}
+	return nil
 }
 
 // NodeChange replaces the state of a registered broker.
@@ -3133,23 +3142,24 @@ func (x *Topic) GetConfigs() []*Config {
 
 // Partition is a partition with the Raft replicas that hold it.
 type Partition struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Group         uint64                 `protobuf:"varint,1,opt,name=group,proto3" json:"group,omitempty"`
-	Replicas      []uint64               `protobuf:"varint,2,rep,packed,name=replicas,proto3" json:"replicas,omitempty"`
-	Founders      []uint64               `protobuf:"varint,3,rep,packed,name=founders,proto3" json:"founders,omitempty"`                      // what the Raft group began with; empty if that is `replicas`
-	Adding        []uint64               `protobuf:"varint,4,rep,packed,name=adding,proto3" json:"adding,omitempty"`                          // of `replicas`, while it is reassigned
-	Removing      []uint64               `protobuf:"varint,5,rep,packed,name=removing,proto3" json:"removing,omitempty"`                      // of `replicas`, while it is reassigned
-	NextAddition  uint32                 `protobuf:"varint,6,opt,name=next_addition,json=nextAddition,proto3" json:"next_addition,omitempty"` // 0 stands for 1
-	Aborted       []uint64               `protobuf:"varint,7,rep,packed,name=aborted,proto3" json:"aborted,omitempty"`                        // of `removing`, those that were to be added by a reassignment that was changed
-	Lost          []uint64               `protobuf:"varint,8,rep,packed,name=lost,proto3" json:"lost,omitempty"`                              // of `removing`, those that will never come back
-	Former        []uint64               `protobuf:"varint,9,rep,packed,name=former,proto3" json:"former,omitempty"`                          // groups that the partition had before, the newest first
-	Witness       uint64                 `protobuf:"varint,10,opt,name=witness,proto3" json:"witness,omitempty"`                              // voter without data, which is none of `replicas`; 0 for none
-	Dismissed     []uint64               `protobuf:"varint,11,rep,packed,name=dismissed,proto3" json:"dismissed,omitempty"`                   // earlier witnesses that the group may still count on
-	Epoch         uint64                 `protobuf:"varint,12,opt,name=epoch,proto3" json:"epoch,omitempty"`                                  // this field and the following ones since format 8
-	Pinned        bool                   `protobuf:"varint,13,opt,name=pinned,proto3" json:"pinned,omitempty"`
-	Reason        uint32                 `protobuf:"varint,14,opt,name=reason,proto3" json:"reason,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	Group           uint64                 `protobuf:"varint,1,opt,name=group,proto3" json:"group,omitempty"`
+	Replicas        []uint64               `protobuf:"varint,2,rep,packed,name=replicas,proto3" json:"replicas,omitempty"`
+	Founders        []uint64               `protobuf:"varint,3,rep,packed,name=founders,proto3" json:"founders,omitempty"`                      // what the Raft group began with; empty if that is `replicas`
+	Adding          []uint64               `protobuf:"varint,4,rep,packed,name=adding,proto3" json:"adding,omitempty"`                          // of `replicas`, while it is reassigned
+	Removing        []uint64               `protobuf:"varint,5,rep,packed,name=removing,proto3" json:"removing,omitempty"`                      // of `replicas`, while it is reassigned
+	NextAddition    uint32                 `protobuf:"varint,6,opt,name=next_addition,json=nextAddition,proto3" json:"next_addition,omitempty"` // 0 stands for 1
+	Aborted         []uint64               `protobuf:"varint,7,rep,packed,name=aborted,proto3" json:"aborted,omitempty"`                        // of `removing`, those that were to be added by a reassignment that was changed
+	Lost            []uint64               `protobuf:"varint,8,rep,packed,name=lost,proto3" json:"lost,omitempty"`                              // of `removing`, those that will never come back
+	Former          []uint64               `protobuf:"varint,9,rep,packed,name=former,proto3" json:"former,omitempty"`                          // groups that the partition had before, the newest first
+	Witness         uint64                 `protobuf:"varint,10,opt,name=witness,proto3" json:"witness,omitempty"`                              // voter without data, which is none of `replicas`; 0 for none
+	Dismissed       []uint64               `protobuf:"varint,11,rep,packed,name=dismissed,proto3" json:"dismissed,omitempty"`                   // earlier witnesses that the group may still count on
+	Epoch           uint64                 `protobuf:"varint,12,opt,name=epoch,proto3" json:"epoch,omitempty"`                                  // this field and the following ones since format 8
+	Pinned          bool                   `protobuf:"varint,13,opt,name=pinned,proto3" json:"pinned,omitempty"`
+	Reason          uint32                 `protobuf:"varint,14,opt,name=reason,proto3" json:"reason,omitempty"`
+	DesiredReplicas int32                  `protobuf:"varint,15,opt,name=desired_replicas,json=desiredReplicas,proto3" json:"desired_replicas,omitempty"` // since format 10
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Partition) Reset() {
@@ -3276,6 +3286,13 @@ func (x *Partition) GetPinned() bool {
 func (x *Partition) GetReason() uint32 {
 	if x != nil {
 		return x.Reason
+	}
+	return 0
+}
+
+func (x *Partition) GetDesiredReplicas() int32 {
+	if x != nil {
+		return x.DesiredReplicas
 	}
 	return 0
 }
@@ -3744,12 +3761,16 @@ const file_metadata_proto_rawDesc = "" +
 	"\x06broker\x18\x02 \x01(\x05H\x00R\x06broker\x88\x01\x01\x12\x12\n" +
 	"\x04left\x18\x03 \x03(\x04R\x04left\x12\x18\n" +
 	"\adismiss\x18\x04 \x01(\bR\adismissB\t\n" +
-	"\a_broker\"\xd0\x01\n" +
+	"\a_broker\"\xf9\x02\n" +
 	"\x0eAlterPlacement\x125\n" +
 	"\x05nodes\x18\x01 \x03(\v2\x1f.chronik.metadata.v1.NodeChangeR\x05nodes\x12,\n" +
 	"\x0fautomatic_moves\x18\x02 \x01(\rH\x00R\x0eautomaticMoves\x88\x01\x01\x12!\n" +
 	"\tbalancing\x18\x03 \x01(\rH\x01R\tbalancing\x88\x01\x01\x12\x14\n" +
-	"\x05unpin\x18\x04 \x01(\bR\x05unpinB\x12\n" +
+	"\x05unpin\x18\x04 \x01(\bR\x05unpin\x12c\n" +
+	"\x10desired_replicas\x18\x05 \x03(\v28.chronik.metadata.v1.AlterPlacement.DesiredReplicasEntryR\x0fdesiredReplicas\x1aB\n" +
+	"\x14DesiredReplicasEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x05R\x05value:\x028\x01B\x12\n" +
 	"\x10_automatic_movesB\f\n" +
 	"\n" +
 	"_balancing\"R\n" +
@@ -3819,7 +3840,7 @@ const file_metadata_proto_rawDesc = "" +
 	"\n" +
 	"partitions\x18\x03 \x03(\v2\x1e.chronik.metadata.v1.PartitionR\n" +
 	"partitions\x125\n" +
-	"\aconfigs\x18\x04 \x03(\v2\x1b.chronik.metadata.v1.ConfigR\aconfigs\"\xf6\x02\n" +
+	"\aconfigs\x18\x04 \x03(\v2\x1b.chronik.metadata.v1.ConfigR\aconfigs\"\xa1\x03\n" +
 	"\tPartition\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\x04R\x05group\x12\x1a\n" +
 	"\breplicas\x18\x02 \x03(\x04R\breplicas\x12\x1a\n" +
@@ -3835,7 +3856,8 @@ const file_metadata_proto_rawDesc = "" +
 	"\tdismissed\x18\v \x03(\x04R\tdismissed\x12\x14\n" +
 	"\x05epoch\x18\f \x01(\x04R\x05epoch\x12\x16\n" +
 	"\x06pinned\x18\r \x01(\bR\x06pinned\x12\x16\n" +
-	"\x06reason\x18\x0e \x01(\rR\x06reason\"2\n" +
+	"\x06reason\x18\x0e \x01(\rR\x06reason\x12)\n" +
+	"\x10desired_replicas\x18\x0f \x01(\x05R\x0fdesiredReplicas\"2\n" +
 	"\x06Config\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value\"^\n" +
@@ -3869,7 +3891,7 @@ func file_metadata_proto_rawDescGZIP() []byte {
 }
 
 var file_metadata_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_metadata_proto_msgTypes = make([]protoimpl.MessageInfo, 48)
+var file_metadata_proto_msgTypes = make([]protoimpl.MessageInfo, 49)
 var file_metadata_proto_goTypes = []any{
 	(Resource)(0),                // 0: chronik.metadata.v1.Resource
 	(*Command)(nil),              // 1: chronik.metadata.v1.Command
@@ -3920,6 +3942,7 @@ var file_metadata_proto_goTypes = []any{
 	nil,                          // 46: chronik.metadata.v1.FormCluster.FeaturesEntry
 	nil,                          // 47: chronik.metadata.v1.CreateTopic.ConfigsEntry
 	nil,                          // 48: chronik.metadata.v1.AlterConfig.SetEntry
+	nil,                          // 49: chronik.metadata.v1.AlterPlacement.DesiredReplicasEntry
 }
 var file_metadata_proto_depIdxs = []int32{
 	2,  // 0: chronik.metadata.v1.Command.form_cluster:type_name -> chronik.metadata.v1.FormCluster
@@ -3965,35 +3988,36 @@ var file_metadata_proto_depIdxs = []int32{
 	27, // 40: chronik.metadata.v1.Reassignment.succession:type_name -> chronik.metadata.v1.Succession
 	30, // 41: chronik.metadata.v1.SeatWitnesses.seats:type_name -> chronik.metadata.v1.Seat
 	32, // 42: chronik.metadata.v1.AlterPlacement.nodes:type_name -> chronik.metadata.v1.NodeChange
-	33, // 43: chronik.metadata.v1.NodeChange.state:type_name -> chronik.metadata.v1.NodeState
-	35, // 44: chronik.metadata.v1.ExpectBroker.broker:type_name -> chronik.metadata.v1.Expected
-	37, // 45: chronik.metadata.v1.Snapshot.brokers:type_name -> chronik.metadata.v1.Broker
-	39, // 46: chronik.metadata.v1.Snapshot.topics:type_name -> chronik.metadata.v1.Topic
-	41, // 47: chronik.metadata.v1.Snapshot.default_configs:type_name -> chronik.metadata.v1.Config
-	42, // 48: chronik.metadata.v1.Snapshot.broker_configs:type_name -> chronik.metadata.v1.BrokerConfigs
-	45, // 49: chronik.metadata.v1.Snapshot.features:type_name -> chronik.metadata.v1.Feature
-	35, // 50: chronik.metadata.v1.Snapshot.expected:type_name -> chronik.metadata.v1.Expected
-	38, // 51: chronik.metadata.v1.Snapshot.retired:type_name -> chronik.metadata.v1.Retired
-	43, // 52: chronik.metadata.v1.Snapshot.group_configs:type_name -> chronik.metadata.v1.GroupConfigs
-	15, // 53: chronik.metadata.v1.Snapshot.acls:type_name -> chronik.metadata.v1.Acl
-	19, // 54: chronik.metadata.v1.Snapshot.credentials:type_name -> chronik.metadata.v1.Credential
-	20, // 55: chronik.metadata.v1.Snapshot.quotas:type_name -> chronik.metadata.v1.Quota
-	24, // 56: chronik.metadata.v1.Snapshot.tokens:type_name -> chronik.metadata.v1.Token
-	44, // 57: chronik.metadata.v1.Snapshot.client_metrics:type_name -> chronik.metadata.v1.ClientMetrics
-	17, // 58: chronik.metadata.v1.Snapshot.members:type_name -> chronik.metadata.v1.Member
-	6,  // 59: chronik.metadata.v1.Broker.endpoints:type_name -> chronik.metadata.v1.Endpoint
-	4,  // 60: chronik.metadata.v1.Broker.features:type_name -> chronik.metadata.v1.FeatureRange
-	33, // 61: chronik.metadata.v1.Broker.state:type_name -> chronik.metadata.v1.NodeState
-	40, // 62: chronik.metadata.v1.Topic.partitions:type_name -> chronik.metadata.v1.Partition
-	41, // 63: chronik.metadata.v1.Topic.configs:type_name -> chronik.metadata.v1.Config
-	41, // 64: chronik.metadata.v1.BrokerConfigs.configs:type_name -> chronik.metadata.v1.Config
-	41, // 65: chronik.metadata.v1.GroupConfigs.configs:type_name -> chronik.metadata.v1.Config
-	41, // 66: chronik.metadata.v1.ClientMetrics.configs:type_name -> chronik.metadata.v1.Config
-	67, // [67:67] is the sub-list for method output_type
-	67, // [67:67] is the sub-list for method input_type
-	67, // [67:67] is the sub-list for extension type_name
-	67, // [67:67] is the sub-list for extension extendee
-	0,  // [0:67] is the sub-list for field type_name
+	49, // 43: chronik.metadata.v1.AlterPlacement.desired_replicas:type_name -> chronik.metadata.v1.AlterPlacement.DesiredReplicasEntry
+	33, // 44: chronik.metadata.v1.NodeChange.state:type_name -> chronik.metadata.v1.NodeState
+	35, // 45: chronik.metadata.v1.ExpectBroker.broker:type_name -> chronik.metadata.v1.Expected
+	37, // 46: chronik.metadata.v1.Snapshot.brokers:type_name -> chronik.metadata.v1.Broker
+	39, // 47: chronik.metadata.v1.Snapshot.topics:type_name -> chronik.metadata.v1.Topic
+	41, // 48: chronik.metadata.v1.Snapshot.default_configs:type_name -> chronik.metadata.v1.Config
+	42, // 49: chronik.metadata.v1.Snapshot.broker_configs:type_name -> chronik.metadata.v1.BrokerConfigs
+	45, // 50: chronik.metadata.v1.Snapshot.features:type_name -> chronik.metadata.v1.Feature
+	35, // 51: chronik.metadata.v1.Snapshot.expected:type_name -> chronik.metadata.v1.Expected
+	38, // 52: chronik.metadata.v1.Snapshot.retired:type_name -> chronik.metadata.v1.Retired
+	43, // 53: chronik.metadata.v1.Snapshot.group_configs:type_name -> chronik.metadata.v1.GroupConfigs
+	15, // 54: chronik.metadata.v1.Snapshot.acls:type_name -> chronik.metadata.v1.Acl
+	19, // 55: chronik.metadata.v1.Snapshot.credentials:type_name -> chronik.metadata.v1.Credential
+	20, // 56: chronik.metadata.v1.Snapshot.quotas:type_name -> chronik.metadata.v1.Quota
+	24, // 57: chronik.metadata.v1.Snapshot.tokens:type_name -> chronik.metadata.v1.Token
+	44, // 58: chronik.metadata.v1.Snapshot.client_metrics:type_name -> chronik.metadata.v1.ClientMetrics
+	17, // 59: chronik.metadata.v1.Snapshot.members:type_name -> chronik.metadata.v1.Member
+	6,  // 60: chronik.metadata.v1.Broker.endpoints:type_name -> chronik.metadata.v1.Endpoint
+	4,  // 61: chronik.metadata.v1.Broker.features:type_name -> chronik.metadata.v1.FeatureRange
+	33, // 62: chronik.metadata.v1.Broker.state:type_name -> chronik.metadata.v1.NodeState
+	40, // 63: chronik.metadata.v1.Topic.partitions:type_name -> chronik.metadata.v1.Partition
+	41, // 64: chronik.metadata.v1.Topic.configs:type_name -> chronik.metadata.v1.Config
+	41, // 65: chronik.metadata.v1.BrokerConfigs.configs:type_name -> chronik.metadata.v1.Config
+	41, // 66: chronik.metadata.v1.GroupConfigs.configs:type_name -> chronik.metadata.v1.Config
+	41, // 67: chronik.metadata.v1.ClientMetrics.configs:type_name -> chronik.metadata.v1.Config
+	68, // [68:68] is the sub-list for method output_type
+	68, // [68:68] is the sub-list for method input_type
+	68, // [68:68] is the sub-list for extension type_name
+	68, // [68:68] is the sub-list for extension extendee
+	0,  // [0:68] is the sub-list for field type_name
 }
 
 func init() { file_metadata_proto_init() }
@@ -4032,7 +4056,7 @@ func file_metadata_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_metadata_proto_rawDesc), len(file_metadata_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   48,
+			NumMessages:   49,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

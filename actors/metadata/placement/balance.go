@@ -58,7 +58,7 @@ func (m *model) balance() image.Balancing {
 // does not wait for the latter, and leaves out the nodes that are not usable.
 func (m *model) steady(requested bool) bool {
 	return !slices.ContainsFunc(m.nodes, func(n *node) bool {
-		settled := n.usable() && n.For >= SettleTime || n.Failed || n.State == image.Draining
+		settled := n.usable() && n.For >= SettleTime || n.Failed || n.excluded || n.State == image.Draining
 		return n.usable() && !n.Measured || !settled && !requested
 	})
 }

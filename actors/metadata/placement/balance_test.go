@@ -2,7 +2,6 @@ package placement_test
 
 import (
 	"math/rand/v2"
-	"slices"
 	"testing"
 	"time"
 
@@ -127,17 +126,6 @@ func TestThirdNodeGetsReplicasOfPartitionsWithTwo(t *testing.T) {
 	c.join("-")
 	if c.settle(); c.shares()[3].replicas != 20 || c.image.AssignedTo(1) != (image.Assigned{Replicas: 20, Witnesses: 10}) {
 		t.Errorf("node 3 has %+v, and node 1 %+v", c.shares()[3], c.image.AssignedTo(1))
-	}
-}
-
-func TestReplicationIsRaisedWhileTheBalancingRuns(t *testing.T) {
-	c := newCluster(t, "-")
-	c.create(9, 1, oneGiB)
-	c.join("--")
-	c.round()
-	moves := placement.RaiseReplication(c.input(), func(string) int { return 3 })
-	if len(moves) != 9 || slices.ContainsFunc(moves, func(m placement.Move) bool { return len(m.To) != 3 }) {
-		t.Errorf("got %+v", moves)
 	}
 }
 

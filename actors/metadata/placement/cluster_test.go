@@ -14,6 +14,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/features"
+	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/actors/metadata/placement"
 	"github.com/chronik-go/chronik/storage/wal"
 )
@@ -39,7 +40,7 @@ type cluster struct {
 
 // newCluster has a broker for each letter, which names its rack. A dash stands for no rack.
 func newCluster(t testing.TB, racks string) *cluster {
-	planner, err := controller.NewPlanner(1, nil, rand.NewChaCha8([32]byte{}))
+	planner, err := controller.NewPlanner(1, unconfigured, rand.NewChaCha8([32]byte{}))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -142,7 +143,8 @@ func (c *cluster) input() placement.Input {
 	}
 	in := placement.Input{
 		Image: c.image, Nodes: map[int32]placement.Node{}, Settings: c.settings, Observed: c.observed,
-		Load: func(group wal.GroupID) placement.Load { return c.loads[group] },
+		Configs: kafkaconfig.LayersOf(c.image, 1, unconfigured, nil),
+		Load:    func(group wal.GroupID) placement.Load { return c.loads[group] },
 	}
 	for id, s := range c.shares() {
 		node := placement.Node{For: c.down[id]}

@@ -14,6 +14,7 @@
 //
 //	failures.go   finds the nodes that have been unreachable for too long
 //	evacuate.go   replaces the replicas on failed and draining nodes
+//	growth.go     adds the replicas that internal topics lack, or that an operator has asked for
 //	racks.go      moves replicas out of a rack that holds the quorum of their partition
 //	witnesses.go  assigns missing witnesses, and moves those on the wrong node or rack
 //	disks.go      moves replicas off disks that are too full

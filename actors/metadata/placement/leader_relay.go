@@ -19,6 +19,9 @@ func (b *balancer) relay() bool {
 		}
 		for at, first := range b.candidatesOf(from) {
 			for _, via := range first.replicas[1:] {
+				if via.excluded {
+					continue
+				}
 				if next, to := b.secondMove(from, via, first); to != nil {
 					b.take(from, at, via)
 					b.take(via, slices.Index(b.candidates[via], next), to)
@@ -47,7 +50,7 @@ func (b *balancer) secondMove(from, via *node, first *partition) (second *partit
 			if n == from {
 				change = growth(from, passed-given, 0)
 			}
-			if change += growth(via, given-passed, 0); change < least {
+			if change += growth(via, given-passed, 0); change < least && !n.excluded {
 				least, second, to = change, p, n
 			}
 		}

@@ -54,6 +54,7 @@ type partition struct {
 	witness  *node   // nil if there is none, or if its broker was unregistered
 	move     int     // 1 + the index of its move; 0 if it has none
 	deferred bool    // its move depends on others of the plan, and starts in a later round
+	grows    bool    // its move adds missing replicas
 }
 
 func newModel(in Input, limit int) *model {
@@ -151,14 +152,15 @@ func (n *node) eligible() bool {
 // down reports whether a node has been unavailable for longer than a restart takes.
 func (n *node) down() bool { return !n.Available && n.For >= SettleTime }
 
-// movable reports whether a partition may move for the sake of racks, disks or balance.
+// movable reports whether a partition may move for the sake of racks, disks or balance. A replica on an
+// excluded node does not prevent that, because the exclusion may never end.
 func (p *partition) movable() bool {
 	for _, n := range p.replicas {
-		if !n.usable() {
+		if !n.Available || n.State != image.Active {
 			return false
 		}
 	}
-	return !p.Pinned && len(p.Adding) == 0 && len(p.Removing) == 0 && p.CanMove()
+	return !p.Pinned && !p.grows && len(p.Adding) == 0 && len(p.Removing) == 0 && p.CanMove()
 }
 
 // hostsWitness reports whether a node has the witness of the partition, or one that has yet to leave.

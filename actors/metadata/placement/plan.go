@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
@@ -11,6 +12,8 @@ import (
 type Input struct {
 	Image *image.Image
 	Nodes map[int32]Node
+	// Configs are those of the controller, and have the default replication factors.
+	Configs kafkaconfig.Layers
 	// Load describes a partition. If it is nil, all partitions are empty and led by their preferred leaders.
 	Load func(wal.GroupID) Load
 	// Observed is how long the traffic has been measured.
@@ -95,7 +98,9 @@ type Findings struct {
 type Obstacle struct {
 	Node int32  `json:"node_id"`
 	Text string `json:"text"`
-	Disk bool   `json:"disk,omitempty"` // a disk stays too full; otherwise a repair or a drain is blocked
+	Disk bool   `json:"disk,omitempty"` // a disk stays too full; otherwise moves are blocked
+	// Growth is set if partitions do not get their missing replicas. Node is -1 then.
+	Growth bool `json:"growth,omitempty"`
 }
 
 // Plan is the result of one round.
@@ -111,6 +116,7 @@ func Reconcile(in Input) Plan {
 	m := newModel(in, MaxMoves)
 	m.findFailures()
 	m.evacuate()
+	m.grow()
 	if m.improves() {
 		m.spreadOverRacks()
 	}
@@ -130,23 +136,6 @@ func RebalanceAtOnce(in Input) []Move {
 	m.replicaBalancer(otherRack).run()
 	m.replicaBalancer(sameNode).run()
 	m.leaderBalancer().run()
-	return m.moves
-}
-
-// RaiseReplication returns the moves that give each partition the replication factor of its topic, as far as
-// there are brokers for it. It skips partitions that are being reassigned by hand.
-func RaiseReplication(in Input, factor func(topic string) int) []Move {
-	m := newModel(in, in.Image.PartitionCount()+1)
-	for p := range m.each {
-		if p.Reassigning() && p.Reason == image.ByHand {
-			continue
-		}
-		for range factor(p.topic.Name) - len(p.replicas) {
-			if to := m.destination(p, nil, (*node).usable); to != nil {
-				m.replace(p, nil, to, image.ByHand)
-			}
-		}
-	}
 	return m.moves
 }
 

@@ -28,7 +28,8 @@ type member struct {
 	image.Assigned
 	at, rack int
 	running  bool
-	taken    int // replicas or witnesses that it gets in this request
+	excluded bool // it leads nothing, and gets a replica only if there are too few other brokers
+	taken    int  // replicas or witnesses that it gets in this request
 }
 
 // NewRing returns the ring of the brokers of an image.
@@ -39,7 +40,7 @@ func NewRing(i *image.Image, running func(*image.Broker) bool) *Ring {
 	for at, rack := range rackNumbers(brokers) {
 		broker := brokers[at]
 		one := &member{Broker: broker, at: turns[broker.Rack], rack: rack, running: running(broker)}
-		one.Assigned = i.AssignedTo(broker.ID)
+		one.Assigned, one.excluded = i.AssignedTo(broker.ID), i.Excluded(broker.ID)
 		r.members = append(r.members, one)
 		turns[broker.Rack]++
 	}
@@ -49,6 +50,7 @@ func NewRing(i *image.Image, running func(*image.Broker) bool) *Ring {
 	var inMaintenance []*member
 	for at, one := range r.members {
 		switch one.at = at; {
+		case one.excluded:
 		case one.running && one.State == image.Active:
 			r.leaders = append(r.leaders, one)
 		case one.running:
@@ -64,7 +66,7 @@ func NewRing(i *image.Image, running func(*image.Broker) bool) *Ring {
 // Len returns the highest possible replication factor.
 func (r *Ring) Len() int { return len(r.members) }
 
-// HasLeader reports whether a broker of the ring is running.
+// HasLeader reports whether a broker of the ring is running and may lead.
 func (r *Ring) HasLeader() bool { return len(r.leaders) > 0 }
 
 // Place returns the brokers of count new partitions, the preferred leader first. It requires HasLeader, and
@@ -112,9 +114,9 @@ func (r *Ring) next(index int, chosen []*member, voters int, witness bool) (best
 	// The followers of a leader change with each round, so that many brokers share its load when it stops.
 	others := max(len(r.members)-1, 1)
 	shift := (r.position + index) / len(r.members) % others
-	var bestRank [7]int
+	var bestRank [8]int
 	for _, one := range r.members {
-		if slices.Contains(chosen, one) {
+		if slices.Contains(chosen, one) || witness && one.excluded {
 			continue
 		}
 		inRack := 0
@@ -126,6 +128,7 @@ func (r *Ring) next(index int, chosen []*member, voters int, witness bool) (best
 			load = one.Witnesses + one.taken
 		}
 		rank := [...]int{
+			oneIf(one.excluded),
 			oneIf(!one.running && one.Failed), oneIf(!one.running && holdsQuorum(down+1, voters)), inRack,
 			oneIf(!one.running), max(one.taken+1-r.quota, 0), load,
 			(r.distance(chosen[0], one) - 1 - shift + others) % others,

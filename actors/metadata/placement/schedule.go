@@ -4,10 +4,12 @@ import (
 	"slices"
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 )
 
 // schedule marks the moves that start now. A node sends or receives at most Settings.MovesPerNode replicas at
-// a time, and balancing uses only half of that, so that a repair need not wait for it.
+// a time, and balancing and the growth of users' topics use only half of that, so that a repair need not
+// wait for them.
 func (m *model) schedule() {
 	busy := m.runningMoves()
 	// Repairs go first, because their partitions have fewer copies than they should.
@@ -58,7 +60,12 @@ func (m *model) starts(move *Move, p *partition, busy map[*node]int) bool {
 		return slices.ContainsFunc(p.Brokers(), func(id int32) bool { return m.byID[id].forced() })
 	}
 	limit, leader := m.MovesPerNode, m.byID[p.Leader]
-	if move.Reason == image.ForBalance {
+	grows := move.Reason == image.ForGrowth && len(p.Adding) == 0
+	unmeasured := func(n *node) bool { return !n.Measured } // A node that has just joined may have no room.
+	if grows && (busy[leader]+len(receivers) > limit || slices.ContainsFunc(receivers, unmeasured)) {
+		return false
+	}
+	if move.Reason == image.ForBalance || grows && !kafkaconfig.GrowsWithCluster(p.topic.Name) {
 		limit = (limit + 1) / 2
 	}
 	// The correction of a running move does not wait, because that move may be what the nodes are busy with.

@@ -24,6 +24,7 @@
 //	POST /admin/maintenance   {"node_id": 4, "on": true}; intents.go has this and the related changes
 //	POST /admin/rebalance     spreads replicas and leaders evenly
 //	POST /admin/raise-copies  adds replicas to partitions that have fewer than replication_factor
+//	POST /admin/add-replicas  does that for the topics that it names
 //	POST /admin/clients/kill  {"user": "ann"} closes connections, and answers with them; see KillClients
 //	POST /admin/found         {"without": [3]} bootstraps a new cluster although some of its nodes are missing
 //

@@ -54,8 +54,12 @@ type Rebalance struct {
 }
 
 // AddReplicas adds replicas to the partitions that have fewer than the configured replication factor. The
-// request returns once the reassignments are planned. Status.Reassigning counts those that remain.
-type AddReplicas struct{}
+// request returns once it is stored. Status.Growing counts the partitions that remain.
+type AddReplicas struct {
+	// Topics limits the request. It has a route of its own, because an older version ignores the body and
+	// would copy all topics.
+	Topics []string `json:"topics,omitempty"`
+}
 
 // Bootstrap bootstraps a cluster without some of the configured initial voters, for which the other nodes
 // would wait. It is refused once a cluster exists.
@@ -183,9 +187,24 @@ func rebalanceKeepingManual(o Options) http.HandlerFunc {
 	}
 }
 
+const growthBegun = "partitions are getting their missing replicas"
+
+func addReplicasToTopics(o Options) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		var request AddReplicas
+		switch {
+		case !read(w, r, &request):
+		case len(request.Topics) == 0:
+			writeJSON(w, http.StatusBadRequest, Changed{Message: "topics: names no topic"})
+		default:
+			o.answer(w, r, request, nil, growthBegun)
+		}
+	}
+}
+
 func addReplicas(o Options) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		o.answer(w, r, AddReplicas{}, nil, "partitions are getting their missing replicas")
+		o.answer(w, r, AddReplicas{}, nil, growthBegun)
 	}
 }
 

@@ -46,6 +46,7 @@ func TestChangesReachTheClusterAsTheyWereAsked(t *testing.T) {
 		{"/admin/maintenance", `{"node_id": 0, "on": true}`, "node 0 is in", Maintenance{ID: new(int32), On: new(true)}},
 		{"/admin/automatic-moves", `{"on": false}`, "are off", AutomaticMoves{On: new(false)}},
 		{"/admin/raise-copies", "", "missing replicas", AddReplicas{}},
+		{"/admin/add-replicas", `{"topics": ["a"]}`, "missing replicas", AddReplicas{Topics: []string{"a"}}},
 		{"/admin/found", `{"without": [3, 4]}`, "being bootstrapped without 3 4", Bootstrap{Without: []int32{3, 4}}},
 	} {
 		got = nil

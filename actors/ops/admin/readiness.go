@@ -78,6 +78,11 @@ func readyz(options Options) http.HandlerFunc {
 // and other than a problem of the schema registry, which a restart cannot make worse.
 func (o *Options) delaysRestart() bool {
 	status := o.fullStatus()
+	for _, obstacle := range status.Obstacles {
+		if obstacle.Growth { // Waiting does not bring these replicas.
+			status.Alarms = slices.DeleteFunc(status.Alarms, func(a Alarm) bool { return a.Text == obstacle.Text })
+		}
+	}
 	return slices.ContainsFunc(status.Alarms, func(one Alarm) bool {
 		return !slices.Contains(status.DriftProblems, one.Text) &&
 			!slices.Contains(status.Registry.problems(), one.Text)

@@ -101,6 +101,8 @@ var table = []Route{
 	route("POST /admin/rebalance/keep-manual", alterCluster, rebalanceKeepingManual,
 		"`cluster rebalance --keep-manual`").when(hasChanges),
 	route("POST /admin/raise-copies", alterCluster, addReplicas, "`cluster add-replicas`").when(hasChanges),
+	route("POST /admin/add-replicas", alterCluster, addReplicasToTopics, "`cluster add-replicas TOPIC`").
+		when(hasChanges),
 	route("POST /admin/found", alterCluster, bootstrapCluster, "`cluster bootstrap`").
 		when(hasChanges).forBootstrap(),
 

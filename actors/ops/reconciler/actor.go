@@ -30,6 +30,7 @@ type Options struct {
 	Metadata, Partitions, Raft kit.Address
 
 	Settings placement.Settings // its field Automatic is ignored
+	Static   map[string]string  // the static broker configs
 	// Automatic overrides the switch in the image, unless it is image.MovesUndecided.
 	Automatic image.AutomaticMoves
 	MoveRate  int64 // bytes per second, for the first estimate of the time left; not positive if unlimited

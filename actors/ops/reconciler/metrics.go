@@ -28,7 +28,7 @@ func NewCollector(node int32, current *metadata.Current, latest *Latest) prometh
 		bytesLeft: desc("remaining_bytes", "Bytes that the running and waiting moves have yet to copy."),
 		nodes:     desc("nodes", "Nodes that are active, in maintenance or draining.", "state"),
 		failed:    desc("failed_nodes", "Nodes that were given up after reconciler.repair_after, and not removed."),
-		obstacles: desc("obstacles", "Blocked repairs and drains (blocked), and overfull disks (disk).", "kind"),
+		obstacles: desc("obstacles", "Moves that cannot be made (blocked), and overfull disks (disk).", "kind"),
 		racks:     desc("racks_at_risk", "Racks without which the metadata or a partition has no quorum."),
 		automatic: desc("automatic_moves", "1 if replicas move without a command, else 0."),
 	}
@@ -51,7 +51,7 @@ func (c *collector) Collect(to chan<- prometheus.Metric) {
 	gauge := func(desc *prometheus.Desc, value float64, labels ...string) {
 		to <- prometheus.MustNewConstMetric(desc, prometheus.GaugeValue, value, labels...)
 	}
-	for reason := range image.ForBalance + 1 {
+	for reason := range image.ForGrowth + 1 {
 		gauge(c.moves, float64(r.RunningByReason[reason.String()]), Running, reason.String())
 		gauge(c.moves, float64(r.WaitingByReason[reason.String()]), Waiting, reason.String())
 	}

@@ -97,6 +97,12 @@ func (r Report) Busy() bool {
 	return r.Running+r.Waiting > 0 || r.Balancing || slices.ContainsFunc(r.Nodes, draining)
 }
 
+// GrowthBlocked reports whether partitions lack replicas, and no move that adds any is planned.
+func (r Report) GrowthBlocked() bool {
+	return r.WaitingByReason[image.ForGrowth.String()] == 0 &&
+		slices.ContainsFunc(r.Obstacles, func(obstacle placement.Obstacle) bool { return obstacle.Growth })
+}
+
 // summary returns the report without its moves.
 func (r Report) summary() Report {
 	r.Moves = nil

@@ -9,6 +9,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/actors/metadata/placement"
 	"github.com/chronik-go/chronik/storage/wal"
 )
@@ -89,6 +90,7 @@ func (a *Actor) input(now time.Time) placement.Input {
 			return load
 		},
 	}
+	in.Configs = kafkaconfig.LayersOf(i, a.options.NodeID, a.options.Static, nil)
 	in.Automatic = a.automatic(i) == image.MovesOn
 	for id, one := range a.liveness {
 		node := placement.Node{Available: one.available, For: now.Sub(one.since), Unstored: a.unstored(i, id, now)}
@@ -112,6 +114,9 @@ func (a *Actor) automatic(i *image.Image) image.AutomaticMoves {
 func (a *Actor) pause(in placement.Input) time.Duration {
 	if a.report.Busy() || !a.usage.told.equal(a.report) {
 		return whileBusy
+	}
+	if a.report.GrowthBlocked() { // An election may end that, and it causes no round.
+		return whileWaiting
 	}
 	for id, node := range in.Nodes {
 		if node.For < placement.SettleTime || !node.Available && !in.Image.Broker(id).Failed {

@@ -19,6 +19,8 @@ type rebalanceCommand struct {
 }
 
 type addReplicasCommand struct {
+	Topics []string `arg:"" optional:"" name:"topic" help:"Only these topics (default all)."`
+
 	Within time.Duration `name:"within" placeholder:"TIME" default:"1h" help:"How long to wait until it is done (default 1h); the work continues after that."`
 }
 
@@ -35,7 +37,7 @@ func (r *rebalanceCommand) Run(ctx context.Context, node *nodeapi.Client, out *s
 		return err
 	}
 	printLine(out, "%s", changed.Message)
-	status, err := awaitReassignments(ctx, node, out, r.Within)
+	status, err := awaitReassignments(ctx, node, out, r.Within, nil)
 	if err != nil {
 		return err
 	}
@@ -78,12 +80,28 @@ func balanceExceptions(s *admin.Status) []string {
 }
 
 func (r *addReplicasCommand) Run(ctx context.Context, node *nodeapi.Client, out *show.Printer) error {
-	changed, err := node.Change(ctx, "raise-copies", admin.AddReplicas{})
+	route := "raise-copies"
+	if len(r.Topics) > 0 {
+		route = "add-replicas"
+	}
+	changed, err := node.Change(ctx, route, admin.AddReplicas{Topics: r.Topics})
+	if err != nil && len(r.Topics) > 0 {
+		return explainOlderNode(err, "add-replicas for single topics")
+	}
 	if err != nil {
 		return err
 	}
 	printLine(out, "%s", changed.Message)
-	status, err := awaitReassignments(ctx, node, out, r.Within)
+	printed := make(map[string]bool)
+	status, err := awaitReassignments(ctx, node, out, r.Within, func(s *admin.Status) int {
+		for _, obstacle := range s.Obstacles {
+			if obstacle.Growth && !printed[obstacle.Text] {
+				printed[obstacle.Text] = true
+				printLine(out, "warning: %s", show.Text(obstacle.Text))
+			}
+		}
+		return s.Growing
+	})
 	if err == nil {
 		printLine(out, "copied")
 		printFewReplicas(out, &status)
@@ -91,13 +109,18 @@ func (r *addReplicasCommand) Run(ctx context.Context, node *nodeapi.Client, out 
 	return err
 }
 
-// awaitReassignments polls until no reassignment is left, and returns that status.
+// awaitReassignments polls until no reassignment is left, and returns that status. pending, which may be nil,
+// counts the partitions to wait for even if they cannot move now.
 func awaitReassignments(
 	ctx context.Context, node *nodeapi.Client, out *show.Printer, within time.Duration,
+	pending func(*admin.Status) int,
 ) (status admin.Status, err error) {
 	left := 0
 	err = watch(ctx, out, within, func() (done bool, err error) {
-		switch status, err = node.Status(ctx); {
+		if status, err = node.Status(ctx); err == nil && pending != nil {
+			status.Reassigning = max(status.Reassigning, pending(&status))
+		}
+		switch {
 		case err != nil:
 			return false, err
 		case !status.Ready && !status.Disk.Full: // a node that is starting may not know of the moves yet

@@ -68,6 +68,7 @@ func playPlacement(s *scenario) {
 	s.call("POST /admin/automatic-moves", `{"on":true}`)
 	s.call("POST /admin/rebalance/keep-manual", "")
 	s.run("cluster rebalance --keep-manual --json")
+	s.call("POST /admin/add-replicas", `{"topics":["orders"]}`)
 	s.run("cluster add-replicas --json")
 	s.call("GET /admin/plan", "", `"moves":\[\]`)
 	s.run("cluster plan --json")

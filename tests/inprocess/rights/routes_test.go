@@ -48,6 +48,7 @@ var httpRoutes = map[string]httpRoute{
 	"POST /admin/rebalance/keep-manual": {needs: alters, status: 409},
 	"POST /admin/rebalance":             {needs: alters, status: 409},
 	"POST /admin/raise-copies":          {needs: alters, status: 409},
+	"POST /admin/add-replicas":          {needs: alters, status: 409, body: `{"topics": ["orders"]}`},
 	"POST /admin/found":                 {needs: alters, status: 409, body: `{"without": [2]}`},
 	"POST /admin/backup":                {needs: alters, status: 409},
 	"GET /admin/backups":                {needs: alters, status: 409},

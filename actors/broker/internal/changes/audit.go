@@ -27,6 +27,9 @@ func Auditor(recorder *audit.Recorder, now func() time.Time) func(by admin.Calle
 			event.Action = "Found" // Audit events keep the released names of actions.
 		case admin.AddReplicas:
 			event.Action = "RaiseCopies"
+			for _, topic := range m.Topics {
+				event.Resources = append(event.Resources, "TOPIC:"+topic)
+			}
 		case admin.AddNode:
 			event.Resources = []string{fmt.Sprintf("BROKER:%d", m.ID)}
 		case admin.RemoveNode:

@@ -65,7 +65,7 @@ func (c *Changer) Change(ctx context.Context, change any) error {
 			})
 		return errors.Join(err, accepted.Err)
 	case admin.AddReplicas:
-		return c.submit(ctx, controller.RaiseReplication{})
+		return c.submit(ctx, controller.AddReplicas{Topics: m.Topics})
 	case admin.Rebalance:
 		return c.submit(ctx, controller.Rebalance{KeepManual: m.KeepManual})
 	}

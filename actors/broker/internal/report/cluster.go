@@ -174,6 +174,10 @@ func (r *Reporter) addPlacement(s *admin.ClusterStatus, nodes map[int32]*admin.N
 	if s.Rebalancing = i.Balancing() == image.BalancingOnRequest; s.Rebalancing {
 		s.Reassigning = max(s.Reassigning, plan.Running+plan.Waiting, 1)
 	}
+	current := plan.Version >= i.PlacementVersion()
+	if s.Growing = placement.Growing(i); !current || !plan.GrowthBlocked() {
+		s.Reassigning = max(s.Reassigning, s.Growing)
+	}
 	voters, _ := placement.Voters(i, nil)
 	for id, node := range nodes {
 		node.Repaired = node.Failed && node.State == admin.NodeActive && node.Replicas+node.Witnesses == 0 &&
@@ -189,7 +193,7 @@ func (r *Reporter) addPlacement(s *admin.ClusterStatus, nodes map[int32]*admin.N
 	for _, obstacle := range plan.Obstacles {
 		node := nodes[obstacle.Node]
 		leaves := node != nil && (!node.Alive || node.State == admin.NodeDraining)
-		if leaves || obstacle.Disk || obstacle.Node < 0 {
+		if leaves || obstacle.Disk || obstacle.Node < 0 && (current || !obstacle.Growth) {
 			s.Obstacles = append(s.Obstacles, obstacle)
 		}
 	}

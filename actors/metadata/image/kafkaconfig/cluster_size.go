@@ -3,30 +3,35 @@ package kafkaconfig
 import (
 	"strconv"
 	"strings"
+
+	"github.com/chronik-go/chronik/actors/metadata/image"
 )
 
 // Unconfigured is a key of Layers.Static that names no config. Its value lists the replication configs that
 // the operator has not set. Their static values are lower bounds, and grow with the number of brokers.
 const Unconfigured = "(unconfigured)"
 
-// The largest defaults of the replication factors and of min.insync.replicas.
-const (
-	fullReplication = 3
-	fullMinInsync   = 2
-)
+// FullReplication is the largest default of the replication factors.
+const FullReplication = 3
+
+// fullMinInsync is the default of min.insync.replicas with FullReplication.
+const fullMinInsync = 2
 
 // static returns the value of a config in the static layer.
 func (l Layers) static(name string) (value string, set bool) {
 	value, set = l.configured(name)
-	if growing, _ := l.configured(Unconfigured); l.image == nil || !strings.Contains(growing, name) {
+	if !l.unconfigured(name) {
 		return value, set
 	}
 	var grown int64
 	switch name {
 	case DefaultReplicationFactor, OffsetsReplication, TransactionsReplication:
-		grown = int64(min(l.image.MemberCount(), fullReplication))
+		grown = int64(min(l.image.MemberCount(), FullReplication))
 	case MinInsyncReplicas:
-		if factor, set := l.static(DefaultReplicationFactor); set && mustInteger(name, factor) >= fullReplication {
+		if first, found := l.topic.Partition(0); found && len(first.Original()) == 2 && l.minInsyncGrown() {
+			return "1", true
+		}
+		if factor, set := l.static(DefaultReplicationFactor); set && mustInteger(name, factor) >= FullReplication {
 			grown = fullMinInsync
 		}
 	default:
@@ -40,4 +45,52 @@ func (l Layers) static(name string) (value string, set bool) {
 		return strconv.FormatInt(grown, 10), true
 	}
 	return value, set
+}
+
+func (l Layers) unconfigured(name string) bool {
+	names, _ := l.configured(Unconfigured)
+	return l.image != nil && strings.Contains(names, name)
+}
+
+// followsCluster reports whether no layer sets a replication config.
+func (l Layers) followsCluster(name string) bool {
+	return l.unconfigured(name) && l.Topic[name] == "" && l.Broker[name] == "" && l.Default[name] == ""
+}
+
+// minInsyncGrown reports whether min.insync.replicas would be 1 if the cluster had not grown. A longer list
+// of peers raises even the lower bound. Then the initial voters tell the older topics, because two replicas
+// begin with a witness wherever there is a third node.
+func (l Layers) minInsyncGrown() bool {
+	least, set := l.configured(MinInsyncReplicas)
+	first, found := l.topic.Partition(0)
+	older := found && len(first.Founders) < FullReplication
+	return l.followsCluster(MinInsyncReplicas) && (!set || least == "1" || older)
+}
+
+// factorConfigs has the topics that the product creates for itself, each with the configs of which the
+// largest is its replication factor.
+var factorConfigs = map[string][]string{
+	image.OffsetsTopic:      {OffsetsReplication},
+	image.ShareStateTopic:   {OffsetsReplication},
+	image.TransactionsTopic: {TransactionsReplication},
+	image.AuditTopic:        {DefaultReplicationFactor},
+	image.SchemasTopic:      {DefaultReplicationFactor, OffsetsReplication},
+	image.ImportTopic:       {DefaultReplicationFactor, OffsetsReplication},
+}
+
+// GrowsWithCluster reports whether a topic gets its missing replicas without a command.
+func GrowsWithCluster(topic string) bool { return factorConfigs[topic] != nil }
+
+// ReplicationFactor returns the default replication factor of a topic now, and when enough nodes have joined.
+func ReplicationFactor(l Layers, topic string) (current, final int) {
+	names := factorConfigs[topic]
+	if names == nil {
+		names = []string{DefaultReplicationFactor}
+	}
+	for _, name := range names {
+		if current = max(current, int(l.BrokerInt(name))); l.followsCluster(name) {
+			final = FullReplication
+		}
+	}
+	return current, max(current, final)
 }

@@ -14,6 +14,7 @@ type Effective struct {
 	TimestampBeforeMax int64 // milliseconds
 	TimestampAfterMax  int64 // milliseconds
 	MinInsyncReplicas  int32
+	MinInsyncGrown     bool   // MinInsyncReplicas applies only to partitions with FullReplication
 	Delete, Compact    bool   // cleanup.policy
 	Tiered             bool   // remote.storage.enable
 	Restored           string // RemoteRestored of a tiered topic
@@ -23,7 +24,10 @@ type Effective struct {
 // EffectiveTopic returns the effective configs of a topic. Retention is off unless the cleanup policy has
 // "delete". Neither retention nor compaction runs while a restore loads the topic.
 func EffectiveTopic(l Layers) Effective {
+	grown := l.minInsyncGrown()
+	l.topic = nil // The result must stay valid when the topic gets other replicas.
 	e := Effective{
+		MinInsyncGrown:     grown,
 		MaxMessageBytes:    int32(l.topicInt(MaxMessageBytes)),
 		LogAppendTime:      l.TopicValue(TimestampType) == TimestampLogAppendTime,
 		TimestampBeforeMax: l.topicInt(TimestampBeforeMax),

@@ -32,13 +32,14 @@ type Layers struct {
 	Static  map[string]string // the broker's configuration file
 
 	image *image.Image // for the size of the cluster; may be nil
+	topic *image.Topic // for its replication factor; may be nil
 }
 
 // LayersOf returns the layers of a topic on a broker; topic may be nil for the defaults alone.
 func LayersOf(i *image.Image, broker int32, static map[string]string, topic *image.Topic) Layers {
 	layers := Layers{Broker: i.BrokerConfigs(broker), Default: i.DefaultConfigs(), Static: static, image: i}
 	if topic != nil {
-		layers.Topic = topic.Configs
+		layers.Topic, layers.topic = topic.Configs, topic
 	}
 	return layers
 }

@@ -71,7 +71,7 @@ func FindCoordinator(env *request.Env, client request.Client, r *protocol.Reques
 	layers := env.Layers(env.Image(), nil)
 	topic := coordinatorTopics[task.search.request.CoordinatorType]
 	// The replication factor is capped at the size of the cluster, or no group could work in a cluster that
-	// has shrunk. The controller adds the missing replicas later.
+	// has shrunk. The reconciler adds the missing replicas later.
 	replicationFactor := min(layers.BrokerInt(topic.replication), int64(max(1, env.Image().Size())))
 	task.Items = []common.Change{{Name: topic.name, Request: controller.CreateTopic{
 		Name:              topic.name,

@@ -1,0 +1,146 @@
+package placement
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+)
+
+// Why a partition does not get the replicas that it lacks.
+const (
+	growthOff        = "automatic moves are off; chronik-server cluster add-replicas TOPIC adds them"
+	growthPinned     = "a client has placed the only copy; chronik-server cluster add-replicas TOPIC adds them"
+	growthNoLeader   = "there is no leader to copy from"
+	growthNoIDs      = "the replica ids are used up"
+	growthNoReceiver = "a node is down, in maintenance, short of disk space or unable to keep the policy"
+)
+
+// grow adds the replicas that internal topics lack, and then those that an operator has asked for. It plans
+// only moves that can start, because balancing waits for all planned moves.
+func (m *model) grow() {
+	staying := stayingBrokers(m.Image)
+	for _, internal := range []bool{true, false} {
+		var topic *image.Topic
+		var factor int
+		var lacking shortfall
+		for p := range m.each {
+			if p.topic != topic {
+				if topic, factor = p.topic, 0; kafkaconfig.GrowsWithCluster(topic.Name) {
+					factor, _ = kafkaconfig.ReplicationFactor(m.Configs, topic.Name)
+				}
+			}
+			if internal == (factor > 0) && p.move == 0 && !p.Reassigning() {
+				lacking.add(p, m.growPartition(p, min(factor, staying), min(int(p.DesiredReplicas), staying)))
+			}
+		}
+		m.obstacles = append(m.obstacles, lacking.obstacles()...)
+	}
+}
+
+// growPartition plans the growth to the factor that a partition gets by itself or on request. It returns why
+// that is not possible, or "".
+func (m *model) growPartition(p *partition, automatic, requested int) (cause string) {
+	factor := requested
+	if m.improves() && !p.Pinned {
+		factor = max(factor, automatic)
+	}
+	switch count := len(p.replicas); {
+	case count >= max(automatic, requested):
+	case count >= factor && !p.Pinned:
+		return growthOff
+	case count >= factor && count == 1:
+		return growthPinned
+	case count >= factor: // A client has chosen fewer replicas, and they survive the loss of a node.
+	case !m.led(p):
+		return growthNoLeader
+	case !p.CanMove():
+		return growthNoIDs
+	default:
+		if m.addReplicas(p, min(factor-count, m.MovesPerNode), image.ForGrowth); p.move == 0 {
+			return growthNoReceiver
+		}
+	}
+	return ""
+}
+
+// addReplicas gives a partition up to count more replicas. While one of its replicas is down, the quorum
+// needs the witness, so no new replica takes the place of that.
+func (m *model) addReplicas(p *partition, count int, reason image.Reason) {
+	degraded := slices.ContainsFunc(p.replicas, func(n *node) bool { return !n.Available })
+	accepts := func(n *node) bool { return n.usable() && !(degraded && p.hostsWitness(n)) }
+	for range count {
+		if to := m.destination(p, nil, accepts); to != nil {
+			m.replace(p, nil, to, reason)
+			p.grows = true
+		}
+	}
+}
+
+// shortfall collects the partitions that cannot grow, by cause.
+type shortfall []stalledGrowth
+
+type stalledGrowth struct {
+	cause  string
+	topics []string
+}
+
+func (s *shortfall) add(p *partition, cause string) {
+	if cause == "" {
+		return
+	}
+	at := slices.IndexFunc(*s, func(stalled stalledGrowth) bool { return stalled.cause == cause })
+	if at < 0 {
+		*s = append(*s, stalledGrowth{cause, []string{p.topic.Name}})
+	} else if topics := (*s)[at].topics; topics[len(topics)-1] != p.topic.Name {
+		(*s)[at].topics = append(topics, p.topic.Name)
+	}
+}
+
+func (s shortfall) obstacles() (found []Obstacle) {
+	const maxNamed = 6
+	for _, stalled := range s {
+		named := strings.Join(stalled.topics[:min(len(stalled.topics), maxNamed)], ", ")
+		if more := len(stalled.topics) - maxNamed; more > 0 {
+			named += fmt.Sprintf(" and %d more", more)
+		}
+		text := fmt.Sprintf("partitions of %s lack replicas, because %s", named, stalled.cause)
+		found = append(found, Obstacle{Node: -1, Text: text, Growth: true})
+	}
+	return found
+}
+
+// stayingBrokers bounds every desired replication factor, so that growth never works against a drain.
+func stayingBrokers(i *image.Image) (count int) {
+	for _, broker := range i.Brokers() {
+		count += oneIf(broker.State != image.Draining)
+	}
+	return count
+}
+
+// Growing counts the partitions that still lack replicas which an operator has asked for, as far as the
+// cluster has nodes for them.
+func Growing(i *image.Image) (partitions int) {
+	staying := stayingBrokers(i)
+	for topic := range i.Topics() {
+		for _, p := range topic.Partitions {
+			partitions += oneIf(len(p.Original()) < min(int(p.DesiredReplicas), staying))
+		}
+	}
+	return partitions
+}
+
+// GrowAtOnce returns all moves that give the partitions their default replication factor, for a cluster that
+// cannot store the intent. It skips partitions that are being reassigned by hand.
+func GrowAtOnce(in Input) []Move {
+	m := newModel(in, in.Image.PartitionCount()+1)
+	for p := range m.each {
+		if !p.Reassigning() || p.Reason != image.ByHand {
+			factor, _ := kafkaconfig.ReplicationFactor(in.Configs, p.topic.Name)
+			m.addReplicas(p, factor-len(p.replicas), image.ByHand)
+		}
+	}
+	return m.moves
+}
