@@ -141,9 +141,25 @@ func (c *Config) completeIssuers(found *problems) (notes []string) {
 func (o *OAuth) complete(table string, found *problems) {
 	validator{found}.duration(table+".clock_skew", o.ClockSkew, 0)
 	validator{found}.duration(table+".refresh", o.Refresh, time.Second)
+	if err := checkRequiredClaims(o.RequiredClaims); err != nil {
+		found.add("", table+".required_claims", err.Error())
+	}
 	if address := plainWebURL(o.Issuer); address != nil && o.ClientID != "" && o.Name == "" {
 		o.Name = address.Hostname()
 	}
+}
+
+// checkRequiredClaims refuses an entry that would hold for no token.
+func checkRequiredClaims(list string) error {
+	const padding = " \t\r\n\"'"
+	for entry := range strings.SplitSeq(list, ",") {
+		entry = strings.TrimSpace(entry)
+		name, value, _ := strings.Cut(entry, "=")
+		if entry != "" && (strings.Trim(name, padding) == "" || strings.Trim(value, padding) == "") {
+			return fmt.Errorf("%q is not NAME=VALUE, such as hd=example.com; every entry must hold", entry)
+		}
+	}
+	return nil
 }
 
 // compareIssuers refuses two issuers that cannot be told apart, and notes the names that they share.

@@ -35,7 +35,10 @@ func TestMistakesInIssuers(t *testing.T) {
 		listener = "[[listeners]]\nname = 'a'\nbind = ':9094'\nsasl = 'OAUTHBEARER'\n"
 	)
 	for text, want := range map[string]string{
-		first:                                           "issuers.audience: entry 1",
+		first: "issuers.audience: entry 1",
+		first + client + "required_claims = 'hd=a,b'":   "issuers.required_claims",
+		"oauth.required_claims = 'hd= '":                "oauth.required_claims",
+		"oauth.required_claims = '=a'":                  "oauth.required_claims",
 		first + client + listener:                       "listeners.sasl",
 		first + client + "name = 'a/b'":                 "issuers.name",
 		first + audience + "client_secret = 's'":        "issuers.client_id",
