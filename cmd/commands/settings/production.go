@@ -37,6 +37,7 @@ var productionRules = []productionRule{
 	{"audit", func(c *config.Config, require requireFunc) {
 		require(c.Audit.Topic, "audit.topic", "is off, so the audit trail is lost with the node's log")
 	}},
+	{"durability", checkDurability},
 }
 
 // productionProblems applies the checklist to a complete configuration.
@@ -125,6 +126,31 @@ func checkSecrets(c *config.Config, require requireFunc) {
 	check("access.first_user", password)
 	check("access.token_secret", c.Access.TokenSecret)
 	check("admin.api_key", c.Admin.APIKey)
+}
+
+// checkDurability requires a second copy of the records, offsets and transactions, on a node or in a backup.
+func checkDurability(c *config.Config, require requireFunc) {
+	// A joining node that names no factor takes that of its cluster, which then has two nodes or more.
+	keys := []string{
+		"replication_factor", "groups.offsets_replication_factor", "transactions.state_replication_factor",
+	}
+	single := slices.IndexFunc(keys, func(key string) bool {
+		return c.Get(key) == "1" && (c.Join == "" || c.Names(key))
+	})
+	if single < 0 {
+		return
+	}
+	var remedy string
+	switch {
+	case c.Remote.URL == "":
+		remedy = `set remote.url and remote.backup_topics = "all"`
+	case c.Remote.BackupInterval == config.Unlimited:
+		remedy = "give remote.backup_interval a limit"
+	case c.Remote.BackupTopics != "all":
+		remedy = `set remote.backup_topics = "all"`
+	}
+	require(remedy == "", keys[single], "is 1 without a regular backup of all topics, so the loss of one disk "+
+		"loses data for good; keep more replicas, or "+remedy)
 }
 
 // isLoopback reports whether only this machine can reach a host, which may have a port.

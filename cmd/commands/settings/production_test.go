@@ -66,6 +66,14 @@ func TestProductionRules(t *testing.T) {
 		{"access.first_user", func(c *config.Config) { c.Access.FirstUser = "admin:change-me" }},
 		{"admin.api_key", func(c *config.Config) { c.Admin.APIKey = "short" }},
 		{"audit.topic", func(c *config.Config) { c.Audit.Topic = false }},
+		{"replication_factor", func(c *config.Config) { c.Remote.URL = "" }},
+		{"replication_factor", func(c *config.Config) { c.Remote.BackupTopics = "compacted" }},
+		{"replication_factor", func(c *config.Config) { c.Remote.BackupInterval = config.Unlimited }},
+		{"groups.offsets_replication_factor", func(c *config.Config) { c.Remote.URL, c.ReplicationFactor = "", 3 }},
+		{"", func(c *config.Config) { c.Remote.URL, c.Join = "", "node-1:5001" }},
+		{"", func(c *config.Config) {
+			c.Remote.URL, c.ReplicationFactor, c.Groups.OffsetsReplication, c.Transactions.StateReplication = "", 3, 3, 3
+		}},
 	} {
 		settings := exampleSettings(t)
 		test.change(&settings)
@@ -100,5 +108,6 @@ func exampleSettings(t *testing.T) config.Config {
 	if err != nil {
 		t.Fatal(err)
 	}
+	settings.Remote.URL, settings.Remote.BackupTopics = "/mnt/backups", "all" // The example has no [[peers]].
 	return settings
 }
