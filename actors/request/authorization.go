@@ -68,6 +68,13 @@ func (e *Env) May(c Client, operation acl.Operation, on acl.Resource) bool {
 	return rules.Allows(q, on, access.Unruled) || access.Decide(rules, q, on).Allowed
 }
 
+// MayThroughCluster reports whether client c may create or delete a topic because it has that operation on
+// the cluster. Like an ACL for all topics, that alone is not enough for acl.TrustedTopics.
+func (e *Env) MayThroughCluster(c Client, operation acl.Operation, topic string) bool {
+	return e.May(c, operation, acl.Cluster) &&
+		(!acl.ChangesTrustedTopic(operation, acl.Topic(topic)) || e.May(c, acl.Alter, acl.Cluster))
+}
+
 // MaySome reports whether client c may perform operation on at least one resource of the given type
 // (KIP-679).
 func (e *Env) MaySome(c Client, operation acl.Operation, kind acl.ResourceType) bool {

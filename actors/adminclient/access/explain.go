@@ -128,6 +128,8 @@ func (e *explained) cause() string {
 		return fmt.Sprintf("access.super_users names %s on node %d", e.SuperUser, e.Node)
 	case acl.OpenUnruled:
 		return fmt.Sprintf("the resource has no ACL, and access.open_unruled is on on node %d", e.Node)
+	case acl.TrustedTopic:
+		return "Chronik trusts this topic, so a change needs an ACL with its exact name, or alter on the cluster"
 	case acl.NoRule:
 		return "no ACL allows it"
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
 	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 )
 
 // User describes a user's SCRAM credentials.
@@ -25,6 +26,8 @@ type credential struct {
 	Mechanism  string `json:"mechanism"`
 	Iterations int32  `json:"iterations"`
 }
+
+var errNoUser = errors.New("there is no user")
 
 // usersNamed returns users, all without names. One that does not exist is an error.
 func usersNamed(s *ops.Session, client *kadm.Client, names []string) ([]User, error) {
@@ -40,7 +43,7 @@ func usersNamed(s *ops.Session, client *kadm.Client, names []string) ([]User, er
 	for _, one := range found.Sorted() {
 		switch err := ops.Refused(one.Err, one.ErrMessage); {
 		case errors.Is(err, kerr.ResourceNotFound):
-			problems = append(problems, fmt.Errorf("there is no user %s with a password", quoted(one.User)))
+			problems = append(problems, fmt.Errorf("%w %s with a password", errNoUser, quoted(one.User)))
 			continue
 		case err != nil:
 			problems = append(problems, fmt.Errorf("user %s: %w", quoted(one.User), err))
@@ -130,6 +133,12 @@ func (u *SetUser) Run(s *ops.Session) error {
 	if password == "" {
 		return ops.Misuse("the password is empty")
 	}
+	var before holdings
+	if !s.Lacks(acl.Describe, acl.Cluster) {
+		if _, err := usersNamed(s, client, []string{u.Name}); errors.Is(err, errNoUser) {
+			before = holdingsOf(s, u.Name)
+		}
+	}
 	result := User{Name: u.Name}
 	for _, mechanism := range changeOrder(ownCredential(s, client, u.Name), only) {
 		if only != "" && only != mechanism.String() {
@@ -147,6 +156,7 @@ func (u *SetUser) Run(s *ops.Session) error {
 		}
 		result.Credentials = append(result.Credentials, credential{mechanism.String(), scramIterations})
 	}
+	noteInheritance(s, u.Name, before)
 	slices.SortFunc(result.Credentials, func(a, b credential) int {
 		return cmp.Compare(a.Mechanism, b.Mechanism)
 	})
@@ -255,8 +265,8 @@ func (d *DeleteUsers) Run(s *ops.Session) error {
 	}
 	if len(deleted) > 0 {
 		problems = append(problems, s.Line("%s deleted", show.Counted(len(deleted), "user", "users")))
-		s.Note("Roles, ACLs and quotas stay, and count for a new user of the same name: " +
-			"see role remove, acl remove and quota delete.")
+		s.Note("ACLs and quotas stay, and count for a new user of the same name. Roles stay until such a user " +
+			"is created: see role remove, acl remove and quota delete.")
 	}
 	return errors.Join(problems...)
 }

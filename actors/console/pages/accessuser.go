@@ -9,7 +9,6 @@ import (
 	"github.com/chronik-go/chronik/actors/adminclient/access"
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
-	"github.com/chronik-go/chronik/actors/metadata/image/users"
 )
 
 func addUserPage() {
@@ -116,12 +115,7 @@ func (v *pageRequest) userName() string {
 }
 
 func (v *pageRequest) hasPassword(name string) bool {
-	for _, mechanism := range users.Mechanisms() {
-		if _, has := v.host.Env.Image().Users().Find(name, mechanism); has {
-			return true
-		}
-	}
-	return false
+	return v.host.Env.Image().Users().Has(name)
 }
 
 func changePassword(v *pageRequest) (flash, to string, err error) {
@@ -155,7 +149,8 @@ func planUserDeletion(v *pageRequest) (*plan, error) {
 		Sentences: []string{
 			"The password is gone, so this user cannot log in any more. Open connections stay until they have to " +
 				"log in again, unless access.disconnect_revoked is on.",
-			"Permissions, roles and quotas stay, and count for a new user of the same name.",
+			"Permissions and quotas stay, and count for a new user of the same name.",
+			"Roles stay until such a user is created.",
 		},
 	}
 	p.warn(v.checkLockout(v.host.Env.Image().ACLs(), name))

@@ -2,9 +2,13 @@ package controller
 
 import (
 	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
+	"github.com/chronik-go/chronik/actors/metadata/image/users"
 	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
 	"github.com/chronik-go/chronik/protocol"
 )
@@ -19,7 +23,7 @@ func alterMembers(tail *image.Image, r AlterMembers) (*metadatapb.Command, error
 	if err := checkRolesFormat(tail, r); err != nil {
 		return nil, err
 	}
-	for _, one := range slices.Concat(r.Remove, r.Add) {
+	for _, one := range slices.Concat(r.Remove, r.Add, r.AddOrphaned) {
 		if err := one.Check(); err != nil {
 			return nil, err
 		}
@@ -31,8 +35,13 @@ func alterMembers(tail *image.Image, r AlterMembers) (*metadatapb.Command, error
 		}
 	}
 	for _, one := range r.Add {
-		if !current.HasMember(one) {
+		if !current.HasMember(one) || current.IsOrphaned(one) {
 			current, change.Add = current.WithMember(one), append(change.Add, one)
+		}
+	}
+	for _, member := range r.AddOrphaned {
+		if !current.HasMember(member) && !tail.Users().Has(strings.TrimPrefix(member.Principal, acl.UserPrefix)) {
+			current, change.AddOrphaned = current.WithOrphanedMember(member), append(change.AddOrphaned, member)
 		}
 	}
 	if current.MemberCount() > MaxMembers {
@@ -43,12 +52,41 @@ func alterMembers(tail *image.Image, r AlterMembers) (*metadatapb.Command, error
 	}}, nil
 }
 
+// orphansMembers reports whether the removal of a credential deletes a user that has memberships. While an
+// older broker could not read the mark, the removal goes without it, since a revocation must never wait.
+func orphansMembers(tail *image.Image, removed users.Key) bool {
+	return len(tail.ACLs().MembershipsOf(acl.UserPrefix+removed.User)) > 0 &&
+		!tail.Users().Without(removed).Has(removed.User) && tail.Reads(image.PolicyFormat)
+}
+
+// checkOrphanedMembers refuses to create a user again if the end of an orphaned membership would lift a DENY.
+// Keeping and dropping such a membership can both allow too much, so the administrator has to choose.
+func checkOrphanedMembers(rules acl.Set, user string) error {
+	for _, member := range rules.MembershipsOf(acl.UserPrefix + user) {
+		if !rules.IsOrphaned(member) {
+			continue
+		}
+		group := acl.GroupPrefix + member.Group
+		for rule := range rules.All() {
+			if rule.Principal == group && rule.Permission == kmsg.ACLPermissionTypeDeny {
+				return refuse(protocol.PolicyViolation, "A deleted user of this name has left the role %q, which a "+
+					"DENY names. First keep the role with role add, or drop it with role remove.", member.Group)
+			}
+		}
+	}
+	return nil
+}
+
 // checkRolesFormat refuses a request that a broker of the cluster could not read, or would not enforce. Once
 // members are stored, an older broker cannot read the metadata at all, and must not hold up any change.
 func checkRolesFormat(i *image.Image, request any) error {
 	what := ""
 	switch r := request.(type) {
 	case AlterMembers:
+		if len(r.AddOrphaned) > 0 && !i.Reads(image.PolicyFormat) {
+			return refuse(protocol.UnsupportedVersion, "Roles of deleted users can be stored as soon as all "+
+				"brokers of the cluster run this version or a newer one.")
+		}
 		what = "Members of groups"
 	case CreateACLs:
 		if slices.ContainsFunc(r.ACLs, func(b acl.Binding) bool { return b.NeedsParsing() && !i.ACLs().Has(b) }) {

@@ -40,11 +40,15 @@ func (p *Planner) alterCredential(tail *image.Image, r AlterCredential) (*metada
 		if !has && tail.Users().Len() >= MaxCredentials {
 			return nil, refuse(protocol.PolicyViolation, "There would be more than %d credentials.", MaxCredentials)
 		}
+		if err := checkOrphanedMembers(tail.ACLs(), r.Key.User); err != nil {
+			return nil, err
+		}
 	}
 	if err := checkAccessFormat(tail, "Users"); err != nil {
 		return nil, err
 	}
 	alter := credentialChange(r)
+	alter.OrphanMembers = r.Credential == nil && orphansMembers(tail, r.Key)
 	if len(tail.Secret()) == 0 {
 		secret, err := p.generateSecret()
 		if err != nil {

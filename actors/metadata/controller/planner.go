@@ -164,7 +164,7 @@ func changesNothing(command *metadatapb.Command) bool {
 	return alter != nil && len(alter.GetSet()) == 0 && len(alter.GetRemove()) == 0 ||
 		update != nil && len(update.GetFeatures()) == 0 ||
 		acls != nil && len(acls.GetAdd()) == 0 && len(acls.GetRemove()) == 0 ||
-		members != nil && len(members.GetAdd()) == 0 && len(members.GetRemove()) == 0 ||
+		members != nil && len(members.GetAdd())+len(members.GetAddOrphaned())+len(members.GetRemove()) == 0 ||
 		quota != nil && len(quota.GetLimits()) == 0 ||
 		tokens != nil && tokens.GetSet() == nil && len(tokens.GetRemove()) == 0
 }

@@ -84,7 +84,7 @@ func (p *Planner) topicConfigs(tail *image.Image, r CreateTopic) (map[string]str
 func (p *Planner) idOf(tail *image.Image, r CreateTopic) (image.TopicID, error) {
 	switch {
 	case r.ID.IsZero():
-		return p.newID(tail)
+		return p.newID(tail, r.Name)
 	case r.ID.Reserved() || tail.TopicByID(r.ID) != nil:
 		return r.ID, refuse(protocol.InvalidRequest, "The topic id %s is reserved or in use.", r.ID)
 	}
@@ -92,9 +92,12 @@ func (p *Planner) idOf(tail *image.Image, r CreateTopic) (image.TopicID, error) 
 }
 
 // newID generates an unused topic id. A collision is practically impossible, but the check is cheap.
-func (p *Planner) newID(tail *image.Image) (image.TopicID, error) {
+func (p *Planner) newID(tail *image.Image, name string) (image.TopicID, error) {
 	for {
 		id, err := image.NewTopicID(p.random)
+		if name == image.ImportTopic && tail.Reads(image.PolicyFormat) {
+			id = image.WithGuardMark(id)
+		}
 		if err != nil || tail.TopicByID(id) == nil {
 			return id, err
 		}

@@ -25,11 +25,15 @@ func (i *Image) alterCredential(c *metadatapb.AlterCredential) (Event, error) {
 			return nil, conflict("%q has no password for %s", key.User, key.Mechanism)
 		}
 		i.users = i.users.Without(key)
+		if c.GetOrphanMembers() {
+			i.orphanMembers(key.User)
+		}
 		return CredentialAltered{Key: key, Removed: true}, nil
 	}
 	if err := i.setCredential(key, credential); err != nil {
 		return nil, err
 	}
+	i.dropOrphanedMembers(key.User)
 	return CredentialAltered{Key: key}, nil
 }
 

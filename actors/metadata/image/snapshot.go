@@ -54,7 +54,7 @@ func (i *Image) Snapshot() *metadatapb.Snapshot {
 	}
 	s.Founders = i.Founders()
 	s.Acls = ACLProto(slices.Collect(i.acls.All()))
-	s.Members = membersTo(slices.Collect(i.acls.Members()))
+	s.Members = i.snapshotMembers()
 	s.Secret, s.Quotas, s.ClientMetrics = i.secret, i.quotasTo(), i.clientMetricsTo()
 	for token := range i.tokens.All() {
 		s.Tokens = append(s.Tokens, TokenProto(token))

@@ -1379,6 +1379,7 @@ type AlterMembers struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Add           []*Member              `protobuf:"bytes,1,rep,name=add,proto3" json:"add,omitempty"`
 	Remove        []*Member              `protobuf:"bytes,2,rep,name=remove,proto3" json:"remove,omitempty"`
+	AddOrphaned   []*Member              `protobuf:"bytes,3,rep,name=add_orphaned,json=addOrphaned,proto3" json:"add_orphaned,omitempty"` // since format 10
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1427,11 +1428,19 @@ func (x *AlterMembers) GetRemove() []*Member {
 	return nil
 }
 
+func (x *AlterMembers) GetAddOrphaned() []*Member {
+	if x != nil {
+		return x.AddOrphaned
+	}
+	return nil
+}
+
 // Member says that a user belongs to a group that ACLs can name.
 type Member struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Group         string                 `protobuf:"bytes,1,opt,name=group,proto3" json:"group,omitempty"`         // without a type
 	Principal     string                 `protobuf:"bytes,2,opt,name=principal,proto3" json:"principal,omitempty"` // with its type, as in "User:ann"
+	Orphaned      bool                   `protobuf:"varint,3,opt,name=orphaned,proto3" json:"orphaned,omitempty"`  // in a snapshot: left by a deleted user; since format 10
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1480,12 +1489,20 @@ func (x *Member) GetPrincipal() string {
 	return ""
 }
 
+func (x *Member) GetOrphaned() bool {
+	if x != nil {
+		return x.Orphaned
+	}
+	return false
+}
+
 // AlterCredential sets what a mechanism needs to check the password of a user, or removes it.
 type AlterCredential struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Credential    *Credential            `protobuf:"bytes,1,opt,name=credential,proto3" json:"credential,omitempty"`
-	Remove        bool                   `protobuf:"varint,2,opt,name=remove,proto3" json:"remove,omitempty"` // the one that this user has for this mechanism
-	Secret        []byte                 `protobuf:"bytes,3,opt,name=secret,proto3" json:"secret,omitempty"`  // of the cluster, with the first credential that it gets
+	Remove        bool                   `protobuf:"varint,2,opt,name=remove,proto3" json:"remove,omitempty"`                                    // the one that this user has for this mechanism
+	Secret        []byte                 `protobuf:"bytes,3,opt,name=secret,proto3" json:"secret,omitempty"`                                     // of the cluster, with the first credential that it gets
+	OrphanMembers bool                   `protobuf:"varint,4,opt,name=orphan_members,json=orphanMembers,proto3" json:"orphan_members,omitempty"` // with remove: the memberships of the user become orphaned; since format 10
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1539,6 +1556,13 @@ func (x *AlterCredential) GetSecret() []byte {
 		return x.Secret
 	}
 	return nil
+}
+
+func (x *AlterCredential) GetOrphanMembers() bool {
+	if x != nil {
+		return x.OrphanMembers
+	}
+	return false
 }
 
 // Credential is what SCRAM derives from a password (RFC 5802). The numbers of the mechanisms are Kafka's.
@@ -3676,19 +3700,22 @@ const file_metadata_proto_rawDesc = "" +
 	"\toperation\x18\x06 \x01(\x05R\toperation\x12\x1e\n" +
 	"\n" +
 	"permission\x18\a \x01(\x05R\n" +
-	"permission\"r\n" +
+	"permission\"\xb2\x01\n" +
 	"\fAlterMembers\x12-\n" +
 	"\x03add\x18\x01 \x03(\v2\x1b.chronik.metadata.v1.MemberR\x03add\x123\n" +
-	"\x06remove\x18\x02 \x03(\v2\x1b.chronik.metadata.v1.MemberR\x06remove\"<\n" +
+	"\x06remove\x18\x02 \x03(\v2\x1b.chronik.metadata.v1.MemberR\x06remove\x12>\n" +
+	"\fadd_orphaned\x18\x03 \x03(\v2\x1b.chronik.metadata.v1.MemberR\vaddOrphaned\"X\n" +
 	"\x06Member\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x1c\n" +
-	"\tprincipal\x18\x02 \x01(\tR\tprincipal\"\x82\x01\n" +
+	"\tprincipal\x18\x02 \x01(\tR\tprincipal\x12\x1a\n" +
+	"\borphaned\x18\x03 \x01(\bR\borphaned\"\xa9\x01\n" +
 	"\x0fAlterCredential\x12?\n" +
 	"\n" +
 	"credential\x18\x01 \x01(\v2\x1f.chronik.metadata.v1.CredentialR\n" +
 	"credential\x12\x16\n" +
 	"\x06remove\x18\x02 \x01(\bR\x06remove\x12\x16\n" +
-	"\x06secret\x18\x03 \x01(\fR\x06secret\"\xb0\x01\n" +
+	"\x06secret\x18\x03 \x01(\fR\x06secret\x12%\n" +
+	"\x0eorphan_members\x18\x04 \x01(\bR\rorphanMembers\"\xb0\x01\n" +
 	"\n" +
 	"Credential\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x1c\n" +
@@ -3979,45 +4006,46 @@ var file_metadata_proto_depIdxs = []int32{
 	15, // 31: chronik.metadata.v1.AlterAcls.remove:type_name -> chronik.metadata.v1.Acl
 	17, // 32: chronik.metadata.v1.AlterMembers.add:type_name -> chronik.metadata.v1.Member
 	17, // 33: chronik.metadata.v1.AlterMembers.remove:type_name -> chronik.metadata.v1.Member
-	19, // 34: chronik.metadata.v1.AlterCredential.credential:type_name -> chronik.metadata.v1.Credential
-	21, // 35: chronik.metadata.v1.Quota.entity:type_name -> chronik.metadata.v1.EntityPart
-	22, // 36: chronik.metadata.v1.Quota.limits:type_name -> chronik.metadata.v1.Limit
-	24, // 37: chronik.metadata.v1.AlterTokens.set:type_name -> chronik.metadata.v1.Token
-	19, // 38: chronik.metadata.v1.Token.credentials:type_name -> chronik.metadata.v1.Credential
-	26, // 39: chronik.metadata.v1.ReassignPartitions.partitions:type_name -> chronik.metadata.v1.Reassignment
-	27, // 40: chronik.metadata.v1.Reassignment.succession:type_name -> chronik.metadata.v1.Succession
-	30, // 41: chronik.metadata.v1.SeatWitnesses.seats:type_name -> chronik.metadata.v1.Seat
-	32, // 42: chronik.metadata.v1.AlterPlacement.nodes:type_name -> chronik.metadata.v1.NodeChange
-	49, // 43: chronik.metadata.v1.AlterPlacement.desired_replicas:type_name -> chronik.metadata.v1.AlterPlacement.DesiredReplicasEntry
-	33, // 44: chronik.metadata.v1.NodeChange.state:type_name -> chronik.metadata.v1.NodeState
-	35, // 45: chronik.metadata.v1.ExpectBroker.broker:type_name -> chronik.metadata.v1.Expected
-	37, // 46: chronik.metadata.v1.Snapshot.brokers:type_name -> chronik.metadata.v1.Broker
-	39, // 47: chronik.metadata.v1.Snapshot.topics:type_name -> chronik.metadata.v1.Topic
-	41, // 48: chronik.metadata.v1.Snapshot.default_configs:type_name -> chronik.metadata.v1.Config
-	42, // 49: chronik.metadata.v1.Snapshot.broker_configs:type_name -> chronik.metadata.v1.BrokerConfigs
-	45, // 50: chronik.metadata.v1.Snapshot.features:type_name -> chronik.metadata.v1.Feature
-	35, // 51: chronik.metadata.v1.Snapshot.expected:type_name -> chronik.metadata.v1.Expected
-	38, // 52: chronik.metadata.v1.Snapshot.retired:type_name -> chronik.metadata.v1.Retired
-	43, // 53: chronik.metadata.v1.Snapshot.group_configs:type_name -> chronik.metadata.v1.GroupConfigs
-	15, // 54: chronik.metadata.v1.Snapshot.acls:type_name -> chronik.metadata.v1.Acl
-	19, // 55: chronik.metadata.v1.Snapshot.credentials:type_name -> chronik.metadata.v1.Credential
-	20, // 56: chronik.metadata.v1.Snapshot.quotas:type_name -> chronik.metadata.v1.Quota
-	24, // 57: chronik.metadata.v1.Snapshot.tokens:type_name -> chronik.metadata.v1.Token
-	44, // 58: chronik.metadata.v1.Snapshot.client_metrics:type_name -> chronik.metadata.v1.ClientMetrics
-	17, // 59: chronik.metadata.v1.Snapshot.members:type_name -> chronik.metadata.v1.Member
-	6,  // 60: chronik.metadata.v1.Broker.endpoints:type_name -> chronik.metadata.v1.Endpoint
-	4,  // 61: chronik.metadata.v1.Broker.features:type_name -> chronik.metadata.v1.FeatureRange
-	33, // 62: chronik.metadata.v1.Broker.state:type_name -> chronik.metadata.v1.NodeState
-	40, // 63: chronik.metadata.v1.Topic.partitions:type_name -> chronik.metadata.v1.Partition
-	41, // 64: chronik.metadata.v1.Topic.configs:type_name -> chronik.metadata.v1.Config
-	41, // 65: chronik.metadata.v1.BrokerConfigs.configs:type_name -> chronik.metadata.v1.Config
-	41, // 66: chronik.metadata.v1.GroupConfigs.configs:type_name -> chronik.metadata.v1.Config
-	41, // 67: chronik.metadata.v1.ClientMetrics.configs:type_name -> chronik.metadata.v1.Config
-	68, // [68:68] is the sub-list for method output_type
-	68, // [68:68] is the sub-list for method input_type
-	68, // [68:68] is the sub-list for extension type_name
-	68, // [68:68] is the sub-list for extension extendee
-	0,  // [0:68] is the sub-list for field type_name
+	17, // 34: chronik.metadata.v1.AlterMembers.add_orphaned:type_name -> chronik.metadata.v1.Member
+	19, // 35: chronik.metadata.v1.AlterCredential.credential:type_name -> chronik.metadata.v1.Credential
+	21, // 36: chronik.metadata.v1.Quota.entity:type_name -> chronik.metadata.v1.EntityPart
+	22, // 37: chronik.metadata.v1.Quota.limits:type_name -> chronik.metadata.v1.Limit
+	24, // 38: chronik.metadata.v1.AlterTokens.set:type_name -> chronik.metadata.v1.Token
+	19, // 39: chronik.metadata.v1.Token.credentials:type_name -> chronik.metadata.v1.Credential
+	26, // 40: chronik.metadata.v1.ReassignPartitions.partitions:type_name -> chronik.metadata.v1.Reassignment
+	27, // 41: chronik.metadata.v1.Reassignment.succession:type_name -> chronik.metadata.v1.Succession
+	30, // 42: chronik.metadata.v1.SeatWitnesses.seats:type_name -> chronik.metadata.v1.Seat
+	32, // 43: chronik.metadata.v1.AlterPlacement.nodes:type_name -> chronik.metadata.v1.NodeChange
+	49, // 44: chronik.metadata.v1.AlterPlacement.desired_replicas:type_name -> chronik.metadata.v1.AlterPlacement.DesiredReplicasEntry
+	33, // 45: chronik.metadata.v1.NodeChange.state:type_name -> chronik.metadata.v1.NodeState
+	35, // 46: chronik.metadata.v1.ExpectBroker.broker:type_name -> chronik.metadata.v1.Expected
+	37, // 47: chronik.metadata.v1.Snapshot.brokers:type_name -> chronik.metadata.v1.Broker
+	39, // 48: chronik.metadata.v1.Snapshot.topics:type_name -> chronik.metadata.v1.Topic
+	41, // 49: chronik.metadata.v1.Snapshot.default_configs:type_name -> chronik.metadata.v1.Config
+	42, // 50: chronik.metadata.v1.Snapshot.broker_configs:type_name -> chronik.metadata.v1.BrokerConfigs
+	45, // 51: chronik.metadata.v1.Snapshot.features:type_name -> chronik.metadata.v1.Feature
+	35, // 52: chronik.metadata.v1.Snapshot.expected:type_name -> chronik.metadata.v1.Expected
+	38, // 53: chronik.metadata.v1.Snapshot.retired:type_name -> chronik.metadata.v1.Retired
+	43, // 54: chronik.metadata.v1.Snapshot.group_configs:type_name -> chronik.metadata.v1.GroupConfigs
+	15, // 55: chronik.metadata.v1.Snapshot.acls:type_name -> chronik.metadata.v1.Acl
+	19, // 56: chronik.metadata.v1.Snapshot.credentials:type_name -> chronik.metadata.v1.Credential
+	20, // 57: chronik.metadata.v1.Snapshot.quotas:type_name -> chronik.metadata.v1.Quota
+	24, // 58: chronik.metadata.v1.Snapshot.tokens:type_name -> chronik.metadata.v1.Token
+	44, // 59: chronik.metadata.v1.Snapshot.client_metrics:type_name -> chronik.metadata.v1.ClientMetrics
+	17, // 60: chronik.metadata.v1.Snapshot.members:type_name -> chronik.metadata.v1.Member
+	6,  // 61: chronik.metadata.v1.Broker.endpoints:type_name -> chronik.metadata.v1.Endpoint
+	4,  // 62: chronik.metadata.v1.Broker.features:type_name -> chronik.metadata.v1.FeatureRange
+	33, // 63: chronik.metadata.v1.Broker.state:type_name -> chronik.metadata.v1.NodeState
+	40, // 64: chronik.metadata.v1.Topic.partitions:type_name -> chronik.metadata.v1.Partition
+	41, // 65: chronik.metadata.v1.Topic.configs:type_name -> chronik.metadata.v1.Config
+	41, // 66: chronik.metadata.v1.BrokerConfigs.configs:type_name -> chronik.metadata.v1.Config
+	41, // 67: chronik.metadata.v1.GroupConfigs.configs:type_name -> chronik.metadata.v1.Config
+	41, // 68: chronik.metadata.v1.ClientMetrics.configs:type_name -> chronik.metadata.v1.Config
+	69, // [69:69] is the sub-list for method output_type
+	69, // [69:69] is the sub-list for method input_type
+	69, // [69:69] is the sub-list for extension type_name
+	69, // [69:69] is the sub-list for extension extendee
+	0,  // [0:69] is the sub-list for field type_name
 }
 
 func init() { file_metadata_proto_init() }

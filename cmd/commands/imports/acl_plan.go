@@ -72,7 +72,8 @@ func (r *run) compareACLs(there, here []permission) aclPlan {
 		switch known := r.state[r.aclKey(one)]; {
 		case known == nil:
 			plan.foreign = append(plan.foreign, one)
-		case !known.Created, elsewhere[one], one.denies() && slices.ContainsFunc(staying, one.overlaps):
+		case r.forgeable, !known.Created, elsewhere[one],
+			one.denies() && slices.ContainsFunc(staying, one.overlaps):
 			plan.revoked = append(plan.revoked, one)
 		default:
 			plan.remove = append(plan.remove, one)
@@ -207,8 +208,8 @@ func (r *run) syncACLs(ctx context.Context) error {
 		return err
 	}
 	for _, one := range describeACLs(r.acls.revoked) {
-		r.fail(fmt.Errorf("the source has revoked the ACL %q, but no import has created it, another source "+
-			"has it, or it restricts a revoked ACL that stays: remove it with acl remove, "+
+		r.fail(fmt.Errorf("the source has revoked the ACL %q, but no import is known to have created it, "+
+			"another source has it, or it restricts a revoked ACL that stays: remove it with acl remove, "+
 			"or give --without acls", one))
 	}
 	return r.removeACLs(ctx, filter(r.acls.remove, permission.denies))

@@ -70,6 +70,10 @@ func (c *Command) Run(s *session.Session) error {
 	if err := r.plan(s.Context); err != nil {
 		return err
 	}
+	if r.forgeable {
+		s.Note("Warning: %s was not created by a cluster that guards it, so any writer of all topics may have "+
+			"changed it. No ACL is removed. Delete that topic if you distrust it.", StateTopic)
+	}
 	if !s.JSON {
 		if err := r.show(s); err != nil {
 			return err

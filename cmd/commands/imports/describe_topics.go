@@ -13,6 +13,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
 	"github.com/chronik-go/chronik/actors/adminclient/show"
+	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -21,11 +22,12 @@ type span struct{ start, stable, end protocol.Offset }
 
 // log describes a topic in one cluster.
 type log struct {
-	name   string
-	copies int
-	spans  []span // by partition
-	id     string
-	err    error // why the spans are unknown
+	name    string
+	copies  int
+	spans   []span // by partition
+	id      string
+	guarded bool  // See image.HasGuardMark.
+	err     error // why the spans are unknown
 }
 
 var errDeleted = errors.New("the source has deleted the topic, or hides it from this user: " +
@@ -114,6 +116,7 @@ func (c *cluster) describeOnce(ctx context.Context, names []string) (map[string]
 			continue
 		}
 		topic := &log{name: name, id: idText(one.ID), spans: make([]span, len(one.Partitions))}
+		topic.guarded = image.HasGuardMark(image.TopicID(one.ID))
 		if one.Err != nil {
 			topic.err = fmt.Errorf("%s: %w", c.role, one.Err)
 		} else if c.leaders.Recreated(name, one.ID) {

@@ -34,12 +34,15 @@ type move struct {
 	from, to side
 }
 
-func testMove(t *testing.T, test func(m move)) {
+func testMove(t *testing.T, test func(m move), changes ...func(*config.Config)) {
 	synctest.Test(t, func(t *testing.T) {
 		start := func() side {
 			b := chroniktest.Start(t, chroniktest.Configure(func(c *config.Config) {
 				c.Access.ACLs, c.Access.SuperUsers = true, "User:ANONYMOUS"
 				c.Log.RetentionCheckInterval, c.Log.CompactionCheckInterval = time.Second, time.Second
+				for _, change := range changes {
+					change(c)
+				}
 			}))
 			return side{clusterOf(t, b), t, bounded(t), b}
 		}

@@ -109,7 +109,7 @@ func (w *work) follow(source *log) {
 // plan looks at both clusters and changes nothing. A topic that cannot be copied becomes a problem of the
 // run, and is not among its topics.
 func (r *run) plan(ctx context.Context) (err error) {
-	if r.state, err = r.to.loadState(ctx); err != nil {
+	if r.state, r.forgeable, err = r.to.loadState(ctx); err != nil {
 		return err
 	}
 	names, err := r.choose(ctx)

@@ -28,6 +28,7 @@ type run struct {
 	sourceID string // the id of the source cluster
 
 	state         state
+	forgeable     bool              // The state may not be that of imports, and so removes no ACL.
 	defaults      map[string]string // the default configs of topics in the new cluster
 	foreignTopics map[string]bool   // topics of the new cluster that only share a name with the source's
 	acls          aclPlan

@@ -13,13 +13,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
+	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/internal/logreader"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 )
 
 // StateTopic is the compacted topic of the new cluster in which imports record what they have put there.
-const StateTopic = "__chronik_import"
+const StateTopic = image.ImportTopic
 
 const (
 	stateVersion    = 1
@@ -63,21 +64,22 @@ type stateValue struct {
 // state is what earlier imports have recorded. Among changes to it, a nil value deletes its key.
 type state map[stateKey]*stateValue
 
-// loadState reads StateTopic, which need not exist.
-func (c *cluster) loadState(ctx context.Context) (state, error) {
-	all := state{}
+// loadState reads StateTopic, which need not exist. It also reports whether the topic is from a time when
+// every writer of all topics could write to it.
+func (c *cluster) loadState(ctx context.Context) (all state, forgeable bool, err error) {
+	all = state{}
 	logs, err := c.describeTopics(ctx, []string{StateTopic})
 	found := logs[StateTopic]
 	if err != nil || found == nil {
-		return all, err
+		return all, false, err
 	}
 	if found.err != nil {
-		return nil, found.err
+		return nil, false, found.err
 	}
 	at := topicPartition{StateTopic, 0}
 	for b, err := range c.logReader(ctx, at, found.spans[0].start, found.spans[0].stable).all {
 		if err != nil {
-			return nil, err
+			return nil, false, err
 		}
 		var invalid error
 		err = b.Records(func(record batch.Record) bool {
@@ -85,11 +87,11 @@ func (c *cluster) loadState(ctx context.Context) (state, error) {
 			return invalid == nil
 		})
 		if err := errors.Join(err, invalid); err != nil {
-			return nil, fmt.Errorf("%s, topic %s, offset %d: cannot read the state of earlier imports: %w",
+			return nil, false, fmt.Errorf("%s, topic %s, offset %d: cannot read the state of earlier imports: %w",
 				c.role, StateTopic, b.BaseOffset(), err)
 		}
 	}
-	return all, nil
+	return all, !found.guarded, nil
 }
 
 func (s state) decode(record batch.Record) error {

@@ -15,6 +15,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/internal/backoff"
 	"github.com/chronik-go/chronik/protocol"
@@ -123,7 +124,7 @@ func (a *Actor) startQueued(c *kit.Context) {
 var (
 	errNoTopic    = errors.New("the topic does not exist, and none may be made")
 	errNotEnabled = errors.New("the topic does not allow dead letters: " + EnabledTopic + " is false")
-	errInternal   = errors.New("its name begins with __")
+	errInternal   = errors.New("its name begins with __, or is that of a trusted topic")
 	errNoLeader   = errors.New("the topic has no leader here")
 	errDiskLow    = errors.New("the disk is nearly full")
 )
@@ -162,7 +163,7 @@ func (a *Actor) write(c *kit.Context, token uint64) {
 // is nil if it does not exist.
 func (a *Actor) checkTopic(s Settings, topic *image.Topic) error {
 	switch {
-	case strings.HasPrefix(s.Topic, "__"):
+	case strings.HasPrefix(s.Topic, "__"), acl.ChangesTrustedTopic(acl.Create, acl.Topic(s.Topic)):
 		return errInternal
 	case !strings.HasPrefix(s.Topic, s.Prefix):
 		return fmt.Errorf("its name does not begin with %q", s.Prefix)

@@ -18,12 +18,13 @@ type Reason string
 
 // The reasons, in the order of their precedence. The first two come from the broker's configuration.
 const (
-	NotEnforced Reason = "acls_off"
-	SuperUser   Reason = "super_user"
-	DenyRule    Reason = "deny_rule"
-	AllowRule   Reason = "allow_rule"
-	OpenUnruled Reason = "open_unruled"
-	NoRule      Reason = "no_rule"
+	NotEnforced  Reason = "acls_off"
+	SuperUser    Reason = "super_user"
+	DenyRule     Reason = "deny_rule"
+	TrustedTopic Reason = "trusted_topic"
+	AllowRule    Reason = "allow_rule"
+	OpenUnruled  Reason = "open_unruled"
+	NoRule       Reason = "no_rule"
 )
 
 // Decision is the result of authorizing a Question.
@@ -45,12 +46,14 @@ func (s Set) Decide(q Question, on Resource, unruled bool) Decision {
 	switch m := s.cachedMatch(query{Question: q, on: on}); {
 	case m.denied():
 		return Decision{Reason: DenyRule, Rule: m.rule}
+	case m.rule == nil && (m.ruled || !unruled):
+		return Decision{Reason: NoRule}
+	case ChangesTrustedTopic(q.Operation, on) && !s.mayChangeTrustedTopic(q, m.rule, unruled):
+		return Decision{Reason: TrustedTopic}
 	case m.rule != nil:
 		return Decision{Allowed: true, Reason: AllowRule, Rule: m.rule}
-	case unruled && !m.ruled:
-		return Decision{Allowed: true, Reason: OpenUnruled}
 	}
-	return Decision{Reason: NoRule}
+	return Decision{Allowed: true, Reason: OpenUnruled}
 }
 
 // probeName is the resource that Kafka's authorizeByResourceType tries first. Only through this resource do

@@ -2,6 +2,7 @@ package acl
 
 import (
 	"iter"
+	"slices"
 	"strings"
 	"unicode/utf8"
 )
@@ -45,17 +46,35 @@ func (s Set) HasMember(m Member) bool {
 	return treesOf(s).groups.get(m.Principal).get(m.Group) != Member{}
 }
 
-// WithMember returns the set with one more membership, the same set if it has it.
-func (s Set) WithMember(m Member) Set { return s.putMember(m, true) }
+// MembershipsOf returns the stored memberships of a principal, in the order of their groups.
+func (s Set) MembershipsOf(principal string) []Member {
+	return slices.Collect(treesOf(s).groups.get(principal).values)
+}
+
+// IsOrphaned reports whether a membership was left by a deleted user. It still counts, because certificates,
+// tokens and open connections of that name must not escape the DENYs of the group. It ends when the name gets
+// a password again.
+func (s Set) IsOrphaned(m Member) bool { return treesOf(s).orphaned.get(m.key()) != Member{} }
+
+// WithMember returns the set with a membership that is not orphaned, the same set if it has it.
+func (s Set) WithMember(m Member) Set { return s.putMember(m, true, false) }
+
+// WithOrphanedMember returns the set with an orphaned membership, the same set if it has it.
+func (s Set) WithOrphanedMember(m Member) Set { return s.putMember(m, true, true) }
 
 // WithoutMember returns the set without a membership, the same set if it does not have it.
-func (s Set) WithoutMember(m Member) Set { return s.putMember(m, false) }
+func (s Set) WithoutMember(m Member) Set { return s.putMember(m, false, false) }
 
-func (s Set) putMember(m Member, present bool) Set {
-	if s.HasMember(m) == present {
+func (m Member) key() string { return m.Principal + separator + m.Group }
+
+func (s Set) putMember(m Member, present, orphaned bool) Set {
+	if s.HasMember(m) == present && s.IsOrphaned(m) == orphaned {
 		return s
 	}
 	next := treesOf(s)
+	if s.IsOrphaned(m) != orphaned {
+		next.orphaned = next.orphaned.put(m.key(), m, orphaned)
+	}
 	before := next.groups.get(m.Principal)
 	after := before.put(m.Group, m, present)
 	next.groups = next.groups.put(m.Principal, after, after != nil)

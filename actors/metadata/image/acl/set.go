@@ -24,6 +24,7 @@ type trees struct {
 	allowing   *radix[*radix[*Binding]] // The ALLOWs, by allowKey and then by Binding.key.
 	unusable   *radix[*Binding]         // The ACLs that fail CheckUsable, by Binding.key.
 	groups     *radix[*radix[Member]]   // The memberships, by user and then by group.
+	orphaned   *radix[Member]           // The orphaned memberships, by Member.key.
 }
 
 // treesOf returns a copy of the roots of the set's indexes.

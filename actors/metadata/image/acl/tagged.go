@@ -33,6 +33,9 @@ const MaxRequestBytes = 256 << 10
 type MemberChange struct {
 	Add    []Member `json:"add,omitempty"`
 	Remove []Member `json:"remove,omitempty"`
+
+	// AddOrphaned brings orphaned memberships back from a backup. Clients cannot send it.
+	AddOrphaned []Member `json:"-"`
 }
 
 // ExplainRequest asks how a broker would decide about a client.

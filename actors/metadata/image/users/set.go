@@ -64,3 +64,13 @@ func (s Set) Without(key Key) Set {
 	}
 	return s
 }
+
+// Has reports whether a user has a credential for any mechanism.
+func (s Set) Has(user string) bool {
+	for _, m := range Mechanisms() {
+		if _, has := s.Find(user, m); has {
+			return true
+		}
+	}
+	return false
+}

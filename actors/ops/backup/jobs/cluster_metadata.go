@@ -55,7 +55,9 @@ func settingsOf(i *image.Image) *manifest.Manifest {
 		})
 	}
 	for one := range i.ACLs().Members() {
-		m.Members = append(m.Members, manifest.Member(one))
+		m.Members = append(m.Members, manifest.Member{
+			Group: one.Group, Principal: one.Principal, Orphaned: i.ACLs().IsOrphaned(one),
+		})
 	}
 	for entity, values := range i.Quotas().All() {
 		quota := manifest.Quota{Entity: map[string]*string{}, Limits: map[string]float64{}}
@@ -155,7 +157,11 @@ func accessChanges(m *manifest.Manifest, i *image.Image) []change {
 	for some := range slices.Chunk(m.Members, aclsPerChange) {
 		var alter controller.AlterMembers
 		for _, one := range some {
-			alter.Add = append(alter.Add, acl.Member(one))
+			if member := (acl.Member{Group: one.Group, Principal: one.Principal}); one.Orphaned {
+				alter.AddOrphaned = append(alter.AddOrphaned, member)
+			} else {
+				alter.Add = append(alter.Add, member)
+			}
 		}
 		changes = append(changes, change{what: "members of roles", request: alter})
 	}

@@ -233,8 +233,8 @@ func (r *restore) open(ctx context.Context, all []stored, wanted string, p *plan
 // noteSettings says which settings do not come back as they were.
 func (r *restore) noteSettings(i *image.Image) {
 	if own := ownUsers(r.backup, i); len(own) > 0 {
-		r.note("These users exist here already, and keep their passwords: %s.",
-			named(slices.Sorted(maps.Keys(own))))
+		r.note("These users exist here already, and keep their passwords: %s. "+
+			"They get the roles and ACLs that the backup has for their names.", named(slices.Sorted(maps.Keys(own))))
 	}
 	defaults := defaultsOf(r.backup, i)
 	var other []string

@@ -105,6 +105,7 @@ type ACL struct {
 type Member struct {
 	Group     string `json:"group"`
 	Principal string `json:"principal"`
+	Orphaned  bool   `json:"orphaned,omitempty"` // A deleted user has left the membership.
 }
 
 // Quota is the limits of one entity.

@@ -163,8 +163,8 @@ func (m *metadataBuilder) malformed() bool {
 // the client must also be allowed to do that.
 func (m *metadataBuilder) authorize(name string) protocol.Code {
 	code := m.Env.Refusal(m.client, acl.Describe, acl.Topic(name))
-	if code == protocol.None && m.Image.Topic(name) == nil &&
-		!m.Env.May(m.client, acl.Create, acl.Cluster) && m.autoCreates() {
+	if code == protocol.None && m.Image.Topic(name) == nil && !m.reserved(name) &&
+		!m.Env.MayThroughCluster(m.client, acl.Create, name) && m.autoCreates() {
 		return m.Env.Refusal(m.client, acl.Create, acl.Topic(name))
 	}
 	return code
@@ -196,7 +196,7 @@ func (m *metadataBuilder) missing() []string {
 }
 
 func (m *metadataBuilder) reserved(name string) bool {
-	return image.IsInternal(name) || name == image.MetadataTopic ||
+	return image.IsInternal(name) || name == image.MetadataTopic || name == image.ImportTopic ||
 		name == registry.Topic && m.Env.Schemas != nil
 }
 

@@ -33,14 +33,14 @@ func CreateTopics(env *request.Env, client request.Client, r *protocol.Request) 
 		names[i] = body.Topics[i].Topic
 	}
 	duplicates, reported := repeated(names), make(map[string]bool)
-	mayCreateAll := env.May(client, acl.Create, acl.Cluster)
 	for i := range body.Topics {
 		topic := &body.Topics[i]
 		switch {
 		case len(body.Topics) > common.MaxChanges:
 			task.Items = append(task.Items,
 				common.Change{Name: topic.Topic, Err: common.ErrTooManyChanges, Done: true})
-		case !mayCreateAll && env.Refusal(client, acl.Create, acl.Topic(topic.Topic)) != protocol.None:
+		case !env.MayThroughCluster(client, acl.Create, topic.Topic) &&
+			env.Refusal(client, acl.Create, acl.Topic(topic.Topic)) != protocol.None:
 			task.Items = append(task.Items, unauthorized(topic.Topic))
 		case !duplicates[topic.Topic]:
 			task.Items = append(task.Items,

@@ -182,7 +182,7 @@ func (t *topicDeletion) mayDelete(name string, named bool) bool {
 	allowed := func(operation acl.Operation) bool {
 		return t.Env.Refusal(t.client, operation, acl.Topic(name)) == protocol.None
 	}
-	return t.Env.May(t.client, acl.Delete, acl.Cluster) ||
+	return t.Env.MayThroughCluster(t.client, acl.Delete, name) ||
 		(!named || allowed(acl.Describe)) && allowed(acl.Delete)
 }
 
