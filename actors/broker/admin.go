@@ -119,7 +119,7 @@ func (r *resources) httpLogins() *login.Authenticator {
 	if settings.NeedsTokenIssuers() || settings.Access.ACLs && !settings.Access.OpenUnruled {
 		mechanisms = append(mechanisms, login.OAuthBearer)
 	}
-	return r.newAuthenticator(mechanisms)
+	return r.newAuthenticator(login.AnyListener, mechanisms)
 }
 
 // consoleSpec returns the spec of the console actor. It runs even on nodes that serve no pages, because the
@@ -172,7 +172,7 @@ func (r *resources) pagesOf(routes http.Handler) http.Handler {
 	host := &console.Host{
 		NodeID: settings.NodeID, Open: !settings.HasLogins(), TLS: r.security.http != nil,
 		Actor: r.child(nameConsole), Here: routes, Env: r.shared.Env, Log: r.options.Log,
-		Logins: r.newAuthenticator([]string{login.Plain}), Tests: r.options.Faults != nil,
+		Logins: r.newAuthenticator(login.AnyListener, []string{login.Plain}), Tests: r.options.Faults != nil,
 		OAuth: r.security.oauth, URL: settings.Admin.ConsoleURL, Links: r.links(),
 	}
 	*console.RegistryOf(host) = r.security.consoleRegistry

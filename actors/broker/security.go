@@ -33,6 +33,7 @@ type security struct {
 	peer         *tls.Config       // of the links between nodes; nil: they are not encrypted
 	sockets      *listener.Sockets // counts the connections of all listeners
 
+	listenerUsers   login.ListenerUsers
 	adminAccess     admin.Access
 	consoleRegistry console.Registry
 }
@@ -46,6 +47,12 @@ func newSecurity(registry prometheus.Registerer) *security {
 // secure sets up TLS and SASL for all listeners. Its errors are worded for operators.
 func (r *resources) secure() error {
 	settings := &r.options.Config
+	for _, l := range settings.Listeners {
+		passwords, _ := l.Passwords() // Complete has checked them.
+		if err := r.security.listenerUsers.Add(l.Name, passwords); err != nil {
+			return fmt.Errorf("listener %s: users: %w", l.Name, err)
+		}
+	}
 	if err := r.openOAuth(); err != nil {
 		return err
 	}
@@ -87,18 +94,18 @@ func (r *resources) secureListener(l *kafkaListener) error {
 		}
 	}
 	if len(l.settings.SASL) > 0 {
-		l.conn.Authenticator = r.newAuthenticator(l.settings.SASL)
+		l.conn.Authenticator = r.newAuthenticator(l.settings.Name, l.settings.SASL)
 	}
 	return nil
 }
 
 // newAuthenticator returns a SASL authenticator for the given mechanisms. It looks credentials up in the
-// latest metadata image.
-func (r *resources) newAuthenticator(mechanisms []string) *login.Authenticator {
+// latest metadata image, and then among the users of a listener.
+func (r *resources) newAuthenticator(listenerName string, mechanisms []string) *login.Authenticator {
 	return login.New(login.Options{
 		Mechanisms: mechanisms,
 		Find: func(user string, m users.Mechanism) (users.Credential, bool) {
-			return r.current.Image().Users().Find(user, m)
+			return r.security.listenerUsers.Find(r.current.Image().Users(), listenerName, user, m)
 		},
 		Token:          r.token,
 		OAuth:          r.security.oauth,

@@ -19,6 +19,8 @@ type tomlFile struct {
 	config   *Config
 	problems *problems
 	origins  origins
+
+	unnumbered bool // The text is not that of a file, so its origins have no line.
 }
 
 // apply reads the text. Wrong syntax is one problem and nothing of the file is used then.
@@ -151,7 +153,7 @@ func (f *tomlFile) unknown(node *unstable.Node, key string) {
 // origin is "file:line" of the first key part below node.
 func (f *tomlFile) origin(node *unstable.Node) string {
 	key := node.Key()
-	if !key.Next() {
+	if f.unnumbered || !key.Next() {
 		return f.name
 	}
 	return fmt.Sprintf("%s:%d", f.name, f.parser.Shape(f.parser.Range(key.Node().Data)).Start.Line)

@@ -29,6 +29,9 @@ type Listener struct {
 	TLS       ListenerTLS `toml:"tls"`
 	// SASL lists the enabled SASL mechanisms. If it is empty, the listener does not use SASL.
 	SASL []string `toml:"sasl"`
+	// Users lists users who can log in without being stored in the cluster, like those of a JAAS file. It is a
+	// line of CSV whose fields are NAME:PASSWORD. A stored user of the same name takes precedence.
+	Users string `toml:"users" is:"secret"`
 }
 
 // ListenerTLS enables TLS on a Kafka listener, with the certificate in the PEM file Cert. The zero value
@@ -138,6 +141,7 @@ func (c *Config) completeListeners(found *problems) (notes []string) {
 		addresses[l.Bind] = l.Name
 		l.completeTLS(inEntry)
 		notes = append(notes, l.completeSASL(c.acceptsAccessTokens(), inEntry)...)
+		l.checkUsers(&c.Access, inEntry)
 	}
 	return notes
 }

@@ -23,6 +23,9 @@ type Source struct {
 	Environ []string
 	// Flags maps the key of a setting to its value, for the flags that were given.
 	Flags map[string]string
+	// Converted has values that were derived from another source, such as Kafka's variables. They override the
+	// file, and Environ overrides them. The Text of an entry of a list is an inline table of TOML.
+	Converted []Value
 
 	// StoredNode returns the node id that is stored in a data directory, or false if there is none. Load
 	// uses it to pick the node's entry of [[peers]] when node_id is not set. It may be nil.
@@ -43,6 +46,7 @@ const peersVariable = "CHRONIK_CLUSTER_PEERS"
 var cliVariables = []string{
 	"CHRONIK_SERVER", "CHRONIK_PROFILE", "CHRONIK_PROFILES", "CHRONIK_USER", "CHRONIK_PASSWORD",
 	"CHRONIK_REGISTRY_URL", "CHRONIK_REGISTRY_USER", "CHRONIK_REGISTRY_PASSWORD", "CHRONIK_REGISTRY_TOKEN",
+	"CHRONIK_KAFKA_ENV",
 }
 
 // maxFileBytes is the largest configuration file, so that a wrong path to something large is noticed at once.
@@ -67,6 +71,7 @@ func Load(source Source) (Config, []string, error) {
 		file := tomlFile{name: source.Path, config: &c, problems: &found, origins: source.origins}
 		file.apply(source.Text)
 	}
+	applyConverted(&c, source.Converted, source.origins, &found)
 	notes := applyEnviron(&c, source.Environ, source.origins, &found)
 	applyFlags(&c, source.Flags, source.origins, &found)
 	c.expandPaths(variable(source.Environ, "HOME"), &found)
@@ -86,6 +91,21 @@ func Load(source Source) (Config, []string, error) {
 		err = &Error{Problems: found}
 	}
 	return c, append(notes, more...), err
+}
+
+func applyConverted(c *Config, values []Value, origins origins, found *problems) {
+	for _, value := range values {
+		s, known := find(value.Key)
+		if !known {
+			entry := tomlFile{name: value.Origin, unnumbered: true, config: c, problems: found, origins: origins}
+			entry.apply(fmt.Appendf(nil, "%s = [%s]", value.Key, value.Text))
+			continue
+		}
+		origins.add(s.Key, value.Origin)
+		if err := s.set(c, value.Text); err != nil {
+			found.add(value.Origin, s.Key, err.Error())
+		}
+	}
 }
 
 // applyEnviron applies environment variables. If a setting has several names, the first one wins:
@@ -122,9 +142,7 @@ func applyEnviron(c *Config, environ []string, origins origins, found *problems)
 			origins.add(entryKey(peersKey, i), "environment "+peersVariable)
 		}
 	}
-	for i := range c.Listeners {
-		known = append(known, c.Listeners[i].advertiseVariable())
-	}
+	known = append(known, c.applyListenerVariables(values, origins, found)...)
 	return unknownVariables(values, known)
 }
 

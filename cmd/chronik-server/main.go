@@ -26,6 +26,7 @@ import (
 	"github.com/chronik-go/chronik/cmd/commands/cluster"
 	"github.com/chronik-go/chronik/cmd/commands/completion"
 	"github.com/chronik-go/chronik/cmd/commands/fromkafka"
+	"github.com/chronik-go/chronik/cmd/commands/fromkafka/convert"
 	"github.com/chronik-go/chronik/cmd/commands/groups"
 	"github.com/chronik-go/chronik/cmd/commands/imports"
 	"github.com/chronik-go/chronik/cmd/commands/kubernetes"
@@ -104,6 +105,7 @@ type startCommand struct {
 	Join      []string `name:"join" sep:"none" placeholder:"HOST:PORT,..." help:"Raft address of a running node whose cluster this node joins ($CHRONIK_JOIN)."`
 	User      *string  `name:"user" placeholder:"NAME" help:"Administrator who lets this node join, if it has no other proof; the password is in $CHRONIK_PASSWORD."`
 	CA        *string  `name:"ca" placeholder:"FILE" help:"CAs of the HTTPS listener of the node that --join names."`
+	KafkaEnv  bool     `name:"kafka-env" help:"Apply the KAFKA_ variables of the Apache, Confluent and Bitnami images ($CHRONIK_KAFKA_ENV)."`
 }
 
 type versionCommand struct{}
@@ -202,12 +204,16 @@ func (line *commandLine) settings(environ []string, asking bool) (config.Config,
 	if len(line.Start.Join) > 0 { // With the last comma, an empty flag is an error and bootstraps no cluster.
 		source.Flags["join"] = strings.Join(line.Start.Join, ",") + ","
 	}
+	warnings, err := convert.Environment(&source, line.Start.KafkaEnv)
+	if err != nil {
+		return config.Config{}, nil, err
+	}
 	loaded, notes, err := config.Load(source)
 	if line.Start.Registry && !loaded.Registry.IsOn() { // The flag does not replace a configured address.
 		source.Flags["registry.bind"] = config.On
-		return config.Load(source)
+		loaded, notes, err = config.Load(source)
 	}
-	return loaded, notes, err
+	return loaded, append(warnings, notes...), err
 }
 
 // printError writes err to standard error, with secrets redacted and control characters escaped.

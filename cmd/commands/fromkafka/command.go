@@ -5,7 +5,9 @@ import (
 
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
 	"github.com/chronik-go/chronik/actors/adminclient/show"
+	"github.com/chronik-go/chronik/actors/broker"
 	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/cmd/commands/fromkafka/convert"
 	"github.com/chronik-go/chronik/cmd/commands/session"
 )
 
@@ -13,18 +15,6 @@ import (
 type Command struct {
 	File string `arg:"" name:"file" help:"The server.properties of one broker."`
 	JSON bool   `name:"json" help:"Print JSON, for programs: configuration, to_do and no_counterpart."`
-}
-
-// report is the result of a conversion.
-type report struct {
-	Configuration string    `json:"configuration"`
-	ToDo          []finding `json:"to_do"`
-	NoCounterpart []finding `json:"no_counterpart"`
-}
-
-type finding struct {
-	Property string `json:"property"`
-	Text     string `json:"text"`
 }
 
 // Where returns the flags of a session that does not connect.
@@ -36,7 +26,7 @@ func (c *Command) Run(s *session.Session) error {
 	if err != nil {
 		return err
 	}
-	result, err := convert(file)
+	result, err := convert.File(file, broker.Problems)
 	if err != nil {
 		return ops.Misuse("%s: %v", c.File, err)
 	}
@@ -51,7 +41,7 @@ func (c *Command) Run(s *session.Session) error {
 	return s.Line("%s", strings.TrimSpace(tasks+"\n"+result.Configuration+"\n"+rest))
 }
 
-func comment(title string, findings []finding) string {
+func comment(title string, findings []convert.Finding) string {
 	if len(findings) == 0 {
 		return ""
 	}

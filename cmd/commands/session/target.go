@@ -10,6 +10,7 @@ import (
 	"github.com/chronik-go/chronik/actors/adminclient/nodeapi"
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
 	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/cmd/commands/fromkafka/convert"
 	"github.com/chronik-go/chronik/cmd/commands/session/properties"
 	"github.com/chronik-go/chronik/internal/redact"
 )
@@ -138,6 +139,9 @@ func ReadSettings(path string, environ []string) (_ *config.Config, _ *config.So
 		if source.Text, err = ReadSmall(path); err != nil {
 			return nil, nil, ops.Misuse("configuration file: %v", err)
 		}
+	}
+	if _, err := convert.Environment(&source, false); err != nil {
+		return nil, nil, ops.Misuse("the configuration cannot be used: %v", err)
 	}
 	settings, _, err := config.Load(source)
 	if err != nil {

@@ -1,6 +1,7 @@
 package settings
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
 	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/cmd/commands/fromkafka/convert"
 	"github.com/chronik-go/chronik/cmd/commands/session"
 	"github.com/chronik-go/chronik/internal/redact"
 )
@@ -20,6 +22,7 @@ type Check struct {
 
 	File string `arg:"" optional:"" name:"file" help:"The file (default that of --config or $CHRONIK_CONFIG)."`
 
+	KafkaEnv   bool `name:"kafka-env" help:"As with start."`
 	Production bool `help:"Also apply the checklist for production: authentication, TLS, ACLs and auditing."`
 }
 
@@ -47,14 +50,14 @@ func (c *Check) Run(s *session.Session, line *kong.Context) error {
 	if c.File != "" {
 		path = config.FilePath(c.File, s.Environ)
 	}
-	if path == "" {
+	if path == "" && !c.KafkaEnv && config.Variable(s.Environ, convert.Switch) == "" {
 		return ops.Misuse("no file is named")
 	}
 	source, err := sourceOf(path, s.Environ, line)
 	if err != nil {
 		return ops.Misuse("%v", err)
 	}
-	settings, notes, wrong := startable(source)
+	settings, notes, wrong := startable(source, c.KafkaEnv)
 	var later []config.Problem
 	title := "a node could not start:"
 	if wrong == nil {
@@ -86,6 +89,7 @@ func (c *Check) Run(s *session.Session, line *kong.Context) error {
 	for _, note := range notes {
 		s.Note("Note: %s", show.Text(note))
 	}
+	path = cmp.Or(path, "the environment")
 	if c.Production {
 		return s.Line("%s can be used in production", show.Text(path))
 	}

@@ -124,6 +124,16 @@ func checkSecrets(c *config.Config, require requireFunc) {
 	}
 	_, password := c.Access.First()
 	check("access.first_user", password)
+	for _, listener := range c.Listeners {
+		passwords, _ := listener.Passwords() // Load has checked them.
+		shortest := ""
+		for _, password := range passwords {
+			if shortest == "" || len(password) < len(shortest) {
+				shortest = password
+			}
+		}
+		check("users of listener "+listener.Name, shortest)
+	}
 	check("access.token_secret", c.Access.TokenSecret)
 	check("admin.api_key", c.Admin.APIKey)
 }

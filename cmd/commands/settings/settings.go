@@ -8,6 +8,7 @@ import (
 	"github.com/alecthomas/kong"
 
 	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/cmd/commands/fromkafka/convert"
 	"github.com/chronik-go/chronik/cmd/commands/session"
 )
 
@@ -42,12 +43,16 @@ func sourceOf(path string, environ []string, line *kong.Context) (config.Source,
 }
 
 // startable loads a configuration as a start does, and checks it with OverlookedData.
-func startable(source config.Source) (settings config.Config, notes []string, err error) {
+func startable(source config.Source, kafkaEnv bool) (settings config.Config, notes []string, err error) {
+	warnings, err := convert.Environment(&source, kafkaEnv)
+	if err != nil {
+		return settings, nil, err
+	}
 	settings, notes, err = config.Load(source)
 	if err == nil {
 		err = OverlookedData(&settings)
 	}
-	return settings, notes, err
+	return settings, append(warnings, notes...), err
 }
 
 // problemsOf returns what is wrong, one by one.

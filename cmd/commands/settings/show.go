@@ -11,6 +11,7 @@ import (
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
 	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/cmd/commands/fromkafka/convert"
 	"github.com/chronik-go/chronik/cmd/commands/session"
 	"github.com/chronik-go/chronik/internal/redact"
 )
@@ -24,6 +25,7 @@ type Show struct {
 	Bind      *string `name:"bind" placeholder:"ADDR" help:"As with start."`
 	Advertise *string `name:"advertise" placeholder:"HOST[:PORT]" help:"As with start."`
 	NodeID    *string `name:"node-id" placeholder:"N" help:"As with start."`
+	KafkaEnv  bool    `name:"kafka-env" help:"As with start."`
 }
 
 // setting is one row of the output.
@@ -71,12 +73,16 @@ func (c *Show) ofStart(s *session.Session, line *kong.Context) ([]setting, error
 	if err != nil {
 		return nil, ops.Misuse("%v", err)
 	}
+	warnings, err := convert.Environment(&source, c.KafkaEnv)
+	if err != nil {
+		return nil, unusable(problemsOf(err))
+	}
 	values, notes, err := config.InForce(source)
 	if err != nil {
 		return nil, unusable(problemsOf(err))
 	}
 	if !s.JSON {
-		for _, note := range notes {
+		for _, note := range append(warnings, notes...) {
 			s.Note("Note: %s", show.Text(note))
 		}
 	}

@@ -24,7 +24,7 @@ const longestLine = 1 << 20
 type Options struct {
 	Binary  string
 	Data    string
-	Address string   // of the Kafka listener
+	Address string   // of the Kafka listener; empty if Env defines the listeners
 	Env     []string // "CHRONIK_...=..."
 	Args    []string // further flags of start, without Config
 	// Config, if set, is a file that says all of it; Address and HTTP are what it names, and Data is not used.
@@ -43,7 +43,10 @@ func (o Options) command() *exec.Cmd {
 	if o.Config != "" {
 		return exec.Command(o.Binary, "start", "--config", o.Config)
 	}
-	args := []string{"start", "--data-dir", o.Data, "--bind", o.Address}
+	args := []string{"start", "--data-dir", o.Data}
+	if o.Address != "" {
+		args = append(args, "--bind", o.Address)
+	}
 	return exec.Command(o.Binary, append(args, o.Args...)...)
 }
 
@@ -187,5 +190,7 @@ func (p *Process) Stop(within time.Duration) error {
 
 // inherited returns the environment without the test-only variables, which the server does not know.
 func inherited() []string {
-	return slices.DeleteFunc(os.Environ(), func(pair string) bool { return strings.HasPrefix(pair, "CHRONIK_") })
+	return slices.DeleteFunc(os.Environ(), func(pair string) bool {
+		return strings.HasPrefix(pair, "CHRONIK_") || strings.HasPrefix(pair, "KAFKA_")
+	})
 }

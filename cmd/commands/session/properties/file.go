@@ -49,6 +49,12 @@ func Parse(text []byte) (*File, error) {
 	return f, nil
 }
 
+// New returns a File of values whose names are in lower case.
+func New(values map[string]string) *File { return &File{values: values, used: map[string]bool{}} }
+
+// IsUsed reports whether the file has a property that was looked up.
+func (f *File) IsUsed(name string) bool { return f.used[name] }
+
 // Lookup returns the first of the names that the file has, with its value. All names then count as used.
 func (f *File) Lookup(names ...string) (name, value string) {
 	for _, one := range slices.Backward(names) {

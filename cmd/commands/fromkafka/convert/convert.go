@@ -1,4 +1,4 @@
-package fromkafka
+package convert
 
 import (
 	"cmp"
@@ -10,7 +10,6 @@ import (
 
 	"github.com/pelletier/go-toml/v2"
 
-	"github.com/chronik-go/chronik/actors/broker"
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/cmd/commands/session/properties"
@@ -19,61 +18,101 @@ import (
 // table is a TOML table whose keys may be dotted.
 type table map[string]any
 
-// conversion is the state while one file is converted.
+// Report is the result of the conversion of a file.
+type Report struct {
+	Configuration string    `json:"configuration"`
+	ToDo          []Finding `json:"to_do"`
+	NoCounterpart []Finding `json:"no_counterpart"`
+}
+
+// Finding is a remark about a property.
+type Finding struct {
+	Property string `json:"property"`
+	Text     string `json:"text"`
+}
+
+// conversion is the state while the properties of one broker are converted.
 type conversion struct {
-	report
+	Report
 	file             *properties.File
 	settings         table
 	origins          map[string]string // It has the property from which each setting has come.
 	listeners, peers []table
-	problems         []error
+	problems         []Finding
+
+	env    *environment  // It is nil if a file is converted.
+	native config.Config // It is what the node's other sources say, and empty if a file is converted.
 }
 
-func convert(file *properties.File) (report, error) {
+// File converts a server.properties. check returns the reasons for which a node would refuse the result.
+func File(file *properties.File, check func(config.Config) []string) (Report, error) {
 	c := conversion{file: file, settings: table{}, origins: map[string]string{}}
-	c.ToDo, c.NoCounterpart = []finding{}, []finding{}
+	c.ToDo, c.NoCounterpart = []Finding{}, []Finding{}
 	known := func(name string) bool { return kafkaconfig.Broker.Lookup(name) != nil }
 	if !slices.ContainsFunc(file.Unused(), known) || len(file.Servers()) > 0 {
-		return report{}, errors.New("is not the configuration of a Kafka broker")
+		return Report{}, errors.New("is not the configuration of a Kafka broker")
 	}
-	if strings.EqualFold(file.Get("process.roles"), "controller") {
-		return report{}, errors.New("process.roles: every node is a controller here; convert a broker's file")
+	c.suggestDataDir()
+	if c.convert(); len(c.problems) == 0 {
+		c.listUnused()
+		c.validate(check)
+	}
+	var failures []error
+	for _, problem := range c.problems {
+		failures = append(failures, fmt.Errorf("%s: %s", problem.Property, problem.Text))
+	}
+	return c.Report, errors.Join(failures...)
+}
+
+// convert does what files and environments have in common, and returns the broker's listeners.
+func (c *conversion) convert() []endpoint {
+	if strings.EqualFold(c.file.Get("process.roles"), "controller") {
+		c.refuse("process.roles", "every node is a controller here; keep only the brokers")
+		return nil
 	}
 	endpoints := c.readEndpoints()
 	c.convertSettings(endpoints)
-	c.convertDataDir()
 	c.convertAccess()
 	if len(c.problems) == 0 {
-		c.convertListeners(endpoints)
 		c.convertQuorum(endpoints)
-		c.listUnused()
+		c.convertListeners(endpoints)
 	}
-	if len(c.problems) == 0 {
-		c.validate()
-	}
-	return c.report, errors.Join(c.problems...)
+	return endpoints
 }
 
+func (c *conversion) set(key string, value any, property string) {
+	c.settings[key], c.origins[key] = value, property
+}
+
+// task records what the operator has to do before the result is equivalent. No node starts from an
+// environment that has a task.
 func (c *conversion) task(property, format string, values ...any) {
-	if one := (finding{property, fmt.Sprintf(format, values...)}); !slices.Contains(c.ToDo, one) {
-		c.ToDo = append(c.ToDo, one)
+	if task := (Finding{property, fmt.Sprintf(format, values...)}); !slices.Contains(c.ToDo, task) {
+		c.ToDo = append(c.ToDo, task)
+	}
+}
+
+// remind records a task that only the conversion of a file leaves.
+func (c *conversion) remind(property, text string) {
+	if c.env == nil {
+		c.task(property, "%s", text)
 	}
 }
 
 func (c *conversion) refuse(property, format string, values ...any) {
-	c.problems = append(c.problems, fmt.Errorf("%s: %s", property, fmt.Sprintf(format, values...)))
+	c.problems = append(c.problems, Finding{property, fmt.Sprintf(format, values...)})
 }
 
 // protective matches the properties whose loss may let clients do more than before.
 var protective = regexp.MustCompile(
-	`(^|\.)(ssl|sasl|security|principal|authorizer|delegation|policy\.class|reauth)\.|^delete\.topic\.enable$`)
+	`(^|\.)(ssl|sasl|security|principal|authorizer|delegation|policy\.class|reauth)\.`)
 
 // listUnused accounts for the remaining properties. It prints none of their values, which may be secret.
 func (c *conversion) listUnused() {
 	for _, name := range c.file.Unused() {
 		definition := kafkaconfig.Broker.Lookup(name)
 		active := definition != nil && definition.Effect == kafkaconfig.Active
-		one := finding{name, "There is no such setting."}
+		one := Finding{name, "There is no such setting."}
 		switch {
 		case active && strings.EqualFold(definition.Default, c.file.Get(name)):
 			one.Text = "This value is the default."
@@ -99,7 +138,7 @@ func (c *conversion) listUnused() {
 var essential = regexp.MustCompile(`^(access\.|oauth\.|log\.retention_(time|bytes)|node_id)`)
 
 // validate loads the result as a node would. A refused setting becomes a task, unless it is essential.
-func (c *conversion) validate() {
+func (c *conversion) validate(check func(config.Config) []string) {
 	c.Configuration = c.render()
 	loaded, notes, err := config.Load(config.Source{Path: "result", Text: []byte(c.Configuration)})
 	if refused, is := errors.AsType[*config.Error](err); is {
@@ -112,11 +151,11 @@ func (c *conversion) validate() {
 		c.task(property, "%s = %v was left out: %s.", key, c.settings[key], reason)
 		delete(c.settings, key)
 		delete(c.origins, key)
-		c.validate()
+		c.validate(check)
 		return
 	}
-	for _, reason := range broker.Problems(loaded) {
-		c.problems = append(c.problems, errors.New(reason))
+	for _, reason := range check(loaded) {
+		c.refuse("the result", "%s", reason)
 	}
 	for _, note := range notes {
 		c.task("the result", "%s.", note)

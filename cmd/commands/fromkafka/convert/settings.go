@@ -1,4 +1,4 @@
-package fromkafka
+package convert
 
 import (
 	"cmp"
@@ -24,6 +24,7 @@ var exceptions = map[string][]string{
 	"node_id":               {"node.id", "broker.id"},
 	"min_insync_replicas":   {"min.insync.replicas"},
 	"limits.fetch_sessions": {kafkaconfig.FetchSessionSlots},
+	"topics.protect_all":    {kafkaconfig.DeleteTopics},
 
 	"data_dir": nil, "advertise.kafka": nil, "admin.tls.names": nil,
 	"access.acls": nil, "access.token_secret": nil,
@@ -57,17 +58,20 @@ func (c *conversion) convertSettings(endpoints []endpoint) {
 		switch {
 		case text == "" || setting.Key == "node_id" && text == "-1":
 		case strings.Contains(text, "${"):
-			c.refuse(name, "has a placeholder; write the value into the file")
+			c.refuse(name, "has a placeholder; write the value in its place")
 		case err != nil:
 			c.refuse(name, "%v", err)
-		case strings.Contains(text, "://") && redact.URL(text) != text:
+		case c.env == nil && strings.Contains(text, "://") && redact.URL(text) != text:
 			c.task(name, "The URL may contain a secret, and was not copied; set %s.", setting.Env[0])
 		default:
-			c.settings[setting.Key], c.origins[setting.Key] = value, name
+			c.set(setting.Key, value, name)
 		}
 	}
 	if c.settings["node_id"] == nil {
-		c.task("node.id", "It is not set; give each node of a cluster its own node_id.")
+		c.remind("node.id", "It is not set; give each node of a cluster its own node_id.")
+	}
+	if strings.EqualFold(c.file.Get(kafkaconfig.RemoteSystem), "true") && c.native.Remote.URL == "" {
+		c.task(kafkaconfig.RemoteSystem, "Set remote.url to a new bucket or prefix.")
 	}
 }
 
@@ -94,6 +98,8 @@ func parseValue(kind, name, text string) (any, error) {
 		return text, nil
 	case kind == "switch" && lower != "true" && lower != "false":
 		return nil, errors.New("is neither true nor false")
+	case name == kafkaconfig.DeleteTopics: // The setting says the opposite.
+		return lower == "false", nil
 	case kind == "switch":
 		return lower == "true", nil
 	}
@@ -144,15 +150,12 @@ func formatDuration(count int64, property string) string {
 	return fmt.Sprintf("%dms", length.Milliseconds())
 }
 
-func (c *conversion) convertDataDir() {
+func (c *conversion) suggestDataDir() {
 	if name, dirs := c.file.Lookup("log.dirs", "log.dir"); dirs != "" {
 		first, _, _ := strings.Cut(dirs, ",")
 		c.settings["data_dir"] = strings.TrimRight(first, "/ ") + "-chronik"
 		c.task(name, "A node has one directory, and cannot open Kafka's. Check that data_dir is on the right "+
 			"disk, and copy the topics with chronik-server import.")
-	}
-	if strings.EqualFold(c.file.Get(kafkaconfig.RemoteSystem), "true") {
-		c.task(kafkaconfig.RemoteSystem, "Set remote.url to a new bucket or prefix.")
 	}
 }
 
@@ -161,15 +164,20 @@ var builtInAuthorizer = regexp.MustCompile(`^(org\.apache\.)?kafka\..*(Standard|
 
 func (c *conversion) convertAccess() {
 	if name, class := c.file.Lookup("authorizer.class.name"); class != "" {
-		c.settings["access.acls"] = true
+		c.set("access.acls", true, name)
+		c.set("admin.require_login", true, name)
 		if !builtInAuthorizer.MatchString(class) {
 			delete(c.settings, "access.open_unruled")
-			c.task(name, "Plugins cannot be loaded, so everything is denied until you write its rules as ACLs.")
+			c.task(name, "Plugins cannot be loaded. The standard authorizer denies everything until you write "+
+				"the plugin's rules as ACLs.")
 		} else if c.settings["access.open_unruled"] == true {
-			c.task("allow.everyone.if.no.acl.found", "Everything is allowed until the ACLs have been imported.")
+			c.remind("allow.everyone.if.no.acl.found", "Everything is allowed until the ACLs have been imported.")
 		}
 	}
 	if name, key := c.file.Lookup("delegation.token.secret.key", "delegation.token.master.key"); key != "" {
-		c.task(name, "The secret was not copied; set CHRONIK_ACCESS_TOKEN_SECRET.")
+		c.remind(name, "The secret was not copied; set CHRONIK_ACCESS_TOKEN_SECRET.")
+		if c.env != nil {
+			c.set("access.token_secret", key, name)
+		}
 	}
 }

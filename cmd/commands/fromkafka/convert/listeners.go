@@ -1,8 +1,9 @@
-package fromkafka
+package convert
 
 import (
 	"cmp"
 	"net"
+	"os"
 	"slices"
 	"strings"
 
@@ -110,19 +111,35 @@ func (c *conversion) convertListeners(endpoints []endpoint) {
 		if one.encrypted() {
 			c.convertTLS(one, listener)
 		}
+		if c.env != nil {
+			listener["advertise"], listener["users"] = c.advertisedAddress(one), c.convertUsers(one)
+		}
 		c.listeners = append(c.listeners, listener)
 	}
-	if c.settings["access.acls"] != nil || slices.ContainsFunc(c.listeners, func(one table) bool {
+	if slices.ContainsFunc(c.listeners, func(one table) bool {
 		return one["sasl"] != nil || one["tls.clients"] == config.CertificatesRequired
 	}) {
-		c.settings["admin.require_login"] = true // Kafka does not trust callers on its own machine either.
+		c.set("admin.require_login", true, "listeners") // Kafka does not trust callers on its own machine either.
 	}
+}
+
+// advertisedAddress fills in the name of the machine where Kafka would. A voter has a better default, its
+// host in the list of voters.
+func (c *conversion) advertisedAddress(e endpoint) string {
+	host, port, err := net.SplitHostPort(cmp.Or(e.advertise, e.bind))
+	if err != nil || host != "" || len(c.peers) > 0 {
+		return e.advertise
+	}
+	host, _ = os.Hostname() // Without a name, localhost is advertised.
+	return net.JoinHostPort(host, port)
 }
 
 // convertMechanisms returns at least one mechanism, so that the listener never becomes anonymous.
 func (c *conversion) convertMechanisms(e endpoint) (kept []string) {
-	const property = "sasl.enabled.mechanisms"
-	hasIssuer := c.settings["oauth.issuer"] != nil && c.settings["oauth.audience"] != nil
+	property, _ := c.lookup(e, "sasl.enabled.mechanisms")
+	property = cmp.Or(property, "sasl.enabled.mechanisms")
+	hasIssuer := c.settings["oauth.issuer"] != nil && c.settings["oauth.audience"] != nil ||
+		c.native.OAuth.Issuer != "" || len(c.native.Issuers) > 0
 	for _, one := range e.mechanisms {
 		switch {
 		case one == config.OAuthBearer && !hasIssuer:
@@ -137,14 +154,15 @@ func (c *conversion) convertMechanisms(e endpoint) (kept []string) {
 		kept = []string{config.ScramSHA512}
 	}
 	if !slices.Equal(kept, []string{config.OAuthBearer}) {
-		c.task(property, "Passwords were not copied. Set CHRONIK_ACCESS_FIRST_USER=NAME:PASSWORD for the first "+
-			"start, and create the other users with chronik-server user set.")
+		c.remind(property, "Passwords were not copied. Set CHRONIK_ACCESS_FIRST_USER=NAME:PASSWORD for the "+
+			"first start, and create the other users with chronik-server user set.")
 	}
 	return kept
 }
 
 func (c *conversion) convertTLS(e endpoint, listener table) {
-	listener["tls.cert"] = c.pemFile(e, "keystore")
+	certificate := c.pemFile(e, "keystore")
+	listener["tls.cert"], listener["tls.key"] = certificate, c.env.keyFile(certificate)
 	clients := c.file.Get(e.prefix() + "ssl.client.auth")
 	if e.security == "ssl" { // With SASL, only the prefixed property counts (KIP-684).
 		_, clients = c.lookup(e, "ssl.client.auth")
@@ -162,15 +180,19 @@ func (c *conversion) pemFile(e endpoint, store string) string {
 	_, kind := c.lookup(e, "ssl."+store+".type")
 	_, keyPassword := c.lookup(e, "ssl.key.password")
 	for _, rest := range []string{"password", "key", "certificate.chain", "certificates"} {
-		c.lookup(e, "ssl."+store+"."+rest) // The tasks below cover these properties.
+		name, _ := c.lookup(e, "ssl."+store+"."+rest) // The tasks below cover these properties.
+		property = cmp.Or(property, name)
 	}
-	isPEM := strings.EqualFold(kind, "PEM")
+	property = cmp.Or(property, "ssl."+store+".location")
+	isPEM, hasFile := strings.EqualFold(kind, "PEM"), path != ""
+	path = cmp.Or(path, "/etc/chronik/"+e.name+"-"+store)
 	switch {
-	case path == "":
-		path = "/etc/chronik/" + e.name + "-" + store
-		c.task("ssl."+store, "Save the %s of %s as %s.pem, unencrypted.", store, e.name, path)
-	case isPEM && (keyPassword == "" || store == "truststore"):
+	case hasFile && isPEM && (keyPassword == "" || store == "truststore"):
 		return path
+	case c.env != nil && c.env.exists(path+".pem"):
+		c.env.warn(property, "%s.pem is read in its place", path)
+	case !hasFile:
+		c.task(property, "Save the %s of %s as %s.pem, unencrypted.", store, e.name, path)
 	case isPEM:
 		c.task(property, "Save the certificates and the decrypted key (openssl pkey) as %s.pem.", path)
 	case store == "truststore":

@@ -1,0 +1,41 @@
+package config
+
+import (
+	"encoding/csv"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// Passwords returns the passwords in Users by the names of the users. Its errors contain neither.
+func (l *Listener) Passwords() (map[string]string, error) {
+	reader := csv.NewReader(strings.NewReader(l.Users))
+	reader.TrimLeadingSpace = true
+	lines, err := reader.ReadAll()
+	if err != nil {
+		return nil, errors.New("is not a line of CSV; put quotes around an entry that has a comma or a quote")
+	}
+	passwords := map[string]string{}
+	for i, entry := range slices.Concat(lines...) {
+		name, password, _ := strings.Cut(entry, ":")
+		if name == "" || name[0] == '\'' || password == "" || passwords[name] != "" {
+			return nil, fmt.Errorf("entry %d is not NAME:PASSWORD with a name of its own", i+1)
+		}
+		passwords[name] = password
+	}
+	return passwords, nil
+}
+
+// checkUsers refuses users who could not log in.
+func (l *Listener) checkUsers(access *Access, wrong func(key, reason string)) {
+	passwords, err := l.Passwords()
+	switch first, password := access.First(); {
+	case err != nil:
+		wrong("users", err.Error())
+	case len(passwords) > 0 && (len(l.SASL) == 0 || slices.Equal(l.SASL, []string{OAuthBearer})):
+		wrong("users", "cannot log in unless sasl has PLAIN or SCRAM")
+	case passwords[first] != "" && passwords[first] != password:
+		wrong("users", "has the user of access.first_user with another password")
+	}
+}

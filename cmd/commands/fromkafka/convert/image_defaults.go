@@ -1,0 +1,72 @@
+package convert
+
+import (
+	"cmp"
+	"regexp"
+	"strings"
+)
+
+const (
+	secretsDir       = "/etc/kafka/secrets/"
+	bitnamiConfigDir = "/opt/bitnami/kafka/config/"
+)
+
+var (
+	// bitnamiOwn matches the variables of Bitnami's image that are no properties of Kafka, and so lack CFG.
+	bitnamiOwn     = regexp.MustCompile(`^(client\.|tls\.|opts$)`)
+	advertisedHost = regexp.MustCompile(`://[^,]*:`)
+)
+
+// applyImageDefaults fills in the properties that the start scripts of the images derive.
+func (c *conversion) applyImageDefaults() {
+	for _, path := range []string{"/mnt/shared/config/server.properties", c.bitnamiFile("server.properties")} {
+		if c.env.exists(path) {
+			c.task("", "Kafka would read %s. Convert it with config from-kafka, and remove it.", path)
+		}
+	}
+	bound := advertisedHost.ReplaceAllString(c.file.Get("advertised.listeners"), "://0.0.0.0:")
+	c.imply("listeners", bound, "advertised.listeners")
+	for _, store := range []string{"ssl.keystore", "ssl.truststore"} {
+		if name := c.env.values[store+".filename"]; name != "" {
+			c.imply(store+".location", secretsDir+name, store+".filename")
+		}
+	}
+	if !c.env.bitnami {
+		return
+	}
+	c.imply("sasl.enabled.mechanisms", "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512", "sasl.enabled.mechanisms")
+	c.imply("ssl.client.auth", cmp.Or(c.env.values["tls.client.auth"], "required"), "tls.client.auth")
+	c.imply("ssl.key.password", c.env.values["certificate.password"], "certificate.password")
+	c.imply("ssl.truststore.location", c.env.values["tls.truststore.file"], "tls.truststore.file")
+	kind := strings.ToLower(cmp.Or(c.env.values["tls.type"], "jks"))
+	for _, store := range []string{"keystore", "truststore"} {
+		c.imply("ssl."+store+".type", kind, "tls.type")
+		c.imply("ssl."+store+".location", c.bitnamiFile("certs/kafka."+store+"."+kind), "tls.type")
+	}
+}
+
+// imply gives a property the value that follows from another one, unless it has its own.
+func (c *conversion) imply(property, value, cause string) {
+	if c.file.Get(cause); value != "" && c.env.values[property] == "" {
+		c.env.values[property], c.env.variables[property] = value, c.env.variable(cause)
+		c.env.implied = append(c.env.implied, property)
+	}
+}
+
+// bitnamiFile returns the path of a configuration file, which can be mounted in two places.
+func (c *conversion) bitnamiFile(name string) string {
+	if path := cmp.Or(c.file.Get("mounted.conf.dir"), "/bitnami/kafka/config") + "/" + name; c.env.exists(path) {
+		return path
+	}
+	return bitnamiConfigDir + name
+}
+
+// keyFile returns the file in which Bitnami's image expects the key of a certificate. It returns "" if the
+// key is in the file of the certificate, or if e is nil.
+func (e *environment) keyFile(certificate string) string {
+	dir, found := strings.CutSuffix(certificate, "/kafka.keystore.pem")
+	if key := dir + "/kafka.keystore.key"; found && e != nil && e.exists(key) {
+		return key
+	}
+	return ""
+}

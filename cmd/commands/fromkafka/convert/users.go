@@ -1,0 +1,134 @@
+package convert
+
+import (
+	"cmp"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/actors/metadata/image/users"
+	"github.com/chronik-go/chronik/cmd/commands/session/properties"
+)
+
+const jaasProperty = "sasl.jaas.config"
+
+var jaasFileOption = regexp.MustCompile(`-Djava\.security\.auth\.login\.config==?["']?(?:file:)?([^\s"']+)`)
+
+// convertUsers returns the value of config.Listener.Users.
+func (c *conversion) convertUsers(e endpoint) string {
+	passwords, takesPasswords := map[string]string{}, false
+	for _, mechanism := range e.mechanisms {
+		takesPasswords = takesPasswords || mechanism != config.OAuthBearer
+		property, modules := c.loginModules(e, mechanism)
+		for _, module := range modules {
+			if err := module.Check(); err != nil {
+				c.task(property, "It %v.", err)
+			}
+			for option, value := range module.Options {
+				name, isUser := strings.CutPrefix(option, "user_")
+				switch {
+				case isUser && module.Class != "PlainLoginModule":
+					c.env.warn(property, "as in Kafka, only PlainLoginModule defines users")
+				case isUser && mechanism == config.Plain:
+					c.addUser(passwords, property, name, value)
+				case strings.HasPrefix(option, "unsecuredValidator"), strings.HasPrefix(option, "oauth."):
+					c.task(property, "Its rules for tokens cannot be applied; write them as settings of [oauth].")
+				}
+			}
+		}
+	}
+	if takesPasswords {
+		c.addBitnamiUsers(passwords, e)
+	}
+	var entries []string
+	for _, name := range slices.Sorted(maps.Keys(passwords)) {
+		entries = append(entries, `"`+strings.ReplaceAll(name+":"+passwords[name], `"`, `""`)+`"`)
+	}
+	return strings.Join(entries, ",")
+}
+
+// loginModules returns the JAAS configuration of a mechanism: that of the listener's property, or else of
+// the JAAS file, as in Kafka. For PLAIN, a property without the prefix is the last resort.
+func (c *conversion) loginModules(e endpoint, mechanism string) (string, []properties.LoginModule) {
+	property, text := c.file.Lookup(e.prefix() + strings.ToLower(mechanism) + "." + jaasProperty)
+	if text == "" {
+		if modules := c.modulesInFile(e); len(modules) > 0 || mechanism != config.Plain {
+			return "opts", modules
+		}
+		if property, text = c.lookup(e, jaasProperty); text == "" {
+			return "", nil
+		}
+	}
+	module, err := properties.ParseLoginModule(text)
+	if err != nil {
+		c.task(property, "It %v.", err)
+		return "", nil
+	}
+	return property, []properties.LoginModule{module}
+}
+
+func (c *conversion) modulesInFile(e endpoint) []properties.LoginModule {
+	path := c.bitnamiFile("kafka_jaas.conf")
+	if options := jaasFileOption.FindAllStringSubmatch(c.env.values["opts"], -1); options != nil {
+		c.file.Get("opts")
+		path = options[len(options)-1][1]
+	} else if !c.env.exists(path) {
+		return nil
+	}
+	text, unreadable := c.env.read(path)
+	sections, malformed := properties.ParseJAASFile(text)
+	if err := cmp.Or(unreadable, malformed); err != nil {
+		c.task("opts", "The JAAS file %s cannot be used: %v.", path, err)
+	}
+	if modules := sections[e.name+".kafkaserver"]; modules != nil {
+		return modules
+	}
+	return sections["kafkaserver"]
+}
+
+// addBitnamiUsers never adds the default user of the image, whose password is public. A JAAS configuration
+// with users replaces the one that the image would make for PLAIN.
+func (c *conversion) addBitnamiUsers(passwords map[string]string, e endpoint) {
+	if len(passwords) > 0 && len(e.mechanisms) == 1 {
+		return
+	}
+	split := func(property string) []string {
+		return strings.Fields(strings.NewReplacer(",", " ", ";", " ").Replace(c.file.Get(property)))
+	}
+	names, secrets := split("client.users"), split("client.passwords")
+	if len(names) == 0 && len(secrets) > 0 {
+		names = []string{"user"}
+	}
+	if len(names) != len(secrets) {
+		c.task("client.passwords", "It needs one password for each name in %s.", c.env.variable("client.users"))
+		return
+	}
+	for i, name := range names {
+		c.addUser(passwords, "client.users", name, secrets[i])
+	}
+	replication := cmp.Or(c.file.Get("inter.broker.listener.name", "security.inter.broker.protocol"), "internal")
+	if strings.EqualFold(e.name, replication) {
+		if property, password := c.file.Lookup("inter.broker.password"); password != "" {
+			c.addUser(passwords, property, cmp.Or(c.file.Get("inter.broker.user"), "user"), password)
+		}
+	}
+	if c.env.bitnami && len(passwords) == 0 && c.native.Access.FirstUser == "" {
+		c.task("client.users", "Set it and KAFKA_CLIENT_PASSWORDS. There is no default user.")
+	}
+}
+
+func (c *conversion) addUser(passwords map[string]string, property, name, password string) {
+	switch {
+	case users.Key{User: name, Mechanism: users.SHA256}.Check() != nil, strings.Contains(name, ":"):
+		c.task(property, "The name of a user is empty, too long, or has a colon.")
+	case password == "", strings.Contains(password, "${"), strings.ContainsFunc(password, unicode.IsControl):
+		c.task(property, "The password of %q is empty, or has a placeholder or a control character.", name)
+	case passwords[name] != "" && passwords[name] != password:
+		c.task(property, "The user %q has two passwords at one listener.", name)
+	default:
+		passwords[name] = password
+	}
+}
