@@ -90,6 +90,7 @@
 //	│  └─ search-<n>           runs one step of a record search
 //	├─ history                 keeps a day of throughput, latency, lag and events for the console
 //	├─ telemetry               aggregates client metrics, and forwards them to a collector
+//	├─ policy                  stores the node's settings in the policy of the cluster
 //	├─ reconciler              in a cluster: repairs, drains and balances
 //	├─ refetch                 fetches damaged batches again from another replica
 //	├─ exporter                looks up end offsets and record timestamps for lag metrics
@@ -114,6 +115,7 @@
 //	console, search            Waiting pages get an error and retry; a search resumes at its position.
 //	history                    It is restarted, and the charts lose the past of this node.
 //	telemetry                  It is restarted, and clients fetch their subscriptions again.
+//	policy                     It is restarted. The node goes on applying the policy.
 //	reconciler                 It is restarted, and plans again from the metadata.
 //	refetch                    It is restarted, and the repair in progress starts over.
 //	exporter                   It is restarted, and one scrape lacks the lag of some groups.

@@ -92,7 +92,7 @@ func newNode(t *testing.T, id int32, on bool) *node {
 	n.system = kit.NewSystem(kit.SystemConfig{Clock: n.clock, Faults: n.faults, Logger: zerolog.Nop()})
 	t.Cleanup(n.system.Shutdown)
 	n.meta = kittest.NewProbe(n.system, "metadata")
-	n.topic = &audit.Topic{On: on, Image: n.Env.Image, Replicas: n.Env.Replicas, Metadata: n.meta.Address}
+	n.topic = &audit.Topic{On: func() bool { return on }, Image: n.Env.Image, Replicas: n.Env.Replicas, Metadata: n.meta.Address}
 	return n
 }
 
@@ -320,7 +320,7 @@ func BenchmarkRecord(b *testing.B) {
 	system := kit.NewSystem(kit.SystemConfig{Logger: zerolog.Nop()})
 	defer system.Shutdown()
 	recorder := audit.NewRecorder(system.Spawn(audit.Name, audit.Spec(audit.Options{
-		Recorder: audit.NewRecorder(kit.Address{}), Topic: &audit.Topic{}, Log: discard,
+		Recorder: audit.NewRecorder(kit.Address{}), Topic: &audit.Topic{On: func() bool { return false }}, Log: discard,
 	})))
 	client := request.Client{ID: "c-1", Host: "10.0.0.7", Listener: "outside", Principal: "User:ann"}
 	for name, to := range map[string]*audit.Recorder{"nobody": nil, "actor": recorder} {

@@ -38,7 +38,7 @@ const (
 // Topic gives the actor access to the audit topic, whose single partition orders the records of all nodes.
 type Topic struct {
 	// On enables the topic for this node's events. Records that other nodes forward are written regardless.
-	On       bool
+	On       func() bool
 	Image    func() *image.Image
 	Replicas *partition.Table
 	Leaders  *partition.Leaders // nil: there are no other nodes
@@ -74,7 +74,7 @@ func newTopicWriter(topic *Topic, node int32) *topicWriter {
 
 // add queues a record. It returns false if the queue is full.
 func (w *topicWriter) add(c *kit.Context, one *Record) bool {
-	if !w.topic.On {
+	if !w.topic.On() {
 		return true
 	}
 	text := one.encode()

@@ -15,6 +15,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/ops/admin"
+	"github.com/chronik-go/chronik/actors/ops/policyactor"
 	registryserver "github.com/chronik-go/chronik/actors/ops/registry/server"
 	"github.com/chronik-go/chronik/actors/partition/replicamanager"
 	"github.com/chronik-go/chronik/raftactor"
@@ -64,6 +65,7 @@ type Actor struct {
 	waiting  []Await
 	dialing  []describeEndpoint // wait for the end of the startup
 	caughtUp bool               // the image has everything committed before this start
+	settled  bool               // the node applies the policy of its cluster
 	electing bool               // startup has begun to wait for partition leaders
 	elected  bool               // that wait has ended
 	creation topicCreation
@@ -142,8 +144,8 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.onRemoved(c, m)
 	case raftactor.DataLost:
 		a.onDataLost(c, m)
-	case link.Up, link.Returned, askSettings:
-		a.compareSettings(c)
+	case policyactor.Changed:
+		a.onPolicyChanged(c, m)
 	case link.Refused:
 		a.onPeerRefused(c, m)
 	case raftactor.Offline:
@@ -199,6 +201,9 @@ func (a *Actor) onStarted(c *kit.Context) {
 
 // onStorageOpened spawns the children that depend on storage.
 func (a *Actor) onStorageOpened(c *kit.Context, m storage.Opened) {
+	if a.phase != opening {
+		return // The node was stopped meanwhile.
+	}
 	a.node.storage = m
 	a.phase = joining
 	if err := a.node.prepare(c); err != nil {
@@ -234,8 +239,7 @@ func (a *Actor) onPeersBound(c *kit.Context, m server.Bound) {
 	a.node.raft = m.Addr
 }
 
-// onImageChanged stores the cluster id in the data directory when it first becomes known. Startup continues
-// once the metadata image has caught up and has this broker registered with its endpoints.
+// onImageChanged stores the cluster id in the data directory when it first becomes known.
 func (a *Actor) onImageChanged(c *kit.Context, m metadata.ImageChanged) {
 	if id := m.Image.ClusterID(); id != "" && a.node.storage.Dir.ClusterID() == "" {
 		if err := a.node.storage.Dir.JoinCluster(id); err != nil {
@@ -246,12 +250,19 @@ func (a *Actor) onImageChanged(c *kit.Context, m metadata.ImageChanged) {
 	a.node.shared.Env.Quotas.Refresh()
 	a.watchMaintenance(c)
 	a.caughtUp = a.caughtUp || m.CaughtUp
-	known := registered(m.Image, a.node.options.Config.NodeID, a.node.endpoints())
-	if a.phase != joining || !a.caughtUp || !known || a.electing || !a.ensureTopics(c, m.Image) {
+	a.maybeElect(c, m.Image)
+}
+
+// maybeElect continues the startup once the image has caught up, has this broker registered with its
+// endpoints, and has its settings.
+func (a *Actor) maybeElect(c *kit.Context, i *image.Image) {
+	known := registered(i, a.node.options.Config.NodeID, a.node.endpoints())
+	if a.phase != joining || !a.caughtUp || !known || !a.settled || a.electing || !a.ensureTopics(c, i) {
 		return
 	}
 	a.electing = true
-	a.awaitLeaders(c, m.Image)
+	a.applyPolicy(c)
+	a.awaitLeaders(c, i)
 }
 
 // awaitLeaders keeps clients in the backlog until the existing partitions have leaders: a client that comes
@@ -310,7 +321,7 @@ func (a *Actor) serve(c *kit.Context) {
 	a.phase = serving
 	a.start(c, whenServing)
 	for _, child := range a.children {
-		if child.kafka {
+		if child.kafka && child.started {
 			c.Self().Child(child.name).Tell(listener.Open{})
 		}
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/chronik-go/chronik/actors/login/certs"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/users"
+	"github.com/chronik-go/chronik/actors/metadata/policy"
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/actors/ops/exporter"
 )
@@ -36,7 +37,7 @@ func (r *resources) adminSpec() kit.Spec {
 		Status:   r.report.Status,
 		Cluster:  r.report.Cluster,
 		Clients:  r.report.Clients,
-		Config:   report.Config(r.options.Config),
+		Config:   report.Config(r.policy.Config),
 		Kill:     r.report.Kill,
 		Recent:   r.options.Recent,
 		Change:   r.changer.Change,
@@ -46,7 +47,6 @@ func (r *resources) adminSpec() kit.Spec {
 		Audit:    changes.Auditor(r.shared.Env.Audit, r.system.Now),
 		Tree:     func() ([]kit.Node, time.Time) { return r.system.Tree(), r.system.Now() },
 		Access:   r.security.adminAccess,
-		Warnings: r.options.Config.AdminWarnings(),
 		Listen:   r.options.listen(),
 		TLS:      r.security.http,
 		Faults:   r.options.Faults,
@@ -77,23 +77,25 @@ func (r *resources) prepareAdminAccess() error {
 	if settings.Bind.Metrics == config.Off {
 		return nil
 	}
-	*access = admin.Access{
-		Env: r.shared.Env, PublicMetrics: settings.Admin.PublicMetrics, Starting: r.report.IsStarting,
+	names, err := certs.ParsePrincipalRules(settings.Admin.TLS.Names)
+	if err != nil {
+		return fmt.Errorf("admin.tls.names: %w", err)
 	}
-	// Where ACLs do not deny by default, every certificate of the CA would be that of an administrator, also
-	// a scraper's. The operator has to ask for that.
-	access.DeniesByDefault = settings.Access.ACLs && !settings.Access.OpenUnruled
-	if rules := settings.Admin.TLS.Names; rules != "" || access.DeniesByDefault {
-		names, err := certs.ParsePrincipalRules(rules)
-		if err != nil {
-			return fmt.Errorf("admin.tls.names: %w", err)
+	logins := r.httpLogins()
+	*access = admin.Access{Env: r.shared.Env, Starting: r.report.IsStarting, Update: func(access *admin.Access) {
+		state := r.policy.State()
+		current := &state.Config.Admin
+		access.Closed, access.Unknown = state.Closed(policy.AdminPort), state.Unknown && r.peers != nil
+		// Where ACLs do not deny by default, every certificate of the CA would be that of an administrator, also
+		// a scraper's. The operator has to ask for that.
+		access.DeniesByDefault, access.PublicMetrics = deniesByDefault(&state.Config), current.PublicMetrics
+		if current.TLS.Names != "" || access.DeniesByDefault {
+			access.Certificate = names.Principal
 		}
-		access.Certificate = names.Principal
-	}
-	if access.Logins = r.httpLogins(); access.Logins == nil {
-		return nil
-	}
-	access.RequireLogin, access.RequireTLS = settings.Admin.RequireLogin, settings.Admin.RequireTLS
+		if access.Logins = logins(state); access.Logins != nil {
+			access.RequireLogin, access.RequireTLS = current.RequireLogin, current.RequireTLS
+		}
+	}}
 	if r.storage.Dir.ClusterID() != "" || settings.Access.FirstUser == "" {
 		return nil
 	}
@@ -107,19 +109,24 @@ func (r *resources) prepareAdminAccess() error {
 	return err
 }
 
-// httpLogins returns the authenticator for the passwords and tokens of an HTTP listener, or nil while logins
-// are off.
-func (r *resources) httpLogins() *login.Authenticator {
-	settings := &r.options.Config
-	if !settings.HasLogins() {
-		return nil
+func deniesByDefault(settings *config.Config) bool {
+	return settings.Access.ACLs && !settings.Access.OpenUnruled
+}
+
+// httpLogins returns a function that chooses the authenticator for the passwords and tokens of an HTTP
+// listener. Its result is nil while logins are off.
+func (r *resources) httpLogins() func(*policy.State) *login.Authenticator {
+	passwords := r.newAuthenticator(login.AnyListener, []string{login.Plain})
+	withTokens := r.newAuthenticator(login.AnyListener, []string{login.Plain, login.OAuthBearer})
+	return func(state *policy.State) *login.Authenticator {
+		switch {
+		case !state.HasLogins():
+			return nil
+		case state.Config.NeedsTokenIssuers() || deniesByDefault(&state.Config):
+			return withTokens
+		}
+		return passwords // An [oauth] table that nothing uses must not make every token an administrator's.
 	}
-	mechanisms := []string{login.Plain}
-	// An [oauth] table that nothing else uses must not make every holder of a token an administrator.
-	if settings.NeedsTokenIssuers() || settings.Access.ACLs && !settings.Access.OpenUnruled {
-		mechanisms = append(mechanisms, login.OAuthBearer)
-	}
-	return r.newAuthenticator(login.AnyListener, mechanisms)
 }
 
 // consoleSpec returns the spec of the console actor. It runs even on nodes that serve no pages, because the
@@ -174,6 +181,7 @@ func (r *resources) pagesOf(routes http.Handler) http.Handler {
 		Actor: r.child(nameConsole), Here: routes, Env: r.shared.Env, Log: r.options.Log,
 		Logins: r.newAuthenticator(login.AnyListener, []string{login.Plain}), Tests: r.options.Faults != nil,
 		OAuth: r.security.oauth, URL: settings.Admin.ConsoleURL, Links: r.links(),
+		HasLogins: func() bool { return r.policy.State().HasLogins() },
 	}
 	*console.RegistryOf(host) = r.security.consoleRegistry
 	r.pages = r.options.Pages(host)

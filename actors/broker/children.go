@@ -10,6 +10,7 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/ops/policyactor"
 	"github.com/chronik-go/chronik/actors/request/telemetry"
 	"github.com/chronik-go/chronik/raftactor"
 	"github.com/chronik-go/chronik/raftactor/link"
@@ -22,6 +23,7 @@ const (
 	nameMetadata     = "metadata"
 	namePartitions   = "partitions"
 	nameBrokers      = "brokers"
+	namePolicy       = "policy"
 	nameAudit        = audit.Name
 	nameGroups       = "groups"
 	nameTransactions = "transactions"
@@ -61,7 +63,7 @@ type child struct {
 	kafka     bool         // The child accepts Kafka connections, but only while the node serves.
 	drainAs   string       // its unique name in listener.Drain, if a controlled shutdown drains it
 
-	started  bool // The child has been spawned at least once.
+	started  bool // The child has been spawned, and the policy has not closed it since.
 	restarts *kit.Restarts
 }
 
@@ -91,23 +93,24 @@ func (a *Actor) describeChildren() children {
 	hasBucket := func() bool { return r.remote != nil }
 	hasRegistry := func() bool { return r.schemas != nil }
 	table := children{
-		{name: nameStorage, stop: 25, spec: r.storageSpec, start: atOnce, restart: never},
-		{name: nameRaft, stop: 23, spec: func() kit.Spec { return r.raftSpec(a.services()) },
+		{name: nameStorage, stop: 26, spec: r.storageSpec, start: atOnce, restart: never},
+		{name: nameRaft, stop: 24, spec: func() kit.Spec { return r.raftSpec(a.services()) },
 			subscribe: raftactor.Subscribe{Who: r.root}},
-		{name: nameMetadata, stop: 22, trySpec: r.metadataSpec, restart: withRaft, service: link.ServiceMetadata,
+		{name: nameMetadata, stop: 23, trySpec: r.metadataSpec, restart: withRaft, service: link.ServiceMetadata,
 			subscribe: metadata.Subscribe{Who: r.root}},
 		// The audit events in the mailbox exist nowhere else.
-		{name: nameAudit, stop: 24, spec: r.auditSpec, poison: true, service: link.ServiceAudit},
-		{name: namePartitions, stop: 21, spec: r.partitionsSpec, restart: withRaft, service: link.ServiceLeaders},
-		{name: nameBrokers, stop: 15, spec: r.brokersSpec, service: link.ServiceKafka},
+		{name: nameAudit, stop: 25, spec: r.auditSpec, poison: true, service: link.ServiceAudit},
+		{name: namePartitions, stop: 22, spec: r.partitionsSpec, restart: withRaft, service: link.ServiceLeaders},
+		{name: nameBrokers, stop: 16, spec: r.brokersSpec, service: link.ServiceKafka},
+		{name: namePolicy, stop: 15, spec: r.policySpec},
 		{name: nameGroups, stop: 11, spec: r.groupsSpec},
 		{name: nameTransactions, stop: 12, spec: r.transactionsSpec},
 		{name: nameExporter, stop: 8, spec: r.exporterSpec, service: link.ServiceExporter},
 		{name: nameTelemetry, stop: 9, spec: func() kit.Spec { return telemetry.Spec(r.telemetry) }},
 		{name: nameShares, stop: 10, spec: r.sharesSpec,
 			service: link.ServiceDeadLetter, via: r.child(nameShares).Child(shares.DLQWriterName)},
-		{name: nameRefetch, stop: 16, spec: func() kit.Spec { return r.refetch }, service: link.ServiceRefetch},
-		{name: nameReconciler, stop: 17, spec: r.reconcilerSpec, service: link.ServiceReconciler,
+		{name: nameRefetch, stop: 17, spec: func() kit.Spec { return r.refetch }, service: link.ServiceRefetch},
+		{name: nameReconciler, stop: 18, spec: r.reconcilerSpec, service: link.ServiceReconciler,
 			only: func() bool { return r.peers != nil }},
 		{name: nameRemoteFetch, stop: 14, spec: r.remoteFetchSpec, only: hasBucket},
 		{name: nameTier, stop: 13, spec: r.tierSpec, only: hasBucket},
@@ -125,11 +128,11 @@ func (a *Actor) describeChildren() children {
 		{name: nameConsole, stop: 5, spec: r.consoleSpec, service: link.ServiceConsole},
 		{name: nameAdmin, stop: 4, spec: r.adminSpec, service: link.ServicePages,
 			only: func() bool { return settings.Bind.Metrics != config.Off }},
-		{name: nameRegistryLog, stop: 20, spec: r.registryLogSpec, start: afterElections, only: hasRegistry,
+		{name: nameRegistryLog, stop: 21, spec: r.registryLogSpec, start: afterElections, only: hasRegistry,
 			service: link.ServiceRegistry, via: r.root}, // onRegistryCall spawns it on any node.
-		{name: nameRegistry, stop: 19, spec: r.registrySpec, start: afterElections, only: hasRegistry},
+		{name: nameRegistry, stop: 20, spec: r.registrySpec, start: afterElections, only: hasRegistry},
 		// A simulation cannot have the goroutines of an HTTP server. No Kafka listener has a space in its name.
-		{name: nameRegistryHTTP, stop: 18, spec: r.registryHTTPSpec, start: afterElections,
+		{name: nameRegistryHTTP, stop: 19, spec: r.registryHTTPSpec, start: afterElections,
 			only: func() bool { return hasRegistry() && r.options.Transport == nil }, drainAs: "schema registry"},
 		{name: nameHistory, stop: 6, spec: r.historySpec, start: whenServing, only: r.keepsHistory},
 	}...)
@@ -137,7 +140,9 @@ func (a *Actor) describeChildren() children {
 
 // services returns the addresses that answer the calls of other nodes.
 func (a *Actor) services() map[link.Service]kit.Address {
-	services := map[link.Service]kit.Address{link.ServiceSettings: a.node.settingsService()}
+	services := map[link.Service]kit.Address{
+		link.ServiceSettings: policyactor.Service(a.node.policy, a.node.current),
+	}
 	for _, child := range a.children {
 		if child.service != 0 {
 			services[child.service] = cmp.Or(child.via, a.node.child(child.name))

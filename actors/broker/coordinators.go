@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"time"
 
 	"github.com/chronik-go/chronik/actors/coordinator/groups"
 	"github.com/chronik-go/chronik/actors/coordinator/groups/classic"
@@ -25,6 +26,7 @@ import (
 func (r *resources) groupsSpec() kit.Spec {
 	settings := &r.options.Config.Groups
 	migration, _ := consumer.ParseMigration(settings.ConsumerMigration) // it was checked to be known
+	r.groupsEnforceACLs = r.policy.Config().Access.ACLs
 	return groups.Spec(groups.Options{
 		Table:    r.table,
 		Image:    r.current.Image,
@@ -39,14 +41,14 @@ func (r *resources) groupsSpec() kit.Spec {
 			Consumer: consumer.Settings{
 				Session: settings.ConsumerSessionTime, Heartbeat: settings.ConsumerHeartbeat,
 				MaxSize: int(settings.ConsumerMaxSize), Assignors: strings.Split(settings.ConsumerAssignors, ","),
-				Migration: migration, ClassicMaxSize: int(settings.MaxSize), ACLs: r.options.Config.Access.ACLs,
+				Migration: migration, ClassicMaxSize: int(settings.MaxSize), ACLs: r.groupsEnforceACLs,
 				NewID: func() string { return uuid(crand.Reader) },
 			},
 			Image:            r.current.Image,
 			NodeID:           r.options.Config.NodeID,
 			Leader:           r.leaderOfID,
 			Brokers:          r.child(nameBrokers),
-			Retention:        settings.OffsetsRetention,
+			Retention:        func() time.Duration { return r.policy.Config().Groups.OffsetsRetention },
 			MaxMetadataBytes: int(settings.OffsetMetadataBytes),
 		},
 		CleanupInterval: settings.RetentionCheckInterval,
@@ -79,7 +81,8 @@ func (r *resources) transactionsSpec() kit.Spec {
 		Metadata: r.child(nameMetadata),
 		Coordinator: coordinator.Options{
 			Settings: &coordinator.Settings{
-				MaxTimeout: settings.MaxTime, Retention: settings.IDExpiration, MaxIDs: maxTransactionalIDs,
+				MaxTimeout: settings.MaxTime, MaxIDs: maxTransactionalIDs,
+				Retention:  func() time.Duration { return r.policy.Config().Transactions.IDExpiration },
 				TxnVersion: func() int16 { return int16(r.current.Image().Feature(features.TransactionVersion)) },
 			},
 			AbortInterval:   settings.AbortCheckInterval,

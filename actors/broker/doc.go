@@ -6,7 +6,7 @@
 //	parent    none, or whoever embeds the node
 //	children  storage, raft, metadata, audit, partitions, brokers, groups, transactions, exporter, refetch,
 //	          telemetry, shares, recall, tier, backup, local, tunnel, console, listener-<name>, admin,
-//	          producer, reconciler, history, registry, registrylog, registryhttp
+//	          producer, reconciler, history, registry, registrylog, registryhttp, policy
 //	owns      the order in which children start and stop; the backoff between their restarts
 //	on panic  the node stops
 //	loses     nothing that is not in the write-ahead log
@@ -18,13 +18,13 @@
 //	          listener.Drained, local.Drained, admin.Opened, admin.Failed, metadata.ImageChanged,
 //	          metadata.Removed, replicamanager.LeadersReady, checkReadiness, electionOver, shutdownExpired,
 //	          lingered, raftactor.Offline, raftactor.Resigned, janitor.CheckpointsMade, raftactor.DataLost,
-//	          link.Refused, link.Up, link.Returned, askSettings, rebuild, Send, describeEndpoint,
+//	          link.Refused, policyactor.Changed, rebuild, Send, describeEndpoint,
 //	          *kit.HostRequest, hostStopping, Stopped, kafkaclient.Drained,
 //	          kafkaclient.Continuation, metadata.Submitted,
 //	          retryTopic, maintenanceBegun, checkMaintenance, registryserver.Bound, link.Incoming
 //	sends     Ready, Failed, LeaderChanged and Stopped; requests to local; listener.Open, listener.Drain,
 //	          local.Drain, metadata.Announce, coordinatorkit.Look, raftactor.Subscribe, raftactor.Resign,
-//	          janitor.CheckpointNow, link.Call, metadata.Submit
+//	          janitor.CheckpointNow, replicamanager.Reconfigure, metadata.Submit
 //
 // Group, Workers and Remote have root actors of their own, above the actors of actors/kafkaclient:
 //
@@ -45,7 +45,8 @@
 //	raft, metadata,     peers are served first, then links dial; Raft groups start from WAL and metadata;
 //	partitions          a new cluster is bootstrapped, or an existing one joined
 //	listener binds      the port is known and taken; clients that connect wait in the backlog
-//	broker registers    the metadata image lists this node with its endpoints
+//	broker registers    the metadata image lists this node with its endpoints; a new node is admitted first
+//	policy settles      the cluster has this node's settings, and listeners that are too weak close
 //	topics exist        those of Options.Topics that are missing are created
 //	leaders are ready   all partitions have leaders, the local replicas are open, the group and
 //	                    transaction coordinators have loaded their logs, and the node is a voter of

@@ -11,7 +11,6 @@ import (
 	"github.com/chronik-go/chronik/actors/frontend/listener"
 	"github.com/chronik-go/chronik/actors/frontend/tunnel"
 	"github.com/chronik-go/chronik/actors/kit"
-	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	kafka "github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/actors/metadata/image/quotas"
@@ -56,9 +55,12 @@ func (ls kafkaListeners) endpoints() []image.Endpoint {
 	return endpoints
 }
 
-// endpoints returns the endpoints that the node registers, or nil until all listeners are bound. A
-// registration needs an endpoint, so a node without listeners has its pseudo-address.
+// endpoints returns the endpoints that the node registers, or nil until it is admitted and all listeners are
+// bound. A registration needs an endpoint, so a node without listeners has its pseudo-address.
 func (r *resources) endpoints() []image.Endpoint {
+	if !r.admitted {
+		return nil
+	}
 	if len(r.listeners) == 0 {
 		return []image.Endpoint{image.InsideOf(r.options.Config.NodeID)}
 	}
@@ -85,10 +87,8 @@ func (a *Actor) onBound(c *kit.Context, m listener.Bound) {
 	rebound := l.bound != nil
 	l.bound = m.Addr
 	l.endpoint = advertised(&l.settings, m.Addr)
-	if endpoints := a.node.listeners.endpoints(); endpoints != nil {
-		c.Self().Child(nameMetadata).Tell(metadata.Announce{Endpoints: endpoints})
-	}
-	if rebound && a.phase == serving {
+	a.announce(c)
+	if rebound && a.phase == serving && a.children.named(listenerPrefix+m.Name).started {
 		c.Self().Child(listenerPrefix + m.Name).Tell(listener.Open{})
 	}
 }
@@ -143,7 +143,7 @@ func (a *Actor) stopListeners(c *kit.Context) {
 
 // warnOfOpenListeners logs the listeners that give unauthenticated clients on other machines full access.
 func (r *resources) warnOfOpenListeners(c *kit.Context) {
-	if access := &r.options.Config.Access; access.ACLs && !access.OpenUnruled {
+	if state := r.policy.State(); deniesByDefault(&state.Config) || state.NotReady() != nil {
 		return
 	}
 	var open []string

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net"
 	"net/http"
-	"slices"
 	"sync/atomic"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -17,6 +16,7 @@ import (
 	"github.com/chronik-go/chronik/actors/login/certs"
 	"github.com/chronik-go/chronik/actors/login/tlsfiles"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
+	"github.com/chronik-go/chronik/actors/metadata/policy"
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/actors/ops/registry/access"
 	"github.com/chronik-go/chronik/actors/ops/registry/server"
@@ -51,7 +51,8 @@ func (r *resources) prepareRegistry() (err error) {
 		return err
 	}
 	s.api = rest.Handler(rest.Options{
-		Store: s.store, Authenticate: s.authenticate, Compatibility: schema.Level(settings.Compatibility),
+		Store: s.store, Authenticate: s.authenticate,
+		Compatibility: func() schema.Level { return schema.Level(r.policy.Config().Registry.Compatibility) },
 		Limits: schema.Limits{
 			Bytes: int(settings.SchemaBytes), Depth: int(settings.SchemaDepth), References: int(settings.References),
 		},
@@ -85,13 +86,16 @@ func (r *resources) newRegistryAccess() (*access.Control, error) {
 	if err != nil {
 		return nil, fmt.Errorf("registry.tls.names: %w", err)
 	}
-	// A certificate is no login if a header names a proxy. Its holder must not become anonymous that way.
-	needsCertificate := settings.HasLogins() && settings.Registry.TLS.Clients == config.CertificatesRequired
+	logins := r.httpLogins()
 	return access.New(admin.Access{
-		Env: r.shared.Env, Starting: r.report.IsStarting, Logins: r.httpLogins(), Certificate: names.Principal,
-		RequireLogin: needsCertificate || slices.ContainsFunc(settings.Listeners, func(l config.Listener) bool {
-			return l.RequiresAuth()
-		}),
+		Env: r.shared.Env, Starting: r.report.IsStarting, Certificate: names.Principal,
+		Update: func(access *admin.Access) {
+			state := r.policy.State()
+			// A certificate is no login if a header names a proxy. Its holder must not become anonymous that way.
+			needsCertificate := state.HasLogins() && state.Config.Registry.TLS.Clients == config.CertificatesRequired
+			access.Logins, access.Closed = logins(state), state.Closed(policy.RegistryPort)
+			access.RequireLogin = needsCertificate || state.RequiresLogin()
+		},
 	}), nil
 }
 

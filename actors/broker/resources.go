@@ -20,6 +20,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/quotas"
+	"github.com/chronik-go/chronik/actors/metadata/policy"
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/actors/partition/refetch"
@@ -62,6 +63,7 @@ type resources struct {
 	sockets   int    // file descriptors available for client connections
 	memory    memory // memory limits of the children
 	security  *security
+	policy    *policy.View
 	peers     *link.Peers // nil on a standalone node
 	handles   *partition.Options
 	remote    *remote // nil: the node has no bucket
@@ -70,6 +72,9 @@ type resources struct {
 	refetch   kit.Spec // made only once, because that registers metrics
 	shared    *conn.Shared
 	schemas   *schemaRegistry // nil if the schema registry is off
+
+	admitted          bool // The node may register; see package policyactor.
+	groupsEnforceACLs bool // as the group coordinators were started
 
 	raft     net.Addr      // address of the peer listener; nil until it is bound
 	http     net.Addr      // the same for the HTTP listener
@@ -110,6 +115,7 @@ func (r *resources) prepare(c *kit.Context) (err error) {
 	if err := r.joinNetwork(); err != nil {
 		return err
 	}
+	r.openPolicy()
 	dir := r.storage.Dir.Path("topics")
 	if err := vfs.MkdirAllSync(r.options.FS, dir); err != nil {
 		return fmt.Errorf("make directory of the topics: %w", err)
@@ -153,13 +159,7 @@ func (r *resources) prepare(c *kit.Context) (err error) {
 		Budget:   budget,
 		Sessions: sessions,
 		Metrics:  conn.NewMetrics(r.options.registry, sessions, budget),
-		Settings: conn.Settings{
-			MaxRequestBytes: int(settings.Limits.RequestBytes), MaxHeldBytes: int64(settings.Limits.ConnectionMemory),
-			MaxInFlight: int(settings.Limits.Pipeline), MaxIdle: settings.Limits.IdleTime,
-			MaxStall: settings.Limits.StallTime, MaxWriteStall: settings.Limits.StallTime,
-			MaxAnswerBytes: r.memory.limit, SocketBytes: r.memory.socket,
-			ProduceBurst: int(settings.Limits.ProduceBurst),
-		},
+		Settings: r.connSettings(),
 	}
 	if err := r.secure(); err != nil {
 		return err
@@ -168,6 +168,16 @@ func (r *resources) prepare(c *kit.Context) (err error) {
 		return err
 	}
 	return r.prepareRegistry()
+}
+
+func (r *resources) connSettings() conn.Settings {
+	limits := &r.options.Config.Limits
+	return conn.Settings{
+		MaxRequestBytes: int(limits.RequestBytes), MaxHeldBytes: int64(limits.ConnectionMemory),
+		MaxInFlight: int(limits.Pipeline), MaxIdle: limits.IdleTime,
+		MaxStall: limits.StallTime, MaxWriteStall: limits.StallTime,
+		MaxAnswerBytes: r.memory.limit, SocketBytes: r.memory.socket, ProduceBurst: int(limits.ProduceBurst),
+	}
 }
 
 // loadCollector returns the collector for the metrics of clients, with the CAs of its file.
@@ -233,16 +243,13 @@ func (r *resources) env() *request.Env {
 			ProduceTimeout: settings.Limits.ProduceTime,
 			FetchMaxBytes:  int32(settings.Limits.FetchBytes),
 			Static:         staticConfigs(settings),
-			Access: request.Access{
-				Enforced: settings.Access.ACLs, SuperUsers: settings.Access.Principals(),
-				Unruled: settings.Access.OpenUnruled, TokenSecret: settings.Access.TokenSecret,
-				DisconnectRevoked: settings.Access.DisconnectRevoked,
-			},
+			Access:         accessOf(&settings.Access),
 		},
-		Log:         r.options.Log,
-		SetLogLevel: r.options.SetLogLevel,
-		Now:         r.system.Now,
-		AdminURL:    r.report.AdminURL,
+		Log:           r.options.Log,
+		SetLogLevel:   r.options.SetLogLevel,
+		Now:           r.system.Now,
+		AdminURL:      r.report.AdminURL,
+		ClusterAccess: clusterAccess(r.policy),
 	}
 	env.Audit = audit.NewRecorder(r.child(nameAudit))
 	env.Quotas = quota.New(func() *quotas.Set { return r.current.Image().Quotas() }, quota.Options{

@@ -67,7 +67,7 @@ func (a *Actor) onCheckMaintenance(c *kit.Context) {
 	if a.phase != serving || !a.awaitsEndOfMaintenance() {
 		return
 	}
-	overdue := c.Now().Sub(a.node.report.Begun) >= a.node.options.Config.Reconciler.RepairAfter
+	overdue := c.Now().Sub(a.node.report.Begun) >= a.node.policy.Config().Reconciler.RepairAfter
 	if overdue || admin.CheckCaughtUp(a.node.report.Status(), a.node.report.Cluster()) == nil {
 		a.submitMaintenance(c, false, maintenanceTime, func(error) {}) // The next check repeats a failed request.
 	}

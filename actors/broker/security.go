@@ -107,12 +107,18 @@ func (r *resources) newAuthenticator(listenerName string, mechanisms []string) *
 		Find: func(user string, m users.Mechanism) (users.Credential, bool) {
 			return r.security.listenerUsers.Find(r.current.Image().Users(), listenerName, user, m)
 		},
-		Token:          r.token,
-		OAuth:          r.security.oauth,
-		Secret:         func() []byte { return r.current.Image().Secret() },
-		Queue:          r.security.authQueue,
-		Reauthenticate: max(r.options.Config.Access.Reauthenticate, 0), // unlimited is negative
+		Token:  r.token,
+		OAuth:  r.security.oauth,
+		Secret: func() []byte { return r.current.Image().Secret() },
+		Queue:  r.security.authQueue,
+
+		CurrentReauthenticate: r.maxSession,
 	})
+}
+
+// maxSession returns the longest time for which a login counts, or 0 if that is unlimited.
+func (r *resources) maxSession() time.Duration {
+	return max(r.policy.Config().Access.Reauthenticate, 0)
 }
 
 // token finds a delegation token that is valid now.
@@ -213,17 +219,9 @@ func (r *resources) openOAuth() error {
 	settings := &r.options.Config
 	var issuers []login.OAuthOptions
 	for _, o := range settings.TokenIssuers() {
-		issuers = append(issuers, login.OAuthOptions{
-			Keys: o.JWKS, CA: o.CA, Issuer: o.Issuer, Refresh: o.Refresh, ClockSkew: o.ClockSkew,
-			Audience: listOf(o.Audience), AllowNoAudience: o.AllowNoAudience, Scope: listOf(o.Scope),
-			SubjectClaim: o.SubjectClaim, ScopeClaim: o.ScopeClaim, GroupsClaim: o.GroupsClaim,
-			UserPrefix: o.UserPrefix, GroupPrefix: o.GroupPrefix, Log: r.options.Log,
-			SSO: login.SSOOptions{
-				Name: o.Name, ClientID: o.ClientID, ClientSecret: o.ClientSecret,
-				Scopes:     strings.Fields(strings.ReplaceAll(o.ClientScopes, ",", " ")),
-				MaxSession: max(settings.Access.Reauthenticate, 0), // Unlimited is negative.
-			},
-		})
+		options := r.issuerOptions(o)
+		options.Current = func() login.OAuthOptions { return r.issuerOptions(r.policy.State().Issuer(o.Issuer)) }
+		issuers = append(issuers, options)
 	}
 	if len(issuers) == 0 {
 		return nil
@@ -240,4 +238,18 @@ func (r *resources) openOAuth() error {
 	r.security.oauth = oauth
 	r.report.IssuerProblems = problems
 	return nil
+}
+
+func (r *resources) issuerOptions(o config.OAuth) login.OAuthOptions {
+	return login.OAuthOptions{
+		Keys: o.JWKS, CA: o.CA, Issuer: o.Issuer, Refresh: o.Refresh, ClockSkew: o.ClockSkew,
+		Audience: listOf(o.Audience), AllowNoAudience: o.AllowNoAudience, Scope: listOf(o.Scope),
+		SubjectClaim: o.SubjectClaim, ScopeClaim: o.ScopeClaim, GroupsClaim: o.GroupsClaim,
+		RequiredClaims: listOf(o.RequiredClaims), UserPrefix: o.UserPrefix, GroupPrefix: o.GroupPrefix,
+		SSO: login.SSOOptions{
+			Name: o.Name, ClientID: o.ClientID, ClientSecret: o.ClientSecret, MaxSession: r.maxSession(),
+			Scopes: strings.Fields(strings.ReplaceAll(o.ClientScopes, ",", " ")),
+		},
+		Log: r.options.Log,
+	}
 }

@@ -53,7 +53,7 @@ func (r *resources) raftSpec(services map[link.Service]kit.Address) kit.Spec {
 		WAL: r.storage.WAL, Janitor: r.storage.Janitor, Log: r.options.Log,
 		NodeOf:  func(replica uint64) int32 { return image.ReplicaID(replica).Broker() },
 		Network: r.network(services), Lost: r.lost, TailBytes: min(maxTailBytes, r.memory.cache),
-		InMaintenance: func(node int32) bool { return current.Image().StateOf(node) == image.Maintenance },
+		InMaintenance: func(node int32) bool { return current.Image().AvoidsLeading(node) },
 	})
 }
 
@@ -102,7 +102,8 @@ func (r *resources) metadataSpec() (kit.Spec, error) {
 func (r *resources) auditSpec() kit.Spec {
 	env := r.shared.Env
 	topic := &audit.Topic{
-		On: r.options.Config.Audit.Topic, Image: env.Image, Replicas: env.Replicas, Leaders: env.Leaders,
+		On:    func() bool { return r.policy.Config().Audit.Topic },
+		Image: env.Image, Replicas: env.Replicas, Leaders: env.Leaders,
 		Metadata: env.Metadata, Low: env.Disk.Low, Links: r.links(),
 	}
 	return audit.Spec(audit.Options{
@@ -123,7 +124,8 @@ func (r *resources) partitionsSpec() kit.Spec {
 		Deleted:   r.current.DeletedGroup,
 		WAL:       r.storage.WAL,
 		Configure: func(i *image.Image, topic *image.Topic) *partition.Config {
-			return partition.ConfigOf(kafka.LayersOf(i, settings.NodeID, static, topic))
+			layers := kafka.LayersOf(i, settings.NodeID, static, topic)
+			return partition.ConfigOf(layers.WithPolicy(r.policy.State().Static))
 		},
 		Moved:             r.root,
 		RetentionInterval: settings.Log.RetentionCheckInterval,
@@ -175,8 +177,8 @@ func (r *resources) brokersSpec() kit.Spec {
 }
 
 func (r *resources) reconcilerSpec() kit.Spec {
-	settings, space := &r.options.Config.Reconciler, r.storage.Space
-	options := reconciler.Options{
+	space := r.storage.Space
+	return reconciler.Spec(reconciler.Options{
 		NodeID: r.options.Config.NodeID, Image: r.current.Image, Controller: r.current.Controller,
 		Peers: r.peers, Table: r.table, Leaders: r.leaders, Latest: &r.report.Plan,
 		Disk: func() placement.Disk {
@@ -189,18 +191,23 @@ func (r *resources) reconcilerSpec() kit.Spec {
 		},
 		Metadata: r.child(nameMetadata), Partitions: r.child(namePartitions),
 		Raft: r.child(nameRaft),
-		Settings: placement.Settings{
-			RepairAfter: settings.RepairAfter, DiskPercent: int(settings.DiskPercent),
-			MovesPerNode: int(settings.MovesPerNode),
+		Settings: func() placement.Settings {
+			settings := &r.policy.Config().Reconciler
+			return placement.Settings{
+				RepairAfter: settings.RepairAfter, DiskPercent: int(settings.DiskPercent),
+				MovesPerNode: int(settings.MovesPerNode),
+			}
 		},
-		MoveRate: int64(settings.MoveRate), Static: r.report.Static, Log: r.options.Log,
-	}
-	if on, set := settings.Automatic(); on {
-		options.Automatic = image.MovesOn
-	} else if set {
-		options.Automatic = image.MovesOff
-	}
-	return reconciler.Spec(options)
+		Automatic: func() image.AutomaticMoves {
+			if on, set := r.policy.Config().Reconciler.Automatic(); on {
+				return image.MovesOn
+			} else if set {
+				return image.MovesOff
+			}
+			return image.MovesUndecided
+		},
+		MoveRate: int64(r.options.Config.Reconciler.MoveRate), Static: r.report.Static, Log: r.options.Log,
+	})
 }
 
 func (r *resources) localSpec() kit.Spec {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/config"
 	kafka "github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+	"github.com/chronik-go/chronik/actors/metadata/policy"
 	"github.com/chronik-go/chronik/actors/partition/cleaner"
 )
 
@@ -65,9 +66,6 @@ func brokerConfigs(c config.Config) map[string]string {
 		kafka.Listeners:                  addressList(c, func(l config.Listener) string { return l.Bind }),
 		kafka.AdvertisedListeners:        addressList(c, func(l config.Listener) string { return l.Advertise }),
 		kafka.LogDirs:                    dir,
-		kafka.AutoCreateTopics:           strconv.FormatBool(c.Topics.AutoCreate),
-		kafka.NumPartitions:              strconv.Itoa(int(c.Topics.Partitions)),
-		kafka.DefaultReplicationFactor:   strconv.Itoa(int(c.ReplicationFactor)),
 		kafka.MaxConnections:             strconv.Itoa(int(c.Limits.Connections)),
 		kafka.ConnectionsMaxIdle:         millis(c.Limits.IdleTime),
 		kafka.SocketRequestMaxBytes:      size(c.Limits.RequestBytes),
@@ -75,7 +73,6 @@ func brokerConfigs(c config.Config) map[string]string {
 		kafka.FetchMaxBytes:              size(c.Limits.FetchBytes),
 		kafka.FetchSessionSlots:          strconv.Itoa(int(c.Limits.FetchSessions)),
 		kafka.RetentionCheckInterval:     millis(c.Log.RetentionCheckInterval),
-		kafka.ProducerExpiration:         millis(c.Log.ProducerExpiration),
 		kafka.CleanerBackoff:             millis(c.Log.CompactionCheckInterval),
 		kafka.CleanerRate:                size(c.Log.CompactionRate),
 		kafka.CleanerKeyBytes:            size(c.Log.CompactionMemory),
@@ -94,24 +91,13 @@ func brokerConfigs(c config.Config) map[string]string {
 		kafka.GroupMinSession:            millis(c.Groups.MinSessionTime),
 		kafka.OffsetMetadataMaxBytes:     size(c.Groups.OffsetMetadataBytes),
 		kafka.OffsetsCheckInterval:       millis(c.Groups.RetentionCheckInterval),
-		kafka.OffsetsPartitions:          strconv.Itoa(int(c.Groups.OffsetsPartitions)),
-		kafka.OffsetsReplication:         strconv.Itoa(int(c.Groups.OffsetsReplication)),
-		kafka.OffsetsRetention:           strconv.Itoa(int(c.Groups.OffsetsRetention.Minutes())),
-		kafka.TransactionalIDExpiration:  millis(c.Transactions.IDExpiration),
 		kafka.TransactionsAbortInterval:  millis(c.Transactions.AbortCheckInterval),
 		kafka.TransactionsExpiryInterval: millis(c.Transactions.ExpiryCheckInterval),
 		kafka.TransactionsMaxTimeout:     millis(c.Transactions.MaxTime),
-		kafka.TransactionsPartitions:     strconv.Itoa(int(c.Transactions.StatePartitions)),
-		kafka.TransactionsReplication:    strconv.Itoa(int(c.Transactions.StateReplication)),
-		"min.insync.replicas":            strconv.Itoa(int(c.MinInsyncReplicas)),
-		"log.segment.bytes":              size(min(c.Log.SegmentBytes, math.MaxInt32)),
-		"log.roll.ms":                    millis(c.Log.SegmentTime),
-		"log.retention.bytes":            size(c.Log.RetentionBytes),
-		"log.retention.ms":               millis(c.Log.RetentionTime),
-		"message.max.bytes":              size(c.Log.MaxMessageBytes),
 		"log.index.interval.bytes":       size(c.Log.IndexIntervalBytes),
 		"log.index.size.max.bytes":       size(c.Log.IndexBytes),
 	}
+	maps.Copy(configs, policy.KafkaConfigs(&c))
 	if c.Remote.URL != "" {
 		configs[kafka.RemoteSystem] = "true"
 	}

@@ -67,6 +67,8 @@ func (a *Actor) onTerminated(c *kit.Context, m kit.Terminated) {
 	case a.phase == stopping, a.phase == failed:
 		a.maybeStopped(c)
 	case child == nil: // Only the children of the table are restarted.
+	case !child.started: // The policy has closed this listener, and may allow it again by now.
+		a.applyPolicy(c)
 	case child.restart == never:
 		a.onFatal(c, fmt.Errorf("%s stopped", name))
 	default:
@@ -87,6 +89,9 @@ func (a *Actor) onRebuild(c *kit.Context, m rebuild) {
 		return
 	}
 	child := a.children.named(m.name)
+	if !child.started || a.alive(c, m.name) { // The policy has closed or opened this listener meanwhile.
+		return
+	}
 	if child.restart == withRaft && (a.raftDown || !a.alive(c, nameRaft)) {
 		c.After(rebuildAgain, m)
 		return

@@ -3,6 +3,7 @@ package broker
 import (
 	"context"
 	"sync/atomic"
+	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/ops/backup"
@@ -96,22 +97,23 @@ func (r *resources) tierSpec() kit.Spec {
 		Keeps: func(ctx context.Context, id [16]byte) (bool, error) {
 			return backups.Keeps(ctx, current.Image(), id)
 		},
-		Lag: settings.Remote.Lag, Grace: settings.Remote.Grace, Problem: &r.report.UploadProblem,
-		Metrics: r.options.registry, Log: r.options.Log,
+		Lag:     func() time.Duration { return r.policy.Config().Remote.Lag },
+		Grace:   func() time.Duration { return r.policy.Config().Remote.Grace },
+		Problem: &r.report.UploadProblem, Metrics: r.options.registry, Log: r.options.Log,
 	})
 }
 
 func (r *resources) backupSpec() kit.Spec {
-	settings := &r.options.Config.Remote
 	node := &jobs.Node{
 		Env: r.shared.Env, Store: r.remote.backups, Chunks: chunks.NewLeader(r.table, r.remote.prefix),
-		Topics: settings.BackupTopics,
+		Topics: func() string { return r.policy.Config().Remote.BackupTopics },
 	}
 	if r.peers != nil {
 		node.Link = r.peers.Link
 	}
 	return backup.Spec(backup.Options{
-		Node: node, Interval: settings.BackupInterval, Metrics: r.remote.metrics, Log: r.options.Log,
+		Interval: func() time.Duration { return r.policy.Config().Remote.BackupInterval },
+		Node:     node, Metrics: r.remote.metrics, Log: r.options.Log,
 		UploadProblem: &r.report.UploadProblem, ReadProblem: &r.remote.readProblem, Health: &r.report.Backup,
 	})
 }

@@ -46,7 +46,7 @@ type Config struct {
 
 	ClientMetrics ClientMetrics `toml:"client_metrics"`
 
-	named               []string // the keys of cluster scope that Load has found in a source, or that Set was given
+	named               []string // see Names
 	loaded              bool
 	defaultListener     bool
 	dataDirWritten      string

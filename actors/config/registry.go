@@ -71,7 +71,7 @@ func (c *Config) completeRegistry(found *problems) {
 }
 
 func (v validator) registry(r *Registry) {
-	defaults := Default().Registry
+	defaults := defaults.Registry
 	r.SchemaBytes = cmp.Or(r.SchemaBytes, defaults.SchemaBytes)
 	r.SchemaDepth = cmp.Or(r.SchemaDepth, defaults.SchemaDepth)
 	r.References = cmp.Or(r.References, defaults.References)

@@ -16,6 +16,9 @@ const (
 	ClusterScope = "cluster"
 )
 
+// defaults is never changed.
+var defaults = Default()
+
 // Get returns the value of a setting in the form that Set takes. Unlike Values, it does not hide secrets. It
 // returns "" for an unknown key.
 func (c *Config) Get(key string) string {
@@ -57,7 +60,6 @@ func (c *Config) Names(key string) bool {
 	if value, filled, is := c.replicationSetting(key); is {
 		return value != filled
 	}
-	defaults := Default()
 	return slices.Contains(c.named, key) || c.Get(key) != defaults.Get(key)
 }
 

@@ -26,7 +26,7 @@
 // LogIn verifies a password as SASL/PLAIN does, in the same queue, and does not keep it. A login is valid
 // until the password changes on any node, which Entry.Seal detects. SignOn completes an OIDC single sign-on,
 // which is valid until the ID token expires. If no listener authenticates and there is neither single sign-on
-// nor ACLs, Host.Open is true and the pages serve only local browsers.
+// nor ACLs, Host.IsOpen is true and the pages serve only local browsers.
 //
 // # Bounds
 //

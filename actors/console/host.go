@@ -27,7 +27,7 @@ import (
 // to broker.Options.Pages. It is safe for concurrent use.
 type Host struct {
 	NodeID int32
-	Open   bool // There is no authentication, so pages serve only local browsers, as Nobody.
+	Open   bool // The node's own file has no authentication. See IsOpen.
 	TLS    bool // pages are served over HTTPS
 	Tests  bool // faults can be injected: see admin.faults
 	Actor  kit.Address
@@ -39,7 +39,18 @@ type Host struct {
 	Env    *request.Env
 	Log    zerolog.Logger
 
+	// HasLogins reports whether the cluster authenticates its clients now. If it is nil, Open decides.
+	HasLogins func() bool
+
 	registry Registry
+}
+
+// IsOpen reports whether there is no authentication, so that pages serve only local browsers, as Nobody.
+func (h *Host) IsOpen() bool {
+	if h.HasLogins != nil {
+		return !h.HasLogins()
+	}
+	return h.Open
 }
 
 // Links provides the address of the peer link to each other node.

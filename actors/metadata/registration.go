@@ -20,6 +20,9 @@ import (
 // groupName is the name of the metadata log's group.
 const groupName = "meta"
 
+// CoreName is the name of the metadata log's Raft core, which is a child of the Raft host.
+const CoreName = "group-" + groupName
+
 // rejoinBackoff paces the retries of a failed bootstrap or registration.
 var rejoinBackoff = backoff.Policy{Min: 50 * time.Millisecond, Max: time.Second}
 
@@ -44,7 +47,7 @@ type membership struct {
 // onStarted starts the metadata log, or finds it running, unless the data directory is empty and there may
 // be other nodes.
 func (a *Actor) onStarted(c *kit.Context) {
-	a.core = a.options.Raft.Child("group-" + groupName)
+	a.core = a.options.Raft.Child(CoreName)
 	alone := !a.clustered()
 	if alone {
 		if err := a.bootstrapAlone(); err != nil {

@@ -17,6 +17,8 @@ type Access struct {
 	// DisconnectRevoked closes the connections whose password or token is no longer valid, and makes the
 	// deletion of a password remove its user's delegation tokens.
 	DisconnectRevoked bool
+	// Rescue is the name of the listener whose clients may do everything, while an operator is locked out.
+	Rescue string
 }
 
 // Decide authorizes the operation q on a resource by the configuration and the ACLs in rules. The decision
@@ -96,9 +98,12 @@ func (e *Env) Operations(c Client, supported int32, on acl.Resource) int32 {
 	return allowed
 }
 
-// exemptFromACLs reports whether client c is exempt from ACLs: either they are not enforced, or c is a broker
-// or the embedding program.
-func (e *Env) exemptFromACLs(c Client) bool { return !e.Access().Enforced || c.Principal == "" }
+// exemptFromACLs reports whether client c is exempt from ACLs: either they are not enforced, or c is a
+// broker, the embedding program, or a client of the rescue listener.
+func (e *Env) exemptFromACLs(c Client) bool {
+	access := e.Access()
+	return !access.Enforced || c.Principal == "" || access.Rescue != "" && c.Listener == access.Rescue
+}
 
 func questionOf(c Client, operation acl.Operation) acl.Question {
 	return acl.Question{Principal: c.Principal, Host: c.Host, Operation: operation, Groups: c.Groups}

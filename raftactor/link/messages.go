@@ -26,7 +26,7 @@ const (
 	ServiceRegistry   Service = 13 // reads and appends of the schema registry's topic
 
 	ServiceAddresses Service = 16 // the known addresses of a node, to check its certificate against
-	ServiceSettings  Service = 17 // the security settings that all nodes should share
+	ServiceSettings  Service = 17 // the settings of cluster scope
 )
 
 // Dial tells a link to connect now and to reset its backoff. Instance, unless it is 0, identifies the peer's

@@ -59,7 +59,7 @@ type securityMode struct {
 }
 
 func (v *pageRequest) securityMode() securityMode {
-	return securityMode{NoLogins: v.host.Open, NoRules: !v.host.Env.Access().Enforced}
+	return securityMode{NoLogins: v.host.IsOpen(), NoRules: !v.host.Env.Access().Enforced}
 }
 
 type accessShown struct {

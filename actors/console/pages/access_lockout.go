@@ -49,7 +49,7 @@ func lockoutWarnings(before, after *adminAccess, self acl.Question) []string {
 // checkLockout returns the lockout warnings for a change that results in the ACLs rules and deletes the user
 // gone, if any.
 func (v *pageRequest) checkLockout(rules acl.Set, gone string) []string {
-	if v.host.Open {
+	if v.host.IsOpen() {
 		return nil // nobody logs in, and so nobody is shut out
 	}
 	env := v.host.Env

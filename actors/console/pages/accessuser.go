@@ -86,7 +86,7 @@ func showPerson(v *pageRequest) (any, error) {
 		textColumn("resource", "Resource", resource),
 		textColumn("host", "Host", func(line access.Line) string { return line.From }),
 		plainColumn[access.Line]("Actions"))
-	shown.Self = !v.host.Open && access.NameOf(v.who.Principal) == p.Name
+	shown.Self = !v.host.IsOpen() && access.NameOf(v.who.Principal) == p.Name
 	v.title = p.Name
 	if shown.Everybody {
 		v.title = "Everybody"

@@ -15,7 +15,7 @@ import (
 // refusal returns why a request is refused, or "". Only a console without authentication refuses here: it
 // serves local browsers alone.
 func (s *site) refusal(r *http.Request) string {
-	if !s.host.Open {
+	if !s.host.IsOpen() {
 		return ""
 	}
 	if reason := admin.WhyNotLocal(r); reason != "" {
@@ -27,7 +27,7 @@ func (s *site) refusal(r *http.Request) string {
 
 // authenticate returns the user of a request, and reports whether the request is authenticated.
 func (s *site) authenticate(r *http.Request) (console.Person, bool) {
-	if s.host.Open {
+	if s.host.IsOpen() {
 		return console.Person{Principal: console.Nobody, Address: r.RemoteAddr}, true
 	}
 	cookie, err := r.Cookie(s.sessions.cookie)

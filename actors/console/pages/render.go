@@ -46,7 +46,7 @@ func (v *pageRequest) frame(one *page, data any) *frame {
 	if v.title != "" {
 		f.Title = v.title
 	}
-	if !v.host.Open {
+	if !v.host.IsOpen() {
 		f.Who = strings.TrimPrefix(v.who.Principal, "User:")
 	}
 	for _, other := range known {

@@ -18,17 +18,19 @@ const credentialPollInterval = time.Second
 type credentials struct {
 	passwords users.Set
 	tokens    users.Tokens
+	enforced  bool // access.disconnect_revoked
 }
 
 // pollCredentials has all connections check their credentials if any credential has changed. A connection
 // also checks when its client has authenticated, which covers the changes before that moment.
 func (a *Actor) pollCredentials(c *kit.Context) {
 	env := a.options.Shared.Env
-	if a.options.Config.Authenticator == nil || !env.Access().DisconnectRevoked {
+	if a.options.Config.Authenticator == nil {
 		return
 	}
 	image := env.Image()
-	if current := (credentials{image.Users(), image.Tokens()}); current != a.credentials {
+	current := credentials{image.Users(), image.Tokens(), env.Access().DisconnectRevoked}
+	if current != a.credentials && (current.enforced || a.credentials.enforced) {
 		a.credentials = current
 		for _, child := range c.Children() {
 			child.Tell(conn.CheckCredential{})

@@ -27,4 +27,6 @@ const (
 	CommitBatchStart     = false
 	RepairByDropping     = false
 	BalanceAcrossRacks   = false
+
+	DefaultsReplacePolicy = false
 )

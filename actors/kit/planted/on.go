@@ -53,4 +53,6 @@ var (
 	RepairByDropping bool
 	// BalanceAcrossRacks has the planner ignore racks when it balances, so that it keeps undoing its own moves.
 	BalanceAcrossRacks bool
+	// DefaultsReplacePolicy has a node that does not name a setting reset it to the default for the cluster.
+	DefaultsReplacePolicy bool
 )

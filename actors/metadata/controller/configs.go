@@ -30,6 +30,8 @@ func (p *Planner) alterConfig(tail *image.Image, r AlterConfig) (*metadatapb.Com
 		err = kafkaconfig.ValidateGroup(next, resource.current, p.layers(tail))
 	case resource.clientMetrics != "":
 		err = kafkaconfig.ValidateClientMetrics(next, resource.current)
+	case r.Broker == image.PolicyBroker:
+		err = checkPolicyRevision(tail, next)
 	default:
 		err = kafkaconfig.ValidateBroker(next, resource.current)
 	}
@@ -106,8 +108,12 @@ func resourceOf(tail *image.Image, r AlterConfig) (resource, error) {
 			current: tail.DefaultConfigs()}, nil
 	}
 	if r.Topic == "" {
+		current := tail.BrokerConfigs(r.Broker)
+		if r.Broker == image.PolicyBroker {
+			current = tail.Policy()
+		}
 		return resource{kind: metadatapb.Resource_RESOURCE_BROKER, name: strconv.Itoa(int(r.Broker)),
-			table: kafkaconfig.Broker, current: tail.BrokerConfigs(r.Broker)}, nil
+			table: kafkaconfig.Broker, current: current}, nil
 	}
 	if reason := image.InvalidTopicName(r.Topic); reason != "" {
 		return resource{}, &protocol.Error{Code: protocol.InvalidTopicException, Message: reason}

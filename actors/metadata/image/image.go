@@ -175,7 +175,12 @@ func (i *Image) MemberCount() int {
 func (i *Image) DefaultConfigs() Configs { return i.defaults }
 
 // BrokerConfigs returns the dynamic configs of one broker.
-func (i *Image) BrokerConfigs(broker int32) Configs { return i.brokerConfigs[broker] }
+func (i *Image) BrokerConfigs(broker int32) Configs {
+	if broker == PolicyBroker {
+		return nil
+	}
+	return i.brokerConfigs[broker]
+}
 
 // GroupConfigs returns the dynamic configs of a consumer group, which need not exist; nil if it has none.
 func (i *Image) GroupConfigs(group string) Configs {

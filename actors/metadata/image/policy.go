@@ -11,7 +11,7 @@ const PolicyFormat = 10
 
 // PolicyBroker is the broker id under whose dynamic configs the policy of the cluster is stored. Older
 // versions keep those configs and ignore them, so storing a policy prevents no rollback. Package
-// actors/policy writes them, and clients cannot.
+// actors/metadata/policy writes them, and clients cannot.
 const PolicyBroker int32 = math.MaxInt32
 
 // The names of the configs of PolicyBroker. All other names there are Kafka's, and replace the static configs
@@ -39,4 +39,19 @@ func (i *Image) Excluded(broker int32) bool {
 // AvoidsLeading reports whether a broker should lead only what no other broker can.
 func (i *Image) AvoidsLeading(broker int32) bool {
 	return i.StateOf(broker) == Maintenance || i.Excluded(broker)
+}
+
+// BrokerConfigDiffers reports whether the registered brokers differ in one of their own dynamic configs.
+func (i *Image) BrokerConfigDiffers(name string) bool {
+	for id, configs := range i.brokerConfigs {
+		if value, set := configs[name]; set && i.brokers[id] != nil {
+			for other := range i.brokers {
+				if otherValue, set := i.brokerConfigs[other][name]; !set || otherValue != value {
+					return true
+				}
+			}
+			break
+		}
+	}
+	return false
 }

@@ -22,7 +22,6 @@ type Options struct {
 	BindHost string      // the host of Address as it is configured, under which local callers may ask
 	APIKey   string      // opens every route, and ends the trust in local callers; may be empty
 	Access   Access
-	Warnings []string // for Status.Warnings
 	Pprof    bool
 	Gatherer prometheus.Gatherer
 	// Kafka writes the metrics of topics and groups as text for Prometheus; nil: they are not served.

@@ -40,7 +40,22 @@ type Access struct {
 	PublicMetrics bool // RequireLogin does not apply to metrics
 	RequireTLS    bool // other machines get only the public routes over plain HTTP
 
+	// Closed, unless it is empty, says why the listener serves only the routes that are always public.
+	Closed string
+	// Unknown says that the node has yet to learn how its cluster is protected, so it must not act on it.
+	Unknown bool
+	// Update, which may be nil, sets the fields that follow the settings of the cluster, for one request.
+	Update func(*Access)
+
 	pending *pendingLogins
+}
+
+// current returns the access rules for one request.
+func (a Access) current() Access {
+	if a.Update != nil {
+		a.Update(&a)
+	}
+	return a
 }
 
 // source says how a request has reached the routes.

@@ -30,7 +30,10 @@ func NewAuthenticator(access Access, listener string) *Authenticator {
 func (a *Authenticator) Authenticate(header http.Header, r *http.Request) (request.Client, *LoginError) {
 	who := caller{Client: request.Client{Host: hostOf(ClientAddress(r)), Listener: a.listener}}
 	var refused *refusal
-	switch access := &a.access; {
+	access := a.access.current()
+	switch {
+	case access.Closed != "":
+		return who.Client, &LoginError{http.StatusForbidden, access.Closed}
 	case access.Logins != nil && (access.isStarting() || !access.hasMetadata()):
 		return who.Client, &LoginError{
 			http.StatusServiceUnavailable, "the node is starting, and its users and ACLs may be stale; try again",
@@ -52,8 +55,8 @@ func (a *Authenticator) Authenticate(header http.Header, r *http.Request) (reque
 	if refused == nil {
 		return who.Client, nil
 	}
-	a.access.audit(Route{}, who, refused)
-	a.access.challenge(header, refused)
+	access.audit(Route{}, who, refused)
+	access.challenge(header, refused)
 	return who.Client, &LoginError{refused.status, refused.answer}
 }
 

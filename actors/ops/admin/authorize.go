@@ -40,6 +40,10 @@ var (
 		answer: "the node knows no users and ACLs yet; use admin.api_key, or, for the status and the bootstrap " +
 			"of a new cluster, access.first_user",
 	}
+	unknownPolicy = &refusal{
+		status: http.StatusServiceUnavailable,
+		answer: "the node is starting, and does not know the settings of its cluster yet; ask another node",
+	}
 	staleMetadata = &refusal{
 		status: http.StatusServiceUnavailable,
 		answer: "the node is starting, and its users and ACLs may be stale; ask another node, or use admin.api_key",
@@ -50,6 +54,9 @@ var (
 // that is to be relayed needs a login even for a public route: the other node's listener may be private.
 func (o *Options) authorize(r *http.Request, route Route, relay bool) (who caller, refused *refusal) {
 	who = callerOf(r)
+	if o.Access.Closed != "" && (route.Exposure != Public || relay) {
+		return who, &refusal{status: http.StatusForbidden, answer: o.Access.Closed}
+	}
 	if o.Access.isPublic(route.Exposure) && (!relay || who.source == fromConsole) {
 		return who, nil
 	}
@@ -64,7 +71,15 @@ func (o *Options) authorize(r *http.Request, route Route, relay bool) (who calle
 			return who, keyRequired
 		}
 	}
+	if o.Access.Unknown && o.trustsLocal() && (!route.reads() && !route.bootstrap || relay && !o.isOwn(r)) {
+		return who, unknownPolicy
+	}
 	return who, o.Access.check(who, route)
+}
+
+// isOwn reports whether the parameter node names this node.
+func (o *Options) isOwn(r *http.Request) bool {
+	return r.URL.Query().Get(nodeParameter) == fmt.Sprint(o.Status().NodeID)
 }
 
 // needsAPIKey reports whether no login can replace the key. Unless ACLs deny by default, every user may have

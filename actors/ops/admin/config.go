@@ -2,7 +2,7 @@ package admin
 
 import "net/http"
 
-// NodeConfig is what GET /admin/config shows: the settings that a node was started with.
+// NodeConfig is what GET /admin/config shows: the settings that a node applies.
 type NodeConfig struct {
 	NodeID   int32     `json:"node_id"`
 	Settings []Setting `json:"settings"`

@@ -82,7 +82,7 @@ func (o *Options) fullStatus() Status {
 	}
 	answer.Alarms = MergeAlarms(&answer)
 	answer.Problems = answer.findProblems()
-	answer.Warnings = slices.Concat(o.Warnings, answer.Warnings, answer.PlacementWarnings())
+	answer.Warnings = slices.Concat(answer.Warnings, answer.PlacementWarnings())
 	return answer
 }
 

@@ -15,16 +15,20 @@ func (a *Access) lacksTLS(r *http.Request) bool {
 	return a.RequireTLS && r.TLS == nil && !isLoopback(hostOf(r.RemoteAddr))
 }
 
-// requireTLS keeps the console, and with it the login form, from connections that lack TLS.
+// requireTLS keeps the console, and with it the login form, from connections that lack TLS, and from all
+// while the listener is closed.
 func (a *Access) requireTLS(pages http.Handler) http.Handler {
 	if pages == nil {
 		return nil
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if a.lacksTLS(r) {
+		switch access := a.current(); {
+		case access.Closed != "":
+			http.Error(w, access.Closed, http.StatusForbidden)
+		case access.lacksTLS(r):
 			http.Error(w, tlsRequired.answer, tlsRequired.status)
-			return
+		default:
+			pages.ServeHTTP(w, r)
 		}
-		pages.ServeHTTP(w, r)
 	})
 }

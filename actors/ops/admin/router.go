@@ -39,7 +39,8 @@ func (o *Options) serveRoute(route Route) http.HandlerFunc {
 	}
 	relayable := route.relay || route.reads()
 	return func(w http.ResponseWriter, r *http.Request) {
-		if callerOf(r).source == fromPeer {
+		o := *o
+		if o.Access = o.Access.current(); callerOf(r).source == fromPeer {
 			if relayable {
 				handler(w, r)
 			} else {

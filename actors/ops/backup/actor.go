@@ -37,7 +37,7 @@ var (
 // Options are what the actor works with.
 type Options struct {
 	Node     *jobs.Node
-	Interval time.Duration // between backups; below 0: only on request
+	Interval func() time.Duration // between backups; below 0: only on request
 	// UploadProblem and ReadProblem are where tiered storage says why it cannot use the bucket.
 	UploadProblem, ReadProblem *atomic.Pointer[error]
 	Health                     *atomic.Pointer[Health] // where the actor publishes
@@ -54,6 +54,9 @@ type Actor struct {
 	logged  time.Time     // when a failure was last logged; zero after a success
 	backoff time.Duration // after the last backup, if that was incomplete
 	monitor monitor
+
+	schedule uint64        // counts the calls of arm, of which only the last one applies
+	interval time.Duration // at that call
 }
 
 // job is a queued or running task.
@@ -94,7 +97,7 @@ func (a *Actor) Receive(c *kit.Context) {
 	case link.Noticed:
 		a.onBucketChanged(c)
 	case due:
-		a.onDue(c)
+		a.onDue(c, m)
 	case Begin:
 		a.onBegin(c, m)
 	case Describe:
@@ -139,14 +142,18 @@ func (a *Actor) onIncoming(c *kit.Context, m link.Incoming) {
 
 // arm schedules a due message after a delay, capped at the backup interval.
 func (a *Actor) arm(c *kit.Context, after time.Duration) {
-	if a.options.Interval > 0 {
-		c.After(min(after, a.options.Interval), due{})
+	a.schedule++
+	if a.interval = a.options.Interval(); a.interval > 0 {
+		c.After(min(after, a.interval), due{a.schedule})
 	}
 }
 
 // onDue starts a scheduled backup on the controller. It ignores maxOpen, since only one such job exists at a
 // time.
-func (a *Actor) onDue(c *kit.Context) {
+func (a *Actor) onDue(c *kit.Context, m due) {
+	if m.schedule != a.schedule {
+		return
+	}
 	if env := a.options.Node.Env; env.Controller() != env.NodeID || env.Image().ClusterID() == "" {
 		a.arm(c, leaderCheckInterval)
 		return
@@ -237,7 +244,7 @@ func (a *Actor) onFinished(c *kit.Context, m finished) {
 
 // noteBackup counts and logs a backup, and arms the next one.
 func (a *Actor) noteBackup(c *kit.Context, one *job, m finished) {
-	next, err := a.options.Interval, m.err
+	next, err := a.options.Interval(), m.err
 	written, _ := m.result.(*jobs.Written)
 	if a.monitor.writeErr = err; err == nil {
 		a.monitor.newest = written

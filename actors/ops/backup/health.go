@@ -45,7 +45,7 @@ var healthMethod = link.Method[link.None, nodeHealth]{
 type nodeHealth struct {
 	Newest   string   // the name of the newest backup that it knows
 	Problems []string // those of that node alone
-	Topics   string   // its remote.backup_topics
+	Topics   string   // remote.backup_topics, which older versions compare with their own
 	Damaged  []string // chunks that its last verification has found damaged
 }
 
@@ -98,6 +98,9 @@ func (a *Actor) peerNodes() (nodes []int32) {
 
 // onTick asks the other nodes for their problems, and the bucket if that is due.
 func (a *Actor) onTick(c *kit.Context) {
+	if a.options.Interval() != a.interval {
+		a.arm(c, initialDelay)
+	}
 	m, nodes := &a.monitor, a.peerNodes()
 	maps.DeleteFunc(m.peers, func(node int32, _ nodeHealth) bool { return !slices.Contains(nodes, node) })
 	for _, node := range nodes {
@@ -208,7 +211,7 @@ func (a *Actor) withUploadProblem(err error) error {
 // ownHealth returns the problems that other nodes cannot see by themselves.
 func (a *Actor) ownHealth(upload *error) (health nodeHealth) {
 	m := &a.monitor
-	health.Topics = a.options.Node.Topics
+	health.Topics = a.options.Node.Topics()
 	add := func(what string, err *error) {
 		if err != nil && *err != nil {
 			health.Problems = append(health.Problems,
@@ -237,7 +240,7 @@ func (a *Actor) ownHealth(upload *error) (health nodeHealth) {
 // backupProblems says what is wrong with the newest backup. A node that has just started gives the schedule
 // time for its first one.
 func (a *Actor) backupProblems(now time.Time) (problems []string) {
-	m, interval := &a.monitor, a.options.Interval
+	m, interval := &a.monitor, a.options.Interval()
 	running := now.Sub(m.since).Abs()
 	if m.newest == nil {
 		if m.probeErr == nil && (running >= startupGrace || interval < 0 && !m.probed.IsZero()) {
@@ -261,27 +264,8 @@ func (a *Actor) backupProblems(now time.Time) (problems []string) {
 // field.
 func (a *Actor) publish(c *kit.Context) {
 	problems := append(a.backupProblems(c.Now()), a.ownHealth(nil).Problems...)
-	topics := map[int32]string{a.options.Node.Env.NodeID: a.options.Node.Topics}
 	for _, node := range slices.Sorted(maps.Keys(a.monitor.peers)) {
-		peer := a.monitor.peers[node]
-		if problems = append(problems, peer.Problems...); peer.Topics != "" {
-			topics[node] = peer.Topics
-		}
+		problems = append(problems, a.monitor.peers[node].Problems...)
 	}
-	a.options.Health.Store(&Health{Newest: a.monitor.newest, Problems: append(problems, topicsDrift(topics)...)})
-}
-
-// topicsDrift compares remote.backup_topics of each node with that of the lowest node id. All nodes thus
-// report a difference in the same words, and the console shows one alarm for it.
-func topicsDrift(byNode map[int32]string) (problems []string) {
-	nodes := slices.Sorted(maps.Keys(byNode))
-	seen := map[string]bool{byNode[nodes[0]]: true}
-	for _, node := range nodes {
-		if value := byNode[node]; !seen[value] {
-			seen[value] = true
-			problems = append(problems, fmt.Sprintf("remote.backup_topics is %q on node %d and %q on node %d, so "+
-				"backups differ by the node that writes them", byNode[nodes[0]], nodes[0], value, node))
-		}
-	}
-	return problems
+	a.options.Health.Store(&Health{Newest: a.monitor.newest, Problems: problems})
 }

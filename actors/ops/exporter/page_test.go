@@ -93,7 +93,7 @@ func (w *world) commit(group, topic string, offset int64, partitions ...int32) {
 	actor := w.System.Spawn(fmt.Sprintf("consumers-%x", group), groupactor.Spec(groupactor.Options{
 		Group: group, State: groupactor.State{Offsets: committed}, Listing: listing, Log: zerolog.Nop(),
 		Settings: &groupactor.Settings{
-			Classic: classic.Settings{MaxSize: 10}, Image: w.Env.Image, Retention: time.Hour,
+			Classic: classic.Settings{MaxSize: 10}, Image: w.Env.Image, Retention: func() time.Duration { return time.Hour },
 		},
 	}))
 	w.groups.AddGroup(listing, actor)

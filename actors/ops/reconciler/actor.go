@@ -29,10 +29,10 @@ type Options struct {
 
 	Metadata, Partitions, Raft kit.Address
 
-	Settings placement.Settings // its field Automatic is ignored
-	Static   map[string]string  // the static broker configs
+	Settings func() placement.Settings // its field Automatic is ignored
+	Static   map[string]string         // the static broker configs
 	// Automatic overrides the switch in the image, unless it is image.MovesUndecided.
-	Automatic image.AutomaticMoves
+	Automatic func() image.AutomaticMoves
 	MoveRate  int64 // bytes per second, for the first estimate of the time left; not positive if unlimited
 	Log       zerolog.Logger
 }

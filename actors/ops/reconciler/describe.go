@@ -48,7 +48,7 @@ func (r *Report) list(move placement.Move, state string) {
 func (a *Actor) describe(now time.Time, in placement.Input, plan placement.Plan) Report {
 	r := Report{
 		Controller: a.options.Controller(), Version: in.Image.Version(), Automatic: NameOf(a.automatic(in.Image)),
-		Configured: a.options.Automatic != image.MovesUndecided,
+		Configured: a.options.Automatic() != image.MovesUndecided,
 		Balancing:  in.Image.Balancing() != image.NotBalancing,
 		Moves:      []Move{}, Obstacles: append([]placement.Obstacle{}, plan.Obstacles...),
 		Recoveries:      []placement.Obstacle{},

@@ -83,7 +83,8 @@ func (a *Actor) input(now time.Time) placement.Input {
 	i := a.options.Image()
 	a.observe(i, now)
 	in := placement.Input{
-		Image: i, Nodes: make(map[int32]placement.Node), Observed: a.usage.observed, Settings: a.options.Settings,
+		Image: i, Nodes: make(map[int32]placement.Node), Observed: a.usage.observed,
+		Settings: a.options.Settings(),
 		Load: func(group wal.GroupID) placement.Load {
 			load, leadership := a.usage.load(group), a.options.Leaders.Of(group)
 			load.Leader, load.Learners = leadership.Node, leadership.Learners
@@ -107,7 +108,7 @@ func (a *Actor) automatic(i *image.Image) image.AutomaticMoves {
 	if !i.Reads(image.PlacementFormat) {
 		return image.MovesUndecided
 	}
-	return cmp.Or(a.options.Automatic, i.AutomaticMoves())
+	return cmp.Or(a.options.Automatic(), i.AutomaticMoves())
 }
 
 // pause returns the time until the next round, if nothing changes before.

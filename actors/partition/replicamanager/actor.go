@@ -138,6 +138,8 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.onStarted(c)
 	case metadata.ImageChanged:
 		a.onImageChanged(c, m)
+	case Reconfigure:
+		a.configureAll()
 	case AwaitLeaders:
 		a.onAwaitLeaders(m)
 	case partition.Led:

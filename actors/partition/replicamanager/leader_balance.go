@@ -11,8 +11,8 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-// This file transfers the leaderships that this node should not have: all of them while it is in maintenance,
-// and otherwise those whose preferred replica can lead (preferred leader election).
+// This file transfers the leaderships that this node should not have: all of them while it is in maintenance
+// or excluded, and otherwise those whose preferred replica can lead (preferred leader election).
 //
 //	event                                             partitions that are checked
 //	Options.BalanceInterval has passed                all
@@ -91,7 +91,7 @@ func (a *Actor) onTransferQueued(c *kit.Context) {
 // onTransferFailed tries again if this node is in maintenance. Otherwise the periodic check does, because
 // writes wait during each attempt.
 func (a *Actor) onTransferFailed(c *kit.Context, id wal.GroupID) {
-	if p, one := a.assigned(id); one != nil && a.inMaintenance(a.options.NodeID) {
+	if p, one := a.assigned(id); one != nil && a.avoidsLeading(a.options.NodeID) {
 		a.checkLeadership(c, p, one.replica)
 	}
 }
@@ -108,12 +108,12 @@ func (a *Actor) betterLeader(p image.Partition, replica *partition.Replica) (to 
 	}
 	eligible := func(id uint64) bool {
 		node := image.ReplicaID(id).Broker()
-		return node != a.options.NodeID && l.HasInSync(node) && a.canLead(node) && !a.inMaintenance(node)
+		return node != a.options.NodeID && l.HasInSync(node) && a.canLead(node) && !a.avoidsLeading(node)
 	}
 	if preferred := uint64(p.Preferred()); slices.Contains(members.Voters, preferred) && eligible(preferred) {
 		return preferred, true
 	}
-	return 0, a.inMaintenance(a.options.NodeID) && slices.ContainsFunc(members.Voters, eligible)
+	return 0, a.avoidsLeading(a.options.NodeID) && slices.ContainsFunc(members.Voters, eligible)
 }
 
-func (a *Actor) inMaintenance(node int32) bool { return a.image.StateOf(node) == image.Maintenance }
+func (a *Actor) avoidsLeading(node int32) bool { return a.image.AvoidsLeading(node) }

@@ -81,6 +81,9 @@ type BlockedPartition struct {
 	For       []int32
 }
 
+// Reconfigure says that Options.Configure may have other results, although the image has not changed.
+type Reconfigure struct{}
+
 // sweep is the manager's own tick for retention.
 type sweep struct{}
 

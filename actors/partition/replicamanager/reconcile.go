@@ -118,10 +118,16 @@ func (a *Actor) onEvent(c *kit.Context, event image.Event) {
 		a.configure(e.Topic)
 	case image.BrokerConfigured, image.BrokerUnregistered:
 		a.configureAll()
+		if a.avoidsLeading(a.options.NodeID) {
+			a.checkLeaderships(c)
+		}
 	}
 }
 
 func (a *Actor) configureAll() {
+	if a.image == nil {
+		return
+	}
 	for topic := range a.image.Topics() {
 		a.configure(topic)
 	}

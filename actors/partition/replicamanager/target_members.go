@@ -97,7 +97,7 @@ func (a *Actor) syncGroup(c *kit.Context, p image.Partition, one *hosted) {
 		a.maybeStartBarrier(c)
 	}
 	a.maybeComplete(c, p, one)
-	if a.inMaintenance(a.options.NodeID) {
+	if a.avoidsLeading(a.options.NodeID) {
 		a.checkLeadership(c, p, one.replica)
 	}
 }

@@ -25,9 +25,11 @@ type Options struct {
 	Table        *partition.Table
 	Janitor      kit.Address // takes janitor.Wanted
 	Image        func() *image.Image
-	IsController func() bool   // reports whether this node leads the metadata quorum
-	Lag          time.Duration // longest wait before an open segment is uploaded; negative: until it is closed
-	Grace        time.Duration // how long an unreferenced object is kept; negative: for ever
+	IsController func() bool // reports whether this node leads the metadata quorum
+	// Lag returns the longest wait before an open segment is uploaded; negative: until it is closed.
+	Lag func() time.Duration
+	// Grace returns how long an unreferenced object is kept; negative: for ever.
+	Grace func() time.Duration
 	// Baseline returns what a backup has recorded about a partition. It is optional.
 	Baseline func(ctx context.Context, backup string, of partitionlog.Origin) (archive.Baseline, error)
 	// Keeps reports whether the objects of a deleted topic must be kept for now. If it is nil, none are kept.

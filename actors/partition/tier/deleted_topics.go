@@ -35,7 +35,7 @@ type topicsCleaned struct {
 // Options.Grace ago.
 func (a *actor) maybeCleanTopics(c *kit.Context) {
 	k := &a.deletedTopics
-	if k.busy || a.options.Grace < 0 || c.Now().Sub(k.last) < a.options.Grace {
+	if k.busy || a.options.Grace() < 0 || c.Now().Sub(k.last) < a.options.Grace() {
 		return
 	}
 	if !a.options.IsController() {

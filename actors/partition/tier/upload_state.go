@@ -121,7 +121,7 @@ func (a *actor) taskOf(now time.Time, d *uploadState, view *partitionlog.View) (
 	if !d.compared {
 		return cleanup, 0
 	}
-	grace := a.options.Grace
+	grace := a.options.Grace()
 	if d.needsCleanup && len(d.garbage) == 0 && grace >= 0 && now.Sub(d.cleanedAt) >= max(grace, tickInterval) {
 		return cleanup, 0
 	}
@@ -149,7 +149,8 @@ func (a *actor) uploadable(now time.Time, d *uploadState, view *partitionlog.Vie
 	}
 	_, _, evicts := view.Evictable(now.UnixMilli(), config)
 	pauses := view.LastStable() == d.stable && now.Sub(d.stableSince) >= tickInterval
-	late := a.options.Lag >= 0 && view.Remote().End < d.pendingEnd && now.Sub(d.pendingSince) >= a.options.Lag
+	lag := a.options.Lag()
+	late := lag >= 0 && view.Remote().End < d.pendingEnd && now.Sub(d.pendingSince) >= lag
 	return view.Uploadable(evicts && pauses || late)
 }
 

@@ -31,7 +31,9 @@ type handler struct {
 // Handler returns the REST API of a store.
 func Handler(o Options) http.Handler {
 	o.Limits = cmp.Or(o.Limits, schema.DefaultLimits)
-	o.Compatibility = cmp.Or(o.Compatibility, schema.Backward)
+	if o.Compatibility == nil {
+		o.Compatibility = func() schema.Level { return schema.Backward }
+	}
 	return &handler{o, semaphore.NewWeighted(maxConcurrentParsers), semaphore.NewWeighted(maxLargeBodies)}
 }
 

@@ -54,8 +54,8 @@ type Options struct {
 	Authenticate func(http.ResponseWriter, *http.Request) (Caller, bool)
 	// Limits apply to new schemas. The zero value means schema.DefaultLimits.
 	Limits schema.Limits
-	// Compatibility applies where no level is configured. The zero value means schema.Backward.
-	Compatibility schema.Level
+	// Compatibility returns the level that applies where none is configured. Nil means schema.Backward.
+	Compatibility func() schema.Level
 	// ClusterID returns the ID of the Kafka cluster.
 	ClusterID func() string
 	Log       zerolog.Logger

@@ -29,7 +29,7 @@ func (q *request) readProposal() (*catalog.Catalog, *catalog.Proposal, error) {
 	return c, &catalog.Proposal{
 		Subject: q.subject, Type: format, Text: body.Schema, References: body.References,
 		Contract: body.Contract, ID: body.ID, Version: body.Version, Normalize: q.flag("normalize"),
-		Limits: q.Limits, DefaultLevel: q.Compatibility, MayRead: q.referenceAuthorizer(),
+		Limits: q.Limits, DefaultLevel: q.Compatibility(), MayRead: q.referenceAuthorizer(),
 	}, nil
 }
 

@@ -28,7 +28,7 @@ func (q *request) getConfig() (any, error) {
 		return nil, err
 	}
 	if q.inherits() {
-		return c.EffectiveConfig(q.subject, q.Compatibility), nil
+		return c.EffectiveConfig(q.subject, q.Compatibility()), nil
 	}
 	if config, found := q.ownConfig(c); found {
 		return config, nil
@@ -40,7 +40,7 @@ func (q *request) getConfig() (any, error) {
 // ownConfig returns the subject's own settings. It fills in the level, which clients expect in every config.
 func (q *request) ownConfig(c *catalog.Catalog) (catalog.Config, bool) {
 	config, found := c.Config(q.subject)
-	config.Level = c.EffectiveConfig(q.subject, q.Compatibility).Level
+	config.Level = c.EffectiveConfig(q.subject, q.Compatibility()).Level
 	return config, found
 }
 

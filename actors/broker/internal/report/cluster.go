@@ -217,7 +217,7 @@ func (r *Reporter) NodeProgress(i *image.Image, id int32) admin.NodeProgress {
 			}
 			node.Leaders++
 			canLead := func(other int32) bool {
-				return other != id && r.Alive(other) && i.StateOf(other) != image.Maintenance &&
+				return other != id && r.Alive(other) && !i.AvoidsLeading(other) &&
 					!slices.Contains(known.Learners, other)
 			}
 			if slices.ContainsFunc(known.InSync, canLead) {

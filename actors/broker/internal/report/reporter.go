@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"github.com/chronik-go/chronik/actors/frontend/conn"
 	"github.com/chronik-go/chronik/actors/login/certs"
 	"github.com/chronik-go/chronik/actors/metadata"
+	"github.com/chronik-go/chronik/actors/metadata/policy"
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/actors/ops/backup"
 	"github.com/chronik-go/chronik/actors/ops/reconciler"
@@ -31,6 +33,7 @@ type Sources struct {
 	Static  map[string]string // configs of the configuration file, by Kafka's names
 
 	Peers          *link.Peers // nil on a standalone node
+	Policy         *policy.View
 	Space          *janitor.Space
 	Logs           *partitionlog.Shared
 	Strays         func() int
@@ -50,9 +53,8 @@ type Reporter struct {
 
 	state           atomic.Pointer[State]
 	adminURL        atomic.Value
-	settings        atomic.Pointer[map[int32]Settings] // of this node and its peers
-	bucketElsewhere atomic.Pointer[time.Time]          // when a node with a bucket last asked this one
-	needsPasswords  bool                               // see config.Config.NeedsPasswords
+	bucketElsewhere atomic.Pointer[time.Time] // when a node with a bucket last asked this one
+	needsPasswords  bool                      // see config.Config.NeedsPasswords
 }
 
 // State has the values that only the root actor knows.
@@ -71,7 +73,6 @@ func New(settings *config.Config, sources Sources) *Reporter {
 	r := &Reporter{
 		Sources: sources, Node: settings.NodeID, Begun: sources.Now(), needsPasswords: settings.NeedsPasswords(),
 	}
-	r.settings.Store(&map[int32]Settings{r.Node: SettingsOf(settings)})
 	r.Publish(State{NotReady: ErrStarting})
 	return r
 }
@@ -99,7 +100,7 @@ func (r *Reporter) AdminURL() string {
 func (r *Reporter) Ready() error {
 	notReady := r.state.Load().NotReady
 	if notReady == nil {
-		return r.Space.Shortage()
+		return cmp.Or(r.Policy.State().NotReady(), r.Space.Shortage())
 	}
 	if waits := r.Current.WaitReason(); waits != "" && errors.Is(notReady, ErrStarting) {
 		return fmt.Errorf("%w: %s", notReady, waits)
@@ -136,8 +137,9 @@ func (r *Reporter) Status() admin.Status {
 	if state.NotReady != nil {
 		status.NotReady = state.NotReady.Error()
 	}
-	status.DriftProblems = listenerProblems(i.Brokers())
-	r.reportDrift(&status)
+	problems, warnings := r.Policy.State().Report(i)
+	status.DriftProblems = append(listenerProblems(i.Brokers()), problems...)
+	status.Warnings = append(r.Policy.Config().AdminWarnings(), warnings...)
 	if status.Ready && r.LockedOut() {
 		status.Warnings = append(status.Warnings, LockedOutWarning)
 	}
@@ -216,8 +218,9 @@ func describeConnection(info conn.Info) admin.Client {
 }
 
 // Config returns the function that describes a node's settings for the admin API.
-func Config(settings config.Config) func() admin.NodeConfig {
+func Config(current func() *config.Config) func() admin.NodeConfig {
 	return func() admin.NodeConfig {
+		settings := current()
 		standalone := config.Default()
 		_, _ = standalone.Complete() // The defaults are valid.
 		known, defaults := config.Settings(), standalone.Values()

@@ -48,7 +48,7 @@ func (s *stage) coordinatorIn(system *kit.System) kit.Address {
 		Replica: s.broker.Replica(image.OffsetsTopic, 0),
 		Settings: &groupactor.Settings{
 			Classic: classic.Settings{MinSession: time.Second, MaxSession: time.Hour, MaxSize: 10},
-			Image:   s.broker.Env.Image, Retention: time.Hour, MaxMetadataBytes: 10,
+			Image:   s.broker.Env.Image, Retention: func() time.Duration { return time.Hour }, MaxMetadataBytes: 10,
 		},
 		CleanupInterval: time.Hour, Low: s.broker.DiskLow.Load, Loaded: func() {},
 	}))

@@ -26,8 +26,8 @@ type Settings struct {
 	Leader           Leader      // finds the partition leaders for share-state RPCs
 	Brokers          kit.Address // the actor "brokers", which sends those RPCs
 	Metrics          *Metrics
-	Retention        time.Duration // retention time of committed offsets
-	MaxMetadataBytes int           // size limit of the metadata string of an offset
+	Retention        func() time.Duration // retention time of committed offsets
+	MaxMetadataBytes int                  // size limit of the metadata string of an offset
 }
 
 // State is the state of a group as loaded from the log.

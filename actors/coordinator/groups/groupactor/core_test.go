@@ -18,7 +18,7 @@ var settings = &Settings{
 	Classic: classic.Settings{
 		MinSession: time.Second, MaxSession: time.Hour, MaxSize: 10, NewID: func() string { return "1" },
 	},
-	Image: image.New, Retention: 24 * time.Hour, MaxMetadataBytes: 4,
+	Image: image.New, Retention: func() time.Duration { return 24 * time.Hour }, MaxMetadataBytes: 4,
 }
 
 var orders = offsets.TopicPartition{Topic: "orders", Partition: 2}

@@ -240,7 +240,7 @@ func (c *core) expire(now time.Time) {
 	}
 	expired := c.offsets.Partitions(func(at offsets.TopicPartition, o records.Offset) bool {
 		until, over := c.usedUntil(at.Topic)
-		return over && !c.pending.Has(at) && offsets.Expired(o, until, now, c.settings.Retention)
+		return over && !c.pending.Has(at) && offsets.Expired(o, until, now, c.settings.Retention())
 	})
 	last := len(expired) == c.offsets.Len() && c.pending.Len() == 0 && len(expired) <= c.maxTombstones()
 	if last && c.epochBased.group != nil && c.empty() {

@@ -65,7 +65,7 @@ func (s *stage) coordinator() kit.Address {
 		Loaded:  func() {},
 		Replica: s.broker.Replica(image.TransactionsTopic, 0), Epoch: requesttest.Epoch,
 		Settings: &Settings{
-			MaxTimeout: time.Minute, Retention: time.Hour,
+			MaxTimeout: time.Minute, Retention: func() time.Duration { return time.Hour },
 			TxnVersion: func() int16 { return transaction.Version2 },
 		},
 		AbortInterval: time.Hour, CleanupInterval: time.Hour,

@@ -12,10 +12,10 @@ import (
 
 // Settings are the broker's configs for transactions.
 type Settings struct {
-	MaxTimeout time.Duration // longest transaction timeout that a producer may request
-	Retention  time.Duration // how long an unused transactional id is kept
-	MaxIDs     int           // limit of transactional ids per coordinator; 0: unlimited
-	TxnVersion func() int16  // the finalized level of transaction.version
+	MaxTimeout time.Duration        // longest transaction timeout that a producer may request
+	Retention  func() time.Duration // how long an unused transactional id is kept
+	MaxIDs     int                  // limit of transactional ids per coordinator; 0: unlimited
+	TxnVersion func() int16         // the finalized level of transaction.version
 }
 
 // maxAwaitingID bounds the requests that wait for a producer id.
@@ -314,7 +314,7 @@ func (c *core) abortTimedOut(now time.Time) {
 func (c *core) expire(now time.Time) {
 	for _, id := range slices.Sorted(maps.Keys(c.transactions)) {
 		t := c.transactions[id]
-		if step := t.Expire(now, c.settings.Retention); step.Write {
+		if step := t.Expire(now, c.settings.Retention()); step.Write {
 			c.queueWrite(request{id: id}, t, step)
 		}
 	}

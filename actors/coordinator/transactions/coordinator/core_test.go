@@ -180,7 +180,7 @@ func TestUnusedIDsAreForgotten(t *testing.T) {
 	for p.phase == beginning {
 		w.step(last, false)
 	}
-	w.now = w.now.Add(w.settings.Retention)
+	w.now = w.now.Add(w.settings.Retention())
 	w.core.expire(w.now)
 	w.settle()
 	if len(w.writes) != 1 || w.writes[0].record != nil {

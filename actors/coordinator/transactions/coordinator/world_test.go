@@ -64,7 +64,7 @@ func newWorld(t *testing.T, seed uint64, txnVersion int16, producers int) *world
 		t: t, random: rand.New(rand.NewPCG(seed, 1)), now: time.UnixMilli(1_000_000),
 		partitions: map[transaction.TopicPartition]*leader{}, tickets: map[ticket]*producer{},
 		settings: &Settings{
-			MaxTimeout: time.Hour, Retention: 24 * time.Hour, TxnVersion: func() int16 { return txnVersion },
+			MaxTimeout: time.Hour, Retention: func() time.Duration { return 24 * time.Hour }, TxnVersion: func() int16 { return txnVersion },
 		},
 	}
 	for i := range 4 {

@@ -26,6 +26,7 @@ type Effective struct {
 func EffectiveTopic(l Layers) Effective {
 	grown := l.minInsyncGrown()
 	l.topic = nil // The result must stay valid when the topic gets other replicas.
+	l = l.leastDeleting()
 	e := Effective{
 		MinInsyncGrown:     grown,
 		MaxMessageBytes:    int32(l.topicInt(MaxMessageBytes)),

@@ -31,13 +31,15 @@ type Layers struct {
 	Default map[string]string // dynamic, of all brokers
 	Static  map[string]string // the broker's configuration file
 
-	image *image.Image // for the size of the cluster; may be nil
-	topic *image.Topic // for its replication factor; may be nil
+	image  *image.Image      // for the size of the cluster; may be nil
+	topic  *image.Topic      // for its replication factor; may be nil
+	policy map[string]string // replaces the entries of Static that have cluster scope
 }
 
 // LayersOf returns the layers of a topic on a broker; topic may be nil for the defaults alone.
 func LayersOf(i *image.Image, broker int32, static map[string]string, topic *image.Topic) Layers {
 	layers := Layers{Broker: i.BrokerConfigs(broker), Default: i.DefaultConfigs(), Static: static, image: i}
+	layers.policy = i.Policy()
 	if topic != nil {
 		layers.Topic, layers.topic = topic.Configs, topic
 	}

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -78,6 +79,9 @@ func ParseBroker(name string) (broker int32, all bool, err error) {
 	}
 	if number < 0 {
 		return 0, false, protocol.Errorf(protocol.InvalidRequest, "Invalid negative broker ID.")
+	}
+	if int32(number) == image.PolicyBroker {
+		return 0, false, protocol.Errorf(protocol.InvalidRequest, "The broker ID %d has no configs.", number)
 	}
 	return int32(number), false, nil
 }

@@ -17,8 +17,8 @@ func (n *Node) covers(i *image.Image, topic *image.Topic) bool {
 	if included, set := kafkaconfig.BackupChoice(topic.Configs); set {
 		return included
 	}
-	return n.Topics == "all" ||
-		n.Topics == "compacted" && kafkaconfig.EffectiveTopic(n.Env.Layers(i, topic)).Compact
+	return n.Topics() == "all" ||
+		n.Topics() == "compacted" && kafkaconfig.EffectiveTopic(n.Env.Layers(i, topic)).Compact
 }
 
 // TopicCoverage says how recent the records of a topic in the bucket are.

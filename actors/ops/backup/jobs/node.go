@@ -43,7 +43,7 @@ type Node struct {
 	Store  *Store
 	Chunks *chunks.Leader
 	Link   func(node int32) kit.Address // the link to another node; nil in a cluster of one
-	Topics string                       // remote.backup_topics
+	Topics func() string                // remote.backup_topics
 }
 
 // Progress receives a job's current step and its count of finished items; total is 0 for a step without a

@@ -154,6 +154,9 @@ func (e *elections) checkElection(p image.Partition, l *partition.Leadership) er
 	case e.Image.StateOf(preferred) == image.Maintenance:
 		return protocol.Errorf(protocol.PreferredLeaderNotAvailable,
 			"The preferred leader, broker %d, is in maintenance.", preferred)
+	case e.Image.Excluded(preferred):
+		return protocol.Errorf(protocol.PreferredLeaderNotAvailable,
+			"The preferred leader, broker %d, lacks settings of the cluster.", preferred)
 	}
 	return nil
 }

@@ -13,7 +13,6 @@ import (
 
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/memnet"
-	"github.com/chronik-go/chronik/raftactor/link"
 )
 
 func TestDifferentSettingsAreNamedAndDelayNoRestart(t *testing.T) {
@@ -47,12 +46,11 @@ func TestDifferentSettingsAreNamedAndDelayNoRestart(t *testing.T) {
 		}{
 			{`access.acls is "false" on node 3 and "true" on nodes 1, 2`, "", func(c *config.Config) { c.Access.ACLs = false }},
 			{"access.open_unruled", "", func(c *config.Config) { c.Access.OpenUnruled = true }},
-			{"one list on node 3 and another on nodes 1, 2", "", func(c *config.Config) { c.Access.SuperUsers = "User:a" }},
-			{"PLAINTEXT on node 3", "", func(c *config.Config) { c.Listeners[0].SASL = nil }},
-			{"", "access.disconnect_revoked", func(c *config.Config) { c.Access.DisconnectRevoked = true }},
-			{"", `automatic_moves is "" on nodes 1, 2 and "on"`, func(c *config.Config) { c.Reconciler.AutomaticMoves = "Yes" }},
-			{"", "reconciler.repair_after", func(c *config.Config) { c.Reconciler.RepairAfter = time.Hour }},
-			{"", "sasl of listener safe", func(c *config.Config) { c.Listeners[0].SASL[0] = config.ScramSHA512 }},
+			{"a list of 1 on node 3 and a list of 2 on nodes 1, 2", "", func(c *config.Config) { c.Access.SuperUsers = "User:a" }},
+			{"", `automatic_moves is "on" on node 3, and the cluster applies ""`, func(c *config.Config) { c.Reconciler.AutomaticMoves = "Yes" }},
+			{"", "reconciler.repair_after", func(c *config.Config) { c.Reconciler.RepairAfter = time.Minute }},
+			{"node 3 gets no leaders", "sasl of listener safe", func(c *config.Config) { c.Listeners[0].SASL[0] = config.ScramSHA512 }},
+			{"", "", func(c *config.Config) { c.Access.DisconnectRevoked = true }}, // The others inherit it.
 			{"", "", func(c *config.Config) { c.Access.SuperUsers = "User:b; User:a;User:b" }},
 		} {
 			nodes[2].stop()
@@ -87,15 +85,4 @@ func TestAClusterThatAdmitsNobodyWarns(t *testing.T) {
 			}
 		}
 	})
-}
-
-func TestOnlyOlderNodesAreNotAskedForSettingsAgain(t *testing.T) {
-	for err, want := range map[error]bool{
-		link.RemoteError{Text: "unknown service 17"}: true, link.RemoteError{Text: link.ErrBusy.Error()}: false,
-		link.ErrTimeout: false,
-	} {
-		if got := lacksService(err); got != want {
-			t.Errorf("%v: got %v", err, got)
-		}
-	}
 }

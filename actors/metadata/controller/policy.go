@@ -1,0 +1,29 @@
+package controller
+
+import (
+	"strconv"
+
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/protocol"
+)
+
+// checkPolicyRevision accepts a policy only if it was derived from the stored one. Package policy decides
+// what it contains.
+func checkPolicyRevision(tail *image.Image, next map[string]string) error {
+	last, _ := strconv.ParseInt(tail.Policy()[image.PolicyRevision], 10, 64) // Without a policy it is 0.
+	if next[image.PolicyRevision] != strconv.FormatInt(last+1, 10) {
+		return refuse(protocol.InvalidUpdateVersion, "The settings of the cluster have changed meanwhile.")
+	}
+	return nil
+}
+
+// checkKeepsPolicy refuses a new broker that would apply its own file in place of the stored policy. A member
+// may go back to its older version, which the status reports.
+func checkKeepsPolicy(tail *image.Image, r RegisterBroker) error {
+	keeps := (&image.Broker{Features: r.Features}).Reads(image.PolicyFormat)
+	if keeps || tail.Policy() == nil || tail.Broker(r.ID) != nil {
+		return nil
+	}
+	return refuse(protocol.InvalidRegistration, "Broker %d runs an older version, which would ignore the "+
+		"settings of this cluster: upgrade it.", r.ID)
+}

@@ -1,0 +1,254 @@
+package policy
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/internal/redact"
+)
+
+// Feature is a part of a configuration that another node cannot inherit.
+type Feature struct {
+	Listener string `json:"listener,omitempty"` // in lower case, if Key is that of a Kafka listener
+	Key      string `json:"key"`
+	Value    string `json:"value"`
+}
+
+// The keys of the features of a Kafka listener.
+const (
+	keyProtocol     = "protocol"
+	keyMechanism    = "sasl"
+	keyCertificates = "tls.clients"
+	keyUsers        = "users"
+	keyNames        = "tls.names"
+)
+
+// The HTTP listeners, named by the prefix of their keys.
+const (
+	AdminPort    = "admin."
+	RegistryPort = "registry."
+)
+
+// The values of features that stay on the node.
+const (
+	someFile      = "FILE"
+	someSecret    = "SECRET"
+	someDirectory = "DIRECTORY" // Nodes may mount it at different paths. BucketAccess tells if it is the same.
+)
+
+// featureKeys lists the settings that are features unless they have their defaults. The value, if there is
+// one, stands for a secret or a path.
+var featureKeys = map[string]string{
+	keyBucket: "", "remote.encryption": "", "remote.kms_key_id": "",
+	"access.token_secret": someSecret, "admin.api_key": someSecret,
+	"admin.tls.cert": someFile, "admin.tls.clients": "", "admin.tls.names": "",
+	"registry.tls.cert": someFile, "registry.tls.clients": "", "registry.tls.names": "",
+}
+
+func settingFeatures(c *config.Config) (features []Feature) {
+	for key, placeholder := range featureKeys {
+		value := c.Get(key)
+		switch {
+		case value == defaults.Get(key):
+			continue
+		case key == keyBucket && strings.HasPrefix(strings.ToLower(value), "s3://"):
+			value = strings.TrimRight(redact.URL(value), "/")
+		case key == keyBucket:
+			value = someDirectory
+		}
+		features = append(features, Feature{Key: key, Value: cmp.Or(placeholder, value)})
+	}
+	return features
+}
+
+func listenerFeatures(l config.Listener) []Feature {
+	name := strings.ToLower(l.Name)
+	features := []Feature{{name, keyProtocol, l.Protocol()}}
+	for _, mechanism := range l.SASL {
+		features = append(features, Feature{name, keyMechanism, mechanism})
+	}
+	if l.TLS.Clients == config.CertificatesRequired {
+		features = append(features, Feature{name, keyCertificates, l.TLS.Clients})
+	}
+	if l.Users != "" {
+		features = append(features, Feature{name, keyUsers, someSecret})
+	}
+	if l.TLS.Names != "" {
+		features = append(features, Feature{name, keyNames, l.TLS.Names})
+	}
+	return features
+}
+
+func isBucket(f Feature) bool   { return f.Key == keyBucket }
+func isListener(f Feature) bool { return f.Key == keyProtocol }
+
+func sorted(features []Feature) []Feature {
+	slices.SortFunc(features, func(a, b Feature) int {
+		return cmp.Or(cmp.Compare(a.Listener, b.Listener), cmp.Compare(a.Key, b.Key), cmp.Compare(a.Value, b.Value))
+	})
+	return slices.Compact(features)
+}
+
+// protection is what a Kafka listener asks of its clients.
+type protection struct {
+	tls    bool
+	logins int // one for SASL, and one for client certificates
+}
+
+func protectionOf(features []Feature, listener string) (p protection) {
+	for _, f := range features {
+		if f.Listener != listener {
+			continue
+		}
+		p.tls = p.tls || isListener(f) && strings.HasSuffix(f.Value, "SSL")
+		if f.Key == keyCertificates || isListener(f) && strings.HasPrefix(f.Value, "SASL") {
+			p.logins++
+		}
+	}
+	return p
+}
+
+func (p protection) weakerThan(other protection) bool {
+	return other.tls && !p.tls || p.logins < other.logins
+}
+
+// lacking returns the required features that a node does not have.
+func (p *Policy) lacking(d Declaration) []Feature {
+	return slices.DeleteFunc(slices.Clone(p.Required), func(f Feature) bool { return d.has(f) || d.isExempt(f) })
+}
+
+func (p *Policy) requiresListener(name string) bool {
+	return slices.ContainsFunc(p.Required, func(f Feature) bool { return f.Listener == name })
+}
+
+// weakListeners returns the Kafka listeners of a node that protect less than the cluster's listener of the
+// same name. A listener with another name is compared with each listener that the node lacks. If it lacks
+// none, the operator has added that listener on purpose.
+func (p *Policy) weakListeners(d Declaration) (names []string) {
+	lacking := p.lacking(d)
+	for _, own := range d.Features {
+		if isListener(own) && slices.ContainsFunc(lacking, func(f Feature) bool {
+			replaces := f.Listener == own.Listener || isListener(f) && !p.requiresListener(own.Listener)
+			return replaces && protectionOf(d.Features, own.Listener).weakerThan(protectionOf(p.Required, f.Listener))
+		}) {
+			names = append(names, own.Listener)
+		}
+	}
+	return names
+}
+
+// missingLines returns the lines of TOML that a node lacks. Words in capitals stand for its own values.
+func (p *Policy) missingLines(d Declaration) (lines []string) {
+	for _, f := range p.lacking(d) {
+		if f.Listener == "" {
+			lines = append(lines, fmt.Sprintf("%s = '%s'", f.Key, f.Value))
+		} else {
+			lines = append(lines, p.listenerLine(f.Listener))
+		}
+	}
+	return slices.Compact(lines)
+}
+
+func (p *Policy) listenerLine(name string) string {
+	protection := protectionOf(p.Required, name)
+	if name == config.DefaultListener && !protection.tls && protection.logins == 0 {
+		return "bind.kafka = 'HOST:PORT'"
+	}
+	var mechanisms []string
+	tls := "cert = 'FILE', key = 'FILE'"
+	for _, f := range p.Required {
+		switch {
+		case f.Listener != name:
+		case f.Key == keyMechanism:
+			mechanisms = append(mechanisms, f.Value)
+		case f.Key == keyCertificates:
+			tls += ", clients = 'required', ca = 'FILE'"
+		case f.Key == keyNames:
+			tls += ", names = " + strconv.Quote(f.Value)
+		case strings.HasPrefix(f.Value, "SASL"):
+			mechanisms = []string{} // The mechanisms follow in the order of the features, if they are known.
+		}
+	}
+	line := fmt.Sprintf("listeners = [{ name = '%s', bind = 'HOST:PORT'", name)
+	if protection.tls {
+		line += ", tls = { " + tls + " }"
+	}
+	if mechanisms != nil {
+		line += ", sasl = ['" + cmp.Or(strings.Join(mechanisms, "', '"), "MECHANISM") + "']"
+	}
+	if slices.Contains(p.Required, Feature{name, keyUsers, someSecret}) {
+		line += ", users = 'SECRET'"
+	}
+	return line + " }]"
+}
+
+// shared returns the features that enough nodes have, of those that are not exempt from them.
+func (p *Policy) shared(enough func(having, all int) bool) []Feature {
+	having := map[Feature]int{}
+	for _, d := range p.Nodes {
+		for _, f := range d.Features {
+			having[f]++
+		}
+	}
+	var features []Feature
+	for f, count := range having {
+		if enough(count, p.count(func(d Declaration) bool { return !d.isExempt(f) })) {
+			features = append(features, f)
+		}
+	}
+	// The details of a listener count only together with the listener.
+	return sorted(slices.DeleteFunc(slices.Clone(features), func(f Feature) bool {
+		return f.Listener != "" && !slices.ContainsFunc(features, func(other Feature) bool {
+			return other.Listener == f.Listener && isListener(other) && fits(f, other.Value)
+		})
+	}))
+}
+
+// fits reports whether a listener with a security protocol can have a feature.
+func fits(f Feature, protocol string) bool {
+	if f.Key == keyMechanism || f.Key == keyUsers {
+		return strings.HasPrefix(protocol, "SASL")
+	}
+	return isListener(f) || strings.HasSuffix(protocol, "SSL")
+}
+
+// Admit returns an error with the lines that a node lacks if it is new to the cluster. A member stays, and is
+// only excluded, because the quorums need it while its file is changed. So is a node that serves only the
+// program that embeds it.
+func (p *Policy) Admit(node int32, d Declaration) error {
+	if !slices.ContainsFunc(d.Features, isListener) {
+		d.Exempt = slices.Concat(d.Exempt, []string{keyProtocol, keyMechanism, keyUsers, keyCertificates, keyNames})
+	}
+	if lines := p.missingLines(d); len(lines) > 0 && !p.Knows(node) {
+		return fmt.Errorf("this node cannot join, because it lacks settings that the other nodes have; add these "+
+			"lines, with its own values for the words in capitals:\n%s", strings.Join(lines, "\n"))
+	}
+	return nil
+}
+
+// OwnsBucket reports whether a node other than the given one has seen that the cluster owns its bucket.
+func (p *Policy) OwnsBucket(except int32) bool {
+	for id, d := range p.Nodes {
+		if id != except && d.Bucket == BucketOwned {
+			return true
+		}
+	}
+	return false
+}
+
+// excluded returns the nodes that cannot keep the policy. If no node can, none is better than another.
+func (p *Policy) excluded() (nodes []int32) {
+	for id, d := range p.Nodes {
+		if len(p.lacking(d)) > 0 || d.Bucket == BucketFailing {
+			nodes = append(nodes, id)
+		}
+	}
+	if slices.Sort(nodes); len(nodes) == len(p.Nodes) {
+		return nil
+	}
+	return nodes
+}

@@ -1,0 +1,85 @@
+package policyactor
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata/policy"
+	"github.com/chronik-go/chronik/internal/backoff"
+)
+
+const bucketTimeout = 15 * time.Second
+
+var (
+	bucketBackoff  = backoff.Policy{Min: time.Second, Max: 15 * time.Second}
+	errOtherBucket = errors.New("it is not the bucket that the other nodes use")
+)
+
+// bucketCheck is the progress of finding the cluster's bucket. It ends with the first success after a start:
+// a later outage is not a fault of this node's settings, and usually hits all nodes.
+type bucketCheck struct {
+	tasks   kit.BackgroundTasks
+	running bool
+	due     time.Time
+	pause   time.Duration
+	err     error // of the last check
+}
+
+type bucketChecked struct {
+	access policy.BucketAccess
+	err    error
+}
+
+// checkBucket reads the owner of the bucket. Whether another node has seen the owner is decided before the
+// request, so that a bucket which the cluster acquires meanwhile is not taken for a wrong one.
+func (a *Actor) checkBucket(c *kit.Context, state *policy.State) {
+	b, owner := &a.bucket, a.options.BucketOwner
+	if owner == nil || a.options.Peers == nil || b.running || state.Own.Bucket == policy.BucketOwned {
+		return
+	}
+	cluster := a.options.Current.Image().ClusterID()
+	if cluster == "" && a.member != nil {
+		cluster = a.member.Cluster
+	}
+	if cluster == "" || !a.isDue(c, b.due, bucketBackoff.Max) {
+		return
+	}
+	b.running = true
+	owned, found := state.Policy.OwnsBucket(a.options.NodeID), ""
+	b.tasks.Go(c, func(ctx context.Context) (err error) {
+		ctx, cancel := context.WithTimeout(ctx, bucketTimeout)
+		defer cancel()
+		found, err = owner(ctx)
+		return err
+	}, func(err error) any {
+		switch {
+		case err != nil:
+			return bucketChecked{policy.BucketFailing, err}
+		case found == cluster:
+			return bucketChecked{access: policy.BucketOwned}
+		case owned:
+			return bucketChecked{policy.BucketFailing, errOtherBucket}
+		}
+		return bucketChecked{access: policy.BucketUnowned}
+	})
+}
+
+func (a *Actor) onBucketChecked(c *kit.Context, m bucketChecked) {
+	b := &a.bucket
+	b.pause = bucketBackoff.Next(b.pause)
+	b.running, b.due, b.err = false, c.Now().Add(b.pause), nil
+	if m.err != nil {
+		b.err = fmt.Errorf("this node cannot use the bucket of the cluster; check remote.url, remote.endpoint, "+
+			"remote.access_key and remote.secret_key: %w", m.err)
+	}
+	if m.access == a.options.View.State().Own.Bucket {
+		return
+	}
+	a.options.View.Hear(func(heard *policy.Heard) { heard.Bucket = m.access })
+	if b.err != nil {
+		c.Log().Warn().Err(b.err).Msg("nodes that reach the bucket lead the partitions of this node")
+	}
+}
