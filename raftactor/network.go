@@ -122,14 +122,15 @@ func (h *host) connect(c *kit.Context, node int32) {
 		return
 	}
 	address := h.network.wanted[node]
-	first := address
+	first, provisional := address, true
 	for _, peer := range h.config.Network.Nodes {
 		if peer.Node == node {
-			first = peer.Address
+			first, provisional = peer.Address, false
 		}
 	}
 	c.Spawn(name, link.Spec(link.Config{
 		Node: node, Address: first, Peers: h.config.Network.Peers, Events: c.Self(), Log: h.config.Log,
+		Provisional: provisional,
 	}))
 	if address != first {
 		c.Self().Child(name).Tell(link.SetAddress{Address: address})

@@ -55,7 +55,13 @@ func (a *Actor) searches() bool {
 	case !a.started:
 		return a.joins()
 	}
-	return a.lacksController() || a.joins() && !a.search.checked
+	return !a.established() || a.missesPeer()
+}
+
+// established reports whether this node has found its cluster. It then only looks for missing nodes, and
+// leaves everything else to its controller.
+func (a *Actor) established() bool {
+	return a.started && !a.lacksController() && (a.search.checked || !a.joins())
 }
 
 // joins reports whether this node has the setting join, and so never bootstraps a cluster.
@@ -104,7 +110,11 @@ func (a *Actor) discover(c *kit.Context) {
 	if len(s.queue) > 0 || !a.searches() {
 		return
 	}
+	a.syncPeers(c) // Hints may have expired.
 	s.queue = slices.Concat(a.options.Join, a.options.Current.Addresses.TakeCallers())
+	if a.established() {
+		s.queue = slices.DeleteFunc(s.queue, a.reaches)
+	}
 	if peers := a.linked.Peers; a.started && a.lacksController() {
 		for range min(peersPerRound, len(peers)) {
 			s.turn++
@@ -152,6 +162,10 @@ func (a *Actor) onDiscovered(c *kit.Context, m Discovered) {
 		s.outcome, s.reasons[m.Address] = m.Outcome, m.Reason
 	}
 	switch {
+	case a.established():
+	case m.Err != nil:
+		c.Parent().Tell(Removed{Err: m.Err})
+		return
 	case m.Outcome == discovery.Refused && m.Reason == discovery.RemovedReason:
 		c.Parent().Tell(Removed{Err: errRemoved})
 		return
@@ -171,6 +185,7 @@ func (a *Actor) onDiscovered(c *kit.Context, m Discovered) {
 		a.options.Current.Addresses.Learn(m.Cluster, m.Addresses)
 		a.syncPeers(c)
 	}
+	a.locate(c, m.Member)
 	if !a.started && (m.Outcome == discovery.Accepted || m.Outcome == discovery.Announcing) {
 		s.queue = nil
 	}

@@ -178,6 +178,7 @@ type sweep struct{}
 type Discovered struct {
 	Address string
 	discovery.Response
+	Err error // not nil if this node has to stop, because it is an older copy of a running node
 }
 
 // discover begins the next round of discovery requests.

@@ -46,14 +46,15 @@ func (a *Actor) waitsFor() string {
 			"one knows of a newer directory", a.peerTimeout())
 	case a.started && !a.opened && a.requiresPeers():
 		return "its data directory is a copy, and [[peers]] may know of a newer one: start them; if none " +
-			"of them has data any more, stop this node and name them to chronik-server recover --without"
+			"of them has data any more, stop this node and name them to chronik-server recover --without" +
+			a.moveAdvice()
 	case a.started && !a.opened:
 		return fmt.Sprintf("none of [[peers]] has answered; this node goes on without them %v after its start",
 			peerWait)
 	case a.started && a.search.outcome == discovery.OtherCluster:
 		return a.leaderless() + "; " + a.joinFailures()
 	case a.started:
-		return a.leaderless()
+		return a.leaderless() + a.moveAdvice()
 	}
 	next := a.bootstrap.decide(a.reached())
 	switch {
@@ -66,6 +67,17 @@ func (a *Actor) waitsFor() string {
 		return a.joinWaitReason()
 	}
 	return next.waits
+}
+
+// moveAdvice returns what a node at a new address appends to its reason for waiting, or "".
+func (a *Actor) moveAdvice() string {
+	switch failures := a.joinFailures(); {
+	case !a.moved():
+		return ""
+	case failures != "":
+		return "; this node has a new address, and " + failures
+	}
+	return "; this node has a new address: if the others have moved too, name their Raft addresses in join"
 }
 
 // leaderless names the brokers whose absence may keep the metadata from having a leader: those that are

@@ -39,6 +39,9 @@ type Config struct {
 	Peers   *Peers
 	Events  kit.Address // gets Up, Down, Refused
 	Log     zerolog.Logger
+	// Provisional says that Address is not from the configuration. The address of each connection replaces it,
+	// because the former address of a node that has moved may belong to anybody.
+	Provisional bool
 }
 
 // Name returns the name that a link is spawned with.
@@ -222,6 +225,9 @@ func (a *Actor) onOpened(c *kit.Context, m opened) {
 		return
 	}
 	a.dialing, a.session, a.since, a.refusal, a.warned = false, m.session, c.Now(), "", false
+	if a.config.Provisional {
+		a.config.Address = a.at
+	}
 	a.peer.leaving.Store(false)
 	a.peer.connects.Add(1)
 	a.peer.phase.Store(Linked)

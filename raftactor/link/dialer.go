@@ -141,7 +141,8 @@ func join(ctx context.Context, conn *connection, number uint64) (grpc.ClientStre
 // the WAL position that this node last saw of the peer.
 func (d *dialer) hello() wire.Item {
 	hello := d.peers.self.Hello()
-	greet := wire.Item{Kind: wire.Greet, Hello: &hello, Number: d.peers.dials.Add(1) | wire.FlagRefuserHello}
+	number := wire.GreetNumber(d.peers.dials.Add(1), d.node)
+	greet := wire.Item{Kind: wire.Greet, Hello: &hello, Number: number | wire.FlagRefuserHello}
 	if positions := d.peers.options.Past; positions != nil {
 		greet.Number |= wire.FlagPositions
 		if directory := d.peer.asked.Swap(nil); directory != nil {

@@ -54,7 +54,8 @@
 // trip.
 //
 // There may be two addresses: the one that the link began with, and the newest. Attempts alternate between
-// them, the newest first, since either may be out of date.
+// them, the newest first, since either may be out of date. A hello names the node that it is meant for, so an
+// attempt that reaches another node does not replace the link to that node.
 //
 // # Authentication
 //

@@ -43,6 +43,12 @@ func (s *Self) Hello() Hello { return *s.hello.Load() }
 // Publish replaces the hello.
 func (s *Self) Publish(hello Hello) { s.hello.Store(&hello) }
 
+// Duplicates reports whether two hellos come from different processes with the same data directory. Either
+// the node has restarted, or one process runs on a copy.
+func Duplicates(a, b Hello) bool {
+	return a.Node == b.Node && a.Directory == b.Directory && a.Instance != b.Instance
+}
+
 // Check returns an error if the nodes with these hellos must not connect. The error is worded for operators;
 // local is the node that reports it.
 func Check(local, remote Hello) error {

@@ -39,6 +39,19 @@ func (d *Dir) Seen(node int32, directory string) Mark {
 	return Mark{}
 }
 
+// AllSeen returns what Seen does for all directories of other nodes, by directory id. It is never nil.
+func (d *Dir) AllSeen() map[string]Mark {
+	d.peersMu.Lock()
+	defer d.peersMu.Unlock()
+	marks := make(map[string]Mark)
+	for _, directories := range d.peers {
+		for _, seen := range directories {
+			marks[seen.directory] = seen.mark
+		}
+	}
+	return marks
+}
+
 func find(directories []peer, directory string) int {
 	return slices.IndexFunc(directories, func(p peer) bool { return p.directory == directory })
 }

@@ -4,13 +4,24 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/storage/datadir"
 )
 
 // maxCallers bounds the addresses of unknown nodes that are kept. Further ones are ignored until TakeCallers.
-const maxCallers = 4
+const maxCallers = 16
+
+// hintLifetime is how long a hint is valid without a link to its node.
+const hintLifetime = 10 * time.Second
+
+// hint is the address that a member has given for itself. It is neither stored nor part of Newest.
+type hint struct {
+	address  string
+	received time.Time
+}
 
 // AddressCache holds what a node knows about other nodes beyond its metadata image. The zero value is empty.
 // Any goroutine may use it.
@@ -19,6 +30,7 @@ type AddressCache struct {
 	learned datadir.Addresses // from the disk or a response; its map is never changed
 	cluster string            // the cluster of the last response that accepted this node
 	callers []string
+	hints   map[int32]hint
 }
 
 // Learn adopts addresses unless newer ones are known. cluster is empty for addresses from the disk.
@@ -67,7 +79,40 @@ func (c *AddressCache) All(i *image.Image) map[int32]string {
 	return all
 }
 
-// NoteCaller records the address of a cluster member that has dialled this node and was not let in.
+// AddHint records the address of a member, unless that node is unknown or was removed.
+func (c *AddressCache) AddHint(i *image.Image, member Member, now time.Time) {
+	known := c.All(i)[member.Node] != ""
+	if !known || max(member.Incarnation, 1) <= i.RetiredIncarnation(member.Node) {
+		return
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.hints == nil {
+		c.hints = make(map[int32]hint)
+	}
+	c.hints[member.Node] = hint{address: member.Raft, received: now}
+}
+
+// Hint returns the address that AddHint has recorded for a node, or "".
+func (c *AddressCache) Hint(node int32) string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.hints[node].address
+}
+
+// ExpireHints drops the hints that a link contradicts, and the old ones that no link confirms.
+func (c *AddressCache) ExpireHints(linked func(node int32) (link.Hello, bool), now time.Time) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	maps.DeleteFunc(c.hints, func(node int32, h hint) bool {
+		if hello, up := linked(node); up {
+			return hello.Raft != h.address
+		}
+		return now.Sub(h.received) >= hintLifetime
+	})
+}
+
+// NoteCaller records an address to ask, at which a cluster member seems to be that this node has no link to.
 func (c *AddressCache) NoteCaller(address string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

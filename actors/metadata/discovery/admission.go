@@ -16,6 +16,9 @@ type Request struct {
 	Join        bool   `json:"join"` // the receiver's address is in the sender's setting join
 	Kafka       string `json:"kafka"`
 	Incarnation uint32 `json:"incarnation"`
+	// Seen has the last WAL positions that the sender knows of other nodes, by directory id. It is nil if the
+	// sender is a command, or a node that does not understand Response.Member.
+	Seen map[string]datadir.Mark `json:"seen"`
 	// Scale, unless it is 0, asks for that number of pods and not for addresses: see Receiver.Scale.
 	Scale int32 `json:"scale,omitempty"`
 }
@@ -46,6 +49,10 @@ type Response struct {
 	AdminURL      string            `json:"admin_url"` // with Unproven: where the HTTP listener is bound, if any
 	// Rejoin says that the sender's directory is that of a removed node, and its id has been announced again.
 	Rejoin bool `json:"rejoin,omitempty"`
+	// Member describes the responding node to another member of its cluster.
+	Member *Member `json:"member,omitempty"`
+	// Duplicate says that another process is running with the sender's data directory.
+	Duplicate bool `json:"duplicate,omitempty"`
 }
 
 // RemovedReason is what a node is told that comes back with its data after it was removed.
@@ -58,6 +65,9 @@ type Receiver struct {
 	HasController bool             // the image is current, apart from the replication lag
 	Configured    map[int32]string // the Raft addresses in [[peers]]
 	Linked        func(node int32) (link.Hello, bool)
+	Nodes         []int32 // the nodes for which Linked may be true
+	Incarnation   uint32
+	Stale         bool // Request.Seen shows that the receiver's data directory is an older copy
 }
 
 // Decide returns the response to a request, without Seen and AdminURL. After Announcing, the caller has to
@@ -67,6 +77,10 @@ func (r Receiver) Decide(from link.Hello, request Request, proof server.Proof) R
 	response.Outcome, response.Reason = r.outcome(from, request, proof)
 	response.Rejoin = response.Reason == RemovedReason && from.Cluster == response.Cluster &&
 		r.HasController && r.Image.Known(from.Node)
+	member := request.Seen != nil && from.Cluster != "" && from.Cluster == r.Self.Cluster
+	if member && from.Instance != r.Self.Instance && response.Outcome != Refused {
+		r.answerMember(&response, from, proof)
+	}
 	if response.Outcome == Accepted && proof == server.CAOnly {
 		response.Outcome, response.Reason = r.unproven(proof)
 	}

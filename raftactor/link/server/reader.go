@@ -32,7 +32,8 @@ type session struct {
 	node     int32
 	instance uint64 // of the peer's process
 
-	certificate *x509.Certificate // of the control stream; nil without TLS
+	certificate *x509.Certificate          // of the control stream; nil without TLS
+	unconfirmed atomic.Pointer[link.Hello] // see reportHello
 
 	directory string // of the peer
 	attempt   uint64 // number of the connection attempt within that process
@@ -145,6 +146,7 @@ func (s *session) receive(ctx context.Context, stream grpc.ServerStream) error {
 
 // handle passes on the content of a frame. Consecutive messages of one group stay together.
 func (s *session) handle(items []wire.Item) error {
+	s.confirmHello()
 	for i := 0; i < len(items); {
 		if items[i].Kind == wire.Raft {
 			i += s.deliver(items[i:])

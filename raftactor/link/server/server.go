@@ -145,8 +145,8 @@ func (h *handler) Control(stream grpc.ServerStream) error {
 	if err := stream.SendMsg(&wire.Frame{Items: answers}); err != nil || !admitted {
 		return err
 	}
+	s.reportHello(greet.Hello)
 	close(s.admitted)
-	h.config.Events.Tell(link.Greeted{Hello: *greet.Hello})
 	err = s.outbox.Send(ctx, &s.stream, wire.Beat{}, func(int) {})
 	s.outbox.Close()
 	if cause := context.Cause(ctx); cause != nil {
@@ -180,10 +180,14 @@ func (h *handler) welcome(s *session, greet *wire.Item) (answer wire.Item, admit
 		h.refuse(greet.Hello.Node, err)
 		return wire.Item{Kind: wire.Refuse, Text: err.Error()}, false
 	}
+	self := h.config.Self.Hello()
+	if wire.Misdirected(greet.Number, self.Node) { // The peer sees its mistake in the response, and hangs up.
+		s.reportHello(greet.Hello)
+		return wire.Item{Kind: wire.Welcome, Hello: &self}, false
+	}
 	if !h.admit(s, greet) {
 		return wire.Item{}, false
 	}
-	self := h.config.Self.Hello()
 	return wire.Item{Kind: wire.Welcome, Hello: &self, Number: s.number}, true
 }
 
@@ -205,9 +209,12 @@ func (h *handler) shouldAskPosition(remote *link.Hello) bool {
 }
 
 // completeAnswer adds the optional items that the peer understands: to a Welcome the peer's last seen WAL
-// position, and to a Refuse this node's hello.
+// position, and to a Refuse this node's hello. The duplicate of a running node gets the position too, so
+// that it stops and does not vote through other nodes.
 func (h *handler) completeAnswer(greet *wire.Item, answer wire.Item) []wire.Item {
-	if answer.Kind == wire.Refuse && greet.Number&wire.FlagRefuserHello != 0 {
+	duplicate := h.checkDuplicate(greet.Hello)
+	verifies := answer.Kind == wire.Welcome || duplicate != nil && answer.Text == duplicate.Error()
+	if !verifies && greet.Number&wire.FlagRefuserHello != 0 {
 		self := h.config.Self.Hello()
 		by := wire.Item{Kind: wire.Greet, Hello: &self}
 		if h.shouldAskPosition(greet.Hello) {
@@ -216,7 +223,7 @@ func (h *handler) completeAnswer(greet *wire.Item, answer wire.Item) []wire.Item
 		return []wire.Item{answer, by}
 	}
 	positions := h.positions()
-	if answer.Kind != wire.Welcome || greet.Number&wire.FlagPositions == 0 || positions == nil {
+	if !verifies || greet.Number&wire.FlagPositions == 0 || positions == nil {
 		return []wire.Item{answer}
 	}
 	seen := positions.Seen(greet.Hello.Node, greet.Hello.Directory)
@@ -271,7 +278,7 @@ func (h *handler) check(hello *link.Hello) error {
 		return fmt.Errorf("node %d (%s) is not a peer of node %d: if it is new, start it with --join, or "+
 			"announce it with cluster add-node", hello.Node, hello.Raft, local.Node)
 	}
-	return nil
+	return h.checkDuplicate(hello)
 }
 
 // mayJoinClusterOf reports whether the local node, which has no cluster and is not bootstrapping one, may

@@ -4,7 +4,6 @@ import (
 	"net"
 
 	"github.com/chronik-go/chronik/actors/kit"
-	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/raftactor/link/wire"
 )
 
@@ -52,7 +51,7 @@ func (l *Listener) Enter(greet wire.Item, notify, hangUp func()) (answer []wire.
 	if !admitted {
 		return answer, nil
 	}
-	l.handler.config.Events.Tell(link.Greeted{Hello: *greet.Hello})
+	s.reportHello(greet.Hello)
 	return answer, &PeerConn{s}
 }
 

@@ -65,6 +65,9 @@
 // for the position that the dialler last saw of the refusing node. The dialler's next Greet is then followed
 // by a second Greet, which only names that directory, and by its Mark.
 //
+// Bit 60 says that the lowest 20 bits are those of the id of the dialled node. Any other node opens no
+// session, and ends the stream after its response.
+//
 // A Greet that is followed by a Chunk is a discovery request. The response is a Chunk or a Refuse, and ends
 // the stream. Older builds end the stream with NoHello.
 //

@@ -37,6 +37,24 @@ const FlagPositions = 1 << 62
 // followed by a hello.
 const FlagRefuserHello = 1 << 61
 
+// flagTarget is the bit in the Number of a Greet which says that its lowest targetBits are those of the id of
+// the dialled node. A node that does not know the flag takes them for a part of the attempt's number.
+const (
+	flagTarget = 1 << 60
+	targetBits = 20
+	targetMask = 1<<targetBits - 1
+)
+
+// GreetNumber returns the Number of a Greet to the node target. It grows with attempt.
+func GreetNumber(attempt uint64, target int32) uint64 {
+	return flagTarget | attempt<<targetBits | uint64(target)&targetMask
+}
+
+// Misdirected reports whether the Number of a Greet shows that it is not meant for the node receiver.
+func Misdirected(number uint64, receiver int32) bool {
+	return number&flagTarget != 0 && number&targetMask != uint64(receiver)&targetMask
+}
+
 // NoHello is the error text with which a node ends a stream whose first frame it does not understand.
 const NoHello = "no hello came"
 

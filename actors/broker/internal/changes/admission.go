@@ -53,10 +53,13 @@ func (p *Admission) member(node int32) string {
 	return p.current.Addresses.All(p.current.Image())[node]
 }
 
-// Addresses lists a node's Raft addresses from the configuration and the metadata.
+// Addresses lists a node's Raft addresses from the configuration, the metadata and discovery.
 func (p *Admission) Addresses(node int32) []string {
-	both := []string{p.configured[node], p.member(node)}
-	return slices.DeleteFunc(both, func(s string) bool { return s == "" })
+	addresses := []string{p.configured[node]}
+	if registered := p.member(node); registered != "" {
+		addresses = append(addresses, registered, p.current.Addresses.Hint(node))
+	}
+	return slices.DeleteFunc(addresses, func(s string) bool { return s == "" })
 }
 
 // Known reports whether a peer may connect, which it may if the configuration or the metadata lists it. A
@@ -81,8 +84,14 @@ func (p *Admission) Screen(hello link.Hello) error {
 	return nil
 }
 
-// Postpone reports whether this node is joining and the peer's cluster has not accepted it yet.
+// Postpone reports whether this node is joining and the peer's cluster has not accepted it yet, or
+// whether another process with the peer's directory and address is still linked. After a restart that link
+// is about to go down. Otherwise the peer runs on a copy, and must not replace it.
 func (p *Admission) Postpone(hello link.Hello) bool {
+	running, up := p.peers.Hello(hello.Node)
+	if up && link.Duplicates(running, hello) && running.Raft == hello.Raft {
+		return true
+	}
 	if !p.joins || !p.dir.Fresh() || p.configured[hello.Node] != "" {
 		return false
 	}
@@ -100,12 +109,17 @@ func (p *Admission) Discover(m server.Discovery) ([]byte, error) {
 	receiver := discovery.Receiver{
 		Self: self, Image: p.current.Image(), Configured: p.configured, Linked: p.peers.Hello,
 		HasController: p.current.CaughtUp() && (leader == self.Node || p.peers.Alive(leader)),
+		Nodes:         p.peers.Nodes(), Incarnation: p.dir.Incarnation(),
+		Stale: p.dir.Verify(request.Seen[self.Directory], m.From.Node) != nil,
 	}
 	if request.Scale != 0 {
 		return json.Marshal(p.scale(m, receiver, request.Scale))
 	}
 	response := receiver.Decide(m.From, request, m.Proof)
 	response.Seen = p.dir.Seen(m.From.Node, m.From.Directory)
+	if response.Member != nil && m.Proof != server.CAOnly && !p.peers.Alive(m.From.Node) {
+		p.current.Addresses.NoteCaller(m.From.Raft)
+	}
 	switch response.Outcome {
 	case discovery.Unproven:
 		response.AdminURL = p.changer.report.AdminURL()

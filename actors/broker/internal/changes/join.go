@@ -27,6 +27,9 @@ import (
 const portAdvice = "join takes the Raft port of a running node (bind.raft, 5001 by default, the " +
 	"column RAFT of cluster status), not its Kafka port; a single node needs bind.raft to have one"
 
+var errNewerDirectory = errors.New(
+	"that node has no leader, and has seen a newer data directory of this node")
+
 // Discoverer sends this node's discovery requests. It implements metadata.Discoverer.
 type Discoverer struct {
 	Settings config.Config
@@ -40,7 +43,9 @@ func (d *Discoverer) Store(addresses datadir.Addresses) error { return d.Dir.Set
 
 // Ask implements metadata.Discoverer.
 func (d *Discoverer) Ask(c *kit.Context, tasks *kit.BackgroundTasks, address string, join bool) {
-	body, err := json.Marshal(discovery.Request{Join: join, Kafka: d.kafka(), Incarnation: d.Dir.Incarnation()})
+	body, err := json.Marshal(discovery.Request{
+		Join: join, Kafka: d.kafka(), Incarnation: d.Dir.Incarnation(), Seen: d.Dir.AllSeen(),
+	})
 	if err != nil {
 		panic("BUG: " + err.Error())
 	}
@@ -48,6 +53,9 @@ func (d *Discoverer) Ask(c *kit.Context, tasks *kit.BackgroundTasks, address str
 	ended := func(err error) any {
 		if err != nil {
 			result.Response = discovery.Response{Outcome: discovery.Wait, Reason: err.Error()}
+		}
+		if errors.As(err, new(*datadir.RefusedError)) {
+			result.Err = err
 		}
 		return result
 	}
@@ -78,13 +86,21 @@ func (d *Discoverer) kafka() string {
 
 // decode returns a response, unless it comes from a leaderless node that remembers a later state of this
 // node's directory. A forgotten machine must not stop the nodes of a cluster that were restored together.
+// The error is a *datadir.RefusedError if a process with that later state is running.
 func (d *Discoverer) decode(body []byte, err error) (discovery.Response, error) {
 	var response discovery.Response
 	if err == nil {
 		err = json.Unmarshal(body, &response)
 	}
-	if err == nil && !response.HasController && d.Dir.Verify(response.Seen, link.AnyNode) != nil {
-		err = errors.New("that node has no leader, and has seen a newer data directory of this node")
+	if err != nil || d.Dir.Verify(response.Seen, link.AnyNode) == nil {
+		return response, err
+	}
+	response.Member = nil
+	switch {
+	case response.Duplicate:
+		err = &datadir.RefusedError{Dir: d.Dir.Path(""), Reason: "is an older copy, and " + response.Reason}
+	case !response.HasController:
+		err = errNewerDirectory
 	}
 	return response, err
 }
@@ -97,7 +113,8 @@ func (d *Discoverer) join(ctx context.Context, address string, body []byte) (dis
 	switch {
 	case errors.Is(err, link.ErrNoDiscovery):
 		return response, fmt.Errorf("%w: upgrade it, name an upgraded node, or use add-node and [[peers]]", err)
-	case errors.As(err, new(link.RemoteError)):
+	case errors.As(err, new(link.RemoteError)), errors.As(err, new(*datadir.RefusedError)),
+		errors.Is(err, errNewerDirectory):
 		return response, err
 	case err != nil:
 		var raft string
