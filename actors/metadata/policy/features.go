@@ -126,14 +126,22 @@ func (p *Policy) requiresListener(name string) bool {
 }
 
 // weakListeners returns the Kafka listeners of a node that protect less than the cluster's listener of the
-// same name. A listener with another name is compared with each listener that the node lacks. If it lacks
-// none, the operator has added that listener on purpose.
+// same name. A listener with another name is compared with each listener that the node lacks, unless the node
+// has another one of the cluster that protects as much. The operator has then added it on purpose.
 func (p *Policy) weakListeners(d Declaration) (names []string) {
+	weaker := func(own, required Feature) bool {
+		return protectionOf(d.Features, own.Listener).weakerThan(protectionOf(p.Required, required.Listener))
+	}
+	retired := func(lacked Feature) bool {
+		return slices.ContainsFunc(p.Required, func(f Feature) bool {
+			return isListener(f) && d.has(f) && !weaker(f, lacked)
+		})
+	}
 	lacking := p.lacking(d)
 	for _, own := range d.Features {
 		if isListener(own) && slices.ContainsFunc(lacking, func(f Feature) bool {
-			replaces := f.Listener == own.Listener || isListener(f) && !p.requiresListener(own.Listener)
-			return replaces && protectionOf(d.Features, own.Listener).weakerThan(protectionOf(p.Required, f.Listener))
+			replaces := isListener(f) && !p.requiresListener(own.Listener) && !retired(f)
+			return (replaces || f.Listener == own.Listener) && weaker(own, f)
 		}) {
 			names = append(names, own.Listener)
 		}
@@ -196,7 +204,12 @@ func (p *Policy) shared(enough func(having, all int) bool) []Feature {
 	}
 	var features []Feature
 	for f, count := range having {
-		if enough(count, p.count(func(d Declaration) bool { return !d.isExempt(f) })) {
+		protects := f.Listener != "" && f.Value != "PLAINTEXT"
+		// An embedded node without any listener must not keep a protected listener from becoming required.
+		counts := func(d Declaration) bool {
+			return !d.isExempt(f) && (!protects || slices.ContainsFunc(d.Features, isListener))
+		}
+		if enough(count, p.count(counts)) {
 			features = append(features, f)
 		}
 	}
@@ -223,7 +236,17 @@ func (p *Policy) Admit(node int32, d Declaration) error {
 	if !slices.ContainsFunc(d.Features, isListener) {
 		d.Exempt = slices.Concat(d.Exempt, []string{keyProtocol, keyMechanism, keyUsers, keyCertificates, keyNames})
 	}
-	if lines := p.missingLines(d); len(lines) > 0 && !p.Knows(node) {
+	if p.Knows(node) {
+		return nil
+	}
+	next := p.With(node, d)
+	for _, key := range next.namedKeys() {
+		if ruleOf(key).separator != "" && p.value(key) != "" && next.value(key) == "" {
+			return fmt.Errorf("this node cannot join, because its %s has no entry in common with the cluster's, "+
+				"so none would be left; copy the line from another node", key)
+		}
+	}
+	if lines := p.missingLines(d); len(lines) > 0 {
 		return fmt.Errorf("this node cannot join, because it lacks settings that the other nodes have; add these "+
 			"lines, with its own values for the words in capitals:\n%s", strings.Join(lines, "\n"))
 	}

@@ -44,7 +44,13 @@ func Found(nodes map[int32]Declaration) *Policy {
 		votes := applied.votes(key)
 		p.Values[key] = votes.resolve(ruleOf(key), votes.mostCommon())
 	}
-	p.Required = p.shared(func(having, all int) bool { return 2*having > all })
+	most := func(having, all int) bool { return 2*having > all }
+	if p.Required = p.shared(most); !slices.ContainsFunc(p.Required, isListener) {
+		// A node that was started without its file must not outvote the listeners that an operator has named.
+		maps.DeleteFunc(applied.Nodes, func(_ int32, d Declaration) bool { return d.DefaultListener })
+		named := slices.DeleteFunc(applied.shared(most), func(f Feature) bool { return f.Listener == "" })
+		p.Required = sorted(append(p.Required, named...))
+	}
 	return p
 }
 
@@ -59,14 +65,9 @@ func (p *Policy) With(node int32, d Declaration) *Policy {
 			delete(next.Values, key)
 		}
 	}
-	// A node that was started without its file must not take the last protected listener away.
-	accidental := d.DefaultListener && len(p.weakListeners(d)) > 0
 	changed := !slices.Equal(d.Features, earlier.Features) || d.DefaultListener != earlier.DefaultListener
-	if changed && p.Knows(node) && !accidental {
-		kept := slices.DeleteFunc(slices.Clone(p.Required), func(f Feature) bool {
-			return next.count(func(other Declaration) bool { return other.has(f) }) == 0
-		})
-		next.Required = sorted(append(kept, next.shared(func(having, all int) bool { return having == all })...))
+	if changed && p.Knows(node) {
+		next.updateRequired()
 	}
 	longest := 0
 	for _, other := range next.Nodes {
@@ -76,6 +77,18 @@ func (p *Policy) With(node int32, d Declaration) *Policy {
 	return next
 }
 
+// updateRequired adds the features that all nodes have, and drops those that none has. It does nothing while
+// a node runs without its file, which must not take the last protected listener away.
+func (p *Policy) updateRequired() {
+	if p.count(func(d Declaration) bool { return d.DefaultListener && len(p.weakListeners(d)) > 0 }) > 0 {
+		return
+	}
+	kept := slices.DeleteFunc(slices.Clone(p.Required), func(f Feature) bool {
+		return p.count(func(d Declaration) bool { return d.has(f) }) == 0
+	})
+	p.Required = sorted(append(kept, p.shared(func(having, all int) bool { return having == all })...))
+}
+
 // nextValue returns the entry of Values after a node's declaration has turned p into next.
 //
 //	the node's file                                     the value becomes
@@ -83,6 +96,7 @@ func (p *Policy) With(node int32, d Declaration) *Policy {
 //	was the last one to name the setting, and drops it  the default, unless that guards less
 //	names it, and all other files do too                the strictest of the files
 //	names it, and the value has come from the files     the strictest of the files
+//	drops it, and the rule recovers                     the same
 //	any other change, and every new node                the strictest of the files and of what it was
 func (p *Policy) nextValue(next *Policy, node int32, key string) (value string, has bool) {
 	r, before, now := ruleOf(key), p.votes(key), next.votes(key)
@@ -105,7 +119,7 @@ func (p *Policy) nextValue(next *Policy, node int32, key string) (value string, 
 	case p.count(concerned) == 0, r.under != "" && p.value(r.under) == "false": // It has had no effect so far.
 		return now.resolve(r, current), true
 	case p.Knows(node) && names && len(now) == next.count(concerned),
-		p.Knows(node) && names && len(before) > 0 && before.support(r, current):
+		p.Knows(node) && (names || r.recovers()) && len(before) > 0 && before.support(r, current):
 		return now.resolve(r, current), true
 	case r.stricter == nil:
 		return current, stored
@@ -114,10 +128,19 @@ func (p *Policy) nextValue(next *Policy, node int32, key string) (value string, 
 	return value, stored || value == now.resolve(r, current) || value != current
 }
 
-// without returns the policy without the nodes that have left. Their values and features stay in effect.
+// without returns the policy without the nodes that have left. A value that only they named stays in effect.
 func (p *Policy) without(left func(node int32) bool) *Policy {
 	next := p.clone()
 	maps.DeleteFunc(next.Nodes, func(id int32, _ Declaration) bool { return left(id) })
+	if len(next.Nodes) == len(p.Nodes) || len(next.Nodes) == 0 {
+		return next
+	}
+	for _, key := range next.namedKeys() {
+		if r, before := ruleOf(key), p.votes(key); r.recovers() && before.support(r, p.Values[key]) {
+			next.Values[key] = next.votes(key).resolve(r, p.Values[key])
+		}
+	}
+	next.updateRequired()
 	return next
 }
 

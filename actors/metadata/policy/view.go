@@ -98,8 +98,9 @@ func (v *View) derive(in inputs) *State {
 	}
 	if s.Policy != nil {
 		left := func(id int32) bool { return in.caughtUp && id != node && in.image.Broker(id) == nil }
+		before := s.Policy.encode() // The stored text may have keys of a newer version, which are no difference.
 		s.Policy = s.Policy.without(left).With(node, s.Own)
-		s.Unstored = s.Policy.encode() != stored[image.PolicyDocument]
+		s.Unstored = s.Policy.encode() != before
 	} else {
 		s.Unknown = !in.caughtUp
 		s.deriveProvisional(in)
