@@ -37,6 +37,8 @@
 // Each of them has a subtest for the latest release, and from_0.2.0 for nodes that have no reconciler.
 // -skip /from_0.2.0 leaves out the latter, and the build of that release.
 //
+// TestFilesThatDisagreeDeleteNothing upgrades nodes of 0.3.0 that differ in retention and ACLs.
+//
 // build.sh builds the server of a release from the git history, so these tests need git and a clone that has
 // the commits of ../released/releases.txt. The user's cache directory keeps the server; run the script alone
 // to build it in advance.

@@ -89,7 +89,7 @@ func checkChanged(text, name string) error {
 }
 
 // allow adds an ACL for a topic.
-func allow(ctx context.Context, client *kgo.Client, name string) error {
+func allow(ctx context.Context, client kmsg.Requestor, name string) error {
 	one := kmsg.NewCreateACLsRequestCreation()
 	one.ResourceType, one.ResourceName = kmsg.ACLResourceTypeTopic, name
 	one.ResourcePatternType, one.Principal, one.Host = kmsg.ACLResourcePatternTypeLiteral, "User:reader", "*"

@@ -51,20 +51,25 @@ var expectedWarnings = []string{
 	`^peer says what this version does not understand$`, // An older node logs this about additions of a newer one.
 }
 
-// startReleased starts three nodes of a release. Their time limits are too long for a slow machine to
-// reach them.
 func startReleased(t *testing.T, release string, env ...string) *lab.Cluster {
 	t.Helper()
+	c := newReleased(t, release, env...)
+	c.StartAll()
+	return c
+}
+
+// newReleased prepares three nodes of a release. Their time limits are too long for a slow machine to
+// reach them.
+func newReleased(t *testing.T, release string, env ...string) *lab.Cluster {
+	t.Helper()
 	deadline := node.Deadline.String()
-	c := lab.New(t, lab.Options{
+	return lab.New(t, lab.Options{
 		Binary: serverOf(t, release), Nodes: 3, Warnings: expectedWarnings,
 		Env: append(env,
 			"CHRONIK_STORAGE_RESERVE_BYTES=0", "CHRONIK_STORAGE_WAL_FILE_BYTES=4MiB", "CHRONIK_TOPICS_AUTO_CREATE=false",
 			"CHRONIK_LIMITS_HOLD_TIME=unlimited", "CHRONIK_LIMITS_PEER_SILENCE="+deadline,
 			"CHRONIK_LIMITS_REQUEST_TIME="+deadline, "CHRONIK_LIMITS_DRAIN_TIME="+deadline),
 	})
-	c.StartAll()
-	return c
 }
 
 func replaceNodes(t *testing.T, release string, steps []step) {

@@ -6,10 +6,11 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 )
 
-// clusterOnlyKinds are the actor kinds that a single node does not have. A short run might never pick them by
-// chance.
+// clusterOnlyKinds are the actor kinds that a single node does not have, and the policy actor, which only in
+// a cluster has to admit its node. A short run might never pick them by chance.
 var clusterOnlyKinds = []string{
 	"broker/raft/server", "broker/raft/link-*", "broker/raft/group-*/catchup", "broker/reconciler",
+	"broker/policy",
 }
 
 // crashClusterOnlyKinds wipes a node, and crashes the clusterOnlyKinds as they start on it.

@@ -35,6 +35,7 @@ type bug struct {
 	inApplications string // what the checks of TestApplications say of it; "": TestSeeds finds it
 	inReconciler   string // likewise for TestReconcilerSeeds
 	inRegistry     string // likewise for TestRegistrySeeds
+	inPolicy       string // likewise for TestPolicySeeds
 }
 
 // bugs are those that need no build of their own; those of the tag simbugs are in planted_test.go.
@@ -123,6 +124,9 @@ func find(t *testing.T, b *bug) {
 		}
 		if b.inRegistry != "" {
 			o, want = registryOptions(seed), b.inRegistry
+		}
+		if b.inPolicy != "" {
+			o, want = policyOptions(seed), b.inPolicy
 		}
 		o.bug = b
 		var r result

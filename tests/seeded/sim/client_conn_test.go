@@ -31,9 +31,15 @@ type poll struct {
 // dial connects to a node, and returns false if that takes nobody.
 func (l *line) dial(id int32) bool {
 	if at := l.world.nodes[id-1].process; at != nil {
-		if l.socket = at.connect(l.name, l.listen); l.socket != nil {
-			l.process = at
-		}
+		return l.dialAt(at, at.listener)
+	}
+	return l.socket != nil
+}
+
+// dialAt is like dial for one listener of a process.
+func (l *line) dialAt(at *process, to *listener) bool {
+	if l.socket = at.connect(to, l.name, l.listen); l.socket != nil {
+		l.process = at
 	}
 	return l.socket != nil
 }

@@ -6,6 +6,7 @@
 //	go test ./tests/seeded/sim -run TestApplications -seeds 100          the client actors of applications
 //	go test ./tests/seeded/sim -run TestReconcilerSeeds -seeds 100       repair, drain and balance under faults
 //	go test ./tests/seeded/sim -run TestRegistrySeeds -seeds 100         the schema registry under faults
+//	go test ./tests/seeded/sim -run TestPolicySeeds -seeds 100           nodes with random files
 //	go test -tags simbugs -run Planted ./tests/seeded/sim                do the checks find planted bugs?
 //	make sim                                                      new seeds for SIMTIME, on all CPUs
 //	make sim SIMTIME=6m SIM="-nodes 3"                            only clusters of three nodes
@@ -119,6 +120,14 @@
 // writes, the registry's actors panic, and the topic is moved and compacted. Package
 // tests/harness/schemahistory checks each response. At the end every node must have all schemas, before and
 // after a crash of all nodes.
+//
+// # Settings of the cluster
+//
+// TestPolicySeeds has its own seeds, in which each node that joins, restarts or has lost its disk gets a
+// random file, and the policy actors panic. A file may omit, weaken or tighten retention, ACLs and super
+// users, and may have other listeners and logins. policy_files_test.go draws the files so that the first
+// policy must hold throughout. No replica may delete a record, and no node may serve a prober that lacks a
+// login or an ACL. Nodes with weak files must have led old records and refused requests.
 //
 // # Time bounds
 //

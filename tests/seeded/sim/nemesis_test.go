@@ -80,6 +80,8 @@ func newNemesis(w *world) *nemesis {
 	switch {
 	case w.options.people:
 		n.all = slices.Concat(ofMachines, operatorActions(&w.options))
+	case w.options.randomFiles:
+		n.all = slices.Concat(ofMachines, policyFaults())
 	case w.options.reconciling != "":
 		n.all = slices.Concat(ofMachines, reconcilerFaults())
 	}

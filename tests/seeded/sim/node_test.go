@@ -31,6 +31,8 @@ type node struct {
 	file    []int32 // the nodes of its configuration
 	rack    string
 
+	policyFile policyFile // of its last start, with options.randomFiles
+
 	lost     bool          // it is dead for good, but still registered
 	keptOff  bool          // it returns late, and nobody starts it before
 	imageLag time.Duration // how long each turn of the applier of the metadata log waits
@@ -54,6 +56,7 @@ type process struct {
 	system   *kit.System
 	broker   kit.Address
 	listener *listener
+	extra    *listener // used only by a file withExtraListener
 	observer *sharedlogtest.Observer
 	sockets  []*socket
 	began    time.Time
@@ -74,22 +77,12 @@ func clientAddress(id int32) string { return fmt.Sprintf("node-%d:9092", id) }
 // settings returns the node's configuration. Files are small, so that segment rolls, checkpoints and snapshot
 // transfers are frequent.
 func (n *node) settings() config.Config {
-	c := config.Default()
+	c := n.baseSettings()
 	c.NodeID, c.DataDir, c.Rack = n.id, "/data", n.rack
 	c.Reconciler.RepairAfter = cmp.Or(n.world.options.repairAfter, c.Reconciler.RepairAfter)
 	c.Limits.PeerSilence = cmp.Or(n.world.options.peerSilence, c.Limits.PeerSilence)
-	c.Bind.Kafka, c.Bind.Metrics, c.Bind.Raft = clientAddress(n.id), config.Off, nodeAddress(n.id)
-	for _, id := range n.file {
-		c.Peers = append(c.Peers, config.Peer{ID: id, Kafka: clientAddress(id), Raft: nodeAddress(id)})
-	}
 	c.Groups.OffsetsPartitions, c.Transactions.StatePartitions = 1, 1
 	c.Topics.AutoCreate = false
-	if n.world.options.logins {
-		c.Bind.Kafka = ""
-		c.Listeners = []config.Listener{{
-			Name: config.DefaultListener, Bind: clientAddress(n.id), SASL: []string{login.ScramSHA256},
-		}}
-	}
 	c.Log.ProducerExpiration = 20 * 24 * time.Hour // clocks jump by hours
 	c.Storage.ReserveBytes = 0
 	if _, err := c.Complete(); err != nil {
@@ -107,12 +100,33 @@ func (n *node) settings() config.Config {
 	return c
 }
 
+// baseSettings returns a configuration with the node's listeners and peers.
+func (n *node) baseSettings() config.Config {
+	if n.world.options.randomFiles {
+		return n.policyFile.load(n.id, n.file)
+	}
+	c := config.Default()
+	c.Bind.Kafka, c.Bind.Metrics, c.Bind.Raft = clientAddress(n.id), config.Off, nodeAddress(n.id)
+	for _, id := range n.file {
+		c.Peers = append(c.Peers, config.Peer{ID: id, Kafka: clientAddress(id), Raft: nodeAddress(id)})
+	}
+	if n.world.options.logins {
+		c.Bind.Kafka = ""
+		c.Listeners = []config.Listener{{
+			Name: config.DefaultListener, Bind: clientAddress(n.id), SASL: []string{login.ScramSHA256},
+		}}
+	}
+	return c
+}
+
 // start builds the broker. It serves some time later, or fails.
 func (n *node) start() {
 	w := n.world
 	n.starts++
 	l := &process{node: n, number: n.starts, began: w.scheduler.now, listener: newListener(clientAddress(n.id))}
 	n.process, l.observer = l, sharedlogtest.NewObserver()
+	l.extra = newListener(fmt.Sprint("node-", n.id, extraPort))
+	n.maybeChangeFile()
 	n.disk.begin()
 	w.log("node %d starts (%d)", n.id, n.starts)
 	l.system = kit.NewSystem(kit.SystemConfig{
@@ -268,7 +282,11 @@ func (l *process) trace(who kit.Address, message any) {
 	}
 	switch message.(type) {
 	case kafka.Open:
-		l.listener.accepts = true
+		if who.Name() == "listener-extra" {
+			l.extra.accepts = true
+		} else {
+			l.listener.accepts = true
+		}
 	case injectedPanic:
 		panic("an injected fault")
 	}
@@ -293,9 +311,10 @@ func (c clock) AfterFunc(d time.Duration, f func()) kit.Timer {
 	return timer{&s.alarms, s.alarms.Set(s.now.Add(max(d, 0)), c.process, f)}
 }
 
-// hangUp closes the listener and all client sockets.
+// hangUp closes the listeners and all client sockets.
 func (l *process) hangUp() {
 	l.listener.end()
+	l.extra.end()
 	for _, s := range l.sockets {
 		s.cut()
 	}
@@ -307,7 +326,10 @@ func (l *process) hangUp() {
 type network struct{ process *process }
 
 // Listen implements broker.Network.
-func (n network) Listen(context.Context, string, string) (net.Listener, error) {
+func (n network) Listen(_ context.Context, _, address string) (net.Listener, error) {
+	if address == n.process.extra.address {
+		return n.process.extra, nil
+	}
 	return n.process.listener, nil
 }
 

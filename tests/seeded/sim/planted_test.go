@@ -39,5 +39,9 @@ func init() {
 			plant: func(on bool) { planted.RepairByDropping = on }},
 		bug{name: "balance ignores racks", within: 20, skip: 10, inReconciler: "replicas keep moving",
 			plant: func(on bool) { planted.BalanceAcrossRacks = on }},
+		bug{name: "defaults replace the retention", within: 20, skip: 1, inPolicy: "has deleted the records",
+			plant: func(on bool) { planted.DefaultsReplacePolicy = on }},
+		bug{name: "defaults replace the ACLs", within: 20, skip: 2, inPolicy: "without an ACL",
+			plant: func(on bool) { planted.DefaultsReplacePolicy = on }},
 	)
 }

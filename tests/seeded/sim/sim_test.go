@@ -103,6 +103,9 @@ func (o *options) again() string {
 	if o.applications {
 		test = "TestApplications"
 	}
+	if o.randomFiles {
+		test = "TestPolicySeeds"
+	}
 	if o.registry {
 		test = "TestRegistrySeeds"
 	}
@@ -125,24 +128,25 @@ func lastOf(story []string) string { return strings.Join(story[max(0, len(story)
 
 // total is what several runs came to.
 type total struct {
-	seeds   int
-	virtual map[int]time.Duration // by the number of nodes
-	turns   uint64
-	crashes int
-	pulls   int
-	counts  counts
-	sorter  sharedlogtest.Counts
-	faults  map[string]int
-	moves   map[string]int
-	records int
-	length  time.Duration         // of the time with faults
-	used    map[int]time.Duration // of processors, by the number of nodes
+	seeds    int
+	virtual  map[int]time.Duration // by the number of nodes
+	turns    uint64
+	crashes  int
+	pulls    int
+	counts   counts
+	sorter   sharedlogtest.Counts
+	faults   map[string]int
+	moves    map[string]int
+	exposure map[string]int
+	records  int
+	length   time.Duration         // of the time with faults
+	used     map[int]time.Duration // of processors, by the number of nodes
 }
 
 func newTotal() *total {
 	return &total{
 		virtual: map[int]time.Duration{}, used: map[int]time.Duration{}, faults: map[string]int{},
-		moves: map[string]int{},
+		moves: map[string]int{}, exposure: map[string]int{},
 	}
 }
 
@@ -159,6 +163,7 @@ func (s *total) add(r result) {
 	s.length += r.length
 	addCounts(s.faults, r.faults)
 	addCounts(s.moves, r.moves)
+	addCounts(s.exposure, r.exposure)
 }
 
 func addCounts(sum, more map[string]int) {
@@ -197,6 +202,9 @@ func (s *total) report(took time.Duration) string {
 		text += fmt.Sprintf("%d schemas registered; %d records of _schemas removed by compaction\n",
 			s.counts.schemas, s.counts.compacted)
 	}
+	if len(s.exposure) > 0 {
+		text += fmt.Sprintf("policy: %s\n", listCounts(s.exposure))
+	}
 	text += fmt.Sprintf("shared log: %v\n", s.sorter)
 	return text + fmt.Sprintf("virtual hours with faults: %.1f\nacknowledged records: %d\nmoves: %s\nfaults: %s",
 		s.length.Hours(), s.records, listCounts(s.moves), listCounts(s.faults))
@@ -231,6 +239,7 @@ func runSeeds(t *testing.T, optionsOf func(seed uint64) options, count uint64) {
 		}
 	}
 	t.Log(sum.report(time.Since(begun)))
+	sum.expectExposure(t)
 	if sum.seeds >= 4 {
 		sum.sorter.ExpectAll(t)
 	}

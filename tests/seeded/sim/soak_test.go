@@ -31,18 +31,19 @@ type outcome struct {
 
 // exported is a total as JSON.
 type exported struct {
-	Seeds   int
-	Virtual map[int]time.Duration
-	Turns   uint64
-	Crashes int
-	Pulls   int
-	Counts  [16]int
-	Faults  map[string]int
-	Used    map[int]time.Duration
-	Moves   map[string]int
-	Records int
-	Length  time.Duration
-	Sorter  sharedlogtest.Counts
+	Seeds    int
+	Virtual  map[int]time.Duration
+	Turns    uint64
+	Crashes  int
+	Pulls    int
+	Counts   [16]int
+	Faults   map[string]int
+	Used     map[int]time.Duration
+	Moves    map[string]int
+	Records  int
+	Length   time.Duration
+	Sorter   sharedlogtest.Counts
+	Exposure map[string]int
 }
 
 func (s *total) export() *exported {
@@ -51,7 +52,7 @@ func (s *total) export() *exported {
 		[16]int{
 			c.plain, c.idempotent, c.repeated, c.committed, c.aborted, c.commits, c.offsets, c.read, c.compared, c.handed,
 			c.logins, c.refused, c.changed, c.shared, c.schemas, c.compacted,
-		}, s.faults, s.used, s.moves, s.records, s.length, s.sorter}
+		}, s.faults, s.used, s.moves, s.records, s.length, s.sorter, s.exposure}
 }
 
 func (s *total) merge(e *exported) {
@@ -68,6 +69,7 @@ func (s *total) merge(e *exported) {
 	s.length += e.Length
 	addCounts(s.faults, e.Faults)
 	addCounts(s.moves, e.Moves)
+	addCounts(s.exposure, e.Exposure)
 	c := e.Counts
 	s.counts.add(counts{
 		c[0], c[1], c[2], c[3], c[4], c[5], c[6], c[7], c[8], c[9], c[10], c[11], c[12], c[13], c[14], c[15],

@@ -133,13 +133,13 @@ func (s *socket) SetWriteDeadline(time.Time) error { return nil }
 
 // connect brings a client to the accept loop of a node; nil if there is none. The loop is a goroutine, so
 // everybody waits until it has told its actor.
-func (l *process) connect(from string, told func()) *socket {
-	if !l.listener.accepts || l.listener.done || l.frozen {
+func (l *process) connect(to *listener, from string, told func()) *socket {
+	if !to.accepts || to.done || l.frozen {
 		return nil
 	}
 	s := &socket{world: l.node.world, from: address(from + ":1"), told: told}
 	l.sockets = append(l.sockets, s)
-	l.listener.incoming <- s
-	<-l.listener.taken
+	to.incoming <- s
+	<-to.taken
 	return s
 }

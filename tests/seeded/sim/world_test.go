@@ -42,6 +42,7 @@ type options struct {
 
 	applications bool   // the run belongs to TestApplications
 	registry     bool   // the run belongs to TestRegistrySeeds
+	randomFiles  bool   // the run belongs to TestPolicySeeds
 	noGroup      bool   // there is no consumer group, whose heartbeats cannot be slowed down
 	largeFiles   bool   // the nodes keep the default sizes of their files
 	minISR       string // min.insync.replicas of the topics; "": the default
@@ -95,6 +96,9 @@ type world struct {
 	movesSinceFault map[history.Place]int
 	lastMove        time.Time
 
+	keepers  *keepers       // nil: nodes start with the files that they had
+	exposure map[string]int // see seedsToMeet
+
 	droppedDeadLetters bool // a node has logged that it cannot write to a dead-letter topic
 }
 
@@ -107,23 +111,24 @@ type groupTerm struct{ group, term uint64 }
 
 // result is the outcome of a run, with its statistics.
 type result struct {
-	seed    uint64
-	kind    int    // see options.kind
-	again   string // see options.again
-	broken  error
-	digest  uint64
-	virtual time.Duration
-	turns   uint64
-	crashes int
-	pulls   int
-	counts  counts
-	sorter  sharedlogtest.Counts
-	faults  map[string]int
-	moves   map[string]int
-	records int           // acknowledged
-	length  time.Duration // of the time with faults
-	story   []string
-	used    time.Duration // CPU time
+	seed     uint64
+	kind     int    // see options.kind
+	again    string // see options.again
+	broken   error
+	digest   uint64
+	virtual  time.Duration
+	turns    uint64
+	crashes  int
+	pulls    int
+	counts   counts
+	sorter   sharedlogtest.Counts
+	faults   map[string]int
+	moves    map[string]int
+	exposure map[string]int
+	records  int           // acknowledged
+	length   time.Duration // of the time with faults
+	story    []string
+	used     time.Duration // CPU time
 }
 
 // simulate performs one run. It seeds the process-wide crypto/rand source, so runs must not overlap in a
@@ -134,7 +139,7 @@ func simulate(t *testing.T, o options) result {
 	w := &world{
 		options: o, scheduler: newScheduler(o.seed), ledger: newLedger(),
 		hints: map[history.Place]hint{}, terms: map[groupTerm]uint64{},
-		committed: map[string]lastCommit{}, batches: map[batchAt]uint64{},
+		committed: map[string]lastCommit{}, batches: map[batchAt]uint64{}, exposure: map[string]int{},
 		factors: map[history.Place]int{}, moves: map[string]int{}, movesSinceFault: map[history.Place]int{},
 	}
 	idleFactors := []time.Duration{1, 3, 10} // in the last, groups sleep between requests, as they mostly do
@@ -170,7 +175,7 @@ func simulate(t *testing.T, o options) result {
 		seed: o.seed, broken: w.broken, digest: w.scheduler.digest, virtual: w.scheduler.now.Sub(epoch),
 		turns: w.scheduler.turns, crashes: w.crashes, pulls: w.wire.pulls, counts: w.ledger.counts,
 		faults: w.nemesis.done, story: w.story, used: cpuTime() - before, kind: o.kind(), again: o.again(),
-		moves: w.moves, records: w.ledger.acknowledged(), length: o.length, sorter: w.sorter,
+		moves: w.moves, records: w.ledger.acknowledged(), length: o.length, sorter: w.sorter, exposure: w.exposure,
 	}
 	for _, n := range w.nodes { // their goroutines end, and with them what keeps their memory
 		w.scheduler.over = true
@@ -416,9 +421,13 @@ func (w *world) lookForVotes(l *process, message any) {
 }
 
 // checkFailure fails the run if a node shuts itself down without cause. The valid causes are a disk fault,
-// and a rejected data directory on a node that was tampered with or removed.
+// a refused join, and a rejected data directory on a node that was tampered with or removed.
 func (w *world) checkFailure(l *process, err error) {
 	n := l.node
+	if n.isRefusedJoin(err) {
+		w.exposure[refusedJoins]++
+		return
+	}
 	if n.touched != nil && damage.Refused(err) || (n.out || w.leaving == n) && damage.Refused(err) {
 		return
 	}
