@@ -106,7 +106,7 @@ func (r *resources) tierSpec() kit.Spec {
 func (r *resources) backupSpec() kit.Spec {
 	node := &jobs.Node{
 		Env: r.shared.Env, Store: r.remote.backups, Chunks: chunks.NewLeader(r.table, r.remote.prefix),
-		Topics: func() string { return r.policy.Config().Remote.BackupTopics },
+		Topics: func() string { return r.policy.Config().Remote.BackupTopics }, Policy: r.policy,
 	}
 	if r.peers != nil {
 		node.Link = r.peers.Link

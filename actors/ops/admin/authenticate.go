@@ -48,6 +48,7 @@ type Access struct {
 	Update func(*Access)
 
 	pending *pendingLogins
+	restore *atomic.Pointer[restoreAccess]
 }
 
 // current returns the access rules for one request.

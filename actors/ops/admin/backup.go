@@ -117,7 +117,11 @@ func restore(o Options) http.HandlerFunc {
 			writeJSON(w, http.StatusBadRequest, Changed{Message: problem})
 			return
 		}
-		if err := o.respondWithJob(w, r, request); !request.DryRun {
+		starter := &o
+		if !request.DryRun && len(request.Topics) == 0 {
+			starter = o.keepingAccess()
+		}
+		if err := starter.respondWithJob(w, r, request); !request.DryRun {
 			o.Audit(auditCaller(r), request, err)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 	"strings"
+	"sync/atomic"
 
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 )
@@ -17,6 +18,7 @@ func newRouter(options Options, routes []Route) http.Handler {
 		options.Audit = func(Caller, any, error) {}
 	}
 	options.Access.pending = new(pendingLogins)
+	options.Access.restore = new(atomic.Pointer[restoreAccess])
 	mux := http.NewServeMux()
 	for _, one := range routes {
 		if one.Operation < acl.Read || one.Exposure != Protected && !one.reads() {
@@ -50,7 +52,7 @@ func (o *Options) serveRoute(route Route) http.HandlerFunc {
 		}
 		relay := relayable && r.URL.Query().Get(nodeParameter) != ""
 		who, refused := o.authorize(r, route, relay)
-		if refused != nil {
+		if refused != nil && (relay || !o.pollsRestore(r, route)) {
 			o.refuse(w, route, who, refused)
 			return
 		}

@@ -103,7 +103,7 @@ func (s *saver) collect(
 	}
 	m := settingsOf(i)
 	s.now = s.Env.Now().UTC()
-	m.Time = s.now
+	m.Time, m.Settings = s.now, s.savedPolicy(i)
 	hasFolder := map[image.TopicID]bool{}
 	for _, one := range folders {
 		hasFolder[one.ID] = true
@@ -203,7 +203,7 @@ func dropDeleted(m *manifest.Manifest, i *image.Image) {
 
 // topicOf returns a topic without its partitions.
 func (n *Node) topicOf(i *image.Image, topic *image.Topic) manifest.Topic {
-	layers := n.Env.Layers(i, topic)
+	layers := n.Env.Layers(i, topic).WithPolicy(n.Policy.State().Static)
 	kept := manifest.Topic{
 		Name: topic.Name, ID: manifest.TopicID(topic.ID), Configs: maps.Clone(topic.Configs),
 		Tiered: kafkaconfig.IsTiered(topic.Configs), Covered: n.covers(i, topic), Inherited: manifest.Configs{},

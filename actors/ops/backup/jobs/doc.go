@@ -26,6 +26,7 @@
 //	plan       plan again, since the former owner may have written until it was fenced
 //	choice     store the backup's name in <owner>-choice.txt next to the backups
 //	access     restore producer ids, defaults, users, ACLs and quotas before there is data to protect
+//	policy     restore the settings of the cluster that no file has carried (policy.go)
 //	topics     create topics with their old ids; package tier makes the partitions adopt their segments
 //	records    the leaders load the chunks while the topics are closed to clients (pending.go)
 //	wait       wait until every partition responds

@@ -15,6 +15,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/interbroker"
+	"github.com/chronik-go/chronik/actors/metadata/policy"
 	"github.com/chronik-go/chronik/actors/ops/backup/chunks"
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/internal/backoff"
@@ -40,6 +41,7 @@ var retryBackoff = backoff.Policy{Min: 10 * time.Millisecond, Max: time.Second}
 // Node runs backup and restore jobs on one broker. It is safe for concurrent use.
 type Node struct {
 	Env    *request.Env
+	Policy *policy.View
 	Store  *Store
 	Chunks *chunks.Leader
 	Link   func(node int32) kit.Address // the link to another node; nil in a cluster of one

@@ -38,6 +38,9 @@ func (r *restore) plan(ctx context.Context) error {
 	if err := checkAccessFormat(p.backup, i); err != nil {
 		return err
 	}
+	if err := r.planPolicy(ctx, p); err != nil {
+		return err
+	}
 	if err := r.planTopics(ctx, p); err != nil {
 		return err
 	}
@@ -56,7 +59,11 @@ func (r *restore) plan(ctx context.Context) error {
 }
 
 func (r *restore) newPlanner(i *image.Image) *planner {
-	return &planner{image: i, nodes: len(i.Brokers()), layers: r.Env.Layers(i, nil)}
+	layers := r.Env.Layers(i, nil)
+	if state := r.Policy.State(); state.IsComplete() { // Otherwise its unlimited retention will not last.
+		layers = layers.WithPolicy(state.Static)
+	}
+	return &planner{image: i, nodes: len(i.Brokers()), layers: layers}
 }
 
 // planTopics decides which topics come back from the chosen backup and from tiered storage.
@@ -247,9 +254,6 @@ func (r *restore) noteSettings(i *image.Image) {
 	if len(other) > 0 {
 		r.note("These configs of all brokers are set here already, or not valid here, and stay as they are: %s.",
 			named(other))
-	}
-	if len(r.backup.ACLs) > 0 && !r.Env.Access().Enforced {
-		r.note("This node does not enforce ACLs, so those of the backup have no effect until access.acls is on.")
 	}
 	if unusable := unusableACLs(r.backup); len(unusable) > 0 {
 		r.note("These ACLs come back as they were, but match no client; the status says why: %s.", named(unusable))

@@ -118,8 +118,9 @@ func (r *restore) run(ctx context.Context) error {
 			return err
 		}
 	}
-	return inOrder(ctx, r.recordChoice, r.skipProducerIDs, r.restoreAccess, r.createTopics, r.restoreConfigs,
-		r.loadRecords, r.openTopics, r.awaitPartitions, r.commitConsumerGroups, r.commitShareGroups, r.settle)
+	return inOrder(ctx, r.recordChoice, r.skipProducerIDs, r.restoreAccess, r.restorePolicy, r.createTopics,
+		r.restoreConfigs, r.loadRecords, r.openTopics, r.awaitPartitions, r.commitConsumerGroups,
+		r.commitShareGroups, r.settle)
 }
 
 func (r *restore) restoreAccess(ctx context.Context) error {

@@ -40,10 +40,10 @@ func (r *restore) restoreTopics(ctx context.Context) (*Report, error) {
 			return nil, err
 		}
 	}
-	if err := checkTopics(i, r.report.Topics, r.Env.Layers(i, nil)); err != nil {
+	if err := checkTopics(i, r.report.Topics, r.newPlanner(i).layers); err != nil {
 		return nil, err
 	}
-	r.noteExpired(r.Env.Layers(i, nil))
+	r.noteExpired(r.newPlanner(i).layers)
 	if r.summarize(nil); r.opts.DryRun {
 		return r.report, nil
 	}

@@ -18,6 +18,9 @@ type Manifest struct {
 	// topics that were made after the backup.
 	Deleted []TopicID `json:"deleted,omitempty"`
 
+	// Settings need no new version: a reader that ignores them takes all its settings from files.
+	Settings []Setting `json:"settings,omitempty"`
+
 	Defaults      Configs            `json:"defaults,omitempty"` // dynamic configs of all brokers
 	GroupConfigs  map[string]Configs `json:"group_configs,omitempty"`
 	ClientMetrics map[string]Configs `json:"client_metrics,omitempty"`
@@ -30,6 +33,14 @@ type Manifest struct {
 	// Unlisted is set if some coordinators did not list their groups. Groups that were created on those
 	// coordinators since the previous backup are missing.
 	Unlisted bool `json:"unlisted,omitempty"`
+}
+
+// Setting is the value that a setting of cluster scope had.
+type Setting struct {
+	Key    string `json:"key"`
+	Issuer string `json:"issuer,omitempty"` // of tokens, for a key of [oauth]
+	Value  string `json:"value"`
+	Origin string `json:"origin"` // default, files, command or inherited
 }
 
 // Configs are configs by Kafka's names.
