@@ -50,8 +50,9 @@ func (c *conversion) chooseDataDir(source *config.Source) {
 		}
 		return
 	}
-	dir := dirs[index]
-	if inImage && c.env.holdsNode(own) && !c.env.holdsNode(dir) {
+	// Another order of the directories, or one more volume, must not hide the node's data.
+	dir := dirs[max(index, slices.IndexFunc(dirs, c.env.holdsNode))]
+	if c.env.holdsNode(own) && !c.env.holdsNode(dir) {
 		c.task(property, "The node would start empty in %s, but its data is in %s. Move the data, or choose "+
 			"with --data-dir.", dir, own)
 	}

@@ -79,6 +79,8 @@ func TestVariablesAreApplied(t *testing.T) {
 		{"KAFKA_CFG_LISTENERS=SSL://a:1|KAFKA_TLS_TYPE=PEM|" + bitnamiConfigDir + "certs/kafka.keystore.key=", `.key", clients = "required"`},
 		{store + "/etc/kafka/secrets/a.jks.pem=", `cert = "/etc/kafka/secrets/a.jks.pem"`},
 		{"KAFKA_LOG_DIRS=/a, /b|/a/meta.properties=format=chronik", "data_dir /a "},
+		{"KAFKA_LOG_DIRS=/b,/a|/a/meta.properties=format=chronik", "data_dir /a "},
+		{imageDataDir + "|/var/lib/kafka/.keep=|/tmp/kafka-logs/meta.properties=format=chronik", "data_dir /tmp/kafka-logs "},
 		{imageDataDir + "|KAFKA_LOG_DIRS=/tmp/logs", "data_dir /data "},
 		{imageDataDir + "|/bitnami/.keep=", "data_dir /bitnami/kafka/data "},
 		{"CHRONIK_DATA_DIR=/a|/tmp/kafka-logs/meta.properties=", "data_dir /a "},
@@ -100,11 +102,14 @@ func TestWhatCannotBeAppliedIsRefusedByName(t *testing.T) {
 		{"/var/lib/kafka/data/meta.properties=version=1", "Kafka's own data"},
 		{"CHRONIK_DATA_DIR=/a|/a/orders-0/0.log=", "Kafka's own data"},
 		{imageDataDir + "|/bitnami/.keep=|/data/meta.properties=format=chronik", "its data is in /data"},
+		{"KAFKA_LOG_DIRS=/a|/" + config.Default().DataDir + "/meta.properties=format=chronik", "would start empty in /a"},
 		{"/mnt/shared/config/server.properties=", "config from-kafka"},
 	}
 	for _, container := range []string{ // The last variable is the one to name.
 		"KAFKA_LOG_CLEANUP_POLICY=compact", "KAFKA_CFG_LOG_RETENTION_HOURS=7d", "KAFKA_LOG_RETENTION_DAYS=9",
 		"KAFKA_CFG_LOG_RETENTION_MS=1|KAFKA_LOG_RETENTION_MS=2", "KAFKA_DEFAULT_REPLICATION_FACTOR=3",
+		voters + "KAFKA_SECURITY_INTER_BROKER_PROTOCOL=SSL", voters + "KAFKA_INTER_BROKER_LISTENER_NAME=INNER",
+		"KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=C:PLAINTEXT;PLAINTEXT:SASL_PLAINTEXT",
 		"KAFKA_PROCESS_ROLES=controller", kraft + "KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS=a:2,b:2",
 		"KAFKA_AUTHORIZER_CLASS_NAME=a.Plugin", "KAFKA_PRINCIPAL_BUILDER_CLASS=a.B", "KAFKA_SSL_CIPHER_SUITES=a",
 		sasl + "KAFKA_SASL_ENABLED_MECHANISMS=PLAIN,GSSAPI", sasl + "KAFKA_OPTS=-Djava.security.auth.login.config=/j",

@@ -2,6 +2,7 @@ package convert
 
 import (
 	"cmp"
+	"maps"
 	"net"
 	"os"
 	"slices"
@@ -65,6 +66,13 @@ func (c *conversion) readEndpoints() (all []endpoint) {
 		bound = []string{"plaintext://" + net.JoinHostPort(c.file.Get("host.name"), port)}
 	}
 	protocols, controllers := c.pairs("listener.security.protocol.map", ":"), c.list("controller.listener.names")
+	// A malformed entry can hide the protocol of another listener, which would then go by its name.
+	for _, name := range slices.Sorted(maps.Keys(protocols)) {
+		if !slices.Contains(securityProtocols, protocols[name]) || strings.ContainsAny(name, `"'`) {
+			c.refuse("listener.security.protocol.map", "has no valid protocol for the listener %s", name)
+			return nil
+		}
+	}
 	for i, element := range bound {
 		name, address, _ := strings.Cut(element, "://")
 		one := endpoint{

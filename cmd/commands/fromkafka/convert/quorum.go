@@ -116,10 +116,14 @@ func splitAddress(address string) (host string, port int) {
 func (c *conversion) securePeers(endpoints []endpoint, link endpoint) {
 	name, replication := c.file.Lookup("inter.broker.listener.name", "security.inter.broker.protocol")
 	property, replication := "controller.listener.names", cmp.Or(replication, "plaintext")
+	isNamed := func(e endpoint) bool { return strings.EqualFold(e.name, replication) }
 	for _, e := range endpoints {
-		if strings.EqualFold(e.name, replication) && e.security != "plaintext" && !link.encrypted() {
+		if isNamed(e) && e.security != "plaintext" && !link.encrypted() {
 			link, property = e, cmp.Or(name, "listener.security.protocol.map")
 		}
+	}
+	if !strings.EqualFold(replication, "plaintext") && !slices.ContainsFunc(endpoints, isNamed) {
+		c.task(name, "It names none of the listeners, so the protection of the links between nodes is unknown.")
 	}
 	if link.security == "plaintext" || c.native.PeerTLS.Cert != "" {
 		return
