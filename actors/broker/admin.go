@@ -181,7 +181,8 @@ func (r *resources) pagesOf(routes http.Handler) http.Handler {
 		Actor: r.child(nameConsole), Here: routes, Env: r.shared.Env, Log: r.options.Log,
 		Logins: r.newAuthenticator(login.AnyListener, []string{login.Plain}), Tests: r.options.Faults != nil,
 		OAuth: r.security.oauth, URL: settings.Admin.ConsoleURL, Links: r.links(),
-		HasLogins: func() bool { return r.policy.State().HasLogins() },
+		HasLogins:     func() bool { return r.policy.State().HasLogins() },
+		ListenerUsers: r.security.listenerUsers.Names(),
 	}
 	*console.RegistryOf(host) = r.security.consoleRegistry
 	r.pages = r.options.Pages(host)

@@ -42,6 +42,9 @@ type Host struct {
 	// HasLogins reports whether the cluster authenticates its clients now. If it is nil, Open decides.
 	HasLogins func() bool
 
+	// ListenerUsers names the users whose passwords are in the node's configuration.
+	ListenerUsers []string
+
 	registry Registry
 }
 
@@ -133,8 +136,8 @@ func (h *Host) May(who Person, operation acl.Operation, on acl.Resource) bool {
 	return h.Env.May(client, operation, on)
 }
 
-// HasUsers reports whether any user has a SCRAM credential.
-func (h *Host) HasUsers() bool { return h.Env.Image().Users().Len() > 0 }
+// HasUsers reports whether any user can log in with a password.
+func (h *Host) HasUsers() bool { return h.Env.Image().Users().Len() > 0 || len(h.ListenerUsers) > 0 }
 
 // HTTPS reports whether browsers reach the pages over TLS, of the node or of a proxy.
 func (h *Host) HTTPS() bool { return h.TLS || strings.HasPrefix(h.URL, "https:") }

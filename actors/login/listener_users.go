@@ -1,6 +1,10 @@
 package login
 
-import "github.com/chronik-go/chronik/actors/metadata/image/users"
+import (
+	"slices"
+
+	"github.com/chronik-go/chronik/actors/metadata/image/users"
+)
 
 // AnyListener makes ListenerUsers.Find take a user from the first listener that has it.
 const AnyListener = ""
@@ -40,15 +44,23 @@ func (l *ListenerUsers) Add(listener string, passwords map[string]string) error 
 	return nil
 }
 
+// Names returns the names of the users of all listeners, in order.
+func (l *ListenerUsers) Names() []string {
+	var names []string
+	for user := range l.credentials {
+		names = append(names, user.key.User)
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
 // Find returns the credential of a user at a listener. A user who is stored with any mechanism has only the
 // stored credentials, so that no node's configuration undoes the change of a password.
 func (l *ListenerUsers) Find(
 	stored users.Set, listener, user string, m users.Mechanism,
 ) (users.Credential, bool) {
-	for _, mechanism := range users.Mechanisms() {
-		if _, found := stored.Find(user, mechanism); found {
-			return stored.Find(user, m)
-		}
+	if stored.Has(user) {
+		return stored.Find(user, m)
 	}
 	credential, found := l.credentials[listenerUser{listener, users.Key{User: user, Mechanism: m}}]
 	return credential, found

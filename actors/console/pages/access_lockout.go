@@ -59,6 +59,8 @@ func (v *pageRequest) checkLockout(rules acl.Set, gone string) []string {
 	}
 	after := &adminAccess{Access: before.Access, rules: rules, passwords: slices.Clone(before.passwords)}
 	after.passwords = slices.DeleteFunc(after.passwords, func(name string) bool { return name == gone })
+	before.passwords = append(before.passwords, v.host.ListenerUsers...)
+	after.passwords = append(after.passwords, v.host.ListenerUsers...) // No deletion removes them.
 	self := acl.Question{Principal: v.who.Principal, Host: identityOf(v.who).host, Groups: v.who.Groups}
 	return lockoutWarnings(before, after, self)
 }

@@ -2,6 +2,10 @@ package commands
 
 import (
 	"fmt"
+	"io"
+	"net/http"
+	"net/http/cookiejar"
+	"net/url"
 	"os"
 	"strings"
 	"testing"
@@ -131,6 +135,32 @@ KAFKA_SUPER_USERS=User:admin;User:Ann`)
 		}
 	}
 	f.expect(nodes[0].Log(), "KAFKA_SASL_MECHANISM_INTER_BROKER_PROTOCOL")
+}
+
+func TestListenerUsersLogInOverHTTP(t *testing.T) {
+	f := composeFile{t, map[string]string{}}
+	address := f.up(nil, `CHRONIK_ADMIN_REQUIRE_LOGIN=true
+CHRONIK_LISTENERS_CLIENTS_BIND=$kafka
+CHRONIK_LISTENERS_CLIENTS_SASL=SCRAM-SHA-512
+CHRONIK_LISTENERS_CLIENTS_USERS=ann:hush`)[0].HTTP
+	for secret, want := range map[string]int{"hush": http.StatusOK, "wrong": http.StatusUnauthorized} {
+		check := func(response *http.Response, err error) {
+			t.Helper()
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer response.Body.Close()
+			page, err := io.ReadAll(response.Body)
+			if err != nil || response.StatusCode != want || strings.Contains(string(page), "Nobody has a password") ||
+				want == http.StatusOK && response.Request.URL.Path == "/login" {
+				t.Errorf("%s: got %s, %v, want %d: %s", response.Request.URL, response.Status, err, want, page)
+			}
+		}
+		jar, _ := cookiejar.New(nil) // It never fails.
+		browser := http.Client{Jar: jar}
+		check(browser.Get("http://ann:" + secret + "@" + address + "/admin/log"))
+		check(browser.PostForm("http://"+address+"/login", url.Values{"user": {"ann"}, "password": {secret}}))
+	}
 }
 
 func TestKafkaEnvIsAppliedOrNamed(t *testing.T) {
