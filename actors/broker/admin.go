@@ -54,6 +54,8 @@ func (r *resources) adminSpec() kit.Spec {
 		Owner:    r.root,
 		Log:      r.options.Log,
 	}
+	options.Settings, options.ChangeSetting = r.changer.Settings, r.changer.ChangeSetting
+	options.Expiring = r.changer.Expiring
 	if r.peers != nil {
 		options.Link = r.peers.Link
 	}

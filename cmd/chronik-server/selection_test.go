@@ -26,7 +26,7 @@ func TestEveryCommandSelectsItsClusterByOneRule(t *testing.T) {
 		"quota set": "user=a --write 1MB", "quota delete": "user=a", "config show": "--node 1", "write": "a " + file,
 		"import": "--from " + other.kafka, "cluster add-node": "2 --raft " + closed, "cluster bootstrap": "--without 2",
 		"cluster maintenance": "on", "cluster automatic-moves": "on", "restore": "--topic a", "fault clock": "--by 1s",
-		"read": "a", "topic create": "a", "topic delete": "a", "topic show": "a",
+		"config set": "a b", "read": "a", "topic create": "a", "topic delete": "a", "topic show": "a",
 		"schema show": "a", "schema add": "a " + file, "schema check": "a " + file,
 	}
 	for _, leaf := range parserOf(t).Model.Leaves(false) {

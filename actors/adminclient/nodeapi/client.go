@@ -249,17 +249,22 @@ func (a *Client) Change(ctx context.Context, name string, request any) (admin.Ch
 // Do sends a request whose response is an admin.Changed. A status other than 200 or 202 is a *RefusedError.
 func (a *Client) Do(ctx context.Context, method, path string, request any) (admin.Changed, error) {
 	var changed admin.Changed
+	err := a.do(ctx, method, path, request, &changed)
+	return changed, err
+}
+
+func (a *Client) do(ctx context.Context, method, path string, request, into any) error {
 	code, body, err := a.Call(ctx, changeTimeout, method, path, request)
 	switch {
 	case err != nil:
-		return changed, err
+		return err
 	case code != http.StatusOK && code != http.StatusAccepted:
-		return changed, &RefusedError{Code: code, text: refusal(code, body)}
+		return &RefusedError{Code: code, text: refusal(code, body)}
 	}
-	if err := json.Unmarshal(body, &changed); err != nil {
-		return changed, undecodable(a.base, err)
+	if err := json.Unmarshal(body, into); err != nil {
+		return undecodable(a.base, err)
 	}
-	return changed, nil
+	return nil
 }
 
 // Job starts a backup or restore job, or polls its progress. The result of a finished job is decoded into

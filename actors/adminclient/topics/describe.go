@@ -6,6 +6,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
 	"github.com/chronik-go/chronik/actors/adminclient/show"
+	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 )
 
 // Show prints all that is known about topics.
@@ -106,6 +107,9 @@ func (c *Show) wanted(settings []Config) []Config {
 func (t *Description) print(s *ops.Session) error {
 	_ = s.Line("%s", s.Title(show.Text(t.Name))) // the tables meet the same error, if there is one
 	_ = s.Line("%s", t.headline())
+	if kafkaconfig.IsProtected(setOn(t.Configs)) {
+		_ = s.Line("protected against deletion")
+	}
 	if t.readBy != "" {
 		_ = s.Line("read by %s", show.Text(t.readBy))
 	}

@@ -23,6 +23,7 @@ func load() {
 		addRecordsPage()
 		addRecordPage()
 		addSchemaPages()
+		addSettingsPage()
 		addTopicPage()
 		addTopicsPage()
 		addTreePage()

@@ -15,11 +15,15 @@ import (
 // change sends a membership or placement change to the admin API. It needs ALTER on the cluster.
 func (v *pageRequest) change(name string, request any) (admin.Changed, error) {
 	changed, err := v.node(v.host.NodeID).Change(v.ctx, name, request)
+	return changed, refusalAsMisuse(err)
+}
+
+func refusalAsMisuse(err error) error {
 	var refused *nodeapi.RefusedError
 	if errors.As(err, &refused) && refused.Code < http.StatusInternalServerError && !isForbidden(err) {
 		err = misuse("%v", err) // the cluster is well, and what was asked for is not possible
 	}
-	return changed, err
+	return err
 }
 
 // answered makes a sentence of what the cluster answers.

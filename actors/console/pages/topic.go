@@ -42,9 +42,10 @@ func (v *pageRequest) topicTabs(topic, current string) {
 // topicShown is the data of a topic's overview and of its tab Configuration.
 type topicShown struct {
 	topicRow
-	Configs    []topics.Config // It is nil if the user may not see them.
-	List       list[topics.Partition]
-	ConfigList list[topics.Config]
+	Configs     []topics.Config // It is nil if the user may not see them.
+	List        list[topics.Partition]
+	ConfigList  list[topics.Config]
+	Undeletable string // It says why the topic cannot be deleted, and is empty if it can.
 }
 
 // Finding the groups of a topic takes the offsets of every group, so it is done only where they are needed.

@@ -9,7 +9,9 @@ import (
 
 	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/actors/adminclient/topics"
+	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/internal/backoff"
+	"github.com/chronik-go/chronik/protocol"
 )
 
 func setConfig(v *pageRequest) (flash, to string, err error) {
@@ -68,6 +70,9 @@ func planDeletion(v *pageRequest) (*plan, error) {
 	if err != nil {
 		return nil, err
 	}
+	if reason := v.whyUndeletable(t.Name); reason != "" {
+		return nil, misuse("%s", reason)
+	}
 	p := &plan{Title: "Delete topic " + t.Name + "?", Word: t.Name, Button: "Delete for good"}
 	p.Sentences = []string{
 		number(t.Records, func(n float64) string { return show.Counted(int(n), "record", "records") }) + " (" +
@@ -78,6 +83,17 @@ func planDeletion(v *pageRequest) (*plan, error) {
 		p.Sentences = append(p.Sentences, "Group "+one.Group+" consumes it.")
 	}
 	return p, nil
+}
+
+// whyUndeletable returns the reason with which the controller would refuse to delete a topic, or "".
+func (v *pageRequest) whyUndeletable(name string) string {
+	i := v.host.Env.Image()
+	if topic := i.Topic(name); topic != nil {
+		if err := controller.CheckDeletable(v.host.Env.Layers(i, nil), topic); err != nil {
+			return *protocol.MessageOf(err)
+		}
+	}
+	return ""
 }
 
 func deleteTopic(v *pageRequest) (flash, to string, err error) {

@@ -20,5 +20,8 @@ func showTopicConfigs(v *pageRequest) (any, error) {
 	}
 	v.topicTabs(t.Name, configsTab)
 	configs := listOf(v, t.Configs, func(c topics.Config) string { return c.Key }, configColumns()...)
-	return &topicShown{topicRow: topicRow{Summary: t.Summary}, Configs: t.Configs, ConfigList: configs}, nil
+	return &topicShown{
+		topicRow: topicRow{Summary: t.Summary}, Configs: t.Configs, ConfigList: configs,
+		Undeletable: v.whyUndeletable(t.Name),
+	}, nil
 }

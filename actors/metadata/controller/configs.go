@@ -25,6 +25,7 @@ func (p *Planner) alterConfig(tail *image.Image, r AlterConfig) (*metadatapb.Com
 	switch {
 	case resource.topic != nil:
 		keepRestoreState(resource.current, next, r.Changes)
+		keepProtection(resource.current, next, r)
 		err = p.checkTopic(tail, resource.topic.Name, resource.current, next)
 	case resource.group != "":
 		err = kafkaconfig.ValidateGroup(next, resource.current, p.layers(tail))
@@ -58,6 +59,9 @@ func (p *Planner) checkTopic(tail *image.Image, name string, has, next image.Con
 	} else if !kafkaconfig.IsTiered(has) && !tail.Reads(image.RemoteFormat) {
 		return refuse(protocol.InvalidConfig, "Topics can have tiered storage as soon as all brokers of the "+
 			"cluster run this version or a newer one.")
+	}
+	if err := checkProtection(tail, has, next); err != nil {
+		return err
 	}
 	return checkSchemaValidation(tail, name, has, next)
 }

@@ -68,7 +68,7 @@ func (p *Planner) Plan(tail *image.Image, request any) (Plan, error) {
 		command, err := p.createTopic(tail, r)
 		return finish(tail, command, err, r.ValidateOnly)
 	case DeleteTopic:
-		command, err := deleteTopic(tail, r)
+		command, err := p.deleteTopic(tail, r)
 		return finish(tail, command, err, false)
 	case CreatePartitions:
 		command, err := p.createPartitions(tail, r)

@@ -104,15 +104,16 @@ func (p *Planner) newID(tail *image.Image, name string) (image.TopicID, error) {
 	}
 }
 
-func deleteTopic(tail *image.Image, r DeleteTopic) (*metadatapb.Command, error) {
+func (p *Planner) deleteTopic(tail *image.Image, r DeleteTopic) (*metadatapb.Command, error) {
 	topic := tail.TopicByID(r.ID)
 	if r.Name != "" {
 		topic = tail.Topic(r.Name)
 	}
 	switch {
-	case topic != nil && isCoordinatorTopic(topic.Name):
-		return nil, errUndeletable(topic.Name)
 	case topic != nil:
+		if err := CheckDeletable(p.layers(tail), topic); err != nil {
+			return nil, err
+		}
 		return &metadatapb.Command{Kind: &metadatapb.Command_DeleteTopic{DeleteTopic: &metadatapb.DeleteTopic{
 			Id: topic.ID[:],
 		}}}, nil

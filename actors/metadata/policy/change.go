@@ -28,6 +28,9 @@ type Plan struct {
 	Before, After Entry
 	Image         *image.Image // as it will be
 	State         *State       // as it will be
+	// OldImage and OldState are what the plan has started from.
+	OldImage *image.Image
+	OldState *State
 }
 
 var errNotStored = errors.New("the settings of the cluster can be changed as soon as all nodes have started " +
@@ -45,6 +48,7 @@ func (v *View) Plan(change Change) (Plan, error) {
 		return Plan{}, err
 	}
 	plan := Plan{Requests: s.requests(stored, value, change.Unset), Before: s.entry(in.image, stored)}
+	plan.OldImage, plan.OldState = in.image, s
 	planner, err := controller.NewPlanner(s.Config.NodeID, nil, nil)
 	if err != nil {
 		return Plan{}, err
@@ -65,10 +69,7 @@ func (v *View) Plan(change Change) (Plan, error) {
 
 // parse returns the stored key and the canonical value of a change.
 func (s *State) parse(change Change) (stored, value string, err error) {
-	key, value := strings.ToLower(strings.TrimSpace(change.Key)), change.Value
-	if own, converted := KeyOf(key, value); own != "" {
-		key, value = own, converted
-	}
+	key, value := SettingOf(change.Key, change.Value)
 	if _, inheritable := rules[key]; !inheritable {
 		return "", "", whyNotSettable(key)
 	}

@@ -100,9 +100,6 @@ func (r rule) toKafka(value string) string {
 // fromKafka returns a text that is no valid value as it is, for the error that its caller reports.
 func (r rule) fromKafka(key, value string) string {
 	value = strings.TrimSpace(value)
-	if on, err := strconv.ParseBool(strings.ToLower(value)); err == nil && r.kafka == kafka.DeleteTopics {
-		return strconv.FormatBool(!on)
-	}
 	switch number, err := strconv.ParseInt(value, 10, 64); {
 	case err != nil || r.unit() == 0:
 	case number < 0 || number > math.MaxInt64/int64(r.unit()):
@@ -113,6 +110,9 @@ func (r rule) fromKafka(key, value string) string {
 	var parsed config.Config
 	if parsed.Set(key, value) != nil {
 		return value
+	}
+	if r.kafka == kafka.DeleteTopics {
+		return strconv.FormatBool(!parsed.Topics.ProtectAll)
 	}
 	return parsed.Get(key)
 }

@@ -42,6 +42,10 @@ type Options struct {
 	// responsible. It returns ErrUnderWay if the change continues in the background, or the reason why it is
 	// not possible. The same change may be requested again. If Change is nil, its routes are not served.
 	Change func(ctx context.Context, change any) error
+	// Settings, ChangeSetting and Expiring serve /admin/settings. They are all nil, or none is.
+	Settings      func() (ClusterSettings, error)
+	ChangeSetting func(context.Context, ChangeSetting, CallerAccess) (SettingChanged, error)
+	Expiring      func(context.Context, Retention) Expiring
 	// Job starts a job such as a Backup or a Restore, or looks up a JobNumber, and does not wait for the job.
 	// The error says why there is no job, or why it has failed. If Job is nil, its routes are not served.
 	Job func(ctx context.Context, request any) (Job, error)

@@ -90,6 +90,12 @@ var table = []Route{
 	route("GET /admin/log", alterCluster, recentLog, "the last 512 KiB of the log, with the audit lines").
 		when(func(o Options) bool { return o.Recent != nil }),
 
+	// AlterConfigs is not enough for a change, because a caller could make itself a super user.
+	route("GET /admin/settings", describeConfigs, describeSettings, "`config get`").when(hasSettings),
+	route("POST /admin/settings", alterCluster, changeSetting, "`config set`, `config unset`").when(hasSettings),
+	route("GET /admin/settings/expiring", alterCluster, countExpiring,
+		"the node's records beyond a default retention of `ms` or `bytes`").when(hasSettings),
+
 	route("POST /admin/add-node", alterCluster, addNode, "`cluster add-node`").when(hasChanges),
 	route("POST /admin/remove-node", alterCluster, removeNode, "`cluster remove-node`").when(hasChanges),
 	route("POST /admin/cancel-removal", alterCluster, cancelRemoval, "`cluster remove-node --cancel`").
@@ -130,10 +136,11 @@ var table = []Route{
 	route("GET /debug/pprof/trace", profile, fixed(pprof.Trace), "an execution trace").when(hasPprof),
 }
 
-func hasChanges(o Options) bool { return o.Change != nil }
-func hasJobs(o Options) bool    { return o.Job != nil }
-func hasFaults(o Options) bool  { return o.Faults != nil }
-func hasPprof(o Options) bool   { return o.Pprof }
+func hasChanges(o Options) bool  { return o.Change != nil }
+func hasSettings(o Options) bool { return o.Settings != nil }
+func hasJobs(o Options) bool     { return o.Job != nil }
+func hasFaults(o Options) bool   { return o.Faults != nil }
+func hasPprof(o Options) bool    { return o.Pprof }
 
 // fixed adapts a handler that needs no options.
 func fixed(handler http.HandlerFunc) func(Options) http.HandlerFunc {

@@ -11,6 +11,7 @@ import (
 	"github.com/alecthomas/kong"
 
 	"github.com/chronik-go/chronik/actors/adminclient/show"
+	"github.com/chronik-go/chronik/actors/metadata/policy"
 	"github.com/chronik-go/chronik/cmd/commands/session"
 )
 
@@ -89,6 +90,8 @@ func (at *cursor) values(s *session.Session) []candidate {
 		names = lookupNames(s, at.where, "TOPIC")
 	case "USER", "WHO":
 		names = lookupNames(s, at.where, "USER")
+	case "SETTING":
+		names = policy.SettableNames()
 	case "PROFILE":
 		if all, err := session.ReadProfiles(s.Environ); err == nil {
 			names = slices.Sorted(maps.Keys(all.Profile))

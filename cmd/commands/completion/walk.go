@@ -38,6 +38,8 @@ func (at *cursor) step(word string) {
 		at.arguments++
 	case word == "--":
 		at.onlyArgs = true
+	case at.isNegativeValue(word):
+		at.arguments++
 	case len(word) > 1 && word[0] == '-':
 		at.takeFlag(word)
 	case at.isHelp(word):
@@ -49,6 +51,12 @@ func (at *cursor) step(word string) {
 		at.arguments++
 		at.unknown = word
 	}
+}
+
+// isNegativeValue reports whether the word is a number such as -1 in the place of an argument named value.
+func (at *cursor) isNegativeValue(word string) bool {
+	return len(word) > 1 && strings.TrimRight(word, "0123456789") == "-" &&
+		at.arguments < len(at.node.Positional) && at.node.Positional[at.arguments].Name == "value"
 }
 
 // isHelp reports whether the word is help in the place of a command, where it means --help.
@@ -98,7 +106,8 @@ func FlagsFirst(root *kong.Node, words []string) []string {
 			flags = append(flags, word)
 		}
 	}
-	if at.onlyArgs {
+	looksLikeFlag := func(word string) bool { return len(word) > 1 && word[0] == '-' }
+	if at.onlyArgs || slices.ContainsFunc(arguments, looksLikeFlag) {
 		flags = append(flags, "--")
 	}
 	return slices.Concat(commands, flags, arguments)

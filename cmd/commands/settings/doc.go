@@ -5,5 +5,7 @@
 // flags. With --node, "config show" instead fetches the current configs of a running node with
 // DescribeConfigs.
 //
+// "config get", "config set" and "config unset" work on the settings of the cluster, through the admin API.
+//
 // This package is not part of the supported API.
 package settings

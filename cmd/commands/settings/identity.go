@@ -17,18 +17,23 @@ const identityFile = "meta.properties"
 // StoredNode returns the id of the node that a data directory belongs to. An unreadable directory is left to
 // the start, which reports the error.
 func StoredNode(dataDir string) (id int32, found bool) {
+	number, err := strconv.ParseInt(storedProperty(dataDir, "node.id"), 10, 32)
+	return int32(number), err == nil && number >= 0
+}
+
+// storedProperty returns a value of the identity file, or "".
+func storedProperty(dataDir, name string) string {
 	file, err := os.Open(filepath.Join(dataDir, identityFile))
 	if err != nil {
-		return 0, false
+		return ""
 	}
 	defer file.Close()
 	for lines := bufio.NewScanner(file); lines.Scan(); {
-		if text, is := strings.CutPrefix(lines.Text(), "node.id="); is {
-			number, err := strconv.ParseInt(strings.TrimSpace(text), 10, 32)
-			return int32(number), err == nil && number >= 0
+		if text, is := strings.CutPrefix(lines.Text(), name+"="); is {
+			return strings.TrimSpace(text)
 		}
 	}
-	return 0, false
+	return ""
 }
 
 // OverlookedData refuses a start that would leave data behind: earlier versions took blanks, quotes and ~ for

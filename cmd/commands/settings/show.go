@@ -1,6 +1,7 @@
 package settings
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
 	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/actors/metadata/policy"
 	"github.com/chronik-go/chronik/cmd/commands/fromkafka/convert"
 	"github.com/chronik-go/chronik/cmd/commands/session"
 	"github.com/chronik-go/chronik/internal/redact"
@@ -33,6 +35,9 @@ type setting struct {
 	Key   string `json:"key"`
 	Value string `json:"value"`
 	From  string `json:"from"`
+	Scope string `json:"scope,omitempty"`
+	// ClusterValue is what the running node applies in place of Value. It is nil if that is equal or unknown.
+	ClusterValue *string `json:"cluster_value,omitempty"`
 }
 
 const fromDefault = "default"
@@ -49,14 +54,19 @@ func (c *Show) Run(s *session.Session, line *kong.Context) error {
 		return err
 	}
 	if c.Changed {
-		settings = slices.DeleteFunc(settings, func(one setting) bool { return one.From == fromDefault })
+		settings = slices.DeleteFunc(settings, func(row setting) bool {
+			return row.From == fromDefault && row.ClusterValue == nil
+		})
 	}
 	if s.JSON {
 		return s.Value(settings)
 	}
 	table := s.Table("SETTING", "VALUE", "FROM")
-	for _, one := range settings {
-		table.Row(one.Key, one.Value, one.From)
+	for _, row := range settings {
+		if row.ClusterValue != nil {
+			row.From += fmt.Sprintf(", but the cluster applies %q", *row.ClusterValue)
+		}
+		table.Row(row.Key, row.Value, row.From)
 	}
 	return table.End()
 }
@@ -88,12 +98,44 @@ func (c *Show) ofStart(s *session.Session, line *kong.Context) ([]setting, error
 	}
 	settings := make([]setting, len(values))
 	for i, value := range values {
-		settings[i] = setting{value.Key, value.Text, value.Origin}
+		settings[i] = setting{Key: value.Key, Value: value.Text, From: value.Origin, Scope: scopeOf(value.Key)}
 		if value.Origin == "" {
 			settings[i].From = fromDefault
 		}
 	}
+	if !addClusterValues(s, source, settings) && !s.JSON {
+		s.Note("Note: for retention, access and backups the cluster may apply other values; config get shows them.")
+	}
 	return settings, nil
+}
+
+// addClusterValues asks the node of a configuration what it applies, and reports whether it has answered. The
+// data directory tells it from a node of another cluster at the same address.
+func addClusterValues(s *session.Session, source config.Source, rows []setting) bool {
+	file, _, err := config.Load(source)
+	clusterID := storedProperty(file.DataDir, "cluster.id")
+	if err != nil || clusterID == "" {
+		return false
+	}
+	node, err := s.NodeOf(&file)
+	if err != nil {
+		return false
+	}
+	cluster, err := node.Settings(s.Context)
+	if err != nil || cluster.ClusterID != clusterID {
+		return false
+	}
+	canonical := policy.Declare(&file).Values
+	for _, applied := range cluster.Settings {
+		at := slices.IndexFunc(rows, func(row setting) bool { return row.Key == applied.Key })
+		if at < 0 || applied.FilesOnly || applied.Issuer != "" && applied.Issuer != file.OAuth.Issuer {
+			continue
+		}
+		if applied.Value != cmp.Or(canonical[applied.Name()], rows[at].Value) {
+			rows[at].ClusterValue = &applied.Value
+		}
+	}
+	return true
 }
 
 // ofNode asks a node for its configs (DescribeConfigs).
@@ -112,7 +154,7 @@ func ofNode(s *session.Session, node int32) ([]setting, error) {
 			return nil, fmt.Errorf("node %d: %w", node, err)
 		}
 		for _, one := range answer.Configs {
-			found := setting{one.Key, redact.URL(one.MaybeValue()), sourceWords(one.Source)}
+			found := setting{Key: one.Key, Value: redact.URL(one.MaybeValue()), From: sourceWords(one.Source)}
 			if one.Sensitive {
 				found.Value = "(hidden)"
 			}

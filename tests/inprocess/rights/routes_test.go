@@ -35,6 +35,9 @@ var httpRoutes = map[string]httpRoute{
 	"GET /admin/status":                 {needs: describes, open: true},
 	"GET /admin/tree":                   {needs: describes, open: true},
 	"GET /admin/config":                 {needs: "DescribeConfigs Cluster"},
+	"GET /admin/settings":               {needs: "DescribeConfigs Cluster"},
+	"POST /admin/settings":              {needs: alters, body: `{"key": "topics.partitions", "value": "2"}`},
+	"GET /admin/settings/expiring":      {needs: alters},
 	"GET /admin/clients":                {needs: describes},
 	"POST /admin/clients/kill":          {needs: alters, body: `{"user": "nobody"}`},
 	"GET /admin/log":                    {needs: alters},
@@ -113,6 +116,17 @@ func TestTheConfigurationIsShownWithoutSecrets(t *testing.T) {
 		if set.Value != "(set)" || !set.Changed || unset.Value != "15m" || unset.Default != "15m" || unset.Changed {
 			n.t.Errorf("got %+v and %+v", set, unset)
 		}
+	})
+}
+
+func TestAChangedSettingIsAuditedWithItsValues(t *testing.T) {
+	onHTTPNode(t, func(*config.Config) {}, func(n *node, log *nodeLog) {
+		n.permit(ann, everything())
+		n.expect(local, "POST /admin/settings", `{"key": "admin.require_login", "value": "true"}`, 409)
+		n.expect(local, "POST /admin/settings", `{"key": "log.retention_time"}`, 400)
+		log.expect(false, "SetSetting")
+		n.expect(distant.as("ann", "ann"), "POST /admin/settings", `{"key": "log.retention_time", "value": "30d"}`, 200)
+		log.expect(true, "SetSetting", ann, "SETTING:log.retention_time", "OLD:7d", "NEW:30d")
 	})
 }
 

@@ -41,6 +41,8 @@ func Auditor(recorder *audit.Recorder, now func() time.Time) func(by admin.Calle
 			event.Resources = []string{fmt.Sprintf("BROKER:%d", *m.ID)}
 		case admin.AutomaticMoves:
 			event.Action += onOrOff(*m.On)
+		case admin.AuditedSetting:
+			event.Action, event.Resources = describeAudited(m)
 		case admin.KillClients:
 			event.Resources = slices.DeleteFunc(
 				[]string{"USER:" + m.User, "CLIENT:" + m.ClientID, "HOST:" + m.Address},
@@ -60,6 +62,21 @@ func Auditor(recorder *audit.Recorder, now func() time.Time) func(by admin.Calle
 			recorder.Record(event)
 		}
 	}
+}
+
+// describeAudited gives each super user a resource of its own, because the audit log cuts long texts.
+func describeAudited(m admin.AuditedSetting) (action string, resources []string) {
+	resources = []string{"SETTING:" + m.After.Name()}
+	for value := range strings.SplitSeq(m.Before.Value, ";") {
+		resources = append(resources, "OLD:"+value)
+	}
+	for value := range strings.SplitSeq(m.After.Value, ";") {
+		resources = append(resources, "NEW:"+value)
+	}
+	if m.Unset {
+		return "UnsetSetting", resources
+	}
+	return "SetSetting", resources
 }
 
 func onOrOff(on bool) string {

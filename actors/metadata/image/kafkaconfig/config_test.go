@@ -56,7 +56,7 @@ var kafkaTopicConfigs = map[string]struct {
 }
 
 func TestTopicConfigsAreThoseOfKafka(t *testing.T) {
-	own := []string{RemoteBackup, RemoteRestored, RestorePending, RegistryAccept}
+	own := []string{RemoteBackup, RemoteRestored, RestorePending, RegistryAccept, DeletionProtection}
 	for _, d := range schemaDefinitions() {
 		own = append(own, d.Name)
 	}

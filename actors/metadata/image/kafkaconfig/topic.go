@@ -10,6 +10,7 @@ const (
 	LZ4Level               = "compression.lz4.level"
 	ZstdLevel              = "compression.zstd.level"
 	DeleteRetention        = "delete.retention.ms"
+	DeletionProtection     = "deletion.protection"
 	FollowerThrottled      = "follower.replication.throttled.replicas"
 	IndexIntervalBytes     = "index.interval.bytes"
 	InternalSegmentBytes   = "internal.segment.bytes"
@@ -235,6 +236,10 @@ var Topic = newTable(append([]Definition{
 		Doc: "Whether segments are copied to tiered storage, the bucket of remote.url.",
 	},
 	{
+		Name: DeletionProtection, Type: Boolean, NoDefault: true, Hidden: true,
+		Doc: "Whether the controller refuses to delete the topic. Its records still expire.",
+	},
+	{
 		Name: RegistryAccept, Type: String, NoDefault: true, Hidden: true,
 		Doc: "Makes the schema registry accept that its topic has lost records. Its problem names the value.",
 	},
@@ -282,3 +287,6 @@ var Topic = newTable(append([]Definition{
 		Doc:      "A replica that misses acknowledged records never leads. " + GoingOn,
 	},
 }, schemaDefinitions()...))
+
+// IsProtected reports whether a topic with these configs of its own has DeletionProtection.
+func IsProtected(configs map[string]string) bool { return isTrue(configs[DeletionProtection]) }

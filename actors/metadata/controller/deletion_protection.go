@@ -1,0 +1,53 @@
+package controller
+
+import (
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+	"github.com/chronik-go/chronik/protocol"
+)
+
+// CheckDeletable returns why a topic must not be deleted, or nil. layers are those of any broker.
+func CheckDeletable(layers kafkaconfig.Layers, topic *image.Topic) error {
+	switch {
+	case isCoordinatorTopic(topic.Name):
+		return errUndeletable(topic.Name)
+	case !layers.BrokerBool(kafkaconfig.DeleteTopics):
+		return refuse(protocol.TopicDeletionDisabled, "Topic deletion is disabled by topics.protect_all.")
+	case kafkaconfig.IsProtected(topic.Configs):
+		return refuse(protocol.PolicyViolation, "Topic %s is protected against deletion. Set its config %s to "+
+			"false first.", topic.Name, kafkaconfig.DeletionProtection)
+	}
+	return nil
+}
+
+// keepProtection keeps the protection of a topic through a request that replaces all configs without naming
+// it. A tool that was written for Kafka does not know the config, and would drop it.
+func keepProtection(has image.Configs, next map[string]string, r AlterConfig) {
+	if _, named := next[kafkaconfig.DeletionProtection]; r.Replace && !named && kafkaconfig.IsProtected(has) {
+		next[kafkaconfig.DeletionProtection] = has[kafkaconfig.DeletionProtection]
+	}
+}
+
+// checkProtection refuses to protect a topic while a broker that would delete it can become the controller.
+func checkProtection(tail *image.Image, has, next image.Configs) error {
+	if kafkaconfig.IsProtected(next) && !kafkaconfig.IsProtected(has) && !tail.Reads(image.PolicyFormat) {
+		return refuse(protocol.InvalidConfig, "Topics can be protected against deletion as soon as all brokers of "+
+			"the cluster run this version or a newer one.")
+	}
+	return nil
+}
+
+// checkProtectsTopics refuses the registration of an older broker while a topic is protected.
+func checkProtectsTopics(tail *image.Image, r RegisterBroker) error {
+	if (&image.Broker{Features: r.Features}).Reads(image.PolicyFormat) {
+		return nil
+	}
+	for topic := range tail.Topics() {
+		if kafkaconfig.IsProtected(topic.Configs) {
+			return refuse(protocol.InvalidRegistration, "Broker %d runs an older version, which would delete "+
+				"protected topics: upgrade it, or remove %s from topic %s.",
+				r.ID, kafkaconfig.DeletionProtection, topic.Name)
+		}
+	}
+	return nil
+}
