@@ -250,6 +250,7 @@ func (r *resources) env() *request.Env {
 		Now:           r.system.Now,
 		AdminURL:      r.report.AdminURL,
 		ClusterAccess: clusterAccess(r.policy),
+		ListenersOf:   func(user string) []string { return r.security.listenerUsers.ListenersOf(user) },
 	}
 	env.Audit = audit.NewRecorder(r.child(nameAudit))
 	env.Quotas = quota.New(func() *quotas.Set { return r.current.Image().Quotas() }, quota.Options{

@@ -54,6 +54,7 @@ func TestTheEnvironmentDefinesListeners(t *testing.T) {
 	}
 	for _, wrong := range []string{
 		prefix + "MECHANISMS=PLAIN", "CHRONIK_LISTENERS_FARAWAY_SASL=PLAIN", prefix + "SASL=,", prefix + "NAME=near",
+		prefix + `USERS="a:hush,b:hush"`, prefix + "USERS='a:hush,b:hush'", prefix + "USERS=a:hush,",
 		prefix + "USERS=hush", prefix + "USERS=a:hush,a:b", prefix + `USERS=a:"hush`, "CHRONIK_ACCESS_FIRST_USER=ann:other",
 	} {
 		if _, _, err := Load(Source{Environ: append(environ, wrong)}); err == nil || strings.Contains(err.Error(), "hush") {

@@ -4,9 +4,13 @@ import (
 	"encoding/csv"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 )
+
+// severalUsers matches an entry that can also be read as a list.
+var severalUsers = regexp.MustCompile(`:.*,.+:`)
 
 // Passwords returns the passwords in Users by the names of the users. Its errors contain neither.
 func (l *Listener) Passwords() (map[string]string, error) {
@@ -16,8 +20,16 @@ func (l *Listener) Passwords() (map[string]string, error) {
 	if err != nil {
 		return nil, errors.New("is not a line of CSV; put quotes around an entry that has a comma or a quote")
 	}
+	entries := slices.Concat(lines...)
+	if len(entries) == 1 && severalUsers.MatchString(entries[0]) {
+		return nil, errors.New("has quotes around the whole list; remove them, or, if it is one user, " +
+			"put a comma after the closing quote")
+	}
+	if strings.HasSuffix(l.Users, `",`) {
+		entries = entries[:len(entries)-1]
+	}
 	passwords := map[string]string{}
-	for i, entry := range slices.Concat(lines...) {
+	for i, entry := range entries {
 		name, password, _ := strings.Cut(entry, ":")
 		if name == "" || name[0] == '\'' || password == "" || passwords[name] != "" {
 			return nil, fmt.Errorf("entry %d is not NAME:PASSWORD with a name of its own", i+1)

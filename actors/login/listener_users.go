@@ -54,6 +54,18 @@ func (l *ListenerUsers) Names() []string {
 	return slices.Compact(names)
 }
 
+// ListenersOf returns the names of the listeners that have a user, in order.
+func (l *ListenerUsers) ListenersOf(name string) []string {
+	var listeners []string
+	for user := range l.credentials {
+		if user.key.User == name && user.listener != AnyListener {
+			listeners = append(listeners, user.listener)
+		}
+	}
+	slices.Sort(listeners)
+	return slices.Compact(listeners)
+}
+
 // Find returns the credential of a user at a listener. A user who is stored with any mechanism has only the
 // stored credentials, so that no node's configuration undoes the change of a password.
 func (l *ListenerUsers) Find(

@@ -17,6 +17,9 @@ func TestStoredUsersTakePrecedenceOverListenerUsers(t *testing.T) {
 	if got := listed.Names(); !slices.Equal(got, []string{"ann", "bob"}) {
 		t.Errorf("got the names %q, want ann and bob", got)
 	}
+	if got := listed.ListenersOf("ann"); !slices.Equal(got, []string{"inner", "outer"}) {
+		t.Errorf("got the listeners %q, want inner and outer", got)
+	}
 	credential, err := NewCredential("stored", users.SHA256)
 	if err != nil {
 		t.Fatal(err)

@@ -48,6 +48,9 @@ type Env struct {
 	// ClusterAccess returns the authorization settings of the cluster. If it is nil, Settings.Access applies.
 	ClusterAccess func() *Access
 
+	// ListenersOf returns the listeners of this node whose configuration lists a user. It may be nil.
+	ListenersOf func(user string) []string
+
 	// AdminURL returns the URL at which the HTTP listener is bound, or "" if it is off. It may be nil.
 	AdminURL func() string
 	// RegistryURL returns the URL at which the schema registry is bound, or "" if it is off. It may be nil.

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -124,4 +125,22 @@ func TestDeletionRemovesTokensThatTheBrokerHadNotSeen(t *testing.T) {
 	if left := c.image.Tokens().Len(); len(got) != 1 || got[0].ErrorCode != 0 || left != 0 {
 		t.Errorf("got %+v, and %d tokens are left", got, left)
 	}
+}
+
+func TestTheLastPasswordOfAListenerUserStays(t *testing.T) {
+	c, deletion := newTokenOwner(t)
+	c.addToken()
+	c.env.ListenersOf = func(string) []string { return []string{"outer"} }
+	got := ask[*kmsg.AlterUserSCRAMCredentialsResponse](c.host, deletion).Results[0]
+	wantCode(t, "the last password", got.ErrorCode, protocol.PolicyViolation)
+	if got.ErrorMessage == nil || !strings.Contains(*got.ErrorMessage, "listener outer") {
+		t.Error("the message does not name the listener")
+	}
+	if !c.image.Users().Has("ann") || c.image.Tokens().Len() != 1 {
+		t.Error("the password or the token was removed")
+	}
+	ask[*kmsg.AlterUserSCRAMCredentialsResponse](c.host, &kmsg.AlterUserSCRAMCredentialsRequest{
+		Upsertions: []kmsg.AlterUserSCRAMCredentialsRequestUpsertion{upsertion("ann", users.SHA512)}})
+	got = ask[*kmsg.AlterUserSCRAMCredentialsResponse](c.host, deletion).Results[0]
+	wantCode(t, "one of two passwords", got.ErrorCode, protocol.None)
 }

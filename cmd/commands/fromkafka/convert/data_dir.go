@@ -1,6 +1,7 @@
 package convert
 
 import (
+	"cmp"
 	"errors"
 	"io/fs"
 	"os"
@@ -15,14 +16,18 @@ import (
 // imageDataDir is the variable that Chronik's image sets. It is a default, and no choice of the operator.
 const imageDataDir = "CHRONIK_DATA_DIR=/data"
 
+const (
+	mountsFile      = "/proc/self/mountinfo"
+	mountPointField = 4
+)
+
 var (
 	// defaultDataDirs are the directories of Confluent's, Bitnami's and Apache's images.
 	defaultDataDirs = []string{
 		"/var/lib/kafka/data", "/bitnami/kafka/data", "/tmp/kafka-logs", "/tmp/kraft-combined-logs",
 	}
-	// systemDirs can exist in a container that has no volume.
-	systemDirs = []string{"/", "/etc", "/opt", "/tmp", "/usr", "/var", "/var/lib"}
-	kafkaFile  = regexp.MustCompile(`^meta\.properties$|[.-]checkpoint$|^[\w-][\w.-]*-\d+$`)
+	mountEscapes = strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`)
+	kafkaFile    = regexp.MustCompile(`^meta\.properties$|[.-]checkpoint$|^[\w-][\w.-]*-\d+$`)
 )
 
 // chooseDataDir puts the data where Kafka would, since that is where the volume is. It refuses Kafka's own
@@ -39,7 +44,7 @@ func (c *conversion) chooseDataDir(source *config.Source) {
 	c.refuseKafkaData(property, dirs...)
 	c.refuseKafkaData("metadata.log.dir", c.env.values["metadata.log.dir"])
 	index := slices.IndexFunc(dirs, func(dir string) bool {
-		return inImage && c.env.isOnVolume(dir) || !inImage && isNamed
+		return inImage && (c.env.holdsNode(dir) || c.isOnVolume(dir)) || !inImage && isNamed
 	})
 	if isChosen || index < 0 {
 		if !slices.Contains(dirs, own) {
@@ -99,10 +104,22 @@ func (e *environment) holdsNode(dir string) bool {
 	return err == nil && slices.Contains(strings.Fields(identity), "format=chronik")
 }
 
-// isOnVolume relies on the image having no directories of Kafka's, so that only a mount creates them.
-func (e *environment) isOnVolume(dir string) bool {
-	for dir = filepath.Clean(dir); !slices.Contains(systemDirs, dir); dir = filepath.Dir(dir) {
-		if dir == "." || e.exists(dir) {
+// isOnVolume reports whether a directory is at or below a mount point. That it exists says nothing, because a
+// mount creates all of its parents. A mount at /tmp is the scratch space of a read-only container.
+func (c *conversion) isOnVolume(dir string) bool {
+	mounts, unreadable := c.env.read(mountsFile)
+	dir, err := filepath.Abs(dir)
+	if err := cmp.Or(unreadable, err); err != nil {
+		c.task("", "The volumes cannot be found: %v. Choose the directory with --data-dir.", err)
+		return false
+	}
+	for line := range strings.Lines(mounts) {
+		fields := strings.Split(line, " ")
+		if len(fields) <= mountPointField {
+			continue
+		}
+		point := mountEscapes.Replace(fields[mountPointField])
+		if point != "/" && point != "/tmp" && strings.HasPrefix(dir+"/", point+"/") {
 			return true
 		}
 	}

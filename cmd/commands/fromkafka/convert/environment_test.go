@@ -19,6 +19,7 @@ const (
 	voters  = kraft + "KAFKA_CONTROLLER_QUORUM_VOTERS=1@a:2,2@b:2,3@c:2|"
 	guarded = voters + "KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=C:SASL_PLAINTEXT|"
 	keeper  = "KAFKA_ZOOKEEPER_CONNECT=z:1|KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR=1|"
+	mounted = imageDataDir + "|" + mountsFile + "=1 0 0:1 / / rw\n2 1 8:1 /volume "
 	store   = "KAFKA_LISTENERS=SSL://a:1|KAFKA_SSL_KEYSTORE_FILENAME=a.jks|KAFKA_SSL_KEY_PASSWORD=hush|"
 )
 
@@ -80,9 +81,14 @@ func TestVariablesAreApplied(t *testing.T) {
 		{store + "/etc/kafka/secrets/a.jks.pem=", `cert = "/etc/kafka/secrets/a.jks.pem"`},
 		{"KAFKA_LOG_DIRS=/a, /b|/a/meta.properties=format=chronik", "data_dir /a "},
 		{"KAFKA_LOG_DIRS=/b,/a|/a/meta.properties=format=chronik", "data_dir /a "},
-		{imageDataDir + "|/var/lib/kafka/.keep=|/tmp/kafka-logs/meta.properties=format=chronik", "data_dir /tmp/kafka-logs "},
-		{imageDataDir + "|KAFKA_LOG_DIRS=/tmp/logs", "data_dir /data "},
-		{imageDataDir + "|/bitnami/.keep=", "data_dir /bitnami/kafka/data "},
+		{mounted + "/var/lib/kafka rw|/tmp/kafka-logs/meta.properties=format=chronik", "data_dir /tmp/kafka-logs "},
+		{mounted + "/tmp rw|KAFKA_LOG_DIRS=/tmp/logs", "data_dir /data "},
+		{mounted + "/bitnami/kafka/config/certs ro|/bitnami/kafka/config/certs/a=", "data_dir /data "},
+		{mounted + "/a rw|KAFKA_LOG_DIRS=/ab", "data_dir /data "},
+		{mounted + `/a\040b rw|KAFKA_LOG_DIRS=/a b`, "data_dir /a b "},
+		{"KAFKA_LISTENERS=A://a:1|KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=A : PLAINTEXT , B: SSL", `bind = "a:1"`},
+		{sasl + jaas + `user_a="hush,b:c";`, "map[a:hush,b:c]"},
+		{mounted + "/bitnami rw", "data_dir /bitnami/kafka/data "},
 		{"CHRONIK_DATA_DIR=/a|/tmp/kafka-logs/meta.properties=", "data_dir /a "},
 	} {
 		if got, err := outcome(t, test[0]); err != nil || !strings.Contains(got, test[1]) {
@@ -95,13 +101,15 @@ func TestWhatCannotBeAppliedIsRefusedByName(t *testing.T) {
 	tests := [][2]string{
 		{keeper + "KAFKA_BROKER_ID=2", "KAFKA_ZOOKEEPER_CONNECT"},
 		{voters + "KAFKA_NODE_ID=4", "KAFKA_CONTROLLER_QUORUM_VOTERS"},
+		{imageDataDir, "The volumes cannot be found"},
+		{bitnami + `KAFKA_CLIENT_USERS="a,b"|KAFKA_CLIENT_PASSWORDS="hush,x"`, "quotes around the list"},
 		{guarded, "CHRONIK_PEER_SECRET"},
 		{store, "KAFKA_SSL_KEYSTORE_FILENAME"},
 		{bitnami, "KAFKA_CLIENT_USERS"},
 		{sasl + "CHRONIK_BIND=a:1", "KAFKA_LISTENERS"},
 		{"/var/lib/kafka/data/meta.properties=version=1", "Kafka's own data"},
 		{"CHRONIK_DATA_DIR=/a|/a/orders-0/0.log=", "Kafka's own data"},
-		{imageDataDir + "|/bitnami/.keep=|/data/meta.properties=format=chronik", "its data is in /data"},
+		{mounted + "/bitnami rw|/data/meta.properties=format=chronik", "its data is in /data"},
 		{"KAFKA_LOG_DIRS=/a|/" + config.Default().DataDir + "/meta.properties=format=chronik", "would start empty in /a"},
 		{"/mnt/shared/config/server.properties=", "config from-kafka"},
 	}

@@ -48,7 +48,9 @@ func (c *conversion) list(names ...string) []string {
 // pairs returns the elements of a property, split at a separator.
 func (c *conversion) pairs(name, separator string) map[string]string {
 	all := map[string]string{}
-	for _, element := range c.list(name) {
+	// The list is split at blanks too, so the parts of "NAME : VALUE" have to be joined again.
+	text := strings.ReplaceAll(strings.Join(c.list(name), " "), " "+separator, separator)
+	for element := range strings.FieldsSeq(strings.ReplaceAll(text, separator+" ", separator)) {
 		key, value, found := strings.Cut(element, separator)
 		if _, twice := all[key]; twice || !found {
 			c.refuse(name, "each entry needs a name of its own, followed by %s", separator)

@@ -17,6 +17,8 @@ const jaasProperty = "sasl.jaas.config"
 
 var jaasFileOption = regexp.MustCompile(`-Djava\.security\.auth\.login\.config==?["']?(?:file:)?([^\s"']+)`)
 
+var quotedList = regexp.MustCompile(`^(".*"|'.*')$`)
+
 // convertUsers returns the value of config.Listener.Users.
 func (c *conversion) convertUsers(e endpoint) string {
 	passwords, takesPasswords := map[string]string{}, false
@@ -45,9 +47,9 @@ func (c *conversion) convertUsers(e endpoint) string {
 	}
 	var entries []string
 	for _, name := range slices.Sorted(maps.Keys(passwords)) {
-		entries = append(entries, `"`+strings.ReplaceAll(name+":"+passwords[name], `"`, `""`)+`"`)
+		entries = append(entries, `"`+strings.ReplaceAll(name+":"+passwords[name], `"`, `""`)+`",`)
 	}
-	return strings.Join(entries, ",")
+	return strings.Join(entries, "")
 }
 
 // loginModules returns the JAAS configuration of a mechanism: that of the listener's property, or else of
@@ -104,6 +106,10 @@ func (c *conversion) addBitnamiUsers(passwords map[string]string, e endpoint) {
 	}
 	if len(names) != len(secrets) {
 		c.task("client.passwords", "It needs one password for each name in %s.", c.env.variable("client.users"))
+		return
+	}
+	if len(secrets) > 1 && quotedList.MatchString(c.file.Get("client.passwords")) {
+		c.task("client.passwords", "The quotes around the list would be part of two passwords; remove them.")
 		return
 	}
 	for i, name := range names {

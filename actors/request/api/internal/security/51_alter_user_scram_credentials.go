@@ -3,6 +3,7 @@ package security
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -121,7 +122,25 @@ func (a *credentialAlteration) add(alter controller.AlterCredential) {
 		a.byUser = make(map[string]int)
 	}
 	a.byUser[user] = len(a.Items)
-	a.Items = append(a.Items, common.Change{Name: user, Request: alter, Err: a.refused, Done: a.refused != nil})
+	err := a.refused
+	if err == nil && alter.Credential == nil {
+		err = checkPasswordDeletion(a.Env, alter.Key)
+	}
+	a.Items = append(a.Items, common.Change{Name: user, Request: alter, Err: err, Done: err != nil})
+}
+
+// checkPasswordDeletion refuses a deletion after which the password in a listener's users would be valid.
+func checkPasswordDeletion(env *request.Env, key users.Key) error {
+	if env.ListenersOf == nil {
+		return nil
+	}
+	listeners := env.ListenersOf(key.User)
+	if len(listeners) == 0 || env.Image().Users().Without(key).Has(key.User) {
+		return nil
+	}
+	return protocol.Errorf(protocol.PolicyViolation, "Without a stored password, the user could log in with "+
+		"the one in the users of listener %s. Remove the user there on all nodes and restart them first, or "+
+		"set a new password.", strings.Join(listeners, " and of listener "))
 }
 
 // Response implements call.Task.
