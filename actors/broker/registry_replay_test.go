@@ -38,7 +38,11 @@ func TestRegistryDoesNotCombineALaggingLogWithACompactedOne(t *testing.T) {
 }
 
 func TestRegistryNoticesThatTheOnlyReplicaHasLostItsDisk(t *testing.T) {
-	testRegistry(t, 3, func(s *config.Config) { s.Admin.APIKey = "key of the test" }, func(c *registryCluster) {
+	oneReplica := func(s *config.Config) {
+		s.Admin.APIKey = "key of the test"
+		s.ReplicationFactor, s.Groups.OffsetsReplication = 1, 1 // The topic grows to the larger of these.
+	}
+	testRegistry(t, 3, oneReplica, func(c *registryCluster) {
 		c.createTopic(1)
 		leader, other := c.leaderAndOther()
 		c.register(other, "a", 1)

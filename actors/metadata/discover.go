@@ -28,6 +28,8 @@ const (
 	// unprovenInterval is the longest pause, to which it grows while a node lacks proof. Each attempt is an
 	// entry in the audit log of the other node.
 	unprovenInterval = 5 * time.Second
+	// establishedInterval is the longest pause of a node that has its controller and only misses other nodes.
+	establishedInterval = 10 * time.Second
 	// peersPerRound bounds how many known nodes are asked in one round. They take turns.
 	peersPerRound = 3
 )
@@ -35,8 +37,8 @@ const (
 // search is this node's progress in discovering the other nodes. It asks one address at a time.
 type search struct {
 	tasks       kit.BackgroundTasks
-	queue       []string // the rest of the round, whose first address is being asked
-	scheduled   bool     // the timer for the next round is running
+	queue       []string  // the rest of the round, whose first address is being asked
+	timer       kit.Timer // of the next round; nil if none is scheduled
 	pause       time.Duration
 	turn        int               // the position among the known nodes
 	checked     bool              // the cluster at the join addresses was compared with this node's
@@ -75,23 +77,34 @@ func (a *Actor) lacksController() bool {
 // scheduleDiscovery starts the timer for the next round, if one is needed.
 func (a *Actor) scheduleDiscovery(c *kit.Context) {
 	s := &a.search
-	if s.scheduled || len(s.queue) > 0 || !a.searches() {
+	if a.started && s.pause > discoverInterval && (!a.established() || !a.missesPeer()) {
+		// The reason for the long pause is gone, and it must not delay the search for a controller.
+		if s.timer != nil {
+			s.timer.Stop()
+		}
+		s.timer, s.pause = nil, 0
+	}
+	if s.timer != nil || len(s.queue) > 0 || !a.searches() {
 		return
 	}
+	s.pause = s.nextPause(a.started, a.established())
+	s.timer = c.After(s.pause, discover{})
+}
+
+func (s *search) nextPause(started, established bool) time.Duration {
 	switch {
-	case a.started:
-		s.pause = discoverInterval
+	case established:
+		return backoff.Policy{Min: discoverInterval, Max: establishedInterval}.Next(s.pause)
+	case started:
+		return discoverInterval
 	case s.outcome == discovery.Unproven:
-		s.pause = backoff.Policy{Min: discoverInterval, Max: unprovenInterval}.Next(s.pause)
-	default:
-		s.pause = backoff.Policy{Min: rejoinBackoff.Min, Max: discoverInterval}.Next(s.pause)
+		return backoff.Policy{Min: discoverInterval, Max: unprovenInterval}.Next(s.pause)
 	}
-	s.scheduled = true
-	c.After(s.pause, discover{})
+	return backoff.Policy{Min: rejoinBackoff.Min, Max: discoverInterval}.Next(s.pause)
 }
 
 func (a *Actor) onDiscover(c *kit.Context) {
-	a.search.scheduled = false
+	a.search.timer = nil
 	a.discover(c)
 }
 

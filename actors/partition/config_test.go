@@ -26,7 +26,7 @@ func TestAGrownMinInsyncWaitsForThreeVoters(t *testing.T) {
 		topic                  string // the topic's own value
 		voters, assigned, want int
 	}{{"", 2, 2, 1}, {"", 1, 3, 1}, {"", 2, 3, 1}, {"", 3, 2, 1}, {"", 3, 3, 2}, {"2", 2, 2, 2}} {
-		topic := &image.Topic{}
+		topic := &image.Topic{Partitions: []image.Partition{{Founders: []image.ReplicaID{1, 2}}}}
 		if test.topic != "" {
 			topic.Configs = image.Configs{kafkaconfig.MinInsyncReplicas: test.topic}
 		}

@@ -36,7 +36,10 @@ func (m *model) grow() {
 				lacking.add(p, m.growPartition(p, min(factor, staying), min(int(p.DesiredReplicas), staying)))
 			}
 		}
-		m.obstacles = append(m.obstacles, lacking.obstacles()...)
+		// An older node ignores Obstacle.Growth, and would hold up a rolling upgrade as unhealthy.
+		if m.Image.Reads(image.PolicyFormat) {
+			m.obstacles = append(m.obstacles, lacking.obstacles()...)
+		}
 	}
 }
 
@@ -121,15 +124,19 @@ func stayingBrokers(i *image.Image) (count int) {
 }
 
 // Growing counts the partitions that still lack replicas which an operator has asked for, as far as the
-// cluster has nodes for them.
-func Growing(i *image.Image) (partitions int) {
+// cluster has nodes for them. It also returns their topics.
+func Growing(i *image.Image) (partitions int, topics []string) {
 	staying := stayingBrokers(i)
 	for topic := range i.Topics() {
+		before := partitions
 		for _, p := range topic.Partitions {
 			partitions += oneIf(len(p.Original()) < min(int(p.DesiredReplicas), staying))
 		}
+		if partitions > before {
+			topics = append(topics, topic.Name)
+		}
 	}
-	return partitions
+	return partitions, topics
 }
 
 // GrowAtOnce returns all moves that give the partitions their default replication factor, for a cluster that

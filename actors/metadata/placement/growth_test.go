@@ -7,6 +7,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/image/features"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
 	"github.com/chronik-go/chronik/actors/metadata/placement"
@@ -69,11 +70,12 @@ func TestARequestForReplicasOutlastsMissingNodes(t *testing.T) {
 	c.round()
 	c.down[2] = time.Minute
 	c.expectObstacle("orders lack replicas, because a node is down")
-	if got := placement.Growing(c.image); got != 14 || c.image.Format() != image.PolicyFormat {
+	if got, topics := placement.Growing(c.image); got != 14 || len(topics) != 2 || c.image.Format() != image.PolicyFormat {
 		t.Errorf("%d partitions wait in format %d", got, c.image.Format())
 	}
 	c.down[2] = 0
-	if c.expectFactor(2, image.OffsetsTopic, "orders"); placement.Growing(c.image) != 0 {
+	c.expectFactor(2, image.OffsetsTopic, "orders")
+	if got, _ := placement.Growing(c.image); got != 0 {
 		t.Error("partitions wait for a node that the cluster does not have")
 	}
 	c.join("--")
@@ -121,5 +123,37 @@ func TestAnExcludedNodeIsTheLastResortAndStallsNothing(t *testing.T) {
 	c.settle()
 	if shares := c.shares(); shares[3].replicas != 30 || shares[3].leaders != 0 || shares[4].bytes != 20*gib {
 		t.Errorf("the excluded node has %+v, and the new one %+v", shares[3], shares[4])
+	}
+}
+
+func TestGrowthObstaclesWaitForTheUpgrade(t *testing.T) {
+	c := newCluster(t, "-")
+	c.settings.Automatic = false
+	c.createSoleCopies(image.OffsetsTopic)
+	older := features.Registered()
+	older[features.Format] = features.Range{Min: 1, Max: image.PolicyFormat - 1}
+	c.do(controller.RegisterBroker{ID: 2, Features: older})
+	if got := c.settle().Obstacles; len(got) > 0 {
+		t.Errorf("got the obstacles %v, want none", got)
+	}
+	c.register(2, '-')
+	c.expectObstacle("lack replicas")
+}
+
+func TestOnlyTopicsFromBeforeTheGrowthKeepTheirMinInsync(t *testing.T) {
+	c := newCluster(t, "--")
+	older := c.create(1, 2, nil)
+	c.join("-")
+	newer := c.create(1, 2, nil)
+	c.settle()
+	static := map[string]string{
+		kafkaconfig.Unconfigured: kafkaconfig.DefaultReplicationFactor + " " + kafkaconfig.MinInsyncReplicas,
+	}
+	for name, want := range map[string]string{older: "1", newer: "2"} {
+		layers := kafkaconfig.LayersOf(c.image, 1, static, c.image.Topic(name))
+		got, grown := layers.TopicValue(kafkaconfig.MinInsyncReplicas), kafkaconfig.EffectiveTopic(layers).MinInsyncGrown
+		if got != want || grown != (name == older) {
+			t.Errorf("%s: got %s (grown: %t), want %s", name, got, grown, want)
+		}
 	}
 }

@@ -54,7 +54,7 @@ type Rebalance struct {
 }
 
 // AddReplicas adds replicas to the partitions that have fewer than the configured replication factor. The
-// request returns once it is stored. Status.Growing counts the partitions that remain.
+// request returns once it is stored. Status.Growing has the topics that remain.
 type AddReplicas struct {
 	// Topics limits the request. It has a route of its own, because an older version ignores the body and
 	// would copy all topics.

@@ -133,9 +133,9 @@ type ClusterStatus struct {
 	Pinned      int                  `json:"pinned,omitempty"` // partitions that were placed by hand
 	RackRisks   []placement.RackRisk `json:"rack_risks,omitempty"`
 	Obstacles   []placement.Obstacle `json:"obstacles,omitempty"`
-	// Growing counts the partitions that wait for the replicas of an AddReplicas. Reassigning is at least as
-	// large, unless an obstacle blocks them.
-	Growing int `json:"growing,omitempty"`
+	// Growing has the topics that wait for the replicas of an AddReplicas. Reassigning counts their
+	// partitions, unless an obstacle blocks them.
+	Growing []string `json:"growing,omitempty"`
 }
 
 // MaxUnsettled bounds ClusterStatus.Unsettled: a node that is down touches thousands of partitions, and a

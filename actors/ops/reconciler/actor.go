@@ -60,8 +60,9 @@ type Actor struct {
 	reported   time.Time
 	obstacles  map[int32]bool // the nodes whose obstacles have been logged
 
-	timer kit.Timer // of the next round; nil if none is scheduled
-	soon  bool      // the timer was set because something has changed
+	changed time.Time // when the image, the controller or a link last changed
+	timer   kit.Timer // of the next round; nil if none is scheduled
+	soon    bool      // the timer was set because something has changed
 }
 
 // round is the timer message that starts a round.

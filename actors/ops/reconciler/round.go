@@ -36,6 +36,7 @@ const submitTimeout = 10 * time.Second
 
 // onChange notes who is reachable, and brings the next round forward.
 func (a *Actor) onChange(c *kit.Context) {
+	a.changed = c.Now()
 	a.observe(a.options.Image(), c.Now())
 	if !a.soon && (a.controls() || a.timer != nil || a.standsIn(c.Now())) {
 		a.schedule(c, afterChange)
@@ -63,7 +64,7 @@ func (a *Actor) onRound(c *kit.Context) {
 	}
 	a.advanceRemovals(c, in, plan)
 	a.logObstacles(c, plan.Obstacles)
-	pause := a.pause(in)
+	pause := a.pause(in, c.Now())
 	a.maybePoll(c, in, pause == whileBusy)
 	if !a.soon {
 		a.schedule(c, pause)
@@ -112,17 +113,18 @@ func (a *Actor) automatic(i *image.Image) image.AutomaticMoves {
 }
 
 // pause returns the time until the next round, if nothing changes before.
-func (a *Actor) pause(in placement.Input) time.Duration {
+func (a *Actor) pause(in placement.Input, now time.Time) time.Duration {
 	if a.report.Busy() || !a.usage.told.equal(a.report) {
 		return whileBusy
-	}
-	if a.report.GrowthBlocked() { // An election may end that, and it causes no round.
-		return whileWaiting
 	}
 	for id, node := range in.Nodes {
 		if node.For < placement.SettleTime || !node.Available && !in.Image.Broker(id).Failed {
 			return whileWaiting
 		}
+	}
+	if a.report.GrowthBlocked() {
+		// An election may end that, and causes no round. It follows a change, so the pause doubles from there.
+		return min(max(whileWaiting, now.Sub(a.changed)), whileSteady(in.Image))
 	}
 	return whileSteady(in.Image)
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/adminclient/nodeapi"
@@ -92,46 +93,68 @@ func (r *addReplicasCommand) Run(ctx context.Context, node *nodeapi.Client, out 
 		return err
 	}
 	printLine(out, "%s", changed.Message)
-	printed := make(map[string]bool)
-	status, err := awaitReassignments(ctx, node, out, r.Within, func(s *admin.Status) int {
-		for _, obstacle := range s.Obstacles {
-			if obstacle.Growth && !printed[obstacle.Text] {
-				printed[obstacle.Text] = true
-				printLine(out, "warning: %s", show.Text(obstacle.Text))
-			}
-		}
-		return s.Growing
+	status, err := awaitReassignments(ctx, node, out, r.Within, func(s *admin.Status) bool {
+		return r.lacking(s) > 0
 	})
-	if err == nil {
-		printLine(out, "copied")
-		printFewReplicas(out, &status)
+	if err != nil {
+		return err
 	}
-	return err
+	for _, obstacle := range status.Obstacles {
+		if obstacle.Growth {
+			printLine(out, "warning: %s", show.Text(obstacle.Text))
+		}
+	}
+	if count := r.lacking(&status); count > 0 {
+		return fmt.Errorf("%s replicas that cannot be added now; the cluster adds them as soon as it can",
+			show.Counted(count, "topic lacks", "topics lack"))
+	}
+	printLine(out, "copied")
+	printFewReplicas(out, &status)
+	return nil
 }
 
-// awaitReassignments polls until no reassignment is left, and returns that status. pending, which may be nil,
-// counts the partitions to wait for even if they cannot move now.
+// lacking counts the topics of the command that still wait for replicas.
+func (r *addReplicasCommand) lacking(s *admin.Status) (count int) {
+	for _, topic := range s.Growing {
+		if len(r.Topics) == 0 || slices.Contains(r.Topics, topic) {
+			count++
+		}
+	}
+	return count
+}
+
+// stallTimeout is how long a command waits for work that is blocked. An election is shorter.
+const stallTimeout = 15 * time.Second
+
+// awaitReassignments polls until no reassignment is left, and returns that status. While unfinished, which
+// may be nil, reports more work, it waits up to stallTimeout for the next reassignment.
 func awaitReassignments(
 	ctx context.Context, node *nodeapi.Client, out *show.Printer, within time.Duration,
-	pending func(*admin.Status) int,
+	unfinished func(*admin.Status) bool,
 ) (status admin.Status, err error) {
-	left := 0
+	left, lastMove, idle := 0, time.Now(), false
 	err = watch(ctx, out, within, func() (done bool, err error) {
-		if status, err = node.Status(ctx); err == nil && pending != nil {
-			status.Reassigning = max(status.Reassigning, pending(&status))
-		}
+		status, err = node.Status(ctx)
+		idle = false
 		switch {
 		case err != nil:
 			return false, err
 		case !status.Ready && !status.Disk.Full: // a node that is starting may not know of the moves yet
 			return false, errors.New(status.NotReady)
+		case status.Reassigning == 0:
+			idle = true
+			return unfinished == nil || !unfinished(&status) || time.Since(lastMove) >= stallTimeout, nil
 		case status.Rebalancing && len(status.Unsettled) == 0: // the next moves are being planned
-		case status.Reassigning != left && status.Reassigning > 0:
+		case status.Reassigning != left:
 			left = status.Reassigning
 			printLine(out, "%s being moved", show.Counted(left, "partition is", "partitions are"))
 		}
-		return status.Reassigning == 0, nil
+		lastMove = time.Now()
+		return false, nil
 	})
+	if idle {
+		return status, nil
+	}
 	if errors.Is(err, errStoppedWatching) {
 		err = fmt.Errorf("%s still being moved; that goes on in the background",
 			show.Counted(left, "partition is", "partitions are"))

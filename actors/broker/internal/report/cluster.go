@@ -175,8 +175,9 @@ func (r *Reporter) addPlacement(s *admin.ClusterStatus, nodes map[int32]*admin.N
 		s.Reassigning = max(s.Reassigning, plan.Running+plan.Waiting, 1)
 	}
 	current := plan.Version >= i.PlacementVersion()
-	if s.Growing = placement.Growing(i); !current || !plan.GrowthBlocked() {
-		s.Reassigning = max(s.Reassigning, s.Growing)
+	partitions, topics := placement.Growing(i)
+	if s.Growing = topics; !current || !plan.GrowthBlocked() {
+		s.Reassigning = max(s.Reassigning, partitions)
 	}
 	voters, _ := placement.Voters(i, nil)
 	for id, node := range nodes {

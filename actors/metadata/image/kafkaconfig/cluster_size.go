@@ -57,14 +57,13 @@ func (l Layers) followsCluster(name string) bool {
 	return l.unconfigured(name) && l.Topic[name] == "" && l.Broker[name] == "" && l.Default[name] == ""
 }
 
-// minInsyncGrown reports whether min.insync.replicas would be 1 if the cluster had not grown. A longer list
-// of peers raises even the lower bound. Then the initial voters tell the older topics, because two replicas
-// begin with a witness wherever there is a third node.
+// minInsyncGrown reports whether the default of min.insync.replicas has risen since the topic was created.
+// The initial voters tell the older topics, because two replicas begin with a witness wherever there is a
+// third node.
 func (l Layers) minInsyncGrown() bool {
-	least, set := l.configured(MinInsyncReplicas)
 	first, found := l.topic.Partition(0)
 	older := found && len(first.Founders) < FullReplication
-	return l.followsCluster(MinInsyncReplicas) && (!set || least == "1" || older)
+	return l.followsCluster(MinInsyncReplicas) && older
 }
 
 // factorConfigs has the topics that the product creates for itself, each with the configs of which the
