@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/broker/internal/changes"
-	"github.com/chronik-go/chronik/actors/broker/internal/report"
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/console"
 	"github.com/chronik-go/chronik/actors/console/history"
@@ -37,7 +36,7 @@ func (r *resources) adminSpec() kit.Spec {
 		Status:   r.report.Status,
 		Cluster:  r.report.Cluster,
 		Clients:  r.report.Clients,
-		Config:   report.Config(r.policy.Config),
+		Config:   r.report.Config,
 		Kill:     r.report.Kill,
 		Recent:   r.options.Recent,
 		Change:   r.changer.Change,

@@ -44,7 +44,7 @@ func (r *resources) policySpec() kit.Spec {
 	return policyactor.Spec(options)
 }
 
-// onPolicyChanged registers a node that has been admitted, and goes on with the start of one that has settled.
+// onPolicyChanged registers a node that has been admitted, and continues the start once it has settled.
 func (a *Actor) onPolicyChanged(c *kit.Context, m policyactor.Changed) {
 	switch {
 	case a.phase > serving:
@@ -93,6 +93,7 @@ func (a *Actor) applyPolicy(c *kit.Context) {
 	// Consumer groups authorize their regular expressions when they are loaded, so they are loaded again.
 	if enforced := state.Config.Access.ACLs; enforced != a.node.groupsEnforceACLs {
 		a.node.groupsEnforceACLs = enforced
+		a.children.named(nameGroups).restarts = nil // This restart is no failure.
 		c.Stop(c.Self().Child(nameGroups))
 	}
 }

@@ -124,7 +124,9 @@ func addressList(c config.Config, address func(config.Listener) string) string {
 // configs returns a function that reads the current broker configs, including the dynamic ones.
 func (r *resources) configs() func() kafka.Layers {
 	node, static, current := r.options.Config.NodeID, staticConfigs(r.options.Config), r.current
-	return func() kafka.Layers { return kafka.LayersOf(current.Image(), node, static, nil) }
+	return func() kafka.Layers {
+		return kafka.LayersOf(current.Image(), node, static, nil).WithPolicy(r.policy.State().Static)
+	}
 }
 
 // paceOf returns the interval, I/O rate and memory limit of log compaction.

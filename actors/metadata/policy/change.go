@@ -33,8 +33,8 @@ type Plan struct {
 	OldState *State
 }
 
-var errNotStored = errors.New("the settings of the cluster can be changed as soon as all nodes have started " +
-	"with this version or a newer one")
+var errNotStored = errors.New("the settings of the cluster can be changed as soon as all nodes have " +
+	"started with this version or a newer one")
 
 // Plan checks a change. Its errors are worded for operators.
 func (v *View) Plan(change Change) (Plan, error) {

@@ -60,7 +60,7 @@ func Declare(c *config.Config) Declaration {
 		}
 	}
 	for _, issuer := range c.TokenIssuers() {
-		d.addIssuer(issuer)
+		d.addIssuer(c, issuer)
 	}
 	for _, listener := range c.KafkaListeners() {
 		if isRescue(c, listener) {
@@ -74,9 +74,12 @@ func Declare(c *config.Config) Declaration {
 	return d
 }
 
-func (d *Declaration) addIssuer(issuer config.OAuth) {
+func (d *Declaration) addIssuer(c *config.Config, issuer config.OAuth) {
 	d.Features = append(d.Features, Feature{Key: keyIssuer, Value: issuer.Issuer})
 	table := config.Config{OAuth: issuer}
+	if issuer == c.OAuth {
+		table = *c // Only [oauth] can name a default.
+	}
 	for key := range rules {
 		if strings.HasPrefix(key, oauthPrefix) && table.Names(key) {
 			d.Values[issuerKey(key, issuer.Issuer)] = canonical(&table, key)

@@ -62,7 +62,7 @@ func (s *State) entry(i *image.Image, stored string) Entry {
 		e.Value, e.Origin = r.fromKafka(e.Key, dynamic), FromCommand
 	case set:
 		e.Origin = FromCommand
-	case len(files) > 0 && files.support(r, e.Value):
+	case files.support(r, e.Value):
 		e.Origin = FromFiles
 	case e.Value == p.defaultOf(stored):
 		e.Origin = FromDefault

@@ -263,6 +263,11 @@ func (p *Policy) OwnsBucket(except int32) bool {
 	return false
 }
 
+// ReachesBucket reports whether some node has reached the bucket. Otherwise a new node is no worse than they.
+func (p *Policy) ReachesBucket() bool {
+	return p.count(func(d Declaration) bool { return d.Bucket == BucketOwned || d.Bucket == BucketUnowned }) > 0
+}
+
 // excluded returns the nodes that cannot keep the policy. If no node can, none is better than another.
 func (p *Policy) excluded() (nodes []int32) {
 	for id, d := range p.Nodes {

@@ -16,6 +16,9 @@ type Policy struct {
 	// Set has the values that a command has given, which take precedence. Those of dynamic broker configs are
 	// not here but among the dynamic configs of all brokers, where Kafka's tools find them.
 	Set map[string]string `json:"set,omitempty"`
+	// Dropped has the values that were lost with the last line that named them. They return with that line, so
+	// that one start without a file changes nothing for good.
+	Dropped map[string]string `json:"dropped,omitempty"`
 	// Required has the features that all nodes have had, and that some node still has.
 	Required []Feature `json:"required,omitempty"`
 	// Peers is the number of nodes from which the replication defaults start. It never rises, because a longer
@@ -64,6 +67,11 @@ func (p *Policy) With(node int32, d Declaration) *Policy {
 		} else {
 			delete(next.Values, key)
 		}
+		if value, had := p.Values[key]; len(next.votes(key)) > 0 {
+			delete(next.Dropped, key)
+		} else if had && value != next.Values[key] {
+			next.Dropped[key] = value
+		}
 	}
 	changed := !slices.Equal(d.Features, earlier.Features) || d.DefaultListener != earlier.DefaultListener
 	if changed && p.Knows(node) {
@@ -96,7 +104,7 @@ func (p *Policy) updateRequired() {
 //	was the last one to name the setting, and drops it  the default, unless that guards less
 //	names it, and all other files do too                the strictest of the files
 //	names it, and the value has come from the files     the strictest of the files
-//	drops it, and the rule recovers                     the same
+//	drops it; see votes.recovers                        the same
 //	any other change, and every new node                the strictest of the files and of what it was
 func (p *Policy) nextValue(next *Policy, node int32, key string) (value string, has bool) {
 	r, before, now := ruleOf(key), p.votes(key), next.votes(key)
@@ -105,6 +113,7 @@ func (p *Policy) nextValue(next *Policy, node int32, key string) (value string, 
 		current = p.defaultOf(key)
 	}
 	_, names := now[node]
+	former, dropped := p.Dropped[key]
 	if planted.DefaultsReplacePolicy && !names {
 		return "", false
 	}
@@ -118,10 +127,10 @@ func (p *Policy) nextValue(next *Policy, node int32, key string) (value string, 
 		return value, value != p.defaultOf(key)
 	case p.count(concerned) == 0, r.under != "" && p.value(r.under) == "false": // It has had no effect so far.
 		return now.resolve(r, current), true
-	case p.Knows(node) && names && len(now) == next.count(concerned),
-		p.Knows(node) && (names || r.recovers()) && len(before) > 0 && before.support(r, current):
+	case p.Knows(node) && names && (len(now) == next.count(concerned) || dropped && now[node] == former),
+		p.Knows(node) && (names || now.recovers(r, next.count(concerned)-1)) && before.support(r, current):
 		return now.resolve(r, current), true
-	case r.stricter == nil:
+	case r.stricter == nil, r.grows && magnitude(now.resolve(r, current)) > int64(len(next.Nodes)):
 		return current, stored
 	}
 	value = r.stricter(current, now.resolve(r, current))
@@ -136,8 +145,9 @@ func (p *Policy) without(left func(node int32) bool) *Policy {
 		return next
 	}
 	for _, key := range next.namedKeys() {
-		if r, before := ruleOf(key), p.votes(key); r.recovers() && before.support(r, p.Values[key]) {
-			next.Values[key] = next.votes(key).resolve(r, p.Values[key])
+		r, now := ruleOf(key), next.votes(key)
+		if now.recovers(r, len(next.Nodes)) && p.votes(key).support(r, p.Values[key]) {
+			next.Values[key] = now.resolve(r, p.Values[key])
 		}
 	}
 	next.updateRequired()
@@ -199,6 +209,7 @@ func (p *Policy) count(matches func(Declaration) bool) (nodes int) {
 func (p *Policy) clone() *Policy {
 	next := *p
 	next.Nodes, next.Values, next.Set = cloned(p.Nodes), cloned(p.Values), cloned(p.Set)
+	next.Dropped = cloned(p.Dropped)
 	return &next
 }
 
@@ -251,7 +262,17 @@ func (v votes) support(r rule, value string) bool {
 	if r.stricter == nil {
 		return len(v.nodesWith(value)) > 0
 	}
-	return v.resolve(r, value) == value
+	return len(v) > 0 && v.resolve(r, value) == value
+}
+
+// recovers reports whether the votes of the other nodes decide again when a stricter vote is gone. That
+// undoes a mistake such as a misspelled super user, for which all other nodes have to agree. It never applies
+// where a lost file would delete records or turn a protection off.
+func (v votes) recovers(r rule, others int) bool {
+	if r.separator != "" {
+		return len(v) >= others && len(v.distinct()) == 1
+	}
+	return !r.guards
 }
 
 func (v votes) mostCommon() string {

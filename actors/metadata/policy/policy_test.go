@@ -197,7 +197,7 @@ func TestRandomFilesConvergeAndNoJoinerWeakens(t *testing.T) {
 					c.start(member, randomFile(random, settings))
 				case len(members) > 2 && member != 1:
 					c.remove(member)
-					c.isNoWeakerThan(before, rule.recovers)
+					c.isNoWeakerThan(before, func(r rule) bool { return !r.guards || r.separator != "" })
 				default:
 					c.start(joiner, randomFile(random, settings))
 					c.isNoWeakerThan(before, func(rule) bool { return false })

@@ -100,10 +100,6 @@ var rules = map[string]rule{
 	"reconciler.moves_per_node": {},
 }
 
-// recovers reports whether the remaining files decide again when a stricter one is gone. That undoes a
-// mistake, such as a misspelled super user, but it would also let a lost file delete records.
-func (r rule) recovers() bool { return !r.guards || r.separator != "" }
-
 func retention(keepsAll, kafkaName string) rule {
 	return rule{stricter: higher, guards: true, keepsAll: keepsAll, kafka: kafkaName}
 }

@@ -150,7 +150,8 @@ func (a *Actor) admit(state *policy.State) (admitted bool, err error) {
 	case m.Policy == nil || m.Policy.Knows(a.options.NodeID): // An older version cannot tell.
 		return true, nil
 	}
-	if err = a.member.Policy.Admit(a.options.NodeID, state.Own); err == nil && a.options.BucketOwner != nil {
+	err = a.member.Policy.Admit(a.options.NodeID, state.Own)
+	if err == nil && a.options.BucketOwner != nil && a.member.Policy.ReachesBucket() {
 		return state.Own.Bucket != "" && state.Own.Bucket != policy.BucketFailing, a.bucket.err
 	}
 	if err != nil && !a.member.CaughtUp { // That policy may be out of date.
@@ -163,7 +164,9 @@ func (a *Actor) submit(c *kit.Context, i *image.Image, state *policy.State) {
 	revision := i.Policy()[image.PolicyRevision]
 	if revision != a.submitted || a.isDue(c, a.submitAfter, submitTimeout) {
 		a.submitted, a.submitAfter = revision, c.Now().Add(submitTimeout)
-		a.options.Metadata.Tell(metadata.Submit{Request: state.Request(), Timeout: submitTimeout, ReplyTo: c.Self()})
+		a.options.Metadata.Tell(metadata.Submit{
+			Request: state.Request(), Timeout: submitTimeout, ReplyTo: c.Self(),
+		})
 		a.wakeAt(c, a.submitAfter)
 	}
 }

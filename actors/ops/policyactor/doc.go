@@ -10,7 +10,7 @@
 //	loses     nothing: what it has heard is in the policy.View, and the node applies the policy without it
 //	mailbox   one by one
 //	blocks    never; a background task waits for the bucket
-//	receives  metadata.ImageChanged, metadata.Submitted; link.Up, link.Down, link.Returned;
+//	receives  metadata.ImageChanged, metadata.Submitted; link.Up, link.Returned;
 //	          interbroker.Answered; retry, resubscribe, bucketChecked
 //	sends     Changed to its parent; metadata.Subscribe, metadata.Submit; raftactor.Subscribe;
 //	          group.Transfer; link.Call; interbroker.Ask

@@ -1,7 +1,6 @@
 package policyactor
 
 import (
-	"encoding/json"
 	"errors"
 	"maps"
 	"slices"
@@ -35,6 +34,11 @@ var settingsMethod = link.Method[int, answer]{
 	Request: link.JSON[int](), Response: link.JSON[answer](), TooOld: lacksService,
 }
 
+// olderMethod is the call as version 0.3.0 knows it.
+var olderMethod = link.Method[link.None, map[string]string]{
+	Service: link.ServiceSettings, Request: link.Empty, Response: link.JSON[map[string]string](),
+}
+
 // accessKeys are the settings of cluster scope that version 0.3.0 compares and that no broker config shows.
 var accessKeys = []string{"access.acls", "access.open_unruled", "access.super_users"}
 
@@ -55,8 +59,7 @@ func Service(view *policy.View, current *metadata.Current) kit.Address {
 		response := answer{CaughtUp: current.CaughtUp(), Cluster: current.Image().ClusterID()}
 		state := view.State()
 		if len(call.Body) == 0 {
-			body, err := json.Marshal(map[string]string{accessKeys[0]: state.Config.Get(accessKeys[0])})
-			call.ReplyTo.Tell(link.Answer{Token: call.Token, Body: body, Err: err})
+			olderMethod.Answer(call, map[string]string{accessKeys[0]: state.Config.Get(accessKeys[0])}, nil)
 			return
 		}
 		response.Declaration, response.Policy = &state.Own, state.Policy
@@ -117,8 +120,7 @@ func (a *Actor) onReturned(c *kit.Context, m link.Returned) {
 	case err == nil && response.Declaration != nil:
 		a.hear(c, node, response)
 	case err == nil || errors.Is(err, link.ErrTooOld):
-		p.access = map[string]string{}
-		_ = json.Unmarshal(m.Body, &p.access) // Versions before 0.3.0 have no such answer.
+		p.access, _ = olderMethod.Result(m) // Versions before 0.3.0 have no such answer.
 		maps.DeleteFunc(p.access, func(key, _ string) bool { return !slices.Contains(accessKeys, key) })
 		a.describe(c, node, p.token)
 	default:

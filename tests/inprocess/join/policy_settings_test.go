@@ -135,6 +135,6 @@ func TestPolicyRefusesAJoinerForEachSettingThatItCannotInherit(t *testing.T) {
 				joiner.reads(complete, deviation).fails(fmt.Sprintf("%s = '%s'", feature.Key, feature.Value))
 			}
 		}
-		joiner.reads(complete).fails("cannot use the bucket")
+		serve(joiner.reads(complete)) // The bucket refuses the members too.
 	})
 }

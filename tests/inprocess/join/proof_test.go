@@ -38,19 +38,23 @@ func TestANodeWithoutProofWaitsForAddNode(t *testing.T) {
 func TestAnAdminLoginIsProof(t *testing.T) {
 	inWorld(t, func(w *world) {
 		ca, dir, one := authority.New(w, "ca"), w.TempDir(), w.first()
-		pair := ca.Issue(authority.Wish{Hosts: []string{one.Hostname}})
-		one.Admin.TLS.Cert, one.Admin.TLS.Key = pair.Write(w, dir, "http")
 		two, three, four := w.node(2, "https://node-1:10000"), w.node(3, "node-1"), w.node(4, "node-1")
 		for _, n := range w.nodes {
 			n.PeerSecret, n.JoinLogin.CA = "", authority.File(w, dir, "ca.pem", ca.PEM())
 			n.Access.ACLs, n.Access.FirstUser = true, "ann:the-password-of-ann"
 		}
+		encrypt := func(n *node) {
+			n.Admin.TLS.Cert, n.Admin.TLS.Key = ca.Issue(authority.Wish{Hosts: []string{n.Hostname}}).Write(w, dir, n.Hostname)
+		}
+		encrypt(one)
+		encrypt(two)
 		three.Admin.APIKey, four.Admin.APIKey = "the-key-of-somebody-else", "the-key-of-somebody-else"
 		three.JoinLogin.User, three.JoinLogin.Password = "ann", "mistyped"
 		serve(one, two)
 		three.start().waits("the user name or the password is wrong")
 		four.start().waits("does not match admin.api_key")
 		stop(three)
+		encrypt(three)
 		three.JoinLogin.Password = "the-password-of-ann"
 		serve(three)
 	})

@@ -217,27 +217,30 @@ func describeConnection(info conn.Info) admin.Client {
 	}
 }
 
-// Config returns the function that describes a node's settings for the admin API.
-func Config(current func() *config.Config) func() admin.NodeConfig {
-	return func() admin.NodeConfig {
-		settings := current()
-		standalone := config.Default()
-		_, _ = standalone.Complete() // The defaults are valid.
-		known, defaults := config.Settings(), standalone.Values()
-		described := admin.NodeConfig{NodeID: settings.NodeID}
-		for i, value := range settings.Values() {
-			setting := admin.Setting{Key: value.Key, Value: value.Text, Changed: true}
-			if i < len(known) { // The entries of lists follow, which have no defaults.
-				setting.Default, setting.Help = known[i].Default, known[i].Help
-				setting.Changed = value.Text != defaults[i].Text
-			}
-			if settings.GrowsWithCluster(value.Key) { // The field holds only a lower bound.
-				setting.Value, setting.Changed = setting.Default, false
-			}
-			described.Settings = append(described.Settings, setting)
+// Config describes the settings that the node applies, for the admin API.
+func (r *Reporter) Config() admin.NodeConfig {
+	state, shared := r.Policy.State(), map[string]string{}
+	for _, entry := range state.Entries(r.Current.Image()) {
+		if entry.Kafka != "" && entry.Origin != policy.FromDefault { // State.Config lacks dynamic configs.
+			shared[entry.Key] = entry.Value
 		}
-		return described
 	}
+	standalone := config.Default()
+	_, _ = standalone.Complete() // The defaults are valid.
+	known, defaults := config.Settings(), standalone.Values()
+	described := admin.NodeConfig{NodeID: r.Node}
+	for i, value := range state.Config.Values() {
+		setting := admin.Setting{Key: value.Key, Value: cmp.Or(shared[value.Key], value.Text), Changed: true}
+		if i < len(known) { // The entries of lists follow, which have no defaults.
+			setting.Default, setting.Help = known[i].Default, known[i].Help
+			setting.Changed = setting.Value != defaults[i].Text
+		}
+		if shared[value.Key] == "" && state.Config.GrowsWithCluster(value.Key) { // It is only a lower bound.
+			setting.Value, setting.Changed = setting.Default, false
+		}
+		described.Settings = append(described.Settings, setting)
+	}
+	return described
 }
 
 // Elections counts the partition leader changes of the cluster in each minute of the last hour. One
