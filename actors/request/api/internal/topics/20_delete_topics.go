@@ -86,7 +86,7 @@ func (t *topicDeletion) add(key topicKey, item common.Change) {
 
 func (t *topicDeletion) refuseAll(wanted []topicKey, err *protocol.Error) {
 	for _, key := range wanted {
-		t.add(key, common.Change{Err: err, Done: true})
+		t.add(key, common.Change{Name: key.name, Err: err, Done: true})
 	}
 }
 
