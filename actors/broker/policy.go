@@ -32,9 +32,8 @@ func (r *resources) policySpec() kit.Spec {
 		Metadata: r.child(nameMetadata), Brokers: r.child(nameBrokers), Raft: r.child(nameRaft), Log: r.options.Log,
 	}
 	if r.remote != nil {
-		prefix := archive.NewPrefix(r.remote.prefix.Bucket(), nil, nil) // The node's own would remember the owner.
 		options.BucketOwner = func(ctx context.Context) (string, error) {
-			ownership, err := prefix.ReadOwnership(ctx)
+			ownership, err := r.remote.prefix.ReadOwnership(ctx)
 			if errors.Is(err, archive.ErrEmpty) {
 				return "", nil
 			}

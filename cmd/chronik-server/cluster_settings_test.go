@@ -46,7 +46,8 @@ func TestSettingsOfTheClusterAreShownAndChanged(t *testing.T) {
 	sh.run(exitOK, "config unset log.retention_time --yes", "This deletes 1 record", `is "7d" (default)`)
 	sh.run(exitUsage, "config set log.retention_time", "KEY=VALUE")
 	sh.run(exitUsage, "config get log.retention_tim", "did you mean log.retention_time?")
-	sh.run(exitFailed, "config set admin.api_key hush", "files of all nodes")
+	sh.run(exitFailed, "config set admin.api_key hush", "belongs to each node")
+	sh.run(exitFailed, "config set remote.url /bucket", "files of all nodes")
 
 	sh.run(exitOK, "topic show orders", "protected against deletion")
 	sh.run(exitFailed, "topic delete orders --yes", "protected against deletion")

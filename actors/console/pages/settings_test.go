@@ -45,7 +45,7 @@ func TestSettingsWarnOfALockoutAndNeedTheirPermission(t *testing.T) {
 		if status, text := c.looker(1, "dora").post("/settings", fields...); status != http.StatusForbidden {
 			t.Errorf("got %d %s", status, text)
 		}
-		if _, text := c.browse(1).as(stage.Admin, stage.Password).post("/settings", fields...); !strings.Contains(text, "This may lock you out") {
+		if _, text := c.browse(1).as(stage.Admin, stage.Password).post("/settings", fields...); !strings.Contains(text, "This locks out all present super users") {
 			t.Errorf("got %s", text)
 		}
 	})

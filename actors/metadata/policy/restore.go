@@ -37,8 +37,8 @@ type Restoration struct {
 	// ACLs never apply without their super users.
 	State   *State
 	Changed bool
-	// Withheld names the dynamic configs of all brokers that must not be restored. The caller sets the others.
-	Withheld []string
+	// Omitted names the dynamic configs of all brokers that must not be restored. The caller sets the others.
+	Omitted []string
 
 	Restored, Skipped, Weaker []string // a phrase for each setting
 }
@@ -76,7 +76,7 @@ func (result *Restoration) add(s *State, i *image.Image, saved Saved) bool {
 	reason := s.whyNotRestored(i, saved, dynamic)
 	switch {
 	case reason != "" && dynamic:
-		result.Withheld = append(result.Withheld, r.kafka)
+		result.Omitted = append(result.Omitted, r.kafka)
 	case reason != "" || dynamic:
 	case saved.Origin == FromCommand:
 		result.State.Policy.Set[stored] = saved.Value

@@ -36,7 +36,7 @@ func TestARestoreFillsInSettingsAndWeakensNone(t *testing.T) {
 		s := &State{Policy: Found(map[int32]Declaration{1: own}), Config: config.Default(), revision: "1"}
 		for attempt := range 2 {
 			r := s.Restore(image.New(), c.saved)
-			got := fmt.Sprint(keysOfPhrases(r.Restored), keysOfPhrases(r.Skipped), keysOfPhrases(r.Weaker), r.Withheld)
+			got := fmt.Sprint(keysOfPhrases(r.Restored), keysOfPhrases(r.Skipped), keysOfPhrases(r.Weaker), r.Omitted)
 			if got != c.want || r.Changed != (attempt == 0 && r.Restored != nil) || r.State.Err != nil {
 				t.Errorf("%s, attempt %d: got %+v, want %s", name, attempt, r, c.want)
 			}

@@ -55,8 +55,15 @@ type Access struct {
 func (a Access) current() Access {
 	if a.Update != nil {
 		a.Update(&a)
+		a.Update = nil
 	}
 	return a
+}
+
+// current returns the options with the access rules for one request.
+func (o Options) current() *Options {
+	o.Access = o.Access.current()
+	return &o
 }
 
 // source says how a request has reached the routes.

@@ -53,7 +53,9 @@ var (
 // authorize returns the caller of a request, and a refusal unless that caller may use the route. A request
 // that is to be relayed needs a login even for a public route: the other node's listener may be private.
 func (o *Options) authorize(r *http.Request, route Route, relay bool) (who caller, refused *refusal) {
-	who = callerOf(r)
+	if who = callerOf(r); o.Access.Update != nil {
+		panic("BUG: got the access rules of the start, want those of Options.current")
+	}
 	if o.Access.Closed != "" && (route.Exposure != Public || relay) {
 		return who, &refusal{status: http.StatusForbidden, answer: o.Access.Closed}
 	}

@@ -25,7 +25,7 @@ func nodeMetrics(options Options) http.HandlerFunc {
 			all.ServeHTTP(w, r)
 			return
 		}
-		topics := Route{Pattern: r.Pattern, Permission: scrape}
+		topics, options := Route{Pattern: r.Pattern, Permission: scrape}, options.current()
 		switch who, refused := options.authorize(r, topics, false); {
 		case refused == nil:
 			all.ServeHTTP(w, r)

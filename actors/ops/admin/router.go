@@ -41,8 +41,8 @@ func (o *Options) serveRoute(route Route) http.HandlerFunc {
 	}
 	relayable := route.relay || route.reads()
 	return func(w http.ResponseWriter, r *http.Request) {
-		o := *o
-		if o.Access = o.Access.current(); callerOf(r).source == fromPeer {
+		o := o.current()
+		if callerOf(r).source == fromPeer {
 			if relayable {
 				handler(w, r)
 			} else {

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
+
 	"github.com/chronik-go/chronik/actors/adminclient/nodeapi"
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/ops/admin"
@@ -83,12 +85,19 @@ func TestEveryNodeKnowsOfANodeThatCannotUseTheBucket(t *testing.T) {
 					}
 				})
 				c.backup()
+				c.allSay(20*time.Second, "node 2 gets no leaders")
 				c.create("orders", 3, tiered)
 				c.create("state", 3, compacted)
 				for p := range int32(3) {
-					c.write("orders", p, 0, 1)
 					c.write("state", p, 0, 1)
 				}
+				c.backup() // The other nodes lead, until node 2 has the only replica.
+				moved, err := c.admin.AlterPartitionAssignments(c.ctx,
+					kadm.AlterPartitionAssignmentsReq{"orders": {0: {2}}, "state": {0: {2}}})
+				c.must(err, moved.Error())
+				time.Sleep(20 * time.Second)
+				c.write("orders", 0, 0, 1)
+				c.write("state", 0, 1, 2)
 				c.allSay(10*time.Second, want)
 				c.fails(&Backup{}, "were not saved: node 2")
 			})

@@ -203,14 +203,19 @@ func TestABackupNamesAnOpenTransaction(t *testing.T) {
 	})
 }
 
-func TestNodesThatCoverDifferentTopicsAreAProblem(t *testing.T) {
+func TestAllNodesCoverTheTopicsThatOneFileNames(t *testing.T) {
 	virtual(t, func(t *testing.T) {
 		c := start(t, t.TempDir(), 3, func(s *config.Config) {
-			if s.NodeID != 3 {
+			if s.NodeID == 3 {
 				allTopics(s)
 			}
 		})
-		c.allSay(3*time.Second, "remote.backup_topics is", `on node 1 and "compacted" on node 3`)
+		c.create("orders", 1)
+		c.write("orders", 0, 0, 1)
+		c.backup()
+		if len(c.files("/records/orders-")) == 0 {
+			t.Error("the backup of node 1 lacks the records")
+		}
 	})
 }
 

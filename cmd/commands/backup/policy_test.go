@@ -68,7 +68,7 @@ func TestTheRolesOfADeletedUserStayMarkedInARestore(t *testing.T) {
 	virtual(t, func(t *testing.T) {
 		password := []kadm.UpsertSCRAM{{User: "ann", Mechanism: kadm.ScramSha256, Iterations: 4096, Password: "of ann"}}
 		alter := func(c *cluster, remove []kadm.DeleteSCRAM, set []kadm.UpsertSCRAM) {
-			users, err := c.admin.AlterUserSCRAMs(c.ctx, remove, set)
+			users, err := c.admin.AlterUserSCRAMs(c.ctx, remove, slices.Clone(set)) // The client changes its argument.
 			c.must(err, users.Error())
 		}
 		old := start(t, t.TempDir(), 1)

@@ -205,6 +205,10 @@ func (w *world) newIssuer() (provider *oidcmock.Provider, jwks string) {
 
 // writeOrders writes count records of an age to each partition of orders. The client partitions manually.
 func writeOrders(client *kgo.Client, count int, age time.Duration) error {
+	// Otherwise the records wait for the id at a mutex, which stops virtual time.
+	if _, _, err := client.ProducerID(context.Background()); err != nil {
+		return err
+	}
 	results, deadline := make(chan error, 8*count), time.After(20*time.Second)
 	for i := range cap(results) {
 		record := &kgo.Record{Topic: "orders", Partition: int32(i % 8), Timestamp: time.Now().Add(-age)}

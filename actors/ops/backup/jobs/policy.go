@@ -44,7 +44,7 @@ func (r *restore) planPolicy(ctx context.Context, p *planner) error {
 	if plan.Changed {
 		p.layers = p.layers.WithPolicy(plan.State.Static)
 	}
-	for _, name := range plan.Withheld {
+	for _, name := range plan.Omitted {
 		delete(p.backup.Defaults, name)
 	}
 	r.noteAll("These settings of the cluster were in no file, and come back", plan.Restored)
