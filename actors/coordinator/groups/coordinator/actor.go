@@ -157,7 +157,7 @@ func (a *Actor) onAsk(c *kit.Context, m groupactor.Ask) {
 		m.Answer(protocol.InvalidGroupID, nil)
 		return
 	}
-	if _, reads := m.Body.(groupactor.Fetch); reads {
+	if a.reads.needsCheck(m.Body, c.Now()) {
 		a.reads.wait(m)
 		return
 	}

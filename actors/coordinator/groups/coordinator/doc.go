@@ -50,6 +50,10 @@
 // first asks the partition's Raft group, which confirms with a quorum that this node still leads. Only one
 // check is in flight at a time; requests that arrive meanwhile share the next one.
 //
+// A heartbeat needs a check that began at most heartbeatLease ago. Otherwise a node that wakes up would renew
+// the session of a member whom the new coordinator is about to give up, and two members would own a
+// partition.
+//
 // # A write whose outcome is not known
 //
 // The outcome of a write is unknown when leadership was lost before a write was committed, and a later leader

@@ -3,13 +3,15 @@ package coordinator
 import (
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/chronik-go/chronik/actors/coordinator/groups/groupactor"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/raftactor/group"
 )
 
-// reads holds the offset fetches, which are served from memory. Each waits for a leadership check that began
+// reads holds the requests that are answered from memory. Each waits for a leadership check that began
 // after its arrival, because another leader may have been elected and accepted later offsets. One check is in
 // flight at a time, and requests that arrive meanwhile share the next check.
 type reads struct {
@@ -17,11 +19,33 @@ type reads struct {
 	since    time.Time
 	inflight []groupactor.Ask
 	next     []groupactor.Ask
+
+	confirmed time.Time // when the last successful check began
 }
 
 // confirmTimeout is the time after which a leadership check is replaced by a new one, so that a lost reply
 // does not block later requests.
 const confirmTimeout = 5 * time.Second
+
+// heartbeatLease is how long after a leadership check heartbeats are answered without another one. It is half
+// of the shortest session that members may ask for by default.
+const heartbeatLease = 3 * time.Second
+
+// needsCheck reports whether a request has to wait for a leadership check.
+func (r *reads) needsCheck(body any, now time.Time) bool {
+	expired := now.Sub(r.confirmed).Abs() >= heartbeatLease
+	switch request := body.(type) {
+	case groupactor.Fetch:
+		return true
+	case *kmsg.HeartbeatRequest:
+		return expired
+	case *kmsg.ConsumerGroupHeartbeatRequest:
+		return expired && request.MemberEpoch > 0
+	case *kmsg.StreamsGroupHeartbeatRequest:
+		return expired && request.MemberEpoch > 0
+	}
+	return false
+}
 
 func (r *reads) wait(m groupactor.Ask) { r.next = append(r.next, m) }
 
@@ -42,7 +66,8 @@ func (a *Actor) confirm(c *kit.Context) {
 		return
 	}
 	refuse(a.reads.inflight, protocol.CoordinatorNotAvailable)
-	a.reads = reads{token: a.proposals.Token(), since: c.Now(), inflight: a.reads.next}
+	a.reads.token, a.reads.since = a.proposals.Token(), c.Now()
+	a.reads.inflight, a.reads.next = a.reads.next, nil
 	check := group.Confirm{Term: uint64(a.options.Epoch)}
 	a.options.Replica.Core.Tell(group.Propose{Request: check, ReplyTo: c.Self(), Token: a.reads.token})
 }
@@ -52,6 +77,9 @@ func (a *Actor) confirm(c *kit.Context) {
 func (a *Actor) onConfirmed(err error) {
 	inflight := a.reads.inflight
 	a.reads.token, a.reads.inflight = 0, nil
+	if err == nil {
+		a.reads.confirmed = a.reads.since
+	}
 	a.catchUp()
 	for _, m := range inflight {
 		one := a.groups[m.Group]
