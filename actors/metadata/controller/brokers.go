@@ -47,9 +47,6 @@ func (p *Planner) registerBroker(tail *image.Image, r RegisterBroker) (*metadata
 	if err := checkValidatesSchemas(tail, r.ID, r.Features); err != nil {
 		return nil, err
 	}
-	if err := checkProtectsTopics(tail, r); err != nil {
-		return nil, err
-	}
 	if err := checkKeepsPolicy(tail, r); err != nil {
 		return nil, err
 	}

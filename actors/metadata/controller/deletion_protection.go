@@ -36,18 +36,3 @@ func checkProtection(tail *image.Image, has, next image.Configs) error {
 	}
 	return nil
 }
-
-// checkProtectsTopics refuses the registration of an older broker while a topic is protected.
-func checkProtectsTopics(tail *image.Image, r RegisterBroker) error {
-	if (&image.Broker{Features: r.Features}).Reads(image.PolicyFormat) {
-		return nil
-	}
-	for topic := range tail.Topics() {
-		if kafkaconfig.IsProtected(topic.Configs) {
-			return refuse(protocol.InvalidRegistration, "Broker %d runs an older version, which would delete "+
-				"protected topics: upgrade it, or remove %s from topic %s.",
-				r.ID, kafkaconfig.DeletionProtection, topic.Name)
-		}
-	}
-	return nil
-}

@@ -28,7 +28,7 @@ func TestAProtectedTopicIsNotDeleted(t *testing.T) {
 		w.refuses(request, protocol.PolicyViolation, "Topic a is protected against deletion. Set its config deletion.protection to false first.")
 	}
 	w.refuses(older, protocol.InvalidRegistration,
-		"Broker 2 runs an older version, which would delete protected topics: upgrade it, or remove deletion.protection from topic a.")
+		"Broker 2 runs an older version, which cannot read the metadata of this cluster: upgrade it.")
 	w.do(set(kafkaconfig.DeletionProtection, "false"))
 	w.do(controller.DeleteTopic{Name: "a"})
 }

@@ -10,7 +10,7 @@ import (
 const PolicyFormat = 10
 
 // PolicyBroker is the broker id under whose dynamic configs the policy of the cluster is stored. Older
-// versions keep those configs and ignore them, so storing a policy prevents no rollback. Package
+// versions keep those configs and ignore them, so only PolicyBinding prevents a rollback. Package
 // actors/metadata/policy writes them, and clients cannot.
 const PolicyBroker int32 = math.MaxInt32
 
@@ -19,6 +19,7 @@ const PolicyBroker int32 = math.MaxInt32
 const (
 	PolicyRevision = "policy.revision" // Each change raises it by one.
 	PolicyDocument = "policy.document"
+	PolicyBinding  = "policy.binding"   // is set if a node would protect less with only its own file
 	PolicyExcluded = "policy.excluded." // followed by the id of a broker; see Excluded
 )
 

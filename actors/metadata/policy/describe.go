@@ -126,7 +126,12 @@ func (s *State) Report(i *image.Image) (problems, warnings []string) {
 func (e Entry) disagreement() string {
 	shown := strconv.Quote
 	if e.Key == keySuperUsers { // The status may be public, so it names no administrators.
-		shown = func(list string) string { return "a list of " + itoa(len(elements(list, ";"))) }
+		shown = func(list string) string {
+			if list != e.Value && len(elements(list, ";")) == len(elements(e.Value, ";")) {
+				return "another list"
+			}
+			return "a list of " + itoa(len(elements(list, ";")))
+		}
 	}
 	var uses []string
 	for _, value := range votes(e.Files).distinct() {
@@ -161,6 +166,13 @@ func (s *State) nodeProblems(i *image.Image) (problems []string) {
 		}
 	}
 	return problems
+}
+
+// HasProblem reports whether Report has the problem of a node's listener, which no other node should copy.
+func (s *State) HasProblem(node int32, listener string) bool {
+	d := s.Policy.Nodes[node]
+	return d.Rescue && listener == RescueListener ||
+		!s.Policy.requiresListener(listener) && slices.Contains(s.Policy.weakListeners(d), listener)
 }
 
 // partialFeatures names the features that only some nodes have, and that are not required yet. The status

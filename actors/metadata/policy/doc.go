@@ -16,6 +16,7 @@
 //
 //	policy.revision      a counter; the controller accepts only the next number
 //	policy.document      the Policy as JSON, version 1
+//	policy.binding       "true" if the files alone protect less; it raises the format of the metadata
 //	policy.excluded.ID   "true" for each node that is excluded
 //	Kafka's names        the static broker configs of cluster scope; empty for a default
 //

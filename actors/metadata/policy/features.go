@@ -247,8 +247,10 @@ func (p *Policy) Admit(node int32, d Declaration) error {
 		}
 	}
 	if lines := p.missingLines(d); len(lines) > 0 {
-		return fmt.Errorf("this node cannot join, because it lacks settings that the other nodes have; add these "+
-			"lines, with its own values for the words in capitals:\n%s", strings.Join(lines, "\n"))
+		return fmt.Errorf("this node cannot join, because it lacks settings that the other nodes have; copy them "+
+			"from another node, or add these lines above the tables of its file, with "+
+			"its own addresses and files and the secrets of the cluster, and remove listeners that it "+
+			"should not have:\n%s", strings.Join(lines, "\n"))
 	}
 	return nil
 }

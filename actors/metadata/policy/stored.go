@@ -34,6 +34,24 @@ func (p *Policy) encode() string {
 	return string(text)
 }
 
+// isBinding reports whether some node would delete or allow more if it applied only its own file.
+func (p *Policy) isBinding() bool {
+	for _, stored := range slices.Concat(slices.Collect(maps.Keys(p.Values)), slices.Collect(maps.Keys(p.Set))) {
+		_, issuer := splitKey(stored)
+		r := ruleOf(stored)
+		for _, d := range p.Nodes {
+			own, named := d.Values[stored]
+			if !named {
+				own = p.defaultOf(stored)
+			}
+			if (r.guards || issuer != "") && d.concerns(stored) && r.isWeaker(own, p.value(stored)) {
+				return true
+			}
+		}
+	}
+	return p.count(func(d Declaration) bool { return len(p.weakListeners(d)) > 0 }) > 0
+}
+
 // request returns the request that stores the policy, unless another change has followed the given revision.
 func (p *Policy) request(revision string) controller.AlterConfig {
 	configs := p.staticConfigs()
@@ -41,6 +59,9 @@ func (p *Policy) request(revision string) controller.AlterConfig {
 	configs[image.PolicyRevision], configs[image.PolicyDocument] = itoa(last+1), p.encode()
 	for _, node := range p.excluded() {
 		configs[image.PolicyExcluded+itoa(node)] = "true"
+	}
+	if p.isBinding() {
+		configs[image.PolicyBinding] = "true"
 	}
 	request := controller.AlterConfig{Broker: image.PolicyBroker, Replace: true}
 	for _, name := range slices.Sorted(maps.Keys(configs)) {

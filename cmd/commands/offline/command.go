@@ -7,6 +7,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -54,7 +55,10 @@ func (r *Report) lines() []string {
 		lines = append(lines, fmt.Sprintf("batches that only a running node can apply: %d; they stay in the "+
 			"write-ahead log, where earlier versions find them and Kafka's tools do not", r.PendingBatches))
 	}
-	if r.MetadataFormat > 0 {
+	if r.MetadataFormat >= image.PolicyFormat {
+		lines = append(lines, fmt.Sprintf("note: the metadata keeps format %d, on which versions before 0.4.0 "+
+			"refuse to start", r.MetadataFormat))
+	} else if r.MetadataFormat > 0 {
 		lines = append(lines, fmt.Sprintf("note: the metadata keeps format %d; for a downgrade, choose a "+
 			"version that has \"cluster plan\"", r.MetadataFormat))
 	}

@@ -133,9 +133,11 @@ func (c *Changer) Expiring(ctx context.Context, limit admin.Retention) admin.Exp
 				for awaitRemoteFetch(fetches, err) {
 					records, err = recordsBeyond(view, limit, now)
 				}
+				// The records of a segment that alone exceeds the size go when more are written, in unknown numbers.
+				tooLarge := records == 0 && limit.Bytes >= 0 && view.Size() > limit.Bytes
 				found.Partitions = append(found.Partitions, admin.ExpiringPartition{
 					Topic: topic.Name, Partition: replica.Partition, Records: records,
-					AtLeast: err != nil || replica.Config().RestorePending || replica.Adopting(view),
+					AtLeast: err != nil || tooLarge || replica.Config().RestorePending || replica.Adopting(view),
 				})
 			}
 		}

@@ -12,8 +12,11 @@ import (
 
 // listenerProblems returns a sentence for each listener that some nodes lack, and for each listener whose
 // security protocol differs between nodes. In both cases its clients can use only a part of the cluster.
-func listenerProblems(brokers []*image.Broker) (problems []string) {
+func listenerProblems(brokers []*image.Broker, skip func(node int32, name string) bool) (problems []string) {
 	for _, name := range listenerNames(brokers) {
+		if slices.ContainsFunc(brokers, func(b *image.Broker) bool { return skip(b.ID, strings.ToLower(name)) }) {
+			continue
+		}
 		var missing []int32
 		byProtocol := map[string][]int32{}
 		for _, broker := range brokers {

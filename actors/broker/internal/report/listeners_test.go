@@ -24,7 +24,7 @@ func TestStatusNamesListenersThatDifferBetweenNodes(t *testing.T) {
 			}
 			brokers = append(brokers, broker)
 		}
-		if got := listenerProblems(brokers); !slices.EqualFunc(got, c.want, strings.HasPrefix) {
+		if got := listenerProblems(brokers, func(int32, string) bool { return false }); !slices.EqualFunc(got, c.want, strings.HasPrefix) {
 			t.Errorf("%q: got %q, want %q", c.nodes, got, c.want)
 		}
 	}

@@ -138,7 +138,7 @@ func (r *Reporter) Status() admin.Status {
 		status.NotReady = state.NotReady.Error()
 	}
 	problems, warnings := r.Policy.State().Report(i)
-	status.DriftProblems = append(listenerProblems(i.Brokers()), problems...)
+	status.DriftProblems = append(listenerProblems(i.Brokers(), r.Policy.State().HasProblem), problems...)
 	status.Warnings = append(r.Policy.Config().AdminWarnings(), warnings...)
 	if status.Ready && r.LockedOut() {
 		status.Warnings = append(status.Warnings, LockedOutWarning)
