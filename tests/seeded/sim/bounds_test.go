@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/partition/replicamanager"
 )
 
 // The bounds in this file are those of the section "Clusters" in docs/performance.md, in virtual time.
@@ -218,6 +219,9 @@ func TestFailoverAfterAFreeze(t *testing.T) {
 			if w.awaitInSync(); len(w.terms) > elections {
 				w.violate("got %d elections after node %d has thawed, want none", len(w.terms)-elections, n.id)
 			}
+			// The next trial lies between two preferred leader elections, which would count as elections.
+			const interval = replicamanager.DefaultBalanceInterval
+			w.pass(interval - w.scheduler.now.Sub(epoch)%interval)
 		}
 	})...)
 }

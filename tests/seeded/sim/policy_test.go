@@ -111,7 +111,7 @@ func runPolicy(w *world) {
 	for _, c := range w.clients {
 		c.begin()
 	}
-	for _, place := range placesOf(w.options.topics) {
+	for _, place := range placesOf([]topic{publicTopic, archiveTopic}) {
 		w.watchRetention(place, hint{}, hint{})
 	}
 	w.keepers = new(keepersOf(w.options.seed))
@@ -171,6 +171,7 @@ func (n *node) isRefusedJoin(err error) bool {
 
 func (w *world) fillArchive() {
 	w.addTopic(archiveTopic)
+	w.options.topics = []topic{publicTopic} // Transactions write to all of these, and only this one is read back.
 	c, written := &caller{world: w, name: "archivist"}, int32(0)
 	var write func(place history.Place)
 	write = func(place history.Place) {
