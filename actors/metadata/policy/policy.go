@@ -67,9 +67,10 @@ func (p *Policy) With(node int32, d Declaration) *Policy {
 		} else {
 			delete(next.Values, key)
 		}
-		if value, had := p.Values[key]; len(next.votes(key)) > 0 {
+		files := next.votes(key)
+		if value, had := p.Values[key]; files.support(ruleOf(key), next.Values[key]) {
 			delete(next.Dropped, key)
-		} else if had && value != next.Values[key] {
+		} else if len(files) == 0 && had && value != next.Values[key] {
 			next.Dropped[key] = value
 		}
 	}

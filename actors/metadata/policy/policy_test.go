@@ -230,3 +230,13 @@ func (c *cluster) isNoWeakerThan(before *Policy, except func(rule) bool) {
 		}
 	}
 }
+
+func TestADroppedValueReturnsAfterATypo(t *testing.T) {
+	complete := file{keyACLs: "true", keySuperUsers: "User:admin"}
+	c := newCluster(t, complete, nil, nil)
+	c.start(1, nil)
+	c.start(1, complete.With(file{keySuperUsers: "User:admn"}))
+	c.applies(keySuperUsers, "")
+	c.start(1, complete)
+	c.applies(keySuperUsers, "User:admin")
+}

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/tests/harness/settingfiles"
 )
 
 func TestOlderVersionsRefuseAPolicyThatTheFilesAloneDoNotKeep(t *testing.T) {
@@ -19,6 +20,21 @@ func TestOlderVersionsRefuseAPolicyThatTheFilesAloneDoNotKeep(t *testing.T) {
 		c := newCluster(t, file{"log.retention_time": "90d"})
 		if test.step(c); c.image.Format() >= image.PolicyFormat != test.refused {
 			t.Errorf("%s: got the format %d", name, c.image.Format())
+		}
+	}
+}
+
+func TestOlderVersionsRefuseAPolicyThatOverrulesOneFile(t *testing.T) {
+	issuer := settingfiles.Issuer("/keys")
+	for _, test := range []struct{ all, third file }{
+		{nil, file{"log.retention_time": "1h"}},
+		{file{"admin.api_key": "the-key-of-all-nodes"}, nil},
+		{issuer.With(file{"oauth.user_prefix": "staff/"}), issuer},
+	} {
+		c := newCluster(t, test.all, test.all, test.all)
+		before := c.image.Format()
+		if c.start(3, test.third); before >= image.PolicyFormat || c.image.Format() < image.PolicyFormat {
+			t.Errorf("%v: got the formats %d and %d", test, before, c.image.Format())
 		}
 	}
 }

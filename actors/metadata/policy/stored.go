@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
@@ -36,20 +37,27 @@ func (p *Policy) encode() string {
 
 // isBinding reports whether some node would delete or allow more if it applied only its own file.
 func (p *Policy) isBinding() bool {
-	for _, stored := range slices.Concat(slices.Collect(maps.Keys(p.Values)), slices.Collect(maps.Keys(p.Set))) {
-		_, issuer := splitKey(stored)
-		r := ruleOf(stored)
-		for _, d := range p.Nodes {
-			own, named := d.Values[stored]
-			if !named {
-				own = p.defaultOf(stored)
-			}
-			if (r.guards || issuer != "") && d.concerns(stored) && r.isWeaker(own, p.value(stored)) {
-				return true
-			}
-		}
+	keys := slices.Concat(p.namedKeys(), slices.Collect(maps.Keys(p.Values)), slices.Collect(maps.Keys(p.Set)))
+	guardsAccess := func(f Feature) bool {
+		return f.Key == keyIssuer || strings.HasPrefix(f.Key, AdminPort) || strings.HasPrefix(f.Key, RegistryPort)
 	}
-	return p.count(func(d Declaration) bool { return len(p.weakListeners(d)) > 0 }) > 0
+	return p.count(func(d Declaration) bool {
+		return len(p.weakListeners(d)) > 0 || slices.ContainsFunc(p.lacking(d), guardsAccess) ||
+			slices.ContainsFunc(keys, func(stored string) bool { return p.overrules(d, stored) })
+	}) > 0
+}
+
+// overrules reports whether the cluster's value of a setting protects more than a node's own.
+func (p *Policy) overrules(d Declaration, stored string) bool {
+	own, named := d.Values[stored]
+	if !named {
+		own = p.defaultOf(stored)
+	}
+	r, value := ruleOf(stored), p.value(stored)
+	if _, issuer := splitKey(stored); issuer != "" { // Another claim or prefix makes a token another user's.
+		return d.concerns(stored) && (r.isWeaker(own, value) || r.stricter == nil && own != value)
+	}
+	return r.guards && r.isWeaker(own, value)
 }
 
 // request returns the request that stores the policy, unless another change has followed the given revision.
