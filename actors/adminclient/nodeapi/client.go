@@ -13,6 +13,7 @@ import (
 	"net/http"
 	"net/netip"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/config"
@@ -193,7 +194,7 @@ func (a *Client) Clients(ctx context.Context) (clients admin.Clients, err error)
 	return clients, err
 }
 
-// Config returns the settings that the node was started with. For an older node, LacksRoute(err) is true.
+// Config returns the settings that the node applies. For an older node, LacksRoute(err) is true.
 func (a *Client) Config(ctx context.Context) (settings admin.NodeConfig, err error) {
 	err = a.Read(ctx, "/admin/config", &settings)
 	return settings, err
@@ -378,8 +379,17 @@ func (a *Client) explainTransportError(err error) error {
 	case strings.Contains(err.Error(), "remote error: tls:"): // the type is private to crypto/tls
 		return fmt.Errorf("%s refuses the certificate of this command, which is that of admin.tls.cert; "+
 			"it has to be valid for clients too, and signed by an authority in admin.tls.ca: %w", a.name(), err)
+	case a.tls != nil && wasClosed(err):
+		// With TLS 1.3 the node judges the certificate while the request is being written. If that write fails
+		// first, net/http drops the alert that says why.
+		return fmt.Errorf("%s has closed the connection: it has stopped, or refuses the certificate of this "+
+			"command, which is that of admin.tls.cert: %w", a.name(), err)
 	}
 	return fmt.Errorf("%s does not answer; is it running? %w", a.name(), err)
+}
+
+func wasClosed(err error) bool {
+	return errors.Is(err, net.ErrClosed) || errors.Is(err, syscall.EPIPE) || errors.Is(err, syscall.ECONNRESET)
 }
 
 // undecodable is the error for a response that is not what a node sends.
