@@ -22,7 +22,7 @@ type (
 	// Terminated reports that a child or a watched actor has terminated, with all its descendants. Its name
 	// can be used again.
 	Terminated struct{ Who Address }
-	// ChildFailed reports that a child panicked with Reason. The child is stopping, and Terminated follows.
+	// ChildFailed reports that a child panicked with Reason, or hangs. Terminated follows when it has stopped.
 	// Message is what the child was handling, for logs and tests; kit has already refused it. With a Batched
 	// mailbox, Message is a Batch of the unhandled messages.
 	ChildFailed struct {
@@ -43,6 +43,8 @@ type Spec struct {
 	Mailbox Mailbox
 	// Log is the actor's logger, which several actors may share. Nil selects the system's logger.
 	Log *zerolog.Logger
+	// Hang says how long the actor may take for one message, and what follows.
+	Hang HangPolicy
 }
 
 // Func adapts an ordinary function to the Actor interface.
@@ -59,7 +61,10 @@ type Context struct {
 }
 
 // Message returns the message that is being handled.
-func (c *Context) Message() any { return c.message }
+func (c *Context) Message() any {
+	c.cell.endIfFenced()
+	return c.message
+}
 
 // Self returns the actor's own address.
 func (c *Context) Self() Address {
@@ -72,6 +77,7 @@ func (c *Context) step() {
 	if m := c.cell.failure; m != nil && m.deferredFault != nil {
 		m.deferredFault.step()
 	}
+	c.cell.endIfFenced()
 }
 
 // Parent returns the actor that spawned this one, or the zero Address for a top-level actor.
@@ -97,11 +103,13 @@ func (c *Context) Children() []Address {
 // has been received for it.
 func (c *Context) Spawn(name string, spec Spec) Address {
 	c.step()
+	defer c.cell.release(c.cell.hold())
 	return Address{c.cell.spawn(name, spec)}
 }
 
 // Stop stops an actor after its current message; queued messages are refused.
 func (c *Context) Stop(a Address) {
+	defer c.cell.release(c.cell.hold())
 	if target := a.cell(); target != nil {
 		target.mailbox.PostSystemMessage(stopMessage)
 	}
@@ -109,6 +117,7 @@ func (c *Context) Stop(a Address) {
 
 // Poison stops an actor after it has handled the messages that are already in its mailbox.
 func (c *Context) Poison(a Address) {
+	defer c.cell.release(c.cell.hold())
 	if target := a.cell(); target != nil {
 		target.mailbox.post(poison{})
 	}
@@ -118,6 +127,7 @@ func (c *Context) Poison(a Address) {
 // actor has already terminated, the message is sent at once. Parents need not watch their children. Watching
 // an Address from AddressFor has no effect.
 func (c *Context) Watch(a Address) {
+	defer c.cell.release(c.cell.hold())
 	if target := a.cell(); target != nil {
 		c.cell.watch(target)
 		return
@@ -132,6 +142,7 @@ func (c *Context) Watch(a Address) {
 
 // Unwatch cancels a Watch. Its Terminated is not delivered afterwards, even if it is already queued.
 func (c *Context) Unwatch(a Address) {
+	defer c.cell.release(c.cell.hold())
 	if target, ok := a.to.(hosted); ok {
 		c.cell.unwatch(target)
 	} else if target := a.cell(); target != nil {
@@ -148,10 +159,8 @@ func (c *Context) Now() time.Time {
 // Failed returns the message at which this actor panicked, or nil if it has not failed. kit has already
 // refused that message, so an actor that responds to its waiting callers in Stopping must skip it.
 func (c *Context) Failed() any {
-	if c.cell.failure == nil {
-		return nil
-	}
-	return c.cell.failure.failedMessage
+	defer c.cell.release(c.cell.hold())
+	return c.cell.failedMessage
 }
 
 // Log returns the actor's logger.

@@ -48,6 +48,9 @@ func (a Address) tell(message any) bool {
 	if message == nil {
 		panic("BUG: got a nil message, want a value")
 	}
+	if callerIsFenced() {
+		return false
+	}
 	if a.to == nil {
 		refuseNowhere(message)
 		return false

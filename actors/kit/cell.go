@@ -4,8 +4,10 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/asynkron/protoactor-go/actor"
+	"github.com/petermattis/goid"
 	"github.com/rs/zerolog"
 )
 
@@ -39,12 +41,16 @@ type cell struct {
 	number  uint64       // order of spawning within the system
 	create  func() Actor // dropped at the start
 	mailbox mailbox
+	hang    HangPolicy
+	owner   atomic.Int64 // see fence.go
 
 	// Owned by the actor's turns.
 	user     Actor
 	inner    actor.Context
 	phase    phase
 	escalate bool
+	replaced bool                     // A hung turn may still use user, context and failure.
+	wait     *wait                    // nil unless the actor is a Waiter
 	timers   *timer                   // those that are running, a doubly linked list
 	watching map[recipient]*hostWatch // nil for actors of kit
 
@@ -57,6 +63,8 @@ type cell struct {
 
 	// Rarely used fields come last, so that sender and receiver touch few cache lines.
 	failure        *failureState  // owned by the turns
+	failedMessage  any            // the message at which the actor failed; owned by the turns
+	onReplace      []func()       // owned by the turns
 	spawnedAt      int64          // nanoseconds since the epoch
 	currentMessage currentMessage // written by the turns, read by all
 }
@@ -68,10 +76,9 @@ type watcherList struct {
 	end      chan struct{} // made on demand
 }
 
-// failureState holds what is needed only when an actor fails or faults are injected.
+// failureState holds what is needed only when faults are injected.
 type failureState struct {
 	deferredFault       *deferredFault // nil unless a fault is due within this turn
-	failedMessage       any            // the message at which the actor panicked
 	unmatchedGeneration uint64         // Faults.generation at which no rule matched this actor's path
 }
 
@@ -122,6 +129,9 @@ func newCell(s *System, parent *cell, name string, spec Spec) *cell {
 		spawnedAt: s.clock.Now().UnixNano(), create: spec.New, escalate: spec.Children == Escalate, log: &s.log,
 	}
 	c.context.cell = c
+	if s.hangAfter > 0 {
+		c.hang = spec.Hang
+	}
 	if spec.Log != nil {
 		c.log = spec.Log
 	}
@@ -193,22 +203,41 @@ func (c *cell) handle(message any) {
 	if c.phase != alive {
 		return
 	}
+	c.begin(message)
+	if c.hang.Then >= Fence {
+		c.release(goid.Get())
+	}
+	c.receive(message)
+	c.hold()
+	c.context.message = nil
+	if c.wait != nil && c.wait.timer == nil {
+		c.watchWait()
+	}
+}
+
+// begin makes a message the current one.
+func (c *cell) begin(message any) {
 	c.context.message = message
 	if c.system.watchdog != nil {
 		c.currentMessage.note(c.system.watchdog.tick.Load(), message, &c.mailbox)
 	}
+}
+
+func (c *cell) receive(message any) {
 	if c.system.hooks != nil {
 		c.system.hooks.handle(c, message)
 	} else {
 		c.user.Receive(&c.context)
 	}
-	c.context.message = nil
 }
 
 func (c *cell) onStarted() {
-	c.context.message = Started{}
+	c.begin(Started{})
 	c.user = c.create()
 	c.create = nil
+	if waiter, is := c.user.(Waiter); is && c.hang.Then != 0 {
+		c.wait = &wait{waiter: waiter}
+	}
 	c.handle(Started{})
 }
 
@@ -216,16 +245,25 @@ func (c *cell) onStarted() {
 // in Stopping come before the refusals of queued messages, which keeps the order of the answers.
 func (c *cell) onStopping() {
 	c.phase = stopping
-	c.handleFinal(Stopping{})
+	if c.replaced {
+		for _, free := range c.onReplace {
+			c.freeReplaced(free)
+		}
+	} else {
+		c.handleFinal(Stopping{})
+	}
 	c.stopTimers()
 	c.mailbox.close()
 }
 
 func (c *cell) onStopped() {
-	c.handleFinal(Stopped{})
+	if !c.replaced {
+		c.handleFinal(Stopped{})
+		c.user = nil
+	}
 	c.phase = gone
 	c.unwatchAll()
-	c.user, c.inner = nil, nil
+	c.inner, c.onReplace, c.wait = nil, nil, nil
 	c.kind.live.Dec()
 	if c.parent == nil {
 		c.system.topLevel.remove(c)
@@ -245,12 +283,8 @@ func (c *cell) handleFinal(message any) {
 	if c.user == nil {
 		return // New failed
 	}
-	c.context.message = message
-	if c.system.hooks != nil {
-		c.system.hooks.handle(c, message)
-		return
-	}
-	c.user.Receive(&c.context)
+	c.begin(message)
+	c.receive(message)
 }
 
 // adopt enters a child in the table that Tree reads.

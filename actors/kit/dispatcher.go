@@ -3,7 +3,10 @@ package kit
 import (
 	"runtime"
 	"sync"
+	"sync/atomic"
 	"time"
+
+	"github.com/petermattis/goid"
 )
 
 // Dispatcher decides when and on which goroutine actors run. A turn is one run of an actor's mailbox.
@@ -19,6 +22,35 @@ type Dispatcher interface {
 // Driver is a Dispatcher that runs turns only during a call of Drive. Ask, StopAndWait and Shutdown call
 // Drive before they wait.
 type Driver interface{ Drive() }
+
+// watchedDispatcher shows the turns of another Dispatcher to the watchdog, as those of workers.
+type watchedDispatcher struct {
+	Dispatcher
+	workers *workers
+}
+
+// Schedule implements Dispatcher.
+func (d watchedDispatcher) Schedule(who Address, turn func()) {
+	d.Dispatcher.Schedule(who, func() {
+		p, w := d.workers, new(worker)
+		w.goroutine.Store(goid.Get())
+		p.mu.Lock()
+		p.begin(w, who)
+		p.mu.Unlock()
+		turn()
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		p.end(w)
+		delete(p.all, w)
+	})
+}
+
+// Drive implements Driver.
+func (d watchedDispatcher) Drive() {
+	if driver, ok := d.Dispatcher.(Driver); ok {
+		driver.Drive()
+	}
+}
 
 // workers is the default Dispatcher: a bounded pool of goroutines, one for each running actor. A new
 // goroutine for each turn would start with a small stack and copy it two or three times before it reaches the
@@ -42,8 +74,9 @@ type workers struct {
 
 // worker waits for a turn. The channel holds one, so that handing it over never blocks; nil ends it.
 type worker struct {
-	turns chan func()
-	round uint64 // the round of stuckTurns in which its turn began
+	turns     chan func()
+	goroutine atomic.Int64
+	round     uint64 // the round of stuckTurns in which its turn began
 
 	// The fields that the watchdog reads, under the lock of the workers.
 	who    Address // whose turn it is; zero while it is free
@@ -163,6 +196,7 @@ func (p *workers) begin(w *worker, who Address) {
 }
 
 func (w *worker) run(p *workers, turn func()) {
+	w.goroutine.Store(goid.Get())
 	for turn != nil {
 		turn()
 		next, wanted := p.next(w)

@@ -53,6 +53,15 @@
 //	a goroutine and its stack for each wake-up          workers keep theirs
 //	global metrics, its own log                         off; counters per kind on the Registerer given
 //
+// # Hangs
+//
+// With SystemConfig.HangAfter, an actor fails not only when it panics. It also fails when one message takes
+// longer than its [HangPolicy] allows, or when it is a [Waiter] whose wait does not advance. Its supervisor
+// then receives ChildFailed with a [HangError]. Go cannot stop the goroutine, so the [Remedy] says how the
+// turn is fenced, and whether a successor may start beside it. A replaced actor receives neither Stopping
+// nor Stopped, and the requests that it kept for later end at the deadlines of their callers. The owner of
+// the System acts on the hangs that remain in System.LongTurns.
+//
 // # Observing a running system
 //
 // System.Tree shows all live actors: what each one is doing, how many messages wait for it, why it last
@@ -86,5 +95,6 @@
 // # What it does not do
 //
 // It knows nothing of Kafka, Raft or storage, offers no remoting, persistence, routers or behaviour stacks,
-// and has no state outside a System. Every package above protocol may import it.
+// and has no state outside a System but the ids of fenced goroutines. Every package above protocol may import
+// it.
 package kit

@@ -110,6 +110,10 @@ func (m *mailbox) post(message any) bool {
 		m.mu.Unlock()
 		return false
 	}
+	if callerIsFenced() { // Under the lock, so that no message of a fenced turn follows one of its successor.
+		m.mu.Unlock()
+		return true
+	}
 	m.incoming = append(m.incoming, message)
 	wake := !m.scheduled && !m.suspended
 	m.scheduled = m.scheduled || wake
@@ -151,7 +155,11 @@ func (m *mailbox) run() {
 // panic it returns true: then the turn has more to do.
 func (m *mailbox) work(budget *int) (more bool) {
 	defer func() {
-		if reason := recover(); reason != nil {
+		switch reason := recover(); {
+		case reason == nil:
+		case m.cell.leaveFence():
+			more = m.cell.hang.Then == Fence // After Replace, the mailbox belongs to other turns.
+		default:
 			m.fail(reason)
 			more = true
 		}
@@ -211,6 +219,8 @@ func (m *mailbox) handleSystem() {
 		m.suspend(true)
 	case *actor.ResumeMailbox:
 		m.suspend(false)
+	case checkWait:
+		m.cell.onCheckWait()
 	case terminated:
 		m.invoker.InvokeUserMessage(message)
 	default:
@@ -274,8 +284,9 @@ func (m *mailbox) fail(reason any) {
 		message = b.unhandled()
 		m.endBatch()
 	}
-	c.phase, c.ensureFailure().failedMessage = max(c.phase, failed), message
+	c.phase, c.failedMessage = max(c.phase, failed), message
 	c.reportPanic(reason, message)
+	c.recordFailure(reason)
 	c.refuseFailed(message)
 	m.suspend(true)
 	m.invoker.EscalateFailure(reason, message)
@@ -312,7 +323,7 @@ type Batch struct {
 type batch struct {
 	Messages      []any
 	limit         int
-	handled       int // messages that All has passed
+	handled       atomic.Int32 // messages that All has passed
 	deferredFault *deferredFault
 	faultAt       int // index of the message at which the deferred fault fires
 }
@@ -323,21 +334,23 @@ func BatchOf(messages ...any) Batch { return Batch{&batch{Messages: messages}} }
 // All iterates over the messages in order. A message counts as handled once the loop has advanced past it.
 func (b Batch) All() iter.Seq[any] {
 	return func(yield func(any) bool) {
-		for b.handled < len(b.Messages) {
-			if b.deferredFault != nil && b.handled == b.faultAt && b.handled > 0 {
+		for at := int(b.handled.Load()); at < len(b.Messages); at = int(b.handled.Add(1)) {
+			if b.deferredFault != nil && at == b.faultAt && at > 0 {
 				b.deferredFault.fire()
 			}
-			if !yield(b.Messages[b.handled]) {
+			if callerIsFenced() {
+				panic(fencedTurn{})
+			}
+			if !yield(b.Messages[at]) {
 				return
 			}
-			b.handled++
 		}
 	}
 }
 
 // unhandled returns a copy of what All has not passed.
 func (b Batch) unhandled() Batch {
-	return BatchOf(append([]any(nil), b.Messages[b.handled:]...)...)
+	return BatchOf(append([]any(nil), b.Messages[b.handled.Load():]...)...)
 }
 
 // handleBatch delivers queued messages as one Batch, up to the batch limit or to a poison message. It unwraps
@@ -362,7 +375,8 @@ func (m *mailbox) handleBatch() {
 	if end == start {
 		return
 	}
-	b.Messages, b.handled = m.current[start:end:end], 0
+	b.Messages = m.current[start:end:end]
+	b.handled.Store(0)
 	m.invoker.InvokeUserMessage(Batch{b})
 	m.endBatch()
 }

@@ -17,6 +17,7 @@ type metrics struct {
 	refused     *prometheus.CounterVec
 	deadLetters *prometheus.CounterVec
 	slow        *prometheus.CounterVec
+	hangs       *prometheus.CounterVec
 
 	mu    sync.RWMutex
 	kinds map[string]*kind
@@ -29,6 +30,7 @@ type kind struct {
 	refused     prometheus.Counter
 	deadLetters prometheus.Counter
 	slow        prometheus.Counter
+	hangs       prometheus.Counter
 	labels      context.Context // pprof labels that attribute CPU time to the kind
 }
 
@@ -46,6 +48,8 @@ func newMetrics(registerer prometheus.Registerer) *metrics {
 			"Messages to actors that were gone, by kind; requests are counted as refused."),
 		slow: counter("chronik_actor_slow_total",
 			"Messages that took an actor longer than limits.hold_time, by kind."),
+		hangs: counter("chronik_actor_hangs_total",
+			"Actors that made no progress for limits.hang_time, by kind."),
 		kinds: make(map[string]*kind),
 	}
 	m.live = Registered(registerer, m.live)
@@ -53,6 +57,7 @@ func newMetrics(registerer prometheus.Registerer) *metrics {
 	m.refused = Registered(registerer, m.refused)
 	m.deadLetters = Registered(registerer, m.deadLetters)
 	m.slow = Registered(registerer, m.slow)
+	m.hangs = Registered(registerer, m.hangs)
 	return m
 }
 
@@ -94,6 +99,7 @@ func (m *metrics) kind(name string) *kind {
 			refused:     m.refused.WithLabelValues(name),
 			deadLetters: m.deadLetters.WithLabelValues(name),
 			slow:        m.slow.WithLabelValues(name),
+			hangs:       m.hangs.WithLabelValues(name),
 			labels:      pprof.WithLabels(context.Background(), pprof.Labels("actor", name)),
 		}
 		m.kinds[name] = k

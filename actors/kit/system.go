@@ -39,6 +39,9 @@ type SystemConfig struct {
 	// SlowAfter is the handling time above which a message is logged and counted as slow. Zero disables the
 	// check, and so does setting Dispatcher.
 	SlowAfter time.Duration
+	// HangAfter is the handling time above which an actor with a HangPolicy hangs. Zero disables the policies.
+	// A Dispatcher must then not run turns inside Schedule.
+	HangAfter time.Duration
 	// ShutdownTimeout is how long Shutdown waits for the actors to stop. The default is 30 s.
 	ShutdownTimeout time.Duration
 }
@@ -62,6 +65,12 @@ type System struct {
 	onFailure       func(who Address, reason any)
 	hooks           *hooks // nil without Trace and Faults
 	watchdog        *watchdog
+	progressClock   Clock
+	hangAfter       time.Duration
+	fencing         sync.Mutex // is held while a cell is taken from its turn
+	fencedTurns     atomic.Int32
+	diskSlow        atomic.Bool
+	failures        failureList
 	shutdownTimeout time.Duration
 	spawned         atomic.Uint64
 	closing         atomic.Bool
@@ -91,7 +100,7 @@ func Attach(actors *actor.ActorSystem, config SystemConfig) *System {
 	s := &System{
 		actors: actors, log: config.Logger, metrics: newMetrics(config.Metrics), clock: config.Clock,
 		dispatcher: config.Dispatcher, onFailure: config.OnFailure, hooks: newHooks(&config),
-		shutdownTimeout: config.ShutdownTimeout,
+		shutdownTimeout: config.ShutdownTimeout, hangAfter: config.HangAfter,
 	}
 	if config.Name != "" {
 		s.log = s.log.With().Str("system", config.Name).Logger()
@@ -100,13 +109,12 @@ func Attach(actors *actor.ActorSystem, config SystemConfig) *System {
 	if s.clock == nil {
 		s.clock = RealClock{}
 	}
-	if s.dispatcher == nil {
-		own := &workers{}
-		if config.SlowAfter > 0 {
-			s.watchdog = newWatchdog(s, own, config.SlowAfter)
-			own.watchdog = s.watchdog
-		}
-		s.dispatcher = own
+	s.progressClock = s.clock
+	if own := (&workers{}); s.dispatcher == nil {
+		s.dispatcher, s.progressClock = own, RealClock{}
+		s.watchdog = newWatchdog(s, own, config.SlowAfter)
+	} else if s.watchdog = newWatchdog(s, own, 0); s.watchdog != nil {
+		s.dispatcher = watchedDispatcher{s.dispatcher, own}
 	}
 	if s.shutdownTimeout == 0 {
 		s.shutdownTimeout = defaultShutdownTimeout

@@ -90,6 +90,7 @@ func (c *cell) start(d, every time.Duration, message any) Timer {
 	if message == nil {
 		panic("BUG: got a nil message for a timer, want a value")
 	}
+	defer c.release(c.hold())
 	t := &timer{cell: c, message: message, every: every}
 	if c.phase >= stopping {
 		return t // it would never go off
@@ -119,6 +120,7 @@ func (t *timer) unwrap() any {
 
 // Stop implements Timer.
 func (t *timer) Stop() bool {
+	defer t.cell.release(t.cell.hold())
 	if !t.running {
 		return false
 	}
@@ -153,5 +155,8 @@ func (t *timer) unlink() {
 func (c *cell) stopTimers() {
 	for c.timers != nil {
 		c.timers.Stop()
+	}
+	if c.wait != nil && c.wait.timer != nil {
+		c.wait.timer.Stop()
 	}
 }

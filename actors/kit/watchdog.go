@@ -1,7 +1,12 @@
 package kit
 
 import (
+	"cmp"
 	"reflect"
+	"runtime"
+	"slices"
+	"strconv"
+	"strings"
 	"sync/atomic"
 	"time"
 )
@@ -48,33 +53,61 @@ func (h *currentMessage) holding() string {
 
 // watchdog periodically checks the running actors. It has no timer while all actors are idle.
 type watchdog struct {
-	tick    atomic.Uint64
-	system  *System
-	workers *workers
-	every   time.Duration
+	tick      atomic.Uint64
+	long      atomic.Pointer[[]LongTurn]
+	behind    atomic.Bool // Turns are queued, or a turn that callers wait for is long but not hung.
+	system    *System
+	workers   *workers
+	every     time.Duration
+	slowAfter time.Duration // 0: slow turns are not logged
 
 	// Under the lock of the workers.
 	timer   Timer // nil while no worker is busy
 	stopped bool
 }
 
-// observation is what the watchdog has seen of a worker's turn.
+const (
+	// hangCheckEvery is the longest interval between two checks of a system with SystemConfig.HangAfter.
+	hangCheckEvery = 125 * time.Millisecond
+	// longAfter is the least LongTurn.For.
+	longAfter = 2 * hangCheckEvery
+	// workFactor and syscallFactor extend the limit of a turn; see HangPolicy.
+	workFactor, syscallFactor = 15, 2
+)
+
+// observation is what the watchdog has seen of a worker's message. Only the watchdog uses it.
 type observation struct {
-	number uint64 // of the turn
-	first  uint64 // tick at which it was seen first
-	told   uint64 // tick of the message that was reported, plus one; 0: none
+	number   uint64 // of the turn
+	noted    uint64 // currentMessage.tick
+	first    uint64 // the tick before the message was first seen
+	examined int    // how often the limit had passed when the stack was last read
+	slow     bool
+	hung     bool
+	fenced   bool
 }
 
-func newWatchdog(s *System, w *workers, after time.Duration) *watchdog {
-	d := &watchdog{system: s, workers: w, every: max(after/checksPerLimit, time.Millisecond)}
+// newWatchdog returns nil if there is nothing to check.
+func newWatchdog(s *System, w *workers, slowAfter time.Duration) *watchdog {
+	if slowAfter <= 0 && s.hangAfter <= 0 {
+		return nil
+	}
+	d := &watchdog{system: s, workers: w, every: max(slowAfter/checksPerLimit, time.Millisecond)}
+	if slowAfter > 0 {
+		d.slowAfter = d.every * checksPerLimit
+	}
+	if s.hangAfter > 0 && (slowAfter <= 0 || d.every > hangCheckEvery) {
+		d.every = hangCheckEvery
+	}
 	d.tick.Store(1)
+	d.long.Store(new([]LongTurn))
+	w.watchdog = d
 	return d
 }
 
 // wake starts the ticks. The lock is held.
 func (d *watchdog) wake() {
 	if d.timer == nil && !d.stopped {
-		d.timer = d.system.clock.AfterFunc(d.every, d.check)
+		d.timer = d.system.progressClock.AfterFunc(d.every, d.check)
 	}
 }
 
@@ -85,48 +118,148 @@ func (d *watchdog) stop() {
 	}
 }
 
-// slow is an actor that holds a message for too long.
-type slow struct {
-	cell *cell
-	kind string
-	held time.Duration
+// runningTurn is a turn as one check has found it.
+type runningTurn struct {
+	*observation
+	cell      *cell
+	goroutine int64
+	message   string
+	held      time.Duration
 }
 
+// check is one tick. It logs after it has scheduled the next one, since the log may be what hangs.
 func (d *watchdog) check() {
-	for _, one := range d.find(d.tick.Add(1)) {
-		one.cell.kind.slow.Inc()
-		one.cell.log.Warn().Str("actor", one.cell.path()).Str("holding", one.kind).Dur("for", one.held).
-			Int("waiting", one.cell.mailbox.UserMessageCount()).Msg("actor is slow to handle a message")
+	turns, behind := d.running(d.tick.Add(1))
+	var long []LongTurn
+	var lines []func()
+	stacks := new(stackDump)
+	for _, t := range turns {
+		c := t.cell
+		if d.slowAfter > 0 && t.held >= d.slowAfter && !t.slow {
+			t.slow = true
+			c.kind.slow.Inc()
+			lines = append(lines, t.logSlow)
+		}
+		if c.hang.Then == 0 || t.held < longAfter {
+			continue
+		}
+		if stack := d.examine(t, stacks); stack != "" {
+			lines = append(lines, func() { t.logHang(stack) })
+		}
+		if d.maybeFence(t); !t.fenced || c.hang.Then != Replace {
+			behind = behind || c.hang.Affects != NoCaller && !t.hung
+			long = append(long, LongTurn{c.path(), kindOf(c.name()), c.hang, t.message, t.held, t.hung})
+		}
+	}
+	d.long.Store(&long)
+	d.behind.Store(behind)
+	if len(turns) > 0 {
+		runtime.Gosched() // Without free CPUs, a tick lasts until the waiting goroutines have run.
+	}
+	d.workers.mu.Lock()
+	if d.timer = nil; behind || len(long) > 0 || d.anyBusy() {
+		d.wake()
+	}
+	d.workers.mu.Unlock()
+	for _, log := range lines {
+		log()
 	}
 }
 
-// find returns the actors that hold a message for too long and were not found before. It counts from where
-// the turn was first seen, too: an actor that has just begun a turn after a long rest has noted nothing yet.
-func (d *watchdog) find(now uint64) (found []slow) {
+func (t runningTurn) logSlow() {
+	t.cell.log.Warn().Str("actor", t.cell.path()).Str("holding", t.message).Dur("for", t.held).
+		Int("waiting", t.cell.mailbox.UserMessageCount()).Msg("actor is slow to handle a message")
+}
+
+func (t runningTurn) logHang(stack string) {
+	t.cell.log.Error().Str("actor", t.cell.path()).Str("holding", t.message).Dur("for", t.held).
+		Str("stack", stack).Msg("actor hangs")
+}
+
+// watched returns the actor whose turn the worker runs, unless that actor has been replaced. The lock is held.
+func (w *worker) watched() *cell {
+	c := w.who.cell()
+	if c != nil && w.seen.number == w.number && w.seen.fenced && c.hang.Then == Replace {
+		return nil
+	}
+	return c
+}
+
+func (d *watchdog) anyBusy() bool {
+	for w := range d.workers.all {
+		if w.watched() != nil {
+			return true
+		}
+	}
+	return false
+}
+
+// running returns the running turns in the order of spawning, and whether others wait for a worker.
+func (d *watchdog) running(now uint64) (turns []runningTurn, queued bool) {
 	d.workers.mu.Lock()
 	defer d.workers.mu.Unlock()
-	busy := false
 	for w := range d.workers.all {
-		c := w.who.cell()
+		c := w.watched()
 		if c == nil {
 			continue
 		}
-		busy = true
-		if w.seen.number != w.number {
-			w.seen = observation{number: w.number, first: now}
+		if noted := c.currentMessage.tick.Load(); w.seen.number != w.number || w.seen.noted != noted {
+			w.seen = observation{number: w.number, noted: noted, first: now - 1}
 		}
-		noted := c.currentMessage.tick.Load()
-		since := now - max(noted, w.seen.first-1)
-		if since >= checksPerLimit && w.seen.told != noted+1 {
-			w.seen.told = noted + 1
-			found = append(found, slow{c, c.currentMessage.holding(), time.Duration(since) * d.every})
+		held := time.Duration(now-w.seen.first) * d.every
+		turns = append(turns, runningTurn{&w.seen, c, w.goroutine.Load(), c.currentMessage.holding(), held})
+	}
+	slices.SortFunc(turns, func(a, b runningTurn) int { return cmp.Compare(a.cell.number, b.cell.number) })
+	return turns, !d.workers.waiting.empty()
+}
+
+// examine decides, each time that the limit has passed, whether a turn hangs. It then returns the stack.
+func (d *watchdog) examine(t runningTurn, stacks *stackDump) string {
+	limits := int(t.held / t.cell.hangLimit())
+	opensFiles := t.cell.hang.Disk && t.message == "kit.Started"
+	if t.hung || limits == t.examined || opensFiles && limits < workFactor {
+		return ""
+	}
+	t.examined = limits
+	stack := stacks.of(t.goroutine)
+	is := func(state string) bool { return strings.HasPrefix(stack, "["+state) }
+	works := stack == "" || is("running") || is("runnable") || is("preempted") || is("GC ")
+	if works && limits < workFactor || is("syscall") && limits < syscallFactor || t.hasAdvanced() {
+		return ""
+	}
+	t.hung = true
+	t.cell.kind.hangs.Inc()
+	return cmp.Or(stack, "unknown")
+}
+
+func (t runningTurn) hasAdvanced() bool { return t.cell.currentMessage.tick.Load() != t.noted }
+
+func (d *watchdog) maybeFence(t runningTurn) {
+	c := t.cell
+	if !t.hung || t.fenced || c.hang.Then == Report || c.hang.Disk && d.system.diskSlow.Load() {
+		return
+	}
+	if !t.hasAdvanced() && knowsGoroutines() {
+		t.fenced = c.fence(t.goroutine, &HangError{c.path(), "handling " + t.message, t.held})
+	}
+}
+
+// stackDump has the stacks of all goroutines. Taking them stops the world, so one check does it at most once.
+type stackDump struct{ text string }
+
+const maxStackDump = 256 << 20
+
+// of returns the state of a goroutine in brackets and its stack, or "" if the dump lacks it.
+func (d *stackDump) of(goroutine int64) string {
+	for size := min(runtime.NumGoroutine()<<11, maxStackDump); d.text == ""; size *= 2 {
+		buffer := make([]byte, size)
+		if n := runtime.Stack(buffer, true); n < size || size >= maxStackDump {
+			d.text = string(buffer[:n])
 		}
 	}
-	d.timer = nil
-	if busy && !d.stopped {
-		d.timer = d.system.clock.AfterFunc(d.every, d.check)
-	}
-	return found
+	_, stack, _ := strings.Cut(d.text, "\ngoroutine "+strconv.FormatInt(goroutine, 10)+" ")
+	stack, _, _ = strings.Cut(stack, "\n\n")
+	return stack[max(strings.IndexByte(stack, '['), 0):]
 }
 
 // working returns the cells whose turn it is, and for how many ticks each has held its message.
