@@ -20,8 +20,9 @@
 //	Receives  Start, Stop, Describe, Subscribe, SetPeers, Resign (anybody), Deliver, server.Bound,
 //	          link.Greeted, link.Noticed (server), link.Up, link.Down, link.Refused (links), group.Awake
 //	          (groups), catchup.Enter, catchup.Leave (catchups), walactor.Appended (wal), rebuild,
-//	          restartNetworkChild, checkShutdown, tick (itself)
+//	          restartNetworkChild, checkShutdown, tick (itself), health.Changed (the monitor)
 //	Sends     Started, Stopped, Described, Resigned (callers), Offline (Spec.Events), group.Step, group.Tick,
+//	          group.HealthChanged,
 //	          group.NodeChanged, group.ReplicaLost, group.Resign (groups), walactor.Append with a tombstone
 //	          (wal), catchup.Admitted (catchups), link.Dial, link.SetAddress, link.Leaving, link.Notice
 //	          (links), and DataLost and the events of links to its subscribers

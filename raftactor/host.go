@@ -15,6 +15,7 @@ import (
 	"github.com/chronik-go/chronik/internal/slogbridge"
 	"github.com/chronik-go/chronik/raftactor/catchup"
 	"github.com/chronik-go/chronik/raftactor/group"
+	"github.com/chronik-go/chronik/raftactor/health"
 	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/raftactor/link/server"
 	"github.com/chronik-go/chronik/raftactor/throttle"
@@ -36,6 +37,8 @@ type Config struct {
 	// InMaintenance reports whether a node is in maintenance, so that leaders avoid it when they transfer their
 	// leadership. It is called on any goroutine, and may be nil.
 	InMaintenance func(node int32) bool
+	// Health grades the nodes. It may be nil. The host must be sent health.Changed.
+	Health *health.Monitor
 	// TailBytes bounds what all groups together keep in memory for peers that lag; 0 stands for 256 MiB.
 	TailBytes int64
 	Lost      *OfflineReplicas // updated by the host; may be nil
@@ -155,6 +158,8 @@ func (h *host) Receive(c *kit.Context) {
 		h.onUp(m)
 	case link.Down:
 		h.onDown(c, m)
+	case health.Changed:
+		h.onHealthChanged(m)
 	case link.Refused:
 		h.tellAll(m)
 	case catchup.Enter:
@@ -212,7 +217,7 @@ func (h *host) spawn(c *kit.Context, u *unit) {
 		WAL: h.config.WAL, Janitor: h.config.Janitor, Links: h.links(), Status: u.status,
 		NodeOf: h.config.NodeOf, Alive: h.alive, Leaving: h.leaving, Fetch: h.fetch(), Pull: h.pull(),
 		Admission: c.Self(), Tails: h.tails, Wanted: u.wanted,
-		InMaintenance: h.config.InMaintenance, Successors: &h.successors,
+		InMaintenance: h.config.InMaintenance, Successors: &h.successors, Grade: h.config.Health.Grade,
 	})
 	spec.Log = &h.sampled
 	if h.wrap != nil {

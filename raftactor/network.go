@@ -14,6 +14,7 @@ import (
 	"github.com/chronik-go/chronik/raftactor/applier"
 	"github.com/chronik-go/chronik/raftactor/catchup"
 	"github.com/chronik-go/chronik/raftactor/group"
+	"github.com/chronik-go/chronik/raftactor/health"
 	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/raftactor/link/server"
 	"github.com/chronik-go/chronik/raftactor/throttle"
@@ -204,7 +205,7 @@ func (h *host) onUp(m link.Up) {
 	if h.network.greeted[m.Node] == m.Hello.Instance {
 		delete(h.network.greeted, m.Node)
 	}
-	h.nodeChanged(group.NodeChanged{Node: m.Node})
+	h.tellGroups(group.NodeChanged{Node: m.Node})
 	h.resendNotices(m.Node)
 	h.tellAll(m)
 }
@@ -213,12 +214,25 @@ func (h *host) onDown(c *kit.Context, m link.Down) {
 	h.config.Lost.forget(m.Node)
 	h.early.forget(m.Node, h.config.NodeOf)
 	h.maybeForget(c, m.Node)
-	h.nodeChanged(group.NodeChanged{Node: m.Node, Down: true})
+	h.tellGroups(group.NodeChanged{Node: m.Node, Down: true})
 	h.tellAll(m)
 }
 
-// nodeChanged tells the groups that have peers, and those of which that is not known yet.
-func (h *host) nodeChanged(m group.NodeChanged) {
+// onHealthChanged treats a peer whose own link to this node is down like one that this node cannot reach,
+// because Raft needs both directions.
+func (h *host) onHealthChanged(m health.Changed) {
+	for _, node := range m.After.Nodes {
+		if node.CannotDial != m.Before.Node(node.ID).CannotDial {
+			h.tellGroups(group.NodeChanged{Node: node.ID, Down: node.CannotDial})
+		}
+	}
+	if m.GradesDiffer() {
+		h.tellGroups(group.HealthChanged{})
+	}
+}
+
+// tellGroups tells the groups that have peers, and those of which that is not known yet.
+func (h *host) tellGroups(m any) {
 	for _, u := range kit.InOrder(h.units) {
 		if u.state == Running && (u.status.View().Peers > 0 || len(u.spec.Voters) != 1) {
 			u.address.Tell(m)
@@ -321,7 +335,8 @@ func (h *host) alive(node int32) bool {
 	if h.config.test != nil {
 		return h.config.test.alive(node)
 	}
-	return h.config.Network == nil || h.config.Network.Peers.Alive(node)
+	return h.config.Network == nil ||
+		h.config.Network.Peers.Alive(node) && !h.config.Health.View().Node(node).CannotDial
 }
 
 // leaving reports whether a node has announced its controlled shutdown.

@@ -146,9 +146,10 @@ func (s *storage) onStarted(c *kit.Context) {
 	groups := log.Groups()
 	c.Log().Info().Str("directory", s.config.Dir).Int("groups", len(groups)).
 		Int64("log", log.Stats().LiveBytes).Dur("took", c.Now().Sub(begun)).Msg("data directory is open")
+	latency := new(walactor.Latency)
 	s.wal = c.Spawn(nameWAL, walactor.Spec(walactor.Config{
 		Log: s.childLog(c, nameWAL), WAL: log, Metrics: s.config.Metrics,
-		SlowSync: s.config.SlowSync,
+		SlowSync: s.config.SlowSync, Latency: latency,
 	}))
 	s.supervise(c, nameJanitor, janitor.Spec(janitor.Config{
 		Log:             s.childLog(c, nameJanitor),
@@ -162,6 +163,7 @@ func (s *storage) onStarted(c *kit.Context) {
 	c.Every(flushPeersInterval, flushPeers{})
 	c.Parent().Tell(Opened{
 		Dir: s.dir, WAL: s.wal, Janitor: c.Self(), Space: s.space, Shared: s.shared, Groups: groups,
+		Latency: latency,
 	})
 }
 

@@ -6,6 +6,7 @@ import (
 	"github.com/chronik-go/chronik/storage/janitor"
 	"github.com/chronik-go/chronik/storage/partitionlog"
 	"github.com/chronik-go/chronik/storage/wal"
+	"github.com/chronik-go/chronik/storage/walactor"
 )
 
 // Opened tells the parent that the data directory is ready.
@@ -15,6 +16,7 @@ type Opened struct {
 	Janitor kit.Address          // takes janitor.Register, Unregister and CheckpointNow
 	Space   *janitor.Space       // whether there is space, for anybody to read
 	Shared  *partitionlog.Shared // for the logs of the partitions
+	Latency *walactor.Latency    // of the appends to the WAL
 	Groups  []wal.GroupID        // groups that the log knows, ascending
 }
 

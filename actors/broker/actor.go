@@ -19,6 +19,7 @@ import (
 	registryserver "github.com/chronik-go/chronik/actors/ops/registry/server"
 	"github.com/chronik-go/chronik/actors/partition/replicamanager"
 	"github.com/chronik-go/chronik/raftactor"
+	"github.com/chronik-go/chronik/raftactor/health"
 	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/raftactor/link/server"
 	"github.com/chronik-go/chronik/storage"
@@ -57,7 +58,6 @@ func (e notServing) Unwrap() error { return kit.ErrStopped }
 type Actor struct {
 	node     *resources
 	children children
-	fail     func(error) // tells the owner of the node that it has to stop
 	phase    phase
 	err      error
 	raftDown bool // the Raft host has failed and has not terminated yet
@@ -111,11 +111,12 @@ func spec(system *kit.System, options Options, fail func(error), configErr error
 	return kit.Spec{
 		New: func() kit.Actor {
 			return &Actor{
-				node: newResources(system, options), fail: fail, err: configErr,
+				node: newResources(system, options, fail), err: configErr,
 				application: clientActors{options: options.Producer},
 			}
 		},
-		Log: &options.Log,
+		Log:  &options.Log,
+		Hang: kit.HangPolicy{Then: kit.Report, Affects: kit.AllCallers, Disk: true},
 	}
 }
 
@@ -128,6 +129,8 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.onStorageOpened(c, m)
 	case storage.Failed:
 		a.onFatal(c, m.Err)
+	case *health.RestartError:
+		a.onFatal(c, m)
 	case listener.Bound:
 		a.onBound(c, m)
 	case admin.Opened:
@@ -210,6 +213,7 @@ func (a *Actor) onStorageOpened(c *kit.Context, m storage.Opened) {
 		a.onFatal(c, err)
 		return
 	}
+	a.node.health.Start()
 	a.start(c, afterStorage)
 }
 
@@ -399,7 +403,7 @@ func (a *Actor) onFatal(c *kit.Context, err error) {
 	if a.node.changer.Lingers(c.Now()) {
 		c.After(changes.LingerTime, lingered{})
 	} else {
-		a.fail(err)
+		a.node.fail(err)
 	}
 	a.resumeDialing(c)
 	a.application.abort(c)

@@ -142,6 +142,7 @@ func (a *Actor) describeChildren() children {
 func (a *Actor) services() map[link.Service]kit.Address {
 	services := map[link.Service]kit.Address{
 		link.ServiceSettings: policyactor.Service(a.node.policy, a.node.current),
+		link.ServiceHealth:   a.node.health.Service(),
 	}
 	for _, child := range a.children {
 		if child.service != 0 {

@@ -45,7 +45,7 @@ func (r *resources) joinNetwork() error {
 		Secret: known,
 		Queue:  int64(settings.Limits.PeerQueue), Silence: settings.Limits.PeerSilence,
 		TLS: r.security.peer, Past: r.storage.Dir, Metrics: r.options.registry, Dial: r.options.dial(),
-		Transport: r.options.Transport,
+		Transport: r.options.Transport, Health: r.health.Beat,
 	})
 	return nil
 }

@@ -42,7 +42,7 @@ func (a *Actor) receiveShutdown(c *kit.Context) {
 	case janitor.CheckpointsMade:
 		a.onCheckpointsMade(c, m)
 	case lingered:
-		a.fail(a.err)
+		a.node.fail(a.err)
 	case shutdownExpired:
 		a.onShutdownExpired(c)
 	}

@@ -224,6 +224,7 @@ func (o *Options) system() kit.SystemConfig {
 		Logger: o.Log, Metrics: o.registry, Trace: o.Trace, Faults: o.Faults, Clock: o.Clock,
 		FormerPackages: formerNames,
 		SlowAfter:      max(o.Config.Limits.HoldTime, 0), // unlimited is below 0
+		HangAfter:      o.Config.Limits.HangTime,
 	}
 }
 

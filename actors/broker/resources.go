@@ -30,6 +30,7 @@ import (
 	"github.com/chronik-go/chronik/actors/request/telemetry"
 	"github.com/chronik-go/chronik/internal/pemfile"
 	"github.com/chronik-go/chronik/raftactor"
+	"github.com/chronik-go/chronik/raftactor/health"
 	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/storage"
 	"github.com/chronik-go/chronik/storage/partitionlog"
@@ -65,6 +66,8 @@ type resources struct {
 	security  *security
 	policy    *policy.View
 	peers     *link.Peers // nil on a standalone node
+	health    *health.Monitor
+	fail      func(error) // tells the owner of the node that it has to stop; any goroutine may call it
 	handles   *partition.Options
 	remote    *remote // nil: the node has no bucket
 	groups    *groupactor.Metrics
@@ -82,9 +85,9 @@ type resources struct {
 	unexport func()        // removes the metrics from the host's registry; nil if they are not in it
 }
 
-func newResources(system *kit.System, options Options) *resources {
+func newResources(system *kit.System, options Options, fail func(error)) *resources {
 	r := &resources{
-		system: system, options: options,
+		system: system, options: options, fail: onlyOnce(fail),
 		current: metadata.NewCurrent(), table: partition.NewTable(), leaders: partition.NewLeaders(),
 		loaded: map[string]*coordinatorkit.Loaded{image.OffsetsTopic: {}, image.TransactionsTopic: {}},
 		lost:   new(raftactor.OfflineReplicas), listeners: newKafkaListeners(&options.Config),
@@ -112,6 +115,7 @@ func (r *resources) prepare(c *kit.Context) (err error) {
 	r.boundMemory(c)
 	settings := r.options.Config
 	r.security = newSecurity(r.options.registry)
+	r.health = r.newMonitor()
 	if err := r.joinNetwork(); err != nil {
 		return err
 	}
@@ -151,6 +155,7 @@ func (r *resources) prepare(c *kit.Context) (err error) {
 		Peers: r.peers, Janitor: r.storage.Janitor, Metrics: r.options.registry, Log: r.options.Log,
 	})
 	r.report.Peers, r.report.Space, r.report.Logs = r.peers, r.storage.Space, r.storage.Shared
+	r.report.Health = r.health
 	budget := kit.NewBudget(int64(settings.Limits.RequestMemory))
 	sessions := fetch.NewSessions(int(settings.Limits.FetchSessions), kit.Random.Uint32())
 	sessions.Keep(r.memory.cache)
@@ -295,6 +300,7 @@ func (r *resources) export(c *kit.Context) {
 
 // release closes what would outlive the node. It is idempotent.
 func (r *resources) release() {
+	r.health.Stop()
 	if r.unexport != nil {
 		r.unexport()
 		r.unexport = nil

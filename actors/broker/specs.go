@@ -50,7 +50,7 @@ func (r *resources) storageSpec() kit.Spec {
 func (r *resources) raftSpec(services map[link.Service]kit.Address) kit.Spec {
 	current := r.current
 	return raftactor.HostSpec(raftactor.Config{
-		WAL: r.storage.WAL, Janitor: r.storage.Janitor, Log: r.options.Log,
+		WAL: r.storage.WAL, Janitor: r.storage.Janitor, Log: r.options.Log, Health: r.health,
 		NodeOf:  func(replica uint64) int32 { return image.ReplicaID(replica).Broker() },
 		Network: r.network(services), Lost: r.lost, TailBytes: min(maxTailBytes, r.memory.cache),
 		InMaintenance: func(node int32) bool { return current.Image().AvoidsLeading(node) },
@@ -128,6 +128,7 @@ func (r *resources) partitionsSpec() kit.Spec {
 			return partition.ConfigOf(layers.WithPolicy(r.policy.State().Static))
 		},
 		Moved:             r.root,
+		Health:            r.health,
 		RetentionInterval: settings.Log.RetentionCheckInterval,
 		ProducerExpiration: func() time.Duration {
 			return time.Duration(configs().BrokerInt(kafka.ProducerExpiration)) * time.Millisecond

@@ -204,6 +204,8 @@ type Limits struct {
 	CatchupRate      Size          `toml:"catchup_rate" scope:"node" default:"512MiB" help:"total bytes per second that this node sends in snapshot transfers to replicas that are catching up"`
 	Catchups         int32         `toml:"catchups" scope:"node" default:"4" help:"maximum number of concurrent snapshot transfers; further ones wait"`
 	HoldTime         time.Duration `toml:"hold_time" scope:"node" default:"1s" help:"an actor that takes longer than this to handle one message is logged and counted in chronik_actor_slow_total; unlimited disables the check"`
+	HangTime         time.Duration `toml:"hang_time" scope:"node" default:"4s" help:"an actor that makes no progress for this long hangs: it is restarted, or its replica or node gives way to the others"`
+	ExitAfterHang    time.Duration `toml:"exit_after_hang" scope:"node" default:"1m" help:"a node exits, in order to be restarted, when a hang has lasted this long and the other nodes can do without it; unlimited keeps it running"`
 	DrainTime        time.Duration `toml:"drain_time" scope:"node" default:"15s" help:"time budget of a controlled shutdown, in which the node transfers its leaderships and finishes outstanding requests"`
 }
 

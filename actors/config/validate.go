@@ -14,6 +14,7 @@ var logLevels = []string{"trace", "debug", "info", "warn", "error"}
 
 // mayBeUnlimited lists the sizes and durations that accept Unlimited.
 var mayBeUnlimited = []string{
+	"limits.exit_after_hang",
 	"access.reauthenticate", "limits.hold_time", "limits.idle_time", "log.retention_bytes",
 	"log.retention_time", "log.segment_time", "reconciler.move_rate", "remote.backup_interval",
 	"remote.lag", "storage.place_bytes", "storage.sort_rate",
@@ -213,6 +214,8 @@ func (v validator) limits(c *Config) {
 	v.size("limits.fetch_bytes", l.FetchBytes, 1<<10, math.MaxInt32)
 	v.number("limits.fetch_sessions", int64(l.FetchSessions), 0, math.MaxInt32)
 	v.duration("limits.hold_time", l.HoldTime, 10*time.Millisecond)
+	v.duration("limits.hang_time", l.HangTime, time.Second)
+	v.duration("limits.exit_after_hang", l.ExitAfterHang, time.Second)
 	v.duration("limits.drain_time", l.DrainTime, 0)
 	v.size("limits.peer_queue", l.PeerQueue, smallestQueue, math.MaxInt64)
 	v.duration("limits.peer_silence", l.PeerSilence, minPeerSilence)

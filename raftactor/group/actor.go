@@ -9,6 +9,7 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/raftactor/applier"
 	"github.com/chronik-go/chronik/raftactor/catchup"
+	"github.com/chronik-go/chronik/raftactor/health"
 	"github.com/chronik-go/chronik/storage/janitor"
 	"github.com/chronik-go/chronik/storage/wal"
 	"github.com/chronik-go/chronik/storage/walactor"
@@ -46,6 +47,7 @@ type Config struct {
 	// InMaintenance and Successors guide leadership transfers; see CoreConfig.
 	InMaintenance func(node int32) bool
 	Successors    *RoundRobin
+	Grade         func(node int32) health.Grade // see CoreConfig
 	// Wanted holds the target membership, so that it survives a rebuild of the actor.
 	Wanted *atomic.Pointer[Want]
 }
@@ -176,6 +178,8 @@ func (a *Actor) tellCore(message any) {
 		a.core.Unreachable(m.Replica)
 	case ReplicaLost:
 		a.core.ReplicaLost(m.Replica, m.Term)
+	case HealthChanged:
+		a.core.HealthChanged()
 	case Resign:
 		a.core.Resign()
 	case TellMembers:
@@ -286,7 +290,7 @@ func (a *Actor) start(c *kit.Context, state wal.State) {
 	core, err := NewCore(CoreConfig{
 		Group: a.config.Group, Replica: a.config.Replica, Incarnation: a.config.Incarnation, Log: log,
 		NodeOf: a.config.NodeOf, Alive: a.config.Alive, Leaving: a.config.Leaving,
-		InMaintenance: a.config.InMaintenance, Successors: a.config.Successors,
+		InMaintenance: a.config.InMaintenance, Successors: a.config.Successors, Grade: a.config.Grade,
 		Want: a.config.Wanted.Load(), Prompt: a.config.Prompt, Tails: a.config.Tails, Refuses: a.config.Refuses,
 	}, state)
 	if err != nil {
@@ -359,7 +363,9 @@ func (a *Actor) perform(c *kit.Context) {
 // it is sent, so after a panic effects holds exactly those that are still unanswered.
 func (a *Actor) carryOut(c *kit.Context, effects *Effects) {
 	for _, one := range effects.Appends {
-		a.config.WAL.Tell(walactor.Append{Update: one.Update, ReplyTo: c.Self(), Token: one.Token})
+		a.config.WAL.Tell(walactor.Append{
+			Update: one.Update, ReplyTo: c.Self(), Token: one.Token, Sent: c.System().ProgressClock().Now(),
+		})
 	}
 	if len(effects.Send) > 0 {
 		a.config.Links.Tell(Send{Group: a.config.Group, Messages: slices.Clone(effects.Send), From: c.Self()})

@@ -8,6 +8,7 @@ import (
 
 	"github.com/chronik-go/chronik/raftactor/applier"
 	"github.com/chronik-go/chronik/raftactor/group/internal/logtail"
+	"github.com/chronik-go/chronik/raftactor/health"
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
@@ -28,6 +29,8 @@ type CoreConfig struct {
 	// InMaintenance reports whether a node is in maintenance, so that leadership is transferred to it only as
 	// a last resort. It may be nil.
 	InMaintenance func(node int32) bool
+	// Grade returns the health of a node; see health.go. It may be nil.
+	Grade func(node int32) health.Grade
 	// Successors spreads the leadership transfers of the node's groups. It may be nil.
 	Successors *RoundRobin
 	// Want is the target membership, if it is known at the start.
@@ -91,6 +94,7 @@ type Core struct {
 	leaving          func(node int32) bool
 	inMaintenance    func(node int32) bool
 	successors       *RoundRobin
+	health           memberHealth
 	election         election
 	want             wanted
 	isr              isr
@@ -195,6 +199,8 @@ func (c *Core) complete(config CoreConfig) {
 	if config.Want != nil {
 		c.want.Want, c.want.open = *config.Want, true
 	}
+	c.health.grade = config.Grade
+	c.health.ignored = c.stalledMembers()
 	c.lowDisk.refuses = config.Refuses
 	c.tail.SetBudget(config.Tails)
 	c.tail.SnapshotFunc = c.snapshot
@@ -226,6 +232,7 @@ func (c *Core) Tick() {
 	c.tickElection()
 	c.tickBlocked()
 	c.tickTransfer()
+	c.tickHealth()
 	c.tickMembers()
 	c.tickSnapshotTransfer()
 	c.tickLowDisk()
@@ -235,7 +242,7 @@ func (c *Core) Tick() {
 // which is safe because the network may drop any message.
 func (c *Core) Step(m *raftpb.Message) {
 	if m.GetTo() != c.replica || m.GetFrom() == c.replica || !fromPeer(m.GetType()) ||
-		!c.offlineReplicas.accept(m) {
+		c.ignores(m) || !c.offlineReplicas.accept(m) {
 		return
 	}
 	if !isHeartbeat(m.GetType()) && (c.leading || m.GetType() != raftpb.MsgAppResp) { // see wakeLeader

@@ -18,7 +18,8 @@
 //	Mailbox   batched: all proposals that wait enter raft as one message
 //	Blocks    never
 //	Receives  Propose, Want, Transfer, DescribeMembers, DescribeReplica, TellMembers (anybody), Step,
-//	          Unreachable (links), Tick, NodeChanged, ReplicaLost, Resign (host), walactor.Loaded,
+//	          Unreachable (links), Tick, NodeChanged, ReplicaLost, HealthChanged, Resign (host),
+//	          walactor.Loaded,
 //	          walactor.Appended (wal), applier.Applied (applier), catchup.Done
 //	          (catchup), janitor.Capture, janitor.Checkpointed (janitor), applier.OpenSnapshot (host; these
 //	          three are passed on to the applier)
@@ -47,6 +48,7 @@
 //	election.go, role.go            which replica campaigns when; role changes and quiescence
 //	leadership_transfer.go          leadership transfer, also for controlled shutdown
 //	successor.go                    the choice of the next leader, evenly across groups
+//	health.go                       leaders on unhealthy nodes transfer their leadership, or are voted out
 //	isr.go, min_isr.go              ISR shrinking and expansion; min.insync.replicas
 //	offline_replicas.go             replicas that have failed on a node that is still up
 //	membership.go                   the target membership, and how changes are proposed and made durable

@@ -77,6 +77,7 @@ func (c *Core) linkChanged(node int32, up bool) {
 			c.replicaChanged(id, up)
 		}
 	}
+	c.updateIgnored()
 }
 
 func (c *Core) replicaChanged(id uint64, up bool) {

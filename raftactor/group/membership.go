@@ -88,6 +88,11 @@ func (m *members) quorum(has func(replica uint64) bool) bool {
 
 // reachable reports whether messages to a replica have a chance to arrive.
 func (c *Core) reachable(replica uint64) bool {
+	return c.connected(replica) && !slices.Contains(c.health.ignored, replica)
+}
+
+// connected is like reachable, but includes the replicas of stalled nodes.
+func (c *Core) connected(replica uint64) bool {
 	_, gone := c.offlineReplicas[replica]
 	return replica == c.replica || !gone && c.alive(c.nodeOf(replica))
 }

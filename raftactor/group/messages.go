@@ -183,6 +183,9 @@ type ReplicaLost struct {
 	Term    uint64 // the last term that the replica knew
 }
 
+// HealthChanged reports that CoreConfig.Grade has changed for a node.
+type HealthChanged struct{}
+
 // Resign tells a replica that its node is in controlled shutdown; see Core.Resign.
 type Resign struct{}
 

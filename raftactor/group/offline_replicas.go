@@ -20,6 +20,7 @@ func (c *Core) ReplicaLost(replica, term uint64) {
 	}
 	c.offlineReplicas[replica] = term
 	c.replicaChanged(replica, false)
+	c.updateIgnored()
 	if c.leading {
 		c.sendHeartbeat(replica)
 	}

@@ -95,6 +95,8 @@ func (c *Core) quiescent() bool {
 		return false
 	case !c.leading:
 		return !c.snapshotTransfer.running
+	case c.healthierReplica() != 0:
+		return false
 	case c.wants() && !slices.ContainsFunc(c.want.Voters, c.unreachable):
 		// A learner that is back may have missed the heartbeat, and would never wake the leader.
 		return false

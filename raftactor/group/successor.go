@@ -8,6 +8,8 @@ import (
 
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/tracker"
+
+	"github.com/chronik-go/chronik/raftactor/health"
 )
 
 // This file chooses the next leader of a group, so that the leaderships of one node spread evenly over the
@@ -68,9 +70,9 @@ func (c *Core) transferTarget(voters []uint64, allowed func(replica uint64) bool
 			candidates, match[id], longest = append(candidates, id), pr.Match, max(longest, pr.Match)
 		}
 	})
-	candidates = slices.DeleteFunc(candidates, func(id uint64) bool {
+	candidates = c.healthiest(slices.DeleteFunc(candidates, func(id uint64) bool {
 		return match[id]+maxSuccessorLag < longest || match[id] < min(longest, c.isr.recent)
-	})
+	}))
 	switch {
 	case len(candidates) == 0:
 		return 0
@@ -85,9 +87,11 @@ func (c *Core) eligible(replica uint64) bool {
 	return c.reachable(replica) && !c.leaving(c.nodeOf(replica))
 }
 
-// active reports whether a replica is eligible and its node is not in maintenance.
+// active reports whether a replica is eligible, its node is not in maintenance, and it could keep a
+// leadership as well as this replica.
 func (c *Core) active(replica uint64) bool {
-	return c.eligible(replica) && (c.inMaintenance == nil || !c.inMaintenance(c.nodeOf(replica)))
+	return c.eligible(replica) && (c.inMaintenance == nil || !c.inMaintenance(c.nodeOf(replica))) &&
+		c.gradeOf(replica) <= max(c.gradeOf(c.replica), health.OnProbation)
 }
 
 // campaignOrder returns the voters in the order in which they campaign: the preferred replica, and then the

@@ -32,6 +32,9 @@ type Options struct {
 	Past PositionTracker
 	// Transport, if not nil, replaces gRPC.
 	Transport Transport
+	// Health returns the body of a notice for ServiceHealth, which is sent with each ping. It is called on the
+	// goroutines that send the pings, and may be nil. Older versions ignore the notice.
+	Health func() []byte
 }
 
 // PositionTracker records the durable WAL positions of data directories. Peers exchange these to detect a
@@ -191,7 +194,7 @@ func (p *Peers) peer(node int32) *peer { return (*p.table.Load())[node] }
 
 // add makes the peer of a new link. A rebuilt link gets a new one.
 func (p *Peers) add(node int32, link kit.Address) *peer {
-	one := &peer{node: node, link: link}
+	one := &peer{node: node, link: link, health: p.options.Health}
 	one.phase.Store(Waiting)
 	p.change(func(table map[int32]*peer) { table[node] = one })
 	return one
@@ -221,6 +224,7 @@ func (p *Peers) change(change func(map[int32]*peer)) {
 type peer struct {
 	node    int32
 	link    kit.Address
+	health  func() []byte           // Options.Health
 	session atomic.Pointer[session] // nil while the link is down
 
 	phase     atomic.Value // Phase

@@ -1,6 +1,7 @@
 package link
 
 import (
+	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/raftactor/link/wire"
 )
 
@@ -23,19 +24,45 @@ const directPong = 50
 // if the link is down or a round-trip measurement is due; the caller then sends the pong at once.
 func (p *Peers) DeferPong(node int32, number uint64) bool {
 	one := p.peer(node)
-	if one == nil || one.session.Load() == nil || one.pings.Add(1)%directPong == 0 {
+	if one == nil || one.pings.Add(1)%directPong == 0 || one.session.Load() == nil {
 		return false
 	}
 	one.deferredPong.Store(number)
 	return true
 }
 
-// beat returns the items of one heartbeat: this node's WAL position if it has changed, a deferred pong, and a
-// ping.
+// beat returns the items of one heartbeat: this node's WAL position if it has changed, a deferred pong, its
+// health and a ping.
 func (p *peer) beat(s *session) []wire.Item {
 	items := s.positionUpdate()
 	if number := p.deferredPong.Swap(0); number != 0 {
 		items = append(items, wire.Item{Kind: wire.Pong, Number: number})
 	}
+	if p.health != nil {
+		items = append(items, wire.Item{Kind: wire.Notice, Service: uint8(ServiceHealth), Body: p.health()})
+	}
 	return append(items, s.ping())
+}
+
+// Contact describes both directions of the traffic with a peer.
+type Contact struct {
+	Node     int32
+	Up       bool   // The link from this node is up.
+	Instance uint64 // identifies the peer's process while the link is up
+	Answers  int64  // changes whenever the peer answers on that link
+	Pings    uint64 // changes whenever a ping arrives on the peer's own link
+}
+
+// Contacts describes all peers, in ascending order.
+func (p *Peers) Contacts() []Contact {
+	table := *p.table.Load()
+	contacts := make([]Contact, 0, len(table))
+	for node, peer := range kit.InOrder(table) {
+		contact := Contact{Node: node, Pings: peer.pings.Load()}
+		if s := peer.session.Load(); s != nil {
+			contact.Up, contact.Instance, contact.Answers = true, s.hello.Instance, s.failureDetector.last.Load()
+		}
+		contacts = append(contacts, contact)
+	}
+	return contacts
 }

@@ -32,7 +32,12 @@ type Config struct {
 	// SlowSync is the fsync latency above which the WAL writes the next frame while the last one syncs. The
 	// default is 500 µs. A negative value always overlaps them.
 	SlowSync time.Duration
+	Latency  *Latency // may be nil
 }
+
+// hangPolicy never fences, because a write cannot be taken back. Package health compares the wait with that
+// of the other nodes.
+var hangPolicy = kit.HangPolicy{Then: kit.Report, Affects: kit.AllCallers, Disk: true}
 
 // Spec says how to make the actor.
 func Spec(c Config) kit.Spec {
@@ -40,6 +45,7 @@ func Spec(c Config) kit.Spec {
 		New:     func() kit.Actor { return newActor(c) },
 		Mailbox: kit.Batched(maxMessages),
 		Log:     &c.Log,
+		Hang:    hangPolicy,
 	}
 }
 
@@ -47,6 +53,7 @@ func Spec(c Config) kit.Spec {
 type walActor struct {
 	wal     *wal.WAL
 	metrics *metrics
+	latency *Latency
 	stall   *stallWatch
 	failed  error // set once; nothing is written after it
 	busy    bool  // in a turn; still set in Stopped if the turn panicked
@@ -65,6 +72,7 @@ type walActor struct {
 func newActor(c Config) *walActor {
 	return &walActor{
 		wal:         c.WAL,
+		latency:     c.Latency,
 		metrics:     newMetrics(c.Metrics),
 		stall:       newStallWatch(c.Log),
 		inflight:    newInflightFrames(c.SlowSync),
@@ -205,6 +213,7 @@ func (a *walActor) ackDurable(c *kit.Context) {
 		a.inflight.refuse(a.failed)
 		return
 	}
+	a.noteLatency(c)
 	if a.inflight.ackDurable(a.wal.Durable()) {
 		a.afterCommit(c)
 	}

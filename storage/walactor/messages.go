@@ -2,6 +2,7 @@ package walactor
 
 import (
 	"errors"
+	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/storage/wal"
@@ -23,6 +24,8 @@ type Append struct {
 	// Generation is the generation of the group that captured the checkpoint; see Loaded. It matters only if
 	// Update.Compaction is set.
 	Generation uint64
+	// Sent is the time of kit.System.ProgressClock, if the append is to count in Latency.
+	Sent time.Time
 }
 
 // Refuse implements kit.Request.

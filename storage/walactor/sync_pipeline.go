@@ -215,7 +215,7 @@ type synced struct {
 func (synced) IsReply() {}
 
 func syncSpec(log zerolog.Logger) kit.Spec {
-	return kit.Spec{Log: &log, New: func() kit.Actor {
+	return kit.Spec{Log: &log, Hang: hangPolicy, New: func() kit.Actor {
 		stall := newStallWatch(log)
 		return kit.Func(func(c *kit.Context) {
 			switch m := c.Message().(type) {

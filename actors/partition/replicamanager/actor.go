@@ -12,6 +12,7 @@ import (
 	"github.com/chronik-go/chronik/actors/partition/cleaner"
 	"github.com/chronik-go/chronik/raftactor"
 	"github.com/chronik-go/chronik/raftactor/group"
+	"github.com/chronik-go/chronik/raftactor/health"
 	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/storage/wal"
 	"github.com/chronik-go/chronik/storage/walactor"
@@ -44,6 +45,7 @@ type Options struct {
 	// ProducerExpiration returns how long the state of an idle producer is kept
 	// (producer.id.expiration.ms). If it is nil, DefaultProducerExpiration applies.
 	ProducerExpiration func() time.Duration
+	Health             *health.Monitor // may be nil
 	// BalanceInterval is the time between two rounds of preferred leader election. Zero means
 	// DefaultBalanceInterval.
 	BalanceInterval time.Duration

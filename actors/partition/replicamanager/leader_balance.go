@@ -8,6 +8,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/raftactor/group"
+	"github.com/chronik-go/chronik/raftactor/health"
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
@@ -110,7 +111,8 @@ func (a *Actor) betterLeader(p image.Partition, replica *partition.Replica) (to 
 		node := image.ReplicaID(id).Broker()
 		return node != a.options.NodeID && l.HasInSync(node) && a.canLead(node) && !a.avoidsLeading(node)
 	}
-	if preferred := uint64(p.Preferred()); slices.Contains(members.Voters, preferred) && eligible(preferred) {
+	preferred, healthy := uint64(p.Preferred()), a.options.Health.Grade(p.Preferred().Broker()) == health.Healthy
+	if healthy && slices.Contains(members.Voters, preferred) && eligible(preferred) {
 		return preferred, true
 	}
 	return 0, a.avoidsLeading(a.options.NodeID) && slices.ContainsFunc(members.Voters, eligible)

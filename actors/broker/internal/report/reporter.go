@@ -18,6 +18,7 @@ import (
 	"github.com/chronik-go/chronik/actors/ops/backup"
 	"github.com/chronik-go/chronik/actors/ops/reconciler"
 	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/raftactor/health"
 	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/storage/janitor"
 	"github.com/chronik-go/chronik/storage/partitionlog"
@@ -33,6 +34,7 @@ type Sources struct {
 	Static  map[string]string // configs of the configuration file, by Kafka's names
 
 	Peers          *link.Peers // nil on a standalone node
+	Health         *health.Monitor
 	Policy         *policy.View
 	Space          *janitor.Space
 	Logs           *partitionlog.Shared

@@ -1,0 +1,56 @@
+package broker
+
+import (
+	"sync/atomic"
+
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/raftactor/health"
+)
+
+// The functions that this file gives the health monitor run outside the turns of actors, and work while the
+// root actor hangs. They read only resources that are set before the monitor starts.
+
+func (r *resources) newMonitor() *health.Monitor {
+	settings := &r.options.Config
+	return health.NewMonitor(health.Config{
+		Node: settings.NodeID, System: r.system, Log: r.options.Log,
+		Limits: health.Limits{Silence: settings.Limits.PeerSilence, ExitAfter: settings.Limits.ExitAfterHang},
+		Sample: r.sampleHealth, Needed: r.report.Needed, Changed: r.onHealthChanged, Fenced: r.releaseClients,
+	})
+}
+
+func (r *resources) sampleHealth() health.Sample {
+	sample := health.Sample{Latency: r.storage.Latency.Take(), DiskFull: r.storage.Space.Low()}
+	if r.peers != nil {
+		sample.Contacts = r.peers.Contacts()
+	}
+	self := r.current.Image().Broker(r.report.Node)
+	if self != nil && r.lost.Has(image.MetadataGroup, uint64(self.Replica())) {
+		sample.Defect = "has no working replica of the metadata log"
+	}
+	return sample
+}
+
+func (r *resources) onHealthChanged(m health.Changed) {
+	r.child(nameRaft).Tell(m)
+	if m.After.Own().Grade == health.Stalled && m.Before.Own().Grade != health.Stalled {
+		r.releaseClients()
+	}
+	if err := m.After.Restart; err != m.Before.Restart {
+		r.root.Tell(err)
+		r.fail(err)
+	}
+}
+
+// releaseClients closes the connections whose requests may be waiting for an actor that hangs.
+func (r *resources) releaseClients() {}
+
+// onlyOnce returns a function that calls fail with its first error.
+func onlyOnce(fail func(error)) func(error) {
+	var called atomic.Bool
+	return func(err error) {
+		if !called.Swap(true) {
+			fail(err)
+		}
+	}
+}

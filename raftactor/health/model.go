@@ -1,0 +1,167 @@
+package health
+
+import (
+	"slices"
+	"time"
+
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/raftactor/link"
+)
+
+// Limits are the settings of a node that decide on its health.
+type Limits struct {
+	Silence   time.Duration // A peer that is silent for this long is dead.
+	ExitAfter time.Duration // A hang of this length calls for a restart; 0 or less means never.
+}
+
+// Sample has the measurements of this node that do not come from its actor system.
+type Sample struct {
+	Contacts []link.Contact
+	Latency  time.Duration // of the WAL since the last sample; 0 if nothing was written
+	DiskFull bool
+	// Defect is a failure that keeps the node from serving, as a Cause.Text, or "".
+	Defect string
+}
+
+// input is all that one step of the model gets to know.
+type input struct {
+	Sample
+	elapsed  time.Duration // for how long the process has run since the last step
+	paused   time.Duration // for how long it has not
+	turns    []kit.LongTurn
+	failures []kit.Failure
+	fenced   int
+}
+
+// model is the state machine of a Monitor. It has no clock and no lock.
+type model struct {
+	node      int32
+	limits    Limits
+	needed    func(stalled bool) string // Config.Needed
+	now       time.Duration             // for how long the process has run
+	peers     []*peer
+	own       report
+	probation probation
+	restart   *RestartError
+
+	wait, diskWait        window
+	cutOffFor, hungFor    time.Duration
+	slowerThanPeers, slow trend
+	paused, restarted     event
+	kept                  event // the last result of needed
+	failures              []failure
+}
+
+// event is the last occurrence of something, with its description.
+type event struct {
+	at   time.Duration
+	text string // "" if it has not occurred
+}
+
+func (e event) within(now, period time.Duration) bool { return e.text != "" && now-e.at < period }
+
+// window has the largest value of each of the last seconds.
+type window struct {
+	values [3]time.Duration
+	second int
+}
+
+// add records a value, and returns the largest one of the last two to three seconds.
+func (w *window) add(now, value time.Duration) time.Duration {
+	for w.second < int(now/time.Second) {
+		w.second++
+		w.values[w.second%len(w.values)] = 0
+	}
+	slot := &w.values[w.second%len(w.values)]
+	*slot = max(*slot, value)
+	return w.largest()
+}
+
+func (w *window) largest() time.Duration { return slices.Max(w.values[:]) }
+
+// step advances the model, and updates the report of this node.
+func (m *model) step(in *input) {
+	m.now += in.elapsed
+	m.observeLinks(in.Contacts, in.elapsed)
+	m.own.Links = m.links()
+	causes := slices.DeleteFunc([]Cause{
+		m.hungDisk(in), m.hungActor(in), m.failingActor(in), m.cutOff(in), m.fullDisk(in), m.slowWrites(in),
+		m.brokenLink(), m.lastPause(in), m.lastRestart(),
+	}, func(c Cause) bool { return c.Kind == "" })
+	m.own.Grade, m.own.Causes = Healthy, nil
+	for _, cause := range causes {
+		m.own.Grade, m.own.Causes = max(m.own.Grade, cause.Grade), append(m.own.Causes, cause)
+	}
+	if m.probation.observe(m.now, m.own.Grade >= Impaired) > 0 {
+		m.own.Grade = max(m.own.Grade, OnProbation)
+	}
+	m.planRestart(in)
+}
+
+func (m *model) view() *View {
+	view := &View{Self: m.node, Nodes: make([]Node, 1, 1+len(m.peers)), Restart: m.restart}
+	view.Nodes[0] = Node{
+		ID: m.node, Reach: Linked, Grade: m.own.Grade, Causes: m.own.Causes,
+		Probation: m.probation.observe(m.now, m.probation.lapsing), Lapses: m.probation.lapses,
+	}
+	for _, p := range m.peers {
+		view.Nodes = append(view.Nodes, m.describe(p))
+	}
+	return view
+}
+
+// compare gives a cause its grade, if at least two peers and most of the running nodes are better.
+func (m *model) compare(cause Cause, grade Grade, isBetter func(*report) bool) Cause {
+	better, others := 0, 0
+	for _, p := range m.peers {
+		if p.reach == Linked && p.report != nil {
+			if others++; isBetter(p.report) {
+				better++
+			}
+		}
+	}
+	switch {
+	case better >= 2 && 2*better > others:
+		cause.Grade = grade
+	case len(m.peers) == 0:
+		cause.Tolerated = "it is the only node"
+	case others < 2:
+		cause.Tolerated = "too few other nodes could take over"
+	default:
+		cause.Tolerated = "the other nodes are no better"
+	}
+	return cause
+}
+
+// neededEvery limits the calls of Config.Needed, which looks at every partition.
+const neededEvery = 2 * time.Second
+
+// planRestart asks for a restart when a turn has hung for Limits.ExitAfter. That time starts anew while a
+// peer hangs too, so that no two nodes exit together.
+func (m *model) planRestart(in *input) {
+	at := slices.IndexFunc(m.own.Causes, func(c Cause) bool { return c.Kind == DiskHangs || c.Kind == ActorHangs })
+	hangs := slices.ContainsFunc(in.turns, func(t kit.LongTurn) bool { return t.Hung })
+	if at < 0 || !hangs && in.fenced < maxFencedTurns || m.limits.ExitAfter <= 0 {
+		m.hungFor = 0
+		return
+	}
+	cause := &m.own.Causes[at]
+	isBetter := func(r *report) bool { return !r.has(DiskHangs, ActorHangs) }
+	obstacle := m.compare(Cause{}, Stalled, isBetter).Tolerated
+	if slices.ContainsFunc(m.peers, func(p *peer) bool { return p.report != nil && !isBetter(p.report) }) {
+		obstacle = "another node hangs too"
+	}
+	if m.hungFor += in.elapsed; obstacle != "" {
+		m.hungFor = 0
+	} else if m.hungFor >= m.limits.ExitAfter && m.restart == nil {
+		if !m.kept.within(m.now, neededEvery) {
+			m.kept = event{m.now, m.needed(m.own.Grade == Stalled)}
+		}
+		if obstacle = m.kept.text; obstacle == "" {
+			m.restart = &RestartError{cause.Text}
+		}
+	}
+	if cause.Tolerated == "" {
+		cause.Tolerated = obstacle
+	}
+}
