@@ -53,7 +53,10 @@ type Config struct {
 // Spec says how to make the actor.
 func Spec(config Config) kit.Spec {
 	config = config.withDefaults()
-	return kit.Spec{New: func() kit.Actor { return newStorage(config) }, Log: &config.Log}
+	return kit.Spec{
+		New: func() kit.Actor { return newStorage(config) }, Log: &config.Log,
+		Hang: kit.HangPolicy{After: 15 * time.Second, Then: kit.Report, Disk: true},
+	}
 }
 
 // withDefaults fills in the defaults.
@@ -86,6 +89,7 @@ type restartable struct {
 	spec     kit.Spec
 	restarts kit.Restarts
 	wait     time.Duration // pause before it is rebuilt
+	timer    kit.Timer     // repeats, in case its message is lost
 }
 
 // storage is the actor.
@@ -127,6 +131,7 @@ func (s *storage) Receive(c *kit.Context) {
 	case kit.Terminated:
 		s.onTerminated(c, m)
 	case rebuild:
+		s.children[m.name].timer.Stop()
 		s.spawn(c, m.name)
 	case flushPeers:
 		s.dir.FlushPeers()
@@ -258,7 +263,7 @@ func (s *storage) onChildFailed(c *kit.Context, m kit.ChildFailed) {
 // onTerminated rebuilds a child, now that its name is free.
 func (s *storage) onTerminated(c *kit.Context, m kit.Terminated) {
 	if child := s.children[m.Who.Name()]; child != nil && !s.failed {
-		c.After(child.wait, rebuild{m.Who.Name()})
+		child.timer = c.Every(child.wait, rebuild{m.Who.Name()})
 	}
 }
 

@@ -31,7 +31,7 @@ func withEveryChild(o *Options) {
 func tableOfChildren() children {
 	system := kit.NewSystem(kit.SystemConfig{})
 	defer system.Shutdown()
-	return (&Actor{node: newResources(system, optionsFor(memoryDisk(), nil, "node"))}).describeChildren()
+	return (&Actor{node: newResources(system, optionsFor(memoryDisk(), nil, "node"), nil)}).describeChildren()
 }
 
 func (table children) names() (names []string) {

@@ -16,10 +16,12 @@ type BackgroundTasks struct {
 }
 
 // Go runs work on a new goroutine. When work returns, Go calls ended with its error and sends the result to
-// the actor. A panic in work is logged and converted to an error. End cancels the context of work.
+// the actor. A panic in work is logged and converted to an error. End cancels the context of work, and so
+// does the replacement of the actor.
 func (e *BackgroundTasks) Go(c *Context, work func(context.Context) error, ended func(error) any) {
 	if e.ctx == nil {
 		e.ctx, e.cancel = context.WithCancel(context.Background())
+		c.OnReplace(e.cancel)
 	}
 	ctx, self, log := e.ctx, c.Self(), *c.Log()
 	e.running.Go(func() {

@@ -23,7 +23,8 @@ type wait struct {
 	timer    Timer // nil while the actor waits for nothing
 	what     string
 	position uint64
-	checks   int // that have found the same position
+	since    time.Time // by the system's clock, which a test may hold still together with the actors' timers
+	checks   int       // that have found the same position
 }
 
 // checkWait is the system message for a check.
@@ -33,7 +34,7 @@ type checkWait struct{}
 func (c *cell) watchWait() {
 	w := c.wait
 	if w.what, w.position = w.waiter.Waiting(); w.what != "" {
-		w.checks = 0
+		w.checks, w.since = 0, c.system.Now()
 		c.scheduleWaitCheck()
 	}
 }
@@ -56,7 +57,7 @@ func (c *cell) onCheckWait() {
 	}
 	if c.system.diskSlow.Load() || c.system.watchdog.behind.Load() {
 		w.checks = min(w.checks, waitChecks/2) // The message gets some time after the delay has ended.
-	} else if w.checks++; w.checks == waitChecks {
+	} else if w.checks++; w.checks >= waitChecks && c.system.Now().Sub(w.since).Abs() >= c.hangLimit() {
 		c.kind.hangs.Inc()
 		panic(&HangError{Actor: c.path(), Doing: "waiting for " + w.what, For: c.hangLimit()})
 	}

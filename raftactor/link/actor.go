@@ -57,6 +57,8 @@ func Spec(config Config) kit.Spec {
 			}
 		},
 		Log: &config.Log,
+		// The link keeps the deadlines of all calls, so their callers would not survive its replacement.
+		Hang: kit.HangPolicy{Then: kit.Report, Affects: kit.AllCallers},
 	}
 }
 
@@ -67,6 +69,7 @@ type Actor struct {
 	first   bool   // the next attempt uses Config.Address instead
 	at      string // address of the current attempt or connection
 	peer    *peer
+	now     func() time.Time
 	backOff kit.Restarts
 	timer   kit.Timer // of the backoff
 
@@ -121,8 +124,19 @@ func (a *Actor) Receive(c *kit.Context) {
 
 func (a *Actor) onStarted(c *kit.Context) {
 	a.peer = a.config.Peers.add(a.config.Node, c.Self())
-	a.lost = c.Now()
+	a.lost, a.now = c.Now(), c.System().Now
 	a.dial(c)
+}
+
+// Waiting implements kit.Waiter. Each attempt and each backoff ends within a second.
+func (a *Actor) Waiting() (string, uint64) {
+	switch {
+	case a.session == nil && a.at != "", a.session != nil && a.session.over.Load():
+		return "its next attempt to connect", a.attempt
+	case a.calls.Len() > 0 && !a.now().Before(a.expiry):
+		return "the timeout of a call", uint64(a.expiry.UnixNano())
+	}
+	return "", 0
 }
 
 // dial cancels the current connection attempt and starts a new one.

@@ -72,6 +72,7 @@ func (d *dialer) serve(parent context.Context) error {
 		return err
 	}
 	defer leave()
+	defer s.over.Store(true)
 	d.to.Tell(opened{attempt: d.attempt, session: s})
 	r := &reader{session: s, peer: d.peer, to: d.to}
 	var others sync.WaitGroup

@@ -22,6 +22,7 @@ type session struct {
 	hello   Hello           // of the peer
 	ctx     context.Context // ends with the session; nil over a Transport
 	cancel  context.CancelCauseFunc
+	over    atomic.Bool // The connection is lost, and the actor is being told.
 
 	control, bulk *wire.Outbox
 	aside         *wire.Outbox // large calls

@@ -92,6 +92,13 @@ func (e *End) cancel(err error) {
 		return
 	}
 	e.hangUp()
+	e.tellEnded(err)
+}
+
+func (e *End) tellEnded(err error) {
+	if e.session != nil {
+		e.session.over.Store(true)
+	}
 	e.dialer.to.Tell(ended{attempt: e.dialer.attempt, err: err})
 }
 
@@ -141,7 +148,7 @@ func (e *End) Fail(err error) {
 	}
 	if !e.over {
 		e.over = true
-		e.dialer.to.Tell(ended{attempt: e.dialer.attempt, err: err})
+		e.tellEnded(err)
 	}
 }
 

@@ -54,7 +54,10 @@ func orDefault[T int | int64 | time.Duration](value, standard T) T {
 func Spec(c Config) kit.Spec {
 	c = c.withDefaults()
 	metrics := newMetrics(c.Metrics) // once, even if the actor is made again
-	return kit.Spec{New: func() kit.Actor { return newJanitor(c, metrics) }, Log: &c.Log}
+	return kit.Spec{
+		New: func() kit.Actor { return newJanitor(c, metrics) }, Log: &c.Log,
+		Hang: kit.HangPolicy{After: c.Deadline * 3 / 2, Then: kit.Report, Disk: true},
+	}
 }
 
 type (
@@ -81,8 +84,9 @@ type janitor struct {
 	sealed    time.Time       // when the last round began that covered all groups and the current file
 	waiting   []CheckpointNow // for the round after this one
 	token     uint64
-	flushing  bool // a flush message is under way
-	expiring  bool // an expire message is under way
+	asked     uint64 // how many Capture messages were sent
+	flushing  bool   // a flush message is under way
+	expiring  bool   // an expire message is under way
 }
 
 func newJanitor(c Config, m *metrics) *janitor {
@@ -132,6 +136,15 @@ func (j *janitor) Receive(c *kit.Context) {
 	case kit.Stopped:
 		j.onStopped()
 	}
+}
+
+// Waiting implements kit.Waiter. A group that does not answer is missed after Config.Deadline, so every round
+// advances.
+func (j *janitor) Waiting() (string, uint64) {
+	if j.round == nil {
+		return "", 0
+	}
+	return "a round of checkpoints", j.token<<32 + j.asked + uint64(j.round.made+j.round.missed)
 }
 
 func (j *janitor) onStarted(c *kit.Context) {
@@ -294,6 +307,7 @@ func (j *janitor) ask(c *kit.Context, group wal.GroupID) {
 		return
 	}
 	j.round.asked.Add(group, group, c.Now().Add(j.config.Deadline))
+	j.asked++
 	one.Who.Tell(Capture{Group: group, ReplyTo: c.Self()})
 	if !j.expiring {
 		j.expiring = true

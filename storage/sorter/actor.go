@@ -38,7 +38,8 @@ type Config struct {
 func Spec(c Config) kit.Spec {
 	c.After, c.Rate = cmp.Or(c.After, 15*time.Minute), cmp.Or(c.Rate, 128<<20)
 	metrics := newMetrics(c.Metrics) // once, even if the actor is made again
-	return kit.Spec{Log: &c.Log, New: func() kit.Actor {
+	hang := kit.HangPolicy{After: maxPause * 3 / 2, Then: kit.Report, Disk: true}
+	return kit.Spec{Log: &c.Log, Hang: hang, New: func() kit.Actor {
 		return &sorter{config: c, metrics: metrics, store: c.Shared.Store()}
 	}}
 }
@@ -64,6 +65,7 @@ type sorter struct {
 	requests pass        // over the logs that have asked
 	mostLogs int64       // the highest Shared.OpenLogs before a pass
 	stepping bool        // a step message is under way
+	steps    uint64      // how many have arrived
 	warned   time.Time   // when a failure was last logged
 
 	fileBytes      int64     // of a new WAL file
@@ -93,6 +95,14 @@ func (s *sorter) Receive(c *kit.Context) {
 	case kit.Stopping:
 		s.config.Shared.OnPending(nil)
 	}
+}
+
+// Waiting implements kit.Waiter.
+func (s *sorter) Waiting() (string, uint64) {
+	if !s.stepping {
+		return "", 0
+	}
+	return "its next step", s.steps
 }
 
 func (s *sorter) onLook(c *kit.Context) {
@@ -152,6 +162,7 @@ func (s *sorter) maybeBeginPass(now time.Time) {
 
 // onStep runs one step of each pass, and schedules the next ones so that the rate holds.
 func (s *sorter) onStep(c *kit.Context) {
+	s.steps++
 	if len(s.pass.tasks)+len(s.requests.tasks) == 0 {
 		s.stepping = false
 		if !s.config.Space.Low() { // on a full disk, the files of this pass have to go first

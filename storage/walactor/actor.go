@@ -132,6 +132,9 @@ func (a *walActor) handle(c *kit.Context, message any) {
 	case synced:
 		a.onSynced(c, m)
 		return
+	case checkSyncs:
+		a.onCheckSyncs()
+		return
 	}
 	a.settle(c)
 	switch m := message.(type) {

@@ -41,6 +41,7 @@ type inflightFrames struct {
 	usual   time.Duration // of a sync: a moving average
 	syncers []syncer
 	made    int
+	checks  kit.Timer // sends checkSyncs; nil once that has found all children idle
 }
 
 // syncer is a child that syncs.
@@ -134,13 +135,35 @@ func (a *walActor) startSync(c *kit.Context) bool {
 	}
 	f.syncers[i].sync = s
 	f.syncers[i].who.Tell(syncNow{s})
+	if f.checks == nil {
+		f.checks = c.Every(time.Second, checkSyncs{})
+	}
 	return true
+}
+
+// checkSyncs is the timer message for onCheckSyncs.
+type checkSyncs struct{}
+
+// onCheckSyncs repeats the requests that are open, in case one of them or its answer was lost. A child runs
+// each sync only once, since a second fsync could hide the error of the first.
+func (a *walActor) onCheckSyncs() {
+	f, open := &a.inflight, false
+	for _, child := range f.syncers {
+		if child.sync != nil {
+			open = true
+			child.who.Tell(syncNow{child.sync})
+		}
+	}
+	if !open && f.checks != nil {
+		f.checks.Stop()
+		f.checks = nil
+	}
 }
 
 func (a *walActor) onSynced(c *kit.Context, m synced) {
 	i := a.inflight.with(m.sync)
 	if i < 0 {
-		return // its child has failed since
+		return // The answer is repeated, or its child has failed since.
 	}
 	a.inflight.syncers[i].sync = nil
 	a.metrics.syncSeconds.Observe(m.took.Seconds())
@@ -216,15 +239,18 @@ func (synced) IsReply() {}
 
 func syncSpec(log zerolog.Logger) kit.Spec {
 	return kit.Spec{Log: &log, Hang: hangPolicy, New: func() kit.Actor {
-		stall := newStallWatch(log)
+		stall, last := newStallWatch(log), synced{}
 		return kit.Func(func(c *kit.Context) {
 			switch m := c.Message().(type) {
 			case syncNow:
-				begun := c.Now()
-				stall.begin()
-				m.sync.Run()
-				stall.end()
-				c.Parent().Tell(synced{m.sync, c.Now().Sub(begun)})
+				if m.sync != last.sync {
+					begun := c.Now()
+					stall.begin()
+					m.sync.Run()
+					stall.end()
+					last = synced{m.sync, c.Now().Sub(begun)}
+				}
+				c.Parent().Tell(last)
 			case kit.Stopped:
 				stall.stop()
 			}

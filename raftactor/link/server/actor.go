@@ -29,7 +29,10 @@ var keepaliveParams = keepalive.ServerParameters{Time: 2 * time.Second, Timeout:
 
 // Spec returns how to spawn a server.
 func Spec(config Config) kit.Spec {
-	return kit.Spec{New: func() kit.Actor { return &Actor{config: config} }, Log: &config.Log}
+	return kit.Spec{
+		New: func() kit.Actor { return &Actor{config: config} }, Log: &config.Log,
+		Hang: kit.HangPolicy{Then: kit.Report, Affects: kit.AllCallers},
+	}
 }
 
 // Actor serves the peers of this node. See the package comment for its card.
