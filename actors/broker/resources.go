@@ -172,7 +172,10 @@ func (r *resources) prepare(c *kit.Context) (err error) {
 	if err := r.prepareAdminAccess(); err != nil {
 		return err
 	}
-	return r.prepareRegistry()
+	if err := r.prepareRegistry(); err != nil {
+		return err
+	}
+	return r.options.registry.Register(r.report) // Its sources are complete now.
 }
 
 func (r *resources) connSettings() conn.Settings {
