@@ -4,6 +4,7 @@
 //	layers_test    imports point to lower layers; a reserved library has listed importers; one doc.go each
 //	cards_test     each actor has a card; the card, messages.go and Receive agree
 //	bans_test      actors do not wait, lock or read the clock; only I/O code runs in goroutines
+//	hangs_test     the spec of each actor has a hang policy
 //	sizes_test     files, functions and lines are short
 //	tree_test      the live tree of a node is the one that actors/doc.go draws
 //
