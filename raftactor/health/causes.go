@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/kit/planted"
 	"github.com/chronik-go/chronik/storage/walactor"
 )
 
@@ -82,7 +83,7 @@ func (m *model) hungActor(in *input) Cause {
 	switch {
 	case worst == nil && in.fenced >= maxFencedTurns:
 		return Cause{Kind: ActorHangs, Text: "has hundreds of goroutines that hung actors have left behind"}
-	case worst == nil:
+	case worst == nil, planted.HideHungActors:
 		return Cause{}
 	}
 	cause := Cause{Kind: ActorHangs, Text: fmt.Sprintf("has a hung actor: %s, at %s", worst.Path, worst.Message)}

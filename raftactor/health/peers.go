@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/chronik-go/chronik/actors/kit/planted"
 	"github.com/chronik-go/chronik/internal/backoff"
 	"github.com/chronik-go/chronik/raftactor/link"
 )
@@ -159,7 +160,7 @@ func (m *model) links() map[int32]int {
 // or cut off, which is a lapse. If this node has lost most of its links too, the fault may be its own.
 func (m *model) describe(p *peer) Node {
 	node := Node{ID: p.contact.Node, Reach: p.reach, Via: p.via, CannotDial: p.mute >= m.oneWayAfter()}
-	if p.report != nil {
+	if p.report != nil && !planted.DropPeerCauses {
 		node.Grade, node.Causes = p.report.Grade, p.report.Causes
 	}
 	lapsing := node.Grade >= Impaired || p.probation.lapsing && p.reach < Indirect

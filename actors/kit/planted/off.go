@@ -27,6 +27,8 @@ const (
 	CommitBatchStart     = false
 	RepairByDropping     = false
 	BalanceAcrossRacks   = false
+	HideHungActors       = false
+	DropPeerCauses       = false
 
 	DefaultsReplacePolicy = false
 )

@@ -55,4 +55,8 @@ var (
 	BalanceAcrossRacks bool
 	// DefaultsReplacePolicy has a node that does not name a setting reset it to the default for the cluster.
 	DefaultsReplacePolicy bool
+	// HideHungActors has a node leave its hung actors out of its health.
+	HideHungActors bool
+	// DropPeerCauses has a node ignore what its peers have found wrong with themselves.
+	DropPeerCauses bool
 )

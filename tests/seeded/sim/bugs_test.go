@@ -36,6 +36,7 @@ type bug struct {
 	inReconciler   string // likewise for TestReconcilerSeeds
 	inRegistry     string // likewise for TestRegistrySeeds
 	inPolicy       string // likewise for TestPolicySeeds
+	inHealth       string // likewise for TestHealthSeeds
 }
 
 // bugs are those that need no build of their own; those of the tag simbugs are in planted_test.go.
@@ -127,6 +128,9 @@ func find(t *testing.T, b *bug) {
 		}
 		if b.inPolicy != "" {
 			o, want = policyOptions(seed), b.inPolicy
+		}
+		if b.inHealth != "" {
+			o, want = healthOptions(seed), b.inHealth
 		}
 		o.bug = b
 		var r result

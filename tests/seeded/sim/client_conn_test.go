@@ -54,6 +54,13 @@ func (l *line) hangUp() {
 func (l *line) send(r kmsg.Request, answer func(kmsg.Response)) {
 	l.sent++
 	l.polls = append(l.polls, poll{l.sent, r, answer})
+	if number := l.sent; l.world.options.hangs { // In other runs a missing response fails the final check.
+		l.world.scheduler.after(requestTimeout, func() {
+			if len(l.polls) > 0 && l.polls[0].number <= number && l.process.injector.hasStruck() {
+				l.hangUp()
+			}
+		})
+	}
 	l.socket.send(kmsg.NewRequestFormatter().AppendRequest(nil, r, l.sent))
 }
 

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"errors"
 	"time"
 
@@ -31,10 +32,11 @@ const requestTimeout = 45 * time.Second
 
 // caller sends requests to nodes over a network that delays them but loses none.
 type caller struct {
-	world *world
-	name  string
-	over  bool                // asked to come to an end
-	last  map[int32]time.Time // when the last request to a node arrives: they stay in order
+	world   *world
+	name    string
+	timeout time.Duration       // of a request; 0: requestTimeout
+	over    bool                // asked to come to an end
+	last    map[int32]time.Time // when the last request to a node arrives: they stay in order
 }
 
 func (c *caller) finish() { c.over = true }
@@ -56,7 +58,7 @@ func (c *caller) askPart(to int32, part func(broker kit.Address) kit.Address, bu
 			answer(message, err)
 		}
 	}
-	late := w.scheduler.after(requestTimeout, func() { finish(nil, errTimeout) })
+	late := w.scheduler.after(cmp.Or(c.timeout, requestTimeout), func() { finish(nil, errTimeout) })
 	reply := kit.AddressFor("client-"+c.name, func(message any) {
 		w.wire.later(func() {
 			late.Stop()

@@ -19,6 +19,8 @@ type disk struct {
 	lie     func(name string) bool // files whose Sync does nothing; nil: none
 	number  int                    // of the process that may use it
 	slow    time.Duration          // mean time that the log waits for it; 0: none
+	hung    bool                   // fsyncs do not end; only with options.hangs
+	onSync  func()                 // is called at each fsync; may be nil
 	until   int                    // operations until the power goes; 0: it does not
 	gone    bool                   // it has: the node crashes after this turn
 	fail    error                  // of the next write or sync; nil: none
@@ -37,7 +39,7 @@ func (d *disk) begin() {
 
 func (d *disk) crash(random *rand.Rand) {
 	d.number++
-	d.mem = d.mem.CrashClone(random)
+	d.mem, d.onSync = d.mem.CrashClone(random), nil
 }
 
 func (d *disk) empty() { d.mem = vfs.NewMem() }
@@ -62,6 +64,9 @@ func (d *disk) inject(op vfs.Op) error {
 	switch op.Kind {
 	case vfs.OpRead, vfs.OpOpen, vfs.OpList, vfs.OpStat, vfs.OpFree:
 		return nil
+	}
+	if op.Kind == vfs.OpSync && d.onSync != nil {
+		d.onSync()
 	}
 	if d.until > 0 {
 		if d.until--; d.until == 0 {
@@ -108,7 +113,7 @@ func (f sharedFS) Free(dir string) (vfs.Space, error) {
 	if f.disk.foreign == 0 {
 		return f.Mem.Free(dir)
 	}
-	return vfs.Space{Total: sharedDiskBytes, Free: sharedDiskBytes - f.disk.used()}, nil
+	return vfs.Space{Total: sharedDiskBytes, Free: max(sharedDiskBytes-f.disk.used(), 0)}, nil
 }
 
 // noSyncFS is a file system that ignores fsync for the files that lies selects.

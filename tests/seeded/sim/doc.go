@@ -7,6 +7,7 @@
 //	go test ./tests/seeded/sim -run TestReconcilerSeeds -seeds 100       repair, drain and balance under faults
 //	go test ./tests/seeded/sim -run TestRegistrySeeds -seeds 100         the schema registry under faults
 //	go test ./tests/seeded/sim -run TestPolicySeeds -seeds 100           nodes with random files
+//	go test ./tests/seeded/sim -run TestHealthSeeds -seeds 100           disks, actors and links that hang
 //	go test -tags simbugs -run Planted ./tests/seeded/sim                do the checks find planted bugs?
 //	make sim                                                      new seeds for SIMTIME, on all CPUs
 //	make sim SIMTIME=6m SIM="-nodes 3"                            only clusters of three nodes
@@ -128,6 +129,19 @@
 // users, and may have other listeners and logins. policy_files_test.go draws the files so that the first
 // policy must hold throughout. No replica may delete a record, and no node may serve a prober that lacks a
 // login or an ACL. Nodes with weak files must have led old records and refused requests.
+//
+// # Health
+//
+// TestHealthSeeds has its own seeds, with one, three or five nodes. It adds the healthFaults: disks hang, are
+// slow or full; any actor panics, loses a message, or hangs for a while or for good; a replica keeps crashing;
+// dials fail in one direction; a link breaks; a node freezes again and again; all nodes are slow or paused.
+// Only these runs have kit's watchdog, and their hung turns are real ones (hung_turns_test.go). A turn hangs
+// before it handles its message, never in the middle. A node may ask for a restart only after a hang.
+//
+// Probes produce, fetch, commit offsets, run transactions and create topics. Whenever one has made no progress
+// for 15 s, no node may have been without chronik_cluster_problems for as long as a retry takes. Each run
+// begins with one of the standstills, in which progress is impossible. All nodes must be healthy before and
+// after it, so the invariant never holds only because its premise is missing, or nodes always complain.
 //
 // # Time bounds
 //

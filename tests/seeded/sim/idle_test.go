@@ -18,7 +18,7 @@ const edge = 20
 // idleWork is what the nodes of an idle cluster do in idleMinutes.
 type idleWork struct {
 	messages int // that actors handle
-	sent     int // between nodes, without pings
+	sent     int // between nodes, without heartbeats
 	timers   int
 }
 

@@ -10,7 +10,7 @@ import (
 // alarming are texts of log lines that say that an invariant is broken.
 var alarming = [][]byte{[]byte("BUG: "), []byte("runtime error")}
 
-// offline is said of a replica that is given up, which only a disk that has failed can be the reason for.
+// offline is said of a replica that is given up, which only a fault of a disk or an actor can cause.
 var offline = []byte("raft group is offline")
 
 // damaged is said of batches that a node cannot read. It fetches them from a replica, which would hide from the
@@ -40,7 +40,7 @@ func (e logWatcher) Write(line []byte) (int, error) {
 			w.violate("node %d: %s", e.process.node.id, line)
 		}
 	}
-	if bytes.Contains(line, offline) && !e.process.node.disk.faulted {
+	if bytes.Contains(line, offline) && !e.process.node.disk.faulted && !e.process.injector.hasStruck() {
 		w.violate("node %d: %s", e.process.node.id, line)
 	}
 	if n := e.process.node; bytes.Contains(line, damaged) && !n.everTouched && !n.disk.gone {

@@ -80,6 +80,10 @@ func newNemesis(w *world) *nemesis {
 	switch {
 	case w.options.people:
 		n.all = slices.Concat(ofMachines, operatorActions(&w.options))
+	case w.options.hangs && slices.ContainsFunc(w.options.topics, func(t topic) bool { return t.replicas == 1 }):
+		n.all = slices.Concat(ofMachines, healthFaults())
+	case w.options.hangs:
+		n.all = slices.Concat(faults, healthFaults())
 	case w.options.randomFiles:
 		n.all = slices.Concat(ofMachines, policyFaults())
 	case w.options.reconciling != "":
@@ -123,12 +127,16 @@ func (n *nemesis) end() {
 	n.over = true
 	w.log("everything is repaired")
 	clear(w.wire.blocked)
+	clear(w.wire.undialable)
 	w.wire.least, w.wire.most, w.wire.lose, w.wire.double = 50*time.Microsecond, 500*time.Microsecond, 0, 0
 	w.wire.chunkTime = 0
 	w.wire.heal()
 	for _, one := range w.nodes {
 		one.disk.slow, one.disk.full, one.disk.fail, one.disk.until = 0, false, nil, 0
-		one.disk.foreign, one.imageLag, one.keptOff = 0, 0, false
+		one.disk.foreign, one.imageLag, one.keptOff, one.disk.hung = 0, 0, false, false
+		if l := one.process; l != nil && l.injector != nil {
+			l.injector.traps = nil
+		}
 		one.remount()
 		one.restart(0)
 	}
@@ -212,6 +220,9 @@ func (n *nemesis) stop() bool {
 		return false
 	}
 	n.world.log("node %d is stopped", one.id)
+	if l.injector != nil {
+		l.killAfter(30*time.Second, "its service manager has waited too long for it to stop")
+	}
 	l.broker.Tell(broker.Stop{Within: 5 * time.Second, ReplyTo: kit.AddressFor("stop", func(any) {
 		n.world.scheduler.after(time.Millisecond, func() {
 			if !l.dead {

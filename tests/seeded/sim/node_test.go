@@ -58,12 +58,13 @@ type process struct {
 	listener *listener
 	extra    *listener // used only by a file withExtraListener
 	observer *sharedlogtest.Observer
+	injector *injector // nil without options.hangs
 	sockets  []*socket
 	began    time.Time
 	version  uint64 // of the newest image that it has had
 	serving  bool
 	dead     bool
-	parked   []func() // turns deferred while the process is frozen
+	parked   []func() // turns and timers deferred while the process is frozen
 	frozen   bool
 	failure  error     // why the node has given itself up
 	stuck    time.Time // since when the node waits for others who cannot help it
@@ -129,11 +130,17 @@ func (n *node) start() {
 	n.maybeChangeFile()
 	n.disk.begin()
 	w.log("node %d starts (%d)", n.id, n.starts)
-	l.system = kit.NewSystem(kit.SystemConfig{
-		Logger: l.logger(), Clock: clock{l}, Dispatcher: l, Trace: l.trace,
-	})
+	settings := n.settings()
+	system := kit.SystemConfig{Logger: l.logger(), Clock: clock{l}, Dispatcher: l, Trace: l.trace}
+	system.OnFailure = func(who kit.Address, reason any) { l.failed(fmt.Errorf("%s failed: %v", who, reason)) }
+	if w.options.hangs {
+		l.injector = newInjector(l)
+		system.HangAfter, system.Faults = settings.Limits.HangTime, &l.injector.faults
+		n.disk.onSync = func() { l.injector.syncing[l.injector.current] = true }
+	}
+	l.system = kit.NewSystem(system)
 	options := broker.Options{
-		Config: n.settings(), Log: l.logger(), FS: n.disk.view(), Network: network{l}, Transport: &port{l},
+		Config: settings, Log: l.logger(), FS: n.disk.view(), Network: network{l}, Transport: &port{l},
 		Metrics:  l.observer.Metrics,
 		SlowSync: -time.Duration(w.options.seed / 4 % 2), // every other cluster writes on while syncs last
 	}
@@ -235,7 +242,7 @@ func (l *process) freeze(d time.Duration) {
 		parked := l.parked
 		l.parked = nil
 		for _, run := range parked {
-			l.Schedule(kit.Address{}, run)
+			l.node.world.scheduler.schedule(turn{l, run})
 		}
 		l.node.world.wire.heal()
 	})
@@ -247,6 +254,10 @@ func (l *process) Schedule(who kit.Address, run func()) {
 		return
 	}
 	w := l.node.world
+	if l.injector != nil { // The injector delays a turn after it has begun, so that the watchdog sees it.
+		w.scheduler.schedule(turn{l, func() { l.injector.run(who, run) }})
+		return
+	}
 	if l.node.imageLag > 0 && strings.Contains(who.ID(), "/group-"+metadataName+"/applier") {
 		w.scheduler.after(l.node.imageLag, func() { w.scheduler.schedule(turn{l, run}) })
 		return
@@ -292,6 +303,9 @@ func (l *process) trace(who kit.Address, message any) {
 	}
 	l.observer.Trace(who, message)
 	w.watch(l, who, message)
+	if l.injector != nil {
+		l.injector.intercept(who, message)
+	}
 }
 
 // clock is the clock of one process. It may be skewed, and may jump.
@@ -301,18 +315,19 @@ type clock struct{ process *process }
 func (c clock) Now() time.Time { return c.process.node.world.scheduler.now.Add(c.process.node.skew) }
 
 // AfterFunc implements kit.Clock. A crash drops the timers of the process, which would otherwise keep it in
-// memory.
+// memory. The timers of a frozen process wait, since the watchdog and the health monitor work in theirs.
 func (c clock) AfterFunc(d time.Duration, f func()) kit.Timer {
 	if c.process.dead {
 		return timer{}
 	}
 	c.process.node.world.timers++
 	s := c.process.node.world.scheduler
-	return timer{&s.alarms, s.alarms.Set(s.now.Add(max(d, 0)), c.process, f)}
+	return timer{&s.alarms, s.alarms.Set(s.now.Add(max(d, 0)), c.process, func() { c.process.turn(f) })}
 }
 
-// hangUp closes the listeners and all client sockets.
+// hangUp closes the listeners and all client sockets, and ends the turns that hang.
 func (l *process) hangUp() {
+	l.injector.release()
 	l.listener.end()
 	l.extra.end()
 	for _, s := range l.sockets {
@@ -329,6 +344,9 @@ type network struct{ process *process }
 func (n network) Listen(_ context.Context, _, address string) (net.Listener, error) {
 	if address == n.process.extra.address {
 		return n.process.extra, nil
+	}
+	if n.process.listener.done && n.process.injector.hasStruck() { // The actor has been restarted.
+		n.process.listener = newListener(address)
 	}
 	return n.process.listener, nil
 }

@@ -43,5 +43,9 @@ func init() {
 			plant: func(on bool) { planted.DefaultsReplacePolicy = on }},
 		bug{name: "defaults replace the ACLs", within: 20, skip: 2, inPolicy: "without an ACL",
 			plant: func(on bool) { planted.DefaultsReplacePolicy = on }},
+		bug{name: "hung actors are not reported", within: 20, skip: 1, inHealth: "says healthy",
+			plant: func(on bool) { planted.HideHungActors = on }},
+		bug{name: "causes of peers are dropped", within: 20, inHealth: "says healthy",
+			plant: func(on bool) { planted.DropPeerCauses = on }},
 	)
 }

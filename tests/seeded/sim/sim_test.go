@@ -106,6 +106,9 @@ func (o *options) again() string {
 	if o.randomFiles {
 		test = "TestPolicySeeds"
 	}
+	if o.hangs {
+		test = "TestHealthSeeds"
+	}
 	if o.registry {
 		test = "TestRegistrySeeds"
 	}
@@ -203,7 +206,7 @@ func (s *total) report(took time.Duration) string {
 			s.counts.schemas, s.counts.compacted)
 	}
 	if len(s.exposure) > 0 {
-		text += fmt.Sprintf("policy: %s\n", listCounts(s.exposure))
+		text += fmt.Sprintf("situations: %s\n", listCounts(s.exposure))
 	}
 	text += fmt.Sprintf("shared log: %v\n", s.sorter)
 	return text + fmt.Sprintf("virtual hours with faults: %.1f\nacknowledged records: %d\nmoves: %s\nfaults: %s",

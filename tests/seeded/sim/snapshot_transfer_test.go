@@ -56,7 +56,8 @@ func (p *snapshotTransfer) shared(m applier.SnapshotOpened) {
 // reaches reports whether both nodes are there for each other.
 func (p *snapshotTransfer) reaches(other *process) bool {
 	a, b := p.process.node.id, other.node.id
-	return !other.dead && !other.frozen && p.wire.open(a, b) && p.wire.open(b, a)
+	return !other.dead && !other.frozen && p.wire.open(a, b) && p.wire.open(b, a) &&
+		!p.wire.undialable[[2]int32{p.process.node.id, other.node.id}]
 }
 
 // More implements applier.Stream.

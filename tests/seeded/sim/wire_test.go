@@ -25,20 +25,21 @@ var (
 // frame while it lasts. Frames are delayed, may be overtaken by those of another stream, and are held during
 // a network partition. Raft messages are also dropped and duplicated, which Raft must tolerate.
 type wire struct {
-	world     *world
-	endpoints map[string]*endpoint
-	conns     []*conn
-	dirty     []*conn
-	blocked   map[[2]int32]bool // from, to
-	least     time.Duration     // on the way
-	most      time.Duration
-	lose      float64 // messages of raft
-	double    float64
-	pulls     int
-	copied    int           // bytes that pulls have brought
-	sent      int           // messages between nodes, without pings and their answers
-	chunkTime time.Duration // see options.chunkTime
-	resets    bool          // every crash resets the connections of its node, as kill -9 does
+	world      *world
+	endpoints  map[string]*endpoint
+	conns      []*conn
+	dirty      []*conn
+	blocked    map[[2]int32]bool // from, to
+	undialable map[[2]int32]bool // from, to; connections that were dialled the other way still work
+	least      time.Duration     // on the way
+	most       time.Duration
+	lose       float64 // messages of raft
+	double     float64
+	pulls      int
+	copied     int           // bytes that pulls have brought
+	sent       int           // messages between nodes, without heartbeats
+	chunkTime  time.Duration // see options.chunkTime
+	resets     bool          // every crash resets the connections of its node, as kill -9 does
 }
 
 // endpoint is the peer listener of a process.
@@ -50,7 +51,7 @@ type endpoint struct {
 func newWire(w *world) *wire {
 	return &wire{
 		world: w, endpoints: map[string]*endpoint{}, blocked: map[[2]int32]bool{}, least: 50 * time.Microsecond,
-		most: 500 * time.Microsecond, chunkTime: w.options.chunkTime,
+		most: 500 * time.Microsecond, chunkTime: w.options.chunkTime, undialable: map[[2]int32]bool{},
 	}
 }
 
@@ -195,7 +196,7 @@ func (c *conn) sendHello(at string, greet frames.Item) {
 		c.node = d.process.node.id
 	}
 	switch {
-	case c.over:
+	case c.over, w.undialable[[2]int32{c.from.node.id, c.node}]:
 		return
 	case !w.open(c.from.node.id, c.node) || !w.open(c.node, c.from.node.id), d != nil && d.process.frozen:
 		return // the time for the hello runs out
@@ -296,7 +297,7 @@ func (c *conn) send(stream int, items []frames.Item) {
 		return
 	}
 	for i := range items {
-		if kind := items[i].Kind; kind != frames.Ping && kind != frames.Pong {
+		if !isHeartbeat(&items[i]) {
 			w.sent++
 		}
 	}
@@ -311,6 +312,12 @@ func (c *conn) send(stream int, items []frames.Item) {
 	}
 	l.last = at
 	s.after(at.Sub(s.now), func() { c.arrive(stream, func() { c.deliver(stream, data) }) })
+}
+
+// isHeartbeat reports whether an item is a ping, its answer, or the health report that goes with it.
+func isHeartbeat(item *frames.Item) bool {
+	return item.Kind == frames.Ping || item.Kind == frames.Pong ||
+		item.Kind == frames.Notice && item.Service == uint8(link.ServiceHealth)
 }
 
 // dropAndDuplicate drops and duplicates Raft messages at random.

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -17,6 +18,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/raftactor/applier"
 	"github.com/chronik-go/chronik/raftactor/group"
+	"github.com/chronik-go/chronik/raftactor/health"
 	"github.com/chronik-go/chronik/storage/walactor"
 	"github.com/chronik-go/chronik/tests/harness/damage"
 	"github.com/chronik-go/chronik/tests/harness/sharedlogtest"
@@ -43,6 +45,7 @@ type options struct {
 	applications bool   // the run belongs to TestApplications
 	registry     bool   // the run belongs to TestRegistrySeeds
 	randomFiles  bool   // the run belongs to TestPolicySeeds
+	hangs        bool   // the run belongs to TestHealthSeeds
 	noGroup      bool   // there is no consumer group, whose heartbeats cannot be slowed down
 	largeFiles   bool   // the nodes keep the default sizes of their files
 	minISR       string // min.insync.replicas of the topics; "": the default
@@ -210,6 +213,11 @@ func (w *world) live() {
 	}
 	w.pass(w.options.length)
 	w.nemesis.end()
+	w.finish()
+}
+
+// finish ends the clients after the faults, waits for the cluster to recover, and makes the final checks.
+func (w *world) finish() {
 	for _, c := range w.clients {
 		c.finish()
 	}
@@ -421,9 +429,15 @@ func (w *world) lookForVotes(l *process, message any) {
 }
 
 // checkFailure fails the run if a node shuts itself down without cause. The valid causes are a disk fault,
-// a refused join, and a rejected data directory on a node that was tampered with or removed.
+// a fault of an actor, a refused join, and a rejected data directory on a node that was tampered with or
+// removed. Only a hang is a cause to ask for a restart.
 func (w *world) checkFailure(l *process, err error) {
 	n := l.node
+	if restart := new(*health.RestartError); errors.As(err, restart) {
+		w.expect(l.injector != nil && l.injector.hung, "node %d has had no hang, but says: %v", n.id, err)
+		w.exposure[restartsAsked]++
+		return
+	}
 	if n.isRefusedJoin(err) {
 		w.exposure[refusedJoins]++
 		return
@@ -431,7 +445,7 @@ func (w *world) checkFailure(l *process, err error) {
 	if n.touched != nil && damage.Refused(err) || (n.out || w.leaving == n) && damage.Refused(err) {
 		return
 	}
-	if !n.disk.faulted && !n.disk.gone {
+	if !n.disk.faulted && !n.disk.gone && !l.injector.hasStruck() {
 		w.violate("node %d gives up without a reason: %v", l.node.id, err)
 	}
 }
