@@ -30,13 +30,17 @@ type Options struct {
 type Actor struct {
 	options     Options
 	limits      *limits
-	reporting   bool // a report message is scheduled
+	nextReport  kit.Reminder
 	topicWriter *topicWriter
 }
 
 // Spec returns how to spawn the actor.
 func Spec(options Options) kit.Spec {
-	return kit.Spec{New: func() kit.Actor { return &Actor{options: options} }, Log: &options.Log}
+	return kit.Spec{
+		New:  func() kit.Actor { return &Actor{options: options} },
+		Log:  &options.Log,
+		Hang: kit.HangPolicy{Then: kit.Replace},
+	}
 }
 
 // Receive implements kit.Actor.
@@ -100,22 +104,21 @@ func (a *Actor) checkLost(c *kit.Context) {
 }
 
 func (a *Actor) scheduleReport(c *kit.Context) {
-	if !a.reporting {
-		a.reporting = true
-		c.After(reportEvery, report{})
+	if !a.nextReport.IsSet() {
+		a.nextReport.Set(c, reportEvery, report{})
 	}
 }
 
 // onReport logs how many events were omitted since the last report.
 func (a *Actor) onReport(c *kit.Context) {
-	a.reporting = false
+	a.nextReport.Stop()
 	for _, one := range a.limits.report(c.Now()) {
 		a.omit(c, one)
 	}
 	for kind := range kinds {
 		if lost := a.options.Recorder.lost(kind); lost > 0 {
 			a.omit(c, omission{source{kind: kind}, lost})
-			a.options.Recorder.reported(kind, lost)
+			c.Guard(func() { a.options.Recorder.reported(kind, lost) })
 		}
 	}
 	if lost := a.options.Recorder.unwritten.Swap(0); lost > 0 {

@@ -52,22 +52,22 @@ type topicWriter struct {
 	topic *Topic
 	node  int32
 
-	waiting  [][]byte // records in JSON, the oldest first
-	bytes    int
-	writing  uint64 // token of the write under way; 0: there is none
-	count    int    // records in the in-flight write
-	timer    kit.Timer
-	flushing bool // a flush message is scheduled
-	failing  bool // the current failure has been logged
-	retries  kit.Restarts
+	waiting   [][]byte // records in JSON, the oldest first
+	bytes     int
+	writing   uint64 // token of the write under way; 0: there is none
+	count     int    // records in the in-flight write
+	timer     kit.Reminder
+	nextFlush kit.Reminder
+	failing   bool // the current failure has been logged
+	retries   kit.Restarts
 
-	last      uint64                   // the last token issued
-	forwarded map[uint64]link.Incoming // writes for other nodes, by token
+	last      uint64                             // the last token issued
+	forwarded kit.Pending[uint64, link.Incoming] // writes for other nodes, by token
 }
 
 func newTopicWriter(topic *Topic, node int32) *topicWriter {
 	return &topicWriter{
-		topic: topic, node: node, forwarded: make(map[uint64]link.Incoming),
+		topic: topic, node: node,
 		retries: kit.Restarts{Limit: kit.NoLimit, Min: linger, Max: 10 * time.Second},
 	}
 }
@@ -87,21 +87,20 @@ func (w *topicWriter) add(c *kit.Context, one *Record) bool {
 }
 
 func (w *topicWriter) flushAfter(c *kit.Context, wait time.Duration) {
-	if w.writing == 0 && !w.flushing {
-		w.flushing = true
-		c.After(wait, flush{})
+	if w.writing == 0 && !w.nextFlush.IsSet() {
+		w.nextFlush.Set(c, wait, flush{})
 	}
 }
 
 // onFlush sends the queued records to the partition leader, or creates the topic if it does not exist.
 func (w *topicWriter) onFlush(c *kit.Context) {
-	w.flushing = false
+	w.nextFlush.Stop()
 	if w.writing != 0 || len(w.waiting) == 0 {
 		return
 	}
 	w.last++
 	w.writing = w.last
-	w.timer = c.After(timeout, overdue{w.writing})
+	w.timer.Set(c, timeout, overdue{w.writing})
 	kept := w.topic.Image().Topic(image.AuditTopic)
 	if kept == nil {
 		w.create(c)
@@ -202,8 +201,7 @@ func (w *topicWriter) onProposed(c *kit.Context, m group.Proposed) {
 		w.finishWrite(c, m.Err)
 		return
 	}
-	if one, waits := w.forwarded[m.Token]; waits {
-		delete(w.forwarded, m.Token)
+	if one, waits := w.forwarded.Take(m.Token); waits {
 		appendMethod.Answer(one, link.None{}, m.Err)
 	}
 }
@@ -246,10 +244,13 @@ func (w *topicWriter) finishWrite(c *kit.Context, err error) {
 
 // onIncoming writes the records of another node.
 func (w *topicWriter) onIncoming(c *kit.Context, m link.Incoming) {
+	for _, expired := range w.forwarded.Expire(c.Now()) {
+		expired.Refuse(link.ErrTimeout)
+	}
 	kept, err := w.topic.Image().Topic(image.AuditTopic), errNoLeader
 	switch {
 	case kept == nil:
-	case len(w.forwarded) >= maxForwarded:
+	case w.forwarded.Len() >= maxForwarded:
 		err = link.ErrBusy
 	default:
 		records, ok := appendMethod.Accept(m)
@@ -264,7 +265,7 @@ func (w *topicWriter) onIncoming(c *kit.Context, m link.Incoming) {
 		return
 	}
 	w.last++
-	w.forwarded[w.last] = m
+	w.forwarded.Add(w.last, m, c.Now().Add(timeout))
 }
 
 // onStopping fails the in-flight writes of other nodes. Their records may still be committed.
@@ -272,7 +273,7 @@ func (w *topicWriter) onStopping() {
 	if w == nil {
 		return
 	}
-	for _, one := range kit.InOrder(w.forwarded) {
+	for _, one := range w.forwarded.Drain() {
 		one.Refuse(kit.ErrStopped)
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/chronik-go/chronik/actors/coordinator/coordinatorkit"
 	"github.com/chronik-go/chronik/actors/kafkaclient"
 	"github.com/chronik-go/chronik/actors/kafkaclient/connection"
 	"github.com/chronik-go/chronik/actors/kafkaclient/producer"
@@ -19,6 +20,8 @@ const (
 	// hostStopTime is how long client actors may finish their work when the host stops an actor. It is below
 	// the 10 s after which protoactor's StopFuture gives up.
 	hostStopTime = 8 * time.Second
+	// maxHeld bounds the requests that wait for the restart of the producer. Further ones are refused.
+	maxHeld = 10_000
 )
 
 var errDrainCutShort = errors.New(
@@ -57,6 +60,10 @@ type clientActors struct {
 	members  []kit.Address
 	sampler  *zerolog.BurstSampler
 
+	restarts *kit.Restarts // of the producer; nil until it has failed
+	backoff  kit.Reminder
+	held     *kit.Stash // the requests during the backoff; nil at other times
+
 	draining bool
 	flushing bool // the members have stopped, and no Send is accepted
 	deadline time.Time
@@ -71,10 +78,38 @@ func (a *clientActors) onSend(c *kit.Context) {
 		a.refuseSend(c)
 		return
 	}
+	if a.held == nil {
+		a.forward(c, c.Message())
+	} else if !a.held.Add(c.Message()) {
+		a.refuseSend(c)
+	}
+}
+
+func (a *clientActors) forward(c *kit.Context, request any) {
 	if a.producer.IsZero() {
 		a.producer = c.Spawn(nameProducer, producer.Spec(a.connections(c), a.options, c.Log()))
 	}
-	a.producer.Tell(c.Message())
+	a.producer.Tell(request)
+}
+
+// backOff delays the successor of a producer that has failed.
+func (a *clientActors) backOff(c *kit.Context) {
+	if a.restarts == nil {
+		a.restarts = new(coordinatorkit.Restarts())
+	}
+	wait, _ := a.restarts.Failed(c.Now()) // restarts are unlimited, so there is always a backoff
+	a.held = kit.NewStash(maxHeld)
+	a.backoff.Set(c, wait, kafkaclient.Continuation(a.endBackoff))
+}
+
+func (a *clientActors) endBackoff(c *kit.Context) {
+	if a.backoff.Stop(); a.held == nil {
+		return
+	}
+	for _, request := range a.held.Take() {
+		a.forward(c, request)
+	}
+	a.held = nil
 }
 
 func (a *clientActors) connections(c *kit.Context) *connection.Pool {
@@ -109,7 +144,9 @@ func (a *clientActors) addMember(c *kit.Context, member kit.Address) {
 // onTerminated reports whether the actor was the producer or a member.
 func (a *clientActors) onTerminated(c *kit.Context, who kit.Address) bool {
 	if who == a.producer {
-		a.producer = kit.Address{}
+		if a.producer = (kit.Address{}); !a.flushing {
+			a.backOff(c)
+		}
 		return true
 	}
 	at := slices.Index(a.members, who)
@@ -158,6 +195,7 @@ func (a *clientActors) flush(c *kit.Context) {
 	if a.flushing {
 		return
 	}
+	a.endBackoff(c)
 	if a.flushing = true; a.producer.IsZero() {
 		a.onFlushed(c, kafkaclient.Drained{})
 		return
@@ -187,6 +225,9 @@ func (a *clientActors) abort(c *kit.Context) {
 func (a *clientActors) close() {
 	if a.draining && !a.drained {
 		a.drained, a.err = true, errors.Join(a.err, errDrainCutShort)
+	}
+	if a.held != nil {
+		a.held.Refuse(errNotServing)
 	}
 	if a.pool != nil {
 		a.pool.Close()

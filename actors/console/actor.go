@@ -30,8 +30,9 @@ type Actor struct {
 // Spec returns how to spawn the actor.
 func Spec(options Options) kit.Spec {
 	return kit.Spec{
-		New: func() kit.Actor { return &Actor{options: options} },
-		Log: &options.Log,
+		New:  func() kit.Actor { return &Actor{options: options} },
+		Log:  &options.Log,
+		Hang: kit.HangPolicy{Then: kit.Replace},
 	}
 }
 

@@ -65,8 +65,8 @@ type Actor struct {
 
 	calls     map[uint64]pendingCall
 	lastToken uint64
-	paused    bool  // A call has failed, and resume is scheduled.
-	lastErr   error // of the last call for a request, to explain a timeout
+	backoff   kit.Reminder // It is set after a call has failed.
+	lastErr   error        // of the last call for a request, to explain a timeout
 }
 
 // pendingCall is a request to a replica or to the controller that waits for its response.
@@ -77,14 +77,18 @@ type pendingCall struct {
 
 // Spec returns how to spawn the actor at the address of options.Store.
 func Spec(options Options) kit.Spec {
-	return kit.Spec{Log: &options.Log, New: func() kit.Actor {
-		return &Actor{options: options, calls: map[uint64]pendingCall{}, log: newFollower(0)}
-	}}
+	return kit.Spec{
+		Log: &options.Log,
+		New: func() kit.Actor {
+			return &Actor{options: options, calls: map[uint64]pendingCall{}, log: newFollower(0)}
+		},
+		Hang: kit.HangPolicy{Then: kit.Replace},
+	}
 }
 
 // Receive implements kit.Actor. The handlers only record what has happened, and advance acts on it.
 func (a *Actor) Receive(c *kit.Context) {
-	a.refreshImage()
+	c.Guard(a.refreshImage)
 	switch m := c.Message().(type) {
 	case kit.Started:
 		c.Every(pollInterval, poll{})
@@ -108,7 +112,7 @@ func (a *Actor) Receive(c *kit.Context) {
 	case poll:
 		a.onPoll(c)
 	case resume:
-		a.paused = false
+		a.backoff.Stop()
 	case syncExpired:
 		m.sync.finish(Snapshot{}, a.timeoutError())
 	case appendExpired:
@@ -126,7 +130,7 @@ func (a *Actor) advance(c *kit.Context) {
 	a.maybeRecordTopicID(c)
 	a.answerSyncs()
 	a.answerAppends(c)
-	if !a.paused {
+	if !a.backoff.IsSet() {
 		a.maybeRead(c)
 		a.maybeConfirm(c)
 		a.sendAppends(c)
@@ -186,9 +190,8 @@ func (a *Actor) onResponse(c *kit.Context, token uint64, r response) {
 // pause delays the next calls after a failed one.
 func (a *Actor) pause(c *kit.Context, err error) {
 	a.lastErr = err
-	if !a.paused {
-		a.paused = true
-		c.After(retryPause, resume{})
+	if !a.backoff.IsSet() {
+		a.backoff.Set(c, retryPause, resume{})
 	}
 }
 

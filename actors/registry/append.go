@@ -19,7 +19,7 @@ var errLogChanged = errors.New("the topic " + Topic + " was compacted, truncated
 type pendingAppend struct {
 	Append
 	batch    batch.Batch
-	timer    kit.Timer
+	timer    kit.Reminder
 	sends    int  // the calls that may have appended the batch
 	inFlight bool // The batch is on its way, or the leader has reported that the target offset is taken.
 	outcome  outcome
@@ -72,7 +72,7 @@ func (a *Actor) onAppend(c *kit.Context, m Append) {
 	case m.At.Group != a.log.group || m.At.Next > a.log.next || !a.log.caughtUp:
 		m.Refuse(ErrConflict)
 	default:
-		one.timer = c.After(RequestTimeout, appendExpired{one})
+		one.timer.Set(c, RequestTimeout, appendExpired{one})
 		a.appends = append(a.appends, one)
 		if m.At.Next < a.log.next {
 			one.outcome = otherBatch

@@ -149,7 +149,7 @@ func (a *Actor) publish(c *kit.Context) {
 	if now == *old {
 		return
 	}
-	a.options.Store.state.Store(&now)
+	c.Guard(func() { a.options.Store.state.Store(&now) })
 	switch {
 	case now.problem == old.problem:
 	case now.problem.exists():

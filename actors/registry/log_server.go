@@ -33,12 +33,12 @@ var (
 type logServer struct {
 	options   Options
 	lastToken uint64
-	proposals map[uint64]proposal
+	proposals kit.Pending[uint64, proposal]
 
 	// contenders are the nodes that wait to append, in order of arrival. Only the first one may append.
 	// Without this queue, the leader's own writers would win every conflict, since they see each record first.
 	contenders []int32
-	priority   kit.Timer
+	priority   kit.Reminder
 }
 
 // proposal is a call that waits for the Raft group.
@@ -51,9 +51,13 @@ type proposal struct {
 // LogServerSpec returns how to spawn the actor that answers the calls of link.ServiceRegistry. That actor
 // does not use Options.Store.
 func LogServerSpec(options Options) kit.Spec {
-	return kit.Spec{Log: &options.Log, New: func() kit.Actor {
-		return &logServer{options: options, proposals: map[uint64]proposal{}}
-	}}
+	return kit.Spec{
+		Log: &options.Log,
+		New: func() kit.Actor {
+			return &logServer{options: options}
+		},
+		Hang: kit.HangPolicy{Then: kit.Replace, Disk: true},
+	}
 }
 
 // Receive implements kit.Actor.
@@ -71,6 +75,9 @@ func (s *logServer) Receive(c *kit.Context) {
 }
 
 func (s *logServer) onIncoming(c *kit.Context, m link.Incoming) {
+	for _, expired := range s.proposals.Expire(c.Now()) {
+		expired.call.Refuse(link.ErrTimeout)
+	}
 	f, err := logMethod.Request.Decode(m.Body)
 	request, payload := f.header, f.payload
 	p := proposal{call: m, operation: request.Operation, replica: s.options.replica(request.Group)}
@@ -160,23 +167,22 @@ func (s *logServer) append(c *kit.Context, p proposal, at protocol.Offset, paylo
 }
 
 func (s *logServer) propose(c *kit.Context, p proposal, request any) {
-	if len(s.proposals) >= maxProposals {
+	if s.proposals.Len() >= maxProposals {
 		p.call.Refuse(link.ErrBusy)
 		return
 	}
 	s.lastToken++
-	s.proposals[s.lastToken] = p
+	s.proposals.Add(s.lastToken, p, c.Now().Add(RequestTimeout))
 	p.replica.Core.Tell(group.Propose{
 		Request: request, Group: p.replica.Group, ReplyTo: c.Self(), Token: s.lastToken,
 	})
 }
 
 func (s *logServer) onProposed(c *kit.Context, m group.Proposed) {
-	p, waits := s.proposals[m.Token]
+	p, waits := s.proposals.Take(m.Token)
 	if !waits {
 		return
 	}
-	delete(s.proposals, m.Token)
 	if m.Err != nil {
 		p.call.Refuse(m.Err)
 		return
@@ -192,7 +198,7 @@ func (s *logServer) enqueue(c *kit.Context, node int32) {
 		return
 	}
 	if s.contenders = append(s.contenders, node); len(s.contenders) == 1 {
-		s.priority = c.After(priorityTime, priorityExpired{})
+		s.priority.Set(c, priorityTime, priorityExpired{})
 	}
 }
 
@@ -205,7 +211,7 @@ func (s *logServer) dequeue(c *kit.Context, node int32) {
 		return
 	}
 	if s.priority.Stop(); len(s.contenders) > 0 {
-		s.priority = c.After(priorityTime, priorityExpired{})
+		s.priority.Set(c, priorityTime, priorityExpired{})
 	}
 }
 
@@ -216,7 +222,7 @@ func (s *logServer) onPriorityExpired(c *kit.Context) {
 }
 
 func (s *logServer) onStopping() {
-	for _, p := range kit.InOrder(s.proposals) {
+	for _, p := range s.proposals.Drain() {
 		p.call.Refuse(kit.ErrStopped)
 	}
 }

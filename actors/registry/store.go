@@ -86,6 +86,8 @@ func (s *Store) Status() (status Status) {
 // Sync returns a catalog that includes every write that any node has acknowledged before the call. Without a
 // quorum it fails after RequestTimeout, with an error that wraps context.DeadlineExceeded.
 func (s *Store) Sync(ctx context.Context) (*catalog.Catalog, error) {
+	ctx, cancel := context.WithTimeout(ctx, RequestTimeout+callTimeout) // A replaced actor does not answer.
+	defer cancel()
 	synced, err := kit.Ask[Synced](ctx, s.system, s.address, func(replyTo kit.Address) any {
 		return Sync{ReplyTo: replyTo}
 	})

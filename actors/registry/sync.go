@@ -11,7 +11,7 @@ import (
 // pendingSync is a Sync that waits first for the confirmed end of the log, and then for the records up to it.
 type pendingSync struct {
 	Sync
-	timer     kit.Timer
+	timer     kit.Reminder
 	end       protocol.Offset
 	confirmed bool
 	done      bool
@@ -31,7 +31,7 @@ func (a *Actor) onSync(c *kit.Context, m Sync) {
 		return
 	}
 	one := &pendingSync{Sync: m}
-	one.timer = c.After(RequestTimeout, syncExpired{one})
+	one.timer.Set(c, RequestTimeout, syncExpired{one})
 	a.syncs = append(a.syncs, one)
 }
 
@@ -53,7 +53,7 @@ func (a *Actor) maybeConfirm(c *kit.Context) {
 			return
 		}
 		if r.End < known { // The only replica has lost its disk.
-			a.discardState()
+			c.Guard(a.discardState)
 			return
 		}
 		a.log.learn(r)

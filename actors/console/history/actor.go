@@ -2,6 +2,7 @@ package history
 
 import (
 	"context"
+	"sync/atomic"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/console/history/internal/store"
@@ -30,6 +31,10 @@ type Actor struct {
 	sampler *sampler // only the background task uses it
 	tasks   kit.BackgroundTasks
 	core    core
+
+	timer    kit.Reminder // It also runs during a measurement, in case sampled is lost.
+	sampling bool
+	result   atomic.Pointer[sampled] // of the background task
 }
 
 // Spec returns how to spawn the actor.
@@ -38,7 +43,8 @@ func Spec(options Options) kit.Spec {
 		New: func() kit.Actor {
 			return &Actor{options: options, sampler: newSampler(options), core: newCore(options.Env.NodeID)}
 		},
-		Log: &options.Env.Log,
+		Log:  &options.Env.Log,
+		Hang: kit.HangPolicy{Then: kit.Replace},
 	}
 }
 
@@ -48,7 +54,7 @@ func (a *Actor) Receive(c *kit.Context) {
 	case kit.Started, tick:
 		a.sample(c)
 	case sampled:
-		a.onSampled(c, m)
+		a.collect(c)
 	case Read:
 		m.replyTo.Tell(answered{report: a.core.report(m.selection)})
 	case link.Incoming:
@@ -60,18 +66,33 @@ func (a *Actor) Receive(c *kit.Context) {
 
 // sample measures in the background, because the lag has to be asked of the groups and of other nodes.
 func (a *Actor) sample(c *kit.Context) {
+	if a.sampling {
+		a.collect(c)
+		return
+	}
+	a.sampling = true
+	a.timer.Set(c, time.Second, tick{})
 	var result *measurement
 	a.tasks.Go(c, func(ctx context.Context) error {
 		result = a.sampler.measure(ctx)
 		return nil
-	}, func(err error) any { return sampled{result, err} })
+	}, func(err error) any {
+		a.result.Store(&sampled{result, err})
+		return sampled{}
+	})
 }
 
-func (a *Actor) onSampled(c *kit.Context, m sampled) {
+// collect records the result of the background task, if there is one.
+func (a *Actor) collect(c *kit.Context) {
+	m := a.result.Swap(nil)
+	if m == nil {
+		return
+	}
+	a.sampling = false
 	if m.err != nil {
 		panic("BUG: got a failed sample, want a measurement: " + m.err.Error())
 	}
 	a.core.record(m.measurement)
 	now, interval := c.Now(), time.Duration(store.Tiers[finestTier(a.options.Env.Image())].Step)*time.Second
-	c.After(now.Add(minSampleSpan).Truncate(interval).Add(interval+kit.Beat).Sub(now), tick{})
+	a.timer.Set(c, now.Add(minSampleSpan).Truncate(interval).Add(interval+kit.Beat).Sub(now), tick{})
 }

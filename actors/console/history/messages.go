@@ -20,7 +20,7 @@ type answered struct {
 // tick starts a sample.
 type tick struct{}
 
-// sampled is the result of the background task.
+// sampled is the result of the background task. As a message it is empty, and says that Actor.result is set.
 type sampled struct {
 	measurement *measurement
 	err         error

@@ -1,14 +1,19 @@
 package search
 
 import (
+	"context"
 	"fmt"
 	"net"
 	"slices"
+	"time"
 
 	"github.com/rs/zerolog"
 
 	"github.com/chronik-go/chronik/actors/kit"
 )
+
+// stepTimeout ends a step that has no result, so that other steps can run.
+const stepTimeout = time.Minute
 
 // Actor runs one step. See the package comment for its card.
 type Actor struct {
@@ -27,9 +32,13 @@ func Spec(
 	socket net.Conn, query Query, decoder Decoder, replyTo kit.Address, requests func() int64,
 	log *zerolog.Logger,
 ) kit.Spec {
-	return kit.Spec{Log: log, New: func() kit.Actor {
-		return &Actor{socket: socket, query: query, decoder: decoder, replyTo: replyTo, requests: requests}
-	}}
+	return kit.Spec{
+		Log: log,
+		New: func() kit.Actor {
+			return &Actor{socket: socket, query: query, decoder: decoder, replyTo: replyTo, requests: requests}
+		},
+		Hang: kit.HangPolicy{Then: kit.Replace},
+	}
 }
 
 // Receive implements kit.Actor.
@@ -47,6 +56,9 @@ func (a *Actor) Receive(c *kit.Context) {
 }
 
 func (a *Actor) onStarted(c *kit.Context) {
+	socket := a.socket
+	c.OnReplace(func() { _ = socket.Close() }) // the goroutine ends with it
+	c.After(stepTimeout, stepped{found: Found{Err: context.DeadlineExceeded}})
 	a.query.Parts = slices.Clone(a.query.Parts) // the step writes how far it has come into them
 	filter, err := a.query.check()
 	if err != nil {

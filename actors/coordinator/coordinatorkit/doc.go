@@ -14,10 +14,10 @@
 //	leads and is ready          none               spawn one
 //	leads in a new epoch        of the old epoch   stop it, then spawn a new one
 //	does not lead, or is gone   any                stop it
-//	leads and is ready          has failed         spawn a new one after a backoff
+//	leads and is ready          failed or gave up  spawn a new one after a backoff
 //
 // A Set is not an actor. The manager owns it and forwards these messages to it: partition.Woken, Look,
-// Resubscribe, List, kit.ChildFailed and kit.Terminated. Proposals tracks a coordinator's uncommitted writes
+// Resubscribe, List and kit.Terminated. Proposals tracks a coordinator's uncommitted writes
 // and their timeout. Answered is the reply of either kind of coordinator. Loaded records which coordinators
 // have loaded their log.
 //

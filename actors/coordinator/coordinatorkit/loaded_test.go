@@ -30,8 +30,6 @@ func (m *manager) Receive(c *kit.Context) {
 		m.set.List(c, message)
 	case coordinatorkit.Look:
 		m.set.Reconcile(c)
-	case kit.ChildFailed:
-		m.set.Failed(c, message)
 	case kit.Terminated:
 		m.set.Terminated(c, message)
 	}
@@ -39,7 +37,12 @@ func (m *manager) Receive(c *kit.Context) {
 
 type idle struct{}
 
+type giveUp struct{}
+
 func (idle) Receive(c *kit.Context) {
+	if _, stops := c.Message().(giveUp); stops {
+		c.Stop(c.Self())
+	}
 	if _, fails := c.Message().(fail); fails {
 		panic("a coordinator fails")
 	}
@@ -77,10 +80,12 @@ func TestListsAreWholeOrRefused(t *testing.T) {
 	if listed.Err != nil || len(listed.Coordinators) != 1 {
 		t.Fatalf("got %+v, want the coordinator that nobody has asked for before", listed)
 	}
-	listed.Coordinators[0].Tell(fail{})
-	b.Eventually(func() bool { return list().Err != nil })
-	clock.Advance(time.Minute)
-	b.Eventually(func() bool { return len(list().Coordinators) == 1 })
+	for _, end := range []any{fail{}, giveUp{}} { // Either is followed by a backoff.
+		list().Coordinators[0].Tell(end)
+		b.Eventually(func() bool { return list().Err != nil })
+		clock.Advance(time.Minute)
+		b.Eventually(func() bool { return len(list().Coordinators) == 1 })
+	}
 }
 
 func TestNodeKnowsWhetherItsCoordinatorsHaveReadTheirLogs(t *testing.T) {

@@ -20,6 +20,13 @@ const reconcileInterval = time.Second
 // resubscribeAfter is the delay before subscribing again after the metadata actor has failed.
 const resubscribeAfter = 50 * time.Millisecond
 
+// Restarts returns the restart policy of actors that clients wait for. It never gives up.
+func Restarts() kit.Restarts {
+	return kit.Restarts{
+		Limit: kit.NoLimit, Within: time.Minute, Min: 10 * time.Millisecond, Max: 2 * time.Second,
+	}
+}
+
 // Set holds the coordinators of one topic on this node.
 type Set struct {
 	Topic    string
@@ -29,8 +36,9 @@ type Set struct {
 	// Spec returns how to spawn the coordinator of a partition for the given leader epoch.
 	Spec func(replica *partition.Replica, index int32, epoch protocol.LeaderEpoch) kit.Spec
 
-	slots  map[int32]*slot
-	ticker kit.Timer // sends Look while the topic exists
+	slots       map[int32]*slot
+	ticker      kit.Timer // sends Look while the topic exists
+	resubscribe kit.Reminder
 }
 
 // slot is one partition of the topic with a replica on this node.
@@ -57,6 +65,7 @@ func (s *Set) Start(c *kit.Context) {
 
 // Subscribe asks the metadata actor to report new images.
 func (s *Set) Subscribe(c *kit.Context) {
+	s.resubscribe.Stop()
 	c.Watch(s.Metadata)
 	s.Metadata.Tell(metadata.Subscribe{Who: c.Self()})
 }
@@ -72,6 +81,7 @@ func (s *Set) Of(c *kit.Context, key string) (kit.Address, protocol.Code) {
 	one := s.slots[index]
 	if one == nil || one.child.IsZero() {
 		one = s.reconcilePartition(c, topic, index)
+		s.tick(c, true)
 	}
 	switch {
 	case one.serves():
@@ -150,9 +160,7 @@ func (s *Set) reconcilePartition(c *kit.Context, topic *image.Topic, index int32
 		return one
 	}
 	if one == nil {
-		one = &slot{index: index, replica: replica, restarts: kit.Restarts{
-			Limit: kit.NoLimit, Within: time.Minute, Min: 10 * time.Millisecond, Max: 10 * time.Second,
-		}}
+		one = &slot{index: index, replica: replica, restarts: Restarts()}
 		s.slots[index] = one
 	}
 	if one.replica != replica {
@@ -162,7 +170,7 @@ func (s *Set) reconcilePartition(c *kit.Context, topic *image.Topic, index int32
 		}
 		one.replica, one.watched = replica, false
 	}
-	if !one.watched {
+	if !one.watched || replica.Leadership() != one.seen {
 		s.watch(c, one)
 	}
 	s.spawnOrStop(c, one)
@@ -212,24 +220,21 @@ func (s *Set) Woken(c *kit.Context, m partition.Woken) {
 	s.spawnOrStop(c, one)
 }
 
-// Failed starts the backoff before a failed child is respawned.
-func (s *Set) Failed(c *kit.Context, m kit.ChildFailed) {
-	if one := s.slotOf(m.Who); one != nil {
-		wait, _ := one.restarts.Failed(c.Now()) // restarts are unlimited, so there is always a backoff
-		one.backoffUntil = c.Now().Add(wait)
-	}
-}
-
 // Terminated frees the slot of a stopped coordinator for its successor, or schedules a new subscription if
 // the metadata actor has stopped.
 func (s *Set) Terminated(c *kit.Context, m kit.Terminated) {
 	if m.Who.Equal(s.Metadata) {
-		c.After(resubscribeAfter, Resubscribe{})
+		s.resubscribe.Set(c, resubscribeAfter, Resubscribe{})
 		return
 	}
 	one := s.slotOf(m.Who)
 	if one == nil {
 		return
+	}
+	// In an unchanged leader epoch, the coordinator has failed or has stopped itself, and may do so again.
+	if now := one.replica.Leadership(); !one.stopping && now.Ready && now.Epoch == one.epoch {
+		wait, _ := one.restarts.Failed(c.Now()) // restarts are unlimited, so there is always a backoff
+		one.backoffUntil = c.Now().Add(wait)
 	}
 	one.child, one.stopping = kit.Address{}, false
 	if pause := one.backoffUntil.Sub(c.Now()); pause > 0 {

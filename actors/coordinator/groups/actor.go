@@ -38,19 +38,21 @@ type respawnExpressions struct{}
 type Actor struct {
 	options      Options
 	coordinators coordinatorkit.Set
-	restarts     kit.Restarts  // restart backoff of the expressions actor
-	backoff      time.Duration // delay before the expressions actor is respawned
+	restarts     kit.Restarts // restart backoff of the expressions actor
+	respawn      kit.Reminder
 }
 
 // Spec returns how to spawn the manager.
 func Spec(options Options) kit.Spec {
-	return kit.Spec{New: func() kit.Actor { return newActor(options) }, Log: &options.Log}
+	return kit.Spec{
+		New:  func() kit.Actor { return newActor(options) },
+		Log:  &options.Log,
+		Hang: kit.HangPolicy{Then: kit.Replace, Affects: kit.AllCallers},
+	}
 }
 
 func newActor(options Options) *Actor {
-	a := &Actor{options: options, restarts: kit.Restarts{
-		Limit: kit.NoLimit, Within: time.Minute, Min: 10 * time.Millisecond, Max: 10 * time.Second,
-	}}
+	a := &Actor{options: options, restarts: coordinatorkit.Restarts()}
 	a.coordinators = coordinatorkit.Set{
 		Topic: image.OffsetsTopic, Table: options.Table, Image: options.Image, Metadata: options.Metadata,
 	}
@@ -73,6 +75,7 @@ func (a *Actor) start(c *kit.Context) {
 }
 
 func (a *Actor) spawnExpressions(c *kit.Context) {
+	a.respawn.Stop()
 	c.Spawn(nameExpressions, expressions.Spec(expressions.Options{
 		Image: a.options.Image, Metadata: a.options.Metadata, Log: a.options.Log,
 	}))
@@ -97,25 +100,15 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.coordinators.Subscribe(c)
 	case respawnExpressions:
 		a.spawnExpressions(c)
-	case kit.ChildFailed:
-		a.onChildFailed(c, m)
 	case kit.Terminated:
 		a.onTerminated(c, m)
 	}
 }
 
-// onChildFailed starts the backoff before a failed child is respawned.
-func (a *Actor) onChildFailed(c *kit.Context, m kit.ChildFailed) {
-	if m.Who.Name() == nameExpressions {
-		a.backoff, _ = a.restarts.Failed(c.Now()) // restarts are unlimited, so there is always a backoff
-		return
-	}
-	a.coordinators.Failed(c, m)
-}
-
 func (a *Actor) onTerminated(c *kit.Context, m kit.Terminated) {
 	if m.Who.Name() == nameExpressions {
-		c.After(a.backoff, respawnExpressions{})
+		wait, _ := a.restarts.Failed(c.Now()) // restarts are unlimited, so there is always a backoff
+		a.respawn.Set(c, wait, respawnExpressions{})
 		return
 	}
 	a.coordinators.Terminated(c, m)

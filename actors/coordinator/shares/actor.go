@@ -1,12 +1,14 @@
 package shares
 
 import (
+	"maps"
 	"net/url"
 	"strconv"
 	"time"
 
 	"github.com/rs/zerolog"
 
+	"github.com/chronik-go/chronik/actors/coordinator/coordinatorkit"
 	"github.com/chronik-go/chronik/actors/coordinator/shares/deadletter"
 	"github.com/chronik-go/chronik/actors/coordinator/shares/sharepartition"
 	"github.com/chronik-go/chronik/actors/kit"
@@ -32,8 +34,16 @@ type Actor struct {
 	partitions map[sharepartition.Key]kit.Address
 	keys       map[string]sharepartition.Key // by child actor name
 	spawned    uint64
-	restarts   kit.Restarts  // restart backoff of the DLQ writer
-	backoff    time.Duration // delay before the DLQ writer is respawned
+	restarts   kit.Restarts // restart backoff of the DLQ writer
+	respawn    kit.Reminder
+	failures   map[sharepartition.Key]*failure
+}
+
+// failure is the restart backoff of a share-partition that has failed recently.
+type failure struct {
+	restarts kit.Restarts
+	at       time.Time
+	backoff  time.Duration
 }
 
 // DLQWriterName is the actor name of the dead-letter queue writer. It cannot collide with the name of a
@@ -52,12 +62,11 @@ func Spec(options Options) kit.Spec {
 		New: func() kit.Actor {
 			return &Actor{
 				options: options, partitions: map[sharepartition.Key]kit.Address{}, keys: map[string]sharepartition.Key{},
-				restarts: kit.Restarts{
-					Limit: kit.NoLimit, Within: time.Minute, Min: 10 * time.Millisecond, Max: 10 * time.Second,
-				},
+				restarts: coordinatorkit.Restarts(), failures: map[sharepartition.Key]*failure{},
 			}
 		},
-		Log: &options.Log,
+		Log:  &options.Log,
+		Hang: kit.HangPolicy{Then: kit.Replace, Affects: kit.AllCallers},
 	}
 }
 
@@ -84,6 +93,7 @@ func (a *Actor) Receive(c *kit.Context) {
 }
 
 func (a *Actor) spawnDLQWriter(c *kit.Context) {
+	a.respawn.Stop()
 	c.Spawn(DLQWriterName, deadletter.Spec(a.options.DLQ))
 	for _, key := range kit.InOrder(a.keys) {
 		a.partitions[key].Tell(sharepartition.DLQWriterStarted{})
@@ -107,13 +117,17 @@ func (a *Actor) onAcknowledge(c *kit.Context, m sharepartition.Acknowledge) {
 }
 
 // findOrSpawn returns the actor of a share-partition, spawning it on first use. It returns the zero Address
-// if there is no such actor and this node does not lead the partition.
+// if there is no such actor and this node does not lead the partition, or during the backoff after a
+// failure.
 func (a *Actor) findOrSpawn(c *kit.Context, key sharepartition.Key) kit.Address {
 	if known := a.partitions[key]; !known.IsZero() {
 		return known
 	}
 	replica := a.options.Table.LookupID(key.Topic, key.Partition)
 	if replica == nil || !replica.Leadership().Ready {
+		return kit.Address{}
+	}
+	if last := a.failures[key]; last != nil && c.Now().Sub(last.at).Abs() < last.backoff {
 		return kit.Address{}
 	}
 	a.spawned++ // A unique name lets the actor start while its predecessor is still stopping.
@@ -128,18 +142,29 @@ func (a *Actor) findOrSpawn(c *kit.Context, key sharepartition.Key) kit.Address 
 	return a.partitions[key]
 }
 
-// onChildFailed computes the backoff before a failed DLQ writer is respawned. A failed share-partition is
-// respawned by the next request for it.
+// onChildFailed starts the backoff of a share-partition. The first request after it spawns the successor.
 func (a *Actor) onChildFailed(c *kit.Context, m kit.ChildFailed) {
-	if m.Who.Name() == DLQWriterName {
-		a.backoff, _ = a.restarts.Failed(c.Now()) // restarts are unlimited, so there is always a backoff
+	key, known := a.keys[m.Who.Name()]
+	if !known {
+		return
 	}
+	now := c.Now()
+	maps.DeleteFunc(a.failures, func(_ sharepartition.Key, old *failure) bool {
+		return now.Sub(old.at).Abs() > old.restarts.Within
+	})
+	if a.failures[key] == nil {
+		a.failures[key] = &failure{restarts: coordinatorkit.Restarts()}
+	}
+	last := a.failures[key]
+	last.at = now
+	last.backoff, _ = last.restarts.Failed(now) // restarts are unlimited, so there is always a backoff
 }
 
 func (a *Actor) onTerminated(c *kit.Context, m kit.Terminated) {
 	name := m.Who.Name()
 	if name == DLQWriterName {
-		c.After(a.backoff, respawnDLQWriter{})
+		wait, _ := a.restarts.Failed(c.Now()) // restarts are unlimited, so there is always a backoff
+		a.respawn.Set(c, wait, respawnDLQWriter{})
 		return
 	}
 	if key, known := a.keys[name]; known {

@@ -29,7 +29,11 @@ type Actor struct {
 
 // Spec returns how to spawn the manager.
 func Spec(options Options) kit.Spec {
-	return kit.Spec{New: func() kit.Actor { return newActor(options) }, Log: &options.Log}
+	return kit.Spec{
+		New:  func() kit.Actor { return newActor(options) },
+		Log:  &options.Log,
+		Hang: kit.HangPolicy{Then: kit.Replace, Affects: kit.AllCallers},
+	}
 }
 
 func newActor(options Options) *Actor {
@@ -61,8 +65,6 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.coordinators.Woken(c, m)
 	case coordinatorkit.Resubscribe:
 		a.coordinators.Subscribe(c)
-	case kit.ChildFailed:
-		a.coordinators.Failed(c, m)
 	case kit.Terminated:
 		a.coordinators.Terminated(c, m)
 	}

@@ -20,6 +20,10 @@ const (
 	maxServed = 4_000
 )
 
+// AttemptTimeout is the timeout of a request that its sender or a client repeats. The link to a node that
+// hangs stays up, so only this timeout sends the next attempt to the new leader.
+const AttemptTimeout = 3 * time.Second
+
 // answerMargin is added to the timeout of a request, so that the link times out first with its more
 // specific error.
 const answerMargin = 100 * time.Millisecond
@@ -57,7 +61,7 @@ type Actor struct {
 	served  map[uint64]incoming
 	last    uint64    // the last number given to an outgoing or incoming request
 	expiry  time.Time // when the expire timer fires; zero if it is not running
-	timer   kit.Timer // the expire timer; nil before its first use
+	timer   kit.Reminder
 }
 
 // incoming is a request that this node is serving, for another node or for itself.
@@ -70,8 +74,9 @@ type incoming struct {
 // Spec returns how to spawn the actor.
 func Spec(options Options) kit.Spec {
 	return kit.Spec{
-		New: func() kit.Actor { return &Actor{options: options, served: map[uint64]incoming{}} },
-		Log: &options.Log,
+		New:  func() kit.Actor { return &Actor{options: options, served: map[uint64]incoming{}} },
+		Log:  &options.Log,
+		Hang: kit.HangPolicy{Then: kit.Replace, Affects: kit.AllCallers},
 	}
 }
 
@@ -90,6 +95,10 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.onExpire(c)
 	case kit.ChildFailed:
 		a.onChildFailed(m)
+	case kit.Terminated:
+		a.onTerminated(c, m)
+	case ended:
+		a.finish(m.number, nil, errFailed)
 	case kit.Stopping:
 		a.onStopping()
 	}
@@ -183,11 +192,19 @@ func (a *Actor) onHandled(m Handled) { a.finish(m.Number, m.Response, nil) }
 var errFailed = errors.New("the request could not be answered")
 
 // onChildFailed fails the request of a child that panicked.
-func (a *Actor) onChildFailed(m kit.ChildFailed) {
-	number, err := strconv.ParseUint(strings.TrimPrefix(m.Who.Name(), callPrefix), 10, 64)
-	if err == nil {
-		a.finish(number, nil, errFailed)
+func (a *Actor) onChildFailed(m kit.ChildFailed) { a.finish(callNumber(m.Who), nil, errFailed) }
+
+// onTerminated goes through the mailbox, because Terminated overtakes the response of the child.
+func (a *Actor) onTerminated(c *kit.Context, m kit.Terminated) {
+	number := callNumber(m.Who)
+	if _, waits := a.served[number]; waits {
+		c.Self().Tell(ended{number})
 	}
+}
+
+func callNumber(child kit.Address) uint64 {
+	number, _ := strconv.ParseUint(strings.TrimPrefix(child.Name(), callPrefix), 10, 64) // see callName
+	return number
 }
 
 // finish responds to a request that a child was serving, unless it has been answered already.
@@ -223,17 +240,15 @@ func (a *Actor) armTimer(c *kit.Context) {
 	if a.open.Len() == 0 || (!a.expiry.IsZero() && !next.Before(a.expiry)) {
 		return
 	}
-	if a.timer != nil {
-		a.timer.Stop()
-	}
 	a.expiry = next
-	a.timer = c.After(next.Sub(c.Now()), expire{})
+	a.timer.Set(c, next.Sub(c.Now()), expire{})
 }
 
 func (a *Actor) onExpire(c *kit.Context) {
 	for _, one := range a.open.Expire(c.Now()) {
 		one.Refuse(link.ErrTimeout)
 	}
+	a.timer.Stop()
 	a.expiry = time.Time{}
 	a.armTimer(c)
 }

@@ -8,7 +8,7 @@
 //	loses     open requests: their senders retry
 //	mailbox   one by one
 //	blocks    never
-//	receives  Ask, Handled, link.Incoming, link.Returned, expire
+//	receives  Ask, Handled, link.Incoming, link.Returned, expire, ended
 //	sends     Answered; link.Call (links); link.Answer
 //
 // A request to this node is handled in the same way, only without the link: the sender need not care where

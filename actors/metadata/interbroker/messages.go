@@ -43,3 +43,6 @@ func (Handled) IsReply() {}
 
 // expire is the timer message that fails the requests whose deadline has passed.
 type expire struct{}
+
+// ended fails a request whose child has terminated, unless its response has arrived.
+type ended struct{ number uint64 }

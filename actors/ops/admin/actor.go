@@ -69,7 +69,11 @@ type Options struct {
 
 // Spec returns the specification for spawning the admin actor.
 func Spec(options Options) kit.Spec {
-	return kit.Spec{New: func() kit.Actor { return newServer(options) }, Log: &options.Log}
+	return kit.Spec{
+		New:  func() kit.Actor { return newServer(options) },
+		Log:  &options.Log,
+		Hang: kit.HangPolicy{Then: kit.Replace},
+	}
 }
 
 // server is the actor.

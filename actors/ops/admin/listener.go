@@ -36,6 +36,7 @@ type Listener struct {
 	http       *http.Server // nil until it serves
 	generation int          // numbers the sockets, so that the end of an earlier one is ignored
 	restarts   kit.Restarts
+	backoff    kit.Reminder
 }
 
 // NewListener returns a listener that opens when it receives kit.Started.
@@ -53,7 +54,8 @@ func NewListener(options ListenerOptions) *Listener {
 func (l *Listener) Receive(c *kit.Context) {
 	switch m := c.Message().(type) {
 	case kit.Started, reopen:
-		l.open(c)
+		l.backoff.Stop()
+		c.Guard(func() { l.open(c) })
 	case served:
 		l.onServed(c, m)
 	case kit.Stopping:
@@ -85,6 +87,8 @@ func (l *Listener) open(c *kit.Context) {
 	l.http.BaseContext = func(net.Listener) context.Context { return base }
 	limited := bound(socket, l.options.MaxConnections)
 	l.http.ConnState = limited.trackState
+	server := l.http
+	c.OnReplace(func() { _, _ = server.Close(), socket.Close() }) // Either may be closed already.
 	go serve(l.http, encrypted(limited, l.options.TLS), c.Self(), l.generation)
 	l.options.Report(socket.Addr(), nil)
 }
@@ -100,7 +104,7 @@ func (l *Listener) onServed(c *kit.Context, m served) {
 		return
 	}
 	c.Log().Warn().Err(m.err).Dur("again_in", wait).Msg("HTTP listener failed; reopening it")
-	c.After(wait, reopen{})
+	l.backoff.Set(c, wait, reopen{})
 }
 
 // close cuts the requests that are still open.

@@ -28,6 +28,9 @@ const (
 	maxFinished = 8
 )
 
+// stopTime is how long Stopped may wait for cancelled jobs before the actor counts as hung.
+const stopTime = 30 * time.Second
+
 var (
 	errBusy    = errors.New("this node is busy with backups or a restore; try again later")
 	errUnknown = errors.New("this node does not know the job any more, perhaps since it was restarted; " +
@@ -55,8 +58,8 @@ type Actor struct {
 	backoff time.Duration // after the last backup, if that was incomplete
 	monitor monitor
 
-	schedule uint64        // counts the calls of arm, of which only the last one applies
-	interval time.Duration // at that call
+	schedule kit.Reminder
+	interval time.Duration // at the last call of arm
 }
 
 // job is a queued or running task.
@@ -65,6 +68,7 @@ type job struct {
 	Task
 	scheduled bool // started by the schedule; its end schedules the next backup
 	running   bool
+	result    atomic.Pointer[finished] // a copy of the message, in case that is lost
 }
 
 func (j *job) restores() bool { return j.Kind == Restore && !j.Options.DryRun }
@@ -76,7 +80,11 @@ func (j *job) writes() bool {
 
 // Spec returns how to spawn the actor.
 func Spec(options Options) kit.Spec {
-	return kit.Spec{New: func() kit.Actor { return &Actor{options: options} }, Log: &options.Log}
+	return kit.Spec{
+		New:  func() kit.Actor { return &Actor{options: options} },
+		Log:  &options.Log,
+		Hang: kit.HangPolicy{Then: kit.Replace, After: stopTime},
+	}
 }
 
 // Receive implements kit.Actor.
@@ -85,9 +93,10 @@ func (a *Actor) Receive(c *kit.Context) {
 	case kit.Started:
 		a.onStarted(c)
 	case tick:
+		a.collectResults(c)
 		a.onTick(c)
 	case probed:
-		a.onProbed(c, m)
+		a.collectProbe(c)
 	case link.Incoming:
 		a.onIncoming(c, m)
 	case served:
@@ -97,7 +106,7 @@ func (a *Actor) Receive(c *kit.Context) {
 	case link.Noticed:
 		a.onBucketChanged(c)
 	case due:
-		a.onDue(c, m)
+		a.onDue(c)
 	case Begin:
 		a.onBegin(c, m)
 	case Describe:
@@ -112,7 +121,7 @@ func (a *Actor) Receive(c *kit.Context) {
 }
 
 func (a *Actor) onStarted(c *kit.Context) {
-	a.monitor = monitor{since: c.Now(), peers: map[int32]nodeHealth{}, polled: map[int32]bool{}}
+	a.monitor = monitor{since: c.Now(), peers: map[int32]nodeHealth{}, polled: map[int32]time.Time{}}
 	a.arm(c, initialDelay)
 	c.Every(tickInterval, tick{})
 	a.onTick(c)
@@ -142,18 +151,16 @@ func (a *Actor) onIncoming(c *kit.Context, m link.Incoming) {
 
 // arm schedules a due message after a delay, capped at the backup interval.
 func (a *Actor) arm(c *kit.Context, after time.Duration) {
-	a.schedule++
+	a.schedule.Stop()
 	if a.interval = a.options.Interval(); a.interval > 0 {
-		c.After(min(after, a.interval), due{a.schedule})
+		a.schedule.Set(c, min(after, a.interval), due{})
 	}
 }
 
 // onDue starts a scheduled backup on the controller. It ignores maxOpen, since only one such job exists at a
 // time.
-func (a *Actor) onDue(c *kit.Context, m due) {
-	if m.schedule != a.schedule {
-		return
-	}
+func (a *Actor) onDue(c *kit.Context) {
+	a.schedule.Stop()
 	if env := a.options.Node.Env; env.Controller() != env.NodeID || env.Image().ClusterID() == "" {
 		a.arm(c, leaderCheckInterval)
 		return
@@ -195,7 +202,7 @@ func (a *Actor) maybeRun(c *kit.Context) {
 		}
 		one.running, one.state.Step = true, "looking at the bucket"
 		w := work{node: a.options.Node, actor: c.Self(), job: one.state.Job, Task: one.Task}
-		w.start(c, &a.tasks)
+		w.start(c, &a.tasks, &one.result)
 	}
 }
 
@@ -219,11 +226,24 @@ func (a *Actor) onProgressed(m progressed) {
 	}
 }
 
+// collectResults takes the results of background tasks whose message has not arrived.
+func (a *Actor) collectResults(c *kit.Context) {
+	a.collectProbe(c)
+	for _, open := range slices.Clone(a.open) {
+		if result := open.result.Load(); result != nil {
+			a.onFinished(c, *result)
+		}
+	}
+}
+
 func (a *Actor) onFinished(c *kit.Context, m finished) {
 	if errors.Is(m.err, jobs.ErrIncomplete) {
 		m.err = a.withUploadProblem(m.err)
 	}
 	at := a.find(m.job)
+	if at < 0 { // collectResults was faster.
+		return
+	}
 	one := a.open[at]
 	a.open = slices.Delete(a.open, at, at+1)
 	if !one.scheduled { // Scheduled jobs are never polled, and must not evict other results.

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
@@ -57,12 +58,13 @@ type monitor struct {
 	verified *jobs.Report // the last verification of the newest backup at this node; nil: none
 
 	probing    bool
-	probed     time.Time // when the last probe ended; zero if one is due
+	result     atomic.Pointer[probed] // of a probe that has ended
+	probed     time.Time              // when the last probe ended; zero if one is due
 	probeErr   error
 	generation int // incremented to invalidate the result of a running probe
 
 	peers  map[int32]nodeHealth
-	polled map[int32]bool // the nodes whose answer is awaited
+	polled map[int32]time.Time // since when the answer of a node is awaited
 }
 
 // NoBucket returns the problem of a node without a bucket in a cluster that uses one.
@@ -104,8 +106,8 @@ func (a *Actor) onTick(c *kit.Context) {
 	m, nodes := &a.monitor, a.peerNodes()
 	maps.DeleteFunc(m.peers, func(node int32, _ nodeHealth) bool { return !slices.Contains(nodes, node) })
 	for _, node := range nodes {
-		if !m.polled[node] {
-			m.polled[node] = true
+		if c.Now().Sub(m.polled[node]).Abs() > 2*pollTimeout {
+			m.polled[node] = c.Now()
 			healthMethod.Send(link.LinksFunc(a.options.Node.Link), node, link.None{}, c.Self(), uint64(node))
 		}
 	}
@@ -164,12 +166,17 @@ func (a *Actor) maybeProbe(c *kit.Context) {
 		return err
 	}, func(err error) any {
 		result.err = err
+		m.result.Store(&result)
 		return result
 	})
 }
 
-func (a *Actor) onProbed(c *kit.Context, result probed) {
+func (a *Actor) collectProbe(c *kit.Context) {
 	m := &a.monitor
+	result := m.result.Swap(nil)
+	if result == nil {
+		return
+	}
 	if m.probing = false; result.generation != m.generation {
 		a.maybeProbe(c)
 		return
@@ -267,5 +274,5 @@ func (a *Actor) publish(c *kit.Context) {
 	for _, node := range slices.Sorted(maps.Keys(a.monitor.peers)) {
 		problems = append(problems, a.monitor.peers[node].Problems...)
 	}
-	a.options.Health.Store(&Health{Newest: a.monitor.newest, Problems: problems})
+	c.Guard(func() { a.options.Health.Store(&Health{Newest: a.monitor.newest, Problems: problems}) })
 }

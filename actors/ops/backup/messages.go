@@ -56,7 +56,7 @@ type Described struct {
 func (Described) IsReply() {}
 
 // due triggers a scheduled backup, if this node is the controller.
-type due struct{ schedule uint64 }
+type due struct{}
 
 // progressed says what a job does.
 type progressed struct {

@@ -2,6 +2,7 @@ package backup
 
 import (
 	"context"
+	"sync/atomic"
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/ops/backup/jobs"
@@ -16,16 +17,18 @@ type work struct {
 }
 
 // start runs the job as a background task, which sends finished to the actor.
-func (w work) start(c *kit.Context, tasks *kit.BackgroundTasks) {
+func (w work) start(c *kit.Context, tasks *kit.BackgroundTasks, kept *atomic.Pointer[finished]) {
 	var result any
 	tasks.Go(c, func(ctx context.Context) (err error) {
 		result, err = w.do(ctx)
 		return err
 	}, func(err error) any {
 		if err != nil {
-			return finished{job: w.job, err: err}
+			result = nil
 		}
-		return finished{job: w.job, result: result}
+		message := finished{job: w.job, result: result, err: err}
+		kept.Store(&message)
+		return message
 	})
 }
 

@@ -23,6 +23,7 @@ type Actor struct {
 	table          *partition.Table
 	open           []*query // the first one is being answered
 	timestampCache timestampCache
+	unfinished     kit.Reminder // repeats more
 }
 
 // query is a lag query in progress.
@@ -38,7 +39,11 @@ type query struct {
 
 // Spec returns how to spawn the actor.
 func Spec(table *partition.Table, log zerolog.Logger) kit.Spec {
-	return kit.Spec{New: func() kit.Actor { return &Actor{table: table} }, Log: &log}
+	return kit.Spec{
+		New:  func() kit.Actor { return &Actor{table: table} },
+		Log:  &log,
+		Hang: kit.HangPolicy{Then: kit.Replace, Disk: true},
+	}
 }
 
 // Receive implements kit.Actor.
@@ -86,6 +91,7 @@ func (a *Actor) ask(c *kit.Context, m Locate, within time.Duration, answer func(
 // timestamps are used, because a late response would lose the lag in records too. The next query gets
 // further, since the timestamps read so far are cached.
 func (a *Actor) work(c *kit.Context) {
+	a.unfinished.Stop()
 	began := c.Now()
 	for len(a.open) > 0 {
 		one := a.open[0]
@@ -95,6 +101,7 @@ func (a *Actor) work(c *kit.Context) {
 			one.backlogs = append(one.backlogs, a.backlogAt(c, at, one.skipTimes, late))
 			if !late && c.Now().Sub(began) > turnTime {
 				c.Self().Tell(more{})
+				a.unfinished.Set(c, time.Second, more{})
 				return
 			}
 		}

@@ -54,11 +54,14 @@ type Actor struct {
 	submitted   string    // the revision that the last change was derived from
 	submitAfter time.Time // until then, only another revision is a reason to submit again
 	resignAfter time.Time
-	retryAt     time.Time // of the timer; zero if none runs
+	retryAt     time.Time // of the timer
+
+	timer, resubscription kit.Reminder
 }
 
 type (
-	retry       struct{ at time.Time }
+	retry       struct{}
+	resync      struct{}
 	resubscribe struct{}
 )
 
@@ -66,26 +69,34 @@ const (
 	resubscribeAfter = 100 * time.Millisecond // is long enough for the broker to restart the metadata actor
 	submitTimeout    = 2 * time.Second
 	resignInterval   = 3 * time.Second
+	resyncInterval   = 3 * time.Second // bounds how long a missed event goes unnoticed
 )
 
 var retryBackoff = backoff.Policy{Min: 20 * time.Millisecond, Max: time.Second}
 
 // Spec returns how to spawn the actor.
 func Spec(options Options) kit.Spec {
-	return kit.Spec{Log: &options.Log, New: func() kit.Actor {
-		// Replies to an earlier actor of this name match no token.
-		return &Actor{options: options, peers: map[int32]*peer{}, token: kit.Random.Uint64() >> 2}
-	}}
+	return kit.Spec{
+		Log: &options.Log,
+		New: func() kit.Actor {
+			// Replies to an earlier actor of this name match no token.
+			return &Actor{options: options, peers: map[int32]*peer{}, token: kit.Random.Uint64() >> 2}
+		},
+		Hang: kit.HangPolicy{Then: kit.Replace},
+	}
 }
 
 // Receive implements kit.Actor.
 func (a *Actor) Receive(c *kit.Context) {
 	switch m := c.Message().(type) {
-	case kit.Started, resubscribe:
-		c.Watch(a.options.Metadata) // first, so that no restart goes unnoticed
-		a.options.Metadata.Tell(metadata.Subscribe{Who: c.Self()})
+	case kit.Started:
+		c.Every(resyncInterval, resync{})
+		a.subscribe(c)
+	case resubscribe:
+		a.subscribe(c)
+	case resync: // advance reads the current state.
 	case kit.Terminated:
-		c.After(resubscribeAfter, resubscribe{})
+		a.resubscription.Set(c, resubscribeAfter, resubscribe{})
 	case metadata.ImageChanged:
 		a.onImageChanged(c, m)
 	case metadata.Submitted:
@@ -99,12 +110,18 @@ func (a *Actor) Receive(c *kit.Context) {
 	case bucketChecked:
 		a.onBucketChecked(c, m)
 	case retry:
-		a.onRetry(m)
+		a.timer.Stop()
 	case kit.Stopping, kit.Stopped:
 		a.bucket.tasks.End()
 		return
 	}
 	a.advance(c)
+}
+
+func (a *Actor) subscribe(c *kit.Context) {
+	a.resubscription.Stop()
+	c.Watch(a.options.Metadata) // first, so that no restart goes unnoticed
+	a.options.Metadata.Tell(metadata.Subscribe{Who: c.Self()})
 }
 
 // onImageChanged subscribes to the links again, because a restart of the Raft host restarts the metadata
@@ -204,15 +221,9 @@ func (a *Actor) isDue(c *kit.Context, at time.Time, longest time.Duration) bool 
 }
 
 func (a *Actor) wakeAt(c *kit.Context, at time.Time) {
-	if a.retryAt.IsZero() || at.Before(a.retryAt) {
+	if !a.timer.IsSet() || at.Before(a.retryAt) {
 		a.retryAt = at
-		c.After(at.Sub(c.Now()), retry{at})
-	}
-}
-
-func (a *Actor) onRetry(m retry) {
-	if m.at.Equal(a.retryAt) {
-		a.retryAt = time.Time{}
+		a.timer.Set(c, at.Sub(c.Now()), retry{})
 	}
 }
 

@@ -21,11 +21,11 @@ var (
 // bucketCheck is the progress of finding the cluster's bucket. It ends with the first success after a start:
 // a later outage is not a fault of this node's settings, and usually hits all nodes.
 type bucketCheck struct {
-	tasks   kit.BackgroundTasks
-	running bool
-	due     time.Time
-	pause   time.Duration
-	err     error // of the last check
+	tasks kit.BackgroundTasks
+	began time.Time // of the running check; zero if none runs
+	due   time.Time
+	pause time.Duration
+	err   error // of the last check
 }
 
 type bucketChecked struct {
@@ -37,7 +37,8 @@ type bucketChecked struct {
 // request, so that a bucket which the cluster acquires meanwhile is not taken for a wrong one.
 func (a *Actor) checkBucket(c *kit.Context, state *policy.State) {
 	b, owner := &a.bucket, a.options.BucketOwner
-	if owner == nil || a.options.Peers == nil || b.running || state.Own.Bucket == policy.BucketOwned {
+	running := c.Now().Sub(b.began).Abs() < 2*bucketTimeout // After that, its result is lost.
+	if owner == nil || a.options.Peers == nil || running || state.Own.Bucket == policy.BucketOwned {
 		return
 	}
 	cluster := a.options.Current.Image().ClusterID()
@@ -47,7 +48,7 @@ func (a *Actor) checkBucket(c *kit.Context, state *policy.State) {
 	if cluster == "" || !a.isDue(c, b.due, bucketBackoff.Max) {
 		return
 	}
-	b.running = true
+	b.began = c.Now()
 	owned, found := state.Policy.OwnsBucket(a.options.NodeID), ""
 	b.tasks.Go(c, func(ctx context.Context) (err error) {
 		ctx, cancel := context.WithTimeout(ctx, bucketTimeout)
@@ -70,7 +71,7 @@ func (a *Actor) checkBucket(c *kit.Context, state *policy.State) {
 func (a *Actor) onBucketChecked(c *kit.Context, m bucketChecked) {
 	b := &a.bucket
 	b.pause = bucketBackoff.Next(b.pause)
-	b.running, b.due, b.err = false, c.Now().Add(b.pause), nil
+	b.began, b.due, b.err = time.Time{}, c.Now().Add(b.pause), nil
 	if m.err != nil {
 		b.err = fmt.Errorf("this node cannot use the bucket of the cluster; check remote.url, remote.endpoint, "+
 			"remote.access_key and remote.secret_key: %w", m.err)
@@ -78,7 +79,7 @@ func (a *Actor) onBucketChecked(c *kit.Context, m bucketChecked) {
 	if m.access == a.options.View.State().Own.Bucket {
 		return
 	}
-	a.options.View.Hear(func(heard *policy.Heard) { heard.Bucket = m.access })
+	c.Guard(func() { a.options.View.Hear(func(heard *policy.Heard) { heard.Bucket = m.access }) })
 	if b.err != nil {
 		c.Log().Warn().Err(b.err).Msg("nodes that reach the bucket lead the partitions of this node")
 	}

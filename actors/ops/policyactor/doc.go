@@ -10,8 +10,8 @@
 //	loses     nothing: what it has heard is in the policy.View, and the node applies the policy without it
 //	mailbox   one by one
 //	blocks    never; a background task waits for the bucket
-//	receives  metadata.ImageChanged, metadata.Submitted; link.Up, link.Returned;
-//	          interbroker.Answered; retry, resubscribe, bucketChecked
+//	receives  metadata.ImageChanged, metadata.Submitted; link.Up, link.Returned; interbroker.Answered;
+//	          retry, resubscribe, bucketChecked, resync
 //	sends     Changed to its parent; metadata.Subscribe, metadata.Submit; raftactor.Subscribe;
 //	          group.Transfer; link.Call; interbroker.Ask
 //

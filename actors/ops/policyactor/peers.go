@@ -138,10 +138,12 @@ func (a *Actor) hear(c *kit.Context, node int32, response answer) {
 	p.answered = true
 	p.backOff(c)
 	member = member && (a.member == nil || response.CaughtUp)
-	a.options.View.Hear(func(heard *policy.Heard) {
-		if heard.Peers[node] = *response.Declaration; response.CaughtUp && member {
-			heard.Policy = response.Policy
-		}
+	c.Guard(func() {
+		a.options.View.Hear(func(heard *policy.Heard) {
+			if heard.Peers[node] = *response.Declaration; response.CaughtUp && member {
+				heard.Policy = response.Policy
+			}
+		})
 	})
 	if member {
 		a.member = &response

@@ -60,9 +60,13 @@ type Actor struct {
 	reported   time.Time
 	obstacles  map[int32]bool // the nodes whose obstacles have been logged
 
-	changed time.Time // when the image, the controller or a link last changed
-	timer   kit.Timer // of the next round; nil if none is scheduled
-	soon    bool      // the timer was set because something has changed
+	changed time.Time    // when the image, the controller or a link last changed
+	timer   kit.Reminder // of the next round
+	soon    bool         // the timer was set because something has changed
+
+	resubscription kit.Reminder
+	image          *image.Image // of the last metadata.ImageChanged
+	submittedAt    time.Time    // of the last plan
 }
 
 // round is the timer message that starts a round.
@@ -71,28 +75,42 @@ type round struct{}
 // resubscribe is the timer message that subscribes to the actors that were restarted.
 type resubscribe struct{}
 
+// resync is the timer message that makes up for missed events.
+type resync struct{}
+
+const resyncInterval = 3 * time.Second
+
 // resubscribeAfter is long enough for the broker to restart the metadata actor.
 const resubscribeAfter = 100 * time.Millisecond
 
 // Spec returns how to spawn the reconciler.
 func Spec(options Options) kit.Spec {
-	return kit.Spec{Log: &options.Log, New: func() kit.Actor {
-		return &Actor{
-			options: options, liveness: liveness{}, progress: progress{}, removals: map[int32]*removal{},
-			submitted: map[uint64]struct{}{}, describing: map[uint64]Describe{},
-			token: kit.Random.Uint64() >> 2, // replies to an earlier actor of this name match no token
-		}
-	}}
+	return kit.Spec{
+		Log: &options.Log,
+		New: func() kit.Actor {
+			return &Actor{
+				options: options, liveness: liveness{}, progress: progress{}, removals: map[int32]*removal{},
+				submitted: map[uint64]struct{}{}, describing: map[uint64]Describe{},
+				token: kit.Random.Uint64() >> 2, // replies to an earlier actor of this name match no token
+			}
+		},
+		// A replaced turn may still store its summary in Latest, until the next round or poll overwrites it.
+		Hang: kit.HangPolicy{Then: kit.Replace},
+	}
 }
 
 // Receive implements kit.Actor.
 func (a *Actor) Receive(c *kit.Context) {
 	switch m := c.Message().(type) {
-	case kit.Started, resubscribe:
-		c.Watch(a.options.Metadata) // first, so that no restart goes unnoticed
-		a.options.Metadata.Tell(metadata.Subscribe{Who: c.Self(), Reconciler: true})
+	case kit.Started:
+		c.Every(resyncInterval, resync{})
+		a.subscribe(c)
+	case resubscribe:
+		a.subscribe(c)
+	case resync:
+		a.onResync(c)
 	case kit.Terminated:
-		c.After(resubscribeAfter, resubscribe{})
+		a.resubscription.Set(c, resubscribeAfter, resubscribe{})
 	case metadata.ImageChanged:
 		a.onImageChanged(c, m)
 	case metadata.ControllerChanged, link.Up, link.Down:
@@ -118,14 +136,30 @@ func (a *Actor) Receive(c *kit.Context) {
 	}
 }
 
+func (a *Actor) subscribe(c *kit.Context) {
+	a.resubscription.Stop()
+	c.Watch(a.options.Metadata) // first, so that no restart goes unnoticed
+	a.options.Metadata.Tell(metadata.Subscribe{Who: c.Self(), Reconciler: true})
+}
+
 // onImageChanged also subscribes to the links, because a restart of the Raft host restarts the metadata
 // actor.
 func (a *Actor) onImageChanged(c *kit.Context, m metadata.ImageChanged) {
 	if m.First {
 		a.options.Raft.Tell(raftactor.Subscribe{Who: c.Self()})
 	}
+	a.image = m.Image
 	a.caughtUp = a.caughtUp || m.CaughtUp
 	a.onChange(c)
+}
+
+// onResync subscribes again if the actor is behind. The image that answers this starts a round.
+func (a *Actor) onResync(c *kit.Context) {
+	current := a.options.Image()
+	a.observe(current, c.Now())
+	if !a.caughtUp || a.image != current || a.controls() && !a.timer.IsSet() {
+		a.subscribe(c)
+	}
 }
 
 func (a *Actor) nextToken() uint64 {

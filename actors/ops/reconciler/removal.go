@@ -31,6 +31,8 @@ type removal struct {
 const (
 	// stepEvery is the least time between two attempts of a step.
 	stepEvery = 500 * time.Millisecond
+	// stepTimeout is the time after which the reply to a step counts as lost.
+	stepTimeout = 5 * time.Minute
 	// keepRecoveries is how long the Report lists the unclean recoveries of a removal that has ended.
 	keepRecoveries = time.Hour
 )
@@ -57,7 +59,7 @@ func (a *Actor) advanceRemovals(c *kit.Context, in placement.Input, plan placeme
 			continue
 		}
 		switch r := a.removalOf(broker.ID, now); {
-		case r.token != 0 || now.Sub(r.began).Abs() < stepEvery:
+		case r.token != 0 && now.Sub(r.began).Abs() < stepTimeout, now.Sub(r.began).Abs() < stepEvery:
 		case slices.Contains(plan.Remove, broker.ID):
 			request := controller.UnregisterBroker{ID: broker.ID, IfDraining: broker.State == image.Draining}
 			r.begin(a.submit(c, request), lifecycle, now)

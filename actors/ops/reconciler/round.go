@@ -38,21 +38,22 @@ const submitTimeout = 10 * time.Second
 func (a *Actor) onChange(c *kit.Context) {
 	a.changed = c.Now()
 	a.observe(a.options.Image(), c.Now())
-	if !a.soon && (a.controls() || a.timer != nil || a.standsIn(c.Now())) {
+	if !a.soon && (a.controls() || a.timer.IsSet() || a.standsIn(c.Now())) {
 		a.schedule(c, afterChange)
 		a.soon = true
 	}
 }
 
 func (a *Actor) schedule(c *kit.Context, after time.Duration) {
-	if a.timer != nil {
-		a.timer.Stop()
-	}
-	a.timer = c.After(after+time.Duration(a.options.Image().PartitionCount())*perPartition, round{})
+	a.timer.Set(c, after+time.Duration(a.options.Image().PartitionCount())*perPartition, round{})
 }
 
 func (a *Actor) onRound(c *kit.Context) {
-	a.timer, a.soon = nil, false
+	a.timer.Stop()
+	a.soon = false
+	if c.Now().Sub(a.submittedAt).Abs() > 3*submitTimeout { // The moves and then the findings have timed out.
+		clear(a.submitted)
+	}
 	if !a.controls() {
 		a.usage, a.progress = usage{}, progress{}
 		a.standIn(c)
@@ -132,6 +133,7 @@ func (a *Actor) pause(in placement.Input, now time.Time) time.Duration {
 // submitPlan starts the moves of a plan. Its findings wait until the moves are committed, because they
 // make the plan stale and may say that the balancing is complete.
 func (a *Actor) submitPlan(c *kit.Context, i *image.Image, plan placement.Plan) {
+	a.submittedAt = c.Now()
 	var replicas, witnesses []placement.Move
 	for _, move := range plan.Moves {
 		switch {

@@ -87,7 +87,8 @@ func (a *Actor) ask(c *kit.Context) {
 		return
 	}
 	t.env.Brokers.Tell(interbroker.Ask{
-		Node: node, Request: t.verifyRequest(a.gather.expected), Timeout: a.timeout, ReplyTo: c.Self(),
+		Node: node, Request: t.verifyRequest(a.gather.expected), ReplyTo: c.Self(),
+		Timeout: min(a.timeout, interbroker.AttemptTimeout),
 	})
 }
 

@@ -41,7 +41,8 @@ type Actor struct {
 	spawned   uint64
 	reloading map[string]bool // failed groups that are not reloaded yet; their requests must be retried
 	restarts  kit.Restarts
-	waiting   []string // failed groups that the next load will read
+	backoffs  map[string]*kit.Reminder // of failed groups
+	waiting   []string                 // failed groups that the next load will read
 
 	loader *loader // nil unless the log is being loaded
 	loaded bool    // the initial load is complete
@@ -52,7 +53,7 @@ type Actor struct {
 	reads     reads
 
 	wakes    kit.Pending[string, *groupHandle]
-	timer    kit.Timer
+	timer    kit.Reminder
 	timerFor time.Time
 }
 
@@ -72,13 +73,12 @@ func Spec(options Options) kit.Spec {
 			return &Actor{
 				options: options, groups: map[string]*groupHandle{}, names: map[string]*groupHandle{},
 				reloading: map[string]bool{}, markers: newMarkers(),
-				restarts: kit.Restarts{
-					Limit: kit.NoLimit, Within: time.Minute, Min: 10 * time.Millisecond, Max: 10 * time.Second,
-				},
+				restarts: coordinatorkit.Restarts(), backoffs: map[string]*kit.Reminder{},
 			}
 		},
 		Mailbox: kit.Batched(maxBatch),
 		Log:     &options.Log,
+		Hang:    kit.HangPolicy{Then: kit.Replace, Affects: kit.AllCallers, Disk: true},
 	}
 }
 
@@ -93,8 +93,11 @@ func (a *Actor) Receive(c *kit.Context) {
 		}
 		a.flush(c)
 		a.confirm(c)
+		a.proposals.Watch(c, a.loader != nil || a.reads.token != 0 || !a.markers.idle())
 	case kit.ChildFailed:
-		a.onChildFailed(c, m)
+		a.onGroupEnded(c, m.Who)
+	case kit.Terminated:
+		a.onGroupEnded(c, m.Who)
 	case kit.Stopping:
 		refuse(a.reads.inflight, protocol.NotCoordinator)
 		refuse(a.reads.next, protocol.NotCoordinator)
@@ -124,8 +127,6 @@ func (a *Actor) on(c *kit.Context, message any) {
 		a.onTick(c)
 	case cleanup:
 		a.tellAll(groupactor.Expire{})
-	case settle:
-		a.proposals.Barrier(c, a.options.Replica.Core, a.options.Epoch)
 	case readOn:
 		a.onReadOn(c)
 	case partition.Woken, followOn:
@@ -133,14 +134,23 @@ func (a *Actor) on(c *kit.Context, message any) {
 	case heal:
 		a.onHeal(c, m)
 	case coordinatorkit.Overdue:
-		a.proposals.CheckTimeouts(c)
+		a.onOverdue(c)
 	}
 }
 
 func (a *Actor) onStarted(c *kit.Context) {
 	c.Every(a.options.CleanupInterval, cleanup{})
-	a.proposals.Watch(c)
+	metrics, self := a.options.Settings.Metrics, c.Self()
+	c.OnReplace(func() { metrics.RemoveGroupsOf(self) })
 	a.read(c, nil)
+}
+
+// onOverdue repeats the steps that have failed, or whose message may be lost.
+func (a *Actor) onOverdue(c *kit.Context) {
+	a.proposals.CheckTimeouts(c, a.options.Replica.Core)
+	a.resumeLoad(c)
+	a.markers.watched = false
+	a.follow(c)
 }
 
 // onAsk forwards a request to its group. It spawns a missing group if the request is one that creates groups.
@@ -241,20 +251,17 @@ func (a *Actor) arm(c *kit.Context) {
 		return
 	}
 	next := a.wakes.Next()
-	if a.timer != nil {
-		if !next.Before(a.timerFor) {
-			return
-		}
-		a.timer.Stop()
+	if a.timer.IsSet() && !next.Before(a.timerFor) {
+		return
 	}
 	a.timerFor = next
-	a.timer = c.After(max(next.Sub(c.Now()), minTickInterval), tick{})
+	a.timer.Set(c, max(next.Sub(c.Now()), minTickInterval), tick{})
 }
 
 func (a *Actor) onTick(c *kit.Context) {
-	a.timer = nil
+	a.timer.Stop()
 	for _, one := range a.wakes.Expire(c.Now()) {
-		one.address.Tell(groupactor.Tick{})
+		one.address.Tell(groupactor.Tick{To: one.address})
 	}
 	a.arm(c)
 }

@@ -60,7 +60,7 @@ func sizeOf(list []batch.Record) int {
 }
 
 func answer(w groupactor.Write, code protocol.Code) {
-	w.Group.Tell(groupactor.Written{Token: w.Token, Code: code})
+	w.Group.Tell(groupactor.Written{To: w.Group, Token: w.Token, Code: code})
 }
 
 // propose proposes writes as one batch, which is part of a transaction if one is given.
@@ -93,10 +93,10 @@ func (a *Actor) propose(c *kit.Context, writes []groupactor.Write, in *groupacto
 // onProposed tells the groups the outcome of their writes.
 func (a *Actor) onProposed(c *kit.Context, m group.Proposed) {
 	if a.reads.answers(m) {
-		a.onConfirmed(m.Err)
+		a.onConfirmed(c.Now(), m.Err)
 		return
 	}
-	writes, open := a.proposals.Take(m.Token)
+	writes, open := a.proposals.Take(m)
 	if !open {
 		return
 	}
@@ -117,7 +117,9 @@ func (a *Actor) onProposed(c *kit.Context, m group.Proposed) {
 		code = protocol.NotCoordinator // committed, but the result cannot be delivered in log order
 	}
 	for _, one := range writes {
-		one.Group.Tell(groupactor.Written{Token: one.Token, Code: code, Offset: int64(appended.BaseOffset)})
+		one.Group.Tell(groupactor.Written{
+			To: one.Group, Token: one.Token, Code: code, Offset: int64(appended.BaseOffset),
+		})
 	}
 	if code == protocol.NotCoordinator {
 		c.Log().Info().Err(err).Msg("group write was not committed here; restarting from the log")

@@ -9,9 +9,9 @@
 //	loses     running rebalances; waiting requests are answered NOT_COORDINATOR
 //	mailbox   batched: the writes of all groups in one turn become one record batch
 //	blocks    on disk while it reads the log, about a megabyte at a time
-//	receives  groupactor.Ask, groupactor.Write, groupactor.WakeAt, groupactor.Vacant, groupactor.Forget, List,
-//	          group.Proposed, partition.Woken, coordinatorkit.Overdue, tick, cleanup, settle, readOn, followOn,
-//	          heal
+//	receives  groupactor.Ask, groupactor.Write, groupactor.WakeAt, groupactor.Vacant, groupactor.Forget,
+//	          List, group.Proposed, partition.Woken, coordinatorkit.Overdue, tick, cleanup, readOn,
+//	          followOn, heal
 //	sends     groupactor.Ask, groupactor.Tick, groupactor.Expire, groupactor.Forget, groupactor.Written,
 //	          groupactor.EndTransaction (groups); group.Propose (the Raft group); partition.Wait (the
 //	          partition); coordinatorkit.Answered, Listed (callers)

@@ -32,28 +32,31 @@ func (a *Actor) spawn(c *kit.Context, group string, state groupactor.State) *gro
 	a.order = nil
 	a.groups[group] = one
 	a.names[one.name] = one
-	a.options.Settings.Metrics.AddGroup(one.listing, one.address)
+	c.Guard(func() { a.options.Settings.Metrics.AddGroup(one.listing, one.address) })
 	for producer, last := range state.Pending.Producers() {
 		a.markers.opened(producer, group, last)
 	}
 	return one
 }
 
-// onChildFailed forgets the actor of a group and reads the group again after a pause.
-func (a *Actor) onChildFailed(c *kit.Context, m kit.ChildFailed) {
-	one := a.names[m.Who.Name()]
+// onGroupEnded forgets a group that has failed or stopped itself, and reads it again after a pause.
+func (a *Actor) onGroupEnded(c *kit.Context, who kit.Address) {
+	one := a.names[who.Name()]
 	if one == nil {
 		return
 	}
 	a.drop(one)
 	a.reloading[one.group] = true
 	wait, _ := a.restarts.Failed(c.Now()) // restarts are unlimited, so there is always a backoff
-	c.After(wait, heal{one.group})
+	a.backoffs[one.group] = new(kit.Reminder)
+	a.backoffs[one.group].Set(c, wait, heal{one.group})
 }
 
 // onHeal queues a failed group for reloading. It first proposes the writes of this turn, because they may
 // include writes that the group made before it failed.
 func (a *Actor) onHeal(c *kit.Context, m heal) {
+	a.backoffs[m.group].Stop()
+	delete(a.backoffs, m.group)
 	a.flush(c)
 	a.waiting = append(a.waiting, m.group)
 	a.maybeReload(c)

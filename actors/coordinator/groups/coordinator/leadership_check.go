@@ -33,10 +33,14 @@ const heartbeatLease = 3 * time.Second
 
 // needsCheck reports whether a request has to wait for a leadership check.
 func (r *reads) needsCheck(body any, now time.Time) bool {
+	_, fetches := body.(groupactor.Fetch)
+	return fetches || r.lacksLease(body, now)
+}
+
+// lacksLease reports whether a request is a heartbeat for which the last leadership check is too old.
+func (r *reads) lacksLease(body any, now time.Time) bool {
 	expired := now.Sub(r.confirmed).Abs() >= heartbeatLease
 	switch request := body.(type) {
-	case groupactor.Fetch:
-		return true
 	case *kmsg.HeartbeatRequest:
 		return expired
 	case *kmsg.ConsumerGroupHeartbeatRequest:
@@ -62,10 +66,13 @@ func refuse(waiting []groupactor.Ask, code protocol.Code) {
 // confirm starts a leadership check for the waiting requests, unless an earlier check is in flight and has
 // not timed out.
 func (a *Actor) confirm(c *kit.Context) {
-	if len(a.reads.next) == 0 || a.reads.token != 0 && c.Now().Sub(a.reads.since) < confirmTimeout {
+	if a.reads.token != 0 && c.Now().Sub(a.reads.since).Abs() >= confirmTimeout {
+		refuse(a.reads.inflight, protocol.CoordinatorNotAvailable)
+		a.reads.token, a.reads.inflight = 0, nil
+	}
+	if len(a.reads.next) == 0 || a.reads.token != 0 {
 		return
 	}
-	refuse(a.reads.inflight, protocol.CoordinatorNotAvailable)
 	a.reads.token, a.reads.since = a.proposals.Token(), c.Now()
 	a.reads.inflight, a.reads.next = a.reads.next, nil
 	check := group.Confirm{Term: uint64(a.options.Epoch)}
@@ -74,7 +81,7 @@ func (a *Actor) confirm(c *kit.Context) {
 
 // onConfirmed passes on the requests that waited for the confirmation. Their group may have gone or failed
 // since.
-func (a *Actor) onConfirmed(err error) {
+func (a *Actor) onConfirmed(now time.Time, err error) {
 	inflight := a.reads.inflight
 	a.reads.token, a.reads.inflight = 0, nil
 	if err == nil {
@@ -86,6 +93,8 @@ func (a *Actor) onConfirmed(err error) {
 		switch {
 		case err != nil:
 			m.Answer(codeOf(err), nil)
+		case a.reads.lacksLease(m.Body, now): // The node may have been frozen since the quorum answered.
+			m.Answer(protocol.CoordinatorNotAvailable, nil)
 		case a.reloading[m.Group]:
 			m.Answer(protocol.CoordinatorLoadInProgress, nil)
 		case one == nil:

@@ -14,9 +14,6 @@ import (
 	"github.com/chronik-go/chronik/storage/partitionlog"
 )
 
-// loadRetryDelay is the delay before the load is retried after a read error or a failed leadership check.
-const loadRetryDelay = time.Second
-
 // loader is the state of one pass over the coordinator's log.
 type loader struct {
 	only   map[string]bool // groups to load; nil: all
@@ -27,6 +24,10 @@ type loader struct {
 	found  map[string]*groupactor.State
 	open   map[int64]map[*groupactor.State]bool // groups with pending offsets, by producer id
 	broken int                                  // values that could not be read
+
+	refused  bool // The barrier has failed.
+	reading  bool // The barrier has succeeded.
+	advanced bool // A chunk was read since the last check.
 }
 
 // read starts to load the log. A predecessor may have left writes in flight, so the load first waits until
@@ -42,25 +43,43 @@ func (a *Actor) read(c *kit.Context, only map[string]bool) {
 // onBarrier starts to read the log up to its current end, or schedules a retry if the barrier has failed.
 func (a *Actor) onBarrier(c *kit.Context, err error) {
 	if err != nil {
-		c.After(loadRetryDelay, settle{})
+		a.loader.refused = true
 		return
 	}
 	view := a.options.Replica.View()
 	a.loader.next, a.loader.end = view.Start(), view.End()
+	a.loader.reading = true
 	c.Self().Tell(readOn{})
+}
+
+// resumeLoad repeats the step of the load that has failed or was lost.
+func (a *Actor) resumeLoad(c *kit.Context) {
+	switch r := a.loader; {
+	case r == nil:
+	case r.refused:
+		r.refused = false
+		a.proposals.Barrier(c, a.options.Replica.Core, a.options.Epoch)
+	case r.advanced:
+		r.advanced = false
+	default:
+		a.onReadOn(c)
+	}
 }
 
 // onReadOn reads the next chunk, or builds the groups after the last one.
 func (a *Actor) onReadOn(c *kit.Context) {
 	r := a.loader
+	if r == nil || !r.reading {
+		return
+	}
 	if r.next < r.end {
 		err := r.readChunk(a.options.Replica.View())
 		if err != nil {
 			c.Log().Error().Err(err).Int64("offset", int64(r.next)).
 				Msg("cannot read __consumer_offsets; retrying")
-			c.After(loadRetryDelay, readOn{})
 			return
 		}
+		r.advanced = true
 		c.Self().Tell(readOn{})
 		return
 	}
@@ -81,7 +100,7 @@ func (a *Actor) onReadOn(c *kit.Context) {
 	}
 	if r.only == nil {
 		a.loaded = true
-		a.options.Loaded()
+		c.Guard(a.options.Loaded)
 		event := c.Log().Debug()
 		if len(a.groups) > 0 {
 			event = c.Log().Info()

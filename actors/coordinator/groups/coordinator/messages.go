@@ -31,9 +31,6 @@ type tick struct{}
 // cleanup says that it is time to check for expired offsets and groups.
 type cleanup struct{}
 
-// settle retries the leadership check that precedes loading the log.
-type settle struct{}
-
 // readOn makes the actor load the next chunk of the log.
 type readOn struct{}
 

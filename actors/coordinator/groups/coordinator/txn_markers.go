@@ -2,7 +2,6 @@ package coordinator
 
 import (
 	"errors"
-	"time"
 
 	"github.com/chronik-go/chronik/actors/coordinator/coordinatorkit"
 	"github.com/chronik-go/chronik/actors/coordinator/groups/groupactor"
@@ -11,10 +10,6 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 )
-
-// scanRetryDelay is the delay before the marker scan is retried after a read error, or after a wake-up
-// without new data because the replica is restarting.
-const scanRetryDelay = time.Second
 
 // markers tracks the open transactions of this partition, and how far the log has been scanned for their
 // transaction markers.
@@ -113,7 +108,9 @@ func (a *Actor) scanMarkers(end protocol.Offset, decided bool) error {
 func (a *Actor) end(producer, at int64, commit bool) {
 	for _, group := range a.markers.ended(producer, at) {
 		if known := a.groups[group]; known != nil {
-			known.address.Tell(groupactor.EndTransaction{ProducerID: producer, Commit: commit, Offset: at})
+			known.address.Tell(groupactor.EndTransaction{
+				To: known.address, ProducerID: producer, Commit: commit, Offset: at,
+			})
 		}
 	}
 }
@@ -146,8 +143,7 @@ func (a *Actor) follow(c *kit.Context) {
 	case err != nil:
 		c.Log().Error().Err(err).Int64("offset", int64(m.next)).
 			Msg("cannot read transaction markers from __consumer_offsets; retrying")
-		m.watched = true
-		c.After(scanRetryDelay, followOn{})
+		m.watched = true // until onOverdue
 	case m.next < end:
 		m.watched = true
 		c.Self().Tell(followOn{})
@@ -172,8 +168,7 @@ func (a *Actor) catchUp() {
 // onFollow continues the search. A wake-up without new data does not cause another wait at once.
 func (a *Actor) onFollow(c *kit.Context, message any) {
 	if _, woken := message.(partition.Woken); woken && a.options.Replica.View().End() <= a.markers.beyond {
-		c.After(scanRetryDelay, followOn{})
-		return
+		return // The replica is restarting, and onOverdue tries again.
 	}
 	a.markers.watched = false
 	a.follow(c)

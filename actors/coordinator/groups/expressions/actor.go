@@ -26,6 +26,9 @@ const notifyInterval = time.Second
 // resubscribeAfter is the delay before subscribing again after the metadata actor has failed.
 const resubscribeAfter = 50 * time.Millisecond
 
+// resyncInterval bounds how long a missed image goes unnoticed.
+const resyncInterval = 3 * time.Second
+
 // Actor resolves regex subscriptions. See the package comment for its card.
 type Actor struct {
 	options    Options
@@ -34,7 +37,8 @@ type Actor struct {
 	followers  map[string]map[kit.Address]bool // by expression
 	follows    map[kit.Address]map[string]bool // expressions by follower
 	notifiedAt time.Time
-	waiting    bool // a notification is scheduled
+
+	notification, resubscription kit.Reminder
 }
 
 // Spec returns how to spawn the expressions actor.
@@ -46,7 +50,8 @@ func Spec(options Options) kit.Spec {
 				followers: map[string]map[kit.Address]bool{}, follows: map[kit.Address]map[string]bool{},
 			}
 		},
-		Log: &options.Log,
+		Log:  &options.Log,
+		Hang: kit.HangPolicy{Then: kit.Replace, Affects: kit.SomeCallers},
 	}
 }
 
@@ -54,6 +59,7 @@ func Spec(options Options) kit.Spec {
 func (a *Actor) Receive(c *kit.Context) {
 	switch m := c.Message().(type) {
 	case kit.Started:
+		c.Every(resyncInterval, resync{})
 		a.subscribe(c)
 	case Follow:
 		a.onFollow(c, m)
@@ -61,6 +67,8 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.leave(c, m.Who, m.Expression)
 	case metadata.ImageChanged:
 		a.onImageChanged(c, m)
+	case resync:
+		a.onResync(c)
 	case tell:
 		a.onTell(c)
 	case resubscribe:
@@ -71,6 +79,7 @@ func (a *Actor) Receive(c *kit.Context) {
 }
 
 func (a *Actor) subscribe(c *kit.Context) {
+	a.resubscription.Stop()
 	c.Watch(a.options.Metadata)
 	a.options.Metadata.Tell(metadata.Subscribe{Who: c.Self()})
 }
@@ -79,7 +88,7 @@ func (a *Actor) subscribe(c *kit.Context) {
 func (a *Actor) onFollow(c *kit.Context, m Follow) {
 	one, err := a.table.put(m.Expression, namesOf(a.image))
 	if err != nil {
-		m.Who.Tell(Matched{Expression: m.Expression, Err: err})
+		m.Who.Tell(Matched{to: m.Who, Expression: m.Expression, Err: err})
 		return
 	}
 	if a.follows[m.Who] == nil {
@@ -91,7 +100,7 @@ func (a *Actor) onFollow(c *kit.Context, m Follow) {
 	}
 	a.follows[m.Who][m.Expression] = true
 	a.followers[m.Expression][m.Who] = true
-	m.Who.Tell(Matched{Expression: m.Expression, Topics: one.share()})
+	m.Who.Tell(Matched{to: m.Who, Expression: m.Expression, Topics: one.share()})
 }
 
 // leave removes a follower of an expression, and the expression with the last one.
@@ -109,10 +118,17 @@ func (a *Actor) leave(c *kit.Context, who kit.Address, expression string) {
 	}
 }
 
+// onResync subscribes again if the actor is behind, which makes the metadata actor send its image.
+func (a *Actor) onResync(c *kit.Context) {
+	if a.options.Image().Version() > a.image.Version() {
+		a.subscribe(c)
+	}
+}
+
 // onImageChanged updates the matches for created and deleted topics.
 func (a *Actor) onImageChanged(c *kit.Context, m metadata.ImageChanged) {
-	a.image = m.Image
-	if m.First {
+	skipped := m.Image.Version() > a.image.Version()+1
+	if a.image = m.Image; m.First || skipped {
 		a.table.rebuild(func() iter.Seq[string] { return namesOf(a.image) })
 	}
 	for _, event := range m.Events {
@@ -128,33 +144,32 @@ func (a *Actor) onImageChanged(c *kit.Context, m metadata.ImageChanged) {
 
 // maybeNotify sends the changed matches to their followers, at most once per notifyInterval.
 func (a *Actor) maybeNotify(c *kit.Context) {
-	if a.waiting || len(a.table.changed) == 0 {
+	if a.notification.IsSet() || len(a.table.changed) == 0 {
 		return
 	}
 	if wait := a.notifiedAt.Add(notifyInterval).Sub(c.Now()); wait > 0 {
-		a.waiting = true
-		c.After(wait, tell{})
+		a.notification.Set(c, wait, tell{})
 		return
 	}
 	a.notifiedAt = c.Now()
 	for _, expression := range slices.Sorted(maps.Keys(a.table.changed)) {
 		topics := a.table.changed[expression].share()
 		for who := range a.followers[expression] {
-			who.Tell(Matched{Expression: expression, Topics: topics})
+			who.Tell(Matched{to: who, Expression: expression, Topics: topics})
 		}
 	}
 	clear(a.table.changed)
 }
 
 func (a *Actor) onTell(c *kit.Context) {
-	a.waiting = false
+	a.notification.Stop()
 	a.maybeNotify(c)
 }
 
 // onTerminated forgets a group that is gone, or waits for the next metadata actor.
 func (a *Actor) onTerminated(c *kit.Context, m kit.Terminated) {
 	if m.Who.Equal(a.options.Metadata) {
-		c.After(resubscribeAfter, resubscribe{})
+		a.resubscription.Set(c, resubscribeAfter, resubscribe{})
 		return
 	}
 	for _, expression := range slices.Collect(maps.Keys(a.follows[m.Who])) {

@@ -36,11 +36,11 @@ type Actor struct {
 	core     *core
 	asks     map[classic.Ticket]caller
 	last     classic.Ticket
-	handled  uint64    // requests received from the coordinator
-	wake     time.Time // when a Tick will come, zero: none
-	watches  bool      // the expressions actor is being watched
-	away     bool      // the expressions actor has failed, and a retry is scheduled
-	stateOps stateOps  // pending share-state RPCs of a share group
+	handled  uint64       // requests received from the coordinator
+	wake     time.Time    // when a Tick will come, zero: none
+	watches  bool         // the expressions actor is being watched
+	refollow kit.Reminder // set after the expressions actor has failed
+	stateOps stateOps     // pending share-state RPCs of a share group
 }
 
 // caller identifies the sender of a request that awaits its response.
@@ -52,8 +52,9 @@ type caller struct {
 // Spec returns how to spawn a group.
 func Spec(options Options) kit.Spec {
 	return kit.Spec{
-		New: func() kit.Actor { return &Actor{options: options, asks: map[classic.Ticket]caller{}} },
-		Log: &options.Log,
+		New:  func() kit.Actor { return &Actor{options: options, asks: map[classic.Ticket]caller{}} },
+		Log:  &options.Log,
+		Hang: kit.HangPolicy{Then: kit.Replace, Affects: kit.SomeCallers},
 	}
 }
 
@@ -89,6 +90,8 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.checkStateOp(c, a.stateOps.answered(m))
 	case askAgain:
 		a.sendStateRPCs(c, m.op)
+	case missed:
+		c.Stop(c.Self())
 	case kit.Terminated:
 		a.onAway(c)
 	case kit.Stopping:
@@ -195,15 +198,15 @@ func (a *Actor) onMatched(c *kit.Context, m expressions.Matched) {
 
 // onAway schedules a retry after the expressions actor has failed.
 func (a *Actor) onAway(c *kit.Context) {
-	if !a.away {
-		a.away = true
-		c.After(followAgain, follow{})
+	if !a.refollow.IsSet() {
+		a.refollow.Set(c, followAgain, follow{})
 	}
 }
 
 // onFollow subscribes to all expressions again at the restarted expressions actor.
 func (a *Actor) onFollow(c *kit.Context) {
-	a.away, a.watches = false, false
+	a.refollow.Stop()
+	a.watches = false
 	a.core.refollowRegexes()
 	a.syncRegexes(c)
 }

@@ -10,7 +10,7 @@
 //	mailbox   one by one
 //	blocks    never
 //	receives  Ask, ReadOffsets, Tick, Expire, Forget, Written, EndTransaction, expressions.Matched, follow,
-//	          interbroker.Answered, askAgain
+//	          interbroker.Answered, askAgain, missed
 //	sends     coordinatorkit.Answered and OffsetsRead to callers; Write, WakeAt, Vacant to the coordinator;
 //	          expressions.Follow, expressions.Leave; interbroker.Ask
 //

@@ -1,6 +1,7 @@
 package groupactor
 
 import (
+	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -49,6 +50,19 @@ func (m *Metrics) AddGroup(listing *atomic.Pointer[Summary], group kit.Address) 
 func (m *Metrics) RemoveGroup(listing *atomic.Pointer[Summary]) {
 	if m != nil {
 		m.groups.listings.Delete(listing)
+	}
+}
+
+// RemoveGroupsOf removes all groups of a coordinator from the metrics.
+func (m *Metrics) RemoveGroupsOf(coordinator kit.Address) {
+	if m == nil {
+		return
+	}
+	prefix := coordinator.ID() + "/"
+	for listing, group := range m.groups.listings.Range {
+		if strings.HasPrefix(group.(kit.Address).ID(), prefix) {
+			m.groups.listings.Delete(listing)
+		}
 	}
 }
 

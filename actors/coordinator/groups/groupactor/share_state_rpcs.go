@@ -40,6 +40,7 @@ type pendingOp struct {
 	left     []share.TopicPartition // partitions that still need a request
 	answers  int                    // number of requests in flight
 	until    time.Time
+	retry    kit.Reminder
 }
 
 // inflightRPC records the operation and the partitions that a request in flight covers.
@@ -127,6 +128,7 @@ func (e *stateOps) ended(now time.Time, number uint64) (outcomes share.Outcomes,
 	for _, at := range one.left {
 		one.outcomes[share.At(at.Topic, at.Partition)] = protocol.CoordinatorNotAvailable
 	}
+	one.retry.Stop()
 	delete(e.open, number)
 	return one.outcomes, true, false
 }
@@ -203,7 +205,20 @@ func (a *Actor) startStateOps(c *kit.Context) {
 
 // sendStateRPCs sends or resends the requests of an operation to the partition leaders.
 func (a *Actor) sendStateRPCs(c *kit.Context, number uint64) {
-	settings := a.options.Settings
+	settings, op := a.options.Settings, a.stateOps.open[number]
+	if op == nil {
+		return
+	}
+	for _, token := range slices.Sorted(maps.Keys(a.stateOps.asks)) {
+		if a.stateOps.asks[token].op == number { // The previous attempt got no response.
+			a.stateOps.answered(interbroker.Answered{Token: token})
+		}
+	}
+	if !c.Now().Before(op.until) {
+		a.checkStateOp(c, number)
+		return
+	}
+	op.retry.Set(c, interbroker.AttemptTimeout, askAgain{number})
 	for _, one := range a.stateOps.nextRPCs(a.options.Group, number, settings.Leader) {
 		settings.Brokers.Tell(interbroker.Ask{
 			Node: one.node, Request: one.request, Timeout: stateOpTimeout, ReplyTo: c.Self(), Token: one.token,
@@ -220,6 +235,6 @@ func (a *Actor) checkStateOp(c *kit.Context, number uint64) {
 		a.core.finish(c.Now(), number, outcomes)
 		a.proceed(c)
 	case again:
-		c.After(stateOpBackoff, askAgain{number})
+		a.stateOps.open[number].retry.Set(c, stateOpBackoff, askAgain{number})
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -27,13 +28,16 @@ import (
 // Actor is the dead-letter queue writer of a node. See the package comment for its card.
 type Actor struct {
 	options   Options
-	log       zerolog.Logger           // sampled
-	active    map[uint64]*job          // jobs that are being written, by token
-	queue     []*job                   // jobs that wait because maxInflight are active
-	forwarded map[uint64]link.Incoming // appends that other nodes have forwarded, by token
-	senders   map[kit.Address]bool     // the share-partitions that are watched
-	last      uint64                   // last token issued
+	log       zerolog.Logger                     // sampled
+	active    map[uint64]*job                    // jobs that are being written, by token
+	queue     []*job                             // jobs that wait because maxInflight are active
+	forwarded kit.Pending[uint64, link.Incoming] // appends that other nodes have forwarded, by token
+	senders   map[kit.Address]received           // the share-partitions that are watched
+	last      uint64                             // last token issued
 }
+
+// received has the ranges that a share-partition may send again, and whether each is finished.
+type received map[Delivered]bool
 
 // job tracks the progress of one Send. Its offset range may take several batches to write.
 type job struct {
@@ -42,6 +46,8 @@ type job struct {
 	end          protocol.Offset // source offset after the batch that is in flight
 	failedWrites int             // consecutive failed writes
 	failedReads  int             // consecutive failed reads of the source records
+	timer        kit.Reminder    // ends the attempt or the backoff
+	backingOff   bool
 }
 
 const (
@@ -55,6 +61,8 @@ const (
 	maxBackoff  = 30 * time.Second
 	// requestTimeout bounds a request that creates the topic or forwards a batch to another node.
 	requestTimeout = 30 * time.Second
+	// attemptTimeout is how long the first attempt waits for a reply. It doubles with each failure.
+	attemptTimeout = 5 * time.Second
 )
 
 // Spec returns how to spawn the actor.
@@ -62,12 +70,13 @@ func Spec(options Options) kit.Spec {
 	return kit.Spec{
 		New: func() kit.Actor {
 			return &Actor{
-				options: options, active: map[uint64]*job{}, forwarded: map[uint64]link.Incoming{},
-				senders: map[kit.Address]bool{},
+				options: options, active: map[uint64]*job{},
+				senders: map[kit.Address]received{},
 				log:     options.Log.Sample(&zerolog.BurstSampler{Burst: 3, Period: time.Minute}),
 			}
 		},
-		Log: &options.Log,
+		Log:  &options.Log,
+		Hang: kit.HangPolicy{Then: kit.Replace, Disk: true},
 	}
 }
 
@@ -79,7 +88,7 @@ func (a *Actor) Receive(c *kit.Context) {
 	case kit.Terminated:
 		a.onTerminated(m.Who)
 	case again:
-		a.write(c, m.token)
+		a.onAgain(c, m.token)
 	case group.Proposed:
 		a.onProposed(c, m)
 	case link.Returned:
@@ -89,17 +98,26 @@ func (a *Actor) Receive(c *kit.Context) {
 	case link.Incoming:
 		a.onIncoming(c, m)
 	case kit.Stopping:
-		for _, one := range kit.InOrder(a.forwarded) {
+		for _, one := range a.forwarded.Drain() {
 			one.Refuse(kit.ErrStopped)
 		}
 	}
 }
 
 func (a *Actor) onSend(c *kit.Context, m Send) {
-	if !a.senders[m.ReplyTo] {
-		a.senders[m.ReplyTo] = true
+	if a.senders[m.ReplyTo] == nil {
+		a.senders[m.ReplyTo] = received{}
 		c.Watch(m.ReplyTo)
 	}
+	ranges, reply := a.senders[m.ReplyTo], Delivered{First: m.First, Last: m.Last}
+	if finished, repeated := ranges[reply]; repeated {
+		if finished {
+			m.ReplyTo.Tell(reply)
+		}
+		return
+	}
+	maps.DeleteFunc(ranges, func(old Delivered, _ bool) bool { return old.First < m.Oldest })
+	ranges[reply] = false
 	a.queue = append(a.queue, &job{Send: m, next: m.First})
 	a.startQueued(c)
 }
@@ -136,6 +154,8 @@ func (a *Actor) write(c *kit.Context, token uint64) {
 	if one == nil {
 		return
 	}
+	one.backingOff = false
+	one.timer.Set(c, min(attemptTimeout<<one.failedWrites, requestTimeout), again{token})
 	settings := a.options.Settings(one.Group)
 	if settings.Topic == "" { // The group's DLQ has been disabled in the meantime.
 		a.finish(c, token)
@@ -231,8 +251,7 @@ func (a *Actor) propose(c *kit.Context, replica *partition.Replica, records batc
 
 // onProposed handles the result of a local append, made for a job of this node or on behalf of another node.
 func (a *Actor) onProposed(c *kit.Context, m group.Proposed) {
-	if one, waits := a.forwarded[m.Token]; waits {
-		delete(a.forwarded, m.Token)
+	if one, waits := a.forwarded.Take(m.Token); waits {
 		appendMethod.Answer(one, link.None{}, m.Err)
 		return
 	}
@@ -274,7 +293,22 @@ func (a *Actor) onAttemptDone(c *kit.Context, token uint64, err error) {
 // retry schedules the next attempt of a job, with a backoff that doubles with each failure.
 func (a *Actor) retry(c *kit.Context, token uint64, failures int) {
 	policy := backoff.Policy{Min: cmp.Or(a.options.Pause, minBackoff), Max: maxBackoff}
-	c.After(policy.Pause(failures-1), again{token})
+	a.active[token].backingOff = true
+	a.active[token].timer.Set(c, policy.Pause(failures-1), again{token})
+}
+
+// onAgain ends a backoff, or an attempt without a reply. A new token keeps a late reply from counting for
+// another batch.
+func (a *Actor) onAgain(c *kit.Context, token uint64) {
+	due := a.active[token]
+	if due.backingOff {
+		a.write(c, token)
+		return
+	}
+	delete(a.active, token)
+	a.last++
+	a.active[a.last] = due
+	a.onAttemptDone(c, a.last, link.ErrTimeout)
 }
 
 func (a *Actor) abandon(c *kit.Context, token uint64, err error) {
@@ -291,13 +325,21 @@ func (a *Actor) abandon(c *kit.Context, token uint64, err error) {
 func (a *Actor) finish(c *kit.Context, token uint64) {
 	one := a.active[token]
 	delete(a.active, token)
-	one.ReplyTo.Tell(Delivered{First: one.First, Last: one.Last})
+	one.timer.Stop()
+	reply := Delivered{First: one.First, Last: one.Last}
+	if ranges := a.senders[one.ReplyTo]; ranges != nil {
+		ranges[reply] = true
+	}
+	one.ReplyTo.Tell(reply)
 	a.startQueued(c)
 }
 
 // onIncoming appends a batch that the DLQ writer of another node has forwarded.
 func (a *Actor) onIncoming(c *kit.Context, m link.Incoming) {
-	if len(a.forwarded) >= maxInflight {
+	for _, expired := range a.forwarded.Expire(c.Now()) {
+		expired.Refuse(link.ErrTimeout)
+	}
+	if a.forwarded.Len() >= maxInflight {
 		m.Refuse(link.ErrBusy)
 	} else if r, ok := appendMethod.Accept(m); ok {
 		a.last++
@@ -305,7 +347,7 @@ func (a *Actor) onIncoming(c *kit.Context, m link.Incoming) {
 			m.Refuse(err)
 			return
 		}
-		a.forwarded[a.last] = m
+		a.forwarded.Add(a.last, m, c.Now().Add(requestTimeout))
 	}
 }
 

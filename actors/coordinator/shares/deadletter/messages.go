@@ -9,6 +9,9 @@ import (
 // Send asks the writer to report the offsets First through Last of the Source partition in the group's
 // dead-letter topic. The writer replies with one Delivered.
 type Send struct {
+	// Oldest is the lowest First that the sender may still repeat. A repeated Send is written only once.
+	Oldest protocol.Offset
+
 	Group       string
 	Source      *partition.Replica
 	First, Last protocol.Offset

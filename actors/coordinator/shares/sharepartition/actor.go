@@ -2,10 +2,12 @@ package sharepartition
 
 import (
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/rs/zerolog"
 
+	"github.com/chronik-go/chronik/actors/coordinator/coordinatorkit"
 	"github.com/chronik-go/chronik/actors/coordinator/shares/deadletter"
 	"github.com/chronik-go/chronik/actors/coordinator/shares/window"
 	"github.com/chronik-go/chronik/actors/kit"
@@ -43,9 +45,9 @@ type Actor struct {
 	notified    window.SessionID // session that was sent Ready and has not responded; 0 if none
 	watch       uint64           // token of the newest partition.Wait
 	watched     bool             // that Wait has not fired yet
-	lockTimer   kit.Timer        // fires when the earliest acquisition lock expires; nil if unset
+	lockTimer   kit.Reminder     // fires when the earliest acquisition lock expires
 	time        stopwatch        // time base of the acquisition locks
-	counted     int              // in-flight records that the gauge currently includes
+	counted     atomic.Int64     // in-flight records that the gauge currently includes
 	busy        bool             // a request has arrived since the last idle check
 	image       *image.Image     // metadata image from which current was read
 	current     Settings
@@ -58,6 +60,9 @@ type Actor struct {
 
 	archiving []window.DLQRange // ranges that are not in the dead-letter topic yet, oldest first
 	dlqSends  int               // how many of them the DLQ writer has
+
+	proposals coordinatorkit.Proposals[uint64] // with the tokens that propose was given
+	idleTimer kit.Reminder
 }
 
 // pendingWrite is an uncommitted state write, with the callers whose acknowledgements it contains.
@@ -104,6 +109,7 @@ func Spec(options Options) kit.Spec {
 		},
 		Mailbox: kit.Batched(maxBatch),
 		Log:     options.Log,
+		Hang:    kit.HangPolicy{Then: kit.Replace, Affects: kit.SomeCallers, Disk: true},
 	}
 }
 
@@ -111,13 +117,16 @@ func Spec(options Options) kit.Spec {
 func (a *Actor) Receive(c *kit.Context) {
 	switch m := c.Message().(type) {
 	case kit.Started:
+		metrics, counted := a.options.Metrics, &a.counted
+		c.OnReplace(func() { metrics.inFlight(counted, 0) })
 		a.propose(c, readState, partition.ReadShares{Group: a.options.Group})
-		c.After(idleInterval, idle{})
+		a.idleTimer.Set(c, idleInterval, idle{})
 	case kit.Batch:
 		for message := range m.All() {
 			a.on(c, message)
 		}
 		a.endTurn(c)
+		a.proposals.Watch(c, a.fetchingRemote || a.dlqSends > 0)
 	case kit.Stopping:
 		a.onStopping(c)
 	}
@@ -130,6 +139,9 @@ func (a *Actor) on(c *kit.Context, message any) {
 		return
 	case remoteFetched:
 		a.onRemoteFetched(c)
+		return
+	case coordinatorkit.Overdue:
+		a.onOverdue(c)
 		return
 	case idle:
 		a.onIdle(c)
@@ -171,7 +183,7 @@ func (a *Actor) serve(c *kit.Context, message any) {
 	case deadletter.Delivered:
 		a.onDelivered(c, m)
 	case DLQWriterStarted:
-		a.onDLQWriterStarted(c)
+		a.resendToDLQ(c)
 	case expired:
 		a.onExpired(c)
 	}
@@ -196,7 +208,15 @@ func (a *Actor) shouldStop() bool {
 }
 
 func (a *Actor) propose(c *kit.Context, token uint64, request any) {
-	a.replica.Core.Tell(group.Propose{Request: request, ReplyTo: c.Self(), Token: token})
+	a.replica.Core.Tell(group.Propose{Request: request, ReplyTo: c.Self(), Token: a.proposals.Add(token)})
+	a.proposals.Watch(c, true)
+}
+
+// onOverdue repeats the requests whose reply may be lost.
+func (a *Actor) onOverdue(c *kit.Context) {
+	a.proposals.CheckTimeouts(c, a.replica.Core)
+	a.onRemoteFetched(c)
+	a.resendToDLQ(c)
 }
 
 // onAcquire acquires records for a session, or queues the session as a waiter if none are available.
@@ -272,7 +292,7 @@ func (a *Actor) endTurn(c *kit.Context) {
 	}
 	a.notifyWaiter(c)
 	a.armLockTimer(c)
-	a.options.Metrics.inFlight(&a.counted, a.window.InFlight())
+	c.Guard(func() { a.options.Metrics.inFlight(&a.counted, a.window.InFlight()) })
 }
 
 // flush proposes all changes since the last write.
@@ -288,12 +308,12 @@ func (a *Actor) flush(c *kit.Context) {
 // armLockTimer sets the timer for the earliest expiry of an acquisition lock, unless the timer is running.
 // Locks that expire within lockGranularity share one timer.
 func (a *Actor) armLockTimer(c *kit.Context) {
-	if a.lockTimer != nil {
+	if a.lockTimer.IsSet() {
 		return
 	}
 	if deadline, held := a.window.Deadline(); held {
 		left := time.Duration(deadline)*time.Millisecond - a.time.at(c.Now())
-		a.lockTimer = c.After(max(left, lockGranularity), expired{})
+		a.lockTimer.Set(c, max(left, lockGranularity), expired{})
 	}
 }
 
@@ -306,7 +326,7 @@ func (a *Actor) deadlineAfter(c *kit.Context, d time.Duration) int64 {
 const lockGranularity = 10 * time.Millisecond
 
 func (a *Actor) onExpired(c *kit.Context) {
-	a.lockTimer = nil
+	a.lockTimer.Stop()
 	a.options.Metrics.expired(a.window.Expire(a.deadlineAfter(c, 0), a.settings().Limits))
 }
 
@@ -321,8 +341,10 @@ func (a *Actor) onIdle(c *kit.Context) {
 		a.stopping = true
 		return
 	}
-	a.busy = false
-	c.After(idleInterval, idle{})
+	// After a lost Woken or Pass, sessions would get records only when they ask again.
+	a.unwatch(c)
+	a.busy, a.notified = false, 0
+	a.idleTimer.Set(c, idleInterval, idle{})
 }
 
 // notifyWaiter sends Ready to the first waiter for which enough bytes are available. Only one Ready is
@@ -362,6 +384,13 @@ func (a *Actor) watchPartition(c *kit.Context) {
 	})
 }
 
+func (a *Actor) unwatch(c *kit.Context) {
+	if a.watched {
+		a.watched = false
+		a.replica.Waiters.Tell(partition.Unwait{ReplyTo: c.Self(), Token: a.watch})
+	}
+}
+
 // onStopping wakes all waiters and fails all pending requests, so that their sessions retry.
 func (a *Actor) onStopping(c *kit.Context) {
 	for _, one := range a.waiting {
@@ -371,9 +400,7 @@ func (a *Actor) onStopping(c *kit.Context) {
 		write.reply(protocol.NotLeaderOrFollower)
 	}
 	a.stash.Refuse(kit.ErrStopped)
-	if a.watched {
-		a.replica.Waiters.Tell(partition.Unwait{ReplyTo: c.Self(), Token: a.watch})
-	}
+	a.unwatch(c)
 	a.options.Metrics.inFlight(&a.counted, 0)
 }
 

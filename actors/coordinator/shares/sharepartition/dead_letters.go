@@ -17,9 +17,13 @@ func (a *Actor) sendToDLQ(c *kit.Context, ranges ...window.DLQRange) {
 	a.archiving = append(a.archiving, ranges...)
 	for ; a.dlqSends < min(len(a.archiving), maxDLQSends); a.dlqSends++ {
 		next := a.archiving[a.dlqSends]
+		oldest := next.First
+		for _, sent := range a.archiving[:min(len(a.archiving), maxDLQSends)] {
+			oldest = min(oldest, sent.First)
+		}
 		a.options.DLQWriter.Tell(deadletter.Send{
 			Group: a.options.Group, Source: a.replica, First: next.First, Last: next.Last,
-			Deliveries: next.Deliveries, Rejected: next.Rejected, ReplyTo: c.Self(),
+			Deliveries: next.Deliveries, Rejected: next.Rejected, Oldest: oldest, ReplyTo: c.Self(),
 		})
 	}
 }
@@ -34,7 +38,8 @@ func (a *Actor) onDelivered(c *kit.Context, m deadletter.Delivered) {
 	}
 }
 
-func (a *Actor) onDLQWriterStarted(c *kit.Context) {
+// resendToDLQ repeats the unanswered ranges. A writer that knows a range does not write it again.
+func (a *Actor) resendToDLQ(c *kit.Context) {
 	a.dlqSends = 0
 	a.sendToDLQ(c)
 }

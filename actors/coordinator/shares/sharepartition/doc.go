@@ -11,12 +11,12 @@
 //	parent    shares
 //	children  none
 //	owns      the in-flight records and their acquisition locks
-//	on panic  stopped; the next request spawns a new actor, which loads the durable state
+//	on panic  stopped; after a backoff, the next request spawns a new actor, which loads the durable state
 //	loses     the acquisition locks: their records are available again, with their last written delivery count
 //	mailbox   batched: all acknowledgements of a turn become one proposal to the partition's Raft group
 //	blocks    on disk, when a cold read looks up an index
 //	receives  Acquire, Acknowledge, Pass, Leave, Reload, group.Proposed, partition.Woken,
-//	          deadletter.Delivered, DLQWriterStarted, remoteFetched, expired, idle
+//	          deadletter.Delivered, DLQWriterStarted, remoteFetched, expired, idle, coordinatorkit.Overdue
 //	sends     Acquired, Acknowledged, Ready (share sessions); group.Propose and partition.Wait (the partition);
 //	          deadletter.Send
 //

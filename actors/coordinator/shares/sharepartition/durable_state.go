@@ -15,7 +15,9 @@ import (
 
 // onProposed dispatches the Raft group's reply to a read or write of the share state.
 func (a *Actor) onProposed(c *kit.Context, m group.Proposed) {
-	switch {
+	token, open := a.proposals.Take(m)
+	switch m.Token = token; {
+	case !open:
 	case m.Token == readState:
 		a.onRead(c, m)
 	case m.Token == writeStart:

@@ -1,6 +1,8 @@
 package sharepartition
 
 import (
+	"sync/atomic"
+
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/chronik-go/chronik/actors/coordinator/shares/window"
@@ -79,10 +81,9 @@ func (m *Metrics) left(records int) {
 	}
 }
 
-// inFlight changes one share-partition's contribution to the in-flight gauge from *before to now.
-func (m *Metrics) inFlight(before *int, now int) {
-	if m != nil && *before != now {
-		m.inflightRecords.Add(float64(now - *before))
-		*before = now
+// inFlight changes one share-partition's contribution to the in-flight gauge from before to now.
+func (m *Metrics) inFlight(before *atomic.Int64, now int) {
+	if m != nil && before.Load() != int64(now) {
+		m.inflightRecords.Add(float64(int64(now) - before.Swap(int64(now))))
 	}
 }

@@ -50,8 +50,10 @@ type Actor struct {
 	proposals coordinatorkit.Proposals[proposal]
 
 	markers  markerQueue
-	timer    kit.Timer // sends the message again at timerFor; nil if unset
+	timer    kit.Reminder // sends the message again at timerFor
 	timerFor time.Time
+
+	idAges, markerAges, checkAges coordinatorkit.Ages // see overdue.go
 }
 
 // Spec returns how to spawn the coordinator of a partition.
@@ -64,6 +66,7 @@ func Spec(options Options) kit.Spec {
 		},
 		Mailbox: kit.Batched(maxBatch),
 		Log:     &options.Log,
+		Hang:    kit.HangPolicy{Then: kit.Replace, Affects: kit.AllCallers, Disk: true},
 	}
 }
 
@@ -96,8 +99,6 @@ func (a *Actor) on(c *kit.Context, message any) {
 		a.onSubmitted(c, m)
 	case interbroker.Answered:
 		a.onAnswered(c, m)
-	case settle:
-		a.proposals.Barrier(c, a.options.Replica.Core, a.options.Epoch)
 	case readOn:
 		a.onReadOn(c)
 	case look:
@@ -107,14 +108,15 @@ func (a *Actor) on(c *kit.Context, message any) {
 	case again:
 		a.onAgain(c)
 	case coordinatorkit.Overdue:
-		a.proposals.CheckTimeouts(c)
+		a.onOverdue(c)
 	}
 }
 
 func (a *Actor) onStarted(c *kit.Context) {
 	c.Every(a.options.AbortInterval, look{})
 	c.Every(a.options.CleanupInterval, cleanup{})
-	a.proposals.Watch(c)
+	metrics, index := a.options.Metrics, a.options.Replica.Partition
+	c.OnReplace(func() { metrics.forget(index) })
 	a.read(c)
 }
 
@@ -139,7 +141,7 @@ func (a *Actor) onList(m List) {
 // onAgain retries failed writes and markers, and ends the waits of parked requests and delayed responses that
 // are due.
 func (a *Actor) onAgain(c *kit.Context) {
-	a.timer = nil
+	a.timer.Stop()
 	a.core.retry(c.Now())
 	a.core.releaseExpired(c.Now())
 	a.core.unparkExpired(c.Now())
@@ -159,7 +161,8 @@ func (a *Actor) proceed(c *kit.Context) {
 	a.route(c, newPendingMarkers(e.markers))
 	a.send(c)
 	a.arm(c)
-	a.options.Metrics.note(a.options.Replica.Partition, a.core.takeCounts())
+	a.proposals.Watch(c, a.awaitsReply())
+	c.Guard(func() { a.options.Metrics.note(a.options.Replica.Partition, a.core.takeCounts()) })
 }
 
 func (a *Actor) reply(answers []answer) {

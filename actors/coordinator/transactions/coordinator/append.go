@@ -85,7 +85,7 @@ func (a *Actor) submit(c *kit.Context, request any, p proposal) {
 // onProposed tells the core the outcome of its records, and answers the clients that waited for the
 // confirmation.
 func (a *Actor) onProposed(c *kit.Context, m group.Proposed) {
-	p, open := a.proposals.Take(m.Token)
+	p, open := a.proposals.Take(m)
 	if !open {
 		return
 	}

@@ -11,9 +11,6 @@ import (
 	"github.com/chronik-go/chronik/storage/partitionlog"
 )
 
-// loadRetryDelay is the delay before the load is retried after a read error or a failed leadership check.
-const loadRetryDelay = time.Second
-
 // loader is the state of one pass over the coordinator's log.
 type loader struct {
 	next  protocol.Offset
@@ -21,6 +18,10 @@ type loader struct {
 	begun time.Time
 	log   coordinatorkit.LogReader
 	found map[string][]byte // the newest value of each id
+
+	refused  bool // The barrier has failed.
+	reading  bool // The barrier has succeeded.
+	advanced bool // A chunk was read since the last check.
 }
 
 // read starts to load the log. A predecessor may have left writes in flight, so the load first waits until
@@ -33,18 +34,33 @@ func (a *Actor) read(c *kit.Context) {
 // onBarrier starts to read the log up to its current end, or schedules a retry if the barrier has failed.
 func (a *Actor) onBarrier(c *kit.Context, code protocol.Code) {
 	if code != protocol.None {
-		c.After(loadRetryDelay, settle{})
+		a.loader.refused = true
 		return
 	}
 	view := a.options.Replica.View()
 	a.loader.next, a.loader.end = view.Start(), view.End()
+	a.loader.reading = true
 	c.Self().Tell(readOn{})
+}
+
+// resumeLoad repeats the step of the load that has failed or was lost.
+func (a *Actor) resumeLoad(c *kit.Context) {
+	switch r := a.loader; {
+	case r == nil:
+	case r.refused:
+		r.refused = false
+		a.proposals.Barrier(c, a.options.Replica.Core, a.options.Epoch)
+	case r.advanced:
+		r.advanced = false
+	default:
+		a.onReadOn(c)
+	}
 }
 
 // onReadOn reads the next chunk, or begins to coordinate after the last one.
 func (a *Actor) onReadOn(c *kit.Context) {
 	r := a.loader
-	if r == nil {
+	if r == nil || !r.reading {
 		return
 	}
 	if r.next >= r.end {
@@ -54,9 +70,9 @@ func (a *Actor) onReadOn(c *kit.Context) {
 	if err := r.readChunk(a.options.Replica.View()); err != nil {
 		c.Log().Error().Err(err).Int64("offset", int64(r.next)).
 			Msg("cannot read __transaction_state; retrying")
-		c.After(loadRetryDelay, readOn{})
 		return
 	}
+	r.advanced = true
 	c.Self().Tell(readOn{})
 }
 
@@ -73,7 +89,7 @@ func (a *Actor) load(c *kit.Context, r *loader) {
 		}
 		a.core.load(id, &record)
 	}
-	a.options.Loaded()
+	c.Guard(a.options.Loaded)
 	event := c.Log().Debug()
 	if len(r.found) > 0 {
 		event = c.Log().Info()

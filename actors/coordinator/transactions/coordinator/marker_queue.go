@@ -25,6 +25,7 @@ var markerBackoff = backoff.Policy{Min: 20 * time.Millisecond, Max: time.Second}
 type pendingMarker struct {
 	marker
 	attempts int
+	timeouts int       // attempts that got no response
 	due      time.Time // when it is tried again
 	absent   bool      // this node knows no such partition
 	slow     bool      // the marker is included in the count of a slow partition

@@ -80,9 +80,6 @@ type Summary struct {
 	Started    int64 // start of the transaction in Unix milliseconds; -1 if there is none
 }
 
-// settle retries the leadership check that precedes loading the log.
-type settle struct{}
-
 // readOn makes the actor load the next chunk of the log.
 type readOn struct{}
 

@@ -156,14 +156,11 @@ func (a *Actor) arm(c *kit.Context) {
 	if next.IsZero() {
 		return
 	}
-	if a.timer != nil {
-		if !next.Before(a.timerFor) {
-			return
-		}
-		a.timer.Stop()
+	if a.timer.IsSet() && !next.Before(a.timerFor) {
+		return
 	}
 	a.timerFor = next
-	a.timer = c.After(max(next.Sub(c.Now()), markerBackoff.Min/2), again{})
+	a.timer.Set(c, max(next.Sub(c.Now()), markerBackoff.Min/2), again{})
 }
 
 // earlier returns the earlier of two times, ignoring a zero time.

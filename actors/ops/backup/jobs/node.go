@@ -57,6 +57,8 @@ var errNoLeader = errors.New("it has no leader")
 
 // submit has the controller make a change, and returns when the image of this node has it.
 func (n *Node) submit(ctx context.Context, change any) error {
+	ctx, cancel := context.WithTimeout(ctx, 2*requestTimeout) // A replaced actor does not answer.
+	defer cancel()
 	submitted, err := link.Await[metadata.Submitted](ctx, func(replyTo kit.Address) {
 		n.Env.Metadata.Tell(metadata.Submit{Request: change, ReplyTo: replyTo})
 	})
@@ -81,6 +83,8 @@ func ask[T kmsg.Response](ctx context.Context, n *Node, broker int32, r kmsg.Req
 	if broker < 0 {
 		return none, errNoLeader
 	}
+	ctx, cancel := context.WithTimeout(ctx, 2*requestTimeout) // A replaced actor does not answer.
+	defer cancel()
 	answered, err := link.Await[interbroker.Answered](ctx, func(replyTo kit.Address) {
 		n.Env.Brokers.Tell(interbroker.Ask{Node: broker, Request: r, Timeout: requestTimeout, ReplyTo: replyTo})
 	})

@@ -35,13 +35,17 @@ type actor struct{ http *admin.Listener }
 
 // Spec returns how to spawn the actor.
 func Spec(o Options) kit.Spec {
-	return kit.Spec{Log: &o.Log, New: func() kit.Actor {
-		return &actor{admin.NewListener(admin.ListenerOptions{
-			Name: "schema registry", Setting: "registry.bind", Address: o.Address, BindHost: o.BindHost,
-			TLS: o.TLS, Handler: o.Handler, MaxConnections: o.MaxConnections, Listen: o.Listen,
-			Report: func(addr net.Addr, err error) { o.Owner.Tell(Bound{Addr: addr, Err: err}) },
-		})}
-	}}
+	return kit.Spec{
+		Log: &o.Log,
+		New: func() kit.Actor {
+			return &actor{admin.NewListener(admin.ListenerOptions{
+				Name: "schema registry", Setting: "registry.bind", Address: o.Address, BindHost: o.BindHost,
+				TLS: o.TLS, Handler: o.Handler, MaxConnections: o.MaxConnections, Listen: o.Listen,
+				Report: func(addr net.Addr, err error) { o.Owner.Tell(Bound{Addr: addr, Err: err}) },
+			})}
+		},
+		Hang: kit.HangPolicy{Then: kit.Replace},
+	}
 }
 
 // Receive implements kit.Actor.

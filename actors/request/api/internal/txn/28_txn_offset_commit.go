@@ -151,7 +151,8 @@ func (t *transactionalCommit) verify(q *call.Questions, replica *partition.Repli
 	t.code = protocol.CoordinatorLoadInProgress // until the reply comes, as for a timeout in Kafka
 	q.Ask(t.Env.Brokers, func(replyTo kit.Address, token uint64) any {
 		return interbroker.Ask{
-			Node: node, Request: verifyRequest, Timeout: t.timeout, ReplyTo: replyTo, Token: token,
+			Node: node, Request: verifyRequest, ReplyTo: replyTo, Token: token,
+			Timeout: min(t.timeout, interbroker.AttemptTimeout),
 		}
 	})
 }
