@@ -22,8 +22,18 @@ func Heartbeat(env *request.Env, client request.Client, r *protocol.Request) cal
 			return response
 		}
 		response := kmsg.NewPtrHeartbeatResponse()
-		response.ErrorCode = int16(one.Code)
+		response.ErrorCode = int16(classicMemberCode(one.Code))
 		return response
 	}
 	return common.NewMemberTask(env, client, body.Group, body, timeout, respond)
+}
+
+// classicMemberCode replaces COORDINATOR_LOAD_IN_PROGRESS, which the Java consumer throws to the application
+// if Heartbeat or SyncGroup returns it. Kafka accepts such a heartbeat unchecked, but that would renew a
+// session without a leadership check.
+func classicMemberCode(code protocol.Code) protocol.Code {
+	if code == protocol.CoordinatorLoadInProgress {
+		return protocol.CoordinatorNotAvailable
+	}
+	return code
 }

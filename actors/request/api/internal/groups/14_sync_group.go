@@ -23,7 +23,7 @@ func SyncGroup(env *request.Env, client request.Client, r *protocol.Request) cal
 			return response
 		}
 		response := kmsg.NewPtrSyncGroupResponse()
-		response.ErrorCode, response.MemberAssignment = int16(one.Code), []byte{}
+		response.ErrorCode, response.MemberAssignment = int16(classicMemberCode(one.Code)), []byte{}
 		return response
 	}
 	task := common.NewMemberTask(env, client, body.Group, body, maxRebalanceTimeout, respond)
