@@ -36,3 +36,11 @@ func (l *OfflineReplicas) forget(node int32) {
 		return true
 	})
 }
+
+// Each calls yield with the group and the id of each offline replica, in no order, until it returns false.
+func (l *OfflineReplicas) Each(yield func(wal.GroupID, uint64) bool) {
+	l.replicas.Range(func(key, _ any) bool {
+		offline := key.(offlineReplica)
+		return yield(offline.group, offline.replica)
+	})
+}

@@ -67,8 +67,8 @@ func (r *resources) adminSpec() kit.Spec {
 func (r *resources) exported() exporter.Options {
 	return exporter.Options{
 		NodeID: r.options.Config.NodeID, Version: admin.ReadBuild().Version, Image: r.current.Image,
-		Replicas: r.table, Leaders: r.leaders, Alive: r.report.Alive, Groups: r.groups,
-		Exporter: r.child(nameExporter), Now: r.system.Now, Links: r.links(),
+		Replicas: r.table, Leaders: r.leaders, Alive: r.report.Serves, Groups: r.groups,
+		Exporter: r.child(nameExporter), Now: r.system.Now, Links: r.routes(),
 	}
 }
 

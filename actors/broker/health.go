@@ -22,7 +22,7 @@ func (r *resources) newMonitor() *health.Monitor {
 func (r *resources) sampleHealth() health.Sample {
 	sample := health.Sample{Latency: r.storage.Latency.Take(), DiskFull: r.storage.Space.Low()}
 	if r.peers != nil {
-		sample.Contacts = r.peers.Contacts()
+		sample.Contacts, sample.Controller = r.peers.Contacts(), new(r.current.Controller())
 	}
 	self := r.current.Image().Broker(r.report.Node)
 	if self != nil && r.lost.Has(image.MetadataGroup, uint64(self.Replica())) {
@@ -33,6 +33,10 @@ func (r *resources) sampleHealth() health.Sample {
 
 func (r *resources) onHealthChanged(m health.Changed) {
 	r.child(nameRaft).Tell(m)
+	if r.peers != nil {
+		r.child(namePartitions).Tell(m)
+		r.child(nameReconciler).Tell(m)
+	}
 	if m.After.Own().Grade == health.Stalled && m.Before.Own().Grade != health.Stalled {
 		r.releaseClients()
 	}

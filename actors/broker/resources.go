@@ -109,6 +109,8 @@ func (r *resources) links() link.Links {
 	return r.peers
 }
 
+func (r *resources) routes() health.Routes { return health.NewRoutes(r.report.Node, r.health, r.peers) }
+
 // prepare creates the state that the children share, once the data directory is open.
 func (r *resources) prepare(c *kit.Context) (err error) {
 	openFiles := r.boundDescriptors(c)
@@ -234,7 +236,7 @@ func (r *resources) env() *request.Env {
 	env := &request.Env{
 		NodeID:       settings.NodeID,
 		Image:        r.current.Image,
-		Controller:   r.current.Controller,
+		Controller:   r.report.Controller,
 		Replicas:     r.table,
 		Leaders:      r.leaders,
 		Lost:         r.lost.Has,
@@ -265,7 +267,8 @@ func (r *resources) env() *request.Env {
 		Now: r.system.Now, Metrics: r.options.registry,
 	})
 	if r.peers != nil {
-		env.Alive = r.peers.Alive
+		routes := r.routes()
+		env.Alive, env.Unfit = routes.Runs, routes.Unfit
 		env.Returning = func(node int32) bool {
 			closed := r.peers.Closed(node)
 			return !closed.IsZero() && r.system.Now().Sub(closed) < restartGrace

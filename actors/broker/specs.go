@@ -91,7 +91,7 @@ func (r *resources) metadataSpec() (kit.Spec, error) {
 		options.Discoverer = &changes.Discoverer{
 			Settings: settings, Peers: r.peers, Dir: r.storage.Dir, Dial: r.options.dial(),
 		}
-		options.Replicas = r.child(namePartitions)
+		options.Replicas, options.Health = r.child(namePartitions), r.health
 		for _, peer := range settings.Peers {
 			options.Configured = append(options.Configured, peer.ID)
 		}
@@ -180,7 +180,8 @@ func (r *resources) brokersSpec() kit.Spec {
 func (r *resources) reconcilerSpec() kit.Spec {
 	space := r.storage.Space
 	return reconciler.Spec(reconciler.Options{
-		NodeID: r.options.Config.NodeID, Image: r.current.Image, Controller: r.current.Controller,
+		NodeID: r.options.Config.NodeID, Image: r.current.Image, Controller: r.report.Controller,
+		Routes: r.routes(), Offline: r.lost.Each,
 		Peers: r.peers, Table: r.table, Leaders: r.leaders, Latest: &r.report.Plan,
 		Disk: func() placement.Disk {
 			_, disk, err := space.Describe()

@@ -12,8 +12,10 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/features"
 	"github.com/chronik-go/chronik/actors/metadata/image/users"
+	"github.com/chronik-go/chronik/actors/metadata/placement"
 	"github.com/chronik-go/chronik/raftactor"
 	"github.com/chronik-go/chronik/raftactor/group"
+	"github.com/chronik-go/chronik/raftactor/health"
 	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
@@ -44,7 +46,8 @@ type Options struct {
 	Join        []string   // addresses of the cluster to join; with any, the node never bootstraps
 	Discoverer  Discoverer // may be nil without Join
 	Self        *link.Self
-	Replicas    kit.Address // receives CheckDiskReplacement; may be zero
+	Replicas    kit.Address     // receives CheckDiskReplacement; may be zero
+	Health      *health.Monitor // may be nil
 }
 
 // Actor keeps the metadata. See the package comment for its card.
@@ -91,7 +94,7 @@ func Spec(options Options) (kit.Spec, error) {
 		return kit.Spec{}, err
 	}
 	if options.Peers != nil {
-		planner = planner.In(clusterOf(options.Peers))
+		planner = planner.In(clusterOf(options.NodeID, options.Peers, options.Health))
 	}
 	if len(options.Configured) == 0 {
 		options.Configured = []int32{options.NodeID}
@@ -130,15 +133,30 @@ func newActor(options Options, planner *controller.Planner) *Actor {
 	}
 }
 
-// clusterOf returns the state of the brokers as the links know it.
-func clusterOf(peers Peers) controller.Cluster {
+// clusterOf returns the state of the brokers as the links and the health monitor know it.
+func clusterOf(self int32, peers Peers, monitor *health.Monitor) controller.Cluster {
+	routes := health.Routes{Self: self, View: monitor.View, Peers: peers}
 	return controller.Cluster{
-		Alive: peers.Alive,
+		Alive:   routes.Runs,
+		Fitness: func(node int32) placement.Fitness { return FitnessOf(routes, node) },
 		Directory: func(node int32) (string, bool) {
 			hello, up := peers.Hello(node)
 			return hello.Directory, up
 		},
 	}
+}
+
+// FitnessOf returns what the health of a node means for placement.
+func FitnessOf(routes health.Routes, node int32) placement.Fitness {
+	switch grade := routes.View().Node(node).Grade; {
+	case routes.Unfit(node):
+		return placement.Stalled
+	case grade == health.Impaired:
+		return placement.Impaired
+	case grade != health.Healthy:
+		return placement.FitToFollow
+	}
+	return placement.Fit
 }
 
 // Receive implements kit.Actor.

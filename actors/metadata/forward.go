@@ -1,6 +1,7 @@
 package metadata
 
 import (
+	"context"
 	"errors"
 	"slices"
 	"time"
@@ -34,6 +35,24 @@ var forwardMethod = link.Method[*metadatapb.Question, *metadatapb.Outcome]{
 			return outcome, metadatapb.DecodePeer(body, outcome)
 		},
 	},
+}
+
+// SubmitAt sends a request to the controller through another node, without the actor of this one, and waits
+// for the outcome. The image of this node may lack the change afterwards. Unless decided is true, it is
+// unknown whether the change was made.
+func SubmitAt(ctx context.Context, links link.Links, node int32, request any) (decided bool, err error) {
+	const timeout = 2 * time.Second
+	question, can := controller.EncodeRequest(request)
+	if !can {
+		return true, errNotController
+	}
+	question.Hops, question.TimeoutMs = 1, timeout.Milliseconds()
+	outcome, err := forwardMethod.Within(timeout).Call(ctx, links, node, question)
+	if code := protocol.Code(outcome.GetCode()); err == nil && code != protocol.None {
+		decided = code != protocol.NotController && code != protocol.RequestTimedOut
+		return decided, &protocol.Error{Code: code, Message: outcome.GetMessage()}
+	}
+	return err == nil, err
 }
 
 // forwardTarget returns the node to forward requests to while this node is not the controller. That is the

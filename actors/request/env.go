@@ -28,7 +28,8 @@ type Env struct {
 	Controller   func() int32        // the broker that leads the metadata log, -1 if none is known
 	Replicas     *partition.Table    // the partition replicas on this broker
 	Leaders      *partition.Leaders  // the leaders of all partitions; nil: only local replicas are known
-	Alive        func(int32) bool    // whether a broker is reachable; nil: all are
+	Alive        func(int32) bool    // whether a broker is known to run; nil: all are
+	Unfit        func(int32) bool    // whether a broker runs, but serves no clients; nil: none does
 	Returning    func(int32) bool    // whether a broker has just shut down; nil: none has
 	Metadata     kit.Address         // actor "metadata"
 	Partitions   kit.Address         // actor "partitions"
@@ -108,7 +109,7 @@ func (e *Env) Timeout(clientMillis int32) time.Duration {
 	return min(max(time.Duration(clientMillis)*time.Millisecond, 0), e.Settings.RequestTimeout)
 }
 
-// IsAlive reports whether a broker is reachable from this broker. It is always true for this broker itself.
+// IsAlive reports whether a broker is known to run. It is always true for this broker itself.
 func (e *Env) IsAlive(broker int32) bool {
 	return broker == e.NodeID || e.Alive == nil || e.Alive(broker)
 }
@@ -117,10 +118,9 @@ func (e *Env) IsAlive(broker int32) bool {
 // restarting.
 func (e *Env) IsReturning(broker int32) bool { return e.Returning != nil && e.Returning(broker) }
 
-// IsOffline reports whether a replica is unavailable: its broker cannot be reached from here or has given it
-// up.
+// IsOffline reports whether a replica is unavailable: its broker serves no clients or has given it up.
 func (e *Env) IsOffline(group wal.GroupID, replica image.ReplicaID) bool {
-	return !e.IsAlive(replica.Broker()) || e.Lost != nil && e.Lost(group, uint64(replica))
+	return !e.Serves(replica.Broker()) || e.Lost != nil && e.Lost(group, uint64(replica))
 }
 
 // Coordinator returns the broker that coordinates a key of an internal topic: the leader of the key's
@@ -139,9 +139,13 @@ func (e *Env) Coordinator(topic, key string) int32 {
 // replica, or nil if there is none. An unreachable leader is reported as NoLeader. A client that was sent to
 // it would wait for its timeout, whereas a client without a leader soon refreshes its metadata and finds the
 // new one.
+//
+// An unfit broker is named until another one has taken over. It may not learn of that, so it names itself
+// only if it is the whole ISR.
 func (e *Env) Leadership(group wal.GroupID, replica *partition.Replica) *partition.Leadership {
 	known := e.Leaders.Newest(group, replica, e.NodeID)
-	if known.Node == partition.NoLeader || e.IsAlive(known.Node) {
+	replaceable := known.Node == e.NodeID && len(known.InSync) > 1 && e.IsUnfit(e.NodeID)
+	if known.Node == partition.NoLeader || e.IsAlive(known.Node) && !replaceable {
 		return known
 	}
 	return &partition.Leadership{Node: partition.NoLeader, Epoch: known.Epoch}

@@ -21,6 +21,8 @@ type Sample struct {
 	DiskFull bool
 	// Defect is a failure that keeps the node from serving, as a Cause.Text, or "".
 	Defect string
+	// Controller is the node that leads the cluster. It is nil or negative if none is known.
+	Controller *int32
 }
 
 // input is all that one step of the model gets to know.
@@ -83,7 +85,7 @@ func (w *window) largest() time.Duration { return slices.Max(w.values[:]) }
 func (m *model) step(in *input) {
 	m.now += in.elapsed
 	m.observeLinks(in.Contacts, in.elapsed)
-	m.own.Links = m.links()
+	m.own.Links, m.own.Unwell, m.own.Controller = m.links(), m.unwell(), in.Controller
 	causes := slices.DeleteFunc([]Cause{
 		m.hungDisk(in), m.hungActor(in), m.failingActor(in), m.cutOff(in), m.fullDisk(in), m.slowWrites(in),
 		m.brokenLink(), m.lastPause(in), m.lastRestart(),

@@ -156,10 +156,25 @@ func (m *model) links() map[int32]int {
 	return links
 }
 
+// unwell returns report.Unwell of this node.
+func (m *model) unwell() map[int32]Grade {
+	grades := make(map[int32]Grade)
+	for _, p := range m.peers {
+		if p.reach == Linked && p.report != nil && p.report.Grade != Healthy {
+			grades[p.contact.Node] = p.report.Grade
+		}
+	}
+	return grades
+}
+
 // describe returns the health of a peer. A peer that vanishes and comes back as the same process was frozen
 // or cut off, which is a lapse. If this node has lost most of its links too, the fault may be its own.
 func (m *model) describe(p *peer) Node {
 	node := Node{ID: p.contact.Node, Reach: p.reach, Via: p.via, CannotDial: p.mute >= m.oneWayAfter()}
+	if via := m.peer(p.via); p.reach == Indirect && via.report != nil {
+		node.Grade = min(max(via.report.Unwell[node.ID], Healthy), Stalled)
+		node.Controls = via.report.Controller != nil && *via.report.Controller == node.ID
+	}
 	if p.report != nil && !planted.DropPeerCauses {
 		node.Grade, node.Causes = p.report.Grade, p.report.Causes
 	}

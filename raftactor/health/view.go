@@ -64,9 +64,10 @@ type Cause struct {
 
 // Node is the health of one node, as this node knows it.
 type Node struct {
-	ID    int32
-	Reach Reach
-	Via   int32 // the third node, if Reach is Indirect
+	ID       int32
+	Reach    Reach
+	Via      int32 // the third node, if Reach is Indirect
+	Controls bool  // Reach is Indirect, and the third node names this one as the controller
 	// CannotDial is set for a peer that answers on the link from this node, but sends nothing on its own.
 	CannotDial bool
 	Grade      Grade
@@ -123,6 +124,10 @@ type report struct {
 	Latency time.Duration `json:"latency,omitempty"`
 	// Links maps each Linked peer to the number of its own Linked peers.
 	Links map[int32]int `json:"links,omitempty"`
+	// Unwell has the grades of the Linked peers that are not Healthy. It and Controller, which is that of the
+	// Sample, are for the nodes that lack a link.
+	Unwell     map[int32]Grade `json:"unwell,omitempty"`
+	Controller *int32          `json:"controller,omitempty"`
 }
 
 func (r *report) has(kinds ...Kind) bool {

@@ -28,6 +28,7 @@ const (
 	ServiceAddresses Service = 16 // the known addresses of a node, to check its certificate against
 	ServiceSettings  Service = 17 // the settings of cluster scope
 	ServiceHealth    Service = 18 // the health report that goes with each ping
+	ServiceRelay     Service = 19 // notices and calls that travel through a third node
 )
 
 // Dial tells a link to connect now and to reset its backoff. Instance, unless it is 0, identifies the peer's

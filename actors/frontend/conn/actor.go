@@ -6,6 +6,7 @@ import (
 	"net"
 	"strconv"
 	"sync"
+	"time"
 
 	"github.com/rs/zerolog"
 
@@ -88,6 +89,7 @@ type Actor struct {
 	refusal      kit.Timer       // delays a failed authentication; see respondSASL
 	expiry       kit.Timer       // of the client's token
 	closeReason  string          // the reason to count after a graceful close
+	askingSince  time.Time       // see redirects
 }
 
 // phase is the lifecycle state of a connection.

@@ -126,6 +126,9 @@ func (a *Actor) handle(c *kit.Context, p pending) {
 	}
 	if response != nil {
 		a.answer(number, response)
+		if a.redirects(response, p.since) {
+			a.drain(c, lingerTime)
+		}
 		return
 	}
 	spec := call.Spec(task, c.Self(), number, c.Log())

@@ -21,7 +21,7 @@ func IsPlan(i *image.Image, request any) bool {
 func (p *Planner) Moves(tail *image.Image, request any) (requests []ReassignPartitions) {
 	in := placement.Input{Image: tail, Configs: p.layers(tail), Nodes: make(map[int32]placement.Node)}
 	for _, broker := range tail.Brokers() {
-		in.Nodes[broker.ID] = placement.Node{Available: p.available(broker.ID, broker), For: placement.SettleTime}
+		in.Nodes[broker.ID] = p.observe(broker)
 	}
 	var moves []placement.Move
 	if _, grows := request.(AddReplicas); grows {

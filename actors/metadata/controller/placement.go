@@ -146,7 +146,7 @@ func manualPartition(tail *image.Image, brokers []int32, replicas int) (*metadat
 
 // ring returns the brokers that can take new partitions.
 func (p *Planner) ring(tail *image.Image) *placement.Ring {
-	return placement.NewRing(tail, func(broker *image.Broker) bool { return p.available(broker.ID, broker) })
+	return placement.NewRing(tail, p.observe)
 }
 
 // place chooses the brokers of new partitions.

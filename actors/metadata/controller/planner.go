@@ -9,6 +9,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/features"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
+	"github.com/chronik-go/chronik/actors/metadata/placement"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -26,9 +27,10 @@ type Planner struct {
 // Cluster gives a Planner the live state of the brokers, which the image does not have. The functions may
 // be nil, and are called on any goroutine.
 type Cluster struct {
-	Alive     func(broker int32) bool           // nil: all brokers are alive
-	Directory func(broker int32) (string, bool) // directory id of a running broker; nil: unknown
-	Features  features.Ranges                   // supported levels; nil: features.Supported
+	Alive     func(broker int32) bool              // nil: all brokers are alive
+	Fitness   func(broker int32) placement.Fitness // nil: all brokers are fit
+	Directory func(broker int32) (string, bool)    // directory id of a running broker; nil: unknown
+	Features  features.Ranges                      // supported levels; nil: features.Supported
 }
 
 // NewPlanner returns the planner of a broker. static holds the settings of its configuration file under
@@ -49,6 +51,16 @@ func (p *Planner) In(cluster Cluster) *Planner {
 
 // alive reports whether a broker is known to run.
 func (p *Planner) alive(broker int32) bool { return p.cluster.Alive == nil || p.cluster.Alive(broker) }
+
+// observe returns the live state of a broker.
+func (p *Planner) observe(broker *image.Broker) placement.Node {
+	node := placement.Node{For: placement.SettleTime}
+	if p.cluster.Fitness != nil {
+		node.Fitness = p.cluster.Fitness(broker.ID)
+	}
+	node.Available = p.available(broker.ID, broker) && node.Fitness != placement.Stalled
+	return node
+}
 
 // Plan is the result of a request.
 type Plan struct {

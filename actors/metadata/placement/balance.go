@@ -93,7 +93,7 @@ func (m *model) replicaBalancer(near towardsWitness) *balancer {
 				return false
 			}
 			// If all disks are nearly full, a node that is no fuller than the others still takes its share.
-			return p.keepsSpread(from, to, near) && to.fits(p) &&
+			return p.keepsSpread(from, to, near) && to.fits(p) && !to.impaired() &&
 				(m.hasRoom(to, p) || to.percent(p.Bytes) <= from.percent(0)+1)
 		},
 		move: func(p *partition, from, to *node) {
@@ -111,8 +111,10 @@ func (m *model) leaderBalancer() *balancer {
 		share:   func(n *node) *share { return &n.leaders },
 		weight:  func(p *partition) int64 { return p.Traffic },
 		holders: func(p *partition) []*node { return p.replicas[:1] },
-		allowed: func(p *partition, _, to *node) bool { return slices.Contains(p.replicas, to) },
-		move:    func(p *partition, _, to *node) { m.prefer(p, to) },
+		allowed: func(p *partition, _, to *node) bool {
+			return to.Fitness == Fit && slices.Contains(p.replicas, to)
+		},
+		move: func(p *partition, _, to *node) { m.prefer(p, to) },
 	})
 }
 

@@ -30,6 +30,8 @@ type cluster struct {
 	planner  *controller.Planner
 	image    *image.Image
 	down     map[int32]time.Duration
+	fitness  map[int32]placement.Fitness
+	offline  map[placement.Replica]time.Duration
 	disks    map[int32]int64
 	loads    map[wal.GroupID]placement.Load
 	settings placement.Settings
@@ -49,7 +51,9 @@ func newCluster(t testing.TB, racks string) *cluster {
 		loads: map[wal.GroupID]placement.Load{}, observed: time.Hour,
 		settings: placement.Settings{Automatic: true, RepairAfter: 15 * time.Minute, DiskPercent: 80, MovesPerNode: 16},
 	}
-	c.planner = planner.In(controller.Cluster{Alive: c.up})
+	c.planner = planner.In(controller.Cluster{
+		Alive: c.up, Fitness: func(id int32) placement.Fitness { return c.fitness[id] },
+	})
 	c.do(controller.FormCluster{ClusterID: "c"})
 	c.join(racks)
 	return c
@@ -143,6 +147,7 @@ func (c *cluster) input() placement.Input {
 	}
 	in := placement.Input{
 		Image: c.image, Nodes: map[int32]placement.Node{}, Settings: c.settings, Observed: c.observed,
+		Offline: c.offline,
 		Configs: kafkaconfig.LayersOf(c.image, 1, unconfigured, nil),
 		Load:    func(group wal.GroupID) placement.Load { return c.loads[group] },
 	}
@@ -154,6 +159,7 @@ func (c *cluster) input() placement.Input {
 		if total := c.disks[id]; total > 0 {
 			node.Disk = placement.Disk{Total: total, Free: total - s.bytes, Replicas: s.bytes}
 		}
+		node.Fitness = c.fitness[id]
 		in.Nodes[id] = node
 	}
 	return in

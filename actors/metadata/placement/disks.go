@@ -71,7 +71,7 @@ func (m *model) relieveDisks() {
 func (m *model) relieve(from *node, candidates []*partition) {
 	var roomy []*node
 	for _, n := range m.nodes {
-		if n.usable() && n.Disk.Total > 0 && m.hasRoom(n, &partition{}) {
+		if n.usable() && !n.impaired() && n.Disk.Total > 0 && m.hasRoom(n, &partition{}) {
 			roomy = append(roomy, n)
 		}
 	}

@@ -13,7 +13,7 @@
 // by step. Each step sees the moves of the steps before it:
 //
 //	failures.go   finds the nodes that have been unreachable for too long
-//	evacuate.go   replaces the replicas on failed and draining nodes
+//	evacuate.go   replaces the replicas on failed and draining nodes, and offline_replicas.go single ones
 //	growth.go     adds the replicas that internal topics lack, or that an operator has asked for
 //	racks.go      moves replicas out of a rack that holds the quorum of their partition
 //	witnesses.go  assigns missing witnesses, and moves those on the wrong node or rack

@@ -100,7 +100,8 @@ func (m *model) moveOff(p *partition, from *node, reason image.Reason, fewer boo
 	to := m.destination(p, from, (*node).eligible)
 	if to == nil {
 		spare := slices.ContainsFunc(m.nodes, func(n *node) bool {
-			runs := n.eligible() || n.State == image.Maintenance || n.excluded && n.Available
+			runs := n.eligible() || n.State == image.Maintenance || n.excluded && n.Available ||
+				n.Fitness == Stalled && n.State == image.Active
 			return runs && !slices.Contains(p.replicas, n)
 		})
 		if !fewer || spare || len(p.replicas) == 1 {
@@ -117,7 +118,8 @@ func (m *model) moveOff(p *partition, from *node, reason image.Reason, fewer boo
 	if m.replace(p, from, to, reason); led { // the node that takes the replicas must not lead all of them
 		leaders := func(n *node) int { return n.leaders.count - oneIf(n == p.replicas[0]) }
 		m.prefer(p, slices.MinFunc(p.replicas, func(a, b *node) int {
-			return cmp.Or(oneIf(!a.usable())-oneIf(!b.usable()), leaders(a)-leaders(b))
+			return cmp.Or(oneIf(!a.usable())-oneIf(!b.usable()), cmp.Compare(a.Fitness, b.Fitness),
+				leaders(a)-leaders(b))
 		}))
 	}
 	return true
@@ -168,7 +170,7 @@ func (m *model) cancel(p *partition) {
 // witnesses, since their groups may have no leader that could remove them.
 func (m *model) drained() (brokers []int32) {
 	for _, n := range m.nodes {
-		gone := n.ForceAfter > 0 && !n.Available && n.For >= n.ForceAfter
+		gone := n.ForceAfter > 0 && !n.Available && n.Fitness != Stalled && n.For >= n.ForceAfter
 		if n.State == image.Draining && !n.hostsReplicas && (!n.hostsWitnesses || gone) {
 			brokers = append(brokers, n.id)
 		}

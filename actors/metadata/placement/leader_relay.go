@@ -19,7 +19,7 @@ func (b *balancer) relay() bool {
 		}
 		for at, first := range b.candidatesOf(from) {
 			for _, via := range first.replicas[1:] {
-				if via.excluded {
+				if via.excluded || via.Fitness != Fit {
 					continue
 				}
 				if next, to := b.secondMove(from, via, first); to != nil {
@@ -50,7 +50,7 @@ func (b *balancer) secondMove(from, via *node, first *partition) (second *partit
 			if n == from {
 				change = growth(from, passed-given, 0)
 			}
-			if change += growth(via, given-passed, 0); change < least && !n.excluded {
+			if change += growth(via, given-passed, 0); change < least && !n.excluded && n.Fitness == Fit {
 				least, second, to = change, p, n
 			}
 		}

@@ -51,6 +51,7 @@ type partition struct {
 	Load
 	topic    *image.Topic
 	replicas []*node // the preferred leader first
+	offline  []*node // the nodes whose replicas are in Input.Offline
 	witness  *node   // nil if there is none, or if its broker was unregistered
 	move     int     // 1 + the index of its move; 0 if it has none
 	deferred bool    // its move depends on others of the plan, and starts in a later round
@@ -90,6 +91,9 @@ func (m *model) addPartition(topic *image.Topic, stored *image.Partition) {
 	for _, replica := range stored.Replicas {
 		n := m.byID[replica.Broker()]
 		n.hostsReplicas = true
+		if _, offline := m.Offline[Replica{stored.Group, replica}]; offline {
+			p.offline = append(p.offline, n)
+		}
 		if !slices.Contains(stored.Removing, replica) {
 			p.replicas = append(p.replicas, n)
 		}
@@ -144,6 +148,8 @@ func (m *model) led(p *partition) bool {
 // usable reports whether a node can take replicas now.
 func (n *node) usable() bool { return n.Available && n.State == image.Active && !n.excluded }
 
+func (n Node) impaired() bool { return n.Fitness >= Impaired }
+
 // eligible reports whether a node is usable, or may just be restarting.
 func (n *node) eligible() bool {
 	return (n.State == image.Active || n.ForRestart) && !n.Failed && !n.down() && !n.excluded
@@ -160,7 +166,7 @@ func (p *partition) movable() bool {
 			return false
 		}
 	}
-	return !p.Pinned && !p.grows && len(p.Adding) == 0 && len(p.Removing) == 0 && p.CanMove()
+	return !p.Pinned && !p.grows && len(p.Adding)+len(p.Removing)+len(p.offline) == 0 && p.CanMove()
 }
 
 // hostsWitness reports whether a node has the witness of the partition, or one that has yet to leave.
@@ -191,15 +197,16 @@ func (m *model) load(n *node) float64 {
 // destination returns the best node for the replica on from, or for an additional one if from is nil. It
 // returns nil if no accepted node has room.
 func (m *model) destination(p *partition, from *node, accepts func(*node) bool) (best *node) {
-	var bestRank [5]int
+	var bestRank [6]int
 	for _, n := range m.nodes {
-		if slices.Contains(p.replicas, n) || !accepts(n) || !n.fits(p) || !p.CanMove() {
+		if slices.Contains(p.replicas, n) || !accepts(n) || !n.fits(p) || !p.CanMove() || p.shuns(n) {
 			continue
 		}
 		hasData := slices.ContainsFunc(p.Removing, func(r image.ReplicaID) bool { return r.Broker() == n.id })
 		rank := [...]int{
 			oneIf(p.hostsWitness(n)), // the group would lose that vote before the replica has caught up
-			p.crowding(n.rack, from), oneIf(!n.usable()), oneIf(!hasData), oneIf(!m.hasRoom(n, p)),
+			p.crowding(n.rack, from), oneIf(!n.usable()), oneIf(n.impaired()),
+			oneIf(!hasData), oneIf(!m.hasRoom(n, p)),
 		}
 		if best == nil || cmp.Or(slices.Compare(rank[:], bestRank[:]), cmp.Compare(m.load(n), m.load(best))) < 0 {
 			best, bestRank = n, rank

@@ -16,6 +16,8 @@ type Input struct {
 	Configs kafkaconfig.Layers
 	// Load describes a partition. If it is nil, all partitions are empty and led by their preferred leaders.
 	Load func(wal.GroupID) Load
+	// Offline says for how long replicas have been offline on nodes that run.
+	Offline map[Replica]time.Duration
 	// Observed is how long the traffic has been measured.
 	Observed time.Duration
 	Settings
@@ -31,13 +33,25 @@ type Settings struct {
 
 // Node is what the controller has observed of a broker.
 type Node struct {
-	Available bool          // it runs on its registered data directory
+	Available bool          // it runs on its registered data directory, and is not Stalled
 	For       time.Duration // how long Available has had this value
 	Measured  bool          // it has reported its replicas recently
 	Disk      Disk
+	Fitness   Fitness
 	// Unstored replaces the state in the image, for a drain that could not be stored. It is usually nil.
 	Unstored *image.Lifecycle
 }
+
+// Fitness says how much work the health of a running broker allows.
+type Fitness uint8
+
+// The levels of Fitness. Each includes the restrictions of those before it.
+const (
+	Fit         Fitness = iota
+	FitToFollow         // Balancing makes it the preferred leader of no further partition.
+	Impaired            // It gets replicas only if the racks or the number of brokers leave no choice.
+	Stalled             // It counts as down, but never as lost.
+)
 
 // Disk is the file system of a data directory, in bytes. The zero value stands for an unknown disk.
 type Disk struct {
@@ -101,6 +115,8 @@ type Obstacle struct {
 	Disk bool   `json:"disk,omitempty"` // a disk stays too full; otherwise moves are blocked
 	// Growth is set if partitions do not get their missing replicas. Node is -1 then.
 	Growth bool `json:"growth,omitempty"`
+	// Offline is set if replicas are offline on the node, which runs, and are not being replaced.
+	Offline bool `json:"offline,omitempty"`
 }
 
 // Plan is the result of one round.
@@ -116,6 +132,7 @@ func Reconcile(in Input) Plan {
 	m := newModel(in, MaxMoves)
 	m.findFailures()
 	m.evacuate()
+	m.replaceOffline()
 	m.grow()
 	if m.improves() {
 		m.spreadOverRacks()

@@ -27,19 +27,22 @@ type member struct {
 	*image.Broker
 	image.Assigned
 	at, rack int
-	running  bool
+	running  bool // see Node.Available
+	impaired bool
+	stalled  bool
 	excluded bool // it leads nothing, and gets a replica only if there are too few other brokers
 	taken    int  // replicas or witnesses that it gets in this request
 }
 
 // NewRing returns the ring of the brokers of an image.
-func NewRing(i *image.Image, running func(*image.Broker) bool) *Ring {
+func NewRing(i *image.Image, observe func(*image.Broker) Node) *Ring {
 	r := &Ring{position: int(i.NextGroup() - image.MetadataGroup - 1)}
 	brokers := slices.DeleteFunc(i.Brokers(), func(b *image.Broker) bool { return b.State == image.Draining })
 	turns := make(map[string]int)
 	for at, rack := range rackNumbers(brokers) {
-		broker := brokers[at]
-		one := &member{Broker: broker, at: turns[broker.Rack], rack: rack, running: running(broker)}
+		broker, seen := brokers[at], observe(brokers[at])
+		one := &member{Broker: broker, at: turns[broker.Rack], rack: rack, running: seen.Available}
+		one.impaired, one.stalled = seen.impaired(), seen.Fitness == Stalled
 		one.Assigned, one.excluded = i.AssignedTo(broker.ID), i.Excluded(broker.ID)
 		r.members = append(r.members, one)
 		turns[broker.Rack]++
@@ -47,21 +50,22 @@ func NewRing(i *image.Image, running func(*image.Broker) bool) *Ring {
 	slices.SortFunc(r.members, func(a, b *member) int {
 		return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.Rack, b.Rack))
 	})
-	var inMaintenance []*member
-	for at, one := range r.members {
-		switch one.at = at; {
-		case one.excluded:
-		case one.running && one.State == image.Active:
-			r.leaders = append(r.leaders, one)
-		case one.running:
-			inMaintenance = append(inMaintenance, one)
+	for at, candidate := range r.members {
+		switch candidate.at = at; {
+		case candidate.excluded || !candidate.running && !candidate.stalled:
+		case len(r.leaders) == 0 || candidate.leaderRank() < r.leaders[0].leaderRank():
+			r.leaders = []*member{candidate}
+		case candidate.leaderRank() == r.leaders[0].leaderRank():
+			r.leaders = append(r.leaders, candidate)
 		}
-	}
-	if len(r.leaders) == 0 {
-		r.leaders = inMaintenance
 	}
 	return r
 }
+
+// leaderRank is lowest for the brokers that should lead the new partitions.
+func (m *member) leaderRank() int { return 2*m.healthRank() + oneIf(m.State != image.Active) }
+
+func (m *member) healthRank() int { return max(2*oneIf(!m.running), oneIf(m.impaired)) }
 
 // Len returns the highest possible replication factor.
 func (r *Ring) Len() int { return len(r.members) }
@@ -84,7 +88,7 @@ func (r *Ring) Place(count, replicas int) [][]int32 {
 			chosen = append(chosen, r.next(index, chosen, replicas, false))
 		}
 		slices.SortFunc(chosen[1:], func(a, b *member) int {
-			return cmp.Or(oneIf(b.running)-oneIf(a.running), r.distance(chosen[0], a)-r.distance(chosen[0], b))
+			return cmp.Or(a.healthRank()-b.healthRank(), r.distance(chosen[0], a)-r.distance(chosen[0], b))
 		})
 		for _, one := range chosen {
 			placed[index] = append(placed[index], one.ID)
@@ -130,7 +134,7 @@ func (r *Ring) next(index int, chosen []*member, voters int, witness bool) (best
 		rank := [...]int{
 			oneIf(one.excluded),
 			oneIf(!one.running && one.Failed), oneIf(!one.running && holdsQuorum(down+1, voters)), inRack,
-			oneIf(!one.running), max(one.taken+1-r.quota, 0), load,
+			one.healthRank(), max(one.taken+1-r.quota, 0), load,
 			(r.distance(chosen[0], one) - 1 - shift + others) % others,
 		}
 		if best == nil || slices.Compare(rank[:], bestRank[:]) < 0 {

@@ -48,12 +48,12 @@ func (m *model) witnessDestination(p *partition) (best *node) {
 	if p.Reassigning() || !p.CanMove() {
 		return nil
 	}
-	var bestRank [3]int
+	var bestRank [4]int
 	for _, n := range m.nodes {
 		if !n.eligible() || slices.Contains(p.replicas, n) || p.hostsWitness(n) {
 			continue
 		}
-		rank := [...]int{p.crowding(n.rack, p.witness), oneIf(!n.usable()), n.witnesses}
+		rank := [...]int{p.crowding(n.rack, p.witness), oneIf(!n.usable()), oneIf(n.impaired()), n.witnesses}
 		if best == nil || slices.Compare(rank[:], bestRank[:]) < 0 {
 			best, bestRank = n, rank
 		}

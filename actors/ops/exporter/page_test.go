@@ -77,7 +77,7 @@ func newWorldOn(t testing.TB, fs vfs.FS) *world {
 	w := &world{Broker: requesttest.New(t, fs), t: t, groups: groupactor.NewMetrics(nil)}
 	w.page = NewPage(Options{
 		NodeID: requesttest.NodeID, Version: "v1", Image: w.Env.Image, Replicas: w.Env.Replicas, Leaders: w.Env.Leaders,
-		Alive: func(int32) bool { return false }, Groups: w.groups, Now: time.Now,
+		Alive: func(other int32) bool { return other == requesttest.NodeID }, Groups: w.groups, Now: time.Now,
 		Exporter: w.System.Spawn("exporter", Spec(w.Env.Replicas, zerolog.Nop())),
 	})
 	return w

@@ -33,7 +33,7 @@ func (p *Page) partitions(i *image.Image, isReporter bool) []line {
 			replica := local.Replica(one.Index)
 			l := p.options.Leaders.Newest(one.Group, replica, p.options.NodeID)
 			switch {
-			case l.Node == p.options.NodeID && replica != nil:
+			case l.Node == p.options.NodeID && replica != nil && p.alive(l.Node):
 				lines = append(lines, led(topic.Name, one, replica, l))
 			case isReporter && (l.Node == partition.NoLeader || !p.alive(l.Node)):
 				lines = append(lines, line{

@@ -29,7 +29,7 @@ type Options struct {
 	Image    func() *image.Image
 	Replicas *partition.Table
 	Leaders  *partition.Leaders
-	Alive    func(node int32) bool // of other nodes
+	Alive    func(node int32) bool // whether a node, also this one, serves clients
 	Groups   *groupactor.Metrics
 	Exporter kit.Address // the actor of this node, by name
 	Links    link.Links  // nil: there are no other nodes
@@ -74,7 +74,7 @@ func (p *Page) isReporter(i *image.Image) bool {
 	return false
 }
 
-func (p *Page) alive(node int32) bool { return node == p.options.NodeID || p.options.Alive(node) }
+func (p *Page) alive(node int32) bool { return p.options.Alive(node) }
 
 // groups returns a recent lagSnapshot. Only one scrape at a time builds a new snapshot.
 func (p *Page) groups(ctx context.Context) *lagSnapshot {

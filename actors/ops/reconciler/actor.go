@@ -1,6 +1,7 @@
 package reconciler
 
 import (
+	"iter"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -13,7 +14,9 @@ import (
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/actors/partition/replicamanager"
 	"github.com/chronik-go/chronik/raftactor"
+	"github.com/chronik-go/chronik/raftactor/health"
 	"github.com/chronik-go/chronik/raftactor/link"
+	"github.com/chronik-go/chronik/storage/wal"
 )
 
 // Options holds the dependencies and settings of the reconciler.
@@ -22,6 +25,8 @@ type Options struct {
 	Image      func() *image.Image
 	Controller func() int32
 	Peers      Peers
+	Routes     health.Routes
+	Offline    iter.Seq2[wal.GroupID, uint64] // raftactor.OfflineReplicas.Each
 	Table      *partition.Table
 	Leaders    *partition.Leaders
 	Disk       func() placement.Disk // without Disk.Replicas
@@ -39,7 +44,6 @@ type Options struct {
 
 // Peers is the reconciler's view of the links to the other nodes.
 type Peers interface {
-	link.Links
 	Hello(node int32) (link.Hello, bool) // of a node whose link is up
 }
 
@@ -48,6 +52,7 @@ type Actor struct {
 	options  Options
 	caughtUp bool // the image has everything that was committed before this node started
 	liveness liveness
+	offline  map[placement.Replica]time.Time // since when
 	usage    usage
 	progress progress
 	removals map[int32]*removal
@@ -109,11 +114,12 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.subscribe(c)
 	case resync:
 		a.onResync(c)
+		a.checkOffline(c)
 	case kit.Terminated:
 		a.resubscription.Set(c, resubscribeAfter, resubscribe{})
 	case metadata.ImageChanged:
 		a.onImageChanged(c, m)
-	case metadata.ControllerChanged, link.Up, link.Down:
+	case metadata.ControllerChanged, link.Up, link.Down, health.Changed:
 		a.onChange(c)
 	case metadata.DrainRequested:
 		a.onDrainRequested(c, m)

@@ -1,6 +1,7 @@
 package reconciler
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"time"
@@ -56,6 +57,11 @@ type Described struct {
 // IsReply implements kit.Reply.
 func (Described) IsReply() {}
 
+// DescribeAt asks another node for its Report, without the actor of this one. Only the controller has one.
+func DescribeAt(ctx context.Context, links link.Links, node int32, preview bool) (Report, error) {
+	return describeMethod.Call(ctx, links, node, Describe{Preview: preview})
+}
+
 func (a *Actor) onDescribe(c *kit.Context, m Describe) {
 	switch leader := a.options.Controller(); {
 	case a.controls() || a.standsIn(c.Now()):
@@ -67,7 +73,7 @@ func (a *Actor) onDescribe(c *kit.Context, m Describe) {
 	default:
 		token := a.nextToken()
 		a.describing[token] = m
-		describeMethod.Send(a.options.Peers, leader, m, c.Self(), token)
+		describeMethod.Send(a.options.Routes, leader, m, c.Self(), token)
 	}
 }
 
@@ -91,7 +97,7 @@ func (a *Actor) maybePoll(c *kit.Context, in placement.Input, busy bool) {
 		if broker.ID != a.options.NodeID && in.Nodes[broker.ID].Available && broker.Reads(image.PlacementFormat) {
 			token := a.nextToken()
 			u.poll.pending[token] = broker.ID
-			pollMethod.Send(a.options.Peers, broker.ID, u.told, c.Self(), token)
+			pollMethod.Send(a.options.Routes, broker.ID, u.told, c.Self(), token)
 		}
 	}
 	a.maybeEndPoll(c)

@@ -4,7 +4,9 @@ import (
 	"maps"
 	"time"
 
+	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/placement"
 )
 
 // liveness records since when each registered broker has been available or unavailable. Every node keeps it,
@@ -16,15 +18,40 @@ type availability struct {
 	since     time.Time
 }
 
-// observe brings the liveness up to date. A broker is available if it runs on its registered data directory.
+// observe brings the liveness up to date. A broker is available if it serves clients, unless its link
+// shows that it runs on another data directory than the registered one.
 func (a *Actor) observe(i *image.Image, now time.Time) {
 	maps.DeleteFunc(a.liveness, func(id int32, _ availability) bool { return i.Broker(id) == nil })
 	for _, broker := range i.Brokers() {
 		hello, up := a.options.Peers.Hello(broker.ID)
-		available := broker.ID == a.options.NodeID ||
-			up && hello.Directory == image.TopicID(broker.Directory).String()
+		available := a.options.Routes.Serves(broker.ID) &&
+			(!up || hello.Directory == image.TopicID(broker.Directory).String())
 		if last, known := a.liveness[broker.ID]; !known || last.available != available || last.since.After(now) {
 			a.liveness[broker.ID] = availability{available, now}
 		}
 	}
+}
+
+// checkOffline looks for offline replicas, which no event reports.
+func (a *Actor) checkOffline(c *kit.Context) {
+	// Rounds follow for as long as any is offline, because time or an election may allow its repair.
+	known := len(a.offline)
+	if len(a.observeOffline(c.Now()))+known > 0 {
+		a.onChange(c)
+	}
+}
+
+// observeOffline returns for how long each offline replica has been so.
+func (a *Actor) observeOffline(now time.Time) map[placement.Replica]time.Duration {
+	before, durations := a.offline, make(map[placement.Replica]time.Duration)
+	a.offline = make(map[placement.Replica]time.Time)
+	for group, id := range a.options.Offline {
+		replica := placement.Replica{Group: group, ID: image.ReplicaID(id)}
+		since, known := before[replica]
+		if !known || since.After(now) {
+			since = now
+		}
+		a.offline[replica], durations[replica] = since, now.Sub(since)
+	}
+	return durations
 }

@@ -86,7 +86,7 @@ func (a *Actor) input(now time.Time) placement.Input {
 	a.observe(i, now)
 	in := placement.Input{
 		Image: i, Nodes: make(map[int32]placement.Node), Observed: a.usage.observed,
-		Settings: a.options.Settings(),
+		Settings: a.options.Settings(), Offline: a.observeOffline(now),
 		Load: func(group wal.GroupID) placement.Load {
 			load, leadership := a.usage.load(group), a.options.Leaders.Of(group)
 			load.Leader, load.Learners = leadership.Node, leadership.Learners
@@ -97,6 +97,7 @@ func (a *Actor) input(now time.Time) placement.Input {
 	in.Automatic = a.automatic(i) == image.MovesOn
 	for id, one := range a.liveness {
 		node := placement.Node{Available: one.available, For: now.Sub(one.since), Unstored: a.unstored(i, id, now)}
+		node.Fitness = metadata.FitnessOf(a.options.Routes, id)
 		if reported := a.usage.nodes[id]; reported != nil {
 			node.Disk, node.Measured = reported.Disk, a.usage.placementVersion == i.PlacementVersion()
 		}

@@ -52,6 +52,8 @@ type Options struct {
 	// Cleaner configures log compaction, which nil disables. The manager sets its Table field.
 	Cleaner *cleaner.Options
 	Log     zerolog.Logger
+
+	view func() *health.View // Health.View, except in tests
 }
 
 // DefaultProducerExpiration is Kafka's default for producer.id.expiration.ms.
@@ -92,6 +94,9 @@ type Actor struct {
 	barrier      readBarrier
 	transfers    pendingTransfers
 
+	knownRoutes map[int32]route
+	paths       map[int32]int32 // by node: the neighbour that delivered its last announcement
+
 	transferQueue []wal.GroupID // groups whose leadership is to go to another node, the oldest first
 
 	recovery  recovery
@@ -107,6 +112,9 @@ func Spec(options Options) kit.Spec {
 	}
 	if options.ProducerExpiration == nil {
 		options.ProducerExpiration = func() time.Duration { return DefaultProducerExpiration }
+	}
+	if options.view == nil {
+		options.view = options.Health.View
 	}
 	if options.Leaders == nil {
 		options.Leaders = partition.NewLeaders()
@@ -127,6 +135,7 @@ func Spec(options Options) kit.Spec {
 				unannounced: map[wal.GroupID]struct{}{},
 				completing:  map[wal.GroupID]removalReport{},
 				recovery:    newRecovery(), witnesses: newWitnesses(),
+				knownRoutes: map[int32]route{}, paths: map[int32]int32{},
 			}
 		},
 		Log: &options.Log,
@@ -187,7 +196,11 @@ func (a *Actor) receiveCluster(c *kit.Context, message any) {
 	case link.Down:
 		a.onDown(c, m)
 	case link.Noticed:
-		a.onNoticed(c, m)
+		a.onNoticed(c, m, m.From)
+	case link.Relayed:
+		a.onNoticed(c, m.Noticed, m.Via)
+	case health.Changed:
+		a.followRoutes(c, m.After)
 	case announce:
 		a.onAnnounce()
 	case refreshLeaders:

@@ -21,7 +21,7 @@
 //	          raftactor.Described, raftactor.Offline (of witnesses), rebuild, clean, resubscribe, announce,
 //	          refreshLeaders, balance, checkWitnesses, complete, checkQuorumLoss, stateDeadline, link.Up,
 //	          link.Down, link.Noticed, link.Incoming, link.Returned, retryBarrier, transferQueued,
-//	          walactor.Loaded, copyStray
+//	          walactor.Loaded, copyStray, link.Relayed, health.Changed
 //	sends     LeadersReady, Moved, ForceRemoved, metadata.DiskReplacementChecked, partition.SetMembers,
 //	          partition.Delete, group.Propose (retention, expiry, Confirm), group.Transfer,
 //	          group.DescribeReplica, raftactor.Start, raftactor.Stop, raftactor.Describe (witnesses);
@@ -95,6 +95,7 @@
 // after a few milliseconds. A full sync, which lists all partitions that the sender leads, goes to a node
 // whose link has just come up or that requests one. A node requests one after its start, and when it has
 // not known the leader of a partition for a while. Announcements are sent as link.Notice and stay in order.
+// Without a link they go through a third node, and each change of the path causes a full sync (routes.go).
 // In the layouts below, numbers are uvarints in their shortest form, and lists of brokers are ascending.
 //
 //	announcement  | version 1 | flags | count (at most 4096) | changes ... |

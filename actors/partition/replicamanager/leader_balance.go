@@ -37,6 +37,8 @@ type transferQueued struct{}
 // onBalance runs the periodic checks.
 func (a *Actor) onBalance(c *kit.Context) {
 	a.sweepLeaders()
+	a.followRoutes(c, a.options.view())
+	a.syncIndirect()
 	a.scheduleWitnessCheck(c)
 	if a.image != nil {
 		a.checkLeaderships(c)

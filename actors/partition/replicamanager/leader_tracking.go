@@ -203,16 +203,18 @@ func (a *Actor) recount(c *kit.Context, id wal.GroupID, l *partition.Leadership)
 	}
 }
 
-// served reports whether a partition has a leader that accepts appends and can be reached.
-func (a *Actor) served(l *partition.Leadership) bool { return l.Ready && a.alive(l.Node) }
+// served reports whether a partition has a leader that accepts appends, on a node that serves clients.
+func (a *Actor) served(l *partition.Leadership) bool { return l.Ready && a.routes().Serves(l.Node) }
 
 func (a *Actor) alive(node int32) bool {
 	return node == a.options.NodeID || a.options.Peers != nil && a.options.Peers.Alive(node)
 }
 
-// canLead reports whether another node is reachable and not in a controlled shutdown. Preferred leader
+// canLead reports whether another node is linked, serves clients and is not shutting down. Preferred leader
 // election must not move leadership back to a node that is transferring its leaderships away.
-func (a *Actor) canLead(node int32) bool { return a.alive(node) && !a.options.Peers.Leaving(node) }
+func (a *Actor) canLead(node int32) bool {
+	return a.alive(node) && a.routes().Serves(node) && !a.options.Peers.Leaving(node)
+}
 
 // onAnnounce sends the batched changes to all nodes. A node that is down gets a full sync when it is back.
 func (a *Actor) onAnnounce() {
@@ -225,7 +227,7 @@ func (a *Actor) onAnnounce() {
 	clear(a.unannounced)
 	for _, body := range encodeAll(changes, false) {
 		for _, node := range a.options.Peers.Nodes() {
-			a.options.Peers.Link(node).Tell(link.Notice{Service: link.ServiceLeaders, Body: body})
+			a.sendAnnouncement(node, body)
 		}
 	}
 }
@@ -234,13 +236,14 @@ func (a *Actor) onAnnounce() {
 // arrived, and asks for its list, since the node may have sent that before this manager existed.
 func (a *Actor) onUp(c *kit.Context, m link.Up) {
 	a.noteLink(c, m.Node, true)
-	a.sendFullSync(m.Node)
-	a.requestFullSync(m.Node)
+	a.exchangeFullSyncs(m.Node)
+	a.syncIndirect()
 	a.recountLed(c, m.Node)
 }
 
 func (a *Actor) onDown(c *kit.Context, m link.Down) {
 	a.noteLink(c, m.Node, false)
+	a.syncIndirect()
 	a.recountLed(c, m.Node)
 }
 
@@ -253,14 +256,14 @@ func (a *Actor) sendFullSync(node int32) {
 		}
 	}
 	for _, body := range encodeAll(changes, true) {
-		a.options.Peers.Link(node).Tell(link.Notice{Service: link.ServiceLeaders, Body: body})
+		a.sendAnnouncement(node, body)
 	}
 }
 
 // requestFullSync asks a node for the list of all partitions that it leads.
 func (a *Actor) requestFullSync(node int32) {
 	request := announcement{ask: true}
-	a.options.Peers.Link(node).Tell(link.Notice{Service: link.ServiceLeaders, Body: request.encode()})
+	a.sendAnnouncement(node, request.encode())
 }
 
 // scheduleRefresh arranges for a full sync from all nodes if a partition is still leaderless after a
@@ -298,12 +301,13 @@ func (a *Actor) recountLed(c *kit.Context, node int32) {
 
 // onNoticed applies an announcement from another node. At the end of a full sync, the sender no longer
 // leads any partition that it did not list: it lost those while it was disconnected or stopped.
-func (a *Actor) onNoticed(c *kit.Context, m link.Noticed) {
+func (a *Actor) onNoticed(c *kit.Context, m link.Noticed, neighbour int32) {
 	received, err := decodeAnnouncement(m.Body)
 	if err != nil {
 		c.Log().Warn().Err(err).Int32("peer", m.From).Msg("cannot decode an announcement from another node")
 		return
 	}
+	a.notePath(m.From, neighbour)
 	if received.ask {
 		a.sendFullSync(m.From)
 	}

@@ -96,7 +96,7 @@ func (a *Actor) onTransferLeadership(c *kit.Context, m TransferLeadership) {
 		a.transfer(c, one, m.To)
 		return
 	}
-	if l.Node == partition.NoLeader || !a.alive(l.Node) {
+	if l.Node == partition.NoLeader || !a.routes().Serves(l.Node) {
 		one.answer(fmt.Errorf("leader of group %d is unknown: %w", m.Group, group.ErrNotLeader{}))
 		return
 	}
@@ -106,7 +106,7 @@ func (a *Actor) onTransferLeadership(c *kit.Context, m TransferLeadership) {
 		return
 	}
 	request := transferRequest{m.Group, m.To}
-	transferMethod.Within(m.Timeout).Send(a.options.Peers, l.Node, request, c.Self(), token)
+	transferMethod.Within(m.Timeout).Send(a.routes(), l.Node, request, c.Self(), token)
 }
 
 // transfer asks the local Raft group to transfer its leadership to replica to (Raft thesis §3.10).

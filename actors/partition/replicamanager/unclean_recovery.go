@@ -374,12 +374,13 @@ func (a *Actor) noteLink(c *kit.Context, node int32, up bool) {
 	}
 }
 
-// available reports whether a node is reachable and runs on its registered data directory. A node on
+// available reports whether a node runs on its registered data directory. One that is stalled, or that only
+// third nodes reach, is available, so that a recovery waits for it. A node on
 // another directory has lost its disk or has not mounted it, so its replicas are unavailable.
 func (a *Actor) available(node int32) bool {
 	known := a.image.Broker(node)
 	if node == a.options.NodeID || !a.alive(node) || known == nil {
-		return a.alive(node)
+		return a.routes().Runs(node)
 	}
 	hello, up := a.options.Peers.Hello(node)
 	return !up || hello.Directory == image.TopicID(known.Directory).String()

@@ -15,6 +15,7 @@ import (
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/raftactor"
 	"github.com/chronik-go/chronik/raftactor/group"
+	"github.com/chronik-go/chronik/raftactor/health"
 	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/storage/wal"
@@ -43,6 +44,7 @@ type world struct {
 	table    *partition.Table
 	manager  kit.Address
 	fs       *vfs.Mem
+	view     health.View
 }
 
 func newWorld(t *testing.T) *world {
@@ -71,6 +73,7 @@ func newWorld(t *testing.T) *world {
 		Partition:         &partition.Options{FS: w.fs, LogDir: "/data", Raft: host, Log: zerolog.Nop()},
 		Configure:         func(*image.Image, *image.Topic) *partition.Config { return &partition.Config{} },
 		RetentionInterval: time.Hour, Log: zerolog.Nop(),
+		view: func() *health.View { return &w.view },
 	}
 	w.manager = w.broker.Spawn(t, "partitions", Spec(w.options))
 	kittest.Expect[metadata.Subscribe](t, w.metadata, time.Second)

@@ -341,3 +341,34 @@ func TestABrokerThatIsCutOffTellsOfTheOthers(t *testing.T) {
 		t.Fatalf("got %+v, want all: a client that knows only this broker asks nobody else", got.Brokers)
 	}
 }
+
+func TestStalledBrokerIsListedOnlyWhileNobodyTakesOver(t *testing.T) {
+	for _, test := range []struct {
+		stalled, leader, wantLeader int32
+		inSync, wantBrokers         []int32
+	}{
+		{2, 1, 1, []int32{1, 2}, []int32{1, 3}},
+		{2, 2, 2, []int32{2}, []int32{1, 2, 3}},
+		{1, 1, -1, []int32{1, 2}, []int32{2, 3}},
+		{1, 1, 1, []int32{1}, []int32{1, 2, 3}},
+	} {
+		c := spread(t)
+		c.register(3)
+		c.announce(test.leader, 9, test.inSync...)
+		c.env.Unfit = func(id int32) bool { return id == test.stalled }
+		c.env.Controller = func() int32 { return test.stalled }
+		got := ask[*kmsg.MetadataResponse](c.host, metadataRequest(9, "a"))
+		var brokers []int32
+		for _, broker := range got.Brokers {
+			brokers = append(brokers, broker.NodeID)
+		}
+		leader := got.Topics[0].Partitions[0].Leader
+		if leader != test.wantLeader || got.ControllerID != -1 || !slices.Equal(brokers, test.wantBrokers) {
+			t.Errorf("%+v: got leader %d, controller %d, brokers %v", test, leader, got.ControllerID, brokers)
+		}
+		if test.stalled == 1 {
+			got = ask[*kmsg.MetadataResponse](c.host, metadataRequest(9, "new"))
+			wantCode(t, "a topic that the image lacks", got.Topics[0].ErrorCode, protocol.LeaderNotAvailable)
+		}
+	}
+}

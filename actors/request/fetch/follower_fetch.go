@@ -44,7 +44,7 @@ func (i *item) selectReadReplica(l limits, leadership *partition.Leadership) *im
 	var found []*image.Broker
 	for _, id := range leadership.InSync {
 		broker := current.Broker(id)
-		if broker.HasListener(l.listener) && broker.Rack == l.rack && id != i.env.NodeID && i.env.IsAlive(id) {
+		if broker.HasListener(l.listener) && broker.Rack == l.rack && id != i.env.NodeID && i.env.Serves(id) {
 			found = append(found, broker)
 		}
 	}

@@ -46,10 +46,14 @@ func (r *rebalanceCommand) Run(ctx context.Context, node *nodeapi.Client, out *s
 	for _, text := range exceptions {
 		printLine(out, "warning: %s", show.Text(text))
 	}
+	offline := false
 	for _, obstacle := range status.Obstacles {
+		offline = offline || obstacle.Offline
 		printLine(out, "warning: %s", show.Text(obstacle.Text))
 	}
-	if len(exceptions) == 0 {
+	if offline {
+		printLine(out, "the nodes may be uneven, because partitions with offline replicas were left out")
+	} else if len(exceptions) == 0 {
 		printLine(out, "balanced")
 	} else {
 		printLine(out, "balanced as far as possible")

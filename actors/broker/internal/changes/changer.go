@@ -73,7 +73,11 @@ func (c *Changer) Change(ctx context.Context, change any) error {
 }
 
 func (c *Changer) setMaintenance(ctx context.Context, id int32, on bool) error {
-	if err := c.submit(ctx, controller.SetMaintenance{Broker: id, On: on}); err != nil || !on {
+	request := controller.SetMaintenance{Broker: id, On: on}
+	if c.isStalled() {
+		return c.submitAtPeers(ctx, request)
+	}
+	if err := c.submit(ctx, request); err != nil || !on {
 		return err
 	}
 	if left := c.report.NodeProgress(c.current.Image(), id).Transferable; left > 0 {
@@ -111,6 +115,9 @@ func (c *Changer) describe(ctx context.Context, preview bool) (admin.Plan, error
 	if c.report.Peers == nil {
 		return admin.Plan{}, errStandalone
 	}
+	if c.isStalled() {
+		return c.describeAtPeers(ctx, preview)
+	}
 	described, err := kit.Ask[reconciler.Described](ctx, c.system, c.reconciler, func(replyTo kit.Address) any {
 		return reconciler.Describe{Preview: preview, ReplyTo: replyTo}
 	})
@@ -141,7 +148,7 @@ func (c *Changer) Progress(ctx context.Context, id int32) (admin.NodeProgress, e
 		node.State = admin.NodeRemoved // even if it is expected again
 	case at < 0 && i.Broker(id) == nil && i.Version() >= plan.Version:
 		return node, fmt.Errorf("node %d is not registered", id)
-	case at < 0 || plan.Nodes[at].State != node.State && plan.Version != i.Version():
+	case at < 0 || plan.Nodes[at].State != node.State && plan.Version != i.Version() && !c.isStalled():
 		return node, fmt.Errorf("the state of node %d is changing; %w", id, admin.ErrUnavailable)
 	}
 	addPlan(&node, &plan)

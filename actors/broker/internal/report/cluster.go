@@ -13,6 +13,7 @@ import (
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/actors/ops/reconciler"
 	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/raftactor/health"
 	"github.com/chronik-go/chronik/raftactor/link"
 )
 
@@ -27,7 +28,8 @@ func (r *Reporter) Cluster() admin.ClusterStatus {
 		nodes[broker.ID] = &admin.NodeStatus{
 			ID: broker.ID, Alive: r.Alive(broker.ID), Registered: true, Kafka: clientAddress(broker),
 			Raft: broker.Raft, Rack: broker.Rack, Learner: slices.Contains(pendingVoters, broker.ID),
-			State: broker.State.String(), Failed: broker.Failed && !r.Alive(broker.ID), Restarting: broker.ForRestart,
+			State: broker.State.String(), Failed: broker.Failed && !r.Serves(broker.ID),
+			Restarting: broker.ForRestart,
 		}
 	}
 	for topic := range i.Topics() {
@@ -70,7 +72,7 @@ func (r *Reporter) count(
 		Topic: topic.Name, Partition: p.Index, Leader: partition.NoLeader, Replicas: p.Brokers(),
 		InSync: []int32{}, Adding: image.BrokersOf(p.Adding), Removing: image.BrokersOf(p.Removing),
 	}
-	if known.Node != partition.NoLeader && r.Alive(known.Node) {
+	if known.Node != partition.NoLeader && r.Serves(known.Node) {
 		status.Leader = known.Node
 		status.InSync = append(status.InSync, known.InSync...)
 	}
@@ -123,10 +125,16 @@ func countOutOfSync(nodes map[int32]*admin.NodeStatus, p *admin.PartitionStatus)
 	}
 }
 
-// Alive reports whether a node is this one, or answers on its link.
-func (r *Reporter) Alive(node int32) bool {
-	return node == r.Node || r.Peers != nil && r.Peers.Alive(node)
-}
+func (r *Reporter) routes() health.Routes { return health.NewRoutes(r.Node, r.Health, r.Peers) }
+
+// Alive reports whether a node is known to run, also if it is stalled or only third nodes reach it.
+func (r *Reporter) Alive(node int32) bool { return r.routes().Runs(node) }
+
+// Serves reports whether a node serves clients.
+func (r *Reporter) Serves(node int32) bool { return r.routes().Serves(node) }
+
+// Controller returns the controller, also one that only third nodes reach, or metadata.NoController.
+func (r *Reporter) Controller() int32 { return r.routes().Controller(r.Current.Controller()) }
 
 // links describes the links of this node to others.
 func (r *Reporter) links() []admin.LinkStatus {
@@ -186,14 +194,15 @@ func (r *Reporter) addPlacement(s *admin.ClusterStatus, nodes map[int32]*admin.N
 	}
 	for _, planned := range plan.Nodes {
 		node := nodes[planned.ID]
-		if node != nil && node.State == planned.State && node.Alive == planned.Available {
+		if node != nil && node.State == planned.State && r.Serves(node.ID) == planned.Available {
 			node.BytesLeft, node.SecondsLeft = planned.BytesLeft, max(planned.SecondsLeft, 0)
 			node.RepairInSeconds = planned.RepairInSeconds
 		}
 	}
 	for _, obstacle := range plan.Obstacles {
 		node := nodes[obstacle.Node]
-		leaves := node != nil && (!node.Alive || node.State == admin.NodeDraining)
+		leaves := node != nil && (!r.Serves(node.ID) || node.State == admin.NodeDraining ||
+			obstacle.Offline && node.OutOfSync+s.OfflineCount > 0)
 		if leaves || obstacle.Disk || obstacle.Node < 0 && (current || !obstacle.Growth) {
 			s.Obstacles = append(s.Obstacles, obstacle)
 		}
@@ -213,15 +222,17 @@ func (r *Reporter) NodeProgress(i *image.Image, id int32) admin.NodeProgress {
 			}
 			node.Replicas++
 			known := r.Leaders.Newest(p.Group, r.Table.Lookup(topic.Name, p.Index), r.Node)
-			if known.Node != id || !r.Alive(id) {
+			// A stalled node transfers nothing. Its peers take what they can, and it may not learn of that.
+			stalled := !r.Serves(id)
+			if known.Node != id || !r.Alive(id) || stalled && id == r.Node && len(known.InSync) > 1 {
 				continue
 			}
 			node.Leaders++
 			canLead := func(other int32) bool {
-				return other != id && r.Alive(other) && !i.AvoidsLeading(other) &&
+				return other != id && r.Serves(other) && !i.AvoidsLeading(other) &&
 					!slices.Contains(known.Learners, other)
 			}
-			if slices.ContainsFunc(known.InSync, canLead) {
+			if !stalled && slices.ContainsFunc(known.InSync, canLead) {
 				node.Transferable++
 			} else if len(node.SoleLeaderOf) < admin.MaxNamed {
 				node.SoleLeaderOf = append(node.SoleLeaderOf, fmt.Sprintf("%s-%d", topic.Name, p.Index))

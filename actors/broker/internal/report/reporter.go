@@ -120,7 +120,7 @@ func (r *Reporter) Status() admin.Status {
 		NodeID: r.Node, ClusterID: i.ClusterID(), Ready: state.NotReady == nil,
 		Elections:     r.Elections.lastHour(r.Now()),
 		UptimeSeconds: r.Now().Sub(r.Begun).Seconds(), Kafka: state.Kafka,
-		Brokers: len(i.Brokers()), Controller: r.Current.Controller(),
+		Brokers: len(i.Brokers()), Controller: r.Controller(),
 		Topics: i.TopicCount(), Partitions: i.PartitionCount(), Build: admin.ReadBuild(),
 		Backup: r.backupStatus(i), DamageProblems: r.damageProblems(), Strays: r.Strays(),
 		Disk: admin.Disk{

@@ -15,7 +15,7 @@ import (
 //	2    brokers that are fenced, if asked for
 //
 // There are no controllers apart from the brokers here, so their endpoints cannot be asked for. A registered
-// broker that cannot be reached from here counts as fenced, since it is of no use to clients.
+// broker that is unreachable or stalled counts as fenced, since it is of no use to clients.
 
 // The endpoint types of KIP-919.
 const (
@@ -37,13 +37,14 @@ func DescribeCluster(env *request.Env, client request.Client, r *protocol.Reques
 	if body.IncludeClusterAuthorizedOperations {
 		response.ClusterAuthorizedOperations = common.AuthorizedClusterOperations(env, client)
 	}
+	fenced := body.Version >= 2 && body.IncludeFencedBrokers
 	if _, asked := admintag.Find(&body.UnknownTags); asked && env.AdminURL != nil {
+		fenced = fenced || env.IsUnfit(env.NodeID) // The commands need the address of the node that they ask.
 		admintag.Endpoint{NodeID: env.NodeID, URL: env.AdminURL()}.AddTo(&response.UnknownTags)
 		if env.RegistryURL != nil {
 			admintag.AddRegistry(&response.UnknownTags, env.RegistryURL())
 		}
 	}
-	fenced := body.Version >= 2 && body.IncludeFencedBrokers
 	for _, broker := range view.Brokers(client.Listener, fenced) {
 		at := kmsg.NewDescribeClusterResponseBroker()
 		at.NodeID, at.Host, at.Port, at.Rack = broker.ID, broker.Host, broker.Port, broker.Rack

@@ -97,9 +97,9 @@ func isrOf(l *partition.Leadership, replicas []int32) []int32 {
 	return found
 }
 
-// IsLive reports whether a broker is registered and can be reached from here.
+// IsLive reports whether a broker is registered and serves clients.
 func (v ClusterView) IsLive(broker int32) bool {
-	return v.Image.Broker(broker) != nil && v.Env.IsAlive(broker)
+	return v.Image.Broker(broker) != nil && v.Env.Serves(broker)
 }
 
 // LeaderError returns the error code for a leader that the clients of a listener cannot reach, or None if
@@ -133,13 +133,15 @@ type BrokerAddress struct {
 // librdkafka from 2.10 on discards its state about a broker that is gone, and a transaction that was about to
 // commit offsets there then waits for ever. Clients notice by themselves that the address refuses
 // connections. A broker that is silent is removed at once, since clients do not notice that.
+//
+// An unfit broker is listed only while it leads a partition. That includes this one, unless no other is left.
 func (v ClusterView) Brokers(listener string, dead bool) []BrokerAddress {
 	var found []BrokerAddress
-	dead = dead || !v.reachesMajority()
+	cutOff := !v.reachesMajority()
 	for _, broker := range v.Image.Brokers() {
 		endpoint, reachable := broker.Endpoint(listener)
-		alive := v.Env.IsAlive(broker.ID)
-		if !reachable || !alive && !dead && !v.Env.IsReturning(broker.ID) {
+		alive := v.Env.Serves(broker.ID)
+		if !reachable || !alive && !dead && !v.staysListed(broker.ID, cutOff) {
 			continue
 		}
 		at := BrokerAddress{ID: broker.ID, Host: endpoint.Host, Port: endpoint.Port, Alive: alive}
@@ -148,21 +150,43 @@ func (v ClusterView) Brokers(listener string, dead bool) []BrokerAddress {
 		}
 		found = append(found, at)
 	}
+	if len(found) == 0 && !dead {
+		return v.Brokers(listener, true)
+	}
 	return found
 }
 
-// reachesMajority reports whether most registered brokers can be reached from here.
+// staysListed reports whether Brokers includes a broker that is not known to serve clients.
+func (v ClusterView) staysListed(broker int32, cutOff bool) bool {
+	switch {
+	case cutOff && broker != v.Env.NodeID:
+		return true
+	case !v.Env.IsUnfit(broker):
+		return v.Env.IsReturning(broker)
+	}
+	for topic := range v.Image.Topics() {
+		local := v.LocalTopic(topic)
+		for _, p := range topic.Partitions {
+			if v.Env.Leadership(p.Group, local.Replica(p.Index)).Node == broker {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// reachesMajority reports whether most registered brokers are known to serve clients.
 func (v ClusterView) reachesMajority() bool {
 	registered, alive := v.Image.Brokers(), 0
 	for _, broker := range registered {
-		if v.Env.IsAlive(broker.ID) {
+		if v.Env.Serves(broker.ID) {
 			alive++
 		}
 	}
 	return 2*alive > len(registered)
 }
 
-// ControllerID returns the id of the active controller, or -1 if it is unknown or unreachable. If the
+// ControllerID returns the id of the active controller, or -1 if it is unknown or does not serve. If the
 // controller lacks the client's listener, this broker names itself, since it forwards changes as every Kafka
 // broker does.
 func (v ClusterView) ControllerID(listener string) int32 {

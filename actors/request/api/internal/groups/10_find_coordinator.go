@@ -58,7 +58,7 @@ const coordinatorSegmentBytes = "104857600"
 func TryFindCoordinator(env *request.Env, client request.Client, r *protocol.Request) kmsg.Response {
 	f := newCoordinatorSearch(env, client, r)
 	topic, known := coordinatorTopics[f.request.CoordinatorType]
-	if known && f.Image.Topic(topic.name) == nil && slices.ContainsFunc(f.keys, f.mayFind) {
+	if known && f.Image.Topic(topic.name) == nil && slices.ContainsFunc(f.keys, f.mayFind) && !env.MayBeStale() {
 		return nil
 	}
 	return f.response()

@@ -37,6 +37,9 @@ import (
 // until its partitions have leaders. Clients retry on LEADER_NOT_AVAILABLE and would succeed without that
 // wait, but each retry costs them a back-off.
 //
+// A broker whose image may be stale creates nothing, and reports LEADER_NOT_AVAILABLE for a topic that it
+// does not know. Clients give up on a topic that is repeatedly called unknown.
+//
 // Created partitions count against the controller_mutation_rate of the client. Once that is used up, topics
 // stay unknown, as in Kafka, and clients ask again.
 
@@ -107,6 +110,7 @@ type metadataBuilder struct {
 	client  request.Client
 	request *kmsg.MetadataRequest
 	failed  map[string]protocol.Code // of topics that could not be created
+	stale   bool                     // see request.Env.MayBeStale
 }
 
 func newMetadataBuilder(env *request.Env, client request.Client, r *protocol.Request) *metadataBuilder {
@@ -114,6 +118,7 @@ func newMetadataBuilder(env *request.Env, client request.Client, r *protocol.Req
 		ClusterView: common.NewClusterView(env),
 		client:      client,
 		request:     r.Body.(*kmsg.MetadataRequest),
+		stale:       env.MayBeStale(),
 	}
 }
 
@@ -172,7 +177,7 @@ func (m *metadataBuilder) authorize(name string) protocol.Code {
 
 // autoCreates reports whether both the client and the broker allow automatic topic creation.
 func (m *metadataBuilder) autoCreates() bool {
-	return (m.request.Version < 4 || m.request.AllowAutoTopicCreation) &&
+	return !m.stale && (m.request.Version < 4 || m.request.AllowAutoTopicCreation) &&
 		m.Env.Layers(m.Image, nil).BrokerBool(kafkaconfig.AutoCreateTopics)
 }
 
@@ -265,7 +270,7 @@ func (m *metadataBuilder) topics() []kmsg.MetadataResponseTopic {
 func (m *metadataBuilder) byID(id image.TopicID) kmsg.MetadataResponseTopic {
 	topic := m.Image.TopicByID(id)
 	if topic == nil {
-		return topicError(nil, id, protocol.UnknownTopicID)
+		return topicError(nil, id, m.unlessStale(protocol.UnknownTopicID))
 	}
 	if code := m.authorize(topic.Name); code != protocol.None {
 		return topicError(nil, id, code) // an id is no secret, a name is (KIP-516)
@@ -280,7 +285,7 @@ func (m *metadataBuilder) byName(name string) kmsg.MetadataResponseTopic {
 	if topic := m.Image.Topic(name); topic != nil {
 		return m.topicResult(topic)
 	}
-	code := protocol.UnknownTopicOrPartition
+	code := m.unlessStale(protocol.UnknownTopicOrPartition)
 	if failure, failed := m.failed[name]; failed {
 		code = failure
 	} else if image.InvalidTopicName(name) != "" {
@@ -289,6 +294,14 @@ func (m *metadataBuilder) byName(name string) kmsg.MetadataResponseTopic {
 	answer := topicError(&name, image.TopicID{}, code)
 	answer.IsInternal = image.IsInternal(name)
 	return answer
+}
+
+// unlessStale returns the code for a topic that the image lacks.
+func (m *metadataBuilder) unlessStale(unknown protocol.Code) protocol.Code {
+	if m.stale {
+		return protocol.LeaderNotAvailable
+	}
+	return unknown
 }
 
 func topicError(name *string, id image.TopicID, code protocol.Code) kmsg.MetadataResponseTopic {

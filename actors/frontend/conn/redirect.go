@@ -1,0 +1,61 @@
+package conn
+
+import (
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/protocol"
+)
+
+// Java and librdkafka ask a broker to which they are connected for metadata, and dial another only if there
+// is none. A node that has lost touch with the cluster would keep them for ever. So it answers, which tells
+// them the other brokers, and ends the connection of a client that keeps asking. franz-go asks the brokers in
+// turn by itself.
+const (
+	// redirectAfter lets the first requests of a connection pass, so that the last node stays usable.
+	redirectAfter = 250 * time.Millisecond
+	franzGo       = "kgo"
+)
+
+// redirects reports whether the connection has to end after a response.
+func (a *Actor) redirects(response kmsg.Response, now time.Time) bool {
+	switch env := a.shared.Env; {
+	case a.client.Software == franzGo || a.client.Listener == image.Inside || !needsOthers(response, env.NodeID):
+	case !env.MayBeStale():
+		a.askingSince = time.Time{}
+	case a.askingSince.IsZero():
+		a.askingSince = now
+	default:
+		return now.Sub(a.askingSince) >= redirectAfter
+	}
+	return false
+}
+
+// needsOthers reports whether a response gives the client nothing to do on this node, or lacks a leader that
+// the other nodes may have elected.
+func needsOthers(response kmsg.Response, node int32) bool {
+	switch r := response.(type) {
+	case *kmsg.FindCoordinatorResponse:
+		const missing = int16(protocol.CoordinatorNotAvailable)
+		isMissing := func(c kmsg.FindCoordinatorResponseCoordinator) bool { return c.ErrorCode == missing }
+		return r.ErrorCode == missing || slices.ContainsFunc(r.Coordinators, isMissing)
+	case *kmsg.MetadataResponse:
+		ledHere := false
+		for _, topic := range r.Topics {
+			if topic.ErrorCode == int16(protocol.LeaderNotAvailable) {
+				return true
+			}
+			for _, p := range topic.Partitions {
+				if p.Leader < 0 && len(p.Replicas) > 1 {
+					return true
+				}
+				ledHere = ledHere || p.Leader == node
+			}
+		}
+		return !ledHere
+	}
+	return false
+}

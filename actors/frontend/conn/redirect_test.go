@@ -1,0 +1,28 @@
+package conn
+
+import (
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/request"
+)
+
+func TestClientThatKeepsAskingAStaleNodeIsRedirected(t *testing.T) {
+	for _, test := range []struct {
+		leader        int32
+		stalled, want bool
+	}{{-1, true, true}, {2, true, true}, {1, true, false}, {-1, false, false}} {
+		env := &request.Env{NodeID: 1, Image: image.New, Unfit: func(int32) bool { return test.stalled }}
+		a, now := &Actor{shared: &Shared{Env: env}, client: request.Client{Listener: "public"}}, time.Unix(1, 0)
+		response := &kmsg.MetadataResponse{Topics: []kmsg.MetadataResponseTopic{{
+			Partitions: []kmsg.MetadataResponseTopicPartition{{Leader: test.leader}},
+		}}}
+		first, second := a.redirects(response, now), a.redirects(response, now.Add(redirectAfter))
+		if first || second != test.want {
+			t.Errorf("%+v: got %t and then %t", test, first, second)
+		}
+	}
+}

@@ -1,0 +1,84 @@
+package placement
+
+import (
+	"slices"
+
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/storage/wal"
+)
+
+// Replica identifies a replica or a witness in the cluster.
+type Replica struct {
+	Group wal.GroupID
+	ID    image.ReplicaID
+}
+
+// replaceOffline replaces the replicas and witnesses that have been offline for RepairAfter on a node that
+// runs. Each of the others is part of an obstacle.
+func (m *model) replaceOffline() {
+	if len(m.Offline) == 0 {
+		return
+	}
+	type cause struct {
+		node int32
+		text string
+	}
+	var causes []cause
+	stuck := make(map[cause]blocked)
+	for p := range m.each {
+		for _, id := range slices.Concat(p.Replicas, p.Witnesses()) {
+			if key := (cause{id.Broker(), m.maybeReplace(p, id)}); key.text != "" {
+				if stuck[key].count == 0 {
+					causes = append(causes, key)
+				}
+				stuck[key] = blocked{stuck[key].count + 1, p}
+			}
+		}
+	}
+	for _, key := range causes {
+		found, noun := stuck[key], "replicas"
+		if found.count == 1 {
+			noun = "replica"
+		}
+		m.addObstacle(key.node, "%d offline %s on node %d, such as %s-%d, cannot be replaced: %s",
+			found.count, noun, key.node, found.example.topic.Name, found.example.Index, key.text)
+		m.obstacles[len(m.obstacles)-1].Offline = true
+	}
+}
+
+// maybeReplace plans the replacement of a member if it is offline. It returns what prevents that, or "".
+func (m *model) maybeReplace(p *partition, id image.ReplicaID) (obstacle string) {
+	const noNode = "no other node is active, has room and lacks the partition"
+	offlineFor, offline := m.Offline[Replica{p.Group, id}]
+	switch n := m.byID[id.Broker()]; {
+	case !offline || n == nil || !n.Available || n.State == image.Draining || p.move != 0:
+	case !m.led(p) || p.Leader == n.id:
+		return "the partition has no leader to copy from"
+	case slices.Contains(p.Removing, id) || slices.Contains(p.Dismissed, id):
+	case !m.Automatic:
+		return "automatic moves are off"
+	case n.State == image.Maintenance:
+		return "the node is in maintenance"
+	case !m.repairs:
+		return "more than a third of the nodes are unreachable"
+	case offlineFor < m.RepairAfter:
+		return "reconciler.repair_after has not passed yet"
+	case !p.CanMove():
+		return "the partition has used up its replica ids; copy the records to a new topic"
+	case id == p.Witness:
+		to := m.witnessDestination(p)
+		if to == nil {
+			return noNode
+		}
+		m.moveWitness(p, to, image.ForRepair)
+	case !m.moveOff(p, n, image.ForRepair, false):
+		return noNode
+	}
+	return ""
+}
+
+// shuns reports whether an offline replica of the partition rules out a destination. A move back to its node
+// would keep that replica, and without it the quorum needs the witness.
+func (p *partition) shuns(n *node) bool {
+	return len(p.offline) > 0 && (slices.Contains(p.offline, n) || p.hostsWitness(n))
+}
