@@ -40,6 +40,9 @@ type Config struct {
 	NodeID  int32
 	// Claims decodes which batches in the WAL a checkpoint needs; see sharedlog.New.
 	Claims func(machine []byte) []sharedlog.Claim
+	// DeferUnlock, if not nil, gets the function that unlocks the directory when the actor has stopped. The
+	// owner calls that once the other actors that write there have ended, since one of them may hang.
+	DeferUnlock func(unlock func())
 
 	WALFileBytes    int64
 	CheckpointBytes int64
@@ -286,7 +289,14 @@ func (s *storage) onStopped(c *kit.Context) {
 			c.Log().Warn().Err(err).Msg("cannot index a file of the write-ahead log; the next start scans it")
 		}
 	}
-	if err := s.unlock(s.dir); err != nil {
-		c.Log().Warn().Err(err).Msg("cannot release the data directory")
+	unlock := func() {
+		if err := s.unlock(s.dir); err != nil {
+			s.config.Log.Warn().Err(err).Msg("cannot release the data directory")
+		}
+	}
+	if s.config.DeferUnlock != nil {
+		s.config.DeferUnlock(unlock)
+	} else {
+		unlock()
 	}
 }

@@ -184,7 +184,7 @@ func (a *Actor) Receive(c *kit.Context) {
 	case kit.Stopping:
 		a.onStopping(c)
 	case kit.Stopped:
-		a.node.remote.close()
+		a.node.close()
 	default:
 		a.receiveShutdown(c)
 	}
@@ -214,6 +214,9 @@ func (a *Actor) onStorageOpened(c *kit.Context, m storage.Opened) {
 		return
 	}
 	a.node.health.Start()
+	if onMonitor := a.node.options.onMonitor; onMonitor != nil {
+		onMonitor(a.node.health)
+	}
 	a.start(c, afterStorage)
 }
 

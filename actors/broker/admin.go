@@ -33,6 +33,8 @@ func (r *resources) adminSpec() kit.Spec {
 		Gatherer: r.options.registry,
 		Kafka:    exporter.NewPage(r.exported()).Write,
 		Ready:    r.report.Ready,
+		Live:     r.health.Live,
+		CanStop:  r.report.CanStop,
 		Status:   r.report.Status,
 		Cluster:  r.report.Cluster,
 		Clients:  r.report.Clients,

@@ -204,6 +204,7 @@ func (a *Actor) maybeStopped(c *kit.Context) {
 		}
 		return
 	}
+	a.node.unlockStorage()
 	err := a.err
 	if err != nil {
 		err = fmt.Errorf("the node had failed: %w", err)

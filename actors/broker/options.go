@@ -18,6 +18,7 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/memnet"
 	"github.com/chronik-go/chronik/internal/slogbridge"
+	"github.com/chronik-go/chronik/raftactor/health"
 	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/raftactor/link/server"
 	"github.com/chronik-go/chronik/storage/vfs"
@@ -76,8 +77,9 @@ type Options struct {
 	// admin.faults is set.
 	Faults *kit.Faults
 
-	registry     *prometheus.Registry // the node's own, behind its /metrics
-	needsConsole bool                 // settings that turn the console off are an error
+	registry     *prometheus.Registry  // the node's own, behind its /metrics
+	onMonitor    func(*health.Monitor) // gets the health monitor once it runs; may be nil
+	needsConsole bool                  // settings that turn the console off are an error
 }
 
 // Network opens a node's listeners (Kafka, HTTP and peer) and dials its peers. The methods have the meaning

@@ -16,7 +16,7 @@ import (
 // directly, the node waits only for its Group and Workers actors and for the records of Send, up to 8 s.
 // No acknowledged record is lost, and the next start replays the WAL.
 // After a fatal error the actor fails, and the host's supervisor decides. A restart recovers the node from
-// its data directory.
+// its data directory. If an actor of the node hangs, the restart waits until that actor has ended.
 func Props(settings config.Config, options ...Option) *kit.HostProps {
 	o := Options{Config: settings}
 	for _, change := range options {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net"
 	"strconv"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -58,6 +59,7 @@ type resources struct {
 	loaded    map[string]*coordinatorkit.Loaded // by the coordinators' internal topic
 	lost      *raftactor.OfflineReplicas
 	listeners kafkaListeners
+	unlock    atomic.Pointer[func()] // see storage.Config.DeferUnlock
 
 	// These are set once the data directory is open.
 	storage   storage.Opened
@@ -320,4 +322,17 @@ func (r *resources) release() {
 		r.pages.Close()
 		r.pages = nil
 	}
+}
+
+// unlockStorage lets another node open the data directory. All children must have ended. It is idempotent.
+func (r *resources) unlockStorage() {
+	if unlock := r.unlock.Swap(nil); unlock != nil {
+		(*unlock)()
+	}
+}
+
+// close frees what the children have used until their end.
+func (r *resources) close() {
+	r.unlockStorage()
+	r.remote.close()
 }

@@ -36,6 +36,7 @@ func (r *resources) storageSpec() kit.Spec {
 	settings := r.options.Config
 	return storage.Spec(storage.Config{
 		FS: r.options.FS, Dir: settings.DataDir, WALDir: settings.Storage.WALDir, NodeID: settings.NodeID,
+		DeferUnlock:     func(unlock func()) { r.unlock.Store(&unlock) },
 		WALFileBytes:    int64(settings.Storage.WALFileBytes),
 		CheckpointBytes: int64(settings.Storage.CheckpointBytes),
 		SortAfter:       settings.Storage.SortAfter,

@@ -4,12 +4,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/internal/backoff"
+	"github.com/chronik-go/chronik/raftactor/health"
 )
 
 // Running is the handle of a node that Start has started. It is safe for concurrent use.
@@ -18,6 +22,9 @@ type Running struct {
 	broker kit.Address
 	ready  Ready
 	failed chan error
+
+	monitor   atomic.Pointer[health.Monitor]
+	drainTime time.Duration
 
 	stop    sync.Once
 	stopped chan struct{} // closed when Stop has ended
@@ -37,16 +44,26 @@ func Start(ctx context.Context, options Options) (*Running, error) {
 			collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	}
 	r := &Running{failed: make(chan error, 1), stopped: make(chan struct{})}
+	r.drainTime, options.onMonitor = options.Config.Limits.DrainTime, r.monitor.Store
 	system := options.system()
 	system.OnFailure = func(who kit.Address, reason any) {
 		r.fail(fmt.Errorf("%s failed: %v", who.ID(), reason))
 	}
 	r.system = kit.NewSystem(system)
-	r.broker = r.system.Spawn(options.Name, Spec(r.system, options, r.fail))
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	r.broker = r.system.Spawn(options.Name, Spec(r.system, options, func(err error) {
+		r.fail(err)
+		if _, hangs := errors.AsType[*health.RestartError](err); hangs {
+			cancel(err) // The root actor may be unable to answer Await.
+		}
+	}))
 	ready, err := kit.Ask[Ready](ctx, r.system, r.broker, func(replyTo kit.Address) any {
 		return Await{ReplyTo: replyTo}
 	})
-	if err == nil {
+	if restart := r.monitor.Load().View().Restart; restart != nil {
+		err = restart
+	} else if err == nil {
 		err = ready.Err
 	}
 	if err != nil {
@@ -113,6 +130,10 @@ func (r *Running) RegistryURL() string { return r.ready.RegistryURL }
 // Stop to release the node's resources. The channel is never closed.
 func (r *Running) Done() <-chan error { return r.failed }
 
+// Live is the liveness check of /healthz. It returns an error only if the node hangs in a way that calls for
+// a restart of the process. It waits for no actor, and takes three seconds at most.
+func (r *Running) Live() error { return r.monitor.Load().Live() }
+
 // System returns the node's actor system. Pass it to kit.Ask, together with Broker, to send the node a
 // request.
 func (r *Running) System() *kit.System { return r.system }
@@ -127,6 +148,9 @@ func (r *Running) Tree() []kit.Node { return r.system.Tree() }
 // finish, writes checkpoints so that the next start has little to replay, and stops the node. If ctx ends
 // first, the node stops at once. No acknowledged record is lost either way. A second call waits for the
 // first call to finish, or for its own ctx to end.
+//
+// If an actor hangs, Stop returns an error even if ctx never ends. The data directory then stays locked until
+// that actor has ended.
 func (r *Running) Stop(ctx context.Context) error {
 	first := false
 	r.stop.Do(func() { first = true })
@@ -143,6 +167,9 @@ func (r *Running) Stop(ctx context.Context) error {
 }
 
 func (r *Running) end(ctx context.Context) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	go r.cancelOnHang(ctx, cancel)
 	stopped, err := kit.Ask[Stopped](ctx, r.system, r.broker, func(replyTo kit.Address) any {
 		var within time.Duration // zero means limits.drain_time
 		if deadline, ok := ctx.Deadline(); ok {
@@ -151,4 +178,15 @@ func (r *Running) end(ctx context.Context) error {
 		return Stop{Within: within, ReplyTo: replyTo}
 	})
 	return errors.Join(err, stopped.Err, r.forceStop(ctx))
+}
+
+// cancelOnHang cuts a shutdown short if an actor hangs after the time for draining, or on a node that has
+// asked for a restart.
+func (r *Running) cancelOnHang(ctx context.Context, cancel context.CancelFunc) {
+	for begun := time.Now(); backoff.Sleep(ctx, time.Second) == nil; {
+		overdue := time.Since(begun) >= r.drainTime || r.monitor.Load().View().Restart != nil
+		if overdue && slices.ContainsFunc(r.system.LongTurns(), func(t kit.LongTurn) bool { return t.Hung }) {
+			cancel()
+		}
+	}
 }

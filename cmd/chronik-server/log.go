@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"io"
 	"os"
 	"time"
@@ -19,12 +20,37 @@ func newLogger(w io.Writer, recent *recentLog, level string) zerolog.Logger {
 	if err != nil {
 		panic("BUG: log level was validated: " + err.Error())
 	}
+	zerolog.SetGlobalLevel(parsed)
+	return zerolog.New(logWriter(w, recent)).With().Timestamp().Logger()
+}
+
+func logWriter(w io.Writer, recent *recentLog) io.Writer {
 	if file, ok := w.(*os.File); ok && isatty.IsTerminal(file.Fd()) {
 		w = zerolog.ConsoleWriter{Out: w, TimeFormat: time.TimeOnly}
 	}
-	zerolog.SetGlobalLevel(parsed)
 	if recent != nil {
 		w = zerolog.MultiLevelWriter(w, recent)
 	}
-	return zerolog.New(redact.Writer(w)).With().Timestamp().Logger()
+	return redact.Writer(w)
+}
+
+// maxLogWait is how long the command waits for each of its own log lines.
+const maxLogWait = 3 * time.Second
+
+// timeoutWriter keeps a log that hangs, on a full pipe or a hung disk, from holding up the exit. It reports
+// no error, because zerolog would write that to the same standard error.
+type timeoutWriter struct{ to io.Writer }
+
+func (w timeoutWriter) Write(line []byte) (int, error) {
+	line = bytes.Clone(line)
+	written := make(chan struct{})
+	go func() {
+		defer close(written)
+		_, _ = w.to.Write(line) // There is no other place for the error.
+	}()
+	select {
+	case <-written:
+	case <-time.After(maxLogWait):
+	}
+	return len(line), nil
 }

@@ -57,6 +57,8 @@ func TestCommandsLogInToTheHTTPListener(t *testing.T) {
 	}
 	expect("cluster ready NODE", exitOK, "ready")
 	expect("cluster ready --healthy --wait 1m NODE", exitOK, "ready")
+	expect("cluster live NODE", exitOK, "live")
+	expect("cluster can-stop NODE", exitOK, "can be stopped")
 	expect("cluster ready URL", exitOK, "ready", "CHRONIK_USER=root")
 	expect("tree --watch URL", exitFailed, "--user")
 	expect("tree --admin-url "+url, exitFailed, "--ca")

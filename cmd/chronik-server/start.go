@@ -19,6 +19,7 @@ import (
 	"github.com/chronik-go/chronik/cmd/commands/kubernetes"
 	checks "github.com/chronik-go/chronik/cmd/commands/settings"
 	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/raftactor/health"
 )
 
 // node is a running broker, as much of it as the command needs.
@@ -26,6 +27,7 @@ type node interface {
 	Addr() string                   // of the Kafka listener, with the port it really got
 	AdminAddr() string              // of the HTTP listener, empty without one
 	Done() <-chan error             // gets one value when the node has to stop by itself
+	Live() error                    // fails if only a restart can help
 	Stop(ctx context.Context) error // drains, then closes the log
 }
 
@@ -68,7 +70,8 @@ func start(p process, line *commandLine) int {
 		printSettingsError(p.stderr, err)
 		return exitUsage
 	}
-	log := newLogger(p.stderr, p.recent, settings.LogLevel)
+	nodeLog := newLogger(p.stderr, p.recent, settings.LogLevel)
+	log := nodeLog.Output(timeoutWriter{logWriter(p.stderr, p.recent)})
 	bound := boundMemory(settings.Memory, p.environ)
 	begun := time.Now()
 	log.Info().Str("version", admin.ReadBuild().Version).Int32("node", settings.NodeID).
@@ -82,9 +85,13 @@ func start(p process, line *commandLine) int {
 	defer stopListening()
 	p.signals = debounceSignals(listening, p.signals)
 	go collectWhenIdle(ctx.Done())
-	running, signalled, err := startInterruptibly(ctx, cancel, p, settings, log)
+	watchdog := newSystemdWatchdog(p.environ)
+	go watchdog.run(listening, log)
+	running, signalled, err := startInterruptibly(ctx, cancel, p, settings, nodeLog)
 	if err != nil {
-		kubernetes.MaybeResetVolume(ctx, &settings, log)
+		if !needsRestart(err) { // Otherwise the volume may hang, or still be in use.
+			kubernetes.MaybeResetVolume(ctx, &settings, log)
+		}
 		log.Error().Err(err).Msg("chronik could not start")
 		return exitFailed
 	}
@@ -93,7 +100,13 @@ func start(p process, line *commandLine) int {
 	}
 	log.Info().Str("kafka", running.Addr()).Str("advertised", settings.Advertise.Kafka).
 		Str("http", running.AdminAddr()).Dur("took", time.Since(begun)).Msg("chronik is ready")
+	watchdog.node.Store(&running)
 	return serve(p, running, settings.Limits.DrainTime, log)
+}
+
+func needsRestart(err error) bool {
+	_, is := errors.AsType[*health.RestartError](err)
+	return is
 }
 
 // startInterruptibly starts the node. A signal cancels the start, which can take long while the WAL is
@@ -157,6 +170,8 @@ func serve(p process, running node, drain time.Duration, log zerolog.Logger) int
 	case err := <-running.Done():
 		if reason, is := errors.AsType[*protocol.Error](err); is && reason.Message == discovery.RemovedReason {
 			log.Info().Err(err).Msg("chronik stopped after its removal from the cluster")
+		} else if needsRestart(err) {
+			log.Error().Err(err).Msg("chronik exits in order to be restarted")
 		} else {
 			log.Error().Err(err).Msg("chronik stopped after an error")
 		}

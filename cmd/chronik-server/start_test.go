@@ -20,6 +20,7 @@ import (
 // fakeNode stands for a broker: it ends when the test says so.
 type fakeNode struct {
 	done    chan error
+	notLive error
 	onServe func() // called when the command has begun to wait for the end
 	stopped chan struct{}
 	onStop  func(ctx context.Context) error
@@ -31,6 +32,7 @@ func newFakeNode() *fakeNode {
 
 func (n *fakeNode) Addr() string      { return "127.0.0.1:9092" }
 func (n *fakeNode) AdminAddr() string { return "" }
+func (n *fakeNode) Live() error       { return n.notLive }
 
 func (n *fakeNode) Done() <-chan error {
 	n.onServe()

@@ -37,7 +37,7 @@ says() {
   [[ $output == *"$1"* ]] || { printf '%s\ngot: %s\nwant: %s\n' "${*:2}" "$output" "$1"; return 1; }
 }
 
-# start runs node 1 with its init container, its readiness probe and its preStop hook, and the scaling hook.
+# start runs node 1 with its init container, its probes and its preStop hook, and the scaling hook.
 start() {
   mkdir data
   ./chronik kubernetes zone data/.zone --label=zone --zone=a

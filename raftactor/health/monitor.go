@@ -37,6 +37,8 @@ type Monitor struct {
 	clock  kit.Clock
 	view   atomic.Pointer[View]
 	steps  atomic.Uint64
+	// stepTime is last for readers that must not wait for the lock. It is nil unless the Monitor runs.
+	stepTime atomic.Pointer[time.Time]
 
 	mu      sync.Mutex
 	model   model
@@ -70,6 +72,7 @@ func (m *Monitor) Start() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.last = m.clock.Now()
+	m.stepTime.Store(new(m.last))
 	m.schedule()
 }
 
@@ -83,6 +86,7 @@ func (m *Monitor) Stop() {
 	if m.timer != nil {
 		m.timer.Stop()
 		m.timer = nil
+		m.stepTime.Store(nil)
 	}
 }
 
@@ -170,6 +174,7 @@ func (m *Monitor) maybeStep() bool {
 	}
 	m.model.step(&in)
 	m.steps.Add(1)
+	m.stepTime.Store(new(now))
 	system.SetDiskSlow(m.model.diskIsBusy())
 	if !reflect.DeepEqual(&m.encoded, &m.model.own) {
 		m.encoded = m.model.own

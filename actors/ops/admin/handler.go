@@ -20,8 +20,27 @@ type health struct {
 	ClusterID string `json:"cluster_id,omitempty"`
 }
 
-func healthz(Options) http.HandlerFunc {
-	return func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "ok") }
+// healthz leaves the cause to the log, because the route is public and the cause may name a topic.
+func healthz(options Options) http.HandlerFunc {
+	return func(w http.ResponseWriter, _ *http.Request) {
+		if options.Live != nil && options.Live() != nil {
+			http.Error(w, "the node hangs and needs a restart", http.StatusServiceUnavailable)
+			return
+		}
+		fmt.Fprintln(w, "ok")
+	}
+}
+
+func canStop(options Options) http.HandlerFunc {
+	return func(w http.ResponseWriter, _ *http.Request) {
+		if options.CanStop != nil {
+			if err := options.CanStop(); err != nil {
+				http.Error(w, err.Error(), http.StatusServiceUnavailable)
+				return
+			}
+		}
+		fmt.Fprintln(w, "ok")
+	}
 }
 
 func index(options Options) http.HandlerFunc {

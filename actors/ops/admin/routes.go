@@ -68,9 +68,10 @@ func Table() []Route { return slices.Clone(table) }
 // table is the only place where a handler gets a path, so none is served without a permission.
 var table = []Route{
 	route("GET /{$}", public, index, "a list of routes; browsers get the console"),
-	route("GET /healthz", public, healthz, "200 while the process runs"),
+	route("GET /healthz", public, healthz, "200 unless the node hangs and needs a restart"),
 	route("GET /readyz", public, readyz, "200 when Kafka clients are served, else 503 and the reason"),
 	route("GET /admin/health", public, adminHealth, "the same as JSON"),
+	route("GET /admin/can-stop", public, canStop, "503 while another node is down or behind"),
 	route("GET /metrics", public, nodeMetrics, "metrics of the node, for Prometheus"),
 	route("GET /metrics/kafka", scrape, kafkaMetrics, "topics, groups and lag, named as by kafka_exporter").
 		when(func(o Options) bool { return o.Kafka != nil }),

@@ -83,7 +83,7 @@ func connect(s *session.Session, command AdminCommand) (*nodeapi.Client, error) 
 // checkChoice keeps a command that is about one node from going to another node of the cluster.
 func checkChoice(choice session.NodeChoice, command AdminCommand) error {
 	switch command := command.(type) {
-	case *readyCommand:
+	case *readyCommand, *liveCommand, *canStopCommand:
 		return choice.OwnNodeErr
 	case *maintenanceCommand:
 		if command.ID == nil && choice.Arbitrary {

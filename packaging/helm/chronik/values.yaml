@@ -112,3 +112,6 @@ tolerations: []
 affinity: {}
 topologySpreadConstraints: []
 priorityClassName: ""
+
+# How long a deleted pod keeps serving while another node is down or behind, for example during a rollout.
+stopWaitSeconds: 3600

@@ -27,6 +27,7 @@ const describes, alters = "Describe Cluster", "Alter Cluster"
 // job has reached it.
 var httpRoutes = map[string]httpRoute{
 	"GET /{$}":                          {},
+	"GET /admin/can-stop":               {},
 	"GET /healthz":                      {},
 	"GET /readyz":                       {},
 	"GET /admin/health":                 {},

@@ -30,7 +30,7 @@ func bounded(t *testing.T) context.Context {
 }
 
 // Kubernetes has no certificate to show, and need not know whether the HTTP listener wants one: the commands of the
-// chart succeed on a node that does, and what Kubernetes asks itself is only whether the port is open.
+// chart succeed on a node that does. With an older image, Kubernetes itself asks only whether the port is open.
 func TestProbesWorkWhateverTheHTTPListenerWants(t *testing.T) {
 	t.Parallel()
 	ctx := bounded(t)
@@ -50,10 +50,10 @@ func TestProbesWorkWhateverTheHTTPListenerWants(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer one.Kill()
-	chart := read(t, "helm/chronik/templates/nodes.yaml")
+	chart := strings.ReplaceAll(read(t, "helm/chronik/templates/nodes.yaml"), "{{ $stopWait }}", "60")
 	commands := regexp.MustCompile(`command: \[/usr/bin/chronik-server, (.+)\]`).FindAllStringSubmatch(chart, -1)
-	if len(commands) != 3 {
-		t.Fatalf("the chart has commands %q, want one that tells whether a node is ready and two for its stop", commands)
+	if len(commands) != 6 {
+		t.Fatalf("the chart has commands %q, want three probes and three forms of the preStop hook", commands)
 	}
 	for _, found := range commands {
 		command := exec.CommandContext(ctx, binary, strings.Split(found[1], ", ")...)

@@ -37,3 +37,10 @@ securityContext:
 {{- define "settingsSecrets" -}}
 {{- list (.Values.secrets).settings (and (.Values.secrets).values (print .Release.Name "-values")) | compact | toJson -}}
 {{- end }}
+
+{{/* "true" if the image is known to have "cluster live" and "cluster can-stop", which came with 0.4.0, or nothing. */}}
+{{- define "imageHasProbes" -}}
+{{- $tag := .Values.image.tag | default "" | toString -}}
+{{- $ownImage := has $tag (list "" (.Chart.AppVersion | replace "+" "-")) -}}
+{{- if or $ownImage (regexMatch `^v?(0\.([4-9]|[1-9][0-9]+)|[1-9][0-9]?\.[0-9]+)\b` $tag) }}true{{ end -}}
+{{- end }}

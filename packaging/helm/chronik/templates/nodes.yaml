@@ -1,4 +1,6 @@
 {{- $zones := include "zones.source" . -}}
+{{- $hasProbes := include "imageHasProbes" . -}}
+{{- $stopWait := .Values.stopWaitSeconds | default 3600 | int -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -10,8 +12,8 @@ metadata:
 spec:
   replicas: {{ include "replicas" . }}
   serviceName: {{ .Release.Name }}-nodes
-  # Nodes start together, since a new cluster needs them all. Upgrades still go one by one: the next node is
-  # restarted when the last one is ready, also when a machine is drained.
+  # Nodes start together, since a new cluster needs them all. With this policy a rollout may wait only for the
+  # pods that it has updated, and delete one while a pod with a lower number is down. The preStop hook covers that.
   podManagementPolicy: Parallel
   ordinals:
     start: 1
@@ -43,7 +45,11 @@ spec:
       {{- end }}
       {{- include "pod.common" . | nindent 6 }}
       # Time for preStop and limits.drain_time.
+      {{- if not $hasProbes }}
       terminationGracePeriodSeconds: 120
+      {{- else }}
+      terminationGracePeriodSeconds: {{ add $stopWait 60 }}
+      {{- end }}
       {{- with include "zones.affinity" . | fromJson }}
       affinity: {{- toYaml . | nindent 8 }}
       {{- end }}
@@ -139,17 +145,31 @@ spec:
             {{- with include "registry.port" . }}
             - {name: registry, containerPort: {{ . }}}
             {{- end }}
-          # Checks that the process is alive. The HTTP listener may want TLS and a certificate, of which Kubernetes has none.
-          # After a crash a node reads its log first. That may take minutes on a slow disk.
+          # A command asks /healthz, since the HTTP listener may want a certificate, of which Kubernetes has none.
+          # After a crash a node reads its log before it listens. That may take long on a slow disk.
           startupProbe:
+            {{- if $hasProbes }}
+            exec:
+              command: [/usr/bin/chronik-server, cluster, live]
+            {{- else }}
             tcpSocket: {port: http}
-            periodSeconds: 1
-            failureThreshold: 600
+            {{- end }}
+            periodSeconds: 2
+            timeoutSeconds: 10
+            failureThreshold: 1800
+            terminationGracePeriodSeconds: 30
+          # Two minutes of failures restart a node, so a pause of one minute does not.
           livenessProbe:
+            {{- if $hasProbes }}
+            exec:
+              command: [/usr/bin/chronik-server, cluster, live]
+            {{- else }}
             tcpSocket: {port: http}
+            {{- end }}
             periodSeconds: 10
-            timeoutSeconds: 5
-            failureThreshold: 6
+            timeoutSeconds: 10
+            failureThreshold: 12
+            terminationGracePeriodSeconds: 30
           # Whether clients are served, and the replicas have caught up, so that the next one can be stopped. The command
           # knows how the listener wants to be asked. A node whose disk is full serves consumers, so it stays.
           readinessProbe:
@@ -162,7 +182,9 @@ spec:
               exec:
                 # Other replicas may be out of sync when this node is stopped: another machine may have failed.
                 {{- $mayNeedLogin := or (eq (include "secureDefaults" .) "true") (toJson .Values | lower | contains "require_login") }}
-                {{- if or $mayNeedLogin (not .Values.image.tag) }}
+                {{- if $hasProbes }}
+                command: [/usr/bin/chronik-server, cluster, can-stop, --wait, {{ $stopWait }}s, --delay, 5s]
+                {{- else if $mayNeedLogin }}
                 command: [/usr/bin/chronik-server, cluster, ready, --healthy, --wait, 60s]
                 {{- else }}
                 # The image may be older than the chart, and lack "ready --healthy".

@@ -1,0 +1,28 @@
+package nodeapi
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+)
+
+// Live returns an error if the node does not answer, or needs a restart. It needs no credentials.
+func (a *Client) Live(ctx context.Context) error {
+	code, body, err := a.probe().Call(ctx, RequestTimeout, http.MethodGet, "/healthz", nil)
+	if err == nil && code != http.StatusOK {
+		err = fmt.Errorf("%s: %s", a.name(), refusal(code, body))
+	}
+	return err
+}
+
+// StopObstacle returns why the node should not be stopped now, or "". It needs no credentials.
+func (a *Client) StopObstacle(ctx context.Context) (string, error) {
+	code, body, err := a.probe().Call(ctx, RequestTimeout, http.MethodGet, "/admin/can-stop", nil)
+	switch {
+	case err != nil || code == http.StatusOK:
+		return "", err
+	case code == http.StatusServiceUnavailable:
+		return fmt.Sprintf("%s should keep running: %s", a.name(), refusal(code, body)), nil
+	}
+	return "", fmt.Errorf("%s: %s", a.name(), refusal(code, body))
+}

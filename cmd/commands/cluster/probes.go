@@ -1,0 +1,49 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/chronik-go/chronik/actors/adminclient/nodeapi"
+	"github.com/chronik-go/chronik/actors/adminclient/show"
+	"github.com/chronik-go/chronik/internal/backoff"
+)
+
+type liveCommand struct{}
+
+func (*liveCommand) Run(ctx context.Context, node *nodeapi.Client, out *show.Printer) error {
+	err := node.Live(ctx)
+	if err == nil {
+		printLine(out, "live")
+	}
+	return err
+}
+
+type canStopCommand struct {
+	Wait  time.Duration `name:"wait" placeholder:"TIME" help:"Wait for the other nodes, for at most this long."`
+	Delay time.Duration `name:"delay" placeholder:"TIME" help:"Exit this long after the check has passed, so that nodes that are stopped together all pass it."`
+}
+
+const (
+	canStopEvery = time.Second
+	// maxSilence ends the wait of a node that does not answer, which is of no use to the others.
+	maxSilence = 90 * time.Second
+)
+
+func (c *canStopCommand) Run(ctx context.Context, node *nodeapi.Client, out *show.Printer) error {
+	for begun, answered := time.Now(), time.Now(); ; {
+		obstacle, err := node.StopObstacle(ctx)
+		if obstacle != "" {
+			answered, err = time.Now(), errors.New(obstacle)
+		}
+		if err == nil {
+			printLine(out, "the node can be stopped")
+			return backoff.Sleep(ctx, c.Delay)
+		}
+		expired := time.Since(begun) >= c.Wait || time.Since(answered) >= maxSilence
+		if expired || backoff.Sleep(ctx, canStopEvery) != nil {
+			return err
+		}
+	}
+}

@@ -1,0 +1,39 @@
+package main
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+const nodeContainer = "spec.template.spec.containers.0."
+
+func TestProbesUseOnlyCommandsThatTheImageHas(t *testing.T) {
+	for tag, isCurrent := range map[string]bool{
+		"": true, "0.4.0": true, "v0.10.1-rc.01": true, "1.0.0": true, "0.3.0": false, "nightly": false,
+	} {
+		set := nodes(t, "--set-string=image.tag="+tag)
+		for path, command := range map[string]string{
+			"startupProbe": "cluster live", "livenessProbe": "cluster live", "lifecycle.preStop": "cluster can-stop",
+		} {
+			if got := fmt.Sprint(set.at(nodeContainer + path)); strings.Contains(got, command) != isCurrent {
+				t.Errorf("tag %q: %s is %s", tag, path, got)
+			}
+		}
+		probe := func(field string) int { return set.at(nodeContainer + "livenessProbe." + field).(int) }
+		if seconds := (probe("failureThreshold") - 1) * probe("periodSeconds"); seconds < 90 {
+			t.Errorf("tag %q: a pause of %d s restarts a node", tag, seconds)
+		}
+	}
+}
+
+func TestAPodOutlastsItsWaitForTheOthers(t *testing.T) {
+	for value, seconds := range map[string]int{"null": 3600, "2592000": 2592000} {
+		set := nodes(t, "--set-json=stopWaitSeconds="+value)
+		hook := fmt.Sprint(set.at(nodeContainer + "lifecycle.preStop"))
+		grace := set.at("spec.template.spec.terminationGracePeriodSeconds")
+		if !strings.Contains(hook, fmt.Sprintf("--wait %ds", seconds)) || grace != seconds+60 {
+			t.Errorf("stopWaitSeconds %s: got %s and a grace period of %v", value, hook, grace)
+		}
+	}
+}
