@@ -5,7 +5,7 @@ SHELL       := bash
 MAKEFLAGS   += --no-print-directory
 .PHONY: help build run test verify test-changed vet lint unit plain race faults processes seeds report fuzz interop imports console \
         answers-record bench bench-peers bench-publish bench-embedded lint-modules bench-short measure sim sim-hours soak dist packages \
-        bench-cluster bench-write-path bench-console bench-registry avro
+        bench-cluster bench-write-path bench-console bench-registry avro overload
 
 # Everything but `make race` is built in this one configuration, so Go compiles each package once. With -trimpath,
 # all checkouts share the build cache. Without debug information, compiling takes a sixth less CPU time; for a debugger,
@@ -162,6 +162,9 @@ sim: ## simulate clusters, repairs and applications for SIMTIME (1m) each, with 
 sim-hours: ## simulate 10 hours of steady load, then SIMHOURS (1000) virtual hours of faults and repairs, with new seeds
 	CHRONIK_SIM_TIME=24h go test -timeout 0 -count=1 -v -run '^Test(SteadyLoadMovesNothing|LongRuns)$$' ./tests/seeded/sim \
 	  -steady 10h -hours $(SIMHOURS) $(SIM)
+
+overload: ## flood, slow down and pause all nodes of a real cluster, for 15 minutes; none may exit or count as unhealthy
+	CHRONIK_CLUSTER=full go test -vet=off -timeout 40m -count=1 -v -run TestNoHarm ./tests/process/cluster
 
 soak: ## ten thousand crashes of actors, then crash, transaction and hostile-client runs for SOAKTIME (30m)
 	CHRONIK_CHAOS_CRASHES=10000 go test -timeout 0 -count=1 -tags synctests -v ./tests/seeded/chaos

@@ -13,7 +13,8 @@ ci-compat:
 ci-processes:
 	@$(RUNNER) test processes -parallel 3 -timeout 30m -- \
 	  ./tests/process/cluster TestLeaderKilled TestLeaderFrozen TestWholeClusterKilled TestWipedNodeDoesNotVote \
-	    TestDiskReplaced TestNodeAddedPartitionsMovedNodeRemoved \
+	    TestDiskReplaced TestNodeAddedPartitionsMovedNodeRemoved TestHungWALLosesItsLeadersAndExits \
+	    TestNoHarmWhenAllNodesArePaused \
 	  ./tests/process/crash TestNothingAcknowledgedIsLost TestKillsDuringCompactionLoseNoKey \
 	  ./tests/process/txn TestAChainTakesEveryRecordOnce \
 	  ./tests/process/shares TestConsumersShareRecordsUnderKills \

@@ -13,7 +13,9 @@ func TestLiveFailsOnlyIfARestartHelps(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		system := kit.NewSystem(kit.SystemConfig{})
 		defer system.Shutdown()
-		m := NewMonitor(Config{System: system, Sample: func() Sample { return Sample{} }, Changed: func(Changed) {}})
+		m := NewMonitor(Config{
+			System: system, Sample: func() Sample { return Sample{} }, Changed: func(Changed) {},
+		})
 		expect := func(state string, want error) {
 			t.Helper()
 			if err := m.Live(); !errors.Is(err, want) {

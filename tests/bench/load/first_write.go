@@ -93,9 +93,9 @@ const (
 	probeWarmUpRecords = 200
 )
 
-// probe writes one record at a time. A line on standard input signals that the leader has been killed. probe
+// probe writes one record at a time. A line on standard input signals that the leader has failed. probe
 // returns the time at which the first record sent after that signal was acknowledged, so a response from
-// before the kill cannot count.
+// before the failure cannot count.
 func probe(t task) (any, error) {
 	client, err := t.client(kgo.DefaultProduceTopic(t.topic),
 		kgo.MetadataMinAge(probeBackoff), kgo.ProducerLinger(0), kgo.DialTimeout(probeTimeout),

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	stats "github.com/chronik-go/chronik/tests/bench"
+	"github.com/chronik-go/chronik/tests/harness/drive"
 )
 
 // bench holds the options and the results of one invocation of the harness.
@@ -63,6 +64,7 @@ type bench struct {
 
 func main() {
 	stats.MaybeExecDelayed()
+	drive.Main()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	err := run(ctx, os.Args[1:])
 	stop()

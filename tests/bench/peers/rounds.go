@@ -107,7 +107,7 @@ func (b *bench) roundsOf(sc *scenario) int {
 		return min(b.rounds, b.longRounds)
 	}
 	most := 3
-	if slices.ContainsFunc(goals, func(g goal) bool { return g.scenario == sc.name }) {
+	if sc.allRounds || slices.ContainsFunc(goals, func(g goal) bool { return g.scenario == sc.name }) {
 		most = b.rounds
 	}
 	return min(b.rounds, most)

@@ -39,6 +39,8 @@ type scenario struct {
 	long bool
 	// once limits the scenario to one round.
 	once bool
+	// allRounds lifts the limit of three rounds from a scenario without a goal.
+	allRounds bool
 	// extraTime, if set, returns how much longer than runTimeout a run or the fixture may take.
 	extraTime func(b *bench) time.Duration
 	// withoutKafka excludes Kafka.
@@ -113,8 +115,9 @@ var latencyMetrics = []metric{
 
 // scenarios in the order in which they run.
 var scenarios = slices.Concat(idleScenarios(), []scenario{startScenario}, produceScenarios(),
-	readScenarios(), tlsScenarios(), paceScenarios(), shareScenarios(), officialScenarios(), clusterScenarios(),
-	slowScenarios(), groupCommitScenarios(), dedicatedScenarios(), steadyScenarios())
+	readScenarios(), tlsScenarios(), paceScenarios(), shareScenarios(), officialScenarios(),
+	clusterCPUScenarios(), clusterScenarios(), slowScenarios(), groupCommitScenarios(), dedicatedScenarios(),
+	[]scenario{hungDiskScenario}, steadyScenarios())
 
 // base is the case that the other floods differ from in one thing.
 var base = flood{record: 1024, partitions: 6, acks: "all", compression: "none"}

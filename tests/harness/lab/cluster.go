@@ -57,6 +57,9 @@ func New(t testing.TB, options Options) *Cluster {
 	if !options.Strict {
 		c.Expect(slowMachineWarnings...)
 	}
+	if options.Network != nil { // A broken link makes its ends unhealthy.
+		c.Expect(NodeUnhealthy)
+	}
 	for _, line := range options.Lines {
 		c.lines = append(c.lines, regexp.MustCompile(line))
 	}

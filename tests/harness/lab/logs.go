@@ -25,6 +25,12 @@ type Entry struct {
 // MetadataGroup is the name of the metadata's Raft group in the log.
 const MetadataGroup = "meta"
 
+// Patterns for the messages about a node or an actor that makes no progress.
+const (
+	NodeUnhealthy = `^node is unhealthy; its leaderships move to other nodes$`
+	ActorHangs    = `^actor hangs$`
+)
+
 // slowMachineWarnings are what healthy nodes log when they wait too long for the CPU or the disk: links
 // time out, leaders change, and steps with a time limit are repeated or left to the next start.
 var slowMachineWarnings = []string{
@@ -32,6 +38,7 @@ var slowMachineWarnings = []string{
 	`^(cannot allocate producer ids|broker could not register with the cluster; retrying)$`,
 	`^disk (is slow to sync|sync has finished)`,
 	`^actor is slow to handle a message$`,
+	NodeUnhealthy, ActorHangs,
 	`^serving clients (before|while) `,
 	`^groups did not answer a request for a checkpoint in time$`,
 	`^coordinator got no reply to a write; restarting it from its log$`,
@@ -54,6 +61,28 @@ func (n *Node) Entries() []Entry {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.entries[:len(n.entries):len(n.entries)]
+}
+
+// Logged returns the lines since a time whose message matches a regular expression.
+func (n *Node) Logged(message string, since time.Time) (lines []string) {
+	pattern := regexp.MustCompile(message)
+	for _, entry := range n.Entries() {
+		if entry.At.After(since) && pattern.MatchString(entry.Message) {
+			lines = append(lines, entry.Line)
+		}
+	}
+	return lines
+}
+
+// AwaitLog returns when the node has logged a message that matches a regular expression.
+func (n *Node) AwaitLog(message string) {
+	n.cluster.t.Helper()
+	n.cluster.Until(Patience, "a line of the log", func(context.Context) error {
+		if len(n.Logged(message, time.Time{})) == 0 {
+			return fmt.Errorf("node %d has not logged %s", n.ID, message)
+		}
+		return nil
+	})
 }
 
 // Elections returns the entries of all nodes that say that a replica became leader of the group.

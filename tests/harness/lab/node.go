@@ -97,6 +97,12 @@ func (n *Node) Stop() {
 	}
 }
 
+// Terminate sends SIGTERM, and does not wait.
+func (n *Node) Terminate() {
+	n.cluster.t.Helper()
+	n.signal(syscall.SIGTERM)
+}
+
 // AwaitEnd returns when the process has ended by itself.
 func (n *Node) AwaitEnd() {
 	n.cluster.t.Helper()

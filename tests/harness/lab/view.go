@@ -51,6 +51,12 @@ func (n *Node) Ready(ctx context.Context) error {
 	return err
 }
 
+// Live returns nil if the node's /healthz succeeds.
+func (n *Node) Live(ctx context.Context) error {
+	_, err := n.get(ctx, "/healthz")
+	return err
+}
+
 func (n *Node) get(ctx context.Context, path string) ([]byte, error) {
 	return n.call(ctx, http.MethodGet, path, nil)
 }

@@ -30,7 +30,7 @@ func bounded(t *testing.T) context.Context {
 }
 
 // Kubernetes has no certificate to show, and need not know whether the HTTP listener wants one: the commands of the
-// chart succeed on a node that does. With an older image, Kubernetes itself asks only whether the port is open.
+// chart succeed on a node that does. With an older image, Kubernetes asks only whether the port is open.
 func TestProbesWorkWhateverTheHTTPListenerWants(t *testing.T) {
 	t.Parallel()
 	ctx := bounded(t)

@@ -11,9 +11,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/chronik-go/chronik/tests/harness/drive"
 	"github.com/chronik-go/chronik/tests/harness/lab"
 	"github.com/chronik-go/chronik/tests/harness/load"
-	"github.com/chronik-go/chronik/tests/process/cluster/drive"
 )
 
 // hungTopic is led by the node whose disk hangs.
@@ -47,8 +47,8 @@ func TestDiskHangs(t *testing.T) {
 	parallel(t)
 	folders, disks := newDrives(t)
 	c := newCluster(t, lab.Options{
-		Folders: folders, Warnings: []string{linkLost, controllerLost, heldUp},
-		Env: []string{"CHRONIK_STORAGE_WAL_FILE_BYTES=4MiB", "CHRONIK_STORAGE_CHECKPOINT_BYTES=16MiB"},
+		Folders: folders, Warnings: []string{linkLost, controllerLost, heldUp, lab.NodeUnhealthy, lab.ActorHangs},
+		Env: []string{"CHRONIK_STORAGE_WAL_FILE_BYTES=4MiB", "CHRONIK_STORAGE_CHECKPOINT_BYTES=16MiB", neverExits},
 	})
 	c.StartAll()
 	node := followerOf(c, loadPartitions)

@@ -47,6 +47,9 @@ var (
 	linksTimeOut = form([]string{"CHRONIK_LIMITS_PEER_SILENCE=" + link.DefaultSilence.String()}, nil)
 )
 
+// patientActors keeps a starved machine from having its actors restarted, or its nodes exit.
+var patientActors = form([]string{"CHRONIK_LIMITS_HANG_TIME=" + lab.Patience.String()}, nil)
+
 // longDeadline is the deadline of the steps that handle gigabytes in a measurement.
 var longDeadline = form(lab.Patience, 10*time.Minute)
 
@@ -69,7 +72,7 @@ func newCluster(t testing.TB, options lab.Options) *lab.Cluster {
 	}
 	options.Warnings = append(options.Warnings, slowDisk)
 	options.Lines = append(options.Lines, slowSync, slowOpen, slowCopy)
-	options.Env = slices.Concat(patientLinks, options.Env, []string{
+	options.Env = slices.Concat(patientLinks, patientActors, options.Env, []string{
 		"CHRONIK_STORAGE_RESERVE_BYTES=0", // The disk is not what is tested, and machines that build are short of it.
 		"CHRONIK_TOPICS_AUTO_CREATE=false", "CHRONIK_LIMITS_DRAIN_TIME=" + lab.Patience.String(),
 	})

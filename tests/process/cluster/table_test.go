@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/chronik-go/chronik/tests/harness/drive"
 	"github.com/chronik-go/chronik/tests/harness/load"
 	"github.com/chronik-go/chronik/tests/harness/node"
-	"github.com/chronik-go/chronik/tests/process/cluster/drive"
 )
 
 var server string

@@ -83,7 +83,7 @@ func newSiteAt(t testing.TB, prefix string, options lab.Options) *site {
 		// A slow machine must not reach a time limit of the node. A killed node is noticed by its closed connections.
 		"CHRONIK_LIMITS_PEER_SILENCE=" + deadline, "CHRONIK_LIMITS_PRODUCE_TIME=" + deadline,
 		"CHRONIK_LIMITS_REQUEST_TIME=" + deadline, "CHRONIK_LIMITS_DRAIN_TIME=" + deadline,
-		"CHRONIK_LIMITS_HOLD_TIME=unlimited",
+		"CHRONIK_LIMITS_HOLD_TIME=unlimited", "CHRONIK_LIMITS_HANG_TIME=" + deadline,
 	}, options.Env...)
 	// Nodes are killed, and the machine is busy.
 	options.Warnings = append(options.Warnings, `^(link is down|cannot connect to node|cannot allocate producer ids)$`,

@@ -13,10 +13,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/tests/harness/drive"
 	"github.com/chronik-go/chronik/tests/harness/lab"
 	"github.com/chronik-go/chronik/tests/harness/load"
 	"github.com/chronik-go/chronik/tests/harness/node"
-	"github.com/chronik-go/chronik/tests/process/cluster/drive"
 )
 
 // server is the path of the binary under test.

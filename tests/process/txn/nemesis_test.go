@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/ops/admin"
+	"github.com/chronik-go/chronik/tests/harness/drive"
 	"github.com/chronik-go/chronik/tests/harness/lab"
 	"github.com/chronik-go/chronik/tests/harness/wire"
-	"github.com/chronik-go/chronik/tests/process/cluster/drive"
 )
 
 // nemesis breaks whatever can be broken of the machines that real processes run on: processes, clocks, the network

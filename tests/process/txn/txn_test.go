@@ -157,7 +157,10 @@ func TestNoAnomaliesWhateverBreaks(t *testing.T) {
 	network := newNetwork(t)
 	options := lab.Options{
 		Network: network, Folders: folders, Warnings: troubled, Lines: noRoom,
-		Env: []string{"CHRONIK_ADMIN_FAULTS=true", "CHRONIK_ADMIN_API_KEY=" + lab.APIKey},
+		Env: []string{
+			"CHRONIK_ADMIN_FAULTS=true", "CHRONIK_ADMIN_API_KEY=" + lab.APIKey,
+			"CHRONIK_LIMITS_EXIT_AFTER_HANG=unlimited", // On a slow machine a fault can last for minutes.
+		},
 	}
 	if drives != nil {
 		options.Env = append(options.Env, small...)
