@@ -327,6 +327,7 @@ func (a *Actor) serve(c *kit.Context) {
 	}
 	a.phase = serving
 	a.start(c, whenServing)
+	a.node.accepting.Store(true)
 	for _, child := range a.children {
 		if child.kafka && child.started {
 			c.Self().Child(child.name).Tell(listener.Open{})

@@ -31,7 +31,7 @@ func memberProps(kafka *kit.HostPID, group string, invalid error, member memberS
 	live := func(fail func(error)) (kit.SystemConfig, func(*kit.System) kit.Spec) {
 		return kit.SystemConfig{}, func(s *kit.System) kit.Spec {
 			log := slogbridge.Logger(s.Host().Logger()).With().Str("group", group).Logger()
-			return kit.Spec{Log: &log, New: func() kit.Actor {
+			return kit.Spec{Log: &log, Hang: kafkaclient.ReportHangs, New: func() kit.Actor {
 				if invalid != nil {
 					return misconfigured(invalid, fail)
 				}

@@ -4,6 +4,7 @@ import (
 	"sync/atomic"
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/raftactor/health"
 )
 
@@ -47,7 +48,10 @@ func (r *resources) onHealthChanged(m health.Changed) {
 }
 
 // releaseClients closes the connections whose requests may be waiting for an actor that hangs.
-func (r *resources) releaseClients() {}
+func (r *resources) releaseClients() {
+	r.shared.AbandonRequests()
+	r.child(nameLocal).Tell(request.Abandon{})
+}
 
 // onlyOnce returns a function that calls fail with its first error.
 func onlyOnce(fail func(error)) func(error) {

@@ -120,7 +120,7 @@ func (r *resources) listenerSpec(l *kafkaListener) kit.Spec {
 	}
 	configs := r.configs()
 	return listener.Spec(listener.Options{
-		Config: l.conn, Address: address, Paused: true,
+		Config: l.conn, Address: address, Paused: true, IsOpen: r.accepting.Load,
 		MaxConnections: r.sockets, MaxPerHost: r.sockets, Sockets: r.security.sockets,
 		PerHost: quotas.PerHost(func() (standard int, overrides string) {
 			now := configs()
@@ -169,6 +169,6 @@ func (r *resources) tunnelSpec(paused bool) kit.Spec {
 	settings := &r.options.Config
 	return tunnel.Spec(tunnel.Options{
 		NodeID: settings.NodeID, Paused: paused, MaxConnections: int(settings.Limits.Connections),
-		Shared: r.shared, Log: r.options.Log,
+		IsOpen: r.accepting.Load, Shared: r.shared, Log: r.options.Log,
 	})
 }

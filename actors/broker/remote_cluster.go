@@ -46,7 +46,7 @@ func Remote(options RemoteOptions) *kit.HostProps {
 	return hostProps("remote", func(fail func(error)) (kit.SystemConfig, func(*kit.System) kit.Spec) {
 		return kit.SystemConfig{}, func(s *kit.System) kit.Spec {
 			log := slogbridge.Logger(s.Host().Logger())
-			return kit.Spec{Log: &log, New: func() kit.Actor {
+			return kit.Spec{Log: &log, Hang: kafkaclient.ReportHangs, New: func() kit.Actor {
 				if err != nil {
 					return misconfigured(err, fail)
 				}

@@ -76,6 +76,7 @@ type resources struct {
 	telemetry telemetry.Options
 	refetch   kit.Spec // made only once, because that registers metrics
 	shared    *conn.Shared
+	accepting atomic.Bool     // The listeners have been told to open.
 	schemas   *schemaRegistry // nil if the schema registry is off
 
 	admitted          bool // The node may register; see package policyactor.

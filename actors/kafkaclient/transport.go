@@ -104,7 +104,7 @@ func ErrorOf(code int16, message *string) error {
 }
 
 // Retriable reports whether a request that failed with err may succeed when it is repeated. That holds for
-// all errors of the network, and for UNKNOWN_SERVER_ERROR, with which Chronik reports some failed actors.
+// all errors of the network, and for UNKNOWN_SERVER_ERROR, with which older nodes report some failed actors.
 func Retriable(err error) bool {
 	if refusal, is := errors.AsType[*protocol.Error](err); is {
 		return retriable.Code(int16(refusal.Code)) || refusal.Code == protocol.UnknownServerError

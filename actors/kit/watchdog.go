@@ -216,7 +216,7 @@ func (d *watchdog) running(now uint64) (turns []runningTurn, queued bool) {
 // examine decides, each time that the limit has passed, whether a turn hangs. It then returns the stack.
 func (d *watchdog) examine(t runningTurn, stacks *stackDump) string {
 	limits := int(t.held / t.cell.hangLimit())
-	opensFiles := t.cell.hang.Disk && t.message == "kit.Started"
+	opensFiles := t.cell.hang.Disk && t.cell.hang.Affects != OneCaller && t.message == "kit.Started"
 	if t.hung || limits == t.examined || opensFiles && limits < workFactor {
 		return ""
 	}

@@ -1,7 +1,6 @@
 package local
 
 import (
-	"fmt"
 	"strconv"
 
 	"github.com/rs/zerolog"
@@ -11,6 +10,7 @@ import (
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/actors/request/fetch"
 	"github.com/chronik-go/chronik/actors/request/produce"
+	"github.com/chronik-go/chronik/internal/holdings"
 )
 
 // Options holds the dependencies of the local actor, which the broker provides. Env is the node's state for
@@ -37,6 +37,11 @@ type Actor struct {
 	// held has the Produce that is being verified and those queued behind it.
 	held  map[orderKey][]uint64
 	drain *Drain // nil: not draining
+
+	holdings holdings.Set
+	pulls    map[kit.Address]kit.Request // the Fetch or Watch of each pull actor
+	checks   kit.Timer                   // nil while no request is open
+	checked  uint64                      // the value of last at the previous check
 }
 
 // pending is a request that waits for its child.
@@ -46,6 +51,8 @@ type pending struct {
 	cost    int64 // bytes taken from the budget
 	child   kit.Address
 	writing *writing // nil unless it is a Produce
+	holding holdings.Holding
+	budget  *kit.Budget
 }
 
 // watchKey names a Watch.
@@ -69,21 +76,25 @@ func Spec(options Options) kit.Spec {
 				client: request.Client{ID: clientID, Host: clientID, Listener: options.Listener},
 				open:   make(map[uint64]*pending), byChild: make(map[string]uint64),
 				watches: make(map[watchKey]kit.Address), held: make(map[orderKey][]uint64),
+				pulls: make(map[kit.Address]kit.Request),
 			}
 		},
-		Log: &options.Log,
+		Log:  &options.Log,
+		Hang: kit.HangPolicy{Then: kit.Replace, Affects: kit.SomeCallers},
 	}
 }
 
 // Receive implements kit.Actor.
 func (a *Actor) Receive(c *kit.Context) {
 	switch m := c.Message().(type) {
+	case kit.Started:
+		c.OnReplace(a.holdings.Close)
 	case Produce:
 		a.onProduce(c, m)
 	case Request:
 		a.onRequest(c, m)
 	case pull.Fetch:
-		c.Spawn(a.name("pull"), pull.FetchSpec(&a.pull, m))
+		a.pulls[c.Spawn(a.name("pull"), pull.FetchSpec(&a.pull, m))] = m
 	case pull.Watch:
 		a.onWatch(c, m)
 	case pull.Next:
@@ -96,6 +107,12 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.onWritten(c, m)
 	case request.Done:
 		a.onCalled(m)
+	case request.Check:
+		a.onCheck(c)
+	case request.Unknown:
+		a.fail(c, m.Slot)
+	case request.Abandon:
+		a.onAbandon(c)
 	case Drain:
 		a.drain = &m
 		c.After(m.Within, drainExpired{})
@@ -125,6 +142,7 @@ func (a *Actor) onWatch(c *kit.Context, m pull.Watch) {
 	key := watchKey{m.ReplyTo, m.Token}
 	a.onUnwatch(key)
 	a.watches[key] = c.Spawn(a.name("pull"), pull.WatchSpec(&a.pull, m))
+	a.pulls[a.watches[key]] = m
 }
 
 func (a *Actor) onUnwatch(key watchKey) {
@@ -134,18 +152,21 @@ func (a *Actor) onUnwatch(key watchKey) {
 	}
 }
 
-// onChildFailed fails the request of a child that panicked. A pull actor fails its own request.
+// onChildFailed fails the request of a child that has panicked or hung. A pull actor fails its own request,
+// unless it hangs before it has started.
 func (a *Actor) onChildFailed(c *kit.Context, m kit.ChildFailed) {
 	if number, known := a.byChild[m.Who.ID()]; known {
-		if one := a.open[number]; one.writing != nil {
-			defer a.unhold(c, one.produce.orderKey(), number)
-		}
-		a.refuse(number, fmt.Errorf("request failed: %w", kit.ErrStopped))
+		a.fail(c, number)
+	}
+	_, hung := m.Reason.(*kit.HangError)
+	if _, starting := m.Message.(kit.Started); hung && starting && a.pulls[m.Who] != nil {
+		a.pulls[m.Who].Refuse(errFailed)
 	}
 }
 
 // onTerminated forgets a watch that has ended.
 func (a *Actor) onTerminated(m kit.Terminated) {
+	delete(a.pulls, m.Who)
 	for key, one := range a.watches {
 		if one.Equal(m.Who) {
 			delete(a.watches, key)
@@ -162,7 +183,7 @@ func (a *Actor) take(number uint64) *pending {
 	}
 	delete(a.open, number)
 	delete(a.byChild, one.child.ID())
-	if one.cost > 0 {
+	if one.holding.Take() && one.cost > 0 {
 		a.options.Budget.Release(one.cost)
 	}
 	a.maybeDrained(len(a.open))
@@ -179,13 +200,8 @@ func (a *Actor) maybeDrained(left int) {
 
 // refuse answers a request with an error.
 func (a *Actor) refuse(number uint64, err error) {
-	one := a.take(number)
-	switch {
-	case one == nil:
-	case one.request.Body != nil:
-		one.request.Refuse(err)
-	default:
-		one.produce.Refuse(err)
+	if refused := a.take(number); refused != nil {
+		refused.refuse(err)
 	}
 }
 

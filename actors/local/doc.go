@@ -10,7 +10,7 @@
 //	mailbox   one by one
 //	blocks    no
 //	receives  Produce, Request, Unwatch, pull.Fetch, pull.Watch, pull.Next, produce.Verified,
-//	          produce.Done, request.Done, Drain, drainExpired
+//	          produce.Done, request.Done, Drain, drainExpired, request.Check, request.Unknown, request.Abandon
 //	sends     Produced, Responded, Drained; group.Propose to the partitions; Fetched and Arrived in
 //	          place of a pull
 //

@@ -21,7 +21,8 @@ const produceVersion = 12
 type writing struct {
 	request   *protocol.Request
 	since     time.Time
-	proposals []produce.Proposal
+	proposals []produce.Proposal // nil once they are proposed
+	gather    *produce.Gather
 }
 
 // onProduce starts a Produce. To keep their order, it queues a Produce while an earlier one with the same
@@ -31,13 +32,14 @@ func (a *Actor) onProduce(c *kit.Context, m Produce) {
 		m.Refuse(protocol.Errorf(protocol.InvalidRecord, "no records"))
 		return
 	}
-	r, size := a.produceRequest(m, c.Now())
+	now := c.Now()
+	r, size := a.produceRequest(m, now)
 	if !a.options.Budget.TryAcquire(size) {
 		m.Refuse(protocol.Errorf(protocol.NotEnoughReplicas, "no memory for %d bytes of records now", size))
 		return
 	}
 	a.last++
-	a.open[a.last] = &pending{produce: m, cost: size, writing: &writing{request: r, since: c.Now()}}
+	a.add(c, &pending{produce: m, cost: size, writing: &writing{request: r, since: now}})
 	if key := m.orderKey(); len(a.held[key]) > 0 {
 		a.held[key] = append(a.held[key], a.last)
 		return
@@ -67,11 +69,11 @@ func (a *Actor) beginProduce(c *kit.Context, number uint64) (verifying bool) {
 	name := "write-" + strconv.FormatUint(number, 10)
 	one.child = c.Spawn(name, produce.Spec(number, gather, timeout, &a.options.Log))
 	a.byChild[one.child.ID()] = number
-	w.proposals = proposals
 	if !unverified {
-		produce.Propose(one.writing.proposals, one.child, nil)
+		gather.Propose(proposals, one.child, nil)
 		return false
 	}
+	w.gather, w.proposals = gather, proposals
 	if key := one.produce.orderKey(); len(a.held[key]) == 0 {
 		a.held[key] = append(a.held[key], number)
 	}
@@ -81,7 +83,8 @@ func (a *Actor) beginProduce(c *kit.Context, number uint64) (verifying bool) {
 // onVerified proposes the appends that have passed schema validation and transaction verification.
 func (a *Actor) onVerified(c *kit.Context, m produce.Verified) {
 	if one := a.open[m.Slot]; one != nil && one.writing != nil {
-		produce.Propose(one.writing.proposals, one.child, m.Refused)
+		one.writing.gather.Propose(one.writing.proposals, one.child, m.Refused)
+		one.writing.proposals = nil
 		a.unhold(c, one.produce.orderKey(), m.Slot)
 	}
 }

@@ -24,10 +24,15 @@ func (a *Actor) onRequest(c *kit.Context, m Request) {
 		m.ReplyTo.Tell(Responded{Token: m.Token, Body: response})
 		return
 	}
+	if api.Declines(a.options.Env, r.Body) {
+		m.Refuse(errFailed)
+		return
+	}
 	name := a.name("call")
 	one := &pending{request: m}
 	one.child = c.Spawn(name, call.Spec(task, c.Self(), a.last, &a.options.Log))
-	a.open[a.last], a.byChild[one.child.ID()] = one, a.last
+	a.byChild[one.child.ID()] = a.last
+	a.add(c, one)
 	if ordered, is := task.(call.Ordered); is {
 		ordered.Send(one.child)
 	}

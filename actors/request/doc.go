@@ -10,7 +10,10 @@
 // Each handler authorizes the client itself (authorization.go), once it knows which resources a request
 // concerns. Nothing is checked unless ACLs are enforced.
 //
-// The package has no mutable state: Env is built once and never changes. It is imported by the packages above
+// lost_messages.go has the checks that find a lost request, reply or timer. redirect.go says which requests a
+// stalled node leaves to others.
+//
+// The package has no global state: Env is built once and never changes. It is imported by the packages above
 // and by those that pass requests to them, such as actors/frontend/conn, actors/local and actors/broker.
 //
 // Env and the types that it exposes are supported, because they can be reached from local.Options. The rest

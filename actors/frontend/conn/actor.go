@@ -16,6 +16,7 @@ import (
 	"github.com/chronik-go/chronik/actors/request/fetch"
 	"github.com/chronik-go/chronik/actors/request/produce"
 	"github.com/chronik-go/chronik/actors/request/share"
+	"github.com/chronik-go/chronik/internal/holdings"
 )
 
 // Shared is the state that all connections of a broker share. Its fields are set once.
@@ -90,6 +91,15 @@ type Actor struct {
 	expiry       kit.Timer       // of the client's token
 	closeReason  string          // the reason to count after a graceful close
 	askingSince  time.Time       // see redirects
+
+	// The following fields serve recovery.go.
+	holdings        holdings.Set
+	listed          *holdings.Holding // the entry among the open connections
+	checks          kit.Timer         // nil while the connection is idle
+	checked         uint64            // The slots below it were opened before the last check.
+	closeWithin     time.Duration     // the delay of timer
+	closeChecks     request.Checks
+	reauthenticated bool // A child was spawned before the latest authentication.
 }
 
 // phase is the lifecycle state of a connection.
@@ -122,6 +132,7 @@ func Spec(shared *Shared, socket net.Conn, config *ListenerConfig, log *zerolog.
 		},
 		Mailbox: kit.Batched(maxBatch),
 		Log:     log,
+		Hang:    kit.HangPolicy{Then: kit.Replace, Affects: kit.OneCaller},
 	}
 }
 
@@ -179,7 +190,7 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.onChildFailed(c, m)
 		a.proceed(c)
 	case kit.Stopping:
-		a.onStopping()
+		a.onStopping(c)
 	}
 }
 
@@ -235,6 +246,14 @@ func (a *Actor) on(c *kit.Context, message any) {
 		a.logAuthFailure(c, m.mechanism, m.refusal)
 	case authFailed:
 		a.onAuthFailed(c, m)
+	case request.Check:
+		a.onCheck(c)
+	case request.Unknown:
+		a.answerForChild(c, m.Slot)
+	case request.Abandon:
+		a.onAbandon(c)
+	case messageLost:
+		a.onMessageLost(c)
 	case Drain:
 		a.drain(c, m.Within)
 	case closeDeadline:
@@ -244,10 +263,11 @@ func (a *Actor) on(c *kit.Context, message any) {
 
 // onStarted starts the reader, which is the connection's only goroutine while it is idle.
 func (a *Actor) onStarted(c *kit.Context) {
-	a.shared.Metrics.open.Add(1)
+	c.OnReplace(a.onReplaced)
 	a.registerStats(c)
 	r := &reader{
 		socket: a.socket, to: c.Self(), credits: a.credits, stop: a.stop,
+		vital: vital{a.stats}, holdings: &a.holdings,
 		memory: a.memoryOf(a.shared.Budget, a.shared.spare), large: a.memoryOf(a.shared.large, a.shared.largeSpare),
 		preAuth:  a.memoryOf(a.shared.preAuth, a.shared.preAuthSpare),
 		settings: &a.settings, metrics: a.shared.Metrics, env: a.shared.Env, throttle: a.throttle, config: a.config,

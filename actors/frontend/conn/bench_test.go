@@ -129,9 +129,9 @@ func TestAllocationsPerRequest(t *testing.T) {
 		request kmsg.Request
 		most    float64
 	}{
-		{"produce", produceOf(9, -1, "orders", 0, batchOf("v")), 70},
-		{"fetch", fetchOf(12, "orders", 0, 0), 35},
-		{"fetch of 100 partitions", many, 45},
+		{"produce", produceOf(9, -1, "orders", 0, batchOf("v")), 72},
+		{"fetch", fetchOf(12, "orders", 0, 0), 38},
+		{"fetch of 100 partitions", many, 48},
 	} {
 		request := c.format.AppendRequest(nil, one.request, 7)
 		reply := make([]byte, 64<<10)

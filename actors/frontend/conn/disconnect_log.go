@@ -91,6 +91,5 @@ func explainTimeout(err, meaning error) error {
 // Reject counts a socket that will not become a connection, and closes it with a reset. See Reset.
 func (m *Metrics) Reject(socket net.Conn, reason string) {
 	m.refused.WithLabelValues(reason).Inc()
-	Reset(socket)
-	_ = socket.Close() // nothing can be done about an error
+	Abort(socket)
 }

@@ -13,9 +13,10 @@
 //	mailbox   batched: the replies of a turn leave in one write
 //	blocks    never
 //	receives  authenticated, received, authFailed, authAbandoned, readEnded, flushed, produce.Verified,
-//	          produce.Done, fetch.Waits, fetch.Done, request.Done, Drain, closeDeadline, CheckCredential, kill
+//	          produce.Done, fetch.Waits, fetch.Done, request.Done, Drain, closeDeadline, CheckCredential, kill,
+//	          messageLost, request.Check, request.Unknown, request.Abandon
 //	sends     group.Propose to partitions, fetch.Read, Hurry and Finish to its fetch actor, share.Request to
-//	          the one for share groups, fetch.Reauthenticated to both
+//	          the one for share groups, fetch.Reauthenticated to both, request.Inquiry to all children
 //
 // # The request path
 //
@@ -65,6 +66,11 @@
 //
 // So a client that announces a large request and sends little of it, sends without end, or never reads,
 // slows down only itself.
+//
+// # Hangs and lost messages
+//
+// A connection or child that hangs is replaced, which for the client is the same as a panic. Once a second, a
+// busy connection asks its children whether they still have its older requests (recovery.go).
 //
 // # Goroutines
 //

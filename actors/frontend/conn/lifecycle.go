@@ -30,8 +30,7 @@ func (a *Actor) proceed(c *kit.Context) {
 		}
 	}
 	if len(a.parked) > 0 && a.fetching > 0 { // requests that were read hold memory
-		a.fetcher.Tell(fetch.Hurry{})
-		a.shareFetcher.Tell(fetch.Hurry{})
+		a.tellFetchers(fetch.Hurry{})
 	}
 	if a.phase == draining && a.idle() {
 		a.linger(c)
@@ -103,8 +102,13 @@ func (a *Actor) maybeFlush(c *kit.Context) {
 	}
 	a.ready = nil
 	a.writing = true
-	self := c.Self()
-	a.start(func() { a.writer.run(self, rest, before) })
+	c.Guard(func() { // The writer must not get files that a replacement has closed.
+		for i := range rest {
+			rest[i].holding.Take()
+			rest[i].holding = nil
+		}
+		a.start(func() { a.writer.run(a.stats, rest, before) })
+	})
 }
 
 func (a *Actor) onFlushed(c *kit.Context, m flushed) {
@@ -159,9 +163,18 @@ func (a *Actor) drain(c *kit.Context, within time.Duration) {
 	}
 	a.phase = draining
 	a.throttle.end()
-	a.fetcher.Tell(fetch.Finish{})
-	a.shareFetcher.Tell(fetch.Finish{})
-	a.timer = c.After(within, closeDeadline{})
+	a.tellFetchers(fetch.Finish{})
+	a.closeAfter(c, within)
+}
+
+func (a *Actor) closeAfter(c *kit.Context, delay time.Duration) {
+	a.timer, a.closeWithin, a.closeChecks = c.After(delay, closeDeadline{}), delay, 0
+	a.startChecks(c)
+}
+
+func (a *Actor) tellFetchers(message any) {
+	a.fetcher.Tell(message)
+	a.shareFetcher.Tell(message)
 }
 
 // linger half-closes the connection and waits for the client to close its side.
@@ -178,7 +191,7 @@ func (a *Actor) linger(c *kit.Context) {
 	}
 	a.phase = lingering
 	a.timer.Stop()
-	a.timer = c.After(lingerTime, closeDeadline{})
+	a.closeAfter(c, lingerTime)
 }
 
 // Reset makes the next Close of a socket send a TCP RST. A client that reads EOF in place of its first
@@ -214,7 +227,7 @@ func (a *Actor) close(c *kit.Context, reason string, err error) {
 func (a *Actor) release() {
 	a.end()
 	_ = a.socket.Close() // nothing can be done about an error
-	for _, timer := range []kit.Timer{a.timer, a.refusal, a.expiry} {
+	for _, timer := range []kit.Timer{a.timer, a.refusal, a.expiry, a.checks} {
 		if timer != nil {
 			timer.Stop()
 		}
@@ -244,10 +257,12 @@ func (a *Actor) maybeStop(c *kit.Context) {
 }
 
 // onStopping also runs when the actor has panicked or its parent stops it, in any phase.
-func (a *Actor) onStopping() {
-	a.shared.Metrics.open.Add(-1)
-	a.shared.Metrics.conns.Delete(a.stats)
+func (a *Actor) onStopping(c *kit.Context) {
+	a.listed.Release()
 	if a.phase != closed {
+		if c.Failed() != nil || a.slots.count() > 0 {
+			Reset(a.accepted)
+		}
 		a.phase = closed
 		a.shared.Metrics.ended.WithLabelValues(endedByFailure).Inc()
 		a.release()

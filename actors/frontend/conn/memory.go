@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/internal/holdings"
 )
 
 // errNoMemory ends a connection whose half-read request got no memory in time.
@@ -42,6 +43,9 @@ type cost struct {
 	spare  bool
 	burst  int64 // if above 1, the divisor of the bytes that count against the connection's budget
 	answer *cost // the reservation for a large response, or nil
+
+	holding holdings.Holding
+	shared  bool // holding decides who frees the memory.
 }
 
 // begin reserves the first n bytes of a request. It waits without a timeout, since it holds none of the
@@ -174,6 +178,19 @@ func (c *cost) keep(bytes int64, large *kit.Budget) (kept int64) {
 
 // release returns all reserved memory. It is idempotent.
 func (c *cost) release() {
+	if !c.shared || c.holding.Take() {
+		c.Free()
+	}
+}
+
+// addTo enters a complete request in the holdings of its connection. Any goroutine may then release it.
+func (c *cost) addTo(set *holdings.Set) {
+	c.shared = true
+	set.Add(&c.holding, c)
+}
+
+// Free implements holdings.Resource.
+func (c *cost) Free() {
 	if c.answer != nil {
 		c.answer.release()
 		c.answer = nil

@@ -80,7 +80,7 @@ func (a *Actor) beginProduce(c *kit.Context, h *queuedProduce) (verifying bool) 
 	p.child, p.gather = h.child, gather
 	h.proposals = proposals
 	if !verifying {
-		produce.Propose(h.proposals, h.child, nil)
+		gather.Propose(h.proposals, h.child, nil)
 	}
 	return verifying
 }
@@ -88,7 +88,7 @@ func (a *Actor) beginProduce(c *kit.Context, h *queuedProduce) (verifying bool) 
 // onVerified proposes the batches that have passed schema validation and transaction verification.
 func (a *Actor) onVerified(c *kit.Context, m produce.Verified) {
 	if a.isFirstHeld(m.Slot) {
-		produce.Propose(a.produces[0].proposals, a.produces[0].child, m.Refused)
+		a.slots.get(m.Slot).gather.Propose(a.produces[0].proposals, a.produces[0].child, m.Refused)
 		a.unhold()
 		a.proposeHeld(c)
 	}

@@ -3,16 +3,30 @@ package conn
 import (
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/request/fetch"
+	"github.com/chronik-go/chronik/internal/holdings"
 )
 
 // reply is a frame and its share of the memory for large answers. It has one owner, who sends or releases it.
 type reply struct {
 	fetch.Frame
-	kept int64
+	kept    int64
+	holding *holdings.Holding // is set while the actor has a reply with files or memory
+}
+
+// hold enters the files and the memory in the holdings of the connection.
+func (r *reply) hold(set *holdings.Set, large *kit.Budget) {
+	if r.kept > 0 || len(r.Splices) > 0 {
+		held := *r
+		r.holding = set.Hold(func() { held.release(large) })
+	}
 }
 
 // release gives the files and the memory back.
 func (r *reply) release(large *kit.Budget) {
+	if r.holding != nil {
+		r.holding.Release()
+		return
+	}
 	r.Frame.Release()
 	if r.kept > 0 {
 		large.Release(r.kept)

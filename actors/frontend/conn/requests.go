@@ -20,8 +20,9 @@ import (
 // its replies.
 func (a *Actor) onReceived(c *kit.Context, m received) {
 	a.stats.arrived(m)
+	a.startChecks(c)
 	switch {
-	case a.phase != serving:
+	case a.phase != serving, a.stats.broken.Load():
 		a.drop(m)
 	case len(a.parked) > 0 || a.full() || !a.mayBegin(m):
 		a.parked = append(a.parked, m)
@@ -131,6 +132,10 @@ func (a *Actor) handle(c *kit.Context, p pending) {
 		}
 		return
 	}
+	if api.Declines(a.shared.Env, p.request.Body) {
+		a.abort(c, endedByRequest, errRetry)
+		return
+	}
 	spec := call.Spec(task, c.Self(), number, c.Log())
 	child := a.spawn(c, "call", p.request.CorrelationID, spec)
 	a.slots.get(number).child = child
@@ -191,7 +196,11 @@ func returnsRecords(key kmsg.Key) bool { return key == kmsg.Fetch || key == kmsg
 
 // onCalled takes the answer of a call actor.
 func (a *Actor) onCalled(c *kit.Context, m request.Done) {
-	if p := a.slots.get(m.Slot); p != nil && !a.withholdsToken(c, p.request) {
+	switch p := a.slots.get(m.Slot); {
+	case p == nil, a.withholdsToken(c, p.request):
+	case api.LooksFinal(m.Body):
+		a.abort(c, endedByRequest, errRetry)
+	default:
 		a.answer(m.Slot, m.Body)
 	}
 }
@@ -223,13 +232,18 @@ func (a *Actor) answer(number uint64, body kmsg.Response) {
 	if p := a.slots.get(number); p != nil {
 		a.throttle.answer(p.request, body)
 		bytes := protocol.AppendResponse(make([]byte, 0, smallReply), p.request.Header, body)
-		kept := p.cost.keep(int64(len(bytes)), a.shared.large)
+		var kept int64
+		if len(bytes) > small && p.cost.holding.Take() {
+			kept = p.cost.keep(int64(len(bytes)), a.shared.large)
+			p.cost.Free()
+		}
 		a.fill(number, reply{Frame: fetch.Frame{Bytes: bytes}, kept: kept})
 	}
 }
 
 // fill ends a request: its reply is ready, its memory is given back.
 func (a *Actor) fill(number uint64, r reply) {
+	r.hold(&a.holdings, a.shared.large)
 	p := a.slots.get(number)
 	p.cost.release()
 	key := kmsg.Key(p.request.Key)
@@ -249,7 +263,7 @@ func (a *Actor) fill(number uint64, r reply) {
 	}
 }
 
-// onChildFailed answers in the place of a child that panicked.
+// onChildFailed answers in the place of a child that has panicked or hung.
 func (a *Actor) onChildFailed(c *kit.Context, m kit.ChildFailed) {
 	if a.fetcher.Equal(m.Who) {
 		a.fetcher = kit.Address{}
@@ -258,20 +272,25 @@ func (a *Actor) onChildFailed(c *kit.Context, m kit.ChildFailed) {
 		a.shareFetcher = kit.Address{}
 	}
 	for _, number := range a.slots.of(m.Who) {
-		p := a.slots.get(number)
-		if p == nil {
-			return // closed by the one before
-		}
-		switch body := p.request.Body.(type) {
-		case *kmsg.ProduceRequest:
-			a.onWritten(c, produce.Done{Slot: number, Response: produce.Failure(body), Failed: true})
-		case *kmsg.FetchRequest:
-			a.fill(number, reply{Frame: fetch.Failure(p.request)})
-		case *kmsg.ShareFetchRequest, *kmsg.ShareAcknowledgeRequest:
-			a.answer(number, share.Failure(p.request))
-		default:
-			a.close(c, endedByRequest, errNoAnswer)
-		}
+		a.answerForChild(c, number)
+	}
+}
+
+// answerForChild makes the client retry a request that its actor will not answer, if it is still open.
+func (a *Actor) answerForChild(c *kit.Context, number uint64) {
+	p := a.slots.get(number)
+	if p == nil {
+		return
+	}
+	switch body := p.request.Body.(type) {
+	case *kmsg.ProduceRequest:
+		a.onWritten(c, produce.Done{Slot: number, Response: produce.Failure(body), Failed: true})
+	case *kmsg.FetchRequest:
+		a.fill(number, reply{Frame: fetch.Failure(p.request)})
+	case *kmsg.ShareFetchRequest, *kmsg.ShareAcknowledgeRequest:
+		a.answer(number, share.Failure(p.request))
+	default:
+		a.abort(c, endedByRequest, errNoAnswer)
 	}
 }
 

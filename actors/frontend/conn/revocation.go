@@ -61,7 +61,7 @@ func (a *Actor) disconnect(c *kit.Context, reason string, cause error) {
 // outside an actor may call it.
 func Kill(ctx context.Context, connections []Info) error {
 	for _, one := range connections {
-		one.actor.Tell(kill{})
+		one.actor.Tell(kill{one.vital})
 	}
 	for _, one := range connections {
 		select {

@@ -27,8 +27,8 @@ func (a *Actor) onAuthenticated(c *kit.Context, m authenticated) {
 	if m.who.Principal != request.Anonymous || m.mechanism != sslMechanism {
 		a.shared.Env.Record(a.client, audit.LoggedIn, m.mechanism, protocol.None)
 	}
-	a.fetcher.Tell(fetch.Reauthenticated{Client: a.client})
-	a.shareFetcher.Tell(fetch.Reauthenticated{Client: a.client})
+	a.reauthenticated = a.spawned > 0
+	a.tellFetchers(fetch.Reauthenticated{Client: a.client})
 	a.validity = m.validity
 	a.checkCredential(c)
 }

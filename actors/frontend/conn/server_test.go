@@ -35,6 +35,7 @@ type network struct {
 	wait   time.Duration // for what must happen
 	// timeout replaces the default timeouts of a connection unless it is 0.
 	timeout time.Duration
+	system  kit.SystemConfig // of the server
 }
 
 // inMemory returns the network for tests in the virtual time of testing/synctest.
@@ -76,7 +77,7 @@ func serveLogging(t testing.TB, fs vfs.FS, settings conn.Settings, log zerolog.L
 }
 
 func serveAt(t testing.TB, n network, listenerConfig conn.ListenerConfig, fs vfs.FS, settings conn.Settings, log zerolog.Logger) *server {
-	s := &server{Broker: requesttest.New(t, fs), network: n, t: t}
+	s := &server{Broker: requesttest.NewWithSystem(t, fs, n.system), network: n, t: t}
 	settings.MaxRequestBytes = cmp.Or(settings.MaxRequestBytes, 16<<20)
 	for _, timeout := range []*time.Duration{
 		&settings.MaxLogin, &settings.MaxStall, &settings.MaxWriteStall, &settings.HalfCloseTimeout,

@@ -19,6 +19,7 @@ type Info struct {
 	BytesOut int64 // of replies
 
 	actor  kit.Address
+	vital  vital
 	closed <-chan struct{} // is closed when the connection is
 }
 
@@ -30,6 +31,7 @@ type stats struct {
 	address net.Addr
 	since   time.Time
 	client  atomic.Pointer[request.Client]
+	broken  atomic.Bool // Any goroutine sets it when a vital message is refused.
 
 	requests, bytesIn, bytesOut atomic.Int64
 }
@@ -38,7 +40,13 @@ type stats struct {
 func (a *Actor) registerStats(c *kit.Context) {
 	a.stats = &stats{address: a.accepted.RemoteAddr(), since: c.Now(), actor: c.Self(), closed: a.stop.Done()}
 	a.publishClient()
-	a.shared.Metrics.conns.Store(a.stats, nil)
+	metrics := a.shared.Metrics
+	metrics.open.Add(1)
+	metrics.conns.Store(a.stats, nil)
+	a.listed = a.holdings.Hold(func() {
+		metrics.open.Add(-1)
+		metrics.conns.Delete(a.stats)
+	})
 }
 
 // publishClient publishes the client's identity. It is called after each change.
@@ -61,7 +69,7 @@ func (m *Metrics) Connections() []Info {
 		conns = append(conns, Info{
 			Client: *one.client.Load(), Address: one.address.String(), Since: one.since,
 			Requests: one.requests.Load(), BytesIn: one.bytesIn.Load(), BytesOut: one.bytesOut.Load(),
-			actor: one.actor, closed: one.closed,
+			actor: one.actor, vital: vital{one}, closed: one.closed,
 		})
 		return true
 	})

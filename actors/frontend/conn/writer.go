@@ -133,8 +133,8 @@ func (w *writer) tryWriteTLS(frames []reply) ([]reply, error) {
 }
 
 // run is the goroutine of one flush. The replies belong to it.
-func (w *writer) run(to kit.Address, replies []reply, l load) {
-	to.Tell(flushed{load: l, err: explainTimeout(w.write(replies), errNotRead)})
+func (w *writer) run(conn *stats, replies []reply, l load) {
+	conn.actor.Tell(flushed{vital: vital{conn}, load: l, err: explainTimeout(w.write(replies), errNotRead)})
 }
 
 // write sends the replies, and releases all of them even after an error. It finally clears the write

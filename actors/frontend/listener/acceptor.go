@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"sync"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -68,7 +69,7 @@ func (a *acceptor) take(socket net.Conn) {
 		return
 	}
 	a.onAccept()
-	a.to.Tell(accepted{socket: socket, sockets: a.sockets})
+	a.to.Tell(accepted{socket: socket, uncount: sync.OnceFunc(func() { a.sockets.all.Add(-1) })})
 }
 
 // tooMany says which limit a client has reached.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/frontend/conn"
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/internal/holdings"
 )
 
 // Defaults of Options.
@@ -35,8 +36,10 @@ type Options struct {
 	// DynamicMax, if set, returns the current max.connections, which caps the other limits.
 	DynamicMax func() int
 	Paused     bool // bind at once, but accept only after Open; clients wait in the backlog
-	Events     kit.Address
-	Shared     *conn.Shared
+	// IsOpen, if set, reports whether Open has been sent, in case that it is lost.
+	IsOpen func() bool
+	Events kit.Address
+	Shared *conn.Shared
 	// Listen opens the address; nil: TCP.
 	Listen func(ctx context.Context, network, address string) (net.Listener, error)
 	Log    zerolog.Logger
@@ -44,18 +47,26 @@ type Options struct {
 
 // Actor accepts connections at one address. See the package comment for its card.
 type Actor struct {
-	options   Options
-	listener  net.Listener
-	accepting bool
-	stop      chan struct{}
-	hosts     map[string]string // address of a connection's actor → client host
-	accepted  uint64            // for the names of connections
-	failures  int               // consecutive failed accepts
-	drain     *Drain
-	timer     kit.Timer
+	options     Options
+	listener    net.Listener
+	accepting   bool
+	stop        chan struct{}
+	holdings    holdings.Set
+	port        *holdings.Holding     // closes listener and stop, which ends the accept loop
+	connections map[string]connection // by the address of its actor
+	accepted    uint64                // for the names of connections
+	failures    int                   // consecutive failed accepts
+	drain       *Drain
+	timer       kit.Timer
 
 	credentials credentials // at the last poll
-	poll        kit.Timer   // of the next poll
+	poll        kit.Timer   // is stopped once there is nothing to poll
+}
+
+// connection is a socket that a child serves.
+type connection struct {
+	socket net.Conn
+	counts *holdings.Holding // in Options.Sockets
 }
 
 // Spec returns the kit.Spec of a listener.
@@ -83,9 +94,10 @@ func Spec(options Options) kit.Spec {
 	}
 	return kit.Spec{
 		New: func() kit.Actor {
-			return &Actor{options: options, stop: make(chan struct{}), hosts: make(map[string]string)}
+			return &Actor{options: options, stop: make(chan struct{}), connections: make(map[string]connection)}
 		},
-		Log: &options.Log,
+		Log:  &options.Log,
+		Hang: kit.HangPolicy{Then: kit.Replace, Affects: kit.AllCallers},
 	}
 }
 
@@ -104,8 +116,10 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.onAcceptEnded(m)
 	case kit.Terminated:
 		a.onTerminated(m)
+	case kit.ChildFailed:
+		a.onChildFailed(m)
 	case pollDue:
-		a.pollCredentials(c)
+		a.onPoll(c)
 	case Drain:
 		a.onDrain(c, m)
 	case drainExpired:
@@ -117,6 +131,7 @@ func (a *Actor) Receive(c *kit.Context) {
 
 // onStarted binds the address, so that it is known and taken before anything is served there.
 func (a *Actor) onStarted(c *kit.Context) {
+	c.OnReplace(a.holdings.Close)
 	bound, err := a.options.Listen(context.Background(), "tcp", a.options.Address)
 	if err != nil {
 		a.options.Events.Tell(Bound{Name: a.options.Config.Name, Err: err})
@@ -124,8 +139,21 @@ func (a *Actor) onStarted(c *kit.Context) {
 		return
 	}
 	a.listener = bound
+	a.port = a.holdings.Hold(func() {
+		close(a.stop)
+		_ = bound.Close() // the address is free either way
+	})
+	a.poll = c.Every(credentialPollInterval, pollDue{})
 	a.options.Events.Tell(Bound{Name: a.options.Config.Name, Addr: bound.Addr()})
 	if !a.options.Paused {
+		a.onOpen(c)
+	}
+}
+
+func (a *Actor) onPoll(c *kit.Context) {
+	if a.accepting {
+		a.pollCredentials(c)
+	} else if a.options.IsOpen != nil && a.options.IsOpen() {
 		a.onOpen(c)
 	}
 }
@@ -158,8 +186,13 @@ func (a *Actor) onAccepted(c *kit.Context, m accepted) {
 	a.failures = 0
 	host := conn.HostOf(m.socket.RemoteAddr())
 	most := min(a.options.PerHost(host), a.options.DynamicMax())
-	if open := a.options.Sockets.acquire(host); a.drain != nil || open > most {
-		a.release(host)
+	open := a.options.Sockets.acquire(host)
+	counts := a.holdings.Hold(func() {
+		a.options.Sockets.release(host)
+		m.uncount()
+	})
+	if a.drain != nil || open > most {
+		counts.Release()
 		metrics := a.options.Shared.Metrics
 		metrics.Reject(m.socket, conn.RefusedHost)
 		if a.drain == nil {
@@ -171,13 +204,13 @@ func (a *Actor) onAccepted(c *kit.Context, m accepted) {
 	number := strconv.FormatUint(a.accepted, 10)
 	log := c.Log().With().Str("conn", number).Str("peer", m.socket.RemoteAddr().String()).Logger()
 	child := c.Spawn("conn-"+number, conn.Spec(a.options.Shared, m.socket, &a.options.Config, &log))
-	a.hosts[child.ID()] = host
+	a.connections[child.ID()] = connection{m.socket, counts}
 }
 
-// release removes a connection from the counts.
-func (a *Actor) release(host string) {
-	a.options.Sockets.release(host)
-	a.options.Sockets.all.Add(-1)
+func (a *Actor) onChildFailed(m kit.ChildFailed) {
+	if _, starting := m.Message.(kit.Started); starting {
+		conn.Abort(a.connections[m.Who.ID()].socket)
+	}
 }
 
 // onAcceptFailed logs only the first of consecutive failures, since they repeat while file descriptors are
@@ -198,26 +231,26 @@ func (a *Actor) onAcceptEnded(m acceptEnded) {
 
 // onTerminated forgets a connection.
 func (a *Actor) onTerminated(m kit.Terminated) {
-	host, known := a.hosts[m.Who.ID()]
+	ended, known := a.connections[m.Who.ID()]
 	if !known {
 		return
 	}
-	delete(a.hosts, m.Who.ID())
-	a.release(host)
+	delete(a.connections, m.Who.ID())
+	ended.counts.Release()
 	a.maybeDrained(0)
 }
 
 // onDrain closes the listening socket and drains the connections, for controlled shutdown. A second Drain
 // replaces the first.
 func (a *Actor) onDrain(c *kit.Context, m Drain) {
-	a.maybeDrained(len(a.hosts))
+	a.maybeDrained(len(a.connections))
 	a.drain = &m
-	a.closeSocket()
+	a.port.Release()
 	for _, child := range c.Children() {
 		child.Tell(conn.Drain{Within: m.Within})
 	}
 	a.timer = c.After(m.Within, drainExpired{})
-	if len(a.hosts) == 0 {
+	if len(a.connections) == 0 {
 		a.maybeDrained(0)
 	}
 }
@@ -227,13 +260,13 @@ func (a *Actor) onDrainExpired(c *kit.Context) {
 	for _, child := range c.Children() {
 		c.Stop(child)
 	}
-	a.maybeDrained(len(a.hosts))
+	a.maybeDrained(len(a.connections))
 }
 
 // maybeDrained replies to Drain when no connection is left, or when the remaining cut connections were
 // closed by force.
 func (a *Actor) maybeDrained(cut int) {
-	if a.drain == nil || (len(a.hosts) > 0 && cut == 0) {
+	if a.drain == nil || (len(a.connections) > 0 && cut == 0) {
 		return
 	}
 	a.drain.ReplyTo.Tell(Drained{Name: a.options.Config.Name, Cut: cut})
@@ -243,28 +276,9 @@ func (a *Actor) maybeDrained(cut int) {
 	}
 }
 
-// closeSocket closes the listening socket; the accept loop ends with it.
-func (a *Actor) closeSocket() {
-	select {
-	case <-a.stop:
-	default:
-		close(a.stop)
-		if a.listener != nil {
-			_ = a.listener.Close() // the address is free either way
-		}
-	}
-}
-
 // onStopping also releases the counts of the connections that stop with the listener, since other listeners
 // may share Sockets.
 func (a *Actor) onStopping() {
-	if a.poll != nil {
-		a.poll.Stop()
-	}
-	a.closeSocket()
-	a.maybeDrained(len(a.hosts))
-	for id, host := range a.hosts {
-		delete(a.hosts, id)
-		a.release(host)
-	}
+	a.holdings.Close()
+	a.maybeDrained(len(a.connections))
 }

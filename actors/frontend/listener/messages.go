@@ -40,14 +40,13 @@ func (m Drain) Refuse(error) { m.ReplyTo.Tell(Drained{Name: m.Name}) }
 // accepted carries a new socket, which the total count includes already.
 type accepted struct {
 	socket  net.Conn
-	sockets *Sockets
+	uncount func() // removes it from that count; only the first call has an effect
 }
 
 // Refuse closes the socket when the listener is gone.
 func (m accepted) Refuse(error) {
-	m.sockets.all.Add(-1)
-	conn.Reset(m.socket)
-	_ = m.socket.Close() // nothing can be done about an error
+	m.uncount()
+	conn.Abort(m.socket)
 }
 
 // acceptFailed says that accepting a connection has failed; the loop continues after a pause.
@@ -63,5 +62,5 @@ type acceptEnded struct {
 // drainExpired is the deadline of a Drain.
 type drainExpired struct{}
 
-// pollDue says that it is time to look for changed credentials.
+// pollDue says that it is time to look for changed credentials, or for a lost Open.
 type pollDue struct{}

@@ -26,6 +26,7 @@ type credentials struct {
 func (a *Actor) pollCredentials(c *kit.Context) {
 	env := a.options.Shared.Env
 	if a.options.Config.Authenticator == nil {
+		a.poll.Stop()
 		return
 	}
 	image := env.Image()
@@ -36,5 +37,4 @@ func (a *Actor) pollCredentials(c *kit.Context) {
 			child.Tell(conn.CheckCredential{})
 		}
 	}
-	a.poll = c.After(credentialPollInterval, pollDue{})
 }

@@ -3,6 +3,7 @@ package tunnel
 import (
 	"errors"
 	"fmt"
+	"net"
 	"strconv"
 
 	"github.com/rs/zerolog"
@@ -11,13 +12,15 @@ import (
 	"github.com/chronik-go/chronik/actors/frontend/listener"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/internal/holdings"
 	"github.com/chronik-go/chronik/raftactor/link"
 )
 
 // Options configures the tunnel actor.
 type Options struct {
 	NodeID         int32
-	Paused         bool // Only the console is served until listener.Open arrives.
+	Paused         bool        // Only the console is served until listener.Open arrives.
+	IsOpen         func() bool // reports whether that has been sent, in case that it is lost; may be nil
 	MaxConnections int
 	Shared         *conn.Shared
 	Log            zerolog.Logger
@@ -25,11 +28,12 @@ type Options struct {
 
 // Actor serves the Kafka connections that come through no listener. See the package comment for its card.
 type Actor struct {
-	options Options
-	spawned uint64
-	open    int
-	relayed map[end]*relayServer
-	drain   *listener.Drain // Its ReplyTo is zero once it is answered.
+	options  Options
+	spawned  uint64
+	sockets  map[kit.Address]net.Conn // by the child that serves it
+	holdings holdings.Set
+	relayed  map[end]*relayServer
+	drain    *listener.Drain // Its ReplyTo is zero once it is answered.
 }
 
 var (
@@ -40,14 +44,21 @@ var (
 // Spec returns how to spawn the actor.
 func Spec(options Options) kit.Spec {
 	return kit.Spec{
-		New: func() kit.Actor { return &Actor{options: options, relayed: make(map[end]*relayServer)} },
-		Log: &options.Log,
+		New: func() kit.Actor {
+			return &Actor{options: options, sockets: map[kit.Address]net.Conn{}, relayed: map[end]*relayServer{}}
+		},
+		Log:  &options.Log,
+		Hang: kit.HangPolicy{Then: kit.Replace, Affects: kit.SomeCallers},
 	}
 }
 
 // Receive implements kit.Actor.
 func (a *Actor) Receive(c *kit.Context) {
 	switch m := c.Message().(type) {
+	case kit.Started:
+		c.OnReplace(a.holdings.Close)
+	case kit.ChildFailed:
+		a.onChildFailed(m)
 	case listener.Open:
 		a.options.Paused = false
 	case Enter:
@@ -59,7 +70,7 @@ func (a *Actor) Receive(c *kit.Context) {
 	case relayEnded:
 		a.onRelayEnded(m)
 	case kit.Terminated:
-		a.onTerminated()
+		a.onTerminated(m)
 	case listener.Drain:
 		a.onDrain(c, m)
 	case drainExpired:
@@ -82,22 +93,28 @@ func (a *Actor) serve(c *kit.Context, m Enter) error {
 	switch {
 	case a.drain != nil:
 		return errStopping
-	case a.options.Paused && m.Listener != image.Inside:
+	case a.options.Paused && m.Listener != image.Inside && (a.options.IsOpen == nil || !a.options.IsOpen()):
 		return errStarting
-	case a.open >= a.options.MaxConnections:
-		return fmt.Errorf("the node has %d in-process connections, which is limits.connections", a.open)
+	case len(a.sockets) >= a.options.MaxConnections:
+		return fmt.Errorf("the node has %d in-process connections, which is limits.connections", len(a.sockets))
 	}
 	a.spawned++
-	a.open++
 	number := strconv.FormatUint(a.spawned, 10)
 	log := c.Log().With().Str("conn", number).Str("peer", m.Who.Address).Logger()
 	config := &conn.ListenerConfig{Name: m.Listener, Principal: m.Who.Principal, Groups: m.Who.Groups}
-	c.Spawn("conn-"+number, conn.Spec(a.options.Shared, m.Socket, config, &log))
+	child := c.Spawn("conn-"+number, conn.Spec(a.options.Shared, m.Socket, config, &log))
+	a.sockets[child] = m.Socket
 	return nil
 }
 
-func (a *Actor) onTerminated() {
-	if a.open--; a.open == 0 {
+func (a *Actor) onChildFailed(m kit.ChildFailed) {
+	if _, starting := m.Message.(kit.Started); starting {
+		conn.Abort(a.sockets[m.Who])
+	}
+}
+
+func (a *Actor) onTerminated(m kit.Terminated) {
+	if delete(a.sockets, m.Who); len(a.sockets) == 0 {
 		a.answerDrain()
 	}
 }
@@ -106,7 +123,7 @@ func (a *Actor) onTerminated() {
 func (a *Actor) onDrain(c *kit.Context, m listener.Drain) {
 	a.answerDrain()
 	a.drain = &m
-	if a.open == 0 {
+	if len(a.sockets) == 0 {
 		a.answerDrain()
 		return
 	}
@@ -118,7 +135,7 @@ func (a *Actor) onDrain(c *kit.Context, m listener.Drain) {
 
 func (a *Actor) answerDrain() {
 	if a.drain != nil {
-		a.drain.ReplyTo.Tell(listener.Drained{Name: a.drain.Name, Cut: a.open})
+		a.drain.ReplyTo.Tell(listener.Drained{Name: a.drain.Name, Cut: len(a.sockets)})
 		a.drain.ReplyTo = kit.Address{}
 	}
 }
@@ -126,8 +143,5 @@ func (a *Actor) answerDrain() {
 // onStopping ends the goroutines. The connections end with the actor, as its children.
 func (a *Actor) onStopping() {
 	a.answerDrain()
-	for _, one := range a.relayed {
-		one.end()
-		one.refuse()
-	}
+	a.holdings.Close()
 }

@@ -4,11 +4,13 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"sync/atomic"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/memnet"
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/internal/holdings"
 	"github.com/chronik-go/chronik/raftactor/link"
 )
 
@@ -39,6 +41,11 @@ func (a *Actor) onIncoming(c *kit.Context, m link.Incoming) {
 	}
 	from := end{m.From, request.number}
 	one := a.relayed[from]
+	if one != nil && one.ended.Load() { // Its relayEnded is on the way, or lost.
+		a.onRelayEnded(relayEnded{from})
+		m.Refuse(errEnded)
+		return
+	}
 	if one == nil {
 		ours, theirs := memnet.Pipe(request.Who.Address, Address(a.options.NodeID))
 		if err := a.serve(c, Enter{Who: request.Who, Listener: image.Inside, Socket: theirs}); err != nil {
@@ -47,6 +54,10 @@ func (a *Actor) onIncoming(c *kit.Context, m link.Incoming) {
 		}
 		one = newRelayServer(from, ours, c.Self())
 		a.relayed[from] = one
+		one.holding = a.holdings.Hold(func() {
+			one.end()
+			one.refuse()
+		})
 		go one.run()
 	}
 	select {
@@ -71,16 +82,18 @@ func (a *Actor) onRelayEnded(m relayEnded) {
 		return
 	}
 	delete(a.relayed, m.from)
-	one.refuse()
+	one.holding.Release()
 }
 
 // relayServer is this node's end of a relayed connection from another one.
 type relayServer struct {
-	from   end
-	socket net.Conn // conn-<n> is at its other end
-	calls  chan relayedRequest
-	over   chan struct{} // has something when the other side has ended
-	to     kit.Address
+	from    end
+	socket  net.Conn // conn-<n> is at its other end
+	calls   chan relayedRequest
+	over    chan struct{} // has something when the other side has ended
+	to      kit.Address
+	ended   atomic.Bool // The goroutine takes no more calls.
+	holding *holdings.Holding
 }
 
 func newRelayServer(from end, socket net.Conn, to kit.Address) *relayServer {
@@ -118,6 +131,7 @@ func (t *relayServer) run() {
 	defer func() {
 		_ = recover() // the connection ends, and who asks connects again
 		_ = t.socket.Close()
+		t.ended.Store(true)
 		t.to.Tell(relayEnded{t.from})
 	}()
 	idle := time.NewTimer(idleTimeout)

@@ -132,7 +132,9 @@ func (m *member) spawn(c *kit.Context, one *claim) {
 		options: m.options, claim: one, partition: one.Partition, topicID: one.id.topic,
 		coordinator: m.coordinator, member: m.id, epoch: m.epoch, position: one.processed,
 	}
-	one.actor = c.Spawn("partition-"+one.String(), kit.Spec{New: func() kit.Actor { return a }, Log: &log})
+	one.actor = c.Spawn("partition-"+one.String(), kit.Spec{
+		New: func() kit.Actor { return a }, Log: &log, Hang: kafkaclient.ReportHangs,
+	})
 }
 
 // onTerminated restarts a partition actor that has ended unasked.

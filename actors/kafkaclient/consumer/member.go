@@ -50,7 +50,7 @@ func Spec(options Options) kit.Spec {
 	options.MaxRecords = cmp.Or(options.MaxRecords, 1000)
 	options.HandoverTimeout = cmp.Or(options.HandoverTimeout, 5*time.Minute)
 	id := kafkaclient.NewMemberID()
-	return kit.Spec{Log: options.Log, New: func() kit.Actor {
+	return kit.Spec{Log: options.Log, Hang: kafkaclient.ReportHangs, New: func() kit.Actor {
 		m := &member{options: &options, id: id}
 		m.coordinator = kafkaclient.Coordinator{Transport: options.Transport, Lane: "group", Key: options.Group}
 		m.metadata = kafkaclient.Metadata{Transport: options.Transport, Updated: m.onMetadata}

@@ -30,6 +30,7 @@ type writer struct {
 	options   Options
 	codec     batch.Codec
 	failed    func(topic string, to caller, err error)
+	owed      *owedReplies // nil unless it has issued the tokens of the callers
 
 	metadata    kafkaclient.Metadata
 	partitioner keyPartitioner
@@ -43,6 +44,7 @@ type writer struct {
 	identity        *batch.Producer // the id and epoch for new sequences; nil until there is one
 	initializing    bool
 	requests        map[string]int // in flight, by the address of the leader
+	responses       uint64         // to Produce requests, so far
 	rounds          int            // rotates the queue that comes first in a request
 }
 

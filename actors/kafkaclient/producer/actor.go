@@ -23,6 +23,7 @@ type Actor struct {
 	draining bool
 	drained  kit.Address // waits for Drained
 	drainErr error
+	progress progress
 }
 
 // Spec returns how to spawn a producer. The options must be valid.
@@ -30,17 +31,22 @@ func Spec(transport kafkaclient.Transport, options Options, log *zerolog.Logger)
 	return kit.Spec{
 		New: func() kit.Actor {
 			a := &Actor{log: slogbridge.Sample(*log, &zerolog.BurstSampler{Burst: 5, Period: time.Second})}
-			a.writer = newWriter(transport, "produce", options, a.onFailed)
+			a.progress.transport = transport
+			a.writer = newWriter(&a.progress, "produce", options, a.onFailed)
+			a.writer.owed = &owedReplies{blocks: make(map[uint64]*replyBlock)}
 			return a
 		},
 		Mailbox: kit.Batched(maxTurn),
 		Log:     log,
+		Hang:    kit.HangPolicy{Then: kit.Replace, Affects: kit.OneCaller},
 	}
 }
 
 // Receive implements kit.Actor.
 func (a *Actor) Receive(c *kit.Context) {
 	switch m := c.Message().(type) {
+	case kit.Started:
+		c.OnReplace(a.writer.owed.holdings.Close)
 	case kit.Batch:
 		a.onBatch(c, m)
 	case kit.Stopping:
@@ -69,10 +75,14 @@ func (a *Actor) onBatch(c *kit.Context, messages kit.Batch) {
 		}
 	}
 	a.writer.flush(c)
+	a.startChecks(c)
 	a.maybeDrained()
 }
 
 func (a *Actor) onSend(m *Send, now time.Time) {
+	if !m.ReplyTo.IsZero() {
+		m.Token = a.writer.owed.add(caller{m.ReplyTo, m.Token})
+	}
 	if a.draining {
 		a.onFailed(m.Topic, caller{m.ReplyTo, m.Token}, errStopped)
 		return
@@ -88,6 +98,7 @@ func (a *Actor) onFailed(topic string, to caller, err error) {
 		a.log.Error().Err(err).Str("topic", topic).Msg("cannot write a record whose sender takes no reply")
 		return
 	}
+	to.token = a.writer.owed.settle(to)
 	to.fail(err)
 }
 

@@ -70,7 +70,7 @@ func (w *writer) acknowledge(q *queue, offset int64, now time.Time) {
 	kafkaclient.Recycle(b.builder.Buffer)
 	for i, to := range b.callers {
 		if !to.replyTo.IsZero() {
-			to.replyTo.Tell(Sent{Token: to.token, Partition: q.partition, Offset: offset + int64(i)})
+			to.replyTo.Tell(Sent{Token: w.owed.settle(to), Partition: q.partition, Offset: offset + int64(i)})
 		}
 	}
 }

@@ -125,6 +125,7 @@ func (w *writer) send(c *kit.Context, r *request) {
 	w.rounds = (w.rounds + len(r.parts)) % len(w.active)
 	call := kafkaclient.Call{Address: r.leader, Lane: w.lane, Request: body, Timeout: timeout + 2*time.Second}
 	kafkaclient.Send(c, w.transport, call, func(c *kit.Context, response *kmsg.ProduceResponse, err error) {
+		w.responses++
 		w.onResponse(c, r, response, err)
 	})
 }

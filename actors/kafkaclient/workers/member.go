@@ -69,7 +69,8 @@ func Spec(options Options) kit.Spec {
 	options.JobTimeout = cmp.Or(options.JobTimeout, 5*time.Minute)
 	options.MaxPrefetch = cmp.Or(options.MaxPrefetch, 500)
 	id := kafkaclient.NewMemberID()
-	return kit.Spec{Log: options.Log, Mailbox: kit.Batched(maxBatch), New: func() kit.Actor {
+	mailbox := kit.Batched(maxBatch)
+	return kit.Spec{Log: options.Log, Mailbox: mailbox, Hang: kafkaclient.ReportHangs, New: func() kit.Actor {
 		m := &member{options: &options, id: id}
 		m.log = slogbridge.Sample(*options.Log, &zerolog.BurstSampler{Burst: 3, Period: 10 * time.Second})
 		m.coordinator = kafkaclient.Coordinator{Transport: options.Transport, Lane: "group", Key: options.Group}

@@ -2,6 +2,7 @@ package pull
 
 import (
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -43,11 +44,16 @@ type Actor struct {
 	reading bool
 	turn    uint64
 	timer   kit.Timer // the deadline for the caller's Next
+
+	// owed is the reply that the caller gets if the actor is replaced, or nil after the last reply.
+	owed atomic.Pointer[Fetched]
 }
+
+var hangPolicy = kit.HangPolicy{Then: kit.Replace, Affects: kit.OneCaller, Disk: true}
 
 // FetchSpec returns the specification of an actor that serves m and then stops.
 func FetchSpec(options *Options, m Fetch) kit.Spec {
-	return kit.Spec{New: func() kit.Actor { return newActor(options, m) }, Log: &options.Log}
+	return kit.Spec{New: func() kit.Actor { return newActor(options, m) }, Log: &options.Log, Hang: hangPolicy}
 }
 
 // WatchSpec returns the specification of an actor that serves m until the watch ends.
@@ -62,7 +68,8 @@ func WatchSpec(options *Options, m Watch) kit.Spec {
 			a.isWatch = true
 			return a
 		},
-		Log: &options.Log,
+		Log:  &options.Log,
+		Hang: hangPolicy,
 	}
 }
 
@@ -79,10 +86,15 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.onStarted(c)
 	case fetch.Done:
 		a.onFetched(c, m)
+	case request.Check:
+		a.onCheck(c)
+	case request.Unknown:
+		a.onUnknown(m)
 	case Next:
 		a.onNext()
 	case End:
 		a.reading = false // the rest is not needed
+		a.owed.Store(nil)
 		c.Stop(c.Self())
 	case expired:
 		a.onExpired(c, m)
@@ -91,7 +103,7 @@ func (a *Actor) Receive(c *kit.Context) {
 	case kit.ChildFailed:
 		a.fail(c, fmt.Errorf("read of %s-%d failed: %w", a.query.Topic, a.query.Partition, kit.ErrStopped))
 	case kit.Stopping:
-		a.onStopping()
+		a.onStopping(c)
 	}
 }
 
@@ -104,7 +116,47 @@ func (a *Actor) onStarted(c *kit.Context) {
 	}
 	o := a.options
 	a.fetcher = c.Spawn("fetch-1", fetch.Spec(o.Env, o.Sessions, request.Client{Listener: o.Listener}, &o.Log))
+	c.Every(request.CheckInterval, request.Check{})
+	a.oweReply()
+	c.OnReplace(a.sendOwed)
 	a.read()
+}
+
+func (a *Actor) oweReply() {
+	a.owed.Store(&Fetched{Token: a.query.Token, Next: a.query.Offset, Err: kit.ErrStopped})
+}
+
+// sendOwed may run beside a hung turn.
+func (a *Actor) sendOwed() {
+	if owed := a.owed.Load(); owed != nil {
+		a.reply(*owed)
+	}
+}
+
+func (a *Actor) reply(got Fetched) {
+	if a.isWatch {
+		a.query.ReplyTo.Tell(Arrived{got})
+	} else {
+		a.query.ReplyTo.Tell(got)
+	}
+	if !a.isWatch || got.Err != nil {
+		a.owed.Store(nil)
+	} else {
+		a.oweReply()
+	}
+}
+
+func (a *Actor) onCheck(c *kit.Context) {
+	if a.reading {
+		a.fetcher.Tell(request.Inquiry{Slot: a.turn, ReplyTo: c.Self()})
+	}
+}
+
+// onUnknown repeats a read whose request or response was lost.
+func (a *Actor) onUnknown(m request.Unknown) {
+	if a.reading && m.Slot == a.turn {
+		a.read()
+	}
 }
 
 func (a *Actor) read() {
@@ -146,13 +198,8 @@ func (a *Actor) onFetched(c *kit.Context, m fetch.Done) {
 		return
 	}
 	a.reading, a.query.Offset = false, got.Next
-	if !a.isWatch {
-		a.query.ReplyTo.Tell(got)
-		c.Stop(c.Self())
-		return
-	}
-	a.query.ReplyTo.Tell(Arrived{got})
-	if got.Err != nil {
+	c.Guard(func() { a.reply(got) }) // The owed offset must not pass records that the caller never got.
+	if !a.isWatch || got.Err != nil {
 		c.Stop(c.Self())
 		return
 	}
@@ -192,18 +239,15 @@ func (a *Actor) answer(err error) {
 		return
 	}
 	a.reading = false
-	got := Fetched{Token: a.query.Token, Next: a.query.Offset, Err: err}
-	if a.isWatch {
-		a.query.ReplyTo.Tell(Arrived{got})
-	} else {
-		a.query.ReplyTo.Tell(got)
-	}
+	a.reply(Fetched{Token: a.query.Token, Next: a.query.Offset, Err: err})
 }
 
 // onStopping also comes when the actor has failed.
-func (a *Actor) onStopping() {
+func (a *Actor) onStopping(c *kit.Context) {
 	if a.timer != nil {
 		a.timer.Stop()
 	}
-	a.answer(kit.ErrStopped)
+	if a.answer(kit.ErrStopped); c.Failed() != nil {
+		a.sendOwed() // The watch was waiting for Next.
+	}
 }

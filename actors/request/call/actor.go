@@ -14,6 +14,7 @@ type Actor struct {
 	slot      uint64
 	questions Questions
 	timer     kit.Timer
+	checks    request.Checks
 	done      bool
 }
 
@@ -21,8 +22,9 @@ type Actor struct {
 // of the connection's response queue.
 func Spec(task Task, conn kit.Address, slot uint64, log *zerolog.Logger) kit.Spec {
 	return kit.Spec{
-		New: func() kit.Actor { return &Actor{task: task, conn: conn, slot: slot} },
-		Log: log,
+		New:  func() kit.Actor { return &Actor{task: task, conn: conn, slot: slot} },
+		Log:  log,
+		Hang: kit.HangPolicy{Then: kit.Replace, Affects: kit.OneCaller, Disk: true},
 	}
 }
 
@@ -33,6 +35,12 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.onStarted(c)
 	case expired:
 		a.finish(c)
+	case request.Check:
+		a.onCheck(c)
+	case request.Barrier:
+		a.questions.replies.MustBeComplete(c, m)
+	case request.Inquiry:
+	// The actor has its request for as long as it lives.
 	case kit.Stopping, kit.Stopped, kit.Terminated, kit.ChildFailed:
 		// The actor has no children and nothing to release, and a closing connection needs no response.
 	default:
@@ -52,12 +60,22 @@ func (a *Actor) onStarted(c *kit.Context) {
 		return
 	}
 	a.timer = c.After(deadline, expired{})
+	c.Every(request.CheckInterval, request.Check{}) // The parent of another broker's request sends no Inquiry.
+}
+
+func (a *Actor) onCheck(c *kit.Context) {
+	if a.checks.Overdue(a.task.Deadline()) {
+		a.finish(c)
+		return
+	}
+	a.questions.replies.Check(c)
 }
 
 func (a *Actor) onReply(c *kit.Context, reply any) {
 	if a.done {
 		return
 	}
+	a.questions.replies.Received()
 	a.questions.open--
 	a.task.Answer(&a.questions, reply)
 	if a.questions.open == 0 {

@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/request"
 )
 
 // Task is the logic of one request. The actor calls its methods one at a time.
@@ -48,9 +49,10 @@ func Once(replyTo kit.Address) kit.Address {
 // Questions sends the queries of a task to other actors. Each query gets exactly one reply, so a counter is
 // enough to track the pending ones.
 type Questions struct {
-	self kit.Address
-	last uint64
-	open int
+	self    kit.Address
+	last    uint64
+	open    int
+	replies *request.Replies
 }
 
 // Ask sends the message that build returns to the actor to. build gets the reply address and the token that
@@ -58,7 +60,7 @@ type Questions struct {
 func (q *Questions) Ask(to kit.Address, build func(replyTo kit.Address, token uint64) any) uint64 {
 	q.last++
 	q.open++
-	to.Tell(build(Once(q.self), q.last))
+	to.Tell(build(q.replyAddress(), q.last))
 	return q.last
 }
 
@@ -66,11 +68,20 @@ func (q *Questions) Ask(to kit.Address, build func(replyTo kit.Address, token ui
 // send it to.
 func (q *Questions) Expect() kit.Address {
 	q.open++
-	return Once(q.self)
+	return q.replyAddress()
 }
 
-// Sent registers n queries that Ordered.Send sends. They have the next n tokens.
-func (q *Questions) Sent(n int) {
+func (q *Questions) replyAddress() kit.Address {
+	if q.replies == nil {
+		q.replies = new(request.Replies)
+	}
+	return Once(q.replies.Address(q.self))
+}
+
+// Sent registers n queries that Ordered.Send sends. They have the first n tokens, and replies counts their
+// replies.
+func (q *Questions) Sent(n int, replies *request.Replies) {
+	q.replies = replies
 	q.last += uint64(n)
 	q.open += n
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/actors/request"
+	"github.com/chronik-go/chronik/internal/holdings"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -25,6 +26,7 @@ type Actor struct {
 	held      int             // items of all waiting fetches
 	last      uint64          // number of the latest fetch
 	finishing bool
+	holdings  holdings.Set
 }
 
 // maxBatch limits the messages that the actor handles in one batch. All wake-ups of a batch cause only one
@@ -42,12 +44,15 @@ func Spec(env *request.Env, shared *Sessions, client request.Client, log *zerolo
 		},
 		Mailbox: kit.Batched(maxBatch),
 		Log:     log,
+		Hang:    kit.HangPolicy{Then: kit.Replace, Affects: kit.OneCaller, Disk: true},
 	}
 }
 
 // Receive implements kit.Actor.
 func (a *Actor) Receive(c *kit.Context) {
 	switch m := c.Message().(type) {
+	case kit.Started:
+		c.OnReplace(a.onReplaced)
 	case kit.Batch:
 		for _, message := range m.Messages {
 			a.on(c, message)
@@ -70,6 +75,8 @@ func (a *Actor) on(c *kit.Context, message any) {
 		a.onRemoteFetched()
 	case Reauthenticated:
 		a.client = m.Client
+	case request.Inquiry:
+		a.onInquiry(c, m)
 	case Hurry:
 		a.hurry()
 	case Finish:
@@ -143,6 +150,7 @@ func (a *Actor) missingReplica(k key) (protocol.Code, *partition.Leadership) {
 
 // wait registers the fetch with its partitions.
 func (a *Actor) wait(c *kit.Context, w *pendingFetch) {
+	w.memory = a.holdings.Hold(func() { a.sessions.shared.releaseDelayed(w.request) })
 	if a.watches.full(len(w.items)) {
 		a.watches.reset(func(r *partition.Replica, token uint64) {
 			r.Waiters.Tell(partition.Unwait{ReplyTo: c.Self(), Token: token})
@@ -199,7 +207,7 @@ func (a *Actor) onExpired(c *kit.Context, m expired) {
 	}
 	w.maxWait, w.reread = 0, true
 	if !w.extended && w.awaitsRemote() {
-		w.extended, w.timer = true, c.After(remoteFetchTimeout, m)
+		w.extended, w.checks, w.timer = true, 0, c.After(remoteFetchTimeout, m)
 		return
 	}
 	w.waitOver = true
@@ -230,12 +238,10 @@ func (a *Actor) completeReady(c *kit.Context) {
 	}
 }
 
-// endWait stops the timer of a delayed fetch and releases its reserved memory. It is idempotent, because
-// after a panic in completeReady, onStopping finds the same fetch in a.waiting again.
+// endWait stops the timer of a delayed fetch and releases its reserved memory.
 func (a *Actor) endWait(w *pendingFetch) {
 	w.timer.Stop()
-	a.sessions.shared.releaseDelayed(w.request)
-	w.request = 0
+	w.memory.Release()
 }
 
 // rearm renews the watches that fired without completing the fetch. A partition with too many waiters wakes a
@@ -264,6 +270,7 @@ func (a *Actor) maybeComplete(c *kit.Context, w *pendingFetch) bool {
 		return false
 	}
 	w.reread = false
+	defer w.release() // A turn that was fenced during the read gets no Stopping.
 	if w.readPartitions(); w.onlyRemote() && !w.waitOver {
 		awaitRemoteFetches(c, w)
 		return false
@@ -353,8 +360,8 @@ func (a *Actor) find(number uint64) *pendingFetch {
 
 // onStopping releases what would outlive the actor: reserved memory, file regions, waiters and sessions.
 func (a *Actor) onStopping(c *kit.Context) {
+	a.holdings.Close()
 	for _, w := range a.waiting {
-		a.endWait(w)
 		w.release()
 	}
 	a.waiting = nil

@@ -9,7 +9,7 @@
 //	loses     nothing: the sessions are in Sessions, where the next actor finds them
 //	mailbox   batched, so that many wake-ups cause only one read
 //	blocks    on disk, when a cold read looks up an index or checks a segment for the first time
-//	receives  Read, Hurry, Finish, Reauthenticated, partition.Woken, remoteFetched, expired
+//	receives  Read, Hurry, Finish, Reauthenticated, partition.Woken, remoteFetched, expired, request.Inquiry
 //	sends     Done to its parent, once per Read, and Waits before it; partition.Wait and Unwait to partitions
 //
 // Fetches run outside the connection's actor, so that Produce requests do not wait for a slow disk. One actor

@@ -9,6 +9,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/actors/request"
+	"github.com/chronik-go/chronik/internal/holdings"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -34,10 +35,12 @@ type pendingFetch struct {
 	woken    []int // indexes of the items to check again
 	urgent   bool  // a result must be sent immediately
 	timer    kit.Timer
-	reread   bool // all items must be read again
-	extended bool // the wait was extended for a remote fetch
-	waitOver bool // the fetch may wait no longer, even for a remote fetch
-	hurried  bool // the client has sent another request
+	checks   request.Checks    // since the timer was started
+	memory   *holdings.Holding // the reservation of request
+	reread   bool              // all items must be read again
+	extended bool              // the wait was extended for a remote fetch
+	waitOver bool              // the fetch may wait no longer, even for a remote fetch
+	hurried  bool              // the client has sent another request
 }
 
 // newPendingFetch reads the parameters of a request. most is the broker's own bound on a response, in bytes.

@@ -194,7 +194,8 @@ func (i *item) check(l limits, known *partition.Leadership, view *partitionlog.V
 	if code := checkEpoch(i.epoch, known.Epoch); code != protocol.None {
 		return code
 	}
-	if view == nil || !known.Ready && !i.servesAsFollower(l, known) || i.replica.Restoring(view) {
+	if view == nil || !known.Ready && !i.servesAsFollower(l, known) || i.replica.Restoring(view) ||
+		request.Redirects(i.env, i.replica) {
 		return protocol.NotLeaderOrFollower
 	}
 	if i.offset < view.Start() {

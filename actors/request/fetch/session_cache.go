@@ -162,6 +162,17 @@ func (s *Sessions) leave(id int32, holder *sessions) {
 	}
 }
 
+// leaveAll is leave for all sessions of a holder whose own list cannot be read.
+func (s *Sessions) leaveAll(holder *sessions) {
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	for _, found := range s.all {
+		if found.holder == holder {
+			found.holder, s.nextEvictionScan = nil, time.Time{}
+		}
+	}
+}
+
 // evictOne evicts one other session in favour of wanted, which has the given number of partitions. It returns
 // false if no session is evictable.
 func (s *Sessions) evictOne(wanted *session, partitions int, now time.Time) bool {

@@ -1,6 +1,7 @@
 package produce
 
 import (
+	"sync/atomic"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -8,6 +9,7 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/interbroker"
 	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/raftactor/group"
 )
@@ -19,18 +21,22 @@ type Actor struct {
 	timeout     time.Duration
 	timer       kit.Timer // nil if the actor failed before it started
 	verifyStart time.Time // when the coordinator was first asked
-	retryTimer  kit.Timer
+	retryTimer  kit.Timer // nil unless the next attempt waits
+	checks      request.Checks
+	verified    bool          // Verified has been sent.
 	backoff     time.Duration // the latest pause between attempts
 
-	validating *kit.BackgroundTasks // nil unless schemas are validated in the background
+	validating *kit.BackgroundTasks    // nil unless schemas are validated in the background
+	validated  atomic.Pointer[[]error] // a result for each of Gather.unvalidated, until they are handled
 }
 
 // Spec returns how to spawn the actor of a request whose appends are about to be proposed with its address
 // as ReplyTo. The gather belongs to the actor from then on.
 func Spec(slot uint64, gather *Gather, timeout time.Duration, log *zerolog.Logger) kit.Spec {
 	return kit.Spec{
-		New: func() kit.Actor { return &Actor{slot: slot, gather: gather, timeout: timeout} },
-		Log: log,
+		New:  func() kit.Actor { return &Actor{slot: slot, gather: gather, timeout: timeout} },
+		Log:  log,
+		Hang: kit.HangPolicy{Then: kit.Replace, Affects: kit.OneCaller},
 	}
 }
 
@@ -40,7 +46,7 @@ func (a *Actor) Receive(c *kit.Context) {
 	case kit.Started:
 		a.onStarted(c)
 	case validated:
-		a.onValidated(c, m)
+		a.onValidated(c)
 	case interbroker.Answered:
 		a.onAnswered(c, m)
 	case again:
@@ -49,6 +55,10 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.onProposed(c, m)
 	case expired:
 		a.onExpired(c)
+	case request.Inquiry:
+		a.onInquiry(c)
+	case request.Barrier:
+		a.onBarrier(c, m)
 	case kit.Stopping:
 		a.onStopping()
 	case kit.Stopped:
@@ -73,6 +83,7 @@ func (a *Actor) verifyNext(c *kit.Context) {
 		a.verifyStart = c.Now()
 		a.ask(c)
 	default:
+		a.verified = true
 		c.Parent().Tell(Verified{Slot: a.slot, Refused: a.gather.withdrawn()})
 		a.maybeFinish(c)
 	}
@@ -80,6 +91,7 @@ func (a *Actor) verifyNext(c *kit.Context) {
 
 // ask asks the coordinator of the transaction whether the partitions take part in it.
 func (a *Actor) ask(c *kit.Context) {
+	a.retryTimer = nil
 	t := a.gather.transaction
 	node := t.coordinator()
 	if node == partition.NoLeader {
@@ -87,12 +99,13 @@ func (a *Actor) ask(c *kit.Context) {
 		return
 	}
 	t.env.Brokers.Tell(interbroker.Ask{
-		Node: node, Request: t.verifyRequest(a.gather.expected), ReplyTo: c.Self(),
+		Node: node, Request: t.verifyRequest(a.gather.expected), ReplyTo: a.gather.replies.Address(c.Self()),
 		Timeout: min(a.timeout, interbroker.AttemptTimeout),
 	})
 }
 
 func (a *Actor) onAnswered(c *kit.Context, m interbroker.Answered) {
+	a.gather.replies.Received()
 	t := a.gather.transaction
 	codes := t.codes(a.gather.expected, m)
 	if t.shouldRetry(codes) && c.Now().Sub(a.verifyStart) < verifyRetryTimeout {
@@ -110,8 +123,10 @@ func (a *Actor) decide(c *kit.Context, codes []protocol.Code) {
 }
 
 func (a *Actor) onProposed(c *kit.Context, m group.Proposed) {
+	a.gather.replies.Received()
 	if next := a.gather.Answer(m); next != nil {
-		next.Core.Tell(group.Propose{Request: next.Request, ReplyTo: c.Self(), Token: m.Token})
+		replyTo := a.gather.replies.Address(c.Self())
+		next.Core.Tell(group.Propose{Request: next.Request, ReplyTo: replyTo, Token: m.Token})
 		return
 	}
 	a.maybeFinish(c)
@@ -120,6 +135,28 @@ func (a *Actor) onProposed(c *kit.Context, m group.Proposed) {
 func (a *Actor) onExpired(c *kit.Context) {
 	a.gather.Expire()
 	a.maybeFinish(c)
+}
+
+// onInquiry makes up for any message that the request may have lost.
+func (a *Actor) onInquiry(c *kit.Context) {
+	a.gather.replies.Check(c)
+	switch {
+	case a.checks.Overdue(a.timeout):
+		a.onExpired(c)
+	case a.verified:
+		a.verifyNext(c)
+	case a.retryTimer != nil:
+		a.retryTimer.Stop()
+		a.ask(c)
+	default:
+		a.onValidated(c)
+	}
+}
+
+func (a *Actor) onBarrier(c *kit.Context, m request.Barrier) {
+	if a.gather.replies.Lost(m) {
+		a.onExpired(c)
+	}
 }
 
 // maybeFinish sends the response and stops the actor once every partition has a result. Later messages find
@@ -147,8 +184,9 @@ func (a *Actor) onStopped() {
 }
 
 // Propose sends the appends of a request, except for those with one of the refused tokens, which are in the
-// order of the proposals. The replies go to replyTo, the actor of the request.
-func Propose(proposals []Proposal, replyTo kit.Address, refused []uint64) {
+// order of the proposals. The replies go to the write actor, which may already be running.
+func (g *Gather) Propose(proposals []Proposal, actor kit.Address, refused []uint64) {
+	replyTo := g.replies.Address(actor)
 	for i := range proposals {
 		proposal := &proposals[i]
 		if len(refused) > 0 && refused[0] == proposal.Token {

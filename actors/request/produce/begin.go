@@ -165,7 +165,7 @@ func (b *planner) find(t *kmsg.ProduceRequestTopic) (*partition.Topic, error) {
 // ready returns an error if the replica cannot accept an append: this node is not its leader, or acks is -1
 // and the ISR is smaller than min.insync.replicas.
 func (b *planner) ready(replica *partition.Replica) error {
-	if !replica.Leadership().Ready {
+	if !replica.Leadership().Ready || request.Redirects(b.env, replica) {
 		return protocol.Errorf(protocol.NotLeaderOrFollower, "")
 	}
 	want, have := replica.MinInSync(), replica.InSync()

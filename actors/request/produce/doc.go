@@ -8,9 +8,9 @@
 //	loses     the results that it had collected; the records are still written
 //	mailbox   one by one
 //	blocks    when it is stopped during schema validation, until the current record is decoded
-//	receives  group.Proposed, one per partition or two; interbroker.Answered; validated, again, expired
-//	sends     interbroker.Ask; group.Propose with group.AwaitMinISR; Verified and Done to its parent,
-//	          each once, and stops
+//	receives  group.Proposed, one per partition or two; interbroker.Answered; validated, again, expired,
+//	          request.Inquiry, request.Barrier
+//	sends     interbroker.Ask; group.Propose with group.AwaitMinISR; Verified and Done to its parent
 //
 // Begin validates a request in the actor of its connection and returns the Raft proposals. The connection
 // sends the proposals itself, in order, and directs the replies to the write actor. A request that is

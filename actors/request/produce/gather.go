@@ -24,6 +24,7 @@ type Gather struct {
 	transaction *transaction // nil if there are no transactional batches
 	unvalidated []unvalidated
 	hints       hints
+	replies     request.Replies
 }
 
 // pendingAppend tracks one proposed append and points to its entry in the response.

@@ -5,14 +5,14 @@ import (
 )
 
 // Verified tells the connection that the appends of a request may be proposed, except for the refused tokens.
-// It comes once for a request with unverified appends, unless Done comes first.
+// It comes for a request with unverified appends unless Done comes first, and again after each Inquiry.
 type Verified struct {
 	Slot    uint64
 	Refused []uint64
 }
 
-// validated has the result of schema validation for each of Gather.unvalidated.
-type validated struct{ results []error }
+// validated says that schema validation has ended.
+type validated struct{}
 
 // IsReply implements kit.Reply: the request may have timed out meanwhile.
 func (validated) IsReply() {}

@@ -62,12 +62,17 @@ func (a *Actor) validateSchemas(c *kit.Context) {
 		for len(results) < len(appends) {
 			results = append(results, panicked)
 		}
-		return validated{results}
+		a.validated.Store(&results)
+		return validated{}
 	})
 }
 
-func (a *Actor) onValidated(c *kit.Context, m validated) {
-	for i, err := range m.results {
+func (a *Actor) onValidated(c *kit.Context) {
+	results := a.validated.Swap(nil)
+	if results == nil {
+		return
+	}
+	for i, err := range *results {
 		if err != nil {
 			a.gather.withdraw(a.gather.unvalidated[i].token, err)
 		}

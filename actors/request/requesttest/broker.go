@@ -49,10 +49,14 @@ type Broker struct {
 
 // New returns a broker with no topics, whose logs lie in the memory file system, or in a temporary directory
 // if fs is vfs.OS(). It ends with the test.
-func New(t testing.TB, fs vfs.FS) *Broker {
+func New(t testing.TB, fs vfs.FS) *Broker { return NewWithSystem(t, fs, kit.SystemConfig{}) }
+
+// NewWithSystem is New with settings for the actor system, such as faults.
+func NewWithSystem(t testing.TB, fs vfs.FS, config kit.SystemConfig) *Broker {
 	clock := kit.NewSetClock(kit.RealClock{})
+	config.Name, config.Clock = "test", clock
 	b := &Broker{
-		System: kit.NewSystem(kit.SystemConfig{Name: "test", Clock: clock}), Clock: clock,
+		System: kit.NewSystem(config), Clock: clock,
 		Cores: map[string]*Core{}, WaitCounters: map[string]*WaitCounter{}, t: t,
 	}
 	b.options = partition.Options{FS: fs, LogDir: t.TempDir(), Log: zerolog.Nop()}

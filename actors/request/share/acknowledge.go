@@ -5,7 +5,6 @@ import (
 
 	"github.com/chronik-go/chronik/actors/coordinator/shares/sharepartition"
 	"github.com/chronik-go/chronik/actors/coordinator/shares/window"
-	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -55,7 +54,7 @@ func partitionCount(r *kmsg.ShareFetchRequest) int {
 
 // acknowledge validates the client's acknowledgements and forwards them to the share-partitions. Each
 // partition gets its own result.
-func (a *Actor) acknowledge(c *kit.Context, all []batches, renews bool) {
+func (a *Actor) acknowledge(all []batches, renews bool) {
 	w := a.pending
 	for _, one := range all {
 		w.acks = true
@@ -63,7 +62,7 @@ func (a *Actor) acknowledge(c *kit.Context, all []batches, renews bool) {
 		index := len(w.results)
 		w.results = append(w.results, &result{Key: key})
 		outcomes, valid := outcomesOf(one.all, renews)
-		code := a.authorizeTopic(one.topic)
+		code := a.admit(key)
 		if code == protocol.None && !valid {
 			code = protocol.InvalidRequest
 		}
@@ -77,7 +76,7 @@ func (a *Actor) acknowledge(c *kit.Context, all []batches, renews bool) {
 			to = &sessionPartition{Key: key}
 		}
 		a.tell(to, sharepartition.Acknowledge{
-			Key: key, Session: w.session.number, All: outcomes, ReplyTo: c.Self(),
+			Key: key, Session: w.session.number, All: outcomes, ReplyTo: a.replyTo,
 			Token: w.number<<indexBits | uint64(index),
 		})
 	}

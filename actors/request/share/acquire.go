@@ -10,7 +10,9 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/actors/request/fetch"
+	"github.com/chronik-go/chronik/internal/holdings"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/storage/partitionlog"
 )
@@ -31,6 +33,7 @@ type pendingRequest struct {
 	session    *session
 	final      bool // it ends the session
 	results    []*result
+	checks     request.Checks
 
 	// The following fields are used by a ShareFetch that asks for records.
 	fetches   bool
@@ -56,6 +59,7 @@ type result struct {
 	leader             *partition.Leadership // the leader hint (KIP-951), or nil
 	region             partitionlog.Region
 	ranges             []window.Range
+	holding            *holdings.Holding // of region
 }
 
 // setLimits takes the record and byte limits from a ShareFetch. most is the broker's own limit in bytes.
@@ -97,7 +101,7 @@ func (a *Actor) advance(c *kit.Context) {
 	if w.acquiring != nil {
 		return
 	}
-	if w.fetches && w.limits.MaxRecords > 0 && w.limits.MaxBytes > 0 && a.acquireNext(c) {
+	if w.fetches && w.limits.MaxRecords > 0 && w.limits.MaxBytes > 0 && a.acquireNext() {
 		return
 	}
 	if w.open > 0 {
@@ -120,18 +124,18 @@ func (a *Actor) advance(c *kit.Context) {
 }
 
 // acquireNext sends Acquire to the next partition that may have records, and reports whether there was one.
-func (a *Actor) acquireNext(c *kit.Context) bool {
+func (a *Actor) acquireNext() bool {
 	w, s := a.pending, a.pending.session
 	for len(w.ready) > 0 {
 		one := w.ready[0]
 		w.ready = w.ready[1:]
-		if one.ready && a.acquire(c, one) {
+		if one.ready && a.acquire(one) {
 			return true
 		}
 	}
 	for ; w.passed < len(s.parts); w.passed++ {
 		one := s.parts[(s.turn+w.passed)%len(s.parts)]
-		if !one.drained && a.acquire(c, one) {
+		if !one.drained && a.acquire(one) {
 			w.passed++
 			return true
 		}
@@ -141,7 +145,7 @@ func (a *Actor) acquireNext(c *kit.Context) bool {
 		for _, one := range s.parts {
 			one.drained = one.drained && one.bytes == 0
 		}
-		return a.acquireNext(c)
+		return a.acquireNext()
 	}
 	return false
 }
@@ -158,20 +162,20 @@ func (a *Actor) minBytesAvailable() bool {
 // acquire sends Acquire to one partition and returns true, or notes why the client gets no records from it. A
 // response can hold only one result for each partition: a second would replace records that are acquired
 // already, or add an error for which the client drops them.
-func (a *Actor) acquire(c *kit.Context, one *sessionPartition) bool {
+func (a *Actor) acquire(one *sessionPartition) bool {
 	w := a.pending
 	if one.answered == w.number {
 		a.pass(one)
 		return false
 	}
-	if code := a.authorizeTopic(one.Topic); code != protocol.None {
+	if code := a.admit(one.Key); code != protocol.None {
 		a.pass(one)
 		a.fail(one, code)
 		return false
 	}
 	one.ready, one.bytes = false, 0
 	message := w.limits
-	message.Key, message.ReplyTo, message.Token = one.Key, c.Self(), one.token
+	message.Key, message.ReplyTo, message.Token = one.Key, a.replyTo, one.token
 	w.acquiring = one
 	a.tell(one, message)
 	return true
@@ -197,6 +201,7 @@ func (a *Actor) fail(one *sessionPartition, code protocol.Code) {
 
 // onAcquired handles the reply of a share-partition to Acquire.
 func (a *Actor) onAcquired(c *kit.Context, m sharepartition.Acquired) {
+	a.replies.Received()
 	one := a.parts[m.Token]
 	if a.pending == nil || one == nil || a.pending.acquiring != one {
 		m.Records.Release()
@@ -207,7 +212,7 @@ func (a *Actor) onAcquired(c *kit.Context, m sharepartition.Acquired) {
 	one.at = m.From
 	switch {
 	case m.Err != nil && !one.retried:
-		one.retried = a.acquire(c, one)
+		one.retried = a.acquire(one)
 		a.advance(c) // The topic may be gone too, and then no reply will come.
 		return
 	case m.Err != nil:
@@ -219,6 +224,7 @@ func (a *Actor) onAcquired(c *kit.Context, m sharepartition.Acquired) {
 		a.fail(one, a.refineNotLeader(one.Key, m.Code))
 	case there:
 		w.take(one, region, &m)
+		w.resultOf(one.Key).holding = a.holdings.Hold(region.Release)
 	default:
 		one.drained, one.bytes = true, m.Bytes
 	}
@@ -246,6 +252,7 @@ func (w *pendingRequest) take(one *sessionPartition, region partitionlog.Region,
 // onReady handles the notice that a share-partition has records again. If no request is waiting for them, the
 // actor sends Pass, so that the share-partition notifies the next share consumer.
 func (a *Actor) onReady(c *kit.Context, m sharepartition.Ready) {
+	a.replies.Received()
 	one := a.parts[m.Token]
 	if one == nil {
 		return // its Leave is on the way
@@ -269,6 +276,7 @@ func (a *Actor) pass(one *sessionPartition) {
 // onAcknowledged notes that an acknowledgement is durable, or was refused. The token contains the index of
 // the partition's result.
 func (a *Actor) onAcknowledged(c *kit.Context, m sharepartition.Acknowledged) {
+	a.replies.Received()
 	w := a.pending
 	number, index := m.Token>>indexBits, int(m.Token&(1<<indexBits-1))
 	if w == nil || w.number != number || index >= len(w.results) {
@@ -313,13 +321,18 @@ func (a *Actor) authorizeGroup(group string) protocol.Code {
 	return a.env.Refusal(a.client, acl.Read, acl.Group(group))
 }
 
-// authorizeTopic returns the code if the client may not read a topic.
-func (a *Actor) authorizeTopic(id [16]byte) protocol.Code {
-	topic := a.env.Image().TopicByID(id)
+// admit returns the code if the client may not read a partition, or has to read it elsewhere.
+func (a *Actor) admit(key sharepartition.Key) protocol.Code {
+	topic := a.env.Image().TopicByID(key.Topic)
 	if topic == nil {
 		return protocol.UnknownTopicID
 	}
-	return a.env.Refusal(a.client, acl.Read, acl.Topic(topic.Name))
+	code := a.env.Refusal(a.client, acl.Read, acl.Topic(topic.Name))
+	if code == protocol.None && request.IsStalled(a.env) &&
+		request.Redirects(a.env, a.env.Replicas.LookupID(key.Topic, key.Partition)) {
+		return protocol.NotLeaderOrFollower
+	}
+	return code
 }
 
 // finish sends the response, and closes the session if the request had the final epoch.

@@ -1,6 +1,7 @@
 package share
 
 import (
+	"slices"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -12,6 +13,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/actors/request/fetch"
+	"github.com/chronik-go/chronik/internal/holdings"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -26,6 +28,9 @@ type Actor struct {
 	pending   *pendingRequest              // the request in progress, or nil
 	queue     []Request                    // later requests; the connection limits their number
 	finishing bool
+	replies   request.Replies
+	replyTo   kit.Address  // counts the replies of share-partitions
+	holdings  holdings.Set // is released only if the actor is replaced
 }
 
 // Spec returns how to spawn the actor of a client's connection.
@@ -34,13 +39,20 @@ func Spec(env *request.Env, shared *Sessions, client request.Client, log *zerolo
 		New: func() kit.Actor {
 			return &Actor{env: env, shared: shared, client: client, parts: map[uint64]*sessionPartition{}}
 		},
-		Log: log,
+		Log:  log,
+		Hang: kit.HangPolicy{Then: kit.Replace, Affects: kit.OneCaller},
 	}
 }
 
 // Receive implements kit.Actor.
 func (a *Actor) Receive(c *kit.Context) {
 	switch m := c.Message().(type) {
+	case kit.Started:
+		a.onStarted(c)
+	case request.Inquiry:
+		a.onInquiry(c, m)
+	case request.Barrier:
+		a.replies.MustBeComplete(c, m)
 	case Request:
 		a.onRequest(c, m)
 	case sharepartition.Acquired:
@@ -63,7 +75,25 @@ func (a *Actor) Receive(c *kit.Context) {
 	}
 }
 
+func (a *Actor) onStarted(c *kit.Context) {
+	a.replyTo = a.replies.Address(c.Self())
+	c.OnReplace(a.holdings.Close)
+}
+
+// onInquiry looks for a lost request, reply or timer.
+func (a *Actor) onInquiry(c *kit.Context, m request.Inquiry) {
+	a.replies.Check(c)
+	switch w := a.pending; {
+	case slices.ContainsFunc(a.queue, func(queued Request) bool { return queued.Slot == m.Slot }):
+	case w == nil || w.slot != m.Slot:
+		m.Refuse(nil)
+	case w.checks.Overdue(w.maxWait):
+		a.hurry(c)
+	}
+}
+
 func (a *Actor) onRequest(c *kit.Context, m Request) {
+	a.replies.Check(c) // Short polls get no Inquiry, and would never ask a partition whose Ready was lost.
 	if a.pending != nil {
 		a.queue = append(a.queue, m)
 		a.hurry(c)
@@ -78,9 +108,9 @@ func (a *Actor) begin(c *kit.Context, m Request) {
 	a.pending = &pendingRequest{number: a.last, slot: m.Slot, header: m.Request.Header}
 	switch r := m.Request.Body.(type) {
 	case *kmsg.ShareFetchRequest:
-		a.pending.code = a.beginFetch(c, r, m.Empty)
+		a.pending.code = a.beginFetch(r, m.Empty)
 	case *kmsg.ShareAcknowledgeRequest:
-		a.pending.code = a.beginAcknowledge(c, r)
+		a.pending.code = a.beginAcknowledge(r)
 	}
 	a.advance(c)
 }
@@ -102,7 +132,7 @@ func (a *Actor) onExpired(c *kit.Context, m expired) {
 
 // beginFetch validates a ShareFetch, forwards its acknowledgements and sets its limits. It returns the
 // top-level error code.
-func (a *Actor) beginFetch(c *kit.Context, r *kmsg.ShareFetchRequest, empty bool) protocol.Code {
+func (a *Actor) beginFetch(r *kmsg.ShareFetchRequest, empty bool) protocol.Code {
 	group, member, code := a.check(r.GroupID, r.MemberID)
 	w := a.pending
 	switch {
@@ -123,7 +153,7 @@ func (a *Actor) beginFetch(c *kit.Context, r *kmsg.ShareFetchRequest, empty bool
 		return code
 	}
 	w.session.update(r, a.assignToken)
-	a.acknowledge(c, batches, r.IsRenewAck)
+	a.acknowledge(batches, r.IsRenewAck)
 	if w.final = r.ShareSessionEpoch == finalEpoch; !w.final && !r.IsRenewAck && !empty {
 		w.setLimits(r, int(a.env.Settings.FetchMaxBytes))
 	}
@@ -132,7 +162,7 @@ func (a *Actor) beginFetch(c *kit.Context, r *kmsg.ShareFetchRequest, empty bool
 
 // beginAcknowledge validates a ShareAcknowledge and forwards its acknowledgements. It returns the top-level
 // error code.
-func (a *Actor) beginAcknowledge(c *kit.Context, r *kmsg.ShareAcknowledgeRequest) protocol.Code {
+func (a *Actor) beginAcknowledge(r *kmsg.ShareAcknowledgeRequest) protocol.Code {
 	group, member, code := a.check(r.GroupID, r.MemberID)
 	if code != protocol.None {
 		return code
@@ -142,7 +172,7 @@ func (a *Actor) beginAcknowledge(c *kit.Context, r *kmsg.ShareAcknowledgeRequest
 		return code
 	}
 	w.final = r.ShareSessionEpoch == finalEpoch
-	a.acknowledge(c, batchesOfAcknowledge(r), r.IsRenewAck)
+	a.acknowledge(batchesOfAcknowledge(r), r.IsRenewAck)
 	return protocol.None
 }
 
@@ -164,6 +194,8 @@ const maxMemberIDLength = 36
 func (a *Actor) assignToken(one *sessionPartition) uint64 {
 	a.last++
 	a.parts[a.last] = one
+	leave := sharepartition.Leave{Key: one.Key, Session: one.session.number}
+	one.holding = a.holdings.Hold(func() { a.env.Shares.Tell(leave) })
 	return a.last
 }
 

@@ -6,12 +6,12 @@
 //	parent    conn-<n>
 //	children  none
 //	owns      the share sessions of the connection, and the request in progress
-//	on panic  stopped; the connection responds with UNKNOWN_SERVER_ERROR, and clients open new sessions
+//	on panic  stopped; the connection responds with SHARE_SESSION_NOT_FOUND, and clients open new sessions
 //	loses     the sessions: the records that their share consumers have acquired are released
 //	mailbox   one by one
 //	blocks    never
 //	receives  Request, sharepartition.Acquired, sharepartition.Ready, sharepartition.Acknowledged, expired,
-//	          fetch.Hurry, fetch.Finish, fetch.Reauthenticated
+//	          fetch.Hurry, fetch.Finish, fetch.Reauthenticated, request.Inquiry, request.Barrier
 //	sends     fetch.Done or request.Done to its parent, once per Request, and fetch.Waits before it;
 //	          sharepartition.Acquire, Acknowledge, Pass and Leave to share-partitions
 //

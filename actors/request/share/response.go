@@ -21,12 +21,16 @@ func (a *Actor) respond(c *kit.Context, w *pendingRequest) {
 		c.Parent().Tell(request.Done{Slot: w.slot, Body: w.acknowledgeResponse(endpoints)})
 		return
 	}
+	conn := c.Parent()
 	for _, one := range w.results {
+		if one.holding != nil && !one.holding.Take() {
+			return // The actor has been replaced, and the region released.
+		}
 		if replica := a.env.Replicas.LookupID(one.Topic, one.Partition); replica != nil && one.region.Length > 0 {
 			replica.Sent(one.region, one.ranges[0].First)
 		}
 	}
-	c.Parent().Tell(fetch.NewDone(w.slot, w.frame(endpoints)))
+	conn.Tell(fetch.NewDone(w.slot, w.frame(endpoints)))
 }
 
 // endpoints returns where to find the leaders that the response names.
@@ -72,15 +76,16 @@ func (a *result) leaderHint() (node, epoch int32) {
 	return a.leader.Node, int32(a.leader.Epoch)
 }
 
-// Failure returns the response to a request whose actor has failed.
+// Failure returns the response to a request whose actor has failed. The session has ended with the actor, and
+// the code makes clients open a new one.
 func Failure(r *protocol.Request) kmsg.Response {
 	if _, acknowledges := r.Body.(*kmsg.ShareAcknowledgeRequest); acknowledges {
 		response := kmsg.NewPtrShareAcknowledgeResponse()
-		response.ErrorCode = int16(protocol.UnknownServerError)
+		response.ErrorCode = int16(protocol.ShareSessionNotFound)
 		return response
 	}
 	response := kmsg.NewPtrShareFetchResponse()
-	response.ErrorCode = int16(protocol.UnknownServerError)
+	response.ErrorCode = int16(protocol.ShareSessionNotFound)
 	return response
 }
 

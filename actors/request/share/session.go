@@ -9,6 +9,7 @@ import (
 	"github.com/chronik-go/chronik/actors/coordinator/shares/sharepartition"
 	"github.com/chronik-go/chronik/actors/coordinator/shares/window"
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/internal/holdings"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -45,6 +46,7 @@ const maxPartitions = 100_000
 // session is the share session of one member of a share group on this connection.
 type session struct {
 	group, member string
+	holding       *holdings.Holding // its count in Sessions
 	number        window.SessionID
 	epoch         int32                                    // expected next
 	parts         []*sessionPartition                      // the partitions that the session fetches
@@ -56,14 +58,15 @@ type session struct {
 type sessionPartition struct {
 	sharepartition.Key
 	session  *session
-	token    uint64      // identifies the partition in replies
-	wanted   bool        // the session fetches it
-	at       kit.Address // the actor of the share-partition; zero: the manager knows it
-	drained  bool        // it had no records and will send Ready
-	ready    bool        // it has sent Ready and awaits Acquire or Pass
-	answered uint64      // number of the last request whose response has its records or its error
-	retried  bool        // its actor was gone, and the manager has been asked
-	bytes    int         // available bytes, if they were below MinBytes
+	holding  *holdings.Holding // the Leave that the share-partition is owed
+	token    uint64            // identifies the partition in replies
+	wanted   bool              // the session fetches it
+	at       kit.Address       // the actor of the share-partition; zero: the manager knows it
+	drained  bool              // it had no records and will send Ready
+	ready    bool              // it has sent Ready and awaits Acquire or Pass
+	answered uint64            // number of the last request whose response has its records or its error
+	retried  bool              // its actor was gone, and the manager has been asked
+	bytes    int               // available bytes, if they were below MinBytes
 }
 
 // update adds and forgets partitions. New partitions get their tokens from assignToken. Records that the
@@ -137,6 +140,7 @@ func (a *Actor) resolveSession(group, member string, epoch int32, fetches bool) 
 		}
 		made := &session{
 			group: group, member: member, number: number, epoch: 1, byKey: map[sharepartition.Key]*sessionPartition{},
+			holding: a.holdings.Hold(a.shared.end),
 		}
 		a.sessions = append(a.sessions, made)
 		return made, protocol.None
@@ -156,7 +160,7 @@ func (a *Actor) closeSession(s *session) {
 	for i, one := range a.sessions {
 		if one == s {
 			a.sessions = append(a.sessions[:i], a.sessions[i+1:]...)
-			a.shared.end()
+			s.holding.Release()
 			break
 		}
 	}
@@ -164,6 +168,7 @@ func (a *Actor) closeSession(s *session) {
 		if one.session == s {
 			delete(a.parts, one.token)
 			a.tell(one, sharepartition.Leave{Key: one.Key, Session: s.number})
+			one.holding.Take()
 		}
 	}
 }

@@ -30,12 +30,16 @@ type Actor struct {
 	instances     *instances
 	sums          *sums
 	outbox        *outbox
-	sweeping      bool // a sweep message is scheduled
+	sweepAt       time.Time // when the next sweep is due; zero if none is scheduled
 }
 
 // Spec returns how to spawn the actor.
 func Spec(options Options) kit.Spec {
-	return kit.Spec{New: func() kit.Actor { return &Actor{options: options} }, Log: &options.Log}
+	return kit.Spec{
+		New:  func() kit.Actor { return &Actor{options: options} },
+		Log:  &options.Log,
+		Hang: kit.HangPolicy{Then: kit.Replace}, // It keeps no request beyond a turn.
+	}
 }
 
 // Receive implements kit.Actor.
@@ -43,6 +47,7 @@ func (a *Actor) Receive(c *kit.Context) {
 	switch m := c.Message().(type) {
 	case kit.Started:
 		a.instances, a.sums, a.outbox = newInstances(), newSums(a.options.Metrics, c.Now()), newOutbox(&a.options)
+		c.OnReplace(a.outbox.closeConnections)
 	case Subscribe:
 		a.onSubscribe(c, m)
 	case Push:
@@ -52,7 +57,7 @@ func (a *Actor) Receive(c *kit.Context) {
 	case flush:
 		a.outbox.onFlush(c)
 	case delivered:
-		a.outbox.onDelivered(c, m)
+		a.outbox.onDelivered(c)
 	case kit.Stopping:
 		a.onStopping()
 	}
@@ -89,7 +94,8 @@ func (a *Actor) take(c *kit.Context, m *Push) protocol.Code {
 		c.Log().Debug().Err(err).Str("client", m.Client.ID).Msg("cannot read the metrics of a client")
 		return protocol.InvalidRecord
 	}
-	a.sums.add(&m.Client, report, c.Now())
+	now := c.Now()
+	c.Guard(func() { a.sums.add(&m.Client, report, now) })
 	a.outbox.add(c, m.Instance, &m.Client, report)
 	return protocol.None
 }
@@ -105,14 +111,14 @@ func (a *Actor) find(c *kit.Context, id InstanceID, client *Client) *instance {
 func (a *Actor) scheduleExpiry(c *kit.Context) {
 	known := len(a.instances.byID)
 	a.options.Metrics.instances.Set(float64(known))
-	if !a.sweeping && known > 0 {
-		a.sweeping = true
+	if now := c.Now(); known > 0 && now.Sub(a.sweepAt) > sweepEvery { // None is scheduled, or it was lost.
+		a.sweepAt = now.Add(sweepEvery)
 		c.After(sweepEvery, sweep{})
 	}
 }
 
 func (a *Actor) onSweep(c *kit.Context) {
-	a.sweeping = false
+	a.sweepAt = time.Time{}
 	a.instances.sweep(c.Now())
 	a.scheduleExpiry(c)
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	common "go.opentelemetry.io/proto/otlp/common/v1"
@@ -38,9 +39,11 @@ type outbox struct {
 	bytes   int
 	writing int // number of reports in the in-flight write
 	cancel  context.CancelFunc
-	paused  bool      // backing off until a flush message arrives
-	last    delivered // the result of the last write
-	warned  time.Time // when a partial success was last logged
+	pause   kit.Timer                 // nil unless it is backing off
+	retryAt time.Time                 // the end of the pause
+	result  atomic.Pointer[delivered] // of the in-flight write, until it is handled
+	last    delivered                 // the result of the last write
+	warned  time.Time                 // when a partial success was last logged
 	retries kit.Restarts
 }
 
@@ -81,6 +84,11 @@ func (o *outbox) add(c *kit.Context, id InstanceID, client *Client, report *otlp
 		o.waiting = slices.Delete(o.waiting, o.writing, o.writing+1)
 		o.metrics.lost.Inc()
 	}
+	// The next report makes up for a lost message.
+	if o.onDelivered(c); o.pause != nil && c.Now().Sub(o.retryAt) > minBackoff {
+		o.pause.Stop()
+		o.pause = nil
+	}
 	o.write(c)
 }
 
@@ -117,7 +125,7 @@ func (o *outbox) identify(about *resource.Resource, id InstanceID, client *Clien
 
 // write begins to write what waits, unless a write is under way or has just failed.
 func (o *outbox) write(c *kit.Context) {
-	if o.writing > 0 || o.paused || len(o.waiting) == 0 {
+	if o.writing > 0 || o.pause != nil || len(o.waiting) == 0 {
 		return
 	}
 	var body []byte // Concatenating protobuf messages concatenates their repeated fields.
@@ -130,19 +138,28 @@ func (o *outbox) write(c *kit.Context) {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), writeTimeout)
 	o.cancel = cancel
-	go o.collector.write(ctx, c.Self(), body)
+	self := c.Self()
+	replyTo := kit.AddressFor(self.ID(), func(result any) {
+		o.result.Store(new(result.(delivered)))
+		self.Tell(result)
+	})
+	go o.collector.write(ctx, replyTo, body)
 }
 
 // onFlush writes again after a pause.
 func (o *outbox) onFlush(c *kit.Context) {
-	o.paused = false
+	o.pause = nil
 	o.write(c)
 }
 
 // onDelivered goes on with the next reports, or pauses after a failure.
-func (o *outbox) onDelivered(c *kit.Context, m delivered) {
+func (o *outbox) onDelivered(c *kit.Context) {
+	m := o.result.Swap(nil)
+	if m == nil {
+		return
+	}
 	o.cancel()
-	o.logChange(c, m)
+	o.logChange(c, *m)
 	switch {
 	case m.err == nil:
 		o.retries.Healthy()
@@ -159,8 +176,8 @@ func (o *outbox) onDelivered(c *kit.Context, m delivered) {
 		return
 	}
 	backoff, _ := o.retries.Failed(c.Now()) // without a limit there is always a next time
-	o.paused = true
-	c.After(cmp.Or(retryDelay(m.retryAfter, c.Now()), backoff), flush{})
+	delay := cmp.Or(retryDelay(m.retryAfter, c.Now()), backoff)
+	o.pause, o.retryAt = c.After(delay, flush{}), c.Now().Add(delay)
 }
 
 // logChange logs the result of a write if it is of another kind than the last one. Partial successes may
@@ -197,6 +214,11 @@ func (o *outbox) close() {
 	if o.cancel != nil {
 		o.cancel()
 	}
+	o.closeConnections()
+}
+
+// closeConnections may run on any goroutine.
+func (o *outbox) closeConnections() {
 	if o.collector != nil {
 		o.collector.client.CloseIdleConnections()
 	}

@@ -24,6 +24,8 @@ var ErrTooManyChanges = &protocol.Error{
 	Message: "Unable to perform excessively large batch operation.",
 }
 
+var errStalled = &protocol.Error{Code: protocol.NotController, Message: "This broker is stalled."}
+
 // Change is one item of a request that changes metadata. Items are independent: one may fail while others
 // succeed.
 type Change struct {
@@ -59,6 +61,10 @@ func (c *ChangeTask) Start(q *call.Questions) {
 	for i := range c.Items {
 		item := &c.Items[i]
 		if item.Done {
+			continue
+		}
+		if request.IsStalled(c.Env) {
+			item.Err, item.Done = errStalled, true
 			continue
 		}
 		token := q.Ask(c.Env.Metadata, func(replyTo kit.Address, token uint64) any {

@@ -9,6 +9,7 @@ import (
 	"github.com/chronik-go/chronik/actors/coordinator/groups/classic"
 	"github.com/chronik-go/chronik/actors/coordinator/groups/groupactor"
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/actors/request/call"
@@ -50,6 +51,7 @@ type CoordinatorTask struct {
 	Tell    func(one *CoordinatorCall, replyTo kit.Address, token uint64)
 	Respond func(items []CoordinatorCall) kmsg.Response
 	Timeout time.Duration
+	replies request.Replies
 }
 
 var _ call.Ordered = (*CoordinatorTask)(nil)
@@ -60,6 +62,10 @@ func NewGroupsTask(env *request.Env, client request.Client) *CoordinatorTask {
 	return &CoordinatorTask{
 		Timeout: env.Settings.RequestTimeout,
 		Tell: func(one *CoordinatorCall, replyTo kit.Address, token uint64) {
+			if request.RedirectsKey(env, image.OffsetsTopic, one.Key) {
+				replyTo.Tell(coordinatorkit.Answered{Token: token, Code: protocol.NotCoordinator})
+				return
+			}
 			who := classic.Client{ID: client.ID, Host: host}
 			if _, is := one.Body.(*kmsg.ConsumerGroupHeartbeatRequest); is {
 				who.Access = TopicAccess{Env: env, Client: client}
@@ -105,16 +111,16 @@ func (a *CoordinatorTask) Start(q *call.Questions) {
 			a.asked = append(a.asked, i)
 		}
 	}
-	q.Sent(len(a.asked))
+	q.Sent(len(a.asked), &a.replies)
 }
 
 // Send implements call.Ordered. The calls get consecutive tokens, starting at 1.
 func (a *CoordinatorTask) Send(replyTo kit.Address) {
-	token := uint64(0)
+	token, counted := uint64(0), a.replies.Address(replyTo)
 	for i := range a.Items {
 		if one := &a.Items[i]; one.Body != nil {
 			token++
-			a.Tell(one, call.Once(replyTo), token)
+			a.Tell(one, call.Once(counted), token)
 		}
 	}
 }

@@ -39,6 +39,10 @@ func (p *ProposalTask) Start(q *call.Questions) {
 		if item.Replica == nil {
 			continue
 		}
+		if request.Redirects(p.Env, item.Replica) {
+			item.Code = protocol.NotLeaderOrFollower
+			continue
+		}
 		item.Code = protocol.RequestTimedOut
 		token := q.Ask(item.Replica.Core, func(replyTo kit.Address, token uint64) any {
 			return group.Propose{Request: item.Request, ReplyTo: replyTo, Token: token}

@@ -101,7 +101,7 @@ func (t *transactionalCommit) Start(q *call.Questions) {
 		return
 	}
 	replica := t.partition()
-	if replica == nil || !replica.Leadership().Ready {
+	if replica == nil || !replica.Leadership().Ready || request.Redirects(t.Env, replica) {
 		t.code = protocol.NotCoordinator
 		return
 	}

@@ -3,8 +3,10 @@ package txn
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/actors/coordinator/coordinatorkit"
 	"github.com/chronik-go/chronik/actors/coordinator/transactions/coordinator"
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/actors/request/api/internal/common"
@@ -17,6 +19,10 @@ func newTransactionsTask(env *request.Env) *common.CoordinatorTask {
 	return &common.CoordinatorTask{
 		Timeout: env.Settings.RequestTimeout,
 		Tell: func(one *common.CoordinatorCall, replyTo kit.Address, token uint64) {
+			if request.RedirectsKey(env, image.TransactionsTopic, one.Key) {
+				replyTo.Tell(coordinatorkit.Answered{Token: token, Code: protocol.NotCoordinator})
+				return
+			}
 			env.Transactions.Tell(coordinator.Ask{ID: one.Key, Body: one.Body, ReplyTo: replyTo, Token: token})
 		},
 	}
