@@ -217,6 +217,7 @@ func (a *Actor) onStorageOpened(c *kit.Context, m storage.Opened) {
 	if onMonitor := a.node.options.onMonitor; onMonitor != nil {
 		onMonitor(a.node.health)
 	}
+	a.node.report.Start(a.node.system.ProgressClock(), a.node.child(nameMetadata))
 	a.start(c, afterStorage)
 }
 

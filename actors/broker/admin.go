@@ -37,6 +37,7 @@ func (r *resources) adminSpec() kit.Spec {
 		CanStop:  r.report.CanStop,
 		Status:   r.report.Status,
 		Cluster:  r.report.Cluster,
+		Strays:   r.strays,
 		Clients:  r.report.Clients,
 		Config:   r.report.Config,
 		Kill:     r.report.Kill,

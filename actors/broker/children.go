@@ -144,6 +144,7 @@ func (a *Actor) services() map[link.Service]kit.Address {
 	services := map[link.Service]kit.Address{
 		link.ServiceSettings: policyactor.Service(a.node.policy, a.node.current),
 		link.ServiceHealth:   a.node.health.Service(),
+		link.ServiceFindings: a.node.report.Service(),
 	}
 	for _, child := range a.children {
 		if child.service != 0 {
@@ -152,6 +153,7 @@ func (a *Actor) services() map[link.Service]kit.Address {
 	}
 	// Writes are not relayed: a transaction marker that a third node has delayed could end the next transaction.
 	services[link.ServiceRelay] = link.Relay(a.node.links(), map[link.Service]kit.Address{
+		link.ServiceFindings:   services[link.ServiceFindings],
 		link.ServiceLeaders:    services[link.ServiceLeaders],
 		link.ServiceReconciler: services[link.ServiceReconciler],
 		link.ServiceExporter:   services[link.ServiceExporter],

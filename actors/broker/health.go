@@ -33,6 +33,7 @@ func (r *resources) sampleHealth() health.Sample {
 }
 
 func (r *resources) onHealthChanged(m health.Changed) {
+	r.report.ShareSoon()
 	r.child(nameRaft).Tell(m)
 	if r.peers != nil {
 		r.child(namePartitions).Tell(m)

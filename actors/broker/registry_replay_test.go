@@ -53,6 +53,8 @@ func TestRegistryNoticesThatTheOnlyReplicaHasLostItsDisk(t *testing.T) {
 		time.Sleep(time.Minute)
 		peer := leader.options.Config.Peers[leader.options.Config.NodeID-1]
 		c.changeCluster(other, "remove-node", admin.RemoveNode{ID: peer.ID, Force: true})
+		status := other.status(c.ctx)
+		c.changeCluster(other, "acknowledge", admin.Acknowledge{Through: status.LastLoss()})
 		c.changeCluster(other, "add-node", admin.AddNode{ID: peer.ID, Kafka: peer.Kafka, Raft: peer.Raft})
 		leader.start()
 		time.Sleep(time.Minute)

@@ -71,6 +71,7 @@ type resources struct {
 	health    *health.Monitor
 	fail      func(error) // tells the owner of the node that it has to stop; any goroutine may call it
 	handles   *partition.Options
+	strays    func() int
 	remote    *remote // nil: the node has no bucket
 	groups    *groupactor.Metrics
 	telemetry telemetry.Options
@@ -137,7 +138,7 @@ func (r *resources) prepare(c *kit.Context) (err error) {
 		Handles: partitionlog.NewHandleCache(openFiles, min(maxIndexBytes, r.memory.cache)),
 		Raft:    r.child(nameRaft), Scarce: r.storage.Space.Scarce, Log: r.options.Log,
 		Deleted:      func(id [16]byte) bool { return r.current.Deleted(id) },
-		RefusesBatch: r.storage.Space.RefusesBatch,
+		RefusesBatch: r.storage.Space.RefusesBatch, ReportLoss: r.report.ReportLostReplica,
 	}
 	// Copy these fields, because the accept loops call the function below even during shutdown.
 	free, open := r.sockets, r.security.sockets.Open
@@ -219,11 +220,14 @@ func (r *resources) countStrays(dir string) {
 		}
 		return strays
 	}
-	r.report.Strays = count
+	if r.options.Transport != nil {
+		return // In a simulation, no other goroutine may use the disk.
+	}
+	r.strays = report.FromDisk(count)
 	r.options.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "chronik_stray_partitions",
 		Help: "Renamed directories of unknown partitions, whose names end in -stray.",
-	}, func() float64 { return float64(count()) }))
+	}, func() float64 { return float64(r.strays()) }))
 }
 
 // restartGrace is how long clients are still given the address of a broker that has stopped. In Kafka that
@@ -310,6 +314,7 @@ func (r *resources) export(c *kit.Context) {
 // release closes what would outlive the node. It is idempotent.
 func (r *resources) release() {
 	r.health.Stop()
+	r.report.Stop()
 	if r.unexport != nil {
 		r.unexport()
 		r.unexport = nil

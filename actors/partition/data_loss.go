@@ -40,6 +40,9 @@ func isDataLoss(err error) bool {
 // dataLossError wraps err so that it stops the node, or only this replica if the marker file exists.
 func (o *Options) dataLossError(r *Replica, err error) error {
 	if _, missing := o.FS.Stat(r.Dir + suffixLost); missing == nil {
+		if o.ReportLoss != nil {
+			o.ReportLoss(r.Name())
+		}
 		return &applier.DataLossError{Err: err, Accepted: true}
 	}
 	return &applier.DataLossError{Err: fmt.Errorf("%w (to serve the other partitions without %s make an empty "+

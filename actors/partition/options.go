@@ -19,6 +19,8 @@ type Options struct {
 	Scarce  func() bool               // reports whether the disk is nearly full; may be nil
 	// RefusesBatch reports whether a follower has no disk space for a batch of that size. It may be nil.
 	RefusesBatch func(bytes int) bool
+	// ReportLoss is told that an operator has given up the data of a replica. It may be nil.
+	ReportLoss func(replica string)
 	// Deleted reports whether a topic that the image lacks is known to have been deleted. The directories
 	// of other unknown topics are renamed instead of removed. If Deleted is nil, all of them are.
 	Deleted func(topicID [16]byte) bool

@@ -1,5 +1,43 @@
 # Alerts for a cluster that Prometheus scrapes as in prometheus.yml.
 groups:
+  # These cover all that `cluster status` lists. Every node has that list, so the rules drop the instance.
+  - name: chronik-problems
+    rules:
+      - alert: ChronikOutage
+        expr: max without (instance, pod) (chronik_cluster_problems{cost="outage"}) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} problems keep clients from being served"
+          description: "`chronik-server cluster status` names each cause and its remedy."
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operating.md#cluster-status
+
+      - alert: ChronikDataLost
+        expr: max without (instance, pod) (chronik_cluster_problems{cost="loss"}) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "Data may have been lost"
+          description: "`chronik-server cluster status` says which. `chronik-server cluster acknowledge` ends this alert."
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operating.md#reports-of-loss
+
+      - alert: ChronikNeedsAttention
+        expr: max without (instance, pod) (chronik_cluster_problems{cost=~"degraded|attention"}) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The cluster has {{ $value }} problems of the cost {{ $labels.cost }}"
+          description: "`chronik-server cluster status` names each cause and its remedy."
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operating.md#cluster-status
+
+      - alert: ChronikNodeUnhealthy
+        expr: max without (instance, pod) (chronik_health_grade) >= 3
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Node {{ $labels.peer }} is impaired or stalled"
+          description: "`chronik-server cluster status` names each cause and its remedy."
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operating.md#cluster-status
+
   - name: chronik-nodes
     rules:
       - alert: ChronikNodeDown
@@ -34,7 +72,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has damaged records that it could not fetch again"
-          description: "Consumers stop at these offsets. `chronik-server cluster status` on that node names them. Check its disk."
+          description: "Consumers stop at these offsets. `chronik-server cluster status` names them. Check its disk."
           runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/nodes-and-disks.md#damaged-blocks
 
       - alert: ChronikUploadsFail

@@ -5,6 +5,27 @@ rule_files:
 evaluation_interval: 1m
 
 tests:
+  - name: two nodes report one loss and one stalled node, and an election is no outage
+    interval: 1m
+    input_series:
+      - {series: 'chronik_cluster_problems{instance="a",cost="loss"}', values: "1x30"}
+      - {series: 'chronik_cluster_problems{instance="b",cost="loss"}', values: "1x30"}
+      - {series: 'chronik_cluster_problems{instance="a",cost="degraded"}', values: "1x30"}
+      - {series: 'chronik_cluster_problems{instance="a",cost="outage"}', values: "0x19 1 0 1x8"}
+      - {series: 'chronik_health_grade{instance="a",peer="1"}', values: "1x30"}
+      - {series: 'chronik_health_grade{instance="a",peer="3"}', values: "4x30"}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="ChronikDataLost"}', value: 1}
+          - {labels: '{alertname="ChronikNeedsAttention"}', value: 1}
+          - {labels: '{alertname="ChronikNodeUnhealthy"}', value: 1}
+      - expr: count by (alertname) (ALERTS{alertstate="firing",cost="outage"})
+        eval_time: 25m
+        exp_samples:
+          - {labels: '{alertname="ChronikOutage"}', value: 1}
+
   - name: a CA expires before its certificates, one renewal is refused, and another one is only slow
     interval: 1m
     input_series:

@@ -19,14 +19,14 @@ type ForcedCluster struct {
 }
 
 // ForceNewCluster computes the WAL update that makes replica the only voter of the group with the durable
-// state s. It fails if the replica is not a voter.
+// state s. It fails if the replica is not a voter. The same update commits commands for the state machine.
 //
 // The whole log counts as committed, since any entry may have been acknowledged to a client. The update
 // appends committed entries that remove the other voters one by one. Their term is one in which no other
 // replica can have led, so conflicting entries of a lost replica have a lower term and are overwritten if it
 // returns. That holds only if the lost replicas are not a quorum by themselves. If they are, they could elect
 // a leader, and must not return with their data.
-func ForceNewCluster(s wal.State, replica uint64) (ForcedCluster, error) {
+func ForceNewCluster(s wal.State, replica uint64, commands ...[]byte) (ForcedCluster, error) {
 	log, hard, err := recovered(s)
 	if err != nil {
 		return ForcedCluster{}, err
@@ -71,6 +71,10 @@ func ForceNewCluster(s wal.State, replica uint64) (ForcedCluster, error) {
 		err = add(&raftpb.ConfChangeV2{Changes: []*raftpb.ConfChangeSingle{
 			{Type: raftpb.ConfChangeRemoveNode.Enum(), NodeId: &id},
 		}})
+	}
+	for _, command := range commands {
+		last++
+		one.Update.Entries = append(one.Update.Entries, wal.Entry{Term: hard.Term + 1, Index: last, Data: command})
 	}
 	one.Update.Hard = &wal.HardState{Term: hard.Term + 1, Vote: replica, Commit: last}
 	return one, err

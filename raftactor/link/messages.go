@@ -29,6 +29,7 @@ const (
 	ServiceSettings  Service = 17 // the settings of cluster scope
 	ServiceHealth    Service = 18 // the health report that goes with each ping
 	ServiceRelay     Service = 19 // notices and calls that travel through a third node
+	ServiceFindings  Service = 20 // the problems that only the sending node can see
 )
 
 // Dial tells a link to connect now and to reset its backoff. Instance, unless it is 0, identifies the peer's

@@ -18,6 +18,8 @@ func addNodesPage() {
 			"remove":  {plan: planRemoval, do: removeNode},
 			"balance": {plan: planBalance, do: balance},
 			"raise":   {plan: planAddReplicas, do: addReplicas},
+
+			"acknowledge": {do: acknowledgeLosses}, // The overview has its button.
 		},
 	})
 }

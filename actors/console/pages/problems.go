@@ -1,8 +1,7 @@
 package pages
 
 import (
-	"fmt"
-	"slices"
+	"strconv"
 	"sync"
 	"time"
 
@@ -16,24 +15,25 @@ type problem struct {
 	Since   time.Time // This is when the console of this node first showed the alarm.
 }
 
-// alarmsOf merges the alarms of all nodes, so that one cause has one alarm. A node that has not answered may
-// have alarms that nobody else knows, so its silence is an alarm unless another one explains it.
+// alarmsOf returns the problems of the cluster. A node of an older version does not share its own, so the
+// overview shows them before it calls the cluster healthy.
 func alarmsOf(own *admin.Status, nodes []nodeRow) []admin.Alarm {
-	statuses := []*admin.Status{own}
+	alarms := own.Alarms
 	for _, node := range nodes {
-		if node.ID != own.NodeID {
-			statuses = append(statuses, node.Status)
-		}
-	}
-	alarms := admin.MergeAlarms(statuses...)
-	for _, node := range nodes {
-		explains := func(alarm admin.Alarm) bool { return slices.Contains(alarm.Nodes, node.ID) }
-		if node.Status == nil && node.Alive && !slices.ContainsFunc(alarms, explains) {
-			text := fmt.Sprintf("node %d has not reported its status in time", node.ID)
-			alarms = append(alarms, admin.Alarm{Key: text, Text: text, Advice: "check its load and its log"})
+		if len(alarms) == 0 && node.Status != nil {
+			alarms = admin.Alarm{}.For(node.Status.Problems...)
 		}
 	}
 	return alarms
+}
+
+func acknowledgeLosses(v *pageRequest) (flash, to string, err error) {
+	through, err := strconv.ParseUint(v.form.Get("through"), 10, 64)
+	if err != nil {
+		through = 0 // The admin API refuses that.
+	}
+	changed, err := v.change("acknowledge", admin.Acknowledge{Through: through})
+	return answered(changed), "/", err
 }
 
 // problemTracker records when each current alarm was first shown.

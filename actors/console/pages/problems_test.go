@@ -6,12 +6,9 @@ import (
 	"github.com/chronik-go/chronik/actors/ops/admin"
 )
 
-func TestANodeWithoutAStatusIsOneAlarm(t *testing.T) {
-	for _, alive := range []bool{true, false} {
-		own := admin.Status{NodeID: 1, Controller: 1, Ready: true}
-		own.Nodes = []admin.NodeStatus{{ID: 1, Registered: true, Alive: true}, {ID: 2, Registered: true, Alive: alive}}
-		if got := alarmsOf(&own, nodeRows(own, map[int32]*admin.Status{1: &own})); len(got) != 1 {
-			t.Errorf("alive %t: got %v, want one alarm", alive, got)
-		}
+func TestTheProblemOfAnOlderNodeIsShown(t *testing.T) {
+	rows := []nodeRow{{}, {Status: &admin.Status{Problems: []string{"expired"}}}}
+	if got := alarmsOf(&admin.Status{}, rows); len(got) != 1 || got[0].Text != "expired" {
+		t.Errorf("got %v, want the problem of the other node", got)
 	}
 }

@@ -37,7 +37,7 @@ func requests() []any {
 		controller.ReassignPartitions{ID: id, Partitions: []controller.Assignment{{Partition: 1, Brokers: []int32{1}}}},
 		controller.ForceReconfigure{ID: id, Version: 8, Partitions: []controller.Reconfiguration{
 			{Partition: 1, Group: 7, Lost: []image.ReplicaID{2 << 32}},
-			{Partition: 2, Group: 8, NewGroup: true, Seeds: []image.ReplicaID{1 << 32}, Unreachable: []int32{2}}}},
+			{Partition: 2, Group: 8, NewGroup: true, Unclean: true, Seeds: []image.ReplicaID{1 << 32}, Unreachable: []int32{2}}}},
 		controller.CompleteReassignment{ID: id, Partition: 3, Target: []image.ReplicaID{1 << 32, 2 << 32}},
 		controller.AssignWitnesses{ID: id, Avoid: controller.NoBroker},
 		controller.AssignWitnesses{ID: id, Avoid: 3, Left: []controller.LeftWitnesses{

@@ -33,6 +33,7 @@ func (p *Planner) alterConfig(tail *image.Image, r AlterConfig) (*metadatapb.Com
 		err = kafkaconfig.ValidateClientMetrics(next, resource.current)
 	case r.Broker == image.PolicyBroker:
 		err = checkPolicyRevision(tail, next)
+	case r.Broker == image.LossBroker: // The image interprets the change.
 	default:
 		err = kafkaconfig.ValidateBroker(next, resource.current)
 	}

@@ -76,6 +76,7 @@ func (i *QuorumCheck) PlanRecovery() RecoveryPlan {
 		j.Waits = []int32{i.ForceRemoved}
 	default:
 		j.NewGroup, j.Seeds, j.Unreachable = true, replicasOf(result.InitialVoters), i.unreachable()
+		j.Unclean = !result.Lossless && i.Image.Reads(image.PolicyFormat) // An older controller refuses the field.
 	}
 	return j
 }

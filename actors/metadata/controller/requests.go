@@ -142,6 +142,7 @@ type Reconfiguration struct {
 	NewGroup    bool              // replace Group with a new Raft group
 	Seeds       []image.ReplicaID // replicas whose logs seed the new group; if none, it starts empty
 	Unreachable []int32           // unreachable brokers that the plan assumes to be gone
+	Unclean     bool              // the new group may lack acknowledged records, which the image reports
 }
 
 // CompleteReassignment reports that the Raft group of a partition has exactly the replicas in Target as its

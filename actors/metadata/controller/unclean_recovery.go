@@ -80,6 +80,9 @@ func reconfiguration(tail *image.Image, p image.Partition, s Reconfiguration) *m
 		}
 		next.Heirs = append(next.Heirs, uint64(seed))
 	}
+	if s.Unclean {
+		changed.Reason = image.UncleanReason
+	}
 	changed.Brokers = registeredOf(tail, image.BrokersOf(p.Target()))
 	if len(changed.GetBrokers()) == 0 {
 		return nil
@@ -96,7 +99,7 @@ func encodeForceReconfigure(r ForceReconfigure) *metadatapb.SucceedRequest {
 	encoded := &metadatapb.SucceedRequest{Id: r.ID[:], Version: r.Version}
 	for _, one := range r.Partitions {
 		encoded.Partitions = append(encoded.Partitions, &metadatapb.PartitionSuccession{
-			Partition: one.Partition, Silent: one.Unreachable,
+			Partition: one.Partition, Silent: one.Unreachable, Unclean: one.Unclean,
 			Succession: &metadatapb.Succession{
 				Group: uint64(one.Group), Lost: numbersOf(one.Lost), Found: one.NewGroup, Heirs: numbersOf(one.Seeds),
 			},
@@ -113,6 +116,7 @@ func decodeForceReconfigure(encoded *metadatapb.SucceedRequest) (any, error) {
 		r.Partitions = append(r.Partitions, Reconfiguration{
 			Partition: one.GetPartition(), Group: wal.GroupID(s.GetGroup()), Unreachable: one.GetSilent(),
 			Lost: replicasOf(s.GetLost()), NewGroup: s.GetFound(), Seeds: replicasOf(s.GetHeirs()),
+			Unclean: one.GetUnclean(),
 		})
 	}
 	return r, err

@@ -138,6 +138,10 @@ func (i *Image) alterBrokerConfig(c *metadatapb.AlterConfig) (Event, error) {
 	if err != nil || broker < 0 {
 		return nil, conflict("broker %q", c.GetName())
 	}
+	if int32(broker) == LossBroker {
+		i.alterLosses(c.GetSet())
+		return BrokerConfigured{Broker: LossBroker}, nil
+	}
 	configs := altered(i.brokerConfigs[int32(broker)], c)
 	if configs == nil {
 		i.brokerConfigs = without(i.brokerConfigs, int32(broker))

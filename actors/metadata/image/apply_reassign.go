@@ -45,6 +45,7 @@ func (i *Image) reassignPartitions(c *metadatapb.ReassignPartitions) (Event, err
 		touched = append(touched, p.Index)
 	}
 	i.putTopic(&changed)
+	i.reportUnclean(topic.Name, c)
 	return PartitionsReassigned{Topic: &changed, Partitions: touched, Refounded: recovered}, nil
 }
 

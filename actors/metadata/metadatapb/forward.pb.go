@@ -1354,6 +1354,7 @@ type PartitionSuccession struct {
 	Partition     int32                  `protobuf:"varint,1,opt,name=partition,proto3" json:"partition,omitempty"`
 	Succession    *Succession            `protobuf:"bytes,2,opt,name=succession,proto3" json:"succession,omitempty"`
 	Silent        []int32                `protobuf:"varint,3,rep,packed,name=silent,proto3" json:"silent,omitempty"` // brokers that could not be asked
+	Unclean       bool                   `protobuf:"varint,4,opt,name=unclean,proto3" json:"unclean,omitempty"`      // acknowledged records may be lost; since format 10
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1407,6 +1408,13 @@ func (x *PartitionSuccession) GetSilent() []int32 {
 		return x.Silent
 	}
 	return nil
+}
+
+func (x *PartitionSuccession) GetUnclean() bool {
+	if x != nil {
+		return x.Unclean
+	}
+	return false
 }
 
 type RebalanceRequest struct {
@@ -3591,13 +3599,14 @@ const file_forward_proto_rawDesc = "" +
 	"\n" +
 	"partitions\x18\x02 \x03(\v2(.chronik.metadata.v1.PartitionSuccessionR\n" +
 	"partitions\x12\x18\n" +
-	"\aversion\x18\x03 \x01(\x04R\aversion\"\x8c\x01\n" +
+	"\aversion\x18\x03 \x01(\x04R\aversion\"\xa6\x01\n" +
 	"\x13PartitionSuccession\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\x05R\tpartition\x12?\n" +
 	"\n" +
 	"succession\x18\x02 \x01(\v2\x1f.chronik.metadata.v1.SuccessionR\n" +
 	"succession\x12\x16\n" +
-	"\x06silent\x18\x03 \x03(\x05R\x06silent\"3\n" +
+	"\x06silent\x18\x03 \x03(\x05R\x06silent\x12\x18\n" +
+	"\aunclean\x18\x04 \x01(\bR\aunclean\"3\n" +
 	"\x10RebalanceRequest\x12\x1f\n" +
 	"\vkeep_manual\x18\x01 \x01(\bR\n" +
 	"keepManual\",\n" +

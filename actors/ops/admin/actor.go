@@ -35,6 +35,7 @@ type Options struct {
 
 	Status  func() Status
 	Cluster func() ClusterStatus // nil: nothing is known of other nodes
+	Strays  func() int           // may be nil; see Status.Strays
 	Clients func() []Client      // open connections; nil: they are not shown
 	Config  func() NodeConfig    // without secrets; nil: it is not shown
 	Recent  func() []byte        // the last lines of the log; nil: they are not shown

@@ -161,7 +161,7 @@ func TestTheNextNodeWaitsForMissedRecords(t *testing.T) {
 func TestProblemsReachReadyzWithoutTextAndTheStatusWithoutSecrets(t *testing.T) {
 	o := options()
 	o.Cluster = nil
-	o.Status = func() Status { return Status{AccessProblems: []string{"get https://hush@id.example/?key=hush: EOF"}} }
+	o.Status = func() Status { return Status{Reported: Alarm{}.For("get https://hush@id.example/?key=hush: EOF")} }
 	w := call(newHandler(o), "GET", "/readyz?include=cluster", "10.0.0.1:5", "")
 	if w.Code != http.StatusServiceUnavailable || strings.Contains(w.Body.String(), "id.example") {
 		t.Errorf("got %d, %s", w.Code, w.Body)

@@ -1,7 +1,7 @@
 package admin
 
 import (
-	"regexp"
+	"cmp"
 	"slices"
 	"strings"
 )
@@ -15,6 +15,10 @@ type Alarm struct {
 	Consequences []string `json:"consequences,omitempty"`
 	Advice       string   `json:"advice,omitempty"`
 	Nodes        []int32  `json:"nodes,omitempty"` // the nodes to look at, if they are known
+	Cost         Cost     `json:"cost,omitempty"`  // the highest of the cause and its consequences
+	// AllowsRestart says that /readyz?include=cluster ignores the alarm, because a rolling restart cannot make
+	// it worse, or is its remedy.
+	AllowsRestart bool `json:"allows_restart,omitempty"`
 }
 
 // String returns the whole alarm as one sentence.
@@ -26,67 +30,75 @@ func (a Alarm) String() string {
 	return strings.Join(parts, "; ")
 }
 
-// reportedKey is the key prefix of alarms that a component reports as a finished sentence. All other alarms
-// are derived from the fields of the statuses.
-const reportedKey = "reported/"
+// ReportedKey begins the keys of the alarms that a component reports. The console of an older node shows
+// these alarms as they are, and derives all others itself.
+const ReportedKey = "reported/"
 
-// MergeAlarms returns one alarm for each cause that the statuses of one or more nodes show. Nil statuses are
-// skipped. A reassignment in progress is no alarm, and neither is a failed node that has been replaced.
-func MergeAlarms(statuses ...*Status) []Alarm {
-	d := diagnosis{statuses: slices.DeleteFunc(slices.Clone(statuses), func(s *Status) bool { return s == nil })}
-	if len(d.statuses) == 0 {
-		return nil
-	}
-	d.findUnreadyNodes()
-	d.findUnreachableNodes()
-	d.findLearners()
-	d.explainController()
-	d.explainPartitions()
-	d.explainObstacles()
-	for _, s := range d.statuses {
-		for _, text := range s.reportedProblems() {
-			d.add(Alarm{Key: reportedKey + text, Text: text})
+// For returns a copy of the alarm for each text that a component reports. Without a key, the text serves as
+// one, so that it is listed once however many nodes report it.
+func (a Alarm) For(texts ...string) (alarms []Alarm) {
+	key := a.Key
+	for _, text := range texts {
+		if a.Key, a.Text = ReportedKey+cmp.Or(key, text), text; text != "" {
+			alarms = append(alarms, a)
 		}
-	}
-	alarms := make([]Alarm, len(d.alarms))
-	for i, one := range d.alarms {
-		alarms[i] = *one
 	}
 	return alarms
 }
 
-// findProblems returns one sentence for each alarm of the status. The result is never nil.
-func (s *Status) findProblems() []string {
-	found := []string{}
-	for _, one := range MergeAlarms(s) {
-		found = append(found, one.String())
+// Findings are the problems that only one node can see. Nodes send them to each other as JSON.
+type Findings struct {
+	Node         int32            `json:"node"`
+	NotServing   string           `json:"not_serving,omitempty"`
+	DiskFull     string           `json:"disk_full,omitempty"`
+	Offline      int              `json:"offline,omitempty"` // replicas that the node has given up
+	NoController bool             `json:"no_controller,omitempty"`
+	BrokenLinks  map[int32]string `json:"broken_links,omitempty"` // the error of each link that is not up
+	Alarms       []Alarm          `json:"alarms,omitempty"`
+	Missing      bool             `json:"-"` // The node is linked, and its findings are overdue.
+}
+
+// Findings returns the part of the status that other nodes cannot see.
+func (s *Status) Findings() Findings {
+	found := Findings{
+		Node: s.NodeID, Offline: s.Offline, NoController: s.Controller < 0, BrokenLinks: map[int32]string{},
+		Alarms: slices.Concat(s.Reported, s.observedAlarms()),
+	}
+	switch {
+	case s.Ready || s.unfit:
+	case s.Disk.Full:
+		found.DiskFull = s.NotReady
+	default:
+		found.NotServing = s.NotReady
+	}
+	for _, link := range s.Links {
+		if link.State != LinkUp {
+			found.BrokenLinks[link.Node] = link.Error
+		}
 	}
 	return found
 }
 
-// derivedProblem matches the sentences that versions without alarms derive from the fields of their status.
-var derivedProblem = regexp.MustCompile(`^(the metadata has no leader|the link to node \d+ |` +
-	`node \d+ (takes no records|does not serve|is expected but|cannot be reached from|has no vote)|` +
-	`\d+ (partitions have no leader|partitions are under-replicated|replicas on node \d+ were given up))`)
-
-// reportedProblems returns the problems that a diagnosis cannot derive. A status that was decoded from JSON
-// has them among its alarms or, if the node runs a version without alarms, among its problems.
-func (s *Status) reportedProblems() (found []string) {
-	switch {
-	case len(s.Alarms) > 0:
-		for _, one := range s.Alarms {
-			if strings.HasPrefix(one.Key, reportedKey) {
-				found = append(found, one.Text)
-			}
-		}
-		return found
-	case len(s.Problems) > 0:
-		found = slices.DeleteFunc(slices.Clone(s.Problems), derivedProblem.MatchString)
-		for _, obstacle := range s.Obstacles {
-			found = slices.DeleteFunc(found, func(text string) bool { return text == obstacle.Text })
-		}
-		return found
+// Diagnose makes the list of problems: one alarm for each cause, the costliest first. A reassignment in
+// progress is no problem, and neither is a failed node that has been replaced.
+func (s *Status) Diagnose() {
+	slices.SortStableFunc(s.Unsettled, func(a, b PartitionStatus) int { return a.rank() - b.rank() })
+	d := diagnosis{status: s, findings: append(slices.Clone(s.Peers), s.Findings())}
+	slices.SortFunc(d.findings, func(a, b Findings) int { return cmp.Compare(a.Node, b.Node) })
+	d.findUnreadyNodes()
+	d.findUnreachableNodes()
+	d.findUnhealthyNodes()
+	d.findLearners()
+	d.explainController()
+	d.explainPartitions()
+	d.explainObstacles()
+	d.findLosses()
+	d.findReported()
+	slices.SortFunc(d.alarms, func(a, b *Alarm) int {
+		return cmp.Or(a.Cost.rank()-b.Cost.rank(), cmp.Compare(a.Key, b.Key))
+	})
+	s.Alarms, s.Problems = nil, []string{}
+	for _, alarm := range d.alarms {
+		s.Alarms, s.Problems = append(s.Alarms, *alarm), append(s.Problems, alarm.String())
 	}
-	return slices.Concat(s.DamageProblems, s.bucketProblems(), s.DriftProblems, s.AccessProblems,
-		s.Registry.problems())
 }

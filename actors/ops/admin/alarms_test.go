@@ -33,28 +33,28 @@ func TestEachCauseIsOneAlarm(t *testing.T) {
 			a.Controller, a.OfflineCount, a.Obstacles = -1, 1, []placement.Obstacle{{Node: 3, Text: "not repaired"}}
 		}, "unreachable/3"},
 		"one node has not noticed": {func(_, b *Status) { b.Links, b.Nodes[2].Alive = nil, true }, "unreachable/3"},
-		"another node lags":        {func(a, _ *Status) { a.Nodes[1].OutOfSync = 1 }, "unreachable/3 out-of-sync/2"},
+		"another node lags":        {func(a, _ *Status) { a.Nodes[1].OutOfSync = 1 }, "out-of-sync/2 unreachable/3"},
 		"it lags with a full disk": {func(a, b *Status) {
-			a.Nodes[1].OutOfSync, b.Ready, b.Disk.Full = 1, false, true
+			a.Nodes[1].OutOfSync, b.Ready, b.NotReady, b.Disk.Full = 1, false, "full", true
 		}, "disk-full/2 unreachable/3"},
 		"both report an ACL": {func(a, b *Status) {
-			a.AccessProblems, b.AccessProblems = []string{"acl"}, []string{"acl"}
+			a.Reported, b.Reported = Alarm{Cost: Attention}.For("acl"), Alarm{Cost: Attention}.For("acl")
 		}, "unreachable/3 reported/acl"},
 		"one link is broken":      {func(a, b *Status) { *a, *b = *viewOf(2, 1), *viewOf(1, 2) }, "unreachable/1"},
 		"seen from its other end": {func(a, b *Status) { *a, *b = *viewOf(1, 2), *viewOf(2, 1) }, "unreachable/1"},
 		"a node without replicas explains nothing": {func(a, _ *Status) {
 			a.Nodes[2], a.OfflineCount = NodeStatus{ID: 3}, 1
-		}, "not-joined/3 no-leader under-replicated"},
+		}, "no-leader not-joined/3 under-replicated"},
 		"a partition of other nodes has no leader": {func(a, _ *Status) {
 			a.OfflineCount = 2
 			a.Unsettled = []PartitionStatus{{Leader: -1, Replicas: []int32{3}}, {Leader: -1, Replicas: []int32{2}}}
-		}, "unreachable/3 no-leader"},
-		"two nodes are down": {func(a, b *Status) { *a, *b = *viewOf(1, 2, 3), *viewOf(1) }, "unreachable/2 unreachable/3"},
+		}, "no-leader unreachable/3"},
+		"two nodes are down": {func(a, b *Status) { *a, *b = *viewOf(1, 2, 3), *viewOf(2) }, "unreachable/2 unreachable/3"},
 	} {
 		a, b := viewOf(1, 3), viewOf(2, 3)
 		test.change(a, b)
 		var keys []string
-		for _, one := range MergeAlarms(overJSON(t, a), nil, overJSON(t, b)) {
+		for _, one := range alarmsAt(t, a, b) {
 			keys = append(keys, one.Key)
 		}
 		if got := strings.Join(keys, " "); got != test.keys {
@@ -63,27 +63,59 @@ func TestEachCauseIsOneAlarm(t *testing.T) {
 	}
 }
 
-// overJSON returns a status as a caller of the admin API gets it.
-func overJSON(t *testing.T, s *Status) (decoded *Status) {
-	s.Alarms, s.Problems = MergeAlarms(s), s.findProblems()
-	text, _ := json.Marshal(s)
-	if err := json.Unmarshal(text, &decoded); err != nil {
+// alarmsAt returns the alarms of a node that has received the findings of a peer.
+func alarmsAt(t *testing.T, s, peer *Status) []Alarm {
+	text, _ := json.Marshal([]Findings{peer.Findings()})
+	if err := json.Unmarshal(text, &s.Peers); err != nil {
 		t.Fatal(err)
 	}
-	return decoded
+	s.Diagnose()
+	return s.Alarms
 }
 
-func TestProblemsOfAnOlderNodeAreMerged(t *testing.T) {
-	old := viewOf(2, 3)
-	old.OfflineCount = 1
-	old.Problems = []string{
-		"node 3 cannot be reached from node 2", "the link to node 3 at c:1 is waiting: " + refusedByGRPC,
-		"1 partitions have no leader", "7 partitions are under-replicated", "a certificate has expired",
+func (s *Status) findProblems() []string {
+	s.Diagnose()
+	return s.Problems
+}
+
+func TestNodesHaveTheSameProblemsInTheOrderOfTheirCosts(t *testing.T) {
+	a, b := viewOf(1, 3), viewOf(2, 3)
+	a.Reported, b.Reported = Alarm{Cost: Attention}.For("bucket"), Alarm{Cost: Outage}.For("damage")
+	alarmsAt(t, a, b)
+	alarmsAt(t, b, a)
+	want := []string{"damage", "node 3 cannot be reached from nodes 1, 2: connection refused; " +
+		"7 partitions are under-replicated; start it, or open its Raft port to the other nodes", "bucket"}
+	if !slices.Equal(a.Problems, want) || !slices.Equal(b.Problems, want) {
+		t.Errorf("got %q and %q, want %q", a.Problems, b.Problems, want)
 	}
-	const want = "node 3 cannot be reached from nodes 1, 2: connection refused; 1 partition has no leader; " +
-		"7 partitions are under-replicated; start it, or open its Raft port to the other nodes"
-	if got := MergeAlarms(viewOf(1, 3), old); len(got) != 2 || got[0].String() != want || got[1].Text != old.Problems[4] {
-		t.Errorf("got %q", got)
+}
+
+func TestMissingFindingsAreAProblem(t *testing.T) {
+	s := viewOf(1)
+	if s.Peers = []Findings{{Node: 2, Missing: true}}; len(s.findProblems()) != 1 {
+		t.Errorf("got %q", s.Problems)
+	}
+}
+
+func TestOnlyTheResponseHasAShortenedListOfPartitions(t *testing.T) {
+	internal := PartitionStatus{Topic: "__consumer_offsets", Leader: 1, Replicas: []int32{1, 2}, InSync: []int32{1}}
+	behind := internal
+	behind.Replicas = []int32{1, 7}
+	o := options()
+	o.Status = func() Status { return Status{NodeID: 7} }
+	o.Cluster = func() ClusterStatus {
+		return ClusterStatus{OfflineCount: 1, Unsettled: append(slices.Repeat([]PartitionStatus{internal}, MaxUnsettled),
+			behind, PartitionStatus{Topic: "payments", Leader: -1, Replicas: []int32{2}})}
+	}
+	var s Status
+	if err := json.Unmarshal(call(newHandler(o), "GET", "/admin/status", "10.0.0.1:5", "").Body.Bytes(), &s); err != nil {
+		t.Fatal(err)
+	}
+	if len(s.Unsettled) != MaxUnsettled || s.Unsettled[0].Topic != "payments" || !strings.Contains(s.Problems[0], "in payments") {
+		t.Errorf("got %q and %+v", s.Problems, s.Unsettled)
+	}
+	if o.checkCaughtUp() == nil {
+		t.Error("the node counts as caught up")
 	}
 }
 
@@ -112,7 +144,7 @@ func TestLinkErrorsKeepTheirCauseInPlainWords(t *testing.T) {
 		}
 		a, b := viewOf(1, 3), viewOf(2, 3)
 		b.Links[0].Error = test.text
-		if got := MergeAlarms(a, b); len(got) != 1 || test.fault && !strings.HasSuffix(got[0].Text, test.want) {
+		if got := alarmsAt(t, a, b); len(got) != 1 || test.fault && !strings.HasSuffix(got[0].Text, test.want) {
 			t.Errorf("%s: got %q", test.text, got)
 		}
 	}

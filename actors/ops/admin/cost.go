@@ -1,5 +1,7 @@
 package admin
 
+import "slices"
+
 // Cost says what a problem costs clients.
 type Cost string
 
@@ -13,3 +15,5 @@ const (
 
 // Costs has all costs, the highest first.
 var Costs = []Cost{Outage, Loss, Degraded, Attention}
+
+func (c Cost) rank() int { return slices.Index(Costs, c) }

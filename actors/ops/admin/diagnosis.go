@@ -7,12 +7,15 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/chronik-go/chronik/raftactor/health"
 )
 
-// diagnosis derives alarms from statuses. The find methods add the causes. The explain methods then attach
+// diagnosis derives alarms from a status. The find methods add the causes. The explain methods then attach
 // each symptom to its causes, or make it an alarm of its own if no known cause accounts for it.
 type diagnosis struct {
-	statuses []*Status
+	status   *Status
+	findings []Findings // of this node and its peers, by id
 	alarms   []*Alarm
 	outages  []*Alarm // the alarms about nodes that are missing from quorums
 }
@@ -32,7 +35,7 @@ func (d *diagnosis) add(one Alarm) *Alarm {
 func (d *diagnosis) addForNode(kind string, node int32, text, advice string) *Alarm {
 	return d.add(Alarm{
 		Key: fmt.Sprintf("%s/%d", kind, node), Text: fmt.Sprintf("node %d %s", node, text), Advice: advice,
-		Nodes: []int32{node},
+		Nodes: []int32{node}, Cost: Degraded,
 	})
 }
 
@@ -49,6 +52,9 @@ func (d *diagnosis) explain(causes []*Alarm, symptom Alarm) {
 		d.add(symptom)
 	}
 	for _, cause := range causes {
+		if symptom.Cost.rank() < cause.Cost.rank() {
+			cause.Cost = symptom.Cost
+		}
 		if !slices.Contains(cause.Consequences, symptom.Text) {
 			cause.Consequences = append(cause.Consequences, symptom.Text)
 		}
@@ -57,17 +63,39 @@ func (d *diagnosis) explain(causes []*Alarm, symptom Alarm) {
 
 // findUnreadyNodes adds what each node reports about itself.
 func (d *diagnosis) findUnreadyNodes() {
-	for _, s := range d.statuses {
-		switch {
-		case !s.Ready && s.Disk.Full:
-			d.addForNode("disk-full", s.NodeID, "takes no records: "+s.NotReady,
-				"free space on its disk, or shorten the retention of topics")
-		case !s.Ready:
-			d.outages = append(d.outages, d.addForNode("not-ready", s.NodeID, "does not serve: "+s.NotReady, ""))
+	for _, f := range d.findings {
+		if f.DiskFull != "" {
+			alarm := d.addForNode(string(health.DiskFull), f.Node, "takes no records: "+f.DiskFull,
+				remedies[health.DiskFull])
+			alarm.Cost = d.costOfStall(f.Node)
 		}
-		if s.Offline > 0 {
-			d.addForNode("offline-replicas", s.NodeID, "has given up "+counted(s.Offline, "replica", "replicas"),
+		if f.NotServing != "" {
+			d.outages = append(d.outages, d.addForNode("not-ready", f.Node, "does not serve: "+f.NotServing,
+				"if that lasts, read its log"))
+		}
+		if f.Offline > 0 {
+			d.addForNode("offline-replicas", f.Node, "has given up "+counted(f.Offline, "replica", "replicas"),
 				"its log says why")
+		}
+	}
+}
+
+// findReported adds the alarms of components. A node without findings may have such alarms, so that is a
+// problem too, unless the node has one already.
+func (d *diagnosis) findReported() {
+	for _, f := range d.findings {
+		if f.Missing && len(naming(d.alarms, f.Node)) == 0 {
+			d.addForNode(ReportedKey+"silent", f.Node, "does not report its own problems",
+				"run cluster status on that node, and read its log")
+		}
+	}
+	for _, f := range d.findings {
+		for _, reported := range f.Alarms {
+			if reported.Cost.rank() < 0 { // A newer version may know more costs.
+				reported.Cost = Degraded
+			}
+			alarm := d.add(reported)
+			alarm.Nodes = slices.Compact(slices.Concat(alarm.Nodes, reported.Nodes))
 		}
 	}
 }
@@ -83,23 +111,23 @@ type absence struct {
 
 func (d *diagnosis) absences() map[int32]*absence {
 	found := map[int32]*absence{}
-	for _, s := range d.statuses {
-		nodes, broken := map[int32]NodeStatus{}, map[int32]string{}
-		for _, link := range s.Links {
-			if link.State != LinkUp { // Before the bootstrap a status has links but no nodes.
-				nodes[link.Node], broken[link.Node] = NodeStatus{ID: link.Node, Registered: true}, link.Error
+	for _, f := range d.findings {
+		nodes, own := map[int32]NodeStatus{}, f.Node == d.status.NodeID
+		for id := range f.BrokenLinks {
+			if own { // Before the bootstrap a status has links but no nodes.
+				nodes[id] = NodeStatus{ID: id, Registered: true}
 			}
 		}
-		for _, node := range s.Nodes {
+		for _, node := range d.status.Nodes {
 			nodes[node.ID] = node
 		}
 		for id, node := range nodes {
-			text, isBroken := broken[id]
-			if node.Repaired || node.Alive && node.Registered && !isBroken {
+			text, isBroken := f.BrokenLinks[id]
+			if node.Repaired || !isBroken && (!own || node.Alive && node.Registered) {
 				continue
 			}
 			one := cmp.Or(found[id], &absence{NodeStatus: node})
-			found[id], one.from = one, append(one.from, s.NodeID)
+			found[id], one.from = one, append(one.from, f.Node)
 			if reason, fault := classifyLinkError(text); one.reason == "" || fault && !one.fault {
 				one.reason, one.fault = reason, fault
 			}
@@ -159,35 +187,25 @@ func (a *absence) advice() string {
 }
 
 func (d *diagnosis) findLearners() {
-	for _, s := range d.statuses {
-		for _, node := range s.Nodes {
-			if node.Learner && node.Alive && node.Registered {
-				d.addForNode("learner", node.ID, "has no vote on the metadata yet",
-					"stop no node until it has caught up and become a voter")
-			}
+	for _, node := range d.status.Nodes {
+		if node.Learner && node.Alive && node.Registered {
+			d.addForNode("learner", node.ID, "has no vote on the metadata yet",
+				"stop no node until it has caught up and become a voter")
 		}
 	}
 }
 
 func (d *diagnosis) explainController() {
-	if slices.ContainsFunc(d.statuses, func(s *Status) bool { return s.Controller < 0 }) {
+	if slices.ContainsFunc(d.findings, func(f Findings) bool { return f.NoController }) {
 		d.explain(d.outages, Alarm{
 			Key: "no-controller", Text: "the metadata has no leader; topics and nodes cannot be changed",
-			Advice: "more than half of the metadata voters have to run and reach each other",
+			Advice: "more than half of the metadata voters have to run and reach each other", Cost: Outage,
 		})
 	}
 }
 
-// explainPartitions takes its counts from the node with the worst view, since each node counts the partitions
-// of the whole cluster. A node that does not serve may not know the leaders yet, so it is the last choice.
 func (d *diagnosis) explainPartitions() {
-	views := slices.DeleteFunc(slices.Clone(d.statuses), func(s *Status) bool { return !s.knowsLeaders() })
-	if len(views) == 0 {
-		views = d.statuses
-	}
-	s := slices.MaxFunc(views, func(a, b *Status) int {
-		return cmp.Or(a.OfflineCount-b.OfflineCount, a.UnderReplicated-b.UnderReplicated)
-	})
+	s := d.status
 	if s.OfflineCount > 0 {
 		d.explainLeaderless(s)
 	}
@@ -209,39 +227,51 @@ func (d *diagnosis) partitionOutages(s *Status) []*Alarm {
 }
 
 // explainLeaderless makes a separate alarm of the partitions without a leader whose nodes have no known
-// fault. It can tell that only of those that the status lists.
+// fault.
 func (d *diagnosis) explainLeaderless(s *Status) {
 	causes := d.partitionOutages(s)
-	for _, one := range d.statuses {
-		if one.Offline > 0 {
-			causes = append(causes, naming(d.alarms, one.NodeID)...)
+	for _, f := range d.findings {
+		if f.Offline > 0 {
+			causes = append(causes, naming(d.alarms, f.Node)...)
 		}
 	}
-	unexplained := 0
-	if len(causes) > 0 && s.knowsLeaders() {
-		for _, p := range s.Unsettled {
-			if p.Leader < 0 && len(naming(causes, p.Replicas...)) == 0 {
-				unexplained++
-			}
+	var explained, unexplained []string // the topic of each partition
+	for _, p := range s.Unsettled {
+		switch {
+		case p.Leader >= 0:
+		case len(causes) > 0 && s.knowsLeaders() && len(naming(causes, p.Replicas...)) == 0:
+			unexplained = append(unexplained, p.Topic)
+		default:
+			explained = append(explained, p.Topic)
 		}
 	}
-	if unexplained > 0 {
-		d.add(leaderless(unexplained))
+	if len(unexplained) > 0 {
+		d.add(leaderless(len(unexplained), unexplained))
 	}
-	if s.OfflineCount > unexplained {
-		d.explain(causes, leaderless(s.OfflineCount-unexplained))
+	if s.OfflineCount > len(unexplained) {
+		d.explain(causes, leaderless(s.OfflineCount-len(unexplained), explained))
 	}
 }
 
-func leaderless(partitions int) Alarm {
+// maxOfflineTopics bounds the topics that an alarm names.
+const maxOfflineTopics = 20
+
+func leaderless(partitions int, topics []string) Alarm {
+	text := counted(partitions, "partition has", "partitions have") + " no leader"
+	if topics = slices.Compact(topics); len(topics) > 0 {
+		text += ", in " + strings.Join(topics[:min(len(topics), maxOfflineTopics)], ", ")
+	}
+	if more := len(topics) - maxOfflineTopics; more > 0 {
+		text += " and " + counted(more, "more topic", "more topics")
+	}
 	return Alarm{
-		Key: "no-leader", Text: counted(partitions, "partition has", "partitions have") + " no leader",
+		Key: "no-leader", Text: text, Cost: Outage,
 		Advice: "if no election ends this within seconds, read the logs of the nodes with the replicas",
 	}
 }
 
 // knowsLeaders reports whether the node serves clients, which it does for consumers even with a full disk.
-func (s *Status) knowsLeaders() bool { return s.Ready || s.Disk.Full }
+func (s *Status) knowsLeaders() bool { return s.Ready || s.unfit || s.Disk.Full }
 
 // explainUnderReplicated adds an alarm for each node whose replicas lag although nothing else is wrong with
 // it.
@@ -259,20 +289,19 @@ func (d *diagnosis) explainUnderReplicated(s *Status) {
 		causes = append(causes, naming(d.alarms, node.ID)...)
 	}
 	d.explain(causes, Alarm{
-		Key: "under-replicated", Advice: advice,
+		Key: "under-replicated", Advice: advice, Cost: Degraded,
 		Text: counted(s.UnderReplicated, "partition is", "partitions are") + " under-replicated",
 	})
 }
 
-// explainObstacles reads one status only, since all nodes have copies of the controller's plan.
 func (d *diagnosis) explainObstacles() {
-	s := slices.MaxFunc(d.statuses, func(a, b *Status) int { return len(a.Obstacles) - len(b.Obstacles) })
-	for i, one := range s.Obstacles {
-		if one.Disk {
-			continue
+	for i, obstacle := range d.status.Obstacles {
+		if !obstacle.Disk {
+			d.explain(naming(d.outages, obstacle.Node), Alarm{
+				Key: fmt.Sprintf("blocked/%d/%d", obstacle.Node, i), Text: obstacle.Text, Cost: Degraded,
+				AllowsRestart: obstacle.Growth, // Waiting does not bring these replicas.
+			})
 		}
-		causes := naming(d.outages, one.Node)
-		d.explain(causes, Alarm{Key: fmt.Sprintf("blocked/%d/%d", one.Node, i), Text: one.Text})
 	}
 }
 

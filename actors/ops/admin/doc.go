@@ -22,6 +22,7 @@
 //	POST /admin/remove-node   {"node_id": 4, "force": false}; 202 until the node has left.
 //	                          With force it also names the partitions that lost records with the node
 //	POST /admin/maintenance   {"node_id": 4, "on": true}; intents.go has this and the related changes
+//	POST /admin/acknowledge   {"through": 812} removes the reports of loss up to that id
 //	POST /admin/rebalance     spreads replicas and leaders evenly
 //	POST /admin/raise-copies  adds replicas to partitions that have fewer than replication_factor
 //	POST /admin/add-replicas  does that for the topics that it names

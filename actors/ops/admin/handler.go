@@ -2,6 +2,7 @@ package admin
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"os"
@@ -11,9 +12,9 @@ import (
 	"github.com/chronik-go/chronik/internal/redact"
 )
 
-// health is what GET /admin/health shows.
-type health struct {
-	Status string `json:"status"` // "healthy", "starting" or "disk full"
+// healthAnswer is what GET /admin/health shows.
+type healthAnswer struct {
+	Status string `json:"status"` // "healthy", "starting", "unhealthy" or "disk full"
 	NodeID int32  `json:"node_id"`
 	Reason string `json:"reason,omitempty"`
 	// ClusterID lets a command check that it has reached the right cluster before it sends credentials.
@@ -66,10 +67,13 @@ func commandLine(w http.ResponseWriter, _ *http.Request) {
 func adminHealth(options Options) http.HandlerFunc {
 	return func(w http.ResponseWriter, _ *http.Request) {
 		node := options.Status()
-		answer, status := health{Status: "healthy", NodeID: node.NodeID, ClusterID: node.ClusterID}, http.StatusOK
+		answer := healthAnswer{Status: "healthy", NodeID: node.NodeID, ClusterID: node.ClusterID}
+		status := http.StatusOK
 		if err := options.Ready(); err != nil {
 			answer.Status, answer.Reason, status = "starting", err.Error(), http.StatusServiceUnavailable
-			if node.Disk.Full {
+			if errors.Is(err, errUnfit) {
+				answer.Status = "unhealthy"
+			} else if node.Disk.Full {
 				answer.Status = "disk full"
 			}
 		}
@@ -81,7 +85,10 @@ func adminStatus(options Options) http.HandlerFunc {
 	build := ReadBuild()
 	return func(w http.ResponseWriter, _ *http.Request) {
 		answer := options.fullStatus()
-		answer.Build = build
+		answer.Build, answer.Unsettled = build, answer.Unsettled[:min(len(answer.Unsettled), MaxUnsettled)]
+		if options.Strays != nil {
+			answer.Strays = options.Strays()
+		}
 		if options.Clients != nil {
 			answer.Clients = len(Programs(Clients{Clients: options.Clients()}))
 		}
@@ -92,16 +99,12 @@ func adminStatus(options Options) http.HandlerFunc {
 // fullStatus returns the status of the node and its cluster, with their problems.
 func (o *Options) fullStatus() Status {
 	answer := o.Status()
-	answer.Ready = true
-	if err := o.Ready(); err != nil {
-		answer.Ready, answer.NotReady = false, err.Error()
-	}
+	answer.SetReady(o.Ready())
 	if o.Cluster != nil {
 		answer.ClusterStatus = o.Cluster()
 	}
-	answer.Alarms = MergeAlarms(&answer)
-	answer.Problems = answer.findProblems()
-	answer.Warnings = slices.Concat(answer.Warnings, answer.PlacementWarnings())
+	answer.Diagnose()
+	answer.Warnings = slices.Concat(answer.Warnings, answer.healthWarnings(), answer.PlacementWarnings())
 	return answer
 }
 

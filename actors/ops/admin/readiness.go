@@ -74,19 +74,8 @@ func readyz(options Options) http.HandlerFunc {
 	}
 }
 
-// delaysRestart reports whether the status has a problem other than settings that differ between nodes,
-// and other than a problem of the schema registry, which a restart cannot make worse.
 func (o *Options) delaysRestart() bool {
-	status := o.fullStatus()
-	for _, obstacle := range status.Obstacles {
-		if obstacle.Growth { // Waiting does not bring these replicas.
-			status.Alarms = slices.DeleteFunc(status.Alarms, func(a Alarm) bool { return a.Text == obstacle.Text })
-		}
-	}
-	return slices.ContainsFunc(status.Alarms, func(one Alarm) bool {
-		return !slices.Contains(status.DriftProblems, one.Text) &&
-			!slices.Contains(status.Registry.problems(), one.Text)
-	})
+	return slices.ContainsFunc(o.fullStatus().Alarms, func(alarm Alarm) bool { return !alarm.AllowsRestart })
 }
 
 // leaderTime is how long after its start a node may not have heard yet that a partition has a leader.

@@ -104,6 +104,7 @@ var table = []Route{
 	route("POST /admin/maintenance", alterCluster, setMaintenance, "`cluster maintenance`").when(hasChanges),
 	route("POST /admin/automatic-moves", alterCluster, setAutomaticMoves, "`cluster automatic-moves`").
 		when(hasChanges),
+	route("POST /admin/acknowledge", alterCluster, acknowledge, "`cluster acknowledge`").when(hasChanges),
 	route("POST /admin/rebalance", alterCluster, rebalance, "`cluster rebalance`").when(hasChanges),
 	route("POST /admin/rebalance/keep-manual", alterCluster, rebalanceKeepingManual,
 		"`cluster rebalance --keep-manual`").when(hasChanges),

@@ -1,10 +1,11 @@
 package admin
 
 import (
-	"fmt"
 	"time"
 
+	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/placement"
+	"github.com/chronik-go/chronik/raftactor/health"
 )
 
 // Status is what GET /admin/status shows.
@@ -40,13 +41,16 @@ type Status struct {
 	// Certificates are those of the listeners with TLS, and the CA files.
 	Certificates []Certificate `json:"certificates,omitempty"`
 	Backup       *BackupStatus `json:"backup,omitempty"` // nil without a bucket
-	// AccessProblems concern ACLs, certificates and token issuers. They become a part of Problems.
-	AccessProblems []string `json:"-"`
-	// DamageProblems name records that are damaged on the disk. They become a part of Problems.
-	DamageProblems []string `json:"-"`
-	// DriftProblems name settings and listeners that differ between nodes. They become a part of Problems, but
-	// /readyz ignores them: the next restart of a rolling change must not wait for that change to end.
-	DriftProblems []string `json:"-"`
+	// Losses are the reports that nobody has acknowledged. LossesOmitted counts older ones that are not kept.
+	Losses        []image.Loss `json:"losses,omitempty"`
+	LossesOmitted int          `json:"losses_omitted,omitempty"`
+
+	// Diagnose makes Alarms from these and from the other fields.
+	Reported []Alarm       `json:"-"` // by the components of this node
+	Peers    []Findings    `json:"-"`
+	Health   []health.Node `json:"-"`
+	unfit    bool          // The node is not ready for a cause in Health.
+
 	ClusterStatus
 	Problems []string `json:"problems"` // a sentence for each alarm; filled by admin
 	Alarms   []Alarm  `json:"alarms,omitempty"`
@@ -64,7 +68,6 @@ type BackupStatus struct {
 	Uncovered      []string `json:"uncovered_topics"`
 	UncoveredCount int      `json:"uncovered_count"`
 	Restoring      []string `json:"restoring,omitempty"` // topics that are closed until their restore is complete
-	Problems       []string `json:"-"`                   // they become a part of Status.Problems
 }
 
 // RegistryStatus describes the schema registry of a node.
@@ -75,14 +78,6 @@ type RegistryStatus struct {
 	Versions int    `json:"versions"`
 	Schemas  int    `json:"schemas"`
 	Problem  string `json:"problem,omitempty"` // it becomes a part of Status.Problems
-}
-
-// problems returns the problem of the registry, which may be nil, as a list.
-func (r *RegistryStatus) problems() []string {
-	if r == nil || r.Problem == "" {
-		return nil
-	}
-	return []string{r.Problem}
 }
 
 // MaxUncovered bounds BackupStatus.Uncovered.
@@ -122,7 +117,8 @@ type ClusterStatus struct {
 	OfflineCount    int          `json:"offline"`     // partitions that have no leader
 	Reassigning     int          `json:"reassigning"` // partitions whose replicas are being moved
 	FewReplicas     int          `json:"few_copies"`  // partitions below the configured replication factor
-	// Unsettled are partitions that are offline, under-replicated or being moved, up to MaxUnsettled.
+	// Unsettled are partitions that are offline, under-replicated or being moved. A response has the first
+	// MaxUnsettled; all decisions are made before the list is cut.
 	Unsettled []PartitionStatus `json:"unsettled"`
 
 	// AutomaticMoves is as in Plan. It is empty on a node without peers, and while a node has an older version.
@@ -161,6 +157,7 @@ type NodeStatus struct {
 	// Restarting is set if the node has begun its maintenance itself, which then ends without a command.
 	Restarting bool `json:"restarting,omitempty"`
 
+	Health   string `json:"health,omitempty"`   // the health.Grade of a node that is alive
 	State    string `json:"state,omitempty"`    // NodeActive, NodeMaintenance or NodeDraining, if it is registered
 	Failed   bool   `json:"failed,omitempty"`   // it has been down for longer than reconciler.repair_after
 	Repaired bool   `json:"repaired,omitempty"` // it has failed, and no quorum includes it any more
@@ -196,6 +193,17 @@ type PartitionStatus struct {
 	Removing  []int32 `json:"removing,omitempty"`
 }
 
+// rank puts offline partitions first, then those of users before internal ones, then lagging before moving.
+func (p PartitionStatus) rank() (rank int) {
+	isReplicated := len(p.InSync) >= len(p.Replicas)-len(p.Removing)
+	for _, later := range [...]bool{p.Leader >= 0, image.IsInternal(p.Topic), isReplicated} {
+		if rank *= 2; later {
+			rank++
+		}
+	}
+	return rank
+}
+
 // Healthy reports whether the status has no problems. Warnings do not count.
 func (s *Status) Healthy() bool { return len(s.Problems) == 0 }
 
@@ -204,19 +212,3 @@ func (s *Status) UserTopics() int { return s.Topics - s.InternalTopics }
 
 // UserPartitions returns the number of partitions of the topics that are not internal.
 func (s *Status) UserPartitions() int { return s.Partitions - s.InternalPartitions }
-
-// bucketProblems returns the problems with backups and tiered storage.
-func (s *Status) bucketProblems() (found []string) {
-	if s.Backup != nil {
-		found = append(found, s.Backup.Problems...)
-		for _, topic := range s.Backup.Restoring {
-			found = append(found, fmt.Sprintf("topic %s is closed to clients until its restore is complete; if that "+
-				"does not run any more, repeat chronik-server restore", topic))
-		}
-	}
-	if s.BucketProblem != "" {
-		found = append(found,
-			fmt.Sprintf("node %d cannot upload records, or find them in the bucket: %s", s.NodeID, s.BucketProblem))
-	}
-	return found
-}

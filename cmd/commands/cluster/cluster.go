@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/adminclient/nodeapi"
@@ -29,6 +30,7 @@ type Command struct {
 	Plan           planCommand           `cmd:"" help:"Print the load of the nodes, and which replicas move or would move, and why."`
 	Maintenance    maintenanceCommand    `cmd:"" help:"With on, move the leaders off a node (default the one that is asked) and suspend its repair; off ends that."`
 	AutomaticMoves automaticMovesCommand `cmd:"" name:"automatic-moves" help:"Allow (on) or forbid (off) moves without a command, for repair, racks, disks and balance."`
+	Acknowledge    acknowledgeCommand    `cmd:"" help:"Print the reports of lost data, and take them off the list of problems."`
 }
 
 type statusCommand struct {
@@ -121,6 +123,25 @@ func (f *bootstrapCommand) Run(ctx context.Context, node *nodeapi.Client, out *s
 	changed, err := node.Change(ctx, "found", admin.Bootstrap{Without: f.Without})
 	if err == nil {
 		printLine(out, "%s", changed.Message)
+	}
+	return err
+}
+
+type acknowledgeCommand struct{}
+
+// Run acknowledges only the reports that it prints.
+func (*acknowledgeCommand) Run(ctx context.Context, node *nodeapi.Client, out *show.Printer) error {
+	status, err := node.Status(ctx)
+	if err != nil {
+		return err
+	}
+	if len(status.Losses) == 0 {
+		printLine(out, "node %d knows no stored report of loss", status.NodeID)
+		return nil
+	}
+	changed, err := node.Change(ctx, "acknowledge", admin.Acknowledge{Through: status.LastLoss()})
+	if err == nil {
+		printLine(out, "%s", strings.Join(append(status.LossReports(), changed.Message), "\n"))
 	}
 	return err
 }

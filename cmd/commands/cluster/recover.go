@@ -9,6 +9,7 @@ import (
 	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
 	"github.com/chronik-go/chronik/raftactor/group"
 	"github.com/chronik-go/chronik/storage"
 	"github.com/chronik-go/chronik/storage/datadir"
@@ -42,7 +43,7 @@ func (r *Recover) Run(settings *config.Config, out io.Writer) (err error) {
 		return errors.New("this node does not belong to a cluster yet")
 	}
 	replica := image.NewReplicaID(settings.NodeID, max(stopped.Dir.Incarnation(), 1))
-	forced, err := group.ForceNewCluster(state, uint64(replica))
+	forced, err := group.ForceNewCluster(state, uint64(replica), lossReport(settings.NodeID))
 	if err != nil {
 		return err
 	}
@@ -52,6 +53,9 @@ func (r *Recover) Run(settings *config.Config, out io.Writer) (err error) {
 	}
 	copied := stopped.Dir.Copied()
 	if copied && len(others) == 0 && len(r.Without) > 0 {
+		if err := storeRecovery(stopped, forced); err != nil {
+			return err
+		}
 		return adopt(stopped.Dir, out)
 	}
 	if err := r.check(others); err != nil {
@@ -62,10 +66,7 @@ func (r *Recover) Run(settings *config.Config, out io.Writer) (err error) {
 			return err
 		}
 	}
-	if err := stopped.WAL.Append([]wal.Update{forced.Update}); err != nil {
-		return err
-	}
-	if err := stopped.WAL.Sync(); err != nil {
+	if err := storeRecovery(stopped, forced); err != nil {
 		return err
 	}
 	fmt.Fprintf(out, "node %d is now the only voter: start it, and remove the lost nodes\n", settings.NodeID)
@@ -74,6 +75,20 @@ func (r *Recover) Run(settings *config.Config, out io.Writer) (err error) {
 			show.IDs(others, ", "))
 	}
 	return nil
+}
+
+// lossReport returns the entry of the metadata log that reports the recovery.
+func lossReport(node int32) []byte {
+	return metadatapb.EncodeCommand(image.LossCommand(image.LossReport, fmt.Sprintf(
+		"chronik-server recover made node %d the only metadata voter, so changes of topics, users and ACLs that "+
+			"it had not received are lost", node)))
+}
+
+func storeRecovery(stopped *storage.Stopped, forced group.ForcedCluster) error {
+	if err := stopped.WAL.Append([]wal.Update{forced.Update}); err != nil {
+		return err
+	}
+	return stopped.WAL.Sync()
 }
 
 // adopt accepts a copied data directory in which the node is the only voter, although its peers may have

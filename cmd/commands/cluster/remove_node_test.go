@@ -92,5 +92,10 @@ func TestAForcedRemovalNamesWhatWasLostEvenAfterwards(t *testing.T) {
 				succeeds("is lost: single-", "lost all records", "node 3 has left")
 		}
 		w.run(1, &planCommand{}).succeeds("in the removal of node 3, the quorum")
+		for asked := int32(1); asked <= 2; asked++ {
+			w.run(asked, &statusCommand{Wait: 5 * time.Second}).fails("1 problem")
+		}
+		w.run(2, &acknowledgeCommand{}).succeeds("single-", "lost all records", "are acknowledged")
+		w.run(1, &statusCommand{Wait: 5 * time.Second}).succeeds("healthy")
 	})
 }

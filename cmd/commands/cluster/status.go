@@ -3,12 +3,16 @@ package cluster
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/adminclient/show"
+	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/actors/ops/reconciler"
+	"github.com/chronik-go/chronik/raftactor/health"
 )
 
 // printStatus prints the state of a cluster in readable form.
@@ -42,6 +46,9 @@ func printStatus(out *show.Printer, s *admin.Status) {
 	}
 	for _, alarm := range alarmsOf(s) {
 		_ = out.Line("%s", out.Bad("! "+show.Text(alarm.Text))) // See printLine.
+		if len(alarm.Nodes) > 0 && !strings.Contains(alarm.Text, "node ") {
+			printLine(out, "    on node %s", show.IDs(alarm.Nodes, ", "))
+		}
 		for _, consequence := range alarm.Consequences {
 			printLine(out, "    %s", show.Text(consequence))
 		}
@@ -114,6 +121,10 @@ func printNodes(out *show.Printer, s *admin.Status) {
 	if witnesses {
 		columns = append(columns, "WITNESSES")
 	}
+	graded := slices.ContainsFunc(s.Nodes, func(node admin.NodeStatus) bool { return node.Health != "" })
+	if graded { // An older node knows no grades.
+		columns = append(columns, "HEALTH")
+	}
 	table := out.Table(columns...)
 	for _, node := range s.Nodes {
 		state, mark := "alive", func(text string) string { return text }
@@ -136,6 +147,11 @@ func printNodes(out *show.Printer, s *admin.Status) {
 		if witnesses {
 			row = append(row, node.Witnesses)
 		}
+		if node.Health == health.Healthy.String() {
+			row = append(row, "ok") // Scripts look for the word "healthy", which describes the whole cluster.
+		} else if graded {
+			row = append(row, show.Marked(orDash(node.Health), out.Odd))
+		}
 		table.Row(row...)
 	}
 	end(out, table)
@@ -157,17 +173,32 @@ func printLinks(out *show.Printer, s *admin.Status) {
 	end(out, table)
 }
 
+// printPartitions has one line for all partitions of an internal topic that are in the same state.
 func printPartitions(out *show.Printer, unsettled []admin.PartitionStatus) {
-	if len(unsettled) == 0 {
-		return
-	}
-	table := out.Table("PARTITION", "STATE", "LEADER", "REPLICAS", "IN SYNC", "ADDING", "REMOVING")
+	var listed []admin.PartitionStatus
+	internal, atLeast := map[string]int{}, ""
 	for _, p := range unsettled {
-		table.Row(fmt.Sprintf("%s-%d", p.Topic, p.Partition), partitionState(p), nodeName(p.Leader),
-			list(p.Replicas), list(p.InSync), list(p.Adding), list(p.Removing))
+		if image.IsInternal(p.Topic) {
+			internal[p.Topic+": "+partitionState(p)]++
+		} else {
+			listed = append(listed, p)
+		}
 	}
-	end(out, table)
+	if len(listed) > 0 {
+		table := out.Table("PARTITION", "STATE", "LEADER", "REPLICAS", "IN SYNC", "ADDING", "REMOVING")
+		for _, p := range listed {
+			table.Row(fmt.Sprintf("%s-%d", p.Topic, p.Partition), partitionState(p), nodeName(p.Leader),
+				list(p.Replicas), list(p.InSync), list(p.Adding), list(p.Removing))
+		}
+		end(out, table)
+	}
 	if len(unsettled) >= admin.MaxUnsettled {
+		atLeast = "at least "
+	}
+	for _, state := range slices.Sorted(maps.Keys(internal)) {
+		printLine(out, "%s%s of %s", atLeast, show.Counted(internal[state], "partition", "partitions"), state)
+	}
+	if atLeast != "" {
 		printLine(out, "only the first %d are shown\n", admin.MaxUnsettled)
 	}
 }

@@ -180,7 +180,7 @@ func TestTheStatusOfANewClusterAndOfAStoppedNode(t *testing.T) {
 		}
 		c.until(ctx, "the consequences of the stop", func() error {
 			s := status(0)
-			alarms := admin.MergeAlarms(s, status(1))
+			alarms := status(1).Alarms
 			if len(alarms) > 1 || len(s.Problems) > 1 {
 				t.Fatalf("got %q and %q, want one alarm", alarms, s.Problems)
 			}

@@ -73,6 +73,7 @@ var consoleRoutes = []consoleRoute{
 	{route: "GET /settings", needs: "DescribeConfigs Cluster"},
 	{route: "POST /settings set", needs: alters, form: "key=reconciler.moves_per_node&value=8"},
 	{route: "POST /settings unset", needs: alters, form: "key=reconciler.moves_per_node"},
+	{route: "POST /nodes acknowledge", needs: alters, form: "through=1"},
 	{route: "GET /plan", needs: describes},
 	{route: "POST /plan automatic-on", needs: alters, status: 400},
 	{route: "POST /plan automatic-off", needs: alters, status: 400},

@@ -48,6 +48,7 @@ var httpRoutes = map[string]httpRoute{
 	"GET /admin/nodes/{id}":             {needs: describes, status: 409},
 	"POST /admin/cancel-removal":        {needs: alters, status: 409, body: `{"node_id": 2}`},
 	"POST /admin/maintenance":           {needs: alters, status: 409, body: `{"on": true}`},
+	"POST /admin/acknowledge":           {needs: alters, body: `{"through": 1}`},
 	"POST /admin/automatic-moves":       {needs: alters, status: 409, body: `{"on": true}`},
 	"POST /admin/rebalance/keep-manual": {needs: alters, status: 409},
 	"POST /admin/rebalance":             {needs: alters, status: 409},

@@ -89,5 +89,8 @@ func TestTheLastOfThreeNodesRemovesTheOthers(t *testing.T) {
 	for _, id := range []string{"2", "3"} {
 		command(t, left, "cluster", "remove-node", id, "--force", "--within", "10s")
 	}
+	if out, err := left.Command("cluster", "acknowledge"); err != nil || !strings.Contains(out, "only metadata voter") {
+		t.Errorf("got %q and %v, want the report of the recovery", out, err)
+	}
 	command(t, left, "cluster", "status", "--wait", lab.Patience.String())
 }

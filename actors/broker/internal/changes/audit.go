@@ -30,6 +30,8 @@ func Auditor(recorder *audit.Recorder, now func() time.Time) func(by admin.Calle
 			for _, topic := range m.Topics {
 				event.Resources = append(event.Resources, "TOPIC:"+topic)
 			}
+		case admin.Acknowledge:
+			event.Resources = []string{fmt.Sprintf("LOSS:%d", m.Through)}
 		case admin.AddNode:
 			event.Resources = []string{fmt.Sprintf("BROKER:%d", m.ID)}
 		case admin.RemoveNode:

@@ -44,6 +44,9 @@ func New(system *kit.System, node *report.Reporter, metadata, reconciler kit.Add
 
 // Change carries out a request of the admin API, such as admin.AddNode.
 func (c *Changer) Change(ctx context.Context, change any) error {
+	if m, is := change.(admin.Acknowledge); is { // A standalone node can lose data too.
+		return c.submit(ctx, controller.AcknowledgeLosses(m.Through))
+	}
 	if c.report.Peers == nil {
 		return errStandalone
 	}

@@ -39,6 +39,9 @@ func (r *Reporter) Cluster() admin.ClusterStatus {
 	}
 	r.addPlacement(&s, nodes, i)
 	for _, node := range nodes {
+		if node.Alive {
+			node.Health = r.Health.Grade(node.ID).String()
+		}
 		s.Nodes = append(s.Nodes, *node)
 	}
 	for _, expected := range unregisteredNodes(i) {
@@ -103,14 +106,8 @@ func (r *Reporter) count(
 	if p.Pinned {
 		s.Pinned++
 	}
-	if (under || p.Reassigning()) && len(s.Unsettled) < admin.MaxUnsettled {
+	if under || p.Reassigning() {
 		s.Unsettled = append(s.Unsettled, status)
-	} else if under && s.UnderReplicated <= admin.MaxUnsettled {
-		// Moves make room, because the readiness check looks for lagging replicas in this list.
-		onlyMoves := func(p admin.PartitionStatus) bool { return len(p.InSync) >= len(p.Replicas)-len(p.Removing) }
-		if at := slices.IndexFunc(s.Unsettled, onlyMoves); at >= 0 {
-			s.Unsettled = append(slices.Delete(s.Unsettled, at, at+1), status)
-		}
 	}
 }
 

@@ -1,5 +1,8 @@
 // Package report describes a node and its cluster for the admin API: readiness, status, problems, clients and
 // settings. It reads what the node's actors have published, so a stalled actor does not delay a report.
 //
+// All nodes have the same list of problems, because each sends the others what only it can see (exchange.go).
+// A new kind of problem is a line in nodeAlarms or clusterAlarms (problems.go), with its cost and its remedy.
+//
 // Only actors/broker and its package changes import this package. It is not part of the supported API.
 package report

@@ -1,23 +1,48 @@
 package report
 
 import (
+	"strconv"
+
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/chronik-go/chronik/actors/ops/admin"
 )
 
-var problemsMetric = prometheus.NewDesc("chronik_cluster_problems",
-	"Problems that cluster status lists, by what they cost clients.", []string{"cost"}, nil)
+var (
+	problemsMetric = prometheus.NewDesc("chronik_cluster_problems",
+		"Problems that cluster status lists, by what they cost clients.", []string{"cost"}, nil)
+	gradeMetric = prometheus.NewDesc("chronik_health_grade",
+		"Grade of each node that is alive: 0 healthy, 1 probation, 2 partly linked, 3 impaired, 4 stalled.",
+		[]string{"peer"}, nil)
+	lapsesMetric = prometheus.NewDesc("chronik_health_lapses",
+		"How often that node was unhealthy or frozen, without an hour of health in between.", []string{"peer"}, nil)
+)
 
 // Describe implements prometheus.Collector.
-func (r *Reporter) Describe(to chan<- *prometheus.Desc) { to <- problemsMetric }
+func (r *Reporter) Describe(to chan<- *prometheus.Desc) {
+	to <- problemsMetric
+	to <- gradeMetric
+	to <- lapsesMetric
+}
 
-// Collect implements prometheus.Collector.
+// Collect implements prometheus.Collector. It waits for no actor, disk or peer.
 func (r *Reporter) Collect(to chan<- prometheus.Metric) {
-	status := r.Status()
+	gauge := func(metric *prometheus.Desc, value int, label string) {
+		to <- prometheus.MustNewConstMetric(metric, prometheus.GaugeValue, float64(value), label)
+	}
+	status, counts := r.Status(), map[admin.Cost]int{}
 	status.ClusterStatus = r.Cluster()
-	counts := map[admin.Cost]int{admin.Degraded: len(admin.MergeAlarms(&status))}
+	status.Diagnose()
+	for _, alarm := range status.Alarms {
+		counts[alarm.Cost]++
+	}
 	for _, cost := range admin.Costs {
-		to <- prometheus.MustNewConstMetric(problemsMetric, prometheus.GaugeValue, float64(counts[cost]), string(cost))
+		gauge(problemsMetric, counts[cost], string(cost))
+	}
+	for _, node := range status.Health {
+		if id := strconv.Itoa(int(node.ID)); r.Alive(node.ID) {
+			gauge(gradeMetric, int(node.Grade), id)
+			gauge(lapsesMetric, node.Lapses, id)
+		}
 	}
 }

@@ -2,6 +2,7 @@ package report
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/login/certs"
@@ -24,6 +25,58 @@ const (
 
 // LockedOut reports whether the listeners of this node need passwords while the cluster has none.
 func (r *Reporter) LockedOut() bool { return r.needsPasswords && r.Current.Image().Users().Len() == 0 }
+
+// bucketAlarm is shared by nodeAlarms and clusterAlarms, which may have the same text.
+var bucketAlarm = admin.Alarm{Cost: admin.Attention, Advice: "check the bucket and the settings of [remote]"}
+
+// nodeAlarms lists the problems that only this node can see. It is called every second for the other nodes.
+func (r *Reporter) nodeAlarms() (alarms []admin.Alarm) {
+	here := []int32{r.Node}
+	add := func(cost admin.Cost, advice string, texts []string) {
+		alarms = append(alarms, admin.Alarm{Cost: cost, Advice: advice, Nodes: here}.For(texts...)...)
+	}
+	invalid, refused := r.certificateProblems()
+	add(admin.Outage, "replace the certificate's files", invalid)
+	add(admin.Attention, "correct the files before the node restarts", refused)
+	add(admin.Outage, "check its disk, and see Damaged blocks in docs/nodes-and-disks.md", r.damageProblems())
+	if r.IssuerProblems != nil {
+		add(admin.Degraded, "check the issuer, and that the nodes reach it", r.IssuerProblems())
+	}
+	if problem := r.UploadProblem.Load(); problem != nil {
+		alarms = append(alarms, bucketAlarm.For(
+			fmt.Sprintf("node %d cannot upload records, or find them in the bucket: %v", r.Node, *problem))...)
+	}
+	if r.Registry != nil { // Its nodes read one topic, so their problems have one cause and one key.
+		registry := admin.Alarm{Key: "registry", Cost: admin.Outage, AllowsRestart: true, Nodes: here}
+		alarms = append(alarms, registry.For(r.Registry(r.Node).Problem)...)
+	}
+	return append(alarms, admin.Alarm{
+		Cost: admin.Loss, AllowsRestart: true, Nodes: here,
+		Advice: "this can be acknowledged once the metadata has a leader and all nodes run this version",
+	}.For(r.losses.unstored()...)...)
+}
+
+// clusterAlarms lists the problems that every node finds by itself. Texts without advice include the remedy.
+func (r *Reporter) clusterAlarms(i *image.Image, drift []string) []admin.Alarm {
+	// The next restart of a rolling change must not wait for that change to end.
+	differing := admin.Alarm{Cost: admin.Attention, AllowsRestart: true}
+	alarms := slices.Concat(
+		differing.For(listenerProblems(i.Brokers(), r.Policy.State().HasProblem)...), differing.For(drift...),
+		admin.Alarm{Cost: admin.Attention}.For(aclProblems(i.ACLs())...),
+	)
+	health := r.backupHealth(i)
+	if health == nil {
+		return alarms
+	}
+	restoring := admin.Alarm{
+		Cost: admin.Outage, Advice: "if that does not run any more, repeat chronik-server restore",
+	}
+	for _, topic := range jobs.Pending(i) {
+		alarms = append(alarms,
+			restoring.For("topic "+topic+" is closed to clients until its restore is complete")...)
+	}
+	return append(alarms, bucketAlarm.For(health.Problems...)...)
+}
 
 // maxNamedACLs bounds the unusable ACLs that the status names one by one.
 const maxNamedACLs = 10
@@ -54,14 +107,21 @@ func reportCertificates(status *admin.Status, monitors []*certs.Monitor) {
 		for _, text := range found.Warnings {
 			status.Warnings = append(status.Warnings, prefix+text)
 		}
+	}
+}
+
+func (r *Reporter) certificateProblems() (invalid, refused []string) {
+	for _, monitor := range r.state.Load().Certificates {
+		found, prefix := monitor.Status(), fmt.Sprintf("node %d, %s: ", r.Node, monitor.Name())
 		for _, text := range found.Problems {
-			status.AccessProblems = append(status.AccessProblems, prefix+text)
+			invalid = append(invalid, prefix+text)
 		}
 		if found.Refused != "" {
-			status.AccessProblems = append(status.AccessProblems,
+			refused = append(refused,
 				prefix+"changed certificate files are refused, and the earlier ones stay in use: "+found.Refused)
 		}
 	}
+	return invalid, refused
 }
 
 // maxDamageProblems is how many damaged ranges the status names.
@@ -79,19 +139,24 @@ func (r *Reporter) damageProblems() (problems []string) {
 	return problems
 }
 
-// backupStatus returns what the status says about backups, nil on a node that has no bucket and needs none.
-func (r *Reporter) backupStatus(i *image.Image) *admin.BackupStatus {
+// backupHealth returns nil on a node that has no bucket and needs none.
+func (r *Reporter) backupHealth(i *image.Image) *backup.Health {
 	health := r.Backup.Load()
 	if health == nil && r.needsBucket(i) {
 		health = &backup.Health{Problems: []string{backup.NoBucket(r.Node).Error()}}
 	}
+	return health
+}
+
+func (r *Reporter) backupStatus(i *image.Image) *admin.BackupStatus {
+	health := r.backupHealth(i)
 	if health == nil {
 		return nil
 	}
 	uncovered := jobs.Uncovered(i, health.Newest)
 	status := &admin.BackupStatus{
 		Uncovered: uncovered[:min(len(uncovered), admin.MaxUncovered)], UncoveredCount: len(uncovered),
-		Restoring: jobs.Pending(i), Problems: health.Problems,
+		Restoring: jobs.Pending(i),
 	}
 	if newest := health.Newest; newest != nil {
 		status.Name, status.Time, status.NewestRecord = newest.Name, newest.Time, newest.NewestRecord

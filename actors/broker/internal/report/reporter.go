@@ -13,6 +13,7 @@ import (
 	"github.com/chronik-go/chronik/actors/frontend/conn"
 	"github.com/chronik-go/chronik/actors/login/certs"
 	"github.com/chronik-go/chronik/actors/metadata"
+	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/policy"
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/actors/ops/backup"
@@ -38,7 +39,6 @@ type Sources struct {
 	Policy         *policy.View
 	Space          *janitor.Space
 	Logs           *partitionlog.Shared
-	Strays         func() int
 	IssuerProblems func() []string                        // nil without a token issuer
 	Registry       func(node int32) *admin.RegistryStatus // nil if the schema registry is off
 }
@@ -55,6 +55,8 @@ type Reporter struct {
 
 	state           atomic.Pointer[State]
 	adminURL        atomic.Value
+	exchange        exchange
+	losses          pendingLosses
 	bucketElsewhere atomic.Pointer[time.Time] // when a node with a bucket last asked this one
 	needsPasswords  bool                      // see config.Config.NeedsPasswords
 }
@@ -80,7 +82,10 @@ func New(settings *config.Config, sources Sources) *Reporter {
 }
 
 // Publish replaces the state.
-func (r *Reporter) Publish(state State) { r.state.Store(&state) }
+func (r *Reporter) Publish(state State) {
+	r.state.Store(&state)
+	r.ShareSoon()
+}
 
 // SetAdminAddress tells joining nodes and the command line where the admin API is.
 func (r *Reporter) SetAdminAddress(address net.Addr, encrypted bool) {
@@ -97,12 +102,12 @@ func (r *Reporter) AdminURL() string {
 	return url
 }
 
-// Ready returns nil if the node serves Kafka clients and has disk space for producers, and otherwise the
-// reason.
+// Ready returns nil if the node serves Kafka clients, is healthy enough for them and has disk space for
+// producers, and otherwise the reason.
 func (r *Reporter) Ready() error {
 	notReady := r.state.Load().NotReady
 	if notReady == nil {
-		return cmp.Or(r.Policy.State().NotReady(), r.Space.Shortage())
+		return cmp.Or(r.Policy.State().NotReady(), admin.CheckFit(r.Health.View().Own()), r.Space.Shortage())
 	}
 	if waits := r.Current.WaitReason(); waits != "" && errors.Is(notReady, ErrStarting) {
 		return fmt.Errorf("%w: %s", notReady, waits)
@@ -117,12 +122,12 @@ func (r *Reporter) IsStarting() bool { return errors.Is(r.Ready(), ErrStarting) 
 func (r *Reporter) Status() admin.Status {
 	state, i := r.state.Load(), r.Current.Image()
 	status := admin.Status{
-		NodeID: r.Node, ClusterID: i.ClusterID(), Ready: state.NotReady == nil,
+		NodeID: r.Node, ClusterID: i.ClusterID(),
 		Elections:     r.Elections.lastHour(r.Now()),
 		UptimeSeconds: r.Now().Sub(r.Begun).Seconds(), Kafka: state.Kafka,
 		Brokers: len(i.Brokers()), Controller: r.Controller(),
 		Topics: i.TopicCount(), Partitions: i.PartitionCount(), Build: admin.ReadBuild(),
-		Backup: r.backupStatus(i), DamageProblems: r.damageProblems(), Strays: r.Strays(),
+		Backup: r.backupStatus(i), Health: r.Health.View().Nodes,
 		Disk: admin.Disk{
 			Full: r.Space.Low(), FreeBytes: r.Space.Free(), TotalBytes: r.Space.Total(), NeededBytes: r.Space.Needed(),
 		},
@@ -136,21 +141,17 @@ func (r *Reporter) Status() admin.Status {
 			status.InternalPartitions += len(topic.Partitions)
 		}
 	}
-	if state.NotReady != nil {
-		status.NotReady = state.NotReady.Error()
-	}
-	problems, warnings := r.Policy.State().Report(i)
-	status.DriftProblems = append(listenerProblems(i.Brokers(), r.Policy.State().HasProblem), problems...)
+	status.SetReady(r.Ready())
+	status.Losses, status.LossesOmitted = image.Losses(i)
+	drift, warnings := r.Policy.State().Report(i)
+	status.Reported = append(r.nodeAlarms(), r.clusterAlarms(i, drift)...)
 	status.Warnings = append(r.Policy.Config().AdminWarnings(), warnings...)
-	if status.Ready && r.LockedOut() {
+	r.addPeerFindings(&status, i)
+	if state.NotReady == nil && r.LockedOut() {
 		status.Warnings = append(status.Warnings, LockedOutWarning)
 	}
-	status.AccessProblems = append(status.AccessProblems, aclProblems(i.ACLs())...)
 	if problem := r.UploadProblem.Load(); problem != nil {
 		status.BucketProblem = (*problem).Error()
-	}
-	if r.IssuerProblems != nil {
-		status.AccessProblems = append(status.AccessProblems, r.IssuerProblems()...)
 	}
 	if state.Connections != nil {
 		status.Connections = state.Connections.Open()
@@ -161,13 +162,17 @@ func (r *Reporter) Status() admin.Status {
 		}
 	}
 	reportCertificates(&status, state.Certificates)
+	r.countReplicas(&status)
+	return status
+}
+
+func (r *Reporter) countReplicas(status *admin.Status) {
 	r.Table.Each(func(topic *partition.Topic) bool {
 		for _, replica := range topic.Replicas {
-			count(&status, replica)
+			count(status, replica)
 		}
 		return true
 	})
-	return status
 }
 
 func count(status *admin.Status, replica *partition.Replica) {

@@ -1,0 +1,141 @@
+package admin
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/chronik-go/chronik/raftactor/health"
+)
+
+const linkRemedy = "let all nodes connect to each other's Raft port, in both directions"
+
+var remedies = map[health.Kind]string{
+	health.DiskHangs:  "check its disk and the kernel's log, and replace the disk if it stays so",
+	health.DiskSlow:   "see what else uses its disk, and whether that disk is failing",
+	health.DiskFull:   "free space on its disk, or shorten the retention of topics",
+	health.ActorHangs: "restart the node unless it exits by itself, and report the stack in its log",
+	health.ActorFails: "its log says why; restart the node if that lasts",
+	health.LinkBroken: linkRemedy,
+	health.CutOff:     linkRemedy,
+}
+
+// maxHarmlessLapses is how often a node may be unhealthy before its probation is a problem.
+const maxHarmlessLapses = 2
+
+var errUnfit = errors.New("the node is unhealthy")
+
+// CheckFit returns an error if the clients of a node should use another one. A full disk is left to
+// janitor.Space, which knows sooner. The error names no actor, since /readyz is public and paths have topics.
+func CheckFit(node *health.Node) error {
+	// A disk that is known to be slow completes its writes, however long each one takes.
+	isSlow := slices.ContainsFunc(node.Causes, func(c health.Cause) bool { return c.Kind == health.DiskSlow })
+	for _, cause := range node.Causes {
+		hangs := cause.Kind == health.DiskHangs && !isSlow
+		if hangs || cause.Grade >= health.Impaired && cause.Kind != health.DiskFull {
+			return fmt.Errorf("%w (%s); cluster status says more", errUnfit, cause.Kind)
+		}
+	}
+	return nil
+}
+
+// SetReady stores the result of Options.Ready.
+func (s *Status) SetReady(err error) {
+	if s.Ready, s.NotReady, s.unfit = err == nil, "", errors.Is(err, errUnfit); err != nil {
+		s.NotReady = err.Error()
+	}
+}
+
+func isWarning(cause health.Cause) bool {
+	return cause.Kind == health.Paused || cause.Kind == health.Restarted ||
+		cause.Kind == health.DiskSlow && cause.Grade < health.Impaired
+}
+
+// tolerance says why a cause does not have its usual effect, if it does not.
+func tolerance(cause health.Cause) string {
+	switch {
+	case cause.Tolerated == "":
+		return ""
+	case cause.Grade >= health.Impaired:
+		return "it does not exit, because " + cause.Tolerated
+	}
+	return "it keeps its leaderships and does not exit, because " + cause.Tolerated
+}
+
+func (d *diagnosis) findUnhealthyNodes() {
+	for _, node := range d.status.Health {
+		for _, cause := range node.Causes {
+			hasSpaceAgain := cause.Kind == health.DiskFull && node.ID == d.status.NodeID && !d.status.Disk.Full
+			if !isWarning(cause) && !hasSpaceAgain {
+				d.addCause(node.ID, cause)
+			}
+		}
+	}
+}
+
+func (d *diagnosis) addCause(node int32, cause health.Cause) {
+	isLink := cause.Kind == health.LinkBroken || cause.Kind == health.CutOff
+	if outages := naming(d.outages, node); isLink && len(outages) > 0 {
+		d.explain(outages, Alarm{Text: fmt.Sprintf("node %d %s", node, cause.Text), Cost: Degraded})
+		return
+	}
+	alarm := d.addForNode(string(cause.Kind), node, cause.Text, cmp.Or(remedies[cause.Kind], "read its log"))
+	if reason := tolerance(cause); reason != "" {
+		alarm.Consequences = append(alarm.Consequences, reason)
+	}
+	if cause.Grade == health.Stalled || cause.Tolerated != "" || cause.Kind == health.DiskFull {
+		alarm.Cost = d.costOfStall(node)
+	}
+	if cause.Grade == health.Stalled {
+		d.outages = append(d.outages, alarm)
+	}
+}
+
+// costOfStall returns the cost of a node that acknowledges no records.
+func (d *diagnosis) costOfStall(node int32) Cost {
+	if slices.ContainsFunc(d.status.Nodes, func(n NodeStatus) bool { return n.ID == node && n.Leaders > 0 }) {
+		return Outage
+	}
+	return Degraded
+}
+
+// isOnProbation ignores a node without peers, whose probation has no effect.
+func (s *Status) isOnProbation(node health.Node) bool {
+	return node.Grade == health.OnProbation && node.Reach == health.Linked && len(s.Health) > 1
+}
+
+// observedAlarms returns what a node may not know of itself, such as that it was frozen.
+func (s *Status) observedAlarms() (alarms []Alarm) {
+	for _, node := range s.Health {
+		isUp := func(link LinkStatus) bool { return link.Node == node.ID && link.State == LinkUp }
+		if node.CannotDial && slices.ContainsFunc(s.Links, isUp) {
+			alarms = append(alarms, Alarm{Cost: Degraded, Advice: linkRemedy, Nodes: []int32{node.ID}}.For(
+				fmt.Sprintf("node %d answers node %d, but cannot connect to it", node.ID, s.NodeID))...)
+		}
+		if s.isOnProbation(node) && node.Lapses > maxHarmlessLapses {
+			alarms = append(alarms, Alarm{
+				Cost: Degraded, AllowsRestart: true, Nodes: []int32{node.ID},
+				Consequences: []string{"it gets no leaderships during its probation"},
+				Advice:       "the logs of the nodes name each cause; check its machine, disk and network",
+			}.For(fmt.Sprintf("node %d has been unhealthy or frozen again and again", node.ID))...)
+		}
+	}
+	return alarms
+}
+
+func (s *Status) healthWarnings() (warnings []string) {
+	for _, node := range s.Health {
+		for _, cause := range node.Causes {
+			if isWarning(cause) {
+				warning := Alarm{Text: fmt.Sprintf("node %d %s", node.ID, cause.Text), Advice: tolerance(cause)}
+				warnings = append(warnings, warning.String())
+			}
+		}
+		if s.isOnProbation(node) && node.Lapses <= maxHarmlessLapses {
+			warnings = append(warnings, fmt.Sprintf(
+				"node %d has recovered from a fault, and gets its leaderships back after a probation", node.ID))
+		}
+	}
+	return warnings
+}

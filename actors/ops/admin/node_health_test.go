@@ -1,0 +1,40 @@
+package admin
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/chronik-go/chronik/raftactor/health"
+)
+
+func TestHealthDecidesProblemsWarningsAndReadiness(t *testing.T) {
+	with := func(causes ...health.Cause) health.Node { return health.Node{Causes: causes} }
+	hung, slow := health.Cause{Kind: health.DiskHangs, Tolerated: "all do"}, health.Cause{Kind: health.DiskSlow}
+	for _, test := range []struct {
+		node          health.Node
+		problem       string
+		warnings      int
+		ready, delays bool
+	}{
+		{with(health.Cause{Kind: health.Paused}, health.Cause{Kind: health.Restarted}, slow), "", 3, true, false},
+		{with(health.Cause{Kind: health.DiskSlow, Grade: health.Impaired}), "uses its disk", 0, false, true},
+		{with(hung), "does not exit, because all do", 0, false, true},
+		{with(hung, slow), "because all do", 1, true, true},
+		{with(health.Cause{Kind: health.ActorHangs}), "restart the node", 0, true, true},
+		{with(health.Cause{Kind: "unknown", Grade: health.Stalled}), "read its log", 0, false, true},
+		{with(health.Cause{Kind: health.LinkBroken, Grade: health.PartlyLinked}), "Raft port", 0, true, true},
+		{health.Node{Grade: health.OnProbation, Lapses: 2}, "", 1, true, false},
+		{health.Node{Grade: health.OnProbation, Lapses: 3}, "again and again", 0, true, false},
+	} {
+		test.node.ID, test.node.Reach = 1, health.Linked
+		o := Options{
+			Ready:  func() error { return CheckFit(&test.node) },
+			Status: func() Status { return Status{NodeID: 1, Health: []health.Node{test.node, {ID: 2}}} },
+		}
+		s := o.fullStatus()
+		if len(s.Problems) != min(len(test.problem), 1) || !strings.Contains(strings.Join(s.Problems, ""), test.problem) ||
+			len(s.Warnings) != test.warnings || s.Ready != test.ready || o.delaysRestart() != test.delays {
+			t.Errorf("%+v: got %q, %q, ready %t", test, s.Problems, s.Warnings, s.Ready)
+		}
+	}
+}
