@@ -18,8 +18,8 @@ type HangPolicy struct {
 	Then  Remedy
 	// Affects tells the owner of the System how much depends on the actor.
 	Affects Impact
-	// Disk says that the actor's turns may wait for a disk. It is then not fenced while System.SetDiskSlow is
-	// in force, and gets 15 times the limit for Started unless it affects OneCaller.
+	// Disk says that the actor's turns may wait for a disk. It then gets 15 times the limit to open its files in
+	// Started, and is not fenced while System.SetDiskSlow is in force.
 	Disk bool
 }
 

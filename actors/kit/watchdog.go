@@ -216,14 +216,14 @@ func (d *watchdog) running(now uint64) (turns []runningTurn, queued bool) {
 // examine decides, each time that the limit has passed, whether a turn hangs. It then returns the stack.
 func (d *watchdog) examine(t runningTurn, stacks *stackDump) string {
 	limits := int(t.held / t.cell.hangLimit())
-	opensFiles := t.cell.hang.Disk && t.cell.hang.Affects != OneCaller && t.message == "kit.Started"
-	if t.hung || limits == t.examined || opensFiles && limits < workFactor {
+	if t.hung || limits == t.examined {
 		return ""
 	}
 	t.examined = limits
 	stack := stacks.of(t.goroutine)
 	is := func(state string) bool { return strings.HasPrefix(stack, "["+state) }
-	works := stack == "" || is("running") || is("runnable") || is("preempted") || is("GC ")
+	opensFiles := t.cell.hang.Disk && t.message == "kit.Started" && (is("syscall") || is("sync."))
+	works := opensFiles || stack == "" || is("running") || is("runnable") || is("preempted") || is("GC ")
 	if works && limits < workFactor || is("syscall") && limits < syscallFactor || t.hasAdvanced() {
 		return ""
 	}
