@@ -92,7 +92,7 @@ type restartable struct {
 	spec     kit.Spec
 	restarts kit.Restarts
 	wait     time.Duration // pause before it is rebuilt
-	timer    kit.Timer     // repeats, in case its message is lost
+	backoff  kit.Reminder
 }
 
 // storage is the actor.
@@ -134,7 +134,7 @@ func (s *storage) Receive(c *kit.Context) {
 	case kit.Terminated:
 		s.onTerminated(c, m)
 	case rebuild:
-		s.children[m.name].timer.Stop()
+		s.children[m.name].backoff.Stop()
 		s.spawn(c, m.name)
 	case flushPeers:
 		s.dir.FlushPeers()
@@ -266,7 +266,7 @@ func (s *storage) onChildFailed(c *kit.Context, m kit.ChildFailed) {
 // onTerminated rebuilds a child, now that its name is free.
 func (s *storage) onTerminated(c *kit.Context, m kit.Terminated) {
 	if child := s.children[m.Who.Name()]; child != nil && !s.failed {
-		child.timer = c.Every(child.wait, rebuild{m.Who.Name()})
+		child.backoff.Set(c, child.wait, rebuild{m.Who.Name()})
 	}
 }
 

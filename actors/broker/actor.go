@@ -14,6 +14,7 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/policy"
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/actors/ops/policyactor"
 	registryserver "github.com/chronik-go/chronik/actors/ops/registry/server"
@@ -68,6 +69,7 @@ type Actor struct {
 	settled  bool               // the node applies the policy of its cluster
 	electing bool               // startup has begun to wait for partition leaders
 	elected  bool               // that wait has ended
+	applied  *policy.State      // as of the last policyactor.Changed
 	creation topicCreation
 
 	stopping          *Stop
@@ -149,6 +151,8 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.onDataLost(c, m)
 	case policyactor.Changed:
 		a.onPolicyChanged(c, m)
+	case resync:
+		a.onResync(c)
 	case link.Refused:
 		a.onPeerRefused(c, m)
 	case raftactor.Offline:
@@ -328,6 +332,7 @@ func (a *Actor) serve(c *kit.Context) {
 	}
 	a.phase = serving
 	a.start(c, whenServing)
+	c.Every(resyncInterval, resync{})
 	a.node.accepting.Store(true)
 	for _, child := range a.children {
 		if child.kafka && child.started {

@@ -65,7 +65,7 @@ type child struct {
 
 	started  bool // The child has been spawned, and the policy has not closed it since.
 	restarts *kit.Restarts
-	timer    kit.Timer // of the last backoff
+	backoff  kit.Reminder
 }
 
 // stage is the step of the startup at which a child is first spawned.

@@ -21,7 +21,8 @@
 //	          link.Refused, policyactor.Changed, rebuild, Send, describeEndpoint,
 //	          *kit.HostRequest, hostStopping, Stopped, kafkaclient.Drained,
 //	          kafkaclient.Continuation, metadata.Submitted,
-//	          retryTopic, maintenanceBegun, checkMaintenance, registryserver.Bound, link.Incoming
+//	          retryTopic, maintenanceBegun, checkMaintenance, registryserver.Bound, link.Incoming, resync,
+//	          *health.RestartError
 //	sends     Ready, Failed, LeaderChanged and Stopped; requests to local; listener.Open, listener.Drain,
 //	          local.Drain, metadata.Announce, coordinatorkit.Look, raftactor.Subscribe, raftactor.Resign,
 //	          janitor.CheckpointNow, replicamanager.Reconfigure, metadata.Submit

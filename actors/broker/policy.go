@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"sync/atomic"
+	"time"
 
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/kit"
@@ -55,10 +56,18 @@ func (a *Actor) onPolicyChanged(c *kit.Context, m policyactor.Changed) {
 		a.node.admitted = true
 		a.announce(c)
 	}
-	a.settled = a.settled || m.Settled
+	a.settled, a.applied = a.settled || m.Settled, a.node.policy.State()
 	c.Self().Child(namePartitions).Tell(replicamanager.Reconfigure{})
 	a.maybeElect(c, a.node.current.Image())
 	a.applyPolicy(c)
+}
+
+const resyncInterval = 5 * time.Second
+
+func (a *Actor) onResync(c *kit.Context) {
+	if state := a.node.policy.State(); state != a.applied {
+		a.onPolicyChanged(c, policyactor.Changed{Err: state.Err})
+	}
 }
 
 // announce has the metadata actor register the node, once its endpoints are known.

@@ -75,7 +75,7 @@ func (a *Actor) onTerminated(c *kit.Context, m kit.Terminated) {
 		child.restarts = cmp.Or(child.restarts,
 			&kit.Restarts{Limit: 10, Within: time.Minute, Min: 10 * time.Millisecond, Max: 5 * time.Second})
 		if wait, ok := child.restarts.Failed(c.Now()); ok {
-			child.rebuildAfter(c, wait)
+			child.backoff.Set(c, wait, rebuild{name})
 		} else {
 			a.onFatal(c, fmt.Errorf("%s keeps failing", name))
 		}
@@ -86,7 +86,7 @@ func (a *Actor) onTerminated(c *kit.Context, m kit.Terminated) {
 // restarted: the failed host may take longer to terminate than they did, and would refuse to start groups.
 func (a *Actor) onRebuild(c *kit.Context, m rebuild) {
 	child := a.children.named(m.name)
-	child.timer.Stop()
+	child.backoff.Stop()
 	if a.phase != joining && a.phase != serving {
 		return
 	}
@@ -94,18 +94,10 @@ func (a *Actor) onRebuild(c *kit.Context, m rebuild) {
 		return
 	}
 	if child.restart == withRaft && (a.raftDown || !a.alive(c, nameRaft)) {
-		child.rebuildAfter(c, rebuildAgain)
+		child.backoff.Set(c, rebuildAgain, m)
 		return
 	}
 	a.spawn(c, child)
-}
-
-// rebuildAfter sets a timer that repeats, in case its message is lost.
-func (row *child) rebuildAfter(c *kit.Context, wait time.Duration) {
-	if row.timer != nil {
-		row.timer.Stop()
-	}
-	row.timer = c.Every(wait, rebuild{row.name})
 }
 
 // rebuildAgain is the interval at which onRebuild checks whether the Raft host is back.
