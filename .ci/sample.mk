@@ -36,7 +36,8 @@ ci-console:
 ci-seeds:
 	@$(RUNNER) test seeds -short -timeout 30m -- $(filter-out %/chaos,$(call among,$(SEEDED)))
 
-# Crashes of every kind of actor, and hung actors. Such crashes have found files that were released twice.
+# Crashes of every kind of actor, which have found files that were released twice, and a sample of the hangs,
+# lost messages, failed disks and broken links.
 ci-chaos:
 	@$(RUNNER) test chaos -short -timeout 30m -tags synctests -- ./tests/seeded/chaos
 

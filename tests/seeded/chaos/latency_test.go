@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/chronik-go/chronik/actors/memnet"
+	"github.com/chronik-go/chronik/actors/broker"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -33,7 +33,7 @@ func (w *world) chargeTurn() {
 
 // network is a network in memory with a latency.
 type network struct {
-	memory  *memnet.Network
+	memory  broker.Network
 	latency *latency
 }
 
@@ -88,10 +88,14 @@ func (c delayedConn) CloseWrite() error {
 	return c.Conn.(interface{ CloseWrite() error }).CloseWrite()
 }
 
+func isWALSync(op vfs.Op) bool {
+	return op.Kind == vfs.OpSync && filepath.Base(filepath.Dir(op.Name)) == "wal"
+}
+
 // delaySync delays each fsync of the write-ahead log. Other files are synced under mutexes, where a delay
 // would stop the virtual clock.
 func (w *world) delaySync(op vfs.Op) error {
-	if op.Kind == vfs.OpSync && filepath.Base(filepath.Dir(op.Name)) == "wal" {
+	if isWALSync(op) {
 		time.Sleep(w.latency.fsync)
 	}
 	return nil

@@ -148,7 +148,7 @@ func (l *ledger) verify(content map[int32][]string) {
 			l.tell("%s was acked at %v and is at %v", value, acked, got)
 		}
 	}
-	if l.commit.acked < 0 {
+	if l.commit.tried > 0 && l.commit.acked < 0 {
 		l.tell("of %d offsets none was committed", l.commit.tried)
 	}
 }

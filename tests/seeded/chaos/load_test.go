@@ -1,6 +1,7 @@
 package chaos
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -61,10 +62,16 @@ type load struct {
 	slow map[string]time.Duration // by what a client does: the longest that it took, retries included
 }
 
-func (w *world) load() *load {
+// newLoad creates the topics, and starts no client.
+func (w *world) newLoad() *load {
 	l := &load{world: w, ledger: newLedger(), schemas: schemahistory.New(), slow: map[string]time.Duration{}}
 	l.ctx, l.end = context.WithCancel(context.Background())
 	l.create()
+	return l
+}
+
+func (w *world) load() *load {
+	l := w.newLoad()
 	for p := range int32(partitions) {
 		l.all.Go(func() { l.produce(fmt.Sprintf("steady-%d", p), p) })
 		l.all.Go(func() { l.probe(fmt.Sprintf("probe-%d", p), p) })
@@ -395,14 +402,17 @@ func (l *load) transact() {
 	for incarnation := 0; l.running(requestPace); incarnation++ {
 		client := l.client(incarnation, kgo.TransactionalID("payer"), kgo.TransactionTimeout(5*time.Second),
 			kgo.DefaultProduceTopic(payments))
-		for i := 0; l.running(requestPace) && l.transaction(client, fmt.Sprintf("%d.%d", incarnation, i), i%2 == 0); i++ {
+		for i := 0; l.running(requestPace); i++ {
+			if l.transaction(client, fmt.Sprintf("%d.%d", incarnation, i), i%2 == 0) != nil {
+				break
+			}
 		}
 		client.Close()
 	}
 }
 
-// transaction runs one and tells whether the client can go on.
-func (l *load) transaction(client *kgo.Client, name string, commit bool) bool {
+// transaction runs one transaction. After an error the client cannot go on.
+func (l *load) transaction(client *kgo.Client, name string, commit bool) error {
 	ctx, cancel := context.WithTimeout(l.ctx, requestDeadline)
 	defer cancel()
 	end := func(text string) {
@@ -412,25 +422,25 @@ func (l *load) transaction(client *kgo.Client, name string, commit bool) bool {
 	}
 	end("unknown")
 	if err := client.BeginTransaction(); err != nil {
-		return false
+		return err
 	}
-	ok := true
+	var failure error
 	for range recordsPerTransaction {
-		ok = client.ProduceSync(ctx, kgo.StringRecord(name)).FirstErr() == nil && ok
+		failure = cmp.Or(failure, client.ProduceSync(ctx, kgo.StringRecord(name)).FirstErr())
 	}
-	try := kgo.TransactionEndTry(commit && ok)
-	if !ok {
+	try := kgo.TransactionEndTry(commit && failure == nil)
+	if failure != nil {
 		_ = client.AbortBufferedRecords(ctx)
 	}
 	if err := client.EndTransaction(ctx, try); err != nil {
-		return false
+		return err
 	}
 	if bool(try) {
 		end("committed")
 	} else {
 		end("aborted")
 	}
-	return ok
+	return failure
 }
 
 // embed speaks to a node as actors of the same process do.

@@ -19,14 +19,25 @@ const beatEvery = 100 * time.Millisecond
 // timeout can end.
 const drainTime = 2 * time.Minute
 
-// inVirtualTime runs a test in a bubble of testing/synctest, in parallel with other tests. The test fails if
-// goroutines outlive it. If the virtual clock stands still, the test binary ends with a report of the cause.
+// inVirtualTime is like inBubble, and runs in parallel with other tests.
 func inVirtualTime(t *testing.T, test func(*testing.T)) {
+	t.Helper()
+	t.Parallel()
+	inBubble(t, test)
+}
+
+// runInVirtualTime runs a subtest with inVirtualTime.
+func runInVirtualTime(t *testing.T, name string, test func(*testing.T)) {
+	t.Run(name, func(t *testing.T) { inVirtualTime(t, test) })
+}
+
+// inBubble runs a test in a bubble of testing/synctest. The test fails if goroutines outlive it. If the
+// virtual clock stands still, the test binary ends with a report of the cause.
+func inBubble(t *testing.T, test func(*testing.T)) {
 	t.Helper()
 	if !channelMutexes {
 		t.Skip("needs -tags synctests, without which a mutex of franz-go stops the virtual clock")
 	}
-	t.Parallel()
 	var watchdog watchdog
 	ended := make(chan struct{})
 	defer close(ended)
@@ -36,7 +47,9 @@ func inVirtualTime(t *testing.T, test func(*testing.T)) {
 			t.Errorf("%v:\n\n%s", reason, strings.Join(watchdog.goroutines(), "\n\n"))
 		}
 	}()
+	skipped := false // synctest reports a skipped test as passed.
 	synctest.Test(t, func(t *testing.T) {
+		defer func() { skipped = t.Skipped() }()
 		watchdog.bubble.Store(currentBubble())
 		drained := make(chan struct{})
 		go watchdog.beat(drained)
@@ -46,6 +59,9 @@ func inVirtualTime(t *testing.T, test func(*testing.T)) {
 		})
 		test(t)
 	})
+	if skipped {
+		t.SkipNow()
+	}
 }
 
 // watchdog detects, from outside a synctest bubble, that the virtual clock has stopped advancing.

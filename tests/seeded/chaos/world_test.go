@@ -39,6 +39,9 @@ type world struct {
 	nodes   []*node
 	kinds   *kinds
 	hits    chan hit // faults that have struck
+
+	// trace sees each message in the turn of its actor, before the faults do.
+	trace func(n *node, path string, message any)
 }
 
 // hit records that an injected fault has triggered.
@@ -82,6 +85,7 @@ func (w *world) found(nodes []*node) {
 // newWorldOf returns a world whose nodes have not been started.
 func newWorldOf(t *testing.T, size int) *world {
 	w := &world{t: t, latency: usualLatency, kinds: newKinds(), hits: make(chan hit, 100)}
+	w.trace = func(_ *node, path string, message any) { w.kinds.note(path, message) }
 	cluster := testcluster.New(size, configureNode)
 	w.network = &network{cluster.Network, &w.latency}
 	for _, member := range cluster.Nodes {
@@ -156,7 +160,7 @@ func (n *node) tryStart() error {
 		path := who.ID()
 		observer.Trace(who, message)
 		tree.note(path, message)
-		n.world.kinds.note(path, message)
+		n.world.trace(n, path, message)
 	}
 	return n.Start()
 }
@@ -215,11 +219,7 @@ func (n *node) crash(path string) bool {
 	if !n.alive().has(path) {
 		return false
 	}
-	address := running.Broker()
-	for part := range strings.SplitSeq(strings.TrimPrefix(path, "broker/"), "/") {
-		address = address.Child(part)
-	}
-	address.Tell(poke{})
+	addressOf(running, path).Tell(poke{})
 	select {
 	case <-end:
 	case <-time.After(stepTimeout):
@@ -230,6 +230,14 @@ func (n *node) crash(path string) bool {
 	}
 	n.budgets.spend(path, time.Now())
 	return true
+}
+
+func addressOf(running *broker.Running, path string) kit.Address {
+	address := running.Broker()
+	for _, part := range strings.Split(path, "/")[1:] {
+		address = address.Child(part)
+	}
+	return address
 }
 
 // poke is a message that nobody handles.
