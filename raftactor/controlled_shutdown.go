@@ -30,7 +30,7 @@ func (h *host) resign(c *kit.Context, m Resign) {
 		h.controlledShutdown = &controlledShutdown{deadline: c.Now().Add(m.Within)}
 		for _, u := range kit.InOrder(h.units) {
 			if u.state == Running {
-				u.address.Tell(group.Resign{})
+				u.tell(group.Resign{})
 			}
 		}
 	}
@@ -51,7 +51,7 @@ func (h *host) checkShutdown(c *kit.Context) {
 		}
 	}
 	if left > 0 && c.Now().Before(h.controlledShutdown.deadline) {
-		c.After(shutdownCheckEvery, checkShutdown{})
+		h.timers.After(c, shutdownCheckEvery, checkShutdown{})
 		return
 	}
 	for _, m := range h.controlledShutdown.requests {

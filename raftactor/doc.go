@@ -20,9 +20,9 @@
 //	Receives  Start, Stop, Describe, Subscribe, SetPeers, Resign (anybody), Deliver, server.Bound,
 //	          link.Greeted, link.Noticed (server), link.Up, link.Down, link.Refused (links), group.Awake
 //	          (groups), catchup.Enter, catchup.Leave (catchups), walactor.Appended (wal), rebuild,
-//	          restartNetworkChild, checkShutdown, tick (itself), health.Changed (the monitor)
+//	          restartNetworkChild, checkShutdown, tick, resync.Tick (itself), health.Changed (the monitor)
 //	Sends     Started, Stopped, Described, Resigned (callers), Offline (Spec.Events), group.Step, group.Tick,
-//	          group.HealthChanged,
+//	          Online (Spec.Events), group.HealthChanged, group.Check, group.ReplicaBack,
 //	          group.NodeChanged, group.ReplicaLost, group.Resign (groups), walactor.Append with a tombstone
 //	          (wal), catchup.Admitted (catchups), link.Dial, link.SetAddress, link.Leaving, link.Notice
 //	          (links), and DataLost and the events of links to its subscribers
@@ -36,9 +36,18 @@
 //
 // # Failures
 //
-// A failed unit is rebuilt up to 5 times in 30 s, with exponential backoff. After that the replica goes
-// offline; it does so at once if its durable state is inconsistent or the write-ahead log has failed. The
-// host logs an error and notifies Spec.Events and the peers. Other groups are not affected.
+// A failed unit is rebuilt up to 5 times in 30 s, with exponential backoff. Other groups are not affected. In
+// these cases the replica goes offline, of which the host notifies Spec.Events and the peers at once:
+//
+//	cause                                              the unit is rebuilt
+//	its applier hangs                                  when the hung turn has ended
+//	the disk is full                                   every 5 s
+//	it hangs again, or fails during its probation      as usual
+//	it has passed the restart limit                    after 5 s, and then with pauses of up to 30 s
+//	its state is inconsistent, or the WAL has failed   never
+//
+// The replica is online again when it has caught up. During the probation that follows, it leads only if no
+// other replica can. The probation starts at 15 s and doubles with each relapse, up to 10 minutes.
 //
 // This package is not part of the supported API.
 package raftactor

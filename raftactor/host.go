@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"sync/atomic"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -18,6 +17,7 @@ import (
 	"github.com/chronik-go/chronik/raftactor/health"
 	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/raftactor/link/server"
+	"github.com/chronik-go/chronik/raftactor/resync"
 	"github.com/chronik-go/chronik/raftactor/throttle"
 	"github.com/chronik-go/chronik/storage/wal"
 	"github.com/chronik-go/chronik/storage/walactor"
@@ -63,7 +63,10 @@ func nodeOf(replica uint64) int32 { return int32(replica >> 32 & math.MaxInt32) 
 
 // HostSpec returns the host of all Raft groups of a node, to be spawned as "raft".
 func HostSpec(config Config) kit.Spec {
-	return kit.Spec{New: func() kit.Actor { return newHost(config) }, Log: &config.Log}
+	return kit.Spec{
+		New: func() kit.Actor { return newHost(config) }, Log: &config.Log,
+		Hang: kit.HangPolicy{Then: kit.Report, Affects: kit.AllCallers},
+	}
 }
 
 // host runs units and rebuilds those that fail.
@@ -92,6 +95,10 @@ type host struct {
 	dataLost           *DataLost           // the first replica that has lost data, or nil
 	controlledShutdown *controlledShutdown // nil until the first Resign
 
+	timers     resync.Timers
+	view       *health.View // the last one of which the groups were told
+	emptyLists int          // lists of failed replicas that were sent since the last one with an entry
+
 	sampled zerolog.Logger // the logger of the groups
 
 	wrap func(kit.Spec) kit.Spec // test seam: put something between the host and its units
@@ -117,7 +124,8 @@ func newHost(config Config) *host {
 	// An earlier incarnation of the host may have left entries.
 	config.Lost.replicas.Clear()
 	return &host{
-		config: config, sampled: sampled, tails: group.NewTailBudget(config.TailBytes),
+		config: config, sampled: sampled, view: config.Health.View(),
+		tails: group.NewTailBudget(config.TailBytes),
 		units: make(map[wal.GroupID]*unit), names: make(map[string]*unit),
 		opened: make(map[wal.GroupID]struct{}), removes: make(map[uint64]*unit),
 	}
@@ -125,9 +133,12 @@ func newHost(config Config) *host {
 
 // Receive implements kit.Actor.
 func (h *host) Receive(c *kit.Context) {
+	h.timers.Observe(c)
 	switch m := c.Message().(type) {
 	case kit.Started:
 		h.open(c)
+	case resync.Tick:
+		h.resync(c)
 	case Start:
 		h.start(c, m)
 	case Stop:
@@ -155,11 +166,11 @@ func (h *host) Receive(c *kit.Context) {
 	case link.Noticed:
 		h.onNoticed(c, m)
 	case link.Up:
-		h.onUp(m)
+		h.onUp(c, m)
 	case link.Down:
 		h.onDown(c, m)
 	case health.Changed:
-		h.onHealthChanged(m)
+		h.onHealthChanged()
 	case link.Refused:
 		h.tellAll(m)
 	case catchup.Enter:
@@ -169,7 +180,7 @@ func (h *host) Receive(c *kit.Context) {
 	case restartNetworkChild:
 		h.restartNetworkChild(c, m)
 	case kit.ChildFailed:
-		h.failed(m)
+		h.failed(c, m)
 	case kit.Terminated:
 		h.terminated(c, m)
 	case rebuild:
@@ -183,12 +194,17 @@ func (h *host) Receive(c *kit.Context) {
 
 func (h *host) start(c *kit.Context, m Start) {
 	if h.units[m.Group] != nil || h.names[unitName(m.Name)] != nil {
-		m.Refuse(fmt.Errorf("start %s (%d): %w", m.Name, m.Group, ErrExists))
+		answer := Started{Group: m.Group, Token: m.Token}
+		answer.Err = fmt.Errorf("start %s (%d): %w", m.Name, m.Group, ErrExists)
+		if u := h.units[m.Group]; u != nil && u.spec.Replica == m.Replica && len(u.stops) == 0 {
+			answer.Status = u.status
+		}
+		m.ReplyTo.Tell(answer)
 		return
 	}
-	u := &unit{spec: m.Spec, status: new(group.Status), gone: true, wanted: new(atomic.Pointer[group.Want])}
+	u := &unit{spec: m.Spec, status: new(group.Status), gone: true}
 	if m.Preferred != 0 {
-		u.wanted.Store(&group.Want{Preferred: m.Preferred})
+		u.status.SetWant(group.Want{Preferred: m.Preferred})
 	}
 	h.units[m.Group], h.names[unitName(m.Name)] = u, u
 	_, opened := h.opened[m.Group]
@@ -201,7 +217,9 @@ func (h *host) start(c *kit.Context, m Start) {
 	for _, messages := range h.early.take(m.Group, c.Now()) {
 		u.address.Tell(group.Step{Messages: messages})
 	}
-	m.ReplyTo.Tell(Started{Group: m.Group, Core: c.Self().Child(unitName(m.Name)), Token: m.Token})
+	m.ReplyTo.Tell(Started{
+		Group: m.Group, Core: c.Self().Child(unitName(m.Name)), Token: m.Token, Status: u.status,
+	})
 }
 
 func unitName(name string) string { return "group-" + name }
@@ -210,13 +228,14 @@ func unitName(name string) string { return "group-" + name }
 func (h *host) spawn(c *kit.Context, u *unit) {
 	h.lastIncarnation++
 	u.incarnation, u.state, u.gone = h.lastIncarnation, Running, false
+	u.told, u.toldBefore, u.ticks = 0, 0, 0
 	spec := group.Spec(group.Config{
 		Group: u.spec.Group, Name: u.spec.Name, Replica: u.spec.Replica, Voters: u.spec.Voters,
 		Incarnation: u.incarnation, Open: u.open, Rebuild: u.opened.Load(), Events: u.spec.Events,
 		Former: u.spec.Former, Term: u.spec.Term, Prompt: u.spec.Prompt, Refuses: u.spec.Refuses,
 		WAL: h.config.WAL, Janitor: h.config.Janitor, Links: h.links(), Status: u.status,
 		NodeOf: h.config.NodeOf, Alive: h.alive, Leaving: h.leaving, Fetch: h.fetch(), Pull: h.pull(),
-		Admission: c.Self(), Tails: h.tails, Wanted: u.wanted,
+		Admission: c.Self(), Tails: h.tails, OnProbation: h.config.Lost.onProbation,
 		InMaintenance: h.config.InMaintenance, Successors: &h.successors, Grade: h.config.Health.Grade,
 	})
 	spec.Log = &h.sampled
@@ -226,7 +245,7 @@ func (h *host) spawn(c *kit.Context, u *unit) {
 	u.address = c.Spawn(unitName(u.spec.Name), spec)
 	h.routes.put(u.spec.Group, u.address)
 	if h.controlledShutdown != nil {
-		u.address.Tell(group.Resign{})
+		u.tell(group.Resign{})
 	}
 }
 
@@ -261,11 +280,15 @@ func (h *host) finishStop(c *kit.Context, u *unit) {
 		h.forget(u, nil)
 		return
 	}
-	u.state = Removing
+	u.state, u.ticks = Removing, 0
 	h.lastToken++
 	h.removes[h.lastToken] = u
+	h.writeTombstone(c, u, h.lastToken)
+}
+
+func (h *host) writeTombstone(c *kit.Context, u *unit, token uint64) {
 	h.config.WAL.Tell(walactor.Append{
-		Update: wal.Update{Group: u.spec.Group, Remove: true}, ReplyTo: c.Self(), Token: h.lastToken,
+		Update: wal.Update{Group: u.spec.Group, Remove: true}, ReplyTo: c.Self(), Token: token,
 	})
 }
 
@@ -273,7 +296,7 @@ func (h *host) finishStop(c *kit.Context, u *unit) {
 func (h *host) removed(m walactor.Appended) {
 	u := h.removes[m.Token]
 	if u == nil {
-		panic(fmt.Sprintf("BUG: got the answer to append %d, want one of the tombstones", m.Token))
+		return // The tombstone was repeated.
 	}
 	delete(h.removes, m.Token)
 	delete(h.opened, u.spec.Group)
@@ -283,6 +306,7 @@ func (h *host) removed(m walactor.Appended) {
 // forget removes a unit and answers those that asked for its stop.
 func (h *host) forget(u *unit, err error) {
 	delete(h.units, u.spec.Group)
+	h.config.Lost.replicas.Delete(u.key())
 	if h.names[unitName(u.spec.Name)] == u {
 		delete(h.names, unitName(u.spec.Name))
 	}
@@ -291,69 +315,12 @@ func (h *host) forget(u *unit, err error) {
 	}
 }
 
-// failed records the panic of a unit. The unit or kit answers the callers that waited for it.
-func (h *host) failed(m kit.ChildFailed) {
-	u := h.names[m.Who.Name()]
-	if u == nil {
-		return // a link, or the server: see terminated
-	}
-	u.cause = asError(m.Reason)
-	if u.state == Running {
-		u.state = Failed
-	}
-}
-
-// terminated handles the termination of a child or subscriber. For a unit it completes a Stop, schedules a
-// rebuild, or takes the replica offline.
-func (h *host) terminated(c *kit.Context, m kit.Terminated) {
-	u := h.names[m.Who.Name()]
-	if u == nil {
-		h.networkTerminated(c, m.Who)
-		return
-	}
-	u.gone = true
-	h.routes.drop(u.spec.Group)
-	h.sleep(u)
-	if u.state == Stopping {
-		h.finishStop(c, u)
-		return
-	}
-	wait, again := u.restartDelay(c.Now())
-	if !again {
-		h.takeOffline(c, u)
-		return
-	}
-	u.state = Waiting
-	c.Log().Warn().Err(u.cause).Uint64("group", uint64(u.spec.Group)).Str("name", u.spec.Name).Dur("wait", wait).
-		Msg("raft group failed; restarting it")
-	c.After(wait, rebuild{u.spec.Group, u.incarnation})
-}
-
-func (h *host) takeOffline(c *kit.Context, u *unit) {
-	u.state = GivenUp
-	if dataLost, accepted := isDataLoss(u.cause); dataLost && !accepted {
-		h.stopNode(u)
-		return
-	}
-	c.Log().Error().Err(u.cause).Uint64("group", uint64(u.spec.Group)).Str("name", u.spec.Name).
-		Msg("raft group is offline")
-	u.spec.Events.Tell(Offline{Group: u.spec.Group, Err: u.cause})
-	h.config.Lost.add(h.config.NodeOf(u.spec.Replica), u.spec.Group, u.spec.Replica)
-	h.tellPeers(offlineNotice(u))
-}
-
 // stopNode tells the subscribers that a replica has lost data and the node has to stop. Only the first such
 // replica is reported.
 func (h *host) stopNode(u *unit) {
 	if h.dataLost == nil {
 		h.dataLost = &DataLost{Name: u.spec.Name, Err: u.cause}
 		h.tellAll(*h.dataLost)
-	}
-}
-
-func (h *host) rebuild(c *kit.Context, m rebuild) {
-	if u := h.units[m.group]; u != nil && u.state == Waiting && u.incarnation == m.incarnation {
-		h.spawn(c, u)
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -253,7 +254,7 @@ func TestAMachineThatCannotWriteIsRebuilt(t *testing.T) {
 	}
 }
 
-func TestAUnitThatFailsAgainAndAgainIsGivenUp(t *testing.T) {
+func TestAUnitThatFailsAgainAndAgainIsOfflineUntilItWorks(t *testing.T) {
 	w := plainWorld(t)
 	w.start(3)
 	w.start(4)
@@ -264,13 +265,11 @@ func TestAUnitThatFailsAgainAndAgainIsGivenUp(t *testing.T) {
 	}
 	w.cores[3].Tell(crashMessage())
 	w.Advance(time.Minute)
-	last := w.events[3][len(w.events[3])-1]
-	offline, ok := last.(Offline)
-	if !ok || !errors.Is(offline.Err, errDisk) {
-		t.Fatalf("got last event %+v, want Offline with the cause", last)
+	if !slices.Contains(w.events[3], any(Offline{Group: 3, Err: errDisk})) {
+		t.Fatalf("got events %+v, want Offline with the cause", w.events[3])
 	}
-	if n := len(w.opens[3]); n != 1+restartLimit {
-		t.Fatalf("got %d opens, want %d", n, 1+restartLimit)
+	if n := len(w.opens[3]); n != 1+restartLimit+3 {
+		t.Fatalf("got %d opens, want %d and retries after 5, 10 and 20 s", n, 1+restartLimit)
 	}
 	w.must(4, "goes on")
 	token := w.propose(3, "x")
@@ -281,10 +280,11 @@ func TestAUnitThatFailsAgainAndAgainIsGivenUp(t *testing.T) {
 	if s := w.describe()[0]; s.State != GivenUp || s.Ready || s.Leader != 0 {
 		t.Fatalf("got %+v, want it offline", s)
 	}
-	// Stopped and started again it gets another chance.
 	w.fail = func(string) {}
-	w.stop(3, false)
-	w.start(3)
+	w.Advance(retryBackoff.Max)
+	if last := w.events[3][len(w.events[3])-1]; last != (Online{Group: 3}) || w.inside.config.Lost.Has(3, 7) {
+		t.Fatalf("got last event %+v, want the replica online", last)
+	}
 	w.must(3, "y")
 }
 
@@ -384,11 +384,16 @@ func TestGroupsOfOneNeedNoClock(t *testing.T) {
 	w.Record()
 	w.Advance(time.Hour)
 	for _, line := range w.Trace() {
-		if line != "root/janitor janitor.look" {
+		if !isPeriodic(line) {
 			t.Fatalf("got %q in an idle hour", line)
 		}
 	}
 	if w.Clock.Now().Sub(before) != time.Hour {
 		t.Fatal("time did not pass")
 	}
+}
+
+// isPeriodic reports whether a line of a trace is one that an idle node has.
+func isPeriodic(line string) bool {
+	return line == "root/janitor janitor.look" || strings.HasSuffix(line, " resync.Tick")
 }

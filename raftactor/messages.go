@@ -32,7 +32,7 @@ type Spec struct {
 	Prompt bool
 	// Refuses keeps a follower from filling its disk. It may be nil.
 	Refuses group.Refuses
-	// Events gets group.LeaderChanged and Offline.
+	// Events gets group.LeaderChanged, Offline and Online.
 	Events kit.Address
 }
 
@@ -50,6 +50,8 @@ type Started struct {
 	Core  kit.Address
 	Token uint64
 	Err   error // ErrExists, or kit.ErrStopped
+	// Status is that of the replica. With ErrExists it is nil, unless what runs already is the same replica.
+	Status *group.Status
 }
 
 // Refuse implements kit.Request.
@@ -75,12 +77,11 @@ type Stopped struct {
 // Refuse implements kit.Request.
 func (m Stop) Refuse(err error) { m.ReplyTo.Tell(Stopped{Group: m.Group, Token: m.Token, Err: err}) }
 
-// Offline tells Spec.Events that a replica has failed and is no longer rebuilt. The node runs without the
-// replica until it is stopped and started again.
-type Offline struct {
-	Group wal.GroupID
-	Err   error
-}
+// Offline tells Spec.Events that a replica has failed and does not run again at once.
+type Offline = group.Offline
+
+// Online tells Spec.Events that an offline replica has been rebuilt and has caught up.
+type Online struct{ Group wal.GroupID }
 
 // DataLost tells subscribers that a replica has lost durable data; see applier.DataLossError. The node must
 // stop.

@@ -17,6 +17,7 @@ import (
 	"github.com/chronik-go/chronik/raftactor/health"
 	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/raftactor/link/server"
+	"github.com/chronik-go/chronik/raftactor/resync"
 	"github.com/chronik-go/chronik/raftactor/throttle"
 	"github.com/chronik-go/chronik/storage/wal"
 )
@@ -67,11 +68,13 @@ type network struct {
 	refused          error            // why the address cannot be bound, which is the end of the node
 	fetches          *catchup.AdmissionQueue
 	throttledFetches *catchup.AdmissionQueue // separate, since throttled transfers may take hours
+	links            resync.Links
 	restarts         map[string]*kit.Restarts
 }
 
 // open starts the server first, and then the links, so that every node that says hello is answered.
 func (h *host) open(c *kit.Context) {
+	h.timers.Start(c, resync.Period)
 	n := h.config.Network
 	if n == nil {
 		return
@@ -201,7 +204,8 @@ func (h *host) onGreeted(c *kit.Context, m link.Greeted) {
 	h.tellAll(m)
 }
 
-func (h *host) onUp(m link.Up) {
+func (h *host) onUp(_ *kit.Context, m link.Up) {
+	h.network.links.Note(m.Node, true)
 	if h.network.greeted[m.Node] == m.Hello.Instance {
 		delete(h.network.greeted, m.Node)
 	}
@@ -211,7 +215,8 @@ func (h *host) onUp(m link.Up) {
 }
 
 func (h *host) onDown(c *kit.Context, m link.Down) {
-	h.config.Lost.forget(m.Node)
+	h.network.links.Note(m.Node, false)
+	h.config.Lost.retain(m.Node, nil)
 	h.early.forget(m.Node, h.config.NodeOf)
 	h.maybeForget(c, m.Node)
 	h.tellGroups(group.NodeChanged{Node: m.Node, Down: true})
@@ -220,7 +225,9 @@ func (h *host) onDown(c *kit.Context, m link.Down) {
 
 // onHealthChanged treats a peer whose own link to this node is down like one that this node cannot reach,
 // because Raft needs both directions.
-func (h *host) onHealthChanged(m health.Changed) {
+func (h *host) onHealthChanged() {
+	m := health.Changed{Before: h.view, After: h.config.Health.View()}
+	h.view = m.After
 	for _, node := range m.After.Nodes {
 		if node.CannotDial != m.Before.Node(node.ID).CannotDial {
 			h.tellGroups(group.NodeChanged{Node: node.ID, Down: node.CannotDial})
@@ -232,10 +239,10 @@ func (h *host) onHealthChanged(m health.Changed) {
 }
 
 // tellGroups tells the groups that have peers, and those of which that is not known yet.
-func (h *host) tellGroups(m any) {
+func (h *host) tellGroups(m group.HostEvent) {
 	for _, u := range kit.InOrder(h.units) {
 		if u.state == Running && (u.status.View().Peers > 0 || len(u.spec.Voters) != 1) {
-			u.address.Tell(m)
+			u.tell(m)
 		}
 	}
 }
@@ -289,7 +296,7 @@ func (h *host) networkTerminated(c *kit.Context, who kit.Address) {
 		h.network.restarts[name] = restarts
 	}
 	wait, _ := restarts.Failed(c.Now())
-	c.After(wait, restartNetworkChild{name})
+	h.timers.After(c, wait, restartNetworkChild{name})
 }
 
 // wants reports whether the link or server with this name should be running.

@@ -3,6 +3,7 @@ package raftactor
 import (
 	"bytes"
 	"encoding/binary"
+	"slices"
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/raftactor/group"
@@ -16,14 +17,49 @@ import (
 //	shutdown   1                         the node has begun a controlled shutdown
 //	offline    1, group, replica, term   the replica is offline, and term was its last term; 8 bytes each,
 //	                                     big-endian
+//	list       2, entries                all replicas of the node that are offline or on probation, each as
+//	                                     group, replica, term and one byte of condition; sent every second
 var shutdownNotice = []byte{1}
 
-const offlineBytes = 1 + 8 + 8 + 8
+const (
+	replicaBytes = 8 + 8 + 8
+	offlineBytes = 1 + replicaBytes
+	entryBytes   = replicaBytes + 1
+	listVersion  = 2
+	// maxEmptyLists is how often an empty list is sent, in case that it is lost.
+	maxEmptyLists = 5
+)
 
-func offlineNotice(u *unit) []byte {
-	body := binary.BigEndian.AppendUint64([]byte{1}, uint64(u.spec.Group))
+func offlineNotice(u *unit) []byte { return appendReplica([]byte{1}, u) }
+
+func appendReplica(body []byte, u *unit) []byte {
+	body = binary.BigEndian.AppendUint64(body, uint64(u.spec.Group))
 	body = binary.BigEndian.AppendUint64(body, u.spec.Replica)
 	return binary.BigEndian.AppendUint64(body, u.status.View().Term)
+}
+
+func decodeReplica(body []byte) (key replicaKey, term uint64) {
+	key = replicaKey{wal.GroupID(binary.BigEndian.Uint64(body)), binary.BigEndian.Uint64(body[8:])}
+	return key, binary.BigEndian.Uint64(body[16:])
+}
+
+func appendCondition(list []byte, u *unit, now condition) []byte {
+	if now == healthy {
+		return list
+	}
+	return append(appendReplica(list, u), byte(now))
+}
+
+func (h *host) sendList(list []byte) {
+	switch {
+	case len(list) > 1:
+		h.emptyLists = 0
+	case h.emptyLists == maxEmptyLists:
+		return
+	default:
+		h.emptyLists++
+	}
+	h.tellPeers(list)
 }
 
 // tellPeers sends all peers a notice.
@@ -52,30 +88,52 @@ func (h *host) tellPeer(node int32, body []byte) {
 // resendNotices repeats this node's shutdown and offline notices to a peer. The peer may have missed them, or
 // dropped them when the link in either direction was down.
 func (h *host) resendNotices(node int32) {
+	h.emptyLists = 0
 	if h.controlledShutdown != nil {
 		h.tellPeer(node, shutdownNotice)
 	}
 	for _, u := range kit.InOrder(h.units) {
-		if u.state == GivenUp {
+		if u.state == GivenUp || u.state != Running && u.isOffline() {
 			h.tellPeer(node, offlineNotice(u))
 		}
 	}
 }
 
-// onNoticed handles a peer's shutdown or offline notice. An offline replica is reported to its group here: if
+// onNoticed handles a peer's notice. An offline replica is reported to its group here: if
 // it was the leader, its quiescent followers would never notice, because its node is still reachable.
 func (h *host) onNoticed(c *kit.Context, m link.Noticed) {
 	switch {
 	case bytes.Equal(m.Body, shutdownNotice):
 		c.Self().Child(link.Name(m.From)).Tell(link.Leaving{})
 	case len(m.Body) == offlineBytes && m.Body[0] == 1:
-		id := wal.GroupID(binary.BigEndian.Uint64(m.Body[1:]))
-		lost := group.ReplicaLost{
-			Replica: binary.BigEndian.Uint64(m.Body[9:]), Term: binary.BigEndian.Uint64(m.Body[17:]),
+		key, term := decodeReplica(m.Body[1:])
+		h.noteReplica(key, replicaState{m.From, down, term})
+	case len(m.Body)%entryBytes == 1 && m.Body[0] == listVersion:
+		h.onList(m.From, m.Body[1:])
+	}
+}
+
+func (h *host) onList(node int32, entries []byte) {
+	listed := make(map[replicaKey]bool)
+	for entry := range slices.Chunk(entries, entryBytes) {
+		key, term := decodeReplica(entry)
+		listed[key] = true
+		state := replicaState{node, condition(entry[replicaBytes]), term}
+		if state.condition == recovering || state != h.config.Lost.get(key) {
+			h.noteReplica(key, state)
 		}
-		h.config.Lost.add(m.From, id, lost.Replica)
-		if u := h.units[id]; u != nil && u.state == Running {
-			u.address.Tell(lost)
-		}
+	}
+	h.config.Lost.retain(node, listed)
+}
+
+// noteReplica records the state of a peer's replica, and tells its group here.
+func (h *host) noteReplica(key replicaKey, state replicaState) {
+	h.config.Lost.set(key, state)
+	switch u := h.units[key.group]; {
+	case u == nil || u.state != Running:
+	case state.condition == down:
+		u.tell(group.ReplicaLost{Replica: key.replica, Term: state.term})
+	default:
+		u.tell(group.ReplicaBack{Replica: key.replica})
 	}
 }

@@ -10,37 +10,65 @@ import (
 // updates it from its own units and from the notices of peers (notice.go); any goroutine may read it. A
 // node's entries are dropped when its link goes down, because a restart brings its replicas back. The node
 // repeats the notices that still apply when it reconnects.
-type OfflineReplicas struct{ replicas sync.Map } // offlineReplica → its node
+type OfflineReplicas struct{ replicas sync.Map } // replicaKey → replicaState
 
-type offlineReplica struct {
+type replicaKey struct {
 	group   wal.GroupID
 	replica uint64
 }
 
+type replicaState struct {
+	node      int32
+	condition condition
+	term      uint64 // the last one that the replica of a peer knew
+}
+
+// condition says how far a replica has recovered from a failure. The numbers go over the wire.
+type condition uint8
+
+const (
+	healthy     condition = iota
+	onProbation           // It is online, and should not lead yet.
+	recovering            // It runs, and is offline until it has caught up.
+	down
+)
+
 // Has reports whether a replica of a group is offline.
 func (l *OfflineReplicas) Has(group wal.GroupID, replica uint64) bool {
-	_, lost := l.replicas.Load(offlineReplica{group, replica})
-	return lost
+	return l.get(replicaKey{group, replica}).condition >= recovering
 }
 
-func (l *OfflineReplicas) add(node int32, group wal.GroupID, replica uint64) {
-	l.replicas.Store(offlineReplica{group, replica}, node)
+func (l *OfflineReplicas) onProbation(group wal.GroupID, replica uint64) bool {
+	return l.get(replicaKey{group, replica}).condition >= onProbation
 }
 
-// forget drops the notices of a node.
-func (l *OfflineReplicas) forget(node int32) {
-	l.replicas.Range(func(one, from any) bool {
-		if from == node {
-			l.replicas.Delete(one)
+func (l *OfflineReplicas) get(key replicaKey) replicaState {
+	value, _ := l.replicas.Load(key)
+	state, _ := value.(replicaState)
+	return state
+}
+
+func (l *OfflineReplicas) set(key replicaKey, state replicaState) {
+	if state.condition == healthy {
+		l.replicas.Delete(key)
+	} else {
+		l.replicas.Store(key, state)
+	}
+}
+
+// retain drops the entries of a node that are not listed.
+func (l *OfflineReplicas) retain(node int32, listed map[replicaKey]bool) {
+	for key, state := range l.replicas.Range {
+		if state.(replicaState).node == node && !listed[key.(replicaKey)] {
+			l.replicas.Delete(key)
 		}
-		return true
-	})
+	}
 }
 
 // Each calls yield with the group and the id of each offline replica, in no order, until it returns false.
 func (l *OfflineReplicas) Each(yield func(wal.GroupID, uint64) bool) {
-	l.replicas.Range(func(key, _ any) bool {
-		offline := key.(offlineReplica)
-		return yield(offline.group, offline.replica)
+	l.replicas.Range(func(key, state any) bool {
+		found := key.(replicaKey)
+		return state.(replicaState).condition < recovering || yield(found.group, found.replica)
 	})
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/chronik-go/chronik/raftactor/applier"
 	"github.com/chronik-go/chronik/raftactor/group"
 	"github.com/chronik-go/chronik/raftactor/link"
+	"github.com/chronik-go/chronik/raftactor/resync"
 	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/storage/wal"
 	"github.com/chronik-go/chronik/storage/walactor"
@@ -44,7 +45,7 @@ func newPeers(t *testing.T) *peers {
 				alive: func(node int32) bool { return !p.cut[i] && !p.cut[node-1] },
 				nodes: []int32{1, 2, 3},
 				notice: func(to int32, m link.Notice) {
-					if int(to) != i+1 && !p.cut[i] && !p.cut[to-1] && len(m.Body) == offlineBytes {
+					if int(to) != i+1 && !p.cut[i] && !p.cut[to-1] {
 						p.hosts[to-1].Tell(link.Noticed{From: int32(i + 1), Service: m.Service, Body: m.Body})
 					}
 				},
@@ -147,10 +148,11 @@ func TestThreeHostsReplicateAndFallAsleep(t *testing.T) {
 	if n := p.awake(); n != 0 {
 		t.Fatalf("got %d awake replicas, want all asleep", n)
 	}
+	p.Advance(maxEmptyLists * resync.Period)
 	p.Record()
 	p.Advance(time.Hour)
 	for _, line := range p.Trace() {
-		if line != "root/janitor janitor.look" {
+		if !isPeriodic(line) {
 			t.Fatalf("got %q in an idle hour", line)
 		}
 	}

@@ -6,12 +6,12 @@ import (
 )
 
 // One timer ticks all groups that are awake. A group of one replica needs no ticks, and a group with peers
-// quiesces while it is idle and fully replicated. While all groups are quiescent there is no timer.
+// quiesces while it is idle and fully replicated. While all groups are quiescent that timer is off.
 
 // wake starts or stops the ticks of a group. A message from an earlier incarnation is ignored.
 func (h *host) wake(c *kit.Context, m group.Awake) {
 	u := h.units[m.Group]
-	if u == nil || u.incarnation != m.Incarnation || u.gone {
+	if u == nil || u.incarnation != m.Incarnation || u.state != Running {
 		return
 	}
 	if !m.Awake {

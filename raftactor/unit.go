@@ -5,13 +5,10 @@ import (
 	"fmt"
 	"slices"
 	"sync/atomic"
-	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/raftactor/applier"
 	"github.com/chronik-go/chronik/raftactor/group"
-	"github.com/chronik-go/chronik/storage/vfs"
-	"github.com/chronik-go/chronik/storage/wal"
 	"github.com/chronik-go/chronik/storage/walactor"
 )
 
@@ -19,9 +16,9 @@ import (
 //
 //	state     means                                      left by
 //	running   core and applier work                      failure → failed; Stop → stopping
-//	failed    a panic; the actors are being stopped      they are gone → waiting or given up; Stop → stopping
+//	failed    a panic or hang; the actors are ending     their end → waiting or given up; Stop → stopping
 //	waiting   backoff before it is built again          time → running; Stop → removing, or gone
-//	given up  offline                                    Stop → removing, or gone
+//	given up  past its restart limit, or beyond help     like waiting, but only Stop if beyond help
 //	stopping  the actors are being stopped               they are gone → removing, or gone
 //	removing  the tombstone is being written             written → gone
 type State uint8
@@ -48,12 +45,14 @@ type unit struct {
 	state       State
 	gone        bool // the actors of this incarnation are terminated
 	awake       bool
-	tickPlace   int           // in the list of awake units
-	cause       error         // of the last failure
-	restarts    *kit.Restarts // nil until the first failure
-	stops       []Stop        // to be answered when it is gone
+	tickPlace   int       // in the list of awake units
+	cause       error     // of the last failure
+	failures    *failures // nil until the first failure
+	stops       []Stop    // to be answered when it is gone
 	status      *group.Status
-	wanted      *atomic.Pointer[group.Want]
+	told        uint64      // host events for this incarnation
+	toldBefore  uint64      // the same at the last resync
+	ticks       int         // resyncs since it began to run, failed, or began its removal
 	opened      atomic.Bool // this process has had the machine open
 }
 
@@ -67,31 +66,12 @@ func (u *unit) open(state []byte, rebuild bool) (applier.Machine, error) {
 	return machine, err
 }
 
-// The restart policy for a failed unit. The first backoff is short, since most callers wait less than a
-// second for a leader.
-const (
-	restartLimit  = 5
-	restartWithin = 30 * time.Second
-	restartMin    = 50 * time.Millisecond
-	restartMax    = 5 * time.Second
-)
+func (u *unit) key() replicaKey { return replicaKey{u.spec.Group, u.spec.Replica} }
 
-// restartDelay returns how long to wait before a failed unit is rebuilt, or false to take it offline.
-//
-// A full disk is no fault of the unit, and heals when checkpoints, retention or an operator make room; a lack
-// of file descriptors heals when clients leave. So the unit tries again without end, at a pace that costs
-// nothing.
-func (u *unit) restartDelay(now time.Time) (wait time.Duration, again bool) {
-	switch {
-	case isFinal(u.cause):
-		return 0, false
-	case errors.Is(u.cause, wal.ErrNoSpace), vfs.IsNoSpace(u.cause):
-		return restartMax, true
-	}
-	if u.restarts == nil {
-		u.restarts = &kit.Restarts{Limit: restartLimit, Within: restartWithin, Min: restartMin, Max: restartMax}
-	}
-	return u.restarts.Failed(now)
+// tell sends an event to a running unit.
+func (u *unit) tell(event group.HostEvent) {
+	u.told++
+	u.address.Tell(event)
 }
 
 // remove reports whether any waiting Stop asks to remove the group from the WAL.
@@ -121,6 +101,5 @@ func isDataLoss(err error) (dataLost, accepted bool) {
 func isFinal(err error) bool {
 	var contradiction *group.StateError
 	dataLost, _ := isDataLoss(err)
-	return dataLost || errors.As(err, &contradiction) ||
-		errors.Is(err, walactor.ErrFailed) || errors.Is(err, kit.ErrStopped)
+	return dataLost || errors.As(err, &contradiction) || errors.Is(err, walactor.ErrFailed)
 }

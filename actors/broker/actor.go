@@ -157,6 +157,8 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.onPeerRefused(c, m)
 	case raftactor.Offline:
 		a.onMetadataOffline(c, m)
+	case raftactor.Online:
+		a.onMetadataOnline()
 	case metadata.ImageChanged:
 		a.onImageChanged(c, m)
 	case replicamanager.LeadersReady, checkReadiness:
@@ -422,13 +424,19 @@ func (a *Actor) onFatal(c *kit.Context, err error) {
 }
 
 // onMetadataOffline reports that this node is no longer ready. Without its replica of the metadata log it
-// serves the topics that it knows but learns of no change; an operator or supervisor may restart it.
+// serves the topics that it knows but learns of no change.
 func (a *Actor) onMetadataOffline(c *kit.Context, m raftactor.Offline) {
-	switch a.phase {
-	case serving:
+	switch {
+	case a.phase == serving:
 		a.node.publish(fmt.Errorf("the replica of the metadata log is offline: %w", m.Err))
-	case joining: // startup would never finish
+	case a.phase == joining && !m.Transient: // startup might never finish
 		a.onFatal(c, fmt.Errorf("the replica of the metadata log cannot be started: %w", m.Err))
+	}
+}
+
+func (a *Actor) onMetadataOnline() {
+	if a.phase == serving {
+		a.node.publish(nil)
 	}
 }
 

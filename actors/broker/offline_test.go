@@ -74,6 +74,8 @@ func TestNodeWithoutItsMetadataLogIsNotReady(t *testing.T) {
 		if err := n.produce(ctx); err != nil {
 			t.Errorf("produce without the metadata log: %v", err)
 		}
+		faults.Clear()
+		eventually(ctx, t, "the node is ready again", func() bool { return n.readiness(ctx) == nil })
 	})
 }
 

@@ -120,6 +120,7 @@ func (r *resources) partitionsSpec() kit.Spec {
 		Table:     r.table,
 		Leaders:   r.leaders,
 		Metadata:  r.child(nameMetadata),
+		Current:   r.current,
 		Partition: r.handles,
 		Known:     r.storage.Groups,
 		Deleted:   r.current.DeletedGroup,

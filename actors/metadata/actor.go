@@ -17,6 +17,7 @@ import (
 	"github.com/chronik-go/chronik/raftactor/group"
 	"github.com/chronik-go/chronik/raftactor/health"
 	"github.com/chronik-go/chronik/raftactor/link"
+	"github.com/chronik-go/chronik/raftactor/resync"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -85,6 +86,10 @@ type Actor struct {
 	retrying        bool      // the flush timer is running
 	timer           kit.Timer // goes off at the earliest deadline
 	timerAt         time.Time
+	timers          resync.Timers
+	links           resync.Links
+	observed        observed
+	attempts        attempts
 }
 
 // Spec returns how to spawn the actor. It fails on options that it cannot work with.
@@ -100,7 +105,10 @@ func Spec(options Options) (kit.Spec, error) {
 		options.Configured = []int32{options.NodeID}
 	}
 	options.Configured = slices.Sorted(slices.Values(options.Configured))
-	return kit.Spec{New: func() kit.Actor { return newActor(options, planner) }, Log: &options.Log}, nil
+	return kit.Spec{
+		New: func() kit.Actor { return newActor(options, planner) }, Log: &options.Log,
+		Hang: kit.HangPolicy{Then: kit.Replace, Affects: kit.AllCallers, Disk: true},
+	}, nil
 }
 
 func newActor(options Options, planner *controller.Planner) *Actor {
@@ -161,6 +169,7 @@ func FitnessOf(routes health.Routes, node int32) placement.Fitness {
 
 // Receive implements kit.Actor.
 func (a *Actor) Receive(c *kit.Context) {
+	a.timers.Observe(c)
 	switch m := c.Message().(type) {
 	case kit.Started:
 		a.onStarted(c)
@@ -186,6 +195,8 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.onDescribed(c, m)
 	case raftactor.Offline:
 		a.onOffline(c, m)
+	case raftactor.Online:
+		a.publishOffline(c, nil)
 	case group.LeaderChanged:
 		a.onLeaderChanged(c, m)
 	case DescribeQuorum:
@@ -224,6 +235,8 @@ func (a *Actor) Receive(c *kit.Context) {
 // receiveTimer handles the actor's own timer messages.
 func (a *Actor) receiveTimer(c *kit.Context) {
 	switch m := c.Message().(type) {
+	case resync.Tick:
+		a.onResync(c)
 	case tick:
 		a.onTick(c)
 	case peerWaitExpired:

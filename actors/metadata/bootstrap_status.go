@@ -71,7 +71,7 @@ func (a *Actor) reached() []int32 {
 }
 
 // broadcastStatus sends this node's bootstrap status to all peers, if it has changed.
-func (a *Actor) broadcastStatus() {
+func (a *Actor) broadcastStatus(c *kit.Context) {
 	now := a.bootstrapStatus()
 	same := now.state == a.told.state && now.cluster == a.told.cluster && now.hears == a.told.hears &&
 		slices.Equal(now.heard, a.told.heard) && slices.Equal(now.without, a.told.without)
@@ -85,7 +85,7 @@ func (a *Actor) broadcastStatus() {
 		for _, voter := range now.initialVoters {
 			hello.Founders = append(hello.Founders, link.InitialVoter(voter))
 		}
-		a.options.Self.Publish(hello)
+		c.Guard(func() { a.options.Self.Publish(hello) })
 	}
 	for _, node := range a.options.Peers.Nodes() {
 		a.sendStatus(node, false)
@@ -121,13 +121,14 @@ func (a *Actor) sendStatus(node int32, asking bool) {
 
 // onUp asks a peer for its state: the last report may be out of date.
 func (a *Actor) onUp(c *kit.Context, m link.Up) {
+	a.links.Note(m.Node, true)
 	if !a.clustered() {
 		return
 	}
 	delete(a.bootstrap.peers, m.Node)
 	a.bootstrap.met[m.Node] = true
 	a.sendStatus(m.Node, true)
-	a.broadcastStatus()
+	a.broadcastStatus(c)
 	a.flush(c)
 	a.resetVoterPoll(c)
 }
@@ -135,11 +136,12 @@ func (a *Actor) onUp(c *kit.Context, m link.Up) {
 // onDown drops the status of a peer and decides again, since that peer may have been the reason for
 // waiting.
 func (a *Actor) onDown(c *kit.Context, m link.Down) {
+	a.links.Note(m.Node, false)
 	if !a.clustered() {
 		return
 	}
 	delete(a.bootstrap.peers, m.Node)
-	a.broadcastStatus()
+	a.broadcastStatus(c)
 	a.advance(c)
 	a.scheduleDiscovery(c)
 }
@@ -153,7 +155,7 @@ func (a *Actor) onGreeted(c *kit.Context, hello link.Hello) {
 	}
 	a.bootstrap.members[hello.Node] = true
 	a.remember(c)
-	a.broadcastStatus()
+	a.broadcastStatus(c)
 	a.publishWaitReason(c)
 }
 
@@ -186,7 +188,7 @@ func (a *Actor) onNoticed(c *kit.Context, m link.Noticed) {
 	if message.GetAsking() {
 		a.sendStatus(m.From, false)
 	}
-	a.broadcastStatus()
+	a.broadcastStatus(c)
 	a.checkPeerConfig(c, m.From, told)
 	a.advance(c)
 	a.flush(c)
@@ -198,7 +200,8 @@ func (a *Actor) remember(c *kit.Context) {
 	if a.started || identity == nil || slices.Equal(identity.Heard(), heard) {
 		return
 	}
-	if err := identity.Hear(heard); err != nil { // it counts for as long as this node runs
+	if err := guarded(c, func() error { return identity.Hear(heard) }); err != nil {
+		// They count for as long as this node runs.
 		c.Log().Warn().Err(err).Msg("cannot store which nodes belong to the cluster")
 	}
 }
@@ -223,13 +226,13 @@ func (a *Actor) advance(c *kit.Context) {
 	}
 	switch next := a.bootstrap.decide(a.reached()); {
 	case next.voters != nil:
-		if err := a.options.Identity.SetInitialVoters(next.voters); err != nil {
+		if err := guarded(c, func() error { return a.options.Identity.SetInitialVoters(next.voters) }); err != nil {
 			c.Log().Error().Err(err).Msg("cannot bootstrap the cluster")
 			return
 		}
 		c.Log().Info().Ints32("nodes", nodesOf(next.voters)).Msg("bootstrapping a cluster")
 		a.startLog(c)
-		a.broadcastStatus()
+		a.broadcastStatus(c)
 	case next.join:
 		a.join(c)
 	}
@@ -250,7 +253,7 @@ func (a *Actor) onBootstrap(c *kit.Context, m Bootstrap) {
 	if err == nil {
 		c.Log().Info().Ints32("without", a.bootstrap.without).
 			Msg("told to bootstrap a cluster without some of the nodes")
-		a.broadcastStatus()
+		a.broadcastStatus(c)
 		a.advance(c)
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"math/rand/v2"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -434,18 +433,17 @@ func (h *fakeHost) begin(c *kit.Context, m raftactor.Start) {
 		return
 	}
 	h.replica = m.Replica
-	wanted := new(atomic.Pointer[group.Want])
+	status := new(group.Status)
 	if m.Preferred != 0 {
-		wanted.Store(&group.Want{Preferred: m.Preferred})
+		status.SetWant(group.Want{Preferred: m.Preferred})
 	}
 	h.core = c.Spawn("group-"+m.Name, group.Spec(group.Config{
 		Group: m.Group, Name: m.Name, Replica: m.Replica, Voters: m.Voters, Incarnation: 1, Open: m.Open,
 		Events: h.events(m.Events), WAL: h.wal, Janitor: h.janitor, Links: kit.AddressFor("links", h.send),
-		Status: new(group.Status), NodeOf: func(replica uint64) int32 { return int32(replica >> 32) },
+		Status: status, NodeOf: func(replica uint64) int32 { return int32(replica >> 32) },
 		Alive: h.Alive, Fetch: h.fetch, Admission: c.Self(), Tails: group.NewTailBudget(1 << 20),
-		Wanted: wanted,
 	}))
-	m.ReplyTo.Tell(raftactor.Started{Group: m.Group, Core: h.core, Token: m.Token})
+	m.ReplyTo.Tell(raftactor.Started{Group: m.Group, Core: h.core, Token: m.Token, Status: status})
 }
 
 // events counts the elections that this replica wins.

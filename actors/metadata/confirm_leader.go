@@ -31,5 +31,6 @@ func replaces(request any) bool {
 func (a *Actor) proposeConfirmed(c *kit.Context, one *proposal) {
 	one.confirming = false
 	a.proposals.open.Add(one.token, one, one.deadline)
+	a.noteSent(one, false)
 	a.core.Tell(group.Propose{Request: one.request, ReplyTo: c.Self(), Token: one.token})
 }

@@ -21,6 +21,7 @@ type Current struct {
 	image      atomic.Pointer[image.Image]
 	controller atomic.Int32
 	caughtUp   atomic.Bool // the image had everything that was committed before this process began
+	offline    atomic.Bool // the parent was last told that the replica is offline
 	waits      atomic.Pointer[string]
 	voters     atomic.Pointer[[]uint64] // voters of the metadata log; nil on a node without peers
 	deleted    sync.Map                 // topic and group ids deleted while the image caught up

@@ -88,7 +88,7 @@ func (a *Actor) scheduleDiscovery(c *kit.Context) {
 		return
 	}
 	s.pause = s.nextPause(a.started, a.established())
-	s.timer = c.After(s.pause, discover{})
+	s.timer = a.timers.After(c, s.pause, discover{})
 }
 
 func (s *search) nextPause(started, established bool) time.Duration {
@@ -195,7 +195,7 @@ func (a *Actor) onDiscovered(c *kit.Context, m Discovered) {
 			Msg("join names a node of another cluster; this node stays in its own")
 	case m.Outcome == discovery.Accepted:
 		s.checked = true
-		a.options.Current.Addresses.Learn(m.Cluster, m.Addresses)
+		c.Guard(func() { a.options.Current.Addresses.Learn(m.Cluster, m.Addresses) })
 		a.syncPeers(c)
 	}
 	a.locate(c, m.Member)

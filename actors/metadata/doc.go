@@ -18,12 +18,13 @@
 //	          group.Proposed, group.LeaderChanged, group.CaughtUp, group.MembersDescribed,
 //	          group.ReplicaDescribed; link.Up, link.Down, link.Greeted, link.Refused, link.Noticed,
 //	          link.Incoming, link.Returned; applied, tick, flush, sweep, rejoin, checkRegistration,
-//	          logWaitReason, leave, peerWaitExpired, recount, Discovered, discover, listenExpired
+//	          logWaitReason, leave, peerWaitExpired, recount, Discovered, discover, listenExpired, resync.Tick;
+//	          raftactor.Online
 //	sends     raftactor.Start, raftactor.Describe, raftactor.Subscribe, raftactor.SetPeers; group.Propose,
 //	          group.Want, group.DescribeMembers, group.DescribeReplica; link.Call, link.Notice, link.Answer;
 //	          Submitted, ImageChanged, ProducerIDAllocated, QuorumDescribed, BootstrapAccepted,
-//	          CheckDiskReplacement, ControllerChanged, DrainRequested; raftactor.Offline and Removed to its
-//	          parent
+//	          CheckDiskReplacement, ControllerChanged, DrainRequested; raftactor.Offline, raftactor.Online
+//	          and Removed to its parent
 //
 // # Bootstrapping or joining a cluster
 //
@@ -55,7 +56,7 @@
 // controller, it forwards them to a cluster member that may. The response carries the version of an image
 // that includes the change, and the caller is answered when the local image has reached that version. A
 // call that was not sent is retried until its deadline. A call whose response was lost is retried only if
-// the request is idempotent.
+// the request is idempotent. unanswered.go covers a controller that stalls while its link stays up.
 //
 // # From request to image
 //

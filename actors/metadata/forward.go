@@ -99,6 +99,7 @@ func (a *Actor) forward(c *kit.Context, one *proposal, node int32) {
 	}
 	remaining := max(one.deadline.Sub(c.Now()), time.Millisecond)
 	question.Hops, question.TimeoutMs = one.hops+1, remaining.Milliseconds()
+	a.noteSent(one, true)
 	err := forwardMethod.Within(remaining).TrySend(a.options.Peers, node, question, c.Self(), one.token)
 	if err != nil {
 		a.end(c, one, protocol.Errorf(protocol.InvalidRequest, "The request cannot be passed on: %v", err))
@@ -122,6 +123,7 @@ func (a *Actor) onReturned(c *kit.Context, m link.Returned) {
 	if !open {
 		return // its deadline came first
 	}
+	one.attempt = nil
 	if m.Err != nil {
 		a.onCallFailed(c, one, m.Err)
 		return

@@ -31,7 +31,7 @@ func (a *Actor) storeAddresses(c *kit.Context) {
 	if a.options.Discoverer == nil || !a.started || maps.Equal(newest.Nodes, s.stored) {
 		return
 	}
-	err := a.options.Discoverer.Store(newest)
+	err := guarded(c, func() error { return a.options.Discoverer.Store(newest) })
 	if err == nil {
 		s.stored = newest.Nodes
 	} else if !s.storeFailed {
@@ -60,7 +60,8 @@ func (a *Actor) locate(c *kit.Context, member *discovery.Member) {
 	if hello, up := a.options.Peers.Hello(member.Node); up && hello.Raft != member.Raft {
 		return // The process that is linked keeps its place.
 	}
-	addresses.AddHint(a.image, *member, c.Now())
+	now := c.Now()
+	c.Guard(func() { addresses.AddHint(a.image, *member, now) })
 	a.syncPeers(c)
 	if addresses.Hint(member.Node) != member.Raft {
 		return // The node is unknown, or was removed.

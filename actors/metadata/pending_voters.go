@@ -77,7 +77,7 @@ func (a *Actor) awaitVotes(c *kit.Context) bool {
 	missing := len(a.options.Current.PendingVoters()) > 0
 	if s := &a.voterPoll; missing && s.timer == nil {
 		s.pause = recountBackoff.Next(s.pause)
-		s.timer = c.After(s.pause, recount{})
+		s.timer = a.timers.After(c, s.pause, recount{})
 	}
 	return missing
 }
@@ -95,7 +95,7 @@ func (a *Actor) askVoters(c *kit.Context) {
 // still needed.
 func (a *Actor) onReplicaState(c *kit.Context, m group.ReplicaDescribed) {
 	if all := m.State.Memberships; m.Err == nil && len(all) > 0 && len(all[0].Outgoing) == 0 {
-		a.options.Current.voters.Store(&all[0].Voters)
+		c.Guard(func() { a.options.Current.voters.Store(&all[0].Voters) })
 		a.awaitVotes(c)
 	}
 }

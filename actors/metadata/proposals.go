@@ -42,6 +42,8 @@ type proposal struct {
 	confirming  bool        // awaits a leadership check: see confirm_leader.go
 	expands     bool        // becomes many reassignments: see bulk_reassignment.go
 	checksDisk  bool        // awaits DiskReplacementChecked: see disk_replacement.go
+	attempt     *attempt    // nil unless an answer is due: see unanswered.go
+	doubtful    bool        // an abandoned attempt may have made the change
 	gone        bool        // it has timed out
 	neededSince time.Time   // since when the quorum needs the leaving broker: see unregister.go
 

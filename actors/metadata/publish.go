@@ -50,7 +50,7 @@ func (a *Actor) onApplied(c *kit.Context, m applied) {
 	}
 	a.settleApplied(c)
 	a.flush(c) // changes that waited for the first broker
-	a.broadcastStatus()
+	a.broadcastStatus(c)
 	a.syncPeers(c)
 	wanted := a.wanted.Voters
 	if a.syncMembers(); !slices.Equal(wanted, a.wanted.Voters) {
@@ -61,4 +61,10 @@ func (a *Actor) onApplied(c *kit.Context, m applied) {
 	a.watchTokens(c)
 	a.join(c)
 	a.publishWaitReason(c)
+}
+
+// guarded writes a file unless the actor has been replaced; see kit.Context.Guard.
+func guarded(c *kit.Context, write func() error) (err error) {
+	c.Guard(func() { err = write() })
+	return err
 }

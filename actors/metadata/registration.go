@@ -14,6 +14,7 @@ import (
 	"github.com/chronik-go/chronik/raftactor/applier"
 	"github.com/chronik-go/chronik/raftactor/group"
 	"github.com/chronik-go/chronik/raftactor/link"
+	"github.com/chronik-go/chronik/raftactor/resync"
 	"github.com/chronik-go/chronik/storage/datadir"
 )
 
@@ -47,10 +48,11 @@ type membership struct {
 // onStarted starts the metadata log, or finds it running, unless the data directory is empty and there may
 // be other nodes.
 func (a *Actor) onStarted(c *kit.Context) {
+	a.timers.Start(c, resync.Period)
 	a.core = a.options.Raft.Child(CoreName)
 	alone := !a.clustered()
 	if alone {
-		if err := a.bootstrapAlone(); err != nil {
+		if err := guarded(c, a.bootstrapAlone); err != nil {
 			c.Parent().Tell(Removed{Err: err})
 			return
 		}
@@ -58,10 +60,10 @@ func (a *Actor) onStarted(c *kit.Context) {
 	if alone || a.bootstrapStatus().state != link.Fresh {
 		a.startLog(c)
 	} else if a.bootstrap.listening {
-		c.After(peerWait, listenExpired{})
+		a.timers.After(c, peerWait, listenExpired{})
 	}
 	if a.clustered() {
-		a.broadcastStatus()
+		a.broadcastStatus(c)
 		a.options.Raft.Tell(raftactor.Subscribe{Who: c.Self()})
 		a.syncPeers(c)
 	}
@@ -88,7 +90,7 @@ func (a *Actor) startLog(c *kit.Context) {
 	a.syncPeers(c)
 	a.scheduleDiscovery(c)
 	if a.openLog(c); !a.opened && !a.requiresPeers() {
-		c.After(a.peerTimeout(), peerWaitExpired{})
+		a.timers.After(c, a.peerTimeout(), peerWaitExpired{})
 	}
 }
 
@@ -98,14 +100,21 @@ func (a *Actor) onPeerWaitExpired(c *kit.Context) {
 	a.openLog(c)
 }
 
-// openLog starts the replica of the metadata log if it is due and not running yet. The log and its machine
-// outlive this actor, so they address it by name, which also reaches its next incarnation.
+// openLog starts the replica of the metadata log if it is due and not running yet.
 func (a *Actor) openLog(c *kit.Context) {
 	if !a.started || a.opened || !a.peerWaitExpired && !a.peersChecked() {
 		return
 	}
 	a.opened = true
 	a.adopt(c)
+	a.startGroup(c)
+	a.syncMembers()
+	a.startVoterPoll(c)
+}
+
+// startGroup asks the host to run the metadata log. The log and its machine outlive this actor, so they
+// address it by name, which also reaches its next incarnation.
+func (a *Actor) startGroup(c *kit.Context) {
 	self := c.Parent().Child(c.Self().Name())
 	machine := MachineConfig{
 		FS:      a.options.FS,
@@ -134,8 +143,6 @@ func (a *Actor) openLog(c *kit.Context) {
 		},
 		ReplyTo: c.Self(),
 	})
-	a.syncMembers()
-	a.startVoterPoll(c)
 }
 
 // replica returns the Raft id of this broker in the metadata log.
@@ -168,6 +175,7 @@ func (a *Actor) voters() []uint64 {
 // reports its leader, having caught up, and going offline only once, and may have done so while there was
 // no actor.
 func (a *Actor) onGroupStarted(c *kit.Context, m raftactor.Started) {
+	a.observed.status, a.observed.started = m.Status, m.Err == nil || m.Status != nil
 	switch {
 	case m.Err == nil:
 	case errors.Is(m.Err, raftactor.ErrExists):
@@ -197,10 +205,10 @@ func (a *Actor) onStatus(c *kit.Context, status raftactor.GroupStatus) {
 	}
 }
 
-// onOffline tells the parent that the metadata log has failed permanently, so no metadata can change here.
+// onOffline tells the parent that the metadata log is offline, so no metadata can change here.
 func (a *Actor) onOffline(c *kit.Context, m raftactor.Offline) {
 	a.ready = false
-	c.Parent().Tell(m)
+	a.publishOffline(c, &m)
 }
 
 func (a *Actor) onLeaderChanged(c *kit.Context, m group.LeaderChanged) {
@@ -211,14 +219,15 @@ func (a *Actor) onLeaderChanged(c *kit.Context, m group.LeaderChanged) {
 // lead records the leader of the metadata log; replica is 0 if there is no known one.
 func (a *Actor) lead(c *kit.Context, replica, term uint64, ready bool) {
 	a.ready = ready
+	a.observed.leader, a.observed.term = replica, term
 	leader := NoController
 	if replica != 0 {
 		leader = image.ReplicaID(replica).Broker()
 	}
-	a.options.Current.controller.Store(leader)
+	c.Guard(func() { a.options.Current.controller.Store(leader) })
 	a.tellReconciler(ControllerChanged{})
 	if leader == NoController && a.clustered() {
-		c.After(reregisterAfter, checkRegistration{})
+		a.timers.After(c, reregisterAfter, checkRegistration{})
 	}
 	if a.ready {
 		a.ledTerm = term
@@ -253,7 +262,7 @@ func (a *Actor) catchUp(c *kit.Context) {
 		return
 	}
 	a.caughtUp = true
-	a.options.Current.caughtUp.Store(true) // the group tells it once for each start, not to a rebuilt actor
+	c.Guard(func() { a.options.Current.caughtUp.Store(true) }) // The group does not tell a rebuilt actor.
 	if a.refuseOwnCluster(c) {
 		return // the broker must not begin to serve
 	}
@@ -338,7 +347,7 @@ func (a *Actor) onJoined(c *kit.Context, step purpose, event image.Event, err er
 		if protocol.CodeOf(err) == protocol.BrokerNotAvailable {
 			s.why = err.Error()
 		}
-		c.After(s.pause, rejoin{})
+		a.timers.After(c, s.pause, rejoin{})
 	case step == forRegistering && slices.Equal(s.proposed, s.endpoints):
 		s.joined, s.pause = true, 0
 		c.Log().Info().Str("cluster", a.image.ClusterID()).Msg("broker registered")
@@ -363,12 +372,13 @@ func (a *Actor) recordIncarnation(c *kit.Context, broker *image.Broker) error {
 	if !a.clustered() || a.options.Identity == nil {
 		return nil
 	}
-	if err := a.options.Identity.SetIncarnation(broker.Incarnation); err != nil {
+	err := guarded(c, func() error { return a.options.Identity.SetIncarnation(broker.Incarnation) })
+	if err != nil {
 		return err
 	}
 	if !a.started {
 		a.startLog(c)
-		a.broadcastStatus()
+		a.broadcastStatus(c)
 	}
 	return nil
 }

@@ -41,7 +41,7 @@ func (a *Actor) copied() bool {
 // adopt records that this node now uses its data directory, even if that is a copy.
 func (a *Actor) adopt(c *kit.Context) {
 	if directory, ok := a.options.Identity.(copyable); ok {
-		if err := directory.Adopt(); err != nil {
+		if err := guarded(c, directory.Adopt); err != nil {
 			c.Log().Warn().Err(err).Msg("cannot note that the data directory is in use")
 		}
 	}

@@ -77,6 +77,7 @@ func (a *Actor) send(c *kit.Context, one *proposal) {
 	if one.expands = controller.IsPlan(a.image, request); one.expands || one.confirming {
 		request = group.Confirm{}
 	}
+	a.noteSent(one, false)
 	a.core.Tell(group.Propose{Request: request, ReplyTo: c.Self(), Token: one.token})
 }
 
@@ -86,6 +87,7 @@ func (a *Actor) onProposed(c *kit.Context, m group.Proposed) {
 	if !open {
 		return // its deadline came first
 	}
+	one.attempt = nil
 	if m.Err != nil && notBegun(m.Err) {
 		a.retry(c, one)
 		return
@@ -118,13 +120,16 @@ func (a *Actor) retry(c *kit.Context, one *proposal) {
 	a.proposals.requeue(one)
 	if !a.retrying {
 		a.retrying = true
-		c.After(retryAfter, flush{})
+		a.timers.After(c, retryAfter, flush{})
 	}
 }
 
 // settle passes the outcome of a change to its caller.
 func (a *Actor) settle(c *kit.Context, one *proposal, event image.Event, err error) {
 	a.endRemoval(c, one.token)
+	if one.doubtful && err != nil {
+		err = errLostLeadership // The topic that exists already may be that of this request.
+	}
 	if drain, is := one.request.(controller.Drain); is && err == nil && !a.image.Reads(image.PlacementFormat) {
 		a.tellReconciler(DrainRequested(drain))
 	}
@@ -167,7 +172,7 @@ func (a *Actor) arm(c *kit.Context) {
 	if a.timer != nil {
 		a.timer.Stop()
 	}
-	a.timer, a.timerAt = c.After(max(next.Sub(c.Now()), 0), tick{}), next
+	a.timer, a.timerAt = a.timers.After(c, max(next.Sub(c.Now()), 0), tick{}), next
 }
 
 // onAllocate returns a producer id from the current block, or after the next block has been allocated.

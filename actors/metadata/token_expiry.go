@@ -15,7 +15,7 @@ const sweepEvery = time.Minute
 func (a *Actor) watchTokens(c *kit.Context) {
 	if !a.sweeping && a.ready && a.image.Tokens().Len() > 0 {
 		a.sweeping = true
-		c.After(sweepEvery, sweep{})
+		a.timers.After(c, sweepEvery, sweep{})
 	}
 }
 

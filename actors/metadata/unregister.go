@@ -171,7 +171,7 @@ func (a *Actor) continueRemoval(c *kit.Context, m group.MembersDescribed) {
 		a.proposals.open.Take(m.Token)
 		a.settle(c, one, nil, needed)
 	case votes || !m.Settled:
-		c.After(retryAfter, leave{m.Token})
+		a.timers.After(c, retryAfter, leave{m.Token})
 	default:
 		a.core.Tell(group.Propose{Request: one.request, ReplyTo: c.Self(), Token: m.Token})
 	}

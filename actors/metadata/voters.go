@@ -39,9 +39,10 @@ func (a *Actor) syncMembers() {
 
 // onCaughtUp is called once this replica has applied everything that was committed when it started.
 func (a *Actor) onCaughtUp(c *kit.Context) {
+	a.observed.caughtUp = true
 	a.askVoters(c)
 	a.catchUp(c)
-	a.options.Current.Addresses.Forget()
+	c.Guard(a.options.Current.Addresses.Forget)
 	a.syncPeers(c)
 	a.join(c)
 }

@@ -22,7 +22,7 @@ func (a *Actor) publishWaitReason(c *kit.Context) {
 		return
 	}
 	a.waits = waits
-	a.options.Current.waits.Store(&waits)
+	c.Guard(func() { a.options.Current.waits.Store(&waits) })
 	if waits != "" {
 		c.After(logWaitAfter, logWaitReason{waits})
 	}

@@ -11,18 +11,31 @@ import (
 
 // Actor is the actor of one replica. See the package comment for its card.
 type Actor struct {
-	replica *Replica
-	options *Options
-	waiters waiters
-	known   group.LeaderChanged // the last leader change that the group reported
-	keepLog bool                // the log is kept when the replica is deleted
+	replica   *Replica
+	options   *Options
+	waiters   waiters
+	known     group.LeaderChanged // the last leader change that the group reported
+	unstarted int                 // how often Missed has found the group not started
+	deleting  bool
+	keepLog   bool // the log is kept when the replica is deleted
 }
 
 // Spec returns how to spawn the actor of a replica.
 func Spec(replica *Replica, options *Options) kit.Spec {
+	return specOf(Actor{replica: replica, options: options})
+}
+
+// DeletionSpec returns how to spawn an actor that only deletes a replica. It does not start the Raft group,
+// which an earlier actor may have removed already.
+func DeletionSpec(replica *Replica, options *Options, m Delete) kit.Spec {
+	return specOf(Actor{replica: replica, options: options, deleting: true, keepLog: m.Yield})
+}
+
+func specOf(initial Actor) kit.Spec {
 	return kit.Spec{
-		New: func() kit.Actor { return &Actor{replica: replica, options: options} },
-		Log: &options.Log,
+		New:  func() kit.Actor { return new(initial) },
+		Log:  &initial.options.Log,
+		Hang: kit.HangPolicy{Then: kit.Replace, Affects: kit.SomeCallers, Disk: true},
 	}
 }
 
@@ -32,11 +45,11 @@ func (a *Actor) Receive(c *kit.Context) {
 	case kit.Started:
 		a.onStarted(c)
 	case Wait:
-		a.onWait(m)
+		a.onWait(c, m)
 	case Unwait:
-		a.onUnwait(m)
+		a.onUnwait(c, m)
 	case advanced:
-		a.onAdvanced()
+		a.onAdvanced(c)
 	case raftactor.Started:
 		a.onGroupStarted(c, m)
 	case raftactor.Described:
@@ -46,9 +59,13 @@ func (a *Actor) Receive(c *kit.Context) {
 	case group.MembersChanged:
 		a.onMembersChanged(c, m)
 	case SetMembers:
-		a.onSetMembers(m)
+		a.onSetMembers(c, m)
 	case raftactor.Offline:
 		a.onOffline(c, m)
+	case raftactor.Online:
+		a.setOffline(c, false)
+	case missed:
+		a.onMissed(c, m)
 	case Delete:
 		a.onDelete(c, m)
 	case raftactor.Stopped:
@@ -60,7 +77,12 @@ func (a *Actor) Receive(c *kit.Context) {
 
 // onStarted starts the replica's Raft group. If this actor was restarted, the group is running already.
 func (a *Actor) onStarted(c *kit.Context) {
+	if a.deleting {
+		a.onDelete(c, Delete{Yield: a.keepLog})
+		return
+	}
 	replica, options := a.replica, a.options
+	c.Guard(func() { replica.started.Store(false) })
 	a.options.Raft.Tell(raftactor.Start{
 		Spec: raftactor.Spec{
 			Group: replica.Group, Name: replica.Name(), Replica: replica.ID,
@@ -80,6 +102,10 @@ func (a *Actor) onStarted(c *kit.Context) {
 // onGroupStarted sends a newly started group the target membership that arrived before it ran. If the group
 // was running before this actor, it requests the leader and membership, whose events it may have missed.
 func (a *Actor) onGroupStarted(c *kit.Context, m raftactor.Started) {
+	c.Guard(func() {
+		a.replica.status.Store(m.Status)
+		a.replica.started.Store(m.Err == nil || m.Status != nil)
+	})
 	switch {
 	case m.Err == nil:
 		a.tellMembers()
@@ -97,7 +123,7 @@ func (a *Actor) onGroupStarted(c *kit.Context, m raftactor.Started) {
 func (a *Actor) onDescribed(c *kit.Context, m raftactor.Described) {
 	for _, status := range m.Groups {
 		switch {
-		case status.Group != a.replica.Group:
+		case status.Group != a.replica.Group, a.deleting:
 		case status.State == raftactor.GivenUp:
 			a.onOffline(c, raftactor.Offline{Group: status.Group, Err: status.Err})
 		case a.known == (group.LeaderChanged{}):
@@ -108,38 +134,39 @@ func (a *Actor) onDescribed(c *kit.Context, m raftactor.Described) {
 	}
 }
 
-func (a *Actor) onWait(m Wait) {
+func (a *Actor) onWait(c *kit.Context, m Wait) {
 	moved := m.Known != nil && a.replica.Leadership().movedFrom(m.Known)
 	if moved || !a.waiters.add(m) {
 		m.ReplyTo.Tell(m.woken())
 		return
 	}
-	a.replica.watched.Store(true)
-	a.onAdvanced() // the high watermark may have passed before watched was set
+	c.Guard(func() { a.replica.watched.Store(true) })
+	a.onAdvanced(c) // the high watermark may have passed before watched was set
 }
 
-func (a *Actor) onUnwait(m Unwait) {
+func (a *Actor) onUnwait(c *kit.Context, m Unwait) {
 	a.waiters.remove(m)
-	a.unwatch()
+	a.unwatch(c)
 }
 
-func (a *Actor) onAdvanced() {
+func (a *Actor) onAdvanced(c *kit.Context) {
 	if view := a.replica.View(); view != nil {
 		a.waiters.passed(view.End(), view.LastStable())
+		c.Guard(func() { a.replica.wokenAt.Store(int64(view.End())) })
 	}
-	a.unwatch()
+	a.unwatch(c)
 }
 
 // unwatch saves the machine a message per append while there are no waiters.
-func (a *Actor) unwatch() {
+func (a *Actor) unwatch(c *kit.Context) {
 	if a.waiters.empty() {
-		a.replica.watched.Store(false)
+		c.Guard(func() { a.replica.watched.Store(false) })
 	}
 }
 
 // onSetMembers records the target membership of the group and passes them on.
-func (a *Actor) onSetMembers(m SetMembers) {
-	a.replica.want.Store(&m.Want)
+func (a *Actor) onSetMembers(c *kit.Context, m SetMembers) {
+	c.Guard(func() { a.replica.want.Store(&m.Want) })
 	a.tellMembers()
 }
 
@@ -160,7 +187,7 @@ func (a *Actor) onLeaderChanged(c *kit.Context, m group.LeaderChanged) {
 }
 
 func (a *Actor) onMembersChanged(c *kit.Context, m group.MembersChanged) {
-	a.replica.members.Store(&m)
+	c.Guard(func() { a.replica.members.Store(&m) })
 	if !a.publish(c) {
 		// A change that clients do not see may still complete a reassignment.
 		c.Parent().Tell(Led{Replica: a.replica})
@@ -176,10 +203,10 @@ func (a *Actor) publish(c *kit.Context) bool {
 	if next.Equal(before) {
 		return false
 	}
-	a.replica.leadership.Store(next)
+	c.Guard(func() { a.replica.leadership.Store(next) })
 	if next.movedFrom(before) {
 		a.waiters.wakeAll()
-		a.unwatch()
+		a.unwatch(c)
 	}
 	c.Parent().Tell(Led{Replica: a.replica})
 	return true
@@ -187,16 +214,20 @@ func (a *Actor) publish(c *kit.Context) bool {
 
 // onOffline marks the replica as offline. The node keeps serving its other partitions.
 func (a *Actor) onOffline(c *kit.Context, m raftactor.Offline) {
-	c.Log().Error().Err(m.Err).Str("topic", a.replica.Topic).Int32("partition", a.replica.Partition).
-		Msg("replica is offline until the node restarts")
-	a.replica.offline.Store(true)
+	c.Log().Warn().Err(m.Err).Str("topic", a.replica.Topic).Int32("partition", a.replica.Partition).
+		Msg("replica is offline")
+	a.setOffline(c, true)
 	a.clearLeader(c)
+}
+
+func (a *Actor) setOffline(c *kit.Context, offline bool) {
+	c.Guard(func() { a.replica.offline.Store(offline) })
 }
 
 // onDelete stops the Raft group and removes it from the WAL, unless another replica adopts its log. The
 // state machine is closed by the time raftactor.Stopped arrives.
 func (a *Actor) onDelete(c *kit.Context, m Delete) {
-	a.keepLog = m.Yield
+	a.deleting, a.keepLog = true, m.Yield
 	a.clearLeader(c)
 	a.options.Raft.Tell(raftactor.Stop{Group: a.replica.Group, Remove: !m.Yield, ReplyTo: c.Self()})
 }
@@ -211,8 +242,11 @@ func (a *Actor) clearLeader(c *kit.Context) {
 // and the next start finds the directory as a stray.
 func (a *Actor) onGroupStopped(c *kit.Context, m raftactor.Stopped) {
 	err := m.Err
+	if errors.Is(err, kit.ErrStopped) {
+		return // The group may still run, and the manager repeats Delete.
+	}
 	if err == nil && !a.keepLog {
-		err = a.replica.removeLog(a.options.FS)
+		c.Guard(func() { err = a.replica.removeLog(a.options.FS) })
 	}
 	c.Parent().Tell(Deleted{Replica: a.replica, Err: err})
 	c.Stop(c.Self())

@@ -10,7 +10,8 @@
 //	mailbox   one by one
 //	blocks    on disk, only while it deletes its directory
 //	receives  Wait, Unwait, advanced, SetMembers, Delete, group.LeaderChanged, group.MembersChanged,
-//	          raftactor.Started, raftactor.Described, raftactor.Offline, raftactor.Stopped
+//	          raftactor.Started, raftactor.Described, raftactor.Offline, raftactor.Online, raftactor.Stopped,
+//	          missed
 //	sends     Woken to waiters, Led and Deleted to the manager, raftactor.Start and Stop to the host,
 //	          group.Want and group.TellMembers to the group
 //

@@ -37,6 +37,9 @@ type Replica struct {
 	members    atomic.Pointer[group.MembersChanged]
 	want       atomic.Pointer[group.Want]
 	config     atomic.Pointer[Config]
+	status     atomic.Pointer[group.Status]
+	started    atomic.Bool  // the host has confirmed that it runs the group
+	wokenAt    atomic.Int64 // the high watermark of which the waiters know
 	watched    atomic.Bool
 	offline    atomic.Bool
 	refused    atomic.Bool            // a snapshot found the disk full since the last retention check
@@ -135,7 +138,7 @@ func (r *Replica) Members() *group.MembersChanged { return r.members.Load() }
 // Want returns the target membership that was last sent to the Raft group, or nil.
 func (r *Replica) Want() *group.Want { return r.want.Load() }
 
-// Offline reports whether the replica has failed and stays offline until the node restarts.
+// Offline reports whether the replica has failed and has not caught up again.
 func (r *Replica) Offline() bool { return r.offline.Load() }
 
 // Config returns the effective topic configuration.

@@ -10,6 +10,9 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
+// Name is the name of an applier among the children of its group.
+const Name = "applier"
+
 // maxBatch is the number of messages in one turn.
 const maxBatch = 256
 
@@ -31,6 +34,7 @@ func Spec(config Config) kit.Spec {
 		},
 		Mailbox: kit.Batched(maxBatch),
 		Log:     config.Log,
+		Hang:    kit.HangPolicy{Then: kit.Fence, Affects: kit.SomeCallers, Disk: true},
 	}
 }
 
@@ -46,7 +50,9 @@ type Actor struct {
 	conf        []byte
 	restored    uint64 // highest index of a restored snapshot that is not settled, or 0
 
-	run run
+	run      run
+	received uint64 // see Apply.Preceding
+	chunks   uint64 // of the current snapshot transfer
 }
 
 // Receive implements kit.Actor.
@@ -102,6 +108,7 @@ func (a *Actor) handle(message any) {
 	case janitor.Capture:
 		a.capture(m)
 	case janitor.Checkpointed:
+		a.received++
 		a.checkpointed(m)
 	case Have:
 		a.have(m)
@@ -112,6 +119,7 @@ func (a *Actor) handle(message any) {
 	case Finish:
 		a.finish(m)
 	case Position:
+		a.received++
 		a.position(m)
 	default:
 		panic(fmt.Sprintf("BUG: got message %T, want one that an applier receives", message))
@@ -122,6 +130,10 @@ func (a *Actor) handle(message any) {
 // that index. An Apply that a snapshot's Position has overtaken leaves index and membership alone; a
 // checkpoint with its older values would undo the snapshot.
 func (a *Actor) gather(c *kit.Context, m Apply) {
+	if a.received < m.Preceding {
+		panic(fmt.Errorf("a message of the group was lost after index %d", a.index))
+	}
+	a.received++
 	a.run.add(m)
 	if m.Index > a.index {
 		a.index, a.term = m.Index, m.Term

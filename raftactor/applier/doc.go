@@ -11,7 +11,8 @@
 //	Parent    group-<name>
 //	Children  none
 //	Owns      the Machine, index, term and membership that its state stands for
-//	On panic  its group fails too (escalation) and the host rebuilds both
+//	On panic  its group fails too (escalation) and the host rebuilds both. After a hang the replica is
+//	          offline until the turn ends, since the turn may still write to the files
 //	Loses     what was applied since the last checkpoint; it is applied again from the write-ahead log.
 //	          Waiters get group.ErrLostLeadership
 //	Mailbox   batched: all Applies that wait become one call of the machine

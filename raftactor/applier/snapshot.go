@@ -1,6 +1,8 @@
 package applier
 
 import (
+	"fmt"
+
 	"github.com/chronik-go/chronik/actors/kit"
 )
 
@@ -48,10 +50,11 @@ func (SnapshotOpened) IsReply() {}
 
 // Take passes one snapshot chunk to Snapshotter.Restore. The response is Taken.
 type Take struct {
-	Chunk   []byte
-	First   bool
-	ReplyTo kit.Address
-	Token   uint64
+	Chunk     []byte
+	First     bool
+	Preceding uint64 // the number of earlier chunks; the applier refuses a chunk after a gap
+	ReplyTo   kit.Address
+	Token     uint64
 }
 
 // Refuse implements kit.Request.
@@ -95,6 +98,7 @@ type Position struct {
 }
 
 func (a *Actor) have(m Have) {
+	a.chunks = 0
 	have, err := a.machine.Have()
 	m.ReplyTo.Tell(Held{Token: m.Token, Have: have, Err: err})
 }
@@ -107,6 +111,14 @@ func (a *Actor) openSnapshot(m OpenSnapshot) {
 }
 
 func (a *Actor) take(m Take) {
+	if m.First {
+		a.chunks = 0
+	}
+	if a.chunks < m.Preceding {
+		m.Refuse(fmt.Errorf("chunk %d of the snapshot was lost", a.chunks))
+		return
+	}
+	a.chunks++
 	m.ReplyTo.Tell(Taken{Token: m.Token, Err: a.machine.Restore(m.Chunk, m.First)})
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/raftactor/applier"
+	"github.com/chronik-go/chronik/raftactor/resync"
 	"github.com/chronik-go/chronik/storage/janitor"
 	"github.com/chronik-go/chronik/storage/wal"
 )
@@ -52,34 +53,44 @@ const refusedFor = 10 * time.Second
 
 // Spec returns the actor, to be spawned by the group.
 func Spec(config Config) kit.Spec {
-	return kit.Spec{New: func() kit.Actor { return &Actor{config: config} }}
+	return kit.Spec{
+		New:  func() kit.Actor { return &Actor{config: config} },
+		Hang: kit.HangPolicy{Then: kit.Replace, Affects: kit.SomeCallers},
+	}
 }
 
 // Actor fetches one snapshot.
 type Actor struct {
 	config   Config
 	stream   applier.Stream
+	feed     *feed  // nil until the stream is open
+	received uint64 // messages of the feed
+	timers   resync.Timers
+	admitted bool
 	header   header
 	chunks   int // chunks sent to the applier
 	taken    int // chunks that the applier has restored
 	ended    bool
-	refused  bool // the machine takes no more chunks
-	reported bool // the parent has been told
+	refusal  error // why the machine takes no more chunks, or nil
+	reported bool  // the parent has been told
 }
 
 // Receive implements kit.Actor.
 func (a *Actor) Receive(c *kit.Context) {
+	a.timers.Observe(c)
 	switch m := c.Message().(type) {
 	case kit.Started:
-		a.config.Admission.Tell(Enter{Who: c.Self(), Group: a.config.Group})
+		a.onStarted(c)
 	case Admitted:
-		a.config.Applier.Tell(applier.Have{ReplyTo: c.Self()})
+		a.onAdmitted(c)
 	case applier.Held:
 		a.onHeld(c, m)
 	case arrived:
 		a.onArrived(c, m)
 	case ended:
 		a.onEnded(c, m)
+	case refusalEnded:
+		a.reportDone(c, Done{Err: a.refusal})
 	case Done:
 		a.reportDone(c, m)
 	case applier.Taken:
@@ -91,18 +102,49 @@ func (a *Actor) Receive(c *kit.Context) {
 	}
 }
 
+// Waiting implements kit.Waiter.
+func (a *Actor) Waiting() (what string, position uint64) {
+	switch {
+	case a.reported:
+		return "the group", 0
+	case !a.admitted || a.refusal != nil:
+	case a.feed == nil || a.taken < a.chunks || a.ended:
+		return "the applier", uint64(a.taken)
+	case a.received < a.feed.sent.Load():
+		return "a chunk that has arrived", a.received
+	}
+	return "", 0
+}
+
+func (a *Actor) onStarted(c *kit.Context) {
+	self, admission := c.Self(), a.config.Admission
+	c.OnReplace(func() { admission.Tell(Leave{self}) })
+	admission.Tell(Enter{Who: self, Group: a.config.Group})
+}
+
+// onAdmitted starts the transfer. The host repeats Admitted while the transfer runs.
+func (a *Actor) onAdmitted(c *kit.Context) {
+	if !a.admitted {
+		a.admitted = true
+		a.timers.Start(c, resync.Period)
+		a.config.Applier.Tell(applier.Have{ReplyTo: c.Self()})
+	}
+}
+
 func (a *Actor) onHeld(c *kit.Context, m applier.Held) {
 	if m.Err != nil {
 		a.onRefused(c, m.Err)
 		return
 	}
-	if a.config.Pull == nil {
-		a.stream = startReading(a.config, m.Have, c.Self())
-		return
-	}
-	self := c.Self()
-	a.stream = a.config.Pull(a.config.From, a.config.Group, m.Have,
-		func(chunk []byte) { self.Tell(arrived{chunk}) }, func(err error) { self.Tell(ended{err}) })
+	a.feed = &feed{actor: c.Self()}
+	c.Guard(func() {
+		if a.config.Pull == nil {
+			a.stream = startReading(a.config, m.Have, a.feed)
+		} else {
+			a.stream = a.config.Pull(a.config.From, a.config.Group, m.Have, a.feed.arrived, a.feed.ended)
+		}
+		c.OnReplace(a.stream.Close)
+	})
 	for range window {
 		a.stream.More()
 	}
@@ -111,15 +153,23 @@ func (a *Actor) onHeld(c *kit.Context, m applier.Held) {
 // onRefused ends the stream, and delays the failure: the leader would resend MsgSnap at once, with the same
 // result.
 func (a *Actor) onRefused(c *kit.Context, err error) {
-	if !a.refused {
+	if a.refusal == nil {
 		a.close(c)
-		a.stream, a.refused = nil, true
-		c.After(refusedFor, Done{Err: err})
+		a.stream, a.refusal = nil, err
+		a.timers.After(c, refusedFor, refusalEnded{})
 	}
 }
 
+// accept reports whether to handle a message of the feed. A gap ends the transfer.
+func (a *Actor) accept(c *kit.Context, number uint64) bool {
+	if a.received++; a.received != number {
+		a.reportDone(c, Done{Err: fmt.Errorf("chunk %d of the stream was lost", a.received)})
+	}
+	return a.refusal == nil && !a.reported
+}
+
 func (a *Actor) onArrived(c *kit.Context, m arrived) {
-	if a.refused {
+	if !a.accept(c, m.number) {
 		return
 	}
 	if a.chunks == 0 && a.header.index == 0 {
@@ -131,14 +181,15 @@ func (a *Actor) onArrived(c *kit.Context, m arrived) {
 		return
 	}
 	a.config.Applier.Tell(applier.Take{
-		Chunk: m.chunk, First: a.chunks == 0, ReplyTo: c.Self(), Token: uint64(a.chunks),
+		Chunk: m.chunk, First: a.chunks == 0, Preceding: uint64(a.chunks),
+		ReplyTo: c.Self(), Token: uint64(a.chunks),
 	})
 	a.chunks++
 	a.config.Janitor.Tell(janitor.Copied{Group: a.config.Group, Bytes: int64(len(m.chunk))})
 }
 
 func (a *Actor) onTaken(c *kit.Context, m applier.Taken) {
-	if a.refused || errors.Is(m.Err, applier.ErrLowDisk) {
+	if a.refusal != nil || errors.Is(m.Err, applier.ErrLowDisk) {
 		a.onRefused(c, m.Err)
 		return
 	}
@@ -152,7 +203,7 @@ func (a *Actor) onTaken(c *kit.Context, m applier.Taken) {
 }
 
 func (a *Actor) onEnded(c *kit.Context, m ended) {
-	if a.refused {
+	if !a.accept(c, m.number) {
 		return
 	}
 	if m.err != nil {

@@ -11,6 +11,9 @@ type Enter struct {
 	Group wal.GroupID // the group whose snapshot is fetched
 }
 
+// Refuse implements kit.Request.
+func (m Enter) Refuse(err error) { m.Who.Tell(Done{Err: err}) }
+
 // Admitted answers Enter.
 type Admitted struct{}
 
@@ -18,7 +21,16 @@ type Admitted struct{}
 type Leave struct{ Who kit.Address }
 
 // arrived brings a chunk from the reader.
-type arrived struct{ chunk []byte }
+type arrived struct {
+	chunk  []byte
+	number uint64
+}
 
 // ended reports the end of the snapshot, or the error that stopped the transfer.
-type ended struct{ err error }
+type ended struct {
+	err    error
+	number uint64
+}
+
+// refusalEnded says that refusedFor has passed.
+type refusalEnded struct{}

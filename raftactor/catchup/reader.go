@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"sync/atomic"
 
 	"github.com/chronik-go/chronik/actors/kit"
 )
@@ -16,12 +17,9 @@ type stream struct {
 	credits chan struct{}
 }
 
-func startReading(config Config, have []byte, actor kit.Address) *stream {
+func startReading(config Config, have []byte, actor *feed) *stream {
 	ctx, cancel := context.WithCancel(context.Background())
 	s := &stream{cancel: cancel, credits: make(chan struct{}, window)}
-	for range window {
-		s.More()
-	}
 	go s.run(ctx, config, have, actor)
 	return s
 }
@@ -32,17 +30,17 @@ func (s *stream) More() { s.credits <- struct{}{} }
 // Close implements applier.Stream.
 func (s *stream) Close() { s.cancel() }
 
-func (s *stream) run(ctx context.Context, config Config, have []byte, actor kit.Address) {
+func (s *stream) run(ctx context.Context, config Config, have []byte, actor *feed) {
 	defer func() {
 		if reason := recover(); reason != nil {
-			actor.Tell(ended{fmt.Errorf("snapshot reader panicked: %v", reason)})
+			actor.ended(fmt.Errorf("snapshot reader panicked: %v", reason))
 		}
 	}()
-	actor.Tell(ended{s.read(ctx, config, have, actor)})
+	actor.ended(s.read(ctx, config, have, actor))
 }
 
 // read returns nil at the end of the state.
-func (s *stream) read(ctx context.Context, config Config, have []byte, actor kit.Address) error {
+func (s *stream) read(ctx context.Context, config Config, have []byte, actor *feed) error {
 	source, err := config.Open(ctx, config.From, config.Group, have)
 	if err != nil {
 		return err
@@ -61,6 +59,16 @@ func (s *stream) read(ctx context.Context, config Config, have []byte, actor kit
 		if err != nil {
 			return err
 		}
-		actor.Tell(arrived{chunk})
+		actor.arrived(chunk)
 	}
 }
+
+// feed numbers the messages of a stream, so that the actor notices a lost one.
+type feed struct {
+	actor kit.Address
+	sent  atomic.Uint64
+}
+
+func (f *feed) arrived(chunk []byte) { f.actor.Tell(arrived{chunk, f.sent.Add(1)}) }
+
+func (f *feed) ended(err error) { f.actor.Tell(ended{err, f.sent.Add(1)}) }

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync/atomic"
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/raftactor/applier"
@@ -47,9 +46,8 @@ type Config struct {
 	// InMaintenance and Successors guide leadership transfers; see CoreConfig.
 	InMaintenance func(node int32) bool
 	Successors    *RoundRobin
-	Grade         func(node int32) health.Grade // see CoreConfig
-	// Wanted holds the target membership, so that it survives a rebuild of the actor.
-	Wanted *atomic.Pointer[Want]
+	Grade         func(node int32) health.Grade                // see CoreConfig
+	OnProbation   func(group wal.GroupID, replica uint64) bool // see CoreConfig
 }
 
 // Actor drives a Core.
@@ -58,12 +56,13 @@ type Actor struct {
 	core       *Core       // nil until the state is loaded, and after the end
 	applier    kit.Address // started together with core
 	proposals  []Propose   // of this turn, not yet given to core
-	announced  LeaderChanged
 	bootstrap  *wal.Update // the group's first WAL update, until it is durable
 	early      []Step      // messages that arrived before the state was loaded
 	discarding bool        // the state in the log is being removed, see ofAnotherKind
 	generation uint64      // the group's generation in the WAL
 	catchup    kit.Address // the running snapshot transfer; zero if there is none
+	handed     uint64      // see applier.Apply.Preceding
+	loads      loads
 }
 
 // Spec returns the actor of a group, to be spawned by the host. A failure of the applier escalates to this
@@ -73,6 +72,7 @@ func Spec(config Config) kit.Spec {
 		New:      func() kit.Actor { return &Actor{config: config} },
 		Children: kit.Escalate,
 		Mailbox:  kit.Batched(maxBatch),
+		Hang:     kit.HangPolicy{Then: kit.Replace, Affects: kit.SomeCallers},
 	}
 }
 
@@ -80,6 +80,7 @@ func Spec(config Config) kit.Spec {
 func (a *Actor) Receive(c *kit.Context) {
 	switch m := c.Message().(type) {
 	case kit.Started:
+		c.OnReplace(a.config.withdraw) // The configuration never changes.
 		a.load(c, a.config.Group)
 	case kit.Batch:
 		a.turn(c, m)
@@ -108,7 +109,12 @@ func (a *Actor) turn(c *kit.Context, batch kit.Batch) {
 }
 
 func (a *Actor) handle(c *kit.Context, message any) {
+	if _, is := message.(HostEvent); is {
+		c.Guard(func() { a.config.Status.hostEvents.Add(1) })
+	}
 	switch m := message.(type) {
+	case Check:
+		a.check(c, m)
 	case walactor.Loaded:
 		a.loaded(c, m)
 	case walactor.Appended:
@@ -116,11 +122,11 @@ func (a *Actor) handle(c *kit.Context, message any) {
 	case janitor.Capture:
 		a.capture(m)
 	case janitor.Checkpointed:
-		a.checkpointed(m)
+		a.checkpointed(c, m)
 	case applier.OpenSnapshot:
 		a.openSnapshot(m)
 	case Want:
-		a.want(m)
+		a.want(c, m)
 	case DescribeMembers:
 		a.describe(c, m)
 	case DescribeReplica:
@@ -135,7 +141,7 @@ func (a *Actor) handle(c *kit.Context, message any) {
 		a.nodeChanged(m)
 	default:
 		if a.core != nil { // otherwise the message is stale, or will be repeated
-			a.tellCore(message)
+			a.tellCore(c, message)
 		}
 	}
 }
@@ -168,9 +174,10 @@ func (a *Actor) nodeChanged(m NodeChanged) {
 	}
 }
 
-func (a *Actor) tellCore(message any) {
+func (a *Actor) tellCore(c *kit.Context, message any) {
 	switch m := message.(type) {
 	case applier.Applied:
+		m.Preparer = guarded(c, m.Preparer)
 		a.core.Applied(m)
 	case Tick:
 		a.core.Tick()
@@ -178,6 +185,8 @@ func (a *Actor) tellCore(message any) {
 		a.core.Unreachable(m.Replica)
 	case ReplicaLost:
 		a.core.ReplicaLost(m.Replica, m.Term)
+	case ReplicaBack:
+		a.core.ReplicaBack(m.Replica)
 	case HealthChanged:
 		a.core.HealthChanged()
 	case Resign:
@@ -192,6 +201,7 @@ func (a *Actor) tellCore(message any) {
 // load asks for the durable state of this group, or of a former one. See the package comment for why it comes
 // after the appends of an earlier unit of this name.
 func (a *Actor) load(c *kit.Context, group wal.GroupID) {
+	a.loads.sent++
 	a.config.WAL.Tell(walactor.Load{
 		Group:   group,
 		ReplyTo: c.Self(),
@@ -200,6 +210,9 @@ func (a *Actor) load(c *kit.Context, group wal.GroupID) {
 }
 
 func (a *Actor) loaded(c *kit.Context, m walactor.Loaded) {
+	if !a.noteLoaded(m) {
+		return
+	}
 	own := m.Group == a.config.Group
 	if own {
 		a.generation = max(a.generation, m.Generation) // the response to an earlier Load may arrive late
@@ -291,14 +304,19 @@ func (a *Actor) start(c *kit.Context, state wal.State) {
 		Group: a.config.Group, Replica: a.config.Replica, Incarnation: a.config.Incarnation, Log: log,
 		NodeOf: a.config.NodeOf, Alive: a.config.Alive, Leaving: a.config.Leaving,
 		InMaintenance: a.config.InMaintenance, Successors: a.config.Successors, Grade: a.config.Grade,
-		Want: a.config.Wanted.Load(), Prompt: a.config.Prompt, Tails: a.config.Tails, Refuses: a.config.Refuses,
+		Want: a.config.Status.Want(), Prompt: a.config.Prompt, Tails: a.config.Tails, Refuses: a.config.Refuses,
+		OnProbation: a.config.OnProbation,
 	}, state)
 	if err != nil {
 		panic(err)
 	}
 	a.core = core
-	a.config.Status.checkpoint.Store(state.Checkpoint.Index)
-	a.applier = c.Spawn("applier", applier.Spec(applier.Config{
+	c.OnReplace(core.tail.Account().Close)
+	c.Guard(func() {
+		a.config.Status.checkpoint.Store(state.Checkpoint.Index)
+		a.config.Status.loaded.Store(true)
+	})
+	a.applier = c.Spawn(applier.Name, applier.Spec(applier.Config{
 		Group: a.config.Group, Incarnation: a.config.Incarnation, Open: a.config.Open,
 		Rebuild: a.config.Rebuild, Checkpoint: state.Checkpoint, Log: c.Log(),
 	}))
@@ -320,9 +338,10 @@ func (a *Actor) capture(m janitor.Capture) {
 // checkpointed tells the applier that a checkpoint is durable. It skips the checkpoint of a first snapshot
 // that is only partly transferred: a group that replaces this one would start empty, which a partition log
 // that knows of a checkpoint rejects.
-func (a *Actor) checkpointed(m janitor.Checkpointed) {
+func (a *Actor) checkpointed(c *kit.Context, m janitor.Checkpointed) {
 	if a.core != nil && m.Index >= bootstrapIndex {
-		a.config.Status.checkpoint.Store(m.Index)
+		c.Guard(func() { a.config.Status.checkpoint.Store(m.Index) })
+		a.handed++
 		a.applier.Tell(m)
 	}
 }
@@ -356,12 +375,15 @@ func (a *Actor) perform(c *kit.Context) {
 		a.carryOut(c, effects)
 		a.core.Done()
 	}
-	a.config.Status.publish(a.core)
+	c.Guard(func() { a.config.Status.publish(a.core) })
 }
 
 // carryOut sends the messages that effects call for. Each response or waiter is removed from effects before
 // it is sent, so after a panic effects holds exactly those that are still unanswered.
 func (a *Actor) carryOut(c *kit.Context, effects *Effects) {
+	if a.core.term != a.config.Status.term.Load() { // An offline notice needs the last term that peers saw.
+		c.Guard(func() { a.config.Status.term.Store(a.core.term) })
+	}
 	for _, one := range effects.Appends {
 		a.config.WAL.Tell(walactor.Append{
 			Update: one.Update, ReplyTo: c.Self(), Token: one.Token, Sent: c.System().ProgressClock().Now(),
@@ -371,13 +393,16 @@ func (a *Actor) carryOut(c *kit.Context, effects *Effects) {
 		a.config.Links.Tell(Send{Group: a.config.Group, Messages: slices.Clone(effects.Send), From: c.Self()})
 	}
 	for _, one := range effects.Positions {
+		a.handed++
 		a.applier.Tell(applier.Position{Index: one.Index, Term: one.Term, ConfState: one.ConfState})
 	}
 	for _, one := range effects.Installs {
-		a.checkpointed(one)
+		a.checkpointed(c, one)
 	}
 	for i, one := range effects.Applies {
 		effects.Applies[i] = applier.Apply{}
+		one.Preceding = a.handed
+		a.handed++
 		a.applier.Tell(one)
 	}
 	for i, one := range effects.Answers {
@@ -389,6 +414,7 @@ func (a *Actor) carryOut(c *kit.Context, effects *Effects) {
 	}
 	a.performMembership(c, effects)
 	if effects.Wake != WakeSame {
+		c.Guard(func() { a.config.Status.awake.Store(effects.Wake == WakeUp) })
 		c.Parent().Tell(Awake{a.config.Group, a.config.Incarnation, effects.Wake == WakeUp})
 	}
 }
@@ -396,8 +422,10 @@ func (a *Actor) carryOut(c *kit.Context, effects *Effects) {
 // announce publishes a leader change. It updates the Status before it sends the event, so an actor that
 // starts too late for the event finds the change there.
 func (a *Actor) announce(c *kit.Context, change LeaderChanged) {
-	a.announced = change
-	a.config.Status.publish(a.core)
+	c.Guard(func() {
+		a.config.Status.publish(a.core)
+		a.config.Status.announced.Store(&change)
+	})
 	a.config.Events.Tell(change)
 	event := c.Log().Debug()
 	text := fmt.Sprintf("replica %d leads at term %d", change.Leader, change.Term)
@@ -426,9 +454,5 @@ func (a *Actor) stop() {
 		}
 	}
 	a.proposals, a.core, a.early = nil, nil, nil
-	a.config.Status.stopped()
-	a.config.Janitor.Tell(janitor.Unregister{Group: a.config.Group})
-	if a.announced.Leader != 0 {
-		a.config.Events.Tell(LeaderChanged{Group: a.config.Group, Term: a.announced.Term})
-	}
+	a.config.withdraw()
 }

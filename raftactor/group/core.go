@@ -31,6 +31,9 @@ type CoreConfig struct {
 	InMaintenance func(node int32) bool
 	// Grade returns the health of a node; see health.go. It may be nil.
 	Grade func(node int32) health.Grade
+	// OnProbation reports whether a replica has failed recently. It then campaigns after all others, and
+	// leadership is transferred to it only as a last resort. It may be nil.
+	OnProbation func(group wal.GroupID, replica uint64) bool
 	// Successors spreads the leadership transfers of the node's groups. It may be nil.
 	Successors *RoundRobin
 	// Want is the target membership, if it is known at the start.
@@ -93,6 +96,7 @@ type Core struct {
 	alive            func(node int32) bool
 	leaving          func(node int32) bool
 	inMaintenance    func(node int32) bool
+	probation        func(group wal.GroupID, replica uint64) bool
 	successors       *RoundRobin
 	health           memberHealth
 	election         election
@@ -201,6 +205,7 @@ func (c *Core) complete(config CoreConfig) {
 	}
 	c.health.grade = config.Grade
 	c.health.ignored = c.stalledMembers()
+	c.probation = config.OnProbation
 	c.lowDisk.refuses = config.Refuses
 	c.tail.SetBudget(config.Tails)
 	c.tail.SnapshotFunc = c.snapshot

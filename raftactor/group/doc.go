@@ -18,8 +18,8 @@
 //	Mailbox   batched: all proposals that wait enter raft as one message
 //	Blocks    never
 //	Receives  Propose, Want, Transfer, DescribeMembers, DescribeReplica, TellMembers (anybody), Step,
-//	          Unreachable (links), Tick, NodeChanged, ReplicaLost, HealthChanged, Resign (host),
-//	          walactor.Loaded,
+//	          Unreachable (links), Tick, NodeChanged, ReplicaLost, HealthChanged, Resign, ReplicaBack, Check
+//	          (host), walactor.Loaded,
 //	          walactor.Appended (wal), applier.Applied (applier), catchup.Done
 //	          (catchup), janitor.Capture, janitor.Checkpointed (janitor), applier.OpenSnapshot (host; these
 //	          three are passed on to the applier)

@@ -330,14 +330,17 @@ func (c *Core) mayBeElected() bool {
 }
 
 // campaignRank returns how many eligible voters campaign before this replica. No two voters have the same
-// rank, or they would split the votes repeatedly.
+// rank, or they would split the votes repeatedly. Replicas on probation come last.
 func (c *Core) campaignRank() int {
 	rank, voters := 0, WithoutWitnesses(c.members.allVoters())
+	earlier, last := true, c.onProbation(c.replica)
 	for _, id := range campaignOrder(uint64(c.group), voters, c.want.Preferred) {
-		if id == c.replica {
-			break
+		earlier = earlier && id != c.replica
+		precedes := earlier
+		if c.onProbation(id) != last {
+			precedes = last
 		}
-		if c.eligible(id) {
+		if precedes && c.eligible(id) {
 			rank++
 		}
 	}

@@ -12,10 +12,8 @@ import (
 // decisions.
 
 // want sets the target membership for this incarnation and later ones.
-func (a *Actor) want(m Want) {
-	if known := a.config.Wanted.Load(); known == nil || known.Epoch <= m.Epoch {
-		a.config.Wanted.Store(&m)
-	}
+func (a *Actor) want(c *kit.Context, m Want) {
+	c.Guard(func() { a.config.Status.SetWant(m) })
 	if a.core != nil {
 		a.core.Want(m)
 	}
@@ -66,6 +64,7 @@ func (a *Actor) openSnapshot(m applier.OpenSnapshot) {
 // performMembership carries out the effects of the core that do not concern the log.
 func (a *Actor) performMembership(c *kit.Context, effects *Effects) {
 	for _, one := range effects.Members {
+		c.Guard(func() { a.config.Status.members.Store(&one) })
 		a.config.Events.Tell(one)
 	}
 	for i, one := range effects.Transferred {
@@ -73,7 +72,7 @@ func (a *Actor) performMembership(c *kit.Context, effects *Effects) {
 		one.ReplyTo.Tell(one.Transferred)
 	}
 	if effects.CaughtUp { // in this order: an actor that is built after the message finds it in the status
-		a.config.Status.caughtUp.Store(true)
+		c.Guard(func() { a.config.Status.caughtUp.Store(true) })
 		a.config.Events.Tell(CaughtUp{Group: a.config.Group, Term: a.core.term})
 	}
 	if effects.StopFetch {

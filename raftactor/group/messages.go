@@ -183,6 +183,17 @@ type ReplicaLost struct {
 	Term    uint64 // the last term that the replica knew
 }
 
+// ReplicaBack reports that an offline replica runs again.
+type ReplicaBack struct{ Replica uint64 }
+
+// Offline is the host's report that a replica has failed and does not run again at once.
+type Offline struct {
+	Group wal.GroupID
+	Err   error
+	// Transient is false if the replica has passed its restart limit, or if no restart can help.
+	Transient bool
+}
+
 // HealthChanged reports that CoreConfig.Grade has changed for a node.
 type HealthChanged struct{}
 

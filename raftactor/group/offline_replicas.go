@@ -26,6 +26,23 @@ func (c *Core) ReplicaLost(replica, term uint64) {
 	}
 }
 
+// ReplicaBack reports that an offline replica runs again. A quiescent leader has to contact it, because only
+// a voter on a healthy node is heard when it campaigns.
+func (c *Core) ReplicaBack(replica uint64) {
+	c.drainReady()
+	if _, offline := c.offlineReplicas[replica]; offline {
+		delete(c.offlineReplicas, replica)
+		c.replicaChanged(replica, c.connected(replica))
+		c.updateIgnored()
+	} else if c.leading {
+		c.sendHeartbeat(replica)
+	}
+}
+
+func (c *Core) onProbation(replica uint64) bool {
+	return c.probation != nil && c.probation(c.group, replica)
+}
+
 // accept reports whether to process m, and if so marks its sender as online. It rejects late messages that an
 // offline replica sent as leader, which would make this replica follow a dead leader. A replica that leads
 // again does so in a later term.

@@ -155,8 +155,7 @@ func (c *Core) Appended(token uint64) {
 		return
 	}
 	if c.appends.len() == 0 || c.appends.first().token != token {
-		panic(fmt.Sprintf("BUG: got the answer to append %d, want that of the oldest of %d",
-			token, c.appends.len()))
+		panic(fmt.Errorf("the answer to an append before %d was lost, so it may have failed", token))
 	}
 	f := c.appends.pop()
 	if f.installed != nil {

@@ -3,7 +3,6 @@ package group
 import (
 	"errors"
 	"slices"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -59,7 +58,6 @@ func newFetching(t *testing.T, changes ...func(*Config)) *fetching {
 				enter.Who.Tell(catchup.Admitted{})
 			}
 		}),
-		Wanted: new(atomic.Pointer[Want]),
 		Pull: func(_ int32, _ wal.GroupID, _ []byte, _ func([]byte), ended func(error)) applier.Stream {
 			f.streams = append(f.streams, stream{ended})
 			return f.streams[len(f.streams)-1]

@@ -12,6 +12,14 @@ type Status struct {
 	leads     atomic.Bool
 	peers     atomic.Int32
 	caughtUp  atomic.Bool
+
+	// These fields let the host and the owner find lost messages; see lost_messages.go.
+	loaded, awake atomic.Bool
+	hostEvents    atomic.Uint64
+	announced     atomic.Pointer[LeaderChanged]
+	members       atomic.Pointer[MembersChanged]
+	want          atomic.Pointer[Want]
+	offline       atomic.Pointer[Offline]
 }
 
 // StatusView is a copy of the values in a Status.
@@ -36,6 +44,51 @@ func (s *Status) View() StatusView {
 	}
 }
 
+// Events has the newest event of each kind for the owner of a replica. Each is published before it is sent.
+// The values are immutable, so two Events are equal if no event lies between them.
+type Events struct {
+	Leader   LeaderChanged
+	Members  *MembersChanged // nil if the replica has never led
+	Offline  *Offline        // nil while the replica is online
+	CaughtUp bool
+}
+
+// Events returns the newest events.
+func (s *Status) Events() Events {
+	events := Events{Members: s.members.Load(), Offline: s.offline.Load(), CaughtUp: s.caughtUp.Load()}
+	if leader := s.announced.Load(); leader != nil {
+		events.Leader = *leader
+	}
+	return events
+}
+
+// SetOffline publishes Events.Offline. Only the host calls it.
+func (s *Status) SetOffline(event *Offline) { s.offline.Store(event) }
+
+// Awake reports whether the group wants ticks.
+func (s *Status) Awake() bool { return s.awake.Load() }
+
+// NeedsCheck reports whether the group waits for its state, or has handled fewer than so many host events.
+func (s *Status) NeedsCheck(hostEvents uint64) bool {
+	return !s.loaded.Load() || s.hostEvents.Load() < hostEvents
+}
+
+// Want returns the target membership, which survives a rebuild of the actor, or nil.
+func (s *Status) Want() *Want { return s.want.Load() }
+
+// Lacks reports whether a target membership would change the group's.
+func (s *Status) Lacks(want Want) bool {
+	known := s.Want()
+	return known == nil || known.Epoch <= want.Epoch && !known.Equal(want)
+}
+
+// SetWant stores a target membership, unless it is outdated. Once the group runs, only the group calls it.
+func (s *Status) SetWant(want Want) {
+	if s.Lacks(want) {
+		s.want.Store(&want)
+	}
+}
+
 // publish writes the status of a core.
 func (s *Status) publish(c *Core) {
 	s.leader.Store(c.leader)
@@ -56,4 +109,7 @@ func (s *Status) stopped() {
 	s.leads.Store(false)
 	s.caughtUp.Store(false)
 	s.tailBytes.Store(0)
+	s.loaded.Store(false)
+	s.awake.Store(false)
+	s.hostEvents.Store(0)
 }

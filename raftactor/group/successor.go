@@ -91,7 +91,8 @@ func (c *Core) eligible(replica uint64) bool {
 // leadership as well as this replica.
 func (c *Core) active(replica uint64) bool {
 	return c.eligible(replica) && (c.inMaintenance == nil || !c.inMaintenance(c.nodeOf(replica))) &&
-		c.gradeOf(replica) <= max(c.gradeOf(c.replica), health.OnProbation)
+		c.gradeOf(replica) <= max(c.gradeOf(c.replica), health.OnProbation) &&
+		(!c.onProbation(replica) || c.gradeOf(c.replica) >= health.Impaired)
 }
 
 // campaignOrder returns the voters in the order in which they campaign: the preferred replica, and then the

@@ -10,6 +10,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/raftactor/resync"
 	"github.com/chronik-go/chronik/storage/janitor"
 	"github.com/chronik-go/chronik/storage/partitionlog"
 	"github.com/chronik-go/chronik/storage/wal"
@@ -37,6 +38,9 @@ var DefaultPace = Pace{Interval: 15 * time.Second, Rate: 32 << 20, KeyBytes: 64 
 
 // minInterval keeps an interval of 0 from spinning.
 const minInterval = 10 * time.Millisecond
+
+// resyncEvery is how often the cleaner looks for lost timers.
+const resyncEvery = 15 * time.Second
 
 // stepBytes is how much one turn reads and writes, about: a few milliseconds.
 const stepBytes = 256 << 10
@@ -78,7 +82,8 @@ func Spec(o Options) kit.Spec {
 		New: func() kit.Actor {
 			return &cleaner{options: o, metrics: metrics, skipUntil: map[*partition.Replica]time.Time{}}
 		},
-		Log: &o.Log,
+		Log:  &o.Log,
+		Hang: kit.HangPolicy{After: 30 * time.Second, Then: kit.Replace, Affects: kit.NoCaller, Disk: true},
 	}
 }
 
@@ -88,18 +93,22 @@ type cleaner struct {
 	metrics   *metrics
 	job       *partitionlog.Compaction // nil while there is nothing to do
 	replica   *partition.Replica       // of the job
+	timers    resync.Timers
 	begun     time.Time
 	skipUntil map[*partition.Replica]time.Time // logs that are left alone, and until when
 }
 
 // Receive implements kit.Actor.
 func (a *cleaner) Receive(c *kit.Context) {
+	a.timers.Observe(c)
 	switch c.Message().(type) {
 	case kit.Started:
-		c.After(max(minInterval, a.options.Pace().Interval), tick{})
+		c.OnReplace(a.onStopped) // The job is changed and run only inside Guard.
+		a.timers.Start(c, resyncEvery)
+		a.timers.After(c, max(minInterval, a.options.Pace().Interval), tick{})
 	case tick:
 		a.onLook(c)
-		c.After(max(minInterval, a.options.Pace().Interval), tick{})
+		a.timers.After(c, max(minInterval, a.options.Pace().Interval), tick{})
 	case Look:
 		a.onLook(c)
 	case again:
@@ -121,7 +130,7 @@ func (a *cleaner) onLook(c *kit.Context) {
 	for _, group := range held {
 		a.options.Janitor.Tell(janitor.Wanted{Group: group})
 	}
-	c.After(checkpointWait, again{})
+	a.timers.After(c, checkpointWait, again{})
 }
 
 // begin begins the most useful compaction, if none is running, and returns the replicas that wait for a
@@ -133,17 +142,19 @@ func (a *cleaner) begin(c *kit.Context) (held []wal.GroupID) {
 	}
 	now := c.Now()
 	maps.DeleteFunc(a.skipUntil, func(_ *partition.Replica, until time.Time) bool { return now.After(until) })
-	replica, held := a.dirtiest(now.UnixMilli())
+	var replica *partition.Replica
+	c.Guard(func() { replica, held = a.dirtiest(now.UnixMilli()) })
 	if replica == nil {
 		return held
 	}
-	job, err := replica.Log().Compact(now.UnixMilli(), a.options.Pace().KeyBytes)
+	var err error
+	c.Guard(func() { a.job, err = replica.Log().Compact(now.UnixMilli(), a.options.Pace().KeyBytes) })
 	if err != nil {
 		a.fail(c, replica, err)
 		return nil
 	}
-	a.job, a.replica, a.begun = job, replica, now
-	c.Self().Tell(step{})
+	a.replica, a.begun = replica, now
+	a.timers.Tell(c, step{})
 	return nil
 }
 
@@ -188,12 +199,15 @@ func (a *cleaner) onStep(c *kit.Context) {
 		return
 	}
 	if a.options.Scarce() {
-		a.job.Close()
+		c.Guard(a.job.Close)
 		a.fail(c, a.replica, errScarce)
-		a.job, a.replica = nil, nil
+		c.Guard(func() { a.job, a.replica = nil, nil })
 		return
 	}
-	moved, done, err := a.job.Step(stepBytes)
+	var moved int64
+	var done bool
+	var err error
+	c.Guard(func() { moved, done, err = a.job.Step(stepBytes) })
 	if err == nil && a.job.Stalled {
 		err = partitionlog.ErrNothingToCompact
 	}
@@ -202,14 +216,14 @@ func (a *cleaner) onStep(c *kit.Context) {
 	switch {
 	case err != nil:
 		a.fail(c, a.replica, err)
-		a.job, a.replica = nil, nil
+		c.Guard(func() { a.job, a.replica = nil, nil })
 	case done:
 		a.finish(c)
-		c.After(pause, Look{}) // there may be another one
+		a.timers.After(c, pause, Look{}) // there may be another one
 	case pause > 0:
-		c.After(pause, step{})
+		a.timers.After(c, pause, step{})
 	default:
-		c.Self().Tell(step{})
+		a.timers.Tell(c, step{})
 	}
 }
 
@@ -224,7 +238,7 @@ func (a *cleaner) finish(c *kit.Context) {
 			Int64("batches", a.job.Unreadable).Int64("offset", int64(a.job.Unread)).
 			Msg("log has batches that no client can read; compaction keeps them unchanged")
 	}
-	a.job, a.replica = nil, nil
+	c.Guard(func() { a.job, a.replica = nil, nil })
 }
 
 // fail skips a log for a while, and logs the reason unless the log was just deleted. A log whose compaction
@@ -236,7 +250,7 @@ func (a *cleaner) fail(c *kit.Context, replica *partition.Replica, err error) {
 		return
 	case errors.Is(err, partitionlog.ErrNothingToCompact):
 		a.skipUntil[replica] = c.Now().Add(a.options.Pace().Interval)
-		c.Self().Tell(again{})
+		a.timers.Tell(c, again{})
 		return
 	}
 	a.skipUntil[replica] = c.Now().Add(retryAfter)

@@ -1,6 +1,7 @@
 package refetch
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -37,7 +38,10 @@ func Spec(o Options) kit.Spec {
 	o.Metrics.MustRegister(repaired, prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "chronik_damaged_ranges", Help: "Ranges of offsets that are known to be damaged on this node.",
 	}, func() float64 { return float64(len(o.Shared.Damage())) }))
-	return kit.Spec{Log: &o.Log, New: func() kit.Actor { return &actor{options: o, repaired: repaired} }}
+	return kit.Spec{
+		Log: &o.Log, New: func() kit.Actor { return &actor{options: o, repaired: repaired} },
+		Hang: kit.HangPolicy{After: 30 * time.Second, Then: kit.Replace, Affects: kit.NoCaller, Disk: true},
+	}
 }
 
 const (
@@ -78,6 +82,7 @@ type actor struct {
 	jobs     map[*partitionlog.Damage]*job
 	queue    []*job // the first one waits for the answer to a call
 	token    uint64 // of that call
+	calledAt time.Time
 	ticks    kit.Timer
 	hurried  bool // the next tick comes within gatherTime
 }
@@ -104,7 +109,8 @@ func (a *actor) onStarted(c *kit.Context) {
 	self := c.Self()
 	// The answer to a call of the actor's predecessor has batches of another partition, so it must not match.
 	a.token = uint64(c.Now().UnixNano())
-	a.options.Shared.OnDamage(func() { self.Tell(found{}) })
+	c.Guard(func() { a.options.Shared.OnDamage(func() { self.Tell(found{}) }) })
+	c.Every(callTimeout, tick{}) // This makes up for any lost message.
 	a.onTick(c)
 }
 
@@ -144,6 +150,8 @@ func (a *actor) onTick(c *kit.Context) {
 	}
 	if idle {
 		a.maybeCall(c)
+	} else if c.Now().Sub(a.calledAt) > 2*callTimeout {
+		a.onReturned(c, link.Returned{Token: a.token, Err: context.DeadlineExceeded})
 	}
 }
 
@@ -164,10 +172,11 @@ func (a *actor) maybeCall(c *kit.Context) {
 	}
 	j := a.queue[0]
 	if j.repair == nil {
-		j.repair = a.options.Shared.BeginRepair(j.Damage)
+		c.Guard(func() { j.repair = a.options.Shared.BeginRepair(j.Damage) })
 	}
 	offset, bytes := j.repair.Wanted()
 	a.token++
+	a.calledAt = c.Now()
 	wanted := request{version, j.TopicID, j.Partition, offset, int32(min(bytes, chunkBytes))}
 	readMethod.Send(a.options.Peers, j.nodes[0], wanted, c.Self(), a.token)
 }
@@ -178,7 +187,7 @@ func (a *actor) onReturned(c *kit.Context, m link.Returned) {
 	}
 	j, done, err := a.queue[0], false, m.Err
 	if err == nil {
-		done, err = j.repair.Take(m.Body)
+		c.Guard(func() { done, err = j.repair.Take(m.Body) })
 	}
 	switch {
 	case err != nil:

@@ -70,13 +70,17 @@ func Spec(o Options) kit.Spec {
 	}
 	metrics := newMetrics(o.Metrics)
 	log := o.Log.Sample(&zerolog.BurstSampler{Burst: 3, Period: time.Minute})
-	return kit.Spec{New: func() kit.Actor { return &actor{options: o, metrics: metrics, log: log} }, Log: &o.Log}
+	return kit.Spec{
+		New: func() kit.Actor { return &actor{options: o, metrics: metrics, log: log} }, Log: &o.Log,
+		Hang: kit.HangPolicy{Then: kit.Replace, Affects: kit.SomeCallers, Disk: true},
+	}
 }
 
 // Receive implements kit.Actor.
 func (a *actor) Receive(c *kit.Context) {
 	switch m := c.Message().(type) {
 	case kit.Started:
+		c.OnReplace(a.refuseWaiting) // The queue changes only inside Guard.
 		c.Every(time.Second, tick{})
 	case *partitionlog.RemoteFetch:
 		a.onFetch(c, m)
@@ -92,7 +96,7 @@ func (a *actor) Receive(c *kit.Context) {
 }
 
 func (a *actor) onFetch(c *kit.Context, r *partitionlog.RemoteFetch) {
-	a.waiting = append(a.waiting, r)
+	c.Guard(func() { a.waiting = append(a.waiting, r) })
 	a.startDownloads(c)
 }
 
@@ -101,10 +105,10 @@ func (a *actor) startDownloads(c *kit.Context) {
 	for a.running < maxDownloads && len(a.waiting) > 0 {
 		next := max(0, slices.IndexFunc(a.waiting, (*partitionlog.RemoteFetch).Awaited))
 		r := a.waiting[next]
-		a.waiting = slices.Delete(a.waiting, next, next+1)
 		a.running++
 		d := download{a.options.Prefix, a.metrics, r}
 		a.tasks.Go(c, d.run, func(err error) any { return ended{r, err} })
+		c.Guard(func() { a.waiting = slices.Delete(a.waiting, next, next+1) })
 	}
 }
 
@@ -114,19 +118,23 @@ func (a *actor) onEnded(c *kit.Context, m ended) {
 	if m.err != nil {
 		a.log.Warn().Err(m.err).Msg("cannot fetch records from the bucket")
 		a.reviewFailures(c)
-		m.request.Refuse(m.err)
+		c.Guard(func() { m.request.Refuse(m.err) })
 	}
 	a.startDownloads(c)
 }
 
 func (a *actor) onTick(c *kit.Context) {
 	a.reviewFailures(c)
-	a.options.Cache.Tick()
+	c.Guard(a.options.Cache.Tick)
 	a.metrics.cached.Set(float64(a.options.Cache.Bytes()))
 }
 
 func (a *actor) onStopped() {
 	a.tasks.End()
+	a.refuseWaiting()
+}
+
+func (a *actor) refuseWaiting() {
 	for _, r := range a.waiting {
 		r.Refuse(kit.ErrStopped)
 	}

@@ -50,13 +50,13 @@ func (a *actor) reviewFailures(c *kit.Context) {
 	f.open = slices.DeleteFunc(f.open, func(one failure) bool { return !a.isNeeded(one.request) })
 	if len(f.open) == 0 {
 		f.pause = 0
-		a.options.Problem.Store(nil)
+		c.Guard(func() { a.options.Problem.Store(nil) })
 		return
 	}
 	newest := f.open[len(f.open)-1]
 	origin, _ := newest.request.Segment()
 	problem := fmt.Errorf("cannot read records of %s-%d: %w", origin.Topic, origin.Partition, newest.err)
-	a.options.Problem.Store(&problem)
+	c.Guard(func() { a.options.Problem.Store(&problem) })
 	if f.rechecking || c.Now().Before(f.next) {
 		return
 	}

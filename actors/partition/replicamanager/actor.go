@@ -14,6 +14,7 @@ import (
 	"github.com/chronik-go/chronik/raftactor/group"
 	"github.com/chronik-go/chronik/raftactor/health"
 	"github.com/chronik-go/chronik/raftactor/link"
+	"github.com/chronik-go/chronik/raftactor/resync"
 	"github.com/chronik-go/chronik/storage/wal"
 	"github.com/chronik-go/chronik/storage/walactor"
 )
@@ -28,7 +29,8 @@ type Options struct {
 	Table     *partition.Table
 	Leaders   *partition.Leaders
 	Metadata  kit.Address
-	Peers     Peers // nil on a node without peers
+	Current   *metadata.Current // shows whether an image was lost; may be nil
+	Peers     Peers             // nil on a node without peers
 	Partition *partition.Options
 	// Known lists the Raft groups that were in the WAL when the process started.
 	Known []wal.GroupID
@@ -97,6 +99,13 @@ type Actor struct {
 	knownRoutes map[int32]route
 	paths       map[int32]int32 // by node: the neighbour that delivered its last announcement
 
+	context   *kit.Context // only for guard
+	timers    resync.Timers
+	links     resync.Links
+	ticks     int
+	published uint64              // the version of the node's image at the last tick
+	repeats   map[wal.GroupID]int // how often a leadership is yet to be announced again
+
 	transferQueue []wal.GroupID // groups whose leadership is to go to another node, the oldest first
 
 	recovery  recovery
@@ -133,17 +142,20 @@ func Spec(options Options) kit.Spec {
 				followed: map[image.TopicID]*image.Topic{}, strays: map[wal.GroupID]stray{},
 				tracked: map[wal.GroupID]*trackedPartition{}, fullSyncs: map[int32]map[wal.GroupID]struct{}{},
 				unannounced: map[wal.GroupID]struct{}{},
+				repeats:     map[wal.GroupID]int{},
 				completing:  map[wal.GroupID]removalReport{},
 				recovery:    newRecovery(), witnesses: newWitnesses(),
 				knownRoutes: map[int32]route{}, paths: map[int32]int32{},
 			}
 		},
-		Log: &options.Log,
+		Log:  &options.Log,
+		Hang: kit.HangPolicy{Then: kit.Replace, Affects: kit.AllCallers, Disk: true},
 	}
 }
 
 // Receive implements kit.Actor.
 func (a *Actor) Receive(c *kit.Context) {
+	a.timers.Observe(c)
 	switch m := c.Message().(type) {
 	case kit.Started:
 		a.onStarted(c)
@@ -157,6 +169,10 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.onLed(c, m)
 	case partition.Deleted:
 		a.onDeleted(c, m)
+	case resync.Tick:
+		a.onResync(c)
+	case kit.ChildFailed:
+		a.onChildFailed(m)
 	case kit.Terminated:
 		a.onTerminated(c, m)
 	case rebuild:
@@ -209,6 +225,10 @@ func (a *Actor) receiveCluster(c *kit.Context, message any) {
 		a.onCompleted(c, m)
 	case complete:
 		a.onComplete(c, m)
+	case replyOverdue:
+		panic(errReplyLost)
+	case stopOverdue:
+		delete(a.witnesses.stopping, m.group)
 	case retryBarrier:
 		a.sendBarrier(c)
 	case transferQueued:

@@ -21,7 +21,8 @@
 //	          raftactor.Described, raftactor.Offline (of witnesses), rebuild, clean, resubscribe, announce,
 //	          refreshLeaders, balance, checkWitnesses, complete, checkQuorumLoss, stateDeadline, link.Up,
 //	          link.Down, link.Noticed, link.Incoming, link.Returned, retryBarrier, transferQueued,
-//	          walactor.Loaded, copyStray, link.Relayed, health.Changed
+//	          walactor.Loaded, copyStray, link.Relayed, health.Changed, resync.Tick, replyOverdue,
+//	          stopOverdue
 //	sends     LeadersReady, Moved, ForceRemoved, metadata.DiskReplacementChecked, partition.SetMembers,
 //	          partition.Delete, group.Propose (retention, expiry, Confirm), group.Transfer,
 //	          group.DescribeReplica, raftactor.Start, raftactor.Stop, raftactor.Describe (witnesses);

@@ -20,9 +20,13 @@ type hosted struct {
 	keepLog  bool // the log is kept for the replica that replaces this one
 	queued   bool // the group is in Actor.transferQueue
 	restarts kit.Restarts
+	failed   bool // the actor has failed and is not rebuilt yet
 
-	validated uint64            // the last term in which this replica, as the leader, has passed a read barrier
-	released  []image.ReplicaID // dismissed witnesses whose removal from the group a quorum has confirmed
+	leadership *partition.Leadership // as of the last partition.Led
+	members    *group.MembersChanged
+	leavingFor int               // in scans; see resyncReplicas
+	validated  uint64            // the last term in which this replica, as the leader, has passed a read barrier
+	released   []image.ReplicaID // dismissed witnesses whose removal from the group a quorum has confirmed
 }
 
 // host creates and deletes the local replicas of a topic to match the image.
@@ -75,7 +79,7 @@ func (a *Actor) updateTable(
 			next.Replicas[p.Index] = fresh
 		}
 	}
-	a.options.Table.Put(next)
+	a.guard(func() { a.options.Table.Put(next) })
 	return gone
 }
 
@@ -170,12 +174,14 @@ func (a *Actor) start(c *kit.Context, one *hosted) {
 
 // spawn builds the actor of a replica.
 func (a *Actor) spawn(c *kit.Context, name string, one *hosted) {
-	one.child = c.Spawn(name, partition.Spec(one.replica, a.options.Partition))
+	one.failed = false
 	if one.leaving {
-		one.child.Tell(partition.Delete{Yield: one.keepLog})
+		deletion := partition.Delete{Yield: one.keepLog}
+		one.child = c.Spawn(name, partition.DeletionSpec(one.replica, a.options.Partition, deletion))
 		return
 	}
-	if one.replica.Want() != nil || !one.want.Equal(initialTarget(one.replica)) {
+	one.child = c.Spawn(name, partition.Spec(one.replica, a.options.Partition))
+	if one.replica.Want() != nil || one.lacksTarget() {
 		one.child.Tell(partition.SetMembers{Want: one.want})
 	}
 }
@@ -188,7 +194,7 @@ func (a *Actor) remove(c *kit.Context, id image.TopicID) {
 	if topic == nil {
 		return
 	}
-	a.options.Table.Drop(topic)
+	a.guard(func() { a.options.Table.Drop(topic) })
 	for _, replica := range topic.Replicas {
 		if replica != nil {
 			a.retire(c, replica)
@@ -224,7 +230,7 @@ func (a *Actor) retire(c *kit.Context, replica *partition.Replica) {
 // configure publishes the effective configuration of a topic to its replicas.
 func (a *Actor) configure(topic *image.Topic) {
 	if known := a.options.Table.TopicByID(topic.ID); known != nil {
-		reconfigure(known, a.options.Configure(a.image, topic))
+		a.guard(func() { reconfigure(known, a.options.Configure(a.image, topic)) })
 	}
 }
 
@@ -236,31 +242,37 @@ func reconfigure(topic *partition.Topic, config *partition.Config) {
 	}
 }
 
+func (a *Actor) onChildFailed(m kit.ChildFailed) {
+	if child := a.names[m.Who.Name()]; child != nil {
+		child.failed = true
+	}
+}
+
 // onTerminated starts a replica that waited for the name of the stopped child, restarts a child that
 // failed, or subscribes again if the metadata actor has stopped.
 func (a *Actor) onTerminated(c *kit.Context, m kit.Terminated) {
 	if m.Who.Equal(a.options.Metadata) {
-		c.After(resubscribeAfter, resubscribe{})
+		a.timers.After(c, resubscribeAfter, resubscribe{})
 		return
 	}
 	name := m.Who.Name()
 	if name == nameCleaner {
 		wait, _ := a.cleaning.Failed(c.Now()) // without a limit there is always a wait
-		c.After(wait, clean{})
+		a.timers.After(c, wait, clean{})
 		return
 	}
 	one := a.names[name]
 	if one == nil {
 		return
 	}
+	if one.failed || !one.leaving {
+		a.restart(c, one)
+		return
+	}
 	delete(a.names, name)
 	if next := a.stash[name]; next != nil {
 		delete(a.stash, name)
 		a.start(c, next)
-		return
-	}
-	if !one.leaving {
-		a.restart(c, one)
 		return
 	}
 	topic := a.image.TopicByID(one.replica.TopicID)
@@ -271,14 +283,8 @@ func (a *Actor) onTerminated(c *kit.Context, m kit.Terminated) {
 
 // restart schedules the restart of a replica's failed actor. The Raft group keeps running meanwhile.
 func (a *Actor) restart(c *kit.Context, one *hosted) {
-	wait, ok := one.restarts.Failed(c.Now())
-	if !ok {
-		c.Log().Error().Str("topic", one.replica.Topic).Int32("partition", one.replica.Partition).
-			Msg("replica keeps failing and is given up; fetches no longer wait for it")
-		return
-	}
-	a.names[childName(one.replica.Topic, one.replica.Partition)] = one
-	c.After(wait, rebuild{one})
+	wait, _ := one.restarts.Failed(c.Now()) // There is no limit.
+	a.timers.After(c, wait, rebuild{one})
 }
 
 // onRebuild respawns the actor of a replica after its backoff. If the replica was deleted meanwhile, the
@@ -300,7 +306,7 @@ func (a *Actor) onDeleted(c *kit.Context, m partition.Deleted) {
 
 // partitionRestarts is the restart backoff of a replica's actor.
 var partitionRestarts = kit.Restarts{
-	Limit: 5, Within: restartWindow, Min: restartMin, Max: restartMax,
+	Limit: kit.NoLimit, Within: restartWindow, Min: restartMin, Max: restartMax,
 }
 
 func childName(topic string, index int32) string { return fmt.Sprintf("partition-%s-%d", topic, index) }

@@ -68,7 +68,7 @@ func (a *Actor) checkLeadership(c *kit.Context, p image.Partition, replica *part
 		return
 	}
 	if len(a.transferQueue) == 0 {
-		c.After(transferInterval, transferQueued{})
+		a.timers.After(c, transferInterval, transferQueued{})
 	}
 	one.queued, a.transferQueue = true, append(a.transferQueue, p.Group)
 }
@@ -87,7 +87,7 @@ func (a *Actor) onTransferQueued(c *kit.Context) {
 		}
 	}
 	if a.transferQueue = a.transferQueue[count:]; len(a.transferQueue) > 0 {
-		c.After(transferInterval, transferQueued{})
+		a.timers.After(c, transferInterval, transferQueued{})
 	}
 }
 

@@ -98,7 +98,8 @@ func (a *Actor) untrackTopic(id image.TopicID) {
 func (a *Actor) forget(id wal.GroupID) {
 	delete(a.tracked, id)
 	delete(a.unannounced, id)
-	a.options.Leaders.Forget(id)
+	delete(a.repeats, id)
+	a.guard(func() { a.options.Leaders.Forget(id) })
 }
 
 // sweepLeaders drops the leaderships of deleted partitions, which late announcements may have added again.
@@ -108,7 +109,7 @@ func (a *Actor) sweepLeaders() {
 	}
 	a.options.Leaders.Each(func(id wal.GroupID, _ *partition.Leadership) bool {
 		if a.tracked[id] == nil && id < a.image.NextGroup() {
-			a.options.Leaders.Forget(id)
+			a.guard(func() { a.options.Leaders.Forget(id) })
 		}
 		return true
 	})
@@ -130,7 +131,8 @@ func (a *Actor) onLed(c *kit.Context, m partition.Led) {
 	if one == nil || one.leaving {
 		return
 	}
-	a.learn(c, m.Replica.Group, m.Replica.Leadership(), a.options.NodeID)
+	one.leadership, one.members = m.Replica.Leadership(), m.Replica.Members()
+	a.learn(c, m.Replica.Group, one.leadership, a.options.NodeID)
 	if p, current := a.assigned(m.Replica.Group); current == one {
 		a.syncGroup(c, p, one)
 	}
@@ -148,7 +150,9 @@ func (a *Actor) withdrawLeadership(c *kit.Context, replica *partition.Replica) {
 // learn stores the leader and ISR that node from reports for a group, unless the table has newer
 // information. A change of this node's own leadership is queued for announcement.
 func (a *Actor) learn(c *kit.Context, id wal.GroupID, next *partition.Leadership, from int32) {
-	before, changed := a.options.Leaders.Learn(id, next, from)
+	var before *partition.Leadership
+	var changed bool
+	a.guard(func() { before, changed = a.options.Leaders.Learn(id, next, from) })
 	if !changed {
 		return
 	}
@@ -161,9 +165,10 @@ func (a *Actor) learn(c *kit.Context, id wal.GroupID, next *partition.Leadership
 		return
 	}
 	if len(a.unannounced) == 0 {
-		c.After(a.announceDelay(id), announce{})
+		a.timers.After(c, a.announceDelay(id), announce{})
 	}
 	a.unannounced[id] = struct{}{}
+	a.repeats[id] = announcementRepeats
 }
 
 // announceDelay returns how long a batch that begins with a change of this group stays open.
@@ -235,6 +240,7 @@ func (a *Actor) onAnnounce() {
 // onUp sends a node the full list of partitions that are led here, since earlier announcements may not have
 // arrived, and asks for its list, since the node may have sent that before this manager existed.
 func (a *Actor) onUp(c *kit.Context, m link.Up) {
+	a.links.Note(m.Node, true)
 	a.noteLink(c, m.Node, true)
 	a.exchangeFullSyncs(m.Node)
 	a.syncIndirect()
@@ -242,6 +248,7 @@ func (a *Actor) onUp(c *kit.Context, m link.Up) {
 }
 
 func (a *Actor) onDown(c *kit.Context, m link.Down) {
+	a.links.Note(m.Node, false)
 	a.noteLink(c, m.Node, false)
 	a.syncIndirect()
 	a.recountLed(c, m.Node)
@@ -250,7 +257,7 @@ func (a *Actor) onDown(c *kit.Context, m link.Down) {
 // sendFullSync sends a node the list of all partitions that this node leads.
 func (a *Actor) sendFullSync(node int32) {
 	var changes []leadershipChange
-	for _, id := range a.options.Leaders.LedBy(a.options.NodeID) {
+	for _, id := range a.ledBy(a.options.NodeID) {
 		if change, tell := changeOf(id, a.options.Leaders.Of(id), a.options.NodeID); tell && change.leads {
 			changes = append(changes, change)
 		}
@@ -275,7 +282,7 @@ func (a *Actor) scheduleRefresh(c *kit.Context) {
 	}
 	a.refreshing = true
 	a.refreshAfter = refreshBackoff.Next(a.refreshAfter)
-	c.After(a.refreshAfter, refreshLeaders{})
+	a.timers.After(c, a.refreshAfter, refreshLeaders{})
 }
 
 func (a *Actor) onRefreshLeaders(c *kit.Context) {
@@ -294,7 +301,7 @@ func (a *Actor) onRefreshLeaders(c *kit.Context) {
 // recountLed updates the readiness of the partitions that a node leads, after its link went down or came
 // up.
 func (a *Actor) recountLed(c *kit.Context, node int32) {
-	for _, id := range a.options.Leaders.LedBy(node) {
+	for _, id := range a.ledBy(node) {
 		a.recount(c, id, a.options.Leaders.Of(id))
 	}
 }
@@ -329,7 +336,7 @@ func (a *Actor) onNoticed(c *kit.Context, m link.Noticed, neighbour int32) {
 }
 
 func (a *Actor) dropUnmentioned(c *kit.Context, node int32, mentioned map[wal.GroupID]struct{}) {
-	for _, id := range a.options.Leaders.LedBy(node) {
+	for _, id := range a.ledBy(node) {
 		if _, told := mentioned[id]; !told {
 			epoch := a.options.Leaders.Of(id).Epoch
 			a.learn(c, id, &partition.Leadership{Node: partition.NoLeader, Epoch: epoch}, node)

@@ -154,15 +154,19 @@ func TestLeadersThatWereNotHeardOfAreAskedFor(t *testing.T) {
 	w.lead(topic(2), mine, 5, true)
 	w.clock.Advance(announceAfter)
 	w.announced(2)
-	asked := 0
+	asked, repeated := 0, 0
 	for range 40 {
 		w.clock.Advance(refreshBackoff.Min)
 		for _, a := range w.announced(2) {
-			if !a.ask {
-				t.Fatalf("got %+v, want a question", a)
+			if a.ask {
+				asked++
+			} else {
+				repeated++
 			}
-			asked++
 		}
+	}
+	if repeated != announcementRepeats {
+		t.Errorf("repeated its own announcement %d times, want %d", repeated, announcementRepeats)
 	}
 	if asked < 4 || asked > 6 { // after 250 ms, 750 ms, 1.75 s, 3.75 s, 7.75 s
 		t.Errorf("asked %d times in 10 s, want fewer and fewer", asked)

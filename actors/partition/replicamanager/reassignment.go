@@ -95,6 +95,7 @@ func (a *Actor) maybeComplete(c *kit.Context, p image.Partition, one *hosted) {
 		return
 	}
 	a.completing[p.Group] = report
+	a.awaitReply(c, confirmToken|uint64(p.Group))
 	one.replica.Core.Tell(group.Propose{
 		Request: group.Confirm{Term: uint64(l.Epoch)}, Group: p.Group,
 		ReplyTo: c.Self(), Token: confirmToken | uint64(p.Group),
@@ -104,11 +105,12 @@ func (a *Actor) maybeComplete(c *kit.Context, p image.Partition, one *hosted) {
 // onConfirmed tells the controller, unless the leadership or the members have changed meanwhile. The next
 // witness check reports the witnesses, in one request for each topic.
 func (a *Actor) onConfirmed(c *kit.Context, m group.Proposed) {
+	a.timers.Cancel(replyOverdue{m.Token})
 	id := wal.GroupID(m.Token &^ confirmToken)
 	report := a.completing[id]
 	_, one := a.assigned(id)
 	if m.Err != nil || one == nil {
-		c.After(completeAfter, complete{group: id})
+		a.timers.After(c, completeAfter, complete{group: id})
 		return
 	}
 	if len(report.witnesses) > 0 {
@@ -119,12 +121,14 @@ func (a *Actor) onConfirmed(c *kit.Context, m group.Proposed) {
 		a.onComplete(c, complete{group: id})
 		return
 	}
+	a.awaitReply(c, uint64(id))
 	a.options.Metadata.Tell(metadata.Submit{Request: *report.completion, ReplyTo: c.Self(), Token: uint64(id)})
 }
 
 // onCompleted handles the controller's replies. For a reassignment, it schedules another check if the
 // controller did not record the completion, or if the next reassignment has finished meanwhile.
 func (a *Actor) onCompleted(c *kit.Context, m metadata.Submitted) {
+	a.timers.Cancel(replyOverdue{m.Token})
 	if m.Token&recoveryToken != 0 {
 		a.onReconfigured(c, m)
 		return
@@ -144,7 +148,7 @@ func (a *Actor) onCompleted(c *kit.Context, m metadata.Submitted) {
 		a.onComplete(c, complete{group: id})
 		return
 	}
-	c.After(completeAfter, complete{group: id})
+	a.timers.After(c, completeAfter, complete{group: id})
 }
 
 // ended reports whether a group that this node leads has finished a reassignment that the image still

@@ -8,6 +8,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/raftactor"
+	"github.com/chronik-go/chronik/raftactor/resync"
 )
 
 // The backoff for restarting the actor of a replica.
@@ -23,6 +24,8 @@ const (
 
 // onStarted subscribes to the image and to the links; everything else follows from that.
 func (a *Actor) onStarted(c *kit.Context) {
+	a.context = c
+	a.timers.Start(c, resync.Period)
 	a.subscribe(c)
 	c.Every(a.options.RetentionInterval, sweep{})
 	a.spawnCleaner(c)
@@ -56,7 +59,8 @@ func (a *Actor) onImageChanged(c *kit.Context, m metadata.ImageChanged) {
 		a.behind = true
 		return
 	}
-	whole := a.image == nil || a.behind || m.First
+	whole := a.image == nil || a.behind || m.First ||
+		m.Image.Version()-a.image.Version() > uint64(len(m.Events)) // Each event raises the version by one.
 	a.image, a.behind = m.Image, false
 	if whole {
 		a.reconcile(c)

@@ -27,7 +27,7 @@ func (a *Actor) retain(c *kit.Context, replica *partition.Replica, now, silent i
 	if replica == nil {
 		return
 	}
-	replica.CheckFollowerRetention(now)
+	a.guard(func() { replica.CheckFollowerRetention(now) })
 	view := replica.View()
 	if view == nil || !replica.Leadership().Ready {
 		return

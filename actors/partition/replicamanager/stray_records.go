@@ -63,12 +63,14 @@ func (a *Actor) onCopyStray(c *kit.Context) {
 		a.finishUnknownGroup(c, nil)
 		return
 	}
-	switch err := u.copy.Step(); {
+	var err error
+	a.guard(func() { err = u.copy.Step() })
+	switch {
 	case err == nil:
-		c.Self().Tell(copyStray{})
+		a.timers.Tell(c, copyStray{})
 	case errors.Is(err, partitionlog.ErrNotSetAside) && u.waits < maxStrayWaits:
 		u.waits++
-		c.After(strayWait, copyStray{})
+		a.timers.After(c, strayWait, copyStray{})
 	default:
 		a.finishUnknownGroup(c, err)
 	}

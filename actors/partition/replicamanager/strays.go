@@ -54,7 +54,7 @@ func (a *Actor) clearStrays(c *kit.Context) {
 		case options.Deleted != nil && options.Deleted(id):
 			a.clear(c, one)
 		default:
-			if err := options.SetAside(dir, id); err != nil {
+			if a.guard(func() { err = options.SetAside(dir, id) }); err != nil {
 				c.Log().Warn().Err(err).Str("directory", dir).
 					Msg("cannot rename the directory of an unknown partition")
 			}
@@ -130,7 +130,9 @@ func (a *Actor) onStrayForgotten(c *kit.Context, m raftactor.Stopped) {
 }
 
 func (a *Actor) clear(c *kit.Context, one stray) {
-	if err := partitionlog.Remove(a.options.Partition.FS, one.dir, one.id); err != nil {
+	var err error
+	a.guard(func() { err = partitionlog.Remove(a.options.Partition.FS, one.dir, one.id) })
+	if err != nil {
 		c.Log().Warn().Err(err).Msg("cannot remove the directory of a deleted topic")
 		return
 	}

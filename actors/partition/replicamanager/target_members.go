@@ -110,6 +110,7 @@ func (a *Actor) maybeStartBarrier(c *kit.Context) {
 }
 
 func (a *Actor) sendBarrier(c *kit.Context) {
+	a.awaitReply(c, barrierToken)
 	a.options.Metadata.Tell(metadata.Submit{
 		Request: controller.ReadBarrier(), Timeout: barrierTimeout, ReplyTo: c.Self(), Token: barrierToken,
 	})
@@ -120,7 +121,7 @@ func (a *Actor) sendBarrier(c *kit.Context) {
 func (a *Actor) onReadBarrier(c *kit.Context, m metadata.Submitted) {
 	if m.Err != nil || a.image.Version() < m.Version {
 		c.Log().Debug().Err(m.Err).Msg("cannot confirm that the replica assignments are current; retrying")
-		c.After(barrierRetryAfter, retryBarrier{})
+		a.timers.After(c, barrierRetryAfter, retryBarrier{})
 		return
 	}
 	for id, term := range kit.InOrder(a.barrier.running) {

@@ -138,7 +138,7 @@ func (a *Actor) witnessedBy(broker int32) (partitions []checkedPartition) {
 func (a *Actor) scheduleQuorumCheck(c *kit.Context) {
 	if a.options.Peers != nil && !a.recovery.checkScheduled {
 		a.recovery.checkScheduled = true
-		c.After(quorumCheckDelay, checkQuorumLoss{})
+		a.timers.After(c, quorumCheckDelay, checkQuorumLoss{})
 	}
 }
 
@@ -224,7 +224,7 @@ func (a *Actor) queryLocal(c *kit.Context, groups []wal.GroupID, g *stateQuery) 
 			core.Tell(group.DescribeReplica{ReplyTo: c.Self(), Token: number})
 		}
 	}
-	c.After(stateTimeout, stateDeadline{number})
+	a.timers.After(c, stateTimeout, stateDeadline{number})
 	a.onReplicaState(c, group.ReplicaDescribed{Token: number, Err: errNothing})
 }
 

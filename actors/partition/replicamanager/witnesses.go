@@ -2,6 +2,7 @@ package replicamanager
 
 import (
 	"errors"
+	"maps"
 	"slices"
 	"time"
 
@@ -86,7 +87,9 @@ func (w *witnesses) needsStart(listed *partition.Witness, p image.Partition, wan
 // has been deleted.
 func (a *Actor) reconcileWitnesses(c *kit.Context, id image.TopicID, topic *image.Topic) {
 	if topic == nil {
-		for _, one := range kit.InOrder(a.options.Table.Witnesses(id)) {
+		var all map[int32]*partition.Witness
+		a.guard(func() { all = maps.Clone(a.options.Table.Witnesses(id)) })
+		for _, one := range kit.InOrder(all) {
 			a.stopWitness(c, id, one, true)
 			delete(a.witnesses.failed, one.Group)
 		}
@@ -99,7 +102,7 @@ func (a *Actor) reconcileWitnesses(c *kit.Context, id image.TopicID, topic *imag
 
 // reconcileWitness starts or stops the local witness of one partition to match the image.
 func (a *Actor) reconcileWitness(c *kit.Context, topic *image.Topic, p image.Partition) {
-	one := a.options.Table.Witnesses(topic.ID)[p.Index]
+	one := a.witness(topic.ID, p.Index)
 	wanted, is := p.WitnessOn(a.options.NodeID)
 	switch {
 	case one == nil && !is, !a.registered():
@@ -115,13 +118,13 @@ func (a *Actor) reconcileWitness(c *kit.Context, topic *image.Topic, p image.Par
 
 // witnessStays reports whether a replica has to wait for a witness of its partition on this node to leave.
 func (a *Actor) witnessStays(topic image.TopicID, p image.Partition) bool {
-	one := a.options.Table.Witnesses(topic)[p.Index]
+	one := a.witness(topic, p.Index)
 	return one != nil && one.Group == p.Group
 }
 
 func (a *Actor) startWitness(c *kit.Context, topic *image.Topic, p image.Partition, id image.ReplicaID) {
 	one := &partition.Witness{Topic: topic.Name, Partition: p.Index, Group: p.Group, ID: id}
-	a.options.Table.PutWitness(topic.ID, one)
+	a.guard(func() { a.options.Table.PutWitness(topic.ID, one) })
 	a.witnesses.begun[p.Group] = struct{}{}
 	spec := raftactor.Spec{
 		Group: p.Group, Name: one.Name(), Replica: uint64(id), Term: p.FirstTerm(),
@@ -141,6 +144,7 @@ func (a *Actor) stopWitness(c *kit.Context, topic image.TopicID, one *partition.
 		return
 	}
 	a.witnesses.stopping[one.Group] = stoppingWitness{topic, one.Partition, forget}
+	a.timers.After(c, replyTimeout, stopOverdue{one.Group})
 	a.options.Partition.Raft.Tell(raftactor.Stop{Group: one.Group, Remove: forget, ReplyTo: byName(c)})
 }
 
@@ -152,11 +156,12 @@ func (a *Actor) onWitnessStopped(c *kit.Context, m raftactor.Stopped) bool {
 	}
 	topic := ended.topic
 	delete(a.witnesses.stopping, m.Group)
+	a.timers.Cancel(stopOverdue{m.Group})
 	if m.Err != nil {
 		c.Log().Warn().Err(m.Err).Uint64("group", uint64(m.Group)).Msg("cannot remove witness yet; retrying")
 		return true
 	}
-	if one := a.options.Table.Witnesses(topic)[ended.index]; one != nil && one.Group == m.Group {
+	if one := a.witness(topic, ended.index); one != nil && one.Group == m.Group {
 		a.dropWitness(topic, ended.index, one.Group)
 	}
 	if a.image != nil {
@@ -167,7 +172,7 @@ func (a *Actor) onWitnessStopped(c *kit.Context, m raftactor.Stopped) bool {
 
 func (a *Actor) dropWitness(topic image.TopicID, index int32, id wal.GroupID) {
 	delete(a.witnesses.begun, id)
-	a.options.Table.DropWitness(topic, index)
+	a.guard(func() { a.options.Table.DropWitness(topic, index) })
 }
 
 // onWitnessStarted forgets a witness that could not be started; the next check starts it again. If its group
@@ -204,11 +209,11 @@ func (a *Actor) onWitnessesDescribed(c *kit.Context, m raftactor.Described) {
 	}
 }
 
-// onWitnessOffline schedules the replacement of a witness that the Raft host no longer restarts.
+// onWitnessOffline schedules the replacement of a witness that its restarts do not help.
 func (a *Actor) onWitnessOffline(c *kit.Context, m raftactor.Offline) {
 	_, one := a.witnessOf(m.Group)
 	before := a.witnesses.failed[m.Group]
-	if one == nil || before.replica == one.ID {
+	if one == nil || m.Transient || before.replica == one.ID {
 		return
 	}
 	c.Log().Error().Err(m.Err).Str("topic", one.Topic).Int32("partition", one.Partition).
@@ -225,7 +230,7 @@ func (a *Actor) onWitnessOffline(c *kit.Context, m raftactor.Offline) {
 func (a *Actor) scheduleWitnessCheck(c *kit.Context) {
 	if a.options.Peers != nil && !a.witnesses.scheduled {
 		a.witnesses.scheduled = true
-		c.After(witnessCheckDelay, checkWitnesses{})
+		a.timers.After(c, witnessCheckDelay, checkWitnesses{})
 	}
 }
 
@@ -275,7 +280,7 @@ func (a *Actor) leftWitnesses(p image.Partition) (left []image.ReplicaID) {
 // witnessOf returns the witness of a group on this node, nil if there is none.
 func (a *Actor) witnessOf(id wal.GroupID) (image.TopicID, *partition.Witness) {
 	if at := a.tracked[id]; at != nil {
-		if one := a.options.Table.Witnesses(at.topic)[at.index]; one != nil && one.Group == id {
+		if one := a.witness(at.topic, at.index); one != nil && one.Group == id {
 			return at.topic, one
 		}
 	}

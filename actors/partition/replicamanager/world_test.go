@@ -77,6 +77,10 @@ func newWorld(t *testing.T) *world {
 	}
 	w.manager = w.broker.Spawn(t, "partitions", Spec(w.options))
 	kittest.Expect[metadata.Subscribe](t, w.metadata, time.Second)
+	for _, node := range w.Nodes() {
+		w.manager.Tell(link.Up{Node: node})
+		w.links[node].All()
+	}
 	return w
 }
 

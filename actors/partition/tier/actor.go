@@ -89,6 +89,8 @@ func Spec(o Options) kit.Spec {
 			return &actor{options: o, metrics: metrics, log: log, localDeletion: localDeletion{janitor: o.Janitor}}
 		},
 		Log: &o.Log,
+		// A successor must not delete objects while the tasks of this actor still upload them.
+		Hang: kit.HangPolicy{After: 30 * time.Second, Then: kit.Fence, Affects: kit.NoCaller, Disk: true},
 	}
 }
 

@@ -28,7 +28,7 @@ const (
 const giveUps = 6
 
 // TestSupervisorGivesUpOneReplica crashes one replica at each message until it is taken offline: its clients
-// are told, the others do not notice, and the next start of the node has it back with all that was acked. Nothing has a
+// are told, the others do not notice, and it comes back by itself with all that was acked. Nothing has a
 // latency here, so an ack that takes any virtual time has waited for a repair.
 func TestSupervisorGivesUpOneReplica(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
@@ -129,17 +129,16 @@ func (d *partitionPair) crashInALoop(victim int32) {
 	}
 }
 
-// comeBack starts the node again and wants all partitions to go on behind what they had.
+// comeBack waits for the longest backoff and wants all partitions to go on behind what they had.
 func (d *partitionPair) comeBack(before []int64) {
 	d.t.Helper()
 	n := d.world.nodes[0]
 	n.Faults.Clear()
-	n.stop()
-	n.start()
+	pause(d.t.Context(), 30*time.Second)
 	for p, last := range before {
 		record := &kgo.Record{Topic: orders, Partition: int32(p), Value: []byte("after")}
 		if err := d.client.ProduceSync(d.t.Context(), record).FirstErr(); err != nil || record.Offset <= last {
-			d.t.Errorf("partition %d: got offset %d, %v after the start", p, record.Offset, err)
+			d.t.Errorf("partition %d: got offset %d, %v after the backoff", p, record.Offset, err)
 		}
 	}
 }

@@ -20,7 +20,7 @@ type ending uint8
 
 const (
 	rebuilt ending = iota // for ever, at growing waits
-	offline               // it is given up until the node is started again; the rest works on
+	offline               // it is offline until a retry succeeds; the rest works on
 	stops                 // the node stops and says which part it was
 )
 
@@ -31,7 +31,7 @@ func endingOf(path string) (ending, int) {
 	case len(parts) > 2 && parts[1] == "raft" && strings.HasPrefix(parts[2], "group-"):
 		return offline, 6
 	case len(parts) == 3 && parts[1] == "partitions" && parts[2] != "cleaner":
-		return offline, 6
+		return rebuilt, 6
 	case path == "broker/storage/janitor", path == "broker/storage/sorter":
 		return stops, 6
 	case len(parts) == 2:
@@ -74,7 +74,7 @@ func (c *campaign) pastTheLimit() {
 	case end == offline:
 		c.serveWithout(n, path, what)
 	}
-	if end != rebuilt {
+	if end != rebuilt { // The restart also clears the failures and the probation of a replica.
 		n.stop()
 		n.start()
 	}

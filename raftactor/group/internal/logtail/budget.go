@@ -54,3 +54,21 @@ func (b *Budget) Share() int64 {
 	}
 	return b.limit / ShareDivisor / max(b.holders.Load(), 1)
 }
+
+// Account is what one tail has taken from a budget.
+type Account struct {
+	budget *Budget
+	bytes  atomic.Int64 // negative after Close
+}
+
+// Close returns the bytes to the budget for good. Any goroutine may call it, even while the tail is in use.
+func (a *Account) Close() { a.budget.Change(max(a.bytes.Swap(-1), 0), 0) }
+
+func (a *Account) set(bytes int64) {
+	if a == nil {
+		return
+	}
+	if before := a.bytes.Load(); before >= 0 && a.bytes.CompareAndSwap(before, bytes) {
+		a.budget.Change(before, bytes)
+	}
+}

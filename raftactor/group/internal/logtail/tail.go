@@ -24,6 +24,7 @@ type Tail struct {
 	bytes               int64           // of entries, overhead included
 	trimmed             int             // upper bound of the unused array slots before entries
 	budget              *Budget         // of all groups of the node; nil: there is none
+	account             *Account        // nil before SetBudget
 
 	// SnapshotFunc returns the metadata of a snapshot at the applied index, or nil if none is available. Raft
 	// needs it only on a leader with peers.
@@ -63,8 +64,12 @@ func (t *Tail) Budget() *Budget { return t.budget }
 // SetBudget counts the tail against a budget from now on. It may be called once.
 func (t *Tail) SetBudget(budget *Budget) {
 	t.budget = budget
-	budget.Change(0, t.bytes)
+	t.account = &Account{budget: budget}
+	t.account.set(t.bytes)
 }
+
+// Account returns what the tail has taken from its budget.
+func (t *Tail) Account() *Account { return t.account }
 
 // Release returns the tail's bytes to its budget. The tail must not be used afterwards.
 func (t *Tail) Release() { t.count(-t.bytes) }
@@ -148,8 +153,8 @@ func (t *Tail) Restart(index, term uint64) {
 
 // count adds bytes, which may be negative, to the size of the tail and to its budget.
 func (t *Tail) count(bytes int64) {
-	t.budget.Change(t.bytes, t.bytes+bytes)
 	t.bytes += bytes
+	t.account.set(t.bytes)
 }
 
 // Append adds durable entries; those that the tail has at the first one's index and after are dropped, as

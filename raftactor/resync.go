@@ -1,0 +1,54 @@
+package raftactor
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/raftactor/group"
+	"github.com/chronik-go/chronik/raftactor/resync"
+)
+
+// resync makes up for lost messages, and follows the recovery of failed units. It sends nothing to a unit
+// that is up to date.
+func (h *host) resync(c *kit.Context) {
+	h.onHealthChanged()
+	if n := h.config.Network; n != nil {
+		h.network.links.Repeat(c, n.Peers, h.onUp, h.onDown)
+		h.network.fetches.Resync()
+		h.network.throttledFetches.Resync()
+	}
+	var due []*unit
+	for _, u := range h.units {
+		u.ticks++
+		if u.failures != nil || u.state == Running && (u.awake != u.status.Awake() || u.status.NeedsCheck(u.told)) {
+			due = append(due, u)
+		}
+	}
+	slices.SortFunc(due, func(a, b *unit) int { return cmp.Compare(a.spec.Group, b.spec.Group) })
+	list := []byte{listVersion}
+	for _, u := range due {
+		if u.state == Running {
+			h.resyncUnit(c, u)
+		}
+		if u.failures != nil {
+			now := h.reviewFailures(c, u)
+			h.publishCondition(u, now)
+			list = appendCondition(list, u, now)
+		}
+	}
+	h.sendList(list)
+	for token, u := range kit.InOrder(h.removes) {
+		if resync.IsDue(u.ticks) {
+			h.writeTombstone(c, u, token)
+		}
+	}
+}
+
+func (h *host) resyncUnit(c *kit.Context, u *unit) {
+	h.wake(c, group.Awake{Group: u.spec.Group, Incarnation: u.incarnation, Awake: u.status.Awake()})
+	if u.ticks > 1 && u.status.NeedsCheck(u.toldBefore) {
+		u.address.Tell(group.Check{HostEvents: u.told})
+	}
+	u.toldBefore = u.told
+}
