@@ -52,17 +52,18 @@ type Config struct {
 
 // Actor drives a Core.
 type Actor struct {
-	config     Config
-	core       *Core       // nil until the state is loaded, and after the end
-	applier    kit.Address // started together with core
-	proposals  []Propose   // of this turn, not yet given to core
-	bootstrap  *wal.Update // the group's first WAL update, until it is durable
-	early      []Step      // messages that arrived before the state was loaded
-	discarding bool        // the state in the log is being removed, see ofAnotherKind
-	generation uint64      // the group's generation in the WAL
-	catchup    kit.Address // the running snapshot transfer; zero if there is none
-	handed     uint64      // see applier.Apply.Preceding
-	loads      loads
+	config        Config
+	core          *Core       // nil until the state is loaded, and after the end
+	applier       kit.Address // started together with core
+	proposals     []Propose   // of this turn, not yet given to core
+	bootstrap     *wal.Update // the group's first WAL update, until it is durable
+	early         []Step      // messages that arrived before the state was loaded
+	discarding    bool        // the state in the log is being removed, see ofAnotherKind
+	appendRefused atomic.Bool // see walactor.Append
+	generation    uint64      // the group's generation in the WAL
+	catchup       kit.Address // the running snapshot transfer; zero if there is none
+	handed        uint64      // see applier.Apply.Preceding
+	loads         loads
 }
 
 // Spec returns the actor of a group, to be spawned by the host. A failure of the applier escalates to this
@@ -387,6 +388,7 @@ func (a *Actor) carryOut(c *kit.Context, effects *Effects) {
 	for _, one := range effects.Appends {
 		a.config.WAL.Tell(walactor.Append{
 			Update: one.Update, ReplyTo: c.Self(), Token: one.Token, Sent: c.System().ProgressClock().Now(),
+			Refused: &a.appendRefused,
 		})
 	}
 	if len(effects.Send) > 0 {

@@ -30,7 +30,7 @@ const (
 	latencyTime = 5 * time.Second
 
 	// Actors of one kind keep failing if they have panicked in maxPanics different seconds within
-	// failureWindow, or have hung in succession. That ends after failureQuiet without a failure.
+	// failureWindow, or have hung twice in a row. That ends after failureQuiet without a failure.
 	maxPanics                   = 5
 	failureWindow, failureQuiet = 30 * time.Second, 10 * time.Second
 	// maxFencedTurns bounds the goroutines that replaced actors have left behind.
@@ -100,7 +100,7 @@ type failure struct {
 	panics, hangs []time.Duration
 }
 
-// hangGap separates two hangs in succession from two actors that hung together.
+// hangGap separates two consecutive hangs from two actors that hung together.
 const hangGap = 3 * time.Second
 
 func (m *model) noteFailure(failed kit.Failure) {

@@ -160,6 +160,9 @@ func (a *walActor) gather(c *kit.Context, m Append) {
 		a.commit(c)
 	}
 	refusal := a.refusal(&m.Update)
+	if m.Refused != nil && m.Refused.Load() {
+		refusal = kit.ErrStopped
+	}
 	if refusal == nil {
 		refusal = a.generations.refusal(&m)
 	}

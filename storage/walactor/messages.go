@@ -2,6 +2,7 @@ package walactor
 
 import (
 	"errors"
+	"sync/atomic"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
@@ -26,10 +27,15 @@ type Append struct {
 	Generation uint64
 	// Sent is the time of kit.System.ProgressClock, if the append is to count in Latency.
 	Sent time.Time
+	// Refused may be shared by appends that build on each other. Refuse sets it, and the others then fail too.
+	Refused *atomic.Bool
 }
 
 // Refuse implements kit.Request.
 func (m Append) Refuse(err error) {
+	if m.Refused != nil {
+		m.Refused.Store(true)
+	}
 	m.ReplyTo.Tell(Appended{Group: m.Update.Group, Token: m.Token, Err: err})
 }
 
