@@ -372,3 +372,16 @@ func TestStalledBrokerIsListedOnlyWhileNobodyTakesOver(t *testing.T) {
 		}
 	}
 }
+
+func TestBrokerWithAMetadataQuorumIsNotStale(t *testing.T) {
+	c := spread(t)
+	for id := int32(3); id <= 9; id++ {
+		c.register(id)
+	}
+	for running, want := range map[int32]bool{2: true, 4: false} {
+		c.env.Alive = func(id int32) bool { return id <= running }
+		if got := c.env.MayBeStale(); got != want {
+			t.Errorf("%d of 9 brokers run: got %t, want %t", running, got, want)
+		}
+	}
+}
