@@ -43,12 +43,13 @@ type tick struct{}
 type ended struct {
 	request *partitionlog.RemoteFetch
 	err     error
+	refusal *sync.Once // The message may be refused although the actor takes the result.
 }
 
 // Refuse fails the request of a failed download if the actor has stopped before it got this message.
 func (m ended) Refuse(err error) {
 	if m.err != nil {
-		m.request.Refuse(err)
+		m.refusal.Do(func() { m.request.Refuse(err) })
 	}
 }
 
@@ -84,14 +85,25 @@ func (a *actor) Receive(c *kit.Context) {
 		c.Every(time.Second, tick{})
 	case *partitionlog.RemoteFetch:
 		a.onFetch(c, m)
-	case ended:
-		a.onEnded(c, m)
-	case rechecked:
-		a.onRechecked(c, m)
+	case ended, rechecked:
+		a.takeResults(c)
 	case tick:
+		a.takeResults(c)
 		a.onTick(c)
 	case kit.Stopped:
 		a.onStopped()
+	}
+}
+
+// takeResults handles the results of the tasks that have ended.
+func (a *actor) takeResults(c *kit.Context) {
+	for result := a.tasks.TakeResult(); result != nil; result = a.tasks.TakeResult() {
+		switch m := result.(type) {
+		case ended:
+			a.onEnded(c, m)
+		case rechecked:
+			a.onRechecked(c, m)
+		}
 	}
 }
 
@@ -107,7 +119,7 @@ func (a *actor) startDownloads(c *kit.Context) {
 		r := a.waiting[next]
 		a.running++
 		d := download{a.options.Prefix, a.metrics, r}
-		a.tasks.Go(c, d.run, func(err error) any { return ended{r, err} })
+		a.tasks.GoAndKeep(c, d.run, func(err error) any { return ended{r, err, new(sync.Once)} })
 		c.Guard(func() { a.waiting = slices.Delete(a.waiting, next, next+1) })
 	}
 }
@@ -118,7 +130,7 @@ func (a *actor) onEnded(c *kit.Context, m ended) {
 	if m.err != nil {
 		a.log.Warn().Err(m.err).Msg("cannot fetch records from the bucket")
 		a.reviewFailures(c)
-		c.Guard(func() { m.request.Refuse(m.err) })
+		c.Guard(func() { m.Refuse(m.err) })
 	}
 	a.startDownloads(c)
 }

@@ -185,7 +185,7 @@ func (a *actor) startTask(c *kit.Context, d *uploadState) {
 	}
 	d.busy = true
 	a.running++
-	a.tasks.Go(c, work, func(err error) any {
+	a.tasks.GoAndKeep(c, work, func(err error) any {
 		result.err = err
 		return result
 	})
