@@ -135,7 +135,7 @@ func (a *Actor) onImageChanged(c *kit.Context, m metadata.ImageChanged) {
 	}
 	if len(gone.Topics) > 0 {
 		for _, coordinator := range a.coordinators.All() {
-			coordinator.Tell(gone)
+			gone.SendTo(coordinator)
 		}
 	}
 	a.coordinators.Reconcile(c)

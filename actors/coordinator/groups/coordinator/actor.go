@@ -88,6 +88,7 @@ func (a *Actor) Receive(c *kit.Context) {
 	case kit.Started:
 		a.onStarted(c)
 	case kit.Batch:
+		a.reads.noteTurn(c.Now())
 		for message := range m.All() {
 			a.on(c, message)
 		}
@@ -120,7 +121,7 @@ func (a *Actor) on(c *kit.Context, message any) {
 	case groupactor.Vacant:
 		a.onVacant(c, m)
 	case groupactor.Forget:
-		a.tellAll(m)
+		a.onForget(m)
 	case List:
 		a.onList(m)
 	case tick:
@@ -143,6 +144,12 @@ func (a *Actor) onStarted(c *kit.Context) {
 	metrics, self := a.options.Settings.Metrics, c.Self()
 	c.OnReplace(func() { metrics.RemoveGroupsOf(self) })
 	a.read(c, nil)
+}
+
+func (a *Actor) onForget(m groupactor.Forget) {
+	for _, handle := range a.inOrder() {
+		m.SendTo(handle.address)
+	}
 }
 
 // onOverdue repeats the steps that have failed, or whose message may be lost.

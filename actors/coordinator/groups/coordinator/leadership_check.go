@@ -21,6 +21,17 @@ type reads struct {
 	next     []groupactor.Ask
 
 	confirmed time.Time // when the last successful check began
+	lastTurn  time.Time
+	frozen    bool // The actor has stood still during the check in flight.
+}
+
+// freezeGap exceeds the time between two turns of a coordinator that waits; see coordinatorkit.Overdue.
+const freezeGap = 2 * time.Second
+
+// noteTurn tells a frozen node, whose check may have succeeded long ago, from a check that slow disks delay.
+func (r *reads) noteTurn(now time.Time) {
+	r.frozen = r.frozen || now.Sub(r.lastTurn).Abs() >= freezeGap
+	r.lastTurn = now
 }
 
 // confirmTimeout is the time after which a leadership check is replaced by a new one, so that a lost reply
@@ -73,7 +84,7 @@ func (a *Actor) confirm(c *kit.Context) {
 	if len(a.reads.next) == 0 || a.reads.token != 0 {
 		return
 	}
-	a.reads.token, a.reads.since = a.proposals.Token(), c.Now()
+	a.reads.token, a.reads.since, a.reads.frozen = a.proposals.Token(), c.Now(), false
 	a.reads.inflight, a.reads.next = a.reads.next, nil
 	check := group.Confirm{Term: uint64(a.options.Epoch)}
 	a.options.Replica.Core.Tell(group.Propose{Request: check, ReplyTo: c.Self(), Token: a.reads.token})
@@ -93,7 +104,7 @@ func (a *Actor) onConfirmed(now time.Time, err error) {
 		switch {
 		case err != nil:
 			m.Answer(codeOf(err), nil)
-		case a.reads.lacksLease(m.Body, now): // The node may have been frozen since the quorum answered.
+		case a.reads.frozen && a.reads.lacksLease(m.Body, now):
 			m.Answer(protocol.CoordinatorNotAvailable, nil)
 		case a.reloading[m.Group]:
 			m.Answer(protocol.CoordinatorLoadInProgress, nil)

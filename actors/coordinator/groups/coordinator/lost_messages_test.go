@@ -45,14 +45,28 @@ func TestHeartbeatIsRefusedIfItsCheckHasBecomeStale(t *testing.T) {
 		a := &Actor{options: Options{Replica: newStage(t).broker.Replica("__consumer_offsets", 0)}}
 		var got protocol.Code
 		caller := kit.AddressFor("caller", func(m any) { got = m.(coordinatorkit.Answered).Code })
-		for age, want := range map[time.Duration]protocol.Code{
+		for gap, want := range map[time.Duration]protocol.Code{
 			time.Second: protocol.UnknownMemberID, heartbeatLease: protocol.CoordinatorNotAvailable,
 		} {
-			a.reads.since = time.Now()
+			a.reads = reads{since: time.Now(), lastTurn: time.Now()}
+			for age := gap; age <= heartbeatLease; age += gap {
+				a.reads.noteTurn(time.Now().Add(age))
+			}
 			a.reads.inflight = []groupactor.Ask{{Body: &kmsg.HeartbeatRequest{}, ReplyTo: caller}}
-			if a.onConfirmed(time.Now().Add(age), nil); got != want {
-				t.Errorf("after %v: got %s, want %s", age, got, want)
+			if a.onConfirmed(time.Now().Add(heartbeatLease), nil); got != want {
+				t.Errorf("with a turn every %v: got %s, want %s", gap, got, want)
 			}
 		}
 	})
+}
+
+func TestRefusedForgetIsRepeatedOnce(t *testing.T) {
+	deliveries := 0
+	groupactor.Forget{}.SendTo(kit.AddressFor("group", func(m any) {
+		deliveries++
+		m.(kit.Request).Refuse(kit.ErrStopped)
+	}))
+	if deliveries != 2 {
+		t.Errorf("got %d deliveries, want 2", deliveries)
+	}
 }

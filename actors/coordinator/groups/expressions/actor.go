@@ -127,7 +127,7 @@ func (a *Actor) onResync(c *kit.Context) {
 
 // onImageChanged updates the matches for created and deleted topics.
 func (a *Actor) onImageChanged(c *kit.Context, m metadata.ImageChanged) {
-	skipped := m.Image.Version() > a.image.Version()+1
+	skipped := m.Image.Version() > a.image.Version()+uint64(len(m.Events))
 	if a.image = m.Image; m.First || skipped {
 		a.table.rebuild(func() iter.Seq[string] { return namesOf(a.image) })
 	}

@@ -133,6 +133,20 @@ type Expire struct{}
 type Forget struct {
 	Topics []string
 	IDs    []records.TopicID // of the same topics
+	to     kit.Address       // zero in a repetition
+}
+
+// SendTo sends the message, and repeats it once if it is refused.
+func (m Forget) SendTo(receiver kit.Address) {
+	m.to = receiver
+	receiver.Tell(m)
+}
+
+// Refuse implements kit.Request.
+func (m Forget) Refuse(error) {
+	if !m.to.IsZero() {
+		m.to.Tell(Forget{Topics: m.Topics, IDs: m.IDs})
+	}
 }
 
 // Write asks the coordinator to append records to the log, together or not at all. Answered with Written.
