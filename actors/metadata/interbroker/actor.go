@@ -59,22 +59,26 @@ type Actor struct {
 	options Options
 	open    kit.Pending[uint64, Ask]
 	served  map[uint64]incoming
-	last    uint64    // the last number given to an outgoing or incoming request
-	expiry  time.Time // when the expire timer fires; zero if it is not running
+	writers map[markerKey]kit.Address // the children that may still propose a marker
+	last    uint64                    // the last number given to an outgoing or incoming request
+	expiry  time.Time                 // when the expire timer fires; zero if it is not running
 	timer   kit.Reminder
 }
 
 // incoming is a request that this node is serving, for another node or for itself.
 type incoming struct {
-	call   link.Incoming // without its body
-	header protocol.Header
-	own    bool // sent by this node
+	call    link.Incoming // without its body
+	header  protocol.Header
+	own     bool // sent by this node
+	markers []markerKey
 }
 
 // Spec returns how to spawn the actor.
 func Spec(options Options) kit.Spec {
 	return kit.Spec{
-		New:  func() kit.Actor { return &Actor{options: options, served: map[uint64]incoming{}} },
+		New: func() kit.Actor {
+			return &Actor{options: options, served: map[uint64]incoming{}, writers: map[markerKey]kit.Address{}}
+		},
 		Log:  &options.Log,
 		Hang: kit.HangPolicy{Then: kit.Replace, Affects: kit.AllCallers},
 	}
@@ -167,6 +171,10 @@ func (a *Actor) onIncoming(c *kit.Context, m link.Incoming) {
 
 // serve passes a request to Options.Handle, and spawns a child if the response takes time.
 func (a *Actor) serve(c *kit.Context, one incoming, r *protocol.Request) {
+	if one.markers = unfencedMarkers(r.Body); a.stopWriters(c, one.markers) {
+		a.reply(one, nil, link.ErrBusy)
+		return
+	}
 	a.last++
 	number, self := a.last, c.Self()
 	response, work := a.options.Handle(one.call.From, r, func(response kmsg.Response) {
@@ -178,6 +186,9 @@ func (a *Actor) serve(c *kit.Context, one incoming, r *protocol.Request) {
 	}
 	a.served[number] = one
 	child := c.Spawn(callName(number), work.Spec)
+	for _, key := range one.markers {
+		a.writers[key] = child
+	}
 	if work.Begun != nil {
 		work.Begun(child)
 	}
@@ -214,6 +225,9 @@ func (a *Actor) finish(number uint64, response kmsg.Response, err error) {
 		return
 	}
 	delete(a.served, number)
+	for _, key := range one.markers {
+		delete(a.writers, key)
+	}
 	a.reply(one, response, err)
 }
 

@@ -239,3 +239,31 @@ func TestWhatIsUnderWayIsAnsweredAtTheEnd(t *testing.T) {
 		w.caller.ExpectNone(t)
 	}
 }
+
+func TestRepeatedMarkerIsNotServedBesideItsEarlierAttempt(t *testing.T) {
+	system, _ := kittest.NewInline(t)
+	events := ""
+	writer := kit.Func(func(c *kit.Context) {
+		switch c.Message().(type) {
+		case kit.Started:
+			events += "start "
+		case kit.Stopped:
+			events += "stop "
+		}
+	})
+	node := system.Spawn("brokers", interbroker.Spec(interbroker.Options{
+		NodeID: 1, Log: zerolog.Nop(), Serves: func(int16) bool { return true },
+		Handle: func(int32, *protocol.Request, func(kmsg.Response)) (kmsg.Response, interbroker.Work) {
+			return nil, interbroker.Work{Spec: kit.Spec{New: func() kit.Actor { return writer }}}
+		},
+	}))
+	request := &kmsg.WriteTxnMarkersRequest{Version: 2, Markers: []kmsg.WriteTxnMarkersRequestMarker{{
+		Topics: []kmsg.WriteTxnMarkersRequestMarkerTopic{{Topic: "orders", Partitions: []int32{0, 1}}},
+	}}}
+	for range 3 {
+		node.Tell(interbroker.Ask{Node: 1, Request: request, ReplyTo: kit.AddressFor("caller", func(any) {})})
+	}
+	if want := "start stop start "; events != want {
+		t.Errorf("got %q, want %q", events, want)
+	}
+}

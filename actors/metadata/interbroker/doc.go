@@ -31,8 +31,9 @@
 //	requests of other brokers  maxServed    link.ErrBusy, to the other broker
 //	duration of a request      Ask.Timeout  link.ErrTimeout
 //
-// The package does not interpret or retry requests, and does not choose the broker to send them to. It is
-// imported by the packages that send inter-broker requests, and by actors/broker.
+// The package does not retry requests, and does not choose the broker to send them to. It interprets only
+// WriteTxnMarkers, to keep the attempts of a marker in order (marker_order.go).
+// It is imported by the packages that send inter-broker requests, and by actors/broker.
 //
 // This package is not part of the supported API.
 package interbroker
