@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/kit/planted"
 	"github.com/chronik-go/chronik/raftactor/link"
 )
 
@@ -89,7 +90,7 @@ func (m *model) step(in *input) {
 	causes := slices.DeleteFunc([]Cause{
 		m.hungDisk(in), m.hungActor(in), m.failingActor(in), m.cutOff(in), m.fullDisk(in), m.slowWrites(in),
 		m.brokenLink(), m.lastPause(in), m.lastRestart(),
-	}, func(c Cause) bool { return c.Kind == "" })
+	}, func(c Cause) bool { return c.Kind == "" || planted.HideToleratedCauses && c.Tolerated != "" })
 	m.own.Grade, m.own.Causes = Healthy, nil
 	for _, cause := range causes {
 		m.own.Grade, m.own.Causes = max(m.own.Grade, cause.Grade), append(m.own.Causes, cause)

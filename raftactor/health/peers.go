@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/chronik-go/chronik/actors/kit/planted"
 	"github.com/chronik-go/chronik/internal/backoff"
 	"github.com/chronik-go/chronik/raftactor/link"
 )
@@ -175,7 +174,7 @@ func (m *model) describe(p *peer) Node {
 		node.Grade = min(max(via.report.Unwell[node.ID], Healthy), Stalled)
 		node.Controls = via.report.Controller != nil && *via.report.Controller == node.ID
 	}
-	if p.report != nil && !planted.DropPeerCauses {
+	if p.report != nil {
 		node.Grade, node.Causes = p.report.Grade, p.report.Causes
 	}
 	lapsing := node.Grade >= Impaired || p.probation.lapsing && p.reach < Indirect

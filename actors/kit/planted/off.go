@@ -28,7 +28,7 @@ const (
 	RepairByDropping     = false
 	BalanceAcrossRacks   = false
 	HideHungActors       = false
-	DropPeerCauses       = false
+	HideToleratedCauses  = false
 
 	DefaultsReplacePolicy = false
 )

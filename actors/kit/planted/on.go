@@ -57,6 +57,6 @@ var (
 	DefaultsReplacePolicy bool
 	// HideHungActors has a node leave its hung actors out of its health.
 	HideHungActors bool
-	// DropPeerCauses has a node ignore what its peers have found wrong with themselves.
-	DropPeerCauses bool
+	// HideToleratedCauses has a node keep quiet about the faults that no other node could relieve.
+	HideToleratedCauses bool
 )

@@ -133,15 +133,17 @@
 // # Health
 //
 // TestHealthSeeds has its own seeds, with one, three or five nodes. It adds the healthFaults: disks hang, are
-// slow or full; any actor panics, loses a message, or hangs for a while or for good; a replica keeps crashing;
-// dials fail in one direction; a link breaks; a node freezes again and again; all nodes are slow or paused.
-// Only these runs have kit's watchdog, and their hung turns are real ones (hung_turns_test.go). A turn hangs
-// before it handles its message, never in the middle. A node may ask for a restart only after a hang.
+// slow or full; any actor panics, loses a message, or hangs for a while or for good; a replica keeps
+// crashing; dials fail in one direction; a link breaks; a node freezes again and again; all nodes are slow or
+// paused. Only these runs have kit's watchdog, and their hung turns are real ones (hung_turns_test.go). A
+// turn hangs before it handles its message, never in the middle. A node may ask for a restart only after a
+// hang.
 //
-// Probes produce, fetch, commit offsets, run transactions and create topics. Whenever one has made no progress
-// for 15 s, no node may have been without chronik_cluster_problems for as long as a retry takes. Each run
-// begins with one of the standstills, in which progress is impossible. All nodes must be healthy before and
-// after it, so the invariant never holds only because its premise is missing, or nodes always complain.
+// Probes produce, fetch, commit offsets, run transactions and create topics. Whenever one has made no
+// progress for 15 s, no node may have been without chronik_cluster_problems for as long as a retry takes.
+// Each run begins with one of the standstills, in which progress is impossible. All nodes must be healthy
+// before and after it, so the invariant never holds only because its premise is missing, or nodes always
+// complain.
 //
 // # Time bounds
 //

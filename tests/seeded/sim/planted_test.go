@@ -45,7 +45,7 @@ func init() {
 			plant: func(on bool) { planted.DefaultsReplacePolicy = on }},
 		bug{name: "hung actors are not reported", within: 20, skip: 1, inHealth: "says healthy",
 			plant: func(on bool) { planted.HideHungActors = on }},
-		bug{name: "causes of peers are dropped", within: 20, inHealth: "says healthy",
-			plant: func(on bool) { planted.DropPeerCauses = on }},
+		bug{name: "tolerated causes are not reported", within: 20, skip: 1, inHealth: "says healthy",
+			plant: func(on bool) { planted.HideToleratedCauses = on }},
 	)
 }
