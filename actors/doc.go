@@ -134,6 +134,17 @@
 //	catchup                    Its group is restarted, and keeps the chunks that it has received.
 //	wal, storage               The node stops with an error, because the state of the disk is unknown.
 //
+// An actor that hangs is fenced, and then restarted in the same way. These could not run beside a successor:
+//
+//	hung actor                 consequence
+//	applier                    Its replica is offline until the turn ends.
+//	wal, sync, broker, raft,   The node is stalled: the other nodes take over its leaderships.
+//	link, server
+//	storage, janitor, sorter,  The status reports it.
+//	tier
+//
+// If such a hang lasts, the node asks its owner for a restart; see package raftactor/health.
+//
 // The only code of this package is Docs, from which the console shows the cards of actors. This package is
 // not part of the supported API.
 package actors

@@ -34,7 +34,9 @@ func (r *Reporter) Needed(stalled bool) string {
 			isCurrent := func(node int32) bool { // The ISR that a stalled node knows may be outdated.
 				return stalled || known.HasInSync(node) || slices.Contains(witnesses, node)
 			}
-			if !hasQuorum(slices.Concat(p.Brokers(), witnesses), isCurrent) {
+			before, after := image.BrokersOf(p.Original()), image.BrokersOf(p.Target())
+			if !hasQuorum(slices.Concat(before, witnesses), isCurrent) ||
+				!hasQuorum(slices.Concat(after, witnesses), isCurrent) {
 				return fmt.Sprintf("partition %s-%d would have no quorum during a restart", topic.Name, p.Index)
 			}
 		}
