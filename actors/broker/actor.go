@@ -129,36 +129,20 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.onStarted(c)
 	case storage.Opened:
 		a.onStorageOpened(c, m)
-	case storage.Failed:
-		a.onFatal(c, m.Err)
-	case *health.RestartError:
-		a.onFatal(c, m)
 	case listener.Bound:
 		a.onBound(c, m)
 	case admin.Opened:
 		a.onAdminOpened(c, m)
-	case admin.Failed:
-		a.onAdminFailed(c, m)
 	case registryserver.Bound:
 		a.onRegistryBound(c, m)
 	case link.Incoming:
 		a.onRegistryCall(c, m)
 	case server.Bound:
 		a.onPeersBound(c, m)
-	case metadata.Removed:
-		a.onRemoved(c, m)
-	case raftactor.DataLost:
-		a.onDataLost(c, m)
 	case policyactor.Changed:
 		a.onPolicyChanged(c, m)
 	case resync:
 		a.onResync(c)
-	case link.Refused:
-		a.onPeerRefused(c, m)
-	case raftactor.Offline:
-		a.onMetadataOffline(c, m)
-	case raftactor.Online:
-		a.onMetadataOnline()
 	case metadata.ImageChanged:
 		a.onImageChanged(c, m)
 	case replicamanager.LeadersReady, checkReadiness:
@@ -169,12 +153,6 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.onElectionOver(c)
 	case Await:
 		a.onAwait(m)
-	case kit.ChildFailed:
-		a.onChildFailed(c, m)
-	case kit.Terminated:
-		a.onTerminated(c, m)
-	case rebuild:
-		a.onRebuild(c, m)
 	case Send, *kit.HostRequest:
 		a.application.onSend(c)
 	case describeEndpoint:
@@ -191,6 +169,36 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.onStopping(c)
 	case kit.Stopped:
 		a.node.close()
+	default:
+		a.receiveFailure(c)
+	}
+}
+
+// receiveFailure handles the messages about failures and the recovery from them.
+func (a *Actor) receiveFailure(c *kit.Context) {
+	switch m := c.Message().(type) {
+	case storage.Failed:
+		a.onFatal(c, m.Err)
+	case *health.RestartError:
+		a.onFatal(c, m)
+	case admin.Failed:
+		a.onAdminFailed(c, m)
+	case metadata.Removed:
+		a.onRemoved(c, m)
+	case raftactor.DataLost:
+		a.onDataLost(c, m)
+	case link.Refused:
+		a.onPeerRefused(c, m)
+	case raftactor.Offline:
+		a.onMetadataOffline(c, m)
+	case raftactor.Online:
+		a.onMetadataOnline()
+	case kit.ChildFailed:
+		a.onChildFailed(c, m)
+	case kit.Terminated:
+		a.onTerminated(c, m)
+	case rebuild:
+		a.onRebuild(c, m)
 	default:
 		a.receiveShutdown(c)
 	}

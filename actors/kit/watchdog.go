@@ -176,7 +176,8 @@ func (t runningTurn) logHang(stack string) {
 		Str("stack", stack).Msg("actor hangs")
 }
 
-// watched returns the actor whose turn the worker runs, unless that actor has been replaced. The lock is held.
+// watched returns the actor whose turn the worker runs, unless that actor has been replaced. The lock is
+// held.
 func (w *worker) watched() *cell {
 	c := w.who.cell()
 	if c != nil && w.seen.number == w.number && w.seen.fenced && c.hang.Then == Replace {

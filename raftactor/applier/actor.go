@@ -160,8 +160,10 @@ func (a *Actor) apply(c *kit.Context) {
 			panic(fmt.Errorf("apply entries %d to %d: %w", first, last, err))
 		}
 	}
-	a.run.outcomes(results, func(w Waiter, result any) {
-		w.ReplyTo.Tell(Proposed{Token: w.Token, Result: result, Err: w.Err})
+	c.Guard(func() { // The answers of a fenced turn would be dropped, so it leaves the waiters to close.
+		a.run.outcomes(results, func(w Waiter, result any) {
+			w.ReplyTo.Tell(Proposed{Token: w.Token, Result: result, Err: w.Err})
+		})
 	})
 	if a.run.index != 0 {
 		applied := Applied{Incarnation: a.incarnation, Index: a.run.index, Lead: a.run.lead}

@@ -15,7 +15,7 @@
 //	Mailbox   one by one
 //	Blocks    never; its reader does, on the network
 //	Receives  Admitted (host), applier.Held, applier.Taken, applier.Finished (applier), arrived, ended
-//	          (reader), Done (a refused Enter), refusalEnded, resync.Tick (timers)
+//	          (reader), Done (a refused Enter), refusalEnded (itself)
 //	Sends     Enter, Leave (host), applier.Have, applier.Take, applier.Finish (applier), janitor.Copied
 //	          (janitor), Done (parent)
 //

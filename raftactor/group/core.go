@@ -259,6 +259,7 @@ func (c *Core) Step(m *raftpb.Message) {
 		}
 	}
 	c.dirty = true
+	c.noteShortLog(m)
 	if c.isWitness() {
 		c.stepAsWitness(m)
 	}

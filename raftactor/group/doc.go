@@ -19,14 +19,15 @@
 //	Blocks    never
 //	Receives  Propose, Want, Transfer, DescribeMembers, DescribeReplica, TellMembers (anybody), Step,
 //	          Unreachable (links), Tick, NodeChanged, ReplicaLost, HealthChanged, Resign, ReplicaBack, Check
-//	          (host), walactor.Loaded,
-//	          walactor.Appended (wal), applier.Applied (applier), catchup.Done
+//	          (host), walactor.Loaded, walactor.Appended (wal), applier.Applied (applier), catchup.Done
 //	          (catchup), janitor.Capture, janitor.Checkpointed (janitor), applier.OpenSnapshot (host; these
 //	          three are passed on to the applier)
 //	Sends     walactor.Load, walactor.Append (wal), applier.Apply, applier.Position
 //	          (applier), Send (links), Awake (host), LeaderChanged, MembersChanged, CaughtUp (Events),
 //	          Proposed, Transferred, MembersDescribed, ReplicaDescribed (callers), janitor.Register,
 //	          janitor.Unregister (janitor)
+//
+// For a unit that has failed, the host sends Offline to Events.
 //
 // # What happens to a proposal
 //

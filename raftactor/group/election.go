@@ -157,8 +157,7 @@ func (c *Core) stepVote(m *raftpb.Message) {
 	switch {
 	case c.leader != raft.None && m.GetType() == raftpb.MsgPreVote:
 		c.election.deferredVote, c.election.deferredTicks = m, 0
-	case m.GetLogTerm() < c.election.lastTerm,
-		m.GetLogTerm() == c.election.lastTerm && m.GetIndex() < c.last:
+	case c.hasNewerLog(m):
 		if c.election.holdOff == 0 {
 			c.campaignSooner()
 		}
@@ -167,6 +166,11 @@ func (c *Core) stepVote(m *raftpb.Message) {
 	default: // it may win
 		c.election.campaignIn, c.election.holdOff = max(c.election.campaignIn, campaignTicks), campaignTicks
 	}
+}
+
+// hasNewerLog reports whether the log of this replica is newer than that of the candidate that has sent m.
+func (c *Core) hasNewerLog(m *raftpb.Message) bool {
+	return m.GetLogTerm() < c.election.lastTerm || m.GetLogTerm() == c.election.lastTerm && m.GetIndex() < c.last
 }
 
 // warnLeader wakes a reachable leader when another replica campaigns, which may be partitioned from the

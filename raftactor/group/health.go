@@ -3,6 +3,7 @@ package group
 import (
 	"slices"
 
+	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
 
 	"github.com/chronik-go/chronik/raftactor/health"
@@ -18,7 +19,9 @@ import (
 type memberHealth struct {
 	grade   func(node int32) health.Grade // nil: all nodes are healthy
 	ignored []uint64                      // the result of stalledMembers; usually nil
-	retryIn int                           // ticks until the next transfer
+	// needed is set when a witness has rejected a candidate, whose log only a stalled replica can complete.
+	needed  bool
+	retryIn int // ticks until the next transfer
 }
 
 // healthRetryTicks is the pause between two transfers for health. Proposals wait during each attempt.
@@ -85,7 +88,10 @@ func (c *Core) stalledMembers() (stalled []uint64) {
 		}
 	}
 	works := func(id uint64) bool { return c.connected(id) && c.gradeOf(id) != health.Stalled }
-	if stalled == nil || !c.members.quorum(works) {
+	if stalled == nil || c.leader != raft.None && !slices.Contains(stalled, c.leader) {
+		c.health.needed = false
+	}
+	if stalled == nil || c.health.needed || !c.members.quorum(works) {
 		return nil
 	}
 	return stalled
@@ -99,6 +105,19 @@ func (c *Core) updateIgnored() {
 		if slices.Contains(before, id) != slices.Contains(c.health.ignored, id) {
 			c.replicaChanged(id, c.reachable(id))
 		}
+	}
+}
+
+// noteShortLog stops ignoring the stalled replicas, at the witness and at the candidate, when m shows that
+// the candidate cannot win. A stalled leader then brings the candidate up to date, and transfers to it.
+func (c *Core) noteShortLog(m *raftpb.Message) {
+	if len(c.health.ignored) == 0 {
+		return
+	}
+	if m.GetType() == raftpb.MsgPreVoteResp && m.GetReject() && IsWitness(m.GetFrom()) ||
+		m.GetType() == raftpb.MsgPreVote && c.isWitness() && c.hasNewerLog(m) {
+		c.health.needed = true
+		c.updateIgnored()
 	}
 }
 

@@ -45,3 +45,39 @@ func TestLeadershipMovesOnlyToHealthierReplicas(t *testing.T) {
 		})
 	}
 }
+
+func TestAStalledLeaderCompletesTheLogThatAWitnessDemands(t *testing.T) {
+	s := &script{replicas: map[uint64]*replica{}, leaders: map[uint64]uint64{}, dead: map[int32]bool{}, voters: []uint64{1, 2, WitnessID(3)}}
+	each := func(times int, call func(*Core)) {
+		for range times {
+			for _, id := range s.voters {
+				if !s.dead[int32(id)] {
+					call(s.replicas[id].core)
+					s.replicas[id].run()
+				}
+			}
+			s.settle()
+		}
+	}
+	alive := func(node int32) bool { return !s.dead[node] }
+	for _, id := range s.voters {
+		s.replicas[id] = &replica{id: id, leaders: s.leaders, trace: &s.trace, alive: alive, want: &Want{Preferred: 1}}
+		s.boot(s.replicas[id])
+	}
+	s.settle()
+	s.dead[2] = true
+	each(1, func(c *Core) { c.NodeChanged(2) })
+	s.replicas[1].core.Propose(s.requests("a"))
+	each(electionTicks, (*Core).Tick)
+
+	s.dead[2] = false
+	each(1, func(c *Core) {
+		c.health.grade = func(node int32) health.Grade { return map[int32]health.Grade{1: health.Stalled}[node] }
+		c.NodeChanged(2)
+		c.HealthChanged()
+	})
+	each(electionTicks, (*Core).Tick)
+	if r := s.replicas[2]; !r.core.leading || len(r.machine.applied) != 1 {
+		t.Errorf("replica 2 does not lead with the record\n%s", &s.trace)
+	}
+}

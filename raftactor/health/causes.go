@@ -67,7 +67,8 @@ func (m *model) hungDisk(in *input) Cause {
 		return Cause{}
 	}
 	cause := Cause{Kind: DiskHangs, Text: "has a disk that does not complete the writes of the WAL"}
-	return m.compare(cause, Stalled, func(r *report) bool { return m.waitsLess(r) && (certain || r.Latency > 0) })
+	isBetter := func(r *report) bool { return m.waitsLess(r) && (certain || r.Latency > 0) }
+	return m.compare(cause, Stalled, isBetter)
 }
 
 // hungActor names the hung actor with the largest impact.
@@ -137,7 +138,7 @@ func (m *model) failingActor(in *input) (cause Cause) {
 		if m.now-f.at > failureQuiet || !hangs && (f.last.Hung || len(f.panics) < maxPanics) {
 			continue
 		}
-		cause = Cause{Kind: ActorFails, Text: fmt.Sprintf("has actors of the kind %s that keep failing", f.last.Kind)}
+		cause = Cause{Kind: ActorFails, Text: "has actors of the kind " + f.last.Kind + " that keep failing"}
 		if affects == kit.AllCallers || hangs && affects == kit.OneCaller {
 			return m.compare(cause, Stalled, isBetter)
 		}

@@ -139,21 +139,23 @@ func (m *model) compare(cause Cause, grade Grade, isBetter func(*report) bool) C
 // neededEvery limits the calls of Config.Needed, which looks at every partition.
 const neededEvery = 2 * time.Second
 
-// planRestart asks for a restart when a turn has hung for Limits.ExitAfter. That time starts anew while a
-// peer hangs too, so that no two nodes exit together.
+// planRestart asks for a restart when one turn has hung for Limits.ExitAfter. That time starts anew while the
+// restart of a peer comes first, so that no two nodes exit together.
 func (m *model) planRestart(in *input) {
-	at := slices.IndexFunc(m.own.Causes, func(c Cause) bool { return c.Kind == DiskHangs || c.Kind == ActorHangs })
-	hangs := slices.ContainsFunc(in.turns, func(t kit.LongTurn) bool { return t.Hung })
-	if at < 0 || !hangs && in.fenced < maxFencedTurns || m.limits.ExitAfter <= 0 {
-		m.hungFor = 0
+	var longest time.Duration
+	for _, turn := range in.turns {
+		if turn.Hung {
+			longest = max(longest, turn.For)
+		}
+	}
+	if in.fenced >= maxFencedTurns {
+		longest = m.now
+	}
+	at := slices.IndexFunc(m.own.Causes, Cause.isHang)
+	if m.hungFor = min(m.hungFor, longest); at < 0 || longest == 0 || m.limits.ExitAfter <= 0 {
 		return
 	}
-	cause := &m.own.Causes[at]
-	isBetter := func(r *report) bool { return !r.has(DiskHangs, ActorHangs) }
-	obstacle := m.compare(Cause{}, Stalled, isBetter).Tolerated
-	if slices.ContainsFunc(m.peers, func(p *peer) bool { return p.report != nil && !isBetter(p.report) }) {
-		obstacle = "another node hangs too"
-	}
+	cause, obstacle := &m.own.Causes[at], m.restartObstacle()
 	if m.hungFor += in.elapsed; obstacle != "" {
 		m.hungFor = 0
 	} else if m.hungFor >= m.limits.ExitAfter && m.restart == nil {
@@ -167,4 +169,22 @@ func (m *model) planRestart(in *input) {
 	if cause.Tolerated == "" {
 		cause.Tolerated = obstacle
 	}
+}
+
+func (c Cause) isHang() bool { return c.Kind == DiskHangs || c.Kind == ActorHangs }
+
+// restartObstacle says why the health of the peers rules out a restart, or returns "". Of several nodes with
+// a hang, a stalled one restarts first, and otherwise the one with the lowest id.
+func (m *model) restartObstacle() string {
+	allHang := true
+	for _, p := range m.peers {
+		switch {
+		case p.report == nil:
+		case !slices.ContainsFunc(p.report.Causes, Cause.isHang):
+			allHang = false
+		case p.report.Wait >= minDiskHang, m.own.Grade != Stalled && p.contact.Node < m.node:
+			return "another node hangs too"
+		}
+	}
+	return m.compare(Cause{}, Stalled, func(*report) bool { return !allHang }).Tolerated
 }

@@ -217,3 +217,19 @@ func TestOnlyFailuresThatAClientCannotCauseMoveLeaders(t *testing.T) {
 		}
 	}
 }
+
+func TestNodesRestartOneAtATimeAndOnlyForOneLongHang(t *testing.T) {
+	c := newCluster(t, 3)
+	for range 20 {
+		c.nodes[0].input.turns = []kit.LongTurn{{Kind: "fetch", For: 8 * time.Second}}
+		c.run(10 * time.Second)
+	}
+	if c.nodes[0].restart != nil {
+		t.Fatal("turns that all ended have caused a restart")
+	}
+	c.nodes[0].hang("sorter", kit.NoCaller)
+	c.nodes[1].hang("raft", kit.AllCallers)
+	if c.run(5 * time.Minute); c.nodes[0].restart != nil || c.nodes[1].restart == nil {
+		t.Errorf("got %v and %v, want only the stalled node to restart", c.nodes[0].restart, c.nodes[1].restart)
+	}
+}

@@ -84,8 +84,9 @@ func (a *Actor) onCheck(c *kit.Context) {
 	}
 }
 
+// onAbandon includes a response that is being written, whose records may come from a disk that hangs.
 func (a *Actor) onAbandon(c *kit.Context) {
-	if a.slots.count() > 0 || len(a.parked) > 0 {
+	if !a.idle() || len(a.parked) > 0 {
 		a.abort(c, endedByRequest, errAbandoned)
 	}
 }

@@ -150,7 +150,11 @@ func (c matrixCase) fire(s *subject, first stimulus, surveyed []sighting) hit {
 			s.t.Error(err)
 		}
 	}
-	for how := first; how < stimuli; how++ {
+	order := []stimulus{byOperations, byFeatures, byPoke, byWipe}[first:]
+	if first < byWipe { // The message may be that of a slow timer.
+		order = slices.Insert(order, len(order)-1, slices.Repeat([]stimulus{byOperations}, 8)...)
+	}
+	for _, how := range order {
 		if fired, ok := s.stimulate(how, aim); ok {
 			return fired
 		}

@@ -23,16 +23,18 @@ import (
 	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/storage/janitor"
 	"github.com/chronik-go/chronik/storage/partitionlog"
+	"github.com/chronik-go/chronik/storage/wal"
 )
 
 // Sources are the parts of a node that a Reporter reads. The node sets those of the second group once its
 // data directory is open, which is before anybody asks for a report.
 type Sources struct {
-	Now     func() time.Time
-	Current *metadata.Current
-	Table   *partition.Table
-	Leaders *partition.Leaders
-	Static  map[string]string // configs of the configuration file, by Kafka's names
+	Now       func() time.Time
+	Current   *metadata.Current
+	Table     *partition.Table
+	Leaders   *partition.Leaders
+	IsOffline func(group wal.GroupID, replica uint64) bool
+	Static    map[string]string // configs of the configuration file, by Kafka's names
 
 	Peers          *link.Peers // nil on a standalone node
 	Health         *health.Monitor
