@@ -48,7 +48,7 @@ func (r *resources) onHealthChanged(m health.Changed) {
 	}
 }
 
-// releaseClients closes the connections whose requests may be waiting for an actor that hangs.
+// releaseClients ends the requests that may be waiting for an actor that hangs.
 func (r *resources) releaseClients() {
 	r.shared.AbandonRequests()
 	r.child(nameLocal).Tell(request.Abandon{})

@@ -208,3 +208,6 @@ func (c *registryCluster) inject(n *registryNode, fault kit.Fault) {
 		}
 	})
 }
+
+// tolerateStalls is for tests in which a stall stands for a delay, and not for a hang.
+func tolerateStalls(s *config.Config) { s.Limits.HangTime = time.Hour }

@@ -18,7 +18,7 @@ import (
 // A new registry actor reads a version from its lagging replica, and the rest of the log from the leader, where
 // compaction has removed that version and its tombstone.
 func TestRegistryDoesNotCombineALaggingLogWithACompactedOne(t *testing.T) {
-	testRegistry(t, 3, nil, func(c *registryCluster) {
+	testRegistry(t, 3, tolerateStalls, func(c *registryCluster) {
 		c.register(c.nodes[0], "a", 1)
 		c.setConfigs("segment.ms=1000", "delete.retention.ms=1", "min.cleanable.dirty.ratio=0")
 		time.Sleep(time.Second)

@@ -157,7 +157,7 @@ func TestRegistryGivesContendingNodesDistinctIDsInTurn(t *testing.T) {
 
 // A deletion that ran twice would fail the second time, so its success shows that the node has recognized its batch.
 func TestRegistryFindsTheOutcomeOfAnAppendInTheLog(t *testing.T) {
-	testRegistry(t, 1, nil, func(c *registryCluster) {
+	testRegistry(t, 1, tolerateStalls, func(c *registryCluster) {
 		n := c.nodes[0]
 		for i, fault := range []kit.Fault{
 			{Path: "broker/registrylog", Message: "*.Proposed", Do: kit.Drop},
@@ -289,7 +289,7 @@ func TestRegistryRemembersThatItsTopicWasDeleted(t *testing.T) {
 }
 
 func TestRegistryFinishesAWriteDuringAControlledShutdown(t *testing.T) {
-	testRegistry(t, 3, nil, func(c *registryCluster) {
+	testRegistry(t, 3, tolerateStalls, func(c *registryCluster) {
 		c.register(c.nodes[0], "a", 1)
 		leader, other := c.leaderAndOther()
 		c.inject(leader, kit.Fault{Path: "broker/registry", Message: "registry.Append", Do: kit.Stall, For: 5 * time.Second})

@@ -276,6 +276,7 @@ func (r *resources) env() *request.Env {
 	if r.peers != nil {
 		routes := r.routes()
 		env.Alive, env.Unfit = routes.Runs, routes.Unfit
+		env.OthersStopped = r.peers.MissingRefuse
 		env.Returning = func(node int32) bool {
 			closed := r.peers.Closed(node)
 			return !closed.IsZero() && r.system.Now().Sub(closed) < restartGrace

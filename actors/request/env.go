@@ -23,28 +23,29 @@ import (
 // Env is the state of the broker that handlers use. It is built once and shared by all connections; only the
 // results of its functions change. Any goroutine may call them.
 type Env struct {
-	NodeID       int32
-	Image        func() *image.Image // the current metadata image
-	Controller   func() int32        // the broker that leads the metadata log, -1 if none is known
-	Replicas     *partition.Table    // the partition replicas on this broker
-	Leaders      *partition.Leaders  // the leaders of all partitions; nil: only local replicas are known
-	Alive        func(int32) bool    // whether a broker is known to run; nil: all are
-	Unfit        func(int32) bool    // whether a broker runs, but serves no clients; nil: none does
-	Returning    func(int32) bool    // whether a broker has just shut down; nil: none has
-	Metadata     kit.Address         // actor "metadata"
-	Partitions   kit.Address         // actor "partitions"
-	Brokers      kit.Address         // actor "brokers": sends Kafka requests to any broker
-	Groups       kit.Address         // actor "groups"
-	Transactions kit.Address         // actor "transactions"
-	Shares       kit.Address         // actor "shares": routes messages to share-partitions
-	Telemetry    kit.Address         // actor "telemetry"
-	Disk         Disk
-	Quotas       *quota.Manager // the quota manager; nil: no quotas
-	Settings     Settings
-	Log          zerolog.Logger
-	Now          func() time.Time
-	Audit        *audit.Recorder // the audit log; nil: auditing is off
-	Schemas      *registry.Store // the schema registry; nil: it is off
+	NodeID        int32
+	Image         func() *image.Image // the current metadata image
+	Controller    func() int32        // the broker that leads the metadata log, -1 if none is known
+	Replicas      *partition.Table    // the partition replicas on this broker
+	Leaders       *partition.Leaders  // the leaders of all partitions; nil: only local replicas are known
+	Alive         func(int32) bool    // whether a broker is known to run; nil: all are
+	Unfit         func(int32) bool    // whether a broker runs, but serves no clients; nil: none does
+	OthersStopped func() bool         // whether all missing brokers refuse connections; may be nil
+	Returning     func(int32) bool    // whether a broker has just shut down; nil: none has
+	Metadata      kit.Address         // actor "metadata"
+	Partitions    kit.Address         // actor "partitions"
+	Brokers       kit.Address         // actor "brokers": sends Kafka requests to any broker
+	Groups        kit.Address         // actor "groups"
+	Transactions  kit.Address         // actor "transactions"
+	Shares        kit.Address         // actor "shares": routes messages to share-partitions
+	Telemetry     kit.Address         // actor "telemetry"
+	Disk          Disk
+	Quotas        *quota.Manager // the quota manager; nil: no quotas
+	Settings      Settings
+	Log           zerolog.Logger
+	Now           func() time.Time
+	Audit         *audit.Recorder // the audit log; nil: auditing is off
+	Schemas       *registry.Store // the schema registry; nil: it is off
 
 	// ClusterAccess returns the authorization settings of the cluster. If it is nil, Settings.Access applies.
 	ClusterAccess func() *Access

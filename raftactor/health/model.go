@@ -110,6 +110,7 @@ func (m *model) view() *View {
 	for _, p := range m.peers {
 		view.Nodes = append(view.Nodes, m.describe(p))
 	}
+	m.shareProbations(view)
 	return view
 }
 
@@ -129,7 +130,7 @@ func (m *model) compare(cause Cause, grade Grade, isBetter func(*report) bool) C
 	case len(m.peers) == 0:
 		cause.Tolerated = "it is the only node"
 	case others < 2:
-		cause.Tolerated = "too few other nodes could take over"
+		cause.Tolerated = "fewer than two other nodes are linked and have version 0.4.0 or later"
 	default:
 		cause.Tolerated = "the other nodes are no better"
 	}

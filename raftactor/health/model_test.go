@@ -171,6 +171,9 @@ func TestFreezesAreLapsesButRestartsAndCommonPausesAreNot(t *testing.T) {
 	c.expect(0, Healthy, Healthy, Healthy)
 	freeze(c.nodes[0])
 	c.expect(0, OnProbation, Healthy, Healthy)
+	if own := c.nodes[0].last.Own(); own.Grade != OnProbation || own.Lapses != 1 {
+		t.Errorf("the frozen node sees itself as %+v", own)
+	}
 	if lapses := c.nodes[0].last.Node(1).Lapses; lapses != 0 {
 		t.Errorf("the frozen node blames a peer for %d lapses", lapses)
 	}

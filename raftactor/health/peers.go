@@ -193,3 +193,28 @@ func (m *model) describe(p *peer) Node {
 	node.Lapses = p.probation.lapses
 	return node
 }
+
+// shareProbations reports the probations that this node keeps, and adds those of its peers to the view. A
+// node does not know by itself that it was frozen, or what happened before its restart.
+func (m *model) shareProbations(view *View) {
+	m.own.Probations = nil
+	for _, node := range view.Nodes[1:] {
+		if node.Probation > 0 {
+			if m.own.Probations == nil {
+				m.own.Probations = map[int32]int{}
+			}
+			m.own.Probations[node.ID] = node.Lapses
+		}
+	}
+	for _, p := range m.peers {
+		if p.report == nil {
+			continue
+		}
+		for id, lapses := range p.report.Probations {
+			if node := view.Node(id); node != &unknownNode && lapses > 0 {
+				node.Grade, node.Lapses = max(node.Grade, OnProbation), max(node.Lapses, lapses)
+				node.Probation = probationTime.Pause(node.Lapses - 1)
+			}
+		}
+	}
+}

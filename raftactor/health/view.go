@@ -124,6 +124,8 @@ type report struct {
 	Latency time.Duration `json:"latency,omitempty"`
 	// Links maps each Linked peer to the number of its own Linked peers.
 	Links map[int32]int `json:"links,omitempty"`
+	// Probations has the lapses of the peers that this node has put on probation.
+	Probations map[int32]int `json:"probations,omitempty"`
 	// Unwell has the grades of the Linked peers that are not Healthy. It and Controller, which is that of the
 	// Sample, are for the nodes that lack a link.
 	Unwell     map[int32]Grade `json:"unwell,omitempty"`

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"net"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -133,6 +134,13 @@ func (p *Peers) Closed(node int32) time.Time {
 		}
 	}
 	return time.Time{}
+}
+
+// MissingRefuse reports whether each node without a link refuses connections, as after its process has ended.
+func (p *Peers) MissingRefuse() bool {
+	return !slices.ContainsFunc(p.States(), func(s Status) bool {
+		return s.Phase != Linked && !strings.Contains(s.LastError, "connection refused") // gRPC keeps only text.
+	})
 }
 
 // Hello returns the hello of the node when its link came up, or false if the link is down.

@@ -84,14 +84,22 @@ func (a *Actor) onCheck(c *kit.Context) {
 	}
 }
 
-// onAbandon includes a response that is being written, whose records may come from a disk that hangs.
+// onAbandon closes a busy connection of a stalled node, since even the records of a response may come from a
+// disk that hangs. Elsewhere it only ends the requests that have waited, as their deadlines would: some
+// programs exit when their only broker disconnects them.
 func (a *Actor) onAbandon(c *kit.Context) {
-	if !a.idle() || len(a.parked) > 0 {
+	if request.IsStalled(a.shared.Env) && !a.idle() {
 		a.abort(c, endedByRequest, errAbandoned)
+		return
+	}
+	for number := a.slots.first; number < a.checked; number++ {
+		if p := a.slots.get(number); p != nil && !p.child.Equal(a.fetcher) && !p.child.Equal(a.shareFetcher) {
+			p.child.Tell(request.Abandon{})
+		}
 	}
 }
 
-// AbandonRequests closes all connections that have an unanswered request. It does not block, and needs
+// AbandonRequests makes clients retry the requests that wait for other actors. It does not block, and needs
 // neither the listeners nor their parent. Any goroutine may call it.
 func (s *Shared) AbandonRequests() {
 	connections := s.Metrics.Connections()

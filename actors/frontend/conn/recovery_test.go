@@ -30,7 +30,8 @@ func serveWithFaults(t *testing.T, faults ...kit.Fault) *server {
 }
 
 func TestAHangOrALostMessageEndsARequestWithinSeconds(t *testing.T) {
-	produce := produceOf(9, -1, "orders", 0, batchOf("v"))
+	var produce kmsg.Request // Its timestamp has to be one of the virtual time.
+	synctest.Test(t, func(*testing.T) { produce = produceOf(9, -1, "orders", 0, batchOf("v")) })
 	poll, shortPoll := fetchOf(12, "orders", 0, 0), fetchOf(12, "orders", 0, 0)
 	poll.MinBytes, poll.MaxWaitMillis = 1, long
 	shortPoll.MinBytes, shortPoll.MaxWaitMillis = 1<<20, 500
@@ -84,6 +85,14 @@ func TestASlowRequestWaitsUntilItIsAbandoned(t *testing.T) {
 		if open := s.shared.Metrics.Open(); open != 2 {
 			t.Fatalf("got %d connections, want both", open)
 		}
+		s.shared.AbandonRequests()
+		abandoned := time.Now()
+		if _, err := waiting.tryFrame(); err != nil || time.Since(abandoned) > 0 {
+			t.Fatalf("got %v after %v, want a response at once", err, time.Since(abandoned))
+		}
+		waiting.send(produceOf(9, -1, "orders", 0, batchOf("v")))
+		synctest.Wait()
+		s.Env.Unfit = func(int32) bool { return true }
 		s.shared.AbandonRequests()
 		waiting.expectEnd()
 		idle.roundTrip(&kmsg.MetadataRequest{Version: 9})

@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -18,13 +19,14 @@ const (
 	// redirectAfter lets the first requests of a connection pass, so that the last node stays usable.
 	redirectAfter = 250 * time.Millisecond
 	franzGo       = "kgo"
+	librdkafka    = "librdkafka"
 )
 
 // redirects reports whether the connection has to end after a response.
 func (a *Actor) redirects(response kmsg.Response, now time.Time) bool {
 	switch env := a.shared.Env; {
 	case a.client.Software == franzGo || a.client.Listener == image.Inside || !needsOthers(response, env.NodeID):
-	case !env.MayBeStale():
+	case !env.MayBeStale(), a.client.Software == librdkafka && isLastNode(env):
 		a.askingSince = time.Time{}
 	case a.askingSince.IsZero():
 		a.askingSince = now
@@ -32,6 +34,11 @@ func (a *Actor) redirects(response kmsg.Response, now time.Time) bool {
 		return now.Sub(a.askingSince) >= redirectAfter
 	}
 	return false
+}
+
+// isLastNode reports whether the other nodes seem to be dead. kcat exits if it then loses its connection.
+func isLastNode(env *request.Env) bool {
+	return !request.IsStalled(env) && env.OthersStopped != nil && env.OthersStopped()
 }
 
 // needsOthers reports whether a response gives the client nothing to do on this node, or lacks a leader that

@@ -16,6 +16,9 @@ func TestClientThatKeepsAskingAStaleNodeIsRedirected(t *testing.T) {
 		stalled, want bool
 	}{{-1, true, true}, {2, true, true}, {1, true, false}, {-1, false, false}} {
 		env := &request.Env{NodeID: 1, Image: image.New, Unfit: func(int32) bool { return test.stalled }}
+		if env.OthersStopped = func() bool { return true }; isLastNode(env) == test.stalled {
+			t.Errorf("%+v: a node counts as the last one only while it is not stalled", test)
+		}
 		a, now := &Actor{shared: &Shared{Env: env}, client: request.Client{Listener: "public"}}, time.Unix(1, 0)
 		response := &kmsg.MetadataResponse{Topics: []kmsg.MetadataResponseTopic{{
 			Partitions: []kmsg.MetadataResponseTopicPartition{{Leader: test.leader}},

@@ -55,14 +55,16 @@ type Findings struct {
 	NoController bool             `json:"no_controller,omitempty"`
 	BrokenLinks  map[int32]string `json:"broken_links,omitempty"` // the error of each link that is not up
 	Alarms       []Alarm          `json:"alarms,omitempty"`
-	Missing      bool             `json:"-"` // The node is linked, and its findings are overdue.
+	// List is the whole list of problems. It is sent while a peer MissesNews, which shows it as its own.
+	List    []Alarm `json:"list,omitempty"`
+	Missing bool    `json:"-"` // The node is linked, and its findings are overdue.
 }
 
 // Findings returns the part of the status that other nodes cannot see.
 func (s *Status) Findings() Findings {
 	found := Findings{
-		Node: s.NodeID, Offline: s.Offline, NoController: s.Controller < 0, BrokenLinks: map[int32]string{},
-		Alarms: slices.Concat(s.Reported, s.observedAlarms()),
+		Node: s.NodeID, Offline: s.Offline, NoController: s.Controller < 0 && !s.MissesNews(),
+		BrokenLinks: map[int32]string{}, Alarms: slices.Concat(s.Reported, s.observedAlarms()),
 	}
 	switch {
 	case s.Ready || s.unfit:
@@ -83,6 +85,19 @@ func (s *Status) Findings() Findings {
 // progress is no problem, and neither is a failed node that has been replaced.
 func (s *Status) Diagnose() {
 	slices.SortStableFunc(s.Unsettled, func(a, b PartitionStatus) int { return a.rank() - b.rank() })
+	hasList := func(f Findings) bool { return len(f.List) > 0 }
+	if at := slices.IndexFunc(s.Peers, hasList); at >= 0 && s.MissesNews() {
+		s.Alarms = slices.Clone(s.Peers[at].List)
+	} else {
+		s.Alarms = s.findAlarms()
+	}
+	s.Problems = []string{}
+	for _, alarm := range s.Alarms {
+		s.Problems = append(s.Problems, alarm.String())
+	}
+}
+
+func (s *Status) findAlarms() (alarms []Alarm) {
 	d := diagnosis{status: s, findings: append(slices.Clone(s.Peers), s.Findings())}
 	slices.SortFunc(d.findings, func(a, b Findings) int { return cmp.Compare(a.Node, b.Node) })
 	d.findUnreadyNodes()
@@ -97,8 +112,8 @@ func (s *Status) Diagnose() {
 	slices.SortFunc(d.alarms, func(a, b *Alarm) int {
 		return cmp.Or(a.Cost.rank()-b.Cost.rank(), cmp.Compare(a.Key, b.Key))
 	})
-	s.Alarms, s.Problems = nil, []string{}
 	for _, alarm := range d.alarms {
-		s.Alarms, s.Problems = append(s.Alarms, *alarm), append(s.Problems, alarm.String())
+		alarms = append(alarms, *alarm)
 	}
+	return alarms
 }

@@ -15,7 +15,7 @@ var remedies = map[health.Kind]string{
 	health.DiskHangs:  "check its disk and the kernel's log, and replace the disk if it stays so",
 	health.DiskSlow:   "see what else uses its disk, and whether that disk is failing",
 	health.DiskFull:   "free space on its disk, or shorten the retention of topics",
-	health.ActorHangs: "restart the node unless it exits by itself, and report the stack in its log",
+	health.ActorHangs: "restart the node if that lasts, and report the stack in its log",
 	health.ActorFails: "its log says why; restart the node if that lasts",
 	health.LinkBroken: linkRemedy,
 	health.CutOff:     linkRemedy,
@@ -123,6 +123,14 @@ func (s *Status) observedAlarms() (alarms []Alarm) {
 	}
 	return alarms
 }
+
+// MissesNews reports whether a node's own view of leaders and replicas may be outdated.
+func MissesNews(node health.Node) bool {
+	return node.Grade == health.Stalled || node.Grade == health.PartlyLinked
+}
+
+// MissesNews reports the same of the node of the status.
+func (s *Status) MissesNews() bool { return len(s.Health) > 0 && MissesNews(s.Health[0]) }
 
 func (s *Status) healthWarnings() (warnings []string) {
 	for _, node := range s.Health {

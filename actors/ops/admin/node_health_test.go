@@ -38,3 +38,14 @@ func TestHealthDecidesProblemsWarningsAndReadiness(t *testing.T) {
 		}
 	}
 }
+
+func TestAStalledNodeShowsTheListOfAPeer(t *testing.T) {
+	s := Status{
+		NodeID: 1, Controller: -1, Health: []health.Node{{ID: 1, Grade: health.Stalled}},
+		Peers: []Findings{{Node: 2, List: []Alarm{{Text: "node 1 hangs"}}}},
+	}
+	s.OfflineCount = 19
+	if s.Diagnose(); len(s.Problems) != 1 || s.Problems[0] != "node 1 hangs" || s.Findings().NoController {
+		t.Errorf("got %q and %+v", s.Problems, s.Findings())
+	}
+}

@@ -184,6 +184,7 @@ func ask[T kmsg.Response](h *host, r kmsg.Request) T {
 			ordered.Send(child)
 		}
 		h.clock.Advance(h.env.Settings.RequestTimeout)
+		child.Tell(request.Abandon{}) // A rebalance has a later deadline.
 		done := kittest.Expect[request.Done](h, conn, kittest.Deadline)
 		if done.Slot != 7 {
 			h.Fatalf("got slot %d, want 7", done.Slot)

@@ -33,7 +33,7 @@ func (a *Actor) Receive(c *kit.Context) {
 	switch m := c.Message().(type) {
 	case kit.Started:
 		a.onStarted(c)
-	case expired:
+	case expired, request.Abandon:
 		a.finish(c)
 	case request.Check:
 		a.onCheck(c)

@@ -53,7 +53,7 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.ask(c)
 	case group.Proposed:
 		a.onProposed(c, m)
-	case expired:
+	case expired, request.Abandon:
 		a.onExpired(c)
 	case request.Inquiry:
 		a.onInquiry(c)

@@ -17,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/chronik-go/chronik/actors/broker"
+	"github.com/chronik-go/chronik/actors/coordinator/shares/deadletter"
 	"github.com/chronik-go/chronik/actors/kit"
 )
 
@@ -332,15 +333,25 @@ func TestDeadLettersKeepLargeRecords(t *testing.T) {
 func TestDeadLettersAreBoundedAndOutlastTheirWriter(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var faults kit.Faults
-		p := startCluster(t, 1, broker.WithFaults(&faults))[0]
+		var ranges atomic.Int32 // without repetitions
+		var seen sync.Map
+		p := startCluster(t, 1, broker.WithFaults(&faults), func(o *broker.Options) {
+			o.Trace = func(who kit.Address, message any) {
+				if m, is := message.(deadletter.Send); is && who.Name() == "letters" {
+					if _, repeated := seen.Swap(m.First, nil); !repeated {
+						ranges.Add(1)
+					}
+				}
+			}
+		})[0]
 		p.createTopic("jobs", 1)
 		p.sendNumbers("jobs", 0, 200)
 		fault := kit.Fault{Path: "**/letters", Message: "deadletter.Send", Do: kit.Drop, Times: -1}
 		_, err := faults.Add(fault)
 		must(t, err)
 		p.workers(broker.WorkerOptions{DeadLetterTopic: "dlq.jobs", MaxPrefetch: -1}, rejectJob)
-		if time.Sleep(20 * time.Second); faults.List()[0].Seen != 32 {
-			t.Errorf("a writer that does not respond got %d ranges, want 32", faults.List()[0].Seen)
+		if time.Sleep(20 * time.Second); ranges.Load() != 32 {
+			t.Errorf("a writer that does not respond got %d ranges, want 32", ranges.Load())
 		}
 
 		faults.Clear()

@@ -126,7 +126,11 @@ func (r *Reporter) ownFindings() admin.Findings {
 	status.Links = r.links()
 	status.SetReady(r.Ready())
 	r.countReplicas(&status)
-	return status.Findings()
+	findings := status.Findings()
+	if !status.MissesNews() && slices.ContainsFunc(status.Health, admin.MissesNews) {
+		findings.List = r.diagnosed().Alarms
+	}
+	return findings
 }
 
 // settle leaves out the findings that usually pass at once, until they have lasted.

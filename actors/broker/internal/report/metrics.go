@@ -25,14 +25,20 @@ func (r *Reporter) Describe(to chan<- *prometheus.Desc) {
 	to <- lapsesMetric
 }
 
+// diagnosed returns the status with its list of problems.
+func (r *Reporter) diagnosed() admin.Status {
+	status := r.Status()
+	status.ClusterStatus = r.Cluster()
+	status.Diagnose()
+	return status
+}
+
 // Collect implements prometheus.Collector. It waits for no actor, disk or peer.
 func (r *Reporter) Collect(to chan<- prometheus.Metric) {
 	gauge := func(metric *prometheus.Desc, value int, label string) {
 		to <- prometheus.MustNewConstMetric(metric, prometheus.GaugeValue, float64(value), label)
 	}
-	status, counts := r.Status(), map[admin.Cost]int{}
-	status.ClusterStatus = r.Cluster()
-	status.Diagnose()
+	status, counts := r.diagnosed(), map[admin.Cost]int{}
 	for _, alarm := range status.Alarms {
 		counts[alarm.Cost]++
 	}
