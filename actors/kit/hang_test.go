@@ -166,7 +166,7 @@ func TestATurnThatIsNotFencedIsReportedAndContinues(t *testing.T) {
 			supervise(t, child, func(s *supervised) {
 				s.system.SetDiskSlow(true)
 				s.ask(1, 2)
-				s.expect(time.Minute + time.Millisecond)
+				s.expect(time.Minute + time.Second)
 				if turns := s.system.LongTurns(); len(turns) != 1 || !turns[0].Hung || turns[0].For < time.Minute {
 					s.t.Errorf("got %v, want the hung child", turns)
 				}

@@ -68,9 +68,9 @@ type watchdog struct {
 
 const (
 	// hangCheckEvery is the longest interval between two checks of a system with SystemConfig.HangAfter.
-	hangCheckEvery = 125 * time.Millisecond
+	hangCheckEvery = 100 * time.Millisecond
 	// longAfter is the least LongTurn.For.
-	longAfter = 2 * hangCheckEvery
+	longAfter = 3 * hangCheckEvery
 	// workFactor and syscallFactor extend the limit of a turn; see HangPolicy.
 	workFactor, syscallFactor = 15, 2
 )
@@ -104,10 +104,13 @@ func newWatchdog(s *System, w *workers, slowAfter time.Duration) *watchdog {
 	return d
 }
 
-// wake starts the ticks. The lock is held.
+// wake starts the ticks. They are aligned to Beat, so that an idle node does not wake up for them. The lock
+// is held.
 func (d *watchdog) wake() {
 	if d.timer == nil && !d.stopped {
-		d.timer = d.system.progressClock.AfterFunc(d.every, d.check)
+		clock := d.system.progressClock
+		now := clock.Now().Add(-Beat)
+		d.timer = clock.AfterFunc(now.Add(d.every).Round(d.every).Sub(now), d.check)
 	}
 }
 

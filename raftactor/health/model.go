@@ -44,6 +44,8 @@ type model struct {
 	now       time.Duration             // for how long the process has run
 	peers     []*peer
 	own       report
+	fullStep  time.Duration // the last step that was not idle
+	hasNews   bool          // A report has changed since then.
 	probation probation
 	restart   *RestartError
 
@@ -82,9 +84,15 @@ func (w *window) add(now, value time.Duration) time.Duration {
 
 func (w *window) largest() time.Duration { return slices.Max(w.values[:]) }
 
-// step advances the model, and updates the report of this node.
-func (m *model) step(in *input) {
-	m.now += in.elapsed
+// step advances the model, and updates the report of this node. It returns false if nothing can have changed.
+func (m *model) step(in *input) bool {
+	if m.now += in.elapsed; m.isIdle(in) {
+		for i, p := range m.peers {
+			p.contact = in.Contacts[i]
+		}
+		return false
+	}
+	m.fullStep, m.hasNews = m.now, false
 	m.observeLinks(in.Contacts, in.elapsed)
 	m.own.Links, m.own.Unwell, m.own.Controller = m.links(), m.unwell(), in.Controller
 	causes := slices.DeleteFunc([]Cause{
@@ -99,6 +107,20 @@ func (m *model) step(in *input) {
 		m.own.Grade = max(m.own.Grade, OnProbation)
 	}
 	m.planRestart(in)
+	return true
+}
+
+// idleStepEvery is how often an idle node does all the work of a step, by which probations end.
+const idleStepEvery = 2 * time.Second
+
+// isIdle reports whether a node that was well has measured nothing, and has heard the same from all peers.
+func (m *model) isIdle(in *input) bool {
+	wasWell := m.own.Causes == nil && m.own.Wait == 0 && !m.hasNews && m.now-m.fullStep < idleStepEvery
+	hasEvents := in.Latency+in.paused > 0 || in.DiskFull || in.Defect != "" || len(in.turns)+len(in.failures) > 0
+	return wasWell && !hasEvents && slices.EqualFunc(m.peers, in.Contacts, func(p *peer, now link.Contact) bool {
+		isSame := now.Up && now.Node == p.contact.Node && now.Instance == p.contact.Instance
+		return isSame && p.reach == Linked && p.mute == 0 && now.Pings != p.contact.Pings
+	})
 }
 
 func (m *model) view() *View {

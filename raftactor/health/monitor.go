@@ -172,9 +172,12 @@ func (m *Monitor) maybeStep() bool {
 	if m.last = now; elapsed >= minPause {
 		in.elapsed, in.paused = 0, elapsed
 	}
-	m.model.step(&in)
+	changed := m.model.step(&in)
 	m.steps.Add(1)
 	m.stepTime.Store(new(now))
+	if !changed {
+		return false
+	}
 	system.SetDiskSlow(m.model.diskIsBusy())
 	if !reflect.DeepEqual(&m.encoded, &m.model.own) {
 		m.encoded = m.model.own

@@ -79,6 +79,7 @@ func (m *model) receive(from int32, body []byte) bool {
 	if p.reported = m.now; p.report != nil && bytes.Equal(body, p.body) {
 		return false
 	}
+	m.hasNews = true
 	before, decoded := p.report, new(report)
 	if err := json.Unmarshal(body, decoded); err != nil {
 		p.report = nil // The peer counts as one of an older version.

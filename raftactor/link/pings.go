@@ -1,7 +1,9 @@
 package link
 
 import (
-	"github.com/chronik-go/chronik/actors/kit"
+	"cmp"
+	"slices"
+
 	"github.com/chronik-go/chronik/raftactor/link/wire"
 )
 
@@ -32,9 +34,9 @@ func (p *Peers) DeferPong(node int32, number uint64) bool {
 }
 
 // beat returns the items of one heartbeat: this node's WAL position if it has changed, a deferred pong, its
-// health and a ping.
+// health and a ping. They are valid until the next heartbeat.
 func (p *peer) beat(s *session) []wire.Item {
-	items := s.positionUpdate()
+	items := append(s.beatItems[:0], s.positionUpdate()...)
 	if number := p.deferredPong.Swap(0); number != 0 {
 		items = append(items, wire.Item{Kind: wire.Pong, Number: number})
 	}
@@ -57,12 +59,13 @@ type Contact struct {
 func (p *Peers) Contacts() []Contact {
 	table := *p.table.Load()
 	contacts := make([]Contact, 0, len(table))
-	for node, peer := range kit.InOrder(table) {
+	for node, peer := range table {
 		contact := Contact{Node: node, Pings: peer.pings.Load()}
 		if s := peer.session.Load(); s != nil {
 			contact.Up, contact.Instance, contact.Answers = true, s.hello.Instance, s.failureDetector.last.Load()
 		}
 		contacts = append(contacts, contact)
 	}
+	slices.SortFunc(contacts, func(a, b Contact) int { return cmp.Compare(a.Node, b.Node) })
 	return contacts
 }

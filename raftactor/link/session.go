@@ -32,6 +32,7 @@ type session struct {
 
 	positions    PositionTracker // nil if the peer does not understand wire.Mark
 	sentPosition datadir.Mark    // the last position sent; owned by the control stream's writer
+	beatItems    [4]wire.Item    // the same
 
 	now             func() time.Time
 	established     time.Time
