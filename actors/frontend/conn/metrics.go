@@ -58,6 +58,7 @@ const (
 	endedSession    = "session"   // the SASL session expired without re-authentication
 	endedRevoked    = "revoked"   // the credential was revoked or has expired
 	endedKilled     = "killed"    // an administrator closed it
+	endedStalled    = "stalled"   // the node is stalled, which the health monitor has logged
 	endedRate       = "rate"      // a host opens connections too fast
 	latencyName     = "request_duration_seconds"
 	metricNamespace = "chronik"

@@ -89,7 +89,7 @@ func (a *Actor) onCheck(c *kit.Context) {
 // programs exit when their only broker disconnects them.
 func (a *Actor) onAbandon(c *kit.Context) {
 	if request.IsStalled(a.shared.Env) && !a.idle() {
-		a.abort(c, endedByRequest, errAbandoned)
+		a.abort(c, endedStalled, errAbandoned)
 		return
 	}
 	for number := a.slots.first; number < a.checked; number++ {

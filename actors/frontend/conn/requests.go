@@ -133,7 +133,7 @@ func (a *Actor) handle(c *kit.Context, p pending) {
 		return
 	}
 	if api.Declines(a.shared.Env, p.request.Body) {
-		a.abort(c, endedByRequest, errRetry)
+		a.abort(c, endedStalled, errRetry)
 		return
 	}
 	spec := call.Spec(task, c.Self(), number, c.Log())

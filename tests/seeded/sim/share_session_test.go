@@ -70,8 +70,21 @@ func (s *shareSession) say(r kmsg.Request, answer func(response kmsg.Response, w
 	s.epoch++
 	s.send(r, func(response kmsg.Response) {
 		s.at = s.worker.shareGroup.now()
+		if s.world.options.hangs && hasLostSession(response) { // The session's actor has failed.
+			s.at = sent
+			s.hangUp()
+			return
+		}
 		answer(response, shares.Span{From: sent, To: s.at})
 	})
+}
+
+func hasLostSession(response kmsg.Response) bool {
+	const lost = int16(protocol.ShareSessionNotFound)
+	if fetched, is := response.(*kmsg.ShareFetchResponse); is {
+		return fetched.ErrorCode == lost
+	}
+	return response.(*kmsg.ShareAcknowledgeResponse).ErrorCode == lost
 }
 
 // then goes on after a time, if the session is still there.
