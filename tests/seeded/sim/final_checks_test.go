@@ -103,6 +103,8 @@ func (w *world) checkReplicas(replicas map[history.Place][]int32, ends map[histo
 				break
 			}
 			w.pass(time.Second)
+			// The reconciler may have moved a replica meanwhile.
+			replicas[place] = w.image.Topic(place.Topic).Partitions[place.Partition].Brokers()
 		}
 		if difference != "" && w.broken == nil {
 			w.violate("the replicas of %s do not become the same: %s", nameOf(place), difference)
