@@ -160,7 +160,7 @@ func (h *host) Receive(c *kit.Context) {
 	case checkShutdown:
 		h.checkShutdown(c)
 	case server.Bound:
-		h.onBound(c, m)
+		h.network.binds.Drain(c, h.onBound)
 	case link.Greeted:
 		h.onGreeted(c, m)
 	case link.Noticed:

@@ -69,6 +69,7 @@ type network struct {
 	fetches          *catchup.AdmissionQueue
 	throttledFetches *catchup.AdmissionQueue // separate, since throttled transfers may take hours
 	links            resync.Links
+	binds            resync.Inbox[server.Bound]
 	restarts         map[string]*kit.Restarts
 }
 
@@ -98,7 +99,8 @@ func (h *host) serve(c *kit.Context) {
 	services := map[link.Service]kit.Address{link.ServiceGroups: c.Self()}
 	maps.Copy(services, config.Services)
 	config.Services, config.Peers = services, h.config.Network.Peers
-	config.Events, config.Deliver, config.CatchUp = c.Self(), h.route(c.Self()), h.openSnapshot
+	config.Events = h.network.binds.Address(c.Self())
+	config.Deliver, config.CatchUp = h.route(c.Self()), h.openSnapshot
 	config.OpenSnapshot = h.requestSnapshot
 	config.Throttled = func(group wal.GroupID) bool { return h.config.Network.throttles(group, true) }
 	config.Moves = h.config.Network.moves

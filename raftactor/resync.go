@@ -14,6 +14,7 @@ import (
 func (h *host) resync(c *kit.Context) {
 	h.onHealthChanged()
 	if n := h.config.Network; n != nil {
+		h.network.binds.Drain(c, h.onBound)
 		h.network.links.Repeat(c, n.Peers, h.onUp, h.onDown)
 		h.network.fetches.Resync()
 		h.network.throttledFetches.Resync()

@@ -38,6 +38,7 @@ type Config struct {
 	Dir     string
 	WALDir  string // folder of the write-ahead log; "": wal in Dir
 	NodeID  int32
+	Opened  kit.Address // receives Opened; zero: the parent
 	// Claims decodes which batches in the WAL a checkpoint needs; see sharedlog.New.
 	Claims func(machine []byte) []sharedlog.Claim
 	// DeferUnlock, if not nil, gets the function that unlocks the directory when the actor has stopped. The
@@ -169,7 +170,7 @@ func (s *storage) onStarted(c *kit.Context) {
 	}))
 	s.supervise(c, nameSorter, s.sorterSpec(c))
 	c.Every(flushPeersInterval, flushPeers{})
-	c.Parent().Tell(Opened{
+	cmp.Or(s.config.Opened, c.Parent()).Tell(Opened{
 		Dir: s.dir, WAL: s.wal, Janitor: c.Self(), Space: s.space, Shared: s.shared, Groups: groups,
 		Latency: latency,
 	})

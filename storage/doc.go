@@ -13,7 +13,7 @@
 //	          for one small file, if other nodes have written
 //	Receives  janitor.Register, Unregister, Copied, Wanted, Seal, CheckpointNow (for the janitor),
 //	          walactor.Failed (wal), rebuild, flushPeers (private)
-//	Sends     Opened or Failed (parent), and messages for the janitor, passed on
+//	Sends     Opened (Config.Opened or parent), Failed (parent), and messages for the janitor, passed on
 //
 // At its start the actor locks the data directory, checks its identity, replays the write-ahead log (WAL),
 // spawns its children and sends Opened to its parent. If a step fails, it sends Failed with an explanation

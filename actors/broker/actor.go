@@ -14,7 +14,6 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/metadata/image"
-	"github.com/chronik-go/chronik/actors/metadata/policy"
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/actors/ops/policyactor"
 	registryserver "github.com/chronik-go/chronik/actors/ops/registry/server"
@@ -23,6 +22,7 @@ import (
 	"github.com/chronik-go/chronik/raftactor/health"
 	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/raftactor/link/server"
+	"github.com/chronik-go/chronik/raftactor/resync"
 	"github.com/chronik-go/chronik/storage"
 	"github.com/chronik-go/chronik/storage/datadir"
 )
@@ -69,8 +69,12 @@ type Actor struct {
 	settled  bool               // the node applies the policy of its cluster
 	electing bool               // startup has begun to wait for partition leaders
 	elected  bool               // that wait has ended
-	applied  *policy.State      // as of the last policyactor.Changed
+	resynced bool               // the requests of the startup are no longer repeated
 	creation topicCreation
+
+	inbox            resync.Inbox[any] // behind resources.events
+	electionDeadline kit.Reminder
+	readinessCheck   kit.Reminder
 
 	stopping          *Stop
 	stopWaiters       []kit.Address // callers of any further Stop
@@ -127,21 +131,13 @@ func (a *Actor) Receive(c *kit.Context) {
 	switch m := c.Message().(type) {
 	case kit.Started:
 		a.onStarted(c)
-	case storage.Opened:
-		a.onStorageOpened(c, m)
-	case listener.Bound:
-		a.onBound(c, m)
-	case admin.Opened:
-		a.onAdminOpened(c, m)
-	case registryserver.Bound:
-		a.onRegistryBound(c, m)
+	case storage.Opened, listener.Bound, admin.Opened, admin.Failed, registryserver.Bound, policyactor.Changed:
+		a.inbox.Drain(c, a.onChildEvent)
 	case link.Incoming:
 		a.onRegistryCall(c, m)
 	case server.Bound:
 		a.onPeersBound(c, m)
-	case policyactor.Changed:
-		a.onPolicyChanged(c, m)
-	case resync:
+	case resync.Tick:
 		a.onResync(c)
 	case metadata.ImageChanged:
 		a.onImageChanged(c, m)
@@ -181,8 +177,6 @@ func (a *Actor) receiveFailure(c *kit.Context) {
 		a.onFatal(c, m.Err)
 	case *health.RestartError:
 		a.onFatal(c, m)
-	case admin.Failed:
-		a.onAdminFailed(c, m)
 	case metadata.Removed:
 		a.onRemoved(c, m)
 	case raftactor.DataLost:
@@ -206,13 +200,14 @@ func (a *Actor) receiveFailure(c *kit.Context) {
 
 func (a *Actor) onStarted(c *kit.Context) {
 	r := a.node
-	r.root = c.Self()
+	r.root, r.events = c.Self(), a.inbox.Address(c.Self())
 	r.changer = changes.New(r.system, r.report, r.child(nameMetadata), r.child(nameReconciler))
 	a.children = a.describeChildren()
 	if configErr := a.err; configErr != nil {
 		a.onFatal(c, configErr)
 		return
 	}
+	c.Every(resync.Period, resync.Tick{})
 	a.start(c, atOnce)
 }
 
@@ -295,12 +290,13 @@ func (a *Actor) awaitLeaders(c *kit.Context, i *image.Image) {
 	for topic := range i.Topics() {
 		ask.Topics = append(ask.Topics, topic.ID)
 	}
-	c.After(electionTime, electionOver{})
+	a.electionDeadline.Set(c, electionTime, electionOver{})
 	c.Self().Child(namePartitions).Tell(ask)
 }
 
 // onElectionOver starts serving clients after electionTime, and logs what startup was still waiting for.
 func (a *Actor) onElectionOver(c *kit.Context) {
+	a.electionDeadline.Stop()
 	if a.phase != joining || a.elected {
 		return
 	}
@@ -342,7 +338,6 @@ func (a *Actor) serve(c *kit.Context) {
 	}
 	a.phase = serving
 	a.start(c, whenServing)
-	c.Every(resyncInterval, resync{})
 	a.node.accepting.Store(true)
 	for _, child := range a.children {
 		if child.kafka && child.started {

@@ -53,7 +53,7 @@ func (r *resources) adminSpec() kit.Spec {
 		TLS:      r.security.http,
 		Faults:   r.options.Faults,
 		Clock:    clock,
-		Owner:    r.root,
+		Owner:    r.events,
 		Log:      r.options.Log,
 	}
 	options.Settings, options.ChangeSetting = r.changer.Settings, r.changer.ChangeSetting

@@ -22,11 +22,11 @@
 //	          link.Refused, policyactor.Changed, rebuild, Send, describeEndpoint,
 //	          *kit.HostRequest, hostStopping, Stopped, kafkaclient.Drained,
 //	          kafkaclient.Continuation, metadata.Submitted,
-//	          retryTopic, maintenanceBegun, checkMaintenance, registryserver.Bound, link.Incoming, resync,
-//	          *health.RestartError
+//	          retryTopic, maintenanceBegun, checkMaintenance, registryserver.Bound, link.Incoming,
+//	          resync.Tick, *health.RestartError
 //	sends     Ready, Failed, LeaderChanged and Stopped; requests to local; listener.Open, listener.Drain,
 //	          local.Drain, metadata.Announce, coordinatorkit.Look, raftactor.Subscribe, raftactor.Resign,
-//	          janitor.CheckpointNow, replicamanager.Reconfigure, metadata.Submit
+//	          janitor.CheckpointNow, replicamanager.Reconfigure, metadata.Submit, metadata.Subscribe
 //
 // Group, Workers and Remote have root actors of their own, above the actors of actors/kafkaclient:
 //

@@ -128,7 +128,7 @@ func (r *resources) listenerSpec(l *kafkaListener) kit.Spec {
 		}),
 		OnAccept:   r.handles.Handles.Fit,
 		DynamicMax: func() int { return int(configs().BrokerInt(kafka.MaxConnections)) },
-		Events:     r.root, Shared: r.shared, Log: r.options.Log, Listen: r.options.listen(),
+		Events:     r.events, Shared: r.shared, Log: r.options.Log, Listen: r.options.listen(),
 	})
 }
 

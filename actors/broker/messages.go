@@ -156,8 +156,5 @@ type lingered struct{}
 // shutdownExpired is the overall deadline of a controlled shutdown.
 type shutdownExpired struct{}
 
-// resync makes a serving node catch up with changes whose messages were lost.
-type resync struct{}
-
 // rebuild ends the backoff before a failed child is spawned again.
 type rebuild struct{ name string }

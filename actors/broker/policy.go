@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 	"sync/atomic"
-	"time"
 
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/kit"
@@ -29,7 +28,7 @@ func (r *resources) openPolicy() {
 
 func (r *resources) policySpec() kit.Spec {
 	options := policyactor.Options{
-		NodeID: r.options.Config.NodeID, View: r.policy, Current: r.current, Peers: r.peers,
+		NodeID: r.options.Config.NodeID, View: r.policy, Current: r.current, Peers: r.peers, Events: r.events,
 		Metadata: r.child(nameMetadata), Brokers: r.child(nameBrokers), Raft: r.child(nameRaft), Log: r.options.Log,
 	}
 	if r.remote != nil {
@@ -56,18 +55,10 @@ func (a *Actor) onPolicyChanged(c *kit.Context, m policyactor.Changed) {
 		a.node.admitted = true
 		a.announce(c)
 	}
-	a.settled, a.applied = a.settled || m.Settled, a.node.policy.State()
+	a.settled = a.settled || m.Settled
 	c.Self().Child(namePartitions).Tell(replicamanager.Reconfigure{})
 	a.maybeElect(c, a.node.current.Image())
 	a.applyPolicy(c)
-}
-
-const resyncInterval = 5 * time.Second
-
-func (a *Actor) onResync(c *kit.Context) {
-	if state := a.node.policy.State(); state != a.applied {
-		a.onPolicyChanged(c, policyactor.Changed{Err: state.Err})
-	}
 }
 
 // announce has the metadata actor register the node, once its endpoints are known.

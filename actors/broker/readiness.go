@@ -19,11 +19,12 @@ const readinessInterval = 10 * time.Millisecond
 // restart would then stop the next node too early, and a node with an incomplete data directory would report
 // that it is ready just before it fails.
 func (a *Actor) onLeadersReady(c *kit.Context) {
+	a.readinessCheck.Stop()
 	if a.phase != joining || a.elected {
 		return
 	}
 	if !opened(a.node.table) || !a.coordinatorsLoaded(c) || a.awaitsPromotion() {
-		c.After(readinessInterval, checkReadiness{})
+		a.readinessCheck.Set(c, readinessInterval, checkReadiness{})
 		return
 	}
 	a.serve(c)

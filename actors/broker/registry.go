@@ -65,7 +65,7 @@ func (r *resources) prepareRegistry() (err error) {
 	s.listener = server.Options{
 		Address: settings.Bind, BindHost: host, MaxConnections: int(settings.Connections),
 		Handler: promhttp.InstrumentHandlerCounter(requests, s.api),
-		Listen:  r.options.listen(), Owner: r.root, Log: r.options.Log,
+		Listen:  r.options.listen(), Owner: r.events, Log: r.options.Log,
 	}
 	if settings.TLS.Cert != "" {
 		reloader, err := r.watchCertificate(tlsfiles.Registry(&r.options.Config))

@@ -51,6 +51,7 @@ type resources struct {
 	system    *kit.System
 	options   Options
 	root      kit.Address
+	events    kit.Address // the root, for events that are sent only once; see resync.Inbox
 	report    *report.Reporter
 	changer   *changes.Changer
 	current   *metadata.Current

@@ -44,6 +44,7 @@ func (r *resources) storageSpec() kit.Spec {
 		Claims:          partition.Claims,
 		ReserveBytes:    int64(settings.Storage.ReserveBytes),
 		SlowSync:        r.options.SlowSync,
+		Opened:          r.events,
 		Metrics:         r.options.registry, Log: r.options.Log,
 	})
 }

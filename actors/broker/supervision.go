@@ -30,7 +30,12 @@ func (a *Actor) spawn(c *kit.Context, due ...*child) {
 		}
 		c.Spawn(child.name, spec)
 	}
-	for _, child := range due {
+	children(due).subscribe(c)
+}
+
+// subscribe asks the children for their events. They answer each time with their current state.
+func (table children) subscribe(c *kit.Context) {
+	for _, child := range table {
 		if child.subscribe != nil {
 			c.Self().Child(child.name).Tell(child.subscribe)
 		}

@@ -88,6 +88,7 @@ type Actor struct {
 	timerAt         time.Time
 	timers          resync.Timers
 	links           resync.Links
+	answers         resync.Inbox[link.Returned] // to forwarded changes
 	observed        observed
 	attempts        attempts
 }

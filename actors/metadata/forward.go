@@ -100,7 +100,8 @@ func (a *Actor) forward(c *kit.Context, one *proposal, node int32) {
 	remaining := max(one.deadline.Sub(c.Now()), time.Millisecond)
 	question.Hops, question.TimeoutMs = one.hops+1, remaining.Milliseconds()
 	a.noteSent(one, true)
-	err := forwardMethod.Within(remaining).TrySend(a.options.Peers, node, question, c.Self(), one.token)
+	replyTo := a.answers.Address(c.Self())
+	err := forwardMethod.Within(remaining).TrySend(a.options.Peers, node, question, replyTo, one.token)
 	if err != nil {
 		a.end(c, one, protocol.Errorf(protocol.InvalidRequest, "The request cannot be passed on: %v", err))
 	}
@@ -119,6 +120,10 @@ func (a *Actor) onReturned(c *kit.Context, m link.Returned) {
 		a.onQuorumReturned(q, m)
 		return
 	}
+	a.answers.Drain(c, a.onForwardReturned)
+}
+
+func (a *Actor) onForwardReturned(c *kit.Context, m link.Returned) {
 	one, open := a.proposals.open.Take(m.Token)
 	if !open {
 		return // its deadline came first

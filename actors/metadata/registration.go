@@ -271,8 +271,11 @@ func (a *Actor) catchUp(c *kit.Context) {
 	}
 }
 
-// onAnnounce registers the broker again under other addresses.
+// onAnnounce registers the broker again under other addresses. A repetition changes nothing.
 func (a *Actor) onAnnounce(c *kit.Context, m Announce) {
+	if slices.Equal(m.Endpoints, a.membership.endpoints) {
+		return
+	}
 	a.membership.endpoints, a.membership.joined = m.Endpoints, false
 	a.join(c)
 	a.advance(c)

@@ -40,6 +40,7 @@ func (a *Actor) onResync(c *kit.Context) {
 	if a.clustered() {
 		a.resyncPeers(c)
 	}
+	a.answers.Drain(c, a.onForwardReturned)
 	a.reviewAttempts(c)
 	if a.timer != nil && c.Now().After(a.timerAt) || a.quorums.Len() > 0 {
 		a.timers.Cancel(tick{})

@@ -132,6 +132,10 @@ func (a *Actor) onAdmitted(c *kit.Context) {
 }
 
 func (a *Actor) onHeld(c *kit.Context, m applier.Held) {
+	if errors.Is(m.Err, kit.ErrStopped) { // The machine has not seen the request, so the next one may succeed.
+		a.reportDone(c, Done{Err: m.Err})
+		return
+	}
 	if m.Err != nil {
 		a.onRefused(c, m.Err)
 		return

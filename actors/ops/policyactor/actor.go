@@ -1,6 +1,7 @@
 package policyactor
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -29,6 +30,7 @@ type Options struct {
 	BucketOwner func(context.Context) (string, error)
 
 	Metadata, Brokers, Raft kit.Address
+	Events                  kit.Address // receives Changed; zero: the parent
 
 	Log zerolog.Logger
 }
@@ -155,7 +157,7 @@ func (a *Actor) advance(c *kit.Context) {
 			a.logChanges(c, i, state)
 		}
 		a.progress, a.state = progress, state
-		c.Parent().Tell(progress)
+		cmp.Or(a.options.Events, c.Parent()).Tell(progress)
 	}
 }
 

@@ -12,7 +12,7 @@
 //	blocks    never; a background task waits for the bucket
 //	receives  metadata.ImageChanged, metadata.Submitted; link.Up, link.Returned; interbroker.Answered;
 //	          retry, resubscribe, bucketChecked, resync
-//	sends     Changed to its parent; metadata.Subscribe, metadata.Submit; raftactor.Subscribe;
+//	sends     Changed to Options.Events; metadata.Subscribe, metadata.Submit; raftactor.Subscribe;
 //	          group.Transfer; link.Call; interbroker.Ask
 //
 // # Startup
