@@ -67,7 +67,7 @@ func (e *HangError) Error() string {
 	return fmt.Sprintf("actor %s hangs: it has been %s for %v", e.Actor, e.Doing, e.For)
 }
 
-// LongTurn is an actor that has been handling one message for 300 ms or more.
+// LongTurn is an actor that has been handling one message for a quarter of a second or more.
 type LongTurn struct {
 	Path, Kind string
 	Policy     HangPolicy

@@ -68,9 +68,9 @@ type watchdog struct {
 
 const (
 	// hangCheckEvery is the longest interval between two checks of a system with SystemConfig.HangAfter.
-	hangCheckEvery = 100 * time.Millisecond
+	hangCheckEvery = 125 * time.Millisecond
 	// longAfter is the least LongTurn.For.
-	longAfter = 3 * hangCheckEvery
+	longAfter = 2 * hangCheckEvery
 	// workFactor and syscallFactor extend the limit of a turn; see HangPolicy.
 	workFactor, syscallFactor = 15, 2
 )

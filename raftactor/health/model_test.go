@@ -11,7 +11,7 @@ import (
 	"github.com/chronik-go/chronik/raftactor/link"
 )
 
-const stepEvery = 200 * time.Millisecond
+const stepEvery = 2 * link.BeatEvery
 
 // cluster connects models, whose ids are their indexes.
 type cluster struct {

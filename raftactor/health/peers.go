@@ -13,10 +13,10 @@ import (
 const (
 	// minOneWay is how long a peer must answer without pinging until it counts as unable to dial. Its link
 	// follows ours within a round trip.
-	minOneWay = 800 * time.Millisecond
+	minOneWay = 700 * time.Millisecond
 	// minIndirect is how long a third node must have been reporting a peer that this node misses. When the peer
 	// has died, the third node notices within that time.
-	minIndirect = 800 * time.Millisecond
+	minIndirect = 700 * time.Millisecond
 	// forgetLapsesAfter is how long a node has to be healthy until its next probation is the shortest again.
 	forgetLapsesAfter = time.Hour
 )

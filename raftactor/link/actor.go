@@ -13,7 +13,7 @@ import (
 
 // Intervals and timeouts of a link.
 const (
-	pingEvery     = 100 * time.Millisecond
+	pingEvery     = 125 * time.Millisecond
 	minBackOff    = 50 * time.Millisecond
 	maxBackOff    = time.Second
 	healthyAfter  = time.Second            // a link that was up for this long resets its backoff

@@ -48,7 +48,7 @@
 //	up        connection lost, or      waiting; Down is told, the queue is dropped, calls get ErrLost
 //	          silence, 500 ms
 //
-// Links send a heartbeat, or ping, every 100 ms (see pings.go and heartbeat.go), and a node considers a peer
+// Links send a heartbeat, or ping, every 125 ms (see pings.go and heartbeat.go), and a node considers a peer
 // alive exactly while its link is up. A peer that has sent its hello is certainly listening, so the receiver
 // of Greeted sends Dial to the link. Nodes that start one after the other are thus connected within a round
 // trip.

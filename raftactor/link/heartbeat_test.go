@@ -33,14 +33,14 @@ func TestSilentPeerIsFoundAtTheLimit(t *testing.T) {
 	s := newSilence(500 * time.Millisecond)
 	s.now = time.Millisecond
 	s.heard(s.now)
-	for beat := 1; beat < 5; beat++ {
+	for beat := 1; beat < 4; beat++ {
 		s.now = time.Duration(beat) * pingEvery
 		s.check()
 		if s.ended != nil {
 			t.Fatalf("after %v: %v", s.now, s.ended)
 		}
 	}
-	s.now = 5 * pingEvery
+	s.now = DefaultSilence
 	s.check()
 	if !errors.Is(s.ended, errSilent) {
 		t.Fatalf("after %v: got %v, want %v", s.now, s.ended, errSilent)
@@ -114,11 +114,11 @@ func TestHeartbeatsOfAVirtualNodeNeedNoRealTime(t *testing.T) {
 		}
 		defer leave()
 		begun := time.Now()
-		for range 36_000 {
+		for range 28_800 {
 			<-ping
 		}
 		if took := time.Since(begun).Round(time.Second); took != time.Hour {
-			t.Errorf("36,000 beats took %v, want an hour", took)
+			t.Errorf("28,800 beats took %v, want an hour", took)
 		}
 	})
 }

@@ -20,7 +20,7 @@ import (
 // connection, which measures the round trip; and all are while there is no connection the other way.
 
 // directPong is the interval, in pings, at which a ping is answered at once: every five seconds.
-const directPong = 50
+const directPong = 40
 
 // DeferPong arranges for a node's ping to be answered along with the next ping to that node. It returns false
 // if the link is down or a round-trip measurement is due; the caller then sends the pong at once.

@@ -113,11 +113,11 @@ func (w *failureDetector) quiet() time.Duration {
 	return w.session.age() - time.Duration(w.last.Load())
 }
 
-// check runs at each heartbeat. A peer's pings arrive just after a heartbeat, so half an interval is
+// check runs at each heartbeat. A peer's pings arrive just after a heartbeat, so a part of an interval is
 // subtracted from the limit; otherwise a dead peer would be detected one interval late.
 func (w *failureDetector) check() {
 	checks, quiet := w.checks.Add(1), w.quiet()
-	if quiet >= w.limit-pingEvery/2 && time.Duration(checks)*pingEvery > w.limit*2/5 {
+	if quiet >= w.limit-pingEvery/4 && time.Duration(checks)*pingEvery > w.limit/2 {
 		w.session.cancel(fmt.Errorf("%w for %v", errSilent, quiet.Round(time.Millisecond)))
 	}
 }

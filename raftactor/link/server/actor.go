@@ -23,7 +23,7 @@ const (
 	handshake = 5 * time.Second
 )
 
-// keepaliveParams detects peers that vanished without closing their connection. A live peer pings every 100
+// keepaliveParams detects peers that vanished without closing their connection. A live peer pings every 125
 // ms, so a connection is probed after 2 s of silence and closed after 2 s more.
 var keepaliveParams = keepalive.ServerParameters{Time: 2 * time.Second, Timeout: 2 * time.Second}
 

@@ -237,8 +237,8 @@ func (c *conn) beat() {
 			return
 		}
 	}
-	// Half as often as over a real network, which is enough to find a silent peer: beats are much of a run's work.
-	c.wire.world.scheduler.after(max(2*link.BeatEvery, c.wire.world.options.peerSilence*2/5), c.beat)
+	// Less often than over a real network, which is enough to find a silent peer: beats are much of a run's work.
+	c.wire.world.scheduler.after(max(link.DefaultSilence, c.wire.world.options.peerSilence)*2/5, c.beat)
 }
 
 // fail ends the connection for the side that has dialled.
