@@ -121,8 +121,8 @@ const (
 	// busy actors the peers would consider this node dead. The limit is higher than the number of requests
 	// that a disk serves at once, since some actors block on the disk.
 	maxBusy = 64
-	// reapEvery is the interval at which idle workers are ended. Periodic work keeps its workers.
-	reapEvery = 2 * time.Second
+	// reapEvery is the interval at which idle workers are ended. An idle node wakes up that often anyway.
+	reapEvery = hangCheckEvery
 	// throughput limits how long a busy actor keeps its worker: long enough that switching costs nothing per
 	// message, short enough that others run every few ten microseconds.
 	throughput = 300
@@ -238,7 +238,7 @@ func (p *workers) keep(w *worker) bool {
 	p.free = append(p.free, w)
 	if p.reaper == nil {
 		p.least = 0
-		p.reaper = time.AfterFunc(toBeat(time.Now(), reapEvery), p.reapIdle)
+		p.reaper = time.AfterFunc(reapEvery, p.reapIdle)
 	}
 	return true
 }
@@ -254,7 +254,7 @@ func (p *workers) reapIdle() {
 	p.least = len(p.free)
 	p.reaper = nil
 	if p.least > 0 {
-		p.reaper = time.AfterFunc(toBeat(time.Now(), reapEvery), p.reapIdle)
+		p.reaper = time.AfterFunc(reapEvery, p.reapIdle)
 	}
 }
 

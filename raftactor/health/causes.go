@@ -22,7 +22,7 @@ const (
 	waitRatio = 4
 
 	// A disk is slow if its latency has been at least minSlow, and slowRatio times that of the peers, for
-	// slowAfter. From notablySlow on it is reported even if the peers are no better.
+	// slowAfter. From notablySlow on it is reported in half that time, even if the peers are no better.
 	minSlow, notablySlow = 10 * time.Millisecond, 250 * time.Millisecond
 	slowRatio            = 15
 	slowAfter            = 10 * time.Second
@@ -179,8 +179,8 @@ func (m *model) slowWrites(in *input) Cause {
 		m.own.Latency = (cmp.Or(m.own.Latency, in.Latency) + in.Latency) / 2
 		isFaster := func(r *report) bool { return r.Latency > 0 && r.Latency*slowRatio <= in.Latency }
 		latency, cause := in.Latency, m.compare(Cause{}, Impaired, isFaster)
-		m.slowerThanPeers.observe(m.now, latency >= minSlow && cause.Grade == Impaired)
-		m.slow.observe(m.now, latency >= notablySlow)
+		m.slowerThanPeers.observe(m.now, latency >= minSlow && cause.Grade == Impaired, slowAfter)
+		m.slow.observe(m.now, latency >= notablySlow, slowAfter/2)
 	}
 	switch {
 	case m.slowerThanPeers.holds(m.now):
@@ -202,13 +202,13 @@ type trend struct {
 // maxSampleWeight is the longest time that one sample stands for.
 const maxSampleWeight = 2 * time.Second
 
-func (t *trend) observe(now time.Duration, is bool) {
+func (t *trend) observe(now time.Duration, is bool, after time.Duration) {
 	weight := min(now-t.at, maxSampleWeight)
 	if !is {
 		weight *= -2
 	}
-	t.score, t.at = min(max(t.score+weight, 0), slowAfter), now
-	t.on = t.score == slowAfter || t.on && t.score > 0
+	t.score, t.at = min(max(t.score+weight, 0), after), now
+	t.on = t.score == after || t.on && t.score > 0
 }
 
 // holds reports whether the condition has lasted. Without samples it ends after a while.

@@ -42,7 +42,7 @@ func TestAHangOrALostMessageEndsARequestWithinSeconds(t *testing.T) {
 	}{
 		{"conn", "kit.Started", produce}, {"conn", "conn.received", produce}, {"conn", "produce.Done", produce},
 		{"conn", "conn.flushed", produce}, {"conn", "conn.readEnded", produce}, {"conn", "fetch.Done", poll},
-		{"conn", "request.Done", heartbeat}, {"write", "group.Proposed", produce}, {"fetch", "kit.Started", poll},
+		{"conn", "request.Done", heartbeat}, {"write", "applier.Proposed", produce}, {"fetch", "kit.Started", poll},
 		{"fetch", "fetch.Read", poll}, {"fetch", "partition.Woken", poll}, {"fetch", "fetch.expired", shortPoll},
 		{"call", "kit.Started", heartbeat}, {"call", "coordinatorkit.Answered", heartbeat},
 		{"share", "share.Request", &kmsg.ShareFetchRequest{Version: 1}}, {"listener", "listener.accepted", produce},

@@ -48,8 +48,7 @@ func (s *Status) SetReady(err error) {
 }
 
 func isWarning(cause health.Cause) bool {
-	return cause.Kind == health.Paused || cause.Kind == health.Restarted ||
-		cause.Kind == health.DiskSlow && cause.Grade < health.Impaired
+	return cause.Kind == health.Paused || cause.Kind == health.Restarted
 }
 
 // tolerance says why a cause does not have its usual effect, if it does not.
@@ -84,7 +83,9 @@ func (d *diagnosis) addCause(node int32, cause health.Cause) {
 	if reason := tolerance(cause); reason != "" {
 		alarm.Consequences = append(alarm.Consequences, reason)
 	}
-	if cause.Grade == health.Stalled || cause.Tolerated != "" || cause.Kind == health.DiskFull {
+	if cause.Kind == health.DiskSlow {
+		alarm.AllowsRestart = cause.Tolerated != ""
+	} else if cause.Grade == health.Stalled || cause.Tolerated != "" || cause.Kind == health.DiskFull {
 		alarm.Cost = d.costOfStall(node)
 	}
 	if cause.Grade == health.Stalled {

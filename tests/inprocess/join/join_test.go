@@ -171,6 +171,7 @@ func TestADirectoryOfAnotherCluster(t *testing.T) {
 		serve(two)
 		two.sees(3)
 		four.sees(1)
+		time.Sleep(10 * time.Second) // The node serves without waiting for the answer of its join address.
 		if count := w.logged("join names a node of another cluster"); count != 1 {
 			w.Errorf("got %d warnings, want 1", count)
 		}
