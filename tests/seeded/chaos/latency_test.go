@@ -53,7 +53,7 @@ func (n *network) DialContext(ctx context.Context, kind, address string) (net.Co
 	if err != nil {
 		return nil, err
 	}
-	return delayedConn{conn, n.latency.network}, nil
+	return newDelayedConn(conn, n.latency.network), nil
 }
 
 type delayedListener struct {
@@ -67,19 +67,36 @@ func (l delayedListener) Accept() (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	return delayedConn{conn, l.latency}, nil
+	return newDelayedConn(conn, l.latency), nil
 }
 
-// delayedConn delays the reader and not the writer, which may hold a mutex.
+// delayedConn delays the reader and not the writer, which may hold a mutex. A failed write ends the delays,
+// because gRPC then holds a mutex until the reader has seen the failure too.
 type delayedConn struct {
 	net.Conn
 	latency time.Duration
+	intact  context.Context
+	fail    context.CancelFunc
+}
+
+func newDelayedConn(conn net.Conn, latency time.Duration) delayedConn {
+	intact, fail := context.WithCancel(context.Background())
+	return delayedConn{conn, latency, intact, fail}
+}
+
+// Write implements net.Conn.
+func (c delayedConn) Write(from []byte) (int, error) {
+	n, err := c.Conn.Write(from)
+	if err != nil {
+		c.fail()
+	}
+	return n, err
 }
 
 // Read implements net.Conn.
 func (c delayedConn) Read(into []byte) (int, error) {
 	n, err := c.Conn.Read(into)
-	time.Sleep(c.latency)
+	pause(c.intact, c.latency)
 	return n, err
 }
 
