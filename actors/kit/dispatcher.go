@@ -65,6 +65,7 @@ type workers struct {
 	free     []*worker
 	least    int         // minimum length of free since the last reapIdle
 	reaper   *time.Timer // nil while no worker is free
+	sparing  bool        // The reaper waits for spareTime, since no more than spareWorkers are free.
 	finished bool
 	stuck    stuckTurns
 
@@ -123,6 +124,8 @@ const (
 	maxBusy = 64
 	// reapEvery is the interval at which idle workers are ended. An idle node wakes up that often anyway.
 	reapEvery = hangCheckEvery
+	// The last spareWorkers are ended only after spareTime. They run the periodic turns of an idle node.
+	spareWorkers, spareTime = 2, 2 * time.Second
 	// throughput limits how long a busy actor keeps its worker: long enough that switching costs nothing per
 	// message, short enough that others run every few ten microseconds.
 	throughput = 300
@@ -236,11 +239,24 @@ func (p *workers) keep(w *worker) bool {
 		return false
 	}
 	p.free = append(p.free, w)
-	if p.reaper == nil {
-		p.least = 0
-		p.reaper = time.AfterFunc(reapEvery, p.reapIdle)
+	if p.reaper == nil || p.sparing && len(p.free) > spareWorkers {
+		p.armReaper()
 	}
 	return true
+}
+
+// armReaper schedules reapIdle for a moment at which an idle node wakes up anyway. The lock is held.
+func (p *workers) armReaper() {
+	p.least, p.sparing = len(p.free), len(p.free) <= spareWorkers
+	wait := toTick(time.Now(), reapEvery)
+	if p.sparing {
+		wait = toBeat(time.Now(), spareTime)
+	}
+	if p.reaper == nil {
+		p.reaper = time.AfterFunc(wait, p.reapIdle)
+	} else {
+		p.reaper.Reset(wait)
+	}
 }
 
 // reapIdle ends the workers that have been idle since its previous run.
@@ -250,11 +266,13 @@ func (p *workers) reapIdle() {
 	if p.finished {
 		return // finish ran while this call waited for the lock
 	}
-	p.stopIdle(p.least)
-	p.least = len(p.free)
-	p.reaper = nil
-	if p.least > 0 {
-		p.reaper = time.AfterFunc(reapEvery, p.reapIdle)
+	if !p.sparing {
+		p.least = min(p.least, max(len(p.free)-spareWorkers, 0))
+	}
+	if p.stopIdle(p.least); len(p.free) > 0 {
+		p.armReaper()
+	} else {
+		p.reaper, p.least = nil, 0
 	}
 }
 

@@ -42,7 +42,7 @@ func TestWorkersAreUsedAgainAndLeaveWhenNobodyNeedsThem(t *testing.T) {
 		if got := p.freeNow(); got != 2 {
 			t.Errorf("got %d free workers, want the 2 that are needed", got)
 		}
-		time.Sleep(3 * reapEvery)
+		time.Sleep(3 * spareTime)
 		synctest.Wait()
 		if got := p.freeNow(); got != 0 || p.reaper != nil {
 			t.Errorf("got %d free workers and a reaper, want nothing", got)

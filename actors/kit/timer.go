@@ -86,6 +86,11 @@ func toBeat(now time.Time, d time.Duration) time.Duration {
 	return now.Add(d - Beat).Round(time.Second).Add(Beat).Sub(now)
 }
 
+// toTick returns the wait that is closest to an interval and ends at a multiple of it after Beat.
+func toTick(now time.Time, interval time.Duration) time.Duration {
+	return now.Add(interval - Beat).Round(interval).Add(Beat).Sub(now)
+}
+
 func (c *cell) start(d, every time.Duration, message any) Timer {
 	if message == nil {
 		panic("BUG: got a nil message for a timer, want a value")

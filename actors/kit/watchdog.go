@@ -109,8 +109,7 @@ func newWatchdog(s *System, w *workers, slowAfter time.Duration) *watchdog {
 func (d *watchdog) wake() {
 	if d.timer == nil && !d.stopped {
 		clock := d.system.progressClock
-		now := clock.Now().Add(-Beat)
-		d.timer = clock.AfterFunc(now.Add(d.every).Round(d.every).Sub(now), d.check)
+		d.timer = clock.AfterFunc(toTick(clock.Now(), d.every), d.check)
 	}
 }
 
