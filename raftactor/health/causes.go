@@ -157,7 +157,7 @@ func (m *model) cutOff(in *input) Cause {
 	if m.cutOffFor += in.elapsed; oneWay < 2 || len(m.own.Links) > 0 {
 		m.cutOffFor = 0
 	}
-	if m.cutOffFor < 2*m.oneWayAfter() { // The last reports of peers that have died expire first.
+	if m.cutOffFor < m.oneWayAfter()*3/2 { // The last reports of peers that have died expire first.
 		return Cause{}
 	}
 	return Cause{Kind: CutOff, Text: "has links to the other nodes in one direction only", Grade: Stalled}
