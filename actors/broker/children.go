@@ -151,9 +151,9 @@ func (a *Actor) services() map[link.Service]kit.Address {
 			services[child.service] = cmp.Or(child.via, a.node.child(child.name))
 		}
 	}
-	// Writes are not relayed: a transaction marker that a third node has delayed could end the next transaction.
 	services[link.ServiceRelay] = link.Relay(a.node.links(), map[link.Service]kit.Address{
 		link.ServiceFindings:   services[link.ServiceFindings],
+		link.ServiceKafka:      services[link.ServiceKafka],
 		link.ServiceLeaders:    services[link.ServiceLeaders],
 		link.ServiceReconciler: services[link.ServiceReconciler],
 		link.ServiceExporter:   services[link.ServiceExporter],

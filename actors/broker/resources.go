@@ -21,6 +21,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/quotas"
+	"github.com/chronik-go/chronik/actors/metadata/interbroker"
 	"github.com/chronik-go/chronik/actors/metadata/policy"
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/actors/partition"
@@ -58,6 +59,7 @@ type resources struct {
 	table     *partition.Table
 	leaders   *partition.Leaders
 	loaded    map[string]*coordinatorkit.Loaded // by the coordinators' internal topic
+	requests  interbroker.Sequence
 	lost      *raftactor.OfflineReplicas
 	listeners kafkaListeners
 	unlock    atomic.Pointer[func()] // see storage.Config.DeferUnlock

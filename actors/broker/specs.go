@@ -162,7 +162,10 @@ func (r *resources) partitionsSpec() kit.Spec {
 // requests.
 func (r *resources) brokersSpec() kit.Spec {
 	env, log := r.shared.Env, r.options.Log
-	options := interbroker.Options{NodeID: env.NodeID, Links: r.links(), Serves: api.Serves, Log: log}
+	options := interbroker.Options{NodeID: env.NodeID, Sequence: &r.requests, Serves: api.Serves, Log: log}
+	if r.peers != nil {
+		options.Links = r.routes()
+	}
 	options.Handle = func(from int32, received *protocol.Request, answer func(kmsg.Response),
 	) (kmsg.Response, interbroker.Work) {
 		client := request.Client{ID: "broker-" + strconv.Itoa(int(from)), Listener: image.NoListener}

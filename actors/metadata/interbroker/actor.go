@@ -1,7 +1,9 @@
 package interbroker
 
 import (
+	"encoding/binary"
 	"errors"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -31,17 +33,27 @@ const answerMargin = 100 * time.Millisecond
 // kafkaMethod carries a Kafka request. The response stays in bytes, since its layout depends on the request.
 var kafkaMethod = link.Method[*protocol.Request, []byte]{
 	Service: link.ServiceKafka, Response: link.Bytes,
-	Request: link.NewCodec(
-		func(r *protocol.Request) []byte { return protocol.AppendRequest(nil, r.Body) }, protocol.ParseRequest),
+	Request: link.NewCodec(encodeRequest, protocol.ParseRequest),
+}
+
+// encodeRequest is protocol.AppendRequest with the client id of the header, if there is one.
+func encodeRequest(r *protocol.Request) []byte {
+	const clientIDAt = 8
+	frame := protocol.AppendRequest(nil, r.Body)
+	if r.ClientID != "" {
+		binary.BigEndian.PutUint16(frame[clientIDAt:], uint16(len(r.ClientID)))
+	}
+	return slices.Insert(frame, clientIDAt+2, []byte(r.ClientID)...)
 }
 
 // Options holds the dependencies of the actor.
 type Options struct {
-	NodeID int32
-	Links  link.Links           // nil: there are no other nodes
-	Serves func(key int16) bool // reports whether Handle supports an API key
-	Handle Handle
-	Log    zerolog.Logger
+	NodeID   int32
+	Links    link.Links           // nil: there are no other nodes
+	Serves   func(key int16) bool // reports whether Handle supports an API key
+	Handle   Handle
+	Sequence *Sequence // needed with Links
+	Log      zerolog.Logger
 }
 
 // Handle starts serving a request from a broker. It returns either the response, or a Work whose actor
@@ -135,6 +147,7 @@ func (a *Actor) onAsk(c *kit.Context, m Ask) {
 		a.serve(c, incoming{call: link.Incoming{From: m.Node, Token: a.last}, header: header, own: true}, request)
 		return
 	}
+	request.ClientID = a.options.Sequence.next(c.Now())
 	kafkaMethod.Within(m.Timeout).Send(a.options.Links, m.Node, request, c.Self(), a.last)
 }
 
@@ -161,6 +174,8 @@ func (a *Actor) onIncoming(c *kit.Context, m link.Incoming) {
 	case !ok:
 	case !a.options.Serves(r.Key):
 		m.Refuse(errUnserved)
+	case !a.options.Sequence.admit(m.From, r.ClientID):
+		m.Refuse(errOvertaken)
 	case len(a.served) >= maxServed:
 		m.Refuse(link.ErrBusy)
 	default:

@@ -69,7 +69,7 @@ func newWorld(t *testing.T) *world {
 	}
 	for _, node := range []int32{1, 2} {
 		options := interbroker.Options{
-			NodeID: node, Links: w, Handle: w.handle(node), Log: zerolog.Nop(),
+			NodeID: node, Links: w, Handle: w.handle(node), Log: zerolog.Nop(), Sequence: new(interbroker.Sequence),
 			Serves: func(key int16) bool { return key == kmsg.FindCoordinator.Int16() },
 		}
 		w.node[node] = system.Spawn("brokers-"+string('0'+rune(node)), interbroker.Spec(options))
@@ -266,4 +266,21 @@ func TestRepeatedMarkerIsNotServedBesideItsEarlierAttempt(t *testing.T) {
 	if want := "start stop start "; events != want {
 		t.Errorf("got %q, want %q", events, want)
 	}
+}
+
+func TestOvertakenRequestIsRefused(t *testing.T) {
+	w := newWorld(t)
+	var calls []link.Call
+	w.wires[2] = kit.AddressFor("relay", func(message any) { calls = append(calls, message.(link.Call)) })
+	for range 3 {
+		w.ask(2, "now", 3)
+	}
+	w.carry(calls[1])
+	w.wantFrom(t, 2, 3)
+	w.carry(calls[0])
+	if m := w.answered(t); m.Err == nil {
+		t.Errorf("got %+v, want a refusal of the older request", m.Response)
+	}
+	w.carry(calls[2])
+	w.wantFrom(t, 2, 3)
 }

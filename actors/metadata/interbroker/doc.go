@@ -22,7 +22,8 @@
 //
 // The body of a call of service kafka is a request as clients send it, and the answer is a response, both
 // without the length prefix. Kafka's version of each request is the version of the format, so brokers of
-// different builds understand each other as far as they support the same versions.
+// different builds understand each other as far as they support the same versions. Around a broken link a
+// call travels through a third node; a request that a later one has overtaken is refused (sequence.go).
 //
 // # Bounds
 //

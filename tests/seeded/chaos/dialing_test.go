@@ -3,6 +3,7 @@ package chaos
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"slices"
@@ -11,6 +12,9 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/chronik-go/chronik/actors/broker"
 	"github.com/chronik-go/chronik/actors/memnet"
@@ -96,7 +100,7 @@ func TestWhoCanDialWhom(t *testing.T) {
 	}
 }
 
-func breakRoutes(t *testing.T, broken []string, drops, hasQuorum bool) (recovery time.Duration) {
+func newRoutedScenario(t *testing.T) (*scenario, map[*node]router) {
 	routers := map[*node]router{}
 	s := newScenario(t, 3, func(n *node) {
 		routers[n] = router{n.Cluster.Network, map[string]*route{}}
@@ -106,6 +110,43 @@ func breakRoutes(t *testing.T, broken []string, drops, hasQuorum bool) (recovery
 		}
 		n.Network = &network{routers[n], &n.world.latency}
 	})
+	return s, routers
+}
+
+// TestTransactionsCrossABrokenLink gives each node a partition without a second replica. A coordinator at
+// either end of the broken link has to send markers to the other end.
+func TestTransactionsCrossABrokenLink(t *testing.T) {
+	t.Parallel()
+	runInVirtualTime(t, "single replicas", func(t *testing.T) {
+		s, routers := newRoutedScenario(t)
+		nodes, admin := s.world.nodes, kadm.NewClient(s.prober)
+		if _, err := admin.CreateTopic(t.Context(), 3, 1, nil, "single"); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(3 * time.Second)
+		routers[nodes[0]].routes[nodes[1].Hostname].setRefusing(true)
+		routers[nodes[1]].routes[nodes[0].Hostname].setRefusing(true)
+		time.Sleep(time.Second)
+		for i := range partitions {
+			ctx, cancel := context.WithTimeout(t.Context(), serviceLimit)
+			defer cancel()
+			client := s.world.client(kgo.TransactionalID(fmt.Sprint("payer-", i)), kgo.WithContext(ctx),
+				kgo.DefaultProduceTopic("single"), kgo.RecordPartitioner(kgo.RoundRobinPartitioner()))
+			defer client.Close()
+			for range 2 { // The second transaction begins only after all markers of the first.
+				err := errors.Join(client.BeginTransaction(),
+					client.ProduceSync(ctx, new(kgo.Record), new(kgo.Record), new(kgo.Record)).FirstErr(),
+					client.EndTransaction(ctx, kgo.TryCommit))
+				if err != nil {
+					t.Fatalf("payer-%d: %v", i, err)
+				}
+			}
+		}
+	})
+}
+
+func breakRoutes(t *testing.T, broken []string, drops, hasQuorum bool) (recovery time.Duration) {
+	s, routers := newRoutedScenario(t)
 	s.startRecords(writePace)
 	s.warmUp()
 	controller := s.nodeAt(onController).id
