@@ -65,7 +65,7 @@ type workers struct {
 	free     []*worker
 	least    int         // minimum length of free since the last reapIdle
 	reaper   *time.Timer // nil while no worker is free
-	sparing  bool        // The reaper waits for spareTime, since no more than spareWorkers are free.
+	keepsFew bool        // The reaper waits for spareTime, since no more than spareWorkers are free.
 	finished bool
 	stuck    stuckTurns
 
@@ -239,7 +239,7 @@ func (p *workers) keep(w *worker) bool {
 		return false
 	}
 	p.free = append(p.free, w)
-	if p.reaper == nil || p.sparing && len(p.free) > spareWorkers {
+	if p.reaper == nil || p.keepsFew && len(p.free) > spareWorkers {
 		p.armReaper()
 	}
 	return true
@@ -247,9 +247,9 @@ func (p *workers) keep(w *worker) bool {
 
 // armReaper schedules reapIdle for a moment at which an idle node wakes up anyway. The lock is held.
 func (p *workers) armReaper() {
-	p.least, p.sparing = len(p.free), len(p.free) <= spareWorkers
+	p.least, p.keepsFew = len(p.free), len(p.free) <= spareWorkers
 	wait := toTick(time.Now(), reapEvery)
-	if p.sparing {
+	if p.keepsFew {
 		wait = toBeat(time.Now(), spareTime)
 	}
 	if p.reaper == nil {
@@ -266,7 +266,7 @@ func (p *workers) reapIdle() {
 	if p.finished {
 		return // finish ran while this call waited for the lock
 	}
-	if !p.sparing {
+	if !p.keepsFew {
 		p.least = min(p.least, max(len(p.free)-spareWorkers, 0))
 	}
 	if p.stopIdle(p.least); len(p.free) > 0 {
