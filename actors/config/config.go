@@ -220,6 +220,11 @@ type Storage struct {
 
 	SortAfter time.Duration `toml:"sort_after" scope:"node" default:"15m" help:"age at which small or scattered batches are copied from the write-ahead log into the segment files of their partition, and time for which a log file may stay a quarter dead; 0 takes the default"`
 	SortRate  Size          `toml:"sort_rate" scope:"node" default:"128MiB" help:"bytes a second that are copied from the write-ahead log into segment files; it does not apply while the copying has to free disk space or memory. 0 takes the default; may be unlimited"`
+
+	EraseAfter time.Duration `toml:"erase_after" scope:"node" default:"24h" help:"time after which a deleted record is in no file of the node, whatever has deleted it; 0 takes the default"`
+
+	ScrubInterval time.Duration `toml:"scrub_interval" scope:"node" default:"168h" help:"how often all local data is read from the disk and compared with its checksums; 0 takes the default"`
+	ScrubRate     Size          `toml:"scrub_rate" scope:"node" default:"32MiB" help:"bytes a second that the scrubber reads; 0 takes the default; may be unlimited"`
 }
 
 // Remote is the table [remote]: the bucket for tiered storage (KIP-405) and backups.

@@ -234,6 +234,9 @@ func (v validator) storage(s *Storage) {
 	v.size("storage.place_bytes", s.PlaceBytes, 0, math.MaxInt64)
 	v.size("storage.sort_rate", s.SortRate, 0, math.MaxInt64)
 	v.duration("storage.sort_after", s.SortAfter, 0)
+	v.duration("storage.erase_after", s.EraseAfter, 0)
+	v.duration("storage.scrub_interval", s.ScrubInterval, 0)
+	v.size("storage.scrub_rate", s.ScrubRate, 0, math.MaxInt64)
 	v.size("storage.reserve_bytes", s.ReserveBytes, 0, math.MaxInt64)
 	v.atMost("storage.wal_file_bytes", s.WALFileBytes, "storage.checkpoint_bytes", s.CheckpointBytes)
 }
