@@ -115,7 +115,7 @@ func parseManifest(data []byte) ([]manifestEntry, error) {
 		end = e.end
 		entries = append(entries, e)
 	}
-	if d.Len() > 0 {
+	if !d.Done() {
 		return nil, errManifest
 	}
 	return entries, nil

@@ -11,8 +11,8 @@ import (
 // readerChunk is how much a batchReader reads at once, unless a batch is larger.
 const readerChunk = 256 << 10
 
-// batchReader reads the batches of a segment. It checks all of them, including those that this process has
-// written: compaction computes new checksums, and must not do so for damaged data.
+// batchReader reads the batches of a segment. It checks all of them: compaction computes new checksums,
+// and must not do so for damaged data.
 type batchReader struct {
 	sp     span
 	handle *handle
@@ -57,6 +57,14 @@ func (r *batchReader) close() {
 
 // next returns the next batch, valid until the call after; io.EOF at the end of the segment.
 func (r *batchReader) next() (batch.Batch, error) {
+	b, err := r.read()
+	if err != nil && err != io.EOF {
+		return nil, r.sp.examine(r.handle.file, r.at, err)
+	}
+	return b, err
+}
+
+func (r *batchReader) read() (batch.Batch, error) {
 	if r.at >= r.sp.size {
 		if r.want != r.sp.end {
 			return nil, r.sp.corrupt(r.at, "the segment ends at offset %d, want %d", r.want, r.sp.end)

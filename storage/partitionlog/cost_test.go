@@ -79,8 +79,8 @@ func TestColdReadsVerifyWhatTheyNeed(t *testing.T) {
 		ops = counter{}
 		_, err = readRegion(v, from, 1, true)
 		must(t, err)
-		if ops.read > 2*verifyChunkBytes {
-			t.Errorf("offset %d: read %d bytes, want a chunk of %d and a little", from, ops.read, verifyChunkBytes)
+		if ops.read > scanBufferSize {
+			t.Errorf("offset %d: read %d bytes, want at most %d", from, ops.read, scanBufferSize)
 		}
 		ops = counter{}
 		_, err = readRegion(v, from, 1, true)

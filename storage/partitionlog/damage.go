@@ -3,11 +3,13 @@ package partitionlog
 import (
 	"cmp"
 	"errors"
+	"io/fs"
 	"maps"
 	"slices"
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/storage/sharedlog"
+	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
@@ -15,15 +17,13 @@ import (
 type Damage struct {
 	Origin
 	Group wal.GroupID
-	// Base and Next enclose the offsets. For a segment file they are those of the index entries around the
-	// damage, so each of them may lie inside a batch.
+	// Base and Next enclose the offsets of whole batches.
 	Base, Next protocol.Offset
 	Err        error
 
 	segment  *Segment
 	from, to SegmentPosition
 	inFile   bool // the bytes are in the segment file, and not in the shared log
-	last     bool // no index entry follows them
 }
 
 type damageKey struct {
@@ -62,21 +62,31 @@ func (d *Damage) affects(l *Log) bool {
 		return false
 	}
 	if d.inFile {
-		return d.segment.checked.hasDamage(d.from, d.to)
+		return d.segment.damage.reaching(d.from) == d
 	}
 	return d.segment.sharedRanges().holding(d.Base) != nil
 }
 
-// report completes d and adds it to the list of the node.
+// newDamage returns d with the names of the segment and of its log.
+func (s *Segment) newDamage(d Damage) *Damage {
+	d.Origin, d.Group, d.segment = s.files.origin, s.files.group, s
+	return &d
+}
+
+// report adds d to the list of the node. Every failed read ends here. A damaged part of a remote segment only
+// leaves the cache, so that the next reader downloads it again.
 func (s *Segment) report(d *Damage) {
+	if part := s.files.part; part != nil {
+		s.files.cache.discard(part)
+	}
 	shared := s.files.shared
 	if shared == nil {
 		return
 	}
-	d.Origin, d.Group, d.segment = s.files.origin, s.files.group, s
 	key := damageKey{s, d.from}
 	shared.mu.Lock()
-	fresh, wake := shared.damage[key] == nil && len(shared.damage) < maxDamage, shared.onDamage
+	known, wake := shared.damage[key], shared.onDamage
+	fresh := known == nil && len(shared.damage) < maxDamage || known != nil && known != d && d.inFile
 	if fresh {
 		shared.damage[key] = d
 	}
@@ -87,32 +97,25 @@ func (s *Segment) report(d *Damage) {
 }
 
 // addShared is Pieces.Add for the bytes of a range between two positions. It reports damage.
-func (s *Segment) addShared(
-	p *sharedlog.Pieces, r *sharedRange, from, to SegmentPosition, recheck bool,
-) error {
+func (s *Segment) addShared(p *sharedlog.Pieces, r *sharedRange, from, to SegmentPosition) error {
 	if r.missing() {
 		return s.missingError(r)
 	}
-	err := p.Add(r.group, r.address(from), r.address(to), recheck)
+	err := p.Add(r.group, r.address(from), r.address(to))
 	if damaged, is := errors.AsType[*sharedlog.DamagedError](err); is {
 		b := &damaged.Batch
 		at := r.position(b.At)
-		s.report(&Damage{Base: b.Base, Next: b.Next, Err: err, from: at, to: at + int64(b.Size)})
+		s.report(s.newDamage(Damage{Base: b.Base, Next: b.Next, Err: err, from: at, to: at + int64(b.Size)}))
 	}
 	return err
 }
 
-// reportCorrupt reports the index interval of the segment file in which a batch has failed. Without an index
-// that is the whole segment.
-func (sp *span) reportCorrupt(err *CorruptError) {
-	d := &Damage{Base: sp.base, Next: sp.end, Err: err, to: sp.size, inFile: true, last: true}
-	x, _ := sp.indexes()
-	i := x.offsets.floorPosition(err.Position)
-	if i >= 0 {
-		d.Base, d.from = sp.base+protocol.Offset(x.offsets.relative(i)), x.offsets.position(i)
+// isDamage reports whether the error of an open or a read is the fault of the file or of the disk.
+func isDamage(err error) bool {
+	for _, other := range [...]error{nil, errReplaced, ErrOffsetOutOfRange, fs.ErrClosed} {
+		if errors.Is(err, other) {
+			return false
+		}
 	}
-	if i++; i < x.offsets.entries() {
-		d.Next, d.to, d.last = sp.base+protocol.Offset(x.offsets.relative(i)), x.offsets.position(i), false
-	}
-	sp.report(d)
+	return !vfs.IsNoSpace(err)
 }

@@ -51,19 +51,12 @@ func (r *Repair) Take(data []byte) (done bool, err error) {
 	case !d.affects(r.log):
 		return false, ErrClosed
 	case d.inFile && d.to-d.from > maxOverwriteBytes:
-		return false, errors.New("the segment has no index entries near the damage")
-	case from == d.to:
-		// The index has only the last offset of the batch after the interval, so that batch confirms the end.
-		if h, ok := batch.PeekHeader(data); !ok || h.BaseOffset != r.next || h.LastOffset != d.Next {
-			return false, errOtherBatches
-		}
-		err = r.overwrite()
-		return err == nil, err
+		return false, errors.New("too much of the segment is damaged")
 	}
 	if err := r.check(data); err != nil {
 		return false, err
 	}
-	data, done = data[:r.at-from], r.at == d.to && (!d.inFile || d.last)
+	data, done = data[:r.at-from], r.at == d.to
 	if done && r.next != d.Next {
 		return false, errOtherBatches
 	}
@@ -83,14 +76,10 @@ func (r *Repair) check(data []byte) error {
 		if !ok || h.Size > len(data) {
 			break
 		}
-		first := h.BaseOffset
-		if d.inFile && r.at == d.from && d.from > 0 {
-			first = h.LastOffset // Base comes from an index entry
-		}
 		switch epoch := v.epochs.at(max(h.BaseOffset, v.start)); {
 		case crc32.Checksum(data[crcStart:h.Size], castagnoli) != h.CRC:
 			return fmt.Errorf("the copy of offset %d fails its checksum", r.next)
-		case first != r.next || h.LastOffset >= d.Next || r.at+int64(h.Size) > d.to:
+		case h.BaseOffset != r.next || h.LastOffset >= d.Next || r.at+int64(h.Size) > d.to:
 			return errOtherBatches
 		case h.LeaderEpoch != epoch:
 			return fmt.Errorf("the copy of offset %d has leader epoch %d, want %d", r.next, h.LeaderEpoch, epoch)
@@ -151,8 +140,7 @@ func (r *Repair) fill(data []byte, at SegmentPosition, commit bool) error {
 	return err
 }
 
-// overwrite writes the held batches over the damaged interval, and has readers verify it again. The intact
-// batches in it get the same bytes, so a power failure adds no damage.
+// overwrite writes the held batches over the damaged ones, so a power failure adds no damage.
 func (r *Repair) overwrite() error {
 	d := r.damage
 	var file vfs.File
@@ -170,6 +158,6 @@ func (r *Repair) overwrite() error {
 	if err := file.Sync(); err != nil {
 		return r.log.files.fail(fmt.Errorf("sync %s: %w", d.segment.Name(), err))
 	}
-	d.segment.checked.forgetDamage(d.from, d.to)
+	d.segment.damage.forget(d)
 	return nil
 }

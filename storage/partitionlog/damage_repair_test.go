@@ -20,6 +20,7 @@ func TestARepairTakesOnlyTheSameBatches(t *testing.T) {
 	must(t, l.Append([]batch.Batch{first, second}))
 	state := checkpoint(t, l)
 	must(t, fs.FlipBit(l.last().Name(), 90, 3))
+	must(t, fs.FlipBit(l.last().Name(), int64(len(first))+90, 3))
 	shared := NewShared(sharedlog.New(fs, "wal", nil))
 	v := openLog(t, fs, shared.Attach(Config{TopicID: testTopic}, 1), state, Boot).View()
 	flipped := slices.Clone(second)

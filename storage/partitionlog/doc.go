@@ -152,9 +152,9 @@
 //
 // # Checks
 //
-// The CRC of a batch covers neither its base offset and epoch nor its length. So bytes that this process did
-// not write itself are checked once before they are first used: the CRC of every batch, the chain of offsets
-// from an index entry on, and the epochs against the history. Index files have no checksum of their own; the
+// Every read verifies its batches (verify.go). The CRC of a batch covers neither its base offset and epoch
+// nor its length, so the chain of offsets is checked too, and the epochs against the history. Damage reaches
+// from the batch that fails to the next intact one (damage_extent.go). Index files have no checksum; the
 // State and the manifest have one for each, and an index that does not match is replaced by a scan. So a
 // damaged index costs time; a damaged batch is a *CorruptError and is never served.
 //

@@ -19,13 +19,17 @@ var errReplaced = errors.New("the segment was replaced by another one")
 // ErrClosed is returned by a Log after Close or Delete. The caller uses a log that no longer belongs to it.
 var ErrClosed = fmt.Errorf("partition log: %w", fs.ErrClosed)
 
-// CorruptError says that our own data has changed on disk. The damaged part is not served before a Repair;
-// the rest of the log is.
+// CorruptError says that our own data has changed on disk or cannot be read. The damaged batches are not
+// served; the rest of the log is.
 type CorruptError struct {
 	File     string
 	Position int64 // of the batch or entry
 	Reason   string
+	cause    error
 }
+
+// Unwrap returns the error of a failed read, or nil.
+func (e *CorruptError) Unwrap() error { return e.cause }
 
 // Error implements error.
 func (e *CorruptError) Error() string {

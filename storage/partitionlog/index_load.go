@@ -134,7 +134,7 @@ func (sp *span) catchUp(x *loadedIndex) {
 		} else if want == protocol.NoOffset {
 			h, _, err = sp.entry(&r, x.offsets, entries-1)
 		} else {
-			h, err = sp.header(&r, b.size, want)
+			h, err = sp.verified(&r, b.size, want)
 		}
 		if err != nil {
 			break

@@ -276,7 +276,7 @@ func TestBootCutsFilesToTheState(t *testing.T) {
 	}
 }
 
-func TestTailReadsTouchNoFileToLocateABatch(t *testing.T) {
+func TestTailReadsOnlyVerifyTheirBatch(t *testing.T) {
 	reads := 0
 	fs := vfs.NewFaulty(newMem(t), func(op vfs.Op) error {
 		if op.Kind == vfs.OpRead {
@@ -300,8 +300,8 @@ func TestTailReadsTouchNoFileToLocateABatch(t *testing.T) {
 		}
 		r.Release()
 	}
-	if reads > 0 {
-		t.Errorf("got %d reads, want none", reads)
+	if reads != tailMax/2 {
+		t.Errorf("got %d reads, want one for each batch", reads)
 	}
 	old := v.End() - 2*tailMax
 	exact := int(v.Size()/int64(v.End())) * 2 * tailMax

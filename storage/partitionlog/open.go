@@ -276,7 +276,7 @@ func (o *opening) sealedSegment(
 		}
 	}
 	s.info.Store(&info)
-	s.checked.limit = ranges.fileBytes(info.size)
+	s.inherited = ranges.fileBytes(info.size)
 	s.logDurable.Store(info.size)
 	s.setIndexDurable(info.mark)
 	return s, end, nil
@@ -329,7 +329,7 @@ func (o *opening) openActive() error {
 	if file.Size < kept {
 		return s.corrupt(file.Size, "the file has %d bytes, want %d", file.Size, kept)
 	}
-	s.checked.limit = kept
+	s.inherited = kept
 	s.logDurable.Store(active.size)
 	s.setIndexDurable(active.current)
 	if o.how == Rebuild {
@@ -415,7 +415,7 @@ func (o *opening) isStray(name string) bool {
 	i, found := slices.BinarySearchFunc(o.log.segments, offset, func(s *Segment, base protocol.Offset) int {
 		return cmp.Compare(s.base, base)
 	})
-	if found && suffix == suffixLog && o.log.segments[i].checked.limit == 0 {
+	if found && suffix == suffixLog && o.log.segments[i].inherited == 0 {
 		return true // no checkpoint has recorded this copy, and its name may not be durable
 	}
 	return offset < o.state.first || offset > active.base || (offset == active.base && active.size == 0)

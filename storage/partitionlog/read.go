@@ -132,40 +132,55 @@ func (v *View) read(from, to protocol.Offset, maxBytes int, atLeastOne bool) (Re
 	if err != nil {
 		return Region{}, err
 	}
-	at, size, err := sp.locate(h.file, from)
-	if err != nil || (size > maxBytes && !atLeastOne) {
-		h.release()
+	wasIntact := sp.damage.reaching(0) == nil
+	region, err := sp.region(h, from, to, maxBytes, atLeastOne)
+	if region.Length > 0 {
+		return region, nil
+	}
+	h.release()
+	if d := sp.damage.reaching(0); wasIntact && d != nil && d.Next <= from {
+		// The header of a damaged batch has claimed the offsets of the intact ones after it.
+		return v.read(from, to, maxBytes, atLeastOne)
+	}
+	return Region{}, err
+}
+
+// region finds and verifies the bytes of a read.
+func (sp *span) region(h *handle, from, to protocol.Offset, maxBytes int, atLeastOne bool) (Region, error) {
+	first, err := sp.locate(h.file, from)
+	if err != nil || (first.size > maxBytes && !atLeastOne) {
 		return Region{}, err
 	}
-	end := min(at+int64(max(maxBytes, size)), sp.size)
+	at, least := first.at, first.at+int64(first.size)
+	end := min(at+int64(max(maxBytes, first.size)), sp.size)
 	if to < sp.end {
-		cut, _, err := sp.locate(h.file, to)
-		if err != nil {
-			h.release()
+		cut, err := sp.locate(h.file, to)
+		if cut.size == 0 {
 			return Region{}, err
 		}
-		end = min(end, max(cut, at+int64(size)))
+		end = min(end, max(cut.at, least))
 	}
-	good := end
+	var good SegmentPosition
 	if h.mixed != nil {
-		good, err = h.mixed.pin(at, sp.withoutPartialBatch(end), &sp)
-	} else if at < sp.checked.limit {
-		good, err = sp.ensure(h.file, at, end)
+		good, err = h.mixed.pin(at, sp.withoutPartialBatch(end), sp, first.base)
+	} else {
+		good, err = sp.verifyRange(h.file, at, end, first.base)
 	}
-	if good < at+int64(size) {
-		h.release()
+	if good < least {
+		if err == nil { // The size in the header is not that in the tail.
+			err = sp.examine(h.file, at, sp.corrupt(at, "the batch is longer than %d bytes", first.size))
+		}
 		return Region{}, err
 	}
-	good = min(end, good)
 	return Region{Segment: sp.Segment, Position: at, Length: good - at, Omitted: end - good, handle: h}, nil
 }
 
-// locate returns where the batch that holds the offset starts and how long it is.
-func (sp *span) locate(file vfs.File, offset protocol.Offset) (at SegmentPosition, size int, err error) {
+// locate returns the batch that holds an offset, as seek does.
+func (sp *span) locate(file vfs.File, offset protocol.Offset) (batchPlace, error) {
 	if sp.active {
 		t := sp.view.active.tail
 		if i := t.find(int32(offset - sp.base)); i >= 0 {
-			return t.position(i), t.size(i, sp.size), nil
+			return batchPlace{t.position(i), t.size(i, sp.size), sp.base + protocol.Offset(t[i].relative)}, nil
 		}
 	}
 	if r := sp.sharedRanges().holding(offset); r != nil {
@@ -173,14 +188,8 @@ func (sp *span) locate(file vfs.File, offset protocol.Offset) (at SegmentPositio
 	}
 	x, err := sp.indexes()
 	if err != nil {
-		return 0, 0, err
+		return batchPlace{}, err
 	}
-	r := sp.scan(file, probeSize)
-	defer r.close()
-	err = sp.walk(&r, x.offsets, x.offsets.floor(int32(offset-sp.base)),
-		func(h *batch.Header, position SegmentPosition) (bool, error) {
-			at, size = position, h.Size
-			return h.LastOffset < offset, nil
-		})
-	return at, size, err
+	return sp.seek(file, x.offsets, x.offsets.floor(int32(offset-sp.base)),
+		func(h *batch.Header, _ SegmentPosition) bool { return h.LastOffset >= offset })
 }

@@ -4,7 +4,6 @@ import (
 	"sort"
 
 	"github.com/chronik-go/chronik/protocol"
-	"github.com/chronik-go/chronik/protocol/batch"
 )
 
 // Next returns the offset after the last whole batch of a region that Read has returned, of this view or an
@@ -38,20 +37,5 @@ func (v *View) next(r Region) (protocol.Offset, error) {
 	if b, ok := sp.sharedBatchAt(end); ok {
 		return b.Base, nil
 	}
-	x, err := sp.indexes()
-	if err != nil {
-		return protocol.NoOffset, err
-	}
-	scanner := sp.scan(r.handle.file, probeSize)
-	defer scanner.close()
-	next := protocol.NoOffset
-	err = sp.walk(&scanner, x.offsets, x.offsets.floorPosition(end),
-		func(h *batch.Header, at SegmentPosition) (bool, error) {
-			after := at + SegmentPosition(h.Size)
-			if next = h.BaseOffset; after <= end {
-				next = h.NextOffset()
-			}
-			return after < end, nil
-		})
-	return next, err
+	return sp.offsetAt(r.handle.file, end)
 }

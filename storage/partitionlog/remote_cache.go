@@ -257,6 +257,16 @@ func (c *PartCache) finished(p *cachedPart) {
 	blocked.wake()
 }
 
+// discard removes a part whose file is damaged.
+func (c *PartCache) discard(p *cachedPart) {
+	c.mu.Lock()
+	if e := c.entries[p.key]; e != nil && e.part == p {
+		c.drop(e)
+	}
+	c.mu.Unlock()
+	p.remove()
+}
+
 // complete stores the result of a remote fetch and wakes its readers, unless the fetch has already ended.
 func (c *PartCache) complete(e *cacheEntry, index *remoteIndex, part *cachedPart, err error) {
 	c.mu.Lock()

@@ -318,7 +318,7 @@ func TestChangedBytesFromTheBucketAreNeverServed(t *testing.T) {
 	}
 }
 
-func TestADamagedSegmentIsNotUploaded(t *testing.T) {
+func TestAnUploadEndsBeforeADamagedBatch(t *testing.T) {
 	fs := newMem(t)
 	l := openLog(t, fs, smallConfig(), nil, Boot)
 	appendTo(t, l, make([]int64, 30)...)
@@ -327,8 +327,11 @@ func TestADamagedSegmentIsNotUploaded(t *testing.T) {
 	_, err = file.WriteAt([]byte{0xff}, 300)
 	must(t, err)
 	to, _ := l.View().Uploadable(false)
-	if _, err := l.View().Pack(to, io.Discard); !errors.As(err, new(*CorruptError)) {
-		t.Errorf("got %v, want a CorruptError", err)
+	upload, err := l.View().Pack(to, io.Discard)
+	must(t, err)
+	defer upload.Region.Release()
+	if _, err := l.View().Read(upload.Segment.End, 1, true); !errors.As(err, new(*CorruptError)) {
+		t.Errorf("got %v after an upload of %d bytes, want the damaged batch", err, upload.Segment.Bytes)
 	}
 }
 

@@ -12,9 +12,8 @@ import (
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
-// scanBufferSize is how much a scanner reads at once at most: a chunk, the data between it and the index
-// entry before, and the end of its last batch, if batches are small.
-const scanBufferSize = verifyChunkBytes + 16<<10
+// scanBufferSize is how much a scanner reads at once at most. So much stays in the CPU's cache for the CRC.
+const scanBufferSize = 128 << 10
 
 // probeSize is how much a scanner that looks for one batch reads at once: an index interval and a header.
 const probeSize = 4096 + 512
@@ -32,6 +31,8 @@ type scanner struct {
 	n      int
 	// unreadable is the reason why the last header is only a substitute (span.substitute), or nil.
 	unreadable error
+	// headersOnly skips the CRCs, and makes damage an error that is not reported; see span.seek.
+	headersOnly bool
 }
 
 // scan returns a scanner of the segment. It must be closed.
@@ -55,6 +56,9 @@ func (r *scanner) bytes(position SegmentPosition, n int) ([]byte, error) {
 	want := max(n, int(min(int64(r.fill), r.ahead-position)))
 	r.at, r.n = position, 0
 	got, err := r.file.ReadAt(r.buffer[:want], position)
+	if got < n && want > n && err != io.EOF { // The unreadable sector may belong to a later batch.
+		got, err = r.file.ReadAt(r.buffer[:n], position)
+	}
 	if got < n {
 		if err == nil || err == io.EOF {
 			err = errShortFile
@@ -70,6 +74,9 @@ func (r *scanner) crc(position SegmentPosition, size int) (uint32, error) {
 	sum := uint32(0)
 	for done := crcStart; done < size; {
 		n := min(size-done, scanBufferSize)
+		if at := position + int64(done); at >= r.at && at < r.at+int64(r.n) {
+			n = min(n, int(r.at-at)+r.n) // The rest of the buffer is not read again.
+		}
 		chunk, err := r.bytes(position+int64(done), n)
 		if err != nil {
 			return 0, err
@@ -83,12 +90,12 @@ func (r *scanner) crc(position SegmentPosition, size int) (uint32, error) {
 // crcStart is where the bytes begin that the CRC of a batch covers.
 const crcStart = 21
 
-// damaged returns the error for data that has changed on disk, or passes on a failed read.
+// damaged returns the error for a failed read, which is a *CorruptError if the file or the disk has caused it.
 func (s *Segment) damaged(position SegmentPosition, cause error) error {
-	if !errors.Is(cause, errShortFile) {
+	if !isDamage(cause) {
 		return fmt.Errorf("read %s at %d: %w", s.Name(), position, cause)
 	}
-	return s.corrupt(position, "%v", cause)
+	return &CorruptError{File: s.Name(), Position: position, Reason: cause.Error(), cause: cause}
 }
 
 func (s *Segment) corrupt(position SegmentPosition, format string, args ...any) error {
@@ -142,35 +149,91 @@ func (sp *span) entry(r *scanner, x offsetIndex, i int) (batch.Header, SegmentPo
 // headerFunc is called with the header and the position of a batch, and returns whether to continue.
 type headerFunc func(h *batch.Header, at SegmentPosition) (more bool, err error)
 
-// walk calls fn for the headers of the batches from offset entry i on, after making sure that each was
-// written by this process or verified. It ends at the end of the segment or when fn returns false.
+// walk verifies the batches from offset entry i on, and calls fn for their headers and for the substitutes of
+// damaged ones (span.verified). It ends at the end of the segment or when fn returns false. If the batch of
+// the entry is damaged, the walk begins earlier, since only its predecessor has its base offset.
 func (sp *span) walk(r *scanner, x offsetIndex, i int, fn headerFunc) error {
 	if sp.size == 0 {
 		return nil
 	}
-	at := SegmentPosition(0)
-	if i >= 0 {
-		at = x.position(i)
-	}
-	if err := sp.trust(r.file, at); err != nil {
-		return err
-	}
-	h, at, err := sp.entry(r, x, i)
+	h, at, err := sp.firstOfWalk(r, x, i)
 	for err == nil {
-		more, fnErr := fn(&h, at)
-		if fnErr != nil || !more {
-			return fnErr
+		if more, err := fn(&h, at); err != nil || !more {
+			return err
 		}
-		at += SegmentPosition(h.Size)
-		if at == sp.size {
-			break
+		switch at += SegmentPosition(h.Size); {
+		case at < sp.size:
+			h, err = sp.verified(r, at, h.NextOffset())
+		case h.NextOffset() == sp.end:
+			return nil
+		case r.headersOnly:
+			return errShortFile
+		default:
+			return sp.endsEarly(h.NextOffset())
 		}
-		if err = sp.trust(r.file, at); err == nil {
-			h, err = sp.header(r, at, h.NextOffset())
-		}
-	}
-	if err == nil && h.NextOffset() != sp.end {
-		err = sp.corrupt(at, "the segment ends at offset %d, want %d", h.NextOffset(), sp.end)
 	}
 	return err
+}
+
+func (sp *span) firstOfWalk(r *scanner, x offsetIndex, i int) (batch.Header, SegmentPosition, error) {
+	for back := 1; i >= 0; i, back = i-back, 2*back {
+		h, at, err := sp.entry(r, x, i)
+		if err == nil {
+			err = sp.verifyCRC(r, at, &h)
+		}
+		if !isDamage(err) || r.headersOnly {
+			return h, at, err
+		}
+	}
+	h, err := sp.verified(r, 0, sp.base)
+	return h, 0, err
+}
+
+// seek returns the first batch from offset entry i on that is wanted, or the last one of the segment. It reads
+// only headers while they form a chain, so the caller verifies the batch before it serves it. A damaged batch
+// is returned as a substitute, together with its error.
+func (sp *span) seek(
+	file vfs.File, x offsetIndex, i int, wanted func(*batch.Header, SegmentPosition) bool,
+) (found batchPlace, err error) {
+	r := sp.scan(file, probeSize)
+	defer r.close()
+	look := func(h *batch.Header, at SegmentPosition) (bool, error) {
+		found = batchPlace{at, h.Size, h.BaseOffset}
+		return !wanted(h, at), nil
+	}
+	r.headersOnly = sp.damage.reaching(0) == nil
+	if err = sp.walk(&r, x, i, look); isDamage(err) && r.headersOnly {
+		r.headersOnly = false
+		err = sp.walk(&r, x, i, look)
+	}
+	if err != nil {
+		return batchPlace{}, err
+	}
+	return found, r.unreadable
+}
+
+// batchPlace says where a batch lies in its segment. The size is 0 if that is not known.
+type batchPlace struct {
+	at   SegmentPosition
+	size int
+	base protocol.Offset
+}
+
+// offsetAt returns the base offset of the batch that has the byte at a position, also if it is damaged.
+func (sp *span) offsetAt(file vfs.File, position SegmentPosition) (protocol.Offset, error) {
+	for _, r := range sp.sharedRanges() {
+		if r.to == position {
+			return r.next, nil
+		}
+	}
+	x, err := sp.indexes()
+	if err != nil {
+		return protocol.NoOffset, err
+	}
+	found, err := sp.seek(file, x.offsets, x.offsets.floorPosition(position),
+		func(h *batch.Header, at SegmentPosition) bool { return at+int64(h.Size) > position })
+	if found.size == 0 {
+		return protocol.NoOffset, err
+	}
+	return found.base, nil
 }

@@ -115,6 +115,8 @@ type Segment struct {
 	// reopened says that Open took it up as the active one. It may have cut the file, or an Open before it,
 	// and that need not be durable yet.
 	reopened bool
+	// inherited is how many bytes of the file belonged to the State that Open got.
+	inherited SegmentPosition
 	// longer says that the file continues beyond the segment, which is closed (snapshot_divergence.go).
 	longer atomic.Bool
 	// diverged stays set once longer was set. Guarded by the lock of the log.
@@ -132,7 +134,7 @@ type Segment struct {
 	info    atomic.Pointer[sealedInfo] // nil while it is the active segment
 	index   atomic.Pointer[loadedIndex]
 	loading sync.Mutex // one goroutine at a time loads the index
-	checked verifier
+	damage  fileDamage
 
 	syncing    sync.Mutex
 	syncFailed error // the first failed sync; guarded by syncing

@@ -108,7 +108,7 @@ func (l *Log) reportMissing() {
 func (s *Segment) missingError(r *sharedRange) error {
 	err := fmt.Errorf("the file in %s with the offsets %d to %d %w",
 		s.files.store.Dir(), r.base, r.next-1, errMissing)
-	s.report(&Damage{Base: r.base, Next: r.next, Err: err, from: r.from, to: r.to})
+	s.report(s.newDamage(Damage{Base: r.base, Next: r.next, Err: err, from: r.from, to: r.to}))
 	return err
 }
 
@@ -142,10 +142,10 @@ func (sp *span) recorded() sealedInfo {
 	return *sp.info.Load()
 }
 
-// addScanned adds the header that a scanner has just returned. A missing range gets no offset entry, which
-// would be wrong after its repair.
+// addScanned adds the header that a scanner has just returned. A substitute for unknown batches gets no
+// offset entry, which would be wrong after its repair.
 func (b *indexBuilder) addScanned(r *scanner, h *batch.Header, interval int) {
-	if !errors.Is(r.unreadable, errMissing) {
+	if _, indexed := errors.AsType[*sharedlog.DamagedError](r.unreadable); indexed || r.unreadable == nil {
 		b.addHeader(h, interval)
 		return
 	}

@@ -284,7 +284,7 @@ func (n *modelNode) collect() error {
 	}
 	n.reusable = nil
 	for _, u := range usages {
-		if store.Distrust(u.File); u.Live > 0 {
+		if u.Live > 0 {
 			continue
 		}
 		reusable, err := store.Drop(u.File)

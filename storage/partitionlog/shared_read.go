@@ -13,7 +13,7 @@ import (
 // with shared ranges that is a mixedFile.
 func (sp *span) acquire() (*handle, error) {
 	if len(sp.sharedRanges()) == 0 {
-		return sp.Segment.acquire()
+		return sp.acquireForRead()
 	}
 	if sp.gone.Load() {
 		return nil, sp.lostForGood()
@@ -37,14 +37,17 @@ type mixedFile struct {
 }
 
 // pin opens the files that have the bytes between two positions. It returns the position that it has reached,
-// and the reason if that is before to. If sp is not nil, it verifies the parts in the segment's file.
-func (m *mixedFile) pin(from, to SegmentPosition, sp *span) (SegmentPosition, error) {
+// and the reason if that is before to. If sp is not nil, it verifies the parts in the segment's file; base is
+// then the offset at from.
+func (m *mixedFile) pin(from, to SegmentPosition, sp *span, base protocol.Offset) (SegmentPosition, error) {
 	m.from = from
-	for at := from; at < to; at = from + m.pieces.Len() {
+	for at := from; at < to; at, base = from+m.pieces.Len(), protocol.NoOffset {
 		var err error
 		if r, end := m.segment.sharedRanges().part(at, to); r == nil {
-			err = m.pinOwn(at, end, sp)
-		} else if err = m.segment.addShared(&m.pieces, r, at, end, false); err != nil {
+			if err = m.pinOwn(at, end, sp, base); err == nil && from+m.pieces.Len() < end {
+				return from + m.pieces.Len(), nil
+			}
+		} else if err = m.segment.addShared(&m.pieces, r, at, end); err != nil {
 			if r, _ = m.segment.sharedRanges().part(from+m.pieces.Len(), to); r == nil {
 				continue // the sorter has copied these bytes meanwhile
 			}
@@ -56,16 +59,14 @@ func (m *mixedFile) pin(from, to SegmentPosition, sp *span) (SegmentPosition, er
 	return to, nil
 }
 
-func (m *mixedFile) pinOwn(from, to SegmentPosition, sp *span) (err error) {
+func (m *mixedFile) pinOwn(from, to SegmentPosition, sp *span, base protocol.Offset) (err error) {
 	if m.own == nil {
-		if m.own, err = m.segment.acquire(); err != nil {
+		if m.own, err = m.segment.acquireForRead(); err != nil {
 			return err
 		}
 	}
-	if sp != nil && from < sp.checked.limit {
-		var good SegmentPosition
-		good, err = sp.ensure(m, from, to)
-		if to = min(to, good); to <= from {
+	if sp != nil {
+		if to, err = sp.verifyRange(m, from, to, base); to <= from {
 			return err
 		}
 	}
@@ -93,7 +94,7 @@ func (m *mixedFile) ReadAt(p []byte, position SegmentPosition) (done int, err er
 	}
 	for done < len(p) && (err == nil || err == sharedlog.ErrManyPieces) {
 		part := mixedFile{segment: m.segment, pieces: m.segment.files.store.NewPieces()}
-		_, err = part.pin(position+int64(done), end, nil)
+		_, err = part.pin(position+int64(done), end, nil, protocol.NoOffset)
 		n, readErr := part.pieces.ReadAt(p[done:][:part.pieces.Len()], 0)
 		_ = part.Close()
 		if done += n; readErr != nil {
@@ -115,13 +116,13 @@ func (m *mixedFile) Close() error {
 	return nil
 }
 
-// locateShared returns the position and the size of the batch in a range that holds an offset.
-func (s *Segment) locateShared(r *sharedRange, offset protocol.Offset) (SegmentPosition, int, error) {
+// locateShared returns the batch in a range that holds an offset.
+func (s *Segment) locateShared(r *sharedRange, offset protocol.Offset) (batchPlace, error) {
 	if r.missing() {
-		return 0, 0, s.missingError(r)
+		return batchPlace{r.from, int(r.to - r.from), r.base}, s.missingError(r)
 	}
 	b, err := s.files.store.Find(r.group, offset)
-	return r.position(b.At), b.Size, s.sharedError(err)
+	return batchPlace{r.position(b.At), b.Size, b.Base}, s.sharedError(err)
 }
 
 // sharedBatchAt returns the batch that has the byte at a position, or false if that is not in the shared log.

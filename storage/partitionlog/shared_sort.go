@@ -171,7 +171,7 @@ func (s *Sort) copy(c *sortedCopy, buffer []byte) error {
 	}
 	pieces := store.NewPieces()
 	defer pieces.Close()
-	err = c.segment.addShared(&pieces, &whole, whole.position(first.At), whole.position(end), true)
+	err = c.segment.addShared(&pieces, &whole, whole.position(first.At), whole.position(end))
 	c.base, c.from = first.Base, whole.position(first.At)
 	c.to = c.from + pieces.Len()
 	for _, b := range batches {

@@ -123,7 +123,7 @@ func (c *StrayCopy) copyRange() error {
 		if b.Next > c.state.start && b.Epoch != c.state.epochs.at(b.Next-1) {
 			return fmt.Errorf("the file with the committed batch at offset %d is missing", b.Base)
 		}
-		err := pieces.Add(r.group, b.At, b.At+int64(b.Size), true)
+		err := pieces.Add(r.group, b.At, b.At+int64(b.Size))
 		if err == nil {
 			r.base = b.Next
 		}

@@ -5,32 +5,13 @@ import (
 	"fmt"
 	"hash/crc32"
 	"sync"
-	"sync/atomic"
 
 	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
 // block has the index entries of one run.
-type block struct {
-	entries  []entry
-	verified atomic.Pointer[verifiedBits] // nil before the first verification
-}
-
-// verifiedBits has a bit for each batch of a run.
-type verifiedBits [maxRunBatches / 64]atomic.Uint64
-
-func (b *block) isVerified(i int) bool {
-	bits := b.verified.Load()
-	return bits != nil && bits[i/64].Load()&(1<<(i%64)) != 0
-}
-
-func (b *block) setVerified(i int) {
-	if b.verified.Load() == nil {
-		b.verified.CompareAndSwap(nil, new(verifiedBits))
-	}
-	b.verified.Load()[i/64].Or(1 << (i % 64))
-}
+type block struct{ entries []entry }
 
 const (
 	// blockCacheBytes bounds the memory for the entries of indexed runs.

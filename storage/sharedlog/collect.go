@@ -194,10 +194,6 @@ func (s *Store) HasRemovedGroup(sequence uint32) bool {
 	})
 }
 
-// Distrust has the batches of a kept file verified before they are served, because its pages may have left
-// the page cache by now.
-func (s *Store) Distrust(sequence uint32) { s.file(sequence).trusted.Store(false) }
-
 func (s *Store) file(sequence uint32) *file {
 	s.mu.RLock()
 	defer s.mu.RUnlock()

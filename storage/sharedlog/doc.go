@@ -28,9 +28,8 @@
 //
 // # Checks
 //
-// A batch is compared with its checksum and its index entry before it is first served, unless this process
-// wrote or replayed its file recently (Store.Distrust). A batch that fails is a *DamagedError. Its neighbours
-// stay readable, because the index has the place of each batch.
+// A batch is compared with its checksum and its index entry each time that it is read. A batch that fails is
+// a *DamagedError. Its neighbours stay readable, because the index has the place of each batch.
 //
 // The package has no goroutine, clock or logger; storage/sorter drives it. It is not part of the supported
 // API.

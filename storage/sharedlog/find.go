@@ -22,7 +22,7 @@ func (s *Store) Find(group wal.GroupID, offset protocol.Offset) (Batch, error) {
 	if offset < r.base {
 		return Batch{}, ErrGone
 	}
-	return r.batch(r.block, entries, r.holding(entries, offset)), nil
+	return r.batch(entries, r.holding(entries, offset)), nil
 }
 
 // Each calls fn for the batches of a group that have bytes between two addresses, until fn returns an error.
@@ -39,7 +39,7 @@ func (s *Store) Each(group wal.GroupID, from, to Address, fn func(Batch) error) 
 			return ErrGone
 		}
 		for ; i < len(entries) && from < to; i++ {
-			if err := fn(r.batch(r.block, entries, i)); err != nil {
+			if err := fn(r.batch(entries, i)); err != nil {
 				return err
 			}
 			from = r.at + Address(entries[i].end)

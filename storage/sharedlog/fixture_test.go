@@ -125,7 +125,7 @@ func (f *fixture) pieces(group wal.GroupID, from, size int) (*Pieces, error) {
 	p := f.NewPieces()
 	first, err := f.Find(group, protocol.Offset(from))
 	if err == nil {
-		err = p.Add(group, first.At, first.At+int64(size), false)
+		err = p.Add(group, first.At, first.At+int64(size))
 	}
 	return &p, err
 }

@@ -32,7 +32,7 @@ func TestReadsBeyondTheBudgetOfDescriptorsOpenOneFileEach(t *testing.T) {
 		}
 		pieces := s.NewPieces()
 		defer pieces.Close()
-		err = pieces.Add(1, first.At, first.At+int64(maxFiles*len(one)), false)
+		err = pieces.Add(1, first.At, first.At+int64(maxFiles*len(one)))
 		if pieces.Len() == 0 || errors.Is(err, ErrManyPieces) != (i > 0) {
 			t.Fatalf("read %d has %d bytes and the error %v", i, pieces.Len(), err)
 		}

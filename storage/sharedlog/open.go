@@ -43,7 +43,6 @@ func (s *Store) Replayed(kept []uint32) error {
 func (s *Store) load(sequence uint32, claims claimTable) (err error) {
 	batches, replayed := s.replayed[sequence]
 	f := &file{sequence: sequence, kept: !replayed}
-	f.trusted.Store(replayed)
 	s.files[sequence] = f
 	if f.kept {
 		var runs []groupRun

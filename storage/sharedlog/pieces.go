@@ -59,28 +59,26 @@ func (p *Pieces) AddFile(file vfs.File, position, size int64) {
 	p.list = append(p.list, piece{file: file, position: position, offset: p.Len(), size: size})
 }
 
-// Add appends the bytes of a group between two addresses. With recheck it verifies all batches, and otherwise
-// those that are not trusted. After an error it has appended the batches before the one that failed.
-func (p *Pieces) Add(group wal.GroupID, from, to Address, recheck bool) error {
-	var unverified []check
-	first := len(p.list)
+// Add verifies and appends the bytes of a group between two addresses. After an error it has appended the
+// batches before the one that failed.
+func (p *Pieces) Add(group wal.GroupID, from, to Address) error {
+	var few [8]Batch
+	batches, first := few[:0], len(p.list)
 	err := p.store.Each(group, from, to, func(b Batch) error {
 		h, err := p.open(b.file)
-		if vfs.IsNotExist(err) {
-			return &DamagedError{File: p.store.logPath(b.file), Group: group, Batch: b, Err: err}
-		}
-		if err != nil {
+		if err == ErrManyPieces || err == ErrGone || vfs.IsNoDescriptor(err) {
 			return err
 		}
-		if recheck || !b.file.trusted.Load() && !b.block.isVerified(b.number) {
-			unverified = append(unverified, check{b, len(p.list)})
+		if err != nil {
+			return &DamagedError{File: p.store.logPath(b.file), Group: group, Batch: b, Err: err}
 		}
 		skip, end := max(0, from-b.At), min(int64(b.Size), to-b.At)
+		batches = append(batches, b)
 		p.list = append(p.list, piece{h.file, h, b.position + skip, p.Len(), end - skip})
 		return nil
 	})
 	prefetch(p.list[first:])
-	if failed := p.verify(group, unverified); failed != nil {
+	if failed := p.verify(group, batches); failed != nil {
 		return failed
 	}
 	return err

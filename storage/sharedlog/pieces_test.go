@@ -40,11 +40,11 @@ func TestPiecesGiveAnyRangeOfAGroup(t *testing.T) {
 	all := slices.Concat(f.batches[1]...)
 	first, err := f.Find(1, 0)
 	f.must(err)
-	for i := range 100 {
+	for range 100 {
 		from := f.rng.Int64N(int64(len(all)))
 		to := from + 1 + f.rng.Int64N(int64(len(all))-from)
 		p := f.NewPieces()
-		f.must(p.Add(1, first.At+from, first.At+to, i%2 == 0))
+		f.must(p.Add(1, first.At+from, first.At+to))
 		f.must(comparePieces(&p, all[from:to]))
 		if !bytes.Equal(f.sendAll(&p), all[from:to]) {
 			t.Fatalf("the bytes from %d to %d are sent wrong", from, to)
@@ -56,16 +56,14 @@ func TestPiecesGiveAnyRangeOfAGroup(t *testing.T) {
 	}
 }
 
-func TestNearBatchesTakeOneReadAndAreVerifiedOnce(t *testing.T) {
+func TestNearBatchesTakeOneReadAndAnotherForEachVerification(t *testing.T) {
 	f := newFixture(t)
 	for range 50 {
 		f.write(1, 100)
 	}
 	f.keepAll()
-	trusted := f.reads(firstLog, f.wantAll)
-	f.Distrust(1)
-	got := []int{trusted, f.reads(firstLog, f.wantAll), f.reads(firstLog, f.wantAll)}
-	if want := []int{1, 2, 1}; !slices.Equal(got, want) {
+	got := []int{f.reads(firstLog, f.wantAll), f.reads(firstLog, f.wantAll)}
+	if want := []int{2, 2}; !slices.Equal(got, want) {
 		t.Errorf("got %v reads, want %v", got, want)
 	}
 }

@@ -56,8 +56,7 @@ type file struct {
 	// suspect marks a file without an index while claimed batches are missing. They may be in a damaged part
 	// of it, so it is not deleted.
 	suspect bool
-	size    int64       // 0 until Collect has asked for it
-	trusted atomic.Bool // its batches are served without verification
+	size    int64 // 0 until Collect has asked for it
 	// sent says that a socket may still refer to its pages after sendfile, so it must not be overwritten.
 	sent    atomic.Bool
 	gone    atomic.Bool
@@ -106,7 +105,6 @@ func (s *Store) Add(sequence uint32, position int64, group wal.GroupID, data []b
 	f := s.files[sequence]
 	if f == nil {
 		f = &file{sequence: sequence}
-		f.trusted.Store(true)
 		s.files[sequence] = f
 	}
 	s.addBatch(f, &b)

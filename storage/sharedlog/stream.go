@@ -53,12 +53,10 @@ type Batch struct {
 
 	file     *file
 	position int64
-	block    *block
-	number   int // in block
 }
 
 // batch describes batch i of a run.
-func (r *run) batch(b *block, entries []entry, i int) Batch {
+func (r *run) batch(entries []entry, i int) Batch {
 	var before entry
 	if i > 0 {
 		before = entries[i-1]
@@ -68,7 +66,7 @@ func (r *run) batch(b *block, entries []entry, i int) Batch {
 		At: r.at + Address(before.end), Size: int(e.end - before.end),
 		Base: r.base + protocol.Offset(before.next), Next: r.base + protocol.Offset(e.next),
 		Epoch: r.epoch, MaxTimestamp: e.maxTimestamp,
-		file: r.file, position: int64(e.position), block: b, number: i,
+		file: r.file, position: int64(e.position),
 	}
 }
 

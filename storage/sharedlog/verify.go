@@ -27,34 +27,21 @@ func (e *DamagedError) Error() string {
 // Unwrap returns the cause.
 func (e *DamagedError) Unwrap() error { return e.Err }
 
-// check is a batch that has to be verified, with the number of its piece.
-type check struct {
-	Batch
-	piece int
-}
-
-// verify checks batches in order. It cuts the sequence before the first damaged one.
-func (p *Pieces) verify(group wal.GroupID, checks []check) error {
-	if len(checks) == 0 {
-		return nil
-	}
+// verify checks the batches of the last pieces. It cuts the sequence before the first damaged one.
+func (p *Pieces) verify(group wal.GroupID, batches []Batch) error {
 	w := window{buffer: spanBuffers.Get().(*[spanBytes]byte)}
 	defer spanBuffers.Put(w.buffer)
-	for i := range checks {
-		c := &checks[i]
-		one := &p.list[c.piece]
-		if w.of != c.file || c.position < w.from || c.position >= w.to {
-			_, bytes := span(p.list[c.piece:], spanBytes)
-			w = window{buffer: w.buffer, of: c.file, file: one.file, ahead: one.position + bytes}
+	for i := range batches {
+		b, rest := &batches[i], p.list[len(p.list)-len(batches)+i:]
+		if w.of != b.file || b.position < w.from || b.position >= w.to {
+			_, bytes := span(rest, spanBytes)
+			w = window{buffer: w.buffer, of: b.file, file: rest[0].file, ahead: rest[0].position + bytes}
 		}
-		if err := w.verify(&c.Batch); err != nil {
-			p.list = p.list[:c.piece]
-			p.store.markDamaged(c.file)
-			c.file.trusted.Store(false)
-			c.block.verified.Store(new(verifiedBits))
-			return &DamagedError{File: p.store.logPath(c.file), Group: group, Batch: c.Batch, Err: err}
+		if err := w.verify(b); err != nil {
+			p.list = p.list[:len(p.list)-len(rest)]
+			p.store.markDamaged(b.file)
+			return &DamagedError{File: p.store.logPath(b.file), Group: group, Batch: *b, Err: err}
 		}
-		c.block.setVerified(c.number)
 	}
 	return nil
 }

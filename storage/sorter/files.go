@@ -8,10 +8,6 @@ import (
 	"github.com/chronik-go/chronik/storage/walactor"
 )
 
-// trustTime is how long the batches of a kept file are served without verification. They were verified when
-// they arrived, and recent files are read from the page cache.
-const trustTime = 5 * time.Minute
-
 const (
 	// maxReused is how many files go back to the WAL at once. The sorter deletes the others, since appends
 	// would wait if the WAL did.
@@ -79,8 +75,7 @@ func (s *sorter) free(file uint32, wanted bool) (reusable bool, err error) {
 	return reusable, err
 }
 
-// ageFiles ends the trust in older files. Once in Config.After, it also finds the files that hold batches of
-// deleted topics.
+// ageFiles finds the files that hold batches of deleted topics, once in Config.After.
 func (s *sorter) ageFiles(now time.Time) {
 	sweep := now.Sub(s.swept) >= min(s.config.After, maxSweepInterval)
 	if sweep {
@@ -88,9 +83,6 @@ func (s *sorter) ageFiles(now time.Time) {
 	}
 	removals := s.store.Removals() + 1
 	for _, f := range s.files {
-		if now.Sub(f.seen) >= trustTime {
-			s.store.Distrust(f.File)
-		}
 		if sweep && f.removals != removals {
 			f.removals, f.deleted = removals, s.store.HasRemovedGroup(f.File)
 		}

@@ -1,0 +1,168 @@
+package partitionlog
+
+import (
+	"bytes"
+	"errors"
+	"slices"
+	"sort"
+	"sync"
+
+	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/vfs"
+)
+
+// fileDamage has the known damage of a segment's file, ascending. It saves readers the search for the next
+// intact batch, and does not keep them from trying the bytes again.
+type fileDamage struct {
+	mu   sync.Mutex
+	list []*Damage
+}
+
+func (f *fileDamage) search(position SegmentPosition) int {
+	return sort.Search(len(f.list), func(i int) bool { return max(f.list[i].to-1, f.list[i].from) >= position })
+}
+
+// reaching returns the first damage that has a position or lies after it, or nil.
+func (f *fileDamage) reaching(position SegmentPosition) *Damage {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if i := f.search(position); i < len(f.list) {
+		return f.list[i]
+	}
+	return nil
+}
+
+// add returns d, or the damage that another reader has added for its first byte.
+func (f *fileDamage) add(d *Damage) *Damage {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	i := f.search(d.from)
+	if i < len(f.list) && f.list[i].from <= d.from {
+		return f.list[i]
+	}
+	f.list = slices.DeleteFunc(slices.Insert(f.list, i, d), func(other *Damage) bool {
+		return d.from < other.from && other.from < d.to
+	})
+	return d
+}
+
+// forget is called when the bytes of d are intact again.
+func (f *fileDamage) forget(d *Damage) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.list = slices.DeleteFunc(f.list, func(other *Damage) bool { return other == d })
+}
+
+// skipDamage handles the failure of the batch at a position, which should have the base offset want. It
+// reports the damage, and returns a substitute header as span.verified does. Other causes are returned.
+func (sp *span) skipDamage(
+	r *scanner, at SegmentPosition, want protocol.Offset, cause error,
+) (batch.Header, error) {
+	shared, _ := sp.sharedRanges().part(at, sp.size)
+	if _, corrupt := errors.AsType[*CorruptError](cause); !corrupt || shared != nil {
+		return batch.Header{}, cause
+	}
+	d := sp.damage.reaching(at)
+	if d == nil || d.from > at {
+		d = sp.newDamage(Damage{Base: want, Next: sp.end, Err: cause, from: at, to: sp.size, inFile: true})
+		for _, later := range slices.Backward(sp.sharedRanges()) {
+			if later.from > at {
+				d.to, d.Next = min(later.from, sp.size), min(later.base, sp.end)
+			}
+		}
+		sp.narrow(r.file, d)
+		d = sp.damage.add(d)
+	}
+	sp.report(d)
+	r.unreadable = d.Err
+	return batch.Header{
+		BaseOffset: want, LastOffset: min(d.Next, sp.end) - 1, Size: int(min(d.to, sp.size) - at),
+		MaxTimestamp: sp.recorded().maxTimestamp,
+	}, nil
+}
+
+// endsEarly reports a segment whose batches end at another offset than the next segment begins, as they do
+// if a file was cut or removed and the manifest is lost too.
+func (sp *span) endsEarly(end protocol.Offset) error {
+	err := sp.corrupt(sp.size, "the segment ends at offset %d, want %d", end, sp.end)
+	d := sp.newDamage(Damage{Base: end, Next: sp.end, Err: err, from: sp.size, to: sp.size, inFile: true})
+	sp.report(sp.damage.add(d))
+	return err
+}
+
+const (
+	// magicPosition is where a batch has its format version.
+	magicPosition = 16
+	// sectorBytes is the smallest unit that a disk fails to read.
+	sectorBytes = 512
+)
+
+// narrow ends d at the first intact batch after its beginning, if there is one. It needs no index. Its steps
+// over unreadable sectors grow, since a disk may take seconds for each.
+func (sp *span) narrow(file vfs.File, d *Damage) {
+	search, probe := sp.scan(file, scanBufferSize), sp.scan(file, probeSize)
+	defer search.close()
+	defer probe.close()
+	search.ahead = d.to
+	own, _ := sp.header(&probe, d.from, d.Base) // Its size and its offsets may be intact.
+	for at, failures := d.from+batch.HeaderSize, int64(0); at+batch.HeaderSize <= d.to; {
+		magic := at + magicPosition
+		size := min(sectorBytes-magic%sectorBytes, d.to-magic)
+		data, err := search.bytes(magic, int(size))
+		if errors.Is(err, errShortFile) || vfs.IsNotExist(err) {
+			return
+		}
+		i := bytes.IndexByte(data, batch.Magic)
+		if err != nil {
+			failures++
+			size += sectorBytes<<min(failures/32, 20) - sectorBytes
+		}
+		if i < 0 {
+			at += size
+			continue
+		}
+		at += int64(i)
+		h, err := sp.header(&probe, at, protocol.NoOffset)
+		if err == nil && h.BaseOffset > d.Base && at+int64(h.Size) <= d.to &&
+			(at == d.from+int64(own.Size) && h.BaseOffset == own.NextOffset() || sp.isFollowed(&probe, at, &h, d)) &&
+			sp.verifyCRC(&probe, at, &h) == nil {
+			d.to, d.Next = at, h.BaseOffset
+			return
+		}
+		at++
+	}
+}
+
+// isFollowed reports whether the next batch, or the end of d, confirms the base offset of a batch. Its CRC
+// does not cover that, and a batch inside the value of a record has a valid CRC too.
+func (sp *span) isFollowed(r *scanner, at SegmentPosition, h *batch.Header, d *Damage) bool {
+	if at += int64(h.Size); at == d.to {
+		return h.NextOffset() == d.Next
+	}
+	_, err := sp.header(r, at, h.NextOffset())
+	return err == nil
+}
+
+// unopenedFile stands for a segment file that is missing or cannot be opened, so that its batches fail like
+// any others. It implements only ReadAt and Close.
+type unopenedFile struct {
+	vfs.File
+	err error
+}
+
+// ReadAt implements vfs.File.
+func (f unopenedFile) ReadAt([]byte, int64) (int, error) { return 0, f.err }
+
+// Close implements vfs.File.
+func (unopenedFile) Close() error { return nil }
+
+// acquireForRead is acquire for callers that verify what they read.
+func (s *Segment) acquireForRead() (*handle, error) {
+	h, err := s.acquire()
+	if isDamage(err) {
+		h, err = &handle{file: unopenedFile{err: err}}, nil
+		h.refs.Store(1)
+	}
+	return h, err
+}
