@@ -13,7 +13,7 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-// Damage is a part of a segment that cannot be served. It is immutable.
+// Damage is a part of a segment that cannot be served. Its exported fields never change.
 type Damage struct {
 	Origin
 	Group wal.GroupID
@@ -24,6 +24,8 @@ type Damage struct {
 	segment  *Segment
 	from, to SegmentPosition
 	inFile   bool // the bytes are in the segment file, and not in the shared log
+
+	unpatchable bool // guarded by Shared.mu
 }
 
 type damageKey struct {

@@ -1,0 +1,38 @@
+package partitionlog
+
+import "github.com/chronik-go/chronik/storage/wal"
+
+// Condition says what the known damage of a log asks for.
+type Condition int
+
+const (
+	// Intact is the condition of a log without known damage.
+	Intact Condition = iota
+	// Damaged says that some batches cannot be served until a Repair.
+	Damaged
+	// Unpatchable says that no Repair can help, so that the replica has to be copied again.
+	Unpatchable
+)
+
+// MarkUnpatchable says that no copy of the batches fits in the place of d.
+func (s *Shared) MarkUnpatchable(d *Damage) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	d.unpatchable = true
+}
+
+// DamagedGroups returns the conditions of the open logs that are not Intact.
+func (s *Shared) DamagedGroups() map[wal.GroupID]Condition {
+	damage, groups := s.Damage(), map[wal.GroupID]Condition{}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, d := range damage {
+		if groups[d.Group] = max(groups[d.Group], Damaged); d.unpatchable {
+			groups[d.Group] = Unpatchable
+		}
+	}
+	return groups
+}
+
+// Condition returns the condition of the log of a group.
+func (s *Shared) Condition(group wal.GroupID) Condition { return s.DamagedGroups()[group] }
