@@ -105,6 +105,12 @@ func (v *View) ReadCommitted(from protocol.Offset, maxBytes int, atLeastOne bool
 	return v.readBelow(v.stable, from, maxBytes, atLeastOne)
 }
 
+// ReadBelow is Read of at least one batch, for a reader that needs no batch from the offset to on. Those are
+// then not read and verified.
+func (v *View) ReadBelow(to, from protocol.Offset, maxBytes int) (Region, error) {
+	return v.readBelow(min(to, v.end), from, maxBytes, true)
+}
+
 func (v *View) readBelow(to, from protocol.Offset, maxBytes int, atLeastOne bool) (Region, error) {
 	if v.cold(from) {
 		return v.readCold(to, from, maxBytes, atLeastOne)

@@ -39,3 +39,31 @@ func (v *View) next(r Region) (protocol.Offset, error) {
 	}
 	return sp.offsetAt(r.handle.file, end)
 }
+
+// BatchEnd returns the offset after the batch that holds an offset. It does not verify a local batch.
+//
+// Errors: those of Read and Next.
+func (v *View) BatchEnd(offset protocol.Offset) (protocol.Offset, error) {
+	if v.cold(offset) {
+		region, err := v.Read(offset, 0, true)
+		if region.Length == 0 {
+			return v.end, err
+		}
+		defer region.Release()
+		return v.Next(region)
+	}
+	if offset < v.start || offset >= v.end {
+		return protocol.NoOffset, ErrOffsetOutOfRange
+	}
+	sp := v.span(v.find(offset))
+	h, err := sp.acquire()
+	if err != nil {
+		return protocol.NoOffset, err
+	}
+	defer h.release()
+	found, err := sp.locate(h.file, offset)
+	if err != nil {
+		return protocol.NoOffset, err
+	}
+	return v.next(Region{Segment: sp.Segment, Position: found.at, Length: int64(found.size), handle: h})
+}

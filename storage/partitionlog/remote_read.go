@@ -101,7 +101,7 @@ func (v *View) readCold(to, from protocol.Offset, maxBytes int, atLeastOne bool)
 		return Region{}, err
 	}
 	view := &e.part.view
-	region, err := view.read(max(from, view.start), view.end, maxBytes, atLeastOne)
+	region, err := view.read(max(from, view.start), max(to, from, view.start), maxBytes, atLeastOne)
 	if region.Position+region.Length == view.sealed {
 		r.cache.finished(e.part)
 	}

@@ -40,29 +40,52 @@ func (a *Actor) acquire(c *kit.Context, m *Acquire) Acquired {
 	if bytes := a.available(); bytes == 0 || bytes < m.MinBytes {
 		return Acquired{Bytes: bytes}
 	}
-	settings, view := a.settings(), a.replica.View()
-	from, read := a.window.Next(), view.Read
-	if settings.Committed {
-		read = view.ReadCommitted
-	}
-	region, err := read(from, m.MaxBytes, true)
-	if err != nil || region.Length == 0 {
+	settings := a.settings()
+	chunk, err := a.readChunk(m, settings.Committed)
+	if err != nil || chunk.region.Length == 0 {
 		return a.emptyReply(c, err)
 	}
-	chunk := chunk{view: view, region: region, from: from}
-	if err = chunk.scan(settings.Committed, a.replica.Config().Compact || region.Remote()); err == nil {
-		ranges := a.window.Acquire(window.AcquireRequest{
-			To: chunk.next, Skipped: chunk.skipped, Holder: m.Session, Until: a.deadlineAfter(c, settings.Lock),
-			MaxRecords: m.MaxRecords, Exact: m.Exact, BatchSize: m.BatchSize, EndOf: chunk.endOf,
-		}, settings.Limits)
-		if len(ranges) > 0 {
-			a.options.Metrics.delivered(ranges)
-			chunk.trim(ranges[len(ranges)-1].Last, m.MaxBytes)
-			return Acquired{Records: &Records{region: chunk.region}, Ranges: ranges, Lock: settings.Lock}
-		}
+	ranges := a.window.Acquire(window.AcquireRequest{
+		To: chunk.next, Skipped: chunk.skipped, Holder: m.Session, Until: a.deadlineAfter(c, settings.Lock),
+		MaxRecords: m.MaxRecords, Exact: m.Exact, BatchSize: m.BatchSize, EndOf: chunk.endOf,
+	}, settings.Limits)
+	if len(ranges) == 0 {
+		chunk.region.Release()
+		return Acquired{}
 	}
-	region.Release()
-	return a.emptyReply(c, err)
+	a.options.Metrics.delivered(ranges)
+	chunk.trim(ranges[len(ranges)-1].Last, m.MaxBytes)
+	return Acquired{Records: &Records{region: chunk.region}, Ranges: ranges, Lock: settings.Lock}
+}
+
+// readChunk reads no further than a request can acquire. Clients allow many megabytes for a few hundred
+// records, and all bytes of a read are verified.
+func (a *Actor) readChunk(m *Acquire, committed bool) (p chunk, err error) {
+	view, wanted := a.replica.View(), protocol.Offset(max(1, min(m.MaxRecords, a.settings().Limits.Records)))
+	end := view.End()
+	if committed {
+		end = view.LastStable()
+	}
+	for allowance := protocol.Offset(0); ; {
+		p = chunk{view: view, from: a.window.Next(), next: end}
+		to := min(p.endOf(a.window.End()+wanted+allowance-1), end)
+		if p.region, err = view.ReadBelow(to, p.from, m.MaxBytes); p.region.Length == 0 {
+			return p, err
+		}
+		if err = p.scan(committed, a.replica.Config().Compact || p.region.Remote()); err != nil {
+			p.region.Release()
+			return p, err
+		}
+		var skipped protocol.Offset
+		for _, span := range p.skipped {
+			skipped += span.Last - span.First + 1
+		}
+		if skipped <= allowance || p.next < to || to == end {
+			return p, nil
+		}
+		p.region.Release()
+		allowance = 2 * skipped
+	}
 }
 
 // emptyReply returns the reply when no records were acquired; err is the read error, if any. A damaged log
@@ -173,12 +196,7 @@ func (p *chunk) skip(s window.Span) {
 
 // endOf returns the offset after the batch that holds an offset.
 func (p *chunk) endOf(offset protocol.Offset) protocol.Offset {
-	one, err := p.view.Read(offset, 0, true)
-	if err != nil || one.Length == 0 {
-		return p.next
-	}
-	defer one.Release()
-	next, err := p.view.Next(one)
+	next, err := p.view.BatchEnd(offset)
 	if err != nil {
 		return p.next
 	}
