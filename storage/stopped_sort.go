@@ -52,6 +52,11 @@ func (s *Stopped) SortAll(ctx context.Context, checkpoint func([]wal.GroupID) er
 		}
 		err = run.pass(ctx, offsets)
 	}
+	for _, d := range s.Shared.Damage() { // Open has reported the batches of missing and cut files.
+		if run.Damaged[d.Group] == nil {
+			run.Damaged[d.Group] = d.Err
+		}
+	}
 	return run.Sorted, err
 }
 

@@ -73,7 +73,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has damaged records that it could not fetch again"
           description: "Consumers stop at these offsets. `chronik-server cluster status` names them. Check its disk."
-          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/nodes-and-disks.md#damaged-blocks
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/integrity.md#repair-of-batches
 
       - alert: ChronikUploadsFail
         expr: chronik_remote_up == 0

@@ -232,20 +232,17 @@ func (f *files) forgetSwap() error {
 
 // readProgress reads the file. If it is missing or damaged, nothing counts as compacted. If it had recorded a
 // half-finished swap, the segments would not fit together and be refused. A damaged file does not say
-// what was purged: it might be everything. One that cannot be read now is not damaged.
+// what was purged: it might be everything.
 func (o *opening) readProgress() (progress, error) {
 	if !o.named[nameProgress] {
 		return progress{}, nil
 	}
 	data, err := vfs.ReadFile(o.log.files.fs, o.log.files.path(nameProgress), maxProgressBytes)
-	if errors.Is(err, vfs.ErrTooLarge) {
-		return progress{purged: o.state.end}, nil
-	}
-	if err != nil {
+	if err != nil && !isLost(err) {
 		return progress{}, err
 	}
 	p, err := parseProgress(data)
-	if err != nil {
+	if o.progressLost = err != nil; o.progressLost {
 		return progress{purged: o.state.end}, nil
 	}
 	return p, nil

@@ -137,8 +137,6 @@ func (f *fixture) flip(t *testing.T, name string, at int64) {
 			t.Errorf("%s: got %v, want a refusal", what, err)
 		}
 		return
-	case name == nameMetadata && err != nil:
-		return // it may now be the name of another topic
 	case err != nil:
 		t.Errorf("%s: %v", what, err)
 		return
@@ -224,7 +222,14 @@ func TestLostFilesAreNoticed(t *testing.T) {
 			fs := f.fs.DurableClone()
 			must(t, spoil(fs))
 			var damaged *CorruptError
-			if _, err := Open(fs, testDir, smallConfig(), f.state, Boot); !errors.As(err, &damaged) {
+			l, err := Open(fs, testDir, smallConfig(), f.state, Boot)
+			if suffix == suffixLog { // It costs only its batches.
+				must(t, err)
+				refused, wrong := f.check(l.View())
+				must(t, wrong)
+				err = refused
+			}
+			if !errors.As(err, &damaged) {
 				t.Errorf("%s: got %v, want a CorruptError", name, err)
 			}
 		}

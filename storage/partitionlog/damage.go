@@ -33,9 +33,6 @@ type damageKey struct {
 	from    SegmentPosition
 }
 
-// maxDamage bounds the list of a node. Further damage enters it when it is found again and there is room.
-const maxDamage = 1 << 14
-
 // OnDamage sets a function that is called when Damage has a new element. It must not block.
 func (s *Shared) OnDamage(wake func()) {
 	s.mu.Lock()
@@ -63,10 +60,15 @@ func (d *Damage) affects(l *Log) bool {
 	if i := v.find(d.Base); i < 0 || v.segments[i] != d.segment || d.Next <= v.start {
 		return false
 	}
+	return d.isCurrent()
+}
+
+// isCurrent reports whether d is neither repaired nor part of a larger damage.
+func (d *Damage) isCurrent() bool {
 	if d.inFile {
 		return d.segment.damage.reaching(d.from) == d
 	}
-	return d.segment.sharedRanges().holding(d.Base) != nil
+	return d.segment.sharedDamage.reaching(d.from) == d && d.segment.sharedRanges().holding(d.Base) != nil
 }
 
 // newDamage returns d with the names of the segment and of its log.
@@ -85,10 +87,13 @@ func (s *Segment) report(d *Damage) {
 	if shared == nil {
 		return
 	}
+	if !d.inFile {
+		d = s.joinSharedDamage(d)
+	}
 	key := damageKey{s, d.from}
 	shared.mu.Lock()
 	known, wake := shared.damage[key], shared.onDamage
-	fresh := known == nil && len(shared.damage) < maxDamage || known != nil && known != d && d.inFile
+	fresh := known != d && d.isCurrent() // A slower reader must not replace a newer entry.
 	if fresh {
 		shared.damage[key] = d
 	}
@@ -106,6 +111,7 @@ func (s *Segment) addShared(p *sharedlog.Pieces, r *sharedRange, from, to Segmen
 	err := p.Add(r.group, r.address(from), r.address(to))
 	if damaged, is := errors.AsType[*sharedlog.DamagedError](err); is {
 		b := &damaged.Batch
+		r.clip(b)
 		at := r.position(b.At)
 		s.report(s.newDamage(Damage{Base: b.Base, Next: b.Next, Err: err, from: at, to: at + int64(b.Size)}))
 	}

@@ -3,161 +3,193 @@ package partitionlog
 import (
 	"errors"
 	"fmt"
-	"hash/crc32"
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
-// maxOverwriteBytes bounds the repair of a segment file, which is held in memory until all of it is checked.
-const maxOverwriteBytes = 64 << 20
+var (
+	// ErrUnpatchable is wrapped by a Repair if an intact copy does not fit, or the file does not take it.
+	ErrUnpatchable = errors.New("the batches cannot be replaced in place")
+	// ErrNeedsCheckpoint postpones a Repair until a checkpoint has made the positions of the batches final.
+	ErrNeedsCheckpoint = errors.New("the batches wait for a checkpoint")
 
-var errOtherBatches = errors.New("the copy has other offsets or sizes, as it does after compaction")
+	errOtherBatches = fmt.Errorf("%w: the copy has other offsets or sizes", ErrUnpatchable)
+	errOtherRecords = fmt.Errorf("%w: the copy may have other records, as after compaction", ErrUnpatchable)
+)
 
-// Repair replaces damaged bytes with the batches of another replica, at their position in the segment file.
-// The batches must have valid checksums and the leader epochs of this log, and fill exactly the same offsets
-// and bytes. Readers see none of them before that is certain and they are durable.
+// Repair replaces damaged bytes with copies of their batches, at their position in the segment file. The
+// copies may come from several sources. They must have valid checksums and the leader epochs of this log, and
+// fill exactly the same offsets and bytes. Batches below the log start need no copy.
 //
-// The repair of a shared range has the steps of a Sort, so the log needs a checkpoint afterwards.
+//	step                                   after a power failure
+//	1. Take collects all batches           nothing has changed
+//	2. Write puts them over the damage     each batch is repaired or still damaged
+//	3. a checkpoint, as after a Sort       the batches of a shared range are read from the segment file
 type Repair struct {
 	damage   *Damage
-	log      *Log // nil if it is closed
-	next     protocol.Offset
-	at       SegmentPosition
-	held     []byte // the batches so far, for a damaged segment file
-	diverged bool   // Segment.diverged at the last write
+	log      *Log
+	extent   sharedRange     // offsets and positions of the damage, also in a segment file
+	start    protocol.Offset // the first offset of the extent that is not deleted
+	sortable protocol.Offset
+	diverged bool // Segment.diverged at the beginning
+	// compaction is that of this log, or nil if it neither is nor was compacted here.
+	compaction *CompactionState
+
+	spool      spool
+	base, next protocol.Offset // of the batches in the spool; base is above extent.base after deleted ones
+	lastSize   int
+
+	file    vfs.File        // the segment's, from the first Write on
+	written SegmentPosition // how far
+	padded  protocol.Offset // how far the deleted offsets have got their empty batches
+	pending []byte          // the next bytes to write
 }
 
-// BeginRepair returns a Repair. It holds no file, so the caller may drop it at any time.
-func (s *Shared) BeginRepair(d *Damage) *Repair {
-	return &Repair{damage: d, log: s.log(d.Group), next: d.Base, at: d.from}
-}
-
-// Wanted returns the arguments of the View.Read on another replica whose result Take needs next.
-func (r *Repair) Wanted() (from protocol.Offset, bytes int64) {
-	from = r.next
-	if r.log != nil {
-		from = max(from, r.log.View().start)
+// BeginRepair returns a Repair, which the caller must close. ErrClosed says that the damage is gone.
+func (s *Shared) BeginRepair(d *Damage) (*Repair, error) {
+	l := s.log(d.Group)
+	if !d.affects(l) {
+		return nil, ErrClosed
 	}
-	return from, r.damage.to - r.at
-}
-
-// Take checks and stores the next batches, and reports whether the damage is repaired. It ignores an
-// incomplete batch after the first. After an error the Repair is of no further use.
-func (r *Repair) Take(data []byte) (done bool, err error) {
-	d, from := r.damage, r.at
-	switch {
-	case !d.affects(r.log):
-		return false, ErrClosed
-	case d.inFile && d.to-d.from > maxOverwriteBytes:
-		return false, errors.New("too much of the segment is damaged")
-	}
-	if err := r.check(data); err != nil {
-		return false, err
-	}
-	data, done = data[:r.at-from], r.at == d.to
-	if done && r.next != d.Next {
-		return false, errOtherBatches
-	}
-	if !d.inFile {
-		err = r.fill(data, from, done)
-	} else if r.held = append(r.held, data...); done {
-		err = r.overwrite()
-	}
-	return done && err == nil, err
-}
-
-// check moves the Repair past the whole batches in data, of which there must be at least one.
-func (r *Repair) check(data []byte) error {
-	d, v, from := r.damage, r.log.View(), r.at
-	for r.at < d.to {
-		h, ok := batch.PeekHeader(data)
-		if !ok || h.Size > len(data) {
-			break
-		}
-		switch epoch := v.epochs.at(max(h.BaseOffset, v.start)); {
-		case crc32.Checksum(data[crcStart:h.Size], castagnoli) != h.CRC:
-			return fmt.Errorf("the copy of offset %d fails its checksum", r.next)
-		case h.BaseOffset != r.next || h.LastOffset >= d.Next || r.at+int64(h.Size) > d.to:
-			return errOtherBatches
-		case h.LeaderEpoch != epoch:
-			return fmt.Errorf("the copy of offset %d has leader epoch %d, want %d", r.next, h.LeaderEpoch, epoch)
-		}
-		r.next, r.at, data = h.NextOffset(), r.at+int64(h.Size), data[h.Size:]
-	}
-	if r.at == from {
-		return fmt.Errorf("the replica has no batch at offset %d", r.next)
-	}
-	return nil
-}
-
-// whileWritable calls open under the lock of the log, if the name of the segment's file is still its own.
-func (r *Repair) whileWritable(open func() error) error {
-	l, d := r.log, r.damage
+	compaction := l.CompactionState()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	p := l.files.progress.Load()
-	compacted := l.config.Compact || p != nil && d.Base < max(p.compacted, p.pass.cleaned)
-	switch err := l.sortError(); {
-	case err != nil:
-		return err
-	case !d.affects(l):
-		return ErrClosed
-	case d.segment.longer.Load() || !d.inFile && d.Next > l.sortable:
-		return errors.New("the batches wait for a checkpoint")
-	case d.inFile && compacted:
-		// A copy of the same size could have a record whose tombstone this replica has purged.
-		return errors.New("the segment files of a compacted topic differ between replicas")
+	if d.segment.longer.Load() || !d.inFile && d.Next > l.sortable {
+		return nil, ErrNeedsCheckpoint
 	}
-	return open()
+	r := &Repair{
+		damage: d, log: l, extent: sharedRange{base: d.Base, next: d.Next, from: d.from, to: d.to},
+		start: max(d.Base, l.start), sortable: l.sortable, diverged: d.segment.diverged,
+		spool: spool{files: l.files}, base: d.Base, next: d.Base, written: d.from, padded: d.Base,
+	}
+	if l.config.Compact || compaction.Mapped > d.Base {
+		r.compaction = &compaction
+	}
+	return r, nil
 }
 
-// fill writes batches of a shared range into the segment file, and with commit has readers use all of them.
-func (r *Repair) fill(data []byte, at SegmentPosition, commit bool) error {
-	d, s := r.damage, r.damage.segment
-	c := sortedCopy{sharedRange: sharedRange{base: d.Base, next: d.Next, from: d.from, to: d.to}, segment: s}
-	err := r.whileWritable(func() (err error) {
-		if c.diverged = s.diverged; at > d.from && c.diverged != r.diverged {
-			return errReplaced
+// Widen extends a new Repair over the following batches of the shared log that seem damaged too. Readers find
+// those one at a time. It reads a number of batches that is logarithmic in the size of the damage.
+func (r *Repair) Widen() {
+	s, e := r.damage.segment, &r.extent
+	shared := s.sharedRanges().holding(e.base)
+	if shared == nil || shared.missing() {
+		return
+	}
+	for step, growing := int64(1), true; step > 0 && e.to < shared.to; {
+		b, found := s.batchIn(shared, min(e.to+step, shared.to)-1)
+		pieces := s.files.store.NewPieces()
+		damaged := found && b.Next <= r.sortable && pieces.Add(shared.group, b.At, b.At+1) != nil
+		pieces.Close()
+		if damaged {
+			e.next, e.to = b.Next, shared.position(b.At)+int64(b.Size)
 		}
-		r.diverged = c.diverged
-		c.file, err = s.acquireForAppend()
-		return err
-	})
-	if err != nil {
-		return err
+		if step, growing = step/2, growing && damaged; growing {
+			step = e.to - e.from
+		}
 	}
-	sort := Sort{log: r.log, copies: []sortedCopy{c}}
-	defer sort.Close()
-	err = s.write(c.file, func() error {
-		_, err := c.file.file.WriteAt(data, at)
-		return err
-	})
-	if err == nil && commit {
-		_, err = sort.Commit()
-	}
-	return err
 }
 
-// overwrite writes the held batches over the damaged ones, so a power failure adds no damage.
-func (r *Repair) overwrite() error {
-	d := r.damage
-	var file vfs.File
-	err := r.whileWritable(func() (err error) {
-		file, err = r.log.files.fs.OpenReadWrite(d.segment.Name())
-		return err
-	})
-	if err != nil {
-		return err
+// Wanted returns the offset from which Take needs batches next, and their size at most.
+func (r *Repair) Wanted() (from protocol.Offset, bytes int64) {
+	return max(r.next, r.start), r.extent.to - r.extent.from - r.spool.size
+}
+
+// Compacted reports whether Copy.Compaction makes a difference.
+func (r *Repair) Compacted() bool { return r.compaction != nil }
+
+// Complete reports whether all batches are collected, so that Write is next.
+func (r *Repair) Complete() bool { return r.next == r.extent.next }
+
+// Take collects the batches at the beginning of a copy that fit. It returns an error if there is none, and
+// the Repair may then go on with another source.
+func (r *Repair) Take(c Copy) error {
+	for data, first := c.Batches, true; !r.Complete(); first = false {
+		h, ok := batch.PeekHeader(data)
+		err := errNoCopy
+		if ok && h.Size <= len(data) {
+			err = r.take(&c, &h, data[:h.Size])
+		}
+		if err != nil && first {
+			return fmt.Errorf("offset %d: %w", max(r.next, r.start), err)
+		}
+		if err != nil {
+			break
+		}
+		data = data[h.Size:]
 	}
-	defer file.Close()
-	if _, err := file.WriteAt(r.held, d.from); err != nil {
-		return err
-	}
-	if err := file.Sync(); err != nil {
-		return r.log.files.fail(fmt.Errorf("sync %s: %w", d.segment.Name(), err))
-	}
-	d.segment.damage.forget(d)
 	return nil
+}
+
+var errNoCopy = errors.New("there is no intact copy")
+
+func (r *Repair) take(c *Copy, h *batch.Header, b batch.Batch) error {
+	if !b.VerifyCRC() {
+		return errNoCopy
+	}
+	if !c.own && r.next < h.BaseOffset && h.BaseOffset <= r.start {
+		r.spool.close()
+		r.base, r.next = h.BaseOffset, h.BaseOffset
+	}
+	v := r.log.View()
+	fits := r.fits(h) && (h.LastOffset < v.start || h.LeaderEpoch == v.epochs.at(max(h.BaseOffset, v.start)))
+	switch {
+	case !fits && c.own:
+		return errNoCopy // The checksum does not cover these fields.
+	case !fits:
+		return errOtherBatches
+	case !c.own && !r.keepsKeys(h, c.Compaction) && !r.matchesDamaged(h):
+		return errOtherRecords
+	}
+	if err := r.spool.add(b); err != nil {
+		return err
+	}
+	r.next, r.lastSize = h.NextOffset(), h.Size
+	return nil
+}
+
+// fits reports whether a batch is the next one, and leaves room for the others and for nothing else.
+func (r *Repair) fits(h *batch.Header) bool {
+	_, room := r.Wanted()
+	switch room -= int64(h.Size); {
+	case h.BaseOffset != r.next || h.LastOffset >= r.extent.next:
+		return false
+	case h.NextOffset() < r.extent.next || r.skipsDeleted():
+		return room >= batch.HeaderSize
+	}
+	return room == 0
+}
+
+// skipsDeleted reports whether the copies begin after the extent does. They are then aligned with its end.
+func (r *Repair) skipsDeleted() bool { return r.base > r.extent.base }
+
+// keepsKeys reports whether a batch from a log with that compaction can neither resurrect nor lose a key.
+//
+//   - It must have no record that this log has removed, since the tombstone may be gone or go unnoticed.
+//   - It must lack no tombstone or marker, unless this log has removed the records that they refer to.
+//
+// Any other record that it lacks has a later one of its key, which every replica gets.
+func (r *Repair) keepsKeys(h *batch.Header, source *CompactionState) bool {
+	own := r.compaction
+	switch {
+	case h.Count == 0 && h.Size > batch.HeaderSize:
+		return false // The source has given up these records, and has kept only their size.
+	case own == nil:
+		return true
+	case source == nil:
+		return !r.damage.inFile && !r.skipsDeleted() // The shared log has originals, which their size confirms.
+	}
+	return (own.Mapped <= h.BaseOffset || source.Compacted >= own.Mapped) &&
+		(source.Purged <= h.BaseOffset || own.Compacted >= min(source.Purged, h.NextOffset()))
+}
+
+// Close releases the files of the Repair.
+func (r *Repair) Close() {
+	r.spool.close()
+	if r.file != nil {
+		_ = r.file.Close() // A finished repair has synced it.
+		r.file = nil
+	}
 }

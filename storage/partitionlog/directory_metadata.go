@@ -46,7 +46,7 @@ const maxMetadataBytes = 4096
 // its own.
 func (f *files) ensureMetadata(topicID [16]byte, checkpointed bool) error {
 	text, err := vfs.ReadFile(f.fs, f.path(nameMetadata), maxMetadataBytes)
-	if err == nil {
+	if err == nil && !(checkpointed && differsInOneByte(text, f.metadata)) {
 		if found, parseErr := parseMetadata(text); parseErr == nil {
 			if found == topicID {
 				if checkpointed {
@@ -57,13 +57,24 @@ func (f *files) ensureMetadata(topicID [16]byte, checkpointed bool) error {
 			return foreign("directory %s belongs to another topic: its id is %s, want %s; move it away to go on",
 				f.dir, topicIDEncoding.EncodeToString(found[:]), topicIDEncoding.EncodeToString(topicID[:]))
 		}
-	} else if !vfs.IsNotExist(err) {
+	} else if err != nil && !vfs.IsNotExist(err) && !(checkpointed && isLost(err)) {
 		return err
 	}
 	if err := f.fs.MkdirAll(f.dir); err != nil {
 		return err
 	}
 	return f.replace(nameMetadata, f.metadata, false)
+}
+
+// differsInOneByte tells a damaged partition.metadata from that of another topic, whose id is random.
+func differsInOneByte(got, want []byte) bool {
+	different := 0
+	for i := range min(len(got), len(want)) {
+		if got[i] != want[i] {
+			different++
+		}
+	}
+	return different == 1
 }
 
 // settleMetadata makes the content of partition.metadata durable. Nothing can happen to the file meanwhile,

@@ -73,7 +73,7 @@ func isTemporary(name string) bool {
 		return false
 	}
 	if target == nameEpochs || target == nameMetadata || target == nameManifest || target == nameProgress ||
-		target == nameKeys {
+		target == nameKeys || target == nameSpool {
 		return true
 	}
 	_, suffix, ok := parseName(target)

@@ -158,8 +158,8 @@
 // State and the manifest have one for each, and an index that does not match is replaced by a scan. So a
 // damaged index costs time; a damaged batch is a *CorruptError and is never served.
 //
-// Damage goes into a list of the node (damage.go), and a Repair replaces it with the batches of another
-// replica. Scans step over damaged and missing batches of the shared log (shared_missing.go).
+// Damage goes into a list of the node (damage.go), and a Repair replaces it with copies of its batches
+// (damage_repair.go). Scans step over damaged and missing batches of the shared log (shared_missing.go).
 //
 // # What it does not do
 //

@@ -21,6 +21,8 @@ type handle struct {
 	mixed *mixedFile // file, if it is one
 	refs  atomic.Int32
 	slot  slot
+	// orphaned says that the file was removed, and that a Repair has created another one.
+	orphaned atomic.Bool
 
 	mu           sync.Mutex
 	begun, ended uint64 // writes
@@ -51,6 +53,9 @@ func (h *handle) release() {
 
 // write runs something that writes to the file of the segment.
 func (s *Segment) write(h *handle, do func() error) error {
+	if h.orphaned.Load() {
+		return errReplaced
+	}
 	if h.begin() {
 		// Another handle with writes is older than this one, or it would have been returned instead; so this
 		// one also learns of errors of those writes.
@@ -110,7 +115,7 @@ func (h *handle) unpin(writes uint64) {
 // writtenTo returns the handle that has to be synced, with a reference, nil if there is none.
 func (s *Segment) writtenTo() *handle {
 	h := s.written.Load()
-	if h == nil {
+	if h == nil || h.orphaned.Load() {
 		return nil
 	}
 	h.mu.Lock()

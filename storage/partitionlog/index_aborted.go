@@ -158,15 +158,17 @@ func (v *View) upperBound(from protocol.Offset, r Region) (protocol.Offset, erro
 	return sp.end, nil
 }
 
-// storedAborted returns the entries of a closed segment if it is known to have none, or if its file is
-// intact.
+// storedAborted returns the entries of a segment if it is known to have none, or if its file is intact.
 func (sp *span) storedAborted() (abortedIndex, bool) {
-	info := sp.info.Load()
-	if sp.active || !info.known {
-		return nil, false
+	mark := sp.view.active.mark
+	if !sp.active {
+		info := sp.info.Load()
+		if mark = info.mark; !info.known {
+			return nil, false
+		}
 	}
-	_, _, size := info.mark.bytes()
-	return sp.readIndex(suffixTxn, size, info.mark.abortedCRC)
+	_, _, size := mark.bytes()
+	return sp.readIndex(suffixTxn, size, mark.abortedCRC)
 }
 
 // scanAborted finds the entries of the segment out of the log itself. A transaction may have begun in an
@@ -219,6 +221,10 @@ func (a *abortedScan) segment(sp *span) error {
 	r := sp.scan(file.file, scanBufferSize)
 	defer r.close()
 	return sp.walk(&r, nil, -1, func(h *batch.Header, at SegmentPosition) (bool, error) {
+		if r.unreadable != nil && h.LastOffset < sp.view.start {
+			a.open = nil // as after a segment that retention has removed
+			return true, nil
+		}
 		if r.unreadable != nil {
 			return false, r.unreadable // it may begin or end a transaction
 		}

@@ -62,7 +62,7 @@ func (sp *span) load(mark indexMark) (*loadedIndex, error) {
 		x.indexes, read = sp.readIndexes(mark)
 	}
 	if read && sp.active {
-		sp.catchUp(x)
+		read = sp.catchUp(x)
 	}
 	if !read {
 		if err := sp.reconstruct(x); err != nil {
@@ -91,7 +91,7 @@ func (sp *span) inMemory(mark indexMark) *loadedIndex {
 
 // reconstruct builds x from the segment itself and makes the next flush write the files again.
 func (sp *span) reconstruct(x *loadedIndex) error {
-	b, err := sp.rebuild(int(sp.files.indexInterval.Load()))
+	b, err := sp.rebuildUnlessDamaged()
 	if err != nil {
 		return err
 	}
@@ -108,20 +108,20 @@ func (sp *span) reconstruct(x *loadedIndex) error {
 }
 
 // catchUp adds the entries that the index files of the active segment were behind when it was opened
-// (checkpoint_segment.go). Where the chain of batches is damaged it ends.
-func (sp *span) catchUp(x *loadedIndex) {
+// (checkpoint_segment.go). It returns false if it finds no intact batch to begin with.
+func (sp *span) catchUp(x *loadedIndex) bool {
 	interval, entries := int(sp.files.indexInterval.Load()), x.offsets.entries()
 	b := newIndexBuilder(sp.base)
 	b.indexes, b.size = x.indexes, x.offsets.reach(int32(entries))
 	if sp.size-b.size <= SegmentPosition(interval) {
-		return
+		return true
 	}
 	if n := x.times.entries(); n > 0 {
 		b.maxTimestamp, b.maxOffset = x.times.timestamp(n-1), sp.base+protocol.Offset(x.times.relative(n-1))
 	}
 	file, err := sp.acquire()
 	if err != nil {
-		return // whoever wants to read hears of it
+		return true // whoever wants to read hears of it
 	}
 	defer file.release()
 	r := sp.scan(file.file, scanBufferSize)
@@ -132,9 +132,14 @@ func (sp *span) catchUp(x *loadedIndex) {
 		if shared, ok := sp.sharedBatchAt(b.size); ok {
 			h = batch.Header{LastOffset: shared.Next - 1, MaxTimestamp: shared.MaxTimestamp, Size: shared.Size}
 		} else if want == protocol.NoOffset {
-			h, _, err = sp.entry(&r, x.offsets, entries-1)
+			if h, _, err = sp.entry(&r, x.offsets, entries-1); err == nil {
+				err = sp.verifyCRC(&r, b.size, &h)
+			}
 		} else {
 			h, err = sp.verified(&r, b.size, want)
+		}
+		if isDamage(err) {
+			return false
 		}
 		if err != nil {
 			break
@@ -144,6 +149,7 @@ func (sp *span) catchUp(x *loadedIndex) {
 	}
 	x.indexes = b.indexes
 	x.sinceEntry = int(sp.size - b.offsets.reach(int32(b.offsets.entries())))
+	return true
 }
 
 // readIndexes reads the index files and compares them with the mark.

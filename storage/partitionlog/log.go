@@ -1,6 +1,7 @@
 package partitionlog
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -288,7 +289,8 @@ func (l *Log) indexIsBehind() bool {
 	return !l.loaded && l.active.sinceEntry > l.config.IndexIntervalBytes
 }
 
-// load makes sure that the index entries of the active segment are in memory.
+// load makes sure that the index entries of the active segment are in memory. If damage hides some, the
+// log stays unloaded, and the next batch begins a segment.
 func (l *Log) load() error {
 	if l.loaded {
 		return nil
@@ -296,6 +298,9 @@ func (l *Log) load() error {
 	if l.active.current != (indexMark{}) || l.indexIsBehind() {
 		sp := l.View().span(len(l.segments) - 1)
 		x, err := sp.load(l.active.current)
+		if _, partial := errors.AsType[*partialIndexError](err); partial {
+			return nil
+		}
 		if err != nil {
 			return err
 		}
@@ -316,7 +321,7 @@ func (l *Log) shouldRoll(b batch.Batch) bool {
 	if a.size == 0 {
 		return false
 	}
-	if a.size+int64(len(b)) > maxSegmentBytes || !a.fits(b.LastOffset()) {
+	if !l.loaded || a.size+int64(len(b)) > maxSegmentBytes || !a.fits(b.LastOffset()) {
 		return true
 	}
 	if decided, roll := l.replay.decide(l, b); decided {
@@ -349,8 +354,10 @@ func (l *Log) roll() error {
 func (l *Log) seal() error {
 	s, a := l.last(), &l.active
 	l.mustSync(s) // its index files lack something, however long ago the last append was
-	a.maybeAddTime()
-	s.pinIndex(a.indexes, a.current)
+	if l.loaded {
+		a.maybeAddTime()
+		s.pinIndex(a.indexes, a.current)
+	}
 	s.info.Store(&sealedInfo{
 		size: a.size, maxTimestamp: a.maxTimestamp, maxOffset: a.maxOffset, mark: a.current, known: true,
 	})
@@ -360,7 +367,7 @@ func (l *Log) seal() error {
 	l.countIndex(0)
 	l.sealed += a.size
 	l.segments = append(l.segments[:len(l.segments):len(l.segments)], newSegment(l.files, l.end))
-	l.active = newIndexBuilder(l.end)
+	l.active, l.loaded = newIndexBuilder(l.end), true
 	l.tail = nil
 	return l.files.removeObsoleteAt(l.end)
 }

@@ -18,8 +18,11 @@ import (
 // With Boot, files are cut back to the state, and segments above and below it are removed; with Rebuild,
 // nothing is cut or removed. Files that are not named like ours are left alone.
 //
-// Errors: a *CorruptError if files are missing, too short or not readable; a directory of another topic; an
-// existing log for which there is no state, because that means that the write-ahead log was lost.
+// The batches of segment files that are missing or too short are reported as Damage.
+//
+// Errors: a *CorruptError if the producer snapshot or the table of remote segments is lost, or a segment
+// together with the manifest; a directory of another topic; an existing log for which there is no state,
+// because that means that the write-ahead log was lost.
 func Open(fs vfs.FS, dir string, c Config, from State, how Mode) (*Log, error) {
 	c = c.withDefaults()
 	if c.Handles == nil {
@@ -57,6 +60,10 @@ type opening struct {
 	// snapshot transfer; see snapshot_divergence.go.
 	between []protocol.Offset
 	named   map[string]bool // everything in the directory
+
+	moved        []protocol.Offset // of shared ranges whose batches have got other positions
+	short        []shortFile
+	progressLost bool // chronik-compaction is damaged
 }
 
 func (o *opening) run() error {
@@ -81,6 +88,9 @@ func (o *opening) run() error {
 	if err := o.openActive(); err != nil {
 		return err
 	}
+	if err := o.repairDerivedFiles(); err != nil {
+		return err
+	}
 	if err := o.clearOthers(); err != nil {
 		return err
 	}
@@ -99,6 +109,7 @@ func (o *opening) run() error {
 	l.publish()
 	l.register()
 	l.reportMissing()
+	o.reportShortFiles()
 	l.maybeAskSorter()
 	return nil
 }
@@ -154,7 +165,7 @@ func (o *opening) refuse() error {
 func (o *opening) list() error {
 	names, err := o.log.files.fs.List(o.log.files.dir)
 	if err != nil {
-		return err
+		return requiredFileError(o.log.files.dir, err)
 	}
 	o.named = make(map[string]bool, len(names))
 	for _, name := range names {
@@ -183,11 +194,8 @@ func (o *opening) loadProducers() (err error) {
 	}
 	name := l.files.path(fileName(o.state.snapshotOffset, suffixSnapshot))
 	data, err := vfs.ReadFile(l.files.fs, name, maxSnapshotBytes)
-	if vfs.IsNotExist(err) {
-		return &CorruptError{File: name, Reason: "it is missing"}
-	}
 	if err != nil {
-		return err
+		return requiredFileError(name, err)
 	}
 	if l.producers, err = parseSnapshot(data, l.config.MaxProducers); err != nil {
 		return &CorruptError{File: name, Reason: err.Error()}
@@ -221,28 +229,34 @@ func (o *opening) openSealed() error {
 	}
 	slices.Sort(o.bases)
 	o.bases = slices.Compact(o.bases)
-	next := s.first
-	for _, base := range o.bases {
-		if base < s.first || base >= s.active.base {
-			continue
-		}
-		if base < next {
-			o.between = append(o.between, base)
-			continue
-		}
-		if base != next && next != noOffset {
-			return o.missing(next)
-		}
+	return o.chainSealed(manifest)
+}
+
+// chainSealed follows the closed segments by the manifest, and by the names of the files where it is lost.
+func (o *opening) chainSealed(manifest map[protocol.Offset]*manifestEntry) error {
+	active := o.state.active.base
+	for base := o.state.first; base < active; {
 		segment, end, err := o.sealedSegment(base, manifest[base])
 		if err != nil {
 			return err
 		}
+		if end > active {
+			return o.missing(end)
+		}
 		o.log.segments = append(o.log.segments, segment)
 		o.log.sealed += segment.info.Load().size
-		next = end
-	}
-	if next != s.active.base && next != noOffset {
-		return o.missing(next)
+		later, _ := slices.BinarySearch(o.bases, base+1)
+		for ; later < len(o.bases) && o.bases[later] < end; later++ {
+			o.between = append(o.between, o.bases[later])
+		}
+		switch {
+		case end != noOffset:
+			base = end
+		case later < len(o.bases):
+			base = o.bases[later]
+		default:
+			base = active
+		}
 	}
 	return nil
 }
@@ -265,13 +279,15 @@ func (o *opening) sealedSegment(
 	s.readOnly = len(ranges) == 0
 	if need := ranges.fileBytes(info.size); need > 0 || s.readOnly {
 		file, err := o.log.files.fs.Stat(s.Name())
-		if err != nil {
-			return nil, 0, err
-		}
-		if file.Size < need || file.Size == 0 || file.Size > maxSegmentBytes {
-			return nil, 0, s.corrupt(file.Size, "the file has %d bytes, want %d", file.Size, need)
-		}
-		if known == nil {
+		switch {
+		case err != nil && (known == nil || !isLost(err)):
+			return nil, 0, requiredFileError(s.Name(), err)
+		case file.Size < need:
+			o.short = append(o.short, shortFile{s, file.Size})
+		case known != nil:
+		case file.Size == 0 || file.Size > maxSegmentBytes:
+			return nil, 0, s.corrupt(file.Size, "the file has %d bytes, and is not in the manifest", file.Size)
+		default:
 			info.size = file.Size
 		}
 	}
@@ -320,14 +336,11 @@ func (o *opening) openActive() error {
 	}
 	kept := ranges.fileBytes(active.size)
 	file, err := l.files.fs.Stat(s.Name())
-	if vfs.IsNotExist(err) && kept > 0 {
-		return o.missing(active.base)
-	}
 	if err != nil && !vfs.IsNotExist(err) {
-		return err
+		return requiredFileError(s.Name(), err)
 	}
 	if file.Size < kept {
-		return s.corrupt(file.Size, "the file has %d bytes, want %d", file.Size, kept)
+		o.short = append(o.short, shortFile{s, file.Size})
 	}
 	s.inherited = kept
 	s.logDurable.Store(active.size)
@@ -352,7 +365,7 @@ func (o *opening) cutActive(s *Segment, size, kept SegmentPosition) error {
 	}{{suffixIndex, offsets}, {suffixTime, times}, {suffixTxn, aborted}} {
 		name := s.name(index.suffix)
 		file, err := o.log.files.fs.Stat(name)
-		if vfs.IsNotExist(err) {
+		if isLost(err) {
 			continue // it is computed, and written again, when it is needed
 		}
 		if err == nil && file.Size > int64(index.size) {

@@ -192,7 +192,7 @@ func (sp *span) locate(file vfs.File, offset protocol.Offset) (batchPlace, error
 	if r := sp.sharedRanges().holding(offset); r != nil {
 		return sp.locateShared(r, offset)
 	}
-	x, err := sp.indexes()
+	x, err := sp.searchIndexes()
 	if err != nil {
 		return batchPlace{}, err
 	}

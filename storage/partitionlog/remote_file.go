@@ -87,11 +87,8 @@ func (o *opening) loadRemote() error {
 	}
 	name := l.files.path(remoteName(number))
 	data, err := vfs.ReadFile(l.files.fs, name, maxRemoteBytes)
-	if vfs.IsNotExist(err) {
-		return &CorruptError{File: name, Reason: "it is missing"}
-	}
 	if err != nil {
-		return err
+		return requiredFileError(name, err)
 	}
 	d := checked(data, remoteVersion)
 	table := d.table()

@@ -226,7 +226,7 @@ func (sp *span) offsetAt(file vfs.File, position SegmentPosition) (protocol.Offs
 			return r.next, nil
 		}
 	}
-	x, err := sp.indexes()
+	x, err := sp.searchIndexes()
 	if err != nil {
 		return protocol.NoOffset, err
 	}

@@ -67,7 +67,7 @@ type recordAt struct {
 // interval crossed it, the entry of that interval would be the first. So the search starts at the last
 // offset entry below the named batch and ends within an interval.
 func (sp *span) byTimestamp(ms int64) (result recordAt, found bool, err error) {
-	x, err := sp.indexes()
+	x, err := sp.searchIndexes()
 	if err != nil {
 		return result, false, err
 	}
@@ -169,7 +169,7 @@ func (v *View) maxTimestamp() (
 // maxTimestamp searches one segment whose summary is given. If the log start is inside the segment, the
 // summary may include removed records, so the headers of the rest are read.
 func (sp *span) maxTimestamp(info sealedInfo) (best recordAt, found bool, err error) {
-	x, err := sp.indexes()
+	x, err := sp.searchIndexes()
 	if err != nil {
 		return best, false, err
 	}

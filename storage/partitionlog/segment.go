@@ -27,6 +27,8 @@ type files struct {
 	prefix string
 	// indexInterval is Config.IndexIntervalBytes for readers that rebuild an index.
 	indexInterval atomic.Int64
+	// repairs counts the damage that has ended.
+	repairs atomic.Uint64
 
 	// broken is the first failed write or sync. After it nothing is written any more: the content of the
 	// files is unknown, and only going back to the last checkpoint makes it known again.
@@ -133,8 +135,11 @@ type Segment struct {
 
 	info    atomic.Pointer[sealedInfo] // nil while it is the active segment
 	index   atomic.Pointer[loadedIndex]
-	loading sync.Mutex // one goroutine at a time loads the index
-	damage  fileDamage
+	loading sync.Mutex         // one goroutine at a time loads the index
+	partial *partialIndexError // guarded by loading
+
+	// The damage in the file and in the shared ranges. Intact batches separate the entries, which bounds them.
+	damage, sharedDamage fileDamage
 
 	syncing    sync.Mutex
 	syncFailed error // the first failed sync; guarded by syncing
@@ -266,6 +271,9 @@ func (s *Segment) openFile(create bool) (vfs.File, error) {
 // at once: if the manifest is lost, the size of the file counts.
 func (s *Segment) cutTo(end SegmentPosition) error {
 	h, err := s.acquireForAppend()
+	if isLost(err) {
+		return nil // Readers report it, and appends go on in the next segment.
+	}
 	if err != nil {
 		return err
 	}

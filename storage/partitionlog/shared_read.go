@@ -122,6 +122,9 @@ func (s *Segment) locateShared(r *sharedRange, offset protocol.Offset) (batchPla
 		return batchPlace{r.from, int(r.to - r.from), r.base}, s.missingError(r)
 	}
 	b, err := s.files.store.Find(r.group, offset)
+	if err == nil {
+		r.clip(&b)
+	}
 	return batchPlace{r.position(b.At), b.Size, b.Base}, s.sharedError(err)
 }
 
@@ -140,7 +143,7 @@ func (s *Segment) batchIn(r *sharedRange, position SegmentPosition) (found share
 		found = b
 		return nil
 	})
-	return found, err == nil
+	return found, err == nil && !found.IsGap()
 }
 
 // withoutPartialBatch moves the end of a read back to the start of a large batch in the shared log that it

@@ -231,9 +231,7 @@ func (s *Sort) Commit() (checkpoint bool, err error) {
 // preloadIndex loads the index of a segment without holding up the owner. That rebuilds the index if an
 // earlier process did not write its files.
 func (l *Log) preloadIndex(s *Segment) {
-	v := l.View()
-	if i := v.find(s.base); i >= 0 && v.segments[i] == s {
-		sp := v.span(i)
+	if sp, found := l.spanOf(s); found {
 		_, _ = sp.indexes() // readers that need the index get the error
 	}
 }
@@ -248,10 +246,11 @@ func (s *Sort) dropRanges() (rest *capture, checkpoint bool, err error) {
 	}
 	sorted := map[*Segment]bool{}
 	for _, c := range s.copies {
-		if c.segment.base < l.segments[0].base || c.segment.diverged != c.diverged {
-			continue // the segment is deleted, or its file is being replaced by a shorter one
+		if c.segment.base < l.segments[0].base || c.segment.diverged != c.diverged || c.file.orphaned.Load() {
+			continue // the segment is deleted, or its file is replaced by another one
 		}
 		c.segment.setSharedRanges(c.segment.sharedRanges().without(c.sharedRange))
+		c.segment.trimSharedDamage()
 		sorted[c.segment] = true
 		if c.segment != l.last() && len(c.segment.sharedRanges()) == 0 {
 			l.files.manifestWanted.Add(1)

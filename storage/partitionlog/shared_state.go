@@ -147,7 +147,7 @@ func (l *Log) captureShared() sharedState {
 }
 
 // findShared sets the addresses of the ranges of the state, and splits off the parts that are missing.
-func (o *opening) findShared() error {
+func (o *opening) findShared() (err error) {
 	store, shared := o.log.files.store, &o.state.shared
 	if len(shared.ranges) > 0 && store == nil {
 		return errors.New("some of its batches are in the write-ahead log, which is not open")
@@ -155,14 +155,6 @@ func (o *opening) findShared() error {
 	if shared.used() && shared.topicID != o.log.config.TopicID {
 		return foreign("its checkpoint belongs to topic %s", topicIDEncoding.EncodeToString(shared.topicID[:]))
 	}
-	var resolved sharedRanges
-	for _, r := range shared.ranges {
-		parts, err := o.resolve(r)
-		if err != nil {
-			return err
-		}
-		resolved = append(resolved, parts...)
-	}
-	shared.ranges = resolved
-	return nil
+	shared.ranges, err = o.resolveAll(shared.ranges)
+	return err
 }

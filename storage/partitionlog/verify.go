@@ -74,7 +74,7 @@ func (sp *span) verifyCRC(r *scanner, at SegmentPosition, h *batch.Header) error
 // examine reports the damage at a position, where a reader with checks of its own has failed with err. It
 // returns err.
 func (sp *span) examine(file vfs.File, position SegmentPosition, err error) error {
-	x, _ := sp.indexes() // Without an index, the walk begins with the segment.
+	x, _ := sp.searchIndexes() // Without an index, the walk begins with the segment.
 	r := sp.scan(file, scanBufferSize)
 	defer r.close()
 	_ = sp.walk(&r, x.offsets, x.offsets.floorPosition(position),
@@ -85,10 +85,26 @@ func (sp *span) examine(file vfs.File, position SegmentPosition, err error) erro
 // rebuild reads the whole segment as the view shows it, verifies it and returns the indexes that
 // Kafka's rules give.
 func (sp *span) rebuild(interval int) (indexBuilder, error) {
-	b := newIndexBuilder(sp.base)
+	b, mayAbort, err := sp.scanIndexes(interval)
+	if err != nil || !mayAbort {
+		return b, err
+	}
+	aborted, known := sp.storedAborted()
+	if !known {
+		aborted, err = sp.scanAborted()
+	}
+	for i := range aborted.entries() {
+		b.addAborted(aborted.entry(i))
+	}
+	return b, err
+}
+
+// scanIndexes is rebuild without the aborted transactions. It reports whether the segment may have any.
+func (sp *span) scanIndexes(interval int) (b indexBuilder, mayAbort bool, err error) {
+	b = newIndexBuilder(sp.base)
 	file, err := sp.acquire()
 	if err != nil {
-		return b, err
+		return b, false, err
 	}
 	defer file.release()
 	r := sp.scan(file.file, scanBufferSize)
@@ -97,14 +113,14 @@ func (sp *span) rebuild(interval int) (indexBuilder, error) {
 	for b.size < sp.size {
 		h, err := sp.verified(&r, b.size, want)
 		if err != nil {
-			return b, err
+			return b, false, err
 		}
 		want = h.NextOffset()
 		b.addScanned(&r, &h, interval)
 		ends, skipped = ends || h.IsControl(), skipped || r.unreadable != nil
 	}
 	if want != sp.end {
-		return b, sp.endsEarly(want)
+		return b, false, sp.endsEarly(want)
 	}
 	if !sp.active {
 		b.maybeAddTime()
@@ -112,19 +128,5 @@ func (sp *span) rebuild(interval int) (indexBuilder, error) {
 	if info := sp.recorded(); skipped && !sp.active && info.known {
 		b.maxTimestamp, b.maxOffset = info.maxTimestamp, info.maxOffset
 	}
-	if !ends && !skipped { // a skipped batch may be a marker
-		return b, nil
-	}
-	aborted, known := sp.storedAborted()
-	if mark := sp.view.active.mark; skipped && sp.active {
-		_, _, size := mark.bytes()
-		aborted, known = sp.readIndex(suffixTxn, size, mark.abortedCRC)
-	}
-	if !known {
-		aborted, err = sp.scanAborted()
-	}
-	for i := range aborted.entries() {
-		b.addAborted(aborted.entry(i))
-	}
-	return b, err
+	return b, ends || skipped, nil // A skipped batch may be a marker.
 }

@@ -2,7 +2,6 @@ package sharedlog
 
 import (
 	"errors"
-	"fmt"
 	"hash/crc32"
 	"sync"
 
@@ -68,54 +67,12 @@ func (s *Store) loadBlock(group wal.GroupID, r *run) (*block, error) {
 		_, _ = h.file.ReadAt(data, int64(r.position)) // the checksum also detects a failed read
 		s.release(h)
 	}
+	b := &block{entries: decodeEntries(data)}
 	if crc32.Checksum(data, castagnoli) != r.crc {
-		if data, err = s.rebuildBlock(group, r); err != nil {
+		if b.entries, err = s.rebuildBlock(group, r, b.entries); err != nil {
 			return nil, err
 		}
 	}
-	b := &block{entries: decodeEntries(data)}
 	s.blocks.put(r.key(), b)
 	return b, nil
-}
-
-// rebuildBlock finds the entries of a run by a scan of its file, and writes them over the damaged ones.
-func (s *Store) rebuildBlock(group wal.GroupID, r *run) ([]byte, error) {
-	batches, err := s.scan(r.file)
-	if r.file.gone.Load() {
-		return nil, ErrGone
-	}
-	if err != nil {
-		return nil, err
-	}
-	scanned := New(s.fs, s.dir, nil)
-	for i := range batches {
-		if batches[i].group == group {
-			scanned.addBatch(r.file, &batches[i])
-		}
-	}
-	var data []byte
-	for _, one := range scanned.streamOf(group).runs {
-		if one.base == r.base && one.count >= r.count {
-			data = appendEntries(nil, one.block.entries[:r.count])
-		}
-	}
-	if data == nil || crc32.Checksum(data, castagnoli) != r.crc {
-		return nil, fmt.Errorf("%s and its index are both damaged at offsets %d to %d of raft group %d",
-			s.logPath(r.file), r.base, r.next-1, group)
-	}
-	if index, err := s.fs.OpenReadWrite(s.indexPath(r.file)); err == nil {
-		_, _ = index.WriteAt(data, int64(r.position)) // a failure costs another scan
-		_ = index.Close()
-	}
-	return data, nil
-}
-
-// scan returns the intact batches of a kept file.
-func (s *Store) scan(f *file) (batches []placed, err error) {
-	err = wal.Scan(s.fs, s.dir, f.sequence, func(position int64, group wal.GroupID, data []byte) {
-		if b, ok := place(position, group, data); ok {
-			batches = append(batches, b)
-		}
-	})
-	return batches, err
 }

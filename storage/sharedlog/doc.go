@@ -24,7 +24,9 @@
 // # Indexes
 //
 // <sequence>.index lies beside <sequence>.wal; index.go has its format. It is derived from that file alone.
-// Nothing waits for it, and a missing index, or a damaged run in one, costs a scan of the file.
+// Nothing waits for it, and a missing index, or a damaged run in one, costs a scan of the file. Batches that
+// the scan does not find become a gap in their run (block_rebuild.go). The index of a missing file stays
+// while its batches are claimed.
 //
 // # Checks
 //

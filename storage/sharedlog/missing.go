@@ -1,7 +1,10 @@
 package sharedlog
 
 import (
+	"path"
 	"slices"
+	"strconv"
+	"strings"
 
 	"github.com/chronik-go/chronik/protocol"
 )
@@ -10,9 +13,10 @@ import (
 type Stretch struct {
 	Base, Next protocol.Offset
 	Epoch      protocol.LeaderEpoch
+	Lost       bool // their file is missing
 }
 
-// Stretches returns the parts of a claim that the shared log has, ascending. It reads no file.
+// Stretches returns the parts of a claim that the shared log knows, ascending. It reads no file.
 func (s *Store) Stretches(c Claim) (found []Stretch) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
@@ -22,13 +26,37 @@ func (s *Store) Stretches(c Claim) (found []Stretch) {
 	}
 	for i := st.after(c.Base); i < len(st.runs) && st.runs[i].base < c.Next; i++ {
 		r := &st.runs[i]
-		if n := len(found) - 1; n >= 0 && found[n].Next == r.base && found[n].Epoch == r.epoch {
+		n := len(found) - 1
+		if n >= 0 && found[n].Next == r.base && found[n].Epoch == r.epoch && found[n].Lost == r.file.lost {
 			found[n].Next = min(r.next, c.Next)
 		} else {
-			found = append(found, Stretch{max(r.base, c.Base), min(r.next, c.Next), r.epoch})
+			found = append(found, Stretch{max(r.base, c.Base), min(r.next, c.Next), r.epoch, r.file.lost})
 		}
 	}
 	return found
+}
+
+// lostFiles returns the missing files whose indexes have claimed batches. Only those below a present file
+// count, since the WAL may still use a later number.
+func (s *Store) lostFiles(claims claimTable) (lost []uint32, err error) {
+	names, err := s.fs.List(s.dir)
+	slices.Sort(names)
+	following := ""
+	for _, name := range slices.Backward(names) {
+		sequence, invalid := strconv.ParseUint(strings.TrimSuffix(name, path.Ext(name)), 10, 32)
+		f := &file{sequence: uint32(sequence)}
+		switch log := path.Base(s.logPath(f)); {
+		case invalid != nil:
+		case name == log:
+			following = name
+		case name == path.Base(s.indexPath(f)) && following > log:
+			runs, ok := s.readSummaries(f)
+			if ok && slices.ContainsFunc(runs, func(r groupRun) bool { return claims[r.group].liveBytes(&r.run) > 0 }) {
+				lost = append(lost, f.sequence)
+			}
+		}
+	}
+	return lost, err
 }
 
 // lacksClaimed reports whether any claimed batch is missing. The caller holds the lock.

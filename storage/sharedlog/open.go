@@ -1,7 +1,6 @@
 package sharedlog
 
 import (
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -17,6 +16,12 @@ func (s *Store) Replayed(kept []uint32) error {
 	if claims[UnknownClaim.Group] != nil {
 		return errUnknownClaim
 	}
+	lost, err := s.lostFiles(claims)
+	if err != nil {
+		return err
+	}
+	kept = slices.Concat(kept, lost)
+	slices.Sort(kept)
 	damaged, err := s.removeStaleIndexes(kept)
 	if err != nil {
 		return err
@@ -30,8 +35,11 @@ func (s *Store) Replayed(kept []uint32) error {
 			return fmt.Errorf("find the batches in %s: %w", wal.FilePath(s.dir, sequence), err)
 		}
 	}
-	for _, sequence := range damaged {
+	for _, sequence := range slices.Concat(damaged, lost) {
 		s.files[sequence].damaged.Store(true)
+	}
+	for _, sequence := range lost {
+		s.files[sequence].lost = true
 	}
 	s.replayed = nil
 	s.markSuspects()
@@ -49,8 +57,7 @@ func (s *Store) load(sequence uint32, claims claimTable) (err error) {
 		if runs, f.indexed = s.readSummaries(f); f.indexed {
 			return s.loadRuns(runs, claims)
 		}
-		batches, err = s.scan(f)
-		if _, damaged := errors.AsType[*wal.CorruptError](err); err != nil && !damaged {
+		if batches, err = s.scan(f); err != nil {
 			return err
 		}
 	}

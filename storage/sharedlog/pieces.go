@@ -70,6 +70,7 @@ func (p *Pieces) Add(group wal.GroupID, from, to Address) error {
 			return err
 		}
 		if err != nil {
+			p.store.markDamaged(b.file)
 			return &DamagedError{File: p.store.logPath(b.file), Group: group, Batch: b, Err: err}
 		}
 		skip, end := max(0, from-b.At), min(int64(b.Size), to-b.At)

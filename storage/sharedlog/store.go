@@ -53,6 +53,7 @@ type file struct {
 	sequence uint32
 	kept     bool
 	indexed  bool
+	lost     bool // the start has found only its index, which still has the sizes of its batches
 	// suspect marks a file without an index while claimed batches are missing. They may be in a damaged part
 	// of it, so it is not deleted.
 	suspect bool

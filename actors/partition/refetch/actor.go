@@ -1,9 +1,6 @@
 package refetch
 
 import (
-	"context"
-	"errors"
-	"fmt"
 	"slices"
 	"time"
 
@@ -15,7 +12,6 @@ import (
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/internal/backoff"
 	"github.com/chronik-go/chronik/raftactor/link"
-	"github.com/chronik-go/chronik/storage/janitor"
 	"github.com/chronik-go/chronik/storage/partitionlog"
 )
 
@@ -51,24 +47,23 @@ const (
 )
 
 // retryBackoff paces the attempts of one repair.
-var retryBackoff = backoff.Policy{Min: 2 * time.Second, Max: 5 * time.Minute}
+var retryBackoff = backoff.Policy{Min: time.Second, Max: 5 * time.Minute}
 
 type (
-	found struct{} // the list of damage has a new element
-	tick  struct{} // read the list, and begin the repairs that are due
+	found   struct{}               // the list of damage has a new element
+	tick    struct{}               // read the list, and begin the repairs that are due
+	proceed struct{ token uint64 } // take the next step of the repair in progress
 )
 
 // job is the state of one damage.
 type job struct {
 	*partitionlog.Damage
-	due    time.Time
-	delay  time.Duration
-	logged string // why the last attempt failed
-
-	// These fields belong to the attempt in progress.
-	nodes  []int32 // the first one is being asked
-	repair *partitionlog.Repair
-	failed error
+	due       time.Time
+	delay     time.Duration
+	logged    string  // why the last attempt failed
+	refused   int     // consecutive attempts in which all other replicas have refused
+	reachable []int32 // the other replicas that were alive at the last attempt
+	queued    bool
 }
 
 func (j *job) describe(e *zerolog.Event) *zerolog.Event {
@@ -80,11 +75,16 @@ type actor struct {
 	options  Options
 	repaired prometheus.Counter
 	jobs     map[*partitionlog.Damage]*job
-	queue    []*job // the first one waits for the answer to a call
-	token    uint64 // of that call
-	calledAt time.Time
 	ticks    kit.Timer
 	hurried  bool // the next tick comes within gatherTime
+
+	queue           []*job // The following fields belong to the first one.
+	attempt         attempt
+	repair          *partitionlog.Repair
+	asked           request
+	token           uint64 // of the message that continues it
+	waitingSince    time.Time
+	needsCheckpoint bool
 }
 
 // Receive implements kit.Actor.
@@ -96,12 +96,15 @@ func (a *actor) Receive(c *kit.Context) {
 		a.onFound(c)
 	case tick:
 		a.onTick(c)
+	case proceed:
+		a.onProceed(c, m)
 	case link.Returned:
 		a.onReturned(c, m)
 	case link.Incoming:
-		readMethod.Serve(m, func(r request) ([]byte, error) { return serve(a.options.Table, r) })
+		readMethod.Serve(m, a.serve)
 	case kit.Stopping:
 		a.options.Shared.OnDamage(nil)
+		a.closeRepair()
 	}
 }
 
@@ -138,78 +141,26 @@ func (a *actor) onTick(c *kit.Context) {
 			j.describe(c.Log().Error()).Err(d.Err).Msg("records are damaged on the disk, and are not served")
 		}
 		a.jobs[d] = j
-		if len(j.nodes) > 0 || c.Now().Before(j.due) {
-			continue
+		reachable := slices.DeleteFunc(a.otherReplicas(d), func(id int32) bool { return !a.options.Peers.Alive(id) })
+		if !slices.Equal(reachable, j.reachable) {
+			j.due, j.delay = time.Time{}, 0
 		}
-		if j.nodes = a.otherReplicas(d); len(j.nodes) > 0 {
-			a.queue = append(a.queue, j)
+		if !j.queued && !c.Now().Before(j.due) {
+			j.queued, j.reachable, a.queue = true, reachable, append(a.queue, j)
 		}
 	}
 	if len(a.jobs) > 0 {
 		a.tickAfter(c, retryBackoff.Min)
 	}
-	if idle {
-		a.maybeCall(c)
-	} else if c.Now().Sub(a.calledAt) > 2*callTimeout {
-		a.onReturned(c, link.Returned{Token: a.token, Err: context.DeadlineExceeded})
+	if idle || c.Now().Sub(a.waitingSince) > 2*callTimeout {
+		a.maybeProceed(c)
 	}
 }
 
 func (a *actor) otherReplicas(d *partitionlog.Damage) []int32 {
-	topic := a.options.Image().TopicByID(d.TopicID)
-	if a.options.Peers == nil || topic == nil || int(d.Partition) >= len(topic.Partitions) {
+	p, found := a.options.Image().TopicByID(d.TopicID).Partition(d.Partition)
+	if a.options.Peers == nil || !found {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(topic.Partitions[d.Partition].Brokers()), func(node int32) bool {
-		return node == a.options.NodeID || !a.options.Peers.Alive(node)
-	})
-}
-
-// maybeCall asks for the next batches of the first job.
-func (a *actor) maybeCall(c *kit.Context) {
-	if len(a.queue) == 0 {
-		return
-	}
-	j := a.queue[0]
-	if j.repair == nil {
-		c.Guard(func() { j.repair = a.options.Shared.BeginRepair(j.Damage) })
-	}
-	offset, bytes := j.repair.Wanted()
-	a.token++
-	a.calledAt = c.Now()
-	wanted := request{version, j.TopicID, j.Partition, offset, int32(min(bytes, chunkBytes))}
-	readMethod.Send(a.options.Peers, j.nodes[0], wanted, c.Self(), a.token)
-}
-
-func (a *actor) onReturned(c *kit.Context, m link.Returned) {
-	if m.Token != a.token || len(a.queue) == 0 {
-		return
-	}
-	j, done, err := a.queue[0], false, m.Err
-	if err == nil {
-		c.Guard(func() { done, err = j.repair.Take(m.Body) })
-	}
-	switch {
-	case err != nil:
-		j.failed = errors.Join(j.failed, fmt.Errorf("from node %d: %w", j.nodes[0], err))
-		j.nodes, j.repair = j.nodes[1:], nil
-	case done:
-		j.describe(c.Log().Warn()).Int32("from", j.nodes[0]).Msg("damaged records were fetched again")
-		a.repaired.Inc()
-		a.options.Janitor.Tell(janitor.Wanted{Group: j.Group})
-		j.nodes, j.repair, j.failed = nil, nil, nil
-	}
-	if len(j.nodes) == 0 {
-		a.endAttempt(c, j)
-	}
-	a.maybeCall(c)
-}
-
-func (a *actor) endAttempt(c *kit.Context, j *job) {
-	if j.failed != nil && j.failed.Error() != j.logged {
-		j.logged = j.failed.Error()
-		j.describe(c.Log().Error()).Err(j.failed).Msg("cannot fetch damaged records again")
-	}
-	j.delay = retryBackoff.Next(j.delay)
-	j.due, j.failed, a.queue = c.Now().Add(j.delay), nil, a.queue[1:]
+	return slices.DeleteFunc(slices.Clone(p.Brokers()), func(node int32) bool { return node == a.options.NodeID })
 }

@@ -1,4 +1,4 @@
-// Package refetch reports damaged batches and fetches them again from another replica.
+// Package refetch reports damaged batches and fetches them again from another replica or the bucket.
 //
 //	actor     refetch
 //	parent    broker
@@ -7,19 +7,21 @@
 //	on panic  stopped and rebuilt by the broker; known damage is logged again
 //	loses     the repair in progress, which starts over
 //	mailbox   one by one
-//	blocks    on disk, to read or write one chunk, and for the fsync that ends a repair
-//	receives  link.Incoming, link.Returned, found, tick
+//	blocks    on disk, to read or write one chunk, and for the fsync and the index that end a repair
+//	receives  link.Incoming, link.Returned, found, tick, proceed
 //	sends     link.Call (links), link.Answer, janitor.Wanted (janitor)
 //
-// Readers, the sorter and the opening of a log add damage to the list in partitionlog.Shared. The actor asks
-// the other replicas in turn, leader or not, and partitionlog.Repair checks and stores what they send. If
-// none has a fitting copy, it tries again with a growing delay. A replica that has evicted the batches begins
-// to download them, and has them for the next attempt. Without damage the actor has no timer.
+// Readers, the sorter and the opening of a log add damage to the list in partitionlog.Shared. The actor takes
+// the batches from the node's own bytes, the other replicas and the bucket (attempt.go), and
+// partitionlog.Repair checks and stores them. After a failure it tries again with a growing delay, or as soon
+// as a replica returns. It marks the damage as unpatchable if a copy does not fit, the file does not take it,
+// or all other replicas keep refusing. An unreachable replica is never the reason for that.
 //
 // # Over the link
 //
-//	call    | version 1 | topic id, 16 bytes | partition i32 | offset i64 | bytes i32 |    big endian
-//	answer  committed batches from the one that has the offset, at least one; the last may be incomplete
+//	call    | version 1 or 2 | topic id, 16 bytes | partition i32 | offset i64 | bytes i32 |    big endian
+//	answer  | compacted i64 | mapped i64 | purged i64 |    only for version 2, which compacted logs try first
+//	        committed batches from the one that has the offset, at least one; the last may be incomplete
 //
 // A node of an earlier version refuses link.ServiceRefetch, and counts as a replica without a copy.
 //

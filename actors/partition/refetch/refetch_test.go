@@ -275,6 +275,11 @@ func TestAClusterFetchesDamagedBatchesAgain(t *testing.T) {
 		l.must(os.Remove(l.damage("wal/*.wal")))
 		l.Kill(2)
 	})
+	repairs("a removed segment file", func(l *lab) {
+		l.restart()
+		time.Sleep(sortAfter + 30*time.Second)
+		l.must(os.Remove(l.damage("topics/orders-0/*.log")))
+	})
 	repairs("a segment file", func(l *lab) {
 		l.restart()
 		time.Sleep(sortAfter + 30*time.Second)

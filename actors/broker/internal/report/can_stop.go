@@ -11,7 +11,7 @@ import (
 
 // CanStop returns an error while this node serves and another voter of a Raft group is down, stalled or
 // behind. Unlike Needed, it accepts groups that are too small to spare any node, since waiting does not help
-// them. The error is public, so it names no topic.
+// them. It also waits for the repair of other replicas. The error is public, so it names no topic.
 func (r *Reporter) CanStop() error {
 	i, view := r.Current.Image(), r.Health.View()
 	if r.state.Load().NotReady != nil || view.Own().Grade == health.Stalled {
@@ -38,7 +38,7 @@ func (r *Reporter) CanStop() error {
 			}
 		}
 	}
-	return nil
+	return r.checkDamagedPeers(i)
 }
 
 // checkVoters names a voter of one group to wait for. A group that has lost most of its voters has no quorum

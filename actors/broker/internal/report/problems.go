@@ -38,7 +38,7 @@ func (r *Reporter) nodeAlarms() (alarms []admin.Alarm) {
 	invalid, refused := r.certificateProblems()
 	add(admin.Outage, "replace the certificate's files", invalid)
 	add(admin.Attention, "correct the files before the node restarts", refused)
-	add(admin.Outage, "check its disk, and see Damaged blocks in docs/nodes-and-disks.md", r.damageProblems())
+	alarms = append(alarms, r.damageAlarms()...)
 	if r.IssuerProblems != nil {
 		add(admin.Degraded, "check the issuer, and that the nodes reach it", r.IssuerProblems())
 	}
@@ -122,21 +122,6 @@ func (r *Reporter) certificateProblems() (invalid, refused []string) {
 		}
 	}
 	return invalid, refused
-}
-
-// maxDamageProblems is how many damaged ranges the status names.
-const maxDamageProblems = 10
-
-func (r *Reporter) damageProblems() (problems []string) {
-	damage := r.Logs.Damage()
-	for i, d := range damage {
-		if i == maxDamageProblems {
-			return append(problems, fmt.Sprintf("the log of node %d names %d more", r.Node, len(damage)-i))
-		}
-		problems = append(problems, fmt.Sprintf("node %d cannot serve offsets %d to %d of %s-%d: %v",
-			r.Node, d.Base, d.Next-1, d.Topic, d.Partition, d.Err))
-	}
-	return problems
 }
 
 // backupHealth returns nil on a node that has no bucket and needs none.

@@ -1,0 +1,63 @@
+package partitionlog
+
+import (
+	"slices"
+
+	"github.com/chronik-go/chronik/storage/sharedlog"
+)
+
+// joinSharedDamage returns the damage that has the batches of d and their damaged neighbours in the same
+// shared range. So a lost file makes one entry for each segment, however many batches it had.
+func (s *Segment) joinSharedDamage(d *Damage) *Damage {
+	f := &s.sharedDamage
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	r := s.sharedRanges().holding(d.Base)
+	if r == nil {
+		return d
+	}
+	first := f.search(max(d.from-1, r.from))
+	after := first
+	for ; after < len(f.list) && f.list[after].from <= min(d.to, r.to-1); after++ {
+		known := f.list[after]
+		if known.from <= d.from && d.to <= known.to {
+			return known
+		}
+		d = s.newDamage(Damage{
+			Base: min(d.Base, known.Base), Next: max(d.Next, known.Next), Err: f.list[first].Err,
+			from: min(d.from, known.from), to: max(d.to, known.to),
+		})
+	}
+	f.list = slices.Replace(f.list, first, after, d)
+	return d
+}
+
+// trimSharedDamage forgets the damage of the batches that have left the shared log.
+func (s *Segment) trimSharedDamage() {
+	var remaining []*Damage
+	f, ranges := &s.sharedDamage, s.sharedRanges()
+	f.mu.Lock()
+	f.list = slices.DeleteFunc(f.list, func(d *Damage) bool {
+		if r := ranges.holding(d.Base); r != nil && d.Next <= r.next {
+			return false
+		}
+		for _, r := range ranges {
+			if from, to := max(d.from, r.from), min(d.to, r.to); from < to {
+				rest := Damage{Base: max(d.Base, r.base), Next: min(d.Next, r.next), Err: d.Err, from: from, to: to}
+				remaining = append(remaining, s.newDamage(rest))
+			}
+		}
+		s.files.repairs.Add(1)
+		return true
+	})
+	f.mu.Unlock()
+	for _, d := range remaining {
+		s.report(d)
+	}
+}
+
+// clip cuts a gap (sharedlog.Batch.IsGap) to the range. Real batches never cross its ends.
+func (r *sharedRange) clip(b *sharedlog.Batch) {
+	from, to := max(b.At, r.at), min(b.At+int64(b.Size), r.address(r.to))
+	b.At, b.Size, b.Base, b.Next = from, int(to-from), max(b.Base, r.base), min(b.Next, r.next)
+}

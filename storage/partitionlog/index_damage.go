@@ -1,0 +1,111 @@
+package partitionlog
+
+import (
+	"errors"
+
+	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/storage/vfs"
+)
+
+// partialIndexError says that damaged batches keep a scan from finding the aborted transactions of a segment.
+// It has the other two indexes. The segment remembers it until a repair or a deletion may have removed the
+// cause, and nothing of it is written to a file.
+type partialIndexError struct {
+	error
+	indexes
+	repairs uint64          // files.repairs before the scan
+	start   protocol.Offset // of the log
+}
+
+// Unwrap returns the error of the damaged batch.
+func (e *partialIndexError) Unwrap() error { return e.error }
+
+// searchIndexes is indexes for callers that do not need the aborted transactions.
+func (sp *span) searchIndexes() (indexes, error) {
+	x, err := sp.indexes()
+	if partial, is := errors.AsType[*partialIndexError](err); is {
+		return partial.indexes, nil
+	}
+	return x, err
+}
+
+// rebuildUnlessDamaged is rebuild, but returns a *partialIndexError for damage, and does not scan again then.
+func (sp *span) rebuildUnlessDamaged() (indexBuilder, error) {
+	repairs, start := sp.files.repairs.Load(), sp.view.start
+	if known := sp.partial; known != nil && known.repairs == repairs && known.start >= start {
+		return indexBuilder{}, known
+	}
+	sp.partial = nil
+	b, err := sp.rebuild(int(sp.files.indexInterval.Load()))
+	if !isDamage(err) || b.size < sp.size {
+		return b, err
+	}
+	partial := &partialIndexError{err, indexes{offsets: b.offsets, times: b.times}, repairs, start}
+	if sp.files.shared != nil { // Other logs get no repairs.
+		sp.partial = partial
+	}
+	return b, partial
+}
+
+// removeOffsetIndex is called before batches get other positions. The removal is durable with the next State.
+func (s *Segment) removeOffsetIndex() error {
+	err := s.files.fs.Remove(s.name(suffixIndex))
+	if vfs.IsNotExist(err) {
+		return nil
+	}
+	s.files.named.Add(1)
+	return err
+}
+
+// spanOf returns a segment as the latest view shows it, or false if it has left the log.
+func (l *Log) spanOf(s *Segment) (span, bool) {
+	v := l.View()
+	if i := v.find(s.base); i >= 0 && v.segments[i] == s {
+		return v.span(i), true
+	}
+	return span{}, false
+}
+
+// reindex replaces the offset and time indexes of a repaired segment. It closes an active segment first, so
+// that appends need not wait for the scan. Where it gives up, the old indexes only make searches slower.
+func (l *Log) reindex(s *Segment) {
+	l.maybeRollFrom(s)
+	sp, found := l.spanOf(s)
+	if !found || sp.active {
+		return
+	}
+	old, err := sp.indexes()
+	if err != nil {
+		return
+	}
+	b, _, err := sp.scanIndexes(int(l.files.indexInterval.Load()))
+	if err != nil {
+		return
+	}
+	b.aborted = old.aborted
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	s.loading.Lock()
+	defer s.loading.Unlock()
+	mark := b.mark()
+	s.pinIndex(b.indexes, mark)
+	s.info.Store(&sealedInfo{
+		size: sp.size, maxTimestamp: b.maxTimestamp, maxOffset: b.maxOffset, mark: mark, known: true,
+	})
+	s.rewriteIndex.Store(true)
+	l.files.manifestWanted.Add(1)
+}
+
+// maybeRollFrom closes a segment if it is the active one.
+func (l *Log) maybeRollFrom(s *Segment) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if s != l.last() || l.sortError() != nil || l.restoring != nil || l.replay.pending(l) || l.load() != nil {
+		return
+	}
+	if err := l.roll(); err != nil {
+		_ = l.files.fail(err) // The owner's next call returns it.
+		return
+	}
+	l.publish()
+}
