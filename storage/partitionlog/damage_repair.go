@@ -174,8 +174,8 @@ func (r *Repair) skipsDeleted() bool { return r.base > r.extent.base }
 func (r *Repair) keepsKeys(h *batch.Header, source *CompactionState) bool {
 	own := r.compaction
 	switch {
-	case h.Count == 0 && h.Size > batch.HeaderSize:
-		return false // The source has given up these records, and has kept only their size.
+	case h.IsFiller() && r.skipsDeleted() && (source == nil || source.Mapped <= h.BaseOffset):
+		return false // The source may have been salvaged, and no total size would show that.
 	case own == nil:
 		return true
 	case source == nil:

@@ -16,6 +16,7 @@ func (s *Segment) joinSharedDamage(d *Damage) *Damage {
 	if r == nil {
 		return d
 	}
+	d.Next, d.to = min(d.Next, r.next), min(d.to, r.to) // A gap may reach beyond the range.
 	first := f.search(max(d.from-1, r.from))
 	after := first
 	for ; after < len(f.list) && f.list[after].from <= min(d.to, r.to-1); after++ {

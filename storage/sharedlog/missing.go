@@ -50,8 +50,8 @@ func (s *Store) lostFiles(claims claimTable) (lost []uint32, err error) {
 		case name == log:
 			following = name
 		case name == path.Base(s.indexPath(f)) && following > log:
-			runs, ok := s.readSummaries(f)
-			if ok && slices.ContainsFunc(runs, func(r groupRun) bool { return claims[r.group].liveBytes(&r.run) > 0 }) {
+			isClaimed := func(r groupRun) bool { return claims[r.group].liveBytes(&r.run) > 0 }
+			if runs, ok := s.readSummaries(f); ok && slices.ContainsFunc(runs, isClaimed) {
 				lost = append(lost, f.sequence)
 			}
 		}

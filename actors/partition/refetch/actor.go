@@ -141,7 +141,9 @@ func (a *actor) onTick(c *kit.Context) {
 			j.describe(c.Log().Error()).Err(d.Err).Msg("records are damaged on the disk, and are not served")
 		}
 		a.jobs[d] = j
-		reachable := slices.DeleteFunc(a.otherReplicas(d), func(id int32) bool { return !a.options.Peers.Alive(id) })
+		reachable := slices.DeleteFunc(a.otherReplicas(d), func(id int32) bool {
+			return !a.options.Peers.Alive(id)
+		})
 		if !slices.Equal(reachable, j.reachable) {
 			j.due, j.delay = time.Time{}, 0
 		}
@@ -162,5 +164,5 @@ func (a *actor) otherReplicas(d *partitionlog.Damage) []int32 {
 	if a.options.Peers == nil || !found {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(p.Brokers()), func(node int32) bool { return node == a.options.NodeID })
+	return slices.DeleteFunc(slices.Clone(p.Brokers()), func(id int32) bool { return id == a.options.NodeID })
 }
