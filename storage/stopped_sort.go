@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -29,7 +30,7 @@ type Sorted struct {
 
 // SortAll copies the checkpointed batches of all open logs from the shared log into their segment files. It
 // takes the oldest WAL files first, as many as fit in half of the free space, and frees them before it goes
-// on. checkpoint must write durable checkpoints of the given groups.
+// on. It also rewrites erased segments. checkpoint must write durable checkpoints of the given groups.
 func (s *Stopped) SortAll(ctx context.Context, checkpoint func([]wal.GroupID) error) (Sorted, error) {
 	run := sortRun{Stopped: s, checkpoint: checkpoint, buffer: make([]byte, sortBufferBytes)}
 	run.Damaged = map[wal.GroupID]error{}
@@ -56,6 +57,12 @@ func (s *Stopped) SortAll(ctx context.Context, checkpoint func([]wal.GroupID) er
 		if run.Damaged[d.Group] == nil {
 			run.Damaged[d.Group] = d.Err
 		}
+	}
+	for _, group := range s.WAL.Groups() {
+		if err = cmp.Or(err, ctx.Err()); err != nil || run.Damaged[group] != nil {
+			continue
+		}
+		err = s.Shared.RemoveHole(group, func() error { return checkpoint([]wal.GroupID{group}) })
 	}
 	return run.Sorted, err
 }

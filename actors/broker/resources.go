@@ -159,6 +159,7 @@ func (r *resources) prepare(c *kit.Context) (err error) {
 		return err
 	}
 	r.countStrays(dir)
+	r.allowHolesAfterUpgrade()
 	r.refetch = refetch.Spec(refetch.Options{
 		NodeID: settings.NodeID, Shared: r.storage.Shared, Table: r.table, Image: r.current.Image,
 		Peers: r.peers, Janitor: r.storage.Janitor, Metrics: r.options.registry, Log: r.options.Log,

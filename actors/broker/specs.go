@@ -136,6 +136,8 @@ func (r *resources) partitionsSpec() kit.Spec {
 		ProducerExpiration: func() time.Duration {
 			return time.Duration(configs().BrokerInt(kafka.ProducerExpiration)) * time.Millisecond
 		},
+		EraseAfter:      r.eraseAfter(),
+		FindKeptFolders: r.keptFolderFinder(),
 		Cleaner: &cleaner.Options{
 			Pace: func() cleaner.Pace {
 				pace := paceOf(configs())

@@ -38,7 +38,7 @@ type remote struct {
 func (r *resources) openRemote() error {
 	settings := &r.options.Config.Remote
 	if settings.URL == "" {
-		return nil
+		return partitionlog.EmptyPartCache(r.options.FS, r.storage.Dir.Path(cacheDir))
 	}
 	opened, err := bucket.Open(bucket.Options{
 		URL: settings.URL, Endpoint: settings.Endpoint, Region: settings.Region, AccessKey: settings.AccessKey,
@@ -84,7 +84,7 @@ func (r *resources) remoteFetchSpec() kit.Spec {
 	return remotefetch.Spec(remotefetch.Options{
 		Table:  r.table,
 		Prefix: r.remote.prefix, Cache: r.handles.Cache, Metrics: r.options.registry, Log: r.options.Log,
-		Problem: &r.remote.readProblem,
+		Problem: &r.remote.readProblem, EraseAfter: r.eraseAfter(),
 	})
 }
 

@@ -90,6 +90,22 @@ func (b Batch) Retain(keep []bool, horizon int64) (Batch, error) {
 	return fresh, nil
 }
 
+// From returns the batch without its records below an offset, as Retain does, or b itself if it has none.
+func (b Batch) From(offset protocol.Offset) (Batch, error) {
+	if offset <= b.BaseOffset() {
+		return b, nil
+	}
+	var keep []bool
+	err := b.Entries(func(e Entry) bool {
+		keep = append(keep, e.Offset >= offset)
+		return true
+	})
+	if err != nil || !slices.Contains(keep, false) {
+		return b, err
+	}
+	return b.Retain(keep, NoHorizon)
+}
+
 // appendShifted appends a record whose body is given, its timestamp delta raised by shift.
 func appendShifted(to, body []byte, shift int64) []byte {
 	if shift == 0 {

@@ -284,6 +284,7 @@ func (l *Log) Checkpointed(checkpoint State) error {
 	}
 	l.checkpointed = max(l.checkpointed, s.immutableBelow())
 	l.sortable = max(l.sortable, s.end)
+	l.noteErasable(&s)
 	l.maybeAskSorter()
 	if err := l.dropStaleFuture(&s); err != nil {
 		return l.files.fail(err)
@@ -293,6 +294,7 @@ func (l *Log) Checkpointed(checkpoint State) error {
 			return l.files.fail(err)
 		}
 		l.retired = l.retired[1:]
+		l.publish()
 	}
 	if len(l.retired) == 0 {
 		l.retired = nil

@@ -45,7 +45,8 @@ import (
 // interrupted, version 3 only if there are data of transactions, version 4 only from a full re-replication
 // until its next checkpoint, version 5 once the log has had segments in a bucket, and version 6 only while
 // local records wait for the replica to see them there. Version 7 is the usual one for a log
-// that is attached to the shared log.
+// that is attached to the shared log. Version 8 has the same fields, and says that the first segment may
+// begin with a hole (erase.go).
 type State []byte
 
 // The versions of a State.
@@ -57,6 +58,7 @@ const (
 	stateVersionRemote       = 5
 	stateVersionEviction     = 6
 	stateVersionShared       = 7
+	stateVersionErased       = 8
 )
 
 // state is a decoded State.
@@ -122,6 +124,8 @@ func (s *state) encode() State {
 // version returns the first version that has all fields in use.
 func (s *state) version() byte {
 	switch {
+	case s.shared.erased:
+		return stateVersionErased
 	case s.shared.used():
 		return stateVersionShared
 	case s.evictTo > s.start:
@@ -146,7 +150,7 @@ func decodeState(data State) (state, error) {
 	if n < 1 || crc32.Checksum(data[:n], castagnoli) != binary.BigEndian.Uint32(data[n:]) {
 		return state{}, errState
 	}
-	if data[0] < stateVersion || data[0] > stateVersionShared {
+	if data[0] < stateVersion || data[0] > stateVersionErased {
 		return state{}, fmt.Errorf("%w that this version can read: it has version %d, written by a newer one",
 			errState, data[0])
 	}
@@ -184,6 +188,7 @@ func decodeState(data State) (state, error) {
 	}
 	if data[0] >= stateVersionShared {
 		s.shared = d.sharedState()
+		s.shared.erased = data[0] == stateVersionErased
 	}
 	if !d.Done() || !s.valid() {
 		return state{}, errState

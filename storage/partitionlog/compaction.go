@@ -57,6 +57,11 @@ type Compaction struct {
 	group     *cleaning          // nil between two groups
 	unnoted   int64              // bytes of finished groups that chronik-compaction does not record yet
 
+	hole       *erasure // of the first segment when the pass began
+	probing    bool     // the pass is for a deadline; see probe
+	purging    bool     // nothing is dirty, and the pass only removes expired tombstones
+	tombstones bool     // the pass has kept some
+
 	keys       *keyMap
 	keyFile    *keyFile    // nil while all keys fit into the map
 	batchKeys  []hashedKey // of the batch that was read last
@@ -130,6 +135,9 @@ func (c *Compaction) nextBatch(r *batchReader, at *int, from protocol.Offset) (b
 	for {
 		if r.open() {
 			b, err := r.next()
+			if *at == 0 && c.spans[0].erased.Load() != c.hole {
+				return nil, ErrOffsetOutOfRange // Erasure has changed the numbers of the records.
+			}
 			if err != io.EOF {
 				c.moved += int64(len(b))
 				c.Read += int64(len(b))

@@ -11,6 +11,10 @@ import (
 // clean filters the next batch into the cleaned segment of the current group, or ends the group.
 func (c *Compaction) clean() error {
 	if c.group == nil {
+		if c.probing && c.at < len(c.spans) && c.spans[c.at].base < c.end {
+			c.probe()
+			return nil
+		}
 		return c.beginGroup()
 	}
 	b, err := c.nextBatch(&c.reader, &c.at, 0)
@@ -105,6 +109,7 @@ func (c *Compaction) retain(b batch.Batch) (batch.Batch, error) {
 		return b, nil
 	}
 	c.Removed += int64(b.Count()) - int64(kept)
+	c.tombstones = c.tombstones || tombstones
 	_, set := b.DeleteHorizon()
 	switch needs := tombstones && !set; {
 	case kept == 0:

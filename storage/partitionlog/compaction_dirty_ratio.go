@@ -20,6 +20,8 @@ type DirtyStats struct {
 	// Held reports that the log would be Due after a checkpoint. Segments that were closed since
 	// the last checkpoint cannot be compacted.
 	Held bool
+	// Overdue reports that the log is Due because of its deadline; see Log.AgeDirty.
+	Overdue bool
 }
 
 // DirtyStats returns how much there is to compact at the time now (milliseconds since the epoch). It may be
@@ -29,6 +31,7 @@ func (l *Log) DirtyStats(now int64) DirtyStats {
 	w := dirtyScan{
 		config: l.config, view: l.View(), from: l.firstDirty(), now: now,
 		interrupted: l.files.reached().pass.end > l.firstDirty(),
+		overdue:     l.compactionOverdue(), purge: l.purgeDue(now),
 	}
 	to, closed := l.cleanable(now, l.checkpointed), l.cleanable(now, l.last().base)
 	l.mu.Unlock()
@@ -39,11 +42,12 @@ func (l *Log) DirtyStats(now int64) DirtyStats {
 
 // dirtyScan holds the inputs for computing the DirtyStats of a log.
 type dirtyScan struct {
-	config      Config
-	view        *View
-	from        protocol.Offset // first dirty
-	now         int64
-	interrupted bool
+	config         Config
+	view           *View
+	from           protocol.Offset // first dirty
+	now            int64
+	interrupted    bool
+	overdue, purge bool // see compactionDeadline
 }
 
 // dirtyStats measures the segments below an offset.
@@ -64,11 +68,12 @@ func (w *dirtyScan) dirtyStats(to protocol.Offset) (d DirtyStats) {
 		}
 	}
 	// A tombstone that is removed here would bring back the older value in the bucket.
-	if !c.Compact || d.Bytes == 0 || len(v.Remote().Segments) > 0 {
+	if !c.Compact || d.Bytes == 0 && !w.purge || len(v.Remote().Segments) > 0 {
 		return d
 	}
-	d.Ratio = float64(d.Bytes) / float64(clean+d.Bytes)
-	d.Due = d.Ratio > c.MinCleanableRatio || w.interrupted // as in Kafka: 1 is never passed
+	d.Ratio = float64(d.Bytes) / float64(max(1, clean+d.Bytes))
+	d.Overdue = w.overdue || w.purge
+	d.Due = d.Ratio > c.MinCleanableRatio || w.interrupted || d.Overdue // as in Kafka: 1 is never passed
 	if !d.Due && c.MaxCompactionLagMs < math.MaxInt64 {
 		if oldest, ok := v.span(first).firstTimestamp(); ok {
 			d.Due = w.now-oldest > c.MaxCompactionLagMs

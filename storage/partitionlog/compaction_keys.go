@@ -134,7 +134,7 @@ func (c *Compaction) writeMap(to *[]writtenMap, then func() error) {
 // beginCleaning goes over to writing the log.
 func (c *Compaction) beginCleaning() error {
 	c.reader.close()
-	if c.end <= c.from {
+	if c.end <= c.from && !c.purging {
 		c.Stalled = c.Passes == 1
 		return c.finish() // a transaction that is not decided begins here
 	}

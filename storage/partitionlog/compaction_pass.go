@@ -60,7 +60,9 @@ func (c *Compaction) selectRange() error {
 	c.view, c.config, c.producers = l.View(), l.config, l.producers.Clone()
 	c.from, c.to = l.firstDirty(), l.cleanable(c.now, l.checkpointed)
 	c.to = min(c.to, c.producers.firstOpen(c.to))
-	if l.producersEnd < l.end || c.from >= c.to {
+	c.purging, c.tombstones, c.hole = c.from == c.to && l.purgeDue(c.now), false, l.segments[0].erased.Load()
+	c.probing = l.compactionOverdue() || l.purgeDue(c.now)
+	if l.producersEnd < l.end || c.from >= c.to && !c.purging {
 		return ErrNothingToCompact
 	}
 	c.spans = c.spans[:0]
@@ -186,6 +188,9 @@ func (c *Compaction) finish() error {
 	}
 	if err := c.note(p); err != nil {
 		return err
+	}
+	if c.end > c.from || c.purging {
+		c.notePurgeTime()
 	}
 	if c.end <= c.from || c.end >= c.to {
 		c.done = true

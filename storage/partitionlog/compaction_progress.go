@@ -327,7 +327,7 @@ func (o *opening) keepSwap(manifest map[protocol.Offset]*manifestEntry, fresh *m
 }
 
 // abortSwap puts that on record before a Boot removes the files of the new segment, without which a
-// later Boot could not tell. A Rebuild leaves them, and the record, to the next compaction.
+// later Boot could not tell. A Rebuild leaves both to removeUnfinished.
 func (o *opening) abortSwap() error {
 	if o.how == Rebuild {
 		return nil
@@ -337,13 +337,16 @@ func (o *opening) abortSwap() error {
 	return f.writeProgress(f.reached())
 }
 
-// renameCleaned gives the files of a new segment their names, the log first.
+// renameCleaned gives the files of a new segment their names, the log first. The new segment has no hole.
 func (f *files) renameCleaned(base protocol.Offset) error {
 	for _, suffix := range cleanedSuffixes {
 		name := f.path(fileName(base, suffix))
 		if err := f.fs.Rename(name+suffixCleaned, name); err != nil && !vfs.IsNotExist(err) {
 			return err
 		}
+	}
+	if err := f.fs.Remove(f.path(fileName(base, suffixErased))); err != nil && !vfs.IsNotExist(err) {
+		return err
 	}
 	f.named.Add(1)
 	return nil

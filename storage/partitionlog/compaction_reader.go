@@ -65,6 +65,9 @@ func (r *batchReader) next() (batch.Batch, error) {
 }
 
 func (r *batchReader) read() (batch.Batch, error) {
+	if r.sp.inHole(r.at) {
+		return r.readHole()
+	}
 	if r.at >= r.sp.size {
 		if r.want != r.sp.end {
 			return nil, r.sp.corrupt(r.at, "the segment ends at offset %d, want %d", r.want, r.sp.end)

@@ -57,7 +57,7 @@ func (d *Damage) affects(l *Log) bool {
 		return false
 	}
 	v := l.View()
-	if i := v.find(d.Base); i < 0 || v.segments[i] != d.segment || d.Next <= v.start {
+	if i := v.find(d.Base); i < 0 || v.segments[i] != d.segment || d.Next <= v.start || d.segment.inHole(d.from) {
 		return false
 	}
 	return d.isCurrent()

@@ -59,6 +59,9 @@ func (f *fileDamage) forget(d *Damage) {
 func (sp *span) skipDamage(
 	r *scanner, at SegmentPosition, want protocol.Offset, cause error,
 ) (batch.Header, error) {
+	if sp.inHole(at) { // The batch was erased while it was read.
+		return sp.holeHeader(r, at, want)
+	}
 	shared, _ := sp.sharedRanges().part(at, sp.size)
 	if _, corrupt := errors.AsType[*CorruptError](cause); !corrupt || shared != nil {
 		return batch.Header{}, cause

@@ -17,6 +17,7 @@ const (
 	suffixTxn      = ".txnindex"
 	suffixSnapshot = ".snapshot"
 	suffixRemote   = ".remote" // named by a number in the place of an offset
+	suffixErased   = ".erased"
 	suffixTemp     = ".tmp"
 	suffixCleaned  = ".cleaned" // follows one of the above: a segment that compaction is writing
 
@@ -28,7 +29,7 @@ const (
 )
 
 // segmentSuffixes are the files that belong to one segment, the log first.
-var segmentSuffixes = [...]string{suffixLog, suffixIndex, suffixTime, suffixTxn}
+var segmentSuffixes = [...]string{suffixLog, suffixIndex, suffixTime, suffixTxn, suffixErased}
 
 // cleanedSuffixes are the files that compaction writes, in the order in which they get their names.
 var cleanedSuffixes = [...]string{suffixLog, suffixIndex, suffixTime, suffixTxn}
@@ -56,7 +57,7 @@ func parseName(name string) (offset protocol.Offset, suffix string, ok bool) {
 		return 0, "", false
 	}
 	switch suffix {
-	case suffixLog, suffixIndex, suffixTime, suffixTxn, suffixSnapshot, suffixRemote:
+	case suffixLog, suffixIndex, suffixTime, suffixTxn, suffixSnapshot, suffixRemote, suffixErased:
 		return protocol.Offset(value), suffix, true
 	}
 	return 0, "", false
@@ -77,5 +78,5 @@ func isTemporary(name string) bool {
 		return true
 	}
 	_, suffix, ok := parseName(target)
-	return ok && (suffix == suffixSnapshot || suffix == suffixLog || suffix == suffixRemote)
+	return ok && slices.Contains([]string{suffixSnapshot, suffixLog, suffixRemote, suffixErased}, suffix)
 }

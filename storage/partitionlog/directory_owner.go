@@ -3,9 +3,10 @@ package partitionlog
 // dirOwner records which Log owns a partition directory: the one that was opened on it last, or nil once that
 // is closed. It also counts the segment swaps in the directory.
 type dirOwner struct {
-	owner  *files
-	opened uint64 // generation of that Log, kept after it is closed
-	swaps  uint64
+	owner   *files
+	opened  uint64 // generation of that Log, kept after it is closed
+	swaps   uint64
+	readers readers
 }
 
 // own makes f the owner of its directory.
@@ -22,7 +23,7 @@ func (f *files) own() {
 	c.opened++
 	t := c.dirOwners[f.dir]
 	t.owner, t.opened = f, c.opened
-	f.opened, f.swaps = t.opened, t.swaps
+	f.opened, f.swaps, f.readers = t.opened, t.swaps, &t.readers
 }
 
 // disown gives up the ownership of the directory. If deleted is set, it also drops the directory's record.

@@ -1,6 +1,7 @@
 package partitionlog
 
 import (
+	"errors"
 	"fmt"
 	"hash/crc32"
 	"path"
@@ -54,7 +55,7 @@ func removeLog(fs vfs.FS, dir string, topicID [16]byte) error {
 	if err := fs.SyncDir(path.Dir(dir)); err != nil {
 		return err
 	}
-	return removeDirectory(fs, to)
+	return removeIfPresent(fs, to)
 }
 
 func deletedName(dir string, mark uint32) string {
@@ -77,7 +78,7 @@ func siblingDir(dir, suffix string) string {
 }
 
 // RemoveDeleted removes the remains of deleted partitions under the directory that holds the partitions. It
-// is called once, before any of them is opened.
+// may run beside Remove, and goes on after an error.
 func RemoveDeleted(fs vfs.FS, dir string) error {
 	names, err := fs.List(dir)
 	if err != nil {
@@ -90,11 +91,18 @@ func RemoveDeleted(fs vfs.FS, dir string) error {
 		if info, err := fs.Stat(path.Join(dir, name)); err != nil || !info.IsDir {
 			continue
 		}
-		if err := removeDirectory(fs, path.Join(dir, name)); err != nil {
-			return err
+		failed := fs.SyncDir(dir) // See Remove.
+		if failed == nil {
+			failed = removeIfPresent(fs, path.Join(dir, name))
 		}
+		err = errors.Join(err, failed)
 	}
-	return nil
+	return err
+}
+
+// WithoutFutureSuffix returns the name of a partition's directory for that of its future log.
+func WithoutFutureSuffix(name string) string {
+	return strings.TrimSuffix(strings.TrimSuffix(name, futureSuffixes[0]), futureSuffixes[1])
 }
 
 // removeDirectory removes our files and then the directory, if nothing else is in it.

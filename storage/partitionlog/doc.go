@@ -21,6 +21,7 @@
 //	chronik-segments          not Kafka's: the manifest of closed segments (checkpoint_manifest.go)
 //	chronik-compaction        not Kafka's: how far compaction has come (compaction_progress.go)
 //	<number>.remote           not Kafka's: which segments are in a bucket (remote_file.go)
+//	<offset>.erased           not Kafka's: the hole that deleted records have left (erase_file.go)
 //	<offset>.*.cleaned        a segment that compaction is writing
 //
 // Next to this directory there may be one that ends in .1-future or .2-future. It holds a future log, into
@@ -61,6 +62,11 @@
 // .deleted and its delay: readers that are sending from a file hold it open, and the next Boot finishes a
 // removal that a crash has interrupted, since the State names the first segment. Appends wait for the names
 // to go, but not for the kernel to free the files, unless many go at once (vfs.Remover).
+//
+// # Erasure
+//
+// The deleted records of the first segment become a hole, which walks see as one batch (erase.go,
+// erase_read.go). Superseded values and tombstones have a deadline too (compaction_deadline.go).
 //
 // # Compaction
 //

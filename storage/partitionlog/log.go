@@ -50,8 +50,10 @@ type Log struct {
 	replay replay
 	// sortable is the end of the log at the last checkpoint.
 	sortable     protocol.Offset
-	installing   bool // see SnapshotSettled
-	countedIndex int  // see countIndex
+	installing   bool       // see SnapshotSettled
+	countedIndex int        // see countIndex
+	erasing      sync.Mutex // held during Shared.Erase
+	deadline     compactionDeadline
 	// epochsWritten is the history that leader-epoch-checkpoint holds.
 	epochsWritten epochs
 	captures      uint64 // so far
@@ -127,6 +129,9 @@ func (l *Log) publish() {
 			mark: l.active.current, index: l.active.indexes, behind: l.indexIsBehind(), tail: l.tail,
 		},
 		remote: l.remote, eviction: l.eviction, current: &l.view,
+	}
+	if len(l.retired) > 0 {
+		v.retired = l.retired[0]
 	}
 	l.view.Store(v)
 }

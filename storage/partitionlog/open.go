@@ -16,7 +16,7 @@ import (
 // not take longer.
 //
 // With Boot, files are cut back to the state, and segments above and below it are removed; with Rebuild,
-// nothing is cut or removed. Files that are not named like ours are left alone.
+// no segment is cut or removed. Files that are not named like ours are left alone.
 //
 // The batches of segment files that are missing or too short are reported as Damage.
 //
@@ -92,6 +92,9 @@ func (o *opening) run() error {
 		return err
 	}
 	if err := o.clearOthers(); err != nil {
+		return err
+	}
+	if err := o.loadErasures(); err != nil {
 		return err
 	}
 	l := o.log
@@ -391,6 +394,7 @@ func (o *opening) cut(name string, size SegmentPosition) error {
 // not yet from the disk, segments and snapshots of a later state, and files that were being written.
 func (o *opening) clearOthers() error {
 	if o.how == Rebuild {
+		o.removeUnfinished()
 		return o.keepOthers()
 	}
 	for _, name := range slices.Sorted(maps.Keys(o.named)) {

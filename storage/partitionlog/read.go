@@ -20,6 +20,11 @@ type Region struct {
 	Length   int64
 	Omitted  int64 // bytes that follow within the limit of the read, and are left to the next read
 	handle   *handle
+	readers  *readers // counts the references under from, unless it is nil
+	from     protocol.Offset
+	// copied is the size of a first batch that the log start cuts. Erasure changes its pages while it is still
+	// served, so they are not lent to a socket.
+	copied int64
 }
 
 // Retain adds a reference.
@@ -27,6 +32,7 @@ func (r Region) Retain() {
 	if r.handle != nil && !r.handle.retain() {
 		panic("BUG: got a retain of a released region, want one that is held")
 	}
+	r.readers.add(r.from, 1)
 }
 
 // Release gives up one reference.
@@ -34,15 +40,18 @@ func (r Region) Release() {
 	if r.handle != nil {
 		r.handle.release()
 	}
+	r.readers.add(r.from, -1)
 }
 
 // Gone reports whether the segment was deleted: its bytes stay on the disk until the last region is released.
 // A part that has left the cache is too small to count.
 func (r Region) Gone() bool { return r.Segment != nil && r.Segment.gone.Load() && !r.Remote() }
 
-// HoldsDeletedFile is like Gone, but also counts the files of the shared log.
+// HoldsDeletedFile is like Gone, but also counts the files of the shared log, and bytes that wait for
+// their erasure.
 func (r Region) HoldsDeletedFile() bool {
-	return r.Gone() || r.handle != nil && r.handle.mixed != nil && r.handle.mixed.pieces.Gone()
+	return r.Gone() || r.readers != nil && r.Segment.inHole(r.Position) ||
+		r.handle != nil && r.handle.mixed != nil && r.handle.mixed.pieces.Gone()
 }
 
 // Remote reports whether the bytes have come from a bucket.
@@ -78,6 +87,9 @@ func (r Region) Fd() (uintptr, bool) {
 // Piece says how to send the region from an offset on. If ok is set, the next size bytes lie at position in
 // the file with the descriptor fd, for sendfile. Otherwise the caller copies the next size bytes with ReadAt.
 func (r Region) Piece(offset int64) (fd uintptr, position, size int64, ok bool) {
+	if offset < r.copied {
+		return 0, 0, min(r.copied, r.Length) - offset, false
+	}
 	file, position, size := r.handle.file, r.Position+offset, r.Length-offset
 	if m := r.handle.mixed; m != nil {
 		file, position, size = m.pieces.Next(position - m.from)
@@ -128,12 +140,8 @@ func (v *View) readBelow(to, from protocol.Offset, maxBytes int, atLeastOne bool
 	return r, err
 }
 
-// read is Read up to an offset that may lie below the end of the view.
-func (v *View) read(from, to protocol.Offset, maxBytes int, atLeastOne bool) (Region, error) {
-	if from < v.start {
-		return Region{}, ErrOffsetOutOfRange
-	}
-	sp := v.span(v.find(from))
+// read is View.read for an offset that is not erased.
+func (sp *span) read(from, to protocol.Offset, maxBytes int, atLeastOne bool) (Region, error) {
 	h, err := sp.acquire()
 	if err != nil {
 		return Region{}, err
@@ -146,7 +154,7 @@ func (v *View) read(from, to protocol.Offset, maxBytes int, atLeastOne bool) (Re
 	h.release()
 	if d := sp.damage.reaching(0); wasIntact && d != nil && d.Next <= from {
 		// The header of a damaged batch has claimed the offsets of the intact ones after it.
-		return v.read(from, to, maxBytes, atLeastOne)
+		return sp.read(from, to, maxBytes, atLeastOne)
 	}
 	return Region{}, err
 }
@@ -178,7 +186,11 @@ func (sp *span) region(h *handle, from, to protocol.Offset, maxBytes int, atLeas
 		}
 		return Region{}, err
 	}
-	return Region{Segment: sp.Segment, Position: at, Length: good - at, Omitted: end - good, handle: h}, nil
+	region := Region{Segment: sp.Segment, Position: at, Length: good - at, Omitted: end - good, handle: h}
+	if first.base < sp.view.start {
+		region.copied = int64(first.size)
+	}
+	return region, nil
 }
 
 // locate returns the batch that holds an offset, as seek does.

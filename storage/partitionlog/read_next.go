@@ -25,6 +25,15 @@ func (v *View) next(r Region) (protocol.Offset, error) {
 		return protocol.NoOffset, ErrOffsetOutOfRange
 	}
 	sp, end := v.span(i), r.Position+r.Length
+	if cut, is := r.handle.file.(*cutFile); is {
+		if r.Length < int64(len(cut.rest)) {
+			return cut.rest.BaseOffset(), nil
+		}
+		return cut.rest.NextOffset(), nil
+	}
+	if sp.inHole(end) {
+		return protocol.NoOffset, ErrOffsetOutOfRange
+	}
 	if end == sp.size {
 		return sp.end, nil
 	}

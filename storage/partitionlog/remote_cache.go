@@ -63,6 +63,7 @@ type cacheEntry struct {
 	cost      int64
 	idle      bool
 	touched   uint64 // tick
+	stored    uint64 // tick
 	ahead     int    // how many parts are read ahead of a reader of this one
 	fetch     *RemoteFetch
 	waiting   waiting
@@ -102,14 +103,8 @@ func OpenPartCache(fs vfs.FS, dir string, limit int64, unique uint32, handles *H
 	if err := fs.MkdirAll(dir); err != nil {
 		return nil, fmt.Errorf("make the cache for remote segments: %w", err)
 	}
-	names, err := fs.List(dir)
-	for _, name := range names {
-		if isCached(name) {
-			err = errors.Join(err, fs.Remove(dir+"/"+name))
-		}
-	}
-	if err != nil {
-		return nil, fmt.Errorf("empty the cache for remote segments: %w", err)
+	if err := EmptyPartCache(fs, dir); err != nil {
+		return nil, err
 	}
 	c := &PartCache{
 		fs: fs, dir: dir, handles: handles, fetch: fetch, prefix: fmt.Sprintf("%s%08x-", cachedPrefix, unique),
@@ -117,6 +112,20 @@ func OpenPartCache(fs vfs.FS, dir string, limit int64, unique uint32, handles *H
 	}
 	c.parts.limit, c.indexes.limit = limit, indexMemory
 	return c, nil
+}
+
+// EmptyPartCache deletes the files of an earlier cache in dir, which need not exist.
+func EmptyPartCache(fs vfs.FS, dir string) error {
+	names, err := fs.List(dir)
+	for _, name := range names {
+		if isCached(name) {
+			err = errors.Join(err, fs.Remove(dir+"/"+name))
+		}
+	}
+	if err != nil && !vfs.IsNotExist(err) {
+		return fmt.Errorf("empty the cache for remote segments: %w", err)
+	}
+	return nil
 }
 
 // cachedPrefix begins the names of the files.
@@ -158,6 +167,28 @@ func (c *PartCache) Tick() {
 	blocked := c.takeBlocked()
 	c.mu.Unlock()
 	blocked.wake()
+}
+
+// Expire is called after each Tick, and removes parts before they are so many ticks old, however often they
+// are read. Their records may have been deleted, and a new download leaves those out. A part that is in use
+// gets keepTicks at least.
+func (c *PartCache) Expire(ticks uint64) {
+	var expired []*cachedPart
+	c.mu.Lock()
+	if period := max(1, ticks/3); c.ticks%period == 0 {
+		for _, entries := range []*linked.List{&c.parts.idle, &c.parts.busy} {
+			for at := entries.Front(); at != nil; at = at.Next() {
+				e := at.Value.(*cacheEntry)
+				if age := c.ticks - e.stored; e.part != nil && age > period && (e.idle || age >= keepTicks) {
+					expired = append(expired, e.part)
+				}
+			}
+		}
+	}
+	c.mu.Unlock()
+	for _, part := range expired {
+		c.discard(part)
+	}
 }
 
 func (c *PartCache) takeBlocked() waiting {
@@ -257,7 +288,7 @@ func (c *PartCache) finished(p *cachedPart) {
 	blocked.wake()
 }
 
-// discard removes a part whose file is damaged.
+// discard removes a part that is damaged or too old.
 func (c *PartCache) discard(p *cachedPart) {
 	c.mu.Lock()
 	if e := c.entries[p.key]; e != nil && e.part == p {
@@ -275,6 +306,7 @@ func (c *PartCache) complete(e *cacheEntry, index *remoteIndex, part *cachedPart
 		return
 	}
 	e.fetch, e.index, e.part, e.err, e.touched = nil, index, part, err, c.ticks
+	e.stored = c.ticks
 	if index != nil {
 		more := int64(len(index.aborted))
 		c.indexes.used += more

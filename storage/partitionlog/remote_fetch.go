@@ -18,6 +18,7 @@ type RemoteFetch struct {
 	part    partEntry
 	aborted abortedIndex
 	adopted bool
+	start   protocol.Offset // of the log
 	cache   *PartCache
 	entry   *cacheEntry
 	name    string        // prefix of the name of the cache file
@@ -74,6 +75,7 @@ func (r *RemoteFetch) Store(data []byte) error {
 		return err
 	}
 	r.removeEvicted()
+	data = withoutRecordsBelow(r.start, data)
 	part, err := r.describe(data)
 	if err != nil {
 		return err
@@ -83,6 +85,29 @@ func (r *RemoteFetch) Store(data []byte) error {
 	}
 	r.cache.complete(r.entry, nil, part, nil)
 	return nil
+}
+
+// withoutRecordsBelow returns batches with the same offsets and without the deleted records. A cut batch that
+// cannot be decoded stays whole.
+func withoutRecordsBelow(start protocol.Offset, data []byte) []byte {
+	var head []byte
+	for {
+		h, ok := batch.PeekHeader(data)
+		if !ok || h.Size > len(data) || h.BaseOffset >= start {
+			break
+		}
+		b := batch.Batch(data[:h.Size])
+		if h.LastOffset < start {
+			b = batch.Filler(h.BaseOffset, h.LastOffset, h.LeaderEpoch)
+		} else if rest, err := b.From(start); err == nil {
+			b = rest
+		}
+		head, data = append(head, b...), data[h.Size:]
+	}
+	if head == nil {
+		return data
+	}
+	return append(head, data...)
 }
 
 // Refuse fails the fetch. Readers get err until the cache entry expires, two ticks later.

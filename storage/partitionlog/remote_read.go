@@ -46,7 +46,7 @@ func (r *remoteReader) part(x *remoteIndex, i int, prefetch bool, ahead int) (ca
 	p := x.parts[i]
 	return r.cache.get(&RemoteFetch{
 		Position: p.position, Bytes: p.bytes, key: partKey{r.origin, x.segment.RemoteID, i}, part: p,
-		aborted: x.aborted, adopted: p.end <= r.table.adoptedEnd,
+		aborted: x.aborted, adopted: p.end <= r.table.adoptedEnd, start: r.table.start,
 	}, prefetch, ahead)
 }
 

@@ -106,6 +106,9 @@ func (s *Segment) corrupt(position SegmentPosition, format string, args ...any) 
 // begin with offset want (NoOffset: not known), lie within the segment and carry the leader epoch that the
 // history has for it.
 func (sp *span) header(r *scanner, position SegmentPosition, want protocol.Offset) (batch.Header, error) {
+	if sp.inHole(position) {
+		return sp.holeHeader(r, position, want)
+	}
 	r.unreadable = nil
 	data, err := r.bytes(position, batch.HeaderSize)
 	if err != nil {
@@ -140,7 +143,7 @@ func (sp *span) entry(r *scanner, x offsetIndex, i int) (batch.Header, SegmentPo
 	position := x.position(i)
 	h, err := sp.header(r, position, protocol.NoOffset)
 	want := sp.base + protocol.Offset(x.relative(i))
-	if err == nil && r.unreadable == nil && h.LastOffset != want {
+	if err == nil && r.unreadable == nil && h.LastOffset != want && !sp.inHole(position) {
 		err = sp.corrupt(position, "got last offset %d, want %d", h.LastOffset, want)
 	}
 	return h, position, err

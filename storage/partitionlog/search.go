@@ -106,17 +106,31 @@ func (sp *span) records(
 	if r.unreadable != nil {
 		return r.unreadable
 	}
-	data := make([]byte, h.Size)
-	if n, err := r.file.ReadAt(data, at); n < h.Size {
-		return fmt.Errorf("read %s at %d: %w", sp.Name(), at, err)
+	data, err := sp.batchAt(r, at, h.Size)
+	if data == nil {
+		return err
 	}
-	err := batch.Batch(data).Records(func(one batch.Record) bool {
+	err = data.Records(func(one batch.Record) bool {
 		return one.Offset < sp.view.start || fn(one)
 	})
 	if err != nil {
 		return fmt.Errorf("records of %s at %d: %w", sp.Name(), at, err)
 	}
 	return nil
+}
+
+// batchAt returns the batch that a walk has just verified. In a hole that is the cut batch, or nil.
+func (sp *span) batchAt(r *scanner, at SegmentPosition, size int) (data batch.Batch, err error) {
+	if !sp.inHole(at) {
+		data = make([]byte, size)
+		if n, failed := r.file.ReadAt(data, at); n < size {
+			data, err = nil, fmt.Errorf("read %s at %d: %w", sp.Name(), at, failed)
+		}
+	}
+	if sp.inHole(at) { // The hole may have grown during the read.
+		_, data, err = sp.loadErased()
+	}
+	return data, err
 }
 
 // MaxTimestamp finds the record with the largest timestamp, the first of them if there are several (KIP-734).

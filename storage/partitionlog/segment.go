@@ -20,6 +20,7 @@ type files struct {
 	shared  *Shared          // receives reports of damage; may be nil
 	group   wal.GroupID
 	origin  Origin
+	readers *readers
 	cache   *PartCache // nil: the node has no bucket
 	// part is set if the files are not of a log, but of a part of a remote segment. Their names begin with
 	// prefix then.
@@ -125,6 +126,9 @@ type Segment struct {
 	diverged bool
 	// shared are the parts of the segment that lie in the shared log; see sharedRanges.
 	shared atomic.Pointer[sharedRanges]
+	// erased describes the hole at the beginning, and is nil without one. It changes under opening.
+	erased atomic.Pointer[erasure]
+	erase  eraseProgress
 
 	handle  atomic.Pointer[handle]
 	written atomic.Pointer[handle] // has unsynced data

@@ -14,7 +14,7 @@ func TestCheckpointOfANewerVersionKeepsAllFiles(t *testing.T) {
 	if len(newer) != minStateBytes {
 		t.Fatalf("got %d bytes for the smallest State, want %d", len(newer), minStateBytes)
 	}
-	newer[0] = stateVersionShared + 1
+	newer[0] = stateVersionErased + 1
 	fs := vfs.NewMem()
 	open := func() (*sharedlog.Store, *wal.WAL, error) {
 		store := sharedlog.New(fs, "/wal", func(machine []byte) []sharedlog.Claim { return Claims(machine) })

@@ -59,6 +59,7 @@ func (r *modelReplica) compare() error {
 
 func answersOf(v *View, offset protocol.Offset, ms int64) string {
 	data, err := readRegion(v, offset, 1, true)
+	data = slices.Concat(fromOffset(wholeBatches(data), v.Start())...)
 	return fmt.Sprintln(v.ByTimestamp(ms)) + fmt.Sprintf("%d %d %x %v\n", v.LastStable(), v.EpochAt(offset), data, err)
 }
 
@@ -72,7 +73,7 @@ func (r *modelReplica) compareBatches(v *View, from protocol.Offset) error {
 		return err
 	}
 	if !r.config.Compact {
-		return sameBatches(got, r.between(from, v.End()))
+		return sameBatches(fromOffset(got, from), fromOffset(r.between(from, v.End()), from))
 	}
 	return r.compareCompacted(got, from, v.End())
 }
@@ -171,6 +172,10 @@ func (n *modelNode) finish() error {
 		r.checkpointNow()
 		r.sortAll()
 		r.checkpointNow()
+		if r.compaction != nil {
+			r.compaction.Close()
+		}
+		must(n.t, r.shared.RemoveHole(r.group, func() error { r.checkpointNow(); return nil }))
 	}
 	must(n.t, errors.Join(n.wal.Release(true), n.collect(), n.collect()))
 	names, err := n.disk.List(modelWAL)
@@ -200,7 +205,11 @@ func (r *modelReplica) compareFiles(disk vfs.FS) error {
 			continue
 		}
 		got, err := vfs.ReadFile(disk, sp.Name(), 1<<20)
-		if want := slices.Concat(r.between(sp.base, sp.end)...); err != nil || !bytes.Equal(got, want) {
+		if sp.base < v.Start() && len(got) == int(sp.size) {
+			got = slices.Concat(fromOffset(wholeBatches(got), v.Start())...)
+		}
+		want := slices.Concat(fromOffset(r.between(sp.base, sp.end), v.Start())...)
+		if err != nil || !bytes.Equal(got, want) {
 			return fmt.Errorf("%s differs: got %d bytes, want %d: %v", sp.Name(), len(got), len(want), err)
 		}
 	}

@@ -36,7 +36,7 @@ func TestSharedLogsAgreeWithPlainLogs(t *testing.T) {
 	t.Logf("seen: %v", seen)
 	for _, what := range []string{
 		"replaced", "sorted", "reused", "deleted", "compacted", "transfer after shared ranges", "adopted ranges",
-		"written through", "region of a deleted file", "old view", "crash within a step",
+		"written through", "region of a deleted file", "old view", "crash within a step", "erased", "cut",
 	} {
 		if ran == seeds && seen[what] == 0 {
 			t.Errorf("the histories never came to: %s", what)
@@ -245,6 +245,7 @@ func (r *modelReplica) step() (string, error) {
 		{6, "release", func() error { return r.wal.Release(r.rng.IntN(2) == 0) }},
 		{4, "backlog", func() error { r.shared.SetBacklogged(r.rng.IntN(4) == 0); return nil }},
 		{3, "rebuild", r.rebuild}, {1, "adopt", r.adopt}, {2, "crash", r.crash}, {3, "reconfigure", r.reconfigure},
+		{24, "erase", r.erase}, {2, "close", r.closeIdle},
 		{2, "plan a crash", func() error { r.dieIn = 1 + r.rng.IntN(30); return nil }},
 	}
 	for {

@@ -25,13 +25,16 @@ import (
 type sharedState struct {
 	topicID     [16]byte
 	noDirectory bool
+	erased      bool // stored as the version of the State
 	name        string
 	producers   []byte
 	closed      []manifestEntry
 	ranges      sharedRanges // of all segments, ascending by offset, without addresses
 }
 
-func (s *sharedState) used() bool { return s.noDirectory || len(s.producers) > 0 || len(s.ranges) > 0 }
+func (s *sharedState) used() bool {
+	return s.noDirectory || s.erased || len(s.producers) > 0 || len(s.ranges) > 0
+}
 
 func (s *sharedState) encode(data []byte) []byte {
 	data = append(append(data, s.topicID[:]...), 0)
@@ -119,7 +122,7 @@ func HasDirectory(checkpoint State) bool {
 
 // StateInfo is what a State tells about a log that is not open.
 type StateInfo struct {
-	// Shared says that the State has version 7. Only then does it name the directory and the topic.
+	// Shared says that the State has version 7 or 8. Only then does it name the directory and the topic.
 	Shared  bool
 	Name    string
 	TopicID [16]byte
@@ -136,6 +139,7 @@ func DescribeState(checkpoint State) StateInfo {
 // captureShared returns the shared ranges of the log, and describes the closed segments that have any.
 func (l *Log) captureShared() sharedState {
 	state := sharedState{topicID: l.config.TopicID, name: path.Base(l.files.dir)}
+	state.erased = l.segments[0].erase.announced
 	for i, s := range l.segments {
 		ranges := s.sharedRanges()
 		state.ranges = append(state.ranges, ranges...)

@@ -73,7 +73,7 @@ func (l *Log) maybeStartFuture(chunk []byte) error {
 	l.abortFuture()
 	r.number, r.end = r.last.other(), h.end
 	dir := r.number.dir(l.files.dir)
-	if err := removeFuture(l.files.fs, dir); err != nil {
+	if err := removeIfPresent(l.files.fs, dir); err != nil {
 		return l.files.fail(err)
 	}
 	config := l.config
@@ -227,14 +227,14 @@ func (o *opening) takeOver(dir string) error {
 // removeFutures deletes the future logs of the partition in dir.
 func removeFutures(fs vfs.FS, dir string) error {
 	for i := range futureSuffixes {
-		if err := removeFuture(fs, futureID(i+1).dir(dir)); err != nil {
+		if err := removeIfPresent(fs, futureID(i+1).dir(dir)); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func removeFuture(fs vfs.FS, dir string) error {
+func removeIfPresent(fs vfs.FS, dir string) error {
 	if err := removeDirectory(fs, dir); !vfs.IsNotExist(err) {
 		return err
 	}

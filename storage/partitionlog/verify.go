@@ -61,6 +61,9 @@ func (sp *span) verifyCRC(r *scanner, at SegmentPosition, h *batch.Header) error
 	if shared, _ := sp.sharedRanges().part(at, at+1); shared != nil || r.unreadable != nil || r.headersOnly {
 		return nil
 	}
+	if sp.inHole(at) {
+		return nil
+	}
 	got, err := r.crc(at, h.Size)
 	if err != nil {
 		return sp.damaged(at, err)

@@ -12,6 +12,7 @@ import (
 // as it likes; segments that retention has removed meanwhile return ErrOffsetOutOfRange.
 type View struct {
 	segments   []*Segment // ascending, never empty; the last one is the active segment
+	retired    *Segment   // the oldest one whose files wait for a checkpoint, or nil
 	start, end protocol.Offset
 	stable     protocol.Offset
 	producers  int

@@ -1,6 +1,7 @@
 package vfs
 
 import (
+	"cmp"
 	"io"
 	"io/fs"
 	"slices"
@@ -30,6 +31,7 @@ type memContent struct {
 type contentChange struct {
 	offset int64
 	data   []byte
+	hole   bool // data is zeros that take no space
 }
 
 func (c *memContent) resize(size int64) {
@@ -98,6 +100,10 @@ func (c *memContent) apply(change contentChange) {
 		c.resize(change.offset)
 	} else {
 		c.write(change.offset, change.data)
+	}
+	if change.hole { // The write has made a new list.
+		c.holes = append(c.holes, memHole{change.offset, change.offset + int64(len(change.data))})
+		slices.SortFunc(c.holes, func(a, b memHole) int { return cmp.Compare(a.from, b.from) })
 	}
 }
 

@@ -24,6 +24,8 @@ type Options struct {
 	Janitor kit.Address // takes janitor.Wanted; zero: logs wait for the checkpoints that come anyway
 	Metrics prometheus.Registerer
 	Log     zerolog.Logger
+	// EraseAfter bounds the time until a record is compacted, whatever the dirty ratio is. Zero is no bound.
+	EraseAfter time.Duration
 }
 
 // Pace limits the resources that compaction uses.
@@ -175,6 +177,9 @@ func (a *cleaner) dirtiest(now int64) (best *partition.Replica, held []wal.Group
 			if replica.Log().Reconfigure(replica.Config().Log) != nil {
 				continue // it is closed or has failed, which its owner reports
 			}
+			if replica.Log().AgeDirty(now, a.options.EraseAfter.Milliseconds()) != nil {
+				continue // Its owner or the list of damage reports that.
+			}
 			stats := replica.Log().DirtyStats(now)
 			if stats.Held && len(held) < maxWanted {
 				held = append(held, replica.Group)
@@ -183,6 +188,9 @@ func (a *cleaner) dirtiest(now int64) (best *partition.Replica, held []wal.Group
 				continue
 			}
 			due++
+			if stats.Overdue {
+				stats.Ratio++ // Busy logs must not keep it waiting.
+			}
 			if stats.Ratio > most {
 				best, most = replica, stats.Ratio
 			}

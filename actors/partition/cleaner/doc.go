@@ -19,6 +19,9 @@
 // checkpoint if nothing else keeps a log from being due. partitionlog.Compaction explains how a compaction
 // works and why it disturbs neither readers nor appends.
 //
+// A log is also due, and comes first, when its dirty records or its tombstones reach their deadline
+// (partitionlog.Log.AgeDirty). So an idle topic or a follower does not keep a deleted value for ever.
+//
 // The cleaner is a child of the replica manager (the actor "partitions") and not of storage, because the
 // replica manager knows which logs exist and how their topics are configured. A data directory has one
 // replica manager, and so one cleaner.

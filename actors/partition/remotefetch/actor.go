@@ -27,6 +27,8 @@ type Options struct {
 	Problem *atomic.Pointer[error]
 	Metrics prometheus.Registerer
 	Log     zerolog.Logger
+	// EraseAfter bounds how long a part stays in the cache. Zero is no bound.
+	EraseAfter time.Duration
 }
 
 const (
@@ -138,6 +140,9 @@ func (a *actor) onEnded(c *kit.Context, m ended) {
 func (a *actor) onTick(c *kit.Context) {
 	a.reviewFailures(c)
 	c.Guard(a.options.Cache.Tick)
+	if a.options.EraseAfter > 0 {
+		c.Guard(func() { a.options.Cache.Expire(uint64(a.options.EraseAfter / time.Second)) })
+	}
 	a.metrics.cached.Set(float64(a.options.Cache.Bytes()))
 }
 

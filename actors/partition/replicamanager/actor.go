@@ -51,7 +51,11 @@ type Options struct {
 	// BalanceInterval is the time between two rounds of preferred leader election. Zero means
 	// DefaultBalanceInterval.
 	BalanceInterval time.Duration
-	// Cleaner configures log compaction, which nil disables. The manager sets its Table field.
+	// EraseAfter is the deadline of deleted records (storage.erase_after). Zero means none.
+	EraseAfter time.Duration
+	// FindKeptFolders is called several times within EraseAfter. It may use the disk, and may be nil.
+	FindKeptFolders func()
+	// Cleaner configures log compaction, which nil disables. The manager sets its Table and EraseAfter.
 	Cleaner *cleaner.Options
 	Log     zerolog.Logger
 
@@ -131,7 +135,7 @@ func Spec(options Options) kit.Spec {
 	var cleaning kit.Spec
 	if options.Cleaner != nil {
 		one := *options.Cleaner
-		one.Table = options.Table
+		one.Table, one.EraseAfter = options.Table, options.EraseAfter
 		cleaning = cleaner.Spec(one)
 	}
 	return kit.Spec{
@@ -181,6 +185,8 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.spawnCleaner(c)
 	case resubscribe:
 		a.onResubscribe(c)
+	case sweepFolders:
+		a.onSweepFolders(c)
 	case sweep:
 		a.onRetain(c)
 	case group.Proposed:

@@ -14,7 +14,7 @@
 //	mailbox   one by one
 //	blocks    on disk at its start, while it looks for unused directories and saves the records of unknown
 //	          partitions, 4 MiB at a time
-//	receives  Reconfigure,
+//	receives  Reconfigure, sweepFolders,
 //	          metadata.ImageChanged, metadata.Submitted, metadata.CheckDiskReplacement, AwaitLeaders,
 //	          TransferLeadership, ForceRemove, partition.Led, partition.Deleted, sweep, group.Proposed,
 //	          group.Transferred, group.ReplicaDescribed, raftactor.Stopped, raftactor.Started,

@@ -87,6 +87,9 @@ type Reconfigure struct{}
 // sweep is the manager's own tick for retention.
 type sweep struct{}
 
+// sweepFolders is the manager's own tick for directories that should be gone.
+type sweepFolders struct{}
+
 // rebuild is the timer message that restarts a failed child after its backoff.
 type rebuild struct{ one *hosted }
 

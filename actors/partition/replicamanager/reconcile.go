@@ -28,6 +28,9 @@ func (a *Actor) onStarted(c *kit.Context) {
 	a.timers.Start(c, resync.Period)
 	a.subscribe(c)
 	c.Every(a.options.RetentionInterval, sweep{})
+	if a.options.EraseAfter > 0 {
+		c.Every(min(max(a.options.EraseAfter/4, minFolderSweep), maxFolderSweep), sweepFolders{})
+	}
 	a.spawnCleaner(c)
 	if a.options.Peers != nil {
 		a.options.Partition.Raft.Tell(raftactor.Subscribe{Who: c.Self()})

@@ -2,8 +2,10 @@ package replicamanager
 
 import (
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image"
@@ -31,20 +33,45 @@ func (a *Actor) clearStrays(c *kit.Context) {
 		return // without a cluster the image has no topics
 	}
 	a.forgetGroups(c)
+	a.clearDirectories(c, true)
+}
+
+// These bound the time between two sweeps of the directories.
+const minFolderSweep, maxFolderSweep = 2 * time.Second, 5 * time.Minute
+
+// onSweepFolders repeats the removals of directories that have failed.
+func (a *Actor) onSweepFolders(c *kit.Context) {
+	if a.cleared && !a.behind && a.image.ClusterID() != "" {
+		a.clearDirectories(c, false)
+	}
+	var err error
+	a.guard(func() { err = partitionlog.RemoveDeleted(a.options.Partition.FS, a.options.Partition.LogDir) })
+	if err != nil {
+		c.Log().Warn().Err(err).Msg("cannot remove the directory of a deleted topic")
+	}
+	if a.options.FindKeptFolders != nil {
+		a.guard(a.options.FindKeptFolders)
+	}
+}
+
+// clearDirectories handles the directories without a replica. It renames those of unknown topics only at the
+// start, together with their Raft groups.
+func (a *Actor) clearDirectories(c *kit.Context, atStart bool) {
 	options := a.options.Partition
 	names, err := options.FS.List(options.LogDir)
 	if err != nil && !vfs.IsNotExist(err) {
 		c.Log().Warn().Err(err).Msg("cannot list the directories of partitions")
 		return
 	}
-	for _, name := range names {
+	for _, entry := range names {
+		name := partitionlog.WithoutFutureSuffix(entry) // A future log may be all that a partition has.
 		index, is := partitionIndex(name)
 		if !is || a.names["partition-"+name] != nil {
 			continue
 		}
 		dir := filepath.Join(options.LogDir, name)
-		id, err := partitionlog.TopicIDOf(options.FS, dir)
-		if err != nil {
+		id, err := partitionlog.TopicIDOf(options.FS, filepath.Join(options.LogDir, entry))
+		if err != nil || name != entry && slices.Contains(names, name) {
 			continue
 		}
 		one := stray{dir: dir, id: id}
@@ -53,7 +80,7 @@ func (a *Actor) clearStrays(c *kit.Context) {
 			a.forgetStray(c, topic, index, one)
 		case options.Deleted != nil && options.Deleted(id):
 			a.clear(c, one)
-		default:
+		case atStart:
 			if a.guard(func() { err = options.SetAside(dir, id) }); err != nil {
 				c.Log().Warn().Err(err).Str("directory", dir).
 					Msg("cannot rename the directory of an unknown partition")

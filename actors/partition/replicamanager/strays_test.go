@@ -38,6 +38,32 @@ func TestTheLogForgetsWhatWentWhileTheNodeWasDown(t *testing.T) {
 	}
 }
 
+func TestDirectoriesThatARemovalHasLeftGoWithTheNextSweep(t *testing.T) {
+	w, disk, swept := newWorld(t), vfs.NewMem(), make(chan struct{}, 1)
+	w.apply(topicOf("stays", topic(1), 1, 2))
+	w.system.Stop(w.manager)
+	kittest.Expect[kit.Terminated](t, w.broker, time.Second)
+	w.options.Partition.FS, w.options.Partition.LogDir = disk, "/topics"
+	w.options.Partition.Deleted = func(id [16]byte) bool { return id == topic(2) }
+	w.options.FindKeptFolders = func() { swept <- struct{}{} }
+	w.manager = w.broker.Spawn(t, "partitions", Spec(w.options))
+	w.begin(true)
+	for name, id := range map[string]image.TopicID{
+		"gone-0": topic(2), "gone-1.1-future": topic(2), "gone-2.01-delete": topic(2), "unknown-0": topic(3),
+	} {
+		text := "version: 0\ntopic_id: " + id.String() + "\n"
+		_ = disk.MkdirAll("/topics/" + name) // The write reports a failure.
+		if err := vfs.WriteFileSync(disk, "/topics/"+name+"/partition.metadata", []byte(text)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	w.manager.Tell(sweepFolders{})
+	w.begin(true)
+	if names, err := disk.List("/topics"); len(swept) != 1 || !slices.Equal(names, []string{"unknown-0"}) {
+		t.Errorf("got %q, %v after %d sweeps, want only the unknown topic", names, err, len(swept))
+	}
+}
+
 // TestOnlyWhatIsKnownToBeDeletedIsRemoved: an image that does not know a topic may be that of a node that has
 // forgotten, and its files the last copy of the records.
 func TestOnlyWhatIsKnownToBeDeletedIsRemoved(t *testing.T) {

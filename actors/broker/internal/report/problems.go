@@ -46,6 +46,7 @@ func (r *Reporter) nodeAlarms() (alarms []admin.Alarm) {
 		alarms = append(alarms, bucketAlarm.For(
 			fmt.Sprintf("node %d cannot upload records, or find them in the bucket: %v", r.Node, *problem))...)
 	}
+	alarms = append(alarms, r.keptFolderAlarms()...)
 	if r.Registry != nil { // Its nodes read one topic, so their problems have one cause and one key.
 		registry := admin.Alarm{Key: "registry", Cost: admin.Outage, AllowsRestart: true, Nodes: here}
 		alarms = append(alarms, registry.For(r.Registry(r.Node).Problem)...)

@@ -59,6 +59,7 @@ type Reporter struct {
 	adminURL        atomic.Value
 	exchange        exchange
 	losses          pendingLosses
+	keptFolders     atomic.Pointer[string]    // see FindKeptFolders
 	bucketElsewhere atomic.Pointer[time.Time] // when a node with a bucket last asked this one
 	needsPasswords  bool                      // see config.Config.NeedsPasswords
 }

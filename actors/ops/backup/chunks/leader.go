@@ -174,8 +174,9 @@ func (l *leaderLog) lacks(expected manifest.Fingerprint) (bool, error) {
 	if len(found.committed) == 0 {
 		return true, err
 	}
-	// A restore cuts the batch in which the log starts, which changes its CRC.
+	// A restore and erasure cut the batch in which the log starts, which changes its CRC.
 	has := found.committed[0]
-	mayBeCut := l.replica.Config().Restored != "" && has.BaseOffset() == l.view.Start()
+	mayBeCut := has.BaseOffset() < l.view.Start() ||
+		l.replica.Config().Restored != "" && has.BaseOffset() == l.view.Start()
 	return has.CRC() != expected.CRC && !mayBeCut, err
 }

@@ -70,6 +70,11 @@ func (l *leaderLog) pack(from, to int64) (chunk manifest.Chunk, data []byte, thi
 		batches, left = append(batches, found.committed...), left-bytes
 		chunk.End, thinned = min(int64(found.next), to), max(thinned, int64(found.thinned))
 	}
+	if len(batches) > 0 { // The log may start inside it. One that cannot be decoded is saved whole.
+		if rest, err := batches[0].From(l.view.Start()); err == nil {
+			batches[0] = rest
+		}
+	}
 	for _, one := range batches {
 		chunk.MaxTimestamp = max(chunk.MaxTimestamp, one.MaxTimestamp())
 		chunk.Last = fingerprintOf(one)

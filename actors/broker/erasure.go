@@ -1,0 +1,26 @@
+package broker
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/chronik-go/chronik/actors/metadata/image"
+)
+
+// eraseAfter returns the deadline of deleted records.
+func (r *resources) eraseAfter() time.Duration {
+	return cmp.Or(r.options.Config.Storage.EraseAfter, 24*time.Hour)
+}
+
+// allowHolesAfterUpgrade keeps segments in their old format while a rolling upgrade can be rolled back.
+func (r *resources) allowHolesAfterUpgrade() {
+	current := r.current
+	r.storage.Shared.AllowHoles(func() bool { return current.Image().Reads(image.PolicyFormat) })
+}
+
+// keptFolderFinder returns the function that looks for old set-aside folders.
+func (r *resources) keptFolderFinder() func() {
+	reporter, fsys, age, partitions := r.report, r.options.FS, r.eraseAfter(), r.handles.LogDir
+	data, wal := r.storage.Dir.Path(""), r.storage.Shared.Store().Dir()
+	return func() { reporter.FindKeptFolders(fsys, age, partitions, data, wal) }
+}

@@ -1,0 +1,138 @@
+package partitionlog
+
+import (
+	"io"
+	"maps"
+
+	"github.com/chronik-go/chronik/protocol"
+)
+
+// compactionDeadline bounds how long a replica keeps superseded values and expired tombstones, whatever its
+// dirty ratio is and also if nothing is appended. Times are milliseconds since the epoch on the cleaner's
+// clock, since producers choose the timestamps of records.
+type compactionDeadline struct {
+	period  int64           // 0: there is no deadline
+	seenEnd protocol.Offset // the end of the log at the last AgeDirty
+	end     protocol.Offset // the records below it have to be compacted
+	due     int64
+	overdue bool
+	purgeAt int64 // when the tombstones of the compacted part have expired; 0: it has none
+}
+
+// startGraceMs is how long a log that was opened with old dirty records is left alone, so that a node does
+// not compact all its logs while it catches up.
+const startGraceMs = 10 * 60 * 1000
+
+// AgeDirty is called regularly for a compacted log, before DirtyStats and from any goroutine. It makes each
+// record due for compaction within limit milliseconds, unless limit is 0. For that, and for
+// max.compaction.lag.ms, it closes the active segment. After an error the log takes no more writes.
+func (l *Log) AgeDirty(now, limit int64) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if err := l.usable(); err != nil || !l.config.Compact || len(l.View().Remote().Segments) > 0 {
+		return err
+	}
+	d, oldest := &l.deadline, l.active.firstTimestamp
+	// Appends close the segments of a busy log, by their own timestamps.
+	closes := d.seenEnd == l.end && oldest >= 0 && now-oldest > l.config.MaxCompactionLagMs
+	first := d.period == 0
+	d.seenEnd, d.period = l.end, (limit+1)/2 // A record may wait for one period before its own begins.
+	switch {
+	case limit == 0:
+	case first:
+		l.resumeDeadline(now)
+	case d.end <= l.firstDirty():
+		d.end, d.due, d.overdue = l.end, now+d.period, false
+	case now >= d.due:
+		if !d.overdue {
+			d.end, d.overdue = l.end, true
+		}
+		d.due, closes = now+d.period, true
+	}
+	if !closes {
+		return nil
+	}
+	return l.closeActive()
+}
+
+// resumeDeadline estimates the deadline of the previous process, so that restarts do not postpone it.
+func (l *Log) resumeDeadline(now int64) {
+	d, v, oldest := &l.deadline, l.View(), l.active.firstTimestamp
+	if sp := v.span(v.find(l.firstDirty())); !sp.active {
+		oldest = sp.recorded().maxTimestamp
+	}
+	d.end, d.due = l.end, min(now+d.period, max(now+startGraceMs, min(oldest, now)+d.period))
+	if l.firstDirty() > l.segments[0].base {
+		d.purgeAt = now + d.period
+	}
+}
+
+// closeActive begins a new segment, unless the active one is empty or a replay decides where it ends.
+func (l *Log) closeActive() error {
+	if l.active.size == 0 || !l.replay.over(l) {
+		return nil
+	}
+	err := l.load()
+	if err != nil {
+		return err
+	}
+	if err = l.roll(); err != nil {
+		return l.files.fail(err)
+	}
+	l.retire()
+	l.publish()
+	return nil
+}
+
+// compactionOverdue reports whether dirty records have reached their deadline.
+func (l *Log) compactionOverdue() bool { return l.deadline.overdue && l.firstDirty() < l.deadline.end }
+
+// purgeDue reports whether the log needs a pass for its tombstones alone.
+func (l *Log) purgeDue(now int64) bool {
+	return l.deadline.purgeAt > 0 && now >= l.deadline.purgeAt && l.firstDirty() > l.segments[0].base &&
+		l.cleanable(now, l.checkpointed) >= l.firstDirty()
+}
+
+// notePurgeTime is called after a pass. One that was interrupted has not seen all tombstones.
+func (c *Compaction) notePurgeTime() {
+	l := c.log
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	d := &l.deadline
+	if d.purgeAt = 0; d.period > 0 && (c.tombstones || c.pass.cleaned > 0) {
+		d.purgeAt = max(c.horizon(), c.now+d.period)
+	}
+}
+
+// probe reads the next segment without writing, and begins a group there only if it finds something to
+// change. A pass for a deadline may have a single dirty record, and must not copy the whole log for it.
+func (c *Compaction) probe() {
+	before, trial := *c, &cleaning{purges: c.log.files.purge.allowed()}
+	c.ongoing, c.ended = maps.Clone(c.ongoing), maps.Clone(c.ended)
+	c.run = func() error {
+		b, err := c.nextBatch(&c.reader, &c.at, 0)
+		if err != nil && err != io.EOF {
+			return err
+		}
+		unchanged := false
+		if err == nil {
+			c.group = trial
+			rest, err := c.retain(b)
+			if c.group = nil; err != nil {
+				return err
+			}
+			unchanged = b.Header().IsFiller() || rest != nil && &rest[0] == &b[0]
+		}
+		if unchanged && c.reader.want < c.spans[before.at].end {
+			return nil
+		}
+		c.reader.close()
+		if c.at, c.run = before.at, c.clean; unchanged {
+			c.at++
+			return c.passed(&cleaning{size: c.spans[before.at].size, end: c.spans[before.at].end})
+		}
+		c.ongoing, c.ended, c.Removed, c.Unreadable = before.ongoing, before.ended, before.Removed, before.Unreadable
+		c.cleaned, c.cleanedBefore = before.cleaned, before.cleanedBefore
+		return c.beginGroup()
+	}
+}
