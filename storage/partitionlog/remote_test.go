@@ -154,7 +154,7 @@ func (s *store) compare(got, want *View, rng *rand.Rand) {
 	}
 	a, skipped := s.readAll(got, got.Start(), 1+rng.IntN(1500))
 	b, wantSkipped := s.readAll(want, want.Start(), 1000)
-	must(t, sameBatches(a, b))
+	must(t, sameBatches(fromOffset(a, got.Start()), fromOffset(b, got.Start())))
 	if !slices.Equal(skipped, wantSkipped) {
 		t.Fatalf("a consumer skips %v, want %v", skipped, wantSkipped)
 	}

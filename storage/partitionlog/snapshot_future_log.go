@@ -49,6 +49,8 @@ func (r futureID) other() futureID {
 
 // futureLog is the state of a full re-replication.
 type futureLog struct {
+	before *View // of the current log when the future log began
+
 	log    *Log            // nil if there is none
 	end    protocol.Offset // end of the sender's log
 	number futureID
@@ -71,7 +73,7 @@ func (l *Log) maybeStartFuture(chunk []byte) error {
 	}
 	r := &l.futureLog
 	l.abortFuture()
-	r.number, r.end = r.last.other(), h.end
+	r.number, r.end, r.before = r.last.other(), h.end, l.View()
 	dir := r.number.dir(l.files.dir)
 	if err := removeIfPresent(l.files.fs, dir); err != nil {
 		return l.files.fail(err)
@@ -92,14 +94,19 @@ func (l *Log) abortFuture() {
 		return
 	}
 	l.futureLog.log.abandon()
-	l.futureLog.log = nil
+	l.futureLog.log, l.futureLog.before = nil, nil
 }
 
 // dropStaleFuture deletes the future log if the checkpoint s shows that the current log has overtaken it. No
-// State of the future log can follow such a checkpoint.
+// State of the future log can follow such a checkpoint. An incomplete one also goes once the current log has
+// caught up by itself or is trimmed, so that it does not keep deleted records of an idle partition.
 func (l *Log) dropStaleFuture(s *state) error {
 	r := &l.futureLog
-	if r.log == nil || s.end <= r.end {
+	if r.log == nil || s.end < r.end {
+		return nil
+	}
+	changed := s.end > r.before.end || s.start > r.before.start
+	if s.end == r.end && (r.whole != 0 || !changed) {
 		return nil
 	}
 	l.abortFuture()

@@ -58,7 +58,6 @@ func TestDirectoriesThatARemovalHasLeftGoWithTheNextSweep(t *testing.T) {
 		}
 	}
 	w.manager.Tell(sweepFolders{})
-	w.begin(true)
 	if names, err := disk.List("/topics"); len(swept) != 1 || !slices.Equal(names, []string{"unknown-0"}) {
 		t.Errorf("got %q, %v after %d sweeps, want only the unknown topic", names, err, len(swept))
 	}
