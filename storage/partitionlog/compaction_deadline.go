@@ -131,7 +131,8 @@ func (c *Compaction) probe() {
 			c.at++
 			return c.passed(&cleaning{size: c.spans[before.at].size, end: c.spans[before.at].end})
 		}
-		c.ongoing, c.ended, c.Removed, c.Unreadable = before.ongoing, before.ended, before.Removed, before.Unreadable
+		c.ongoing, c.ended = before.ongoing, before.ended
+		c.Removed, c.Unreadable = before.Removed, before.Unreadable
 		c.cleaned, c.cleanedBefore = before.cleaned, before.cleanedBefore
 		return c.beginGroup()
 	}

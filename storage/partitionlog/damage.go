@@ -57,10 +57,10 @@ func (d *Damage) affects(l *Log) bool {
 		return false
 	}
 	v := l.View()
-	if i := v.find(d.Base); i < 0 || v.segments[i] != d.segment || d.Next <= v.start || d.segment.inHole(d.from) {
+	if i := v.find(d.Base); i < 0 || v.segments[i] != d.segment || d.Next <= v.start {
 		return false
 	}
-	return d.isCurrent()
+	return d.isCurrent() && !d.segment.inHole(d.from)
 }
 
 // isCurrent reports whether d is neither repaired nor part of a larger damage.
@@ -71,9 +71,12 @@ func (d *Damage) isCurrent() bool {
 	return d.segment.sharedDamage.reaching(d.from) == d && d.segment.sharedRanges().holding(d.Base) != nil
 }
 
-// newDamage returns d with the names of the segment and of its log.
+// newDamage returns d with the names of the segment and of its log, and without an erased beginning.
 func (s *Segment) newDamage(d Damage) *Damage {
 	d.Origin, d.Group, d.segment = s.files.origin, s.files.group, s
+	if hole := s.erased.Load(); hole != nil && d.from < hole.end.position && hole.end.position < d.to {
+		d.Base, d.from = hole.end.offset, hole.end.position
+	}
 	return &d
 }
 

@@ -15,6 +15,8 @@ import (
 // Write writes the next part of a Complete repair, and reports whether all of it is durable and served. After
 // an error the Repair is of no further use.
 func (r *Repair) Write() (done bool, err error) {
+	r.log.files.readers.add(r.extent.base, 1) // Nothing is written into a hole after it is wiped.
+	defer r.log.files.readers.add(r.extent.base, -1)
 	if err := r.log.files.ensureDirectory(); err != nil {
 		return false, err
 	}
@@ -48,7 +50,7 @@ func (r *Repair) prepareFile() (err error) {
 		return err
 	case !found || s.diverged != r.diverged:
 		return errReplaced
-	case l.start > r.start:
+	case l.start > r.start || s.inHole(r.extent.from):
 		return errors.New("some of the records were deleted meanwhile")
 	case r.file != nil:
 		return nil

@@ -85,8 +85,17 @@ func (s *Segment) wiped() boundary {
 // setErased publishes an erasure, and forgets the damage in its hole. The caller has locked opening.
 func (s *Segment) setErased(e *erasure) {
 	s.erased.Store(e)
-	for d := s.damage.reaching(0); d != nil && d.from < e.end.position; d = s.damage.reaching(0) {
-		s.damage.forget(d)
+	for _, list := range []*fileDamage{&s.damage, &s.sharedDamage} {
+		for d := list.reaching(0); d != nil && d.from < e.end.position; d = list.reaching(0) {
+			if list.forget(d); d.to <= e.end.position {
+				continue
+			}
+			rest := s.newDamage(Damage{Next: d.Next, Err: d.Err, from: d.from, to: d.to, inFile: d.inFile})
+			if d.inFile {
+				rest = list.add(rest)
+			}
+			s.report(rest)
+		}
 	}
 }
 
@@ -168,7 +177,8 @@ func (e *erasure) stored() *erasure {
 }
 
 // loadErasures reads the erasures of the segments. One that reaches beyond its segment belongs to a State
-// that was lost, and must not apply to the batches that are appended instead.
+// that was lost, and must not apply to the batches that are appended instead. One that ends among shared
+// batches whose positions are only estimated is made again.
 func (o *opening) loadErasures() error {
 	l := o.log
 	l.segments[0].erase.announced = o.state.shared.erased
@@ -181,7 +191,8 @@ func (o *opening) loadErasures() error {
 			size = s.info.Load().size
 		}
 		e, err := s.readErasure()
-		if e != nil && e.end.position > size {
+		if e != nil && (e.end.position > size ||
+			len(o.moved) > 0 && s.sharedRanges().holding(e.end.offset-1) != nil) {
 			e, err = nil, l.files.fs.Remove(s.name(suffixErased))
 		}
 		if err != nil {

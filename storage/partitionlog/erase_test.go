@@ -216,9 +216,24 @@ func TestDamagedRestOfACutBatchIsRepairedAndErasedAgain(t *testing.T) {
 	if err == nil || len(damage) != 1 || damage[0].Base != 55 || damage[0].Next != 60 {
 		t.Fatalf("got %v and %+v, want damage of one batch", err, damage)
 	}
-	_, err = r.shared.BeginRepair(damage[0]).Take(r.batches[11])
+	err = patch(r.shared, func(*Repair) Copy { return Copy{Batches: r.batches[11]} })
 	must(t, errors.Join(err, r.eraseAll()))
 	r.wantErasedBelow(57)
+}
+
+func TestLostFileIsPatchedWhicheverReplicaHasErased(t *testing.T) {
+	for erased := range 4 {
+		r, source := markedLog(t, batch.Snappy, 0, true), markedLog(t, batch.Snappy, 0, true)
+		for i, replica := range []*modelReplica{r, source} {
+			if must(t, replica.log.AdvanceStart(57)); erased>>i&1 == 1 {
+				must(t, replica.eraseAll())
+			}
+		}
+		r.checkpointNow()
+		must(t, errors.Join(r.disk.Remove(r.log.last().Name()), r.disk.SyncDir(r.dir()), r.crash()))
+		must(t, errors.Join(patch(r.shared, replicaSource(source.log)), r.eraseAll()))
+		r.wantErasedBelow(57)
+	}
 }
 
 func TestSnapshotOfAnErasedLogHasOnlyLiveRecords(t *testing.T) {

@@ -41,6 +41,9 @@ func (o *opening) reportShortFiles() {
 		if err != nil {
 			continue // The first reader reports them.
 		}
+		if hole := sp.erased.Load(); hole != nil {
+			short.size = max(short.size, hole.end.position)
+		}
 		for at := short.size; at < sp.size; {
 			shared, end := sp.sharedRanges().part(at, sp.size)
 			if shared == nil {
