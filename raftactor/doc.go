@@ -18,11 +18,11 @@
 //	Mailbox   one by one
 //	Blocks    never
 //	Receives  Start, Stop, Describe, Subscribe, SetPeers, Resign (anybody), Deliver, server.Bound,
-//	          link.Greeted, link.Noticed (server), link.Up, link.Down, link.Refused (links), group.Awake
-//	          (groups), catchup.Enter, catchup.Leave (catchups), walactor.Appended (wal), rebuild,
+//	          link.Greeted, link.Noticed (server), link.Up, link.Down, link.Refused (links), group.Awake,
+//	          group.Reopen (groups), catchup.Enter, catchup.Leave (catchups), walactor.Appended (wal), rebuild,
 //	          restartNetworkChild, checkShutdown, tick, resync.Tick (itself), health.Changed (the monitor)
 //	Sends     Started, Stopped, Described, Resigned (callers), Offline (Spec.Events), group.Step, group.Tick,
-//	          Online (Spec.Events), group.HealthChanged, group.Check, group.ReplicaBack,
+//	          Online (Spec.Events), group.HealthChanged, group.Check, group.ReplicaBack, group.Repair,
 //	          group.NodeChanged, group.ReplicaLost, group.Resign (groups), walactor.Append with a tombstone
 //	          (wal), catchup.Admitted (catchups), link.Dial, link.SetAddress, link.Leaving, link.Notice
 //	          (links), and DataLost and the events of links to its subscribers
@@ -48,6 +48,9 @@
 //
 // The replica is online again when it has caught up. During the probation that follows, it leads only if no
 // other replica can. The probation starts at 15 s and doubles with each relapse, up to 10 minutes.
+//
+// A replica with damaged files is on probation too, and gives up its leadership. One whose files cannot be
+// opened is offline, but votes. The host drives their repair (repairs.go, group/recopy.go).
 //
 // This package is not part of the supported API.
 package raftactor

@@ -90,7 +90,13 @@ func (h *host) terminated(c *kit.Context, m kit.Terminated) {
 		h.finishStop(c, u)
 		return
 	}
+	if u.state == Running && u.repair.reopening {
+		h.sleep(u)
+		h.spawn(c, u)
+		return
+	}
 	h.becomeFailed(u)
+	h.noteUnreadable(c, u)
 	switch dataLost, accepted := isDataLoss(u.cause); {
 	case dataLost && !accepted:
 		u.state = GivenUp

@@ -43,6 +43,9 @@ type Config struct {
 	TailBytes int64
 	Lost      *OfflineReplicas // updated by the host; may be nil
 	Log       zerolog.Logger
+	// Damaged returns the groups whose machines have damaged files. It is called every second, and may be nil.
+	Damaged  func() map[wal.GroupID]Damage
+	Recopies *Recopies // updated by the host; may be nil
 
 	test *testNetwork
 }
@@ -52,6 +55,7 @@ type testNetwork struct {
 	links  kit.Address // gets group.Send
 	alive  func(node int32) bool
 	nodes  []int32 // the peers
+	pull   catchup.Pull
 	notice func(to int32, notice link.Notice)
 }
 
@@ -118,6 +122,7 @@ func newHost(config Config) *host {
 		config.NodeOf = nodeOf
 	}
 	config.TailBytes = cmp.Or(config.TailBytes, defaultTailBytes)
+	config.Recopies = cmp.Or(config.Recopies, new(Recopies))
 	if config.Lost == nil {
 		config.Lost = new(OfflineReplicas)
 	}
@@ -149,6 +154,8 @@ func (h *host) Receive(c *kit.Context) {
 		h.deliver(c, m)
 	case group.Awake:
 		h.wake(c, m)
+	case group.Reopen:
+		h.reopen(c, m)
 	case tick:
 		h.tick()
 	case Subscribe:
@@ -229,14 +236,20 @@ func (h *host) spawn(c *kit.Context, u *unit) {
 	h.lastIncarnation++
 	u.incarnation, u.state, u.gone = h.lastIncarnation, Running, false
 	u.told, u.toldBefore, u.ticks = 0, 0, 0
+	u.repair.reopening = false
+	open := u.open
+	if u.repair.unreadable != nil {
+		open = u.repair.unreadable.Substitute
+	}
 	spec := group.Spec(group.Config{
 		Group: u.spec.Group, Name: u.spec.Name, Replica: u.spec.Replica, Voters: u.spec.Voters,
-		Incarnation: u.incarnation, Open: u.open, Rebuild: u.opened.Load(), Events: u.spec.Events,
+		Incarnation: u.incarnation, Open: open, Rebuild: u.opened.Load(), Events: u.spec.Events,
 		Former: u.spec.Former, Term: u.spec.Term, Prompt: u.spec.Prompt, Refuses: u.spec.Refuses,
 		WAL: h.config.WAL, Janitor: h.config.Janitor, Links: h.links(), Status: u.status,
 		NodeOf: h.config.NodeOf, Alive: h.alive, Leaving: h.leaving, Fetch: h.fetch(), Pull: h.pull(),
 		Admission: c.Self(), Tails: h.tails, OnProbation: h.config.Lost.onProbation,
 		InMaintenance: h.config.InMaintenance, Successors: &h.successors, Grade: h.config.Health.Grade,
+		Unreadable: u.repair.unreadable != nil, AnySource: u.spec.AnySource,
 	})
 	spec.Log = &h.sampled
 	if h.wrap != nil {

@@ -30,6 +30,8 @@ type Spec struct {
 	// Prompt sends each new commit index to the followers at once, for groups whose followers have waiting
 	// readers.
 	Prompt bool
+	// AnySource says that the machine can continue a snapshot transfer from any replica, even one that lags.
+	AnySource bool
 	// Refuses keeps a follower from filling its disk. It may be nil.
 	Refuses group.Refuses
 	// Events gets group.LeaderChanged, Offline and Online.

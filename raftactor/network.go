@@ -356,6 +356,10 @@ func (h *host) leaving(node int32) bool {
 // enter adds a snapshot transfer to the throttled or the unthrottled admission queue.
 func (h *host) enter(m catchup.Enter) {
 	n, u := h.config.Network, h.units[m.Group]
+	if n == nil {
+		m.Who.Tell(catchup.Admitted{})
+		return
+	}
 	if n.throttles(m.Group, false) || u != nil && n.moves(m.Group, h.config.NodeOf(u.spec.Replica)) {
 		h.network.throttledFetches.Enter(m.Who)
 		return
@@ -366,6 +370,9 @@ func (h *host) enter(m catchup.Enter) {
 // leave removes a snapshot transfer from both admission queues, because its throttle may have changed since
 // enter.
 func (h *host) leave(m catchup.Leave) {
+	if h.config.Network == nil {
+		return
+	}
 	h.network.throttledFetches.Leave(m.Who)
 	h.network.fetches.Leave(m.Who)
 }
@@ -392,6 +399,9 @@ func (h *host) fetch() catchup.Open {
 
 // pull is like fetch for a network with a link.Transport, and returns nil for any other.
 func (h *host) pull() catchup.Pull {
+	if h.config.test != nil {
+		return h.config.test.pull
+	}
 	if h.config.Network == nil || !h.config.Network.Peers.HasTransport() {
 		return nil
 	}

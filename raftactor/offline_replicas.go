@@ -28,7 +28,7 @@ type condition uint8
 
 const (
 	healthy     condition = iota
-	onProbation           // It is online, and should not lead yet.
+	onProbation           // It is online, and should not lead: it has just recovered, or is damaged.
 	recovering            // It runs, and is offline until it has caught up.
 	down
 )

@@ -29,7 +29,7 @@ type peers struct {
 	seen  [3]*machine
 }
 
-func newPeers(t *testing.T) *peers {
+func newPeers(t *testing.T, changes ...func(p *peers, i int, c *Config)) *peers {
 	p := &peers{world: plainWorld(t)}
 	for i := range p.hosts {
 		log, err := wal.Open(vfs.NewMem(), "/wal", wal.Options{FileBytes: 16 << 10})
@@ -37,7 +37,7 @@ func newPeers(t *testing.T) *peers {
 			t.Fatal(err)
 		}
 		spec := walactor.Spec(walactor.Config{WAL: log, Log: zerolog.Nop()})
-		p.hosts[i] = p.parent.Spawn(t, fmt.Sprintf("raft-%d", i), HostSpec(Config{
+		config := Config{
 			WAL: p.parent.Spawn(t, fmt.Sprintf("wal-%d", i), spec), Log: zerolog.Nop(), Lost: &p.lost[i],
 			NodeOf: func(replica uint64) int32 { return int32(replica) },
 			test: &testNetwork{
@@ -50,7 +50,11 @@ func newPeers(t *testing.T) *peers {
 					}
 				},
 			},
-		}))
+		}
+		for _, change := range changes {
+			change(p, i, &config)
+		}
+		p.hosts[i] = p.parent.Spawn(t, fmt.Sprintf("raft-%d", i), HostSpec(config))
 	}
 	for i := range p.hosts {
 		p.startReplica(i)

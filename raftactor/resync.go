@@ -7,6 +7,7 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/raftactor/group"
 	"github.com/chronik-go/chronik/raftactor/resync"
+	"github.com/chronik-go/chronik/storage/wal"
 )
 
 // resync makes up for lost messages, and follows the recovery of failed units. It sends nothing to a unit
@@ -19,10 +20,15 @@ func (h *host) resync(c *kit.Context) {
 		h.network.fetches.Resync()
 		h.network.throttledFetches.Resync()
 	}
+	var damaged map[wal.GroupID]Damage
+	if h.config.Damaged != nil {
+		damaged = h.config.Damaged()
+	}
 	var due []*unit
 	for _, u := range h.units {
 		u.ticks++
-		if u.failures != nil || u.state == Running && (u.awake != u.status.Awake() || u.status.NeedsCheck(u.told)) {
+		if u.failures != nil || u.state == Running && (u.awake != u.status.Awake() || u.status.NeedsCheck(u.told) ||
+			damaged[u.spec.Group] != 0 || u.inRepair()) {
 			due = append(due, u)
 		}
 	}
@@ -32,12 +38,14 @@ func (h *host) resync(c *kit.Context) {
 		if u.state == Running {
 			h.resyncUnit(c, u)
 		}
+		now := h.reviewDamage(u, damaged[u.spec.Group])
 		if u.failures != nil {
-			now := h.reviewFailures(c, u)
-			h.publishCondition(u, now)
-			list = appendCondition(list, u, now)
+			now = max(now, h.reviewFailures(c, u))
 		}
+		h.publishCondition(u, now)
+		list = appendCondition(list, u, now)
 	}
+	h.publishRecopies(due)
 	h.sendList(list)
 	for token, u := range kit.InOrder(h.removes) {
 		if resync.IsDue(u.ticks) {

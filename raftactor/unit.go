@@ -48,7 +48,8 @@ type unit struct {
 	tickPlace   int       // in the list of awake units
 	cause       error     // of the last failure
 	failures    *failures // nil until the first failure
-	stops       []Stop    // to be answered when it is gone
+	repair      repair
+	stops       []Stop // to be answered when it is gone
 	status      *group.Status
 	told        uint64      // host events for this incarnation
 	toldBefore  uint64      // the same at the last resync

@@ -142,6 +142,7 @@ func (r *resources) prepare(c *kit.Context) (err error) {
 		Raft:    r.child(nameRaft), Scarce: r.storage.Space.Scarce, Log: r.options.Log,
 		Deleted:      func(id [16]byte) bool { return r.current.Deleted(id) },
 		RefusesBatch: r.storage.Space.RefusesBatch, ReportLoss: r.report.ReportLostReplica,
+		Fits: r.storage.Space.Fits,
 	}
 	// Copy these fields, because the accept loops call the function below even during shutdown.
 	free, open := r.sockets, r.security.sockets.Open
@@ -160,6 +161,7 @@ func (r *resources) prepare(c *kit.Context) (err error) {
 	}
 	r.countStrays(dir)
 	r.allowHolesAfterUpgrade()
+	r.report.Recopies.Register(r.options.registry)
 	r.refetch = refetch.Spec(refetch.Options{
 		NodeID: settings.NodeID, Shared: r.storage.Shared, Table: r.table, Image: r.current.Image,
 		Peers: r.peers, Janitor: r.storage.Janitor, Metrics: r.options.registry, Log: r.options.Log,

@@ -55,6 +55,7 @@ func (r *resources) raftSpec(services map[link.Service]kit.Address) kit.Spec {
 		WAL: r.storage.WAL, Janitor: r.storage.Janitor, Log: r.options.Log, Health: r.health,
 		NodeOf:  func(replica uint64) int32 { return image.ReplicaID(replica).Broker() },
 		Network: r.network(services), Lost: r.lost, TailBytes: min(maxTailBytes, r.memory.cache),
+		Damaged: r.handles.Damaged, Recopies: &r.report.Recopies,
 		InMaintenance: func(node int32) bool { return current.Image().AvoidsLeading(node) },
 	})
 }

@@ -15,6 +15,7 @@ import (
 // the group's applier may call it.
 type Machine struct {
 	replica *Replica
+	options *Options
 	log     *partitionlog.Log
 	config  *Config // the configuration of the log
 	run     []batch.Batch
@@ -25,6 +26,9 @@ type Machine struct {
 
 	shares   shares.Table // the state of share groups, see shares_machine.go
 	incoming incomingShares
+
+	recopy      *partitionlog.Recopy // nil unless the log is being copied again
+	recopyBytes int64                // the expected size of that copy
 }
 
 var _ applier.Machine = (*Machine)(nil)
@@ -55,23 +59,21 @@ func OpenMachine(replica *Replica, options *Options, state []byte, rebuild bool)
 	}
 	if state != nil && !rebuild && partitionlog.HasDirectory(logState) {
 		if err := options.checkPresent(replica); err != nil {
-			return nil, err
+			return nil, options.openError(replica, state, rebuild, err)
 		}
 	}
 	log, err := partitionlog.Open(options.FS, replica.Dir, options.logConfig(replica, config), logState, how)
 	if err != nil {
-		err = fmt.Errorf("open log of %s: %w", replica.Name(), err)
-		if !rebuild && isDataLoss(err) {
-			err = options.dataLossError(replica, err)
-		}
-		return nil, err
+		return nil, options.openError(replica, state, rebuild, err)
 	}
 	if rebuild {
 		replica.clearLeadership()
 	}
 	replica.publishShares(&table)
 	replica.publishLog(log)
-	return &Machine{replica: replica, log: log, config: config, lowDisk: lowDisk, shares: table}, nil
+	return &Machine{
+		replica: replica, options: options, log: log, config: config, lowDisk: lowDisk, shares: table,
+	}, nil
 }
 
 // Apply implements applier.Machine. Consecutive batches are appended in one write. The result of a batch is
@@ -252,7 +254,12 @@ func (m *Machine) Checkpointed(state []byte) {
 }
 
 // Close implements applier.Machine. Existing readers can still use the view.
-func (m *Machine) Close() { _ = m.log.Close() } // the WAL has all unsynced data
+func (m *Machine) Close() {
+	if m.recopy != nil {
+		m.recopy.Close()
+	}
+	_ = m.log.Close() // the WAL has all unsynced data
+}
 
 // appendTime returns the append time of a batch for the produce response.
 func appendTime(b batch.Batch) int64 {

@@ -1,6 +1,8 @@
 package partition
 
 import (
+	"sync/atomic"
+
 	"github.com/rs/zerolog"
 
 	"github.com/chronik-go/chronik/actors/kit"
@@ -19,12 +21,16 @@ type Options struct {
 	Scarce  func() bool               // reports whether the disk is nearly full; may be nil
 	// RefusesBatch reports whether a follower has no disk space for a batch of that size. It may be nil.
 	RefusesBatch func(bytes int) bool
+	// Fits reports whether so many more bytes leave the reserve of the disk free. It may be nil.
+	Fits func(bytes int64) bool
 	// ReportLoss is told that an operator has given up the data of a replica. It may be nil.
 	ReportLoss func(replica string)
 	// Deleted reports whether a topic that the image lacks is known to have been deleted. The directories
 	// of other unknown topics are renamed instead of removed. If Deleted is nil, all of them are.
 	Deleted func(topicID [16]byte) bool
 	Log     zerolog.Logger
+
+	firstMissing atomic.Pointer[Replica] // see looksUnmounted
 }
 
 // SetAside renames the directory of an unknown partition, so that its records are kept. The replica manager

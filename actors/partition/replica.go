@@ -18,19 +18,20 @@ import (
 // of its committed records. Any goroutine may use it; only the replica's actor and its state machine change
 // it.
 type Replica struct {
-	Topic     string
-	TopicID   image.TopicID
-	Partition int32
-	Group     wal.GroupID
-	ID        uint64        // Raft's id of this replica
-	Voters    []uint64      // initial voters of a new group; nil to join an existing one
-	Preferred uint64        // replica that should lead a new group first; 0: any
-	FirstTerm uint64        // the term in which a new group starts
-	Former    []wal.GroupID // groups replaced by unclean recovery, the newest first
-	Reopens   bool          // a replica of a former group has had the log open in this process
-	Dir       string        // directory of the log
-	Core      kit.Address   // the Raft group, which receives group.Propose
-	Waiters   kit.Address   // the replica's actor, which receives Wait and Unwait
+	Topic      string
+	TopicID    image.TopicID
+	Partition  int32
+	Group      wal.GroupID
+	ID         uint64        // Raft's id of this replica
+	Voters     []uint64      // initial voters of a new group; nil to join an existing one
+	Preferred  uint64        // replica that should lead a new group first; 0: any
+	FirstTerm  uint64        // the term in which a new group starts
+	Former     []wal.GroupID // groups replaced by unclean recovery, the newest first
+	Reopens    bool          // a replica of a former group has had the log open in this process
+	Replicated bool          // the partition had other replicas when this handle was made
+	Dir        string        // directory of the log
+	Core       kit.Address   // the Raft group, which receives group.Propose
+	Waiters    kit.Address   // the replica's actor, which receives Wait and Unwait
 
 	log        atomic.Pointer[partitionlog.Log]
 	leadership atomic.Pointer[Leadership]
@@ -40,6 +41,7 @@ type Replica struct {
 	status     atomic.Pointer[group.Status]
 	started    atomic.Bool  // the host has confirmed that it runs the group
 	wokenAt    atomic.Int64 // the high watermark of which the waiters know
+	unapplied  atomic.Int64 // see maxUnapplied
 	watched    atomic.Bool
 	offline    atomic.Bool
 	refused    atomic.Bool            // a snapshot found the disk full since the last retention check

@@ -51,6 +51,7 @@ func (m *Machine) Restore(chunk []byte, first bool) error {
 	}
 	if first {
 		m.incoming = incomingShares{}
+		m.DiscardRecopy()
 	}
 	if isSharesChunk(chunk) {
 		return m.snapshotError(m.incoming.take(chunk))

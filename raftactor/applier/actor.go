@@ -22,6 +22,7 @@ type Config struct {
 	Incarnation uint32
 	Open        Open
 	Rebuild     bool
+	Unreadable  bool // Open is an UnreadableError.Substitute
 	Checkpoint  wal.Checkpoint
 	Log         *zerolog.Logger
 }
@@ -53,6 +54,9 @@ type Actor struct {
 	run      run
 	received uint64 // see Apply.Preceding
 	chunks   uint64 // of the current snapshot transfer
+
+	unreadable *wal.Checkpoint // what a substitute stands for, or nil
+	copied     *finishedCopy   // nil until a recopy is complete
 }
 
 // Receive implements kit.Actor.
@@ -76,6 +80,9 @@ func (a *Actor) open() {
 		panic(fmt.Errorf("open machine at index %d: %w", checkpoint.Index, err))
 	}
 	a.machine, a.index, a.term, a.conf = machine, checkpoint.Index, checkpoint.Term, checkpoint.ConfState
+	if a.begin.Unreadable {
+		a.unreadable = &checkpoint
+	}
 	a.begin = nil
 }
 
@@ -83,6 +90,9 @@ func (a *Actor) open() {
 // were not answered, and nobody else knows them.
 func (a *Actor) close() {
 	a.run.refuse(kit.ErrStopped)
+	if a.copied != nil {
+		a.copied.closed.Store(true)
+	}
 	if a.machine != nil {
 		a.machine.Close()
 		a.machine = nil
@@ -118,6 +128,8 @@ func (a *Actor) handle(message any) {
 		a.take(m)
 	case Finish:
 		a.finish(m)
+	case DiscardRecopy:
+		a.recopier().DiscardRecopy()
 	case Position:
 		a.received++
 		a.position(m)
@@ -179,6 +191,10 @@ func (a *Actor) apply(c *kit.Context) {
 // Apply. Waiting for the next Apply to fail could take days, during which the group's entries would keep the
 // WAL from shrinking. The janitor asks again after the rebuild.
 func (a *Actor) capture(m janitor.Capture) {
+	if a.copied != nil {
+		m.ReplyTo.Tell(a.copied.captured(a.group))
+		return
+	}
 	flush, err := a.machine.Capture()
 	if err != nil {
 		panic(fmt.Errorf("capture at index %d: %w", a.index, err))
@@ -191,7 +207,7 @@ func (a *Actor) capture(m janitor.Capture) {
 // checkpointed tells the machine of a durable checkpoint. After a rebuild the checkpoint may be ahead of the
 // machine, and is then skipped.
 func (a *Actor) checkpointed(m janitor.Checkpointed) {
-	if m.Index <= a.index {
+	if m.Index <= a.index && a.copied == nil {
 		a.machine.Checkpointed(m.Machine)
 	}
 }

@@ -17,8 +17,8 @@
 //	          Waiters get group.ErrLostLeadership
 //	Mailbox   batched: all Applies that wait become one call of the machine
 //	Blocks    on disk, in the Machine
-//	Receives  Apply, Position (group), janitor.Capture, janitor.Checkpointed (janitor, through the group),
-//	          OpenSnapshot (host, through the group), Have, Take, Finish (catchup)
+//	Receives  Apply, Position, DiscardRecopy (group), janitor.Capture, janitor.Checkpointed (janitor, through
+//	          the group), OpenSnapshot (host, through the group), Have, Take, Finish (catchup)
 //	Sends     Applied (group), Proposed (callers), janitor.Captured (janitor), SnapshotOpened (host),
 //	          Held, Taken, Finished (catchup)
 //

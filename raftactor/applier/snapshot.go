@@ -8,6 +8,7 @@ import (
 
 // Have asks which state the machine holds, at the start of a snapshot transfer. The response is Held.
 type Have struct {
+	Recopy  bool // it concerns the copy of a Recopier
 	ReplyTo kit.Address
 	Token   uint64
 }
@@ -17,9 +18,10 @@ func (m Have) Refuse(err error) { m.ReplyTo.Tell(Held{Token: m.Token, Err: err})
 
 // Held answers Have with what Snapshotter.Have returned.
 type Held struct {
-	Token uint64
-	Have  []byte
-	Err   error
+	Token    uint64
+	Have     []byte
+	Position uint64 // see Recopier.RecopyHave
+	Err      error
 }
 
 // IsReply implements kit.Reply.
@@ -50,6 +52,7 @@ func (SnapshotOpened) IsReply() {}
 
 // Take passes one snapshot chunk to Snapshotter.Restore. The response is Taken.
 type Take struct {
+	Recopy    bool // it concerns the copy of a Recopier
 	Chunk     []byte
 	First     bool
 	Preceding uint64 // the number of earlier chunks; the applier refuses a chunk after a gap
@@ -72,6 +75,7 @@ func (Taken) IsReply() {}
 // Finish follows the last chunk of a snapshot. The response, Finished, comes when the restored state is
 // durable.
 type Finish struct {
+	Recopy  bool   // it concerns the copy of a Recopier
 	Index   uint64 // of the snapshot
 	ReplyTo kit.Address
 	Token   uint64
@@ -99,6 +103,12 @@ type Position struct {
 
 func (a *Actor) have(m Have) {
 	a.chunks = 0
+	if m.Recopy {
+		have, position, err := a.recopier().RecopyHave()
+		m.ReplyTo.Tell(Held{Token: m.Token, Have: have, Position: position, Err: err})
+		return
+	}
+	a.mustBeUnfinished()
 	have, err := a.machine.Have()
 	m.ReplyTo.Tell(Held{Token: m.Token, Have: have, Err: err})
 }
@@ -119,10 +129,18 @@ func (a *Actor) take(m Take) {
 		return
 	}
 	a.chunks++
-	m.ReplyTo.Tell(Taken{Token: m.Token, Err: a.machine.Restore(m.Chunk, m.First)})
+	restore := a.machine.Restore
+	if m.Recopy {
+		restore = a.recopier().RecopyRestore
+	}
+	m.ReplyTo.Tell(Taken{Token: m.Token, Err: restore(m.Chunk, m.First)})
 }
 
 func (a *Actor) finish(m Finish) {
+	if m.Recopy {
+		a.finishRecopy(m)
+		return
+	}
 	a.restored = max(a.restored, m.Index)
 	machine, err := a.machine.Restored()
 	m.ReplyTo.Tell(Finished{Token: m.Token, Machine: machine, Err: err})

@@ -34,6 +34,9 @@ type Config struct {
 	Applier   kit.Address
 	Janitor   kit.Address // takes janitor.Copied
 	Admission kit.Address // owner of the node's AdmissionQueue; gets Enter and Leave
+	MinIndex  uint64      // an older snapshot is refused
+	Recopy    bool        // the chunks are for the copy of an applier.Recopier
+	Local     bool        // that copy is continued from the machine itself, without a stream
 }
 
 // Done tells the parent the outcome of the transfer. If Err is nil, the state machine is durably at Index.
@@ -42,6 +45,9 @@ type Done struct {
 	ConfState   []byte
 	Machine     []byte
 	Err         error
+	BrokeOff    bool   // the stream failed after it had begun
+	Recopy      bool   // as in Config
+	Position    uint64 // of a recopy before this transfer
 }
 
 // window is how many chunks may be on their way from the reader to the machine.
@@ -70,6 +76,8 @@ type Actor struct {
 	header   header
 	chunks   int // chunks sent to the applier
 	taken    int // chunks that the applier has restored
+	steps    int // calls of FinishRecopy that needed another
+	position uint64
 	ended    bool
 	refusal  error // why the machine takes no more chunks, or nil
 	reported bool  // the parent has been told
@@ -109,7 +117,7 @@ func (a *Actor) Waiting() (what string, position uint64) {
 		return "the group", 0
 	case !a.admitted || a.refusal != nil:
 	case a.feed == nil || a.taken < a.chunks || a.ended:
-		return "the applier", uint64(a.taken)
+		return "the applier", uint64(a.taken + a.steps)
 	case a.received < a.feed.sent.Load():
 		return "a chunk that has arrived", a.received
 	}
@@ -127,7 +135,7 @@ func (a *Actor) onAdmitted(c *kit.Context) {
 	if !a.admitted {
 		a.admitted = true
 		a.timers.Start(c, resync.Period)
-		a.config.Applier.Tell(applier.Have{ReplyTo: c.Self()})
+		a.config.Applier.Tell(applier.Have{Recopy: a.config.Recopy, ReplyTo: c.Self()})
 	}
 }
 
@@ -138,6 +146,10 @@ func (a *Actor) onHeld(c *kit.Context, m applier.Held) {
 	}
 	if m.Err != nil {
 		a.onRefused(c, m.Err)
+		return
+	}
+	if a.position = m.Position; a.config.Local {
+		a.finish(c)
 		return
 	}
 	a.feed = &feed{actor: c.Self()}
@@ -181,15 +193,21 @@ func (a *Actor) onArrived(c *kit.Context, m arrived) {
 			a.reportDone(c, Done{Err: err})
 			return
 		}
+		if a.header.index < a.config.MinIndex {
+			a.reportDone(c, Done{Err: fmt.Errorf("the replica on node %d is behind this one", a.config.From)})
+			return
+		}
 		a.stream.More()
 		return
 	}
 	a.config.Applier.Tell(applier.Take{
 		Chunk: m.chunk, First: a.chunks == 0, Preceding: uint64(a.chunks),
-		ReplyTo: c.Self(), Token: uint64(a.chunks),
+		ReplyTo: c.Self(), Token: uint64(a.chunks), Recopy: a.config.Recopy,
 	})
 	a.chunks++
-	a.config.Janitor.Tell(janitor.Copied{Group: a.config.Group, Bytes: int64(len(m.chunk))})
+	if !a.config.Recopy {
+		a.config.Janitor.Tell(janitor.Copied{Group: a.config.Group, Bytes: int64(len(m.chunk))})
+	}
 }
 
 func (a *Actor) onTaken(c *kit.Context, m applier.Taken) {
@@ -211,7 +229,7 @@ func (a *Actor) onEnded(c *kit.Context, m ended) {
 		return
 	}
 	if m.err != nil {
-		a.reportDone(c, Done{Err: m.err})
+		a.reportDone(c, Done{Err: m.err, BrokeOff: a.header.index != 0})
 		return
 	}
 	a.ended = true
@@ -224,11 +242,20 @@ func (a *Actor) maybeFinish(c *kit.Context) {
 	case a.chunks == 0:
 		a.reportDone(c, Done{Err: errEmpty})
 	default:
-		a.config.Applier.Tell(applier.Finish{Index: a.header.index, ReplyTo: c.Self()})
+		a.finish(c)
 	}
 }
 
+func (a *Actor) finish(c *kit.Context) {
+	a.config.Applier.Tell(applier.Finish{Recopy: a.config.Recopy, Index: a.header.index, ReplyTo: c.Self()})
+}
+
 func (a *Actor) onFinished(c *kit.Context, m applier.Finished) {
+	if a.config.Recopy && m.Err == nil && m.Machine == nil {
+		a.steps++
+		a.finish(c)
+		return
+	}
 	a.reportDone(c, Done{
 		Index: a.header.index, Term: a.header.term, ConfState: a.header.conf, Machine: m.Machine, Err: m.Err,
 	})
@@ -240,6 +267,7 @@ func (a *Actor) reportDone(c *kit.Context, d Done) {
 		return
 	}
 	a.reported = true
+	d.Recopy, d.Position = a.config.Recopy, a.position
 	c.Parent().Tell(d)
 }
 

@@ -5,6 +5,7 @@
 //
 // The actor does not know what a snapshot contains (applier.Snapshotter does), and it does not retry. After a
 // failure the leader sends MsgSnap again, and a new transfer resumes from what the state machine has by then.
+// The same actor fetches the new copy of a damaged replica (group/recopy.go).
 //
 //	Name      catchup
 //	Parent    group-<name>

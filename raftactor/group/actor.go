@@ -1,6 +1,7 @@
 package group
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"slices"
@@ -29,6 +30,8 @@ type Config struct {
 	Incarnation uint32 // of the host, different for each actor that it starts; not 0
 	Open        applier.Open
 	Rebuild     bool        // this process has had the machine open before
+	Unreadable  bool        // see CoreConfig
+	AnySource   bool        // the machine takes snapshots from followers too
 	Prompt      bool        // see CoreConfig
 	Refuses     Refuses     // see CoreConfig
 	Events      kit.Address // gets LeaderChanged
@@ -65,6 +68,8 @@ type Actor struct {
 	catchup       kit.Address // the running snapshot transfer; zero if there is none
 	handed        uint64      // see applier.Apply.Preceding
 	loads         loads
+	failedSources int     // see nextSource
+	recopy        *recopy // nil unless the replica is being copied again
 }
 
 // Spec returns the actor of a group, to be spawned by the host. A failure of the applier escalates to this
@@ -88,6 +93,9 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.turn(c, m)
 	case kit.Terminated:
 		a.catchup = kit.Address{} // the applier ends with this actor only
+		if a.recopy != nil {
+			a.recopy.running = false
+		}
 	case kit.Stopping:
 		a.stop()
 	}
@@ -191,6 +199,8 @@ func (a *Actor) tellCore(c *kit.Context, message any) {
 		a.core.ReplicaBack(m.Replica)
 	case HealthChanged:
 		a.core.HealthChanged()
+	case Repair:
+		a.repair(c, m)
 	case Resign:
 		a.core.Resign()
 	case TellMembers:
@@ -307,7 +317,7 @@ func (a *Actor) start(c *kit.Context, state wal.State) {
 		NodeOf: a.config.NodeOf, Alive: a.config.Alive, Leaving: a.config.Leaving,
 		InMaintenance: a.config.InMaintenance, Successors: a.config.Successors, Grade: a.config.Grade,
 		Want: a.config.Status.Want(), Prompt: a.config.Prompt, Tails: a.config.Tails, Refuses: a.config.Refuses,
-		OnProbation: a.config.OnProbation,
+		OnProbation: a.config.OnProbation, Unreadable: a.config.Unreadable,
 	}, state)
 	if err != nil {
 		panic(err)
@@ -320,7 +330,7 @@ func (a *Actor) start(c *kit.Context, state wal.State) {
 	})
 	a.applier = c.Spawn(applier.Name, applier.Spec(applier.Config{
 		Group: a.config.Group, Incarnation: a.config.Incarnation, Open: a.config.Open,
-		Rebuild: a.config.Rebuild, Checkpoint: state.Checkpoint, Log: c.Log(),
+		Rebuild: a.config.Rebuild, Unreadable: a.config.Unreadable, Checkpoint: state.Checkpoint, Log: c.Log(),
 	}))
 	a.config.Janitor.Tell(janitor.Register{Group: a.config.Group, Who: c.Self(), Generation: a.generation})
 	for _, m := range a.early {
@@ -341,6 +351,10 @@ func (a *Actor) capture(m janitor.Capture) {
 // that is only partly transferred: a group that replaces this one would start empty, which a partition log
 // that knows of a checkpoint rejects.
 func (a *Actor) checkpointed(c *kit.Context, m janitor.Checkpointed) {
+	if r := a.recopy; r != nil && r.machine != nil && bytes.Equal(r.machine, m.Machine) {
+		a.reopen(c, true)
+		return
+	}
 	if a.core != nil && m.Index >= bootstrapIndex {
 		c.Guard(func() { a.config.Status.checkpoint.Store(m.Index) })
 		a.handed++

@@ -31,8 +31,8 @@ type CoreConfig struct {
 	InMaintenance func(node int32) bool
 	// Grade returns the health of a node; see health.go. It may be nil.
 	Grade func(node int32) health.Grade
-	// OnProbation reports whether a replica has failed recently. It then campaigns after all others, and
-	// leadership is transferred to it only as a last resort. It may be nil.
+	// OnProbation reports whether a replica is damaged or has failed recently. It then campaigns after all
+	// others, and leadership is transferred to it only as a last resort. It may be nil.
 	OnProbation func(group wal.GroupID, replica uint64) bool
 	// Successors spreads the leadership transfers of the node's groups. It may be nil.
 	Successors *RoundRobin
@@ -45,6 +45,8 @@ type CoreConfig struct {
 	Tails *TailBudget
 	// Refuses keeps a follower from filling its disk; see lowDisk. It may be nil.
 	Refuses Refuses
+	// Unreadable says that the machine is an applier.UnreadableError.Substitute, so the replica never leads.
+	Unreadable bool
 }
 
 // Core is one replica of a Raft group as a pure state machine: calls go in, Effects come out. It does no I/O,
@@ -75,6 +77,7 @@ type Core struct {
 	group       wal.GroupID
 	replica     uint64
 	incarnation uint32
+	unreadable  bool
 
 	node *raft.RawNode
 	tail logtail.Tail
@@ -206,6 +209,7 @@ func (c *Core) complete(config CoreConfig) {
 	c.health.grade = config.Grade
 	c.health.ignored = c.stalledMembers()
 	c.probation = config.OnProbation
+	c.unreadable = config.Unreadable
 	c.lowDisk.refuses = config.Refuses
 	c.tail.SetBudget(config.Tails)
 	c.tail.SnapshotFunc = c.snapshot
@@ -215,7 +219,7 @@ func (c *Core) complete(config CoreConfig) {
 
 // Campaign makes the replica a candidate now, without waiting for the election timeout.
 func (c *Core) Campaign() {
-	if c.isWitness() {
+	if c.neverLeads() {
 		return
 	}
 	c.dirty = true
@@ -228,7 +232,7 @@ func (c *Core) Tick() {
 	c.idleTicks++
 	c.commitNotifier.turns = 0
 	c.tickTail()
-	if c.isWitness() {
+	if c.neverLeads() {
 		c.tickWitness()
 		return
 	}
@@ -260,7 +264,7 @@ func (c *Core) Step(m *raftpb.Message) {
 	}
 	c.dirty = true
 	c.noteShortLog(m)
-	if c.isWitness() {
+	if c.neverLeads() {
 		c.stepAsWitness(m)
 	}
 	switch m.GetType() {

@@ -18,12 +18,12 @@
 //	Mailbox   batched: all proposals that wait enter raft as one message
 //	Blocks    never
 //	Receives  Propose, Want, Transfer, DescribeMembers, DescribeReplica, TellMembers (anybody), Step,
-//	          Unreachable (links), Tick, NodeChanged, ReplicaLost, HealthChanged, Resign, ReplicaBack, Check
-//	          (host), walactor.Loaded, walactor.Appended (wal), applier.Applied (applier), catchup.Done
+//	          Unreachable (links), Tick, NodeChanged, ReplicaLost, HealthChanged, Resign, ReplicaBack, Check,
+//	          Repair (host), walactor.Loaded, walactor.Appended (wal), applier.Applied (applier), catchup.Done
 //	          (catchup), janitor.Capture, janitor.Checkpointed (janitor), applier.OpenSnapshot (host; these
 //	          three are passed on to the applier)
 //	Sends     walactor.Load, walactor.Append (wal), applier.Apply, applier.Position
-//	          (applier), Send (links), Awake (host), LeaderChanged, MembersChanged, CaughtUp (Events),
+//	          (applier), Send (links), Awake, Reopen (host), LeaderChanged, MembersChanged, CaughtUp (Events),
 //	          Proposed, Transferred, MembersDescribed, ReplicaDescribed (callers), janitor.Register,
 //	          janitor.Unregister (janitor)
 //
@@ -59,6 +59,7 @@
 //	membership_election.go          elections among replicas that disagree on the membership
 //	snapshot_transfer.go            snapshot transfer to a follower that is too far behind
 //	snapshot_fetch.go               the actor's part of a snapshot transfer
+//	recopy.go                       a damaged replica gives up its leadership, and is copied again
 //	low_disk.go                     followers that have no disk space for entries
 //	recovery_plan.go                quorum loss: lossless or unclean recovery, and from which replicas
 //	recovery_replica_state.go       what each replica reports for that decision

@@ -198,11 +198,11 @@ func (c *Core) hasVotedFor(m *raftpb.Message) bool {
 	return m.GetType() == raftpb.MsgVote && m.GetTerm() == status.GetTerm() && m.GetFrom() == status.GetVote()
 }
 
-// stepTimeoutNow accepts a leadership transfer, unless this replica is a witness or is in controlled
+// stepTimeoutNow accepts a leadership transfer, unless this replica never leads or is in controlled
 // shutdown, which the leader may not know yet. The leader then resumes when the transfer times out.
 func (c *Core) stepTimeoutNow(m *raftpb.Message) {
 	e := &c.election
-	if e.transfer = nil; e.shuttingDown || c.isWitness() {
+	if e.transfer = nil; e.shuttingDown || c.neverLeads() {
 		return
 	}
 	c.stepRaft(m)
@@ -267,7 +267,7 @@ func (c *Core) maybeCampaign() {
 		e.scheduled, e.votedFor = false, 0
 		return
 	}
-	if !c.members.votes(c.replica) || c.isWitness() {
+	if !c.members.votes(c.replica) || c.neverLeads() {
 		return
 	}
 	if c.members.alone() {

@@ -88,6 +88,15 @@ func (a *Actor) caughtUp(c *kit.Context, m catchup.Done) {
 	if a.core == nil {
 		return
 	}
+	if m.Recopy {
+		a.recopied(c, m)
+		return
+	}
+	if m.Err == nil {
+		a.failedSources = 0
+	} else if m.BrokeOff || a.failedSources > 0 {
+		a.failedSources++
+	}
 	if m.Err != nil {
 		c.Log().Info().Err(m.Err).Str("group", a.config.Name).Msg("replica could not catch up")
 		a.core.CatchUpFailed()

@@ -161,10 +161,11 @@ func decodeChange(e *raftpb.Entry) (*raftpb.ConfChangeV2, error) {
 	return v1.AsV2(), nil
 }
 
-// describeReplica answers with the state of the replica, or with an error while it is being loaded.
+// describeReplica answers with the state of the replica, or with an error while it is being loaded or
+// has no records to offer.
 func (a *Actor) describeReplica(m DescribeReplica) {
 	answer := ReplicaDescribed{Token: m.Token, Group: a.config.Group, Err: kit.ErrStopped}
-	if a.core != nil {
+	if a.core != nil && !a.config.Unreadable {
 		answer.State, answer.Err = a.core.ReplicaState()
 		answer.State.HasFormerLog = len(a.config.Former) == 0 || answer.State.LastTerm > a.config.Term ||
 			len(a.config.Voters) > 0 && a.config.Voters[0] == a.config.Replica

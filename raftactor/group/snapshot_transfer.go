@@ -34,6 +34,9 @@ type snapshotTransfer struct {
 	ready   *Installed
 	ticks   int    // on a leader: paces the repetition of MsgSnap
 	changed uint64 // index of the last membership change that took effect here
+
+	voters     []uint64 // as of the last MsgSnap; a joining replica knows no others
+	installing int      // checkpoints of snapshots that are on their way to the WAL
 }
 
 // Installed describes a snapshot that the state machine has restored and made durable.
@@ -82,7 +85,7 @@ func (c *Core) stepSnapshot(m *raftpb.Message) {
 		c.installWitnessSnapshot(meta)
 	case c.snapshotTransfer.running || c.snapshotTransfer.ready != nil:
 	default:
-		c.snapshotTransfer.running = true
+		c.snapshotTransfer.running, c.snapshotTransfer.voters = true, meta.GetConfState().GetVoters()
 		c.effects().CatchUps = append(c.effects().CatchUps, CatchUp{From: m.GetFrom()})
 	}
 	c.awaitCommit(m.GetTerm(), meta.GetIndex())
@@ -143,6 +146,7 @@ func (c *Core) appendInstalled(u *wal.Update, snapshot *raftpb.Snapshot) *Instal
 	if state == nil || meta.GetIndex() != state.Index || meta.GetTerm() != state.Term {
 		panic(fmt.Sprintf("BUG: got a snapshot at %d, want none but that of a state installed", meta.GetIndex()))
 	}
+	c.snapshotTransfer.installing++
 	u.ConfState = state.ConfState
 	u.Checkpoint = &wal.Checkpoint{
 		Index: state.Index, Term: state.Term, ConfState: state.ConfState, Machine: state.Machine,
@@ -157,6 +161,7 @@ func (c *Core) installed(state *Installed) {
 	if err := proto.Unmarshal(state.ConfState, conf); err != nil {
 		panic("BUG: " + err.Error())
 	}
+	c.snapshotTransfer.installing--
 	c.tail.Restart(state.Index, state.Term)
 	c.handed = max(c.handed, state.Index)
 	c.noteApplied(state.Index, state.Term)
@@ -215,7 +220,7 @@ func (c *Core) awaitCommit(term, index uint64) {
 func (c *Core) announceCaughtUp() {
 	up := &c.caughtUp
 	follows := up.term == c.term && up.appliedTerm == c.term && c.applied >= up.index
-	if !up.announced && up.opened && (c.preparer != nil || follows) {
+	if !up.announced && up.opened && !c.unreadable && (c.preparer != nil || follows) {
 		up.announced, c.effects().CaughtUp = true, true
 	}
 }

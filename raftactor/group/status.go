@@ -20,6 +20,7 @@ type Status struct {
 	members       atomic.Pointer[MembersChanged]
 	want          atomic.Pointer[Want]
 	offline       atomic.Pointer[Offline]
+	recopy        atomic.Pointer[RecopyStatus]
 }
 
 // StatusView is a copy of the values in a Status.
@@ -112,4 +113,5 @@ func (s *Status) stopped() {
 	s.loaded.Store(false)
 	s.awake.Store(false)
 	s.hostEvents.Store(0)
+	s.recopy.Store(nil)
 }

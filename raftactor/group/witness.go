@@ -85,7 +85,7 @@ func (c *Core) stepAsWitness(m *raftpb.Message) {
 	if fromLeader(m.GetType()) && m.GetTerm() >= c.term {
 		c.silence = 0
 	}
-	if m.GetType() == raftpb.MsgApp {
+	if m.GetType() == raftpb.MsgApp && c.isWitness() {
 		m.Entries = withoutData(m.GetEntries())
 	}
 }

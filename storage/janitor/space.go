@@ -68,6 +68,12 @@ func (s *Space) RefusesBatch(bytes int) bool {
 // allowanceShare is the part of a WAL file, as a divisor, that followers may fill while space is Scarce.
 const allowanceShare = 4
 
+// Fits reports whether so many more bytes can be written without making space Low. It asks the file system.
+func (s *Space) Fits(bytes int64) bool {
+	disk, err := s.fsys.Free(s.dir)
+	return err != nil || disk.Free-bytes >= s.Needed() // The janitor reports the error.
+}
+
 // Free returns the free bytes as of the last look.
 func (s *Space) Free() int64 { return s.last.Load().disk.Free }
 

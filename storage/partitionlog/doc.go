@@ -107,7 +107,7 @@
 // PromoteFuture usually returns the same log. But if the receiver's log ends below the offset up to which the
 // sender's compaction has purged tombstones or transaction markers (compaction_purge.go), the receiver may
 // have missed deletions. Then the whole partition is re-replicated into a future log, which replaces the old
-// log.
+// log. A Recopy replaces a damaged log in the same way (snapshot_recopy.go).
 //
 // After a transfer the log may be ahead of the Raft entries that the caller applies. The caller passes their
 // batches to Repeat, which skips those that are already there. snapshot_restore.go explains how a log starts

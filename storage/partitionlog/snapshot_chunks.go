@@ -35,6 +35,8 @@ import (
 //	kind 6, header of a log whose local records wait for their eviction (remote_evict.go), in place of kind 5
 //	  eviction offset        varint
 //	  the rest               as in kind 5
+//	kind 7, before the header, only in answer to a request of version 2
+//	  compacted              varint   the sender's CompactionState.Compacted
 //	kind 2, batches          whole record batches as they are in the segments, contiguous from chunk to chunk
 //	kind 3, producers, after all batches
 //	  last                   uint8    1 in the last chunk, else 0
@@ -42,14 +44,16 @@ import (
 //
 // What Have returns:
 //
-//	version   uint8    1
+//	version   uint8    1, or 2 for a Recopy
 //	topic id  16 bytes
 //	end       varint
 //	epoch+1   varint   of the last record; 0 if there is none or it is deleted
+//	compacted varint   version 2 only: the receiver needs no tombstone or marker below this offset
 //	CRC-32C   uint32   of everything before
 const (
-	chunkVersion = 1
-	haveVersion  = 1
+	chunkVersion      = 1
+	haveVersion       = 1
+	haveVersionRecopy = 2
 
 	chunkHeader    = 1
 	chunkBatches   = 2
@@ -57,6 +61,7 @@ const (
 	chunkPurged    = 4
 	chunkRemote    = 5
 	chunkEviction  = 6
+	chunkCompacted = 7
 
 	// chunkOverhead is the size of the version, the kind and the checksum.
 	chunkOverhead = 2 + 4
@@ -194,12 +199,19 @@ type have struct {
 	topicID [16]byte
 	end     protocol.Offset
 	epoch   protocol.LeaderEpoch // of the last record, NoLeaderEpoch if that is not known
+
+	recopy    bool // the request has version 2
+	compacted protocol.Offset
 }
 
 func (h *have) encode() []byte {
 	data := append([]byte{haveVersion}, h.topicID[:]...)
 	data = binary.AppendUvarint(data, uint64(h.end))
 	data = binary.AppendUvarint(data, uint64(h.epoch+1))
+	if h.recopy {
+		data[0] = haveVersionRecopy
+		data = binary.AppendUvarint(data, uint64(h.compacted))
+	}
 	return closeChunk(data)
 }
 
@@ -207,13 +219,16 @@ func decodeHave(data []byte) (have, error) {
 	h := have{epoch: protocol.NoLeaderEpoch}
 	n := len(data) - 4
 	if n < 1+len(h.topicID) || crc32.Checksum(data[:n], castagnoli) != binary.BigEndian.Uint32(data[n:]) ||
-		data[0] != haveVersion {
+		data[0] != haveVersion && data[0] != haveVersionRecopy {
 		return h, errors.New("unknown format of the description of the replica's log")
 	}
 	d := newDecoder(data[1:n])
 	copy(h.topicID[:], d.Take(len(h.topicID)))
 	h.end = d.offset()
 	epoch := d.offset() - 1
+	if h.recopy = data[0] == haveVersionRecopy; h.recopy {
+		h.compacted = d.offset()
+	}
 	if !d.Done() || epoch > 1<<31-1 {
 		return h, errors.New("inconsistent description of the replica's log")
 	}

@@ -55,6 +55,7 @@ type futureLog struct {
 	end    protocol.Offset // end of the sender's log
 	number futureID
 	last   futureID // the last id for which a State may exist
+	opened futureID // the id in the State at which the log was opened
 	whole  uint8    // a bit for each id that may be complete but is not promoted yet
 }
 
@@ -207,7 +208,7 @@ func (o *opening) recoverFutures() error {
 			}
 		}
 	}
-	o.log.futureLog.last = o.state.future
+	o.log.futureLog.last, o.log.futureLog.opened = o.state.future, o.state.future
 	return nil
 }
 

@@ -18,11 +18,16 @@ func (l *Log) Have() []byte {
 	if l.futureLog.log != nil {
 		return l.futureLog.log.Have()
 	}
+	h := l.have()
+	return h.encode()
+}
+
+func (l *Log) have() have {
 	h := have{topicID: l.config.TopicID, end: l.end, epoch: protocol.NoLeaderEpoch}
 	if l.end > l.start {
 		h.epoch = l.epochs.at(l.end - 1)
 	}
-	return h.encode()
+	return h
 }
 
 // OpenSnapshot starts the sending side of a snapshot transfer. It returns a SnapshotSource for the batches
@@ -57,7 +62,10 @@ func (l *Log) OpenSnapshot(have []byte) (*SnapshotSource, error) {
 	if planted.ShortRange && s.header.end > h.end+1 {
 		s.header.end--
 	}
-	if s.header.full = h.end > l.start && h.end < s.header.purged; !s.header.full {
+	if h.recopy {
+		s.preface = encodeCompacted(l.files.reached().compacted)
+	}
+	if s.header.full = h.end > l.start && max(h.end, h.compacted) < s.header.purged; !s.header.full {
 		s.next = min(max(h.end, l.start), l.end)
 	}
 	return s.hold(&l.files.purge), nil
@@ -72,6 +80,7 @@ type SnapshotSource struct {
 	limit     int             // of a chunk in bytes, unless a single batch is larger
 	next      protocol.Offset // of the next record
 	want      protocol.Offset // of the next batch: below next only if the log start cuts the first one
+	preface   []byte          // the chunk before the header, until it is sent
 	begun     bool
 	table     []byte // the rest of the encoded producers
 	encoded   bool
@@ -115,6 +124,10 @@ func (s *SnapshotSource) Next() ([]byte, error) {
 	switch {
 	case s.view == nil:
 		return nil, ErrClosed
+	case s.preface != nil:
+		chunk := s.preface
+		s.preface = nil
+		return chunk, nil
 	case !s.begun:
 		return s.first()
 	case s.next < s.header.end:

@@ -119,7 +119,7 @@ func (a *Actor) newReplica(c *kit.Context, topic *image.Topic, p image.Partition
 	config *partition.Config,
 ) *partition.Replica {
 	replica := partition.NewReplica(topic.Name, topic.ID, p.Index, p.Group, config)
-	replica.ID = uint64(id)
+	replica.ID, replica.Replicated = uint64(id), len(p.Brokers()) > 1
 	replica.Former, replica.FirstTerm = p.Former, p.FirstTerm()
 	if id.Founder() {
 		replica.Voters, replica.Preferred = raftIDs(p.Founders), uint64(p.Preferred())

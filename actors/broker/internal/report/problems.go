@@ -42,6 +42,7 @@ func (r *Reporter) nodeAlarms() (alarms []admin.Alarm) {
 	if r.IssuerProblems != nil {
 		add(admin.Degraded, "check the issuer, and that the nodes reach it", r.IssuerProblems())
 	}
+	alarms = append(alarms, r.recopyAlarms()...)
 	if problem := r.UploadProblem.Load(); problem != nil {
 		alarms = append(alarms, bucketAlarm.For(
 			fmt.Sprintf("node %d cannot upload records, or find them in the bucket: %v", r.Node, *problem))...)

@@ -1,0 +1,233 @@
+package partitionlog
+
+import (
+	"encoding/binary"
+	"errors"
+	"io"
+	"path"
+
+	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/storage/vfs"
+)
+
+// Recopy fills a future log that is to replace a damaged log, which stays in use meanwhile. It takes snapshot
+// transfers from any replicas, each of which continues where the last one stopped. Finish returns a State.
+// Once that is in the WAL, Open promotes the future log; until then Open deletes it.
+//
+// A sender may have purged tombstones beyond the end of the copy (compaction_purge.go). It can still continue
+// if all earlier senders had compacted past its purged offset, since the copy then has no record that these
+// tombstones delete. Otherwise the copy starts again.
+//
+// A Recopy belongs to the owner of the damaged log, who discards it before any other transfer.
+type Recopy struct {
+	fs      vfs.FS
+	dir     string
+	config  Config
+	number  futureID
+	damaged *Log // nil if it cannot be opened
+	log     *Log // nil until the first header
+
+	compacted  protocol.Offset // the least among the senders of the batches in log
+	sender     protocol.Offset // the compacted offset of the present sender
+	unanswered int             // requests since the last chunk
+}
+
+// NewRecopy returns a Recopy for a log that Open cannot open with the same arguments.
+func NewRecopy(fs vfs.FS, dir string, c Config, from State) (*Recopy, error) {
+	s, err := decodeState(from)
+	return &Recopy{fs: fs, dir: dir, config: c, number: s.future.other()}, err
+}
+
+// Recopy returns a Recopy for an open log. No State of Restored may be on its way to the WAL.
+func (l *Log) Recopy() *Recopy {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.abortFuture()
+	l.futureLog.whole = 0
+	return &Recopy{
+		fs: l.files.fs, dir: l.files.dir, config: l.config, number: l.futureLog.opened.other(), damaged: l,
+	}
+}
+
+// Progress returns the end of the copy and its size in bytes.
+func (r *Recopy) Progress() (end protocol.Offset, size int64) {
+	if r.log == nil {
+		return 0, 0
+	}
+	return r.log.View().End(), r.log.View().Size()
+}
+
+// Release 0.3.0 refuses a request of version 2. So of every requestCycle requests without an answer, only the
+// first newRequests have that version. The cycle is a prime, so that each sender gets both versions.
+const requestCycle, newRequests = 7, 3
+
+// Have returns the argument for the OpenSnapshot of the next sender.
+func (r *Recopy) Have() []byte {
+	h := r.have()
+	h.recopy = r.unanswered%requestCycle < newRequests
+	r.unanswered++
+	return h.encode()
+}
+
+func (r *Recopy) have() have {
+	h := have{topicID: r.config.TopicID, epoch: protocol.NoLeaderEpoch}
+	if r.log != nil {
+		h = r.log.have()
+		if len(r.log.open) == 0 { // The sender may have purged the marker of an open transaction.
+			h.compacted = r.compacted
+		}
+	}
+	h.recopy = true
+	return h
+}
+
+func encodeCompacted(offset protocol.Offset) []byte {
+	return closeChunk(binary.AppendUvarint(newChunk(chunkCompacted, binary.MaxVarintLen64), uint64(offset)))
+}
+
+// Restore is like Log.Restore. After any error a new transfer may follow.
+func (r *Recopy) Restore(chunk []byte, first bool) error {
+	r.unanswered = 0
+	return r.checked(r.restore(chunk, first))
+}
+
+// checked discards a copy that has failed to write.
+func (r *Recopy) checked(err error) error {
+	if err != nil && r.log != nil && r.log.usable() != nil {
+		return errors.Join(err, r.Discard())
+	}
+	return err
+}
+
+func (r *Recopy) restore(chunk []byte, first bool) error {
+	if first {
+		r.sender = 0
+	}
+	kind, body, err := openChunk(chunk)
+	switch {
+	case err != nil:
+		return err
+	case kind == chunkCompacted:
+		d := newDecoder(body)
+		if r.sender = d.offset(); !d.Done() {
+			return snapshotError("a compacted offset of %d bytes", len(body))
+		}
+		return nil
+	case isHeader(kind):
+		if err := r.begin(kind, body); err != nil {
+			return err
+		}
+	case r.log == nil:
+		return snapshotError("a chunk of kind %d comes without a header", kind)
+	case kind == chunkBatches:
+		r.compacted = min(r.compacted, r.sender)
+	}
+	return r.log.Restore(chunk, isHeader(kind))
+}
+
+// begin opens an empty future log, unless the transfer of a header continues the present one.
+func (r *Recopy) begin(kind byte, body []byte) error {
+	h, err := r.checkHeader(kind, body)
+	if err != nil || r.log != nil && !h.full && h.from <= r.log.end {
+		return err
+	}
+	if err := r.Discard(); err != nil {
+		return err
+	}
+	config := r.config
+	config.shared, r.compacted = nil, beyondAll
+	r.log, err = Open(r.fs, r.number.dir(r.dir), config, nil, Boot)
+	return err
+}
+
+func (r *Recopy) checkHeader(kind byte, body []byte) (header, error) {
+	if r.damaged == nil {
+		return decodeHeader(kind, body)
+	}
+	r.damaged.mu.Lock()
+	defer r.damaged.mu.Unlock()
+	h, err := r.damaged.checkHeader(kind, body)
+	if err != nil {
+		return h, err
+	}
+	return h, r.damaged.checkReplaceable(&h)
+}
+
+// Finish makes the copy durable, and returns its State. If the damaged log is open, the copy first takes from
+// it the batches that it lacks, and the producers; so the State can replace a checkpoint of that log.
+// If these batches exceed limit bytes, the State is nil and the caller calls again.
+func (r *Recopy) Finish(limit int) (State, error) {
+	if r.damaged != nil {
+		if complete, err := r.takeRest(limit); !complete {
+			return nil, r.checked(err)
+		}
+	}
+	if r.log == nil {
+		return nil, snapshotError("it has no header")
+	}
+	copied, err := r.log.Restored()
+	if err != nil {
+		return nil, r.checked(err)
+	}
+	s, err := decodeState(copied)
+	if err != nil {
+		return nil, err
+	}
+	s.future = r.number
+	return s.encode(), r.keepForeign()
+}
+
+// takeRest runs a transfer from the damaged log.
+func (r *Recopy) takeRest(limit int) (complete bool, err error) {
+	h := r.have()
+	source, err := r.damaged.OpenSnapshot(h.encode())
+	if err != nil {
+		return false, err
+	}
+	defer source.Close()
+	if source.header.full {
+		return false, errPurged
+	}
+	for first := true; limit > 0 || source.next >= source.header.end; first = false {
+		chunk, err := source.Next()
+		if errors.Is(err, io.EOF) {
+			return true, nil
+		}
+		if err == nil {
+			err = r.restore(chunk, first)
+		}
+		if err != nil {
+			return false, err
+		}
+		if chunk[1] == chunkBatches {
+			limit -= len(chunk)
+		}
+	}
+	return false, r.log.syncRestored()
+}
+
+// keepForeign sets the old directory aside if it names another topic, since a promotion would delete it.
+func (r *Recopy) keepForeign() error {
+	id, err := TopicIDOf(r.fs, r.dir)
+	if r.damaged != nil || err != nil || id == r.config.TopicID {
+		return nil
+	}
+	if _, err := setAside(r.fs, r.dir, strayMark(r.dir, id)); err != nil {
+		return err
+	}
+	return r.fs.SyncDir(path.Dir(r.dir))
+}
+
+// Close releases the files of the copy, and leaves them on the disk.
+func (r *Recopy) Close() {
+	if r.log != nil {
+		r.log.abandon()
+		r.log = nil
+	}
+}
+
+// Discard deletes the copy. It must not be called once Finish has returned a State.
+func (r *Recopy) Discard() error {
+	r.Close()
+	return removeIfPresent(r.fs, r.number.dir(r.dir))
+}

@@ -1,0 +1,88 @@
+package partitionlog
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/vfs"
+)
+
+// recopyFrom passes at most count chunks of one batch each.
+func recopyFrom(t *testing.T, r *Recopy, sender *Log, count int) {
+	t.Helper()
+	all := copyOf(t, sender, r.Have(), chunkOverhead+batch.HeaderSize)
+	for i, chunk := range all[:min(count, len(all))] {
+		must(t, r.Restore(chunk, i == 0))
+	}
+}
+
+func TestRecopySurvivesPowerLossAtEachStep(t *testing.T) {
+	mem, rng := newMem(t), rand.New(rand.NewPCG(1, 2))
+	var durable State
+	var want []string
+	fs := vfs.NewFaulty(mem, func(vfs.Op) error {
+		if durable != nil {
+			wantContents(t, openLog(t, mem.CrashClone(rng), compactConfig(), durable, Boot).View(), want...)
+		}
+		return nil
+	})
+	peer, old := openLog(t, newMem(t), compactConfig(), nil, Boot), openLog(t, fs, compactConfig(), nil, Boot)
+	keyed(t, peer, batch.Options{}, "a", "1")
+	appendRest(t, old, peer)
+	durable, want = checkpoint(t, old), contents(t, peer.View())
+	for round := range 3 { // The State of one copy is the last in the WAL while the next is made.
+		r := old.Recopy()
+		recopyFrom(t, r, peer, 1000)
+		keyed(t, peer, batch.Options{Producer: &batch.Producer{ID: int64(round)}}, fmt.Sprint(round), "late")
+		appendRest(t, old, peer)
+		state, err := r.Finish(1 << 20)
+		must(t, err)
+		durable, want = state, contents(t, peer.View())
+		r.Close()
+		must(t, old.Close())
+		old = openLog(t, fs, compactConfig(), state, Rebuild)
+		if wantSame(t, old, peer); old.Behind() || old.Producers().Len() != round+1 {
+			t.Fatalf("got %d producers, want %d", old.Producers().Len(), round+1)
+		}
+	}
+}
+
+func TestRecopyContinuesPastAPurgeOnlyIfItMissesNoDeletion(t *testing.T) {
+	for _, compacted := range []bool{false, true} {
+		var senders [2]*Log
+		for i := range senders {
+			senders[i] = openLog(t, newMem(t), compactConfig(), nil, Boot)
+			keyed(t, senders[i], batch.Options{}, "a", "1", "b", "1")
+			keyed(t, senders[i], batch.Options{}, "a", "")
+			if i == 1 || compacted {
+				age(t, senders[i])
+			}
+		}
+		fs, empty := newMem(t), emptyState()
+		r, err := NewRecopy(fs, senders[0].files.dir, compactConfig(), empty.encode())
+		must(t, err)
+		recopyFrom(t, r, senders[0], 3)
+		recopyFrom(t, r, senders[1], 2)
+		if end, _ := r.Progress(); (end == 2) != compacted {
+			t.Errorf("compacted %t: the copy continues at %d", compacted, end)
+		}
+		recopyFrom(t, r, senders[1], 1000)
+		state, err := r.Finish(1)
+		must(t, err)
+		wantSame(t, openLog(t, fs.DurableClone(), compactConfig(), state, Boot), senders[1])
+	}
+}
+
+func TestRecopyFallsBackToTheRequestOfOlderReleases(t *testing.T) {
+	l := openLog(t, newMem(t), compactConfig(), nil, Boot)
+	r := l.Recopy()
+	for range newRequests {
+		r.Have()
+	}
+	if got := r.Have(); !slices.Equal(got, l.Have()) {
+		t.Errorf("got %x, want %x", got, l.Have())
+	}
+}
