@@ -32,7 +32,7 @@ ci-clients:
 ci-console:
 	@$(RUNNER) stage console bash tests/interop/console/run.sh console.test.js records.test.js login.test.js
 
-# The first seeds of the simulation, of power loss and of restores. Most planted bugs show within a few seeds.
+# The first seeds of the simulation, of power loss, of restores and of erasure. Most planted bugs show within a few seeds.
 ci-seeds:
 	@$(RUNNER) test seeds -short -timeout 30m -- $(filter-out %/chaos,$(call among,$(SEEDED)))
 

@@ -39,6 +39,7 @@ func (r *resources) storageSpec() kit.Spec {
 		DeferUnlock:     func(unlock func()) { r.unlock.Store(&unlock) },
 		WALFileBytes:    int64(settings.Storage.WALFileBytes),
 		CheckpointBytes: int64(settings.Storage.CheckpointBytes),
+		EraseAfter:      settings.Storage.EraseAfter,
 		SortAfter:       settings.Storage.SortAfter,
 		SortRate:        int64(settings.Storage.SortRate),
 		Claims:          partition.Claims,

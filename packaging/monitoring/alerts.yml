@@ -102,6 +102,15 @@ groups:
           description: "{{ $value | humanize1024 }}B would be missing by then. Shorten the retention of the topics that grow, or add disk space."
           runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operating.md#full-disks
 
+      - alert: ChronikErasureLate
+        expr: chronik_oldest_dead_bytes_age_seconds > 24 * 3600
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} may hold records that were deleted {{ $value | humanizeDuration }} ago"
+          description: "The status of the cluster names the cause. This rule assumes the default of storage.erase_after."
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operating.md#alerts
+
       - alert: ChronikDiskSlow
         expr: histogram_quantile(0.99, sum by (instance, le) (rate(chronik_wal_sync_seconds_bucket[5m]))) > 0.05
         for: 10m

@@ -90,6 +90,17 @@ tests:
           - {labels: '{alertname="ChronikGroupStuck",consumergroup="stuck",instance="my"}', value: 1}
           - {labels: '{alertname="ChronikDiskFillsUp",instance="a"}', value: 1}
 
+  - name: one node misses the deadline for erasure
+    interval: 1m
+    input_series:
+      - {series: 'chronik_oldest_dead_bytes_age_seconds{instance="a"}', values: "86000+60x60"}
+      - {series: 'chronik_oldest_dead_bytes_age_seconds{instance="b"}', values: "40000+60x60"}
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="ChronikErasureLate",alertstate="firing"})
+        eval_time: 50m
+        exp_samples:
+          - {labels: '{instance="a"}', value: 1}
+
   - name: a share group has a member, but has never read a partition
     interval: 1m
     input_series:

@@ -11,8 +11,8 @@
 //	Mailbox   one by one
 //	Blocks    on disk: it runs the flushes of the groups, one per turn
 //	Receives  Register, Unregister, Captured (groups), Copied (catchup), Wanted (cleaner, tier, sorter),
-//	          Seal (sorter), CheckpointNow (broker), walactor.Grown, Pinned, Appended, Released (wal), flush,
-//	          expire, again, look, late (private)
+//	          Seal (sorter), CheckpointNow (broker, sorter), walactor.Grown, Pinned, Appended, Released (wal),
+//	          flush, expire, again, look, late (private)
 //	Sends     Capture, Checkpointed (groups), CheckpointsMade (caller), walactor.Subscribe, Pins, Append,
 //	          Release, MakeRoom (wal)
 //

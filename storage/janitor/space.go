@@ -86,6 +86,9 @@ func (s *Space) Describe() (path string, space vfs.Space, err error) {
 	return s.dir, space, err
 }
 
+// Reserve returns the free bytes below which Low begins.
+func (s *Space) Reserve() int64 { return max(s.last.Load().reserve, minFreeBytes) }
+
 // Needed returns how many bytes have to be free for Low to end, as of the last look.
 func (s *Space) Needed() int64 { return s.last.Load().needed }
 

@@ -25,6 +25,8 @@ type Shared struct {
 	pending map[wal.GroupID]bool // logs that have work for the sorter
 	wake    func()
 
+	erasureProblem atomic.Value // of a string
+
 	damage   map[damageKey]*Damage
 	onDamage func()
 }

@@ -7,6 +7,7 @@ import (
 	"sort"
 
 	"github.com/chronik-go/chronik/actors/kit/planted"
+	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/storage/wal"
 )
@@ -16,6 +17,8 @@ type Usage struct {
 	File       uint32
 	Size       int64
 	Live       int64 // bytes of claimed batches; estimated by offsets for a run that is partly claimed
+	Unclaimed  int64 // bytes of the other batches
+	Claimed    int64 // number of claimed offsets
 	Fragmented int64 // the part of Live that is slow to read from the disk; see fragmented
 	IndexBytes int64 // of the entries of the runs
 	Runs       int
@@ -63,17 +66,25 @@ func Merge(claims []Claim) []Claim {
 	return merged
 }
 
-// liveBytes estimates the claimed bytes of a run. It is 0 only if none of the run is claimed.
-func (l claimList) liveBytes(r *run) (live int64) {
-	first := sort.Search(len(l), func(i int) bool { return l[i].Next > r.base })
+// offsets counts the claimed offsets from base up to next.
+func (l claimList) offsets(base, next protocol.Offset) (count int64) {
+	first := sort.Search(len(l), func(i int) bool { return l[i].Next > base })
 	for _, c := range l[first:] {
-		if c.Base >= r.next {
+		if c.Base >= next {
 			break
 		}
-		offsets := uint64(min(c.Next, r.next) - max(c.Base, r.base))
-		live += max(1, int64(uint64(r.bytes)*offsets/uint64(r.next-r.base)))
+		count += int64(min(c.Next, next) - max(c.Base, base))
 	}
-	return live
+	return count
+}
+
+// liveBytes estimates the claimed bytes of a run. It is 0 only if none of the run is claimed.
+func (l claimList) liveBytes(r *run) int64 {
+	offsets := l.offsets(r.base, r.next)
+	if offsets == 0 {
+		return 0
+	}
+	return max(1, int64(uint64(r.bytes)*uint64(offsets)/uint64(r.next-r.base)))
 }
 
 // A partition is read from the disk at a fraction of the disk's speed if its batches are smaller than
@@ -105,7 +116,7 @@ func (s *Store) Collect() ([]Usage, error) {
 			if err != nil && !vfs.IsNotExist(err) { // readers report a missing file
 				return nil, err
 			}
-			f.size = info.Size
+			f.size, f.batchBytes = info.Size, s.batchBytes(f)
 		}
 		usages[i], byFile[f] = Usage{File: f.sequence, Size: f.size, Damaged: f.damaged.Load()}, &usages[i]
 	}
@@ -116,11 +127,27 @@ func (s *Store) Collect() ([]Usage, error) {
 		s.collectStream(group, claims[group], byFile)
 	}
 	for i := range usages {
-		if u := &usages[i]; planted.RemoveClaimedFile && u.Live < u.Size/8 {
+		u := &usages[i]
+		u.Unclaimed = max(0, files[i].batchBytes-u.Live)
+		if planted.RemoveClaimedFile && u.Live < u.Size/8 {
 			u.Live = 0
 		}
 	}
 	return usages, nil
+}
+
+// batchBytes returns the size of the batches in a kept file. Memory lacks the dead runs of an indexed file.
+func (s *Store) batchBytes(f *file) (bytes int64) {
+	var runs []groupRun
+	if f.indexed {
+		runs, _ = s.readSummaries(f) // The result only decides which files are sorted for space.
+	} else {
+		runs = s.runsIn(f)
+	}
+	for i := range runs {
+		bytes += int64(runs[i].bytes)
+	}
+	return bytes
 }
 
 func (s *Store) collectStream(group wal.GroupID, claims claimList, usages map[*file]*Usage) {
@@ -137,13 +164,14 @@ func (s *Store) collectStream(group wal.GroupID, claims claimList, usages map[*f
 		slow := u != nil && fragmented(rest[:n])
 		for _, r := range rest[:n] {
 			live := claims.liveBytes(&r)
-			// The index also lists dead runs, for HasRemovedGroup.
+			// The index also lists dead runs, for batchBytes.
 			if f.gone.Load() || u != nil && live == 0 && f.indexed {
 				continue
 			}
 			remaining = append(remaining, r)
 			if u != nil {
 				u.Live, u.Runs = u.Live+live, u.Runs+1
+				u.Claimed += claims.offsets(r.base, r.next)
 				u.IndexBytes += int64(r.count) * entrySize
 			}
 			if slow {
@@ -182,18 +210,6 @@ func (s *Store) Extents(sequence uint32, onlyFragmented bool) (extents []Extent)
 	return extents
 }
 
-// HasRemovedGroup reports whether a kept file may hold batches of a group that the WAL no longer has. It
-// reads the index of the file.
-func (s *Store) HasRemovedGroup(sequence uint32) bool {
-	runs, ok := s.readSummaries(s.file(sequence))
-	s.mu.RLock()
-	defer s.mu.RUnlock()
-	return !ok || slices.ContainsFunc(runs, func(r groupRun) bool {
-		_, exists := s.claims[r.group]
-		return !exists
-	})
-}
-
 func (s *Store) file(sequence uint32) *file {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
@@ -218,5 +234,8 @@ func (s *Store) Drop(sequence uint32) (reusable bool, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.files, sequence)
+	if reusable {
+		s.dropped = append(s.dropped, sequence)
+	}
 	return reusable, nil
 }

@@ -15,19 +15,19 @@ import (
 
 func TestFileStaysWhileADurableCheckpointClaimsABatch(t *testing.T) {
 	f, _ := indexedFile(t)
-	want := func(files int, removedGroup bool) {
+	want := func(files int, claimed int64) {
 		t.Helper()
-		if got := f.HasRemovedGroup(1); got != removedGroup {
-			t.Errorf("the file has a removed group: got %t", got)
+		if got, err := f.Collect(); err != nil || got[0].Claimed != claimed || got[0].Unclaimed == 0 {
+			t.Errorf("got %+v, %v; want %d claimed offsets", got, err, claimed)
 		}
 		if reused, deleted := f.free(); reused+deleted != files {
 			t.Fatalf("%d files were freed, want %d", reused+deleted, files)
 		}
 	}
 	f.claim(1, 3)
-	want(0, false)
+	want(0, 1+int64(len(f.batches[2])))
 	f.update(wal.Update{Group: 2, Remove: true})
-	want(0, true)
+	want(0, 1)
 	state, _, err := f.log.Load(1)
 	f.must(err)
 	f.update(wal.Update{Group: 3, Checkpoint: &state.Checkpoint}, wal.Update{Group: 1, Remove: true})
@@ -35,9 +35,9 @@ func TestFileStaysWhileADurableCheckpointClaimsABatch(t *testing.T) {
 		t.Errorf("got %v, want the last batch of group 1, which group 3 has adopted", got)
 	}
 	f.must(f.log.Append([]wal.Update{{Group: 3, Remove: true}}))
-	want(0, true)
+	want(0, 1)
 	f.must(f.log.Sync())
-	want(1, true)
+	want(1, 0)
 }
 
 func TestFileThatIsReadOrWasSentIsNeverReused(t *testing.T) {

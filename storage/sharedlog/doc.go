@@ -20,6 +20,7 @@
 // The checkpoint of a partition names the offsets that are only in the shared log: its claims. A run in a
 // kept file is live while a durable checkpoint claims any of it, and a file goes when it has no live run.
 // Claims come from the WAL and not from running partitions, so an offline replica keeps its batches.
+// All else in a kept file is dead, and erase.go overwrites it.
 //
 // # Indexes
 //

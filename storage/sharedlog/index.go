@@ -89,8 +89,8 @@ func (s *Store) runsIn(f *file) (runs []groupRun) {
 	return runs
 }
 
-// indexName matches the names of indexes, of those that were being written, and of damage markers.
-var indexName = regexp.MustCompile(`^(\d{10})\.(index|index\.tmp|damaged)$`)
+// indexName matches the names of indexes, of files that were being written, and of damage markers.
+var indexName = regexp.MustCompile(`^(\d{10})\.(index|index\.tmp|wal\.tmp|damaged)$`)
 
 // removeStaleIndexes removes unfinished indexes, and those without a kept file, which must not pass for the
 // index of a later file with that number. It returns the kept files that have a damage marker.
@@ -104,7 +104,7 @@ func (s *Store) removeStaleIndexes(kept []uint32) (damaged []uint32, err error) 
 		sequence, tooLarge := strconv.ParseUint(match[1], 10, 32)
 		switch _, found := slices.BinarySearch(kept, uint32(sequence)); {
 		case tooLarge != nil:
-		case !found || match[2] == "index.tmp":
+		case !found || strings.HasSuffix(name, ".tmp"):
 			err = errors.Join(err, s.fs.Remove(path.Join(s.dir, name)))
 		case match[2] == "damaged":
 			damaged = append(damaged, uint32(sequence))

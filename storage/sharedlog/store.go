@@ -2,6 +2,7 @@ package sharedlog
 
 import (
 	"errors"
+	"hash/maphash"
 	"math"
 	"sync"
 	"sync/atomic"
@@ -27,7 +28,8 @@ var errUnknownClaim = errors.New("a partition has a checkpoint that this version
 	"start the version that wrote it, or a later one")
 
 // Store is the catalog of the batches in the files of one WAL. Any goroutine may read batches. The methods of
-// wal.Keeper belong to the owner of the WAL, and those in collect.go and WriteIndexes to one other goroutine.
+// wal.Keeper belong to the owner of the WAL, and those in collect.go and erase.go and WriteIndexes to one
+// other goroutine.
 type Store struct {
 	fs       vfs.FS
 	dir      string
@@ -41,9 +43,15 @@ type Store struct {
 	replayed map[uint32][]placed     // nil once the WAL is open
 	suspects bool                    // files may be marked as suspect
 
-	changes, removals atomic.Uint64
-	blocks            blockCache
-	handles           handles
+	// These fields belong to the owner of the WAL.
+	move     *move                  // nil unless it moves entries
+	machines map[wal.GroupID]uint64 // hashes of the checkpoints
+
+	dropped []uint32    // see RemoveUnreused
+	written atomic.Bool // see TakeWritten
+	changes atomic.Uint64
+	blocks  blockCache
+	handles handles
 }
 
 var _ wal.Keeper = (*Store)(nil)
@@ -56,8 +64,9 @@ type file struct {
 	lost     bool // the start has found only its index, which still has the sizes of its batches
 	// suspect marks a file without an index while claimed batches are missing. They may be in a damaged part
 	// of it, so it is not deleted.
-	suspect bool
-	size    int64 // 0 until Collect has asked for it
+	suspect    bool
+	size       int64 // 0 until Collect has asked for it
+	batchBytes int64 // of all its batches, as of then
 	// sent says that a socket may still refer to its pages after sendfile, so it must not be overwritten.
 	sent    atomic.Bool
 	gone    atomic.Bool
@@ -87,12 +96,15 @@ func place(position int64, group wal.GroupID, data []byte) (placed, bool) {
 func New(fs vfs.FS, dir string, claims func(machine []byte) []Claim) *Store {
 	return &Store{
 		fs: fs, dir: dir, claimsOf: claims, files: map[uint32]*file{}, streams: map[wal.GroupID]*stream{},
-		claims: map[wal.GroupID][]Claim{}, replayed: map[uint32][]placed{},
+		claims: map[wal.GroupID][]Claim{}, replayed: map[uint32][]placed{}, machines: map[wal.GroupID]uint64{},
 	}
 }
 
 // Add implements wal.Keeper.
 func (s *Store) Add(sequence uint32, position int64, group wal.GroupID, data []byte) bool {
+	if s.move == nil && !s.written.Load() {
+		s.written.Store(true)
+	}
 	b, ok := place(position, group, data)
 	if !ok {
 		return false
@@ -108,9 +120,15 @@ func (s *Store) Add(sequence uint32, position int64, group wal.GroupID, data []b
 		f = &file{sequence: sequence}
 		s.files[sequence] = f
 	}
-	s.addBatch(f, &b)
+	if s.move != nil {
+		s.move.file, s.move.batches = f, append(s.move.batches, b)
+	} else {
+		s.addBatch(f, &b)
+	}
 	return true
 }
+
+var hashSeed = maphash.MakeSeed()
 
 // Checkpointed implements wal.Keeper.
 func (s *Store) Checkpointed(group wal.GroupID, machine []byte) {
@@ -121,6 +139,10 @@ func (s *Store) Checkpointed(group wal.GroupID, machine []byte) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.claims[group] = claims
+	if hash := maphash.Bytes(hashSeed, machine); hash != s.machines[group] {
+		s.machines[group] = hash
+		s.written.Store(true)
+	}
 	s.changes.Add(1)
 }
 
@@ -132,7 +154,8 @@ func (s *Store) Removed(group wal.GroupID) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.claims, group)
-	s.removals.Add(1)
+	delete(s.machines, group)
+	s.written.Store(true)
 	s.changes.Add(1)
 }
 
@@ -149,6 +172,3 @@ func (s *Store) Needs(sequence uint32) bool { return len(s.Extents(sequence, fal
 
 // Changes counts the events after which Collect may have another result.
 func (s *Store) Changes() uint64 { return s.changes.Load() }
-
-// Removals counts the groups that were removed since the WAL was opened.
-func (s *Store) Removals() uint64 { return s.removals.Load() }

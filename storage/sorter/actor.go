@@ -3,6 +3,8 @@ package sorter
 import (
 	"cmp"
 	"errors"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -13,6 +15,7 @@ import (
 	"github.com/chronik-go/chronik/storage/partitionlog"
 	"github.com/chronik-go/chronik/storage/sharedlog"
 	"github.com/chronik-go/chronik/storage/vfs"
+	"github.com/chronik-go/chronik/storage/wal"
 	"github.com/chronik-go/chronik/storage/walactor"
 )
 
@@ -20,6 +23,7 @@ import (
 type Config struct {
 	Log     zerolog.Logger
 	Metrics prometheus.Registerer // nil: not registered
+	FS      vfs.FS
 	Shared  *partitionlog.Shared
 	WAL     kit.Address
 	Janitor kit.Address
@@ -27,7 +31,9 @@ type Config struct {
 
 	// After is the delay of sorting that is not urgent. The default is 15 minutes.
 	After time.Duration
-	// Rate limits that sorting, in bytes a second. The default is 128 MiB, and a negative value is no limit.
+	// EraseAfter is the time after which a deleted record is in no file. The default is 24 hours.
+	EraseAfter time.Duration
+	// Rate limits that work, in bytes a second. The default is 128 MiB, and a negative value is no limit.
 	Rate int64
 	// MaxKeptBytes is set if the WAL has a disk of its own. Then all batches are sorted at once, and above this
 	// backlog the partitions write new batches to their segments themselves.
@@ -37,17 +43,26 @@ type Config struct {
 // Spec says how to make the actor.
 func Spec(c Config) kit.Spec {
 	c.After, c.Rate = cmp.Or(c.After, 15*time.Minute), cmp.Or(c.Rate, 128<<20)
+	c.EraseAfter = cmp.Or(c.EraseAfter, 24*time.Hour)
 	metrics := newMetrics(c.Metrics) // once, even if the actor is made again
 	hang := kit.HangPolicy{After: maxPause * 3 / 2, Then: kit.Report, Disk: true}
 	return kit.Spec{Log: &c.Log, Hang: hang, New: func() kit.Actor {
-		return &sorter{config: c, metrics: metrics, store: c.Shared.Store()}
+		return &sorter{config: c, metrics: metrics, store: c.Shared.Store(), deferred: map[wal.GroupID]bool{}}
 	}}
 }
 
-// lookInterval is how often the sorter looks for work without being told.
-const lookInterval = 2 * time.Second
+const (
+	// lookInterval is how often the sorter looks for work without being told. A deadline of a few seconds
+	// shortens it, down to minLookInterval.
+	lookInterval    = 2 * time.Second
+	minLookInterval = 100 * time.Millisecond
+	// firstPollPause begins the pauses, each twice as long, after which the sorter looks for a checkpoint.
+	firstPollPause = 10 * time.Millisecond
+)
 
 type (
+	tick struct{} // watch the deadline, and poll
+	poll struct{} // let a waiting sweep go on, and look
 	look struct{} // update the files, and begin a pass if there is none
 	step struct{} // run the next step of the pass
 )
@@ -60,7 +75,6 @@ type sorter struct {
 
 	files    []*keptFile // oldest first
 	changes  uint64      // Store.Changes as of files
-	swept    time.Time   // when the files were last checked for removed groups
 	pass     pass        // over the files that the policy has chosen
 	requests pass        // over the logs that have asked
 	mostLogs int64       // the highest Shared.OpenLogs before a pass
@@ -68,26 +82,45 @@ type sorter struct {
 	steps    uint64      // how many have arrived
 	warned   time.Time   // when a failure was last logged
 
+	resume    time.Time            // no throttled step runs before
+	releasing []wal.GroupID        // groups of the last pass for space, until they have their checkpoints
+	copied    time.Time            // when that pass last copied anything
+	deferred  map[wal.GroupID]bool // logs whose requests wait for room
+	polling   kit.Reminder
+	pollPause time.Duration
+
+	deadline   deadline
+	sweep      *sweep    // nil between two sweeps
+	token      uint64    // of the last request of a sweep
+	trimmed    time.Time // when a full disk last began a sweep over the logs
+	trimmedFor map[wal.GroupID]partitionlog.DeadRange
+
+	walLacks       bool      // the WAL lacks spares
 	fileBytes      int64     // of a new WAL file
 	grown          time.Time // when the WAL last started one
 	surplus        bool      // the WAL has got files for reuse
 	checked        time.Time // when the WAL's own files were last checked for deleted batches
 	checkedChanges uint64    // Store.Changes at that time
-	deleted        int64     // the bytes that were found
+	sealedFor      int64     // the deleted bytes for which the janitor was last asked
+	movedFor       int64     // those for which a sweep last began
 }
 
 // Receive implements kit.Actor.
 func (s *sorter) Receive(c *kit.Context) {
 	switch m := c.Message().(type) {
 	case kit.Started:
-		self := c.Self()
-		s.swept = c.Now()
-		s.config.Shared.OnPending(func() { self.Tell(look{}) })
-		s.config.WAL.Tell(walactor.Subscribe{Who: self})
-		c.Every(lookInterval, look{})
+		s.onStarted(c)
 	case walactor.Grown:
-		s.grown, s.fileBytes = c.Now(), m.Stats.FileBytes
+		s.grown, s.fileBytes, s.walLacks = c.Now(), m.Stats.FileBytes, m.Stats.Lacks > 0
 		s.onLook(c)
+	case walactor.Erased:
+		s.onErased(c, m)
+	case janitor.CheckpointsMade:
+		s.onCheckpointsMade(c, m)
+	case tick:
+		s.onTick(c)
+	case poll:
+		s.onPoll(c)
 	case look:
 		s.onLook(c)
 	case step:
@@ -105,7 +138,42 @@ func (s *sorter) Waiting() (string, uint64) {
 	return "its next step", s.steps
 }
 
+func (s *sorter) interval() time.Duration {
+	return min(max(s.config.EraseAfter/16, minLookInterval), lookInterval)
+}
+
+func (s *sorter) onStarted(c *kit.Context) {
+	self := c.Self()
+	s.loadDeadline(c.Now())
+	s.config.Shared.OnPending(func() { self.Tell(look{}) })
+	s.config.WAL.Tell(walactor.Subscribe{Who: self})
+	c.Every(s.interval(), tick{})
+}
+
+func (s *sorter) onTick(c *kit.Context) {
+	s.onPoll(c)
+	s.watchDeadline(c)
+	s.reclaimFromLogs(c.Now())
+	s.maybeStep(c)
+}
+
+func (s *sorter) onPoll(c *kit.Context) {
+	if s.polling.Stop(); s.sweep != nil {
+		s.sweep.waiting = false
+	}
+	if len(s.deferred) > 0 && len(s.requests.tasks) == 0 && s.room() > 0 {
+		s.requests = newRequests(slices.Sorted(maps.Keys(s.deferred)))
+		clear(s.deferred)
+	}
+	s.onLook(c)
+}
+
 func (s *sorter) onLook(c *kit.Context) {
+	if len(s.pass.tasks) == 0 {
+		if s.releasing = s.stillReleasing(s.releasing); c.Now().Sub(s.copied) >= releaseTime {
+			s.releasing = nil
+		}
+	}
 	if changes := s.store.Changes(); changes != s.changes {
 		if err := s.updateFiles(c.Now()); err != nil {
 			s.warn(c, err, "cannot index or delete a file of the write-ahead log")
@@ -113,34 +181,52 @@ func (s *sorter) onLook(c *kit.Context) {
 			s.changes = changes
 		}
 	}
-	s.ageFiles(c.Now())
 	s.reclaimFromWAL(c.Now())
 	s.maybeBeginPass(c.Now())
 	if len(s.requests.tasks) == 0 {
-		s.requests = newRequests(s.config.Shared)
+		s.requests = newRequests(s.config.Shared.TakePending())
 	}
-	if !s.stepping && len(s.pass.tasks)+len(s.requests.tasks) > 0 {
+	s.maybeStep(c)
+}
+
+func (s *sorter) sweeping() bool { return s.sweep != nil && !s.sweep.waiting }
+
+func (s *sorter) hasStep() bool { return len(s.pass.tasks)+len(s.requests.tasks) > 0 || s.sweeping() }
+
+// maybeStep begins the steps if there are any, and polls while work waits for a checkpoint.
+func (s *sorter) maybeStep(c *kit.Context) {
+	if !s.stepping && s.hasStep() {
 		s.stepping = true
 		c.Self().Tell(step{})
 	}
+	s.maybePoll(c)
 }
 
-func (s *sorter) choose(now time.Time) ([]choice, bool) {
-	if len(s.files) == 0 {
-		return nil, false
+func (s *sorter) maybePoll(c *kit.Context) {
+	waits := s.sweep != nil && s.sweep.waiting && s.sweep.token == 0 ||
+		len(s.releasing) > 0 && len(s.pass.tasks) == 0
+	if waits && !s.polling.IsSet() && s.pollPause < s.interval() {
+		s.pollPause = max(2*s.pollPause, firstPollPause)
+		s.polling.Set(c, s.pollPause, poll{})
 	}
-	inputs := situation{
-		now: now, after: s.config.After, everything: s.config.MaxKeptBytes > 0,
-		low: s.config.Space.Low(), free: s.config.Space.Free(), records: s.config.Shared.Size(),
+}
+
+func (s *sorter) situation(now time.Time) *situation {
+	space := s.config.Space
+	return &situation{
+		now: now, after: s.config.After, everything: s.config.MaxKeptBytes > 0, records: s.config.Shared.Size(),
+		low: space.Low(), free: s.freeBytes(), reserve: space.Reserve(), needed: space.Needed(), room: s.room(),
 	}
-	return inputs.choose(s.files)
 }
 
 // maybeBeginPass begins a pass if there is none. An urgent pass also replaces a throttled one.
 func (s *sorter) maybeBeginPass(now time.Time) {
 	running := len(s.pass.tasks) > 0
-	if running && s.pass.urgent {
+	if running && s.pass.urgent || len(s.files) == 0 {
 		return
+	}
+	if len(s.releasing) > 0 || s.sweep != nil && len(s.sweep.toSettle) > 0 && s.config.Space.Low() {
+		return // The batches of that pass are still on the disk twice.
 	}
 	// A pass skips the logs that are not open yet, as during a start. Their files must not wait for retryTime.
 	if open := s.config.Shared.OpenLogs(); open > s.mostLogs {
@@ -149,44 +235,71 @@ func (s *sorter) maybeBeginPass(now time.Time) {
 			f.tried = time.Time{}
 		}
 	}
-	chosen, urgent := s.choose(now)
-	if running && (!urgent || len(chosen) == 0) {
-		s.pass.urgent = urgent
+	chosen := s.situation(now).choose(s.files)
+	if running && (!chosen.urgent || len(chosen.files) == 0) {
 		return
 	}
-	for _, f := range chosen {
+	for _, f := range chosen.files {
 		f.tried = now
 	}
-	s.pass = newPass(s.config.Shared, chosen, urgent)
+	if s.pass = newPass(s.config.Shared, chosen); chosen.forSpace {
+		s.releasing = s.pass.groups()
+	}
 }
 
-// onStep runs one step of each pass, and schedules the next ones so that the rate holds.
+// onStep runs one step of each pass and of the sweep, and schedules the next ones so that the rate holds.
 func (s *sorter) onStep(c *kit.Context) {
 	s.steps++
-	if len(s.pass.tasks)+len(s.requests.tasks) == 0 {
+	if !s.hasStep() {
 		s.stepping = false
-		if !s.config.Space.Low() { // on a full disk, the files of this pass have to go first
-			s.onLook(c)
-		}
+		s.onLook(c)
 		return
 	}
 	begun, limit := c.Now(), int64(stepBytes)
-	throttled := s.config.Rate > 0 && !(s.pass.urgent && len(s.pass.tasks) > 0)
+	urgent := s.pass.urgent && len(s.pass.tasks) > 0 || s.sweep != nil && s.sweep.urgent
+	throttled := s.config.Rate > 0 && !urgent
+	if pause := s.resume.Sub(begun); throttled && pause > 0 {
+		if s.sweeping() && s.sweep.token == 0 {
+			s.sweep.advanced = s.resume // The pause does not count against its patience.
+		}
+		c.After(min(pause, s.interval()), step{}) // The work may become urgent meanwhile.
+		return
+	}
 	if throttled {
 		limit = min(limit, max(1, s.config.Rate/8))
 	}
-	bytes := s.runStep(c, &s.requests, limit) + s.runStep(c, &s.pass, limit)
-	share := time.Duration(min(float64(bytes)/float64(s.config.Rate), maxPause.Seconds()) * 1e9)
-	if pause := share - c.Now().Sub(begun); throttled && pause > 0 {
-		c.After(pause, step{})
-	} else {
-		c.Self().Tell(step{})
+	bytes := s.runStep(c, &s.requests, limit) + s.runStep(c, &s.pass, limit) + s.stepSweep(c, limit)
+	if throttled {
+		s.resume = begun.Add(time.Duration(min(float64(bytes)/float64(s.config.Rate), maxPause.Seconds()) * 1e9))
 	}
+	s.maybePoll(c)
+	c.Self().Tell(step{})
+}
+
+// giveUp ends a pass that has no room. Its logs still get the checkpoints that free space.
+func (s *sorter) giveUp(p *pass) {
+	for _, group := range s.stillReleasing(p.groups()) {
+		s.config.Janitor.Tell(janitor.Wanted{Group: group})
+	}
+	if p == &s.requests {
+		for _, group := range p.groups() {
+			s.deferred[group] = true
+		}
+	}
+	p.tasks = nil
 }
 
 // runStep runs a step of a pass, and returns how many bytes it has copied.
 func (s *sorter) runStep(c *kit.Context, p *pass, limit int64) int64 {
+	if len(p.tasks) > 0 && !p.forSpace {
+		if limit = min(limit, s.room()); limit <= 0 || p == &s.pass && s.sharedDiskIsFull() {
+			s.giveUp(p)
+		}
+	}
 	done := p.step(s.config.Shared, limit)
+	if done.bytes > 0 && p == &s.pass {
+		s.copied, s.pollPause = c.Now(), 0
+	}
 	s.metrics.sorted.Add(float64(done.bytes))
 	for _, group := range done.checkpoints {
 		s.config.Janitor.Tell(janitor.Wanted{Group: group})
@@ -197,7 +310,7 @@ func (s *sorter) runStep(c *kit.Context, p *pass, limit int64) int64 {
 	return done.bytes
 }
 
-// maxPause bounds the pause after a step, so that a tiny rate cannot delay urgent work.
+// maxPause bounds the pause after a step, so that a tiny rate still makes progress.
 const maxPause = 10 * time.Second
 
 // report handles the failures of a task. A later pass tries again.

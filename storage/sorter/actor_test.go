@@ -69,7 +69,7 @@ func (b *bench) must(err error) {
 
 func (b *bench) spawn(c Config) {
 	c.Log, c.Shared, c.Space = zerolog.Nop(), b.shared, janitor.NewSpace(b.disk, "/")
-	c.WAL, c.Janitor = b.probe.Address, b.probe.Address
+	c.FS, c.WAL, c.Janitor = b.disk, b.probe.Address, b.probe.Address
 	b.probe.Spawn(b.t, "sorter", Spec(c))
 }
 

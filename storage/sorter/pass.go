@@ -33,29 +33,37 @@ type task struct {
 type pass struct {
 	tasks       []*task
 	urgent      bool
+	forSpace    bool // it may use the reserve
 	oneStepEach bool
 }
 
 // newPass returns the pass that sorts the chosen files.
-func newPass(shared *partitionlog.Shared, chosen []choice, urgent bool) pass {
+func newPass(shared *partitionlog.Shared, chosen plan) pass {
 	offsets := map[wal.GroupID][]sharedlog.Claim{}
-	for _, c := range chosen {
+	for _, c := range chosen.files {
 		for _, e := range shared.Store().Extents(c.File, c.onlyFragmented) {
 			offsets[e.Owner] = append(offsets[e.Owner], e.Claim)
 		}
 	}
-	p := pass{urgent: urgent}
+	p := pass{urgent: chosen.urgent, forSpace: chosen.forSpace}
 	for _, group := range slices.Sorted(maps.Keys(offsets)) {
 		p.tasks = append(p.tasks, &task{group: group, offsets: offsets[group]})
 	}
 	return p
 }
 
+func (p *pass) groups() (groups []wal.GroupID) {
+	for _, t := range p.tasks {
+		groups = append(groups, t.group)
+	}
+	return groups
+}
+
 // newRequests returns the pass over the logs that have asked for the sorter. Each gets one step, so that a
 // large compacted topic does not hold up the others. A log with more to sort asks again at its checkpoint.
-func newRequests(shared *partitionlog.Shared) pass {
+func newRequests(groups []wal.GroupID) pass {
 	p := pass{oneStepEach: true}
-	for _, group := range shared.TakePending() {
+	for _, group := range groups {
 		p.tasks = append(p.tasks, &task{group: group})
 	}
 	return p

@@ -25,11 +25,9 @@ const (
 // keptFile is what the sorter knows about a kept file.
 type keptFile struct {
 	sharedlog.Usage
-	seen     time.Time // when this sorter first saw the file
-	sparse   time.Time // since when a fifth of it is dead; zero before
-	tried    time.Time // when a pass last took it
-	removals uint64    // one more than Store.Removals when the file was last checked for removed groups
-	deleted  bool      // it holds batches of a removed group
+	seen   time.Time // when this sorter first saw the file
+	sparse time.Time // since when a fifth of it is dead; zero before
+	tried  time.Time // when a pass last took it
 }
 
 func (f *keptFile) dead() int64 { return f.Size - f.Live }
@@ -55,6 +53,9 @@ type situation struct {
 	everything bool          // the WAL has a disk of its own
 	low        bool          // the disk is nearly full
 	free       int64
+	reserve    int64 // free bytes below which the disk is nearly full
+	needed     int64 // free bytes at which that ends
+	room       int64 // see sorter.room
 	records    int64 // bytes of all live records of the node
 }
 
@@ -64,42 +65,66 @@ type choice struct {
 	onlyFragmented bool
 }
 
+// plan describes a pass.
+type plan struct {
+	files    []choice
+	urgent   bool // it is not throttled
+	forSpace bool // it may use the reserve
+}
+
 // choose returns the files of the next pass, out of files in the order of their age. The first of these rules
 // that selects any file applies:
 //
 //	condition                                   files                                      throttled
 //	the WAL has a disk of its own               all                                        no
-//	the disk is nearly full                     a sixteenth dead, the emptiest first       no
+//	the disk is nearly full                     see reclaimable, the emptiest first        no
 //	overhead exceeds a quarter of the records   a fifth dead, the emptiest first           no
 //	the runs exceed half of maxRuns             the oldest                                 no
-//	otherwise                                   a quarter dead or with a deleted topic,    yes
+//	otherwise                                   a quarter dead,                            yes
 //	                                            and fragmented batches, after Config.After
 //
 // The overhead is the dead bytes and the indexes. With the copies of a pass (limit), the disk so holds less
 // than 1.4 times the records.
-func (s *situation) choose(files []*keptFile) (chosen []choice, urgent bool) {
+func (s *situation) choose(files []*keptFile) plan {
 	files = slices.DeleteFunc(slices.Clone(files), func(f *keptFile) bool {
 		return s.now.Sub(f.tried) < retryTime
 	})
 	total := totalsOf(files)
+	var chosen []choice
 	switch {
 	case s.everything:
 		chosen = where(files, func(*keptFile) bool { return true })
 	case s.low:
-		return s.limit(emptiest(where(files, func(f *keptFile) bool { return f.dead() >= f.Size/16 }))), true
+		return plan{s.limit(emptiest(s.reclaimable(files)), true), true, true}
 	case total.dead+total.indexes > max(s.records, total.size-total.dead)/4:
 		chosen = emptiest(where(files, func(f *keptFile) bool {
 			// Little is wasted by copying a nearly dead file too early.
 			return s.sparseFor(f, min(settleTime, s.after)) || f.Live <= f.Size/8
 		}))
 	}
+	forSpace := len(chosen) > 0 && !s.everything
 	if len(chosen) == 0 && total.runs > maxRuns/2 {
 		chosen = where(files, func(*keptFile) bool { return true })
 	}
 	if len(chosen) > 0 {
-		return s.limit(chosen), true
+		return plan{s.limit(chosen, forSpace), true, forSpace}
 	}
-	return s.limit(s.aged(files)), false
+	return plan{files: s.limit(s.aged(files), false)}
+}
+
+// reclaimable returns the files that a full disk sorts. Those with few dead batches cost much copying, so
+// they are taken only if that ends the shortage. The usual padding of a file is not worth it.
+func (s *situation) reclaimable(files []*keptFile) []choice {
+	gain := int64(0)
+	for _, f := range files {
+		if f.Unclaimed > 0 {
+			gain += f.dead()
+		}
+	}
+	suffices := s.free < s.needed && s.free+gain >= s.needed
+	return where(files, func(f *keptFile) bool {
+		return f.dead() >= f.Size/16 || f.Unclaimed > f.Size/256 || f.Unclaimed > 0 && suffices
+	})
 }
 
 func (s *situation) sparseFor(f *keptFile, d time.Duration) bool {
@@ -112,7 +137,7 @@ func (s *situation) aged(files []*keptFile) (chosen []choice) {
 	var younger []choice
 	for _, f := range files {
 		switch age := s.now.Sub(f.seen); {
-		case f.deleted || f.Damaged || f.dead() >= f.Size/4 && s.sparseFor(f, s.after):
+		case f.Damaged || f.dead() >= f.Size/4 && s.sparseFor(f, s.after):
 			chosen = append(chosen, choice{f, false})
 		case f.Fragmented > 0 && age >= s.after:
 			chosen = append(chosen, choice{f, true})
@@ -140,20 +165,23 @@ func emptiest(chosen []choice) []choice {
 	return chosen
 }
 
-// limit shortens a pass to what the disk can hold twice: half of the free space, and a tenth of the records.
-// It keeps at least one file.
-func (s *situation) limit(chosen []choice) []choice {
-	room := s.free / 2
+// limit shortens a pass to what the disk can hold twice: the room above the reserve, half of the free space,
+// and a tenth of the records. A pass for space keeps at least one file. On a full disk it may use half of the
+// reserve, so that the followers go on.
+func (s *situation) limit(chosen []choice, forSpace bool) []choice {
+	room := min(s.free/2, s.room)
+	if s.low && forSpace {
+		room = min(s.free/2, s.free-s.reserve/2)
+	}
 	if !s.everything {
 		room = min(room, s.records/10)
 	}
 	for i, c := range chosen {
+		bytes := c.Live
 		if c.onlyFragmented {
-			room -= c.Fragmented
-		} else {
-			room -= c.Live
+			bytes = c.Fragmented
 		}
-		if i == maxPassFiles || i > 0 && room < 0 {
+		if room -= bytes; i == maxPassFiles || i > 0 && room < 0 || !forSpace && bytes > s.room {
 			return chosen[:i]
 		}
 	}

@@ -23,11 +23,12 @@ func TestChoiceOfFiles(t *testing.T) {
 		return f
 	}
 	fragmented := func(f *keptFile) { f.Fragmented = f.Live }
-	deleted := func(f *keptFile) { f.deleted = true }
+	deleted := func(f *keptFile) { f.Unclaimed = f.dead() }
+	trace := func(f *keptFile) { f.Size, f.Live, f.Unclaimed = 1000, 999, 1 }
 	tried := func(f *keptFile) { f.tried = now.Add(-time.Second) }
 	manyRuns := func(f *keptFile) { f.Runs = maxRuns/2 + 1 }
 	largeIndex := func(f *keptFile) { f.IndexBytes = 15 }
-	roomy := situation{free: 1e6, records: 1e6}
+	roomy := situation{free: 1e6, room: 1e6, records: 1e6}
 	type files = []*keptFile
 	for _, c := range []struct {
 		name   string
@@ -38,12 +39,18 @@ func TestChoiceOfFiles(t *testing.T) {
 	}{
 		{"live files stay", roomy, files{file(100, 99*after), file(80, 99*after)}, nil, false},
 		{"a quarter dead", roomy, files{file(75, after), file(10, after-1)}, []uint32{0}, false},
-		{"deleted topic", roomy, files{file(99, 0), file(99, 0, deleted)}, []uint32{1}, false},
+		{"a few dead batches wait for a sweep", roomy, files{file(99, 0, deleted)}, nil, false},
+		{"a full disk takes them", situation{low: true},
+			files{file(99, 0), file(99, 0, deleted)}, []uint32{1}, true},
+		{"a trace that does not help", situation{low: true, needed: 2}, files{file(99, 0, trace)}, nil, true},
+		{"a trace that helps", situation{low: true, needed: 1}, files{file(99, 0, trace)}, []uint32{0}, true},
+		{"fragments leave the reserve", situation{free: 1e6, room: 98, records: 1e6},
+			files{file(99, after, fragmented)}, nil, false},
 		{"young fragments wait", roomy, files{file(99, after-1, fragmented)}, nil, false},
 		{"old fragments take others along", roomy,
 			files{file(99, after, fragmented), file(99, after/2, fragmented), file(99, 0, fragmented)},
 			[]uint32{0, 1}, false},
-		{"much is dead", situation{free: 1e6, records: 600},
+		{"much is dead", situation{free: 1e6, room: 1e6, records: 600},
 			files{file(50, settleTime), file(30, settleTime), file(20, 0), file(5, 0)}, []uint32{3, 1}, true},
 		{"indexes count", situation{free: 1e6, records: 100},
 			files{file(80, settleTime, largeIndex)}, []uint32{0}, true},
@@ -53,16 +60,17 @@ func TestChoiceOfFiles(t *testing.T) {
 		{"a file that stays blocks no other", situation{low: true},
 			files{file(10, 0, tried), file(50, 0)}, []uint32{1}, true},
 		{"many runs", roomy, files{file(100, 0, manyRuns)}, []uint32{0}, true},
-		{"own disk", situation{everything: true, free: 1e6},
+		{"own disk", situation{everything: true, free: 1e6, room: 1e6},
 			files{file(100, 0), file(100, 0)}, []uint32{0, 1}, true},
 	} {
 		for i, f := range c.files {
 			f.File = uint32(i)
 		}
 		c.in.now, c.in.after = now, after
-		chosen, urgent := c.in.choose(c.files)
+		chosen := c.in.choose(c.files)
+		urgent := chosen.urgent
 		var got []uint32
-		for _, f := range chosen {
+		for _, f := range chosen.files {
 			got = append(got, f.File)
 		}
 		if !slices.Equal(got, c.want) || urgent != c.urgent {

@@ -36,6 +36,7 @@
 //	6 live file   -           sequence    incarnation u64, end u64           heads only
 //	7 state       -           -           see head.go                        heads only
 //	8 reference   its term    its index   see reference.go                   its data is elsewhere
+//	9 blank       -           -           zeros                              kept files only
 //
 // All checksums are CRC-32C. One Append is one frame. The checksum of an entry whose end was summed before is
 // derived from that sum (checksum.go) and is the same.
@@ -52,6 +53,9 @@
 // every durable checkpoint. A file with batches that no replay needs any more keeps its name and goes to the
 // keeper, which deletes it or gives it back for reuse. Open hands over every file that the newest head does
 // not name, so the handover itself needs no record. Scan reads the entries of such a file.
+//
+// The keeper may overwrite the records that it does not need with blank ones (blank.go). That needs no new
+// version, because every Scan ignores the kinds other than entries. erase.go erases the log's own files.
 //
 // # Old bytes in reused files
 //

@@ -124,14 +124,17 @@ func (w *WAL) Reuse(files []uint32) error {
 // Release starts a new file if older ones have no live entries, so that these are reused or handed to the
 // keeper. With seal it also does so to hand over the current file. It then gives spare files beyond
 // Options.Spares back to the file system. It starts no file if the log could not take entries afterwards.
-func (w *WAL) Release(seal bool) error {
+func (w *WAL) Release(seal bool) error { return w.release(seal, false) }
+
+// release is Release. worth says that a new file is wanted in any case.
+func (w *WAL) release(seal, worth bool) error {
 	if err := w.Sync(); err != nil {
 		return err
 	}
 	if err := w.restoreReserve(); err != nil {
 		return err
 	}
-	worth, returning := false, 0
+	returning := 0
 	for _, f := range w.files {
 		if f.live > 0 {
 			continue

@@ -36,6 +36,7 @@ const (
 	kindLiveFile   = 6
 	kindState      = 7
 	kindReference  = 8
+	kindBlank      = 9
 )
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)

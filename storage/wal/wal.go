@@ -34,6 +34,8 @@ type WAL struct {
 	written  int64  // bytes of frames since Open
 	failed   error  // set once by the first failed write or sync
 
+	stale map[vfs.File]bool // see erase.go
+
 	syncPipeline syncPipeline
 	plan         plan
 	encoder      encoder

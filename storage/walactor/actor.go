@@ -144,6 +144,8 @@ func (a *walActor) handle(c *kit.Context, message any) {
 		a.maintain(c, func() error { return a.wal.Reuse(m.Files) })
 	case MakeRoom:
 		a.maintain(c, a.wal.MakeRoom)
+	case Erase:
+		a.onErase(c, m)
 	case readOn:
 		a.loads.readOn()
 	case Pins:

@@ -11,9 +11,9 @@
 //	Loses     nothing that was answered; what was not is refused with kit.ErrStopped
 //	Mailbox   batched: one turn takes all waiting messages
 //	Blocks    on disk
-//	Receives  Append, Load (groups), Pins, Release, Subscribe (janitor), Reuse, MakeRoom (sorter),
+//	Receives  Append, Load (groups), Pins, Release, Subscribe (janitor), Reuse, MakeRoom, Erase (sorter),
 //	          synced (children), readOn, checkSyncs (itself)
-//	Sends     Appended, Loaded, Pinned, Released (callers), Grown (subscribers), Failed (parent)
+//	Sends     Appended, Loaded, Pinned, Released, Erased (callers), Grown (subscribers), Failed (parent)
 //
 // A turn encodes all appends in the mailbox into one frame, writes it sequentially, fsyncs once, and
 // then replies in the order of arrival. Very large turns are split, so that a frame stays smaller than a

@@ -15,6 +15,7 @@ const (
 	GiveAwayEarly        = false
 	RemoveClaimedFile    = false
 	RecordUnsyncedSort   = false
+	ReuseUnwipedSpares   = false
 	PassHeld             = false
 	EndAllLocks          = false
 	ForgetDeliveries     = false

@@ -27,6 +27,8 @@ var (
 	RemoveClaimedFile bool
 	// RecordUnsyncedSort records that batches are in their segment file without an fsync of that file.
 	RecordUnsyncedSort bool
+	// ReuseUnwipedSpares has an erasure leave the old content in the spare files of the WAL.
+	ReuseUnwipedSpares bool
 	// PassHeld makes a share-partition advance past records that are still acquired. If its leader dies, they
 	// are never redelivered.
 	PassHeld bool

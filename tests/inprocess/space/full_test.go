@@ -1,6 +1,7 @@
 package space
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -135,4 +136,32 @@ func TestRetentionFreesAFullMajority(t *testing.T) {
 		})
 		c.must(c.produce(1, large, "short", "long"))
 	})
+}
+
+func TestAFullDiskIsFreedByASmallTopic(t *testing.T) {
+	for name, remove := range deletions {
+		for _, percent := range []int{1, 4} {
+			t.Run(fmt.Sprintf("%s/%d", name, percent), func(t *testing.T) {
+				run(t, []int64{largeDisk}, nil, func(t *testing.T, c *cluster) {
+					const rounds, enough = 400, 5 * fileBytes
+					n, small := c.nodes[0], large*percent/100
+					c.create("short", year)
+					c.create("long", year)
+					for range rounds {
+						c.must(c.produce(1, large, "long"))
+						c.must(c.produce(1, small, "short"))
+					}
+					n.Disk.SetCapacity(n.used() + 3*fileBytes)
+					time.Sleep(10 * time.Second)
+					// The node lacks two thirds of what the small topic has.
+					n.Disk.SetCapacity(n.used() + enough - int64(rounds*small*2/3))
+					if time.Sleep(10 * time.Second); n.metric("chronik_disk_full") != 1 {
+						t.Fatal("the disk is not full")
+					}
+					remove(c)
+					c.awaitRecovery()
+				})
+			})
+		}
+	}
 }

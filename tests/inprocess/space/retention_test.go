@@ -77,8 +77,8 @@ func TestDeletionsFreeAnIdleNode(t *testing.T) {
 	}
 }
 
-func TestASmallDeletedTopicLeavesWithinAnHour(t *testing.T) {
-	never := func(s *config.Storage) { s.SortAfter = 24 * time.Hour }
+func TestASmallDeletedTopicLeavesByTheDeadline(t *testing.T) {
+	never := func(s *config.Storage) { s.SortAfter, s.EraseAfter = 24*time.Hour, time.Hour }
 	run(t, []int64{largeDisk}, never, func(t *testing.T, c *cluster) {
 		n := c.nodes[0]
 		c.create("short", year)

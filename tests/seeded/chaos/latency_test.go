@@ -106,7 +106,8 @@ func (c delayedConn) CloseWrite() error {
 }
 
 func isWALSync(op vfs.Op) bool {
-	return op.Kind == vfs.OpSync && filepath.Base(filepath.Dir(op.Name)) == "wal"
+	return op.Kind == vfs.OpSync && filepath.Base(filepath.Dir(op.Name)) == "wal" &&
+		filepath.Ext(op.Name) != ".tmp"
 }
 
 // delaySync delays each fsync of the write-ahead log. Other files are synced under mutexes, where a delay

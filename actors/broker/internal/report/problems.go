@@ -48,6 +48,10 @@ func (r *Reporter) nodeAlarms() (alarms []admin.Alarm) {
 			fmt.Sprintf("node %d cannot upload records, or find them in the bucket: %v", r.Node, *problem))...)
 	}
 	alarms = append(alarms, r.keptFolderAlarms()...)
+	if problem := r.Logs.ErasureProblem(); problem != "" {
+		late := admin.Alarm{Cost: admin.Attention, AllowsRestart: true, Nodes: here, Advice: "see docs/erasure.md"}
+		alarms = append(alarms, late.For(fmt.Sprintf("node %d %s", r.Node, problem))...)
+	}
 	if r.Registry != nil { // Its nodes read one topic, so their problems have one cause and one key.
 		registry := admin.Alarm{Key: "registry", Cost: admin.Outage, AllowsRestart: true, Nodes: here}
 		alarms = append(alarms, registry.For(r.Registry(r.Node).Problem)...)
