@@ -37,6 +37,8 @@ type Config struct {
 	// InMaintenance reports whether a node is in maintenance, so that leaders avoid it when they transfer their
 	// leadership. It is called on any goroutine, and may be nil.
 	InMaintenance func(node int32) bool
+	// Salvaged reports whether the WAL may have lost all state of some groups. It may be nil.
+	Salvaged func() bool
 	// Health grades the nodes. It may be nil. The host must be sent health.Changed.
 	Health *health.Monitor
 	// TailBytes bounds what all groups together keep in memory for peers that lag; 0 stands for 256 MiB.
@@ -250,6 +252,7 @@ func (h *host) spawn(c *kit.Context, u *unit) {
 		Admission: c.Self(), Tails: h.tails, OnProbation: h.config.Lost.onProbation,
 		InMaintenance: h.config.InMaintenance, Successors: &h.successors, Grade: h.config.Health.Grade,
 		Unreadable: u.repair.unreadable != nil, AnySource: u.spec.AnySource,
+		Salvaged: h.config.Salvaged != nil && h.config.Salvaged(),
 	})
 	spec.Log = &h.sampled
 	if h.wrap != nil {

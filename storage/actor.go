@@ -39,6 +39,8 @@ type Config struct {
 	WALDir  string // folder of the write-ahead log; "": wal in Dir
 	NodeID  int32
 	Opened  kit.Address // receives Opened; zero: the parent
+	// MayRejoin lets a member of a cluster set a damaged WAL aside and copy its data again; see Dir.Replace.
+	MayRejoin bool
 	// Claims decodes which batches in the WAL a checkpoint needs; see sharedlog.New.
 	Claims func(machine []byte) []sharedlog.Claim
 	// DeferUnlock, if not nil, gets the function that unlocks the directory when the actor has stopped. The
@@ -138,6 +140,8 @@ func (s *storage) Receive(c *kit.Context) {
 	case rebuild:
 		s.children[m.name].backoff.Stop()
 		s.spawn(c, m.name)
+	case Recovered:
+		s.onRecovered(c)
 	case flushPeers:
 		s.dir.FlushPeers()
 	case kit.Stopped:
@@ -197,7 +201,7 @@ func (s *storage) unlock(dir *datadir.Dir) error {
 	if s.shared != nil {
 		s.shared.Store().Close()
 	}
-	err := dir.Close()
+	err := errors.Join(dir.MaybeUndoReplacement(), dir.Close())
 	if s.logLock != nil {
 		err = errors.Join(err, s.logLock.Close())
 	}
@@ -271,6 +275,19 @@ func (s *storage) onTerminated(c *kit.Context, m kit.Terminated) {
 	if child := s.children[m.Who.Name()]; child != nil && !s.failed {
 		child.backoff.Set(c, child.wait, rebuild{m.Who.Name()})
 	}
+}
+
+// onRecovered deletes the damaged data that has been copied again.
+func (s *storage) onRecovered(c *kit.Context) {
+	aside := s.dir.Replaced()
+	if aside == "" {
+		return
+	}
+	if err := s.dir.DiscardReplaced(); err != nil {
+		c.Log().Warn().Err(err).Str("directory", aside).Msg("cannot delete the damaged data; retrying")
+		return
+	}
+	c.Log().Info().Str("directory", aside).Msg("deleted the damaged data, since the new copy is complete")
 }
 
 // fail tells the parent, once.

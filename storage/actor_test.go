@@ -132,12 +132,12 @@ func TestWhatCannotBeOpenedIsExplainedOnce(t *testing.T) {
 			_ = d.Close()
 		}, func(err error) bool { return strings.Contains(err.Error(), "belongs to node 2") }},
 		"damaged log": {func(n *node) {
-			n.opened()
+			err := n.append(n.opened(), entry(7, 1))
 			n.stop()
-			if err := n.disk.FlipBit("/data/wal/0000000001.wal", 520, 1); err != nil {
+			if err := errors.Join(err, n.disk.FlipBit("/data/wal/0000000001.wal", 1024+64+40, 1)); err != nil {
 				t.Fatal(err)
 			}
-		}, func(err error) bool { _, ok := errors.AsType[*wal.CorruptError](err); return ok }},
+		}, func(err error) bool { return strings.Contains(err.Error(), storage.SalvageAdvice) }},
 		"disk full": {func(n *node) { n.disk.SetCapacity(1000) },
 			func(err error) bool { return errors.Is(err, wal.ErrNoSpace) }},
 	}
@@ -283,4 +283,22 @@ func TestADirectoryThatLacksItsLogIsRefused(t *testing.T) {
 		}
 		n.stop()
 	}
+}
+
+func TestADamagedMemberStartsEmptyAndKeepsItsFiles(t *testing.T) {
+	n := newNode(t, 1, vfs.NewMem())
+	old := n.opened()
+	nodes := datadir.Addresses{Nodes: map[int32]string{1: "a:1", 2: "b:1", 3: "c:1"}}
+	err := errors.Join(n.append(old, entry(7, 1)), old.Dir.JoinCluster("blue"), old.Dir.SetAddresses(nodes))
+	n.stop()
+	if err := errors.Join(err, n.disk.FlipBit(wal.FilePath("/data/wal", 1), 1024+64+40, 0)); err != nil {
+		t.Fatal(err)
+	}
+	n.config.MayRejoin = true
+	if o := n.opened(); o.Dir.ID() == old.Dir.ID() || !o.Dir.Fresh() || len(o.Groups) > 0 {
+		t.Errorf("got groups %v in directory %s, want a new directory", o.Groups, o.Dir.ID())
+	}
+	n.stop()
+	n.config.MayRejoin = false
+	n.refused("write-ahead log is corrupt", "chronik-server storage salvage,")
 }

@@ -23,3 +23,7 @@ type Opened struct {
 // Failed tells the parent that the data directory cannot be used, or not any more. Err is fit to be shown
 // to the operator.
 type Failed struct{ Err error }
+
+// Recovered says that a node that has set its damaged data aside has a complete copy again. It may be
+// repeated.
+type Recovered struct{}

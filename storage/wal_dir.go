@@ -42,7 +42,7 @@ func (s *storage) lockLog(dir *datadir.Dir, minimum wal.DurablePosition) error {
 	lock, err := s.config.FS.Lock(path.Join(folder, logLockName))
 	switch {
 	case vfs.IsNotExist(err):
-		return &wal.MissingError{Dir: folder, Reason: "is missing, though it was there before"}
+		return &wal.MissingError{Dir: folder, Reason: "is missing, though it was there before", Absent: true}
 	case errors.Is(err, vfs.ErrLocked):
 		return &datadir.RefusedError{Dir: dir.Path(""), Reason: fmt.Sprintf("cannot have its write-ahead log in "+
 			"%s, which another process uses; give each node a folder of its own in storage.wal_dir", folder)}
@@ -53,8 +53,16 @@ func (s *storage) lockLog(dir *datadir.Dir, minimum wal.DurablePosition) error {
 	return nil
 }
 
+// SalvageAdvice is the remedy in a refusal of damaged data.
+const SalvageAdvice = "run chronik-server storage salvage, which shows what is lost and keeps the rest"
+
 // refusal turns the error of a log that is not there, or not whole, into one that says what to do.
 func (s *storage) refusal(dir *datadir.Dir, err error) error {
+	if corrupt, is := errors.AsType[*wal.CorruptError](err); is {
+		return &datadir.RefusedError{
+			Dir: dir.Path(""), Reason: fmt.Sprintf("is damaged: %v; check the disk, and %s", corrupt, SalvageAdvice),
+		}
+	}
 	missing, is := errors.AsType[*wal.MissingError](err)
 	if !is {
 		return err
@@ -74,6 +82,8 @@ func (s *storage) refusal(dir *datadir.Dir, err error) error {
 	case was != missing.Dir:
 		reason = fmt.Sprintf("has its write-ahead log in %s, and not in %s; move all files of the log there, or "+
 			"let storage.wal_dir say where they are", was, missing.Dir)
+	case !missing.Absent && !missing.Foreign:
+		reason = fmt.Sprintf("is incomplete: %v; restore the missing files, or %s", missing, SalvageAdvice)
 	}
 	return &datadir.RefusedError{Dir: dir.Path(""), Reason: reason}
 }

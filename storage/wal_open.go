@@ -29,28 +29,25 @@ func (s *storage) openLog(dir *datadir.Dir, logger *zerolog.Logger) (*wal.WAL, e
 	s.config = s.config.fitted(logger)
 	durable := new(atomic.Uint64)
 	dir.Follow(durable)
-	s.shared = partitionlog.NewShared(sharedlog.New(s.config.FS, s.logDir(dir), s.config.Claims))
-	log, err := wal.Open(s.config.FS, s.logDir(dir), wal.Options{
-		Keeper:           s.shared.Store(),
-		FileBytes:        s.config.WALFileBytes,
-		InitialFileBytes: initial,
-		Incarnation:      s.config.Incarnation,
-		Root:             dir.Path(""),
-		Syncs:            walactor.Syncs,
-		MinPosition:      minimum,
-		Durable:          durable,
-		Owner:            ownerOf(dir),
-		RecordPosition: func(m wal.DurablePosition) error {
-			return dir.RecordWALPosition(datadir.WALPosition(m))
-		},
-	})
-	if _, corrupt := errors.AsType[*wal.CorruptError](err); corrupt {
-		return nil, fmt.Errorf("%w; check the disk, then start a node of a cluster with an empty data directory "+
-			"and write-ahead log, so that it copies everything from the others, or restore a single node from a "+
-			"backup", err)
+	options := s.logOptions(dir, minimum)
+	options.InitialFileBytes, options.Durable = initial, durable
+	log, err := wal.Open(s.config.FS, s.logDir(dir), options)
+	if s.mayReplace(dir, err) {
+		if failure := dir.Replace(); failure != nil {
+			return nil, fmt.Errorf("%w; the node cannot copy its data again by itself: %w",
+				s.refusal(dir, err), failure)
+		}
+		logger.Error().Err(err).Str("kept", dir.Replaced()).
+			Msg("the write-ahead log is damaged, so this node copies its data from the others again")
+		options = s.logOptions(dir, wal.DurablePosition{})
+		options.InitialFileBytes, options.Durable = initial, durable
+		log, err = wal.Open(s.config.FS, s.logDir(dir), options)
 	}
 	if err != nil {
 		return nil, s.refusal(dir, err)
+	}
+	for _, damage := range dir.Damage() {
+		logger.Warn().Str("file", damage.File).Str("reason", damage.Reason).Msg("replacing a damaged file")
 	}
 	for _, damage := range log.Skipped() {
 		logger.Error().Err(damage).Msg("skipped a damaged part of the write-ahead log that Raft does not need")
@@ -59,6 +56,41 @@ func (s *storage) openLog(dir *datadir.Dir, logger *zerolog.Logger) (*wal.WAL, e
 		return nil, errors.Join(err, log.Close())
 	}
 	return log, nil
+}
+
+// metadataGroup is the Raft group of the metadata log.
+const metadataGroup wal.GroupID = 1
+
+// logOptions returns the options of the WAL, with a new shared log as its keeper.
+func (s *storage) logOptions(dir *datadir.Dir, minimum wal.DurablePosition) wal.Options {
+	if s.shared != nil {
+		s.shared.Store().Close()
+	}
+	s.shared = partitionlog.NewShared(sharedlog.New(s.config.FS, s.logDir(dir), s.config.Claims))
+	return wal.Options{
+		Keeper:         s.shared.Store(),
+		CorrectedGroup: metadataGroup,
+		FileBytes:      s.config.WALFileBytes,
+		Incarnation:    s.config.Incarnation,
+		Root:           dir.Path(""),
+		Syncs:          walactor.Syncs,
+		MinPosition:    minimum,
+		Owner:          ownerOf(dir),
+		RecordPosition: func(m wal.DurablePosition) error {
+			return dir.RecordWALPosition(datadir.WALPosition(m))
+		},
+	}
+}
+
+// mayReplace reports whether the node answers an error of its WAL by copying its data again. The others must
+// be a quorum without it. A log that is absent, foreign or half moved is left to the operator.
+func (s *storage) mayReplace(dir *datadir.Dir, err error) bool {
+	_, damaged := errors.AsType[*wal.CorruptError](err)
+	if missing, is := errors.AsType[*wal.MissingError](err); is {
+		damaged = !missing.Absent && !missing.Foreign
+	}
+	return damaged && s.config.MayRejoin && !dir.Fresh() && dir.LogDir() == s.config.WALDir &&
+		len(dir.Others()) >= 2
 }
 
 // ownerOf returns the id of the directory in the form that the log uses. A foreign id gives zero.

@@ -63,14 +63,15 @@ type Actor struct {
 	err      error
 	raftDown bool // the Raft host has failed and has not terminated yet
 
-	waiting  []Await
-	dialing  []describeEndpoint // wait for the end of the startup
-	caughtUp bool               // the image has everything committed before this start
-	settled  bool               // the node applies the policy of its cluster
-	electing bool               // startup has begun to wait for partition leaders
-	elected  bool               // that wait has ended
-	resynced bool               // the requests of the startup are no longer repeated
-	creation topicCreation
+	waiting   []Await
+	dialing   []describeEndpoint // wait for the end of the startup
+	caughtUp  bool               // the image has everything committed before this start
+	settled   bool               // the node applies the policy of its cluster
+	electing  bool               // startup has begun to wait for partition leaders
+	elected   bool               // that wait has ended
+	resynced  bool               // the requests of the startup are no longer repeated
+	recovered bool               // nothing is left to do after a damaged WAL
+	creation  topicCreation
 
 	inbox            resync.Inbox[any] // behind resources.events
 	electionDeadline kit.Reminder
@@ -453,7 +454,7 @@ func (a *Actor) onPeerRefused(c *kit.Context, m link.Refused) {
 
 // onDataLost fails a node that has lost some of its data. The remaining data is not touched.
 func (a *Actor) onDataLost(c *kit.Context, m raftactor.DataLost) {
-	reason := fmt.Sprintf("is incomplete: %v; restore what is missing, or empty the whole directory: then a "+
-		"node of a cluster copies everything from the others, and a single node starts empty", m.Err)
+	reason := fmt.Sprintf("is incomplete: %v; restore what is missing, or %s; a node of a cluster also copies "+
+		"everything from the others if you empty the whole directory", m.Err, storage.SalvageAdvice)
 	a.onFatal(c, &datadir.RefusedError{Dir: a.node.storage.Dir.Path(""), Reason: reason})
 }

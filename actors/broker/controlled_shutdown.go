@@ -110,7 +110,7 @@ func (a *Actor) onRemoved(c *kit.Context, m metadata.Removed) {
 		c.Log().Info().AnErr("reason", m.Err).Msg("node was removed from the cluster while stopping")
 		return
 	}
-	a.onFatal(c, m.Err)
+	a.onFatal(c, a.explainRemoval(m.Err))
 }
 
 // leaderTransferTime bounds the leadership transfers of a controlled shutdown. Meanwhile the node still

@@ -62,6 +62,7 @@ type resources struct {
 	requests  interbroker.Sequence
 	lost      *raftactor.OfflineReplicas
 	listeners kafkaListeners
+	salvaged  atomic.Bool            // Dir.Salvaged for the Raft host, which must not wait for the disk
 	unlock    atomic.Pointer[func()] // see storage.Config.DeferUnlock
 
 	// These are set once the data directory is open.
@@ -122,6 +123,7 @@ func (r *resources) routes() health.Routes { return health.NewRoutes(r.report.No
 func (r *resources) prepare(c *kit.Context) (err error) {
 	openFiles := r.boundDescriptors(c)
 	r.boundMemory(c)
+	r.salvaged.Store(r.storage.Dir.Salvaged())
 	settings := r.options.Config
 	r.security = newSecurity(r.options.registry)
 	r.health = r.newMonitor()

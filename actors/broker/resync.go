@@ -31,6 +31,7 @@ func (a *Actor) onChildEvent(c *kit.Context, event any) {
 // node serves: a node that the cluster knows already can get that far without some of them.
 func (a *Actor) onResync(c *kit.Context) {
 	a.inbox.Drain(c, a.onChildEvent)
+	a.checkRecovery(c)
 	if a.resynced || a.phase > serving || !a.alive(c, nameRaft) || !a.alive(c, nameMetadata) {
 		return
 	}

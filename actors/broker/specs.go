@@ -42,6 +42,7 @@ func (r *resources) storageSpec() kit.Spec {
 		EraseAfter:      settings.Storage.EraseAfter,
 		SortAfter:       settings.Storage.SortAfter,
 		SortRate:        int64(settings.Storage.SortRate),
+		MayRejoin:       settings.Enabled,
 		Claims:          partition.Claims,
 		ReserveBytes:    int64(settings.Storage.ReserveBytes),
 		SlowSync:        r.options.SlowSync,
@@ -58,6 +59,7 @@ func (r *resources) raftSpec(services map[link.Service]kit.Address) kit.Spec {
 		Network: r.network(services), Lost: r.lost, TailBytes: min(maxTailBytes, r.memory.cache),
 		Damaged: r.handles.Damaged, Recopies: &r.report.Recopies,
 		InMaintenance: func(node int32) bool { return current.Image().AvoidsLeading(node) },
+		Salvaged:      r.salvaged.Load,
 	})
 }
 

@@ -82,6 +82,7 @@
 // begins with a copy of all checkpoints:
 //
 //	metadata/<index of the last command, 20 digits>.snapshot    format: see package metadatapb
+//	metadata/<the same>.snapshot.copy                           read if the first is damaged
 //	checkpoint   | version 1 | index u64 | size u64 | crc32c u32 of the file |    big endian
 //
 // Snapshots older than the one that a restart would use are removed. Other files are left alone.

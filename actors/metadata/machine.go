@@ -47,7 +47,7 @@ func OpenMachine(config MachineConfig, state []byte) (*Machine, error) {
 	if err != nil {
 		return nil, err
 	}
-	if m.image, err = m.snapshots().read(c); err != nil {
+	if m.image, err = m.snapshots().read(c, &m.config.Log); err != nil {
 		if vfs.IsNotExist(err) || errors.Is(err, fs.ErrPermission) || errors.Is(err, metadatapb.ErrCorrupt) {
 			err = &applier.DataLossError{Err: err}
 		}

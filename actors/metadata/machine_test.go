@@ -193,6 +193,7 @@ func TestOldSnapshotsGoAndOtherFilesStay(t *testing.T) {
 	}
 	want := []string{
 		fmt.Sprintf("%020d.snapshot", m.index),
+		fmt.Sprintf("%020d.snapshot.copy", m.index),
 		fmt.Sprintf("%020d.snapshot", 99),
 		"1.snapshot",
 		"notes.txt",
@@ -239,7 +240,7 @@ func TestCaptureIsOfTheMomentItWasAskedFor(t *testing.T) {
 	}
 }
 
-func TestDamagedSnapshotIsRefused(t *testing.T) {
+func TestDamagedSnapshotIsRestoredOrRefused(t *testing.T) {
 	fs := vfs.NewMem()
 	config := machineConfig(t, fs)
 	m := open(t, config, nil)
@@ -250,6 +251,15 @@ func TestDamagedSnapshotIsRefused(t *testing.T) {
 	name := path.Join(config.Dir, fmt.Sprintf("%020d.snapshot", 2))
 	good, err := vfs.ReadFile(fs, name, 1<<20)
 	if err != nil {
+		t.Fatal(err)
+	}
+	for _, damaged := range []string{name, name + copySuffix, name} {
+		if err := fs.FlipBit(damaged, 30, 0); err != nil {
+			t.Fatal(err)
+		}
+		open(t, config, state)
+	}
+	if err := fs.Remove(name + copySuffix); err != nil {
 		t.Fatal(err)
 	}
 	for _, damaged := range [][]byte{good[:len(good)-1], append(bytes.Clone(good), 0), flip(good, 30), {}} {

@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/rs/zerolog"
+
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
 	"github.com/chronik-go/chronik/storage/vfs"
@@ -20,6 +22,7 @@ const (
 	checkpointSize    = 1 + 8 + 8 + 4
 
 	snapshotSuffix = ".snapshot"
+	copySuffix     = ".copy" // follows snapshotSuffix in the name of the second copy
 	snapshotDigits = 20
 
 	// maxSnapshotBytes limits the size of a snapshot that is read into memory: a million partitions take
@@ -69,7 +72,8 @@ func (c checkpoint) name() string {
 
 // indexOf returns the index in the name of a snapshot file, or of one that was being written.
 func indexOf(name string) (uint64, bool) {
-	digits, found := strings.CutSuffix(strings.TrimSuffix(name, ".tmp"), snapshotSuffix)
+	name = strings.TrimSuffix(strings.TrimSuffix(name, ".tmp"), copySuffix)
+	digits, found := strings.CutSuffix(name, snapshotSuffix)
 	if !found || len(digits) != snapshotDigits {
 		return 0, false
 	}
@@ -98,12 +102,37 @@ func (s snapshots) write(index uint64, i *image.Image) (checkpoint, error) {
 		return checkpoint{}, fmt.Errorf("write metadata snapshot: %w", err)
 	}
 	if err == nil && sameImage(old, data) {
-		return checkpointOf(index, old), s.fs.SyncDir(s.dir) // its writer may have ended before that
+		c, data = checkpointOf(index, old), old
+		err = s.fs.SyncDir(s.dir) // its writer may have ended before that
+	} else {
+		err = vfs.WriteFileSync(s.fs, path.Join(s.dir, c.name()), data)
 	}
-	if err := vfs.WriteFileSync(s.fs, path.Join(s.dir, c.name()), data); err != nil {
+	if err != nil {
+		return checkpoint{}, fmt.Errorf("write metadata snapshot: %w", err)
+	}
+	// On a full disk the checkpoint, which frees space, goes without the second copy.
+	if err := s.restore(c, c.name()+copySuffix, data); err != nil && !vfs.IsNoSpace(err) {
 		return checkpoint{}, fmt.Errorf("write metadata snapshot: %w", err)
 	}
 	return c, nil
+}
+
+// restore writes one copy of a snapshot, unless that is intact.
+func (s snapshots) restore(c checkpoint, name string, data []byte) error {
+	if _, err := s.readCopy(c, name); err == nil {
+		return nil
+	}
+	return vfs.WriteFileSync(s.fs, path.Join(s.dir, name), data)
+}
+
+// readCopy returns the content of one copy of a snapshot.
+func (s snapshots) readCopy(c checkpoint, name string) ([]byte, error) {
+	name = path.Join(s.dir, name)
+	data, err := vfs.ReadFile(s.fs, name, maxSnapshotBytes)
+	if err == nil && checkpointOf(c.index, data) != c {
+		err = fmt.Errorf("%w: %s is not the file that the checkpoint names", metadatapb.ErrCorrupt, name)
+	}
+	return data, err
 }
 
 // sameImage reports whether an existing snapshot file holds the image in data, in which case the file is
@@ -119,16 +148,20 @@ func sameImage(old, data []byte) bool {
 	return err == nil && bytes.Equal(again, data)
 }
 
-// read loads the image that a checkpoint names.
-func (s snapshots) read(c checkpoint) (*image.Image, error) {
-	name := path.Join(s.dir, c.name())
-	data, err := vfs.ReadFile(s.fs, name, maxSnapshotBytes)
-	if err != nil {
-		return nil, fmt.Errorf("read metadata snapshot: %w", err)
+// read loads the image that a checkpoint names from either copy, and restores the other one.
+func (s snapshots) read(c checkpoint, log *zerolog.Logger) (*image.Image, error) {
+	name, other := c.name(), c.name()+copySuffix
+	data, damage := s.readCopy(c, name)
+	if damage != nil {
+		var err error
+		name, other = other, name
+		if data, err = s.readCopy(c, name); err != nil {
+			return nil, fmt.Errorf("read metadata snapshot: %w", damage)
+		}
+		log.Warn().Err(damage).Msg("restoring the metadata snapshot from its second copy")
 	}
-	if uint64(len(data)) != c.size || crc32.Checksum(data, castagnoli) != c.crc {
-		return nil, fmt.Errorf("read metadata snapshot: %w: %s is not the file that the checkpoint names",
-			metadatapb.ErrCorrupt, name)
+	if err := s.restore(c, other, data); err != nil && !vfs.IsNoSpace(err) {
+		log.Warn().Err(err).Msg("cannot keep two copies of the metadata snapshot")
 	}
 	restored, err := decodeImage(data)
 	if err != nil {

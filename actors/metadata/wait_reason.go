@@ -9,6 +9,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/discovery"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/raftactor/link"
+	"github.com/chronik-go/chronik/storage/datadir"
 )
 
 // logWaitAfter is how long a node waits for others before it logs the reason. Nodes that start together
@@ -18,6 +19,10 @@ const logWaitAfter = time.Second
 // publishWaitReason publishes why this node waits, and logs the reason once if it persists.
 func (a *Actor) publishWaitReason(c *kit.Context) {
 	waits := a.waitsFor()
+	if dir, ok := a.options.Identity.(*datadir.Dir); ok && waits != "" && !a.started && dir.Replaced() != "" {
+		waits = "its write-ahead log is damaged, and it waits to copy its data from the others; if they are " +
+			"damaged too, stop it and run chronik-server storage salvage; until then it counts as empty: " + waits
+	}
 	if waits == a.waits {
 		return
 	}

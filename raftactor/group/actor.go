@@ -39,6 +39,7 @@ type Config struct {
 	Janitor     kit.Address
 	Links       kit.Address // gets Send; zero: there are no peers
 	Status      *Status
+	Salvaged    bool // the WAL may have lost all state of this group; see abstention.go
 
 	NodeOf    func(replica uint64) int32
 	Alive     func(node int32) bool
@@ -239,6 +240,9 @@ func (a *Actor) loaded(c *kit.Context, m walactor.Loaded) {
 		a.adoptLog(c, m)
 	case m.Found:
 		a.start(c, m.State)
+	case len(a.config.Voters) == 0 && a.config.Salvaged:
+		hard := &wal.HardState{Term: a.config.Term}
+		a.write(c, wal.Update{Group: a.config.Group, Hard: hard, Checkpoint: new(wal.Checkpoint)})
 	case len(a.config.Voters) == 0: // joins an existing group
 		a.start(c, wal.State{Group: a.config.Group})
 	default:
@@ -284,6 +288,9 @@ func (a *Actor) initialize(c *kit.Context, former []wal.GroupID) {
 }
 
 func (a *Actor) write(c *kit.Context, first wal.Update) {
+	if a.config.Salvaged {
+		first.Hard = abstaining(first.Hard.Term, first.Hard.Commit)
+	}
 	a.bootstrap = &first
 	a.config.WAL.Tell(walactor.Append{Update: first, ReplyTo: c.Self(), Token: token(a.config.Incarnation, 0)})
 }

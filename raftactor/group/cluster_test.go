@@ -42,6 +42,7 @@ type cluster struct {
 	want     Want
 	network  []*raftpb.Message
 	chaos    bool
+	tight    bool // no message crosses a link that is cut
 	fixed    bool // the members stay
 	rivals   bool // everybody campaigns and dies all the time: for the rules of elections
 
@@ -342,7 +343,7 @@ func (c *cluster) deliver() {
 		return
 	}
 	to := c.replica(m.GetTo())
-	if !c.inPlace(to) {
+	if !c.inPlace(to) || c.tight && c.cut[pair(c.nodeOf(m.GetFrom()), to.node())] {
 		return
 	}
 	to.core.Step(m)

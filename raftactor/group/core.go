@@ -103,6 +103,7 @@ type Core struct {
 	successors       *RoundRobin
 	health           memberHealth
 	election         election
+	abstention       abstention
 	want             wanted
 	isr              isr
 	commitNotifier   commitNotifier
@@ -214,6 +215,7 @@ func (c *Core) complete(config CoreConfig) {
 	c.tail.SetBudget(config.Tails)
 	c.tail.SnapshotFunc = c.snapshot
 	_, c.election.lastTerm = c.tail.End()
+	c.resumeAbstention()
 	c.caughtUp.appliedTerm = c.tail.PrevTerm()
 }
 
@@ -251,7 +253,7 @@ func (c *Core) Tick() {
 // which is safe because the network may drop any message.
 func (c *Core) Step(m *raftpb.Message) {
 	if m.GetTo() != c.replica || m.GetFrom() == c.replica || !fromPeer(m.GetType()) ||
-		c.ignores(m) || !c.offlineReplicas.accept(m) {
+		c.ignores(m) || !c.offlineReplicas.accept(m) || c.abstainsFrom(m) {
 		return
 	}
 	if !isHeartbeat(m.GetType()) && (c.leading || m.GetType() != raftpb.MsgAppResp) { // see wakeLeader

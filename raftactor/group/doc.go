@@ -47,6 +47,7 @@
 //	propose.go, backpressure.go     proposals, and the limit on uncommitted ones
 //	commit_notify.go                when followers learn the commit index
 //	election.go, role.go            which replica campaigns when; role changes and quiescence
+//	abstention.go                   a salvaged replica does not vote as if it remembered
 //	leadership_transfer.go          leadership transfer, also for controlled shutdown
 //	successor.go                    the choice of the next leader, evenly across groups
 //	health.go                       leaders on unhealthy nodes transfer their leadership, or are voted out

@@ -105,6 +105,7 @@ func (c *Core) storageAppend(m *raftpb.Message) {
 		panic(fmt.Sprintf("BUG: got a log that ends at %d of term %d to write at term %d, want no term to come",
 			c.last, c.election.lastTerm, c.hard.Term))
 	}
+	c.storeAbstention(&u)
 	c.sequence++
 	token := token(c.incarnation, c.sequence)
 	c.appends.push(pendingAppend{token, entries, state, m.GetResponses()})

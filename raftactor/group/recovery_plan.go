@@ -135,7 +135,12 @@ func (p *recoveryPlanner) hasQuorum() bool {
 	return false
 }
 
-func (p *recoveryPlanner) has(replica uint64) bool { return answered(p.reported, replica) }
+// has reports whether a replica has responded and remembers what it has acknowledged.
+func (p *recoveryPlanner) has(replica uint64) bool {
+	return slices.ContainsFunc(p.reported, func(s ReplicaState) bool {
+		return s.Replica == replica && !s.Abstains
+	})
+}
 
 // isAheadOf reports whether the log of s is more up-to-date than that of other, so that s would reject other
 // as a candidate.

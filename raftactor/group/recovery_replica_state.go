@@ -50,6 +50,7 @@ type ReplicaState struct {
 	Leads              bool
 	InstallingSnapshot bool // a snapshot transfer to this replica is running
 	Witness            bool // the replica votes, but has no records and never leads
+	Abstains           bool // the log may lack entries that the replica has acknowledged
 	// HasFormerLog is set if the log has everything that this group adopted from the groups it replaced. That
 	// holds for the first initial voter, for a replica with an entry from a leader of this group, and in a
 	// group that replaced none.
@@ -72,7 +73,7 @@ func (c *Core) ReplicaState() (ReplicaState, error) {
 	s := ReplicaState{
 		Replica: c.replica, Leads: c.leading,
 		InstallingSnapshot: c.snapshotTransfer.running || c.snapshotTransfer.ready != nil,
-		Checkpoint:         c.tail.PrevIndex(), Witness: IsWitness(c.replica),
+		Checkpoint:         c.tail.PrevIndex(), Witness: IsWitness(c.replica), Abstains: c.abstention != nil,
 	}
 	s.Last, s.LastTerm = c.tail.End()
 	if len(c.members.voters) == 0 {

@@ -19,7 +19,6 @@ import (
 const (
 	addressesName    = "peers.addresses"
 	addressesVersion = "1"
-	addressesLimit   = 1 << 20
 )
 
 // Addresses are the Raft addresses of a cluster's nodes, by node id, in one version of the metadata.
@@ -31,13 +30,18 @@ type Addresses struct {
 // Addresses reads what SetAddresses has stored. The result is empty if nothing was stored, and after an
 // error.
 func (d *Dir) Addresses() (Addresses, error) {
-	data, err := vfs.ReadFile(d.fsys, d.Path(addressesName), addressesLimit)
+	values, err := readProperties(d.fsys, d.Path(addressesName))
+	if err != nil {
+		if second, secondErr := readProperties(d.fsys, d.Path(addressesName+copySuffix)); secondErr == nil {
+			values, err = second, nil
+		}
+	}
 	if vfs.IsNotExist(err) {
 		return Addresses{}, nil
 	}
 	var stored Addresses
 	if err == nil {
-		stored, err = parseAddresses(string(data))
+		stored, err = parseAddresses(values)
 	}
 	if err != nil {
 		return Addresses{}, fmt.Errorf("read %s: %w", d.Path(addressesName), err)
@@ -45,11 +49,7 @@ func (d *Dir) Addresses() (Addresses, error) {
 	return stored, nil
 }
 
-func parseAddresses(text string) (stored Addresses, err error) {
-	values, err := parseProperties(text)
-	if err != nil {
-		return stored, err
-	}
+func parseAddresses(values map[string]string) (stored Addresses, err error) {
 	if values["version"] != addressesVersion {
 		return stored, fmt.Errorf("got version %q, want %s", values["version"], addressesVersion)
 	}
@@ -83,5 +83,8 @@ func (d *Dir) SetAddresses(known Addresses) error {
 			text = fmt.Appendf(text, "node.%d=%s\n", node, address)
 		}
 	}
-	return vfs.WriteFileSync(d.fsys, d.Path(addressesName), text)
+	if err := d.writeProperties(addressesName+copySuffix, text); err != nil {
+		return err
+	}
+	return d.writeProperties(addressesName, text)
 }

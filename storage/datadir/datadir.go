@@ -26,6 +26,9 @@ type Dir struct {
 	path string
 	lock vfs.File
 
+	damage   []Damage
+	outdated map[string]bool // the files whose two copies differed when the directory was opened
+
 	mu   sync.Mutex // also held while meta is written, so that no change of it gets lost
 	meta meta
 
@@ -49,10 +52,23 @@ func (e *RefusedError) Error() string { return fmt.Sprintf("data directory %s %s
 // Open locks a data directory and checks whom it belongs to. A directory that is missing or empty becomes
 // that of nodeID. An unusable one is refused with a *[RefusedError]; other errors come from the file system.
 func Open(fsys vfs.FS, dir string, nodeID int32) (*Dir, error) {
+	d, err := OpenUnrestored(fsys, dir, nodeID)
+	if err != nil {
+		return nil, err
+	}
+	if err := d.restore(); err != nil {
+		_ = d.Close() // the error worth telling is err
+		return nil, err
+	}
+	return d, nil
+}
+
+// OpenUnrestored is like Open, but leaves the files in [Dir.Damage] as they are.
+func OpenUnrestored(fsys vfs.FS, dir string, nodeID int32) (*Dir, error) {
 	if err := vfs.MkdirAllSync(fsys, dir); err != nil {
 		return nil, fmt.Errorf("make data directory: %w", err)
 	}
-	d := &Dir{fsys: fsys, path: dir}
+	d := &Dir{fsys: fsys, path: dir, outdated: map[string]bool{}}
 	if err := d.takeLock(); err != nil {
 		return nil, err
 	}
@@ -63,6 +79,9 @@ func Open(fsys vfs.FS, dir string, nodeID int32) (*Dir, error) {
 		err = d.load(nodeID)
 	}
 	if err == nil {
+		err = d.MaybeUndoReplacement()
+	}
+	if err == nil {
 		err = d.loadHistory()
 	}
 	if err != nil {
@@ -70,6 +89,7 @@ func Open(fsys vfs.FS, dir string, nodeID int32) (*Dir, error) {
 		return nil, err
 	}
 	d.loadPeers()
+	_, _, _ = d.readTwice(addressesName) // Addresses reports the error.
 	return d, nil
 }
 
@@ -133,6 +153,17 @@ func (d *Dir) SetLogDir(dir string) error {
 	return err
 }
 
+// Salvaged reports whether the WAL may have lost all traces of some Raft groups.
+func (d *Dir) Salvaged() bool { return d.identity().salvaged }
+
+// SetSalvaged durably sets the result of Salvaged.
+func (d *Dir) SetSalvaged(salvaged bool) error {
+	return d.change(func(m *meta) error {
+		m.salvaged = salvaged
+		return nil
+	})
+}
+
 func (d *Dir) identity() meta {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -173,7 +204,7 @@ func (d *Dir) SetInitialVoters(voters []InitialVoter) error {
 			return d.refuse("was to bootstrap a cluster with the nodes %s, and cannot bootstrap one with %s; "+
 				"bring these nodes back, or use an empty directory",
 				formatVoters(m.voters), formatVoters(voters))
-		case m.incarnation != 0:
+		case m.incarnation != 0 || m.replaces != "":
 			return d.refuse("is to join a cluster that exists and cannot bootstrap one; use an empty directory")
 		}
 		m.voters, m.heard = slices.Clone(voters), nil
@@ -266,14 +297,17 @@ func (d *Dir) holder() string {
 
 // load reads meta.properties, or writes it in a directory that is empty.
 func (d *Dir) load(nodeID int32) error {
-	data, err := vfs.ReadFile(d.fsys, d.Path(metaName), metaLimit)
+	values, from, err := d.readTwice(metaName)
 	if vfs.IsNotExist(err) {
 		return d.create(nodeID)
 	}
-	if err != nil {
+	if isOwnFault(err) {
 		return err
 	}
-	m, err := parseMeta(data)
+	var m meta
+	if err == nil || claimsNewerVersion(values) {
+		m, err = parseMeta(values)
+	}
 	if foreign, ok := errors.AsType[errForeign](err); ok {
 		return d.refuse("was written by another program (%v in %s); use an empty directory",
 			foreign, metaName)
@@ -290,7 +324,7 @@ func (d *Dir) load(nodeID int32) error {
 		return d.refuse("belongs to node %d, this is node %d; "+
 			"set the node id to %d, or use another directory", m.nodeID, nodeID, m.nodeID)
 	}
-	birth, err := birthOf(d.fsys.Open, d.Path(metaName))
+	birth, err := birthOf(d.fsys.Open, d.Path(from))
 	if err != nil {
 		return err
 	}
@@ -321,19 +355,23 @@ func (d *Dir) create(nodeID int32) error {
 // harmless reports whether a file may be in a directory that is used for the first time: files of an
 // interrupted first start, files that file systems put into their root, and hidden files.
 func harmless(name string) bool {
-	return name == "lost+found" || name == metaName+".tmp" || strings.HasPrefix(name, ".")
+	return name == "lost+found" || name == metaName+".tmp" || name == metaName+copySuffix+".tmp" ||
+		strings.HasPrefix(name, ".")
 }
 
-// write replaces meta.properties. That of a copy keeps the birth that is not its own.
+// write replaces both copies of meta.properties. In a copied directory they keep the birth that is not their
+// own.
 func (d *Dir) write(m meta) (err error) {
-	if !m.copied {
-		m.birth, err = birthOf(d.fsys.Create, d.Path(metaName+".tmp")) // which is filled and renamed next
-	}
-	if err == nil {
-		err = vfs.WriteFileSync(d.fsys, d.Path(metaName), m.encode())
-	}
-	if err != nil {
-		return fmt.Errorf("write identity of data directory: %w", err)
+	for _, name := range []string{metaName + copySuffix, metaName} {
+		if !m.copied {
+			m.birth, err = birthOf(d.fsys.Create, d.Path(name+".tmp")) // which is filled and renamed next
+		}
+		if err == nil {
+			err = d.writeProperties(name, m.encode())
+		}
+		if err != nil {
+			return fmt.Errorf("write identity of data directory: %w", err)
+		}
 	}
 	return nil
 }

@@ -102,7 +102,7 @@ func TestWhatBelongsToOthersIsRefused(t *testing.T) {
 			"node.id"},
 		"repeated lines": {map[string]string{metaName: "format=chronik\nformat=chronik\n"},
 			"repeats format"},
-		"huge other file": {map[string]string{metaName: strings.Repeat("x", metaLimit+1)}, ""},
+		"huge other file": {map[string]string{metaName: strings.Repeat("x", textLimit+1)}, ""},
 	}
 	for name, c := range cases {
 		fs := vfs.NewMem()
@@ -122,7 +122,7 @@ func TestWhatBelongsToOthersIsRefused(t *testing.T) {
 			t.Errorf("%s was opened", name)
 		}
 		for file, content := range c.files {
-			if data, err := vfs.ReadFile(fs, dir+"/"+file, 1<<20); err != nil || string(data) != content {
+			if data, err := vfs.ReadFile(fs, dir+"/"+file, 2*textLimit); err != nil || string(data) != content {
 				t.Errorf("%s: %s was changed: %v", name, file, err)
 			}
 		}
@@ -246,11 +246,11 @@ func FuzzMeta(f *testing.F) {
 	f.Add([]byte("version=1\nnode.id=1\n"))
 	f.Add(meta{nodeID: 1, directoryID: "a", voters: []InitialVoter{{1, "a"}, {2, "b"}}, incarnation: 4}.encode())
 	f.Fuzz(func(t *testing.T, data []byte) {
-		m, err := parseMeta(data)
+		m, err := parseMetaText(data)
 		if err != nil {
 			return
 		}
-		again, err := parseMeta(m.encode())
+		again, err := parseMetaText(m.encode())
 		if err != nil {
 			t.Fatalf("cannot parse %q: %v", m.encode(), err)
 		}
@@ -274,4 +274,12 @@ func TestHeardMembersAreRecorded(t *testing.T) {
 	if err := d.SetIncarnation(3); err != nil || d.Heard() != nil {
 		t.Errorf("got %v, heard %v", err, d.Heard())
 	}
+}
+
+func parseMetaText(data []byte) (meta, error) {
+	values, err := parseProperties(string(data))
+	if err != nil {
+		return meta{}, err
+	}
+	return parseMeta(values)
 }

@@ -5,6 +5,7 @@
 //	.lock             held while the node runs; contains the process id
 //	meta.properties   the identity, in the format of Kafka's file of that name:
 //
+//	# crc32c 5d1f03a2                        of the keys and values, as in all text files: see checksum.go
 //	# Identity of a Chronik data directory. Written by the node; do not edit.
 //	format=chronik
 //	version=1
@@ -15,6 +16,8 @@
 //	incarnation=1                            of the node's metadata replica; missing until it has one
 //	heard=1,2                                members of a cluster that this node has heard of, until it is one
 //	wal.dir=/fast/chronik                    where the write-ahead log was last; missing if it is wal in here
+//	replaces=kq0T3xVwQ2GdLr8yUu5ZtA          the damaged directory whose files are still kept
+//	salvaged=true                            until all replicas have started after a salvage
 //	birth=1798300000123456789                when this file was made, by which a copy is known: see copied.go
 //
 //	wal.history       the durable position of the write-ahead log (WAL), and the recent starts: see history.go
@@ -22,6 +25,10 @@
 //	peers.seen        the durable positions that other nodes have reported: see peers.go
 //
 //	peers.addresses   the Raft addresses of the cluster's nodes: see addresses.go
+//
+//	NAME.copy         the second copy of meta.properties, wal.history and peers.addresses
+//
+//	.replaced-ID      the data of a damaged member, until it has a new copy: see replace.go
 //
 //	.removed-ID       the former contents, if the node was removed and has joined again: see set_aside.go
 //
@@ -40,8 +47,8 @@
 // each other. Before a node sends a peer anything else, it compares its directory with the position that the
 // peer has recorded for it.
 //
-// The package does not know the other files of the directory, and deletes nothing. Imported by the storage
-// actor, the broker and tools.
+// The package reads no other file of the directory, and deletes only what is replaced. Imported by the
+// storage actor, the broker and tools.
 //
 // This package is not part of the supported API.
 package datadir

@@ -1,8 +1,11 @@
 package datadir
 
 import (
+	"cmp"
 	"encoding/binary"
+	"errors"
 	"hash/crc32"
+	"slices"
 
 	"github.com/chronik-go/chronik/storage/vfs"
 )
@@ -26,7 +29,8 @@ type history struct {
 }
 
 // The file has two slots, written in turn: a write that is torn leaves the one before. It never grows, so a
-// full disk does not keep the log from going on.
+// full disk does not keep the log from going on. wal.history.copy has the slot of the last start, without
+// which the peers would take the directory for an older copy.
 //
 //	 0  magic   "CHRONHIS"       32  file    u64         64  starts, of which 16 bytes each:
 //	 8  version u32, now 1       40  incarnation u64          id    u64
@@ -98,46 +102,60 @@ func decodeSlot(b []byte) (h history, version uint32, ok bool) {
 // The file is synced before it is read: the last process may have died between a write and its sync. The next
 // record goes to the other slot, and a power failure in the middle of that would leave none.
 func (d *Dir) loadHistory() error {
+	var data []byte
 	historyFile, err := d.fsys.OpenReadWrite(d.Path(historyName))
-	if vfs.IsNotExist(err) {
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	if err = historyFile.Sync(); err == nil {
+	if err == nil {
+		if err := historyFile.Sync(); err != nil {
+			_ = historyFile.Close() // the error worth telling is err
+			return err
+		}
 		historyFile.Evict() // or memory might still have data that a failed sync has lost
-		err = d.readHistory()
+		d.historyFile = historyFile
+		data, err = vfs.ReadFile(d.fsys, d.Path(historyName), 2*slotBytes)
 	}
-	if err != nil {
-		_ = historyFile.Close() // the error worth telling is err
-		return err
+	if !isOwnFault(err) {
+		err = d.readHistory(data, err)
 	}
-	d.historyFile = historyFile
-	return nil
+	damaged := slices.ContainsFunc(d.damage, func(m Damage) bool { return m.File == d.Path(historyName) })
+	if err != nil || damaged {
+		d.closeHistory()
+		d.historyFile = nil // The next record makes a new file.
+	}
+	return err
 }
 
-// readHistory takes up the newer of the slots that are whole.
-func (d *Dir) readHistory() error {
-	data, err := vfs.ReadFile(d.fsys, d.Path(historyName), 2*slotBytes)
-	if err != nil {
-		return err
+// readHistory takes up the newer of the slots that are whole, or the copy if that is newer and a slot is not
+// whole. readErr says why there is no data.
+func (d *Dir) readHistory(data []byte, readErr error) error {
+	copied, copyErr := vfs.ReadFile(d.fsys, d.Path(historyName+copySuffix), slotBytes)
+	second, secondVersion, hasSecond := decodeSlot(copied)
+	if hasSecond = hasSecond && secondVersion == historyVersion; !hasSecond && !vfs.IsNotExist(copyErr) {
+		d.noteDamage(historyName+copySuffix, cmp.Or(copyErr, errChecksum))
 	}
-	found := false
-	for ; len(data) >= slotBytes; data = data[slotBytes:] {
-		h, version, ok := decodeSlot(data[:slotBytes])
-		if ok && version > historyVersion {
+	whole := 0
+	for slot := range slices.Chunk(data, slotBytes) {
+		h, version, ok := decodeSlot(slot)
+		// The checksum does not cover the version. But a newer program would have recorded another start.
+		if ok && version > historyVersion && (!hasSecond || little.Uint64(slot[24:]) > second.starts) {
 			return d.refuse("was written by a newer version of this program (%s has version %d, this program "+
 				"knows %d); start that version or a later one", historyName, version, historyVersion)
 		}
-		if ok && (!found || h.writes > d.history.writes) {
-			d.history, found = h, true
+		if ok && version == historyVersion {
+			if whole++; h.writes > d.history.writes {
+				d.history = h
+			}
 		}
 	}
-	if !found {
+	switch {
+	case whole < 2 && hasSecond && second.writes > d.history.writes:
+		d.history = second
+		d.noteDamage(historyName, cmp.Or(readErr, errChecksum))
+	case whole == 0 && !vfs.IsNotExist(readErr):
 		return d.refuse("has a damaged %s, which says how far its log had come; a node with peers copies "+
 			"everything from them if you empty the directory; a single node may start without that file if the rest "+
 			"is complete", historyName)
+	case whole > 0 && len(data) < 2*slotBytes:
+		d.noteDamage(historyName, errors.New("it is cut off"))
 	}
 	return nil
 }
@@ -165,7 +183,13 @@ func (d *Dir) RecordWALPosition(position WALPosition) error {
 		next.recent = append(next.recent[max(0, len(next.recent)+1-maxStarts):len(next.recent):len(next.recent)],
 			Start{ID: position.Incarnation, Frame: position.Frame})
 	}
-	if err := d.record(&next); err != nil {
+	err := d.record(&next)
+	if err == nil && !d.begun {
+		if err = vfs.WriteFileSync(d.fsys, d.Path(historyName+copySuffix), next.encode()); vfs.IsNoSpace(err) {
+			err = nil
+		}
+	}
+	if err != nil {
 		if vfs.IsNoSpace(err) {
 			return nil
 		}
@@ -201,15 +225,16 @@ func (d *Dir) record(next *history) error {
 // Used reports whether a node has got further with this directory than to its identity and the names in
 // except. A node creates all other files only once it has a log.
 func (d *Dir) Used(except ...string) (bool, error) {
-	if !d.Fresh() {
-		return true, nil
+	if fresh := d.Fresh(); !fresh || d.Replaced() != "" {
+		return !fresh, nil
 	}
 	names, err := d.fsys.List(d.path)
 	if err != nil {
 		return false, err
 	}
 	known := map[string]bool{
-		metaName: true, historyName + ".tmp": true, peersName: true, peersName + ".tmp": true,
+		metaName: true, metaName + copySuffix: true,
+		historyName + ".tmp": true, peersName: true, peersName + ".tmp": true,
 	}
 	for _, name := range except {
 		known[name] = true

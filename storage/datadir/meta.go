@@ -12,7 +12,6 @@ const (
 	metaName    = "meta.properties"
 	metaFormat  = "chronik"
 	metaVersion = 1
-	metaLimit   = 64 << 10 // bytes; anything larger is not ours
 	metaComment = "# Identity of a Chronik data directory. Written by the node; do not edit.\n"
 )
 
@@ -27,6 +26,8 @@ const (
 	keyHeard         = "heard"
 	keyLogDir        = "wal.dir"
 	keyBirth         = "birth"
+	keyReplaces      = "replaces"
+	keySalvaged      = "salvaged"
 )
 
 // meta is the content of meta.properties.
@@ -40,6 +41,8 @@ type meta struct {
 	logDir      string            // of the write-ahead log; empty if that lies here
 	birth       string            // creation time recorded in the file; empty if unknown
 	copied      bool              // the file's real creation time differs from birth
+	replaces    string            // id of the damaged directory whose files are set aside; see replace.go
+	salvaged    bool              // see Dir.Salvaged
 	others      map[string]string // keys of later versions with the same version number
 }
 
@@ -78,6 +81,12 @@ func (m meta) encode() []byte {
 	if m.logDir != "" {
 		line(keyLogDir, m.logDir)
 	}
+	if m.replaces != "" {
+		line(keyReplaces, m.replaces)
+	}
+	if m.salvaged {
+		line(keySalvaged, "true")
+	}
 	if m.birth != "" {
 		line(keyBirth, m.birth)
 	}
@@ -88,11 +97,7 @@ func (m meta) encode() []byte {
 }
 
 // parseMeta reads meta.properties. Format and version are checked before anything else is looked at.
-func parseMeta(data []byte) (meta, error) {
-	values, err := parseProperties(string(data))
-	if err != nil {
-		return meta{}, err
-	}
+func parseMeta(values map[string]string) (meta, error) {
 	take := func(key string) string {
 		value := values[key]
 		delete(values, key)
@@ -114,7 +119,7 @@ func parseMeta(data []byte) (meta, error) {
 	}
 	m := meta{
 		nodeID: nodeID, directoryID: take(keyDirectoryID), clusterID: take(keyClusterID), logDir: take(keyLogDir),
-		birth: take(keyBirth), others: values,
+		birth: take(keyBirth), replaces: take(keyReplaces), salvaged: take(keySalvaged) != "", others: values,
 	}
 	if m.directoryID == "" {
 		return meta{}, fmt.Errorf("%s is missing", keyDirectoryID)

@@ -123,18 +123,17 @@ func (d *Dir) writePeers(peers map[int32][]peer) error {
 			fmt.Fprintf(&b, "%s=%s,%d,%d,%d\n", key, p.directory, p.mark.Starts, p.mark.ID, p.mark.Frame)
 		}
 	}
-	return vfs.WriteFileSync(d.fsys, d.Path(peersName), []byte(b.String()))
+	return d.writeProperties(peersName, []byte(b.String()))
 }
 
 // loadPeers reads the known progress of other nodes. Unreadable entries are dropped: they protect other
 // nodes, which have other peers.
 func (d *Dir) loadPeers() {
-	data, err := vfs.ReadFile(d.fsys, d.Path(peersName), metaLimit*4*maxDirectories)
+	values, err := readProperties(d.fsys, d.Path(peersName))
 	if err != nil {
-		return
-	}
-	values, err := parseProperties(string(data))
-	if err != nil {
+		if !vfs.IsNotExist(err) {
+			d.noteDamage(peersName, err)
+		}
 		return
 	}
 	d.peers = map[int32][]peer{}

@@ -53,8 +53,10 @@ type blankSearch struct {
 // checkpoints, and the remains of an earlier use.
 func FindBlanks(handle vfs.File, dir string, sequence uint32, keep []Span, fn BlankFunc) (*Blanks, error) {
 	f := &file{handle: handle, path: FilePath(dir, sequence), sequence: uint64(sequence)}
-	if err := f.readHeader(0); err != nil {
+	if intact, err := f.readHeader(0); err != nil {
 		return nil, err
+	} else if !intact {
+		return nil, f.corrupt(0, "bad file header")
 	}
 	s := &blankSearch{Blanks: Blanks{seed: f.seed}, file: f, keep: keep, onEntry: fn, at: -pageSize}
 	s.size, s.err = handle.Size()

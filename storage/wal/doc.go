@@ -22,7 +22,7 @@
 //	16  sequence    u64             16  sequence    u64, one per frame  9  type      u8, of the Raft entry
 //	24  incarnation u64, random     24  durable     u64                10  zero      u16
 //	32  owner       16 bytes        32  length      u64 of the records 12  frame     u32, low half of it
-//	                                40  records     u32                16  group     u64
+//	48  size        u64             40  records     u32                16  group     u64
 //	                                44  flags       u32, 1 = head      24  term      u64
 //	                                48  digest      u64, then zero     32  index     u64
 //	                                64  records, one after the other   40  payload
@@ -42,6 +42,7 @@
 // derived from that sum (checksum.go) and is the same.
 //
 // The owner is the id of the data directory; it is zero in files of programs that did not write it yet.
+// So is the size that the file had when it was started, which tells a cut file from a torn one.
 //
 // All three versions have this layout. Only version 2 has references, which name data in another file of the
 // data directory; Open copies that data into the log (reference.go). Version 3 says that the directory may
@@ -80,7 +81,9 @@
 // after its head is durable, so a bad head is corruption too.
 //
 // Open refuses a corrupt log, unless it has a Keeper and can prove that Raft needs none of the damaged
-// records (salvage.go).
+// records (salvage.go). Unreadable sectors and missing older files count as such records. It makes up for a
+// damaged header or head (head_rebuild.go), and for a flipped bit outside of partition data (correct.go).
+// Inspect returns what the same replay finds in a refused log, and Rewrite stores a corrected state.
 //
 // # Pipelined fsync
 //

@@ -33,7 +33,7 @@ func (w *WAL) Downgrade() error {
 	}
 	for _, sequence := range logs {
 		f := w.files[uint32(sequence)]
-		header := fileHeader{versionWithoutKeeper, f.sequence, f.incarnation, w.options.Owner}.encode()
+		header := fileHeader{versionWithoutKeeper, f.sequence, f.incarnation, w.options.Owner, 0}.encode()
 		if _, err = f.handle.WriteAt(header[:], 0); err == nil {
 			err = f.handle.Sync()
 		}

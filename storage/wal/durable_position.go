@@ -20,6 +20,7 @@ type DurablePosition struct {
 type MissingError struct {
 	Dir, Reason string
 	Foreign     bool // there is the log of another data directory
+	Absent      bool // no file of a log is there, as when a volume is not mounted
 }
 
 // Error implements error.
@@ -32,14 +33,14 @@ func (w *WAL) checkNames() error {
 	if least.File == 0 {
 		return nil
 	}
-	logs, _, err := w.list()
+	logs, spares, err := w.list()
 	switch {
 	case vfs.IsNotExist(err):
-		return w.missing("is missing, though it was there before")
+		return &MissingError{Dir: w.dir, Reason: "is missing, though it was there before", Absent: true}
 	case err != nil:
 		return err
 	case len(logs) == 0:
-		return w.missing("contains no log, though it did before")
+		return &MissingError{Dir: w.dir, Reason: "contains no log, though it did before", Absent: len(spares) == 0}
 	case logs[len(logs)-1] < least.File:
 		return w.missing("ends with file %d, though there was a file %d", logs[len(logs)-1], least.File)
 	}

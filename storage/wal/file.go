@@ -27,6 +27,8 @@ type file struct {
 	live                  int             // live entries in it, and those that a Loader has still to read
 	wanted                bool            // the keeper gets it when it has no live entries
 	references            bool            // some of its entries refer to data outside of the log
+	startSize             int64           // fileHeader.size
+	flips                 []int64         // positions, in bits, that a replay has corrected
 }
 
 // spare is an allocated file whose content does not matter.
@@ -66,45 +68,30 @@ func (w *WAL) list() (logs, spares []uint64, err error) {
 	return logs, spares, nil
 }
 
-// openFile opens a log file and checks its header. Any incarnation is welcome if want is 0.
-func (w *WAL) openFile(sequence, want uint64) (*file, error) {
-	name := w.logPath(sequence)
-	handle, err := w.fsys.OpenReadWrite(name)
-	if vfs.IsNotExist(err) {
-		return nil, &CorruptError{File: name, Reason: "file is missing, but newer files need it"}
-	}
-	if err != nil {
-		return nil, err
-	}
-	f := &file{handle: handle, path: name, sequence: sequence}
-	if err := f.readHeader(want); err != nil {
-		_ = handle.Close() // only read from
-		return nil, err
-	}
-	return f, nil
-}
-
-func (f *file) readHeader(want uint64) error {
+// readHeader takes the identity of the file from its header. Any incarnation is welcome if want is 0. It
+// returns false if the header is damaged.
+func (f *file) readHeader(want uint64) (bool, error) {
 	var b [fileHeaderSize]byte
-	if _, err := f.handle.ReadAt(b[:], 0); err != nil && !isEOF(err) {
-		return fmt.Errorf("read %s: %w", f.path, err)
+	if _, err := f.handle.ReadAt(b[:], 0); err != nil && !isEOF(err) && !isUnreadable(err) {
+		return false, fmt.Errorf("read %s: %w", f.path, err)
 	}
 	h, ok := decodeFileHeader(b[:])
 	switch {
 	case !ok:
-		return f.corrupt(0, "bad file header")
+		return false, nil
 	case h.version > fileVersion:
-		return fmt.Errorf("%s has version %d, this program knows %d: %w",
+		return false, fmt.Errorf("%s has version %d, this program knows %d: %w",
 			f.path, h.version, fileVersion, ErrNewerFormat)
 	case h.version == 0 || h.sequence != f.sequence:
-		return f.corrupt(0, "header is that of file %d", h.sequence)
+		return false, f.corrupt(0, "header is that of file %d", h.sequence)
 	case want != 0 && h.incarnation != want:
-		return f.corrupt(0, "file was replaced by another one of the same name")
+		return false, f.corrupt(0, "file was replaced by another one of the same name")
 	}
 	f.incarnation, f.seed, f.owner, f.version = h.incarnation, seedOf(h.incarnation), h.owner, h.version
-	return nil
+	f.startSize = h.size
+	return true, nil
 }
 
-func (f *file) corrupt(position int64, format string, values ...any) error {
+func (f *file) corrupt(position int64, format string, values ...any) *CorruptError {
 	return &CorruptError{File: f.path, Position: position, Reason: fmt.Sprintf(format, values...)}
 }

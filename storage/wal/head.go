@@ -27,7 +27,7 @@ type liveFile struct {
 func (w *WAL) encodeHead(f *file, live []*file) []byte {
 	p := w.planHead(live)
 	b := make([]byte, 0, headPosition+p.bytes)
-	header := fileHeader{w.version, f.sequence, f.incarnation, w.options.Owner}.encode()
+	header := fileHeader{w.version, f.sequence, f.incarnation, w.options.Owner, f.capacity}.encode()
 	b = append(b, header[:]...)
 	b = b[:headPosition+frameHeaderSize]
 	frame := frameHeader{

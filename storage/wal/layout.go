@@ -49,6 +49,7 @@ type fileHeader struct {
 	version               uint32
 	sequence, incarnation uint64
 	owner                 [ownerSize]byte // Options.Owner; zero if the file is older than that
+	size                  int64           // that the file had when it was started; 0 if it is not recorded
 }
 
 func (h fileHeader) encode() [fileHeaderSize]byte {
@@ -58,6 +59,7 @@ func (h fileHeader) encode() [fileHeaderSize]byte {
 	little.PutUint64(b[16:], h.sequence)
 	little.PutUint64(b[24:], h.incarnation)
 	copy(b[32:], h.owner[:])
+	little.PutUint64(b[48:], uint64(h.size))
 	little.PutUint32(b[12:], fileHeaderCRC(b[:]))
 	return b
 }
@@ -75,6 +77,7 @@ func decodeFileHeader(b []byte) (fileHeader, bool) {
 	h := fileHeader{version: little.Uint32(b[8:])}
 	h.sequence, h.incarnation = little.Uint64(b[16:]), little.Uint64(b[24:])
 	copy(h.owner[:], b[32:])
+	h.size = int64(little.Uint64(b[48:]))
 	return h, true
 }
 

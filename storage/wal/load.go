@@ -132,6 +132,7 @@ func (r *Loader) load(span []ref) (int64, error) {
 	if n, err := f.handle.ReadAt(b, start); n < len(b) {
 		return 0, fmt.Errorf("read %s at %d: %w", f.path, start, err)
 	}
+	f.applyFlips(b, start)
 	for _, one := range span {
 		index := r.next
 		h, payload, ok := decodeRecord(b[int64(one.position)-start:], f.seed)

@@ -230,6 +230,9 @@ func (w *WAL) adopt(sequences []uint64) error {
 		name := path.Join(w.dir, fileName(sequence, spareSuffix))
 		w.nextName = max(w.nextName, sequence)
 		handle, err := w.fsys.OpenReadWrite(name)
+		if isUnreadable(err) && w.fsys.Remove(name) == nil {
+			continue
+		}
 		if err != nil {
 			return fmt.Errorf("open spare file: %w", err)
 		}

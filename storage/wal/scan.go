@@ -8,7 +8,8 @@ import (
 type EntryFunc func(position int64, group GroupID, data []byte)
 
 // Scan calls fn for the entries of a file that is no longer written, in log order. It ends where a replay
-// would end, and skips damaged records. A damaged file header is a *[CorruptError].
+// would end, and skips damaged and unreadable records. A file that is another one, or in which neither the
+// header nor a frame is intact, is a *[CorruptError].
 func Scan(fsys vfs.FS, dir string, sequence uint32, fn EntryFunc) error {
 	f := &file{path: FilePath(dir, sequence), sequence: uint64(sequence)}
 	var err error
@@ -16,46 +17,53 @@ func Scan(fsys vfs.FS, dir string, sequence uint32, fn EntryFunc) error {
 		return err
 	}
 	defer f.handle.Close()
-	if err := f.readHeader(0); err != nil {
+	intact, err := f.readHeader(0)
+	if err == nil && !intact {
+		err = (&WAL{fsys: fsys, dir: dir}).identify(f, 0)
+	}
+	if err != nil {
 		return err
+	}
+	if !intact && f.incarnation == 0 {
+		return f.corrupt(0, "bad file header")
 	}
 	walk, err := newWalker(f)
 	if err != nil {
 		return err
 	}
-	return walk.intactRecords(func(r record) error {
+	return walk.intactRecords(func(r record) {
 		if r.kind == kindEntry {
 			fn(r.position+recordHeaderSize, r.group, r.payload)
 		}
-		return nil
 	})
 }
 
 // intactRecords calls fn for the intact records of all frames up to the torn tail.
-func (w *walker) intactRecords(fn func(record) error) error {
+func (w *walker) intactRecords(fn func(record)) error {
 	head, _, err := w.header(headPosition)
 	position, sequence := int64(headPosition), head.sequence
-	for err == nil {
+	for err == nil && position < w.size {
 		var h frameHeader
 		var ok bool
 		if h, ok, err = w.frame(position, sequence, fn); ok || err != nil {
 			position, sequence = alignUp(h.end(position), alignment), sequence+1
 			continue
 		}
-		if ok, err = w.provesDurable(position+alignment, sequence); !ok {
+		ok, err = w.provesDurable(position+alignment, sequence)
+		if err != nil || !ok && !w.hidesFrame(position) {
 			break
 		}
-		position, sequence, err = w.salvage(position, sequence, fn)
+		from := position
+		if position, sequence, err = w.nextFrame(from, sequence); err == nil {
+			err = w.salvage(from, position, sequence, fn)
+		}
 	}
 	return err
 }
 
-// salvage calls fn for the intact records between a damaged frame and the next intact frame header, and
-// returns the position and the number of that frame. Data cannot pose as a record, because checksums start
-// from the file's random seed. first is the number of the damaged frame.
-func (w *walker) salvage(
-	from int64, first uint64, fn func(record) error,
-) (to int64, sequence uint64, err error) {
+// nextFrame returns the position and the number of the next frame with an intact header. first is the number
+// of the damaged frame at from.
+func (w *walker) nextFrame(from int64, first uint64) (to int64, sequence uint64, err error) {
 	sequence = first + 1 // without a further header, the largest number that one could have
 	for to = from + alignment; to < w.size; to += alignment {
 		h, ok, err := w.header(to)
@@ -68,14 +76,23 @@ func (w *walker) salvage(
 		}
 		sequence++
 	}
+	return to, sequence, nil
+}
+
+// salvage calls fn for the intact records between a damaged frame and the result of nextFrame. Data cannot
+// pose as a record, because checksums start from the file's random seed.
+func (w *walker) salvage(from, to int64, sequence uint64, fn func(record)) error {
 	b, err := w.bytes(from, to-from)
-	for at := 0; err == nil && at < len(b); at++ {
+	for at := 0; at < len(b); at++ {
 		h, payload, ok := parseRecord(b[at:])
 		recent := int64(uint32(sequence)-h.frame) <= (to-from)/alignment
 		if ok && recent && h.kind != 0 && little.Uint32(b[at:]) == recordCRC(w.file.seed, b[at:], payload) {
-			err = fn(record{h, from + int64(at), payload})
+			fn(record{h, from + int64(at), payload})
 			at += recordHeaderSize + len(payload) - 1
+		} else if recent && h.kind == kindEntry && w.onRemains != nil {
+			rest := b[at+recordHeaderSize:]
+			w.onRemains(record{h, from + int64(at), rest[:min(int64(len(rest)), int64(h.length))]})
 		}
 	}
-	return to, sequence, err
+	return err
 }

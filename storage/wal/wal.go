@@ -105,7 +105,9 @@ func (w *WAL) Close() error {
 func (w *WAL) closeFiles() {
 	w.closePipeline()
 	for _, f := range w.files {
-		_ = f.handle.Close()
+		if f.handle != nil { // Inspect also has missing files.
+			_ = f.handle.Close()
+		}
 	}
 	for _, s := range w.spares {
 		_ = s.handle.Close()

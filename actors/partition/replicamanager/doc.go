@@ -109,7 +109,7 @@
 //	response      | version 1 | count | states ... |           of the replicas that could answer
 //	state         | group | replica | flags | last term | last index | checkpoint | count | memberships ... |
 //	              flags: bit 0 leads, bit 1 is installing a snapshot, bit 2 is a witness,
-//	              bit 3 is group.ReplicaState.HasFormerLog
+//	              bit 3 is group.ReplicaState.HasFormerLog, bit 4 abstains
 //	membership    | index | voters | outgoing voters | learners |   each: | count (at most 64) | ids ... |
 //
 // # What it does not do

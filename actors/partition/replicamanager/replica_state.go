@@ -28,6 +28,7 @@ const (
 	flagStateSnapshot
 	flagStateWitness
 	flagStateFormerLog
+	flagStateAbstains
 )
 
 var errStates = errors.New("cannot decode an answer about group members: sent by a newer version")
@@ -85,7 +86,8 @@ func encodeStates(all []groupState) []byte {
 func appendState(b []byte, one groupState) []byte {
 	s := &one.replicaState
 	flags := flagOf(s.Leads, flagStateLeads) | flagOf(s.InstallingSnapshot, flagStateSnapshot) |
-		flagOf(s.Witness, flagStateWitness) | flagOf(s.HasFormerLog, flagStateFormerLog)
+		flagOf(s.Witness, flagStateWitness) | flagOf(s.HasFormerLog, flagStateFormerLog) |
+		flagOf(s.Abstains, flagStateAbstains)
 	b = binary.AppendUvarint(b, uint64(one.group))
 	b = append(binary.AppendUvarint(b, s.Replica), flags)
 	for _, number := range []uint64{s.LastTerm, s.Last, s.Checkpoint, uint64(len(s.Memberships))} {
@@ -132,7 +134,8 @@ func (d *decoder) replicaState() (one groupState) {
 	flags := d.Byte()
 	s.Leads, s.InstallingSnapshot = flags&flagStateLeads != 0, flags&flagStateSnapshot != 0
 	s.Witness, s.HasFormerLog = flags&flagStateWitness != 0, flags&flagStateFormerLog != 0
-	d.FailIf(flags >= flagStateFormerLog<<1)
+	s.Abstains = flags&flagStateAbstains != 0
+	d.FailIf(flags >= flagStateAbstains<<1)
 	s.LastTerm, s.Last = d.Uvarint(), d.Uvarint()
 	s.Checkpoint = d.Uvarint()
 	for range d.UvarintUpTo(maxMemberships) {

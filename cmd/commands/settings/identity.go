@@ -1,18 +1,14 @@
 package settings
 
 import (
-	"bufio"
 	"fmt"
-	"os"
 	"path/filepath"
 	"strconv"
-	"strings"
 
 	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/storage/datadir"
+	"github.com/chronik-go/chronik/storage/vfs"
 )
-
-// identityFile is what each data directory has (storage/datadir).
-const identityFile = "meta.properties"
 
 // StoredNode returns the id of the node that a data directory belongs to. An unreadable directory is left to
 // the start, which reports the error.
@@ -22,19 +18,7 @@ func StoredNode(dataDir string) (id int32, found bool) {
 }
 
 // storedProperty returns a value of the identity file, or "".
-func storedProperty(dataDir, name string) string {
-	file, err := os.Open(filepath.Join(dataDir, identityFile))
-	if err != nil {
-		return ""
-	}
-	defer file.Close()
-	for lines := bufio.NewScanner(file); lines.Scan(); {
-		if text, is := strings.CutPrefix(lines.Text(), name+"="); is {
-			return strings.TrimSpace(text)
-		}
-	}
-	return ""
-}
+func storedProperty(dataDir, name string) string { return datadir.Property(vfs.OS(), dataDir, name) }
 
 // OverlookedData refuses a start that would leave data behind: earlier versions took blanks, quotes and ~ for
 // a part of the directory's name, and made a folder that is called that.

@@ -1,0 +1,56 @@
+package broker
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/storage"
+)
+
+// explainRemoval adds the remedy if the cluster has refused a node that has set its damaged data aside. That
+// data returns to its place when the node stops.
+func (a *Actor) explainRemoval(err error) error {
+	dir := a.node.storage.Dir
+	if dir.Replaced() == "" || !dir.Fresh() {
+		return err
+	}
+	return fmt.Errorf("data directory %s has a damaged write-ahead log: %s; the node has tried to copy its "+
+		"data from the others instead, and was refused: %w", dir.Path(""), storage.SalvageAdvice, err)
+}
+
+// checkRecovery ends the precautions of a node that was salvaged or has set its damaged data aside.
+func (a *Actor) checkRecovery(c *kit.Context) {
+	if a.recovered || a.phase != serving {
+		return
+	}
+	r := a.node
+	switch dir := r.storage.Dir; {
+	case r.salvaged.Load():
+		if opened(r.table) && r.allInSync() && dir.SetSalvaged(false) == nil { // The next check repeats a failure.
+			r.salvaged.Store(false)
+		}
+	case dir.Replaced() == "":
+		a.recovered = true
+	default:
+		// After a forced removal the old files may be the last copy, until an operator acknowledges the loss.
+		losses, _ := image.Losses(r.current.Image())
+		if len(losses) == 0 && len(r.storage.Shared.Damage()) == 0 && r.allInSync() {
+			r.child(nameStorage).Tell(storage.Recovered{})
+		}
+	}
+}
+
+// allInSync reports whether this node is in the ISR of all its partitions.
+func (r *resources) allInSync() bool {
+	node := r.options.Config.NodeID
+	for topic := range r.current.Image().Topics() {
+		for _, p := range topic.Partitions {
+			if _, here := p.ReplicaOn(node); here && !slices.Contains(r.leaders.Of(p.Group).InSync, node) {
+				return false
+			}
+		}
+	}
+	return true
+}

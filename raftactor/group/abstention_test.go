@@ -1,0 +1,73 @@
+package group
+
+import (
+	"testing"
+
+	"github.com/chronik-go/chronik/storage/wal"
+)
+
+// salvage restarts a replica without its entries.
+func (c *cluster) salvage(r *replica) {
+	state := r.disk.load()
+	r.disk.state, _ = Salvaged(wal.InspectedGroup{State: state, Consistent: state.Checkpoint.Index, Uncertain: true})
+	c.losePower(r)
+}
+
+func (c *cluster) pass(ticks int) {
+	for range ticks {
+		for _, r := range c.replicas {
+			r.tick()
+			c.collect(r)
+		}
+		c.drain()
+	}
+}
+
+func (c *cluster) proposeEverywhere() {
+	for range 10 {
+		for _, r := range c.replicas {
+			c.propose(r)
+		}
+	}
+	c.pass(5)
+}
+
+func TestASalvagedReplicaElectsNobodyWhoLacksAnEntry(t *testing.T) {
+	for seed := range uint64(10) {
+		c := newCluster(t, seed, 3)
+		c.heal()
+		c.tight = true
+		whole, salvaged, behind := c.replica(1), c.replica(2), c.replica(3)
+		c.changeLink(behind, whole)
+		c.changeLink(behind, salvaged)
+		c.pass(4 * electionTicks)
+		c.proposeEverywhere()
+		c.changeLink(whole, salvaged)
+		c.salvage(salvaged)
+		c.changeLink(behind, salvaged)
+		for range 2 {
+			if c.pass(5 * electionTicks); salvaged.core.leading || behind.core.leading || len(c.acked) == 0 {
+				t.Fatalf("seed %d: %d acknowledged\n%s", seed, len(c.acked), c.describe())
+			}
+			c.losePower(salvaged)
+		}
+		c.heal()
+		c.verify()
+		if c.losePower(salvaged); salvaged.core.abstention != nil {
+			t.Fatalf("seed %d: the replica still abstains", seed)
+		}
+	}
+}
+
+func TestSalvagedReplicasElectTheNewestLogIfAllVotersShowTheirs(t *testing.T) {
+	for seed := range uint64(20) {
+		c := newCluster(t, seed, 2+int(seed%2))
+		c.heal()
+		c.proposeEverywhere()
+		for _, r := range c.replicas[1:] {
+			c.salvage(r)
+		}
+		c.heal()
+		c.verify()
+	}
+}

@@ -1,0 +1,136 @@
+package datadir
+
+import (
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io/fs"
+	"maps"
+	"math/bits"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/chronik-go/chronik/storage/vfs"
+)
+
+const (
+	// checksumPrefix begins the first line of a text file, which a cut leaves in place. The line is a comment,
+	// so an older release ignores it, and drops it when it changes the file.
+	checksumPrefix = "# crc32c "
+	// copySuffix ends the name of the second copy of a file, which is read if the first one is damaged.
+	copySuffix = ".copy"
+	// textLimit is the size in bytes beyond which a text file is not ours.
+	textLimit = 1 << 20
+)
+
+var errChecksum = errors.New("its checksum is wrong")
+
+// Damage names a small file of the directory that is changed, unreadable or missing.
+type Damage struct{ File, Reason string }
+
+// Damage returns the files that were found damaged when the directory was opened. A start restores them.
+func (d *Dir) Damage() []Damage { return d.damage }
+
+func (d *Dir) noteDamage(name string, reason error) {
+	d.damage = append(d.damage, Damage{d.Path(name), reason.Error()})
+}
+
+// checksumOf covers only keys and values, so that an editor may change line ends, blanks and comments.
+func checksumOf(values map[string]string) string {
+	sum := crc32.New(castagnoli)
+	for _, key := range slices.Sorted(maps.Keys(values)) {
+		fmt.Fprintf(sum, "%s=%s\n", key, values[key])
+	}
+	return fmt.Sprintf("%08x", sum.Sum32())
+}
+
+// writeProperties durably replaces a text file, and puts its checksum in front.
+func (d *Dir) writeProperties(name string, text []byte) error {
+	values, err := parseProperties(string(text))
+	if err != nil {
+		return err
+	}
+	text = fmt.Appendf(nil, "%s%s\n%s", checksumPrefix, checksumOf(values), text)
+	return vfs.WriteFileSync(d.fsys, d.Path(name), text)
+}
+
+// readProperties reads a text file, and compares its checksum if it has one. With errChecksum it still
+// returns the values.
+func readProperties(fsys vfs.FS, name string) (map[string]string, error) {
+	data, err := vfs.ReadFile(fsys, name, textLimit)
+	if err != nil {
+		return nil, err
+	}
+	text := strings.TrimPrefix(string(data), "\ufeff")
+	values, err := parseProperties(text)
+	if err != nil {
+		return nil, err
+	}
+	if len(values) == 0 || strings.ContainsRune(text, 0) {
+		return nil, errors.New("its content is missing")
+	}
+	_, rest, checked := strings.Cut(text, checksumPrefix)
+	if sum, _, _ := strings.Cut(rest, "\n"); checked && strings.TrimSpace(sum) != checksumOf(values) {
+		return values, errChecksum
+	}
+	return values, nil
+}
+
+// Property returns a value of the identity of a data directory without locking it, or "".
+func Property(fsys vfs.FS, dir, key string) string {
+	for _, name := range []string{metaName, metaName + copySuffix} {
+		if values, err := readProperties(fsys, path.Join(dir, name)); err == nil {
+			return values[key]
+		}
+	}
+	return ""
+}
+
+// readTwice reads a file and its copy. It returns the values and the name of the first intact one, and notes
+// whether the two have to be written again.
+func (d *Dir) readTwice(name string) (values map[string]string, from string, err error) {
+	values, err = readProperties(d.fsys, d.Path(name))
+	second, secondErr := readProperties(d.fsys, d.Path(name+copySuffix))
+	switch {
+	case err == nil:
+		if secondErr != nil && !vfs.IsNotExist(secondErr) {
+			d.noteDamage(name+copySuffix, secondErr)
+		}
+		first := maps.Clone(values)
+		delete(first, keyBirth)
+		delete(second, keyBirth)
+		d.outdated[name] = secondErr != nil || !maps.Equal(first, second)
+	case secondErr == nil && !isOwnFault(err) && !claimsNewerVersion(values):
+		d.noteDamage(name, err)
+		d.outdated[name] = true
+		return second, name + copySuffix, nil
+	}
+	return values, name, err
+}
+
+// isOwnFault reports whether a read has failed because of the process, and not of the file.
+func isOwnFault(err error) bool { return vfs.IsNoDescriptor(err) || errors.Is(err, fs.ErrPermission) }
+
+// claimsNewerVersion reports whether a file has a version that no flipped bit makes of ours. Such a version
+// may compute the checksum differently.
+func claimsNewerVersion(values map[string]string) bool {
+	version, err := strconv.Atoi(values[keyVersion])
+	return err == nil && version > metaVersion && (version > 9 || bits.OnesCount(uint(version^metaVersion)) > 1)
+}
+
+// restore writes the files again of which a copy is damaged or out of date. On a full disk the next start
+// tries again.
+func (d *Dir) restore() (err error) {
+	if d.outdated[metaName] {
+		err = d.write(d.meta)
+	}
+	if stored, unreadable := d.Addresses(); err == nil && unreadable == nil && d.outdated[addressesName] {
+		err = d.SetAddresses(stored)
+	}
+	if vfs.IsNoSpace(err) {
+		return nil
+	}
+	return err
+}

@@ -1,0 +1,253 @@
+package datadir
+
+import (
+	"cmp"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/chronik-go/chronik/storage/vfs"
+	"github.com/chronik-go/chronik/storage/wal"
+)
+
+// A member of a cluster whose WAL has lost votes or entries comes back as if with a new disk. Its files move
+// into folders .replaced-ID, one here and one in the folder of the WAL, and the directory gets a new id. The
+// controller accepts that only if the other nodes have all records. The identity shows how far this has come:
+//
+//	the identity                           outside of .replaced-ID      Open
+//	has the directory id ID                some of the old files        moves the others back
+//	replaces ID, and is fresh              a WAL without Raft groups    removes that, and restores the old id
+//	replaces ID, and has an incarnation    the new copy                 changes nothing
+//
+// So the old files return until the cluster has accepted the node, and are deleted only by DiscardReplaced.
+
+const (
+	replacedPrefix = ".replaced-"
+	topicsName     = "topics"
+)
+
+// place is a folder with files that are replaced.
+type place struct {
+	dir  string
+	ours func(name string) bool
+}
+
+// places returns the folder of the WAL and the directory itself. Either may be a mount point, and may have
+// files of the operator.
+func (d *Dir) places() []place {
+	return []place{
+		{cmp.Or(d.LogDir(), d.Path("wal")), func(name string) bool {
+			number, _, _ := strings.Cut(name, ".")
+			return len(number) == 10 && strings.Trim(number, "0123456789") == ""
+		}},
+		{d.path, func(name string) bool {
+			return name == topicsName || name == "metadata" || strings.HasPrefix(name, historyName)
+		}},
+	}
+}
+
+func (p place) aside(id string) string { return path.Join(p.dir, replacedPrefix+id) }
+
+// Replaced returns the folder with the files of the damaged directory that this one replaces, or "".
+func (d *Dir) Replaced() string {
+	if id := d.identity().replaces; id != "" {
+		return d.Path(replacedPrefix + id)
+	}
+	return ""
+}
+
+// Others returns the other nodes of the cluster according to the stored addresses, ascending.
+func (d *Dir) Others() []int32 {
+	stored, _ := d.Addresses() // After an error no node is known.
+	delete(stored.Nodes, d.NodeID())
+	return slices.Sorted(maps.Keys(stored.Nodes))
+}
+
+// Replace sets the data aside and gives the directory a new id. It fails without space for a second
+// copy. Nobody else may use the directory meanwhile. After an error the caller calls MaybeUndoReplacement.
+func (d *Dir) Replace() error {
+	if err := d.checkSpace(); err != nil {
+		return err
+	}
+	old := d.identity()
+	d.forgetHistory()
+	for _, p := range d.places() {
+		if err := vfs.MkdirAllSync(d.fsys, p.aside(old.directoryID)); err != nil {
+			return err
+		}
+		if err := d.move(p.dir, p.aside(old.directoryID), p.ours); err != nil {
+			return err
+		}
+	}
+	if !old.copied {
+		old.birth = ""
+	}
+	if err := d.writeProperties(path.Join(replacedPrefix+old.directoryID, metaName), old.encode()); err != nil {
+		return err
+	}
+	return d.become(meta{
+		nodeID: old.nodeID, directoryID: newID(), heard: d.Others(), logDir: old.logDir, replaces: old.directoryID,
+	})
+}
+
+func (d *Dir) checkSpace() error {
+	var need int64
+	for _, p := range d.places() {
+		need += d.sizeOf(p.dir, p.ours)
+	}
+	space, err := d.fsys.Free(d.path)
+	if err == nil && space.Free < need {
+		err = fmt.Errorf("a second copy of its data takes %d MiB, and %d MiB are free", need>>20, space.Free>>20)
+	}
+	return err
+}
+
+func everything(string) bool { return true }
+
+// sizeOf estimates the bytes of the chosen entries of a folder, without those that cannot be read.
+func (d *Dir) sizeOf(dir string, chosen func(string) bool) (bytes int64) {
+	_ = d.each(dir, chosen, func(name string) error { // An estimate has no error.
+		if info, err := d.fsys.Stat(name); err == nil && info.IsDir {
+			bytes += d.sizeOf(name, everything)
+		} else {
+			bytes += info.Size - info.Holes
+		}
+		return nil
+	})
+	return bytes
+}
+
+func (d *Dir) become(next meta) error {
+	return d.change(func(m *meta) error {
+		*m = next
+		return nil
+	})
+}
+
+func (d *Dir) forgetHistory() {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.closeHistory()
+	d.history, d.historyFile, d.begun = history{}, nil, false
+}
+
+// MaybeUndoReplacement brings the old files back, unless the cluster has accepted the new directory. The WAL
+// must be closed, and only Close may be called afterwards.
+func (d *Dir) MaybeUndoReplacement() error {
+	if aside := d.Replaced(); aside != "" && d.Fresh() {
+		if err := d.restoreIdentity(aside); err != nil {
+			return fmt.Errorf("bring back the files in %s: %w", aside, err)
+		}
+	}
+	for _, p := range d.places() {
+		aside := p.aside(d.ID())
+		if _, err := d.fsys.Stat(aside); err != nil {
+			continue // If there are files nevertheless, the directory is refused as incomplete.
+		}
+		err := d.write(d.identity()) // After a failed Replace the disk may have the new identity.
+		if err == nil {
+			err = d.move(aside, p.dir, p.ours)
+		}
+		if err == nil {
+			err = d.remove(p.dir, func(name string) bool { return name == path.Base(aside) })
+		}
+		if err != nil {
+			return fmt.Errorf("bring back the files in %s: %w", aside, err)
+		}
+	}
+	return nil
+}
+
+// restoreIdentity removes the files of a new directory, and takes the old identity again.
+func (d *Dir) restoreIdentity(aside string) error {
+	values, err := readProperties(d.fsys, path.Join(aside, metaName))
+	if err != nil {
+		return err
+	}
+	old, err := parseMeta(values)
+	if err != nil {
+		return err
+	}
+	for _, p := range d.places() {
+		if _, err := d.fsys.Stat(p.aside(old.directoryID)); err != nil {
+			return err // The volume is not mounted, or is another one.
+		}
+		restored := func(name string) bool { // by the operator, after a crash has left the old files aside
+			owner := wal.OwnerOf(d.fsys, path.Join(p.dir, name))
+			return p.ours(name) && base64.RawURLEncoding.EncodeToString(owner[:]) == old.directoryID
+		}
+		if err := d.move(p.dir, p.aside(old.directoryID), restored); err != nil {
+			return err
+		}
+		if err := d.remove(p.dir, p.ours); err != nil {
+			return err
+		}
+	}
+	old.copied = old.birth != ""
+	return d.become(old)
+}
+
+// DiscardReplaced deletes the files that Replace has set aside, except for the folders of unknown partitions.
+// The caller must know that the new copy is complete.
+func (d *Dir) DiscardReplaced() error {
+	replaced := func(name string) bool { return strings.HasPrefix(name, replacedPrefix) }
+	stray := func(name string) bool { return strings.HasSuffix(name, "-stray") }
+	err := d.each(d.path, replaced, func(aside string) error {
+		return d.move(path.Join(aside, topicsName), d.Path(topicsName), stray)
+	})
+	for _, p := range d.places() {
+		if err == nil {
+			err = d.remove(p.dir, replaced)
+		}
+	}
+	if err != nil {
+		return err
+	}
+	return d.change(func(m *meta) error {
+		m.replaces = ""
+		return nil
+	})
+}
+
+// each calls fn with the paths of the chosen entries of a folder. A missing folder has none.
+func (d *Dir) each(dir string, chosen func(string) bool, fn func(name string) error) error {
+	names, err := d.fsys.List(dir)
+	if vfs.IsNotExist(err) {
+		return nil
+	}
+	for _, name := range names {
+		if err == nil && chosen(name) {
+			err = fn(path.Join(dir, name))
+		}
+	}
+	return err
+}
+
+// move durably moves the chosen entries of a folder.
+func (d *Dir) move(from, to string, chosen func(string) bool) error {
+	if _, err := d.fsys.Stat(from); vfs.IsNotExist(err) {
+		return nil
+	}
+	rename := func(name string) error { return d.fsys.Rename(name, path.Join(to, path.Base(name))) }
+	return errors.Join(d.each(from, chosen, rename), d.fsys.SyncDir(to), d.fsys.SyncDir(from))
+}
+
+// remove durably removes the chosen entries of a folder, with their contents.
+func (d *Dir) remove(dir string, chosen func(string) bool) error {
+	return errors.Join(d.each(dir, chosen, d.removeTree), d.fsys.SyncDir(dir))
+}
+
+// removeTree tries the name itself first, so that it does not follow a symbolic link.
+func (d *Dir) removeTree(name string) error {
+	if d.fsys.Remove(name) == nil {
+		return nil
+	}
+	if err := d.each(name, everything, d.removeTree); err != nil {
+		return err
+	}
+	return d.fsys.Remove(name)
+}
