@@ -50,7 +50,8 @@ func (w *walker) intactRecords(fn func(record)) error {
 			continue
 		}
 		ok, err = w.provesDurable(position+alignment, sequence)
-		if err != nil || !ok && !w.hidesFrame(position) {
+		trimmed := w.size == alignUp(position, pageSize) // handOver cuts a torn frame there
+		if err != nil || !ok && (trimmed || !w.hidesFrame(position)) {
 			break
 		}
 		from := position

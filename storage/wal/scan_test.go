@@ -48,12 +48,13 @@ func TestScanEndsAtATornFrameAsTheReplayDoes(t *testing.T) {
 	disk := vfs.NewMem()
 	w := mustOpen(t, disk, k.options(1))
 	mustAppend(t, w, numberedEntry(1, 100))
-	must(t, w.Append([]wal.Update{numberedEntry(1, 200), numberedEntry(2, 1000)}))
+	must(t, w.Append([]wal.Update{numberedEntry(1, 200), numberedEntry(2, 5000)}))
 	must(t, w.Append([]wal.Update{numberedEntry(3, 100)}))
 	must(t, disk.FlipBit(wal.FilePath(dir, 1), k.added[2].position+900, 0))
 	mustOpen(t, disk, next.options(2))
 	wantScan(t, disk, 1, k.added[:1])
 	wantScan(t, disk, 1, next.added)
+	wantScan(t, faults["cut"](t, disk, wal.FilePath(dir, 1), 4096), 1, next.added) // as the handover does
 }
 
 func TestScanIgnoresTheEarlierUseOfAFile(t *testing.T) {
