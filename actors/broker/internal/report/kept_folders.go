@@ -19,7 +19,8 @@ func isKeptFolder(name string, amongPartitions bool) bool {
 	if amongPartitions {
 		return strings.HasSuffix(name, "-stray") || strings.HasSuffix(name, "-delete")
 	}
-	return strings.HasPrefix(name, ".removed-") || strings.HasPrefix(name, ".salvaged-")
+	return strings.HasPrefix(name, ".removed-") || strings.HasPrefix(name, ".salvaged-") ||
+		strings.HasPrefix(name, ".replaced-")
 }
 
 // FindKeptFolders has the status name the set-aside folders that have not changed for the given time. It
