@@ -41,7 +41,8 @@
 //	│  ├─ wal                  group commit: one write and one fsync for all pending entries
 //	│  │  └─ sync-<n>          runs a slow fsync while the next WAL frame is written
 //	│  ├─ janitor              writes checkpoints and monitors free disk space
-//	│  └─ sorter               copies batches from WAL files into segment files, and frees WAL files
+//	│  ├─ sorter               copies batches from WAL files into segment files, and frees WAL files
+//	│  └─ scrubber             reads all local data from the disk at intervals, to find damage
 //	├─ raft                    hosts all Raft replicas of this node
 //	│  ├─ server               accepts the links of peers
 //	│  ├─ link-<node>          connects to one peer, sends to it in order and detects its failure
@@ -141,7 +142,7 @@
 //	wal, sync, broker, raft,   The node is stalled: the other nodes take over its leaderships.
 //	link, server
 //	storage, janitor, sorter,  The status reports it.
-//	tier
+//	scrubber, tier
 //
 // If such a hang lasts, the node asks its owner for a restart; see package raftactor/health.
 //

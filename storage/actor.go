@@ -16,6 +16,7 @@ import (
 	"github.com/chronik-go/chronik/storage/datadir"
 	"github.com/chronik-go/chronik/storage/janitor"
 	"github.com/chronik-go/chronik/storage/partitionlog"
+	"github.com/chronik-go/chronik/storage/scrubber"
 	"github.com/chronik-go/chronik/storage/sharedlog"
 	"github.com/chronik-go/chronik/storage/sorter"
 	"github.com/chronik-go/chronik/storage/vfs"
@@ -24,9 +25,10 @@ import (
 )
 
 const (
-	nameWAL     = "wal"
-	nameJanitor = "janitor"
-	nameSorter  = "sorter"
+	nameWAL      = "wal"
+	nameJanitor  = "janitor"
+	nameSorter   = "sorter"
+	nameScrubber = "scrubber"
 )
 
 // Config says which data directory to open and how. Zero sizes mean the defaults of wal.Options and
@@ -46,6 +48,8 @@ type Config struct {
 	// DeferUnlock, if not nil, gets the function that unlocks the directory when the actor has stopped. The
 	// owner calls that once the other actors that write there have ended, since one of them may hang.
 	DeferUnlock func(unlock func())
+
+	Scrub scrubber.Settings
 
 	WALFileBytes    int64
 	CheckpointBytes int64
@@ -160,7 +164,7 @@ func (s *storage) onStarted(c *kit.Context) {
 	groups := log.Groups()
 	c.Log().Info().Str("directory", s.config.Dir).Int("groups", len(groups)).
 		Int64("log", log.Stats().LiveBytes).Dur("took", c.Now().Sub(begun)).Msg("data directory is open")
-	latency := new(walactor.Latency)
+	latency, replay := new(walactor.Latency), log.ReplayFiles()
 	s.wal = c.Spawn(nameWAL, walactor.Spec(walactor.Config{
 		Log: s.childLog(c, nameWAL), WAL: log, Metrics: s.config.Metrics,
 		SlowSync: s.config.SlowSync, Latency: latency,
@@ -174,10 +178,16 @@ func (s *storage) onStarted(c *kit.Context) {
 		Limits:          janitor.LimitsFor(s.config.ReserveBytes),
 	}))
 	s.supervise(c, nameSorter, s.sorterSpec(c))
+	scrub := scrubber.New(scrubber.Config{
+		Settings: s.config.Scrub, Log: s.childLog(c, nameScrubber), Metrics: s.config.Metrics, FS: s.config.FS,
+		Dir: s.dir, Shared: s.shared, Replay: replay, WAL: s.wal, Janitor: c.Self(),
+		Self: c.Self().Child(nameScrubber),
+	}, c.Now())
+	s.supervise(c, nameScrubber, scrub.Spec())
 	c.Every(flushPeersInterval, flushPeers{})
 	cmp.Or(s.config.Opened, c.Parent()).Tell(Opened{
 		Dir: s.dir, WAL: s.wal, Janitor: c.Self(), Space: s.space, Shared: s.shared, Groups: groups,
-		Latency: latency,
+		Latency: latency, Scrubber: scrub,
 	})
 }
 

@@ -97,7 +97,7 @@ func TestNodeFindsItsDataAgain(t *testing.T) {
 	if len(o.Groups) != 1 || o.Groups[0] != 7 || o.Dir.ClusterID() != "blue" {
 		t.Errorf("got groups %v in cluster %q, want 7 in blue", o.Groups, o.Dir.ClusterID())
 	}
-	if tree := n.System.Tree(); !strings.Contains(treeOf(tree), "storage(wal,janitor,sorter)") {
+	if tree := n.System.Tree(); !strings.Contains(treeOf(tree), "storage(wal,janitor,sorter,scrubber)") {
 		t.Errorf("the tree is %s", treeOf(tree))
 	}
 }

@@ -1,10 +1,10 @@
-// Package storage is the actor that opens a data directory and supervises the write-ahead log, the janitor
-// and the sorter.
+// Package storage is the actor that opens a data directory and supervises the write-ahead log, the janitor,
+// the sorter and the scrubber.
 //
 //	Card
 //	Name      storage
 //	Parent    broker
-//	Children  wal, janitor, sorter
+//	Children  wal, janitor, sorter, scrubber
 //	Owns      the lock of the data directory; hands the datadir.Dir to its parent with Opened
 //	On panic  the node stops
 //	Loses     nothing
@@ -22,11 +22,11 @@
 //
 // A janitor that panics is rebuilt. Raft groups do not notice: they register with storage, which repeats the
 // registrations to the new janitor. If the janitor keeps failing the node stops, since the WAL would grow
-// without bound. The same holds for the sorter.
+// without bound. The same holds for the sorter and the scrubber.
 //
 // The packages below this one that need no actors are vfs (the file system), wal (the WAL), partitionlog (the
 // segments of a partition), datadir (lock and identity), bucket (object storage) and archive (the layout of
-// the bucket). sharedlog finds batches in the WAL. walactor, janitor and sorter are the child actors.
+// the bucket). sharedlog finds batches in the WAL. walactor, janitor, sorter and scrubber are the children.
 //
 // This package is not part of the supported API.
 package storage

@@ -5,6 +5,7 @@ import (
 	"github.com/chronik-go/chronik/storage/datadir"
 	"github.com/chronik-go/chronik/storage/janitor"
 	"github.com/chronik-go/chronik/storage/partitionlog"
+	"github.com/chronik-go/chronik/storage/scrubber"
 	"github.com/chronik-go/chronik/storage/wal"
 	"github.com/chronik-go/chronik/storage/walactor"
 )
@@ -18,6 +19,8 @@ type Opened struct {
 	Shared  *partitionlog.Shared // for the logs of the partitions
 	Latency *walactor.Latency    // of the appends to the WAL
 	Groups  []wal.GroupID        // groups that the log knows, ascending
+
+	Scrubber *scrubber.Scrubber
 }
 
 // Failed tells the parent that the data directory cannot be used, or not any more. Err is fit to be shown

@@ -58,6 +58,7 @@ func (r *resources) adminSpec() kit.Spec {
 	}
 	options.Settings, options.ChangeSetting = r.changer.Settings, r.changer.ChangeSetting
 	options.Expiring = r.changer.Expiring
+	options.Scrub, options.StartScrub = r.report.Scrub, r.storage.Scrubber.Request
 	if r.peers != nil {
 		options.Link = r.peers.Link
 	}

@@ -169,7 +169,7 @@ func (r *resources) prepare(c *kit.Context) (err error) {
 		Peers: r.peers, Janitor: r.storage.Janitor, Metrics: r.options.registry, Log: r.options.Log,
 	})
 	r.report.Peers, r.report.Space, r.report.Logs = r.peers, r.storage.Space, r.storage.Shared
-	r.report.Health = r.health
+	r.report.Health, r.report.Scrubber = r.health, r.storage.Scrubber
 	budget := kit.NewBudget(int64(settings.Limits.RequestMemory))
 	sessions := fetch.NewSessions(int(settings.Limits.FetchSessions), kit.Random.Uint32())
 	sessions.Keep(r.memory.cache)

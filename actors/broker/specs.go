@@ -30,6 +30,9 @@ import (
 	"github.com/chronik-go/chronik/raftactor"
 	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/storage"
+	"github.com/chronik-go/chronik/storage/datadir"
+	"github.com/chronik-go/chronik/storage/scrubber"
+	"github.com/chronik-go/chronik/storage/scrubio"
 )
 
 func (r *resources) storageSpec() kit.Spec {
@@ -43,12 +46,23 @@ func (r *resources) storageSpec() kit.Spec {
 		SortAfter:       settings.Storage.SortAfter,
 		SortRate:        int64(settings.Storage.SortRate),
 		MayRejoin:       settings.Enabled,
+		Scrub:           r.scrubSettings(),
 		Claims:          partition.Claims,
 		ReserveBytes:    int64(settings.Storage.ReserveBytes),
 		SlowSync:        r.options.SlowSync,
 		Opened:          r.events,
 		Metrics:         r.options.registry, Log: r.options.Log,
 	})
+}
+
+func (r *resources) scrubSettings() scrubber.Settings {
+	settings := &r.options.Config.Storage
+	return scrubber.Settings{
+		Interval: settings.ScrubInterval, Rate: int64(settings.ScrubRate), MetadataGroup: image.MetadataGroup,
+		VerifyMetadata: func(disk *scrubio.Disk, dir *datadir.Dir, checkpoint []byte) error {
+			return metadata.VerifySnapshot(disk, dir.Path("metadata"), checkpoint)
+		},
+	}
 }
 
 func (r *resources) raftSpec(services map[link.Service]kit.Address) kit.Spec {

@@ -53,6 +53,7 @@ func (r *resources) openRemote() error {
 	r.remote = &remote{prefix: archive.NewPrefix(opened,
 		func() string { return current.Image().ClusterID() }, func() bool { return hasRemoteSegments(table) })}
 	r.remote.prefix.RecordOwnershipIn(r.options.FS, r.storage.Dir.Path(ownershipFile))
+	r.storage.Scrubber.CheckAlso(r.remote.prefix.ScrubOwnership)
 	r.remote.backups, r.remote.metrics = jobs.NewStore(r.remote.prefix), backup.NewMetrics(r.options.registry)
 	r.report.Backup.Store(new(backup.Health))
 	r.handles.Cache, err = partitionlog.OpenPartCache(r.options.FS, r.storage.Dir.Path(cacheDir),

@@ -17,7 +17,7 @@ var mayBeUnlimited = []string{
 	"limits.exit_after_hang",
 	"access.reauthenticate", "limits.hold_time", "limits.idle_time", "log.retention_bytes",
 	"log.retention_time", "log.segment_time", "reconciler.move_rate", "remote.backup_interval",
-	"remote.lag", "storage.place_bytes", "storage.sort_rate",
+	"remote.lag", "storage.place_bytes", "storage.scrub_rate", "storage.sort_rate",
 }
 
 // minPeerSilence is the minimum of limits.peer_silence. It leaves a live node the time for two heartbeats.

@@ -76,7 +76,7 @@ type commandLine struct {
 	Backup     backup.Backup      `cmd:"" help:"Write a backup to the bucket now, list or verify the backups, or find orphaned objects."`
 	Restore    backup.Restore     `cmd:"" help:"Rebuild a lost cluster from its bucket, or bring single topics back."`
 	Recover    cluster.Recover    `cmd:"" help:"Make a stopped node the only voter after the metadata quorum is lost for good."`
-	Storage    offline.Command    `cmd:"" help:"Work on the data directory of a stopped node."`
+	Storage    storageCommand     `cmd:"" help:"Scrub the data of running nodes, or work on the data directory of a stopped node."`
 	Tree       cluster.Tree       `cmd:"" help:"Show the live tree of actors of a node."`
 	Fault      cluster.Fault      `cmd:"" help:"Make actors of a test node fail, or change its clock."`
 	Kubernetes kubernetes.Command `cmd:"" help:"Run a step of the Helm chart, inside a pod."`
@@ -90,6 +90,12 @@ type configCommand struct {
 	settings.Command
 
 	FromKafka fromkafka.Command `cmd:"" name:"from-kafka" help:"Print the configuration that is equivalent to the server.properties of a Kafka broker, and list what has no counterpart."`
+}
+
+// storageCommand has --config for all its commands, so newParser leaves out that of Scrub.
+type storageCommand struct {
+	offline.Command
+	Scrub cluster.Scrub `cmd:"" help:"Have running nodes read all of their data from the disk now, and repair what is damaged."`
 }
 
 type helpCommand struct {
@@ -159,6 +165,7 @@ func run(p process) int {
 		fmt.Fprintln(p.stdout, admin.ReadBuild())
 		return exitOK
 	}
+	line.Storage.Scrub.Config = line.Storage.Config
 	if flags := sessionFlags(parsed); flags != nil {
 		return inSession(p, parsed, flags)
 	}

@@ -30,6 +30,7 @@ func newParser(line *commandLine, options ...kong.Option) *kong.Kong {
 			"Settings come from a file, CHRONIK_* variables and flags, in rising precedence."),
 		kong.Vars{"version": fmt.Sprint(admin.ReadBuild())},
 		whereGroup,
+		kong.IgnoreFields(`^Scrub\.Config$`), // See storageCommand.
 	)...)
 	addSpellings(parser.Model.Node)
 	return parser

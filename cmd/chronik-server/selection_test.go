@@ -55,6 +55,7 @@ func TestKafkaAndHTTPCommandsReachTheSameCluster(t *testing.T) {
 	sh := shell{t: t}
 	sh.run(exitOK, "topic create meant -c "+meant.file)
 	id, _, _ := strings.Cut(sh.run(exitOK, "cluster status --wait 1m -c "+meant.file), ",")
+	sh.run(exitOK, "storage scrub --wait -c "+meant.file, "no damage remains")
 	profiles := func(use string) string {
 		return "CHRONIK_PROFILES=" + configFile(t, fmt.Sprintf("use = %q\nprofile.meant.server = %q\nprofile.other.server = %q", use, meant.kafka, other.kafka))
 	}

@@ -84,6 +84,15 @@ groups:
           description: "They stay on its disk meanwhile, whatever retention says. `chronik-server cluster status` names the cause."
           runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operating.md#alerts
 
+      - alert: ChronikScrubOverdue
+        expr: chronik_scrub_overdue == 1
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has not read all of its data for two scrub intervals"
+          description: "Damage may stay unnoticed until the other replicas are gone. Read cluster status, or raise storage.scrub_rate."
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/integrity.md#scrubbing
+
       - alert: ChronikBackupsFail
         expr: increase(chronik_backup_failures_total[5m]) > 0
         for: 30m

@@ -143,6 +143,17 @@ tests:
         exp_samples:
           - {labels: '{alertname="ChronikBackupsFail",instance="a"}', value: 1}
 
+  - name: one node completes no scrub, another one catches up after a long stop
+    interval: 1m
+    input_series:
+      - {series: 'chronik_scrub_overdue{instance="a"}', values: "1x90"}
+      - {series: 'chronik_scrub_overdue{instance="b"}', values: "1x30 0x60"}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertname="ChronikScrubOverdue",alertstate="firing"})
+        eval_time: 70m
+        exp_samples:
+          - {labels: '{alertname="ChronikScrubOverdue",instance="a"}', value: 1}
+
   - name: a repair stays blocked while the controller changes, and nobody attends to the cluster
     interval: 1m
     input_series:

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 
 	"github.com/chronik-go/chronik/storage/bucket"
+	"github.com/chronik-go/chronik/storage/scrubio"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -20,16 +21,24 @@ const maxRecordBytes = 16 << 10
 // ownershipRecord records that this node has seen an owner in its folder. Without it, the mount point of an
 // unmounted volume looks like a new folder.
 type ownershipRecord struct {
-	fs    vfs.FS // nil if nothing is kept across restarts
-	file  string
-	seen  atomic.Bool // this process has seen an owner, of any cluster
-	saved atomic.Bool // the file is up to date, or is being written
+	fs      vfs.FS // nil if nothing is kept across restarts
+	file    string
+	seen    atomic.Bool // this process has seen an owner, of any cluster
+	saved   atomic.Bool // the file is up to date, or is being written
+	written atomic.Bool // the file is up to date
 }
 
 // RecordOwnershipIn names a local file in which the node records that its cluster owns the folder, so that it
 // does not acquire an empty mount point after a restart. It must be called before p is used. The file has the
 // lines "chronik-claim 1", "cluster ID" and "url URL"; it has no effect with another id or URL.
 func (p *Prefix) RecordOwnershipIn(fs vfs.FS, file string) { p.record.fs, p.record.file = fs, file }
+
+// ScrubOwnership writes the file of RecordOwnershipIn again if it is damaged.
+func (p *Prefix) ScrubOwnership(disk *scrubio.Disk) {
+	if p.record.written.Load() {
+		disk.EnsureContent(p.record.file, []byte(p.recordText()))
+	}
+}
 
 func (p *Prefix) isFolder() bool { return !strings.HasPrefix(p.bucket.String(), "s3://") }
 
@@ -54,7 +63,8 @@ func (p *Prefix) noteOwner(ownership Ownership) {
 	}
 	if own && p.record.fs != nil && !p.record.saved.Swap(true) {
 		// A failure must not stop uploads, which relieve a full disk. The next ReadOwnership tries again.
-		p.record.saved.Store(vfs.WriteFileSync(p.record.fs, p.record.file, []byte(p.recordText())) == nil)
+		p.record.written.Store(vfs.WriteFileSync(p.record.fs, p.record.file, []byte(p.recordText())) == nil)
+		p.record.saved.Store(p.record.written.Load())
 	}
 }
 

@@ -30,6 +30,8 @@ type Addresses struct {
 // Addresses reads what SetAddresses has stored. The result is empty if nothing was stored, and after an
 // error.
 func (d *Dir) Addresses() (Addresses, error) {
+	d.addressesMu.Lock()
+	defer d.addressesMu.Unlock()
 	values, err := readProperties(d.fsys, d.Path(addressesName))
 	if err != nil {
 		if second, secondErr := readProperties(d.fsys, d.Path(addressesName+copySuffix)); secondErr == nil {
@@ -46,6 +48,7 @@ func (d *Dir) Addresses() (Addresses, error) {
 	if err != nil {
 		return Addresses{}, fmt.Errorf("read %s: %w", d.Path(addressesName), err)
 	}
+	d.addresses = stored.encode()
 	return stored, nil
 }
 
@@ -77,14 +80,22 @@ func isAddress(text string) bool {
 // SetAddresses durably replaces the stored addresses. It omits those that are not HOST:PORT, which nobody
 // could dial.
 func (d *Dir) SetAddresses(known Addresses) error {
-	text := fmt.Appendf(nil, "version=%s\nmetadata.version=%d\n", addressesVersion, known.Version)
-	for _, node := range slices.Sorted(maps.Keys(known.Nodes)) {
-		if address := known.Nodes[node]; isAddress(address) {
-			text = fmt.Appendf(text, "node.%d=%s\n", node, address)
-		}
-	}
+	d.addressesMu.Lock()
+	defer d.addressesMu.Unlock()
+	text := known.encode()
+	d.addresses = text
 	if err := d.writeProperties(addressesName+copySuffix, text); err != nil {
 		return err
 	}
 	return d.writeProperties(addressesName, text)
+}
+
+func (a Addresses) encode() []byte {
+	text := fmt.Appendf(nil, "version=%s\nmetadata.version=%d\n", addressesVersion, a.Version)
+	for _, node := range slices.Sorted(maps.Keys(a.Nodes)) {
+		if address := a.Nodes[node]; isAddress(address) {
+			text = fmt.Appendf(text, "node.%d=%s\n", node, address)
+		}
+	}
+	return text
 }

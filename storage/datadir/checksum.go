@@ -48,12 +48,16 @@ func checksumOf(values map[string]string) string {
 
 // writeProperties durably replaces a text file, and puts its checksum in front.
 func (d *Dir) writeProperties(name string, text []byte) error {
-	values, err := parseProperties(string(text))
+	text, err := withChecksum(text)
 	if err != nil {
 		return err
 	}
-	text = fmt.Appendf(nil, "%s%s\n%s", checksumPrefix, checksumOf(values), text)
 	return vfs.WriteFileSync(d.fsys, d.Path(name), text)
+}
+
+func withChecksum(text []byte) ([]byte, error) {
+	values, err := parseProperties(string(text))
+	return fmt.Appendf(nil, "%s%s\n%s", checksumPrefix, checksumOf(values), text), err
 }
 
 // readProperties reads a text file, and compares its checksum if it has one. With errChecksum it still

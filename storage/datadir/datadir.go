@@ -37,6 +37,9 @@ type Dir struct {
 	begun       bool     // this start is in the history
 	durable     atomic.Pointer[atomic.Uint64]
 
+	addressesMu sync.Mutex // held while the file of addresses is used
+	addresses   []byte     // its content, or nil
+
 	flushMu sync.Mutex       // held while peers are written; comes before peersMu
 	peersMu sync.Mutex       // never held while the disk works: the links to all other nodes wait for it
 	peers   map[int32][]peer // the latest first; a slice is never changed

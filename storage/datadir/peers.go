@@ -108,14 +108,14 @@ func (d *Dir) FlushPeers() {
 	peers, dirty := maps.Clone(d.peers), d.dirty
 	d.dirty = false
 	d.peersMu.Unlock()
-	if dirty && d.writePeers(peers) != nil {
+	if dirty && d.writeProperties(peersName, encodePeers(peers)) != nil {
 		d.peersMu.Lock()
 		d.dirty = true
 		d.peersMu.Unlock()
 	}
 }
 
-func (d *Dir) writePeers(peers map[int32][]peer) error {
+func encodePeers(peers map[int32][]peer) []byte {
 	var b strings.Builder
 	for _, node := range slices.Sorted(maps.Keys(peers)) {
 		for i, p := range peers[node] {
@@ -123,7 +123,7 @@ func (d *Dir) writePeers(peers map[int32][]peer) error {
 			fmt.Fprintf(&b, "%s=%s,%d,%d,%d\n", key, p.directory, p.mark.Starts, p.mark.ID, p.mark.Frame)
 		}
 	}
-	return d.writeProperties(peersName, []byte(b.String()))
+	return []byte(b.String())
 }
 
 // loadPeers reads the known progress of other nodes. Unreadable entries are dropped: they protect other

@@ -77,6 +77,6 @@ func isTemporary(name string) bool {
 		target == nameKeys || target == nameSpool {
 		return true
 	}
-	_, suffix, ok := parseName(target)
-	return ok && slices.Contains([]string{suffixSnapshot, suffixLog, suffixRemote, suffixErased}, suffix)
+	_, _, ok = parseName(target)
+	return ok
 }

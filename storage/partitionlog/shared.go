@@ -29,6 +29,8 @@ type Shared struct {
 
 	damage   map[damageKey]*Damage
 	onDamage func()
+
+	damagedFiles map[DamagedFile]bool // for the next call of DamagedFiles
 }
 
 // NewShared returns the Shared of a node.
@@ -106,6 +108,7 @@ func (l *Log) register() {
 		return
 	}
 	s.mu.Lock()
+	s.keepDamagedFiles(l.config.group)
 	s.logs[l.config.group] = l
 	s.open.Store(int64(len(s.logs)))
 	s.mu.Unlock()
@@ -120,6 +123,7 @@ func (l *Log) unregister() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.logs[l.config.group] == l {
+		s.keepDamagedFiles(l.config.group)
 		delete(s.logs, l.config.group)
 		s.open.Store(int64(len(s.logs)))
 	}

@@ -1,8 +1,8 @@
 package sharedlog
 
 import (
+	"bytes"
 	"errors"
-	"hash/maphash"
 	"math"
 	"sync"
 	"sync/atomic"
@@ -43,9 +43,8 @@ type Store struct {
 	replayed map[uint32][]placed     // nil once the WAL is open
 	suspects bool                    // files may be marked as suspect
 
-	// These fields belong to the owner of the WAL.
-	move     *move                  // nil unless it moves entries
-	machines map[wal.GroupID]uint64 // hashes of the checkpoints
+	checkpoints map[wal.GroupID][]byte // guarded by mu; see Checkpoints
+	move        *move                  // nil unless the WAL moves entries; it belongs to the owner of the WAL
 
 	dropped []uint32    // see RemoveUnreused
 	written atomic.Bool // see TakeWritten
@@ -96,7 +95,7 @@ func place(position int64, group wal.GroupID, data []byte) (placed, bool) {
 func New(fs vfs.FS, dir string, claims func(machine []byte) []Claim) *Store {
 	return &Store{
 		fs: fs, dir: dir, claimsOf: claims, files: map[uint32]*file{}, streams: map[wal.GroupID]*stream{},
-		claims: map[wal.GroupID][]Claim{}, replayed: map[uint32][]placed{}, machines: map[wal.GroupID]uint64{},
+		claims: map[wal.GroupID][]Claim{}, replayed: map[uint32][]placed{}, checkpoints: map[wal.GroupID][]byte{},
 	}
 }
 
@@ -128,8 +127,6 @@ func (s *Store) Add(sequence uint32, position int64, group wal.GroupID, data []b
 	return true
 }
 
-var hashSeed = maphash.MakeSeed()
-
 // Checkpointed implements wal.Keeper.
 func (s *Store) Checkpointed(group wal.GroupID, machine []byte) {
 	claims := []Claim{{Group: group, Next: lastOffset}}
@@ -139,10 +136,10 @@ func (s *Store) Checkpointed(group wal.GroupID, machine []byte) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.claims[group] = claims
-	if hash := maphash.Bytes(hashSeed, machine); hash != s.machines[group] {
-		s.machines[group] = hash
+	if known, found := s.checkpoints[group]; !found || !bytes.Equal(known, machine) {
 		s.written.Store(true)
 	}
+	s.checkpoints[group] = machine
 	s.changes.Add(1)
 }
 
@@ -154,7 +151,7 @@ func (s *Store) Removed(group wal.GroupID) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.claims, group)
-	delete(s.machines, group)
+	delete(s.checkpoints, group)
 	s.written.Store(true)
 	s.changes.Add(1)
 }

@@ -26,6 +26,7 @@ type file struct {
 	end                   int64           // of the valid part; in the newest file the next frame goes there
 	live                  int             // live entries in it, and those that a Loader has still to read
 	wanted                bool            // the keeper gets it when it has no live entries
+	abandoned             bool            // it is damaged; see Abandon
 	references            bool            // some of its entries refer to data outside of the log
 	startSize             int64           // fileHeader.size
 	flips                 []int64         // positions, in bits, that a replay has corrected

@@ -196,6 +196,8 @@ func (w *WAL) recycle() error {
 		var err error
 		if f.wanted {
 			w.handOver(f)
+		} else if f.abandoned {
+			err = w.removeAbandoned(f)
 		} else if f.capacity < w.fileBytes && w.ready() >= w.wantedSpares() {
 			err = w.discard(spare{f.handle, f.path, f.capacity})
 		} else {

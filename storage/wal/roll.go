@@ -53,6 +53,7 @@ func (w *WAL) start(bytes int64) error {
 	f.end = alignUp(int64(len(head)), alignment)
 	w.current = f
 	w.files[uint32(f.sequence)] = f
+	w.replayFiles.publish(live, f)
 	w.openPipeline()
 	if err := w.recordPosition(); err != nil {
 		return err

@@ -36,6 +36,7 @@ type WAL struct {
 
 	stale map[vfs.File]bool // see erase.go
 
+	replayFiles  ReplayFiles
 	syncPipeline syncPipeline
 	plan         plan
 	encoder      encoder
@@ -66,6 +67,7 @@ func (w *WAL) Append(updates []Update) error {
 		return err
 	}
 	w.index(updates, position)
+	w.replayFiles.extend(w.current.end)
 	return nil
 }
 

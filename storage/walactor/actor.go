@@ -146,6 +146,8 @@ func (a *walActor) handle(c *kit.Context, message any) {
 		a.maintain(c, a.wal.MakeRoom)
 	case Erase:
 		a.onErase(c, m)
+	case Abandon:
+		a.maintain(c, func() error { return a.wal.Abandon(m.File) })
 	case readOn:
 		a.loads.readOn()
 	case Pins:
@@ -391,7 +393,7 @@ func (a *walActor) maintain(c *kit.Context, work func() error) {
 	case errors.Is(err, ErrFailed):
 		a.fail(c, err)
 	case err != nil:
-		c.Log().Warn().Err(err).Msg("cannot reuse a file of the write-ahead log; the next start tries again")
+		c.Log().Warn().Err(err).Msg("cannot reuse or replace a file of the write-ahead log")
 	default:
 		a.afterCommit(c)
 	}

@@ -128,6 +128,9 @@ type Reuse struct{ Files []uint32 }
 // MakeRoom asks to shrink the spare files, because the disk is full. It has no answer.
 type MakeRoom struct{}
 
+// Abandon asks to leave a damaged file; see wal.WAL.Abandon. It has no answer: the caller checks again.
+type Abandon struct{ File uint32 }
+
 // Subscribe asks to be told with Grown, at once and then whenever the log starts a file or gets full.
 type Subscribe struct{ Who kit.Address }
 

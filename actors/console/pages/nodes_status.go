@@ -22,6 +22,9 @@ type nodeRow struct {
 	Status      *admin.Status // This is the node's own report, or nil if the node has not answered.
 }
 
+// Scrubbed returns the age of the last scrub pass, and the progress of a running one.
+func (r nodeRow) Scrubbed() string { return show.Scrubbed(r.Scrub) }
+
 // nodeRows returns the state of each node.
 func nodeRows(own admin.Status, statuses map[int32]*admin.Status) (rows []nodeRow) {
 	for _, one := range own.Nodes {

@@ -32,6 +32,9 @@ type Options struct {
 	Live, CanStop func() error
 	// Kill closes the selected connections and returns them. If it is nil, the route is not served.
 	Kill func(context.Context, KillClients) ([]Client, error)
+	// Scrub and StartScrub serve /admin/scrub. They are both nil, or none is.
+	Scrub      func() ScrubReport
+	StartScrub func()
 
 	Status  func() Status
 	Cluster func() ClusterStatus // nil: nothing is known of other nodes

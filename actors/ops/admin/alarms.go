@@ -55,6 +55,7 @@ type Findings struct {
 	NoController bool             `json:"no_controller,omitempty"`
 	BrokenLinks  map[int32]string `json:"broken_links,omitempty"` // the error of each link that is not up
 	Alarms       []Alarm          `json:"alarms,omitempty"`
+	Scrub        *ScrubStatus     `json:"scrub,omitempty"`
 	// List is the whole list of problems. It is sent while a peer MissesNews, which shows it as its own.
 	List    []Alarm `json:"list,omitempty"`
 	Missing bool    `json:"-"` // The node is linked, and its findings are overdue.

@@ -27,6 +27,7 @@
 //	POST /admin/raise-copies  adds replicas to partitions that have fewer than replication_factor
 //	POST /admin/add-replicas  does that for the topics that it names
 //	POST /admin/clients/kill  {"user": "ann"} closes connections, and answers with them; see KillClients
+//	POST /admin/scrub         begins a scrub pass on one node, and answers with a ScrubReport
 //	POST /admin/settings      {"key": "log.retention_time", "value": "30d"}; see ChangeSetting
 //	POST /admin/found         {"without": [3]} bootstraps a new cluster although some of its nodes are missing
 //

@@ -104,7 +104,8 @@ func (o *Options) fullStatus() Status {
 		answer.ClusterStatus = o.Cluster()
 	}
 	answer.Diagnose()
-	answer.Warnings = slices.Concat(answer.Warnings, answer.healthWarnings(), answer.PlacementWarnings())
+	answer.Warnings = slices.Concat(answer.Warnings, answer.healthWarnings(), answer.PlacementWarnings(),
+		answer.scrubWarnings())
 	return answer
 }
 

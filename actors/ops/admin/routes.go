@@ -88,6 +88,10 @@ var table = []Route{
 		when(func(o Options) bool { return o.Clients != nil }),
 	route("POST /admin/clients/kill", alterCluster, killClients, "`client kill`, on one node").
 		when(func(o Options) bool { return o.Kill != nil }).relayed(),
+	route("GET /admin/scrub", describeCluster, describeScrub, "progress and findings of the node's scrubber").
+		when(hasScrub),
+	route("POST /admin/scrub", alterCluster, startScrub, "`storage scrub`, on one node").
+		when(hasScrub).relayed(),
 	route("GET /admin/log", alterCluster, recentLog, "the last 512 KiB of the log, with the audit lines").
 		when(func(o Options) bool { return o.Recent != nil }),
 

@@ -165,6 +165,8 @@ type NodeStatus struct {
 	RepairInSeconds int64 `json:"repair_in_seconds,omitempty"`
 	BytesLeft       int64 `json:"bytes_left,omitempty"`
 	SecondsLeft     int64 `json:"seconds_left,omitempty"`
+
+	Scrub *ScrubStatus `json:"scrub,omitempty"` // nil if the node has not reported it
 }
 
 // LinkStatus is the link from this node to another one.

@@ -125,6 +125,10 @@ func printNodes(out *show.Printer, s *admin.Status) {
 	if graded { // An older node knows no grades.
 		columns = append(columns, "HEALTH")
 	}
+	scrubs := slices.ContainsFunc(s.Nodes, func(node admin.NodeStatus) bool { return node.Scrub != nil })
+	if scrubs {
+		columns = append(columns, "SCRUBBED")
+	}
 	table := out.Table(columns...)
 	for _, node := range s.Nodes {
 		state, mark := "alive", func(text string) string { return text }
@@ -151,6 +155,9 @@ func printNodes(out *show.Printer, s *admin.Status) {
 			row = append(row, "ok") // Scripts look for the word "healthy", which describes the whole cluster.
 		} else if graded {
 			row = append(row, show.Marked(orDash(node.Health), out.Odd))
+		}
+		if scrubs {
+			row = append(row, show.Scrubbed(node.Scrub))
 		}
 		table.Row(row...)
 	}

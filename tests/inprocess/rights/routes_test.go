@@ -41,6 +41,8 @@ var httpRoutes = map[string]httpRoute{
 	"GET /admin/settings/expiring":      {needs: alters},
 	"GET /admin/clients":                {needs: describes},
 	"POST /admin/clients/kill":          {needs: alters, body: `{"user": "nobody"}`},
+	"GET /admin/scrub":                  {needs: describes},
+	"POST /admin/scrub":                 {needs: alters},
 	"GET /admin/log":                    {needs: alters},
 	"POST /admin/add-node":              {needs: alters, status: 409, body: `{"node_id": 2, "kafka_addr": "b:1", "raft_addr": "b:2"}`},
 	"POST /admin/remove-node":           {needs: alters, status: 409, body: `{"node_id": 2}`},
@@ -129,6 +131,15 @@ func TestAChangedSettingIsAuditedWithItsValues(t *testing.T) {
 		log.expect(false, "SetSetting")
 		n.expect(distant.as("ann", "ann"), "POST /admin/settings", `{"key": "log.retention_time", "value": "30d"}`, 200)
 		log.expect(true, "SetSetting", ann, "SETTING:log.retention_time", "OLD:7d", "NEW:30d")
+	})
+}
+
+func TestAScrubIsAudited(t *testing.T) {
+	onHTTPNode(t, func(*config.Config) {}, func(n *node, log *nodeLog) {
+		n.permit(ann, everything())
+		n.expect(local, "POST /admin/scrub", `{"node_id": 2}`, 400)
+		n.expect(distant.as("ann", "ann"), "POST /admin/scrub", "", 200)
+		log.expect(true, "StartScrub", ann, "BROKER:1")
 	})
 }
 

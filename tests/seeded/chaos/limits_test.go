@@ -23,7 +23,7 @@ func unitOf(path string) (unit string, most allowance) {
 		return strings.Join(parts[:3], "/"), allowance{2, 30 * time.Second}
 	case len(parts) > 2 && parts[1] == "partitions" && parts[2] != "cleaner":
 		return strings.Join(parts[:3], "/"), allowance{3, 30 * time.Second}
-	case path == "broker/storage/janitor", path == "broker/storage/sorter":
+	case path == "broker/storage/janitor", path == "broker/storage/sorter", path == "broker/storage/scrubber":
 		return path, allowance{3, time.Minute}
 	case len(parts) == 2:
 		return path, allowance{3, time.Minute}

@@ -38,6 +38,7 @@ func (r *Reporter) Cluster() admin.ClusterStatus {
 		}
 	}
 	r.addPlacement(&s, nodes, i)
+	r.addScrubs(nodes)
 	for _, node := range nodes {
 		if node.Alive {
 			node.Health = r.Health.Grade(node.ID).String()

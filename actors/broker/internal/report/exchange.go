@@ -127,6 +127,7 @@ func (r *Reporter) ownFindings() admin.Findings {
 	status.SetReady(r.Ready())
 	r.countReplicas(&status)
 	findings := status.Findings()
+	findings.Scrub = scrubStatus(r.Scrubber.Status())
 	if !status.MissesNews() && slices.ContainsFunc(status.Health, admin.MissesNews) {
 		findings.List = r.diagnosed().Alarms
 	}

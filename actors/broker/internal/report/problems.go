@@ -43,6 +43,7 @@ func (r *Reporter) nodeAlarms() (alarms []admin.Alarm) {
 		add(admin.Degraded, "check the issuer, and that the nodes reach it", r.IssuerProblems())
 	}
 	alarms = append(alarms, r.recopyAlarms()...)
+	alarms = append(alarms, r.scrubAlarms(r.Scrubber.Status())...)
 	if problem := r.UploadProblem.Load(); problem != nil {
 		alarms = append(alarms, bucketAlarm.For(
 			fmt.Sprintf("node %d cannot upload records, or find them in the bucket: %v", r.Node, *problem))...)

@@ -24,6 +24,7 @@ import (
 	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/storage/janitor"
 	"github.com/chronik-go/chronik/storage/partitionlog"
+	"github.com/chronik-go/chronik/storage/scrubber"
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
@@ -39,6 +40,7 @@ type Sources struct {
 
 	Peers          *link.Peers // nil on a standalone node
 	Health         *health.Monitor
+	Scrubber       *scrubber.Scrubber
 	Policy         *policy.View
 	Space          *janitor.Space
 	Logs           *partitionlog.Shared

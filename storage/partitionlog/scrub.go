@@ -1,0 +1,208 @@
+package partitionlog
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/storage/scrubio"
+	"github.com/chronik-go/chronik/storage/sharedlog"
+	"github.com/chronik-go/chronik/storage/wal"
+)
+
+// ScrubCursor is the place at which the scrub of a log continues. It stays valid across restarts.
+type ScrubCursor struct {
+	Segment  protocol.Offset `json:"segment,omitempty"`  // its base offset
+	Position SegmentPosition `json:"position,omitempty"` // of the next batch
+	Offset   protocol.Offset `json:"offset,omitempty"`   // of that batch, unless Position is 0
+}
+
+// LogScrub checks the directory of one log: its small files, and then the file and the indexes of each
+// segment. Each step takes a new view and opens its files by name. ScrubShared checks the shared ranges.
+type LogScrub struct {
+	ScrubCursor
+	Group wal.GroupID
+	// Single limits the scrub to the segment of the cursor.
+	Single bool
+
+	begun   bool
+	until   protocol.Offset // the end of the log at the first step
+	segment *Segment        // in which Position is known to be the start of a batch
+}
+
+// ScrubGroups returns the groups that have a log, in no order, and how many of these logs are not open.
+func (s *Shared) ScrubGroups() (groups []wal.GroupID, closed int) {
+	checkpoints := s.store.Checkpoints()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for group, state := range checkpoints {
+		if len(state) >= minStateBytes && s.logs[group] == nil {
+			groups = append(groups, group)
+		}
+	}
+	return slices.AppendSeq(groups, maps.Keys(s.logs)), len(groups)
+}
+
+// notOpen returns the reason why a group's log cannot be scrubbed, or nil if the group has none any more.
+func (s *Shared) notOpen(group wal.GroupID) error {
+	state := s.store.Checkpoint(group)
+	if len(state) < minStateBytes {
+		return nil
+	}
+	name := cmp.Or(DescribeState(state).Name, fmt.Sprint("raft group ", group))
+	return fmt.Errorf("the log of %s is not open", name)
+}
+
+// ScrubLog checks about limit more bytes, and reports whether the scrub has ended.
+func (s *Shared) ScrubLog(c *LogScrub, disk *scrubio.Disk, limit int64) (done bool) {
+	l := s.log(c.Group)
+	if l == nil || !l.files.owner() {
+		disk.Unread = cmp.Or(disk.Unread, s.notOpen(c.Group))
+		return true
+	}
+	v := l.View()
+	if !c.begun {
+		c.begun, c.until = true, v.end
+		l.scrubSmallFiles(disk)
+		return l.files.absent.Load()
+	}
+	sp := v.span(max(0, v.find(c.Segment)))
+	if sp.base != c.Segment || c.Position == 0 {
+		c.ScrubCursor = ScrubCursor{Segment: sp.base, Offset: sp.base}
+	}
+	if c.segment != sp.Segment || c.Position < sp.size && c.Offset < c.until {
+		if err := c.verifyBatches(&sp, disk, limit); err != nil {
+			disk.Unread = cmp.Or(disk.Unread, err)
+			return true
+		}
+		return false
+	}
+	l.scrubIndexes(&sp, disk)
+	c.ScrubCursor = ScrubCursor{Segment: sp.end}
+	return c.Single || sp.active || sp.end >= c.until
+}
+
+// verifyBatches moves the cursor past the next batches in the segment's file, or past a shared range.
+func (c *LogScrub) verifyBatches(sp *span, disk *scrubio.Disk, limit int64) error {
+	// The ranges are read before the file is opened, because a Sort creates the file before it drops a range.
+	shared, end := sp.sharedRanges().part(c.Position, sp.size)
+	if shared != nil {
+		c.segment, c.Position, c.Offset = sp.Segment, shared.to, shared.next
+		return nil
+	}
+	file, err := disk.Open(sp.Name())
+	if isDamage(err) {
+		file = unopenedFile{err: err}
+	} else if err != nil {
+		return err
+	}
+	defer file.Close()
+	if sp.gone.Load() || !sp.files.owner() { // The name may be that of another file by now.
+		if _ = sp.lostForGood(); sp.view.current.Load() == sp.view {
+			return ErrClosed
+		}
+		return nil
+	}
+	r := sp.scan(file, scanBufferSize)
+	defer r.close()
+	r.ahead = min(end, c.Position+limit)
+	known := c.segment == sp.Segment || c.Position == 0
+	if c.segment = sp.Segment; !known {
+		if _, err := sp.header(&r, c.Position, c.Offset); err != nil { // Compaction may have moved the batch.
+			c.Position = 0
+			return nil
+		}
+	}
+	for c.Position < r.ahead {
+		h, err := sp.verified(&r, c.Position, c.Offset)
+		if err != nil {
+			return err
+		}
+		c.Position, c.Offset = c.Position+int64(h.Size), h.NextOffset()
+	}
+	if c.Position == sp.size && c.Offset != sp.end {
+		_ = sp.endsEarly(c.Offset) // It is in the list of damage now.
+	}
+	return nil
+}
+
+// ScrubShared runs a step of the scrub of a WAL file, and reports the damage to the logs that need it.
+func (s *Shared) ScrubShared(c *sharedlog.FileScrub, disk *scrubio.Disk, limit int64) {
+	c.Step(disk, limit, func(damaged *sharedlog.DamagedError) (needed bool) {
+		if l := s.log(damaged.Group); l != nil && l.reportShared(damaged) {
+			return true
+		}
+		for _, owner := range s.store.Claimants(damaged.Group, &damaged.Batch) {
+			if l := s.log(owner); l == nil {
+				disk.Unread = cmp.Or(disk.Unread, s.notOpen(owner))
+			} else if l.reportShared(damaged) {
+				needed = true
+			}
+		}
+		return needed
+	})
+}
+
+// reportShared reports a damaged batch if the log reads it from the shared log. A gap of several batches may
+// reach into several ranges.
+func (l *Log) reportShared(damaged *sharedlog.DamagedError) (needed bool) {
+	v := l.View()
+	for _, s := range v.segments[max(0, v.find(damaged.Batch.Base)) : v.find(damaged.Batch.Next-1)+1] {
+		for _, r := range s.sharedRanges() {
+			b := damaged.Batch
+			if r.missing() || r.group != damaged.Group || r.next <= b.Base || b.Next <= r.base {
+				continue
+			}
+			r.clip(&b)
+			at := r.position(b.At)
+			s.report(s.newDamage(Damage{Base: b.Base, Next: b.Next, Err: damaged, from: at, to: at + int64(b.Size)}))
+			needed = true
+		}
+	}
+	return needed
+}
+
+// DamagedFile is a WAL file, or the file of a segment if WAL is 0.
+type DamagedFile struct {
+	WAL     uint32
+	Group   wal.GroupID
+	Segment protocol.Offset
+}
+
+// DamagedFiles returns the files that have the elements of Damage, and those that had damage in the logs
+// which were closed since the last call. Open finds missing ranges by itself, so they are left out.
+func (s *Shared) DamagedFiles() map[DamagedFile]bool {
+	damage := s.Damage()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, d := range damage {
+		s.noteDamagedFile(d)
+	}
+	files := s.damagedFiles
+	s.damagedFiles = nil
+	return files
+}
+
+// keepDamagedFiles is called before a log is closed or replaced, which takes its damage off the list. The
+// caller holds the lock.
+func (s *Shared) keepDamagedFiles(group wal.GroupID) {
+	for _, d := range s.damage {
+		if d.Group == group {
+			s.noteDamagedFile(d)
+		}
+	}
+}
+
+func (s *Shared) noteDamagedFile(d *Damage) {
+	if s.damagedFiles == nil {
+		s.damagedFiles = map[DamagedFile]bool{}
+	}
+	if shared, is := errors.AsType[*sharedlog.DamagedError](d.Err); is {
+		s.damagedFiles[DamagedFile{WAL: shared.Batch.Sequence()}] = true
+	} else if d.inFile {
+		s.damagedFiles[DamagedFile{Group: d.Group, Segment: d.segment.base}] = true
+	}
+}
