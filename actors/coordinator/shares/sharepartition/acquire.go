@@ -142,17 +142,18 @@ func (p *chunk) scan(committed, compacted bool) (err error) {
 			p.skipped = append(p.skipped, window.Span{First: p.from, Last: first - 1})
 		}
 	}
-	if !committed {
-		return nil
+	var aborted []partitionlog.AbortedTransaction
+	if committed {
+		aborted, err = p.view.Aborted(p.from, p.region)
 	}
-	aborted, err := p.view.Aborted(p.from, p.region)
-	if err != nil || len(aborted) == 0 {
+	sparse := int64(p.next-p.from) > p.region.Length // A filler may have millions of offsets.
+	if err != nil || len(aborted) == 0 && !sparse {
 		return err
 	}
 	return p.skipAborted(aborted)
 }
 
-// skipAborted marks the batches of aborted transactions, and all control batches, as skipped. An aborted
+// skipAborted marks the batches of aborted transactions, control batches and fillers as skipped. An aborted
 // transaction extends to the next transaction marker of its producer.
 func (p *chunk) skipAborted(aborted []partitionlog.AbortedTransaction) error {
 	slices.SortFunc(aborted, func(a, b partitionlog.AbortedTransaction) int {
@@ -172,7 +173,7 @@ func (p *chunk) skipAborted(aborted []partitionlog.AbortedTransaction) error {
 			open[aborted[0].ProducerID] = true
 			aborted = aborted[1:]
 		}
-		if h.IsControl() || h.IsTransactional() && open[h.ProducerID] {
+		if h.IsControl() || h.IsFiller() || h.IsTransactional() && open[h.ProducerID] {
 			p.skip(window.Span{First: max(p.from, h.BaseOffset), Last: h.LastOffset})
 		}
 		if h.IsControl() {
