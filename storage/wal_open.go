@@ -18,6 +18,9 @@ import (
 // openLog replays the WAL, which must reach the durable position that the data directory has recorded. A node
 // whose WAL has lost its end would forget its votes and acknowledgements, and could contradict them.
 func (s *storage) openLog(dir *datadir.Dir, logger *zerolog.Logger) (*wal.WAL, error) {
+	if err := s.checkSalvageComplete(dir); err != nil {
+		return nil, err
+	}
 	minimum, err := minPositionOf(dir)
 	if err != nil {
 		return nil, err

@@ -169,7 +169,7 @@ func run(p process) int {
 	if flags := sessionFlags(parsed); flags != nil {
 		return inSession(p, parsed, flags)
 	}
-	if parsed.Command() == "recover" || parsed.Command() == "storage sort" {
+	if parsed.Command() == "recover" || strings.HasPrefix(parsed.Command(), "storage ") {
 		return changeStoppedNode(p, &line, parsed.Command())
 	}
 	if command, ok := parsed.Selected().Target.Addr().Interface().(podCommand); ok {

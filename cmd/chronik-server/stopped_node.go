@@ -1,16 +1,21 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 
+	"github.com/chronik-go/chronik/actors/adminclient/ops"
 	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/cmd/commands/offline"
+	"github.com/chronik-go/chronik/cmd/commands/session"
 	"github.com/chronik-go/chronik/internal/redact"
 )
 
-// changeStoppedNode changes the data directory of a stopped node and returns the exit status.
+// changeStoppedNode works on the data directory of a stopped node and returns the exit status.
 func changeStoppedNode(p process, line *commandLine, command string) int {
-	out := show.NewPrinter(p.stdout, line.Storage.Sort.JSON, false)
+	asJSON := line.Storage.Sort.JSON || line.Storage.Verify.JSON || line.Storage.Salvage.JSON
+	out := show.NewPrinter(p.stdout, asJSON, false)
 	status := exitOK
 	settings, _, err := line.settings(p.environ, false)
 	if err != nil {
@@ -18,9 +23,11 @@ func changeStoppedNode(p process, line *commandLine, command string) int {
 		status = exitUsage
 	} else if err = changeDataDir(p, line, command, &settings, out); err != nil {
 		printError(p, err)
-		status = exitFailed
+		if status = exitFailed; ops.IsMisuse(err) {
+			status = exitUsage
+		}
 	}
-	if err != nil && out.JSON {
+	if err != nil && out.JSON && !errors.Is(err, offline.ErrDamaged) { // Its report is the one document.
 		_ = out.Value(map[string]string{"error": redact.Text(err.Error())}) // The command fails anyway.
 	}
 	return status
@@ -37,5 +44,14 @@ func changeDataDir(
 	}
 	ctx, cancel := untilSignal(p)
 	defer cancel()
+	prompt := &session.Session{Printer: out, World: session.World{
+		Context: ctx, Environ: p.environ, Stdin: p.stdin, Stdout: p.stdout, Stderr: p.stderr,
+	}}
+	switch command {
+	case "storage verify":
+		return line.Storage.Verify.Run(prompt, settings)
+	case "storage salvage":
+		return line.Storage.Salvage.Run(prompt, settings)
+	}
 	return line.Storage.Sort.Run(ctx, settings, out)
 }

@@ -167,6 +167,8 @@
 // Damage goes into a list of the node (damage.go), and a Repair replaces it with copies of its batches
 // (damage_repair.go). Scans step over damaged and missing batches of the shared log (shared_missing.go).
 //
+// If no copy is intact, a Salvage replaces the damaged batches of a stopped node with fillers (salvage.go).
+//
 // # What it does not do
 //
 // It does not replicate, does not know leaders or requests, has no goroutine of its own, reads no clock and

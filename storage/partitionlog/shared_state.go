@@ -128,12 +128,13 @@ type StateInfo struct {
 	TopicID [16]byte
 	// Evicting says that local records wait for the replica to see them in the bucket.
 	Evicting bool
+	End      protocol.Offset
 }
 
 // DescribeState describes a State. The result is zero for other bytes.
 func DescribeState(checkpoint State) StateInfo {
 	s, _ := decodeState(checkpoint)
-	return StateInfo{s.shared.used(), s.shared.name, s.shared.topicID, s.evictTo > s.start}
+	return StateInfo{s.shared.used(), s.shared.name, s.shared.topicID, s.evictTo > s.start, s.end}
 }
 
 // captureShared returns the shared ranges of the log, and describes the closed segments that have any.

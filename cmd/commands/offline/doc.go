@@ -12,6 +12,8 @@
 // Steps 2 to 4 write only what a running node could write, so the command may end at any moment. Earlier
 // versions refuse the WAL until step 5 is complete.
 //
+// storage verify and storage salvage print the reports of package salvage.
+//
 // Only cmd/chronik-server and tests import the package.
 //
 // This package is not part of the supported API.

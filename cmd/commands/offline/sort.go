@@ -61,7 +61,8 @@ func Sort(ctx context.Context, fs vfs.FS, settings *config.Config) (_ Report, er
 		err = node.Downgrade()
 	}
 	if _, damaged := errors.AsType[*sharedlog.DamagedError](err); damaged {
-		err = fmt.Errorf("%w; first start the node, so that it fetches the damaged batches from a replica", err)
+		err = fmt.Errorf("%w; first start the node, so that it fetches the damaged batches from a replica, "+
+			"or give them up with chronik-server storage salvage", err)
 	}
 	if err != nil {
 		return Report{}, fmt.Errorf("sorting is not complete, and can be repeated: %w", err)

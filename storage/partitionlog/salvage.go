@@ -1,0 +1,200 @@
+package partitionlog
+
+import (
+	"context"
+	"math"
+	"path"
+
+	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/sharedlog"
+	"github.com/chronik-go/chronik/storage/vfs"
+	"github.com/chronik-go/chronik/storage/wal"
+)
+
+// A Salvage reads the log of a stopped node without opening it, so that no file has to be intact. It looks
+// for each batch by its offset, in the segment files, the shared log and the entries after the checkpoint.
+// Examine does so once to find the gaps. Write does so again, and writes the segments that differ from their
+// description, with fillers in the gaps. The other segments stay where they are.
+
+// SalvageInput is what a data directory has of a log.
+type SalvageInput struct {
+	FS     vfs.FS
+	Dir    string
+	Config Config
+	State  State // nil if there is none
+	Group  wal.GroupID
+	// Stores are catalogs of the shared log. The first one is what the next start has.
+	Stores []*sharedlog.Store
+	// Tail becomes a part of the log. It is zero if the entries after the checkpoint stay with Raft.
+	Tail SalvageTail
+	// IgnoreBucket gives up damaged batches even if they were uploaded.
+	IgnoreBucket bool
+
+	// The functions may be nil. ListBucket returns the uploaded segments, if their table is lost.
+	ListBucket func() ([]RemoteSegment, error)
+	// Abandoned reports whether no coordinator will end the open transaction of a producer.
+	Abandoned func(producer int64) bool
+	// OnBatch sees each intact batch, which is valid only during the call.
+	OnBatch func(batch.Batch)
+}
+
+// SalvageTail describes the committed entries after a checkpoint.
+type SalvageTail struct {
+	Batches []batch.Batch // intact, ascending
+	Remains []batch.Batch // of damaged entries, each with at least a header
+	// Holes says that entries are lost, and Stale that a later checkpoint or later entries may be.
+	Holes, Stale bool
+	File         string // in which they were
+	// LostEntries is the number of holes after the last intact batch. LostBytes bounds all that is lost there.
+	LostEntries, LostBytes int64
+	// MinEnd is an offset that the log is known to have reached.
+	MinEnd protocol.Offset
+}
+
+// SalvageFinding is one piece of damage. Base and Next are equal unless it affects records.
+type SalvageFinding struct {
+	File, Reason string
+	Base, Next   protocol.Offset
+	// Uploaded says that the bucket has the records, and Estimated that Next is only an upper bound.
+	Uploaded, Estimated bool
+}
+
+// Salvage is an examined log.
+type Salvage struct {
+	Findings []SalvageFinding
+	// MaxEpoch and MaxProducerID are the largest ones that were seen.
+	MaxEpoch      protocol.LeaderEpoch
+	MaxProducerID int64
+
+	in        SalvageInput
+	state     state
+	names     []string   // in the directory
+	foreign   bool       // the directory belongs to another topic
+	producers *Producers // nil if the table is lost
+	remote    *remoteTable
+	progress  progress
+	segments  []*salvageSegment
+	gaps      []salvageGap
+	txns      salvageTransactions
+	start     protocol.Offset // of the local part afterwards
+}
+
+// salvageSegment is a segment as the checkpoint, the manifest or the names of the files describe it.
+type salvageSegment struct {
+	manifestEntry // the end of the last one is openEnd
+	ranges        sharedRanges
+	fileBytes     int64
+	intactBytes   int64
+	rewrite       bool
+	indexIntact   bool
+	hole          *erasure    // nil if nothing is erased
+	rest          batch.Batch // of the batch that the hole cuts
+}
+
+const openEnd = protocol.Offset(math.MaxInt64)
+
+// Examine reads all of a log. It completes interrupted renames as Open does, so a caller that must not write
+// passes a file system that discards changes.
+func Examine(ctx context.Context, in SalvageInput) (_ *Salvage, err error) {
+	in.Config = in.Config.withDefaults()
+	s := &Salvage{in: in, state: emptyState()}
+	if in.State != nil {
+		if s.state, err = decodeState(in.State); err != nil {
+			return nil, err
+		}
+	}
+	s.start, s.MaxEpoch = s.state.start, max(0, s.state.epochs.latest())
+	if err := s.readDirectory(); err != nil {
+		return nil, err
+	}
+	w := salvageWalk{Salvage: s, ctx: ctx, onBatch: s.noteBatch, onGap: s.noteGap}
+	for _, segment := range s.segments {
+		s.checkIndexes(segment)
+		if err := w.walk(segment); err != nil {
+			return nil, err
+		}
+		segment.rewrite = segment.rewrite || segment.fileBytes > segment.intactBytes ||
+			segment.known && segment.size != segment.intactBytes
+	}
+	s.decideTransactions()
+	return s, nil
+}
+
+func (s *Salvage) noteBatch(segment *salvageSegment, b batch.Batch, inPlace bool) error {
+	if !inPlace && segment.ranges.holding(b.BaseOffset()) != nil && b.BaseOffset() >= s.state.start {
+		s.harmless(fileName(segment.base, suffixLog), "batches are damaged, but have an intact copy")
+	}
+	segment.rewrite = segment.rewrite || !inPlace
+	segment.intactBytes += int64(len(b))
+	s.MaxEpoch, s.MaxProducerID = max(s.MaxEpoch, b.LeaderEpoch()), max(s.MaxProducerID, b.ProducerID())
+	s.txns.follow(b, s.gaps)
+	if s.in.OnBatch != nil {
+		s.in.OnBatch(b)
+	}
+	return nil
+}
+
+func (s *Salvage) noteGap(segment *salvageSegment, g salvageGap) error {
+	segment.rewrite, s.gaps = true, append(s.gaps, g)
+	if g.next <= s.state.start {
+		return nil // These records are deleted, and may be erased.
+	}
+	f := SalvageFinding{File: g.file, Reason: g.reason, Base: max(g.base, s.state.start)}
+	if uploaded := s.remote.between(f.Base, g.next); len(uploaded) > 0 && !s.in.IgnoreBucket {
+		s.start = uploaded[len(uploaded)-1].End
+		f.Next, f.Uploaded = min(g.next, s.start), true
+		s.add(f)
+		f.Base = f.Next
+	}
+	if f.Next, f.Uploaded, f.Estimated = g.next, false, g.estimated; f.Base < f.Next {
+		s.add(f)
+	}
+	return nil
+}
+
+// add joins a finding with the previous one if it continues that.
+func (s *Salvage) add(f SalvageFinding) {
+	if n := len(s.Findings); n > 0 {
+		last, continued := &s.Findings[n-1], f
+		if continued.Base, continued.Next = last.Base, f.Base; continued == *last {
+			last.Next = f.Next
+			return
+		}
+	}
+	s.Findings = append(s.Findings, f)
+}
+
+func (s *Salvage) harmless(name, reason string) {
+	s.add(SalvageFinding{File: path.Join(s.in.Dir, name), Reason: reason})
+}
+
+// Bytes returns about how much Write writes, and not less.
+func (s *Salvage) Bytes() int64 {
+	const smallFiles, segmentFiles, gapBytes, indexShare = 32 << 10, 16 << 10, 256, 128
+	size := int64(smallFiles + gapBytes*len(s.gaps))
+	if s.producers != nil {
+		size += int64(s.producers.Len()) * gapBytes
+	}
+	for _, segment := range s.segments {
+		if size += segmentFiles + segment.intactBytes/indexShare; segment.rewrite {
+			size += segment.intactBytes
+		}
+	}
+	return size
+}
+
+// TryOpen returns why a start cannot open the log as it is. fs must discard changes.
+func (s *Salvage) TryOpen(fs vfs.FS) error {
+	if s.in.State == nil && !s.has(nameEpochs) {
+		return nil
+	}
+	if exists, _ := Exists(fs, s.in.Dir); !exists && !s.state.shared.noDirectory {
+		return &CorruptError{File: s.in.Dir, Reason: "it is missing"}
+	}
+	l, err := Open(fs, s.in.Dir, NewShared(s.in.Stores[0]).Attach(s.in.Config, s.in.Group), s.in.State, Boot)
+	if err != nil {
+		return err
+	}
+	return l.Close()
+}

@@ -1,0 +1,130 @@
+package partitionlog
+
+import (
+	"bytes"
+	"path"
+
+	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/protocol/batch"
+)
+
+// salvageCursor finds the intact batches of a segment file, by ascending offset. It needs no index.
+type salvageCursor struct {
+	walk    *salvageWalk
+	segment *salvageSegment
+	name    string
+	reader  scanner
+	// at is where the batch with the offset base begins, or should begin. base is openEnd if there is no more.
+	at   SegmentPosition
+	base protocol.Offset
+}
+
+func (w *salvageWalk) openCursor(segment *salvageSegment) *salvageCursor {
+	c := &salvageCursor{
+		walk: w, segment: segment, name: path.Join(w.in.Dir, fileName(segment.base, suffixLog)), base: segment.base,
+	}
+	content := span{size: segment.fileBytes}
+	file, err := w.in.FS.Open(c.name)
+	if w.check(err); err != nil {
+		file, content.size = unopenedFile{err: err}, 0
+	}
+	c.reader = content.scan(file, scanBufferSize)
+	return c
+}
+
+func (c *salvageCursor) close() {
+	_ = c.reader.file.Close() // It was only read.
+	c.reader.close()
+}
+
+// find is salvageWalk.find for the file.
+func (c *salvageCursor) find(g *salvageGap, position int64) (b batch.Batch, inPlace bool) {
+	if position >= 0 {
+		c.at, c.base = position, g.base
+	}
+	for c.base <= g.base {
+		at, wanted := c.at, c.base == g.base
+		h, ok := c.header(at)
+		if b = nil; ok && h.BaseOffset == c.base {
+			b = c.read(at, h)
+		}
+		if b == nil && !(ok && h.BaseOffset == c.base && c.isFollowed(at, h)) {
+			c.search(h)
+			continue
+		}
+		c.at, c.base = at+int64(h.Size), h.NextOffset()
+		if wanted && b != nil {
+			return b, at == position
+		} else if wanted {
+			g.endWith(h)
+		}
+	}
+	g.next = min(g.next, c.base)
+	return nil, false
+}
+
+func (c *salvageCursor) header(at SegmentPosition) (batch.Header, bool) {
+	data, _ := c.reader.bytes(at, batch.HeaderSize) // Unreadable bytes are no header.
+	return batch.PeekHeader(data)
+}
+
+// read returns the batch of a header, or nil if it is damaged.
+func (c *salvageCursor) read(at SegmentPosition, h batch.Header) batch.Batch {
+	if at+int64(h.Size) > c.reader.limit || !c.walk.accepts(c.segment, h, h.BaseOffset) {
+		return nil
+	}
+	var b batch.Batch
+	if h.Size <= scanBufferSize {
+		b, _ = c.reader.bytes(at, h.Size)
+	} else if sum, err := c.reader.crc(at, h.Size); err == nil && sum == h.CRC { // A wrong size takes no memory.
+		b = c.walk.take(h.Size)
+		n, _ := c.reader.file.ReadAt(b, at)
+		b = b[:n]
+	}
+	if len(b) != h.Size || !b.VerifyCRC() {
+		return nil
+	}
+	return b
+}
+
+// isFollowed reports whether what follows a batch confirms its size and its offsets.
+func (c *salvageCursor) isFollowed(at SegmentPosition, h batch.Header) bool {
+	at += int64(h.Size)
+	if r := c.segment.ranges.holding(h.NextOffset()); r != nil && r.from == at {
+		return r.base == h.NextOffset()
+	}
+	if at == c.reader.limit || at == c.segment.size {
+		return h.NextOffset() == c.segment.end || countAgrees(h) && h.NextOffset() < c.segment.end
+	}
+	next, ok := c.header(at)
+	return ok && next.BaseOffset == h.NextOffset()
+}
+
+// search moves on to the next intact batch after a damaged one. The value of a record may be a batch too, so
+// a neighbour has to confirm it. The steps over unreadable sectors grow, as in span.narrow.
+func (c *salvageCursor) search(damaged batch.Header) {
+	for at, failures := c.at+batch.HeaderSize, int64(0); at+batch.HeaderSize <= c.reader.limit; {
+		magic := at + magicPosition
+		size := min(sectorBytes-magic%sectorBytes, c.reader.limit-magic)
+		data, err := c.reader.bytes(magic, int(size))
+		if err != nil {
+			failures++
+			size += sectorBytes<<min(failures/32, 20) - sectorBytes
+		}
+		i := bytes.IndexByte(data, batch.Magic)
+		if i < 0 {
+			at += size
+			continue
+		}
+		at += int64(i)
+		h, ok := c.header(at)
+		adjacent := at == c.at+int64(damaged.Size) && h.BaseOffset == c.base+protocol.Offset(damaged.Count)
+		if ok && h.BaseOffset > c.base && c.walk.accepts(c.segment, h, h.BaseOffset) &&
+			(adjacent || c.isFollowed(at, h)) && c.read(at, h) != nil {
+			c.at, c.base = at, h.BaseOffset
+			return
+		}
+		at++
+	}
+	c.base = openEnd
+}

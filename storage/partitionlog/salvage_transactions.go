@@ -1,0 +1,211 @@
+package partitionlog
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"sort"
+
+	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/protocol/batch"
+)
+
+// A gap may have held the marker of a transaction. Without it the transaction would never end, or share the
+// outcome of the producer's next one. So the gap gets a new marker:
+//
+//	the transaction index lists it                     abort, at the offset that the index has
+//	the index does not, and it is not open any more    commit
+//	neither is known                                   abort, which is reported as a loss
+//
+// If the gap has fewer offsets than there are transactions to abort, their records become fillers instead.
+
+// salvageTransactions follows the transactions of a log that has gaps.
+type salvageTransactions struct {
+	open        map[int64]*salvageTransaction
+	interrupted []salvageTransaction // by ascending next
+	aborted     map[int64][]abortedEntry
+	knownFrom   protocol.Offset // aborted is complete for the records from here up to the checkpoint
+
+	markers   map[protocol.Offset]salvageMarker
+	dropped   []salvageTransaction
+	abandoned []salvageMarker // for the end of the log
+}
+
+// salvageTransaction is a transaction up to one of its batches.
+type salvageTransaction struct {
+	producer    batch.Producer
+	first, last protocol.Offset
+	timestamp   int64
+	gapsBefore  int
+	// gaps may have held a marker, and lie before the producer's next batch, which may be a marker too.
+	gaps       []salvageGap
+	next       protocol.Offset
+	nextMarker int16
+}
+
+type salvageMarker struct {
+	of     *salvageTransaction
+	commit bool
+}
+
+func (t *salvageTransactions) addAborted(index abortedIndex) {
+	if t.aborted == nil {
+		t.aborted = map[int64][]abortedEntry{}
+	}
+	for i := range index.entries() {
+		e := index.entry(i)
+		t.aborted[e.producer] = append(t.aborted[e.producer], e)
+	}
+}
+
+// abortOf returns the offset of the marker that aborts a record, if the indexes have one.
+func (t *salvageTransactions) abortOf(producer int64, offset protocol.Offset) (protocol.Offset, bool) {
+	entries := t.aborted[producer]
+	i := sort.Search(len(entries), func(i int) bool { return entries[i].last >= offset })
+	if i == len(entries) || entries[i].first > offset {
+		return noOffset, false
+	}
+	return entries[i].last, true
+}
+
+func (t *salvageTransactions) follow(b batch.Batch, gaps []salvageGap) {
+	if !b.IsTransactional() || b.Count() == 0 && !b.IsControl() {
+		return
+	}
+	txn := t.open[b.ProducerID()]
+	if txn != nil {
+		t.maybeInterrupt(*txn, gaps, b.BaseOffset(), markerOf(b))
+	}
+	if b.IsControl() {
+		delete(t.open, b.ProducerID())
+		return
+	}
+	if t.open == nil {
+		t.open = map[int64]*salvageTransaction{}
+	}
+	if txn == nil {
+		txn = &salvageTransaction{first: b.BaseOffset()}
+		t.open[b.ProducerID()] = txn
+	}
+	txn.producer = batch.Producer{ID: b.ProducerID(), Epoch: b.ProducerEpoch(), Sequence: batch.NoSequence}
+	txn.last, txn.timestamp, txn.gapsBefore = b.LastOffset(), b.MaxTimestamp(), len(gaps)
+}
+
+func (t *salvageTransactions) maybeInterrupt(
+	txn salvageTransaction, gaps []salvageGap, next protocol.Offset, marker int16,
+) {
+	txn.gaps = slices.DeleteFunc(slices.Clone(gaps[txn.gapsBefore:]),
+		func(g salvageGap) bool { return g.noMarker })
+	if txn.next, txn.nextMarker = next, marker; len(txn.gaps) > 0 {
+		t.interrupted = append(t.interrupted, txn)
+	}
+}
+
+// decideTransactions chooses the new markers. Those whose offsets are known come first.
+func (s *Salvage) decideTransactions() {
+	t := &s.txns
+	t.markers = map[protocol.Offset]salvageMarker{}
+	open := slices.Sorted(maps.Keys(t.open))
+	for _, id := range open {
+		t.maybeInterrupt(*t.open[id], s.gaps, openEnd, markerNone)
+	}
+	for i, txn := range t.interrupted {
+		if at, aborted := t.abortOf(txn.producer.ID, txn.last); aborted && at < txn.next {
+			t.markers[at] = salvageMarker{of: &t.interrupted[i]}
+		}
+	}
+	resumed := map[int64]protocol.Offset{} // the first batch of each producer after its last new marker
+	for i := range t.interrupted {
+		txn := &t.interrupted[i]
+		if txn.first = max(txn.first, resumed[txn.producer.ID]); s.endInGap(txn) {
+			resumed[txn.producer.ID] = txn.next
+		}
+	}
+	for _, id := range open {
+		if txn := t.open[id]; resumed[id] != openEnd && s.in.Abandoned != nil && s.in.Abandoned(id) {
+			txn.first, t.abandoned = max(txn.first, resumed[id]), append(t.abandoned, salvageMarker{of: txn})
+			s.segments[len(s.segments)-1].rewrite = true
+			s.reportAborted(txn, "", "its coordinator has lost it")
+		}
+	}
+}
+
+// endInGap gives an interrupted transaction a marker if it needs one, and reports whether it does.
+func (s *Salvage) endInGap(txn *salvageTransaction) bool {
+	t, id := &s.txns, txn.producer.ID
+	if at, aborted := t.abortOf(id, txn.last); aborted {
+		return at < txn.next
+	}
+	if s.wasCommitted(id, txn.last) {
+		if txn.nextMarker == markerCommit || txn.nextMarker == markerNone && s.wasCommitted(id, txn.next) {
+			return false
+		}
+		if t.place(salvageMarker{txn, true}) {
+			return true
+		}
+	} else if s.wasOpen(id, txn.last) {
+		txn.gaps = slices.DeleteFunc(txn.gaps, func(g salvageGap) bool { return g.next <= s.state.producersEnd })
+		if len(txn.gaps) == 0 {
+			return false
+		}
+	}
+	s.reportAborted(txn, txn.gaps[0].file, "its marker may be lost")
+	if txn.nextMarker != markerAbort && !t.place(salvageMarker{of: txn}) {
+		t.dropped = append(t.dropped, *txn)
+		for _, segment := range s.segments {
+			segment.rewrite = segment.rewrite || segment.base <= txn.last && txn.first < segment.end
+		}
+	}
+	return true
+}
+
+// wasOpen reports whether the checkpoint shows a record in an open transaction.
+func (s *Salvage) wasOpen(producer int64, offset protocol.Offset) bool {
+	if s.producers == nil {
+		return false
+	}
+	first, open := s.producers.open.of(producer)
+	return open && first <= offset
+}
+
+// wasCommitted reports whether the checkpoint proves that a transactional record was committed.
+func (s *Salvage) wasCommitted(producer int64, offset protocol.Offset) bool {
+	_, aborted := s.txns.abortOf(producer, offset)
+	return !aborted && s.producers != nil && !s.wasOpen(producer, offset) &&
+		s.txns.knownFrom <= offset && offset < s.state.producersEnd
+}
+
+// place gives a marker the first free offset in the gaps of its transaction, if there is one.
+func (t *salvageTransactions) place(m salvageMarker) bool {
+	for _, g := range m.of.gaps {
+		for at := g.base; at < g.next; at++ {
+			if _, taken := t.markers[at]; !taken {
+				t.markers[at] = m
+				return true
+			}
+		}
+	}
+	return false
+}
+
+func (s *Salvage) reportAborted(txn *salvageTransaction, file, why string) {
+	if txn.last < s.state.start {
+		return
+	}
+	s.add(SalvageFinding{
+		File: file, Base: max(txn.first, s.state.start), Next: txn.last + 1, Reason: fmt.Sprintf(
+			"only the transaction of producer %d, which is aborted because %s", txn.producer.ID, why),
+	})
+}
+
+func (t *salvageTransactions) drops(b batch.Batch) bool {
+	return slices.ContainsFunc(t.dropped, func(txn salvageTransaction) bool {
+		return txn.producer.ID == b.ProducerID() && txn.first <= b.BaseOffset() && b.BaseOffset() <= txn.last
+	})
+}
+
+func (m salvageMarker) build(at protocol.Offset, epoch protocol.LeaderEpoch) batch.Batch {
+	return batch.Build(batch.Options{
+		BaseOffset: at, LeaderEpoch: epoch, Producer: &m.of.producer, Transactional: true, Control: true,
+	}, batch.Marker(m.commit, 0, m.of.timestamp))
+}
