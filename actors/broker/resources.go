@@ -161,13 +161,7 @@ func (r *resources) prepare(c *kit.Context) (err error) {
 	if r.telemetry.Collector, err = loadCollector(&settings.ClientMetrics); err != nil {
 		return err
 	}
-	r.countStrays(dir)
-	r.allowHolesAfterUpgrade()
-	r.report.Recopies.Register(r.options.registry)
-	r.refetch = refetch.Spec(refetch.Options{
-		NodeID: settings.NodeID, Shared: r.storage.Shared, Table: r.table, Image: r.current.Image,
-		Peers: r.peers, Janitor: r.storage.Janitor, Metrics: r.options.registry, Log: r.options.Log,
-	})
+	r.prepareRepairs(dir)
 	r.report.Peers, r.report.Space, r.report.Logs = r.peers, r.storage.Space, r.storage.Shared
 	r.report.Health, r.report.Scrubber = r.health, r.storage.Scrubber
 	budget := kit.NewBudget(int64(settings.Limits.RequestMemory))
@@ -190,6 +184,17 @@ func (r *resources) prepare(c *kit.Context) (err error) {
 		return err
 	}
 	return r.options.registry.Register(r.report) // Its sources are complete now.
+}
+
+// prepareRepairs prepares the repair and the erasure of the partitions in dir.
+func (r *resources) prepareRepairs(dir string) {
+	r.countStrays(dir)
+	r.allowHolesAfterUpgrade()
+	r.report.Recopies.Register(r.options.registry)
+	r.refetch = refetch.Spec(refetch.Options{
+		NodeID: r.options.Config.NodeID, Shared: r.storage.Shared, Table: r.table, Image: r.current.Image,
+		Peers: r.peers, Janitor: r.storage.Janitor, Metrics: r.options.registry, Log: r.options.Log,
+	})
 }
 
 func (r *resources) connSettings() conn.Settings {

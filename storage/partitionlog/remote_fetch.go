@@ -155,7 +155,8 @@ func (r *RemoteFetch) describe(data []byte) (*cachedPart, error) {
 		return nil, ErrChanged
 	}
 	b.maybeAddTime()
-	f := &files{fs: r.cache.fs, dir: r.cache.dir, prefix: r.name, handles: r.cache.handles, cache: r.cache, part: p}
+	cache := r.cache
+	f := &files{fs: cache.fs, dir: cache.dir, prefix: r.name, handles: cache.handles, cache: cache, part: p}
 	s := newSegment(f, r.part.base)
 	s.readOnly = true
 	s.pinIndex(b.indexes, b.current)

@@ -90,7 +90,8 @@ func (r *scanner) crc(position SegmentPosition, size int) (uint32, error) {
 // crcStart is where the bytes begin that the CRC of a batch covers.
 const crcStart = 21
 
-// damaged returns the error for a failed read, which is a *CorruptError if the file or the disk has caused it.
+// damaged returns the error for a failed read, which is a *CorruptError if the file or the disk has caused
+// it.
 func (s *Segment) damaged(position SegmentPosition, cause error) error {
 	if !isDamage(cause) {
 		return fmt.Errorf("read %s at %d: %w", s.Name(), position, cause)
@@ -192,9 +193,9 @@ func (sp *span) firstOfWalk(r *scanner, x offsetIndex, i int) (batch.Header, Seg
 	return h, 0, err
 }
 
-// seek returns the first batch from offset entry i on that is wanted, or the last one of the segment. It reads
-// only headers while they form a chain, so the caller verifies the batch before it serves it. A damaged batch
-// is returned as a substitute, together with its error.
+// seek returns the first batch from offset entry i on that is wanted, or the last one of the segment. It
+// reads only headers while they form a chain, so the caller verifies the batch before it serves it. A damaged
+// batch is returned as a substitute, together with its error.
 func (sp *span) seek(
 	file vfs.File, x offsetIndex, i int, wanted func(*batch.Header, SegmentPosition) bool,
 ) (found batchPlace, err error) {

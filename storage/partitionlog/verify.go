@@ -44,7 +44,8 @@ func (sp *span) verifyRange(
 }
 
 // verified returns the header of the batch at a position, which must have the base offset want. If the batch
-// is damaged, it reports that, sets r.unreadable and returns a substitute that reaches to the next intact one.
+// is damaged, it reports that, sets r.unreadable and returns a substitute that reaches to the next intact
+// one.
 func (sp *span) verified(r *scanner, at SegmentPosition, want protocol.Offset) (batch.Header, error) {
 	h, err := sp.header(r, at, want)
 	if err == nil {

@@ -15,8 +15,8 @@ type puncher interface {
 	punch(from, to int64) error
 }
 
-// pageSharer is a File whose cached pages sendfile lends to sockets.
-type pageSharer interface {
+// pageLender is a File whose cached pages sendfile lends to sockets.
+type pageLender interface {
 	// pageInUse tries to evict the page with an offset, and reports whether it stays.
 	pageInUse(offset int64) bool
 }
@@ -32,11 +32,11 @@ const (
 // as much work as writing limit bytes is, and returns the position that it has reached and that work. The
 // caller syncs f before and afterwards.
 func Zero(f File, from, to, limit int64) (reached, work int64, err error) {
-	sharer, shares := f.(pageSharer)
+	lender, shares := f.(pageLender)
 	if p, ok := f.(puncher); ok {
 		reached = min(to, from+min(limit, to)*punchShare)
 		// A socket keeps the content of the pages inside a hole. Those at its edges are changed in place.
-		if shares && (sharer.pageInUse(from) || sharer.pageInUse(reached-1)) {
+		if shares && (lender.pageInUse(from) || lender.pageInUse(reached-1)) {
 			return from, 0, ErrPagesInUse
 		}
 		if err := p.punch(from, reached); err == nil {
@@ -47,7 +47,7 @@ func Zero(f File, from, to, limit int64) (reached, work int64, err error) {
 	}
 	to = from + min(to-from, limit)
 	for at := from - from%zeroBytes; shares && at < to; at += zeroBytes {
-		if sharer.pageInUse(at) {
+		if lender.pageInUse(at) {
 			return from, 0, ErrPagesInUse
 		}
 	}

@@ -47,7 +47,7 @@ func (r *Reporter) damageAlarms() []admin.Alarm {
 
 // describeDamage returns the alarms for the result of Shared.Damage, by cost and then by size.
 func describeDamage(
-	node int32, damage []*partitionlog.Damage, judge func(*partitionlog.Damage) (admin.Cost, string),
+	node int32, damage []*partitionlog.Damage, classify func(*partitionlog.Damage) (admin.Cost, string),
 ) (alarms []admin.Alarm) {
 	var ranges []damagedRange
 	for _, d := range damage {
@@ -56,7 +56,7 @@ func describeDamage(
 			continue
 		}
 		alarm := admin.Alarm{Nodes: []int32{node}}
-		alarm.Cost, alarm.Advice = judge(d)
+		alarm.Cost, alarm.Advice = classify(d)
 		ranges = append(ranges, damagedRange{d, d.Next, alarm})
 	}
 	slices.SortStableFunc(ranges, func(a, b damagedRange) int {
