@@ -21,6 +21,8 @@
 //	    N MiB behind; it prints nothing, and fails if the consumer misses a record
 //	load pace -broker ADDRS -topic T -partitions P -rate R -record BYTES -for D
 //	    franz-go both ways, R records a second; the time from when one was due until it was received
+//	load acked -broker ADDRS -topic T -partitions P -rate R -record BYTES -for D
+//	    the same without a consumer; the time until a record was acknowledged
 //	load groups -broker ADDRS -topic T -groups G -mib N       G groups read all of it at the same time
 //	load first -broker ADDR -topic T                          tries until a first record is acknowledged
 //	load probe -broker ADDRS -topic T                         one record after another until one is

@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/binary"
 	"fmt"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -64,6 +65,38 @@ func pace(t task) (any, error) {
 		Sent: total, Lost: total - got.records, Failed: failures,
 		Seconds: t.duration.Seconds(), Latency: bench.Spread(got.took),
 	}, nil
+}
+
+// paceAcknowledged is like pace without a consumer: the latency of a record ends with its acknowledgement.
+func paceAcknowledged(t task) (any, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), t.duration+paceWarmUp+deadline)
+	defer cancel()
+	options, err := t.producer()
+	if err != nil {
+		return nil, err
+	}
+	producer, err := t.client(append(options, kgo.ProducerLinger(0), kgo.MaxBufferedRecords(floodRecords))...)
+	if err != nil {
+		return nil, err
+	}
+	defer producer.Close()
+	var mu sync.Mutex
+	total := int(t.rate * (t.duration + paceWarmUp).Seconds())
+	took, begun := make([]time.Duration, 0, total), time.Now()
+	failures, err := t.send(ctx, producer, begun, total, func(r *kgo.Record) {
+		mu.Lock()
+		defer mu.Unlock()
+		if due := dueOf(r); due >= paceWarmUp {
+			took = append(took, time.Since(begun)-due)
+		}
+	})
+	if err != nil {
+		return nil, err
+	}
+	if failures > 0 {
+		return nil, fmt.Errorf("%d of %d records were refused", failures, total)
+	}
+	return bench.FixedRateResult{Sent: total, Seconds: t.duration.Seconds(), Latency: bench.Spread(took)}, nil
 }
 
 // fromStart reads all partitions of the topic, which is a new one.

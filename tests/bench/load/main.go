@@ -44,6 +44,7 @@ var commands = map[string]func(task) (any, error){
 	"hold":     hold,
 	"flood":    flood,
 	"pace":     pace,
+	"acked":    paceAcknowledged,
 	"groups":   groups,
 	"tail":     tail,
 	"steady":   steady,

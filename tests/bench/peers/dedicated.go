@@ -52,7 +52,7 @@ var smallSizes = sizes{
 // of them starts its own nodes.
 func dedicatedScenarios() []scenario {
 	all := slices.Concat(footprintScenarios(), restartScenarios(), storedScenarios(), coordinatorScenarios(),
-		compactionScenarios(), growthScenarios())
+		compactionScenarios(), []scenario{scrubScenario, erasureScenario}, growthScenarios())
 	for i := range all {
 		all[i].on, all[i].cold, all[i].withoutKafka = dedicated, true, true
 	}

@@ -103,6 +103,9 @@ var goals = slices.Concat(writePathGoals, []goal{
 	{"recovery of 8 GiB / of 1 GiB", "recovery", "time ratio", "", "", 1.3},
 	{"coordinator failover: ms", "coordinator-failover", "time", "", "", 1500},
 	{"produce p99 during a compaction / without", "compaction-latency", "p99 ratio", "", "", 1.2},
+	{"produce p99 during a scrub / without", "scrub-latency", "p99 ratio", "", "", 1.2},
+	// One copy of each live byte, and a tenth for indexes, checkpoints and cleared spare files.
+	{"erasure: bytes written per live byte", "erasure-rewrites", rewrittenBytes, "", "", 1.1},
 	{"10 x the members: time to join", "growth-members", "time ratio", "", "", maxGrowth},
 	{"10 x the groups: ListGroups", "growth-groups", "time ratio", "", "", maxGrowth},
 	{"10 x the keys: compaction time", "growth-keys", "time ratio", "", "", maxGrowth},
