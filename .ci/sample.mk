@@ -33,6 +33,7 @@ ci-console:
 	@$(RUNNER) stage console bash tests/interop/console/run.sh console.test.js records.test.js login.test.js
 
 # The first seeds of the simulation, of power loss, of restores and of erasure. Most planted bugs show within a few seeds.
+# Of the matrix of damaged files, one case for each kind of file.
 ci-seeds:
 	@$(RUNNER) test seeds -short -timeout 30m -- $(filter-out %/chaos,$(call among,$(SEEDED)))
 
