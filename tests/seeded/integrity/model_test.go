@@ -17,32 +17,14 @@ import (
 // stored is a batch as a consumer gets it.
 type stored struct {
 	batch.Batch
-	topic    string
-	aborted  bool
-	key      string // of its last record
-	obsolete bool   // A later batch has the same key, so compaction may remove this one.
+	topic   string
+	aborted bool
 }
 
 func (b stored) String() string { return fmt.Sprintf("%s@%d", b.topic, b.BaseOffset()) }
 
 func (b stored) equal(other stored) bool {
 	return b.topic == other.topic && bytes.Equal(b.Batch, other.Batch)
-}
-
-// isCompacted reports whether b has the offsets of the original and the last record of each of its keys.
-func (b stored) isCompacted(original stored) bool {
-	return original.key != "" && b.VerifyCRC() && b.Count() < original.Count() &&
-		b.LeaderEpoch() == original.LeaderEpoch() && b.NextOffset() == original.NextOffset() &&
-		maps.Equal(b.lastRecords(), original.lastRecords())
-}
-
-// lastRecords returns the last record of each key as text, or nil if the batch is broken.
-func (b stored) lastRecords() map[string]string {
-	records := map[string]string{}
-	if b.Records(func(r batch.Record) bool { records[string(r.Key)] = fmt.Sprint(r); return true }) != nil {
-		return nil
-	}
-	return records
 }
 
 // model has the acknowledged batches of each topic, in order.
@@ -71,14 +53,36 @@ func (m model) add(b stored) error {
 	if !b.VerifyCRC() || b.BaseOffset() < m.end(b.topic) {
 		return fmt.Errorf("the new batch %v is served with wrong bytes", b)
 	}
-	err := b.Records(func(r batch.Record) bool { b.key = string(r.Key); return true })
-	for i, earlier := range m[b.topic] {
-		if b.key != "" && b.key == earlier.key && !b.IsControl() {
-			m[b.topic][i].obsolete = true
-		}
-	}
 	m[b.topic] = append(m[b.topic], b)
-	return err
+	return nil
+}
+
+// isCompacted reports whether a served batch has the records of the original, apart from obsolete ones.
+func (m model) isCompacted(served, original stored) bool {
+	rest := map[protocol.Offset]string{}
+	if !served.VerifyCRC() || served.Count() > 0 &&
+		served.Records(func(r batch.Record) bool { rest[r.Offset] = fmt.Sprint(r); return true }) != nil {
+		return false
+	}
+	matches := true
+	err := original.Records(func(r batch.Record) bool {
+		text, kept := rest[r.Offset]
+		delete(rest, r.Offset)
+		matches = kept && text == fmt.Sprint(r) || !kept && m.isObsolete(original.topic, r)
+		return matches
+	})
+	return err == nil && matches && len(rest) == 0 && served.Count() < original.Count()
+}
+
+// isObsolete reports whether a later record has the same key. Only compacted topics have keys.
+func (m model) isObsolete(topic string, r batch.Record) bool {
+	return len(r.Key) > 0 && slices.ContainsFunc(m.from(topic, r.Offset), func(b stored) (found bool) {
+		err := b.Records(func(later batch.Record) bool {
+			found = later.Offset > r.Offset && bytes.Equal(later.Key, r.Key)
+			return !found
+		})
+		return err == nil && found && !b.IsControl()
+	})
 }
 
 // record adds the new batches of a topic to the model, with the offsets and epochs that the leader gave them.
@@ -161,11 +165,11 @@ func (c *cluster) read(n *node, topics ...string) (missing []stored, reason erro
 			got := served[0]
 			switch {
 			case got.Count() == 0 && got.VerifyCRC() && got.BaseOffset() <= want.BaseOffset():
-				if !want.obsolete {
+				if !c.model.isCompacted(got, want) {
 					miss(want, errors.New("its records are gone"))
 				}
 				continue
-			case !got.equal(want) && !got.isCompacted(want):
+			case !got.equal(want) && !c.model.isCompacted(got, want):
 				c.t.Fatalf("node %d serves WRONG BYTES for %v: header %x", n.id, want, got.Batch[:batch.HeaderSize])
 			case want.aborted && !got.aborted:
 				c.t.Fatalf("node %d serves the ABORTED batch %v as committed", n.id, want)
