@@ -174,7 +174,7 @@ func (a *Actor) onIncoming(c *kit.Context, m link.Incoming) {
 	case !ok:
 	case !a.options.Serves(r.Key):
 		m.Refuse(errUnserved)
-	case !a.options.Sequence.admit(m.From, r.ClientID):
+	case !a.options.Sequence.admit(m.From, r.ClientID, classOf(r.Body, len(m.Body))):
 		m.Refuse(errOvertaken)
 	case len(a.served) >= maxServed:
 		m.Refuse(link.ErrBusy)
