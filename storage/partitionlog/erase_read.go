@@ -106,6 +106,7 @@ func (sp *span) cutRegion(
 		return Region{}
 	}
 	region := Region{Segment: sp.Segment, Position: hole.end.position - hole.restBytes, Length: hole.restBytes}
+	region.relative = int32(rest.BaseOffset() - sp.base)
 	if to > hole.end.offset {
 		region.Omitted = max(0, min(int64(maxBytes-len(rest)), sp.size-hole.end.position))
 	}

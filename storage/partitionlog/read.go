@@ -24,7 +24,8 @@ type Region struct {
 	from     protocol.Offset
 	// copied is the size of a first batch that the log start cuts. Erasure changes its pages while it is still
 	// served, so they are not lent to a socket.
-	copied int64
+	copied   int32
+	relative int32 // the base offset of the first batch, counted from that of the segment
 }
 
 // Retain adds a reference.
@@ -87,8 +88,8 @@ func (r Region) Fd() (uintptr, bool) {
 // Piece says how to send the region from an offset on. If ok is set, the next size bytes lie at position in
 // the file with the descriptor fd, for sendfile. Otherwise the caller copies the next size bytes with ReadAt.
 func (r Region) Piece(offset int64) (fd uintptr, position, size int64, ok bool) {
-	if offset < r.copied {
-		return 0, 0, min(r.copied, r.Length) - offset, false
+	if copied := int64(r.copied); offset < copied {
+		return 0, 0, min(copied, r.Length) - offset, false
 	}
 	file, position, size := r.handle.file, r.Position+offset, r.Length-offset
 	if m := r.handle.mixed; m != nil {
@@ -187,8 +188,8 @@ func (sp *span) region(h *handle, from, to protocol.Offset, maxBytes int, atLeas
 		return Region{}, err
 	}
 	region := Region{Segment: sp.Segment, Position: at, Length: good - at, Omitted: end - good, handle: h}
-	if first.base < sp.view.start {
-		region.copied = int64(first.size)
+	if region.relative = int32(first.base - sp.base); first.base < sp.view.start {
+		region.copied = int32(first.size)
 	}
 	return region, nil
 }

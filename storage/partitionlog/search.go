@@ -181,8 +181,19 @@ func (v *View) maxTimestamp() (
 }
 
 // maxTimestamp searches one segment whose summary is given. If the log start is inside the segment, the
-// summary may include removed records, so the headers of the rest are read.
-func (sp *span) maxTimestamp(info sealedInfo) (best recordAt, found bool, err error) {
+// summary may include removed records, and then all the rest is read.
+func (sp *span) maxTimestamp(info sealedInfo) (recordAt, bool, error) {
+	if cut := sp.view.start > sp.base; !cut || info.maxOffset >= sp.view.start {
+		best, found, err := sp.maxTimestampFrom(info.maxOffset, false)
+		if !cut || err != nil || best.timestamp == info.maxTimestamp {
+			return best, found, err
+		}
+	}
+	return sp.maxTimestampFrom(sp.view.start, true)
+}
+
+// maxTimestampFrom searches the batch that holds an offset, and all later ones if toEnd is set.
+func (sp *span) maxTimestampFrom(from protocol.Offset, toEnd bool) (best recordAt, found bool, err error) {
 	x, err := sp.searchIndexes()
 	if err != nil {
 		return best, false, err
@@ -194,10 +205,6 @@ func (sp *span) maxTimestamp(info sealedInfo) (best recordAt, found bool, err er
 	defer file.release()
 	r := sp.scan(file.file, probeSize)
 	defer r.close()
-	from, cut := info.maxOffset, sp.view.start > sp.base
-	if cut {
-		from = sp.view.start
-	}
 	best.timestamp = batch.NoTimestamp
 	err = sp.walk(&r, x.offsets, x.offsets.floor(int32(from-sp.base)),
 		func(h *batch.Header, at SegmentPosition) (bool, error) {
@@ -210,7 +217,7 @@ func (sp *span) maxTimestamp(info sealedInfo) (best recordAt, found bool, err er
 				}
 				return true
 			})
-			return cut, err
+			return toEnd, err
 		})
 	return best, found, err
 }

@@ -187,11 +187,16 @@ func (s *Sort) copy(c *sortedCopy, buffer []byte) error {
 	return c.write(&pieces, buffer)
 }
 
+// write checks the bytes once more, since it reads them a second time and they become the only local copy.
 func (c *sortedCopy) write(pieces *sharedlog.Pieces, buffer []byte) error {
+	stream := batchStream{next: c.base}
 	for at := c.from; at < c.to; at += int64(len(buffer)) {
 		part := buffer[:min(int64(len(buffer)), c.to-at)]
 		if _, err := pieces.ReadAt(part, at-c.from); err != nil {
 			return err
+		}
+		if !stream.accepts(part) || at+int64(len(part)) == c.to && stream.next != c.next {
+			return fmt.Errorf("sort into %s: the batch at %d has changed", c.segment.Name(), stream.next)
 		}
 		err := c.segment.write(c.file, func() error {
 			_, err := c.file.file.WriteAt(part, at)

@@ -1,6 +1,8 @@
 package conn
 
 import (
+	"time"
+
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/request/fetch"
 	"github.com/chronik-go/chronik/internal/holdings"
@@ -9,8 +11,9 @@ import (
 // reply is a frame and its share of the memory for large answers. It has one owner, who sends or releases it.
 type reply struct {
 	fetch.Frame
-	kept    int64
-	holding *holdings.Holding // is set while the actor has a reply with files or memory
+	verified time.Time // when the regions were read; zero for other replies
+	kept     int64
+	holding  *holdings.Holding // is set while the actor has a reply with files or memory
 }
 
 // hold enters the files and the memory in the holdings of the connection.

@@ -221,7 +221,7 @@ func (a *Actor) onFetched(m fetch.Done) {
 		return
 	}
 	a.throttle.fetched(p.request, frame.Bytes, frame.Size())
-	a.fill(m.Slot, reply{Frame: frame})
+	a.fill(m.Slot, fetchReply(frame))
 }
 
 // smallReply is room for the reply to a produce request of a partition or two, without growing step by step.

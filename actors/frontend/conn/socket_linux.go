@@ -20,8 +20,8 @@ func (f *flush) send(r *partitionlog.Region) error {
 	for offset := int64(0); offset < r.Length; {
 		var err error
 		file, position, size, ok := r.Piece(offset)
-		if ok {
-			err = f.sendFile(file, position, position+size)
+		if ok && !f.stale() {
+			size, err = f.sendFile(file, position, size)
 		} else {
 			err = f.copyFile(r, offset, offset+size)
 		}
@@ -33,35 +33,38 @@ func (f *flush) send(r *partitionlog.Region) error {
 	return nil
 }
 
-// sendFile sends the bytes of a file between two positions.
-func (f *flush) sendFile(file uintptr, at, end int64) error {
+// sendFile sends size bytes of a file from a position, or fewer if the reply becomes stale.
+func (f *flush) sendFile(file uintptr, at, size int64) (sent int64, err error) {
 	if err := f.step(); err != nil {
-		return err
+		return 0, err
 	}
-	for at < end {
+	for sent < size && !f.stale() {
 		if err := f.setDeadline(); err != nil {
-			return err
+			return sent, err
 		}
-		n, err := f.sendPart(int(file), at, int(min(end-at, fileStep)))
+		n, err := f.sendPart(int(file), at+sent, int(min(size-sent, fileStep)))
 		if err != nil {
-			return err
+			return sent, err
 		}
 		f.metrics.bytesOut.Add(float64(n))
-		at += int64(n)
+		sent += int64(n)
 	}
-	return nil
+	return sent, nil
 }
 
-// sendPart sends up to most bytes of file from position at. Without an error, it sends at least one byte.
+// sendPart sends up to most bytes of file from position at. Without an error, it sends at least one byte,
+// unless the reply has become stale during the wait for the socket.
 func (f *flush) sendPart(file int, at int64, most int) (n int, err error) {
 	waitErr := f.raw.Write(func(socket uintptr) bool {
-		for {
+		for !f.stale() {
 			offset := at
 			n, err = unix.Sendfile(int(socket), file, &offset, most)
 			if err != unix.EINTR {
 				return err != unix.EAGAIN
 			}
 		}
+		n, err = 0, nil
+		return true
 	})
 	switch {
 	case waitErr != nil:
@@ -70,7 +73,7 @@ func (f *flush) sendPart(file int, at int64, most int) (n int, err error) {
 		return 0, fmt.Errorf("%w: sendfile: %w", errReadSegment, err)
 	case err != nil:
 		return 0, fmt.Errorf("sendfile: %w", err)
-	case n == 0:
+	case n == 0 && !f.stale():
 		return 0, fmt.Errorf("%w: it ends before %d: %w", errReadSegment, at, io.ErrUnexpectedEOF)
 	}
 	return n, nil

@@ -27,6 +27,13 @@ const (
 	fileStep  = 1 << 20
 )
 
+// verifiedFor is how long the pages of a verified region are taken to stay in the page cache. What a slow
+// client gets later may come from the disk again, so it is copied and verified on the way.
+const verifiedFor = time.Second
+
+// fetchReply returns the reply for a frame whose regions have just been read.
+func fetchReply(frame fetch.Frame) reply { return reply{Frame: frame, verified: time.Now()} }
+
 // writer sends replies. It holds no goroutine and no buffer while there is nothing to send. If the socket
 // does not accept everything at once, a goroutine sends the rest, and lives for one flush of all replies that
 // are ready.
@@ -56,8 +63,9 @@ type flush struct {
 	*writer
 	replies   []reply // not sent yet
 	begun     time.Time
-	nextCheck time.Time // when checkPinned checks again
-	gone      time.Time // when a pinned segment was first found deleted; zero if none is
+	nextCheck time.Time   // when checkPinned checks again
+	gone      time.Time   // when a pinned segment was first found deleted; zero if none is
+	verifying io.ReaderAt // of the current region, once the reply is stale
 	pending   net.Buffers
 	size      int
 	whole     *[scratchSize]byte // from scratches, nil until it is needed
@@ -200,17 +208,34 @@ func (f *flush) bytes(data []byte) error {
 
 // region adds a file region.
 func (f *flush) region(r *partitionlog.Region) error {
-	if r.Length > copyLimit {
+	if f.verifying = nil; r.Length > copyLimit {
 		return f.send(r)
 	}
 	piece, err := f.borrow(int(r.Length))
 	if err != nil {
 		return err
 	}
-	if _, err := r.ReadAt(piece, 0); err != nil {
+	if _, err := f.read(r, piece, 0); err != nil {
 		return fmt.Errorf("%w: %w", errReadSegment, err)
 	}
 	return f.bytes(piece)
+}
+
+// stale reports whether the regions of the current reply have to be verified again.
+func (f *flush) stale() bool {
+	verified := f.replies[0].verified
+	return !verified.IsZero() && time.Since(verified) > verifiedFor
+}
+
+// read reads the next part of the current region. An error ends the connection before the response is whole.
+func (f *flush) read(r *partitionlog.Region, part []byte, at int64) (int, error) {
+	if !f.stale() {
+		return r.ReadAt(part, at)
+	}
+	if f.verifying == nil {
+		f.verifying = r.Verifying()
+	}
+	return f.verifying.ReadAt(part, at)
 }
 
 // borrow returns memory for a piece of at most copyLimit bytes that is added next. The memory is reused after
@@ -320,7 +345,7 @@ func (f *flush) copyFile(r *partitionlog.Region, at, end int64) error {
 	defer copyBuffers.Put(whole) // each step has sent its part
 	for at < end {
 		part := whole[:min(writeStep, end-at)]
-		n, err := r.ReadAt(part, at)
+		n, err := f.read(r, part, at)
 		if n < len(part) {
 			if err == nil {
 				err = io.ErrUnexpectedEOF

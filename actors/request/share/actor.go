@@ -40,7 +40,7 @@ func Spec(env *request.Env, shared *Sessions, client request.Client, log *zerolo
 			return &Actor{env: env, shared: shared, client: client, parts: map[uint64]*sessionPartition{}}
 		},
 		Log:  log,
-		Hang: kit.HangPolicy{Then: kit.Replace, Affects: kit.OneCaller},
+		Hang: kit.HangPolicy{Then: kit.Replace, Affects: kit.OneCaller, Disk: true},
 	}
 }
 

@@ -9,7 +9,7 @@
 //	on panic  stopped; the connection responds with SHARE_SESSION_NOT_FOUND, and clients open new sessions
 //	loses     the sessions: the records that their share consumers have acquired are released
 //	mailbox   one by one
-//	blocks    never
+//	blocks    on disk, for the batch headers by which it counts the records of a response
 //	receives  Request, sharepartition.Acquired, sharepartition.Ready, sharepartition.Acknowledged, expired,
 //	          fetch.Hurry, fetch.Finish, fetch.Reauthenticated, request.Inquiry, request.Barrier
 //	sends     fetch.Done or request.Done to its parent, once per Request, and fetch.Waits before it;
