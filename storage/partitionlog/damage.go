@@ -25,7 +25,8 @@ type Damage struct {
 	from, to SegmentPosition
 	inFile   bool // the bytes are in the segment file, and not in the shared log
 
-	unpatchable bool // guarded by Shared.mu
+	unpatchable bool  // guarded by Shared.mu
+	furthest    int64 // see Shared.noteProgress
 }
 
 type damageKey struct {

@@ -36,3 +36,20 @@ func (s *Shared) DamagedGroups() map[wal.GroupID]Condition {
 
 // Condition returns the condition of the log of a group.
 func (s *Shared) Condition(group wal.GroupID) Condition { return s.DamagedGroups()[group] }
+
+// RepairProgress returns a number that grows while a Repair or a Recopy advances. Attempts that fail at the
+// same place again and again leave it as it is.
+func (s *Shared) RepairProgress() int64 { return s.repairProgress.Load() }
+
+// noteProgress takes how far an attempt has come, and the furthest of all attempts. s may be nil.
+func (s *Shared) noteProgress(reached int64, furthest *int64) {
+	if s == nil {
+		return
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if reached > *furthest {
+		*furthest = reached
+		s.repairProgress.Add(1)
+	}
+}

@@ -91,3 +91,17 @@ func TestDamageInARunningLogCostsOnlyItsBatches(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyARepairThatGetsFurtherIsProgress(t *testing.T) {
+	c, peer := newExtentCase(t, 1<<20), newExtentCase(t, 1<<20)
+	recopy := c.log.Recopy()
+	for _, attempt := range []struct {
+		chunks int
+		want   int64
+	}{{5, 3}, {5, 3}, {7, 5}} {
+		if recopyFrom(t, recopy, peer.log, attempt.chunks); c.shared.RepairProgress() != attempt.want {
+			t.Errorf("%+v: got %d", attempt, c.shared.RepairProgress())
+		}
+		must(t, recopy.Discard())
+	}
+}

@@ -106,6 +106,7 @@ func (r *Repair) Complete() bool { return r.next == r.extent.next }
 // Take collects the batches at the beginning of a copy that fit. It returns an error if there is none, and
 // the Repair may then go on with another source.
 func (r *Repair) Take(c Copy) error {
+	defer r.noteProgress()
 	for data, first := c.Batches, true; !r.Complete(); first = false {
 		h, ok := batch.PeekHeader(data)
 		err := errNoCopy
@@ -121,6 +122,10 @@ func (r *Repair) Take(c Copy) error {
 		data = data[h.Size:]
 	}
 	return nil
+}
+
+func (r *Repair) noteProgress() {
+	r.log.files.shared.noteProgress(r.spool.size+r.written-r.extent.from, &r.damage.furthest)
 }
 
 var errNoCopy = errors.New("there is no intact copy")

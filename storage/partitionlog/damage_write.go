@@ -15,6 +15,7 @@ import (
 // Write writes the next part of a Complete repair, and reports whether all of it is durable and served. After
 // an error the Repair is of no further use.
 func (r *Repair) Write() (done bool, err error) {
+	defer r.noteProgress()
 	r.log.files.readers.add(r.extent.base, 1) // Nothing is written into a hole after it is wiped.
 	defer r.log.files.readers.add(r.extent.base, -1)
 	if err := r.log.files.ensureDirectory(); err != nil {

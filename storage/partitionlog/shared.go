@@ -18,6 +18,8 @@ type Shared struct {
 	open       atomic.Int64 // len(logs)
 	indexBytes atomic.Int64 // of the active segments' indexes in memory, as of their last capture
 
+	repairProgress atomic.Int64
+
 	holesAllowed atomic.Pointer[func() bool]
 
 	mu      sync.Mutex

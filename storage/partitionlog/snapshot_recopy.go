@@ -30,6 +30,7 @@ type Recopy struct {
 	compacted  protocol.Offset // the least among the senders of the batches in log
 	sender     protocol.Offset // the compacted offset of the present sender
 	unanswered int             // requests since the last chunk
+	furthest   int64           // see Shared.noteProgress
 }
 
 // NewRecopy returns a Recopy for a log that Open cannot open with the same arguments.
@@ -122,7 +123,9 @@ func (r *Recopy) restore(chunk []byte, first bool) error {
 	case kind == chunkBatches:
 		r.compacted = min(r.compacted, r.sender)
 	}
-	return r.log.Restore(chunk, isHeader(kind))
+	err = r.log.Restore(chunk, isHeader(kind))
+	r.config.shared.noteProgress(int64(r.log.View().End()), &r.furthest)
+	return err
 }
 
 // begin opens an empty future log, unless the transfer of a header continues the present one.

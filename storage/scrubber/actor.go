@@ -16,7 +16,8 @@ import (
 // Waits are counted in ticks, so that a jump of the clock does not change them.
 const (
 	tickInterval = 2 * time.Second
-	// saveTicks is how often a running pass is saved, and firstSaveTicks when a new directory gets the file.
+	// saveTicks is how often a running pass is saved. A new directory gets the file, from which the first
+	// interval counts, after firstSaveTicks, after a thousandth of the interval, or at a stop.
 	saveTicks, firstSaveTicks = 3, 30
 	// openTicks is how long the scrubber of a starting node waits for one more log to open.
 	openTicks = 5
@@ -95,10 +96,11 @@ func (a *actor) review(c *kit.Context) {
 	changed, status := a.updateSuspects(), a.retries.status()
 	changed = a.maybeEnd(c, &status) || changed
 	changed = a.maybeBegin(c) || changed
+	status.Checking = status.Checking || a.repeated != nil
 	a.publish(*p, status, now)
 	waited := a.ticks - a.savedAt
 	if changed || (p.running() || a.saveFailed) && waited >= saveTicks ||
-		a.stored == nil && waited >= firstSaveTicks {
+		a.stored == nil && waited >= min(firstSaveTicks, uint64(a.config.Interval/tickInterval/1000)) {
 		a.save(c)
 	}
 	if len(a.due) == 0 && len(a.retries) > 0 {
@@ -194,7 +196,7 @@ func (a *actor) save(c *kit.Context) {
 }
 
 func (a *actor) onStopping(c *kit.Context) {
-	if a.updateSuspects() || a.progress.running() || a.saveFailed {
+	if a.updateSuspects() || a.progress.running() || a.saveFailed || a.stored == nil {
 		a.publish(a.progress, a.retries.status(), c.Now())
 		a.save(c)
 	}

@@ -277,3 +277,27 @@ func TestFilesThatChangeDuringAPassAreNoDamage(t *testing.T) {
 		t.Errorf("got %d passes", got)
 	}
 }
+
+func TestANodeThatKeepsRestartingGetsItsFirstPass(t *testing.T) {
+	for interval, stops := range map[time.Duration]bool{time.Minute: false, 7 * 24 * time.Hour: true} {
+		n := newNode(t, Settings{Interval: interval})
+		if n.wait(5); stops {
+			n.stop()
+		}
+		n.disk = n.disk.DurableClone()
+		n.clock.Advance(interval)
+		n.restart()
+		n.wait(5)
+		n.wantFull(n.Status())
+	}
+}
+
+func TestALogThatOpensLateIsReadSoon(t *testing.T) {
+	n := newNode(t, Settings{})
+	n.start()
+	n.scrub()
+	n.wait(130)
+	n.openLog()
+	n.wait(12)
+	n.wantFull(n.Status())
+}

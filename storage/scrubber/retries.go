@@ -9,8 +9,9 @@ const (
 	// reportAfter is the number of failed attempts that make a problem. Fewer are usual while a checkpoint is
 	// written or a replica is rebuilt.
 	reportAfter = 3
-	// maxRetryShift bounds the back-off at 32 ticks.
-	maxRetryShift = 5
+	// maxRetryShift bounds the back-off at 32 ticks. A task that was refused without reading, as that of a log
+	// which is being copied again, is cheap and waits 4 ticks at most.
+	maxRetryShift, cheapRetryShift = 5, 2
 	// maxProblems bounds Status.Damaged and Status.Unread.
 	maxProblems = 10
 )
@@ -37,6 +38,9 @@ func (rs retries) fail(j *job, tick uint64) (failures int) {
 	rs.add(j.task)
 	r := rs[j.task]
 	r.due = tick + 1<<min(r.failures, maxRetryShift)
+	if !j.opened {
+		r.due = tick + 1<<min(r.failures, cheapRetryShift)
+	}
 	r.failures, r.damaged, r.unread = r.failures+1, j.damaged, j.unread
 	if r.failures >= reportAfter {
 		r.due += 10 * (tick - j.begun)

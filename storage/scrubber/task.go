@@ -72,6 +72,7 @@ type job struct {
 	batches *sharedlog.FileScrub
 	end     int64  // of a WAL file's frames at the last step
 	busy    bool   // The WAL has written to the file since the step before.
+	opened  bool   // A step has tried to open a file.
 	until   int64  // end at the first step
 	begun   uint64 // the tick of the first step
 
@@ -103,6 +104,7 @@ func (a *actor) advance(c *kit.Context, j *job, limit int64) (done bool) {
 		a.config.Janitor.Tell(janitor.Wanted{Group: group})
 	}
 	a.bytes.Add(float64(disk.Bytes))
+	j.opened = j.opened || disk.Opens > 0
 	j.damaged, j.unread = cmp.Or(j.damaged, disk.Damaged), cmp.Or(j.unread, disk.Unread)
 	return done
 }

@@ -25,9 +25,10 @@ func (s *ScrubStatus) Running() bool { return s.Pass > s.Ended }
 // ScrubReport is the response of /admin/scrub.
 type ScrubReport struct {
 	ScrubStatus
-	Checking      bool     `json:"checking"` // Files are checked again, so Problems may be incomplete.
-	DamagedRanges int      `json:"damaged_ranges"`
-	Problems      []string `json:"problems"` // what is damaged or could not be read
+	Checking       bool     `json:"checking"` // Files are checked again, so Problems may change.
+	DamagedRanges  int      `json:"damaged_ranges"`
+	RepairProgress int64    `json:"repair_progress"` // It changes while a repair advances.
+	Problems       []string `json:"problems"`        // what is damaged or could not be read
 }
 
 func hasScrub(o Options) bool { return o.Scrub != nil }

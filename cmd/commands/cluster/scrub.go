@@ -24,7 +24,7 @@ type Scrub struct {
 }
 
 const (
-	// repairPatience is how long --wait waits for the damage of a node to shrink.
+	// repairPatience is how long --wait waits for the repairs of a node to advance.
 	repairPatience = 20 * time.Second
 	// silencePatience is how long it waits for a node that does not answer, as during a restart.
 	silencePatience = time.Minute
@@ -86,7 +86,8 @@ type scrubWatch struct {
 	answered time.Time
 	tenths   int       // of the pass, as last printed
 	least    int       // the least damage since the pass has ended; 0 before any was seen
-	shrunk   time.Time // when that was reached
+	progress int64     // of the repairs
+	advanced time.Time // when either has last changed
 }
 
 // poll reports whether the wait for the node has ended, and then its outcome.
@@ -112,8 +113,10 @@ func (w *scrubWatch) poll(ctx context.Context, out *show.Printer) (ended bool, e
 		printLine(out, "node %d has read all of its data, and no damage remains", w.node.ID())
 		return true, nil
 	case w.least == 0 || damage < w.least:
-		w.least, w.shrunk = damage, time.Now()
-	case time.Since(w.shrunk) > repairPatience:
+		w.least, w.advanced = damage, time.Now()
+	case report.RepairProgress != w.progress:
+		w.progress, w.advanced = report.RepairProgress, time.Now()
+	case time.Since(w.advanced) > repairPatience && !report.Checking:
 		return true, errors.New(strings.Join(report.Problems, "\n"))
 	}
 	return false, nil

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"fmt"
 	"io"
 	"net/http"
 	"strings"
@@ -56,6 +57,12 @@ func TestAScrubWaitsForItsOwnPassAndForRepairs(t *testing.T) {
 		run(running, running, damaged).fails("orders-0")
 		run(running, `{"pass": 2, "ended": 2, "checking": true}`, damaged).fails("orders-0")
 		run(running, damaged, damaged, clean).succeeds("no damage remains")
+		var copying []string
+		for step := range int(3 * repairPatience / changeEvery) {
+			copying = append(copying, fmt.Sprintf(`{"repair_progress": %d, %s`, step, damaged[1:]))
+		}
+		run(copying...).fails("orders-0")
+		run(append(copying, clean)...).succeeds("no damage remains")
 		run(running, `{}`, `{"pass": 1}`, `{"pass": 1, "ended": 1}`).succeeds("no damage remains")
 	})
 }

@@ -23,7 +23,7 @@ func (r *Reporter) Scrub() admin.ScrubReport {
 	damage := r.Logs.Damage()
 	report := admin.ScrubReport{
 		ScrubStatus: *scrubStatus(status), Checking: status.Checking, DamagedRanges: len(damage),
-		Problems: []string{},
+		RepairProgress: r.Logs.RepairProgress(), Problems: []string{},
 	}
 	for _, d := range damage[:min(len(damage), maxScrubRanges)] {
 		report.Problems = append(report.Problems, fmt.Sprintf("node %d has damage at offsets %d to %d of %s-%d: %v",
