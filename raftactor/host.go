@@ -252,7 +252,8 @@ func (h *host) spawn(c *kit.Context, u *unit) {
 		Admission: c.Self(), Tails: h.tails, OnProbation: h.config.Lost.onProbation,
 		InMaintenance: h.config.InMaintenance, Successors: &h.successors, Grade: h.config.Health.Grade,
 		Unreadable: u.repair.unreadable != nil, AnySource: u.spec.AnySource,
-		Salvaged: h.config.Salvaged != nil && h.config.Salvaged(),
+		NeedsRepair: h.config.Lost.needsRepair,
+		Salvaged:    h.config.Salvaged != nil && h.config.Salvaged(),
 	})
 	spec.Log = &h.sampled
 	if h.wrap != nil {

@@ -28,7 +28,8 @@ type condition uint8
 
 const (
 	healthy     condition = iota
-	onProbation           // It is online, and should not lead: it has just recovered, or is damaged.
+	onProbation           // It is online, and should not lead: it has just recovered.
+	damaged               // It is online, should not lead, and may need the copies of the others.
 	recovering            // It runs, and is offline until it has caught up.
 	down
 )
@@ -40,6 +41,10 @@ func (l *OfflineReplicas) Has(group wal.GroupID, replica uint64) bool {
 
 func (l *OfflineReplicas) onProbation(group wal.GroupID, replica uint64) bool {
 	return l.get(replicaKey{group, replica}).condition >= onProbation
+}
+
+func (l *OfflineReplicas) needsRepair(group wal.GroupID, replica uint64) bool {
+	return l.get(replicaKey{group, replica}).condition >= damaged
 }
 
 func (l *OfflineReplicas) get(key replicaKey) replicaState {

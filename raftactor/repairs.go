@@ -85,7 +85,7 @@ func (h *host) reviewDamage(u *unit, damage Damage) condition {
 	if damage == 0 {
 		return healthy
 	}
-	return onProbation
+	return damaged
 }
 
 func (h *host) publishRecopies(units []*unit) {

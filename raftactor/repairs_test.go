@@ -218,3 +218,33 @@ func TestTransferContinuesFromAFollowerAtDamage(t *testing.T) {
 		t.Errorf("got %d lines, want 11 from a snapshot", got)
 	}
 }
+
+func TestVotersStayUntilARemainingReplicaIsIntact(t *testing.T) {
+	d := newDamagedPeers(t)
+	leader := d.leader()
+	staying, term := (leader+1)%3, d.status(leader).Term
+	d.damage[staying] = Patchable
+	d.Advance(2 * time.Second)
+	for _, core := range d.cores {
+		core.Tell(group.Want{Voters: []uint64{uint64(staying + 1)}, Epoch: 1})
+	}
+	if d.Advance(time.Minute); d.status(staying).Peers != 2 || d.status(staying).Term != term {
+		t.Fatalf("got %+v, want the same members and leader", d.status(staying))
+	}
+	d.damage[staying] = 0
+	if d.Advance(5 * time.Second); d.status(staying).Peers != 0 {
+		t.Errorf("got %d peers after the repair, want none", d.status(staying).Peers)
+	}
+}
+
+func TestDamagedLeaderYieldsToAReplicaThatWasJustCopied(t *testing.T) {
+	d := newDamagedPeers(t)
+	copied := (d.leader() + 1) % 3
+	d.unreadable[copied] = true
+	d.restart(copied)
+	d.Advance(6 * time.Second)
+	d.damage[(copied+1)%3], d.damage[(copied+2)%3] = Patchable, Patchable
+	if d.Advance(5 * time.Second); d.leader() != copied {
+		t.Errorf("got leader %d, want %d", d.leader(), copied)
+	}
+}

@@ -20,15 +20,15 @@ func (h *host) resync(c *kit.Context) {
 		h.network.fetches.Resync()
 		h.network.throttledFetches.Resync()
 	}
-	var damaged map[wal.GroupID]Damage
+	var damage map[wal.GroupID]Damage
 	if h.config.Damaged != nil {
-		damaged = h.config.Damaged()
+		damage = h.config.Damaged()
 	}
 	var due []*unit
 	for _, u := range h.units {
 		u.ticks++
 		if u.failures != nil || u.state == Running && (u.awake != u.status.Awake() || u.status.NeedsCheck(u.told) ||
-			damaged[u.spec.Group] != 0 || u.inRepair()) {
+			damage[u.spec.Group] != 0 || u.inRepair()) {
 			due = append(due, u)
 		}
 	}
@@ -38,7 +38,7 @@ func (h *host) resync(c *kit.Context) {
 		if u.state == Running {
 			h.resyncUnit(c, u)
 		}
-		now := h.reviewDamage(u, damaged[u.spec.Group])
+		now := h.reviewDamage(u, damage[u.spec.Group])
 		if u.failures != nil {
 			now = max(now, h.reviewFailures(c, u))
 		}

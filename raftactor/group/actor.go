@@ -52,6 +52,7 @@ type Config struct {
 	InMaintenance func(node int32) bool
 	Successors    *RoundRobin
 	Grade         func(node int32) health.Grade                // see CoreConfig
+	NeedsRepair   func(group wal.GroupID, replica uint64) bool // see CoreConfig
 	OnProbation   func(group wal.GroupID, replica uint64) bool // see CoreConfig
 }
 
@@ -324,7 +325,7 @@ func (a *Actor) start(c *kit.Context, state wal.State) {
 		NodeOf: a.config.NodeOf, Alive: a.config.Alive, Leaving: a.config.Leaving,
 		InMaintenance: a.config.InMaintenance, Successors: a.config.Successors, Grade: a.config.Grade,
 		Want: a.config.Status.Want(), Prompt: a.config.Prompt, Tails: a.config.Tails, Refuses: a.config.Refuses,
-		OnProbation: a.config.OnProbation, Unreadable: a.config.Unreadable,
+		OnProbation: a.config.OnProbation, NeedsRepair: a.config.NeedsRepair, Unreadable: a.config.Unreadable,
 	}, state)
 	if err != nil {
 		panic(err)

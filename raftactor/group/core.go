@@ -34,6 +34,8 @@ type CoreConfig struct {
 	// OnProbation reports whether a replica is damaged or has failed recently. It then campaigns after all
 	// others, and leadership is transferred to it only as a last resort. It may be nil.
 	OnProbation func(group wal.GroupID, replica uint64) bool
+	// NeedsRepair reports whether a replica is damaged or offline. It may be nil.
+	NeedsRepair func(group wal.GroupID, replica uint64) bool
 	// Successors spreads the leadership transfers of the node's groups. It may be nil.
 	Successors *RoundRobin
 	// Want is the target membership, if it is known at the start.
@@ -78,6 +80,7 @@ type Core struct {
 	replica     uint64
 	incarnation uint32
 	unreadable  bool
+	damage      func(group wal.GroupID, replica uint64) bool
 
 	node *raft.RawNode
 	tail logtail.Tail
@@ -209,7 +212,7 @@ func (c *Core) complete(config CoreConfig) {
 	}
 	c.health.grade = config.Grade
 	c.health.ignored = c.stalledMembers()
-	c.probation = config.OnProbation
+	c.probation, c.damage = config.OnProbation, config.NeedsRepair
 	c.unreadable = config.Unreadable
 	c.lowDisk.refuses = config.Refuses
 	c.tail.SetBudget(config.Tails)

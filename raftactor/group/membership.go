@@ -149,9 +149,13 @@ func (c *Core) maybeChangeMembers() {
 		c.seal()
 		return
 	}
+	awaitsRepair := c.awaitsRepair()
+	if awaitsRepair {
+		c.idleTicks = 0 // No message announces the end of a repair.
+	}
 	step := LeaderView{
 		Leader: c.replica, Term: c.term, Voters: c.members.voters, Learners: c.members.learners,
-		NodeOf: c.nodeOf, InSync: c.isr.has, CanVote: c.canVote,
+		NodeOf: c.nodeOf, InSync: c.isr.has, CanVote: c.canVote, AwaitsRepair: awaitsRepair,
 	}.NextStep(c.want.Want)
 	c.want.open = !step.Done
 	if step.Transfer {

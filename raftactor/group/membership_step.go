@@ -14,6 +14,7 @@ type LeaderView struct {
 	NodeOf           func(replica uint64) int32
 	InSync           func(replica uint64) bool
 	CanVote          func(learner uint64) bool // reports whether a learner may be promoted
+	AwaitsRepair     bool                      // the target voters are damaged, and need the copies of the others
 }
 
 // MembershipStep is one step towards a target membership. The zero value means that the leader waits.
@@ -100,7 +101,7 @@ func (v LeaderView) NextStep(want Want) MembershipStep {
 		}
 	}
 	switch {
-	case voterLeaves && waits:
+	case voterLeaves && (waits || v.AwaitsRepair):
 		return MembershipStep{} // removals wait until all new members have caught up
 	case waits:
 		// A learner's removal waits too, but does not delay promotions.

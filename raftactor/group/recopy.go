@@ -144,7 +144,7 @@ func (c *Core) sources(ids []uint64) []uint64 {
 	for _, id := range slices.Compact(slices.Sorted(slices.Values(ids))) {
 		switch {
 		case id == c.replica || IsWitness(id) || !c.reachable(id):
-		case c.onProbation(id):
+		case c.needsRepair(id):
 			others = append(others, id)
 		default:
 			intact = append(intact, id)
@@ -156,23 +156,35 @@ func (c *Core) sources(ids []uint64) []uint64 {
 // recopySources includes this replica if all others are damaged too, since it may have what they lack.
 func (c *Core) recopySources() []uint64 {
 	sources := c.sources(slices.Concat(c.members.all(), c.want.Voters))
-	if len(sources) > 0 && c.onProbation(sources[0]) && !c.unreadable {
+	if len(sources) > 0 && c.needsRepair(sources[0]) && !c.unreadable {
 		return append(sources, c.replica)
 	}
 	return sources
 }
 
 // Yield transfers the leadership of a damaged replica to a member of the ISR that can keep it. Damaged
-// replicas are on probation, so they do not pass it to each other.
+// replicas do not pass it to each other.
 func (c *Core) Yield() {
 	if c.drainReady(); !c.leading || c.transferring() {
 		return
 	}
 	intact := slices.DeleteFunc(slices.Clone(c.members.voters), func(id uint64) bool {
-		return c.onProbation(id) || c.gradeOf(id) >= health.Impaired
+		return c.needsRepair(id) || c.gradeOf(id) >= health.Impaired
 	})
 	c.beginTransfer(c.successor(intact), nil)
 }
 
 // neverLeads reports whether this replica only votes and stores entries.
 func (c *Core) neverLeads() bool { return c.isWitness() || c.unreadable }
+
+func (c *Core) needsRepair(replica uint64) bool { return c.damage != nil && c.damage(c.group, replica) }
+
+// awaitsRepair reports whether a voter that is to leave may have the only intact copy of a batch, because one
+// that stays is damaged and no intact one is in sync.
+func (c *Core) awaitsRepair() bool {
+	staying := WithoutWitnesses(c.want.Voters)
+	leaves := func(id uint64) bool { return !IsWitness(id) && !c.want.has(id) }
+	complete := func(id uint64) bool { return c.isr.has(id) && !c.needsRepair(id) }
+	return slices.ContainsFunc(c.members.voters, leaves) && slices.ContainsFunc(staying, c.needsRepair) &&
+		!slices.ContainsFunc(staying, complete)
+}
