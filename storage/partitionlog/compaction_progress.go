@@ -191,6 +191,9 @@ func (f *files) rewriteProgress() error {
 // putProgress replaces the file, unless the log is no longer ours.
 func (f *files) putProgress(p progress) error {
 	p.purged = max(p.purged, f.purge.purged())
+	if err := f.markPurged(p.purged); err != nil {
+		return err
+	}
 	temporary, err := f.stage(nameProgress, p.encode(), true)
 	if err != nil {
 		return err
@@ -231,10 +234,10 @@ func (f *files) forgetSwap() error {
 }
 
 // readProgress reads the file. If it is missing or damaged, nothing counts as compacted. If it had recorded a
-// half-finished swap, the segments would not fit together and be refused. A damaged file does not say
-// what was purged: it might be everything.
+// half-finished swap, the segments would not fit together and be refused. If it is damaged, or missing
+// beside chronik-purged, everything may have been purged.
 func (o *opening) readProgress() (progress, error) {
-	if !o.named[nameProgress] {
+	if o.log.files.marked = o.named[namePurged]; !o.named[nameProgress] && !o.named[namePurged] {
 		return progress{}, nil
 	}
 	data, err := vfs.ReadFile(o.log.files.fs, o.log.files.path(nameProgress), maxProgressBytes)

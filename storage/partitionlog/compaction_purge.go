@@ -49,6 +49,17 @@ func (p *purge) raise(offset protocol.Offset) {
 // allowed reports whether anything may be purged now.
 func (p *purge) allowed() bool { return p.sources.Load() == 0 }
 
+// markPurged creates chronik-purged for a log that is purged below an offset. A field of the State would keep
+// older releases from opening the log. The caller holds files.noting, or is Open.
+func (f *files) markPurged(below protocol.Offset) error {
+	if below == 0 || f.marked {
+		return nil
+	}
+	err := f.create(namePurged, nil)
+	f.marked = err == nil
+	return err
+}
+
 // notePurged durably records that the sender of a snapshot transfer has purged its log below offset. The rest
 // of chronik-compaction is kept, since a compaction may be running.
 func (l *Log) notePurged(offset protocol.Offset) error {

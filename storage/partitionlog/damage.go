@@ -29,6 +29,9 @@ type Damage struct {
 	furthest    int64 // see Shared.noteProgress
 }
 
+// maxDamage bounds the list of a node. Readers still step over further damage, but its log is Unpatchable.
+const maxDamage = 1 << 16
+
 type damageKey struct {
 	segment *Segment
 	from    SegmentPosition
@@ -45,10 +48,20 @@ func (s *Shared) OnDamage(wake func()) {
 // offset. The same damage is the same pointer in each call.
 func (s *Shared) Damage() []*Damage {
 	s.mu.Lock()
-	defer s.mu.Unlock()
-	maps.DeleteFunc(s.damage, func(_ damageKey, d *Damage) bool { return !d.affects(s.logs[d.Group]) })
-	return slices.SortedFunc(maps.Values(s.damage), func(a, b *Damage) int {
+	s.pruneDamage()
+	damage := slices.Collect(maps.Values(s.damage))
+	s.mu.Unlock()
+	slices.SortFunc(damage, func(a, b *Damage) int {
 		return cmp.Or(cmp.Compare(a.Group, b.Group), cmp.Compare(a.Base, b.Base))
+	})
+	return damage
+}
+
+// pruneDamage forgets what is repaired or deleted. The caller holds the lock.
+func (s *Shared) pruneDamage() {
+	maps.DeleteFunc(s.damage, func(_ damageKey, d *Damage) bool { return !d.affects(s.logs[d.Group]) })
+	maps.DeleteFunc(s.unlisted, func(f *files, _ bool) bool {
+		return s.logs[f.group] == nil || s.logs[f.group].files != f
 	})
 }
 
@@ -98,6 +111,11 @@ func (s *Segment) report(d *Damage) {
 	shared.mu.Lock()
 	known, wake := shared.damage[key], shared.onDamage
 	fresh := known != d && d.isCurrent() // A slower reader must not replace a newer entry.
+	if fresh && known == nil && len(shared.damage) >= maxDamage {
+		fresh, shared.unlisted[s.files] = false, true
+		s.damage.forget(d)
+		s.sharedDamage.forget(d)
+	}
 	if fresh {
 		shared.damage[key] = d
 	}

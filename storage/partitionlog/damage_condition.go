@@ -23,19 +23,20 @@ func (s *Shared) MarkUnpatchable(d *Damage) {
 
 // DamagedGroups returns the conditions of the open logs that are not Intact.
 func (s *Shared) DamagedGroups() map[wal.GroupID]Condition {
-	damage, groups := s.Damage(), map[wal.GroupID]Condition{}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, d := range damage {
+	s.pruneDamage()
+	groups := map[wal.GroupID]Condition{}
+	for _, d := range s.damage {
 		if groups[d.Group] = max(groups[d.Group], Damaged); d.unpatchable {
 			groups[d.Group] = Unpatchable
 		}
 	}
+	for f := range s.unlisted {
+		groups[f.group] = Unpatchable
+	}
 	return groups
 }
-
-// Condition returns the condition of the log of a group.
-func (s *Shared) Condition(group wal.GroupID) Condition { return s.DamagedGroups()[group] }
 
 // RepairProgress returns a number that grows while a Repair or a Recopy advances. Attempts that fail at the
 // same place again and again leave it as it is.
@@ -52,4 +53,12 @@ func (s *Shared) noteProgress(reached int64, furthest *int64) {
 		*furthest = reached
 		s.repairProgress.Add(1)
 	}
+}
+
+// Condition returns the condition of the log. Any goroutine may call it.
+func (l *Log) Condition() Condition {
+	if l.files.shared == nil {
+		return Intact
+	}
+	return l.files.shared.DamagedGroups()[l.files.group]
 }

@@ -298,3 +298,46 @@ func TestUploadedBatchesArePatchedFromTheBucket(t *testing.T) {
 	}))
 	wantUnserved(t, l)
 }
+
+func TestDamageBeyondTheBoundAsksForANewCopy(t *testing.T) {
+	intact, fs, state := evenLog(t, smallConfig(), 8, 40)
+	must(t, fs.FlipBit(intact.last().Name(), 70, 1))
+	l := openReporting(t, fs, smallConfig(), state)
+	shared := l.files.shared
+	for i := range int64(maxDamage) {
+		shared.damage[damageKey{from: i}] = new(Damage)
+	}
+	if got := unservedOffsets(l); len(got) != 1 || len(shared.damage) != maxDamage || l.Condition() != Unpatchable {
+		t.Fatalf("got %v unserved in condition %d, want one offset in an unpatchable log", got, l.Condition())
+	}
+	if must(t, l.Close()); len(shared.DamagedGroups()) > 0 {
+		t.Error("a closed log is damaged")
+	}
+}
+
+func TestTransferAndUploadContinueAfterAPatch(t *testing.T) {
+	s := newStore(t, 1<<30)
+	c := s.config(smallConfig())
+	intact, fs, state := evenLog(t, c, 8, 40)
+	must(t, fs.FlipBit(intact.last().Name(), intact.View().Size()/2+70, 1))
+	l, receiver := openReporting(t, fs, c, state), openLog(t, newMem(t), c, nil, Boot)
+	source, err := l.OpenSnapshot(receiver.Have())
+	must(t, err)
+	for first := true; err == nil; first = false {
+		var chunk []byte
+		if chunk, err = source.Next(); err == nil {
+			must(t, receiver.Restore(chunk, first))
+		}
+	}
+	source.Close()
+	upload, err := l.View().Pack(8, new(bytes.Buffer))
+	must(t, err)
+	if upload.Region.Release(); upload.Segment.End != 4 || receiver.View().End() != 4 {
+		t.Fatalf("got %d uploaded and %d sent, want 4", upload.Segment.End, receiver.View().End())
+	}
+	must(t, patch(l.files.shared, replicaSource(intact)))
+	restoreAll(t, receiver, copyOf(t, l, receiver.Have(), maxChunkBytes))
+	if same(t, receiver, intact); s.upload(l.View(), true).Segments[0].End != 8 {
+		t.Error("the upload still ends at the damage")
+	}
+}

@@ -25,6 +25,7 @@ const (
 	nameMetadata = "partition.metadata"
 	nameManifest = "chronik-segments"
 	nameProgress = "chronik-compaction"
+	namePurged   = "chronik-purged"
 	nameKeys     = "chronik-keys"
 )
 

@@ -20,6 +20,7 @@
 //	partition.metadata        text: version 0, topic id
 //	chronik-segments          not Kafka's: the manifest of closed segments (checkpoint_manifest.go)
 //	chronik-compaction        not Kafka's: how far compaction has come (compaction_progress.go)
+//	chronik-purged            not Kafka's: empty; shows that a missing chronik-compaction is lost
 //	<number>.remote           not Kafka's: which segments are in a bucket (remote_file.go)
 //	<offset>.erased           not Kafka's: the hole that deleted records have left (erase_file.go)
 //	<offset>.*.cleaned        a segment that compaction is writing

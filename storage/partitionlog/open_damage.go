@@ -65,6 +65,7 @@ func (o *opening) repairDerivedFiles() error {
 		}
 	}
 	if !o.progressLost {
+		_ = f.markPurged(f.purge.purged()) // After a failure, the next compaction creates it.
 		return nil
 	}
 	if slices.ContainsFunc(o.short, func(short shortFile) bool { return short.segment != o.log.last() }) {

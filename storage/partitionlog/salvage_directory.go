@@ -37,6 +37,9 @@ func (s *Salvage) readDirectory() (err error) {
 		return err
 	}) {
 		s.progress = progress{purged: s.state.end}
+	} else if s.has(namePurged) && !s.has(nameProgress) {
+		s.harmless(nameProgress, "it is missing")
+		s.progress = progress{purged: s.state.end}
 	}
 	var manifest []manifestEntry
 	s.readOptional(nameManifest, maxManifestBytes, func(data []byte) (err error) {

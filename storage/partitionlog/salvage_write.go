@@ -234,7 +234,7 @@ func (w *salvageWriter) writeSmallFiles() error {
 	}
 	next.epochs = next.epochs.from(next.start)
 	contents[nameEpochs] = next.epochs.format()
-	if w.has(nameProgress) {
+	if w.has(nameProgress) || w.has(namePurged) {
 		contents[nameProgress] = (&progress{compacted: w.progress.compacted, purged: w.progress.purged}).encode()
 	}
 	table := NewProducers(w.table.limit)

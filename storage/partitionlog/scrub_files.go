@@ -132,8 +132,13 @@ func (l *Log) progressFile(disk *scrubio.Disk) derivedFile {
 		check: func() error {
 			f.noting.Lock()
 			optional := f.noted == nil
-			f.noting.Unlock()
-			err := disk.Verify(f.path(nameProgress), func(data []byte) bool {
+			_, err := f.fs.Stat(f.path(namePurged))
+			f.marked = err == nil
+			unmarked := !optional && f.noted.purged > 0 && !f.marked
+			if f.noting.Unlock(); unmarked {
+				return err
+			}
+			err = disk.Verify(f.path(nameProgress), func(data []byte) bool {
 				_, err := parseProgress(data)
 				return err == nil
 			})

@@ -62,6 +62,7 @@ type files struct {
 	// noting is held while chronik-compaction is written, noted is its content.
 	noting sync.Mutex
 	noted  *progress // nil: nothing
+	marked bool      // chronik-purged exists
 	// swapped says that chronik-compaction names a swap of segments that is over. Guarded by the lock
 	// of flushes.
 	swapped bool
@@ -142,7 +143,7 @@ type Segment struct {
 	loading sync.Mutex         // one goroutine at a time loads the index
 	partial *partialIndexError // guarded by loading
 
-	// The damage in the file and in the shared ranges. Intact batches separate the entries, which bounds them.
+	// The damage in the file and in the shared ranges. See maxDamage for their bound.
 	damage, sharedDamage fileDamage
 
 	syncing    sync.Mutex

@@ -30,6 +30,7 @@ type Shared struct {
 	erasureProblem atomic.Value // of a string
 
 	damage   map[damageKey]*Damage
+	unlisted map[*files]bool // the logs with damage beyond maxDamage
 	onDamage func()
 
 	damagedFiles map[DamagedFile]bool // for the next call of DamagedFiles
@@ -39,7 +40,7 @@ type Shared struct {
 func NewShared(store *sharedlog.Store) *Shared {
 	return &Shared{
 		store: store, logs: map[wal.GroupID]*Log{}, pending: map[wal.GroupID]bool{},
-		damage: map[damageKey]*Damage{},
+		damage: map[damageKey]*Damage{}, unlisted: map[*files]bool{},
 	}
 }
 

@@ -294,3 +294,20 @@ func TestTheLongestNamesHaveSpace(t *testing.T) {
 		t.Errorf("got %q left, %v", names, err)
 	}
 }
+
+func TestARemovedProgressFileBringsNoKeyBack(t *testing.T) {
+	fs := newMem(t)
+	l, away := openLog(t, fs, compactConfig(), nil, Boot), openLog(t, newMem(t), compactConfig(), nil, Boot)
+	keyed(t, l, batch.Options{}, "a", "1", "b", "1")
+	appendRest(t, away, l)
+	keyed(t, l, batch.Options{}, "a", "")
+	age(t, l)
+	state := checkpoint(t, l)
+	fs = fs.DurableClone()
+	for _, name := range []string{namePurged, nameProgress} { // Each brings the other back.
+		must(t, fs.Remove(l.files.path(name)))
+		l = openLog(t, fs, compactConfig(), state, Boot)
+	}
+	away, _, _ = copyFrom(t, away, l)
+	wantSame(t, away, l)
+}

@@ -86,3 +86,30 @@ func TestRecopyFallsBackToTheRequestOfOlderReleases(t *testing.T) {
 		t.Errorf("got %x, want %x", got, l.Have())
 	}
 }
+
+func TestRecopyOfATieredLogLeavesOldRecordsInTheBucket(t *testing.T) {
+	for _, opens := range []bool{true, false} {
+		s, fs := newStore(t, 1<<30), newMem(t)
+		peer, c := tieredLog(t, s), s.config(smallConfig())
+		old := openLog(t, fs, c, nil, Boot)
+		r, err := NewRecopy(fs, testDir, c, restoreAll(t, old, copyOf(t, peer, nil, maxChunkBytes)))
+		if must(t, err); opens {
+			r = old.Recopy()
+		}
+		for i := range int64(100) { // The peer evicts records that the damaged log still has.
+			appendTo(t, peer, 100+i)
+		}
+		s.tier(peer)
+		must(t, old.ConfirmRemote(peer.View().Remote().Segments))
+		recopyFrom(t, r, peer, 1000)
+		state, err := r.Finish(1 << 20)
+		must(t, err)
+		got := openLog(t, fs.DurableClone(), c, state, Boot).View()
+		if s.served > 0 || got.LocalStart() != peer.View().LocalStart() {
+			t.Errorf("got %d downloads and local start %d", s.served, got.LocalStart())
+		}
+		if all, _ := s.readAll(got, 0, 1<<20); len(all) != 200 {
+			t.Errorf("got %d batches, want 200", len(all))
+		}
+	}
+}
