@@ -88,9 +88,7 @@ func (a *Actor) onStarted(c *kit.Context) {
 			Group: replica.Group, Name: replica.Name(), Replica: replica.ID,
 			Voters: replica.Voters, Preferred: replica.Preferred,
 			Former: replica.Former, Term: replica.FirstTerm, AnySource: true,
-			Refuses: func(data []byte) bool {
-				return replica.unapplied.Load() > maxUnapplied || options.refuses(data)
-			},
+			Refuses: func(data []byte) bool { return replica.pinsTooMuch() || options.refuses(data) },
 			Open: func(state []byte, rebuild bool) (applier.Machine, error) {
 				return OpenMachine(replica, options, state, rebuild)
 			},

@@ -69,6 +69,7 @@ func OpenMachine(replica *Replica, options *Options, state []byte, rebuild bool)
 	if rebuild {
 		replica.clearLeadership()
 	}
+	replica.missed.Store(0)
 	replica.publishShares(&table)
 	replica.publishLog(log)
 	return &Machine{

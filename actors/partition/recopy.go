@@ -16,7 +16,15 @@ const (
 	// maxUnapplied bounds the entries that the WAL keeps for a replica whose log cannot be opened. The replica
 	// refuses further batches, and catches up after its repair.
 	maxUnapplied = 64 << 20
+	// maxMissedCheckpoints bounds the WAL files that these entries pin, since one entry is enough for a file.
+	// The janitor asks for a checkpoint with each file beyond its limit.
+	maxMissedCheckpoints = 16
 )
+
+// pinsTooMuch reports whether a replica whose log cannot be opened has to refuse entries.
+func (r *Replica) pinsTooMuch() bool {
+	return r.unapplied.Load() > maxUnapplied || r.missed.Load() >= maxMissedCheckpoints
+}
 
 // Damaged implements raftactor.Config.Damaged.
 func (o *Options) Damaged() map[wal.GroupID]raftactor.Damage {
@@ -27,6 +35,12 @@ func (o *Options) Damaged() map[wal.GroupID]raftactor.Damage {
 		}
 	}
 	return damaged
+}
+
+// AwaitsRepair reports whether the log has damage that other replicas may yet repair.
+func (r *Replica) AwaitsRepair() bool {
+	log := r.Log()
+	return log != nil && r.hasPeers() && log.Condition() != partitionlog.Intact
 }
 
 var _ applier.Recopier = (*Machine)(nil)
@@ -112,7 +126,10 @@ func (s *substitute) Apply(entries []applier.Entry) ([]any, error) {
 }
 
 // Capture implements applier.Machine.
-func (*substitute) Capture() (func() ([]byte, error), error) { return nil, nil }
+func (s *substitute) Capture() (func() ([]byte, error), error) {
+	s.replica.missed.Add(1)
+	return nil, nil
+}
 
 // Checkpointed implements applier.Machine.
 func (*substitute) Checkpointed([]byte) {}

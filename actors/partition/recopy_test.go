@@ -82,3 +82,18 @@ func TestRecopyWaitsForSpaceAndMayBeAheadOfTheEntries(t *testing.T) {
 		t.Error("the producers are behind")
 	}
 }
+
+func TestSubstituteRefusesEntriesBeforeItPinsTheWAL(t *testing.T) {
+	b := newBench(t)
+	s := substitute{Machine{replica: b.replica}}
+	for i := range maxMissedCheckpoints {
+		if _, err := s.Capture(); err != nil || b.replica.pinsTooMuch() != (i == maxMissedCheckpoints-1) {
+			t.Fatalf("capture %d: got refusal %t and %v", i, b.replica.pinsTooMuch(), err)
+		}
+	}
+	b.machine.Close()
+	var err error
+	if b.machine, err = OpenMachine(b.replica, b.options, nil, true); err != nil || b.replica.pinsTooMuch() {
+		t.Errorf("got %v, want an open log that takes entries", err)
+	}
+}

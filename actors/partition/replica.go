@@ -42,6 +42,7 @@ type Replica struct {
 	started    atomic.Bool  // the host has confirmed that it runs the group
 	wokenAt    atomic.Int64 // the high watermark of which the waiters know
 	unapplied  atomic.Int64 // see maxUnapplied
+	missed     atomic.Int64 // see maxMissedCheckpoints
 	watched    atomic.Bool
 	offline    atomic.Bool
 	refused    atomic.Bool            // a snapshot found the disk full since the last retention check

@@ -14,7 +14,7 @@ type LeaderView struct {
 	NodeOf           func(replica uint64) int32
 	InSync           func(replica uint64) bool
 	CanVote          func(learner uint64) bool // reports whether a learner may be promoted
-	AwaitsRepair     bool                      // the target voters are damaged, and need the copies of the others
+	AwaitsRepair     bool                      // the target voters are damaged, and need the others
 }
 
 // MembershipStep is one step towards a target membership. The zero value means that the leader waits.

@@ -48,6 +48,7 @@ type job struct {
 	failedReads  int             // consecutive failed reads of the source records
 	timer        kit.Reminder    // ends the attempt or the backoff
 	backingOff   bool
+	awaitsRepair bool // of its source records; it does not count towards maxInflight
 }
 
 const (
@@ -131,12 +132,21 @@ func (a *Actor) onTerminated(who kit.Address) {
 
 // startQueued starts queued jobs until maxInflight are active.
 func (a *Actor) startQueued(c *kit.Context) {
-	for len(a.queue) > 0 && len(a.active) < maxInflight {
+	for len(a.queue) > 0 && a.inflight() < maxInflight {
 		a.last++
 		a.active[a.last] = a.queue[0]
 		a.queue = a.queue[1:]
 		a.write(c, a.last)
 	}
+}
+
+func (a *Actor) inflight() (count int) {
+	for _, j := range a.active {
+		if !j.awaitsRepair {
+			count++
+		}
+	}
+	return count
 }
 
 var (
@@ -205,9 +215,15 @@ func (a *Actor) append(c *kit.Context, token uint64, topic *image.Topic, setting
 	leader := a.options.Leaders.Newest(kept.Group, replica, a.options.Node)
 	maxBytes := partition.ConfigOf(a.options.Layers(topic)).MaxMessageBytes
 	records, err := one.nextBatch(c.Now(), settings.Copy, maxBytes)
-	if err == nil {
+	if err != nil && a.senders[one.ReplyTo] == nil { // The next leader sends the range again.
+		delete(a.active, token)
+		one.timer.Stop()
+		a.startQueued(c)
+		return
+	}
+	if one.awaitsRepair = err != nil && one.Source.AwaitsRepair(); err == nil {
 		one.failedReads = 0
-	} else if one.failedReads++; one.failedReads >= maxAttempts {
+	} else if one.failedReads++; one.failedReads >= maxAttempts && !one.awaitsRepair {
 		// The headers alone still say where the records are.
 		a.log.Error().Err(err).Str("group", one.Group).Str("topic", one.Source.Topic).
 			Int32("partition", one.Source.Partition).Int64("offset", int64(one.next)).
@@ -303,6 +319,7 @@ func (a *Actor) onAgain(c *kit.Context, token uint64) {
 	due := a.active[token]
 	if due.backingOff {
 		a.write(c, token)
+		a.startQueued(c)
 		return
 	}
 	delete(a.active, token)

@@ -39,6 +39,7 @@
 //	no leader, a full disk, a lost connection      retried with backoff, abandoned after maxAttempts
 //	a compressed copy exceeds max.message.bytes    the DLQ record has only the six headers; logged
 //	the source record cannot be read               the same, after maxAttempts reads; the error is logged
+//	it is damaged, and has other replicas          retried until the repair, or until another node leads
 //
 // A record whose DLQ write is abandoned is still archived, as in Kafka, so that it does not block its share
 // group. The writer logs an error and counts the record as "failed" in chronik_share_dead_letters_total.
