@@ -38,9 +38,12 @@ func (o *Options) Damaged() map[wal.GroupID]raftactor.Damage {
 }
 
 // AwaitsRepair reports whether the log has damage that other replicas may yet repair.
-func (r *Replica) AwaitsRepair() bool {
+func (r *Replica) AwaitsRepair() bool { return r.hasPeers() && r.IsDamaged() }
+
+// IsDamaged reports whether the log is open and has known damage.
+func (r *Replica) IsDamaged() bool {
 	log := r.Log()
-	return log != nil && r.hasPeers() && log.Condition() != partitionlog.Intact
+	return log != nil && log.Condition() != partitionlog.Intact
 }
 
 var _ applier.Recopier = (*Machine)(nil)

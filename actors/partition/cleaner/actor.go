@@ -82,7 +82,7 @@ func Spec(o Options) kit.Spec {
 	metrics := newMetrics(o.Metrics) // once, even if the actor is made again
 	return kit.Spec{
 		New: func() kit.Actor {
-			return &cleaner{options: o, metrics: metrics, skipUntil: map[*partition.Replica]time.Time{}}
+			return &cleaner{options: o, metrics: metrics, skipUntil: map[*partition.Replica]pause{}}
 		},
 		Log:  &o.Log,
 		Hang: kit.HangPolicy{After: 30 * time.Second, Then: kit.Replace, Affects: kit.NoCaller, Disk: true},
@@ -97,7 +97,13 @@ type cleaner struct {
 	replica   *partition.Replica       // of the job
 	timers    resync.Timers
 	begun     time.Time
-	skipUntil map[*partition.Replica]time.Time // logs that are left alone, and until when
+	skipUntil map[*partition.Replica]pause // logs that are left alone, and until when
+}
+
+// pause says how long a log is left alone.
+type pause struct {
+	until   time.Time
+	damaged bool // a repair ends the pause
 }
 
 // Receive implements kit.Actor.
@@ -143,7 +149,9 @@ func (a *cleaner) begin(c *kit.Context) (held []wal.GroupID) {
 		return nil
 	}
 	now := c.Now()
-	maps.DeleteFunc(a.skipUntil, func(_ *partition.Replica, until time.Time) bool { return now.After(until) })
+	maps.DeleteFunc(a.skipUntil, func(replica *partition.Replica, p pause) bool {
+		return now.After(p.until) || p.damaged && !replica.IsDamaged()
+	})
 	var replica *partition.Replica
 	c.Guard(func() { replica, held = a.dirtiest(now.UnixMilli()) })
 	if replica == nil {
@@ -257,11 +265,11 @@ func (a *cleaner) fail(c *kit.Context, replica *partition.Replica, err error) {
 	case errors.Is(err, partitionlog.ErrClosed), errors.Is(err, partitionlog.ErrOffsetOutOfRange):
 		return
 	case errors.Is(err, partitionlog.ErrNothingToCompact):
-		a.skipUntil[replica] = c.Now().Add(a.options.Pace().Interval)
+		a.skipUntil[replica] = pause{until: c.Now().Add(a.options.Pace().Interval)}
 		a.timers.Tell(c, again{})
 		return
 	}
-	a.skipUntil[replica] = c.Now().Add(retryAfter)
+	a.skipUntil[replica] = pause{c.Now().Add(retryAfter), replica.IsDamaged()}
 	a.metrics.failed.Inc()
 	c.Log().Warn().Err(err).Str("topic", replica.Topic).Int32("partition", replica.Partition).
 		Dur("retry_after", retryAfter).Msg("cannot compact log")

@@ -17,6 +17,7 @@ import (
 	"github.com/chronik-go/chronik/raftactor/applier"
 	"github.com/chronik-go/chronik/storage/janitor"
 	"github.com/chronik-go/chronik/storage/partitionlog"
+	"github.com/chronik-go/chronik/storage/sharedlog"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -27,6 +28,7 @@ type world struct {
 	clock   *kittest.Clock
 	table   *partition.Table
 	cleaner kit.Address
+	shared  *partitionlog.Shared
 	scarce  func() bool
 	wanted  func() // somebody wants a checkpoint
 	open    bool   // logs begin with a transaction that does not end
@@ -86,7 +88,7 @@ func (w *world) fill(name string, id byte, compact bool, updates int) (*partitio
 	}}
 	replica := partition.NewReplica(name, [16]byte{15: id}, 0, 7, config)
 	replica.Dir = "/data/" + replica.Name()
-	machine, err := partition.OpenMachine(replica, &partition.Options{FS: w.fs, LogDir: "/data"}, nil, false)
+	machine, err := partition.OpenMachine(replica, &partition.Options{FS: w.fs, LogDir: "/data", Shared: w.shared}, nil, false)
 	w.must(err)
 	for i := range updates {
 		options := batch.Options{BaseOffset: protocol.Offset(i), LeaderEpoch: 1}
@@ -176,6 +178,26 @@ func TestADamagedLogIsLeftAlone(t *testing.T) {
 	}
 	if bad.View().Size() != size || good.View().Size() == size {
 		t.Errorf("got %d and %d bytes of %d", bad.View().Size(), good.View().Size(), size)
+	}
+}
+
+func TestARepairedLogIsCompactedAtTheNextLook(t *testing.T) {
+	w := newWorld(t)
+	w.shared = partitionlog.NewShared(sharedlog.New(w.fs, "/wal", nil))
+	replica := w.host("bad", 1, true, 1000)
+	size, name := replica.View().Size(), replica.Dir+"/00000000000000000000.log"
+	w.must(w.fs.FlipBit(name, 100, 3))
+	w.cleaner.Tell(Look{})
+	w.clock.Advance(10 * time.Second)
+	w.must(w.fs.FlipBit(name, 100, 3))
+	repair, err := w.shared.BeginRepair(w.shared.Damage()[0])
+	w.must(err)
+	defer repair.Close()
+	w.must(repair.Take(repair.ReadOwn(1 << 20)))
+	_, err = repair.Write()
+	w.must(err)
+	if w.clock.Advance(2 * time.Minute); replica.View().Size() == size {
+		t.Error("the log is still left alone")
 	}
 }
 
