@@ -134,7 +134,7 @@ func TestWhatCannotBeOpenedIsExplainedOnce(t *testing.T) {
 		"damaged log": {func(n *node) {
 			err := n.append(n.opened(), entry(7, 1))
 			n.stop()
-			if err := errors.Join(err, n.disk.FlipBit("/data/wal/0000000001.wal", 1024+64+40, 1)); err != nil {
+			if err := errors.Join(err, n.spoilFirstEntry()); err != nil {
 				t.Fatal(err)
 			}
 		}, func(err error) bool { return strings.Contains(err.Error(), storage.SalvageAdvice) }},
@@ -285,13 +285,19 @@ func TestADirectoryThatLacksItsLogIsRefused(t *testing.T) {
 	}
 }
 
+// spoilFirstEntry flips two bits, which is more than a start corrects.
+func (n *node) spoilFirstEntry() error {
+	name := wal.FilePath("/data/wal", 1)
+	return errors.Join(n.disk.FlipBit(name, 1024+64+40, 0), n.disk.FlipBit(name, 1024+64+40, 1))
+}
+
 func TestADamagedMemberStartsEmptyAndKeepsItsFiles(t *testing.T) {
 	n := newNode(t, 1, vfs.NewMem())
 	old := n.opened()
 	nodes := datadir.Addresses{Nodes: map[int32]string{1: "a:1", 2: "b:1", 3: "c:1"}}
 	err := errors.Join(n.append(old, entry(7, 1)), old.Dir.JoinCluster("blue"), old.Dir.SetAddresses(nodes))
 	n.stop()
-	if err := errors.Join(err, n.disk.FlipBit(wal.FilePath("/data/wal", 1), 1024+64+40, 0)); err != nil {
+	if err := errors.Join(err, n.spoilFirstEntry()); err != nil {
 		t.Fatal(err)
 	}
 	n.config.MayRejoin = true

@@ -53,16 +53,13 @@ func (s *storage) openLog(dir *datadir.Dir, logger *zerolog.Logger) (*wal.WAL, e
 		logger.Warn().Str("file", damage.File).Str("reason", damage.Reason).Msg("replacing a damaged file")
 	}
 	for _, damage := range log.Skipped() {
-		logger.Error().Err(damage).Msg("skipped a damaged part of the write-ahead log that Raft does not need")
+		logger.Error().Err(damage).Msg("corrected or skipped a damaged part of the write-ahead log")
 	}
 	if err := dir.SetLogDir(s.config.WALDir); err != nil {
 		return nil, errors.Join(err, log.Close())
 	}
 	return log, nil
 }
-
-// metadataGroup is the Raft group of the metadata log.
-const metadataGroup wal.GroupID = 1
 
 // logOptions returns the options of the WAL, with a new shared log as its keeper.
 func (s *storage) logOptions(dir *datadir.Dir, minimum wal.DurablePosition) wal.Options {
@@ -71,14 +68,13 @@ func (s *storage) logOptions(dir *datadir.Dir, minimum wal.DurablePosition) wal.
 	}
 	s.shared = partitionlog.NewShared(sharedlog.New(s.config.FS, s.logDir(dir), s.config.Claims))
 	return wal.Options{
-		Keeper:         s.shared.Store(),
-		CorrectedGroup: metadataGroup,
-		FileBytes:      s.config.WALFileBytes,
-		Incarnation:    s.config.Incarnation,
-		Root:           dir.Path(""),
-		Syncs:          walactor.Syncs,
-		MinPosition:    minimum,
-		Owner:          ownerOf(dir),
+		Keeper:      s.shared.Store(),
+		FileBytes:   s.config.WALFileBytes,
+		Incarnation: s.config.Incarnation,
+		Root:        dir.Path(""),
+		Syncs:       walactor.Syncs,
+		MinPosition: minimum,
+		Owner:       ownerOf(dir),
 		RecordPosition: func(m wal.DurablePosition) error {
 			return dir.RecordWALPosition(datadir.WALPosition(m))
 		},

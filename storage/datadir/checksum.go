@@ -105,13 +105,19 @@ func (d *Dir) readTwice(name string) (values map[string]string, from string, err
 		first := maps.Clone(values)
 		delete(first, keyBirth)
 		delete(second, keyBirth)
-		d.outdated[name] = secondErr != nil || !maps.Equal(first, second)
+		d.outdated[name] = secondErr != nil || !maps.Equal(first, second) || d.lacksChecksum(name)
 	case secondErr == nil && !isOwnFault(err) && !claimsNewerVersion(values):
 		d.noteDamage(name, err)
 		d.outdated[name] = true
 		return second, name + copySuffix, nil
 	}
 	return values, name, err
+}
+
+// lacksChecksum reports whether an older release was the last to write a file.
+func (d *Dir) lacksChecksum(name string) bool {
+	data, _ := vfs.ReadFile(d.fsys, d.Path(name), textLimit) // An unreadable file is written again too.
+	return !strings.Contains(string(data), checksumPrefix)
 }
 
 // isOwnFault reports whether a read has failed because of the process, and not of the file.

@@ -86,6 +86,25 @@ func TestAnEditorMaySaveTheIdentity(t *testing.T) {
 	}
 }
 
+func TestWhatAnOlderReleaseWroteIsProtectedAgain(t *testing.T) {
+	for _, cluster := range []string{"blue", "green"} {
+		disk, name := vfs.NewMem(), "/data/"+metaName
+		d := member(t, disk)
+		d.meta.clusterID = cluster
+		must(t, vfs.WriteFileSync(disk, name, d.meta.encode()))
+		for range 2 {
+			must(t, d.Close())
+			var err error
+			if d, err = Open(disk, "/data", 1); err != nil || d.ClusterID() != cluster {
+				t.Fatalf("got %v, or a cluster other than %s", err, cluster)
+			}
+			data, err := vfs.ReadFile(disk, name, textLimit)
+			must(t, err)
+			must(t, disk.FlipBit(name, int64(bytes.Index(data, []byte(cluster))), 0))
+		}
+	}
+}
+
 func TestReplacedFilesReturnAfterAnyPowerLoss(t *testing.T) {
 	disk, random := vfs.NewMem(), rand.New(rand.NewPCG(1, 1))
 	d := member(t, disk)

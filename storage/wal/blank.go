@@ -63,7 +63,7 @@ func FindBlanks(handle vfs.File, dir string, sequence uint32, keep []Span, fn Bl
 	end := int64(headPosition) // of the last intact frame
 	for at := end; at < s.size && s.err == nil; {
 		h, ok := decodeFrameHeader(s.read(at))
-		if !ok || h.incarnation != f.incarnation || !s.addFrame(at, h) {
+		if !ok || h.incarnation != f.incarnation || h.flags&flagProof != 0 || !s.addFrame(at, h) {
 			at += alignment
 			continue
 		}

@@ -1,18 +1,24 @@
 package wal
 
 import (
-	"bytes"
 	"cmp"
 	"hash/crc32"
+	"slices"
 )
 
-// A checksum locates a single flipped bit. Other damage in n bits looks like such a bit with a probability of
-// n / 2^32, and correcting it would hide the damage. So a replay corrects only headers and small records
-// without which the node would not start. It never corrects the data of partitions, or a frame that may be
-// torn. The file stays as it is, and Open copies the live entries out of it.
+// The checksum of a record locates a single flipped bit. Other damage in n bits looks like such a bit with a
+// probability of n / 2^32, which is 0.2 % for a MiB. The checksum of a batch cannot tell the two apart, since
+// it has the same polynomial. So each frame has a second checksum with another one, which must confirm the
+// result. The file stays as it is, and Open copies the live entries out of it.
 
-// maxCorrectedBytes is the size of the largest payload that is corrected.
-const maxCorrectedBytes = 16 << 10
+// confirmationOf returns the second checksum of a frame, which is given in parts and begins with its header.
+func confirmationOf(parts ...[]byte) uint32 {
+	sum := crc32.ChecksumIEEE(parts[0][frameHeaderSize:])
+	for _, part := range parts[1:] {
+		sum = crc32.Update(sum, crc32.IEEETable, part)
+	}
+	return sum
+}
 
 // applyFlips corrects the bytes that were read from a position.
 func (f *file) applyFlips(b []byte, position int64) {
@@ -23,11 +29,16 @@ func (f *file) applyFlips(b []byte, position int64) {
 	}
 }
 
+func (f *file) hasFlipIn(at ref) bool {
+	inside := func(bit int64) bool { return bit/8 >= int64(at.position) && bit/8 < at.end() }
+	return slices.ContainsFunc(f.flips, inside)
+}
+
 func flip(b []byte, bit int) { b[bit/8] ^= 1 << (bit % 8) }
 
-// durableFrame is walker.frame for a frame that is known to have been complete, and corrects one bit in it.
-// Any number is welcome if sequence is 0.
-func (r *recovery) durableFrame(
+// correctedFrame is like walker.frame, but corrects one bit in the header or in each record. Any number is
+// welcome if sequence is 0.
+func (r *recovery) correctedFrame(
 	walk *walker, position int64, sequence uint64, fn func(record),
 ) (frameHeader, bool, error) {
 	read := func() (frameHeader, bool, error) {
@@ -38,49 +49,61 @@ func (r *recovery) durableFrame(
 		return walk.frame(position, cmp.Or(sequence, h.sequence), fn)
 	}
 	h, ok, err := read()
-	if ok || err != nil {
+	if ok || err != nil || !r.toleratesDamage() {
 		return h, ok, err
 	}
-	bit, found := walk.findFlip(position, r.wal.options.CorrectedGroup)
-	if !found {
+	f, before := walk.file, len(walk.file.flips)
+	for _, bit := range walk.findFlips(position) {
+		f.flips = append(f.flips, 8*position+int64(bit))
+	}
+	if len(f.flips) == before {
 		return h, false, nil
 	}
-	f, flipped := walk.file, 8*position+int64(bit)
-	f.flips, walk.buffer = append(f.flips, flipped), walk.buffer[:0]
-	if h, ok, err = read(); ok {
-		r.note(f.corrupt(flipped/8, "a bit of frame %d has flipped", h.sequence), 1, true)
-	} else {
-		f.flips, walk.buffer = f.flips[:len(f.flips)-1], walk.buffer[:0]
+	walk.buffer = walk.buffer[:0]
+	if h, ok, err = read(); !ok {
+		f.flips, walk.buffer = f.flips[:before], walk.buffer[:0]
+	}
+	for _, bit := range f.flips[before:] {
+		r.note(f.corrupt(bit/8, "a bit of frame %d has flipped", h.sequence), 1, true)
 	}
 	return h, ok, err
 }
 
-// findFlip returns the bit of a frame that explains its first wrong checksum. After a failed read it finds
-// none.
-func (w *walker) findFlip(position int64, corrected GroupID) (bit int, found bool) {
+// findFlips returns the bits of a frame that explain its wrong checksums. After a failed read it finds none.
+func (w *walker) findFlips(position int64) (bits []int) {
 	h, ok, _ := w.header(position)
 	if !ok {
 		b, _ := w.bytes(position, frameHeaderSize)
-		return tryFlips(b, 0, 8*len(b), func() bool {
-			_, ok := decodeFrameHeader(b)
-			return ok
-		})
+		valid := func() bool {
+			h, ok := decodeFrameHeader(b)
+			return ok && h.incarnation == w.file.incarnation
+		}
+		if bit, found := tryFlips(b, 8*len(b), valid); found {
+			return []int{bit}
+		}
+		return nil
 	}
 	b, _ := w.bytes(position, frameHeaderSize+int64(min(h.length, MaxAppendBytes)))
-	for at := frameHeaderSize; at+recordHeaderSize <= len(b); {
-		_, payload, ok := decodeRecord(b[at:], w.file.seed)
-		if !ok {
-			bit, found = findRecordFlip(b[at:], w.file.seed, corrected)
-			return 8*at + bit, found
+	b = clone(b)
+	for at := frameHeaderSize; at < len(b); {
+		if _, payload, ok := decodeRecord(b[at:], w.file.seed); ok {
+			at += recordHeaderSize + len(payload)
+		} else if bit, found := findRecordFlip(b[at:], w.file.seed); found {
+			flip(b[at:], bit)
+			bits = append(bits, 8*at+bit)
+		} else {
+			return nil
 		}
-		at += recordHeaderSize + len(payload)
 	}
-	return 0, false
+	if len(bits) == 0 || confirmationOf(b) != h.confirmation {
+		return nil
+	}
+	return bits
 }
 
-// tryFlips returns the bit in a range with which b is valid. It leaves b as it was.
-func tryFlips(b []byte, from, to int, valid func() bool) (int, bool) {
-	for bit := from; bit < to; bit++ {
+// tryFlips returns the bit before end with which b is valid. It leaves b as it was.
+func tryFlips(b []byte, end int, valid func() bool) (int, bool) {
+	for bit := range min(end, 8*len(b)) {
 		flip(b, bit)
 		found := valid()
 		if flip(b, bit); found {
@@ -90,24 +113,22 @@ func tryFlips(b []byte, from, to int, valid func() bool) (int, bool) {
 	return 0, false
 }
 
-// findRecordFlip is findFlip for the record at the start of b.
-func findRecordFlip(b []byte, seed uint32, corrected GroupID) (int, bool) {
+// findRecordFlip returns the bit with which the record at the start of b is valid.
+func findRecordFlip(b []byte, seed uint32) (int, bool) {
 	const checksumAndLength = 64 // bits
-	bit, found := tryFlips(b, 0, checksumAndLength, func() bool {
+	bit, found := tryFlips(b, checksumAndLength, func() bool {
 		_, _, ok := decodeRecord(b, seed)
 		return ok
 	})
-	h, payload, ok := parseRecord(b)
+	_, payload, ok := parseRecord(b)
 	if found || !ok {
 		return bit, found
 	}
-	correctable := (!isEntry(h.kind) || h.group == corrected && corrected != 0) &&
-		len(payload) <= maxCorrectedBytes && !bytes.Contains(payload, make([]byte, alignment))
 	// The last bit changes the checksum by the polynomial, and each earlier one by x times as much.
 	difference, change := little.Uint32(b)^recordCRC(seed, b, payload), uint32(crc32.Castagnoli)
 	for bit = 8*(recordHeaderSize+len(payload)) - 1; bit >= checksumAndLength; bit-- {
 		if change == difference {
-			return bit, correctable || bit < 8*recordHeaderSize
+			return bit, true
 		}
 		change = change>>1 ^ crc32.Castagnoli&-(change&1)
 	}

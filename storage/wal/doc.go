@@ -23,9 +23,10 @@
 //	24  incarnation u64, random     24  durable     u64                10  zero      u16
 //	32  owner       16 bytes        32  length      u64 of the records 12  frame     u32, low half of it
 //	48  size        u64             40  records     u32                16  group     u64
-//	                                44  flags       u32, 1 = head      24  term      u64
-//	                                48  digest      u64, then zero     32  index     u64
-//	                                64  records, one after the other   40  payload
+//	                                44  flags       u32                24  term      u64
+//	                                48  digest      u64                32  index     u64
+//	                                56  confirmation u32, then zero    40  payload
+//	                                64  records, one after the other
 //
 //	kind          term        index       payload
 //	1 entry       its term    its index   its data
@@ -38,8 +39,9 @@
 //	8 reference   its term    its index   see reference.go                   its data is elsewhere
 //	9 blank       -           -           zeros                              kept files only
 //
-// All checksums are CRC-32C. One Append is one frame. The checksum of an entry whose end was summed before is
-// derived from that sum (checksum.go) and is the same.
+// The flags are 1 for a head and 2 for a proof. The confirmation is the CRC-32 (IEEE) of the records, or zero
+// (correct.go). All other checksums are CRC-32C. One Append is one frame. The checksum of an entry whose end
+// was summed before is derived from that sum (checksum.go) and is the same.
 //
 // The owner is the id of the data directory; it is zero in files of programs that did not write it yet.
 // So is the size that the file had when it was started, which tells a cut file from a torn one.
@@ -73,8 +75,8 @@
 // A crash may tear the frames that were not synced, and only those. Each frame says up to which frame the log
 // was known to be durable when it was written. So a bad frame n is corruption if any valid frame of the same
 // incarnation after it says durable >= n; otherwise nobody was told that n is safe, and the log ends before
-// it. Close writes an empty frame for this purpose: after a clean stop every flipped bit is detected. After a
-// crash a damaged last frame cannot be told from a torn one.
+// it. Close and ProveDurable write an empty frame for this purpose. Without one, a last frame with more
+// damage than flipped bits cannot be told from a torn one.
 //
 // Everything before the last file was complete when the next file was started, and the head of the newest
 // file says where each older file ends: a bad record there is always corruption. A file gets its .wal name
@@ -82,7 +84,7 @@
 //
 // Open refuses a corrupt log, unless it has a Keeper and can prove that Raft needs none of the damaged
 // records (salvage.go). Unreadable sectors and missing older files count as such records. It makes up for a
-// damaged header or head (head_rebuild.go), and for a flipped bit outside of partition data (correct.go).
+// damaged header or head (head_rebuild.go), and for a flipped bit in any record (correct.go).
 // Inspect returns what the same replay finds in a refused log, and Rewrite stores a corrected state.
 //
 // # Pipelined fsync

@@ -47,7 +47,7 @@ func (w *WAL) writeFrame(updates []Update) error {
 		panic(fmt.Sprintf("BUG: got a frame of %d bytes at %d, want %d before 4 GiB",
 			got, f.end, w.plan.bytes))
 	}
-	e.finish(f.end + w.plan.bytes)
+	e.finish(header, f.end+w.plan.bytes)
 	err := w.writeVectors(e.vectors)
 	e.release()
 	if err != nil {
@@ -89,7 +89,6 @@ func (e *encoder) begin(header frameHeader, seed uint32, inline int64) {
 		e.buffer = make([]byte, 0, need)
 	}
 	e.buffer, e.vectors, e.from = e.buffer[:frameHeaderSize], e.vectors[:0], 0
-	header.encode(e.buffer)
 	e.seed, e.frame = seed, uint32(header.sequence)
 }
 
@@ -154,12 +153,15 @@ func (e *encoder) bytes() int64 {
 	return int64(n)
 }
 
-// finish fills up with zeros from end to the end of the page.
-func (e *encoder) finish(end int64) {
+// finish encodes the header, and fills up with zeros from end to the end of the page.
+func (e *encoder) finish(header frameHeader, end int64) {
+	e.vectors = append(e.vectors, e.buffer[e.from:])
+	header.confirmation = confirmationOf(e.vectors...)
+	header.encode(e.buffer)
 	at := len(e.buffer)
 	e.buffer = e.buffer[:at+int(alignUp(end, pageSize)-end)]
 	clear(e.buffer[at:])
-	e.vectors = append(e.vectors, e.buffer[e.from:])
+	e.vectors[len(e.vectors)-1] = e.buffer[e.from:]
 }
 
 // release drops the payloads, and an unusually large buffer.

@@ -39,7 +39,6 @@ func (w *WAL) encodeHead(f *file, live []*file) []byte {
 		flags:       flagHead,
 		digest:      w.digest,
 	}
-	frame.encode(b[headPosition:])
 	add := func(h recordHeader, payload []byte) {
 		h.length, h.frame = uint32(len(payload)), uint32(frame.sequence)
 		at := len(b)
@@ -58,6 +57,8 @@ func (w *WAL) encodeHead(f *file, live []*file) []byte {
 		h := recordHeader{kind: kindState, group: id, term: g.checkpoint.Term, index: g.checkpoint.Index}
 		add(h, scratch)
 	}
+	frame.confirmation = confirmationOf(b[headPosition:])
+	frame.encode(b[headPosition:])
 	return b
 }
 

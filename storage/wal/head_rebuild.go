@@ -137,8 +137,7 @@ func (r *recovery) inherit() (frame uint64, err error) {
 	if previous.sequence == 0 {
 		return 1, nil
 	}
-	options := Options{FileBytes: w.options.FileBytes, CorrectedGroup: w.options.CorrectedGroup}
-	earlier := newRecovery(newWAL(w.fsys, w.dir, options), true)
+	earlier := newRecovery(newWAL(w.fsys, w.dir, Options{FileBytes: w.options.FileBytes}), true)
 	defer earlier.wal.closeFiles()
 	if err := earlier.run(previous.sequence, previous.name); err != nil {
 		return 0, err

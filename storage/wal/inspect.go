@@ -47,6 +47,8 @@ type InspectedGroup struct {
 	Consistent uint64
 	// Holes are the missing entries between the checkpoint and Last, by ascending index.
 	Holes []Hole
+	// Corrected has the name of the file for the index of each entry in which a bit was corrected.
+	Corrected map[uint64]string
 	// Uncertain says that a lost record may have held a later vote, checkpoint or entry of the group.
 	Uncertain bool
 	// LostBytes is an upper bound of the size of entries after Last. It is 0 unless Uncertain is set.
@@ -158,7 +160,7 @@ func (r *recovery) explainDigest() bool {
 func (r *recovery) inspectGroup(g *group, exact bool) InspectedGroup {
 	found := InspectedGroup{
 		State: State{Group: g.id, Hard: g.hard, ConfState: g.conf, Checkpoint: g.checkpoint},
-		Last:  g.last(), Uncertain: !exact,
+		Last:  g.last(), Uncertain: !exact, Corrected: map[uint64]string{},
 	}
 	if base, detached := r.bases[g.id]; detached {
 		found.Checkpoint = base
@@ -169,6 +171,9 @@ func (r *recovery) inspectGroup(g *group, exact bool) InspectedGroup {
 		entry, intact := r.readEntry(g.id, g.checkpoint.Index+1+uint64(i), at)
 		if !intact {
 			continue
+		}
+		if f := r.wal.files[at.file]; f.hasFlipIn(at) {
+			found.Corrected[entry.Index] = f.path
 		}
 		lost := r.lostBetween(place, at.place())
 		follows := place == 0 || entry.Term == term || lost == 0 && place < at.place()

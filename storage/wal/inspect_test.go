@@ -26,6 +26,10 @@ var faults = map[string]func(t *testing.T, disk *vfs.Mem, name string, at int64)
 		must(t, disk.FlipBit(name, at, uint(at%8)))
 		return disk
 	},
+	"changed": func(t *testing.T, disk *vfs.Mem, name string, at int64) vfs.FS {
+		zero(t, disk, name, at, 2)
+		return disk
+	},
 	"zeroed": func(t *testing.T, disk *vfs.Mem, name string, at int64) vfs.FS {
 		zero(t, disk, name, at&^1023, 1024)
 		return disk
@@ -65,7 +69,7 @@ func closedLog(t *testing.T, write func(*wal.WAL)) (*vfs.Mem, func() wal.Options
 	return disk, func() wal.Options {
 		seed++
 		o := new(recorder).options(seed)
-		o.MinPosition, o.CorrectedGroup = position, 1
+		o.MinPosition = position
 		return o
 	}
 }
@@ -172,7 +176,7 @@ func threeEntries(t *testing.T, w *wal.WAL) {
 
 func TestInspectNamesTheLostEntry(t *testing.T) {
 	disk, options := closedLog(t, func(w *wal.WAL) { threeEntries(t, w) })
-	for kind, remains := range map[string]int{"flipped": 1, "unreadable": 0} {
+	for kind, remains := range map[string]int{"changed": 1, "unreadable": 0} {
 		for index := uint64(1); index <= 3; index++ {
 			damaged := faults[kind](t, disk.DurableClone(), wal.FilePath(dir, 1), int64(2+index)*512+150)
 			found, err := wal.Inspect(damaged, dir, options())

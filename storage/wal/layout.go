@@ -23,6 +23,7 @@ const (
 
 	headPosition = alignment
 	flagHead     = 1
+	flagProof    = 2
 
 	ownerSize = 16
 )
@@ -87,6 +88,7 @@ type frameHeader struct {
 	length                uint64 // bytes of records
 	records, flags        uint32
 	digest                uint64 // of all groups after this frame (digest.go); 0 before version 3
+	confirmation          uint32 // see correct.go; 0 if the writer did not know it
 }
 
 func (h frameHeader) encode(b []byte) {
@@ -99,6 +101,7 @@ func (h frameHeader) encode(b []byte) {
 	little.PutUint32(b[40:], h.records)
 	little.PutUint32(b[44:], h.flags)
 	little.PutUint64(b[48:], h.digest)
+	little.PutUint32(b[56:], h.confirmation)
 	little.PutUint32(b[4:], crc32.Checksum(b[8:frameHeaderSize], castagnoli))
 }
 
@@ -108,13 +111,14 @@ func decodeFrameHeader(b []byte) (frameHeader, bool) {
 		return frameHeader{}, false
 	}
 	return frameHeader{
-		incarnation: little.Uint64(b[8:]),
-		sequence:    little.Uint64(b[16:]),
-		durable:     little.Uint64(b[24:]),
-		length:      little.Uint64(b[32:]),
-		records:     little.Uint32(b[40:]),
-		flags:       little.Uint32(b[44:]),
-		digest:      little.Uint64(b[48:]),
+		incarnation:  little.Uint64(b[8:]),
+		sequence:     little.Uint64(b[16:]),
+		durable:      little.Uint64(b[24:]),
+		length:       little.Uint64(b[32:]),
+		records:      little.Uint32(b[40:]),
+		flags:        little.Uint32(b[44:]),
+		digest:       little.Uint64(b[48:]),
+		confirmation: little.Uint32(b[56:]),
 	}, true
 }
 

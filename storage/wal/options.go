@@ -29,8 +29,6 @@ type Options struct {
 	Root string
 	// Keeper takes over the files whose data is needed beyond checkpoints. If it is nil, all files are reused.
 	Keeper Keeper
-	// CorrectedGroup is the group in whose entries a replay corrects a flipped bit (correct.go); 0 means none.
-	CorrectedGroup GroupID
 	// MinPosition is the last recorded durable position. Open rejects a log that ends before it with a
 	// *[MissingError], before it writes anything. The zero value is right for a new log.
 	MinPosition DurablePosition

@@ -29,6 +29,9 @@ func newRecovery(w *WAL, readOnly bool) *recovery {
 	}
 }
 
+// toleratesDamage is false for a log without a keeper, where nobody would report the damaged data.
+func (r *recovery) toleratesDamage() bool { return r.wal.options.Keeper != nil || r.readOnly }
+
 // slots are the entries of a group that exist according to the head of the newest file, to be found in
 // older files.
 type slots struct {
@@ -125,7 +128,7 @@ func (r *recovery) openNewest(sequence uint64, name string) error {
 
 // readHead returns the position and the number of the frame with which the replay continues.
 func (r *recovery) readHead(walk *walker) (position int64, frame uint64, err error) {
-	h, ok, err := r.durableFrame(walk, headPosition, 0, r.headRecord)
+	h, ok, err := r.correctedFrame(walk, headPosition, 0, r.headRecord)
 	if err != nil {
 		return 0, 0, err
 	}
@@ -198,7 +201,7 @@ func (r *recovery) collect(l liveFile) error {
 	for err == nil && position < walk.size {
 		var h frameHeader
 		var ok bool
-		h, ok, err = r.durableFrame(walk, position, sequence, fill)
+		h, ok, err = r.correctedFrame(walk, position, sequence, fill)
 		if err == nil && !ok {
 			const proof = "newer files show that it was complete"
 			position, sequence, err = r.skip(walk, position, cmp.Or(sequence, h.sequence), proof, fill)
@@ -257,15 +260,12 @@ func (r *recovery) settle() {
 func (r *recovery) readTail(walk *walker, position int64, sequence uint64) error {
 	w, sealed := r.wal, false
 	for {
-		h, ok, err := walk.frame(position, sequence, r.apply)
+		h, ok, err := r.correctedFrame(walk, position, sequence, r.apply)
 		proven := false
 		if !ok && err == nil {
 			proven, err = walk.provesDurable(position, sequence)
 		}
 		recorded := sequence <= w.options.MinPosition.Frame || position == headPosition
-		if !ok && err == nil && (proven || recorded) {
-			h, ok, err = r.durableFrame(walk, position, sequence, r.apply)
-		}
 		switch {
 		case err != nil:
 			return err

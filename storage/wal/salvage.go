@@ -175,7 +175,7 @@ func (r *recovery) checkGaps() {
 			worst = damage
 		}
 	}
-	if doubt := r.doubt(); doubt != "" || w.options.Keeper == nil && !r.readOnly {
+	if doubt := r.doubt(); doubt != "" || !r.toleratesDamage() {
 		worst.Reason += doubt
 		r.refuse(worst)
 	}

@@ -50,6 +50,7 @@ func (w *walker) intactRecords(fn func(record)) error {
 			continue
 		}
 		ok, err = w.provesDurable(position+alignment, sequence)
+		ok = ok || len(w.findFlips(position)) > 0        // The replay has corrected such a frame.
 		trimmed := w.size == alignUp(position, pageSize) // handOver cuts a torn frame there
 		if err != nil || !ok && (trimmed || !w.hidesFrame(position)) {
 			break
@@ -71,7 +72,7 @@ func (w *walker) nextFrame(from int64, first uint64) (to int64, sequence uint64,
 		if err != nil {
 			return 0, 0, err
 		}
-		if ok {
+		if ok && (h.flags&flagProof == 0 || h.sequence > first) { // A proof may be outdated.
 			sequence = h.sequence
 			break
 		}

@@ -51,6 +51,8 @@ func TestScanEndsAtATornFrameAsTheReplayDoes(t *testing.T) {
 	must(t, w.Append([]wal.Update{numberedEntry(1, 200), numberedEntry(2, 5000)}))
 	must(t, w.Append([]wal.Update{numberedEntry(3, 100)}))
 	must(t, disk.FlipBit(wal.FilePath(dir, 1), k.added[2].position+900, 0))
+	wantScan(t, disk, 1, slices.Delete(slices.Clone(k.added), 2, 3)) // One bit does not tear a frame.
+	must(t, disk.FlipBit(wal.FilePath(dir, 1), k.added[2].position+900, 1))
 	mustOpen(t, disk, next.options(2))
 	wantScan(t, disk, 1, k.added[:1])
 	wantScan(t, disk, 1, next.added)

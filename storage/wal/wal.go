@@ -132,6 +132,28 @@ func (w *WAL) writeSeal() error {
 	return w.Sync()
 }
 
+// ProveDurable writes down that all frames are durable, so that a replay after a crash does not take damage
+// in the last ones for a torn write. It returns false, and does nothing, while a frame waits for its sync.
+//
+// The proof is an empty frame on the next page, where a lost block does not take it along. It is not synced,
+// and later frames overwrite it. A replay gets there only by skipping damage: the frame that really has its
+// number begins before it.
+func (w *WAL) ProveDurable() bool {
+	f := w.current
+	if w.failed != nil || w.durable < w.frame {
+		return false
+	}
+	if position := alignUp(f.end+1, pageSize); position+pageSize <= f.capacity {
+		page := make([]byte, pageSize)
+		frameHeader{
+			incarnation: f.incarnation, sequence: w.frame + 1, durable: w.durable,
+			flags: flagProof, digest: w.digest,
+		}.encode(page)
+		_, _ = f.handle.WriteAt(page, position) // The page holds no frame, and the log is valid without a proof.
+	}
+	return true
+}
+
 // Groups returns the ids of all groups, ascending.
 func (w *WAL) Groups() []GroupID {
 	return sortedKeys(w.groups)

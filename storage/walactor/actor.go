@@ -20,6 +20,8 @@ const (
 	maxFrameBytes = 32 << 20
 	// maxSubscribers is a sanity bound; the subscribers are the janitor and the sorter.
 	maxSubscribers = 16
+	// proofDelay is how soon after its last write an idle log proves that the write was complete.
+	proofDelay = 100 * time.Millisecond
 )
 
 // Config has the settings of the actor. The log belongs to it: nobody else may use it, and the actor closes
@@ -60,6 +62,7 @@ type walActor struct {
 
 	batch       batch // the content of the next frame
 	inflight    inflightFrames
+	proof       kit.Timer // sends proveDurable; nil while the last frame is proven
 	loads       loads
 	refused     map[wal.GroupID]error // groups that must Load before they append again
 	generations generations
@@ -134,6 +137,9 @@ func (a *walActor) handle(c *kit.Context, message any) {
 		return
 	case checkSyncs:
 		a.onCheckSyncs()
+		return
+	case proveDurable:
+		a.onProveDurable()
 		return
 	}
 	a.settle(c)
@@ -238,6 +244,9 @@ func (a *walActor) write(c *kit.Context) {
 		if err == nil {
 			a.metrics.written(a.batch.open, a.batch.bytes)
 			a.noteSpace()
+			if a.proof == nil {
+				a.proof = c.Every(proofDelay, proveDurable{})
+			}
 			return
 		}
 		if update, ok := errors.AsType[*wal.UpdateError](err); ok {
@@ -264,6 +273,16 @@ func (a *walActor) sync(c *kit.Context) {
 	}
 	if err != nil {
 		a.fail(c, err)
+	}
+}
+
+// proveDurable is the timer message for onProveDurable.
+type proveDurable struct{}
+
+func (a *walActor) onProveDurable() {
+	if a.proof != nil && (a.failed != nil || a.wal.ProveDurable()) {
+		a.proof.Stop()
+		a.proof = nil
 	}
 }
 

@@ -12,7 +12,7 @@
 //	Mailbox   batched: one turn takes all waiting messages
 //	Blocks    on disk
 //	Receives  Append, Load (groups), Pins, Release, Subscribe (janitor), Reuse, MakeRoom, Erase (sorter),
-//	          Abandon (scrubber), synced (children), readOn, checkSyncs (itself)
+//	          Abandon (scrubber), synced (children), readOn, checkSyncs, proveDurable (itself)
 //	Sends     Appended, Loaded, Pinned, Released, Erased (callers), Grown (subscribers), Failed (parent)
 //
 // A turn encodes all appends in the mailbox into one frame, writes it sequentially, fsyncs once, and

@@ -171,6 +171,7 @@ func (p *plan) decide(r *replica, giveUp, opens bool) {
 		rewrite = damaged && r.remnant.Log != nil && (giveUp || derived)
 	}
 	p.reportReplica(r, rewrite)
+	p.reportCorrected(r)
 	switch {
 	case rewrite:
 		p.rewritten, p.report.NeedsSalvage = append(p.rewritten, r), true
@@ -183,7 +184,8 @@ func (p *plan) decide(r *replica, giveUp, opens bool) {
 			"finds no intact copy, salvage one node with --give-up TOPIC-PARTITION")
 	}
 	if !r.alone && incomplete(r.found) {
-		p.note("replicas that may have lost entries do not vote until a leader has sent them again")
+		p.note("replicas that may have lost entries do not vote until a leader has sent them again; if no " +
+			"other replica has an intact log, all later records are lost and their offsets are used again")
 	}
 }
 
@@ -220,6 +222,21 @@ func (p *plan) reportReplica(r *replica, rewrite bool) {
 		p.add(Replicated, p.damagedWAL(), "recent entries are damaged or missing")
 		added := &p.report.Findings[len(p.report.Findings)-1]
 		added.Topic, added.Partition = r.Topic, r.Partition
+	}
+}
+
+// reportCorrected names the recent batches in which the replay has corrected a bit.
+func (p *plan) reportCorrected(r *replica) {
+	entries, _ := group.Proposals(r.found.State, math.MaxUint64)
+	for i, e := range entries {
+		if file, corrected := r.found.Corrected[e.Index]; corrected {
+			for _, b := range partition.Batches(entries[i : i+1]) {
+				p.report.Findings = append(p.report.Findings, Finding{
+					Effect: Harmless, Topic: r.Topic, Partition: r.Partition, FirstOffset: b.BaseOffset(),
+					LastOffset: b.NextOffset() - 1, File: file, Reason: "a flipped bit can be corrected",
+				})
+			}
+		}
 	}
 }
 

@@ -41,12 +41,12 @@ func filled(walDir string) *testNode {
 func TestOnlyTheDamagedBatchIsLost(t *testing.T) {
 	original := filled("/fast")
 	for offset := 0; offset < 50; offset += 2 {
-		for _, zeroed := range []int{0, 68} {
+		for _, zeroed := range []int{1, 68} {
 			n := on(original.disk.DurableClone(), "/fast")
 			n.spoil(fmt.Sprintf("<a%d>", offset), zeroed)
 			damaged := n.files()
 			report := n.salvage(t)
-			expect(t, "skips ahead", n.replicas["a"].View().End() > 50, fmt.Sprint(offset == 48 && zeroed > 0))
+			expect(t, "skips ahead", n.replicas["a"].View().End() > 50, fmt.Sprint(offset == 48 && zeroed > 1))
 			next := batch.Build(batch.Options{Producer: &batch.Producer{ID: 7, Sequence: 50}}, record(""))
 			must(n.replicas["a"].Log().Producers().Check(next))
 			expect(t, "lost of a", n.lost(t, report, "a", 50), fmt.Sprint([]int{offset, offset + 1}))
@@ -59,6 +59,14 @@ func TestOnlyTheDamagedBatchIsLost(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestAFlippedBitInARecentBatchIsNamedAndCostsNothing(t *testing.T) {
+	n := on(filled("").disk.DurableClone(), "")
+	n.spoil("<a44>", 0)
+	report := n.salvage(t)
+	expect(t, "named", strings.Contains(fmt.Sprint(report.Findings), "harmless: a-0, offsets 44 to 45"), "true")
+	expect(t, "lost", n.lost(t, report, "a", 50), "[]")
 }
 
 func TestAnyFileMayBeDamaged(t *testing.T) {
@@ -109,7 +117,7 @@ func TestAnUnreadableSectorCostsItsBatch(t *testing.T) {
 func TestPowerMayFailAtAnyWrite(t *testing.T) {
 	n := filled("")
 	n.spoil("<a2>", 0)
-	n.spoil("<a44>", 0)
+	n.spoil("<a44>", 1)
 	var clones []*vfs.Mem
 	random := rand.New(rand.NewPCG(1, 2))
 	n.FS = vfs.NewFaulty(n.disk, func(op vfs.Op) error {
@@ -183,8 +191,8 @@ func TestLostMarkers(t *testing.T) {
 		{"1a 1+ 1b 1-", markerMark(1), 0, "map[0:1a]", "map[0:1a]"},
 		{"1a 1+", markerMark(1), 73, "map[0:1a]", "map[]"},
 		{"1a 2b 2- 1+ 2c 2+", markerMark(2), 73, "map[0:1a 4:2c]", "map[4:2c]"},
-		{"1a 1b 1c 1+", "<1b>", 0, "map[0:1a 2:1c]", "map[0:1a 2:1c]"},
-		{"1a 1b 1-", "<1a>", 0, "map[]", "map[]"},
+		{"1a 1b 1c 1+", "<1b>", 1, "map[0:1a 2:1c]", "map[0:1a 2:1c]"},
+		{"1a 1b 1-", "<1a>", 1, "map[]", "map[]"},
 	} {
 		for place, want := range []string{c.known, c.known, c.tail} {
 			n := newNode(place == 0, "a")
@@ -210,7 +218,7 @@ func TestATransactionThatItsCoordinatorHasLostIsAborted(t *testing.T) {
 	}
 	n.transact("0a 1b")
 	n.stop()
-	n.spoil("transaction0", 0)
+	n.spoil("transaction0", 1)
 	n.salvage(t)
 	n.transact("1+")
 	expect(t, "committed", n.read("a"), "map[1:1b]")
@@ -257,7 +265,7 @@ func TestAMemberLeavesItsRecordsToTheCluster(t *testing.T) {
 	n.produce("a", 3)
 	n.stop()
 	n.spoil("<a2>", 0)
-	n.spoil("<a8>", 0)
+	n.spoil("<a8>", 1)
 	report := n.salvage(t)
 	_, err := n.replicas["a"].View().Read(2, 1, true)
 	state := n.load(2)
