@@ -78,6 +78,7 @@ type Salvage struct {
 	gaps      []salvageGap
 	txns      salvageTransactions
 	start     protocol.Offset // of the local part afterwards
+	err       error           // a failure that is no damage
 }
 
 // salvageSegment is a segment as the checkpoint, the manifest or the names of the files describe it.
@@ -118,7 +119,7 @@ func Examine(ctx context.Context, in SalvageInput) (_ *Salvage, err error) {
 			segment.known && segment.size != segment.intactBytes
 	}
 	s.decideTransactions()
-	return s, nil
+	return s, s.err
 }
 
 func (s *Salvage) noteBatch(segment *salvageSegment, b batch.Batch, inPlace bool) error {

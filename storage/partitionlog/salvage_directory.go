@@ -17,6 +17,7 @@ import (
 // readDirectory reads the small files of the log and lists its segments.
 func (s *Salvage) readDirectory() (err error) {
 	id, unreadable := TopicIDOf(s.in.FS, s.in.Dir)
+	s.check(unreadable)
 	s.foreign = unreadable == nil && !similarIDs(id, s.in.Config.TopicID)
 	if err := s.Settle(s.in.FS); err != nil {
 		return err
@@ -105,7 +106,8 @@ func (s *Salvage) read(name string, limit int64) []byte {
 	if !s.has(name) {
 		return nil
 	}
-	data, _ := vfs.ReadFile(s.in.FS, path.Join(s.in.Dir, name), limit)
+	data, err := vfs.ReadFile(s.in.FS, path.Join(s.in.Dir, name), limit)
+	s.check(err)
 	return data
 }
 

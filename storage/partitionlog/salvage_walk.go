@@ -45,7 +45,6 @@ type salvageWalk struct {
 	latest    protocol.LeaderEpoch
 	explained int64 // the lost entries after the last intact batch whose offsets are known
 	buffer    []byte
-	err       error // a failure that is no damage
 }
 
 // walk passes on the batches and the gaps of a segment.
@@ -172,9 +171,9 @@ func (w *salvageWalk) hasEpoch(base, next protocol.Offset, epoch protocol.Leader
 }
 
 // check keeps a shortage of descriptors, or a lack of permission, from passing for damage.
-func (w *salvageWalk) check(err error) {
+func (s *Salvage) check(err error) {
 	if vfs.IsNoSpace(err) || errors.Is(err, os.ErrPermission) {
-		w.err = err
+		s.err = err
 	}
 }
 

@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path"
 	"strings"
+	"syscall"
 
 	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/actors/config"
@@ -24,10 +26,11 @@ type VerifyCommand struct {
 
 // SalvageCommand is chronik-server storage salvage.
 type SalvageCommand struct {
-	GiveUp []string `name:"give-up" placeholder:"TOPIC-PARTITION" help:"Also give up the damaged batches of these replicated or tiered partitions, if no copy is intact."`
-	DryRun bool     `name:"dry-run" help:"Only show what would be given up."`
-	Yes    bool     `name:"yes" short:"y" help:"Do not ask."`
-	JSON   bool     `name:"json" help:"Print JSON, for programs."`
+	GiveUp           []string `name:"give-up" placeholder:"TOPIC-PARTITION" help:"Also give up the damaged batches of these replicated or tiered partitions, if no copy is intact."`
+	AcceptLostAccess bool     `name:"accept-lost-access" help:"Salvage although lost users, ACLs or settings may let somebody in. --yes does not imply it."`
+	DryRun           bool     `name:"dry-run" help:"Only show what would be given up."`
+	Yes              bool     `name:"yes" short:"y" help:"Do not ask."`
+	JSON             bool     `name:"json" help:"Print JSON, for programs."`
 }
 
 // ErrDamaged is the error of storage verify after it has printed a report with findings.
@@ -37,7 +40,7 @@ var ErrDamaged = errors.New("the data directory is damaged")
 func SalvageOptions(ctx context.Context, fs vfs.FS, settings *config.Config) salvage.Options {
 	return salvage.Options{
 		FS: fs, Dir: settings.DataDir, WALDir: settings.Storage.WALDir, NodeID: settings.NodeID,
-		WALFileBytes: int64(settings.Storage.WALFileBytes),
+		WALFileBytes: int64(settings.Storage.WALFileBytes), Settings: settings,
 		InternalPartitions: map[string]int32{
 			image.OffsetsTopic:      settings.Groups.OffsetsPartitions,
 			image.TransactionsTopic: settings.Transactions.StatePartitions,
@@ -102,6 +105,7 @@ func (*VerifyCommand) Run(s *session.Session, settings *config.Config) error {
 // Run shows what would be given up, asks, and salvages the data directory.
 func (c *SalvageCommand) Run(s *session.Session, settings *config.Config) error {
 	options, run, shown := SalvageOptions(s.Context, vfs.OS(), settings), salvage.Salvage, false
+	options.AcceptLostAccess = c.AcceptLostAccess
 	for _, name := range c.GiveUp {
 		options.GiveUp = append(options.GiveUp, strings.TrimSpace(name))
 	}
@@ -115,11 +119,15 @@ func (c *SalvageCommand) Run(s *session.Session, settings *config.Config) error 
 	}
 	if c.DryRun {
 		run = salvage.Verify
+	} else if err := checkOwner(settings.DataDir); err != nil {
+		return err
 	}
 	report, err := run(s.Context, options)
 	done := "the node can be started; the damaged files are in " + show.Text(report.SetAside) +
 		", until you delete that folder"
 	switch {
+	case errors.Is(err, salvage.ErrAccessLost):
+		return errors.Join(err, printDamage(s, report, planSummary(report)))
 	case err != nil:
 		return err
 	case !report.NeedsSalvage:
@@ -132,10 +140,24 @@ func (c *SalvageCommand) Run(s *session.Session, settings *config.Config) error 
 	return printDamage(s, report, done)
 }
 
+// checkOwner keeps root from writing files that the user of the node could not change. The directory itself
+// may be a mount point that belongs to root.
+func checkOwner(dir string) error {
+	var info syscall.Stat_t
+	if syscall.Geteuid() != 0 || syscall.Stat(path.Join(dir, "meta.properties"), &info) != nil || info.Uid == 0 {
+		return nil
+	}
+	return fmt.Errorf("nothing was changed: the node could not use files that root writes; run the command as "+
+		"the user of the node, as with sudo -u '#%d'", info.Uid)
+}
+
 func planSummary(plan salvage.Report) string {
 	what := "nothing"
 	if plan.Has(salvage.Lost) {
 		what = "what is marked as lost"
+	}
+	if plan.Has(salvage.Replicated) {
+		what += " if all that is marked as replicated has an intact copy"
 	}
 	return fmt.Sprintf("a salvage gives up %s, and needs %s of free space", what, show.Bytes(plan.NeededBytes))
 }

@@ -56,13 +56,18 @@ func (p *plan) readMetadata() (err error) {
 		}
 		p.note("check topics, their settings, users, ACLs and quotas before clients connect: what the lost " +
 			"metadata added is missing, and what it removed is back")
-		err = r.restoreTopics()
+		p.note("if a longer retention is among the lost settings, the node deletes records; start it with a long " +
+			"log.retention_check_interval until you have checked that")
+		if err := r.restoreTopics(); err != nil {
+			return err
+		}
+		p.reportAccess()
 	}
 	for _, name := range p.stored.Damaged {
 		p.aside = append(p.aside, name)
 		p.add(effect, name, "this copy of the metadata is damaged or missing")
 	}
-	return err
+	return nil
 }
 
 // metadataReplay applies the intact entries of the metadata log to plan.image.

@@ -94,6 +94,11 @@ func (p *plan) examine(ctx context.Context) error {
 	if err := p.examineReplicas(ctx); err != nil {
 		return err
 	}
+	topics := path.Join(p.Dir, "topics")
+	inTopics := func(f Finding) bool { return strings.HasPrefix(f.File, topics) }
+	if names, _ := p.FS.List(topics); len(names) == 0 && slices.ContainsFunc(p.report.Findings, inTopics) {
+		p.note("%s is empty; if its volume is not mounted, mount it and do not salvage", topics)
+	}
 	if p.report.NeedsSalvage {
 		p.report.NeededBytes = p.neededBytes()
 	}

@@ -114,6 +114,10 @@ func (p *plan) examineReplica(ctx context.Context, r *replica) (err error) {
 	if r.alone {
 		in.Tail = p.tailOf(r, entries)
 		p.transactions.attach(&in, r, p.member)
+	} else if in.IgnoreBucket && len(r.found.Holes) > 0 {
+		if err := p.giveUpEntries(r); err != nil {
+			return err
+		}
 	}
 	if r.alone && p.ListBucket != nil {
 		in.ListBucket = func() ([]partitionlog.RemoteSegment, error) { return p.ListBucket(r.Origin) }
@@ -125,7 +129,11 @@ func (p *plan) examineReplica(ctx context.Context, r *replica) (err error) {
 	p.maxProducer = max(p.maxProducer, r.log.MaxProducerID)
 	refusal := r.log.TryOpen(overlay.New(p.view))
 	if refusal != nil && len(r.log.Findings) == 0 {
-		r.log.Findings = []partitionlog.SalvageFinding{{File: in.Dir, Reason: refusal.Error()}}
+		reason := refusal.Error()
+		if in.State == nil { // The refusal advises to move the records away.
+			reason = "no checkpoint describes this folder"
+		}
+		r.log.Findings = []partitionlog.SalvageFinding{{File: in.Dir, Reason: reason}}
 	}
 	p.decide(r, in.IgnoreBucket, refusal == nil)
 	return nil
@@ -219,9 +227,12 @@ func (p *plan) reportReplica(r *replica, rewrite bool) {
 		p.note("where entries of the write-ahead log are lost, a recent trim may be undone, and a batch that a " +
 			"producer sends again may be stored twice")
 	} else if len(r.found.Holes) > 0 {
-		p.add(Replicated, p.damagedWAL(), "recent entries are damaged or missing")
+		p.add(Replicated, p.damagedWAL(), fmt.Sprintf("recent entries are damaged or missing, so this replica "+
+			"drops its records from offset %d on", endAt(r.found.State, r.found.Consistent)))
 		added := &p.report.Findings[len(p.report.Findings)-1]
 		added.Topic, added.Partition = r.Topic, r.Partition
+		p.note("if all replicas of a partition have lost the same entry, salvage one of them with --give-up " +
+			"TOPIC-PARTITION, or the records after it are lost too")
 	}
 }
 
@@ -249,6 +260,8 @@ func (p *plan) noteLoss(r *replica, estimated bool) {
 		p.note("consumer groups may go back to earlier commits, or to their auto.offset.reset")
 	case r.Topic == image.TransactionsTopic:
 		p.note("transactional producers may have to be restarted")
+	case r.Topic == image.SchemasTopic:
+		p.note("schemas may be missing, and their ids may be given to other schemas")
 	case r.config.Compact:
 		p.note("%s is compacted: keys may go back to older values, and a lost tombstone brings its key back",
 			r.Topic)
@@ -262,14 +275,11 @@ func (p *plan) cutUnnamed(r *replica) {
 	if !r.alone || !incomplete(g) {
 		return
 	}
-	before, after := group.Proposals(g.State, g.Consistent)
+	_, after := group.Proposals(g.State, g.Consistent)
 	alone, _ := group.SalvagedAlone(g, uint64(r.id), 0) // The id is valid.
 	g.Entries = slices.Clone(g.Entries[:g.Consistent-g.Checkpoint.Index])
 	g.Hard = wal.HardState{Term: alone.Hard.Term, Commit: g.Consistent}
-	end := partition.DescribeCheckpoint(g.Checkpoint.Machine).End
-	for _, b := range partition.Batches(before) {
-		end = max(end, b.NextOffset())
-	}
+	end := endAt(g.State, g.Consistent)
 	if p.member {
 		skip := partitionlog.OffsetsWithin(p.node.Log.LostBytes)
 		for _, b := range partition.Batches(after) {

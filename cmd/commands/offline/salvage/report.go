@@ -43,6 +43,8 @@ type Report struct {
 	Notes []string `json:"notes"`
 	// NeedsSalvage says that Salvage has, or had, something to do.
 	NeedsSalvage bool `json:"needs_salvage"`
+	// AccessLost says that the lost metadata may have kept somebody out.
+	AccessLost bool `json:"access_lost"`
 	// NeededBytes is the free space that Salvage needs in the data directory.
 	NeededBytes int64 `json:"needed_bytes"`
 	// SetAside is the folder in which Salvage has kept the damaged files.

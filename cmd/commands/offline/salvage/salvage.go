@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"path"
 
+	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/storage"
 	"github.com/chronik-go/chronik/storage/partitionlog"
@@ -21,6 +22,10 @@ type Options struct {
 	WALFileBytes int64
 	// GiveUp names partitions, as in orders-3, whose damaged batches no other replica and no bucket has either.
 	GiveUp []string
+	// AcceptLostAccess permits a salvage in spite of Report.AccessLost.
+	AcceptLostAccess bool
+	// Settings are those of the node. They show whether it controls access.
+	Settings *config.Config
 	// InternalPartitions has the configured sizes of the coordinators' topics, in case the metadata is lost.
 	InternalPartitions map[string]int32
 	// ListBucket returns the uploaded segments of a partition whose table of them is lost.
@@ -72,6 +77,9 @@ func (o *Options) run(ctx context.Context) (_ Report, err error) {
 	defer func() { err = errors.Join(err, p.close()) }()
 	if !p.report.NeedsSalvage {
 		return p.report, nil
+	}
+	if p.report.AccessLost && !o.AcceptLostAccess {
+		return p.report, ErrAccessLost
 	}
 	if err = p.checkSpace(); err == nil && o.Confirm != nil {
 		err = o.Confirm(p.report)

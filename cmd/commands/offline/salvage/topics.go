@@ -59,6 +59,7 @@ func (r *metadataReplay) restoreTopics() (err error) {
 	t.renumber()
 	t.addKnown()
 	t.addUnnamed()
+	t.keepTiered()
 	if r.image, err = image.FromSnapshot(t.snapshot); err != nil {
 		return err
 	}
@@ -238,17 +239,29 @@ func (t *topicRestore) topicFor(origin partitionlog.Origin, id wal.GroupID) *met
 	return topic
 }
 
-// restoreConfigs sets what the files show. A topic that is not tiered would give up its remote segments.
+// restoreConfigs sets what the files show.
 func (t *topicRestore) restoreConfigs(topic *metadatapb.Topic, origin partitionlog.Origin) {
-	compacted, tiered := partitionlog.Traces(t.view, t.dirOf(origin))
+	compacted, _ := partitionlog.Traces(t.view, t.dirOf(origin))
 	keyed := []string{image.OffsetsTopic, image.TransactionsTopic, image.SchemasTopic, image.ImportTopic}
-	if tiered {
-		topic.Configs = append(topic.Configs, &metadatapb.Config{Name: kafkaconfig.RemoteStorage, Value: "true"})
-	} else if slices.Contains(keyed, topic.Name) {
+	if slices.Contains(keyed, topic.Name) {
 		topic.Configs = append(topic.Configs,
 			&metadatapb.Config{Name: kafkaconfig.CleanupPolicy, Value: kafkaconfig.PolicyCompact})
 	} else if compacted {
 		t.note("topic %s has been compacted; set its cleanup.policy again", topic.Name)
+	}
+}
+
+// keepTiered makes up for a lost remote.storage.enable, without which a topic gives up its remote segments.
+func (t *topicRestore) keepTiered() {
+	isSwitch := func(c *metadatapb.Config) bool { return c.Name == kafkaconfig.RemoteStorage }
+	for _, topic := range t.snapshot.Topics {
+		for i := range topic.Partitions {
+			_, tiered := partitionlog.Traces(t.view, t.dirOf(originIn(topic, i)))
+			if tiered && !slices.ContainsFunc(topic.Configs, isSwitch) {
+				topic.Configs = append(topic.Configs, &metadatapb.Config{Name: kafkaconfig.RemoteStorage, Value: "true"})
+				t.note("topic %s has used the bucket, and gets %s=true", topic.Name, kafkaconfig.RemoteStorage)
+			}
+		}
 	}
 }
 

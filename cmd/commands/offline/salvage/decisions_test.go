@@ -1,0 +1,105 @@
+package salvage
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path"
+	"strings"
+	"testing"
+
+	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
+	"github.com/chronik-go/chronik/storage/partitionlog"
+	"github.com/chronik-go/chronik/storage/vfs"
+	"github.com/chronik-go/chronik/storage/wal"
+)
+
+func (n *testNode) deny(user string) {
+	n.command(&metadatapb.Command{Kind: &metadatapb.Command_AlterAcls{AlterAcls: &metadatapb.AlterAcls{
+		Add: []*metadatapb.Acl{{
+			ResourceType: 2, Name: "a", PatternType: 3, Principal: "User:" + user, Host: "*", Operation: 3,
+			Permission: 2,
+		}},
+	}}})
+}
+
+func TestLostAccessRulesNeedADecision(t *testing.T) {
+	for _, c := range []struct {
+		trace, mark string
+		prepare     func(*testNode)
+		refused     bool
+	}{
+		{"the file", "User:mallory", func(n *testNode) { n.Settings.Access.ACLs = true }, true},
+		{"another rule", "User:mallory", func(n *testNode) { n.deny("eve") }, true},
+		{"the damaged entry", "llory", func(*testNode) {}, true},
+		{"the damaged snapshot", "llory", (*testNode).checkpoint, true},
+		{"none", "User:mallory", func(*testNode) {}, false},
+		{"intact metadata", "<a0>", func(*testNode) {}, false},
+	} {
+		n := newNode(false, "a")
+		n.Settings = new(config.Default())
+		n.deny("mallory")
+		c.prepare(n)
+		n.produce("a", 2)
+		n.stop()
+		n.spoil(c.mark, 1)
+		before := n.files()
+		_, err := Salvage(t.Context(), n.Options)
+		expect(t, c.trace, errors.Is(err, ErrAccessLost) && maps.Equal(before, n.files()), fmt.Sprint(c.refused))
+		n.AcceptLostAccess = true
+		n.salvage(t)
+	}
+}
+
+func TestGivingUpARecentBatchKeepsTheLaterOnes(t *testing.T) {
+	for _, offset := range []int{0, 4, 8} {
+		n := on(vfs.NewMem(), "")
+		n.voters, n.GiveUp = append(n.voters, 2<<32|1, 3<<32|1), []string{"a-0"}
+		n.form("a").write(wal.Update{Group: 2, Entries: []wal.Entry{{Term: 2, Index: 2}}})
+		n.produce("a", 5)
+		n.stop()
+		unknown := on(n.disk.DurableClone(), "")
+		n.spoil(fmt.Sprintf("<a%d>", offset), 0)
+		expect(t, "lost", n.lost(t, n.salvage(t), "a", 10), fmt.Sprint([]int{offset, offset + 1}))
+
+		unknown.GiveUp = n.GiveUp
+		unknown.spoil(fmt.Sprintf("<a%d>", offset), 68)
+		_, err := Salvage(t.Context(), unknown.Options)
+		expect(t, "refused without a header", errors.Is(err, errUnknownEntries), "true")
+	}
+}
+
+func TestATopicThatUsesTheBucketStaysTiered(t *testing.T) {
+	n := newNode(true, "a")
+	n.produce("a", 3)
+	check(n.replicas["a"].Log().ChangeRemote(&partitionlog.RemoteChange{
+		Kind: partitionlog.RemoteAdd, Number: 1,
+		Segments: []partitionlog.RemoteSegment{{RemoteID: partitionlog.RemoteID{End: 6, Group: 2}, Bytes: 1}},
+	}))
+	n.checkpoint()
+	n.deny("anybody") // A lost command may have been any.
+	n.stop()
+	n.spoil("User:anybody", 1)
+	n.salvage(t)
+	expect(t, "configs", n.current.Image().Topic("a").Configs, "map[remote.storage.enable:true]")
+}
+
+func TestALackOfPermissionIsNoDamage(t *testing.T) {
+	n := filled("")
+	for name := range n.files() {
+		if !strings.HasPrefix(name, "/data/topics/a-0") && path.Ext(name) != ".wal" {
+			continue
+		}
+		n.FS = vfs.NewFaulty(n.disk, func(op vfs.Op) error {
+			if op.Name == name && op.Kind == vfs.OpOpen {
+				return os.ErrPermission
+			}
+			return nil
+		})
+		if report, err := Verify(t.Context(), n.Options); err == nil {
+			expect(t, name, report.Findings, "[]")
+		}
+	}
+}
