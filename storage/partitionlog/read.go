@@ -94,6 +94,8 @@ func (r Region) Piece(offset int64) (fd uintptr, position, size int64, ok bool) 
 	file, position, size := r.handle.file, r.Position+offset, r.Length-offset
 	if m := r.handle.mixed; m != nil {
 		file, position, size = m.pieces.Next(position - m.from)
+	} else if !vfs.MayLend(file) {
+		file = nil
 	}
 	if file != nil {
 		fd, ok = file.Fd()

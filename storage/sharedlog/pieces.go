@@ -190,7 +190,7 @@ func readFull(file vfs.File, data []byte, position int64) error {
 }
 
 // Next says how to send the bytes from an offset on. If file is not nil, size bytes lie at position in it,
-// for sendfile. Otherwise the next size bytes are small pieces, which the caller copies with ReadAt.
+// for sendfile. Otherwise the caller copies the next size bytes with ReadAt.
 func (p *Pieces) Next(offset int64) (file vfs.File, position, size int64) {
 	list := p.from(offset)
 	large := slices.IndexFunc(list, func(one piece) bool { return one.size >= SendBytes })
@@ -201,10 +201,12 @@ func (p *Pieces) Next(offset int64) (file vfs.File, position, size int64) {
 		return nil, 0, list[large].offset - offset
 	}
 	first := &list[0]
+	skip := offset - first.offset
 	if first.handle != nil {
 		first.handle.of.sent.Store(true)
+	} else if !vfs.MayLend(first.file) {
+		return nil, 0, first.size - skip
 	}
-	skip := offset - first.offset
 	return first.file, first.position + skip, first.size - skip
 }
 

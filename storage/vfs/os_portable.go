@@ -26,3 +26,8 @@ func (f *osFile) Preallocate(size int64) error { return f.preallocateByWriting(s
 
 // Evict implements File; there is no portable way.
 func (f *osFile) Evict() {}
+
+// Only Linux uses sendfile, so no socket refers to cached pages here.
+
+func evictsPages(uintptr) bool      { return false }
+func pageInUse(uintptr, int64) bool { return false }

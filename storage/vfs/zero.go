@@ -15,10 +15,11 @@ type puncher interface {
 	punch(from, to int64) error
 }
 
-// pageLender is a File whose cached pages sendfile lends to sockets.
-type pageLender interface {
-	// pageInUse tries to evict the page with an offset, and reports whether it stays.
-	pageInUse(offset int64) bool
+// MayLend reports whether sendfile may be used on a file whose bytes may later be passed to [Zero]. A socket
+// refers to the cached pages until its peer has read them, and Zero cannot see that on every file system.
+func MayLend(f File) bool {
+	fd, ok := f.Fd()
+	return !ok || evictsPages(fd)
 }
 
 const (
@@ -32,11 +33,12 @@ const (
 // as much work as writing limit bytes is, and returns the position that it has reached and that work. The
 // caller syncs f before and afterwards.
 func Zero(f File, from, to, limit int64) (reached, work int64, err error) {
-	lender, shares := f.(pageLender)
+	fd, shares := f.Fd()
+	shares = shares && evictsPages(fd)
 	if p, ok := f.(puncher); ok {
 		reached = min(to, from+min(limit, to)*punchShare)
 		// A socket keeps the content of the pages inside a hole. Those at its edges are changed in place.
-		if shares && (lender.pageInUse(from) || lender.pageInUse(reached-1)) {
+		if shares && (pageInUse(fd, from) || pageInUse(fd, reached-1)) {
 			return from, 0, ErrPagesInUse
 		}
 		if err := p.punch(from, reached); err == nil {
@@ -47,7 +49,7 @@ func Zero(f File, from, to, limit int64) (reached, work int64, err error) {
 	}
 	to = from + min(to-from, limit)
 	for at := from - from%zeroBytes; shares && at < to; at += zeroBytes {
-		if lender.pageInUse(at) {
+		if pageInUse(fd, at) {
 			return from, 0, ErrPagesInUse
 		}
 	}

@@ -2,6 +2,7 @@ package vfs
 
 import (
 	"errors"
+	"unsafe"
 
 	"golang.org/x/sys/unix"
 )
@@ -18,17 +19,30 @@ func (f *osFile) punch(from, to int64) (err error) {
 // folioBytes is the largest unit of the page cache, which is evicted only as a whole.
 var folioBytes = int64(unix.Getpagesize()) * int64(unix.Getpagesize()/8)
 
-// pageInUse cannot tell where cached cannot, nor on a file system that never evicts.
-func (f *osFile) pageInUse(offset int64) bool {
-	if !f.cached(offset) {
-		return false
+// evictsPages reports whether a file lies in the blocks of a local disk, so that its unused pages can be
+// evicted. Such a file system refuses an unknown flag of FIEMAP with EBADR, and others refuse the call. The
+// type of the file system would not show what lies below an overlay.
+func evictsPages(fd uintptr) bool {
+	const fiemap, unknownFlag = 0xc020660b, 1 << 20
+	request := struct {
+		_, length      uint64
+		flags, _, _, _ uint32
+	}{length: 1, flags: unknownFlag}
+	_, _, errno := unix.Syscall(unix.SYS_IOCTL, fd, fiemap, uintptr(unsafe.Pointer(&request)))
+	return errno == unix.EBADR
+}
+
+// pageInUse tries to evict the page with an offset, and reports whether it may have stayed. It uses mincore,
+// because cachestat needs Linux 6.5 and does not see through an overlay.
+func pageInUse(fd uintptr, offset int64) bool {
+	size := unix.Getpagesize()
+	_ = unix.Fadvise(int(fd), offset-offset%folioBytes, folioBytes, unix.FADV_DONTNEED) // The page then stays.
+	page, err := unix.Mmap(int(fd), offset-offset%int64(size), size, unix.PROT_NONE, unix.MAP_SHARED)
+	if err != nil {
+		return true
 	}
-	evicts := false
-	_ = f.control(func(fd int) {
-		var system unix.Statfs_t
-		evicts = unix.Fstatfs(fd, &system) == nil &&
-			uint32(system.Type) != unix.TMPFS_MAGIC && uint32(system.Type) != unix.RAMFS_MAGIC &&
-			unix.Fadvise(fd, offset-offset%folioBytes, folioBytes, unix.FADV_DONTNEED) == nil
-	})
-	return evicts && f.cached(offset)
+	var resident byte
+	_, _, errno := unix.Syscall(unix.SYS_MINCORE,
+		uintptr(unsafe.Pointer(&page[0])), uintptr(size), uintptr(unsafe.Pointer(&resident)))
+	return unix.Munmap(page) != nil || errno != 0 || resident&1 != 0
 }

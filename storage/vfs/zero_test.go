@@ -46,11 +46,8 @@ func TestZeroChangesOnlyItsRange(t *testing.T) {
 func TestZeroSparesTheBytesThatWaitInASocket(t *testing.T) {
 	name, want := filepath.Join(t.TempDir(), "file"), bytes.Repeat([]byte{7}, 3000)
 	file := filledFile(t, osFS{}, name, want)
-	_, err := file.WriteAt(want, 0)
-	wasCached := Cached(file, 0)
-	err = errors.Join(err, file.Sync())
-	if file.Evict(); err != nil || !wasCached || Cached(file, 0) {
-		t.Skip("the system does not show which pages are in use", err)
+	if !MayLend(file) {
+		t.Skip("the file system does not show which pages are in use")
 	}
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -68,8 +65,9 @@ func TestZeroSparesTheBytesThatWaitInASocket(t *testing.T) {
 	if err = errors.Join(err, sender.Close(), source.Close()); err != nil {
 		t.Fatal(err)
 	}
-	_, _, refusal := Zero(file, 0, 1000, 1000)
+	_, _, refusal := Zero(struct{ File }{file}, 0, 1000, 1000)
+	_, _, holeRefusal := Zero(file, 0, 1000, 1000)
 	if got, err := io.ReadAll(receiver); err != nil || !bytes.Equal(got, want) {
-		t.Errorf("the receiver got other bytes, %v; Zero returned %v", err, refusal)
+		t.Errorf("the receiver got other bytes, %v; Zero returned %v and %v", err, refusal, holeRefusal)
 	}
 }
