@@ -11,7 +11,7 @@ import (
 // clean filters the next batch into the cleaned segment of the current group, or ends the group.
 func (c *Compaction) clean() error {
 	if c.group == nil {
-		if c.probing && c.at < len(c.spans) && c.spans[c.at].base < c.end {
+		if c.probing && c.at < len(c.spans) && c.spans[c.at].base < c.end && !c.joinsNext() {
 			c.probe()
 			return nil
 		}

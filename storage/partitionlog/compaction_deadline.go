@@ -3,6 +3,7 @@ package partitionlog
 import (
 	"io"
 	"maps"
+	"math"
 
 	"github.com/chronik-go/chronik/protocol"
 )
@@ -10,13 +11,18 @@ import (
 // compactionDeadline bounds how long a replica keeps superseded values and expired tombstones, whatever its
 // dirty ratio is and also if nothing is appended. Times are milliseconds since the epoch on the cleaner's
 // clock, since producers choose the timestamps of records.
+//
+// A pass may rewrite the whole log, so the deadline asks for one pass in a period, over all dirty records.
 type compactionDeadline struct {
 	period  int64           // 0: there is no deadline
 	seenEnd protocol.Offset // the end of the log at the last AgeDirty
 	end     protocol.Offset // the records below it have to be compacted
+	endTime int64           // when the log ended there
 	due     int64
 	overdue bool
-	purgeAt int64 // when the tombstones of the compacted part have expired; 0: it has none
+	// partialAt is when a pass no longer waits for all overdue records to be cleanable.
+	partialAt int64
+	purgeAt   int64 // when the tombstones of the compacted part have expired; 0: it has none
 }
 
 // startGraceMs is how long a log that was opened with old dirty records is left alone, so that a node does
@@ -36,16 +42,16 @@ func (l *Log) AgeDirty(now, limit int64) error {
 	// Appends close the segments of a busy log, by their own timestamps.
 	closes := d.seenEnd == l.end && oldest >= 0 && now-oldest > l.config.MaxCompactionLagMs
 	first := d.period == 0
-	d.seenEnd, d.period = l.end, (limit+1)/2 // A record may wait for one period before its own begins.
+	d.seenEnd, d.period = l.end, limit
 	switch {
 	case limit == 0:
 	case first:
 		l.resumeDeadline(now)
 	case d.end <= l.firstDirty():
-		d.end, d.due, d.overdue = l.end, now+d.period, false
+		d.end, d.endTime, d.due, d.overdue = l.end, now, d.endTime+d.period, false
 	case now >= d.due:
 		if !d.overdue {
-			d.end, d.overdue = l.end, true
+			d.end, d.endTime, d.overdue, d.partialAt = l.end, now, true, now+d.period
 		}
 		d.due, closes = now+d.period, true
 	}
@@ -61,9 +67,10 @@ func (l *Log) resumeDeadline(now int64) {
 	if sp := v.span(v.find(l.firstDirty())); !sp.active {
 		oldest = sp.recorded().maxTimestamp
 	}
-	d.end, d.due = l.end, min(now+d.period, max(now+startGraceMs, min(oldest, now)+d.period))
+	d.end, d.endTime = l.end, now
+	d.due = min(now+d.period, max(now+startGraceMs, min(oldest, now)+d.period))
 	if l.firstDirty() > l.segments[0].base {
-		d.purgeAt = now + d.period
+		d.purgeAt = now + d.period/2 // This also comes on a node that restarts once in each period.
 	}
 }
 
@@ -87,21 +94,45 @@ func (l *Log) closeActive() error {
 // compactionOverdue reports whether dirty records have reached their deadline.
 func (l *Log) compactionOverdue() bool { return l.deadline.overdue && l.firstDirty() < l.deadline.end }
 
+// overdueBelow returns the offset up to which the log must be cleanable before the deadline asks for a pass.
+func (l *Log) overdueBelow(now int64) protocol.Offset {
+	switch {
+	case !l.compactionOverdue():
+		return math.MaxInt64
+	case now >= l.deadline.partialAt:
+		return l.firstDirty() + 1
+	}
+	return l.deadline.end
+}
+
 // purgeDue reports whether the log needs a pass for its tombstones alone.
 func (l *Log) purgeDue(now int64) bool {
-	return l.deadline.purgeAt > 0 && now >= l.deadline.purgeAt && l.firstDirty() > l.segments[0].base &&
+	d := &l.deadline
+	if l.compactionOverdue() && now < d.partialAt { // The pass for the dirty records comes soon.
+		return false
+	}
+	return d.purgeAt > 0 && now >= d.purgeAt && l.firstDirty() > l.segments[0].base &&
 		l.cleanable(now, l.checkpointed) >= l.firstDirty()
 }
 
-// notePurgeTime is called after a pass. One that was interrupted has not seen all tombstones.
-func (c *Compaction) notePurgeTime() {
+// notePass is called after a pass. One that was interrupted has not seen all tombstones.
+func (c *Compaction) notePass() {
 	l := c.log
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	d := &l.deadline
+	d.partialAt = c.now + d.period
 	if d.purgeAt = 0; d.period > 0 && (c.tombstones || c.pass.cleaned > 0) {
 		d.purgeAt = max(c.horizon(), c.now+d.period)
 	}
+}
+
+// joinsNext reports whether the next segment is small, and not much larger than its successor. The deadline
+// closes a segment in each period, and these would otherwise pile up in a log whose keys do not repeat.
+func (c *Compaction) joinsNext() bool {
+	rest := c.spans[c.at:]
+	return len(rest) > 1 && rest[1].base < c.end && rest[0].size <= 2*rest[1].size &&
+		rest[0].size+rest[1].size <= c.config.SegmentBytes/8
 }
 
 // probe reads the next segment without writing, and begins a group there only if it finds something to

@@ -31,7 +31,7 @@ func (l *Log) DirtyStats(now int64) DirtyStats {
 	w := dirtyScan{
 		config: l.config, view: l.View(), from: l.firstDirty(), now: now,
 		interrupted: l.files.reached().pass.end > l.firstDirty(),
-		overdue:     l.compactionOverdue(), purge: l.purgeDue(now),
+		overdue:     l.overdueBelow(now), purge: l.purgeDue(now),
 	}
 	to, closed := l.cleanable(now, l.checkpointed), l.cleanable(now, l.last().base)
 	l.mu.Unlock()
@@ -42,12 +42,13 @@ func (l *Log) DirtyStats(now int64) DirtyStats {
 
 // dirtyScan holds the inputs for computing the DirtyStats of a log.
 type dirtyScan struct {
-	config         Config
-	view           *View
-	from           protocol.Offset // first dirty
-	now            int64
-	interrupted    bool
-	overdue, purge bool // see compactionDeadline
+	config      Config
+	view        *View
+	from        protocol.Offset // first dirty
+	now         int64
+	interrupted bool
+	overdue     protocol.Offset // see Log.overdueBelow
+	purge       bool
 }
 
 // dirtyStats measures the segments below an offset.
@@ -72,7 +73,7 @@ func (w *dirtyScan) dirtyStats(to protocol.Offset) (d DirtyStats) {
 		return d
 	}
 	d.Ratio = float64(d.Bytes) / float64(max(1, clean+d.Bytes))
-	d.Overdue = w.overdue || w.purge
+	d.Overdue = to >= w.overdue || w.purge
 	d.Due = d.Ratio > c.MinCleanableRatio || w.interrupted || d.Overdue // as in Kafka: 1 is never passed
 	if !d.Due && c.MaxCompactionLagMs < math.MaxInt64 {
 		if oldest, ok := v.span(first).firstTimestamp(); ok {

@@ -48,7 +48,7 @@ func (c *Compaction) mapKeys() error {
 	switch {
 	case b.BaseOffset() >= c.end:
 		return c.beginCleaning()
-	case b.LastOffset() < c.first || b.IsControl():
+	case b.LastOffset() < max(c.first, c.view.start) || b.IsControl():
 		return nil
 	case b.IsTransactional() && c.outcomes == nil:
 		c.held = b
@@ -59,9 +59,10 @@ func (c *Compaction) mapKeys() error {
 }
 
 // readKeys gives the records of a batch their numbers, and takes their keys to where putKeys finds them. A
-// batch that nobody can read supersedes nothing, and neither does one that was aborted.
+// batch that nobody can read supersedes nothing, and neither does one that was aborted. Batches below the log
+// start get no numbers, since the reader may skip them in one phase and not in another.
 func (c *Compaction) readKeys(b batch.Batch) {
-	if c.outcomes.aborted(b) {
+	if c.outcomes.aborted(b) || b.LastOffset() < c.view.start {
 		return
 	}
 	keys, number := c.batchKeys[:0], c.records
@@ -234,6 +235,7 @@ func (c *Compaction) markPart(part int) error {
 // b have no numbers, in which case the key map decides whether they are superseded.
 func (c *Compaction) nextToClean(b batch.Batch) *uint64 {
 	switch {
+	case b.LastOffset() < c.view.start:
 	case b.LastOffset() >= c.first:
 		return &c.cleaned
 	case c.keyFile != nil:

@@ -190,7 +190,7 @@ func (c *Compaction) finish() error {
 		return err
 	}
 	if c.end > c.from || c.purging {
-		c.notePurgeTime()
+		c.notePass()
 	}
 	if c.end <= c.from || c.end >= c.to {
 		c.done = true

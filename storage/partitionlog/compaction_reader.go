@@ -59,9 +59,27 @@ func (r *batchReader) close() {
 func (r *batchReader) next() (batch.Batch, error) {
 	b, err := r.read()
 	if err != nil && err != io.EOF {
+		if filler := r.skipDeleted(); filler != nil {
+			return filler, nil
+		}
 		return nil, r.sp.examine(r.handle.file, r.at, err)
 	}
 	return b, err
+}
+
+// skipDeleted returns a filler for the batches up to the log start, whose damage nobody repairs. It returns
+// nil if the reader is past them.
+func (r *batchReader) skipDeleted() batch.Batch {
+	base, start := max(r.want, r.sp.base), r.sp.view.start
+	if base >= start || r.sp.inHole(r.at) {
+		return nil
+	}
+	live, _, _ := r.sp.batchCutBy(start) // The next read fails if that batch is damaged too.
+	if live.offset <= base || live.position <= r.at {
+		return nil
+	}
+	r.at, r.want, r.used, r.buffer = live.position, live.offset, 0, r.buffer[:0]
+	return batch.Filler(base, live.offset-1, max(0, r.sp.view.epochs.at(start)))
 }
 
 func (r *batchReader) read() (batch.Batch, error) {
