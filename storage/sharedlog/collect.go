@@ -154,6 +154,9 @@ func (s *Store) collectStream(group wal.GroupID, claims claimList, usages map[*f
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	st := s.streams[group]
+	if st == nil {
+		return
+	}
 	remaining := st.runs[:0]
 	for rest := st.runs; len(rest) > 0; {
 		f, n := rest[0].file, 1

@@ -14,7 +14,7 @@ import (
 )
 
 // ErrInUse says that a reader or a socket may still refer to dead batches of a file, or that they share a run
-// with live ones, whose index entries could not be rebuilt without them.
+// with live ones, whose index entries could not be rebuilt without them, or that the file has no index yet.
 var ErrInUse = errors.New("the dead batches cannot be overwritten in place")
 
 // Blank overwrites all but the claimed batches of a kept file, and returns about how many bytes it has read
@@ -25,7 +25,14 @@ func (s *Store) Blank(sequence uint32) (int64, error) {
 	if err != nil {
 		return 0, err
 	}
-	if !wholeRuns {
+	if !wholeRuns || !f.indexed { // Only the index finds the live batches beside a torn blank record.
+		return 0, ErrInUse
+	}
+	blanks, largest, err := s.findBlanks(f, keep)
+	if err != nil {
+		return 0, err
+	}
+	if blanks.Damaged || largest >= SendBytes || largest > 0 && s.handles.inUse(f) {
 		return 0, ErrInUse
 	}
 	handle, err := s.fs.OpenReadWrite(s.logPath(f))
@@ -33,13 +40,6 @@ func (s *Store) Blank(sequence uint32) (int64, error) {
 		return 0, err
 	}
 	defer handle.Close()
-	blanks, largest, err := s.findBlanks(handle, f, keep)
-	if err != nil {
-		return 0, err
-	}
-	if blanks.Damaged || largest >= SendBytes || largest > 0 && s.handles.inUse(f) {
-		return 0, ErrInUse
-	}
 	return blanks.Work, blanks.Write(handle)
 }
 
@@ -58,7 +58,7 @@ func (s *Store) Replace(sequence uint32) error {
 		return err
 	}
 	defer original.Close()
-	blanks, _, err := s.findBlanks(original, f, keep)
+	blanks, _, err := s.findBlanks(f, keep)
 	if err != nil {
 		return err
 	}
@@ -89,7 +89,7 @@ func (s *Store) writeCopy(original vfs.File, name string, blanks *wal.Blanks) er
 }
 
 // claimedSpans returns the places of the claimed batches in a file, ascending, and whether these make up
-// whole runs.
+// whole runs. It drops the dead runs, so that a reader with an old view does not take blanks for damage.
 func (s *Store) claimedSpans(f *file) (spans []wal.Span, wholeRuns bool, err error) {
 	claims, wholeRuns := s.claimsByWriter(), true
 	if claims[UnknownClaim.Group] != nil {
@@ -97,6 +97,7 @@ func (s *Store) claimedSpans(f *file) (spans []wal.Span, wholeRuns bool, err err
 	}
 	for _, r := range s.runsIn(f) {
 		if claims[r.group].offsets(r.base, r.next) == 0 {
+			s.collectStream(r.group, claims[r.group], map[*file]*Usage{f: {}})
 			continue
 		}
 		if r.block == nil {
@@ -122,10 +123,10 @@ func (s *Store) claimedSpans(f *file) (spans []wal.Span, wholeRuns bool, err err
 
 // findBlanks also returns the size of the largest batch among the blanks. It fails for a batch that the
 // catalog lacks although it is claimed, since that may be the only copy.
-func (s *Store) findBlanks(handle vfs.File, f *file, keep []wal.Span) (*wal.Blanks, int, error) {
+func (s *Store) findBlanks(f *file, keep []wal.Span) (*wal.Blanks, int, error) {
 	claims, largest := s.claimsByWriter(), 0
 	var needed error
-	blanks, err := wal.FindBlanks(handle, s.dir, f.sequence, keep, func(group wal.GroupID, size int, b []byte) {
+	blanks, err := wal.FindBlanks(s.fs, s.dir, f.sequence, keep, func(group wal.GroupID, size int, b []byte) {
 		h, ok := batch.PeekHeader(b)
 		if !ok || h.Size != size {
 			return

@@ -9,8 +9,12 @@ import (
 )
 
 // A record of a kept file is erased by overwriting it with a blank record of the same length. Its frame stays
-// valid, and all other data keeps its position. A power failure may tear the record. Scan then skips it, and
-// the next FindBlanks finds it again, because that follows the lengths of records and not their checksums.
+// valid, and all other data keeps its position. A power failure may tear the record. The next FindBlanks finds
+// it again, because that follows the lengths of records and not their checksums. Until then Scan may take
+// its frame for the torn tail, so the keeper must durably know the places of its data beforehand.
+//
+// Live bytes in the same sector are written again with the same content. Like an append to a page with
+// acknowledged frames, that relies on a power failure leaving each sector old or new.
 
 // Span is a range of bytes in a file.
 type Span struct{ From, To int64 }
@@ -51,15 +55,15 @@ type blankSearch struct {
 
 // FindBlanks returns all that a kept file holds besides the data in keep, which is ascending: other entries,
 // checkpoints, and the remains of an earlier use.
-func FindBlanks(handle vfs.File, dir string, sequence uint32, keep []Span, fn BlankFunc) (*Blanks, error) {
-	f := &file{handle: handle, path: FilePath(dir, sequence), sequence: uint64(sequence)}
-	if intact, err := f.readHeader(0); err != nil {
+func FindBlanks(fsys vfs.FS, dir string, sequence uint32, keep []Span, fn BlankFunc) (*Blanks, error) {
+	f, intact, err := openKept(fsys, dir, sequence)
+	if err != nil {
 		return nil, err
-	} else if !intact {
-		return nil, f.corrupt(0, "bad file header")
 	}
-	s := &blankSearch{Blanks: Blanks{seed: f.seed}, file: f, keep: keep, onEntry: fn, at: -pageSize}
-	s.size, s.err = handle.Size()
+	defer f.handle.Close()
+	s := &blankSearch{file: f, keep: keep, onEntry: fn, at: -pageSize}
+	s.Damaged, s.seed = !intact, f.seed
+	s.size, s.err = f.handle.Size()
 	end := int64(headPosition) // of the last intact frame
 	for at := end; at < s.size && s.err == nil; {
 		h, ok := decodeFrameHeader(s.read(at))

@@ -57,8 +57,11 @@
 // keeper, which deletes it or gives it back for reuse. Open hands over every file that the newest head does
 // not name, so the handover itself needs no record. Scan reads the entries of such a file.
 //
-// The keeper may overwrite the records that it does not need with blank ones (blank.go). That needs no new
-// version, because every Scan ignores the kinds other than entries. erase.go erases the log's own files.
+// The keeper may overwrite the records that it does not need with blank ones (blank.go). erase.go erases the
+// log's own files.
+//
+// Blank records and the size in the header are optional within version 3. Release 0.3.0 writes neither and
+// ignores both, whereas a new version would keep a node from being rolled back during an upgrade.
 //
 // # Old bytes in reused files
 //

@@ -18,14 +18,15 @@ var rewrite = flag.Bool("rewrite", false, "write the golden files of the present
 
 // TestFilesOfOlderVersions opens files that each version wrote, a log of some files that was closed, and
 // compares what is in it with what was noted then. Version 2 has references to a file elsewhere, too.
+// The headers of v3 lack the size, as those of release 0.3.0 do.
 func TestFilesOfOlderVersions(t *testing.T) {
-	for _, version := range []string{"v1", "v2", "v3"} {
+	for _, version := range []string{"v1", "v2", "v3", "v3-sized"} {
 		t.Run(version, func(t *testing.T) { openGolden(t, filepath.Join("testdata", version)) })
 	}
 }
 
 func openGolden(t *testing.T, golden string) {
-	if *rewrite && filepath.Base(golden) == "v3" {
+	if *rewrite && filepath.Base(golden) == "v3-sized" {
 		writeGolden(t, golden)
 	}
 	disk, want := goldenDisk(t, golden)

@@ -11,22 +11,11 @@ type EntryFunc func(position int64, group GroupID, data []byte)
 // would end, and skips damaged and unreadable records. A file that is another one, or in which neither the
 // header nor a frame is intact, is a *[CorruptError].
 func Scan(fsys vfs.FS, dir string, sequence uint32, fn EntryFunc) error {
-	f := &file{path: FilePath(dir, sequence), sequence: uint64(sequence)}
-	var err error
-	if f.handle, err = fsys.Open(f.path); err != nil {
-		return err
-	}
-	defer f.handle.Close()
-	intact, err := f.readHeader(0)
-	if err == nil && !intact {
-		err = (&WAL{fsys: fsys, dir: dir}).identify(f, 0)
-	}
+	f, _, err := openKept(fsys, dir, sequence)
 	if err != nil {
 		return err
 	}
-	if !intact && f.incarnation == 0 {
-		return f.corrupt(0, "bad file header")
-	}
+	defer f.handle.Close()
 	walk, err := newWalker(f)
 	if err != nil {
 		return err
@@ -36,6 +25,23 @@ func Scan(fsys vfs.FS, dir string, sequence uint32, fn EntryFunc) error {
 			fn(r.position+recordHeaderSize, r.group, r.payload)
 		}
 	})
+}
+
+// openKept opens a file that is no longer written, and reports whether its header is intact.
+func openKept(fsys vfs.FS, dir string, sequence uint32) (f *file, intact bool, err error) {
+	f = &file{path: FilePath(dir, sequence), sequence: uint64(sequence)}
+	if f.handle, err = fsys.Open(f.path); err != nil {
+		return nil, false, err
+	}
+	if intact, err = f.readHeader(0); err == nil && !intact {
+		if err = (&WAL{fsys: fsys, dir: dir}).identify(f, 0); err == nil && f.incarnation == 0 {
+			err = f.corrupt(0, "bad file header")
+		}
+	}
+	if err != nil {
+		_ = f.handle.Close() // only read from
+	}
+	return f, intact, err
 }
 
 // intactRecords calls fn for the intact records of all frames up to the torn tail.
