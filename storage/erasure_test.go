@@ -224,3 +224,46 @@ func TestSortingLeavesTheReserve(t *testing.T) {
 		t.Errorf("sorted only %d bytes once there was space", r.sorted())
 	}
 }
+
+func TestRemovedFilesWithoutRecordsDoNotStopTheLog(t *testing.T) {
+	for _, suffix := range []string{".spare", ".wal"} {
+		for _, rounds := range []int{0, 20} {
+			r := newRig(t, time.Minute)
+			r.mix(2, 100)
+			r.Janitor.Tell(janitor.Seal{})
+			names, err := r.disk.List("/data/wal")
+			r.must(err)
+			for _, name := range names {
+				if strings.HasSuffix(name, suffix) && name != "0000000001.wal" {
+					r.must(r.disk.Remove("/data/wal/" + name))
+				}
+			}
+			if suffix == ".wal" {
+				r.clock.Advance(time.Minute)
+			}
+			r.mix(rounds, 100)
+			r.removePrivate()
+			r.clock.Advance(time.Minute)
+			r.wantErased()
+			r.write(archive, 100)
+			r.start(r.disk.DurableClone(), 0)
+			r.wantArchive(0)
+		}
+	}
+}
+
+func TestHeadIsRebuiltAfterErasure(t *testing.T) {
+	r := newRig(t, time.Minute)
+	r.mix(10, 100)
+	r.removePrivate()
+	r.clock.Advance(3 * time.Minute)
+	r.write(archive, 100)
+	r.write(archive, 100)
+	disk := r.disk.DurableClone()
+	file, err := disk.OpenReadWrite(slices.Max(r.holders(disk, "/data/wal", "value-of-1")))
+	r.must(err)
+	_, err = file.WriteAt(make([]byte, 1024), 0)
+	r.must(err)
+	r.start(disk, 0)
+	r.wantArchive(0)
+}

@@ -178,7 +178,7 @@ func (w *WAL) trim(keep int) error {
 
 func (w *WAL) discard(s spare) error {
 	_ = s.handle.Close() // nothing in it matters
-	if err := w.fsys.Remove(s.path); err != nil {
+	if err := w.fsys.Remove(s.path); err != nil && !vfs.IsNotExist(err) {
 		return w.fail(fmt.Errorf("remove %s: %w", s.path, err))
 	}
 	return nil
@@ -215,6 +215,9 @@ func (w *WAL) recycle() error {
 func (w *WAL) toSpare(handle vfs.File, name string, allocated int64) error {
 	to := w.sparePath()
 	err := w.fsys.Rename(name, to)
+	if vfs.IsNotExist(err) {
+		return w.replaceRemoved(handle)
+	}
 	if err == nil && allocated != w.usual {
 		allocated, err = w.secure(handle, to)
 	}
@@ -223,6 +226,13 @@ func (w *WAL) toSpare(handle vfs.File, name string, allocated int64) error {
 	}
 	w.keep(spare{handle, to, allocated})
 	return nil
+}
+
+// replaceRemoved allocates a spare in place of an unneeded file that somebody has removed, if there is space.
+func (w *WAL) replaceRemoved(handle vfs.File) error {
+	_ = handle.Close() // Nothing in it matters.
+	_ = w.allocate()   // All errors but a full disk fail the log.
+	return w.failed
 }
 
 // adopt takes over the spares that earlier processes left. How much of them can be used shows later, in

@@ -45,7 +45,14 @@ func (w *WAL) start(bytes int64) error {
 		return err
 	}
 	if err := w.publish(s, f); err != nil {
-		return w.fail(err)
+		if _, missing := w.fsys.Stat(s.path); !vfs.IsNotExist(err) || !vfs.IsNotExist(missing) {
+			return w.fail(err)
+		}
+		w.spares = w.spares[1:]
+		if err := w.replaceRemoved(s.handle); err != nil {
+			return err
+		}
+		return w.start(bytes)
 	}
 	w.spares = w.spares[1:]
 	w.frame++

@@ -88,6 +88,9 @@ func (w *WAL) secure(handle vfs.File, name string) (int64, error) {
 // require as much free space as the whole file to allocate blocks that are already there.
 func (w *WAL) filled(handle vfs.File, name string) (int64, error) {
 	info, err := w.fsys.Stat(name)
+	if vfs.IsNotExist(err) { // The file is replaced when it is to be renamed.
+		return handle.Size()
+	}
 	if err != nil || info.Holes == 0 {
 		return info.Size, err
 	}
