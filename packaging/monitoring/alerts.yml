@@ -112,12 +112,12 @@ groups:
           runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operating.md#full-disks
 
       - alert: ChronikErasureLate
-        expr: chronik_oldest_dead_bytes_age_seconds > 24 * 3600
+        expr: chronik_oldest_dead_bytes_age_seconds > chronik_erase_after_seconds
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} may hold records that were deleted {{ $value | humanizeDuration }} ago"
-          description: "The status of the cluster names the cause. This rule assumes the default of storage.erase_after."
+          description: "The status of the cluster names the cause."
           runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operating.md#alerts
 
       - alert: ChronikDiskSlow

@@ -93,8 +93,10 @@ tests:
   - name: one node misses the deadline for erasure
     interval: 1m
     input_series:
-      - {series: 'chronik_oldest_dead_bytes_age_seconds{instance="a"}', values: "86000+60x60"}
-      - {series: 'chronik_oldest_dead_bytes_age_seconds{instance="b"}', values: "40000+60x60"}
+      - {series: 'chronik_oldest_dead_bytes_age_seconds{instance="a"}', values: "3200+60x60"}
+      - {series: 'chronik_oldest_dead_bytes_age_seconds{instance="b"}', values: "90000+60x60"}
+      - {series: 'chronik_erase_after_seconds{instance="a"}', values: "3600x60"}
+      - {series: 'chronik_erase_after_seconds{instance="b"}', values: "604800x60"}
     promql_expr_test:
       - expr: count by (instance) (ALERTS{alertname="ChronikErasureLate",alertstate="firing"})
         eval_time: 50m

@@ -45,6 +45,7 @@ func Spec(c Config) kit.Spec {
 	c.After, c.Rate = cmp.Or(c.After, 15*time.Minute), cmp.Or(c.Rate, 128<<20)
 	c.EraseAfter = cmp.Or(c.EraseAfter, 24*time.Hour)
 	metrics := newMetrics(c.Metrics) // once, even if the actor is made again
+	metrics.eraseAfter.Set(c.EraseAfter.Seconds())
 	hang := kit.HangPolicy{After: maxPause * 3 / 2, Then: kit.Report, Disk: true}
 	return kit.Spec{Log: &c.Log, Hang: hang, New: func() kit.Actor {
 		return &sorter{config: c, metrics: metrics, store: c.Shared.Store(), deferred: map[wal.GroupID]bool{}}
