@@ -9,9 +9,9 @@ import (
 )
 
 // A record of a kept file is erased by overwriting it with a blank record of the same length. Its frame stays
-// valid, and all other data keeps its position. A power failure may tear the record. The next FindBlanks finds
-// it again, because that follows the lengths of records and not their checksums. Until then Scan may take
-// its frame for the torn tail, so the keeper must durably know the places of its data beforehand.
+// valid, and all other data keeps its position. A power failure may tear the record. The next FindBlanks
+// finds it again, because that follows the lengths of records and not their checksums. Until then Scan may
+// take its frame for the torn tail, so the keeper must durably know the places of its data beforehand.
 //
 // Live bytes in the same sector are written again with the same content. Like an append to a page with
 // acknowledged frames, that relies on a power failure leaving each sector old or new.
