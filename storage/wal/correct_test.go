@@ -43,7 +43,7 @@ func TestAProofShowsThatTheLastFrameWasNotTorn(t *testing.T) {
 	disk := vfs.NewMem()
 	w := mustOpen(t, disk, seededOptions(1))
 	threeEntries(t, w)
-	w.ProveDurable()
+	must(t, w.ProveDurable())
 	zero(t, disk, wal.FilePath(dir, 1), 5*512, 3*512)
 	found, err := wal.Inspect(disk, dir, seededOptions(2))
 	must(t, err)
@@ -53,11 +53,26 @@ func TestAProofShowsThatTheLastFrameWasNotTorn(t *testing.T) {
 	}
 }
 
+func TestAnIdleLogSurvivesTheLossOfItsOnlyBlock(t *testing.T) {
+	updates := []wal.Update{numberedEntry(1, 10), checkpoint(1)}
+	disk, options := closedLog(t, func(w *wal.WAL) {
+		mustAppend(t, w, updates...)
+		must(t, w.Release(true))
+	})
+	zero(t, disk, wal.FilePath(dir, 2), 0, 4096)
+	for range 2 {
+		disk = disk.DurableClone()
+		if d := (model{}).apply(updates).difference(mustOpen(t, disk, options())); d != "" {
+			t.Fatal(d)
+		}
+	}
+}
+
 func TestOutdatedProofsDoNotChangeWhatAPowerLossLeaves(t *testing.T) {
 	disk, random := vfs.NewMem(), rand.New(rand.NewPCG(1, 1))
 	w := mustOpen(t, disk, seededOptions(1))
 	for durable := uint64(0); durable < 90; durable += 3 {
-		w.ProveDurable()
+		must(t, w.ProveDurable())
 		for i := range uint64(3) {
 			must(t, w.Append([]wal.Update{numberedEntry(durable+1+i, 10+random.IntN(1200))}))
 		}

@@ -129,19 +129,29 @@ func (w *WAL) writeSeal() error {
 	if err := w.writeFrame(nil); err != nil {
 		return w.fail(err)
 	}
-	return w.Sync()
+	if err := w.Sync(); err != nil {
+		return err
+	}
+	// All frames of an idle file, this one included, may lie in one block.
+	if err := w.ProveDurable(); err != nil {
+		return err
+	}
+	if err := w.current.handle.Sync(); err != nil {
+		return w.fail(fmt.Errorf("sync %s: %w", w.current.path, err))
+	}
+	return nil
 }
 
 // ProveDurable writes down that all frames are durable, so that a replay after a crash does not take damage
-// in the last ones for a torn write. It returns false, and does nothing, while a frame waits for its sync.
+// in the last ones for a torn write. It does nothing while a frame waits for its sync, or without space.
 //
 // The proof is an empty frame on the next page, where a lost block does not take it along. It is not synced,
 // and later frames overwrite it. A replay gets there only by skipping damage: the frame that really has its
 // number begins before it.
-func (w *WAL) ProveDurable() bool {
+func (w *WAL) ProveDurable() error {
 	f := w.current
 	if w.failed != nil || w.durable < w.frame {
-		return false
+		return w.failed
 	}
 	if position := alignUp(f.end+1, pageSize); position+pageSize <= f.capacity {
 		page := make([]byte, pageSize)
@@ -149,9 +159,11 @@ func (w *WAL) ProveDurable() bool {
 			incarnation: f.incarnation, sequence: w.frame + 1, durable: w.durable,
 			flags: flagProof, digest: w.digest,
 		}.encode(page)
-		_, _ = f.handle.WriteAt(page, position) // The page holds no frame, and the log is valid without a proof.
+		if _, err := f.handle.WriteAt(page, position); err != nil && !vfs.IsNoSpace(err) {
+			return w.fail(fmt.Errorf("write to %s at %d: %w", f.path, position, err))
+		}
 	}
-	return true
+	return nil
 }
 
 // Groups returns the ids of all groups, ascending.

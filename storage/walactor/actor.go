@@ -139,7 +139,7 @@ func (a *walActor) handle(c *kit.Context, message any) {
 		a.onCheckSyncs()
 		return
 	case proveDurable:
-		a.onProveDurable()
+		a.onProveDurable(c)
 		return
 	}
 	a.settle(c)
@@ -279,8 +279,11 @@ func (a *walActor) sync(c *kit.Context) {
 // proveDurable is the timer message for onProveDurable.
 type proveDurable struct{}
 
-func (a *walActor) onProveDurable() {
-	if a.proof != nil && (a.failed != nil || a.wal.ProveDurable()) {
+func (a *walActor) onProveDurable(c *kit.Context) {
+	if err := a.wal.ProveDurable(); err != nil {
+		a.fail(c, err)
+	}
+	if a.proof != nil && (a.failed != nil || a.wal.Durable() == a.wal.Frame()) {
 		a.proof.Stop()
 		a.proof = nil
 	}
