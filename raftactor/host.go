@@ -39,6 +39,9 @@ type Config struct {
 	InMaintenance func(node int32) bool
 	// Salvaged reports whether the WAL may have lost all state of some groups. It may be nil.
 	Salvaged func() bool
+	// Skip and Skipped are those of group.Config.
+	Skip    group.Skip
+	Skipped func(name string, givenUp bool)
 	// Health grades the nodes. It may be nil. The host must be sent health.Changed.
 	Health *health.Monitor
 	// TailBytes bounds what all groups together keep in memory for peers that lag; 0 stands for 256 MiB.
@@ -254,6 +257,7 @@ func (h *host) spawn(c *kit.Context, u *unit) {
 		Unreadable: u.repair.unreadable != nil, AnySource: u.spec.AnySource,
 		NeedsRepair: h.config.Lost.needsRepair,
 		Salvaged:    h.config.Salvaged != nil && h.config.Salvaged(),
+		Skip:        h.config.Skip, Skipped: h.config.Skipped,
 	})
 	spec.Log = &h.sampled
 	if h.wrap != nil {

@@ -37,6 +37,7 @@ type Recopy struct {
 // Recopies is updated by the host, and any goroutine may read it.
 type Recopies struct {
 	running   atomic.Pointer[[]Recopy]
+	stalled   atomic.Pointer[[]string]
 	completed atomic.Int64
 }
 
@@ -44,6 +45,14 @@ type Recopies struct {
 func (r *Recopies) Running() []Recopy {
 	if running := r.running.Load(); running != nil {
 		return *running
+	}
+	return nil
+}
+
+// Stalled returns group.Stall.Describe of the salvaged replicas that find no leader.
+func (r *Recopies) Stalled() []string {
+	if stalled := r.stalled.Load(); stalled != nil {
+		return *stalled
 	}
 	return nil
 }
@@ -90,7 +99,11 @@ func (h *host) reviewDamage(u *unit, damage Damage) condition {
 
 func (h *host) publishRecopies(units []*unit) {
 	var running []Recopy
+	var stalled []string
 	for _, u := range units {
+		if stall := u.status.Stall(); stall != 0 {
+			stalled = append(stalled, stall.Describe(u.spec.Name))
+		}
 		recopy, status := Recopy{Name: u.spec.Name}, u.status.Recopy()
 		if status != nil {
 			recopy.Err = status.Err
@@ -103,6 +116,7 @@ func (h *host) publishRecopies(units []*unit) {
 		}
 	}
 	h.config.Recopies.running.Store(&running)
+	h.config.Recopies.stalled.Store(&stalled)
 }
 
 // noteUnreadable decides whether the next incarnation of a failed unit runs with a substitute.

@@ -28,7 +28,7 @@ func (h *host) resync(c *kit.Context) {
 	for _, u := range h.units {
 		u.ticks++
 		if u.failures != nil || u.state == Running && (u.awake != u.status.Awake() || u.status.NeedsCheck(u.told) ||
-			damage[u.spec.Group] != 0 || u.inRepair()) {
+			damage[u.spec.Group] != 0 || u.inRepair() || u.status.Stall() != 0) {
 			due = append(due, u)
 		}
 	}

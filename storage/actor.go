@@ -43,6 +43,8 @@ type Config struct {
 	Opened  kit.Address // receives Opened; zero: the parent
 	// MayRejoin lets a member of a cluster set a damaged WAL aside and copy its data again; see Dir.Replace.
 	MayRejoin bool
+	// Salvaged is group.Salvaged. With it, such a member keeps its data if it has lost only replicated entries.
+	Salvaged func(wal.InspectedGroup) (state wal.State, replicated bool)
 	// Claims decodes which batches in the WAL a checkpoint needs; see sharedlog.New.
 	Claims func(machine []byte) []sharedlog.Claim
 	// DeferUnlock, if not nil, gets the function that unlocks the directory when the actor has stopped. The

@@ -32,9 +32,19 @@ func (s *storage) openLog(dir *datadir.Dir, logger *zerolog.Logger) (*wal.WAL, e
 	s.config = s.config.fitted(logger)
 	durable := new(atomic.Uint64)
 	dir.Follow(durable)
-	options := s.logOptions(dir, minimum)
-	options.InitialFileBytes, options.Durable = initial, durable
-	log, err := wal.Open(s.config.FS, s.logDir(dir), options)
+	open := func(minimum wal.DurablePosition) (*wal.WAL, error) {
+		options := s.logOptions(dir, minimum)
+		options.InitialFileBytes, options.Durable = initial, durable
+		return wal.Open(s.config.FS, s.logDir(dir), options)
+	}
+	log, err := open(minimum)
+	if states := s.statesWithHoles(dir, minimum, err); states != nil {
+		if failure := wal.Rewrite(s.config.FS, s.logDir(dir), s.logOptions(dir, minimum), states); failure != nil {
+			return nil, fmt.Errorf("%w; the node cannot repair that by itself: %w", s.refusal(dir, err), failure)
+		}
+		logger.Error().Err(err).Msg("the write-ahead log has lost entries, which the other replicas send again")
+		log, err = open(minimum)
+	}
 	if s.mayReplace(dir, err) {
 		if failure := dir.Replace(); failure != nil {
 			return nil, fmt.Errorf("%w; the node cannot copy its data again by itself: %w",
@@ -42,9 +52,7 @@ func (s *storage) openLog(dir *datadir.Dir, logger *zerolog.Logger) (*wal.WAL, e
 		}
 		logger.Error().Err(err).Str("kept", dir.Replaced()).
 			Msg("the write-ahead log is damaged, so this node copies its data from the others again")
-		options = s.logOptions(dir, wal.DurablePosition{})
-		options.InitialFileBytes, options.Durable = initial, durable
-		log, err = wal.Open(s.config.FS, s.logDir(dir), options)
+		log, err = open(wal.DurablePosition{})
 	}
 	if err != nil {
 		return nil, s.refusal(dir, err)
@@ -79,6 +87,30 @@ func (s *storage) logOptions(dir *datadir.Dir, minimum wal.DurablePosition) wal.
 			return dir.RecordWALPosition(datadir.WALPosition(m))
 		},
 	}
+}
+
+// statesWithHoles returns the states with which a member continues after its WAL was refused. It returns nil
+// unless the digest proves that nothing is lost but entries of groups with other replicas.
+func (s *storage) statesWithHoles(dir *datadir.Dir, minimum wal.DurablePosition, refusal error) []wal.State {
+	_, damaged := errors.AsType[*wal.CorruptError](refusal)
+	if !damaged || !s.config.MayRejoin || s.config.Salvaged == nil || dir.LogDir() != s.config.WALDir {
+		return nil
+	}
+	options := s.logOptions(dir, minimum)
+	options.Keeper = nil
+	found, err := wal.Inspect(s.config.FS, s.logDir(dir), options)
+	if err != nil || !found.Exact || found.LostBytes == 0 {
+		return nil // The caller reports the refusal.
+	}
+	var states []wal.State
+	for _, g := range found.Groups {
+		state, replicated := s.config.Salvaged(g)
+		if !replicated && len(g.Holes) > 0 {
+			return nil
+		}
+		states = append(states, state)
+	}
+	return states
 }
 
 // mayReplace reports whether the node answers an error of its WAL by copying its data again. The others must

@@ -6,7 +6,10 @@ import (
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/raftactor/applier"
 	"github.com/chronik-go/chronik/storage"
+	"github.com/chronik-go/chronik/storage/wal"
 )
 
 // explainRemoval adds the remedy if the cluster has refused a node that has set its damaged data aside. That
@@ -53,4 +56,12 @@ func (r *resources) allInSync() bool {
 		}
 	}
 	return true
+}
+
+// skipEntry is the group.Skip of all groups.
+func skipEntry(group wal.GroupID, machine []byte, entries []applier.Entry, term uint64) []byte {
+	if group == image.MetadataGroup {
+		return nil
+	}
+	return partition.SkipEntry(machine, entries, term)
 }

@@ -28,6 +28,7 @@ import (
 	"github.com/chronik-go/chronik/actors/request/call"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/raftactor"
+	"github.com/chronik-go/chronik/raftactor/group"
 	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/storage"
 	"github.com/chronik-go/chronik/storage/datadir"
@@ -46,6 +47,7 @@ func (r *resources) storageSpec() kit.Spec {
 		SortAfter:       settings.Storage.SortAfter,
 		SortRate:        int64(settings.Storage.SortRate),
 		MayRejoin:       settings.Enabled,
+		Salvaged:        group.Salvaged,
 		Scrub:           r.scrubSettings(),
 		Claims:          partition.Claims,
 		ReserveBytes:    int64(settings.Storage.ReserveBytes),
@@ -73,7 +75,7 @@ func (r *resources) raftSpec(services map[link.Service]kit.Address) kit.Spec {
 		Network: r.network(services), Lost: r.lost, TailBytes: min(maxTailBytes, r.memory.cache),
 		Damaged: r.handles.Damaged, Recopies: &r.report.Recopies,
 		InMaintenance: func(node int32) bool { return current.Image().AvoidsLeading(node) },
-		Salvaged:      r.salvaged.Load,
+		Salvaged:      r.salvaged.Load, Skip: skipEntry, Skipped: r.report.ReportSkip,
 	})
 }
 

@@ -21,7 +21,10 @@ func (a *Actor) publishWaitReason(c *kit.Context) {
 	waits := a.waitsFor()
 	if dir, ok := a.options.Identity.(*datadir.Dir); ok && waits != "" && !a.started && dir.Replaced() != "" {
 		waits = "its write-ahead log is damaged, and it waits to copy its data from the others; if they are " +
-			"damaged too, stop it and run chronik-server storage salvage; until then it counts as empty: " + waits
+			"damaged too, stop it and run chronik-server storage salvage, and keep all data directories"
+		if why := a.membership.why; why != "" {
+			waits += "; " + why
+		}
 	}
 	if waits == a.waits {
 		return

@@ -17,8 +17,9 @@ import (
 // entry. The abstention ends with the first entry of that leader, which comes after all of those.
 //
 // The others may be no quorum, because there are only two voters or several were salvaged. So the replica
-// supports a candidate, or itself, once it has seen that no voter has a newer log. Voters show the ends of
-// their logs in their PreVotes, or an upper bound by granting one.
+// supports a candidate, or itself, whose log is no older than its own can have been (remnant.go), or once
+// it has seen that no voter has or had a newer log. Voters show the ends of their logs in their PreVotes, or
+// an upper bound by granting one. holes.go puts such a log together.
 
 const (
 	// abstainedVote is stored as the vote of a replica that abstains. No replica has this id.
@@ -35,20 +36,18 @@ func Salvaged(found wal.InspectedGroup) (state wal.State, replicated bool) {
 	if !replicated || !found.Uncertain && len(found.Holes) == 0 {
 		return state, replicated
 	}
-	state.Hard.Term = max(state.Hard.Term, state.Checkpoint.Term)
-	for _, e := range state.Entries {
-		state.Hard.Term = max(state.Hard.Term, e.Term)
-	}
-	state.Hard = *abstaining(state.Hard.Term, state.Checkpoint.Index)
-	state.Entries = state.Entries[:found.Consistent-state.Checkpoint.Index]
-	if state.Checkpoint.Index == 0 {
-		state.ConfState, state.Entries = nil, nil
+	state, r := remnantOf(found)
+	if state = r.storedWith(state); state.Checkpoint.Index == 0 {
+		state.ConfState, state.Entries, state.Hard.Commit = nil, nil, 0
 	}
 	return state, true
 }
 
 // hasOtherMembers is also true if the membership is lost.
 func hasOtherMembers(s wal.State) bool {
+	if _, r := splitRemnant(s); r != nil {
+		return true
+	}
 	conf := new(raftpb.ConfState)
 	err := proto.Unmarshal(s.Checkpoint.ConfState, conf)
 	for _, e := range s.Entries {
@@ -71,23 +70,76 @@ func (e logEnd) newerThan(other logEnd) bool {
 	return cmp.Or(cmp.Compare(e.term, other.term), cmp.Compare(e.index, other.index)) > 0
 }
 
-// abstention has the ends of the logs that the voters have shown. It is nil unless the replica abstains.
-type abstention map[uint64]logEnd
+// abstention is nil unless the replica abstains.
+type abstention struct {
+	shown     map[uint64]shownLog // by voter
+	remnant   *remnant
+	machine   []byte // of the checkpoint before the tail, which is not trimmed while there is a remnant
+	stalled   int    // ticks without a leader since a log has grown
+	extending bool   // the entries that raft appends come from no leader
+}
+
+// shownLog is what a voter has shown. term is that of its last own PreVote.
+type shownLog struct {
+	known      bool
+	end, floor logEnd
+	term       uint64
+	openEnded  bool
+}
 
 // resumeAbstention continues the abstention that the durable state shows.
-func (c *Core) resumeAbstention() {
+func (c *Core) resumeAbstention(state wal.State) {
 	if c.hard.Vote == abstainedVote && c.election.lastTerm < c.hard.Term {
-		c.abstention = abstention{}
+		_, r := splitRemnant(state)
+		c.abstention = &abstention{shown: map[uint64]shownLog{}, remnant: r, machine: state.Checkpoint.Machine}
 	}
 }
 
 // storeAbstention marks an update while the abstention lasts.
 func (c *Core) storeAbstention(u *wal.Update) {
-	if c.election.lastTerm == c.hard.Term {
+	a := c.abstention
+	if a == nil || c.election.lastTerm == c.hard.Term {
 		c.abstention = nil
-	} else if c.abstention != nil && u.Hard != nil {
+		return
+	}
+	if u.Hard != nil {
 		u.Hard.Vote = abstainedVote
 	}
+	switch r := a.remnant; {
+	case r == nil || len(u.Entries) == 0 && u.Checkpoint == nil:
+	case a.extending:
+		r.detached = slices.DeleteFunc(r.detached, func(e detachedEntry) bool { return e.Index <= c.last })
+		u.Entries = r.appendTo(u.Entries, c.end())
+	default:
+		a.remnant = nil
+	}
+}
+
+// showFloor adds an entry to the PreVotes and their responses, which raft ignores. It has the term and the
+// index of the floor, and a byte of data if the log may have been longer still.
+func (c *Core) showFloor() {
+	if c.abstention == nil || c.out == nil {
+		return
+	}
+	r := cmp.Or(c.remnant(), &remnant{flags: flagOpenEnded})
+	floor := wal.Entry{Term: r.floor.term, Index: r.floor.index, Data: make([]byte, r.flags&flagOpenEnded)}
+	for _, m := range c.out.Send {
+		if m.GetType() == raftpb.MsgPreVote || m.GetType() == raftpb.MsgPreVoteResp {
+			m.Entries = []*raftpb.Entry{raftEntry(floor)}
+		}
+	}
+}
+
+// note records what the sender of m has shown. own is the end of this replica's log.
+func (a *abstention) note(m *raftpb.Message, own, end logEnd, term uint64) {
+	log := shownLog{known: true, end: end, term: term}
+	for _, floor := range m.GetEntries() {
+		log.floor, log.openEnded = endAt(floor), len(floor.GetData()) > 0
+	}
+	if before := a.shown[m.GetFrom()]; term != before.term || end.newerThan(before.end) && end.newerThan(own) {
+		a.stalled = 0
+	}
+	a.shown[m.GetFrom()] = log
 }
 
 // abstainsFrom reports whether m is dropped because it would make this replica vote.
@@ -96,32 +148,55 @@ func (c *Core) abstainsFrom(m *raftpb.Message) bool {
 		return false
 	}
 	c.drainReady() // A message of this turn may have ended the abstention.
-	if c.abstention == nil {
+	a := c.abstention
+	if a == nil {
 		return false
 	}
-	own := logEnd{c.election.lastTerm, c.last}
-	switch m.GetType() {
+	switch end := (logEnd{m.GetLogTerm(), m.GetIndex()}); m.GetType() {
 	case raftpb.MsgPreVote, raftpb.MsgVote:
-		c.abstention[m.GetFrom()] = logEnd{m.GetLogTerm(), m.GetIndex()}
-		return m.GetTerm() >= c.term && !c.isNewestLog(c.abstention[m.GetFrom()])
+		a.note(m, c.end(), end, m.GetTerm()-1)
+		return m.GetTerm() >= c.term && !c.supports(end)
 	case raftpb.MsgPreVoteResp:
 		if !m.GetReject() {
-			c.abstention[m.GetFrom()] = own // at most
+			a.note(m, c.end(), c.end(), a.shown[m.GetFrom()].term) // at most
 		}
-		return !m.GetReject() && !c.isNewestLog(own)
+		return !m.GetReject() && !c.mayLead()
 	}
 	return m.GetType() == raftpb.MsgTimeoutNow
 }
 
-// isNewestLog reports whether all other voters have shown their logs, and none of these goes beyond end.
+// dropsOwnVote reports whether the only voter, which needs no other vote, drops its response to itself.
+func (c *Core) dropsOwnVote(m *raftpb.Message) bool {
+	return c.remnant() != nil && m.GetType() == raftpb.MsgPreVoteResp &&
+		c.members.quorum(func(id uint64) bool { return id == c.replica }) && !c.mayLead()
+}
+
+func (c *Core) mayLead() bool { return c.supports(c.end()) && !c.allOpenEnded() }
+
+// supports reports whether a log with an end has all that this replica may have helped to commit.
+func (c *Core) supports(end logEnd) bool {
+	r := c.remnant()
+	return r != nil && !r.ceiling.newerThan(end) || c.isNewestLog(end)
+}
+
+// isNewestLog reports whether all other voters have shown their logs, and no log has gone beyond end.
 func (c *Core) isNewestLog(end logEnd) bool {
+	if r := c.remnant(); r != nil && r.floor.newerThan(end) {
+		return false
+	}
+	return c.allVotersShow(func(_ uint64, log shownLog) bool {
+		return log.known && !log.end.newerThan(end) && !log.floor.newerThan(end)
+	})
+}
+
+// allVotersShow reports whether a condition holds for the other voters, including future ones.
+func (c *Core) allVotersShow(holds func(id uint64, log shownLog) bool) bool {
 	state, err := c.ReplicaState()
 	if err != nil || len(state.Memberships) == 0 {
 		return false
 	}
 	latest := state.Memberships[len(state.Memberships)-1].members()
 	return !slices.ContainsFunc(slices.Concat(c.members.allVoters(), latest.allVoters()), func(id uint64) bool {
-		shown, known := c.abstention[id]
-		return id != c.replica && (!known || shown.newerThan(end))
+		return id != c.replica && !holds(id, c.abstention.shown[id])
 	})
 }

@@ -9,6 +9,7 @@ import (
 // salvage restarts a replica without its entries.
 func (c *cluster) salvage(r *replica) {
 	state := r.disk.load()
+	state.Entries = nil
 	r.disk.state, _ = Salvaged(wal.InspectedGroup{State: state, Consistent: state.Checkpoint.Index, Uncertain: true})
 	c.losePower(r)
 }

@@ -40,6 +40,9 @@ type Config struct {
 	Links       kit.Address // gets Send; zero: there are no peers
 	Status      *Status
 	Salvaged    bool // the WAL may have lost all state of this group; see abstention.go
+	Skip        Skip // see CoreConfig
+	// Skipped is told that the group continues without lost entries; see holes.go. It may be nil.
+	Skipped func(name string, givenUp bool)
 
 	NodeOf    func(replica uint64) int32
 	Alive     func(node int32) bool
@@ -326,6 +329,7 @@ func (a *Actor) start(c *kit.Context, state wal.State) {
 		InMaintenance: a.config.InMaintenance, Successors: a.config.Successors, Grade: a.config.Grade,
 		Want: a.config.Status.Want(), Prompt: a.config.Prompt, Tails: a.config.Tails, Refuses: a.config.Refuses,
 		OnProbation: a.config.OnProbation, NeedsRepair: a.config.NeedsRepair, Unreadable: a.config.Unreadable,
+		Skip: a.config.Skip,
 	}, state)
 	if err != nil {
 		panic(err)
@@ -395,6 +399,7 @@ func (a *Actor) perform(c *kit.Context) {
 	if a.core == nil {
 		return
 	}
+	a.reportHoles(c)
 	for effects := a.core.Effects(); effects != nil; effects = a.core.Effects() {
 		a.carryOut(c, effects)
 		a.core.Done()

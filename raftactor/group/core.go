@@ -49,6 +49,8 @@ type CoreConfig struct {
 	Refuses Refuses
 	// Unreadable says that the machine is an applier.UnreadableError.Substitute, so the replica never leads.
 	Unreadable bool
+	// Skip may be nil, and then the entry is empty.
+	Skip Skip
 }
 
 // Core is one replica of a Raft group as a pure state machine: calls go in, Effects come out. It does no I/O,
@@ -106,7 +108,9 @@ type Core struct {
 	successors       *RoundRobin
 	health           memberHealth
 	election         election
-	abstention       abstention
+	abstention       *abstention
+	skip             Skip
+	skipped          byte // the flags of the remnant, from a skip until the actor has reported it
 	want             wanted
 	isr              isr
 	commitNotifier   commitNotifier
@@ -183,6 +187,7 @@ func NewCore(config CoreConfig, state wal.State) (*Core, error) {
 		commitNotifier: commitNotifier{prompt: config.Prompt}, dirty: true, ages: ages{local: t.Last()},
 	}
 	c.complete(config)
+	c.resumeAbstention(state)
 	c.node, err = raft.NewRawNode(&raft.Config{
 		ID: config.Replica, Storage: &c.tail, Applied: c.applied, Logger: config.Log,
 		ElectionTick: electionTicks, HeartbeatTick: heartbeatTicks, PreVote: true, CheckQuorum: true,
@@ -213,12 +218,11 @@ func (c *Core) complete(config CoreConfig) {
 	c.health.grade = config.Grade
 	c.health.ignored = c.stalledMembers()
 	c.probation, c.damage = config.OnProbation, config.NeedsRepair
-	c.unreadable = config.Unreadable
+	c.unreadable, c.skip = config.Unreadable, config.Skip
 	c.lowDisk.refuses = config.Refuses
 	c.tail.SetBudget(config.Tails)
 	c.tail.SnapshotFunc = c.snapshot
 	_, c.election.lastTerm = c.tail.End()
-	c.resumeAbstention()
 	c.caughtUp.appliedTerm = c.tail.PrevTerm()
 }
 
@@ -241,6 +245,8 @@ func (c *Core) Tick() {
 		c.tickWitness()
 		return
 	}
+	c.tickHoles()
+	c.dirty = true
 	c.node.Tick()
 	c.tickWitnessReplication()
 	c.tickElection()
@@ -256,7 +262,13 @@ func (c *Core) Tick() {
 // which is safe because the network may drop any message.
 func (c *Core) Step(m *raftpb.Message) {
 	if m.GetTo() != c.replica || m.GetFrom() == c.replica || !fromPeer(m.GetType()) ||
-		c.ignores(m) || !c.offlineReplicas.accept(m) || c.abstainsFrom(m) {
+		c.ignores(m) || !c.offlineReplicas.accept(m) {
+		return
+	}
+	if m.GetType() == raftpb.MsgPreVote {
+		c.maybeOffer(m)
+	}
+	if c.abstainsFrom(m) {
 		return
 	}
 	if !isHeartbeat(m.GetType()) && (c.leading || m.GetType() != raftpb.MsgAppResp) { // see wakeLeader
@@ -275,6 +287,8 @@ func (c *Core) Step(m *raftpb.Message) {
 	switch m.GetType() {
 	case raftpb.MsgTimeoutNow:
 		c.stepTimeoutNow(m)
+	case msgOffer:
+		c.takeOffer(logEnd{m.GetLogTerm(), m.GetIndex()}, m.GetEntries())
 	case raftpb.MsgSnap:
 		c.stepSnapshot(m)
 	case raftpb.MsgSnapStatus:
@@ -320,7 +334,7 @@ func fromPeer(t raftpb.MessageType) bool {
 	switch t {
 	case raftpb.MsgApp, raftpb.MsgAppResp, raftpb.MsgVote, raftpb.MsgVoteResp, raftpb.MsgPreVote,
 		raftpb.MsgPreVoteResp, raftpb.MsgHeartbeat, raftpb.MsgHeartbeatResp, raftpb.MsgSnap,
-		raftpb.MsgSnapStatus, raftpb.MsgTimeoutNow:
+		raftpb.MsgSnapStatus, raftpb.MsgTimeoutNow, msgOffer:
 		return true
 	}
 	return false

@@ -48,6 +48,7 @@
 //	commit_notify.go                when followers learn the commit index
 //	election.go, role.go            which replica campaigns when; role changes and quiescence
 //	abstention.go                   a salvaged replica does not vote as if it remembered
+//	remnant.go, holes.go            salvaged replicas complete each other's logs
 //	leadership_transfer.go          leadership transfer, also for controlled shutdown
 //	successor.go                    the choice of the next leader, evenly across groups
 //	health.go                       leaders on unhealthy nodes transfer their leadership, or are voted out

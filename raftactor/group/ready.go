@@ -28,6 +28,7 @@ func (c *Core) Effects() *Effects {
 	c.answerMinISRWaiters()
 	c.flushCommits()
 	c.flushWitnesses()
+	c.showFloor()
 	c.wake()
 	c.given, c.out = c.out, nil
 	return c.given
@@ -130,7 +131,9 @@ func (c *Core) deliver(responses []*raftpb.Message) {
 			c.effects().Send = append(c.effects().Send, r)
 			continue
 		}
-		c.stepRaft(r)
+		if !c.dropsOwnVote(r) {
+			c.stepRaft(r)
+		}
 	}
 }
 

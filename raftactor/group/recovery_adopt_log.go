@@ -51,6 +51,7 @@ func adoptedUpdate(group wal.GroupID, voters []uint64, term uint64, s wal.State)
 	if err != nil {
 		return wal.Update{}, err
 	}
+	s, _ = splitRemnant(s)
 	entries := slices.Clone(s.Entries)
 	for i := range entries {
 		if raftpb.EntryType(entries[i].Type) != raftpb.EntryNormal {

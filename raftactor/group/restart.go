@@ -61,6 +61,7 @@ func bootstrapped(u wal.Update) wal.State {
 // The replica need not be a member: a removed replica may be started once more before it is deleted. It is
 // not a voter and never campaigns.
 func recovered(s wal.State) (logtail.Tail, wal.HardState, error) {
+	s, _ = splitRemnant(s)
 	hard := s.Hard
 	hard.Commit = max(hard.Commit, s.Checkpoint.Index)
 	if problem := inconsistency(s, hard); problem != "" {
@@ -79,13 +80,17 @@ func recovered(s wal.State) (logtail.Tail, wal.HardState, error) {
 	t := logtail.New(s.Checkpoint.Index, s.Checkpoint.Term, durable(&hard), conf)
 	entries := make([]*raftpb.Entry, len(s.Entries))
 	for i, e := range s.Entries {
-		// Not &e.Term: a pointer into s.Entries would keep all of it in memory as long as one entry is kept.
-		entries[i] = &raftpb.Entry{
-			Term: new(e.Term), Index: new(e.Index), Type: raftpb.EntryType(e.Type).Enum(), Data: e.Data,
-		}
+		entries[i] = raftEntry(e)
 	}
 	t.Append(entries)
 	return t, hard, nil
+}
+
+// raftEntry converts an entry; its data is shared.
+func raftEntry(e wal.Entry) *raftpb.Entry {
+	return &raftpb.Entry{
+		Term: new(e.Term), Index: new(e.Index), Type: raftpb.EntryType(e.Type).Enum(), Data: e.Data,
+	}
 }
 
 // isNew reports whether s belongs to a joining replica that has neither a log nor a membership yet. It may

@@ -12,6 +12,7 @@ type Status struct {
 	leads     atomic.Bool
 	peers     atomic.Int32
 	caughtUp  atomic.Bool
+	stall     atomic.Uint32
 
 	// These fields let the host and the owner find lost messages; see lost_messages.go.
 	loaded, awake atomic.Bool
@@ -114,4 +115,5 @@ func (s *Status) stopped() {
 	s.awake.Store(false)
 	s.hostEvents.Store(0)
 	s.recopy.Store(nil)
+	s.stall.Store(0)
 }

@@ -53,6 +53,9 @@ func (c *Core) age(committed uint64) {
 
 // trim drops the applied entries that are not to be kept.
 func (c *Core) trim() {
+	if c.remnant() != nil {
+		return
+	}
 	t := &c.tail
 	unneeded := min(c.applied, t.Last())
 	if c.members.alone() {

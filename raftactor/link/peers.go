@@ -251,9 +251,12 @@ type peer struct {
 	drops, connects, bytesSent, bytesReceived atomic.Uint64
 }
 
-func isAppend(m *raftpb.Message) bool { return m.GetType() == raftpb.MsgApp }
+// isAppend includes MsgProp, in which replicas without a leader pass entries on.
+func isAppend(m *raftpb.Message) bool {
+	return m.GetType() == raftpb.MsgApp || m.GetType() == raftpb.MsgProp
+}
 
-func isNoAppend(m *raftpb.Message) bool { return m.GetType() != raftpb.MsgApp }
+func isNoAppend(m *raftpb.Message) bool { return !isAppend(m) }
 
 func (p *peer) send(group wal.GroupID, messages []*raftpb.Message) bool {
 	s := p.session.Load()

@@ -8,8 +8,12 @@ import (
 
 // The checksum of a record locates a single flipped bit. Other damage in n bits looks like such a bit with a
 // probability of n / 2^32, which is 0.2 % for a MiB. The checksum of a batch cannot tell the two apart, since
-// it has the same polynomial. So each frame has a second checksum with another one, which must confirm the
-// result. The file stays as it is, and Open copies the live entries out of it.
+// it has the same polynomial. So heads and small frames have a second checksum with another one, which must
+// confirm the result. In other frames only small records other than entries are corrected, which the digest
+// confirms. The file stays as it is, and Open copies the live entries out of it.
+
+// maxConfirmedBytes keeps the second checksum, which takes 0.16 ms for a MiB, below a microsecond per write.
+const maxConfirmedBytes = 4 << 10
 
 // confirmationOf returns the second checksum of a frame, which is given in parts and begins with its header.
 func confirmationOf(parts ...[]byte) uint32 {
@@ -53,11 +57,12 @@ func (r *recovery) correctedFrame(
 		return h, ok, err
 	}
 	f, before := walk.file, len(walk.file.flips)
-	for _, bit := range walk.findFlips(position) {
-		f.flips = append(f.flips, 8*position+int64(bit))
-	}
-	if len(f.flips) == before {
+	bits, confirmed := walk.findFlips(position)
+	if !confirmed {
 		return h, false, nil
+	}
+	for _, bit := range bits {
+		f.flips = append(f.flips, 8*position+int64(bit))
 	}
 	walk.buffer = walk.buffer[:0]
 	if h, ok, err = read(); !ok {
@@ -69,8 +74,9 @@ func (r *recovery) correctedFrame(
 	return h, ok, err
 }
 
-// findFlips returns the bits of a frame that explain its wrong checksums. After a failed read it finds none.
-func (w *walker) findFlips(position int64) (bits []int) {
+// findFlips returns the bits of a frame that explain its wrong checksums, and whether they may be corrected.
+// After a failed read it finds none.
+func (w *walker) findFlips(position int64) (bits []int, confirmed bool) {
 	h, ok, _ := w.header(position)
 	if !ok {
 		b, _ := w.bytes(position, frameHeaderSize)
@@ -79,26 +85,34 @@ func (w *walker) findFlips(position int64) (bits []int) {
 			return ok && h.incarnation == w.file.incarnation
 		}
 		if bit, found := tryFlips(b, 8*len(b), valid); found {
-			return []int{bit}
+			return []int{bit}, true
 		}
-		return nil
+		return nil, false
 	}
 	b, _ := w.bytes(position, frameHeaderSize+int64(min(h.length, MaxAppendBytes)))
-	b = clone(b)
+	b, confirmed = clone(b), h.confirmation == 0 && h.digest != 0
 	for at := frameHeaderSize; at < len(b); {
 		if _, payload, ok := decodeRecord(b[at:], w.file.seed); ok {
 			at += recordHeaderSize + len(payload)
 		} else if bit, found := findRecordFlip(b[at:], w.file.seed); found {
 			flip(b[at:], bit)
 			bits = append(bits, 8*at+bit)
+			record, payload, _ := parseRecord(b[at:])
+			confirmed = confirmed && !isEntry(record.kind) && len(payload) <= maxConfirmedBytes
 		} else {
-			return nil
+			return nil, false
 		}
 	}
-	if len(bits) == 0 || confirmationOf(b) != h.confirmation {
-		return nil
+	if len(bits) == 0 || h.confirmation != 0 && confirmationOf(b) != h.confirmation {
+		return nil, false
 	}
-	return bits
+	return bits, confirmed || h.confirmation != 0
+}
+
+// hasFlips reports whether single bits explain the bad frame at position. A torn write changes more.
+func (w *walker) hasFlips(position int64) bool {
+	bits, _ := w.findFlips(position)
+	return len(bits) > 0
 }
 
 // tryFlips returns the bit before end with which b is valid. It leaves b as it was.

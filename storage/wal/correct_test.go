@@ -85,3 +85,21 @@ func TestOutdatedProofsDoNotChangeWhatAPowerLossLeaves(t *testing.T) {
 		must(t, w.Sync())
 	}
 }
+
+func TestAFlippedBitInALargeLastFrameIsNoTornWrite(t *testing.T) {
+	disk, update := vfs.NewMem(), numberedEntry(1, 5000)
+	update.Hard = &wal.HardState{Term: update.Entries[0].Term, Vote: 3}
+	mustAppend(t, mustOpen(t, disk, seededOptions(1)), update)
+	inVote, inEntry := disk.DurableClone(), disk.DurableClone()
+	must(t, inVote.FlipBit(wal.FilePath(dir, 1), 1024+64+40, 0))
+	w := mustOpen(t, inVote, new(recorder).options(2))
+	if d := (model{}).apply([]wal.Update{update}).difference(w); d != "" {
+		t.Error(d)
+	}
+	must(t, inEntry.FlipBit(wal.FilePath(dir, 1), 3000, 0))
+	found, err := wal.Inspect(inEntry, dir, seededOptions(2))
+	must(t, err)
+	if assertCorrupt(t, found.Refusal); !found.Exact || len(found.Groups[0].Holes) != 1 {
+		t.Errorf("got %+v, want the entry named", found)
+	}
+}

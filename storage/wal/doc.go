@@ -87,7 +87,7 @@
 //
 // Open refuses a corrupt log, unless it has a Keeper and can prove that Raft needs none of the damaged
 // records (salvage.go). Unreadable sectors and missing older files count as such records. It makes up for a
-// damaged header or head (head_rebuild.go), and for a flipped bit in any record (correct.go).
+// damaged header or head (head_rebuild.go), and for a flipped bit in a small record (correct.go).
 // Inspect returns what the same replay finds in a refused log, and Rewrite stores a corrected state.
 //
 // # Pipelined fsync

@@ -156,7 +156,9 @@ func (e *encoder) bytes() int64 {
 // finish encodes the header, and fills up with zeros from end to the end of the page.
 func (e *encoder) finish(header frameHeader, end int64) {
 	e.vectors = append(e.vectors, e.buffer[e.from:])
-	header.confirmation = confirmationOf(e.vectors...)
+	if header.length <= maxConfirmedBytes {
+		header.confirmation = confirmationOf(e.vectors...)
+	}
 	header.encode(e.buffer)
 	at := len(e.buffer)
 	e.buffer = e.buffer[:at+int(alignUp(end, pageSize)-end)]

@@ -45,6 +45,10 @@ type InspectedGroup struct {
 	// Consistent is the index up to which the entries are a log that the group has really had. It lies before
 	// the first hole, and before any entry whose predecessor a lost record may have replaced.
 	Consistent uint64
+	// Linked has the indexes of the entries that begin a term and are known to follow the entry before them.
+	Linked map[uint64]bool
+	// EndKnown says that the group has had no entry after Last.
+	EndKnown bool
 	// Holes are the missing entries between the checkpoint and Last, by ascending index.
 	Holes []Hole
 	// Corrected has the name of the file for the index of each entry in which a bit was corrected.
@@ -110,6 +114,8 @@ const (
 	maxRemainsBytes = 2 << 20
 	// maxGuesses bounds the states that are compared with the digest.
 	maxGuesses = 1 << 24
+	// maxPaired bounds the guesses that are combined with a second one.
+	maxPaired = 1 << 16
 )
 
 // newWalker returns a walker that keeps the damaged entries for Inspect.
@@ -127,7 +133,7 @@ func (r *recovery) newWalker(f *file) (*walker, error) {
 }
 
 // explainDigest adds placeholders for lost entries at the ends of the logs, and reports whether the digest
-// then matches. Such entries are those that have left remains, and any number of further ones of one group.
+// then matches. Such entries are those that have left remains, and any number of further ones of two groups.
 func (r *recovery) explainDigest() bool {
 	w := r.wal
 	if r.digest == 0 || r.digest != w.digest {
@@ -141,15 +147,26 @@ func (r *recovery) explainDigest() bool {
 		return false
 	}
 	lacking := r.digest - w.computeDigest()
-	for id, g := range w.groups {
-		parts := g.hardParts()
-		want := parts.digest(id, g.last(), false) + lacking
-		for lost := range uint64(min(r.lostBytes()/recordHeaderSize, int64(maxGuesses/len(w.groups)))) + 1 {
-			if parts.digest(id, g.last()+lost, false) == want {
-				for range lost {
-					r.addPlaceholder(g)
+	type guess struct {
+		group *group
+		lost  uint64
+	}
+	guesses, ids := map[uint64]guess{0: {}}, w.Groups() // by what they add to the digest
+	for lost := range uint64(min(r.lostBytes()/recordHeaderSize, int64(maxGuesses/max(1, len(ids))))) + 1 {
+		for _, id := range ids {
+			g := w.groups[id]
+			parts := g.hardParts()
+			change := parts.digest(id, g.last()+lost, false) - parts.digest(id, g.last(), false)
+			if other, found := guesses[lacking-change]; found && other.group != g {
+				for _, right := range []guess{{g, lost}, other} {
+					for range right.lost {
+						r.addPlaceholder(right.group)
+					}
 				}
 				return true
+			}
+			if lost > 0 && len(guesses) < maxPaired {
+				guesses[change] = guess{g, lost}
 			}
 		}
 	}
@@ -160,7 +177,7 @@ func (r *recovery) explainDigest() bool {
 func (r *recovery) inspectGroup(g *group, exact bool) InspectedGroup {
 	found := InspectedGroup{
 		State: State{Group: g.id, Hard: g.hard, ConfState: g.conf, Checkpoint: g.checkpoint},
-		Last:  g.last(), Uncertain: !exact, Corrected: map[uint64]string{},
+		Last:  g.last(), Uncertain: !exact, Corrected: map[uint64]string{}, Linked: map[uint64]bool{},
 	}
 	if base, detached := r.bases[g.id]; detached {
 		found.Checkpoint = base
@@ -181,6 +198,8 @@ func (r *recovery) inspectGroup(g *group, exact bool) InspectedGroup {
 			found.Holes = append(found.Holes, r.hole(g.id, index+1, entry.Index-1, lost))
 		} else if found.Consistent == index && follows {
 			found.Consistent++
+		} else if follows && entry.Term != term {
+			found.Linked[entry.Index] = true
 		}
 		found.Entries = append(found.Entries, entry)
 		index, term, place = entry.Index, entry.Term, at.place()
@@ -189,6 +208,7 @@ func (r *recovery) inspectGroup(g *group, exact bool) InspectedGroup {
 	if index < found.Last {
 		found.Holes = append(found.Holes, r.hole(g.id, index+1, found.Last, lost))
 	}
+	found.EndKnown = exact || !r.endLost && place != 0 && lost == 0
 	if !exact {
 		found.LostBytes = lost
 	} else if _, replaced := r.uncertainEntry(g); replaced && len(found.Holes) == 0 {

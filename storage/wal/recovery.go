@@ -278,6 +278,13 @@ func (r *recovery) readTail(walk *walker, position int64, sequence uint64) error
 			if position, sequence, err = r.skip(walk, position, sequence, proof, r.apply); err != nil {
 				return err
 			}
+		case h.sequence == sequence && r.toleratesDamage() && walk.hasFlips(position):
+			end := alignUp(h.end(position), alignment)
+			r.addGap(r.newest, r.newest.corrupt(position, "a bit of frame %d has flipped", sequence), end)
+			if err := walk.salvage(position, end, sequence+1, r.apply); err != nil {
+				return err
+			}
+			position, sequence, r.digest, sealed = end, sequence+1, h.digest, false
 		default:
 			r.newest.end, w.frame, w.durable = position, sequence-1, sequence-1
 			if recorded || !sealed && walk.hidesFrame(position) {

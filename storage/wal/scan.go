@@ -56,7 +56,7 @@ func (w *walker) intactRecords(fn func(record)) error {
 			continue
 		}
 		ok, err = w.provesDurable(position+alignment, sequence)
-		ok = ok || len(w.findFlips(position)) > 0        // The replay has corrected such a frame.
+		ok = ok || w.hasFlips(position)
 		trimmed := w.size == alignUp(position, pageSize) // handOver cuts a torn frame there
 		if err != nil || !ok && (trimmed || !w.hidesFrame(position)) {
 			break

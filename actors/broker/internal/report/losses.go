@@ -20,8 +20,21 @@ type pendingLosses struct {
 
 // ReportLostReplica reports, once in each process, that an operator has given up the data of a replica.
 func (r *Reporter) ReportLostReplica(replica string) {
-	text := fmt.Sprintf("node %d has given up its records of %s, as a file *.lost allows", r.Node, replica)
-	p := &r.losses
+	r.losses.add(fmt.Sprintf("node %d has given up its records of %s, as a file *.lost allows", r.Node, replica))
+}
+
+// ReportSkip reports that a Raft group continues without entries. If no operator has given them up, that
+// usually holds for all groups of the node, which share one report.
+func (r *Reporter) ReportSkip(name string, givenUp bool) {
+	if givenUp {
+		r.losses.add(fmt.Sprintf("node %d has given up recent records of %s that no replica had", r.Node, name))
+		return
+	}
+	r.losses.add(fmt.Sprintf("recent records or metadata may be lost, because all their replicas were "+
+		"salvaged; the log of node %d names the partitions, whose offsets skip ahead", r.Node))
+}
+
+func (p *pendingLosses) add(text string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if !slices.Contains(p.seen, text) {

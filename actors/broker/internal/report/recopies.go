@@ -26,9 +26,21 @@ func (r *Reporter) recopyAlarms() []admin.Alarm {
 	if more := len(running) - len(texts); more > 0 {
 		texts = append(texts, fmt.Sprintf("node %d is copying %d more again", r.Node, more))
 	}
-	return admin.Alarm{
+	return append(r.stallAlarms(), admin.Alarm{
 		Cost: admin.Degraded, Nodes: []int32{r.Node},
 		Advice: "wait, and check its disk; if no replica has the records, stop the node and run " +
 			"chronik-server storage salvage",
+	}.For(texts...)...)
+}
+
+// stallAlarms lists the first replicas of this node that have no leader because entries are lost.
+func (r *Reporter) stallAlarms() []admin.Alarm {
+	var texts []string
+	stalled := r.Recopies.Stalled()
+	for _, text := range stalled[:min(len(stalled), maxNamedRecopies)] {
+		texts = append(texts, fmt.Sprintf("node %d %s", r.Node, text))
+	}
+	return admin.Alarm{
+		Cost: admin.Outage, Nodes: []int32{r.Node}, Advice: "keep all data directories, and check the disks",
 	}.For(texts...)
 }

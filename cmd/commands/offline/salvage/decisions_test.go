@@ -61,13 +61,13 @@ func TestGivingUpARecentBatchKeepsTheLaterOnes(t *testing.T) {
 		n.produce("a", 5)
 		n.stop()
 		unknown := on(n.disk.DurableClone(), "")
-		n.spoil(fmt.Sprintf("<a%d>", offset), 0)
+		n.spoil(fmt.Sprintf("<a%d>", offset), 1)
 		expect(t, "lost", n.lost(t, n.salvage(t), "a", 10), fmt.Sprint([]int{offset, offset + 1}))
 
 		unknown.GiveUp = n.GiveUp
 		unknown.spoil(fmt.Sprintf("<a%d>", offset), 68)
-		_, err := Salvage(t.Context(), unknown.Options)
-		expect(t, "refused without a header", errors.Is(err, errUnknownEntries), "true")
+		findings := fmt.Sprint(must(Salvage(t.Context(), unknown.Options)).Findings)
+		expect(t, findings, strings.Contains(findings, "the records after it are given up too"), "true")
 	}
 }
 

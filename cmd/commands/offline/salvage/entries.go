@@ -1,9 +1,6 @@
 package salvage
 
 import (
-	"errors"
-	"slices"
-
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
@@ -11,66 +8,56 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-var errUnknownEntries = errors.New("--give-up cannot replace the lost entries of this node, because their " +
-	"content is not known; try another replica. If all replicas are salvaged without it, the partition ends " +
-	"before the damage, and gives out the later offsets again")
+// metadataName is the name of the Raft group of the metadata, also in Options.GiveUp.
+const metadataName = "meta"
 
-// giveUpEntries puts fillers into the holes of a replicated Raft log. If all replicas ended their logs at the
-// hole instead, the acknowledged entries after it would be lost too. Only a hole within the current term is
-// filled, because no leader can have replaced the entries around it.
-func (p *plan) giveUpEntries(r *replica) error {
-	g := &r.found
-	term := g.Checkpoint.Term
-	if intact := g.Consistent - g.Checkpoint.Index; intact > 0 {
-		term = g.Entries[intact-1].Term
-	}
-	if g.Uncertain || term != g.Hard.Term {
-		return errUnknownEntries
-	}
-	g.Entries = slices.Clone(g.Entries)
-	for _, hole := range g.Holes {
-		for index := hole.First; index <= hole.Last; index++ {
-			base := endAt(g.State, index-1)
-			last, known := lastOffsetOf(hole, index, base)
-			if !known {
-				return errUnknownEntries
-			}
-			g.Entries = slices.Insert(g.Entries, int(index-g.Checkpoint.Index-1), wal.Entry{
-				Term: term, Index: index, Data: batch.Filler(base, last, protocol.LeaderEpoch(term)),
-			})
-			p.report.Findings = append(p.report.Findings, Finding{
-				Effect: Lost, Topic: r.Topic, Partition: r.Partition, FirstOffset: base, LastOffset: last,
-				File: p.damagedWAL(), Reason: "a recent batch is damaged",
-			})
+// giveUpEntries puts fillers into the holes of a replicated Raft log. If the content of a hole is not known,
+// it allows the replica to skip everything from the first hole on.
+func (p *plan) giveUpEntries(r *replica) {
+	var findings []Finding
+	lost := Finding{Effect: Lost, Topic: r.Topic, Partition: r.Partition, File: p.damagedWAL()}
+	state, whole, lacks := group.GivenUp(r.found, func(before wal.State, term uint64, remains []byte) []byte {
+		base := endAt(before, r.found.Last)
+		last, known := lastOffsetOf(remains, base)
+		if !known {
+			return nil
 		}
+		lost.FirstOffset, lost.LastOffset, lost.Reason = base, last, "a recent batch is damaged"
+		findings = append(findings, lost)
+		return batch.Filler(base, last, protocol.LeaderEpoch(term))
+	})
+	if !lacks {
+		return
 	}
-	p.noteLoss(r, false)
-	g.Consistent, p.report.NeedsSalvage = g.Last, true
-	p.states[g.Group], _ = group.Salvaged(*g) // It abstains, so that an intact replica would lead.
-	g.Holes = nil
-	return nil
+	if !whole {
+		lost.FirstOffset, lost.Estimated = endAt(state, r.found.Last), true
+		lost.LastOffset = lost.FirstOffset + partition.SkippedOffsets - 1
+		lost.Reason = "the content of a lost entry is not known, so the records after it are given up too"
+		findings = []Finding{lost}
+	}
+	p.noteLoss(r, !whole)
+	p.report.Findings, p.report.NeedsSalvage = append(p.report.Findings, findings...), true
+	p.states[state.Group], r.found.Holes = state, nil
+}
+
+// giveUpMetadata allows the replica of the metadata log to skip everything from its first hole on.
+func (p *plan) giveUpMetadata(found wal.InspectedGroup) {
+	if state, _, lacks := group.GivenUp(found, func(wal.State, uint64, []byte) []byte { return nil }); lacks {
+		p.states[state.Group] = state
+		p.add(Lost, p.damagedWAL(), "recent changes of topics, settings, users and ACLs are given up")
+	}
 }
 
 // endAt returns the end offset of a partition after the entry with an index.
 func endAt(state wal.State, index uint64) protocol.Offset {
-	end := partition.DescribeCheckpoint(state.Checkpoint.Machine).End
 	entries, _ := group.Proposals(state, index)
-	for _, b := range partition.Batches(entries) {
-		end = max(end, b.NextOffset())
-	}
-	return end
+	return partition.EndAfter(state.Checkpoint.Machine, entries)
 }
 
 // lastOffsetOf returns where a damaged entry ends, if the fields of its header agree that it is a batch at
 // base, and no transaction marker.
-func lastOffsetOf(hole wal.Hole, index uint64, base protocol.Offset) (protocol.Offset, bool) {
-	for _, e := range hole.Remains {
-		h, ok := batch.PeekHeader(e.Data)
-		marker := h.IsControl() || h.IsTransactional() && h.BaseSequence == batch.NoSequence
-		if ok && !marker && e.Index == index && h.BaseOffset == base &&
-			h.NextOffset() == base+protocol.Offset(h.Count) {
-			return h.LastOffset, true
-		}
-	}
-	return 0, false
+func lastOffsetOf(remains []byte, base protocol.Offset) (protocol.Offset, bool) {
+	h, ok := batch.PeekHeader(remains)
+	marker := h.IsControl() || h.IsTransactional() && h.BaseSequence == batch.NoSequence
+	return h.LastOffset, ok && !marker && h.BaseOffset == base && h.NextOffset() == base+protocol.Offset(h.Count)
 }

@@ -73,7 +73,9 @@ func (p *plan) replicas() (all []*replica) {
 func (p *plan) examineReplicas(ctx context.Context) error {
 	all := p.replicas()
 	for _, name := range p.GiveUp {
-		if !slices.ContainsFunc(all, func(r *replica) bool { return nameOf(r.Origin) == name }) {
+		if name == metadataName && p.member && !p.stored.Lost {
+			p.giveUpMetadata(p.group(image.MetadataGroup))
+		} else if !slices.ContainsFunc(all, func(r *replica) bool { return nameOf(r.Origin) == name }) {
 			return fmt.Errorf("this node has no partition %q; name one by topic and number, as in orders-3", name)
 		}
 	}
@@ -114,10 +116,8 @@ func (p *plan) examineReplica(ctx context.Context, r *replica) (err error) {
 	if r.alone {
 		in.Tail = p.tailOf(r, entries)
 		p.transactions.attach(&in, r, p.member)
-	} else if in.IgnoreBucket && len(r.found.Holes) > 0 {
-		if err := p.giveUpEntries(r); err != nil {
-			return err
-		}
+	} else if in.IgnoreBucket {
+		p.giveUpEntries(r)
 	}
 	if r.alone && p.ListBucket != nil {
 		in.ListBucket = func() ([]partitionlog.RemoteSegment, error) { return p.ListBucket(r.Origin) }
@@ -192,8 +192,8 @@ func (p *plan) decide(r *replica, giveUp, opens bool) {
 			"finds no intact copy, salvage one node with --give-up TOPIC-PARTITION")
 	}
 	if !r.alone && incomplete(r.found) {
-		p.note("replicas that may have lost entries do not vote until a leader has sent them again; if no " +
-			"other replica has an intact log, all later records are lost and their offsets are used again")
+		p.note("replicas that may have lost entries get them from the others; if no replica has an entry, " +
+			"its partition stays offline, and cluster status names the way out")
 	}
 }
 
@@ -228,11 +228,9 @@ func (p *plan) reportReplica(r *replica, rewrite bool) {
 			"producer sends again may be stored twice")
 	} else if len(r.found.Holes) > 0 {
 		p.add(Replicated, p.damagedWAL(), fmt.Sprintf("recent entries are damaged or missing, so this replica "+
-			"drops its records from offset %d on", endAt(r.found.State, r.found.Consistent)))
+			"needs the others for its records from offset %d on", endAt(r.found.State, r.found.Consistent)))
 		added := &p.report.Findings[len(p.report.Findings)-1]
 		added.Topic, added.Partition = r.Topic, r.Partition
-		p.note("if all replicas of a partition have lost the same entry, salvage one of them with --give-up " +
-			"TOPIC-PARTITION, or the records after it are lost too")
 	}
 }
 

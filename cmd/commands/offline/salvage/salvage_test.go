@@ -269,7 +269,7 @@ func TestAMemberLeavesItsRecordsToTheCluster(t *testing.T) {
 	report := n.salvage(t)
 	_, err := n.replicas["a"].View().Read(2, 1, true)
 	state := n.load(2)
-	if report.Has(Lost) || err == nil || len(state.Entries) != 1 || state.Hard.Term <= 2 || state.Hard.Vote == 0 {
+	if report.Has(Lost) || err == nil || len(state.Entries) != 4 || state.Hard.Term <= 2 || state.Hard.Vote == 0 {
 		t.Errorf("got %v, %v and %+v, want no filler, and a replica that abstains", report, err, state.Hard)
 	}
 	n.stop()

@@ -1,0 +1,25 @@
+package partition
+
+import (
+	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/raftactor/applier"
+)
+
+// SkippedOffsets is more than the records that the entries after a checkpoint can plausibly hold.
+const SkippedOffsets = 1 << 30
+
+// EndAfter returns the end offset of a partition after a checkpoint and the entries that follow it.
+func EndAfter(machine []byte, entries []applier.Entry) protocol.Offset {
+	end := DescribeCheckpoint(machine).End
+	for _, b := range Batches(entries) {
+		end = max(end, b.NextOffset())
+	}
+	return end
+}
+
+// SkipEntry returns an entry that takes the offsets of lost entries; see group.Skip.
+func SkipEntry(machine []byte, entries []applier.Entry, term uint64) []byte {
+	end := EndAfter(machine, entries)
+	return batch.Filler(end, end+SkippedOffsets-1, protocol.LeaderEpoch(term))
+}

@@ -1,0 +1,227 @@
+package group
+
+import (
+	"math"
+	"slices"
+
+	"go.etcd.io/raft/v3"
+	"go.etcd.io/raft/v3/raftpb"
+
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/raftactor/applier"
+	"github.com/chronik-go/chronik/raftactor/group/internal/logtail"
+	"github.com/chronik-go/chronik/storage/wal"
+)
+
+// If the logs of several replicas have holes, none may be complete enough to lead. So replicas without
+// a leader answer a PreVote with an offer of the entries that continue the candidate's log, from their own
+// logs or remnants. An index and a term identify an entry and all before it (Raft paper, 5.3). Hence the
+// result is the beginning of some leader's log, and a newer one than before, and elections stay safe.
+//
+// If no replica has an entry, the group stays without a leader. The replica with the newest log skips once an
+// operator has given the entry up, or if no voter knows where its log ended. It appends an entry that passes
+// over all that may be lost, in a term that the voters have left out, and reports the loss.
+
+const (
+	// msgOffer has the fields of a MsgApp. Proposals are never forwarded, and release 0.3.0 drops them.
+	msgOffer = raftpb.MsgProp
+	// stallTicks is how long no log must have grown until the remaining holes count as lasting.
+	stallTicks = 3 * electionTicks
+)
+
+// Skip returns the data of an entry in a term, after which the machine gives out nothing again that
+// lost entries have given out. entries are those between the checkpoint with machine and the new one.
+type Skip func(group wal.GroupID, machine []byte, entries []applier.Entry, term uint64) []byte
+
+// Stall says why a salvaged replica has no leader.
+type Stall uint32
+
+// The zero value of Stall means that the replica does not wait.
+const (
+	AwaitsReplicas Stall = iota + 1 // Another replica is absent, or has a newer log.
+	LacksEntries                    // This replica has the newest log, and nobody can continue it.
+)
+
+// Stall returns why the replica has no leader after a salvage.
+func (s *Status) Stall() Stall { return Stall(s.stall.Load()) }
+
+// Describe returns the end of a sentence about the replica of a group with a name.
+func (s Stall) Describe(name string) string {
+	if s == AwaitsReplicas {
+		return "has lost recent entries of " + name + ", and waits for the other replicas: start all of them"
+	}
+	return "has lost recent entries of " + name + " that no other replica has: stop this node, and run " +
+		"chronik-server storage salvage --give-up " + name
+}
+
+// remnant returns nil unless this replica is salvaged and no leader has appended to its log since.
+func (c *Core) remnant() *remnant {
+	if c.abstention == nil {
+		return nil
+	}
+	return c.abstention.remnant
+}
+
+func (c *Core) end() logEnd { return logEnd{c.election.lastTerm, c.last} }
+
+// maybeOffer answers a PreVote if the candidate or this replica is salvaged.
+func (c *Core) maybeOffer(m *raftpb.Message) {
+	if c.remnant() == nil && len(m.GetEntries()) == 0 || c.leader != raft.None || c.isWitness() {
+		return
+	}
+	var known []detachedEntry
+	prevTerm := c.tail.PrevTerm()
+	for _, e := range walEntries(c.tail.All(), nil) {
+		known, prevTerm = append(known, detachedEntry{e, prevTerm}), e.Term
+	}
+	if r := c.remnant(); r != nil {
+		known = append(known, r.detached...)
+	}
+	prev, entries := continuation(known, logEnd{m.GetLogTerm(), m.GetIndex()}, maxMessageBytes)
+	if entries != nil {
+		c.effects().Send = append(c.effects().Send, &raftpb.Message{
+			Type: msgOffer.Enum(), From: new(c.replica), To: new(m.GetFrom()),
+			LogTerm: &prev.term, Index: &prev.index, Entries: entries,
+		})
+	}
+}
+
+// continuation returns consecutive entries that may make a log with an end newer, and what they follow.
+func continuation(known []detachedEntry, end logEnd, maxBytes int64) (prev logEnd, entries []*raftpb.Entry) {
+	for _, e := range known {
+		before, own := logEnd{e.prevTerm, e.Index - 1}, logEnd{e.Term, e.Index}
+		if entries == nil {
+			if !own.newerThan(end) || before != end && (before.index >= end.index || before.term > end.term) {
+				continue
+			}
+			prev, end = before, before
+		}
+		entry := raftEntry(e.Entry)
+		if maxBytes -= logtail.EntryBytes(entry); before != end || maxBytes < 0 && entries != nil {
+			break
+		}
+		entries, end = append(entries, entry), own
+	}
+	return prev, entries
+}
+
+func endAt(e *raftpb.Entry) logEnd { return logEnd{e.GetTerm(), e.GetIndex()} }
+
+// takeOffer appends offered entries, and those of the remnant that follow them.
+func (c *Core) takeOffer(prev logEnd, entries []*raftpb.Entry) {
+	c.drainReady()
+	var detached []detachedEntry
+	if r := c.remnant(); r != nil {
+		detached = r.detached
+	}
+	for _, e := range detached { // An outdated entry must not take the place of what may be the last copy.
+		if i := e.Index - prev.index - 1; i < uint64(len(entries)) && entries[i].GetTerm() < e.Term {
+			entries = entries[:i]
+		}
+	}
+	if len(entries) == 0 {
+		return
+	}
+	end := endAt(entries[len(entries)-1])
+	if before, own := continuation(detached, end, math.MaxInt64); before == end {
+		entries = slices.Concat(entries, own)
+	}
+	if c.mayExtend(prev, endAt(entries[len(entries)-1])) {
+		c.extend(prev, entries)
+	}
+}
+
+// mayExtend reports whether the log may get the entries after prev and up to end without a leader.
+func (c *Core) mayExtend(prev, end logEnd) bool {
+	term, err := c.tail.Term(prev.index)
+	idle := c.leader == raft.None && c.appends.len() == 0 && !c.snapshotTransfer.running
+	return idle && !c.neverLeads() && err == nil && term == prev.term &&
+		prev.index >= max(c.hard.Commit, bootstrapIndex) && end.newerThan(c.end()) && end.term < c.term
+}
+
+// extend hands entries to raft as if this replica were its own leader. The same WAL update stores the remnant
+// again. Entries are replaced only in a new term, since a leader of the present one may count on them.
+func (c *Core) extend(prev logEnd, entries []*raftpb.Entry) {
+	term := c.term
+	if prev != c.end() {
+		term++
+	}
+	log := slices.Concat(c.tail.All()[:prev.index-c.tail.PrevIndex()], entries)
+	c.stepRaft(&raftpb.Message{
+		Type: raftpb.MsgApp.Enum(), From: new(c.replica), To: new(c.replica), Term: &term,
+		LogTerm: &prev.term, Index: &prev.index, Entries: entries, Commit: new(impliedCommit(walEntries(log, nil))),
+	})
+	c.ignore(c.node.ForgetLeader())
+	if a := c.abstention; a != nil {
+		a.extending, a.stalled = true, 0
+		defer func() { a.extending = false }()
+	}
+	c.drainReady()
+}
+
+// tickHoles attaches what follows the log in the remnant, and skips when that is due.
+func (c *Core) tickHoles() {
+	if c.remnant() == nil {
+		return
+	}
+	c.drainReady()
+	a, r := c.abstention, c.remnant()
+	if r == nil {
+		return
+	}
+	if a.stalled++; c.leader != raft.None {
+		a.stalled = 0
+	}
+	c.takeOffer(continuation(r.detached, c.end(), math.MaxInt64))
+	givenUp := r.flags&flagGivenUp != 0
+	if c.stall() != LacksEntries || !givenUp && !(c.allOpenEnded() && c.isNewestLog(c.end())) {
+		return
+	}
+	// All voters have reached this replica's term, so every future leader has a later one than the entry.
+	end := logEnd{c.term - 1 - uint64(max(0, slices.Index(c.members.voters, c.replica))), c.last + 1}
+	if !c.mayExtend(c.end(), end) {
+		return
+	}
+	entry := wal.Entry{Term: end.term, Index: end.index}
+	if c.skip != nil {
+		entries, _ := Proposals(wal.State{Entries: walEntries(c.tail.All(), nil)}, c.last)
+		entry.Data = c.skip(c.group, a.machine, entries, end.term)
+	}
+	c.skipped, *r = r.flags, remnant{floor: end, ceiling: end}
+	c.extend(c.end(), []*raftpb.Entry{raftEntry(entry)})
+}
+
+func (c *Core) stall() Stall {
+	if c.remnant() == nil || c.abstention.stalled < stallTicks || c.leader != raft.None {
+		return 0
+	}
+	if c.remnant().exceeds(c.end()) && c.allVotersShow(func(id uint64, log shownLog) bool {
+		return IsWitness(id) || c.reachable(id) && log.term >= c.term && !log.end.newerThan(c.end())
+	}) {
+		return LacksEntries
+	}
+	return AwaitsReplicas
+}
+
+// allOpenEnded reports whether every voter may have lost entries without a trace.
+func (c *Core) allOpenEnded() bool {
+	r := c.remnant()
+	return r != nil && r.flags&flagOpenEnded != 0 &&
+		c.allVotersShow(func(_ uint64, log shownLog) bool { return log.openEnded })
+}
+
+// reportHoles publishes that the replica has skipped, or why it waits.
+func (a *Actor) reportHoles(c *kit.Context) {
+	if flags := a.core.skipped; flags != 0 {
+		a.core.skipped = 0
+		c.Log().Error().Str("group", a.config.Name).Msg("skipping entries that all replicas may have lost")
+		if a.config.Skipped != nil {
+			a.config.Skipped(a.config.Name, flags&flagGivenUp != 0)
+		}
+	}
+	if stall := a.core.stall(); stall != a.config.Status.Stall() {
+		if c.Guard(func() { a.config.Status.stall.Store(uint32(stall)) }); stall != 0 {
+			c.Log().Error().Str("group", a.config.Name).Msg("this node " + stall.Describe(a.config.Name))
+		}
+	}
+}
