@@ -26,6 +26,9 @@ type Region struct {
 	// served, so they are not lent to a socket.
 	copied   int32
 	relative int32 // the base offset of the first batch, counted from that of the segment
+	// view and maxBytes are set for ReadAhead if a large read has ended at its limit.
+	view     *View
+	maxBytes int
 }
 
 // Retain adds a reference.
@@ -178,9 +181,17 @@ func (sp *span) region(h *handle, from, to protocol.Offset, maxBytes int, atLeas
 		end = min(end, max(cut.at, least))
 	}
 	var good SegmentPosition
-	if h.mixed != nil {
+	large := end-at >= minAheadBytes
+	if large {
+		good = sp.verifiedAhead(from, maxBytes, end)
+	}
+	switch {
+	case h.mixed != nil && good > 0:
+		h.mixed.pieces.Verified = true
+		good, err = h.mixed.pin(at, good, nil, first.base)
+	case h.mixed != nil:
 		good, err = h.mixed.pin(at, sp.withoutPartialBatch(end), sp, first.base)
-	} else {
+	case good == 0:
 		good, err = sp.verifyRange(h.file, at, end, first.base)
 	}
 	if good < least {
@@ -192,6 +203,9 @@ func (sp *span) region(h *handle, from, to protocol.Offset, maxBytes int, atLeas
 	region := Region{Segment: sp.Segment, Position: at, Length: good - at, Omitted: end - good, handle: h}
 	if region.relative = int32(first.base - sp.base); first.base < sp.view.start {
 		region.copied = int32(first.size)
+	}
+	if large && end-at >= int64(maxBytes) && sp.size-end >= minAheadBytes {
+		region.view, region.maxBytes = sp.view, maxBytes
 	}
 	return region, nil
 }

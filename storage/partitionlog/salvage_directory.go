@@ -29,10 +29,7 @@ func (s *Salvage) readDirectory() (err error) {
 	if s.in.State != nil && !s.state.shared.noDirectory && id != s.in.Config.TopicID {
 		s.harmless(nameMetadata, "it is missing, damaged or that of another topic")
 	}
-	s.readOptional(nameEpochs, maxEpochsFileBytes, func(data []byte) error {
-		_, err := parseEpochs(data)
-		return err
-	})
+	// leader-epoch-checkpoint is not checked: it is only for Kafka's tools, and a power failure may tear it.
 	if !s.readOptional(nameProgress, maxProgressBytes, func(data []byte) (err error) {
 		s.progress, err = parseProgress(data)
 		return err

@@ -19,6 +19,7 @@ type Shared struct {
 	indexBytes atomic.Int64 // of the active segments' indexes in memory, as of their last capture
 
 	repairProgress atomic.Int64
+	ahead          readsAhead
 
 	holesAllowed atomic.Pointer[func() bool]
 
@@ -41,6 +42,7 @@ func NewShared(store *sharedlog.Store) *Shared {
 	return &Shared{
 		store: store, logs: map[wal.GroupID]*Log{}, pending: map[wal.GroupID]bool{},
 		damage: map[damageKey]*Damage{}, unlisted: map[*files]bool{},
+		ahead: readsAhead{reads: map[aheadKey]*aheadRead{}},
 	}
 }
 

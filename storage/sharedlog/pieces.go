@@ -29,6 +29,9 @@ var ErrManyPieces = errors.New("too many pieces for one read")
 // Pieces is a sequence of bytes that lie in several places. It keeps its files open until Close. Once it is
 // complete, any goroutine may read it.
 type Pieces struct {
+	// Verified makes Add skip the verification, for batches that another Pieces has just verified.
+	Verified bool
+
 	store   *Store
 	list    []piece
 	handles []*handle
@@ -78,6 +81,9 @@ func (p *Pieces) Add(group wal.GroupID, from, to Address) error {
 		p.list = append(p.list, piece{h.file, h, b.position + skip, p.Len(), end - skip})
 		return nil
 	})
+	if p.Verified {
+		return err
+	}
 	prefetch(p.list[first:])
 	if failed := p.verify(group, batches); failed != nil {
 		return failed

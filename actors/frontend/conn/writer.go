@@ -31,6 +31,9 @@ const (
 // client gets later may come from the disk again, so it is copied and verified on the way.
 const verifiedFor = time.Second
 
+// aheadWithin ends the preparation of reads for a slow client or on a slow disk, where they would expire.
+const aheadWithin = 250 * time.Millisecond
+
 // fetchReply returns the reply for a frame whose regions have just been read.
 func fetchReply(frame fetch.Frame) reply { return reply{Frame: frame, verified: time.Now()} }
 
@@ -66,6 +69,7 @@ type flush struct {
 	nextCheck time.Time   // when checkPinned checks again
 	gone      time.Time   // when a pinned segment was first found deleted; zero if none is
 	verifying io.ReaderAt // of the current region, once the reply is stale
+	ahead     []func()    // prepare the next reads of a consumer that catches up
 	pending   net.Buffers
 	size      int
 	whole     *[scratchSize]byte // from scratches, nil until it is needed
@@ -171,7 +175,15 @@ func (w *writer) write(replies []reply) (err error) {
 		replies[i].Frame.Release() // what is still to be sent of it is in memory
 	}
 	f.replies = nil
-	return f.step()
+	if err := f.step(); err != nil {
+		return err
+	}
+	for _, prepare := range f.ahead {
+		if time.Since(f.begun) < aheadWithin {
+			prepare()
+		}
+	}
+	return nil
 }
 
 // frame adds one reply.
@@ -185,6 +197,9 @@ func (f *flush) frame(frame *fetch.Frame) error {
 		from = splice.At
 		if err := f.region(&splice.Region); err != nil {
 			return err
+		}
+		if prepare := splice.Region.ReadAhead(); prepare != nil {
+			f.ahead = append(f.ahead, prepare)
 		}
 	}
 	return f.bytes(frame.Bytes[from:])
