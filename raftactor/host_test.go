@@ -380,6 +380,7 @@ func TestGroupsOfOneNeedNoClock(t *testing.T) {
 		w.start(id)
 		w.must(id, "a")
 	}
+	w.Advance(time.Second) // The WAL proves its last frame durable.
 	before := w.Clock.Now()
 	w.Record()
 	w.Advance(time.Hour)

@@ -223,7 +223,7 @@ type Storage struct {
 
 	EraseAfter time.Duration `toml:"erase_after" scope:"node" default:"24h" help:"time after which a deleted record is in no file of the node, whatever has deleted it; 0 takes the default"`
 
-	ScrubInterval time.Duration `toml:"scrub_interval" scope:"node" default:"168h" help:"how often all local data is read from the disk and compared with its checksums; 0 takes the default"`
+	ScrubInterval time.Duration `toml:"scrub_interval" scope:"node" default:"7d" help:"how often all local data is read from the disk and compared with its checksums; 0 takes the default"`
 	ScrubRate     Size          `toml:"scrub_rate" scope:"node" default:"32MiB" help:"bytes a second that the scrubber reads; 0 takes the default; may be unlimited"`
 }
 

@@ -83,11 +83,11 @@ var errNeedsCheckpoint = errors.New("the next step needs a checkpoint")
 // eraseProgress is how far the erasure of a segment has come in this Log. The lock of the log guards it.
 type eraseProgress struct {
 	announced bool            // States have version 8 while this is the first segment
+	diverged  bool            // Segment.diverged when step 4 began
 	below     protocol.Offset // the log start in the last such State that is durable
 	unclaimed protocol.Offset // that State has no shared range below this offset
 	zeroed    SegmentPosition // how far step 4 has come
 	of        *erasure        // which zeroed refers to
-	diverged  bool            // Segment.diverged when step 4 began
 }
 
 // noteErasable takes note of a durable State.

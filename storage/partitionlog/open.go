@@ -295,7 +295,7 @@ func (o *opening) sealedSegment(
 		}
 	}
 	s.info.Store(&info)
-	s.inherited = ranges.fileBytes(info.size)
+	s.inherited = ranges.fileBytes(info.size) > 0
 	s.logDurable.Store(info.size)
 	s.setIndexDurable(info.mark)
 	return s, end, nil
@@ -345,7 +345,7 @@ func (o *opening) openActive() error {
 	if file.Size < kept {
 		o.short = append(o.short, shortFile{s, file.Size})
 	}
-	s.inherited = kept
+	s.inherited = kept > 0
 	s.logDurable.Store(active.size)
 	s.setIndexDurable(active.current)
 	if o.how == Rebuild {
@@ -432,7 +432,7 @@ func (o *opening) isStray(name string) bool {
 	i, found := slices.BinarySearchFunc(o.log.segments, offset, func(s *Segment, base protocol.Offset) int {
 		return cmp.Compare(s.base, base)
 	})
-	if found && suffix == suffixLog && o.log.segments[i].inherited == 0 {
+	if found && suffix == suffixLog && !o.log.segments[i].inherited {
 		return true // no checkpoint has recorded this copy, and its name may not be durable
 	}
 	return offset < o.state.first || offset > active.base || (offset == active.base && active.size == 0)

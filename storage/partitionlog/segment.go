@@ -119,12 +119,12 @@ type Segment struct {
 	// reopened says that Open took it up as the active one. It may have cut the file, or an Open before it,
 	// and that need not be durable yet.
 	reopened bool
-	// inherited is how many bytes of the file belonged to the State that Open got.
-	inherited SegmentPosition
-	// longer says that the file continues beyond the segment, which is closed (snapshot_divergence.go).
-	longer atomic.Bool
 	// diverged stays set once longer was set. Guarded by the lock of the log.
 	diverged bool
+	// inherited says that the State which Open got has bytes in the file.
+	inherited bool
+	// longer says that the file continues beyond the segment, which is closed (snapshot_divergence.go).
+	longer atomic.Bool
 	// shared are the parts of the segment that lie in the shared log; see sharedRanges.
 	shared atomic.Pointer[sharedRanges]
 	// erased describes the hole at the beginning, and is nil without one. It changes under opening.
