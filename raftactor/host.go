@@ -39,9 +39,9 @@ type Config struct {
 	InMaintenance func(node int32) bool
 	// Salvaged reports whether the WAL may have lost all state of some groups. It may be nil.
 	Salvaged func() bool
-	// Skip and Skipped are those of group.Config.
-	Skip    group.Skip
-	Skipped func(name string, givenUp bool)
+	// Skip and ReportSkip are those of group.Config.
+	Skip       group.Skip
+	ReportSkip group.ReportSkip
 	// Health grades the nodes. It may be nil. The host must be sent health.Changed.
 	Health *health.Monitor
 	// TailBytes bounds what all groups together keep in memory for peers that lag; 0 stands for 256 MiB.
@@ -257,7 +257,7 @@ func (h *host) spawn(c *kit.Context, u *unit) {
 		Unreadable: u.repair.unreadable != nil, AnySource: u.spec.AnySource,
 		NeedsRepair: h.config.Lost.needsRepair,
 		Salvaged:    h.config.Salvaged != nil && h.config.Salvaged(),
-		Skip:        h.config.Skip, Skipped: h.config.Skipped,
+		Skip:        h.config.Skip, ReportSkip: h.config.ReportSkip,
 	})
 	spec.Log = &h.sampled
 	if h.wrap != nil {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/raftactor/applier"
@@ -61,7 +62,7 @@ func (r *resources) allInSync() bool {
 // skipEntry is the group.Skip of all groups.
 func skipEntry(group wal.GroupID, machine []byte, entries []applier.Entry, term uint64) []byte {
 	if group == image.MetadataGroup {
-		return nil
+		return metadata.SkipEntry()
 	}
 	return partition.SkipEntry(machine, entries, term)
 }

@@ -75,7 +75,7 @@ func (r *resources) raftSpec(services map[link.Service]kit.Address) kit.Spec {
 		Network: r.network(services), Lost: r.lost, TailBytes: min(maxTailBytes, r.memory.cache),
 		Damaged: r.handles.Damaged, Recopies: &r.report.Recopies,
 		InMaintenance: func(node int32) bool { return current.Image().AvoidsLeading(node) },
-		Salvaged:      r.salvaged.Load, Skip: skipEntry, Skipped: r.report.ReportSkip,
+		Salvaged:      r.salvaged.Load, Skip: skipEntry, ReportSkip: r.report.ReportSkip,
 	})
 }
 

@@ -1,6 +1,9 @@
 package metadata
 
-import "github.com/chronik-go/chronik/actors/kit"
+import (
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
+)
 
 const (
 	// blockSize is how many producer ids a broker takes from the metadata log at once, as in Kafka: a
@@ -9,7 +12,18 @@ const (
 
 	// maxWaitingForIDs limits the requests that wait for a block.
 	maxWaitingForIDs = 10_000
+
+	// SkippedProducerIDs is more than lost entries can plausibly have given out.
+	SkippedProducerIDs = 1 << 30
 )
+
+// SkipEntry returns an entry that takes the producer ids of lost entries; see group.Skip. If two producers
+// had one id, the batches of one could be dropped as duplicates.
+func SkipEntry() []byte {
+	return metadatapb.EncodeCommand(&metadatapb.Command{Kind: &metadatapb.Command_AllocateProducerIds{
+		AllocateProducerIds: &metadatapb.AllocateProducerIds{Count: SkippedProducerIDs},
+	}})
+}
 
 // producerIDs is this broker's block of producer ids and the requests that wait for the next one.
 //

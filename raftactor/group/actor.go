@@ -41,8 +41,8 @@ type Config struct {
 	Status      *Status
 	Salvaged    bool // the WAL may have lost all state of this group; see abstention.go
 	Skip        Skip // see CoreConfig
-	// Skipped is told that the group continues without lost entries; see holes.go. It may be nil.
-	Skipped func(name string, givenUp bool)
+	// ReportSkip may be nil.
+	ReportSkip ReportSkip
 
 	NodeOf    func(replica uint64) int32
 	Alive     func(node int32) bool
@@ -329,7 +329,7 @@ func (a *Actor) start(c *kit.Context, state wal.State) {
 		InMaintenance: a.config.InMaintenance, Successors: a.config.Successors, Grade: a.config.Grade,
 		Want: a.config.Status.Want(), Prompt: a.config.Prompt, Tails: a.config.Tails, Refuses: a.config.Refuses,
 		OnProbation: a.config.OnProbation, NeedsRepair: a.config.NeedsRepair, Unreadable: a.config.Unreadable,
-		Skip: a.config.Skip,
+		Skip: a.config.Skip, MaySkip: a.maySkip,
 	}, state)
 	if err != nil {
 		panic(err)

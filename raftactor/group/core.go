@@ -51,6 +51,8 @@ type CoreConfig struct {
 	Unreadable bool
 	// Skip may be nil, and then the entry is empty.
 	Skip Skip
+	// MaySkip delays a skip while it returns false; see ReportSkip. It may be nil.
+	MaySkip func(givenUp bool) bool
 }
 
 // Core is one replica of a Raft group as a pure state machine: calls go in, Effects come out. It does no I/O,
@@ -110,7 +112,8 @@ type Core struct {
 	election         election
 	abstention       *abstention
 	skip             Skip
-	skipped          byte // the flags of the remnant, from a skip until the actor has reported it
+	maySkip          func(givenUp bool) bool
+	skipped          bool // until the actor has logged it
 	want             wanted
 	isr              isr
 	commitNotifier   commitNotifier
@@ -218,7 +221,7 @@ func (c *Core) complete(config CoreConfig) {
 	c.health.grade = config.Grade
 	c.health.ignored = c.stalledMembers()
 	c.probation, c.damage = config.OnProbation, config.NeedsRepair
-	c.unreadable, c.skip = config.Unreadable, config.Skip
+	c.unreadable, c.skip, c.maySkip = config.Unreadable, config.Skip, config.MaySkip
 	c.lowDisk.refuses = config.Refuses
 	c.tail.SetBudget(config.Tails)
 	c.tail.SnapshotFunc = c.snapshot

@@ -20,7 +20,7 @@ import (
 //
 // If no replica has an entry, the group stays without a leader. The replica with the newest log skips once an
 // operator has given the entry up, or if no voter knows where its log ended. It appends an entry that passes
-// over all that may be lost, in a term that the voters have left out, and reports the loss.
+// over all that may be lost, in a term that the voters have left out. It reports the loss first.
 
 const (
 	// msgOffer has the fields of a MsgApp. Proposals are never forwarded, and release 0.3.0 drops them.
@@ -32,6 +32,10 @@ const (
 // Skip returns the data of an entry in a term, after which the machine gives out nothing again that
 // lost entries have given out. entries are those between the checkpoint with machine and the new one.
 type Skip func(group wal.GroupID, machine []byte, entries []applier.Entry, term uint64) []byte
+
+// ReportSkip reports that a group is about to skip. It is repeated until it returns true, so that a crash
+// cannot leave a skip without its report.
+type ReportSkip func(group wal.GroupID, name string, givenUp bool) (done bool)
 
 // Stall says why a salvaged replica has no leader.
 type Stall uint32
@@ -182,12 +186,16 @@ func (c *Core) tickHoles() {
 	if !c.mayExtend(c.end(), end) {
 		return
 	}
+	if c.maySkip != nil && !c.maySkip(givenUp) {
+		a.stalled = stallTicks - 1 // The next tick asks again, and no operator is called meanwhile.
+		return
+	}
 	entry := wal.Entry{Term: end.term, Index: end.index}
 	if c.skip != nil {
 		entries, _ := Proposals(wal.State{Entries: walEntries(c.tail.All(), nil)}, c.last)
 		entry.Data = c.skip(c.group, a.machine, entries, end.term)
 	}
-	c.skipped, *r = r.flags, remnant{floor: end, ceiling: end}
+	c.skipped, *r = true, remnant{floor: end, ceiling: end}
 	c.extend(c.end(), []*raftpb.Entry{raftEntry(entry)})
 }
 
@@ -203,21 +211,23 @@ func (c *Core) stall() Stall {
 	return AwaitsReplicas
 }
 
-// allOpenEnded reports whether every voter may have lost entries without a trace.
+// allOpenEnded reports whether every voter with data may have lost entries without a trace. A witness proves
+// nothing, since it may get an entry after the commit.
 func (c *Core) allOpenEnded() bool {
 	r := c.remnant()
 	return r != nil && r.flags&flagOpenEnded != 0 &&
-		c.allVotersShow(func(_ uint64, log shownLog) bool { return log.openEnded })
+		c.allVotersShow(func(id uint64, log shownLog) bool { return log.openEnded || IsWitness(id) })
+}
+
+func (a *Actor) maySkip(givenUp bool) bool {
+	return a.config.ReportSkip == nil || a.config.ReportSkip(a.config.Group, a.config.Name, givenUp)
 }
 
 // reportHoles publishes that the replica has skipped, or why it waits.
 func (a *Actor) reportHoles(c *kit.Context) {
-	if flags := a.core.skipped; flags != 0 {
-		a.core.skipped = 0
+	if a.core.skipped {
+		a.core.skipped = false
 		c.Log().Error().Str("group", a.config.Name).Msg("skipping entries that all replicas may have lost")
-		if a.config.Skipped != nil {
-			a.config.Skipped(a.config.Name, flags&flagGivenUp != 0)
-		}
 	}
 	if stall := a.core.stall(); stall != a.config.Status.Stall() {
 		if c.Guard(func() { a.config.Status.stall.Store(uint32(stall)) }); stall != 0 {

@@ -67,3 +67,81 @@ func TestNobodyLeadsWithoutACommittedEntry(t *testing.T) {
 		}
 	}
 }
+
+func (c *cluster) expectNoLeader() {
+	c.t.Helper()
+	c.pass(3 * stallTicks)
+	for _, r := range c.replicas {
+		if r.core.leading {
+			c.t.Fatalf("replica %d leads\n%s", r.id, c.describe())
+		}
+	}
+}
+
+func TestStaleEntriesDoNotPassForALostTerm(t *testing.T) {
+	c := newCluster(t, 1, 3)
+	c.heal()
+	stale := c.replica(c.replica(1).core.leader)
+	others, common := []*replica{c.replica(stale.id%3 + 1), c.replica((stale.id+1)%3 + 1)}, stale.core.last
+	for range 30 {
+		c.propose(stale)
+	}
+	c.tight = true
+	for _, r := range others {
+		c.changeLink(stale, r)
+	}
+	c.pass(4 * electionTicks)
+	c.proposeEverywhere()
+	for _, r := range others {
+		c.punch(r, func(index uint64) bool { return index > common })
+		c.changeLink(stale, r)
+	}
+	if c.expectNoLeader(); others[0].core.stall() != LacksEntries {
+		t.Fatalf("the loss is not named\n%s", c.describe())
+	}
+}
+
+func newClusterWithWitness(t *testing.T, seed uint64) *cluster {
+	ids := []uint64{1, 2, WitnessID(3)}
+	c := newClusterOf(t, seed, ids, ids)
+	c.heal()
+	return c
+}
+
+func TestHolesInAGroupWithAWitness(t *testing.T) {
+	for victims := range uint64(8) {
+		c := newClusterWithWitness(t, victims)
+		c.proposeEverywhere()
+		for i, r := range c.replicas {
+			if victims>>i&1 != 0 {
+				c.punch(r, func(index uint64) bool { return index%3 == uint64(i) })
+			}
+		}
+		c.heal()
+		c.verify()
+		c.checkWitnesses()
+		c.proposeEverywhere()
+		hole := c.replica(1).core.last - 1
+		for _, r := range c.replicas[:2] {
+			c.punch(r, func(index uint64) bool { return index == hole })
+		}
+		c.expectNoLeader() // The entry of the witness has no data.
+	}
+}
+
+func TestASkipWaitsForItsReportAndTrustsNoWitness(t *testing.T) {
+	c, reported := newClusterWithWitness(t, 1), false
+	for _, r := range c.replicas[:2] {
+		c.checkpoint(r)
+		c.drain()
+	}
+	for _, r := range c.replicas[:2] {
+		c.salvage(r)
+		r.core.maySkip = func(bool) bool { return reported }
+	}
+	c.expectNoLeader()
+	reported = true
+	if c.heal(); !c.replica(1).core.skipped && !c.replica(2).core.skipped {
+		t.Fatalf("no replica has skipped\n%s", c.describe())
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"go.etcd.io/raft/v3/raftpb"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/chronik-go/chronik/storage/wal"
 )
@@ -149,8 +150,25 @@ func remnantOf(found wal.InspectedGroup) (wal.State, *remnant) {
 		r.flags, r.ceiling = r.flags|flagOpenEnded, unbounded
 	} else if state.Hard.Vote != abstainedVote {
 		r.ceiling = logEnd{max(state.Hard.Term, r.floor.term), r.floor.index}
+		if mayHaveLostLastTerm(found) {
+			r.floor = r.ceiling
+		}
 	}
 	return state, r
+}
+
+// mayHaveLostLastTerm reports whether the last entry is lost and must be taken for one of the current term.
+// Otherwise the stale entries of a former leader could pass for the lost ones. Of two voters, neither has a
+// stale entry at a committed index.
+func mayHaveLostLastTerm(found wal.InspectedGroup) bool {
+	conf, n := new(raftpb.ConfState), len(found.Holes)
+	if n == 0 || found.Holes[n-1].Last != found.Last ||
+		proto.Unmarshal(found.Checkpoint.ConfState, conf) == nil && len(conf.GetVoters()) == 2 {
+		return false
+	}
+	return !slices.ContainsFunc(found.Holes[n-1].Remains, func(e wal.Entry) bool {
+		return e.Index == found.Last && e.Term == endOf(found.State).term
+	})
 }
 
 // GivenUp returns the state of a replica whose lost entries no other replica has, and false if it lacks none.

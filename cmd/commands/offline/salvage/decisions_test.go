@@ -10,7 +10,10 @@ import (
 	"testing"
 
 	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/actors/metadata"
+	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
+	"github.com/chronik-go/chronik/raftactor/applier"
 	"github.com/chronik-go/chronik/storage/partitionlog"
 	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/storage/wal"
@@ -69,6 +72,23 @@ func TestGivingUpARecentBatchKeepsTheLaterOnes(t *testing.T) {
 		findings := fmt.Sprint(must(Salvage(t.Context(), unknown.Options)).Findings)
 		expect(t, findings, strings.Contains(findings, "the records after it are given up too"), "true")
 	}
+}
+
+func TestGivingUpMetadata(t *testing.T) {
+	n := on(vfs.NewMem(), "")
+	n.voters, n.GiveUp = append(n.voters, 2<<32|1, 3<<32|1), []string{"meta"}
+	n.form("a").deny("mallory")
+	n.produce("a", 2)
+	n.stop()
+	expect(t, "intact", must(Salvage(t.Context(), n.Options)).NeedsSalvage, "false")
+	n.spoil("mallory", 1)
+	findings := fmt.Sprint(must(Salvage(t.Context(), n.Options)).Findings)
+	expect(t, findings, strings.Contains(findings, "users and ACLs are given up"), "true")
+	n.start()
+	skip := applier.Entry{Term: 3, Index: 4, Data: metadata.SkipEntry()}
+	must(n.machines[image.MetadataGroup].Apply([]applier.Entry{skip}))
+	expect(t, "ids skipped", n.current.Image().NextProducerID() >= skippedProducerIDs, "true")
+	expect(t, "records", len(n.read("a")), "4")
 }
 
 func TestATopicThatUsesTheBucketStaysTiered(t *testing.T) {

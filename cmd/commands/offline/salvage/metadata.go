@@ -15,7 +15,7 @@ import (
 
 // Lost metadata may have given out ids and versions, so the counters skip more than it can plausibly hold.
 const (
-	skippedProducerIDs = 1 << 30
+	skippedProducerIDs = metadata.SkippedProducerIDs
 	skippedVersions    = 1 << 20
 	skippedGroups      = 1 << 20
 )
