@@ -21,9 +21,13 @@ import (
 const (
 	erasureDeadline = 10 * time.Second
 	erasureRounds   = 4
-	// Each of erasureRecords live records of erasureRecordBytes is followed by a small one for each round.
+	// Each of erasureRecords live records of erasureRecordBytes is followed by a smaller one for each round.
 	erasureRecords, erasureRecordBytes = 512, 512 << 10
-	erasedTopic                        = "erased"
+	// erasedBytes is too large for erasure in place, so the live records of each file have to be copied.
+	erasedBytes = 33 << 10
+	// liveBytes are left after the first round.
+	liveBytes   = erasureRecords * (erasureRecordBytes + (erasureRounds-1)*erasedBytes)
+	erasedTopic = "erased"
 
 	rewrittenBytes = "bytes written per live byte"
 	laterBytes     = "of these after the first deadline"
@@ -65,7 +69,7 @@ func erasureRewrites(ctx context.Context, b *bench, s *system) (figures, error) 
 		if err := errors.Join(err, usageErr); err != nil {
 			return nil, err
 		}
-		share := float64(after.written-before.written) / ((erasureRecords - erasureRounds) * erasureRecordBytes)
+		share := float64(after.written-before.written) / liveBytes
 		if got[rewrittenBytes] += share; round > 0 {
 			got[laterBytes] += share
 		}
@@ -82,7 +86,9 @@ func (s *system) writeMarked(ctx context.Context, client *kgo.Client) error {
 	for i := int32(0); i < erasureRecords && err == nil; i++ {
 		records := []*kgo.Record{{Topic: keptTopic, Key: erasureMark(i), Value: value}}
 		for round := range int32(erasureRounds) {
-			records = append(records, &kgo.Record{Topic: erasedTopic, Partition: round, Value: erasureMark(round)})
+			records = append(records, &kgo.Record{
+				Topic: erasedTopic, Partition: round, Key: erasureMark(round), Value: value[:erasedBytes],
+			})
 		}
 		err = client.ProduceSync(ctx, records...).FirstErr()
 	}

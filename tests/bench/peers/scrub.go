@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/chronik-go/chronik/internal/backoff"
 	stats "github.com/chronik-go/chronik/tests/bench"
 )
 
@@ -19,7 +20,9 @@ const (
 	// scrubWindow is the measured time of a client, after its warm-up of two seconds.
 	scrubWindow = 3 * time.Second
 	// scrubbedMiB makes a pass outlast a client.
-	scrubbedMiB = 7 * defaultScrubMiB
+	scrubbedMiB = 12 * defaultScrubMiB
+	// scrubLead lets a pass leave the current WAL file, which it reads far below its rate during writes.
+	scrubLead = 3 * time.Second
 	// scrubPairs is how often a window without a scrub is followed by a window with one.
 	scrubPairs = 3
 	// scrubProduceRate is in records a second.
@@ -57,7 +60,11 @@ func scrubLatency(ctx context.Context, b *bench, s *system) (figures, error) {
 		go func() {
 			scrubbed <- runClient(ctx, nil, node.program, "storage", "scrub", "--wait", "--config", node.args[2])
 		}()
+		_ = backoff.Sleep(ctx, scrubLead) // The next call reports a cancellation.
 		p99, rate, err := s.acknowledgedP99(ctx, topic, true)
+		if err == nil && rate < defaultScrubMiB/2 {
+			err = fmt.Errorf("the scrubber read only %.1f MiB a second", rate)
+		}
 		if err := errors.Join(err, <-scrubbed); err != nil {
 			return nil, err
 		}
