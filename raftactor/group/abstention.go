@@ -176,7 +176,7 @@ func (c *Core) mayLead() bool { return c.supports(c.end()) && !c.allOpenEnded() 
 // supports reports whether a log with an end has all that this replica may have helped to commit.
 func (c *Core) supports(end logEnd) bool {
 	r := c.remnant()
-	return r != nil && !r.ceiling.newerThan(end) || c.isNewestLog(end)
+	return r != nil && !r.ceiling.newerThan(end) || c.isNewestLog(end) && !c.quorumMayExceed(end)
 }
 
 // isNewestLog reports whether all other voters have shown their logs, and no log has gone beyond end.

@@ -19,8 +19,8 @@ import (
 // result is the beginning of some leader's log, and a newer one than before, and elections stay safe.
 //
 // If no replica has an entry, the group stays without a leader. The replica with the newest log skips once an
-// operator has given the entry up, or if no voter knows where its log ended. It appends an entry that passes
-// over all that may be lost, in a term that the voters have left out. It reports the loss first.
+// operator has given the entry up, or if a quorum does not know where its logs ended. It appends an entry
+// that passes over all that may be lost, in a term that the voters have left out. It reports the loss first.
 
 const (
 	// msgOffer has the fields of a MsgApp. Proposals are never forwarded, and release 0.3.0 drops them.
@@ -178,7 +178,7 @@ func (c *Core) tickHoles() {
 	}
 	c.takeOffer(continuation(r.detached, c.end(), math.MaxInt64))
 	givenUp := r.flags&flagGivenUp != 0
-	if c.stall() != LacksEntries || !givenUp && !(c.allOpenEnded() && c.isNewestLog(c.end())) {
+	if c.stall() != LacksEntries || !givenUp && !(c.mustSkip() && c.isNewestLog(c.end())) {
 		return
 	}
 	// All voters have reached this replica's term, so every future leader has a later one than the entry.
@@ -209,6 +209,18 @@ func (c *Core) stall() Stall {
 		return LacksEntries
 	}
 	return AwaitsReplicas
+}
+
+func (c *Core) mustSkip() bool { return c.allOpenEnded() || c.quorumMayExceed(c.end()) }
+
+// quorumMayExceed reports whether this replica belongs to a quorum that may have committed entries after the
+// end of a log, and lost them without a trace. A log with an entry from after the salvage has passed over
+// them.
+func (c *Core) quorumMayExceed(end logEnd) bool {
+	r := c.remnant()
+	return r != nil && r.flags&flagOpenEnded != 0 && end.term < r.floor.term+forgottenTerms/2 &&
+		c.members.quorum(func(id uint64) bool { return id == c.replica || c.abstention.shown[id].openEnded }) &&
+		!c.isWitness()
 }
 
 // allOpenEnded reports whether every voter with data may have lost entries without a trace. A witness proves

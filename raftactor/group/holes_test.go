@@ -145,3 +145,25 @@ func TestASkipWaitsForItsReportAndTrustsNoWitness(t *testing.T) {
 		t.Fatalf("no replica has skipped\n%s", c.describe())
 	}
 }
+
+func TestAQuorumThatHasLostItsEndsSkipsBesideAnIntactReplica(t *testing.T) {
+	for seed := range uint64(20) {
+		c, reported := newCluster(t, seed, 3), false
+		c.heal()
+		for _, r := range c.replicas[:2] {
+			c.checkpoint(r)
+			c.drain()
+		}
+		c.proposeEverywhere()
+		for _, r := range c.replicas[:2] {
+			c.salvage(r)
+			r.core.maySkip = func(bool) bool { return reported }
+		}
+		c.expectNoLeader()
+		reported = true
+		if c.heal(); !c.replica(1).core.skipped && !c.replica(2).core.skipped {
+			t.Fatalf("seed %d: no replica has skipped\n%s", seed, c.describe())
+		}
+		c.verify()
+	}
+}
