@@ -43,7 +43,7 @@ func (r *Replica) AwaitsRepair() bool { return r.hasPeers() && r.IsDamaged() }
 // IsDamaged reports whether the log is open and has known damage.
 func (r *Replica) IsDamaged() bool {
 	log := r.Log()
-	return log != nil && log.Condition() != partitionlog.Intact
+	return log != nil && partitionlog.ConditionOf(log) != partitionlog.Intact
 }
 
 var _ applier.Recopier = (*Machine)(nil)
@@ -52,7 +52,7 @@ var _ applier.Recopier = (*Machine)(nil)
 func (m *Machine) RecopyHave() ([]byte, uint64, error) {
 	if m.log != nil {
 		if m.recopyBytes = m.log.View().Size(); m.recopy == nil {
-			m.recopy = m.log.Recopy()
+			m.recopy = partitionlog.BeginRecopy(m.log)
 		}
 	}
 	end, size := m.recopy.Progress()

@@ -55,8 +55,8 @@ func (s *Shared) noteProgress(reached int64, furthest *int64) {
 	}
 }
 
-// Condition returns the condition of the log. Any goroutine may call it.
-func (l *Log) Condition() Condition {
+// ConditionOf returns the condition of the log. Any goroutine may call it.
+func ConditionOf(l *Log) Condition {
 	if l.files.shared == nil {
 		return Intact
 	}

@@ -16,19 +16,27 @@ import (
 // intact batch, and does not keep them from trying the bytes again.
 type fileDamage struct {
 	mu   sync.Mutex
-	list []*Damage
+	list *[]*Damage // A slice would keep programs from comparing Segments.
+}
+
+func (f *fileDamage) all() []*Damage {
+	if f.list == nil {
+		return nil
+	}
+	return *f.list
 }
 
 func (f *fileDamage) search(position SegmentPosition) int {
-	return sort.Search(len(f.list), func(i int) bool { return max(f.list[i].to-1, f.list[i].from) >= position })
+	list := f.all()
+	return sort.Search(len(list), func(i int) bool { return max(list[i].to-1, list[i].from) >= position })
 }
 
 // reaching returns the first damage that has a position or lies after it, or nil.
 func (f *fileDamage) reaching(position SegmentPosition) *Damage {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if i := f.search(position); i < len(f.list) {
-		return f.list[i]
+	if i := f.search(position); i < len(f.all()) {
+		return f.all()[i]
 	}
 	return nil
 }
@@ -38,12 +46,12 @@ func (f *fileDamage) add(d *Damage) *Damage {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	i := f.search(d.from)
-	if i < len(f.list) && f.list[i].from <= d.from {
-		return f.list[i]
+	if i < len(f.all()) && f.all()[i].from <= d.from {
+		return f.all()[i]
 	}
-	f.list = slices.DeleteFunc(slices.Insert(f.list, i, d), func(other *Damage) bool {
+	f.list = new(slices.DeleteFunc(slices.Insert(f.all(), i, d), func(other *Damage) bool {
 		return d.from < other.from && other.from < d.to
-	})
+	}))
 	return d
 }
 
@@ -51,7 +59,7 @@ func (f *fileDamage) add(d *Damage) *Damage {
 func (f *fileDamage) forget(d *Damage) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.list = slices.DeleteFunc(f.list, func(other *Damage) bool { return other == d })
+	f.list = new(slices.DeleteFunc(f.all(), func(other *Damage) bool { return other == d }))
 }
 
 // skipDamage handles the failure of the batch at a position, which should have the base offset want. It

@@ -94,7 +94,7 @@ func TestDamageInARunningLogCostsOnlyItsBatches(t *testing.T) {
 
 func TestOnlyARepairThatGetsFurtherIsProgress(t *testing.T) {
 	c, peer := newExtentCase(t, 1<<20), newExtentCase(t, 1<<20)
-	recopy := c.log.Recopy()
+	recopy := BeginRecopy(c.log)
 	for _, attempt := range []struct {
 		chunks int
 		want   int64

@@ -19,17 +19,17 @@ func (s *Segment) joinSharedDamage(d *Damage) *Damage {
 	d.Next, d.to = min(d.Next, r.next), min(d.to, r.to) // A gap may reach beyond the range.
 	first := f.search(max(d.from-1, r.from))
 	after := first
-	for ; after < len(f.list) && f.list[after].from <= min(d.to, r.to-1); after++ {
-		known := f.list[after]
+	for ; after < len(f.all()) && f.all()[after].from <= min(d.to, r.to-1); after++ {
+		known := f.all()[after]
 		if known.from <= d.from && d.to <= known.to {
 			return known
 		}
 		d = s.newDamage(Damage{
-			Base: min(d.Base, known.Base), Next: max(d.Next, known.Next), Err: f.list[first].Err,
+			Base: min(d.Base, known.Base), Next: max(d.Next, known.Next), Err: f.all()[first].Err,
 			from: min(d.from, known.from), to: max(d.to, known.to),
 		})
 	}
-	f.list = slices.Replace(f.list, first, after, d)
+	f.list = new(slices.Replace(f.all(), first, after, d))
 	return d
 }
 
@@ -38,7 +38,7 @@ func (s *Segment) trimSharedDamage() {
 	var remaining []*Damage
 	f, ranges := &s.sharedDamage, s.sharedRanges()
 	f.mu.Lock()
-	f.list = slices.DeleteFunc(f.list, func(d *Damage) bool {
+	f.list = new(slices.DeleteFunc(f.all(), func(d *Damage) bool {
 		if r := ranges.holding(d.Base); r != nil && d.Next <= r.next {
 			return false
 		}
@@ -50,7 +50,7 @@ func (s *Segment) trimSharedDamage() {
 		}
 		s.files.repairs.Add(1)
 		return true
-	})
+	}))
 	f.mu.Unlock()
 	for _, d := range remaining {
 		s.report(d)

@@ -67,18 +67,19 @@ type Salvage struct {
 	MaxEpoch      protocol.LeaderEpoch
 	MaxProducerID int64
 
-	in        SalvageInput
-	state     state
-	names     []string   // in the directory
-	foreign   bool       // the directory belongs to another topic
-	producers *Producers // nil if the table is lost
-	remote    *remoteTable
-	progress  progress
-	segments  []*salvageSegment
-	gaps      []salvageGap
-	txns      salvageTransactions
-	start     protocol.Offset // of the local part afterwards
-	err       error           // a failure that is no damage
+	in         SalvageInput
+	state      state
+	names      []string   // in the directory
+	foreign    bool       // the directory belongs to another topic
+	producers  *Producers // nil if the table is lost
+	remote     *remoteTable
+	progress   progress
+	segments   []*salvageSegment
+	gaps       []salvageGap
+	txns       salvageTransactions
+	tombstones []batch.Record  // for the end of the log
+	start      protocol.Offset // of the local part afterwards
+	err        error           // a failure that is no damage
 }
 
 // salvageSegment is a segment as the checkpoint, the manifest or the names of the files describe it.
@@ -170,10 +171,19 @@ func (s *Salvage) harmless(name, reason string) {
 	s.add(SalvageFinding{File: path.Join(s.in.Dir, name), Reason: reason})
 }
 
+// AddTombstone has Write end the log with a tombstone.
+func (s *Salvage) AddTombstone(key []byte, timestamp int64) {
+	s.tombstones = append(s.tombstones, batch.Record{Key: key, Timestamp: timestamp})
+	s.segments[len(s.segments)-1].rewrite = true
+}
+
 // Bytes returns about how much Write writes, and not less.
 func (s *Salvage) Bytes() int64 {
 	const smallFiles, segmentFiles, gapBytes, indexShare = 32 << 10, 16 << 10, 256, 128
 	size := int64(smallFiles + gapBytes*len(s.gaps))
+	for _, tombstone := range s.tombstones {
+		size += int64(gapBytes + len(tombstone.Key))
+	}
 	if s.producers != nil {
 		size += int64(s.producers.Len()) * gapBytes
 	}

@@ -89,6 +89,12 @@ func (w *salvageWriter) writeSegments(ctx context.Context) error {
 				err = w.append(segment, m.build(w.next.end, w.epoch()))
 			}
 		}
+		for _, record := range w.tombstones {
+			if err == nil && segment.end == openEnd {
+				place := batch.Options{BaseOffset: w.next.end, LeaderEpoch: w.epoch()}
+				err = w.append(segment, batch.Build(place, record))
+			}
+		}
 		if err == nil {
 			err = w.seal(segment)
 		}

@@ -39,8 +39,8 @@ func NewRecopy(fs vfs.FS, dir string, c Config, from State) (*Recopy, error) {
 	return &Recopy{fs: fs, dir: dir, config: c, number: s.future.other()}, err
 }
 
-// Recopy returns a Recopy for an open log. No State of Restored may be on its way to the WAL.
-func (l *Log) Recopy() *Recopy {
+// BeginRecopy returns a Recopy for an open log. No State of Restored may be on its way to the WAL.
+func BeginRecopy(l *Log) *Recopy {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.abortFuture()

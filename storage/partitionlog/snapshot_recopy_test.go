@@ -34,7 +34,7 @@ func TestRecopySurvivesPowerLossAtEachStep(t *testing.T) {
 	appendRest(t, old, peer)
 	durable, want = checkpoint(t, old), contents(t, peer.View())
 	for round := range 3 { // The State of one copy is the last in the WAL while the next is made.
-		r := old.Recopy()
+		r := BeginRecopy(old)
 		recopyFrom(t, r, peer, 1000)
 		keyed(t, peer, batch.Options{Producer: &batch.Producer{ID: int64(round)}}, fmt.Sprint(round), "late")
 		appendRest(t, old, peer)
@@ -78,7 +78,7 @@ func TestRecopyContinuesPastAPurgeOnlyIfItMissesNoDeletion(t *testing.T) {
 
 func TestRecopyFallsBackToTheRequestOfOlderReleases(t *testing.T) {
 	l := openLog(t, newMem(t), compactConfig(), nil, Boot)
-	r := l.Recopy()
+	r := BeginRecopy(l)
 	for range newRequests {
 		r.Have()
 	}
@@ -94,7 +94,7 @@ func TestRecopyOfATieredLogLeavesOldRecordsInTheBucket(t *testing.T) {
 		old := openLog(t, fs, c, nil, Boot)
 		r, err := NewRecopy(fs, testDir, c, restoreAll(t, old, copyOf(t, peer, nil, maxChunkBytes)))
 		if must(t, err); opens {
-			r = old.Recopy()
+			r = BeginRecopy(old)
 		}
 		for i := range int64(100) { // The peer evicts records that the damaged log still has.
 			appendTo(t, peer, 100+i)

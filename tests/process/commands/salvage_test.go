@@ -52,7 +52,7 @@ func TestOneBitDoesNotCostTheNode(t *testing.T) {
 	for _, name := range files {
 		content, err := os.ReadFile(name)
 		must(err)
-		must(os.WriteFile(name, bytes.ReplaceAll(content, []byte(mark), []byte("i"+mark[1:])), 0o600))
+		must(os.WriteFile(name, bytes.ReplaceAll(content, []byte(mark), []byte("XYZ"+mark[3:])), 0o600))
 	}
 
 	for _, step := range []struct {

@@ -40,6 +40,8 @@ type cluster struct {
 	nodes  []*node
 	bucket *vfs.Mem
 	model  model
+	// losesRemoteEpochs says that a salvage rebuilds the table of remote segments, whose records get epoch 0.
+	losesRemoteEpochs bool
 }
 
 type node struct {

@@ -125,6 +125,7 @@ func TestMatrix(t *testing.T) {
 						c.t.Log("the node was killed")
 					}
 					n, files := s.prepare(c, killed)
+					c.losesRemoteEpochs = kind == "topics:N.remote" && s.size == 1 && s.stopped
 					s.expectOutcome(c, c.applyToAny(n, fault, files[kind], head)...)
 				})
 			}

@@ -163,6 +163,9 @@ func (c *cluster) read(n *node, topics ...string) (missing []stored, reason erro
 				continue
 			}
 			got := served[0]
+			if c.losesRemoteEpochs && topic == tiered && got.LeaderEpoch() == 0 {
+				got.Stamp(got.BaseOffset(), want.LeaderEpoch())
+			}
 			switch {
 			case got.Count() == 0 && got.VerifyCRC() && got.BaseOffset() <= want.BaseOffset():
 				if !c.model.isCompacted(got, want) {

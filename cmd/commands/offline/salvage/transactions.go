@@ -1,6 +1,9 @@
 package salvage
 
 import (
+	"maps"
+	"slices"
+
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
@@ -49,8 +52,9 @@ func (c *coordinators) read(b batch.Batch) {
 	})
 }
 
-// examined evaluates the records of a replica, if it has read any. A decision to commit counts only if no
-// later record is lost: it might be applied to the producer's next transaction.
+// examined evaluates the records of a replica, if it has read any. It deletes the transactional ids that may
+// have lost a later record, so that they get new producer ids. Partitions would refuse an outdated epoch, and
+// an outdated decision to commit might be applied to the producer's next transaction.
 func (c *coordinators) examined(r *replica) {
 	if c.latest == nil {
 		return
@@ -62,10 +66,15 @@ func (c *coordinators) examined(r *replica) {
 	for _, f := range r.log.Findings {
 		lostBelow = max(lostBelow, f.Next)
 	}
-	for _, last := range c.latest {
+	for _, key := range slices.Sorted(maps.Keys(c.latest)) {
+		last := c.latest[key]
+		if last.offset < lostBelow {
+			r.log.AddTombstone([]byte(key), last.value.LastUpdateTimestamp)
+			continue
+		}
 		state := last.value.State
 		decided := state == kmsg.TransactionStatePrepareCommit || state == kmsg.TransactionStatePrepareAbort
-		if state != kmsg.TransactionStateOngoing && (!decided || last.offset < lostBelow) {
+		if state != kmsg.TransactionStateOngoing && !decided {
 			continue
 		}
 		for _, topic := range last.value.Topics {
