@@ -138,6 +138,9 @@ func (o *opening) openDirectory() error {
 	if err := o.recoverFutures(); err != nil {
 		return err
 	}
+	if _, err := f.fs.Stat(f.dir); vfs.IsNotExist(err) { // An unfinished future log was all that was left.
+		return &CorruptError{File: f.dir, Reason: "it is missing", cause: err}
+	}
 	if err := f.ensureMetadata(o.log.config.TopicID, !optional); err != nil {
 		return err
 	}
