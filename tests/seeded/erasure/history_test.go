@@ -112,9 +112,21 @@ func (h *history) run() (leaks []string) {
 			h.step()
 			time.Sleep(time.Duration(h.random.IntN(600)) * time.Millisecond)
 		}
+		if h.random.IntN(3) == 0 {
+			h.burst()
+		}
 		leaks = h.awaitErasure()
 	}
 	return leaks
+}
+
+// burst fills whole WAL files with values that expire, for so long that the WAL reuses these files.
+func (h *history) burst() {
+	h.t.Log("burst")
+	for range 400 {
+		h.produce(expiring, 3, 10<<10)
+		time.Sleep(30 * time.Millisecond)
+	}
 }
 
 func (h *history) step() {
