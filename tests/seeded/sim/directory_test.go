@@ -73,3 +73,19 @@ func (l *process) onRegistrationDelayed(line []byte) {
 
 // awaited precedes, in that log line, the ids of the peers that the node waits for.
 const awaited = "unless a broker has it that does not answer ("
+
+// onDamageWithoutCopy handles the log line of a node that runs without records which no other node can send.
+// The operator acts as if the node had rejected its directory.
+func (l *process) onDamageWithoutCopy(line []byte) {
+	if !bytes.Contains(line, []byte("cannot fetch damaged records")) || bytes.Contains(line, []byte("from node")) {
+		return
+	}
+	n := l.node
+	n.world.scheduler.after(0, func() {
+		if !l.dead && n.touched != nil {
+			n.crash("it lacks records")
+			n.followAdvice()
+			n.restart(0)
+		}
+	})
+}

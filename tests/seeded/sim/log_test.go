@@ -55,6 +55,7 @@ func (e logWatcher) Write(line []byte) (int, error) {
 	if bytes.Contains(line, notTaken) { // a warning: lines that only a story has must change nothing
 		e.process.onRegistrationDelayed(line)
 	}
+	e.process.onDamageWithoutCopy(line)
 	return len(line), nil
 }
 
