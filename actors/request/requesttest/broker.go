@@ -67,7 +67,7 @@ func NewWithSystem(t testing.TB, fs vfs.FS, config kit.SystemConfig) *Broker {
 	b.Register(NodeID, "localhost", 9092)
 	b.Env = &request.Env{
 		NodeID: NodeID, Image: b.image.Load, Controller: func() int32 { return NodeID },
-		Replicas: partition.NewTable(), Disk: disk{&b.DiskLow, b.options}, Log: zerolog.Nop(), Now: time.Now,
+		Replicas: partition.NewTable(), Disk: disk{&b.DiskLow, &b.options}, Log: zerolog.Nop(), Now: time.Now,
 		Settings: request.Settings{
 			RequestTimeout: 30 * time.Second, ProduceTimeout: 10 * time.Second, FetchMaxBytes: 55 << 20,
 		},
@@ -79,7 +79,7 @@ func NewWithSystem(t testing.TB, fs vfs.FS, config kit.SystemConfig) *Broker {
 // disk implements request.Disk.
 type disk struct {
 	low     *atomic.Bool
-	options partition.Options
+	options *partition.Options
 }
 
 func (d disk) Low() bool { return d.low.Load() }
