@@ -21,4 +21,4 @@
 // This package is not part of the supported API.
 package metadatapb
 
-//go:generate sh -c "protoc --plugin=$(go tool -n protoc-gen-go) --go_out=paths=source_relative:. *.proto"
+//go:generate sh generate.sh

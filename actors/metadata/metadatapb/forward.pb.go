@@ -5,7 +5,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        v3.21.12
-// source: forward.proto
+// source: chronik/metadata/v1/forward.proto
 
 package metadatapb
 
@@ -60,11 +60,11 @@ func (x State) String() string {
 }
 
 func (State) Descriptor() protoreflect.EnumDescriptor {
-	return file_forward_proto_enumTypes[0].Descriptor()
+	return file_chronik_metadata_v1_forward_proto_enumTypes[0].Descriptor()
 }
 
 func (State) Type() protoreflect.EnumType {
-	return &file_forward_proto_enumTypes[0]
+	return &file_chronik_metadata_v1_forward_proto_enumTypes[0]
 }
 
 func (x State) Number() protoreflect.EnumNumber {
@@ -73,7 +73,7 @@ func (x State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use State.Descriptor instead.
 func (State) EnumDescriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{0}
+	return file_chronik_metadata_v1_forward_proto_rawDescGZIP(), []int{0}
 }
 
 // Question is a request for the broker that leads the metadata log.
@@ -118,7 +118,7 @@ type Question struct {
 
 func (x *Question) Reset() {
 	*x = Question{}
-	mi := &file_forward_proto_msgTypes[0]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -130,7 +130,7 @@ func (x *Question) String() string {
 func (*Question) ProtoMessage() {}
 
 func (x *Question) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[0]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -143,7 +143,7 @@ func (x *Question) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Question.ProtoReflect.Descriptor instead.
 func (*Question) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{0}
+	return file_chronik_metadata_v1_forward_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *Question) GetHops() uint32 {
@@ -603,7 +603,7 @@ type SeatWitnessesRequest struct {
 
 func (x *SeatWitnessesRequest) Reset() {
 	*x = SeatWitnessesRequest{}
-	mi := &file_forward_proto_msgTypes[1]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -615,7 +615,7 @@ func (x *SeatWitnessesRequest) String() string {
 func (*SeatWitnessesRequest) ProtoMessage() {}
 
 func (x *SeatWitnessesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[1]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -628,7 +628,7 @@ func (x *SeatWitnessesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SeatWitnessesRequest.ProtoReflect.Descriptor instead.
 func (*SeatWitnessesRequest) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{1}
+	return file_chronik_metadata_v1_forward_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *SeatWitnessesRequest) GetId() []byte {
@@ -667,7 +667,7 @@ type CreateTopicRequest struct {
 
 func (x *CreateTopicRequest) Reset() {
 	*x = CreateTopicRequest{}
-	mi := &file_forward_proto_msgTypes[2]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -679,7 +679,7 @@ func (x *CreateTopicRequest) String() string {
 func (*CreateTopicRequest) ProtoMessage() {}
 
 func (x *CreateTopicRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[2]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -692,7 +692,7 @@ func (x *CreateTopicRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTopicRequest.ProtoReflect.Descriptor instead.
 func (*CreateTopicRequest) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{2}
+	return file_chronik_metadata_v1_forward_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *CreateTopicRequest) GetName() string {
@@ -754,7 +754,7 @@ type DeleteTopicRequest struct {
 
 func (x *DeleteTopicRequest) Reset() {
 	*x = DeleteTopicRequest{}
-	mi := &file_forward_proto_msgTypes[3]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -766,7 +766,7 @@ func (x *DeleteTopicRequest) String() string {
 func (*DeleteTopicRequest) ProtoMessage() {}
 
 func (x *DeleteTopicRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[3]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -779,7 +779,7 @@ func (x *DeleteTopicRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteTopicRequest.ProtoReflect.Descriptor instead.
 func (*DeleteTopicRequest) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{3}
+	return file_chronik_metadata_v1_forward_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *DeleteTopicRequest) GetId() []byte {
@@ -806,7 +806,7 @@ type OptionalConfig struct {
 
 func (x *OptionalConfig) Reset() {
 	*x = OptionalConfig{}
-	mi := &file_forward_proto_msgTypes[4]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -818,7 +818,7 @@ func (x *OptionalConfig) String() string {
 func (*OptionalConfig) ProtoMessage() {}
 
 func (x *OptionalConfig) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[4]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -831,7 +831,7 @@ func (x *OptionalConfig) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OptionalConfig.ProtoReflect.Descriptor instead.
 func (*OptionalConfig) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{4}
+	return file_chronik_metadata_v1_forward_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *OptionalConfig) GetName() string {
@@ -861,7 +861,7 @@ type CreatePartitionsRequest struct {
 
 func (x *CreatePartitionsRequest) Reset() {
 	*x = CreatePartitionsRequest{}
-	mi := &file_forward_proto_msgTypes[5]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -873,7 +873,7 @@ func (x *CreatePartitionsRequest) String() string {
 func (*CreatePartitionsRequest) ProtoMessage() {}
 
 func (x *CreatePartitionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[5]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -886,7 +886,7 @@ func (x *CreatePartitionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreatePartitionsRequest.ProtoReflect.Descriptor instead.
 func (*CreatePartitionsRequest) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{5}
+	return file_chronik_metadata_v1_forward_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *CreatePartitionsRequest) GetTopic() string {
@@ -940,7 +940,7 @@ type AlterConfigRequest struct {
 
 func (x *AlterConfigRequest) Reset() {
 	*x = AlterConfigRequest{}
-	mi := &file_forward_proto_msgTypes[6]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -952,7 +952,7 @@ func (x *AlterConfigRequest) String() string {
 func (*AlterConfigRequest) ProtoMessage() {}
 
 func (x *AlterConfigRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[6]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -965,7 +965,7 @@ func (x *AlterConfigRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlterConfigRequest.ProtoReflect.Descriptor instead.
 func (*AlterConfigRequest) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{6}
+	return file_chronik_metadata_v1_forward_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *AlterConfigRequest) GetTopic() string {
@@ -1035,7 +1035,7 @@ type ConfigChange struct {
 
 func (x *ConfigChange) Reset() {
 	*x = ConfigChange{}
-	mi := &file_forward_proto_msgTypes[7]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1047,7 +1047,7 @@ func (x *ConfigChange) String() string {
 func (*ConfigChange) ProtoMessage() {}
 
 func (x *ConfigChange) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[7]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1060,7 +1060,7 @@ func (x *ConfigChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigChange.ProtoReflect.Descriptor instead.
 func (*ConfigChange) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{7}
+	return file_chronik_metadata_v1_forward_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ConfigChange) GetName() string {
@@ -1097,7 +1097,7 @@ type ReassignPartitionRequest struct {
 
 func (x *ReassignPartitionRequest) Reset() {
 	*x = ReassignPartitionRequest{}
-	mi := &file_forward_proto_msgTypes[8]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1109,7 +1109,7 @@ func (x *ReassignPartitionRequest) String() string {
 func (*ReassignPartitionRequest) ProtoMessage() {}
 
 func (x *ReassignPartitionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[8]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1122,7 +1122,7 @@ func (x *ReassignPartitionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReassignPartitionRequest.ProtoReflect.Descriptor instead.
 func (*ReassignPartitionRequest) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{8}
+	return file_chronik_metadata_v1_forward_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ReassignPartitionRequest) GetTopic() string {
@@ -1172,7 +1172,7 @@ type DrainRequest struct {
 
 func (x *DrainRequest) Reset() {
 	*x = DrainRequest{}
-	mi := &file_forward_proto_msgTypes[9]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1184,7 +1184,7 @@ func (x *DrainRequest) String() string {
 func (*DrainRequest) ProtoMessage() {}
 
 func (x *DrainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[9]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1197,7 +1197,7 @@ func (x *DrainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainRequest.ProtoReflect.Descriptor instead.
 func (*DrainRequest) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{9}
+	return file_chronik_metadata_v1_forward_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *DrainRequest) GetBroker() int32 {
@@ -1239,7 +1239,7 @@ type MaintenanceRequest struct {
 
 func (x *MaintenanceRequest) Reset() {
 	*x = MaintenanceRequest{}
-	mi := &file_forward_proto_msgTypes[10]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1251,7 +1251,7 @@ func (x *MaintenanceRequest) String() string {
 func (*MaintenanceRequest) ProtoMessage() {}
 
 func (x *MaintenanceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[10]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1264,7 +1264,7 @@ func (x *MaintenanceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MaintenanceRequest.ProtoReflect.Descriptor instead.
 func (*MaintenanceRequest) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{10}
+	return file_chronik_metadata_v1_forward_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *MaintenanceRequest) GetBroker() int32 {
@@ -1300,7 +1300,7 @@ type SucceedRequest struct {
 
 func (x *SucceedRequest) Reset() {
 	*x = SucceedRequest{}
-	mi := &file_forward_proto_msgTypes[11]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1312,7 +1312,7 @@ func (x *SucceedRequest) String() string {
 func (*SucceedRequest) ProtoMessage() {}
 
 func (x *SucceedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[11]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1325,7 +1325,7 @@ func (x *SucceedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SucceedRequest.ProtoReflect.Descriptor instead.
 func (*SucceedRequest) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{11}
+	return file_chronik_metadata_v1_forward_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *SucceedRequest) GetId() []byte {
@@ -1361,7 +1361,7 @@ type PartitionSuccession struct {
 
 func (x *PartitionSuccession) Reset() {
 	*x = PartitionSuccession{}
-	mi := &file_forward_proto_msgTypes[12]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1373,7 +1373,7 @@ func (x *PartitionSuccession) String() string {
 func (*PartitionSuccession) ProtoMessage() {}
 
 func (x *PartitionSuccession) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[12]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1386,7 +1386,7 @@ func (x *PartitionSuccession) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionSuccession.ProtoReflect.Descriptor instead.
 func (*PartitionSuccession) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{12}
+	return file_chronik_metadata_v1_forward_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *PartitionSuccession) GetPartition() int32 {
@@ -1426,7 +1426,7 @@ type RebalanceRequest struct {
 
 func (x *RebalanceRequest) Reset() {
 	*x = RebalanceRequest{}
-	mi := &file_forward_proto_msgTypes[13]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1438,7 +1438,7 @@ func (x *RebalanceRequest) String() string {
 func (*RebalanceRequest) ProtoMessage() {}
 
 func (x *RebalanceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[13]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1451,7 +1451,7 @@ func (x *RebalanceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RebalanceRequest.ProtoReflect.Descriptor instead.
 func (*RebalanceRequest) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{13}
+	return file_chronik_metadata_v1_forward_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *RebalanceRequest) GetKeepManual() bool {
@@ -1470,7 +1470,7 @@ type AddReplicasRequest struct {
 
 func (x *AddReplicasRequest) Reset() {
 	*x = AddReplicasRequest{}
-	mi := &file_forward_proto_msgTypes[14]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1482,7 +1482,7 @@ func (x *AddReplicasRequest) String() string {
 func (*AddReplicasRequest) ProtoMessage() {}
 
 func (x *AddReplicasRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[14]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1495,7 +1495,7 @@ func (x *AddReplicasRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddReplicasRequest.ProtoReflect.Descriptor instead.
 func (*AddReplicasRequest) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{14}
+	return file_chronik_metadata_v1_forward_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *AddReplicasRequest) GetTopics() []string {
@@ -1513,7 +1513,7 @@ type DescribeQuorumRequest struct {
 
 func (x *DescribeQuorumRequest) Reset() {
 	*x = DescribeQuorumRequest{}
-	mi := &file_forward_proto_msgTypes[15]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1525,7 +1525,7 @@ func (x *DescribeQuorumRequest) String() string {
 func (*DescribeQuorumRequest) ProtoMessage() {}
 
 func (x *DescribeQuorumRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[15]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1538,7 +1538,7 @@ func (x *DescribeQuorumRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeQuorumRequest.ProtoReflect.Descriptor instead.
 func (*DescribeQuorumRequest) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{15}
+	return file_chronik_metadata_v1_forward_proto_rawDescGZIP(), []int{15}
 }
 
 type UpdateFeaturesRequest struct {
@@ -1551,7 +1551,7 @@ type UpdateFeaturesRequest struct {
 
 func (x *UpdateFeaturesRequest) Reset() {
 	*x = UpdateFeaturesRequest{}
-	mi := &file_forward_proto_msgTypes[16]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1563,7 +1563,7 @@ func (x *UpdateFeaturesRequest) String() string {
 func (*UpdateFeaturesRequest) ProtoMessage() {}
 
 func (x *UpdateFeaturesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[16]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1576,7 +1576,7 @@ func (x *UpdateFeaturesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateFeaturesRequest.ProtoReflect.Descriptor instead.
 func (*UpdateFeaturesRequest) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{16}
+	return file_chronik_metadata_v1_forward_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *UpdateFeaturesRequest) GetUpdates() []*FeatureUpdate {
@@ -1604,7 +1604,7 @@ type FeatureUpdate struct {
 
 func (x *FeatureUpdate) Reset() {
 	*x = FeatureUpdate{}
-	mi := &file_forward_proto_msgTypes[17]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1616,7 +1616,7 @@ func (x *FeatureUpdate) String() string {
 func (*FeatureUpdate) ProtoMessage() {}
 
 func (x *FeatureUpdate) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[17]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1629,7 +1629,7 @@ func (x *FeatureUpdate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FeatureUpdate.ProtoReflect.Descriptor instead.
 func (*FeatureUpdate) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{17}
+	return file_chronik_metadata_v1_forward_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *FeatureUpdate) GetName() string {
@@ -1662,7 +1662,7 @@ type CreateAclsRequest struct {
 
 func (x *CreateAclsRequest) Reset() {
 	*x = CreateAclsRequest{}
-	mi := &file_forward_proto_msgTypes[18]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1674,7 +1674,7 @@ func (x *CreateAclsRequest) String() string {
 func (*CreateAclsRequest) ProtoMessage() {}
 
 func (x *CreateAclsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[18]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1687,7 +1687,7 @@ func (x *CreateAclsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateAclsRequest.ProtoReflect.Descriptor instead.
 func (*CreateAclsRequest) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{18}
+	return file_chronik_metadata_v1_forward_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *CreateAclsRequest) GetAcls() []*Acl {
@@ -1706,7 +1706,7 @@ type DeleteAclsRequest struct {
 
 func (x *DeleteAclsRequest) Reset() {
 	*x = DeleteAclsRequest{}
-	mi := &file_forward_proto_msgTypes[19]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1718,7 +1718,7 @@ func (x *DeleteAclsRequest) String() string {
 func (*DeleteAclsRequest) ProtoMessage() {}
 
 func (x *DeleteAclsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[19]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1731,7 +1731,7 @@ func (x *DeleteAclsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteAclsRequest.ProtoReflect.Descriptor instead.
 func (*DeleteAclsRequest) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{19}
+	return file_chronik_metadata_v1_forward_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *DeleteAclsRequest) GetFilters() []*AclFilter {
@@ -1752,7 +1752,7 @@ type AlterQuotaRequest struct {
 
 func (x *AlterQuotaRequest) Reset() {
 	*x = AlterQuotaRequest{}
-	mi := &file_forward_proto_msgTypes[20]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1764,7 +1764,7 @@ func (x *AlterQuotaRequest) String() string {
 func (*AlterQuotaRequest) ProtoMessage() {}
 
 func (x *AlterQuotaRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[20]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1777,7 +1777,7 @@ func (x *AlterQuotaRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlterQuotaRequest.ProtoReflect.Descriptor instead.
 func (*AlterQuotaRequest) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{20}
+	return file_chronik_metadata_v1_forward_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *AlterQuotaRequest) GetEntity() []*EntityPart {
@@ -1814,7 +1814,7 @@ type LimitTokenRequest struct {
 
 func (x *LimitTokenRequest) Reset() {
 	*x = LimitTokenRequest{}
-	mi := &file_forward_proto_msgTypes[21]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1826,7 +1826,7 @@ func (x *LimitTokenRequest) String() string {
 func (*LimitTokenRequest) ProtoMessage() {}
 
 func (x *LimitTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[21]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1839,7 +1839,7 @@ func (x *LimitTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LimitTokenRequest.ProtoReflect.Descriptor instead.
 func (*LimitTokenRequest) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{21}
+	return file_chronik_metadata_v1_forward_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *LimitTokenRequest) GetDigest() []byte {
@@ -1888,7 +1888,7 @@ type LimitChange struct {
 
 func (x *LimitChange) Reset() {
 	*x = LimitChange{}
-	mi := &file_forward_proto_msgTypes[22]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1900,7 +1900,7 @@ func (x *LimitChange) String() string {
 func (*LimitChange) ProtoMessage() {}
 
 func (x *LimitChange) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[22]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1913,7 +1913,7 @@ func (x *LimitChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LimitChange.ProtoReflect.Descriptor instead.
 func (*LimitChange) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{22}
+	return file_chronik_metadata_v1_forward_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *LimitChange) GetKey() string {
@@ -1953,7 +1953,7 @@ type AclFilter struct {
 
 func (x *AclFilter) Reset() {
 	*x = AclFilter{}
-	mi := &file_forward_proto_msgTypes[23]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1965,7 +1965,7 @@ func (x *AclFilter) String() string {
 func (*AclFilter) ProtoMessage() {}
 
 func (x *AclFilter) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[23]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1978,7 +1978,7 @@ func (x *AclFilter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AclFilter.ProtoReflect.Descriptor instead.
 func (*AclFilter) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{23}
+	return file_chronik_metadata_v1_forward_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *AclFilter) GetResourceType() int32 {
@@ -2045,7 +2045,7 @@ type Outcome struct {
 
 func (x *Outcome) Reset() {
 	*x = Outcome{}
-	mi := &file_forward_proto_msgTypes[24]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2057,7 +2057,7 @@ func (x *Outcome) String() string {
 func (*Outcome) ProtoMessage() {}
 
 func (x *Outcome) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[24]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2070,7 +2070,7 @@ func (x *Outcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outcome.ProtoReflect.Descriptor instead.
 func (*Outcome) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{24}
+	return file_chronik_metadata_v1_forward_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Outcome) GetCode() int32 {
@@ -2149,7 +2149,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_forward_proto_msgTypes[25]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2161,7 +2161,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[25]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2174,7 +2174,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{25}
+	return file_chronik_metadata_v1_forward_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Event) GetKind() isEvent_Kind {
@@ -2526,7 +2526,7 @@ type PlacementAltered struct {
 
 func (x *PlacementAltered) Reset() {
 	*x = PlacementAltered{}
-	mi := &file_forward_proto_msgTypes[26]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2538,7 +2538,7 @@ func (x *PlacementAltered) String() string {
 func (*PlacementAltered) ProtoMessage() {}
 
 func (x *PlacementAltered) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[26]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2551,7 +2551,7 @@ func (x *PlacementAltered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlacementAltered.ProtoReflect.Descriptor instead.
 func (*PlacementAltered) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{26}
+	return file_chronik_metadata_v1_forward_proto_rawDescGZIP(), []int{26}
 }
 
 type ClusterFormed struct {
@@ -2563,7 +2563,7 @@ type ClusterFormed struct {
 
 func (x *ClusterFormed) Reset() {
 	*x = ClusterFormed{}
-	mi := &file_forward_proto_msgTypes[27]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2575,7 +2575,7 @@ func (x *ClusterFormed) String() string {
 func (*ClusterFormed) ProtoMessage() {}
 
 func (x *ClusterFormed) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[27]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2588,7 +2588,7 @@ func (x *ClusterFormed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterFormed.ProtoReflect.Descriptor instead.
 func (*ClusterFormed) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{27}
+	return file_chronik_metadata_v1_forward_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ClusterFormed) GetClusterId() string {
@@ -2609,7 +2609,7 @@ type BrokerRegistered struct {
 
 func (x *BrokerRegistered) Reset() {
 	*x = BrokerRegistered{}
-	mi := &file_forward_proto_msgTypes[28]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2621,7 +2621,7 @@ func (x *BrokerRegistered) String() string {
 func (*BrokerRegistered) ProtoMessage() {}
 
 func (x *BrokerRegistered) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[28]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2634,7 +2634,7 @@ func (x *BrokerRegistered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BrokerRegistered.ProtoReflect.Descriptor instead.
 func (*BrokerRegistered) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{28}
+	return file_chronik_metadata_v1_forward_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *BrokerRegistered) GetBroker() *Broker {
@@ -2668,7 +2668,7 @@ type PartitionsCreated struct {
 
 func (x *PartitionsCreated) Reset() {
 	*x = PartitionsCreated{}
-	mi := &file_forward_proto_msgTypes[29]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2680,7 +2680,7 @@ func (x *PartitionsCreated) String() string {
 func (*PartitionsCreated) ProtoMessage() {}
 
 func (x *PartitionsCreated) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[29]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2693,7 +2693,7 @@ func (x *PartitionsCreated) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionsCreated.ProtoReflect.Descriptor instead.
 func (*PartitionsCreated) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{29}
+	return file_chronik_metadata_v1_forward_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *PartitionsCreated) GetTopic() *Topic {
@@ -2720,7 +2720,7 @@ type BrokerConfigured struct {
 
 func (x *BrokerConfigured) Reset() {
 	*x = BrokerConfigured{}
-	mi := &file_forward_proto_msgTypes[30]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2732,7 +2732,7 @@ func (x *BrokerConfigured) String() string {
 func (*BrokerConfigured) ProtoMessage() {}
 
 func (x *BrokerConfigured) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[30]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2745,7 +2745,7 @@ func (x *BrokerConfigured) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BrokerConfigured.ProtoReflect.Descriptor instead.
 func (*BrokerConfigured) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{30}
+	return file_chronik_metadata_v1_forward_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *BrokerConfigured) GetBroker() int32 {
@@ -2773,7 +2773,7 @@ type ProducerIdsAllocated struct {
 
 func (x *ProducerIdsAllocated) Reset() {
 	*x = ProducerIdsAllocated{}
-	mi := &file_forward_proto_msgTypes[31]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2785,7 +2785,7 @@ func (x *ProducerIdsAllocated) String() string {
 func (*ProducerIdsAllocated) ProtoMessage() {}
 
 func (x *ProducerIdsAllocated) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[31]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2798,7 +2798,7 @@ func (x *ProducerIdsAllocated) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProducerIdsAllocated.ProtoReflect.Descriptor instead.
 func (*ProducerIdsAllocated) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{31}
+	return file_chronik_metadata_v1_forward_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ProducerIdsAllocated) GetBroker() int32 {
@@ -2833,7 +2833,7 @@ type TokensAltered struct {
 
 func (x *TokensAltered) Reset() {
 	*x = TokensAltered{}
-	mi := &file_forward_proto_msgTypes[32]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2845,7 +2845,7 @@ func (x *TokensAltered) String() string {
 func (*TokensAltered) ProtoMessage() {}
 
 func (x *TokensAltered) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[32]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2858,7 +2858,7 @@ func (x *TokensAltered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokensAltered.ProtoReflect.Descriptor instead.
 func (*TokensAltered) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{32}
+	return file_chronik_metadata_v1_forward_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *TokensAltered) GetId() string {
@@ -2893,7 +2893,7 @@ type CredentialAltered struct {
 
 func (x *CredentialAltered) Reset() {
 	*x = CredentialAltered{}
-	mi := &file_forward_proto_msgTypes[33]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2905,7 +2905,7 @@ func (x *CredentialAltered) String() string {
 func (*CredentialAltered) ProtoMessage() {}
 
 func (x *CredentialAltered) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[33]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2918,7 +2918,7 @@ func (x *CredentialAltered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CredentialAltered.ProtoReflect.Descriptor instead.
 func (*CredentialAltered) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{33}
+	return file_chronik_metadata_v1_forward_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *CredentialAltered) GetUser() string {
@@ -2953,7 +2953,7 @@ type PartitionsReassigned struct {
 
 func (x *PartitionsReassigned) Reset() {
 	*x = PartitionsReassigned{}
-	mi := &file_forward_proto_msgTypes[34]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2965,7 +2965,7 @@ func (x *PartitionsReassigned) String() string {
 func (*PartitionsReassigned) ProtoMessage() {}
 
 func (x *PartitionsReassigned) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[34]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2978,7 +2978,7 @@ func (x *PartitionsReassigned) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionsReassigned.ProtoReflect.Descriptor instead.
 func (*PartitionsReassigned) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{34}
+	return file_chronik_metadata_v1_forward_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *PartitionsReassigned) GetTopic() *Topic {
@@ -3012,7 +3012,7 @@ type ReassignmentsPlanned struct {
 
 func (x *ReassignmentsPlanned) Reset() {
 	*x = ReassignmentsPlanned{}
-	mi := &file_forward_proto_msgTypes[35]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3024,7 +3024,7 @@ func (x *ReassignmentsPlanned) String() string {
 func (*ReassignmentsPlanned) ProtoMessage() {}
 
 func (x *ReassignmentsPlanned) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[35]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3037,7 +3037,7 @@ func (x *ReassignmentsPlanned) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReassignmentsPlanned.ProtoReflect.Descriptor instead.
 func (*ReassignmentsPlanned) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{35}
+	return file_chronik_metadata_v1_forward_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ReassignmentsPlanned) GetPartitions() int32 {
@@ -3066,7 +3066,7 @@ type Refounded struct {
 
 func (x *Refounded) Reset() {
 	*x = Refounded{}
-	mi := &file_forward_proto_msgTypes[36]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3078,7 +3078,7 @@ func (x *Refounded) String() string {
 func (*Refounded) ProtoMessage() {}
 
 func (x *Refounded) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[36]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3091,7 +3091,7 @@ func (x *Refounded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Refounded.ProtoReflect.Descriptor instead.
 func (*Refounded) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{36}
+	return file_chronik_metadata_v1_forward_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Refounded) GetTopic() string {
@@ -3125,7 +3125,7 @@ type ReassignmentCompleted struct {
 
 func (x *ReassignmentCompleted) Reset() {
 	*x = ReassignmentCompleted{}
-	mi := &file_forward_proto_msgTypes[37]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3137,7 +3137,7 @@ func (x *ReassignmentCompleted) String() string {
 func (*ReassignmentCompleted) ProtoMessage() {}
 
 func (x *ReassignmentCompleted) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[37]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3150,7 +3150,7 @@ func (x *ReassignmentCompleted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReassignmentCompleted.ProtoReflect.Descriptor instead.
 func (*ReassignmentCompleted) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{37}
+	return file_chronik_metadata_v1_forward_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ReassignmentCompleted) GetTopic() *Topic {
@@ -3180,7 +3180,7 @@ type Quorum struct {
 
 func (x *Quorum) Reset() {
 	*x = Quorum{}
-	mi := &file_forward_proto_msgTypes[38]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3192,7 +3192,7 @@ func (x *Quorum) String() string {
 func (*Quorum) ProtoMessage() {}
 
 func (x *Quorum) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[38]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3205,7 +3205,7 @@ func (x *Quorum) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quorum.ProtoReflect.Descriptor instead.
 func (*Quorum) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{38}
+	return file_chronik_metadata_v1_forward_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Quorum) GetLeader() int32 {
@@ -3249,7 +3249,7 @@ type QuorumMember struct {
 
 func (x *QuorumMember) Reset() {
 	*x = QuorumMember{}
-	mi := &file_forward_proto_msgTypes[39]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3261,7 +3261,7 @@ func (x *QuorumMember) String() string {
 func (*QuorumMember) ProtoMessage() {}
 
 func (x *QuorumMember) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[39]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3274,7 +3274,7 @@ func (x *QuorumMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QuorumMember.ProtoReflect.Descriptor instead.
 func (*QuorumMember) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{39}
+	return file_chronik_metadata_v1_forward_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *QuorumMember) GetReplica() uint64 {
@@ -3335,7 +3335,7 @@ type Standing struct {
 
 func (x *Standing) Reset() {
 	*x = Standing{}
-	mi := &file_forward_proto_msgTypes[40]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3347,7 +3347,7 @@ func (x *Standing) String() string {
 func (*Standing) ProtoMessage() {}
 
 func (x *Standing) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[40]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3360,7 +3360,7 @@ func (x *Standing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standing.ProtoReflect.Descriptor instead.
 func (*Standing) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{40}
+	return file_chronik_metadata_v1_forward_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Standing) GetState() State {
@@ -3451,7 +3451,7 @@ type Founder struct {
 
 func (x *Founder) Reset() {
 	*x = Founder{}
-	mi := &file_forward_proto_msgTypes[41]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3463,7 +3463,7 @@ func (x *Founder) String() string {
 func (*Founder) ProtoMessage() {}
 
 func (x *Founder) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[41]
+	mi := &file_chronik_metadata_v1_forward_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3476,7 +3476,7 @@ func (x *Founder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Founder.ProtoReflect.Descriptor instead.
 func (*Founder) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{41}
+	return file_chronik_metadata_v1_forward_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Founder) GetNode() int32 {
@@ -3493,11 +3493,11 @@ func (x *Founder) GetDirectory() string {
 	return ""
 }
 
-var File_forward_proto protoreflect.FileDescriptor
+var File_chronik_metadata_v1_forward_proto protoreflect.FileDescriptor
 
-const file_forward_proto_rawDesc = "" +
+const file_chronik_metadata_v1_forward_proto_rawDesc = "" +
 	"\n" +
-	"\rforward.proto\x12\x13chronik.metadata.v1\x1a\x0emetadata.proto\"\xc2\x11\n" +
+	"!chronik/metadata/v1/forward.proto\x12\x13chronik.metadata.v1\x1a\"chronik/metadata/v1/metadata.proto\"\xc2\x11\n" +
 	"\bQuestion\x12\x12\n" +
 	"\x04hops\x18\x01 \x01(\rR\x04hops\x12\x1d\n" +
 	"\n" +
@@ -3766,20 +3766,20 @@ const file_forward_proto_rawDesc = "" +
 	"\fSTATE_MEMBER\x10\x03B:Z8github.com/chronik-go/chronik/actors/metadata/metadatapbb\x06proto3"
 
 var (
-	file_forward_proto_rawDescOnce sync.Once
-	file_forward_proto_rawDescData []byte
+	file_chronik_metadata_v1_forward_proto_rawDescOnce sync.Once
+	file_chronik_metadata_v1_forward_proto_rawDescData []byte
 )
 
-func file_forward_proto_rawDescGZIP() []byte {
-	file_forward_proto_rawDescOnce.Do(func() {
-		file_forward_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_forward_proto_rawDesc), len(file_forward_proto_rawDesc)))
+func file_chronik_metadata_v1_forward_proto_rawDescGZIP() []byte {
+	file_chronik_metadata_v1_forward_proto_rawDescOnce.Do(func() {
+		file_chronik_metadata_v1_forward_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_chronik_metadata_v1_forward_proto_rawDesc), len(file_chronik_metadata_v1_forward_proto_rawDesc)))
 	})
-	return file_forward_proto_rawDescData
+	return file_chronik_metadata_v1_forward_proto_rawDescData
 }
 
-var file_forward_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_forward_proto_msgTypes = make([]protoimpl.MessageInfo, 42)
-var file_forward_proto_goTypes = []any{
+var file_chronik_metadata_v1_forward_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+var file_chronik_metadata_v1_forward_proto_msgTypes = make([]protoimpl.MessageInfo, 42)
+var file_chronik_metadata_v1_forward_proto_goTypes = []any{
 	(State)(0),                       // 0: chronik.metadata.v1.State
 	(*Question)(nil),                 // 1: chronik.metadata.v1.Question
 	(*SeatWitnessesRequest)(nil),     // 2: chronik.metadata.v1.SeatWitnessesRequest
@@ -3845,7 +3845,7 @@ var file_forward_proto_goTypes = []any{
 	(*AlterAcls)(nil),                // 62: chronik.metadata.v1.AlterAcls
 	(*Quota)(nil),                    // 63: chronik.metadata.v1.Quota
 }
-var file_forward_proto_depIdxs = []int32{
+var file_chronik_metadata_v1_forward_proto_depIdxs = []int32{
 	3,  // 0: chronik.metadata.v1.Question.create_topic:type_name -> chronik.metadata.v1.CreateTopicRequest
 	4,  // 1: chronik.metadata.v1.Question.delete_topic:type_name -> chronik.metadata.v1.DeleteTopicRequest
 	6,  // 2: chronik.metadata.v1.Question.create_partitions:type_name -> chronik.metadata.v1.CreatePartitionsRequest
@@ -3924,13 +3924,13 @@ var file_forward_proto_depIdxs = []int32{
 	0,  // [0:71] is the sub-list for field type_name
 }
 
-func init() { file_forward_proto_init() }
-func file_forward_proto_init() {
-	if File_forward_proto != nil {
+func init() { file_chronik_metadata_v1_forward_proto_init() }
+func file_chronik_metadata_v1_forward_proto_init() {
+	if File_chronik_metadata_v1_forward_proto != nil {
 		return
 	}
-	file_metadata_proto_init()
-	file_forward_proto_msgTypes[0].OneofWrappers = []any{
+	file_chronik_metadata_v1_metadata_proto_init()
+	file_chronik_metadata_v1_forward_proto_msgTypes[0].OneofWrappers = []any{
 		(*Question_CreateTopic)(nil),
 		(*Question_DeleteTopic)(nil),
 		(*Question_CreatePartitions)(nil),
@@ -3960,10 +3960,10 @@ func file_forward_proto_init() {
 		(*Question_SetAutomaticMoves)(nil),
 		(*Question_AddReplicas)(nil),
 	}
-	file_forward_proto_msgTypes[1].OneofWrappers = []any{}
-	file_forward_proto_msgTypes[4].OneofWrappers = []any{}
-	file_forward_proto_msgTypes[23].OneofWrappers = []any{}
-	file_forward_proto_msgTypes[25].OneofWrappers = []any{
+	file_chronik_metadata_v1_forward_proto_msgTypes[1].OneofWrappers = []any{}
+	file_chronik_metadata_v1_forward_proto_msgTypes[4].OneofWrappers = []any{}
+	file_chronik_metadata_v1_forward_proto_msgTypes[23].OneofWrappers = []any{}
+	file_chronik_metadata_v1_forward_proto_msgTypes[25].OneofWrappers = []any{
 		(*Event_ClusterFormed)(nil),
 		(*Event_BrokerRegistered)(nil),
 		(*Event_BrokerUnregistered)(nil),
@@ -3991,18 +3991,18 @@ func file_forward_proto_init() {
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_forward_proto_rawDesc), len(file_forward_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_chronik_metadata_v1_forward_proto_rawDesc), len(file_chronik_metadata_v1_forward_proto_rawDesc)),
 			NumEnums:      1,
 			NumMessages:   42,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
-		GoTypes:           file_forward_proto_goTypes,
-		DependencyIndexes: file_forward_proto_depIdxs,
-		EnumInfos:         file_forward_proto_enumTypes,
-		MessageInfos:      file_forward_proto_msgTypes,
+		GoTypes:           file_chronik_metadata_v1_forward_proto_goTypes,
+		DependencyIndexes: file_chronik_metadata_v1_forward_proto_depIdxs,
+		EnumInfos:         file_chronik_metadata_v1_forward_proto_enumTypes,
+		MessageInfos:      file_chronik_metadata_v1_forward_proto_msgTypes,
 	}.Build()
-	File_forward_proto = out.File
-	file_forward_proto_goTypes = nil
-	file_forward_proto_depIdxs = nil
+	File_chronik_metadata_v1_forward_proto = out.File
+	file_chronik_metadata_v1_forward_proto_goTypes = nil
+	file_chronik_metadata_v1_forward_proto_depIdxs = nil
 }
