@@ -41,7 +41,8 @@ type Asking interface{ AnswerTo(Address) any }
 
 // Props returns protoactor Props for the tree. The host may spawn them any number of times, under any of its
 // actors. Each spawn creates a proxy actor that forwards its messages to the root, stops when the root has
-// stopped and fails when the root fails. A restarted proxy builds a new tree once the old one has terminated.
+// stopped and fails when the root fails. It logs the cause of each failure to the logger of the host's system.
+// A restarted proxy builds a new tree once the old one has terminated.
 //
 //	host's supervisor
 //	└─ name chosen by the host   the proxy: a plain protoactor actor that owns a System
@@ -108,7 +109,7 @@ func (d *hostProxy) Receive(c actor.Context) {
 	case *actor.Terminated:
 		d.onTerminated(c, m)
 	case ended:
-		panic(m.err)
+		failProxy(c, m.err)
 	case *actor.Stopped, *actor.PoisonPill, actor.SystemMessage, setRoute:
 	default:
 		d.forward(m, c.Sender())
@@ -165,10 +166,18 @@ func (d *hostProxy) onTerminated(c actor.Context, m *actor.Terminated) {
 	switch {
 	case d.closing || root == nil || m.Who.Id != root.pid.Id:
 	case d.reason != nil:
-		panic(fmt.Errorf("%s failed: %v", m.Who.Id, d.reason))
+		failProxy(c, fmt.Errorf("%s failed: %v", m.Who.Id, d.reason))
 	default:
 		c.Stop(c.Self())
 	}
+}
+
+// failProxy makes a proxy actor fail. Protoactor logs a failure only at info level, and its supervisors give
+// up without a word, so the proxy logs the cause itself.
+func failProxy(c actor.Context, err error) {
+	c.Logger().Error("embedded actor has failed; its supervisor decides whether it restarts",
+		"actor", c.Self().Id, "error", err)
+	panic(err)
 }
 
 // drain blocks, because protoactor stops the children of an actor as soon as it has handled Stopping.
