@@ -44,8 +44,9 @@ func (s *storage) lockLog(dir *datadir.Dir, minimum wal.DurablePosition) error {
 	case vfs.IsNotExist(err):
 		return &wal.MissingError{Dir: folder, Reason: "is missing, though it was there before", Absent: true}
 	case errors.Is(err, vfs.ErrLocked):
-		return &datadir.RefusedError{Dir: dir.Path(""), Reason: fmt.Sprintf("cannot have its write-ahead log in "+
-			"%s, which another process uses; give each node a folder of its own in storage.wal_dir", folder)}
+		reason := fmt.Sprintf("cannot have its write-ahead log in %s, which another process uses; "+
+			"give each node a folder of its own in storage.wal_dir", folder)
+		return &datadir.RefusedError{Dir: dir.Path(""), Reason: reason, Transient: true}
 	case err != nil:
 		return fmt.Errorf("lock the folder of the write-ahead log: %w", err)
 	}
@@ -85,5 +86,5 @@ func (s *storage) refusal(dir *datadir.Dir, err error) error {
 	case !missing.Absent && !missing.Foreign:
 		reason = fmt.Sprintf("is incomplete: %v; restore the missing files, or %s", missing, SalvageAdvice)
 	}
-	return &datadir.RefusedError{Dir: dir.Path(""), Reason: reason}
+	return &datadir.RefusedError{Dir: dir.Path(""), Reason: reason, Transient: missing.Absent}
 }

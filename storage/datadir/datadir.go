@@ -47,7 +47,12 @@ type Dir struct {
 }
 
 // RefusedError says why a data directory must not be used, and what to do.
-type RefusedError struct{ Dir, Reason string }
+type RefusedError struct {
+	Dir, Reason string
+	// Transient is set if the cause may pass without a change to the directory: another process holds a lock,
+	// or a volume is not mounted yet.
+	Transient bool
+}
 
 // Error implements error.
 func (e *RefusedError) Error() string { return fmt.Sprintf("data directory %s %s", e.Dir, e.Reason) }
@@ -265,7 +270,8 @@ func (d *Dir) takeLock() error {
 	name := d.Path(lockName)
 	lock, err := d.fsys.Lock(name)
 	if errors.Is(err, vfs.ErrLocked) {
-		return d.refuse("is in use by %s; stop it first, or use another directory", d.holder())
+		reason := fmt.Sprintf("is in use by %s; stop it first, or use another directory", d.holder())
+		return &RefusedError{Dir: d.path, Reason: reason, Transient: true}
 	}
 	if err != nil {
 		return fmt.Errorf("lock data directory: %w", err)
