@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -29,7 +30,7 @@ func memberProps(kafka *kit.HostPID, group string, invalid error, member memberS
 		invalid = errNoCluster
 	}
 	live := func(fail func(error)) (kit.SystemConfig, func(*kit.System) kit.Spec) {
-		return kit.SystemConfig{}, func(s *kit.System) kit.Spec {
+		return kit.SystemConfig{FaultRoot: "group-" + url.PathEscape(group)}, func(s *kit.System) kit.Spec {
 			log := slogbridge.Logger(s.Host().Logger()).With().Str("group", group).Logger()
 			return kit.Spec{Log: &log, Hang: kafkaclient.ReportHangs, New: func() kit.Actor {
 				if invalid != nil {

@@ -224,9 +224,9 @@ func (o *Options) complete() {
 func (o *Options) system() kit.SystemConfig {
 	return kit.SystemConfig{
 		Logger: o.Log, Metrics: o.registry, Trace: o.Trace, Faults: o.Faults, Clock: o.Clock,
-		FormerPackages: formerNames,
-		SlowAfter:      max(o.Config.Limits.HoldTime, 0), // unlimited is below 0
-		HangAfter:      o.Config.Limits.HangTime,
+		FaultRoot: "broker", FormerPackages: formerNames,
+		SlowAfter: max(o.Config.Limits.HoldTime, 0), // unlimited is below 0
+		HangAfter: o.Config.Limits.HangTime,
 	}
 }
 

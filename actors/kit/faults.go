@@ -43,7 +43,8 @@ const (
 // zero values of Nth, Times and Step mean 1.
 type Fault struct {
 	// Path is a pattern for the actor's path. Each element is matched with path.Match, and ** matches any
-	// number of elements: broker/raft/group-*/applier, broker/listener-*/**.
+	// number of elements: broker/raft/group-*/applier, broker/listener-*/**. In an embedded tree the pattern
+	// may begin at the root of that tree, or with the host's actors above it.
 	Path string
 	// Message is a path.Match pattern for the Go type of the message, such as group.Propose. The empty string
 	// matches every message except lifecycle messages such as kit.Started.
@@ -106,12 +107,15 @@ type rule struct {
 	Fault
 	id       uint64
 	random   *rand.Rand
-	known    map[string]bool // paths that were compared, at most knownPaths
+	known    map[comparedPath]bool // at most knownPaths
 	seen     int
 	strikes  int
 	dropNext *cell         // the actor whose next non-lifecycle message is dropped
 	over     chan struct{} // closed when the rule is removed
 }
+
+// comparedPath is the path of an actor, with the SystemConfig.FaultRoot of its system.
+type comparedPath struct{ path, root string }
 
 // knownPaths limits how many paths a rule remembers.
 const knownPaths = 10_000
@@ -136,7 +140,7 @@ func (f *Faults) Add(fault Fault) (uint64, error) {
 	f.last++
 	f.rules = append(f.rules, &rule{
 		Fault: fault, id: f.last, random: rand.New(rand.NewPCG(fault.Seed, f.last)),
-		known: make(map[string]bool), over: make(chan struct{}),
+		known: make(map[comparedPath]bool), over: make(chan struct{}),
 	})
 	f.generation.Add(1)
 	f.armed.Store(true)
@@ -295,15 +299,31 @@ func (r *rule) fitsType(name string, former map[string]string) bool {
 
 // matchesActor reports whether the rule's path pattern matches c.
 func (r *rule) matchesActor(c *cell) bool {
-	where := c.path()
+	where := comparedPath{c.path(), c.system.hooks.root}
 	fits, known := r.known[where]
 	if !known {
-		fits = fitsPath(strings.Split(r.Path, "/"), strings.Split(where, "/"))
+		pattern := strings.Split(r.Path, "/")
+		fits = slices.ContainsFunc(c.faultPaths(), func(parts []string) bool { return fitsPath(pattern, parts) })
 		if len(r.known) < knownPaths {
 			r.known[where] = fits
 		}
 	}
 	return fits
+}
+
+// faultPaths returns the elements of each path under which a fault can name c: its whole path, the path from
+// the root of its tree, and that path with SystemConfig.FaultRoot as the name of the root.
+func (c *cell) faultPaths() [][]string {
+	whole := strings.Split(c.path(), "/")
+	root := len(whole) - 1
+	for above := c.parent; above != nil; above = above.parent {
+		root--
+	}
+	paths := [][]string{whole, whole[root:]}
+	if name := c.system.hooks.root; name != "" {
+		paths = append(paths, append([]string{name}, whole[root+1:]...))
+	}
+	return paths
 }
 
 // due counts a matching message and reports whether the fault fires at it.
@@ -345,6 +365,7 @@ type hooks struct {
 	trace  func(who Address, message any)
 	faults *Faults
 	former map[string]string // SystemConfig.FormerPackages
+	root   string            // SystemConfig.FaultRoot
 }
 
 // newHooks returns nil where there is nothing to call.
@@ -352,7 +373,9 @@ func newHooks(config *SystemConfig) *hooks {
 	if config.Trace == nil && config.Faults == nil {
 		return nil
 	}
-	return &hooks{trace: config.Trace, faults: config.Faults, former: config.FormerPackages}
+	return &hooks{
+		trace: config.Trace, faults: config.Faults, former: config.FormerPackages, root: config.FaultRoot,
+	}
 }
 
 func (h *hooks) handle(c *cell, message any) {

@@ -31,6 +31,8 @@ type SystemConfig struct {
 	Trace func(who Address, message any)
 	// Faults enables fault injection, for tests. Nil disables it.
 	Faults *Faults
+	// FaultRoot is a second name by which Fault.Path can refer to the top-level actors of the system.
+	FaultRoot string
 	// FormerPackages keeps Fault.Message patterns working after a rename. It maps the current name of a
 	// package to its former name ("pkg" to "oldpkg"), or the current name of a message type to its former
 	// name ("pkg.New" to "pkg.Old", without a leading *). Both kinds of entry combine: with these two,
@@ -97,6 +99,7 @@ func NewSystem(config SystemConfig) *System {
 // Attach creates a System inside the protoactor system of a host application. Shutdown stops only the actors
 // of the returned System.
 func Attach(actors *actor.ActorSystem, config SystemConfig) *System {
+	config.inheritInstruments(actors)
 	s := &System{
 		actors: actors, log: config.Logger, metrics: newMetrics(config.Metrics), clock: config.Clock,
 		dispatcher: config.Dispatcher, onFailure: config.OnFailure, hooks: newHooks(&config),

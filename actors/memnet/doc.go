@@ -6,8 +6,8 @@
 // socket buffers do. Deadlines work, data that was written before Close can still be read, and CloseWrite
 // half-closes a connection.
 //
-// To simulate a network partition, give each node its own Host, and call Host.Cut and Host.Heal. No other
-// fault is simulated: data is never delayed or reordered.
+// To simulate a network partition, give each node its own Host, and call Host.Cut and Host.Heal, or
+// Host.CutLink. No other fault is simulated: data is never delayed or reordered.
 //
 // net.Pipe cannot serve this purpose. It has no listener and no buffer, so two ends that write at the same
 // time block each other.

@@ -29,17 +29,31 @@ func (h *Host) DialContext(ctx context.Context, _, at string) (net.Conn, error) 
 
 // Cut partitions this host from all other hosts, as if its cable were pulled. Connections stay open. Both
 // ends can write until the buffer is full, but receive nothing, not even that the other end has closed.
-func (h *Host) Cut() { h.network.cutOff(h.name, true) }
+func (h *Host) Cut() { h.network.rewire(func(t *topology) { t.cut[h.name] = true }) }
 
 // Heal ends the network partition that Cut began. Data that was written meanwhile is delivered, as after a
 // TCP retransmission.
-func (h *Host) Heal() { h.network.cutOff(h.name, false) }
+func (h *Host) Heal() { h.network.rewire(func(t *topology) { t.cut[h.name] = false }) }
 
-// topology tracks the connections between hosts, and which hosts are cut off. Network.mu guards it.
+// CutLink partitions two hosts from each other as Cut does, and leaves their other links alone. The link works
+// again when heal has been called for each CutLink of it. Calling heal twice has no further effect.
+func (h *Host) CutLink(other *Host) (heal func()) {
+	ends := linkBetween(h.name, other.name)
+	h.network.rewire(func(t *topology) { t.cutLinks[ends]++ })
+	return sync.OnceFunc(func() { h.network.rewire(func(t *topology) { t.cutLinks[ends]-- }) })
+}
+
+// link has the names of two hosts in ascending order.
+type link [2]string
+
+func linkBetween(a, b string) link { return link{min(a, b), max(a, b)} }
+
+// topology tracks the connections between hosts, and which hosts and links are cut. Network.mu guards it.
 type topology struct {
-	cut    map[string]bool
-	conns  map[*hostConn]struct{}
-	healed chan struct{} // closed and replaced whenever a host is healed
+	cut      map[string]bool
+	cutLinks map[link]int
+	conns    map[*hostConn]struct{}
+	changed  chan struct{} // closed and replaced at each change
 }
 
 // hostConn is a connection between two hosts, until both sides have closed it.
@@ -50,25 +64,27 @@ type hostConn struct {
 }
 
 func newTopology() topology {
-	return topology{cut: make(map[string]bool), conns: make(map[*hostConn]struct{}), healed: make(chan struct{})}
+	return topology{
+		cut: make(map[string]bool), cutLinks: make(map[link]int), conns: make(map[*hostConn]struct{}),
+		changed: make(chan struct{}),
+	}
 }
 
 // interrupted reports whether a network partition separates two hosts.
 func (b *topology) interrupted(from, to string) bool {
-	return from != "" && from != to && (b.cut[from] || b.cut[to])
+	return from != "" && from != to && (b.cut[from] || b.cut[to] || b.cutLinks[linkBetween(from, to)] > 0)
 }
 
-func (n *Network) cutOff(host string, yes bool) {
+// rewire changes the topology, and applies the result to the open connections and the waiting dials.
+func (n *Network) rewire(change func(*topology)) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.topology.cut[host] = yes
+	change(&n.topology)
 	for one := range n.topology.conns {
 		one.hold(n.topology.interrupted(one.hosts[0], one.hosts[1]))
 	}
-	if !yes {
-		close(n.topology.healed)
-		n.topology.healed = make(chan struct{})
-	}
+	close(n.topology.changed)
+	n.topology.changed = make(chan struct{})
 }
 
 func (l *hostConn) hold(yes bool) {
@@ -104,13 +120,13 @@ func (n *Network) leave(one *hostConn) {
 func (n *Network) reach(ctx context.Context, from, to string) error {
 	for {
 		n.mu.Lock()
-		interrupted, healed := n.topology.interrupted(from, to), n.topology.healed
+		interrupted, changed := n.topology.interrupted(from, to), n.topology.changed
 		n.mu.Unlock()
 		if !interrupted {
 			return nil
 		}
 		select {
-		case <-healed:
+		case <-changed:
 		case <-ctx.Done():
 			return ctx.Err()
 		}

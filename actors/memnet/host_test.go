@@ -125,3 +125,27 @@ func TestADialThatFailsLeavesNothing(t *testing.T) {
 		}
 	})
 }
+
+func TestALinkStaysCutUntilEachCutIsHealed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		network := New()
+		a, b := network.Host("a"), network.Host("b")
+		arrivals := make(chan string, 2)
+		for _, to := range []string{"b", "c"} {
+			client, server := meet(t, a, to)
+			defer client.Close()
+			defer server.Close()
+			time.AfterFunc(time.Second, func() { _, _ = client.Write([]byte{1}) })
+			go func() {
+				_, _ = server.Read(make([]byte, 1))
+				arrivals <- to + time.Now().Format(" at 5")
+			}()
+		}
+		first, second := a.CutLink(b), b.CutLink(a)
+		time.AfterFunc(2*time.Second, func() { first(); first() })
+		time.AfterFunc(3*time.Second, second)
+		if got := <-arrivals + ", " + <-arrivals; got != "c at 1, b at 3" {
+			t.Errorf("got %s", got)
+		}
+	})
+}
