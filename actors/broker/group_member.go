@@ -36,7 +36,7 @@ func memberProps(kafka *kit.HostPID, group string, invalid error, member memberS
 				if invalid != nil {
 					return misconfigured(invalid, fail)
 				}
-				return &memberRoot{kafka: kafka, newSpec: member}
+				return &memberRoot{kafka: kafka, newSpec: member, events: eventReporter{group: group}}
 			}}
 		}
 	}
@@ -80,7 +80,7 @@ func misconfigured(err error, fail func(error)) kit.Actor {
 }
 
 // memberRoot is the root actor of Group and Workers. It owns the connections, restarts the member after a
-// panic, and responds to Await and Stop.
+// panic, reports its events, and responds to Await, Describe and Stop.
 type memberRoot struct {
 	kafka   *kit.HostPID
 	newSpec memberSpec
@@ -91,6 +91,8 @@ type memberRoot struct {
 	restarts kit.Restarts
 	joined   *kafkaclient.Joined // nil before the first result
 	waiting  []Await
+	stalled  map[Partition]error
+	events   eventReporter
 
 	stopWaiters []kit.Address
 	drained     *kafkaclient.Drained
@@ -98,6 +100,7 @@ type memberRoot struct {
 
 var (
 	errClusterStopped = errors.New("the actor of the node or the remote cluster has stopped")
+	errNotJoined      = errors.New("the member has not joined its group yet")
 	errNotDrained     = errors.New("the member was stopped before it had left its group")
 )
 
@@ -112,6 +115,14 @@ func (a *memberRoot) Receive(c *kit.Context) {
 	case kafkaclient.Joined:
 		a.joined = &m
 		a.respondToAwait()
+	case kafkaclient.Stalled:
+		a.onStalled(m)
+	case MemberEvent:
+		a.events.report(c, m)
+	case Describe:
+		a.onDescribe(m)
+	case kafkaclient.Continuation:
+		m(c)
 	case Stop:
 		a.onStop(c, m)
 	case kafkaclient.Drained:
@@ -119,11 +130,12 @@ func (a *memberRoot) Receive(c *kit.Context) {
 	case kit.Terminated:
 		a.onTerminated(c, m.Who)
 	case rebuild:
+		clear(a.stalled) // the new member reports its own
 		a.member = c.Spawn("member", a.spec)
 	case kit.Stopping:
-		a.onStopping()
+		a.onStopping(c)
 	case kit.Request:
-		m.Refuse(fmt.Errorf("a group accepts only Await and Stop, and not %T", m))
+		m.Refuse(fmt.Errorf("a group accepts only Await, Describe and Stop, and not %T", m))
 	}
 }
 
@@ -136,6 +148,7 @@ func (a *memberRoot) onStarted(c *kit.Context) {
 	a.restarts = kit.Restarts{
 		Limit: kit.NoLimit, Within: time.Minute, Min: 20 * time.Millisecond, Max: time.Second,
 	}
+	a.stalled = make(map[Partition]error)
 	a.spec = a.newSpec(a.pool, c.Log())
 	a.member = c.Spawn("member", a.spec)
 	c.Watch(kit.AddressOf(host, a.kafka))
@@ -146,9 +159,47 @@ func (a *memberRoot) respondToAwait() {
 		return
 	}
 	for _, m := range a.waiting {
-		m.ReplyTo.Tell(Ready{Err: a.joined.Err})
+		m.ReplyTo.Tell(Ready{Err: a.health()})
 	}
 	a.waiting = nil
+}
+
+// health returns why the member is not in its group, or which partitions are stalled.
+func (a *memberRoot) health() error {
+	if a.joined == nil {
+		return errNotJoined
+	}
+	if a.joined.Err != nil {
+		return a.joined.Err
+	}
+	var causes []error
+	for p := range kit.InOrderOf(a.stalled, kafkaclient.ComparePartitions) {
+		subject := "group " + a.events.group
+		if p != (Partition{}) {
+			subject = "partition " + p.String()
+		}
+		causes = append(causes, fmt.Errorf("%s is %w: %w", subject, ErrStalled, a.stalled[p]))
+	}
+	return errors.Join(causes...)
+}
+
+func (a *memberRoot) onStalled(m kafkaclient.Stalled) {
+	if m.Err == nil {
+		delete(a.stalled, m.Partition)
+		return
+	}
+	a.stalled[m.Partition] = m.Err
+}
+
+func (a *memberRoot) onDescribe(m Describe) {
+	request := kafkaclient.DescribeMember{
+		Status: MemberStatus{Group: a.events.group, Err: a.health()}, ReplyTo: m.ReplyTo,
+	}
+	if a.member.IsZero() {
+		request.Refuse(errNotJoined)
+		return
+	}
+	a.member.Tell(request)
 }
 
 func (a *memberRoot) onTerminated(c *kit.Context, who kit.Address) {
@@ -183,7 +234,8 @@ func (a *memberRoot) end(c *kit.Context, err error) {
 }
 
 // onStopping responds without waiting for the children, since one of the application's may block.
-func (a *memberRoot) onStopping() {
+func (a *memberRoot) onStopping(c *kit.Context) {
+	a.events.close(c)
 	if a.pool != nil {
 		a.pool.Close()
 	}
