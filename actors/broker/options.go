@@ -15,6 +15,7 @@ import (
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/console"
 	"github.com/chronik-go/chronik/actors/console/pages"
+	"github.com/chronik-go/chronik/actors/frontend/requestfault"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/memnet"
 	"github.com/chronik-go/chronik/internal/slogbridge"
@@ -76,6 +77,9 @@ type Options struct {
 	// Faults injects failures into the node's actors, for tests. If it is nil, fault injection is off unless
 	// admin.faults is set.
 	Faults *kit.Faults
+	// RequestFaults fails, delays or drops the Kafka requests of clients, for tests. Several nodes may share
+	// one Set. If it is nil, such faults are off unless admin.faults is set.
+	RequestFaults *requestfault.Set
 
 	registry     *prometheus.Registry  // the node's own, behind its /metrics
 	onMonitor    func(*health.Monitor) // gets the health monitor once it runs; may be nil
@@ -147,6 +151,11 @@ func WithNetwork(network Network) Option { return func(o *Options) { o.Network =
 // WithFaults lets a test inject failures into the node's actors.
 func WithFaults(faults *kit.Faults) Option { return func(o *Options) { o.Faults = faults } }
 
+// WithRequestFaults lets a test fail, delay or drop the Kafka requests that the node serves.
+func WithRequestFaults(faults *requestfault.Set) Option {
+	return func(o *Options) { o.RequestFaults = faults }
+}
+
 // configure completes and checks the configuration.
 func (o *Options) configure() error {
 	o.bridgeSlog()
@@ -214,6 +223,9 @@ func (o *Options) complete() {
 	}
 	if o.Faults == nil && o.Config.Admin.Faults {
 		o.Faults = new(kit.Faults)
+	}
+	if o.RequestFaults == nil && o.Config.Admin.Faults {
+		o.RequestFaults = new(requestfault.Set)
 	}
 	if o.Clock == nil && o.Config.Admin.Faults {
 		o.Clock = kit.NewSetClock(kit.RealClock{})

@@ -173,6 +173,7 @@ func (r *resources) prepare(c *kit.Context) (err error) {
 		Sessions: sessions,
 		Metrics:  conn.NewMetrics(r.options.registry, sessions, budget),
 		Settings: r.connSettings(),
+		Faults:   r.options.RequestFaults,
 	}
 	if err := r.secure(); err != nil {
 		return err

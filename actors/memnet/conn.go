@@ -46,6 +46,9 @@ func (c *conn) Close() error {
 	return nil
 }
 
+// Reset makes the other end read ECONNRESET in place of io.EOF, once this end is closed.
+func (c *conn) Reset() { c.out.change(func() { c.out.reset = true }) }
+
 // LocalAddr implements net.Conn.
 func (c *conn) LocalAddr() net.Addr { return c.local }
 

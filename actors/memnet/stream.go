@@ -5,6 +5,7 @@ import (
 	"net"
 	"os"
 	"sync"
+	"syscall"
 	"time"
 )
 
@@ -17,6 +18,7 @@ type stream struct {
 	writing bool   // a write is in progress, and other writes wait for it
 	pending []byte // the rest of that write, which follows the bytes in buffer
 	ended   bool   // nothing more is written
+	reset   bool   // the reader gets a reset in place of the end of file
 	cut     bool   // nothing more is read
 	held    bool   // nothing arrives, see Host.Cut
 
@@ -41,6 +43,8 @@ func (s *stream) read(to []byte) (int, error) {
 		case s.held:
 		case s.buffer.size > 0 || len(s.pending) > 0:
 			return s.take(to), nil
+		case s.ended && s.reset:
+			return 0, &net.OpError{Op: "read", Err: os.NewSyscallError("read", syscall.ECONNRESET)}
 		case s.ended:
 			return 0, io.EOF
 		case len(to) == 0:

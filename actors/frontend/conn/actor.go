@@ -10,6 +10,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/chronik-go/chronik/actors/frontend/requestfault"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/login"
 	"github.com/chronik-go/chronik/actors/request"
@@ -27,6 +28,7 @@ type Shared struct {
 	ShareSessions share.Sessions // of share groups
 	Metrics       *Metrics
 	Settings      Settings
+	Faults        *requestfault.Set // nil: no faults are injected
 
 	once         sync.Once
 	spare        *kit.Budget // reserve for one more request; see memory
@@ -91,6 +93,7 @@ type Actor struct {
 	expiry       kit.Timer       // of the client's token
 	closeReason  string          // the reason to count after a graceful close
 	askingSince  time.Time       // see redirects
+	injection    injection
 
 	// The following fields serve recovery.go.
 	holdings        holdings.Set
@@ -254,7 +257,12 @@ func (a *Actor) on(c *kit.Context, message any) {
 		a.onAbandon(c)
 	case messageLost:
 		a.onMessageLost(c)
+	case delayOver:
+		a.onDelayOver(m)
+	case share.SessionChanged:
+		a.onSessionChanged(m)
 	case Drain:
+		a.stopInjecting()
 		a.drain(c, m.Within)
 	case closeDeadline:
 		a.close(c, endedDrained, nil)

@@ -14,7 +14,7 @@
 //	blocks    never
 //	receives  authenticated, received, authFailed, authAbandoned, readEnded, flushed, produce.Verified,
 //	          produce.Done, fetch.Waits, fetch.Done, request.Done, Drain, closeDeadline, CheckCredential, kill,
-//	          messageLost, request.Check, request.Unknown, request.Abandon
+//	          messageLost, request.Check, request.Unknown, request.Abandon, delayOver, share.SessionChanged
 //	sends     group.Propose to partitions, fetch.Read, Hurry and Finish to its fetch actor, share.Request to
 //	          the one for share groups, fetch.Reauthenticated to both, request.Inquiry to all children
 //
@@ -71,6 +71,12 @@
 //
 // A connection or child that hangs is replaced, which for the client is the same as a panic. Once a second, a
 // busy connection asks its children whether they still have its older requests (recovery.go).
+//
+// # Injected faults
+//
+// While a fault of Shared.Faults is armed, begin asks package requestfault whether it hits the request
+// (injected_faults.go). A delayed request stays parked and a delayed reply stays in its slot, so both keep
+// their place in the order and their share of the bounds above.
 //
 // # Goroutines
 //

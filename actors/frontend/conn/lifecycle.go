@@ -32,6 +32,7 @@ func (a *Actor) proceed(c *kit.Context) {
 	if len(a.parked) > 0 && a.fetching > 0 { // requests that were read hold memory
 		a.tellFetchers(fetch.Hurry{})
 	}
+	a.proceedInjection(c)
 	if a.phase == draining && a.idle() {
 		a.linger(c)
 	}
@@ -232,6 +233,7 @@ func (a *Actor) release() {
 			timer.Stop()
 		}
 	}
+	a.stopInjecting()
 	a.slots.each(func(one *slot) {
 		if one.pending.cost != nil {
 			one.pending.cost.release()

@@ -3,6 +3,7 @@ package conn
 import (
 	"time"
 
+	"github.com/chronik-go/chronik/actors/frontend/requestfault"
 	"github.com/chronik-go/chronik/actors/login"
 	"github.com/chronik-go/chronik/protocol"
 )
@@ -34,6 +35,9 @@ type received struct {
 	cost    *cost
 
 	sasl *saslResponse // nil unless the saslAuthenticator has handled the request
+
+	hit   *requestfault.Hit // the fault that has hit the request, or nil
+	delay *delay
 }
 
 // saslResponse is the part of a saslResult that the actor needs in order to respond.

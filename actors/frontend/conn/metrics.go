@@ -60,6 +60,7 @@ const (
 	endedKilled     = "killed"    // an administrator closed it
 	endedStalled    = "stalled"   // the node is stalled, which the health monitor has logged
 	endedRate       = "rate"      // a host opens connections too fast
+	endedInjected   = "injected"  // a fault on a request has closed it
 	latencyName     = "request_duration_seconds"
 	metricNamespace = "chronik"
 )

@@ -2,6 +2,8 @@ package conn
 
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/actors/frontend/requestfault"
 )
 
 // kind classifies requests for pipelining: it says which requests of a connection may run concurrently.
@@ -41,6 +43,9 @@ func kindOf(key kmsg.Key) kind {
 
 // mayBegin reports whether a request need not wait for those before it.
 func (a *Actor) mayBegin(m received) bool {
+	if m.delay.holds() {
+		return false
+	}
 	if m.err != nil || m.sasl != nil {
 		return true
 	}
@@ -57,6 +62,8 @@ func (a *Actor) mayBegin(m received) bool {
 
 // open allocates the reply slot of a request, and returns its number.
 func (a *Actor) open(p pending, silent bool) uint64 {
+	silent = silent || p.hit != nil && p.hit.Action == requestfault.DropResponse
+	a.notePastHandshake(&p, silent)
 	a.begun[kindOf(kmsg.Key(p.request.Key))]++
 	return a.slots.open(p, silent)
 }

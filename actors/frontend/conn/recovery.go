@@ -68,6 +68,7 @@ func (a *Actor) onCheck(c *kit.Context) {
 		}
 	}
 	a.checked = a.slots.next
+	a.checkDelays()
 	if a.reauthenticated {
 		a.tellFetchers(fetch.Reauthenticated{Client: a.client})
 	}

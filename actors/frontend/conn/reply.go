@@ -14,6 +14,7 @@ type reply struct {
 	verified time.Time // when the regions were read; zero for other replies
 	kept     int64
 	holding  *holdings.Holding // is set while the actor has a reply with files or memory
+	delay    *delay            // of an injected fault, or nil
 }
 
 // hold enters the files and the memory in the holdings of the connection.

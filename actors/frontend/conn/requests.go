@@ -5,6 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/actors/frontend/requestfault"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/request"
@@ -22,7 +23,7 @@ func (a *Actor) onReceived(c *kit.Context, m received) {
 	a.stats.arrived(m)
 	a.startChecks(c)
 	switch {
-	case a.phase != serving, a.stats.broken.Load():
+	case a.phase != serving, a.stats.broken.Load(), a.injection.closing:
 		a.drop(m)
 	case len(a.parked) > 0 || a.full() || !a.mayBegin(m):
 		a.parked = append(a.parked, m)
@@ -51,16 +52,18 @@ func (a *Actor) drop(m received) {
 
 // begin passes a request to the handler or actor that answers it.
 func (a *Actor) begin(c *kit.Context, m received) {
-	r := m.request
 	switch {
 	case m.err != nil:
 		a.refuse(c, m, m.err)
+		return
+	case requestfault.Armed(a.shared.Faults) && m.hit == nil && a.inject(c, &m):
 		return
 	case m.sasl != nil:
 		a.respondSASL(c, m)
 		return
 	}
-	p := pending{request: r, cost: m.cost, since: c.Now()}
+	r := m.request
+	p := pending{request: r, cost: m.cost, since: c.Now(), hit: m.hit}
 	if a.client.ID != r.ClientID {
 		a.client.ID = r.ClientID
 		a.publishClient()
@@ -167,7 +170,9 @@ func (a *Actor) fetch(c *kit.Context, p pending, bytes int64) {
 	a.fetching++
 	number := a.open(p, false)
 	empty := a.throttle.fetch(p.request)
-	a.fetcher.Tell(fetch.Read{Slot: number, Request: p.request, Bytes: bytes, Empty: empty})
+	a.fetcher.Tell(fetch.Read{
+		Slot: number, Request: p.request, Bytes: bytes, Empty: empty, Injected: p.hit.PartitionError(),
+	})
 	if a.phase == draining {
 		a.fetcher.Tell(fetch.Finish{})
 	}
@@ -185,7 +190,10 @@ func (a *Actor) shareRecords(c *kit.Context, p pending) {
 		a.fetching++
 		empty = a.throttle.fetch(p.request)
 	}
-	a.shareFetcher.Tell(share.Request{Slot: a.open(p, false), Request: p.request, Empty: empty})
+	a.shareFetcher.Tell(share.Request{
+		Slot: a.open(p, false), Request: p.request, Empty: empty,
+		Injected: p.hit.PartitionError(), Reports: a.shared.Faults != nil,
+	})
 	if a.phase == draining {
 		a.shareFetcher.Tell(fetch.Finish{})
 	}
@@ -220,6 +228,11 @@ func (a *Actor) onFetched(m fetch.Done) {
 		frame.Release()
 		return
 	}
+	if p.hit.Rewrites() {
+		frame.Release()
+		a.answer(m.Slot, nil)
+		return
+	}
 	a.throttle.fetched(p.request, frame.Bytes, frame.Size())
 	a.fill(m.Slot, fetchReply(frame))
 }
@@ -230,6 +243,9 @@ const smallReply = 128
 // answer encodes a response into its slot.
 func (a *Actor) answer(number uint64, body kmsg.Response) {
 	if p := a.slots.get(number); p != nil {
+		if p.hit.Rewrites() {
+			body = p.hit.Response(body)
+		}
 		a.throttle.answer(p.request, body)
 		bytes := protocol.AppendResponse(make([]byte, 0, smallReply), p.request.Header, body)
 		var kept int64
@@ -243,8 +259,11 @@ func (a *Actor) answer(number uint64, body kmsg.Response) {
 
 // fill ends a request: its reply is ready, its memory is given back.
 func (a *Actor) fill(number uint64, r reply) {
-	r.hold(&a.holdings, a.shared.large)
 	p := a.slots.get(number)
+	if p.hit != nil {
+		r = a.injectReply(p.hit, r)
+	}
+	r.hold(&a.holdings, a.shared.large)
 	p.cost.release()
 	key := kmsg.Key(p.request.Key)
 	a.begun[kindOf(key)]--
@@ -269,7 +288,7 @@ func (a *Actor) onChildFailed(c *kit.Context, m kit.ChildFailed) {
 		a.fetcher = kit.Address{}
 	}
 	if a.shareFetcher.Equal(m.Who) {
-		a.shareFetcher = kit.Address{}
+		a.shareFetcher, a.injection.shareSessions = kit.Address{}, nil
 	}
 	for _, number := range a.slots.of(m.Who) {
 		a.answerForChild(c, number)

@@ -40,7 +40,8 @@ const sslMechanism = "SSL"
 // respondSASL queues a response of the saslAuthenticator. A failure is delayed until failedAuthDelay has
 // passed.
 func (a *Actor) respondSASL(c *kit.Context, m received) {
-	number := a.open(pending{request: m.request, cost: m.cost, since: c.Now().Add(-m.sasl.took)}, false)
+	p := pending{request: m.request, cost: m.cost, since: c.Now().Add(-m.sasl.took), hit: m.hit}
+	number := a.open(p, false)
 	if m.sasl.refusal == nil {
 		a.fill(number, reply{Frame: fetch.Frame{Bytes: m.sasl.answer}})
 		return

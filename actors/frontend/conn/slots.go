@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/chronik-go/chronik/actors/frontend/requestfault"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/request/produce"
 	"github.com/chronik-go/chronik/protocol"
@@ -16,8 +17,8 @@ import (
 //	filled    its reply waits for the replies before it
 //	taken     its reply went to the writer; the slot is gone
 //
-// A silent slot belongs to a request that gets no reply (produce with acks=0). It delays nobody: later
-// replies pass it, and it is gone once it is filled.
+// A silent slot belongs to a request that gets no reply (produce with acks=0, or a dropped response). It
+// delays nobody: later replies pass it, and it is gone once it is filled.
 //
 // The ring grows with the number of open requests and is given back when there are none, except for a
 // small one, so that an idle connection holds next to nothing.
@@ -42,7 +43,8 @@ type pending struct {
 	child   kit.Address // the actor that answers; zero if the connection does
 	cost    *cost
 	since   time.Time
-	gather  *produce.Gather // of a produce request with a write actor
+	gather  *produce.Gather   // of a produce request with a write actor
+	hit     *requestfault.Hit // the fault that has hit the request, or nil
 }
 
 type slotState uint8
@@ -113,7 +115,7 @@ func (s *slots) take() (r reply, ok bool) {
 		if one.silent {
 			continue
 		}
-		if one.state != slotFilled {
+		if one.state != slotFilled || one.reply.delay.holds() {
 			return reply{}, false
 		}
 		r, one.reply, one.state = one.reply, reply{}, slotGone

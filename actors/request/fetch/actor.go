@@ -96,7 +96,7 @@ func (a *Actor) onRead(c *kit.Context, m Read) {
 		return
 	}
 	var code protocol.Code
-	if m.Empty && a.sessions.decline(r) {
+	if m.Empty && m.Injected == nil && a.sessions.decline(r) {
 		a.refuse(c, w, protocol.None)
 		return
 	}
@@ -104,11 +104,15 @@ func (a *Actor) onRead(c *kit.Context, m Read) {
 		a.refuse(c, w, code)
 		return
 	}
+	if m.Injected != nil {
+		w.items = inject(a.resolve(&w.scope), m.Injected, m.Empty)
+	} else if !m.Empty {
+		w.items = a.resolve(&w.scope)
+	}
 	if m.Empty {
 		a.complete(c, w)
 		return
 	}
-	w.items = a.resolve(&w.scope)
 	defer w.release() // after a crash, too: onStopping knows only the fetches that wait
 	w.request += partitionCost * int64(len(w.items))
 	if w.readPartitions() || a.finishing || a.held+len(w.items) > maxPartitions ||

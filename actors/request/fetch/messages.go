@@ -11,6 +11,8 @@ type Read struct {
 	Request *protocol.Request
 	Bytes   int64 // of the request, see Waits
 	Empty   bool  // the client has used up its quota: the response has no partitions
+
+	Injected *request.InjectedError // nil unless a test has asked for an error
 }
 
 // Waits tells the connection that a Read is delayed until there is data. From then on the memory of the

@@ -1,6 +1,8 @@
 package share
 
 import (
+	"cmp"
+
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/coordinator/shares/sharepartition"
@@ -57,12 +59,12 @@ func partitionCount(r *kmsg.ShareFetchRequest) int {
 func (a *Actor) acknowledge(all []batches, renews bool) {
 	w := a.pending
 	for _, one := range all {
-		w.acks = true
+		w.acknowledging++
 		key := sharepartition.Key{Group: w.session.group, Topic: one.topic, Partition: one.partition}
 		index := len(w.results)
 		w.results = append(w.results, &result{Key: key})
 		outcomes, valid := outcomesOf(one.all, renews)
-		code := a.admit(key)
+		code := cmp.Or(w.injectedBefore(key), a.admit(key))
 		if code == protocol.None && !valid {
 			code = protocol.InvalidRequest
 		}

@@ -48,9 +48,13 @@ type pendingRequest struct {
 	lock      time.Duration
 	next      int // index after the last partition with records, or 0
 
-	open int // acknowledgements that are not durable yet
-	acks bool
+	open          int // acknowledgements that are not durable yet
+	acknowledging int // how many of the first results are those of acknowledgements
+
+	injected *request.InjectedError
 }
+
+func (w *pendingRequest) isFetch() bool { return kmsg.Key(w.header.Key) == kmsg.ShareFetch }
 
 // result is the part of the response about one partition.
 type result struct {
@@ -107,7 +111,7 @@ func (a *Actor) advance(c *kit.Context) {
 	if w.open > 0 {
 		return
 	}
-	wantsToWait := w.fetches && !w.found && !w.acks || w.delayError
+	wantsToWait := w.fetches && !w.found && w.acknowledging == 0 || w.delayError
 	if wantsToWait && !w.waitOver && !a.finishing && w.maxWait > 0 {
 		if w.timer == nil {
 			w.timer = c.After(w.maxWait, expired{w.number})
@@ -341,6 +345,9 @@ func (a *Actor) finish(c *kit.Context) {
 	if w.timer != nil {
 		w.timer.Stop()
 	}
+	if w.injected != nil {
+		w.failServed()
+	}
 	if s := w.session; s != nil {
 		for _, one := range w.ready {
 			a.pass(one)
@@ -350,7 +357,9 @@ func (a *Actor) finish(c *kit.Context) {
 		}
 		if w.final {
 			a.closeSession(s)
+			s.parts, s.unreported = nil, true
 		}
+		a.reportSession(c, s)
 	}
 	if w.lock == 0 {
 		w.lock = defaultLockTimeout

@@ -28,6 +28,7 @@ type Actor struct {
 	pending   *pendingRequest              // the request in progress, or nil
 	queue     []Request                    // later requests; the connection limits their number
 	finishing bool
+	reports   bool // see Request.Reports
 	replies   request.Replies
 	replyTo   kit.Address  // counts the replies of share-partitions
 	holdings  holdings.Set // is released only if the actor is replaced
@@ -105,7 +106,8 @@ func (a *Actor) onRequest(c *kit.Context, m Request) {
 // begin starts to serve a request.
 func (a *Actor) begin(c *kit.Context, m Request) {
 	a.last++
-	a.pending = &pendingRequest{number: a.last, slot: m.Slot, header: m.Request.Header}
+	a.pending = &pendingRequest{number: a.last, slot: m.Slot, header: m.Request.Header, injected: m.Injected}
+	a.reports = m.Reports
 	switch r := m.Request.Body.(type) {
 	case *kmsg.ShareFetchRequest:
 		a.pending.code = a.beginFetch(r, m.Empty)
@@ -154,6 +156,9 @@ func (a *Actor) beginFetch(r *kmsg.ShareFetchRequest, empty bool) protocol.Code 
 	}
 	w.session.update(r, a.assignToken)
 	a.acknowledge(batches, r.IsRenewAck)
+	if w.injected != nil {
+		a.failUnserved()
+	}
 	if w.final = r.ShareSessionEpoch == finalEpoch; !w.final && !r.IsRenewAck && !empty {
 		w.setLimits(r, int(a.env.Settings.FetchMaxBytes))
 	}

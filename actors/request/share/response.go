@@ -17,7 +17,7 @@ import (
 // respond sends the response to the connection.
 func (a *Actor) respond(c *kit.Context, w *pendingRequest) {
 	endpoints := a.endpoints(w)
-	if kmsg.Key(w.header.Key) == kmsg.ShareAcknowledge {
+	if !w.isFetch() {
 		c.Parent().Tell(request.Done{Slot: w.slot, Body: w.acknowledgeResponse(endpoints)})
 		return
 	}

@@ -52,6 +52,7 @@ type session struct {
 	parts         []*sessionPartition                      // the partitions that the session fetches
 	byKey         map[sharepartition.Key]*sessionPartition // parts, and the partitions that were forgotten
 	turn          int                                      // the index in parts to acquire from first
+	unreported    bool                                     // parts has changed since the last SessionChanged.
 }
 
 // sessionPartition is one partition of a session.
@@ -85,7 +86,7 @@ func (s *session) update(r *kmsg.ShareFetchRequest, assignToken func(*sessionPar
 				s.byKey[key] = one
 			}
 			if !one.wanted {
-				one.wanted = true
+				one.wanted, s.unreported = true, true
 				s.parts = append(s.parts, one)
 			}
 		}
@@ -101,7 +102,7 @@ func (s *session) update(r *kmsg.ShareFetchRequest, assignToken func(*sessionPar
 	}
 	if changed {
 		s.parts = slices.DeleteFunc(s.parts, func(one *sessionPartition) bool { return !one.wanted })
-		s.turn = 0
+		s.turn, s.unreported = 0, true
 	}
 }
 
@@ -140,7 +141,7 @@ func (a *Actor) resolveSession(group, member string, epoch int32, fetches bool) 
 		}
 		made := &session{
 			group: group, member: member, number: number, epoch: 1, byKey: map[sharepartition.Key]*sessionPartition{},
-			holding: a.holdings.Hold(a.shared.end),
+			holding: a.holdings.Hold(a.shared.end), unreported: true,
 		}
 		a.sessions = append(a.sessions, made)
 		return made, protocol.None
