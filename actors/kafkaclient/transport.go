@@ -52,9 +52,9 @@ func Versions(request kmsg.Request) (lowest, highest int16) {
 	switch r := request.(type) {
 	case *kmsg.ProduceRequest:
 		if r.TransactionID != nil {
-			return 12, 12 // adds the partition to the transaction (KIP-890)
+			return 12, 13 // adds the partition to the transaction (KIP-890)
 		}
-		return 7, 12
+		return 7, 13
 	case *kmsg.FetchRequest:
 		return 13, 17
 	case *kmsg.ListOffsetsRequest:

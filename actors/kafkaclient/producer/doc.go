@@ -26,13 +26,21 @@
 //	success                         acknowledge the batch
 //	retriable error, or none        wait for the other responses, then send all batches again
 //	a record is invalid or large    split the batch until that record is alone, and fail only that record
-//	the same, after a lost attempt  fail the batches that may have been written, with ErrTimeout
+//	the same, after a lost attempt  the same if a probe shows that nothing was written; otherwise ErrTimeout
 //	the broker lost the sequence    number all batches anew, if none can have been written
-//	other error, or Timeout passed  fail all batches of the partition
+//	Timeout has passed              fail the batches that are that old, and go on with the younger ones
+//	other error                     fail all batches of the partition
 //
 // Batches are numbered anew with a higher producer epoch (KIP-360), which fences delayed requests. A broker
 // accepts any sequence number from a producer that it does not know. So only one batch is in flight until
 // the partition has a recent acknowledgement.
+//
+// # Metadata
+//
+// A record waits for a refresh if the metadata of its topic is older than kafkaclient.MetadataMaxAge, unless
+// the topic is busy. A refresh lets brokers create only the topics for which records wait. Requests name a
+// topic by its id where the broker supports that. When the id changes, the records that were certainly not
+// written get a partition of the new topic, and the others fail with ErrTimeout.
 //
 // This package is not part of the supported API, except for the types that actors/broker exposes.
 package producer

@@ -20,14 +20,17 @@ var (
 	errOvertaken  = errors.New("a batch was answered before its predecessor")
 )
 
-func (w *writer) onResponse(c *kit.Context, r *request, response *kmsg.ProduceResponse, err error) {
-	w.requests[r.leader]--
+func (w *writer) onResponse(c *kit.Context, r *request, body *kmsg.ProduceRequest,
+	response *kmsg.ProduceResponse, err error,
+) {
+	w.requests[r.route]--
 	answered := make([]bool, len(r.parts))
 	if err == nil {
-		for _, topic := range response.Topics {
+		for i, topic := range response.Topics {
+			name := cmp.Or(topic.Topic, nameOf(body, topic.TopicID, i))
 			for _, p := range topic.Partitions {
 				at, found := slices.BinarySearchFunc(r.parts, p.Partition, func(one part, partition int32) int {
-					return one.compare(topic.Topic, partition)
+					return one.compare(name, partition)
 				})
 				if found && !answered[at] {
 					answered[at] = true
@@ -43,11 +46,26 @@ func (w *writer) onResponse(c *kit.Context, r *request, response *kmsg.ProduceRe
 	}
 }
 
+// nameOf returns the name of the topic that has an id in a request. It looks at the index first, because
+// brokers usually keep the order of the topics.
+func nameOf(body *kmsg.ProduceRequest, id [16]byte, index int) string {
+	for i := range body.Topics {
+		if topic := &body.Topics[(index+i)%len(body.Topics)]; topic.TopicID == id {
+			return topic.Topic
+		}
+	}
+	return ""
+}
+
 // onResult handles the result of one batch, by the table in the package comment.
 func (w *writer) onResult(c *kit.Context, p part, offset int64, err error) {
 	q, b := p.queue, p.batch
 	q.inFlight--
-	b.maybeWritten = b.maybeWritten || !wasRefused(err)
+	if !wasRefused(err) {
+		if b.maybeWritten = true; q.probe != nil {
+			q.probe.limit = len(b.entries)
+		}
+	}
 	switch {
 	case q.failure != nil:
 	case b != q.batches[0]: // it went over a new connection, while the old one was still failing
@@ -67,11 +85,16 @@ func (w *writer) acknowledge(q *queue, offset int64, now time.Time) {
 	b := q.pop()
 	w.buffered -= b.cost
 	q.acknowledged, q.failures, q.lastErr = now, 0, nil
+	q.topic.acceptedBytes = max(q.topic.acceptedBytes, len(b.encoded))
+	q.topic.inTransaction = w.transactionalID != nil
 	kafkaclient.Recycle(b.builder.Buffer)
-	for i, to := range b.callers {
-		if !to.replyTo.IsZero() {
-			to.replyTo.Tell(Sent{Token: w.owed.settle(to), Partition: q.partition, Offset: offset + int64(i)})
+	for i, to := range b.entries {
+		if !to.replyTo.IsZero() && !b.expired {
+			to.replyTo.Tell(Sent{Token: w.owed.settle(to.caller), Partition: q.partition, Offset: offset + int64(i)})
 		}
+	}
+	if q.probe != nil { // The probe has taken the sequence number, so no earlier attempt was or will be stored.
+		w.renumber(q, b)
 	}
 }
 
@@ -92,13 +115,20 @@ func (w *writer) recoverFrom(c *kit.Context, q *queue, err error) {
 	case protocol.MessageTooLarge, protocol.RecordListTooLarge, protocol.InvalidRecord,
 		protocol.InvalidTimestamp:
 		tooLarge := code == protocol.MessageTooLarge || code == protocol.RecordListTooLarge
-		if tooLarge && len(oldest.callers) > 1 {
+		if tooLarge && len(oldest.entries) > 1 {
 			q.topic.batchBytes = min(q.topic.batchBytes, len(oldest.builder.Buffer)/2)
 		}
 		w.isolateRefused(q, err)
 	case protocol.OutOfOrderSequenceNumber, protocol.UnknownProducerID:
-		if w.transactionalID != nil || slices.ContainsFunc(q.batches, (*pendingBatch).isMaybeWritten) {
+		if q.probe != nil {
+			err = q.probe.refusal
+		}
+		if w.transactionalID != nil {
 			w.failBatches(q, len(q.batches), err)
+			return
+		}
+		if n := q.maybeWritten(); n > 0 {
+			w.failBatches(q, n, err)
 			return
 		}
 		c.Log().Warn().Err(err).Str("topic", q.topic.Name).Int32("partition", q.partition).
@@ -117,27 +147,6 @@ func (w *writer) recoverFrom(c *kit.Context, q *queue, err error) {
 		w.backOff(c, q)
 	}
 }
-
-// isolateRefused handles an oldest batch whose content the broker has refused.
-func (w *writer) isolateRefused(q *queue, err error) {
-	switch oldest := q.batches[0]; {
-	case oldest.maybeWritten:
-		// A broker checks the content before it looks for duplicates, and its limits and its clock change. So
-		// an earlier attempt may have stored this batch and its successors, and new numbers would repeat them.
-		n := len(q.batches)
-		for !q.batches[n-1].maybeWritten {
-			n--
-		}
-		w.failBatches(q, n, err)
-	case len(oldest.callers) == 1:
-		w.failBatches(q, 1, err)
-	default:
-		q.splitOldest()
-		w.renumber(q, oldest)
-	}
-}
-
-func (b *pendingBatch) isMaybeWritten() bool { return b.maybeWritten }
 
 func (w *writer) backOff(c *kit.Context, q *queue) {
 	q.backingOff = true
@@ -165,14 +174,66 @@ func (w *writer) failBatches(q *queue, n int, cause error) {
 	}
 	oldest := q.batches[0]
 	for range n {
-		b, err := q.pop(), fmt.Errorf("write to %s-%d: %w", q.topic.Name, q.partition, cause)
-		if b.maybeWritten && !errors.Is(err, ErrTimeout) {
-			err = fmt.Errorf("%w: %w", ErrTimeout, err)
-		}
-		w.buffered -= b.cost
-		for _, to := range b.callers {
-			w.failed(q.topic.Name, to, err)
-		}
+		w.dropOldest(q, cause)
 	}
 	w.renumber(q, oldest)
+}
+
+func (w *writer) dropOldest(q *queue, cause error) {
+	b := q.pop()
+	w.buffered -= b.cost
+	w.failCallers(q, b, cause)
+}
+
+func (w *writer) failCallers(q *queue, b *pendingBatch, cause error) {
+	if b.expired {
+		return
+	}
+	err := fmt.Errorf("write to %s-%d: %w", q.topic.Name, q.partition, cause)
+	if b.maybeWritten && !errors.Is(err, ErrTimeout) {
+		err = fmt.Errorf("%w: %w", ErrTimeout, err)
+	}
+	for _, to := range b.entries {
+		w.failed(q.topic.Name, to.caller, err)
+	}
+}
+
+// expire fails the batches whose youngest record has waited too long. No batch of the queue is in flight.
+//
+// A younger batch that may have been written must keep its sequence number, and the broker accepts that only
+// after the numbers before it. So the expired batches before it are still sent, although their callers have
+// the error.
+func (w *writer) expire(q *queue, now time.Time) {
+	limit, deleted := w.options.Timeout, q.isDeleted()
+	if deleted {
+		limit = min(limit, unknownTopicTimeout)
+	}
+	n, allMaybeWritten := 0, true
+	for ; n < len(q.batches) && (q.batches[n].expired || now.Sub(q.batches[n].newest) > limit); n++ {
+		allMaybeWritten = allMaybeWritten && q.batches[n].maybeWritten
+	}
+	if n == 0 {
+		return
+	}
+	cause := q.topic.Err
+	if !deleted {
+		cause = w.timeout(cmp.Or(q.lastErr, cause))
+	}
+	if !allMaybeWritten || q.maybeWritten() <= n { // Nothing was written behind a batch that was not.
+		w.failBatches(q, n, cause)
+		return
+	}
+	for _, b := range q.batches[:n] {
+		w.failCallers(q, b, cause)
+		b.expired = true
+	}
+}
+
+// isDeleted reports whether both the leader and the metadata say that the topic does not exist.
+func (q *queue) isDeleted() bool {
+	if q.lastErr == nil || !q.topic.isMissing() {
+		return false
+	}
+	code := protocol.CodeOf(q.lastErr)
+	return code == protocol.UnknownTopicID || code == protocol.UnknownTopicOrPartition
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/kafkaclient"
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 )
 
@@ -22,11 +23,18 @@ const (
 	produceTimeout = 10 * time.Second
 )
 
+// route is a connection to a leader.
+type route struct {
+	leader string
+	// apart selects a second connection, for batches that may hold up or break the first one.
+	apart bool
+}
+
 // request is a Produce request with the batches in it.
 type request struct {
-	leader string
-	parts  []part
-	bytes  int
+	route route
+	parts []part
+	bytes int
 }
 
 type part struct {
@@ -38,8 +46,8 @@ type part struct {
 func (w *writer) flush(c *kit.Context) {
 	now := c.Now()
 	for _, q := range w.active {
-		if q.inFlight == 0 && len(q.batches) > 0 && now.Sub(q.batches[0].created) > w.options.Timeout {
-			w.failBatches(q, len(q.batches), w.timeout(cmp.Or(q.lastErr, q.topic.Err)))
+		if q.inFlight == 0 && len(q.batches) > 0 {
+			w.expire(q, now)
 		}
 		q.active = len(q.batches) > 0
 	}
@@ -54,7 +62,6 @@ func (w *writer) flush(c *kit.Context) {
 		w.initProducerID(c)
 		return
 	}
-	w.metadata.RefreshIfOld(c, now)
 	for requests := w.collect(c, now); len(requests) > 0; requests = w.collect(c, now) {
 		for _, r := range requests {
 			w.send(c, r)
@@ -62,12 +69,15 @@ func (w *writer) flush(c *kit.Context) {
 	}
 }
 
-// collect returns at most one request for each leader, with at most one batch of each partition.
+// collect returns at most one request for each route, with at most one batch of each partition.
 func (w *writer) collect(c *kit.Context, now time.Time) (requests []*request) {
 	for i := range w.active {
 		q := w.active[(w.rounds+i)%len(w.active)]
-		leader := q.topic.Leader(q.partition).Address
-		if leader == "" {
+		if q.inFlight == len(q.batches) || q.topic.id != q.topic.ID {
+			continue
+		}
+		to := q.nextRoute()
+		if to.leader == "" {
 			w.metadata.Refresh(c)
 			continue
 		}
@@ -75,20 +85,30 @@ func (w *writer) collect(c *kit.Context, now time.Time) (requests []*request) {
 		if len(q.batches) > q.inFlight+1 {
 			limit = maxInFlight
 		}
-		if w.requests[leader] >= limit || !q.maySend(leader, now) {
+		if w.requests[to] >= limit || !q.maySend(to, now) {
 			continue
 		}
-		at := slices.IndexFunc(requests, func(r *request) bool { return r.leader == leader })
+		at := slices.IndexFunc(requests, func(r *request) bool { return r.route == to })
 		if at < 0 {
-			at, requests = len(requests), append(requests, &request{leader: leader})
+			at, requests = len(requests), append(requests, &request{route: to})
 		}
 		if r := requests[at]; r.bytes < maxRequestBytes {
 			b := w.seal(q)
-			q.inFlight, q.leader = q.inFlight+1, leader
+			q.inFlight, q.route = q.inFlight+1, to
 			r.parts, r.bytes = append(r.parts, part{q, b}), r.bytes+len(b.encoded)
 		}
 	}
 	return requests
+}
+
+// nextRoute returns the route of the next batch. A partition whose replicas do not respond would delay each
+// response on its connection, and a broker closes a connection at a request that exceeds its limit.
+func (q *queue) nextRoute() route {
+	stalled := q.lastErr != nil && protocol.CodeOf(q.lastErr) == protocol.RequestTimedOut
+	return route{
+		leader: q.topic.Leader(q.partition).Address,
+		apart:  stalled || len(q.batches[q.inFlight].builder.Buffer) > maxRequestBytes,
+	}
 }
 
 // seal returns the next batch to send, and gives it a sequence number unless it has one.
@@ -102,8 +122,8 @@ func (w *writer) seal(q *queue) *pendingBatch {
 	}
 	options := batch.Options{Codec: w.codec, Producer: q.next, Transactional: w.transactionalID != nil}
 	b.encoded, b.sequence = b.builder.Batch(options), q.next.Sequence
-	q.next.Sequence = batch.AddSequence(q.next.Sequence, int32(len(b.callers)))
-	q.lastBytes, q.lastCount = min(len(b.builder.Buffer), maxBatchBytes), len(b.callers)
+	q.next.Sequence = batch.AddSequence(q.next.Sequence, int32(len(b.entries)))
+	q.lastBytes, q.lastCount = min(len(b.builder.Buffer), maxBatchBytes), len(b.entries)
 	return b
 }
 
@@ -111,22 +131,29 @@ func (w *writer) send(c *kit.Context, r *request) {
 	slices.SortFunc(r.parts, func(a, b part) int { return a.compare(b.queue.topic.Name, b.queue.partition) })
 	body := kmsg.NewPtrProduceRequest()
 	body.TransactionID, body.Acks = w.transactionalID, -1
-	timeout := min(produceTimeout, w.options.Timeout)
-	body.TimeoutMillis = int32(timeout.Milliseconds())
+	// The records that wait behind a stalled partition need time for an attempt of their own.
+	body.TimeoutMillis = int32(max(min(produceTimeout, w.options.Timeout/3).Milliseconds(), 1))
 	for i, p := range r.parts {
 		if i == 0 || p.queue.topic != r.parts[i-1].queue.topic {
-			body.Topics = append(body.Topics, kmsg.ProduceRequestTopic{Topic: p.queue.topic.Name})
+			body.Topics = append(body.Topics,
+				kmsg.ProduceRequestTopic{Topic: p.queue.topic.Name, TopicID: p.queue.topic.id})
 		}
 		last := &body.Topics[len(body.Topics)-1]
 		last.Partitions = append(last.Partitions,
 			kmsg.ProduceRequestTopicPartition{Partition: p.queue.partition, Records: p.batch.encoded})
 	}
-	w.requests[r.leader]++
+	w.requests[r.route]++
 	w.rounds = (w.rounds + len(r.parts)) % len(w.active)
-	call := kafkaclient.Call{Address: r.leader, Lane: w.lane, Request: body, Timeout: timeout + 2*time.Second}
+	call := kafkaclient.Call{
+		Address: r.route.leader, Lane: w.lane, Request: body,
+		Timeout: min(produceTimeout, w.options.Timeout) + 2*time.Second,
+	}
+	if r.route.apart {
+		call.Lane += "-apart"
+	}
 	kafkaclient.Send(c, w.transport, call, func(c *kit.Context, response *kmsg.ProduceResponse, err error) {
 		w.responses++
-		w.onResponse(c, r, response, err)
+		w.onResponse(c, r, body, response, err)
 	})
 }
 

@@ -149,6 +149,7 @@ func (t *Transaction) end(c *kit.Context, commit bool, then func(*kit.Context, e
 func (t *Transaction) beginEpoch(identity batch.Producer) {
 	t.writer.identity = &identity
 	for _, topic := range t.writer.topics {
+		topic.inTransaction = false
 		for _, q := range topic.queues {
 			if q != nil {
 				q.resetSequence()
