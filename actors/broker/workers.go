@@ -14,7 +14,8 @@ import (
 )
 
 type (
-	// Job delivers a record to a worker, which responds with the result of its method Done, Retry or Reject.
+	// Job delivers a record to a worker, which responds with the result of its method Done, Retry,
+	// RetryAfter or Reject.
 	Job = workers.Job
 	// Outcome is the response to a Job.
 	Outcome = workers.Outcome
@@ -45,23 +46,31 @@ type WorkerOptions struct {
 	// Preconfigured uses the group's configs as they are, so the principal needs only the right to read the
 	// group and the topics. The brokers' defaults are to begin at the latest offset and to read uncommitted.
 	Preconfigured bool
-	// JobTimeout is how long a worker may take to respond. After that its record is released and the worker is
+	// JobTimeout is how long a worker may take to respond. After that its record is retried and the worker is
 	// replaced, even if it still blocks. The default is 5 minutes.
 	JobTimeout time.Duration
 	// MaxPrefetch bounds the records that wait for a worker. Within it, the member acquires about 100 ms of
 	// work in advance. The default is 500, and -1 acquires records only for idle workers.
 	MaxPrefetch int
+	// RetryPeriod is the sum of the pauses between the deliveries of a record whose worker responds with
+	// Job.Retry, panics or times out. So it is the longest outage that a job outlasts. The default is 6 minutes,
+	// and -1 delivers records again at once. With 5 deliveries, the default pauses are 1, 6, 43 and 309 s.
+	RetryPeriod time.Duration
+	// RetryDelay is the first and shortest of these pauses. The default is 1 s, or 3 s with 4 deliveries and 9 s
+	// with 3. With 2 deliveries, the only pause is RetryPeriod, unless RetryDelay is longer.
+	RetryDelay time.Duration
 }
 
 // Workers returns the Props of a member of a share group (KIP-932) in the cluster of kafka, which is an actor
 // of Props or Remote. The member supervises a pool of workers, which get each record at least once and in no
 // particular order. A worker that panics or stops is started again after a backoff, and its record is
-// released as by Job.Retry.
+// retried as by Job.Retry. Failures and jobs that are given up are logged and published as MemberEvent.
+// Describe gives the lag, and counts the jobs that wait for a retry or were given up.
 //
 // The actor responds to Await when it has joined the group, or with the reason why it cannot; it keeps trying
 // then. When it gets Stop, when the host stops it, and when kafka is stopped, it finishes the records that it
-// has acquired and leaves the group. It logs to the logger of the actor system. If the options are invalid,
-// the actor fails.
+// has acquired, releases those that wait for a retry, and leaves the group. It logs to the logger of the
+// actor system. If the options are invalid, the actor fails.
 func Workers(kafka *kit.HostPID, o WorkerOptions) *kit.HostProps {
 	topics := slices.Compact(slices.Sorted(slices.Values(o.Topics)))
 	worker := kit.HostActor(func() *kit.HostProps { return o.Worker }, workers.MarkReceived)
@@ -70,6 +79,7 @@ func Workers(kafka *kit.HostPID, o WorkerOptions) *kit.HostProps {
 			Transport: t, Log: log, Group: o.Name, Topics: topics, From: o.From, Count: o.Count,
 			MaxDeliveries: o.MaxDeliveries, DeadLetterTopic: o.DeadLetterTopic, ReadUncommitted: o.ReadUncommitted,
 			Preconfigured: o.Preconfigured, JobTimeout: o.JobTimeout, MaxPrefetch: o.MaxPrefetch,
+			RetryDelay: o.RetryDelay, RetryPeriod: o.RetryPeriod,
 			Worker: func() kit.Spec { return worker }, MarksReceived: true,
 		})
 	})
@@ -88,6 +98,12 @@ func (o *WorkerOptions) validate() error {
 		return fmt.Errorf("WorkerOptions.MaxPrefetch is %d, and must be at least -1", o.MaxPrefetch)
 	case o.JobTimeout != 0 && o.JobTimeout < time.Second:
 		return fmt.Errorf("WorkerOptions.JobTimeout is %v, and must be at least 1s", o.JobTimeout)
+	case o.RetryPeriod < -1:
+		return fmt.Errorf("WorkerOptions.RetryPeriod is %v, and must be -1 or not negative", o.RetryPeriod)
+	case o.RetryDelay < 0:
+		return fmt.Errorf("WorkerOptions.RetryDelay is %v, and must not be negative", o.RetryDelay)
+	case o.RetryDelay > 0 && o.RetryPeriod < 0:
+		return errors.New("WorkerOptions.RetryDelay cannot be combined with a RetryPeriod of -1")
 	case o.DeadLetterTopic != "" && slices.Contains(o.Topics, o.DeadLetterTopic):
 		return errors.New("WorkerOptions.DeadLetterTopic is one of Topics, so failed records would never end")
 	case o.Preconfigured && configures:

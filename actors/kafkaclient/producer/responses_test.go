@@ -44,15 +44,21 @@ func (b *scriptedBroker) Send(call kafkaclient.Call, done func(kmsg.Response, er
 	done(response, nil)
 }
 
-func TestBatchThatMayBeStoredIsNeitherSplitNorReportedAsRefused(t *testing.T) {
+func TestBatchThatMayBeStoredIsNeitherRepeatedNorReportedAsRefused(t *testing.T) {
 	for name, test := range map[string]struct {
 		records int
 		results []any
 		want    error
 	}{
-		"too large at once":            {2, []any{protocol.MessageTooLarge}, nil},
-		"limit lowered before a retry": {2, []any{io.EOF, protocol.MessageTooLarge}, ErrTimeout},
-		"too old at a retry":           {1, []any{io.EOF, protocol.InvalidTimestamp}, ErrTimeout},
+		"too large at once": {2, []any{protocol.MessageTooLarge}, nil},
+		"stored before the limit was lowered": {
+			2, []any{io.EOF, protocol.MessageTooLarge, protocol.OutOfOrderSequenceNumber}, ErrTimeout,
+		},
+		"lost before it was refused": {2, []any{io.EOF, protocol.MessageTooLarge}, nil},
+		"probe is lost, then refused": {
+			2, []any{io.EOF, protocol.MessageTooLarge, io.EOF, protocol.MessageTooLarge}, ErrTimeout,
+		},
+		"too old at a retry": {1, []any{io.EOF, protocol.InvalidTimestamp}, ErrTimeout},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := kittest.NewSeeded(t, 1)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/kafkaclient"
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/local/pull"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -15,7 +16,15 @@ var errUnanswered = errors.New("the broker's response lacks a result")
 
 // onFinished queues the outcome of a record for the next request of its session.
 func (m *member) onFinished(record *acquired, ack ackType) {
-	if record.ack, record.job = ack, (Job{}); record.lost != nil {
+	switch {
+	case ack == accept:
+		m.onProgress(record.partitionID)
+	case ack == reject:
+		m.giveUp(record, errRejected)
+	case ack == release && record.lost == nil && m.isLastDelivery(record):
+		m.giveUp(record, errUnfinished) // onFailed has reported any other cause
+	}
+	if record.ack, record.job.Record = ack, (pull.Record{}); record.lost != nil {
 		m.countLost(record)
 		return
 	}
@@ -84,7 +93,7 @@ func (m *member) onRenewed(s *session, acks acknowledgements, results map[partit
 			Msg("cannot renew locks; records may be delivered again while their jobs run")
 		if protocol.CodeOf(err) == protocol.InvalidRecordState {
 			for _, record := range records {
-				m.lose(record, err)
+				m.loseDelivery(record, err)
 			}
 		}
 		m.maybeLosePartition(s, id, err)
@@ -104,7 +113,16 @@ func (m *member) maybeLosePartition(s *session, id partitionID, err error) {
 	}
 }
 
-// lose gives up a record. Its job does not start any more, but one that runs may finish.
+// loseDelivery is lose for a lock that the broker may have ended, which uses up the delivery. A change of the
+// leader does not, because acquisitions are not replicated.
+func (m *member) loseDelivery(record *acquired, err error) {
+	if record.ack == renew && m.isLastDelivery(record) {
+		m.giveUp(record, fmt.Errorf("the lock was lost during the last delivery: %w", err))
+	}
+	m.lose(record, err)
+}
+
+// lose forgets the lock of a record. Its job does not start any more, but one that runs may finish.
 func (m *member) lose(record *acquired, err error) {
 	delete(record.session.held, record.recordID)
 	record.lost = err

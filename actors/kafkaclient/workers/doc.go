@@ -5,11 +5,11 @@
 //	children  worker-<n>, which runs the application's actor
 //	owns      the membership, one share session for each leader, and the acquired records
 //	on panic  rebuilt with the same member id, once all its children have stopped
-//	loses     the acquired records: they are delivered again
+//	loses     the acquired records: they are delivered again, without the rest of their pauses
 //	mailbox   batched
 //	blocks    never; a worker may
-//	receives  Outcome, kafkaclient.Drain, kafkaclient.Continuation
-//	sends     Job; kafkaclient.Joined, kafkaclient.Drained
+//	receives  Outcome, kafkaclient.Drain, kafkaclient.DescribeMember, kafkaclient.Continuation
+//	sends     Job; kafkaclient.Joined, Drained, MemberStatus, MemberEvent and Stalled
 //
 // # Flow control
 //
@@ -18,14 +18,26 @@
 // in prefetchTime. The fetches to all leaders share that number (KIP-1206). The member renews the locks of
 // waiting and running records (KIP-1222), and a drain finishes both.
 //
+// # Retries
+//
+// A broker delivers a released record again at once, and counts the deliveries. So the member keeps the lock
+// of a failed record for a pause, without the record's content, and releases it only then. The pauses of a
+// record add up to RetryPeriod, whatever the group's delivery limit is. Paused records count towards the
+// broker's limit of records in flight, so the rest of a long partition keeps all its deliveries.
+//
 // # Failures
 //
+// Each failed delivery and each record that is given up is reported to the parent as a MemberEvent.
+//
 //	failure                             handling
-//	a worker panics or stops            its record is released, and it is replaced after a backoff
+//	a worker responds with Retry        its record is released after a pause
+//	a worker panics or stops            the same, and the worker is replaced after a backoff
 //	the same, before it got its Job     the record goes to another worker, and uses up no delivery
-//	a job exceeds JobTimeout            its record is released, and the worker is stopped and replaced
-//	a session or its leader is lost     its records are delivered again; lost outcomes are logged
-//	a batch cannot be decoded           its records are released, and the error is logged
+//	a job exceeds JobTimeout            its record is released after a pause, and the worker is replaced
+//	a batch cannot be decoded           its records are released after a pause
+//	any of these at the last delivery   the record is given up at once
+//	a session or its leader is lost     its records are delivered again; a pause goes on if this member gets
+//	                                    the record; lost outcomes are logged
 //	the group cannot be configured      the member does not join, reports the cause, and tries again
 //
 // This package is not part of the supported API, except for the types that actors/broker exposes.

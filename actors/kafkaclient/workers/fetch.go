@@ -21,8 +21,8 @@ const (
 	maxFetchWait = 500 * time.Millisecond
 	// overdueAfter is the age of a request from which its part of the demand goes to the other leaders.
 	overdueAfter = 2 * time.Second
-	// logAfterFailures is the number of consecutive failures from which a retriable error is logged.
-	logAfterFailures = 20
+	// reportAfterFailures is the number of consecutive failures from which a retriable error is reported.
+	reportAfterFailures = 20
 )
 
 // assignment is the state of an assigned partition.
@@ -68,7 +68,7 @@ func (m *member) poll(c *kit.Context) {
 		return
 	}
 	now := c.Now()
-	demand := m.pool.demand(now)
+	demand := min(m.pool.demand(now), maxPaused-len(m.pauses.byRecord))
 	unreserved, leaders, backlogs := demand, 0, 0
 	for _, s := range m.sessions {
 		if unreserved -= s.reserved; len(s.wanted) > 0 {
@@ -151,14 +151,19 @@ func (m *member) onFetched(c *kit.Context, s *session, acks acknowledgements, r 
 		for i := range topic.Partitions {
 			if p := &topic.Partitions[i]; len(p.AcquiredRecords) > 0 {
 				s.backlog, s.lockTime = true, time.Duration(r.AcquisitionLockTimeoutMillis)*time.Millisecond
-				m.onAcquired(s, partitionID{topic.TopicID, p.Partition}, p)
+				m.onAcquired(c, s, partitionID{topic.TopicID, p.Partition}, p)
 			}
 		}
 	}
+	var recovered []partitionID
 	for id := range s.known {
-		if state := m.assigned[id]; state != nil && failed[id] == nil {
-			state.failures = 0
+		if state := m.assigned[id]; state != nil && state.failures > 0 && failed[id] == nil {
+			state.failures, recovered = 0, append(recovered, id)
 		}
+	}
+	slices.SortFunc(recovered, partitionID.compare)
+	for _, id := range recovered {
+		m.onFetchRecovered(id)
 	}
 	for id, err := range kit.InOrderOf(failed, partitionID.compare) {
 		m.maybeLosePartition(s, id, err)
@@ -169,8 +174,8 @@ func (m *member) onFetched(c *kit.Context, s *session, acks acknowledgements, r 
 // onSessionLost gives up the records of a session. The broker releases them, and the next fetch opens a new
 // session.
 func (m *member) onSessionLost(c *kit.Context, s *session, err error) {
-	for _, record := range s.held {
-		m.lose(record, err)
+	for _, record := range kit.InOrderOf(s.held, recordID.compare) {
+		m.loseDelivery(record, err)
 	}
 	s.epoch, s.known, s.outcomes, s.renewalDue = 0, nil, nil, false
 	failed := make(map[partitionID]error)
@@ -189,9 +194,8 @@ func (m *member) suspend(c *kit.Context, s *session, failed map[partitionID]erro
 			continue
 		}
 		state := m.assigned[id]
-		if state.failures >= logAfterFailures || !kafkaclient.Retriable(err) {
-			m.log.Error().Err(err).Str("topic", s.wanted[id]).Int32("partition", id.index).
-				Msg("cannot fetch records; trying again")
+		if state.failures >= reportAfterFailures || !kafkaclient.Retriable(err) {
+			m.onFetchFailed(c, id, kafkaclient.Partition{Topic: s.wanted[id], Index: id.index}, err)
 		}
 		state.failures++
 		state.suspended, suspended, failures = true, append(suspended, state), max(failures, state.failures)

@@ -40,6 +40,8 @@ type Options struct {
 	Preconfigured   bool
 	JobTimeout      time.Duration
 	MaxPrefetch     int
+	RetryDelay      time.Duration
+	RetryPeriod     time.Duration
 }
 
 // member is the actor of the group member. The package comment has its card.
@@ -52,7 +54,13 @@ type member struct {
 	setup       setup
 	pool        pool
 	membership
+	parent kit.Address
+	rules  rules
+	pauses pauses
+	status statusQuery
 
+	troubles map[partitionID]*trouble
+	givenUp  map[partitionID]int64
 	assigned map[partitionID]*assignment
 	sessions []*session // the one that fetched longest ago comes first
 	lost     int        // outcomes that were lost and are not logged yet
@@ -68,6 +76,7 @@ func Spec(options Options) kit.Spec {
 	options.Count = cmp.Or(options.Count, 1)
 	options.JobTimeout = cmp.Or(options.JobTimeout, 5*time.Minute)
 	options.MaxPrefetch = cmp.Or(options.MaxPrefetch, 500)
+	options.RetryPeriod = cmp.Or(options.RetryPeriod, defaultRetryPeriod)
 	id := kafkaclient.NewMemberID()
 	mailbox := kit.Batched(maxBatch)
 	return kit.Spec{Log: options.Log, Mailbox: mailbox, Hang: kafkaclient.ReportHangs, New: func() kit.Actor {
@@ -76,7 +85,12 @@ func Spec(options Options) kit.Spec {
 		m.coordinator = kafkaclient.Coordinator{Transport: options.Transport, Lane: "group", Key: options.Group}
 		m.metadata = kafkaclient.Metadata{Transport: options.Transport, Updated: m.onMetadata}
 		m.setup = setup{options: &options, done: m.onConfigured}
-		m.pool = pool{options: &options, finished: m.onFinished, jobTime: 2 * prefetchTime}
+		m.pool = pool{options: &options, finished: m.onFinished, failed: m.onFailed, jobTime: 2 * prefetchTime}
+		m.status.coordinator = kafkaclient.Coordinator{
+			Transport: options.Transport, Lane: statusLane, Key: options.Group,
+		}
+		m.pauses.byRecord = make(map[recordID]*pause)
+		m.troubles, m.givenUp = make(map[partitionID]*trouble), make(map[partitionID]int64)
 		return m
 	}}
 }
@@ -85,6 +99,7 @@ func Spec(options Options) kit.Spec {
 func (m *member) Receive(c *kit.Context) {
 	switch message := c.Message().(type) {
 	case kit.Started:
+		m.parent = c.Parent()
 		m.setup.begin(c)
 	case kit.Batch:
 		for one := range message.All() {
@@ -94,6 +109,8 @@ func (m *member) Receive(c *kit.Context) {
 	case kit.Terminated: // overtakes the worker's last Outcome, which has to come first
 		c.Self().Tell(kafkaclient.Continuation(func(c *kit.Context) { m.pool.onTerminated(c, message.Who) }))
 	case kit.Stopping:
+		m.reportAbandoned(c)
+		m.respondWithStatus()
 		m.endDrain(c, kit.ErrStopped)
 	}
 }
@@ -106,13 +123,16 @@ func (m *member) on(c *kit.Context, message any) {
 		m.pool.onOutcome(c, message)
 	case kafkaclient.Drain:
 		m.onDrain(c, message)
+	case kafkaclient.DescribeMember:
+		m.onDescribe(c, message)
 	default:
 		m.log.Error().Type("response", message).
-			Msg("a worker must respond to a Job with the result of its Done, Retry or Reject")
+			Msg("a worker must respond to a Job with the result of its Done, Retry, RetryAfter or Reject")
 	}
 }
 
 func (m *member) endTurn(c *kit.Context) {
+	m.endPauses(c)
 	m.pool.dispatch(c)
 	m.poll(c)
 	if m.draining && !m.leaving && !m.pool.busy() && !slices.ContainsFunc(m.sessions, (*session).unfinished) {
@@ -134,6 +154,7 @@ func (m *member) onConfigured(c *kit.Context, err error) {
 		m.metadata.Topic(name)
 	}
 	m.metadata.Refresh(c)
+	m.adoptRules(c)
 	m.pool.start(c)
 	m.heartbeat(c)
 	c.Every(checkInterval, kafkaclient.Continuation(m.checkAges))
@@ -147,6 +168,7 @@ func (m *member) onMetadata(c *kit.Context) {
 func (m *member) checkAges(c *kit.Context) {
 	m.pool.expireJobs(c)
 	m.reportLost(c)
+	m.checkTroubles(c.Now())
 	for _, s := range m.sessions {
 		s.checkLocks(c.Now())
 		if s.busy && c.Now().Sub(s.sent) > overdueAfter {
@@ -156,8 +178,8 @@ func (m *member) checkAges(c *kit.Context) {
 	}
 }
 
-// onDrain finishes the acquired records and then leaves the group. The last fifth of the time is for
-// releasing the records that are unfinished by then.
+// onDrain finishes the acquired records and then leaves the group. Pauses end at once. The last fifth of the
+// time is for releasing the records that are unfinished by then.
 func (m *member) onDrain(c *kit.Context, drain kafkaclient.Drain) {
 	m.draining, m.drained = true, drain.ReplyTo
 	c.After(drain.Within-drain.Within/5, kafkaclient.Continuation(func(c *kit.Context) {

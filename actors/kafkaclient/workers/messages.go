@@ -9,7 +9,7 @@ import (
 )
 
 // Job delivers one record to a worker, which may keep the record. The worker gets its next Job after it has
-// responded with the result of Done, Retry or Reject, now or in a later turn.
+// responded with the result of Done, Retry, RetryAfter or Reject, now or in a later turn.
 type Job struct {
 	Partition kafkaclient.Partition
 	Record    pull.Record
@@ -28,19 +28,26 @@ type attempt struct {
 }
 
 // Done returns the response that accepts the record as processed.
-func (j Job) Done() Outcome { return Outcome{j.attempt, accept} }
+func (j Job) Done() Outcome { return Outcome{attempt: j.attempt, ack: accept} }
 
-// Retry returns the response that releases the record for another delivery, at once and to any worker of the
-// group. At the delivery limit it has the effect of Reject.
-func (j Job) Retry() Outcome { return Outcome{j.attempt, release} }
+// Retry returns the response that asks for another delivery, to any worker of the group, after a pause that
+// grows with Delivery. The worker is free meanwhile. At the last delivery it has the effect of Reject.
+func (j Job) Retry() Outcome { return Outcome{attempt: j.attempt, ack: release, pause: byBackoff} }
+
+// RetryAfter is like Retry with a pause of d, or none if d is not positive. It uses up a delivery too. The
+// next delivery comes earlier if the member stops.
+func (j Job) RetryAfter(d time.Duration) Outcome {
+	return Outcome{attempt: j.attempt, ack: release, pause: max(d, 0)}
+}
 
 // Reject returns the response that gives up the record. It goes to the dead-letter topic, if there is one.
-func (j Job) Reject() Outcome { return Outcome{j.attempt, reject} }
+func (j Job) Reject() Outcome { return Outcome{attempt: j.attempt, ack: reject} }
 
 // Outcome is the response to a Job. Only the methods of Job make a valid one.
 type Outcome struct {
 	attempt *attempt
 	ack     ackType
+	pause   time.Duration // before a release
 }
 
 // MarkReceived notes that a worker is about to handle a job. See Options.MarksReceived.

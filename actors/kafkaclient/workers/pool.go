@@ -21,8 +21,10 @@ const (
 
 // pool supervises the workers, and gives each one record at a time from a common queue.
 type pool struct {
-	options  *Options
+	options *Options
+	// Each record that was enqueued and is not lost goes to one of these two.
 	finished func(*acquired, ackType)
+	failed   func(*kit.Context, *acquired, failure)
 
 	workers     []*worker
 	idle        []*worker
@@ -113,30 +115,31 @@ func (p *pool) onOutcome(c *kit.Context, m Outcome) {
 		return
 	}
 	w := m.attempt.worker
-	p.finish(c, w, m.ack)
+	if record := p.endAttempt(c, w); m.ack == release {
+		p.failed(c, record, failure{kafkaclient.Retried, errRetried, m.pause})
+	} else {
+		p.finished(record, m.ack)
+	}
 	w.restarts.Healthy()
 	p.idle = append(p.idle, w)
 }
 
-func (p *pool) finish(c *kit.Context, w *worker, ack ackType) {
+func (p *pool) endAttempt(c *kit.Context, w *worker) *acquired {
+	record := w.attempt.record
 	p.active = c.Now()
 	p.jobTime += (min(p.active.Sub(w.attempt.started).Abs(), 10*prefetchTime) - p.jobTime) / 8
-	p.finished(w.attempt.record, ack)
 	w.attempt = nil
+	return record
 }
 
 // takeBack ends the job of a worker that will not respond.
-func (p *pool) takeBack(c *kit.Context, w *worker, cause string) {
-	record := w.attempt.record
-	if p.options.MarksReceived && !w.attempt.received.Load() {
+func (p *pool) takeBack(c *kit.Context, w *worker, kind kafkaclient.EventKind, cause error) {
+	if record := w.attempt.record; p.options.MarksReceived && !w.attempt.received.Load() {
 		w.attempt = nil
 		p.enqueue(record)
 		return
 	}
-	c.Log().Warn().Str("cause", cause).Str("topic", record.job.Partition.Topic).
-		Int32("partition", record.index).Int64("offset", record.offset).Int("delivery", record.job.Delivery).
-		Msg("a job has failed; releasing its record")
-	p.finish(c, w, release)
+	p.failed(c, p.endAttempt(c, w), failure{kind, cause, byBackoff})
 }
 
 func (p *pool) onTerminated(c *kit.Context, who kit.Address) {
@@ -147,7 +150,7 @@ func (p *pool) onTerminated(c *kit.Context, who kit.Address) {
 	}
 	w := p.workers[at]
 	if w.attempt != nil {
-		p.takeBack(c, w, "the worker has panicked or stopped")
+		p.takeBack(c, w, kafkaclient.Crashed, errCrashed)
 	}
 	p.idle = slices.DeleteFunc(p.idle, func(other *worker) bool { return other == w })
 	p.replace(c, w)
@@ -167,7 +170,7 @@ func (p *pool) expireJobs(c *kit.Context) {
 			continue
 		}
 		c.Stop(w.actor)
-		p.takeBack(c, w, "the worker has not responded within JobTimeout")
+		p.takeBack(c, w, kafkaclient.TimedOut, errTimedOut)
 		if p.blocked < maxBlocked {
 			p.blocked++
 			p.replace(c, w)

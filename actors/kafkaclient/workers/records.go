@@ -10,39 +10,48 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/kafkaclient"
+	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/local/pull"
 	"github.com/chronik-go/chronik/protocol/batch"
 )
 
 // onAcquired queues the acquired records of a partition. An offset without a record, such as a transaction
-// marker, is acknowledged as a gap. An offset that cannot be decoded is released, because a gap is final.
-func (m *member) onAcquired(s *session, id partitionID, p *kmsg.ShareFetchResponseTopicPartition) {
+// marker, is acknowledged as a gap. An offset that cannot be decoded fails, because a gap is final.
+func (m *member) onAcquired(c *kit.Context, s *session, id partitionID,
+	p *kmsg.ShareFetchResponseTopicPartition,
+) {
 	partition := kafkaclient.Partition{Topic: s.known[id], Index: id.index}
 	var records []*acquired
 	for _, span := range p.AcquiredRecords {
 		for offset := span.FirstOffset; offset <= span.LastOffset; offset++ {
 			key := recordID{id, offset}
-			if earlier := s.held[key]; earlier != nil { // Its lock was lost. Its job goes on with the new lock.
-				earlier.locked = s.sent
-				continue
+			if earlier := s.held[key]; earlier != nil { // Its lock was lost.
+				if p := m.pauses.byRecord[key]; p == nil || p.record != earlier { // Its job goes on with the new lock.
+					earlier.locked, earlier.job.Delivery = s.sent, int(span.DeliveryCount)
+					continue
+				}
 			}
 			record := &acquired{
-				recordID: key, session: s, locked: s.sent, ack: release,
+				recordID: key, session: s, since: s.sent, locked: s.sent, ack: release,
 				job: Job{Partition: partition, Delivery: int(span.DeliveryCount)},
 			}
 			s.held[key], records = record, append(records, record)
 		}
 	}
 	slices.SortFunc(records, func(a, b *acquired) int { return cmp.Compare(a.offset, b.offset) })
-	if err := decode(p.Records, records); err != nil {
-		m.log.Error().Err(err).Str("topic", partition.Topic).Int32("partition", id.index).
-			Msg("cannot decode acquired records; releasing them")
-	}
+	err := decode(p.Records, records)
 	for _, record := range records {
-		if record.ack == renew {
-			m.pool.enqueue(record)
-		} else {
-			m.onFinished(record, record.ack)
+		switch record.ack {
+		case gap:
+			m.onFinished(record, gap)
+		case release:
+			record.ack = renew
+			m.onFailed(c, record,
+				failure{kafkaclient.RequestFailed, fmt.Errorf("decode the record: %w", err), byBackoff})
+		default:
+			if !m.resumePause(record) {
+				m.pool.enqueue(record)
+			}
 		}
 	}
 }

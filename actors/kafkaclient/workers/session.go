@@ -28,15 +28,21 @@ type recordID struct {
 	offset int64
 }
 
+func (a recordID) compare(b recordID) int {
+	return cmp.Or(a.partitionID.compare(b.partitionID), cmp.Compare(a.offset, b.offset))
+}
+
 // acquired is a record from its acquisition until the broker has confirmed its outcome.
 type acquired struct {
 	recordID
 	session *session
-	job     Job
+	job     Job       // loses its Record when no worker needs that any more
+	since   time.Time // when it was acquired
 	size    int
 	locked  time.Time // no later than the last start of its lock
 	ack     ackType   // renew until the record has an outcome
 	lost    error     // why the session no longer holds the record
+	givenUp bool      // and reported as such
 }
 
 // session is the share session with one leader. It has one request in flight at most. The broker ends the

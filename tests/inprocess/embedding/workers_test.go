@@ -85,6 +85,7 @@ func TestOnlyFailingJobsUseUpDeliveries(t *testing.T) {
 		var calls atomic.Int64
 		options := broker.WorkerOptions{
 			Count: 2, MaxDeliveries: 3, DeadLetterTopic: "dlq.jobs", JobTimeout: 2 * time.Second,
+			RetryPeriod: 20 * time.Second,
 		}
 		for _, p := range programs {
 			p.workers(options, func(c actor.Context, job broker.Job) {
@@ -130,7 +131,7 @@ func TestPanicInTheMiddlewareOfAWorkerUsesUpDeliveries(t *testing.T) {
 					}
 				}
 			}))
-		p.workers(broker.WorkerOptions{Worker: worker, DeadLetterTopic: "dlq.jobs"}, nil)
+		p.workers(broker.WorkerOptions{Worker: worker, DeadLetterTopic: "dlq.jobs", RetryPeriod: -1}, nil)
 		p.deadLetters().expectNumbers(t, 0, 1)
 	})
 }
@@ -249,6 +250,8 @@ func TestWorkersSayWhyTheyCannotStart(t *testing.T) {
 			"group.enable=true":              {DeadLetterTopic: "dlq.closed"},
 			"dead-letter topic dlq.a b":      {DeadLetterTopic: "dlq.a b"},
 			"share.delivery.count.limit=100": {MaxDeliveries: 100},
+			"RetryPeriod is -1s":             {RetryPeriod: -time.Second},
+			"RetryDelay is -1s":              {RetryDelay: -time.Second},
 			"is one of Topics":               {DeadLetterTopic: "jobs"},
 		} {
 			member := p.workers(options, func(actor.Context, broker.Job) { t.Error("got a job") })
@@ -294,6 +297,9 @@ func TestWorkersUseTheConfigsOfAnOperator(t *testing.T) {
 		operator.sendNumbers("jobs", 0, 1)
 		if operator.deadLetters().expectNumbers(t, 0, 1); calls.Load() != 2 {
 			t.Errorf("got %d deliveries, want 2", calls.Load())
+		}
+		if !p.log.Has("any delivery may be the last") {
+			t.Error("the log of a member that cannot read the delivery limit lacks the failed deliveries")
 		}
 	})
 }

@@ -22,8 +22,8 @@ func (a *application) workers() kit.Spec {
 	return workers.Spec(workers.Options{
 		Transport: a.newTransport(), Log: &log, Group: "jobs", Topics: []string{middleTopic},
 		Count: pick(w, 1, 4), MaxDeliveries: 3, DeadLetterTopic: deadLetterTopic, MarksReceived: true,
-		JobTimeout: pick(w, 10*time.Second, 0),
-		Worker:     func() kit.Spec { return kit.Spec{New: func() kit.Actor { return kit.Func(a.load.work) }} },
+		JobTimeout: pick(w, 10*time.Second, 0), RetryPeriod: pick(w, -1, 2*time.Second, 40*time.Second),
+		Worker: func() kit.Spec { return kit.Spec{New: func() kit.Actor { return kit.Func(a.load.work) }} },
 	})
 }
 

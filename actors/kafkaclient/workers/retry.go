@@ -1,0 +1,198 @@
+package workers
+
+import (
+	"container/heap"
+	"errors"
+	"fmt"
+	"math"
+	"time"
+
+	"github.com/chronik-go/chronik/actors/kafkaclient"
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/local/pull"
+)
+
+const (
+	// defaultRetryPeriod makes the last of the default pauses alone longer than five minutes.
+	defaultRetryPeriod = 6 * time.Minute
+	// maxPaused is the number of paused records from which no more are fetched.
+	maxPaused = 100_000
+	// byBackoff stands for the pause that the options give.
+	byBackoff time.Duration = -1
+)
+
+var (
+	errRetried    = errors.New("the worker has asked for a retry")
+	errCrashed    = errors.New("the worker has panicked or stopped")
+	errTimedOut   = errors.New("the worker has not responded within JobTimeout")
+	errRejected   = errors.New("the worker has rejected the job")
+	errUnfinished = errors.New("the member has stopped during the last delivery")
+)
+
+// failure is why a delivery has failed, and how long the next one waits.
+type failure struct {
+	kind  kafkaclient.EventKind
+	cause error
+	pause time.Duration
+}
+
+// backoff returns the pause after a delivery that is not the last one. The times from the first delivery to
+// the others grow by a constant factor, from RetryDelay to RetryPeriod. A pause depends only on the number of
+// the delivery, so the members of a group need not know of each other's attempts.
+func (o *Options) backoff(delivery, limit int) time.Duration {
+	first := o.RetryDelay
+	if first == 0 {
+		first = time.Second
+		for n := limit; n < defaultDeliveries; n++ {
+			first *= 3 // With few deliveries, the second one has to outlast more.
+		}
+		first = min(first, o.RetryPeriod)
+	}
+	switch {
+	case o.RetryPeriod < 0:
+		return 0
+	case limit <= 2:
+		return max(o.RetryPeriod, first)
+	case delivery <= 1 || o.RetryPeriod <= first:
+		return first
+	}
+	factor := math.Pow(float64(o.RetryPeriod)/float64(first), 1/float64(limit-2))
+	return max(first, time.Duration(float64(first)*math.Pow(factor, float64(delivery-2))*(factor-1)))
+}
+
+// pause is the wait of a record for its next attempt. The member keeps the lock meanwhile, because a broker
+// delivers a released record again at once.
+type pause struct {
+	record *acquired
+	end    time.Time
+	// resumed says that the record was acquired again during the pause, so it needs a worker and no release.
+	resumed bool
+	index   int // in pauseHeap
+}
+
+// pauseHeap implements heap.Interface, with the pause that ends first on top.
+type pauseHeap []*pause
+
+func (h pauseHeap) Len() int           { return len(h) }
+func (h pauseHeap) Less(i, j int) bool { return h[i].end.Before(h[j].end) }
+
+func (h pauseHeap) Swap(i, j int) {
+	h[i], h[j] = h[j], h[i]
+	h[i].index, h[j].index = i, j
+}
+
+func (h *pauseHeap) Push(p any) {
+	p.(*pause).index = len(*h)
+	*h = append(*h, p.(*pause))
+}
+
+func (h *pauseHeap) Pop() any {
+	last := len(*h) - 1
+	p := (*h)[last]
+	(*h)[last], *h = nil, (*h)[:last]
+	return p
+}
+
+// pauses has the records that wait for their next attempt.
+type pauses struct {
+	byEnd    pauseHeap
+	byRecord map[recordID]*pause
+	bytes    int // of the resumed ones; the others have no content
+	timer    kit.Timer
+	timerEnd time.Time
+}
+
+// onFailed reports a failed delivery, and begins the pause before the next one.
+func (m *member) onFailed(c *kit.Context, record *acquired, f failure) {
+	now, last := c.Now(), m.isLastDelivery(record)
+	if m.rules.assumed {
+		f.cause = fmt.Errorf("%w; the delivery limit is unknown, so any delivery may be the last", f.cause)
+	}
+	t := m.noteFailure(record.partitionID, record.job.Partition, f.cause, now)
+	if f.kind != kafkaclient.Retried || !last {
+		m.report(f.kind, record, f.cause)
+	}
+	if last && record.lost == nil {
+		m.giveUp(record, fmt.Errorf("the last delivery has failed: %w", f.cause))
+	}
+	if earlier := m.pauses.byRecord[record.recordID]; earlier != nil && record.lost == nil {
+		m.removePause(earlier) // It belongs to a lock that was lost.
+	}
+	if last || record.lost != nil || m.draining {
+		m.onFinished(record, release)
+		return
+	}
+	if f.pause == byBackoff {
+		f.pause = m.options.backoff(record.job.Delivery, m.rules.deliveries)
+	}
+	if !m.rules.renewals {
+		f.pause = min(f.pause, record.since.Add(record.session.lockTime*5/6).Sub(now))
+	}
+	record.job.Record = pull.Record{}
+	p := &pause{record: record, end: now.Add(f.pause)}
+	heap.Push(&m.pauses.byEnd, p)
+	m.pauses.byRecord[record.recordID] = p
+	t.paused++
+}
+
+// resumePause reports whether a record that was just acquired goes on with a pause whose lock was lost.
+// Otherwise a broken connection would bring the last delivery forward into the outage.
+func (m *member) resumePause(record *acquired) bool {
+	if len(m.pauses.byRecord) == 0 {
+		return false
+	}
+	p := m.pauses.byRecord[record.recordID]
+	if p == nil {
+		return false
+	}
+	if !m.rules.renewals || m.pauses.bytes >= maxQueuedBytes {
+		m.removePause(p)
+		return false
+	}
+	if p.resumed {
+		m.pauses.bytes -= p.record.size
+	}
+	p.record, p.resumed = record, true
+	m.pauses.bytes += record.size
+	return true
+}
+
+func (m *member) removePause(p *pause) {
+	heap.Remove(&m.pauses.byEnd, p.index)
+	delete(m.pauses.byRecord, p.record.recordID)
+	m.troubles[p.record.partitionID].paused--
+	if p.resumed {
+		m.pauses.bytes -= p.record.size
+	}
+}
+
+// endPauses ends the pauses that are over, or all during a drain, and sets the timer for the next one.
+func (m *member) endPauses(c *kit.Context) {
+	for len(m.pauses.byEnd) > 0 {
+		p, now := m.pauses.byEnd[0], c.Now()
+		if p.end.After(now) && !m.draining {
+			m.pauses.wakeAt(c, p.end)
+			return
+		}
+		m.removePause(p)
+		m.pool.active = now
+		switch {
+		case p.record.lost != nil:
+		case p.resumed:
+			m.pool.enqueue(p.record)
+		default:
+			m.onFinished(p.record, release)
+		}
+	}
+}
+
+func (p *pauses) wakeAt(c *kit.Context, end time.Time) {
+	if end.Equal(p.timerEnd) {
+		return
+	}
+	if p.timer != nil {
+		p.timer.Stop()
+	}
+	// Each turn ends with endPauses, so the message has nothing to do.
+	p.timer, p.timerEnd = c.After(end.Sub(c.Now()), kafkaclient.Continuation(func(*kit.Context) {})), end
+}
