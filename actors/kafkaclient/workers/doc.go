@@ -35,7 +35,7 @@
 //	the same, before it got its Job     the record goes to another worker, and uses up no delivery
 //	a job exceeds JobTimeout            its record is released after a pause, and the worker is replaced
 //	a batch cannot be decoded           its records are released after a pause
-//	any of these at the last delivery   the record is given up at once
+//	any of these at the last delivery   the record is given up, unless the member is new; see cameEarly
 //	a session or its leader is lost     its records are delivered again; a pause goes on if this member gets
 //	                                    the record; lost outcomes are logged
 //	the group cannot be configured      the member does not join, reports the cause, and tries again

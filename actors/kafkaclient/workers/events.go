@@ -59,7 +59,7 @@ func (m *member) reportAbandoned(c *kit.Context) {
 	}
 }
 
-func (m *member) noteFailure(id partitionID, p kafkaclient.Partition, err error, now time.Time) *trouble {
+func (m *member) noteFailure(id partitionID, p kafkaclient.Partition, err error, now time.Time) {
 	t := m.troubles[id]
 	if t == nil {
 		t = &trouble{partition: p}
@@ -69,12 +69,12 @@ func (m *member) noteFailure(id partitionID, p kafkaclient.Partition, err error,
 		t.since = now
 	}
 	t.err, t.last, t.fetching = err, now, false
-	return t
 }
 
 func (m *member) onFetchFailed(c *kit.Context, id partitionID, p kafkaclient.Partition, err error) {
 	err = fmt.Errorf("fetch records: %w", err)
-	m.noteFailure(id, p, err, c.Now()).fetching = true
+	m.noteFailure(id, p, err, c.Now())
+	m.troubles[id].fetching = true
 	m.parent.Tell(kafkaclient.MemberEvent{
 		Kind: kafkaclient.RequestFailed, Partition: p, Offset: -1, Count: 1, Err: err,
 	})

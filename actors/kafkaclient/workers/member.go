@@ -54,10 +54,11 @@ type member struct {
 	setup       setup
 	pool        pool
 	membership
-	parent kit.Address
-	rules  rules
-	pauses pauses
-	status statusQuery
+	parent  kit.Address
+	started time.Time
+	rules   rules
+	pauses  pauses
+	status  statusQuery
 
 	troubles map[partitionID]*trouble
 	givenUp  map[partitionID]int64
@@ -99,7 +100,7 @@ func Spec(options Options) kit.Spec {
 func (m *member) Receive(c *kit.Context) {
 	switch message := c.Message().(type) {
 	case kit.Started:
-		m.parent = c.Parent()
+		m.parent, m.started = c.Parent(), c.Now()
 		m.setup.begin(c)
 	case kit.Batch:
 		for one := range message.All() {
@@ -182,6 +183,7 @@ func (m *member) checkAges(c *kit.Context) {
 // time is for releasing the records that are unfinished by then.
 func (m *member) onDrain(c *kit.Context, drain kafkaclient.Drain) {
 	m.draining, m.drained = true, drain.ReplyTo
+	m.warnOfPauses(c)
 	c.After(drain.Within-drain.Within/5, kafkaclient.Continuation(func(c *kit.Context) {
 		if count := m.pool.abort(c); count > 0 {
 			m.drainErr = errors.Join(m.drainErr, fmt.Errorf("%d jobs were not finished in time", count))

@@ -31,11 +31,13 @@ type attempt struct {
 func (j Job) Done() Outcome { return Outcome{attempt: j.attempt, ack: accept} }
 
 // Retry returns the response that asks for another delivery, to any worker of the group, after a pause that
-// grows with Delivery. The worker is free meanwhile. At the last delivery it has the effect of Reject.
+// grows with Delivery. The worker is free meanwhile. At the last delivery it has the effect of Reject. Only a
+// member that has run for less than RetryPeriod first tries that delivery once more, at the end of that time,
+// because its predecessor may have cut the pause short.
 func (j Job) Retry() Outcome { return Outcome{attempt: j.attempt, ack: release, pause: byBackoff} }
 
-// RetryAfter is like Retry with a pause of d, or none if d is not positive. It uses up a delivery too. The
-// next delivery comes earlier if the member stops.
+// RetryAfter is like Retry with a pause of d, or none if d is not positive. The next delivery comes
+// earlier if the member stops. At the last delivery it always has the effect of Reject.
 func (j Job) RetryAfter(d time.Duration) Outcome {
 	return Outcome{attempt: j.attempt, ack: release, pause: max(d, 0)}
 }

@@ -23,6 +23,9 @@ func (m *member) onAcquired(c *kit.Context, s *session, id partitionID,
 	partition := kafkaclient.Partition{Topic: s.known[id], Index: id.index}
 	var records []*acquired
 	for _, span := range p.AcquiredRecords {
+		if m.rules.assumed { // No record is delivered beyond the limit.
+			m.rules.deliveries = max(m.rules.deliveries, int(span.DeliveryCount))
+		}
 		for offset := span.FirstOffset; offset <= span.LastOffset; offset++ {
 			key := recordID{id, offset}
 			if earlier := s.held[key]; earlier != nil { // Its lock was lost.

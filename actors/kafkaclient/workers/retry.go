@@ -65,7 +65,7 @@ func (o *Options) backoff(delivery, limit int) time.Duration {
 type pause struct {
 	record *acquired
 	end    time.Time
-	// resumed says that the record was acquired again during the pause, so it needs a worker and no release.
+	// resumed says that the next attempt belongs to the current delivery, so it needs a worker and no release.
 	resumed bool
 	index   int // in pauseHeap
 }
@@ -108,31 +108,56 @@ func (m *member) onFailed(c *kit.Context, record *acquired, f failure) {
 	if m.rules.assumed {
 		f.cause = fmt.Errorf("%w; the delivery limit is unknown, so any delivery may be the last", f.cause)
 	}
-	t := m.noteFailure(record.partitionID, record.job.Partition, f.cause, now)
-	if f.kind != kafkaclient.Retried || !last {
-		m.report(f.kind, record, f.cause)
-	}
-	if last && record.lost == nil {
-		m.giveUp(record, fmt.Errorf("the last delivery has failed: %w", f.cause))
-	}
+	m.noteFailure(record.partitionID, record.job.Partition, f.cause, now)
 	if earlier := m.pauses.byRecord[record.recordID]; earlier != nil && record.lost == nil {
 		m.removePause(earlier) // It belongs to a lock that was lost.
 	}
-	if last || record.lost != nil || m.draining {
-		m.onFinished(record, release)
-		return
+	mayPause := record.lost == nil && !m.draining
+	repeats := last && mayPause && m.cameEarly(f, now)
+	if f.kind != kafkaclient.Retried || !last || repeats {
+		m.report(f.kind, record, f.cause)
 	}
-	if f.pause == byBackoff {
-		f.pause = m.options.backoff(record.job.Delivery, m.rules.deliveries)
+	switch {
+	case repeats:
+		m.addPause(&pause{record: record, end: m.started.Add(m.options.RetryPeriod), resumed: true})
+	case last && record.lost == nil:
+		m.giveUp(record, fmt.Errorf("the last delivery has failed: %w", f.cause))
+		m.onFinished(record, release)
+	case mayPause:
+		record.job.Record = pull.Record{}
+		m.addPause(&pause{record: record, end: m.endOfPause(record, f.pause, now)})
+	default:
+		m.onFinished(record, release)
+	}
+}
+
+// cameEarly reports whether a last delivery that has failed gets another attempt, when the member has run for
+// RetryPeriod. A member that stops releases its paused records, and its successor gets them at once. Without
+// that attempt, a restart during an outage would give up all of them.
+func (m *member) cameEarly(f failure, now time.Time) bool {
+	hasContent := f.kind != kafkaclient.RequestFailed
+	// The members of a group do not start at the same moment.
+	isNew := now.Sub(m.started).Abs() < m.options.RetryPeriod/10*9
+	return isNew && f.pause == byBackoff && hasContent && m.rules.renewals && m.pauses.bytes < maxQueuedBytes
+}
+
+func (m *member) endOfPause(record *acquired, pause time.Duration, now time.Time) time.Time {
+	if pause == byBackoff {
+		pause = m.options.backoff(record.job.Delivery, m.rules.deliveries)
 	}
 	if !m.rules.renewals {
-		f.pause = min(f.pause, record.since.Add(record.session.lockTime*5/6).Sub(now))
+		pause = min(pause, record.since.Add(record.session.lockTime*5/6).Sub(now))
 	}
-	record.job.Record = pull.Record{}
-	p := &pause{record: record, end: now.Add(f.pause)}
+	return now.Add(pause)
+}
+
+func (m *member) addPause(p *pause) {
 	heap.Push(&m.pauses.byEnd, p)
-	m.pauses.byRecord[record.recordID] = p
-	t.paused++
+	m.pauses.byRecord[p.record.recordID] = p
+	m.troubles[p.record.partitionID].paused++
+	if p.resumed {
+		m.pauses.bytes += p.record.size
+	}
 }
 
 // resumePause reports whether a record that was just acquired goes on with a pause whose lock was lost.
@@ -184,6 +209,21 @@ func (m *member) endPauses(c *kit.Context) {
 			m.onFinished(p.record, release)
 		}
 	}
+}
+
+// warnOfPauses logs the records whose pauses a drain is about to end.
+func (m *member) warnOfPauses(c *kit.Context) {
+	if len(m.pauses.byEnd) == 0 {
+		return
+	}
+	last := 0
+	for _, p := range m.pauses.byEnd {
+		if p.record.job.Delivery+1 >= m.rules.deliveries {
+			last++
+		}
+	}
+	c.Log().Warn().Int("jobs", len(m.pauses.byEnd)).Int("before_last_attempt", last).
+		Msg("the member stops, so the jobs that wait for a retry get it early")
 }
 
 func (p *pauses) wakeAt(c *kit.Context, end time.Time) {

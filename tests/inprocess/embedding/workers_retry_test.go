@@ -130,6 +130,48 @@ func TestPausedJobsHoldUpNeitherOthersNorAStop(t *testing.T) {
 	})
 }
 
+func TestJobsOutlastARestartDuringTheirLastPause(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := startCluster(t, 1)[0]
+		p.createTopic("jobs", 1)
+		p.sendNumbers("jobs", 0, 50)
+		var log jobLog
+		handle := duringOutage(5*time.Minute, &log, retryJob)
+		member := p.workers(broker.WorkerOptions{}, handle)
+		time.Sleep(2 * time.Minute)
+		if must(t, ask[broker.Stopped](p, member, broker.Stop{}).Err); !p.log.Has("before_last_attempt=50") {
+			t.Error("the log lacks the pauses that the stop has ended")
+		}
+		p.workers(broker.WorkerOptions{}, handle)
+		if time.Sleep(6*time.Minute + 5*time.Second); log.count() != 50 {
+			t.Errorf("%d of 50 jobs are done", log.count())
+		}
+	})
+}
+
+func TestPoisonJobGetsItsDeliveriesAndNoMore(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := startCluster(t, 1)[0]
+		p.createTopic("jobs", 1)
+		p.sendNumbers("jobs", 0, 1)
+		deliveries, count := make(chan int, 100), p.countJobEvents()
+		for range 2 {
+			p.workers(broker.WorkerOptions{}, func(c actor.Context, job broker.Job) {
+				deliveries <- job.Delivery
+				retryJob(c, job)
+			})
+		}
+		time.Sleep(6*time.Minute + 10*time.Second)
+		var got []int
+		for len(deliveries) > 0 {
+			got = append(got, <-deliveries)
+		}
+		if !slices.Equal(got, []int{1, 2, 3, 4, 5}) || count(broker.GivenUp) != 1 {
+			t.Errorf("got the deliveries %v, and %d jobs given up", got, count(broker.GivenUp))
+		}
+	})
+}
+
 func TestRetryAfterSetsThePause(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := startCluster(t, 1)[0]
