@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -22,8 +23,10 @@ var retryBackoff = backoff.Policy{Min: 2 * time.Millisecond, Max: 500 * time.Mil
 // partitionLog reads and writes one partition of one topic.
 type partitionLog struct {
 	*topic
-	number  int32
-	checked atomic.Bool // The topic id was checked before the first request to this partition.
+	number   int32
+	cacheKey int
+	fetching chan struct{} // It holds a token while read fetches a batch.
+	checked  atomic.Bool   // The topic id was checked before the first request to this partition.
 }
 
 func (l *partitionLog) String() string { return fmt.Sprintf("%s-%d", l.name, l.number) }
@@ -54,14 +57,43 @@ func (l *partitionLog) append(key string, value []byte) (offset int64, err error
 
 // read returns the record at offset, or ErrGap if it has been removed.
 func (l *partitionLog) read(offset int64) (record, error) {
-	records, _, err := l.fetch(offset, logreader.OneBatch)
-	if err != nil {
-		return record{}, err
+	raw := l.store.cache.get(l.cacheKey, offset)
+	if raw == nil {
+		err := l.atLeader(func(ctx context.Context, reader logreader.Reader) (err error) {
+			raw, err = l.readBatch(ctx, reader, offset)
+			return err
+		})
+		if err != nil {
+			return record{}, fmt.Errorf("read %s at offset %d: %w", l, offset, err)
+		}
 	}
-	if len(records) == 0 || records[0].Offset != offset {
+	if raw == nil {
 		return record{}, fmt.Errorf("%w: %s has no record at offset %d", ErrGap, l, offset)
 	}
-	return l.decode(records[0])
+	return l.decode(raw)
+}
+
+// readBatch caches the batch that has offset, and returns that record or nil. Callers take turns, because
+// nobody knows which offsets share a batch before it has arrived.
+func (l *partitionLog) readBatch(ctx context.Context, reader logreader.Reader, offset int64) (*kgo.Record, error) {
+	select {
+	case l.fetching <- struct{}{}:
+		defer func() { <-l.fetching }()
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+	if raw := l.store.cache.get(l.cacheKey, offset); raw != nil {
+		return raw, nil
+	}
+	records, _, err := fetchOnce(ctx, reader, offset, logreader.Options{MaxBytes: logreader.OneBatch, Whole: true})
+	if err != nil {
+		return nil, err
+	}
+	l.store.cache.add(l.cacheKey, records)
+	if i := slices.IndexFunc(records, func(r *kgo.Record) bool { return r.Offset == offset }); i >= 0 {
+		return records[i], nil
+	}
+	return nil, nil
 }
 
 func (l *partitionLog) decode(raw *kgo.Record) (record, error) {
@@ -75,23 +107,30 @@ func (l *partitionLog) decode(raw *kgo.Record) (record, error) {
 // fetch returns records from a committed offset on, and the offset after them.
 func (l *partitionLog) fetch(offset int64, maxBytes int32) (records []*kgo.Record, next int64, err error) {
 	err = l.atLeader(func(ctx context.Context, reader logreader.Reader) error {
-		fetched, err := reader.Fetch(ctx, offset, logreader.Options{MaxBytes: maxBytes})
-		if err == nil {
-			records, next, err = fetched.Records()
-		} else if errors.Is(err, kerr.OffsetOutOfRange) {
-			if next, err = reader.SkipDeleted(ctx, offset); err == nil {
-				return fmt.Errorf("%w: the records before offset %d were deleted", ErrGap, next)
-			}
-		}
-		if errors.Is(err, logreader.ErrEmpty) || errors.Is(err, kerr.OffsetOutOfRange) {
-			return errBehind
-		}
+		records, next, err = fetchOnce(ctx, reader, offset, logreader.Options{MaxBytes: maxBytes})
 		return err
 	})
 	if err != nil {
 		return nil, 0, fmt.Errorf("read %s at offset %d: %w", l, offset, err)
 	}
 	return records, next, nil
+}
+
+func fetchOnce(ctx context.Context, reader logreader.Reader, offset int64, options logreader.Options) (
+	records []*kgo.Record, next int64, err error,
+) {
+	fetched, err := reader.Fetch(ctx, offset, options)
+	if err == nil {
+		records, next, err = fetched.Records()
+	} else if errors.Is(err, kerr.OffsetOutOfRange) {
+		if next, err = reader.SkipDeleted(ctx, offset); err == nil {
+			return nil, 0, fmt.Errorf("%w: the records before offset %d were deleted", ErrGap, next)
+		}
+	}
+	if errors.Is(err, logreader.ErrEmpty) || errors.Is(err, kerr.OffsetOutOfRange) {
+		return nil, 0, errBehind
+	}
+	return records, next, err
 }
 
 // errBehind is retried, because a former leader may have answered that has not received the records.

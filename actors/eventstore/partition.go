@@ -124,7 +124,8 @@ func (p *partition) catchUp(end int64) error {
 
 func (p *partition) readTo(end int64) error {
 	p.mu.Lock()
-	skip := len(p.pending) == 0 && (p.next == 0 || end-p.next > max(maxLagRecords, int64(len(p.index.entries))))
+	recovering := len(p.pending) == 0 // Otherwise a write reads its own record back.
+	skip := recovering && (p.next == 0 || end-p.next > max(maxLagRecords, int64(len(p.index.entries))))
 	p.mu.Unlock()
 	if skip {
 		if err := p.loadCheckpoint(); err != nil {
@@ -135,6 +136,9 @@ func (p *partition) readTo(end int64) error {
 		records, next, err := p.events.fetch(from, scanBytes)
 		if err != nil {
 			return err
+		}
+		if recovering {
+			p.store.cache.add(p.events.cacheKey, records)
 		}
 		for _, raw := range records {
 			r, err := p.events.decode(raw)

@@ -81,11 +81,11 @@ func TestReplayOfMoreThanFitsIntoMemory(t *testing.T) {
 	withBroker(t, func(t *testing.T, b *chroniktest.Broker) {
 		s := open(t, b, Options{})
 		long, large := recoverJournal(s, "long"), recoverJournal(s, "large")
-		for i := range replayParts + 77 {
-			long.add(fmt.Sprint(i))
+		for i := range 1101 {
+			long.add(fmt.Sprintf("%0600d", i))
 		}
 		for i := range 10 {
-			large.add(strings.Repeat(fmt.Sprint(i), replayBytes/7))
+			large.add(strings.Repeat(fmt.Sprint(i), replayBytes/3*i+1))
 		}
 		wantHistory(t, s, "long", long.events...)
 		wantHistory(t, s, "large", large.events...)
@@ -116,7 +116,7 @@ func TestRecoveryFromAnUnfinishedCheckpointAfterCompaction(t *testing.T) {
 			time.Sleep(2 * time.Minute)
 		}
 		for _, log := range []*partitionLog{p.snapshots, p.checkpoints} {
-			_, err := log.read(0)
+			_, err := log.topic.log(0).read(0) // A new log has nothing in the cache.
 			wantText(t, err, "has no record at offset 0")
 		}
 		s = open(t, b, Options{})

@@ -6,25 +6,19 @@ import (
 	"slices"
 )
 
-const (
-	// One pass of a replay remembers at most replayParts positions and replayBytes of events. The events that
-	// do not fit are read again.
-	replayParts = 1024
-	replayBytes = 4 << 20
-)
+// replayBytes is the size of the events that a replay holds in memory, apart from the last that it has read.
+const replayBytes = 256 << 10
 
 // link is the position of an event in its actor's history and in the log.
 type link struct{ index, offset int64 }
 
 // replay delivers the events with start <= index < end in order. Events link backwards, so replay walks from
-// the event last to start, divides the range into parts on the way, and then replays each part.
+// the event last to start, and notes where each part of replayBytes ends. It then has the oldest part in
+// memory, and reads the others a second time, usually from the cache.
 func (p *partition) replay(name string, last link, start, end int64, deliver func(any)) error {
-	type part struct {
-		last link
-		body []byte // set if the part is one event that fits into memory
-	}
-	var parts []part
-	stride, room := (end-start+replayParts-1)/replayParts, replayBytes
+	var parts []link    // the last event of each part, newest first
+	var bodies [][]byte // the events of the oldest part so far, newest first
+	room := 0
 	for at := last; at.index >= start; {
 		r, err := p.events.read(at.offset)
 		if err != nil {
@@ -33,26 +27,28 @@ func (p *partition) replay(name string, last link, start, end int64, deliver fun
 		if r.kind != kindEvent || r.key != name || r.index != at.index {
 			return fmt.Errorf("%w: offset %d of %s is not event %d", ErrGap, at.offset, p.events, at.index)
 		}
-		if at.index < end && (end-1-at.index)%stride == 0 {
-			found := part{last: at}
-			if stride == 1 && room > 0 {
-				found.body, room = bytes.Clone(r.body), room-len(r.body) // The clone releases the batch.
+		if at.index < end {
+			if room <= 0 {
+				parts, bodies, room = append(parts, at), nil, replayBytes
 			}
-			parts = append(parts, found)
+			bodies = append(bodies, bytes.Clone(r.body)) // The clone releases the batch.
+			room -= headerBytes + len(r.body)
 		}
 		at = link{at.index - 1, r.previous}
 	}
-	for _, part := range slices.Backward(parts) {
-		if part.body != nil {
-			event, err := decodeMessage(part.body)
-			if err != nil {
-				return fmt.Errorf("event %d: %w", start, err)
-			}
-			deliver(event)
-		} else if err := p.replay(name, part.last, start, part.last.index+1, deliver); err != nil {
+	for _, body := range slices.Backward(bodies) {
+		event, err := decodeMessage(body)
+		if err != nil {
+			return fmt.Errorf("event %d: %w", start, err)
+		}
+		deliver(event)
+		start++
+	}
+	for _, part := range slices.Backward(parts[:len(parts)-1]) {
+		if err := p.replay(name, part, start, part.index+1, deliver); err != nil {
 			return err
 		}
-		start = part.last.index + 1
+		start = part.index + 1
 	}
 	return nil
 }

@@ -25,6 +25,11 @@ var (
 	ErrConflict = errors.New("another incarnation has changed the history")
 	// ErrGap means that an event or a snapshot that is needed has been deleted. A restart does not help.
 	ErrGap = errors.New("the history has a gap")
+	// ErrGeneratedName means that the actor's name contains a counter, so that its next incarnation would not
+	// find the history. Nothing was written, and a restart does not help.
+	ErrGeneratedName = errors.New("the name has a generated part")
+	// ErrLastState means that a deletion was refused, because it would leave neither an event nor a snapshot.
+	ErrLastState = errors.New("nothing would be left of the history")
 	// ErrClosed means that Close has been called.
 	ErrClosed = errors.New("the store is closed")
 )
@@ -42,8 +47,16 @@ type Options struct {
 	SnapshotInterval int
 	// Timeout limits each read and each write, with its retries. The default is 30 seconds.
 	Timeout time.Duration
-	// Logger gets the failures that affect no history, such as a checkpoint that was not written. The default
-	// is slog.Default().
+	// CacheMemoryBytes bounds the records in memory that one recovery has fetched and others may need. The
+	// default is 32 MiB.
+	CacheMemoryBytes int64
+	// CacheFileBytes bounds the temporary file for those that exceed the memory. The default is 1 GiB, and a
+	// negative value means no file.
+	CacheFileBytes int64
+	// CacheDir is the directory of that file. The default is os.TempDir().
+	CacheDir string
+	// Logger gets refused names, and the failures that affect no history, such as a checkpoint that was not
+	// written. The default is slog.Default().
 	Logger *slog.Logger
 }
 
@@ -54,6 +67,8 @@ type Store struct {
 	client     *kgo.Client
 	id         int64 // the id of the layout record
 	partitions []*partition
+	cache      *cache
+	logs       int // the number of partitionLogs
 
 	lifetime  context.Context
 	cancel    context.CancelCauseFunc
@@ -66,8 +81,10 @@ type Store struct {
 // The store makes a client of its own with the options of client, which must be those of a plain idempotent
 // producer: one that does not consume, use transactions or flush manually.
 func Open(ctx context.Context, client *kgo.Client, options Options) (*Store, error) {
-	if options.Partitions < 0 || options.SnapshotInterval < 0 || options.Timeout < 0 {
-		return nil, errors.New("eventstore: Partitions, SnapshotInterval and Timeout must not be negative")
+	if options.Partitions < 0 || options.SnapshotInterval < 0 || options.Timeout < 0 ||
+		options.CacheMemoryBytes < 0 {
+		return nil, errors.New(
+			"eventstore: Partitions, SnapshotInterval, Timeout and CacheMemoryBytes must not be negative")
 	}
 	own, err := deriveClient(client)
 	if err != nil {
@@ -79,8 +96,12 @@ func Open(ctx context.Context, client *kgo.Client, options Options) (*Store, err
 		ReplicationFactor: cmp.Or(options.ReplicationFactor, -1),
 		SnapshotInterval:  cmp.Or(options.SnapshotInterval, 100),
 		Timeout:           cmp.Or(options.Timeout, 30*time.Second),
+		CacheMemoryBytes:  cmp.Or(options.CacheMemoryBytes, 32<<20),
+		CacheFileBytes:    cmp.Or(options.CacheFileBytes, 1<<30),
+		CacheDir:          options.CacheDir,
 		Logger:            cmp.Or(options.Logger, slog.Default()),
 	}}
+	s.cache = newCache(s.options)
 	s.lifetime, s.cancel = context.WithCancelCause(context.Background())
 	detach := context.AfterFunc(ctx, func() { s.cancel(context.Cause(ctx)) })
 	err = s.openPartitions()
@@ -96,13 +117,19 @@ func Open(ctx context.Context, client *kgo.Client, options Options) (*Store, err
 
 // GetState returns the view of one incarnation of an actor. The Mixin calls it; a program calls it to read or
 // delete a history. The methods of the result block, and panic with an error when they fail.
+//
+// A history is called by the id of the actor's PID. If that has a generated part, a write and the recovery of
+// an empty history panic with ErrGeneratedName; see WithID, Using and UsingIdentity.
 func (s *Store) GetState() persistence.ProviderState { return &incarnation{store: s} }
 
-// Close closes the store's own client. Calls in progress and later calls panic with ErrClosed, so stop the
-// actors first.
+// Close closes the store's own client, and frees its cache. Calls in progress and later calls panic with
+// ErrClosed, so stop the actors first.
 func (s *Store) Close() {
 	s.cancel(ErrClosed)
-	s.closeOnce.Do(s.client.Close)
+	s.closeOnce.Do(func() {
+		s.client.Close()
+		s.cache.close()
+	})
 }
 
 // unsuitableOptions are the options of franz-go that a derived client must not inherit.

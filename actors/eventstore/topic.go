@@ -97,4 +97,7 @@ func checkConfigs(configs []kadm.Config, required []requiredConfig) error {
 	return errors.Join(problems...)
 }
 
-func (t *topic) log(number int32) *partitionLog { return &partitionLog{topic: t, number: number} }
+func (t *topic) log(number int32) *partitionLog {
+	t.store.logs++
+	return &partitionLog{topic: t, number: number, cacheKey: t.store.logs, fetching: make(chan struct{}, 1)}
+}

@@ -44,6 +44,7 @@ type Options struct {
 	MaxBytes  int32
 	MaxWait   time.Duration // The leader may wait so long for the first byte.
 	Committed bool          // It selects read_committed.
+	Whole     bool          // Records also returns those records of the first batch that precede the offset.
 }
 
 // Fetched is the answer to a fetch. Its batches are as the leader sent them, and the last may be cut off.
@@ -67,6 +68,9 @@ func (r Reader) Fetch(ctx context.Context, offset int64, options Options) (Fetch
 		request.MinBytes, request.MaxWaitMillis = 1, int32(options.MaxWait.Milliseconds())
 	}
 	decoding := kgo.ProcessFetchPartitionOpts{Offset: offset, Topic: r.Topic, Partition: r.Partition}
+	if options.Whole {
+		decoding.Offset = 0
+	}
 	if options.Committed {
 		request.IsolationLevel, decoding.IsolationLevel = 1, kgo.ReadCommitted()
 	}
