@@ -12,9 +12,15 @@
 // condition fails. A writer reads the log up to its own record before it reports success. Fencing with
 // transactions would need a producer for each actor, and actors could not share batches.
 //
+// A history is called by an explicit id, by the identity of a grain, or by the id of the actor's PID if that
+// contains no counter.
+//
 // The outcome of the rules is an index with one entry of fixed size for each actor. Recovery follows the
 // offsets from the actor's last event back to its snapshot. Checkpoints of the index spare a new process the
-// older part of the log.
+// older part of the log. Actors share batches, so a cache keeps what one recovery has fetched for the others.
+//
+// A deletion of events only moves a mark in the entry. Recovery ignores the mark where no snapshot includes the
+// events. A history is erased when all its events and its snapshot are deleted.
 //
 // # Format
 //

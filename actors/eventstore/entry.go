@@ -14,7 +14,7 @@ type entry struct {
 	reset   int64 // the offset of the last deletion that left neither events nor a snapshot
 	last    int64 // the offset of the last event, or reset if that is later
 
-	first, next int64 // the events with first <= index < next exist
+	first, next int64 // the events with first <= index < next are not deleted
 
 	snapshotOffset int64 // outlasts a deletion, so that a late commit cannot bring the snapshot back
 	snapshotIndex  int64 // none if the actor has no snapshot
@@ -49,6 +49,12 @@ func (e entry) apply(r record, offset int64) (entry, bool) {
 	e.changed = offset
 	return e, true
 }
+
+func (e entry) empty() bool { return e.next == 0 && e.snapshotIndex == none }
+
+// firstReadable is the index of the first event that GetEvents delivers. A deletion hides only the events that
+// the snapshot includes. Their records stay in the log, so no order of deletions leaves a recovery with a gap.
+func (e entry) firstReadable() int64 { return min(e.first, max(0, e.snapshotIndex)) }
 
 func (e *entry) fields() []*int64 {
 	return []*int64{

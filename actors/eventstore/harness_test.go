@@ -47,7 +47,7 @@ type journal struct {
 	events []string
 }
 
-func recoverJournal(s *Store, name string) *journal {
+func recoverJournal(s persistence.Provider, name string) *journal {
 	j := &journal{ProviderState: s.GetState(), name: name}
 	j.Restart()
 	snapshot, index, ok := j.GetSnapshot(name)

@@ -1,6 +1,7 @@
 package eventstore
 
 import (
+	"cmp"
 	"fmt"
 	"sync"
 
@@ -11,6 +12,7 @@ import (
 // that the condition of each write.
 type incarnation struct {
 	store *Store
+	id    string // If it is set, it replaces the name in every call.
 
 	mu         sync.Mutex
 	known      map[string]entry
@@ -29,7 +31,9 @@ func (c *incarnation) GetSnapshotInterval() int { return c.store.options.Snapsho
 
 // GetSnapshot returns the latest snapshot, and the index of the first event that it does not include.
 func (c *incarnation) GetSnapshot(name string) (snapshot any, eventIndex int, ok bool) {
+	name = c.historyName(name)
 	e := c.mustLookUp(name)
+	c.checkRecovery(name, e)
 	if e.snapshotIndex == none {
 		return nil, 0, false
 	}
@@ -41,6 +45,7 @@ func (c *incarnation) GetSnapshot(name string) (snapshot any, eventIndex int, ok
 // GetEvents calls deliver for the events with start <= index < end. An end of 0 means no limit.
 func (c *incarnation) GetEvents(name string, start, end int, deliver func(any)) {
 	const action = "replay the events"
+	name = c.historyName(name)
 	c.mu.Lock()
 	e, ok := c.known[name]
 	ok, c.recovering = ok && c.recovering, false
@@ -55,8 +60,8 @@ func (c *incarnation) GetEvents(name string, start, end int, deliver func(any)) 
 	if from >= to {
 		return
 	}
-	if from < e.first {
-		must(fmt.Errorf("%w: events %d to %d were deleted", ErrGap, from, e.first-1), action, name)
+	if first := e.firstReadable(); from < first {
+		must(fmt.Errorf("%w: events %d to %d were deleted", ErrGap, from, first-1), action, name)
 	}
 	must(c.store.partitionOf(name).replay(name, link{e.next - 1, e.last}, from, to, deliver), action, name)
 }
@@ -64,6 +69,7 @@ func (c *incarnation) GetEvents(name string, start, end int, deliver func(any)) 
 // PersistEvent returns once the event is part of the history.
 func (c *incarnation) PersistEvent(name string, index int, event proto.Message) {
 	const action = "persist an event"
+	name = c.mustWriteTo(name)
 	body, err := encodeMessage(event)
 	must(err, action, name)
 	r := c.mustFollow(kindEvent, name, index)
@@ -76,36 +82,46 @@ func (c *incarnation) PersistEvent(name string, index int, event proto.Message) 
 // PersistSnapshot replaces the snapshot with one that includes the events before index.
 func (c *incarnation) PersistSnapshot(name string, index int, snapshot proto.Message) {
 	const action = "persist a snapshot"
+	name = c.mustWriteTo(name)
 	body, err := encodeMessage(snapshot)
 	must(err, action, name)
 	commit := c.mustFollow(kindCommitSnapshot, name, index)
 	must(c.store.partitionOf(name).writeSnapshot(commit, body), action, name)
 }
 
-// DeleteEvents removes the existing events with index <= through from the history.
-func (c *incarnation) DeleteEvents(name string, through int) {
-	e := c.mustFind(name)
-	if keep := min(int64(through), e.next-1) + 1; keep > e.first {
-		r := record{key: name, kind: kindDeleteEvents, index: keep, previous: e.last}
-		result, err := c.store.partitionOf(name).commit(r)
-		must(err, "delete events", name)
-		c.rememberDeletion(name, result)
+func (c *incarnation) historyName(name string) string { return cmp.Or(c.id, name) }
+
+// mustWriteTo returns the name of the history, unless a later incarnation might not find it by that name.
+func (c *incarnation) mustWriteTo(name string) string {
+	if c.id == "" {
+		c.mustAccept(name, checkName(name))
+	}
+	return c.historyName(name)
+}
+
+// checkRecovery refuses to start an actor with an empty history under a generated name. A history that is
+// already stored under such a name stays readable.
+func (c *incarnation) checkRecovery(name string, e entry) {
+	c.mu.Lock()
+	recovering := c.recovering
+	c.mu.Unlock()
+	if !recovering || c.id != "" {
+		return
+	}
+	if err := checkName(name); e.empty() {
+		c.mustAccept(name, err)
+	} else if err != nil {
+		c.store.options.Logger.Warn("eventstore: the history may be another actor's, and cannot be extended",
+			"actor", name, "error", err)
 	}
 }
 
-// DeleteSnapshots deletes the snapshot if its index is at most through.
-func (c *incarnation) DeleteSnapshots(name string, through int) {
-	const action = "delete the snapshot"
-	p, e := c.store.partitionOf(name), c.mustFind(name)
-	if e.snapshotOffset == none || e.snapshotIndex > int64(through) {
-		return
+// mustAccept also logs its error, because protoactor-go's supervisors restart and stop an actor in silence.
+func (c *incarnation) mustAccept(name string, err error) {
+	if err != nil {
+		c.store.options.Logger.Error("eventstore: the actor needs a persistence id", "actor", name, "error", err)
 	}
-	if e.snapshotIndex != none { // Otherwise an earlier call may have failed before its tombstone.
-		result, err := p.commit(record{key: name, kind: kindDeleteSnapshot, target: e.snapshotOffset})
-		must(err, action, name)
-		c.rememberDeletion(name, result)
-	}
-	must(p.removeSnapshot(name, e.snapshotID), action, name)
+	must(err, "keep the history", name)
 }
 
 // mustFollow returns a record whose condition is that the history ends where this incarnation saw it end.
@@ -138,15 +154,6 @@ func (c *incarnation) mustFind(name string) entry {
 	e, err := c.store.partitionOf(name).lookup(name)
 	must(err, action, name)
 	return e
-}
-
-// rememberDeletion leaves an outdated incarnation outdated, because a deletion shows it no events.
-func (c *incarnation) rememberDeletion(name string, result outcome) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if e, ok := c.known[name]; ok && e.last == result.before.last {
-		c.known[name] = result.after
-	}
 }
 
 func (c *incarnation) remember(name string, e entry) {

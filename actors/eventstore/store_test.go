@@ -75,7 +75,7 @@ func TestLateCopiesOfRecordsChangeNothing(t *testing.T) {
 		s := open(t, b, Options{Partitions: 1})
 		j := recoverJournal(s, "x").add("a", "b").snapshot()
 		j.DeleteEvents("x", 1)
-		j.DeleteSnapshots("x", 2)
+		j.DeleteSnapshots("x", math.MaxInt)
 		log := s.partitions[0].events
 		records, _, err := log.fetch(0, scanBytes)
 		check(t, err)
@@ -117,7 +117,7 @@ func TestDeletions(t *testing.T) {
 		if after := liveSnapshots(t, s); before != 1 || after != 0 {
 			t.Errorf("%d snapshots lacked a tombstone before the deletion and %d after it, want 1 and 0", before, after)
 		}
-		wantPanic(t, ErrGap, func() { recoverJournal(other, "x") })
+		wantHistory(t, other, "x", "a", "b", "c", "d")
 		admin.DeleteEvents("x", math.MaxInt)
 		recoverJournal(other, "x").add("1", "2", "3", "4")
 		wantPanic(t, ErrConflict, func() { old.add("the right index of another history") })
@@ -177,7 +177,7 @@ func TestDeletingLeavesAnOutdatedIncarnationFenced(t *testing.T) {
 	withBroker(t, func(t *testing.T, b *chroniktest.Broker) {
 		s := open(t, b, Options{Partitions: 1})
 		outdated := recoverJournal(s, "a").add("old-1", "old-2")
-		s.GetState().DeleteEvents("a", 1)
+		s.GetState().DeleteEvents("a", math.MaxInt)
 		recoverJournal(s, "a").add("new-1").snapshot().add("new-2")
 		outdated.DeleteSnapshots("a", 0)
 		outdated.DeleteEvents("a", 0)

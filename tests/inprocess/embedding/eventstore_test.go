@@ -3,6 +3,7 @@ package embedding
 import (
 	"fmt"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 
@@ -10,6 +11,7 @@ import (
 	"github.com/asynkron/protoactor-go/persistence"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
+	"github.com/chronik-go/chronik/actors/broker"
 	"github.com/chronik-go/chronik/actors/eventstore"
 )
 
@@ -65,6 +67,124 @@ func TestPersistentActorsRecoverAtOtherNodes(t *testing.T) {
 			if node == 0 {
 				must(t, p.system.Root.StopFuture(p.kafka).Wait())
 			}
+		}
+	})
+}
+
+// recordCounter counts the records of its partition. Each event is an offset, so a batch may come again.
+type recordCounter struct {
+	persistence.Mixin
+	count, next int64
+	onBatch     func(partition broker.Partition, count int64)
+}
+
+func (a *recordCounter) Receive(c actor.Context) {
+	switch m := c.Message().(type) {
+	case *wrapperspb.Int64Value:
+		a.count, a.next = a.count+1, m.Value+1
+	case broker.Batch:
+		sender := c.Sender() // PersistReceive may clear the sender.
+		for _, r := range m.Records {
+			if offset := int64(r.Offset); offset >= a.next {
+				a.PersistReceive(wrapperspb.Int64(offset))
+				a.count, a.next = a.count+1, offset+1
+			}
+		}
+		a.onBatch(m.Partition, a.count)
+		c.Send(sender, m.Done())
+	}
+}
+
+// The group moves to another process in each round, and a child panics after it has stored a batch.
+func TestChildrenOfAGroupPersistByPartition(t *testing.T) {
+	for _, spawn := range []string{"with an id", "with a fixed name"} {
+		t.Run(spawn, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				programs := startCluster(t, 3, broker.WithTopic("orders", 2))
+				for round, p := range programs {
+					store, err := eventstore.Open(t.Context(), p.client(), eventstore.Options{Partitions: 1})
+					must(t, err)
+					t.Cleanup(store.Close)
+					var mu sync.Mutex
+					counts, crashed := map[broker.Partition]int64{}, false
+					onBatch := func(partition broker.Partition, count int64) {
+						mu.Lock()
+						defer mu.Unlock()
+						if !crashed {
+							crashed = true
+							panic("the child crashes before its Done")
+						}
+						counts[partition] = count
+					}
+					props := broker.Group(p.kafka, broker.GroupOptions{
+						Name: "billing", Topics: []string{"orders"}, MaxRecords: 7,
+						Child: func(partition broker.Partition) *actor.Props {
+							var provider persistence.Provider = store
+							if spawn == "with an id" {
+								provider = store.WithID(fmt.Sprint("billing/", partition.Topic, "/", partition.Index))
+							}
+							return actor.PropsFromProducer(func() actor.Actor { return &recordCounter{onBatch: onBatch} },
+								actor.WithReceiverMiddleware(persistence.Using(provider)))
+						},
+					})
+					name := "billing"
+					if spawn == "with an id" {
+						name = fmt.Sprint("billing$", round+1)
+					}
+					group, err := p.system.Root.SpawnNamed(props, name)
+					must(t, err)
+					p.sendNumbers("orders", 50*round, 50*round+50)
+					eventually(t, "the children have counted the records of all rounds", func() bool {
+						mu.Lock()
+						defer mu.Unlock()
+						total := int64(0)
+						for _, count := range counts {
+							total += count
+						}
+						return total == int64(50*round+50)
+					})
+					must(t, ask[broker.Stopped](p, group, broker.Stop{}).Err)
+
+					// Stored histories depend on the path of a child.
+					names, err := store.Names()
+					must(t, err)
+					want := "billing/group/member/partition-orders-0/child/actor"
+					if spawn == "with an id" {
+						want = "billing/orders/0"
+					}
+					if len(names) != 2 || names[0] != want {
+						t.Fatalf("the store has the histories %q, want two like %q", names, want)
+					}
+				}
+			})
+		})
+	}
+}
+
+func TestChildrenWithGeneratedNamesAreRefused(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := startCluster(t, 1, broker.WithTopic("orders", 1))[0]
+		store, err := eventstore.Open(t.Context(), p.client(), eventstore.Options{Partitions: 1, Logger: p.system.Logger()})
+		must(t, err)
+		t.Cleanup(store.Close)
+		p.sendNumbers("orders", 0, 1)
+		child := actor.PropsFromProducer(func() actor.Actor { return new(recordCounter) },
+			actor.WithReceiverMiddleware(persistence.Using(store)))
+		group := p.system.Root.SpawnPrefix(broker.Group(p.kafka, broker.GroupOptions{
+			Name: "billing", Topics: []string{"orders"}, Child: func(broker.Partition) *actor.Props { return child },
+		}), "billing")
+		workers, err := p.system.Root.SpawnNamed(broker.Workers(p.kafka, broker.WorkerOptions{
+			Name: "mail", Topics: []string{"orders"}, Count: 1, Worker: child,
+		}), "mail")
+		must(t, err)
+		for _, parent := range []*actor.PID{group, workers} {
+			eventually(t, "the log names a child of "+parent.Id, func() bool {
+				return strings.Contains(p.log.String(), `needs a persistence id" actor=`+parent.Id+"/")
+			})
+			p.system.Root.Stop(parent)
+		}
+		if names, err := store.Names(); err != nil || len(names) > 0 {
+			t.Errorf("the store has the histories %q (%v)", names, err)
 		}
 	})
 }
