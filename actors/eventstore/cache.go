@@ -19,7 +19,8 @@ const (
 )
 
 // cache keeps the events and snapshots that came with a fetch. A broker returns whole batches, and a batch
-// has records of all actors that wrote at that moment, so without the cache each of them would fetch it again.
+// has records of all actors that wrote at that moment, so without the cache each of them would fetch it
+// again.
 //
 // New blocks are in memory, older ones move to a file, and the oldest are dropped. Memory alone would not do:
 // when actors recover one after the other, each passes through all batches, and would find none of them once

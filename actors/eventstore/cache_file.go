@@ -12,9 +12,9 @@ import (
 // sealBytes is what AES-GCM adds to a block.
 const sealBytes = 16
 
-// cacheFile is a ring buffer in a temporary file, which the first write creates. Its blocks are encrypted with
-// a key that only this process has, because the directory may be less protected than the broker's disks. The
-// encryption also detects damage.
+// cacheFile is a ring buffer in a temporary file, which the first write creates. Its blocks are encrypted
+// with a key that only this process has, because the directory may be less protected than the broker's disks.
+// The encryption also detects damage.
 type cacheFile struct {
 	dir   string
 	limit int64 // the largest size of the file

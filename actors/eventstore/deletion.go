@@ -11,8 +11,8 @@ const everything = math.MaxInt32
 var errErasure = fmt.Errorf("%w: to erase it, call DeleteEvents and DeleteSnapshots with math.MaxInt",
 	ErrLastState)
 
-// DeleteEvents deletes the existing events with index <= through. Recovery goes on replaying those of them that
-// no snapshot includes.
+// DeleteEvents deletes the existing events with index <= through. Recovery goes on replaying those of them
+// that no snapshot includes.
 func (c *incarnation) DeleteEvents(name string, through int) {
 	const action = "delete events"
 	name = c.historyName(name)

@@ -19,8 +19,8 @@
 // offsets from the actor's last event back to its snapshot. Checkpoints of the index spare a new process the
 // older part of the log. Actors share batches, so a cache keeps what one recovery has fetched for the others.
 //
-// A deletion of events only moves a mark in the entry. Recovery ignores the mark where no snapshot includes the
-// events. A history is erased when all its events and its snapshot are deleted.
+// A deletion of events only moves a mark in the entry. Recovery ignores the mark where no snapshot includes
+// the events. A history is erased when all its events and its snapshot are deleted.
 //
 // # Format
 //

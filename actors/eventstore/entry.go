@@ -52,8 +52,9 @@ func (e entry) apply(r record, offset int64) (entry, bool) {
 
 func (e entry) empty() bool { return e.next == 0 && e.snapshotIndex == none }
 
-// firstReadable is the index of the first event that GetEvents delivers. A deletion hides only the events that
-// the snapshot includes. Their records stay in the log, so no order of deletions leaves a recovery with a gap.
+// firstReadable is the index of the first event that GetEvents delivers. A deletion hides only the events
+// that the snapshot includes. Their records stay in the log, so no order of deletions leaves a recovery with
+// a gap.
 func (e entry) firstReadable() int64 { return min(e.first, max(0, e.snapshotIndex)) }
 
 func (e *entry) fields() []*int64 {

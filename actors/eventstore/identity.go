@@ -50,9 +50,12 @@ type Identity interface {
 	GetIdentity() string
 }
 
-// UsingIdentity is persistence.Using for the grains of protoactor-go's cluster. Pass cluster.GetClusterIdentity
-// as identity. A grain then has the history that GrainID names, on whichever member it is activated.
-func UsingIdentity[I Identity](store *Store, identity func(actor.ExtensionContext) I) actor.ReceiverMiddleware {
+// UsingIdentity is persistence.Using for the grains of protoactor-go's cluster. Pass
+// cluster.GetClusterIdentity as identity. A grain then has the history that GrainID names, on whichever
+// member it is activated.
+func UsingIdentity[I Identity](
+	store *Store, identity func(actor.ExtensionContext) I,
+) actor.ReceiverMiddleware {
 	return Using(store, func(c actor.Context) string {
 		grain := identity(c)
 		return GrainID(grain.GetKind(), grain.GetIdentity())

@@ -75,7 +75,9 @@ func (l *partitionLog) read(offset int64) (record, error) {
 
 // readBatch caches the batch that has offset, and returns that record or nil. Callers take turns, because
 // nobody knows which offsets share a batch before it has arrived.
-func (l *partitionLog) readBatch(ctx context.Context, reader logreader.Reader, offset int64) (*kgo.Record, error) {
+func (l *partitionLog) readBatch(ctx context.Context, reader logreader.Reader, offset int64) (
+	*kgo.Record, error,
+) {
 	select {
 	case l.fetching <- struct{}{}:
 		defer func() { <-l.fetching }()
@@ -85,7 +87,8 @@ func (l *partitionLog) readBatch(ctx context.Context, reader logreader.Reader, o
 	if raw := l.store.cache.get(l.cacheKey, offset); raw != nil {
 		return raw, nil
 	}
-	records, _, err := fetchOnce(ctx, reader, offset, logreader.Options{MaxBytes: logreader.OneBatch, Whole: true})
+	wholeBatch := logreader.Options{MaxBytes: logreader.OneBatch, Whole: true}
+	records, _, err := fetchOnce(ctx, reader, offset, wholeBatch)
 	if err != nil {
 		return nil, err
 	}

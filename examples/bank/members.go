@@ -14,9 +14,9 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// members is a cluster.ClusterProvider that needs no discovery service. Each member announces itself in a topic,
-// and belongs to the cluster until its port does not accept a connection. That suffices on one machine; across
-// machines, use one of protoactor-go's providers.
+// members is a cluster.ClusterProvider that needs no discovery service. Each member announces itself in a
+// topic, and belongs to the cluster until its port does not accept a connection. That suffices on one
+// machine; across machines, use one of protoactor-go's providers.
 type members struct {
 	client *kgo.Client // It consumes the topic from its start.
 	key    string      // The announcement of a restarted process replaces that of its predecessor.
