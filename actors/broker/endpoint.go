@@ -3,6 +3,7 @@ package broker
 import (
 	"cmp"
 	"slices"
+	"strconv"
 
 	"github.com/chronik-go/chronik/actors/kafkaclient"
 	"github.com/chronik-go/chronik/actors/kafkaclient/connection"
@@ -42,6 +43,7 @@ func (a *Actor) onDescribeEndpoint(c *kit.Context, m describeEndpoint) {
 	seed := image.InsideOf(a.node.options.Config.NodeID)
 	endpoint := connection.Endpoint{
 		Seeds: []string{kafkaclient.AddressOf(seed.Host, seed.Port)}, ClientID: embeddedClientID,
+		Process: "chronik-node-" + strconv.Itoa(int(a.node.options.Config.NodeID)),
 	}
 	switch {
 	case a.phase == failed:

@@ -2,7 +2,6 @@ package broker
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"net/url"
@@ -13,7 +12,6 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/chronik-go/chronik/actors/kafkaclient"
-	"github.com/chronik-go/chronik/actors/kafkaclient/connection"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/internal/slogbridge"
 )
@@ -85,14 +83,14 @@ type memberRoot struct {
 	kafka   *kit.HostPID
 	newSpec memberSpec
 
-	pool     *connection.Pool
-	spec     kit.Spec
-	member   kit.Address // zero during a backoff
-	restarts kit.Restarts
-	joined   *kafkaclient.Joined // nil before the first result
-	waiting  []Await
-	stalled  map[Partition]error
-	events   eventReporter
+	transport *memberTransport
+	spec      kit.Spec
+	member    kit.Address // zero during a backoff
+	restarts  kit.Restarts
+	joined    *kafkaclient.Joined // nil before the first result
+	waiting   []Await
+	stalled   map[Partition]error
+	events    eventReporter
 
 	stopWaiters []kit.Address
 	drained     *kafkaclient.Drained
@@ -134,6 +132,13 @@ func (a *memberRoot) Receive(c *kit.Context) {
 		a.member = c.Spawn("member", a.spec)
 	case kit.Stopping:
 		a.onStopping(c)
+	case kit.Stopped: // No child of the application runs any more.
+		if a.transport != nil {
+			a.transport.releaseInstance()
+		}
+	case kit.ChildFailed:
+		err := fmt.Errorf("the actor of the member has panicked: %v", m.Reason)
+		a.events.report(c, MemberEvent{Kind: Crashed, Offset: -1, Err: err})
 	case kit.Request:
 		m.Refuse(fmt.Errorf("a group accepts only Await, Describe and Stop, and not %T", m))
 	}
@@ -141,15 +146,12 @@ func (a *memberRoot) Receive(c *kit.Context) {
 
 func (a *memberRoot) onStarted(c *kit.Context) {
 	host, self := c.System().Host(), c.Self()
-	ask := hostedEndpoint(host, a.kafka)
-	a.pool = connection.NewPool(func(ctx context.Context) (connection.Endpoint, error) {
-		return ask(ctx, describeEndpoint{member: self})
-	})
+	a.transport = newMemberTransport(host, a.kafka, a.events.group, self)
 	a.restarts = kit.Restarts{
 		Limit: kit.NoLimit, Within: time.Minute, Min: 20 * time.Millisecond, Max: time.Second,
 	}
 	a.stalled = make(map[Partition]error)
-	a.spec = a.newSpec(a.pool, c.Log())
+	a.spec = a.newSpec(a.transport, c.Log())
 	a.member = c.Spawn("member", a.spec)
 	c.Watch(kit.AddressOf(host, a.kafka))
 }
@@ -236,12 +238,15 @@ func (a *memberRoot) end(c *kit.Context, err error) {
 // onStopping responds without waiting for the children, since one of the application's may block.
 func (a *memberRoot) onStopping(c *kit.Context) {
 	a.events.close(c)
-	if a.pool != nil {
-		a.pool.Close()
+	if a.transport != nil {
+		a.transport.Close()
 	}
 	err := errNotDrained
 	if a.drained != nil {
 		err = a.drained.Err
+	}
+	if err == nil { // The member has left, so one that is spawned after Stopped can have its instance id.
+		a.transport.releaseInstance()
 	}
 	a.joined = &kafkaclient.Joined{Err: cmp.Or(err, kit.ErrStopped)}
 	a.respondToAwait()

@@ -22,6 +22,8 @@ type Metadata struct {
 	AutoCreate func(topic string) bool
 	// Updated is called after each refresh, successful or not.
 	Updated func(*kit.Context)
+	// ClusterID is empty until a refresh has succeeded.
+	ClusterID string
 
 	topics     map[string]*Topic
 	refreshing bool
@@ -169,6 +171,9 @@ func (m *Metadata) onResponse(names []string, response *kmsg.MetadataResponse, e
 			}
 		}
 		return
+	}
+	if response.ClusterID != nil {
+		m.ClusterID = *response.ClusterID
 	}
 	addresses := make(map[int32]string, len(response.Brokers))
 	for _, broker := range response.Brokers {

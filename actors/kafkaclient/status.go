@@ -79,7 +79,8 @@ const (
 type MemberEvent struct {
 	Kind  EventKind
 	Group string
-	// Partition is the zero value if the event concerns no single partition.
+	// Partition is the zero value if the event concerns the whole member. Its Index is -1 if the event
+	// concerns a whole topic.
 	Partition Partition
 	// Offset is that of the first record concerned, or -1.
 	Offset int64

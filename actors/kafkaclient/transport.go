@@ -22,6 +22,16 @@ type Transport interface {
 	Send(call Call, done func(kmsg.Response, error))
 }
 
+// InstanceOf returns a name for the member that uses t, which no other live member has and which its
+// successor has after a restart of the process. It returns "" if t knows none. A Transport that knows one has
+// the method Instance, whose result is final once a call has had a response.
+func InstanceOf(t Transport) string {
+	if named, is := t.(interface{ Instance() string }); is {
+		return named.Instance()
+	}
+	return ""
+}
+
 // Call is one request to one broker.
 type Call struct {
 	// Address is the HOST:PORT of the broker, or AnyBroker.
@@ -59,6 +69,8 @@ func Versions(request kmsg.Request) (lowest, highest int16) {
 		return 13, 17
 	case *kmsg.ListOffsetsRequest:
 		return 4, 9
+	case *kmsg.OffsetForLeaderEpochRequest:
+		return 2, 4
 	case *kmsg.MetadataRequest:
 		return 7, 12
 	case *kmsg.OffsetCommitRequest, *kmsg.OffsetFetchRequest:

@@ -22,6 +22,8 @@ type Endpoint struct {
 	// SASL is nil if the connections need no SASL authentication.
 	SASL     sasl.Mechanism
 	ClientID string
+	// Process names this process among those that use the cluster, across restarts. It may be empty.
+	Process string
 }
 
 // Pool has the connections of one producer or group member. It is safe for concurrent use.

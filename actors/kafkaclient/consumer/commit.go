@@ -32,14 +32,15 @@ type committer struct {
 
 // commitEntry is the offset of one partition in a commit.
 type commitEntry struct {
-	claim  *claim
-	offset int64
+	claim *claim
+	next  position
 }
 
 func (one *claim) uncommitted() bool { return one.state != lost && one.processed != one.committed }
 
 func (m *member) onProcessed(c *kit.Context, p processed) {
 	p.claim.restarts.Healthy()
+	p.claim.advance(c, p.next.offset, p.retries)
 	if m.options.ExactlyOnce {
 		return // the transaction has committed the offset
 	}
@@ -87,7 +88,8 @@ func (m *member) commitRequest() (kmsg.Request, []commitEntry) {
 			r.Topics = append(r.Topics, kmsg.OffsetCommitRequestTopic{Topic: e.claim.Topic, TopicID: e.claim.id.topic})
 		}
 		p := kmsg.NewOffsetCommitRequestTopicPartition()
-		p.Partition, p.Offset = e.claim.Index, e.offset
+		p.Partition, p.Offset, p.LeaderEpoch = e.claim.Index, e.next.offset, e.next.epoch
+		p.Metadata = m.originOf(e.claim).metadata(e.next.offset)
 		last := &r.Topics[len(r.Topics)-1]
 		last.Partitions = append(last.Partitions, p)
 	}
@@ -133,7 +135,13 @@ func (m *member) onCommitted(c *kit.Context, entries []commitEntry, r *kmsg.Offs
 		}
 		// A handover goes on after a failed commit. The next owner then repeats some records.
 		if err == nil || e.claim.state == releasing {
-			e.claim.committed = e.offset
+			e.claim.committed = e.next
+		}
+		if err == nil {
+			e.claim.noteSuccess(c, commitStage)
+		} else {
+			e.claim.noteRequestFailure(c, commitStage, e.next.offset,
+				fmt.Errorf("commit the offset, so records may be delivered again: %w", err))
 		}
 		failure = cmp.Or(failure, err)
 	}
@@ -144,7 +152,7 @@ func (m *member) onCommitted(c *kit.Context, entries []commitEntry, r *kmsg.Offs
 		m.reconcile(c)
 	}
 	if failure != nil {
-		c.Log().Warn().Err(failure).Msg("cannot commit offsets; records may be delivered again")
+		m.checkMembership(c, failure)
 		if m.draining {
 			m.drainErr = cmp.Or(m.drainErr, fmt.Errorf("commit offsets: %w", failure))
 		}

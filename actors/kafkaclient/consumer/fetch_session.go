@@ -10,26 +10,26 @@ import (
 // partitions whose position has changed.
 type fetchSession struct {
 	leader    string
-	id, epoch int32      // epoch 0 sends all partitions and opens a new session
-	busy      bool       // a fetch is in flight
-	sent      []position // all partitions of the last fetch, sorted
-	wanted    []position // all partitions of the next fetch, sorted
-	rotation  int        // the partition that comes first, so that a broker without sessions starves none
+	id, epoch int32        // epoch 0 sends all partitions and opens a new session
+	busy      bool         // a fetch is in flight
+	sent      []fetchEntry // all partitions of the last fetch, sorted
+	wanted    []fetchEntry // all partitions of the next fetch, sorted
+	rotation  int          // the partition that comes first, so that a broker without sessions starves none
 }
 
-// position is what a fetch asks of one partition.
-type position struct {
+// fetchEntry is what a fetch asks of one partition.
+type fetchEntry struct {
 	cursor      *cursor
-	offset      int64
+	from        position
 	leaderEpoch int32
 }
 
-func findPosition(in []position, id partitionID) (position, bool) {
-	at, found := slices.BinarySearchFunc(in, id, func(p position, id partitionID) int {
+func findEntry(in []fetchEntry, id partitionID) (fetchEntry, bool) {
+	at, found := slices.BinarySearchFunc(in, id, func(p fetchEntry, id partitionID) int {
 		return p.cursor.id.compare(id)
 	})
 	if !found {
-		return position{}, false
+		return fetchEntry{}, false
 	}
 	return in[at], true
 }
@@ -44,20 +44,20 @@ func (s *fetchSession) nextRequest() *kmsg.FetchRequest {
 	for i := range s.wanted {
 		want := s.wanted[(s.rotation+i)%len(s.wanted)]
 		id := want.cursor.id
-		if known, _ := findPosition(s.sent, id); known == want {
+		if known, _ := findEntry(s.sent, id); known == want {
 			continue
 		}
 		if len(r.Topics) == 0 || r.Topics[len(r.Topics)-1].TopicID != id.topic {
 			r.Topics = append(r.Topics, kmsg.FetchRequestTopic{TopicID: id.topic})
 		}
 		p := kmsg.NewFetchRequestTopicPartition()
-		p.Partition, p.FetchOffset, p.CurrentLeaderEpoch = id.index, want.offset, want.leaderEpoch
-		p.PartitionMaxBytes = prefetchBytes
+		p.Partition, p.FetchOffset, p.CurrentLeaderEpoch = id.index, want.from.offset, want.leaderEpoch
+		p.LastFetchedEpoch, p.PartitionMaxBytes = want.from.epoch, prefetchBytes
 		last := &r.Topics[len(r.Topics)-1]
 		last.Partitions = append(last.Partitions, p)
 	}
 	for _, old := range s.sent {
-		if _, stays := findPosition(s.wanted, old.cursor.id); !stays {
+		if _, stays := findEntry(s.wanted, old.cursor.id); !stays {
 			r.ForgottenTopics = append(r.ForgottenTopics, kmsg.FetchRequestForgottenTopic{
 				TopicID: old.cursor.id.topic, Partitions: []int32{old.cursor.id.index},
 			})

@@ -1,15 +1,14 @@
 package consumer
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
-	"github.com/rs/zerolog"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/kafkaclient"
 	"github.com/chronik-go/chronik/actors/kit"
-	"github.com/chronik-go/chronik/internal/slogbridge"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 )
@@ -24,40 +23,48 @@ const (
 	// has been stable, within these bounds.
 	minFetchWait = 2 * time.Millisecond
 	maxFetchWait = 500 * time.Millisecond
-	// logAfterFailures is the number of consecutive failures from which a retriable error is logged.
-	logAfterFailures = 20
+	// reportAfterFailures is the number of consecutive failures from which a retriable error is reported.
+	reportAfterFailures = 20
 )
 
 // fetcher keeps one fetch in flight to each leader, for the partitions that have room in their buffers.
 type fetcher struct {
 	options  *Options
 	metadata *kafkaclient.Metadata
-	log      zerolog.Logger // sampled
-	cursors  []*cursor      // sorted by id
+	cursors  []*cursor // sorted by id
 	sessions map[string]*fetchSession
 	changed  time.Time // when a partition was last added, removed or paused
 }
 
 // cursor is the fetch position of one partition actor.
 type cursor struct {
-	id        partitionID
-	topic     *kafkaclient.Topic
-	actor     kit.Address // zero after the cursor is removed
-	offset    int64
-	buffered  int
-	suspended bool // during a backoff or an offset lookup
-	failures  int  // consecutive ones
+	position
+	id           partitionID
+	claim        *claim
+	topic        *kafkaclient.Topic
+	actor        kit.Address // zero after the cursor is removed
+	epochs       []epochStart
+	checkedEpoch int32 // the latest leader epoch that checkLogStart has passed
+	buffered     int
+	suspended    bool // during a backoff or an offset lookup
+	failures     int  // consecutive ones
+	// unconfirmed says that the committed offset has another topic id. Either topic may be the deleted one,
+	// so the actor learns its position only when a fetch, which names the topic by its id, has succeeded.
+	unconfirmed bool
 }
+
+func (one *cursor) leader() kafkaclient.Leader { return one.topic.Leader(one.id.index) }
 
 func newFetcher(options *Options, metadata *kafkaclient.Metadata) fetcher {
-	return fetcher{
-		options: options, metadata: metadata, sessions: make(map[string]*fetchSession),
-		log: slogbridge.Sample(*options.Log, &zerolog.BurstSampler{Burst: 1, Period: 10 * time.Second}),
-	}
+	return fetcher{options: options, metadata: metadata, sessions: make(map[string]*fetchSession)}
 }
 
-func (f *fetcher) add(c *kit.Context, one *claim, offset int64) *cursor {
-	added := &cursor{id: one.id, topic: f.metadata.Topic(one.Topic), actor: one.actor, offset: offset}
+func (f *fetcher) add(c *kit.Context, start startFetching) *cursor {
+	one := start.claim
+	added := &cursor{
+		position: start.from, id: one.id, claim: one, topic: f.metadata.Topic(one.Topic), actor: one.actor,
+		unconfirmed: start.recreated,
+	}
 	at, _ := slices.BinarySearchFunc(f.cursors, added, func(a, b *cursor) int { return a.id.compare(b.id) })
 	f.cursors, f.changed = slices.Insert(f.cursors, at, added), c.Now()
 	f.poll(c)
@@ -82,9 +89,11 @@ func (f *fetcher) onFreed(c *kit.Context, one *cursor, bytes int) {
 func (f *fetcher) poll(c *kit.Context) {
 	var due []*fetchSession
 	for _, one := range f.cursors {
-		leader := one.topic.Leader(one.id.index)
+		leader := one.leader()
 		switch {
 		case one.suspended || one.buffered >= prefetchBytes:
+		case one.topic.ID != one.id.topic:
+			f.onError(c, one, protocol.Errorf(protocol.UnknownTopicID, ""))
 		case leader.Address == "":
 			f.onError(c, one, protocol.Errorf(protocol.LeaderNotAvailable, ""))
 		case one.offset == noOffset:
@@ -97,7 +106,7 @@ func (f *fetcher) poll(c *kit.Context) {
 				if len(s.wanted) == 0 {
 					due = append(due, s)
 				}
-				s.wanted = append(s.wanted, position{one, one.offset, leader.Epoch})
+				s.wanted = append(s.wanted, fetchEntry{one, one.position, leader.Epoch})
 			}
 		}
 	}
@@ -136,57 +145,87 @@ func (f *fetcher) fetch(c *kit.Context, s *fetchSession) {
 }
 
 func (f *fetcher) onResponse(c *kit.Context, s *fetchSession, r *kmsg.FetchResponse) {
+	now := c.Now()
 	for _, topic := range r.Topics {
 		for i := range topic.Partitions {
 			p := &topic.Partitions[i]
-			sent, found := findPosition(s.sent, partitionID{topic.TopicID, p.Partition})
-			one := sent.cursor
-			// After a leader change, two fetches for one partition can be in flight. The first response wins.
-			if !found || one.actor.IsZero() || one.suspended || one.offset != sent.offset {
+			sent, found := findEntry(s.sent, partitionID{topic.TopicID, p.Partition})
+			if !found || !sent.current() {
 				continue
 			}
-			switch protocol.Code(p.ErrorCode) {
-			case protocol.None:
-				f.onRecords(c, one, p)
-			case protocol.OffsetOutOfRange:
+			switch one, code := sent.cursor, protocol.Code(p.ErrorCode); {
+			case code == protocol.OffsetOutOfRange:
 				f.onOutOfRange(c, one)
-			default:
+			case code != protocol.None:
 				f.onError(c, one, kafkaclient.ErrorOf(p.ErrorCode, nil))
+			case one.epoch != noEpoch && p.DivergingEpoch.EndOffset >= 0:
+				leader := kafkaclient.Leader{Address: s.leader, Epoch: sent.leaderEpoch}
+				f.onDiverged(c, one, leader, p.DivergingEpoch.Epoch, p.DivergingEpoch.EndOffset)
+			default:
+				f.onRecords(c, one, p, now)
 			}
+		}
+	}
+	for _, sent := range s.sent { // A response leaves out the partitions that have no news.
+		if sent.current() {
+			f.onSuccess(c, sent.cursor)
 		}
 	}
 }
 
-func (f *fetcher) onRecords(c *kit.Context, one *cursor, p *kmsg.FetchResponseTopicPartition) {
-	size, next, err := wholeBatches(p.RecordBatches)
-	if size == 0 && err != nil {
+// current reports whether a response to the entry still matters. After a leader change, two fetches for one
+// partition can be in flight, and the first response wins.
+func (e fetchEntry) current() bool {
+	return !e.cursor.actor.IsZero() && !e.cursor.suspended && e.cursor.position == e.from
+}
+
+func (f *fetcher) onSuccess(c *kit.Context, one *cursor) {
+	one.failures = 0
+	one.claim.noteSuccess(c, fetchStage)
+	if one.unconfirmed {
+		one.unconfirmed = false
+		one.claim.report(c, kafkaclient.RecordsLost, noOffset, errFormerOffset)
+		one.actor.Tell(fetched{from: one.position})
+	}
+}
+
+func (f *fetcher) onRecords(c *kit.Context, one *cursor, p *kmsg.FetchResponseTopicPartition, now time.Time) {
+	first, _, err := batch.Split(p.RecordBatches)
+	if first == nil && err != nil {
 		f.onError(c, one, err)
 		return
 	}
-	if one.failures = 0; next <= one.offset {
+	if first != nil && one.epoch != noEpoch && positionAfter(first).epoch > max(one.epoch, one.checkedEpoch) {
+		f.checkLogStart(c, one, positionAfter(first).epoch)
 		return
 	}
-	one.actor.Tell(fetched{
-		data: p.RecordBatches[:size], aborted: batch.NewAborted(p.AbortedTransactions),
-		from: one.offset, next: next,
-	})
-	one.offset = next
+	f.onSuccess(c, one)
+	from := one.position
+	size := one.passBatches(p.RecordBatches)
+	end := p.LastStableOffset
+	if f.options.ReadUncommitted {
+		end = p.HighWatermark
+	}
+	if one.claim.setEnd(max(end, one.offset), now); one.position == from {
+		return
+	}
+	aborted := batch.NewAborted(p.AbortedTransactions)
+	one.actor.Tell(fetched{data: p.RecordBatches[:size], aborted: aborted, from: from})
 	if one.buffered += size; one.buffered >= prefetchBytes {
-		f.changed = c.Now()
+		f.changed = now
 	}
 }
 
-// wholeBatches returns the size of the complete batches at the start of data, and the offset after them.
-func wholeBatches(data []byte) (size int, next int64, err error) {
+// passBatches moves the cursor past the complete batches at the start of data, and returns their size.
+func (one *cursor) passBatches(data []byte) (size int) {
 	for {
-		b, _, err := batch.Split(data[size:])
+		b, _, _ := batch.Split(data[size:]) // the next fetch begins with a damaged batch, and reports it
 		if b == nil {
-			return size, next, err
+			return size
 		}
 		size += len(b)
-		next = int64(b.BaseOffset()) + 1 // the message formats 0 and 1 have their last offset there
-		if b.Magic() == batch.Magic && len(b) >= batch.HeaderSize {
-			next = int64(b.NextOffset())
+		if next := positionAfter(b); next.offset > one.offset {
+			one.pass(next)
 		}
 	}
 }
@@ -196,9 +235,8 @@ func (f *fetcher) onError(c *kit.Context, one *cursor, err error) {
 	if one.suspended || one.actor.IsZero() {
 		return
 	}
-	if one.failures >= logAfterFailures || !kafkaclient.Retriable(err) {
-		f.log.Error().Err(err).Str("topic", one.topic.Name).Int32("partition", one.id.index).
-			Msg("cannot fetch records; trying again")
+	if one.failures >= reportAfterFailures || !kafkaclient.Retriable(err) {
+		one.claim.noteRequestFailure(c, fetchStage, one.offset, fmt.Errorf("fetch records: %w", err))
 	}
 	if one.failures == 0 {
 		f.changed = c.Now()

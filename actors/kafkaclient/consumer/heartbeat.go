@@ -33,6 +33,7 @@ type membership struct {
 	heartbeating  bool
 	heartbeatSoon bool // the heartbeat in flight is out of date
 	leaving       bool // the heartbeat in flight leaves the group
+	refused       bool // and reported as such
 	pause         time.Duration
 	timer         kit.Timer // ends the pause, or bounds the heartbeat in flight
 }
@@ -50,11 +51,13 @@ func (m *member) heartbeat(c *kit.Context) {
 	m.timer = c.After(heartbeatTimeout, kafkaclient.Continuation(m.onHeartbeatOverdue))
 	kafkaclient.CoordinatorRequest[*kmsg.ConsumerGroupHeartbeatResponse]{
 		Build: m.heartbeatRequest,
-		Check: func(r *kmsg.ConsumerGroupHeartbeatResponse) error {
-			return kafkaclient.ErrorOf(r.ErrorCode, r.ErrorMessage)
-		},
-		Then: m.onHeartbeat,
+		Check: heartbeatErrorOf,
+		Then:  m.onHeartbeat,
 	}.Send(c, &m.coordinator)
+}
+
+func heartbeatErrorOf(r *kmsg.ConsumerGroupHeartbeatResponse) error {
+	return kafkaclient.ErrorOf(r.ErrorCode, r.ErrorMessage)
 }
 
 // heartbeatRequest always sets all fields, so a lost request or response needs no special care. It reports
@@ -62,10 +65,12 @@ func (m *member) heartbeat(c *kit.Context) {
 // not reported to another member at once, while this member may be starting it.
 func (m *member) heartbeatRequest() kmsg.Request {
 	r := kmsg.NewPtrConsumerGroupHeartbeatRequest()
-	r.Group, r.MemberID, r.MemberEpoch = m.options.Group, m.id, m.epoch
+	r.Group, r.MemberID, r.MemberEpoch, r.InstanceID = m.options.Group, m.id, m.epoch, m.instanceID()
 	m.heartbeatSoon, m.leaving = false, m.draining && len(m.claims) == 0
 	if m.leaving {
-		r.MemberEpoch = leaveEpoch
+		if r.MemberEpoch = leaveEpoch; m.options.InstanceID != "" {
+			r.MemberEpoch = absentEpoch
+		}
 		return r
 	}
 	r.RebalanceTimeoutMillis = int32(min(m.options.HandoverTimeout.Milliseconds(), math.MaxInt32))
@@ -102,7 +107,7 @@ func (m *member) onHeartbeat(c *kit.Context, r *kmsg.ConsumerGroupHeartbeatRespo
 	fenced := code == protocol.FencedMemberEpoch || code == protocol.UnknownMemberID ||
 		code == protocol.GroupIDNotFound && (m.epoch > 0 || m.leaving)
 	if m.leaving || err != nil && m.draining && len(m.claims) == 0 {
-		if fenced || m.epoch == 0 {
+		if fenced || code == protocol.FencedInstanceID || m.epoch == 0 {
 			err = nil
 		}
 		m.endDrain(err)
@@ -115,12 +120,34 @@ func (m *member) onHeartbeat(c *kit.Context, r *kmsg.ConsumerGroupHeartbeatRespo
 		c.Log().Warn().Err(err).Msg("the group has removed this member; joining again")
 		m.loseAll(c)
 		m.pause = minHeartbeatPause
+	case code == protocol.UnreleasedInstanceID && m.instanceID() != nil:
+		m.releaseInstance(c, err, m.onInstanceReleased)
+		return
+	case code == protocol.FencedInstanceID && m.instanceID() != nil:
+		m.onRefused(c, errReplaced(*m.instanceID(), err))
 	default:
-		c.Log().Error().Err(err).Msg("cannot take part in the group; trying again")
-		c.Parent().Tell(kafkaclient.Joined{Err: fmt.Errorf("join group %s: %w", m.options.Group, err)})
-		m.loseAll(c)
-		m.pause = rejoinPause
+		m.onRefused(c, err)
 	}
+	m.endHeartbeat(c)
+}
+
+func (m *member) onInstanceReleased(c *kit.Context, err error) {
+	if m.pause = minHeartbeatPause; err != nil {
+		m.onRefused(c, err)
+	}
+	m.endHeartbeat(c)
+}
+
+func (m *member) onRefused(c *kit.Context, err error) {
+	err = fmt.Errorf("join group %s: %w", m.options.Group, err)
+	c.Parent().Tell(kafkaclient.MemberEvent{Kind: kafkaclient.RequestFailed, Offset: noOffset, Err: err})
+	c.Parent().Tell(kafkaclient.Joined{Err: err})
+	m.loseAll(c)
+	m.pause, m.refused = rejoinPause, true
+}
+
+// endHeartbeat acts on the result of a heartbeat, and schedules the next.
+func (m *member) endHeartbeat(c *kit.Context) {
 	m.reconcile(c)
 	m.heartbeating = false
 	if m.heartbeatSoon {
@@ -135,7 +162,12 @@ func (m *member) onAccepted(c *kit.Context, r *kmsg.ConsumerGroupHeartbeatRespon
 	m.pause = backoff.Policy{Min: minHeartbeatPause, Max: interval}.Next(m.pause)
 	m.metadata.RefreshIfOld(c, c.Now())
 	if m.epoch == 0 {
+		m.hasJoined = true
 		c.Parent().Tell(kafkaclient.Joined{})
+	}
+	if m.refused {
+		m.refused = false
+		c.Parent().Tell(kafkaclient.MemberEvent{Kind: kafkaclient.Recovered, Offset: noOffset})
 	}
 	if m.epoch != r.MemberEpoch {
 		m.epoch, m.pause = r.MemberEpoch, minHeartbeatPause

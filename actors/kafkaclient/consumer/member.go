@@ -12,6 +12,8 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 )
 
+var errRecreated = errors.New("the topic was deleted and created again; continuing with its oldest record")
+
 // Options configures a member. broker.GroupOptions documents the fields and their defaults.
 type Options struct {
 	Transport kafkaclient.Transport
@@ -25,23 +27,41 @@ type Options struct {
 	ReadUncommitted bool
 	MaxRecords      int
 	HandoverTimeout time.Duration
+	BatchTimeout    time.Duration
+	DeadLetterTopic string
+	MaxAttempts     int
+	// InstanceID defaults to that of the Transport, if it has one.
+	InstanceID string
+	// MarksReceived promises that children call MarkReceived. A batch that a failed child has not received
+	// then does not count as an attempt.
+	MarksReceived bool
 }
 
 // member is the actor of the group member. The package comment has its card.
 type member struct {
-	options     *Options
-	id          string
+	options *Options
+	*identity
 	coordinator kafkaclient.Coordinator
 	metadata    kafkaclient.Metadata
 	fetcher     fetcher
 	membership
 	committer
 
-	assigned map[partitionID]bool // by the last heartbeat response
-	claims   []*claim
+	assigned  map[partitionID]bool // by the last heartbeat response
+	claims    []*claim
+	topics    map[string]subscription
+	abandoned []kit.Address // partition actors that are stopping, and whose children block
+	renamed   int           // the partition actors whose usual name an abandoned one had
+
 	draining bool
 	drained  kit.Address // waits for Drained
 	drainErr error
+}
+
+// subscription is what the member has seen of a topic.
+type subscription struct {
+	id        [16]byte
+	recreated bool
 }
 
 // Spec returns how to spawn a member. All actors of one Spec have the same member id, so that a restarted
@@ -49,9 +69,10 @@ type member struct {
 func Spec(options Options) kit.Spec {
 	options.MaxRecords = cmp.Or(options.MaxRecords, 1000)
 	options.HandoverTimeout = cmp.Or(options.HandoverTimeout, 5*time.Minute)
-	id := kafkaclient.NewMemberID()
+	shared := &identity{id: kafkaclient.NewMemberID()}
+	topics := make(map[string]subscription)
 	return kit.Spec{Log: options.Log, Hang: kafkaclient.ReportHangs, New: func() kit.Actor {
-		m := &member{options: &options, id: id}
+		m := &member{options: &options, identity: shared, topics: topics}
 		m.coordinator = kafkaclient.Coordinator{Transport: options.Transport, Lane: "group", Key: options.Group}
 		m.metadata = kafkaclient.Metadata{Transport: options.Transport, Updated: m.onMetadata}
 		m.fetcher = newFetcher(&options, &m.metadata)
@@ -67,11 +88,19 @@ func (m *member) Receive(c *kit.Context) {
 	case kafkaclient.Continuation:
 		message(c)
 	case startFetching:
-		message.claim.cursor = m.fetcher.add(c, message.claim, message.offset)
+		m.onStartFetching(c, message)
 	case bufferFreed:
 		m.fetcher.onFreed(c, message.claim.cursor, message.bytes)
 	case processed:
 		m.onProcessed(c, message)
+	case failed:
+		m.onFailed(c, message)
+	case deadLettered:
+		m.onDeadLettered(c, message)
+	case kit.ChildFailed:
+		m.onPartitionPanicked(c, message)
+	case kafkaclient.DescribeMember:
+		m.onDescribe(message)
 	case prepared:
 		m.onPrepared(c, message.claim)
 	case kit.Terminated: // overtakes the last messages of the partition actor, which have to come first
@@ -89,9 +118,22 @@ func (m *member) onStarted(c *kit.Context) {
 	}
 	m.metadata.Refresh(c)
 	m.heartbeat(c)
+	c.Every(checkInterval, kafkaclient.Continuation(m.checkProgress))
 }
 
 func (m *member) onMetadata(c *kit.Context) {
+	for _, name := range m.options.Topics {
+		id, before := m.metadata.Topic(name).ID, m.topics[name].id
+		if id == before || id == [16]byte{} {
+			continue
+		}
+		if m.topics[name] = (subscription{id, before != [16]byte{}}); m.topics[name].recreated {
+			c.Parent().Tell(kafkaclient.MemberEvent{
+				Kind: kafkaclient.RecordsLost, Partition: kafkaclient.Partition{Topic: name, Index: -1},
+				Offset: noOffset, Err: errRecreated,
+			})
+		}
+	}
 	m.metadata.WarnOfMissingTopics(c)
 	m.reconcile(c)
 	m.fetcher.poll(c)

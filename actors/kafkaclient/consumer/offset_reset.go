@@ -1,6 +1,9 @@
 package consumer
 
 import (
+	"errors"
+	"fmt"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -22,45 +25,61 @@ const (
 	leaderCheckPause = 500 * time.Millisecond
 )
 
-// seekStart moves a cursor to where Options.From says.
+var errFormerOffset = errors.New(
+	"the committed offset is that of a deleted topic of this name; continuing with the oldest record")
+
+// seekStart moves a cursor to where Options.From says. All records of a topic that was created again are
+// newer than the group.
 func (f *fetcher) seekStart(c *kit.Context, one *cursor) {
 	timestamp := int64(earliestTimestamp)
-	if f.options.From == kafkaclient.Latest {
+	if f.options.From == kafkaclient.Latest && !one.claim.recreated {
 		timestamp = latestTimestamp
 	}
-	f.listOffset(c, one, timestamp, f.isolation(), func(c *kit.Context, offset int64) { f.seek(c, one, offset) })
+	f.listOffset(c, one, timestamp, f.isolation(), func(c *kit.Context, at position) {
+		f.seek(c, one, position{at.offset, noEpoch})
+	})
 }
 
 // seek also has the new position committed. Otherwise a restart with Latest would skip the records that have
 // arrived since.
-func (f *fetcher) seek(c *kit.Context, one *cursor, offset int64) {
-	one.offset, f.changed = offset, c.Now()
-	one.actor.Tell(fetched{from: offset, next: offset})
+func (f *fetcher) seek(c *kit.Context, one *cursor, to position) {
+	one.position, f.changed = to, c.Now()
+	one.epochs = slices.DeleteFunc(one.epochs, func(e epochStart) bool { return e.epoch > to.epoch })
+	if !one.unconfirmed {
+		one.actor.Tell(fetched{from: to})
+	}
 	f.poll(c)
 }
 
-// onOutOfRange moves a cursor that is outside its log, and logs that. It asks the leader for both ends first,
-// because a replica that lags reports the same error.
+// onOutOfRange moves a cursor that is outside its log, and reports that. It asks the leader for both ends
+// first, because a replica that lags reports the same error.
 func (f *fetcher) onOutOfRange(c *kit.Context, one *cursor) {
-	log := c.Log().With().Str("topic", one.topic.Name).Int32("partition", one.id.index).
-		Int64("offset", one.offset).Logger()
-	f.listOffset(c, one, earliestTimestamp, 0, func(c *kit.Context, start int64) {
-		if one.offset < start {
-			log.Error().Int64("log_start", start).
-				Msg("records were deleted before the group consumed them; continuing with the oldest record")
-			f.seek(c, one, start)
+	f.listOffset(c, one, earliestTimestamp, 0, func(c *kit.Context, at position) {
+		switch start := at.offset; {
+		case one.offset < start:
+			one.claim.report(c, kafkaclient.RecordsLost, one.offset, fmt.Errorf(
+				"the records from offset %d up to %d were deleted before the group consumed them", one.offset, start))
+			f.seek(c, one, position{start, noEpoch})
+		case one.epoch != noEpoch:
+			f.checkEpoch(c, one)
+		default:
+			f.checkEnd(c, one)
+		}
+	})
+}
+
+func (f *fetcher) checkEnd(c *kit.Context, one *cursor) {
+	leader := one.leader()
+	f.listOffset(c, one, latestTimestamp, 0, func(c *kit.Context, at position) {
+		end := at.offset
+		if one.offset <= end {
+			f.onError(c, one, protocol.Errorf(protocol.OffsetNotAvailable, ""))
 			return
 		}
-		leader := one.topic.Leader(one.id.index)
-		f.listOffset(c, one, latestTimestamp, 0, func(c *kit.Context, end int64) {
-			if one.offset <= end {
-				f.onError(c, one, protocol.Errorf(protocol.OffsetNotAvailable, ""))
-				return
-			}
-			f.confirmLeader(c, one, leader, leaderChecks, func(c *kit.Context) {
-				log.Error().Int64("log_end", end).Msg("the group's offset is beyond the end of the log; resetting it")
-				f.seekStart(c, one)
-			})
+		f.confirmLeader(c, one, leader, leaderChecks, func(c *kit.Context) {
+			one.claim.report(c, kafkaclient.RecordsLost, one.offset, fmt.Errorf(
+				"the group's offset is beyond the end of the log, which is %d; resetting it", end))
+			f.seekStart(c, one)
 		})
 	})
 }
@@ -72,8 +91,8 @@ func (f *fetcher) confirmLeader(c *kit.Context, one *cursor, leader kafkaclient.
 ) {
 	one.suspended = false
 	switch {
-	case one.actor.IsZero() || one.topic.Leader(one.id.index) != leader:
-		f.poll(c)
+	case one.actor.IsZero() || one.leader() != leader:
+		f.onError(c, one, protocol.Errorf(protocol.NotLeaderOrFollower, ""))
 	case checks == 0:
 		then(c)
 	default:
@@ -87,30 +106,55 @@ func (f *fetcher) confirmLeader(c *kit.Context, one *cursor, leader kafkaclient.
 
 // listOffset suspends a cursor until its leader has responded. It calls then only after a success.
 func (f *fetcher) listOffset(c *kit.Context, one *cursor, timestamp int64, isolation int8,
-	then func(*kit.Context, int64),
+	then func(*kit.Context, position),
 ) {
-	leader := one.topic.Leader(one.id.index)
+	one.suspended = true
+	f.askOffset(c, one.claim, timestamp, isolation, func(c *kit.Context, at position, err error) {
+		if one.suspended = false; err != nil {
+			f.onError(c, one, err)
+		} else if !one.actor.IsZero() {
+			then(c, at)
+		}
+	})
+}
+
+// lookUpEnd updates the end of a partition that is not being fetched. After an error the end stays as it is.
+func (f *fetcher) lookUpEnd(c *kit.Context, one *claim) {
+	if one.lookingUp {
+		return
+	}
+	one.lookingUp = true
+	f.askOffset(c, one, latestTimestamp, f.isolation(), func(c *kit.Context, end position, err error) {
+		if one.lookingUp = false; err != nil {
+			f.metadata.Refresh(c)
+			return
+		}
+		one.setEnd(end.offset, c.Now())
+	})
+}
+
+// askOffset calls then with an offset and the leader epoch of the record at it, not of the one before.
+func (f *fetcher) askOffset(c *kit.Context, one *claim, timestamp int64, isolation int8,
+	then func(*kit.Context, position, error),
+) {
+	leader := f.metadata.Topic(one.Topic).Leader(one.Index)
 	p := kmsg.NewListOffsetsRequestTopicPartition()
-	p.Partition, p.Timestamp, p.CurrentLeaderEpoch = one.id.index, timestamp, leader.Epoch
+	p.Partition, p.Timestamp, p.CurrentLeaderEpoch = one.Index, timestamp, leader.Epoch
 	request := kmsg.NewPtrListOffsetsRequest()
 	request.IsolationLevel = isolation
 	request.Topics = []kmsg.ListOffsetsRequestTopic{
-		{Topic: one.topic.Name, Partitions: []kmsg.ListOffsetsRequestTopicPartition{p}},
+		{Topic: one.Topic, Partitions: []kmsg.ListOffsetsRequestTopicPartition{p}},
 	}
-	one.suspended = true
 	call := kafkaclient.Call{Address: leader.Address, Request: request}
 	kafkaclient.Send(c, f.options.Transport, call, func(c *kit.Context, r *kmsg.ListOffsetsResponse, err error) {
-		one.suspended = false
 		if err == nil && (len(r.Topics) != 1 || len(r.Topics[0].Partitions) != 1) {
 			err = errUnanswered
 		}
-		if err == nil {
-			err = kafkaclient.ErrorOf(r.Topics[0].Partitions[0].ErrorCode, nil)
-		}
 		if err != nil {
-			f.onError(c, one, err)
+			then(c, noPosition, err)
 			return
 		}
-		then(c, r.Topics[0].Partitions[0].Offset)
+		p := &r.Topics[0].Partitions[0]
+		then(c, position{p.Offset, p.LeaderEpoch}, kafkaclient.ErrorOf(p.ErrorCode, nil))
 	})
 }

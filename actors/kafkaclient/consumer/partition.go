@@ -1,9 +1,10 @@
 package consumer
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
-	"time"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -11,30 +12,40 @@ import (
 	"github.com/chronik-go/chronik/actors/kafkaclient/producer"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/kit/planted"
+	"github.com/chronik-go/chronik/actors/local/pull"
 )
 
-// slowBatchTime is how often a batch without a response is logged.
-const slowBatchTime = time.Minute
-
-var errOutputNeedsTransaction = errors.New("the child passed records to Done, which needs ExactlyOnce")
+var (
+	errOutputNeedsTransaction = errors.New("the child passed records to Done, which needs ExactlyOnce")
+	errOutputNeedsProgress    = errors.New("the child passed records to a response that finishes no record")
+	errRecordsChanged         = errors.New("the child has changed Batch.Records, and has not finished them all")
+	errRetry                  = errors.New("the child has asked for another attempt")
+	errRejected               = errors.New("the child has rejected the record")
+)
 
 // partitionActor feeds the child of one partition. The package comment has its card.
 type partitionActor struct {
 	options     *Options
 	claim       *claim // only identifies the partition in messages to the member
 	partition   kafkaclient.Partition
-	topicID     [16]byte
+	origin      origin
 	coordinator kafkaclient.Coordinator
 	member      string
 	epoch       int32
 	transaction *producer.Transaction // nil without ExactlyOnce
+	producer    kit.Address           // of dead letters without ExactlyOnce; zero before the first
 
 	child      kit.Address
+	crash      error // why the child has failed
 	buffer     buffer
-	position   int64     // the offset after the last finished batch
+	position   position  // after the last finished record
 	delivery   *delivery // the batch that the child has
-	lastSeen   *delivery // the batch that it had slowBatchTime ago
-	committing bool      // a transaction is open
+	finishing  *delivery // the records that the child has finished, until they are committed
+	watching   bool      // a timer will check the age of the delivery
+	retries    *retries
+	backoff    kit.Restarts // between the attempts that the child asks for
+	pausing    bool         // for that backoff
+	committing bool         // a transaction is open, or a dead letter is being written
 	preparing  bool
 	releasing  bool
 }
@@ -49,16 +60,20 @@ func (a *partitionActor) Receive(c *kit.Context) {
 	case fetched:
 		a.buffer.chunks = append(a.buffer.chunks, m)
 	case Done:
-		a.onDone(c, m)
+		a.onDone(c, &m)
 	case epochChanged:
 		a.epoch = m.epoch
 	case prepare:
 		a.preparing = true
 	case release:
 		a.releasing = true
+	case kit.ChildFailed:
+		a.onChildFailed(m)
+		return
 	case kit.Terminated: // overtakes the child's last Done, which has to come first
-		c.Self().Tell(kafkaclient.Continuation(func(*kit.Context) { a.delivery, a.releasing = nil, true }))
-	case kit.ChildFailed, kit.Stopping, kit.Stopped:
+		c.Self().Tell(kafkaclient.Continuation(func(c *kit.Context) { a.onTerminated(c, m.Who) }))
+		return
+	case kit.Stopping, kit.Stopped:
 		return
 	default:
 		c.Log().Error().Type("response", m).Msg("a child must respond to a Batch with the result of its Done")
@@ -78,10 +93,10 @@ func (a *partitionActor) onStarted(c *kit.Context) {
 			}
 			a.fetchCommitted(c)
 		})
-	case a.position == noOffset:
+	case a.position == noPosition:
 		a.fetchCommitted(c)
 	default:
-		a.begin(c, a.position)
+		a.begin(c, a.position, false)
 	}
 }
 
@@ -92,7 +107,7 @@ func (a *partitionActor) fetchCommitted(c *kit.Context) {
 			return &kmsg.OffsetFetchRequest{RequireStable: true, Groups: []kmsg.OffsetFetchRequestGroup{{
 				Group: a.options.Group, MemberID: &a.member, MemberEpoch: a.epoch,
 				Topics: []kmsg.OffsetFetchRequestGroupTopic{
-					{Topic: a.partition.Topic, TopicID: a.topicID, Partitions: []int32{a.partition.Index}},
+					{Topic: a.partition.Topic, TopicID: a.origin.topic, Partitions: []int32{a.partition.Index}},
 				},
 			}}}
 		},
@@ -110,25 +125,19 @@ func (a *partitionActor) fetchCommitted(c *kit.Context) {
 				a.fail(c, fmt.Errorf("read the committed offset: %w", err))
 				return
 			}
-			a.begin(c, max(r.Groups[0].Topics[0].Partitions[0].Offset, noOffset))
+			p := &r.Groups[0].Topics[0].Partitions[0]
+			from, recreated := a.origin.resume(p.Offset, p.LeaderEpoch, p.Metadata)
+			a.begin(c, from, recreated)
 		},
 	}.Send(c, &a.coordinator)
 }
 
-func (a *partitionActor) begin(c *kit.Context, offset int64) {
-	a.position, a.buffer.next = offset, offset
+func (a *partitionActor) begin(c *kit.Context, from position, recreated bool) {
+	a.position, a.buffer.next, a.retries = from, from, a.retries.advanced(from.offset)
 	child := a.options.Child(a.partition)
 	child.Log = c.Log()
 	a.child = c.Spawn("child", child)
-	c.Parent().Tell(startFetching{a.claim, offset})
-	c.Every(slowBatchTime, kafkaclient.Continuation(a.warnIfSlow))
-}
-
-func (a *partitionActor) warnIfSlow(c *kit.Context) {
-	if a.delivery != nil && a.delivery == a.lastSeen {
-		c.Log().Warn().Int64("offset", a.position).Msg("the child has not responded to its batch with Done yet")
-	}
-	a.lastSeen = a.delivery
+	c.Parent().Tell(startFetching{a.claim, from, recreated})
 }
 
 // advance takes the next step after each message.
@@ -142,80 +151,153 @@ func (a *partitionActor) advance(c *kit.Context) {
 			c.Stop(c.Self())
 			return
 		}
-		if a.child.IsZero() || !a.deliver(c) {
+		if a.child.IsZero() || a.pausing || !a.deliver(c) {
 			return
 		}
 	}
-	if a.committing {
+	if a.committing && a.transaction != nil {
 		a.transaction.Flush(c)
 	}
 }
 
-// deliver sends the next batch, or commits a position that has moved without records. It returns false if
-// the buffer is empty.
+// deliver sends the next batch, gives up its record, or commits a position that has moved without records. It
+// returns false if the buffer is empty.
 func (a *partitionActor) deliver(c *kit.Context) bool {
-	records, next, freed := a.buffer.take(a.options.MaxRecords)
-	if freed > 0 {
+	limit := a.options.MaxRecords
+	if freed := a.buffer.fill(limit); freed > 0 {
 		c.Parent().Tell(bufferFreed{a.claim, freed})
 	}
+	if a.retries.failing() {
+		limit = a.retries.limit
+	}
+	records := a.buffer.peek(limit)
 	switch {
-	case len(records) > 0:
-		a.delivery = &delivery{next}
-		a.child.Tell(Batch{Partition: a.partition, Records: records, delivery: a.delivery})
-		if planted.CommitOnDelivery {
-			c.Parent().Tell(processed{a.claim, next})
-		}
-	case next != a.position:
-		a.commit(c, next, nil)
-	case a.buffer.err != nil:
+	case len(records) == 0 && a.buffer.next != a.position:
+		a.commit(c, 0, nil, nil)
+	case len(records) == 0 && a.buffer.err != nil:
 		a.fail(c, a.buffer.err)
-	default:
+	case len(records) == 0:
 		return len(a.buffer.chunks) > 0
+	case a.retries != nil && a.retries.givenUp != nil && a.retries.offset == records[0].Offset:
+		a.commit(c, 1, nil, &deadLetter{records[0], a.retries.attempt() - 1, a.retries.givenUp})
+	default:
+		a.delivery = describe(records)
+		a.delivery.sent = c.Now()
+		a.child.Tell(Batch{
+			Partition: a.partition, Records: records, Attempt: a.retries.attempt(), delivery: a.delivery,
+		})
+		if !a.watching {
+			a.watchDelivery(c, a.patience())
+		}
+		if planted.CommitOnDelivery {
+			c.Parent().Tell(processed{a.claim, a.buffer.after(len(records)), nil})
+		}
 	}
 	return true
 }
 
-func (a *partitionActor) onDone(c *kit.Context, m Done) {
-	if m.delivery == nil || m.delivery != a.delivery {
+func describe(records []pull.Record) *delivery {
+	return &delivery{first: records[0].Offset, last: records[len(records)-1].Offset, count: len(records)}
+}
+
+func (a *partitionActor) onDone(c *kit.Context, m *Done) {
+	d := m.delivery
+	if d == nil || d != a.delivery {
 		c.Log().Warn().Msg("ignoring a Done that does not belong to the current batch")
 		return
 	}
 	a.delivery = nil
-	a.commit(c, m.delivery.next, m.Output)
+	switch {
+	case len(m.Output) > 0 && a.transaction == nil:
+		a.fail(c, errOutputNeedsTransaction)
+	case m.verdict == finishAll || m.verdict == finishBefore && m.offset > d.last:
+		a.finish(c, d, m.Output, nil)
+	case !a.buffer.intact(d):
+		a.fail(c, errRecordsChanged)
+	case m.verdict == retry:
+		a.retry(c, d, errRetry, m.delay)
+	default:
+		a.onPartlyDone(c, d, m)
+	}
 }
 
-func (a *partitionActor) commit(c *kit.Context, next int64, output []producer.Send) {
+func (a *partitionActor) onPartlyDone(c *kit.Context, d *delivery, m *Done) {
+	records := a.buffer.peek(d.count)
+	count, found := slices.BinarySearchFunc(records, m.offset, func(r pull.Record, offset int64) int {
+		return cmp.Compare(r.Offset, offset)
+	})
+	rejects := m.verdict == reject
+	switch {
+	case rejects && !found:
+		a.fail(c, fmt.Errorf("the child has rejected offset %d, which is not in its batch", m.offset))
+	case rejects && a.options.DeadLetterTopic != "":
+		letter := &deadLetter{records[count], a.retries.attempt(), cmp.Or(m.cause, errRejected)}
+		a.finish(c, describe(records[:count+1]), m.Output, letter)
+	case count > 0:
+		a.finish(c, describe(records[:count]), m.Output, nil)
+	case len(m.Output) > 0:
+		a.fail(c, errOutputNeedsProgress)
+	case rejects:
+		cause := cmp.Or(m.cause, errRejected)
+		a.retry(c, d, fmt.Errorf("%w; the group has no DeadLetterTopic", cause), 0)
+	default:
+		a.retry(c, d, errRetry, 0)
+	}
+}
+
+// finish commits the records of d, of which the last is the letter if there is one.
+func (a *partitionActor) finish(c *kit.Context, d *delivery, output []producer.Send, letter *deadLetter) {
+	a.finishing = d
+	a.commit(c, d.count, output, letter)
+}
+
+// commit moves the position past count records, after the output and the dead letter are stored.
+func (a *partitionActor) commit(c *kit.Context, count int, output []producer.Send, letter *deadLetter) {
+	next := a.buffer.after(count)
+	if a.transaction == nil && letter == nil {
+		a.onCommitted(c, count, next)
+		return
+	}
 	then := func(c *kit.Context, err error) {
 		if a.committing = false; err != nil {
-			a.fail(c, err)
+			a.onCommitFailed(c, letter, err)
 			return
 		}
-		a.position = next
-		c.Parent().Tell(processed{a.claim, next})
+		if letter != nil {
+			c.Parent().Tell(deadLettered{a.claim, kafkaclient.MemberEvent{
+				Kind: kafkaclient.DeadLettered, Partition: a.partition, Offset: letter.record.Offset,
+				Attempt: letter.attempt, Err: letter.cause,
+			}})
+		}
+		a.onCommitted(c, count, next)
 	}
-	switch {
-	case a.transaction != nil:
-		a.committing = true
-		a.transaction.Commit(c, output, func(r *kmsg.TxnOffsetCommitRequest) {
-			p := kmsg.NewTxnOffsetCommitRequestTopicPartition()
-			p.Partition, p.Offset = a.partition.Index, next
-			if planted.CommitBatchStart {
-				p.Offset = a.position
-			}
-			r.MemberID, r.Generation = a.member, a.epoch
-			r.Topics = []kmsg.TxnOffsetCommitRequestTopic{
-				{Topic: a.partition.Topic, Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{p}},
-			}
-		}, then)
-	case len(output) > 0:
-		then(c, errOutputNeedsTransaction)
-	default:
-		then(c, nil)
+	if a.committing = true; a.transaction == nil {
+		a.writeDeadLetter(c, letter.send(a.options, a.partition), then)
+		return
 	}
+	if letter != nil {
+		output = append(slices.Clip(output), letter.send(a.options, a.partition))
+	}
+	a.transaction.Commit(c, output, func(r *kmsg.TxnOffsetCommitRequest) {
+		p := kmsg.NewTxnOffsetCommitRequestTopicPartition()
+		p.Partition, p.Offset, p.LeaderEpoch = a.partition.Index, next.offset, next.epoch
+		if planted.CommitBatchStart {
+			p.Offset = a.position.offset
+		}
+		p.Metadata = a.origin.metadata(next.offset)
+		r.MemberID, r.Generation = a.member, a.epoch
+		r.Topics = []kmsg.TxnOffsetCommitRequestTopic{
+			{Topic: a.partition.Topic, Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{p}},
+		}
+	}, then)
 }
 
-// fail stops the actor and its child. The member starts both again from the last commit.
-func (a *partitionActor) fail(c *kit.Context, err error) {
-	c.Log().Error().Err(err).Msg("restarting the partition from its last commit")
-	a.releasing = true
+func (a *partitionActor) onCommitted(c *kit.Context, count int, next position) {
+	if next.offset < a.position.offset { // The log was truncated, so the failed records are gone.
+		a.retries = nil
+	}
+	a.buffer.drop(count)
+	a.position, a.retries, a.finishing = next, a.retries.advanced(next.offset), nil
+	a.backoff.Healthy()
+	c.Parent().Tell(processed{a.claim, next, a.retries})
 }

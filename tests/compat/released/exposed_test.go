@@ -12,6 +12,8 @@ const exposedFile = "exposed.txt"
 // newlyExposed has the types, such as "actors/quota.Limit", that the next release exposes on purpose. Each of them
 // keeps its package, its name, its fields and its methods for good, so a type of a supported package is better.
 var newlyExposed = []string{
+	"actors/kafkaclient.EventKind", "actors/kafkaclient.MemberEvent", "actors/kafkaclient.MemberStatus",
+	"actors/kafkaclient.PartitionStatus",
 	"actors/frontend/requestfault.Action", "actors/frontend/requestfault.Fault", "actors/frontend/requestfault.Fired",
 	"actors/frontend/requestfault.Set", "actors/frontend/requestfault.Status",
 }

@@ -18,6 +18,7 @@ import (
 type application struct {
 	load       *applications
 	name       string
+	instance   string // that of an application that has exited, or a new one; empty for dynamic members
 	process    *process
 	log        zerolog.Logger
 	faults     kit.Faults
@@ -38,6 +39,11 @@ func newApplication(load *applications, id int32) *application {
 	a := &application{
 		load: load, name: fmt.Sprintf("application-%d", id), home: w.scheduler.random.Int32N(4),
 		process: &process{node: &node{world: w, id: id, disk: newDisk()}},
+	}
+	if load.static {
+		for n := 1; a.instance == "" || load.runs(a.instance); n++ {
+			a.instance = fmt.Sprint("instance-", n)
+		}
 	}
 	w.log("%s starts", a.name)
 	a.log = a.process.logger()
@@ -81,6 +87,7 @@ func (a *application) member(group, output string, topics ...string) kit.Spec {
 	return consumer.Spec(consumer.Options{
 		Transport: a.newTransport(), Log: &log, Group: group, Topics: topics, ExactlyOnce: output != "",
 		MaxRecords: pick(w, 3, 20, 0), HandoverTimeout: pick(w, 10*time.Second, time.Minute),
+		BatchTimeout: pick(w, 0, 5*time.Second),
 		Child: func(kafkaclient.Partition) kit.Spec {
 			return kit.Spec{New: func() kit.Actor { return &batchHandler{load: a.load, output: output} }}
 		},
@@ -99,6 +106,10 @@ func (a *application) Receive(c *kit.Context) {
 		m(c)
 	case producer.Sent:
 		a.load.onSent(m)
+	case kafkaclient.MemberEvent:
+		if m.Kind == kafkaclient.RecordsLost {
+			a.load.world.violate("%s reports lost records in %s: %v", a.name, m.Partition, m.Err)
+		}
 	case kit.Terminated:
 		c.After(20*time.Millisecond, kafkaclient.Continuation(func(c *kit.Context) { a.spawn(c, m.Who.Name()) }))
 	case kafkaclient.Drain:
@@ -169,7 +180,8 @@ func (a *application) exit(why string) {
 	a.load.replace(a)
 }
 
-// batchHandler is the application's child for one partition. It sometimes panics or stalls.
+// batchHandler is the application's child for one partition. It sometimes panics, stalls, asks for a
+// retry, or finishes only a part of its batch.
 type batchHandler struct {
 	load   *applications
 	output string
@@ -189,7 +201,15 @@ func (h *batchHandler) Receive(c *kit.Context) {
 func (h *batchHandler) process(c *kit.Context, b consumer.Batch) {
 	var output []producer.Send
 	h.load.maybePanic()
-	for i := range b.Records {
+	if h.load.strikes("child retries", 0.015) {
+		c.Parent().Tell(b.Retry())
+		return
+	}
+	count := len(b.Records)
+	if h.load.strikes("child finishes a part", 0.05) {
+		count = h.load.world.scheduler.random.IntN(count)
+	}
+	for i := range count {
 		r := storedOf(b.Partition, &b.Records[i])
 		if r.offset < h.next {
 			h.load.world.violate("%s gets offset %d after %d", c.Self(), r.offset, h.next-1)
@@ -201,6 +221,10 @@ func (h *batchHandler) process(c *kit.Context, b consumer.Batch) {
 		output = append(output,
 			producer.Send{Topic: h.output, Key: []byte(r.outputKey()), Value: fmt.Append(nil, r.id)})
 	}
-	c.Parent().Tell(b.Done(output...))
+	if count < len(b.Records) {
+		c.Parent().Tell(b.DoneBefore(b.Records[count].Offset, output...))
+	} else {
+		c.Parent().Tell(b.Done(output...))
+	}
 	h.load.maybePanic()
 }

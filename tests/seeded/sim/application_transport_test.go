@@ -64,6 +64,9 @@ func (t *clientTransport) Send(call kafkaclient.Call, done func(kmsg.Response, e
 	})
 }
 
+// Instance serves kafkaclient.InstanceOf.
+func (t *clientTransport) Instance() string { return t.application.instance }
+
 func (t *clientTransport) connFor(call kafkaclient.Call) *clientConn {
 	for _, c := range t.conns {
 		if c.address == call.Address && c.lane == call.Lane {

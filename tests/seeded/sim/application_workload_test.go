@@ -63,6 +63,7 @@ type applications struct {
 	breakRate float64 // the share of the requests at which the connection breaks
 	running   []*application
 	started   int32
+	static    bool // members have instance ids
 	ending    bool // applications that exit are not replaced
 
 	sends     []sendOutcome                      // by the id in the record's value
@@ -79,7 +80,7 @@ func runApplications(w *world) {
 	w.must("the cluster has formed", w.serving)
 	w.createTopics()
 	load := &applications{
-		world: w, versions: w.apiVersions(), breakRate: pick(w, 0.001, 0.01, 0.04),
+		world: w, versions: w.apiVersions(), breakRate: pick(w, 0.001, 0.01, 0.04), static: pick(w, true, false),
 		processed: map[kafkaclient.Partition][]stored{}, seen: map[stored]bool{},
 		jobsDone: map[stored]bool{}, givenUp: map[[2]int64]bool{},
 	}
@@ -105,6 +106,10 @@ func (l *applications) start() {
 		l.running = append(l.running, newApplication(l, firstApplication+l.started))
 		l.started++
 	}
+}
+
+func (l *applications) runs(instance string) bool {
+	return slices.ContainsFunc(l.running, func(a *application) bool { return a.instance == instance })
 }
 
 // replace starts another application some time after one has exited.
