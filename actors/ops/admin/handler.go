@@ -54,7 +54,7 @@ func index(options Options) http.HandlerFunc {
 	}
 }
 
-// commandLine answers like pprof.Cmdline, without the secrets of URLs.
+// commandLine serves the arguments of the process, separated by NUL, without the secrets of URLs.
 func commandLine(w http.ResponseWriter, _ *http.Request) {
 	arguments := make([]string, len(os.Args))
 	for i, argument := range os.Args {

@@ -2,10 +2,10 @@ package admin
 
 import (
 	"net/http"
-	"net/http/pprof"
 	"slices"
 
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
+	"github.com/chronik-go/chronik/actors/ops/admin/profiles"
 )
 
 // Exposure says when a route is served without credentials.
@@ -135,11 +135,12 @@ var table = []Route{
 	route("POST /admin/clock", alterCluster, jumpClock, "`fault clock`").
 		when(func(o Options) bool { return o.Clock != nil }),
 
-	route("GET /debug/pprof/", profile, fixed(pprof.Index), "Go's profiles, with `admin.pprof`").when(hasPprof),
+	route("GET /debug/pprof/", profile, fixed(profiles.Named), "Go's profiles, with `admin.pprof`").
+		when(hasPprof),
 	route("GET /debug/pprof/cmdline", profile, fixed(commandLine), "the command line").when(hasPprof),
-	route("GET /debug/pprof/profile", profile, fixed(pprof.Profile), "a CPU profile").when(hasPprof),
-	route("GET /debug/pprof/symbol", profile, fixed(pprof.Symbol), "names of functions").when(hasPprof),
-	route("GET /debug/pprof/trace", profile, fixed(pprof.Trace), "an execution trace").when(hasPprof),
+	route("GET /debug/pprof/profile", profile, fixed(profiles.CPU), "a CPU profile").when(hasPprof),
+	route("GET /debug/pprof/symbol", profile, fixed(profiles.Symbols), "names of functions").when(hasPprof),
+	route("GET /debug/pprof/trace", profile, fixed(profiles.Trace), "an execution trace").when(hasPprof),
 }
 
 func hasChanges(o Options) bool  { return o.Change != nil }

@@ -18,7 +18,7 @@ import (
 	"github.com/chronik-go/chronik/raftactor/link"
 )
 
-// Bounds of one HTTP client. Profiles run longer than writeTimeout; net/http/pprof extends it for itself.
+// Bounds of one HTTP client. Profiles run longer than writeTimeout; package profiles extends it.
 const (
 	headerTimeout = 5 * time.Second
 	readTimeout   = 10 * time.Second
