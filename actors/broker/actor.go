@@ -57,32 +57,38 @@ func (e notServing) Unwrap() error { return kit.ErrStopped }
 // Actor is the root of a node's supervision tree. Start, Props and Spec create it. The package comment lists
 // its children and messages.
 type Actor struct {
+	callers
 	node     *resources
+	attempts *attempts // nil unless the node is one of Props
 	children children
 	phase    phase
 	err      error
 	raftDown bool // the Raft host has failed and has not terminated yet
 
-	waiting   []Await
-	dialing   []describeEndpoint // wait for the end of the startup
-	caughtUp  bool               // the image has everything committed before this start
-	settled   bool               // the node applies the policy of its cluster
-	electing  bool               // startup has begun to wait for partition leaders
-	elected   bool               // that wait has ended
-	resynced  bool               // the requests of the startup are no longer repeated
-	recovered bool               // nothing is left to do after a damaged WAL
+	caughtUp  bool // the image has everything committed before this start
+	settled   bool // the node applies the policy of its cluster
+	electing  bool // startup has begun to wait for partition leaders
+	elected   bool // that wait has ended
+	resynced  bool // the requests of the startup are no longer repeated
+	recovered bool // nothing is left to do after a damaged WAL
 	creation  topicCreation
 
-	inbox            resync.Inbox[any] // behind resources.events
+	inbox            *resync.Inbox[any] // behind resources.events
 	electionDeadline kit.Reminder
 	readinessCheck   kit.Reminder
 
+	stopAsked         bool // by Stop, or by the host
 	stopping          *Stop
-	stopWaiters       []kit.Address // callers of any further Stop
-	draining          bool          // controlled shutdown has not reached its last step
-	undrained         children      // those that have not replied to listener.Drain
-	checksMaintenance bool          // a checkMaintenance is scheduled
+	draining          bool     // controlled shutdown has not reached its last step
+	undrained         children // those that have not replied to listener.Drain
+	checksMaintenance bool     // a checkMaintenance is scheduled
+}
 
+// callers are those that depend on the node. They outlive a failed attempt to start.
+type callers struct {
+	waiting     []Await
+	dialing     []describeEndpoint // wait for the end of the startup
+	stopWaiters []kit.Address      // callers of any further Stop
 	application clientActors
 	subscribers []Subscribe
 	notified    bool // the subscribers have been sent Stopped
@@ -90,15 +96,18 @@ type Actor struct {
 
 // phase is the lifecycle state of the node.
 //
+//	pausing     the backoff before an attempt     → opening
 //	opening     storage opens                     → joining, failed
 //	joining     groups start, the broker registers → serving, failed
 //	serving     requests are served               → stopping, failed
 //	stopping    controlled shutdown
 //	failed      the error has been reported; no child is started any more
+//	            a node of Props whose start can be repeated → pausing, when its children have stopped
 type phase int
 
 const (
-	opening phase = iota
+	pausing phase = iota - 1
+	opening
 	joining
 	serving
 	stopping
@@ -110,17 +119,19 @@ const (
 // stop it. Most programs use Start or Props instead.
 func Spec(system *kit.System, options Options, fail func(error)) kit.Spec {
 	options.complete()
-	return spec(system, options, fail, options.check())
+	configErr := options.check()
+	return spec(options, func() *Actor {
+		return &Actor{node: newResources(system, options, fail), err: configErr}
+	})
 }
 
-// spec is like Spec. If configErr is not nil, the node fails with that error as soon as it starts.
-func spec(system *kit.System, options Options, fail func(error), configErr error) kit.Spec {
+// spec is like Spec. If create returns an Actor with an error, the node fails with it as soon as it starts.
+func spec(options Options, create func() *Actor) kit.Spec {
 	return kit.Spec{
 		New: func() kit.Actor {
-			return &Actor{
-				node: newResources(system, options, fail), err: configErr,
-				application: clientActors{options: options.Producer},
-			}
+			a := create()
+			a.application.options = options.Producer
+			return a
 		},
 		Log:  &options.Log,
 		Hang: kit.HangPolicy{Then: kit.Report, Affects: kit.AllCallers, Disk: true},
@@ -129,9 +140,14 @@ func spec(system *kit.System, options Options, fail func(error), configErr error
 
 // Receive implements kit.Actor.
 func (a *Actor) Receive(c *kit.Context) {
+	if a.phase == pausing && isLeftOver(c.Message()) {
+		return
+	}
 	switch m := c.Message().(type) {
 	case kit.Started:
 		a.onStarted(c)
+	case nextAttempt:
+		a.onNextAttempt(c)
 	case storage.Opened, listener.Bound, admin.Opened, admin.Failed, registryserver.Bound, policyactor.Changed:
 		a.inbox.Drain(c, a.onChildEvent)
 	case link.Incoming:
@@ -149,7 +165,7 @@ func (a *Actor) Receive(c *kit.Context) {
 	case electionOver:
 		a.onElectionOver(c)
 	case Await:
-		a.onAwait(m)
+		a.onAwait(c, m)
 	case Send, *kit.HostRequest:
 		a.application.onSend(c)
 	case describeEndpoint:
@@ -200,16 +216,26 @@ func (a *Actor) receiveFailure(c *kit.Context) {
 }
 
 func (a *Actor) onStarted(c *kit.Context) {
-	r := a.node
-	r.root, r.events = c.Self(), a.inbox.Address(c.Self())
-	r.changer = changes.New(r.system, r.report, r.child(nameMetadata), r.child(nameReconciler))
-	a.children = a.describeChildren()
+	a.prepare(c)
 	if configErr := a.err; configErr != nil {
-		a.onFatal(c, configErr)
+		a.onFatal(c, finalError{configErr})
 		return
 	}
 	c.Every(resync.Period, resync.Tick{})
+	if length := a.attempts.firstPause(c.Now()); length > 0 {
+		a.pause(c, length)
+		return
+	}
 	a.start(c, atOnce)
+}
+
+// prepare connects new resources to the actor.
+func (a *Actor) prepare(c *kit.Context) {
+	r := a.node
+	a.inbox = new(resync.Inbox[any])
+	r.root, r.events = c.Self(), a.inbox.Address(c.Self())
+	r.changer = changes.New(r.system, r.report, r.child(nameMetadata), r.child(nameReconciler))
+	a.children = a.describeChildren()
 }
 
 // onStorageOpened spawns the children that depend on storage.
@@ -352,6 +378,7 @@ func (a *Actor) serve(c *kit.Context) {
 	}
 	a.node.publish(nil)
 	a.node.export(c)
+	a.clearObstacle(c)
 	a.resumeDialing(c)
 	a.answer(a.ready())
 	a.notify(a.ready())
@@ -378,7 +405,7 @@ func (a *Actor) onAdminFailed(c *kit.Context, m admin.Failed) {
 	c.Log().Error().Err(m.Err).Msg("HTTP listener is off until the node restarts")
 }
 
-func (a *Actor) onAwait(m Await) {
+func (a *Actor) onAwait(c *kit.Context, m Await) {
 	switch a.phase {
 	case serving:
 		m.ReplyTo.Tell(a.ready())
@@ -388,6 +415,7 @@ func (a *Actor) onAwait(m Await) {
 		m.ReplyTo.Tell(Ready{Err: a.err})
 	default:
 		a.waiting = append(a.waiting, m)
+		a.hasten(c)
 	}
 }
 
@@ -401,13 +429,24 @@ func (a *Actor) answer(ready Ready) {
 // onFatal marks the node as failed and reports err to the node's owner, who then stops it. Client
 // connections are closed, because the log may no longer be trustworthy. The Raft groups stop at once:
 // otherwise the node could become the only replica with some data before the owner reacts, although err may
-// tell the operator that the data directory can be emptied.
+// tell the operator that the data directory can be emptied. A node of Props repeats a failed start instead,
+// if the cause can pass.
 func (a *Actor) onFatal(c *kit.Context, err error) {
 	if a.phase == failed {
 		return
 	}
-	if a.phase >= serving {
-		c.Log().Error().Err(err).Msg("node stops serving clients")
+	starting := a.phase < serving
+	retries := starting && a.attempts != nil && !a.stopAsked && canPass(err)
+	if final, is := err.(finalError); is {
+		err = final.error
+	}
+	switch {
+	case retries:
+		a.noteObstacle(c, err)
+	case !starting:
+		a.logError(c, err, "node stops serving clients")
+	case a.attempts != nil: // Start returns the error.
+		a.logError(c, err, "node cannot start")
 	}
 	a.phase, a.err = failed, err
 	a.node.publish(err)
@@ -416,15 +455,35 @@ func (a *Actor) onFatal(c *kit.Context, err error) {
 	}
 	a.answer(Ready{Err: err})
 	a.notify(Failed{Err: err})
-	if a.node.changer.Lingers(c.Now()) {
-		c.After(changes.LingerTime, lingered{})
-	} else {
-		a.node.fail(err)
+	if retries {
+		a.abandonAttempt(c)
+		return
 	}
+	a.reportFailure(c, starting)
 	a.resumeDialing(c)
 	a.application.abort(c)
 	a.stopListeners(c)
 	a.maybeStopped(c)
+}
+
+// reportFailure tells the owner of the node of a fatal error, at once or after a delay.
+func (a *Actor) reportFailure(c *kit.Context, starting bool) {
+	switch {
+	case a.node.changer.Lingers(c.Now()):
+		c.After(changes.LingerTime, lingered{})
+	case starting && a.attempts != nil:
+		a.attempts.hopeless = true
+		c.After(refusalTime, lingered{})
+	default:
+		a.tellOwner()
+	}
+}
+
+// tellOwner leaves out the host's supervisor if the node was asked to stop, since it would restart the node.
+func (a *Actor) tellOwner() {
+	if a.attempts == nil || !a.stopAsked {
+		a.node.fail(a.err)
+	}
 }
 
 // onMetadataOffline reports that this node is no longer ready. Without its replica of the metadata log it

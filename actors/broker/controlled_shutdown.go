@@ -3,6 +3,7 @@ package broker
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"slices"
 	"time"
 
@@ -14,6 +15,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/raftactor"
 	"github.com/chronik-go/chronik/storage/janitor"
+	"github.com/chronik-go/chronik/storage/vfs"
 )
 
 // receiveShutdown handles the messages that stop the node, and that end the maintenance of a stop.
@@ -22,7 +24,7 @@ func (a *Actor) receiveShutdown(c *kit.Context) {
 	case Stop:
 		a.onStop(c, m)
 	case hostStopping:
-		a.application.drain(c, hostStopTime, func(c *kit.Context) { c.Stop(c.Self()) })
+		a.onHostStopping(c)
 	case Stopped:
 		a.application.onMemberStopped(m)
 	case kafkaclient.Drained:
@@ -42,16 +44,23 @@ func (a *Actor) receiveShutdown(c *kit.Context) {
 	case janitor.CheckpointsMade:
 		a.onCheckpointsMade(c, m)
 	case lingered:
-		a.node.fail(a.err)
+		a.tellOwner()
 	case shutdownExpired:
 		a.onShutdownExpired(c)
 	}
 }
 
+func (a *Actor) onHostStopping(c *kit.Context) {
+	a.stopAsked = true
+	a.maybeGiveUp(c)
+	a.application.drain(c, hostStopTime, func(c *kit.Context) { c.Stop(c.Self()) })
+}
+
 // onStop first lets the client actors of the application finish, for up to half of Within, since they need
 // a node that serves.
 func (a *Actor) onStop(c *kit.Context, m Stop) {
-	a.stopWaiters = append(a.stopWaiters, m.ReplyTo)
+	a.stopAsked, a.stopWaiters = true, append(a.stopWaiters, m.ReplyTo)
+	a.maybeGiveUp(c)
 	if m.Within == 0 {
 		m.Within = a.node.options.Config.Limits.DrainTime
 	}
@@ -110,7 +119,11 @@ func (a *Actor) onRemoved(c *kit.Context, m metadata.Removed) {
 		c.Log().Info().AnErr("reason", m.Err).Msg("node was removed from the cluster while stopping")
 		return
 	}
-	a.onFatal(c, a.explainRemoval(m.Err))
+	err := a.explainRemoval(m.Err)
+	if !errors.As(err, new(*fs.PathError)) && !vfs.IsNoSpace(err) { // The disk may also refuse the identity.
+		err = finalError{err}
+	}
+	a.onFatal(c, err)
 }
 
 // leaderTransferTime bounds the leadership transfers of a controlled shutdown. Meanwhile the node still
@@ -188,9 +201,11 @@ func (a *Actor) onShutdownExpired(c *kit.Context) {
 }
 
 // maybeStopped stops the next live child (step 5), and is called again when that child has terminated. After
-// the last child it replies Stopped and stops the broker. It does nothing before step 5.
+// the last child it replies Stopped and stops the broker. It does nothing before step 5, unless a failed
+// attempt to start is being abandoned.
 func (a *Actor) maybeStopped(c *kit.Context) {
-	if a.stopping == nil || (a.draining && a.phase != failed) {
+	abandoned := a.attempts != nil && a.attempts.abandoned
+	if !abandoned && (a.stopping == nil || a.draining && a.phase != failed) {
 		return
 	}
 	for _, child := range a.children.inStopOrder() {
@@ -202,6 +217,10 @@ func (a *Actor) maybeStopped(c *kit.Context) {
 		default:
 			c.Stop(c.Self().Child(child.name))
 		}
+		return
+	}
+	if abandoned {
+		a.backOff(c)
 		return
 	}
 	a.node.unlockStorage()
@@ -231,6 +250,7 @@ func (a *Actor) end(stopped Stopped) {
 
 // onStopping also runs without a controlled shutdown, when the parent stops the broker or the broker panics.
 func (a *Actor) onStopping(c *kit.Context) {
+	a.endSeries(c)
 	a.resumeDialing(c)
 	a.application.close()
 	a.answer(Ready{Err: errStopping})

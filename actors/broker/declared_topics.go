@@ -184,6 +184,9 @@ func (a *Actor) onTopicSubmitted(c *kit.Context, err error) {
 			a.creation.warnAt = c.Now().Add(topicWarnInterval)
 			c.Log().Warn().Err(err).Str("topic", name).Msg("startup waits until a declared topic can be created")
 		}
+	case protocol.InvalidConfig, protocol.InvalidPartitions, protocol.InvalidTopicException:
+		a.onFatal(c, finalError{fmt.Errorf("create topic %q: %w", name, err)})
+		return
 	default:
 		a.onFatal(c, fmt.Errorf("create topic %q: %w", name, err))
 		return

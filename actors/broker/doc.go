@@ -7,7 +7,8 @@
 //	children  storage, raft, metadata, audit, partitions, brokers, groups, transactions, exporter, refetch,
 //	          telemetry, shares, recall, tier, backup, local, tunnel, console, listener-<name>, admin,
 //	          producer, reconciler, history, registry, registrylog, registryhttp, policy
-//	owns      the order in which children start and stop; the backoff between their restarts
+//	owns      the order in which children start and stop; the backoff between their restarts, and between
+//	          the attempts of a node of Props to start
 //	on panic  the node stops
 //	loses     nothing that is not in the write-ahead log
 //	mailbox   one by one
@@ -23,7 +24,7 @@
 //	          *kit.HostRequest, hostStopping, Stopped, kafkaclient.Drained,
 //	          kafkaclient.Continuation, metadata.Submitted,
 //	          retryTopic, maintenanceBegun, checkMaintenance, registryserver.Bound, link.Incoming,
-//	          resync.Tick, *health.RestartError
+//	          resync.Tick, *health.RestartError, nextAttempt
 //	sends     Ready, Failed, LeaderChanged and Stopped; requests to local; listener.Open, listener.Drain,
 //	          local.Drain, metadata.Announce, coordinatorkit.Look, raftactor.Subscribe, raftactor.Resign,
 //	          janitor.CheckpointNow, replicamanager.Reconfigure, metadata.Submit, metadata.Subscribe
@@ -55,7 +56,8 @@
 //	                    the metadata quorum; or 5 s have passed
 //	listener opens      the first request is served
 //
-// Each step begins when the previous step has finished.
+// Each step begins when the previous step has finished. If one fails, a node of Props stops its children and
+// begins again after a backoff; start_attempts.go has the details.
 //
 // # Controlled shutdown
 //
@@ -126,9 +128,10 @@
 // # Errors
 //
 //	problem                    how it shows                         what to do
-//	startup fails              Start's error; Ready.Err             correct what it names and start again
+//	startup fails              Start's error; Ready.Err; with       correct what it names and start again;
+//	                           Props the actor system's log         Props retries if the cause can pass
 //	a fatal error              Running.Done; Failed; the actor      Stop and Start; with Props the supervisor
-//	                           of Props fails                       of the host restarts it
+//	                           of Props logs it and fails           of the host restarts it
 //	the node is not serving    Err wraps kit.ErrStopped             retry after Ready
 //	another node leads         protocol.NotLeaderOrFollower         ask the node that LeaderChanged names, or
 //	                                                                use Send and Group, which follow leaders

@@ -16,11 +16,13 @@ func (a *Actor) onSubscribe(c *kit.Context, m Subscribe) {
 	a.unsubscribe(m.Who)
 	a.subscribers = append(a.subscribers, m)
 	c.Watch(m.Who)
-	switch a.phase {
-	case serving:
+	switch {
+	case a.phase == serving:
 		m.Who.Tell(a.ready())
-	case failed:
+	case a.phase == failed:
 		m.Who.Tell(Failed{Err: a.err})
+	case a.isObstructed():
+		m.Who.Tell(Failed{Err: a.attempts.obstacle})
 	}
 	if !m.Leaders {
 		return

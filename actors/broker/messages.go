@@ -11,7 +11,8 @@ import (
 
 // Await asks the node to send one Ready to ReplyTo, as soon as the node serves clients or has failed to
 // start. A node that has just failed replies with kit.ErrStopped. After its supervisor has restarted it, it
-// handles the next Await as usual.
+// handles the next Await as usual. A node of Props that repeats its start replies with the result of the next
+// attempt, which it makes within 100 ms.
 type Await struct {
 	ReplyTo kit.Address
 }
@@ -98,7 +99,8 @@ func (m Unsubscribe) AnswerTo(a kit.Address) any {
 }
 
 // Failed tells subscribers that the node has hit the fatal error Err and no longer serves clients. Stopped
-// follows when the node has stopped.
+// follows when the node has stopped. A node of Props also sends it for each failed attempt to start, and then
+// Ready follows when an attempt succeeds.
 type Failed struct{ Err error }
 
 // LeaderChanged tells subscribers the current leader and leader epoch of a partition.
@@ -150,7 +152,7 @@ type electionOver struct{}
 // checkReadiness makes startup check again whether the node can serve clients.
 type checkReadiness struct{}
 
-// lingered is due changes.LingerTime after a node has left its cluster.
+// lingered ends the time for which a failed node delays the report to its owner.
 type lingered struct{}
 
 // shutdownExpired is the overall deadline of a controlled shutdown.

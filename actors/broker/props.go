@@ -1,6 +1,8 @@
 package broker
 
 import (
+	"sync/atomic"
+
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/kit"
 )
@@ -15,8 +17,16 @@ import (
 // After a Stop, the actor ends when the controlled shutdown is complete. If the host stops the actor
 // directly, the node waits only for its Group and Workers actors and for the records of Send, up to 8 s.
 // No acknowledged record is lost, and the next start replays the WAL.
-// After a fatal error the actor fails, and the host's supervisor decides. A restart recovers the node from
-// its data directory. If an actor of the node hangs, the restart waits until that actor has ended.
+//
+// If the start fails for a reason that can pass, such as a locked data directory, a port in use, a full disk
+// or a missing certificate, the node tries again, after a backoff of 100 ms that doubles up to 5 s. Meanwhile
+// Await gets the reason, and records, groups and subscribers wait. Invalid options, a foreign or damaged data
+// directory and the cluster's refusal of the node make the actor fail.
+//
+// After a fatal error the actor fails too, and the host's supervisor decides. A restart recovers the node
+// from its data directory, with the same backoff if the node keeps failing. If an actor of the node hangs,
+// the restart waits until that actor has ended. Each of these errors is logged to the logger of the actor
+// system, with or without WithSlog.
 func Props(settings config.Config, options ...Option) *kit.HostProps {
 	o := Options{Config: settings}
 	for _, change := range options {
@@ -26,10 +36,16 @@ func Props(settings config.Config, options ...Option) *kit.HostProps {
 	if o.Name == "" {
 		o.Name = "broker"
 	}
+	series := new(atomic.Int32)
 	live := func(fail func(error)) (kit.SystemConfig, func(*kit.System) kit.Spec) {
 		run := o // each restart gets a new metrics registry
 		run.complete()
-		return run.system(), func(s *kit.System) kit.Spec { return spec(s, run, fail, configErr) }
+		starts := &attempts{options: run, actorMetrics: run.registry, fail: fail, series: series}
+		return run.system(), func(s *kit.System) kit.Spec {
+			return spec(run, func() *Actor {
+				return &Actor{node: starts.newResources(s), attempts: starts, err: configErr}
+			})
+		}
 	}
 	return hostProps(o.Name, live)
 }

@@ -1,0 +1,209 @@
+package broker
+
+import (
+	"errors"
+	"sync/atomic"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/rs/zerolog"
+
+	"github.com/chronik-go/chronik/actors/kafkaclient"
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/internal/backoff"
+	"github.com/chronik-go/chronik/internal/slogbridge"
+	"github.com/chronik-go/chronik/raftactor/health"
+	"github.com/chronik-go/chronik/storage/datadir"
+)
+
+// A node of Props repeats a failed start itself. The host's supervisor is not fit for that: protoactor's
+// default restarts at once and gives up after ten failures, and a restart loses the records of Send and the
+// subscribers. The root actor stops its children, frees the data directory and the ports, and begins again
+// after a backoff. Only what another attempt cannot change goes to the supervisor.
+
+// startBackoff paces the attempts to start, and the restarts of a node that keeps failing. With it, at most
+// eight failures fall into the 10 s in which protoactor's default supervisor tolerates ten.
+var startBackoff = backoff.Policy{Min: 100 * time.Millisecond, Max: 5 * time.Second}
+
+const (
+	// stableAfter is the lifetime after which the failure of a node is no longer a part of a series.
+	stableAfter = time.Minute
+	// obstacleLogInterval is the time after which the log repeats an unchanged obstacle.
+	obstacleLogInterval = time.Minute
+	// refusalTime is how long a node that can never start answers Await before its supervisor hears of that.
+	refusalTime = 100 * time.Millisecond
+)
+
+// attempts is the state of a node of Props that outlives a failed start. Other nodes have none.
+type attempts struct {
+	options      Options              // Each attempt replaces their registry, and registers its metrics anew.
+	actorMetrics *prometheus.Registry // those of the kit.System, which all attempts share
+	fail         func(error)
+	series       *atomic.Int32 // the incarnations of these Props since the last one that was stable or stopped
+	born         time.Time
+
+	obstacle  error // why the last attempt has failed; nil once the node serves
+	failures  int
+	failedAt  time.Time
+	loggedAt  time.Time
+	abandoned bool // the children of the failed attempt are being stopped
+	hopeless  bool // the start has failed, and is not repeated
+	next      kit.Reminder
+}
+
+// nextAttempt ends the phase pausing.
+type nextAttempt struct{}
+
+// finalError marks the failure of a start that another attempt would only repeat.
+type finalError struct{ error }
+
+// Unwrap returns the cause.
+func (e finalError) Unwrap() error { return e.error }
+
+// canPass reports whether a later attempt may succeed. The default is yes, since a needless attempt costs
+// little. After a hang, only the supervisor can replace the actors.
+func canPass(err error) bool {
+	if refused, is := errors.AsType[*datadir.RefusedError](err); is {
+		return refused.Transient
+	}
+	return !errors.As(err, new(finalError)) && !errors.As(err, new(*health.RestartError))
+}
+
+// newResources returns the resources for one attempt.
+func (s *attempts) newResources(system *kit.System) *resources {
+	options := s.options
+	options.registry = prometheus.NewRegistry()
+	options.registry.MustRegister(s.actorMetrics)
+	return newResources(system, options, s.fail)
+}
+
+// firstPause returns the time until the first attempt of an incarnation. One restart is immediate.
+func (s *attempts) firstPause(now time.Time) time.Duration {
+	if s == nil {
+		return 0
+	}
+	s.born = now
+	if restarts := int(s.series.Add(1)) - 1; restarts > 1 {
+		return startBackoff.Pause(restarts - 2)
+	}
+	return 0
+}
+
+// endSeries lets the next incarnation start at once, unless this one has failed soon after its start. A
+// hopeless node is not delayed, so that its supervisor reaches its limit.
+func (a *Actor) endSeries(c *kit.Context) {
+	if s := a.attempts; s != nil && (s.hopeless || a.stopAsked || c.Now().Sub(s.born) >= stableAfter) {
+		s.series.Store(0)
+	}
+}
+
+// isObstructed reports whether the node is between a failed attempt and the next one.
+func (a *Actor) isObstructed() bool {
+	s := a.attempts
+	return s != nil && (s.abandoned || a.phase == pausing && s.obstacle != nil)
+}
+
+// noteObstacle records why an attempt has failed, and logs it unless the log has just said the same.
+func (a *Actor) noteObstacle(c *kit.Context, err error) {
+	s := a.attempts
+	if s.obstacle == nil || s.obstacle.Error() != err.Error() || c.Now().Sub(s.loggedAt) >= obstacleLogInterval {
+		s.loggedAt = c.Now()
+		a.logError(c, err, "node cannot start; retrying")
+	}
+	s.obstacle, s.failedAt = err, c.Now()
+	s.failures++
+}
+
+// abandonAttempt stops the children of a failed attempt; maybeStopped calls backOff after the last one.
+func (a *Actor) abandonAttempt(c *kit.Context) {
+	for _, m := range a.dialing {
+		m.Refuse(notServing("the node cannot start: " + a.err.Error()))
+	}
+	a.dialing, a.attempts.abandoned = nil, true
+	a.maybeStopped(c)
+}
+
+// backOff frees what a failed attempt holds, and keeps only what belongs to the host.
+func (a *Actor) backOff(c *kit.Context) {
+	a.node.release()
+	a.node.close()
+	a.electionDeadline.Stop()
+	a.readinessCheck.Stop()
+	for _, child := range a.children {
+		child.backoff.Stop()
+	}
+	s := a.attempts
+	*a = Actor{node: s.newResources(c.System()), attempts: s, callers: a.callers}
+	a.prepare(c)
+	s.abandoned = false
+	a.pause(c, startBackoff.Pause(s.failures-1))
+}
+
+func (a *Actor) pause(c *kit.Context, length time.Duration) {
+	a.phase = pausing
+	a.attempts.next.Set(c, length, nextAttempt{})
+}
+
+// hasten shortens the backoff after a failed attempt to its minimum. An Await thus gets a prompt answer that
+// is up to date, and a caller that repeats it causes no busy loop.
+func (a *Actor) hasten(c *kit.Context) {
+	if s := a.attempts; a.phase == pausing && s.obstacle != nil && len(a.waiting) == 1 {
+		a.pause(c, min(s.failedAt.Add(startBackoff.Min).Sub(c.Now()), startBackoff.Min))
+	}
+}
+
+func (a *Actor) onNextAttempt(c *kit.Context) {
+	a.attempts.next.Stop()
+	if a.phase == pausing {
+		a.phase = opening
+		a.start(c, atOnce)
+	}
+}
+
+// isLeftOver reports whether a message that arrives in the phase pausing is from a failed attempt. The
+// Terminated of a child overtakes its last messages.
+func isLeftOver(message any) bool {
+	switch message.(type) {
+	case nextAttempt, Await, Stop, hostStopping, Subscribe, Unsubscribe, describeEndpoint, Send,
+		*kit.HostRequest, Produce, Request, Fetch, Watch, Next, Unwatch, Stopped, kafkaclient.Drained,
+		kafkaclient.Continuation, kit.Terminated, kit.Stopping, kit.Stopped:
+		return false
+	}
+	return true
+}
+
+// maybeGiveUp makes the last obstacle the end of a node that is told to stop. Its records and groups could
+// not finish, so the stop does not wait for them.
+func (a *Actor) maybeGiveUp(c *kit.Context) {
+	if !a.isObstructed() {
+		return
+	}
+	a.phase, a.err, a.attempts.abandoned = failed, a.attempts.obstacle, false
+	a.answer(Ready{Err: a.err})
+	a.application.abort(c)
+}
+
+// clearObstacle tells the logs that have reported an obstacle that the node serves.
+func (a *Actor) clearObstacle(c *kit.Context) {
+	if s := a.attempts; s != nil && s.obstacle != nil {
+		s.obstacle = nil
+		for _, log := range a.logs(c) {
+			log.Warn().Int("failures", s.failures).Msg("node has started after failed attempts")
+		}
+	}
+}
+
+func (a *Actor) logError(c *kit.Context, err error, message string) {
+	for _, log := range a.logs(c) {
+		log.Error().Err(err).Msg(message)
+	}
+}
+
+// logs returns the node's logger and, for a node of Props, that of the host's actor system if it is another.
+func (a *Actor) logs(c *kit.Context) []zerolog.Logger {
+	host, options := c.System().Host().Logger(), &a.node.options
+	if a.attempts == nil || options.Slog == host {
+		return []zerolog.Logger{*c.Log()}
+	}
+	return []zerolog.Logger{*c.Log(), slogbridge.Logger(host).With().Str("actor", c.Self().ID()).Logger()}
+}
