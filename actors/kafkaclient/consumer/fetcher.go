@@ -23,8 +23,8 @@ const (
 	// has been stable, within these bounds.
 	minFetchWait = 2 * time.Millisecond
 	maxFetchWait = 500 * time.Millisecond
-	// reportAfterFailures is the number of consecutive failures from which a retriable error is reported.
-	reportAfterFailures = 20
+	// reportAfter is how long the fetches of a partition fail before a retriable error is reported.
+	reportAfter = 10 * time.Second
 )
 
 // fetcher keeps one fetch in flight to each leader, for the partitions that have room in their buffers.
@@ -46,8 +46,9 @@ type cursor struct {
 	epochs       []epochStart
 	checkedEpoch int32 // the latest leader epoch that checkLogStart has passed
 	buffered     int
-	suspended    bool // during a backoff or an offset lookup
-	failures     int  // consecutive ones
+	suspended    bool      // during a backoff or an offset lookup
+	failures     int       // consecutive ones
+	failedAt     time.Time // of the first of them
 	// unconfirmed says that the committed offset has another topic id. Either topic may be the deleted one,
 	// so the actor learns its position only when a fetch, which names the topic by its id, has succeeded.
 	unconfirmed bool
@@ -235,11 +236,11 @@ func (f *fetcher) onError(c *kit.Context, one *cursor, err error) {
 	if one.suspended || one.actor.IsZero() {
 		return
 	}
-	if one.failures >= reportAfterFailures || !kafkaclient.Retriable(err) {
-		one.claim.noteRequestFailure(c, fetchStage, one.offset, fmt.Errorf("fetch records: %w", err))
-	}
 	if one.failures == 0 {
-		f.changed = c.Now()
+		f.changed, one.failedAt = c.Now(), c.Now()
+	}
+	if c.Now().Sub(one.failedAt) >= reportAfter || !kafkaclient.Retriable(err) {
+		one.claim.noteRequestFailure(c, fetchStage, one.offset, fmt.Errorf("fetch records: %w", err))
 	}
 	f.metadata.Refresh(c)
 	one.suspended = true

@@ -405,3 +405,51 @@ func TestInvalidFailureOptionsAreNamed(t *testing.T) {
 		}
 	})
 }
+
+func TestMissingRightsStallAPartitionAndGiveUpNoRecord(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		programs := startCluster(t, 3, broker.WithTopic("orders", 1), func(o *broker.Options) {
+			o.Config.Access.ACLs, o.Config.Access.SuperUsers = true, "User:admin"
+			broker.WithPrincipal([]string{"User:admin", "User:app", ""}[o.Config.NodeID-1])(o)
+		})
+		admin, app := programs[0].admin(), programs[1]
+		programs[0].createTopic("invoices", 1)
+		programs[0].sendNumbers("orders", 0, 10)
+		allow := func(acl *kadm.ACLBuilder, operation kadm.ACLOperation) {
+			acl.Allow("User:app").Operations(operation).ResourcePatternType(kadm.ACLPatternPrefixed)
+			results, err := admin.CreateACLs(t.Context(), acl)
+			must(t, errors.Join(err, results[0].Err))
+		}
+		allow(kadm.NewACLs().Groups("billing"), kadm.OpRead)
+		allow(kadm.NewACLs().TransactionalIDs("billing/"), kadm.OpWrite)
+		allow(kadm.NewACLs().Topics("orders"), kadm.OpDescribe)
+		options, events := billing, app.groupEvents()
+		options.ExactlyOnce, options.DeadLetterTopic, options.MaxAttempts = true, "dlq.orders", 1
+		group := app.group(options, func(c actor.Context, batch broker.Batch) { c.Respond(forward(batch, "invoices")) })
+		time.Sleep(80 * time.Second)
+		expectStall(app, group, "TOPIC_AUTHORIZATION_FAILED")
+		allow(kadm.NewACLs().Topics("orders"), kadm.OpRead)
+		allow(kadm.NewACLs().Topics("dlq."), kadm.OpAll)
+		time.Sleep(80 * time.Second)
+		expectStall(app, group, "invoices")
+		allow(kadm.NewACLs().Topics("invoices"), kadm.OpWrite)
+		expectCaughtUp(app, group)
+		if n := len(programs[0].readTopic("invoices")); n != 10 || len(events.of(broker.DeadLettered)) > 0 {
+			t.Errorf("got %d invoices and gave up %+v, want 10 and nothing", n, events.of(broker.DeadLettered))
+		}
+	})
+}
+
+func TestPartitionWithoutALeaderIsReported(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		programs := startCluster(t, 3)
+		p := programs[0]
+		p.placeTopic("orders", 3)
+		var got collector
+		group := p.group(billing, got.handle)
+		expectCaughtUp(p, group)
+		must(t, ask[broker.Stopped](programs[2], programs[2].kafka, broker.Stop{}).Err)
+		time.Sleep(90 * time.Second)
+		expectStall(p, group, "fetch records")
+	})
+}
