@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/chroniktest/testcluster"
 	"github.com/chronik-go/chronik/storage/janitor"
 	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/storage/walactor"
@@ -20,6 +21,32 @@ type disk struct {
 	vfs.FS
 	full   atomic.Bool
 	looked atomic.Pointer[chan struct{}] // is signalled when the node checks the free space
+	slow   atomic.Pointer[slowness]
+}
+
+// slowness is the fault of Broker.SlowDisk.
+type slowness struct {
+	fault *Fault
+	delay time.Duration
+}
+
+// delaySync delays an fsync of the WAL, until the node is killed at most.
+func (n *node) delaySync(op vfs.Op, killed <-chan struct{}) {
+	if !testcluster.IsWALSync(op) {
+		return
+	}
+	if n.of.chaos != nil {
+		time.Sleep(syncLatency)
+	}
+	if slow := n.disk.slow.Load(); slow != nil {
+		n.harmed.Store(true)
+		slow.fault.fire("")
+		select {
+		case <-time.After(slow.delay):
+		case <-slow.fault.ended:
+		case <-killed:
+		}
+	}
 }
 
 // Free implements vfs.FS.
@@ -46,23 +73,22 @@ func (n *node) fill(full bool) error {
 	n.disk.full.Store(full)
 	n.disk.looked.Store(&looked)
 	defer n.disk.looked.Store(nil)
-	running := n.Running()
-	if running == nil {
+	if n.root().IsZero() {
 		return nil
 	}
-	storage := running.Broker().Child("storage")
+	storage := n.root().Child("storage")
 	storage.Child("wal").Tell(walactor.Subscribe{Who: storage.Child("janitor")})
 	ctx, cancel := context.WithTimeout(context.Background(), startTime)
 	defer cancel()
 	select {
 	case <-looked:
 	case <-n.Failed():
-		return n.failure()
+		return fmt.Errorf("node %d has stopped by itself: %w", n.Config.NodeID, n.Failure())
 	case <-ctx.Done():
 		return fmt.Errorf("node %d does not look at its disk: %w", n.Config.NodeID, ctx.Err())
 	}
 	// The janitor replies only after it has finished the message during which it checked.
-	_, err := kit.Ask[janitor.CheckpointsMade](ctx, running.System(), storage, func(a kit.Address) any {
+	_, err := ask[janitor.CheckpointsMade](ctx, storage, func(a kit.Address) any {
 		return janitor.CheckpointNow{Within: time.Second, ReplyTo: a}
 	})
 	return err

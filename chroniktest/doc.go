@@ -20,18 +20,27 @@
 //
 // # Fault injection
 //
-// Clients see a crash, a full disk or a network partition as they would in production, because the broker's
-// code is the same:
+// Clients see a fault as they would in production, because the broker's code is the same. A Fault that never
+// fires fails the test. docs/chaos-tests.md has a tutorial.
 //
-//	Kill, Restart        a node crashes, and recovers from its disk
-//	Cut, Heal            a node is partitioned from the others; this needs Nodes(3)
-//	FillDisk, FreeDisk   there is no room for more records
-//	Advance              time passes for the broker: retention, sessions, transactions
+//	On                        a Kafka request fails, is delayed, or loses its response
+//	Crash, Hang               an actor panics or blocks; see Target
+//	Kill, PowerOff, Restart   a node crashes, and recovers from its disk
+//	Cut, CutLink, Heal        nodes are partitioned; this needs Nodes(3)
+//	SlowDisk                  each fsync takes longer
+//	FillDisk, FreeDisk        there is no room for more records
+//	MoveLeader                a partition gets another leader
+//	Advance                   time passes for the broker: retention, sessions, transactions
+//
+// Chaos runs a test under seeded schedules of faults. Broker.Go and Broker.Embed run the program under test
+// so that it can be killed too. Broker.AssertExactlyOnce and its siblings compare what was sent with what has
+// arrived; see Ledger.
 //
 // # Virtual time
 //
-// Inside testing/synctest all nodes run in the virtual time of the test. A test that waits for an hour of
-// retention takes milliseconds, as the example of Configure shows.
+// Inside InVirtualTime or testing/synctest, all nodes run in the virtual time of the test, as the example of
+// Configure shows. A test then pays for the nodes' timers and not for the wait: an idle hour costs a fraction
+// of a CPU second on one node, and several on three.
 //
 // This does not work with the option TCP: virtual time stands still while a goroutine waits on a real
 // socket.
@@ -43,8 +52,8 @@
 // # Leak checks
 //
 // The test fails when clients are still connected at its end, with a message that names them, or when the
-// broker leaks goroutines. If a test fails for any reason, the log of the broker is printed, at the level
-// Config.LogLevel.
+// broker leaks goroutines. If a test fails for any reason, the timeline of its faults and the log of the
+// broker are printed, at the level Config.LogLevel.
 //
 // # Settings
 //
@@ -58,7 +67,7 @@
 //	storage.checkpoint_bytes         16MiB   the same
 //	storage.reserve_bytes            0       a disk is full when it is full
 //	limits.peer_silence              2s      a busy machine is not taken for a dead node
-//	bind.metrics                     off     an address of your choice serves HTTP, through Dial
+//	bind.metrics                     off     an address serves HTTP through Dial, with the routes of faults
 //
 // The clients of Client differ from the defaults of franz-go as well: they create missing topics, send at
 // once, and retry and look for new leaders after milliseconds. The options that you give override these

@@ -76,7 +76,7 @@ func (b *Broker) checkLeakedGoroutines() {
 			return
 		}
 		if time.Now().After(until) {
-			b.t.Errorf("chroniktest: the broker has left goroutines behind, which is a bug of it:\n%s",
+			b.t.Errorf("chroniktest: the broker, or a program of Go or Embed, has left goroutines behind:\n%s",
 				strings.Join(left, "\n\n"))
 			return
 		}

@@ -27,13 +27,26 @@ type nodeNetwork struct {
 func (w *nodeNetwork) Listen(ctx context.Context, network, at string) (net.Listener, error) {
 	listen := w.Host.Listen
 	if w.tcp && at != w.raft {
-		listen = new(net.ListenConfig).Listen
+		listen = loopback{}.Listen
 	}
 	listener, err := listen(ctx, network, at)
 	if err != nil || at == w.raft || at == w.registry {
 		return listener, err
 	}
 	return &clientListener{listener, w.clientConns}, nil
+}
+
+// loopback is the network of the operating system, for the option TCP.
+type loopback struct{}
+
+// Listen implements broker.Network.
+func (loopback) Listen(ctx context.Context, network, at string) (net.Listener, error) {
+	return new(net.ListenConfig).Listen(ctx, network, at)
+}
+
+// DialContext implements broker.Network.
+func (loopback) DialContext(ctx context.Context, network, at string) (net.Conn, error) {
+	return new(net.Dialer).DialContext(ctx, network, at)
 }
 
 // clientListener accepts the connections of clients.

@@ -6,7 +6,7 @@ import (
 	"github.com/chronik-go/chronik/actors/config"
 )
 
-// Option configures the broker that Start starts.
+// Option configures the broker that Start or Chaos starts.
 type Option func(*plan)
 
 // plan is the result of applying the options.
@@ -17,6 +17,17 @@ type plan struct {
 	folder    string
 	topics    []topic
 	configure []func(*config.Config)
+
+	seeds, faults int
+	without       []FaultKind
+	chaosOption   string // names an option that was given and that only Chaos takes
+}
+
+func newPlan(defaults plan, options []Option) (plan, error) {
+	for _, option := range options {
+		option(&defaults)
+	}
+	return defaults, defaults.check()
 }
 
 // topic is a topic that Start creates.
@@ -35,8 +46,9 @@ func Topics(partitions int32, names ...string) Option {
 	}
 }
 
-// Nodes starts a cluster of count nodes, with ids from 1. The default is 1 and the maximum 99. With three
-// nodes, topics have a replication factor of 3, and the cluster tolerates the loss of one node.
+// Nodes starts a cluster of count nodes, with ids from 1. The default is 1, or 3 for Chaos, and the
+// maximum 99. With three nodes, topics have a replication factor of 3, and the cluster tolerates the loss of
+// one node.
 func Nodes(count int) Option { return func(p *plan) { p.nodes = count } }
 
 // TCP makes each node listen on a free port of 127.0.0.1, for clients that are not written in Go or run in

@@ -10,16 +10,15 @@ import (
 	"github.com/chronik-go/chronik/actors/broker"
 )
 
-// trackedNetwork is the network of one run of a node. It tracks the node's sockets, so that a kill can close
-// them.
-type trackedNetwork struct {
+// TrackedNetwork is the network of one process. It tracks the sockets, so that a kill can close them.
+type TrackedNetwork struct {
 	broker.Network
 	closed atomic.Bool
 	open   sync.Map // The keys are the listeners and connections.
 }
 
 // Listen implements broker.Network.
-func (w *trackedNetwork) Listen(ctx context.Context, network, address string) (net.Listener, error) {
+func (w *TrackedNetwork) Listen(ctx context.Context, network, address string) (net.Listener, error) {
 	listener, err := w.Network.Listen(ctx, network, address)
 	if err != nil {
 		return nil, err
@@ -29,11 +28,11 @@ func (w *trackedNetwork) Listen(ctx context.Context, network, address string) (n
 }
 
 // DialContext implements broker.Network.
-func (w *trackedNetwork) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
+func (w *TrackedNetwork) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
 	return w.trackConn(w.Network.DialContext(ctx, network, address))
 }
 
-func (w *trackedNetwork) trackConn(conn net.Conn, err error) (net.Conn, error) {
+func (w *TrackedNetwork) trackConn(conn net.Conn, err error) (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
@@ -41,9 +40,9 @@ func (w *trackedNetwork) trackConn(conn net.Conn, err error) (net.Conn, error) {
 	return tracked, w.track(tracked)
 }
 
-// track stores the socket before it checks closed, and closeAll works in the opposite order. So at least one
+// track stores the socket before it checks closed, and CloseAll works in the opposite order. So at least one
 // of them closes a socket that is opened during a kill.
-func (w *trackedNetwork) track(socket io.Closer) error {
+func (w *TrackedNetwork) track(socket io.Closer) error {
 	w.open.Store(socket, nil)
 	if w.closed.Load() {
 		_ = socket.Close() // It was not used yet.
@@ -52,8 +51,8 @@ func (w *trackedNetwork) track(socket io.Closer) error {
 	return nil
 }
 
-// closeAll closes everything at once, as the kernel does for a killed process.
-func (w *trackedNetwork) closeAll() {
+// CloseAll closes everything at once, as the kernel does for a killed process.
+func (w *TrackedNetwork) CloseAll() {
 	w.closed.Store(true)
 	for socket := range w.open.Range {
 		_ = socket.(io.Closer).Close() // The node may have closed it at the same time.
@@ -62,7 +61,7 @@ func (w *trackedNetwork) closeAll() {
 
 type trackedListener struct {
 	net.Listener
-	network *trackedNetwork
+	network *TrackedNetwork
 }
 
 // Accept implements net.Listener.
@@ -76,7 +75,7 @@ func (l *trackedListener) Close() error {
 
 type trackedConn struct {
 	net.Conn
-	network *trackedNetwork
+	network *TrackedNetwork
 }
 
 // CloseWrite ends this side's direction, which the connections of both memnet and TCP can do.

@@ -25,14 +25,19 @@ type Node struct {
 	Inject    func(vfs.Op) error    // is an optional injector of disk faults, as for vfs.NewFaulty
 	Timeout   time.Duration         // bounds Start, Stop and Request; the default is a minute
 	OnFailure func(*broker.Running) // is called, if set, when the node reports a fatal error
+	Embed     Embedding             // runs the node, if set; Running is nil then
 
 	process atomic.Pointer[process] // nil before the first start, and after Stop or Kill
 }
 
+// Embedding runs a node inside an application, in the place of broker.Start. It calls started once, when the
+// node serves or cannot start. It returns when ctx has ended and the node has stopped.
+type Embedding func(ctx context.Context, options broker.Options, started func(error))
+
 // process is one run of a node.
 type process struct {
 	cancel  context.CancelFunc // ends run
-	network trackedNetwork
+	network TrackedNetwork
 	killed  atomic.Bool
 
 	started  chan struct{} // closed when running or startErr is set
@@ -64,13 +69,19 @@ func (n *Node) Start() error {
 }
 
 // Launch starts a stopped node in the background. Stop and Kill interrupt a start that is under way.
-func (n *Node) Launch() {
+// Any goroutine may call await, which returns the result of this start.
+func (n *Node) Launch() (await func() error) {
 	ctx, cancel := context.WithCancel(context.Background())
 	p := &process{
 		cancel: cancel, started: make(chan struct{}), failed: make(chan struct{}), done: make(chan struct{}),
 	}
 	n.process.Store(p)
-	go p.run(ctx, n.optionsFor(p), n.Timeout, n.OnFailure)
+	if n.Embed != nil {
+		go p.runEmbedded(ctx, n.optionsFor(p), n.Embed)
+	} else {
+		go p.run(ctx, n.optionsFor(p), n.Timeout, n.OnFailure)
+	}
+	return p.await
 }
 
 // Await returns the result of the node's start. It launches a stopped node first.
@@ -78,7 +89,10 @@ func (n *Node) Await() error {
 	if n.process.Load() == nil {
 		n.Launch()
 	}
-	p := n.process.Load()
+	return n.process.Load().await()
+}
+
+func (p *process) await() error {
 	<-p.started
 	return p.startErr
 }
@@ -140,6 +154,16 @@ func (p *process) run(
 	}
 }
 
+func (p *process) runEmbedded(ctx context.Context, options broker.Options, embed Embedding) {
+	defer close(p.done)
+	embed(ctx, options, func(err error) {
+		if err != nil {
+			p.startErr = fmt.Errorf("start node %d: %w", options.Config.NodeID, err)
+		}
+		close(p.started)
+	})
+}
+
 // Running returns the broker, or nil if the node is stopped or still starting.
 func (n *Node) Running() *broker.Running {
 	if p := n.process.Load(); p != nil {
@@ -180,7 +204,7 @@ const KillTimeout = 20 * time.Second
 func (n *Node) Kill() error {
 	if p := n.process.Load(); p != nil {
 		p.killed.Store(true)
-		p.network.closeAll()
+		p.network.CloseAll()
 	}
 	return n.end(func(running *broker.Running) error {
 		gone := make(chan struct{})

@@ -13,8 +13,8 @@ import (
 
 // Armed and Match are no methods of Set, because those are part of the supported API.
 
-// Armed reports whether any fault of s can fire. s may be nil. It costs one atomic load.
-func Armed(s *Set) bool { return s != nil && s.armed.Load() }
+// Armed reports whether s needs to see requests. s may be nil. It costs one atomic load.
+func Armed(s *Set) bool { return s != nil && (s.armed.Load() || s.OnRequest != nil) }
 
 // Request is a request that is about to begin.
 type Request struct {
@@ -36,6 +36,9 @@ type Hit struct {
 
 // Match counts a request, and returns the fault that hits it, or nil.
 func Match(s *Set, r Request) *Hit {
+	if s.OnRequest != nil {
+		s.OnRequest(kmsg.Key(r.Body.Key()))
+	}
 	var matches []*Hit
 	for _, e := range s.candidates(kmsg.Key(r.Body.Key())) {
 		if hit := (&Hit{Fault: e.Fault, entry: e, request: r}); hit.matches() && hit.hasEffect() {

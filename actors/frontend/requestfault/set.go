@@ -19,6 +19,9 @@ type Set struct {
 	// OnFired, if set, is called for each hit before the action is carried out. It runs in the actor of the
 	// connection, so it must not block. It may call the methods of the Set. Set it before a node starts.
 	OnFired func(Fired)
+	// OnRequest, if set, is called in the same way for each request that a fault could hit, before the faults
+	// are matched.
+	OnRequest func(kmsg.Key)
 
 	armed  atomic.Bool // Some fault can still fire.
 	mutex  sync.Mutex

@@ -108,7 +108,7 @@ func newRoutedScenario(t *testing.T) (*scenario, map[*node]router) {
 			host := n.Cluster.Network.Host(fmt.Sprintf("%s-to-%d", n.Hostname, peer.id))
 			routers[n].routes[peer.Hostname] = &route{Host: host}
 		}
-		n.Network = &network{routers[n], &n.world.latency}
+		n.Network = n.world.delayed(routers[n])
 	})
 	return s, routers
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/chronik-go/chronik/chroniktest/testcluster"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -43,7 +44,7 @@ func (d *faultyDisk) inject(op vfs.Op) error {
 		case <-w.t.Context().Done():
 		}
 	}
-	if d.slow.Load() && isWALSync(op) {
+	if d.slow.Load() && testcluster.IsWALSync(op) {
 		time.Sleep((slowFactor - 1) * w.latency.fsync)
 	}
 	return w.delaySync(op)

@@ -32,8 +32,7 @@ const giveUps = 6
 // latency here, so an ack that takes any virtual time has waited for a repair.
 func TestSupervisorGivesUpOneReplica(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		w := newWorldOf(t, 1)
-		w.latency = latency{}
+		w := newWorldWith(t, 1, latency{})
 		w.found(w.nodes)
 		d := &partitionPair{t: t, world: w, crashRepeatedly: w.client(kgo.MaxVersions(kversion.V3_0_0()))}
 		defer d.crashRepeatedly.Close()

@@ -33,8 +33,8 @@ const retryPause = 5 * time.Millisecond
 // world is a cluster in the test process, with an in-memory network and disks.
 type world struct {
 	t       *testing.T
-	network *network
-	latency latency      // a test may change it before it starts the nodes
+	network broker.Network
+	latency latency
 	turns   atomic.Int64 // of all actors
 	nodes   []*node
 	kinds   *kinds
@@ -83,11 +83,13 @@ func (w *world) found(nodes []*node) {
 }
 
 // newWorldOf returns a world whose nodes have not been started.
-func newWorldOf(t *testing.T, size int) *world {
-	w := &world{t: t, latency: usualLatency, kinds: newKinds(), hits: make(chan hit, 100)}
+func newWorldOf(t *testing.T, size int) *world { return newWorldWith(t, size, usualLatency) }
+
+func newWorldWith(t *testing.T, size int, latency latency) *world {
+	w := &world{t: t, latency: latency, kinds: newKinds(), hits: make(chan hit, 100)}
 	w.trace = func(_ *node, path string, message any) { w.kinds.note(path, message) }
 	cluster := testcluster.New(size, configureNode)
-	w.network = &network{cluster.Network, &w.latency}
+	w.network = w.delayed(cluster.Network)
 	for _, member := range cluster.Nodes {
 		n := &node{Node: member, world: w, id: member.Config.NodeID, actorTree: newActorTree()}
 		n.Faults, n.sortSeed = &kit.Faults{OnStruck: n.onStruck}, uint64(n.id)
