@@ -5,7 +5,7 @@ SHELL       := bash
 MAKEFLAGS   += --no-print-directory
 .PHONY: help build run test verify test-changed vet lint unit plain race faults processes seeds report fuzz interop imports console \
         answers-record bench bench-peers bench-publish bench-embedded lint-modules bench-short measure sim sim-hours soak dist packages \
-        bench-cluster bench-write-path bench-console bench-registry avro overload
+        bench-cluster bench-write-path bench-console bench-registry avro overload mistakes
 
 # Everything but `make race` is built in this one configuration, so Go compiles each package once. With -trimpath,
 # all checkouts share the build cache. Without debug information, compiling takes a sixth less CPU time; for a debugger,
@@ -89,6 +89,9 @@ processes: ## kill, freeze, cut off and upgrade real servers; hostile clients; b
 seeds: ## simulate clusters, crash actors and cut the power, with all seeds; check that planted bugs are found
 	@$(RUNNER) test seeds -tags simbugs -timeout 40m -- $(filter-out %/chaos,$(call among,$(SEEDED)))
 	@$(RUNNER) test chaos -tags synctests -timeout 40m -- $(call among,./tests/seeded/chaos)
+
+mistakes: ## check that Chaos finds the four mistakes of the example, and passes the corrected programs in 200 seeds
+	@CHRONIKTEST_SEEDS=1-200 $(RUNNER) test mistakes -tags synctests -timeout 60m -- $(call among,./examples/mistakes)
 
 report: ## print the time of each stage that has run, and the 20 slowest tests
 	@$(RUNNER) report $(REPORT)

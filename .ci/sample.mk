@@ -38,9 +38,9 @@ ci-seeds:
 	@$(RUNNER) test seeds -short -timeout 30m -- $(filter-out %/chaos,$(call among,$(SEEDED)))
 
 # Crashes of every kind of actor, which have found files that were released twice, and a sample of the hangs,
-# lost messages, failed disks and broken links.
+# lost messages, failed disks and broken links. Then the chaos kit, on the example's programs with and without mistakes.
 ci-chaos:
-	@$(RUNNER) test chaos -short -timeout 30m -tags synctests -- ./tests/seeded/chaos
+	@CHRONIKTEST_SEEDS=1-2 $(RUNNER) test chaos -short -timeout 30m -tags synctests -- ./tests/seeded/chaos ./examples/mistakes
 
 # The mailboxes, the peer links and the WAL, which share memory between goroutines.
 ci-race:

@@ -19,6 +19,7 @@ func TestGoExamplesOfTheManualAreCompiled(t *testing.T) {
 	for _, file := range []string{
 		"tests/repo/docs/snippets_test.go", "tests/inprocess/embedding/program_test.go", "examples/shop/main.go", "examples/shop/actors.go",
 		"examples/bank/account.go",
+		"examples/mistakes/billing.go", "examples/mistakes/billing_test.go",
 	} {
 		compiled += withoutTabs.Replace(read(t, file))
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/asynkron/protoactor-go/persistence"
 	"github.com/rs/zerolog"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"github.com/chronik-go/chronik/actors/broker"
@@ -67,6 +68,27 @@ func TestOrders(t *testing.T) {
 	if got := string(fetches.Records()[0].Value); got != "hello" {
 		t.Errorf("got %q", got)
 	}
+}
+
+func TestOneFaultAfterTheOther(t *testing.T) {
+	chroniktest.InVirtualTime(t, func(t *testing.T) {
+		b := chroniktest.Start(t, chroniktest.Nodes(3), chroniktest.Topics(1, "orders"))
+		client, sent := b.Client(t), new(chroniktest.Ledger)
+		write := func(order string) {
+			record := &kgo.Record{Topic: "orders", Value: []byte(order)}
+			if client.ProduceSync(t.Context(), record).FirstErr() == nil {
+				sent.Add(record.Key, record.Value)
+			}
+		}
+		b.On(kmsg.Produce).Topic("orders").DropResponse(1)
+		write("retried")
+		b.Crash(chroniktest.LeaderOf("orders", 0)).AwaitRestart()
+		b.MoveLeader("orders", 0, 2)
+		link := b.CutLink(1, 2)
+		write("past a broken link")
+		link.End()
+		b.AssertExactlyOnce(sent, b.Stored("orders"))
+	})
 }
 
 // The Example of actors/eventstore runs the same actor.
