@@ -165,7 +165,13 @@ func (l *applications) read(topic string) (all []stored) {
 	}
 	for i := range int32(len(w.image.Topic(topic).Partitions)) {
 		w.readToEnd(&caller{world: w, name: "end"}, history.Place{Topic: topic, Partition: i},
-			func(r *broker.Record) { all = append(all, storedOf(kafkaclient.Partition{Topic: topic, Index: i}, r)) })
+			func(r *broker.Record) {
+				// A transaction marker is acquired like a record. If sessions are lost at each of its deliveries,
+				// it gets a dead letter without content.
+				if topic != deadLetterTopic || r.Value != nil {
+					all = append(all, storedOf(kafkaclient.Partition{Topic: topic, Index: i}, r))
+				}
+			})
 	}
 	return all
 }
