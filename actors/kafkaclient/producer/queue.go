@@ -107,9 +107,9 @@ func (b *pendingBatch) add(r *batch.Record, cost int, from entry) {
 }
 
 // forEach decodes the records of b. They refer to its buffer.
-func (b *pendingBatch) forEach(visit func(*batch.Record, entry)) {
+func (b *pendingBatch) forEach(take func(*batch.Record, entry)) {
 	_, err := b.builder.Batch(batch.Options{}).RecordsInPlace(func(r *batch.Record) {
-		visit(r, b.entries[r.Offset])
+		take(r, b.entries[r.Offset])
 	})
 	if err != nil {
 		panic(fmt.Sprintf("BUG: got %v, want the records that were encoded", err))

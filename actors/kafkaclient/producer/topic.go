@@ -1,7 +1,6 @@
 package producer
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -204,7 +203,7 @@ func (w *writer) adoptTopicID(t *topic) {
 		}
 	}
 	// The difference is right even when the counter has wrapped around.
-	slices.SortFunc(records, func(a, b unbatchedRecord) int { return cmp.Compare(int32(a.arrival-b.arrival), 0) })
+	slices.SortFunc(records, func(a, b unbatchedRecord) int { return int(int32(a.arrival - b.arrival)) })
 	waiting := make([]waitingRecord, 0, len(records)+len(t.waiting))
 	for _, r := range records {
 		waiting = append(waiting, r.waitingRecord)

@@ -148,7 +148,8 @@ func (m *member) partitionStatuses() (statuses []kafkaclient.PartitionStatus) {
 	}
 	for _, s := range m.sessions {
 		for _, record := range s.held {
-			if other := oldest[record.partitionID]; record.ack == renew && (other == nil || record.offset < other.offset) {
+			other := oldest[record.partitionID]
+			if record.ack == renew && (other == nil || record.offset < other.offset) {
 				oldest[record.partitionID] = record
 			}
 		}
