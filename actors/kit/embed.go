@@ -41,7 +41,7 @@ type Asking interface{ AnswerTo(Address) any }
 
 // Props returns protoactor Props for the tree. The host may spawn them any number of times, under any of its
 // actors. Each spawn creates a proxy actor that forwards its messages to the root, stops when the root has
-// stopped and fails when the root fails. It logs the cause of each failure to the logger of the host's system.
+// stopped and fails when the root fails. It logs the cause of each failure to the host's logger.
 // A restarted proxy builds a new tree once the old one has terminated.
 //
 //	host's supervisor
