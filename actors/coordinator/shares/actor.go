@@ -85,6 +85,8 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.partitions[m.Key].Tell(m)
 	case sharepartition.Reload:
 		a.partitions[m.Key].Tell(m)
+	case sharepartition.LoadFailed:
+		a.backOff(c, m.Key)
 	case kit.ChildFailed:
 		a.onChildFailed(c, m)
 	case kit.Terminated:
@@ -142,12 +144,14 @@ func (a *Actor) findOrSpawn(c *kit.Context, key sharepartition.Key) kit.Address 
 	return a.partitions[key]
 }
 
-// onChildFailed starts the backoff of a share-partition. The first request after it spawns the successor.
 func (a *Actor) onChildFailed(c *kit.Context, m kit.ChildFailed) {
-	key, known := a.keys[m.Who.Name()]
-	if !known {
-		return
+	if key, known := a.keys[m.Who.Name()]; known {
+		a.backOff(c, key)
 	}
+}
+
+// backOff starts the backoff of a share-partition. The first request after it spawns the successor.
+func (a *Actor) backOff(c *kit.Context, key sharepartition.Key) {
 	now := c.Now()
 	maps.DeleteFunc(a.failures, func(_ sharepartition.Key, old *failure) bool {
 		return now.Sub(old.at).Abs() > old.restarts.Within

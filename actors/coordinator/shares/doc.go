@@ -12,8 +12,8 @@
 //	loses     the state of its children: acquisition locks and pending DLQ writes
 //	mailbox   one by one
 //	blocks    never
-//	receives  sharepartition.Acquire, Acknowledge, Pass, Leave, Reload; respawnDLQWriter
-//	sends     the same to its children, and sharepartition.DLQWriterStarted
+//	receives  sharepartition.Acquire, Acknowledge, Pass, Leave, Reload, LoadFailed; respawnDLQWriter
+//	sends     the first five to its children, and sharepartition.DLQWriterStarted
 //
 // A share session sends only its first request through the manager. The reply carries the address of the
 // share-partition actor, which the session uses until that actor stops.

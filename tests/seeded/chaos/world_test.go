@@ -150,7 +150,7 @@ func (n *node) start() {
 
 // tryStart starts the broker, and returns an error if it does not come up.
 func (n *node) tryStart() error {
-	tree, observer := newActorTree(), sharedlogtest.NewObserver()
+	tree, observer, respawns := newActorTree(), sharedlogtest.NewObserver(), new(respawns)
 	n.mu.Lock()
 	n.sortSeed++
 	n.Config.Storage.SortAfter, n.Config.Storage.SortRate = sharedlogtest.Settings(n.sortSeed)
@@ -162,6 +162,7 @@ func (n *node) tryStart() error {
 		path := who.ID()
 		observer.Trace(who, message)
 		tree.note(path, message)
+		respawns.check(n, path, message)
 		n.world.trace(n, path, message)
 	}
 	return n.Start()

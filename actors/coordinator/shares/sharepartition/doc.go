@@ -18,10 +18,11 @@
 //	receives  Acquire, Acknowledge, Pass, Leave, Reload, group.Proposed, partition.Woken,
 //	          deadletter.Delivered, DLQWriterStarted, remoteFetched, expired, idle, coordinatorkit.Overdue
 //	sends     Acquired, Acknowledged, Ready (share sessions); group.Propose and partition.Wait (the partition);
-//	          deadletter.Send
+//	          deadletter.Send; LoadFailed (the parent)
 //
 //	state     event                                      next
 //	loading   the durable share state has been read      serving
+//	loading   the Raft group fails the read              stopped: a backoff precedes the next actor
 //	serving   new leader epoch, new state epoch, Reload  stopped: waiting sessions retry
 //	serving   unused for a whole idleInterval            stopped: an idle share group costs nothing
 //

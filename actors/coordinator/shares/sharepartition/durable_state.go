@@ -36,7 +36,7 @@ func (a *Actor) onRead(c *kit.Context, m group.Proposed) {
 	read, _ := m.Result.(partition.SharesRead)
 	switch {
 	case m.Err != nil, a.replica.Restoring(a.replica.View()):
-		a.stopping = true
+		a.giveUpLoad(c)
 		return
 	case read.State == nil:
 		a.failLoad(protocol.UnknownTopicOrPartition)
@@ -89,10 +89,16 @@ func resolveStartOffset(start kafkaconfig.Start, view *partitionlog.View, now ti
 
 func (a *Actor) onStartWritten(c *kit.Context, m group.Proposed) {
 	if m.Err != nil {
-		a.stopping = true
+		a.giveUpLoad(c)
 		return
 	}
 	a.open(c, &shares.State{Epoch: a.state, Start: a.startOffset})
+}
+
+// giveUpLoad stops the actor. The manager hears of it before the callers, whose retries thus meet a backoff.
+func (a *Actor) giveUpLoad(c *kit.Context) {
+	a.stopping = true
+	c.Parent().Tell(LoadFailed{a.options.Key})
 }
 
 // failLoad fails the stashed requests with code and stops the actor. The next request loads the state again.

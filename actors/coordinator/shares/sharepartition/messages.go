@@ -124,6 +124,12 @@ type Reload struct {
 	Key
 }
 
+// LoadFailed tells the manager that the actor stops because the partition's Raft group could not give it the
+// durable state. The replica may still look ready, so a successor without a backoff would fail in a loop.
+type LoadFailed struct {
+	Key
+}
+
 // DLQWriterStarted reports that a new DLQ writer has replaced a failed one. The actor sends its pending
 // ranges again. Unlike Reload, this keeps the acquisition locks.
 type DLQWriterStarted struct{}
