@@ -35,7 +35,7 @@ var releasedNames = []string{
 	"Founder", "Founders", "GetFounders", "Placer", // fields and methods that the supported API exposes
 	"Standing", "Succession", "GetSuccession", "PartitionSuccession", // generated from the metadata's protobuf schema
 	"SimpleVisitor", "DoVisitExtensionRangeNode", // of protocompile
-	"Visit", // of package flag
+	"Visit", "VisitAll", // of package flag
 }
 
 var (
