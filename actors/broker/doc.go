@@ -39,8 +39,9 @@
 //	loses     uncommitted offsets, or unacknowledged records
 //	mailbox   one by one
 //	blocks    never
-//	receives  Await, Stop, kafkaclient.Joined, kafkaclient.Drained, Send, describeEndpoint, hostStopping
-//	sends     Ready, Stopped, kafkaclient.Drain
+//	receives  Await, Stop, kafkaclient.Joined, kafkaclient.Drained, Send, describeEndpoint, hostStopping,
+//	          Describe, MemberEvent, kafkaclient.Stalled
+//	sends     Ready, Stopped, kafkaclient.Drain, kafkaclient.DescribeMember; MemberEvent to the EventStream
 //
 // # Startup
 //

@@ -2,7 +2,6 @@ package broker
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"time"
 
@@ -112,18 +111,4 @@ func logEvent(log *zerolog.Logger, event MemberEvent) {
 	}
 	line.Int64("offset", event.Offset).Int("attempt", event.Attempt).Int("count", event.Count).
 		Msg(cmp.Or(eventMessages[event.Kind], string(event.Kind)))
-}
-
-func publishEvents(host *kit.HostSystem, log *zerolog.Logger, queue <-chan MemberEvent) {
-	publish := func(event MemberEvent) {
-		defer func() {
-			if reason := recover(); reason != nil {
-				log.Error().Str("reason", fmt.Sprint(reason)).Msg("a subscriber of the event stream has panicked")
-			}
-		}()
-		host.EventStream.Publish(event)
-	}
-	for event := range queue {
-		publish(event)
-	}
 }

@@ -155,7 +155,9 @@ func (m *member) spawn(c *kit.Context, one *claim) {
 		m.renamed++
 		name += "~" + strconv.Itoa(m.renamed)
 	}
-	one.actor = c.Spawn(name, kit.Spec{New: func() kit.Actor { return a }, Log: &log, Hang: kafkaclient.ReportHangs})
+	one.actor = c.Spawn(name, kit.Spec{
+		New: func() kit.Actor { return a }, Log: &log, Hang: kafkaclient.ReportHangs,
+	})
 }
 
 func (m *member) originOf(one *claim) origin { return origin{m.metadata.ClusterID, one.id.topic} }

@@ -98,7 +98,7 @@ func positionAfter(b batch.Batch) position {
 	if b.Magic() == batch.Magic && len(b) >= batch.HeaderSize {
 		return position{int64(b.NextOffset()), max(int32(b.LeaderEpoch()), noEpoch)}
 	}
-	return position{int64(b.BaseOffset()) + 1, noEpoch} // the message formats 0 and 1 have their last offset there
+	return position{int64(b.BaseOffset()) + 1, noEpoch} // the formats 0 and 1 have their last offset there
 }
 
 // countRecords estimates how many records fill will find.

@@ -15,7 +15,9 @@ var errChildStopped = errors.New("the child has stopped")
 
 // newBackoff returns the pauses between the attempts of a partition.
 func newBackoff() kit.Restarts {
-	return kit.Restarts{Limit: kit.NoLimit, Within: time.Minute, Min: 20 * time.Millisecond, Max: 10 * time.Second}
+	return kit.Restarts{
+		Limit: kit.NoLimit, Within: time.Minute, Min: 20 * time.Millisecond, Max: 10 * time.Second,
+	}
 }
 
 // patience is how long a batch may go without a response before the actor reacts.
@@ -101,7 +103,8 @@ func (a *partitionActor) onCommitFailed(c *kit.Context, letter *deadLetter, err 
 	}
 	refused := false
 	switch protocol.CodeOf(err) {
-	case protocol.MessageTooLarge, protocol.RecordListTooLarge, protocol.InvalidRecord, protocol.InvalidTimestamp:
+	case protocol.MessageTooLarge, protocol.RecordListTooLarge, protocol.InvalidRecord,
+		protocol.InvalidTimestamp:
 		refused = letter == nil
 	}
 	a.releasing = true
@@ -129,7 +132,9 @@ func (a *partitionActor) fail(c *kit.Context, err error) {
 }
 
 // report tells the member of a failure. d is nil if it concerns no batch.
-func (a *partitionActor) report(c *kit.Context, kind kafkaclient.EventKind, d *delivery, attempt int, err error) {
+func (a *partitionActor) report(c *kit.Context, kind kafkaclient.EventKind, d *delivery, attempt int,
+	err error,
+) {
 	m := failed{claim: a.claim, retries: a.retries, event: kafkaclient.MemberEvent{
 		Kind: kind, Partition: a.partition, Offset: a.position.offset, Attempt: attempt, Err: err,
 	}}

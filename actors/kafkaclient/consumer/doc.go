@@ -3,17 +3,17 @@
 //
 //	actor     member
 //	parent    the root actor of broker.Group
-//	children  partition-<topic>-<index>
+//	children  partition-<topic>-<index>, with the suffix ~<n> while a predecessor still blocks
 //	owns      the membership, the fetch sessions, the offsets that wait to be committed, and the progress
 //	          and the failed attempts of each partition
 //	on panic  rebuilt with the same member id, once all its children have stopped
 //	loses     uncommitted offsets, whose records are delivered again; the counts of attempts
 //	mailbox   one by one
 //	blocks    never
-//	receives  startFetching, bufferFreed, processed, failed, deadLettered, prepared; Drain, DescribeMember and
-//	          Continuation of kafkaclient
-//	sends     fetched, epochChanged, prepare, release; Joined, Drained, MemberEvent, Stalled and MemberStatus of
-//	          kafkaclient
+//	receives  startFetching, bufferFreed, processed, failed, deadLettered, prepared, kafkaclient.Drain,
+//	          kafkaclient.DescribeMember, kafkaclient.Continuation
+//	sends     fetched, epochChanged, prepare, release; kafkaclient.Joined, kafkaclient.Drained,
+//	          kafkaclient.MemberEvent, kafkaclient.Stalled, kafkaclient.MemberStatus
 //
 //	actor     partition-<topic>-<index>
 //	parent    member

@@ -93,7 +93,8 @@ func (m *member) leaveFor(c *kit.Context, owner, instance string, then func(*kit
 }
 
 func errReplaced(instance string, refusal error) error {
-	return fmt.Errorf("a newer member has the same instance id %s; waiting until it leaves: %w", instance, refusal)
+	return fmt.Errorf("a newer member has the same instance id %s; waiting until it leaves: %w",
+		instance, refusal)
 }
 
 // checkMembership sends a heartbeat at once if err says that the member is no longer in its group. So a
