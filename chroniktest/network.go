@@ -82,6 +82,9 @@ func (s *socket) CloseWrite() error {
 	return s.Conn.(interface{ CloseWrite() error }).CloseWrite() // those of memnet and TCP have it
 }
 
+// NetConn returns the wrapped connection, so that the node can reset it.
+func (s *socket) NetConn() net.Conn { return s.Conn }
+
 // Close implements net.Conn.
 func (s *socket) Close() error {
 	s.clientConn.leave()

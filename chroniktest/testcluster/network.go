@@ -83,6 +83,9 @@ func (c *trackedConn) CloseWrite() error {
 	return c.Conn.(interface{ CloseWrite() error }).CloseWrite()
 }
 
+// NetConn returns the wrapped connection, so that the node can reset it.
+func (c *trackedConn) NetConn() net.Conn { return c.Conn }
+
 // Close implements net.Conn.
 func (c *trackedConn) Close() error {
 	c.network.open.Delete(c)

@@ -1,6 +1,7 @@
 package conn
 
 import (
+	"net"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -190,11 +191,22 @@ func (a *Actor) proceedInjection(c *kit.Context) {
 		a.drain(c, lingerTime)
 		return
 	}
-	if inMemory, is := a.accepted.(interface{ Reset() }); is {
-		inMemory.Reset()
-	}
-	Abort(a.accepted) // This is below TLS, whose closing alert would be an end of file.
+	resetInnermost(a.accepted)
+	_ = a.accepted.Close() // The closing alert of TLS would be an end of file. An error changes nothing.
 	a.close(c, endedInjected, nil)
+}
+
+// resetInnermost is Reset for the sockets of tests too, which may be in memory, and may be wrapped by types
+// that have the method NetConn.
+func resetInnermost(socket net.Conn) {
+	switch s := socket.(type) {
+	case interface{ NetConn() net.Conn }:
+		resetInnermost(s.NetConn())
+	case interface{ Reset() }:
+		s.Reset()
+	default:
+		Reset(socket)
+	}
 }
 
 // notePastHandshake notes a request whose response a reset could discard.

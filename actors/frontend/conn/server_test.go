@@ -13,6 +13,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/frontend/conn"
 	"github.com/chronik-go/chronik/actors/frontend/listener"
+	"github.com/chronik-go/chronik/actors/frontend/requestfault"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/kit/kittest"
 	"github.com/chronik-go/chronik/actors/memnet"
@@ -87,7 +88,7 @@ func serveAt(t testing.TB, n network, listenerConfig conn.ListenerConfig, fs vfs
 	sessions, memory := fetch.NewSessions(0, 1), kit.NewBudget(budget)
 	s.shared = &conn.Shared{
 		Env: s.Env, Budget: memory, Sessions: sessions, Settings: settings,
-		Metrics: conn.NewMetrics(prometheus.NewRegistry(), sessions, memory),
+		Metrics: conn.NewMetrics(prometheus.NewRegistry(), sessions, memory), Faults: new(requestfault.Set),
 	}
 	s.events = kittest.NewProbe(s.System, "events")
 	s.listener = s.System.Spawn("listener-test", listener.Spec(listener.Options{

@@ -34,7 +34,7 @@ func (h *Hit) Remainder() kmsg.Request {
 // failsWhole reports whether the error leaves nothing of the real response.
 func (h *Hit) failsWhole() bool { return h.failsSession() || h.selects(h.root()) }
 
-// prune returns a copy of a request's struct without the selected entries, and whether no other entry is left.
+// prune returns a copy of a request's struct without the selected entries, and whether that leaves none.
 func (h *Hit) prune(asked reflect.Value, answer reflect.Type, at scope) (rest reflect.Value, isEmpty bool) {
 	rest, isEmpty = copyOf(asked), true
 	for _, l := range listsOf(asked.Type(), answer) {
@@ -64,6 +64,10 @@ func copyOf(v reflect.Value) reflect.Value {
 	return copied
 }
 
+// firstLogDirsCode is the first DescribeLogDirs version with a top-level error code. Before it, only a
+// directory has one.
+const firstLogDirsCode = 3
+
 // Rewrites reports whether Response changes the response. h may be nil.
 func (h *Hit) Rewrites() bool { return h != nil && h.Action.fails() && h.PartitionError() == nil }
 
@@ -85,7 +89,11 @@ func (h *Hit) Response(served kmsg.Response) kmsg.Response {
 	if !hasSession(h.Key) {
 		h.failLists(structOf(body), answer, h.root())
 	}
-	return answer.Addr().Interface().(kmsg.Response)
+	response := answer.Addr().Interface().(kmsg.Response)
+	if dirs, is := response.(*kmsg.DescribeLogDirsResponse); is && body.GetVersion() < firstLogDirsCode {
+		dirs.Dirs = []kmsg.DescribeLogDirsResponseDir{{ErrorCode: int16(h.Code)}}
+	}
+	return response
 }
 
 // failLists replaces the lists of a response's struct. The selected entries get the code, and the others stay

@@ -32,6 +32,8 @@ func (a Action) delays() bool { return a == Delay || a == DelayResponse }
 // Fault describes which requests are hit, and how. Key and Action are required. An empty filter matches
 // every request.
 type Fault struct {
+	Name string // optional; no two faults of a Set have the same
+
 	Key       kmsg.Key // the API; the zero value is Produce
 	Topic     string   // only requests for this topic
 	Partition *int32   // only requests for this partition of Topic

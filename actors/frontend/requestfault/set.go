@@ -54,7 +54,7 @@ type entry struct {
 func (e *entry) canFire() bool { return e.Fault.Times < 0 || e.Fired < max(e.Fault.Times, 1) }
 
 // Add arms a fault and returns its id, which is positive. It returns an error for a fault that could never
-// fire, and if the Set has 4096 faults.
+// fire, for a name that is taken, and if the Set has 4096 faults.
 func (s *Set) Add(f Fault) (id int, err error) {
 	if err := f.check(); err != nil {
 		return 0, err
@@ -63,6 +63,9 @@ func (s *Set) Add(f Fault) (id int, err error) {
 	defer s.mutex.Unlock()
 	if len(s.faults) == maxFaults {
 		return 0, fmt.Errorf("there are %d faults on requests already; remove some first", maxFaults)
+	}
+	if f.Name != "" && slices.ContainsFunc(s.faults, func(e *entry) bool { return e.Fault.Name == f.Name }) {
+		return 0, fmt.Errorf("there is a fault named %q already; remove it first", f.Name)
 	}
 	s.last++
 	s.faults = append(s.faults, &entry{Status: Status{ID: s.last, Fault: f.clone()}})

@@ -12,8 +12,9 @@
 //	blocks    on disk, for the batch headers by which it counts the records of a response
 //	receives  Request, sharepartition.Acquired, sharepartition.Ready, sharepartition.Acknowledged, expired,
 //	          fetch.Hurry, fetch.Finish, fetch.Reauthenticated, request.Inquiry, request.Barrier
-//	sends     fetch.Done or request.Done to its parent, once per Request, and fetch.Waits before it;
-//	          sharepartition.Acquire, Acknowledge, Pass and Leave to share-partitions
+//	sends     fetch.Done or request.Done to its parent, once per Request, and fetch.Waits and
+//	          SessionChanged before it; sharepartition.Acquire, Acknowledge, Pass and Leave to
+//	          share-partitions
 //
 // Requests are served one at a time, as in Kafka. A request that is waiting for records completes as soon as
 // the next request arrives.
