@@ -58,6 +58,9 @@ func (r *resources) adminSpec() kit.Spec {
 	}
 	options.Settings, options.ChangeSetting = r.changer.Settings, r.changer.ChangeSetting
 	options.Expiring = r.changer.Expiring
+	if r.options.Config.Admin.Faults {
+		options.RequestFaults = r.options.RequestFaults
+	}
 	options.Scrub, options.StartScrub = r.report.Scrub, r.storage.Scrubber.Request
 	if r.peers != nil {
 		options.Link = r.peers.Link

@@ -78,7 +78,7 @@ type commandLine struct {
 	Recover    cluster.Recover    `cmd:"" help:"Make a stopped node the only voter after the metadata quorum is lost for good."`
 	Storage    storageCommand     `cmd:"" help:"Scrub the data of running nodes, or work on the data directory of a stopped node."`
 	Tree       cluster.Tree       `cmd:"" help:"Show the live tree of actors of a node."`
-	Fault      cluster.Fault      `cmd:"" help:"Make actors of a test node fail, or change its clock."`
+	Fault      cluster.Fault      `cmd:"" help:"Make actors or Kafka requests of a test node fail, or change its clock."`
 	Kubernetes kubernetes.Command `cmd:"" help:"Run a step of the Helm chart, inside a pod."`
 	Profile    profiles.Command   `cmd:"" help:"Save how clusters are reached, and choose the default one."`
 	Completion completion.Command `cmd:"" help:"Print a shell completion script."`

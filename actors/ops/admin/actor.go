@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/rs/zerolog"
 
+	"github.com/chronik-go/chronik/actors/frontend/requestfault"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/raftactor/link"
 )
@@ -66,6 +67,8 @@ type Options struct {
 	Tree func() ([]kit.Node, time.Time)
 	// Faults is the fault injector behind /admin/faults. If it is nil, those routes are not served.
 	Faults *kit.Faults
+	// RequestFaults is the set behind /admin/faults/requests. If it is nil, those routes refuse all requests.
+	RequestFaults *requestfault.Set
 	// Clock is the clock that /admin/clock shifts. If it is nil, that route is not served.
 	Clock *kit.SetClock
 	// Listen opens the address; nil: TCP.

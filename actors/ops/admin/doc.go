@@ -49,7 +49,8 @@
 //	POST /admin/faults        {"path": "broker/raft/group-*", "message": "group.Propose", "nth": 3, "point":
 //	                          "middle", "do": "panic"}; see kit.Fault
 //	GET /admin/faults         lists the armed faults and how often each has struck
-//	DELETE /admin/faults      disarms all and ends their stalls
+//	DELETE /admin/faults      disarms all and ends their stalls, and removes the node's faults on requests
+//	/admin/faults/requests    arms, lists and removes faults on Kafka requests, on all nodes; see RequestFault
 //	POST /admin/clock         {"jump_ms": 5400000} sets the clock of all actors forward, a negative one back
 //
 // Any node of the cluster accepts these requests. The response is {"success": true, "message": "..."}, with

@@ -69,6 +69,9 @@ func listFaults(options Options) http.HandlerFunc {
 func clearFaults(options Options) http.HandlerFunc {
 	return func(w http.ResponseWriter, _ *http.Request) {
 		options.Faults.Clear()
+		if options.RequestFaults != nil {
+			options.RequestFaults.Clear()
+		}
 		writeJSON(w, http.StatusOK, Changed{Success: true, Message: "no fault is armed"})
 	}
 }

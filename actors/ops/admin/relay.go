@@ -109,10 +109,14 @@ func relayedRequest(w http.ResponseWriter, r *http.Request) (*http.Request, erro
 	for _, name := range []string{"Accept", "Accept-Encoding", "Content-Type"} {
 		relayed.Header.Set(name, r.Header.Get(name))
 	}
-	who := callerOf(r)
+	nameCaller(relayed, callerOf(r))
+	return relayed, nil
+}
+
+// nameCaller tells the other node on whose behalf a request is relayed.
+func nameCaller(relayed *http.Request, who caller) {
 	relayed.Header.Set(principalHeader, url.QueryEscape(who.Principal))
 	relayed.Header.Set(hostHeader, who.Host)
-	return relayed, nil
 }
 
 // relayedCaller returns the caller that another node has named.

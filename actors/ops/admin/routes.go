@@ -132,6 +132,12 @@ var table = []Route{
 	route("GET /admin/faults", inspect, listFaults, "`fault list`, with `admin.faults`").when(hasFaults),
 	route("POST /admin/faults", alterCluster, addFault, "`fault add`").when(hasFaults),
 	route("DELETE /admin/faults", alterCluster, clearFaults, "`fault clear`").when(hasFaults),
+	// The list asks other nodes, which no public route does for a caller without credentials.
+	route("GET /admin/faults/requests", describeCluster, listRequestFaults, "`fault request list`"),
+	route("POST /admin/faults/requests", alterCluster, addRequestFault, "`fault request add`").relayed(),
+	route("DELETE /admin/faults/requests", alterCluster, removeRequestFaults, "`fault request clear`").relayed(),
+	route("DELETE /admin/faults/requests/{name}", alterCluster, removeRequestFaults, "`fault request remove`").
+		relayed(),
 	route("POST /admin/clock", alterCluster, jumpClock, "`fault clock`").
 		when(func(o Options) bool { return o.Clock != nil }),
 

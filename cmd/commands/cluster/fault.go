@@ -12,14 +12,16 @@ import (
 	"github.com/chronik-go/chronik/cmd/commands/session"
 )
 
-// Fault makes actors of a running node fail, if its configuration allows that (admin.faults).
+// Fault makes actors and Kafka requests fail, if the configuration of the node allows that (admin.faults).
 type Fault struct {
 	session.Flags
 
-	Add   addFaultCommand    `cmd:"" help:"Arm a fault."`
-	List  listFaultsCommand  `cmd:"" help:"Print the faults that are armed."`
-	Clear clearFaultsCommand `cmd:"" help:"Disarm all faults and end their stalls."`
+	Add   addFaultCommand    `cmd:"" help:"Arm a fault of an actor."`
+	List  listFaultsCommand  `cmd:"" help:"Print the faults of actors that are armed."`
+	Clear clearFaultsCommand `cmd:"" help:"Disarm all faults of the node and end their stalls."`
 	Clock clockCommand       `cmd:"" help:"Change the clock of the node until it restarts."`
+
+	Request requestFaultCommand `cmd:"" help:"Fail, delay or drop the Kafka requests of clients."`
 }
 
 const faultsPath = "/admin/faults"

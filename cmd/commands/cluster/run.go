@@ -52,7 +52,9 @@ func Run(s *session.Session, command AdminCommand) error {
 
 func hasOwnJSON(command AdminCommand) bool {
 	switch command.(type) {
-	case *statusCommand, *planCommand, *Tree, *listFaultsCommand:
+	case *statusCommand, *planCommand, *Tree, *listFaultsCommand, *addRequestFaultCommand,
+		*listRequestFaultsCommand, *checkRequestFaultsCommand, *removeRequestFaultCommand,
+		*clearRequestFaultsCommand:
 		return true
 	}
 	return false

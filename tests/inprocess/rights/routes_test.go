@@ -26,54 +26,58 @@ const describes, alters = "Describe Cluster", "Alter Cluster"
 // httpRoutes has a line for each route. The node has no peers and no bucket, so it answers 409 when a change or a
 // job has reached it.
 var httpRoutes = map[string]httpRoute{
-	"GET /{$}":                          {},
-	"GET /admin/can-stop":               {},
-	"GET /healthz":                      {},
-	"GET /readyz":                       {},
-	"GET /admin/health":                 {},
-	"GET /metrics":                      {},
-	"GET /metrics/kafka":                {needs: describes, open: true},
-	"GET /admin/status":                 {needs: describes, open: true},
-	"GET /admin/tree":                   {needs: describes, open: true},
-	"GET /admin/config":                 {needs: "DescribeConfigs Cluster"},
-	"GET /admin/settings":               {needs: "DescribeConfigs Cluster"},
-	"POST /admin/settings":              {needs: alters, body: `{"key": "topics.partitions", "value": "2"}`},
-	"GET /admin/settings/expiring":      {needs: alters},
-	"GET /admin/clients":                {needs: describes},
-	"POST /admin/clients/kill":          {needs: alters, body: `{"user": "nobody"}`},
-	"GET /admin/scrub":                  {needs: describes},
-	"POST /admin/scrub":                 {needs: alters},
-	"GET /admin/log":                    {needs: alters},
-	"POST /admin/add-node":              {needs: alters, status: 409, body: `{"node_id": 2, "kafka_addr": "b:1", "raft_addr": "b:2"}`},
-	"POST /admin/remove-node":           {needs: alters, status: 409, body: `{"node_id": 2}`},
-	"GET /admin/plan":                   {needs: describes, status: 409},
-	"GET /admin/nodes/{id}":             {needs: describes, status: 409},
-	"POST /admin/cancel-removal":        {needs: alters, status: 409, body: `{"node_id": 2}`},
-	"POST /admin/maintenance":           {needs: alters, status: 409, body: `{"on": true}`},
-	"POST /admin/acknowledge":           {needs: alters, body: `{"through": 1}`},
-	"POST /admin/automatic-moves":       {needs: alters, status: 409, body: `{"on": true}`},
-	"POST /admin/rebalance/keep-manual": {needs: alters, status: 409},
-	"POST /admin/rebalance":             {needs: alters, status: 409},
-	"POST /admin/raise-copies":          {needs: alters, status: 409},
-	"POST /admin/add-replicas":          {needs: alters, status: 409, body: `{"topics": ["orders"]}`},
-	"POST /admin/found":                 {needs: alters, status: 409, body: `{"without": [2]}`},
-	"POST /admin/backup":                {needs: alters, status: 409},
-	"GET /admin/backups":                {needs: alters, status: 409},
-	"POST /admin/backups/verify":        {needs: alters, status: 409},
-	"GET /admin/orphans":                {needs: alters, status: 409},
-	"POST /admin/orphans/remove":        {needs: alters, status: 409, body: `{"digest": "1"}`},
-	"POST /admin/restore":               {needs: alters, status: 409, body: `{"from": "/bucket"}`},
-	"POST /admin/restore/topics":        {needs: alters, status: 409, body: `{"topics": ["orders"]}`},
-	"GET /admin/jobs/{id}":              {needs: alters, status: 409},
-	"GET /admin/faults":                 {needs: describes, open: true},
-	"POST /admin/faults":                {needs: alters, body: `{"path": "broker/none"}`},
-	"DELETE /admin/faults":              {needs: alters},
-	"POST /admin/clock":                 {needs: alters, body: `{"jump_ms": 0}`},
-	"GET /debug/pprof/":                 {needs: alters, open: true},
-	"GET /debug/pprof/cmdline":          {needs: alters, open: true},
-	"GET /debug/pprof/symbol":           {needs: alters, open: true},
-	"GET /debug/pprof/profile":          {needs: alters, open: true, status: 500}, // see occupyProfilers
-	"GET /debug/pprof/trace":            {needs: alters, open: true, status: 500},
+	"GET /{$}":                             {},
+	"GET /admin/can-stop":                  {},
+	"GET /healthz":                         {},
+	"GET /readyz":                          {},
+	"GET /admin/health":                    {},
+	"GET /metrics":                         {},
+	"GET /metrics/kafka":                   {needs: describes, open: true},
+	"GET /admin/status":                    {needs: describes, open: true},
+	"GET /admin/tree":                      {needs: describes, open: true},
+	"GET /admin/config":                    {needs: "DescribeConfigs Cluster"},
+	"GET /admin/settings":                  {needs: "DescribeConfigs Cluster"},
+	"POST /admin/settings":                 {needs: alters, body: `{"key": "topics.partitions", "value": "2"}`},
+	"GET /admin/settings/expiring":         {needs: alters},
+	"GET /admin/clients":                   {needs: describes},
+	"POST /admin/clients/kill":             {needs: alters, body: `{"user": "nobody"}`},
+	"GET /admin/scrub":                     {needs: describes},
+	"POST /admin/scrub":                    {needs: alters},
+	"GET /admin/log":                       {needs: alters},
+	"POST /admin/add-node":                 {needs: alters, status: 409, body: `{"node_id": 2, "kafka_addr": "b:1", "raft_addr": "b:2"}`},
+	"POST /admin/remove-node":              {needs: alters, status: 409, body: `{"node_id": 2}`},
+	"GET /admin/plan":                      {needs: describes, status: 409},
+	"GET /admin/nodes/{id}":                {needs: describes, status: 409},
+	"POST /admin/cancel-removal":           {needs: alters, status: 409, body: `{"node_id": 2}`},
+	"POST /admin/maintenance":              {needs: alters, status: 409, body: `{"on": true}`},
+	"POST /admin/acknowledge":              {needs: alters, body: `{"through": 1}`},
+	"POST /admin/automatic-moves":          {needs: alters, status: 409, body: `{"on": true}`},
+	"POST /admin/rebalance/keep-manual":    {needs: alters, status: 409},
+	"POST /admin/rebalance":                {needs: alters, status: 409},
+	"POST /admin/raise-copies":             {needs: alters, status: 409},
+	"POST /admin/add-replicas":             {needs: alters, status: 409, body: `{"topics": ["orders"]}`},
+	"POST /admin/found":                    {needs: alters, status: 409, body: `{"without": [2]}`},
+	"POST /admin/backup":                   {needs: alters, status: 409},
+	"GET /admin/backups":                   {needs: alters, status: 409},
+	"POST /admin/backups/verify":           {needs: alters, status: 409},
+	"GET /admin/orphans":                   {needs: alters, status: 409},
+	"POST /admin/orphans/remove":           {needs: alters, status: 409, body: `{"digest": "1"}`},
+	"POST /admin/restore":                  {needs: alters, status: 409, body: `{"from": "/bucket"}`},
+	"POST /admin/restore/topics":           {needs: alters, status: 409, body: `{"topics": ["orders"]}`},
+	"GET /admin/jobs/{id}":                 {needs: alters, status: 409},
+	"GET /admin/faults":                    {needs: describes, open: true},
+	"POST /admin/faults":                   {needs: alters, body: `{"path": "broker/none"}`},
+	"GET /admin/faults/requests":           {needs: describes},
+	"POST /admin/faults/requests":          {needs: alters, body: `{"action": "drop-request", "api": "Produce", "topic": "none"}`},
+	"DELETE /admin/faults/requests":        {needs: alters},
+	"DELETE /admin/faults/requests/{name}": {needs: alters, status: 404},
+	"DELETE /admin/faults":                 {needs: alters},
+	"POST /admin/clock":                    {needs: alters, body: `{"jump_ms": 0}`},
+	"GET /debug/pprof/":                    {needs: alters, open: true},
+	"GET /debug/pprof/cmdline":             {needs: alters, open: true},
+	"GET /debug/pprof/symbol":              {needs: alters, open: true},
+	"GET /debug/pprof/profile":             {needs: alters, open: true, status: 500}, // see occupyProfilers
+	"GET /debug/pprof/trace":               {needs: alters, open: true, status: 500},
 }
 
 func TestEveryAdminRouteNeedsExactlyItsPermission(t *testing.T) {
@@ -90,7 +94,7 @@ func TestEveryAdminRouteNeedsExactlyItsPermission(t *testing.T) {
 					n.t.Errorf("%s has no line in routes_test.go: which permission does it need?", route.Pattern)
 					continue
 				}
-				request := strings.NewReplacer("{$}", "", "{id}", "1").Replace(route.Pattern)
+				request := strings.NewReplacer("{$}", "", "{id}", "1", "{name}", "none").Replace(route.Pattern)
 				if line.needs == "" || line.open && !required {
 					n.expect(distant, request, "", cmp.Or(line.status, 200))
 					n.expect(proxied, request, "", cmp.Or(line.status, 200))
@@ -171,4 +175,15 @@ func occupyProfilers(t *testing.T) {
 	if trace.Start(io.Discard) == nil {
 		t.Cleanup(trace.Stop)
 	}
+}
+
+func TestFaultsOnRequestsAreAudited(t *testing.T) {
+	onHTTPNode(t, func(*config.Config) {}, func(n *node, log *nodeLog) {
+		n.permit(ann, everything())
+		fault := `{"name": "slow", "action": "delay", "api": "Fetch", "delay_ms": 1}`
+		n.expect(distant.as("ann", "ann"), "POST /admin/faults/requests", fault, 200)
+		log.expect(true, "RequestFault", ann, "FAULT:slow")
+		n.expect(distant.as("ann", "ann"), "DELETE /admin/faults/requests/slow", "", 200)
+		log.expect(true, "RemoveRequestFault", ann, "FAULT:slow")
+	})
 }

@@ -47,6 +47,10 @@ func Auditor(recorder *audit.Recorder, now func() time.Time) func(by admin.Calle
 			event.Action += onOrOff(*m.On)
 		case admin.AuditedSetting:
 			event.Action, event.Resources = describeAudited(m)
+		case admin.RequestFault:
+			event.Resources = []string{"FAULT:" + m.Name}
+		case admin.RemoveRequestFault:
+			event.Resources = []string{"FAULT:" + m.Name}
 		case admin.KillClients:
 			event.Resources = slices.DeleteFunc(
 				[]string{"USER:" + m.User, "CLIENT:" + m.ClientID, "HOST:" + m.Address},
