@@ -22,17 +22,83 @@ func (m Describe) AnswerTo(a kit.Address) any {
 	return m
 }
 
-type (
-	// MemberStatus is the reply to Describe.
-	MemberStatus = kafkaclient.MemberStatus
-	// PartitionStatus has the position, the lag and the current failure of one partition.
-	PartitionStatus = kafkaclient.PartitionStatus
-	// MemberEvent reports a failure in Group or Workers, or its end. It is published as a value on the
-	// EventStream of the actor system, and logged.
-	MemberEvent = kafkaclient.MemberEvent
-	// EventKind says what a MemberEvent reports.
-	EventKind = kafkaclient.EventKind
-)
+// MemberStatus is the reply to Describe.
+//
+// This type is defined as kafkaclient.MemberStatus:
+//
+//	// MemberStatus describes a member of a consumer group or a share group.
+//	type MemberStatus struct {
+//		Group string
+//		// Partitions has the partitions that the member owns, sorted by topic and index.
+//		Partitions []PartitionStatus
+//		// Err is nil if the member has joined its group and no partition is stalled.
+//		Err error
+//	}
+//
+//	// IsReply implements kit.Reply.
+//	func (MemberStatus) IsReply()
+type MemberStatus = kafkaclient.MemberStatus
+
+// PartitionStatus has the position, the lag and the current failure of one partition.
+//
+// This type is defined as kafkaclient.PartitionStatus:
+//
+//	// PartitionStatus describes the progress of a member in one partition.
+//	type PartitionStatus struct {
+//		Partition Partition
+//		// Committed is the offset before which all records are finished, and End is the offset after
+//		// the last record that the member may read. Lag counts the unfinished offsets between them,
+//		// which include transaction markers. Each of the three is -1 while it is unknown.
+//		Committed, End, Lag int64
+//		// Attempt is the number of the current delivery of the oldest unfinished record. It is 1 for
+//		// the first, and 0 if no record is in progress.
+//		Attempt int
+//		// Since is when the partition last advanced or began to have work. It is zero while there is
+//		// no work.
+//		Since time.Time
+//		// Err is the last failure of the partition. It is nil again when the partition has recovered.
+//		Err error
+//		// Retrying is the number of jobs that wait for their next attempt. It is 0 for a consumer
+//		// group.
+//		Retrying int
+//		// GivenUp is the number of records that this member has given up since it got the partition,
+//		// with or without a dead-letter topic.
+//		GivenUp int64
+//	}
+type PartitionStatus = kafkaclient.PartitionStatus
+
+// MemberEvent reports a failure in Group or Workers, or its end. It is published as a value on the
+// EventStream of the actor system, and logged.
+//
+// This type is defined as kafkaclient.MemberEvent:
+//
+//	// MemberEvent reports a failure in a consumer group or a share group, or its end. It is
+//	// published on the EventStream of the host's actor system, and logged. A member sends it to
+//	// its parent, which sets Group.
+//	type MemberEvent struct {
+//		Kind EventKind
+//		Group string
+//		// Partition is the zero value if the event concerns the whole member. Its Index is -1 if the
+//		// event concerns a whole topic.
+//		Partition Partition
+//		// Offset is that of the first record concerned, or -1.
+//		Offset int64
+//		// Attempt is the number of the delivery concerned, or 0.
+//		Attempt int
+//		// Count is the number of events that this one stands for. It is above 1 only if events were
+//		// merged to bound their rate. The other fields are those of the first of them.
+//		Count int
+//		// Err is the cause. It is nil for Recovered.
+//		Err error
+//	}
+type MemberEvent = kafkaclient.MemberEvent
+
+// EventKind says what a MemberEvent reports.
+//
+// This type is defined as kafkaclient.EventKind:
+//
+//	type EventKind string
+type EventKind = kafkaclient.EventKind
 
 const (
 	// Unanswered means that a batch has had no response for a minute. It is repeated while that lasts.

@@ -13,13 +13,50 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 )
 
-type (
-	// Job delivers a record to a worker, which responds with the result of its method Done, Retry,
-	// RetryAfter or Reject.
-	Job = workers.Job
-	// Outcome is the response to a Job.
-	Outcome = workers.Outcome
-)
+// Job delivers a record to a worker, which responds with the result of its method Done, Retry,
+// RetryAfter or Reject.
+//
+// This type is defined as workers.Job:
+//
+//	// Job delivers one record to a worker, which may keep the record. The worker gets its next Job
+//	// after it has responded with the result of Done, Retry, RetryAfter or Reject, now or in a
+//	// later turn.
+//	type Job struct {
+//		Partition Partition
+//		Record Record
+//		// Delivery counts the deliveries of the record to the group. It is 1 for the first.
+//		Delivery int
+//		// Has unexported fields.
+//	}
+//
+//	// Done returns the response that accepts the record as processed.
+//	func (Job) Done() Outcome
+//
+//	// Retry returns the response that asks for another delivery, to any worker of the group, after
+//	// a pause that grows with Delivery. The worker is free meanwhile. At the last delivery it has
+//	// the effect of Reject. Only a member that has run for less than RetryPeriod first tries that
+//	// delivery once more, at the end of that time, because its predecessor may have cut the pause
+//	// short.
+//	func (Job) Retry() Outcome
+//
+//	// RetryAfter is like Retry with a pause of d, or none if d is not positive. The next delivery
+//	// comes earlier if the member stops. At the last delivery it always has the effect of Reject.
+//	func (Job) RetryAfter(d time.Duration) Outcome
+//
+//	// Reject returns the response that gives up the record. It goes to the dead-letter topic, if
+//	// there is one.
+//	func (Job) Reject() Outcome
+type Job = workers.Job
+
+// Outcome is the response to a Job.
+//
+// This type is defined as workers.Outcome:
+//
+//	// Outcome is the response to a Job. Only the methods of Job make a valid one.
+//	type Outcome struct {
+//		// Has unexported fields.
+//	}
+type Outcome = workers.Outcome
 
 // WorkerOptions configures a member of a share group. Name, Topics and Worker are required.
 //
