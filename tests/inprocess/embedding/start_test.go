@@ -318,3 +318,26 @@ func TestErrorsThatCannotPassReachTheLogAndTheSupervisor(t *testing.T) {
 		})
 	}
 }
+
+// The failed attempts of a member of a cluster have begun to run Raft groups.
+func TestMemberOfAClusterOutlastsATakenPeerPort(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		network := memnet.New()
+		taken, err := network.Listen(t.Context(), "tcp", "node-1:5001")
+		must(t, err)
+		var programs []*program
+		for id := 1; id <= 3; id++ {
+			programs = append(programs, spawnNode(t, network, id, 3, vfs.NewMem(), broker.WithTopic("orders", 2)))
+		}
+		time.Sleep(20 * time.Second)
+		first := programs[0]
+		if err := ask[broker.Ready](first, first.kafka, broker.Await{}).Err; !errors.Is(err, syscall.EADDRINUSE) {
+			t.Errorf("got %v, want that the port is in use", err)
+		}
+		must(t, taken.Close())
+		for _, p := range programs {
+			must(t, ask[broker.Ready](p, p.kafka, broker.Await{}).Err)
+		}
+		first.sendNumbers("orders", 0, 10)
+	})
+}
