@@ -406,12 +406,12 @@ func (a *Actor) onAdminFailed(c *kit.Context, m admin.Failed) {
 }
 
 func (a *Actor) onAwait(c *kit.Context, m Await) {
-	switch a.phase {
-	case serving:
+	switch {
+	case a.phase == serving:
 		m.ReplyTo.Tell(a.ready())
-	case stopping:
+	case a.phase == stopping:
 		m.ReplyTo.Tell(Ready{Err: errStopping})
-	case failed:
+	case a.phase == failed && !a.isObstructed():
 		m.ReplyTo.Tell(Ready{Err: a.err})
 	default:
 		a.waiting = append(a.waiting, m)

@@ -44,9 +44,9 @@ type attempts struct {
 
 	obstacle  error // why the last attempt has failed; nil once the node serves
 	failures  int
-	failedAt  time.Time
 	loggedAt  time.Time
 	abandoned bool // the children of the failed attempt are being stopped
+	hastened  bool // the current backoff has been shortened
 	hopeless  bool // the start has failed, and is not repeated
 	next      kit.Reminder
 }
@@ -110,7 +110,7 @@ func (a *Actor) noteObstacle(c *kit.Context, err error) {
 		s.loggedAt = c.Now()
 		a.logError(c, err, "node cannot start; retrying")
 	}
-	s.obstacle, s.failedAt = err, c.Now()
+	s.obstacle, s.hastened = err, false
 	s.failures++
 }
 
@@ -137,6 +137,7 @@ func (a *Actor) backOff(c *kit.Context) {
 	a.prepare(c)
 	s.abandoned = false
 	a.pause(c, startBackoff.Pause(s.failures-1))
+	a.hasten(c)
 }
 
 func (a *Actor) pause(c *kit.Context, length time.Duration) {
@@ -144,11 +145,12 @@ func (a *Actor) pause(c *kit.Context, length time.Duration) {
 	a.attempts.next.Set(c, length, nextAttempt{})
 }
 
-// hasten shortens the backoff after a failed attempt to its minimum. An Await thus gets a prompt answer that
-// is up to date, and a caller that repeats it causes no busy loop.
+// hasten shortens the backoff after a failed attempt to its minimum if an Await is waiting. That caller gets
+// a prompt answer that is up to date, and causes no busy loop if it asks again.
 func (a *Actor) hasten(c *kit.Context) {
-	if s := a.attempts; a.phase == pausing && s.obstacle != nil && len(a.waiting) == 1 {
-		a.pause(c, min(s.failedAt.Add(startBackoff.Min).Sub(c.Now()), startBackoff.Min))
+	if s := a.attempts; a.phase == pausing && s.obstacle != nil && len(a.waiting) > 0 && !s.hastened {
+		s.hastened = true
+		a.pause(c, startBackoff.Min)
 	}
 }
 

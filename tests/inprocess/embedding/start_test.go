@@ -68,7 +68,9 @@ func (m *startingNode) spawn(options ...broker.Option) {
 	}, options...)...))
 }
 
-func (m *startingNode) await() error { return ask[broker.Ready](m.program, m.kafka, broker.Await{}).Err }
+func (m *startingNode) await() error {
+	return ask[broker.Ready](m.program, m.kafka, broker.Await{}).Err
+}
 
 func (m *startingNode) isAlive() bool {
 	_, found := m.system.ProcessRegistry.GetLocal(m.kafka.Id)
@@ -211,8 +213,8 @@ func TestAwaitIsPromptAndCurrentDuringTheBackoff(t *testing.T) {
 				t.Fatal("the node serves without its directory")
 			}
 		}
-		if took := time.Since(begun); took < time.Second || took > 2*time.Second {
-			t.Errorf("20 calls of Await took %v, want up to 100 ms each", took)
+		if took := time.Since(begun); took < 1900*time.Millisecond || took > 2*time.Second {
+			t.Errorf("20 calls of Await took %v, want 100 ms each", took)
 		}
 		unlock()
 		must(t, m.await())
