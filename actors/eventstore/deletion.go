@@ -13,6 +13,9 @@ var errErasure = fmt.Errorf("%w: to erase it, call DeleteEvents and DeleteSnapsh
 
 // DeleteEvents deletes the existing events with index <= through. Recovery goes on replaying those of them
 // that no snapshot includes.
+//
+// Only an erasure marks the latest event as deleted. Every reader resets a history that has neither events
+// nor a snapshot, so a concurrent deletion of the snapshot would otherwise erase it.
 func (c *incarnation) DeleteEvents(name string, through int) {
 	const action = "delete events"
 	name = c.historyName(name)
@@ -22,9 +25,7 @@ func (c *incarnation) DeleteEvents(name string, through int) {
 		if e.snapshotIndex == none {
 			must(errErasure, action, name)
 		}
-		if e.snapshotIndex < keep {
-			keep-- // Otherwise a later deletion of the snapshot would erase the history.
-		}
+		keep--
 	}
 	if keep > e.first {
 		r := record{key: name, kind: kindDeleteEvents, index: keep, previous: e.last}
@@ -43,7 +44,9 @@ func (c *incarnation) DeleteSnapshots(name string, through int) {
 		return
 	}
 	if e.snapshotIndex != none { // Otherwise an earlier call may have failed before its tombstone.
-		if e.first == e.next && through < everything {
+		// Accepting this would bring all events back to a caller who takes the history for erased.
+		eventsDeleted := e.first == e.next || e.first > 0 && e.first == e.next-1
+		if eventsDeleted && through < everything {
 			must(errErasure, action, name)
 		}
 		result, err := p.commit(record{key: name, kind: kindDeleteSnapshot, target: e.snapshotOffset})

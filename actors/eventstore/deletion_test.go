@@ -87,33 +87,35 @@ func TestADeletionHidesEventsOnceASnapshotIncludesThem(t *testing.T) {
 		j.snapshot()
 		wantPanic(t, ErrGap, read(1))
 		j.DeleteEvents("x", 2)
+		wantPanic(t, nil, read(2))
+		j.DeleteEvents("x", math.MaxInt)
 		wantPanic(t, ErrGap, read(2))
 		wantPanic(t, ErrLastState, func() { j.DeleteSnapshots("x", 3) })
 		wantHistory(t, s, "x", j.add("d").events...)
 	})
 }
 
-// Release 0.3.0 wrote these records for any deletion, and then could not recover.
-func TestHistoriesWithUncoveredDeletionsRecover(t *testing.T) {
+func TestAnErasureWithAFiniteIndexIsRefused(t *testing.T) {
 	withBroker(t, func(t *testing.T, b *chroniktest.Broker) {
 		s := open(t, b, Options{Partitions: 1})
-		p := s.partitions[0]
-		for _, c := range []struct {
-			keep           int64
-			deleteSnapshot bool
-		}{{3, false}, {4, false}, {2, true}, {3, true}} {
-			name := fmt.Sprint(c)
-			recoverJournal(s, name).add("a", "b").snapshot().add("c", "d")
-			e := p.index.get(name)
-			_, err := p.commit(record{key: name, kind: kindDeleteEvents, index: c.keep, previous: e.last})
-			check(t, err)
-			if c.deleteSnapshot {
-				_, err = p.commit(record{key: name, kind: kindDeleteSnapshot, target: e.snapshotOffset})
-				check(t, errors.Join(err, p.removeSnapshot(name, e.snapshotID)))
-			}
-			check(t, p.writeCheckpoint())
-			recoverJournal(open(t, b, Options{}), name).add("e")
-			wantHistory(t, s, name, "a", "b", "c", "d", "e")
+		for name, later := range map[string][]string{"snapshot last": nil, "event last": {"c"}, "older snapshot": {"c", "d"}} {
+			j := recoverJournal(s, name).add("a", "b").snapshot().add(later...)
+			j.DeleteEvents(name, len(j.events)-1)
+			wantPanic(t, ErrLastState, func() { j.DeleteSnapshots(name, len(j.events)) })
+			wantHistory(t, s, name, j.events...)
 		}
+	})
+}
+
+// DeleteSnapshots has looked the history up before DeleteEvents, and writes its record afterwards.
+func TestConcurrentDeletionsEraseNothing(t *testing.T) {
+	withBroker(t, func(t *testing.T, b *chroniktest.Broker) {
+		s := open(t, b, Options{Partitions: 1})
+		p, j := s.partitions[0], recoverJournal(s, "x").add("a", "b").snapshot()
+		late := record{key: "x", kind: kindDeleteSnapshot, target: p.index.get("x").snapshotOffset}
+		j.DeleteEvents("x", 1)
+		_, err := p.commit(late)
+		check(t, err)
+		wantHistory(t, open(t, b, Options{}), "x", "a", "b")
 	})
 }

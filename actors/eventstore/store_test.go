@@ -74,7 +74,7 @@ func TestLateCopiesOfRecordsChangeNothing(t *testing.T) {
 	withBroker(t, func(t *testing.T, b *chroniktest.Broker) {
 		s := open(t, b, Options{Partitions: 1})
 		j := recoverJournal(s, "x").add("a", "b").snapshot()
-		j.DeleteEvents("x", 1)
+		j.DeleteEvents("x", math.MaxInt)
 		j.DeleteSnapshots("x", math.MaxInt)
 		log := s.partitions[0].events
 		records, _, err := log.fetch(0, scanBytes)
