@@ -92,6 +92,27 @@ func (s *Store) Names() ([]string, error) {
 var generatedPart = regexp.MustCompile(
 	`(\$[1-9a-zA-Z~+][0-9a-zA-Z~+]{0,7})(?:/|$)|/group/member/(worker-[0-9]+)/actor(?:/|$)`)
 
+// wordPart matches a part such as "price$usd". SpawnPrefix produces one only after 40,000 other ids, so it is
+// unlikely to produce the name of a stored history a second time.
+var wordPart = regexp.MustCompile(`([^/$])\$[a-zA-Z]{3,8}(/|$)`)
+
+// replacedPartition matches the number that a broker.Group adds to the path of a child while its predecessor
+// still blocks. A topic's name has no "~".
+var replacedPartition = regexp.MustCompile(`(/group/member/partition-[^/~]+)~[0-9]+(/child/actor)`)
+
+// withoutReplacement returns the name that the first child of a partition has, whose history all share.
+func withoutReplacement(name string) string {
+	if !strings.Contains(name, "~") {
+		return name
+	}
+	return replacedPartition.ReplaceAllString(name, "$1$2")
+}
+
+// mayContinue reports whether a stored history shows that a name is fixed, although checkName refuses it.
+func mayContinue(name string, e entry) bool {
+	return !e.empty() && checkName(wordPart.ReplaceAllString(name, "$1$2")) == nil
+}
+
 // checkName returns ErrGeneratedName if the next start of the actor may have another name.
 func checkName(name string) error {
 	// The activator of protoactor-go's remote package puts this before the name that its caller has chosen.

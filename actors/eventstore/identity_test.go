@@ -37,6 +37,19 @@ func TestWhichNamesAreGenerated(t *testing.T) {
 	}
 }
 
+func TestOnlyAWordContinuesAStoredHistory(t *testing.T) {
+	stored := entry{next: 1, snapshotIndex: none}
+	for name, want := range map[string]bool{
+		"price$usd": true, "prices$EUR/a$gold/child": true,
+		"$usd": false, "bank/$usd": false, "ann$us": false, "ann$u5d": false, "$1/price$usd": false,
+		"price$usd/$2": false, "activator/Remote$$usd": false, "mail$out/group/member/worker-1/actor": false,
+	} {
+		if mayContinue(name, stored) != want || mayContinue(name, emptyEntry) {
+			t.Errorf("%q: want %v with a stored history, and false without one", name, want)
+		}
+	}
+}
+
 func TestAGeneratedNameIsRefusedAndItsHistoryStaysReadable(t *testing.T) {
 	withBroker(t, func(t *testing.T, b *chroniktest.Broker) {
 		var log bytes.Buffer

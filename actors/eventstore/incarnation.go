@@ -69,7 +69,7 @@ func (c *incarnation) GetEvents(name string, start, end int, deliver func(any)) 
 // PersistEvent returns once the event is part of the history.
 func (c *incarnation) PersistEvent(name string, index int, event proto.Message) {
 	const action = "persist an event"
-	name = c.mustWriteTo(name)
+	name = c.historyName(name)
 	body, err := encodeMessage(event)
 	must(err, action, name)
 	r := c.mustFollow(kindEvent, name, index)
@@ -82,22 +82,14 @@ func (c *incarnation) PersistEvent(name string, index int, event proto.Message) 
 // PersistSnapshot replaces the snapshot with one that includes the events before index.
 func (c *incarnation) PersistSnapshot(name string, index int, snapshot proto.Message) {
 	const action = "persist a snapshot"
-	name = c.mustWriteTo(name)
+	name = c.historyName(name)
 	body, err := encodeMessage(snapshot)
 	must(err, action, name)
 	commit := c.mustFollow(kindCommitSnapshot, name, index)
 	must(c.store.partitionOf(name).writeSnapshot(commit, body), action, name)
 }
 
-func (c *incarnation) historyName(name string) string { return cmp.Or(c.id, name) }
-
-// mustWriteTo returns the name of the history, unless a later incarnation might not find it by that name.
-func (c *incarnation) mustWriteTo(name string) string {
-	if c.id == "" {
-		c.mustAccept(name, checkName(name))
-	}
-	return c.historyName(name)
-}
+func (c *incarnation) historyName(name string) string { return cmp.Or(c.id, withoutReplacement(name)) }
 
 // checkRecovery refuses to start an actor with an empty history under a generated name. A history that is
 // already stored under such a name stays readable.
@@ -111,8 +103,8 @@ func (c *incarnation) checkRecovery(name string, e entry) {
 	if err := checkName(name); e.empty() {
 		c.mustAccept(name, err)
 	} else if err != nil {
-		c.store.options.Logger.Warn("eventstore: the history may be another actor's, and cannot be extended",
-			"actor", name, "error", err)
+		c.store.options.Logger.Warn("eventstore: the history may be another actor's",
+			"actor", name, "writable", mayContinue(name, e), "error", err)
 	}
 }
 
@@ -125,6 +117,7 @@ func (c *incarnation) mustAccept(name string, err error) {
 }
 
 // mustFollow returns a record whose condition is that the history ends where this incarnation saw it end.
+// It refuses a name by which a later incarnation might not find the history.
 func (c *incarnation) mustFollow(k kind, name string, index int) record {
 	c.mu.Lock()
 	e, ok := c.known[name]
@@ -132,6 +125,11 @@ func (c *incarnation) mustFollow(k kind, name string, index int) record {
 	c.mu.Unlock()
 	if !ok {
 		e = c.mustLookUp(name)
+	}
+	if c.id == "" {
+		if err := checkName(name); err != nil && !mayContinue(name, e) {
+			c.mustAccept(name, err)
+		}
 	}
 	if index < 0 || int64(index) > e.next {
 		must(fmt.Errorf("%w: got index %d, and the next is %d", ErrGap, index, e.next), "extend the history", name)

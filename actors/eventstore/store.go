@@ -28,7 +28,8 @@ var (
 	// ErrGeneratedName means that the actor's name contains a counter, so that its next incarnation would not
 	// find the history. Nothing was written, and a restart does not help.
 	ErrGeneratedName = errors.New("the name has a generated part")
-	// ErrLastState means that a deletion was refused, because it would leave neither an event nor a snapshot.
+	// ErrLastState means that a deletion was refused, because it asks for the last of the events and the
+	// snapshot to be deleted, and its index is not math.MaxInt.
 	ErrLastState = errors.New("nothing would be left of the history")
 	// ErrClosed means that Close has been called.
 	ErrClosed = errors.New("the store is closed")
@@ -119,7 +120,8 @@ func Open(ctx context.Context, client *kgo.Client, options Options) (*Store, err
 // delete a history. The methods of the result block, and panic with an error when they fail.
 //
 // A history is called by the id of the actor's PID. If that has a generated part, a write and the recovery of
-// an empty history panic with ErrGeneratedName; see WithID, Using and UsingIdentity.
+// an empty history panic with ErrGeneratedName; see WithID, Using and UsingIdentity. A name such as
+// "price$usd" may continue a history that is already stored.
 func (s *Store) GetState() persistence.ProviderState { return &incarnation{store: s} }
 
 // Close closes the store's own client, and frees its cache. Calls in progress and later calls panic with

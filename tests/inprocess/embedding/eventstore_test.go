@@ -4,8 +4,10 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/persistence"
@@ -159,6 +161,38 @@ func TestChildrenOfAGroupPersistByPartition(t *testing.T) {
 			})
 		})
 	}
+}
+
+// The child that replaces a blocked one has another PID, because the blocked one still has its name.
+func TestTheReplacementOfABlockedChildContinuesItsHistory(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := startCluster(t, 1, broker.WithTopic("orders", 1))[0]
+		store, err := eventstore.Open(t.Context(), p.client(), eventstore.Options{Partitions: 1})
+		must(t, err)
+		t.Cleanup(store.Close)
+		var batches, counted atomic.Int64
+		release := make(chan struct{})
+		defer close(release)
+		onBatch := func(_ broker.Partition, count int64) {
+			if batches.Add(1) == 2 {
+				<-release
+				return
+			}
+			counted.Store(count)
+		}
+		child := actor.PropsFromProducer(func() actor.Actor { return &recordCounter{onBatch: onBatch} },
+			actor.WithReceiverMiddleware(persistence.Using(store)))
+		p.sendNumbers("orders", 0, 3)
+		_, err = p.system.Root.SpawnNamed(broker.Group(p.kafka, broker.GroupOptions{
+			Name: "billing", Topics: []string{"orders"}, MaxRecords: 1, BatchTimeout: time.Second,
+			Child: func(broker.Partition) *actor.Props { return child },
+		}), "billing")
+		must(t, err)
+		eventually(t, "the replacement has counted all records", func() bool { return counted.Load() == 3 })
+		if names, err := store.Names(); err != nil || len(names) != 1 {
+			t.Errorf("the store has the histories %q (%v), want one", names, err)
+		}
+	})
 }
 
 func TestChildrenWithGeneratedNamesAreRefused(t *testing.T) {
