@@ -66,6 +66,10 @@ func (b *Broker) strike(target Target, effect kit.Effect, within time.Duration) 
 			actor = actor.Child(name)
 		}
 		actor.Tell(trigger{})
+		select { // The test's next call, such as Kill, must not overtake a fault that fires at once.
+		case <-fault.fired:
+		case <-time.After(requestTime): // The actor is busy, or does not exist yet.
+		}
 	}
 	return fault, nil
 }
@@ -107,6 +111,10 @@ func (b *Broker) removeActorRules(fault *Fault, except actorRule) {
 // onActorFault returns the kit.Faults.OnStruck of a node, or of the application if n is nil.
 func (b *Broker) onActorFault(n *node) func(kit.Struck) {
 	return func(struck kit.Struck) {
+		if n != nil && n.current.Load() == nil { // A hang would hold up the kill, and no client sees a crash.
+			n.Faults.Remove(struck.Fault)
+			return
+		}
 		rule, actor := actorRule{n, struck.Fault}, nameActor(n, struck.Actor)
 		b.faults.mu.Lock()
 		fault := b.faults.actors[rule]

@@ -3,6 +3,7 @@ package chroniktest
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 )
@@ -17,47 +18,54 @@ func (b *Broker) Settle() {
 // AssertNoneLost fails the test unless got has each record of sent. It waits for missing records as long as
 // new ones arrive, and for five minutes after the last of them.
 //
-// Like the other assertions, it reports whether it holds, fails if sent is empty, and allows records in got
-// that sent lacks: a record whose write has failed may be stored all the same.
+// Like the other assertions, it reports whether it holds, fails if got has no record of sent, and allows
+// records in got that sent lacks: a record whose write has failed may be stored all the same.
 func (b *Broker) AssertNoneLost(sent, got *Ledger) bool {
 	b.t.Helper()
-	return b.assert(sent, got, findLost)
+	return b.assert(sent, got, shortWatch, findLost)
 }
 
 // AssertNoneDoubled fails the test if got has a record more often than sent has, or twice if sent lacks it.
-// It first waits for the records of sent as AssertNoneLost does, but accepts that some never arrive.
+// It first waits for the records of sent as AssertNoneLost does, but accepts that some never arrive. In
+// virtual time it then waits a minute for duplicates. In real time it does not, so wait for the program
+// first.
 func (b *Broker) AssertNoneDoubled(sent, got *Ledger) bool {
 	b.t.Helper()
-	return b.assert(sent, got, findDoubled)
+	return b.assert(sent, got, longWatch, findDoubled)
 }
 
-// AssertOrderByKey fails the test unless the records of each key first appear in got in the order of sent. It
-// accepts that records are repeated or lost, and waits as AssertNoneDoubled does.
+// AssertOrderByKey fails the test unless the records of each key first appear in got in the order of sent.
+// It accepts that records are repeated or lost, and waits as AssertNoneLost does. Records without a key have
+// no order, and the assertion fails if there are no others.
 func (b *Broker) AssertOrderByKey(sent, got *Ledger) bool {
 	b.t.Helper()
-	return b.assert(sent, got, findReordered)
+	return b.assert(sent, got, shortWatch, requireKeys, findReordered)
 }
 
 // AssertExactlyOnce makes all three assertions: no record is lost, none is doubled, and each key keeps its
 // order.
 func (b *Broker) AssertExactlyOnce(sent, got *Ledger) bool {
 	b.t.Helper()
-	return b.assert(sent, got, findLost, findDoubled, findReordered)
+	return b.assert(sent, got, longWatch, findLost, findDoubled, findReordered)
 }
 
 // rule returns an error if got breaks a promise about sent.
 type rule func(sent, got []Entry) error
 
-func (b *Broker) assert(sent, got *Ledger, rules ...rule) bool {
+func (b *Broker) assert(sent, got *Ledger, watch time.Duration, rules ...rule) bool {
 	b.t.Helper()
+	if sent == got {
+		b.report(errors.New("sent and got are the same Ledger, so the assertion would prove nothing"))
+		return false
+	}
 	b.Settle()
-	written, received, err := b.awaitRecords(sent, got)
+	written, received, err := awaitRecords(sent, got, watch)
 	problems := []error{err}
 	switch {
 	case err != nil:
 	case len(written) == 0:
 		problems[0] = errors.New("no record was sent, so the assertion would prove nothing")
-	case len(received) == 0:
+	case !haveCommonRecord(written, received):
 		problems[0] = fmt.Errorf("none of the %d records that were sent has arrived", len(written))
 	default:
 		for _, check := range rules {
@@ -70,18 +78,22 @@ func (b *Broker) assert(sent, got *Ledger, rules ...rule) bool {
 }
 
 const (
-	// quietTime is how long got must stay unchanged under Chaos, so that late duplicates are seen. It outlasts
-	// the session of a killed member.
-	quietTime = chaosSession + 2*chaosHeartbeat
+	// In virtual time an assertion watches the ledgers for a while after all records have arrived. shortWatch
+	// covers the last acknowledgements of a producer. longWatch outlasts the default session of a killed member
+	// and the lock of a share group, whose ends bring duplicates.
+	shortWatch, longWatch = 8 * time.Second, time.Minute
+	// longestPause is the longest time between two readings of the ledgers.
+	longestPause = 5 * time.Second
 	// longestWait ends the wait for ledgers that never stop growing.
 	longestWait = 30 * time.Minute
 )
 
 // awaitRecords returns both ledgers once got has all of sent, or has stopped growing. It reads sent first,
 // because a producer may still run.
-func (b *Broker) awaitRecords(sent, got *Ledger) (written, received []Entry, err error) {
-	begun := time.Now()
-	for grown, pause := begun, time.Millisecond; ; pause = min(2*pause, quietTime/2) {
+func awaitRecords(sent, got *Ledger, watch time.Duration) (written, received []Entry, err error) {
+	begun, isRealTime := time.Now(), currentBubble() == ""
+	var completed time.Time // is when got first had all of sent
+	for grown, pause := begun, time.Millisecond; ; pause = min(2*pause, longestPause) {
 		before := len(received)
 		if written, err = sent.snapshot(); err != nil {
 			return nil, nil, err
@@ -92,13 +104,24 @@ func (b *Broker) awaitRecords(sent, got *Ledger) (written, received []Entry, err
 		if len(received) != before {
 			grown = time.Now()
 		}
-		quiet := time.Since(grown)
-		complete := len(written) > 0 && findLost(written, received) == nil && (b.chaos == nil || quiet >= quietTime)
-		if complete || quiet >= patience || time.Since(begun) >= longestWait {
+		complete := len(written) > 0 && findLost(written, received) == nil
+		if complete && completed.IsZero() {
+			completed = time.Now()
+		}
+		switch {
+		case complete && (isRealTime || time.Since(completed) >= watch), time.Since(grown) >= patience:
 			return written, received, nil
+		case time.Since(begun) >= longestWait:
+			return nil, nil, errors.Join(findLost(written, received), fmt.Errorf(
+				"records still arrive after %v; end the producer before the assertion", longestWait))
 		}
 		time.Sleep(pause)
 	}
+}
+
+func haveCommonRecord(sent, got []Entry) bool {
+	arrived := count(got)
+	return slices.ContainsFunc(sent, func(entry Entry) bool { return arrived[entry] > 0 })
 }
 
 func count(entries []Entry) map[Entry]int {
@@ -131,10 +154,21 @@ func findDoubled(sent, got []Entry) error {
 	return violation(doubled, "%d of %d records are duplicates", len(doubled), len(got))
 }
 
+func requireKeys(sent, _ []Entry) error {
+	if slices.ContainsFunc(sent, func(entry Entry) bool { return entry.Key != "" }) {
+		return nil
+	}
+	return errors.New("no record has a key, so the assertion would prove nothing")
+}
+
+// findReordered leaves out equal records of which one was lost or repeated, since nothing tells which one.
 func findReordered(sent, got []Entry) error {
 	positions := map[Entry][]int{} // are those in sent that have not appeared in got
+	written, arrived := count(sent), count(got)
 	for position, entry := range sent {
-		positions[entry] = append(positions[entry], position)
+		if entry.Key != "" && (written[entry] == 1 || written[entry] == arrived[entry]) {
+			positions[entry] = append(positions[entry], position)
+		}
 	}
 	var late []string
 	newest := map[string]int{}

@@ -29,7 +29,12 @@ const (
 // with "go test -tags synctests" if it uses franz-go.
 //
 // The faults aim at the topics, groups and Kafka APIs that the program has used. Each follows after a few
-// requests or a few seconds, whichever comes first. Chaos fails if no fault has fired in most runs.
+// requests or a few seconds, whichever comes first. Chaos fails if in most runs no fault has fired before
+// the program's last request.
+//
+// A fault of the test itself may find its node or its program killed by Chaos, which fails the test. So
+// combine Crash, Hang, Restart and Program.Kill with Without(NodeKills, ProgramKills), and end a Cut or a
+// Hang before Settle.
 //
 // At the first seed that fails, Chaos repeats the run with fewer faults. It then prints the seed, the
 // timeline, the shortest schedule that has failed, and a command that repeats it.
@@ -59,14 +64,14 @@ func Chaos(t *testing.T, test func(t *testing.T, b *Broker), options ...Option) 
 		}
 		if result.ran {
 			runs, fired = runs+1, fired+len(result.fired)
-			if len(result.fired) == 0 {
+			if result.idle {
 				idle++
 			}
 		}
 	}
 	if 2*idle > runs && len(campaign.enabled) > 0 {
-		t.Fatalf("chroniktest: no fault has fired in %d of %d runs. Keep the program busy while UnderChaos holds, "+
-			"and wait for it with an assertion, Settle or Program.Wait.", idle, runs)
+		t.Fatalf("chroniktest: no fault has fired in %d of %d runs while the program was at work. Keep it busy "+
+			"while UnderChaos holds, and wait for it with an assertion, Settle or Program.Wait.", idle, runs)
 	}
 	t.Logf("chroniktest: %d runs have passed, in which %d faults have fired", runs, fired)
 }
@@ -173,6 +178,7 @@ type outcome struct {
 	seed     int
 	ran      bool // The flags -run, -skip and -failfast, and t.Skip, leave runs out.
 	failed   bool
+	idle     bool // No fault has met the program.
 	enabled  []int
 	fired    []firedStep // are in the order of their numbers
 	timeline string
@@ -188,7 +194,9 @@ func (c *campaign) run(t *testing.T, name string, run *chaosRun) outcome {
 		InVirtualTime(t, func(t *testing.T) {
 			run.prepare()
 			b := start(t, c.plan, run)
-			defer func() { result.fired, result.timeline = run.firedSteps(), b.timeline.String() }()
+			defer func() {
+				result.fired, result.idle, result.timeline = run.firedSteps(), run.isIdle(), b.timeline.String()
+			}()
 			defer run.begin(b)()
 			defer failOnPanic(t)
 			c.test(t, b)

@@ -51,6 +51,7 @@ type firedStep struct {
 	number      int
 	description string
 	fault       *Fault
+	requests    int // counts those of the program before the step
 }
 
 // UnderChaos reports whether Chaos still injects faults or heals the cluster. It is false for a Broker of
@@ -104,12 +105,13 @@ func (r *chaosRun) inject(ctx context.Context, b *Broker) {
 		if !slices.Contains(r.enabled, number) {
 			continue
 		}
+		requests := r.traffic.requests()
 		fault, lasts := r.injectStep(step{b, choose, &r.traffic})
 		if fault == nil {
 			continue
 		}
 		r.mu.Lock()
-		r.injected = append(r.injected, firedStep{number, describeStep(fault, lasts), fault})
+		r.injected = append(r.injected, firedStep{number, describeStep(fault, lasts), fault, requests})
 		r.mu.Unlock()
 		r.lasting.Go(func() { endLater(ctx, fault, lasts) })
 		if lasts > 0 && choose.number("overlap", 1, 4) > 1 {
@@ -160,6 +162,12 @@ func (r *chaosRun) firedSteps() []firedStep {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return slices.DeleteFunc(slices.Clone(r.injected), func(s firedStep) bool { return s.fault.Fired() == 0 })
+}
+
+// isIdle reports whether no fault has fired, or only after the program's last request.
+func (r *chaosRun) isIdle() bool {
+	fired, requests := r.firedSteps(), r.traffic.requests()
+	return len(fired) == 0 || requests > 0 && fired[0].requests == requests
 }
 
 // awaitRepair returns when all nodes that run serve, and know a leader for each partition.

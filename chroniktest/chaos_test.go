@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/chroniktest"
 )
 
@@ -30,6 +31,10 @@ var scenarios = map[string]func(t *testing.T, b *chroniktest.Broker){
 	},
 	"panics":  func(*testing.T, *chroniktest.Broker) { panic("out of coffee") },
 	"is idle": func(*testing.T, *chroniktest.Broker) {},
+	"ends early": func(t *testing.T, b *chroniktest.Broker) {
+		produce(t, b.Client(t), "before all faults")
+		b.Settle()
+	},
 	"sends none": func(_ *testing.T, b *chroniktest.Broker) {
 		b.AssertNoneLost(new(chroniktest.Ledger), b.Stored("orders"))
 	},
@@ -83,6 +88,7 @@ func TestChaosExplainsATestThatProvesNothing(t *testing.T) {
 	for _, test := range []struct{ scenario, variable, want string }{
 		{"panics", "", "(?s)panic: out of coffee.*seed 1 has failed.*also fails without any fault"},
 		{"is idle", "", "no fault has fired in 3 of 3 runs"},
+		{"ends early", "", "no fault has fired in 3 of 3 runs"},
 		{"sends none", "", "no record was sent"},
 		{"is idle", "CHRONIKTEST_SEEDS=9-1", "a range such as"},
 		{"is idle", "CHRONIKTEST_FAULTS=9", "numbers from 1 to 8"},
@@ -95,5 +101,14 @@ func TestChaosExplainsATestThatProvesNothing(t *testing.T) {
 		if !failed || !regexp.MustCompile(test.want).MatchString(output) {
 			t.Errorf("%s %s: got\n%s\nwant %s", test.scenario, test.variable, output, test.want)
 		}
+	}
+}
+
+func TestChaosHealsSmallAndGuardedClusters(t *testing.T) {
+	for _, nodes := range []int{1, 2} {
+		chroniktest.Chaos(t, func(t *testing.T, b *chroniktest.Broker) {
+			b.AssertExactlyOnce(b.Feed("orders"), b.Stored("orders"))
+		}, chroniktest.Nodes(nodes), chroniktest.Seeds(1), chroniktest.SchemaRegistry(), ordersTopic,
+			chroniktest.Configure(func(c *config.Config) { c.Access.ACLs = true }))
 	}
 }

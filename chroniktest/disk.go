@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io/fs"
+	"sync"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -21,13 +22,7 @@ type disk struct {
 	vfs.FS
 	full   atomic.Bool
 	looked atomic.Pointer[chan struct{}] // is signalled when the node checks the free space
-	slow   atomic.Pointer[slowness]
-}
-
-// slowness is the fault of Broker.SlowDisk.
-type slowness struct {
-	fault *Fault
-	delay time.Duration
+	slow   sync.Map                      // maps each *Fault of Broker.SlowDisk to its delay
 }
 
 // delaySync delays an fsync of the WAL, until the node is killed at most.
@@ -38,12 +33,13 @@ func (n *node) delaySync(op vfs.Op, killed <-chan struct{}) {
 	if n.of.chaos != nil {
 		time.Sleep(syncLatency)
 	}
-	if slow := n.disk.slow.Load(); slow != nil {
+	for key, delay := range n.disk.slow.Range {
+		fault := key.(*Fault)
 		n.harmed.Store(true)
-		slow.fault.fire("")
+		fault.fire("")
 		select {
-		case <-time.After(slow.delay):
-		case <-slow.fault.ended:
+		case <-time.After(delay.(time.Duration)):
+		case <-fault.ended:
 		case <-killed:
 		}
 	}

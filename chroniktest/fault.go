@@ -175,6 +175,9 @@ func (b *Broker) checkFaultsFired() {
 		if !required {
 			continue
 		}
+		if b.t.Skipped() {
+			return
+		}
 		select {
 		case <-fault.fired:
 		case <-time.After(time.Until(deadline)):

@@ -235,3 +235,76 @@ func TestImpossibleFaultsAreExplained(t *testing.T) {
 	)
 	expectFailure(t, func(t testing.TB) { chroniktest.Start(t, chroniktest.Seeds(3)) }, "an option of Chaos")
 }
+
+func TestAKillDoesNotOvertakeAHang(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := chroniktest.Start(t, ordersTopic)
+		if hang := b.Hang(chroniktest.LeaderOf("orders", 0)); hang.Fired() != 1 {
+			t.Error("Hang has returned before the fault has fired")
+		}
+		b.Restart()
+		produce(t, b.Client(t), "after the restart")
+	})
+}
+
+func TestAFaultDoesNotFireInAKilledNode(t *testing.T) {
+	expectFailure(t, func(t testing.TB) {
+		b := chroniktest.Start(t, ordersTopic)
+		b.Embed(func(p *chroniktest.Process) error {
+			p.Spawn(p.Kafka())
+			return nil
+		})
+		synctest.Wait()
+		b.Hang(chroniktest.Actor(1, "broke?")) // The next message of the root is the Stop of the kill.
+		begun := time.Now()
+		if b.Kill(); time.Since(begun) < 5*time.Second {
+			t.Logf("the kill was prompt")
+		}
+	}, "the kill was prompt", "never fired: hang")
+}
+
+func TestASlowDiskOutlastsAnotherFaultOfTheDisk(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := chroniktest.Start(t, ordersTopic)
+		client := b.Client(t)
+		b.SlowDisk(1, 300*time.Millisecond)
+		second := b.SlowDisk(1, time.Millisecond)
+		produce(t, client, "a")
+		second.End()
+		begun := time.Now()
+		if produce(t, client, "b"); time.Since(begun) < 300*time.Millisecond {
+			t.Errorf("the write took only %v", time.Since(begun))
+		}
+	})
+}
+
+func TestASkippedTestNeedNotFireItsFaults(t *testing.T) {
+	t.Run("skipped", func(t *testing.T) {
+		chroniktest.InVirtualTime(t, func(t *testing.T) {
+			chroniktest.Start(t).On(kmsg.Produce).DropResponse(1)
+			t.SkipNow()
+		})
+	})
+}
+
+func TestAssertionsThatWouldProveNothingFail(t *testing.T) {
+	expectFailure(t, func(t testing.TB) {
+		b, sent, other := chroniktest.Start(t, ordersTopic), new(chroniktest.Ledger), new(chroniktest.Ledger)
+		produce(t, b.Client(t), "a")
+		sent.Add(nil, []byte("a"))
+		other.Add(nil, []byte("A"))
+		b.AssertNoneDoubled(sent, sent)
+		b.AssertNoneDoubled(sent, other)
+		b.AssertOrderByKey(sent, b.Stored("orders"))
+	}, "the same Ledger", "none of the 1 records", "no record has a key")
+}
+
+func TestAnAssertionSeesADuplicateAfterTheEndOfASession(t *testing.T) {
+	expectFailure(t, func(t testing.TB) {
+		b, sent, got := chroniktest.Start(t), new(chroniktest.Ledger), new(chroniktest.Ledger)
+		sent.Add(nil, nil)
+		got.Add(nil, nil)
+		defer time.AfterFunc(50*time.Second, func() { got.Add(nil, nil) }).Stop()
+		b.AssertExactlyOnce(sent, got)
+	}, "records are duplicates")
+}

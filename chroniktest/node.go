@@ -31,7 +31,7 @@ type node struct {
 
 	main    func(*Process) error    // is the application of Broker.Embed, or nil
 	current atomic.Pointer[nodeRun] // is nil while the node is stopped
-	harmed  atomic.Bool             // A fault has fired that may end the node.
+	harmed  atomic.Bool             // A fault has fired that may end the current run.
 	cuts    []func()                // heal the links that Broker.Cut has cut; Broker.turn guards them
 }
 
@@ -118,15 +118,17 @@ func (n *node) launch() *nodeRun {
 	if n.main != nil {
 		n.Embed = n.embedding(run)
 	}
+	n.harmed.Store(false)
 	n.current.Store(run)
 	run.await = n.Launch()
 	return run
 }
 
 // onActorStarted takes the first actor of a run for the root. An embedded node has a new root after each
-// restart by its host.
+// restart by its host, and a new path too if the host spawns it again.
 func (n *node) onActorStarted(run *nodeRun, who kit.Address) {
-	if root := run.root.Load(); root == nil || root.ID() == who.ID() {
+	if root := run.rootActor(); root.IsZero() ||
+		who.Name() == root.Name() && !strings.HasPrefix(who.ID(), root.ID()+"/") {
 		run.root.Store(&who)
 	}
 	n.of.faults.onActorStarted(n, who.ID())

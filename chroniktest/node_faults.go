@@ -121,7 +121,7 @@ func (n *node) heal() error {
 
 // SlowDisk makes each fsync of a node's WAL take delay longer, also after a restart, until Fault.End. It
 // fires at the first fsync. The cluster moves the leaders off a disk that is much slower than the others, and
-// counts a delay above two seconds as a hung disk.
+// counts a delay above two seconds as a hung disk. The delays of several faults add up.
 func (b *Broker) SlowDisk(id int32, delay time.Duration) *Fault {
 	b.t.Helper()
 	return b.require(b.slowDisk(id, delay))
@@ -136,9 +136,9 @@ func (b *Broker) slowDisk(id int32, delay time.Duration) (*Fault, error) {
 	if delay <= 0 {
 		return fault, errors.New("the delay must be positive")
 	}
-	disk, slow := picked[0].disk, &slowness{fault, delay}
-	fault.arm(func() { disk.slow.CompareAndSwap(slow, nil) })
-	disk.slow.Store(slow)
+	slow := &picked[0].disk.slow
+	slow.Store(fault, delay)
+	fault.arm(func() { slow.Delete(fault) })
 	return fault, nil
 }
 

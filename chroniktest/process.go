@@ -174,25 +174,27 @@ func (p *Process) run(main func(*Process) error) (killed bool, err error) {
 		<-p.context.Done()
 	}
 	killed = p.context.Err() != nil
+	if errors.Is(err, errAborted) {
+		killed, err = false, nil
+	}
 	p.kill()
 	p.release()
 	return killed, err
 }
 
-// call needs a goroutine of its own, because t.Fatal in main ends the goroutine. After a panic or t.Fatal the
-// process counts as killed, so that it is not restarted.
+// errAborted ends a run that has failed the test already. The program then counts as finished.
+var errAborted = errors.New("main has panicked or called t.Fatal")
+
+// call needs a goroutine of its own, because t.Fatal in main ends the goroutine.
 func (p *Process) call(main func(*Process) error, returned chan<- error) {
-	err, hasReturned := errors.New("its main function has panicked or called t.Fatal"), false
+	err := errAborted
 	defer func() {
 		if reason := recover(); reason != nil {
 			p.of.t.Errorf("chroniktest: program %s has panicked: %v\n%s", p.name, reason, debug.Stack())
 		}
-		if !hasReturned {
-			p.kill()
-		}
 		returned <- err
 	}()
-	err, hasReturned = main(p), true
+	err = main(p)
 }
 
 func (p *Process) release() {

@@ -21,7 +21,7 @@ type Program struct {
 	main func(*Process) error
 	host *memnet.Host
 
-	finished chan struct{} // is closed when main has returned nil and left no actors
+	finished chan struct{} // is closed when main has returned nil and left no actors, or has panicked
 
 	mu      sync.Mutex
 	running *Process // is nil while the program is killed; during the pause after an exit it has ended
@@ -134,6 +134,9 @@ func (p *Program) cut() (*Fault, error) {
 	fault := p.of.newFault("cut off program %s", p.name)
 	if p.of.plan.tcp {
 		return fault, errors.New("with the option TCP, programs use the real network")
+	}
+	if isClosed(p.finished) {
+		return fault, errors.New("it has finished")
 	}
 	return fault.begin(p.of.cutFromNodes(p.host)), nil
 }

@@ -83,6 +83,28 @@ func TestFaultsReachTheActorsOfAnApplication(t *testing.T) {
 	}
 }
 
+func TestAnEmbeddedNodeIsFoundUnderItsNewPath(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := chroniktest.Start(t, ordersTopic)
+		b.Embed(func(p *chroniktest.Process) error {
+			p.Spawn(actor.PropsFromFunc(func(c actor.Context) {
+				switch c.Message().(type) {
+				case *actor.Started, *actor.Terminated:
+					if p.Context().Err() == nil {
+						c.Spawn(p.Kafka())
+					}
+				}
+			}, actor.WithSupervisor(actor.NewOneForOneStrategy(0, 0, func(any) actor.Directive {
+				return actor.StopDirective
+			}))))
+			return nil
+		})
+		sent := b.Feed("orders")
+		b.Crash(chroniktest.Actor(1, "broker/storage/wal")).AwaitRestart()
+		b.AssertExactlyOnce(sent, b.Stored("orders"))
+	})
+}
+
 func TestAttachReachesTheActorsOfTheTest(t *testing.T) {
 	chroniktest.InVirtualTime(t, func(t *testing.T) {
 		quiet := func(*actor.ActorSystem) *slog.Logger { return slog.New(slog.DiscardHandler) }
@@ -147,13 +169,17 @@ func TestMistakesOfProgramsAreExplained(t *testing.T) {
 		done := b.Go("done", func(*chroniktest.Process) error { return nil })
 		done.Wait()
 		done.Kill()
+		done.Cut()
 		b.Go("done", nil)
 		b.Go("a/b", nil)
-		b.Go("broken", func(*chroniktest.Process) error { panic("out of coffee") })
+		begun := time.Now()
+		b.Go("broken", func(*chroniktest.Process) error { panic("out of coffee") }).Wait()
+		t.Logf("the wait took %v.", time.Since(begun))
 		b.Go("failing", func(*chroniktest.Process) error { return errors.New("no database") }).Wait()
 		b.Embed(func(*chroniktest.Process) error { return nil })
 	},
 		"cannot kill program done", "two programs have the name", "needs letters", "has panicked: out of coffee",
+		"cannot cut off program done", "the wait took 0s.",
 		"failing has not finished", "failing has exited: no database", "has not spawned Process.Kafka",
 	)
 }

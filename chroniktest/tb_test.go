@@ -27,6 +27,8 @@ func (r *run) Cleanup(f func()) { r.cleanups = append(r.cleanups, f) }
 
 func (r *run) Failed() bool { return r.failed }
 
+func (r *run) Skipped() bool { return false }
+
 func (r *run) Logf(format string, values ...any) {
 	r.output = append(r.output, fmt.Sprintf(format, values...))
 }
