@@ -100,7 +100,7 @@ func (a *Actor) match(m *received) *requestfault.Hit {
 func (a *Actor) partitionsOf(body kmsg.Request) []request.Partition {
 	switch r := body.(type) {
 	case *kmsg.FetchRequest:
-		return a.shared.Sessions.PartitionsOf(r, a.client.Principal)
+		return fetch.PartitionsOf(a.shared.Sessions, r, a.client.Principal)
 	case *kmsg.ShareFetchRequest, *kmsg.ShareAcknowledgeRequest:
 		return share.PartitionsOf(r, func(group, member string) []request.Partition {
 			return a.injection.shareSessions[shareMember{group, member}]
