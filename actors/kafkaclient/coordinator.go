@@ -1,6 +1,7 @@
 package kafkaclient
 
 import (
+	"crypto/sha256"
 	"encoding/base64"
 	"encoding/binary"
 	"time"
@@ -96,4 +97,11 @@ func (r *CoordinatorRequest[R]) onResponse(c *kit.Context, response R, err error
 func NewMemberID() string {
 	id := binary.BigEndian.AppendUint64(nil, kit.Random.Uint64()>>1) // never begins with a dash
 	return base64.RawURLEncoding.EncodeToString(binary.BigEndian.AppendUint64(id, kit.Random.Uint64()))
+}
+
+// MemberIDOf returns the member id that a result of InstanceOf always has, in the form of NewMemberID.
+func MemberIDOf(instance string) string {
+	id := sha256.Sum256([]byte(instance))
+	id[0] >>= 1 // never begins with a dash
+	return base64.RawURLEncoding.EncodeToString(id[:16])
 }

@@ -48,6 +48,11 @@ func (m *member) heartbeat(c *kit.Context) {
 	left := false
 	kafkaclient.CoordinatorRequest[*kmsg.ShareGroupHeartbeatResponse]{
 		Build: func() kmsg.Request {
+			// A share group has no static members. With the id of its predecessor, a member gets that one's
+			// partitions at once.
+			if instance := kafkaclient.InstanceOf(m.options.Transport); instance != "" {
+				m.id = kafkaclient.MemberIDOf(instance)
+			}
 			r := &kmsg.ShareGroupHeartbeatRequest{GroupID: m.options.Group, MemberID: m.id, MemberEpoch: leaveEpoch}
 			if left = m.leaving; !left {
 				r.MemberEpoch, r.SubscribedTopicNames = m.epoch, m.options.Topics

@@ -1,6 +1,7 @@
 package embedding
 
 import (
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -102,5 +103,27 @@ func TestNewerOfTwoMembersWithOneInstanceIDWins(t *testing.T) {
 		p.sendNumbers("orders", 12, 20)
 		olderGot.expectNumbers(t, 12, 20)
 		expectCaughtUp(p, older)
+	})
+}
+
+func TestRestartedWorkersGetTheirPartitionsBackAtOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := startCluster(t, 1, broker.WithTopic("orders", 6))[0]
+		var done atomic.Int64
+		workers := broker.Workers(p.kafka, broker.WorkerOptions{
+			Name: "mail", Topics: []string{"orders"}, Worker: actor.PropsFromFunc(func(c actor.Context) {
+				if job, is := c.Message().(broker.Job); is {
+					done.Add(1)
+					c.Respond(job.Done())
+				}
+			}),
+		})
+		first := p.system.Root.Spawn(workers)
+		time.Sleep(20 * time.Second)
+		abort(p, first)
+		time.Sleep(time.Second)
+		p.sendNumbers("orders", 0, 300)
+		p.system.Root.Spawn(workers)
+		expectWithin(t, 2*time.Second, "all jobs are done", func() bool { return done.Load() >= 300 })
 	})
 }
