@@ -100,3 +100,20 @@ func TestStalledPartitionLeavesTheConnectionOfTheOthers(t *testing.T) {
 		t.Errorf("both partitions use the lane %q", healthy.Lane)
 	}
 }
+
+func TestExpiredBatchGetsNoSecondReplyFromANewTopic(t *testing.T) {
+	failures := 0
+	w := newWriter(nil, "", Options{}, func(string, caller, error) { failures++ })
+	orders, _ := w.topic("orders")
+	orders.Leaders = make([]kafkaclient.Leader, 1)
+	if err := w.enqueue(orders, &Send{Topic: "orders"}, time.Now(), false); err != nil {
+		t.Fatal(err)
+	}
+	// A successful probe leaves the expired batches behind it in this state, until the end of the turn.
+	orders.queue(0).batches[0].expired = true
+	orders.ID[0]++
+	if w.adoptTopicID(orders); failures > 0 || len(orders.waiting) > 0 || w.buffered != 0 {
+		t.Errorf("got %d failures, %d waiting records and %d bytes, want none",
+			failures, len(orders.waiting), w.buffered)
+	}
+}

@@ -199,7 +199,11 @@ func (w *writer) adoptTopicID(t *topic) {
 		}
 		w.failBatches(q, q.maybeWritten(), errRecreated)
 		for len(q.batches) > 0 {
-			records = q.unbatch(records, q.pop())
+			if q.batches[0].expired { // Its callers have their reply.
+				w.dropOldest(q, errRecreated)
+			} else {
+				records = q.unbatch(records, q.pop())
+			}
 		}
 	}
 	// The difference is right even when the counter has wrapped around.
