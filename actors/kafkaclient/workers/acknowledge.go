@@ -19,6 +19,7 @@ func (m *member) onFinished(record *acquired, ack ackType) {
 	switch {
 	case ack == accept:
 		m.onProgress(record.partitionID)
+		m.recovery.onSucceeded(m.pool.active, m.pauses.byEnd)
 	case ack == reject:
 		m.giveUp(record, errRejected)
 	case ack == release && record.lost == nil && m.isLastDelivery(record):
@@ -82,7 +83,7 @@ func (m *member) onAcknowledged(s *session, acks acknowledgements, results map[p
 	}
 }
 
-// onRenewed keeps the records whose locks may still be valid, as in a group that forbids renewals.
+// onRenewed keeps the records whose locks may still be valid, as when a group has just forbidden renewals.
 func (m *member) onRenewed(s *session, acks acknowledgements, results map[partitionID]error) {
 	for id, records := range kit.InOrderOf(acks, partitionID.compare) {
 		err := results[id]

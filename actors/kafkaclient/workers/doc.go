@@ -25,6 +25,8 @@
 // record add up to RetryPeriod, whatever the group's delivery limit is. Paused records count towards the
 // broker's limit of records in flight, so the rest of a long partition keeps all its deliveries.
 //
+// The record of a long pause keeps its content, for one extra attempt when an outage seems to have ended.
+//
 // # Failures
 //
 // Each failed delivery and each record that is given up is reported to the parent as a MemberEvent.
@@ -35,7 +37,7 @@
 //	the same, before it got its Job     the record goes to another worker, and uses up no delivery
 //	a job exceeds JobTimeout            its record is released after a pause, and the worker is replaced
 //	a batch cannot be decoded           its records are released after a pause
-//	any of these at the last delivery   the record is given up, unless the member is new; see cameEarly
+//	any of these at the last delivery   the record is given up, unless it came early; see pauseIfEarly
 //	a session or its leader is lost     its records are delivered again; a pause goes on if this member gets
 //	                                    the record; lost outcomes are logged
 //	the group cannot be configured      the member does not join, reports the cause, and tries again

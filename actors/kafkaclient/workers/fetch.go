@@ -27,6 +27,7 @@ const (
 
 // assignment is the state of an assigned partition.
 type assignment struct {
+	since     time.Time
 	suspended bool // during a backoff
 	failures  int  // consecutive ones
 }

@@ -118,7 +118,7 @@ func (m *member) onAccepted(c *kit.Context, r *kmsg.ShareGroupHeartbeatResponse)
 	for _, topic := range r.Assignment.TopicPartitions {
 		for _, index := range topic.Partitions {
 			id := partitionID{topic.TopicID, index}
-			assigned[id] = cmp.Or(m.assigned[id], new(assignment))
+			assigned[id] = cmp.Or(m.assigned[id], &assignment{since: c.Now()})
 		}
 	}
 	if !maps.Equal(assigned, m.assigned) {

@@ -54,11 +54,12 @@ type member struct {
 	setup       setup
 	pool        pool
 	membership
-	parent  kit.Address
-	started time.Time
-	rules   rules
-	pauses  pauses
-	status  statusQuery
+	parent   kit.Address
+	started  time.Time
+	rules    rules
+	pauses   pauses
+	recovery recovery
+	status   statusQuery
 
 	troubles map[partitionID]*trouble
 	givenUp  map[partitionID]int64
@@ -134,6 +135,7 @@ func (m *member) on(c *kit.Context, message any) {
 
 func (m *member) endTurn(c *kit.Context) {
 	m.endPauses(c)
+	m.interruptPauses()
 	m.pool.dispatch(c)
 	m.poll(c)
 	if m.draining && !m.leaving && !m.pool.busy() && !slices.ContainsFunc(m.sessions, (*session).unfinished) {
@@ -171,7 +173,9 @@ func (m *member) checkAges(c *kit.Context) {
 	m.reportLost(c)
 	m.checkTroubles(c.Now())
 	for _, s := range m.sessions {
-		s.checkLocks(c.Now())
+		if m.rules.renewals {
+			s.checkLocks(c.Now())
+		}
 		if s.busy && c.Now().Sub(s.sent) > overdueAfter {
 			s.reserved = 0
 			m.metadata.Refresh(c)

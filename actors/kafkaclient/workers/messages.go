@@ -31,9 +31,10 @@ type attempt struct {
 func (j Job) Done() Outcome { return Outcome{attempt: j.attempt, ack: accept} }
 
 // Retry returns the response that asks for another delivery, to any worker of the group, after a pause that
-// grows with Delivery. The worker is free meanwhile. At the last delivery it has the effect of Reject. Only a
-// member that has run for less than RetryPeriod first tries that delivery once more, at the end of that time,
-// because its predecessor may have cut the pause short.
+// grows with Delivery. The worker is free meanwhile. At the last delivery it has the effect of Reject.
+//
+// A Job can come again with the same Delivery: during a long pause, when other jobs succeed after an outage,
+// and after a last delivery that the stop of another member may have brought forward.
 func (j Job) Retry() Outcome { return Outcome{attempt: j.attempt, ack: release, pause: byBackoff} }
 
 // RetryAfter is like Retry with a pause of d, or none if d is not positive. The next delivery comes

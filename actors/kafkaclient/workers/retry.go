@@ -67,7 +67,9 @@ type pause struct {
 	end    time.Time
 	// resumed says that the next attempt belongs to the current delivery, so it needs a worker and no release.
 	resumed bool
-	index   int // in pauseHeap
+	// interruptible says that the record may get an extra attempt when an outage ends. See recovery.go.
+	interruptible bool
+	index         int // in pauseHeap
 }
 
 // pauseHeap implements heap.Interface, with the pause that ends first on top.
@@ -97,9 +99,21 @@ func (h *pauseHeap) Pop() any {
 type pauses struct {
 	byEnd    pauseHeap
 	byRecord map[recordID]*pause
-	bytes    int // of the resumed ones; the others have no content
 	timer    kit.Timer
 	timerEnd time.Time
+	// Only resumed and interruptible pauses keep the content of their records. Each kind has its own limit,
+	// because a job is given up if the first kind has no room.
+	resumedBytes, interruptibleBytes int
+}
+
+// count adds the content of a paused record to its sum if sign is 1, and subtracts it if sign is -1.
+func (p *pauses) count(of *pause, sign int) {
+	switch {
+	case of.resumed:
+		p.resumedBytes += sign * of.record.size
+	case of.interruptible:
+		p.interruptibleBytes += sign * of.record.size
+	}
 }
 
 // onFailed reports a failed delivery, and begins the pause before the next one.
@@ -112,33 +126,57 @@ func (m *member) onFailed(c *kit.Context, record *acquired, f failure) {
 	if earlier := m.pauses.byRecord[record.recordID]; earlier != nil && record.lost == nil {
 		m.removePause(earlier) // It belongs to a lock that was lost.
 	}
+	m.recovery.onFailed(now)
 	mayPause := record.lost == nil && !m.draining
-	repeats := last && mayPause && m.cameEarly(f, now)
-	if f.kind != kafkaclient.Retried || !last || repeats {
+	// The member chooses the pause, and can give the record to a worker again without a new delivery.
+	mayRepeat := mayPause && f.pause == byBackoff && f.kind != kafkaclient.RequestFailed && m.rules.renewals
+	interrupted := record.interrupted
+	record.interrupted = nil
+	var repeat *pause
+	switch {
+	case mayRepeat && interrupted != nil:
+		repeat = &pause{record: record, end: interrupted.end, resumed: interrupted.resumed || last}
+	case mayRepeat && last:
+		repeat = m.pauseIfEarly(record, now)
+	}
+	if f.kind != kafkaclient.Retried || !last || repeat != nil {
 		m.report(f.kind, record, f.cause)
 	}
 	switch {
-	case repeats:
-		m.addPause(&pause{record: record, end: m.started.Add(m.options.RetryPeriod), resumed: true})
+	case repeat != nil:
+		m.addPause(repeat)
 	case last && record.lost == nil:
 		m.giveUp(record, fmt.Errorf("the last delivery has failed: %w", f.cause))
 		m.onFinished(record, release)
 	case mayPause:
-		record.job.Record = pull.Record{}
-		m.addPause(&pause{record: record, end: m.endOfPause(record, f.pause, now)})
+		end := m.endOfPause(record, f.pause, now)
+		interruptible := mayRepeat && end.Sub(now) > longPause && m.pauses.interruptibleBytes < maxQueuedBytes
+		m.addPause(&pause{record: record, end: end, interruptible: interruptible})
 	default:
 		m.onFinished(record, release)
 	}
 }
 
-// cameEarly reports whether a last delivery that has failed gets another attempt, when the member has run for
-// RetryPeriod. A member that stops releases its paused records, and its successor gets them at once. Without
-// that attempt, a restart during an outage would give up all of them.
-func (m *member) cameEarly(f failure, now time.Time) bool {
-	hasContent := f.kind != kafkaclient.RequestFailed
-	// The members of a group do not start at the same moment.
-	isNew := now.Sub(m.started).Abs() < m.options.RetryPeriod/10*9
-	return isNew && f.pause == byBackoff && hasContent && m.rules.renewals && m.pauses.bytes < maxQueuedBytes
+// pauseIfEarly returns the pause before another attempt at a last delivery that may have come early, or nil.
+// A member that stops releases its paused records, and others get them at once. Without that attempt, a stop
+// during an outage would give up all of them.
+//
+// A delivery cannot have had all its pauses if its record is younger than RetryPeriod. It may have lost one
+// if its partition has come to this member within that time.
+func (m *member) pauseIfEarly(record *acquired, now time.Time) *pause {
+	since := m.started
+	if state := m.assigned[record.partitionID]; state != nil {
+		since = state.since
+	}
+	if sent := record.job.Record.Timestamp; sent.After(since) && !sent.After(now) {
+		since = sent
+	}
+	// The margin is for members that start at about the same time, and for clocks that differ.
+	if now.Sub(since).Abs() >= m.options.RetryPeriod/10*9 || m.pauses.resumedBytes >= maxQueuedBytes {
+		return nil
+	}
+	end := since.Add(m.options.RetryPeriod)
+	return &pause{record: record, end: end, resumed: true, interruptible: end.Sub(now) > longPause}
 }
 
 func (m *member) endOfPause(record *acquired, pause time.Duration, now time.Time) time.Time {
@@ -155,8 +193,8 @@ func (m *member) addPause(p *pause) {
 	heap.Push(&m.pauses.byEnd, p)
 	m.pauses.byRecord[p.record.recordID] = p
 	m.troubles[p.record.partitionID].paused++
-	if p.resumed {
-		m.pauses.bytes += p.record.size
+	if m.pauses.count(p, 1); !p.resumed && !p.interruptible {
+		p.record.job.Record = pull.Record{}
 	}
 }
 
@@ -170,15 +208,13 @@ func (m *member) resumePause(record *acquired) bool {
 	if p == nil {
 		return false
 	}
-	if !m.rules.renewals || m.pauses.bytes >= maxQueuedBytes {
+	if !m.rules.renewals || m.pauses.resumedBytes >= maxQueuedBytes {
 		m.removePause(p)
 		return false
 	}
-	if p.resumed {
-		m.pauses.bytes -= p.record.size
-	}
+	m.pauses.count(p, -1)
 	p.record, p.resumed = record, true
-	m.pauses.bytes += record.size
+	m.pauses.count(p, 1)
 	return true
 }
 
@@ -186,9 +222,7 @@ func (m *member) removePause(p *pause) {
 	heap.Remove(&m.pauses.byEnd, p.index)
 	delete(m.pauses.byRecord, p.record.recordID)
 	m.troubles[p.record.partitionID].paused--
-	if p.resumed {
-		m.pauses.bytes -= p.record.size
-	}
+	m.pauses.count(p, -1)
 }
 
 // endPauses ends the pauses that are over, or all during a drain, and sets the timer for the next one.
