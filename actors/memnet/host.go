@@ -35,8 +35,8 @@ func (h *Host) Cut() { h.network.rewire(func(t *topology) { t.cut[h.name] = true
 // TCP retransmission.
 func (h *Host) Heal() { h.network.rewire(func(t *topology) { t.cut[h.name] = false }) }
 
-// CutLink partitions two hosts from each other as Cut does, and leaves their other links alone. The link works
-// again when heal has been called for each CutLink of it. Calling heal twice has no further effect.
+// CutLink partitions two hosts from each other as Cut does, and leaves their other links alone. The link
+// works again when heal has been called for each CutLink of it. Calling heal twice has no further effect.
 func (h *Host) CutLink(other *Host) (heal func()) {
 	ends := linkBetween(h.name, other.name)
 	h.network.rewire(func(t *topology) { t.cutLinks[ends]++ })

@@ -5,6 +5,7 @@ package main
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"flag"
 	"fmt"
 	"os"
@@ -19,6 +20,7 @@ var (
 	loadList   = flag.String("loads", "100x5000,1024x5000,1024x100,1024x1", "BYTESxUNACKNOWLEDGED of each load")
 	rounds     = flag.Int("rounds", 5, "runs of each system and load; the table has their medians")
 	duration   = flag.Duration("for", 2*time.Second, "length of one run")
+	before     = flag.String("before", "", "this program of another version, for -systems actors,before")
 	single     = flag.Bool("single", false, "run one system and one load in this process, and print JSON")
 	profile    = flag.String("cpuprofile", "", "with -single, write a CPU profile to this file")
 )
@@ -35,6 +37,9 @@ func main() {
 		return
 	}
 	names := strings.Split(*systemList, ",")
+	if slices.Contains(names, "before") != (*before != "") {
+		check(errors.New("the system before and the flag -before need each other"))
+	}
 	fmt.Printf("| load | system | records/s | CPU per record | p99 | %s / this: rate; CPU; p99 |\n", names[0])
 	fmt.Println("| --- | --- | --- | --- | --- | --- |")
 	for shape := range strings.SplitSeq(*loadList, ",") {
@@ -59,7 +64,11 @@ func runProcess(system, shape string) (r result) {
 	check(err)
 	ctx, cancel := context.WithTimeout(context.Background(), *duration+2*time.Minute)
 	defer cancel()
-	command := exec.CommandContext(ctx, os.Args[0],
+	program := os.Args[0]
+	if system == "before" {
+		program, system = *before, "actors"
+	}
+	command := exec.CommandContext(ctx, program,
 		"-single", "-systems", system, "-loads", shape, "-for", duration.String(), dir)
 	command.Stderr = os.Stderr
 	output, err := command.Output()
