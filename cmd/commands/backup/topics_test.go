@@ -11,6 +11,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/ops/backup/jobs"
 	"github.com/chronik-go/chronik/actors/ops/backup/manifest"
 	"github.com/chronik-go/chronik/cmd/commands/topics"
@@ -59,6 +60,27 @@ func TestADeletedTopicComesBackWithItsConfigsAndGroups(t *testing.T) {
 		}
 		c.backup()
 		says(t, strings.Join(c.restoreTopic(Restore{As: "copy"}, "state").Notes, "\n"), "--backup 1-00000002 restores that one")
+	})
+}
+
+// A broker.Group takes a commit with another topic id for that of a deleted topic, and begins anew.
+func TestRestoredCommitsNameTheNewTopicID(t *testing.T) {
+	virtual(t, func(t *testing.T) {
+		c := twoChunks(t)
+		metadata := func(id [16]byte) string { return "chronik/1 15 " + image.TopicID(id).String() + " cluster" }
+		listed, err := c.admin.ListTopics(c.ctx, "state")
+		c.must(err)
+		var offsets kadm.Offsets
+		offsets.Add(kadm.Offset{Topic: "state", At: 15, LeaderEpoch: -1, Metadata: metadata(listed["state"].ID)})
+		c.must(c.admin.CommitAllOffsets(c.ctx, "billing", offsets))
+		c.backup()
+		c.delete("state")
+		want := metadata(c.restoreTopic(Restore{}, "state").Topics[0].ID)
+		restored, err := c.admin.FetchOffsets(c.ctx, "billing")
+		c.must(err)
+		if got, _ := restored.Lookup("state", 0); got.At != 15 || got.Metadata != want {
+			t.Errorf("got %+v, want offset 15 with %q", got, want)
+		}
 	})
 }
 

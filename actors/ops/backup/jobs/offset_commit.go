@@ -1,6 +1,7 @@
 package jobs
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -84,9 +85,17 @@ func clamped(
 			one.Offset = offset
 			moved++
 		}
+		one.Metadata = withTopicID(one.Metadata, one.Topic, topic.ID)
 		all = append(all, groupOffset{one, topic.Name})
 	}
 	return all, moved
+}
+
+// withTopicID replaces a topic's former id in the metadata of a commit. A broker.Group stores the id there,
+// and would consume a topic with another id again from its start.
+func withTopicID(metadata []byte, former, current manifest.TopicID) []byte {
+	return bytes.ReplaceAll(metadata, []byte(image.TopicID(former).String()),
+		[]byte(image.TopicID(current).String()))
 }
 
 // commit commits offsets, and retries until the group has a coordinator. The result refused is a permanent
