@@ -42,10 +42,21 @@ func (one *cursor) lastCommon(epoch int32, end int64) position {
 	return common
 }
 
-// onDiverged moves a cursor back to where the leader's log differs from the fetched records (KIP-320). A
-// leader that was elected after those records has all that were acknowledged, unless the log was truncated.
-// Any other leader may be a deposed one.
+// onDiverged handles the leader's answer that epoch ends at end (KIP-320). For an epoch before the first of
+// a log, Chronik answers with the end of the log, although all records up to there are new to the cursor.
 func (f *fetcher) onDiverged(c *kit.Context, one *cursor, leader kafkaclient.Leader, epoch int32, end int64) {
+	f.listOffset(c, one, earliestTimestamp, 0, func(c *kit.Context, start position) {
+		if start.offset < end && start.epoch > epoch {
+			epoch, end = noEpoch, start.offset
+		}
+		f.rewind(c, one, leader, epoch, end)
+	})
+}
+
+// rewind moves a cursor back to where the leader's log differs from the fetched records. A leader that was
+// elected after those records has all that were acknowledged, unless the log was truncated. Any other leader
+// may be a deposed one.
+func (f *fetcher) rewind(c *kit.Context, one *cursor, leader kafkaclient.Leader, epoch int32, end int64) {
 	checks := leaderChecks
 	if leader.Epoch > one.epoch {
 		checks = 0
@@ -65,7 +76,7 @@ func (f *fetcher) onDiverged(c *kit.Context, one *cursor, leader kafkaclient.Lea
 func (f *fetcher) checkLogStart(c *kit.Context, one *cursor, epoch int32) {
 	f.listOffset(c, one, earliestTimestamp, 0, func(c *kit.Context, start position) {
 		if start.offset < one.offset && start.epoch > one.epoch {
-			f.onDiverged(c, one, one.leader(), noEpoch, start.offset)
+			f.rewind(c, one, one.leader(), noEpoch, start.offset)
 			return
 		}
 		one.checkedEpoch = epoch
