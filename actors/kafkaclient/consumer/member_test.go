@@ -23,6 +23,7 @@ type fakeCluster struct {
 	// intercept returns the delay and the error of a call. It may be nil.
 	intercept func(kafkaclient.Call) (time.Duration, error)
 
+	member        kit.Address
 	children      int // that run now
 	started       int
 	lastHeartbeat time.Time
@@ -39,7 +40,7 @@ func startMember(t *testing.T, committed int64, ends ...int64) *fakeCluster {
 			f.children--
 		}
 	})
-	f.System.Spawn("member", Spec(Options{
+	f.member = f.System.Spawn("member", Spec(Options{
 		Transport: f, Log: new(zerolog.Nop()), Group: "billing", Topics: []string{"orders"},
 		Child: func(kafkaclient.Partition) kit.Spec { return kit.Spec{New: func() kit.Actor { return child }} },
 	}))
@@ -151,5 +152,17 @@ func TestMemberKeepsItsChildrenAfterOneServerError(t *testing.T) {
 	}
 	if f.Advance(time.Minute); f.started != 1 || f.children != 1 {
 		t.Errorf("got %d starts and %d running children, want 1 and 1", f.started, f.children)
+	}
+}
+
+// A fetch session leaves out a partition without news, even if the member has lost it and got it back.
+func TestEndIsLookedUpIfNoFetchReportsIt(t *testing.T) {
+	f := startMember(t, 7, 7)
+	var status kafkaclient.MemberStatus
+	f.member.Tell(kafkaclient.DescribeMember{
+		ReplyTo: kit.AddressFor("test", func(reply any) { status = reply.(kafkaclient.MemberStatus) }),
+	})
+	if f.Advance(time.Second); len(status.Partitions) != 1 || status.Partitions[0].Lag != 0 {
+		t.Errorf("got %+v, want a lag of 0", status)
 	}
 }

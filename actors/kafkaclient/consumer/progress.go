@@ -155,8 +155,9 @@ func (m *member) checkProgress(c *kit.Context) {
 			one.noteSuccess(c, deliveryStage)
 		}
 		one.updateStall(c)
-		paused := one.cursor == nil || one.cursor.buffered >= prefetchBytes
-		if paused && one.state < releasing && now.Sub(one.endSeen).Abs() >= checkInterval {
+		// A fetch session that has had the partition under an earlier claim reports only changes of its end.
+		unreported := one.cursor == nil || one.cursor.buffered >= prefetchBytes || one.end == noOffset
+		if unreported && one.state < releasing && now.Sub(one.endSeen).Abs() >= checkInterval {
 			m.fetcher.lookUpEnd(c, one)
 		}
 	}
