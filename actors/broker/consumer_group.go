@@ -38,8 +38,8 @@ type GroupOptions struct {
 	// After that the member loses all its partitions, and joins again. The default is 5 minutes.
 	HandoverTimeout time.Duration
 	// BatchTimeout is how long a child may take to respond. After that the attempt has failed, and the child
-	// is replaced, even if it still blocks. By default there is no limit: a partition whose batch has had no
-	// response for a minute is reported as stalled, and keeps waiting.
+	// is replaced, even if it still blocks. A new child has as much time again to start. By default there is
+	// no limit: a partition whose batch has had no response for a minute is reported as stalled, and waits.
 	BatchTimeout time.Duration
 	// DeadLetterTopic gets each record that has exhausted MaxAttempts or is rejected, before its offset is
 	// committed, and in the same transaction with ExactlyOnce. The record keeps its key, value and headers,
@@ -77,11 +77,13 @@ func Group(kafka *kit.HostPID, o GroupOptions) *kit.HostProps {
 			BatchTimeout: o.BatchTimeout, DeadLetterTopic: o.DeadLetterTopic, MaxAttempts: o.MaxAttempts,
 			InstanceID: o.InstanceID, MarksReceived: true,
 			Child: func(p Partition) kit.Spec {
-				return kit.HostActor(func() *kit.HostProps { return o.Child(p) }, consumer.MarkReceived)
+				return kit.HostActor(func() *kit.HostProps { return o.Child(p) }, markReceived)
 			},
 		})
 	})
 }
+
+func markReceived(b Batch) { consumer.MarkReceived(b, kit.RealClock{}.Now()) }
 
 func (o *GroupOptions) validate() error {
 	switch {

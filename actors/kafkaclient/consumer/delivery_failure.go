@@ -37,7 +37,7 @@ func (a *partitionActor) checkDelivery(c *kit.Context) {
 	if a.watching = false; d == nil {
 		return
 	}
-	age := c.Now().Sub(d.sent).Abs()
+	age := d.age(c.Now())
 	switch {
 	case age < a.patience():
 		a.watchDelivery(c, a.patience()-age)

@@ -28,7 +28,14 @@ type delivery struct {
 	first, last int64 // the offsets of its first and its last record
 	count       int
 	sent        time.Time
-	received    atomic.Bool // the only field that a child touches
+	// A child touches only these fields. queued is how long the batch has waited for it, as for its start.
+	received atomic.Bool
+	queued   atomic.Int64
+}
+
+// age returns how long the child has had the batch, or how long the batch has waited for the child.
+func (d *delivery) age(now time.Time) time.Duration {
+	return now.Sub(d.sent).Abs() - time.Duration(d.queued.Load())
 }
 
 // Done returns the response that commits the batch and asks for the next. The output records are written in
@@ -78,9 +85,9 @@ const (
 )
 
 // MarkReceived notes that a child is about to handle a batch. See Options.MarksReceived.
-func MarkReceived(b Batch) {
-	if b.delivery != nil {
-		b.delivery.received.Store(true)
+func MarkReceived(b Batch, now time.Time) {
+	if d := b.delivery; d != nil && !d.received.Swap(true) {
+		d.queued.Store(int64(now.Sub(d.sent)))
 	}
 }
 

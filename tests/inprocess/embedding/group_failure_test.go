@@ -453,3 +453,28 @@ func TestPartitionWithoutALeaderIsReported(t *testing.T) {
 		expectStall(p, group, "fetch records")
 	})
 }
+
+func TestStartOfAChildDoesNotCountAgainstItsFirstBatch(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p, events := startOrders(t, 10)
+		var got collector
+		options := billing
+		options.BatchTimeout, options.DeadLetterTopic, options.MaxAttempts = 3*time.Second, "dlq.orders", 1
+		options.Child = func(broker.Partition) *actor.Props {
+			return actor.PropsFromFunc(func(c actor.Context) {
+				switch m := c.Message().(type) {
+				case *actor.Started:
+					time.Sleep(2 * time.Second)
+				case broker.Batch:
+					time.Sleep(2 * time.Second)
+					got.handle(c, m)
+				}
+			})
+		}
+		expectCaughtUp(p, p.system.Root.Spawn(broker.Group(p.kafka, options)))
+		if late, given := events.of(broker.TimedOut), events.of(broker.DeadLettered); len(late)+len(given) > 0 {
+			t.Fatalf("got %d timeouts and %d dead letters, want none", len(late), len(given))
+		}
+		got.expectNumbers(t, 0, 10)
+	})
+}
