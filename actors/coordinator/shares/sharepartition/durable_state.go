@@ -131,6 +131,7 @@ func (a *Actor) onWritten(c *kit.Context, m group.Proposed) {
 	if m.Err == nil {
 		write.reply(protocol.None)
 		a.sendToDLQ(c, a.window.Commit(write.number)...)
+		a.reportDropped(c)
 		return
 	}
 	code := codeOf(m.Err)
@@ -140,6 +141,17 @@ func (a *Actor) onWritten(c *kit.Context, m group.Proposed) {
 		return
 	}
 	a.window.Rollback(write.number)
+}
+
+// reportDropped logs the records that no consumer has finished and no dead-letter queue gets. A consumer
+// cannot report them all, since it may have died, or never have received their last delivery.
+func (a *Actor) reportDropped(c *kit.Context) {
+	if dropped := a.window.TakeDropped(); dropped.Records > 0 {
+		c.Log().Warn().Str("group", a.options.Group).Str("topic", a.replica.Topic).
+			Int32("partition", a.replica.Partition).Int64("first_offset", int64(dropped.First)).
+			Int64("records", dropped.Records).
+			Msg("records have reached the delivery limit of a share group without a dead-letter topic")
+	}
 }
 
 // codeOf returns the error code that consumers get for a failed state write. A share state that was

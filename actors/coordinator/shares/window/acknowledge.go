@@ -88,6 +88,7 @@ func (w *Window) archive(r *run, l Limits, rejected bool) {
 		w.transition(r, shares.Archiving)
 		return
 	}
+	r.dropped = !rejected
 	w.transition(r, shares.Archived)
 }
 

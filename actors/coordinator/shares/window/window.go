@@ -21,6 +21,7 @@ type run struct {
 	state    shares.RecordState
 	previous shares.RecordState // state that Rollback restores
 	rejected bool               // Archiving is due to a rejection, not to the delivery limit
+	dropped  bool               // Archived is due to the delivery limit, and is not committed yet
 }
 
 // packedDeadline is the low 32 bits of a lock deadline in milliseconds. The high bits follow from the latest
@@ -68,6 +69,7 @@ type Window struct {
 	maxDeadline int64           // latest lock deadline so far, in milliseconds
 	write       uint16          // number of the write that collects new transitions
 	dirty       bool            // that write has at least one transition
+	dropped     Dropped         // see TakeDropped
 }
 
 // Open builds a window from the durable state of a share-partition.

@@ -71,6 +71,18 @@ func (w *Write) add(b shares.Batch) {
 	w.Batches = append(w.Batches, b)
 }
 
+// Dropped counts the records that have reached the delivery limit in a group without a dead-letter queue.
+type Dropped struct {
+	First   protocol.Offset
+	Records int64
+}
+
+// TakeDropped returns the records that Commit has dropped since the previous call.
+func (w *Window) TakeDropped() (dropped Dropped) {
+	dropped, w.dropped = w.dropped, Dropped{}
+	return dropped
+}
+
 // Commit applies a write that has become durable. It returns the records that must now be sent to the
 // dead-letter queue.
 func (w *Window) Commit(number uint16) []DLQRange {
@@ -82,6 +94,12 @@ func (w *Window) Commit(number uint16) []DLQRange {
 		}
 		if r.state == shares.Archiving {
 			dlqRanges = append(dlqRanges, w.dlqRange(i))
+		}
+		if r.dropped {
+			if w.dropped.Records == 0 {
+				w.dropped.First = r.first
+			}
+			w.dropped.Records += int64(w.last(i)-r.first) + 1
 		}
 		*r = run{first: r.first, state: r.state, count: r.deliveries()}
 		if r.isAvailable() && !planted.PassReturned {
@@ -121,7 +139,7 @@ func (w *Window) Rollback(number uint16) {
 			continue
 		}
 		w.count(i, -1)
-		r.state, r.previous, r.write, r.rejected = r.previous, 0, 0, false
+		r.state, r.previous, r.write, r.rejected, r.dropped = r.previous, 0, 0, false, false
 		w.count(i, 1)
 		if r.isAvailable() {
 			w.free = min(w.free, r.first)
