@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"regexp"
+	"runtime/debug"
 	"slices"
 	"strconv"
 	"strings"
@@ -223,10 +224,20 @@ func (c *campaign) explain(test string, first, shortest outcome) string {
 		pattern = append(pattern, "^"+strings.ReplaceAll(regexp.QuoteMeta(element), "'", `\x27`)+"$")
 	}
 	fmt.Fprintf(&text, "A seed repeats the faults, but not the scheduling. So try it several times:\n"+
-		"%s=%d %s=%s go test -tags synctests -count 5 -run '%s'\n", seedsVariable, first.seed,
-		faultsVariable, formatFaults(shortest.enabled), strings.Join(pattern, "/"))
+		"%s=%d %s=%s go test -tags synctests -count 5 -run '%s' %s\n", seedsVariable, first.seed,
+		faultsVariable, formatFaults(shortest.enabled), strings.Join(pattern, "/"), testedPackage())
 	if !c.printsLog {
 		fmt.Fprintf(&text, "%s=1 adds the log of the broker.", logVariable)
 	}
 	return text.String()
+}
+
+// testedPackage returns the import path of the package whose tests run.
+func testedPackage() string {
+	if build, found := debug.ReadBuildInfo(); found {
+		if path, is := strings.CutSuffix(build.Path, ".test"); is {
+			return path
+		}
+	}
+	return "."
 }

@@ -124,7 +124,7 @@ func (s step) spoilRequest() (*Fault, time.Duration, error) {
 		return nil, 0, errNoTarget
 	}
 	api := rank(s.chooser, used, func(a spoiledAPI) (string, int) { return a.key.Name(), a.weight })[0]
-	requests := s.On(api.key).Times(s.number("times", 1, 3))
+	requests := s.selectNext(api.key).Times(s.number("times", 1, 3))
 	delay := s.duration("delay", 100*time.Millisecond, 2*chaosSession)
 	switch action := s.number("action", 1, 10); {
 	case action <= 2 && api.codes != nil:
@@ -145,7 +145,7 @@ func (s step) refuseProduce() (*Fault, time.Duration, error) {
 	if !s.traffic.uses(kmsg.Produce) {
 		return nil, 0, errNoTarget
 	}
-	return brief(s.On(kmsg.Produce).arm(requestfault.Fail, protocol.UnknownServerError, 0))
+	return brief(s.selectNext(kmsg.Produce).arm(requestfault.Fail, protocol.UnknownServerError, 0))
 }
 
 func (s step) crashActor() (*Fault, time.Duration, error) {

@@ -70,7 +70,7 @@ func TestChaosReportsTheShortestScheduleAndItsCommandRepeatsIt(t *testing.T) {
 	const scenario = "fails at the third start"
 	output, failed := runScenario(scenario)
 	report := regexp.MustCompile(`(?s)seed \d has failed. Its timeline:.*s  kill program shop.*healed.*has 2 of the 8 faults:\s+` +
-		`(\d. kill program shop, for \S+\s+\d. kill program shop, for \S+).*(CHRONIKTEST_SEEDS=\d) (CHRONIKTEST_FAULTS=\d,\d) `).
+		`(\d. kill program shop, for \S+\s+\d. kill program shop, for \S+).*(CHRONIKTEST_SEEDS=\d) (CHRONIKTEST_FAULTS=\d,\d) go test .*/chroniktest\s`).
 		FindStringSubmatch(output)
 	if !failed || report == nil {
 		t.Fatalf("got\n%s", output)

@@ -233,6 +233,7 @@ func TestImpossibleFaultsAreExplained(t *testing.T) {
 		"use AwaitFired", "two different nodes", "must be positive", "at least 1", "a name is empty",
 		"cannot be limited to a topic", "cannot feed", "node 1 is stopped",
 	)
+	expectFailure(t, func(t testing.TB) { chroniktest.Start(t).On(kmsg.Fetch).Times(2) }, "On(kmsg.Fetch) has armed no fault")
 	expectFailure(t, func(t testing.TB) { chroniktest.Start(t, chroniktest.Seeds(3)) }, "an option of Chaos")
 }
 

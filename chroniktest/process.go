@@ -62,7 +62,7 @@ func (p *Process) Dial(ctx context.Context, network, address string) (net.Conn, 
 // Client is like Broker.Client, for a client of this process. Its client id is the name of the program, and
 // it is closed when the process ends. Client panics if the options are invalid.
 func (p *Process) Client(options ...kgo.Opt) *kgo.Client {
-	client, err := p.of.newClient(p.context, p.Dial, append([]kgo.Opt{kgo.ClientID(p.name)}, options...))
+	client, err := kgo.NewClient(p.ClientOptions(options...)...)
 	if err != nil {
 		panic(fmt.Sprint("make a client: ", err))
 	}
@@ -70,6 +70,12 @@ func (p *Process) Client(options ...kgo.Opt) *kgo.Client {
 	defer p.mu.Unlock()
 	p.clients = append(p.clients, client)
 	return client
+}
+
+// ClientOptions returns the options of Client, followed by options. It is for a program that makes its own
+// client or a kgo.GroupTransactSession, which it must close before main returns.
+func (p *Process) ClientOptions(options ...kgo.Opt) []kgo.Opt {
+	return p.of.clientOptions(p.context, p.Dial, append([]kgo.Opt{kgo.ClientID(p.name)}, options...))
 }
 
 // Kafka returns the Props for the actor that broker.Send, broker.Group and broker.Workers use. Under

@@ -180,7 +180,7 @@ func TestMistakesOfProgramsAreExplained(t *testing.T) {
 	},
 		"cannot kill program done", "two programs have the name", "needs letters", "has panicked: out of coffee",
 		"cannot cut off program done", "the wait took 0s.",
-		"failing has not finished", "failing has exited: no database", "has not spawned Process.Kafka",
+		"failing has not finished", "failing has exited: no database (30", "has not spawned Process.Kafka",
 	)
 }
 

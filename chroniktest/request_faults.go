@@ -3,6 +3,7 @@ package chroniktest
 import (
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -18,12 +19,23 @@ type Requests struct {
 	rule   requestfault.Fault
 	filter string // describes the selection
 	err    error
+	armed  *atomic.Bool // is shared by all selections that come from one call of On
 }
 
 // On selects the next request of a Kafka API, from any client at any node. That includes the requests of
 // broker.Send, broker.Group and broker.Workers, but not those of Feed and Stored.
 func (b *Broker) On(api kmsg.Key) Requests {
-	return Requests{of: b, rule: requestfault.Fault{Key: api, Times: 1}}
+	r := b.selectNext(api)
+	b.t.Cleanup(func() {
+		if !r.armed.Load() && !b.t.Failed() && !b.t.Skipped() {
+			b.t.Errorf("chroniktest: On(kmsg.%s) has armed no fault; end it with a call such as Fail", api.Name())
+		}
+	})
+	return r
+}
+
+func (b *Broker) selectNext(api kmsg.Key) Requests {
+	return Requests{of: b, rule: requestfault.Fault{Key: api, Times: 1}, armed: new(atomic.Bool)}
 }
 
 // Topic selects the requests that name a topic. Fail then fails only the partitions of that topic.
@@ -135,6 +147,7 @@ func (r Requests) counted(count int) Requests {
 
 func (r Requests) arm(action requestfault.Action, code protocol.Code, delay time.Duration) (*Fault, error) {
 	b := r.of
+	r.armed.Store(true)
 	r.rule.Action, r.rule.Code, r.rule.Delay = action, code, delay
 	fault := b.newFault("%s", r.describe())
 	if fault.want, fault.delay = r.rule.Times, delay; r.err != nil {

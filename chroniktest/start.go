@@ -93,7 +93,7 @@ func start(t testing.TB, p plan, chaos *chaosRun) *Broker {
 func (b *Broker) Client(t testing.TB, options ...kgo.Opt) *kgo.Client {
 	t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
-	client, err := b.newClient(ctx, b.Dial, options)
+	client, err := kgo.NewClient(b.clientOptions(ctx, b.Dial, options)...)
 	if err != nil {
 		cancel()
 		t.Fatalf("chroniktest: make a client: %v", err)
@@ -109,7 +109,7 @@ func (b *Broker) Client(t testing.TB, options ...kgo.Opt) *kgo.Client {
 
 type dialer = func(ctx context.Context, network, address string) (net.Conn, error)
 
-func (b *Broker) newClient(ctx context.Context, dial dialer, options []kgo.Opt) (*kgo.Client, error) {
+func (b *Broker) clientOptions(ctx context.Context, dial dialer, options []kgo.Opt) []kgo.Opt {
 	all := []kgo.Opt{
 		kgo.WithContext(ctx), kgo.SeedBrokers(b.Addrs()...), kgo.Dialer(dial), kgo.AllowAutoTopicCreation(),
 		kgo.ProducerLinger(0), kgo.MetadataMinAge(metadataMinAge), kgo.RetryBackoffFn(clientBackoff.Pause),
@@ -118,7 +118,7 @@ func (b *Broker) newClient(ctx context.Context, dial dialer, options []kgo.Opt) 
 		all = append(all, kgo.SessionTimeout(chaosSession), kgo.HeartbeatInterval(chaosHeartbeat))
 		all = append(all, kgo.AlwaysRetryEOF()) // A kill during a handshake looks like a lack of SASL.
 	}
-	return kgo.NewClient(append(all, options...)...)
+	return append(all, options...)
 }
 
 // metadataMinAge is the shortest time between a client's metadata refreshes. The default of franz-go is 5 s.

@@ -15,27 +15,43 @@ type timeline struct {
 	begun time.Time
 
 	mu      sync.Mutex
-	lines   []string
+	events  []event
 	omitted int
+}
+
+type event struct {
+	at      time.Duration
+	text    string
+	repeats int // counts the equal events that have followed at once
 }
 
 func (l *timeline) add(format string, values ...any) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if len(l.lines) == maxTimeline {
+	text := fmt.Sprintf(format, values...)
+	switch last := len(l.events) - 1; {
+	case last >= 0 && l.events[last].text == text:
+		l.events[last].repeats++
+	case len(l.events) == maxTimeline:
 		l.omitted++
-		return
+	default:
+		l.events = append(l.events, event{at: time.Since(l.begun), text: text})
 	}
-	event := fmt.Sprintf(format, values...)
-	l.lines = append(l.lines, fmt.Sprintf("%9.3fs  %s\n", time.Since(l.begun).Seconds(), event))
 }
 
 func (l *timeline) String() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	text := strings.Join(l.lines, "")
-	if l.omitted > 0 {
-		text += fmt.Sprintf("and %d later events\n", l.omitted)
+	var text strings.Builder
+	for _, e := range l.events {
+		fmt.Fprintf(&text, "%9.3fs  %s", e.at.Seconds(), e.text)
+		if e.repeats > 0 {
+			fmt.Fprintf(&text, " (%d times)", e.repeats+1)
+		}
+		text.WriteByte('\n')
 	}
-	return text
+	if l.omitted > 0 {
+		fmt.Fprintf(&text, "and %d later events\n", l.omitted)
+	}
+	return text.String()
 }

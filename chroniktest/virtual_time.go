@@ -114,7 +114,7 @@ func isBusy(stack string) bool {
 // one of which may hold the mutex that the first ones wait for.
 func (w *watchdog) standstill(test string) string {
 	var suspects, others []string
-	advice := ""
+	advice := " A program of Broker.Go or Broker.Embed must return when Process.Context ends."
 	for _, stack := range w.goroutines() {
 		if isDurablyBlocked(stack) {
 			others = append(others, stack)
