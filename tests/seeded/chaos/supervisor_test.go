@@ -11,6 +11,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/chronik-go/chronik/tests/harness/sharedlogtest"
 )
 
 // sizes are those of the clusters.
@@ -100,11 +102,31 @@ func (c *campaign) runLane(lane int, seen *seenMessages) {
 	}
 	c.finish()
 	c.table.addTime(time.Since(begun))
+	if lane == 0 {
+		c.world.nodes[0].sortAtOnce()
+	}
 	for _, n := range c.world.nodes {
 		n.stop()
 		c.table.addSorter(n.sorter)
 	}
 	seen.add(c.world.kinds)
+}
+
+// sortAtOnce restarts a node with a sorter that does not wait. The random settings of all its other starts may
+// have waited for longer than a short run lasts.
+func (n *node) sortAtOnce() {
+	n.stop()
+	for after, _ := sharedlogtest.Settings(n.sortSeed + 1); after > time.Nanosecond; {
+		n.sortSeed++
+		after, _ = sharedlogtest.Settings(n.sortSeed + 1)
+	}
+	if n.start(); n.Running() == nil {
+		return
+	}
+	if err := sharedlogtest.Seal(n.world.t.Context(), n.Running()); err != nil {
+		n.world.t.Error(err)
+	}
+	time.Sleep(10 * time.Second)
 }
 
 // lanesOf returns how many clusters share the crashes. They run side by side, as far as go test -parallel allows.
