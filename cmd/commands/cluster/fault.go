@@ -32,7 +32,7 @@ type addFaultCommand struct {
 	Nth     int           `name:"nth" placeholder:"N" default:"1" help:"Number of the first matching message that fails (default 1)."`
 	OneIn   int           `name:"one-in" placeholder:"N" default:"1" help:"From then on, one in N matching messages fails, chosen by --seed (default every one)."`
 	Seed    uint64        `name:"seed" placeholder:"N" help:"Seed for --one-in."`
-	Times   int           `name:"times" placeholder:"N" default:"1" help:"How many messages fail in all (default 1); -1 for no limit."`
+	Times   int           `name:"times" placeholder:"N" default:"1" help:"How many messages fail in all (default 1); --times=-1 for no limit."`
 	Point   string        `name:"point" enum:"before,middle,after" default:"before" help:"When the actor fails: before, in the middle of or after handling the message (default before)."`
 	Step    int           `name:"step" placeholder:"N" default:"1" help:"With --point middle: at which use of its context the actor fails (default 1)."`
 	Do      string        `name:"do" enum:"panic,stall,drop" default:"panic" help:"What happens: panic, stall or drop the message (default panic)."`

@@ -40,7 +40,7 @@ type addRequestFaultCommand struct {
 	ClientID  *string       `name:"client-id" placeholder:"ID" help:"Only requests with this client id."`
 	Node      *int32        `name:"node" placeholder:"ID" help:"Only on this node."`
 	Skip      int           `name:"skip" placeholder:"N" help:"How many matching requests each node lets pass first."`
-	Times     int           `name:"times" placeholder:"N" default:"1" help:"How many requests are hit on each node (default 1); -1 for no limit."`
+	Times     int           `name:"times" placeholder:"N" default:"1" help:"How many requests are hit on each node (default 1); --times=-1 for no limit."`
 	Name      string        `name:"name" placeholder:"NAME" help:"Name of the fault for check and remove (default a random one)."`
 }
 
@@ -84,7 +84,7 @@ func (f *addRequestFaultCommand) fault() (fault admin.RequestFault, err error) {
 		return *given
 	}
 	if f.Times == 0 {
-		err = ops.Misuse("a fault with --times 0 would never fire; -1 means no limit")
+		err = ops.Misuse("a fault with --times 0 would never fire; --times=-1 means no limit")
 	}
 	fault = admin.RequestFault{
 		Name: f.Name, Action: f.Action, API: admin.NameOrNumber(f.API), Code: admin.NameOrNumber(f.Code),
