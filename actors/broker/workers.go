@@ -36,9 +36,8 @@ import (
 //	// a pause that grows with Delivery. The worker is free meanwhile. At the last delivery it has
 //	// the effect of Reject.
 //	//
-//	// A Job can come again with the same Delivery: during a long pause, when other jobs succeed
-//	// after an outage, and after a last delivery that the stop of another member may have brought
-//	// forward.
+//	// A Job comes again with the same Delivery, for up to RetryPeriod, while all jobs fail, and
+//	// after a last delivery that a stop or a lost connection may have brought forward.
 //	func (Job) Retry() Outcome
 //
 //	// RetryAfter is like Retry with a pause of d, or none if d is not positive. The next delivery
@@ -86,7 +85,7 @@ type WorkerOptions struct {
 	// group and the topics. The brokers' defaults are to begin at the latest offset and to read uncommitted.
 	Preconfigured bool
 	// JobTimeout is how long a worker may take to respond. After that its record is retried and the worker is
-	// replaced, even if it still blocks. The default is 5 minutes.
+	// replaced, even if it still blocks. A new worker has as much time again to start. The default is 5 minutes.
 	JobTimeout time.Duration
 	// MaxPrefetch bounds the records that wait for a worker. Within it, the member acquires about 100 ms of
 	// work in advance. The default is 500, and -1 acquires records only for idle workers.
@@ -94,6 +93,8 @@ type WorkerOptions struct {
 	// RetryPeriod is the sum of the pauses between the deliveries of a record whose worker responds with
 	// Job.Retry, panics or times out. So it is the longest outage that a job outlasts. The default is 6 minutes,
 	// and -1 delivers records again at once. With 5 deliveries, the default pauses are 1, 6, 43 and 309 s.
+	// When ten records have failed and none has succeeded since, jobs are repeated without using up deliveries,
+	// for this long and with pauses of up to a twelfth of it.
 	RetryPeriod time.Duration
 	// RetryDelay is the first and shortest of these pauses. The default is 1 s, or 3 s with 4 deliveries and 9 s
 	// with 3. With 2 deliveries, the only pause is RetryPeriod, unless RetryDelay is longer.

@@ -19,7 +19,7 @@ func (m *member) onFinished(record *acquired, ack ackType) {
 	switch {
 	case ack == accept:
 		m.onProgress(record.partitionID)
-		m.recovery.onSucceeded(m.pool.active, m.pauses.byEnd)
+		m.outage.onSucceeded()
 	case ack == reject:
 		m.giveUp(record, errRejected)
 	case ack == release && record.lost == nil && m.isLastDelivery(record):

@@ -25,11 +25,13 @@
 // record add up to RetryPeriod, whatever the group's delivery limit is. Paused records count towards the
 // broker's limit of records in flight, so the rest of a long partition keeps all its deliveries.
 //
-// The record of a long pause keeps its content, for one extra attempt when an outage seems to have ended.
+// Each stop and each lost lock costs a delivery too, so an outage must not use them up. When outageRecords
+// records have failed and none has succeeded since, the member keeps their content as well, and repeats their
+// jobs within the same delivery. After RetryPeriod, the remaining deliveries follow with the shortest pause.
 //
 // # Failures
 //
-// Each failed delivery and each record that is given up is reported to the parent as a MemberEvent.
+// Each failed attempt and each record that is given up is reported to the parent as a MemberEvent.
 //
 //	failure                             handling
 //	a worker responds with Retry        its record is released after a pause
@@ -37,7 +39,7 @@
 //	the same, before it got its Job     the record goes to another worker, and uses up no delivery
 //	a job exceeds JobTimeout            its record is released after a pause, and the worker is replaced
 //	a batch cannot be decoded           its records are released after a pause
-//	any of these at the last delivery   the record is given up, unless it came early; see pauseIfEarly
+//	any of these at the last delivery   the record is given up, unless it came early; see repeatsUntil
 //	a session or its leader is lost     its records are delivered again; a pause goes on if this member gets
 //	                                    the record; lost outcomes are logged
 //	the group cannot be configured      the member does not join, reports the cause, and tries again

@@ -128,10 +128,11 @@ func (m *member) checkTroubles(now time.Time) {
 	}
 }
 
-// isRedelivering reports whether a worker has a record of the partition that was delivered before.
+// isRedelivering reports whether a worker has a record of the partition that was tried before.
 func (m *member) isRedelivering(id partitionID) bool {
 	for _, w := range m.pool.workers {
-		if a := w.attempt; a != nil && a.record.partitionID == id && a.record.job.Delivery > 1 {
+		a := w.attempt
+		if a != nil && a.record.partitionID == id && (a.record.job.Delivery > 1 || a.record.repeated) {
 			return true
 		}
 	}

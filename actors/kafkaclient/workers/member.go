@@ -54,12 +54,12 @@ type member struct {
 	setup       setup
 	pool        pool
 	membership
-	parent   kit.Address
-	started  time.Time
-	rules    rules
-	pauses   pauses
-	recovery recovery
-	status   statusQuery
+	parent  kit.Address
+	started time.Time
+	rules   rules
+	pauses  pauses
+	outage  outage
+	status  statusQuery
 
 	troubles map[partitionID]*trouble
 	givenUp  map[partitionID]int64
@@ -108,6 +108,8 @@ func (m *member) Receive(c *kit.Context) {
 			m.on(c, one)
 		}
 		m.endTurn(c)
+	case kit.ChildFailed:
+		m.pool.onChildFailed(message)
 	case kit.Terminated: // overtakes the worker's last Outcome, which has to come first
 		c.Self().Tell(kafkaclient.Continuation(func(c *kit.Context) { m.pool.onTerminated(c, message.Who) }))
 	case kit.Stopping:
@@ -135,7 +137,6 @@ func (m *member) on(c *kit.Context, message any) {
 
 func (m *member) endTurn(c *kit.Context) {
 	m.endPauses(c)
-	m.interruptPauses()
 	m.pool.dispatch(c)
 	m.poll(c)
 	if m.draining && !m.leaving && !m.pool.busy() && !slices.ContainsFunc(m.sessions, (*session).unfinished) {
@@ -188,6 +189,7 @@ func (m *member) checkAges(c *kit.Context) {
 func (m *member) onDrain(c *kit.Context, drain kafkaclient.Drain) {
 	m.draining, m.drained = true, drain.ReplyTo
 	m.warnOfPauses(c)
+	m.pool.releaseQueued(func(record *acquired) bool { return record.repeated && !m.isLastDelivery(record) })
 	c.After(drain.Within-drain.Within/5, kafkaclient.Continuation(func(c *kit.Context) {
 		if count := m.pool.abort(c); count > 0 {
 			m.drainErr = errors.Join(m.drainErr, fmt.Errorf("%d jobs were not finished in time", count))

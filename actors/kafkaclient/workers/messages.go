@@ -33,8 +33,8 @@ func (j Job) Done() Outcome { return Outcome{attempt: j.attempt, ack: accept} }
 // Retry returns the response that asks for another delivery, to any worker of the group, after a pause that
 // grows with Delivery. The worker is free meanwhile. At the last delivery it has the effect of Reject.
 //
-// A Job can come again with the same Delivery: during a long pause, when other jobs succeed after an outage,
-// and after a last delivery that the stop of another member may have brought forward.
+// A Job comes again with the same Delivery, for up to RetryPeriod, while all jobs fail, and after a last
+// delivery that a stop or a lost connection may have brought forward.
 func (j Job) Retry() Outcome { return Outcome{attempt: j.attempt, ack: release, pause: byBackoff} }
 
 // RetryAfter is like Retry with a pause of d, or none if d is not positive. The next delivery comes

@@ -1,6 +1,8 @@
 package workers
 
 import (
+	"cmp"
+	"fmt"
 	"slices"
 	"strconv"
 	"time"
@@ -41,6 +43,8 @@ type pool struct {
 type worker struct {
 	actor    kit.Address // zero during a backoff
 	attempt  *attempt    // nil without a job
+	starting bool        // the actor is not known to have received a job
+	crash    error       // the panic of the actor, if any
 	restarts kit.Restarts
 }
 
@@ -62,6 +66,7 @@ func (p *pool) spawn(c *kit.Context, w *worker) {
 	spec.Log = c.Log()
 	p.spawned++
 	w.actor = c.Spawn("worker-"+strconv.Itoa(p.spawned), spec)
+	w.starting, w.crash = true, nil
 	p.idle = append(p.idle, w)
 }
 
@@ -72,6 +77,18 @@ func (p *pool) enqueue(record *acquired) {
 	}
 	p.queue = append(p.queue, record)
 	p.queuedBytes += record.size
+}
+
+// releaseQueued releases the waiting records that match.
+func (p *pool) releaseQueued(matches func(*acquired) bool) {
+	p.queue = slices.DeleteFunc(p.queue, func(record *acquired) bool {
+		if !matches(record) {
+			return false
+		}
+		p.queuedBytes -= record.size
+		p.finished(record, release)
+		return true
+	})
 }
 
 func (p *pool) dispatch(c *kit.Context) {
@@ -142,6 +159,12 @@ func (p *pool) takeBack(c *kit.Context, w *worker, kind kafkaclient.EventKind, c
 	p.failed(c, p.endAttempt(c, w), failure{kind, cause, byBackoff})
 }
 
+func (p *pool) onChildFailed(m kit.ChildFailed) {
+	if at := slices.IndexFunc(p.workers, func(w *worker) bool { return w.actor == m.Who }); at >= 0 {
+		p.workers[at].crash = fmt.Errorf("the worker has panicked: %v", m.Reason)
+	}
+}
+
 func (p *pool) onTerminated(c *kit.Context, who kit.Address) {
 	at := slices.IndexFunc(p.workers, func(w *worker) bool { return w.actor == who })
 	if at < 0 {
@@ -150,7 +173,7 @@ func (p *pool) onTerminated(c *kit.Context, who kit.Address) {
 	}
 	w := p.workers[at]
 	if w.attempt != nil {
-		p.takeBack(c, w, kafkaclient.Crashed, errCrashed)
+		p.takeBack(c, w, kafkaclient.Crashed, cmp.Or(w.crash, errStopped))
 	}
 	p.idle = slices.DeleteFunc(p.idle, func(other *worker) bool { return other == w })
 	p.replace(c, w)
@@ -163,9 +186,13 @@ func (p *pool) replace(c *kit.Context, w *worker) {
 }
 
 // expireJobs replaces the workers whose jobs have timed out. It does not wait for them to stop, because the
-// deliveries of one record that blocks its workers could then halt the whole pool.
+// deliveries of one record that blocks its workers could then halt the whole pool. A new worker has
+// JobTimeout to start, and as much again for its first job.
 func (p *pool) expireJobs(c *kit.Context) {
 	for _, w := range p.workers {
+		if w.starting && w.attempt != nil && w.attempt.received.Load() {
+			w.starting, w.attempt.started = false, c.Now()
+		}
 		if w.attempt == nil || c.Now().Sub(w.attempt.started) < p.options.JobTimeout {
 			continue
 		}

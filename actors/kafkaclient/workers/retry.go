@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/kafkaclient"
@@ -17,13 +18,16 @@ const (
 	defaultRetryPeriod = 6 * time.Minute
 	// maxPaused is the number of paused records from which no more are fetched.
 	maxPaused = 100_000
+	// maxKeptBytes bounds the content of paused records. Further records use up their deliveries. As much
+	// again is reserved for last deliveries and for records that have lost a lock.
+	maxKeptBytes = 16 << 20
 	// byBackoff stands for the pause that the options give.
 	byBackoff time.Duration = -1
 )
 
 var (
 	errRetried    = errors.New("the worker has asked for a retry")
-	errCrashed    = errors.New("the worker has panicked or stopped")
+	errStopped    = errors.New("the worker has stopped")
 	errTimedOut   = errors.New("the worker has not responded within JobTimeout")
 	errRejected   = errors.New("the worker has rejected the job")
 	errUnfinished = errors.New("the member has stopped during the last delivery")
@@ -65,11 +69,11 @@ func (o *Options) backoff(delivery, limit int) time.Duration {
 type pause struct {
 	record *acquired
 	end    time.Time
-	// resumed says that the next attempt belongs to the current delivery, so it needs a worker and no release.
-	resumed bool
-	// interruptible says that the record may get an extra attempt when an outage ends. See recovery.go.
-	interruptible bool
-	index         int // in pauseHeap
+	// repeats says that the next attempt belongs to the current delivery, so it needs a worker and no release.
+	repeats bool
+	// keepsContent holds if the pause repeats, or would if an outage began.
+	keepsContent bool
+	index        int // in pauseHeap
 }
 
 // pauseHeap implements heap.Interface, with the pause that ends first on top.
@@ -97,86 +101,65 @@ func (h *pauseHeap) Pop() any {
 
 // pauses has the records that wait for their next attempt.
 type pauses struct {
-	byEnd    pauseHeap
-	byRecord map[recordID]*pause
-	timer    kit.Timer
-	timerEnd time.Time
-	// Only resumed and interruptible pauses keep the content of their records. Each kind has its own limit,
-	// because a job is given up if the first kind has no room.
-	resumedBytes, interruptibleBytes int
+	byEnd     pauseHeap
+	byRecord  map[recordID]*pause
+	timer     kit.Timer
+	timerEnd  time.Time
+	keptBytes int
 }
 
-// count adds the content of a paused record to its sum if sign is 1, and subtracts it if sign is -1.
-func (p *pauses) count(of *pause, sign int) {
-	switch {
-	case of.resumed:
-		p.resumedBytes += sign * of.record.size
-	case of.interruptible:
-		p.interruptibleBytes += sign * of.record.size
-	}
-}
-
-// onFailed reports a failed delivery, and begins the pause before the next one.
+// onFailed reports a failed attempt, and begins the pause before the next one.
 func (m *member) onFailed(c *kit.Context, record *acquired, f failure) {
 	now, last := c.Now(), m.isLastDelivery(record)
 	if m.rules.assumed {
 		f.cause = fmt.Errorf("%w; the delivery limit is unknown, so any delivery may be the last", f.cause)
 	}
 	m.noteFailure(record.partitionID, record.job.Partition, f.cause, now)
-	if earlier := m.pauses.byRecord[record.recordID]; earlier != nil && record.lost == nil {
-		m.removePause(earlier) // It belongs to a lock that was lost.
+	var next *pause
+	if record.lost == nil {
+		if earlier := m.pauses.byRecord[record.recordID]; earlier != nil {
+			m.removePause(earlier) // It belongs to a lock that was lost.
+		}
+		next = m.pauseAfter(record, f, now)
 	}
-	m.recovery.onFailed(now)
-	mayPause := record.lost == nil && !m.draining
-	// The member chooses the pause, and can give the record to a worker again without a new delivery.
-	mayRepeat := mayPause && f.pause == byBackoff && f.kind != kafkaclient.RequestFailed && m.rules.renewals
-	interrupted := record.interrupted
-	record.interrupted = nil
-	var repeat *pause
-	switch {
-	case mayRepeat && interrupted != nil:
-		repeat = &pause{record: record, end: interrupted.end, resumed: interrupted.resumed || last}
-	case mayRepeat && last:
-		repeat = m.pauseIfEarly(record, now)
-	}
-	if f.kind != kafkaclient.Retried || !last || repeat != nil {
+	if f.kind != kafkaclient.Retried || !last || next != nil {
 		m.report(f.kind, record, f.cause)
 	}
-	switch {
-	case repeat != nil:
-		m.addPause(repeat)
-	case last && record.lost == nil:
-		m.giveUp(record, fmt.Errorf("the last delivery has failed: %w", f.cause))
-		m.onFinished(record, release)
-	case mayPause:
-		end := m.endOfPause(record, f.pause, now)
-		interruptible := mayRepeat && end.Sub(now) > longPause && m.pauses.interruptibleBytes < maxQueuedBytes
-		m.addPause(&pause{record: record, end: end, interruptible: interruptible})
-	default:
-		m.onFinished(record, release)
+	if next != nil {
+		m.addPause(next)
+		return
 	}
+	if last && record.lost == nil {
+		m.giveUp(record, fmt.Errorf("the last delivery has failed: %w", f.cause))
+	}
+	m.onFinished(record, release)
 }
 
-// pauseIfEarly returns the pause before another attempt at a last delivery that may have come early, or nil.
-// A member that stops releases its paused records, and others get them at once. Without that attempt, a stop
-// during an outage would give up all of them.
-//
-// A delivery cannot have had all its pauses if its record is younger than RetryPeriod. It may have lost one
-// if its partition has come to this member within that time.
-func (m *member) pauseIfEarly(record *acquired, now time.Time) *pause {
-	since := m.started
-	if state := m.assigned[record.partitionID]; state != nil {
-		since = state.since
-	}
-	if sent := record.job.Record.Timestamp; sent.After(since) && !sent.After(now) {
-		since = sent
-	}
-	// The margin is for members that start at about the same time, and for clocks that differ.
-	if now.Sub(since).Abs() >= m.options.RetryPeriod/10*9 || m.pauses.resumedBytes >= maxQueuedBytes {
+// pauseAfter returns the pause that follows a failure, or nil if the record is released at once.
+func (m *member) pauseAfter(record *acquired, f failure, now time.Time) *pause {
+	if m.draining {
 		return nil
 	}
-	end := since.Add(m.options.RetryPeriod)
-	return &pause{record: record, end: end, resumed: true, interruptible: end.Sub(now) > longPause}
+	p, last := &pause{record: record, end: m.endOfPause(record, f.pause, now)}, m.isLastDelivery(record)
+	// Repeating needs a pause that the member chooses, a decoded record, and a lock that can be renewed.
+	byMember := f.pause == byBackoff && m.options.RetryPeriod > 0
+	if byMember && f.kind != kafkaclient.RequestFailed && m.rules.renewals {
+		m.detectOutage(record, now)
+		hasRoom := m.pauses.keptBytes < maxKeptBytes || last && m.pauses.keptBytes < 2*maxKeptBytes
+		switch until := m.repeatsUntil(record, now); {
+		case until.IsZero():
+			p.keepsContent = hasRoom && slices.Contains(m.outage.failed, record.recordID)
+		case !now.Before(until): // The record has had its RetryPeriod.
+			p.end = now.Add(m.options.shortestPause())
+		case hasRoom:
+			p.repeats, p.keepsContent = true, true
+			p.end = earliest(now.Add(m.options.repeatPause(now.Sub(record.since))), until)
+		}
+	}
+	if last && !p.repeats {
+		return nil
+	}
+	return p
 }
 
 func (m *member) endOfPause(record *acquired, pause time.Duration, now time.Time) time.Time {
@@ -193,7 +176,9 @@ func (m *member) addPause(p *pause) {
 	heap.Push(&m.pauses.byEnd, p)
 	m.pauses.byRecord[p.record.recordID] = p
 	m.troubles[p.record.partitionID].paused++
-	if m.pauses.count(p, 1); !p.resumed && !p.interruptible {
+	if p.keepsContent {
+		m.pauses.keptBytes += p.record.size
+	} else {
 		p.record.job.Record = pull.Record{}
 	}
 }
@@ -208,13 +193,10 @@ func (m *member) resumePause(record *acquired) bool {
 	if p == nil {
 		return false
 	}
-	if !m.rules.renewals || m.pauses.resumedBytes >= maxQueuedBytes {
-		m.removePause(p)
+	if m.removePause(p); !m.rules.renewals || m.pauses.keptBytes >= 2*maxKeptBytes {
 		return false
 	}
-	m.pauses.count(p, -1)
-	p.record, p.resumed = record, true
-	m.pauses.count(p, 1)
+	m.addPause(&pause{record: record, end: p.end, repeats: true, keepsContent: true})
 	return true
 }
 
@@ -222,7 +204,9 @@ func (m *member) removePause(p *pause) {
 	heap.Remove(&m.pauses.byEnd, p.index)
 	delete(m.pauses.byRecord, p.record.recordID)
 	m.troubles[p.record.partitionID].paused--
-	m.pauses.count(p, -1)
+	if p.keepsContent {
+		m.pauses.keptBytes -= p.record.size
+	}
 }
 
 // endPauses ends the pauses that are over, or all during a drain, and sets the timer for the next one.
@@ -235,12 +219,16 @@ func (m *member) endPauses(c *kit.Context) {
 		}
 		m.removePause(p)
 		m.pool.active = now
-		switch {
-		case p.record.lost != nil:
-		case p.resumed:
-			m.pool.enqueue(p.record)
+		switch record := p.record; {
+		case record.lost != nil:
+		case !p.repeats || m.draining && !m.isLastDelivery(record):
+			m.onFinished(record, release)
+		case !m.outage.active() && !record.repeated && record.job.Delivery == 1 && !m.isLastDelivery(record):
+			// A job has succeeded during the first pause, so this record was only one of a run of failures.
+			m.addPause(&pause{record: record, end: m.endOfPause(record, byBackoff, record.since)})
 		default:
-			m.onFinished(p.record, release)
+			record.repeated = true
+			m.pool.enqueue(record)
 		}
 	}
 }

@@ -43,8 +43,8 @@ type acquired struct {
 	ack     ackType   // renew until the record has an outcome
 	lost    error     // why the session no longer holds the record
 	givenUp bool      // and reported as such
-
-	interrupted *pause // goes on if the current attempt fails; nil unless that is an extra attempt
+	// repeated says that the record was queued again after a pause, within its delivery.
+	repeated bool
 }
 
 // session is the share session with one leader. It has one request in flight at most. The broker ends the

@@ -130,7 +130,7 @@ func TestPausedJobsHoldUpNeitherOthersNorAStop(t *testing.T) {
 	})
 }
 
-func TestJobsOutlastARestartDuringTheirLastPause(t *testing.T) {
+func TestJobsOutlastARestartDuringAnOutage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := startCluster(t, 1)[0]
 		p.createTopic("jobs", 1)
@@ -139,7 +139,7 @@ func TestJobsOutlastARestartDuringTheirLastPause(t *testing.T) {
 		handle := duringOutage(5*time.Minute, &log, retryJob)
 		member := p.workers(broker.WorkerOptions{}, handle)
 		time.Sleep(2 * time.Minute)
-		if must(t, ask[broker.Stopped](p, member, broker.Stop{}).Err); !p.log.Has("before_last_attempt=50") {
+		if must(t, ask[broker.Stopped](p, member, broker.Stop{}).Err); !p.log.Has("jobs=50", "before_last_attempt=0") {
 			t.Error("the log lacks the pauses that the stop has ended")
 		}
 		p.workers(broker.WorkerOptions{}, handle)
@@ -252,7 +252,7 @@ func TestEachJobThatIsGivenUpIsReported(t *testing.T) {
 				}
 			}
 			expect(3, "rejected")
-			expect(3, "panicked")
+			expect(3, "has panicked: always")
 			expect(3, "asked for a retry")
 			expect(4, "JobTimeout")
 			if status := ask[broker.MemberStatus](p, member, broker.Describe{}); status.Partitions[0].GivenUp != 4 {

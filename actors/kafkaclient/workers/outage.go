@@ -1,0 +1,101 @@
+package workers
+
+import (
+	"cmp"
+	"container/heap"
+	"slices"
+	"time"
+)
+
+const (
+	// outageRecords is the number of different records whose failures, without a success, are an outage.
+	outageRecords = 10
+	// repeatsPerPeriod divides RetryPeriod into the longest pause between two attempts of one delivery.
+	repeatsPerPeriod = 12
+)
+
+// outage tells failures that hit every job from those of single records.
+type outage struct {
+	failed      []recordID // since the last success, up to outageRecords
+	since, last time.Time  // the first failure of those records, and the latest one of any record
+	succeeded   bool       // the member has finished a job at some time
+}
+
+func (o *outage) active() bool { return len(o.failed) == outageRecords }
+
+func (o *outage) onSucceeded() { o.failed, o.succeeded = nil, true }
+
+// detectOutage counts a failure, and shortens the pauses of the counted records when an outage begins. A
+// record that is tried again does not count, because poison records remain when the healthy ones are done.
+// It counts at a member without any success, which may have taken over from another during an outage.
+func (m *member) detectOutage(record *acquired, now time.Time) {
+	o := &m.outage
+	if len(o.failed) == 0 || now.Sub(o.last) > m.options.RetryPeriod {
+		o.failed, o.since = nil, now
+	}
+	o.last = now
+	triedBefore := record.repeated || record.job.Delivery > 1
+	if o.active() || triedBefore && o.succeeded || slices.Contains(o.failed, record.recordID) {
+		return
+	}
+	if o.failed = append(o.failed, record.recordID); !o.active() {
+		return
+	}
+	for _, id := range o.failed {
+		if p := m.pauses.byRecord[id]; p != nil && p.keepsContent {
+			p.repeats, p.end = true, earliest(p.end, now.Add(m.options.shortestPause()))
+			heap.Fix(&m.pauses.byEnd, p.index)
+		}
+	}
+}
+
+// repeatsUntil returns the time until which a failed record is tried again within its delivery. It is zero if
+// the deliveries go on as usual.
+//
+// Members do not know of each other's attempts. So the RetryPeriod of a later delivery counts from the start
+// of the outage or from the record's timestamp, and does not begin again with each delivery.
+//
+// Without an outage, only a last delivery is repeated, and only if a stop or a lost lock may have brought it
+// forward: its record, or the assignment of its partition, is younger than RetryPeriod.
+func (m *member) repeatsUntil(record *acquired, now time.Time) time.Time {
+	period := m.options.RetryPeriod
+	orSent := func(since time.Time) time.Time {
+		if sent := record.job.Record.Timestamp; sent.After(since) && !sent.After(now) {
+			return sent
+		}
+		return since
+	}
+	switch {
+	case m.outage.active() && record.job.Delivery == 1:
+		return record.since.Add(period)
+	case m.outage.active():
+		return orSent(m.outage.since).Add(period)
+	case !m.isLastDelivery(record):
+		return time.Time{}
+	}
+	since := m.started
+	if state := m.assigned[record.partitionID]; state != nil {
+		since = state.since
+	}
+	// The margin is for members that start at about the same time, and for clocks that differ.
+	if since = orSent(since); now.Sub(since).Abs() >= period/10*9 {
+		return time.Time{}
+	}
+	return since.Add(period)
+}
+
+// repeatPause returns the pause before the next attempt of a delivery that has lasted for age.
+func (o *Options) repeatPause(age time.Duration) time.Duration {
+	return max(min(age, o.RetryPeriod/repeatsPerPeriod), o.shortestPause())
+}
+
+func (o *Options) shortestPause() time.Duration {
+	return cmp.Or(o.RetryDelay, min(time.Second, o.RetryPeriod))
+}
+
+func earliest(a, b time.Time) time.Time {
+	if b.Before(a) {
+		return b
+	}
+	return a
+}
