@@ -148,7 +148,7 @@ func ExampleFolder() {
 	// Output: kept
 }
 
-// Inside testing/synctest, an hour of retention passes in milliseconds.
+// Inside testing/synctest, an hour of retention passes in a fraction of a second.
 func ExampleConfigure() {
 	_ = func(t *testing.T) { // func TestRetention(t *testing.T)
 		synctest.Test(t, func(t *testing.T) {
