@@ -47,7 +47,7 @@ func (m *member) acknowledge(c *kit.Context, s *session) {
 		return
 	}
 	r := acks.request()
-	r.GroupID, r.MemberID, r.ShareSessionEpoch = &m.options.Group, &m.id, s.begin(c.Now())
+	r.GroupID, r.MemberID, r.ShareSessionEpoch = &m.options.Group, new(m.id), s.begin(c.Now())
 	r.IsRenewAck = renewing
 	kafkaclient.Send(c, m.options.Transport, s.call(r),
 		func(c *kit.Context, r *kmsg.ShareAcknowledgeResponse, err error) {

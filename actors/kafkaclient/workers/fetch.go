@@ -118,7 +118,7 @@ func (m *member) checkLeader(c *kit.Context, s *session) {
 func (m *member) fetch(c *kit.Context, s *session, wait time.Duration) {
 	acks := s.takeOutcomes()
 	r := s.fetchRequest(acks)
-	r.GroupID, r.MemberID, r.ShareSessionEpoch = &m.options.Group, &m.id, s.begin(c.Now())
+	r.GroupID, r.MemberID, r.ShareSessionEpoch = &m.options.Group, new(m.id), s.begin(c.Now())
 	r.MaxWaitMillis, r.MinBytes, r.MaxBytes = int32(wait.Milliseconds()), 1, maxFetchBytes
 	r.MaxRecords, r.BatchSize, r.ShareAcquireMode = int32(s.reserved), int32(s.reserved), recordLimitMode
 	kafkaclient.Send(c, m.options.Transport, s.call(r),
