@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/binary"
 	"net"
+	"strings"
 	"sync"
 	"time"
 
@@ -61,7 +62,16 @@ func (l *clientListener) Accept() (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
+	if host, _, _ := net.SplitHostPort(conn.RemoteAddr().String()); isProcessHost(host) {
+		return conn, nil
+	}
 	return &socket{conn, l.clientConns.enter()}, nil
+}
+
+// isProcessHost reports whether a host runs a program of Broker.Go or Broker.Embed. The kill of a process
+// closes its connections, so they cannot leak, and a node may need a while to notice that during a request.
+func isProcessHost(host string) bool {
+	return strings.HasPrefix(host, programHostPrefix) || strings.HasPrefix(host, "node-")
 }
 
 // socket is the node's end of a client connection.

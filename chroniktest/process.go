@@ -66,16 +66,24 @@ func (p *Process) Client(options ...kgo.Opt) *kgo.Client {
 	if err != nil {
 		panic(fmt.Sprint("make a client: ", err))
 	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.clients = append(p.clients, client)
 	return client
 }
 
 // ClientOptions returns the options of Client, followed by options. It is for a program that makes its own
-// client or a kgo.GroupTransactSession, which it must close before main returns.
+// client or a kgo.GroupTransactSession. That client is closed with the process too.
 func (p *Process) ClientOptions(options ...kgo.Opt) []kgo.Opt {
-	return p.of.clientOptions(p.context, p.Dial, append([]kgo.Opt{kgo.ClientID(p.name)}, options...))
+	own := []kgo.Opt{kgo.ClientID(p.name), kgo.WithHooks(clientCollector{p})}
+	return p.of.clientOptions(p.context, p.Dial, append(own, options...))
+}
+
+// clientCollector adds each new client to its process.
+type clientCollector struct{ process *Process }
+
+// OnNewClient implements kgo.HookNewClient.
+func (c clientCollector) OnNewClient(client *kgo.Client) {
+	c.process.mu.Lock()
+	defer c.process.mu.Unlock()
+	c.process.clients = append(c.process.clients, client)
 }
 
 // Kafka returns the Props for the actor that broker.Send, broker.Group and broker.Workers use. Under
@@ -172,7 +180,7 @@ func (p *Process) kill() {
 func (p *Process) run(main func(*Process) error) (killed bool, err error) {
 	returned := make(chan error)
 	go p.call(main, returned)
-	err = <-returned
+	err = p.awaitMain(returned)
 	p.mu.Lock()
 	hasActors := len(p.actors) > 0
 	p.mu.Unlock()
@@ -186,6 +194,37 @@ func (p *Process) run(main func(*Process) error) (killed bool, err error) {
 	p.kill()
 	p.release()
 	return killed, err
+}
+
+// returnTime is how long main may take to return after a kill, before its clients are closed under it.
+const returnTime = time.Second
+
+// awaitMain returns the result of main. The end of a client's context does not fail the records that an
+// idempotent producer has sent, so main may wait for them until its clients are closed.
+func (p *Process) awaitMain(returned <-chan error) error {
+	select {
+	case err := <-returned:
+		return err
+	case <-p.context.Done():
+	}
+	for end := time.Now().Add(testcluster.KillTimeout); time.Now().Before(end); p.closeClients() {
+		select {
+		case err := <-returned:
+			return err
+		case <-time.After(returnTime):
+		}
+	}
+	return <-returned // The end of the test reports a program that never returns.
+}
+
+func (p *Process) closeClients() {
+	p.mu.Lock()
+	clients := p.clients
+	p.clients = nil
+	p.mu.Unlock()
+	for _, client := range clients {
+		client.CloseAllowingRebalance()
+	}
 }
 
 // errAborted ends a run that has failed the test already. The program then counts as finished.
@@ -205,11 +244,9 @@ func (p *Process) call(main func(*Process) error, returned chan<- error) {
 
 func (p *Process) release() {
 	p.mu.Lock()
-	system, actors, clients := p.system, slices.Clone(p.actors), slices.Clone(p.clients)
+	system, actors := p.system, slices.Clone(p.actors)
 	p.mu.Unlock()
-	for _, client := range clients {
-		client.CloseAllowingRebalance()
-	}
+	p.closeClients()
 	for _, pid := range actors {
 		_ = system.Root.StopFuture(pid).Wait() // The leak check reports an actor that never stops.
 	}

@@ -27,6 +27,8 @@ type Program struct {
 	running *Process // is nil while the program is killed; during the pause after an exit it has ended
 }
 
+const programHostPrefix = "program-"
+
 var programName = regexp.MustCompile(`^[\w.-]+$`)
 
 // Go runs main on a new goroutine, as a process of a program. name identifies the program in the timeline,
@@ -42,7 +44,7 @@ var programName = regexp.MustCompile(`^[\w.-]+$`)
 func (b *Broker) Go(name string, main func(p *Process) error) *Program {
 	b.t.Helper()
 	program := &Program{
-		of: b, name: name, main: main, host: b.cluster.Network.Host("program-" + name),
+		of: b, name: name, main: main, host: b.cluster.Network.Host(programHostPrefix + name),
 		finished: make(chan struct{}),
 	}
 	if err := b.workload.addProgram(program); err != nil {

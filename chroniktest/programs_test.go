@@ -163,6 +163,27 @@ func TestAProgramIsKilledCutOffAndRestarted(t *testing.T) {
 	})
 }
 
+func TestAKillEndsAProgramThatWaitsForTheBroker(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := chroniktest.Start(t, ordersTopic)
+		unanswered := b.On(kmsg.Produce).DelayResponse(time.Hour)
+		returned := make(chan error, 1)
+		program := b.Go("shop", func(p *chroniktest.Process) error {
+			client, err := kgo.NewClient(p.ClientOptions()...)
+			if err == nil {
+				defer client.Close()
+				err = client.ProduceSync(p.Context(), &kgo.Record{Topic: "orders"}).FirstErr()
+			}
+			returned <- err
+			return nil
+		})
+		unanswered.AwaitFired()
+		if program.Kill(); receive(t, returned) == nil {
+			t.Error("the record was acknowledged")
+		}
+	})
+}
+
 func TestMistakesOfProgramsAreExplained(t *testing.T) {
 	expectFailure(t, func(t testing.TB) {
 		b := chroniktest.Start(t)
