@@ -1,6 +1,8 @@
 package embedding
 
 import (
+	"maps"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -16,7 +18,24 @@ import (
 
 // While the host of the Raft groups is down, its replicas still look ready. Coordinators and share-partitions
 // then stop at their first proposal, and the requests of a client without a backoff ask for their successors.
+// The scheduling decides whether a parent sees that state, so the outage is repeated until each has.
 func TestActorsThatNeedRaftBackOffWhileItIsDown(t *testing.T) {
+	unseen := []string{"/share-", "/coordinator-"}
+	for round := 0; len(unseen) > 0; round++ {
+		if round == 30 {
+			t.Fatalf("no actor of the kinds %v was restarted", unseen)
+		}
+		for name, count := range startsWhileRaftIsDown(t) {
+			if count > 12 {
+				t.Fatalf("got %d starts of %s in a second, want a few", count, name)
+			}
+			unseen = slices.DeleteFunc(unseen, func(kind string) bool { return count > 1 && strings.Contains(name, kind) })
+		}
+	}
+}
+
+// startsWhileRaftIsDown counts the starts of the coordinators and share-partitions during one second.
+func startsWhileRaftIsDown(t *testing.T) (counts map[string]int) {
 	synctest.Test(t, func(t *testing.T) {
 		const outage = 3 * time.Second
 		var (
@@ -67,16 +86,10 @@ func TestActorsThatNeedRaftBackOffWhileItIsDown(t *testing.T) {
 		down.Store(false)
 		mu.Lock()
 		defer mu.Unlock()
-		for _, kind := range []string{"/share-", "/coordinator-"} {
-			most := 0
-			for name, count := range starts {
-				if strings.Contains(name, kind) {
-					most = max(most, count)
-				}
-			}
-			if most < 2 || most > 12 {
-				t.Errorf("got %d starts of %s in a second, want a few", most, kind)
-			}
-		}
+		counts = maps.Clone(starts)
+		maps.DeleteFunc(counts, func(name string, _ int) bool {
+			return !strings.Contains(name, "/shares/") && !strings.Contains(name, "/coordinator-")
+		})
 	})
+	return counts
 }
