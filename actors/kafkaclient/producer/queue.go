@@ -78,7 +78,8 @@ func (q *queue) add(r *batch.Record, cost int, from entry, now time.Time) {
 	}
 	switch {
 	case last == nil || last.encoded != nil || len(last.builder.Buffer)+cost > q.topic.batchBytes:
-		last = newBatch(q.lastBytes, q.lastCount+q.lastCount/4, now)
+		// The sizes of batches vary widely. A spare pooled buffer costs less than the copy into a larger one.
+		last = newBatch(min(max(3*q.lastBytes, cost), maxBatchBytes), q.lastCount+q.lastCount/4, now)
 		q.batches = append(q.batches, last)
 	case now.After(last.newest) && now.Sub(last.oldest) > maxBatchSpan, last.maybeWritten:
 		last = newBatch(0, 0, now) // The partition stalls, so the last batch is no estimate.
