@@ -64,7 +64,9 @@ func (w *writer) add(m *Send, now time.Time) {
 		} else {
 			err = w.awaitMetadata(t, m, now)
 		}
-		t.used = now
+		if t.used != now { // as in queue.add
+			t.used = now
+		}
 	}
 	if err != nil {
 		w.failed(m.Topic, caller{m.ReplyTo, m.Token}, err)

@@ -12,6 +12,7 @@ import (
 type owedReplies struct {
 	holdings holdings.Set
 	blocks   map[uint64]*replyBlock // by token / blockSize
+	newest   *replyBlock            // spares add a lookup for each record
 	next     uint64
 }
 
@@ -30,14 +31,13 @@ type replyBlock struct {
 func (o *owedReplies) add(to caller) (token uint64) {
 	token = o.next
 	o.next++
-	block := o.blocks[token/blockSize]
-	if block == nil {
-		block = new(replyBlock)
-		o.blocks[token/blockSize] = block
-		o.holdings.Add(&block.holding, block)
+	if token%blockSize == 0 {
+		o.newest = new(replyBlock)
+		o.blocks[token/blockSize] = o.newest
+		o.holdings.Add(&o.newest.holding, o.newest)
 	}
-	block.callers[token%blockSize] = to
-	block.waiting.Or(1 << (token % blockSize))
+	o.newest.callers[token%blockSize] = to
+	o.newest.waiting.Or(1 << (token % blockSize))
 	return token
 }
 

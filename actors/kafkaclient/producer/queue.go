@@ -86,7 +86,9 @@ func (q *queue) add(r *batch.Record, cost int, from entry, now time.Time) {
 		q.batches = append(q.batches, last)
 	}
 	last.add(r, cost, from)
-	last.newest = now
+	if last.newest != now { // The records of a turn share their time, and a store needs a write barrier.
+		last.newest = now
+	}
 	q.cost += cost
 }
 
