@@ -25,7 +25,8 @@ type Builder struct {
 func NewBuilder() *Builder {
 	return &Builder{lastSequence: -1, latest: map[string]*Version{}, state: Catalog{
 		live: newVersionSet(), deleted: newVersionSet(),
-		byID: newIndex(), referrers: newIndex(), byContent: newContentIndex(),
+		byID: newIndex(), referrers: newIndex(),
+		byContent: newContentIndex(contentKeyOf), byGUID: newContentIndex(guidKeyOf),
 		configs: newTable[Config](), modes: newTable[Mode](),
 		contexts: newTable[struct{}](), maxIDs: newTable[schema.ID](),
 		reservations: newTable[reservation](), unwritten: newTable[struct{}](),
@@ -40,7 +41,7 @@ func (b *Builder) Snapshot() *Catalog {
 		c := &b.state
 		b.snapshot = &Catalog{
 			live: c.live.clone(), deleted: c.deleted.clone(),
-			byID: c.byID.clone(), byContent: c.byContent,
+			byID: c.byID.clone(), byContent: c.byContent, byGUID: c.byGUID,
 			referrers: c.referrers.clone(),
 			configs:   c.configs.clone(), modes: c.modes.clone(),
 			contexts: c.contexts.clone(), maxIDs: c.maxIDs.clone(),
@@ -138,7 +139,7 @@ func (b *Builder) applyVersion(k key, value []byte) error {
 		sameID = first(c.Usages(v.context(), v.ID))
 	}
 	if sameID != nil {
-		if sameID.equal(v.Definition) {
+		if sameID.equal(v.Definition) && (v.guid.Load() == nil || v.GUID() == sameID.GUID()) {
 			v.Definition = sameID.Definition
 		} else if !c.isRespelling(sameID, v) {
 			return fmt.Errorf("id %d already belongs to a different schema", v.ID)
@@ -162,6 +163,7 @@ func (b *Builder) applyVersion(k key, value []byte) error {
 	}
 	if sameID == nil || sameID.Definition != v.Definition {
 		c.byContent.enqueue(contentChange{version: v})
+		c.byGUID.enqueue(contentChange{version: v})
 	}
 	return nil
 }
@@ -199,6 +201,7 @@ func (b *Builder) remove(v *Version) {
 	if first(c.Usages(v.context(), v.ID)) == nil {
 		c.counts.Schemas--
 		c.byContent.enqueue(contentChange{version: v, isRemoval: true})
+		c.byGUID.enqueue(contentChange{version: v, isRemoval: true})
 		b.reserve(v)
 	}
 }

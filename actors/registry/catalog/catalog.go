@@ -14,6 +14,7 @@ type Catalog struct {
 	live, deleted versionSet
 	byID          index // every version, by subjectIDHash
 	byContent     *contentIndex
+	byGUID        *contentIndex
 	referrers     index // every version, by the versionHash of each of its references
 
 	configs  table[Config]

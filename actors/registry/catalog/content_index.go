@@ -13,12 +13,14 @@ import (
 // maxPendingRemovals bounds the deleted schemas that a contentIndex keeps in memory while nobody searches it.
 const maxPendingRemovals = 1024
 
-// contentIndex finds IDs by the text of their schema. It hashes texts at the next search and not when their
+// contentIndex finds IDs by a hash of their schema. It hashes texts at the next search and not when their
 // records are applied, which saves a quarter of the time to load the topic.
 //
 // All snapshots of a Builder share the index, so it can be newer than a snapshot. Callers check each ID in
 // their snapshot. An ID is missing only if it has since been permanently deleted.
 type contentIndex struct {
+	keyOf func(*Version) contentKey
+
 	keysMu sync.Mutex // taken before pendingMu
 	keys   tree[contentKey]
 
@@ -32,8 +34,8 @@ type contentChange struct {
 	isRemoval bool
 }
 
-func newContentIndex() *contentIndex {
-	return &contentIndex{keys: btree.NewG(treeDegree, contentKey.less)}
+func newContentIndex(keyOf func(*Version) contentKey) *contentIndex {
+	return &contentIndex{keyOf: keyOf, keys: btree.NewG(treeDegree, contentKey.less)}
 }
 
 func (x *contentIndex) enqueue(change contentChange) {
@@ -58,32 +60,37 @@ func (x *contentIndex) applyPending() {
 	x.pendingMu.Unlock()
 	for _, change := range pending {
 		if change.isRemoval {
-			x.keys.Delete(contentKeyOf(change.version))
+			x.keys.Delete(x.keyOf(change.version))
 		} else {
-			x.keys.ReplaceOrInsert(contentKeyOf(change.version))
+			x.keys.ReplaceOrInsert(x.keyOf(change.version))
 		}
 	}
 }
 
 // idsLike returns, in ascending order, the IDs whose text may have the same words as one of texts.
 func (x *contentIndex) idsLike(context string, texts ...string) (ids []schema.ID) {
-	x.keysMu.Lock()
-	defer x.keysMu.Unlock()
-	x.applyPending()
 	for _, text := range texts {
-		hash := contentHash(context, text)
-		concrete(x.keys).AscendGreaterOrEqual(contentKey{hash: hash}, func(k contentKey) bool {
-			if k.hash == hash {
-				ids = append(ids, k.id)
-			}
-			return k.hash == hash
-		})
+		ids = append(ids, x.idsWith(contentHash(context, text))...)
 	}
 	slices.Sort(ids)
 	return slices.Compact(ids)
 }
 
-// contentKey says that an ID may have a text with some contentHash.
+// idsWith returns the IDs that have a hash, in ascending order.
+func (x *contentIndex) idsWith(hash uint64) (ids []schema.ID) {
+	x.keysMu.Lock()
+	defer x.keysMu.Unlock()
+	x.applyPending()
+	concrete(x.keys).AscendGreaterOrEqual(contentKey{hash: hash}, func(k contentKey) bool {
+		if k.hash == hash {
+			ids = append(ids, k.id)
+		}
+		return k.hash == hash
+	})
+	return ids
+}
+
+// contentKey says that an ID may have a text with some hash.
 type contentKey struct {
 	hash uint64
 	id   schema.ID

@@ -22,6 +22,7 @@ type Proposal struct {
 	References []Reference
 	Contract   Contract
 	ID         *schema.ID // required in mode Import
+	GUID       *GUID      // nil for that of the content; only mode Import accepts another
 	Version    int32      // 0 or less for the next one
 	Normalize  bool
 

@@ -2,6 +2,7 @@ package catalog
 
 import (
 	"bytes"
+	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -85,12 +86,13 @@ func (v *Version) record() Record {
 		Subject    string      `json:"subject"`
 		Version    int32       `json:"version"`
 		ID         schema.ID   `json:"id"`
+		GUID       []byte      `json:"md5,omitempty"`
 		Type       schema.Type `json:"schemaType,omitempty"`
 		References []Reference `json:"references,omitempty"`
 		Contract
 		Schema  string `json:"schema"`
 		Deleted bool   `json:"deleted"`
-	}{v.Subject, v.Number, v.ID, v.ExplicitType(), v.References, v.Contract(), v.Text(), v.Deleted})
+	}{v.Subject, v.Number, v.ID, v.storedGUID(), v.ExplicitType(), v.References, v.Contract(), v.Text(), v.Deleted})
 }
 
 // deleteSubjectValue is the value of a DELETE_SUBJECT record.
@@ -144,6 +146,15 @@ func (b *Builder) decodeVersion(k key, data []byte, latest *Version) (*Version, 
 			id, ok := f.int32()
 			v.ID = schema.ID(id)
 			return ok
+		case "md5":
+			// A field that is no GUID hides no ID, so the schema is kept with the GUID of its content.
+			if sum, err := base64.StdEncoding.AppendDecode(nil, f.text); err == nil && len(sum) == len(GUID{}) {
+				v.guid.Store(new(GUID(sum)))
+			}
+		case "guid":
+			if guid, ok := ParseGUID(string(f.text)); ok {
+				v.guid.Store(&guid)
+			}
 		case "schema":
 			v.text, hasText = b.texts.encode(f.text, base), f.isString()
 		case "schemaType":

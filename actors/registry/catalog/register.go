@@ -39,6 +39,9 @@ func (c *Catalog) Register(p *Proposal) ([]Record, *Version, error) {
 	} else {
 		err = n.assignNext(v)
 	}
+	if err == nil {
+		err = n.assignGUID(v)
+	}
 	switch {
 	case err != nil:
 		return nil, nil, err
@@ -56,9 +59,10 @@ func (c *Catalog) Register(p *Proposal) ([]Record, *Version, error) {
 	return append(records, v.record()), v, nil
 }
 
-// isSatisfiedBy reports whether v exists and has the ID and the number that the proposal asks for.
+// isSatisfiedBy reports whether v exists and has the ID, the GUID and the number that the proposal asks for.
 func (p *Proposal) isSatisfiedBy(v *Version) bool {
-	return v != nil && (p.ID == nil || *p.ID == v.ID) && (p.Version <= 0 || p.Version == v.Number)
+	return v != nil && (p.ID == nil || *p.ID == v.ID) && (p.Version <= 0 || p.Version == v.Number) &&
+		(p.GUID == nil || *p.GUID == v.GUID())
 }
 
 // findRegistered returns the live version that makes a new one unnecessary, or nil.

@@ -29,6 +29,7 @@ type Definition struct {
 	contract   *Contract // nil if it is empty
 	// forms is set when the text is first compared with a proposal, so that it is parsed only once for that.
 	forms atomic.Pointer[forms]
+	guid  atomic.Pointer[GUID] // nil until it is needed, unless the record has one
 }
 
 // Reference names a version that a schema depends on. A subject without a qualifier is in the context of the

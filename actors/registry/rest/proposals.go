@@ -26,9 +26,15 @@ func (q *request) readProposal() (*catalog.Catalog, *catalog.Proposal, error) {
 	if body.ID != nil && (*body.ID < 0 || *body.ID == 0 && c.EffectiveMode(q.subject) != catalog.Import) {
 		body.ID = nil
 	}
+	var guid *catalog.GUID
+	if parsed, ok := catalog.ParseGUID(body.GUID); ok {
+		guid = &parsed
+	} else if body.GUID != "" {
+		return nil, nil, catalog.Errorf(catalog.CodeInvalidSchema, "The guid %.100q is not a UUID", body.GUID)
+	}
 	return c, &catalog.Proposal{
 		Subject: q.subject, Type: format, Text: body.Schema, References: body.References,
-		Contract: body.Contract, ID: body.ID, Version: body.Version, Normalize: q.flag("normalize"),
+		Contract: body.Contract, ID: body.ID, GUID: guid, Version: body.Version, Normalize: q.flag("normalize"),
 		Limits: q.Limits, DefaultLevel: q.Compatibility(), MayRead: q.referenceAuthorizer(),
 	}, nil
 }
@@ -72,7 +78,10 @@ func (q *request) register() (any, error) {
 	if v.Contract() != (catalog.Contract{}) {
 		return q.formatted(c, v) // The client needs the rules that the version inherited.
 	}
-	return map[string]schema.ID{"id": v.ID}, nil
+	return struct {
+		ID   schema.ID `json:"id"`
+		GUID string    `json:"guid"`
+	}{v.ID, v.GUID().String()}, nil
 }
 
 func (q *request) lookup() (any, error) {

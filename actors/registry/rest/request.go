@@ -25,6 +25,7 @@ type request struct {
 	context string // from the prefix /contexts/NAME, or empty
 	subject string // qualified; the context's own name if the path has no subject
 	id      schema.ID
+	guid    catalog.GUID
 	version int32 // 0 if the path has none
 
 	query         url.Values

@@ -33,6 +33,8 @@ var routes = []route{
 	newRoute("GET /schemas/ids/{id}/schema", filtered, (*request).getSchemaText),
 	newRoute("GET /schemas/ids/{id}/subjects", filtered, (*request).listSubjectsOfID),
 	newRoute("GET /schemas/ids/{id}/versions", filtered, (*request).listVersionsOfID),
+	newRoute("GET /schemas/guids/{guid}", filtered, (*request).getSchemaByGUID),
+	newRoute("GET /schemas/guids/{guid}/ids", filtered, (*request).listIDsOfGUID),
 	newRoute("GET /schemas/types", filtered, (*request).listTypes),
 	newRoute("GET /schemas", filtered, (*request).listSchemas),
 
@@ -141,6 +143,11 @@ func (q *request) bind(pattern, segment string) error {
 			return statusError(http.StatusNotFound)
 		}
 		q.id = schema.ID(id)
+	case "{guid}":
+		var ok bool
+		if q.guid, ok = catalog.ParseGUID(segment); !ok {
+			return catalog.Errorf(catalog.CodeSchemaNotFound, "Schema %.100q not found: it is not a GUID", segment)
+		}
 	case "{version}":
 		text := strings.TrimSpace(segment)
 		if text == "-1" || strings.EqualFold(text, "latest") {

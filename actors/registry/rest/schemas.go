@@ -3,6 +3,7 @@ package rest
 import (
 	"cmp"
 	"io"
+	"iter"
 	"maps"
 	"slices"
 	"strings"
@@ -16,6 +17,7 @@ type schemaBody struct {
 	Subject    string              `json:"subject,omitempty"`
 	Version    int32               `json:"version,omitempty"`
 	ID         *schema.ID          `json:"id,omitempty"`
+	GUID       string              `json:"guid,omitempty"`
 	Type       schema.Type         `json:"schemaType,omitempty"`
 	References []catalog.Reference `json:"references,omitempty"`
 	catalog.Contract
@@ -28,8 +30,8 @@ type schemaBody struct {
 
 func bodyOf(v *catalog.Version) schemaBody {
 	return schemaBody{
-		Subject: v.Subject, Version: v.Number, ID: &v.ID, Type: v.ExplicitType(), References: v.References,
-		Contract: v.Contract(), Schema: v.Text(), Deleted: v.Deleted,
+		Subject: v.Subject, Version: v.Number, ID: &v.ID, GUID: v.GUID().String(), Type: v.ExplicitType(),
+		References: v.References, Contract: v.Contract(), Schema: v.Text(), Deleted: v.Deleted,
 	}
 }
 
@@ -70,7 +72,7 @@ func (q *request) schemaByID() (schemaBody, error) {
 	c, err := q.Store.Current()
 	if err == nil && !q.flag("fetchMaxId") && !q.flag("includeSubjects") {
 		if context, isCertain := q.contextOfID(c); isCertain {
-			v, _ = q.readableUsage(c, context)
+			v, _ = q.firstReadable(c.Usages(context, q.id))
 		}
 	}
 	if v == nil {
@@ -107,9 +109,9 @@ func (q *request) contextOfID(c *catalog.Catalog) (context string, isCertain boo
 	return context, false
 }
 
-// readableUsage returns a version with the ID that the caller may read, or else one that it may not read.
-func (q *request) readableUsage(c *catalog.Catalog, context string) (readable, denied *catalog.Version) {
-	for v := range c.Usages(context, q.id) {
+// firstReadable returns a version that the caller may read, or else one that it may not read.
+func (q *request) firstReadable(versions iter.Seq[*catalog.Version]) (readable, denied *catalog.Version) {
+	for v := range versions {
 		if q.caller.May(Read, v.Subject) {
 			return v, nil
 		}
@@ -118,22 +120,27 @@ func (q *request) readableUsage(c *catalog.Catalog, context string) (readable, d
 	return nil, denied
 }
 
-// syncID returns a synced catalog and a readable version that has the ID. A refusal names no subject.
+// syncID returns a synced catalog and a readable version that has the ID.
 func (q *request) syncID() (*catalog.Catalog, *catalog.Version, error) {
 	c, err := q.sync()
 	if err != nil {
 		return nil, nil, err
 	}
 	context, _ := q.contextOfID(c)
-	readable, denied := q.readableUsage(c, context)
-	v := cmp.Or(readable, denied)
+	v, err := q.authorizeSchema(q.id, c.Usages(context, q.id))
+	return c, v, err
+}
+
+// authorizeSchema returns a readable one of the versions that have an ID or a GUID. A refusal names no subject.
+func (q *request) authorizeSchema(id any, versions iter.Seq[*catalog.Version]) (*catalog.Version, error) {
+	v := cmp.Or(q.firstReadable(versions))
 	if v == nil {
-		return nil, nil, catalog.Errorf(catalog.CodeSchemaNotFound, "Schema %d not found", q.id)
+		return nil, catalog.Errorf(catalog.CodeSchemaNotFound, "Schema %v not found", id)
 	}
 	if !q.caller.Authorize(Read, v.Subject) {
-		return nil, nil, catalog.Errorf(catalog.CodeForbidden, "User is denied operation Read on schema %d", q.id)
+		return nil, catalog.Errorf(catalog.CodeForbidden, "User is denied operation Read on schema %v", id)
 	}
-	return c, v, nil
+	return v, nil
 }
 
 // versionsOfID needs Read on each subject, because it tells which schema the subject has.

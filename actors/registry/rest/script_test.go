@@ -36,6 +36,8 @@ func (c tenant) Changed(action, subject string, err error) {
 	}
 }
 
+var identityFields = regexp.MustCompile(`"guid":"[^"]*",|,"guid":"[^"]*"|,"ts":\d+`)
+
 var backquoted = regexp.MustCompile("`[^`]*`")
 
 // send serves "METHOD TARGET BODY". Text in backquotes becomes a JSON string.
@@ -54,8 +56,8 @@ func send(h http.Handler, line string, headers ...string) *httptest.ResponseReco
 	return w
 }
 
-// TestScripts runs each file of testdata against a new registry. The command "send [as=PREFIX]" sends one
-// request for each line.
+// TestScripts runs each file of testdata against a new registry. The command "send [as=PREFIX] [full]" sends
+// one request for each line. Without "full", it leaves GUIDs and timestamps out of the responses.
 func TestScripts(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
 		var caller tenant
@@ -68,7 +70,11 @@ func TestScripts(t *testing.T) {
 			d.MaybeScanArgs(t, "as", &caller.prefix)
 			for line := range strings.SplitSeq(d.Input, "\n") {
 				w := send(h, line)
-				fmt.Fprintln(caller.out, strings.TrimSpace(fmt.Sprint(w.Code, " ", w.Body)))
+				body := w.Body.String()
+				if !d.HasArg("full") {
+					body = identityFields.ReplaceAllString(body, "")
+				}
+				fmt.Fprintln(caller.out, strings.TrimSpace(fmt.Sprint(w.Code, " ", body)))
 			}
 			return caller.out.String()
 		})
