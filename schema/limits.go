@@ -10,8 +10,8 @@ type Limits struct {
 	Bytes      int // of the text of one schema
 	Depth      int // of nested brackets and braces in the text
 	References int // direct and indirect
-	// Lenient admits what other registries have accepted: invalid names or defaults in Avro, and missing
-	// imports in Protobuf if no type of theirs is used.
+	// Lenient admits what other registries have accepted: the flaws that do not change how a payload is
+	// read, such as an invalid default. The page of each format in docs lists them.
 	Lenient bool
 }
 

@@ -17,6 +17,9 @@ type Source struct {
 	// Dependencies are the schemas that Text refers to, directly or not. Each comes after those that it refers
 	// to itself.
 	Dependencies []Dependency
+	// SkipsMapEntries says that the client does not count the map entries that a Protobuf text declares as
+	// messages. Confluent's Java serializer counts in this way if it asks for normalization.
+	SkipsMapEntries bool
 }
 
 // Dependency is the text of a referenced schema.

@@ -32,8 +32,8 @@ type Rules struct {
 
 // Inspector examines keys and values in the pass that validates a batch, which saves a second pass.
 type Inspector interface {
-	// Inspect is called for each record in order. A nil slice is null. Both are valid only during the call.
-	Inspect(key, value []byte)
+	// Inspect is called for each record in order. A nil slice is null. All are valid only during the call.
+	Inspect(key, value []byte, headers EncodedHeaders)
 }
 
 // ShapeError reports that the records of a partition are not exactly one batch of a format that the client

@@ -82,7 +82,7 @@ func (v *recordCheck) plain(rest []byte) error {
 			one, size = whole.outline(), len(rest)-len(after)
 			v.inspect(&whole)
 		} else if inspector := v.rules.Inspector; inspector != nil {
-			inspector.Inspect(key.in(rest), value.in(rest))
+			inspector.Inspect(key.in(rest), value.in(rest), nil)
 		}
 		if err := v.record(one); err != nil {
 			return err
@@ -120,7 +120,7 @@ func (v *recordCheck) compressed(b Batch) error {
 
 func (v *recordCheck) inspect(one *raw) {
 	if v.rules.Inspector != nil {
-		v.rules.Inspector.Inspect(one.key, one.value)
+		v.rules.Inspector.Inspect(one.key, one.value, one.headers)
 	}
 }
 

@@ -97,3 +97,19 @@ func (r *raw) appendHeaders(to []RecordHeader) []RecordHeader {
 	}
 	return to
 }
+
+// EncodedHeaders are the headers of a well-formed record, without their count.
+type EncodedHeaders []byte
+
+// Last returns the value of the last header with the key, or nil if that is null or missing. It does not
+// allocate.
+func (h EncodedHeaders) Last(key string) (last []byte) {
+	for rest := []byte(h); len(rest) > 0; {
+		name, after, _ := cutBytes(rest)
+		var value []byte
+		if value, rest, _ = cutBytes(after); string(name) == key {
+			last = value
+		}
+	}
+	return last
+}

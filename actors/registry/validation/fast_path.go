@@ -3,6 +3,7 @@ package validation
 import (
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/actors/registry/catalog"
+	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/schema"
 )
 
@@ -40,7 +41,7 @@ func newIDCache(rules *Rules, rule kafkaconfig.SchemaRule, part string) idCache 
 }
 
 // Inspect implements batch.Inspector.
-func (f *FastPath) Inspect(key, value []byte) {
+func (f *FastPath) Inspect(key, value []byte, _ batch.EncodedHeaders) {
 	if f.key.enabled && key != nil && !f.key.has(key) {
 		f.lookUp(&f.key, key)
 	}
