@@ -309,7 +309,7 @@ func (n *node) collect(confirmed map[string]image.TopicID, highest int64) int64 
 			}
 		case ProducerIDAllocated:
 			if m.Err == nil {
-				highest = max(highest, m.ID)
+				highest = max(highest, int64(uint32(m.ID))) // the serial number
 			}
 		}
 	}

@@ -2,6 +2,7 @@ package metadata
 
 import (
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
 )
 
@@ -17,8 +18,22 @@ const (
 	SkippedProducerIDs = 1 << 30
 )
 
-// SkipEntry returns an entry that takes the producer ids of lost entries; see group.Skip. If two producers
-// had one id, the batches of one could be dropped as duplicates.
+// firstIDOf returns the first producer id of a block, given its serial number from the metadata log:
+//
+//	| 0 | 1 | range, 30 random bits | serial number, 32 bits |
+//
+// Producers outlive clusters, and if two had one id, the batches of one could be dropped as duplicates. The
+// serial number keeps the ids of one history of the metadata apart. The set bit keeps them from the ids of
+// Kafka and of older versions, which count from 0. The range keeps them from the ids of other histories.
+//
+// Each block draws its range. A range that the cluster stored would come back with an old copy of a data
+// directory, which a node cannot always detect.
+func firstIDOf(serial int64) int64 {
+	const ranges = 1<<30 - 1 // A block may end in the next range.
+	return image.MinRangedProducerID + int64(kit.Random.Uint64()%ranges)<<32 + int64(uint32(serial))
+}
+
+// SkipEntry returns an entry that takes the producer ids of lost entries; see group.Skip.
 func SkipEntry() []byte {
 	return metadatapb.EncodeCommand(&metadatapb.Command{Kind: &metadatapb.Command_AllocateProducerIds{
 		AllocateProducerIds: &metadatapb.AllocateProducerIds{Count: SkippedProducerIDs},

@@ -196,7 +196,7 @@ func (a *Actor) onBlock(c *kit.Context, event image.Event, err error) {
 		a.ids.fail()
 		return
 	}
-	if a.ids.stock(block.First, block.Count) {
+	if a.ids.stock(firstIDOf(block.First), block.Count) {
 		a.allocateBlock(c)
 	}
 }

@@ -43,6 +43,7 @@ type Image struct {
 	tokens         users.Tokens
 	nextGroup      wal.GroupID
 	nextProducerID int64
+	deletedTerm    uint64 // the highest FirstTerm of the copies that were deleted
 
 	format           int32 // see Format
 	automaticMoves   AutomaticMoves
@@ -206,7 +207,11 @@ func (i *Image) Feature(name string) int32 { return i.features[name] }
 // Features returns a copy of the finalized feature levels.
 func (i *Image) Features() map[string]int32 { return maps.Clone(i.features) }
 
-// NextProducerID returns the first producer id that no broker has been given.
+// MinRangedProducerID is the lowest producer id that this version gives out. Kafka and older versions count
+// from 0, and stay far below it.
+const MinRangedProducerID = 1 << 62
+
+// NextProducerID returns the serial number of the first producer id that no broker has been given.
 func (i *Image) NextProducerID() int64 { return i.nextProducerID }
 
 // NextGroup returns the Raft group that the next partition will get.

@@ -172,7 +172,8 @@ func (p *plan) stageMetadata() (err error) {
 	if err == nil {
 		err = p.editImage(func(s *metadatapb.Snapshot) {
 			s.Version = max(s.Version+1, g.Last)
-			s.NextProducerId = max(s.NextProducerId, min(p.maxProducer, math.MaxInt64/2)) + skippedProducerIDs
+			serial := max(p.maxProducer, 0) & math.MaxUint32 // without the range of the id
+			s.NextProducerId = max(s.NextProducerId, serial) + skippedProducerIDs
 		})
 	}
 	if err == nil {
