@@ -210,6 +210,8 @@ func (m *Machine) Lead(term uint64) applier.Preparer {
 	m.replica.transactions.reset(producers)
 	return &Preparer{
 		epoch:     protocol.LeaderEpoch(term),
+		copyEpoch: m.replica.copyEpoch(m.log.View(), protocol.LeaderEpoch(term)),
+		isCopy:    m.replica.BaseTerm > 0,
 		next:      m.log.View().End(),
 		swept:     m.log.View().End(),
 		start:     m.log.View().Start(),

@@ -3,6 +3,7 @@ package partition
 import (
 	"fmt"
 
+	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/partition/shares"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
@@ -20,6 +21,8 @@ import (
 // If one does not, this replica has lost its leadership and the Preparer is discarded.
 type Preparer struct {
 	epoch            protocol.LeaderEpoch
+	copyEpoch        protocol.LeaderEpoch // for batches that name their offset; epoch after any other batch
+	isCopy           bool                 // an import or a restore has created the topic
 	next             protocol.Offset
 	start            protocol.Offset
 	producers        *partitionlog.Producers
@@ -75,6 +78,10 @@ func (p *Preparer) prepareAppend(r Append) applier.Prepared {
 			"the batch belongs at offset %d, and the next one is %d", place, p.next))
 	}
 	original, err := p.producers.Check(b)
+	if original != nil && p.isOfAnotherProducer(b, original) {
+		return refuse(protocol.Errorf(protocol.OutOfOrderSequenceNumber,
+			"another producer with the id %d has used sequence %d", b.ProducerID(), b.BaseSequence()))
+	}
 	if original != nil {
 		return applier.Prepared{Wait: true, Answer: Appended{
 			BaseOffset: original.BaseOffset, AppendTime: original.Timestamp, LogStart: p.start, Duplicate: true,
@@ -98,6 +105,14 @@ func (p *Preparer) prepareAppend(r Append) applier.Prepared {
 	return p.stamp(b)
 }
 
+// isOfAnotherProducer reports whether a batch only shares its producer id and sequences with an earlier one.
+// A copy may have producers from several clusters that counted their ids from 0: its source, another source,
+// and this cluster before its upgrade. A retry has the timestamp of the original, unless the broker sets it.
+func (p *Preparer) isOfAnotherProducer(b batch.Batch, original *partitionlog.BatchMeta) bool {
+	return p.isCopy && b.ProducerID() < image.MinRangedProducerID &&
+		b.TimestampType() == batch.CreateTime && b.MaxTimestamp() != original.Timestamp
+}
+
 // refuse rejects a request that conflicts with the leader's state, once a quorum has confirmed the leader.
 // A deposed leader lacks the batches that its successor has appended, and would see a sequence gap where
 // there is none.
@@ -119,7 +134,10 @@ func (p *Preparer) admit(r Append) error {
 // was verified or computed before the batch came here, so the WAL reuses it instead of summing the bytes
 // again.
 func (p *Preparer) stamp(b batch.Batch) applier.Prepared {
-	b.Stamp(p.next, p.epoch)
+	if _, placed := b.Place(); !placed {
+		p.copyEpoch = p.epoch // This is the fork offset, or beyond it.
+	}
+	b.Stamp(p.next, p.copyEpoch)
 	p.producers.Update(b)
 	p.next = b.NextOffset()
 	return applier.Prepared{Data: b, Sum: wal.Sum{Bytes: uint32(b.Summed()), CRC: b.CRC()}}

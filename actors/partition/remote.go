@@ -152,7 +152,9 @@ func (p *Preparer) prepareSkipTo(r SkipTo) applier.Prepared {
 	case r.Offset <= p.next:
 		return applier.Prepared{Answer: ChangedRemote{}, Wait: true}
 	}
-	return p.stamp(batch.Filler(p.next, min(r.Offset, p.next+math.MaxInt32)-1, p.epoch))
+	filler := batch.Filler(p.next, min(r.Offset, p.next+math.MaxInt32)-1, p.epoch)
+	filler.SetPlace(p.next)
+	return p.stamp(filler)
 }
 
 // applyRemote applies a command about remote segments.

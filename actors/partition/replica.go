@@ -26,6 +26,7 @@ type Replica struct {
 	Voters     []uint64      // initial voters of a new group; nil to join an existing one
 	Preferred  uint64        // replica that should lead a new group first; 0: any
 	FirstTerm  uint64        // the term in which a new group starts
+	BaseTerm   uint64        // 0 unless the topic was created as a copy; see leader_epochs.go
 	Former     []wal.GroupID // groups replaced by unclean recovery, the newest first
 	Reopens    bool          // a replica of a former group has had the log open in this process
 	Replicated bool          // the partition had other replicas when this handle was made

@@ -96,6 +96,17 @@ func (v *View) EpochEnd(epoch protocol.LeaderEpoch) (protocol.LeaderEpoch, proto
 	return v.epochs.end(epoch, v.end)
 }
 
+// StartAbove returns the offset of the first record whose leader epoch is above the given one, or the end of
+// the log if there is none.
+func (v *View) StartAbove(epoch protocol.LeaderEpoch) protocol.Offset {
+	for _, e := range v.history() {
+		if e.Epoch > epoch {
+			return max(e.Start, v.Start())
+		}
+	}
+	return v.end
+}
+
 // span is one segment as a view shows it.
 type span struct {
 	*Segment

@@ -30,11 +30,13 @@ func checkKeepsPolicy(tail *image.Image, r RegisterBroker) error {
 		"settings of this cluster: upgrade it.", r.ID)
 }
 
-// requirePolicyFormat marks the first command after which an older version would delete records or let
-// clients in. That version refuses to start on the metadata, also on a node without peers.
+// requirePolicyFormat marks the first command after which an older version would delete records, let
+// clients in or lower leader epochs. That version refuses to start on the metadata, also on a node without
+// peers.
 func requirePolicyFormat(tail *image.Image, command *metadatapb.Command) {
 	set := command.GetAlterConfig().GetSet()
 	needed := set[image.PolicyBinding]+tail.Policy()[image.PolicyBinding] != "" ||
+		command.GetCreateTopic().GetBaseTerm() > 0 ||
 		kafkaconfig.IsProtected(set) || kafkaconfig.IsProtected(command.GetCreateTopic().GetConfigs())
 	if needed && tail.Format() < image.PolicyFormat && tail.Reads(image.PolicyFormat) {
 		command.Format = image.PolicyFormat

@@ -16,6 +16,10 @@ func (p *Planner) createTopic(tail *image.Image, r CreateTopic) (*metadatapb.Com
 	if err := checkNewName(tail, r.Name); err != nil {
 		return nil, err
 	}
+	original, err := takeOriginal(tail, &r)
+	if err != nil {
+		return nil, err
+	}
 	configs, err := p.topicConfigs(tail, r)
 	if err != nil {
 		return nil, err
@@ -29,11 +33,18 @@ func (p *Planner) createTopic(tail *image.Image, r CreateTopic) (*metadatapb.Com
 	if err != nil {
 		return nil, err
 	}
+	var baseTerm uint64
+	if original != nil {
+		if baseTerm = tail.BaseTermAbove(original.Epoch); keepsID(tail, original) {
+			id = original.ID
+		}
+	}
 	return &metadatapb.Command{Kind: &metadatapb.Command_CreateTopic{CreateTopic: &metadatapb.CreateTopic{
 		Name:       r.Name,
 		Id:         id[:],
 		Partitions: partitions,
 		Configs:    configs,
+		BaseTerm:   baseTerm,
 	}}}, nil
 }
 

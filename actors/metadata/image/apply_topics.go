@@ -29,6 +29,9 @@ func (i *Image) createTopic(c *metadatapb.CreateTopic) (Event, error) {
 	if topic.Partitions, err = i.appendPartitions(nil, c.GetPartitions()); err != nil {
 		return nil, err
 	}
+	for index := range topic.Partitions {
+		topic.Partitions[index].BaseTerm = c.GetBaseTerm()
+	}
 	i.putTopic(topic)
 	if key, can := unified(topic.Name); can {
 		i.collisions = i.collisions.Set(key, topic.Name)
@@ -40,6 +43,9 @@ func (i *Image) deleteTopic(c *metadatapb.DeleteTopic) (Event, error) {
 	topic, err := i.existing(c.GetId())
 	if err != nil {
 		return nil, err
+	}
+	if topic.Partitions[0].BaseTerm > 0 {
+		i.deletedTerm = max(i.deletedTerm, topic.FirstTerm())
 	}
 	i.recount(topic, nil)
 	i.topics = i.topics.Delete(topic.Name)
@@ -104,6 +110,9 @@ func (i *Image) appendPartitions(old []Partition, added []*metadatapb.Assignment
 			Founders:     replicas,
 			NextAddition: 1,
 			Pinned:       assignment.GetPinned(),
+		}
+		if len(old) > 0 {
+			p.BaseTerm = old[0].BaseTerm
 		}
 		if len(old) > 0 && !p.Pinned { // It begins with the factor of the first partition, and grows with it.
 			p.desire(old[0].DesiredReplicas)

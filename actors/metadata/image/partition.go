@@ -78,15 +78,9 @@ type Partition struct {
 
 	// Former lists the partition's earlier Raft groups, the newest first: see unclean_recovery.go.
 	Former []wal.GroupID
+	// BaseTerm is 0 unless the topic was created as a copy of another one: see terms.go.
+	BaseTerm uint64
 }
-
-// FirstTerm returns the first term of the partition's group. It is above every term that the former groups
-// can have reached in a million elections each: clients accept no leader whose epoch is lower than one that
-// they have seen.
-func (p Partition) FirstTerm() uint64 { return 1 + uint64(len(p.Former))<<20 }
-
-// maxFormer keeps leader epochs within 31 bits. Beyond it the oldest groups are forgotten.
-const maxFormer = 1<<11 - 2
 
 // Brokers returns the brokers that hold the partition, the preferred leader first.
 func (p Partition) Brokers() []int32 { return BrokersOf(p.Replicas) }

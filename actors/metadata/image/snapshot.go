@@ -19,6 +19,7 @@ func (i *Image) Snapshot() *metadatapb.Snapshot {
 		Version:        i.version,
 		NextGroup:      uint64(i.nextGroup),
 		NextProducerId: i.nextProducerID,
+		DeletedTerm:    i.deletedTerm,
 		DefaultConfigs: configsTo(i.defaults),
 		Topics:         make([]*metadatapb.Topic, 0, i.TopicCount()),
 
@@ -72,7 +73,7 @@ func FromSnapshot(s *metadatapb.Snapshot) (*Image, error) {
 	i.clusterID = s.GetClusterId()
 	i.version = s.GetVersion()
 	i.nextGroup = wal.GroupID(s.GetNextGroup())
-	i.nextProducerID = s.GetNextProducerId()
+	i.nextProducerID, i.deletedTerm = s.GetNextProducerId(), s.GetDeletedTerm()
 	i.defaults = configsFrom(s.GetDefaultConfigs())
 	i.secret = s.GetSecret()
 	i.format, i.placementVersion = s.GetFormat(), s.GetPlacementVersion()

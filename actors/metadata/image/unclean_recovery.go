@@ -62,7 +62,7 @@ func (i *Image) withNewGroup(p Partition, begin, brokers []int32) (Partition, er
 	former := slices.Concat([]wal.GroupID{p.Group}, p.Former)
 	next := Partition{
 		Index: p.Index, Group: i.takeGroup(), Founders: initialVoters, Replicas: initialVoters, NextAddition: 1,
-		Former: former[:min(len(former), maxFormer)],
+		Former: former[:min(len(former), maxFormer)], BaseTerm: p.BaseTerm,
 	}
 	return i.reassigned(next, brokers, nil)
 }

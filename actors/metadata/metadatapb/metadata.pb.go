@@ -813,6 +813,7 @@ type CreateTopic struct {
 	Id            []byte                 `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`                 // 16 bytes
 	Partitions    []*Assignment          `protobuf:"bytes,3,rep,name=partitions,proto3" json:"partitions,omitempty"` // by index
 	Configs       map[string]string      `protobuf:"bytes,4,rep,name=configs,proto3" json:"configs,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	BaseTerm      uint64                 `protobuf:"varint,5,opt,name=base_term,json=baseTerm,proto3" json:"base_term,omitempty"` // of a copy of another topic; since format 10
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -873,6 +874,13 @@ func (x *CreateTopic) GetConfigs() map[string]string {
 		return x.Configs
 	}
 	return nil
+}
+
+func (x *CreateTopic) GetBaseTerm() uint64 {
+	if x != nil {
+		return x.BaseTerm
+	}
+	return 0
 }
 
 // Assignment lists the brokers that hold a partition, the preferred leader first.
@@ -2723,6 +2731,7 @@ type Snapshot struct {
 	AutomaticMoves   uint32                 `protobuf:"varint,22,opt,name=automatic_moves,json=automaticMoves,proto3" json:"automatic_moves,omitempty"`
 	Balancing        uint32                 `protobuf:"varint,23,opt,name=balancing,proto3" json:"balancing,omitempty"`
 	PlacementVersion uint64                 `protobuf:"varint,24,opt,name=placement_version,json=placementVersion,proto3" json:"placement_version,omitempty"` // image version of the last AlterPlacement
+	DeletedTerm      uint64                 `protobuf:"varint,25,opt,name=deleted_term,json=deletedTerm,proto3" json:"deleted_term,omitempty"`                // the highest first term of the copies that were deleted; since format 10
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -2921,6 +2930,13 @@ func (x *Snapshot) GetBalancing() uint32 {
 func (x *Snapshot) GetPlacementVersion() uint64 {
 	if x != nil {
 		return x.PlacementVersion
+	}
+	return 0
+}
+
+func (x *Snapshot) GetDeletedTerm() uint64 {
+	if x != nil {
+		return x.DeletedTerm
 	}
 	return 0
 }
@@ -3182,6 +3198,7 @@ type Partition struct {
 	Pinned          bool                   `protobuf:"varint,13,opt,name=pinned,proto3" json:"pinned,omitempty"`
 	Reason          uint32                 `protobuf:"varint,14,opt,name=reason,proto3" json:"reason,omitempty"`
 	DesiredReplicas int32                  `protobuf:"varint,15,opt,name=desired_replicas,json=desiredReplicas,proto3" json:"desired_replicas,omitempty"` // since format 10
+	BaseTerm        uint64                 `protobuf:"varint,16,opt,name=base_term,json=baseTerm,proto3" json:"base_term,omitempty"`                      // since format 10
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -3317,6 +3334,13 @@ func (x *Partition) GetReason() uint32 {
 func (x *Partition) GetDesiredReplicas() int32 {
 	if x != nil {
 		return x.DesiredReplicas
+	}
+	return 0
+}
+
+func (x *Partition) GetBaseTerm() uint64 {
+	if x != nil {
+		return x.BaseTerm
 	}
 	return 0
 }
@@ -3647,14 +3671,15 @@ const file_chronik_metadata_v1_metadata_proto_rawDesc = "" +
 	"\blistener\x18\x01 \x01(\tR\blistener\x12\x12\n" +
 	"\x04host\x18\x02 \x01(\tR\x04host\x12\x12\n" +
 	"\x04port\x18\x03 \x01(\x05R\x04port\x12+\n" +
-	"\x11security_protocol\x18\x04 \x01(\tR\x10securityProtocol\"\xf7\x01\n" +
+	"\x11security_protocol\x18\x04 \x01(\tR\x10securityProtocol\"\x94\x02\n" +
 	"\vCreateTopic\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\fR\x02id\x12?\n" +
 	"\n" +
 	"partitions\x18\x03 \x03(\v2\x1f.chronik.metadata.v1.AssignmentR\n" +
 	"partitions\x12G\n" +
-	"\aconfigs\x18\x04 \x03(\v2-.chronik.metadata.v1.CreateTopic.ConfigsEntryR\aconfigs\x1a:\n" +
+	"\aconfigs\x18\x04 \x03(\v2-.chronik.metadata.v1.CreateTopic.ConfigsEntryR\aconfigs\x12\x1b\n" +
+	"\tbase_term\x18\x05 \x01(\x04R\bbaseTerm\x1a:\n" +
 	"\fConfigsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"i\n" +
@@ -3817,7 +3842,7 @@ const file_chronik_metadata_v1_metadata_proto_rawDesc = "" +
 	"\bExpected\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x05R\x02id\x12\x12\n" +
 	"\x04raft\x18\x02 \x01(\tR\x04raft\x12\x14\n" +
-	"\x05kafka\x18\x03 \x01(\tR\x05kafka\"\x98\t\n" +
+	"\x05kafka\x18\x03 \x01(\tR\x05kafka\"\xbb\t\n" +
 	"\bSnapshot\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\tR\tclusterId\x12\x18\n" +
@@ -3845,7 +3870,8 @@ const file_chronik_metadata_v1_metadata_proto_rawDesc = "" +
 	"\x06format\x18\x15 \x01(\x05R\x06format\x12'\n" +
 	"\x0fautomatic_moves\x18\x16 \x01(\rR\x0eautomaticMoves\x12\x1c\n" +
 	"\tbalancing\x18\x17 \x01(\rR\tbalancing\x12+\n" +
-	"\x11placement_version\x18\x18 \x01(\x04R\x10placementVersion\"\xe0\x02\n" +
+	"\x11placement_version\x18\x18 \x01(\x04R\x10placementVersion\x12!\n" +
+	"\fdeleted_term\x18\x19 \x01(\x04R\vdeletedTerm\"\xe0\x02\n" +
 	"\x06Broker\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x05R\x02id\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12 \n" +
@@ -3867,7 +3893,7 @@ const file_chronik_metadata_v1_metadata_proto_rawDesc = "" +
 	"\n" +
 	"partitions\x18\x03 \x03(\v2\x1e.chronik.metadata.v1.PartitionR\n" +
 	"partitions\x125\n" +
-	"\aconfigs\x18\x04 \x03(\v2\x1b.chronik.metadata.v1.ConfigR\aconfigs\"\xa1\x03\n" +
+	"\aconfigs\x18\x04 \x03(\v2\x1b.chronik.metadata.v1.ConfigR\aconfigs\"\xbe\x03\n" +
 	"\tPartition\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\x04R\x05group\x12\x1a\n" +
 	"\breplicas\x18\x02 \x03(\x04R\breplicas\x12\x1a\n" +
@@ -3884,7 +3910,8 @@ const file_chronik_metadata_v1_metadata_proto_rawDesc = "" +
 	"\x05epoch\x18\f \x01(\x04R\x05epoch\x12\x16\n" +
 	"\x06pinned\x18\r \x01(\bR\x06pinned\x12\x16\n" +
 	"\x06reason\x18\x0e \x01(\rR\x06reason\x12)\n" +
-	"\x10desired_replicas\x18\x0f \x01(\x05R\x0fdesiredReplicas\"2\n" +
+	"\x10desired_replicas\x18\x0f \x01(\x05R\x0fdesiredReplicas\x12\x1b\n" +
+	"\tbase_term\x18\x10 \x01(\x04R\bbaseTerm\"2\n" +
 	"\x06Config\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value\"^\n" +

@@ -120,7 +120,7 @@ func (a *Actor) newReplica(c *kit.Context, topic *image.Topic, p image.Partition
 ) *partition.Replica {
 	replica := partition.NewReplica(topic.Name, topic.ID, p.Index, p.Group, config)
 	replica.ID, replica.Replicated = uint64(id), len(p.Brokers()) > 1
-	replica.Former, replica.FirstTerm = p.Former, p.FirstTerm()
+	replica.Former, replica.FirstTerm, replica.BaseTerm = p.Former, p.FirstTerm(), p.BaseTerm
 	if id.Founder() {
 		replica.Voters, replica.Preferred = raftIDs(p.Founders), uint64(p.Preferred())
 	}

@@ -161,7 +161,7 @@ func (i *item) checkOffset(l limits, leadership *partition.Leadership, view *par
 		divergesAt: protocol.NoLeaderEpoch, divergesEnd: protocol.NoOffset,
 	}
 	switch {
-	case i.diverges(view):
+	case i.diverges(leadership, view):
 		return nil
 	case i.offset > view.End():
 		i.result = failed(protocol.OffsetOutOfRange)
@@ -219,12 +219,12 @@ func checkEpoch(theirs, ours protocol.LeaderEpoch) protocol.Code {
 // diverges finds out whether the client has records that our history does not have, if it sent the epoch of
 // its last record (KIP-595). This comes before the comparison with the end of the log: a client that is ahead
 // of a shorter history has to learn where to truncate, not that its offset does not exist.
-func (i *item) diverges(view *partitionlog.View) bool {
+func (i *item) diverges(leadership *partition.Leadership, view *partitionlog.View) bool {
 	theirs := i.fetched
 	if theirs == protocol.NoLeaderEpoch {
 		return false
 	}
-	epoch, end := view.EpochEnd(theirs)
+	epoch, end := i.replica.EpochEnd(view, theirs, leadership.Epoch)
 	if epoch == protocol.NoLeaderEpoch || end == protocol.NoOffset {
 		i.result = failed(protocol.OffsetOutOfRange)
 		return true

@@ -82,7 +82,8 @@ func Supported() Ranges {
 //	7       members of groups; groups in delegation tokens; ACLs for groups and ranges are enforced
 //	8       states of nodes; epochs, pins and reasons of assignments; automatic moves
 //	9       the topic configs for schema validation are enforced
-//	10      the policy of the cluster and protected topics are enforced; desired replication factors
+//	10      the policy of the cluster and protected topics are enforced; desired replication factors;
+//	        base terms of copies
 const Format = "chronik.format"
 
 // formatRead is the newest format that this program reads.

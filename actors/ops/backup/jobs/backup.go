@@ -208,6 +208,7 @@ func (n *Node) topicOf(i *image.Image, topic *image.Topic) manifest.Topic {
 		Name: topic.Name, ID: manifest.TopicID(topic.ID), Configs: maps.Clone(topic.Configs),
 		Tiered: kafkaconfig.IsTiered(topic.Configs), Covered: n.covers(i, topic), Inherited: manifest.Configs{},
 	}
+	kept.FirstTerm = topic.FirstTerm()
 	delete(kept.Configs, kafkaconfig.RemoteRestored)
 	for _, p := range topic.Partitions {
 		kept.Copies = max(kept.Copies, len(p.Target()))

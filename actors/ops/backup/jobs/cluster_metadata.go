@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"math"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -20,12 +19,8 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-const (
-	// producerMargin is how many producer ids the old cluster may have given out after its backup.
-	producerMargin = 1 << 30
-	// aclsPerChange keeps a change far below the size of a command of the metadata log.
-	aclsPerChange = 100
-)
+// aclsPerChange keeps a change far below the size of a command of the metadata log.
+const aclsPerChange = 100
 
 // settingsOf returns a manifest with the cluster metadata other than topics. Delegation tokens and the
 // cluster secret are omitted, so that read access to the bucket is not enough to authenticate. Per-broker
@@ -115,20 +110,6 @@ func (n *Node) submitWithRetry(ctx context.Context, request any) error {
 			}
 		}
 		return err
-	}
-}
-
-// skipProducerIDs moves the next producer id beyond those of the old cluster.
-func (r *restore) skipProducerIDs(ctx context.Context) error {
-	for {
-		lack := min(r.backup.NextProducerID, math.MaxInt64/2) + producerMargin - r.Env.Image().NextProducerID()
-		if lack <= 0 {
-			return nil
-		}
-		skip := controller.AllocateProducerIDs{Broker: r.Env.NodeID, Count: int32(min(lack, math.MaxInt32))}
-		if err := r.submitWithRetry(ctx, skip); err != nil {
-			return fmt.Errorf("skip the producer ids of the old cluster: %w", err)
-		}
 	}
 }
 

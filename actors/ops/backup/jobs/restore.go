@@ -138,6 +138,7 @@ func (r *restore) restoreConfigs(ctx context.Context) error {
 }
 
 func (r *restore) createTopics(ctx context.Context) error {
+	r.noteOldEpochs()
 	topics := r.report.Topics
 	done := r.progress.counter("creating topics", len(topics))
 	return each(ctx, len(topics), func(ctx context.Context, i int) error {
@@ -165,7 +166,7 @@ func (r *restore) createTopic(ctx context.Context, topic *Topic) error {
 		default:
 			create := controller.CreateTopic{
 				Name: topic.Name, ID: id, Partitions: count, ReplicationFactor: int16(topic.Copies),
-				Configs: map[string]*string{},
+				Configs: r.copyConfigs(topic),
 			}
 			for name, value := range topic.configs {
 				create.Configs[name] = &value

@@ -67,6 +67,8 @@ type Topic struct {
 	Tiered  bool    `json:"tiered,omitempty"`
 	Covered bool    `json:"covered,omitempty"` // the backup is meant to have its records
 	Configs Configs `json:"configs,omitempty"` // its own
+	// FirstTerm is the highest leader epoch with which one of its Raft groups began; 0 in older backups.
+	FirstTerm uint64 `json:"first_term,omitempty"`
 	// FormerlyTiered says that a covered topic still had segments in the bucket which it had given up.
 	FormerlyTiered bool `json:"formerly_tiered,omitempty"`
 	// Inherited has the defaults that decided how long its records stayed. They may come from the configuration

@@ -157,7 +157,7 @@ func (p *plan) tailOf(r *replica, entries []applier.Entry) partitionlog.SalvageT
 			t.LostEntries, t.LostBytes = t.LostEntries+int64(hole.Last-hole.First+1), t.LostBytes+hole.Bytes
 		}
 		for _, e := range hole.Remains {
-			if len(e.Data) >= batch.HeaderSize && uint64(batch.Batch(e.Data).LeaderEpoch()) == e.Term {
+			if len(e.Data) >= batch.HeaderSize && partition.WrittenIn(batch.Batch(e.Data).LeaderEpoch(), e.Term) {
 				t.Remains = append(t.Remains, e.Data)
 			}
 		}

@@ -49,21 +49,6 @@ func (v ClusterView) CheckLeader(replica *partition.Replica, epoch protocol.Lead
 	return s, protocol.None
 }
 
-// EpochEnd returns the largest epoch of this log that is not above the requested one, and where it ends
-// (KIP-101, KIP-279). The log knows the epochs in which something was written. A leader that has written
-// nothing yet counts all the same, beginning at the end of the log, as in Kafka. Otherwise a consumer that
-// got this epoch with the latest offset would learn that it is unknown, and take that for lost records.
-func (s ReplicaState) EpochEnd(asked protocol.LeaderEpoch) (protocol.LeaderEpoch, protocol.Offset) {
-	recorded, current := s.View.LatestEpoch(), s.Leadership.Epoch
-	switch {
-	case asked <= recorded || asked > current:
-		return s.View.EpochEnd(asked)
-	case asked == current || recorded == protocol.NoLeaderEpoch:
-		return asked, s.View.End()
-	}
-	return recorded, s.View.End()
-}
-
 // codeOfProposal maps the errors of a Raft group to codes for clients. If the leader is gone, or leaving, the
 // client looks for the new one; if the group is busy, the client retries.
 func codeOfProposal(err error) protocol.Code {

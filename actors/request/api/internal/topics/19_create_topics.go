@@ -1,6 +1,8 @@
 package topics
 
 import (
+	"slices"
+
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/metadata/controller"
@@ -42,6 +44,9 @@ func CreateTopics(env *request.Env, client request.Client, r *protocol.Request) 
 		case !env.MayThroughCluster(client, acl.Create, topic.Topic) &&
 			env.Refusal(client, acl.Create, acl.Topic(topic.Topic)) != protocol.None:
 			task.Items = append(task.Items, unauthorized(topic.Topic))
+		case slices.ContainsFunc(topic.Configs, namesOriginal) && !env.May(client, acl.ClusterAction, acl.Cluster):
+			task.Items = append(task.Items, common.RejectedChange(topic.Topic, protocol.ClusterAuthorizationFailed,
+				"Creating a copy takes ClusterAction on the cluster."))
 		case !duplicates[topic.Topic]:
 			task.Items = append(task.Items,
 				common.Change{Name: topic.Topic, Request: newTopic(topic, body.ValidateOnly)})
@@ -54,6 +59,8 @@ func CreateTopics(env *request.Env, client request.Client, r *protocol.Request) 
 	task.quota = chargeMutations(env, client, body.Version >= 6, task.Items)
 	return task
 }
+
+func namesOriginal(c kmsg.CreateTopicsRequestTopicConfig) bool { return c.Name == kafkaconfig.CopyOf }
 
 // newTopic turns an item of the request into a request to the controller.
 func newTopic(t *kmsg.CreateTopicsRequestTopic, validateOnly bool) controller.CreateTopic {

@@ -59,7 +59,7 @@ func epochEnd(view common.ClusterView, topic string, p *kmsg.OffsetForLeaderEpoc
 			// like lost records.
 			code = protocol.NotLeaderOrFollower
 		default:
-			epoch, end := s.EpochEnd(protocol.LeaderEpoch(p.LeaderEpoch))
+			epoch, end := replica.EpochEnd(s.View, protocol.LeaderEpoch(p.LeaderEpoch), s.Leadership.Epoch)
 			answer.LeaderEpoch, answer.EndOffset = int32(epoch), int64(end)
 		}
 	}
