@@ -35,6 +35,7 @@ func (r *run) planACLs(ctx context.Context) error {
 	}
 	there, err := r.from.permissions(ctx)
 	if errors.Is(err, kerr.SecurityDisabled) {
+		r.warnOfNoAuthorizer(ctx)
 		return nil
 	}
 	if err != nil {
@@ -47,6 +48,7 @@ func (r *run) planACLs(ctx context.Context) error {
 	}
 	if err == nil {
 		r.acls = r.compareACLs(there, here)
+		r.warnOfOpenSource(ctx, there)
 	}
 	return err
 }

@@ -45,14 +45,14 @@ type topicPartition struct {
 
 func (p topicPartition) String() string { return fmt.Sprintf("%s-%d", p.topic, p.number) }
 
-func connect(s *session.Session, role string) (*cluster, error) {
-	client, err := s.Client()
+func connect(s *session.Session, role string, options ...kgo.Opt) (*cluster, error) {
+	client, err := s.Client(options...)
 	if err != nil {
 		return nil, err
 	}
 	// franz-go treats EOF on a new connection as a TLS or SASL misconfiguration, and does not retry. The
 	// first client has shown that both are correct, so a second client may retry.
-	if retrying, err := s.Client(kgo.AlwaysRetryEOF()); err == nil {
+	if retrying, err := s.Client(append(options, kgo.AlwaysRetryEOF())...); err == nil {
 		client = retrying
 	}
 	return newCluster(client, role), nil
@@ -222,9 +222,13 @@ func (c *cluster) probe(ctx context.Context, topic string) error {
 		return nil
 	})
 	if errors.Is(err, kerr.ClusterAuthorizationFailed) {
-		return fmt.Errorf("copying records with their offsets takes ClusterAction on the new cluster: %w", err)
+		return errClusterAction(err)
 	}
 	return errors.Join(err, probeErr)
+}
+
+func errClusterAction(refusal error) error {
+	return fmt.Errorf("copying records with their offsets takes ClusterAction on the new cluster: %w", refusal)
 }
 
 // addPartitions gives a topic as many partitions as the source has.

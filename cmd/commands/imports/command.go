@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
 	"github.com/chronik-go/chronik/actors/adminclient/show"
@@ -58,12 +59,26 @@ func (c *Command) Run(s *session.Session) error {
 	if c.AtOnce < 1 || c.Replicas < 0 {
 		return ops.Misuse("--at-once and --replication-factor take numbers from 1 on")
 	}
+	outer := s.Context
+	ctx, abort := context.WithCancelCause(outer)
+	s.Context = ctx
+	defer func() { s.Context = outer }()
+	defer abort(nil)
+	err := c.run(s, kgo.WithHooks(newSilenceWatch(abort)))
+	if cause := context.Cause(ctx); err != nil && errors.Is(cause, errSilent) {
+		return cause
+	}
+	return err
+}
+
+// run is Run with options for the client of the source.
+func (c *Command) run(s *session.Session, options ...kgo.Opt) error {
 	there, err := c.From.session(s)
 	if err != nil {
 		return err
 	}
 	defer there.Close()
-	r, err := c.begin(s, there)
+	r, err := c.begin(s, there, options...)
 	if err != nil {
 		return err
 	}
@@ -73,6 +88,9 @@ func (c *Command) Run(s *session.Session) error {
 	if r.forgeable {
 		s.Note("Warning: %s was not created by a cluster that guards it, so any writer of all topics may have "+
 			"changed it. No ACL is removed. Delete that topic if you distrust it.", StateTopic)
+	}
+	for _, warning := range r.Warnings {
+		s.Note("Warning: %s", warning)
 	}
 	if !s.JSON {
 		if err := r.show(s); err != nil {
@@ -86,6 +104,9 @@ func (c *Command) Run(s *session.Session) error {
 		return cmp.Or(r.problem(), errors.New("the source has no topics to copy"))
 	}
 	if err := r.checkTarget(s.Context); err != nil {
+		return err
+	}
+	if err := r.to.checkCopies(s.Context); err != nil {
 		return err
 	}
 	question := fmt.Sprintf("Copy %s?", show.Counted(len(r.Topics), "topic", "topics"))
@@ -102,10 +123,10 @@ func (c *Command) Run(s *session.Session) error {
 }
 
 // begin connects both clusters.
-func (c *Command) begin(s, there *session.Session) (*run, error) {
+func (c *Command) begin(s, there *session.Session, options ...kgo.Opt) (*run, error) {
 	r := &run{command: c, result: emptyResult()}
 	var err error
-	if r.from, err = connect(there, "the source"); err != nil {
+	if r.from, err = connect(there, "the source", options...); err != nil {
 		return nil, &fromError{err}
 	}
 	if r.to, err = connect(s, "the new cluster"); err != nil {

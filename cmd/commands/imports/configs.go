@@ -9,7 +9,6 @@ import (
 	"maps"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -82,9 +81,6 @@ func (t topicConfigs) add(config *kadm.Config) {
 		return
 	}
 	key, value := config.Key, *config.Value
-	if key == retentionTime && strings.HasPrefix(value, "-") {
-		value = "-1" // A negative number of hours or minutes may come multiplied.
-	}
 	if t.effective[key] = value; slices.Contains(clusterLocal, key) {
 		return
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
 	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -22,12 +23,13 @@ type span struct{ start, stable, end protocol.Offset }
 
 // log describes a topic in one cluster.
 type log struct {
-	name    string
-	copies  int
-	spans   []span // by partition
-	id      string
-	guarded bool  // See image.HasGuardMark.
-	err     error // why the spans are unknown
+	name     string
+	copies   int
+	spans    []span // by partition
+	id       string
+	original kafkaconfig.Original // what its clients remember
+	guarded  bool                 // See image.HasGuardMark.
+	err      error                // why the spans are unknown
 }
 
 var errDeleted = errors.New("the source has deleted the topic, or hides it from this user: " +
@@ -116,7 +118,8 @@ func (c *cluster) describeOnce(ctx context.Context, names []string) (map[string]
 			continue
 		}
 		topic := &log{name: name, id: idText(one.ID), spans: make([]span, len(one.Partitions))}
-		topic.guarded = image.HasGuardMark(image.TopicID(one.ID))
+		topic.original.ID = image.TopicID(one.ID)
+		topic.guarded = image.HasGuardMark(topic.original.ID)
 		if one.Err != nil {
 			topic.err = fmt.Errorf("%s: %w", c.role, one.Err)
 		} else if c.leaders.Recreated(name, one.ID) {
@@ -124,6 +127,7 @@ func (c *cluster) describeOnce(ctx context.Context, names []string) (map[string]
 		}
 		for _, part := range one.Partitions {
 			topic.copies = max(topic.copies, len(part.Replicas))
+			topic.original.Epoch = max(topic.original.Epoch, uint64(max(part.LeaderEpoch, 0)))
 		}
 		found[name] = topic
 	}

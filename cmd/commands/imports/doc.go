@@ -2,17 +2,21 @@
 // copies topics with their offsets and configs, ACLs, and the committed offsets of groups. A "copy" in this
 // package is the imported topic in the new cluster, not a replica.
 //
-//	command.go       plans, asks for confirmation, copies and reports
-//	source_flags.go  holds the address and credentials of the source cluster
-//	cluster.go       sends requests to partition leaders, with retries
-//	state.go         records in the new cluster what imports have created there
-//	recognize.go     decides whether an existing topic is a copy
-//	hold.go          suspends retention and compaction while a topic is copied
-//	retention.go     finds records that the new cluster would delete, or has deleted, too early
-//	translate.go     turns the batches of a log into those of its copy
-//	copy.go          copies one partition
-//	deleted_keys.go  finds keys whose tombstones were purged between two imports
-//	acl_plan.go      decides which ACLs are added and removed, and in which order
+//	command.go          plans, asks for confirmation, copies and reports
+//	source_flags.go     holds the address and credentials of the source cluster
+//	cluster.go          sends requests to partition leaders, with retries
+//	state.go            records in the new cluster what imports have created there
+//	recognize.go        decides whether an existing topic is a copy
+//	hold.go             suspends retention and compaction while a topic is copied
+//	retention.go        finds records that the new cluster would delete, or has deleted, too early
+//	translate.go        turns the batches of a log into those of its copy
+//	copy.go             copies one partition
+//	deleted_keys.go     finds keys whose tombstones were purged between two imports
+//	acl_plan.go         decides which ACLs are added and removed, and in which order
+//	open_access.go      warns of access that the source grants without an ACL
+//	config_values.go    translates the config values of Redpanda and of older versions of Kafka
+//	running_clients.go  checks that clients can keep their producer ids and leader epochs
+//	silence.go          ends the import when the source stops answering
 //
 // # How offsets are preserved
 //

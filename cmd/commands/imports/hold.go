@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
+	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/actors/registry"
 )
 
@@ -76,7 +77,7 @@ func (r *run) hold(ctx context.Context, one *work) error {
 }
 
 func (r *run) create(ctx context.Context, one *work) error {
-	configs := map[string]*string{}
+	configs := map[string]*string{kafkaconfig.CopyOf: new(one.original.String())}
 	for key, value := range merged(one.Configs, held) {
 		configs[key] = &value
 	}

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/chronik-go/chronik/actors/adminclient/show"
+	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/cmd/commands/session"
 	"github.com/chronik-go/chronik/protocol"
 )
@@ -27,6 +28,7 @@ type work struct {
 
 	parts            []part
 	sourceID, copyID string
+	original         kafkaconfig.Original
 	source           topicConfigs
 	own              map[string]string // the configs that are set for the copy, apart from the held ones
 	imported         map[string]string // the configs that earlier imports have set
@@ -67,6 +69,7 @@ func (d *differentError) Error() string {
 // workOn plans the work for a topic by what both clusters have of it; copy is nil if there is none.
 func workOn(source, copy *log) (*work, error) {
 	w := &work{Name: source.name, State: isNew, Replicas: source.copies, sourceID: source.id}
+	w.original = source.original
 	if copy != nil {
 		w.Replicas, w.State, w.copyID = copy.copies, isWhole, copy.id
 		if len(copy.spans) > len(source.spans) {
@@ -128,6 +131,7 @@ func (r *run) plan(ctx context.Context) (err error) {
 		return err
 	}
 	there, here := r.from.configs(ctx, namesOf(sources)), r.to.configs(ctx, namesOf(copies))
+	translated := translateConfigs(there)
 	sizes := r.from.sizes(ctx, sources)
 	r.foreignTopics = map[string]bool{}
 	for _, name := range names {
@@ -155,6 +159,8 @@ func (r *run) plan(ctx context.Context) (err error) {
 	if err := cmp.Or(ctx.Err(), r.fitConfigs(ctx)); err != nil {
 		return err
 	}
+	r.noteTranslations(translated)
+	r.warnOfLowEpochs(copies)
 	return r.planACLs(ctx)
 }
 

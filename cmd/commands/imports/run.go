@@ -56,6 +56,7 @@ type result struct {
 	ACLsFiltered []string `json:"acls_of_other_topics"` // left out with their topics
 	ACLsForeign  []string `json:"acls_not_in_source"`   // that stay
 	Notes        []string `json:"notes"`
+	Warnings     []string `json:"warnings"` // what will go wrong for clients unless the operator acts
 	Problems     []string `json:"problems"` // differences that make the command fail
 }
 
@@ -64,6 +65,7 @@ func emptyResult() result {
 	return result{
 		Topics: []*work{}, ConfigsLeftOut: []leftOut{}, Groups: []group{}, Users: []string{}, Open: []string{},
 		ACLsFiltered: []string{}, ACLsForeign: []string{}, Notes: []string{}, Problems: []string{},
+		Warnings: []string{},
 	}
 }
 
@@ -81,6 +83,10 @@ const (
 
 func (r *run) note(format string, values ...any) {
 	r.Notes = append(r.Notes, fmt.Sprintf(format, values...))
+}
+
+func (r *run) warn(format string, values ...any) {
+	r.Warnings = append(r.Warnings, fmt.Sprintf(format, values...))
 }
 
 // fail records an error, if there is one. The import goes on, and fails in the end.

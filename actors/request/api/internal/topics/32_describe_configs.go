@@ -153,6 +153,9 @@ func (d configDescriber) broker(name string) ([]describedEntry, error) {
 		}
 		entries = append(entries, describedEntry{entry, !definition.Dynamic})
 	}
+	if access := d.env.Access(); access.Enforced {
+		entries = append(entries, describedEntry{kafkaconfig.OpenUnruledEntry(access.Unruled), true})
+	}
 	return entries, nil
 }
 

@@ -1,0 +1,50 @@
+package imports
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/chronik-go/chronik/actors/adminclient/ops"
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+)
+
+// errOlderNode refuses a new cluster in which clients that keep running through the move would lose records.
+var errOlderNode = errors.New("the new cluster is no Chronik, or one of its nodes runs an older version or " +
+	"has yet to join. It would reuse the producer ids and leader epochs of the source: upgrade and start all " +
+	"nodes first. Nothing was copied")
+
+// checkCopies makes sure that the cluster can create a topic as a copy. All its nodes then also give out
+// producer ids that no other cluster has.
+func (c *cluster) checkCopies(ctx context.Context) error {
+	name, configs := trialName(), map[string]*string{kafkaconfig.CopyOf: new(kafkaconfig.Original{}.String())}
+	answers, err := c.admin.ValidateCreateTopics(ctx, 1, 1, configs, name)
+	switch err = cmp.Or(err, ops.Refused(answers[name].Err, answers[name].ErrMessage)); {
+	case errors.Is(err, kerr.InvalidConfig):
+		return errOlderNode
+	case errors.Is(err, kerr.ClusterAuthorizationFailed):
+		return errClusterAction(err)
+	case err != nil:
+		return fmt.Errorf("%s: %w", c.role, err)
+	}
+	return nil
+}
+
+// warnOfLowEpochs names the copies whose leader epochs are not safely above those of the source. An older
+// version or the operator has created such a topic.
+func (r *run) warnOfLowEpochs(copies map[string]*log) {
+	var names []string
+	for _, topic := range r.Topics {
+		if copy := copies[topic.Name]; copy != nil && copy.original.Epoch < topic.original.Epoch+image.CopyGap {
+			names = append(names, topic.Name)
+		}
+	}
+	if len(names) > 0 {
+		r.warn("the leader epochs of %s overlap with those of the source, so consumers that keep running through "+
+			"the move may skip or repeat records. Restart them, or delete the copy and import again.", few(names))
+	}
+}
