@@ -171,7 +171,7 @@ func (n *node) readSymbols() error {
 	}
 	n.positions = make(map[string]int, len(values))
 	for i, value := range values {
-		symbol, err := nameOf(value)
+		symbol, err := memberNameOf(value)
 		if err != nil {
 			return fmt.Errorf("symbol %d of %s: %w", i+1, n, err)
 		}
@@ -191,7 +191,7 @@ func (b *builder) fields(n *node) error {
 	n.positions = make(map[string]int, len(values))
 	for i, value := range values {
 		attributes, _ := value.(object)
-		name, err := nameOf(attributes.get("name"))
+		name, err := memberNameOf(attributes.get("name"))
 		if err != nil {
 			return fmt.Errorf("field %d of %s: %w", i+1, n, err)
 		}
@@ -244,6 +244,15 @@ func readAliases(attributes object, qualify func(string) string) (aliases []stri
 		}
 	}
 	return aliases, nil
+}
+
+// memberNameOf is like nameOf for a field or a symbol, whose dots separate no namespace. checkStructure
+// refuses such a name in a new schema.
+func memberNameOf(value any) (string, error) {
+	if name, _ := value.(string); strings.HasSuffix(name, ".") && len(name) <= maxNameBytes {
+		return name, nil
+	}
+	return nameOf(value)
 }
 
 func nameOf(value any) (string, error) {

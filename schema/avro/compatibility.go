@@ -169,7 +169,8 @@ func (c *comparison) examineNamed(p *pair) {
 		_, known := reader.positions[symbol]
 		return known
 	})
-	if _, hasDefault := reader.attributes.get("default").(string); len(missing) > 0 && !hasDefault {
+	symbol, _ := reader.attributes.get("default").(string)
+	if _, hasDefault := reader.positions[symbol]; len(missing) > 0 && !hasDefault {
 		p.fail("MISSING_ENUM_SYMBOLS", "", "the reader's %s has no default and lacks the writer's symbols %s",
 			reader, listNames(missing))
 	}

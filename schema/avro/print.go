@@ -30,7 +30,8 @@ var (
 // printer converts nodes to JSON values.
 type printer struct {
 	form     form
-	document int // named types of earlier documents are not defined again
+	lenient  bool // whether to leave out the default of an enum, which Avro did not check before 1.9
+	document int  // named types of earlier documents are not defined again
 	defined  map[*node]bool
 	depth    int
 	tooDeep  bool // possible only in formResolved, because the other forms are no deeper than the source
@@ -87,7 +88,7 @@ func (p *printer) namedType(n *node, enclosing string) any {
 		out = append(out, member{"fields", arrayOf(n.fields, func(f field) any { return p.field(f, namespace) })})
 	case kindEnum:
 		out = append(out, member{"symbols", n.attributes.get("symbols")})
-		if symbol, ok := n.attributes.get("default").(string); ok {
+		if symbol, ok := n.attributes.get("default").(string); ok && !p.lenient {
 			out = append(out, member{"default", symbol})
 		}
 		properties = without(properties, "default")

@@ -51,7 +51,9 @@ func (p *parsed) checkStructure(lenient bool) error {
 	if lenient {
 		checkName = nil
 	}
-	if _, err := avro.Parse(p.print(formStructure), avro.WithLaxNames(checkName)); err != nil {
+	out := printer{form: formStructure, lenient: lenient, document: p.document, defined: map[*node]bool{}}
+	text := string(appendJSON(nil, out.node(p.root, ""), false))
+	if _, err := avro.Parse(text, avro.WithLaxNames(checkName)); err != nil {
 		return errors.New(strings.TrimPrefix(err.Error(), "avro: "))
 	}
 	return nil

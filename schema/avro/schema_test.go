@@ -188,3 +188,25 @@ func BenchmarkParse(b *testing.B) {
 		})
 	}
 }
+
+func TestFlawsThatOtherRegistriesAcceptStayUsable(t *testing.T) {
+	const enum = `{"type":"enum","name":"E","symbols":`
+	for text, want := range map[string]string{
+		enum + `["a-b","1 c"]}`:              `"a-b"`,
+		enum + `["etc."]}`:                   `"etc."`,
+		enum + `["A"],"default":"B"}`:        `"A"`,
+		record("R", `No. "int"`):             `{"No.":0}`,
+		record("1st.2nd.R$1", `@a "int"`):    `{"@a":0}`,
+		record("R", `a "int","default":"x"`): `{"a":0}`,
+	} {
+		if _, err := Parse(sourceOf(text), schema.DefaultLimits); err == nil {
+			t.Errorf("a new schema may have the flaw: %s", text)
+		}
+		s, err := Parse(sourceOf(text), schema.MaxLimits)
+		if err != nil {
+			t.Errorf("%s: %v", text, err)
+		} else if got, err := s.Decode([]byte{0}); string(got) != want || len(s.CheckReads(s)) > 0 {
+			t.Errorf("%s: got %s, %v, want %s", text, got, err, want)
+		}
+	}
+}

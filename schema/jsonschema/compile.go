@@ -50,7 +50,16 @@ type dependency struct {
 	document any
 }
 
-func compile(document any, dependencies []schema.Dependency) (*node, error) {
+// repairScope says which documents may have the flaws that repair.go removes.
+type repairScope uint8
+
+const (
+	repairNothing repairScope = iota
+	repairDependencies
+	repairAll
+)
+
+func compile(document any, dependencies []schema.Dependency, scope repairScope) (*node, error) {
 	c := &compiler{
 		library: library.NewCompiler(), patterns: patternSet{bySource: map[string]*pattern{}},
 		nodes: map[*library.Schema]*node{}, targets: map[string]bool{}, anchors: map[string]int{},
@@ -63,6 +72,9 @@ func compile(document any, dependencies []schema.Dependency) (*node, error) {
 			return nil, fmt.Errorf("reference %q: %w", d.Name, err)
 		}
 		c.dependencies = append(c.dependencies, dependency{name, value})
+	}
+	if scope != repairNothing {
+		document = c.repair(document, scope)
 	}
 	c.library.DefaultDraft(library.Draft7)
 	c.library.UseLoader(c)
@@ -89,6 +101,21 @@ func compile(document any, dependencies []schema.Dependency) (*node, error) {
 		}
 	}
 	return root, c.err
+}
+
+// repair repairs the dependencies, and returns the document to compile in place of root.
+func (c *compiler) repair(root any, scope repairScope) any {
+	documents := []any{withNormalNumbers(root)} // This is a copy.
+	for _, d := range c.dependencies {
+		documents = append(documents, d.document)
+	}
+	r := newRepairer(documents)
+	for i, document := range documents {
+		if i > 0 || scope == repairAll {
+			r.repair(document)
+		}
+	}
+	return documents[0]
 }
 
 // Load returns the dependency that an absolute URL stands for. It replaces the library's file loader.

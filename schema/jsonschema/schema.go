@@ -25,7 +25,16 @@ func Parse(source schema.Source, limits schema.Limits) (schema.Schema, error) {
 	if err != nil {
 		return nil, err
 	}
-	root, err := compile(document, source.Dependencies)
+	root, err := compile(document, source.Dependencies, repairNothing)
+	if err != nil && !errors.Is(err, schema.ErrLimit) && (limits.Lenient || len(source.Dependencies) > 0) {
+		scope := repairDependencies // They are registered already.
+		if limits.Lenient {
+			scope = repairAll
+		}
+		if repaired, repairErr := compile(document, source.Dependencies, scope); repairErr == nil {
+			root, err = repaired, nil
+		}
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -88,3 +97,13 @@ func (p *parsed) Encode(json []byte, message string) ([]byte, error) {
 }
 
 func trimBOM(text []byte) []byte { return bytes.TrimPrefix(text, []byte("\uFEFF")) }
+
+// NormalJSON returns any JSON text with sorted keys and one spelling of each string and number. It returns ""
+// if the text is invalid or exceeds a limit.
+func NormalJSON(text string) string {
+	value, _, err := decodeJSON([]byte(text), schema.MaxLimits.Depth)
+	if err != nil {
+		return ""
+	}
+	return normalText(value)
+}

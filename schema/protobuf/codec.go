@@ -44,7 +44,7 @@ func (s *Schema) Decode(payload []byte) (_ []byte, err error) {
 	defer recoverAsError(&err)
 	message, data, err := s.splitPayload(payload)
 	if err != nil {
-		if message, data = s.messageAt([]int64{0}, true), payload; message == nil || !s.fits(message, data) {
+		if message, data = s.firstMessage(), payload; message == nil || !s.fits(message, data) {
 			return nil, err
 		}
 	}
@@ -94,7 +94,7 @@ func (s *Schema) Encode(text []byte, name string) (_ []byte, err error) {
 	if err != nil {
 		return nil, err
 	}
-	return append(encodeIndexes(message), data...), nil
+	return append(s.encodeIndexes(message), data...), nil
 }
 
 // marshal and unmarshal skip the library's check of required fields, which visits every declared field of

@@ -55,19 +55,20 @@ func TestJSONRoundTrip(t *testing.T) {
 
 func TestMessageIndexes(t *testing.T) {
 	s := mustParse(t, proto3+`package p; message First { int32 n = 1; }
-		message M { message A {} map<int32, A> m = 1; message B {} message C { int32 n = 1; } }`)
+		message M { message A {} map<int32, A> m = 1; message B { bytes b = 2; } message C { int32 n = 1; } }`)
 	checkForms(t, s)
 	for name, want := range map[string]string{
-		"": "\x00", "M": "\x02\x02", "p.M.A": "\x04\x02\x00", ".p.M.B": "\x04\x02\x04",
+		"": "\x00", "M": "\x02\x02", "p.M.A": "\x04\x02\x00", ".p.M.B": "\x04\x02\x02",
 	} {
 		wantText(t, string(mustEncode(t, s, "{}", name)), want)
 	}
 	for payload, want := range map[string]string{
 		"\x02\x00":             "p.First",
-		"\x04\x02\x04":         "p.M.B",
-		"\x04\x02\x06":         "p.M.C",
-		"\x04\x02\x02":         "p.M.B", // The serializer did not count the map entry.
-		"\x04\x02\x04\x08\x01": "p.M.C", // The same, and the data does not fit B.
+		"\x04\x02\x02":         "p.M.B",
+		"\x04\x02\x04":         "p.M.C",
+		"\x04\x02\x04\x08\x01": "p.M.C",
+		"\x04\x02\x04\x12\x00": "p.M.B", // Go's serializer has counted the map entry: the data does not fit C.
+		"\x04\x02\x06":         "p.M.C", // The same, and the text has no such message.
 	} {
 		if got, err := s.MessageName([]byte(payload)); got != want {
 			t.Errorf("%q: got %q and %v, want %s", payload, got, err, want)

@@ -52,6 +52,7 @@ func (s *Schema) CheckReads(writer schema.Schema) []schema.Incompatibility {
 	for _, message := range declarations[protoreflect.MessageDescriptor](w.file) {
 		switch reader := readers[localName(message)]; {
 		case message.IsMapEntry(): // A map entry is compared as a part of its field.
+		case reader == nil && isPlaceholder(message):
 		case reader == nil || reader.IsMapEntry():
 			c.report("MESSAGE_REMOVED", message.FullName(), "the reader lacks this message of the writer")
 		default:

@@ -214,7 +214,7 @@ func TestCompatibleReaderReadsGeneratedData(t *testing.T) {
 		for i := range 10 {
 			from, to := writer.file.Messages().Get(i%2), reader.file.Messages().Get(i%2)
 			value := generateJSON(r, from)
-			data := mustEncode(t, writer, value, string(from.Name()))[len(encodeIndexes(from)):]
+			data := mustEncode(t, writer, value, string(from.Name()))[len(writer.encodeIndexes(from)):]
 			written, read := dynamicpb.NewMessage(from), dynamicpb.NewMessage(to)
 			if err := proto.Unmarshal(data, written); err != nil {
 				t.Fatal(err)

@@ -28,11 +28,16 @@ type compiler struct {
 	publicPaths map[string]int         // the number of chains of public imports that begin at a file
 	symbols     linker.Symbols
 	files       *protoregistry.Files
-	lenient     bool // whether a missing import counts as an empty file, as in Confluent's registry
+	limits      schema.Limits // If Lenient, a missing import counts as an empty file.
+
+	declaredEntries nameSet
+	hasFlawedImport bool            // A dependency has failed to compile.
+	repair          *repairResolver // If it is set, all files are linked by linkRepaired.
 }
 
-func newCompiler(dependencies []schema.Dependency) *compiler {
+func newCompiler(dependencies []schema.Dependency, limits schema.Limits) *compiler {
 	c := &compiler{
+		limits: limits, declaredEntries: nameSet{},
 		texts:       map[string]string{},
 		linked:      map[string]linker.File{},
 		publicPaths: map[string]int{},
@@ -53,7 +58,8 @@ func (c *compiler) rootPath() string {
 	return path
 }
 
-func (c *compiler) parse(path, text string, maxDepth int) (_ parser.Result, err error) {
+func (c *compiler) parse(path, text string, limits schema.Limits) (_ parser.Result, err error) {
+	toleratesFlaws := c.repair != nil && limits.Lenient
 	text = strings.TrimPrefix(text, "\uFEFF")
 	if strings.TrimSpace(text) == "" {
 		return nil, errors.New("the schema is empty")
@@ -63,18 +69,22 @@ func (c *compiler) parse(path, text string, maxDepth int) (_ parser.Result, err 
 			return nil, err
 		}
 	}
-	scanned, err := scan(text, maxDepth)
+	scanned, err := scan(text, limits.Depth)
 	if err != nil {
 		return nil, err
 	}
-	tree, err := parser.Parse(path, bytes.NewReader(scanned), newHandler(""))
+	tree, err := parser.Parse(path, bytes.NewReader(scanned), newHandler())
 	if err != nil {
 		return nil, err
 	}
 	if err := checkSharedOptions(tree); err != nil {
 		return nil, err
 	}
-	parsed, err := parser.ResultFromAST(tree, true, newHandler("map_entry option should not be set"))
+	handler := newHandler(": map_entry option should not be set")
+	if toleratesFlaws {
+		handler = newHandler(toleratedSyntax...)
+	}
+	parsed, err := parser.ResultFromAST(tree, !toleratesFlaws, handler)
 	if isFatal(err) {
 		return nil, err
 	}
@@ -84,11 +94,14 @@ func (c *compiler) parse(path, text string, maxDepth int) (_ parser.Result, err 
 // link resolves the names and options of a parsed file, and adds the file to c.files.
 func (c *compiler) link(parsed parser.Result) (protoreflect.FileDescriptor, error) {
 	source := parsed.FileDescriptorProto()
+	if renameMapEntries(source, c.declaredEntries); c.repair != nil {
+		return c.linkRepaired(parsed)
+	}
 	imports, err := c.loadImports(source)
 	if err != nil {
 		return nil, err
 	}
-	linked, err := linker.Link(parsed, imports, &c.symbols, newHandler("unknown extension"))
+	linked, err := linker.Link(parsed, imports, &c.symbols, newHandler(": unknown extension"))
 	if isFatal(err) || linked == nil {
 		return nil, err
 	}
@@ -103,7 +116,7 @@ func (c *compiler) link(parsed parser.Result) (protoreflect.FileDescriptor, erro
 	if err != nil {
 		return nil, err
 	}
-	if err := linked.ValidateOptions(newHandler(""), &c.symbols); err != nil {
+	if err := linked.ValidateOptions(newHandler(), &c.symbols); err != nil {
 		return nil, err
 	}
 	c.linked[file.Path()] = linked
@@ -148,27 +161,36 @@ func (c *compiler) load(path string) error {
 	}
 	text, found := c.texts[path]
 	if !found {
-		if text, found = builtinText(path); !found && c.lenient {
+		if text, found = builtinText(path); !found && c.limits.Lenient {
 			text = `syntax = "proto3";`
 		} else if !found {
 			return errors.New("no reference of the schema has this name, and it is not a built-in file")
 		}
 	}
-	parsed, err := c.parse(path, text, schema.MaxLimits.Depth) // A dependency is registered already.
-	if err != nil {
-		return err
+	parsed, err := c.parse(path, text, schema.MaxLimits) // A dependency is registered already.
+	if err == nil {
+		_, err = c.link(parsed)
 	}
-	_, err = c.link(parsed)
+	c.hasFlawedImport = c.hasFlawedImport || err != nil
 	return err
 }
 
-func (c *compiler) loadStandard(file protoreflect.FileDescriptor) (err error) {
+func (c *compiler) loadStandard(file protoreflect.FileDescriptor) error {
 	for i := range file.Imports().Len() {
 		if err := c.load(file.Imports().Get(i).Path()); err != nil {
 			return err
 		}
 	}
-	if c.linked[file.Path()], err = linker.NewFileRecursive(file); err != nil {
+	return c.register(file)
+}
+
+// register adds a file that the linker has not made. Its imports must be loaded.
+func (c *compiler) register(file protoreflect.FileDescriptor) (err error) {
+	var imports linker.Files
+	for i := range file.Imports().Len() {
+		imports = append(imports, c.linked[file.Imports().Get(i).Path()])
+	}
+	if c.linked[file.Path()], err = linker.NewFile(file, imports); err != nil {
 		return err
 	}
 	return c.files.RegisterFile(file)
@@ -191,11 +213,13 @@ func checkStandardOptions(owner protoreflect.FullName, declaration proto.Message
 	return nil
 }
 
-// newHandler returns a handler that stops at the first error, except for errors that contain tolerated.
-func newHandler(tolerated string) *reporter.Handler {
+// newHandler returns a handler that stops at the first error that contains none of the tolerated texts.
+func newHandler(tolerated ...string) *reporter.Handler {
 	return reporter.NewHandler(reporter.NewReporter(func(err reporter.ErrorWithPos) error {
-		if tolerated != "" && strings.Contains(": "+err.Unwrap().Error(), ": "+tolerated) {
-			return nil
+		for _, text := range tolerated {
+			if strings.Contains(": "+err.Unwrap().Error(), text) {
+				return nil
+			}
 		}
 		position := err.GetPosition()
 		return fmt.Errorf("line %d, column %d: %w", position.Line, position.Col, err.Unwrap())

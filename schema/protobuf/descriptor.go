@@ -13,10 +13,11 @@ import (
 	"google.golang.org/protobuf/types/descriptorpb"
 )
 
-// Serialized returns the file's FileDescriptorProto in base64. It omits options that no file defines, because
-// they have no field number.
+// Serialized returns the file's FileDescriptorProto in base64. The position of each message in it is its
+// index. It omits options that no file defines, because they have no field number.
 func (s *Schema) Serialized() (string, error) {
-	file := protodesc.ToFileDescriptorProto(s.file)
+	file, _ := s.descriptor()
+	sortByIndex(file)
 	err := walkDeclarations(file, func(_ protoreflect.FullName, declaration proto.Message) error {
 		if field, ok := declaration.(*descriptorpb.FieldDescriptorProto); ok && !hasCustomJSONName(field) {
 			field.JsonName = nil
@@ -33,6 +34,15 @@ func (s *Schema) Serialized() (string, error) {
 	return base64.StdEncoding.EncodeToString(serialized), err
 }
 
+// NormalizedDescriptor returns the normalized text of the result of Serialized. It has the same indexes as
+// Normalized, but map fields and groups may have moved behind the declared messages.
+func (s *Schema) NormalizedDescriptor() (string, error) {
+	file, _ := s.descriptor()
+	sortByIndex(file)
+	addPlaceholders(file, countsAll)
+	return printFile(file, s.files, true)
+}
+
 // decodeBase64 returns false for the text of a .proto file, in which every statement has a semicolon or a
 // brace.
 func decodeBase64(text string) ([]byte, bool) {
@@ -41,7 +51,8 @@ func decodeBase64(text string) ([]byte, bool) {
 	return serialized, err == nil
 }
 
-// descriptorText converts a serialized FileDescriptorProto to the text of a .proto file.
+// descriptorText converts a serialized FileDescriptorProto to the text of a .proto file, in which the
+// index of each message is its position in the descriptor.
 func (c *compiler) descriptorText(path string, serialized []byte) (string, error) {
 	source := new(descriptorpb.FileDescriptorProto)
 	// The empty resolver keeps the extensions that are linked into the program from changing the result.
@@ -56,6 +67,10 @@ func (c *compiler) descriptorText(path string, serialized []byte) (string, error
 	if _, err := c.loadImports(source); err != nil {
 		return "", err
 	}
+	if renameMapEntries(source, nameSet{}); c.repair != nil { // The text is checked in place of the descriptor.
+		addPlaceholders(source, countsAll)
+		return printFile(source, c.files, false)
+	}
 	file, err := protodesc.NewFile(source, c.files)
 	if err != nil {
 		return "", fmt.Errorf("invalid FileDescriptorProto: %w", err)
@@ -69,18 +84,22 @@ func (c *compiler) descriptorText(path string, serialized []byte) (string, error
 	if err := files.RegisterFile(file); err != nil {
 		return "", err
 	}
-	return printFile(protodesc.ToFileDescriptorProto(file), files, false)
+	source = protodesc.ToFileDescriptorProto(file)
+	addPlaceholders(source, countsAll)
+	return printFile(source, files, false)
 }
 
 func hasCustomJSONName(field *descriptorpb.FieldDescriptorProto) bool {
-	if field.JsonName == nil || field.Extendee != nil {
-		return false
-	}
-	words := strings.Split(field.GetName(), "_")
+	return field.JsonName != nil && field.Extendee == nil && field.GetJsonName() != camelCase(field.GetName())
+}
+
+// camelCase removes each underscore and capitalizes the letter behind it.
+func camelCase(name string) string {
+	words := strings.Split(name, "_")
 	for i, word := range words {
 		if i > 0 && word != "" {
 			words[i] = strings.ToUpper(word[:1]) + word[1:]
 		}
 	}
-	return field.GetJsonName() != strings.Join(words, "")
+	return strings.Join(words, "")
 }

@@ -5,7 +5,8 @@
 // built-in files. No schema is added to the global registry of the protobuf module.
 //
 // The printer is part of this package because its layout decides which texts share a schema ID, and because
-// it must keep the index of every message. docs/schema-protobuf.md has the rules.
+// it must keep the index of every message. numbering.go explains how messages are counted, and repair.go
+// how the flawed schemas of other registries are read. docs/schema-protobuf.md has the rules.
 //
 // The package imports nothing of the broker. This package is not part of the supported API.
 package protobuf

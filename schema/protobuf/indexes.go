@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/bufbuild/protocompile/walk"
+	"google.golang.org/protobuf/reflect/protodesc"
 	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
@@ -25,29 +26,58 @@ func (s *Schema) MessageName(payload []byte) (string, error) {
 	return string(message.FullName()), nil
 }
 
+// indexMessages sets s.indexed and s.byIndex. file is a result of s.descriptor, and is modified.
+func (s *Schema) indexMessages(file *fileProto) (err error) {
+	s.indexed = s.file
+	isEmpty := len(file.MessageType)+len(file.EnumType)+len(file.Service)+len(file.Extension) == 0
+	// For Confluent's Java library, a file that has only one public import stands for the imported file.
+	if isEmpty && len(file.Dependency) == 1 && len(file.PublicDependency) == 1 {
+		if s.indexed, err = s.files.FindFileByPath(file.Dependency[0]); err != nil {
+			return err
+		}
+		file = protodesc.ToFileDescriptorProto(s.indexed)
+		addPlaceholders(file, s.isDeclaredEntry)
+	}
+	messages := map[protoreflect.FullName]protoreflect.MessageDescriptor{}
+	for _, message := range declarations[protoreflect.MessageDescriptor](s.indexed) {
+		messages[message.FullName()] = message
+	}
+	sortByIndex(file)
+	s.byIndex = map[protoreflect.FullName][]protoreflect.MessageDescriptor{}
+	walkScopes(file, func(parent *scope, _ []*fieldProto) []*messageProto {
+		for _, message := range parent.messages {
+			s.byIndex[parent.name] = append(s.byIndex[parent.name], messages[parent.nameOf(message)])
+		}
+		return parent.messages
+	})
+	return nil
+}
+
 // splitPayload returns the message that a payload selects, and the bytes after the indexes.
 //
-// Serializers that work from a descriptor count map entries among the nested messages, and those that work
-// from text do not. If the two ways select different messages, the first way is used unless the data fits
-// only the second.
+// The stored text decides, as numbering.go explains. But Go's serializer counts map entries that its text
+// does not declare, and a Java serializer may skip those that the text of a fixed ID declares. So if the
+// indexes select no message, or one that the data does not fit, these two ways of counting are tried too.
 func (s *Schema) splitPayload(payload []byte) (protoreflect.MessageDescriptor, []byte, error) {
 	indexes, data, err := readIndexes(payload)
 	if err != nil {
 		return nil, nil, err
 	}
-	message := s.messageAt(indexes, true)
-	if len(indexes) > 1 {
-		other := s.messageAt(indexes, false)
-		if message == nil {
-			message = other
-		} else if other != nil && other != message && !s.fits(message, data) && s.fits(other, data) {
-			message = other
+	candidates := make([]protoreflect.MessageDescriptor, 0, 3)
+	for _, count := range [...]counting{s.byText, countingAll, s.withoutMapEntries} {
+		if message := s.messageAt(indexes, count); message != nil && !slices.Contains(candidates, message) {
+			candidates = append(candidates, message)
 		}
 	}
-	if message == nil {
+	if len(candidates) == 0 {
 		return nil, nil, fmt.Errorf("the message indexes %v select no message of the schema", indexes)
 	}
-	return message, data, nil
+	for i := 0; len(candidates) > 1 && i < len(candidates); i++ {
+		if s.fits(candidates[i], data) {
+			return candidates[i], data, nil
+		}
+	}
+	return candidates[0], data, nil
 }
 
 // readIndexes reads a count and that many indexes, all as zigzag varints. A count of zero stands for [0].
@@ -66,30 +96,64 @@ func readIndexes(payload []byte) (indexes []int64, data []byte, err error) {
 	return indexes, data, nil
 }
 
-// messageAt returns nil if the indexes select nothing or a map entry.
-func (s *Schema) messageAt(indexes []int64, countMapEntries bool) protoreflect.MessageDescriptor {
-	var message protoreflect.MessageDescriptor
-	messages := s.file.Messages()
-	for _, index := range indexes {
-		position := int(min(index, int64(messages.Len())))
-		for i := 0; !countMapEntries && i <= position && i < messages.Len(); i++ {
-			if messages.Get(i).IsMapEntry() {
-				position++
-			}
+// container is a file or a message.
+type container interface {
+	FullName() protoreflect.FullName
+	Messages() protoreflect.MessageDescriptors
+}
+
+// counting returns the message that has an index in parent, or nil. The index is below the number of
+// messages.
+type counting func(parent container, index int) protoreflect.MessageDescriptor
+
+func (s *Schema) byText(parent container, index int) protoreflect.MessageDescriptor {
+	if messages := s.byIndex[parent.FullName()]; index < len(messages) {
+		return messages[index]
+	}
+	return nil
+}
+
+func countingAll(parent container, index int) protoreflect.MessageDescriptor {
+	return parent.Messages().Get(index)
+}
+
+func (s *Schema) withoutMapEntries(parent container, index int) protoreflect.MessageDescriptor {
+	if len(s.declaredEntries) == 0 {
+		return nil
+	}
+	for _, message := range s.byIndex[parent.FullName()] {
+		if message != nil && message.IsMapEntry() {
+			continue
 		}
-		if position >= messages.Len() || messages.Get(position).IsMapEntry() {
+		if index--; index < 0 {
+			return message
+		}
+	}
+	return nil
+}
+
+// messageAt returns nil if the indexes select nothing, a map entry or a placeholder.
+func (s *Schema) messageAt(indexes []int64, count counting) (message protoreflect.MessageDescriptor) {
+	var parent container = s.indexed
+	for _, index := range indexes {
+		if index >= int64(parent.Messages().Len()) {
 			return nil
 		}
-		message = messages.Get(position)
-		messages = message.Messages()
+		if message = count(parent, int(index)); message == nil || message.IsMapEntry() || isPlaceholder(message) {
+			return nil
+		}
+		parent = message
 	}
 	return message
 }
 
-func encodeIndexes(message protoreflect.Descriptor) []byte {
+// firstMessage returns nil if the file has no message.
+func (s *Schema) firstMessage() protoreflect.MessageDescriptor { return s.byText(s.indexed, 0) }
+
+func (s *Schema) encodeIndexes(message protoreflect.MessageDescriptor) []byte {
 	var indexes []int
-	for d := message; d.Parent() != nil; d = d.Parent() {
-		indexes = append(indexes, d.Index())
+	for ok := true; ok; message, ok = message.Parent().(protoreflect.MessageDescriptor) {
+		indexes = append(indexes, slices.Index(s.byIndex[message.Parent().FullName()], message))
 	}
 	if slices.Equal(indexes, []int{0}) {
 		return []byte{0}
@@ -103,16 +167,16 @@ func encodeIndexes(message protoreflect.Descriptor) []byte {
 
 // messageNamed finds a message of the file by its name, with or without the package. "" is the first message.
 func (s *Schema) messageNamed(name string) (protoreflect.MessageDescriptor, error) {
-	if s.file.Messages().Len() == 0 {
+	if s.firstMessage() == nil {
 		return nil, errors.New("the schema declares no message")
 	}
 	if name = strings.TrimPrefix(strings.TrimSpace(name), "."); name == "" {
-		return s.file.Messages().Get(0), nil
+		return s.firstMessage(), nil
 	}
-	for _, fullName := range []string{name, string(s.file.Package()) + "." + name} {
+	for _, fullName := range []string{name, string(s.indexed.Package()) + "." + name} {
 		found, _ := s.files.FindDescriptorByName(protoreflect.FullName(fullName)) // The error is "not found".
 		message, ok := found.(protoreflect.MessageDescriptor)
-		if ok && message.ParentFile() == s.file && !message.IsMapEntry() {
+		if ok && message.ParentFile() == s.indexed && !message.IsMapEntry() && !isPlaceholder(message) {
 			return message, nil
 		}
 	}

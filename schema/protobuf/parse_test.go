@@ -66,10 +66,11 @@ func wantError(t testing.TB, err error, want string) {
 
 func allIndexes(s *Schema) (indexes []string) {
 	for _, message := range declarations[protoreflect.MessageDescriptor](s.file) {
-		if !message.IsMapEntry() {
-			indexes = append(indexes, fmt.Sprint(message.FullName(), encodeIndexes(message)))
+		if !message.IsMapEntry() && !isPlaceholder(message) {
+			indexes = append(indexes, fmt.Sprint(message.FullName(), s.encodeIndexes(message)))
 		}
 	}
+	slices.Sort(indexes)
 	return indexes
 }
 
@@ -104,7 +105,11 @@ func TestEverySpellingOfAFileAgrees(t *testing.T) {
 				wantText(t, mustParse(t, variant).Canonical(), text)
 			}
 			fromDescriptor := mustParse(t, mustSerialize(t, s)+"\r\n")
-			wantText(t, fromDescriptor.Normalized(), s.Normalized())
+			want, err := s.NormalizedDescriptor()
+			if err != nil || !slices.Equal(allIndexes(fromDescriptor), allIndexes(s)) {
+				t.Fatalf("got %v and the indexes %v, want %v", err, allIndexes(fromDescriptor), allIndexes(s))
+			}
+			wantText(t, fromDescriptor.Normalized(), want)
 			checkForms(t, fromDescriptor)
 		})
 	}

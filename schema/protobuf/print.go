@@ -127,8 +127,9 @@ func (p *printer) enums(enums []*descriptorpb.EnumDescriptorProto) {
 		p.section()
 		p.optionStatements(enum.Options)
 		// The first value is the default, and the first alias of a number is its name in JSON.
-		others := ordered(p, enum.Value[1:], (*descriptorpb.EnumValueDescriptorProto).GetNumber)
-		for _, value := range slices.Concat(enum.Value[:1], others) {
+		first := enum.Value[:min(1, len(enum.Value))]
+		others := ordered(p, enum.Value[len(first):], (*descriptorpb.EnumValueDescriptorProto).GetNumber)
+		for _, value := range slices.Concat(first, others) {
 			p.line("%s = %d%s;", value.GetName(), value.GetNumber(), p.bracketed(p.options(value.Options)))
 		}
 		p.close()

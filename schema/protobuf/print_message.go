@@ -18,9 +18,9 @@ type (
 
 // scope tracks the messages of a file or of a message while they are printed.
 //
-// A map field or a group declares a message implicitly, and that message takes the next message index. Every
-// message must keep its index, so the messages that precede an implicit one are printed before its field.
-// Only map entries may exchange their indexes, since no record names them.
+// A map field or a group declares a message implicitly, and that message takes the next position in the
+// descriptor. Go's serializer counts these positions, so the messages that precede an implicit one are printed
+// before its field. Only map entries may exchange their positions, since no record names them.
 type scope struct {
 	name       protoreflect.FullName
 	messages   []*messageProto
@@ -86,7 +86,7 @@ func (p *printer) remainingMessages(s *scope) {
 
 func (p *printer) message(parent *scope, head string, message *messageProto) {
 	const highest = int32(protowire.MaxValidNumber)
-	name := parent.name.Append(protoreflect.Name(message.GetName()))
+	name := parent.nameOf(message)
 	s := p.newScope(name, message.NestedType, slices.Concat(message.Field, message.Extension))
 	p.open(head)
 	for _, r := range ordered(p, message.ReservedRange, (*descriptorpb.DescriptorProto_ReservedRange).GetStart) {

@@ -1,8 +1,10 @@
 package protobuf
 
 import (
+	"errors"
 	"fmt"
 
+	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protodesc"
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
@@ -18,20 +20,40 @@ type Schema struct {
 	types      *dynamicpb.Types     // of files
 	canonical  string
 	normalized string
+
+	flawed          *fileProto // the file as it was written, if file is a repaired copy
+	declaredEntries nameSet    // the map entries that have an index, because the text declares them
+	// indexed is the file whose messages records name. byIndex has its messages by the name of their parent.
+	indexed protoreflect.FileDescriptor
+	byIndex map[protoreflect.FullName][]protoreflect.MessageDescriptor
 }
 
 // Parse returns the *Schema for the text of a .proto file or a FileDescriptorProto in base64. Dependencies
-// can have either form too. Of the limits, Parse applies only Depth and Lenient.
-func Parse(source schema.Source, limits schema.Limits) (_ schema.Schema, err error) {
+// can have either form too, and may always have the flaws that Lenient admits. Of the limits, Parse applies
+// only Depth and Lenient.
+func Parse(source schema.Source, limits schema.Limits) (schema.Schema, error) {
+	c := newCompiler(source.Dependencies, limits)
+	s, err := c.compile(source)
+	if err == nil {
+		return s, nil
+	}
+	if (limits.Lenient || c.hasFlawedImport) && !errors.Is(err, schema.ErrLimit) {
+		c = newCompiler(source.Dependencies, limits)
+		c.repair = &repairResolver{c.files, map[protoreflect.FullName]protoreflect.EnumDescriptor{}}
+		if s, repairErr := c.compile(source); repairErr == nil {
+			return s, nil
+		}
+	}
+	return nil, err
+}
+
+func (c *compiler) compile(source schema.Source) (_ *Schema, err error) {
 	defer recoverAsError(&err)
-	c := newCompiler(source.Dependencies)
-	c.lenient = limits.Lenient
-	path := c.rootPath()
-	parsed, err := c.parse(path, source.Text, limits.Depth)
+	parsed, err := c.parse(c.rootPath(), source.Text, c.limits)
 	if err != nil {
 		return nil, err
 	}
-	s := &Schema{files: c.files}
+	s := &Schema{files: c.files, declaredEntries: c.declaredEntries}
 	// Linking replaces the names and options as they were written, so the canonical text is printed first.
 	if s.canonical, err = printFile(parsed.FileDescriptorProto(), nil, false); err != nil {
 		return nil, err
@@ -39,33 +61,55 @@ func Parse(source schema.Source, limits schema.Limits) (_ schema.Schema, err err
 	if s.file, err = c.link(parsed); err != nil {
 		return nil, err
 	}
-	if s.normalized, err = printFile(protodesc.ToFileDescriptorProto(s.file), s.files, true); err != nil {
+	if c.repair != nil {
+		s.flawed = parsed.FileDescriptorProto()
+	}
+	file, isRenumbered := s.descriptor()
+	if isRenumbered = isRenumbered && source.SkipsMapEntries; isRenumbered {
+		s.declaredEntries = nil
+		file, _ = s.descriptor()
+	}
+	if s.normalized, err = printFile(file, s.files, true); err != nil {
 		return nil, err
+	}
+	if isRenumbered { // The text as it was written would give the client's indexes another meaning.
+		s.canonical = s.normalized
 	}
 	if max(len(s.canonical), len(s.normalized)) > schema.MaxLimits.Bytes {
 		return nil, fmt.Errorf("%w: the formatted schema has more than %d bytes",
 			schema.ErrLimit, schema.MaxLimits.Bytes)
 	}
 	s.types = dynamicpb.NewTypes(s.files)
-	return s, nil
+	return s, s.indexMessages(file)
 }
+
+// descriptor returns a copy of the file in which placeholders stand for the map entries that the text
+// declares, and reports whether it needed any.
+func (s *Schema) descriptor() (file *fileProto, hasNewPlaceholders bool) {
+	if file = proto.CloneOf(s.flawed); file == nil {
+		file = protodesc.ToFileDescriptorProto(s.file)
+	}
+	return file, addPlaceholders(file, s.isDeclaredEntry)
+}
+
+func (s *Schema) isDeclaredEntry(name protoreflect.FullName) bool { return s.declaredEntries[name] }
 
 // Type returns schema.Protobuf.
 func (s *Schema) Type() schema.Type { return schema.Protobuf }
 
 // Name returns the full name of the first message, or "" if the file has no message.
 func (s *Schema) Name() string {
-	if s.file.Messages().Len() == 0 {
-		return ""
+	if first := s.firstMessage(); first != nil {
+		return string(first.FullName())
 	}
-	return string(s.file.Messages().Get(0).FullName())
+	return ""
 }
 
 // Canonical returns the file without comments, in the layout of Confluent's registry.
 func (s *Schema) Canonical() string { return s.canonical }
 
 // Normalized returns the canonical text with full type names, and with imports, options, fields and enum
-// values sorted.
+// values sorted. Every message has the index that it has in the canonical text.
 func (s *Schema) Normalized() string { return s.normalized }
 
 // recoverAsError turns a panic into an error. The libraries panic on some inputs that protoc never produces,

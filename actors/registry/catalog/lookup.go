@@ -15,12 +15,24 @@ const maxComparedVersions = 256
 
 // forms holds the digests of a schema's canonical and normalized text.
 type forms struct {
-	canonical, normalized [sha256.Size]byte
+	canonical, normalized digest
 	resolved              *forms // of a stored Avro schema with its references inlined, or nil
+	// sortedKeys is set for a stored text with sorted keys, and descriptor for Protobuf. See isRespelled.
+	sortedKeys, descriptor digest
+}
+
+// digest is the hash of a text. It is zero for none.
+type digest [sha256.Size]byte
+
+func digestOf(text string) digest {
+	if text == "" {
+		return digest{}
+	}
+	return sha256.Sum256([]byte(text))
 }
 
 func newForms(canonical, normalized string) forms {
-	return forms{canonical: sha256.Sum256([]byte(canonical)), normalized: sha256.Sum256([]byte(normalized))}
+	return forms{canonical: digestOf(canonical), normalized: digestOf(normalized)}
 }
 
 // formsOf returns nil if the stored text cannot be parsed.
@@ -30,6 +42,12 @@ func (c *Catalog) formsOf(v *Version) *forms {
 			f := newForms(parsed.Canonical(), parsed.Normalized())
 			if len(v.References) > 0 {
 				f.resolved = resolvedForms(parsed)
+			}
+			if file, ok := parsed.(interface{ NormalizedDescriptor() (string, error) }); ok {
+				text, _ := file.NormalizedDescriptor() // Without it, the other forms still find the version.
+				f.descriptor = digestOf(text)
+			} else if formats.HasSortedKeys(v.Text()) {
+				f.sortedKeys = digestOf(formats.SortKeys(parsed))
 			}
 			v.forms.Store(&f)
 		}
@@ -105,7 +123,8 @@ func (c *Catalog) findVerbatim(p *Proposal, filter Filter) *Version {
 func (n *candidate) findInSubject(filter Filter, accepts func(Contract) bool) (found *Version) {
 	for _, id := range n.catalog.byContent.idsLike(n.context, n.texts.all()...) {
 		v := n.catalog.VersionWithID(n.Subject, id, filter)
-		if v != nil && (found == nil || n.prefers(v, found)) && n.hasSchema(v) && accepts(v.Contract()) {
+		if v != nil && (found == nil || n.prefers(v, found)) && (n.hasSchema(v) || n.isRespelled(v)) &&
+			accepts(v.Contract()) {
 			found = v
 		}
 	}
@@ -115,7 +134,7 @@ func (n *candidate) findInSubject(filter Filter, accepts func(Contract) bool) (f
 	for _, set := range n.catalog.sets(filter) {
 		compared := 0
 		for v := range set.newestFirst(n.Subject) {
-			if (n.hasSchema(v) || n.inlines(v)) && accepts(v.Contract()) {
+			if (n.hasSchema(v) || n.isRespelled(v) || n.inlines(v)) && accepts(v.Contract()) {
 				return v
 			}
 			if compared++; compared == maxComparedVersions {
@@ -158,6 +177,17 @@ func (n *candidate) hasSchema(v *Version) bool {
 		return true
 	}
 	return n.hasForms(n.catalog.formsOf(v))
+}
+
+// isRespelled reports whether v and the candidate differ only in what a registry has changed. Karapace sorts
+// the keys of the text that it stores, and a served Protobuf descriptor has its map entries last.
+func (n *candidate) isRespelled(v *Version) bool {
+	if v.Type != n.definition.Type || !n.hasReferences(v.References) {
+		return false
+	}
+	stored := n.catalog.formsOf(v)
+	return stored != nil && (stored.sortedKeys != digest{} && stored.sortedKeys == n.sortedKeys() ||
+		n.isDescriptor() && stored.descriptor == n.forms.normalized)
 }
 
 // inlines reports whether the candidate is v with its references inlined. That is how a serializer sends the

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/chronik-go/chronik/schema"
 	"github.com/chronik-go/chronik/schema/formats"
@@ -36,6 +37,7 @@ type Proposal struct {
 	parsedWith schema.Limits
 	texts      proposalTexts
 	forms      forms
+	sortedKeys func() digest
 	verdicts   map[comparison][]string
 }
 
@@ -95,6 +97,8 @@ func (c *Catalog) prepare(p *Proposal, isExisting bool) (*candidate, error) {
 	limits := p.Limits
 	limits.Lenient = isExisting || config.ValidateNewSchemas != nil && !*config.ValidateNewSchemas
 	source := schema.Source{Type: d.Type, Text: d.Text(), Dependencies: r.dependencies}
+	// The config normalize does not change how a client counts, and an imported ID has its records already.
+	source.SkipsMapEntries = p.Normalize && p.ID == nil
 	if err := p.parse(source, limits); err != nil {
 		return nil, err
 	}
@@ -144,5 +148,6 @@ func (p *Proposal) parse(source schema.Source, limits schema.Limits) error {
 	p.parsedWith = limits
 	p.texts = proposalTexts{given: source.Text, canonical: parsed.Canonical(), normalized: parsed.Normalized()}
 	p.forms = newForms(p.texts.canonical, p.texts.normalized)
+	p.sortedKeys = sync.OnceValue(func() digest { return digestOf(formats.SortKeys(parsed)) })
 	return nil
 }

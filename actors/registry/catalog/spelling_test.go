@@ -1,0 +1,85 @@
+package catalog
+
+import (
+	"testing"
+
+	"github.com/chronik-go/chronik/schema"
+)
+
+func proposalOf(subject string, format schema.Type, text string, normalize bool) *Proposal {
+	return &Proposal{
+		Subject: subject, Type: format, Text: text, Normalize: normalize,
+		Limits: schema.DefaultLimits, DefaultLevel: schema.Backward,
+	}
+}
+
+func TestOnlyTextsWithTheSameMessageIndexesShareAnID(t *testing.T) {
+	const (
+		short   = `syntax = "proto3"; message E { map<string, string> m = 1; message D {} }`
+		spelled = `syntax = "proto3"; message E { repeated MEntry m = 1;
+			message MEntry { option map_entry = true; string key = 1; string value = 2; } message D {} }`
+	)
+	served := func(text string) string {
+		p := newTopic(t)
+		v := p.register(proposalOf("s", schema.Protobuf, text, false))
+		parsed, _ := p.Snapshot().ParsedVersion(v)
+		descriptor, err := parsed.(interface{ Serialized() (string, error) }).Serialized()
+		if err != nil {
+			t.Fatal(err)
+		}
+		return descriptor
+	}
+	clients := []struct {
+		text      string
+		normalize bool
+		index     int // of D
+	}{
+		{short, false, 0}, {short, true, 0}, {spelled, false, 1}, {spelled, true, 0},
+		{served(spelled), false, 1}, {served(spelled), true, 1}, {served(short), false, 0},
+	}
+	for _, config := range []string{`{"normalize":false}`, `{"normalize":true}`} {
+		for i, first := range clients {
+			for j, second := range clients {
+				for _, subject := range []string{"a", "b"} {
+					p := newTopic(t, Record{Key: []byte(`{"keytype":"CONFIG","subject":null,"magic":0}`), Value: []byte(config)})
+					p.register(proposalOf("a", schema.Protobuf, first.text, first.normalize))
+					v := p.register(proposalOf(subject, schema.Protobuf, second.text, second.normalize))
+					parsed, _ := p.Snapshot().ParsedVersion(v)
+					if payload, err := parsed.Encode([]byte("{}"), "E.D"); err != nil || int(payload[2]/2) != second.index {
+						t.Errorf("%s, client %d after %d: got %v, %v, want the index %d", config, j, i, payload, err, second.index)
+					}
+					if i == j && v.ID != 1 {
+						t.Errorf("%s: client %d gets a second ID", config, i)
+					}
+				}
+			}
+		}
+	}
+	p := newTopic(t)
+	p.register(proposalOf("a", schema.Protobuf, short, false))
+	if _, err := p.Snapshot().Lookup(proposalOf("a", schema.Protobuf, served(short), false), Live); err != nil {
+		t.Errorf("the served descriptor does not find its version: %v", err)
+	}
+}
+
+func TestAClientFindsTheSchemaThatKarapaceHasSorted(t *testing.T) {
+	for format, texts := range map[schema.Type][2]string{
+		schema.JSON: {
+			`{"description":"\u00e9","properties":{"a":{"maximum":1.5},"b":{}},"type":"object"}`,
+			`{"type":"object","description":"é","properties":{"b":{},"a":{"maximum":1.50}}}`,
+		},
+		schema.Avro: {
+			`{"connect.name":"R","connect.version":1,"fields":[],"name":"R","type":"record"}`,
+			`{"type":"record","name":"R","fields":[],"connect.version":1,"connect.name":"R"}`,
+		},
+	} {
+		value := map[string]any{"subject": "s", "version": 1, "id": 7, "schemaType": format, "schema": texts[0]}
+		p := newTopic(t, key{kind: kindSchema, subject: "s", version: 1}.record(value))
+		if v, err := p.Snapshot().Lookup(proposalOf("s", format, texts[1], false), Live); err != nil || v.ID != 7 {
+			t.Errorf("%s: the lookup gives %v, %v", format, v, err)
+		}
+		if v := p.register(proposalOf("s", format, texts[1], false)); v.ID != 7 || v.Text() != texts[0] {
+			t.Errorf("%s: the registration gives the ID %d with %s", format, v.ID, v.Text())
+		}
+	}
+}
