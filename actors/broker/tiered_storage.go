@@ -30,6 +30,7 @@ type remote struct {
 	backups *jobs.Store
 	metrics *backup.Metrics
 
+	node        *jobs.Node            // see backupNode
 	readProblem atomic.Pointer[error] // the last remote fetch error; nil while fetches succeed
 }
 
@@ -94,7 +95,7 @@ func (r *resources) tierSpec() kit.Spec {
 	return tier.Spec(tier.Options{
 		Prefix: r.remote.prefix, Table: r.table, Janitor: r.storage.Janitor, Image: current.Image,
 		IsController: func() bool { return current.Controller() == settings.NodeID },
-		Baseline:     backups.Baseline,
+		Baseline:     backups.Baseline, BeforeUpload: r.backupNode().SaveSchemas,
 		Keeps: func(ctx context.Context, id [16]byte) (bool, error) {
 			return backups.Keeps(ctx, current.Image(), id)
 		},
@@ -104,17 +105,24 @@ func (r *resources) tierSpec() kit.Spec {
 	})
 }
 
+// backupNode returns what the actors tier and backup run their jobs on.
+func (r *resources) backupNode() *jobs.Node {
+	if r.remote.node == nil {
+		r.remote.node = &jobs.Node{
+			Env: r.shared.Env, Store: r.remote.backups, Chunks: chunks.NewLeader(r.shared.Env, r.remote.prefix),
+			Topics: func() string { return r.policy.Config().Remote.BackupTopics }, Policy: r.policy,
+		}
+		if r.peers != nil {
+			r.remote.node.Link = r.peers.Link
+		}
+	}
+	return r.remote.node
+}
+
 func (r *resources) backupSpec() kit.Spec {
-	node := &jobs.Node{
-		Env: r.shared.Env, Store: r.remote.backups, Chunks: chunks.NewLeader(r.table, r.remote.prefix),
-		Topics: func() string { return r.policy.Config().Remote.BackupTopics }, Policy: r.policy,
-	}
-	if r.peers != nil {
-		node.Link = r.peers.Link
-	}
 	return backup.Spec(backup.Options{
 		Interval: func() time.Duration { return r.policy.Config().Remote.BackupInterval },
-		Node:     node, Metrics: r.remote.metrics, Log: r.options.Log,
+		Node:     r.backupNode(), Metrics: r.remote.metrics, Log: r.options.Log,
 		UploadProblem: &r.report.UploadProblem, ReadProblem: &r.remote.readProblem, Health: &r.report.Backup,
 	})
 }

@@ -16,6 +16,15 @@ type Baseline struct {
 	// backup does not cover the partition.
 	Owner, Group uint32
 	Saved        protocol.Offset
+
+	// If Limited is set, the partition adopts no segment that ends after Limit. Inspect still finds those.
+	Limited bool
+	Limit   protocol.Offset
+}
+
+// Adopts reports whether a restored partition takes over a segment where it is.
+func (b Baseline) Adopts(id partitionlog.RemoteID) bool {
+	return id.End > b.Start && (!b.Limited || id.End <= b.Limit)
 }
 
 // compatible leaves out the segments that may have other records at the offsets of the backup's own: those of

@@ -59,7 +59,7 @@ func (c *Compaction) selectRange() error {
 	}
 	c.view, c.config, c.producers = l.View(), l.config, l.producers.Clone()
 	c.from, c.to = l.firstDirty(), l.cleanable(c.now, l.checkpointed)
-	c.to = min(c.to, c.producers.firstOpen(c.to))
+	c.to = min(c.producers.firstOpen(c.to), max(c.from, l.compactionLimit(c.now)))
 	c.purging, c.tombstones, c.hole = c.from == c.to && l.purgeDue(c.now), false, l.segments[0].erased.Load()
 	c.probing = l.compactionOverdue() || l.purgeDue(c.now)
 	if l.producersEnd < l.end || c.from >= c.to && !c.purging {

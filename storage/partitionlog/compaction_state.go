@@ -1,6 +1,10 @@
 package partitionlog
 
-import "github.com/chronik-go/chronik/protocol"
+import (
+	"math"
+
+	"github.com/chronik-go/chronik/protocol"
+)
 
 // CompactionState says what compaction may have removed from a log. A reader that copies the log in several
 // steps needs it to tell whether its copy has the last value of every key, and no deleted key.
@@ -25,4 +29,22 @@ func (l *Log) CompactionState() CompactionState {
 		state.Mapped = max(state.Mapped, f.noted.compacted, f.noted.pass.end)
 	}
 	return state
+}
+
+// leasedLimit is an offset that compaction does not pass until a time, in milliseconds since the epoch.
+type leasedLimit struct {
+	offset protocol.Offset
+	until  int64
+}
+
+// LimitCompaction keeps compaction below the present last stable offset until a time (milliseconds since the
+// epoch), so that no later record replaces an earlier one while a backup reads the log. It replaces the
+// previous limit, so a time in the past ends it. Any goroutine may call it.
+func (l *Log) LimitCompaction(until int64) { l.limit.Store(&leasedLimit{l.View().LastStable(), until}) }
+
+func (l *Log) compactionLimit(now int64) protocol.Offset {
+	if limit := l.limit.Load(); limit != nil && now < limit.until {
+		return limit.offset
+	}
+	return math.MaxInt64
 }

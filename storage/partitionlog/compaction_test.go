@@ -104,6 +104,21 @@ func TestTombstonesGoAfterTheirHorizon(t *testing.T) {
 	wantContents(t, l.View(), "1 b=1", "5 c=3")
 }
 
+func TestCompactionStaysBelowItsLimitUntilThatEnds(t *testing.T) {
+	l := openLog(t, newMem(t), compactConfig(), nil, Boot)
+	keyed(t, l, batch.Options{}, "a", "1", "a", "2")
+	l.LimitCompaction(2000)
+	keyed(t, l, batch.Options{}, "a", "3")
+	closeSegment(t, l)
+	compactAll(t, l, 1999, 0)
+	wantContents(t, l.View(), "1 a=2", "2 a=3")
+	if got := l.CompactionState().Mapped; got != 2 {
+		t.Errorf("got keys mapped up to %d, want 2", got)
+	}
+	compactAll(t, l, 2000, 0)
+	wantContents(t, l.View(), "2 a=3")
+}
+
 func TestCompactionStallsWhileAMarkerIsInTheActiveSegment(t *testing.T) {
 	l := openLog(t, newMem(t), compactConfig(), nil, Boot)
 	o := batch.Options{Producer: &batch.Producer{ID: 1}, Transactional: true}

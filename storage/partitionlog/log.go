@@ -54,6 +54,7 @@ type Log struct {
 	countedIndex int        // see countIndex
 	erasing      sync.Mutex // held during Shared.Erase
 	deadline     compactionDeadline
+	limit        atomic.Pointer[leasedLimit] // see LimitCompaction
 	// epochsWritten is the history that leader-epoch-checkpoint holds.
 	epochsWritten epochs
 	captures      uint64 // so far
@@ -123,7 +124,7 @@ func (l *Log) usable() error {
 func (l *Log) publish() {
 	v := &View{
 		segments: l.segments, start: l.start, end: l.end, sealed: l.sealed, epochs: l.epochs,
-		stable: l.open.stable(l.start, l.end), producers: l.producers.Len(),
+		open: l.open, producers: l.producers.Len(),
 		active: activeView{
 			size: l.active.size, maxTimestamp: l.active.maxTimestamp, maxOffset: l.active.maxOffset,
 			mark: l.active.current, index: l.active.indexes, behind: l.indexIsBehind(), tail: l.tail,

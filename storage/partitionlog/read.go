@@ -120,7 +120,7 @@ func (v *View) Read(from protocol.Offset, maxBytes int, atLeastOne bool) (Region
 // ReadCommitted is Read for a reader that must not see open transactions: it returns records below the last
 // stable offset. Aborted ones are included, see Aborted.
 func (v *View) ReadCommitted(from protocol.Offset, maxBytes int, atLeastOne bool) (Region, error) {
-	return v.readBelow(v.stable, from, maxBytes, atLeastOne)
+	return v.readBelow(v.LastStable(), from, maxBytes, atLeastOne)
 }
 
 // ReadBelow is Read of at least one batch, for a reader that needs no batch from the offset to on. Those are

@@ -164,7 +164,7 @@ func (r *RemoteFetch) describe(data []byte) (*cachedPart, error) {
 		size: b.size, maxTimestamp: b.maxTimestamp, maxOffset: b.maxOffset, mark: b.current, known: true,
 	})
 	p.view.segments = []*Segment{s, newSegment(f, next)}
-	p.view.start, p.view.end, p.view.stable, p.view.sealed = r.part.base, next, next, b.size
+	p.view.start, p.view.end, p.view.sealed = r.part.base, next, b.size
 	p.view.active.maxTimestamp = batch.NoTimestamp
 	return p, nil
 }

@@ -91,14 +91,15 @@ func (v *View) Unsent() (bytes int64, segments int) {
 // upload may also end at the last stable offset, even in the active segment.
 func (v *View) Uploadable(all bool) (to protocol.Offset, ok bool) {
 	from := v.Remote().End
-	if from >= v.stable {
+	stable := v.LastStable()
+	if from >= stable {
 		return 0, false
 	}
 	sp := v.span(v.find(from))
-	if !all && (sp.active || sp.end > v.stable) {
+	if !all && (sp.active || sp.end > stable) {
 		return 0, false
 	}
-	return min(sp.end, v.stable), true
+	return min(sp.end, stable), true
 }
 
 // Evictable returns the start of the local part that local retention asks for at a time (milliseconds since

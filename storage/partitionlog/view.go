@@ -14,7 +14,7 @@ type View struct {
 	segments   []*Segment // ascending, never empty; the last one is the active segment
 	retired    *Segment   // the oldest one whose files wait for a checkpoint, or nil
 	start, end protocol.Offset
-	stable     protocol.Offset
+	open       openTransactions
 	producers  int
 	sealed     int64 // bytes of all segments but the active one
 	epochs     epochs
@@ -64,7 +64,14 @@ func (v *View) End() protocol.Offset { return v.end }
 
 // LastStable returns the offset before which no transaction is open: the first record of the oldest open one,
 // else the end.
-func (v *View) LastStable() protocol.Offset { return v.stable }
+func (v *View) LastStable() protocol.Offset { return v.open.stable(v.start, v.end) }
+
+// EachOpen calls fn for the transactions that have no marker below End, the oldest first.
+func (v *View) EachOpen(fn func(producer int64, first protocol.Offset)) {
+	for _, transaction := range v.open {
+		fn(transaction.producer, transaction.first)
+	}
+}
 
 // Producers returns how many producers the log remembers.
 func (v *View) Producers() int { return v.producers }

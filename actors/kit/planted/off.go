@@ -23,6 +23,8 @@ const (
 	PassReturned         = false
 	MissPurgedTombstones = false
 	RemoveNeededChunks   = false
+	CutWithoutHold       = false
+	AdoptNewerSegments   = false
 	RenumberRetries      = false
 	CommitOnDelivery     = false
 	CommitBatchStart     = false

@@ -45,6 +45,10 @@ var (
 	MissPurgedTombstones bool
 	// RemoveNeededChunks has a backup remove the chunks of records that only older, kept backups refer to.
 	RemoveNeededChunks bool
+	// CutWithoutHold has a backup take its cut while commit markers are being written.
+	CutWithoutHold bool
+	// AdoptNewerSegments has a restore keep the transactions that tiered storage has uploaded after the cut.
+	AdoptNewerSegments bool
 	// RenumberRetries has the producer actor retry a batch with a new epoch, so it may be stored twice.
 	RenumberRetries bool
 	// CommitOnDelivery has a group member commit a batch before its child has processed it.

@@ -37,6 +37,10 @@ type Restore struct {
 	DryRun       bool   `json:"dry_run,omitempty"`       // only say what would be done
 	AllowMissing bool   `json:"allow_missing,omitempty"` // go on without objects that are lost or damaged
 
+	// Consistent leaves out all tiered records from after the backup, and Newest restores all of them.
+	Consistent bool `json:"consistent,omitempty"`
+	Newest     bool `json:"newest,omitempty"`
+
 	Topics []string  `json:"topics,omitempty"`
 	As     string    `json:"as,omitempty"`   // the new name of the one topic
 	Until  time.Time `json:"until,omitzero"` // leave out later records of Topics

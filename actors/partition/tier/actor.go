@@ -32,6 +32,9 @@ type Options struct {
 	Grace func() time.Duration
 	// Baseline returns what a backup has recorded about a partition. It is optional.
 	Baseline func(ctx context.Context, backup string, of partitionlog.Origin) (archive.Baseline, error)
+	// BeforeUpload saves what a reader of the records needs, such as their schemas. It is optional. Its failure
+	// does not stop the upload, since records without their schemas are better than none.
+	BeforeUpload func(context.Context) error
 	// Keeps reports whether the objects of a deleted topic must be kept for now. If it is nil, none are kept.
 	Keeps func(ctx context.Context, topicID [16]byte) (bool, error)
 	// Problem receives the reason why uploads fail or why a local replica cannot read its objects, or nil

@@ -32,7 +32,7 @@ func (e *partitionTask) adopt(ctx context.Context) (err error) {
 		Kind: archive.Adopted, Owner: e.ownership.Owner, Group: uint32(r.Group), End: start,
 	}
 	for _, s := range found.Segments {
-		if s.End > start {
+		if backup.Adopts(s.RemoteID) {
 			list.Segments, list.End = append(list.Segments, s.RemoteID), s.End
 		}
 	}

@@ -53,6 +53,12 @@ func (e *partitionTask) change(ctx context.Context, c partitionlog.RemoteChange)
 
 // upload uploads the next records of view, up to the offset to, and commits a RemoteAdd for the new segment.
 func (e *partitionTask) upload(ctx context.Context, view *partitionlog.View, to protocol.Offset) error {
+	if e.options.BeforeUpload != nil {
+		if err := e.options.BeforeUpload(ctx); err != nil && ctx.Err() == nil {
+			e.options.Log.Warn().Err(err).Str("topic", e.replica.Topic).Int32("partition", e.replica.Partition).
+				Msg("cannot save the newest schemas before uploading records; the next backup has them")
+		}
+	}
 	sum, throttle := md5.New(), newThrottle(ctx, e.replica, e.waiting)
 	u, err := view.Pack(to, throttledWriter{sum, throttle})
 	if errors.Is(err, partitionlog.ErrOffsetOutOfRange) {

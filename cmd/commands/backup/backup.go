@@ -90,8 +90,11 @@ func printWritten(s *session.Session, written *jobs.Written) error {
 	if !written.Complete() {
 		s.Note("%s", gaps(&written.Summary))
 	}
+	if !written.Cut && len(written.Unsaved) == 0 {
+		s.Note("Until all nodes are upgraded, a backup may have transactions only in part.")
+	}
 	if open := written.Unstable; len(open) > 0 {
-		s.Note("The backup ends at an open transaction in %s, such as %s.",
+		s.Note("Open transactions are not in the backup. They have records in %s, such as %s.",
 			counted(len(open), "partition"), open[0])
 	}
 	if written.NotPruned != "" {
@@ -146,10 +149,15 @@ func list(s *session.Session, node *nodeapi.Client) error {
 			table.Row(one.Name, "-", none, none, none, none, size, show.Marked("unreadable", s.Bad))
 			continue
 		}
-		if len(one.Unsaved) > 0 {
+		switch {
+		case one.Inconsistent != "":
+			state = show.Marked("inconsistent", s.Bad)
+		case len(one.Unsaved) > 0:
 			state = show.Marked("lacks some records", s.Bad)
-		} else if !one.Complete() {
+		case !one.Complete():
 			state = show.Marked("some offsets are older", s.Odd)
+		case !one.Cut:
+			state = show.Marked("ok, not one cut", s.Odd)
 		}
 		table.Row(one.Name, formatTime(one.Time), one.Topics, one.Partitions, one.Groups, one.Users, size, state)
 	}

@@ -71,7 +71,8 @@ func TestARepeatedRestoreSkipsNoSegment(t *testing.T) {
 		}
 		back, last := c.hide(c.segment(10, ".index")), c.segment(30, ".log")[0]
 		c.flip(last)
-		c.fails(&Restore{Topics: []string{"orders"}, As: "copy", Yes: true}, "Put the objects back")
+		c.fails(&Restore{Topics: []string{"orders"}, As: "copy", Yes: true}, "offsets 30-39")
+		c.fails(&Restore{Topics: []string{"orders"}, As: "copy", Newest: true, Yes: true}, "Put the objects back")
 		back()
 		c.flip(last)
 		c.restoreTopic(Restore{As: "copy"}, "orders")
@@ -199,7 +200,7 @@ func TestABackupNamesAnOpenTransaction(t *testing.T) {
 		c.write("orders", 0, 1, 100)
 		text, err := c.run(&Backup{}, false, nil)
 		c.must(err)
-		says(t, text, "open transaction in 1 partition, such as orders-0")
+		says(t, text, "Open transactions are not in the backup", "in 1 partition, such as orders-0")
 	})
 }
 

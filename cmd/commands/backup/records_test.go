@@ -130,7 +130,7 @@ func TestOneSettingCoversWhatTieredStorageHasNotUploaded(t *testing.T) {
 	})
 }
 
-func TestABackupWaitsALittleForOpenTransactionsAndLeavesAbortedOnesOut(t *testing.T) {
+func TestABackupLeavesOutOpenAndAbortedTransactions(t *testing.T) {
 	virtual(t, func(t *testing.T) {
 		c := start(t, t.TempDir(), 1, allTopics)
 		c.create("orders", 1)
@@ -141,15 +141,13 @@ func TestABackupWaitsALittleForOpenTransactionsAndLeavesAbortedOnesOut(t *testin
 		begin("aborted")
 		c.must(writer.EndTransaction(c.ctx, kgo.TryAbort))
 		begin("2")
-		committed := make(chan error)
-		time.AfterFunc(time.Second, func() { committed <- writer.EndTransaction(c.ctx, kgo.TryCommit) })
+		c.must(writer.EndTransaction(c.ctx, kgo.TryCommit))
 		c.backup()
-		c.must(<-committed)
 		has(t, c.restoreTopic(Restore{As: "first"}, "orders"), "first", 0, "0 to 4")
 		c.reads("first", 0, 2, 3)
 		begin("open")
 		c.backup()
-		has(t, c.restoreTopic(Restore{As: "second"}, "orders"), "second", 0, "0 to 4 without 4")
+		has(t, c.restoreTopic(Restore{As: "second"}, "orders"), "second", 0, "0 to 5")
 		if c.bucketHas("aborted") || c.bucketHas("open") {
 			t.Error("the bucket has records that were not committed")
 		}

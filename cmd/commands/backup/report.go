@@ -31,6 +31,9 @@ func printReport(s *session.Session, report *jobs.Report) error {
 	there, missing := counts(report.Topics...)
 	sum := fmt.Sprintf("%s with %s; known to be missing: %s", counted(len(report.Topics), "topic"),
 		counted(there, "offset"), show.Count(missing))
+	if leftOut := newerLeftOut(report); leftOut > 0 {
+		sum += fmt.Sprintf("; tiered records from after the backup that are left out: %s", show.Count(leftOut))
+	}
 	switch report.State {
 	case jobs.Restored:
 		return s.Line("restored %s", sum)
@@ -72,7 +75,16 @@ func printNotes(s *session.Session, report *jobs.Report) {
 	for _, problem := range report.Problems {
 		_ = s.Line("%s", s.Bad("! "+show.Text(problem)))
 	}
-	_ = s.Line("Records written after the backup do not come back, unless tiered storage has uploaded them.")
+	_ = s.Line("Of the records that were written after the backup, only tiered ones can come back.")
+}
+
+func newerLeftOut(report *jobs.Report) (records int64) {
+	for _, topic := range report.Topics {
+		if !topic.NewerRestored {
+			records += topic.NewerRecords
+		}
+	}
+	return records
 }
 
 func counts(topics ...*jobs.Topic) (there, missing int64) {

@@ -25,6 +25,8 @@ type Restore struct {
 	As           string   `name:"as" placeholder:"NEW" help:"With one --topic: give it this name."`
 	Until        string   `name:"until" placeholder:"TIME" help:"With --topic: end each partition before its first record that is later, such as 2h (ago) or 2026-12-24T10:30:05Z."`
 	Backup       string   `name:"backup" placeholder:"NAME" help:"Use this backup (default the newest that can be read); none restores the records of tiered topics alone."`
+	Consistent   bool     `name:"consistent" help:"Restore exactly the state of the backup, without the records that tiered storage has uploaded since."`
+	Newest       bool     `name:"newest" help:"Restore all records of tiered storage, even if transactions then come back in part."`
 	AllowMissing bool     `name:"allow-missing" help:"Go on without the records of objects that are lost or damaged."`
 	DryRun       bool     `name:"dry-run" help:"Show what would come back and what is missing, and change nothing."`
 	Yes          bool     `name:"yes" short:"y" help:"Do not ask."`
@@ -36,6 +38,9 @@ func (r *Restore) Help() string {
 To rebuild a lost cluster, start a new one with the same remote.url, keep clients away from it, and run this with
 --from. Topics come back with their configs and with the records that the bucket has; so do users, ACLs, quotas and the
 committed offsets of groups. The bucket then belongs to the new cluster, and the old one writes nothing to it any more.
+
+Each transaction comes back whole or not at all. So a tiered topic gets the records that were uploaded after the backup
+only if none of them is in a transaction; the plan counts them, and --consistent or --newest decides otherwise.
 
 With --topic it brings single topics back into a running cluster, from the newest backup that has them.
 
@@ -57,6 +62,7 @@ func (r *Restore) Validate(line *kong.Context) error {
 func (r *Restore) request() (request admin.Restore, err error) {
 	request = admin.Restore{
 		From: r.From, Backup: r.Backup, DryRun: r.DryRun, AllowMissing: r.AllowMissing, Topics: r.Topics, As: r.As,
+		Consistent: r.Consistent, Newest: r.Newest,
 	}
 	switch {
 	case slices.Contains(r.Topics, ""):
@@ -67,6 +73,8 @@ func (r *Restore) request() (request admin.Restore, err error) {
 		err = ops.Misuse("give --from URL to rebuild a lost cluster, or --topic NAME to bring a topic back")
 	case len(r.Topics) > 1 && r.As != "":
 		err = ops.Misuse("--as names one topic, so it takes one --topic")
+	case r.Consistent && (r.Newest || r.Until != ""):
+		err = ops.Misuse("--consistent goes with neither --newest nor --until")
 	case r.Until != "":
 		request.Until, err = ops.ParseTime(r.Until, time.Now())
 	}

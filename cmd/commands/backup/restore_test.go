@@ -428,7 +428,7 @@ func TestAbortedRecordsStayHiddenWithoutTheirMarker(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		old := start(t, t.TempDir(), 1)
-		old.create("orders", 1, tiered)
+		old.create("orders", 1, tiered, "remote.backup.enable=false")
 		begin := func(name string) *kgo.Client {
 			writer := old.Client(t, kgo.TransactionalID(name))
 			old.must(writer.BeginTransaction(), writer.ProduceSync(old.ctx, &kgo.Record{Topic: "orders", Value: []byte(name)}).FirstErr())

@@ -50,7 +50,7 @@ func (h *history) expect(was *topic, index int) (e expectation) {
 // uploader returns the state of a tiered topic whose segments a restore takes. A backup that covers the topic
 // takes no segments of later clusters, which may have given its offsets to other records.
 func (h *history) uploader(was *topic) *topic {
-	if was.origin != nil && was.covered(h.backupTopics) {
+	if was.origin != nil && was.saved(h.backupTopics) {
 		return was.origin
 	}
 	return h.incarnations[was.id]

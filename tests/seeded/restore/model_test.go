@@ -103,6 +103,12 @@ func (t *topic) covered(setting string) bool {
 	return setting == "all" || setting == "compacted" && t.compacts()
 }
 
+// saved reports whether a backup has the newest records of t, as it also has of most tiered topics.
+func (t *topic) saved(setting string) bool {
+	_, chosen := t.configs[remoteBackup]
+	return t.covered(setting) || t.tiered() && !chosen && setting != "none"
+}
+
 // between returns a copy of the records from one offset up to, and without, another.
 func (p *partition) between(from, to int64) []record {
 	return slices.DeleteFunc(slices.Clone(p.records), func(r record) bool {

@@ -40,7 +40,7 @@ func messageFor(request any, replyTo kit.Address) any {
 	case admin.Restore:
 		task.Kind, task.Options = backup.Restore, jobs.RestoreOptions{
 			From: m.From, Backup: m.Backup, DryRun: m.DryRun, AllowMissing: m.AllowMissing,
-			Topics: m.Topics, As: m.As, Until: m.Until.UTC(),
+			Topics: m.Topics, As: m.As, Until: m.Until.UTC(), Consistent: m.Consistent, Newest: m.Newest,
 		}
 	case admin.ListBackups:
 		task.Kind = backup.List

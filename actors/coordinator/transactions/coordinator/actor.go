@@ -50,6 +50,7 @@ type Actor struct {
 	proposals coordinatorkit.Proposals[proposal]
 
 	markers  markerQueue
+	hold     *hold        // nil unless a backup takes its cut
 	timer    kit.Reminder // sends the message again at timerFor
 	timerFor time.Time
 
@@ -127,7 +128,14 @@ func (a *Actor) onAsk(c *kit.Context, m Ask) {
 	}
 	a.last++
 	a.asks[a.last] = m
-	a.core.ask(c.Now(), a.last, m.ID, m.Body)
+	switch body := m.Body.(type) {
+	case Hold:
+		a.onHold(c, a.last, body)
+	case Release:
+		a.onRelease(c, a.last, body)
+	default:
+		a.core.ask(c.Now(), a.last, m.ID, m.Body)
+	}
 }
 
 func (a *Actor) onList(m List) {
@@ -143,7 +151,12 @@ func (a *Actor) onList(m List) {
 func (a *Actor) onAgain(c *kit.Context) {
 	a.timer.Stop()
 	a.core.retry(c.Now())
-	a.core.releaseExpired(c.Now())
+	if a.hold != nil && !c.Now().Before(a.hold.until) {
+		a.endHold(c, protocol.RequestTimedOut)
+	}
+	if a.hold == nil { // A producer that knew of its held commit could cause a commit that is in the cut.
+		a.core.releaseExpired(c.Now())
+	}
 	a.core.unparkExpired(c.Now())
 	a.route(c, a.markers.due(c.Now()))
 }
@@ -158,7 +171,8 @@ func (a *Actor) proceed(c *kit.Context) {
 	}
 	a.pending = append(a.pending, e.writes...)
 	a.flush(c)
-	a.route(c, newPendingMarkers(e.markers))
+	a.route(c, newPendingMarkers(a.hold.withhold(e.markers)))
+	a.checkHold(c)
 	a.send(c)
 	a.arm(c)
 	a.proposals.Watch(c, a.awaitsReply())

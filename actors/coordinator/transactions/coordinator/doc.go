@@ -24,6 +24,7 @@
 //	Verify             []protocol.Code, one for each partition; Code fails all
 //	transaction.End    transaction.Producer, that of the next transaction
 //	Describe           Description
+//	Hold, Release      int32, the coordinator's partition
 //
 // # Why a transactional id is not an actor
 //
@@ -71,6 +72,8 @@
 // A producer may begin its next transaction before the previous one is complete. Such a request is parked
 // briefly, which takes less time than the client's backoff after CONCURRENT_TRANSACTIONS.
 //
+// While a backup notes the ends of the partitions, new commit markers wait. See hold.go.
+//
 // # Bounds
 //
 //	quantity                          bound             at the bound
@@ -82,12 +85,14 @@
 //	requests for slow partitions      maxSlow           further requests wait; one per partition
 //	parked requests                   maxParked         CONCURRENT_TRANSACTIONS, without waiting parkTime
 //	delayed EndTxn responses          one per id        each is sent after maxResponseDelay at the latest
+//	wait of a commit for a backup     Hold.For          the markers are sent, and the Release fails
 //	requests awaiting a producer id   maxAwaitingID     COORDINATOR_LOAD_IN_PROGRESS
 //	transactional ids                 MaxIDs            COORDINATOR_NOT_AVAILABLE for new ids
 //	bytes read in one turn            coordinatorkit.ReadBytes  the next turn continues
 //
 // A Summary is an entry of a list of transactions. The package does not know who leads a partition, nor any
-// Kafka request but WriteTxnMarkers. Imported by actors/coordinator/transactions and the request packages.
+// Kafka request but WriteTxnMarkers. Imported by actors/coordinator/transactions, the request packages and
+// actors/ops/backup/chunks.
 //
 // This package is not part of the supported API.
 package coordinator

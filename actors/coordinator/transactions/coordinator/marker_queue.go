@@ -160,6 +160,21 @@ func (m *markerQueue) due(now time.Time) []*pendingMarker {
 	return due
 }
 
+// all returns every unconfirmed marker, in no particular order.
+func (m *markerQueue) all() []*pendingMarker {
+	items := slices.Clone(m.waiting)
+	for _, queue := range m.queues {
+		items = append(items, queue...)
+	}
+	for _, request := range m.asked {
+		items = append(items, request.items...)
+	}
+	for _, partition := range m.slow {
+		items = append(items, partition.ready...)
+	}
+	return items
+}
+
 // next returns the time of the earliest retry, or zero if no marker waits.
 func (m *markerQueue) next() time.Time {
 	var next time.Time

@@ -150,6 +150,9 @@ func (a *Actor) onAnswered(c *kit.Context, m interbroker.Answered) {
 // arm sets the timer for the earliest retry or timeout.
 func (a *Actor) arm(c *kit.Context) {
 	next := earlier(a.markers.next(), earlier(a.core.parked.waiting.Next(), a.core.delayed.waiting.Next()))
+	if a.hold != nil {
+		next = earlier(next, a.hold.until)
+	}
 	if len(a.core.unfinished) > 0 && next.IsZero() {
 		next = c.Now().Add(markerBackoff.Max)
 	}

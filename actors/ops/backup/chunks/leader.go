@@ -8,6 +8,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/ops/backup/manifest"
 	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/storage/archive"
 	"github.com/chronik-go/chronik/storage/partitionlog"
@@ -22,15 +23,19 @@ const (
 
 // Leader answers requests for the partitions that this node leads. Any goroutine may use it.
 type Leader struct {
-	table     *partition.Table
+	env       *request.Env
 	prefix    *archive.Prefix
 	transfers chan struct{}             // holds one value for each running Save and Load
 	confirmed atomic.Pointer[time.Time] // when the bucket last named this cluster as its owner
+	schemas   savedSchemas
 }
 
 // NewLeader returns the leader for the replicas of a node and its bucket.
-func NewLeader(table *partition.Table, prefix *archive.Prefix) *Leader {
-	return &Leader{table: table, prefix: prefix, transfers: make(chan struct{}, maxTransfers)}
+func NewLeader(env *request.Env, prefix *archive.Prefix) *Leader {
+	return &Leader{
+		env: env, prefix: prefix, transfers: make(chan struct{}, maxTransfers),
+		schemas: savedSchemas{saving: make(chan struct{}, 1)},
+	}
 }
 
 var errNotLeader = errors.New("the partition has no leader on this node")
@@ -40,9 +45,31 @@ type bucketError struct{ error }
 
 // Serve answers a request. After an error the request may be repeated, at the leader of that time.
 func (l *Leader) Serve(ctx context.Context, r Request) (response Response, err error) {
-	if r.Save == nil && r.Load == nil {
-		return Response{Logs: l.describe(r.Describe)}, nil
+	switch {
+	case r.Save != nil || r.Load != nil:
+		return l.transfer(ctx, r)
+	case r.Limit != nil:
+		l.limitCompaction(r.Limit)
+	case r.Hold != nil:
+		response.Coordinators, err = l.hold(ctx, r.Hold)
+	case r.Sample != nil:
+		response.Samples = l.sample(r.Sample)
+	case r.Release != 0:
+		response.Coordinators, err = l.release(ctx, r.Release)
+	case r.Confirm != nil:
+		err = l.confirm(ctx, r.Confirm)
+	case r.Commits != nil:
+		response.Commits, response.Compacted, err = l.commits(ctx, r.Commits)
+	case r.SaveSchemas != nil:
+		err = l.saveSchemas(ctx, *r.SaveSchemas)
+	default:
+		response.Logs = l.describe(r.Describe)
 	}
+	return response, err
+}
+
+// transfer answers a request that moves an object.
+func (l *Leader) transfer(ctx context.Context, r Request) (response Response, err error) {
 	select {
 	case l.transfers <- struct{}{}:
 		defer func() { <-l.transfers }()
@@ -83,8 +110,10 @@ type leaderLog struct {
 	state   Log
 }
 
-func (l *Leader) open(p Partition) (*leaderLog, error) {
-	replica := l.table.LookupID([16]byte(p.Topic), p.Index)
+// leaderView returns a partition that this node leads, with only Group and Epoch in its state. It never
+// waits.
+func (l *Leader) leaderView(p Partition) (*leaderLog, error) {
+	replica := l.env.Replicas.LookupID([16]byte(p.Topic), p.Index)
 	if replica == nil {
 		return nil, errNotLeader
 	}
@@ -93,7 +122,6 @@ func (l *Leader) open(p Partition) (*leaderLog, error) {
 	if log == nil || !leadership.Ready {
 		return nil, errNotLeader
 	}
-	compaction := log.CompactionState()
 	view := log.View()
 	if now := replica.Leadership(); !now.Ready || now.Epoch != leadership.Epoch {
 		return nil, errNotLeader
@@ -101,8 +129,26 @@ func (l *Leader) open(p Partition) (*leaderLog, error) {
 	if replica.Adopting(view) {
 		return nil, errors.New("the partition has not yet adopted its segments in the bucket")
 	}
+	return &leaderLog{replica, log, view, Log{Group: uint64(replica.Group), Epoch: int32(leadership.Epoch)}}, nil
+}
+
+// open is leaderView with the whole state, for which it may wait on a compaction.
+func (l *Leader) open(p Partition) (*leaderLog, error) {
+	before, err := l.leaderView(p)
+	if err != nil {
+		return nil, err
+	}
+	compaction := before.log.CompactionState()
+	led, err := l.leaderView(p)
+	if err != nil {
+		return nil, err
+	}
+	if led.log != before.log {
+		return nil, errReplaced
+	}
+	replica, view := led.replica, led.view
 	state := Log{
-		Group: uint64(replica.Group), Epoch: int32(leadership.Epoch), Bytes: view.Size(),
+		Group: led.state.Group, Epoch: led.state.Epoch, Bytes: view.Size(),
 		Start: int64(view.Start()), Stable: int64(view.LastStable()), Untiered: int64(view.LocalStart()),
 		// A replica that has copied a compacted log knows only what was purged from it.
 		Compacted: int64(max(compaction.Compacted, compaction.Purged)),
@@ -111,7 +157,8 @@ func (l *Leader) open(p Partition) (*leaderLog, error) {
 	if replica.Config().Tiered {
 		state.Untiered, state.Uploads = int64(view.Remote().End), uploadsOf(view.Remote().Segments)
 	}
-	return &leaderLog{replica, log, view, state}, nil
+	led.state = state
+	return led, nil
 }
 
 func uploadsOf(segments []partitionlog.RemoteSegment) *manifest.Uploads {
@@ -131,15 +178,16 @@ func uploadsOf(segments []partitionlog.RemoteSegment) *manifest.Uploads {
 }
 
 // read returns the batches in [from, to) and the number of bytes read. It stops at maxBytes or at the end of
-// a segment, but reads at least one batch.
+// a segment, but reads at least one batch. The batches of transactions that are still open count as
+// committed.
 func (l *leaderLog) read(from, to protocol.Offset, maxBytes int) (scanned, int, error) {
-	region, err := l.view.ReadCommitted(from, maxBytes, true)
+	region, err := l.view.ReadBelow(to, from, maxBytes)
 	if err != nil {
 		return scanned{}, 0, err
 	}
 	defer region.Release()
 	if region.Length == 0 {
-		return scanned{}, 0, errors.New("the last stable offset of the partition has gone back")
+		return scanned{}, 0, errors.New("the end of the partition has gone back")
 	}
 	aborted, err := l.view.Aborted(from, region)
 	if err != nil {
@@ -175,7 +223,7 @@ func (l *leaderLog) lacks(expected manifest.Fingerprint) (bool, error) {
 		return true, err
 	}
 	// A restore and erasure cut the batch in which the log starts, which changes its CRC.
-	has := found.committed[0]
+	has := stripped(found.committed[:1])[0]
 	mayBeCut := has.BaseOffset() < l.view.Start() ||
 		l.replica.Config().Restored != "" && has.BaseOffset() == l.view.Start()
 	return has.CRC() != expected.CRC && !mayBeCut, err

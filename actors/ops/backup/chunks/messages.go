@@ -1,6 +1,11 @@
 package chunks
 
-import "github.com/chronik-go/chronik/actors/ops/backup/manifest"
+import (
+	"time"
+
+	"github.com/chronik-go/chronik/actors/coordinator/transactions/transaction"
+	"github.com/chronik-go/chronik/actors/ops/backup/manifest"
+)
 
 // Request is one step of a backup or a restore. Exactly one of its fields is set. Nodes send requests and
 // responses to each other as JSON, so their fields keep their names.
@@ -8,6 +13,59 @@ type Request struct {
 	Describe []Partition `json:",omitempty"`
 	Save     *Save       `json:",omitempty"`
 	Load     *Load       `json:",omitempty"`
+
+	// The steps of a cut, in their order.
+	Limit   *Limit      `json:",omitempty"`
+	Hold    *Hold       `json:",omitempty"`
+	Sample  []Partition `json:",omitempty"`
+	Release uint64      `json:",omitempty"` // the id of a Hold
+	Confirm []Confirm   `json:",omitempty"`
+	Commits *Commits    `json:",omitempty"`
+
+	// SaveSchemas has the new records of the registry's topic uploaded; see schemas.go.
+	SaveSchemas *Partition `json:",omitempty"`
+}
+
+// Limit keeps the compaction of all replicas of some topics below their present last stable offset.
+type Limit struct {
+	Topics []manifest.TopicID
+	For    time.Duration // 0 ends the limit
+}
+
+// Hold has all transaction coordinators of a node keep back commit markers; see coordinator.Hold.
+type Hold struct {
+	ID     uint64
+	For    time.Duration
+	Ignore []transaction.TopicPartition `json:",omitempty"`
+}
+
+// Sample is the end of a partition, as its leader knows it.
+type Sample struct {
+	Error string `json:",omitempty"` // why the rest is not known
+	Group uint64
+	Epoch int32
+	manifest.Cut
+}
+
+// Confirm asks whether a node is still the leader that has given a Sample.
+type Confirm struct {
+	Partition
+	Group uint64
+	Epoch int32
+}
+
+// Commits asks for the offsets that transactions have committed in a partition of __consumer_offsets between
+// two of its cuts.
+type Commits struct {
+	Partition
+	Since, Until manifest.Cut
+}
+
+// Commit is an offset that a transaction has committed for a group.
+type Commit struct {
+	Group []byte
+	Name  string // of the topic; Position.Topic is zero if the commit does not have the id
+	manifest.Position
 }
 
 // Partition names a partition of this cluster.
@@ -21,6 +79,7 @@ type Save struct {
 	Partition
 	From, To int64 // the chunk may end before To, and begins after From if those records are gone
 	Backup   manifest.Name
+	Open     []manifest.OpenTransaction `json:",omitempty"` // whose records are left out
 	// Known are chunks in the bucket that begin at From. One with the same content is used instead of an upload.
 	Known []manifest.ChunkID
 	// Expect is a batch that the log had at the previous backup. If the log has diverged, nothing is
@@ -45,6 +104,12 @@ type Response struct {
 	Unusable string
 	// BucketError says why the leader could not use the bucket, after all retries.
 	BucketError string
+
+	Samples []Sample `json:",omitempty"` // answers Sample, in the same order
+	// Coordinators answers Hold and Release with the partitions of __transaction_state that have succeeded.
+	Coordinators []int32  `json:",omitempty"`
+	Commits      []Commit `json:",omitempty"`
+	Compacted    bool     `json:",omitempty"` // Commits are not known any more
 }
 
 // Log is the state of a partition at its leader.

@@ -10,7 +10,6 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/storage/bucket"
-	"github.com/chronik-go/chronik/storage/partitionlog"
 )
 
 // ownershipTTL is how long uploads rely on one check of bucket ownership.
@@ -27,7 +26,7 @@ func (l *Leader) save(ctx context.Context, r *Save) (Saved, error) {
 			return Saved{Diverged: diverged, After: led.state}, err
 		}
 	}
-	chunk, data, thinned, err := led.pack(max(r.From, led.state.Untiered), r.To)
+	chunk, data, thinned, err := led.pack(max(r.From, led.state.Untiered), r.To, newOpenSet(r.Open))
 	if err != nil {
 		return Saved{}, err
 	}
@@ -49,14 +48,16 @@ func (l *Leader) save(ctx context.Context, r *Save) (Saved, error) {
 		}
 	}
 	saved.Chunk.Owner, saved.Chunk.Sequence, saved.Uploaded = r.Backup.Owner, r.Backup.Sequence, true
-	if err := l.upload(ctx, led.replica.Origin(), saved.Chunk.ChunkID, data); err != nil {
+	name := func(root string) string { return Name(root, led.replica.Origin(), saved.Chunk.ChunkID) }
+	if err := l.upload(ctx, name, data); err != nil {
 		return Saved{}, bucketError{err}
 	}
 	return saved, nil
 }
 
 // pack returns the chunk that begins at an offset, its content, and scanned.thinned for its offsets.
-func (l *leaderLog) pack(from, to int64) (chunk manifest.Chunk, data []byte, thinned int64, err error) {
+func (l *leaderLog) pack(from, to int64, open openSet,
+) (chunk manifest.Chunk, data []byte, thinned int64, err error) {
 	chunk.Base, chunk.End, chunk.MaxTimestamp = from, from, batch.NoTimestamp
 	var batches []batch.Batch
 	for left := TargetBytes; chunk.End < to && left > 0; {
@@ -67,7 +68,7 @@ func (l *leaderLog) pack(from, to int64) (chunk manifest.Chunk, data []byte, thi
 		if bytes > left && chunk.End > from {
 			break // This batch does not fit, so it begins the next chunk.
 		}
-		batches, left = append(batches, found.committed...), left-bytes
+		batches, left = append(batches, stripped(slices.DeleteFunc(found.committed, open.has))...), left-bytes
 		chunk.End, thinned = min(int64(found.next), to), max(thinned, int64(found.thinned))
 	}
 	if len(batches) > 0 { // The log may start inside it. One that cannot be decoded is saved whole.
@@ -98,7 +99,7 @@ func (l *leaderLog) mappedFor(thinned int64) int64 {
 }
 
 // upload stores a chunk. Its name has its checksum, so an object of that name is the same chunk.
-func (l *Leader) upload(ctx context.Context, of partitionlog.Origin, id manifest.ChunkID, data []byte) error {
+func (l *Leader) upload(ctx context.Context, name func(root string) string, data []byte) error {
 	if last, now := l.confirmed.Load(), time.Now(); last == nil || now.Sub(*last) > ownershipTTL {
 		if _, err := l.prefix.Confirm(ctx); err != nil {
 			return err
@@ -109,7 +110,7 @@ func (l *Leader) upload(ctx context.Context, of partitionlog.Origin, id manifest
 	if err != nil {
 		return err
 	}
-	err = l.prefix.Bucket().Put(ctx, Name(root, of, id), bucket.BodyOf(data))
+	err = l.prefix.Bucket().Put(ctx, name(root), bucket.BodyOf(data))
 	if errors.Is(err, bucket.ErrExists) {
 		return nil
 	}

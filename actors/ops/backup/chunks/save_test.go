@@ -18,7 +18,7 @@ func TestChunksEndAtTheSameOffsetsInSegmentFilesAndInTheSharedLog(t *testing.T) 
 		l := leaderLog{view: viewOf(t, inFile, TargetBytes/3, TargetBytes/3, TargetBytes/3, TargetBytes)}
 		var ends []int64
 		for from := int64(0); from < 4 && len(ends) < 4; {
-			chunk, _, _, err := l.pack(from, 4)
+			chunk, _, _, err := l.pack(from, 4, nil)
 			must(t, err)
 			from, ends = chunk.End, append(ends, chunk.End)
 		}

@@ -30,6 +30,7 @@ type Source struct {
 
 	Chunk   *manifest.Chunk // nil for a segment
 	Segment partitionlog.RemoteID
+	Open    []manifest.OpenTransaction `json:",omitempty"` // whose records are left out of a segment
 }
 
 // ChunkSource returns the source for a chunk of a partition.
@@ -48,10 +49,36 @@ func SegmentSource(root string, of partitionlog.Origin, s partitionlog.RemoteSeg
 	}
 }
 
-// Read calls fn with the committed batches, a few megabytes at a time, after verifying their checksums. It
+// Read calls fn with the committed batches as chunks have them, a few megabytes at a time, after verifying their checksums. It
 // may skip batches below from. A checksum mismatch may be corruption in transit and causes one more read, so
 // fn can see a batch twice. Read returns ErrUnusable, or an error of the bucket or of fn.
 func (s *Source) Read(ctx context.Context, b bucket.Bucket, from int64, fn func([]batch.Batch) error,
+) error {
+	open := newOpenSet(s.Open)
+	return s.readCommitted(ctx, b, from, func(batches []batch.Batch) error {
+		return fn(stripped(slices.DeleteFunc(batches, open.has)))
+	})
+}
+
+// Newer counts the committed records of a segment that a cut lacks, from an offset on, and reports whether
+// any of them is in a transaction. Its errors are those of Read.
+func (s *Source) Newer(ctx context.Context, b bucket.Bucket, from int64, cut *manifest.Cut,
+) (records int64, transactional bool, err error) {
+	open, next := newOpenSet(cut.Open), protocol.Offset(max(from, cut.Stable()))
+	err = s.readCommitted(ctx, b, int64(next), func(batches []batch.Batch) error {
+		for _, newer := range batches {
+			if newer.NextOffset() > next && (int64(newer.BaseOffset()) >= cut.End || open.has(newer)) {
+				records, next = records+int64(newer.Count()), newer.NextOffset()
+				transactional = transactional || newer.IsTransactional()
+			}
+		}
+		return nil
+	})
+	return records, transactional, err
+}
+
+// readCommitted is Read for batches that keep their producers.
+func (s *Source) readCommitted(ctx context.Context, b bucket.Bucket, from int64, fn func([]batch.Batch) error,
 ) error {
 	split := func(data []byte, aborted []partitionlog.AbortedTransaction) error {
 		found, err := scan(data, aborted, protocol.Offset(s.End))
@@ -107,13 +134,12 @@ func sumOf(data []byte) string {
 
 // scanned is the result of scan.
 type scanned struct {
-	committed []batch.Batch   // as chunks have them
+	committed []batch.Batch   // not aborted, no markers, and not empty
 	next      protocol.Offset // after the last whole batch; 0 if there is none
 	thinned   protocol.Offset // after the last batch with fewer records than offsets; 0 if there is none
 }
 
-// scan checks the whole batches in data that begin before an offset, and changes the committed ones in place
-// to the form that chunks have.
+// scan checks the whole batches in data that begin before an offset.
 func scan(data []byte, aborted []partitionlog.AbortedTransaction, to protocol.Offset) (scanned, error) {
 	listed := make([]kmsg.FetchResponseTopicPartitionAbortedTransaction, len(aborted))
 	for i, one := range aborted {
@@ -132,10 +158,35 @@ func scan(data []byte, aborted []partitionlog.AbortedTransaction, to protocol.Of
 		if one.Count() <= one.LastOffsetDelta() {
 			found.thinned = found.next
 		}
-		if base := one.BaseOffset(); !uncommitted.Hides(one) && one.Count() > 0 {
-			one.Copied().Stamp(base, 0)
+		if !uncommitted.Hides(one) && one.Count() > 0 {
 			found.committed = append(found.committed, slices.Clip(one))
 		}
 	}
 	return found, nil
+}
+
+// stripped changes batches in place to the form that chunks have.
+func stripped(batches []batch.Batch) []batch.Batch {
+	for _, b := range batches {
+		base := b.BaseOffset()
+		b.Copied().Stamp(base, 0)
+	}
+	return batches
+}
+
+// openSet has the first offsets of the transactions that were open at a cut, by producer id.
+type openSet map[int64]protocol.Offset
+
+func newOpenSet(open []manifest.OpenTransaction) openSet {
+	set := make(openSet, len(open))
+	for _, transaction := range open {
+		set[transaction.Producer] = protocol.Offset(transaction.First)
+	}
+	return set
+}
+
+// has reports whether a batch below the end of the cut belongs to one of the transactions.
+func (s openSet) has(b batch.Batch) bool {
+	first, open := s[b.ProducerID()]
+	return open && b.IsTransactional() && b.LastOffset() >= first
 }

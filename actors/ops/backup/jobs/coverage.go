@@ -21,6 +21,14 @@ func (n *Node) covers(i *image.Image, topic *image.Topic) bool {
 		n.Topics() == "compacted" && kafkaconfig.EffectiveTopic(n.Env.Layers(i, topic)).Compact
 }
 
+// savesTail reports whether backups add the newest records of a tiered topic that they do not cover. Without
+// them the topic would lack its part of the latest transactions, and the output of committed offsets.
+func (n *Node) savesTail(i *image.Image, topic *image.Topic) bool {
+	_, chosen := kafkaconfig.BackupChoice(topic.Configs)
+	return takesCuts(i) && !chosen && n.Topics() != "none" && kafkaconfig.Uploads(topic.Configs) &&
+		!n.covers(i, topic)
+}
+
 // TopicCoverage says how recent the records of a topic in the bucket are.
 type TopicCoverage struct {
 	Name         string           `json:"name"`

@@ -99,15 +99,20 @@ func (c *groupScan) fill(ctx context.Context, group *manifest.Group) {
 	if before := c.before[name]; !complete && before != nil {
 		positions = append(positions, before.Positions...)
 	}
-	order := func(a, b manifest.Position) int {
-		return cmp.Or(image.TopicID(a.Topic).Compare(image.TopicID(b.Topic)), cmp.Compare(a.Partition, b.Partition))
-	}
-	slices.SortStableFunc(positions, order) // so of two for one partition the new one is first, and stays
-	positions = slices.CompactFunc(positions, func(a, b manifest.Position) bool { return order(a, b) == 0 })
+	positions = firstOfEach(positions)
 	group.Carried, group.Positions = !complete, slices.DeleteFunc(positions, func(one manifest.Position) bool {
 		topic := c.image.TopicByID(image.TopicID(one.Topic))
 		return topic == nil || topic.Internal()
 	})
+}
+
+// firstOfEach sorts positions, and keeps the first one of each partition.
+func firstOfEach(positions []manifest.Position) []manifest.Position {
+	order := func(a, b manifest.Position) int {
+		return cmp.Or(image.TopicID(a.Topic).Compare(image.TopicID(b.Topic)), cmp.Compare(a.Partition, b.Partition))
+	}
+	slices.SortStableFunc(positions, order)
+	return slices.CompactFunc(positions, func(a, b manifest.Position) bool { return order(a, b) == 0 })
 }
 
 // committed returns the positions of a consumer group.

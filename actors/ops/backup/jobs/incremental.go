@@ -16,8 +16,12 @@ import (
 //	a chunk has k=1; the log gets a tombstone for k,    k would come back. So if tombstones may be gone from
 //	and purges it before the next chunk is read         what is read, the whole log is read again.
 //
-//	the backup is to end at offset 10; k=1 at 5 is      k would be lost. So the end moves beyond all records
-//	removed for k=2 at 12 before it is read             that may have replaced others.
+//	the backup is to end at offset 10; k=1 at 5 is      k would be lost. Compaction is limited to prevent it.
+//	removed for k=2 at 12 before it is read             If it happens anyway, the partition gives up the cut,
+//	                                                    and its end moves beyond all such records.
+//
+// Chunks lack the transactions that were open at their cut. When one of those has ended, the next backup
+// reads the log again from its first record on.
 //
 // Records that the log has dropped stay in the kept chunks until a refresh, which reads the log again and
 // uploads the chunks that differ. A few changed keys alter every chunk, so a refresh waits until it is cheap,
@@ -38,6 +42,7 @@ const (
 var (
 	errDiverged = errors.New("the log has other records than at the backup before")
 	errPurged   = errors.New("compaction keeps purging tombstones while the log is read")
+	errPassed   = errors.New("compaction has passed the cut")
 )
 
 // increment turns the records of a partition in the previous backup into those of a new backup.
@@ -45,25 +50,32 @@ type increment struct {
 	records manifest.Records // so far; reading goes on at their End
 	log     chunks.Log       // as last seen
 	end     int64            // where reading stops
+	cut     *manifest.Cut    // nil if end may move
 	expect  *manifest.Fingerprint
 
 	large     []manifest.Chunk // old chunks after records.End whose boundaries a refresh keeps
 	unchanged int64            // old chunks from this offset on are kept without reading the log
+	newLeader bool             // the leader has changed since the cut
 }
 
-// newIncrement plans the backup of a log. old is nil if there is nothing to continue, and stored reports
-// whether a chunk is still in the bucket.
-func newIncrement(old *manifest.Records, log chunks.Log, now time.Time, stored func(manifest.Chunk) bool,
+// newIncrement plans the backup of a log up to a cut, or without one up to its last stable offset. old is nil
+// if there is nothing to continue, and stored reports whether a chunk is still in the bucket.
+func newIncrement(old *manifest.Records, log chunks.Log, cut *manifest.Cut, now time.Time,
+	stored func(manifest.Chunk) bool,
 ) *increment {
-	n := &increment{log: log, end: log.Stable, records: manifest.Records{
+	n := &increment{log: log, end: log.Stable, cut: cut, records: manifest.Records{
 		Start: log.Untiered, End: log.Untiered, Group: log.Group, Compacted: log.Compacted, Refreshed: now,
 	}}
-	if old == nil || old.Group != log.Group || old.End > log.Stable || old.Start > log.Untiered {
+	if cut != nil {
+		n.end, n.records.Open = cut.End, cut.Open
+	}
+	if old == nil || old.Group != log.Group || old.Start > log.Untiered {
 		return n
 	}
 	kept := *old
-	trim(&kept, log.Untiered)
-	if len(kept.Chunks) == 0 {
+	reopenEnded(&kept, n.records.Open)
+	shortened := kept.End > n.end
+	if trim(&kept, log.Untiered); shortened || len(kept.Chunks) == 0 {
 		return n
 	}
 	n.expect = &kept.Chunks[len(kept.Chunks)-1].Last
@@ -75,11 +87,25 @@ func newIncrement(old *manifest.Records, log chunks.Log, now time.Time, stored f
 		})
 		return n
 	}
-	if n.records = kept; kept.End < log.Stable {
+	if n.records = kept; kept.End < n.end {
 		n.reopenSmallChunks()
 	}
 	n.records.Chunks = slices.Clip(n.records.Chunks) // appending must not change old
 	return n
+}
+
+// reopenEnded drops the records from the first transaction on that they lack and that is no longer open.
+func reopenEnded(r *manifest.Records, open []manifest.OpenTransaction) {
+	for i, transaction := range r.Open { // Both lists ascend, and new transactions come last.
+		if i >= len(open) || open[i] != transaction {
+			r.End = max(r.Start, min(r.End, transaction.First))
+			break
+		}
+	}
+	for last := len(r.Chunks) - 1; last >= 0 && r.Chunks[last].End > r.End; last-- {
+		r.Chunks, r.End = r.Chunks[:last], max(r.Start, min(r.End, r.Chunks[last].Base))
+	}
+	r.Open = open
 }
 
 // trim drops the records before an offset.
@@ -137,10 +163,14 @@ func (n *increment) next() (from, to int64, more bool) {
 			r.Chunks, r.End = append(r.Chunks, old), old.End
 		}
 	}
+	if n.cut != nil && r.End < n.cut.Stable() { // What may have to be read again gets chunks of its own.
+		return r.End, n.cut.Stable(), true
+	}
 	return r.End, n.end, r.End < n.end
 }
 
-// add takes the result of a read. After errDiverged or errPurged the log has to be read from its start.
+// add takes the result of a read. After errDiverged or errPurged the log has to be read from its start, and
+// after errPassed without the cut.
 func (n *increment) add(saved chunks.Saved) error {
 	r, before := &n.records, n.log
 	n.log, n.expect = saved.After, nil
@@ -151,8 +181,13 @@ func (n *increment) add(saved chunks.Saved) error {
 	if missesTombstones(r, n.log) {
 		return errPurged
 	}
-	if n.log.Mapped > n.end || n.log.Epoch != before.Epoch { // a new leader may have copied a compacted log
+	n.newLeader = n.newLeader || n.log.Epoch != before.Epoch // It may have copied a compacted log.
+	switch {
+	case n.cut == nil && (n.log.Mapped > n.end || n.log.Epoch != before.Epoch):
 		n.end = max(n.end, n.log.Stable)
+	case n.cut == nil:
+	case n.log.Mapped > n.cut.Stable(), n.newLeader && saved.Mapped > n.cut.Stable():
+		return errPassed
 	}
 	if saved.Chunk.Base > r.End {
 		trim(r, saved.Chunk.Base)

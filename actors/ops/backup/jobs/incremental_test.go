@@ -69,10 +69,10 @@ func TestWhatABackupReadsAgain(t *testing.T) {
 		{"unclean recovery", func(l *chunks.Log) { l.Group++ }, 0, old + added},
 		{"the log has become shorter", func(l *chunks.Log) { l.Stable = old - 1 }, 0, old - 1},
 	} {
-		first, log := newIncrement(nil, logUpTo(old), firstDay, allStored), logUpTo(old+added)
+		first, log := newIncrement(nil, logUpTo(old), nil, firstDay, allStored), logUpTo(old+added)
 		complete(t, first, logUpTo(old))
 		one.change(&log)
-		if got := complete(t, newIncrement(&first.records, log, firstDay.Add(one.after), allStored), log); got != one.want {
+		if got := complete(t, newIncrement(&first.records, log, nil, firstDay.Add(one.after), allStored), log); got != one.want {
 			t.Errorf("%s: read %d offsets, want %d", one.name, got, one.want)
 		}
 	}
@@ -82,7 +82,7 @@ func TestSmallBackupsNeitherPileUpChunksNorUploadMuch(t *testing.T) {
 	var records *manifest.Records
 	var total int64
 	for end := int64(10); end < 20_000; end += 10 {
-		before, n := fmt.Sprint(records), newIncrement(records, logUpTo(end), firstDay, allStored)
+		before, n := fmt.Sprint(records), newIncrement(records, logUpTo(end), nil, firstDay, allStored)
 		read := complete(t, n, logUpTo(end))
 		if total += read; len(n.records.Chunks) > maxSmallChunks+6 || end > 10_000 && total > 20*end {
 			t.Fatalf("at %d: read %d offsets, and have %d chunks", end, total, len(n.records.Chunks))
@@ -97,7 +97,7 @@ func TestSmallBackupsNeitherPileUpChunksNorUploadMuch(t *testing.T) {
 func TestCompactionWhileTheLogIsRead(t *testing.T) {
 	const end = 3 * perChunk
 	begun := func() *increment {
-		n := newIncrement(nil, logUpTo(end), firstDay, allStored)
+		n := newIncrement(nil, logUpTo(end), nil, firstDay, allStored)
 		if err := n.add(savedOf(0, end, logUpTo(end))); err != nil || n.salvage(nil) == nil {
 			t.Fatalf("got %v, want a first chunk that is worth keeping", err)
 		}
@@ -116,5 +116,37 @@ func TestCompactionWhileTheLogIsRead(t *testing.T) {
 	}
 	if err := begun().add(chunks.Saved{Diverged: true}); err != errDiverged {
 		t.Errorf("got %v for other records, want a new start", err)
+	}
+}
+
+func TestOnlyTransactionsThatHaveEndedAreReadAgain(t *testing.T) {
+	long, short := manifest.OpenTransaction{Producer: 1, First: 100}, manifest.OpenTransaction{Producer: 2, First: 150}
+	cut := func(open ...manifest.OpenTransaction) *manifest.Cut { return &manifest.Cut{End: 3 * perChunk, Open: open} }
+	log := chunks.Log{Stable: long.First}
+	first := newIncrement(nil, log, cut(long, short), firstDay, allStored)
+	complete(t, first, log)
+	for name, test := range map[string]struct {
+		cut  *manifest.Cut
+		want int64
+	}{
+		"both open":         {cut(long, short), 0},
+		"the first ended":   {cut(short), 3*perChunk - long.First},
+		"the second ended":  {cut(long), 3*perChunk - long.First},
+		"another one began": {&manifest.Cut{End: 3*perChunk + 9, Open: []manifest.OpenTransaction{long, short, {Producer: 3, First: 3 * perChunk}}}, 9},
+		"no cut":            {nil, 0},
+	} {
+		if got := complete(t, newIncrement(&first.records, log, test.cut, firstDay, allStored), log); got != test.want {
+			t.Errorf("%s: read %d offsets, want %d", name, got, test.want)
+		}
+	}
+}
+
+func TestCompactionBeyondTheCutIsNoticed(t *testing.T) {
+	cut := &manifest.Cut{End: 100, Open: []manifest.OpenTransaction{{Producer: 1, First: 50}}}
+	for mapped, want := range map[int64]error{50: nil, 51: errPassed} {
+		n := newIncrement(nil, logUpTo(200), cut, firstDay, allStored)
+		if err := n.add(savedOf(0, 50, chunks.Log{Stable: 200, Mapped: mapped})); err != want {
+			t.Errorf("with keys mapped up to %d: got %v, want %v", mapped, err, want)
+		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"time"
 
@@ -22,6 +23,10 @@ type inventory struct {
 	was     manifest.Partition // as the backup has it, less what is not wanted
 	expired int64              // the offset below which the cluster has deleted its segments on purpose
 
+	found   archive.Inspection // in tiered storage
+	newer   newerRecords
+	leftOut int64 // the end of the segments that the restore leaves out beyond the cut; 0 if there are none
+
 	segments, saved []Range         // the offsets that tiered storage and the backup have
 	sources         []chunks.Source // the objects with those offsets, by their start
 	problems        []string        // objects that should be there and cannot be used
@@ -37,7 +42,11 @@ func (v *inventory) offsets(live *extent) Partition {
 		// Objects that have arrived since the partition adopted its segments are not a part of it.
 		available = without(available, without([]Range{{End: live.log.Untiered}}, live.log.Uploads.Ranges))
 	}
-	return partitionOf(v.topic.Tiered || v.topic.Covered, v.index, v.was, available, live)
+	p := partitionOf(v.topic.Tiered || v.topic.Covered, v.index, v.was, available, live)
+	if v.leftOut > p.End {
+		p.Missing = union(p.Missing, []Range{{Start: p.End, End: v.leftOut}})
+	}
+	return p
 }
 
 // markLost removes the offsets of an unusable source from the inventory, and records the reason.
@@ -65,51 +74,81 @@ func inventoriesOf(topics ...*Topic) (all []*inventory) {
 	return all
 }
 
-// takeInventory lists the objects of partitions and checks their sizes. It reads no records.
+func (v *inventory) origin() partitionlog.Origin {
+	return partitionlog.Origin{Topic: v.topic.source.Name, TopicID: v.topic.source.ID, Partition: v.index}
+}
+
+// takeInventory lists the objects of all partitions of some topics and checks their sizes. It reads only the
+// records that tiered storage has beyond the cut.
 func (r *restore) takeInventory(ctx context.Context, all []*inventory) error {
 	listing, err := r.Store.listChunks(ctx, r.ownership.Root)
 	if err != nil {
 		return err
 	}
 	done := r.progress.counter("listing partitions", len(all))
-	return each(ctx, len(all), func(ctx context.Context, i int) error {
+	if err := each(ctx, len(all), func(ctx context.Context, i int) error {
 		defer done()
-		v, source := all[i], all[i].topic.source
-		origin := partitionlog.Origin{Topic: source.Name, TopicID: source.ID, Partition: v.index}
+		return r.inspect(ctx, all[i])
+	}); err != nil {
+		return err
+	}
+	if err := r.decideNewer(ctx, all); err != nil {
+		return err
+	}
+	for _, v := range all {
 		if v.topic.Tiered {
-			backup := baselineOf(source.owner, v.was)
-			found, err := archive.Inspect(ctx, r.Store.prefix.Bucket(), r.ownership, origin, backup)
-			if err != nil {
-				return err
-			}
-			r.addSegments(v, origin, found)
+			r.addSegments(v)
 		}
-		v.addChunks(r.ownership.Root, origin, listing, r.adoptedEnd(v))
+		v.addChunks(r.ownership.Root, listing, r.adoptedEnd(v))
 		if v.was.Unsaved != "" {
 			v.problems = append(v.problems, fmt.Sprintf("the newest records of %s were not saved (%s), so groups may "+
 				"be ahead of them; backup list shows the complete backups", v, v.was.Unsaved))
 		}
 		slices.SortStableFunc(v.sources, func(a, b chunks.Source) int { return cmp.Compare(a.Start, b.Start) })
-		return nil
-	})
+	}
+	return nil
 }
 
-func (r *restore) addSegments(v *inventory, origin partitionlog.Origin, found archive.Inspection) {
+// inspect finds the segments of a partition that may be restored.
+func (r *restore) inspect(ctx context.Context, v *inventory) (err error) {
+	if !v.topic.Tiered {
+		return nil
+	}
+	backup := baselineOf(v.topic.source.owner, v.was)
+	v.found, err = archive.Inspect(ctx, r.Store.prefix.Bucket(), r.ownership, v.origin(), backup)
 	// Segments that this cluster has uploaded since it took over the bucket are not part of the restore.
 	resumed := r.takesOver && r.ownership.Cluster == r.Env.Image().ClusterID()
-	wanted := func(id partitionlog.RemoteID) bool {
-		return int64(id.End) > v.was.Start && (!resumed || id.Owner != r.ownership.Owner)
+	unwanted := func(id partitionlog.RemoteID) bool {
+		return int64(id.End) <= v.was.Start || resumed && id.Owner == r.ownership.Owner
 	}
-	for _, segment := range found.Segments {
-		if source := chunks.SegmentSource(r.ownership.Root, origin, segment); wanted(segment.RemoteID) {
+	v.found.Segments = slices.DeleteFunc(v.found.Segments, func(s partitionlog.RemoteSegment) bool {
+		return unwanted(s.RemoteID)
+	})
+	v.found.Unusable = slices.DeleteFunc(v.found.Unusable, func(u archive.Unusable) bool {
+		return unwanted(u.RemoteID)
+	})
+	return err
+}
+
+func (r *restore) addSegments(v *inventory) {
+	end, cut := int64(math.MaxInt64), v.limit()
+	if cut != nil {
+		end = cut.End
+	}
+	for _, segment := range v.found.Segments {
+		source := chunks.SegmentSource(r.ownership.Root, v.origin(), segment)
+		if cut != nil && source.End > cut.Stable() {
+			v.leftOut, source.End, source.Open = source.End, min(source.End, end), cut.Open
+		}
+		if source.Start < source.End {
 			v.sources, v.segments = append(v.sources, source), append(v.segments, source.Range)
 		}
 	}
 	v.segments = union(v.segments)
-	explained := []Range{{End: max(v.was.Start, v.expired)}}
-	for _, one := range found.Unusable {
+	explained := []Range{{End: max(v.was.Start, v.expired)}, {Start: end, End: math.MaxInt64}}
+	for _, one := range v.found.Unusable {
 		switch offsets := (Range{Start: int64(one.Base), End: int64(one.End)}); {
-		case !wanted(one.RemoteID):
+		case offsets.Start >= end && (r.opts.Consistent || v.topic.NewerRecords > 0): // It is left out anyway.
 		case one.Damaged:
 			v.addProblem(offsets, one.Object+": "+one.Reason)
 			explained = append(explained, offsets)
@@ -129,11 +168,19 @@ func (r *restore) addSegments(v *inventory, origin partitionlog.Origin, found ar
 }
 
 // adoptedEnd returns where the segments end that a partition adopts. Chunks can only be appended after them.
-func (r *restore) adoptedEnd(v *inventory) int64 {
-	if len(r.opts.Topics) > 0 || len(v.segments) == 0 {
-		return 0
+func (r *restore) adoptedEnd(v *inventory) (end int64) {
+	for i := range v.sources {
+		if len(r.opts.Topics) == 0 && v.adopts(&v.sources[i]) {
+			end = max(end, v.sources[i].End)
+		}
 	}
-	return v.segments[len(v.segments)-1].End
+	return end
+}
+
+// adopts reports whether the partition takes over a source where it is. The records of others are copied.
+func (v *inventory) adopts(source *chunks.Source) bool {
+	cut := v.limit()
+	return source.Chunk == nil && v.topic.adopts() && (cut == nil || int64(source.Segment.End) <= cut.Stable())
 }
 
 // expectedSegments returns the offsets that only segments can bring back: those that were uploaded at the
@@ -184,14 +231,14 @@ func retentionOf(layers kafkaconfig.Layers) partitionlog.Config {
 }
 
 // addChunks adds the records of the backup from an offset on.
-func (v *inventory) addChunks(root string, origin partitionlog.Origin, listing chunkListing, from int64) {
+func (v *inventory) addChunks(root string, listing chunkListing, from int64) {
 	records := v.was.Records
 	if records == nil {
 		return
 	}
 	v.saved = union([]Range{{Start: max(records.Start, from), End: records.End}})
 	for _, chunk := range records.Chunks {
-		source := chunks.ChunkSource(root, origin, chunk)
+		source := chunks.ChunkSource(root, v.origin(), chunk)
 		switch bytes, has := listing[source.Name]; {
 		case chunk.End <= max(v.was.Start, from) || len(without([]Range{source.Range}, v.segments)) == 0:
 		case !has:
@@ -208,6 +255,13 @@ func (v *inventory) addChunks(root string, origin partitionlog.Origin, listing c
 // in the order of the inventories, or is nil.
 func (r *restore) summarize(live []*extent) {
 	r.report.Problems, r.report.Ignored = nil, nil
+	for _, topic := range r.report.Topics {
+		problem := "transactions may be in the backup only in part (" + topic.inconsistent + "); backup list " +
+			"shows the complete backups"
+		if topic.inconsistent != "" && !slices.Contains(r.report.Problems, problem) {
+			r.report.Problems = append(r.report.Problems, problem)
+		}
+	}
 	for i, v := range r.inventories {
 		var now *extent
 		if live != nil {

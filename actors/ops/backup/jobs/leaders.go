@@ -70,23 +70,48 @@ func (e *extent) partition() chunks.Partition {
 
 // describeAt asks a node for the state of the logs of partitions that it leads.
 func (n *Node) describeAt(ctx context.Context, leader int32, batch []*extent) {
-	var request chunks.Request
-	for _, one := range batch {
-		request.Describe = append(request.Describe, one.partition())
-	}
-	response, err := n.callNode(ctx, leader, request, requestTimeout)
-	for i, one := range batch {
-		switch {
-		case err != nil:
-			one.err = err
-		case response.BucketError != "":
-			one.err = bucketFailure{leader, response.BucketError}
+	response, err := n.callNode(ctx, leader, chunks.Request{Describe: partitionsIn(batch)}, requestTimeout)
+	for i, e := range batch {
+		switch e.err = failureOf(leader, response, err); {
+		case e.err != nil:
 		case len(response.Logs) != len(batch):
-			one.err = errNotAnswered
+			e.err = errNotAnswered
 		case response.Logs[i].Error != "":
-			one.err = errors.New(response.Logs[i].Error)
+			e.err = errors.New(response.Logs[i].Error)
 		default:
-			one.log, one.err = &response.Logs[i], nil
+			e.log = &response.Logs[i]
 		}
 	}
+}
+
+// sampleAt asks a node for the ends of partitions that it leads.
+func (n *Node) sampleAt(ctx context.Context, leader int32, batch []*extent) {
+	response, err := n.callNode(ctx, leader, chunks.Request{Sample: partitionsIn(batch)}, queryTimeout)
+	for i, e := range batch {
+		switch e.sample, e.err = nil, failureOf(leader, response, err); {
+		case e.err != nil:
+		case len(response.Samples) != len(batch):
+			e.err = errNotAnswered
+		case response.Samples[i].Error != "":
+			e.err = errors.New(response.Samples[i].Error)
+		default:
+			e.sample = &response.Samples[i]
+		}
+	}
+}
+
+func partitionsIn(batch []*extent) []chunks.Partition {
+	partitions := make([]chunks.Partition, len(batch))
+	for i, e := range batch {
+		partitions[i] = e.partition()
+	}
+	return partitions
+}
+
+// failureOf returns the error of callNode, or that of a node which cannot use the bucket.
+func failureOf(node int32, response chunks.Response, err error) error {
+	if err == nil && response.BucketError != "" {
+		return bucketFailure{node, response.BucketError}
+	}
+	return err
 }

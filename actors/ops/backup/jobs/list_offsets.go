@@ -24,8 +24,9 @@ type extent struct {
 	topic      *image.Topic
 	index      int32
 	start, end int64
-	log        *chunks.Log // nil until describeAt has an answer
-	err        error       // the error of the last request
+	log        *chunks.Log    // nil until describeAt has an answer
+	sample     *chunks.Sample // nil until sampleAt has an answer
+	err        error          // the error of the last request
 }
 
 var errNotAnswered = errors.New("its leader has not answered")

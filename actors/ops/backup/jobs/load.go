@@ -40,7 +40,7 @@ func (r *restore) load(ctx context.Context, v *inventory, done func()) error {
 		return r.checkProblems(v.problems)
 	}
 	for i := range v.sources {
-		if source := &v.sources[i]; source.Chunk != nil || !v.topic.adopts() {
+		if source := &v.sources[i]; !v.adopts(source) {
 			if err := send(source); err != nil {
 				return err
 			}

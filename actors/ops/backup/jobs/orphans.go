@@ -91,6 +91,15 @@ func (n *Node) findOrphans(
 			found = append(found, Orphan{one.Name, one.Bytes, "a backup of an earlier cluster"})
 		}
 	}
+	schemas, err := chunks.ListSchemas(ctx, n.Store.prefix.Bucket(), ownership.Root)
+	if err != nil {
+		return nil, err
+	}
+	for _, chunk := range schemas {
+		if chunk.Owner < ownership.Owner {
+			found = append(found, Orphan{chunk.Name, chunk.Bytes, "schemas of an earlier cluster"})
+		}
+	}
 	listing, err := n.Store.listChunks(ctx, ownership.Root)
 	for _, object := range slices.Sorted(maps.Keys(listing)) {
 		if id, ok := chunks.Parse(object); ok && id.Owner < ownership.Owner {

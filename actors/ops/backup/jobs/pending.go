@@ -22,12 +22,19 @@ type pendingRestore struct {
 	backup string // the object of the backup, or None
 	topic  manifest.TopicID
 	until  time.Time // zero: all records
+	atCut  bool      // see Topic.atCut
 }
 
-// String returns "<backup> <topic id>", followed by " <milliseconds>" for a restore up to a time.
+// atCutSuffix ends the values of kafkaconfig.RestorePending and RemoteRestored for a topic with atCut.
+const atCutSuffix = " cut"
+
+// String returns "<backup> <topic id>", followed by " <milliseconds>" for a restore up to a time, or by
+// atCutSuffix.
 func (p pendingRestore) String() string {
 	text := p.backup + " " + image.TopicID(p.topic).String()
-	if !p.until.IsZero() {
+	if p.atCut {
+		text += atCutSuffix
+	} else if !p.until.IsZero() {
 		text += " " + strconv.FormatInt(p.until.UnixMilli(), 10)
 	}
 	return text
@@ -42,7 +49,9 @@ func (p pendingRestore) flags() string {
 }
 
 func pendingOf(topic *image.Topic) (p pendingRestore, is bool) {
-	fields := strings.Fields(topic.Configs[kafkaconfig.RestorePending])
+	var text string
+	text, p.atCut = strings.CutSuffix(topic.Configs[kafkaconfig.RestorePending], atCutSuffix)
+	fields := strings.Fields(text)
 	if len(fields) < 2 || p.topic.UnmarshalText([]byte(fields[1])) != nil {
 		return p, false
 	}

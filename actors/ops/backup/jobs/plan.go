@@ -21,7 +21,7 @@ const cutMark, cutEnding = "~", "-restored"
 
 // planner decides which topics come back, and how. It is pure.
 type planner struct {
-	backup  *manifest.Manifest // empty if there is none
+	backup  *manifest.Manifest // empty or nil if there is none
 	object  string             // of the backup, or None
 	older   bool               // it was chosen although there are newer ones
 	owner   uint32             // of the bucket when the backup was written; 0 if there is none
@@ -188,7 +188,15 @@ func (p *planner) finish(topic *Topic) {
 	if topic.Tiered {
 		topic.configs[kafkaconfig.RemoteStorage], topic.configs[kafkaconfig.RemoteRestored] = "true", p.object
 	}
-	if topic.Covered {
+	if p.backup != nil && p.backup.Cut {
+		for index := range int32(len(topic.Partitions)) {
+			topic.cuts = append(topic.cuts, topic.was.CutOf(index))
+		}
+	}
+	if p.backup != nil && (topic.Covered || topic.Tiered) {
+		topic.inconsistent = p.backup.Inconsistent
+	}
+	if topic.Covered || topic.InBackup && topic.was.Tail {
 		topic.configs[kafkaconfig.RestorePending] = pendingRestore{backup: p.object, topic: topic.ID}.String()
 	} else if !topic.Tiered {
 		p.addNote(topic.Name, "These topics were neither tiered nor covered by the backup, and come back empty")

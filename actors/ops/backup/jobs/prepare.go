@@ -41,6 +41,9 @@ func (r *restore) plan(ctx context.Context) error {
 	if err := r.planPolicy(ctx, p); err != nil {
 		return err
 	}
+	if err := r.planSchemas(ctx, p); err != nil {
+		return err
+	}
 	if err := r.planTopics(ctx, p); err != nil {
 		return err
 	}
@@ -51,7 +54,11 @@ func (r *restore) plan(ctx context.Context) error {
 	if err := r.takeInventory(ctx, r.inventories); err != nil {
 		return err
 	}
+	if err := r.addSchemas(ctx); err != nil {
+		return err
+	}
 	r.noteExpired(p.layers)
+	r.noteCut()
 	if r.summarize(nil); r.opts.DryRun {
 		return nil
 	}

@@ -7,6 +7,7 @@ import (
 	"hash/maphash"
 	"iter"
 	"slices"
+	"strings"
 
 	"github.com/chronik-go/chronik/actors/kit/planted"
 	"github.com/chronik-go/chronik/actors/metadata/image"
@@ -88,7 +89,7 @@ func restoredFrom(i *image.Image) map[string]bool {
 	objects := map[string]bool{}
 	for topic := range i.Topics() {
 		if object := topic.Configs[kafkaconfig.RemoteRestored]; object != "" {
-			objects[object] = true
+			objects[strings.TrimSuffix(object, atCutSuffix)] = true
 		}
 		if pending, is := pendingOf(topic); is {
 			objects[pending.backup] = true

@@ -10,6 +10,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/ops/backup/chunks"
 	"github.com/chronik-go/chronik/actors/ops/backup/manifest"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/storage/archive"
@@ -25,6 +26,10 @@ type RestoreOptions struct {
 	Backup       string // a name, None, or "" for the newest
 	DryRun       bool   // only plan
 	AllowMissing bool   // go on without the records of objects that cannot be used
+
+	// Tiered storage has records from after the backup. Consistent leaves them out, and Newest restores them.
+	// Without either, a topic gets them unless some are in transactions.
+	Consistent, Newest bool
 
 	Topics []string  // restore only these, into a running cluster
 	As     string    // the new name of the one topic; "": its old one
@@ -43,6 +48,9 @@ type restore struct {
 
 	inventories []*inventory // of all partitions of the report, in their order
 	cuts        sync.Map     // the results of firstLater, since backups share most of their objects
+	counted     sync.Map     // the results of countNewer by segment, since a restore is planned twice
+
+	schemas []chunks.SchemaChunk // of the registry's topic, which may continue its records in the backup
 }
 
 func (n *Node) newRestore(ctx context.Context, opts RestoreOptions, progress Progress) (*restore, error) {
@@ -58,6 +66,9 @@ func (n *Node) newRestore(ctx context.Context, opts RestoreOptions, progress Pro
 // Restore restores single topics, or the whole cluster that owns the bucket. It resumes an interrupted
 // restore. If this cluster has already been restored, it only returns the stored report.
 func (n *Node) Restore(ctx context.Context, opts RestoreOptions, progress Progress) (*Report, error) {
+	if opts.Consistent && (opts.Newest || !opts.Until.IsZero()) {
+		return nil, errors.New("--consistent goes with neither --newest nor --until")
+	}
 	if opts.From != "" {
 		if err := n.checkURL(opts.From); err != nil {
 			return nil, err

@@ -44,6 +44,7 @@ func (r *restore) restoreTopics(ctx context.Context) (*Report, error) {
 		return nil, err
 	}
 	r.noteExpired(r.newPlanner(i).layers)
+	r.noteCut()
 	if r.summarize(nil); r.opts.DryRun {
 		return r.report, nil
 	}
@@ -88,7 +89,7 @@ func (r *restore) planTopic(ctx context.Context, i *image.Image, name string, ve
 	topic := chosen.topic
 	topic.Name, topic.ID, topic.Backup = target, manifest.TopicID(id), path.Base(chosen.object)
 	delete(topic.configs, kafkaconfig.RemoteRestored)
-	pending := pendingRestore{chosen.object, topic.source.ID, r.opts.Until}
+	pending := pendingRestore{chosen.object, topic.source.ID, r.opts.Until, topic.atCut}
 	topic.configs[kafkaconfig.RestorePending] = pending.String()
 	r.report.Topics, r.inventories = append(r.report.Topics, topic), append(r.inventories, chosen.inventories...)
 	r.report.Notes = append(r.report.Notes, chosen.notes...)
@@ -115,5 +116,6 @@ func (r *restore) resume(topic *image.Topic, versions []*version) ([]*version, e
 		return nil, fmt.Errorf("another restore into topic %s was begun; go on with it by the same --topic and "+
 			"%s, or delete the topic", topic.Name, pending.flags())
 	}
+	versions[at].topic.ID = manifest.TopicID(topic.ID) // So it ends where the first attempt has decided.
 	return versions[at : at+1], nil
 }

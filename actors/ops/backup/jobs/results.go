@@ -30,9 +30,15 @@ type Summary struct {
 	Uncovered    []string  `json:"uncovered_topics"`       // which would come back empty
 	NewestRecord time.Time `json:"newest_record,omitzero"` // the largest timestamp in the covered topics
 	RecordBytes  int64     `json:"record_bytes"`           // in its chunks, which it shares with other backups
-	// Unsaved has a sentence for each topic whose newest records the backup should have, and lacks.
+	// Unsaved has a sentence for each topic whose newest records the backup should have, and lacks, and one for
+	// Inconsistent.
 	Unsaved []string `json:"unsaved,omitempty"`
-	// Unstable are the partitions whose records end at a transaction that was open.
+	// Cut says that each transaction is whole or absent, and that the offsets of groups match.
+	Cut bool `json:"consistent"`
+	// Inconsistent says why the cut has failed. It is empty if an older version has prevented the attempt.
+	Inconsistent string `json:"inconsistent,omitempty"`
+	// Unstable are the partitions with a transaction that was open, which the backup lacks. Without a cut, it
+	// lacks all later records there too.
 	Unstable []string `json:"open_transactions,omitempty"`
 
 	// These count the partitions and groups that did not respond, and keep the values of the previous backup.
@@ -60,7 +66,7 @@ func summaryOf(one stored, m *manifest.Manifest) Summary {
 			s.Unsaved = append(s.Unsaved, problem)
 		}
 		for index, p := range m.Topics[i].Partitions {
-			if p.Records != nil && p.Records.End < p.End && p.Unsaved == "" {
+			if p.Records != nil && (p.Records.End < p.End || len(p.Records.Open) > 0) && p.Unsaved == "" {
 				s.Unstable = append(s.Unstable, fmt.Sprintf("%s-%d", m.Topics[i].Name, index))
 			}
 			s.RecordBytes += p.Records.Bytes()
@@ -69,6 +75,10 @@ func summaryOf(one stored, m *manifest.Manifest) Summary {
 			}
 		}
 	}
+	if s.Inconsistent = m.Inconsistent; m.Inconsistent != "" {
+		s.Unsaved = append(s.Unsaved, "transactions may be in it only in part: "+m.Inconsistent)
+	}
+	s.Cut = m.Cut && len(s.Unsaved) == 0
 	for i := range m.Groups {
 		if m.Groups[i].Carried {
 			s.CarriedGroups++
@@ -162,9 +172,18 @@ type Topic struct {
 	InBackup   bool             `json:"in_backup"`        // else it was made afterwards, and its configs are unknown
 	Partitions []Partition      `json:"partitions"`
 
+	// NewerRecords counts the committed records in tiered storage that the cut of the backup lacks. They are
+	// not counted if the operator has asked for them. NewerRestored says whether they come back.
+	NewerRecords  int64 `json:"newer_records"`
+	NewerRestored bool  `json:"newer_restored"`
+
 	source  folder // its name and id in the bucket
 	configs manifest.Configs
 	was     *manifest.Topic // nil unless InBackup
+
+	cuts         []*manifest.Cut // by partition; nil if the backup has no cut
+	inconsistent string          // see manifest.Manifest
+	atCut        bool            // the restore leaves out what tiered storage has beyond the cuts
 }
 
 // Partition describes the restored offsets of a partition: [Start, End) without the Missing ranges.

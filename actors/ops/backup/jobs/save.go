@@ -16,7 +16,7 @@ import (
 )
 
 // readAttempts bounds how often the log of one partition is read from its start for one backup.
-const readAttempts = 3
+const readAttempts = 4
 
 // saver saves the records of covered topics for one backup.
 type saver struct {
@@ -29,18 +29,20 @@ type saver struct {
 	leftover map[string][]manifest.ChunkID
 	failed   sync.Map // int32 → error: the other partitions with such a leader, or none, are not tried
 	uploaded atomic.Int64
+	cutLost  atomic.Bool // a log has changed below its cut before its records were saved
 }
 
-func (n *Node) newSaver(ctx context.Context, root string, name manifest.Name) (*saver, error) {
-	stored, err := n.Store.listChunks(ctx, root)
-	s := &saver{Node: n, root: root, name: name, stored: stored, leftover: map[string][]manifest.ChunkID{}}
-	for object := range stored {
+// listStored finds the chunks that the backup can refer to.
+func (s *saver) listStored(ctx context.Context) (err error) {
+	s.stored, err = s.Store.listChunks(ctx, s.root)
+	s.leftover = map[string][]manifest.ChunkID{}
+	for object := range s.stored {
 		id, ok := chunks.Parse(object)
-		if ok && path.Ext(object) == ".log" && id.Owner == name.Owner && id.Sequence == name.Sequence {
+		if ok && path.Ext(object) == ".log" && id.Owner == s.name.Owner && id.Sequence == s.name.Sequence {
 			s.leftover[path.Dir(object)] = append(s.leftover[path.Dir(object)], id)
 		}
 	}
-	return s, err
+	return err
 }
 
 func originOf(topic *manifest.Topic, index int32) partitionlog.Origin {
@@ -48,7 +50,7 @@ func originOf(topic *manifest.Topic, index int32) partitionlog.Origin {
 }
 
 // save brings the records of a partition up to date. p has those of the previous backup, and keeps them if
-// that fails.
+// that fails. It loses its cut if the log no longer has the records of that moment.
 func (s *saver) save(ctx context.Context, e *extent, p *manifest.Partition) error {
 	if e.log == nil {
 		return e.err
@@ -71,11 +73,21 @@ func (s *saver) save(ctx context.Context, e *extent, p *manifest.Partition) erro
 			known[c.Base] = append(known[c.Base], c.ChunkID)
 		}
 	}
-	n := newIncrement(p.Records, *e.log, s.now, stored)
-	err := s.read(ctx, e.partition(), n, known)
-	for attempt := 1; attempt < readAttempts && (err == errDiverged || err == errPurged); attempt++ {
-		n = newIncrement(nil, n.log, s.now, stored)
-		err = s.read(ctx, e.partition(), n, known)
+	var n *increment
+	var err error
+	for attempt, old, log := 0, p.Records, *e.log; attempt < readAttempts; attempt++ {
+		if p.Cut != nil && (err == errPassed || log.Group != e.sample.Group) {
+			p.Cut = nil
+			s.cutLost.Store(true)
+		}
+		n = newIncrement(old, log, p.Cut, s.now, stored)
+		n.newLeader = p.Cut != nil && log.Epoch != e.sample.Epoch
+		if err = s.read(ctx, e.partition(), n, known); err == errDiverged || err == errPurged {
+			old = nil
+		} else if err != errPassed {
+			break
+		}
+		log = n.log
 	}
 	if failure, is := errors.AsType[bucketFailure](err); is {
 		s.failed.Store(failure.node, failure)
@@ -89,7 +101,9 @@ func (s *saver) save(ctx context.Context, e *extent, p *manifest.Partition) erro
 	}
 	// Retention, uploads and producers have gone on meanwhile.
 	p.Start, p.Uploads = max(p.Start, min(n.log.Start, n.records.Start)), n.log.Uploads
-	p.End = max(p.End, n.end, n.records.End)
+	if p.End = max(p.End, p.Start, n.end); p.Cut == nil {
+		p.End = max(p.End, n.records.End)
+	}
 	return err
 }
 
@@ -98,7 +112,10 @@ func (s *saver) read(ctx context.Context, p chunks.Partition, n *increment,
 	known map[int64][]manifest.ChunkID,
 ) error {
 	for from, to, more := n.next(); more; from, to, more = n.next() {
-		save := chunks.Save{Partition: p, From: from, To: to, Backup: s.name, Known: known[from], Expect: n.expect}
+		save := chunks.Save{
+			Partition: p, From: from, To: to, Open: n.records.Open, Backup: s.name, Known: known[from],
+			Expect: n.expect,
+		}
 		response, err := s.callLeader(ctx, p, chunks.Request{Save: &save}, requestTimeout)
 		if err != nil {
 			return err

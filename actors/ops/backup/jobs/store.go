@@ -7,6 +7,7 @@ import (
 	"math"
 	"path"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -209,11 +210,13 @@ func (s *Store) timeOf(ctx context.Context, one stored) (time.Time, error) {
 	return when, nil
 }
 
-// Baseline returns the state of a partition in the backup stored as object. The result is zero if the backup
-// is None, lacks the partition, or has been removed. In the last case deleted records may reappear, which is
-// better than a partition that stays offline.
-func (s *Store) Baseline(ctx context.Context, object string, of partitionlog.Origin,
+// Baseline returns the state of a partition in the backup that a value of kafkaconfig.RemoteRestored names.
+// The result is zero if the backup is None, lacks the partition, or has been removed. In the last case
+// deleted records may reappear, which is better than a partition that stays offline; but a partition that is
+// to end at the backup's cut has to wait for the backup.
+func (s *Store) Baseline(ctx context.Context, restored string, of partitionlog.Origin,
 ) (none archive.Baseline, err error) {
+	object, atCut := strings.CutSuffix(restored, atCutSuffix)
 	name, is := manifest.ParseName(path.Base(object))
 	if !is {
 		return none, nil
@@ -227,7 +230,7 @@ func (s *Store) Baseline(ctx context.Context, object string, of partitionlog.Ori
 	topics, known := s.starts[object]
 	if !known {
 		m, err := s.read(ctx, object)
-		if errors.Is(err, bucket.ErrMissing) {
+		if errors.Is(err, bucket.ErrMissing) && !atCut {
 			return none, nil
 		}
 		if err != nil {
@@ -239,7 +242,11 @@ func (s *Store) Baseline(ctx context.Context, object string, of partitionlog.Ori
 		topics = m.TopicsByID()
 		s.starts[object] = topics
 	}
-	return baselineOf(name.Owner, topics[of.TopicID].Partition(of.Partition)), nil
+	baseline := baselineOf(name.Owner, topics[of.TopicID].Partition(of.Partition))
+	if cut := topics[of.TopicID].CutOf(of.Partition); atCut && cut != nil {
+		baseline.Limited, baseline.Limit = true, protocol.Offset(cut.Stable())
+	}
+	return baseline, nil
 }
 
 func baselineOf(owner uint32, p manifest.Partition) archive.Baseline {

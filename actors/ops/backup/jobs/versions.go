@@ -73,7 +73,7 @@ func (r *restore) addVersions(found map[string][]*version, i *image.Image, one s
 			continue
 		}
 		p, inBucket := r.newPlanner(i), int32(0)
-		p.owner = one.name.Owner
+		p.backup, p.owner = m, one.name.Owner
 		if at := slices.IndexFunc(folders, func(f folder) bool { return f.ID == was.ID }); at >= 0 {
 			inBucket = folders[at].Partitions
 		}

@@ -13,6 +13,12 @@ type Manifest struct {
 	Cluster        string    `json:"cluster"`
 	NextProducerID int64     `json:"next_producer_id"`
 
+	// Cut is set if the partitions have a Cut, and the positions of groups belong to it. It is not set by
+	// versions that took each partition at another moment.
+	Cut bool `json:"cut,omitempty"`
+	// Inconsistent says why a transaction may be in the backup only in part, although a cut was attempted.
+	Inconsistent string `json:"inconsistent,omitempty"`
+
 	Topics []Topic `json:"topics,omitempty"`
 	// Deleted are topics that still had a folder in the bucket. Without the list they could not be told from
 	// topics that were made after the backup.
@@ -69,6 +75,9 @@ type Topic struct {
 	Configs Configs `json:"configs,omitempty"` // its own
 	// FirstTerm is the highest leader epoch with which one of its Raft groups began; 0 in older backups.
 	FirstTerm uint64 `json:"first_term,omitempty"`
+	// Tail is set for a tiered topic that is not Covered, but whose records between its last segment and the
+	// cut are in the backup. Its segments are not kept for the backup's sake.
+	Tail bool `json:"tail,omitempty"`
 	// FormerlyTiered says that a covered topic still had segments in the bucket which it had given up.
 	FormerlyTiered bool `json:"formerly_tiered,omitempty"`
 	// Inherited has the defaults that decided how long its records stayed. They may come from the configuration
@@ -88,8 +97,9 @@ type Partition struct {
 	Carried bool `json:"carried,omitempty"`
 
 	Uploads *Uploads `json:"uploads,omitempty"` // nil unless it is tiered
-	Records *Records `json:"records,omitempty"` // nil unless its topic is Covered
-	// Unsaved says why Records lacks the newest records, or is nil, although the topic is Covered.
+	Records *Records `json:"records,omitempty"` // nil unless its topic HasRecords
+	Cut     *Cut     `json:"cut,omitempty"`     // nil if its leader has not taken part in the cut
+	// Unsaved says why Records lacks the newest records, or is nil, although the topic HasRecords.
 	Unsaved string `json:"unsaved,omitempty"`
 }
 
@@ -160,6 +170,9 @@ func (m *Manifest) TopicsByID() map[TopicID]*Topic {
 	}
 	return topics
 }
+
+// HasRecords reports whether the backup is meant to have records of the topic.
+func (t *Topic) HasRecords() bool { return t.Covered || t.Tail }
 
 // Partition returns a partition of a topic, which may be nil. Of one that it lacks the end is Unknown.
 func (t *Topic) Partition(index int32) Partition {

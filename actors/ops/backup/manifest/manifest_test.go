@@ -66,8 +66,15 @@ func withMembers() *Manifest {
 	return m
 }
 
+func withCut() *Manifest {
+	m, open := withMembers(), []OpenTransaction{{Producer: 1 << 62, First: 15}}
+	p := &m.Topics[0].Partitions[0]
+	m.Cut, p.Cut, p.Records.Open = true, &Cut{End: 20, Open: open}, open
+	return m
+}
+
 func TestABackupHasTheOldestVersionThatHoldsIt(t *testing.T) {
-	for want, m := range map[uint32]*Manifest{1: example(), 2: withRecords(), 3: withMembers()} {
+	for want, m := range map[uint32]*Manifest{1: example(), 2: withRecords(), 3: withMembers(), 4: withCut()} {
 		if got := binary.BigEndian.Uint32(encoded(t, m)[atVersion:]); got != want {
 			t.Errorf("got version %d, want %d", got, want)
 		}
@@ -87,6 +94,8 @@ func TestABackupOfVersion1IsRead(t *testing.T) { isRead(t, "testdata/version-1.b
 func TestABackupOfVersion2IsRead(t *testing.T) { isRead(t, "testdata/version-2.backup", withRecords) }
 
 func TestABackupOfVersion3IsRead(t *testing.T) { isRead(t, "testdata/version-3.backup", withMembers) }
+
+func TestABackupOfVersion4IsRead(t *testing.T) { isRead(t, "testdata/version-4.backup", withCut) }
 
 func isRead(t *testing.T, file string, example func() *Manifest) {
 	if *write {

@@ -12,6 +12,8 @@ type Records struct {
 	Start  int64   `json:"start"`
 	End    int64   `json:"end"`
 	Chunks []Chunk `json:"chunks,omitempty"` // ascending
+	// Open are the transactions whose records the chunks lack, because they were open at the cut.
+	Open []OpenTransaction `json:"open,omitempty"`
 
 	// Group is the Raft group of the partition. After an unclean recovery there is another one, which may have
 	// other records at the same offsets.

@@ -1,0 +1,183 @@
+package jobs
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/chronik-go/chronik/actors/kit/planted"
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+	"github.com/chronik-go/chronik/actors/ops/backup/chunks"
+	"github.com/chronik-go/chronik/actors/ops/backup/manifest"
+)
+
+// Tiered storage goes on uploading after a backup. Records that are in no transaction can be added to the cut
+// without harm: to a group they are input that it has not read yet, or output that it may write again. A
+// transaction among them would come back without its records in other partitions, and without its offsets.
+// So unless the operator decides otherwise, a topic gets its newer records only if none is in a transaction.
+
+// newerRecords describes the committed records of tiered storage that a cut lacks.
+type newerRecords struct {
+	count         int64
+	transactional bool
+}
+
+func (n newerRecords) plus(other newerRecords) newerRecords {
+	return newerRecords{n.count + other.count, n.transactional || other.transactional}
+}
+
+// cutInBackup returns the cut of the partition, or nil.
+func (v *inventory) cutInBackup() *manifest.Cut {
+	if v.topic.cuts == nil {
+		return nil
+	}
+	return v.topic.cuts[v.index]
+}
+
+// limit returns the cut at which the restored partition ends, and nil if it takes all that the bucket has.
+func (v *inventory) limit() *manifest.Cut {
+	if !v.topic.atCut {
+		return nil
+	}
+	return v.cutInBackup()
+}
+
+// decideNewer decides which topics end at their cuts. all has every partition of its topics.
+func (r *restore) decideNewer(ctx context.Context, all []*inventory) error {
+	takesAll := r.opts.Newest || !r.opts.Until.IsZero() || r.report.State == Verified
+	if !takesAll {
+		done := r.progress.counter("counting records from after the backup", len(all))
+		if err := eachOf(ctx, len(all), maxParallelReads, func(ctx context.Context, i int) error {
+			defer done()
+			return r.countNewer(ctx, all[i])
+		}); err != nil {
+			return err
+		}
+	}
+	newer := map[*Topic]newerRecords{}
+	for _, v := range all {
+		newer[v.topic] = newer[v.topic].plus(v.newer)
+	}
+	for _, v := range all {
+		if v.index == 0 {
+			if err := r.decideTopic(v.topic, newer[v.topic], takesAll); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (r *restore) decideTopic(topic *Topic, newer newerRecords, takesAll bool) error {
+	if r.opts.Consistent && topic.cuts == nil && (topic.Tiered || topic.Covered) {
+		return fmt.Errorf("--consistent needs a backup that is one cut, and topic %s would not come from one; "+
+			"backup list shows which are", topic.Name)
+	}
+	if topic.cuts == nil || !topic.Tiered {
+		return nil
+	}
+	// Without newer records the cut holds too, against those that the old cluster is still uploading.
+	harmless := newer.count > 0 && (!newer.transactional || planted.AdoptNewerSegments)
+	topic.atCut = r.opts.Consistent || !takesAll && !harmless
+	if atCut, begun := r.begunAtCut(topic); begun {
+		if atCut && r.opts.Newest || !atCut && r.opts.Consistent {
+			return fmt.Errorf("the restore of topic %s was begun with another choice of --consistent or --newest; "+
+				"go on with it without either, or delete the restored topics first", topic.Name)
+		}
+		topic.atCut = atCut
+	}
+	topic.NewerRecords, topic.NewerRestored = newer.count, !topic.atCut
+	if !topic.atCut {
+		return nil
+	}
+	if !takesCuts(r.Env.Image()) {
+		return errors.New("upgrade all nodes before restoring tiered topics from this backup")
+	}
+	object := topic.configs[kafkaconfig.RemoteRestored]
+	topic.configs[kafkaconfig.RemoteRestored] = object + atCutSuffix
+	topic.configs[kafkaconfig.RestorePending] = pendingRestore{backup: object, topic: topic.ID}.String()
+	return nil
+}
+
+// begunAtCut returns what an interrupted restore has decided for a topic, if it has created the topic.
+func (r *restore) begunAtCut(topic *Topic) (atCut, begun bool) {
+	created := r.Env.Image().TopicByID(image.TopicID(topic.ID))
+	switch {
+	case created == nil:
+		return false, false
+	case r.takesOver:
+		return strings.HasSuffix(created.Configs[kafkaconfig.RemoteRestored], atCutSuffix), true
+	}
+	pending, is := pendingOf(created) // Otherwise this is the original, next to which a copy is restored.
+	return pending.atCut, is
+}
+
+// countNewer reads the segments of a partition that reach beyond its cut.
+func (r *restore) countNewer(ctx context.Context, v *inventory) error {
+	cut := v.cutInBackup()
+	if cut == nil {
+		return nil
+	}
+	from := max(v.was.Start, cut.Stable())
+	for _, segment := range v.found.Segments {
+		source := chunks.SegmentSource(r.ownership.Root, v.origin(), segment)
+		if source.End <= from {
+			continue
+		}
+		key := fmt.Sprint(source.Name, " ", from, " ", *cut)
+		counted, known := r.counted.Load(key)
+		if !known {
+			count, transactional, err := source.Newer(ctx, r.Store.prefix.Bucket(), from, cut)
+			switch counted = (newerRecords{count, transactional}); {
+			case err == nil:
+				r.counted.Store(key, counted)
+			case !errors.Is(err, chunks.ErrUnusable):
+				return err
+			default: // It may have transactions, and has at most a record for each offset.
+				if counted = (newerRecords{source.End - max(from, source.Start), true}); !r.opts.Consistent {
+					v.addProblem(source.Range, err.Error())
+				}
+			}
+		}
+		v.newer, from = v.newer.plus(counted.(newerRecords)), source.End
+	}
+	return nil
+}
+
+// noteCut says in which respects the restored topics are not the cut of a backup, and what is left out.
+func (r *restore) noteCut() {
+	var restored, leftOut, uncut []string
+	for _, topic := range r.report.Topics {
+		counted := fmt.Sprintf("%d of %s", topic.NewerRecords, topic.Name)
+		switch {
+		case topic.cuts == nil && topic.inconsistent == "" && (topic.Tiered || topic.Covered):
+			uncut = append(uncut, topic.Name)
+		case topic.NewerRecords > 0 && topic.NewerRestored:
+			restored = append(restored, counted)
+		case topic.NewerRecords > 0:
+			leftOut = append(leftOut, counted)
+		}
+	}
+	if len(restored) > 0 {
+		r.note("Tiered storage has records from after the backup, and they are restored: %s. --consistent leaves "+
+			"them out.", named(restored))
+	}
+	if len(leftOut) > 0 {
+		r.note("Tiered storage has records from after the backup, and they are left out for a consistent state: "+
+			"%s. They stay in the bucket. --newest restores them, also later with --topic NAME --as COPY and the "+
+			"same --backup.", named(leftOut))
+	}
+	switch tiered := slices.ContainsFunc(r.report.Topics, func(t *Topic) bool { return t.NewerRestored }); {
+	case !r.opts.Until.IsZero():
+		r.note("--until goes by the timestamps in each partition, so a transaction may come back in part.")
+	case len(uncut) > 0:
+		r.note("These topics come from no backup, or from one of an earlier version, so transactions may come "+
+			"back in part: %s.", named(uncut))
+	case r.opts.Newest && tiered:
+		r.note("With --newest, transactions from after the backup may come back in part, and their input is " +
+			"processed again.")
+	}
+}

@@ -1,0 +1,264 @@
+package backup
+
+import (
+	"fmt"
+	"os"
+	"slices"
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/actors/ops/backup/jobs"
+)
+
+// transaction is an open transaction of a producer of its own.
+type transaction struct {
+	*cluster
+	id     string
+	writer *kgo.Client
+}
+
+// begin writes a record with the transactional id as its key and value to partition 0 of each topic.
+func (c *cluster) begin(id string, topics ...string) transaction {
+	c.t.Helper()
+	writer := c.Client(c.t, kgo.TransactionalID(id), kgo.TransactionTimeout(10*time.Minute),
+		kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	c.must(writer.BeginTransaction())
+	for _, topic := range topics {
+		c.must(writer.ProduceSync(c.ctx, &kgo.Record{Topic: topic, Key: []byte(id), Value: []byte(id)}).FirstErr())
+	}
+	return transaction{c, id, writer}
+}
+
+// consumed adds the offset of a group in partition 0 of a topic.
+func (tx transaction) consumed(group, topic string, offset int64) transaction {
+	tx.t.Helper()
+	id, epoch, err := tx.writer.ProducerID(tx.ctx)
+	tx.must(err)
+	_, err = (&kmsg.AddOffsetsToTxnRequest{
+		TransactionalID: tx.id, ProducerID: id, ProducerEpoch: epoch, Group: group,
+	}).RequestWith(tx.ctx, tx.writer)
+	tx.must(err)
+	described, err := tx.admin.ListTopics(tx.ctx, topic)
+	tx.must(err)
+	response, err := (&kmsg.TxnOffsetCommitRequest{
+		TransactionalID: tx.id, ProducerID: id, ProducerEpoch: epoch, Group: group, Generation: -1,
+		Topics: []kmsg.TxnOffsetCommitRequestTopic{{Topic: topic, TopicID: described[topic].ID,
+			Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{
+				{Offset: offset, LeaderEpoch: -1, Metadata: new("of " + group)},
+			}}},
+	}).RequestWith(tx.ctx, tx.writer)
+	tx.must(err)
+	tx.must(kerr.ErrorForCode(response.Topics[0].Partitions[0].ErrorCode))
+	return tx
+}
+
+func (tx transaction) end() {
+	tx.t.Helper()
+	tx.must(tx.writer.EndTransaction(tx.ctx, kgo.TryCommit))
+}
+
+// holds checks all committed values of partition 0 of a topic.
+func (c *cluster) holds(topic string, want ...string) {
+	c.t.Helper()
+	c.must(c.client.ProduceSync(c.ctx, &kgo.Record{Topic: topic, Key: []byte("end")}).FirstErr())
+	reader := c.Client(c.t, kgo.ConsumeTopics(topic), kgo.FetchIsolationLevel(kgo.ReadCommitted()))
+	defer reader.Close()
+	var got []string
+	for !slices.Contains(got, "") {
+		fetches := reader.PollFetches(c.ctx)
+		c.must(fetches.Err())
+		fetches.EachRecord(func(r *kgo.Record) { got = append(got, string(r.Value)) })
+	}
+	if got = got[:len(got)-1]; !slices.Equal(got, want) {
+		c.t.Errorf("%s: got %q, want %q", topic, got, want)
+	}
+}
+
+func newerOf(report *jobs.Report, name string) string {
+	topic := report.Topics[slices.IndexFunc(report.Topics, func(t *jobs.Topic) bool { return t.Name == name })]
+	return fmt.Sprint(topic.NewerRecords, " ", topic.NewerRestored)
+}
+
+func TestAnOpenTransactionHoldsBackNoOther(t *testing.T) {
+	for _, nodes := range []int{1, 3} {
+		t.Run(strconv.Itoa(nodes), func(t *testing.T) {
+			virtual(t, func(t *testing.T) {
+				old := start(t, t.TempDir(), nodes, allTopics)
+				for _, topic := range []string{"orders", "debits", "credits"} {
+					old.create(topic, 1)
+				}
+				old.write("orders", 0, 0, 10)
+				slow := old.begin("slow", "credits").consumed("slow", "orders", 3)
+				old.begin("transfer", "debits", "credits").consumed("billing", "orders", 10).end()
+				first := old.backup()
+				if !first.Cut || !slices.Equal(first.Unstable, []string{"credits-0"}) {
+					t.Errorf("got %+v, want a cut with an open transaction in credits-0", first.Summary)
+				}
+				if again := old.backup(); again.UploadedBytes != 0 {
+					t.Errorf("got %d bytes uploaded, want none while nothing has changed", again.UploadedBytes)
+				}
+				slow.end()
+				old.backup()
+				old.restoreTopic(Restore{As: "later"}, "credits")
+				old.holds("later", "slow", "transfer")
+				old.Kill()
+
+				next := start(t, old.bucket, 1)
+				result[jobs.Report](next, &Restore{From: old.bucket, Backup: first.Name, Consistent: true, Yes: true})
+				next.holds("debits", "transfer")
+				next.holds("credits", "transfer")
+				next.isAt("billing", "orders", 0, 10)
+				if offsets, _ := next.admin.FetchOffsets(next.ctx, "slow"); len(offsets) > 0 {
+					t.Errorf("got %+v, want no offset of the open transaction", offsets)
+				}
+			})
+		})
+	}
+}
+
+// newerThanTheBackup returns the bucket of a lost cluster. Its last backup has one transfer, and the tiered
+// topics credits and clicks have uploaded two more transfers and three plain records.
+func newerThanTheBackup(t *testing.T) string {
+	old := start(t, t.TempDir(), 1)
+	old.create("debits", 1, compacted)
+	old.create("credits", 1, tiered)
+	old.create("clicks", 1, tiered)
+	old.upload("clicks", 0, 0, 1)
+	open := old.begin("open", "debits", "credits")
+	old.begin("before", "debits", "credits").end()
+	old.backup()
+	open.end()
+	old.begin("after", "debits", "credits").end()
+	old.upload("clicks", 0, 1, 4)
+	time.Sleep(5 * time.Second)
+	old.Kill()
+	return old.bucket
+}
+
+func TestTieredRecordsFromAfterTheCutAreCountedAndTheOperatorChooses(t *testing.T) {
+	for name, want := range map[string]struct {
+		command         Restore
+		newer           string
+		credits, clicks []string
+	}{
+		"default":    {Restore{}, "2 false, 3 true", []string{"before"}, []string{"0", "1", "2", "3"}},
+		"consistent": {Restore{Consistent: true}, "2 false, 3 false", []string{"before"}, []string{"0"}},
+		"newest":     {Restore{Newest: true}, "0 true, 0 true", []string{"open", "before", "after"}, []string{"0", "1", "2", "3"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			virtual(t, func(t *testing.T) {
+				next := start(t, newerThanTheBackup(t), 1)
+				segments := next.files("/topics/")
+				want.command.From, want.command.Yes = next.bucket, true
+				report := result[jobs.Report](next, &want.command)
+				if got := newerOf(report, "credits") + ", " + newerOf(report, "clicks"); got != want.newer {
+					t.Errorf("got the newer records %s, want %s", got, want.newer)
+				}
+				next.holds("debits", "before")
+				next.holds("credits", want.credits...)
+				next.holds("clicks", want.clicks...)
+				time.Sleep(2 * time.Minute)
+				if now := next.files("/topics/"); slices.ContainsFunc(segments, func(s string) bool { return !slices.Contains(now, s) }) {
+					t.Errorf("got %q, want all of %q", now, segments)
+				}
+				next.restoreTopic(Restore{As: "copy", Backup: report.Backup.Name, Newest: true}, "credits")
+				next.holds("copy", "open", "before", "after")
+			})
+		})
+	}
+}
+
+func TestThePlanSaysWhatIsLeftOutAndAnInterruptedRestoreKeepsItsChoice(t *testing.T) {
+	virtual(t, func(t *testing.T) {
+		next := start(t, newerThanTheBackup(t), 1)
+		text, err := next.run(&Restore{From: next.bucket, DryRun: true}, false, nil)
+		next.must(err)
+		says(t, text, "they are restored: 3 of clicks", "for a consistent state: 2 of credits", "are left out: 2")
+		next.fails(&Restore{From: next.bucket, Backup: "none", Consistent: true}, "is one cut")
+		next.fails(&Restore{From: next.bucket, Consistent: true, Newest: true}, "neither")
+
+		chunk := next.files("/records/debits-")[0]
+		next.flip(chunk)
+		next.fails(&Restore{From: next.bucket, Consistent: true, Yes: true}, "is not complete")
+		next.flip(chunk)
+		next.fails(&Restore{From: next.bucket, Newest: true, Yes: true}, "another choice")
+		next.restore()
+		next.holds("clicks", "0")
+	})
+}
+
+func TestABackupHasTheEndOfATieredTopicThatIsNotUploadedYet(t *testing.T) {
+	virtual(t, func(t *testing.T) {
+		old := start(t, t.TempDir(), 1, func(s *config.Config) { s.Remote.Lag = config.Unlimited })
+		old.create("debits", 1, compacted)
+		old.create("credits", 1, tiered)
+		old.create("opted-out", 1, tiered, "remote.backup.enable=false")
+		old.begin("transfer", "debits", "credits", "opted-out").end()
+		old.backup()
+		old.Kill()
+
+		next := start(t, old.bucket, 1)
+		has(t, next.restore(), "opted-out", 0, "0 to 0 without 0-1")
+		next.holds("debits", "transfer")
+		next.holds("credits", "transfer")
+	})
+}
+
+func TestSchemasFromAfterTheBackupComeBackWithTheTieredRecords(t *testing.T) {
+	for _, inBackup := range []int64{0, 2} {
+		t.Run(fmt.Sprint(inBackup), func(t *testing.T) {
+			virtual(t, func(t *testing.T) {
+				old := start(t, t.TempDir(), 3)
+				old.create("clicks", 1, tiered)
+				if inBackup > 0 {
+					old.create("_schemas", 1, compacted)
+					old.write("_schemas", 0, 0, inBackup)
+				}
+				if old.backup(); inBackup == 0 {
+					old.create("_schemas", 1, compacted)
+				}
+				for end := range int64(2) {
+					old.write("_schemas", 0, inBackup+end, inBackup+end+1)
+					old.upload("clicks", 0, end, end+1)
+				}
+				old.Kill()
+
+				next := start(t, old.bucket, 1)
+				first := next.files("/schemas/")[0]
+				next.must(os.Rename(first, first+".moved"))
+				next.fails(&Restore{From: old.bucket, Yes: true}, "schemas from after the backup are missing")
+				next.must(os.Rename(first+".moved", first))
+				next.restore()
+				next.reads("_schemas", 0, 0, inBackup+2)
+			})
+		})
+	}
+}
+
+func TestACutWaitsForNoMarkerOfAPartitionThatIsDown(t *testing.T) {
+	virtual(t, func(t *testing.T) {
+		c := start(t, t.TempDir(), 3)
+		c.create("state", 1, compacted)
+		_, err := c.admin.CreateTopic(c.ctx, 1, 1, nil, "lonely")
+		c.must(err)
+		described, err := c.admin.ListTopics(c.ctx, "lonely")
+		c.must(err)
+		down := described["lonely"].Partitions[0].Leader
+		c.asked = down%3 + 1
+		stuck := c.begin("stuck", "state", "lonely")
+		c.Kill(down)
+		time.Sleep(15 * time.Second)
+		stuck.end()
+		if written := c.backup(); !written.Cut {
+			t.Errorf("got %+v, want a cut although a marker waits for a topic that is not covered", written.Summary)
+		}
+		c.restoreTopic(Restore{As: "copy"}, "state")
+		c.holds("copy", "stuck")
+	})
+}
