@@ -50,8 +50,9 @@ func (r *resources) prepareRegistry() (err error) {
 	if s.access, err = r.newRegistryAccess(); err != nil {
 		return err
 	}
+	build := admin.ReadBuild()
 	s.api = rest.Handler(rest.Options{
-		Store: s.store, Authenticate: s.authenticate,
+		Store: s.store, Authenticate: s.authenticate, Version: build.Version, Commit: build.Revision,
 		Compatibility: func() schema.Level { return schema.Level(r.policy.Config().Registry.Compatibility) },
 		Limits: schema.Limits{
 			Bytes: int(settings.SchemaBytes), Depth: int(settings.SchemaDepth), References: int(settings.References),

@@ -78,7 +78,8 @@ func (r *replay) applyRecord(record *batch.Record) {
 		return
 	}
 	r.next = record.Offset + 1
-	err := r.builder.Apply(int64(record.Offset), catalog.Record{Key: record.Key, Value: record.Value})
+	err := r.builder.Apply(int64(record.Offset),
+		catalog.Record{Key: record.Key, Value: record.Value, Timestamp: record.Timestamp})
 	if err != nil && record.Value != nil {
 		r.unreadable[sha256.Sum256(record.Key)] = unreadableRecord{record.Offset, fmt.Sprintf("%.200s", err)}
 	} else if len(r.unreadable) > 0 {

@@ -24,7 +24,7 @@ func forEachShape(b *testing.B, run func(*testing.B, []Record)) {
 			log := make([]Record, benchmarkVersions)
 			for i := range log {
 				subject := fmt.Sprintf("orders-%d-value", i*7919%subjects)
-				log[i] = (&Version{subject, int32(i/subjects + 1), schema.ID(i + 1), false, &Definition{Type: schema.Avro, text: storedText{literal: order(i)}}}).record()
+				log[i] = (&Version{subject, int32(i/subjects + 1), schema.ID(i + 1), false, 0, &Definition{Type: schema.Avro, text: storedText{literal: order(i)}}}).record()
 			}
 			b.ReportAllocs()
 			run(b, log)

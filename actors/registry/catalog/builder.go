@@ -31,7 +31,7 @@ func NewBuilder() *Builder {
 		contexts: newTable[struct{}](), maxIDs: newTable[schema.ID](),
 		reservations: newTable[reservation](), unwritten: newTable[struct{}](),
 		spellings: newTable[struct{}](), orphans: newTable[struct{}](),
-		cache: newParseCache(),
+		associations: newTable[Association](), cache: newParseCache(),
 	}}
 }
 
@@ -47,10 +47,21 @@ func (b *Builder) Snapshot() *Catalog {
 			contexts: c.contexts.clone(), maxIDs: c.maxIDs.clone(),
 			reservations: c.reservations.clone(), unwritten: c.unwritten.clone(),
 			spellings: c.spellings.clone(), orphans: c.orphans.clone(),
+			associations: c.associations.clone(), highestID: c.highestID, idFloor: c.idFloor,
 			counts: Counts{len(b.latest), c.live.Len(), c.counts.Schemas}, cache: c.cache,
 		}
 	}
 	return b.snapshot
+}
+
+// HighestID returns the highest ID of the records applied so far, in any context.
+func (b *Builder) HighestID() schema.ID { return b.state.highestID }
+
+// SetIDFloor makes the snapshots give out only IDs above floor, because lost records may have had lower ones.
+func (b *Builder) SetIDFloor(floor schema.ID) {
+	if floor != b.state.idFloor {
+		b.state.idFloor, b.snapshot = floor, nil
+	}
 }
 
 // Apply applies the record at an offset, and keeps no reference to its bytes. It fails, leaving the catalog
@@ -59,6 +70,10 @@ func (b *Builder) Snapshot() *Catalog {
 func (b *Builder) Apply(offset int64, r Record) error {
 	k, sequence, err := b.scanner.decodeKey(r.Key)
 	b.snapshot = nil
+	if err == nil && k.kind == kindAssociation {
+		b.applyAssociation(k, r)
+		return nil
+	}
 	if len(r.Value) == 0 {
 		if err == nil {
 			b.applyTombstone(k)
@@ -70,7 +85,7 @@ func (b *Builder) Apply(offset int64, r Record) error {
 		if sequence >= 0 && !b.acceptSequence(sequence, offset) {
 			return nil
 		}
-		err = b.applyValue(k, r.Value)
+		err = b.applyValue(k, r)
 	}
 	if err != nil {
 		return fmt.Errorf("record at offset %d with key %#.200q: %w", offset, r.Key, err)
@@ -90,10 +105,10 @@ func (b *Builder) acceptSequence(sequence, offset int64) bool {
 	return true
 }
 
-func (b *Builder) applyValue(k key, value []byte) error {
-	switch k.kind {
+func (b *Builder) applyValue(k key, r Record) error {
+	switch value := r.Value; k.kind {
 	case kindSchema:
-		return b.applyVersion(k, value)
+		return b.applyVersion(k, r)
 	case kindConfig:
 		return b.applyConfig(k.subject, value)
 	case kindMode:
@@ -127,12 +142,13 @@ func (b *Builder) applyTombstone(k key) {
 	}
 }
 
-func (b *Builder) applyVersion(k key, value []byte) error {
+func (b *Builder) applyVersion(k key, r Record) error {
 	latest := b.latest[k.subject]
-	v, err := b.decodeVersion(k, value, latest)
+	v, err := b.decodeVersion(k, r.Value, latest)
 	if err != nil {
 		return err
 	}
+	v.Timestamp = max(0, r.Timestamp)
 	c := &b.state
 	var sameID *Version
 	if v.ID <= c.MaxID(v.context()) {
@@ -240,6 +256,7 @@ func (b *Builder) unlink(v *Version) {
 }
 
 func (b *Builder) raiseMaxID(context string, id schema.ID) {
+	b.state.highestID = max(b.state.highestID, id)
 	if id >= b.state.MaxID(context) {
 		b.state.maxIDs.set(context, id)
 	}

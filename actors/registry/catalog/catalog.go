@@ -22,6 +22,10 @@ type Catalog struct {
 	contexts table[struct{}]  // those that have a CONTEXT record
 	maxIDs   table[schema.ID] // by context
 
+	highestID    schema.ID          // of all contexts
+	idFloor      schema.ID          // New IDs are higher.
+	associations table[Association] // in the order of their resources' names
+
 	reservations table[reservation] // by reservationName
 	unwritten    table[struct{}]    // the reservations that have no record yet
 	spellings    table[struct{}]    // see spellingRow
@@ -87,6 +91,12 @@ func (c *Catalog) MaxID(context string) schema.ID {
 	id, _ := c.maxIDs.get(canonicalContext(context))
 	return id
 }
+
+// HighestID returns the highest ID that was ever used in any context, or 0.
+func (c *Catalog) HighestID() schema.ID { return c.highestID }
+
+// IDFloor returns the ID above which the new IDs of all contexts begin.
+func (c *Catalog) IDFloor() schema.ID { return c.idFloor }
 
 // Version returns one version of a subject. The number may be Latest.
 func (c *Catalog) Version(subject string, number int32, filter Filter) (*Version, error) {

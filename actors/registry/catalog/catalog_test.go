@@ -82,7 +82,9 @@ func propose(subject, text string, references ...Reference) *Proposal {
 
 func fixed(size int) string { return fmt.Sprintf(`{"type":"fixed","name":"F","size":%d}`, size) }
 
-func raw(key, value string) Record { return Record{[]byte(key), []byte(value)} }
+func raw(key, value string) Record { return Record{Key: []byte(key), Value: []byte(value)} }
+
+func (r Record) String() string { return fmt.Sprintf("%s=%s", r.Key, r.Value) }
 
 // foreign returns a version as old releases of Karapace write it.
 func foreign(subject string, version, id int, text string) Record {
@@ -178,7 +180,7 @@ func FuzzApply(f *testing.F) {
 	f.Fuzz(func(t *testing.T, key, value []byte) {
 		p := newTopic(t, foreign("s", 1, 1, `"int"`))
 		before := describe(p.Snapshot())
-		if err := p.Apply(1, Record{key, value}); describe(p.Snapshot()) != before && err != nil {
+		if err := p.Apply(1, Record{Key: key, Value: value}); describe(p.Snapshot()) != before && err != nil {
 			t.Errorf("the state changed despite %v", err)
 		}
 	})

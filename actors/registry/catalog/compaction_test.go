@@ -47,7 +47,8 @@ func randomChange(random *rand.Rand, c *Catalog) (records []Record) {
 	case 5:
 		records, _ = c.SetConfig(pick(random, subject, ""), Config{Normalize: &permanent})
 	case 6:
-		records, _ = pick(random, c.DeleteConfig, c.DeleteMode)(subject)
+		records, _ = c.DeleteConfig(subject)
+		records = pick(random, records, c.DeleteMode(subject, false), c.DeleteMode("", true))
 	case 7:
 		records, _ = c.DeleteContext("x")
 	default:

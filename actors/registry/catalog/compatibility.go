@@ -32,14 +32,20 @@ func (c *Catalog) CheckAgainst(p *Proposal, number int32) ([]string, error) {
 		return nil, versionNotFound(number)
 	}
 	n, err := c.prepare(p, false)
-	if err != nil || v == nil || !n.sharesGroup(v) {
+	if err != nil {
 		return nil, err
+	}
+	if reasons := n.checkReservedFields(); len(reasons) > 0 || v == nil || !n.sharesGroup(v) {
+		return reasons, nil
 	}
 	return n.check(v), nil
 }
 
-// checkHistory returns the reasons that concern the newest incompatible version.
+// checkHistory returns the reasons that concern reserved fields, or else the newest incompatible version.
 func (n *candidate) checkHistory() []string {
+	if reasons := n.checkReservedFields(); len(reasons) > 0 {
+		return reasons
+	}
 	for v := range n.catalog.live.newestFirst(n.Subject) {
 		if !n.sharesGroup(v) {
 			continue

@@ -16,27 +16,45 @@ const maxConfigBytes = 256 << 10
 
 // Config holds the settings of a subject, a context (":.name:") or the registry (""). A zero field is unset.
 type Config struct {
-	Alias              *string      `json:"alias,omitempty"`
-	Normalize          *bool        `json:"normalize,omitempty"`
-	ValidateNewSchemas *bool        `json:"validateNewSchemas,omitempty"`
-	Level              schema.Level `json:"compatibilityLevel,omitempty"`
-	CompatibilityGroup *string      `json:"compatibilityGroup,omitempty"`
-	DefaultMetadata    *Metadata    `json:"defaultMetadata,omitempty"`
-	OverrideMetadata   *Metadata    `json:"overrideMetadata,omitempty"`
-	DefaultRuleSet     *RuleSet     `json:"defaultRuleSet,omitempty"`
-	OverrideRuleSet    *RuleSet     `json:"overrideRuleSet,omitempty"`
+	Alias               *string      `json:"alias,omitempty"`
+	AliasForDEKs        *string      `json:"aliasForDeks,omitempty"`
+	Normalize           *bool        `json:"normalize,omitempty"`
+	ValidateFields      *bool        `json:"validateFields,omitempty"`
+	ValidateRules       *bool        `json:"validateRules,omitempty"`
+	ValidateNewSchemas  *bool        `json:"validateNewSchemas,omitempty"`
+	Level               schema.Level `json:"compatibilityLevel,omitempty"`
+	CompatibilityPolicy *string      `json:"compatibilityPolicy,omitempty"`
+	CompatibilityGroup  *string      `json:"compatibilityGroup,omitempty"`
+	DefaultMetadata     *Metadata    `json:"defaultMetadata,omitempty"`
+	OverrideMetadata    *Metadata    `json:"overrideMetadata,omitempty"`
+	DefaultRuleSet      *RuleSet     `json:"defaultRuleSet,omitempty"`
+	OverrideRuleSet     *RuleSet     `json:"overrideRuleSet,omitempty"`
 }
 
 // or fills the unset fields from fallback.
 func (c Config) or(fallback Config) Config {
 	return Config{
-		cmp.Or(c.Alias, fallback.Alias), cmp.Or(c.Normalize, fallback.Normalize),
-		cmp.Or(c.ValidateNewSchemas, fallback.ValidateNewSchemas),
-		cmp.Or(c.Level, fallback.Level), cmp.Or(c.CompatibilityGroup, fallback.CompatibilityGroup),
+		cmp.Or(c.Alias, fallback.Alias), cmp.Or(c.AliasForDEKs, fallback.AliasForDEKs),
+		cmp.Or(c.Normalize, fallback.Normalize), cmp.Or(c.ValidateFields, fallback.ValidateFields),
+		cmp.Or(c.ValidateRules, fallback.ValidateRules), cmp.Or(c.ValidateNewSchemas, fallback.ValidateNewSchemas),
+		cmp.Or(c.Level, fallback.Level), cmp.Or(c.CompatibilityPolicy, fallback.CompatibilityPolicy),
+		cmp.Or(c.CompatibilityGroup, fallback.CompatibilityGroup),
 		cmp.Or(c.DefaultMetadata, fallback.DefaultMetadata),
 		cmp.Or(c.OverrideMetadata, fallback.OverrideMetadata),
 		cmp.Or(c.DefaultRuleSet, fallback.DefaultRuleSet), cmp.Or(c.OverrideRuleSet, fallback.OverrideRuleSet),
 	}
+}
+
+// without unsets the fields with the given JSON names.
+func (c Config) without(names []string) Config {
+	nulls := map[string]any{}
+	for _, name := range names {
+		if nulls[name] = nil; name == "compatibilityLevel" {
+			c.Level = ""
+		}
+	}
+	_ = json.Unmarshal(mustMarshal(nulls), &c) // Every field takes null.
+	return c
 }
 
 // complete applies the defaults and overrides to a contract.
@@ -47,7 +65,7 @@ func (c Config) complete(given Contract) Contract {
 	}
 }
 
-// parentScopes lists where a subject inherits settings from, the nearest first.
+// parentScopes lists where a subject inherits its config from, the nearest first.
 func parentScopes(subject string) []string {
 	if subject == globalScope {
 		return nil
@@ -63,7 +81,7 @@ func (c *Catalog) EffectiveConfig(subject string, defaultLevel schema.Level) Con
 	config, _ := c.configs.get(subject)
 	for _, scope := range parentScopes(subject) {
 		inherited, _ := c.configs.get(scope)
-		inherited.Alias = nil
+		inherited.Alias, inherited.AliasForDEKs = nil, nil
 		config = config.or(inherited)
 	}
 	return config.or(Config{Level: defaultLevel})
@@ -91,8 +109,8 @@ func (c *Catalog) Aliases(prefix string) map[string][]string {
 	return aliases
 }
 
-// SetConfig changes the fields that are set in update.
-func (c *Catalog) SetConfig(subject string, update Config) ([]Record, error) {
+// SetConfig changes the fields that are set in update, and unsets those whose JSON names are in cleared.
+func (c *Catalog) SetConfig(subject string, update Config, cleared ...string) ([]Record, error) {
 	if !isValidName(subject) {
 		return nil, invalidSubject(subject)
 	}
@@ -107,7 +125,7 @@ func (c *Catalog) SetConfig(subject string, update Config) ([]Record, error) {
 	record := key{kind: kindConfig, subject: subject}.record(struct {
 		Subject string `json:"subject,omitempty"`
 		Config
-	}{subject, update.or(old)})
+	}{subject, update.or(old.without(cleared))})
 	if len(record.Value) > maxConfigBytes {
 		return nil, Errorf(CodeNotPermitted, "The config exceeds the limit of %d bytes", maxConfigBytes)
 	}

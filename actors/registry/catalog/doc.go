@@ -14,6 +14,7 @@
 //	DELETE_SUBJECT  subject           soft-deletes the versions up to the one in the value
 //	CLEAR_SUBJECT   subject           permanently deletes soft-deleted versions; read, but never written
 //	CONTEXT         tenant, context   lists a context
+//	ASSOC           resource, subject ties a subject to a topic; read, but never written
 //	NOOP            subject           none, unless it reserves an ID
 //
 // # Invariants

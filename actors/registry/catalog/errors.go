@@ -14,7 +14,7 @@ const (
 	CodeVersionNotSoftDeleted = 40407
 	CodeConfigNotFound        = 40408
 	CodeModeNotFound          = 40409
-	CodeIncompatible          = 409
+	CodeIncompatible          = 40901
 	CodeInvalidSchema         = 42201
 	CodeInvalidVersion        = 42202
 	CodeInvalidLevel          = 42203

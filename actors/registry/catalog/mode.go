@@ -16,6 +16,8 @@ const (
 	ReadOnly         Mode = "READONLY"
 	ReadOnlyOverride Mode = "READONLY_OVERRIDE" // also for subjects that have a mode of their own
 	Import           Mode = "IMPORT"            // clients choose IDs, and compatibility is not checked
+	// Forward comes only from Confluent's registry, which passes writes on in that mode. Here it is ReadWrite.
+	Forward Mode = "FORWARD"
 )
 
 type modeValue struct {
@@ -33,14 +35,23 @@ func ParseMode(text string) (Mode, error) {
 		"Invalid mode. Valid values are READWRITE, READONLY, READONLY_OVERRIDE and IMPORT.")
 }
 
-// Mode returns the mode that is stored for exactly this subject.
-func (c *Catalog) Mode(subject string) (Mode, bool) { return c.modes.get(subject) }
+// Mode returns the mode that is set for exactly this subject. DefaultContext and the scope of all contexts
+// always have one.
+func (c *Catalog) Mode(subject string) (Mode, bool) {
+	mode, found := c.modes.get(subject)
+	if !found && (subject == "" || subject == globalScope) {
+		return ReadWrite, true
+	}
+	return mode, found
+}
 
-// EffectiveMode returns the mode that applies to a subject.
+// EffectiveMode returns the mode that applies to a subject. The mode of "" is that of DefaultContext, and
+// reaches other contexts only as ReadOnlyOverride.
 func (c *Catalog) EffectiveMode(subject string) Mode {
 	mode, _ := c.modes.get(subject)
 	for _, scope := range parentScopes(subject) {
-		if inherited, _ := c.modes.get(scope); mode == "" || inherited == ReadOnlyOverride {
+		inherits := mode == "" && (scope != "" || ContextOf(subject) == DefaultContext)
+		if inherited, _ := c.modes.get(scope); inherits || inherited == ReadOnlyOverride {
 			mode = inherited
 		}
 	}
@@ -58,17 +69,34 @@ func (c *Catalog) SetMode(subject string, mode Mode, force bool) ([]Record, erro
 	return c.withRepairs(key{kind: kindMode, subject: subject}.record(modeValue{subject, mode})), nil
 }
 
-// DeleteMode removes the mode of a subject.
-func (c *Catalog) DeleteMode(subject string) ([]Record, error) {
-	if _, found := c.modes.get(subject); !found && subject != "" {
-		return nil, subjectNotFound(subject)
+// DeleteMode removes the mode of a subject, if it has one. For a context, recursive also removes the modes of
+// its subjects.
+func (c *Catalog) DeleteMode(subject string, recursive bool) (records []Record) {
+	remove := func(subject string) {
+		records = append(records, c.tombstones(key{kind: kindMode, subject: subject}.String())...)
 	}
-	return c.withRepairs(c.tombstones(key{kind: kindMode, subject: subject}.String())...), nil
+	if _, found := c.modes.get(subject); found || subject == "" {
+		remove(subject)
+	}
+	if recursive && IsScope(subject) {
+		for other := range c.modes.from(subject) {
+			if !strings.HasPrefix(other, subject) {
+				break
+			}
+			if other != subject && ContextOf(other) == ContextOf(subject) {
+				remove(other)
+			}
+		}
+	}
+	if len(records) == 0 {
+		return nil
+	}
+	return c.withRepairs(records...)
 }
 
 func (c *Catalog) coversLiveVersions(subject string) bool {
 	switch {
-	case subject == "" || subject == globalScope:
+	case subject == globalScope:
 		return c.live.Len() > 0
 	case IsScope(subject):
 		return first(c.WithPrefix(subject, Live)) != nil
@@ -78,7 +106,7 @@ func (c *Catalog) coversLiveVersions(subject string) bool {
 
 func (c *Catalog) checkWritable(subject string) error {
 	switch mode := c.EffectiveMode(subject); {
-	case mode == ReadWrite || mode == Import:
+	case mode == ReadWrite || mode == Import || mode == Forward:
 		return nil
 	case subject == "":
 		return Errorf(CodeNotPermitted, "The registry is in read-only mode")
@@ -92,7 +120,9 @@ func (b *Builder) applyMode(subject string, data []byte) error {
 		return err
 	}
 	mode, err := ParseMode(string(value.Mode))
-	if err != nil {
+	if value.Mode == Forward {
+		mode = Forward
+	} else if err != nil {
 		return fmt.Errorf("unknown mode %.40q", value.Mode)
 	}
 	b.state.modes.set(subject, mode)

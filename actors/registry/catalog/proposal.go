@@ -26,6 +26,7 @@ type Proposal struct {
 	GUID       *GUID      // nil for that of the content; only mode Import accepts another
 	Version    int32      // 0 or less for the next one
 	Normalize  bool
+	Force      bool // registers the schema even if it is incompatible
 
 	Limits       schema.Limits
 	DefaultLevel schema.Level

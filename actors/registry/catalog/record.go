@@ -13,7 +13,10 @@ import (
 )
 
 // Record is a record of the topic _schemas. A nil Value is a tombstone.
-type Record struct{ Key, Value []byte }
+type Record struct {
+	Key, Value []byte
+	Timestamp  int64 // in milliseconds; a change leaves it to the log
+}
 
 // The values of keytype.
 const (
@@ -23,6 +26,7 @@ const (
 	kindDeleteSubject = "DELETE_SUBJECT"
 	kindClearSubject  = "CLEAR_SUBJECT"
 	kindContext       = "CONTEXT"
+	kindAssociation   = "ASSOC"
 	kindNoop          = "NOOP"
 )
 
@@ -69,7 +73,7 @@ func appendQuoted(b []byte, text string) []byte {
 	return append(b, '"')
 }
 
-func (k key) record(value any) Record { return Record{k.appendTo(nil), mustMarshal(value)} }
+func (k key) record(value any) Record { return Record{Key: k.appendTo(nil), Value: mustMarshal(value)} }
 
 func mustMarshal(value any) []byte {
 	var b bytes.Buffer

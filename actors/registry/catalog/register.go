@@ -98,7 +98,7 @@ func (n *candidate) assignNext(v *Version) error {
 	if n.Version > 0 && n.Version != v.Number {
 		return Errorf(CodeInvalidSchema, "Version is not one more than previous version")
 	}
-	if reasons := n.checkHistory(); len(reasons) > 0 {
+	if reasons := n.checkHistory(); len(reasons) > 0 && !n.Force {
 		return Errorf(CodeIncompatible, "Schema being registered is incompatible with an earlier schema for "+
 			"subject %q, details: [%s]", n.Subject, strings.Join(reasons, "; "))
 	}
@@ -108,7 +108,7 @@ func (n *candidate) assignNext(v *Version) error {
 	if same := n.findInContext(); same != nil {
 		v.ID, v.Definition = same.ID, same.Definition
 	} else {
-		v.ID = n.catalog.MaxID(n.context) + 1
+		v.ID = max(n.catalog.MaxID(n.context), n.catalog.idFloor) + 1
 	}
 	return nil
 }

@@ -88,3 +88,29 @@ func (b *Builder) dropUnwrittenReservation(v *Version) {
 		b.state.reservations.remove(name)
 	}
 }
+
+// FindClash returns a version of c whose ID stands for another schema in other, or nil. Of a permanently
+// deleted schema only the text is compared.
+func (c *Catalog) FindClash(other *Catalog) *Version {
+	for v := range c.WithPrefix(Qualify(AnyContext, ""), All) {
+		own := c.reservationOf(v)
+		if rival := first(other.Usages(v.context(), v.ID)); rival != nil {
+			if other.reservationOf(rival) != own && !c.hasSameSchema(v, other, rival) {
+				return v
+			}
+		} else if reserved, found := other.reservations.get(reservationName(own.Context, own.ID)); found {
+			if reserved != own {
+				return v
+			}
+		}
+	}
+	return nil
+}
+
+// hasSameSchema reports whether v and a version of another catalog differ in spelling only.
+func (c *Catalog) hasSameSchema(v *Version, other *Catalog, rival *Version) bool {
+	ours, theirs := c.formsOf(v), other.formsOf(rival)
+	return ours != nil && theirs != nil && ours.normalized == theirs.normalized &&
+		c.digest(v.context(), v.Type, "", v.References) ==
+			other.digest(v.context(), rival.Type, "", rival.References)
+}

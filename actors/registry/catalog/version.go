@@ -18,6 +18,8 @@ type Version struct {
 	Number  int32
 	ID      schema.ID
 	Deleted bool // soft-deleted
+	// Timestamp is that of the version's record in milliseconds, or 0 if it has none or is not written yet.
+	Timestamp int64
 	*Definition
 }
 

@@ -1,6 +1,7 @@
 package registrytest
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"sync"
@@ -10,7 +11,8 @@ import (
 	"github.com/chronik-go/chronik/actors/registry/rest"
 )
 
-// Store is a rest.Store whose log is in memory. It is safe for concurrent use.
+// Store is a rest.Store whose log is in memory. It is safe for concurrent use. The timestamps of its
+// records count from 1.
 type Store struct {
 	current atomic.Pointer[catalog.Catalog]
 
@@ -47,6 +49,7 @@ func (s *Store) Update(_ context.Context, change func(*catalog.Catalog) ([]catal
 		return err
 	}
 	for _, r := range records {
+		r.Timestamp = cmp.Or(r.Timestamp, s.next+1)
 		if err := s.builder.Apply(s.next, r); err != nil {
 			return err
 		}

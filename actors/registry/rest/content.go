@@ -88,7 +88,8 @@ func charsetOf(contentType string) encoding.Encoding {
 	return charsets[strings.ToLower(parameters["charset"])]
 }
 
-// decodeBody reads the JSON body. Unknown fields are ignored, because newer clients send them.
+// decodeBody reads the JSON body. Unknown fields are ignored, as in Confluent's registry; the caller refuses
+// those that have a meaning there and none here.
 func (q *request) decodeBody(into any) error {
 	charset := charsetOf(q.http.Header.Get("Content-Type"))
 	if charset == nil {

@@ -29,7 +29,7 @@ func register(subject, text string) string {
 
 func expect(t *testing.T, w *httptest.ResponseRecorder, status int, text string) {
 	t.Helper()
-	if w.Code != status || !strings.Contains(identityFields.ReplaceAllString(w.Body.String(), ""), text) {
+	if w.Code != status || !strings.Contains(w.Body.String(), text) {
 		t.Errorf("got %d %s, want %d with %s", w.Code, w.Body, status, text)
 	}
 }

@@ -58,7 +58,9 @@ type Options struct {
 	Compatibility func() schema.Level
 	// ClusterID returns the ID of the Kafka cluster.
 	ClusterID func() string
-	Log       zerolog.Logger
+	// Version and Commit identify the build of the server.
+	Version, Commit string
+	Log             zerolog.Logger
 }
 
 // unrestricted is the Caller of a registry without authentication.

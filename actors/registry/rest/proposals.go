@@ -4,13 +4,15 @@ import (
 	"errors"
 
 	"github.com/chronik-go/chronik/actors/registry/catalog"
-	"github.com/chronik-go/chronik/schema"
 	"github.com/chronik-go/chronik/schema/formats"
 )
 
 // readProposal returns a synced catalog and the schema in the request's body.
 func (q *request) readProposal() (*catalog.Catalog, *catalog.Proposal, error) {
-	var body schemaBody
+	var body struct {
+		schemaBody
+		tagEdits
+	}
 	if err := q.decodeBody(&body); err != nil {
 		return nil, nil, err
 	}
@@ -19,6 +21,9 @@ func (q *request) readProposal() (*catalog.Catalog, *catalog.Proposal, error) {
 		return nil, nil, catalog.Errorf(catalog.CodeInvalidSchema, "Invalid schema type: %.200v", err)
 	}
 	c, err := q.syncSubject()
+	if err == nil {
+		err = body.tagEdits.check(c, q.subject)
+	}
 	if err != nil {
 		return nil, nil, err
 	}
@@ -56,6 +61,11 @@ func (q *request) register() (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	// Skipping the compatibility check needs the permission to turn it off.
+	if p.Force = q.flag("force"); p.Force && !q.caller.Authorize(AlterConfig, q.subject) {
+		return nil, catalog.Errorf(catalog.CodeForbidden,
+			"User is denied operation AlterConfigs on the subject, which the parameter force needs")
+	}
 	// The first attempt runs outside the store's write queue. It answers producers whose schema is already
 	// registered, and for the others it leaves the costly results in the proposal.
 	var records []catalog.Record
@@ -75,13 +85,7 @@ func (q *request) register() (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if v.Contract() != (catalog.Contract{}) {
-		return q.formatted(c, v) // The client needs the rules that the version inherited.
-	}
-	return struct {
-		ID   schema.ID `json:"id"`
-		GUID string    `json:"guid"`
-	}{v.ID, v.GUID().String()}, nil
+	return q.formatted(c, v)
 }
 
 func (q *request) lookup() (any, error) {

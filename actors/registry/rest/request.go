@@ -28,6 +28,8 @@ type request struct {
 	guid    catalog.GUID
 	version int32 // 0 if the path has none
 
+	namespace, resource string // of an association
+
 	query         url.Values
 	offset, limit int // a negative limit means none
 
@@ -73,7 +75,7 @@ func (q *request) parseQuery() (err error) {
 		case "limit":
 			q.limit, err = strconv.Atoi(value)
 		case "defaultToGlobal", "deleted", "deletedAsNegative", "deletedOnly", "fetchMaxId", "force",
-			"aliases", "includeSubjects", "latestOnly", "normalize", "permanent", "verbose":
+			"aliases", "includeSubjects", "latestOnly", "normalize", "permanent", "recursive", "verbose":
 			var isSet bool
 			isSet, err = strconv.ParseBool(value)
 			values[0] = strconv.FormatBool(isSet)
@@ -82,8 +84,11 @@ func (q *request) parseQuery() (err error) {
 			return catalog.Errorf(http.StatusBadRequest, "The parameter %s cannot be %.40q", name, value)
 		}
 	}
-	return nil
+	return q.checkParameters()
 }
+
+// format returns the parameter format in lower case.
+func (q *request) format() string { return strings.ToLower(strings.TrimSpace(q.query.Get("format"))) }
 
 // flag returns a boolean parameter, which parseQuery has checked.
 func (q *request) flag(name string) bool { return q.query.Get(name) == "true" }
@@ -92,7 +97,7 @@ func (q *request) filter() catalog.Filter {
 	switch {
 	case q.flag("deletedOnly"):
 		return catalog.SoftDeleted
-	case q.flag("deleted"):
+	case q.flag("deleted") || q.flag("deletedAsNegative"):
 		return catalog.All
 	}
 	return catalog.Live

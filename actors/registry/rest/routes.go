@@ -48,6 +48,7 @@ var routes = []route{
 	newRoute("DELETE /subjects/{subject}/versions/{version}", Delete, (*request).deleteVersion),
 	newRoute("GET /subjects/{subject}/versions/{version}/schema", Read, (*request).getVersionText),
 	newRoute("GET /subjects/{subject}/versions/{version}/referencedby", Read, (*request).listReferrers),
+	newRoute("POST /subjects/{subject}/versions/{version}/tags", Write, (*request).editTags),
 	// Redpanda also has this spelling.
 	newRoute("GET /subjects/{subject}/versions/{version}/referencedBy", Read, (*request).listReferrers),
 
@@ -67,9 +68,15 @@ var routes = []route{
 	newRoute("PUT /mode/{subject}", AlterConfig, (*request).setMode),
 	newRoute("DELETE /mode/{subject}", AlterConfig, (*request).deleteMode),
 
+	newRoute("GET /associations/subjects/{subject}", Describe, (*request).listAssociationsOfSubject),
+	newRoute("GET /associations/resources/{resource}", filtered, (*request).listAssociationsOfID),
+	newRoute("GET /associations/resources/{namespace}/{resource}", filtered, (*request).listAssociationsOfName),
+
 	newRoute("GET /contexts", filtered, (*request).listContexts),
 	newRoute("DELETE /contexts/{context}", AlterConfig, (*request).deleteContext),
 	newRoute("GET /v1/metadata/id", filtered, (*request).getClusterID),
+	newRoute("GET /v1/metadata/version", filtered, (*request).getServerVersion),
+	newRoute("GET /v1/metadata/deployment", filtered, (*request).getDeployment),
 	newRoute("GET /", filtered, (*request).getRoot),
 	newRoute("POST /", filtered, (*request).getRoot),
 }
@@ -143,6 +150,10 @@ func (q *request) bind(pattern, segment string) error {
 			return statusError(http.StatusNotFound)
 		}
 		q.id = schema.ID(id)
+	case "{namespace}":
+		q.namespace = segment
+	case "{resource}":
+		q.resource = segment
 	case "{guid}":
 		var ok bool
 		if q.guid, ok = catalog.ParseGUID(segment); !ok {

@@ -6,7 +6,6 @@ import (
 	"iter"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/chronik-go/chronik/actors/registry/catalog"
 	"github.com/chronik-go/chronik/schema"
@@ -21,24 +20,33 @@ type schemaBody struct {
 	Type       schema.Type         `json:"schemaType,omitempty"`
 	References []catalog.Reference `json:"references,omitempty"`
 	catalog.Contract
-	Schema   string    `json:"schema"`
-	Deleted  bool      `json:"deleted,omitempty"`
-	MaxID    schema.ID `json:"maxId,omitempty"`
-	Aliases  []string  `json:"aliases,omitempty"`
-	Subjects []string  `json:"subjects,omitempty"` // Karapace's REST proxy asks for them
+	Schema    string    `json:"schema"`
+	Timestamp int64     `json:"ts,omitempty"`
+	Deleted   bool      `json:"deleted,omitempty"`
+	MaxID     schema.ID `json:"maxId,omitempty"`
+	Aliases   []string  `json:"aliases,omitempty"`
+	Subjects  []string  `json:"subjects,omitempty"` // Karapace's REST proxy asks for them
 }
 
 func bodyOf(v *catalog.Version) schemaBody {
 	return schemaBody{
 		Subject: v.Subject, Version: v.Number, ID: &v.ID, GUID: v.GUID().String(), Type: v.ExplicitType(),
-		References: v.References, Contract: v.Contract(), Schema: v.Text(), Deleted: v.Deleted,
+		References: v.References, Contract: v.Contract(), Schema: v.Text(), Timestamp: v.Timestamp,
+		Deleted: v.Deleted,
 	}
 }
 
-// formatted applies the parameter format. A format that the schema's type does not have is ignored.
+// formatted applies the parameters format and referenceFormat. A format that the schema's type does not have
+// is ignored.
 func (q *request) formatted(c *catalog.Catalog, v *catalog.Version) (schemaBody, error) {
 	body := bodyOf(v)
-	format := strings.ToLower(strings.TrimSpace(q.query.Get("format")))
+	if q.query.Get("referenceFormat") == "qualified" {
+		body.References = slices.Clone(body.References)
+		for i, r := range body.References {
+			body.References[i].Subject = catalog.Qualify(catalog.ContextOf(v.Subject), r.Subject)
+		}
+	}
+	format := q.format()
 	applies := v.Type == schema.Protobuf && format == "serialized" ||
 		v.Type == schema.Avro && format == "resolved"
 	if !applies {
@@ -72,7 +80,7 @@ func (q *request) schemaByID() (schemaBody, error) {
 	c, err := q.Store.Current()
 	if err == nil && !q.flag("fetchMaxId") && !q.flag("includeSubjects") {
 		if context, isCertain := q.contextOfID(c); isCertain {
-			v, _ = q.firstReadable(c.Usages(context, q.id))
+			v, _ = q.firstReadable(q.usagesOfID(c, context))
 		}
 	}
 	if v == nil {
@@ -81,7 +89,9 @@ func (q *request) schemaByID() (schemaBody, error) {
 		}
 	}
 	body, err := q.formatted(c, v)
-	body.Subject, body.Version, body.ID, body.Deleted = "", 0, nil, false
+	if body.ID = nil; !q.query.Has("subject") && q.context == "" {
+		body.Subject, body.Version, body.Deleted = "", 0, false
+	}
 	if q.flag("includeSubjects") {
 		body.Subjects = subjectsOf(q.permitted(Read, c.VersionsOf(catalog.ContextOf(v.Subject), q.id, q.filter())))
 	}
@@ -109,6 +119,17 @@ func (q *request) contextOfID(c *catalog.Catalog) (context string, isCertain boo
 	return context, false
 }
 
+// usagesOfID yields the versions that have the ID, beginning with that of the parameter subject.
+func (q *request) usagesOfID(c *catalog.Catalog, context string) iter.Seq[*catalog.Version] {
+	subject := c.ResolveAlias(catalog.Qualify(context, q.query.Get("subject")))
+	own := cmp.Or(c.VersionWithID(subject, q.id, catalog.Live), c.VersionWithID(subject, q.id, catalog.All))
+	return func(yield func(*catalog.Version) bool) {
+		if own == nil || yield(own) {
+			c.Usages(context, q.id)(yield)
+		}
+	}
+}
+
 // firstReadable returns a version that the caller may read, or else one that it may not read.
 func (q *request) firstReadable(versions iter.Seq[*catalog.Version]) (readable, denied *catalog.Version) {
 	for v := range versions {
@@ -127,7 +148,7 @@ func (q *request) syncID() (*catalog.Catalog, *catalog.Version, error) {
 		return nil, nil, err
 	}
 	context, _ := q.contextOfID(c)
-	v, err := q.authorizeSchema(q.id, c.Usages(context, q.id))
+	v, err := q.authorizeSchema(q.id, q.usagesOfID(c, context))
 	return c, v, err
 }
 
@@ -175,6 +196,9 @@ func (q *request) listTypes() (any, error) {
 }
 
 func (q *request) listSchemas() (any, error) {
+	if err := q.refuseParameters("resourceType", "associationType", "lifecycle"); err != nil {
+		return nil, err
+	}
 	c, err := q.sync()
 	if err != nil {
 		return nil, err

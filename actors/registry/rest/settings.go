@@ -2,6 +2,10 @@ package rest
 
 import (
 	"cmp"
+	"encoding/json"
+	"maps"
+	"slices"
+	"strings"
 
 	"github.com/chronik-go/chronik/actors/registry/catalog"
 	"github.com/chronik-go/chronik/schema"
@@ -11,23 +15,33 @@ import (
 type configUpdate struct {
 	catalog.Config
 	Compatibility schema.Level `json:"compatibility,omitempty"`
-	// Fields are never checked against reserved names, so a response has false if the request has any value.
-	ValidateFields *bool `json:"validateFields,omitempty"`
+}
+
+// withNulls is the body of a request, and the names of its fields that are null, which asks to unset them.
+type withNulls[T any] struct {
+	body  T
+	nulls []string
+}
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (w *withNulls[T]) UnmarshalJSON(data []byte) error {
+	var fields map[string]json.RawMessage
+	err := cmp.Or(json.Unmarshal(data, &w.body), json.Unmarshal(data, &fields))
+	maps.DeleteFunc(fields, func(_ string, value json.RawMessage) bool { return string(value) != "null" })
+	w.nulls = slices.Collect(maps.Keys(fields))
+	return err
 }
 
 type modeBody struct {
-	Mode catalog.Mode `json:"mode"`
+	Mode catalog.Mode `json:"mode,omitempty"`
 }
-
-// inherits reports whether a GET includes the settings that the subject inherits.
-func (q *request) inherits() bool { return catalog.IsScope(q.subject) || q.flag("defaultToGlobal") }
 
 func (q *request) getConfig() (any, error) {
 	c, err := q.sync()
 	if err != nil {
 		return nil, err
 	}
-	if q.inherits() {
+	if catalog.IsScope(q.subject) || q.flag("defaultToGlobal") {
 		return c.EffectiveConfig(q.subject, q.Compatibility()), nil
 	}
 	if config, found := q.ownConfig(c); found {
@@ -45,25 +59,29 @@ func (q *request) ownConfig(c *catalog.Catalog) (catalog.Config, bool) {
 }
 
 func (q *request) setConfig() (any, error) {
-	var body configUpdate
-	err := q.decodeBody(&body)
+	var update withNulls[configUpdate]
+	err := q.decodeBody(&update)
 	if err != nil {
 		return nil, err
 	}
-	config := body.Config
+	body, config, cleared := update.body, update.body.Config, update.nulls
+	if slices.Contains(cleared, "compatibility") {
+		cleared = append(cleared, "compatibilityLevel")
+	}
+	if policy := config.CompatibilityPolicy; policy != nil && !strings.EqualFold(*policy, "STRICT") {
+		return nil, unsupported("A compatibilityPolicy other than STRICT")
+	}
 	// A body without any known field is refused, because it is most likely a misspelling.
-	if config.Level = cmp.Or(body.Compatibility, body.Level); config.Level != "" || body == (configUpdate{}) {
+	isEmpty := body == configUpdate{} && len(cleared) == 0
+	if config.Level = cmp.Or(body.Compatibility, body.Level); config.Level != "" || isEmpty {
 		if config.Level, err = schema.ParseLevel(string(config.Level)); err != nil {
 			return nil, catalog.Errorf(catalog.CodeInvalidLevel, "Invalid compatibility level. Valid values are "+
 				"none, backward, forward, full, backward_transitive, forward_transitive, and full_transitive")
 		}
 	}
 	body.Compatibility, body.Level = config.Level, ""
-	if body.ValidateFields != nil {
-		body.ValidateFields = new(false)
-	}
 	return body, q.update("SetSchemaConfig", func(c *catalog.Catalog) ([]catalog.Record, error) {
-		return c.SetConfig(q.subject, config)
+		return c.SetConfig(q.subject, config, cleared...)
 	})
 }
 
@@ -81,8 +99,10 @@ func (q *request) getMode() (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	mode := c.EffectiveMode(q.subject)
-	if _, found := c.Mode(q.subject); found || q.inherits() || mode == catalog.ReadOnlyOverride {
+	if mode := c.EffectiveMode(q.subject); q.flag("defaultToGlobal") || mode == catalog.ReadOnlyOverride {
+		return modeBody{mode}, nil
+	}
+	if mode, found := c.Mode(q.subject); found {
 		return modeBody{mode}, nil
 	}
 	return nil, catalog.Errorf(catalog.CodeModeNotFound,
@@ -90,11 +110,17 @@ func (q *request) getMode() (any, error) {
 }
 
 func (q *request) setMode() (any, error) {
-	var body modeBody
-	if err := q.decodeBody(&body); err != nil {
+	var update withNulls[modeBody]
+	if err := q.decodeBody(&update); err != nil {
 		return nil, err
 	}
-	mode, err := catalog.ParseMode(string(body.Mode))
+	if slices.Contains(update.nulls, "mode") {
+		return map[string]any{"mode": nil},
+			q.update("DeleteSchemaMode", func(c *catalog.Catalog) ([]catalog.Record, error) {
+				return c.DeleteMode(q.subject, false), nil
+			})
+	}
+	mode, err := catalog.ParseMode(string(update.body.Mode))
 	if err != nil {
 		return nil, err
 	}
@@ -112,8 +138,10 @@ func (q *request) setMode() (any, error) {
 func (q *request) deleteMode() (any, error) {
 	var old catalog.Mode
 	err := q.update("DeleteSchemaMode", func(c *catalog.Catalog) ([]catalog.Record, error) {
-		old, _ = c.Mode(q.subject)
-		return c.DeleteMode(q.subject)
+		if old, _ = c.Mode(q.subject); old == "" && !q.flag("recursive") {
+			return nil, catalog.Errorf(catalog.CodeSubjectNotFound, "Subject '%s' not found.", q.subject)
+		}
+		return c.DeleteMode(q.subject, q.flag("recursive")), nil
 	})
-	return modeBody{cmp.Or(old, catalog.ReadWrite)}, err
+	return modeBody{old}, err
 }
