@@ -60,9 +60,41 @@ func TestRegistryNoticesThatTheOnlyReplicaHasLostItsDisk(t *testing.T) {
 		time.Sleep(time.Minute)
 		c.acceptLoss(c.wantProblem("has lost all its records"))
 		time.Sleep(time.Second)
-		c.register(leader, "c", 1)
-		c.wantSchema(other, 1, "c")
-		c.register(other, "d", 2)
+		id, err := c.tryRegister(leader, "c")
+		if err != nil || id != 100_001 {
+			c.Fatalf("got the id %d and %v, want one beyond the gap", id, err)
+		}
+		c.wantSchema(other, id, "c")
+		c.register(other, "d", id+1)
+	})
+}
+
+func TestRegistrySkipsTheIDsThatAnUncleanRecoveryHasLost(t *testing.T) {
+	twoReplicas := func(s *config.Config) {
+		s.Admin.APIKey = "key of the test"
+		s.ReplicationFactor, s.Groups.OffsetsReplication = 2, 2
+	}
+	testRegistry(t, 3, twoReplicas, func(c *registryCluster) {
+		c.register(c.nodes[0], "a", 1)
+		c.setConfigs("min.insync.replicas=1")
+		time.Sleep(5 * time.Second)
+		leader, _ := c.leaderAndOther()
+		var behind *registryNode
+		for _, id := range c.describeTopic().Partitions[0].Replicas {
+			if c.nodes[id-1] != leader {
+				behind = c.nodes[id-1]
+			}
+		}
+		behind.stop()
+		time.Sleep(time.Minute)
+		c.register(leader, "b", 2)
+		leader.stop()
+		behind.start()
+		time.Sleep(time.Minute)
+		c.changeCluster(behind, "remove-node", admin.RemoveNode{ID: leader.options.Config.NodeID, Force: true})
+		c.wantSubjects(behind, "a")
+		c.register(behind, "c", 100_002)
+		c.register(behind, "d", 100_003)
 	})
 }
 

@@ -266,7 +266,7 @@ func TestRegistryRefusesWritesUntilItsTopicIsRepaired(t *testing.T) {
 		c.acceptLoss(c.wantProblem("before offset 1"))
 		c.wantSubjects(n, "b c d")
 		c.restart()
-		c.register(n, "e", 9)
+		c.register(n, "e", 100_009)
 
 		c.succeed(c.admin.CreatePartitions(c.ctx, 1, registry.Topic))
 		c.wantProblem("2 partitions")
@@ -275,8 +275,8 @@ func TestRegistryRefusesWritesUntilItsTopicIsRepaired(t *testing.T) {
 
 func TestRegistryRemembersThatItsTopicWasDeleted(t *testing.T) {
 	testRegistry(t, 1, nil, func(c *registryCluster) {
-		for _, name := range []string{"a", "b"} {
-			c.register(c.nodes[0], name, 1)
+		for i, name := range []string{"a", "b", "c"} {
+			c.register(c.nodes[0], name, 1+i*100_000)
 			c.succeed(c.admin.DeleteTopic(c.ctx, registry.Topic))
 			c.wantProblem("was deleted")
 			c.restart()
@@ -284,6 +284,24 @@ func TestRegistryRemembersThatItsTopicWasDeleted(t *testing.T) {
 			c.wantProblem("was deleted")
 			c.createTopic(1)
 			c.acceptLoss(c.wantProblem("was replaced"))
+		}
+	})
+}
+
+func TestRegistryLeavesAGapAboveImportedIDsThatItHasLost(t *testing.T) {
+	testRegistry(t, 1, nil, func(c *registryCluster) {
+		c.createTopic(1)
+		c.produce(registryRecord("a", 700_000_000))
+		c.wantSubjects(c.nodes[0], "a")
+		time.Sleep(time.Second)
+		c.succeed(c.admin.DeleteTopic(c.ctx, registry.Topic))
+		c.createTopic(1)
+		c.acceptLoss(c.wantProblem("was replaced"))
+		c.register(c.nodes[0], "b", 700_100_001)
+		c.succeed(c.admin.AlterBrokerConfigsState(c.ctx, nil))
+		c.restart()
+		if id, err := c.nodes[0].api.RegisterSchema(c.ctx, ":.eu:c", emptyAvroRecord("c"), -1, -1); id != 700_100_001 {
+			c.Errorf("got the id %d and %v in a new context", id, err)
 		}
 	})
 }

@@ -59,6 +59,7 @@ type Actor struct {
 	topic     *image.Topic    // nil if the image has none
 	partition image.Partition // zero if the image has no topic
 	log       follower
+	gaps      idGaps
 
 	syncs   []*pendingSync
 	appends []*pendingAppend
@@ -126,6 +127,7 @@ func (a *Actor) Receive(c *kit.Context) {
 
 // advance publishes the state, answers the requests that it satisfies, and starts the calls that are due.
 func (a *Actor) advance(c *kit.Context) {
+	a.refreshGaps()
 	a.publish(c)
 	a.maybeRecordTopicID(c)
 	a.answerSyncs()
@@ -133,6 +135,7 @@ func (a *Actor) advance(c *kit.Context) {
 	if !a.backoff.IsSet() {
 		a.maybeRead(c)
 		a.maybeConfirm(c)
+		a.maybeStoreGaps(c)
 		a.sendAppends(c)
 	}
 }

@@ -87,6 +87,9 @@ func (a *Actor) sendAppends(c *kit.Context) {
 		case one.inFlight:
 		case a.topic == nil:
 			a.createTopic(c, one)
+		case one.sends == 0 && one.IDFloor != a.gaps.floor:
+			one.finish(ErrConflict)
+		case len(a.gaps.needed) > 0: // maybeStoreGaps comes first.
 		default:
 			a.send(c, one)
 		}

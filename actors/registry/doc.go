@@ -40,7 +40,8 @@
 // snapshot's position. So every write has seen all earlier ones, and ids need no elected allocator. Such an
 // append can be repeated safely. A node that has lost a conflict gets priority for its next attempt.
 //
-// Writes are refused while the catalog may lack an id that is in use; topic.go lists these problems.
+// Writes are refused while the catalog may lack an id that is in use; topic.go lists these problems. After a
+// loss, new ids begin beyond a gap, which is stored in the metadata before the next append; see id_gaps.go.
 //
 // # Calls between nodes
 //

@@ -39,13 +39,14 @@ func (f *follower) learn(r response) {
 func (a *Actor) startOver() {
 	a.log = newFollower(a.partition.Group)
 	clear(a.calls)
+	a.gaps.storing = false
 	for _, one := range a.syncs {
 		one.confirmed = false
 	}
 }
 
-// discardState starts over after the log has lost records. The snapshot goes too, since its ids may be given
-// to other schemas now.
+// discardState starts over after the log has lost records. The snapshot goes too, since it has schemas that
+// the log lacks.
 func (a *Actor) discardState() {
 	a.startOver()
 	a.options.Store.state.Store(new(state))
@@ -139,7 +140,8 @@ func (a *Actor) publish(c *kit.Context) {
 	log, old := &a.log, a.options.Store.state.Load()
 	now := state{Snapshot: old.Snapshot, problem: a.findProblem()}
 	switch {
-	case log.caughtUp && (log.published != log.replay || old.Position != log.position()):
+	case log.caughtUp && (log.published != log.replay || old.Position != log.position() ||
+		old.Catalog == nil || old.Catalog.IDFloor() != a.gaps.floor):
 		now.Snapshot, log.published = Snapshot{log.builder.Snapshot(), log.position()}, log.replay
 	case old.Position.Group != log.group:
 		now.Snapshot = Snapshot{}

@@ -6,6 +6,7 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/registry/catalog"
 	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/schema"
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
@@ -58,6 +59,7 @@ func (Synced) IsReply() {}
 // Append of a cluster only creates the topic, and ends with ErrConflict.
 type Append struct {
 	At      Position
+	IDFloor schema.ID // of the snapshot's catalog; if it has changed, the Append ends with ErrConflict
 	Records []catalog.Record
 	ReplyTo kit.Address
 	Token   uint64

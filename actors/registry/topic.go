@@ -117,7 +117,7 @@ func acceptedOrigin(topic *image.Topic) string {
 }
 
 func (a *Actor) howToAccept() string {
-	return "accept that lost ids are given out again with the topic config " +
+	return "accept the loss of schemas with the topic config " +
 		kafkaconfig.RegistryAccept + "=" + a.origin()
 }
 

@@ -35,6 +35,9 @@ func (p *Planner) alterConfig(tail *image.Image, r AlterConfig) (*metadatapb.Com
 		err = checkPolicyRevision(tail, next)
 	case r.Broker == image.LossBroker: // The image interprets the change.
 	default:
+		if gaps, set := resource.current[kafkaconfig.RegistryIDGaps]; set && r.Replace {
+			next[kafkaconfig.RegistryIDGaps] = gaps // A tool that replaces all configs must not free lost ids.
+		}
 		err = kafkaconfig.ValidateBroker(next, resource.current)
 	}
 	if err != nil {

@@ -16,6 +16,7 @@
 //	open_access.go      warns of access that the source grants without an ACL
 //	config_values.go    translates the config values of Redpanda and of older versions of Kafka
 //	running_clients.go  checks that clients can keep their producer ids and leader epochs
+//	schema_ids.go       keeps the schema ids of the two clusters apart
 //	silence.go          ends the import when the source stops answering
 //
 // # How offsets are preserved

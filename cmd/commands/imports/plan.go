@@ -161,6 +161,9 @@ func (r *run) plan(ctx context.Context) (err error) {
 	}
 	r.noteTranslations(translated)
 	r.warnOfLowEpochs(copies)
+	if err := r.planSchemaIDs(ctx); err != nil {
+		return err
+	}
 	return r.planACLs(ctx)
 }
 

@@ -15,15 +15,7 @@ import (
 
 func TestAnIncompleteRegistryGivesOutNoID(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		start := func() side {
-			b := chroniktest.Start(t, chroniktest.SchemaRegistry())
-			return side{clusterOf(t, b), t, bounded(t), b}
-		}
-		register := func(s side, avroType string) string {
-			got, err := s.broker.RegistryClient(t).CreateSchema(s.ctx, avroType, sr.Schema{Schema: `"` + avroType + `"`})
-			return fmt.Sprint(got.ID, err)
-		}
-		m := move{t, start(), start()}
+		m := move{t, startRegistry(t), startRegistry(t)}
 		m.equal(register(m.from, "int"), "1 <nil>")
 
 		var notes strings.Builder
@@ -45,6 +37,41 @@ func TestAnIncompleteRegistryGivesOutNoID(t *testing.T) {
 		m.contains(register(m.to, "string"), "refuses writes")
 
 		m.imports(Command{})
-		m.equal(register(m.to, "string"), "3 <nil>")
+		m.equal(register(m.to, "string"), "100003 <nil>")
 	})
+}
+
+func TestAnImportKeepsTheSchemaIDsOfTheClustersApart(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		source := startRegistry(t)
+		source.must(errOf(source.admin.CreateTopic(source.ctx, 1, 1, nil, "payments")))
+		between, without, before := move{t, source, startRegistry(t)}, move{t, source, startRegistry(t)}, move{t, source, startRegistry(t)}
+		between.equal(register(source, "int"), "1 <nil>")
+
+		between.imports(Command{})
+		between.equal(register(between.to, "string"), "100002 <nil>")
+		without.imports(Command{Topics: []string{"payments"}})
+		without.equal(register(without.to, "string"), "100002 <nil>")
+		between.equal(register(source, "long"), "2 <nil>")
+
+		before.equal(register(before.to, "string"), "1 <nil>")
+		for _, command := range []Command{{}, {Topics: []string{"payments"}}, {Except: []string{"_schemas"}}} {
+			r := &run{command: &command, result: emptyResult(), from: source.cluster, to: before.to.cluster, nodes: 1}
+			err := r.plan(source.ctx)
+			before.equal(err == nil, fmt.Sprint(command.Except != nil))
+			before.contains(fmt.Sprint(err, r.Notes), `the schema id 1 of the source's subject "int" stands for another schema`)
+		}
+	})
+}
+
+func errOf[T any](_ T, err error) error { return err }
+
+func startRegistry(t *testing.T) side {
+	b := chroniktest.Start(t, chroniktest.SchemaRegistry())
+	return side{clusterOf(t, b), t, bounded(t), b}
+}
+
+func register(s side, avroType string) string {
+	got, err := s.broker.RegistryClient(s.t).CreateSchema(s.ctx, avroType, sr.Schema{Schema: `"` + avroType + `"`})
+	return fmt.Sprint(got.ID, err)
 }

@@ -36,6 +36,7 @@ type run struct {
 	positionsErr  error                      // why there are none
 	progress      *show.Progress
 	written       atomic.Int64 // bytes
+	schemaGaps    []string     // what the new cluster needs in its config of gaps between schema ids
 	schemasCopied bool         // The last round has ended with all records of the schema registry's topic.
 }
 
@@ -114,11 +115,18 @@ func (r *run) prepare(ctx context.Context) error {
 	if err := r.createStateTopic(ctx); err != nil {
 		return err
 	}
+	if err := r.skipSchemaIDs(ctx); err != nil {
+		return err
+	}
 	if err := r.denyReading(ctx); err != nil {
 		return err
 	}
 	for _, one := range r.Topics {
-		r.failTopic(one, r.hold(ctx, one))
+		err := r.hold(ctx, one)
+		if err != nil && isSchemas(one) { // A registration since the plan may have taken an id of the source.
+			return err
+		}
+		r.failTopic(one, err)
 	}
 	return ctx.Err()
 }
@@ -303,7 +311,7 @@ func (r *run) releaseAll(ctx context.Context) {
 // finish applies the final topic configs, the group offsets and the ACLs.
 func (r *run) finish(ctx context.Context) error {
 	r.schemasCopied = !slices.Contains(r.Open, topicPartition{registry.Topic, 0}.String()) &&
-		slices.ContainsFunc(r.active(), func(one *work) bool { return one.Name == registry.Topic })
+		slices.ContainsFunc(r.active(), isSchemas)
 	r.releaseAll(ctx)
 	r.fail(r.positionsErr)
 	r.syncGroups(ctx)

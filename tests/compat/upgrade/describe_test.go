@@ -120,7 +120,8 @@ func (d *description) addConfigsOf(ctx context.Context, kind kmsg.ConfigResource
 		// Like Kafka, a node reports the cluster's min.insync.replicas as dynamic though nobody has set it.
 		untouched := config.Source == kmsg.ConfigSourceDynamicDefaultBrokerConfig &&
 			config.Name == "min.insync.replicas"
-		if slices.Contains(dynamic, config.Source) && !untouched {
+		// A restore adds the gap before new schema ids, which resumeSchemas checks.
+		if slices.Contains(dynamic, config.Source) && !untouched && config.Name != "schema.registry.id.gaps" {
 			d.line("config of %q: %s=%s", name, config.Name, *config.Value)
 		}
 	}

@@ -48,7 +48,7 @@ func TestDirectoriesOfOlderVersions(t *testing.T) {
 		c = r.start(t, files...)
 		c.resume(c.awaitDescription(r.want, false))
 		if r.extended() {
-			c.resumeSchemas()
+			c.resumeSchemas(0)
 			c.resumeEvents()
 		}
 		c.stop()

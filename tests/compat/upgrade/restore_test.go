@@ -13,6 +13,7 @@ import (
 	"github.com/chronik-go/chronik/actors/adminclient/nodeapi"
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/actors/ops/backup/jobs"
+	"github.com/chronik-go/chronik/actors/registry/idgaps"
 )
 
 // restoredSuffix ends the name of a file that has what the older version reported when it restored its own backup.
@@ -46,7 +47,7 @@ func TestBackupsOfOlderVersions(t *testing.T) {
 		}
 		c.awaitDescription(want, true)
 		if r.extended() {
-			c.resumeSchemas()
+			c.resumeSchemas(idgaps.ClusterSize)
 			c.resumeEvents()
 		}
 	})

@@ -117,10 +117,11 @@ func (d *description) addSchemas(ctx context.Context) error {
 }
 
 // resumeSchemas checks that known schemas keep their ids, that no id is given twice, and that validation is on.
-func (c *cluster) resumeSchemas() {
+// New ids begin after gap.
+func (c *cluster) resumeSchemas(gap int) {
 	ctx, cancel := context.WithTimeout(c.t.Context(), virtualDeadline)
 	defer cancel()
-	must(c.t, c.endpoint.register(ctx, "new", `"double"`, "", len(registrations)+1))
+	must(c.t, c.endpoint.register(ctx, "new", `"double"`, "", len(registrations)+gap+1))
 	for i, r := range registrations[:len(registrations)-1] { // The last one is purged.
 		must(c.t, c.endpoint.register(ctx, r.subject, r.schema, r.more, i+1))
 	}

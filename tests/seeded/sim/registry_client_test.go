@@ -55,7 +55,7 @@ func (c *registryClient) attempt(node int32, q schemahistory.Request) {
 			} else if records, r := evaluate(synced.Catalog, q); len(records) == 0 {
 				c.complete(node, r)
 			} else {
-				c.append(node, q, r, registry.Append{At: synced.Position, Records: records})
+				c.append(node, q, r, registry.Append{At: synced.Position, IDFloor: synced.Catalog.IDFloor(), Records: records})
 			}
 		})
 }

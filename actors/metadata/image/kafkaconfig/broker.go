@@ -46,6 +46,7 @@ const (
 	OffsetMetadataMaxBytes     = "offset.metadata.max.bytes"
 	OffsetsCheckInterval       = "offsets.retention.check.interval.ms"
 	OffsetsPartitions          = "offsets.topic.num.partitions"
+	RegistryIDGaps             = "schema.registry.id.gaps"
 	RegistryTopicID            = "schema.registry.topic.id"
 	OffsetsReplication         = "offsets.topic.replication.factor"
 	OffsetsRetention           = "offsets.retention.minutes"
@@ -275,6 +276,10 @@ var Broker = newTable(slices.Concat(topicDefaults(), tuning(), absent(), forGrou
 	{
 		Name: TransactionsPartitions, Type: Int, Default: "50", accept: atLeast(1),
 		Doc: "Partitions of __transaction_state when it is created.",
+	},
+	{
+		Name: RegistryIDGaps, Type: List, NoDefault: true, Dynamic: true, Hidden: true,
+		Doc: "Set by the schema registry, restores and imports: the schema ids that are skipped after a loss.",
 	},
 	{
 		Name: RegistryTopicID, Type: String, NoDefault: true, Dynamic: true, Hidden: true,

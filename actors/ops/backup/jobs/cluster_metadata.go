@@ -207,13 +207,18 @@ func quotaChange(quota manifest.Quota, i *image.Image) change {
 	return change{what: "the quota of " + entity.String(), request: alter, optional: true}
 }
 
-// defaultsOf returns the configs of all brokers after the restore. Throttles were for a move between nodes
-// that are gone.
+// isRestored reports whether a config of all brokers comes back as it was. Throttles were for a move between
+// nodes that are gone, and skipSchemaIDs carries on the gaps.
+func isRestored(name string) bool {
+	return name != kafkaconfig.LeaderThrottle && name != kafkaconfig.FollowerThrottle &&
+		name != kafkaconfig.RegistryIDGaps
+}
+
+// defaultsOf returns the configs of all brokers after the restore.
 func defaultsOf(m *manifest.Manifest, i *image.Image) manifest.Configs {
 	defaults := manifest.Configs{}
 	for name, value := range m.Defaults {
-		if name != kafkaconfig.LeaderThrottle && name != kafkaconfig.FollowerThrottle &&
-			kafkaconfig.ValidateBroker(manifest.Configs{name: value}, nil) == nil {
+		if isRestored(name) && kafkaconfig.ValidateBroker(manifest.Configs{name: value}, nil) == nil {
 			defaults[name] = value
 		}
 	}

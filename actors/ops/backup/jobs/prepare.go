@@ -253,8 +253,7 @@ func (r *restore) noteSettings(i *image.Image) {
 	defaults := defaultsOf(r.backup, i)
 	var other []string
 	for _, name := range slices.Sorted(maps.Keys(r.backup.Defaults)) {
-		throttles := name == kafkaconfig.LeaderThrottle || name == kafkaconfig.FollowerThrottle
-		if value, set := defaults[name]; !throttles && (!set || value != r.backup.Defaults[name]) {
+		if value, set := defaults[name]; isRestored(name) && (!set || value != r.backup.Defaults[name]) {
 			other = append(other, name)
 		}
 	}

@@ -129,7 +129,8 @@ func (r *restore) run(ctx context.Context) error {
 			return err
 		}
 	}
-	return inOrder(ctx, r.recordChoice, r.skipProducerIDs, r.restoreAccess, r.restorePolicy, r.createTopics,
+	return inOrder(ctx, r.recordChoice, r.skipProducerIDs, r.skipSchemaIDs,
+		r.restoreAccess, r.restorePolicy, r.createTopics,
 		r.restoreConfigs, r.loadRecords, r.openTopics, r.awaitPartitions, r.commitConsumerGroups,
 		r.commitShareGroups, r.settle)
 }

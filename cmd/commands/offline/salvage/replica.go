@@ -259,7 +259,8 @@ func (p *plan) noteLoss(r *replica, estimated bool) {
 	case r.Topic == image.TransactionsTopic:
 		p.note("transactional producers may have to be restarted")
 	case r.Topic == image.SchemasTopic:
-		p.note("schemas may be missing, and their ids may be given to other schemas")
+		p.note("schemas may be missing; to keep their ids from other schemas, give the config %s of %s a value "+
+			"that it has not had, before anything is registered", kafkaconfig.RegistryAccept, r.Topic)
 	case r.config.Compact:
 		p.note("%s is compacted: keys may go back to older values, and a lost tombstone brings its key back",
 			r.Topic)
