@@ -272,7 +272,7 @@ func TestProducerIDsAreRefusedWhenNoBlockComes(t *testing.T) {
 	s.metadata.Tell(AllocateProducerID{ReplyTo: s.caller.Address})
 	s.commit(s.next())
 	if answer := kittest.Expect[ProducerIDAllocated](t, s.caller, time.Second); answer.Err != nil ||
-		answer.ID != 0 {
+		uint32(answer.ID) != 0 {
 		t.Errorf("got %+v", answer)
 	}
 }
