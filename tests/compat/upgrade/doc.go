@@ -39,6 +39,8 @@
 //
 // TestFilesThatDisagreeDeleteNothing upgrades nodes of 0.3.0 that differ in retention and ACLs.
 //
+// BenchmarkProducersDuringBackups compares the latency of producers during backups with that of 0.3.0.
+//
 // build.sh builds the server of a release from the git history, so these tests need git and a clone that has
 // the commits of ../released/releases.txt. The user's cache directory keeps the server; run the script alone
 // to build it in advance.

@@ -43,7 +43,7 @@ func latestRelease(t *testing.T) string {
 var building sync.Mutex
 
 // serverOf returns the path of the server of a release, which build.sh builds when it is first needed.
-func serverOf(t *testing.T, release string) string {
+func serverOf(t testing.TB, release string) string {
 	t.Helper()
 	building.Lock()
 	defer building.Unlock()

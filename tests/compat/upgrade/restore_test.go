@@ -82,13 +82,16 @@ func restore(ctx context.Context, at endpoint, bucket string) (string, error) {
 	return strings.Join(lines, "\n"), nil
 }
 
+// jobPollInterval is short, so that the backups of the benchmark follow each other without a pause.
+const jobPollInterval = 10 * time.Millisecond
+
 // runJob starts a job at the HTTP listener of a node and returns its result.
 func runJob[Result any](ctx context.Context, at endpoint, method, path string, request any) (*Result, error) {
 	api, result := nodeapi.Over(at, 1), new(Result)
 	job, err := api.Job(ctx, method, path, request, result)
 	for err == nil && job.UnderWay {
 		select {
-		case <-time.After(pollInterval):
+		case <-time.After(jobPollInterval):
 			job, err = api.Job(ctx, http.MethodGet, "/admin/jobs/"+job.ID, nil, result)
 		case <-ctx.Done():
 			err = ctx.Err()
