@@ -11,6 +11,27 @@
 //	go test ./tests/seeded/restore -run TestPlanted -tags simbugs      the model finds two deliberate bugs
 //	go test ./tests/seeded/restore -run none -bench . -benchtime 1x    backups of a compacted topic of 1 GiB
 //
+// # The bank
+//
+// TestBank checks that a backup is one consistent cut. Its programs run all the time: tellers transfer money
+// between compacted, tiered and plain topics in transactions, of which some are long and some are aborted;
+// orders pass through two exactly-once stages and an at-least-once consumer; schemas evolve. Backups are
+// taken while leaders move, nodes restart, links stall and the bucket is slow. The cluster is lost at any
+// moment, and the programs go on in the restored one with the producer ids, leader epochs and schema ids that
+// they had.
+//
+// A ledger has what the programs have sent and what was acknowledged. After each restore, and at the end:
+//
+//   - Each transaction is absent, or whole with all that was acknowledged before it. The sums balance.
+//   - The output of each stage matches its committed offsets, and in the end has every input.
+//   - Each record has its offset, and decodes as it was written.
+//   - Everything is there that was acknowledged before the backup began.
+//   - The restore counts the tiered records that are newer than the cut, and they stay in the bucket.
+//
+// TestBank takes the flags of TestSeeds, and TestPlanted includes two bugs for it.
+//
+// # Repeating a failure
+//
 // A seed does not fix the order in which goroutines run, so a fault may hit another request in the next run.
 // Use -count to repeat a rare failure.
 //

@@ -39,7 +39,27 @@ var expectedOutcomes = []string{
 }
 
 func TestSeeds(t *testing.T) {
-	count := *seedCount
+	var mu sync.Mutex
+	var sorter sharedlogtest.Counts
+	count := runSeeds(t, expectedOutcomes, func(t *testing.T, seed uint64) (map[string]int, error) {
+		h, err := play(t, seed)
+		if err != nil {
+			err = fmt.Errorf("%w\n%s", err, strings.Join(h.lines, "\n"))
+		}
+		mu.Lock()
+		defer mu.Unlock()
+		sorter.Add(h.sorter)
+		return h.outcomes, err
+	})
+	if t.Log(sorter); count >= fullSeeds {
+		sorter.ExpectAll(t)
+	}
+}
+
+// runSeeds plays the seeds of the command line in parallel, and returns their number. A full run must have
+// each of the expected outcomes.
+func runSeeds(t *testing.T, expected []string, play func(*testing.T, uint64) (map[string]int, error)) uint64 {
+	count, test := *seedCount, t.Name()
 	if count == 0 {
 		if count = fullSeeds; testing.Short() {
 			count = shortSeeds
@@ -47,21 +67,19 @@ func TestSeeds(t *testing.T) {
 	}
 	defer debug.SetGCPercent(debug.SetGCPercent(400)) // Short-lived nodes leave much garbage on a small heap.
 	var mu sync.Mutex
-	var sorter sharedlogtest.Counts
 	outcomes := map[string]int{}
 	t.Run("seed", func(t *testing.T) {
 		for seed := *firstSeed; seed < *firstSeed+count; seed++ {
 			t.Run(fmt.Sprint(seed), func(t *testing.T) {
 				t.Parallel()
-				h, err := play(t, seed)
+				counted, err := play(t, seed)
 				if err != nil {
-					t.Errorf("seed %d: %v\n%s\nrepeat: go test ./tests/seeded/restore -run TestSeeds -seed %[1]d -seeds 1",
-						seed, err, strings.Join(h.lines, "\n"))
+					t.Errorf("seed %d: %v\nrepeat: go test ./tests/seeded/restore -run %s -seed %[1]d -seeds 1",
+						seed, err, test)
 				}
 				mu.Lock()
 				defer mu.Unlock()
-				sorter.Add(h.sorter)
-				for outcome, times := range h.outcomes {
+				for outcome, times := range counted {
 					outcomes[outcome] += times
 				}
 			})
@@ -70,14 +88,12 @@ func TestSeeds(t *testing.T) {
 	for _, outcome := range slices.Sorted(maps.Keys(outcomes)) {
 		t.Logf("%7d %s", outcomes[outcome], outcome)
 	}
-	if t.Log(sorter); count >= fullSeeds {
-		sorter.ExpectAll(t)
-	}
-	for _, outcome := range expectedOutcomes {
+	for _, outcome := range expected {
 		if count >= fullSeeds && outcomes[outcome] == 0 {
 			t.Errorf("no history has had the outcome %q", outcome)
 		}
 	}
+	return count
 }
 
 // play runs the history of a seed in virtual time, and returns the first violation of the model.

@@ -1,0 +1,32 @@
+//go:build simbugs
+
+package restore
+
+import (
+	"errors"
+	"testing"
+
+	"github.com/chronik-go/chronik/actors/kit/planted"
+)
+
+func TestPlantedBugsAreFoundByTheBank(t *testing.T) {
+	for _, bug := range []struct {
+		name    string
+		enabled *bool
+	}{
+		{"commits are not held during the cut", &planted.CutWithoutHold},
+		{"segments beyond the cut are adopted", &planted.AdoptNewerSegments},
+	} {
+		t.Run(bug.name, func(t *testing.T) {
+			*bug.enabled = true
+			defer func() { *bug.enabled = false }()
+			for seed := *firstSeed; seed < *firstSeed+plantedSeeds; seed++ {
+				if _, err := playBank(t, seed); errors.Is(err, errInconsistent) {
+					t.Logf("seed %d: %v", seed, err)
+					return
+				}
+			}
+			t.Errorf("none of %d seeds has restored an inconsistent state", plantedSeeds)
+		})
+	}
+}
