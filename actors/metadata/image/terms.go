@@ -10,7 +10,7 @@ package image
 //
 // A copied record gets the term of its leader less CopyGap. The first epoch above BaseTerm in the log thus
 // begins at the fork offset, where the copy has stopped following the original, and nothing else has to store
-// that offset. One epoch for all copied records would not do: replicas tell batches apart by offset and epoch.
+// that offset. Copied records cannot share one epoch: replicas tell batches apart by offset and epoch.
 
 const (
 	// termsPerGroup is more than the elections of one Raft group.
