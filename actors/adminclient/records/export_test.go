@@ -11,12 +11,12 @@ import (
 // imports through its console.
 func WriteAll(ctx context.Context, connect func(...kgo.Opt) *kgo.Client, topic string, next func() (*kgo.Record, error),
 ) (count int64, throttledUntil time.Time, err error) {
-	throttle := new(throttle)
+	throttle, refusals := new(throttle), new(refusals)
 	alive, giveUp := context.WithCancel(ctx)
 	p := &producer{
-		client: connect(kgo.DefaultProduceTopic(topic), kgo.WithHooks(throttle), kgo.RecordDeliveryTimeout(0),
+		client: connect(kgo.DefaultProduceTopic(topic), kgo.WithHooks(throttle), refusals.watch(connect()), kgo.RecordDeliveryTimeout(0),
 			kgo.ProducerBatchCompression(kgo.NoCompression())),
-		alive: alive, giveUp: giveUp, throttle: throttle, topic: topic, failed: make(chan struct{}), written: map[int32]*span{},
+		alive: alive, giveUp: giveUp, throttle: throttle, refusals: refusals, topic: topic, failed: make(chan struct{}), written: map[int32]*span{},
 	}
 	err = p.writeAll(ctx, next)
 	return p.count, throttle.until(), err

@@ -35,6 +35,7 @@ type producer struct {
 	progress *show.Progress // nil if a person types
 	failed   chan struct{}  // closed at the first failure
 	throttle *throttle
+	refusals *refusals
 
 	retainedFrom int64 // The oldest timestamp that the topic keeps, in Unix milliseconds.
 
@@ -57,9 +58,9 @@ type span struct {
 }
 
 func newProducer(s *ops.Session, to *target, codec kgo.CompressionCodec) (*producer, error) {
-	throttle := new(throttle)
+	throttle, refusals := new(throttle), new(refusals)
 	client, err := s.Client(
-		kgo.WithHooks(throttle),
+		kgo.WithHooks(throttle), refusals.watch(to.client),
 		kgo.DefaultProduceTopic(to.topic),
 		kgo.RecordDeliveryTimeout(0), // it counts from the time of the record, which can be years ago
 		kgo.RecordPartitioner(explicitPartitioner{kgo.StickyKeyPartitioner(nil)}),
@@ -69,7 +70,7 @@ func newProducer(s *ops.Session, to *target, codec kgo.CompressionCodec) (*produ
 	alive, giveUp := context.WithCancel(context.WithoutCancel(s.Context))
 	return &producer{
 		client: client, alive: alive, giveUp: giveUp, throttle: throttle, retainedFrom: to.retainedFrom(),
-		topic: to.topic, failed: make(chan struct{}), written: map[int32]*span{},
+		refusals: refusals, topic: to.topic, failed: make(chan struct{}), written: map[int32]*span{},
 	}, err
 }
 
@@ -131,7 +132,7 @@ func (p *producer) wait(ctx context.Context, read <-chan error) error {
 			}
 			if time.Since(moved) >= stallTimeout && p.client.BufferedProduceRecords() > 0 {
 				p.giveUp()
-				return kgo.ErrRecordTimeout
+				return p.refusals.explainStall(kgo.ErrRecordTimeout)
 			}
 		}
 	}
@@ -181,7 +182,7 @@ func (p *producer) onProduced(record *kgo.Record, err error) {
 	defer p.mu.Unlock()
 	if err != nil {
 		if p.err == nil {
-			p.err = err
+			p.err = p.refusals.explain(record.Partition, err)
 			close(p.failed)
 		}
 		return

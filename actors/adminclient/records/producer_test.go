@@ -55,3 +55,33 @@ func TestAPanicWhileReadingFailsTheWrite(t *testing.T) {
 		}
 	})
 }
+
+func TestAWriteShowsTheReasonOfTheBroker(t *testing.T) {
+	for config, want := range map[string][]string{
+		"cleanup.policy=compact":             {"INVALID_RECORD", "without a key", "record 1 of the batch"},
+		"message.timestamp.before.max.ms=10": {"INVALID_TIMESTAMP", "partition 0 answers: "},
+		"value.schema.validation=id":         {"INVALID_RECORD", "registry is off"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			b := chroniktest.Start(t)
+			name, value, _ := strings.Cut(config, "=")
+			_, err := kadm.NewClient(b.Client(t)).CreateTopic(t.Context(), 1, 1, map[string]*string{name: &value}, "orders")
+			if err != nil {
+				t.Fatal(err)
+			}
+			connect := func(options ...kgo.Opt) *kgo.Client { return b.Client(t, options...) }
+			left := 2
+			_, _, err = records.WriteAll(t.Context(), connect, "orders", func() (*kgo.Record, error) {
+				if left--; left < 0 {
+					return nil, io.EOF
+				}
+				return &kgo.Record{Value: []byte("a"), Timestamp: time.Now().Add(-time.Hour)}, nil
+			})
+			for _, text := range want {
+				if err == nil || !strings.Contains(err.Error(), text) {
+					t.Errorf("%s: got %v, want %q", config, err, text)
+				}
+			}
+		})
+	}
+}

@@ -22,6 +22,7 @@ import (
 
 // target is the topic that is written to.
 type target struct {
+	client          *kgo.Client // The client that has looked the topic up.
 	topic           string
 	partitions      int
 	maxMessageBytes int // bytes of a batch with one record
@@ -58,7 +59,7 @@ func openTarget(s *ops.Session, topic string) (*target, error) {
 			if created {
 				s.Note("topic %s is new; the cluster has made it", show.Text(topic))
 			}
-			to := &target{topic: topic, partitions: len(found[topic].Partitions)}
+			to := &target{client: client, topic: topic, partitions: len(found[topic].Partitions)}
 			to.readConfigs(s, admin)
 			return to, nil
 		}
@@ -159,11 +160,11 @@ func (t *target) check(record *kgo.Record) error {
 	return nil
 }
 
-// explainRefusal adds the likely cause to INVALID_RECORD, because franz-go drops the message of the broker.
+// explainRefusal adds the usual remedy to INVALID_RECORD.
 func (t *target) explainRefusal(err error) error {
 	if !t.validatesSchemas || !errors.Is(err, kerr.InvalidRecord) {
 		return err
 	}
 	return fmt.Errorf("%w; topic %q has schema validation, so records must be encoded with its subjects "+
-		"(--value-subject, --key-subject), and every node must run the schema registry", err, t.topic)
+		"(--value-subject, --key-subject)", err, t.topic)
 }
