@@ -12,6 +12,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/sr"
 
+	"github.com/chronik-go/chronik/actors/adminclient/records"
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/console/search"
 	"github.com/chronik-go/chronik/actors/metadata/image"
@@ -112,10 +113,10 @@ func (r *Registry) Client(who Person) (*sr.Client, error) {
 // Decoder returns a decoder for one page or one step of a search that begins now. Only one goroutine may use
 // it. Schemas of the built-in registry are cached in the decoder alone, so no user profits from the
 // permissions of another, and a changed ACL applies to the next page.
-func (r *Registry) Decoder(who Person, schemaContext string, now time.Time) search.Decoder {
+func (r *Registry) Decoder(who Person, subjects serde.Subjects, now time.Time) search.Decoder {
 	d := &decoder{
-		serde: r.shared, schemaContext: schemaContext, deadline: now.Add(lookupTime),
-		lookups: map[schema.ID]error{}, client: func() (*sr.Client, error) { return r.Client(who) },
+		serde: r.shared, subjects: subjects, deadline: now.Add(lookupTime),
+		lookups: map[lookup]error{}, client: func() (*sr.Client, error) { return r.Client(who) },
 	}
 	if r.Name() == NoRegistry {
 		d.refusal = errNoRegistry
@@ -131,24 +132,37 @@ func SchemaValidation(topic *image.Topic) kafkaconfig.SchemaValidation {
 	return kafkaconfig.SchemaValidationOf(topic.Configs)
 }
 
-type decoder struct {
-	client        func() (*sr.Client, error)
-	serde         *serde.Serde // It may be nil until a record names a schema.
-	schemaContext string
-	deadline      time.Time
-	lookups       map[schema.ID]error // The error is nil if the registry has returned the schema.
-	failed        int
-	refusal       error // It is the reason why no further ID is looked up.
+// SubjectsOf returns the subjects under which the ids in a topic are looked up.
+func SubjectsOf(current *image.Image, topic string) serde.Subjects {
+	return records.SubjectsOf(topic, SchemaValidation(current.Topic(topic)))
 }
 
-func (d *decoder) decode(data []byte) ([]byte, error) {
-	id, _, hasHeader := schema.SplitHeader(data)
-	failure, seen := d.lookups[id]
+type decoder struct {
+	client   func() (*sr.Client, error)
+	serde    *serde.Serde // It may be nil until a record names a schema.
+	subjects serde.Subjects
+	deadline time.Time
+	lookups  map[lookup]error // The error is nil if the registry has returned the schema.
+	failed   int
+	refusal  error // It is the reason why no further ID is looked up.
+}
+
+type lookup struct {
+	subject    string
+	identifier schema.Identifier
+}
+
+func (d *decoder) decode(field serde.Field) ([]byte, error) {
+	frame, err := field.Frame()
+	key := lookup{d.subjects.For(field), frame.Identifier}
+	failure, seen := d.lookups[key]
 	switch refused := !seen && d.refusal != nil; {
-	case !hasHeader, refused && id <= 0: // Small 64-bit integers resemble a header with the ID 0.
+	case errors.Is(err, serde.ErrNoHeader), refused && serde.MayBeNumber(frame):
 		return nil, nil
+	case err != nil:
+		return nil, err
 	case refused:
-		return nil, fmt.Errorf("schema %d: %w", id, d.refusal)
+		return nil, fmt.Errorf("schema %s: %w", frame.Identifier, d.refusal)
 	case failure != nil:
 		return nil, failure
 	}
@@ -161,17 +175,17 @@ func (d *decoder) decode(data []byte) ([]byte, error) {
 	}
 	ctx, cancel := context.WithDeadline(context.Background(), d.deadline)
 	defer cancel()
-	decoded, err := d.serde.DecodeIn(ctx, d.schemaContext, data)
+	decoded, err := d.serde.Decode(ctx, key.subject, field)
 	switch {
 	case errors.Is(err, serde.ErrNoHeader):
 		return nil, nil
 	case errors.Is(err, serde.ErrUnknownID), errors.Is(err, serde.ErrUnavailable):
-		d.lookups[id] = err
+		d.lookups[key] = err
 		if d.failed++; d.failed == maxFailedIDs {
 			d.refusal = fmt.Errorf("not looked up, because the lookups of %d other IDs have failed", d.failed)
 		}
 	case !seen:
-		d.lookups[id] = nil
+		d.lookups[key] = nil
 	}
 	return decoded.JSON, err
 }

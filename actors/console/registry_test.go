@@ -12,6 +12,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/registry/registrytest"
 	"github.com/chronik-go/chronik/schema"
+	"github.com/chronik-go/chronik/schema/serde"
 )
 
 type roundTripFunc func(*http.Request) (*http.Response, error)
@@ -21,9 +22,9 @@ func (f roundTripFunc) RoundTrip(r *http.Request) (*http.Response, error) { retu
 // decodeManyIDs decodes 1,000 different IDs, each of which must fail.
 func decodeManyIDs(t *testing.T, transport roundTripFunc) {
 	registry := Registry{BuiltIn: func(string, acl.Groups, string) http.RoundTripper { return transport }}
-	decode := registry.Decoder(Person{}, "", time.Now())
+	decode := registry.Decoder(Person{}, serde.Subjects{}, time.Now())
 	for id := range schema.ID(1000) {
-		if text, err := decode(schema.AppendHeader(nil, id+1)); err == nil {
+		if text, err := decode(serde.Field{Data: schema.AppendHeader(nil, id+1)}); err == nil {
 			t.Fatalf("ID %d: got %q, want an error", id+1, text)
 		}
 	}

@@ -51,8 +51,8 @@ func (a *Actor) search(c *kit.Context, m Search) {
 	a.spawned++
 	var decoder search.Decoder
 	if m.Query.Registry == a.options.Registry.Name() {
-		topic := a.options.Shared.Env.Image().Topic(m.Query.Topic)
-		decoder = a.options.Registry.Decoder(m.Who, SchemaValidation(topic).Context, c.Now())
+		subjects := SubjectsOf(a.options.Shared.Env.Image(), m.Query.Topic)
+		decoder = a.options.Registry.Decoder(m.Who, subjects, c.Now())
 	}
 	step := search.Spec(ours, m.Query, decoder, m.ReplyTo, a.options.Shared.Metrics.Answered, &a.options.Log)
 	c.Spawn(searchKind+strconv.FormatUint(a.spawned, 10), step)

@@ -23,19 +23,20 @@ const (
 )
 
 type cacheKey struct {
-	schemaContext string
-	id            schema.ID
+	subject    string
+	identifier schema.Identifier
 }
 
 // cacheEntry is a schema, or the failure to fetch it.
 type cacheEntry struct {
 	parsed  schema.Schema
+	id      schema.ID
 	size    int
 	err     error
 	expires time.Time // Only a failure expires, because an id never changes its schema.
 }
 
-// cache holds schemas by id.
+// cache holds schemas by id and subject, since the subject selects the context of the id.
 type cache struct {
 	fetching chan struct{} // It admits one fetch at a time, so concurrent callers request a schema once.
 
@@ -55,15 +56,15 @@ func newCache() *cache {
 // get returns the schema for a key, and calls fetch if the cache has no answer.
 func (c *cache) get(
 	ctx context.Context, key cacheKey, fetch func(context.Context, cacheKey) cacheEntry,
-) (schema.Schema, error) {
+) cacheEntry {
 	if entry, found := c.lookup(key); found {
-		return entry.parsed, entry.err
+		return entry
 	}
 	select {
 	case c.fetching <- struct{}{}:
 		defer func() { <-c.fetching }()
 	case <-ctx.Done():
-		return nil, fmt.Errorf("%w: %w", ErrUnavailable, ctx.Err())
+		return cacheEntry{err: fmt.Errorf("%w: %w", ErrUnavailable, ctx.Err())}
 	}
 	entry, found := c.lookup(key)
 	if !found {
@@ -74,7 +75,7 @@ func (c *cache) get(
 			c.add(key, entry)
 		}
 	}
-	return entry.parsed, entry.err
+	return entry
 }
 
 func (c *cache) lookup(key cacheKey) (cacheEntry, bool) {

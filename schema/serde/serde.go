@@ -1,10 +1,10 @@
 package serde
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 
 	"github.com/twmb/franz-go/pkg/sr"
 
@@ -17,7 +17,7 @@ const Latest = -1
 // Decode returns or wraps these errors.
 var (
 	// ErrNoHeader means that the data names no schema. The caller shows the data as it is, without a warning.
-	ErrNoHeader = errors.New("the data does not begin with a schema id")
+	ErrNoHeader = schema.ErrNoSchema
 	// ErrUnknownID means that the schema was deleted or is in another registry, or that the data only resembles
 	// a header.
 	ErrUnknownID = errors.New("the registry has no schema with this id")
@@ -34,7 +34,8 @@ type Serde struct {
 
 // Decoded is a key or a value as JSON.
 type Decoded struct {
-	ID   schema.ID
+	ID   schema.ID // It is 0 if it is unknown, because a GUID was not found or a record header is malformed.
+	GUID string    // It is empty unless the record has it.
 	Type schema.Type
 	JSON []byte // on one line
 }
@@ -42,59 +43,43 @@ type Decoded struct {
 // New returns a Serde that fetches schemas with client.
 func New(client *sr.Client) *Serde { return &Serde{client: client, cache: newCache()} }
 
-// Decode converts a key or a value to JSON, with the schema that its header names. With any error but
-// ErrNoHeader, the result still has the ID.
-func (s *Serde) Decode(ctx context.Context, data []byte) (Decoded, error) {
-	return s.DecodeIn(ctx, "", data)
-}
-
-// DecodeIn is like Decode for the ids of a schema context, such as ".staging". The dot is optional, and an
-// empty name is the default context.
-func (s *Serde) DecodeIn(ctx context.Context, schemaContext string, data []byte) (Decoded, error) {
-	id, payload, ok := schema.SplitHeader(data)
-	if !ok || id < 0 {
-		return Decoded{}, ErrNoHeader
+// Decode converts a key or a value to JSON, with the schema that it names. Subjects describes the subject.
+// With any error but ErrNoHeader, the result still has the ID or the GUID that the record names.
+func (s *Serde) Decode(ctx context.Context, subject string, field Field) (Decoded, error) {
+	frame, err := field.Frame()
+	if err != nil {
+		return Decoded{}, err
 	}
-	decoded := Decoded{ID: id}
-	parsed, err := s.cache.get(ctx, cacheKey{schemaContext, id}, s.fetch)
-	if err == nil {
-		decoded.Type = parsed.Type()
-		decoded.JSON, err = parsed.Decode(payload)
-	} else if id == 0 { // Small 64-bit integers begin with five zeros, and only an import assigns the id 0.
+	decoded := Undecoded(frame)
+	entry := s.cache.get(ctx, cacheKey{subject, frame.Identifier}, s.fetch)
+	if err = entry.err; err == nil {
+		decoded.ID, decoded.Type = entry.id, entry.parsed.Type()
+		var payload []byte
+		if payload, err = frame.Payload(decoded.Type); err == nil {
+			decoded.JSON, err = entry.parsed.Decode(payload)
+		}
+	} else if MayBeNumber(frame) {
 		return Decoded{}, ErrNoHeader
 	}
 	if err != nil {
-		return decoded, fmt.Errorf("schema %d: %w", id, err)
+		return decoded, fmt.Errorf("schema %s: %w", frame.Identifier, err)
 	}
 	return decoded, nil
 }
 
-// fetch requests and parses the schema that has an id.
-func (s *Serde) fetch(ctx context.Context, key cacheKey) cacheEntry {
-	prefix := Qualify(key.schemaContext, "")
-	found, err := s.client.SchemaByID(sr.WithParams(ctx, sr.Subject(prefix)), int(key.id))
-	if HasCode(err, sr.ErrSchemaNotFound) {
-		return cacheEntry{err: ErrUnknownID}
+// Undecoded returns what is known about a frame without its schema.
+func Undecoded(frame schema.Frame) Decoded {
+	if frame.HasGUID {
+		return Decoded{GUID: frame.Identifier.String()}
 	}
-	if err != nil {
-		return cacheEntry{err: fmt.Errorf("%w: %w", ErrUnavailable, Explain(err))}
-	}
-	parsed, size, err := parse(ctx, s.client, prefix, found, schema.MaxLimits)
-	return cacheEntry{parsed: parsed, size: size, err: err}
-}
-
-// isOutage reports whether a failure to fetch one schema would recur for every other schema.
-func isOutage(err error) bool {
-	if refused, is := errors.AsType[*sr.ResponseError](err); is {
-		return refused.StatusCode != http.StatusForbidden && refused.StatusCode != http.StatusNotFound
-	}
-	return errors.Is(err, ErrUnavailable)
+	return Decoded{ID: frame.ID}
 }
 
 // Encoder converts JSON to keys or values of one schema. It is safe for concurrent use.
 type Encoder struct {
 	ID      schema.ID
 	Version int
+	Context string // The schema context of ID, as ContextOf spells it.
 
 	parsed  schema.Schema
 	message string
@@ -110,11 +95,16 @@ func (s *Serde) Encoder(ctx context.Context, subject string, version int, messag
 	if message != "" && found.Type != sr.TypeProtobuf {
 		return nil, fmt.Errorf("subject %q has the type %s, and only Protobuf has messages", subject, found.Type)
 	}
-	parsed, err := Parse(ctx, s.client, subject, found.Schema)
+	// An alias, or the registry's search for the subject, may have led to another context.
+	owner := cmp.Or(found.Subject, subject)
+	parsed, err := Parse(ctx, s.client, owner, found.Schema)
 	if err != nil {
 		return nil, fmt.Errorf("subject %q: %w", subject, err)
 	}
-	return &Encoder{ID: schema.ID(found.ID), Version: found.Version, parsed: parsed, message: message}, nil
+	return &Encoder{
+		ID: schema.ID(found.ID), Version: found.Version, Context: ContextOf(owner),
+		parsed: parsed, message: message,
+	}, nil
 }
 
 // Encode returns the header and the payload for one JSON value. An error names the field that does not fit.

@@ -70,7 +70,7 @@ func TestConcurrentCallersFetchASchemaOnce(t *testing.T) {
 	var callers sync.WaitGroup
 	for range 20 {
 		callers.Go(func() {
-			if got, err := s.Decode(t.Context(), one(7)); err != nil || got.ID != 7 || got.Type != schema.Avro || string(got.JSON) != "1" {
+			if got, err := s.Decode(t.Context(), "", Field{Data: one(7)}); err != nil || got.ID != 7 || got.Type != schema.Avro || string(got.JSON) != "1" {
 				t.Errorf("got %+v, %v", got, err)
 			}
 		})
@@ -83,7 +83,7 @@ func TestConcurrentCallersFetchASchemaOnce(t *testing.T) {
 func TestDataWithoutASchemaID(t *testing.T) {
 	s, _ := newFake(t, nil)
 	for _, data := range [][]byte{nil, {0, 0, 0, 1}, []byte("plain text"), one(-5), {0, 0, 0, 0, 0, 0, 0, 42}} {
-		if _, err := s.Decode(t.Context(), data); !errors.Is(err, ErrNoHeader) {
+		if _, err := s.Decode(t.Context(), "", Field{Data: data}); !errors.Is(err, ErrNoHeader) {
 			t.Errorf("%q: got %v", data, err)
 		}
 	}
@@ -94,7 +94,7 @@ func TestFailuresAreCachedBriefly(t *testing.T) {
 		s, registry := newFake(t, map[string]string{"/schemas/ids/1": response(`"int"`)})
 		expect := func(ctx context.Context, id schema.ID, want error, requests int32) {
 			t.Helper()
-			_, err := s.Decode(ctx, one(id))
+			_, err := s.Decode(ctx, "", Field{Data: one(id)})
 			if got := registry.requests.Swap(0); !errors.Is(err, want) || ctx.Err() == nil && got != requests {
 				t.Errorf("id %d: got %v after %d requests, want %v after %d", id, err, got, want, requests)
 			}
@@ -122,7 +122,7 @@ func TestCacheIsBounded(t *testing.T) {
 	for size, want := range map[int]int{0: maxCachedIDs, maxCachedBytes / 4: 4, 2 * maxCachedBytes: 1} {
 		c := newCache()
 		for i := range 4 * maxCachedIDs {
-			c.add(cacheKey{id: schema.ID(i / 2)}, cacheEntry{size: size})
+			c.add(cacheKey{identifier: schema.Identifier{ID: schema.ID(i / 2)}}, cacheEntry{size: size})
 		}
 		if c.entries.Len() != want || c.bytes != want*size {
 			t.Errorf("size %d: got %d entries with %d bytes, want %d entries", size, c.entries.Len(), c.bytes, want)
@@ -136,10 +136,10 @@ func TestReferencesAreFetchedOnceAndInTheirContext(t *testing.T) {
 		"/subjects/:.test:B/versions/1?deleted=true": response(`{"type":"record","name":"B","fields":[{"name":"c","type":"C"}]}`, "C"),
 		"/subjects/:.test:C/versions/1?deleted=true": response(`{"type":"enum","name":"C","symbols":["X","Y"]}`, "B"), // a cycle
 	})
-	if got, err := s.DecodeIn(t.Context(), ".test", one(1)); err != nil || string(got.JSON) != `{"b":{"c":"Y"}}` || registry.requests.Load() != 3 {
+	if got, err := s.Decode(t.Context(), ":.test:", Field{Data: one(1)}); err != nil || string(got.JSON) != `{"b":{"c":"Y"}}` || registry.requests.Load() != 3 {
 		t.Errorf("got %s, %v after %d requests", got.JSON, err, registry.requests.Load())
 	}
-	if _, err := s.Decode(t.Context(), one(1)); !errors.Is(err, ErrUnknownID) {
+	if _, err := s.Decode(t.Context(), "", Field{Data: one(1)}); !errors.Is(err, ErrUnknownID) {
 		t.Errorf("in the default context: got %v", err)
 	}
 }
@@ -152,5 +152,35 @@ func TestAnEndlessChainOfReferencesIsRefused(t *testing.T) {
 	first := sr.Schema{Schema: `"int"`, References: []sr.SchemaReference{{Subject: "0", Version: 1}}}
 	if _, err := Parse(t.Context(), s.client, "", first); !errors.Is(err, schema.ErrLimit) {
 		t.Errorf("got %v", err)
+	}
+}
+
+func TestTheSubjectSelectsTheContext(t *testing.T) {
+	const guid = "01020304-0506-0708-090a-0b0c0d0e0f10"
+	header := []byte{1, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16}
+	enum := func(symbol string) string {
+		return response(`{"type":"enum","name":"E","symbols":["X","` + symbol + `"]}`)
+	}
+	s, _ := newFake(t, map[string]string{
+		"/schemas/ids/1?subject=a-value":                       response(`"E"`, "E"),
+		"/schemas/ids/1?subject=b-value":                       response(`"E"`, "E"),
+		"/schemas/ids/1/versions?deleted=true&subject=b-value": `[{"subject":":.eu:b-value","version":1}]`,
+		"/subjects/E/versions/1?deleted=true":                  enum("DEFAULT"),
+		"/subjects/:.eu:E/versions/1?deleted=true":             enum("EU"),
+		"/schemas/guids/" + guid:                               response(`"E"`, "E"),
+		"/schemas/guids/" + guid + "/ids":                      `[{"context":".","id":1},{"context":".eu","id":1}]`,
+	})
+	for subject, want := range map[string]string{"a-value": `"DEFAULT"`, "b-value": `"EU"`} {
+		for _, field := range []Field{
+			{Data: one(1)}, {Header: header, Data: []byte{2}}, {Header: schema.AppendHeader(nil, 1), Data: []byte{2}},
+		} {
+			if got, err := s.Decode(t.Context(), subject, field); string(got.JSON) != want || got.ID != 1 {
+				t.Errorf("%s, %v: got %+v, %v, want %s", subject, field, got, err, want)
+			}
+		}
+	}
+	header[1] = 0
+	if got, err := s.Decode(t.Context(), "", Field{Header: header, Data: one(1)}); !errors.Is(err, ErrUnknownID) || got.GUID == "" {
+		t.Errorf("an unknown GUID: got %+v, %v", got, err)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/chronik-go/chronik/actors/adminclient/show"
+	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/schema/serde"
 )
 
@@ -15,6 +16,18 @@ const maxDecodedBytes = 256 << 20
 
 // decodedColumns follow recordColumns if there is a schema registry.
 var decodedColumns = []string{"key_decoded", "value_decoded"}
+
+// SubjectsOf returns the subjects under which the ids in a topic are looked up. Like Confluent's
+// deserializers, it names only the context if the subject depends on the record's type.
+func SubjectsOf(topic string, configs kafkaconfig.SchemaValidation) serde.Subjects {
+	subject := func(rule kafkaconfig.SchemaRule, suffix string) string {
+		if rule.Strategy != kafkaconfig.TopicNameStrategy {
+			return serde.Qualify(configs.Context, "")
+		}
+		return serde.Qualify(configs.Context, topic+suffix)
+	}
+	return serde.Subjects{Key: subject(configs.Key, "-key"), Value: subject(configs.Value, "-value")}
+}
 
 // Decoded is the result of decoding a record by its schema ids.
 type Decoded struct{ Key, Value DecodedField }
@@ -33,8 +46,9 @@ func (f *DecodedField) Or(stored []byte) []byte {
 	return f.JSON
 }
 
-// AppendDecodedLine is like AppendLine, and adds value_schema_id with either value_decoded or
-// value_decode_error, and the same for the key. The stored bytes stay, so Write restores the record exactly.
+// AppendDecodedLine is like AppendLine, and adds value_schema_id and value_schema_guid where they are known,
+// with either value_decoded or value_decode_error, and the same for the key. The stored bytes stay, so Write
+// restores the record exactly.
 func AppendDecodedLine(b []byte, record *kgo.Record, decoded *Decoded) []byte {
 	const end = "}\n"
 	b = AppendLine(b, record)
@@ -46,7 +60,12 @@ func (f *DecodedField) appendJSON(b []byte, prefix string) []byte {
 	if f.JSON == nil && f.Err == nil {
 		return b
 	}
-	b = strconv.AppendInt(append(append(b, prefix...), `_schema_id":`...), int64(f.ID), 10)
+	if f.ID != 0 || f.Type != "" {
+		b = strconv.AppendInt(append(append(b, prefix...), `_schema_id":`...), int64(f.ID), 10)
+	}
+	if f.GUID != "" {
+		b = show.AppendJSON(append(append(b, prefix...), `_schema_guid":`...), f.GUID)
+	}
 	if b = append(b, prefix...); f.Err != nil {
 		return show.AppendJSON(append(b, `_decode_error":`...), f.Err.Error())
 	}

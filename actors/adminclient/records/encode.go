@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -24,6 +25,14 @@ func (e Encoders) apply(record *kgo.Record) (err error) {
 	}
 	if record.Value, err = encode(e.Value, record.Value); err != nil {
 		return fmt.Errorf("the value does not fit schema %d: %w", e.Value.ID, err)
+	}
+	// Deserializers would prefer a copied record header to the new schema id.
+	isStale := func(header kgo.RecordHeader) bool {
+		return e.Key != nil && header.Key == schema.KeyRecordHeader ||
+			e.Value != nil && header.Key == schema.ValueRecordHeader
+	}
+	if slices.ContainsFunc(record.Headers, isStale) { // Records can share their headers.
+		record.Headers = slices.DeleteFunc(slices.Clone(record.Headers), isStale)
 	}
 	return nil
 }

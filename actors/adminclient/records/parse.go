@@ -43,6 +43,8 @@ type toolLine struct {
 	ValueSchemaID text `json:"value_schema_id"`
 
 	// AppendDecodedLine adds these fields.
+	KeySchemaGUID    text            `json:"key_schema_guid"`
+	ValueSchemaGUID  text            `json:"value_schema_guid"`
 	KeyDecoded       json.RawMessage `json:"key_decoded"`
 	ValueDecoded     json.RawMessage `json:"value_decoded"`
 	KeyDecodeError   text            `json:"key_decode_error"`

@@ -45,8 +45,9 @@ type bytesShown struct {
 func rowOf(topic string, hit *search.Hit, decoder recordDecoder) recordRow {
 	row := recordRow{
 		Topic: topic, Partition: hit.Partition, Offset: hit.Offset, Time: time.UnixMilli(hit.Time),
-		Key: decoder.inLine(hit.Key), Value: decoder.inLine(hit.Value), MoreHeaders: hit.Short,
+		MoreHeaders: hit.Short,
 	}
+	row.Key, row.Value = decoder.inLine(hit)
 	for _, one := range hit.Headers {
 		row.Headers = append(row.Headers, headerShown{one.Key, inLine(one.Value)})
 	}

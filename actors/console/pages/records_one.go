@@ -50,8 +50,9 @@ func showRecord(v *pageRequest) (any, error) {
 	hit, decoder := &hits[0], v.recordDecoder(name)
 	shown := &recordShown{recordRow: recordRow{
 		Topic: name, Partition: hit.Partition, Offset: hit.Offset, Time: time.UnixMilli(hit.Time),
-		Key: decoder.inFull(hit.Key), Value: decoder.inFull(hit.Value), MoreHeaders: hit.Short,
+		MoreHeaders: hit.Short,
 	}}
+	shown.Key, shown.Value = decoder.inFull(hit)
 	for _, one := range hit.Headers {
 		shown.Headers = append(shown.Headers, headerShown{one.Key, inFull(one.Value)})
 	}

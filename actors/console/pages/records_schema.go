@@ -9,42 +9,56 @@ import (
 	"strings"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/chronik-go/chronik/actors/console"
 	"github.com/chronik-go/chronik/actors/console/search"
-	"github.com/chronik-go/chronik/schema"
 	"github.com/chronik-go/chronik/schema/serde"
 )
 
 // recordDecoder formats the keys and values of one topic for one page, as JSON where they name a schema.
 type recordDecoder struct {
-	decoder       search.Decoder
-	schemaContext string
-	hasRegistry   bool
+	decoder     search.Decoder
+	subjects    serde.Subjects
+	hasRegistry bool
 }
 
 func (v *pageRequest) recordDecoder(topic string) recordDecoder {
-	schemaContext := console.SchemaValidation(v.host.Env.Image().Topic(topic)).Context
-	decoder := console.RegistryOf(v.host).Decoder(v.who, schemaContext, time.Now())
-	return recordDecoder{decoder, schemaContext, v.hasRegistry()}
+	subjects := console.SubjectsOf(v.host.Env.Image(), topic)
+	decoder := console.RegistryOf(v.host).Decoder(v.who, subjects, time.Now())
+	return recordDecoder{decoder, subjects, v.hasRegistry()}
 }
 
-// inLine formats a key or a value for a list. Without a registry, lists do not remark on binary data.
-func (d recordDecoder) inLine(b search.Bytes) bytesShown {
+// inLine formats a key and a value for a list. Without a registry, lists do not remark on binary data.
+func (d recordDecoder) inLine(hit *search.Hit) (key, value bytesShown) {
 	if !d.hasRegistry {
-		return inLine(b)
+		return inLine(hit.Key), inLine(hit.Value)
 	}
-	return d.format(b, previewBytes, inLine)
+	return d.formatHit(hit, previewBytes, inLine)
 }
 
-func (d recordDecoder) inFull(b search.Bytes) bytesShown { return d.format(b, wholeBytes, inFull) }
+func (d recordDecoder) inFull(hit *search.Hit) (key, value bytesShown) {
+	return d.formatHit(hit, wholeBytes, inFull)
+}
+
+type layoutFunc func(search.Bytes) bytesShown
+
+func (d recordDecoder) formatHit(hit *search.Hit, cut int, layout layoutFunc) (key, value bytesShown) {
+	record := &kgo.Record{Key: hit.Key.Data, Value: hit.Value.Data}
+	for _, header := range hit.Headers {
+		record.Headers = append(record.Headers, kgo.RecordHeader{Key: header.Key, Value: header.Value.Data})
+	}
+	return d.format(hit.Key, serde.KeyOf(record), cut, layout),
+		d.format(hit.Value, serde.ValueOf(record), cut, layout)
+}
 
 // format applies layout to the first cut bytes of the JSON for b, or to b itself if it cannot be decoded.
-func (d recordDecoder) format(b search.Bytes, cut int, layout func(search.Bytes) bytesShown) bytesShown {
-	id, _, _ := schema.SplitHeader(b.Data)
+func (d recordDecoder) format(b search.Bytes, field serde.Field, cut int, layout layoutFunc) bytesShown {
+	frame, err := field.Frame()
 	shown, decoded := layout(b), b.Decoded
-	if b.Whole() {
-		decoded = d.decoder.Decode(b.Data, cut)
-	} else if decoded == nil && id > 0 {
+	if decoded == nil && b.Whole() {
+		decoded = d.decoder.Decode(field, cut)
+	} else if decoded == nil && err == nil && !serde.MayBeNumber(frame) {
 		decoded = &search.Decoded{Problem: "this page has only the first " + bytesText(len(b.Data))}
 	}
 	if decoded == nil {
@@ -55,7 +69,9 @@ func (d recordDecoder) format(b search.Bytes, cut int, layout func(search.Bytes)
 		shown = layout(search.Bytes{Data: decoded.JSON, Size: decoded.Size})
 		shown.Kind, shown.Size, shown.Raw = "decoded", b.Size, &raw
 	}
-	shown.Problem, shown.Schema = decoded.Problem, &schemaLink{int(id), d.schemaContext}
+	if shown.Problem = decoded.Problem; err == nil {
+		shown.Schema = &schemaLink{frame.Identifier.String(), d.subjects.For(field)}
+	}
 	return shown
 }
 

@@ -1,10 +1,12 @@
 package pages
 
 import (
+	"cmp"
 	"errors"
 	"net/http"
 	"net/url"
 	"strconv"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/sr"
 	"golang.org/x/sync/errgroup"
@@ -78,19 +80,33 @@ func (v *pageRequest) noteMissing(part string, err error) {
 	}
 }
 
-// schemaLink is a link to the schema that has an ID in a schema context.
+// schemaLink is a link to the schema that has an ID or a GUID.
 type schemaLink struct {
-	ID            int
-	schemaContext string
+	ID      string
+	subject string // It selects the schema context, as serde.Subjects describes.
+}
+
+// linkInContext returns the link to an ID in the schema context of a subject.
+func linkInContext(id int, subject string) schemaLink {
+	return schemaLink{strconv.Itoa(id), serde.Qualify(serde.ContextOf(subject), "")}
+}
+
+// Label returns the ID, or the first group of the GUID.
+func (l schemaLink) Label() string {
+	label, _, _ := strings.Cut(l.ID, "-")
+	return cmp.Or(label, l.ID)
 }
 
 // URL returns the address of the schema's page.
 func (l schemaLink) URL() string {
-	path := "/schemas/ids/" + strconv.Itoa(l.ID)
-	if l.schemaContext == "" {
-		return path
+	path := "/schemas/ids/" + l.ID
+	switch schemaContext := serde.ContextOf(l.subject); {
+	case schemaContext != "":
+		return path + "?context=" + url.QueryEscape(schemaContext)
+	case l.subject != "":
+		return path + "?subject=" + url.QueryEscape(l.subject)
 	}
-	return path + "?context=" + url.QueryEscape(l.schemaContext)
+	return path
 }
 
 // schemaShown is what the template "schema" needs.

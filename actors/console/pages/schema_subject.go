@@ -4,11 +4,13 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"regexp"
 	"slices"
 	"strconv"
 
 	"github.com/twmb/franz-go/pkg/sr"
 
+	"github.com/chronik-go/chronik/schema"
 	"github.com/chronik-go/chronik/schema/serde"
 )
 
@@ -109,7 +111,7 @@ func (v *pageRequest) fillVersion(client *sr.Client, subject string, row *versio
 	found, err := client.SchemaByVersion(v.ctx, subject, row.Version)
 	if err == nil {
 		row.Version, row.Type = found.Version, typeName(found.Type)
-		row.Schema = &schemaLink{found.ID, serde.ContextOf(subject)}
+		row.Schema = new(linkInContext(found.ID, subject))
 	}
 	return err
 }
@@ -121,7 +123,7 @@ func (v *pageRequest) referrers(client *sr.Client, subject string, version int) 
 	v.noteMissing("The references to this version", client.Do(v.ctx, http.MethodGet, path, nil, &ids))
 	slices.Sort(ids)
 	for _, id := range ids {
-		links = append(links, schemaLink{id, serde.ContextOf(subject)})
+		links = append(links, linkInContext(id, subject))
 	}
 	return links
 }
@@ -133,17 +135,28 @@ type schemaIDShown struct {
 	Deleted  bool
 }
 
+// guidPattern matches the text of a schema's GUID.
+var guidPattern = regexp.MustCompile(`^[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}$`)
+
 func showSchemaID(v *pageRequest) (any, error) {
 	id, err := strconv.ParseUint(v.value("id"), 10, 31)
-	if err != nil {
+	isGUID := guidPattern.MatchString(v.value("id"))
+	if err != nil && !isGUID {
 		return nil, notFound("There is no page %s.", v.path)
 	}
 	client, err := v.registry()
 	if err != nil {
 		return nil, err
 	}
-	schemaContext := v.query.Get("context")
-	ctx := sr.WithParams(v.ctx, sr.Subject(serde.Qualify(schemaContext, "")))
+	subject := serde.Qualify(v.query.Get("context"), v.query.Get("subject"))
+	if isGUID {
+		at, err := serde.New(client).IDOfGUID(v.ctx, subject, v.value("id"))
+		if err != nil {
+			return nil, serde.Explain(err)
+		}
+		id, subject = uint64(at.ID), serde.Qualify(at.Context, "")
+	}
+	ctx := sr.WithParams(v.ctx, sr.Subject(subject))
 	found, err := client.SchemaByID(ctx, int(id))
 	if err != nil {
 		return nil, serde.Explain(err)
@@ -151,6 +164,8 @@ func showSchemaID(v *pageRequest) (any, error) {
 	v.title = fmt.Sprint("Schema ", id)
 	versions, err := client.SchemaVersionsByID(ctx, int(id))
 	v.noteMissing("The subjects", err)
+	schemaContext, contextErr := serde.New(client).ContextOfID(v.ctx, subject, schema.ID(id))
+	v.noteMissing("The schema context", contextErr)
 	return &schemaIDShown{
 		Schema: schemaOf(found, schemaContext), Deleted: err == nil && len(versions) == 0,
 		Versions: tableOf(v, "versions", versions,

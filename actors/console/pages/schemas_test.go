@@ -233,3 +233,23 @@ func TestAnExternalRegistry(t *testing.T) {
 		b.shows(invoices, 200, ">4711<", "not decoded")
 	})
 }
+
+func TestRecordsAreDecodedByTheirSubjectAndHeader(t *testing.T) {
+	withRegistry(t, func(c *cluster, registry *sr.Client, b *browser) {
+		version, err := registry.CreateSchema(c.ctx, ":.staging:counts-value", sr.Schema{Schema: `"int"`})
+		c.must(err)
+		guid, _ := catalog.ParseGUID(version.GUID)
+		c.create("counts", 1)
+		c.produce(&kgo.Record{Topic: "counts", Value: []byte{0, 0, 0, 0, byte(version.ID), 2 * 41}},
+			&kgo.Record{Topic: "counts", Value: []byte{2 * 42}, Headers: []kgo.RecordHeader{
+				{Key: "__value_schema_id", Value: append([]byte{1}, guid[:]...)},
+			}})
+		byID := fmt.Sprintf("/schemas/ids/%d?subject=counts-value", version.ID)
+		byGUID := "/schemas/ids/" + version.GUID + "?subject=counts-value"
+		b.shows("/topics/counts/records", 200, ">41<", ">42<", byID, byGUID, "!not decoded")
+		b.shows("/topics/counts/records?value=42", 200, ">42<", "!>41<")
+		b.shows("/records/counts/0/1", 200, "Raw bytes", byGUID)
+		b.shows(byID, 200, ":.staging:counts-value")
+		b.shows(byGUID, 200, ":.staging:counts-value")
+	})
+}

@@ -6,18 +6,20 @@ import (
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/chronik-go/chronik/schema/serde"
 )
 
 // Decoder converts a key or a value to JSON. It returns nil and no error for data that names no schema. It
 // may wait for a schema registry, so a step calls it on its goroutine and never in a turn of the actor.
-type Decoder func(data []byte) ([]byte, error)
+type Decoder func(serde.Field) ([]byte, error)
 
 // maxProblemBytes limits the text of a decoding error, which may quote a payload or a registry's response.
 const maxProblemBytes = 400
 
-// Decode returns the first cut bytes of the JSON for data, or nil if data names no schema.
-func (d Decoder) Decode(data []byte, cut int) *Decoded {
-	text, err := d(data)
+// Decode returns the first cut bytes of the JSON for a field, or nil if it names no schema.
+func (d Decoder) Decode(field serde.Field, cut int) *Decoded {
+	text, err := d(field)
 	switch {
 	case err != nil:
 		return &Decoded{Problem: problemOf(err)}
@@ -41,11 +43,11 @@ func (s *step) matches(record *kgo.Record) bool {
 	if !s.filter.matchesHeaders(record) {
 		return false
 	}
-	key, keyErr := s.matchesField(s.filter.key, record.Key)
+	key, keyErr := s.matchesField(s.filter.key, serde.KeyOf(record))
 	if !key && keyErr == nil {
 		return false
 	}
-	value, err := s.matchesField(s.filter.value, record.Value)
+	value, err := s.matchesField(s.filter.value, serde.ValueOf(record))
 	if value {
 		err = keyErr
 	}
@@ -55,11 +57,11 @@ func (s *step) matches(record *kgo.Record) bool {
 	return key && value
 }
 
-func (s *step) matchesField(pattern matcher, data []byte) (bool, error) {
-	if matched := pattern.matches(data); matched || s.decoder == nil {
+func (s *step) matchesField(pattern matcher, field serde.Field) (bool, error) {
+	if matched := pattern.matches(field.Data); matched || s.decoder == nil {
 		return matched, nil
 	}
-	text, err := s.decoder(data)
+	text, err := s.decoder(field)
 	if len(text) == 0 && err == nil {
 		return false, nil
 	}
@@ -72,13 +74,14 @@ func (s *step) matchesField(pattern matcher, data []byte) (bool, error) {
 	return pattern(text) || isString && pattern([]byte(unquoted)), nil
 }
 
-// decodeTruncated decodes a key or a value that is longer than Query.Cut. The caller of the search can decode
-// the others itself, and does so only for the hits that it shows.
-func (s *step) decodeTruncated(data []byte) *Decoded {
-	if s.decoder == nil || len(data) <= s.query.Cut {
+// decodeTruncated decodes a key or a value of which a Hit may lack a part: it is longer than Query.Cut, or a
+// record header names its schema. The caller of the search can decode the others itself, and does so only for
+// the hits that it shows.
+func (s *step) decodeTruncated(field serde.Field) *Decoded {
+	if s.decoder == nil || len(field.Data) <= s.query.Cut && field.Header == nil {
 		return nil
 	}
-	decoded := s.decoder.Decode(data, s.query.Cut)
+	decoded := s.decoder.Decode(field, s.query.Cut)
 	if decoded != nil {
 		s.kept += len(decoded.JSON) + len(decoded.Problem)
 		s.cpuThrottle.maybePause()

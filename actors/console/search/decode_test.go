@@ -6,11 +6,13 @@ import (
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/chronik-go/chronik/schema/serde"
 )
 
 func TestOnlyARecordThatMightMatchIsReportedAsUndecoded(t *testing.T) {
-	decoder := func(data []byte) ([]byte, error) {
-		switch {
+	decoder := func(field serde.Field) ([]byte, error) {
+		switch data := field.Data; {
 		case string(data) == "encoded":
 			return []byte(`"lamp"`), nil
 		case bytes.HasPrefix(data, []byte("broken")):

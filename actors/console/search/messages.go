@@ -72,7 +72,7 @@ type Bytes struct {
 	Data []byte `json:"data"`
 	Size int    `json:"size"` // of the whole
 
-	// Decoded is set if the node decodes, and Data is truncated and names a schema.
+	// Decoded is set if the node decodes, and Data has a schema but is truncated or needs a record header.
 	Decoded *Decoded `json:"decoded,omitempty"`
 }
 

@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/chronik-go/chronik/schema/serde"
 )
 
 // Limits of one scan of a partition.
@@ -142,7 +144,8 @@ func (s *step) keep(record *kgo.Record) Hit {
 		Partition: record.Partition, Offset: record.Offset, Time: record.Timestamp.UnixMilli(),
 		Key: cut(record.Key), Value: cut(record.Value),
 	}
-	hit.Key.Decoded, hit.Value.Decoded = s.decodeTruncated(record.Key), s.decodeTruncated(record.Value)
+	hit.Key.Decoded = s.decodeTruncated(serde.KeyOf(record))
+	hit.Value.Decoded = s.decodeTruncated(serde.ValueOf(record))
 	most := s.kept + 2*s.query.Cut + fewBytes
 	for _, one := range record.Headers {
 		if hit.Short = s.kept > most; hit.Short {

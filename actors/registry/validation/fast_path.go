@@ -22,6 +22,8 @@ type idCache struct {
 	enabled  bool
 	subject  string           // empty if an ID alone cannot decide
 	accepted [cachedIDs]int64 // direct-mapped; 0 is an empty entry
+	// lastInHeader is the identifier that was last accepted in a record header. It is zero if there is none.
+	lastInHeader schema.Identifier
 }
 
 // NewFastPath returns the inspector for one batch. registry is nil if the registry is off.
@@ -41,12 +43,37 @@ func newIDCache(rules *Rules, rule kafkaconfig.SchemaRule, part string) idCache 
 }
 
 // Inspect implements batch.Inspector.
-func (f *FastPath) Inspect(key, value []byte, _ batch.EncodedHeaders) {
+func (f *FastPath) Inspect(key, value []byte, headers batch.EncodedHeaders) {
+	if len(headers) > 0 {
+		f.inspectWithHeaders(&f.key, key, headers, schema.KeyRecordHeader)
+		f.inspectWithHeaders(&f.value, value, headers, schema.ValueRecordHeader)
+		return
+	}
 	if f.key.enabled && key != nil && !f.key.has(key) {
 		f.lookUp(&f.key, key)
 	}
 	if f.value.enabled && value != nil && !f.value.has(value) {
 		f.lookUp(&f.value, value)
+	}
+}
+
+func (f *FastPath) inspectWithHeaders(cache *idCache, data []byte, all batch.EncodedHeaders, name string) {
+	if !cache.enabled || data == nil || f.undecided {
+		return
+	}
+	header := all.Last(name)
+	if header == nil {
+		if !cache.has(data) {
+			f.lookUp(cache, data)
+		}
+		return
+	}
+	frame, err := schema.ParseFrame(header, data)
+	if err != nil || f.catalog == nil || cache.subject == "" {
+		f.undecided = true
+	} else if frame.Identifier != cache.lastInHeader || frame.Identifier == (schema.Identifier{}) {
+		cache.lastInHeader = frame.Identifier
+		f.undecided = !isRegistered(f.catalog, cache.subject, frame.Identifier)
 	}
 }
 

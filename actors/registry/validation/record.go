@@ -36,14 +36,14 @@ type partCheck struct {
 
 	// The following fields save the lookups for a record of the same type as the one before.
 	parsed     schema.Schema
-	parsedID   schema.ID
+	parsedFor  schema.Identifier
 	registered *recordType
 }
 
 // recordType is what decides whether a key or value is registered under its subject.
 type recordType struct {
-	id   schema.ID
-	name string // empty under TopicNameStrategy
+	identifier schema.Identifier
+	name       string // empty under TopicNameStrategy
 }
 
 // multiMessage is a schema with several record types, of which each payload selects one, as in Protobuf.
@@ -51,72 +51,116 @@ type multiMessage interface {
 	MessageName(payload []byte) (string, error)
 }
 
-func (p *partCheck) check(ctx context.Context, data []byte) error {
+// check checks a key or a value. header is the record header that names its schema, or nil.
+func (p *partCheck) check(ctx context.Context, data, header []byte) error {
 	if data == nil || p.rule.Level == kafkaconfig.ValidateOff {
 		return nil
 	}
-	id, payload, ok := schema.SplitHeader(data)
-	if !ok {
+	frame, err := schema.ParseFrame(header, data)
+	if errors.Is(err, schema.ErrNoSchema) {
 		return errNoHeader
+	} else if err != nil {
+		return fmt.Errorf("names no schema: %w", err)
 	}
-	name, err := p.recordName(id, payload)
+	id := frame.Identifier
+	name, err := p.recordName(&frame)
 	if err != nil {
 		return err
 	}
 	if p.registered == nil || *p.registered != (recordType{id, name}) {
-		if subject := p.rules.subject(p.rule.Strategy, p.part, name); !p.catalog.HasID(subject, id) {
-			return fmt.Errorf("has schema ID %d, which %w under subject %q", id, errUnregistered, subject)
+		if subject := p.rules.subject(p.rule.Strategy, p.part, name); !isRegistered(p.catalog, subject, id) {
+			return fmt.Errorf("has %s, which %w under subject %q", describe(id), errUnregistered, subject)
 		}
 		p.registered = &recordType{id, name}
 	}
 	if p.rule.Level == kafkaconfig.ValidatePayload {
-		return p.checkPayload(ctx, id, payload)
+		return p.checkPayload(ctx, &frame)
 	}
 	return nil
 }
 
+// isRegistered reports whether a live version of a qualified subject has the ID or the GUID.
+func isRegistered(c *catalog.Catalog, subject string, identifier schema.Identifier) bool {
+	if identifier.HasGUID {
+		return c.VersionWithGUID(subject, identifier.GUID, catalog.Live) != nil
+	}
+	return c.HasID(subject, identifier.ID)
+}
+
+func describe(identifier schema.Identifier) string {
+	if identifier.HasGUID {
+		return "schema GUID " + identifier.String()
+	}
+	return "schema ID " + identifier.String()
+}
+
 // recordName returns the full name of the payload's type, or "" if the strategy does not need it.
-func (p *partCheck) recordName(id schema.ID, payload []byte) (name string, err error) {
+func (p *partCheck) recordName(frame *schema.Frame) (name string, err error) {
 	if p.rule.Strategy == kafkaconfig.TopicNameStrategy {
 		return "", nil
 	}
-	if err := p.parse(id); err != nil {
+	payload, err := p.payload(frame)
+	if err != nil {
 		return "", err
 	}
 	if messages, is := p.parsed.(multiMessage); !is {
 		name = p.parsed.Name()
 	} else if name, err = messages.MessageName(payload); err != nil {
-		return "", fmt.Errorf("selects no message of schema ID %d: %w", id, err)
+		return "", fmt.Errorf("selects no message of %s: %w", describe(frame.Identifier), err)
 	}
 	if name == "" {
-		return "", fmt.Errorf("has schema ID %d, which has no record name to derive a subject from", id)
+		return "", fmt.Errorf("has %s, which has no record name to derive a subject from",
+			describe(frame.Identifier))
 	}
 	return name, nil
 }
 
-// parse sets p.parsed to the schema of an ID.
-func (p *partCheck) parse(id schema.ID) error {
-	if p.parsed != nil && p.parsedID == id {
+// payload sets p.parsed to the schema of a frame, and returns the payload.
+func (p *partCheck) payload(frame *schema.Frame) ([]byte, error) {
+	if err := p.parse(frame.Identifier); err != nil {
+		return nil, fmt.Errorf("has %s, which %w", describe(frame.Identifier), err)
+	}
+	payload, err := frame.Payload(p.parsed.Type())
+	if err != nil {
+		return nil, fmt.Errorf("selects no message of %s: %w", describe(frame.Identifier), err)
+	}
+	return payload, nil
+}
+
+// parse sets p.parsed to the schema that has an ID or a GUID in the topic's context.
+func (p *partCheck) parse(identifier schema.Identifier) error {
+	if p.parsed != nil && p.parsedFor == identifier {
 		return nil
 	}
-	registryContext := "." + p.rules.Context
+	registryContext, id := "."+p.rules.Context, identifier.ID
+	if identifier.HasGUID {
+		var found *catalog.Version
+		for found = range p.catalog.UsagesOfGUID(registryContext, identifier.GUID) {
+			break
+		}
+		if found == nil || catalog.ContextOf(found.Subject) != registryContext {
+			return errUnregistered
+		}
+		id = found.ID
+	}
 	parsed, err := p.catalog.Parsed(registryContext, id)
 	switch {
 	case err == nil:
-		p.parsed, p.parsedID = parsed, id
+		p.parsed, p.parsedFor = parsed, identifier
 		return nil
 	case len(p.catalog.SubjectsOf(registryContext, id)) == 0:
-		return fmt.Errorf("has schema ID %d, which %w", id, errUnregistered)
+		return errUnregistered
 	}
-	return fmt.Errorf("has schema ID %d, which cannot be parsed: %w", id, err)
+	return fmt.Errorf("cannot be parsed: %w", err)
 }
 
-func (p *partCheck) checkPayload(ctx context.Context, id schema.ID, payload []byte) error {
+func (p *partCheck) checkPayload(ctx context.Context, frame *schema.Frame) error {
+	payload, err := p.payload(frame)
+	if err != nil {
+		return err
+	}
 	if limit := max(maxPayloadBytes, p.rules.MaxMessageBytes); len(payload) > limit {
 		return fmt.Errorf("has %d bytes, and payload validation accepts at most %d", len(payload), limit)
-	}
-	if err := p.parse(id); err != nil {
-		return err
 	}
 	if len(payload) > largePayloadBytes {
 		select {
@@ -130,8 +174,8 @@ func (p *partCheck) checkPayload(ctx context.Context, id schema.ID, payload []by
 	case err == nil:
 		return nil
 	case p.rules.Redact:
-		return fmt.Errorf("does not match schema ID %d", id)
+		return fmt.Errorf("does not match %s", describe(frame.Identifier))
 	default:
-		return fmt.Errorf("does not match schema ID %d: %w", id, err)
+		return fmt.Errorf("does not match %s: %w", describe(frame.Identifier), err)
 	}
 }

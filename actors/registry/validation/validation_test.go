@@ -220,3 +220,49 @@ func BenchmarkFastPath(b *testing.B) {
 		}
 	})
 }
+
+func TestARecordHeaderNamesTheSchema(t *testing.T) {
+	filled := filledCatalog(t)
+	registry := &laggingRegistry{local: filled, latest: filled}
+	headerOf := func(subject, indexes string) []byte {
+		v, err := filled.Version(subject, catalog.Latest, catalog.Live)
+		if err != nil {
+			t.Fatal(err)
+		}
+		guid := v.GUID()
+		return slices.Concat([]byte{1}, guid[:], []byte(indexes))
+	}
+	for _, test := range []struct {
+		configs        string
+		header         []byte
+		value, refusal string
+	}{
+		{byID, headerOf("t-value", ""), "any", ""},
+		{byID, framed(1, ""), "any", ""},
+		{byID, nil, string(framed(1, "")), ""},
+		{byID, headerOf("t-key", ""), string(framed(1, "")), "schema GUID"},
+		{byID, headerOf(":.eu:t-value", ""), "any", "not registered"},
+		{byID, framed(0, ""), "any", "not registered"},
+		{byID, []byte{}, string(framed(1, "")), "neither a GUID nor an id"},
+		{byPayload, headerOf("t-value", ""), "\x02a", ""},
+		{byPayload, headerOf("t-value", ""), "\x04a", "does not match"},
+		{byPayload + "schema.context=eu", headerOf(":.eu:t-value", ""), "\x01", ""},
+		{byPayload + byTopicRecord, headerOf("t-shop.B", "\x02\x02"), "\x0a\x01a", ""},
+		{byPayload + byTopicRecord, headerOf("t-shop.B", "\x02\x02"), "", ""},
+		{byPayload + byTopicRecord, headerOf("t-shop.B", "\x00"), "", `subject "t-shop.A"`},
+		{byPayload + byTopicRecord, headerOf("t-shop.B", ""), "\x02\x02", "no message indexes"},
+	} {
+		rules := rulesOf(test.configs)
+		b := batch.Build(batch.Options{}, batch.Record{Value: []byte(test.value), Headers: []batch.RecordHeader{
+			{Key: schema.ValueRecordHeader, Value: []byte("replaced")},
+			{Key: schema.ValueRecordHeader, Value: test.header}, {Key: "trace", Value: []byte("1")},
+		}})
+		err := NewValidator(registry).Validate(t.Context(), rules, b)
+		if (err == nil) != (test.refusal == "") || err != nil && !strings.Contains(err.Error(), test.refusal) {
+			t.Errorf("%+v: got %v", test, err)
+		}
+		if got := acceptedAtOnce(t, registry, rules, b); got != (test.configs == byID && err == nil) {
+			t.Errorf("%+v: the fast path accepts: %t", test, got)
+		}
+	}
+}

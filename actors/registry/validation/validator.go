@@ -5,11 +5,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/registry/catalog"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/schema"
 )
 
 // syncTimeout bounds the wait for the registry. The later batches of the connection wait as long.
@@ -92,9 +94,9 @@ func (v *Validator) checkBatch(ctx context.Context, rules *Rules, b batch.Batch)
 	var stopped error
 	index := int32(0)
 	err := b.Records(func(r batch.Record) bool {
-		part, err := keyPart, key.check(ctx, r.Key)
+		part, err := keyPart, key.check(ctx, r.Key, lastHeader(r.Headers, schema.KeyRecordHeader))
 		if err == nil {
-			part, err = valuePart, value.check(ctx, r.Value)
+			part, err = valuePart, value.check(ctx, r.Value, lastHeader(r.Headers, schema.ValueRecordHeader))
 		}
 		switch {
 		case ctx.Err() != nil:
@@ -114,4 +116,14 @@ func (v *Validator) checkBatch(ctx context.Context, rules *Rules, b batch.Batch)
 	}
 	return &batch.RecordsError{Records: refused, Cause: protocol.Errorf(protocol.InvalidRecord,
 		"record %d of the batch fails schema validation: %s", refused[0].Index, refused[0].Message)}
+}
+
+// lastHeader returns the value of the last header with the key, or nil.
+func lastHeader(headers []batch.RecordHeader, key string) []byte {
+	for _, header := range slices.Backward(headers) {
+		if header.Key == key {
+			return header.Value
+		}
+	}
+	return nil
 }

@@ -13,7 +13,6 @@ import (
 	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/cmd/commands/session"
-	"github.com/chronik-go/chronik/schema"
 	"github.com/chronik-go/chronik/schema/serde"
 )
 
@@ -29,10 +28,10 @@ const (
 // other topics are read without further requests.
 type decoder struct {
 	session       *session.Session
-	keys, values  bool              // These parts are printed or filtered, and thus decoded.
-	schemaContext *string           // If it is nil, each topic has that of its config.
-	contexts      map[string]string // by topic
-	commits       bool              // The command commits the offsets of a group.
+	keys, values  bool                      // These parts are printed or filtered, and thus decoded.
+	schemaContext *string                   // If it is nil, each topic has that of its config.
+	subjects      map[string]serde.Subjects // by topic
+	commits       bool                      // The command commits the offsets of a group.
 
 	serde      *serde.Serde
 	connectErr error // why serde is nil
@@ -50,7 +49,8 @@ func (r *Read) newDecoder(s *session.Session) (*decoder, error) {
 	}
 	_, err := s.ExternalRegistry()
 	return &decoder{
-		session: s, schemaContext: r.SchemaContext, contexts: map[string]string{}, commits: r.Group != "",
+		session: s, schemaContext: r.SchemaContext, commits: r.Group != "",
+		subjects: map[string]serde.Subjects{},
 	}, err
 }
 
@@ -69,10 +69,10 @@ func (d *decoder) hasRegistry() bool {
 // or if a group would move past a record that a later run could decode.
 func (d *decoder) decode(record *kgo.Record) (decoded records.Decoded, err error) {
 	if d.keys {
-		decoded.Key = d.decodeField(record.Topic, record.Key)
+		decoded.Key = d.decodeField(record.Topic, serde.KeyOf(record))
 	}
 	if d.values {
-		decoded.Value = d.decodeField(record.Topic, record.Value)
+		decoded.Value = d.decodeField(record.Topic, serde.ValueOf(record))
 	}
 	part, failure := "value", decoded.Value.Err
 	if failure == nil {
@@ -96,15 +96,17 @@ func (d *decoder) decode(record *kgo.Record) (decoded records.Decoded, err error
 	return decoded, nil
 }
 
-func (d *decoder) decodeField(topic string, data []byte) (field records.DecodedField) {
-	id, _, hasHeader := schema.SplitHeader(data)
-	if !hasHeader || isCoordinatorTopic(topic) || !d.hasRegistry() {
+func (d *decoder) decodeField(topic string, stored serde.Field) (field records.DecodedField) {
+	frame, err := stored.Frame()
+	switch {
+	case errors.Is(err, serde.ErrNoHeader) || isCoordinatorTopic(topic) || !d.hasRegistry():
 		return field
-	}
-	if d.serde != nil {
-		field.Decoded, field.Err = d.serde.DecodeIn(d.session.Context, d.contextOf(topic), data)
-	} else if id > 0 {
-		field.ID, field.Err = id, fmt.Errorf("%w: %v", serde.ErrUnavailable, d.connectErr)
+	case err != nil:
+		field.Err = err
+	case d.serde != nil:
+		field.Decoded, field.Err = d.serde.Decode(d.session.Context, d.subjectsOf(topic).For(stored), stored)
+	case !serde.MayBeNumber(frame):
+		field.Decoded, field.Err = serde.Undecoded(frame), fmt.Errorf("%w: %v", serde.ErrUnavailable, d.connectErr)
 	}
 	switch {
 	case field.Err == nil:
@@ -123,38 +125,41 @@ func isCoordinatorTopic(topic string) bool {
 	return topic == "__consumer_offsets" || topic == "__transaction_state" || topic == "__share_group_state"
 }
 
-// contextOf returns the schema context of a topic's ids.
-func (d *decoder) contextOf(topic string) string {
-	if d.schemaContext != nil {
-		return *d.schemaContext
+// subjectsOf returns the subjects under which the ids in a topic are looked up.
+func (d *decoder) subjectsOf(topic string) serde.Subjects {
+	subjects, known := d.subjects[topic]
+	if known {
+		return subjects
 	}
-	name, known := d.contexts[topic]
-	if !known {
-		var err error
-		if name, err = d.configuredContext(topic); err != nil {
-			d.session.Note("Note: decoding %s in the default schema context, because its configs cannot be read "+
-				"(%v); --schema-context names the context", topic, err)
+	if d.schemaContext == nil {
+		configs, err := schemaConfigs(d.session, topic)
+		if err != nil {
+			d.session.Note("Note: decoding %s in the schema context of its subjects, or else in the default schema "+
+				"context, because its configs cannot be read (%v); --schema-context names the context", topic, err)
 		}
-		d.contexts[topic] = name
+		subjects = records.SubjectsOf(topic, configs)
+	} else if serde.Qualify(*d.schemaContext, "") != "" { // No subject at all means the default context.
+		subjects = records.SubjectsOf(topic, kafkaconfig.SchemaValidation{Context: *d.schemaContext})
 	}
-	return name
+	d.subjects[topic] = subjects
+	return subjects
 }
 
-func (d *decoder) configuredContext(topic string) (string, error) {
-	admin, err := d.session.Admin()
+// schemaConfigs returns the schema context and the subject name strategies of a topic.
+func schemaConfigs(s *session.Session, topic string) (none kafkaconfig.SchemaValidation, err error) {
+	admin, err := s.Admin()
 	if err != nil {
-		return "", err
+		return none, err
 	}
-	all, err := admin.DescribeTopicConfigs(d.session.Context, topic)
+	all, err := admin.DescribeTopicConfigs(s.Context, topic)
 	if err != nil || len(all) == 0 {
-		return "", err
+		return none, err
 	}
+	configs := map[string]string{}
 	for _, config := range all[0].Configs {
-		if config.Key == kafkaconfig.SchemaContext {
-			return config.MaybeValue(), nil
-		}
+		configs[config.Key] = config.MaybeValue()
 	}
-	return "", all[0].Err
+	return kafkaconfig.SchemaValidationOf(configs), all[0].Err
 }
 
 // finish reports how many records were not decoded. That is an error only if the registry has failed, since

@@ -1,11 +1,16 @@
 package records
 
 import (
+	"errors"
+	"fmt"
 	"strings"
+
+	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
 	"github.com/chronik-go/chronik/actors/adminclient/records"
 	"github.com/chronik-go/chronik/actors/adminclient/schemas"
+	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/cmd/commands/session"
 	"github.com/chronik-go/chronik/schema/serde"
 )
@@ -28,15 +33,16 @@ func (w *Write) encoders(s *session.Session) (all records.Encoders, err error) {
 	case w.RegistryURL != "" && w.KeySubject == nil && w.ValueSubject == nil:
 		return all, ops.Misuse("--registry-url encodes nothing without --value-subject or --key-subject")
 	}
-	if all.Key, err = newEncoder(s, "key", w.KeySubject, w.KeyVersion, w.KeyMessage); err != nil {
+	if all.Key, err = w.newEncoder(s, "key", w.KeySubject, w.KeyVersion, w.KeyMessage); err != nil {
 		return all, err
 	}
-	all.Value, err = newEncoder(s, "value", w.ValueSubject, w.ValueVersion, w.ValueMessage)
+	all.Value, err = w.newEncoder(s, "value", w.ValueSubject, w.ValueVersion, w.ValueMessage)
 	return all, err
 }
 
-// newEncoder returns the encoder for the part "key" or "value", or nil if that has no subject.
-func newEncoder(s *session.Session, part string, subject *string, version, message string,
+// newEncoder returns the encoder for the part "key" or "value", or nil if that has no subject. A
+// subject that names no schema context is in that of the topic.
+func (w *Write) newEncoder(s *session.Session, part string, subject *string, version, message string,
 ) (*serde.Encoder, error) {
 	switch {
 	case subject == nil && version+message != "":
@@ -57,5 +63,20 @@ func newEncoder(s *session.Session, part string, subject *string, version, messa
 	if err != nil {
 		return nil, err
 	}
-	return serde.New(client).Encoder(s.Context, *subject, number, strings.TrimSpace(message))
+	configs, err := schemaConfigs(s, w.Topic)
+	// A producer often may not read configs, and a missing topic may be created.
+	if _, isRefusal := errors.AsType[*kerr.Error](err); err != nil && !isRefusal {
+		return nil, fmt.Errorf("topic %q: %w", w.Topic, err)
+	}
+	registry, qualified := serde.New(client), serde.Qualify(configs.Context, *subject)
+	encoder, err := registry.Encoder(s.Context, qualified, number, strings.TrimSpace(message))
+	if err != nil {
+		return nil, err
+	}
+	lookup := records.SubjectsOf(w.Topic, configs).For(serde.Field{IsKey: part == "key"})
+	if found, err := registry.ContextOfID(s.Context, lookup, encoder.ID); err == nil && found != encoder.Context {
+		s.Note("warning: the %s has schema id %d of the context .%s, but readers of %s look it up in the context "+
+			".%s", part, encoder.ID, show.Text(encoder.Context), show.Text(w.Topic), show.Text(found))
+	}
+	return encoder, nil
 }

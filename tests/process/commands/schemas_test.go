@@ -200,10 +200,15 @@ access = {acls = true, first_user = "%s:%s"}
 	run("schema add :.test:orders-value -").reads(avroOrder).succeeds(t)
 	run("schema check names -").reads(`"int"`).fails(t, 1, "not compatible")
 	run("topic create orders schema.context=test value.schema.validation=id").succeeds(t)
-	run("write orders").reads(anOrder).fails(t, 1, "schema validation", "--value-subject")
-	run("write orders --value-subject :.test:orders-value").reads(anOrder).succeeds(t)
+	run("write orders").reads(anOrder).fails(t, 1, "does not begin with a zero byte", "--value-subject")
+	run("write orders --value-subject orders-value").reads(anOrder).succeeds(t)
 	run("read orders").prints(t, anOrder+"\n")
 	run("read orders --schema-context .").fails(t, 0, "not decoded")
+	run("schema add :.test:counts-value -").reads(`"int"`).succeeds(t)
+	run("topic create counts -p 1").succeeds(t)
+	run("write counts --value-subject :.test:counts-value -H __value_schema_id=stale").reads("7").succeeds(t)
+	run("read counts").prints(t, "7\n")
+	run("write counts --value-subject :.test:orders-value").reads(anOrder).fails(t, 0, "look it up in the context .")
 	run("schema show names --registry-url http://"+registry).fails(t, 1) // A URL does not get the cluster's login.
 
 	screen := run("schema delete names --permanent").atTerminal(t, 200)
