@@ -208,7 +208,8 @@ func repairBounds(object map[string]any) {
 			delete(object, keyword)
 		}
 	}
-	for exclusive, bound := range map[string]string{"exclusiveMinimum": "minimum", "exclusiveMaximum": "maximum"} {
+	bounds := map[string]string{"exclusiveMinimum": "minimum", "exclusiveMaximum": "maximum"}
+	for exclusive, bound := range bounds {
 		if isExclusive, ok := object[exclusive].(bool); ok && (!isExclusive || object[bound] == nil) {
 			delete(object, exclusive)
 		}

@@ -34,20 +34,20 @@ type nameSet map[protoreflect.FullName]bool
 
 // walkScopes replaces the list of messages of a file and of each message by the result of reorder.
 func walkScopes(file *fileProto, reorder func(*scope, []*fieldProto) []*messageProto) {
-	var visit func(protoreflect.FullName, []*messageProto, []*fieldProto) []*messageProto
-	visit = func(name protoreflect.FullName, messages []*messageProto, fields []*fieldProto) []*messageProto {
+	var descend func(protoreflect.FullName, []*messageProto, []*fieldProto) []*messageProto
+	descend = func(name protoreflect.FullName, messages []*messageProto, fields []*fieldProto) []*messageProto {
 		if len(messages) == 0 {
 			return nil
 		}
 		s := new(printer).newScope(name, messages, fields) // Printing the file reports a misplaced group.
 		messages = reorder(s, fields)
 		for _, message := range messages {
-			message.NestedType = visit(s.nameOf(message), message.NestedType,
+			message.NestedType = descend(s.nameOf(message), message.NestedType,
 				slices.Concat(message.Field, message.Extension))
 		}
 		return messages
 	}
-	file.MessageType = visit(protoreflect.FullName(file.GetPackage()), file.MessageType, file.Extension)
+	file.MessageType = descend(protoreflect.FullName(file.GetPackage()), file.MessageType, file.Extension)
 }
 
 func (s *scope) nameOf(message *messageProto) protoreflect.FullName {

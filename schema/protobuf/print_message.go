@@ -19,8 +19,8 @@ type (
 // scope tracks the messages of a file or of a message while they are printed.
 //
 // A map field or a group declares a message implicitly, and that message takes the next position in the
-// descriptor. Go's serializer counts these positions, so the messages that precede an implicit one are printed
-// before its field. Only map entries may exchange their positions, since no record names them.
+// descriptor. Go's serializer counts these positions, so the messages that precede an implicit one are
+// printed before its field. Only map entries may exchange their positions, since no record names them.
 type scope struct {
 	name       protoreflect.FullName
 	messages   []*messageProto

@@ -45,7 +45,8 @@ func (s *Serde) ContextOfID(ctx context.Context, subject string, id schema.ID) (
 	if subject == "" || ContextOf(subject) != "" {
 		return ContextOf(subject), nil
 	}
-	versions, err := s.client.SchemaVersionsByID(sr.WithParams(ctx, sr.Subject(subject), sr.ShowDeleted), int(id))
+	ctx = sr.WithParams(ctx, sr.Subject(subject), sr.ShowDeleted)
+	versions, err := s.client.SchemaVersionsByID(ctx, int(id))
 	if len(versions) > 0 {
 		return ContextOf(versions[0].Subject), nil
 	}
