@@ -241,16 +241,23 @@ func TestSchemasFromAfterTheBackupComeBackWithTheTieredRecords(t *testing.T) {
 	}
 }
 
+// lonely creates a topic with one replica, has commands ask another node, and returns the node of the replica.
+func (c *cluster) lonely() int32 {
+	c.t.Helper()
+	_, err := c.admin.CreateTopic(c.ctx, 1, 1, nil, "lonely")
+	c.must(err)
+	described, err := c.admin.ListTopics(c.ctx, "lonely")
+	c.must(err)
+	node := described["lonely"].Partitions[0].Leader
+	c.asked = node%3 + 1
+	return node
+}
+
 func TestACutWaitsForNoMarkerOfAPartitionThatIsDown(t *testing.T) {
 	virtual(t, func(t *testing.T) {
 		c := start(t, t.TempDir(), 3)
 		c.create("state", 1, compacted)
-		_, err := c.admin.CreateTopic(c.ctx, 1, 1, nil, "lonely")
-		c.must(err)
-		described, err := c.admin.ListTopics(c.ctx, "lonely")
-		c.must(err)
-		down := described["lonely"].Partitions[0].Leader
-		c.asked = down%3 + 1
+		down := c.lonely()
 		stuck := c.begin("stuck", "state", "lonely")
 		c.Kill(down)
 		time.Sleep(15 * time.Second)
@@ -260,5 +267,26 @@ func TestACutWaitsForNoMarkerOfAPartitionThatIsDown(t *testing.T) {
 		}
 		c.restoreTopic(Restore{As: "copy"}, "state")
 		c.holds("copy", "stuck")
+	})
+}
+
+// The backup waits two seconds for the offsets of the lonely topic, between its cut and its uploads.
+func TestRecordsThatAreDeletedAfterTheCutAreInTheBackup(t *testing.T) {
+	virtual(t, func(t *testing.T) {
+		c := start(t, t.TempDir(), 3)
+		c.create("repartition", 1, "remote.backup.enable=true")
+		c.write("repartition", 0, 0, 10)
+		c.commit("streams", "repartition", 0, 4)
+		c.Kill(c.lonely())
+		time.Sleep(15 * time.Second)
+		time.AfterFunc(time.Second, func() {
+			c.commit("streams", "repartition", 0, 8)
+			c.trim("repartition", 8)
+		})
+		c.backup()
+		c.delete("repartition")
+		c.restoreTopic(Restore{}, "repartition")
+		c.isAt("streams", "repartition", 0, 4)
+		c.reads("repartition", 0, 0, 10)
 	})
 }

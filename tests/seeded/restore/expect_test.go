@@ -47,6 +47,12 @@ func (h *history) expect(was *topic, index int) (e expectation) {
 	return e
 }
 
+// atCut returns the expectation for a tiered partition that ends where the backup does.
+func (e expectation) atCut() expectation {
+	e.source.end, e.required.End = e.known.End, min(e.required.End, e.known.End)
+	return e
+}
+
 // uploader returns the state of a tiered topic whose segments a restore takes. A backup that covers the topic
 // takes no segments of later clusters, which may have given its offsets to other records.
 func (h *history) uploader(was *topic) *topic {
@@ -120,14 +126,21 @@ func (h *history) restoredTopic(was *topic, reported *jobs.Topic) *topic {
 	if got := len(reported.Partitions); got < len(was.partitions) || got > most {
 		failf("%s: got %d partitions, want %d to %d", t.name, got, len(was.partitions), most)
 	}
+	expect := func(index int) expectation { return h.expect(was, index) }
+	if was.tiered() && !reported.NewerRestored && reported.NewerRecords > 0 {
+		if h.count("restore left newer transactions out"); h.uploader(was).committed == was.committed {
+			failf("%s: %d newer records are left out, and none is in a transaction", t.name, reported.NewerRecords)
+		}
+		expect = func(index int) expectation { return h.expect(was, index).atCut() }
+	}
 	for i := range most {
 		if i >= len(reported.Partitions) {
-			h.expect(was, i).check(t.name, jobs.Partition{Partition: int32(i)})
+			expect(i).check(t.name, jobs.Partition{Partition: int32(i)})
 			continue
 		}
 		got := reported.Partitions[i]
 		h.logf("  %s-%d comes back from %d to %d, missing %v", t.name, i, got.Start, got.End, got.Missing)
-		p := h.expect(was, i).check(t.name, got)
+		p := expect(i).check(t.name, got)
 		t.partitions = append(t.partitions, p)
 		kind := "plain"
 		if t.tiered() {

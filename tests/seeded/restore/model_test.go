@@ -30,7 +30,7 @@ type record struct {
 
 // partition is a log that is never compacted.
 type partition struct {
-	start, end int64            // The end is the last stable offset.
+	start, end int64            // The end is the high watermark.
 	records    []record         // Records below start stay, because older backups have them.
 	groups     map[string]int64 // These are the committed offsets.
 	uploaded   int64            // The broker has said that tiered storage has the offsets below this one.
@@ -44,6 +44,7 @@ type topic struct {
 	configs    map[string]string
 	partitions []partition
 	compacted  bool   // The topic has had the policy compact at some time, so it may lack superseded records.
+	committed  int    // This counts the records of committed transactions.
 	origin     *topic // In a snapshot, this is the topic as the cluster of that backup had it last.
 	lastStep   int    // This is the last step of the history after which the topic existed.
 }

@@ -142,7 +142,7 @@ func (h *history) append(records []*kgo.Record, committed bool) {
 	h.logf("write %s %s", records[0].Topic, texts)
 }
 
-// transact commits or aborts a transaction. A backup that runs while it is open has to end before it.
+// transact commits or aborts a transaction. A backup that runs while it is open has its offsets without its records.
 func (h *history) transact() {
 	t := h.pickTopic()
 	if t == nil {
@@ -153,12 +153,18 @@ func (h *history) transact() {
 	producer := h.live.connect(kgo.TransactionalID("writer"), kgo.TransactionTimeout(15*time.Minute))
 	defer producer.Close()
 	must(producer.BeginTransaction(), producer.ProduceSync(h.ctx, records...).FirstErr())
+	h.append(records, false)
 	if h.chance(40) {
 		h.backup()
 		h.count("backup during a transaction")
+		commit = commit && !t.tiered() // This model does not know which of the records a segment has.
 	}
 	must(producer.EndTransaction(h.ctx, kgo.TransactionEndTry(commit)))
-	h.append(records, commit)
+	for i := 0; commit && i < len(records); i++ {
+		p := &t.partitions[records[i].Partition]
+		p.records = append(p.records, recordOf(records[i]))
+		t.committed++
+	}
 	time.Sleep(propagation)
 	for i := range t.partitions {
 		if slices.ContainsFunc(records, func(r *kgo.Record) bool { return int(r.Partition) == i }) {

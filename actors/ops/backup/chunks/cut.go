@@ -14,6 +14,7 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/raftactor/group"
 	"github.com/chronik-go/chronik/raftactor/link"
+	"github.com/chronik-go/chronik/storage/partitionlog"
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
@@ -25,6 +26,7 @@ func (l *Leader) limitCompaction(r *Limit) {
 	if r.For > 0 {
 		until = l.env.Now().Add(r.For).UnixMilli()
 	}
+	l.sampled.Clear()
 	for _, id := range r.Topics {
 		wanted[id] = true
 	}
@@ -109,13 +111,34 @@ func (l *Leader) sample(partitions []Partition) []Sample {
 			samples[i].Error = err.Error()
 			continue
 		}
+		l.sampled.Store(p, sampledLog{led.log, led.view})
 		s := &samples[i]
-		s.Group, s.Epoch, s.End = led.state.Group, led.state.Epoch, int64(led.view.End())
+		s.Group, s.Epoch = led.state.Group, led.state.Epoch
+		s.Start, s.End = int64(led.view.Start()), int64(led.view.End())
 		led.view.EachOpen(func(producer int64, first protocol.Offset) {
 			s.Open = append(s.Open, manifest.OpenTransaction{Producer: producer, First: int64(first)})
 		})
 	}
 	return samples
+}
+
+// sampledLog is a log as it was at its last sample.
+type sampledLog struct {
+	log  *partitionlog.Log
+	view *partitionlog.View
+}
+
+// viewAtCut returns the view of the last sample if the log start has moved since, and else the present one.
+// Kafka Streams deletes records as soon as it has committed their offsets, but at the cut they were unread.
+func (l *Leader) viewAtCut(p Partition, led *leaderLog, compaction partitionlog.CompactionState,
+) *partitionlog.View {
+	stored, _ := l.sampled.Load(p)
+	sampled, _ := stored.(sampledLog)
+	if sampled.log == led.log && sampled.view.Start() < led.view.Start() && !led.replica.Config().Tiered &&
+		compaction.Mapped <= sampled.view.LastStable() {
+		return sampled.view
+	}
+	return led.view
 }
 
 // confirm has a quorum of each partition confirm that no other leader has had a longer log than its sample.

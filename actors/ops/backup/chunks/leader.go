@@ -3,6 +3,7 @@ package chunks
 import (
 	"context"
 	"errors"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -28,6 +29,7 @@ type Leader struct {
 	transfers chan struct{}             // holds one value for each running Save and Load
 	confirmed atomic.Pointer[time.Time] // when the bucket last named this cluster as its owner
 	schemas   savedSchemas
+	sampled   sync.Map // Partition → sampledLog
 }
 
 // NewLeader returns the leader for the replicas of a node and its bucket.
@@ -146,6 +148,7 @@ func (l *Leader) open(p Partition) (*leaderLog, error) {
 	if led.log != before.log {
 		return nil, errReplaced
 	}
+	led.view = l.viewAtCut(p, led, compaction)
 	replica, view := led.replica, led.view
 	state := Log{
 		Group: led.state.Group, Epoch: led.state.Epoch, Bytes: view.Size(),

@@ -29,7 +29,7 @@ type Request struct {
 // Limit keeps the compaction of all replicas of some topics below their present last stable offset.
 type Limit struct {
 	Topics []manifest.TopicID
-	For    time.Duration // 0 ends the limit
+	For    time.Duration // 0 ends the limit, and says that the backup reads no more
 }
 
 // Hold has all transaction coordinators of a node keep back commit markers; see coordinator.Hold.
@@ -44,6 +44,7 @@ type Sample struct {
 	Error string `json:",omitempty"` // why the rest is not known
 	Group uint64
 	Epoch int32
+	Start int64 // the log start offset
 	manifest.Cut
 }
 

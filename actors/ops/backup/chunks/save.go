@@ -28,6 +28,7 @@ func (l *Leader) save(ctx context.Context, r *Save) (Saved, error) {
 	}
 	chunk, data, thinned, err := led.pack(max(r.From, led.state.Untiered), r.To, newOpenSet(r.Open))
 	if err != nil {
+		l.sampled.Delete(r.Partition) // Its segments may be gone, so the next attempt reads the present log.
 		return Saved{}, err
 	}
 	after, err := l.open(r.Partition)

@@ -67,6 +67,9 @@ func (s *saver) collectOnce(
 		}
 	}
 	dropDeleted(m, s.Env.Image())
+	if loseDeletedInput(m, c) {
+		s.cutLost.Store(true)
+	}
 	m.Inconsistent = cmp.Or(m.Inconsistent, outsideCut(m))
 	return m, nil
 }
@@ -141,7 +144,7 @@ func addPartitions(m *manifest.Manifest, extents []*extent, c *cut, before *mani
 			p = manifest.Partition{Start: old.Start, End: old.End, Uploads: old.Uploads, Carried: true}
 		}
 		if e.sample = samples[e.partition()]; e.sample != nil {
-			p.Cut, p.End = &e.sample.Cut, max(p.Start, e.sample.End)
+			p.Cut, p.Start, p.End = &e.sample.Cut, e.sample.Start, e.sample.End
 		}
 		if topic.HasRecords() && before.Cluster == m.Cluster { // An earlier cluster's chunks may be removed.
 			p.Records = old.Records
@@ -196,12 +199,31 @@ func (s *saver) describeLogs(ctx context.Context, all []*extent, topics map[mani
 	return err
 }
 
+// loseDeletedInput takes the cut from the partitions whose unread records were deleted between the cut and
+// their upload, and reports whether there are any. After a restore, their groups would skip those records.
+func loseDeletedInput(m *manifest.Manifest, c *cut) (lost bool) {
+	topics, starts := m.TopicsByID(), map[chunks.Partition]int64{}
+	for _, e := range c.sampled {
+		starts[e.partition()] = e.sample.Start
+	}
+	for _, group := range m.Groups {
+		for _, at := range group.Positions {
+			topic := topics[at.Topic]
+			p, start := topic.Partition(at.Partition), starts[chunks.Partition{Topic: at.Topic, Index: at.Partition}]
+			if p.Cut != nil && topic.HasRecords() && start <= at.Offset && at.Offset < min(p.Start, p.Cut.End) {
+				topic.Partitions[at.Partition].Cut, lost = nil, true
+			}
+		}
+	}
+	return lost
+}
+
 // outsideCut names a partition whose records were saved as of another moment than the cut, or returns "".
 func outsideCut(m *manifest.Manifest) string {
 	for _, topic := range m.Topics {
 		for index, p := range topic.Partitions {
 			if m.Cut && topic.HasRecords() && topic.Name != image.SchemasTopic && p.Cut == nil && p.Unsaved == "" {
-				return fmt.Sprintf("%s-%d had no leader at the cut, or was compacted beyond it", topic.Name, index)
+				return fmt.Sprintf("%s-%d had no leader at the cut, or has lost records since", topic.Name, index)
 			}
 		}
 	}

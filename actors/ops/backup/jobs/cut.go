@@ -96,7 +96,7 @@ func (n *Node) limitCompaction(ctx context.Context, i *image.Image, lease time.D
 		}
 	}
 	_ = each(ctx, len(brokers), func(ctx context.Context, at int) error { // It fails only when ctx has ended.
-		if id := brokers[at].ID; len(limit.Topics) > 0 && (n.Env.Alive == nil || n.Env.Alive(id)) {
+		if id := brokers[at].ID; n.Env.Alive == nil || n.Env.Alive(id) {
 			_, _ = n.callNode(ctx, id, chunks.Request{Limit: &limit}, queryTimeout) // See above.
 		}
 		return nil
