@@ -7,6 +7,7 @@
 //	<cluster>/topics/<topic>-<topic id>/<partition>/<base>-<end>-<owner>-<unique>.index    their index
 //	<cluster>/topics/<topic>-<topic id>/<partition>/<kind>-<owner>-<unique>.list           a segment list
 //	<cluster>/backups/...                 see actors/ops/backup
+//	<cluster>/verifications/...           see actors/ops/backup/jobs
 //
 // <cluster> is the id of the first owner, so that a restore moves nothing. <base> is the first offset of a
 // remote segment and <end> the one after its last, 20 digits each. <owner> is the number of the owner that
@@ -25,6 +26,9 @@
 //	root <id of the first owner>
 //	crc32c <of the lines before, 8 hexadecimal digits>
 //
+// If an object in owners/ is missing or damaged, its content is inferred from the rest of the prefix, and the
+// owner writes it again (owner_recovery.go).
+//
 // # Segment lists
 //
 // An owner removes only the segments that it has written or adopted, and none that it has abandoned. Lists of
@@ -34,6 +38,8 @@
 //	end <offset at which the adoption ends, else 0>
 //	<base>-<end>-<owner>-<unique>         one line for each segment
 //	crc32c <of the lines before>
+//
+// Each list is stored twice, under two values of <unique>, so that either object may be lost.
 //
 // # What it does not do
 //

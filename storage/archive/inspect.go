@@ -122,6 +122,8 @@ func (in *inspector) examine(ctx context.Context, id partitionlog.RemoteID,
 		return segment, &Unusable{id, name + SuffixLog, "its .index is missing", false}, nil
 	case errors.Is(err, partitionlog.ErrChanged):
 		return segment, &Unusable{id, name + SuffixIndex, "it is damaged: its checksum is wrong", true}, nil
+	case errors.Is(err, bucket.ErrArchived):
+		return segment, &Unusable{id, name + SuffixIndex, bucket.ErrArchived.Error(), true}, nil
 	case err != nil || slices.Contains(sizes, segment.Bytes):
 		return segment, nil, err
 	}

@@ -20,10 +20,16 @@ const (
 // suffixPart ends the name of a file that a bucket in a folder was writing.
 const suffixPart = ".part"
 
-// Backups returns the folder of the backups.
-func (c Ownership) Backups() string { return c.Root + "/backups" }
+// These folders are below the root.
+const (
+	folderBackups = "backups"
+	folderTopics  = "topics"
+)
 
-func topicsIn(root string) string { return root + "/topics" }
+// Backups returns the folder of the backups.
+func (c Ownership) Backups() string { return c.Root + "/" + folderBackups }
+
+func topicsIn(root string) string { return root + "/" + folderTopics }
 
 // idEncoding writes topic ids as Kafka does; they have idLength characters then.
 var idEncoding = base64.RawURLEncoding.Strict()

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -23,7 +24,7 @@ var (
 type Ownership struct {
 	Root    string // folder of everything but the owners
 	Owner   uint32 // counts the owners, from 1
-	Cluster string // id of the owning cluster
+	Cluster string // id of the owning cluster, or unknownCluster
 	Settled bool   // false until the owner has finished restoring the data of earlier owners
 }
 
@@ -33,7 +34,10 @@ type Prefix struct {
 	cluster func() string
 	inUse   func() bool
 	root    atomic.Pointer[string]
+	owned   atomic.Pointer[Ownership] // as last read, if this cluster was the owner
 	record  ownershipRecord
+
+	writerOf func(ctx context.Context, b bucket.Bucket, backup string) (cluster string) // may be nil
 }
 
 // NewPrefix returns the Prefix of a cluster in b. cluster returns the cluster id, or "" while that is
@@ -53,37 +57,48 @@ func (p *Prefix) Bucket() bucket.Bucket { return p.bucket }
 // have segments there or this node has seen an owner in the folder, because an unmounted folder and a
 // mistyped URL look empty too. Other errors come from the bucket.
 func (p *Prefix) Acquire(ctx context.Context) (Ownership, error) {
-	ownership, err := p.ReadOwnership(ctx)
+	ownership, err := p.Confirm(ctx)
 	switch {
 	case errors.Is(err, ErrEmpty) && p.inUse():
 		return Ownership{}, fmt.Errorf("%w, though partitions have segments there: check remote.url, or give "+
 			"them up with remote.storage.enable=false and remote.log.delete.on.disable=true", err)
 	case errors.Is(err, ErrEmpty):
 		return p.acquireEmpty(ctx)
-	case err != nil:
-		return Ownership{}, err
 	}
-	return p.own(ownership)
+	return ownership, err
 }
 
-// Confirm is like Acquire, but returns ErrEmpty for an empty prefix instead of taking ownership.
+// Confirm is like Acquire, but returns ErrEmpty for an empty prefix instead of taking ownership. Both
+// write the objects of this cluster in owners/ again if they are lost.
 func (p *Prefix) Confirm(ctx context.Context) (Ownership, error) {
-	ownership, err := p.ReadOwnership(ctx)
+	found, err := p.findOwner(ctx)
 	if err != nil {
 		return Ownership{}, err
 	}
-	return p.own(ownership)
+	if found.Cluster != p.cluster() {
+		return Ownership{}, fmt.Errorf("%s %w, %s: give this one a prefix of its own in remote.url, or let it "+
+			"take the other one's place with chronik-server restore", p.bucket, ErrForeign, found.Cluster)
+	}
+	if err := p.repair(ctx, found); err != nil {
+		return Ownership{}, fmt.Errorf("repair %s: %w", ownerName(found.Owner), err)
+	}
+	return found.Ownership, nil
 }
 
 // TakeOver makes this cluster the owner in the place of the one before, unless it is that already. Errors:
 // ErrEmpty, ErrForeign if a third cluster was faster, and those of the bucket.
 func (p *Prefix) TakeOver(ctx context.Context) (Ownership, error) {
-	ownership, err := p.ReadOwnership(ctx)
-	if err != nil || ownership.Cluster == p.cluster() {
-		return ownership, err
+	found, err := p.findOwner(ctx)
+	if err != nil || found.Cluster == p.cluster() {
+		return found.Ownership, err
 	}
-	p.requireOwner(ownership)
-	return p.writeNextOwner(ctx, ownership)
+	p.requireOwner(found)
+	traces, err := readTraces(ctx, p.bucket, found.Root)
+	if err != nil {
+		return Ownership{}, err
+	}
+	found.Owner = max(found.Owner, traces.owner) // The number of a lost owner object is not used again.
+	return p.writeNextOwner(ctx, found.Ownership)
 }
 
 // Settle notes that this cluster has all topics of the owners before it. From then on it may remove what it
@@ -92,12 +107,14 @@ func (p *Prefix) Settle(ctx context.Context, ownership Ownership) error {
 	if ownership.Settled {
 		return nil
 	}
-	err := p.bucket.Put(ctx, ownerName(ownership.Owner)+suffixSettled,
-		bucket.BodyOf([]byte(ownership.Cluster+"\n")))
-	if errors.Is(err, bucket.ErrExists) {
-		return nil
+	return putIfAbsent(ctx, p.bucket, ownerName(ownership.Owner)+suffixSettled, ownership.Cluster+"\n")
+}
+
+func putIfAbsent(ctx context.Context, b bucket.Bucket, name, text string) error {
+	if err := b.Put(ctx, name, bucket.BodyOf([]byte(text))); !errors.Is(err, bucket.ErrExists) {
+		return err
 	}
-	return err
+	return nil
 }
 
 // Root returns the folder of the segments, for reading. It asks the bucket only the first time.
@@ -109,28 +126,57 @@ func (p *Prefix) Root(ctx context.Context) (string, error) {
 	return ownership.Root, err
 }
 
-// ReadOwnership returns who owns the prefix. Errors: ErrEmpty, and those of the bucket.
+// ReadOwnership returns who owns the prefix, and writes nothing. Errors: ErrEmpty, and those of the bucket.
 func (p *Prefix) ReadOwnership(ctx context.Context) (Ownership, error) {
+	found, err := p.findOwner(ctx)
+	return found.Ownership, err
+}
+
+// findOwner reads the newest owner object, and infers from the rest of the prefix what is lost in owners/.
+func (p *Prefix) findOwner(ctx context.Context) (foundOwner, error) {
+	found, err := p.readOwner(ctx)
+	if err == nil {
+		found, err = p.infer(ctx, found)
+	}
+	if err != nil {
+		return foundOwner{}, err
+	}
+	p.noteOwner(found)
+	p.root.Store(&found.Root)
+	if found.Cluster == p.cluster() {
+		p.owned.Store(&found.Ownership)
+	}
+	return found, nil
+}
+
+// readOwner returns what the objects in owners/ say. Root and Cluster are set only if the owner is intact.
+func (p *Prefix) readOwner(ctx context.Context) (found foundOwner, err error) {
 	objects, err := p.bucket.List(ctx, folderOwners)
 	if err != nil {
-		return Ownership{}, err
+		return found, err
 	}
-	newest, settled := newestOwner(objects)
-	if newest == 0 {
-		return Ownership{}, fmt.Errorf("%s %w", p.bucket, ErrEmpty)
+	found.Owner, found.Settled = newestOwner(objects)
+	name := ownerName(found.Owner)
+	at := slices.IndexFunc(objects, func(object bucket.Object) bool { return object.Name == name })
+	if at < 0 {
+		return found, nil
 	}
-	text, err := p.bucket.Read(ctx, ownerName(newest), maxOwnerBytes)
-	if err != nil {
-		return Ownership{}, err
+	var text []byte
+	if objects[at].Bytes <= maxOwnerBytes {
+		text, err = p.bucket.Read(ctx, name, maxOwnerBytes)
 	}
-	ownership, ok := parseOwner(string(text))
-	if !ok {
-		return Ownership{}, fmt.Errorf("%s in %s is damaged, or of a newer version", ownerName(newest), p.bucket)
+	switch ownership, ok := parseOwner(string(text)); {
+	case errors.Is(err, bucket.ErrMissing): // Another node is repairing it.
+	case err != nil && !errors.Is(err, bucket.ErrArchived):
+		return found, err
+	case ok:
+		found.Root, found.Cluster, found.intact = ownership.Root, ownership.Cluster, true
+	case hasChecksum(text):
+		return found, fmt.Errorf("%s in %s was written by a newer version", name, p.bucket)
+	default:
+		found.damaged = true
 	}
-	ownership.Owner, ownership.Settled = newest, settled
-	p.root.Store(&ownership.Root)
-	p.noteOwner(ownership)
-	return ownership, nil
+	return found, nil
 }
 
 // writeNextOwner tries to create the owner object that follows before, and then checks which cluster has won.
@@ -139,20 +185,10 @@ func (p *Prefix) writeNextOwner(ctx context.Context, before Ownership) (Ownershi
 	if next.Cluster == "" {
 		return Ownership{}, fmt.Errorf("cannot claim %s before the cluster is formed", p.bucket)
 	}
-	err := p.bucket.Put(ctx, ownerName(next.Owner), bucket.BodyOf([]byte(formatOwner(next))))
-	if err != nil && !errors.Is(err, bucket.ErrExists) {
+	if err := putIfAbsent(ctx, p.bucket, ownerName(next.Owner), formatOwner(next)); err != nil {
 		return Ownership{}, err
 	}
 	return p.Confirm(ctx)
-}
-
-// own returns ErrForeign if the owner is another cluster.
-func (p *Prefix) own(ownership Ownership) (Ownership, error) {
-	if ownership.Cluster == p.cluster() {
-		return ownership, nil
-	}
-	return Ownership{}, fmt.Errorf("%s %w, %s: give this one a prefix of its own in remote.url, or let it take "+
-		"the other one's place with chronik-server restore", p.bucket, ErrForeign, ownership.Cluster)
 }
 
 const (
@@ -170,12 +206,8 @@ func newestOwner(objects []bucket.Object) (newest uint32, settled bool) {
 	for _, object := range objects {
 		name, marks := strings.CutSuffix(object.Name, suffixSettled)
 		number, err := strconv.ParseUint(strings.TrimPrefix(name, folderOwners+"/"), 10, 32)
-		switch {
-		case err != nil || name != ownerName(uint32(number)):
-		case marks:
-			done[uint32(number)] = true
-		default:
-			newest = max(newest, uint32(number))
+		if err == nil && name == ownerName(uint32(number)) {
+			newest, done[uint32(number)] = max(newest, uint32(number)), done[uint32(number)] || marks
 		}
 	}
 	return newest, done[newest]
@@ -188,6 +220,12 @@ const ownerLines = "chronik-owner 1\ncluster %s\nroot %s\n"
 func formatOwner(c Ownership) string {
 	lines := fmt.Sprintf(ownerLines, c.Cluster, c.Root)
 	return fmt.Sprintf("%scrc32c %08x\n", lines, crc32.Checksum([]byte(lines), castagnoli))
+}
+
+// hasChecksum reports whether a text ends with the checksum of its other lines, as in every version.
+func hasChecksum(text []byte) bool {
+	lines := text[:max(0, len(text)-len("crc32c 12345678\n"))]
+	return string(text[len(lines):]) == fmt.Sprintf("crc32c %08x\n", crc32.Checksum(lines, castagnoli))
 }
 
 // parseOwner reads what formatOwner writes. The root becomes a part of names, so it must be one folder.

@@ -23,15 +23,21 @@ const maxRecordBytes = 16 << 10
 type ownershipRecord struct {
 	fs      vfs.FS // nil if nothing is kept across restarts
 	file    string
-	seen    atomic.Bool // this process has seen an owner, of any cluster
 	saved   atomic.Bool // the file is up to date, or is being written
 	written atomic.Bool // the file is up to date
+
+	root      atomic.Pointer[string] // of the owner that is the marker; nil until this process has seen one
+	elsewhere func() bool            // may be nil; see OwnedElsewhere
 }
 
 // RecordOwnershipIn names a local file in which the node records that its cluster owns the folder, so that it
 // does not acquire an empty mount point after a restart. It must be called before p is used. The file has the
 // lines "chronik-claim 1", "cluster ID" and "url URL"; it has no effect with another id or URL.
 func (p *Prefix) RecordOwnershipIn(fs vfs.FS, file string) { p.record.fs, p.record.file = fs, file }
+
+// OwnedElsewhere sets the function that reports whether another node has seen the cluster own its folder. An
+// empty folder is then not the shared one, and is not acquired. It must be called before p is used.
+func (p *Prefix) OwnedElsewhere(owned func() bool) { p.record.elsewhere = owned }
 
 // ScrubOwnership writes the file of RecordOwnershipIn again if it is damaged.
 func (p *Prefix) ScrubOwnership(disk *scrubio.Disk) {
@@ -46,20 +52,26 @@ func (p *Prefix) recordText() string {
 	return fmt.Sprintf("chronik-claim 1\ncluster %s\nurl %s\n", p.cluster(), p.bucket)
 }
 
-// requireOwner confines writes and removals to the folder that holds the given owner object.
-func (p *Prefix) requireOwner(ownership Ownership) {
-	p.bucket.RequireMarker(ownerName(ownership.Owner), []byte(formatOwner(ownership)))
+// requireOwner confines writes and removals to the folder that holds the given owner object, or its root
+// while that object is lost.
+func (p *Prefix) requireOwner(found foundOwner) {
+	if found.intact {
+		p.bucket.RequireMarker(ownerName(found.Owner), []byte(formatOwner(found.Ownership)))
+	} else {
+		p.bucket.RequireMarker(found.Root, nil)
+	}
 }
 
-// noteOwner is called with each owner object that is read. That of another cluster never replaces an earlier
-// one as the marker, because it may come from a wrong volume.
-func (p *Prefix) noteOwner(ownership Ownership) {
+// noteOwner is called with each owner that is found. Another cluster with another root never replaces an
+// earlier one as the marker, because it may come from a wrong volume.
+func (p *Prefix) noteOwner(found foundOwner) {
 	if !p.isFolder() {
 		return
 	}
-	own := ownership.Cluster == p.cluster()
-	if first := !p.record.seen.Swap(true); first || own {
-		p.requireOwner(ownership)
+	own, root := found.Cluster == p.cluster(), p.record.root.Load()
+	if root == nil || own || *root == found.Root {
+		p.record.root.Store(&found.Root)
+		p.requireOwner(found)
 	}
 	if own && p.record.fs != nil && !p.record.saved.Swap(true) {
 		// A failure must not stop uploads, which relieve a full disk. The next ReadOwnership tries again.
@@ -70,7 +82,8 @@ func (p *Prefix) noteOwner(ownership Ownership) {
 
 // wasOwned reports whether this node knows that the folder has had an owner.
 func (p *Prefix) wasOwned() (bool, error) {
-	if seen := p.record.seen.Load(); seen || p.record.fs == nil {
+	seen := p.record.root.Load() != nil || p.isFolder() && p.record.elsewhere != nil && p.record.elsewhere()
+	if seen || p.record.fs == nil {
 		return seen, nil
 	}
 	text, err := vfs.ReadFile(p.record.fs, p.record.file, maxRecordBytes)
@@ -95,8 +108,8 @@ func (p *Prefix) acquireEmpty(ctx context.Context) (Ownership, error) {
 		// Another goroutine may have acquired the prefix since the caller found it empty.
 		ownership, err := p.Confirm(ctx)
 		if errors.Is(err, ErrEmpty) {
-			err = fmt.Errorf("%w, though it was claimed before; is it mounted? If its content is lost for "+
-				"good, create the file %s in it", err, reclaimName)
+			err = fmt.Errorf("%w, though it was claimed before; is it mounted, and shared among all "+
+				"nodes? If its content is lost for good, create the file %s in it", err, reclaimName)
 		}
 		return ownership, err
 	}

@@ -38,6 +38,8 @@ const (
 	listNameFormat = "%d-%08x%08x.list"
 	listHeader     = "chronik-segments 1\nend %d\n"
 	maxListBytes   = 256 << 20
+	// twinBit distinguishes the Unique of the two objects that hold each list.
+	twinBit = 1 << 31
 )
 
 var errDamagedList = errors.New("is damaged, or of a newer version")
@@ -47,14 +49,23 @@ func (l SegmentList) Name(folder string) string {
 	return folder + "/" + string(l.Kind) + "-" + fmt.Sprintf(listNameFormat, l.Owner, l.Group, l.Unique)
 }
 
-// Put stores the list in the folder of a partition, unless a list of its name is there, and returns the one
-// that the bucket has afterwards.
+// twin returns the second copy of a list, or the first if l is the second. Each is a list in its own right.
+func (l SegmentList) twin() SegmentList {
+	l.Unique ^= twinBit
+	return l
+}
+
+// Put stores the list and its twin in the folder of a partition, unless a list of its name is there, and
+// returns the one that the bucket has afterwards.
 func (l SegmentList) Put(ctx context.Context, b bucket.Bucket, folder string) (SegmentList, error) {
 	err := b.Put(ctx, l.Name(folder), bucket.BodyOf(l.encode()))
 	if errors.Is(err, bucket.ErrExists) {
-		return l.read(ctx, b, folder)
+		l, err = l.read(ctx, b, folder)
 	}
-	return l, err
+	if err != nil {
+		return l, err
+	}
+	return l, putIfAbsent(ctx, b, l.twin().Name(folder), string(l.encode()))
 }
 
 // parseListName returns the fields of a list that its name has, and false for the names of other objects.
@@ -67,8 +78,20 @@ func parseListName(name string) (l SegmentList, ok bool) {
 	return l, err == nil && l.Name(path.Dir(name)) == name
 }
 
-// read returns the stored list that has the name of this one.
+// read returns the stored list that has the name of this one, from its twin if it is damaged.
 func (l SegmentList) read(ctx context.Context, b bucket.Bucket, folder string) (SegmentList, error) {
+	list, err := l.readObject(ctx, b, folder)
+	if !errors.Is(err, errDamagedList) && !errors.Is(err, bucket.ErrArchived) {
+		return list, err
+	}
+	twin, twinErr := l.twin().readObject(ctx, b, folder)
+	if errors.Is(twinErr, bucket.ErrMissing) { // Earlier releases wrote no twin.
+		return list, err
+	}
+	return twin.twin(), twinErr
+}
+
+func (l SegmentList) readObject(ctx context.Context, b bucket.Bucket, folder string) (SegmentList, error) {
 	data, err := b.Read(ctx, l.Name(folder), maxListBytes)
 	if err == nil && !l.decode(string(data)) {
 		err = fmt.Errorf("%s in %s %w", l.Name(folder), b, errDamagedList)

@@ -36,6 +36,9 @@ type Bucket interface {
 	// the folder holds that object with that content. Without the object, listings outside its directory fail
 	// too, and no object there is reported as missing. S3 has no mount point, and ignores the call.
 	RequireMarker(name string, content []byte)
+	// Within returns a view of the bucket whose marker is the existence of a folder, for use while the marker
+	// object is lost. "" is the top. RequireMarker with nil as the content does the same for the bucket itself.
+	Within(folder string) Bucket
 	// String returns the URL, which has no secrets.
 	String() string
 	// Rest closes the connections that are not in use. The bucket stays usable.
@@ -66,6 +69,9 @@ var (
 	ErrExists = errors.New("the object is there already")
 	// ErrMissing is wrapped by ReadAt and Read when the bucket answers and has no such object.
 	ErrMissing = errors.New("there is no such object")
+	// ErrArchived is wrapped by ReadAt and Read when a lifecycle rule has moved the object to a storage class
+	// that serves no reads, such as Glacier. Listings still show the object.
+	ErrArchived = errors.New("the object was moved to an archive class, from which it cannot be read")
 	// ErrShort is wrapped by ReadAt when the object ends before the range does.
 	ErrShort = errors.New("the object is shorter")
 )
@@ -152,6 +158,7 @@ type store interface {
 	folders(ctx context.Context, folder string) ([]string, error)
 	remove(ctx context.Context, name string) error
 	requireMarker(m *marker)
+	withMarker(m *marker) store
 	rest()
 }
 

@@ -25,6 +25,10 @@ func (c checked) RequireMarker(name string, content []byte) {
 	c.store.requireMarker(&marker{name, content})
 }
 
+func (c checked) Within(folder string) Bucket {
+	return checked{c.store.withMarker(&marker{name: folder}), c.url}
+}
+
 func (c checked) Put(ctx context.Context, name string, body Body) error {
 	switch {
 	case !validName(name):

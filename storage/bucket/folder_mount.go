@@ -12,7 +12,7 @@ import (
 // marker is an object that tells the right volume from an empty mount point, or from another volume.
 type marker struct {
 	name    string
-	content []byte
+	content []byte // nil if it only has to exist; then it may be a directory
 }
 
 func (m *marker) missing() error {
@@ -21,6 +21,12 @@ func (m *marker) missing() error {
 }
 
 func (f *folder) requireMarker(m *marker) { f.marker.Store(m) }
+
+func (f *folder) withMarker(m *marker) store {
+	view := &folder{fs: f.fs, root: f.root, count: f.count}
+	view.marker.Store(m)
+	return view
+}
 
 // checkRoot returns an error unless the root is a directory.
 func (f *folder) checkRoot() error {
@@ -54,6 +60,9 @@ func (f *folder) checkMarker() error {
 	if m == nil {
 		return nil
 	}
+	if m.content == nil {
+		return f.checkExists(m)
+	}
 	content, err := vfs.ReadFile(f.fs, f.at(m.name), int64(len(m.content)))
 	if absent(err) || errors.Is(err, vfs.ErrTooLarge) || err == nil && !bytes.Equal(content, m.content) {
 		return m.missing()
@@ -68,6 +77,10 @@ func (f *folder) checkAbsence(dir string) error {
 	if m == nil || dir == path.Dir(m.name) {
 		return nil
 	}
+	return f.checkExists(m)
+}
+
+func (f *folder) checkExists(m *marker) error {
 	_, err := f.fs.Stat(f.at(m.name))
 	if absent(err) {
 		return m.missing()

@@ -47,6 +47,8 @@ func (s *s3) try(ctx context.Context, request func() error) error {
 
 func (*s3) requireMarker(*marker) {}
 
+func (s *s3) withMarker(*marker) store { return s }
+
 func (s *s3) readAt(ctx context.Context, name string, into []byte, offset int64) error {
 	return s.try(ctx, func() error { return s.getRange(ctx, name, into, offset) })
 }

@@ -48,7 +48,6 @@ var causes = map[string]string{
 	"AuthorizationHeaderMalformed": wordsRegion,
 	"PermanentRedirect":            wordsRegion,
 	"InvalidRegion":                wordsRegion,
-	"InvalidObjectState":           "the object was moved to an archive class, from which it cannot be read",
 	"ConditionalRequestConflict":   errConflict.Error(),
 }
 
@@ -102,6 +101,8 @@ func (s *s3) explain(err error) error {
 		return ErrExists
 	case response.Code == "NoSuchKey":
 		return ErrMissing
+	case response.Code == "InvalidObjectState":
+		return fmt.Errorf("%w (HTTP %d, %s)", ErrArchived, response.StatusCode, response.Code)
 	case response.StatusCode == http.StatusForbidden && s.transport.clocksApart():
 		words = causes["RequestTimeTooSkewed"] // which not every service says
 	case response.Code == "AccessDenied" && s.encryption != nil: // The permission may be one for the KMS key.

@@ -2,6 +2,7 @@ package bucket
 
 import (
 	"encoding/pem"
+	"errors"
 	"io"
 	"log"
 	"net/http"
@@ -24,6 +25,7 @@ func TestErrorResponsesAreExplained(t *testing.T) {
 		{403, "SignatureDoesNotMatch", "wrong key", false},
 		{403, "RequestTimeTooSkewed", "clocks", false},
 		{403, "AccessDenied", "access denied", false},
+		{403, "InvalidObjectState", "archive class", false},
 		{404, "NoSuchBucket", "no such bucket", false},
 		{503, "SlowDown", "throttled", true},
 		{429, "Busy", "throttled", true},
@@ -45,6 +47,9 @@ func TestErrorResponsesAreExplained(t *testing.T) {
 			_, listErr := b.List(ctx, "a")
 			for _, err := range []error{readErr, listErr, b.Put(ctx, "a", BodyOf(nil)), b.Remove(ctx, "a")} {
 				says(t, err, "s3://logs/a prefix", c.want, c.code)
+			}
+			if errors.Is(readErr, ErrArchived) != (c.code == "InvalidObjectState") {
+				t.Errorf("%s: got %v, want ErrArchived for InvalidObjectState alone", c.code, readErr)
 			}
 			took, sent := time.Since(began)/4, requests.Load()
 			retried := took >= 10*time.Second && took < 11*time.Second && sent >= 4*8 && sent <= 4*16
