@@ -9,6 +9,7 @@ import (
 	"github.com/chronik-go/chronik/actors/ops/backup"
 	"github.com/chronik-go/chronik/actors/ops/backup/chunks"
 	"github.com/chronik-go/chronik/actors/ops/backup/jobs"
+	"github.com/chronik-go/chronik/actors/ops/backup/manifest"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/actors/partition/remotefetch"
 	"github.com/chronik-go/chronik/actors/partition/tier"
@@ -54,6 +55,9 @@ func (r *resources) openRemote() error {
 	r.remote = &remote{prefix: archive.NewPrefix(opened,
 		func() string { return current.Image().ClusterID() }, func() bool { return hasRemoteSegments(table) })}
 	r.remote.prefix.RecordOwnershipIn(r.options.FS, r.storage.Dir.Path(ownershipFile))
+	r.remote.prefix.OwnedElsewhere(func() bool {
+		return r.policy.State().Policy.OwnsBucket(r.options.Config.NodeID)
+	})
 	r.storage.Scrubber.CheckAlso(r.remote.prefix.ScrubOwnership)
 	r.remote.backups, r.remote.metrics = jobs.NewStore(r.remote.prefix), backup.NewMetrics(r.options.registry)
 	r.report.Backup.Store(new(backup.Health))
@@ -111,6 +115,11 @@ func (r *resources) backupNode() *jobs.Node {
 		r.remote.node = &jobs.Node{
 			Env: r.shared.Env, Store: r.remote.backups, Chunks: chunks.NewLeader(r.shared.Env, r.remote.prefix),
 			Topics: func() string { return r.policy.Config().Remote.BackupTopics }, Policy: r.policy,
+			FirstUser: r.options.Config.Access.First,
+			Retention: func() manifest.Retention {
+				settings := &r.policy.Config().Remote
+				return manifest.Retention{KeepLast: int(settings.BackupKeepLast), Age: settings.BackupRetention}
+			},
 		}
 		if r.peers != nil {
 			r.remote.node.Link = r.peers.Link
@@ -122,7 +131,11 @@ func (r *resources) backupNode() *jobs.Node {
 func (r *resources) backupSpec() kit.Spec {
 	return backup.Spec(backup.Options{
 		Interval: func() time.Duration { return r.policy.Config().Remote.BackupInterval },
-		Node:     r.backupNode(), Metrics: r.remote.metrics, Log: r.options.Log,
+		Verification: func() (time.Duration, int64) {
+			settings := &r.policy.Config().Remote
+			return settings.VerifyInterval, int64(settings.VerifyBytes)
+		},
+		Node: r.backupNode(), Metrics: r.remote.metrics, Log: r.options.Log,
 		UploadProblem: &r.report.UploadProblem, ReadProblem: &r.remote.readProblem, Health: &r.report.Backup,
 	})
 }

@@ -244,6 +244,11 @@ type Remote struct {
 	Grace          time.Duration `toml:"grace" scope:"cluster" default:"1h" help:"how long an object that no partition refers to stays in the bucket; 0 takes the default"`
 	BackupInterval time.Duration `toml:"backup_interval" scope:"cluster" default:"5m" help:"how often a backup is written to the bucket; unlimited: only on request; 0 takes the default"`
 	BackupTopics   string        `toml:"backup_topics" scope:"cluster" default:"compacted" help:"the topics whose records a backup includes: compacted, all or none; the topic config remote.backup.enable overrides it"`
+
+	BackupRetention time.Duration `toml:"backup_retention" scope:"cluster" default:"7d" help:"how long the last backup of each day, and the last backup that has a deleted topic, stay in the bucket; may be unlimited; 0 takes the default"`
+	BackupKeepLast  int32         `toml:"backup_keep_last" scope:"cluster" default:"12" help:"how many of the newest backups stay in the bucket, whatever their age; 0 takes the default"`
+	VerifyInterval  time.Duration `toml:"verify_interval" scope:"cluster" default:"1d" help:"how often the newest backup is verified; unlimited: only on request; 0 takes the default"`
+	VerifyBytes     Size          `toml:"verify_bytes" scope:"cluster" default:"64GiB" help:"bytes of records that scheduled verifications read in each remote.verify_interval, going on where the last one stopped; may be unlimited; 0 takes the default"`
 }
 
 // Memory is the table [memory], which tunes the garbage collector of chronik-server. GOMEMLIMIT and GOGC in

@@ -37,6 +37,8 @@ func TestRemoteIsChecked(t *testing.T) {
 		{Remote{URL: s3, Addressing: "dns"}, "is not one of auto, path, virtual-host"},
 		{Remote{URL: s3, Addressing: "virtual-host", Endpoint: "http://127.0.0.1:9000"}, "remote.addressing: cannot"},
 		{Remote{URL: s3, CacheBytes: 1 << 20}, "remote.cache_bytes: 1MiB is not between"},
+		{Remote{URL: s3, BackupRetention: Unlimited, VerifyInterval: Unlimited, VerifyBytes: Unlimited}, ""},
+		{Remote{URL: s3, BackupKeepLast: -1}, "remote.backup_keep_last: -1 is not between 1 and"},
 		{Remote{URL: s3, Grace: Unlimited}, "remote.grace: cannot be unlimited"},
 	} {
 		whole := Default()
@@ -61,6 +63,7 @@ func TestProgramsWithoutRemoteGetItsDefaults(t *testing.T) {
 	want := Remote{
 		CacheBytes: 1 << 30, Lag: time.Hour, Grace: time.Hour, BackupInterval: 5 * time.Minute,
 		BackupTopics: "compacted", Addressing: "auto", Encryption: "none",
+		BackupRetention: 7 * 24 * time.Hour, BackupKeepLast: 12, VerifyInterval: 24 * time.Hour, VerifyBytes: 64 << 30,
 	}
 	if whole.Remote != want {
 		t.Errorf("got %+v, want %+v", whole.Remote, want)

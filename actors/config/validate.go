@@ -17,6 +17,7 @@ var mayBeUnlimited = []string{
 	"limits.exit_after_hang",
 	"access.reauthenticate", "limits.hold_time", "limits.idle_time", "log.retention_bytes",
 	"log.retention_time", "log.segment_time", "reconciler.move_rate", "remote.backup_interval",
+	"remote.backup_retention", "remote.verify_bytes", "remote.verify_interval",
 	"remote.lag", "storage.place_bytes", "storage.scrub_rate", "storage.sort_rate",
 }
 

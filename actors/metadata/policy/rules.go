@@ -93,6 +93,11 @@ var rules = map[string]rule{
 	"remote.backup_interval": {stricter: lower, guards: true},
 	"remote.backup_topics":   {stricter: firstOf("all", "compacted"), guards: true},
 
+	"remote.backup_retention": retention("unlimited", ""),
+	"remote.backup_keep_last": retention(itoa(math.MaxInt32), ""),
+	"remote.verify_interval":  {stricter: lower, guards: true},
+	"remote.verify_bytes":     {stricter: higher},
+
 	"registry.compatibility":    {},
 	keyAutomatic:                {stricter: firstOf("off", "")},
 	"reconciler.repair_after":   {stricter: higher},

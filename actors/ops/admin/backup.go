@@ -123,7 +123,7 @@ func restore(o Options) http.HandlerFunc {
 		}
 		starter := &o
 		if !request.DryRun && len(request.Topics) == 0 {
-			starter = o.keepingAccess()
+			starter = o.keepingAccess(r)
 		}
 		if err := starter.respondWithJob(w, r, request); !request.DryRun {
 			o.Audit(auditCaller(r), request, err)

@@ -51,6 +51,10 @@ func (o *Options) serveRoute(route Route) http.HandlerFunc {
 			return
 		}
 		relay := relayable && r.URL.Query().Get(nodeParameter) != ""
+		if !relay && o.pollsOwnRestore(r) {
+			handler(w, r)
+			return
+		}
 		who, refused := o.authorize(r, route, relay)
 		if refused != nil && (relay || !o.pollsRestore(r, route)) {
 			o.refuse(w, route, who, refused)

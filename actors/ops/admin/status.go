@@ -68,6 +68,10 @@ type BackupStatus struct {
 	Uncovered      []string `json:"uncovered_topics"`
 	UncoveredCount int      `json:"uncovered_count"`
 	Restoring      []string `json:"restoring,omitempty"` // topics that are closed until their restore is complete
+
+	Verified       time.Time `json:"verified,omitzero"` // when a backup was last verified
+	VerifiedBackup string    `json:"verified_backup,omitempty"`
+	Damaged        bool      `json:"damaged,omitempty"` // the newest backup is known not to restore whole
 }
 
 // RegistryStatus describes the schema registry of a node.

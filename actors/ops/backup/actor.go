@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"reflect"
@@ -41,6 +42,9 @@ var (
 type Options struct {
 	Node     *jobs.Node
 	Interval func() time.Duration // between backups; below 0: only on request
+	// Verification returns the time between scheduled verifications and the bytes that they read in that time.
+	// Below 0, each is unlimited.
+	Verification func() (interval time.Duration, bytes int64)
 	// UploadProblem and ReadProblem are where tiered storage says why it cannot use the bucket.
 	UploadProblem, ReadProblem *atomic.Pointer[error]
 	Health                     *atomic.Pointer[Health] // where the actor publishes
@@ -58,15 +62,19 @@ type Actor struct {
 	backoff time.Duration // after the last backup, if that was incomplete
 	monitor monitor
 
-	schedule kit.Reminder
-	interval time.Duration // at the last call of arm
+	verifyAfter time.Time // no scheduled verification begins earlier
+
+	schedule  kit.Reminder
+	earlyTick kit.Reminder
+	interval  time.Duration // at the last call of arm
 }
 
 // job is a queued or running task.
 type job struct {
 	state Described
 	Task
-	scheduled bool // started by the schedule; its end schedules the next backup
+	scheduled bool  // started by the schedule; its end schedules the next job of its kind
+	budget    int64 // of a scheduled verification
 	running   bool
 	result    atomic.Pointer[finished] // a copy of the message, in case that is lost
 }
@@ -133,19 +141,11 @@ func (a *Actor) onIncoming(c *kit.Context, m link.Incoming) {
 		healthMethod.Answer(m, a.ownHealth(a.options.UploadProblem.Load()), nil)
 		return
 	}
-	leader := a.options.Node.Chunks
+	node := a.options.Node
 	a.tasks.Go(c, func(ctx context.Context) error {
 		ctx, cancel := context.WithTimeout(ctx, m.Timeout)
 		defer cancel()
-		request, err := jobs.ChunksMethod.Request.Decode(m.Body)
-		if err != nil {
-			return err
-		}
-		response, err := leader.Serve(ctx, request)
-		if err != nil {
-			return err
-		}
-		return jobs.ChunksMethod.TryAnswer(m, response)
+		return node.Serve(ctx, m)
 	}, func(err error) any { return served{m, err} })
 }
 
@@ -202,6 +202,7 @@ func (a *Actor) maybeRun(c *kit.Context) {
 		}
 		one.running, one.state.Step = true, "looking at the bucket"
 		w := work{node: a.options.Node, actor: c.Self(), job: one.state.Job, Task: one.Task}
+		w.budget, w.known = cmp.Or(one.budget, jobs.AllBytes), a.monitor.State
 		w.start(c, &a.tasks, &one.result)
 	}
 }
@@ -253,8 +254,8 @@ func (a *Actor) onFinished(c *kit.Context, m finished) {
 	switch {
 	case one.Kind == Write:
 		a.noteBackup(c, one, m)
-	case one.Kind == Verify && m.err == nil:
-		a.noteVerified(m.result.(*jobs.Report), one.Options.Backup == "")
+	case one.Kind == Verify:
+		a.noteVerified(c, one, m)
 	case one.restores():
 		a.noteRestore(c, one, m)
 	}
@@ -267,7 +268,7 @@ func (a *Actor) noteBackup(c *kit.Context, one *job, m finished) {
 	next, err := a.options.Interval(), m.err
 	written, _ := m.result.(*jobs.Written)
 	if a.monitor.writeErr = err; err == nil {
-		a.monitor.newest = written
+		a.monitor.Newest = written
 		if a.announce(c); len(written.Unsaved) > 0 {
 			err = errors.New(strings.Join(written.Unsaved, "; "))
 		}
@@ -290,7 +291,6 @@ func (a *Actor) noteBackup(c *kit.Context, one *job, m finished) {
 }
 
 func (a *Actor) noteWritten(c *kit.Context, written *jobs.Written) {
-	a.options.Metrics.success.Set(float64(written.Time.UnixMilli()) / 1000)
 	switch {
 	case written.NotPruned != "":
 		a.maybeWarn(c, errors.New(written.NotPruned), "cannot remove old backups")
@@ -314,6 +314,9 @@ func (a *Actor) maybeWarn(c *kit.Context, err error, message string) {
 
 func (a *Actor) noteRestore(c *kit.Context, one *job, m finished) {
 	report, _ := m.result.(*jobs.Report)
+	if len(one.Options.Topics) > 0 { // It may have stored findings.
+		a.reprobe(c)
+	}
 	switch topics := one.Options.Topics; {
 	case m.err != nil && len(topics) > 0:
 		c.Log().Error().Err(m.err).Strs("topics", topics).Msg("cannot restore topics")

@@ -33,15 +33,22 @@
 // controller. A failed backup is retried after retryDelay, and an incomplete backup with exponential
 // backoff from retryDelay. Failures are logged at most once per logInterval.
 //
+// The controller also verifies the newest backup, beside the backups and without delaying them. The schedule
+// follows the time of the stored result, so restarts and new controllers do not change it. The first
+// verification begins reverifyDelay after the start, and so does the next after a problem that no backup
+// ends. One begins at once when a probe meets an archived chunk, but never within verifyRetryDelay of the
+// last scheduled one.
+//
 // # Health
 //
-// Every node probes the bucket by reading its owner and checking for a newer backup. It does so every
-// probeInterval, every reprobeInterval while probes fail, and when another node announces a backup. Every
-// tickInterval it polls the other nodes for up to pollTimeout, so each node's status lists the problems of
-// the whole cluster.
+// Every node probes the bucket by reading its owner and checking for a newer backup or verification. It does
+// so every probeInterval, every reprobeInterval while probes fail, and when another node announces either.
+// Every tickInterval it polls the other nodes for up to pollTimeout, so each node's status lists the problems
+// of the whole cluster.
 //
 // Health reports a problem if no backup exists startupGrace after the start, or if the newest backup is
-// older than overdueFactor intervals plus overdueMargin.
+// older than overdueFactor intervals plus overdueMargin. It also does while the newest backup refers to a
+// chunk that was found damaged, and while the last verification has another problem.
 //
 // # Bounds
 //

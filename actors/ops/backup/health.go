@@ -14,12 +14,14 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/ops/backup/chunks"
 	"github.com/chronik-go/chronik/actors/ops/backup/jobs"
+	"github.com/chronik-go/chronik/actors/ops/backup/manifest"
 	"github.com/chronik-go/chronik/raftactor/link"
 )
 
 // The package comment says what these are for.
 const (
 	tickInterval    = time.Second
+	earlyTickDelay  = 50 * time.Millisecond
 	pollTimeout     = 5 * time.Second
 	probeInterval   = 30 * time.Second
 	reprobeInterval = 3 * time.Second
@@ -28,13 +30,13 @@ const (
 	overdueMargin   = time.Minute
 )
 
-// maxDamagedReported bounds nodeHealth.Damaged. A further verification finds the others again.
-const maxDamagedReported = 1000
-
 // Health is what a node knows about the backups of its cluster and about the bucket. It is immutable.
 type Health struct {
 	Newest   *jobs.Written // nil if this node knows no backup
 	Problems []string      // a sentence for each, of all nodes
+
+	Verification *jobs.Verification // the last one; nil if there was none
+	Damaged      bool               // Newest is known not to restore whole.
 }
 
 // healthMethod polls another node. Its empty request distinguishes it from jobs.ChunksMethod.
@@ -47,15 +49,17 @@ type nodeHealth struct {
 	Newest   string   // the name of the newest backup that it knows
 	Problems []string // those of that node alone
 	Topics   string   // remote.backup_topics, which older versions compare with their own
-	Damaged  []string // chunks that its last verification has found damaged
+	Damaged  []string // damaged chunks of the newest backup; older versions read no stored findings
+
+	Findings manifest.Name `json:",omitzero"` // the newest that it knows
 }
 
 // monitor is the part of the actor's state that Health is made from.
 type monitor struct {
-	since    time.Time // the start of the actor, or the end of a restore
-	newest   *jobs.Written
-	writeErr error        // of the last backup of this node, unless there has been a newer one
-	verified *jobs.Report // the last verification of the newest backup at this node; nil: none
+	jobs.State
+	since     time.Time // the start of the actor, or the end of a restore
+	writeErr  error     // of the last backup of this node, unless there has been a newer one
+	verifyErr error     // of a verification at this node that stored no result, until there is a newer one
 
 	probing    bool
 	result     atomic.Pointer[probed] // of a probe that has ended
@@ -65,6 +69,8 @@ type monitor struct {
 
 	peers  map[int32]nodeHealth
 	polled map[int32]time.Time // since when the answer of a node is awaited
+
+	announced manifest.Name // the newest findings that another node has named
 }
 
 // NoBucket returns the problem of a node without a bucket in a cluster that uses one.
@@ -112,7 +118,12 @@ func (a *Actor) onTick(c *kit.Context) {
 		}
 	}
 	a.maybeProbe(c)
+	a.maybeVerify(c)
 	a.publish(c)
+	a.earlyTick.Stop()
+	if a.options.Node.Env.Image().ClusterID() == "" && c.Now().Sub(m.since) < tickInterval {
+		a.earlyTick.Set(c, earlyTickDelay, tick{}) // The node must not seem healthy for lack of a first probe.
+	}
 }
 
 // onReturned notes the problems of another node. That a node does not answer is in the status anyway.
@@ -122,7 +133,13 @@ func (a *Actor) onReturned(c *kit.Context, m link.Returned) {
 	delete(a.monitor.peers, node)
 	if health, err := healthMethod.Result(m); err == nil {
 		a.monitor.peers[node] = health
-		a.options.Node.Store.Distrust(health.Damaged)
+		if health.Findings == (manifest.Name{}) { // That node stores none.
+			a.options.Node.Store.Distrust(health.Damaged)
+		} else if health.Findings.Compare(a.monitor.announced) > 0 {
+			if a.monitor.announced = health.Findings; health.Findings != a.monitor.Findings {
+				a.reprobe(c)
+			}
+		}
 	}
 	a.publish(c)
 }
@@ -137,8 +154,14 @@ func (a *Actor) announce(c *kit.Context) {
 }
 
 func (a *Actor) onBucketChanged(c *kit.Context) {
+	a.monitor.writeErr = nil
+	a.reprobe(c)
+}
+
+// reprobe probes the bucket at once, and disregards a probe that has begun already.
+func (a *Actor) reprobe(c *kit.Context) {
 	a.monitor.generation++
-	a.monitor.probed, a.monitor.writeErr = time.Time{}, nil
+	a.monitor.probed = time.Time{}
 	a.maybeProbe(c)
 }
 
@@ -149,17 +172,17 @@ func (a *Actor) maybeProbe(c *kit.Context) {
 	for _, peer := range m.peers {
 		elsewhere = max(elsewhere, peer.Newest)
 	}
-	if m.probeErr != nil || m.newest == nil && elsewhere != "" {
+	if m.probeErr != nil || m.Newest == nil && elsewhere != "" {
 		pause = reprobeInterval
 	}
 	if m.probing || c.Now().Sub(m.probed).Abs() < pause || node.Env.Image().ClusterID() == "" {
 		return
 	}
 	m.probing = true
-	result := probed{generation: m.generation, newest: m.newest}
+	result := probed{generation: m.generation, state: m.State}
 	a.tasks.Go(c, func(ctx context.Context) (err error) {
-		result.newest, err = node.Newest(ctx, result.newest)
-		if result.newest == nil && err == nil && elsewhere != "" {
+		result.state, err = node.Probe(ctx, result.state)
+		if result.state.Newest == nil && err == nil && elsewhere != "" {
 			err = fmt.Errorf("%s lacks backup %s, which another node sees: all nodes need the same bucket, and a "+
 				"folder has to be shared among them", node.Store, elsewhere)
 		}
@@ -181,20 +204,14 @@ func (a *Actor) collectProbe(c *kit.Context) {
 		a.maybeProbe(c)
 		return
 	}
-	if result.newest != nil && result.newest != m.newest && !result.newest.Time.Before(m.since) {
+	if newest := result.state.Newest; newest != nil && newest != m.Newest && !newest.Time.Before(m.since) {
 		m.writeErr = nil // another node has written one
 	}
-	m.newest, m.probeErr, m.probed = result.newest, result.err, c.Now()
-	a.publish(c)
-}
-
-// noteVerified keeps the result of a verification of the newest backup. Later backups may share what is wrong
-// with it, so only another verification ends the problem.
-func (a *Actor) noteVerified(report *jobs.Report, newest bool) {
-	a.options.Node.Store.Distrust(report.DamagedChunks)
-	if newest && len(report.Backup.Unsaved) == 0 { // an incomplete backup is a problem by itself
-		a.monitor.verified = report
+	if result.state.Findings != m.Findings {
+		m.verifyErr = nil
 	}
+	m.State, m.probeErr, m.probed = result.state, result.err, c.Now()
+	a.publish(c)
 }
 
 // uploading is what a node with an Options.UploadProblem cannot do.
@@ -230,14 +247,11 @@ func (a *Actor) ownHealth(upload *error) (health nodeHealth) {
 	if add("write a backup", &m.writeErr); m.writeErr == nil {
 		add("use the bucket", &m.probeErr)
 	}
-	if v := m.verified; v != nil && len(v.Problems) > 0 {
-		health.Damaged = v.DamagedChunks[:min(len(v.DamagedChunks), maxDamagedReported)]
-		health.Problems = append(health.Problems, fmt.Sprintf("backup %s failed its verification at node %d: %s; "+
-			"write a new one and verify that there", v.Backup.Name, a.options.Node.Env.NodeID, v.Problems[0]))
-	}
-	if m.newest != nil {
-		if health.Newest = m.newest.Name; m.newest.NotPruned != "" {
-			err := errors.New(m.newest.NotPruned)
+	add("verify the newest backup", &m.verifyErr)
+	health.Damaged, health.Findings = m.DamagedChunks, m.Findings
+	if m.Newest != nil {
+		if health.Newest = m.Newest.Name; m.Newest.NotPruned != "" {
+			err := errors.New(m.Newest.NotPruned)
 			add("remove old backups", &err)
 		}
 	}
@@ -249,20 +263,21 @@ func (a *Actor) ownHealth(upload *error) (health nodeHealth) {
 func (a *Actor) backupProblems(now time.Time) (problems []string) {
 	m, interval := &a.monitor, a.options.Interval()
 	running := now.Sub(m.since).Abs()
-	if m.newest == nil {
+	if m.Newest == nil {
 		if m.probeErr == nil && (running >= startupGrace || interval < 0 && !m.probed.IsZero()) {
 			problems = append(problems, fmt.Sprintf("%s has no backup; chronik-server backup writes one",
 				a.options.Node.Store))
 		}
 		return problems
 	}
-	for _, unsaved := range m.newest.Unsaved {
+	for _, unsaved := range m.Newest.Unsaved {
 		problems = append(problems, "the last backup is not complete: "+unsaved)
 	}
-	age := now.Sub(m.newest.Time)
+	problems = append(problems, m.damage()...)
+	age := now.Sub(m.Newest.Time)
 	if interval > 0 && running >= overdueMargin && (age-overdueMargin)/overdueFactor > interval {
 		problems = append(problems, fmt.Sprintf("the last backup is of %s, although one is due every %s",
-			m.newest.Time.Format(time.RFC3339), interval))
+			m.Newest.Time.Format(time.RFC3339), interval))
 	}
 	return problems
 }
@@ -274,5 +289,11 @@ func (a *Actor) publish(c *kit.Context) {
 	for _, node := range slices.Sorted(maps.Keys(a.monitor.peers)) {
 		problems = append(problems, a.monitor.peers[node].Problems...)
 	}
-	c.Guard(func() { a.options.Health.Store(&Health{Newest: a.monitor.newest, Problems: problems}) })
+	m := &a.monitor
+	health := &Health{
+		Newest: m.Newest, Problems: problems, Verification: m.Verification, Damaged: len(m.damage()) > 0,
+	}
+	verifyInterval, _ := a.options.Verification()
+	c.Guard(func() { a.options.Health.Store(health) })
+	a.options.Metrics.observe(health, m.verifyErr != nil, a.options.Interval(), verifyInterval)
 }

@@ -73,6 +73,7 @@ type finished struct {
 	job    uint64
 	result any
 	err    error
+	probe  *probed // after a verification
 }
 
 // IsReply implements kit.Reply: the actor may have stopped.
@@ -84,7 +85,7 @@ type tick struct{}
 // probed brings what this node has found in the bucket.
 type probed struct {
 	generation int // of the monitor, when the probe began
-	newest     *jobs.Written
+	state      jobs.State
 	err        error
 }
 

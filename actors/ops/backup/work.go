@@ -14,19 +14,26 @@ type work struct {
 	actor kit.Address
 	job   uint64
 	Task
+
+	budget int64      // of a verification
+	known  jobs.State // when the job began
 }
 
 // start runs the job as a background task, which sends finished to the actor.
 func (w work) start(c *kit.Context, tasks *kit.BackgroundTasks, kept *atomic.Pointer[finished]) {
 	var result any
+	var probe *probed
 	tasks.Go(c, func(ctx context.Context) (err error) {
-		result, err = w.do(ctx)
+		if result, err = w.do(ctx); w.Kind == Verify { // The status has the result as soon as the command has.
+			probe = new(probed)
+			probe.state, probe.err = w.node.Probe(ctx, w.known)
+		}
 		return err
 	}, func(err error) any {
 		if err != nil {
 			result = nil
 		}
-		message := finished{job: w.job, result: result, err: err}
+		message := finished{job: w.job, result: result, err: err, probe: probe}
 		kept.Store(&message)
 		return message
 	})
@@ -40,7 +47,7 @@ func (w work) do(ctx context.Context) (any, error) {
 	case Restore:
 		return w.node.Restore(ctx, w.Options, tell)
 	case Verify:
-		return w.node.Verify(ctx, w.Options.Backup, tell)
+		return w.node.Verify(ctx, w.Options.Backup, w.budget, tell)
 	case Orphans:
 		return w.node.Orphans(ctx, w.Digest, tell)
 	}

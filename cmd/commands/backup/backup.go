@@ -33,7 +33,7 @@ quotas, committed offsets of groups, and the records of the topics that remote.b
 
   backup          writes a backup now
   backup list     lists the backups in the bucket
-  backup verify   rehearses a restore: reads and checks every object, and writes nothing
+  backup verify   rehearses a restore: reads and checks every object, and stores the result
   backup orphans  lists the objects that this cluster neither uses nor removes by itself
 
 It takes the configuration of a node, with -c.`
@@ -150,6 +150,8 @@ func list(s *session.Session, node *nodeapi.Client) error {
 			continue
 		}
 		switch {
+		case one.Damage != "":
+			state = show.Marked("damaged", s.Bad)
 		case one.Inconsistent != "":
 			state = show.Marked("inconsistent", s.Bad)
 		case len(one.Unsaved) > 0:
@@ -161,7 +163,24 @@ func list(s *session.Session, node *nodeapi.Client) error {
 		}
 		table.Row(one.Name, formatTime(one.Time), one.Topics, one.Partitions, one.Groups, one.Users, size, state)
 	}
-	return table.End()
+	if err := table.End(); err != nil {
+		return err
+	}
+	noteVerification(s, found.Verification)
+	return nil
+}
+
+func noteVerification(s *session.Session, last *jobs.Verification) {
+	if last == nil {
+		return
+	}
+	if !last.Time.IsZero() {
+		s.Note("Backup %s was verified %s, with the checksums of %s of %s.", show.Text(last.Backup),
+			show.Ago(last.Time), show.Bytes(last.ReadBytes), show.Bytes(last.TotalBytes))
+	}
+	for _, problem := range last.Problems {
+		s.Note("The verification has failed: %s", show.Text(problem))
+	}
 }
 
 func formatTime(at time.Time) string { return at.UTC().Format(time.DateTime) + " UTC" }

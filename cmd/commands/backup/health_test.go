@@ -1,6 +1,8 @@
 package backup
 
 import (
+	"fmt"
+	"hash/crc32"
 	"os"
 	"slices"
 	"strings"
@@ -59,10 +61,13 @@ func TestEveryNodeKnowsWhetherThereIsABackupThatCanBeRead(t *testing.T) {
 			t.Errorf("got %+v, want %s without the later topic", got, written.Name)
 		}
 		owner := c.files("/owners/")[0]
-		c.flip(owner)
+		intact, err := os.ReadFile(owner)
+		newer := "chronik-owner 2\n"
+		newer += fmt.Sprintf("crc32c %08x\n", crc32.Checksum([]byte(newer), crc32.MakeTable(crc32.Castagnoli)))
+		c.must(err, os.WriteFile(owner, []byte(newer), 0o600))
 		c.allSay(33*time.Second, "node 1 cannot use the bucket", "node 2 cannot use the bucket")
-		c.fails(&Backup{}, "is damaged")
-		c.flip(owner)
+		c.fails(&Backup{}, "was written by a newer version")
+		c.must(os.WriteFile(owner, intact, 0o600))
 		c.allSay(6*time.Second, "node 3 cannot write a backup")
 		c.asked = 1
 		c.backup()
@@ -135,7 +140,7 @@ func TestADamagedChunkIsAProblemUntilAVerifiedBackupHasReplacedIt(t *testing.T) 
 		back()
 		c.flip(c.files("/records/")[0])
 		c.fails(&Backup{Action: "verify"}, "its checksum is wrong")
-		c.allSay(6*time.Second, "failed its verification at node 3")
+		c.allSay(6*time.Second, "backup 1-00000001 failed its verification")
 		c.asked = 1
 		c.backup()
 		c.asked = 3

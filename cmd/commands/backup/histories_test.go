@@ -11,7 +11,6 @@ import (
 
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/ops/backup/jobs"
-	"github.com/chronik-go/chronik/actors/ops/backup/manifest"
 )
 
 // segment returns the files of the tiered segment that begins at an offset.
@@ -180,7 +179,7 @@ func TestAnIncompleteBackupIsRefusedAndTheLastCompleteOneStays(t *testing.T) {
 		step(5, 10)
 		a.Kill(2)
 		time.Sleep(15 * time.Second)
-		for range manifest.KeptNewest + 1 {
+		for range keptLast + 1 {
 			a.fails(&Backup{}, "is not complete")
 		}
 		a.Kill(1, 3)

@@ -29,6 +29,9 @@ import (
 
 const apiKey = "the-key-of-these-tests"
 
+// keptLast is the default of remote.backup_keep_last.
+const keptLast = 12
+
 // cluster is a cluster in memory with its bucket in a folder. It writes backups on request only.
 // Backups and restores give up on what does not answer within seconds, so most tests run inside testing/synctest.
 type cluster struct {

@@ -15,7 +15,6 @@ import (
 
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/ops/backup/jobs"
-	"github.com/chronik-go/chronik/actors/ops/backup/manifest"
 )
 
 const compacted = "cleanup.policy=compact"
@@ -181,7 +180,7 @@ func TestADeletedKeyLeavesTheBucketWithTheLastBackupThatHasIt(t *testing.T) {
 		foreign := c.files("/records/")[0] + ".copy"
 		c.must(os.WriteFile(foreign, []byte("the operator's"), 0o600))
 		c.compactAway("users", "ann", nil)
-		for range manifest.KeptNewest {
+		for range keptLast {
 			if !c.bucketHas("secret") {
 				t.Fatal("a chunk of a kept backup is gone")
 			}
@@ -206,9 +205,10 @@ func TestARestoreGoesOnWithoutAnObjectOnlyWhenItIsToldTo(t *testing.T) {
 					t.Errorf("read %d bytes of %d", report.ReadBytes, report.Backup.RecordBytes)
 				}
 				harm(old, old.files("/records/")[0])
-				files := old.files("")
-				if old.fails(&Backup{Action: "verify"}, name); !slices.Equal(files, old.files("")) {
-					t.Error("the verification has changed the bucket")
+				objects := func() []string { return slices.Concat(old.files("/records/"), old.files("/backups/")) }
+				files := objects()
+				if old.fails(&Backup{Action: "verify"}, name); !slices.Equal(files, objects()) {
+					t.Error("the verification has changed the backups")
 				}
 				old.Kill()
 
@@ -303,7 +303,7 @@ func TestOfTopicsWithOneNameTheNewestComesBackAndOnlyTheOperatorRemovesTheOthers
 		next := start(t, old.bucket, 1, func(s *config.Config) { s.Remote.Grace = time.Second })
 		next.fails(&Backup{Action: "orphans", Remove: true, Yes: true}, "belongs to another cluster")
 		has(t, next.restore(), "orders", 0, fmt.Sprint("0 to ", generations))
-		for range manifest.KeptNewest + 1 {
+		for range keptLast + 1 {
 			time.Sleep(time.Second)
 			next.backup()
 		}

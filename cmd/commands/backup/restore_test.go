@@ -162,7 +162,7 @@ func TestEverythingComesBack(t *testing.T) {
 			return no
 		})
 		says(t, text, "backup 1-00000001", "and get 1: cache, orders.", "come back empty: cache.", "unlimited retention: late.",
-			"keep their passwords: admin.", "get retention.ms=3600000000: cache, orders.")
+			"admin of access.first_user gets the password that it had", "get retention.ms=3600000000: cache, orders.")
 		plan := result[jobs.Report](next, &Restore{From: old.bucket, DryRun: true})
 		if err != no || plan.State != jobs.Planned || !slices.Equal(files, next.files("")) {
 			t.Fatalf("got %v, %s and the files %v, want nothing changed", err, plan.State, next.files(""))
@@ -205,9 +205,9 @@ func TestEverythingComesBack(t *testing.T) {
 		next.isAt("billing", "orders", 1, 10)
 		next.isAt("billing", "cache", 0, 0)
 		next.isFurnished()
-		next.must(next.logIn("admin", "the new password"))
-		if err := next.logIn("admin", "the old password"); !errors.Is(err, kerr.SaslAuthenticationFailed) {
-			t.Errorf("got %v for the old password of the first user, want it refused", err)
+		next.must(next.logIn("admin", "the old password"))
+		if err := next.logIn("admin", "the new password"); !errors.Is(err, kerr.SaslAuthenticationFailed) {
+			t.Errorf("got %v for the password that only the new file has, want it refused", err)
 		}
 		if id := next.producerID(); id < oldProducer+1_000_000 {
 			t.Errorf("got the producer id %d, want one far above %d", id, oldProducer)
@@ -300,11 +300,11 @@ func TestARestoredClusterIsRestoredAgain(t *testing.T) {
 		second.restore()
 		second.upload("orders", 0, 10, 15)
 		second.commit("billing", "orders", 0, 14)
-		for range manifest.KeptNewest + 2 {
+		for range keptLast + 2 {
 			second.backup()
 		}
 		listed := result[jobs.Listing](second, &Backup{List: true}).Backups
-		if len(listed) > manifest.KeptNewest+2 || listed[len(listed)-1].Name != "1-00000001" { // midnight may keep one more
+		if len(listed) > keptLast+2 || listed[len(listed)-1].Name != "1-00000001" { // midnight may keep one more
 			t.Errorf("got %+v, want the newest and the one that was restored", listed)
 		}
 		added, err := second.admin.CreatePartitions(second.ctx, 1, "orders")

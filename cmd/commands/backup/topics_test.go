@@ -13,7 +13,6 @@ import (
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/ops/backup/jobs"
-	"github.com/chronik-go/chronik/actors/ops/backup/manifest"
 	"github.com/chronik-go/chronik/cmd/commands/topics"
 )
 
@@ -104,7 +103,7 @@ func TestAHalfRestoredTopicIsClosedUntilTheRestoreIsRepeated(t *testing.T) {
 		if says(t, text, "being restored"); err != nil || time.Since(asked) > 3*time.Second {
 			t.Errorf("got %v after %s, want the list of topics within 3s", err, time.Since(asked))
 		}
-		for range manifest.KeptNewest + 1 { // which neither take the half topic nor remove its source
+		for range keptLast + 1 { // which neither take the half topic nor remove its source
 			c.backup()
 		}
 		c.flip(second)
@@ -117,7 +116,7 @@ func TestAHalfRestoredTopicIsClosedUntilTheRestoreIsRepeated(t *testing.T) {
 
 func TestTheSegmentsOfADeletedTopicStayWhileABackupCoversIt(t *testing.T) {
 	virtual(t, func(t *testing.T) {
-		c := start(t, t.TempDir(), 1, func(s *config.Config) { s.Remote.Grace = time.Second })
+		c := start(t, t.TempDir(), 1, func(s *config.Config) { s.Remote.Grace, s.Remote.BackupRetention = time.Second, time.Second })
 		c.create("covered", 1, tiered, "remote.backup.enable=true")
 		c.create("uncovered", 1, tiered)
 		c.upload("covered", 0, 0, 10)
@@ -129,7 +128,7 @@ func TestTheSegmentsOfADeletedTopicStayWhileABackupCoversIt(t *testing.T) {
 		time.Sleep(10 * time.Second)
 		c.fails(&Restore{Topics: []string{"uncovered"}, Yes: true}, "no longer in the bucket")
 		has(t, c.restoreTopic(Restore{As: "back"}, "covered"), "back", 0, "0 to 15")
-		for range manifest.KeptNewest {
+		for range keptLast {
 			c.backup()
 		}
 		c.until("the segments are removed", func() bool { return len(c.files("/topics/covered-")) == 0 })

@@ -107,6 +107,10 @@ func printBackup(out *show.Printer, b *admin.BackupStatus) {
 	default:
 		printLine(out, "the last backup is %s, of %s", show.Text(b.Name), show.Ago(b.Time))
 	}
+	if !b.Verified.IsZero() {
+		printLine(out, "the last verification was %s, of backup %s", show.Ago(b.Verified),
+			show.Text(b.VerifiedBackup))
+	}
 	for _, line := range show.Coverage(b.NewestRecord, b.Uncovered, b.UncoveredCount) {
 		printLine(out, "%s", line)
 	}

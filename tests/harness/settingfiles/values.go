@@ -81,6 +81,11 @@ var inheritable = map[string]Inheritable{
 	"remote.backup_interval": ordered("2m", "unlimited"),
 	"remote.backup_topics":   ordered("compacted", "none"),
 
+	"remote.backup_retention": ordered("30d", "2d"),
+	"remote.backup_keep_last": ordered("24", "6"),
+	"remote.verify_interval":  ordered("6h", "unlimited"),
+	"remote.verify_bytes":     ordered("128GiB", "1GiB"),
+
 	"registry.compatibility":     unordered("FULL", "NONE"),
 	"reconciler.automatic_moves": ordered("off", "on"),
 	"reconciler.repair_after":    ordered("1h", "10m"),

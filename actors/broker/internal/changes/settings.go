@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -97,10 +98,14 @@ var expiring = map[string]string{
 	"groups.offsets_retention":   "The committed offsets of idle groups",
 	"transactions.id_expiration": "Idle transactional ids",
 	"log.producer_expiration":    "The sequence numbers of idle producers",
-	"remote.grace":               "Old backups, and the objects of deleted records in the bucket,",
+	"remote.grace":               "The objects of deleted records in the bucket",
+	"remote.backup_retention":    "Daily backups, and the last backups of deleted topics,",
 }
 
 func expiryWarnings(plan policy.Plan) []string {
+	if plan.After.Key == "remote.backup_keep_last" {
+		return keptBackupsWarnings(plan)
+	}
 	subject, expires := expiring[plan.After.Key]
 	before, _ := config.ParseDuration(plan.Before.Value) // Those settings have valid durations.
 	after, _ := config.ParseDuration(plan.After.Value)
@@ -109,6 +114,16 @@ func expiryWarnings(plan policy.Plan) []string {
 	}
 	return []string{fmt.Sprintf("%s are then deleted after %s instead of %s, also those that exist now.",
 		subject, plan.After.Value, plan.Before.Value)}
+}
+
+func keptBackupsWarnings(plan policy.Plan) []string {
+	before, _ := strconv.Atoi(plan.Before.Value) // The setting has valid numbers.
+	after, _ := strconv.Atoi(plan.After.Value)
+	if after >= before {
+		return nil
+	}
+	return []string{fmt.Sprintf("Only the newest %d backups then stay instead of %d, besides those that "+
+		"remote.backup_retention keeps.", after, before)}
 }
 
 // isLower compares two limits, of which a negative one is unlimited.

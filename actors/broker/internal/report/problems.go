@@ -148,7 +148,10 @@ func (r *Reporter) backupStatus(i *image.Image) *admin.BackupStatus {
 	uncovered := jobs.Uncovered(i, health.Newest)
 	status := &admin.BackupStatus{
 		Uncovered: uncovered[:min(len(uncovered), admin.MaxUncovered)], UncoveredCount: len(uncovered),
-		Restoring: jobs.Pending(i),
+		Restoring: jobs.Pending(i), Damaged: health.Damaged,
+	}
+	if v := health.Verification; v != nil {
+		status.Verified, status.VerifiedBackup = v.Time, v.Backup
 	}
 	if newest := health.Newest; newest != nil {
 		status.Name, status.Time, status.NewestRecord = newest.Name, newest.Time, newest.NewestRecord

@@ -94,7 +94,7 @@ func (s *Source) readCommitted(ctx context.Context, b bucket.Bucket, from int64,
 	if errors.Is(err, bucket.ErrMissing) {
 		return fmt.Errorf("%s %w: %w", s.Name, ErrUnusable, bucket.ErrMissing)
 	}
-	if errors.Is(err, partitionlog.ErrChanged) {
+	if errors.Is(err, partitionlog.ErrChanged) || errors.Is(err, bucket.ErrArchived) {
 		return fmt.Errorf("%s %w: %w", s.Name, ErrUnusable, err)
 	}
 	return err

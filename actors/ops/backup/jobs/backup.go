@@ -36,8 +36,11 @@ func (n *Node) Backup(ctx context.Context, progress Progress) (written *Written,
 
 func (n *Node) tryBackup(ctx context.Context, progress Progress) (*Written, error) {
 	progress("reading the backup before", 0, 0)
-	ownership, err := n.Store.acquire(ctx)
+	ownership, err := n.claim(ctx)
 	if err != nil {
+		return nil, err
+	}
+	if _, err := n.Store.readFindings(ctx, ownership); err != nil { // for isDamaged
 		return nil, err
 	}
 	all, err := n.Store.list(ctx, ownership)
@@ -54,7 +57,9 @@ func (n *Node) tryBackup(ctx context.Context, progress Progress) (*Written, erro
 		return nil, err
 	}
 	progress("writing the backup", 0, 0)
-	unseen := s.confirm(ctx, m) // a faster backup removes the chunks of this one, so errOvertaken comes first
+	firstUser, _ := n.FirstUser()
+	m.FirstUser = cmp.Or(firstUser, before.FirstUser) // The setting may be removed once the cluster exists.
+	unseen := s.confirm(ctx, m)                       // a faster backup removes the chunks of this one, so errOvertaken comes first
 	if all, err = n.Store.checkNext(ctx, s.name); err != nil || unseen != nil {
 		return nil, cmp.Or(err, unseen)
 	}

@@ -8,7 +8,8 @@
 //
 // # Steps of a backup
 //
-//	ownership  check that this cluster owns the bucket and that no restore is unfinished
+//	ownership  check that this cluster owns the bucket and that no restore is unfinished; the controller
+//	           claims an empty prefix (control.go)
 //	folders    list the topic folders before reading the image, so a folder without a topic was deleted
 //	image      catch up with the controller, so that a partitioned node cannot write the newest backup
 //	positions  fetch group offsets before end offsets, so that none is beyond the end of its partition
@@ -24,7 +25,7 @@
 //	plan       choose the backup and list its objects; fail if the cluster is in use or objects are lost
 //	take over  fence the bucket's former owner; this cluster does not upload or remove records yet either
 //	plan       plan again, since the former owner may have written until it was fenced
-//	choice     store the backup's name in <owner>-choice.txt next to the backups
+//	choice     store the backup's name next to the backups (choice.go)
 //	access     restore producer ids, defaults, users, ACLs and quotas before there is data to protect
 //	policy     restore the settings of the cluster that no file has carried (policy.go)
 //	topics     create topics with their old ids; package tier makes the partitions adopt their segments
@@ -35,7 +36,8 @@
 //	settle     mark the restore as complete; a first backup follows
 //
 // A restore of single topics (restore_topics.go) runs only the steps from topics to positions. A
-// verification (verify.go) plans a restore and reads its objects.
+// verification (verify.go) plans a restore, reads its objects, and stores what it has found (findings.go).
+// The next backup, at any node, uploads the records of the damaged chunks again.
 //
 // Every step is idempotent, and all progress is stored in the bucket and the metadata. An interrupted
 // restore is therefore simply run again, at any node.

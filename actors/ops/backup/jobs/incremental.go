@@ -27,7 +27,7 @@ import (
 // uploads the chunks that differ. A few changed keys alter every chunk, so a refresh waits until it is cheap,
 // halves the backup, or is due by refreshInterval. This file is pure.
 const (
-	refreshInterval   = 24 * time.Hour
+	refreshInterval   = 23 * time.Hour // The rest of the day is for the backup that prunes the old chunks.
 	cheapRefreshBytes = 256 << 10
 
 	// Small chunks at the end are merged, so that their number does not grow with each backup. That may upload

@@ -31,6 +31,7 @@ type inventory struct {
 	sources         []chunks.Source // the objects with those offsets, by their start
 	problems        []string        // objects that should be there and cannot be used
 	ignored         []string        // objects of uploads that were not finished
+	lostChunks      []fault         // those of the problems that are about a chunk
 }
 
 func (v *inventory) String() string { return fmt.Sprintf("%s-%d", v.topic.source.Name, v.index) }
@@ -56,7 +57,9 @@ func (v *inventory) markLost(source *chunks.Source, reason string) {
 	} else {
 		v.segments = without(v.segments, []Range{source.Range})
 	}
-	v.addProblem(source.Range, reason)
+	if v.addProblem(source.Range, reason); source.Chunk != nil {
+		v.lostChunks = append(v.lostChunks, fault{source.Name, v.problems[len(v.problems)-1]})
+	}
 }
 
 func (v *inventory) addProblem(offsets Range, reason string) {

@@ -23,12 +23,21 @@ func (n *Node) List(ctx context.Context) (*Listing, error) {
 	if err != nil {
 		return nil, err
 	}
+	found, err := n.Store.readFindings(ctx, ownership)
+	if err != nil {
+		return nil, err
+	}
+	listing.Verification = found.verification()
 	for _, one := range all { // not at once: each may be large
 		m, err := n.Store.open(ctx, one)
 		switch {
 		case err == nil:
-			listing.Backups = append(listing.Backups, summaryOf(one, m))
-		case errors.Is(err, manifest.ErrDamaged) || errors.Is(err, manifest.ErrNewer):
+			summary := summaryOf(one, m)
+			if len(found.Chunks) > 0 {
+				summary.Damage, _ = found.damageOf(n.Store.noteReferences(ownership.Root, one, m))
+			}
+			listing.Backups = append(listing.Backups, summary)
+		case isUnreadable(err) || errors.Is(err, manifest.ErrNewer):
 			listing.Backups = append(listing.Backups,
 				Summary{Name: one.name.String(), Bytes: one.Bytes, Problem: err.Error()})
 		case !errors.Is(err, bucket.ErrMissing):
@@ -38,32 +47,60 @@ func (n *Node) List(ctx context.Context) (*Listing, error) {
 	return listing, nil
 }
 
-// Newest returns the newest backup as this node sees the bucket, nil if there is none. It fails if the bucket
-// cannot be read or is not this cluster's, and if that backup is damaged. It does not read a known backup
-// again.
-func (n *Node) Newest(ctx context.Context, known *Written) (*Written, error) {
+// State is what a node sees of the backups in the bucket. It is immutable.
+type State struct {
+	Newest       *Written      // nil if there is no backup
+	Verification *Verification // the last one by this cluster; nil if there was none
+	// Findings names the stored findings that the state includes. It is zero if there are none.
+	Findings manifest.Name
+
+	Damage        string   // what is known to be wrong with the chunks of Newest
+	DamagedChunks []string // some of those chunks
+}
+
+// Probe returns the state of the backups. It fails if the bucket cannot be read or is not this cluster's, and
+// if the newest backup is damaged; the state is then as far as it is known. It reads a known backup again
+// only after a verification.
+func (n *Node) Probe(ctx context.Context, known State) (State, error) {
 	ownership, err := n.Store.settled(n.Store.prefix.Confirm(ctx))
-	if errors.Is(err, archive.ErrEmpty) && known == nil {
-		return nil, nil
+	if errors.Is(err, archive.ErrEmpty) && known.Newest == nil {
+		return State{}, nil
 	}
 	if err != nil {
 		return known, err
 	}
 	all, err := n.Store.list(ctx, ownership)
-	switch {
-	case err != nil:
+	if err != nil {
 		return known, err
-	case len(all) == 0:
-		return nil, nil
-	case known == nil || known.Name != all[0].name.String() || known.Bytes != all[0].Bytes:
+	}
+	if len(all) == 0 {
+		return State{}, nil
+	}
+	found, err := n.Store.readFindings(ctx, ownership)
+	if err != nil {
+		return known, err
+	}
+	state := State{Newest: known.Newest, Verification: found.of(ownership).verification(), Findings: found.name}
+	isKnown := state.Newest != nil && state.Newest.Name == all[0].name.String() &&
+		state.Newest.Bytes == all[0].Bytes
+	if !isKnown || known.Findings != found.name {
 		m, err := n.Store.open(ctx, all[0])
 		if err != nil {
 			return known, err
 		}
-		known = n.Store.writtenOf(all[0], m)
+		if !isKnown {
+			state.Newest = n.Store.writtenOf(all[0], m)
+		}
 	}
-	if known.sample != "" {
-		err = n.Store.prefix.Bucket().ReadAt(ctx, known.sample, make([]byte, 1), 0)
+	if len(found.Chunks) > 0 {
+		needed, err := n.Store.referencesOf(ctx, ownership.Root, all[0])
+		if err != nil {
+			return known, err
+		}
+		state.Damage, state.DamagedChunks = found.damageOf(needed)
 	}
-	return known, err
+	if sample := state.Newest.sample; sample != "" {
+		err = n.Store.prefix.Bucket().ReadAt(ctx, sample, make([]byte, 1), 0)
+	}
+	return state, err
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/interbroker"
 	"github.com/chronik-go/chronik/actors/metadata/policy"
 	"github.com/chronik-go/chronik/actors/ops/backup/chunks"
+	"github.com/chronik-go/chronik/actors/ops/backup/manifest"
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/internal/backoff"
 	"github.com/chronik-go/chronik/protocol"
@@ -46,6 +47,9 @@ type Node struct {
 	Chunks *chunks.Leader
 	Link   func(node int32) kit.Address // the link to another node; nil in a cluster of one
 	Topics func() string                // remote.backup_topics
+
+	Retention func() manifest.Retention
+	FirstUser func() (name, password string) // access.first_user of this node
 }
 
 // Progress receives a job's current step and its count of finished items; total is 0 for a step without a

@@ -8,13 +8,11 @@ import (
 	"maps"
 	"path"
 	"slices"
-	"strings"
 
 	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/actors/ops/backup/manifest"
-	"github.com/chronik-go/chronik/storage/bucket"
 )
 
 // plan finds out what the restore will do, and whether it may. It changes nothing.
@@ -47,6 +45,7 @@ func (r *restore) plan(ctx context.Context) error {
 	if err := r.planTopics(ctx, p); err != nil {
 		return err
 	}
+	r.planFirstUser(ctx, i)
 	r.noteSettings(i)
 	if err := checkTopics(i, r.report.Topics, p.layers); err != nil {
 		return err
@@ -175,11 +174,10 @@ func (r *restore) wanted(ctx context.Context, i *image.Image) (string, error) {
 	if r.ownership.Cluster != i.ClusterID() || len(userTopics(i)) == 0 {
 		return r.opts.Backup, nil
 	}
-	text, err := r.Store.prefix.Bucket().Read(ctx, r.choiceObject(), maxChoiceBytes)
-	if err != nil && !errors.Is(err, bucket.ErrMissing) {
+	begun, err := r.readChoice(ctx)
+	if err != nil {
 		return "", err
 	}
-	begun := strings.TrimSpace(string(text))
 	for object := range restoredFrom(i) {
 		begun = path.Base(object)
 	}
@@ -188,29 +186,6 @@ func (r *restore) wanted(ctx context.Context, i *image.Image) (string, error) {
 			"first", begun)
 	}
 	return cmp.Or(begun, r.opts.Backup), nil
-}
-
-// maxChoiceBytes bounds the object that has the name of the backup which a restore has begun with.
-const maxChoiceBytes = 64
-
-func (r *restore) choiceObject() string {
-	return fmt.Sprintf("%s/%d-choice.txt", r.ownership.Backups(), r.ownership.Owner)
-}
-
-// recordChoice stores the name of the backup before the first topic is created.
-func (r *restore) recordChoice(ctx context.Context) error {
-	name, b := None, r.Store.prefix.Bucket()
-	if r.report.Backup != nil {
-		name = r.report.Backup.Name
-	}
-	text, err := b.Read(ctx, r.choiceObject(), maxChoiceBytes)
-	if err == nil && string(text) != name+"\n" {
-		err = cmp.Or(b.Remove(ctx, r.choiceObject()), bucket.ErrMissing)
-	}
-	if errors.Is(err, bucket.ErrMissing) {
-		err = b.Put(ctx, r.choiceObject(), bucket.BodyOf([]byte(name+"\n")))
-	}
-	return err
 }
 
 func userTopics(i *image.Image) (names []string) {
@@ -246,7 +221,8 @@ func (r *restore) open(ctx context.Context, all []stored, wanted string, p *plan
 
 // noteSettings says which settings do not come back as they were.
 func (r *restore) noteSettings(i *image.Image) {
-	if own := ownUsers(r.backup, i); len(own) > 0 {
+	own := ownUsers(r.backup, i)
+	if maps.DeleteFunc(own, func(user string, _ bool) bool { return r.firstUser.replaced[user] }); len(own) > 0 {
 		r.note("These users exist here already, and keep their passwords: %s. "+
 			"They get the roles and ACLs that the backup has for their names.", named(slices.Sorted(maps.Keys(own))))
 	}

@@ -2,9 +2,10 @@ package jobs
 
 import (
 	"context"
+	"crypto/sha256"
+	"encoding/binary"
 	"errors"
 	"fmt"
-	"hash/maphash"
 	"iter"
 	"slices"
 	"strings"
@@ -55,12 +56,33 @@ func chunksOf(root string, m *manifest.Manifest) iter.Seq2[string, manifest.Chun
 
 // references is what a backup needs in the bucket. It is small enough to be cached for all kept backups.
 type references struct {
-	chunks   []uint64           // sorted hashes of the names of objects; a collision only keeps an object longer
+	chunks   objectSet          // a collision only keeps an object longer
+	topics   []savedTopic       // whose records a restore brings back
 	tiered   []manifest.TopicID // covered topics that have records in tiered storage
 	complete bool               // it lacks no records of covered topics
 }
 
-var nameSeed = maphash.MakeSeed()
+// savedTopic is a topic that is covered or tiered. A backup that covers it has more than one that does not.
+type savedTopic struct {
+	id      manifest.TopicID
+	covered bool
+}
+
+// objectSet is a set of objects, as the sorted hashes of their names. Results of verifications store it, so
+// the hash must not change.
+type objectSet []uint64
+
+func hashOf(object string) uint64 {
+	sum := sha256.Sum256([]byte(object))
+	return binary.BigEndian.Uint64(sum[:])
+}
+
+func (s objectSet) has(object string) bool { return len(s) > 0 && s.hasHash(hashOf(object)) }
+
+func (s objectSet) hasHash(hash uint64) bool {
+	_, found := slices.BinarySearch(s, hash)
+	return found
+}
 
 func (s *Store) referencesOf(ctx context.Context, root string, one stored) (*references, error) {
 	if known, is := s.references.Load(one); is {
@@ -70,18 +92,27 @@ func (s *Store) referencesOf(ctx context.Context, root string, one stored) (*ref
 	if err != nil {
 		return nil, err
 	}
+	return s.noteReferences(root, one, m), nil
+}
+
+// noteReferences caches and returns the references of a backup that has been read.
+func (s *Store) noteReferences(root string, one stored, m *manifest.Manifest) *references {
 	found := &references{complete: len(summaryOf(one, m).Unsaved) == 0}
 	for object := range chunksOf(root, m) {
-		found.chunks = append(found.chunks, maphash.String(nameSeed, object))
+		found.chunks = append(found.chunks, hashOf(object))
 	}
 	slices.Sort(found.chunks)
 	for i := range m.Topics {
-		if t := &m.Topics[i]; t.Covered && t.Tiered {
+		t := &m.Topics[i]
+		if t.Covered || t.Tiered {
+			found.topics = append(found.topics, savedTopic{t.ID, t.Covered})
+		}
+		if t.Covered && t.Tiered {
 			found.tiered = append(found.tiered, t.ID)
 		}
 	}
 	s.references.Store(one, found)
-	return found, nil
+	return found
 }
 
 // restoredFrom returns the objects of the backups that topics have been, or are being, restored from.
@@ -115,7 +146,7 @@ func (n *Node) prune(
 			break
 		}
 	}
-	kept, err := n.Store.pruneBackups(ctx, own, pinned)
+	kept, err := n.pruneBackups(ctx, ownership.Root, own, pinned)
 	if err != nil {
 		return err
 	}
@@ -137,37 +168,58 @@ func (n *Node) prune(
 		if err != nil {
 			return fmt.Errorf("it is not known which records %s needs; repair or remove it: %w", kept[i].Name, err)
 		}
-		obsolete = slices.DeleteFunc(obsolete, func(object string) bool {
-			_, found := slices.BinarySearch(needed.chunks, maphash.String(nameSeed, object))
-			return found
-		})
+		obsolete = slices.DeleteFunc(obsolete, needed.chunks.has)
 	}
 	return n.Store.remove(ctx, obsolete, maxParallel)
 }
 
 // pruneBackups removes the backups that are obsolete and not needed, and returns the others.
-func (s *Store) pruneBackups(ctx context.Context, all []stored, needed map[string]bool) ([]stored, error) {
-	if len(all) <= manifest.KeptNewest {
+func (n *Node) pruneBackups(ctx context.Context, root string, all []stored, needed map[string]bool,
+) ([]stored, error) {
+	retention := n.Retention()
+	if len(all) <= retention.KeepLast {
 		return all, nil
 	}
-	dated := make([]manifest.Dated, len(all))
-	for i, one := range all {
-		when, err := s.timeOf(ctx, one)
-		if err != nil {
-			return nil, err
-		}
-		dated[i] = manifest.Dated{Name: one.name, Time: when}
+	dated, err := n.Store.date(ctx, root, all)
+	if err != nil {
+		return nil, err
 	}
 	var kept []stored
-	obsolete := manifest.Obsolete(dated)
+	obsolete := retention.Obsolete(dated)
 	for _, one := range all {
 		if needed[one.Name] || !slices.Contains(obsolete, one.name) {
 			kept = append(kept, one)
-		} else if err := s.prefix.Bucket().Remove(ctx, one.Name); err != nil {
+		} else if err := n.Store.prefix.Bucket().Remove(ctx, one.Name); err != nil {
 			return nil, err
 		}
 	}
 	return kept, nil
+}
+
+// date returns what retention needs to know about backups that are ordered from new to old. Topics count by
+// their ids, so a topic that was created again does not replace the deleted one.
+func (s *Store) date(ctx context.Context, root string, all []stored) ([]manifest.Dated, error) {
+	dated, newer := make([]manifest.Dated, len(all)), map[savedTopic]bool{}
+	for i, backup := range all {
+		when, err := s.timeOf(ctx, backup)
+		if err != nil {
+			return nil, err
+		}
+		dated[i] = manifest.Dated{Name: backup.name, Time: when}
+		switch found, err := s.referencesOf(ctx, root, backup); {
+		case errors.Is(err, manifest.ErrNewer): // It may have any topic.
+			dated[i].LastOfTopic = true
+		case errors.Is(err, manifest.ErrDamaged), errors.Is(err, bucket.ErrMissing): // An older one stands in.
+		case err != nil:
+			return nil, err
+		default:
+			for _, topic := range found.topics {
+				dated[i].LastOfTopic = dated[i].LastOfTopic || !newer[topic]
+				newer[topic], newer[savedTopic{id: topic.id}] = true, true
+			}
+		}
+	}
+	return dated, nil
 }
 
 // remove removes objects for as long as the bucket belongs to this cluster.

@@ -45,6 +45,7 @@ type restore struct {
 	ownership archive.Ownership
 	backup    *manifest.Manifest // empty if none is used
 	report    *Report
+	firstUser firstUserPlan
 
 	inventories []*inventory // of all partitions of the report, in their order
 	cuts        sync.Map     // the results of firstLater, since backups share most of their objects
@@ -79,6 +80,7 @@ func (n *Node) Restore(ctx context.Context, opts RestoreOptions, progress Progre
 		return nil, err
 	}
 	if len(opts.Topics) > 0 {
+		defer r.recordDamage(ctx)
 		return r.restoreTopics(ctx)
 	}
 	ownership := r.ownership
@@ -141,7 +143,10 @@ func (r *restore) restoreAccess(ctx context.Context) error {
 		AllBrokers: true, Changes: lacking(defaultsOf(r.backup, i), i.DefaultConfigs()),
 	}
 	changes := append(accessChanges(r.backup, i), change{what: "the configs of all brokers", request: defaults})
-	return r.apply(ctx, "restoring users, ACLs and quotas", changes)
+	if err := r.apply(ctx, "restoring users, ACLs and quotas", changes); err != nil {
+		return err
+	}
+	return r.restoreFirstUser(ctx)
 }
 
 // restoreConfigs comes after the topics, since configs of groups may name some.
@@ -236,7 +241,7 @@ func (r *restore) awaitPartitions(ctx context.Context) error {
 // settle stores the report and marks the restore as complete. If two attempts race, the first report is kept.
 func (r *restore) settle(ctx context.Context) error {
 	r.progress("finishing", 0, 0)
-	if _, err := r.Store.prefix.Acquire(ctx); err != nil {
+	if _, err := r.Store.prefix.Confirm(ctx); err != nil {
 		return err
 	}
 	r.report.State = Restored

@@ -16,6 +16,7 @@ type Summary struct {
 	Problem string    `json:"problem,omitempty"` // why it cannot be read; then all below is zero
 	Time    time.Time `json:"time,omitzero"`
 	Cluster string    `json:"cluster,omitempty"`
+	Damage  string    `json:"damage,omitempty"` // what verifications have found wrong with it; only in a Listing
 
 	Topics     int `json:"topics"`
 	Tiered     int `json:"tiered_topics"`
@@ -135,6 +136,8 @@ func (s *Store) writtenOf(one stored, m *manifest.Manifest) *Written {
 type Listing struct {
 	Bucket  string    `json:"bucket"`
 	Backups []Summary `json:"backups"`
+
+	Verification *Verification `json:"verification,omitempty"` // the last one; nil if there was none
 }
 
 // These are the values of Report.State.
@@ -155,10 +158,9 @@ type Report struct {
 	Topics []*Topic `json:"topics"`
 	Notes  []string `json:"notes"` // sentences about what does not come back as it was
 
-	Problems      []string `json:"problems,omitempty"`   // records that the bucket should have, and why they cannot be used
-	Ignored       []string `json:"ignored,omitempty"`    // segments without an index; they stay in the bucket
-	ReadBytes     int64    `json:"read_bytes,omitempty"` // of records, by a verification
-	DamagedChunks []string `json:"-"`                    // that a verification has found
+	Problems  []string `json:"problems,omitempty"`   // records that the bucket should have, and why they cannot be used
+	Ignored   []string `json:"ignored,omitempty"`    // segments without an index; they stay in the bucket
+	ReadBytes int64    `json:"read_bytes,omitempty"` // of records, by a verification
 }
 
 // Topic describes a restored topic.

@@ -61,8 +61,7 @@ func (s *saver) save(ctx context.Context, e *extent, p *manifest.Partition) erro
 	origin := partitionlog.Origin{Topic: e.topic.Name, TopicID: e.topic.ID, Partition: e.index}
 	stored := func(c manifest.Chunk) bool {
 		object := chunks.Name(s.root, origin, c.ChunkID)
-		_, damaged := s.Store.damaged.Load(object)
-		return !damaged && s.stored[object] == c.Bytes
+		return !s.Store.isDamaged(object) && s.stored[object] == c.Bytes
 	}
 	known := map[int64][]manifest.ChunkID{}
 	for _, id := range s.leftover[chunks.Folder(s.root, origin)] {

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/ops/backup/manifest"
@@ -35,7 +36,8 @@ type Store struct {
 	times      sync.Map // stored → time.Time
 	references sync.Map // stored → *references
 
-	damaged sync.Map // string → bool: the names of chunks that no further backup may refer to
+	findings   atomic.Pointer[findings] // as last read or written
+	distrusted sync.Map                 // string → bool: damaged chunks that the findings may lack
 
 	reading chan struct{} // guards starts; unlike with a mutex, a wait can be cancelled
 	starts  map[string]map[manifest.TopicID]*manifest.Topic
@@ -43,19 +45,38 @@ type Store struct {
 
 // NewStore returns the Store for a cluster's bucket prefix.
 func NewStore(prefix *archive.Prefix) *Store {
+	prefix.IdentifyBackupsBy(writerOf)
 	return &Store{
 		prefix: prefix, reading: make(chan struct{}, 1), starts: map[string]map[manifest.TopicID]*manifest.Topic{},
 	}
 }
 
+// writerOf returns the id of the cluster that wrote a backup, or "" if the backup cannot be read.
+func writerOf(ctx context.Context, b bucket.Bucket, backup string) string {
+	if data, err := b.Read(ctx, backup, manifest.MaxBytes); err == nil {
+		if m, err := manifest.Decode(data); err == nil {
+			return m.Cluster
+		}
+	}
+	return ""
+}
+
 // String returns the URL of the bucket.
 func (s *Store) String() string { return s.prefix.Bucket().String() }
 
-// Distrust marks chunks as damaged, so that this node's next backup uploads their records again.
+// Distrust marks chunks as damaged for the backups of this node. It is for damage that is not stored in the
+// bucket: nodes of an older version store none.
 func (s *Store) Distrust(objects []string) {
 	for _, object := range objects {
-		s.damaged.Store(object, true)
+		s.distrusted.Store(object, true)
 	}
+}
+
+// isDamaged reports whether no further backup may refer to a chunk.
+func (s *Store) isDamaged(object string) bool {
+	_, distrusted := s.distrusted.Load(object)
+	known := s.findings.Load()
+	return distrusted || known != nil && known.Chunks.has(object)
 }
 
 // stored is a backup in a listing.
@@ -119,12 +140,17 @@ func (s *Store) newest(ctx context.Context, all []stored,
 ) (which stored, m *manifest.Manifest, skipped []error, err error) {
 	for _, one := range all {
 		m, err := s.open(ctx, one)
-		if !errors.Is(err, manifest.ErrDamaged) && !errors.Is(err, bucket.ErrMissing) {
+		if !isUnreadable(err) && !errors.Is(err, bucket.ErrMissing) {
 			return one, m, skipped, err
 		}
 		skipped = append(skipped, err)
 	}
 	return stored{}, nil, skipped, nil
+}
+
+// isUnreadable reports whether an error of open says that something is wrong with the backup itself.
+func isUnreadable(err error) bool {
+	return errors.Is(err, manifest.ErrDamaged) || errors.Is(err, bucket.ErrArchived)
 }
 
 // nextName returns the name of the backup that follows all.
@@ -168,9 +194,9 @@ func (s *Store) put(
 }
 
 // acquire checks that this cluster owns the bucket and is not partially restored. A backup of a partially
-// restored cluster would become the newest backup while lacking data.
+// restored cluster would become the newest backup while lacking data. Only Node.claim takes an empty prefix.
 func (s *Store) acquire(ctx context.Context) (archive.Ownership, error) {
-	return s.settled(s.prefix.Acquire(ctx))
+	return s.settled(s.prefix.Confirm(ctx))
 }
 
 // settled returns its arguments, with an error if the restore of the bucket's owner is incomplete.

@@ -46,7 +46,7 @@ func (r *restore) findVersions(ctx context.Context, i *image.Image) (map[string]
 		m, err := r.Store.open(ctx, one)
 		switch done(); {
 		case r.opts.Backup == "" && errors.Is(err, bucket.ErrMissing): // it was pruned meanwhile
-		case r.opts.Backup == "" && errors.Is(err, manifest.ErrDamaged):
+		case r.opts.Backup == "" && isUnreadable(err):
 			r.note("One backup is passed over, because %v.", err)
 		case err != nil:
 			return nil, err

@@ -35,6 +35,9 @@ type Manifest struct {
 	Members       []Member           `json:"members,omitempty"`
 	Quotas        []Quota            `json:"quotas,omitempty"`
 
+	// FirstUser is the name in access.first_user, so that a restore can tell that this user was deleted.
+	FirstUser string `json:"first_user,omitempty"`
+
 	Groups []Group `json:"groups,omitempty"`
 	// Unlisted is set if some coordinators did not list their groups. Groups that were created on those
 	// coordinators since the previous backup are missing.

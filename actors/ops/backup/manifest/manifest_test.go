@@ -193,22 +193,3 @@ func TestNamesAreOrderedByOwnerAndSequence(t *testing.T) {
 		}
 	}
 }
-
-func TestTheNewestAndTheLastOfEachDayStay(t *testing.T) {
-	const hours = 10 * 24
-	var all []Dated
-	for hour := hours - 1; hour >= 0; hour-- {
-		all = append(all, Dated{Name{1, uint64(hour)}, time.Date(2026, 3, 1, hour, 0, 0, 0, time.UTC)})
-	}
-	all[24].Time = time.Time{} // unreadable, so the one before it stands for its day
-	obsolete := Obsolete(all)
-	var kept []uint64
-	for _, one := range all[KeptNewest:] {
-		if !slices.Contains(obsolete, one.Name) {
-			kept = append(kept, one.Name.Sequence)
-		}
-	}
-	if want := []uint64{214, 191, 167, 143, 119, 95}; !slices.Equal(kept, want) || len(obsolete) != hours-KeptNewest-len(want) {
-		t.Errorf("got %v and %d spare ones, want %v and the newest", kept, len(obsolete), want)
-	}
-}

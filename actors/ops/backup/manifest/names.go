@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
-	"time"
 )
 
 // Name names a backup in its folder.
@@ -29,34 +28,4 @@ func ParseName(text string) (Name, bool) {
 // finish one more backup before it notices.
 func (n Name) Compare(other Name) int {
 	return cmp.Or(cmp.Compare(n.Owner, other.Owner), cmp.Compare(n.Sequence, other.Sequence))
-}
-
-// How many backups stay: the newest, and the last one of some days.
-const (
-	KeptNewest = 12
-	KeptDays   = 7
-)
-
-// Dated is a backup with its time, which is zero if that cannot be read.
-type Dated struct {
-	Name Name
-	Time time.Time
-}
-
-// Obsolete returns the backups that may be removed; all is ordered from new to old. KeptDays counts only days
-// that have a backup, so neither a long pause nor a wrong clock removes all daily backups.
-func Obsolete(all []Dated) []Name {
-	var obsolete []Name
-	days := map[string]bool{}
-	for i, one := range all {
-		day := one.Time.UTC().Format(time.DateOnly)
-		lastOfDay := !one.Time.IsZero() && !days[day] && len(days) < KeptDays
-		if lastOfDay {
-			days[day] = true
-		}
-		if i >= KeptNewest && !lastOfDay {
-			obsolete = append(obsolete, one.Name)
-		}
-	}
-	return obsolete
 }
