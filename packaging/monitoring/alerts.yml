@@ -102,6 +102,41 @@ groups:
           description: "A restore would bring back older topics, users and committed offsets. The log of the node names the cause."
           runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operating.md#alerts
 
+      - alert: ChronikBackupOld
+        expr: time() - max without (instance, pod) (chronik_backup_last_success_timestamp_seconds) > 3 * max without (instance, pod) (chronik_backup_interval_seconds > 0) + 60
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "No complete backup has been written for three backup intervals"
+          description: "A restore would lose all that has changed since. `chronik-server cluster status` names the cause."
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/backup.md#verify-and-monitor-backups
+
+      - alert: ChronikBackupDamaged
+        expr: max without (instance, pod) (chronik_backup_verification_failed) == 1
+        for: 15m
+        labels: {severity: critical}
+        annotations:
+          summary: "The newest backup does not restore whole, or cannot be verified"
+          description: "`chronik-server cluster status` names the objects. The next backup replaces damaged chunks, but no tiered segments."
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/backup.md#verify-and-monitor-backups
+
+      - alert: ChronikBackupVerificationFailed
+        expr: increase(chronik_backup_verification_failures_total[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "A verification at {{ $labels.instance }} has failed"
+          description: "Older backups stay damaged after the next one has replaced the chunks. Read the log, and check the bucket's lifecycle rules."
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/backup.md#verify-and-monitor-backups
+
+      - alert: ChronikBackupVerificationOld
+        expr: time() - max without (instance, pod) (chronik_backup_last_verification_timestamp_seconds) > 2 * max without (instance, pod) (chronik_backup_verify_interval_seconds > 0)
+        for: 6h
+        labels: {severity: warning}
+        annotations:
+          summary: "No backup has been verified for two verification intervals"
+          description: "Damage in the bucket stays unnoticed. Run `chronik-server backup verify`, or lower remote.verify_bytes if verifications do not finish."
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/backup.md#verify-and-monitor-backups
+
       - alert: ChronikDiskFillsUp
         expr: predict_linear(chronik_disk_free_bytes[1h], 6 * 3600) < 0 and chronik_disk_full == 0
         for: 15m

@@ -145,6 +145,43 @@ tests:
         exp_samples:
           - {labels: '{alertname="ChronikBackupsFail",instance="a"}', value: 1}
 
+  - name: backups and verifications stop in one cluster, move to another node in the next, and are off in the third
+    interval: 1m
+    input_series:
+      - {series: 'chronik_backup_interval_seconds{job="stops",instance="a"}', values: "300x500"}
+      - {series: 'chronik_backup_last_success_timestamp_seconds{job="stops",instance="a"}', values: "0+60x10 600x490"}
+      - {series: 'chronik_backup_verify_interval_seconds{job="stops",instance="a"}', values: "3600x500"}
+      - {series: 'chronik_backup_last_verification_timestamp_seconds{job="stops",instance="a"}', values: "0x500"}
+      - {series: 'chronik_backup_interval_seconds{job="moves",instance="a"}', values: "300x500"}
+      - {series: 'chronik_backup_last_success_timestamp_seconds{job="moves",instance="a"}', values: "0x500"}
+      - {series: 'chronik_backup_last_success_timestamp_seconds{job="moves",instance="b"}', values: "0+60x500"}
+      - {series: 'chronik_backup_verify_interval_seconds{job="moves",instance="a"}', values: "3600x500"}
+      - {series: 'chronik_backup_last_verification_timestamp_seconds{job="moves",instance="b"}', values: "0+60x500"}
+      - {series: 'chronik_backup_interval_seconds{job="off",instance="a"}', values: "0x500"}
+      - {series: 'chronik_backup_last_success_timestamp_seconds{job="off",instance="a"}', values: "0x500"}
+      - {series: 'chronik_backup_verify_interval_seconds{job="off",instance="a"}', values: "0x500"}
+      - {series: 'chronik_backup_last_verification_timestamp_seconds{job="off",instance="a"}', values: "0x500"}
+    promql_expr_test:
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 490m
+        exp_samples:
+          - {labels: '{alertname="ChronikBackupOld",job="stops"}', value: 1}
+          - {labels: '{alertname="ChronikBackupVerificationOld",job="stops"}', value: 1}
+
+  - name: a damaged segment stays, and a damaged chunk is replaced by the next backup
+    interval: 1m
+    input_series:
+      - {series: 'chronik_backup_verification_failed{job="segment",instance="a"}', values: "0 1x40"}
+      - {series: 'chronik_backup_verification_failed{job="segment",instance="b"}', values: "0 1x40"}
+      - {series: 'chronik_backup_verification_failed{job="chunk",instance="a"}', values: "0 1x5 0x35"}
+      - {series: 'chronik_backup_verification_failures_total{job="chunk",instance="a"}', values: "0 1x40"}
+    promql_expr_test:
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - {labels: '{alertname="ChronikBackupDamaged",job="segment"}', value: 1}
+          - {labels: '{alertname="ChronikBackupVerificationFailed",job="chunk"}', value: 1}
+
   - name: one node completes no scrub, another one catches up after a long stop
     interval: 1m
     input_series:
