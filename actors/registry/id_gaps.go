@@ -60,8 +60,8 @@ func (a *Actor) lossCauses() (causes []string) {
 	return causes
 }
 
-// maybeStoreGaps appends the missing entries to the cluster config. A gap is not made before a write waits for
-// it, so that it lies above all that repeated imports bring.
+// maybeStoreGaps appends the missing entries to the cluster config. A gap is not made before a write waits
+// for it, so that it lies above all that repeated imports bring.
 func (a *Actor) maybeStoreGaps(c *kit.Context) {
 	g := &a.gaps
 	entries := g.noticed

@@ -141,7 +141,9 @@ func (s *Store) attempt(ctx context.Context, change func(*catalog.Catalog) ([]ca
 		return err
 	}
 	appended, err := kit.Ask[Appended](ctx, s.system, s.address, func(replyTo kit.Address) any {
-		return Append{At: snapshot.Position, IDFloor: snapshot.Catalog.IDFloor(), Records: records, ReplyTo: replyTo}
+		return Append{
+			At: snapshot.Position, IDFloor: snapshot.Catalog.IDFloor(), Records: records, ReplyTo: replyTo,
+		}
 	})
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrOutcomeUnknown, err)

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// Association ties a subject to a resource such as a topic. Confluent's serializers ask for it to choose their
-// subject. The registry serves those that Confluent's registry has written, and writes none.
+// Association ties a subject to a resource such as a topic. Confluent's serializers ask for it to choose
+// their subject. The registry serves those that Confluent's registry has written, and writes none.
 type Association struct {
 	Subject           string `json:"subject"`
 	GUID              string `json:"guid,omitempty"`

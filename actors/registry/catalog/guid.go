@@ -15,7 +15,7 @@ import (
 	"github.com/cespare/xxhash/v2"
 )
 
-// GUID identifies a schema in all contexts and registries. A record can carry it in a header instead of an ID.
+// GUID identifies a schema in all contexts and registries. A record can carry it in a header.
 type GUID [md5.Size]byte
 
 // ParseGUID reads 32 hexadecimal digits, with or without the hyphens of a UUID.

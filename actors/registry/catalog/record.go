@@ -96,7 +96,10 @@ func (v *Version) record() Record {
 		Contract
 		Schema  string `json:"schema"`
 		Deleted bool   `json:"deleted"`
-	}{v.Subject, v.Number, v.ID, v.storedGUID(), v.ExplicitType(), v.References, v.Contract(), v.Text(), v.Deleted})
+	}{
+		v.Subject, v.Number, v.ID, v.storedGUID(), v.ExplicitType(), v.References, v.Contract(),
+		v.Text(), v.Deleted,
+	})
 }
 
 // deleteSubjectValue is the value of a DELETE_SUBJECT record.

@@ -11,5 +11,7 @@
 // A gap is made by the first write to the topic after its cause, above the highest ID in the list and in the
 // topic. The last kind of entry keeps that base close to the truth if the topic loses many IDs at once.
 //
-// The package is pure. The registry's actor, restores and imports use it. It is not part of the supported API.
+// The package is pure. The registry's actor, restores and imports use it.
+//
+// This package is not part of the supported API.
 package idgaps

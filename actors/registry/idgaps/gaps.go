@@ -48,7 +48,7 @@ func Parse(value string) List {
 	return l
 }
 
-// Due returns the entry that asks for a gap. Repeating a cause, which has no comma, does not add a second gap.
+// Due returns the entry that asks for a gap. A cause has no comma. Repeating it adds no second gap.
 func Due(cause string, size int64) string {
 	return fmt.Sprintf("%s+%d", cause, min(size, math.MaxInt32))
 }

@@ -152,7 +152,7 @@ func (q *request) syncID() (*catalog.Catalog, *catalog.Version, error) {
 	return c, v, err
 }
 
-// authorizeSchema returns a readable one of the versions that have an ID or a GUID. A refusal names no subject.
+// authorizeSchema returns a readable one of the versions with an ID or a GUID. A refusal names no subject.
 func (q *request) authorizeSchema(id any, versions iter.Seq[*catalog.Version]) (*catalog.Version, error) {
 	v := cmp.Or(q.firstReadable(versions))
 	if v == nil {

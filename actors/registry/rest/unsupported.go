@@ -7,7 +7,7 @@ import (
 	"github.com/chronik-go/chronik/actors/registry/catalog"
 )
 
-// unsupported refuses a part of Confluent's API. Ignoring it would report a success that the client has not had.
+// unsupported refuses a part of Confluent's API. Ignoring it would report a false success.
 func unsupported(what string) error {
 	return catalog.Errorf(catalog.CodeNotPermitted, "%s is not supported by this registry", what)
 }
@@ -29,7 +29,8 @@ func (e tagEdits) check(c *catalog.Catalog, subject string) error {
 	case !e.Propagate:
 		return nil
 	}
-	if latest, err := c.Version(subject, catalog.Latest, catalog.Live); err == nil && mayHaveTags(latest.Text()) {
+	latest, err := c.Version(subject, catalog.Latest, catalog.Live)
+	if err == nil && mayHaveTags(latest.Text()) {
 		return tagsUnsupported("The field propagateSchemaTags")
 	}
 	return nil

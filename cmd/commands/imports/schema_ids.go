@@ -30,26 +30,27 @@ func (r *run) planSchemaIDs(ctx context.Context) error {
 		return nil
 	}
 	isWaived := matches(registry.Topic, r.command.Except...)
+	var own *catalog.Catalog
 	source, err := r.from.readSchemas(ctx)
+	if source != nil {
+		r.schemaGaps = []string{gap, idgaps.Seen(source.HighestID())}
+		own, err = r.to.readSchemas(ctx)
+	} else if err != nil {
+		r.schemaGaps = []string{gap}
+	}
 	if err != nil && (isWaived || errors.Is(err, kerr.TopicAuthorizationFailed)) {
 		r.note("The schema ids of the two clusters were not compared: %v.", err)
-		r.schemaGaps = []string{gap}
 		return ctx.Err()
 	}
-	if err != nil || source == nil {
-		return err
-	}
-	r.schemaGaps = []string{gap, idgaps.Seen(source.HighestID())}
-	own, err := r.to.readSchemas(ctx)
-	if err != nil || own == nil {
+	if own == nil {
 		return err
 	}
 	clash := source.FindClash(own)
 	if clash == nil {
 		return nil
 	}
-	finding := fmt.Sprintf("the schema id %d of the source's subject %.200q stands for another schema in the new "+
-		"cluster, so records with that id would be decoded wrongly there", clash.ID, clash.Subject)
+	finding := fmt.Sprintf("the schema id %d of the source's subject %.200q stands for another schema in the "+
+		"new cluster, so records with that id would be decoded wrongly there", clash.ID, clash.Subject)
 	if isWaived {
 		r.note("Note that %s.", finding)
 		return nil

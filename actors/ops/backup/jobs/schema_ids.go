@@ -41,8 +41,8 @@ func (r *restore) skipSchemaIDs(ctx context.Context) (err error) {
 	}})
 }
 
-// inheritedGaps starts from the newest backup, whichever is restored. It leaves room for each cluster that has
-// owned the bucket since, because such a cluster may have given out ids and never written a backup.
+// inheritedGaps starts from the newest backup, whichever is restored. It leaves room for each cluster that
+// has owned the bucket since, because such a cluster may have given out ids and never written a backup.
 func (r *restore) inheritedGaps(ctx context.Context, cause string) ([]string, error) {
 	all, err := r.Store.list(ctx, r.ownership)
 	if err != nil {
