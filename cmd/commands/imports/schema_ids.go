@@ -55,8 +55,8 @@ func (r *run) planSchemaIDs(ctx context.Context) error {
 		r.note("Note that %s.", finding)
 		return nil
 	}
-	return fmt.Errorf("%s. Nothing was copied. Delete the topic %s of the new cluster and the records that use "+
-		"its schemas, or import with --except %[2]s if no imported topic has such ids", finding, registry.Topic)
+	return fmt.Errorf("%s. Nothing was copied. Delete the topic %s of the new cluster and the records that "+
+		"use its schemas, or import with --except %[2]s if no imported topic has such ids", finding, registry.Topic)
 }
 
 // readSchemas returns the state of the cluster's schema registry, or nil if it has no topic.

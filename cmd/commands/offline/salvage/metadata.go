@@ -4,11 +4,14 @@ import (
 	"fmt"
 	"math"
 	"path"
+	"strings"
 
 	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/features"
+	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
+	"github.com/chronik-go/chronik/actors/registry/idgaps"
 	"github.com/chronik-go/chronik/raftactor/group"
 	"github.com/chronik-go/chronik/storage/wal"
 )
@@ -160,7 +163,7 @@ func (r *metadataReplay) apply(data []byte) error {
 // stageMetadata writes the rebuilt image, or restores a damaged copy of the stored one.
 func (p *plan) stageMetadata() (err error) {
 	g, dir := p.group(image.MetadataGroup), p.staged(p.metadataDir())
-	if !p.rebuilt {
+	if !p.rebuilt && !p.lostSchemas {
 		if state := p.states[g.Group]; len(p.stored.Damaged) > 0 && !p.stored.Lost && !incomplete(g) {
 			state.Checkpoint.Machine, err = metadata.WriteStoredImage(p.FS, dir, p.stored.Index, p.stored.Image)
 			p.states[g.Group] = state
@@ -168,6 +171,9 @@ func (p *plan) stageMetadata() (err error) {
 		return err
 	}
 	g.Last = max(g.Last, p.stored.Index) + skippedVersions
+	if p.image.Topic(image.SchemasTopic) != nil {
+		p.skipSchemaIDs(fmt.Sprint("salvage:", g.Last))
+	}
 	state, err := group.SalvagedAlone(g, uint64(p.self()), 0)
 	if err == nil {
 		err = p.editImage(func(s *metadatapb.Snapshot) {
@@ -181,4 +187,15 @@ func (p *plan) stageMetadata() (err error) {
 	}
 	p.states[g.Group] = state
 	return err
+}
+
+// skipSchemaIDs makes the schema registry leave a gap before its next id.
+func (p *plan) skipSchemaIDs(cause string) {
+	gaps := kafkaconfig.Elements(p.image.DefaultConfigs()[kafkaconfig.RegistryIDGaps])
+	value := strings.Join(append(gaps, idgaps.Due(cause, idgaps.Size)), ",")
+	p.image, _ = p.image.Apply(&metadatapb.Command{Kind: &metadatapb.Command_AlterConfig{
+		AlterConfig: &metadatapb.AlterConfig{
+			Resource: metadatapb.Resource_RESOURCE_BROKER, Set: map[string]string{kafkaconfig.RegistryIDGaps: value},
+		},
+	}})
 }

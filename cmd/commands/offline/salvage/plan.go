@@ -32,6 +32,7 @@ type plan struct {
 	image        *image.Image
 	member       bool // other nodes have the metadata too
 	rebuilt      bool // image replaces the stored metadata
+	lostSchemas  bool // the only node loses records of the schema registry
 	stored       metadata.StoredImage
 	transactions coordinators
 	maxProducer  int64

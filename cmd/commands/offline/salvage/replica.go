@@ -258,6 +258,9 @@ func (p *plan) noteLoss(r *replica, estimated bool) {
 		p.note("consumer groups may go back to earlier commits, or to their auto.offset.reset")
 	case r.Topic == image.TransactionsTopic:
 		p.note("transactional producers may have to be restarted")
+	case r.Topic == image.SchemasTopic && !p.member:
+		p.lostSchemas = true
+		p.note("schemas may be missing; new schema ids begin beyond a gap")
 	case r.Topic == image.SchemasTopic:
 		p.note("schemas may be missing; to keep their ids from other schemas, give the config %s of %s a value "+
 			"that it has not had, before anything is registered", kafkaconfig.RegistryAccept, r.Topic)

@@ -15,6 +15,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+	"github.com/chronik-go/chronik/actors/registry/idgaps"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/storage"
@@ -240,6 +242,19 @@ func TestTopicsSurviveTheirMetadata(t *testing.T) {
 	check(n.removeTree("/data/metadata"))
 	report = n.salvage(t)
 	expect(t, "lost", append(n.lost(t, report, "a", 3), n.lost(t, report, "b", 2)...), "[]")
+}
+
+func TestLostSchemasLeaveAGapBeforeNewIDs(t *testing.T) {
+	for damaged, want := range map[string]string{image.SchemasTopic: "100007", "a": "0"} {
+		n := newNode(true, "a", image.SchemasTopic)
+		n.produce(damaged, 3)
+		n.checkpoint()
+		n.stop()
+		n.spoil("<"+damaged+"2>", 4)
+		expect(t, "lost", n.lost(t, n.salvage(t), damaged, 6), "[2 3]")
+		floor, _ := idgaps.Parse(n.current.Image().DefaultConfigs()[kafkaconfig.RegistryIDGaps]).Floor(7)
+		expect(t, "floor", floor, want)
+	}
 }
 
 func TestALostCreationMovesNoRecordsToAnotherTopic(t *testing.T) {
