@@ -12,7 +12,7 @@
 //	receives  Begin, Describe, due, progressed, finished, tick, probed, served, link.Incoming,
 //	          link.Returned, link.Noticed
 //	sends     Described, link.Call, link.Notice, link.Answer; its jobs send metadata.Submit, interbroker.Ask,
-//	          link.Call and group.Propose
+//	          link.Call, group.Propose, coordinatorkit.List and coordinator.Ask
 //
 // # Jobs
 //

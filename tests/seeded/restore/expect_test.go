@@ -48,7 +48,11 @@ func (h *history) expect(was *topic, index int) (e expectation) {
 }
 
 // atCut returns the expectation for a tiered partition that ends where the backup does.
-func (e expectation) atCut() expectation {
+func (e expectation) atCut(reported *jobs.Topic) expectation {
+	newer := e.source.between(max(e.known.End, e.required.Start), e.required.End)
+	if reported.NewerRecords < int64(len(newer)) {
+		failf("%s: got %d newer records counted, want at least %d", reported.Name, reported.NewerRecords, len(newer))
+	}
 	e.source.end, e.required.End = e.known.End, min(e.required.End, e.known.End)
 	return e
 }
@@ -127,11 +131,13 @@ func (h *history) restoredTopic(was *topic, reported *jobs.Topic) *topic {
 		failf("%s: got %d partitions, want %d to %d", t.name, got, len(was.partitions), most)
 	}
 	expect := func(index int) expectation { return h.expect(was, index) }
-	if was.tiered() && !reported.NewerRestored && reported.NewerRecords > 0 {
-		if h.count("restore left newer transactions out"); h.uploader(was).committed == was.committed {
-			failf("%s: %d newer records are left out, and none is in a transaction", t.name, reported.NewerRecords)
+	if was.tiered() && !reported.NewerRestored {
+		if reported.NewerRecords > 0 {
+			if h.count("restore left newer transactions out"); h.uploader(was).committed == was.committed {
+				failf("%s: %d newer records are left out, and none is in a transaction", t.name, reported.NewerRecords)
+			}
 		}
-		expect = func(index int) expectation { return h.expect(was, index).atCut() }
+		expect = func(index int) expectation { return h.expect(was, index).atCut(reported) }
 	}
 	for i := range most {
 		if i >= len(reported.Partitions) {

@@ -12,17 +12,23 @@
 //	           claims an empty prefix (control.go)
 //	folders    list the topic folders before reading the image, so a folder without a topic was deleted
 //	image      catch up with the controller, so that a partitioned node cannot write the newest backup
-//	positions  fetch group offsets before end offsets, so that none is beyond the end of its partition
-//	offsets    fetch each partition's start and end, and fix where its records in this backup end
-//	records    the leaders upload the records that the previous backup lacks (incremental.go)
+//	limit      keep compaction from passing the cut until the records are saved
+//	positions  fetch group offsets before the cut, so that none is ahead of its input or its output
+//	cut        fix where each partition ends, and which transactions are left out (cut.go)
+//	commits    add the offsets that the transactions in the cut have committed (cut_offsets.go)
+//	records    the leaders upload the records that the previous backup lacks (incremental.go); those of the
+//	           schema registry come last, and end later than the cut
 //	write      check ownership again, write the manifest and read it back
 //	prune      remove obsolete backups, and chunks that no kept backup refers to (prune.go)
 //
 // A partition or group that does not respond keeps its values from the previous backup, marked as carried.
+// If a log loses records of the cut before they are saved, the steps from folders on are repeated. A backup
+// without a cut is still written, and counts as incomplete.
 //
 // # Steps of a restore
 //
-//	plan       choose the backup and list its objects; fail if the cluster is in use or objects are lost
+//	plan       choose the backup and list its objects; fail if the cluster is in use or objects are lost;
+//	           decide about tiered records and schemas from after the cut (newer_records.go, schemas.go)
 //	take over  fence the bucket's former owner; this cluster does not upload or remove records yet either
 //	plan       plan again, since the former owner may have written until it was fenced
 //	choice     store the backup's name next to the backups (choice.go)
@@ -52,6 +58,7 @@
 //	concurrent requests and changes       maxParallel       the others wait
 //	partitions or positions in a request  perRequest        the request is split
 //	a backup's wait for a response        queryTimeout      the previous backup's values are used
+//	a commit's wait for one cut           maxHold           the backup has no cut
 //	concurrent object reads by a job      maxParallelReads  the others wait
 //	a leader's transfer of one object     transferTimeout   the request is retried
 //	a restore without progress            stallTimeout      the restore fails and can be repeated

@@ -77,6 +77,7 @@ func (r *restore) decideTopic(topic *Topic, newer newerRecords, takesAll bool) e
 			"backup list shows which are", topic.Name)
 	}
 	if topic.cuts == nil || !topic.Tiered {
+		topic.NewerRestored = topic.Tiered
 		return nil
 	}
 	// Without newer records the cut holds too, against those that the old cluster is still uploading.
