@@ -209,8 +209,8 @@ func TestEverythingComesBack(t *testing.T) {
 		if err := next.logIn("admin", "the new password"); !errors.Is(err, kerr.SaslAuthenticationFailed) {
 			t.Errorf("got %v for the password that only the new file has, want it refused", err)
 		}
-		if id := next.producerID(); id < oldProducer+1_000_000 {
-			t.Errorf("got the producer id %d, want one far above %d", id, oldProducer)
+		if id := next.producerID(); id>>32 == oldProducer>>32 {
+			t.Errorf("got the producer id %d, want one in another range than %d", id, oldProducer)
 		}
 	})
 }

@@ -17,7 +17,7 @@ type ledger struct {
 	names    []string // keys of topics in the order of their first creation
 	byNumber map[int64]*sent
 	pids     []int64 // handed out and not used yet
-	highest  int64   // of all producer ids that were handed out
+	highest  int64   // serial number of all producer ids that were handed out
 	err      error   // the first broken promise
 
 	acked, retried, gaps, incarnations, deleted, transactions int // how much was really tried

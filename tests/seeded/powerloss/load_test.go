@@ -262,10 +262,11 @@ func (d *load) allocate() {
 		if d.ended || got.Err != nil {
 			return
 		}
-		if got.ID <= d.highest {
-			d.broken("producer id %d was handed out after %d", got.ID, d.highest)
+		serial := int64(uint32(got.ID))
+		if serial <= d.highest {
+			d.broken("the producer id with the serial number %d was handed out after %d", serial, d.highest)
 		}
-		d.highest = got.ID
+		d.highest = serial
 		d.pids = append(d.pids, got.ID)
 	})})
 }
