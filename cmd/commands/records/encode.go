@@ -74,7 +74,8 @@ func (w *Write) newEncoder(s *session.Session, part string, subject *string, ver
 		return nil, err
 	}
 	lookup := records.SubjectsOf(w.Topic, configs).For(serde.Field{IsKey: part == "key"})
-	if found, err := registry.ContextOfID(s.Context, lookup, encoder.ID); err == nil && found != encoder.Context {
+	found, err := registry.ContextOfID(s.Context, lookup, encoder.ID)
+	if err == nil && found != encoder.Context {
 		s.Note("warning: the %s has schema id %d of the context .%s, but readers of %s look it up in the "+
 			"context .%s", part, encoder.ID, show.Text(encoder.Context), show.Text(w.Topic), show.Text(found))
 	}
