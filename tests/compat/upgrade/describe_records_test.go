@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/tests/harness/topics"
 )
@@ -159,6 +160,9 @@ func (c *content) add(next int64, batches []byte) int64 {
 		one, rest, err := batch.Split(batches)
 		if err != nil || len(one) == 0 {
 			return next
+		}
+		if one.LeaderEpoch() >= image.MinBaseTerm { // Older versions began a restored topic at the first term.
+			one.Stamp(one.BaseOffset(), one.LeaderEpoch()%image.CopyGap)
 		}
 		fetched := kmsg.FetchResponseTopicPartition{RecordBatches: one}
 		records, _ := kgo.ProcessFetchPartition(kgo.ProcessFetchPartitionOpts{}, &fetched, decompressor{}, nil)
