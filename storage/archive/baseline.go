@@ -27,6 +27,12 @@ func (b Baseline) Adopts(id partitionlog.RemoteID) bool {
 	return id.End > b.Start && (!b.Limited || id.End <= b.Limit)
 }
 
+// compareWriter is positive if a segment has a later writer than the backup's records, and negative if an
+// earlier one.
+func (b Baseline) compareWriter(id partitionlog.RemoteID) int {
+	return cmp.Or(cmp.Compare(id.Owner, b.Owner), cmp.Compare(id.Group, b.Group))
+}
+
 // compatible leaves out the segments that may have other records at the offsets of the backup's own: those of
 // later writers, and those of earlier or abandoned histories that reach beyond Saved.
 func (b Baseline) compatible(ids []partitionlog.RemoteID, lists []SegmentList) []partitionlog.RemoteID {
@@ -40,7 +46,7 @@ func (b Baseline) compatible(ids []partitionlog.RemoteID, lists []SegmentList) [
 		}
 	}
 	return slices.DeleteFunc(ids, func(id partitionlog.RemoteID) bool {
-		order := cmp.Or(cmp.Compare(id.Owner, b.Owner), cmp.Compare(id.Group, b.Group))
+		order := b.compareWriter(id)
 		return order > 0 || id.End > b.Saved && (order < 0 || abandoned[id])
 	})
 }

@@ -19,6 +19,9 @@ type Inspection struct {
 	Segments []partitionlog.RemoteSegment
 	// Unusable are the segments that cannot be read and have offsets which Segments lack, oldest first.
 	Unusable []Unusable
+	// Later are the segments of later owners and Raft groups than that of the backup's records, in no order.
+	// They do not continue those records.
+	Later []partitionlog.RemoteID
 }
 
 // Unusable is a segment that a restore leaves out.
@@ -65,6 +68,11 @@ func Inspect(ctx context.Context, b bucket.Bucket, ownership Ownership,
 	}
 	compatible := backup.compatible(slices.Collect(maps.Keys(ids)), lists)
 	found, err := in.examineAll(ctx, newestHistory(compatible, lists))
+	for id := range ids {
+		if backup.Owner != 0 && backup.compareWriter(id) > 0 {
+			found.Later = append(found.Later, id)
+		}
+	}
 	if err != nil || len(found.Unusable) == 0 {
 		return found, err
 	}

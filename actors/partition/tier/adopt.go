@@ -2,10 +2,12 @@ package tier
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/storage/archive"
+	"github.com/chronik-go/chronik/storage/bucket"
 	"github.com/chronik-go/chronik/storage/partitionlog"
 )
 
@@ -18,7 +20,9 @@ func (e *partitionTask) adopt(ctx context.Context) (err error) {
 	r, b := e.replica, e.options.Prefix.Bucket()
 	var backup archive.Baseline
 	if e.options.Baseline != nil {
-		if backup, err = e.options.Baseline(ctx, r.Config().Restored, r.Origin()); err != nil {
+		// The backup may be removed once the restore is complete, and the topic may get partitions after that.
+		backup, err = e.options.Baseline(ctx, r.Config().Restored, r.Origin())
+		if err != nil && (r.Config().RestorePending || !errors.Is(err, bucket.ErrMissing)) {
 			return err
 		}
 	}

@@ -248,7 +248,7 @@ func (c *cluster) lonely() int32 {
 	c.must(err)
 	described, err := c.admin.ListTopics(c.ctx, "lonely")
 	c.must(err)
-	node := described["lonely"].Partitions[0].Leader
+	node := described["lonely"].Partitions[0].Replicas[0]
 	c.asked = node%3 + 1
 	return node
 }

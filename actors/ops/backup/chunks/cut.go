@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/chronik-go/chronik/actors/coordinator/coordinatorkit"
 	"github.com/chronik-go/chronik/actors/coordinator/transactions/coordinator"
@@ -12,6 +13,7 @@ import (
 	"github.com/chronik-go/chronik/actors/ops/backup/manifest"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/raftactor/group"
 	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/storage/partitionlog"
@@ -111,7 +113,7 @@ func (l *Leader) sample(partitions []Partition) []Sample {
 			samples[i].Error = err.Error()
 			continue
 		}
-		l.sampled.Store(p, sampledLog{led.log, led.view})
+		l.sampled.Store(p, sampledLog{led.log, led.view, led.state.Epoch})
 		s := &samples[i]
 		s.Group, s.Epoch = led.state.Group, led.state.Epoch
 		s.Start, s.End = int64(led.view.Start()), int64(led.view.End())
@@ -124,8 +126,9 @@ func (l *Leader) sample(partitions []Partition) []Sample {
 
 // sampledLog is a log as it was at its last sample.
 type sampledLog struct {
-	log  *partitionlog.Log
-	view *partitionlog.View
+	log   *partitionlog.Log
+	view  *partitionlog.View
+	epoch int32 // After this one, another leader may have given the sample of the cut.
 }
 
 // viewAtCut returns the view of the last sample if the log start has moved since, and else the present one.
@@ -134,11 +137,31 @@ func (l *Leader) viewAtCut(p Partition, led *leaderLog, compaction partitionlog.
 ) *partitionlog.View {
 	stored, _ := l.sampled.Load(p)
 	sampled, _ := stored.(sampledLog)
-	if sampled.log == led.log && sampled.view.Start() < led.view.Start() && !led.replica.Config().Tiered &&
-		compaction.Mapped <= sampled.view.LastStable() {
+	if sampled.log == led.log && sampled.epoch == led.state.Epoch && sampled.view.Start() < led.view.Start() &&
+		!led.replica.Config().Tiered && compaction.Mapped <= sampled.view.LastStable() {
 		return sampled.view
 	}
 	return led.view
+}
+
+// findTransaction reports whether a new partition may have records of a transaction that was not aborted. It
+// reads as much as one chunk has.
+func (l *Leader) findTransaction(p Partition) (bool, error) {
+	led, err := l.leaderView(p)
+	if err != nil {
+		return false, err
+	}
+	if led.view.LocalStart() > 0 || led.view.Size() > TargetBytes {
+		return true, nil
+	}
+	for next, end := protocol.Offset(0), led.view.End(); next < end; {
+		found, _, err := led.read(next, end, TargetBytes)
+		if err != nil || slices.ContainsFunc(found.committed, batch.Batch.IsTransactional) {
+			return true, err
+		}
+		next = found.next
+	}
+	return false, nil
 }
 
 // confirm has a quorum of each partition confirm that no other leader has had a longer log than its sample.

@@ -62,6 +62,8 @@ func (l *Leader) Serve(ctx context.Context, r Request) (response Response, err e
 		err = l.confirm(ctx, r.Confirm)
 	case r.Commits != nil:
 		response.Commits, response.Compacted, err = l.commits(ctx, r.Commits)
+	case r.FindTransaction != nil:
+		response.Transactional, err = l.findTransaction(*r.FindTransaction)
 	case r.SaveSchemas != nil:
 		err = l.saveSchemas(ctx, *r.SaveSchemas)
 	default:

@@ -22,6 +22,9 @@ type Request struct {
 	Confirm []Confirm   `json:",omitempty"`
 	Commits *Commits    `json:",omitempty"`
 
+	// FindTransaction asks whether a partition that was created during a cut may have transactional records.
+	FindTransaction *Partition `json:",omitempty"`
+
 	// SaveSchemas has the new records of the registry's topic uploaded; see schemas.go.
 	SaveSchemas *Partition `json:",omitempty"`
 }
@@ -111,6 +114,8 @@ type Response struct {
 	Coordinators []int32  `json:",omitempty"`
 	Commits      []Commit `json:",omitempty"`
 	Compacted    bool     `json:",omitempty"` // Commits are not known any more
+
+	Transactional bool `json:",omitempty"` // answers FindTransaction
 }
 
 // Log is the state of a partition at its leader.

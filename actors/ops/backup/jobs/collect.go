@@ -40,6 +40,10 @@ func (s *saver) collectOnce(
 	if err != nil {
 		return nil, err
 	}
+	schemaChunks, err := chunks.ListSchemas(ctx, s.Store.prefix.Bucket(), ownership.Root)
+	if err != nil {
+		return nil, err
+	}
 	i, err := s.current(ctx)
 	if err != nil {
 		return nil, err
@@ -52,6 +56,7 @@ func (s *saver) collectOnce(
 	if err != nil {
 		return nil, err
 	}
+	addDeletedSchemas(m, c.image, schemaChunks)
 	extents := extentsOf(s.addTopics(m, c.image, folders))
 	if _, err := s.askLeaders(ctx, extents, queryTimeout, s.measureAt, func(done int) {
 		progress("asking partitions", done, len(extents))
@@ -102,7 +107,7 @@ func (s *saver) collectMetadata(ctx context.Context, i *image.Image, before *man
 	}
 	if failure != nil {
 		m.Inconsistent = failure.Error()
-		s.cutLost.Store(errors.Is(failure, errPassed))
+		s.cutLost.Store(errors.Is(failure, errPassed) || errors.Is(failure, errDuringCut))
 	}
 	return m, c, ctx.Err()
 }

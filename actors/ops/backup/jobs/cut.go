@@ -27,7 +27,7 @@ import (
 //	sample   the leaders note their ends; each transaction now has all of its commit markers or none
 //	release  the markers go out, and each coordinator confirms that it has held them all the time
 //	confirm  quorums confirm that the samples came from the real leaders; the controller, that no partition
-//	         with records was overlooked
+//	         with transactions was overlooked
 //
 // No commit becomes visible between the last hold and the first release. So a transaction in the cut cannot
 // depend on one that is not, whichever coordinators they have. Marking each commit as before or after the cut
@@ -55,12 +55,14 @@ type cut struct {
 	id      uint64
 	limit   time.Duration // of the hold
 	slow    bool          // the attempt has failed at that limit
+
+	added map[transaction.TopicPartition]bool // the partitions that were created after the image
 }
 
 // takeCut returns a cut. After an error it still has the image, and no samples.
 func (n *Node) takeCut(ctx context.Context) (*cut, error) {
 	for limit, wait := firstHold, (retrier{limit: cutTimeout}); ; {
-		c := &cut{Node: n, image: n.Env.Image(), id: max(1, kit.Random.Uint64()), limit: limit}
+		c := &cut{Node: n, id: max(1, kit.Random.Uint64()), limit: limit}
 		err := inOrder(ctx, c.findLeaders, c.sampleWhileHeld, c.confirmLeaders, c.confirmPartitions)
 		if err == nil {
 			return c, nil
@@ -104,8 +106,12 @@ func (n *Node) limitCompaction(ctx context.Context, i *image.Image, lease time.D
 }
 
 func (c *cut) findLeaders(ctx context.Context) error {
-	c.extents = extentsOf(c.cutTopics(c.image))
-	_, err := c.askLeaders(ctx, c.extents, queryTimeout, c.sampleAt, func(int) {})
+	now, err := c.current(ctx) // It has every topic that was written before the offsets were fetched.
+	if err != nil {
+		return err
+	}
+	c.image, c.extents = now, extentsOf(c.cutTopics(now))
+	_, err = c.askLeaders(ctx, c.extents, queryTimeout, c.sampleAt, func(int) {})
 	c.sampled = slices.DeleteFunc(slices.Clone(c.extents), func(e *extent) bool { return e.sample == nil })
 	return err
 }
@@ -218,13 +224,18 @@ func (c *cut) confirmPartitions(ctx context.Context) error {
 		known := c.image.TopicByID(e.topic.ID)
 		return known != nil && int(e.index) < len(known.Partitions)
 	})
-	if _, err := c.askLeaders(ctx, added, queryTimeout, c.sampleAt, func(int) {}); err != nil {
-		return err
-	}
+	c.added = map[transaction.TopicPartition]bool{}
 	for _, e := range added {
-		if e.sample == nil || e.sample.End > 0 {
+		c.added[transaction.TopicPartition{Topic: e.topic.Name, Partition: e.index}] = true
+	}
+	return each(ctx, len(added), func(ctx context.Context, i int) error {
+		e, p := added[i], added[i].partition()
+		asked, cancel := context.WithTimeout(ctx, queryTimeout)
+		defer cancel()
+		response, err := c.callLeader(asked, p, chunks.Request{FindTransaction: &p}, queryTimeout)
+		if response.Transactional || err != nil && err != errDeleted {
 			return fmt.Errorf("%s-%d was created while the cut was taken", e.topic.Name, e.index)
 		}
-	}
-	return nil
+		return nil
+	})
 }

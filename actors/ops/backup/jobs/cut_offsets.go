@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/chronik-go/chronik/actors/coordinator/transactions/transaction"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/ops/backup/chunks"
 	"github.com/chronik-go/chronik/actors/ops/backup/manifest"
@@ -17,15 +18,18 @@ import (
 // An offset that a transaction commits must not be behind its output either. So the transactions between that
 // fetch and the cut are read from __consumer_offsets, and their offsets replace the fetched ones.
 
-// sampleOffsets returns the ends of the partitions of __consumer_offsets before the offsets are fetched. A
-// partition that does not answer at once is later read from its start.
+// errDuringCut ends the errors that another cut is unlikely to meet.
+var errDuringCut = errors.New("while the cut was taken")
+
+// sampleOffsets returns the ends of the partitions of __consumer_offsets that answer before the offsets are
+// fetched. The result is nil if there is no such topic yet.
 func (n *Node) sampleOffsets(ctx context.Context, i *image.Image) (map[int32]manifest.Cut, error) {
-	ends, topic := map[int32]manifest.Cut{}, i.Topic(image.OffsetsTopic)
+	topic := i.Topic(image.OffsetsTopic)
 	if topic == nil || !takesCuts(i) {
-		return ends, nil
+		return nil, nil
 	}
-	extents := extentsOf([]*image.Topic{topic})
-	_, err := n.askLeaders(ctx, extents, 0, n.sampleAt, func(int) {})
+	ends, extents := map[int32]manifest.Cut{}, extentsOf([]*image.Topic{topic})
+	_, err := n.askLeaders(ctx, extents, queryTimeout, n.sampleAt, func(int) {})
 	for _, e := range extents {
 		if e.sample != nil {
 			ends[e.index] = e.sample.Cut
@@ -39,7 +43,8 @@ func (c *cut) addCommits(ctx context.Context, m *manifest.Manifest, since map[in
 	if c.image.Topic(image.TransactionsTopic) == nil {
 		return nil
 	}
-	if m.Unlisted || slices.ContainsFunc(m.Groups, func(g manifest.Group) bool { return g.Carried }) {
+	stale := func(g manifest.Group) bool { return g.Carried && !g.Share } // Share groups have no transactions.
+	if m.Unlisted || slices.ContainsFunc(m.Groups, stale) {
 		return errors.New("a group coordinator has not answered, so offsets may be older than their output")
 	}
 	extents := slices.DeleteFunc(slices.Clone(c.extents), func(e *extent) bool {
@@ -48,22 +53,33 @@ func (c *cut) addCommits(ctx context.Context, m *manifest.Manifest, since map[in
 	commits := make([][]chunks.Commit, len(extents))
 	err := each(ctx, len(extents), func(ctx context.Context, i int) (err error) {
 		e := extents[i]
-		if commits[i], err = c.commitsOf(ctx, e, since[e.index]); err != nil {
+		if commits[i], err = c.commitsOf(ctx, e, since); err != nil {
 			return fmt.Errorf("%s-%d: %w", e.topic.Name, e.index, err)
 		}
 		return nil
 	})
-	if err == nil {
-		m.Groups = withCommits(m.Groups, slices.Concat(commits...), c.image)
+	if err != nil {
+		return err
 	}
-	return err
+	all := slices.Concat(commits...)
+	for _, commit := range all {
+		if c.added[transaction.TopicPartition{Topic: commit.Name, Partition: commit.Partition}] {
+			return fmt.Errorf("%s-%d was created and consumed %w", commit.Name, commit.Partition, errDuringCut)
+		}
+	}
+	m.Groups = withCommits(m.Groups, all, c.image)
+	return nil
 }
 
-func (c *cut) commitsOf(ctx context.Context, e *extent, since manifest.Cut) ([]chunks.Commit, error) {
-	if e.sample == nil {
+func (c *cut) commitsOf(ctx context.Context, e *extent, ends map[int32]manifest.Cut,
+) ([]chunks.Commit, error) {
+	since, answered := ends[e.index]
+	switch {
+	case e.sample == nil:
 		return nil, e.err
-	}
-	if since.Stable() == e.sample.End {
+	case ends != nil && !answered: // Old transactions could not be told from those after the fetch.
+		return nil, fmt.Errorf("it has got a leader only %w", errDuringCut)
+	case since.Stable() == e.sample.End:
 		return nil, nil
 	}
 	r := chunks.Commits{Partition: e.partition(), Since: since, Until: e.sample.Cut}

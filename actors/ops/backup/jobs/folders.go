@@ -22,6 +22,7 @@ type folder struct {
 	// owner and group are the newest owner of the bucket and its newest Raft group that have uploaded there.
 	// They are 0 until dateFolders has found a segment.
 	owner, group uint32
+	firstOwner   uint32 // the oldest owner that has uploaded there
 }
 
 // compareAge orders the folders of topics that had the same name from old to new. A cluster numbers its Raft
@@ -73,6 +74,9 @@ func (r *restore) dateFolders(ctx context.Context, all []folder, known map[manif
 			id, _, ok := archive.Parse(object.Name)
 			if ok && f.compareAge(folder{owner: id.Owner, group: id.Group}) < 0 {
 				f.owner, f.group = id.Owner, id.Group
+			}
+			if ok {
+				f.firstOwner = min(id.Owner, cmp.Or(f.firstOwner, id.Owner))
 			}
 		}
 		return err

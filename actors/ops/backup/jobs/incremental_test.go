@@ -121,7 +121,9 @@ func TestCompactionWhileTheLogIsRead(t *testing.T) {
 
 func TestOnlyTransactionsThatHaveEndedAreReadAgain(t *testing.T) {
 	long, short := manifest.OpenTransaction{Producer: 1, First: 100}, manifest.OpenTransaction{Producer: 2, First: 150}
-	cut := func(open ...manifest.OpenTransaction) *manifest.Cut { return &manifest.Cut{End: 3 * perChunk, Open: open} }
+	cut := func(open ...manifest.OpenTransaction) *manifest.Cut {
+		return &manifest.Cut{End: 3 * perChunk, Open: open}
+	}
 	log := chunks.Log{Stable: long.First}
 	first := newIncrement(nil, log, cut(long, short), firstDay, allStored)
 	complete(t, first, log)

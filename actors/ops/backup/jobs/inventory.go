@@ -118,6 +118,9 @@ func (r *restore) inspect(ctx context.Context, v *inventory) (err error) {
 		return nil
 	}
 	backup := baselineOf(v.topic.source.owner, v.was)
+	if r.copiesNewer() && v.topic.cuts != nil && backup.Owner == 0 { // Later clusters reuse their offsets.
+		backup.Owner, backup.Group, backup.Saved = v.topic.source.owner, math.MaxUint32, math.MaxInt64
+	}
 	v.found, err = archive.Inspect(ctx, r.Store.prefix.Bucket(), r.ownership, v.origin(), backup)
 	// Segments that this cluster has uploaded since it took over the bucket are not part of the restore.
 	resumed := r.takesOver && r.ownership.Cluster == r.Env.Image().ClusterID()
@@ -129,6 +132,9 @@ func (r *restore) inspect(ctx context.Context, v *inventory) (err error) {
 	})
 	v.found.Unusable = slices.DeleteFunc(v.found.Unusable, func(u archive.Unusable) bool {
 		return unwanted(u.RemoteID)
+	})
+	v.found.Later = slices.DeleteFunc(v.found.Later, func(id partitionlog.RemoteID) bool {
+		return resumed && id.Owner == r.ownership.Owner
 	})
 	return err
 }

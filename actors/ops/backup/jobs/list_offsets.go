@@ -42,8 +42,8 @@ func extentsOf(topics []*image.Topic) []*extent {
 	return all
 }
 
-// askLeaders queries partition leaders until all have responded, or until limit passes without progress. It
-// returns the partitions without a response.
+// askLeaders queries partition leaders until all have responded whose topics still exist, or until limit
+// passes without progress. It returns the partitions without a response.
 func (n *Node) askLeaders(ctx context.Context, all []*extent, limit time.Duration,
 	ask func(ctx context.Context, leader int32, batch []*extent), progress func(done int),
 ) (left []*extent, err error) {
@@ -59,7 +59,8 @@ func (n *Node) askLeaders(ctx context.Context, all []*extent, limit time.Duratio
 			wait.reset()
 		}
 		progress(len(all) - len(left))
-		if err != nil || len(left) == 0 {
+		exists := func(e *extent) bool { return n.Env.Image().TopicByID(e.topic.ID) != nil }
+		if err != nil || !slices.ContainsFunc(left, exists) {
 			return left, err
 		}
 		if !wait.pause(ctx) {

@@ -45,6 +45,11 @@ func (v *inventory) limit() *manifest.Cut {
 	return v.cutInBackup()
 }
 
+// copiesNewer reports whether single topics are to get all that the cluster of a named backup has uploaded.
+func (r *restore) copiesNewer() bool {
+	return len(r.opts.Topics) > 0 && r.opts.Newest && r.opts.Backup != "" && r.opts.Backup != None
+}
+
 // decideNewer decides which topics end at their cuts. all has every partition of its topics.
 func (r *restore) decideNewer(ctx context.Context, all []*inventory) error {
 	takesAll := r.opts.Newest || !r.opts.Until.IsZero() || r.report.State == Verified
@@ -171,14 +176,55 @@ func (r *restore) noteCut() {
 			"%s. They stay in the bucket. --newest restores them, also later with --topic NAME --as COPY and the "+
 			"same --backup.", named(leftOut))
 	}
-	switch tiered := slices.ContainsFunc(r.report.Topics, func(t *Topic) bool { return t.NewerRestored }); {
+	r.noteOutsideCut()
+	tiered := slices.ContainsFunc(r.report.Topics, func(t *Topic) bool { return t.NewerRestored })
+	torn := slices.ContainsFunc(r.inventories, func(v *inventory) bool { // An interrupted restore had --newest.
+		return v.newer.transactional && v.topic.NewerRestored
+	})
+	switch {
 	case !r.opts.Until.IsZero():
 		r.note("--until goes by the timestamps in each partition, so a transaction may come back in part.")
 	case len(uncut) > 0:
 		r.note("These topics come from no backup, or from one of an earlier version, so transactions may come "+
 			"back in part: %s.", named(uncut))
-	case r.opts.Newest && tiered:
+	case r.opts.Newest && tiered || torn:
 		r.note("With --newest, transactions from after the backup may come back in part, and their input is " +
 			"processed again.")
+	}
+}
+
+// noteOutsideCut names the records that one cut does not account for.
+func (r *restore) noteOutsideCut() {
+	var leaderless, later []string
+	backups := map[string]bool{}
+	for _, v := range r.inventories {
+		backups[v.topic.Backup] = true
+		if v.topic.Tiered && v.topic.cuts != nil && v.cutInBackup() == nil {
+			leaderless = append(leaderless, v.String())
+		}
+		var ranges []Range
+		for _, id := range v.found.Later {
+			ranges = append(ranges, Range{Start: int64(id.Base), End: int64(id.End)})
+		}
+		offsets := int64(0)
+		for _, uploaded := range union(ranges) {
+			offsets += uploaded.End - uploaded.Start
+		}
+		if offsets > 0 {
+			later = append(later, fmt.Sprintf("%d of %s", offsets, v))
+		}
+	}
+	if len(later) > 0 {
+		r.note("Tiered storage has offsets that were written after a restore or an unclean recovery which came "+
+			"after the backup: %s. They do not continue the backup, so they are left out and stay in the bucket. "+
+			"A newer backup or --backup none restores them.", named(later))
+	}
+	if len(leaderless) > 0 {
+		r.note("These partitions had no leader at the cut and get all their tiered records, so transactions may "+
+			"come back in part: %s.", named(leaderless))
+	}
+	if len(backups) > 1 {
+		r.note("The topics come from different backups, so transactions may come back in part; " +
+			"--backup chooses one.")
 	}
 }

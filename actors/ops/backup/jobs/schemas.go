@@ -37,6 +37,16 @@ func schemasIn(m *manifest.Manifest) *manifest.Topic {
 	return &m.Topics[at]
 }
 
+// addDeletedSchemas notes the registry's former topics, so that their chunks are not taken for those of a
+// topic from after the backup. The chunks were listed before the image was read.
+func addDeletedSchemas(m *manifest.Manifest, i *image.Image, listed []chunks.SchemaChunk) {
+	for _, chunk := range listed {
+		if i.TopicByID(image.TopicID(chunk.Topic)) == nil && !slices.Contains(m.Deleted, chunk.Topic) {
+			m.Deleted = append(m.Deleted, chunk.Topic)
+		}
+	}
+}
+
 // planSchemas finds the schema chunks that continue the backup. If the registry was first used after the
 // backup, it adds an empty topic for them.
 func (r *restore) planSchemas(ctx context.Context, p *planner) (err error) {
@@ -44,7 +54,9 @@ func (r *restore) planSchemas(ctx context.Context, p *planner) (err error) {
 		return nil
 	}
 	listed, err := chunks.ListSchemas(ctx, r.Store.prefix.Bucket(), r.ownership.Root)
-	listed = slices.DeleteFunc(listed, func(c chunks.SchemaChunk) bool { return c.Owner != p.owner })
+	listed = slices.DeleteFunc(listed, func(c chunks.SchemaChunk) bool {
+		return c.Owner != p.owner || slices.Contains(p.backup.Deleted, c.Topic)
+	})
 	if err != nil || len(listed) == 0 {
 		return err
 	}
@@ -57,6 +69,11 @@ func (r *restore) planSchemas(ctx context.Context, p *planner) (err error) {
 		})
 	}
 	if records := schemasIn(p.backup).Partitions[0].Records; records != nil {
+		if slices.ContainsFunc(listed, func(c chunks.SchemaChunk) bool { return c.Sequence > records.Group }) {
+			r.note("%s was created again or recovered uncleanly after the backup. Its later schemas are left out, "+
+				"so tiered records from after the backup may lack theirs; --consistent leaves those out.",
+				image.SchemasTopic)
+		}
 		r.schemas = slices.DeleteFunc(listed, func(c chunks.SchemaChunk) bool {
 			return c.Sequence != records.Group || c.End <= records.End
 		})
@@ -117,7 +134,7 @@ func (n *Node) pruneSchemas(ctx context.Context, ownership archive.Ownership) er
 	var obsolete []string
 	for _, chunk := range listed { // A later Raft group has a higher number.
 		had := chunk.Sequence < saved.Group || chunk.Sequence == saved.Group && chunk.End <= saved.End
-		if had && chunk.Owner == ownership.Owner {
+		if (had || slices.Contains(oldest.Deleted, chunk.Topic)) && chunk.Owner == ownership.Owner {
 			obsolete = append(obsolete, chunk.Name)
 		}
 	}

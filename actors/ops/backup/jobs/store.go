@@ -239,7 +239,7 @@ func (s *Store) timeOf(ctx context.Context, one stored) (time.Time, error) {
 // Baseline returns the state of a partition in the backup that a value of kafkaconfig.RemoteRestored names.
 // The result is zero if the backup is None, lacks the partition, or has been removed. In the last case
 // deleted records may reappear, which is better than a partition that stays offline; but a partition that is
-// to end at the backup's cut has to wait for the backup.
+// to end at the backup's cut gets bucket.ErrMissing.
 func (s *Store) Baseline(ctx context.Context, restored string, of partitionlog.Origin,
 ) (none archive.Baseline, err error) {
 	object, atCut := strings.CutSuffix(restored, atCutSuffix)

@@ -59,8 +59,36 @@ func (r *restore) findVersions(ctx context.Context, i *image.Image) (map[string]
 	}
 	if r.opts.Backup == "" || r.opts.Backup == None {
 		err = r.addUnlisted(ctx, found, i, newest, folders)
+	} else if r.copiesNewer() && newest.Cut {
+		err = r.addLate(ctx, found, i, all[0], newest, folders)
 	}
 	return found, err
+}
+
+// addLate adds the tiered topics that the cluster of a backup has created after it.
+func (r *restore) addLate(ctx context.Context, found map[string][]*version, i *image.Image, backup stored,
+	m *manifest.Manifest, folders []folder,
+) error {
+	folders = slices.DeleteFunc(folders, func(f folder) bool {
+		return !slices.Contains(r.opts.Topics, f.Name) || slices.Contains(m.Deleted, f.ID)
+	})
+	if err := r.dateFolders(ctx, folders, nil); err != nil {
+		return err
+	}
+	slices.SortFunc(folders, func(a, b folder) int { return b.compareAge(a) })
+	summary := summaryOf(backup, m)
+	for _, f := range folders {
+		if f.firstOwner != backup.name.Owner || len(found[f.Name]) > 0 {
+			continue
+		}
+		p := r.newPlanner(i)
+		p.backup, f.owner = m, f.firstOwner
+		if topic := p.late(f); topic != nil {
+			p.finish(topic)
+			found[f.Name] = []*version{{topic: topic, object: backup.Name, summary: &summary, notes: p.notes()}}
+		}
+	}
+	return nil
 }
 
 // addVersions adds the versions in one backup.
