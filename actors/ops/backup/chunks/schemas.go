@@ -43,7 +43,8 @@ func (c SchemaChunk) Source(ctx context.Context, b bucket.Bucket) (Source, error
 func schemasFolder(root string) string { return root + "/schemas" }
 
 func schemaChunkName(root string, topic manifest.TopicID, id manifest.ChunkID) string {
-	return fmt.Sprintf("%s/%s-%s/0/%s.log", schemasFolder(root), image.SchemasTopic, image.TopicID(topic), stem(id))
+	return fmt.Sprintf("%s/%s-%s/0/%s.log",
+		schemasFolder(root), image.SchemasTopic, image.TopicID(topic), stem(id))
 }
 
 // ListSchemas returns the schema chunks in a bucket, by their first offsets.

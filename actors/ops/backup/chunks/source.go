@@ -49,9 +49,10 @@ func SegmentSource(root string, of partitionlog.Origin, s partitionlog.RemoteSeg
 	}
 }
 
-// Read calls fn with the committed batches as chunks have them, a few megabytes at a time, after verifying their checksums. It
-// may skip batches below from. A checksum mismatch may be corruption in transit and causes one more read, so
-// fn can see a batch twice. Read returns ErrUnusable, or an error of the bucket or of fn.
+// Read calls fn with the committed batches as chunks have them, a few megabytes at a time, after
+// verifying their checksums. It may skip batches below from. A checksum mismatch may be corruption in transit
+// and causes one more read, so fn can see a batch twice. Read returns ErrUnusable, or an error of the bucket
+// or of fn.
 func (s *Source) Read(ctx context.Context, b bucket.Bucket, from int64, fn func([]batch.Batch) error,
 ) error {
 	open := newOpenSet(s.Open)

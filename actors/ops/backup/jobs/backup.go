@@ -59,7 +59,8 @@ func (n *Node) tryBackup(ctx context.Context, progress Progress) (*Written, erro
 	progress("writing the backup", 0, 0)
 	firstUser, _ := n.FirstUser()
 	m.FirstUser = cmp.Or(firstUser, before.FirstUser) // The setting may be removed once the cluster exists.
-	unseen := s.confirm(ctx, m)                       // a faster backup removes the chunks of this one, so errOvertaken comes first
+	// A faster backup removes the chunks of this one, so errOvertaken comes first.
+	unseen := s.confirm(ctx, m)
 	if all, err = n.Store.checkNext(ctx, s.name); err != nil || unseen != nil {
 		return nil, cmp.Or(err, unseen)
 	}

@@ -61,7 +61,9 @@ func (r *restore) planSchemas(ctx context.Context, p *planner) (err error) {
 		return err
 	}
 	if schemasIn(p.backup) == nil {
-		last := slices.MaxFunc(listed, func(a, b chunks.SchemaChunk) int { return cmp.Compare(a.Sequence, b.Sequence) })
+		last := slices.MaxFunc(listed, func(a, b chunks.SchemaChunk) int {
+			return cmp.Compare(a.Sequence, b.Sequence)
+		})
 		p.backup.Topics = append(p.backup.Topics, manifest.Topic{
 			Name: image.SchemasTopic, ID: last.Topic, Copies: min(p.nodes, kafkaconfig.FullReplication), Covered: true,
 			Configs:    manifest.Configs{kafkaconfig.CleanupPolicy: kafkaconfig.PolicyCompact},
