@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/chroniktest/testcluster"
 )
 
 // settling is the time after an outage within which a backup may still fail.
@@ -22,18 +23,19 @@ func (s *site) disturb(random *rand.Rand) {
 		s.slowBucket, s.slowBucket, s.slowBucket, s.addPartition, s.addPartition, s.addTopic, s.restartNode,
 	}
 	if len(s.Nodes) > 1 {
-		steps = append(steps, s.restartNode, s.isolateNode, s.isolateNode)
-		steps = append(steps, slices.Repeat([]func(*rand.Rand) error{s.moveLeader, s.stallLink}, 4)...)
+		steps = append(steps, s.restartNode, s.isolateNode, s.isolateNode, s.stallLink, s.stallLink)
+		steps = append(steps, slices.Repeat([]func(*rand.Rand) error{s.moveLeader}, 6)...)
 	}
 	for s.ctx.Err() == nil {
-		var burst <-chan struct{}
-		b.locked(func() { burst = b.burst })
+		var backup <-chan struct{}
+		b.locked(func() { backup = b.backup })
 		select {
-		case <-burst:
+		case <-backup:
 		case <-time.After(between(random, time.Second, 5*time.Second)):
 		case <-s.ctx.Done():
 		}
-		if sleep(s.ctx, between(random, 0, 80*time.Millisecond)) && chance(random, 85) {
+		latest := choose(random, 10*time.Millisecond, 100*time.Millisecond)
+		if sleep(s.ctx, between(random, 0, latest)) && chance(random, 85) {
 			if err := choose(random, steps...)(random); err != nil {
 				b.logf("  that has failed: %v", err)
 			}
@@ -100,14 +102,18 @@ func (s *site) beginOutage() (end func()) {
 	return func() { s.settledAt.Store(time.Now().Add(settling).UnixNano()) }
 }
 
-// stallLink delays everything between two nodes, for less time than makes either suspect the other.
 func (s *site) stallLink(random *rand.Rand) error {
-	order, length := random.Perm(len(s.Nodes)), between(random, 10*time.Millisecond, 300*time.Millisecond)
-	from, to := s.Nodes[order[0]], s.Nodes[order[1]]
-	s.bank.logf("stall the link between %s and %s for %s", from.Hostname, to.Hostname, length)
-	defer from.Host().CutLink(to.Host())()
-	sleep(s.ctx, length)
+	order := random.Perm(len(s.Nodes))
+	s.stall(random, s.Nodes[order[0]], s.Nodes[order[1]])
 	return nil
+}
+
+// stall delays everything between two nodes, for less time than makes either suspect the other. It returns at
+// once.
+func (s *site) stall(random *rand.Rand, from, to *testcluster.Node) {
+	length := between(random, 50*time.Millisecond, 300*time.Millisecond)
+	s.bank.logf("stall the link between %s and %s for %s", from.Hostname, to.Hostname, length)
+	time.AfterFunc(length, from.Host().CutLink(to.Host()))
 }
 
 // moveLeader changes the preferred leaders of a topic, which may be one of the coordinators.

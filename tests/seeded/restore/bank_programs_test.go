@@ -152,11 +152,18 @@ func (p *program) sendPlain(s *site, e *entry) error {
 	return err
 }
 
-// end commits or aborts a transaction, sometimes after a long time. It reports whether it has committed.
+// end commits or aborts a transaction, sometimes after a long time or during a backup. It reports whether it
+// has committed.
 func (p *program) end(w *write) (bool, error) {
 	b := p.bank
+	var backup <-chan struct{}
+	announced := false
+	b.locked(func() { backup, announced = b.backup, b.announced })
 	if chance(p.random, 6) && !isClosed(b.closing) {
 		sleep(b.ctx, between(p.random, time.Second, 4*time.Second))
+	} else if announced && chance(p.random, 80) {
+		<-backup
+		sleep(b.ctx, between(p.random, 0, b.serving().timeToCut()))
 	}
 	commit, s := chance(p.random, 85), b.serving()
 	if commit {

@@ -25,13 +25,17 @@ type savedBackup struct {
 func (s *site) takeBackups(random *rand.Rand, onSuccess func()) {
 	b := s.bank
 	for sleep(s.ctx, between(random, 300*time.Millisecond, 1500*time.Millisecond)) {
-		b.hurry()
-		sleep(s.ctx, between(random, 0, 100*time.Millisecond))
+		b.announceBackup(s.ctx, random)
+		order := random.Perm(len(s.Nodes))
+		if s.asked = s.Nodes[order[0]].Config.NodeID; len(order) > 1 && chance(random, 60) {
+			// The backup reaches all leaders, while some commit markers are stuck between the other two nodes.
+			s.stall(random, s.Nodes[order[1]], s.Nodes[order[2]])
+		}
+		sleep(s.ctx, between(random, 0, 20*time.Millisecond))
 		var saved savedBackup
 		var written jobs.Written
 		transacting, began := false, time.Now()
 		b.locked(func() { saved.began, transacting = b.tickLocked(), len(b.transacting) > 0 })
-		s.asked = choose(random, s.Nodes...).Config.NodeID
 		b.logf("backup at node %d, after tick %d", s.asked, saved.began)
 		s.backingUp.Store(true)
 		err := s.run(&backup.Backup{}, &written)

@@ -38,10 +38,13 @@ type site struct {
 	leftOut []*entry      // The restore of this site has left these tiered records in the bucket.
 }
 
-// startSite starts an empty cluster on the bucket. With every fifth seed most clusters have three nodes.
+// beginsWithThree reports whether the first cluster of a seed has three nodes, and half of its later ones.
+func beginsWithThree(seed uint64) bool { return seed%5 == 3 }
+
+// startSite starts an empty cluster on the bucket.
 func (b *bank) startSite() *site {
 	s, nodes := &site{bank: b, number: 1}, 1
-	if b.seed%5 == 3 && chance(b.random, 85) {
+	if beginsWithThree(b.seed) && (b.site == nil || chance(b.random, 50)) {
 		nodes = 3
 	}
 	if b.site != nil {
@@ -81,13 +84,21 @@ func (b *bank) startSite() *site {
 func (s *site) addLatency(n *testcluster.Node) {
 	random := s.bank.random
 	n.Network = testcluster.WithLatency(n.Host(), between(random, 100*time.Microsecond, 3*time.Millisecond))
-	sync := between(random, 100*time.Microsecond, 8*time.Millisecond)
+	slowestSync := between(random, time.Millisecond, 15*time.Millisecond)
 	n.Inject = func(op vfs.Op) error {
 		if testcluster.IsWALSync(op) {
-			time.Sleep(sync)
+			time.Sleep(rand.N(slowestSync))
 		}
 		return nil
 	}
+}
+
+// timeToCut is about how long a backup takes to reach its cut.
+func (s *site) timeToCut() time.Duration {
+	if len(s.Nodes) == 1 {
+		return 10 * time.Millisecond
+	}
+	return 80 * time.Millisecond
 }
 
 func (s *site) onBucket(op vfs.Op) error {
@@ -150,7 +161,7 @@ func (s *site) live() {
 	sleep(s.ctx, between(b.random, 0, 2*time.Second))
 	switch b.random.IntN(3) {
 	case 0:
-		s.uploadOps.Store(1 + b.random.Int64N(40))
+		s.uploadOps.Store(1 + b.random.Int64N(20))
 		sleep(s.ctx, time.Second)
 	case 1:
 		for !s.backingUp.Load() && sleep(s.ctx, 20*time.Millisecond) {

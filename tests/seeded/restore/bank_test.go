@@ -46,12 +46,14 @@ type bank struct {
 	ledger
 
 	// The mutex of the ledger also guards these fields.
-	site     *site            // This is the newest cluster.
-	opened   chan struct{}    // It is closed while that cluster is open to the programs.
-	burst    chan struct{}    // It is closed and replaced to make the programs hurry.
-	layout   map[string]int32 // It has the number of partitions of each topic.
-	lines    []string
-	outcomes map[string]int
+	site      *site            // This is the newest cluster.
+	opened    chan struct{}    // It is closed while that cluster is open to the programs.
+	burst     chan struct{}    // It is closed and replaced to make the programs hurry.
+	backup    chan struct{}    // It is closed and replaced just before a backup begins.
+	announced bool             // A backup will begin soon.
+	layout    map[string]int32 // It has the number of partitions of each topic.
+	lines     []string
+	outcomes  map[string]int
 }
 
 var errFinished = errors.New("the run has finished")
@@ -64,6 +66,7 @@ func playBank(t *testing.T, seed uint64) (b *bank, err error) {
 		b = &bank{
 			seed: seed, random: rand.New(rand.NewPCG(seed, 0)), bucket: vfs.NewMem(), outcomes: map[string]int{},
 			closing: make(chan struct{}), opened: make(chan struct{}), burst: make(chan struct{}),
+			backup: make(chan struct{}),
 		}
 		b.ctx, b.fail = context.WithCancelCause(ctx)
 		b.ledger.init()
@@ -140,13 +143,24 @@ func (b *bank) serving() *site {
 	return b.site
 }
 
-// hurry makes every program take a few steps without a pause. So a backup meets transactions in all their
-// phases, although the programs are idle most of the time.
+// hurry makes every program take a few steps without a pause. The programs are idle most of the time.
 func (b *bank) hurry() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	close(b.burst)
 	b.burst = make(chan struct{})
+}
+
+// announceBackup gives the programs time to prepare transactions, most of which they commit while the backup
+// takes its cut. By chance alone, few cuts would fall between the markers of a transaction.
+func (b *bank) announceBackup(ctx context.Context, random *rand.Rand) {
+	b.locked(func() { b.announced = true })
+	b.hurry()
+	sleep(ctx, between(random, 200*time.Millisecond, 400*time.Millisecond))
+	b.locked(func() {
+		close(b.backup)
+		b.backup, b.announced = make(chan struct{}), false
+	})
 }
 
 func (b *bank) partitions(topics ...string) (all []topicPartition) {
