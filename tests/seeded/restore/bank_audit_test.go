@@ -18,8 +18,8 @@ func inconsistentf(format string, values ...any) {
 	failf("%w: %s", errInconsistent, fmt.Sprintf(format, values...))
 }
 
-// books is what read_committed consumers find in a cluster that nobody writes to.
-type books struct {
+// clusterState is what read_committed consumers find in a cluster that nobody writes to.
+type clusterState struct {
 	bank    *bank
 	site    *site
 	logs    map[topicPartition][]*entry
@@ -30,11 +30,11 @@ type books struct {
 	schemas map[int][]string
 }
 
-func (s *site) readBooks() *books {
+func (s *site) readState() *clusterState {
 	ctx, cancel := context.WithTimeout(s.ctx, transactionTimeout/2) // No transaction may be left to time out.
 	defer cancel()
 	b, reader := s.bank, newRawClient(s.client)
-	k := &books{
+	c := &clusterState{
 		bank: b, site: s, logs: map[topicPartition][]*entry{}, records: map[*entry]*kgo.Record{},
 		has: map[*entry]bool{}, visible: map[*write]bool{}, offsets: map[string]map[topicPartition]int64{},
 	}
@@ -44,44 +44,44 @@ func (s *site) readBooks() *books {
 		must(err)
 		for _, r := range records {
 			e := b.entryOf(r)
-			if k.has[e] || e.to != p {
+			if c.has[e] || e.to != p {
 				failf("%s is also at %s@%d", e, p, r.Offset)
 			}
-			k.logs[p], k.records[e], k.has[e], k.visible[e.of] = append(k.logs[p], e), r, true, true
+			c.logs[p], c.records[e], c.has[e], c.visible[e.of] = append(c.logs[p], e), r, true, true
 		}
 	}
 	for _, stage := range stages {
 		offsets, err := reader.committedOffsets(ctx, stage.to)
 		must(err)
-		k.offsets[stage.to] = offsets
+		c.offsets[stage.to] = offsets
 	}
-	k.schemas = s.readSchemas()
-	return k
+	c.schemas = s.readSchemas()
+	return c
 }
 
 // auditRestored checks a cluster that was restored from a backup which began at a tick, or from a later one.
-func (k *books) auditRestored(began int64, consistent bool) {
-	k.bank.mu.Lock()
-	defer k.bank.mu.Unlock()
-	k.auditRecords()
-	k.auditComplete(began)
+func (c *clusterState) auditRestored(began int64, consistent bool) {
+	c.bank.mu.Lock()
+	defer c.bank.mu.Unlock()
+	c.auditRecords()
+	c.auditComplete(began)
 	if consistent {
-		k.auditConsistent()
+		c.auditConsistent()
 	}
-	k.countOutcomes()
+	c.countOutcomes()
 }
 
 // auditFinished checks the last cluster after the programs have finished.
-func (k *books) auditFinished() {
-	mustHaveKept(k.bank.uploadedEntries(), k.site.leftOut)
-	k.bank.mu.Lock()
-	defer k.bank.mu.Unlock()
-	k.auditRecords()
-	k.auditComplete(math.MaxInt64)
-	k.auditConsistent()
+func (c *clusterState) auditFinished() {
+	mustHaveKept(c.bank.uploadedEntries(), c.site.leftOut)
+	c.bank.mu.Lock()
+	defer c.bank.mu.Unlock()
+	c.auditRecords()
+	c.auditComplete(math.MaxInt64)
+	c.auditConsistent()
 	for _, s := range stages {
-		for e := range k.has {
-			if e.to.topic == s.from && !k.isConsumed(s, e) {
+		for e := range c.has {
+			if e.to.topic == s.from && !c.isConsumed(s, e) {
 				failf("the group %s has finished before %s", s.to, e)
 			}
 		}
@@ -89,8 +89,8 @@ func (k *books) auditFinished() {
 }
 
 // auditRecords checks that each record may be there, has its offset, and decodes as it was written.
-func (k *books) auditRecords() {
-	for e, r := range k.records {
+func (c *clusterState) auditRecords() {
+	for e, r := range c.records {
 		switch {
 		case e.of.state == uncommitted || e.of.state == lost:
 			failf("a read_committed consumer gets %s", e)
@@ -99,12 +99,12 @@ func (k *books) auditRecords() {
 		case string(r.Key) != e.key || !slices.Equal(r.Value, e.schema.encode(e.content)):
 			failf("%s has changed to %q=%x", e, r.Key, r.Value)
 		case e.schema == nil:
-		case k.schemas[schemaID(r.Value)] == nil:
+		case c.schemas[schemaID(r.Value)] == nil:
 			if !e.schema.lost {
 				failf("the registry lacks the schema %d of %s", e.schema.id, e)
 			}
 		default:
-			if got := decode(r.Value, k.schemas[schemaID(r.Value)]); got != e.content {
+			if got := decode(r.Value, c.schemas[schemaID(r.Value)]); got != e.content {
 				failf("%s decodes as %+v, and was written as %+v", e, got, e.content)
 			}
 		}
@@ -112,63 +112,63 @@ func (k *books) auditRecords() {
 }
 
 // auditComplete checks that everything is there that was acknowledged before a tick.
-func (k *books) auditComplete(before int64) {
-	for _, e := range k.bank.entries {
-		if e.of.state == committed && e.of.acknowledged < before && e.to.topic != accountsTopic && !k.has[e] {
+func (c *clusterState) auditComplete(before int64) {
+	for _, e := range c.bank.entries {
+		if e.of.state == committed && e.of.acknowledged < before && e.to.topic != accountsTopic && !c.has[e] {
 			failf("%s is missing; it was acknowledged at tick %d", e, e.of.acknowledged)
 		}
 	}
-	for _, schema := range k.bank.schemas {
-		fields, found := k.schemas[schema.id]
+	for _, schema := range c.bank.schemas {
+		fields, found := c.schemas[schema.id]
 		if found && !slices.Equal(fields, schema.fields) || !found && !schema.lost && schema.registered < before {
 			failf("the schema %d has the fields %s, want %s", schema.id, fields, schema.fields)
 		}
 	}
-	for _, commit := range k.bank.commits {
-		if got := k.offsets[copiesTopic][commit.at]; commit.acknowledged < before && got < commit.offset {
+	for _, commit := range c.bank.commits {
+		if got := c.offsets[copiesTopic][commit.at]; commit.acknowledged < before && got < commit.offset {
 			failf("the group %s is at %s@%d, although it has committed %d", copiesTopic, commit.at, got, commit.offset)
 		}
 	}
 }
 
-func (k *books) auditConsistent() {
-	k.auditTransactions()
-	k.auditBalances()
+func (c *clusterState) auditConsistent() {
+	c.auditTransactions()
+	c.auditBalances()
 	for _, s := range stages {
-		k.auditStage(s)
+		c.auditStage(s)
 	}
 }
 
 // auditTransactions checks that each transaction is whole, and that nothing is missing on which it may depend:
 // whatever was acknowledged before its last record was sent.
-func (k *books) auditTransactions() {
+func (c *clusterState) auditTransactions() {
 	latest := new(write)
-	for w := range k.visible {
+	for w := range c.visible {
 		if w.transactional && w.sent > latest.sent {
 			latest = w
 		}
 	}
-	for _, e := range k.bank.entries {
-		if k.visible[e.of] && e.to.topic != accountsTopic && !k.has[e] {
+	for _, e := range c.bank.entries {
+		if c.visible[e.of] && e.to.topic != accountsTopic && !c.has[e] {
 			inconsistentf("a transaction is torn: %s is missing", e)
 		}
 	}
-	for _, e := range k.bank.entries {
-		if w := e.of; w.state == committed && w.acknowledged < latest.sent && !k.visible[w] {
+	for _, e := range c.bank.entries {
+		if w := e.of; w.state == committed && w.acknowledged < latest.sent && !c.visible[w] {
 			inconsistentf("%s is there without %s, which was acknowledged before", latest, e)
 		}
 	}
 }
 
 // auditBalances checks that each account is as its last transaction has left it, and that the sums balance.
-func (k *books) auditBalances() {
+func (c *clusterState) auditBalances() {
 	got, want, sum := map[string]*entry{}, map[string]*entry{}, int64(0)
-	for _, e := range k.bank.entries { // An account has one writer, so its serials grow with its offsets.
-		if e.to.topic == accountsTopic && k.visible[e.of] {
-			if want[e.key] = e; k.has[e] {
+	for _, e := range c.bank.entries { // An account has one writer, so its serials grow with its offsets.
+		if e.to.topic == accountsTopic && c.visible[e.of] {
+			if want[e.key] = e; c.has[e] {
 				got[e.key] = e
 			}
-		} else if k.has[e] && slices.Contains(journals, e.to.topic) {
+		} else if c.has[e] && slices.Contains(journals, e.to.topic) {
 			sum += e.amount
 		}
 	}
@@ -186,56 +186,56 @@ func (k *books) auditBalances() {
 
 // auditStage checks that the output has the inputs below the committed offsets. With transactions it has each
 // of them once, and no others.
-func (k *books) auditStage(s stage) {
+func (c *clusterState) auditStage(s stage) {
 	times := map[*entry]int{}
-	for _, output := range k.logs[topicPartition{s.to, 0}] {
-		input := k.bank.entries[output.input]
-		if times[input]++; s.exactlyOnce && (times[input] > 1 || !k.has[input] || !k.isConsumed(s, input)) {
+	for _, output := range c.logs[topicPartition{s.to, 0}] {
+		input := c.bank.entries[output.input]
+		if times[input]++; s.exactlyOnce && (times[input] > 1 || !c.has[input] || !c.isConsumed(s, input)) {
 			inconsistentf("%s has %s, whose input is repeated, missing or not consumed: %s; the offsets are %v",
-				s.to, output, input, k.offsets[s.to])
+				s.to, output, input, c.offsets[s.to])
 		}
 	}
-	for e := range k.has {
-		if e.to.topic == s.from && k.isConsumed(s, e) && times[e] == 0 {
-			inconsistentf("the group %s is at %v, and has never processed %s", s.to, k.offsets[s.to], e)
+	for e := range c.has {
+		if e.to.topic == s.from && c.isConsumed(s, e) && times[e] == 0 {
+			inconsistentf("the group %s is at %v, and has never processed %s", s.to, c.offsets[s.to], e)
 		}
 	}
 }
 
-func (k *books) isConsumed(s stage, e *entry) bool {
-	return k.records[e].Offset < k.offsets[s.to][e.to]
+func (c *clusterState) isConsumed(s stage, e *entry) bool {
+	return c.records[e].Offset < c.offsets[s.to][e.to]
 }
 
-func (k *books) countOutcomes() {
+func (c *clusterState) countOutcomes() {
 	compacted, behind := false, false
-	for _, e := range k.bank.entries {
-		log := k.logs[e.to]
-		passed := e.offset >= 0 && len(log) > 0 && k.records[log[len(log)-1]].Offset > e.offset
-		compacted = compacted || k.visible[e.of] && !k.has[e]
-		behind = behind || passed && e.of.state == committed && !k.visible[e.of]
+	for _, e := range c.bank.entries {
+		log := c.logs[e.to]
+		passed := e.offset >= 0 && len(log) > 0 && c.records[log[len(log)-1]].Offset > e.offset
+		compacted = compacted || c.visible[e.of] && !c.has[e]
+		behind = behind || passed && e.of.state == committed && !c.visible[e.of]
 	}
 	if compacted {
-		k.bank.outcomes["restored: compacted records"]++
+		c.bank.outcomes["restored: compacted records"]++
 	}
 	if behind {
-		k.bank.outcomes["restored: records behind an open transaction"]++
+		c.bank.outcomes["restored: records behind an open transaction"]++
 	}
 }
 
 // reconcile makes the ledger say what the restored cluster has. What is lost must never come back.
-func (k *books) reconcile() {
-	b := k.bank
+func (c *clusterState) reconcile() {
+	b := c.bank
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, e := range b.entries {
-		if w := e.of; !k.visible[w] {
+		if w := e.of; !c.visible[w] {
 			w.state = lost
 		} else if w.state != committed {
 			w.state, w.acknowledged = committed, b.tickLocked()
 		}
 	}
 	for _, schema := range b.schemas {
-		if !schema.lost && k.schemas[schema.id] == nil {
+		if !schema.lost && c.schemas[schema.id] == nil {
 			schema.lost = true
 			b.outcomes["schema lost"]++
 		}

@@ -50,7 +50,7 @@ func (b *bank) startPrograms() (finish func()) {
 		written[s.to] = b.startProgram(s.to, s.exactlyOnce, func(p *program) error { return p.process(s, inputEnds) })
 		all = append(all, written[s.to])
 	}
-	follower := b.startFollower()
+	consumer := b.startConsumer()
 	return func() {
 		close(b.closing)
 		for _, done := range all {
@@ -59,9 +59,9 @@ func (b *bank) startPrograms() (finish func()) {
 		must(b.ctx.Err())
 		_, err := b.site.register(b.random, "last")
 		must(err)
-		found := b.site.readBooks()
+		found := b.site.readState()
 		found.auditFinished()
-		follower.mustHaveRead(found)
+		consumer.mustHaveRead(found)
 	}
 }
 

@@ -91,7 +91,7 @@ func (s *site) restore(former *site, last bool) bool {
 		}
 	}
 	b.locked(func() { b.layout = layout })
-	found := s.readBooks()
+	found := s.readState()
 	found.auditRestored(saved.began, !command.Newest)
 	s.leftOut = found.auditNewer(uploaded, report, command)
 	found.reconcile()
@@ -151,10 +151,10 @@ func mustHaveKept(uploaded map[*entry]int64, leftOut []*entry) {
 
 // auditNewer checks what the restore says about the committed tiered records that the cut lacks, and returns
 // those that it has left out.
-func (k *books) auditNewer(uploaded map[*entry]int64, report *jobs.Report, command *backup.Restore,
+func (c *clusterState) auditNewer(uploaded map[*entry]int64, report *jobs.Report, command *backup.Restore,
 ) (leftOut []*entry) {
-	k.bank.mu.Lock()
-	defer k.bank.mu.Unlock()
+	c.bank.mu.Lock()
+	defer c.bank.mu.Unlock()
 	for _, t := range report.Topics {
 		var least, most int64 // The bank does not know the outcome of every transaction.
 		transactional := false
@@ -164,14 +164,14 @@ func (k *books) auditNewer(uploaded map[*entry]int64, report *jobs.Report, comma
 			}
 			transactional = transactional || e.of.transactional
 			sure := e.of.state == committed || !e.of.transactional
-			newer := !k.has[e] || t.NewerRestored && offset >= backupEnd(t, e.to.index)
+			newer := !c.has[e] || t.NewerRestored && offset >= backupEnd(t, e.to.index)
 			if !newer || e.of.state == uncommitted {
 				continue
 			}
 			if most++; sure {
 				least++
 			}
-			if sure && !k.has[e] {
+			if sure && !c.has[e] {
 				if leftOut = append(leftOut, e); command.Newest || t.NewerRestored {
 					failf("%s is in the bucket, and is missing although newer records were restored", e)
 				}
@@ -185,15 +185,15 @@ func (k *books) auditNewer(uploaded map[*entry]int64, report *jobs.Report, comma
 		case t.NewerRestored && command.Consistent:
 			failf("%s has its newer records despite --consistent", t.Name)
 		case t.NewerRestored:
-			k.bank.outcomes["newer records restored"]++
+			c.bank.outcomes["newer records restored"]++
 		case !transactional && !command.Consistent:
 			failf("%s lacks its newer records, although it has no transactions", t.Name)
 		default:
-			k.bank.outcomes["newer records left out"]++
+			c.bank.outcomes["newer records left out"]++
 		}
 	}
 	for e := range uploaded {
-		if _, reported := k.bank.layout[e.to.topic]; !reported && e.of.state == committed {
+		if _, reported := c.bank.layout[e.to.topic]; !reported && e.of.state == committed {
 			failf("%s is in the bucket, and the restore does not mention its topic", e)
 		}
 	}
