@@ -290,3 +290,20 @@ func TestRecordsThatAreDeletedAfterTheCutAreInTheBackup(t *testing.T) {
 		c.reads("repartition", 0, 0, 10)
 	})
 }
+
+func TestALostSegmentInsideTheCutIsRefused(t *testing.T) {
+	virtual(t, func(t *testing.T) {
+		old := start(t, t.TempDir(), 1)
+		old.create("credits", 1, tiered)
+		old.upload("credits", 0, 0, 10)
+		old.upload("credits", 0, 10, 20)
+		old.backup()
+		old.Kill()
+
+		next := start(t, old.bucket, 1)
+		next.hide(append(next.segment(10, ".log"), next.segment(10, ".index")...))
+		next.fails(&Restore{From: old.bucket, Yes: true}, "offsets 10-19")
+		report := result[jobs.Report](next, &Restore{From: old.bucket, AllowMissing: true, Yes: true})
+		has(t, report, "credits", 0, "0 to 10 without 10-19")
+	})
+}

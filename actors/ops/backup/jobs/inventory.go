@@ -165,15 +165,18 @@ func (r *restore) addSegments(v *inventory) {
 			v.ignored = append(v.ignored, one.Object)
 		}
 	}
-	// The rebuilding of a cluster takes what there is of a tiered topic that the backup does not cover.
-	if r.takesOver && !v.topic.Covered {
-		return
-	}
 	for _, gone := range without(r.expectedSegments(v), union(v.segments, explained)) {
-		if !r.takesOver || !v.mayHaveExpired(gone, r.Env.Now()) {
+		if !r.takesOver || v.topic.Covered && !v.mayHaveExpired(gone, r.Env.Now()) || v.isHoleInCut(gone) {
 			v.addProblem(gone, "their segments are no longer in the bucket")
 		}
 	}
+}
+
+// isHoleInCut reports whether some offsets of the cut are gone although earlier ones are not, which no
+// deletion explains. Otherwise the rebuilding of a cluster takes what there is of a topic that is not covered.
+func (v *inventory) isHoleInCut(gone Range) bool {
+	cut := v.cutInBackup()
+	return cut != nil && gone.Start < cut.End && len(v.segments) > 0 && gone.Start > v.segments[0].Start
 }
 
 // adoptedEnd returns where the segments end that a partition adopts. Chunks can only be appended after them.

@@ -90,6 +90,9 @@ func (r *restore) addSchemas(ctx context.Context) error {
 		return nil
 	}
 	v := r.inventories[at]
+	if created := r.Env.Image().TopicByID(image.TopicID(v.topic.ID)); created != nil && !isPending(created) {
+		return nil // An interrupted restore has loaded the topic, with or without them.
+	}
 	end := v.was.Records.End
 	for _, chunk := range r.schemas {
 		if chunk.End <= end {
