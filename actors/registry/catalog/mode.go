@@ -45,17 +45,23 @@ func (c *Catalog) Mode(subject string) (Mode, bool) {
 	return mode, found
 }
 
-// EffectiveMode returns the mode that applies to a subject. The mode of "" is that of DefaultContext, and
-// reaches other contexts only as ReadOnlyOverride.
+// EffectiveMode returns the mode that applies to a subject.
 func (c *Catalog) EffectiveMode(subject string) Mode {
 	mode, _ := c.modes.get(subject)
 	for _, scope := range parentScopes(subject) {
-		inherits := mode == "" && (scope != "" || ContextOf(subject) == DefaultContext)
+		inherits := mode == "" && (scope != "" || ContextOf(subject) == DefaultContext || !c.hasGlobalMode())
 		if inherited, _ := c.modes.get(scope); inherits || inherited == ReadOnlyOverride {
 			mode = inherited
 		}
 	}
 	return cmp.Or(mode, ReadWrite)
+}
+
+// hasGlobalMode reports whether the scope of all contexts has a mode. If so, the mode of "" is only that of
+// DefaultContext, as in Confluent's registry. If not, it is the mode of the whole registry.
+func (c *Catalog) hasGlobalMode() bool {
+	_, found := c.modes.get(globalScope)
+	return found
 }
 
 // SetMode sets the mode of a subject. Without force, Import is refused where live versions exist.
@@ -96,7 +102,7 @@ func (c *Catalog) DeleteMode(subject string, recursive bool) (records []Record) 
 
 func (c *Catalog) coversLiveVersions(subject string) bool {
 	switch {
-	case subject == globalScope:
+	case subject == globalScope || subject == "" && !c.hasGlobalMode():
 		return c.live.Len() > 0
 	case IsScope(subject):
 		return first(c.WithPrefix(subject, Live)) != nil

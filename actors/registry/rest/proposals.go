@@ -27,8 +27,12 @@ func (q *request) readProposal() (*catalog.Catalog, *catalog.Proposal, error) {
 	if err != nil {
 		return nil, nil, err
 	}
+	isImport := c.EffectiveMode(q.subject) == catalog.Import
+	if !isImport {
+		body.GUID = "" // The request may be an edited response, with the GUID of another version.
+	}
 	// Clients send -1 or 0 for "no ID", but 0 is also an ID that can be imported.
-	if body.ID != nil && (*body.ID < 0 || *body.ID == 0 && c.EffectiveMode(q.subject) != catalog.Import) {
+	if body.ID != nil && (*body.ID < 0 || *body.ID == 0 && !isImport) {
 		body.ID = nil
 	}
 	var guid *catalog.GUID
