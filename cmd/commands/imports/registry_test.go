@@ -7,6 +7,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/sr"
 
 	"github.com/chronik-go/chronik/chroniktest"
@@ -61,6 +62,21 @@ func TestAnImportKeepsTheSchemaIDsOfTheClustersApart(t *testing.T) {
 			before.equal(err == nil, fmt.Sprint(command.Except != nil))
 			before.contains(fmt.Sprint(err, r.Notes), `the schema id 1 of the source's subject "int" stands for another schema`)
 		}
+	})
+}
+
+func TestTheGapCoversTheIDsThatAnInterruptedImportHasNotCopied(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		first := move{t, startRegistry(t), startRegistry(t)}
+		first.equal(register(first.from, "int"), "1 <nil>")
+		first.imports(Command{})
+		first.equal(register(first.to, "long"), "100002 <nil>")
+
+		m := move{t, first.to, startRegistry(t)}
+		m.begin(Command{})
+		compact := []kadm.AlterConfig{{Name: "cleanup.policy", Value: new("compact")}}
+		m.to.must(errOf(m.to.admin.AlterTopicConfigs(m.to.ctx, compact, "_schemas")))
+		m.equal(register(m.to, "string"), "200003 <nil>")
 	})
 }
 

@@ -25,18 +25,19 @@ func isSchemas(topic *work) bool { return topic.Name == registry.Topic }
 // later. The source may register more schemas, so the new registry has to leave a gap after the source's ids.
 func (r *run) planSchemaIDs(ctx context.Context) error {
 	gap := idgaps.Due("import:"+url.PathEscape(r.sourceID), idgaps.Size)
-	if slices.ContainsFunc(r.Topics, isSchemas) { // The new registry has nothing but a copy.
+	source, err := r.from.readSchemas(ctx)
+	if source != nil { // A copy of the topic may stay incomplete, so it does not show the highest id.
+		r.schemaGaps = []string{gap, idgaps.Seen(source.HighestID())}
+	} else if err != nil {
 		r.schemaGaps = []string{gap}
-		return nil
+	}
+	if slices.ContainsFunc(r.Topics, isSchemas) { // The new registry has nothing but a copy.
+		return ctx.Err() // Copying the topic reports why it cannot be read.
 	}
 	isWaived := matches(registry.Topic, r.command.Except...)
 	var own *catalog.Catalog
-	source, err := r.from.readSchemas(ctx)
 	if source != nil {
-		r.schemaGaps = []string{gap, idgaps.Seen(source.HighestID())}
 		own, err = r.to.readSchemas(ctx)
-	} else if err != nil {
-		r.schemaGaps = []string{gap}
 	}
 	if err != nil && (isWaived || errors.Is(err, kerr.TopicAuthorizationFailed)) {
 		r.note("The schema ids of the two clusters were not compared: %v.", err)
