@@ -4,6 +4,7 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"google.golang.org/protobuf/proto"
@@ -40,6 +41,20 @@ func (s *Schema) NormalizedDescriptor() (string, error) {
 	file, _ := s.descriptor()
 	sortByIndex(file)
 	addPlaceholders(file, countsAll)
+	return printFile(file, s.files, true)
+}
+
+// NormalizedAsCompiled returns the normalized text of the descriptor that protoc makes of the file. It is the
+// same for all spellings of a file, however they number its messages. It is "" if no declared message follows
+// a map field or a group, because all spellings then have the same indexes.
+func (s *Schema) NormalizedAsCompiled() (string, error) {
+	file := s.plainDescriptor()
+	if slices.ContainsFunc(declarations[protoreflect.MessageDescriptor](s.file), isPlaceholder) {
+		sortByIndex(file)
+	}
+	if !addPlaceholders(file, countsAll) {
+		return "", nil
+	}
 	return printFile(file, s.files, true)
 }
 

@@ -86,10 +86,16 @@ func (c *compiler) compile(source schema.Source) (_ *Schema, err error) {
 // descriptor returns a copy of the file in which placeholders stand for the map entries that the text
 // declares, and reports whether it needed any.
 func (s *Schema) descriptor() (file *fileProto, hasNewPlaceholders bool) {
-	if file = proto.CloneOf(s.flawed); file == nil {
-		file = protodesc.ToFileDescriptorProto(s.file)
-	}
+	file = s.plainDescriptor()
 	return file, addPlaceholders(file, s.isDeclaredEntry)
+}
+
+// plainDescriptor returns a copy of the file.
+func (s *Schema) plainDescriptor() *fileProto {
+	if s.flawed != nil {
+		return proto.CloneOf(s.flawed)
+	}
+	return protodesc.ToFileDescriptorProto(s.file)
 }
 
 func (s *Schema) isDeclaredEntry(name protoreflect.FullName) bool { return s.declaredEntries[name] }

@@ -2,6 +2,7 @@ package catalog
 
 import (
 	"crypto/sha256"
+	"iter"
 	"slices"
 	"strings"
 
@@ -19,6 +20,7 @@ type forms struct {
 	resolved              *forms // of a stored Avro schema with its references inlined, or nil
 	// sortedKeys is set for a stored text with sorted keys, and descriptor for Protobuf. See isRespelled.
 	sortedKeys, descriptor digest
+	compiled               digest // See compiledForm.
 }
 
 // digest is the hash of a text. It is zero for none.
@@ -31,15 +33,18 @@ func digestOf(text string) digest {
 	return sha256.Sum256([]byte(text))
 }
 
-func newForms(canonical, normalized string) forms {
-	return forms{canonical: digestOf(canonical), normalized: digestOf(normalized)}
+func newForms(parsed schema.Schema) forms {
+	return forms{
+		canonical: digestOf(parsed.Canonical()), normalized: digestOf(parsed.Normalized()),
+		compiled: compiledForm(parsed),
+	}
 }
 
 // formsOf returns nil if the stored text cannot be parsed.
 func (c *Catalog) formsOf(v *Version) *forms {
 	if v.forms.Load() == nil {
 		if parsed, err := c.parse(v); err == nil {
-			f := newForms(parsed.Canonical(), parsed.Normalized())
+			f := newForms(parsed)
 			if len(v.References) > 0 {
 				f.resolved = resolvedForms(parsed)
 			}
@@ -68,7 +73,7 @@ func resolvedForms(parsed schema.Schema) *forms {
 	if err != nil {
 		return nil
 	}
-	return new(newForms(parsed.Canonical(), parsed.Normalized()))
+	return new(newForms(parsed))
 }
 
 // isRespelling reports whether two stored versions have the same schema. Karapace can format a schema anew
@@ -96,13 +101,21 @@ func (c *Catalog) Lookup(p *Proposal, filter Filter) (*Version, error) {
 		}
 		return nil, err
 	}
-	v := n.findInSubject(filter, func(stored Contract) bool {
+	accepts := func(stored Contract) bool {
 		return p.Contract == Contract{} || p.Contract.matches(stored) || n.definition.Contract().matches(stored)
-	})
-	if v == nil {
-		return nil, Errorf(CodeSchemaNotFound, "Schema not found")
 	}
-	return v, nil
+	if v := n.findInSubject(filter, accepts); v != nil {
+		return v, nil
+	}
+	switch v := n.findRenumbered(filter, accepts); {
+	case v == nil:
+		return nil, Errorf(CodeSchemaNotFound, "Schema not found")
+	case v.hasExactIndexes:
+		return nil, Errorf(CodeSchemaNotFound, "Schema not found: version %d gives other indexes to the messages "+
+			"that follow a map field or a group. Register the schema as this client sends it", v.Number)
+	default:
+		return v, nil
+	}
 }
 
 // findVerbatim finds a version without parsing. Producers can thus keep using a schema that another registry
@@ -131,18 +144,29 @@ func (n *candidate) findInSubject(filter Filter, accepts func(Contract) bool) (f
 	if found != nil {
 		return found
 	}
-	for _, set := range n.catalog.sets(filter) {
-		compared := 0
-		for v := range set.newestFirst(n.Subject) {
-			if (n.hasSchema(v) || n.isRespelled(v) || n.inlines(v)) && accepts(v.Contract()) {
-				return v
-			}
-			if compared++; compared == maxComparedVersions {
-				break
-			}
+	for v := range n.newestVersions(filter) {
+		if (n.hasSchema(v) || n.isRespelled(v) || n.inlines(v)) && accepts(v.Contract()) {
+			return v
 		}
 	}
 	return nil
+}
+
+// newestVersions yields the versions of the subject that a search may parse.
+func (n *candidate) newestVersions(filter Filter) iter.Seq[*Version] {
+	return func(yield func(*Version) bool) {
+		for _, set := range n.catalog.sets(filter) {
+			compared := 0
+			for v := range set.newestFirst(n.Subject) {
+				if !yield(v) {
+					return
+				}
+				if compared++; compared == maxComparedVersions {
+					break
+				}
+			}
+		}
+	}
 }
 
 // prefers orders two matching versions: one with the exact text comes first, and then the newer one.

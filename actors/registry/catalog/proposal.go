@@ -103,6 +103,7 @@ func (c *Catalog) prepare(p *Proposal, isExisting bool) (*candidate, error) {
 	if err := p.parse(source, limits); err != nil {
 		return nil, err
 	}
+	d.hasExactIndexes = p.forms.compiled != digest{}
 	if d.text.literal = p.texts.canonical; normalizes {
 		d.text.literal = p.texts.normalized
 	}
@@ -148,7 +149,7 @@ func (p *Proposal) parse(source schema.Source, limits schema.Limits) error {
 	p.source, p.parsed, p.verdicts = source, parsed, map[comparison][]string{}
 	p.parsedWith = limits
 	p.texts = proposalTexts{given: source.Text, canonical: parsed.Canonical(), normalized: parsed.Normalized()}
-	p.forms = newForms(p.texts.canonical, p.texts.normalized)
+	p.forms = newForms(parsed)
 	p.sortedKeys = sync.OnceValue(func() digest { return digestOf(formats.SortKeys(parsed)) })
 	return nil
 }

@@ -94,11 +94,12 @@ func (v *Version) record() Record {
 		Type       schema.Type `json:"schemaType,omitempty"`
 		References []Reference `json:"references,omitempty"`
 		Contract
-		Schema  string `json:"schema"`
-		Deleted bool   `json:"deleted"`
+		Schema          string `json:"schema"`
+		Deleted         bool   `json:"deleted"`
+		HasExactIndexes bool   `json:"exactIndexes,omitempty"`
 	}{
 		v.Subject, v.Number, v.ID, v.storedGUID(), v.ExplicitType(), v.References, v.Contract(),
-		v.Text(), v.Deleted,
+		v.Text(), v.Deleted, v.hasExactIndexes,
 	})
 }
 
@@ -171,6 +172,8 @@ func (b *Builder) decodeVersion(k key, data []byte, latest *Version) (*Version, 
 		case "deleted":
 			v.Deleted = string(f.raw) == "true"
 			return v.Deleted || string(f.raw) == "false"
+		case "exactIndexes":
+			v.hasExactIndexes = string(f.raw) == "true"
 		case "references":
 			return string(f.raw) == "[]" || json.Unmarshal(f.raw, &v.References) == nil
 		case "metadata", "ruleSet":

@@ -77,7 +77,13 @@ func (n *candidate) findRegistered() *Version {
 	case n.ID != nil:
 		v = n.catalog.VersionWithID(n.Subject, *n.ID, Live)
 	default:
-		return n.findInSubject(Live, accepts)
+		if v = n.findInSubject(Live, accepts); v != nil {
+			return v
+		}
+		if v = n.findRenumbered(Live, accepts); v != nil && !v.hasExactIndexes && !n.canSupersede(v) {
+			return v
+		}
+		return nil
 	}
 	if v != nil && n.hasSchema(v) && accepts(v.Contract()) {
 		return v

@@ -1,6 +1,8 @@
 package catalog
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/chronik-go/chronik/schema"
@@ -80,6 +82,47 @@ func TestAClientFindsTheSchemaThatKarapaceHasSorted(t *testing.T) {
 		}
 		if v := p.register(proposalOf("s", format, texts[1], false)); v.ID != 7 || v.Text() != texts[0] {
 			t.Errorf("%s: the registration gives the ID %d with %s", format, v.ID, v.Text())
+		}
+	}
+}
+
+func TestClientsKeepTheProtobufVersionsThatAnEarlierRegistryGaveThem(t *testing.T) {
+	const (
+		short   = `syntax = "proto3"; message E { map<string, string> m = 1; message D {} }`
+		spelled = `syntax = "proto3"; message E { repeated MEntry m = 1;
+			message MEntry { option map_entry = true; string key = 1; string value = 2; } message D {} }`
+	)
+	protobuf := func(text string, normalize bool) *Proposal { return proposalOf("s", schema.Protobuf, text, normalize) }
+	p := newTopic(t)
+	v := p.register(protobuf(spelled, false))
+	parsed, _ := p.Snapshot().ParsedVersion(v)
+	descriptor, _ := parsed.(interface{ Serialized() (string, error) }).Serialized()
+	for stored, client := range map[string]*Proposal{short: protobuf(descriptor, false), spelled: protobuf(spelled, true)} {
+		old := key{kind: kindSchema, subject: "s", version: 1}.record(map[string]any{"id": 7, "schemaType": "PROTOBUF", "schema": stored})
+		want := func(what string, v *Version, id schema.ID) {
+			t.Helper()
+			if v == nil || v.ID != id {
+				t.Errorf("%s: got %+v, want the ID %d for %s", what, v, id, stored)
+			}
+		}
+		p = newTopic(t, old)
+		v, _ = p.Snapshot().Lookup(client, Live)
+		want("lookup", v, 7)
+		want("registration", p.register(client), 8)
+		v, _ = p.Snapshot().Lookup(client, Live)
+		want("lookup after the registration", v, 8)
+
+		p = newTopic(t, old, key{kind: kindMode}.record(modeValue{Mode: ReadOnly}))
+		want("read-only", p.register(client), 7)
+
+		p = newTopic(t, old)
+		p.register(protobuf(stored+" message Later {}", false))
+		want("behind a later version", p.register(client), 7)
+
+		p = newTopic(t)
+		p.register(protobuf(stored, false))
+		if _, err := p.Snapshot().Lookup(client, Live); !strings.Contains(fmt.Sprint(err), "version 1 gives other indexes") {
+			t.Errorf("a new version is found with other indexes: %v", err)
 		}
 	}
 }

@@ -29,6 +29,9 @@ type Definition struct {
 	References []Reference
 	text       storedText
 	contract   *Contract // nil if it is empty
+	// hasExactIndexes is set for a Protobuf text whose ID only clients with the same message indexes get. See
+	// numbering.go.
+	hasExactIndexes bool
 	// forms is set when the text is first compared with a proposal, so that it is parsed only once for that.
 	forms atomic.Pointer[forms]
 	guid  atomic.Pointer[GUID] // nil until it is needed, unless the record has one
