@@ -152,24 +152,24 @@ type lookup struct {
 	identifier schema.Identifier
 }
 
-func (d *decoder) decode(field serde.Field) ([]byte, error) {
+func (d *decoder) decode(field serde.Field) (none serde.Decoded, err error) {
 	frame, err := field.Frame()
 	key := lookup{d.subjects.For(field), frame.Identifier}
 	failure, seen := d.lookups[key]
 	switch refused := !seen && d.refusal != nil; {
 	case errors.Is(err, serde.ErrNoHeader), refused && serde.MayBeNumber(frame):
-		return nil, nil
+		return none, nil
 	case err != nil:
-		return nil, err
+		return none, err
 	case refused:
-		return nil, fmt.Errorf("schema %s: %w", frame.Identifier, d.refusal)
+		return none, fmt.Errorf("schema %s: %w", frame.Identifier, d.refusal)
 	case failure != nil:
-		return nil, failure
+		return none, failure
 	}
 	if d.serde == nil {
 		client, err := d.client()
 		if err != nil {
-			return nil, err
+			return none, err
 		}
 		d.serde = serde.New(client)
 	}
@@ -178,7 +178,7 @@ func (d *decoder) decode(field serde.Field) ([]byte, error) {
 	decoded, err := d.serde.Decode(ctx, key.subject, field)
 	switch {
 	case errors.Is(err, serde.ErrNoHeader):
-		return nil, nil
+		return none, nil
 	case errors.Is(err, serde.ErrUnknownID), errors.Is(err, serde.ErrUnavailable):
 		d.lookups[key] = err
 		if d.failed++; d.failed == maxFailedIDs {
@@ -187,5 +187,5 @@ func (d *decoder) decode(field serde.Field) ([]byte, error) {
 	case !seen:
 		d.lookups[key] = nil
 	}
-	return decoded.JSON, err
+	return decoded, err
 }

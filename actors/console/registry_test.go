@@ -24,8 +24,8 @@ func decodeManyIDs(t *testing.T, transport roundTripFunc) {
 	registry := Registry{BuiltIn: func(string, acl.Groups, string) http.RoundTripper { return transport }}
 	decode := registry.Decoder(Person{}, serde.Subjects{}, time.Now())
 	for id := range schema.ID(1000) {
-		if text, err := decode(serde.Field{Data: schema.AppendHeader(nil, id+1)}); err == nil {
-			t.Fatalf("ID %d: got %q, want an error", id+1, text)
+		if decoded, err := decode(serde.Field{Data: schema.AppendHeader(nil, id+1)}); err == nil {
+			t.Fatalf("ID %d: got %q, want an error", id+1, decoded.JSON)
 		}
 	}
 }

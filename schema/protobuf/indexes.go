@@ -26,6 +26,31 @@ func (s *Schema) MessageName(payload []byte) (string, error) {
 	return string(message.FullName()), nil
 }
 
+// AlternativeName returns the message that a payload stands for if its writer has counted map fields and
+// groups. It is "" unless that message differs from the one of MessageName and the data fits it.
+func (s *Schema) AlternativeName(payload []byte) string {
+	indexes, data, err := readIndexes(payload)
+	if err != nil {
+		return ""
+	}
+	selected, other := s.messageAt(indexes, s.byText), s.messageAt(indexes, countingAll)
+	if selected == nil || other == nil || other == selected || !s.fits(selected, data) || !s.fits(other, data) {
+		return ""
+	}
+	return string(other.FullName())
+}
+
+// HasDisputedIndexes reports whether a reader that counts map fields and groups misses a message, which is
+// named as for Encode.
+func (s *Schema) HasDisputedIndexes(name string) bool {
+	message, err := s.messageNamed(name)
+	if err != nil {
+		return false
+	}
+	indexes, _, _ := readIndexes(s.encodeIndexes(message)) // They are well-formed.
+	return s.messageAt(indexes, countingAll) != message
+}
+
 // indexMessages sets s.indexed and s.byIndex. file is a result of s.descriptor, and is modified.
 func (s *Schema) indexMessages(file *fileProto) (err error) {
 	s.indexed = s.file

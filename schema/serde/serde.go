@@ -38,6 +38,15 @@ type Decoded struct {
 	GUID string    // It is empty unless the record has it.
 	Type schema.Type
 	JSON []byte // on one line
+	// Warning says why the JSON may not be what the producer meant. It is usually empty.
+	Warning string
+}
+
+// multiMessage is a schema in which indexes select the message of a payload, as in Protobuf.
+type multiMessage interface {
+	MessageName(payload []byte) (string, error)
+	AlternativeName(payload []byte) string
+	HasDisputedIndexes(name string) bool
 }
 
 // New returns a Serde that fetches schemas with client.
@@ -57,6 +66,7 @@ func (s *Serde) Decode(ctx context.Context, subject string, field Field) (Decode
 		var payload []byte
 		if payload, err = frame.Payload(decoded.Type); err == nil {
 			decoded.JSON, err = entry.parsed.Decode(payload)
+			decoded.Warning = warningFor(entry.parsed, payload)
 		}
 	} else if MayBeNumber(frame) {
 		return Decoded{}, ErrNoHeader
@@ -65,6 +75,20 @@ func (s *Serde) Decode(ctx context.Context, subject string, field Field) (Decode
 		return decoded, fmt.Errorf("schema %s: %w", frame.Identifier, err)
 	}
 	return decoded, nil
+}
+
+func warningFor(parsed schema.Schema, payload []byte) string {
+	messages, is := parsed.(multiMessage)
+	if !is {
+		return ""
+	}
+	other := messages.AlternativeName(payload)
+	if other == "" {
+		return ""
+	}
+	name, _ := messages.MessageName(payload) // A payload with an alternative selects a message.
+	return fmt.Sprintf("it is shown as the message %s, as Java reads it, but is the message %s if its producer "+
+		"counts map fields and groups, as Python, .NET, Go and Chronik 0.3.0 do", name, other)
 }
 
 // Undecoded returns what is known about a frame without its schema.
@@ -105,6 +129,15 @@ func (s *Serde) Encoder(ctx context.Context, subject string, version int, messag
 		ID: schema.ID(found.ID), Version: found.Version, Context: ContextOf(owner),
 		parsed: parsed, message: message,
 	}, nil
+}
+
+// Warning says why some consumers misread the encoded data. It is usually empty.
+func (e *Encoder) Warning() string {
+	if messages, is := e.parsed.(multiMessage); is && messages.HasDisputedIndexes(e.message) {
+		return fmt.Sprintf("Go's deserializer misreads the message %s, because it follows a map field or a group",
+			e.message)
+	}
+	return ""
 }
 
 // Encode returns the header and the payload for one JSON value. An error names the field that does not fit.

@@ -184,3 +184,23 @@ func TestTheSubjectSelectsTheContext(t *testing.T) {
 		t.Errorf("an unknown GUID: got %+v, %v", got, err)
 	}
 }
+
+func TestAMessageThatDependsOnTheCountHasAWarning(t *testing.T) {
+	const body = `{"id":1,"schemaType":"PROTOBUF","schema":"syntax='proto3'; message E { message First {} map<int32, E> m = 1; ` +
+		`message A { int32 a = 1; } message B { int32 b = 1; int32 c = 2; } }"}`
+	s, _ := newFake(t, map[string]string{"/schemas/ids/1": body, "/subjects/s/versions/latest": body})
+	for payload, want := range map[string]string{
+		"\x00": "", "\x04\x00\x00": "", "\x04\x00\x02\x08\x05": "", "\x04\x00\x06\x08\x05": "", "\x04\x00\x04\x10\x05": "",
+		"\x04\x00\x04\x08\x05": "it is shown as the message E.B, as Java reads it, but is the message E.A",
+	} {
+		got, err := s.Decode(t.Context(), "", Field{Data: append(schema.AppendHeader(nil, 1), payload...)})
+		if warning, _, _ := strings.Cut(got.Warning, " if "); err != nil || warning != want {
+			t.Errorf("%q: got %+v, %v, want %q", payload, got, err, want)
+		}
+	}
+	for message, warns := range map[string]bool{"": false, "E.First": false, "E.A": true, "E.B": true} {
+		if encoder, err := s.Encoder(t.Context(), "s", Latest, message); err != nil || (encoder.Warning() != "") != warns {
+			t.Errorf("%q: got %+v, %v", message, encoder, err)
+		}
+	}
+}

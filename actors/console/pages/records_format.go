@@ -40,6 +40,7 @@ type bytesShown struct {
 	Schema  *schemaLink
 	Raw     *bytesShown // The data before decoding.
 	Problem string      // The reason why the data is not decoded.
+	Warning string      // The reason why the decoded data may not be what the producer meant.
 }
 
 func rowOf(topic string, hit *search.Hit, decoder recordDecoder) recordRow {

@@ -67,7 +67,7 @@ func (d recordDecoder) format(b search.Bytes, field serde.Field, cut int, layout
 	if decoded.Problem == "" {
 		raw := shown
 		shown = layout(search.Bytes{Data: decoded.JSON, Size: decoded.Size})
-		shown.Kind, shown.Size, shown.Raw = "decoded", b.Size, &raw
+		shown.Kind, shown.Size, shown.Raw, shown.Warning = "decoded", b.Size, &raw, decoded.Warning
 	}
 	if shown.Problem = decoded.Problem; err == nil {
 		shown.Schema = &schemaLink{frame.Identifier.String(), d.subjects.For(field)}

@@ -253,3 +253,15 @@ func TestRecordsAreDecodedByTheirSubjectAndHeader(t *testing.T) {
 		b.shows(byGUID, 200, ":.staging:counts-value")
 	})
 }
+
+func TestAnAmbiguousProtobufRecordIsMarked(t *testing.T) {
+	withRegistry(t, func(c *cluster, registry *sr.Client, b *browser) {
+		version, err := registry.CreateSchema(c.ctx, "events-value", sr.Schema{Type: sr.TypeProtobuf, Schema: `syntax = "proto3";
+			message E { map<int32, E> m = 1; message A { int32 credited = 1; } message B { int32 debited = 1; } }`})
+		c.must(err)
+		c.create("events", 1)
+		c.produce(&kgo.Record{Topic: "events", Value: []byte{0, 0, 0, 0, byte(version.ID), 4, 0, 2, 8, 5}})
+		b.shows("/topics/events/records", 200, "debited", ">ambiguous<")
+		b.shows("/records/events/0/0", 200, "debited", "Ambiguous", "E.A")
+	})
+}

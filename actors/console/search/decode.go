@@ -10,23 +10,24 @@ import (
 	"github.com/chronik-go/chronik/schema/serde"
 )
 
-// Decoder converts a key or a value to JSON. It returns nil and no error for data that names no schema. It
+// Decoder converts a key or a value to JSON. Data that names no schema gives no JSON and no error. It
 // may wait for a schema registry, so a step calls it on its goroutine and never in a turn of the actor.
-type Decoder func(serde.Field) ([]byte, error)
+type Decoder func(serde.Field) (serde.Decoded, error)
 
 // maxProblemBytes limits the text of a decoding error, which may quote a payload or a registry's response.
 const maxProblemBytes = 400
 
 // Decode returns the first cut bytes of the JSON for a field, or nil if it names no schema.
 func (d Decoder) Decode(field serde.Field, cut int) *Decoded {
-	text, err := d(field)
+	decoded, err := d(field)
+	text := decoded.JSON
 	switch {
 	case err != nil:
 		return &Decoded{Problem: problemOf(err)}
 	case text == nil:
 		return nil
 	}
-	return &Decoded{JSON: bytes.Clone(text[:min(len(text), cut)]), Size: len(text)}
+	return &Decoded{JSON: bytes.Clone(text[:min(len(text), cut)]), Size: len(text), Warning: decoded.Warning}
 }
 
 func problemOf(err error) string {
@@ -61,7 +62,8 @@ func (s *step) matchesField(pattern matcher, field serde.Field) (bool, error) {
 	if matched := pattern.matches(field.Data); matched || s.decoder == nil {
 		return matched, nil
 	}
-	text, err := s.decoder(field)
+	decoded, err := s.decoder(field)
+	text := decoded.JSON
 	if len(text) == 0 && err == nil {
 		return false, nil
 	}
@@ -83,7 +85,7 @@ func (s *step) decodeTruncated(field serde.Field) *Decoded {
 	}
 	decoded := s.decoder.Decode(field, s.query.Cut)
 	if decoded != nil {
-		s.kept += len(decoded.JSON) + len(decoded.Problem)
+		s.kept += len(decoded.JSON) + len(decoded.Problem) + len(decoded.Warning)
 		s.cpuThrottle.maybePause()
 	}
 	return decoded

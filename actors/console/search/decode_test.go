@@ -11,14 +11,14 @@ import (
 )
 
 func TestOnlyARecordThatMightMatchIsReportedAsUndecoded(t *testing.T) {
-	decoder := func(field serde.Field) ([]byte, error) {
+	decoder := func(field serde.Field) (none serde.Decoded, err error) {
 		switch data := field.Data; {
 		case string(data) == "encoded":
-			return []byte(`"lamp"`), nil
+			return serde.Decoded{JSON: []byte(`"lamp"`)}, nil
 		case bytes.HasPrefix(data, []byte("broken")):
-			return nil, errors.New("truncated")
+			return none, errors.New("truncated")
 		}
-		return nil, nil
+		return none, nil
 	}
 	filter, err := Filter{Key: new("lamp"), Value: new("lamp")}.compile()
 	if err != nil {

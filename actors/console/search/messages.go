@@ -81,6 +81,7 @@ type Decoded struct {
 	JSON    []byte `json:"json,omitempty"` // It is truncated to Query.Cut.
 	Size    int    `json:"size,omitempty"` // The length of the whole JSON text.
 	Problem string `json:"problem,omitempty"`
+	Warning string `json:"warning,omitempty"` // Why the JSON may not be what the producer meant.
 }
 
 // Whole reports whether Data is complete.

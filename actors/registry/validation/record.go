@@ -49,6 +49,7 @@ type recordType struct {
 // multiMessage is a schema with several record types, of which each payload selects one, as in Protobuf.
 type multiMessage interface {
 	MessageName(payload []byte) (string, error)
+	AlternativeName(payload []byte) string
 }
 
 // check checks a key or a value. header is the record header that names its schema, or nil.
@@ -68,15 +69,28 @@ func (p *partCheck) check(ctx context.Context, data, header []byte) error {
 		return err
 	}
 	if p.registered == nil || *p.registered != (recordType{id, name}) {
-		if subject := p.rules.subject(p.rule.Strategy, p.part, name); !isRegistered(p.catalog, subject, id) {
+		if subject := p.rules.subject(p.rule.Strategy, p.part, name); isRegistered(p.catalog, subject, id) {
+			p.registered = &recordType{id, name}
+		} else if name == "" || !p.isAlternativeRegistered(&frame) {
 			return fmt.Errorf("has %s, which %w under subject %q", describe(id), errUnregistered, subject)
 		}
-		p.registered = &recordType{id, name}
 	}
 	if p.rule.Level == kafkaconfig.ValidatePayload {
 		return p.checkPayload(ctx, &frame)
 	}
 	return nil
+}
+
+// isAlternativeRegistered reports whether the frame is registered under the subject of the other message that
+// its indexes can select. recordName must have succeeded.
+func (p *partCheck) isAlternativeRegistered(frame *schema.Frame) bool {
+	messages, is := p.parsed.(multiMessage)
+	payload, err := p.payload(frame)
+	if !is || err != nil {
+		return false
+	}
+	name := messages.AlternativeName(payload)
+	return name != "" && isRegistered(p.catalog, p.rules.subject(p.rule.Strategy, p.part, name), frame.Identifier)
 }
 
 // isRegistered reports whether a live version of a qualified subject has the ID or the GUID.

@@ -266,3 +266,20 @@ func TestARecordHeaderNamesTheSchema(t *testing.T) {
 		}
 	}
 }
+
+func TestAWriterThatCountsMapFieldsIsAcceptedUnderItsRecordName(t *testing.T) {
+	store := registrytest.NewStore()
+	r := httptest.NewRequest("POST", "/subjects/E.A/versions", strings.NewReader(`{"schemaType":"PROTOBUF","schema":
+		"syntax='proto3'; message E { map<int32, E> m = 1; message A { int32 a = 1; } message B { int32 a = 1; int32 b = 2; } }"}`))
+	r.Header.Set("Content-Type", "application/json")
+	store.Handler().ServeHTTP(httptest.NewRecorder(), r)
+	validator := NewValidator(&laggingRegistry{local: currentOf(store), latest: currentOf(store)})
+	byText, countingAll, onlyB := framed(1, "\x04\x00\x00\x08\x05"), framed(1, "\x04\x00\x02\x08\x05"), framed(1, "\x04\x00\x02\x10\x05")
+	if err := validator.Validate(t.Context(), rulesOf(byPayload+byRecord), batchOf(byText, countingAll)); err != nil {
+		t.Error(err)
+	}
+	err := validator.Validate(t.Context(), rulesOf(byPayload+byRecord), batchOf(countingAll, onlyB))
+	if !strings.Contains(fmt.Sprint(err), "record 1 of") {
+		t.Errorf("a record that can only be an E.B: got %v", err)
+	}
+}

@@ -20,6 +20,8 @@ const (
 	// maxWarnings is how many undecodable records are named in a row. After that, one is named in each
 	// retryInterval and the others are counted.
 	maxWarnings = 5
+	// maxRememberedWarnings bounds decoder.warnings. Beyond it, warnings are repeated.
+	maxRememberedWarnings = 1000
 	// retryInterval is the time between two attempts to find a registry that does not answer.
 	retryInterval = 30 * time.Second
 )
@@ -37,7 +39,8 @@ type decoder struct {
 	connectErr error // why serde is nil
 	attempted  time.Time
 
-	failed      int64 // records
+	warnings    map[string]bool // those about decoded records that were shown
+	failed      int64           // records
 	warned      time.Time
 	unavailable error // the last failure of the registry, as opposed to a fault in the data
 }
@@ -50,7 +53,7 @@ func (r *Read) newDecoder(s *session.Session) (*decoder, error) {
 	_, err := s.ExternalRegistry()
 	return &decoder{
 		session: s, schemaContext: r.SchemaContext, commits: r.Group != "",
-		subjects: map[string]serde.Subjects{},
+		subjects: map[string]serde.Subjects{}, warnings: map[string]bool{},
 	}, err
 }
 
@@ -74,6 +77,8 @@ func (d *decoder) decode(record *kgo.Record) (decoded records.Decoded, err error
 	if d.values {
 		decoded.Value = d.decodeField(record.Topic, serde.ValueOf(record))
 	}
+	d.maybeWarn("key", record, decoded.Key.Warning)
+	d.maybeWarn("value", record, decoded.Value.Warning)
 	part, failure := "value", decoded.Value.Err
 	if failure == nil {
 		part, failure = "key", decoded.Key.Err
@@ -94,6 +99,19 @@ func (d *decoder) decode(record *kgo.Record) (decoded records.Decoded, err error
 			part, record.Offset, record.Topic, record.Partition, show.Text(failure.Error()))
 	}
 	return decoded, nil
+}
+
+// maybeWarn shows a warning about a decoded key or value, for the first record that has it.
+func (d *decoder) maybeWarn(part string, record *kgo.Record, warning string) {
+	if warning == "" || d.warnings[warning] {
+		return
+	}
+	if len(d.warnings) == maxRememberedWarnings {
+		clear(d.warnings)
+	}
+	d.warnings[warning] = true
+	d.session.Note("warning: the %s at offset %d of %s-%d is ambiguous, and later ones may be too: %s",
+		part, record.Offset, record.Topic, record.Partition, show.Text(warning))
 }
 
 func (d *decoder) decodeField(topic string, stored serde.Field) (field records.DecodedField) {

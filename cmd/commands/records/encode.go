@@ -73,6 +73,9 @@ func (w *Write) newEncoder(s *session.Session, part string, subject *string, ver
 	if err != nil {
 		return nil, err
 	}
+	if warning := encoder.Warning(); warning != "" {
+		s.Note("warning: %s", show.Text(warning))
+	}
 	lookup := records.SubjectsOf(w.Topic, configs).For(serde.Field{IsKey: part == "key"})
 	found, err := registry.ContextOfID(s.Context, lookup, encoder.ID)
 	if err == nil && found != encoder.Context {
