@@ -90,7 +90,8 @@ func (p *partCheck) isAlternativeRegistered(frame *schema.Frame) bool {
 		return false
 	}
 	name := messages.AlternativeName(payload)
-	return name != "" && isRegistered(p.catalog, p.rules.subject(p.rule.Strategy, p.part, name), frame.Identifier)
+	subject := p.rules.subject(p.rule.Strategy, p.part, name)
+	return name != "" && isRegistered(p.catalog, subject, frame.Identifier)
 }
 
 // isRegistered reports whether a live version of a qualified subject has the ID or the GUID.

@@ -20,8 +20,8 @@ const (
 	// maxWarnings is how many undecodable records are named in a row. After that, one is named in each
 	// retryInterval and the others are counted.
 	maxWarnings = 5
-	// maxRememberedWarnings bounds decoder.warnings. Beyond it, warnings are repeated.
-	maxRememberedWarnings = 1000
+	// maxCachedWarnings bounds decoder.warnings. Beyond it, warnings are repeated.
+	maxCachedWarnings = 1000
 	// retryInterval is the time between two attempts to find a registry that does not answer.
 	retryInterval = 30 * time.Second
 )
@@ -106,7 +106,7 @@ func (d *decoder) maybeWarn(part string, record *kgo.Record, warning string) {
 	if warning == "" || d.warnings[warning] {
 		return
 	}
-	if len(d.warnings) == maxRememberedWarnings {
+	if len(d.warnings) == maxCachedWarnings {
 		clear(d.warnings)
 	}
 	d.warnings[warning] = true
