@@ -18,7 +18,7 @@ type Orphan struct {
 
 const (
 	reasonNotRestored = "an earlier cluster wrote it, and this cluster does not have its topic"
-	reasonNotAdopted  = "an earlier cluster wrote it, and the restore did not adopt it"
+	reasonNotAdopted  = "an earlier cluster wrote it, and the restore did not adopt it; it may be the only copy"
 	reasonAbandoned   = "it was uploaded before this cluster went back to an older state"
 )
 

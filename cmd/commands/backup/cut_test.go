@@ -14,6 +14,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/ops/backup/jobs"
+	"github.com/chronik-go/chronik/chroniktest"
 )
 
 // transaction is an open transaction of a producer of its own.
@@ -211,7 +212,7 @@ func TestABackupHasTheEndOfATieredTopicThatIsNotUploadedYet(t *testing.T) {
 }
 
 func TestSchemasFromAfterTheBackupComeBackWithTheTieredRecords(t *testing.T) {
-	for _, inBackup := range []int64{0, 2} {
+	for _, inBackup := range []int64{0, 1, 2} {
 		t.Run(fmt.Sprint(inBackup), func(t *testing.T) {
 			virtual(t, func(t *testing.T) {
 				old := start(t, t.TempDir(), 3)
@@ -234,6 +235,14 @@ func TestSchemasFromAfterTheBackupComeBackWithTheTieredRecords(t *testing.T) {
 				next.must(os.Rename(first, first+".moved"))
 				next.fails(&Restore{From: old.bucket, Yes: true}, "schemas from after the backup are missing")
 				next.must(os.Rename(first+".moved", first))
+				if inBackup == 1 {
+					text, err := next.run(&Restore{From: old.bucket, Consistent: true, Yes: true}, false, nil)
+					next.must(err)
+					says(t, text, "Changes of _schemas from after the backup are left out")
+					next.restoreTopic(Restore{As: "newest", Backup: "1-1", Newest: true}, "_schemas")
+					next.reads("newest", 0, 0, inBackup+2)
+					return
+				}
 				next.restore()
 				next.reads("_schemas", 0, 0, inBackup+2)
 			})
@@ -305,5 +314,27 @@ func TestALostSegmentInsideTheCutIsRefused(t *testing.T) {
 		next.fails(&Restore{From: old.bucket, Yes: true}, "offsets 10-19")
 		report := result[jobs.Report](next, &Restore{From: old.bucket, AllowMissing: true, Yes: true})
 		has(t, report, "credits", 0, "0 to 10 without 10-19")
+	})
+}
+
+func TestABackupWithoutACutFailsAndItsRestoreIsRefused(t *testing.T) {
+	virtual(t, func(t *testing.T) {
+		old := start(t, t.TempDir(), 1, func(s *config.Config) { s.Limits.HangTime = time.Hour })
+		old.create("state", 1, compacted)
+		old.begin("first", "state").end()
+		good := old.backup()
+		old.begin("second", "state").end()
+		hang := old.Hang(chroniktest.TransactionCoordinator("second"))
+		old.fails(&Backup{}, "transactions may be in it only in part")
+		text, err := old.run(&Backup{List: true}, false, nil)
+		old.must(err)
+		says(t, text, "inconsistent")
+		hang.End()
+		old.Kill()
+
+		next := start(t, old.bucket, 1)
+		next.fails(&Restore{From: old.bucket, Yes: true}, "only in part")
+		result[jobs.Report](next, &Restore{From: old.bucket, Backup: good.Name, Yes: true})
+		next.holds("state", "first")
 	})
 }

@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"net/http"
 	"slices"
 	"time"
 
 	"github.com/alecthomas/kong"
 
+	"github.com/chronik-go/chronik/actors/adminclient/nodeapi"
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
 	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/actors/ops/admin"
@@ -96,7 +98,7 @@ func (r *Restore) Run(s *session.Session) error {
 		look.DryRun = true
 		plan, err := run[jobs.Report](s, node, restoring(look))
 		if err != nil {
-			return err
+			return r.explained(err)
 		}
 		if refusal := r.refusal(plan); refusal != nil || r.DryRun || plan.State == jobs.Earlier {
 			return cmp.Or(printReport(s, plan), refusal)
@@ -110,9 +112,18 @@ func (r *Restore) Run(s *session.Session) error {
 		s.Note("The node goes on with the restore. Repeat the command to wait for it and see the result.")
 	}
 	if err != nil {
-		return err
+		return r.explained(err)
 	}
 	return printReport(s, report)
+}
+
+// explained adds to a refused login that an interrupted restore may have replaced the password.
+func (r *Restore) explained(err error) error {
+	refused, is := errors.AsType[*nodeapi.RefusedError](err)
+	if is && refused.Code == http.StatusUnauthorized && len(r.Topics) == 0 {
+		return fmt.Errorf("%w. If a restore was begun, the users have their passwords from the backup", err)
+	}
+	return err
 }
 
 // refusal returns why the node would refuse to carry out a plan, or nil.

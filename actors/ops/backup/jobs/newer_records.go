@@ -214,8 +214,8 @@ func (r *restore) noteOutsideCut() {
 			later = append(later, fmt.Sprintf("%d of %s", offsets, v))
 		}
 	}
-	if len(later) > 0 {
-		r.note("Tiered storage has offsets that were written after a restore or an unclean recovery which came "+
+	if len(later) > 0 && !r.copiesNewer() { // The operator has asked for the records of that backup's cluster.
+		r.note("Tiered storage has offsets that were uploaded after a restore or an unclean recovery which came "+
 			"after the backup: %s. They do not continue the backup, so they are left out and stay in the bucket. "+
 			"A newer backup or --backup none restores them.", named(later))
 	}

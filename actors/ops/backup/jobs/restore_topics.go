@@ -43,6 +43,9 @@ func (r *restore) restoreTopics(ctx context.Context) (*Report, error) {
 	if err := checkTopics(i, r.report.Topics, r.newPlanner(i).layers); err != nil {
 		return nil, err
 	}
+	if err := r.addNewestSchemas(ctx); err != nil {
+		return nil, err
+	}
 	r.noteExpired(r.newPlanner(i).layers)
 	r.noteCut()
 	if r.summarize(nil); r.opts.DryRun {

@@ -50,7 +50,7 @@ func addDeletedSchemas(m *manifest.Manifest, i *image.Image, listed []chunks.Sch
 // planSchemas finds the schema chunks that continue the backup. If the registry was first used after the
 // backup, it adds an empty topic for them.
 func (r *restore) planSchemas(ctx context.Context, p *planner) (err error) {
-	if r.schemas = nil; r.opts.Consistent || !p.backup.Cut {
+	if r.schemas = nil; !p.backup.Cut {
 		return nil
 	}
 	listed, err := chunks.ListSchemas(ctx, r.Store.prefix.Bucket(), r.ownership.Root)
@@ -59,6 +59,13 @@ func (r *restore) planSchemas(ctx context.Context, p *planner) (err error) {
 	})
 	if err != nil || len(listed) == 0 {
 		return err
+	}
+	if r.opts.Consistent {
+		if topic := schemasIn(p.backup); topic == nil || len(continuing(listed, topic.Partitions[0].Records)) > 0 {
+			r.note("Changes of %s from after the backup are left out, so the tiered records that are left out may "+
+				"need schemas that the registry lacks. A restore without --consistent has them.", image.SchemasTopic)
+		}
+		return nil
 	}
 	if schemasIn(p.backup) == nil {
 		last := slices.MaxFunc(listed, func(a, b chunks.SchemaChunk) int {
@@ -76,20 +83,50 @@ func (r *restore) planSchemas(ctx context.Context, p *planner) (err error) {
 				"so tiered records from after the backup may lack theirs; --consistent leaves those out.",
 				image.SchemasTopic)
 		}
-		r.schemas = slices.DeleteFunc(listed, func(c chunks.SchemaChunk) bool {
-			return c.Sequence != records.Group || c.End <= records.End
-		})
+		r.schemas = continuing(listed, records)
+	}
+	return nil
+}
+
+// continuing keeps the schema chunks that go beyond some records, which may be nil.
+func continuing(listed []chunks.SchemaChunk, records *manifest.Records) []chunks.SchemaChunk {
+	return slices.DeleteFunc(listed, func(c chunks.SchemaChunk) bool {
+		return records == nil || c.Sequence != records.Group || c.End <= records.End
+	})
+}
+
+// addNewestSchemas is planSchemas and addSchemas for a restore of single topics with --newest.
+func (r *restore) addNewestSchemas(ctx context.Context) error {
+	v := r.schemasInventory()
+	if v == nil || !r.opts.Newest {
+		return nil
+	}
+	listed, err := chunks.ListSchemas(ctx, r.Store.prefix.Bucket(), r.ownership.Root)
+	if err != nil {
+		return err
+	}
+	r.schemas = slices.DeleteFunc(continuing(listed, v.was.Records), func(c chunks.SchemaChunk) bool {
+		return c.Owner != v.topic.source.owner
+	})
+	return r.addSchemas(ctx)
+}
+
+// schemasInventory returns the inventory of the registry's topic, or nil.
+func (r *restore) schemasInventory() *inventory {
+	for _, v := range r.inventories {
+		if v.topic.source.Name == image.SchemasTopic {
+			return v
+		}
 	}
 	return nil
 }
 
 // addSchemas adds the planned schema chunks to the inventory of the registry's topic.
 func (r *restore) addSchemas(ctx context.Context) error {
-	at := slices.IndexFunc(r.inventories, func(v *inventory) bool { return v.topic.Name == image.SchemasTopic })
-	if at < 0 || len(r.schemas) == 0 || r.inventories[at].topic.Tiered {
+	v := r.schemasInventory()
+	if v == nil || len(r.schemas) == 0 || v.topic.Tiered {
 		return nil
 	}
-	v := r.inventories[at]
 	if created := r.Env.Image().TopicByID(image.TopicID(v.topic.ID)); created != nil && !isPending(created) {
 		return nil // An interrupted restore has loaded the topic, with or without them.
 	}
