@@ -173,7 +173,7 @@ func (r *restore) addSegments(v *inventory) {
 }
 
 // isHoleInCut reports whether some offsets of the cut are gone although earlier ones are not, which no
-// deletion explains. Otherwise the rebuilding of a cluster takes what there is of a topic that is not covered.
+// deletion explains. Apart from that, a new cluster takes what there is of a topic that is not covered.
 func (v *inventory) isHoleInCut(gone Range) bool {
 	cut := v.cutInBackup()
 	return cut != nil && gone.Start < cut.End && len(v.segments) > 0 && gone.Start > v.segments[0].Start
