@@ -95,6 +95,7 @@ func (a *Actor) ask(c *kit.Context) {
 	t := a.gather.transaction
 	node := t.coordinator()
 	if node == partition.NoLeader {
+		request.EnsureTransactionsTopic(t.env)
 		a.decide(c, t.all(protocol.CoordinatorNotAvailable))
 		return
 	}

@@ -10,7 +10,8 @@
 //	blocks    when it is stopped during schema validation, until the current record is decoded
 //	receives  group.Proposed, one per partition or two; interbroker.Answered; validated, again, expired,
 //	          request.Inquiry, request.Barrier, request.Abandon
-//	sends     interbroker.Ask; group.Propose with group.AwaitMinISR; Verified and Done to its parent
+//	sends     interbroker.Ask; metadata.Submit; group.Propose with group.AwaitMinISR; Verified and Done to
+//	          its parent
 //
 // Begin validates a request in the actor of its connection and returns the Raft proposals. The connection
 // sends the proposals itself, in order, and directs the replies to the write actor. A request that is

@@ -8,10 +8,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/coordinator/coordinatorkit"
-	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
-	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/actors/request/api/internal/common"
 	"github.com/chronik-go/chronik/actors/request/call"
@@ -39,26 +37,15 @@ const (
 	shareKey       = 2
 )
 
-// coordinatorTopics maps a key type to its internal topic and to the broker configs with which that topic is
-// created.
-var coordinatorTopics = map[int8]struct{ name, partitions, replication, compression string }{
-	groupKey: {image.OffsetsTopic, kafkaconfig.OffsetsPartitions, kafkaconfig.OffsetsReplication, "producer"},
-	transactionKey: {
-		image.TransactionsTopic, kafkaconfig.TransactionsPartitions, kafkaconfig.TransactionsReplication,
-		"uncompressed",
-	},
-}
-
-// Segments of these topics are small, since a new coordinator reads all of them (offsets.topic.segment.bytes,
-// transaction.state.log.segment.bytes).
-const coordinatorSegmentBytes = "104857600"
+// coordinatorTopics maps a key type to its internal topic.
+var coordinatorTopics = map[int8]string{groupKey: image.OffsetsTopic, transactionKey: image.TransactionsTopic}
 
 // TryFindCoordinator serves a FindCoordinator request from memory. It returns nil if the coordinators'
 // internal topic has to be created first.
 func TryFindCoordinator(env *request.Env, client request.Client, r *protocol.Request) kmsg.Response {
 	f := newCoordinatorSearch(env, client, r)
 	topic, known := coordinatorTopics[f.request.CoordinatorType]
-	if known && f.Image.Topic(topic.name) == nil && slices.ContainsFunc(f.keys, f.mayFind) && !env.MayBeStale() {
+	if known && f.Image.Topic(topic) == nil && slices.ContainsFunc(f.keys, f.mayFind) && !env.MayBeStale() {
 		return nil
 	}
 	return f.response()
@@ -68,21 +55,8 @@ func TryFindCoordinator(env *request.Env, client request.Client, r *protocol.Req
 func FindCoordinator(env *request.Env, client request.Client, r *protocol.Request) call.Task {
 	task := &coordinatorCreation{search: newCoordinatorSearch(env, client, r)}
 	task.Env, task.Timeout = env, env.Settings.RequestTimeout
-	layers := env.Layers(env.Image(), nil)
 	topic := coordinatorTopics[task.search.request.CoordinatorType]
-	// The replication factor is capped at the size of the cluster, or no group could work in a cluster that
-	// has shrunk. The reconciler adds the missing replicas later.
-	replicationFactor := min(layers.BrokerInt(topic.replication), int64(max(1, env.Image().Size())))
-	task.Items = []common.Change{{Name: topic.name, Request: controller.CreateTopic{
-		Name:              topic.name,
-		Partitions:        int32(layers.BrokerInt(topic.partitions)),
-		ReplicationFactor: int16(replicationFactor),
-		Configs: map[string]*string{
-			kafkaconfig.CleanupPolicy:   new(kafkaconfig.PolicyCompact),
-			kafkaconfig.CompressionType: new(topic.compression),
-			kafkaconfig.SegmentBytes:    new(coordinatorSegmentBytes),
-		},
-	}}}
+	task.Items = []common.Change{{Name: topic, Request: request.NewCoordinatorTopic(env, topic)}}
 	return task
 }
 
@@ -170,7 +144,7 @@ func (f *coordinatorSearch) coordinator(key string) (common.BrokerAddress, proto
 	if ofShares {
 		return f.shareCoordinator(key)
 	}
-	topic := f.Image.Topic(kept.name)
+	topic := f.Image.Topic(kept)
 	if topic == nil {
 		return common.BrokerAddress{}, protocol.CoordinatorNotAvailable
 	}

@@ -135,6 +135,7 @@ func (t *transactionalCommit) partition() *partition.Replica {
 func (t *transactionalCommit) verify(q *call.Questions, replica *partition.Replica) {
 	node, found := coordinatorOf(t.ClusterView, t.request.TransactionalID)
 	if !found {
+		request.EnsureTransactionsTopic(t.Env)
 		t.code = protocol.CoordinatorNotAvailable
 		return
 	}
