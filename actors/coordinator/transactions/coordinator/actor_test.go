@@ -26,6 +26,7 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/raftactor/group"
 	"github.com/chronik-go/chronik/storage/vfs"
+	"github.com/chronik-go/chronik/storage/wal"
 )
 
 // stage is a coordinator over a real log. The test plays the other brokers and the controller.
@@ -321,6 +322,35 @@ func TestNextCoordinatorKnowsARepeatedRequestForTheNextEpoch(t *testing.T) {
 
 // A record whose outcome is not known is refused, and so is everything after it by the same coordinator:
 // what it has in memory may not be what the log will say.
+// The records that an unclean recovery has lost may have given out any later epoch of the producer id.
+func TestAfterAnUncleanRecoveryTheNextInstanceGetsANewProducerID(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newStage(t)
+		replica, to := s.broker.Replica(image.TransactionsTopic, 0), s.coordinator()
+		restart := func(firstTerm uint64) {
+			if err := s.broker.System.StopAndWait(t.Context(), to); err != nil {
+				t.Fatal(err)
+			}
+			replica.Former, replica.FirstTerm = []wal.GroupID{99}, firstTerm
+			to = s.coordinator()
+		}
+		old := s.begin(to)
+		restart(requesttest.Epoch + 1)
+		s.commit(to, old)
+		s.completes(to)
+
+		restart(requesttest.Epoch) // The newest record is now one of the recovered group.
+		init := transaction.Init{TimeoutMillis: 1000}
+		first, second := s.must(to, init).Result.(transaction.Producer), s.must(to, init).Result
+		if first.ID == old.ID || second != (transaction.Producer{ID: first.ID, Epoch: 1}) {
+			t.Errorf("got %+v and %+v after %+v, want two epochs of a new id", first, second, old)
+		}
+		if init.Expected = &old; s.ask(to, init).Code != protocol.ProducerFenced {
+			t.Error("the old instance is not fenced")
+		}
+	})
+}
+
 func TestCoordinatorStopsWhenAnOutcomeIsNotKnown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for _, lost := range []error{group.ErrLostLeadership, group.ErrNotLeader{}} {

@@ -17,17 +17,23 @@ type loader struct {
 	end   protocol.Offset
 	begun time.Time
 	log   coordinatorkit.LogReader
-	found map[string][]byte // the newest value of each id
+	found map[string]loaded // the newest value of each id
 
 	refused  bool // The barrier has failed.
 	reading  bool // The barrier has succeeded.
 	advanced bool // A chunk was read since the last check.
 }
 
+// loaded is a value of the log, with the leader epoch in which it was written.
+type loaded struct {
+	value []byte
+	epoch protocol.LeaderEpoch
+}
+
 // read starts to load the log. A predecessor may have left writes in flight, so the load first waits until
 // the Raft group has decided all earlier proposals.
 func (a *Actor) read(c *kit.Context) {
-	a.loader = &loader{begun: c.Now(), found: map[string][]byte{}}
+	a.loader = &loader{begun: c.Now(), found: map[string]loaded{}}
 	a.proposals.Barrier(c, a.options.Replica.Core, a.options.Epoch)
 }
 
@@ -80,12 +86,15 @@ func (a *Actor) onReadOn(c *kit.Context) {
 // decision is lost, and an operator has to end the transaction.
 func (a *Actor) load(c *kit.Context, r *loader) {
 	a.loader = nil
-	for id, value := range kit.InOrder(r.found) {
-		record, err := readRecord(value)
+	for id, newest := range kit.InOrder(r.found) {
+		record, err := readRecord(newest.value)
 		if err != nil {
 			c.Log().Error().Err(err).Str("id", id).
 				Msg("skipped a record of __transaction_state that cannot be decoded")
 			continue
+		}
+		if replica := a.options.Replica; len(replica.Former) > 0 && uint64(newest.epoch) < replica.FirstTerm {
+			record.Recovered = true
 		}
 		a.core.load(id, &record)
 	}
@@ -115,7 +124,7 @@ func (r *loader) batch(b batch.Batch) error {
 		case record.Value == nil:
 			delete(r.found, id)
 		default:
-			r.found[id] = bytes.Clone(record.Value)
+			r.found[id] = loaded{bytes.Clone(record.Value), b.LeaderEpoch()}
 		}
 		return true
 	})

@@ -16,7 +16,7 @@ import (
 //	value    | version int16 0 or 1 | producer id | producer epoch | timeout | state | partitions by topic |
 //	         | last update | start |
 //	         from version 1 on, tagged: 0 previous producer id, 1 next producer id, 2 client's txn version,
-//	         and 10000, an addition of Chronik: the previous epoch of the producer
+//	         and additions of Chronik: 10000 the previous epoch of the producer, 10001 (empty) Recovered
 //	value    null: the id is gone
 //
 // Version 1 is written once transaction.version is above 0. Keys of other versions are ignored. An id belongs
@@ -25,9 +25,12 @@ import (
 // keyVersion is the one version of keys.
 const keyVersion = 0
 
-// lastEpochTag is an additional field of Chronik, which Kafka's readers skip. Kafka numbers its own without
-// gaps, and will not reach this number.
-const lastEpochTag = 10_000
+// These are additional fields of Chronik, which Kafka's readers skip. Kafka numbers its own without gaps, and
+// will not reach these numbers.
+const (
+	lastEpochTag = 10_000
+	recoveredTag = 10_001
+)
 
 // readKey returns the transactional id that a key stands for, false if it stands for something else.
 func readKey(data []byte) (string, bool) {
@@ -65,6 +68,7 @@ func readRecord(data []byte) (transaction.Record, error) {
 		if tag == lastEpochTag && len(data) == 2 {
 			r.LastEpoch = int16(binary.BigEndian.Uint16(data))
 		}
+		r.Recovered = r.Recovered || tag == recoveredTag
 	})
 	var partitions []transaction.TopicPartition
 	for _, topic := range value.Topics {
@@ -93,6 +97,9 @@ func recordOf(id string, r *transaction.Record, txnVersion int16) batch.Record {
 	value.ClientTransactionVersion = r.ClientVersion
 	if r.LastEpoch != transaction.NoEpoch {
 		value.UnknownTags.Set(lastEpochTag, binary.BigEndian.AppendUint16(nil, uint16(r.LastEpoch)))
+	}
+	if r.Recovered {
+		value.UnknownTags.Set(recoveredTag, []byte{})
 	}
 	if r.State != transaction.Empty {
 		value.Topics = topics(r.Partitions)

@@ -50,6 +50,7 @@ func (t *Transaction) Init(now time.Time, r Init, txnVersion int16, fresh int64)
 	next := t.record
 	next.State, next.Producer, next.LastEpoch = Empty, producer, last
 	next.Next, next.Partitions, next.Started = NoProducerID, nil, NoTime
+	next.Recovered = t.record.Recovered && producer.ID == t.record.Producer.ID
 	next.TimeoutMillis, next.Updated = r.TimeoutMillis, now.UnixMilli()
 	step := t.write(next, producer)
 	if producer == t.record.Producer { // a retry, which may itself be retried
@@ -79,7 +80,9 @@ func (t *Transaction) mayContinue(expected Producer) bool {
 func (t *Transaction) initialized(expected *Producer, fresh int64) (Producer, int16, protocol.Code) {
 	current := t.record.Producer
 	ended := current.Epoch > maxEpoch && expected != nil && expected.Epoch == t.record.LastEpoch
-	if current.exhausted() && (expected == nil || expected.Epoch == current.Epoch || ended) {
+	// Partitions would refuse an epoch that is used again, or drop its batches as duplicates.
+	mayBeUsed := t.record.Recovered && expected == nil
+	if mayBeUsed || current.exhausted() && (expected == nil || expected.Epoch == current.Epoch || ended) {
 		last := NoEpoch
 		if expected != nil {
 			last = expected.Epoch

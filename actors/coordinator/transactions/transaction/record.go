@@ -96,6 +96,8 @@ type Record struct {
 	Started       int64            // Unix milliseconds
 	Updated       int64            // Unix milliseconds
 	ClientVersion int16            // protocol version of the last transaction
+	// Recovered says that an unclean recovery may have lost records with later epochs of this producer id.
+	Recovered bool
 }
 
 // none is the record of an id that was never used.
