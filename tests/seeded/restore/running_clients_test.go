@@ -1,6 +1,7 @@
 package restore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,13 +13,16 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
 
 	"github.com/chronik-go/chronik/actors/adminclient/nodeapi"
 	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/actors/ops/admin"
+	"github.com/chronik-go/chronik/actors/ops/backup/jobs"
 	"github.com/chronik-go/chronik/cmd/commands/backup"
 	"github.com/chronik-go/chronik/cmd/commands/imports"
 	"github.com/chronik-go/chronik/storage/vfs"
@@ -188,13 +192,74 @@ func TestProducersKeepRunningThroughAnImport(t *testing.T) {
 	})
 }
 
+func TestATransactionThatSpansAMoveDoesNotCommitItsSecondHalf(t *testing.T) {
+	for name, move := range map[string]func(old, target *cluster){
+		"import": func(old, target *cluster) { target.importFrom(old) },
+		"restore": func(old, target *cluster) {
+			must(old.run(&backup.Backup{}, nil))
+			must(target.run(&backup.Restore{From: mountPoint, Yes: true}, nil))
+		},
+	} {
+		withSwitchover(t, name, 1, func(s *switchover, old *cluster) {
+			old.createMoved(nil)
+			old.send("a0")
+			survivor := s.connect(kgo.TransactionalID("transfers"))
+			must(survivor.BeginTransaction())
+			old.sendWith(survivor, "debit")
+			target := s.startCluster(1)
+			move(old, target)
+			s.current.Store(target)
+			old.stop()
+			ctx, cancel := context.WithTimeout(s.ctx, 10*time.Second)
+			defer cancel()
+			defer context.AfterFunc(ctx, survivor.Close)() // A record that was sent outlasts its context.
+			err := survivor.ProduceSync(ctx, &kgo.Record{Topic: movedTopic, Value: []byte("credit")}).FirstErr()
+			if !errors.Is(err, kerr.InvalidProducerIDMapping) || survivor.EndTransaction(ctx, kgo.TryCommit) == nil {
+				failf("got %v for the second half, want INVALID_PRODUCER_ID_MAPPING and no commit", err)
+			}
+			successor := s.connect(kgo.TransactionalID("transfers"))
+			must(successor.BeginTransaction())
+			target.sendWith(successor, "b0")
+			must(successor.EndTransaction(s.ctx, kgo.TryCommit))
+			s.expect(s.consumer(kgo.FetchIsolationLevel(kgo.ReadCommitted())), "a0 b0")
+		})
+	}
+}
+
+func TestOffsetsOfAnotherClustersTransactionAreRefusedForGood(t *testing.T) {
+	withSwitchover(t, "no transaction yet", 1, func(s *switchover, c *cluster) {
+		c.createMoved(nil)
+		commit := kmsg.NewPtrTxnOffsetCommitRequest()
+		commit.TransactionalID, commit.Group, commit.ProducerID = "transfers", "billing", 7
+		commit.Topics = []kmsg.TxnOffsetCommitRequestTopic{
+			{Topic: movedTopic, Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{{}}},
+		}
+		var err error
+		for range 10 {
+			response, failure := commit.RequestWith(s.ctx, c.client)
+			must(failure)
+			if err = kerr.ErrorForCode(response.Topics[0].Partitions[0].ErrorCode); !kerr.IsRetriable(err) {
+				break
+			}
+			time.Sleep(time.Second)
+		}
+		if !errors.Is(err, kerr.InvalidProducerIDMapping) {
+			failf("got %v, want INVALID_PRODUCER_ID_MAPPING", err)
+		}
+	})
+}
+
 func TestConsumersKeepRunningThroughARestore(t *testing.T) {
 	noUploads := fault{percent: 100, kind: vfs.OpWrite, folder: "/topics/"}
 	tiered := map[string]*string{remoteStorage: new("true"), "segment.ms": new("100")}
+	highEpochs := map[string]*string{kafkaconfig.CopyOf: new(kafkaconfig.Original{Epoch: 1 << 29}.String())}
 	for _, test := range []struct {
 		name, backup string
 		configs      map[string]*string
-	}{{"backed up", "", nil}, {"tiered", "", tiered}, {"without a backup", "none", tiered}} {
+	}{
+		{"backed up", "", nil}, {"tiered", "", tiered}, {"without a backup", "none", tiered},
+		{"imported from a restored cluster", "", highEpochs},
+	} {
 		withSwitchover(t, test.name, 1, func(s *switchover, old *cluster) {
 			old.createMoved(test.configs)
 			old.elect(3)
@@ -204,7 +269,9 @@ func TestConsumersKeepRunningThroughARestore(t *testing.T) {
 			old.send("a2 a3")
 			ahead := s.consumer()
 			s.expect(ahead, "a0 a1 a2 a3")
-			must(old.run(&backup.Backup{}, nil))
+			var written jobs.Written
+			must(old.run(&backup.Backup{}, &written))
+			name := cmp.Or(test.backup, written.Name)
 
 			// The second restore takes the same backup, and must not repeat the epochs of the first.
 			for round := range 2 {
@@ -216,7 +283,7 @@ func TestConsumersKeepRunningThroughARestore(t *testing.T) {
 				from.stop()
 				s.bucket.setFault(fault{})
 				restored := s.startCluster(1)
-				must(restored.run(&backup.Restore{From: mountPoint, Backup: test.backup, Yes: true}, nil))
+				must(restored.run(&backup.Restore{From: mountPoint, Backup: name, Yes: true}, nil))
 				s.bucket.setFault(noUploads)
 				restored.send("b4 b5")
 				s.current.Store(restored)

@@ -59,6 +59,9 @@ func (r *restore) copyConfigs(topic *Topic) map[string]*string {
 		original.Epoch = topic.was.FirstTerm
 	}
 	if r.takesOver {
+		// The owners since the backup may have restored it too, with epochs that began above assumedEpoch.
+		between := max(0, int64(r.ownership.Owner)-int64(topic.source.owner)-1)
+		original.Epoch += uint64(between) * epochsPerOwner
 		original.Epoch = max(original.Epoch, assumedEpoch+uint64(r.ownership.Owner)*epochsPerOwner)
 	}
 	original.Epoch = min(original.Epoch, math.MaxInt32)
