@@ -62,7 +62,8 @@ type Actor struct {
 	backoff time.Duration // after the last backup, if that was incomplete
 	monitor monitor
 
-	verifyAfter time.Time // no scheduled verification begins earlier
+	verifyAfter    time.Time // no scheduled verification begins earlier
+	verifyFailures int       // of scheduled verifications that could not be finished, in a row
 
 	schedule  kit.Reminder
 	earlyTick kit.Reminder

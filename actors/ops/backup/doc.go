@@ -37,7 +37,7 @@
 // follows the time of the stored result, so restarts and new controllers do not change it. The first
 // verification begins reverifyDelay after the start, and so does the next after a problem that no backup
 // ends. One begins at once when a probe meets an archived chunk, but never within verifyRetryDelay of the
-// last scheduled one.
+// last scheduled one. That delay doubles with each that cannot be finished, up to the interval.
 //
 // # Health
 //

@@ -8,6 +8,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/ops/backup/jobs"
+	"github.com/chronik-go/chronik/internal/backoff"
 	"github.com/chronik-go/chronik/storage/bucket"
 )
 
@@ -70,7 +71,14 @@ func (a *Actor) noteVerified(c *kit.Context, verification *job, m finished) {
 	a.reprobe(c)
 	if verification.scheduled {
 		interval, _ := a.options.Verification()
-		a.verifyAfter = c.Now().Add(min(interval, verifyRetryDelay))
+		if m.err == nil {
+			a.verifyFailures = 0
+		}
+		// Each attempt may read the whole budget again.
+		retry := backoff.Policy{Min: min(interval, verifyRetryDelay), Max: interval}
+		if a.verifyAfter = c.Now().Add(retry.Pause(a.verifyFailures)); m.err != nil {
+			a.verifyFailures++
+		}
 	}
 	report, _ := m.result.(*jobs.Report)
 	switch {

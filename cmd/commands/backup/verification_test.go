@@ -3,6 +3,7 @@ package backup
 import (
 	"net/http"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -107,6 +108,60 @@ func TestADamagedSegmentIsAProblemUntilAVerificationPasses(t *testing.T) {
 		c.flip(segment)
 		result[jobs.Report](c, &Backup{Action: "verify"})
 		c.isHealthy(1)
+	})
+}
+
+func TestARestoredClusterKnowsOfTheDamagedSegmentsThatItAdopts(t *testing.T) {
+	virtual(t, func(t *testing.T) {
+		c := start(t, t.TempDir(), 1)
+		c.create("orders", 1, tiered)
+		c.upload("orders", 0, 0, 10)
+		c.backup()
+		segment := c.files(".log")[0]
+		c.flip(segment)
+		c.fails(&Backup{Action: "verify"}, "orders-0, offsets 0-9")
+		c.Kill()
+		c = start(t, c.bucket, 1)
+		c.restore()
+		time.Sleep(2 * time.Second)
+		says(t, c.problemsAt(1), "failed their verification: orders-0")
+		c.flip(segment)
+		result[jobs.Report](c, &Backup{Action: "verify"})
+		c.isHealthy(1)
+	})
+}
+
+func TestNodesFollowTheResultsThatAreStoredAfterTheOldOnesWereLost(t *testing.T) {
+	virtual(t, func(t *testing.T) {
+		c := start(t, t.TempDir(), 3)
+		c.create("state", 1, compacted)
+		c.write("state", 0, 0, 10)
+		c.backup()
+		for c.asked = 3; c.asked > 1; c.asked-- {
+			result[jobs.Report](c, &Backup{Action: "verify"})
+		}
+		for _, path := range c.files("/verifications/") {
+			c.must(os.Remove(path))
+		}
+		c.Kill(1)
+		c.Restart(1)
+		c.flip(c.files("/records/")[0])
+		c.fails(&Backup{Action: "verify"}, "its checksum is wrong")
+		c.asked = 2
+		c.backup()
+		has(t, result[jobs.Report](c, &Backup{Action: "verify"}), "state", 0, "0 to 10")
+	})
+}
+
+func TestVerificationsThatCannotBeFinishedBackOff(t *testing.T) {
+	virtual(t, func(t *testing.T) {
+		c := start(t, t.TempDir(), 1, func(s *config.Config) { s.Remote.VerifyInterval = 10 * time.Minute })
+		c.backup()
+		root := filepath.Dir(filepath.Dir(c.files("/backups/")[0]))
+		c.must(os.MkdirAll(root+"/verifications/1-00000001.a/in the way", 0o700))
+		c.ctx = t.Context()
+		time.Sleep(21 * time.Minute) // They begin after 10, 15 and 25 minutes.
+		says(t, c.metrics(), "chronik_backup_verification_failures_total 2", "chronik_backup_verification_failed 1")
 	})
 }
 

@@ -122,10 +122,15 @@ func (s *Store) readFindings(ctx context.Context, ownership archive.Ownership) (
 		if len(all) > 0 {
 			found.name = all[0].name
 		}
-		if known != nil && known.root == found.root && !known.lost && known.name.Compare(found.name) >= 0 {
+		// A lower name is read too: the numbers begin again when the objects were lost.
+		isCached := known != nil && known.root == found.root && !known.lost
+		if isCached && (known.name == found.name || len(all) == 0) {
 			return known, nil
 		}
 		if err := s.loadFindings(ctx, found, all); errors.Is(err, bucket.ErrMissing) {
+			if isCached && known.name.Compare(found.name) > 0 { // The listing is out of date.
+				return known, nil
+			}
 			continue
 		} else if err != nil {
 			return nil, err
@@ -198,12 +203,17 @@ func (s *Store) removeFindingsBefore(ctx context.Context, newest *findings) erro
 	return err
 }
 
-// of returns the findings that concern an owner. Of an earlier owner's, those are the damaged chunks.
+// of returns the findings that concern an owner. Of an earlier owner's, those are the damaged objects, since
+// a restore adopts segments without reading them.
 func (f *findings) of(ownership archive.Ownership) *findings {
 	if f.name.Owner == ownership.Owner || f.name == (manifest.Name{}) {
 		return f
 	}
-	return &findings{Chunks: f.Chunks, ChunkFaults: f.ChunkFaults, root: f.root, name: f.name}
+	inherited := &findings{Chunks: f.Chunks, ChunkFaults: f.ChunkFaults, root: f.root, name: f.name}
+	if len(f.Segments) > 0 {
+		inherited.Segments, inherited.Problems = f.Segments, f.Problems
+	}
+	return inherited
 }
 
 // damageOf returns the known damage among the chunks of a backup, with up to maxFaults of their names.

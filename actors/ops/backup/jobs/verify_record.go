@@ -78,7 +78,12 @@ func (v *verifier) describe(f *findings) {
 	problems := slices.Clone(f.Problems)
 	if v.isNewest {
 		f.Backup, f.Time, f.Cursor = v.report.Backup.Name, v.Env.Now().UTC(), v.cursor
-		f.ReadBytes, f.TotalBytes, f.Segments, problems = v.read, 0, nil, v.lastingProblems()
+		f.ReadBytes, f.TotalBytes = v.read, 0
+		// Another verification may have found damage meanwhile, in segments that this one has not read whole.
+		f.Segments = slices.DeleteFunc(slices.Clone(f.Segments), v.before.Segments.hasHash)
+		problems = append(v.lastingProblems(), slices.DeleteFunc(problems, func(problem string) bool {
+			return len(f.Segments) == 0 || slices.Contains(v.before.Problems, problem)
+		})...)
 		for _, partition := range v.inventories {
 			for i := range partition.sources {
 				f.TotalBytes += partition.sources[i].Bytes
