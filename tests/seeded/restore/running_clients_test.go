@@ -274,7 +274,7 @@ func TestConsumersKeepRunningThroughARestore(t *testing.T) {
 			name := cmp.Or(test.backup, written.Name)
 
 			// The second restore takes the same backup, and must not repeat the epochs of the first.
-			for round := range 2 {
+			for round, values := range []string{"b4 b5", "c4 c5 c6 c7"} {
 				from := s.current.Load()
 				s.bucket.setFault(noUploads)
 				from.send("lost")
@@ -285,9 +285,9 @@ func TestConsumersKeepRunningThroughARestore(t *testing.T) {
 				restored := s.startCluster(1)
 				must(restored.run(&backup.Restore{From: mountPoint, Backup: name, Yes: true}, nil))
 				s.bucket.setFault(noUploads)
-				restored.send("b4 b5")
+				restored.send(values)
 				s.current.Store(restored)
-				s.expect(ahead, "@4 b4 b5")
+				s.expect(ahead, "@4 "+values)
 				if round == 0 {
 					s.expect(behind, "a2 a3 b4 b5")
 				}
