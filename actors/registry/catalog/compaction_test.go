@@ -48,7 +48,7 @@ func randomChange(random *rand.Rand, c *Catalog) (records []Record) {
 		records, _ = c.SetConfig(pick(random, subject, ""), Config{Normalize: &permanent})
 	case 6:
 		records, _ = c.DeleteConfig(subject)
-		records = pick(random, records, c.DeleteMode(subject, false), c.DeleteMode("", true))
+		records = pick(random, records, c.ClearMode(subject, false), c.ClearMode("", true))
 	case 7:
 		records, _ = c.DeleteContext("x")
 	default:

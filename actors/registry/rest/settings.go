@@ -81,7 +81,7 @@ func (q *request) setConfig() (any, error) {
 	}
 	body.Compatibility, body.Level = config.Level, ""
 	return body, q.update("SetSchemaConfig", func(c *catalog.Catalog) ([]catalog.Record, error) {
-		return c.SetConfig(q.subject, config, cleared...)
+		return c.UpdateConfig(q.subject, config, cleared)
 	})
 }
 
@@ -117,7 +117,7 @@ func (q *request) setMode() (any, error) {
 	if slices.Contains(update.nulls, "mode") {
 		return map[string]any{"mode": nil},
 			q.update("DeleteSchemaMode", func(c *catalog.Catalog) ([]catalog.Record, error) {
-				return c.DeleteMode(q.subject, false), nil
+				return c.ClearMode(q.subject, false), nil
 			})
 	}
 	mode, err := catalog.ParseMode(string(update.body.Mode))
@@ -141,7 +141,7 @@ func (q *request) deleteMode() (any, error) {
 		if old, _ = c.Mode(q.subject); old == "" && !q.flag("recursive") {
 			return nil, catalog.Errorf(catalog.CodeSubjectNotFound, "Subject '%s' not found.", q.subject)
 		}
-		return c.DeleteMode(q.subject, q.flag("recursive")), nil
+		return c.ClearMode(q.subject, q.flag("recursive")), nil
 	})
 	return modeBody{old}, err
 }

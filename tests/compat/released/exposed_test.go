@@ -16,6 +16,7 @@ var newlyExposed = []string{
 	"actors/kafkaclient.PartitionStatus",
 	"actors/frontend/requestfault.Action", "actors/frontend/requestfault.Fault", "actors/frontend/requestfault.Fired",
 	"actors/frontend/requestfault.Set", "actors/frontend/requestfault.Status",
+	"actors/registry/catalog.Association", "actors/registry/catalog.GUID",
 }
 
 // Programs can name the types of unsupported packages that the supported API exposes. So each of them keeps its
