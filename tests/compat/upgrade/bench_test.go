@@ -29,6 +29,7 @@ var (
 	rounds       = flag.Int("rounds", 8, "the number of rounds of the benchmark")
 	roundLength  = flag.Duration("for", 5*time.Second, "how long each version has load in a round")
 	sendInterval = flag.Duration("every", 80*time.Millisecond, "how often each producer sends")
+	withBackups  = flag.Bool("backups", true, "false compares the versions without backups")
 
 	// The kinds of producers, each with a topic of that name.
 	producerKinds = []string{"plain", "transactional"}
@@ -114,7 +115,7 @@ func (u *backedUp) measure() {
 	group, ctx := errgroup.WithContext(u.b.Context())
 	end := time.Now().Add(*roundLength)
 	group.Go(func() (err error) {
-		for err == nil && time.Now().Before(end) {
+		for *withBackups && err == nil && time.Now().Before(end) {
 			err = u.backUp(ctx)
 		}
 		return err

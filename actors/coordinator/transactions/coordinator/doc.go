@@ -24,7 +24,7 @@
 //	Verify             []protocol.Code, one for each partition; Code fails all
 //	transaction.End    transaction.Producer, that of the next transaction
 //	Describe           Description
-//	Hold, Release      int32, the coordinator's partition
+//	Hold, Release      Holder
 //
 // # Why a transactional id is not an actor
 //

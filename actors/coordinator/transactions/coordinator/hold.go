@@ -21,9 +21,20 @@ type Hold struct {
 	Ignore map[transaction.TopicPartition]bool // partitions whose markers are not waited for
 }
 
-// Release ends a hold. It succeeds only if this coordinator has held the markers all the time, and a quorum
-// confirms that no other coordinator has existed meanwhile.
+// Release ends a hold. It succeeds only if this coordinator has held the markers all the time.
 type Release struct{ ID uint64 }
+
+// Holder is the result of Hold and Release. It comes from memory, so the caller has to make sure that the
+// partition has had no leader in a later epoch.
+type Holder struct {
+	Partition int32
+	Group     uint64
+	Epoch     int32
+}
+
+func (a *Actor) holder() Holder {
+	return Holder{a.options.Replica.Partition, uint64(a.options.Replica.Group), int32(a.options.Epoch)}
+}
 
 // hold is a Hold in effect.
 type hold struct {
@@ -67,7 +78,7 @@ func (a *Actor) checkHold(c *kit.Context) {
 	})
 	switch {
 	case len(awaited) == 0:
-		a.reply([]answer{{h.ticket, protocol.None, a.options.Replica.Partition}})
+		a.reply([]answer{{h.ticket, protocol.None, a.holder()}})
 		h.ticket = 0
 	case slices.ContainsFunc(awaited, func(m *pendingMarker) bool { return m.slow }):
 		a.endHold(c, protocol.NotEnoughReplicas)
@@ -83,7 +94,7 @@ func (a *Actor) onRelease(c *kit.Context, t ticket, m Release) {
 		a.core.answer(t, protocol.RequestTimedOut, nil)
 		return
 	}
-	a.core.unconfirmed = append(a.core.unconfirmed, answer{t, protocol.None, a.options.Replica.Partition})
+	a.core.answer(t, protocol.None, a.holder())
 }
 
 // endHold queues the markers that were kept back. A Hold that is still unanswered fails with code.

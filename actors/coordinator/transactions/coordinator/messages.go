@@ -15,7 +15,7 @@ import (
 //	Verify             []protocol.Code, one for each partition; Code fails all
 //	transaction.End    transaction.Producer, that of the next transaction
 //	Describe           Description
-//	Hold, Release      int32, the coordinator's partition; these go to the coordinator itself and have no ID
+//	Hold, Release      Holder; these go to the coordinator itself and have no ID
 type Ask struct {
 	ID      string
 	Body    any

@@ -42,7 +42,7 @@ func (l *Leader) limitCompaction(r *Limit) {
 	})
 }
 
-func (l *Leader) hold(ctx context.Context, r *Hold) ([]int32, error) {
+func (l *Leader) hold(ctx context.Context, r *Hold) ([]coordinator.Holder, error) {
 	hold := coordinator.Hold{ID: r.ID, For: r.For, Ignore: map[transaction.TopicPartition]bool{}}
 	for _, ignored := range r.Ignore {
 		hold.Ignore[ignored] = true
@@ -50,7 +50,7 @@ func (l *Leader) hold(ctx context.Context, r *Hold) ([]int32, error) {
 	return l.askCoordinators(ctx, hold)
 }
 
-func (l *Leader) release(ctx context.Context, id uint64) ([]int32, error) {
+func (l *Leader) release(ctx context.Context, id uint64) ([]coordinator.Holder, error) {
 	return l.askCoordinators(ctx, coordinator.Release{ID: id})
 }
 
@@ -61,9 +61,9 @@ var refusals = map[protocol.Code]string{
 	protocol.RequestTimedOut:        "the commits of transactions were released before the cut was complete",
 }
 
-// askCoordinators sends a request to all transaction coordinators of this node, and returns their partitions.
+// askCoordinators sends a request to all transaction coordinators of this node, and returns their results.
 // It ends at the first refusal.
-func (l *Leader) askCoordinators(ctx context.Context, body any) (partitions []int32, err error) {
+func (l *Leader) askCoordinators(ctx context.Context, body any) (holders []coordinator.Holder, err error) {
 	listed, err := link.Await[coordinatorkit.Listed](ctx, func(replyTo kit.Address) {
 		l.env.Transactions.Tell(coordinatorkit.List{ReplyTo: replyTo})
 	})
@@ -83,12 +83,12 @@ func (l *Leader) askCoordinators(ctx context.Context, body any) (partitions []in
 			if answer.Code != protocol.None {
 				return nil, fmt.Errorf("a transaction coordinator answers %s", answer.Code)
 			}
-			partitions = append(partitions, answer.Result.(int32))
+			holders = append(holders, answer.Result.(coordinator.Holder))
 		case <-ctx.Done():
 			return nil, ctx.Err()
 		}
 	}
-	return partitions, nil
+	return holders, nil
 }
 
 // replies returns an address whose first count messages of type T arrive in the channel.
@@ -164,22 +164,29 @@ func (l *Leader) findTransaction(p Partition) (bool, error) {
 	return false, nil
 }
 
+// compare fails if a replica on this node may have led its partition in a later epoch than a sample has.
+func (l *Leader) compare(samples []Confirm) error {
+	for _, s := range samples {
+		replica := l.env.Replicas.LookupID([16]byte(s.Topic), s.Index)
+		if replica != nil && (uint64(replica.Group) != s.Group || int32(replica.Leadership().Epoch) != s.Epoch) {
+			return fmt.Errorf("%s is in another leader epoch", replica.Name())
+		}
+	}
+	return nil
+}
+
 // confirm has a quorum of each partition confirm that no other leader has had a longer log than its sample.
 func (l *Leader) confirm(ctx context.Context, samples []Confirm) error {
 	answers, replyTo := replies[group.Proposed](len(samples))
-	asked := 0
 	for _, s := range samples {
 		replica := l.env.Replicas.LookupID([16]byte(s.Topic), s.Index)
 		if replica == nil {
 			return errNotLeader
 		}
-		if members := replica.Members(); members == nil || len(members.Voters) > 1 {
-			confirm := group.Confirm{Term: uint64(s.Epoch)}
-			replica.Core.Tell(group.Propose{Request: confirm, ReplyTo: replyTo, Group: wal.GroupID(s.Group)})
-			asked++
-		}
+		confirm := group.Confirm{Term: uint64(s.Epoch)}
+		replica.Core.Tell(group.Propose{Request: confirm, ReplyTo: replyTo, Group: wal.GroupID(s.Group)})
 	}
-	for range asked {
+	for range samples {
 		select {
 		case answer := <-answers:
 			if answer.Err != nil {

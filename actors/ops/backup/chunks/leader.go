@@ -58,6 +58,8 @@ func (l *Leader) Serve(ctx context.Context, r Request) (response Response, err e
 		response.Samples = l.sample(r.Sample)
 	case r.Release != 0:
 		response.Coordinators, err = l.release(ctx, r.Release)
+	case r.Compare != nil:
+		err = l.compare(r.Compare)
 	case r.Confirm != nil:
 		err = l.confirm(ctx, r.Confirm)
 	case r.Commits != nil:

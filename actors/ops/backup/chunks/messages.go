@@ -3,6 +3,7 @@ package chunks
 import (
 	"time"
 
+	"github.com/chronik-go/chronik/actors/coordinator/transactions/coordinator"
 	"github.com/chronik-go/chronik/actors/coordinator/transactions/transaction"
 	"github.com/chronik-go/chronik/actors/ops/backup/manifest"
 )
@@ -19,7 +20,8 @@ type Request struct {
 	Hold    *Hold       `json:",omitempty"`
 	Sample  []Partition `json:",omitempty"`
 	Release uint64      `json:",omitempty"` // the id of a Hold
-	Confirm []Confirm   `json:",omitempty"`
+	Compare []Confirm   `json:",omitempty"` // fails unless the node's replicas are in those epochs
+	Confirm []Confirm   `json:",omitempty"` // has the leader ask a quorum
 	Commits *Commits    `json:",omitempty"`
 
 	// FindTransaction asks whether a partition that was created during a cut may have transactional records.
@@ -51,7 +53,7 @@ type Sample struct {
 	manifest.Cut
 }
 
-// Confirm asks whether a node is still the leader that has given a Sample.
+// Confirm names the leader epoch in which a Sample was taken or a Hold was kept.
 type Confirm struct {
 	Partition
 	Group uint64
@@ -110,10 +112,10 @@ type Response struct {
 	BucketError string
 
 	Samples []Sample `json:",omitempty"` // answers Sample, in the same order
-	// Coordinators answers Hold and Release with the partitions of __transaction_state that have succeeded.
-	Coordinators []int32  `json:",omitempty"`
-	Commits      []Commit `json:",omitempty"`
-	Compacted    bool     `json:",omitempty"` // Commits are not known any more
+	// Coordinators answers Hold and Release with those that have succeeded.
+	Coordinators []coordinator.Holder `json:",omitempty"`
+	Commits      []Commit             `json:",omitempty"`
+	Compacted    bool                 `json:",omitempty"` // Commits are not known any more
 
 	Transactional bool `json:",omitempty"` // answers FindTransaction
 }

@@ -26,8 +26,8 @@ import (
 //	hold     the transaction coordinators keep back new commit markers, and finish those under way
 //	sample   the leaders note their ends; each transaction now has all of its commit markers or none
 //	release  the markers go out, and each coordinator confirms that it has held them all the time
-//	confirm  quorums confirm that the samples came from the real leaders; the controller, that no partition
-//	         with transactions was overlooked
+//	confirm  the nodes confirm that those leaders and coordinators were the real ones; the controller, that
+//	         no partition with transactions was overlooked
 //
 // No commit becomes visible between the last hold and the first release. So a transaction in the cut cannot
 // depend on one that is not, whichever coordinators they have. Marking each commit as before or after the cut
@@ -52,6 +52,7 @@ type cut struct {
 	image   *image.Image
 	extents []*extent // of the topics whose records the bucket gets, and of __consumer_offsets
 	sampled []*extent // those of them that have answered before the hold
+	holders []*extent // the partitions of __transaction_state, whose samples have only the epoch of the hold
 	id      uint64
 	limit   time.Duration // of the hold
 	slow    bool          // the attempt has failed at that limit
@@ -164,8 +165,8 @@ func (c *cut) askCoordinators(ctx context.Context, nodes []int32, r chunks.Reque
 	failures := make([]error, len(nodes))
 	err := eachOf(ctx, len(nodes), len(nodes), func(ctx context.Context, i int) error {
 		response, err := c.callNode(ctx, nodes[i], r, queryTimeout)
-		for _, index := range response.Coordinators {
-			answered.Store(index, true)
+		for _, holder := range response.Coordinators {
+			answered.Store(holder.Partition, &chunks.Sample{Group: holder.Group, Epoch: holder.Epoch})
 		}
 		if failures[i] = failureOf(nodes[i], response, err); r.Hold != nil {
 			return failures[i]
@@ -175,10 +176,13 @@ func (c *cut) askCoordinators(ctx context.Context, nodes []int32, r chunks.Reque
 	if err = cmp.Or(err, cmp.Or(failures...)); err != nil {
 		return err
 	}
-	for index := range int32(len(c.image.Topic(image.TransactionsTopic).Partitions)) {
-		if _, has := answered.Load(index); !has {
+	c.holders = extentsOf([]*image.Topic{c.image.Topic(image.TransactionsTopic)})
+	for _, e := range c.holders {
+		sample, has := answered.Load(e.index)
+		if !has {
 			return errors.New("a transaction coordinator has moved")
 		}
+		e.sample = sample.(*chunks.Sample)
 	}
 	return nil
 }
@@ -197,17 +201,35 @@ func (c *cut) sample(ctx context.Context) error {
 	})
 }
 
+// confirmLeaders fails if a leader or a coordinator had been replaced without knowing it. If every node is
+// still in the same epochs, none has led since. Only otherwise are the quorums asked, which costs an entry in
+// the log of each partition.
 func (c *cut) confirmLeaders(ctx context.Context) error {
-	leaders, batches := c.byLeader(c.sampled)
-	return each(ctx, len(batches), func(ctx context.Context, i int) error {
-		var r chunks.Request
-		for _, e := range batches[i] {
-			r.Confirm = append(r.Confirm,
-				chunks.Confirm{Partition: e.partition(), Group: e.sample.Group, Epoch: e.sample.Epoch})
+	all, brokers := slices.Concat(c.sampled, c.holders), c.Env.Image().Brokers()
+	if each(ctx, len(brokers), func(ctx context.Context, i int) error {
+		for batch := range slices.Chunk(all, perRequest) {
+			response, err := c.callNode(ctx, brokers[i].ID, chunks.Request{Compare: epochsOf(batch)}, firstHold)
+			if err = failureOf(brokers[i].ID, response, err); err != nil {
+				return err
+			}
 		}
-		response, err := c.callNode(ctx, leaders[i], r, requestTimeout)
+		return nil
+	}) == nil {
+		return nil
+	}
+	leaders, batches := c.byLeader(all)
+	return each(ctx, len(batches), func(ctx context.Context, i int) error {
+		response, err := c.callNode(ctx, leaders[i], chunks.Request{Confirm: epochsOf(batches[i])}, requestTimeout)
 		return failureOf(leaders[i], response, err)
 	})
+}
+
+func epochsOf(batch []*extent) (epochs []chunks.Confirm) {
+	for _, e := range batch {
+		epochs = append(epochs,
+			chunks.Confirm{Partition: e.partition(), Group: e.sample.Group, Epoch: e.sample.Epoch})
+	}
+	return epochs
 }
 
 // confirmPartitions fails if a transaction in the cut may have a coordinator or a partition that the image
