@@ -63,6 +63,16 @@ func TestAnEmptyPrefixIsNotAcquiredWhileSegmentsShouldBeThere(t *testing.T) {
 	}
 }
 
+func TestAPrefixThatIsClaimedWhileItIsReadIsNotTakenForEmptied(t *testing.T) {
+	b := newBucket(t)
+	uploadMeanwhile := func() bool {
+		_, err := prefixOf(b, "one").Acquire(t.Context())
+		return err == nil
+	}
+	_, err := NewPrefix(b, func() string { return "one" }, uploadMeanwhile).Acquire(t.Context())
+	must(t, err)
+}
+
 func TestNamesTellWhatAnObjectIs(t *testing.T) {
 	origin := partitionlog.Origin{Topic: "my-topic", TopicID: [16]byte{0xfb, 0xef, 15: 1}, Partition: 3}
 	id := partitionlog.RemoteID{Base: 100, End: 250, Owner: 2, Group: 17, Unique: 0xabcdef01}

@@ -59,11 +59,15 @@ func (p *Prefix) Bucket() bucket.Bucket { return p.bucket }
 func (p *Prefix) Acquire(ctx context.Context) (Ownership, error) {
 	ownership, err := p.Confirm(ctx)
 	switch {
-	case errors.Is(err, ErrEmpty) && p.inUse():
+	case !errors.Is(err, ErrEmpty):
+		return ownership, err
+	case !p.inUse():
+		return p.acquireEmpty(ctx)
+	}
+	// Another task may have claimed the prefix and uploaded the first segment since it was read.
+	if ownership, err = p.Confirm(ctx); errors.Is(err, ErrEmpty) {
 		return Ownership{}, fmt.Errorf("%w, though partitions have segments there: check remote.url, or give "+
 			"them up with remote.storage.enable=false and remote.log.delete.on.disable=true", err)
-	case errors.Is(err, ErrEmpty):
-		return p.acquireEmpty(ctx)
 	}
 	return ownership, err
 }
