@@ -98,6 +98,9 @@ func (n *Node) limitCompaction(ctx context.Context, i *image.Image, lease time.D
 			limit.Topics = append(limit.Topics, manifest.TopicID(topic.ID))
 		}
 	}
+	if len(limit.Topics) == 0 && lease > 0 {
+		return
+	}
 	_ = each(ctx, len(brokers), func(ctx context.Context, at int) error { // It fails only when ctx has ended.
 		if id := brokers[at].ID; n.Env.Alive == nil || n.Env.Alive(id) {
 			_, _ = n.callNode(ctx, id, chunks.Request{Limit: &limit}, queryTimeout) // See above.

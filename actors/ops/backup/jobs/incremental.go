@@ -35,6 +35,9 @@ const (
 	maxSmallChunks = 24
 	mergePercent   = 3
 	minMergeBytes  = 16 << 10
+	// A chunk ends at the first open transaction if it has this many offsets by then, since the next backup
+	// uploads the chunk with that transaction again. For fewer, a second object costs more.
+	minSplitOffsets = 100
 	// largeChunkBytes is the size from which on a chunk keeps its boundaries in a refresh.
 	largeChunkBytes = chunks.TargetBytes / 2
 )
@@ -163,7 +166,7 @@ func (n *increment) next() (from, to int64, more bool) {
 			r.Chunks, r.End = append(r.Chunks, old), old.End
 		}
 	}
-	if n.cut != nil && r.End < n.cut.Stable() { // What may have to be read again gets chunks of its own.
+	if n.cut != nil && r.End+minSplitOffsets <= n.cut.Stable() {
 		return r.End, n.cut.Stable(), true
 	}
 	return r.End, n.end, r.End < n.end
