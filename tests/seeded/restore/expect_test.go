@@ -32,6 +32,7 @@ func (h *history) expect(was *topic, index int) (e expectation) {
 			last = uploader.partitions[index]
 		}
 		e.source = partition{start: p.start, end: max(p.end, last.end), records: last.records, groups: p.groups}
+		e.source.end = max(e.source.end, last.leftOut) // They count until the restored cluster uploads others.
 		e.required.Start = max(p.start, h.deletedBelow[partitionID{was.id, index}])
 		if len(was.partitions) == 0 { // It is newer than the backup, and may be a restored copy that never began at 0.
 			e.required.Start = max(e.required.Start, last.start)
@@ -178,6 +179,9 @@ func (e expectation) check(name string, got jobs.Partition) partition {
 		}
 	}
 	p := partition{start: got.Start, end: got.End}
+	for _, missing := range got.Missing {
+		p.leftOut = missing.End
+	}
 	p.records = slices.DeleteFunc(e.source.between(0, got.End), func(r record) bool { return named(r.offset) })
 	p.groups = p.clamp(e.source.groups)
 	return p

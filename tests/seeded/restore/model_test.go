@@ -34,6 +34,7 @@ type partition struct {
 	records    []record         // Records below start stay, because older backups have them.
 	groups     map[string]int64 // These are the committed offsets.
 	uploaded   int64            // The broker has said that tiered storage has the offsets below this one.
+	leftOut    int64            // A restore has left the offsets from end up to this one in the bucket.
 	saved      int64            // A successful backup has the offsets below this one.
 }
 
