@@ -1,4 +1,4 @@
-# Bare `make` lists the targets. `make test` needs Go and nothing else; docs/testing.md says what the others need.
+# Bare `make` lists the targets. `make test` needs Go and nothing else; docs/internals/testing.md says what the others need.
 SHELL       := bash
 .SHELLFLAGS := -eu -o pipefail -c
 .DEFAULT_GOAL := help
@@ -125,8 +125,8 @@ answers-record: ## ask Apache Kafka what tests/inprocess/answers compares with; 
 bench: ## measure the broker alone and beside a minimal program (the floor); needs only Go
 	go run ./tests/bench/peers -scenarios broker -systems chronik,floor -for 2s $(BENCH)
 
-bench-publish: ## measure for docs/performance.md and the README, and rewrite their tables; 20 minutes at most
-	go run ./tests/bench/peers -scenarios published -rounds 3 -timeout 20m -json docs/performance.json
+bench-publish: ## measure for docs/internals/performance.md and the README, and rewrite their tables; 20 minutes at most
+	go run ./tests/bench/peers -scenarios published -rounds 3 -timeout 20m -json docs/internals/performance.json
 	go test -count=1 ./tests/bench/tables -update
 
 bench-peers: ## measure beside Apache Kafka and NATS JetStream; needs Java, Maven and 90 minutes
@@ -134,7 +134,7 @@ bench-peers: ## measure beside Apache Kafka and NATS JetStream; needs Java, Mave
 
 bench-write-path: ## measure the write path's goals beside Kafka, the floor and the server BEFORE, and rewrite their table; 35 minutes
 	$(MAKE) bench-peers BENCH_PEERS="-scenarios write-path -before=$(BEFORE) -rounds 3 -long-rounds 1 -fixed-rate-for 6s \
-	  -steady 3m -json docs/performance-write-path.json $(BENCH)"
+	  -steady 3m -json docs/internals/performance-write-path.json $(BENCH)"
 	go test -count=1 ./tests/bench/tables -update
 
 bench-cluster: ## measure a fourth node, the loss of a rack and 10,000 partitions with real processes; five minutes

@@ -21,7 +21,7 @@
 // # Fault injection
 //
 // Clients see a fault as they would in production, because the broker's code is the same. A Fault that never
-// fires fails the test. docs/chaos-tests.md has a tutorial.
+// fires fails the test. docs/use/chaos-tests.md has a tutorial.
 //
 //	On                        a Kafka request fails, is delayed, or loses its response
 //	Crash, Hang               an actor panics or blocks; see Target

@@ -18,5 +18,5 @@
 // The package uses no socket, actor, clock or logger, and has no mutable state. Record batches are in package
 // batch. Any package may import protocol, and protocol imports no other package of Chronik.
 //
-// This package is part of the supported API (docs/embedding.md).
+// This package is part of the supported API (docs/use/embedding.md).
 package protocol

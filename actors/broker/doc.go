@@ -87,7 +87,7 @@
 // the examples of Start show.
 //
 // Send, Group and Workers produce and consume at any node, and Client returns a franz-go client. All four
-// also work with Remote in place of Props. docs/embedding.md is their tutorial.
+// also work with Remote in place of Props. docs/use/embedding.md is their tutorial.
 //
 // Props makes the node an actor of an application that uses protoactor already, under that application's
 // supervisor. The examples of this package show both, a cluster in one process, and a node that is

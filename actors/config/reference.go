@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// Reference returns the table of all settings in Markdown, as it stands in docs/configuration.md.
+// Reference returns the table of all settings in Markdown, as it stands in docs/reference/settings.md.
 func Reference() string {
 	var b strings.Builder
 	b.WriteString("| key | scope | kind | default | environment, flag | what it does |\n")

@@ -1,5 +1,5 @@
 // Package eventstore keeps the events and snapshots of protoactor-go's persistence package in Chronik or
-// Kafka. Pass a Store to persistence.Using. docs/event-sourcing.md is the manual.
+// Kafka. Pass a Store to persistence.Using. docs/reference/event-sourcing.md is the manual.
 //
 // An actor must call PersistReceive first and change its state afterwards. The Mixin asks for a snapshot
 // inside PersistReceive, and replays the event of that call on top of the snapshot. An actor that changes its

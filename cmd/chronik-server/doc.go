@@ -6,7 +6,7 @@
 //	cluster, tree, fault           call the HTTP admin API of a node
 //	topic, read, group and others  use the Kafka protocol: see package commands
 //
-// docs/commands.md has all of them with their flags, made from the structs here.
+// docs/reference/commands.md has all of them with their flags, made from the structs here.
 //
 // This package parses the command line, passes environment, file and flags to actors/config, starts the
 // broker, and turns signals into a controlled shutdown. Everything about records, topics and connections is

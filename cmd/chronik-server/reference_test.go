@@ -45,7 +45,7 @@ func TestThePageOfCommandsIsComplete(t *testing.T) {
 			b.WriteString("\n" + shown)
 		}
 	}
-	page.Compare(t, "../../docs/commands.md", "commands", b.String())
+	page.Compare(t, "../../docs/reference/commands.md", "commands", b.String())
 }
 
 func isWhere(flag *kong.Flag) bool {
@@ -111,7 +111,7 @@ var typed = regexp.MustCompile("(?m)^ *(?:node-[0-9]\\$ |\\$ )?(?:bin/)?chronik-
 
 // What the documents tell people to type is understood.
 func TestCommandsInDocumentsAreUnderstood(t *testing.T) {
-	pages, err := filepath.Glob("../../docs/*.md")
+	pages, err := filepath.Glob("../../docs/*/*.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,5 +1,5 @@
 // Package mistakes has four small Kafka programs, each with a classic mistake and without it. Their tests
-// show how chroniktest.Chaos finds the mistakes; docs/chaos-tests.md is the tutorial.
+// show how chroniktest.Chaos finds the mistakes; docs/use/chaos-tests.md is the tutorial.
 //
 //	file         mistake                              consequence
 //	billing.go   commit before processing             orders are lost

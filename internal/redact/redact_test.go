@@ -61,7 +61,7 @@ func TestOtherTextStaysAsItIs(t *testing.T) {
 		"", "https://id.example/realms/a", "PLAINTEXT://a:9092,SSL://b:9093", "file:///srv/node@1/keys.json",
 		"User:ann@example.com;User:kafka/a@REALM", "User:https://id.example/#ann", "ann@example.com",
 		"did you mean log.segment_time?", "did you mean https://id.example/?", "RULE:^CN=(.*?)@a.example$/$1/",
-		"go.etcd.io/raft/v3@v3.7.0/raft.go:12", "/readyz?exclude=disk", "see docs/access.md#logins",
+		"go.etcd.io/raft/v3@v3.7.0/raft.go:12", "/readyz?exclude=disk", "see docs/reference/access.md#logins",
 	} {
 		if URL(text) != text || Text(text) != text {
 			t.Errorf("%s: got %s as a value and %s as prose", text, URL(text), Text(text))

@@ -1,4 +1,4 @@
-// Package avro implements schema.Schema for Apache Avro. docs/schema-avro.md describes the compatibility
+// Package avro implements schema.Schema for Apache Avro. docs/reference/schema-avro.md describes the compatibility
 // rules, the stored text and the JSON form of records.
 //
 // Parse reads a schema and its dependencies into one graph of nodes, and github.com/twmb/avro validates

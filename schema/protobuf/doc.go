@@ -6,7 +6,7 @@
 //
 // The printer is part of this package because its layout decides which texts share a schema ID, and because
 // it must keep the index of every message. numbering.go explains how messages are counted, and repair.go
-// how the flawed schemas of other registries are read. docs/schema-protobuf.md has the rules.
+// how the flawed schemas of other registries are read. docs/reference/schema-protobuf.md has the rules.
 //
 // The package imports nothing of the broker. This package is not part of the supported API.
 package protobuf

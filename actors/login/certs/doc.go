@@ -23,7 +23,7 @@
 // Before files are used, their dates, key usages and host names are checked, and they are tried in an
 // in-memory handshake. Changed files are refused for any defect that the files in use do not have. At
 // startup there are no earlier files, so Open fails only for a defect that the node cannot work with, and
-// reports the others in the Status. docs/tls.md has the table.
+// reports the others in the Status. docs/reference/tls.md has the table.
 //
 // MonitorCAs reports the expiry of a CA file that belongs to no listener. Client configures a program that
 // has the server's own files, and so can trust its certificate without a CA.

@@ -1,5 +1,5 @@
 // Package policy decides the one value that each setting of cluster scope has, and which nodes cannot keep
-// it. docs/cluster-settings.md has the rules as an operator sees them.
+// it. docs/reference/cluster-settings.md has the rules as an operator sees them.
 //
 //	Declaration  what the configuration of one node names, and which features it has
 //	Policy       the declarations of all nodes, and the values and required features that follow from them

@@ -14,7 +14,7 @@
 //
 // # Routes
 //
-// routes.go has the table of all routes, each with its permission; docs/admin-api.md shows it. With the
+// routes.go has the table of all routes, each with its permission; docs/reference/http-api.md shows it. With the
 // parameter node, a GET or a change that the table marks is relayed: GET /admin/tree?node=3 goes over the
 // link to node 3, whose own listener may be open to its machine only. Changes take these bodies:
 //

@@ -1,5 +1,5 @@
 // Package rest serves the REST API of Confluent Schema Registry. routes.go lists the routes, and
-// docs/schema-api.md describes them.
+// docs/reference/schema-api.md describes them.
 //
 // A request is authenticated, routed, and authorized for the subject in its path before its body is read. It
 // is answered from a synced catalog, so a client reads its own write on any node. The exception is a schema

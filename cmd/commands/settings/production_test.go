@@ -12,7 +12,7 @@ import (
 
 // checklist returns the last section of the manual's page on access.
 func checklist(t *testing.T) string {
-	page, err := os.ReadFile("../../../docs/access.md")
+	page, err := os.ReadFile("../../../docs/reference/access.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -35,7 +35,7 @@ resources:
   limits:
     memory: 2Gi
 
-# Settings as in chronik.toml, all but the nodes and their addresses: docs/configuration.md. The Services get the ports
+# Settings as in chronik.toml, all but the nodes and their addresses: docs/reference/settings.md. The Services get the ports
 # of [[listeners]].
 # settings: |
 #   [log]

@@ -11,7 +11,7 @@ import (
 	"strings"
 )
 
-// published names the scenarios of docs/performance.md, each with the systems that run it in addition to
+// published names the scenarios of docs/internals/performance.md, each with the systems that run it in addition to
 // Chronik and Kafka. Package tests/bench/tables chooses the rows.
 var published = map[string][]string{
 	"idle-1": {natsName}, "start": {natsName},

@@ -20,7 +20,7 @@ type results struct {
 	Failures          []struct{ Scenario, System string }
 	Interrupted       bool
 
-	writePath *results // the run of docs/performance-write-path.json
+	writePath *results // the run of docs/internals/performance-write-path.json
 }
 
 type measurement struct {
@@ -71,7 +71,7 @@ func (r *results) describe() string {
 	return b.String()
 }
 
-// render returns a table as Markdown. Only docs/performance.md shows ratios, and goals if a row has one.
+// render returns a table as Markdown. Only docs/internals/performance.md shows ratios, and goals if a row has one.
 func (r *results) render(t table) string {
 	lines := [][]string{{"measure", "Chronik", t.title, "ratio", "goal"}, slices.Repeat([]string{"---"}, 5)}
 	columns := 4

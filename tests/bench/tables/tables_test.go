@@ -10,7 +10,7 @@ import (
 
 const (
 	root        = "../../../"
-	performance = "docs/performance.md"
+	performance = "docs/internals/performance.md"
 	diskBytes   = "disk bytes written per byte"
 )
 
@@ -63,7 +63,7 @@ var tables = []table{
 }
 
 func TestTablesMatchTheJSON(t *testing.T) {
-	text, err := os.ReadFile(root + "docs/performance.json")
+	text, err := os.ReadFile(root + "docs/internals/performance.json")
 	if err != nil {
 		t.Fatalf("%v; make bench-publish writes it", err)
 	}
@@ -72,7 +72,7 @@ func TestTablesMatchTheJSON(t *testing.T) {
 		t.Fatal(err)
 	}
 	r.writePath = &results{}
-	if text, err = os.ReadFile(root + "docs/performance-write-path.json"); err == nil {
+	if text, err = os.ReadFile(root + "docs/internals/performance-write-path.json"); err == nil {
 		err = json.Unmarshal(text, r.writePath)
 	}
 	if err != nil && !os.IsNotExist(err) {

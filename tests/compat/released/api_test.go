@@ -55,10 +55,10 @@ var firstColumn = regexp.MustCompile("(?m)^\\| `([^`]+)` \\|")
 // dropped from the manual count as removed.
 func supportedPackages(t *testing.T) (paths []string) {
 	t.Helper()
-	manual := string(readFile(t, filepath.Join(*tree, "docs/embedding.md")))
+	manual := string(readFile(t, filepath.Join(*tree, "docs/use/embedding.md")))
 	_, table, found := strings.Cut(manual, "\n| package | for |\n")
 	if !found {
-		t.Fatal("docs/embedding.md has no table of supported packages with the columns package and for")
+		t.Fatal("docs/use/embedding.md has no table of supported packages with the columns package and for")
 	}
 	table, _, _ = strings.Cut(table, "\n\n")
 	for _, row := range firstColumn.FindAllStringSubmatch(table, -1) {

@@ -4,7 +4,7 @@
 // releases.txt maps the number of each release to its commit. testdata has a directory for each number:
 //
 //	file               records                                                  taken from
-//	api.txt            the supported packages of docs/embedding.md, and every   the compiler; compared with
+//	api.txt            the supported packages of docs/use/embedding.md, and every   the compiler; compared with
 //	                   type of this module that they expose                     golang.org/x/exp/apidiff
 //	exposed.txt        the import paths, names and aliases of those types       the compiler
 //	examples           the main packages in examples; they are compiled         the sources

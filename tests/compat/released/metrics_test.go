@@ -41,7 +41,7 @@ func awaitedMetrics(t *testing.T, scenario string) (names []string) {
 		released += string(readFile(t, path))
 	}
 	known := parseBaseline(released)
-	_, table, _ := strings.Cut(string(readFile(t, filepath.Join(*tree, "docs/operating.md"))), "<!-- metrics -->")
+	_, table, _ := strings.Cut(string(readFile(t, filepath.Join(*tree, "docs/reference/metrics.md"))), "<!-- metrics -->")
 	table, _, _ = strings.Cut(table, "<!-- /metrics -->")
 	for _, row := range firstColumn.FindAllStringSubmatch(table, -1) {
 		if _, needed := known[row[1]]; (needed || recording()) && scenarioOf(row[1]) == scenario {

@@ -17,7 +17,7 @@ import (
 var record = flag.Bool("record", false, "ask Apache Kafka, and write its answers into the files of cases")
 
 // differences is the page that has all marked ones.
-const differences = "../../../docs/differences.md"
+const differences = "../../../docs/reference/differences.md"
 
 // TestAnswersAreThoseOfKafka plays each file to nodes of its own.
 func TestAnswersAreThoseOfKafka(t *testing.T) {

@@ -31,7 +31,7 @@ func TestWhatIsWrongIsNamed(t *testing.T) {
 			"HighWatermark=4 does not differ any more: take the mark out",
 		}},
 		{"a reason of its own", "HighWatermark=4 here: I like it", []string{"Topics[a].Partitions[0] HighWatermark=4", sound[1]}, []string{
-			`../../../docs/differences.md does not give the reason "I like it"`,
+			`../../../docs/reference/differences.md does not give the reason "I like it"`,
 		}},
 	} {
 		one := &step{answer: sound}

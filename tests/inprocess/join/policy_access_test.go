@@ -208,7 +208,7 @@ func (w *world) rollWhileWriting(client *kgo.Client, lines ...file) (written int
 	return written
 }
 
-// The steps are those of docs/cluster-settings.md.
+// The steps are those of docs/reference/cluster-settings.md.
 func TestPolicyTurnsOnLoginsAndACLsWithoutAnOutage(t *testing.T) {
 	inWorld(t, func(w *world) {
 		all := w.serveFiles(nil, nil, nil)

@@ -112,7 +112,7 @@ func TestQueriesAskForWhatNodesServe(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), node.Deadline)
 		defer cancel()
-		manual, err := os.ReadFile("../../../docs/operating.md")
+		manual, err := os.ReadFile("../../../docs/reference/metrics.md")
 		if err != nil {
 			t.Fatal(err)
 		}

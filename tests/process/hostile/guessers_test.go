@@ -22,7 +22,7 @@ import (
 // guessRate is how many wrong passwords come in a second.
 const guessRate = 500
 
-// What docs/access.md promises for a node with two cores. After a quiet time, a second's worth is admitted at once.
+// What docs/reference/access.md promises for a node with two cores. After a quiet time, a second's worth is admitted at once.
 const (
 	cores          = 2
 	handshakeRate  = 50 * cores  // TLS handshakes a second that lead to no login

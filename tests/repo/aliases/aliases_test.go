@@ -60,7 +60,7 @@ func TestGoDocShowsFieldsCommentsAndMethods(t *testing.T) {
 
 // supportedPackages returns the folders that the manual lists.
 func supportedPackages(t *testing.T) (dirs []string) {
-	manual, err := os.ReadFile(filepath.Join(root, "docs/embedding.md"))
+	manual, err := os.ReadFile(filepath.Join(root, "docs/use/embedding.md"))
 	if err != nil {
 		t.Fatal(err)
 	}

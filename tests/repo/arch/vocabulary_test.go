@@ -86,7 +86,7 @@ func TestCodeHasNoRetiredWords(t *testing.T) {
 }
 
 func TestTheManualHasNoRetiredWords(t *testing.T) {
-	for _, pattern := range []string{"*.md", "docs/*.md", "tests/*/README.md", "tests/*/*/README.md"} {
+	for _, pattern := range []string{"*.md", "docs/*.md", "docs/*/*.md", "tests/*/README.md", "tests/*/*/README.md"} {
 		pages, err := filepath.Glob(filepath.Join(root, pattern))
 		if err != nil || len(pages) == 0 {
 			t.Fatalf("found no pages %s: %v", pattern, err)

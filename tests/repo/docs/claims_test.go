@@ -17,7 +17,7 @@ type document struct {
 
 func documents(t *testing.T) (all []document) {
 	t.Helper()
-	for _, pattern := range []string{"*.md", "docs/*.md", "tests/*/README.md", "tests/*/*/README.md"} {
+	for _, pattern := range []string{"*.md", "docs/*.md", "docs/*/*.md", "tests/*/README.md", "tests/*/*/README.md"} {
 		names, err := filepath.Glob(root + pattern)
 		if err != nil {
 			t.Fatal(err)

@@ -31,7 +31,7 @@ func TestTheTableOfAPIsIsComplete(t *testing.T) {
 		}
 		fmt.Fprintf(&b, "| %d | %s | %s |\n", served.Key, kafkaNames.Replace(kmsg.NameForKey(served.Key)), versions)
 	}
-	page.Compare(t, root+"docs/kafka.md", "apis", b.String())
+	page.Compare(t, root+"docs/reference/kafka-apis.md", "apis", b.String())
 }
 
 // kafkaNames turns kmsg's names into Kafka's where they differ.
@@ -41,12 +41,12 @@ var kafkaNames = strings.NewReplacer(
 
 // The page of settings has all of them.
 func TestTheTableOfSettingsIsComplete(t *testing.T) {
-	page.Compare(t, root+"docs/configuration.md", "settings", config.Reference())
+	page.Compare(t, root+"docs/reference/settings.md", "settings", config.Reference())
 }
 
 // The page for operators has every metric of a node, by what a node registers.
 func TestTheTableOfMetricsIsComplete(t *testing.T) {
-	page.Compare(t, root+"docs/operating.md", "metrics", metricsTable(t))
+	page.Compare(t, root+"docs/reference/metrics.md", "metrics", metricsTable(t))
 }
 
 func metricsTable(t *testing.T) string {
@@ -130,5 +130,5 @@ func TestTheTableOfRoutesIsComplete(t *testing.T) {
 		}
 		fmt.Fprintf(&b, "| `%s` | %s | %s |\n", strings.TrimSuffix(one.Pattern, "{$}"), needs, one.Summary)
 	}
-	page.Compare(t, root+"docs/admin-api.md", "routes", b.String())
+	page.Compare(t, root+"docs/reference/http-api.md", "routes", b.String())
 }

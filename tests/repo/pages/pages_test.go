@@ -24,7 +24,7 @@ var server string
 
 func TestMain(m *testing.M) { os.Exit(node.Main(&server, m.Run)) }
 
-const nodesAndDisks = "../../../docs/nodes-and-disks.md"
+const nodesAndDisks = "../../../docs/operate/clusters.md"
 
 // TestNodesAndDisks does what the page says, from its first line to its last, while records are written
 // between its parts. None may get lost.

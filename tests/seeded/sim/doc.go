@@ -73,7 +73,7 @@
 // at an offset. No partition is owned by two members of the consumer group.
 //
 // The operators restore directories file by file. They never restore a volume snapshot from the time when a
-// node was the only one in its cluster: that can lose records, as docs/nodes-and-disks.md explains.
+// node was the only one in its cluster: that can lose records, as docs/operate/clusters.md explains.
 //
 // A learner may lose its disk at any moment. Its Raft group then stalls only if the learner has just
 // confirmed its promotion and the quorum needs its vote. promotion_test.go shows the stall and the recovery.
@@ -147,7 +147,7 @@
 //
 // # Time bounds
 //
-// bounds_test.go asserts, in virtual time, the bounds that docs/performance.md publishes for clusters:
+// bounds_test.go asserts, in virtual time, the bounds that docs/internals/performance.md publishes for clusters:
 // bootstrap, failover, ISR shrinking, and produce latency with a frozen follower. Handling a message takes no
 // virtual time, so these tests cover timeouts, round trips and fsyncs, but not CPU time. As a proxy for CPU
 // usage, idle_test.go counts the messages and timers of an idle cluster.

@@ -9,7 +9,7 @@ import (
 )
 
 // This file draws configuration files that give the cluster no right to become weaker than its first files
-// were. By docs/cluster-settings.md a value holds while one file names it or a stricter one, and also while
+// were. By docs/reference/cluster-settings.md a value holds while one file names it or a stricter one, and also while
 // no file names a weaker one. Nothing here uses package policy, which these runs judge.
 
 // strength compares a line of a file with that of the first files.

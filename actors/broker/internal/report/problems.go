@@ -18,7 +18,7 @@ import (
 // These texts are for an operator whom no listener lets in.
 const (
 	LockedOutAdvice = "restart one node with a listener without sasl on 127.0.0.1 and, if access.acls is on, " +
-		"with User:ANONYMOUS in access.super_users, and make a user there; see Locked out in docs/access.md"
+		"with User:ANONYMOUS in access.super_users, and make a user there; see Locked out in docs/reference/access.md"
 	LockedOutWarning = "no Kafka client can log in: every listener needs a password, and the cluster has no " +
 		"user. To get in, " + LockedOutAdvice
 )
@@ -50,7 +50,7 @@ func (r *Reporter) nodeAlarms() (alarms []admin.Alarm) {
 	}
 	alarms = append(alarms, r.keptFolderAlarms()...)
 	if problem := r.Logs.ErasureProblem(); problem != "" {
-		late := admin.Alarm{Cost: admin.Attention, AllowsRestart: true, Nodes: here, Advice: "see docs/erasure.md"}
+		late := admin.Alarm{Cost: admin.Attention, AllowsRestart: true, Nodes: here, Advice: "see docs/reference/erasure.md"}
 		alarms = append(alarms, late.For(fmt.Sprintf("node %d %s", r.Node, problem))...)
 	}
 	if r.Registry != nil { // Its nodes read one topic, so their problems have one cause and one key.
