@@ -78,13 +78,10 @@ type Advertise struct {
 // Peer is an entry of [[peers]], which lists the first nodes of a cluster and is the same on all of them. ID
 // is the entry's node id. Config.Complete normalizes the addresses to HOST:PORT.
 type Peer struct {
-	ID int32 `toml:"id"`
-	// Kafka is the address that the node advertises to clients.
-	Kafka string `toml:"kafka"`
-	// WAL is accepted for compatibility and is not used. It may be empty.
-	WAL string `toml:"wal"`
-	// Raft is the address that the other nodes connect to.
-	Raft string `toml:"raft"`
+	ID    int32  `toml:"id" help:"node_id of the node: 0 or more, and unique"`
+	Kafka string `toml:"kafka" help:"address of the node that is advertised to clients: HOST:PORT, or HOST for port 9092. With bind.kafka off, give the address of its first listener; the entry opens no port then"`
+	WAL   string `toml:"wal" help:"ignored, and accepted for compatibility: the WAL has no port"`
+	Raft  string `toml:"raft" help:"address of the node that the other nodes connect to: HOST:PORT, or HOST for port 5001"`
 }
 
 // PeerTLS is the table [peer_tls]. It enables mutual TLS between nodes. The zero value means plain TCP.
@@ -212,7 +209,7 @@ type Limits struct {
 // Storage is the table [storage]: the settings of the write-ahead log (WAL) and the reserve of free disk
 // space.
 type Storage struct {
-	WALDir          string `toml:"wal_dir" scope:"node" is:"path" default:"wal in data_dir" help:"directory for the write-ahead log (WAL), outside data_dir and not shared with other nodes; useful on a separate disk with fast fsync. To change it, stop the node and move the files"`
+	WALDir          string `toml:"wal_dir" scope:"node" is:"path" default:"wal in data_dir" help:"directory for the write-ahead log (WAL), outside data_dir and not shared with other nodes. With it, every batch is also copied to the segment files in data_dir at once; without it, the WAL holds most records. To change it, stop the node and move the files"`
 	WALFileBytes    Size   `toml:"wal_file_bytes" scope:"node" default:"64MiB" help:"size of each file of the write-ahead log; files are allocated in full. With the default size, a new node starts with files of 1MiB, which double as the log is written"`
 	CheckpointBytes Size   `toml:"checkpoint_bytes" scope:"node" default:"256MiB" help:"bytes of write-ahead log between checkpoints; limits how long a start after a crash takes"`
 	PlaceBytes      Size   `toml:"place_bytes" scope:"node" default:"0" help:"deprecated and ignored: every batch is written to the write-ahead log"`

@@ -1,6 +1,6 @@
 // Package config defines, loads and validates the settings of a node. The struct Config has all of them. Its
 // field tags give the TOML key, the default, the environment variables, the flag and the help text of each
-// setting. The table in docs/reference/settings.md is generated from these tags.
+// setting. The tables in docs/reference/settings.md are generated from these tags.
 //
 // A program that embeds a node starts from Default and sets fields. chronik-server calls Load, which takes
 // each value from, in rising precedence, the default, the TOML file, the environment and the command line.
@@ -10,8 +10,8 @@
 //
 // Topic configs are stored in the metadata log; the settings here are only their defaults. A setting of
 // ClusterScope has one value for all nodes, for which a Config is only one source: see
-// docs/reference/cluster-settings.md. The package reads neither files nor the environment: the caller passes both in a
-// Source.
+// docs/reference/cluster-settings.md. The package reads neither files nor the environment: the caller passes
+// both in a Source.
 //
 // This package is part of the supported API.
 package config

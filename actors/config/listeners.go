@@ -22,30 +22,22 @@ const maxListeners = 100
 // Listener is an entry of [[listeners]]: a Kafka listener with a unique Name, a Bind address, and its own
 // TLS and SASL settings. Config.Complete normalizes the addresses to HOST:PORT.
 type Listener struct {
-	Name string `toml:"name"`
-	Bind string `toml:"bind"`
-	// Advertise is the address that is advertised to the clients of this listener.
-	Advertise string      `toml:"advertise"`
+	Name      string      `toml:"name" help:"unique name of the listener, the same on all nodes: letters, digits, dots, underscores and hyphens, and not admin"`
+	Bind      string      `toml:"bind" help:"address to listen on: HOST:PORT, or :PORT for all addresses"`
+	Advertise string      `toml:"advertise" default:"the host of bind; for all addresses the host of the own [[peers]] entry, else localhost" help:"address that is advertised to the clients of this listener (advertised.listeners): HOST or HOST:PORT; the port defaults to that of bind"`
 	TLS       ListenerTLS `toml:"tls"`
-	// SASL lists the enabled SASL mechanisms. If it is empty, the listener does not use SASL.
-	SASL []string `toml:"sasl"`
-	// Users lists users who can log in without being stored in the cluster, like those of a JAAS file. It is a
-	// line of CSV whose fields are NAME:PASSWORD. A stored user of the same name takes precedence.
-	Users string `toml:"users" is:"secret"`
+	SASL      []string    `toml:"sasl" help:"SASL mechanisms, with one of which every client has to log in: PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER; empty: no SASL (sasl.enabled.mechanisms)"`
+	Users     string      `toml:"users" is:"secret" help:"users who can log in without being stored in the cluster, like those of a JAAS file: a line of CSV whose fields are NAME:PASSWORD; a stored user of the same name takes precedence"`
 }
 
 // ListenerTLS enables TLS on a Kafka listener, with the certificate in the PEM file Cert. The zero value
 // means plain TCP.
 type ListenerTLS struct {
-	Cert string `toml:"cert"`
-	// Key is the PEM file with the private key. If it is empty, the key is read from Cert.
-	Key string `toml:"key"`
-	// Clients says whether clients need a certificate: none (the default), requested or required.
-	Clients string `toml:"clients"`
-	// CA is the PEM file with the CAs that sign client certificates.
-	CA string `toml:"ca"`
-	// Names has the rules that map a client certificate to a principal (ssl.principal.mapping.rules).
-	Names string `toml:"names"`
+	Cert    string `toml:"cert" help:"PEM file with the certificate of the listener and its intermediates; empty: plain TCP"`
+	Key     string `toml:"key" help:"PEM file with the private key of tls.cert, unless that file contains it"`
+	Clients string `toml:"clients" default:"none" help:"none, requested or required: whether clients need a certificate (ssl.client.auth)"`
+	CA      string `toml:"ca" help:"PEM file with the CAs that sign client certificates"`
+	Names   string `toml:"names" help:"rules that map a client certificate to a principal; empty: its full distinguished name (ssl.principal.mapping.rules)"`
 }
 
 // The values of ListenerTLS.Clients and AdminTLS.Clients, as in Kafka's ssl.client.auth: a client

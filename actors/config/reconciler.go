@@ -8,7 +8,7 @@ import (
 
 // Reconciler is the table [reconciler]: the settings of repair and balancing.
 type Reconciler struct {
-	AutomaticMoves string        `toml:"automatic_moves" scope:"cluster" is:"switch" help:"on or off: whether replicas move without a command, for repair, racks, disks and balance; if it is not set, the command cluster automatic-moves decides, and before that they are on in a new cluster and off in an upgraded one"`
+	AutomaticMoves string        `toml:"automatic_moves" scope:"cluster" is:"switch" help:"on or off: whether replicas move without a command, for repair, racks, disks and balance; if it is not set, the command cluster automatic-moves decides, and a new cluster begins with on"`
 	RepairAfter    time.Duration `toml:"repair_after" scope:"cluster" default:"15m" help:"how long a node has to be unreachable before its replicas and its metadata vote are replaced"`
 	DiskPercent    int32         `toml:"disk_percent" scope:"cluster" default:"80" help:"how full a disk may be, in percent, before replicas move to nodes with room"`
 	MovesPerNode   int32         `toml:"moves_per_node" scope:"cluster" default:"16" help:"maximum number of moves that a node sends or receives at a time; balancing uses half of them"`
