@@ -5,7 +5,7 @@ SHELL       := bash
 MAKEFLAGS   += --no-print-directory
 .PHONY: help build run test verify test-changed vet lint unit plain race faults processes seeds report fuzz interop imports console \
         answers-record bench bench-peers bench-publish bench-embedded lint-modules bench-short measure sim sim-hours soak dist packages \
-        bench-cluster bench-write-path bench-console bench-registry avro overload mistakes
+        bench-cluster bench-console bench-registry avro overload mistakes
 
 # Everything but `make race` is built in this one configuration, so Go compiles each package once. With -trimpath,
 # all checkouts share the build cache. Without debug information, compiling takes a sixth less CPU time; for a debugger,
@@ -125,17 +125,13 @@ answers-record: ## ask Apache Kafka what tests/inprocess/answers compares with; 
 bench: ## measure the broker alone and beside a minimal program (the floor); needs only Go
 	go run ./tests/bench/peers -scenarios broker -systems chronik,floor -for 2s $(BENCH)
 
-bench-publish: ## measure for docs/internals/performance.md and the README, and rewrite their tables; 20 minutes at most
-	go run ./tests/bench/peers -scenarios published -rounds 3 -timeout 20m -json docs/internals/performance.json
+bench-publish: ## measure for docs/internals/performance.md and the README, and rewrite their tables; needs root and 20 minutes
+	go run ./tests/bench/peers -scenarios published -rounds 3 -long-rounds 1 -fixed-rate-for 6s -steady 90s \
+	  -json tests/bench/published.json
 	go test -count=1 ./tests/bench/tables -update
 
 bench-peers: ## measure beside Apache Kafka and NATS JetStream; needs Java, Maven and 90 minutes
 	go run ./tests/bench/peers $(BENCH_PEERS)
-
-bench-write-path: ## measure the write path's goals beside Kafka, the floor and the server BEFORE, and rewrite their table; 35 minutes
-	$(MAKE) bench-peers BENCH_PEERS="-scenarios write-path -before=$(BEFORE) -rounds 3 -long-rounds 1 -fixed-rate-for 6s \
-	  -steady 3m -json docs/internals/performance-write-path.json $(BENCH)"
-	go test -count=1 ./tests/bench/tables -update
 
 bench-cluster: ## measure a fourth node, the loss of a rack and 10,000 partitions with real processes; five minutes
 	go test -vet=off -run '^$$' -bench 'AddNode|RackLoss|ManyPartitions' -benchtime 1x ./tests/process/cluster $(BENCH)

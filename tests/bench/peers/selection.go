@@ -16,9 +16,10 @@ import (
 var published = map[string][]string{
 	"idle-1": {natsName}, "start": {natsName},
 	"produce-1k": {flushName, floorName, natsName}, "produce-p100": nil, "produce-p1000": nil,
-	"consume": {floorName}, "serial": {flushName, floorName, natsName},
+	"consume": {floorName}, "consume-cold": nil, "serial": {flushName, floorName, natsName},
 	"latency-1000": nil, "latency-half": nil,
 	"produce-1k-rf3": {flushName}, "latency-10000-rf3": nil, "failover-rf3": nil,
+	"hung-disk-rf3": nil, "steady-p100": nil,
 }
 
 const (

@@ -1,6 +1,5 @@
 // Package tables generates the benchmark tables of README.md and docs/internals/performance.md from
-// docs/internals/performance.json and docs/internals/performance-write-path.json. It has only tests, which fail if a table
-// differs from the JSON.
+// tests/bench/published.json. It has only tests, which fail if a table differs from the JSON.
 //
 //	make bench-publish                      measure, then rewrite the JSON and the tables
 //	go test ./tests/bench/tables -update    rewrite the tables from the JSON

@@ -3,6 +3,7 @@ package tables
 import (
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 
@@ -16,28 +17,42 @@ type results struct {
 	Rounds            int
 	Seconds           float64 `json:"seconds_per_run"`
 	Rows              []measurement
-	Goals             []goal
 	Failures          []struct{ Scenario, System string }
 	Interrupted       bool
-
-	writePath *results // the run of docs/internals/performance-write-path.json
 }
 
 type measurement struct {
 	Scenario, Figure, Unit string
+	HigherIsBetter         bool `json:"more_is_better"`
 	Runs                   map[string][]float64
 	Ratios                 map[string]ratio
 }
 
 type ratio struct{ Median, Low, High float64 }
 
-// goal bounds the ratio to System, or Chronik's own figure if System is empty.
-type goal struct {
-	Scenario, Figure, System string
-	Goal                     float64
-	HigherIsBetter           bool `json:"more_is_better"`
-	EveryRound               bool `json:"every_round"`
-	Reached                  bool
+// standing says how Chronik compares with another system in a measurement.
+type standing int
+
+const (
+	unranked standing = iota // The table has all its rows.
+	ahead
+	level
+	behind
+)
+
+// levelWithin is the difference of the medians below which neither system is ahead.
+const levelWithin = 0.05
+
+// standing is ahead or behind only if all rounds agree.
+func (m measurement) standing(system string) standing {
+	r, found := m.Ratios[system]
+	switch {
+	case !found || math.Abs(r.Median-1) < levelWithin || r.Low <= 1 && r.High >= 1:
+		return level
+	case (r.Median > 1) == m.HigherIsBetter:
+		return ahead
+	}
+	return behind
 }
 
 // describe lists the machine, the versions and the command, and whatever went wrong in the run.
@@ -57,32 +72,29 @@ func (r *results) describe() string {
 	for _, f := range r.Failures {
 		fmt.Fprintf(&b, "- `%s` failed in `%s`; only its completed rounds count.\n", f.System, f.Scenario)
 	}
-	for _, one := range r.Rows {
-		if one.Figure != "records lost or refused" {
+	for _, measured := range r.Rows {
+		if measured.Figure != "records lost or refused" {
 			continue
 		}
-		for _, system := range slices.Sorted(maps.Keys(one.Runs)) {
-			if most := slices.Max(one.Runs[system]); most > 0 {
+		for _, system := range slices.Sorted(maps.Keys(measured.Runs)) {
+			if most := slices.Max(measured.Runs[system]); most > 0 {
 				fmt.Fprintf(&b, "- In `%s`, `%s` refused or did not deliver in time up to %.0f records of a round.\n",
-					one.Scenario, system, most)
+					measured.Scenario, system, most)
 			}
 		}
 	}
 	return b.String()
 }
 
-// render returns a table as Markdown. Only docs/internals/performance.md shows ratios, and goals if a row has one.
+// render returns a table as Markdown. Only the page on performance shows ratios.
 func (r *results) render(t table) string {
-	lines := [][]string{{"measure", "Chronik", t.title, "ratio", "goal"}, slices.Repeat([]string{"---"}, 5)}
-	columns := 4
-	for _, one := range t.rows {
-		r := r.latest(one, t.system)
-		m, goal := r.find(one), r.goal(one, t.system)
-		if goal != "" {
-			columns = 5
+	lines := [][]string{{"measure", "Chronik", t.title, "ratio"}, slices.Repeat([]string{"---"}, 4)}
+	for _, row := range t.rows {
+		if m := r.find(row); t.only == unranked || t.only == m.standing(t.system) {
+			lines = append(lines, []string{row.label, r.median(m, "chronik"), r.median(m, t.system), m.ratio(t.system)})
 		}
-		lines = append(lines, []string{one.label, r.median(m, "chronik"), r.median(m, t.system), m.ratio(t.system), goal})
 	}
+	columns := 4
 	if t.file != performance {
 		columns = 3
 	}
@@ -93,9 +105,9 @@ func (r *results) render(t table) string {
 	return b.String()
 }
 
-func (r *results) find(one row) measurement {
+func (r *results) find(wanted row) measurement {
 	for _, m := range r.Rows {
-		if m.Scenario == one.scenario && m.Figure == one.figure {
+		if m.Scenario == wanted.scenario && m.Figure == wanted.figure {
 			return m
 		}
 	}
@@ -127,30 +139,4 @@ func (m measurement) ratio(system string) string {
 		return bench.Digits(r.Median) + " x"
 	}
 	return fmt.Sprintf("%s x (%s to %s)", bench.Digits(r.Median), bench.Digits(r.Low), bench.Digits(r.High))
-}
-
-func (r *results) goal(one row, system string) string {
-	for _, g := range r.Goals {
-		if g.Scenario == one.scenario && g.Figure == one.figure && (g.System == system || g.System == "") {
-			return g.String()
-		}
-	}
-	return ""
-}
-
-func (g goal) String() string {
-	text := fmt.Sprint("≤ ", g.Goal)
-	if g.HigherIsBetter {
-		text = fmt.Sprint("≥ ", g.Goal)
-	}
-	if g.System != "" {
-		text += " x"
-	}
-	if g.EveryRound {
-		text += " in every round"
-	}
-	if !g.Reached {
-		text += ", missed"
-	}
-	return text
 }

@@ -19,6 +19,7 @@ type table struct {
 	file, name    string
 	system, title string // the other system's name in the JSON and in the header
 	rows          []row
+	only          standing // selects among the rows
 }
 
 type row struct{ label, scenario, figure string }
@@ -33,37 +34,47 @@ var (
 	p99RF3     = row{"10,000 records/s, three nodes, p99", "latency-10000-rf3", "p99"}
 	start      = row{"start to the first acknowledged write", "start", "time"}
 	failover   = row{"kill -9 of a leader to the next acknowledged write", "failover-rf3", "time"}
+	hungDisk   = row{"a leader's disk hangs, to the next acknowledged write", "hung-disk-rf3", "time"}
 	idleMemory = row{"resident memory, idle", "idle-1", "RSS"}
 )
 
+// besideKafka is spread over three tables by the results, so the page cannot leave out where Kafka is ahead.
+var besideKafka = []row{
+	produce, produce100,
+	{"produce, 1,000 partitions", "produce-p1000", "throughput"},
+	produceRF3,
+	{"consume from the page cache", "consume", "throughput"},
+	{"consume from the disk", "consume-cold", "throughput"},
+	{"steady, 100 partitions", "steady-p100", "throughput"},
+	serial,
+	{"1,000 records/s, p50", "latency-1000", "p50"},
+	{"1,000 records/s, p99", "latency-1000", "p99"},
+	{"half of the peak rate, p50", "latency-half", "p50"},
+	{"half of the peak rate, p99", "latency-half", "p99"},
+	{"10,000 records/s, three nodes, p50", "latency-10000-rf3", "p50"},
+	p99RF3, start, failover, hungDisk, produceCPU,
+	{"broker CPU, produce, 100 partitions", "produce-p100", "broker CPU"},
+	{"broker CPU, produce, 1,000 partitions", "produce-p1000", "broker CPU"},
+	consumeCPU, idleMemory,
+	{"peak memory of a node, produce, three nodes", "produce-1k-rf3", "peak RSS"},
+	{"disk bytes per byte produced, 1,000 partitions", "produce-p1000", diskBytes},
+	{"peak disk use per live byte, steady", "steady-p100", "peak disk use per live byte"},
+}
+
+var headline = []row{start, failover, idleMemory, produce, produce100, produceRF3, p99RF3, serial}
+
 var tables = []table{
-	{"README.md", "summary", "kafka", "Apache Kafka", []row{start, failover, idleMemory, p99RF3, produce, produce100}},
-	{performance, "kafka", "kafka", "Kafka", []row{
-		produce, produce100,
-		{"produce, 1,000 partitions", "produce-p1000", "throughput"},
-		produceRF3,
-		{"consume from the page cache", "consume", "throughput"},
-		serial,
-		{"1,000 records/s, p50", "latency-1000", "p50"},
-		{"1,000 records/s, p99", "latency-1000", "p99"},
-		{"half of the peak rate, p50", "latency-half", "p50"},
-		{"half of the peak rate, p99", "latency-half", "p99"},
-		{"10,000 records/s, three nodes, p50", "latency-10000-rf3", "p50"},
-		p99RF3, start, failover, produceCPU,
-		{"broker CPU, produce, 100 partitions", "produce-p100", "broker CPU"},
-		{"broker CPU, produce, 1,000 partitions", "produce-p1000", "broker CPU"},
-		consumeCPU, idleMemory,
-		{"peak memory of a node, produce, three nodes", "produce-1k-rf3", "peak RSS"},
-		{"disk bytes per byte produced, 100 partitions", "produce-p100", diskBytes},
-		{"disk bytes per byte produced, 1,000 partitions", "produce-p1000", diskBytes},
-	}},
-	{performance, "flush", "kafka-flush", "Kafka with fsync", []row{produce, produceRF3, serial}},
-	{performance, "floor", "floor", "floor", []row{produce, produceCPU, consumeCPU, serial}},
-	{performance, "nats", "nats", "NATS", []row{produce, serial, start, idleMemory}},
+	{"README.md", "summary", "kafka", "Apache Kafka", headline, unranked},
+	{performance, "kafka-ahead", "kafka", "Kafka", besideKafka, ahead},
+	{performance, "kafka-level", "kafka", "Kafka", besideKafka, level},
+	{performance, "kafka-behind", "kafka", "Kafka", besideKafka, behind},
+	{performance, "flush", "kafka-flush", "Kafka with fsync", []row{produce, produceRF3, serial}, unranked},
+	{performance, "floor", "floor", "floor", []row{produce, produceCPU, consumeCPU, serial}, unranked},
+	{performance, "nats", "nats", "NATS", []row{produce, serial, start, idleMemory}, unranked},
 }
 
 func TestTablesMatchTheJSON(t *testing.T) {
-	text, err := os.ReadFile(root + "docs/internals/performance.json")
+	text, err := os.ReadFile("../published.json")
 	if err != nil {
 		t.Fatalf("%v; make bench-publish writes it", err)
 	}
@@ -71,35 +82,41 @@ func TestTablesMatchTheJSON(t *testing.T) {
 	if err := json.Unmarshal(text, &r); err != nil {
 		t.Fatal(err)
 	}
-	r.writePath = &results{}
-	if text, err = os.ReadFile(root + "docs/internals/performance-write-path.json"); err == nil {
-		err = json.Unmarshal(text, r.writePath)
-	}
-	if err != nil && !os.IsNotExist(err) {
-		t.Fatal(err)
-	}
-	page.Compare(t, root+performance, "bench-write-path", r.writePath.renderWritePath())
 	page.Compare(t, root+performance, "bench-run", r.describe())
-	for _, one := range tables {
-		page.Compare(t, root+one.file, "bench-"+one.name, r.render(one))
+	for _, table := range tables {
+		page.Compare(t, root+table.file, "bench-"+table.name, r.render(table))
 	}
 }
 
-func TestRenderShowsRangesGoalsAndGaps(t *testing.T) {
-	r := results{
-		Rows: []measurement{{
-			Scenario: "s", Figure: "f", Unit: "ms", Runs: map[string][]float64{"chronik": {9, 1, 2}, "other": {1, 1, 1}},
-			Ratios: map[string]ratio{"other": {2, 1, 9}},
-		}},
-		Goals: []goal{{Scenario: "s", Figure: "f", System: "other", Goal: 1.5}},
-	}
-	got := r.render(table{performance, "", "other", "Other", []row{{"a", "s", "f"}, {"b", "missing", "f"}}})
-	want := `| measure | Chronik | Other | ratio | goal |
-| --- | --- | --- | --- | --- |
-| a | 2 ms | 1 ms | 2 x (1 to 9) | ≤ 1.5 x, missed |
-| b | not measured | not measured |  |  |
+func TestRenderShowsRangesAndGaps(t *testing.T) {
+	r := results{Rows: []measurement{{
+		Scenario: "s", Figure: "f", Unit: "ms", Runs: map[string][]float64{"chronik": {9, 1, 2}, "other": {1, 1, 1}},
+		Ratios: map[string]ratio{"other": {2, 1, 9}},
+	}}}
+	rows := []row{{"a", "s", "f"}, {"b", "missing", "f"}}
+	want := `| measure | Chronik | Other | ratio |
+| --- | --- | --- | --- |
+| a | 2 ms | 1 ms | 2 x (1 to 9) |
+| b | not measured | not measured |  |
 `
-	if got != want {
+	if got := r.render(table{performance, "", "other", "Other", rows, unranked}); got != want {
 		t.Errorf("got\n%swant\n%s", got, want)
+	}
+}
+
+func TestASystemIsAheadOnlyInEveryRound(t *testing.T) {
+	for _, c := range []struct {
+		ratio  ratio
+		higher bool
+		want   standing
+	}{
+		{ratio{2, 1.5, 3}, true, ahead}, {ratio{2, 1.5, 3}, false, behind},
+		{ratio{0.5, 0.4, 0.6}, true, behind}, {ratio{0.5, 0.4, 0.6}, false, ahead},
+		{ratio{2, 0.9, 3}, true, level}, {ratio{1.02, 1.01, 1.03}, true, level},
+	} {
+		m := measurement{HigherIsBetter: c.higher, Ratios: map[string]ratio{"other": c.ratio}}
+		if got := m.standing("other"); got != c.want {
+			t.Errorf("%+v: got %d", c, got)
+		}
 	}
 }

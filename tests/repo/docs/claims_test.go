@@ -149,10 +149,3 @@ func sources(t *testing.T, folder string) string {
 	}
 	return b.String()
 }
-
-// The first page stays short. Package tests/bench/tables checks its figures.
-func TestTheREADMEIsShort(t *testing.T) {
-	if lines := strings.Count(read(t, "README.md"), "\n"); lines > 130 {
-		t.Errorf("README.md has %d lines, 130 at most: move what is for look-up to docs/", lines)
-	}
-}

@@ -12,7 +12,7 @@ import (
 	"github.com/chronik-go/chronik/actors/partition/replicamanager"
 )
 
-// The bounds in this file are those of the section "Clusters" in docs/internals/performance.md, in virtual time.
+// The bounds in this file are those of tests/cluster/README.md, in virtual time.
 
 // diskTime is the mean time that the write-ahead log waits for its disk.
 const diskTime = time.Millisecond

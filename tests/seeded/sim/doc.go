@@ -147,7 +147,7 @@
 //
 // # Time bounds
 //
-// bounds_test.go asserts, in virtual time, the bounds that docs/internals/performance.md publishes for clusters:
+// bounds_test.go asserts, in virtual time, the bounds that tests/cluster/README.md lists for clusters:
 // bootstrap, failover, ISR shrinking, and produce latency with a frozen follower. Handling a message takes no
 // virtual time, so these tests cover timeouts, round trips and fsyncs, but not CPU time. As a proxy for CPU
 // usage, idle_test.go counts the messages and timers of an idle cluster.

@@ -9,7 +9,7 @@ import (
 
 var largeCluster = flag.Int("large", 30, "the nodes of TestLargeClusterRepairsAndBalances, a multiple of 3")
 
-// The test logs the work of each phase, from which docs/internals/performance.md derives the limits of larger clusters.
+// The test logs the work of each phase, from which docs/reference/limits.md derives the limits of larger clusters.
 func TestLargeClusterRepairsAndBalances(t *testing.T) {
 	skipIfShort(t)
 	nodes := *largeCluster
