@@ -3,6 +3,7 @@
 // a task in the same way.
 //
 //	topics, groups, access, records   the operations, which use the Kafka protocol through franz-go
+//	transactions                      the same for transactions, and what holds back a last stable offset
 //	ops                               the session in which an operation runs, and common errors and parsers
 //	show                              formatting of results as tables or JSON
 //	nodeapi                           a client for a node's HTTP admin API
