@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/internal/admintag"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -18,11 +19,20 @@ var mutatingAPIs = []kmsg.Key{
 	kmsg.AlterConfigs, kmsg.AlterReplicaLogDirs, kmsg.CreatePartitions, kmsg.CreateDelegationToken,
 	kmsg.RenewDelegationToken, kmsg.ExpireDelegationToken, kmsg.DeleteGroups, kmsg.ElectLeaders,
 	kmsg.IncrementalAlterConfigs, kmsg.AlterPartitionAssignments, kmsg.OffsetDelete, kmsg.AlterClientQuotas,
-	kmsg.AlterUserSCRAMCredentials, kmsg.UpdateFeatures, kmsg.UnregisterBroker,
+	kmsg.AlterUserSCRAMCredentials, kmsg.UpdateFeatures, kmsg.UnregisterBroker, kmsg.WriteTxnMarkers,
 }
 
 // IsChange reports whether requests of an API change the cluster.
 func IsChange(key int16) bool { return slices.Contains(mutatingAPIs, kmsg.Key(key)) }
+
+// IsAbort reports whether a request is an operator's abort of a transaction. That is a change, though other
+// requests of its API are routine.
+func IsAbort(request kmsg.Request) (found bool) {
+	if r, is := request.(*kmsg.InitProducerIDRequest); is && r.TransactionalID != nil {
+		_, found = admintag.FindAbort(&r.UnknownTags)
+	}
+	return found
+}
 
 // Change is what a request has done to resources that share an outcome.
 type Change struct {
@@ -54,8 +64,8 @@ func partitionName(topic string, partition int32) string {
 	return topicName(topic) + "-" + strconv.Itoa(int(partition))
 }
 
-// Changes returns one Change for each error code in the response to a request for which IsChange is true. It
-// returns nil for a validate-only request, and never reads secrets from the request.
+// Changes returns one Change for each error code in the response to a request for which IsChange or IsAbort
+// is true. It returns nil for a validate-only request, and never reads secrets from the request.
 func Changes(request kmsg.Request, response kmsg.Response) []Change {
 	var c changes
 	switch r := response.(type) {
@@ -98,6 +108,7 @@ func Changes(request kmsg.Request, response kmsg.Response) []Change {
 		c.addConfigs(request, response)
 		c.addPartitions(request, response)
 		c.addSecurity(request, response)
+		c.addTransactions(request, response)
 	}
 	return c
 }
@@ -189,6 +200,23 @@ func (c *changes) addPartitions(request kmsg.Request, response kmsg.Response) {
 		}
 	case *kmsg.OffsetDeleteResponse:
 		c.add(r.ErrorCode, "GROUP:"+request.(*kmsg.OffsetDeleteRequest).Group)
+	}
+}
+
+// addTransactions notes the transactions that an operator has ended.
+func (c *changes) addTransactions(request kmsg.Request, response kmsg.Response) {
+	switch r := response.(type) {
+	case *kmsg.InitProducerIDResponse:
+		c.add(r.ErrorCode, "TRANSACTIONAL_ID:"+*request.(*kmsg.InitProducerIDRequest).TransactionalID)
+	case *kmsg.WriteTxnMarkersResponse:
+		for _, marker := range r.Markers {
+			for _, topic := range marker.Topics {
+				for _, p := range topic.Partitions {
+					c.add(p.ErrorCode, fmt.Sprintf("PRODUCER:%d in %s", marker.ProducerID,
+						partitionName(topic.Topic, p.Partition)))
+				}
+			}
+		}
 	}
 }
 

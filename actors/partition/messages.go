@@ -43,6 +43,10 @@ type EndTransaction struct {
 	partitionlog.TransactionMarker
 	Commit bool
 	Time   int64
+	// Expected makes the request fail with INVALID_TXN_STATE unless the producer is in this state, whatever its
+	// coordinator epoch. An operator's marker needs it: a producer that has written since the operator looked
+	// is alive, and the marker would end a part of its transaction. It is nil for a coordinator's marker.
+	Expected *partitionlog.ProducerState
 }
 
 // EndedTransaction is the result of EndTransaction: the marker is committed at an offset, and its effects are

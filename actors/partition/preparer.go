@@ -149,12 +149,25 @@ func (p *Preparer) prepareEndTransaction(r EndTransaction) applier.Prepared {
 	if err := p.producers.CheckMarker(r.TransactionMarker); err != nil {
 		return refuse(err)
 	}
+	if r.Expected != nil && !p.hasProducer(*r.Expected) {
+		return refuse(protocol.Errorf(protocol.InvalidTxnState,
+			"the transaction of producer %d has ended or gone on", r.ProducerID))
+	}
 	p.known.ended(r.TransactionMarker)
 	return p.stamp(batch.Build(batch.Options{
 		Producer:      &batch.Producer{ID: r.ProducerID, Epoch: r.ProducerEpoch, Sequence: batch.NoSequence},
 		Transactional: true,
 		Control:       true,
 	}, batch.Marker(r.Commit, r.CoordinatorEpoch, r.Time)))
+}
+
+// hasProducer reports whether a producer is in the expected state, apart from its coordinator epoch.
+func (p *Preparer) hasProducer(expected partitionlog.ProducerState) (found bool) {
+	p.producers.Each(func(state partitionlog.ProducerState) {
+		state.CoordinatorEpoch = expected.CoordinatorEpoch
+		found = found || state == expected
+	})
+	return found
 }
 
 // prepareDeleteRecords checks the wanted log start against the tail. KIP-107 allows offsets up to the high

@@ -140,10 +140,10 @@ func (a *Actor) onAsk(c *kit.Context, m Ask) {
 
 func (a *Actor) onList(m List) {
 	if a.loader != nil {
-		m.ReplyTo.Tell(Listed{Token: m.Token, Code: protocol.CoordinatorLoadInProgress})
+		m.ReplyTo.Tell(Listed{Token: m.Token, Code: protocol.CoordinatorLoadInProgress, Partition: NoPartition})
 		return
 	}
-	m.ReplyTo.Tell(Listed{Token: m.Token, IDs: a.core.list(m.Keep)})
+	m.ReplyTo.Tell(Listed{Token: m.Token, Partition: a.options.Replica.Partition, IDs: a.core.list(m.Keep)})
 }
 
 // onAgain retries failed writes and markers, and ends the waits of parked requests and delayed responses that

@@ -145,6 +145,8 @@ func (c *core) handle(now time.Time, r request, fresh int64) {
 		c.proceed(r, t, t.Add(now, body.Producer, body.Partitions, body.TxnVersion))
 	case transaction.End:
 		c.proceed(r, t, t.End(now, body, fresh))
+	case transaction.Terminate:
+		c.proceed(r, t, t.Terminate(now, body, c.settings.TxnVersion(), fresh))
 	case abort:
 		c.proceed(r, t, t.Abort(now, c.settings.TxnVersion(), fresh))
 	case Verify:

@@ -18,13 +18,14 @@
 // A pure state machine (core) handles the requests, and uses package transaction for the state of each
 // transactional id.
 //
-//	body of Ask        result of coordinatorkit.Answered
-//	transaction.Init   transaction.Producer
-//	Add                none, Code alone
-//	Verify             []protocol.Code, one for each partition; Code fails all
-//	transaction.End    transaction.Producer, that of the next transaction
-//	Describe           Description
-//	Hold, Release      Holder
+//	body of Ask            result of coordinatorkit.Answered
+//	transaction.Init       transaction.Producer
+//	Add                    none, Code alone
+//	Verify                 []protocol.Code, one for each partition; Code fails all
+//	transaction.End        transaction.Producer, that of the next transaction
+//	transaction.Terminate  transaction.NoProducer
+//	Describe               Description
+//	Hold, Release          Holder
 //
 // # Why a transactional id is not an actor
 //

@@ -9,13 +9,14 @@ import (
 
 // Ask is a request about one transactional id. It is answered exactly once with coordinatorkit.Answered.
 //
-//	body               result
-//	transaction.Init   transaction.Producer
-//	Add                none, Code alone
-//	Verify             []protocol.Code, one for each partition; Code fails all
-//	transaction.End    transaction.Producer, that of the next transaction
-//	Describe           Description
-//	Hold, Release      Holder; these go to the coordinator itself and have no ID
+//	body                   result
+//	transaction.Init       transaction.Producer
+//	Add                    none, Code alone
+//	Verify                 []protocol.Code, one for each partition; Code fails all
+//	transaction.End        transaction.Producer, that of the next transaction
+//	transaction.Terminate  transaction.NoProducer
+//	Describe               Description
+//	Hold, Release          Holder; these go to the coordinator itself and have no ID
 type Ask struct {
 	ID      string
 	Body    any
@@ -61,13 +62,17 @@ type List struct {
 }
 
 // Refuse implements kit.Request: the list is empty, because another coordinator now lists these ids.
-func (m List) Refuse(error) { m.ReplyTo.Tell(Listed{Token: m.Token}) }
+func (m List) Refuse(error) { m.ReplyTo.Tell(Listed{Token: m.Token, Partition: NoPartition}) }
+
+// NoPartition is the partition of a Listed that lists no partition's ids.
+const NoPartition = -1
 
 // Listed answers List. Code is COORDINATOR_LOAD_IN_PROGRESS while the log is being read.
 type Listed struct {
-	Token uint64
-	Code  protocol.Code
-	IDs   []Summary
+	Token     uint64
+	Code      protocol.Code
+	Partition int32 // of __transaction_state, or NoPartition
+	IDs       []Summary
 }
 
 // IsReply implements kit.Reply.

@@ -20,7 +20,7 @@ const (
 // for longer than the remaining work takes.
 func waits(body any) bool {
 	switch body.(type) {
-	case transaction.Init, transaction.End, Add:
+	case transaction.Init, transaction.End, transaction.Terminate, Add:
 		return true
 	}
 	return false

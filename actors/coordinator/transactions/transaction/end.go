@@ -97,6 +97,25 @@ func (t *Transaction) fence(now time.Time, other bool, txnVersion int16, fresh i
 	return step
 }
 
+// Terminate identifies the transaction that an operator aborts. The producer alone would not: below
+// transaction version 2, it keeps its epoch from one transaction to the next.
+type Terminate struct {
+	Producer Producer
+	Started  int64 // Unix milliseconds
+}
+
+// Terminate aborts a transaction and fences its producer, as a new instance of the producer would. It fails
+// with INVALID_TXN_STATE if that transaction is not the ongoing one. txnVersion and fresh are as in Init.
+func (t *Transaction) Terminate(now time.Time, r Terminate, txnVersion int16, fresh int64) Step {
+	switch {
+	case t.busy():
+		return refuse(protocol.ConcurrentTransactions)
+	case t.record.State != Ongoing, r != Terminate{t.record.Producer, t.record.Started}:
+		return refuse(protocol.InvalidTxnState)
+	}
+	return t.fence(now, true, txnVersion, fresh)
+}
+
 // Abort aborts an ongoing transaction on the coordinator's initiative, after a timeout or to fence the
 // producer. fresh is as in Init. It returns the zero Step if there is nothing to abort.
 func (t *Transaction) Abort(now time.Time, txnVersion int16, fresh int64) Step {

@@ -13,7 +13,7 @@ import (
 // cluster. Requests of other brokers are not recorded: they act for a client whose request was recorded by
 // the broker that received it.
 func Audited(env *request.Env, client request.Client, r *protocol.Request, task call.Task) call.Task {
-	if env.Audit == nil || client.Host == "" || !audit.IsChange(r.Key) {
+	if env.Audit == nil || client.Host == "" || !audit.IsChange(r.Key) && !audit.IsAbort(r.Body) {
 		return task
 	}
 	record := func(response kmsg.Response) kmsg.Response {

@@ -12,6 +12,7 @@ import (
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/actors/request/api/internal/common"
 	"github.com/chronik-go/chronik/actors/request/call"
+	"github.com/chronik-go/chronik/internal/admintag"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -28,6 +29,8 @@ import (
 // A transactional id belongs to its coordinator, which gives the producer an id and epoch that fence its
 // predecessors, and aborts their transactions (package transaction). An empty transactional id is an error of
 // the client.
+//
+// With admintag.Abort, the request aborts one transaction for an operator and assigns no producer id.
 
 // TryInitProducerID refuses invalid requests, and returns nil for others.
 func TryInitProducerID(env *request.Env, client request.Client, r *protocol.Request) kmsg.Response {
@@ -72,6 +75,11 @@ func InitProducerID(env *request.Env, client request.Client, r *protocol.Request
 			response.ProducerID, response.ProducerEpoch = producer.ID, producer.Epoch
 		}
 		return response
+	}
+	if abort, found := admintag.FindAbort(&body.UnknownTags); found {
+		producer := transaction.Producer{ID: body.ProducerID, Epoch: body.ProducerEpoch}
+		terminate := transaction.Terminate{Producer: producer, Started: abort.Started}
+		return newProducerTask(env, client, *body.TransactionalID, terminate, respond)
 	}
 	return newProducerTask(env, client, *body.TransactionalID, init, respond)
 }

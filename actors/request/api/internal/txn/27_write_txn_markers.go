@@ -8,6 +8,7 @@ import (
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/actors/request/api/internal/common"
 	"github.com/chronik-go/chronik/actors/request/call"
+	"github.com/chronik-go/chronik/internal/admintag"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/storage/partitionlog"
 )
@@ -19,7 +20,8 @@ import (
 //
 // The coordinator of a transaction sends it to the leaders of all partitions that take part. An administrator
 // may send it too, to end a transaction that its coordinator has forgotten (KIP-664). The response is sent
-// when the markers are committed. Each partition has its own outcome.
+// when the markers are committed. Each partition has its own outcome. An administrator's request may have an
+// admintag.MarkerCondition.
 func WriteTxnMarkers(env *request.Env, client request.Client, r *protocol.Request) call.Task {
 	body := r.Body.(*kmsg.WriteTxnMarkersRequest)
 	task := &markerWriting{request: body}
@@ -29,8 +31,15 @@ func WriteTxnMarkers(env *request.Env, client request.Client, r *protocol.Reques
 	if !env.May(client, acl.Alter, acl.Cluster) {
 		refused = env.Refusal(client, acl.ClusterAction, acl.Cluster)
 	}
+	condition, conditional := admintag.FindMarkerCondition(&body.UnknownTags)
 	for i := range body.Markers {
 		ending := endTransactionOf(&body.Markers[i], now)
+		if conditional {
+			ending.Expected = &partitionlog.ProducerState{
+				ID: ending.ProducerID, Epoch: ending.ProducerEpoch, LastSequence: condition.LastSequence,
+				LastTimestamp: condition.LastTimestamp, TransactionStart: protocol.Offset(condition.FirstOffset),
+			}
+		}
 		for _, topic := range body.Markers[i].Topics {
 			for _, index := range topic.Partitions {
 				if refused != protocol.None {

@@ -13,9 +13,11 @@ import (
 	"github.com/chronik-go/chronik/actors/coordinator/transactions/coordinator"
 	"github.com/chronik-go/chronik/actors/coordinator/transactions/transaction"
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/actors/request/call"
+	"github.com/chronik-go/chronik/internal/admintag"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -24,7 +26,8 @@ import (
 //	1    a filter of how long transactions run (KIP-994)
 //	2    a pattern of transactional ids, in RE2 (KIP-1152)
 //
-// Each broker lists the ids that it coordinates.
+// Each broker lists the ids that it coordinates. A user who may describe the cluster can ask for an
+// admintag.Coverage, but not together with a pattern, by which hidden ids could be guessed.
 
 // maxPattern limits the length of a transactional id pattern, in bytes.
 const maxPattern = 4096
@@ -68,6 +71,8 @@ func ListTransactions(env *request.Env, client request.Client, r *protocol.Reque
 		}
 	}
 	pattern, _ := idPattern(body) // it was checked
+	_, asked := admintag.FindCoverage(&body.UnknownTags)
+	l.reportsCoverage = asked && pattern == nil && env.May(client, acl.Describe, acl.Cluster)
 	now := env.Now().UnixMilli()
 	l.keep = func(s *coordinator.Summary) bool {
 		switch {
@@ -96,6 +101,9 @@ type transactionList struct {
 	code    protocol.Code
 	ids     []coordinator.Summary
 	missing int // coordinators that have not answered
+
+	reportsCoverage bool
+	coverage        admintag.Coverage
 }
 
 // Start implements call.Task.
@@ -121,6 +129,9 @@ func (l *transactionList) Answer(q *call.Questions, reply any) {
 	case coordinator.Listed:
 		l.missing--
 		l.ids = append(l.ids, m.IDs...)
+		if m.Partition != coordinator.NoPartition {
+			l.coverage.Partitions = append(l.coverage.Partitions, m.Partition)
+		}
 		if m.Code != protocol.None {
 			l.code = m.Code
 		}
@@ -140,12 +151,19 @@ func (l *transactionList) Response() kmsg.Response {
 	slices.SortFunc(l.ids, func(a, b coordinator.Summary) int { return strings.Compare(a.ID, b.ID) })
 	for i := range l.ids {
 		if !l.env.May(l.client, acl.Describe, acl.TransactionalID(l.ids[i].ID)) {
+			l.coverage.Hidden = true
 			continue
 		}
 		one := kmsg.NewListTransactionsResponseTransactionState()
 		one.TransactionalID, one.ProducerID = l.ids[i].ID, l.ids[i].ProducerID
 		one.TransactionState = l.ids[i].State.String()
 		response.TransactionStates = append(response.TransactionStates, one)
+	}
+	if l.reportsCoverage {
+		if topic := l.env.Image().Topic(image.TransactionsTopic); topic != nil {
+			l.coverage.Total = len(topic.Partitions)
+		}
+		l.coverage.AddTo(&response.UnknownTags)
 	}
 	return response
 }
