@@ -80,6 +80,13 @@ func (s *Space) Free() int64 { return s.last.Load().disk.Free }
 // Total returns the size of the file system in bytes as of the last look.
 func (s *Space) Total() int64 { return s.last.Load().disk.Total }
 
+// Used returns the bytes in use on the file system as of the last look, as df counts them. That is less than
+// Total minus Free if the file system reserves blocks for a privileged user.
+func (s *Space) Used() int64 {
+	disk := s.last.Load().disk
+	return disk.Total - disk.Reserved - disk.Free
+}
+
 // Describe returns the path of the data directory and its space now. It asks the file system.
 func (s *Space) Describe() (path string, space vfs.Space, err error) {
 	space, err = s.fsys.Free(s.dir)

@@ -110,7 +110,7 @@ func (osFS) Free(name string) (Space, error) {
 	if err := ignoreInterrupts(func() error { return unix.Statfs(name, &stat) }); err != nil {
 		return Space{}, &os.PathError{Op: "statfs", Path: name, Err: err}
 	}
-	block := int64(stat.Bsize)
+	block := blockBytes(&stat)
 	return Space{
 		Free: int64(stat.Bavail) * block, Total: int64(stat.Blocks) * block,
 		Reserved: max(int64(stat.Bfree)-int64(stat.Bavail), 0) * block,

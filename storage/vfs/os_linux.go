@@ -138,3 +138,12 @@ func (f *osFile) Evict() {
 		_ = unix.Fadvise(fd, 0, 0, unix.FADV_DONTNEED) // advice; without it reads are only less honest
 	})
 }
+
+// blockBytes returns the unit of the counts of blocks, which df uses too. Bsize is the preferred size of a
+// transfer, and on virtiofs and NFS it can be hundreds of times as large.
+func blockBytes(stat *unix.Statfs_t) int64 {
+	if stat.Frsize > 0 {
+		return int64(stat.Frsize)
+	}
+	return int64(stat.Bsize)
+}

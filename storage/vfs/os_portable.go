@@ -2,6 +2,8 @@
 
 package vfs
 
+import "golang.org/x/sys/unix"
+
 // WritevAt implements File with one write per buffer.
 func (f *osFile) WritevAt(buffers [][]byte, offset int64) (int, error) {
 	written := 0
@@ -31,3 +33,6 @@ func (f *osFile) Evict() {}
 
 func evictsPages(uintptr) bool      { return false }
 func pageInUse(uintptr, int64) bool { return false }
+
+// blockBytes returns the unit of the counts of blocks.
+func blockBytes(stat *unix.Statfs_t) int64 { return int64(stat.Bsize) }

@@ -94,10 +94,10 @@ func timeElement(at time.Time) template.HTML {
 		at.Format(time.RFC3339Nano), at.Format("2006-01-02 15:04:05 UTC"))) // it has digits and such only
 }
 
-// full returns how much of something is used, from 0 to 100, for the element meter.
-func full(free, total int64) int64 {
-	if total <= 0 {
+// full returns the percentage of a disk that is used, as df computes it: reserved blocks do not count.
+func full(used, free int64) int64 {
+	if used <= 0 {
 		return 0
 	}
-	return min(100, max(0, int64(float64(total-free)/float64(total)*100)))
+	return int64(math.Ceil(100 * float64(used) / float64(used+free)))
 }

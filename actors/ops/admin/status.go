@@ -105,10 +105,12 @@ type Certificate struct {
 	Subject  string    `json:"subject"`
 }
 
-// Disk is the file system of the data directory.
+// Disk is the file system of the data directory, with the figures of df. Blocks that the file system reserves
+// are part of TotalBytes, and neither free nor used.
 type Disk struct {
 	Full        bool  `json:"full"` // records are refused, until NeededBytes are free
 	FreeBytes   int64 `json:"free_bytes"`
+	UsedBytes   int64 `json:"used_bytes"` // 0 if the node does not report it
 	TotalBytes  int64 `json:"total_bytes"`
 	NeededBytes int64 `json:"needed_bytes"`
 }

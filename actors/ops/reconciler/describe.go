@@ -94,7 +94,7 @@ func describeNode(in placement.Input, broker *image.Broker) Node {
 		Bytes: seen.Disk.Replicas, DiskPercent: -1,
 	}
 	if seen.Disk.Total > 0 {
-		node.DiskPercent = int(math.Round(100 * float64(seen.Disk.Total-seen.Disk.Free) / float64(seen.Disk.Total)))
+		node.DiskPercent = int(math.Ceil(100 * float64(seen.Disk.Total-seen.Disk.Free) / float64(seen.Disk.Total)))
 	}
 	if in.Automatic && !seen.Available && !broker.Failed && (state == image.Active || broker.ForRestart) {
 		delay, _ := in.RepairDelay(broker.Lifecycle)

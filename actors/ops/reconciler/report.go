@@ -84,7 +84,7 @@ type Node struct {
 	Leaders     int   `json:"leaders"`
 	Bytes       int64 `json:"bytes"`
 	Traffic     int64 `json:"leader_bytes_per_second"`
-	DiskPercent int   `json:"disk_percent"` // -1 if unknown
+	DiskPercent int   `json:"disk_percent"` // rounded up as by df; -1 if unknown
 
 	// BytesLeft and SecondsLeft are the progress of the drain or repair of the node.
 	BytesLeft   int64 `json:"bytes_left"`

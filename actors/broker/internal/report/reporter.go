@@ -137,7 +137,8 @@ func (r *Reporter) Status() admin.Status {
 		Topics: i.TopicCount(), Partitions: i.PartitionCount(), Build: admin.ReadBuild(),
 		Backup: r.backupStatus(i), Health: r.Health.View().Nodes,
 		Disk: admin.Disk{
-			Full: r.Space.Low(), FreeBytes: r.Space.Free(), TotalBytes: r.Space.Total(), NeededBytes: r.Space.Needed(),
+			Full: r.Space.Low(), FreeBytes: r.Space.Free(), UsedBytes: r.Space.Used(), TotalBytes: r.Space.Total(),
+			NeededBytes: r.Space.Needed(),
 		},
 	}
 	if r.Registry != nil {
