@@ -91,7 +91,7 @@ func TestEveryProblemNamesKeyReasonAndLine(t *testing.T) {
 		{"node_id = 'one'", "chronik.toml:1: node_id: takes a number, not a TOML string"},
 		{"node_id = 99999999999", "chronik.toml:1: node_id: \"99999999999\" is not a whole number of at most 32 bits"},
 		{"[log]\nretention_time = 5", "chronik.toml:2: log.retention_time: takes a duration, not a TOML integer"},
-		{"[log]\nretention_time = '5 parsecs'", "chronik.toml:2: log.retention_time: \"5 parsecs\" is not a duration; write 500ms, 30s, 1h30m or 7d, or unlimited"},
+		{"[log]\nretention_time = '5 parsecs'", "chronik.toml:2: log.retention_time: \"5 parsecs\" is not a duration; write 500ms, 30s, 1h30m, 7d or 2w, or unlimited"},
 		{"[log]\nsegment_bytes = '5 bushels'", "chronik.toml:2: log.segment_bytes: \"5 bushels\" is not a size; write 1048576, 64MiB or 10GB"},
 		{"node_id = 1\nnode_id = 2", "chronik.toml:2: key node_id is already defined"},
 		{"[bind", "chronik.toml:1: expected ']' to close table name"},

@@ -76,14 +76,20 @@ func (s Size) String() string {
 
 const day = 24 * time.Hour
 
-// ParseDuration parses a duration in Go's notation ("90s", "1h30m"), in whole days ("7d"), or in several such
-// parts ("3d 4h"). For "unlimited" and "-1" it returns Unlimited. Other negative durations are an error.
+// daysOfUnit has the units that Go's notation lacks. A year is 365 days, as in Prometheus.
+var daysOfUnit = map[byte]time.Duration{'d': 1, 'w': 7, 'y': 365}
+
+var spaceAfterLongUnits = strings.NewReplacer("d", "d ", "w", "w ", "y", "y ")
+
+// ParseDuration parses a duration in Go's notation ("90s", "1h30m"), in days, weeks or years ("1.5d", "2w",
+// "1y"), or in several such parts ("3d 4h"). For "unlimited" and "-1" it returns Unlimited. Other negative
+// durations are an error.
 func ParseDuration(text string) (time.Duration, error) {
 	text = strings.TrimSpace(text)
 	if strings.EqualFold(text, unlimitedWord) || text == "-1" {
 		return Unlimited, nil
 	}
-	parts := strings.Fields(strings.Replace(text, "d", "d ", 1))
+	parts := strings.Fields(spaceAfterLongUnits.Replace(text))
 	total, valid := time.Duration(0), len(parts) > 0
 	for _, part := range parts {
 		length, ok := parseDurationPart(part)
@@ -91,15 +97,17 @@ func ParseDuration(text string) (time.Duration, error) {
 		valid = valid && ok && total >= 0
 	}
 	if !valid {
-		return 0, fmt.Errorf("%q is not a duration; write 500ms, 30s, 1h30m or 7d", text)
+		return 0, fmt.Errorf("%q is not a duration; write 500ms, 30s, 1h30m, 7d or 2w", text)
 	}
 	return total, nil
 }
 
 func parseDurationPart(text string) (time.Duration, bool) {
-	if days, found := strings.CutSuffix(text, "d"); found {
-		n, err := strconv.ParseInt(days, 10, 64)
-		return time.Duration(n) * day, err == nil && n >= 0 && n <= int64(math.MaxInt64/day)
+	if days, isLong := daysOfUnit[text[len(text)-1]]; isLong {
+		number, factor := text[:len(text)-1], 24*days
+		hours, err := time.ParseDuration(number + "h") // Unlike a float, this keeps a fraction exact.
+		return hours * factor, err == nil && strings.Trim(number, "+.0123456789") == "" &&
+			hours <= math.MaxInt64/factor
 	}
 	duration, err := time.ParseDuration(text)
 	return duration, err == nil && duration >= 0

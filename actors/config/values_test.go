@@ -34,12 +34,13 @@ func TestSizesAreWrittenAsTheyAreRead(t *testing.T) {
 func TestDurations(t *testing.T) {
 	for text, want := range map[string]time.Duration{
 		"3d 4h": 76 * time.Hour, "1d12h": 36 * time.Hour, "0s": 0, "500ms": 500 * time.Millisecond, "1h30m": 90 * time.Minute, "7d": 168 * time.Hour, "unlimited": Unlimited,
+		"2w": 14 * day, "1w2d3h": 219 * time.Hour, "1.5d": 36 * time.Hour, "1y": 365 * day,
 	} {
 		if got, err := ParseDuration(text); err != nil || got != want {
 			t.Errorf("%q: got %s, %v, want %s", text, got, err, want)
 		}
 	}
-	for _, text := range []string{"", "5", "-5s", "-2d", "1 5s", "1d -1h", "100000d 100000d", "999999999d", "d"} {
+	for _, text := range []string{"", "5", "-5s", "-2d", "1 5s", "1d -1h", "100000d 100000d", "999999999d", "d", "w", "1h2d", "-1w", "300y", "1e3d", "1M"} {
 		if got, err := ParseDuration(text); err == nil {
 			t.Errorf("%q: got %s", text, got)
 		}

@@ -69,8 +69,8 @@ func parseTime(text string, now time.Time) (time.Time, error) {
 }
 
 // shortUnits turns "2 hours ago" into "2h".
-var shortUnits = strings.NewReplacer(" ago", "", " days", "d", " day", "d", " hours", "h", " hour", "h",
-	" minutes", "m", " minute", "m", " seconds", "s", " second", "s")
+var shortUnits = strings.NewReplacer(" ago", "", " weeks", "w", " week", "w", " days", "d", " day", "d",
+	" hours", "h", " hour", "h", " minutes", "m", " minute", "m", " seconds", "s", " second", "s")
 
 var capitalM = regexp.MustCompile(`\dM([^Ss]|$)`)
 

@@ -3,19 +3,14 @@ package topics
 import (
 	"context"
 	"fmt"
-	"math"
 	"slices"
-	"strconv"
 	"strings"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
-	"github.com/chronik-go/chronik/actors/adminclient/show"
-	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 )
@@ -32,14 +27,14 @@ type Config struct {
 }
 
 // Meaning returns the value with its unit.
-func (c Config) Meaning() string { return readable(c.Key, c.Value) }
+func (c Config) Meaning() string { return ops.ReadableConfig(c.Key, c.Value) }
 
 // DefaultMeaning returns the default with its unit, or ifUnknown.
 func (c Config) DefaultMeaning(ifUnknown string) string {
 	if c.Default == nil {
 		return ifUnknown
 	}
-	return readable(c.Key, *c.Default)
+	return ops.ReadableConfig(c.Key, *c.Default)
 }
 
 // Source returns "topic" if the value is set on the topic, and otherwise "default".
@@ -128,48 +123,6 @@ func setOn(settings []Config) map[string]string {
 	return found
 }
 
-// readable appends the meaning of a duration or size to a config value: "604800000 (7d 0h)".
-func readable(key, value string) string {
-	number, err := strconv.ParseInt(value, 10, 64)
-	isTime, isSize := strings.HasSuffix(key, ".ms"), strings.HasSuffix(key, ".bytes")
-	switch {
-	case err != nil || !isTime && !isSize:
-		return value
-	case number == config.Unlimited && strings.HasPrefix(key, "retention."):
-		return value + " (unlimited)"
-	case isTime && number >= 1000 && number <= math.MaxInt64/int64(time.Millisecond):
-		return value + " (" + show.Time(time.Duration(number)*time.Millisecond) + ")"
-	case isSize && number >= 1024 && number < math.MaxInt64:
-		return value + " (" + show.Bytes(number) + ")"
-	}
-	return value
-}
-
-// inKafkasUnits converts values such as 7d and 1GiB to milliseconds and bytes. Other values are left for the
-// broker to validate.
-func inKafkasUnits(key, value string) string {
-	if number, _, _ := strings.Cut(value, " "); readable(key, number) == value {
-		value = number
-	}
-	if number, err := ops.ParseNumber(value); err == nil {
-		return strconv.FormatInt(number, 10)
-	}
-	switch {
-	case strings.HasSuffix(key, ".ms"):
-		if length, err := config.ParseDuration(value); err == nil {
-			if length == config.Unlimited {
-				return strconv.Itoa(config.Unlimited)
-			}
-			return strconv.FormatInt(length.Milliseconds(), 10)
-		}
-	case strings.HasSuffix(key, ".bytes"):
-		if size, err := config.ParseSize(value); err == nil {
-			return strconv.FormatInt(int64(size), 10)
-		}
-	}
-	return value
-}
-
 // split separates arguments into topic names and KEY=VALUE configs. A topic name cannot contain an equals
 // sign.
 func split(words []string) (names []string, configs map[string]string, err error) {
@@ -189,7 +142,9 @@ func split(words []string) (names []string, configs map[string]string, err error
 		if len(key) > maxStringBytes || len(value) > maxStringBytes {
 			return nil, nil, ops.Misuse("%s is too long: a config has %d bytes at most", quoted(word), maxStringBytes)
 		}
-		configs[key] = inKafkasUnits(key, value)
+		if configs[key], err = ops.ParseConfig(kafkaconfig.Topic, key, value); err != nil {
+			return nil, nil, err
+		}
 	}
 	if len(names) == 0 {
 		return nil, nil, ops.Misuse("no topic is named")

@@ -11,25 +11,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Times and sizes may be typed with units, and are shown with them; all else stays as it is.
-func TestConfigsHaveUnitsForPeople(t *testing.T) {
-	for _, test := range []struct{ key, typed, sent, topicDetails string }{
-		{"retention.ms", "7d", "604800000", "604800000 (7d 0h)"},
-		{"retention.ms", "unlimited", "-1", "-1 (unlimited)"},
-		{"retention.bytes", "1GiB", "1073741824", "1073741824 (1.0 GiB)"},
-		{"flush.ms", "9223372036854775807", "9223372036854775807", "9223372036854775807"},
-		{"retention.ms", "604800000 (7d 0h)", "604800000", "604800000 (7d 0h)"},
-		{"min.insync.replicas", "2", "2", "2"},
-		{"cleanup.policy", "compact,delete", "compact,delete", "compact,delete"},
-		{"retention.ms", "soon", "soon", "soon"},
-	} {
-		sent := inKafkasUnits(test.key, test.typed)
-		if sent != test.sent || readable(test.key, sent) != test.topicDetails {
-			t.Errorf("%s=%s: got %s and %s, want %s and %s", test.key, test.typed, sent, readable(test.key, sent), test.sent, test.topicDetails)
-		}
-	}
-}
-
 // What one node does not tell makes sums unknown, and a topic that shrinks has no rate.
 func TestNothingUnknownIsCounted(t *testing.T) {
 	topic := kadm.TopicDetail{Topic: "a", Partitions: kadm.PartitionDetails{

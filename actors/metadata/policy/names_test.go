@@ -11,6 +11,8 @@ func TestKafkasNamesTakeKafkasValues(t *testing.T) {
 		"Delete.Topic.Enable= 'FALSE'\r": "topics.protect_all=true",
 		"delete.topic.enable=true":       "topics.protect_all=false",
 		`log.retention.ms="3600000"`:     "log.retention_time=1h",
+		"log.retention.ms=2w":            "log.retention_time=14d",
+		"log.segment.bytes=1GiB":         "log.segment_bytes=1GiB",
 		"log.retention.hours=5":          "log.retention_time=5h",
 		"log.retention.minutes=-1":       "log.retention_time=unlimited",
 		"super.users=User:CN=a":          "access.super_users=User:CN=a",

@@ -35,7 +35,7 @@ type ChangeFlags struct {
 type Set struct {
 	ChangeFlags
 
-	Value *string `arg:"" name:"value" optional:"" help:"New value; KEY=VALUE works too. Kafka's names take Kafka's units."`
+	Value *string `arg:"" name:"value" optional:"" help:"New value; KEY=VALUE works too. With Kafka's names, a plain number is in Kafka's unit; 2w and 1GiB work too."`
 }
 
 // Unset removes the value that a command has given a setting, or that the cluster has inherited.

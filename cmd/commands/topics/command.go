@@ -73,7 +73,7 @@ func (c *Show) Run(s *session.Session) error {
 type Create struct {
 	TopicFlag
 
-	Words      []string `arg:"" optional:"" name:"topic" help:"Names, and configs as KEY=VALUE; 7d and 1GiB are understood."`
+	Words      []string `arg:"" optional:"" name:"topic" help:"Names, and configs as KEY=VALUE; times and sizes may have units, such as 2w and 1GiB."`
 	Partitions int32    `name:"partitions" short:"p" default:"-1" placeholder:"N" help:"Number of partitions (default what the cluster is set to)."`
 	Replicas   int16    `name:"replication-factor" aliases:"copies,replicas" short:"r" default:"-1" placeholder:"N" help:"Number of replicas of each partition (default what the cluster is set to)."`
 	Missing    bool     `name:"if-missing" aliases:"if-not-exists" help:"Leave topics alone that exist already."`
@@ -89,7 +89,7 @@ func (c *Create) Run(s *session.Session) error {
 type Set struct {
 	TopicFlag
 
-	Words      []string `arg:"" optional:"" name:"topic" help:"Names or patterns, and configs as KEY=VALUE; 7d and 1GiB are understood."`
+	Words      []string `arg:"" optional:"" name:"topic" help:"Names or patterns, and configs as KEY=VALUE; times and sizes may have units, such as 2w and 1GiB."`
 	Partitions int32    `name:"partitions" short:"p" placeholder:"N" help:"Add partitions until there are so many; there can never be fewer."`
 	Reset      []string `name:"reset" aliases:"delete-config" placeholder:"KEY" help:"Let configs have their default again."`
 }

@@ -1,0 +1,96 @@
+package ops
+
+import (
+	"math"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/chronik-go/chronik/actors/adminclient/show"
+	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+)
+
+// followsRetention is the value with which local.retention.ms and local.retention.bytes follow the retention.
+const followsRetention = -2
+
+// ReadableConfig appends the meaning of a duration or a size to the value of a Kafka config, such as
+// "604800000 (7d 0h)". It returns any other value unchanged.
+func ReadableConfig(key, value string) string {
+	number, err := strconv.ParseInt(value, 10, 64)
+	isTime, isSize := strings.HasSuffix(key, ".ms"), strings.HasSuffix(key, ".bytes")
+	switch {
+	case err != nil || !isTime && !isSize:
+		return value
+	case number == math.MaxInt64, number == config.Unlimited && strings.Contains(key, "retention."):
+		return value + " (unlimited)"
+	case number == followsRetention && strings.HasPrefix(key, "local.retention."):
+		return value + " (as " + strings.TrimPrefix(key, "local.") + ")"
+	case isTime && number >= 1000 && number <= math.MaxInt64/int64(time.Millisecond):
+		return value + " (" + show.Time(time.Duration(number)*time.Millisecond) + ")"
+	case isSize && number >= 1024:
+		return value + " (" + show.Bytes(number) + ")"
+	}
+	return value
+}
+
+// ParseConfig converts a typed value of a Kafka config, such as 2w or 1GiB, to milliseconds or bytes. It also
+// takes what ReadableConfig returns. If known has the config as a time or a size and the value is none, the
+// error is a *MisuseError with the accepted forms. All other checks are left to the broker.
+func ParseConfig(known *kafkaconfig.Table, key, value string) (string, error) {
+	if number, _, _ := strings.Cut(value, " "); ReadableConfig(key, number) == value {
+		value = number
+	}
+	number, err := ParseNumber(value)
+	valid, forms := err == nil, ""
+	switch {
+	case valid:
+	case strings.HasSuffix(key, ".ms"):
+		forms = "a time: write whole milliseconds, or a duration such as 500ms, 30s, 10m, 12h, 7d, 2w or 1y"
+		number, valid = parseMillis(value)
+	case strings.HasSuffix(key, ".bytes"):
+		forms = "a size: write whole bytes, or a size such as 512KiB, 64MiB, 1.5GiB or 10GB"
+		number, valid = parseBytes(value)
+	}
+	definition := known.Lookup(key)
+	switch {
+	case !valid && (definition == nil || forms == ""):
+		return value, nil
+	case !valid:
+		return "", Misuse("%s: %.100q is not %s, or unlimited", key, value, forms)
+	case definition == nil:
+	case forms != "" && number == config.Unlimited:
+		number = unlimitedValue(definition)
+	case definition.Type == kafkaconfig.Int && number > math.MaxInt32:
+		return "", Misuse("%s: %.100q is too large; the limit is %s", key, value,
+			ReadableConfig(key, strconv.Itoa(math.MaxInt32)))
+	}
+	return strconv.FormatInt(number, 10), nil
+}
+
+// parseMillis refuses parts of a millisecond: a retention that was rounded to 0 would delete everything.
+func parseMillis(text string) (millis int64, valid bool) {
+	length, err := config.ParseDuration(shortUnits.Replace(normalizeSpaces(text)))
+	if length == config.Unlimited {
+		return config.Unlimited, true
+	}
+	return length.Milliseconds(), err == nil && length%time.Millisecond == 0
+}
+
+// parseBytes refuses a fraction without a unit: 1.500 is a whole number in some countries.
+func parseBytes(text string) (bytes int64, valid bool) {
+	size, err := config.ParseSize(text)
+	_, noFraction := strconv.ParseFloat(text, 64)
+	return int64(size), err == nil && noFraction != nil
+}
+
+// unlimitedValue returns -1 if the config takes it, and otherwise the largest number of its type.
+func unlimitedValue(definition *kafkaconfig.Definition) int64 {
+	switch {
+	case definition.Check(strconv.Itoa(config.Unlimited)) == "":
+		return config.Unlimited
+	case definition.Type == kafkaconfig.Int:
+		return math.MaxInt32
+	}
+	return math.MaxInt64
+}
