@@ -140,11 +140,13 @@ var (
 	descBytesIn = prometheus.NewDesc("chronik_topic_bytes_in_total",
 		"Bytes of records written to the partitions that are led here, by topic.", []string{"topic"}, nil)
 	descRecordsIn = prometheus.NewDesc("chronik_topic_records_in_total",
-		"Records written to the partitions that are led here, by topic.", []string{"topic"}, nil)
+		"Records written to the partitions that are led here, by topic, including those aborted later.",
+		[]string{"topic"}, nil)
 	descBytesOut = prometheus.NewDesc("chronik_topic_bytes_out_total",
 		"Bytes of records sent to consumers from here, by topic.", []string{"topic"}, nil)
 	descRecordsOut = prometheus.NewDesc("chronik_topic_records_out_total",
-		"Records sent to consumers from here, by topic.", []string{"topic"}, nil)
+		"Offsets sent to consumers from here, by topic: records, transaction markers and compaction gaps.",
+		[]string{"topic"}, nil)
 )
 
 // Describe implements prometheus.Collector.

@@ -19,7 +19,7 @@ func TestSettingsOfTheClusterAreShownAndChanged(t *testing.T) {
 	sh.run(exitOK, "topic create orders deletion.protection=true")
 	sh.run(exitOK, "write orders --json "+configFile(t, `{"value":"a","time":"2020-01-02T03:04:05.000Z"}`))
 	for line, warning := range map[string]string{
-		"unset log.retention_time": "This deletes 1 record", "set log.retention.hours=1 --json": "This deletes 1 record",
+		"unset log.retention_time": "This deletes at most 1 record", "set log.retention.hours=1 --json": "This deletes at most 1 record",
 		"set groups.offsets_retention 1h": "offsets of idle groups", "set transactions.id_expiration 1h": "transactional ids",
 		"set access.acls true": "locks out all clients",
 	} {
@@ -43,7 +43,7 @@ func TestSettingsOfTheClusterAreShownAndChanged(t *testing.T) {
 		}
 		sh.run(exitOK, "config show --changed -c "+file, want)
 	}
-	sh.run(exitOK, "config unset log.retention_time --yes", "This deletes 1 record", `is "7d" (default)`)
+	sh.run(exitOK, "config unset log.retention_time --yes", "This deletes at most 1 record", `is "7d" (default)`)
 	sh.run(exitUsage, "config set log.retention_time", "KEY=VALUE")
 	sh.run(exitUsage, "config get log.retention_tim", "did you mean log.retention_time?")
 	sh.run(exitFailed, "config set admin.api_key hush", "belongs to each node")

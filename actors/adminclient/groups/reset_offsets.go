@@ -30,8 +30,8 @@ type Move struct {
 	Partition int32  `json:"partition"`
 	Now       *int64 `json:"now"`
 	Then      int64  `json:"then"`
-	Skipped   int64  `json:"skipped"`  // records that the group will not read
-	Repeated  int64  `json:"repeated"` // records that it will read again
+	Skipped   int64  `json:"skipped"`  // offsets that the group will not read
+	Repeated  int64  `json:"repeated"` // offsets that it will read again
 }
 
 // Plan returns the moves that Run would make, and changes nothing. It fails if there are none.
@@ -153,9 +153,9 @@ func printMoves(s *ops.Session, moves []Move) error {
 		}
 		switch {
 		case one.Skipped > 0:
-			records = show.Count(one.Skipped) + " skipped"
+			records = show.CountAtMost(one.Skipped) + " skipped"
 		case one.Repeated > 0:
-			records = show.Count(one.Repeated) + " repeated"
+			records = show.CountAtMost(one.Repeated) + " repeated"
 		}
 		table.Row(one.Topic, one.Partition, now, one.Then, show.Right(records))
 	}

@@ -46,7 +46,7 @@ func parseTarget(text string, now time.Time) (target, error) {
 	}
 	moment, err := ops.ParseTime(text, now)
 	if err != nil {
-		return target{}, ops.Misuse("--to: %q is no place; write start, end, an offset, +100 or -100 records "+
+		return target{}, ops.Misuse("--to: %q is no place; write start, end, an offset, +100 or -100 offsets "+
 			"from where the group is, or a time: %v", text, err)
 	}
 	return target{kind: toTimestamp, moment: moment}, nil

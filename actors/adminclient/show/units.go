@@ -40,6 +40,23 @@ func Counted[N ~int | ~int16 | ~int32 | ~int64](number N, one, many string) stri
 	return Count(int64(number)) + " " + many
 }
 
+// RecordsAtMost writes the number of records in a span of offsets. It is an upper bound, because transaction
+// markers, aborted records and the gaps of compaction, imports and restores have offsets too.
+func RecordsAtMost(offsets int64) string {
+	if offsets == 0 {
+		return "no records"
+	}
+	return "at most " + Counted(offsets, "record", "records")
+}
+
+// CountAtMost is RecordsAtMost for a cell of a table: ≤ 1 200.
+func CountAtMost(offsets int64) string {
+	if offsets == 0 {
+		return "0"
+	}
+	return "≤ " + Count(offsets)
+}
+
 // Time writes a length of time with its two largest units: 3d 4h, 2m 5s, 1.5s, 12ms.
 func Time(length time.Duration) string {
 	const day = 24 * time.Hour

@@ -126,7 +126,7 @@ func (t *Description) print(s *ops.Session) error {
 }
 
 func (t *Description) printPartitions(s *ops.Session) error {
-	titles := []string{"PARTITION", "LEADER", "REPLICAS", "IN SYNC", "START", "END", "RECORDS", "SIZE"}
+	titles := []string{"PARTITION", "LEADER", "REPLICAS", "IN SYNC", "START", "END", "RECORDS", sizeTitle}
 	if len(t.Details) > 0 && t.Details[0].Tiers != nil {
 		titles = append(titles, "LOCAL START", "UPLOADED END")
 	}
@@ -142,7 +142,7 @@ func (t *Description) printPartitions(s *ops.Session) error {
 		}
 		row := []any{
 			p.Partition, leader, show.IDs(p.Replicas, ", "), inSync, countCell(p.Start), countCell(p.End),
-			countCell(p.Records()), bytesCell(p.Bytes),
+			recordsCell(p.Records()), bytesCell(p.Bytes),
 		}
 		if p.Tiers != nil {
 			row = append(row, countCell(p.Tiers.LocalStart), countCell(p.Tiers.UploadedEnd))
@@ -156,15 +156,21 @@ func (t *Description) printPartitions(s *ops.Session) error {
 func (t *Description) headline() string {
 	records := unknown + " records"
 	if t.Records != nil {
-		records = show.Counted(*t.Records, "record", "records")
+		records = show.RecordsAtMost(*t.Records)
 	}
-	line := fmt.Sprintf("%s with %s, %s, %s", show.Counted(t.Partitions, "partition", "partitions"),
+	line := fmt.Sprintf("%s with %s, %s, %s on disk", show.Counted(t.Partitions, "partition", "partitions"),
 		show.Counted(t.Replicas, "replica", "replicas"), records, text(t.Bytes, show.Bytes))
+	if t.Replicas > 1 {
+		line += " per replica"
+	}
 	if t.Replicas > 1 && t.DiskBytes != nil {
 		line += fmt.Sprintf(" (%s with all replicas)", show.Bytes(*t.DiskBytes))
 	}
+	if len(t.Details) > 0 && t.Details[0].Tiers != nil {
+		line += " besides tiered storage"
+	}
 	if t.Rate != nil && t.Rate.Records != nil {
-		line += fmt.Sprintf(", %.1f records/s", *t.Rate.Records)
+		line += fmt.Sprintf(", %.1f offsets/s", *t.Rate.Records)
 	}
 	if t.Rate != nil && t.Rate.Bytes != nil {
 		line += fmt.Sprintf(", %s/s", show.Bytes(int64(*t.Rate.Bytes)))

@@ -74,9 +74,9 @@ func (l *List) sort(topics []Summary) {
 }
 
 func (l *List) print(s *ops.Session, topics []Summary) error {
-	titles := []string{"TOPIC", "PARTITIONS", "REPLICAS", "RECORDS", "SIZE"}
+	titles := []string{"TOPIC", "PARTITIONS", "REPLICAS", "RECORDS", sizeTitle}
 	if l.Rate {
-		titles = append(titles, "RECORDS/S", "BYTES/S")
+		titles = append(titles, "OFFSETS/S", "BYTES/S")
 	}
 	titles = append(titles, "STATE")
 	if l.Configs {
@@ -84,7 +84,7 @@ func (l *List) print(s *ops.Session, topics []Summary) error {
 	}
 	table := s.Table(titles...)
 	for _, one := range topics {
-		row := []any{one.Name, one.Partitions, one.Replicas, countCell(one.Records), bytesCell(one.Bytes)}
+		row := []any{one.Name, one.Partitions, one.Replicas, recordsCell(one.Records), bytesCell(one.Bytes)}
 		if l.Rate {
 			row = append(row, rateCell(one.Rate.Records, show.Count), rateCell(one.Rate.Bytes, show.Bytes))
 		}
@@ -97,11 +97,11 @@ func (l *List) print(s *ops.Session, topics []Summary) error {
 	return table.End()
 }
 
-// pairs writes configs on one line: "cleanup.policy=compact retention.ms=60000".
+// pairs writes configs on one line: "cleanup.policy=compact retention.ms=60000 (1m 0s)".
 func pairs(configs map[string]string) string {
 	var texts []string
 	for _, key := range slices.Sorted(maps.Keys(configs)) {
-		texts = append(texts, key+"="+configs[key])
+		texts = append(texts, key+"="+ops.ReadableConfig(key, configs[key]))
 	}
 	return strings.Join(texts, " ")
 }

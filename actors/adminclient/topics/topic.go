@@ -17,9 +17,9 @@ type Summary struct {
 	Internal   bool   `json:"internal"`
 	Partitions int    `json:"partitions"`
 	Replicas   int    `json:"copies"`
-	Records    *int64 `json:"records"`    // between start and end; transactions and compaction leave fewer
-	Bytes      *int64 `json:"bytes"`      // of one replica
-	DiskBytes  *int64 `json:"disk_bytes"` // of all replicas
+	Records    *int64 `json:"records"`    // an upper bound: the offsets between start and end
+	Bytes      *int64 `json:"bytes"`      // of one replica, without tiered storage
+	DiskBytes  *int64 `json:"disk_bytes"` // of all replicas, likewise
 	Leaderless int    `json:"partitions_without_leader"`
 	Behind     int    `json:"partitions_behind"`   // whose ISR is smaller than their replica set
 	Restoring  bool   `json:"restoring,omitempty"` // it is closed to clients until its restore is complete
@@ -117,6 +117,12 @@ func (t *Summary) stateCell(p *show.Printer) show.Cell {
 
 // unknown stands in a table where the cluster does not tell.
 const unknown = "-"
+
+// sizeTitle is the title of a column of Summary.Bytes or Partition.Bytes.
+const sizeTitle = "LOCAL SIZE/REPLICA"
+
+// recordsCell writes a number of offsets as an upper bound on the records.
+func recordsCell(offsets *int64) show.Cell { return show.Right(text(offsets, show.CountAtMost)) }
 
 func countCell(number *int64) show.Cell { return show.Right(text(number, show.Count)) }
 func bytesCell(number *int64) show.Cell { return show.Right(text(number, show.Bytes)) }

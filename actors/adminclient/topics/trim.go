@@ -133,7 +133,8 @@ func planTrim(
 			return ops.Misuse("--before: %s is in the future; --all deletes all records",
 				before.Time.UTC().Format(time.RFC3339))
 		}
-		s.Note("Records from %s on are kept.", show.Ago(before.Time))
+		s.Note("Records from %s on are kept, and so is an older one that follows them in its partition.",
+			show.Ago(before.Time))
 		if byTime, err = client.ListOffsetsAfterMilli(s.Context, before.Time.UnixMilli(), names...); !partial(err) {
 			return err
 		}
@@ -207,7 +208,7 @@ func printTrimPlan(s *ops.Session, plan []*trimming) error {
 	table := s.Table("TOPIC", "PARTITION", "START", "NEW START", "END", "TO DELETE", "READ BY")
 	for _, one := range plan {
 		table.Row(one.Topic, one.Partition, countCell(&one.Start), countCell(&one.NewStart), countCell(&one.End),
-			countCell(&one.Records), show.Marked(groups.names(one.Topic), s.Odd))
+			recordsCell(&one.Records), show.Marked(groups.names(one.Topic), s.Odd))
 	}
 	return table.End()
 }
@@ -245,6 +246,5 @@ func trimSummary(changes []*trimming) string {
 	if records == 0 {
 		return "no records"
 	}
-	return show.Counted(records, "record", "records") + " of " +
-		show.Counted(len(changes), "partition", "partitions")
+	return show.RecordsAtMost(records) + " of " + show.Counted(len(changes), "partition", "partitions")
 }

@@ -125,17 +125,18 @@ func chartsOf(scope history.Scope, values map[history.Metric][]float64) []chart 
 	}
 	if scope == history.Group {
 		draw("Lag", "count", line{"Records", history.Lag})
-		draw("Consumption", "count/s", line{"Records", history.Consumed})
+		draw("Consumption", "count/s", line{"Offsets", history.Consumed})
 		return charts
 	}
 	draw("Throughput", "bytes/s", line{"In", history.BytesIn}, line{"Out", history.BytesOut})
 	if scope == history.Node {
-		draw("Records", "count/s", line{"In", history.RecordsIn}, line{"Out", history.RecordsOut})
+		draw("Records", "count/s", line{"In", history.RecordsIn}, line{"Out (at most)", history.RecordsOut})
 		draw("Requests", "count/s", line{"All types", history.Requests})
 	}
 	draw("Produce latency", "seconds", line{"Mean", history.ProduceMean}, line{"p99", history.ProduceP99})
 	draw("Consumer lag", "count", line{"Records, all groups", history.Lag})
-	draw("Disk usage", "bytes", line{"Used", history.DiskUsed}, line{"One replica", history.Size})
+	draw("Disk usage", "bytes", line{"Used, all files", history.DiskUsed},
+		line{"One replica, local", history.Size})
 	if scope == history.Node {
 		draw("Free disk space", "bytes", line{"Free", history.DiskFree})
 	}

@@ -41,9 +41,9 @@ func TestFieldsAcceptWhatTheConsolePrints(t *testing.T) {
 		}
 
 		group := teller(t, b, "/groups/billing")
-		group(">100 records will be read again", "do", "move", "to", "offset", "offset", "1 100")
-		group(">1 100 records will be read", "do", "move", "to", "records", "records", "-1 100", "topics", "orders 0")
-		group(">1 record will be read again", "do", "move", "to", "time", "time", "2000-01-01 01:00:00", "zone", "60")
+		group(">At most 100 records will be read again", "do", "move", "to", "offset", "offset", "1 100")
+		group(">At most 1 100 records will be read", "do", "move", "to", "records", "records", "-1 100", "topics", "orders 0")
+		group(">At most 1 record will be read again", "do", "move", "to", "time", "time", "2000-01-01 01:00:00", "zone", "60")
 		teller(t, b, "/access/quotas")("write 1.5 MiB/s", "do", "set", "user", "zoe", "write", "1.5 MiB/s", "cpu", "5 %")
 		teller(t, b, "/topics/orders/records")("1 record is older than", "do", "lines", "lines",
 			`{"value":"x","time":"1999-01-01 00:00:00 UTC"}`)

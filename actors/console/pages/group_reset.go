@@ -80,7 +80,8 @@ func planMove(v *pageRequest) (*plan, error) {
 	}
 	p := &plan{
 		Title: "Reset the offsets of group " + seek.Group + "?", Button: "Reset offsets",
-		Head: []string{"Topic", "Partition", "Current offset", "New offset", "Skipped", "Repeated"}, Texts: 1,
+		Head:  []string{"Topic", "Partition", "Current offset", "New offset", "Offsets skipped", "Offsets repeated"},
+		Texts: 1,
 	}
 	skipped, repeated, moved, seen := 0, 0, 0, fnv.New64a()
 	for _, m := range moves {
@@ -102,10 +103,11 @@ func planMove(v *pageRequest) (*plan, error) {
 	}
 	if skipped > 0 {
 		p.Sentences = append(p.Sentences,
-			show.Counted(skipped, "record", "records")+" will be skipped: the group does not read them.")
+			"At most "+show.Counted(skipped, "record", "records")+" will be skipped: the group does not read them.")
 	}
 	if repeated > 0 {
-		p.Sentences = append(p.Sentences, show.Counted(repeated, "record", "records")+" will be read again.")
+		p.Sentences = append(p.Sentences,
+			"At most "+show.Counted(repeated, "record", "records")+" will be read again.")
 	}
 	if rest := len(moves) - len(p.Rows); rest > 0 {
 		p.Sentences = append(p.Sentences,

@@ -102,7 +102,7 @@ func plannedNodeColumns() []column[plannedNode] {
 		textColumn("state", "State", func(n plannedNode) string { return n.Text }),
 		textColumn("rack", "Rack", func(n plannedNode) string { return n.Rack }),
 		numberColumn("replicas", "Replicas", func(n plannedNode) int { return n.Replicas }),
-		optionalColumn("size", "Size", func(n plannedNode) *int64 { return ifKnown(n.Available, n.Bytes) }),
+		optionalColumn("size", "Local size", func(n plannedNode) *int64 { return ifKnown(n.Available, n.Bytes) }),
 		numberColumn("leaders", "Leaders", func(n plannedNode) int { return n.Leaders }),
 		optionalColumn("traffic", "Traffic", func(n plannedNode) *int64 { return ifKnown(n.Available, n.Traffic) }),
 		optionalColumn("disk", "Disk", func(n plannedNode) *int64 {

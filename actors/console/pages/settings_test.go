@@ -29,8 +29,8 @@ func TestAShorterRetentionIsCountedOnAllNodes(t *testing.T) {
 				t.Fatalf("got %s, want %q", text, want)
 			}
 		}
-		post("This deletes 3 records on all replicas (3 of orders).", fields...)
-		post("This deletes 7 records", "do", "set", "key", "log.retention.bytes", "value", "0")
+		post("This deletes at most 3 records on all replicas (3 of orders).", fields...)
+		post("This deletes at most 7 records", "do", "set", "key", "log.retention.bytes", "value", "0")
 		post("Nothing was changed", "again", formOf(fields...).Encode())
 		post("log.retention.ms=3600000", "again", formOf(fields...).Encode(), "word", "log.retention_time")
 		post("log.retention.ms=604800000", "again", formOf("do", "unset", "key", "log.retention_time").Encode())

@@ -84,8 +84,8 @@ func showTopic(v *pageRequest) (any, error) {
 		nodeListColumn("isr", "ISR", func(p topics.Partition) []int32 { return p.InSync }),
 		optionalColumn("start", "Start offset", func(p topics.Partition) *int64 { return p.Start }),
 		optionalColumn("end", "End offset", func(p topics.Partition) *int64 { return p.End }),
-		optionalColumn("records", "Records", topics.Partition.Records),
-		optionalColumn("size", "Size", func(p topics.Partition) *int64 { return p.Bytes }))
+		optionalColumn("records", "Records (at most)", topics.Partition.Records),
+		optionalColumn("size", "Local size per replica", func(p topics.Partition) *int64 { return p.Bytes }))
 	overrides := slices.DeleteFunc(slices.Clone(t.Configs), func(c topics.Config) bool { return !c.Set })
 	shown.ConfigList = tableOf(v, "configs", overrides, configColumns()...)
 	return shown, nil

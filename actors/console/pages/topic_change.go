@@ -75,9 +75,8 @@ func planDeletion(v *pageRequest) (*plan, error) {
 	}
 	p := &plan{Title: "Delete topic " + t.Name + "?", Word: t.Name, Button: "Delete for good"}
 	p.Sentences = []string{
-		number(t.Records, func(n float64) string { return show.Counted(int(n), "record", "records") }) + " (" +
-			bytesText(t.Bytes) +
-			") will be gone. Nothing brings them back.",
+		"Its records, at most " + number(t.Records, whole) + " with " + bytesText(t.Bytes) +
+			" on disk per replica, will be gone. Nothing brings them back.",
 	}
 	for _, one := range t.Groups {
 		p.Sentences = append(p.Sentences, "Group "+one.Group+" consumes it.")

@@ -83,10 +83,10 @@ func showTopics(v *pageRequest) (any, error) {
 		textColumn("name", "Topic", name).byDefault(),
 		numberColumn("partitions", "Partitions", func(t *topicRow) int { return t.Partitions }),
 		numberColumn("replicas", "Replicas", func(t *topicRow) int { return t.Replicas }),
-		optionalColumn("records", "Records", func(t *topicRow) *int64 { return t.Records }),
+		optionalColumn("records", "Records (at most)", func(t *topicRow) *int64 { return t.Records }),
 		optionalColumn("records-in", "Records in/s", func(t *topicRow) *float64 { return t.RecordsIn }),
 		optionalColumn("bytes-in", "Bytes in/s", func(t *topicRow) *float64 { return t.BytesIn }),
-		optionalColumn("size", "Size", func(t *topicRow) *int64 { return t.Bytes }),
+		optionalColumn("size", "Local size per replica", func(t *topicRow) *int64 { return t.Bytes }),
 		numberColumn("state", "State", (*topicRow).severity).left())
 	return &topicsShown{found}, err
 }

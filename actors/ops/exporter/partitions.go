@@ -77,7 +77,7 @@ var partitionMetrics = []struct {
 		func(l *line) int64 { return int64(l.end) },
 	},
 	{
-		"kafka_topic_partition_oldest_offset", "The offset of the oldest record of the partition.",
+		"kafka_topic_partition_oldest_offset", "The log start offset of the partition.",
 		func(l *line) int64 { return int64(l.oldest) },
 	},
 	{
@@ -184,7 +184,7 @@ var revision = sync.OnceValue(func() string {
 
 // writeSizes writes the sizes of the logs on this node, under the name that JMX exporters have for them.
 func (p *Page) writeSizes(t *text) {
-	t.family("kafka_log_log_size", "Bytes of the partition's log on a broker.")
+	t.family("kafka_log_log_size", "Bytes of one replica on a broker's disk, without tiered storage.")
 	p.options.Replicas.Each(func(topic *partition.Topic) bool {
 		for _, replica := range topic.Replicas {
 			if replica == nil || replica.View() == nil {

@@ -139,7 +139,7 @@ func list(s *session.Session, node *nodeapi.Client) error {
 	case len(found.Backups) == 0:
 		return s.Line("%s has no backups", show.Text(found.Bucket))
 	}
-	table := s.Table("BACKUP", "TIME", "TOPICS", "PARTITIONS", "GROUPS", "USERS", "SIZE", "STATE")
+	table := s.Table("BACKUP", "TIME", "TOPICS", "PARTITIONS", "GROUPS", "USERS", "SIZE WITHOUT TIERED", "STATE")
 	for i := range found.Backups {
 		one := &found.Backups[i]
 		size, state := show.Right(show.Bytes(one.Bytes+one.RecordBytes)), show.Marked("ok", nil)

@@ -282,13 +282,13 @@ func portion(size, some, all int64) int64 {
 
 // show prints the plan.
 func (r *run) show(s *session.Session) error {
-	table := s.Table("TOPIC", "PARTITIONS", "REPLICAS", "TO COPY", "SIZE", "STATE")
+	table := s.Table("TOPIC", "PARTITIONS", "REPLICAS", "RECORDS TO COPY", "SIZE/REPLICA", "STATE")
 	for _, one := range r.Topics {
 		size := "-"
 		if one.Bytes != nil {
-			size = show.Bytes(*one.Bytes)
+			size = "~ " + show.Bytes(*one.Bytes)
 		}
-		left := show.Right(show.Count(one.Records))
+		left := show.Right(show.CountAtMost(one.Records))
 		table.Row(one.Name, one.Partitions, one.Replicas, left, show.Right(size), one.State)
 	}
 	if err := table.End(); err != nil {

@@ -210,7 +210,7 @@ func TestGroupsAreMoved(t *testing.T) {
 		}
 	}
 	commit(t, "moved", "moved", 4, 6)
-	want := "TOPIC  PARTITION  NOW  THEN     RECORDS\nmoved          0    4     5   1 skipped\nmoved          1    6     5  1 repeated\n"
+	want := "TOPIC  PARTITION  NOW  THEN       RECORDS\nmoved          0    4     5   ≤ 1 skipped\nmoved          1    6     5  ≤ 1 repeated\n"
 	if got := chronik(t, "group", "seek", "moved", "--to", "5", "--yes").succeeds(t); got != want {
 		t.Errorf("got\n%swant\n%s", got, want)
 	}

@@ -72,7 +72,7 @@ func TestATopicFromBeginningToEnd(t *testing.T) {
 		t.Errorf("got %+v", listed)
 	}
 	shown := chronik(t, "topic", "show", "day-orders").succeeds(t)
-	for _, want := range []string{"2 partitions with 1 replica, 100 records", "; ok", "read by day-readers", "PARTITION",
+	for _, want := range []string{"2 partitions with 1 replica, at most 100 records", "; ok", "read by day-readers", "PARTITION",
 		"cleanup.policy", "compact,delete", "604800000 (7d 0h)"} {
 		if !strings.Contains(shown, want) {
 			t.Errorf("got %s, want %q in it", shown, want)
@@ -92,7 +92,8 @@ func TestATopicFromBeginningToEnd(t *testing.T) {
 		!strings.Contains(got, "retention.ms is 3600000") {
 		t.Errorf("a flag between arguments: got %s", got)
 	}
-	chronik(t, "topic", "set", "day-orders", "retention.ms=soon", "-p", "5").fails(t, 1, "retention.ms", "INVALID_CONFIG")
+	chronik(t, "topic", "set", "day-orders", "retention.ms=soon", "-p", "5").fails(t, 2, "retention.ms", "7d, 2w")
+	chronik(t, "topic", "set", "day-orders", "segment.bytes=1KiB", "-p", "5").fails(t, 1, "segment.bytes", "INVALID_CONFIG")
 	if got := chronik(t, "topic", "list", "day-orders").succeeds(t); !strings.Contains(got, "day-orders           4") {
 		t.Errorf("a refused change changed something: %s", got)
 	}
@@ -140,7 +141,7 @@ func TestTheRateOfATopic(t *testing.T) {
 	if len(listed) != 1 || listed[0].Rate == nil || listed[0].Rate.Records == nil || *listed[0].Rate.Records != 0 {
 		t.Errorf("got %+v, want a rate of 0", listed)
 	}
-	if got := chronik(t, "topic", "list", "rated", "--rate").succeeds(t); !strings.Contains(got, "RECORDS/S") {
+	if got := chronik(t, "topic", "list", "rated", "--rate").succeeds(t); !strings.Contains(got, "OFFSETS/S") {
 		t.Errorf("got %s", got)
 	}
 }

@@ -48,7 +48,7 @@ func (c *Changer) countLoss(ctx context.Context, plan policy.Plan, result *admin
 	}
 	if result.Records > 0 {
 		result.Warnings = append(result.Warnings, fmt.Sprintf("This deletes %s on all replicas (%s).",
-			show.Counted(result.Records, "record", "records"), largest(records)))
+			show.RecordsAtMost(result.Records), largest(records)))
 	}
 	if result.Uncounted > 0 {
 		result.Warnings = append(result.Warnings, fmt.Sprintf("%s cannot be counted in full, and may lose "+

@@ -93,13 +93,13 @@ test("overview", () => compare("/", async (kafka) => {
 }));
 
 test("topics", () => compare("/topics", async (kafka) => {
-  assert.deepEqual(await columns("Topic", "Partitions", "Replicas", "Records"),
+  assert.deepEqual(await columns("Topic", "Partitions", "Replicas", "Records (at most)"),
     Object.entries(kafka.topics)
       .map(([name, all]) => [name, all.length, all[0]?.replicas.length, records(all)]));
 }));
 
 test("topic", () => compare("/topics/orders", async ({ topics: { orders = [] } }) => {
-  assert.equal(await figure("Records"), records(orders));
+  assert.equal(await figure("Records (at most)"), records(orders));
   const sorted = (/** @type {unknown[]} */ row) => row.map((cell) => String(cell).split(/, ?/).sort());
   const shown = await columns("Partition", "Leader", "Replicas", "ISR", "Start offset", "End offset");
   assert.deepEqual(shown.map(sorted),
