@@ -10,7 +10,7 @@ groups:
         annotations:
           summary: "{{ $value }} problems keep clients from being served"
           description: "`chronik-server cluster status` names each cause and its remedy."
-          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/reference/metrics.md#cluster-status
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/reference/status.md#problems
 
       - alert: ChronikDataLost
         expr: max without (instance, pod) (chronik_cluster_problems{cost="loss"}) > 0
@@ -18,7 +18,7 @@ groups:
         annotations:
           summary: "Data may have been lost"
           description: "`chronik-server cluster status` says which. `chronik-server cluster acknowledge` ends this alert."
-          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/reference/metrics.md#reports-of-loss
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/reference/status.md#reports-of-loss
 
       - alert: ChronikNeedsAttention
         expr: max without (instance, pod) (chronik_cluster_problems{cost=~"degraded|attention"}) > 0
@@ -27,7 +27,7 @@ groups:
         annotations:
           summary: "The cluster has {{ $value }} problems of the cost {{ $labels.cost }}"
           description: "`chronik-server cluster status` names each cause and its remedy."
-          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/reference/metrics.md#cluster-status
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/reference/status.md#problems
 
       - alert: ChronikNodeUnhealthy
         expr: max without (instance, pod) (chronik_health_grade) >= 3
@@ -36,7 +36,7 @@ groups:
         annotations:
           summary: "Node {{ $labels.peer }} is impaired or stalled"
           description: "`chronik-server cluster status` names each cause and its remedy."
-          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/reference/metrics.md#cluster-status
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operate/troubleshooting.md#a-node-is-not-ready
 
   - name: chronik-nodes
     rules:
@@ -47,7 +47,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not answer"
           description: "See whether the node runs, and start it. Its log says why it has stopped."
-          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/reference/metrics.md#start-and-stop
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operate/troubleshooting.md#a-node-does-not-start
 
       - alert: ChronikPeerUnreachable
         expr: chronik_link_up == 0
@@ -56,7 +56,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot reach node {{ $labels.peer }}"
           description: "See whether that node runs, and whether its Raft port is open to the others. `chronik-server cluster status` names the error."
-          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/reference/metrics.md#cluster-status
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operate/troubleshooting.md#a-node-is-down-or-partitions-are-offline
 
       - alert: ChronikDiskFull
         expr: chronik_disk_full == 1
@@ -64,7 +64,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} refuses records: its disk is full"
           description: "Free or add disk space, or shorten the retention of large topics. Records are taken again as soon as there is space."
-          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/reference/metrics.md#full-disks
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operate/troubleshooting.md#the-disk-is-full
 
       - alert: ChronikRecordsDamaged
         expr: chronik_damaged_ranges > 0
@@ -73,7 +73,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has damaged records that it could not fetch again"
           description: "Consumers stop at these offsets. `chronik-server cluster status` names them. Check its disk."
-          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/reference/integrity.md#repair-of-batches
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operate/troubleshooting.md#data-is-damaged
 
       - alert: ChronikUploadsFail
         expr: chronik_remote_up == 0
@@ -82,7 +82,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot upload records to its bucket"
           description: "They stay on its disk meanwhile, whatever retention says. `chronik-server cluster status` names the cause."
-          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/reference/metrics.md#alerts
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/reference/tiered-storage.md#when-something-is-wrong
 
       - alert: ChronikScrubOverdue
         expr: chronik_scrub_overdue == 1
@@ -100,7 +100,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot write backups to its bucket"
           description: "A restore would bring back older topics, users and committed offsets. The log of the node names the cause."
-          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/reference/metrics.md#alerts
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/reference/backups.md#verify-and-monitor-backups
 
       - alert: ChronikBackupOld
         expr: time() - max without (instance, pod) (chronik_backup_last_success_timestamp_seconds) > 3 * max without (instance, pod) (chronik_backup_interval_seconds > 0) + 60
@@ -144,7 +144,7 @@ groups:
         annotations:
           summary: "The disk of {{ $labels.instance }} will be full within six hours"
           description: "{{ $value | humanize1024 }}B would be missing by then. Shorten the retention of the topics that grow, or add disk space."
-          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/reference/metrics.md#full-disks
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operate/troubleshooting.md#the-disk-is-full
 
       - alert: ChronikErasureLate
         expr: chronik_oldest_dead_bytes_age_seconds > chronik_erase_after_seconds
@@ -153,7 +153,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} may hold records that were deleted {{ $value | humanizeDuration }} ago"
           description: "The status of the cluster names the cause."
-          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/reference/metrics.md#alerts
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/reference/erasure.md#what-delays-erasure
 
       - alert: ChronikDiskSlow
         expr: histogram_quantile(0.99, sum by (instance, le) (rate(chronik_wal_sync_seconds_bucket[5m]))) > 0.05
@@ -162,7 +162,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} waits {{ $value | humanizeDuration }} for its disk"
           description: "Every write waits for this fsync latency. See what else uses the disk, and whether it fails."
-          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/reference/metrics.md#alerts
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operate/troubleshooting.md#writes-or-reads-are-slow
 
       - alert: ChronikPartFailed
         expr: sum by (instance, kind) (increase(chronik_actor_failures_total[15m])) > 0
@@ -170,7 +170,7 @@ groups:
         annotations:
           summary: "An actor on {{ $labels.instance }} has failed and was restarted: {{ $labels.kind }}"
           description: "The node has continued to serve clients. Report the fault, with the stack from the node's log."
-          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/reference/metrics.md#alerts
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operate/troubleshooting.md#report-a-bug
 
       - alert: ChronikPartSlow
         expr: sum by (instance, kind) (increase(chronik_actor_slow_total[15m])) > 0
@@ -179,7 +179,7 @@ groups:
         annotations:
           summary: "An actor on {{ $labels.instance }} takes too long: {{ $labels.kind }}"
           description: "The node's log says what it was doing. Mostly the disk is slow, or the machine has too little CPU time."
-          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/reference/metrics.md#alerts
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operate/troubleshooting.md#writes-or-reads-are-slow
 
       - alert: ChronikCompactionFails
         expr: increase(chronik_compactions_failed_total[1h]) > 0
@@ -187,7 +187,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot compact a log"
           description: "The node's log says which, and why. Until that is fixed the log only grows."
-          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/reference/metrics.md#alerts
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operate/troubleshooting.md#a-compacted-topic-keeps-growing
 
       - alert: ChronikCertificateExpires
         expr: chronik_certificate_end_timestamp_seconds - time() < 7 * 86400
@@ -195,7 +195,7 @@ groups:
         annotations:
           summary: "A certificate of {{ $labels.listener }} on {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
           description: "GET /admin/status names the certificate and its file. Listeners and peers take a new file without a restart."
-          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/reference/metrics.md#alerts
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/reference/tls.md#expiry
 
       - alert: ChronikCertificateRenewalRefused
         expr: chronik_tls_renewal_refused == 1
@@ -204,7 +204,7 @@ groups:
         annotations:
           summary: "The changed certificate files of {{ $labels.listener }} on {{ $labels.instance }} cannot be used"
           description: "The earlier ones stay in use, and cluster status says why. Correct the files before the node restarts."
-          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/reference/metrics.md#alerts
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/reference/tls.md#renewal
 
   - name: chronik-partitions
     rules:
@@ -215,7 +215,7 @@ groups:
         annotations:
           summary: "{{ $value }} partitions of {{ $labels.instance }} have no leader"
           description: "They can be neither written nor read. Too many of their replicas are down: start those nodes."
-          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/reference/metrics.md#cluster-status
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operate/troubleshooting.md#a-node-is-down-or-partitions-are-offline
 
       - alert: ChronikWritesRefused
         expr: sum by (instance) (kafka_cluster_partition_underminisr) > 0
@@ -224,7 +224,7 @@ groups:
         annotations:
           summary: "{{ $value }} partitions of {{ $labels.instance }} refuse writes with acks=all"
           description: "The ISR is smaller than min.insync.replicas. Start the nodes that are down, or wait until they have caught up."
-          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/reference/metrics.md#cluster-status
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operate/troubleshooting.md#a-node-is-down-or-partitions-are-offline
 
       - alert: ChronikUnderReplicated
         expr: sum by (instance) (kafka_topic_partition_under_replicated_partition) > 0
@@ -233,7 +233,7 @@ groups:
         annotations:
           summary: "{{ $value }} partitions of {{ $labels.instance }} are under-replicated"
           description: "A node is down or still catching up. `chronik-server cluster status` names the partitions."
-          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/reference/metrics.md#cluster-status
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operate/troubleshooting.md#a-node-is-down-or-partitions-are-offline
 
   # Only the controller has these series. The rules drop its instance, so that an alert outlasts a failover.
   - name: chronik-reconciler
@@ -245,7 +245,7 @@ groups:
         annotations:
           summary: "{{ $value }} nodes have failed"
           description: "Their replicas are replaced where other nodes can take them. Start the nodes, or remove them with `chronik-server cluster remove-node`."
-          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/reference/metrics.md#alerts
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operate/troubleshooting.md#a-node-is-down-or-partitions-are-offline
 
       - alert: ChronikMovesBlocked
         expr: max without (instance, pod) (chronik_reconciler_obstacles{kind="blocked"}) > 0
@@ -254,7 +254,7 @@ groups:
         annotations:
           summary: "A repair or the removal of a node is blocked"
           description: "`chronik-server cluster plan` names the obstacle."
-          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/reference/metrics.md#alerts
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operate/troubleshooting.md#a-repair-or-a-removal-makes-no-progress
 
       - alert: ChronikDisksStayFull
         expr: max without (instance, pod) (chronik_reconciler_obstacles{kind="disk"}) > 0
@@ -263,7 +263,7 @@ groups:
         annotations:
           summary: "{{ $value }} disks stay above reconciler.disk_percent"
           description: "No other node has room for their replicas. Add a node or disk space, or shorten the retention."
-          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/reference/metrics.md#alerts
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operate/troubleshooting.md#the-disk-is-full
 
       - alert: ChronikMovesStalled
         expr: max without (instance, pod) (chronik_reconciler_remaining_bytes) >= (max without (instance, pod) (chronik_reconciler_remaining_bytes offset 15m) > 0)
@@ -272,7 +272,7 @@ groups:
         annotations:
           summary: "Moves of replicas make no progress"
           description: "The bytes left do not decrease. See `chronik-server cluster plan`, and raise reconciler.move_rate if producers write faster than that."
-          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/reference/metrics.md#alerts
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operate/troubleshooting.md#a-repair-or-a-removal-makes-no-progress
 
       - alert: ChronikRackAtRisk
         expr: max without (instance, pod) (chronik_reconciler_racks_at_risk) > 0
@@ -281,7 +281,7 @@ groups:
         annotations:
           summary: "{{ $value }} racks are single points of failure"
           description: "`chronik-server cluster status` names them and says what helps."
-          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/reference/metrics.md#alerts
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operate/clusters.md#spread-nodes-over-racks
 
       - alert: ChronikLongMaintenance
         expr: max without (instance, pod) (chronik_reconciler_nodes{state="maintenance"}) > 0
@@ -290,7 +290,7 @@ groups:
         annotations:
           summary: "{{ $value }} nodes are still in maintenance"
           description: "They are not repaired if they fail. End that with `chronik-server cluster maintenance off`."
-          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/reference/metrics.md#alerts
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operate/clusters.md#take-a-node-down-for-maintenance
 
       - alert: ChronikRegistryNotReady
         expr: chronik_registry_ready == 0
@@ -299,7 +299,7 @@ groups:
         annotations:
           summary: "The schema registry of {{ $labels.instance }} accepts no schemas"
           description: "It cannot read the topic _schemas, or could give out an id twice. `chronik-server cluster status` names the cause."
-          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/reference/metrics.md#alerts
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/reference/schema-registry.md#when-writes-are-refused
 
   # The kafka_consumergroup_* series cover classic, consumer, streams and share groups.
   - name: chronik-groups
@@ -311,7 +311,7 @@ groups:
         annotations:
           summary: "Group {{ $labels.consumergroup }} is {{ $value | humanizeDuration }} behind in {{ $labels.topic }}"
           description: "Its consumers are slower than the producers, or some have stopped. See whether they run, and add members if there are fewer than partitions or if it is a share group."
-          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/reference/metrics.md#alerts
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/use/groups.md#why-a-group-is-stuck
 
       - alert: ChronikGroupStuck
         # Behind the last record of a transaction comes a marker, which many clients do not commit: it counts as lag,
@@ -322,7 +322,7 @@ groups:
         annotations:
           summary: "Group {{ $labels.consumergroup }} reads nothing of partition {{ $labels.partition }} of {{ $labels.topic }}"
           description: "It has members, {{ $value }} records wait, and its offset has not advanced for a while. Often one record fails again and again: see the log of the consumer."
-          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/reference/metrics.md#alerts
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/use/groups.md#why-a-group-is-stuck
 
       - alert: ChronikLagUnknown
         expr: kafka_consumergroups_left_out > 0
@@ -331,4 +331,4 @@ groups:
         annotations:
           summary: "Node {{ $labels.broker }} does not know the lag of {{ $value }} groups"
           description: "A partition that they read has no leader, a node does not answer in time, or the groups have read more partitions than one page can show."
-          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/reference/metrics.md#alerts
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/reference/metrics.md#lag

@@ -5,8 +5,6 @@ import (
 	"encoding/json"
 	"os"
 	"regexp"
-	"slices"
-	"strings"
 	"testing"
 	"testing/synctest"
 
@@ -174,36 +172,6 @@ func TestTheDashboardCanBeImported(t *testing.T) {
 			if target.Datasource.UID != "${datasource}" {
 				t.Errorf("panel %q asks %q", one.Title, target.Datasource.UID)
 			}
-		}
-	}
-}
-
-// sectionsOf returns the anchors of the sections on a page of the manual.
-func sectionsOf(t *testing.T, page string) (sections []string) {
-	manual, err := os.ReadFile("../../../docs/" + page)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for line := range strings.Lines(string(manual)) {
-		if title, is := strings.CutPrefix(line, "## "); is {
-			anchor := strings.ToLower(strings.TrimSpace(title))
-			sections = append(sections, strings.NewReplacer(" ", "-", "?", "", ",", "").Replace(anchor))
-		}
-	}
-	return sections
-}
-
-// TestAlertsSayWhatToDo: each has a summary, a description and a section of the manual that exists.
-func TestAlertsSayWhatToDo(t *testing.T) {
-	link := regexp.MustCompile(`runbook_url: https://\S+/docs/([a-z-]+\.md)#(\S+)`)
-	for _, one := range readAlerts(t) {
-		section := link.FindStringSubmatch(one.text)
-		if !strings.Contains(one.text, "summary: ") || !strings.Contains(one.text, "description: ") || section == nil {
-			t.Errorf("%s lacks a summary, a description or a link", one.name)
-			continue
-		}
-		if sections := sectionsOf(t, section[1]); !slices.Contains(sections, section[2]) {
-			t.Errorf("%s leads to section %s, and %s has %v", one.name, section[2], section[1], sections)
 		}
 	}
 }

@@ -49,6 +49,21 @@ func TestTheTableOfMetricsIsComplete(t *testing.T) {
 	page.Compare(t, root+"docs/reference/metrics.md", "metrics", metricsTable(t))
 }
 
+// exported matches the name and the help text of a metric in the sources of the exporter, which writes its
+// page without a registry.
+var exported = regexp.MustCompile(`"(kafka_[a-z_]+)",\s*"([^"]+)"`)
+
+// The page of metrics also has those of topics and groups.
+func TestTheTableOfKafkaMetricsIsComplete(t *testing.T) {
+	var rows []string
+	for _, match := range exported.FindAllStringSubmatch(sources(t, "actors/ops/exporter"), -1) {
+		rows = append(rows, fmt.Sprintf("| `%s` | %s |\n", match[1], match[2]))
+	}
+	slices.Sort(rows)
+	page.Compare(t, root+"docs/reference/metrics.md", "kafka-metrics",
+		"| metric | meaning |\n| --- | --- |\n"+strings.Join(rows, ""))
+}
+
 func metricsTable(t *testing.T) string {
 	t.Helper()
 	var b strings.Builder

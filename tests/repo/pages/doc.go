@@ -1,6 +1,5 @@
-// Package pages runs the procedures of the pages under docs/: the exact commands, on nodes that it starts, in
-// the order of the page. It compares the output of each command with the output on the page; numbers may
-// differ.
+// Package pages runs the procedures of the pages under docs/: the exact commands, on nodes that it starts.
+// It compares the output of each command with the output on the page; numbers may differ.
 //
 //	go test ./tests/repo/pages -run .     run them
 //	go test ./tests/repo/pages -update    and write the output into the pages

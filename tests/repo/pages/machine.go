@@ -40,7 +40,7 @@ func newWorld(t *testing.T, binary string, count int) *world {
 				t.Fatal(err)
 			}
 		}
-		for _, folder := range []string{"etc/chronik", "var/lib", "backup"} {
+		for _, folder := range []string{"etc/chronik", "var/lib", "backup", "mnt/fast"} {
 			if err := os.MkdirAll(filepath.Join(m.root, folder), 0o755); err != nil {
 				t.Fatal(err)
 			}
@@ -61,7 +61,7 @@ func (w *world) end() {
 
 // places returns pairs of what a page writes and what it is here, for one machine.
 func (w *world) places(m *machine) (pairs []string) {
-	for _, folder := range []string{"/etc/chronik", "/var/lib/chronik", "/backup"} {
+	for _, folder := range []string{"/etc/chronik", "/var/lib/chronik", "/backup", "/mnt/fast"} {
 		pairs = append(pairs, folder, filepath.Join(m.root, folder))
 	}
 	for _, other := range w.machines {

@@ -14,7 +14,8 @@ type step struct {
 	file    string // to write; empty for a command
 	text    string // of the file, or the command
 	output  []string
-	from    int // first line of the output in the page
+	from    int      // first line of the output in the page
+	printed []string // what the command printed when it ran
 }
 
 // refuses reports whether the page shows that the command fails.

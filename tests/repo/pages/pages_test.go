@@ -5,6 +5,7 @@ import (
 	"flag"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -24,61 +25,93 @@ var server string
 
 func TestMain(m *testing.M) { os.Exit(node.Main(&server, m.Run)) }
 
-const nodesAndDisks = "../../../docs/operate/clusters.md"
+const (
+	clusters  = "../../../docs/operate/clusters.md"
+	recovery  = "../../../docs/reference/recovery.md"
+	diskSpace = "../../../docs/reference/disk-space.md"
+)
 
-// TestNodesAndDisks does what the page says, from its first line to its last, while records are written
-// between its parts. None may get lost.
-func TestNodesAndDisks(t *testing.T) {
+// tours has the headings of the procedures in the order in which they run. Each tour begins with empty
+// machines, and each procedure continues with the cluster that the one before it has left.
+var tours = map[string][]string{
+	"three nodes": {
+		"Start three nodes", "Spread nodes over racks", "Add a node", "Remove a node",
+		"Take a node down for maintenance", "Replace a disk",
+	},
+	"one node": {
+		"Start with one node", "Back up and restore one node", "Grow from one node to three",
+		"When a node refuses its directory", "When a node will not come back", "When most nodes are lost for good",
+		"A separate disk for the WAL",
+	},
+}
+
+// TestProcedures runs every command of the pages, and writes records between the procedures. None of the
+// records may get lost.
+func TestProcedures(t *testing.T) {
 	t.Parallel()
-	text, err := os.ReadFile(nodesAndDisks)
-	if err != nil {
-		t.Fatal(err)
+	procedures := map[string][]*step{}
+	for _, path := range []string{clusters, recovery, diskSpace} {
+		text, err := os.ReadFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		lines := strings.Split(string(text), "\n")
+		steps := read(lines)
+		for i := range steps {
+			procedures[steps[i].heading] = append(procedures[steps[i].heading], &steps[i])
+		}
+		t.Cleanup(func() {
+			if *update && !t.Failed() {
+				write(t, path, lines, steps)
+			}
+		})
 	}
-	lines := strings.Split(string(text), "\n")
-	steps := read(lines)
-	w := newWorld(t, server, 4)
-	b := ledger{world: w}
-	answers := map[int][]string{} // by the number of the line before
-	for i := range steps {
-		s := &steps[i]
-		if i > 0 && s.heading != steps[i-1].heading {
-			b.check(steps[i-1].heading)
-		}
-		printed, err := w.finish(s)
-		got := strings.Split(strings.TrimRight(printed, "\n"), "\n")
-		t.Logf("%s: %s$ %s\n%s", s.heading, s.machine, s.text+s.file, printed)
-		if s.file != "" {
-			continue
-		}
-		answers[s.from] = got
-		if line, lacks := missing(s.output, got); lacks && !*update {
-			t.Errorf("%s: %q does not print %q but\n%s", s.heading, s.text, line, printed)
-		}
-		if err != nil && !s.refuses() {
-			t.Fatalf("%s: %q: %v\n%s%s", s.heading, s.text, err, printed, w.logs())
-		}
+	toured := slices.Sorted(slices.Values(slices.Concat(slices.Collect(maps.Values(tours))...)))
+	if written := slices.Sorted(maps.Keys(procedures)); !slices.Equal(toured, written) {
+		t.Fatalf("the tours run %q, but the pages have commands under %q", toured, written)
 	}
-	b.check(steps[len(steps)-1].heading)
-	if *update {
-		write(t, lines, steps, answers)
+	for name, headings := range tours {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			w := newWorld(t, server, 4)
+			records := ledger{world: w}
+			for _, heading := range headings {
+				for _, s := range procedures[heading] {
+					run(t, w, s)
+				}
+				records.check(heading)
+			}
+		})
+	}
+}
+
+// run does a step, keeps its output in the step, and compares it with the page.
+func run(t *testing.T, w *world, s *step) {
+	printed, err := w.finish(s)
+	t.Logf("%s: %s$ %s\n%s", s.heading, s.machine, s.text+s.file, printed)
+	if printed != "" {
+		s.printed = strings.Split(strings.TrimRight(printed, "\n"), "\n")
+	}
+	if line, lacks := missing(s.output, s.printed); lacks && !*update {
+		t.Errorf("%s: %q does not print %q but\n%s", s.heading, s.text, line, printed)
+	}
+	if err != nil && !s.refuses() {
+		t.Fatalf("%s: %q: %v\n%s%s", s.heading, s.text, err, printed, w.logs())
 	}
 }
 
 // write puts what was printed in place of what the page shows, unless it shows a part on purpose.
-func write(t *testing.T, lines []string, steps []step, answers map[int][]string) {
+func write(t *testing.T, path string, lines []string, steps []step) {
 	var page []string
 	at := 0
 	for i := range steps {
-		if s := &steps[i]; s.file == "" && !slices.Contains(s.output, "...") {
-			page = append(page, lines[at:s.from]...)
-			if got := answers[s.from]; len(got) > 1 || got[0] != "" {
-				page = append(page, got...)
-			}
+		if s := &steps[i]; s.printed != nil && !slices.Contains(s.output, "...") {
+			page = slices.Concat(page, lines[at:s.from], s.printed)
 			at = s.from + len(s.output)
 		}
 	}
 	page = append(page, lines[at:]...)
-	if err := os.WriteFile(nodesAndDisks, []byte(strings.Join(page, "\n")), 0o644); err != nil {
+	if err := os.WriteFile(path, []byte(strings.Join(page, "\n")), 0o644); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -129,7 +162,7 @@ func (b *ledger) check(after string) {
 // TestThePageQuotesWhatTheProgramSays looks for the sentences of its table in the sources.
 func TestThePageQuotesWhatTheProgramSays(t *testing.T) {
 	t.Parallel()
-	text, err := os.ReadFile(nodesAndDisks)
+	text, err := os.ReadFile(recovery)
 	if err != nil {
 		t.Fatal(err)
 	}

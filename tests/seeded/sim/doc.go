@@ -73,7 +73,7 @@
 // at an offset. No partition is owned by two members of the consumer group.
 //
 // The operators restore directories file by file. They never restore a volume snapshot from the time when a
-// node was the only one in its cluster: that can lose records, as docs/operate/clusters.md explains.
+// node was the only one in its cluster: that can lose records, as docs/reference/recovery.md says.
 //
 // A learner may lose its disk at any moment. Its Raft group then stalls only if the learner has just
 // confirmed its promotion and the quorum needs its vote. promotion_test.go shows the stall and the recovery.

@@ -331,7 +331,7 @@ func (n *node) touch(what string) {
 func (n *node) forget() { n.touched, n.doubtful = nil, false }
 
 // emptyDirectory gives a node an empty directory. Its configuration may be older than the cluster, as long as
-// one of the nodes in it has its data: docs/operate/clusters.md says that they could bootstrap a cluster
+// one of the nodes in it has its data: docs/reference/membership.md says they could bootstrap a cluster
 // otherwise.
 func (n *node) emptyDirectory() {
 	n.disk.empty()

@@ -45,7 +45,7 @@ func TestNewReplicaLosesItsDiskWhileAVoterIsDown(t *testing.T) {
 
 // TestSecondVoterLosesItsDiskDuringItsPromotion takes the disk when the leader writes the change that gives the
 // second replica its vote. Two voters need each other, so the group has to stop. The steps of
-// docs/operate/clusters.md bring it back with all that it has acknowledged.
+// docs/reference/recovery.md bring it back with all that it has acknowledged.
 func TestSecondVoterLosesItsDiskDuringItsPromotion(t *testing.T) {
 	for _, name := range []string{"metadata", "partition"} {
 		t.Run(name, func(t *testing.T) {

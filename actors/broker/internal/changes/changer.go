@@ -19,7 +19,7 @@ import (
 
 // errStandalone fails cluster changes on a node that has no peer listener.
 var errStandalone = errors.New("this node was started without [[peers]] and is a cluster of its own; " +
-	"set bind.raft: docs/operate/clusters.md says how others join it")
+	"set bind.raft; see docs/operate/clusters.md#grow-from-one-node-to-three")
 
 // Changer lets HTTP handlers change the cluster and watch the progress. Methods with a context block.
 type Changer struct {

@@ -20,7 +20,8 @@ const (
 	damageKey = admin.ReportedKey + "damage/"
 
 	repairAdvice = "the node repairs this from the other replicas, so keep them running, and check its disk; " +
-		"if none has an intact copy, see chronik-server storage salvage in docs/reference/integrity.md"
+		"if none has an intact copy, see chronik-server storage salvage in " +
+		"docs/operate/troubleshooting.md#data-is-damaged"
 	salvageAdvice = "the partition has no other replica; check the disk, and if the problem stays, restore a " +
 		"backup, or stop the node and run chronik-server storage salvage"
 )

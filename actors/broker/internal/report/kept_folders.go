@@ -51,7 +51,7 @@ func (r *Reporter) keptFolderAlarms() []admin.Alarm {
 	}
 	return admin.Alarm{
 		Cost: admin.Attention, AllowsRestart: true, Nodes: []int32{r.Node},
-		Advice: "delete them when you need nothing from them, or move them away; see docs/reference/erasure.md",
+		Advice: "delete them when you need nothing from them, or move them away; " + erasureAdvice,
 	}.For(fmt.Sprintf("node %d has set-aside files that are older than storage.erase_after, and may hold "+
 		"deleted records: %s", r.Node, *folders))
 }

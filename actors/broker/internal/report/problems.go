@@ -23,6 +23,8 @@ const (
 		"user. To get in, " + LockedOutAdvice
 )
 
+const erasureAdvice = "see docs/reference/erasure.md#what-delays-erasure"
+
 // LockedOut reports whether the listeners of this node need passwords while the cluster has none.
 func (r *Reporter) LockedOut() bool { return r.needsPasswords && r.Current.Image().Users().Len() == 0 }
 
@@ -50,7 +52,7 @@ func (r *Reporter) nodeAlarms() (alarms []admin.Alarm) {
 	}
 	alarms = append(alarms, r.keptFolderAlarms()...)
 	if problem := r.Logs.ErasureProblem(); problem != "" {
-		late := admin.Alarm{Cost: admin.Attention, AllowsRestart: true, Nodes: here, Advice: "see docs/reference/erasure.md"}
+		late := admin.Alarm{Cost: admin.Attention, AllowsRestart: true, Nodes: here, Advice: erasureAdvice}
 		alarms = append(alarms, late.For(fmt.Sprintf("node %d %s", r.Node, problem))...)
 	}
 	if r.Registry != nil { // Its nodes read one topic, so their problems have one cause and one key.

@@ -42,7 +42,7 @@ func (r *Reporter) scrubAlarms(status scrubber.Status) (alarms []admin.Alarm) {
 	for _, text := range status.Damaged {
 		alarms = append(alarms, admin.Alarm{
 			Cost: admin.Degraded, Nodes: []int32{r.Node},
-			Advice: "the next start may need that file; check the disk, and see Scrubbing in docs/reference/integrity.md",
+			Advice: "the next start may need that file; check the disk, and see docs/reference/integrity.md#scrubbing",
 		}.For(fmt.Sprintf("node %d cannot repair a damaged file: %s", r.Node, text))...)
 	}
 	for _, text := range status.Unread {

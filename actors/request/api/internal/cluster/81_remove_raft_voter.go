@@ -9,13 +9,13 @@ import (
 
 // RemoveRaftVoter, version 0 (KIP-853)
 //
-// A node is a voter for as long as it belongs to the cluster. Its replicas have to be reassigned before it
-// leaves, which takes longer than a request may. The request is therefore rejected with a message that names
-// the command that does both.
+// The cluster chooses its voters (placement.Voters), so a voter is removed by removing its node. Its replicas
+// have to be reassigned before it leaves, which takes longer than a request may. The request is therefore
+// rejected with a message that names the command that does both.
 func RemoveRaftVoter(*request.Env, request.Client, *protocol.Request) kmsg.Response {
 	response := kmsg.NewPtrRemoveRaftVoterResponse()
 	response.ErrorCode = int16(protocol.UnsupportedVersion)
-	response.ErrorMessage = new("Every node of the cluster is a voter. To remove one, run: " +
+	response.ErrorMessage = new("The cluster chooses up to five of its nodes as voters. To remove a node, run: " +
 		"chronik-server cluster remove-node ID")
 	return response
 }

@@ -14,7 +14,7 @@ import (
 func UnregisterController(*request.Env, request.Client, *protocol.Request) kmsg.Response {
 	response := kmsg.NewPtrUnregisterControllerResponse()
 	response.ErrorCode = int16(protocol.UnsupportedVersion)
-	response.ErrorMessage = new("Every node of the cluster is a controller. To remove one, run: " +
+	response.ErrorMessage = new("Every controller is also a broker. To remove its node, run: " +
 		"chronik-server cluster remove-node ID")
 	return response
 }
