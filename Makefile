@@ -5,7 +5,7 @@ SHELL       := bash
 MAKEFLAGS   += --no-print-directory
 .PHONY: help build run test verify test-changed vet lint unit plain race faults processes seeds report fuzz interop imports console \
         answers-record bench bench-peers bench-publish bench-embedded lint-modules bench-short measure sim sim-hours soak dist packages \
-        bench-cluster bench-console bench-registry avro overload mistakes
+        bench-cluster bench-console bench-registry avro overload mistakes manual
 
 # Everything but `make race` is built in this one configuration, so Go compiles each package once. With -trimpath,
 # all checkouts share the build cache. Without debug information, compiling takes a sixth less CPU time; for a debugger,
@@ -23,7 +23,7 @@ SIMHOURS ?= 1000
 # The folder of a package decides which target tests it. `make test` has all packages outside these folders.
 PROCESSES := ./tests/process/% ./tests/compat/% ./tests/interop/packages ./tests/repo/pages ./examples/%
 SEEDED    := ./tests/seeded/%
-INTEROP   := ./tests/interop/console/% ./tests/interop/imports
+INTEROP   := ./tests/interop/console/% ./tests/interop/imports ./tests/interop/manual
 # `make race` leaves out the tests that compute for a long time on one goroutine, and those that move hundreds of
 # megabytes or count allocations.
 SEQUENTIAL := ModelOfReassignment|CommandsInDocumentsAreUnderstood|AliasesParseLikeTheirNames
@@ -109,6 +109,9 @@ fuzz: ## run every fuzz target for FUZZTIME (20s each)
 
 interop: ## install real Kafka clients, run them against a node and compare every record
 	@$(RUNNER) stage interop bash tests/interop/run.sh
+
+manual: ## run the recipes of docs/start as they stand: clients in four languages, Flink, Spark and Debezium
+	@bash tests/interop/manual/run.sh
 
 imports: ## import topics from a real Apache Kafka; needs Java and Maven
 	@CHRONIK_IMPORT_MIB=20 $(RUNNER) test imports -timeout 30m -- ./tests/interop/imports

@@ -43,6 +43,10 @@ for file in packaging/compose/*.yaml; do
   docker-compose --file "$file" --file "packaging/compose/registry/$name.yaml" config --format json \
     >"$work/dist/compose/$name-registry.json"
 done
+for page in docs/start/containers.md docs/reference/import.md; do
+  sed -n '/^# compose.yaml$/,/^```$/{/^```$/!p}' "$page" |
+    docker-compose --file - config --format json >"$work/dist/compose/$(basename "$page" .md).json"
+done
 
 say "packages and image, in a copy of this machine"
 mkdir "$work/copy"

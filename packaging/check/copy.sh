@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# copy.sh FOLDER DIST: runs the trials of packages, image and README in a copy of this machine.
+# copy.sh FOLDER DIST: runs the trials of packages, image, manual and README in a copy of this machine.
 #
 # The copy is an overlay: it has all files of this machine, and what is written there stays in memory and goes
 # with this process. Start it in namespaces of its own for mounts and processes.
@@ -25,7 +25,7 @@ if ! { command -v rpm && command -v jq; } >/dev/null; then
     $install || { apt-get update -qq && $install; }' >"$copy/apt" 2>&1 || { cat "$copy/apt"; exit 1; }
 fi
 # Without a way to the network every port is free, those that users know, too.
-for trial in deb rpm image compose readme; do
+for trial in deb rpm image docker compose readme; do
   printf -- '-- %s\n' "$trial"
   mkdir "$root/trial/tmp"
   inside timeout 600 unshare --net --mount env --chdir="$here/../.." TMPDIR=/trial/tmp \

@@ -12,7 +12,8 @@ import (
 
 var goBlock = regexp.MustCompile("(?s)```go\n(.*?)```")
 
-// Each Go block of the manual is a quotation from snippets_test.go, so the compiler has checked it.
+// Each Go block of the manual is a quotation from snippets_test.go, so the compiler has checked it. The
+// programs of the page on clients are the exception: tests/interop/manual runs them.
 func TestGoExamplesOfTheManualAreCompiled(t *testing.T) {
 	withoutTabs := strings.NewReplacer("\t", "")
 	compiled, blocks := "", 0
@@ -24,6 +25,9 @@ func TestGoExamplesOfTheManualAreCompiled(t *testing.T) {
 		compiled += withoutTabs.Replace(read(t, file))
 	}
 	for _, d := range documents(t) {
+		if d.path == "docs/start/clients.md" {
+			continue
+		}
 		for _, match := range goBlock.FindAllStringSubmatch(d.text, -1) {
 			if blocks++; !strings.Contains(compiled, withoutTabs.Replace(match[1])) {
 				t.Errorf("%s has an example that is not in tests/repo/docs/snippets_test.go:\n%s", d.path, match[1])

@@ -1,0 +1,11 @@
+package manual
+
+import "testing"
+
+// The recipe runs its query twice, and the page shows that the second run adds only the new record.
+func TestSparkResumesFromItsCheckpoint(t *testing.T) {
+	t.Parallel()
+	b := startBroker(t, freeAddress(t))
+	b.env = append(b.env, "SPARK_LOCAL_IP=127.0.0.1")
+	b.follow(b.recipe("integrations.md", "Load a topic into files with Spark"))
+}
