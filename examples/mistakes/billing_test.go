@@ -8,6 +8,8 @@ import (
 	"github.com/chronik-go/chronik/chroniktest"
 )
 
+var bill = BillCommittingFirst // the program under test
+
 func TestNoOrderIsLost(t *testing.T) {
 	chroniktest.Chaos(t, func(t *testing.T, b *chroniktest.Broker) {
 		orders, billed := b.Feed("orders"), new(chroniktest.Ledger)

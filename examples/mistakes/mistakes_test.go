@@ -14,18 +14,16 @@ import (
 
 var withMistakes = flag.Bool("mistakes", false, "test the programs that have the mistakes")
 
-// These are the programs under test.
+// These and bill are the programs under test. Without -mistakes, TestMain takes the corrected ones.
 var (
-	bill           = Bill
-	paymentOptions = PaymentOptions
-	signUp         = SignUp
-	sumAmounts     = Sum
+	paymentOptions = PaymentOptionsWithoutIdempotence
+	signUp         = SignUpIgnoringErrors
+	sumAmounts     = SumKeepingState
 )
 
 func TestMain(m *testing.M) {
-	if flag.Parse(); *withMistakes {
-		bill, paymentOptions = BillCommittingFirst, PaymentOptionsWithoutIdempotence
-		signUp, sumAmounts = SignUpIgnoringErrors, SumKeepingState
+	if flag.Parse(); !*withMistakes {
+		bill, paymentOptions, signUp, sumAmounts = Bill, PaymentOptions, SignUp, Sum
 	}
 	build, _ := debug.ReadBuildInfo()
 	if !slices.ContainsFunc(build.Settings, func(s debug.BuildSetting) bool {

@@ -19,7 +19,7 @@ func TestGoExamplesOfTheManualAreCompiled(t *testing.T) {
 	compiled, blocks := "", 0
 	for _, file := range []string{
 		"tests/repo/docs/snippets_test.go", "tests/inprocess/embedding/program_test.go", "examples/shop/main.go", "examples/shop/actors.go",
-		"examples/bank/account.go",
+		"examples/bank/account.go", "examples/hello/main.go", "examples/billing/main.go",
 		"examples/mistakes/billing.go", "examples/mistakes/billing_test.go",
 	} {
 		compiled += withoutTabs.Replace(read(t, file))
