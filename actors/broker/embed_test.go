@@ -499,7 +499,7 @@ func openFiles(t *testing.T) int {
 	return len(entries)
 }
 
-// TestEmbeddedNodesAreSmall measures what each further node in a process costs. docs/use/embedding.md states it. Time is
+// TestEmbeddedNodesAreSmall measures what each further node in a process costs. The package comment states it. Time is
 // that of a bubble, so that rest is when nothing is left to do and not when some time is over.
 func TestEmbeddedNodesAreSmall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

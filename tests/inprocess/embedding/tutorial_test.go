@@ -12,7 +12,7 @@ import (
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
-func TestFirstProgramOfTheManualWorksOnThreeNodes(t *testing.T) {
+func TestTheSameProgramWorksOnEachOfThreeNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var seen sync.Map
 		var billed atomic.Int64

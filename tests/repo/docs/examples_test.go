@@ -18,7 +18,7 @@ func TestGoExamplesOfTheManualAreCompiled(t *testing.T) {
 	withoutTabs := strings.NewReplacer("\t", "")
 	compiled, blocks := "", 0
 	for _, file := range []string{
-		"tests/repo/docs/snippets_test.go", "tests/inprocess/embedding/program_test.go", "examples/shop/main.go", "examples/shop/actors.go",
+		"tests/repo/docs/snippets_test.go", "examples/shop/main.go", "examples/shop/actors.go",
 		"examples/bank/account.go", "examples/hello/main.go", "examples/billing/main.go",
 		"examples/mistakes/billing.go", "examples/mistakes/billing_test.go",
 	} {
