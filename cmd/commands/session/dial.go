@@ -35,9 +35,24 @@ func (t *target) dialer() (dialFunc, error) {
 			return nil, err
 		}
 		encrypted := tls.Dialer{NetDialer: plain, Config: settings(host)}
-		return encrypted.DialContext(ctx, network, address)
+		conn, err := encrypted.DialContext(ctx, network, address)
+		if errors.As(err, new(tls.RecordHeaderError)) || closedByServer(err) {
+			return nil, fmt.Errorf("%w: %w", errNoHandshake, err)
+		}
+		return conn, err
 	}, nil
 }
+
+// errNoHandshake tells a server without TLS from one that closes the connection after the handshake, as a
+// listener with SASL does when a client does not log in.
+var errNoHandshake = errors.New("no TLS handshake")
+
+func closedByServer(err error) bool {
+	return errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET)
+}
+
+// encrypts reports whether the connections use TLS.
+func (t *target) encrypts() bool { return t.TLS || t.listener != nil && t.listener.Encrypted() }
 
 // encryption returns a function that builds the TLS configuration for a host, or nil for plain TCP. A
 // listener from the node's own configuration is verified with the certificate files named there.
@@ -45,7 +60,7 @@ func (t *target) encryption() (func(host string) *tls.Config, error) {
 	if t.Key != "" && t.Cert == "" {
 		return nil, ops.Misuse("--cert-key is the key of a certificate: name that with --cert")
 	}
-	if !t.TLS && (t.listener == nil || !t.listener.Encrypted()) {
+	if !t.encrypts() {
 		return nil, nil
 	}
 	settings := &tls.Config{MinVersion: tls.VersionTLS12}
@@ -95,7 +110,6 @@ func (t *target) listenerTLS(host string, certificates []tls.Certificate) *tls.C
 func (t *target) explainConnectError(err error) error {
 	servers := strings.Join(t.Server, ", ")
 	var unknown x509.UnknownAuthorityError
-	var record tls.RecordHeaderError
 	var connecting *net.OpError
 	switch {
 	case errors.Is(err, syscall.ECONNREFUSED) && len(t.Server) > 1: // The error is that of the last one alone.
@@ -122,8 +136,13 @@ func (t *target) explainConnectError(err error) error {
 	case errors.As(err, &unknown):
 		return fmt.Errorf("%s shows a certificate of an authority that this machine does not know: "+
 			"name its file with --ca (%w)", servers, err)
-	case errors.As(err, &record), t.TLS && (errors.Is(err, syscall.ECONNRESET) || errors.Is(err, io.EOF)):
+	case errors.Is(err, errNoHandshake):
 		return fmt.Errorf("%s does not speak TLS, it seems: leave out --tls, --ca and --cert (%w)", servers, err)
+	case t.encrypts() && closedByServer(err) && t.User == "":
+		return fmt.Errorf("%s closed the connection after the TLS handshake: it may want a login (--user) or a "+
+			"certificate (--cert)", servers)
+	case t.encrypts() && closedByServer(err):
+		return fmt.Errorf("%s closed the connection after the TLS handshake: its log may say why", servers)
 	case errors.Is(err, io.EOF) && t.User == "":
 		return fmt.Errorf("%s closed the connection at once: it may want TLS (--tls) or a login (--user)", servers)
 	case errors.Is(err, io.EOF):
