@@ -4,6 +4,7 @@
 set -euo pipefail
 [ $$ = 1 ] || exec unshare --net --mount --pid --fork --kill-child --mount-proc "$0" "$@"
 chart=$(realpath "$1"/*-chart.tgz)
+guide=$(realpath "$(dirname "$0")/../../docs/operate/kubernetes.md")
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 tar --extract --gzip --file "$(echo "$1"/chronik-*-linux-*.tar.gz)" --directory "$work" --strip-components 1
@@ -80,6 +81,16 @@ render "${logins[@]}" --set nodes=1 --is-upgrade
 start
 says 200 status $machine:10001/login
 says 200 status localhost:10001/admin/log
+stop
+
+echo "-- the certificate and the values of the guide"
+sed -n '/^openssl req/,/^$/p' "$guide" | bash -e 2>/dev/null
+sed -n '/^replicas: /,/^```/p' "$guide" | sed '$d' >values.yaml
+render --values values.yaml
+"${pod[@]}" "$(<settings.env)" ./chronik config check --production
+render --values values.yaml --set replicas=1
+start
+says healthy "${pod[@]}" CHRONIK_PASSWORD=password ./chronik cluster status --user admin --wait 60s
 stop
 
 echo "-- the example for production"

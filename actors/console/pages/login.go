@@ -20,7 +20,7 @@ func (s *site) refusal(r *http.Request) string {
 	}
 	if reason := admin.WhyNotLocal(r); reason != "" {
 		return "Nobody logs in to this cluster, so its console is for browsers on the machine of a node, and " +
-			reason + ". Where clients log in, people can log in here too: see docs/reference/access.md."
+			reason + ". Where clients log in, people can log in here too: see docs/operate/security.md."
 	}
 	return ""
 }

@@ -15,7 +15,7 @@ import (
 type Command struct {
 	Config *string `short:"c" name:"config" placeholder:"FILE" help:"Configuration of this node ($CHRONIK_CONFIG)."`
 
-	Sort    SortCommand    `cmd:"" help:"Move the records of a stopped node from the write-ahead log into Kafka segments, for Kafka's tools or an earlier version."`
+	Sort    SortCommand    `cmd:"" help:"Move the records of a stopped node from the write-ahead log into Kafka segments, for Kafka's tools or before a downgrade."`
 	Verify  VerifyCommand  `cmd:"" help:"Read all data of a stopped node and name what is damaged. Changes nothing."`
 	Salvage SalvageCommand `cmd:"" help:"Give up the damaged data of a stopped node, so that it starts with all the rest."`
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/chronik-go/chronik/actors/config"
 )
 
-// productionRule is one line of the checklist at the end of docs/reference/access.md.
+// productionRule is one line of the checklist at the end of docs/operate/security.md.
 type productionRule struct {
 	name  string
 	check func(c *config.Config, require requireFunc)

@@ -10,18 +10,18 @@ import (
 	"github.com/chronik-go/chronik/actors/config"
 )
 
-// checklist returns the last section of the manual's page on access.
-func checklist(t *testing.T) string {
-	page, err := os.ReadFile("../../../docs/reference/access.md")
+// guide returns the manual's page on security, which has an example and ends with the checklist.
+func guide(t *testing.T) string {
+	page, err := os.ReadFile("../../../docs/operate/security.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	return string(page[strings.LastIndex(string(page), "\n## "):])
+	return string(page)
 }
 
 func TestManualListsTheProductionRules(t *testing.T) {
 	var listed, applied []string
-	for _, row := range regexp.MustCompile(`(?m)^\| \*\*(\w+)\*\*`).FindAllStringSubmatch(checklist(t), -1) {
+	for _, row := range regexp.MustCompile(`(?m)^\| \*\*(\w+)\*\*`).FindAllStringSubmatch(guide(t), -1) {
 		listed = append(listed, row[1])
 	}
 	for _, rule := range productionRules {
@@ -100,14 +100,15 @@ func TestAMissingFirstUserIsNoted(t *testing.T) {
 	}
 }
 
-// exampleSettings returns the example of the checklist, with a password in place of the placeholder.
+// exampleSettings returns the example of the guide as that of a new node without peers.
 func exampleSettings(t *testing.T) config.Config {
-	example := regexp.MustCompile("(?s)```toml\n(.*?)```").FindStringSubmatch(checklist(t))[1]
-	example = strings.Replace(example, "PASSWORD", "0123456789abcdef", 1)
+	example := regexp.MustCompile("(?s)```toml\n(.*?)```").FindStringSubmatch(guide(t))[1]
+	example = regexp.MustCompile(`(?s)peers = \[.*?\]`).ReplaceAllString(example, "")
+	example = strings.Replace(example, "[access]\n", "[access]\nfirst_user = \"admin:0123456789abcdef\"\n", 1)
 	settings, _, err := config.Load(config.Source{Path: "a.toml", Text: []byte(example)})
 	if err != nil {
 		t.Fatal(err)
 	}
-	settings.Remote.URL, settings.Remote.BackupTopics = "/mnt/backups", "all" // The example has no [[peers]].
+	settings.Remote.URL, settings.Remote.BackupTopics = "/mnt/backups", "all" // A single node needs them.
 	return settings
 }

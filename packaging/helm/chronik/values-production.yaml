@@ -1,4 +1,5 @@
-# An example for production on Amazon EKS. docs/reference/helm-chart.md says what the two Secrets contain.
+# An example for production on Amazon EKS. docs/operate/kubernetes.md has the steps, and docs/reference/helm-chart.md
+# says what the two Secrets contain.
 zones: {source: node}
 image:
   repository: registry.example/chronik

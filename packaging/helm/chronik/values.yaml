@@ -1,3 +1,5 @@
+# How to install, secure and scale: https://github.com/chronik-go/chronik/blob/main/docs/operate/kubernetes.md
+
 # How many nodes: one, or three and more. A majority (quorum) has to run for the cluster to work.
 # The default is 3. "helm upgrade" adds nodes, or drains and removes the last ones. Without it, the value nodes counts.
 # replicas: 3

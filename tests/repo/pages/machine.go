@@ -21,6 +21,7 @@ type machine struct {
 	root              string // its /
 	kafka, raft, http string
 	process           *node.Process
+	environ           []string // overrides the usual variables
 }
 
 // world holds the machines of a page.
@@ -144,9 +145,10 @@ const configFile = "/etc/chronik/chronik.toml"
 // environ is what makes a machine of its own out of a folder: addresses on loopback that nobody else has.
 // A node counts as down only when its connections close, and not when this machine stalls.
 func (w *world) environ(m *machine) []string {
-	return append(os.Environ(), "CHRONIK_CONFIG="+w.here(m, configFile), "CHRONIK_BIND="+m.kafka,
+	usual := append(os.Environ(), "CHRONIK_CONFIG="+w.here(m, configFile), "CHRONIK_BIND="+m.kafka,
 		"CHRONIK_BIND_METRICS="+m.http, "CHRONIK_STORAGE_RESERVE_BYTES=0",
 		fmt.Sprint("CHRONIK_LIMITS_PEER_SILENCE=", node.Deadline))
+	return append(usual, m.environ...)
 }
 
 // start returns at once, as systemctl does for a service of this kind.
