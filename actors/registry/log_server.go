@@ -25,8 +25,9 @@ var (
 	errNoReplica   = errors.New("the node has no open replica of " + Topic)
 	errNoLeader    = errors.New("the topic " + Topic + " has no leader")
 	errNoPriority  = errors.New("the writes of other nodes come first")
-	errTransaction = errors.New("a client has an open transaction in " + Topic)
-	errDiskLow     = errors.New("the disk of the leader of " + Topic + " is almost full")
+	errTransaction = errors.New("a client has an open transaction in " + Topic +
+		"; chronik-server transaction list names it")
+	errDiskLow = errors.New("the disk of the leader of " + Topic + " is almost full")
 )
 
 // logServer is the actor that serves this node's replica of the topic to the registry actors of all nodes.

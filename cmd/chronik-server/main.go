@@ -38,6 +38,7 @@ import (
 	"github.com/chronik-go/chronik/cmd/commands/session"
 	"github.com/chronik-go/chronik/cmd/commands/settings"
 	"github.com/chronik-go/chronik/cmd/commands/topics"
+	"github.com/chronik-go/chronik/cmd/commands/transactions"
 	"github.com/chronik-go/chronik/internal/redact"
 )
 
@@ -55,9 +56,12 @@ type commandLine struct {
 
 	PrintVersion kong.VersionFlag `short:"V" name:"version" help:"Print the version and build of this program."`
 
-	Start  startCommand    `cmd:"" help:"Run a node until SIGTERM or SIGINT."`
-	Topic  topics.Command  `cmd:"" help:"List, show, create, change and delete topics."`
-	Group  groups.Command  `cmd:"" help:"List, show, move and delete consumer groups."`
+	Start startCommand   `cmd:"" help:"Run a node until SIGTERM or SIGINT."`
+	Topic topics.Command `cmd:"" help:"List, show, create, change and delete topics."`
+	Group groups.Command `cmd:"" help:"List, show, move and delete consumer groups."`
+
+	Transaction transactions.Command `cmd:"" help:"List, show and abort open transactions."`
+
 	Schema schemas.Command `cmd:"" help:"List, show, add, check, compare and delete the schemas of a schema registry."`
 	Client clients.Command `cmd:"" help:"List connected clients."`
 	Debug  bundle.Command  `cmd:"" help:"Collect diagnostic information."`

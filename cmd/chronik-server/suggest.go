@@ -22,6 +22,7 @@ var synonyms = map[string]string{
 	"set": "add create update edit alter-config add-partitions", "delete": "rm remove", "remove": "rm delete",
 	"trim": "truncate purge", "seek": "reset", "rebalance": "reassign-partitions",
 	"group": "consumer-groups share-groups", "profile": "context", "bench": "perf-test", "import": "mirror",
+	"transaction": "txn", "transaction list": "find-hanging", "abort": "force-terminate",
 
 	"--server":         "--zookeeper --bootstrap-controller --broker --host",
 	"--command-config": "-X --consumer-property --producer-property --command-property",

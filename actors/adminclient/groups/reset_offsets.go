@@ -71,6 +71,7 @@ func (k *Seek) prepare(s *ops.Session) (*cluster, *Group, []Move, error) {
 		return nil, nil, nil, err
 	}
 	moves, err := c.plan(g, to, selections)
+	c.noteBlockedMoves(moves)
 	return c, g, moves, err
 }
 

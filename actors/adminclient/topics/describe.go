@@ -6,6 +6,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
 	"github.com/chronik-go/chronik/actors/adminclient/show"
+	"github.com/chronik-go/chronik/actors/adminclient/transactions"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 )
 
@@ -52,6 +53,9 @@ func (c *Show) Result(s *ops.Session) ([]Description, error) {
 		}
 	}
 	topics, described := make([]Description, len(found)), describeAll(found, before, now)
+	if err := addTransactions(s, described, true); err != nil {
+		return nil, err
+	}
 	noTiers := addTiers(s.Context, client, described, configs)
 	for i, one := range described {
 		topics[i] = Description{
@@ -113,6 +117,12 @@ func (t *Description) print(s *ops.Session) error {
 	if t.readBy != "" {
 		_ = s.Line("read by %s", show.Text(t.readBy))
 	}
+	for _, sentence := range transactions.Sentences(t.Blocked) {
+		_ = s.Line("%s", s.Odd(sentence))
+	}
+	if len(t.Blocked) > 0 {
+		_ = s.Line("see: %s", transactions.CommandFor(t.Blocked))
+	}
 	_ = s.Line("")
 	if err := t.printPartitions(s); err != nil || len(t.Configs) == 0 {
 		return err
@@ -130,6 +140,9 @@ func (t *Description) printPartitions(s *ops.Session) error {
 	if len(t.Details) > 0 && t.Details[0].Tiers != nil {
 		titles = append(titles, "LOCAL START", "UPLOADED END")
 	}
+	if len(t.Blocked) > 0 {
+		titles = append(titles, "LAST STABLE")
+	}
 	table := s.Table(titles...)
 	for i := range t.Details {
 		p := &t.Details[i]
@@ -146,6 +159,9 @@ func (t *Description) printPartitions(s *ops.Session) error {
 		}
 		if p.Tiers != nil {
 			row = append(row, countCell(p.Tiers.LocalStart), countCell(p.Tiers.UploadedEnd))
+		}
+		if len(t.Blocked) > 0 {
+			row = append(row, countCell(p.LastStable))
 		}
 		table.Row(row...)
 	}

@@ -33,6 +33,9 @@ func (l *List) Result(s *ops.Session) ([]Summary, error) {
 		return nil, err
 	}
 	topics := describeAll(found, before, now)
+	if err := addTransactions(s, topics, false); err != nil {
+		return nil, err
+	}
 	if l.Configs {
 		configs, err := configsOf(s.Context, client, namesOf(found))
 		if err != nil {

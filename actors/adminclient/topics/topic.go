@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"github.com/chronik-go/chronik/actors/adminclient/show"
+	"github.com/chronik-go/chronik/actors/adminclient/transactions"
 )
 
 // Summary holds the figures of a topic. Unknown values are nil, and null in JSON.
@@ -27,6 +28,8 @@ type Summary struct {
 
 	Configs map[string]string `json:"configs,omitempty"` // that are set for the topic
 
+	Blocked []transactions.Blocked `json:"open_transactions,omitempty"` // the oldest one of each partition
+
 	details []Partition
 }
 
@@ -40,6 +43,8 @@ type Partition struct {
 	End       *int64  `json:"end"`
 	Bytes     *int64  `json:"bytes"`
 	Tiers     *tiers  `json:"tiers,omitempty"` // nil without tiered storage
+
+	LastStable *int64 `json:"last_stable_offset"` // where read_committed consumers stop
 }
 
 // Records returns the number of offsets in the partition, or nil if that is unknown.
@@ -100,6 +105,8 @@ func (t *Summary) state() string {
 		return "being restored"
 	case t.Behind > 0:
 		return fmt.Sprintf("%d behind", t.Behind)
+	case len(t.Blocked) > 0:
+		return fmt.Sprintf("%d held back by a transaction", len(t.Blocked))
 	}
 	return "ok"
 }
@@ -109,7 +116,7 @@ func (t *Summary) stateCell(p *show.Printer) show.Cell {
 	switch {
 	case t.Leaderless > 0:
 		return show.Marked(t.state(), p.Bad)
-	case t.Behind > 0 || t.Restoring:
+	case t.Behind > 0 || t.Restoring || len(t.Blocked) > 0:
 		return show.Marked(t.state(), p.Odd)
 	}
 	return show.Marked(t.state(), nil)

@@ -67,6 +67,9 @@ func (t *Trim) Run(s *ops.Session) error {
 		return err
 	}
 	err = refuseUntrimmable(s, client, found, plan)
+	if err := noteTrimmedTransactions(s, found, plan); err != nil {
+		return err
+	}
 	if !s.JSON {
 		if err := printTrimPlan(s, plan); err != nil {
 			return err

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -46,6 +47,32 @@ func Sentences(blocked []Blocked) (sentences []string) {
 			"open transactions hold back "+show.Counted(more, "more partition", "more partitions"))
 	}
 	return sentences
+}
+
+// Lasting returns the partitions whose transactions are not known to be brief.
+func Lasting(blocked []Blocked) []Blocked {
+	return slices.DeleteFunc(slices.Clone(blocked), func(b Blocked) bool { return b.Transaction.Brief() })
+}
+
+// Note writes the sentences about blocked partitions, and then what follows from them and the command that
+// tells more. It writes nothing if there are none.
+func Note(s *ops.Session, blocked []Blocked, consequence string) {
+	if len(blocked) == 0 {
+		return
+	}
+	for _, sentence := range Sentences(blocked) {
+		s.Note("%s", sentence)
+	}
+	s.Note("%s See: %s", consequence, CommandFor(blocked))
+}
+
+// CommandFor returns the command that tells more about the transactions of at least one blocked partition.
+func CommandFor(blocked []Blocked) string {
+	command := blocked[0].Command()
+	if slices.ContainsFunc(blocked, func(b Blocked) bool { return b.Command() != command }) {
+		return listCommand
+	}
+	return command
 }
 
 // Stability is the result of FindBlocked.
@@ -105,6 +132,19 @@ func FindBlocked(s *ops.Session, client *kgo.Client, partitions map[string][]int
 	}
 	slices.SortFunc(found.Blocked, func(a, b Blocked) int { return a.key().compare(b.key()) })
 	return found
+}
+
+// WithLeader returns the partitions of topics that have a leader, for FindBlocked.
+func WithLeader(topics ...kadm.TopicDetail) map[string][]int32 {
+	partitions := map[string][]int32{}
+	for _, topic := range topics {
+		for number, partition := range topic.Partitions {
+			if partition.Leader >= 0 {
+				partitions[topic.Topic] = append(partitions[topic.Topic], number)
+			}
+		}
+	}
+	return partitions
 }
 
 // whyUnnamed words the error of DescribeProducers.

@@ -3,8 +3,10 @@ package transactions
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"time"
+	"unicode/utf8"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -15,6 +17,9 @@ import (
 
 // describeBatch is how many transactional ids one round of DescribeTransactions requests has at most.
 const describeBatch = 2000
+
+// maxFilteredID is the length of the longest id whose pattern a broker accepts.
+const maxFilteredID = 2000
 
 var (
 	errNoAnswer = errors.New("the node that knows does not answer")
@@ -44,11 +49,20 @@ func (l *listing) doubt() error {
 	return nil
 }
 
-// list returns the transactional ids that are in one of the states and have one of the producers. An empty
-// filter selects all.
-func (c cluster) list(states []string, producers []int64) *listing {
+// filter selects transactional ids. An empty field selects all.
+type filter struct {
+	states    []string
+	producers []int64
+	id        string // Brokers that know no patterns (KIP-1152) ignore it.
+}
+
+// list returns the transactional ids that a filter selects.
+func (c cluster) list(f filter) *listing {
 	request := kmsg.NewPtrListTransactionsRequest()
-	request.StateFilters, request.ProducerIDFilters = states, producers
+	request.StateFilters, request.ProducerIDFilters = f.states, f.producers
+	if f.id != "" && len(f.id) <= maxFilteredID && utf8.ValidString(f.id) {
+		request.TransactionalIDPattern = new(regexp.QuoteMeta(f.id))
+	}
 	admintag.Coverage{}.AddTo(&request.UnknownTags)
 	return mergeListings(c.requestSharded(request))
 }

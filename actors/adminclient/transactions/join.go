@@ -2,6 +2,7 @@ package transactions
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -18,7 +19,7 @@ func (c cluster) ownersOf(open []openTransaction) []Transaction {
 	for i := range open {
 		producers[open[i].producer.ProducerID] = true
 	}
-	l := c.list(nil, slices.Sorted(maps.Keys(producers)))
+	l := c.list(filter{producers: slices.Sorted(maps.Keys(producers))})
 	described := c.describe(l, slices.Sorted(maps.Keys(l.coordinators)))
 	owners := map[int64]*Transaction{}
 	for i := range described {
@@ -88,7 +89,7 @@ func (c cluster) orphaned(orphans []openTransaction, owners map[int64]*Transacti
 		}
 		t := byProducer[id]
 		if err != nil {
-			t.State, t.Reason = Unknown, fmt.Sprintf("%v: %v", orphan.topicPartition, err)
+			t.State, t.Reason, t.forcible = Unknown, fmt.Sprintf("%v: %v", orphan.topicPartition, err), false
 		}
 		t.Partitions = append(t.Partitions, Partition{Topic: orphan.topic, Partition: orphan.partition})
 		t.Partitions[len(t.Partitions)-1].attach(orphan)
@@ -111,7 +112,7 @@ func orphanOf(orphan *openTransaction, owner *Transaction, l *listing) *Transact
 	case owner != nil && l.err == nil:
 		t.Reason = fmt.Sprintf("the coordinator of its transactional id %q does not know it", owner.ID)
 	case l.doubt() != nil:
-		t.State, t.Reason = Unknown, l.doubt().Error()
+		t.State, t.Reason, t.forcible = Unknown, l.doubt().Error(), errors.Is(l.doubt(), errUnproven)
 	}
 	return t
 }

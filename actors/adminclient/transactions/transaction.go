@@ -33,6 +33,8 @@ type Transaction struct {
 	TimeoutMillis *int32      `json:"timeout_ms"`
 	Reason        string      `json:"reason,omitempty"` // why the state is Hanging or Unknown
 	Partitions    []Partition `json:"partitions,omitempty"`
+
+	forcible bool // It is Unknown only because the cluster has not said that its list of ids is complete.
 }
 
 // Partition is a partition that takes part in a transaction. Unknown values are nil.
@@ -61,8 +63,8 @@ func (p Partition) HeldBack() *int64 {
 	return new(max(0, *p.End-max(*p.FirstOffset, *p.LastStable)))
 }
 
-// HeldBack returns the largest number of offsets that the transaction is known to hold back in all its
-// partitions together, or nil if none of them tells.
+// HeldBack returns the sum of Partition.HeldBack over the partitions where it is known, or nil if it is known
+// nowhere.
 func (t Transaction) HeldBack() (sum *int64) {
 	for _, p := range t.Partitions {
 		if held := p.HeldBack(); held != nil {
@@ -91,6 +93,9 @@ func (t Transaction) IsOpen() bool {
 	}
 	return false
 }
+
+// IsOrphan reports whether only partitions know the transaction.
+func (t Transaction) IsOrphan() bool { return t.State == Hanging || t.State == Unknown }
 
 // Brief reports whether the transaction is known to be so young that its producer is probably at work.
 func (t Transaction) Brief() bool { return t.AgeSeconds != nil && *t.AgeSeconds < briefAge.Seconds() }
@@ -151,5 +156,7 @@ func (t Transaction) Command() string {
 	if arguments := t.arguments(); arguments != "" {
 		return "chronik-server transaction show " + arguments
 	}
-	return "chronik-server transaction list"
+	return listCommand
 }
+
+const listCommand = "chronik-server transaction list"

@@ -7,8 +7,11 @@ import (
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/actors/adminclient/ops"
+	"github.com/chronik-go/chronik/actors/adminclient/transactions"
 	"github.com/chronik-go/chronik/internal/redact"
 )
 
@@ -31,6 +34,19 @@ func clusterParts(client *kadm.Client, unreached error) []part {
 		asked("brokers.json", brokers), asked("topics.json", topics), asked("groups.json", groups),
 		asked("topic-configs.json", topicConfigs), asked("broker-configs.json", brokerConfigs),
 	}
+}
+
+// transactionsPart returns the part with the open and hanging transactions.
+func transactionsPart(client *kgo.Client, unreached error) part {
+	return part{"cluster/transactions.json", func(ctx context.Context) ([]byte, error) {
+		s := &ops.Session{Context: ctx, Client: func(...kgo.Opt) (*kgo.Client, error) { return client, unreached }}
+		found, err := new(transactions.List).Result(s)
+		if err != nil {
+			return nil, err
+		}
+		text, err := json.MarshalIndent(found.Transactions, "", "  ")
+		return text, errors.Join(found.Incomplete, err)
+	}}
 }
 
 func brokers(ctx context.Context, client *kadm.Client) (any, error) {

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/chronik-go/chronik/actors/adminclient/nodeapi"
@@ -59,7 +60,9 @@ func (b *Bundle) Run(s *session.Session) error {
 	for i := range nodes {
 		parts = append(parts, nodes[i].parts(b.CPU)...)
 	}
-	parts = append(parts, clusterParts(s.Admin())...) // which may ask for a password, before progress is shown
+	client, unreached := s.Client() // It may ask for a password, before progress is shown.
+	parts = append(parts, clusterParts(kadm.NewClient(client), unreached)...)
+	parts = append(parts, transactionsPart(client, unreached))
 	progress := s.Progress("collected", int64(len(parts)), show.Count)
 	files := collect(s.Context, parts, func() { progress.Add(1) })
 	progress.End()

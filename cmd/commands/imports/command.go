@@ -177,7 +177,7 @@ func (r *run) work(s *session.Session) error {
 		return err
 	}
 	r.progress = s.Progress("copied", total, show.Bytes)
-	err := r.copyAll(s.Context)
+	err := r.copyAll(s)
 	r.progress.End()
 	if err == nil {
 		err = r.finish(s.Context)

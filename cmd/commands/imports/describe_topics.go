@@ -21,6 +21,15 @@ import (
 // span holds the log start offset, the last stable offset and the high watermark of a partition.
 type span struct{ start, stable, end protocol.Offset }
 
+// checkStable fails if an open transaction hides a part of a topic that has to be read whole.
+func (s span) checkStable(role, topic string) error {
+	if s.stable < s.end {
+		return fmt.Errorf("%s, topic %s: an open transaction holds back its records from offset %d on; "+
+			"chronik-server transaction list names it", role, topic, s.stable)
+	}
+	return nil
+}
+
 // log describes a topic in one cluster.
 type log struct {
 	name     string

@@ -13,7 +13,9 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/chronik-go/chronik/actors/adminclient/show"
+	"github.com/chronik-go/chronik/actors/adminclient/transactions"
 	"github.com/chronik-go/chronik/actors/registry"
+	"github.com/chronik-go/chronik/cmd/commands/session"
 	"github.com/chronik-go/chronik/internal/backoff"
 	"github.com/chronik-go/chronik/internal/logreader"
 	"github.com/chronik-go/chronik/protocol"
@@ -77,6 +79,7 @@ const (
 	// openTxnTimeout is how long to wait for transactions that are open when all else is copied. Kafka ends them
 	// after a minute, unless their producer has asked for more time.
 	openTxnTimeout      = 75 * time.Second
+	openTxnSilence      = 3 * time.Second // A longer wait is explained to the user.
 	openTxnPollInterval = 500 * time.Millisecond
 	// releaseTimeout is how long an interrupted import tries to give topics their configs back.
 	releaseTimeout = 3 * time.Second
@@ -132,7 +135,8 @@ func (r *run) prepare(ctx context.Context) error {
 }
 
 // copyAll copies in rounds until the copy has all that the source has.
-func (r *run) copyAll(ctx context.Context) error {
+func (r *run) copyAll(s *session.Session) error {
+	ctx, noted := s.Context, false
 	var goals map[topicPartition]protocol.Offset // offsets that the last stable offsets must reach
 	var since time.Time                          // when the goals were set
 	for last := time.Duration(1<<63 - 1); ; {
@@ -154,10 +158,31 @@ func (r *run) copyAll(ctx context.Context) error {
 		if r.Open = r.short(goals); len(r.Open) == 0 || time.Since(since) > openTxnTimeout {
 			return nil
 		}
+		if !noted && time.Since(since) > openTxnSilence {
+			noted = true
+			r.noteOpenTransactions(s)
+		}
 		if err := backoff.Sleep(ctx, openTxnPollInterval); err != nil {
 			return err
 		}
 	}
+}
+
+// noteOpenTransactions names the transactions of the source for which the import waits.
+func (r *run) noteOpenTransactions(s *session.Session) {
+	partitions := map[string][]int32{}
+	for _, topic := range r.active() {
+		for i, part := range topic.parts {
+			if part.there.stable < part.there.end {
+				partitions[topic.Name] = append(partitions[topic.Name], int32(i))
+			}
+		}
+	}
+	found := transactions.FindBlocked(s.Ops(), r.from.client, partitions)
+	for _, sentence := range transactions.Sentences(found.Blocked) {
+		s.Note("In the source, %s.", sentence)
+	}
+	s.Note("The import waits up to %s for open transactions to end.", show.Time(openTxnTimeout))
 }
 
 // refreshSource fetches the source's offsets. Group offsets come first, so that none is beyond a log end.

@@ -70,6 +70,9 @@ func (c *cluster) readSchemas(ctx context.Context) (*catalog.Catalog, error) {
 	if found.err != nil {
 		return nil, found.err
 	}
+	if err := found.spans[0].checkStable(c.role, registry.Topic); err != nil {
+		return nil, err
+	}
 	builder, offsets := catalog.NewBuilder(), found.spans[0]
 	for b, err := range c.logReader(ctx, topicPartition{registry.Topic, 0}, offsets.start, offsets.stable).all {
 		if err == nil {

@@ -76,6 +76,9 @@ func (c *cluster) loadState(ctx context.Context) (all state, forgeable bool, err
 	if found.err != nil {
 		return nil, false, found.err
 	}
+	if err := found.spans[0].checkStable(c.role, StateTopic); err != nil {
+		return nil, false, err
+	}
 	at := topicPartition{StateTopic, 0}
 	for b, err := range c.logReader(ctx, at, found.spans[0].start, found.spans[0].stable).all {
 		if err != nil {

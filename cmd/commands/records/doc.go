@@ -9,6 +9,8 @@
 //
 // With --follow (follow.go) and --group (member.go), the command does use franz-go's consumer.
 //
+// held_back.go names the open transactions behind which a read stops.
+//
 // decode.go and encode.go connect both commands to a schema registry.
 //
 // This package is not part of the supported API.

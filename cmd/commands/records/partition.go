@@ -1,6 +1,7 @@
 package records
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -106,6 +107,13 @@ func (s *source) limit(ctx context.Context, parts []*partition, from, to ops.Pos
 	if err != nil {
 		return err
 	}
+	logEnd := end
+	if s.committed && (from.Kind == ops.AtOffset || from.Kind == ops.AtTime) {
+		// The range may begin behind an open transaction. It is empty then, and --follow goes on from there.
+		if logEnd, err = s.admin.ListEndOffsets(ctx, topics...); err != nil {
+			return err
+		}
+	}
 	begins, err := s.locate(ctx, topics, from)
 	if err != nil {
 		return err
@@ -119,10 +127,11 @@ func (s *source) limit(ctx context.Context, parts []*partition, from, to ops.Pos
 		high, highErr := at(end, part)
 		begin, beginErr := begins(part, low, high)
 		stop, stopErr := ends(part, high, high)
-		if err := errors.Join(lowErr, highErr, beginErr, stopErr); err != nil {
+		latest, latestErr := at(logEnd, part)
+		if err := errors.Join(lowErr, cmp.Or(highErr, latestErr), beginErr, stopErr); err != nil {
 			return err
 		}
-		part.next = min(max(begin, low), high)
+		part.next = min(max(begin, low), latest)
 		part.until = max(min(stop, high), part.next)
 	}
 	return nil

@@ -84,11 +84,13 @@ func (r *Read) Run(s *session.Session) error {
 	if err := out.begin(); err != nil {
 		return err
 	}
+	report := r.watchTransactions(newHeldBack(s.Ops(), client, parts), to)
 	if r.Group != "" {
 		err = r.asMember(s, source, parts, from, out)
 	} else {
 		err = r.ranges(s, source, parts, from, to, out)
 	}
+	defer report(err == nil && !out.full())
 	if r.Follow && s.Context.Err() != nil && errors.Is(err, context.Canceled) {
 		err = nil // Ctrl-C is the way to end it
 	}

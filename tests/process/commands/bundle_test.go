@@ -83,7 +83,7 @@ func TestABundleHasEverythingButSecrets(t *testing.T) {
 		"node-1/tree.json": "broker", "node-1/metrics.txt": "chronik_connections", "node-1/goroutines.txt": "goroutine profile",
 		"node-1/configuration.txt": "admin.api_key = (set)", "node-1/log.txt": "chronik is ready", "node-1/heap.pprof": "",
 		"node-1/cpu.pprof": "", "cluster/brokers.json": kafka[strings.LastIndex(kafka, ":")+1:], "cluster/topics.json": "[",
-		"cluster/groups.json": "[", "cluster/broker-configs.json": "{", "cluster/topic-configs.json": "{",
+		"cluster/groups.json": "[", "cluster/transactions.json": "[", "cluster/broker-configs.json": "{", "cluster/topic-configs.json": "{",
 	} {
 		if content, there := files[name]; !there || !strings.Contains(content, want) {
 			t.Errorf("%s: got %.200q, want %q in it", name, content, want)
