@@ -14,6 +14,7 @@ func load() {
 		addUserPage()
 		addGroupPage()
 		addGroupsPage()
+		addTransactionPages()
 		addClientsPages()
 		addNodesPage()
 		addNodePages()

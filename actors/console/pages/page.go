@@ -48,6 +48,7 @@ type plan struct {
 	// Seen is a fingerprint of the state on which the plan is based. If it differs at the confirmation,
 	// because of a concurrent change or a form sent twice, the new plan is shown instead. It may be empty.
 	Seen string
+	Back string // where Cancel leads; "": to the same path without a query
 }
 
 // known are all pages, in the order of the navigation.

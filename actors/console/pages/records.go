@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
+	"github.com/chronik-go/chronik/actors/adminclient/transactions"
 	"github.com/chronik-go/chronik/actors/console/search"
 )
 
@@ -44,6 +45,10 @@ type recordsShown struct {
 
 	HasRegistry bool
 	Incomplete  string // The reason why the search may have missed matches, or empty.
+
+	Uncommitted     bool // The rows include records of open and aborted transactions.
+	UncommittedLink string
+	HeldBack        []transactions.Blocked
 }
 
 // recordsAsked is what the form above the records has. All of it stands in the address.
@@ -68,7 +73,7 @@ func showRecords(v *pageRequest) (any, error) {
 		From: v.query.Get("from"), Partition: v.query.Get("partition"), Key: v.query.Get("key"),
 		Value: v.query.Get("value"), Header: v.query.Get("header"),
 	}}
-	shown.HasRegistry = v.hasRegistry()
+	shown.HasRegistry, shown.Uncommitted = v.hasRegistry(), v.readsUncommitted()
 	if err := shown.find(v, topic); ops.IsMisuse(err) {
 		v.note(sentence(err)) // beside the form with what was typed
 	} else if err != nil {
@@ -94,8 +99,11 @@ func (r *recordsShown) find(v *pageRequest, topic kadm.TopicDetail) error {
 	if err != nil {
 		return err
 	}
+	if err := r.findHeldBack(v, topic, from.Kind == ops.AtEnd); err != nil {
+		return err
+	}
 	if cursor == nil {
-		if cursor, err = v.begin(topic, from, r.Asked.Partition); err != nil {
+		if cursor, err = v.begin(topic, from, r.Asked.Partition, r.HeldBack); err != nil {
 			return err
 		}
 	}
@@ -112,7 +120,7 @@ func (r *recordsShown) find(v *pageRequest, topic kadm.TopicDetail) error {
 	if from.Kind == ops.AtEnd {
 		slices.Reverse(r.Rows) // the newest is on top
 	}
-	r.Lines, r.Headings = linesOf(r.Topic, r.Rows), recordHeadings(v, from)
+	r.Lines, r.Headings = v.linesOf(r.Topic, r.Rows), recordHeadings(v, from)
 	return nil
 }
 

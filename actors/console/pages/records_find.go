@@ -49,6 +49,7 @@ func notForYou(topic string) error {
 func (v *pageRequest) find(query search.Query, topic kadm.TopicDetail) (search.Found, []search.Hit, error) {
 	byLeader := map[int32][]search.Part{}
 	all := search.Found{Decodes: true}
+	query.Uncommitted = v.readsUncommitted()
 	for _, part := range query.Parts {
 		one, exists := topic.Partitions[part.Partition]
 		switch {
@@ -74,6 +75,10 @@ func (v *pageRequest) find(query search.Query, topic kadm.TopicDetail) (search.F
 			if err != nil {
 				problems = append(problems, "Node "+strconv.Itoa(int(leader))+" does not search right now: "+err.Error())
 				found = search.Found{Parts: parts, Decodes: true} // No record has been skipped.
+			}
+			if err == nil && query.Uncommitted && !found.Uncommitted {
+				problems = append(problems, "Node "+strconv.Itoa(int(leader))+" finds only committed records: "+
+					"chronik-server read --uncommitted prints the others.")
 			}
 			all.Parts = append(all.Parts, found.Parts...)
 			all.Decodes, all.Undecoded = all.Decodes && found.Decodes, cmp.Or(all.Undecoded, found.Undecoded)

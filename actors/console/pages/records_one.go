@@ -42,8 +42,7 @@ func showRecord(v *pageRequest) (any, error) {
 		return nil, err
 	}
 	if len(hits) == 0 {
-		return nil, notFound("%s has no record at offset %d of partition %d: it has expired, was compacted away, "+
-			"or is a transaction marker.", name, offset, partition)
+		return nil, v.whyNoRecord(name, partition, offset)
 	}
 	v.topicTabs(name, recordsTab)
 	v.title = name + ", partition " + v.value("partition") + ", offset " + v.value("offset")
@@ -56,7 +55,7 @@ func showRecord(v *pageRequest) (any, error) {
 	for _, one := range hit.Headers {
 		shown.Headers = append(shown.Headers, headerShown{one.Key, inFull(one.Value)})
 	}
-	shown.Lines = linesOf(name, []recordRow{shown.recordRow})
+	shown.Lines = v.linesOf(name, []recordRow{shown.recordRow})
 	return shown, nil
 }
 
@@ -118,12 +117,16 @@ const (
 )
 
 // linesOf returns the address of records as JSON: at=0.17,0.18 names them by partition and offset.
-func linesOf(topic string, rows []recordRow) string {
+func (v *pageRequest) linesOf(topic string, rows []recordRow) string {
 	places := make([]string, len(rows))
 	for i := range rows {
 		places[i] = strconv.Itoa(int(rows[i].Partition)) + "." + strconv.FormatInt(rows[i].Offset, 10)
 	}
-	return "/records/lines?topic=" + url.QueryEscape(topic) + "&at=" + strings.Join(places, ",")
+	address := "/records/lines?topic=" + url.QueryEscape(topic) + "&at=" + strings.Join(places, ",")
+	if v.readsUncommitted() {
+		address += "&" + uncommittedParameter + "=1"
+	}
+	return address
 }
 
 // sendLines sends records as lines of JSON, which chronik-server write --json takes.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
 	"github.com/chronik-go/chronik/actors/adminclient/show"
+	"github.com/chronik-go/chronik/actors/adminclient/transactions"
 	"github.com/chronik-go/chronik/actors/console/search"
 )
 
@@ -39,7 +40,10 @@ func (v *pageRequest) recordsStart() (ops.Position, error) {
 }
 
 // begin returns the offset ranges of a new search, in one partition or, if that field is empty, in all.
-func (v *pageRequest) begin(topic kadm.TopicDetail, from ops.Position, only string) (*searchCursor, error) {
+// blocked has the partitions whose logs go on behind their committed records.
+func (v *pageRequest) begin(topic kadm.TopicDetail, from ops.Position, only string,
+	blocked []transactions.Blocked,
+) (*searchCursor, error) {
 	partition, err := numberField("Partition", only, 0, int64(len(topic.Partitions)-1))
 	if err != nil {
 		return nil, err
@@ -49,7 +53,11 @@ func (v *pageRequest) begin(topic kadm.TopicDetail, from ops.Position, only stri
 		return nil, err
 	}
 	starts, err1 := admin.ListStartOffsets(v.ctx, topic.Topic)
-	ends, err2 := admin.ListCommittedOffsets(v.ctx, topic.Topic)
+	listEnds := admin.ListCommittedOffsets
+	if v.readsUncommitted() {
+		listEnds = admin.ListEndOffsets
+	}
+	ends, err2 := listEnds(v.ctx, topic.Topic)
 	if err := cmp.Or(err1, err2); err != nil && min(len(starts), len(ends)) == 0 {
 		return nil, err
 	}
@@ -59,6 +67,9 @@ func (v *pageRequest) begin(topic kadm.TopicDetail, from ops.Position, only stri
 	highest := int64(0)
 	for _, one := range chosen {
 		highest = max(highest, ends[topic.Topic][one.Partition].Offset)
+	}
+	for _, b := range blocked {
+		highest = max(highest, b.End)
 	}
 	firsts := starts
 	if from = from.Resolve(highest); from.Kind == ops.AtTime {

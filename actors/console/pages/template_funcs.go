@@ -25,6 +25,9 @@ func functions() template.FuncMap {
 		"mood":   groupMood,
 		"full":   full,
 		"soon":   func(at time.Time) bool { return time.Until(at) < soon },
+
+		"transactionLink": transactionLink,
+		"transactionMood": transactionMood,
 	}
 }
 

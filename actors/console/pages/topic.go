@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/adminclient/topics"
+	"github.com/chronik-go/chronik/actors/adminclient/transactions"
 )
 
 // The paths of a topic's tabs below /topics/NAME.
@@ -45,6 +46,7 @@ type topicShown struct {
 	Configs     []topics.Config // It is nil if the user may not see them.
 	List        list[topics.Partition]
 	ConfigList  list[topics.Config]
+	BlockedList list[transactions.Blocked]
 	Undeletable string // It says why the topic cannot be deleted, and is empty if it can.
 }
 
@@ -86,6 +88,7 @@ func showTopic(v *pageRequest) (any, error) {
 		optionalColumn("end", "End offset", func(p topics.Partition) *int64 { return p.End }),
 		optionalColumn("records", "Records (at most)", topics.Partition.Records),
 		optionalColumn("size", "Local size per replica", func(p topics.Partition) *int64 { return p.Bytes }))
+	shown.BlockedList = tableOf(v, "blocked", t.Blocked, blockedColumns()...)
 	overrides := slices.DeleteFunc(slices.Clone(t.Configs), func(c topics.Config) bool { return !c.Set })
 	shown.ConfigList = tableOf(v, "configs", overrides, configColumns()...)
 	return shown, nil

@@ -37,6 +37,8 @@ func (t *topicRow) State() string {
 		return fmt.Sprintf("%d offline", t.Leaderless)
 	case t.Behind > 0:
 		return fmt.Sprintf("%d under-replicated", t.Behind)
+	case len(t.Blocked) > 0:
+		return fmt.Sprintf("%d held back", len(t.Blocked))
 	}
 	return "ok"
 }
@@ -46,7 +48,7 @@ func (t *topicRow) Mood() string {
 	switch {
 	case t.Leaderless > 0:
 		return "bad"
-	case t.Behind > 0:
+	case t.Behind > 0, len(t.Blocked) > 0:
 		return "odd"
 	}
 	return "good"
@@ -101,6 +103,7 @@ func (v *pageRequest) measureTopics(rows []*topicRow) error {
 	current, err := resultOf(v, request.Result)
 	for _, topic := range current {
 		byName[topic.Name].Records, byName[topic.Name].Bytes = topic.Records, topic.Bytes
+		byName[topic.Name].Blocked = topic.Blocked
 	}
 	return err
 }

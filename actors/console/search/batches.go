@@ -25,8 +25,9 @@ const (
 	recordBytes = 64
 )
 
-// scanBatches calls yield for each committed record from offset floor on, until yield returns false. The
-// record is valid only during the call. It returns the offset after the last batch that was scanned.
+// scanBatches calls yield for each record from offset floor on that is not known to be aborted, until yield
+// returns false. The record is valid only during the call. It returns the offset after the last batch that
+// was scanned.
 func (s *step) scanBatches(
 	one *kmsg.FetchResponseTopicPartition, floor int64, yield func(*kgo.Record) bool,
 ) (next int64, err error) {

@@ -12,6 +12,8 @@ type Query struct {
 	// Registry names the schema registry with which to decode keys and values. A node decodes nothing if
 	// Registry is empty, or if its own console uses another registry.
 	Registry string `json:"registry,omitempty"`
+	// Uncommitted includes the records of open and aborted transactions.
+	Uncommitted bool `json:"uncommitted,omitempty"`
 }
 
 // Part is the offset range [From, Until) of one partition.
@@ -36,6 +38,8 @@ type Found struct {
 
 	// Decodes confirms that the node has used Query.Registry. Older versions ignore that field.
 	Decodes bool `json:"decodes,omitempty"`
+	// Uncommitted confirms Query.Uncommitted in the same way.
+	Uncommitted bool `json:"uncommitted,omitempty"`
 	// Undecoded is the first record that might have matched if it could have been decoded, or nil.
 	Undecoded *Undecoded `json:"undecoded,omitempty"`
 }

@@ -59,7 +59,7 @@ func (s *step) run() {
 	}
 	s.to.Tell(stepped{Found{
 		Parts: s.query.Parts, Bytes: s.bytes, Wait: s.wait, Err: err,
-		Decodes: s.decoder != nil, Undecoded: s.undecoded,
+		Decodes: s.decoder != nil, Undecoded: s.undecoded, Uncommitted: s.query.Uncommitted,
 	}})
 }
 
@@ -118,7 +118,8 @@ func (s *step) fetch(p *Part, at, floor int64, size int32, yield func(*kgo.Recor
 	reader := logreader.Reader{
 		Leader: logreader.RequestFunc(s.roundTrip), Topic: s.query.Topic, Partition: p.Partition,
 	}
-	fetched, err := reader.Fetch(context.Background(), at, logreader.Options{MaxBytes: size, Committed: true})
+	options := logreader.Options{MaxBytes: size, Committed: !s.query.Uncommitted}
+	fetched, err := reader.Fetch(context.Background(), at, options)
 	s.wait, p.Problem = fetched.Throttle.Milliseconds(), fetched.ErrorCode
 	if p.drained = errors.Is(err, logreader.ErrNoPartition); p.drained || p.Problem != 0 {
 		return chunk{}, nil
@@ -129,7 +130,8 @@ func (s *step) fetch(p *Part, at, floor int64, size int32, yield func(*kgo.Recor
 	got := chunk{next: at, size: len(fetched.RecordBatches)}
 	s.bytes += int64(got.size)
 	if got.size < 8 {
-		if at < fetched.LastStableOffset { // The records exist, so the next step asks for them again.
+		if at < fetched.LastStableOffset || s.query.Uncommitted && at < fetched.HighWatermark {
+			// The records exist, so the next step asks for them again.
 			p.Problem = int16(protocol.RequestTimedOut)
 		}
 		got.size = 0

@@ -17,6 +17,7 @@ func TestAPermittedPageCausesNoRefusal(t *testing.T) {
 		{"/groups", "Describe Topic, Describe Group"},
 		{"/groups/{group}", "Describe Group"},
 		{"/groups/{group}", "Describe Topic, Describe Group"},
+		{"/transactions", "Describe Topic"},
 		{"/nodes", describes},
 		{"/plan", describes},
 		{"/access/users/{user}", describes},

@@ -57,6 +57,9 @@ var consoleRoutes = []consoleRoute{
 	{route: "GET /groups/{group}", needs: "Describe Group"},
 	{route: "POST /groups/{group} move", needs: "Read Group, Read Topic", form: "to=end"},
 	{route: "POST /groups/{group} delete", needs: "Delete Group"},
+	{route: "GET /transactions", needs: "Describe TransactionalId", query: "q={prefix}", hides: "{transaction}"},
+	{route: "GET /transactions/show", needs: "Describe TransactionalId", query: "id={transaction}", denied: 404},
+	{route: "POST /transactions/show abort", needs: "Write TransactionalId", query: "id={transaction}"},
 	{route: "GET /charts", needs: describes},
 	{route: "GET /charts", needs: describes, query: "node={node}"},
 	{route: "GET /charts", needs: "Describe Topic", query: "topic={topic}"},
@@ -175,10 +178,17 @@ func (s *scene) consoleRequest(user caller, line consoleRoute) (request, body, h
 	fill := strings.NewReplacer(
 		"{$}", "", "{topic}", s.topic, "{fresh}", s.fresh, "{group}", s.group, "{user}", s.user, "{prefix}", s.prefix,
 		"{partition}", "0", "{offset}", "0", "{node}", "1", "{actor...}", "broker/exporter", "{subject}", "a", "{id}", "1",
+		"{transaction}", s.transaction,
 	).Replace
+	if strings.Contains(line.route, " /transactions") {
+		s.begin()
+	}
 	confirmed := func(form string) string {
 		if strings.HasPrefix(line.route, "POST /topics/") && strings.HasSuffix(line.route, " delete") {
 			return "again=" + url.QueryEscape(fill(form)) + "&word=" + s.topic
+		}
+		if strings.HasSuffix(line.route, " abort") {
+			return "again=" + url.QueryEscape(fill(form)) + "&word=abort"
 		}
 		return "again=" + url.QueryEscape(fill(form))
 	}

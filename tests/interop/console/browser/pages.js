@@ -3,7 +3,7 @@
 /** There is one path for each page. The stage has what they name. */
 export const paths = [
   "/", "/topics", "/topics/orders", "/topics/orders/records", "/topics/orders/groups",
-  "/topics/orders/configs", "/records", "/records/orders/0/1", "/groups", "/groups/search-index",
+  "/topics/orders/configs", "/records", "/records/orders/0/1", "/groups", "/groups/search-index", "/transactions",
   "/schemas", "/schemas/subjects/invoices-value", "/schemas/subjects/invoices-value/diff", "/schemas/ids/4",
   "/topics/invoices/schemas", "/topics/invoices/records",
   "/clients", "/clients/connections", "/nodes", "/nodes/1", "/nodes/1/config", "/plan",

@@ -18,7 +18,7 @@ const deadline = Number(process.env.DEADLINE ?? 180_000);
  * @property {string} user who may do everything
  * @property {string} password
  * @property {string} hostile a name that must stay text
- * @property {(command: string) => Promise<string>} tell "kill 2", "run 2" or "figures"
+ * @property {(command: string) => Promise<string>} tell "kill 2", "run 2", "abandon" or "figures"
  * @property {() => Promise<void>} end
  */
 

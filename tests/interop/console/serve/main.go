@@ -102,6 +102,12 @@ func answer(ctx context.Context, cluster *stage.Stage, observer *stage.Observer,
 		line, _ := json.Marshal(figures) // Maps of numbers can always be encoded.
 		return string(line)
 	}
+	if command == "abandon" {
+		if err := cluster.AbandonTransaction(ctx); err != nil {
+			return err.Error()
+		}
+		return "done"
+	}
 	var verb string
 	var number int
 	if _, err := fmt.Sscan(command, &verb, &number); err != nil || number < 1 || number > 3 {

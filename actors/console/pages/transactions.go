@@ -1,0 +1,187 @@
+package pages
+
+import (
+	"errors"
+	"math"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/chronik-go/chronik/actors/adminclient/show"
+	"github.com/chronik-go/chronik/actors/adminclient/transactions"
+)
+
+func addTransactionPages() {
+	const every = 3 * time.Second
+	add(page{
+		name: "transactions", path: "/transactions", title: "Transactions", place: 4, every: every,
+		show: showTransactions,
+	})
+	add(page{
+		name: "transaction", path: "/transactions/show", every: every, show: showTransaction,
+		does: map[string]action{"abort": {plan: planAbort, do: abortTransaction}},
+	})
+}
+
+// transactionLink returns the address of the page about a transaction. An id is in the query and not in the
+// path, where browsers would resolve one such as "..".
+func transactionLink(t transactions.Transaction) string {
+	switch {
+	case t.ID != "":
+		return "/transactions/show?id=" + url.QueryEscape(t.ID)
+	case t.ProducerID >= 0:
+		return "/transactions/show?producer=" + strconv.FormatInt(t.ProducerID, 10)
+	}
+	return "/transactions"
+}
+
+// transactionMood returns the CSS class for the state of a transaction.
+func transactionMood(t transactions.Transaction) string {
+	switch {
+	case t.State == transactions.Hanging:
+		return "bad"
+	case t.IsOpen() && !t.Brief():
+		return "odd"
+	}
+	return ""
+}
+
+// blockedColumns are those of a topic's table of open transactions.
+func blockedColumns() []column[transactions.Blocked] {
+	type row = transactions.Blocked
+	return []column[row]{
+		numberColumn("partition", "Partition", func(b row) int32 { return b.Partition }).ascending().byDefault(),
+		numberColumn("stable", "Last stable offset", func(b row) int64 { return b.LastStable }),
+		numberColumn("end", "End offset", func(b row) int64 { return b.End }),
+		textColumn("id", "Transaction", func(b row) string { return b.Transaction.Title() }),
+		textColumn("state", "State", func(b row) string { return b.Transaction.State }),
+		numberColumn("producer", "Producer", func(b row) int64 { return b.Transaction.ProducerID }).ascending(),
+		numberColumn("age", "Open for", func(b row) float64 { return b.Transaction.Seniority() }),
+		optionalColumn("timeout", "Timeout", func(b row) *int32 { return b.Transaction.TimeoutMillis }),
+	}
+}
+
+type transactionsShown struct {
+	All        bool // The ids without an open transaction are listed too.
+	Incomplete bool
+	List       list[transactions.Transaction]
+}
+
+func showTransactions(v *pageRequest) (any, error) {
+	type row = transactions.Transaction
+	all := v.query.Has("all")
+	found, err := resultOf(v, (&transactions.List{All: all}).Result)
+	if err != nil {
+		return nil, err
+	}
+	if found.Incomplete != nil {
+		v.note(sentence(found.Incomplete))
+	}
+	return &transactionsShown{All: all, Incomplete: found.Incomplete != nil, List: listOf(v, found.Transactions,
+		row.Title,
+		textColumn("id", "Transactional ID", row.Title),
+		textColumn("state", "State", func(t row) string { return t.State }),
+		numberColumn("age", "Open for", row.Seniority).byDefault(),
+		optionalColumn("timeout", "Timeout", func(t row) *int32 { return t.TimeoutMillis }),
+		optionalColumn("held", "Holds back", row.HeldBack),
+		textColumn("topics", "Topics", func(t row) string { return strings.Join(t.Topics(), ", ") }),
+	)}, nil
+}
+
+type transactionShown struct {
+	transactions.Transaction
+	List list[transactions.Partition]
+}
+
+// transactionQuery returns the transaction that the URL names.
+func (v *pageRequest) transactionQuery() (transactions.Show, error) {
+	query := transactions.Show{ID: v.query.Get("id")}
+	producer, err := numberField("Producer", v.query.Get("producer"), 0, math.MaxInt64)
+	if producer >= 0 {
+		query.Producer = &producer
+	}
+	return query, err
+}
+
+func showTransaction(v *pageRequest) (any, error) {
+	type row = transactions.Partition
+	query, err := v.transactionQuery()
+	if err != nil {
+		return nil, err
+	}
+	found, err := resultOf(v, query.Result)
+	if err != nil {
+		return nil, missingTransaction(err)
+	}
+	if found.Incomplete != nil {
+		v.note(sentence(found.Incomplete))
+	}
+	var shown []transactionShown
+	for _, t := range found.Transactions {
+		table := "partitions"
+		if t.IsOrphan() {
+			table = "hanging"
+		}
+		v.title = t.Title() // Orphans come first, so an id replaces the number of the producer.
+		shown = append(shown, transactionShown{t, tableOf(v, table, t.Partitions,
+			textColumn("topic", "Topic", func(p row) string { return p.Topic }).byDefault(),
+			numberColumn("partition", "Partition", func(p row) int32 { return p.Partition }).ascending(),
+			optionalColumn("first", "First offset", func(p row) *int64 { return p.FirstOffset }),
+			optionalColumn("stable", "Last stable offset", func(p row) *int64 { return p.LastStable }),
+			optionalColumn("end", "End offset", func(p row) *int64 { return p.End }),
+			optionalColumn("held", "Holds back", row.HeldBack))})
+	}
+	return shown, nil
+}
+
+// missingTransaction gives the error for a transaction that was not found its HTTP status.
+func missingTransaction(err error) error {
+	if errors.Is(err, transactions.ErrNotFound) {
+		return notFound("%s", sentence(err))
+	}
+	return err
+}
+
+func (v *pageRequest) abort() (*transactions.Abort, error) {
+	query, err := v.transactionQuery()
+	return &transactions.Abort{Show: query, Hanging: v.form.Has("hanging")}, err
+}
+
+func planAbort(v *pageRequest) (*plan, error) {
+	abort, err := v.abort()
+	if err != nil {
+		return nil, err
+	}
+	t, err := resultOf(v, abort.Plan)
+	if err != nil {
+		return nil, missingTransaction(err)
+	}
+	v.title = t.Title()
+	p := &plan{
+		Title: "Abort the transaction of " + t.Title() + "?", Button: "Abort", Word: "abort",
+		Sentences: append([]string{"It is the " + t.Phrase() + "."}, t.Consequences()...),
+		Head:      []string{"Topic", "Partition", "Holds back"}, Texts: 1,
+		Seen: t.Fingerprint(), Back: transactionLink(t),
+	}
+	for _, partition := range t.Partitions[:min(len(t.Partitions), rowsOfPage)] {
+		held := number(partition.HeldBack(), whole)
+		p.Rows = append(p.Rows, []string{partition.Topic, strconv.Itoa(int(partition.Partition)), held})
+	}
+	if rest := len(t.Partitions) - len(p.Rows); rest > 0 {
+		p.Sentences = append(p.Sentences, "The table lacks "+show.Counted(rest, "partition", "partitions")+".")
+	}
+	return p, nil
+}
+
+func abortTransaction(v *pageRequest) (flash, to string, err error) {
+	abort, err := v.abort()
+	if err != nil {
+		return "", "", err
+	}
+	abort.Seen, abort.Yes = v.form.Get("seen"), true
+	if err := v.run(abort); err != nil {
+		return "", "", err
+	}
+	return strings.Join(append([]string{"The transaction was aborted."}, v.notes...), " "), "/transactions", nil
+}
