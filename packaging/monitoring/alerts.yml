@@ -301,6 +301,18 @@ groups:
           description: "It cannot read the topic _schemas, or could give out an id twice. `chronik-server cluster status` names the cause."
           runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/reference/schema-registry.md#when-writes-are-refused
 
+  - name: chronik-transactions
+    rules:
+      # Raise the limit if producers keep transactions open for longer on purpose, as Flink does between checkpoints.
+      - alert: ChronikTransactionOpen
+        expr: max without (instance, pod) (chronik_oldest_open_transaction_age_seconds) > 300
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "A transaction has been open for {{ $value | humanizeDuration }}"
+          description: "Consumers with read_committed cannot read past it. `chronik-server transaction list` names it and its producer."
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/use/transactions.md#an-open-transaction-blocks-consumers
+
   # The kafka_consumergroup_* series cover classic, consumer, streams and share groups.
   - name: chronik-groups
     rules:

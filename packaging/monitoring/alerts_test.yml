@@ -230,9 +230,27 @@ tests:
         exp_samples:
           - {labels: '{alertname="ChronikRegistryNotReady",instance="a"}', value: 1}
 
+  - name: a transaction stays open, while its partition gets another leader, until it is aborted
+    interval: 1m
+    input_series:
+      - {series: 'chronik_oldest_open_transaction_age_seconds{instance="a"}', values: "0+60x7 0x7"}
+      - {series: 'chronik_oldest_open_transaction_age_seconds{instance="b"}', values: "0x7 480+60x3 0x3"}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 8m
+        exp_samples:
+          - {labels: '{alertname="ChronikTransactionOpen"}', value: 1}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 13m
+        exp_samples: []
+
   - name: all is well
     interval: 1m
     input_series:
+      - {series: 'chronik_oldest_open_transaction_age_seconds{instance="a"}', values: "45x60"}
       - {series: 'chronik_reconciler_remaining_bytes{instance="b"}', values: "9000-100x60"}
       - {series: 'chronik_reconciler_remaining_bytes{job="idle"}', values: "0x60"}
       - {series: 'chronik_reconciler_obstacles{instance="b",kind="blocked"}', values: "0x60"}

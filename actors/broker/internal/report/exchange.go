@@ -71,6 +71,7 @@ func (r *Reporter) scheduleRound(metadata kit.Address) {
 	e := &r.exchange
 	now := e.clock.Now()
 	e.timer = e.clock.AfterFunc(now.Truncate(roundEvery).Add(roundEvery+kit.Beat).Sub(now), func() {
+		r.transactions.observe(r.Table, r.Now())
 		r.share(1)
 		r.losses.store(r.Current.Image(), metadata)
 		e.mu.Lock()

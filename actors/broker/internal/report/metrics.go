@@ -16,6 +16,9 @@ var (
 		[]string{"peer"}, nil)
 	lapsesMetric = prometheus.NewDesc("chronik_health_lapses",
 		"How often that node was unhealthy or frozen, without an hour of health in between.", []string{"peer"}, nil)
+	transactionAgeMetric = prometheus.NewDesc("chronik_oldest_open_transaction_age_seconds",
+		"For how long this node has seen the oldest open transaction of the partitions that it leads; 0 if none.",
+		nil, nil)
 )
 
 // Describe implements prometheus.Collector.
@@ -23,6 +26,7 @@ func (r *Reporter) Describe(to chan<- *prometheus.Desc) {
 	to <- problemsMetric
 	to <- gradeMetric
 	to <- lapsesMetric
+	to <- transactionAgeMetric
 }
 
 // diagnosed returns the status with its list of problems.
@@ -38,6 +42,8 @@ func (r *Reporter) Collect(to chan<- prometheus.Metric) {
 	gauge := func(metric *prometheus.Desc, value int, label string) {
 		to <- prometheus.MustNewConstMetric(metric, prometheus.GaugeValue, float64(value), label)
 	}
+	to <- prometheus.MustNewConstMetric(transactionAgeMetric, prometheus.GaugeValue,
+		r.transactions.oldestAge().Seconds())
 	status, counts := r.diagnosed(), map[admin.Cost]int{}
 	for _, alarm := range status.Alarms {
 		counts[alarm.Cost]++

@@ -51,6 +51,7 @@ func (r *Reporter) nodeAlarms() (alarms []admin.Alarm) {
 			fmt.Sprintf("node %d cannot upload records, or find them in the bucket: %v", r.Node, *problem))...)
 	}
 	alarms = append(alarms, r.keptFolderAlarms()...)
+	alarms = append(alarms, r.transactions.alarms(r.Node)...)
 	if problem := r.Logs.ErasureProblem(); problem != "" {
 		late := admin.Alarm{Cost: admin.Attention, AllowsRestart: true, Nodes: here, Advice: erasureAdvice}
 		alarms = append(alarms, late.For(fmt.Sprintf("node %d %s", r.Node, problem))...)

@@ -64,6 +64,7 @@ type Reporter struct {
 	adminURL        atomic.Value
 	exchange        exchange
 	losses          pendingLosses
+	transactions    openTransactions
 	keptFolders     atomic.Pointer[string]    // see FindKeptFolders
 	bucketElsewhere atomic.Pointer[time.Time] // when a node with a bucket last asked this one
 	needsPasswords  bool                      // see config.Config.NeedsPasswords
@@ -85,6 +86,7 @@ func New(settings *config.Config, sources Sources) *Reporter {
 	r := &Reporter{
 		Sources: sources, Node: settings.NodeID, Begun: sources.Now(), needsPasswords: settings.NeedsPasswords(),
 	}
+	r.transactions.maxTimeout = settings.Transactions.MaxTime
 	r.Publish(State{NotReady: ErrStarting})
 	return r
 }
