@@ -110,7 +110,7 @@ fuzz: ## run every fuzz target for FUZZTIME (20s each)
 interop: ## install real Kafka clients, run them against a node and compare every record
 	@$(RUNNER) stage interop bash tests/interop/run.sh
 
-manual: ## run the recipes of docs/start as they stand: clients in four languages, Flink, Spark and Debezium
+manual: ## run the recipes of the manual as they stand: clients in four languages, Flink, Spark and Debezium
 	@bash tests/interop/manual/run.sh
 
 imports: ## import topics from a real Apache Kafka; needs Java and Maven

@@ -1,6 +1,7 @@
-// Package manual runs the recipes of docs/start as they stand on their pages, against a real node. It saves the
-// files of a section, types its commands, and compares their output with the page. Only addresses are replaced.
-// The commands download the clients, in the versions that the page names.
+// Package manual runs the recipes of docs/start, and those for queues and schemas, as they stand on their
+// pages, against a real node. It saves the files of a section, types its commands, and compares their output
+// with the page. Only addresses are replaced. The commands download the clients, in the versions that the
+// page names.
 //
 //	make manual                                    install Java, Maven, Python, Node.js and PostgreSQL; run all
 //	bash tests/interop/manual/run.sh -run Flink    the same for one recipe

@@ -22,7 +22,7 @@ type command struct {
 }
 
 var (
-	codeBlock   = regexp.MustCompile("(?ms)(?:`([\\w.]+)`:\n\n)?^```(\\w+)\n(.*?)^```$")
+	codeBlock   = regexp.MustCompile("(?ms)(?:`([\\w.-]+)`:\n\n)?^```(\\w+)\n(.*?)^```$")
 	nameComment = regexp.MustCompile(`^(?://|#|<!--) (\w+\.\w+)(?: -->)?\n`)
 )
 

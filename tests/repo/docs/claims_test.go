@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 )
 
 // document is a page for people.
@@ -99,7 +100,7 @@ func TestWhatDocumentsNameExists(t *testing.T) {
 				if _, err := os.Stat(root + name); err != nil {
 					t.Errorf("%s names %s, which does not exist", d.path, name)
 				}
-			case key.MatchString(name) && sections[section]:
+			case key.MatchString(name) && sections[section] && kafkaconfig.Broker.Lookup(name) == nil:
 				if !strings.Contains(settings, "| `"+name+"` |") && !strings.HasSuffix(name, ".go") {
 					t.Errorf("%s names the setting %s, which does not exist", d.path, name)
 				}
