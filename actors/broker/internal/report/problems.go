@@ -18,7 +18,7 @@ import (
 // These texts are for an operator whom no listener lets in.
 const (
 	LockedOutAdvice = "restart one node with a listener without sasl on 127.0.0.1 and, if access.acls is on, " +
-		"with User:ANONYMOUS in access.super_users, and make a user there; see Locked out in docs/reference/access.md"
+		"with User:ANONYMOUS in access.super_users, and make a user there; see docs/reference/access.md#locked-out"
 	LockedOutWarning = "no Kafka client can log in: every listener needs a password, and the cluster has no " +
 		"user. To get in, " + LockedOutAdvice
 )

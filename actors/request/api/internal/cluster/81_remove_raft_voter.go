@@ -15,7 +15,7 @@ import (
 func RemoveRaftVoter(*request.Env, request.Client, *protocol.Request) kmsg.Response {
 	response := kmsg.NewPtrRemoveRaftVoterResponse()
 	response.ErrorCode = int16(protocol.UnsupportedVersion)
-	response.ErrorMessage = new("The cluster chooses up to five of its nodes as voters. To remove a node, run: " +
-		"chronik-server cluster remove-node ID")
+	response.ErrorMessage = new("The cluster chooses up to five of its nodes as voters. " +
+		"To remove a node, run: chronik-server cluster remove-node ID")
 	return response
 }
