@@ -15,7 +15,7 @@ func TestDebeziumIsExactlyOnceThroughAKill(t *testing.T) {
 	t.Parallel()
 	const topic = "shop.public.customers"
 	b := startBroker(t, freeAddress(t))
-	port := startPostgres(b.shell)
+	port, rest := startPostgres(b.shell), freeAddress(t)
 	installConnect(b.shell)
 	t.Cleanup(func() {
 		if t.Failed() {
@@ -23,7 +23,7 @@ func TestDebeziumIsExactlyOnceThroughAKill(t *testing.T) {
 		}
 	})
 	b.follow(b.recipe("integrations.md", "Capture changes of PostgreSQL with Connect and Debezium",
-		"localhost:8083", freeAddress(t), "5432", port))
+		"localhost:8083", rest, "5432", port))
 	connect, output := b.jobs[len(b.jobs)-1], b.newReader(topic)
 	want := []string{`{"id":1,"name":"ann"}`}
 	insert := func() {
@@ -38,6 +38,9 @@ func TestDebeziumIsExactlyOnceThroughAKill(t *testing.T) {
 	b.killInTransaction(connect, topic, insert)
 	connect.signal(syscall.SIGCONT)
 	b.launch()
+	// On a slow machine the outage can outlast the task's timeouts. The page says to restart it then.
+	b.start("while sleep 3; do curl -sS -X POST 'http://" + rest +
+		"/connectors/shop/restart?includeTasks=true&onlyFailed=true'; done")
 	insert()
 	output.awaitValues(want)
 	insert() // The topic has one partition, so a duplicate would stand before the last of these rows.

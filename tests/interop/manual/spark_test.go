@@ -6,6 +6,5 @@ import "testing"
 func TestSparkResumesFromItsCheckpoint(t *testing.T) {
 	t.Parallel()
 	b := startBroker(t, freeAddress(t))
-	b.env = append(b.env, "SPARK_LOCAL_IP=127.0.0.1")
 	b.follow(b.recipe("integrations.md", "Load a topic into files with Spark"))
 }
