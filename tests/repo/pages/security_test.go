@@ -17,7 +17,7 @@ func TestSecureACluster(t *testing.T) {
 	text := r.open("security.md")
 	r.run("node-1", r.remoteShell()+strings.Replace(block(text, "sh"), "=DNS:", "=IP:127.0.0.1,DNS:", 1))
 
-	var strangers []step
+	var anonymous []step
 	for _, s := range read(strings.Split(text, "\n")) {
 		switch {
 		case s.file != "":
@@ -27,18 +27,18 @@ func TestSecureACluster(t *testing.T) {
 			r.write(s.machine, filepath.Join(r.machines[s.machine].root, "client.properties"),
 				strings.Replace(block(text, "properties"), "PASSWORD", password, 1))
 			r.follow(s)
-		case s.heading == "See that strangers are refused":
-			strangers = append(strangers, s)
+		case s.heading == "See that anonymous clients are refused":
+			anonymous = append(anonymous, s)
 		default:
 			r.follow(s)
 		}
 	}
 
-	if len(strangers) != 3 {
-		t.Fatalf("the page tries %d ports, want 3", len(strangers))
+	if len(anonymous) != 3 {
+		t.Fatalf("the page tries %d ports, want 3", len(anonymous))
 	}
 	for name, m := range r.machines {
-		for _, s := range strangers {
+		for _, s := range anonymous {
 			s.text = strings.NewReplacer("node-1.example:10001", m.http, "node-1", name).Replace(s.text)
 			r.follow(s)
 		}
