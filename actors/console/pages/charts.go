@@ -135,8 +135,11 @@ func chartsOf(scope history.Scope, values map[history.Metric][]float64) []chart 
 	}
 	draw("Produce latency", "seconds", line{"Mean", history.ProduceMean}, line{"p99", history.ProduceP99})
 	draw("Consumer lag", "count", line{"Records, all groups", history.Lag})
-	draw("Disk usage", "bytes", line{"Used, all files", history.DiskUsed},
-		line{"One replica, local", history.Size})
+	used := "Used, all files"
+	if scope == history.Cluster {
+		used += ", sum of the nodes"
+	}
+	draw("Disk usage", "bytes", line{used, history.DiskUsed}, line{"One replica, local", history.Size})
 	if scope == history.Node {
 		draw("Free disk space", "bytes", line{"Free", history.DiskFree})
 	}

@@ -107,7 +107,7 @@ func (r *recordsShown) find(v *pageRequest, topic kadm.TopicDetail) error {
 			return err
 		}
 	}
-	query.Parts = cursor.parts
+	query.Parts, query.Since = cursor.parts, cursor.since
 	found, hits, err := v.find(query, topic)
 	if err != nil {
 		return err

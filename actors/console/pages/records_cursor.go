@@ -12,16 +12,17 @@ import (
 // searchCursor holds the offset ranges that a search has left. It is encoded in the URL of the next step, so
 // no node keeps state:
 //
-//	version 1 | total | { partition - the one before | from | until - from, 0: without end } ...
+//	version 2 | total | since | { partition - the one before | from | until - from, 0: without end } ...
 //
-// All numbers are varints, and the whole is in base64.
+// All numbers are varints, and the whole is in base64. Version 1, which bookmarks may have, lacks since.
 type searchCursor struct {
 	total int64 // offsets that there were in the beginning
+	since int64 // search.Query.Since, so that a time such as 10m is the same in each step
 	parts []search.Part
 }
 
 const (
-	cursorVersion = 1
+	cursorVersion = 2
 	// maxCursorBytes is what fits into an address beside what was typed: about 1000 partitions.
 	maxCursorBytes = 8 << 10
 )
@@ -40,6 +41,7 @@ func (t *searchCursor) left() int64 {
 // encode returns the text, and how many of the parts have a place in it.
 func (t *searchCursor) encode() (text string, kept int) {
 	b := binary.AppendUvarint([]byte{cursorVersion}, uint64(max(0, t.total)))
+	b = binary.AppendUvarint(b, uint64(t.since))
 	before := int32(0)
 	for _, one := range t.parts {
 		if len(b) > maxCursorBytes {
@@ -66,12 +68,15 @@ func parseCursor(text string) (*searchCursor, error) {
 	}
 	b, err := base64.RawURLEncoding.DecodeString(text)
 	broken := misuse("The address of this search is incomplete; begin it again.")
-	if err != nil || len(b) == 0 || b[0] != cursorVersion {
+	if err != nil || len(b) == 0 || b[0] == 0 || b[0] > cursorVersion {
 		return nil, broken
 	}
 	r := bytereader.New(b[1:])
 	next := func() int64 { return int64(r.UvarintUpTo(math.MaxInt64)) }
 	t := &searchCursor{total: next()}
+	if b[0] > 1 {
+		t.since = next()
+	}
 	for before := int64(0); r.Len() > 0; {
 		step, from, span := next(), next(), next()
 		if r.Failed() || step > math.MaxInt32-before || span > math.MaxInt64-1-from {

@@ -17,7 +17,7 @@ func FuzzTrail(f *testing.F) {
 		{{Partition: 0, From: 3, Until: 9}, {Partition: 7, From: 0, Until: math.MaxInt64}},
 		{{Partition: math.MaxInt32, From: math.MaxInt64 - 1, Until: math.MaxInt64}},
 	} {
-		text, _ := (&searchCursor{total: 10, parts: parts}).encode()
+		text, _ := (&searchCursor{total: 10, since: 5, parts: parts}).encode()
 		f.Add(text)
 	}
 	f.Add("AQ")

@@ -71,14 +71,14 @@ func (v *pageRequest) begin(topic kadm.TopicDetail, from ops.Position, only stri
 	for _, b := range blocked {
 		highest = max(highest, b.End)
 	}
-	firsts := starts
+	firsts, cursor := starts, &searchCursor{}
 	if from = from.Resolve(highest); from.Kind == ops.AtTime {
-		firsts, err = admin.ListOffsetsAfterMilli(v.ctx, from.Time.UnixMilli(), topic.Topic)
+		cursor.since = from.Time.UnixMilli()
+		firsts, err = admin.ListOffsetsAfterMilli(v.ctx, cursor.since, topic.Topic)
 		if err != nil && len(firsts) == 0 {
 			return nil, err
 		}
 	}
-	cursor := &searchCursor{}
 	for _, one := range chosen {
 		start, known1 := starts.Lookup(topic.Topic, one.Partition)
 		end, known2 := ends.Lookup(topic.Topic, one.Partition)

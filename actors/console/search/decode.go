@@ -41,7 +41,7 @@ func problemOf(err error) string {
 // matches reports whether a record passes the filter. A key or a value may match as bytes or as JSON. If only
 // a decoding error keeps the record from matching, the step reports that in Found.Undecoded.
 func (s *step) matches(record *kgo.Record) bool {
-	if !s.filter.matchesHeaders(record) {
+	if s.query.Since > 0 && record.Timestamp.UnixMilli() < s.query.Since || !s.filter.matchesHeaders(record) {
 		return false
 	}
 	key, keyErr := s.matchesField(s.filter.key, serde.KeyOf(record))

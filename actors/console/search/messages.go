@@ -9,6 +9,9 @@ type Query struct {
 	Most   int    `json:"most"` // The maximum number of records to return.
 	Cut    int    `json:"cut"`  // Keys, values and headers are truncated to this many bytes.
 
+	// Since leaves out the records with an older timestamp, in Unix milliseconds, unless it is 0.
+	Since int64 `json:"since,omitempty"`
+
 	// Registry names the schema registry with which to decode keys and values. A node decodes nothing if
 	// Registry is empty, or if its own console uses another registry.
 	Registry string `json:"registry,omitempty"`

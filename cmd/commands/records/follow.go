@@ -24,6 +24,7 @@ func (r *Read) follow(s *session.Session, source *source, parts []*partition, ou
 		if err != nil {
 			return err
 		}
+		records = source.times.filter(records)
 		for i := 0; i < len(records) && !out.full(); i++ {
 			if err := out.take(records[i]); err != nil {
 				return err

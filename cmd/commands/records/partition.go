@@ -22,6 +22,7 @@ type source struct {
 	client    *kgo.Client
 	admin     *kadm.Client // the same, for questions
 	committed bool         // leave out what no transaction has committed
+	times     timeRange    // leave out what has another time
 
 	note  func(format string, values ...any) // It prints a remark, and may be nil.
 	mu    sync.Mutex
@@ -91,7 +92,8 @@ func (s *source) find(ctx context.Context, topics []string, wanted []int32) ([]*
 	return parts, nil
 }
 
-// limit sets the offset range of each partition. Offsets outside the log are clamped to it.
+// limit sets the offset range of each partition. Offsets outside the log are clamped to it. A time ends no
+// range: see timeRange.
 func (s *source) limit(ctx context.Context, parts []*partition, from, to ops.Position) error {
 	defer s.watchOffsets().Stop()
 	topics := topicsOf(parts)
@@ -117,6 +119,9 @@ func (s *source) limit(ctx context.Context, parts []*partition, from, to ops.Pos
 	begins, err := s.locate(ctx, topics, from)
 	if err != nil {
 		return err
+	}
+	if to.Kind == ops.AtTime {
+		to = ops.Position{Kind: ops.AtEnd}
 	}
 	ends, err := s.locate(ctx, topics, to)
 	if err != nil {

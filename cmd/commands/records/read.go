@@ -52,6 +52,9 @@ func (*Read) Help() string {
 	return `Records of several partitions are printed in the order of their times; within a partition the order of
 offsets is kept. With --json each record is one line, and write --json takes it; likewise with --csv.
 
+A time in --from or --to selects records by their own times, which need not rise with the offsets. So --to TIME
+looks at the whole rest of the log.
+
 If there is a schema registry, keys and values that have a schema id are printed and filtered as JSON.
 --json, --csv and --hex print that JSON in addition to the stored bytes.`
 }
@@ -141,6 +144,7 @@ func (r *Read) ranges(
 ) error {
 	ctx, cancel := context.WithCancel(s.Context)
 	defer cancel() // ends the streams if the output is full before
+	source.times = timeRange{from, to}
 	if err := source.limit(ctx, parts, from, to); err != nil {
 		return err
 	}
@@ -167,7 +171,7 @@ func (r *Read) print(
 	ctx context.Context, s *session.Session, records *merged, total int64, out *output,
 ) error {
 	if isFile(s.Stdout) {
-		progress := s.Progress("read", total, show.Count)
+		progress := s.Progress("offsets read", total, show.Count)
 		defer progress.End()
 		records.passed = progress.Add
 	}

@@ -126,8 +126,13 @@ func (s *stream) fill(ctx context.Context) (bool, error) {
 // fetchAll runs in a goroutine of its own until the range has been delivered or nobody wants it any more.
 func (s *stream) fetchAll(ctx context.Context) {
 	defer close(s.chunks)
-	for s.part.next < s.part.until {
+	for began := time.Now(); s.part.next < s.part.until; {
 		records, err := s.advance(ctx)
+		if time.Since(began) > silentWait && len(records) > 0 && s.source.times.isTooNew(records[0]) {
+			s.source.noteDelay("reading on to the end of the log, since older records may follow newer ones; " +
+				"--to with an offset ends earlier")
+		}
+		records = s.source.times.filter(records)
 		select {
 		case s.chunks <- chunk{records, err}:
 		case <-ctx.Done():
