@@ -174,6 +174,7 @@ func (c *csvInput) cell(row []string, field string) string {
 
 func (c *csvInput) record(row []string) (*kgo.Record, error) {
 	one := line{
+		Topic:  text{bytes: []byte(c.cell(row, "topic"))},
 		Offset: integer{given: c.has("offset")},
 		Time:   text{bytes: []byte(strings.TrimSpace(c.cell(row, "time")))},
 		Value:  text{given: true, bytes: []byte(c.cell(row, "value"))},

@@ -34,8 +34,7 @@ func (q *fastParser) parse(source []byte, into *line) bool {
 		field := 0
 		switch string(name) {
 		case "topic":
-			field = 1
-			_, ok = q.quoted()
+			field, ok = 1, q.text(&into.Topic)
 		case "partition":
 			field, into.Partition.given = 2, true
 			into.Partition.value, ok = q.number(32)

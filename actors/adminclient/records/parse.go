@@ -80,7 +80,8 @@ func parseFast(source []byte) (*kgo.Record, error) {
 	return one.record()
 }
 
-// parse reads a record from one JSON object. Its partition is anyPartition if the object names none.
+// parse reads a record from one JSON object. Its partition is anyPartition if the object names none, and its
+// topic is the one that it was read from.
 func (l *lines) parse(source []byte) (*kgo.Record, error) {
 	if !utf8.Valid(source) {
 		return nil, errors.New("it is no UTF-8: bytes that are no text belong in value_base64")
@@ -147,7 +148,7 @@ func (l *toolLine) record() (*kgo.Record, error) {
 }
 
 func (l *line) record() (record *kgo.Record, err error) {
-	record = &kgo.Record{Partition: anyPartition}
+	record = &kgo.Record{Topic: string(l.Topic.bytes), Partition: anyPartition}
 	if l.Partition.given {
 		if l.Partition.value < 0 || l.Partition.value > math.MaxInt32 {
 			return nil, fmt.Errorf("there is no partition %d", l.Partition.value)

@@ -27,6 +27,9 @@ type target struct {
 	partitions      int
 	maxMessageBytes int // bytes of a batch with one record
 
+	// matchOrigin is set from the creation of the topic until its first record, whose topic it takes.
+	matchOrigin func(origin string) error
+
 	retention      time.Duration // The age of a timestamp at which its record may be deleted. Negative: never.
 	retentionKnown bool          // If it is false, retention is Kafka's default.
 
@@ -56,10 +59,11 @@ func openTarget(s *ops.Session, topic string) (*target, error) {
 		}
 		problem := found[topic].Err
 		if problem == nil && len(found[topic].Partitions) > 0 {
+			to := &target{client: client, topic: topic, partitions: len(found[topic].Partitions)}
 			if created {
 				s.Note("topic %s is new; the cluster has made it", show.Text(topic))
+				to.matchOrigin = func(origin string) error { return to.addPartitionsOf(s, origin) }
 			}
-			to := &target{client: client, topic: topic, partitions: len(found[topic].Partitions)}
 			to.readConfigs(s, admin)
 			return to, nil
 		}

@@ -160,8 +160,17 @@ func (w *Write) complete(record, fixed *kgo.Record, to *target) error {
 	if w.ByKey || w.Partition != nil {
 		record.Partition = fixed.Partition
 	}
+	if match := to.matchOrigin; match != nil {
+		if to.matchOrigin = nil; record.Topic != "" && record.Partition != anyPartition && w.Partition == nil {
+			if err := match(record.Topic); err != nil {
+				return err
+			}
+		}
+	}
+	record.Topic = to.topic
 	if int(record.Partition) >= to.partitions {
-		return fmt.Errorf("it is of partition %d, and topic %q has only 0 to %d: --by-key chooses among these",
+		return fmt.Errorf("it is of partition %d, and topic %q has only 0 to %d: give it as many as the original "+
+			"has with topic set --partitions, or let --by-key choose among these",
 			record.Partition, to.topic, to.partitions-1)
 	}
 	if err := w.Encoders.apply(record); err != nil {

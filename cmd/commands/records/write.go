@@ -51,6 +51,9 @@ headers, times and partitions:
 
     chronik-server read --json orders | chronik-server write --json copy
 
+If that creates the topic, it gets as many partitions as the topic that the records name. For a copy from
+another cluster, create the topic first.
+
 A record needs no more than {"value":"text"}. The output of kcat -J and rpk is accepted too.
 
 A file with an invalid line is refused as a whole. From a pipe, the records before that line are written.`
