@@ -17,6 +17,7 @@ type Command struct {
 	List   List   `cmd:"" help:"List groups with their members and their lag. --json: name, type, state, members, topics, lag, lag_seconds (of the oldest record that is not read)."`
 	Show   Show   `cmd:"" help:"Show the members and offsets of groups. --json: a list of groups with members and partitions; what is not known is null."`
 	Seek   Seek   `cmd:"" help:"Reset the offsets of a group that has no members: shown first, done with --yes."`
+	Config Config `cmd:"" help:"Show the configs of a group, or change them: group config billing consumer.session.timeout.ms=1m."`
 	Delete Delete `cmd:"" help:"Delete groups with their offsets: shown first, done with --yes."`
 }
 
@@ -54,6 +55,16 @@ func (c *Seek) Run(s *session.Session) error {
 	seek := groups.Seek{Group: c.Group, To: string(c.To), Like: c.Like, Topic: c.Topic, Yes: c.Yes}
 	return seek.Run(s.Ops())
 }
+
+// Config is chronik-server group config.
+type Config struct {
+	Group   string   `arg:"" help:"Group; it need not exist yet."`
+	Configs []string `arg:"" optional:"" name:"config" help:"Configs as KEY=VALUE; times may have units, such as 30s."`
+	Reset   []string `name:"reset" placeholder:"KEY" help:"Let configs have their default again."`
+}
+
+// Run runs the command.
+func (c *Config) Run(s *session.Session) error { return (*groups.Configure)(c).Run(s.Ops()) }
 
 // Delete is chronik-server group delete.
 type Delete struct {
