@@ -80,7 +80,9 @@ func planMove(v *pageRequest) (*plan, error) {
 	}
 	p := &plan{
 		Title: "Reset the offsets of group " + seek.Group + "?", Button: "Reset offsets",
-		Head:  []string{"Topic", "Partition", "Current offset", "New offset", "Offsets skipped", "Offsets repeated"},
+		Head: []string{
+			"Topic", "Partition", "Current offset", "New offset", "Offsets skipped", "Offsets repeated",
+		},
 		Texts: 1,
 	}
 	skipped, repeated, moved, seen := 0, 0, 0, fnv.New64a()
