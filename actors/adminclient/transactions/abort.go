@@ -130,7 +130,7 @@ func (a *Abort) whyNothing(found Found) error {
 	return fmt.Errorf("%s has no open transaction: its state is %s", show.Text(last.ID), show.Text(last.State))
 }
 
-// Run shows the transaction, asks, and aborts it. It returns nil only when all its partitions have the marker.
+// Run shows the transaction, asks, and aborts it. It returns nil only once all markers are written.
 func (a *Abort) Run(s *ops.Session) error {
 	c, err := connect(s)
 	if err != nil {
@@ -285,11 +285,12 @@ func (o *openTransaction) condition() admintag.MarkerCondition {
 
 func (c cluster) writeAbortMarker(open *openTransaction) error {
 	request := kmsg.NewPtrWriteTxnMarkersRequest()
+	topic := kmsg.WriteTxnMarkersRequestMarkerTopic{Topic: open.topic, Partitions: []int32{open.partition}}
 	request.Markers = []kmsg.WriteTxnMarkersRequestMarker{{
 		ProducerID: open.producer.ProducerID, ProducerEpoch: int16(open.producer.ProducerEpoch),
 		// A higher epoch than the partition knows would fence the real coordinator.
 		CoordinatorEpoch: max(open.producer.CoordinatorEpoch, 0),
-		Topics:           []kmsg.WriteTxnMarkersRequestMarkerTopic{{Topic: open.topic, Partitions: []int32{open.partition}}},
+		Topics:           []kmsg.WriteTxnMarkersRequestMarkerTopic{topic},
 	}}
 	open.condition().AddTo(&request.UnknownTags)
 	response, err := request.RequestWith(c.session.Context, c.client.Broker(int(open.leader)))

@@ -148,7 +148,8 @@ func (c cluster) describeProducers(partitions []topicPartition,
 	}
 	request := kmsg.NewPtrDescribeProducersRequest()
 	for name, numbers := range byTopic {
-		request.Topics = append(request.Topics, kmsg.DescribeProducersRequestTopic{Topic: name, Partitions: numbers})
+		topic := kmsg.DescribeProducersRequestTopic{Topic: name, Partitions: numbers}
+		request.Topics = append(request.Topics, topic)
 	}
 	for _, shard := range c.requestSharded(request) {
 		if shard.Err != nil {

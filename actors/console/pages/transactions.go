@@ -53,7 +53,6 @@ func blockedColumns() []column[transactions.Blocked] {
 	return []column[row]{
 		numberColumn("partition", "Partition", func(b row) int32 { return b.Partition }).ascending().byDefault(),
 		numberColumn("stable", "Last stable offset", func(b row) int64 { return b.LastStable }),
-		numberColumn("end", "End offset", func(b row) int64 { return b.End }),
 		textColumn("id", "Transaction", func(b row) string { return b.Transaction.Title() }),
 		textColumn("state", "State", func(b row) string { return b.Transaction.State }),
 		numberColumn("producer", "Producer", func(b row) int64 { return b.Transaction.ProducerID }).ascending(),
