@@ -1,5 +1,5 @@
-// Package avro implements schema.Schema for Apache Avro. docs/reference/schema-avro.md describes the compatibility
-// rules, the stored text and the JSON form of records.
+// Package avro implements schema.Schema for Apache Avro. docs/reference/schema-avro.md describes the
+// compatibility rules, the stored text and the JSON form of records.
 //
 // Parse reads a schema and its dependencies into one graph of nodes, and github.com/twmb/avro validates
 // the names, fields, symbols and unions. The package has its own graph because the library's tree lacks the

@@ -14,8 +14,8 @@
 //
 // # Routes
 //
-// routes.go has the table of all routes, each with its permission; docs/reference/http-api.md shows it. With the
-// parameter node, a GET or a change that the table marks is relayed: GET /admin/tree?node=3 goes over the
+// routes.go has the table of all routes, each with its permission; docs/reference/http-api.md shows it. With
+// the parameter node, a GET or a change that the table marks is relayed: GET /admin/tree?node=3 goes over the
 // link to node 3, whose own listener may be open to its machine only. Changes take these bodies:
 //
 //	POST /admin/add-node      {"node_id": 4, "kafka_addr": "d:9092", "raft_addr": "d:5001"}

@@ -11,8 +11,8 @@ import (
 	"strings"
 )
 
-// published names the scenarios of docs/internals/performance.md, each with the systems that run it in addition to
-// Chronik and Kafka. Package tests/bench/tables chooses the rows.
+// published names the scenarios of docs/internals/performance.md, each with the systems that run it in
+// addition to Chronik and Kafka. Package tests/bench/tables chooses the rows.
 var published = map[string][]string{
 	"idle-1": {natsName}, "start": {natsName},
 	"produce-1k": {flushName, floorName, natsName}, "produce-p100": nil, "produce-p1000": nil,

@@ -30,11 +30,11 @@ type measurement struct {
 
 type ratio struct{ Median, Low, High float64 }
 
-// standing says how Chronik compares with another system in a measurement.
-type standing int
+// rank says how Chronik compares with another system in a measurement.
+type rank int
 
 const (
-	unranked standing = iota // The table has all its rows.
+	unranked rank = iota // The table has all its rows.
 	ahead
 	level
 	behind
@@ -43,8 +43,8 @@ const (
 // levelWithin is the difference of the medians below which neither system is ahead.
 const levelWithin = 0.05
 
-// standing is ahead or behind only if all rounds agree.
-func (m measurement) standing(system string) standing {
+// rank is ahead or behind only if all rounds agree.
+func (m measurement) rank(system string) rank {
 	r, found := m.Ratios[system]
 	switch {
 	case !found || math.Abs(r.Median-1) < levelWithin || r.Low <= 1 && r.High >= 1:
@@ -90,7 +90,7 @@ func (r *results) describe() string {
 func (r *results) render(t table) string {
 	lines := [][]string{{"measure", "Chronik", t.title, "ratio"}, slices.Repeat([]string{"---"}, 4)}
 	for _, row := range t.rows {
-		if m := r.find(row); t.only == unranked || t.only == m.standing(t.system) {
+		if m := r.find(row); t.only == unranked || t.only == m.rank(t.system) {
 			lines = append(lines, []string{row.label, r.median(m, "chronik"), r.median(m, t.system), m.ratio(t.system)})
 		}
 	}

@@ -19,7 +19,7 @@ type table struct {
 	file, name    string
 	system, title string // the other system's name in the JSON and in the header
 	rows          []row
-	only          standing // selects among the rows
+	only          rank // selects among the rows
 }
 
 type row struct{ label, scenario, figure string }
@@ -108,14 +108,14 @@ func TestASystemIsAheadOnlyInEveryRound(t *testing.T) {
 	for _, c := range []struct {
 		ratio  ratio
 		higher bool
-		want   standing
+		want   rank
 	}{
 		{ratio{2, 1.5, 3}, true, ahead}, {ratio{2, 1.5, 3}, false, behind},
 		{ratio{0.5, 0.4, 0.6}, true, behind}, {ratio{0.5, 0.4, 0.6}, false, ahead},
 		{ratio{2, 0.9, 3}, true, level}, {ratio{1.02, 1.01, 1.03}, true, level},
 	} {
 		m := measurement{HigherIsBetter: c.higher, Ratios: map[string]ratio{"other": c.ratio}}
-		if got := m.standing("other"); got != c.want {
+		if got := m.rank("other"); got != c.want {
 			t.Errorf("%+v: got %d", c, got)
 		}
 	}
