@@ -1,6 +1,7 @@
 package pages_test
 
 import (
+	"errors"
 	"html"
 	"net/http"
 	"regexp"
@@ -8,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -54,6 +56,9 @@ func TestPagesNameAnOpenTransactionAndAbortOnlyTheOneThatWasShown(t *testing.T) 
 		}
 		if _, text := b.post(at, "again", ask(), "word", "abort"); !strings.Contains(text, "The transaction was aborted.") {
 			t.Fatalf("got %s", text)
+		}
+		if err := producer.EndTransaction(c.ctx, kgo.TryCommit); !errors.Is(err, kerr.ProducerFenced) {
+			t.Errorf("the producer's commit: got %v, want it fenced", err)
 		}
 		_, text := b.get("/topics/ledger/records")
 		if !strings.Contains(text, "first-pending") || strings.Contains(text, "second-pending") || strings.Contains(text, "held back") {

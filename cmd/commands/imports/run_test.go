@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/chroniktest"
+	"github.com/chronik-go/chronik/cmd/commands/session"
 	"github.com/chronik-go/chronik/internal/logreader"
 	"github.com/chronik-go/chronik/protocol"
 )
@@ -32,6 +34,11 @@ func newRun(t *testing.T, from, to *cluster) *run {
 		t.Fatal(err)
 	}
 	return r
+}
+
+// noting returns a session that writes its notes to notes.
+func noting(t *testing.T, notes io.Writer) *session.Session {
+	return session.New(session.World{Context: bounded(t), Stdout: io.Discard, Stderr: notes}, new(session.Flags))
 }
 
 func write(t *testing.T, client *kgo.Client, count int) {
@@ -72,7 +79,7 @@ func TestWhatComesMeanwhileIsCopied(t *testing.T) {
 		if err := from.admin.CommitAllOffsets(bounded(t), "readers", where); err != nil {
 			t.Fatal(err)
 		}
-		if err := r.copyAll(bounded(t)); err != nil {
+		if err := r.copyAll(noting(t, io.Discard)); err != nil {
 			t.Fatal(err)
 		}
 		if err := <-ended; err != nil || len(r.Open) > 0 {
@@ -112,9 +119,12 @@ func TestATransactionThatStaysOpenIsNamed(t *testing.T) {
 		}
 		write(t, slow, 1)
 		write(t, from.client, 10)
-		r := newRun(t, from, to)
-		if err := r.copyAll(bounded(t)); err != nil {
+		r, notes := newRun(t, from, to), new(strings.Builder)
+		if err := r.copyAll(noting(t, notes)); err != nil {
 			t.Fatal(err)
+		}
+		if got := notes.String(); strings.Count(got, "offset 10 of 21, behind the open transaction slow") != 1 {
+			t.Errorf("got the notes %q, want the transaction named once", got)
 		}
 		if !slices.Equal(r.Open, []string{"orders-0"}) || r.problem() == nil {
 			t.Errorf("got %v open, want orders-0", r.Open)
@@ -122,7 +132,7 @@ func TestATransactionThatStaysOpenIsNamed(t *testing.T) {
 		if err := slow.EndTransaction(bounded(t), kgo.TryAbort); err != nil {
 			t.Fatal(err)
 		}
-		if err := r.copyAll(bounded(t)); err != nil || len(r.Open) > 0 {
+		if err := r.copyAll(noting(t, io.Discard)); err != nil || len(r.Open) > 0 {
 			t.Errorf("got %v, %v open", err, r.Open)
 		}
 		if end, err := to.offset(bounded(t), orders, logreader.LogEnd); err != nil || end != 22 {
@@ -138,7 +148,7 @@ func TestATopicThatIsMadeAnewIsNotMixed(t *testing.T) {
 		from, to := clusterOf(t, source), clusterOf(t, chroniktest.Start(t))
 		write(t, from.client, 10)
 		r := newRun(t, from, to)
-		if err := r.copyAll(bounded(t)); err != nil {
+		if err := r.copyAll(noting(t, io.Discard)); err != nil {
 			t.Fatal(err)
 		}
 		if _, err := from.admin.DeleteTopic(bounded(t), orders.topic); err != nil {
@@ -148,7 +158,7 @@ func TestATopicThatIsMadeAnewIsNotMixed(t *testing.T) {
 			t.Fatal(err)
 		}
 		write(t, source.Client(t), 30)
-		if err := r.copyAll(bounded(t)); err != nil || r.problem() == nil {
+		if err := r.copyAll(noting(t, io.Discard)); err != nil || r.problem() == nil {
 			t.Error("the records of the new topic were added to those of the old one")
 		}
 		if end, err := to.offset(bounded(t), orders, logreader.LogEnd); err != nil || end != protocol.Offset(10) {
