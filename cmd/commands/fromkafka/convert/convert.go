@@ -67,7 +67,7 @@ func File(file *properties.File, check func(config.Config) []string) (Report, er
 // convert does what files and environments have in common, and returns the broker's listeners.
 func (c *conversion) convert() []endpoint {
 	if strings.EqualFold(c.file.Get("process.roles"), "controller") {
-		c.refuse("process.roles", "every node is a controller here; keep only the brokers")
+		c.refuse("process.roles", "no node is only a controller here; keep only the brokers")
 		return nil
 	}
 	endpoints := c.readEndpoints()
