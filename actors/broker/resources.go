@@ -28,6 +28,7 @@ import (
 	"github.com/chronik-go/chronik/actors/partition/refetch"
 	"github.com/chronik-go/chronik/actors/quota"
 	"github.com/chronik-go/chronik/actors/request"
+	"github.com/chronik-go/chronik/actors/request/activity"
 	"github.com/chronik-go/chronik/actors/request/fetch"
 	"github.com/chronik-go/chronik/actors/request/telemetry"
 	"github.com/chronik-go/chronik/internal/pemfile"
@@ -269,6 +270,7 @@ func (r *resources) env() *request.Env {
 		Telemetry:    r.child(nameTelemetry),
 		Shares:       r.child(nameShares),
 		Disk:         r.storage.Space,
+		Activity:     new(activity.Table),
 		Settings: request.Settings{
 			RequestTimeout: settings.Limits.RequestTime,
 			ProduceTimeout: settings.Limits.ProduceTime,

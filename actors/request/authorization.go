@@ -3,6 +3,8 @@ package request
 import (
 	"github.com/chronik-go/chronik/actors/audit"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
+	"github.com/chronik-go/chronik/actors/request/activity"
+	"github.com/chronik-go/chronik/internal/evidence"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -41,12 +43,39 @@ const Anonymous = "User:ANONYMOUS"
 // Refusal authorizes an operation of client c on a resource. It returns None if the operation is allowed.
 // Otherwise it records the denial in the audit log and returns the authorization error for the resource type.
 func (e *Env) Refusal(c Client, operation acl.Operation, on acl.Resource) protocol.Code {
+	return e.RefusalInGroup(c, "", operation, on)
+}
+
+// RefusalInGroup is Refusal for a request that names a group, so that a denial can explain why that group
+// does not advance.
+func (e *Env) RefusalInGroup(c Client, group string, operation acl.Operation, on acl.Resource) protocol.Code {
 	if e.May(c, operation, on) {
 		return protocol.None
 	}
+	e.noteDenial(c, group, operation, on)
 	code := authorizationErrors[on.Type]
 	e.Record(c, audit.Refused, operation.String(), code, on.Type.String()+":"+on.Name)
 	return code
+}
+
+// noteDenial records a denial if it is one that stops a consumer.
+func (e *Env) noteDenial(c Client, group string, operation acl.Operation, on acl.Resource) {
+	if e.Activity == nil || operation != acl.Read && operation != acl.Describe {
+		return
+	}
+	denial := activity.Denial{
+		Client: evidence.NewClient(c.ID, c.Host), Principal: c.Principal, UserGroups: c.Groups,
+		Operation: operation, Group: group,
+	}
+	switch on {
+	case acl.Topic(on.Name):
+		denial.Topic = on.Name
+	case acl.Group(on.Name):
+		denial.Group = on.Name
+	default:
+		return
+	}
+	e.Activity.Denied(e.Now(), denial)
 }
 
 // authorizationErrors maps each resource type to its authorization error.

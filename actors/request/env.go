@@ -15,6 +15,7 @@ import (
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/actors/quota"
 	"github.com/chronik-go/chronik/actors/registry"
+	"github.com/chronik-go/chronik/actors/request/activity"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/storage/wal"
@@ -45,6 +46,7 @@ type Env struct {
 	Log           zerolog.Logger
 	Now           func() time.Time
 	Audit         *audit.Recorder // the audit log; nil: auditing is off
+	Activity      *activity.Table // what consumers do on this node; nil: it is not recorded
 	Schemas       *registry.Store // the schema registry; nil: it is off
 
 	// ClusterAccess returns the authorization settings of the cluster. If it is nil, Settings.Access applies.

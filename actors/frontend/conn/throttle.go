@@ -16,6 +16,8 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image/quotas"
 	"github.com/chronik-go/chronik/actors/quota"
+	"github.com/chronik-go/chronik/actors/request/activity"
+	"github.com/chronik-go/chronik/internal/evidence"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -38,17 +40,18 @@ import (
 //
 // Unlike in Kafka, a connection is unmuted as soon as a changed quota allows it.
 type throttle struct {
-	manager *quota.Manager
-	host    string
-	user    atomic.Pointer[string] // the principal; nil before authentication, when no quota applies
-	now     func() time.Time
-	begun   time.Time
-	mutes   [quotas.ConnectionCreationRate + 1]atomic.Pointer[mute] // by quota; nil: not muted by it
-	idle    time.Duration
-	stop    context.Context // done when the connection closes
-	over    context.Context // done when it closes or drains
-	end     context.CancelFunc
-	busy    atomic.Int64 // nanoseconds of handling time that are not charged yet
+	manager  *quota.Manager
+	activity *activity.Table
+	host     string
+	user     atomic.Pointer[string] // the principal; nil before authentication, when no quota applies
+	now      func() time.Time
+	begun    time.Time
+	mutes    [quotas.ConnectionCreationRate + 1]atomic.Pointer[mute] // by quota; nil: not muted by it
+	idle     time.Duration
+	stop     context.Context // done when the connection closes
+	over     context.Context // done when it closes or drains
+	end      context.CancelFunc
+	busy     atomic.Int64 // nanoseconds of handling time that are not charged yet
 
 	written   quota.Account // used by the reader
 	read      quota.Account // this and the next are used by the actor
@@ -65,7 +68,7 @@ func newThrottle(a *Actor) *throttle {
 	env := a.shared.Env
 	t := &throttle{
 		manager: env.Quotas, host: a.client.Host, now: env.Now, begun: env.Now(),
-		idle: a.settings.MaxIdle, stop: a.stop,
+		idle: a.settings.MaxIdle, stop: a.stop, activity: env.Activity,
 		written:   env.Quotas.Account(quotas.ProducerByteRate),
 		read:      env.Quotas.Account(quotas.ConsumerByteRate),
 		processed: env.Quotas.Account(quotas.RequestPercentage),
@@ -88,6 +91,7 @@ func (t *throttle) pause(k quotas.Key, clientID string, wait time.Duration) {
 		return
 	}
 	t.manager.Throttled(k, wait)
+	t.record(k, clientID, wait)
 	next := &mute{until: t.now().Sub(t.begun) + wait, clientID: clientID}
 	for {
 		old := t.mutes[k].Load()
@@ -95,6 +99,18 @@ func (t *throttle) pause(k quotas.Key, clientID string, wait time.Duration) {
 			return
 		}
 	}
+}
+
+// record notes a delay that can hold a consumer back, for the diagnosis of its group.
+func (t *throttle) record(k quotas.Key, clientID string, wait time.Duration) {
+	if k == quotas.ProducerByteRate || k == quotas.ControllerMutationRate {
+		return
+	}
+	throttled := activity.Throttle{Client: evidence.NewClient(clientID, t.host), Quota: k}
+	if user := t.user.Load(); user != nil {
+		throttled.Principal = *user
+	}
+	t.activity.Throttled(t.now(), throttled, wait)
 }
 
 // left returns the remaining throttle time.

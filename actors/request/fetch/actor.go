@@ -11,6 +11,8 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/actors/request"
+	"github.com/chronik-go/chronik/actors/request/activity"
+	"github.com/chronik-go/chronik/internal/evidence"
 	"github.com/chronik-go/chronik/internal/holdings"
 	"github.com/chronik-go/chronik/protocol"
 )
@@ -27,6 +29,7 @@ type Actor struct {
 	last      uint64          // number of the latest fetch
 	finishing bool
 	holdings  holdings.Set
+	reader    *activity.Reader
 }
 
 // maxBatch limits the messages that the actor handles in one batch. All wake-ups of a batch cause only one
@@ -52,7 +55,7 @@ func Spec(env *request.Env, shared *Sessions, client request.Client, log *zerolo
 func (a *Actor) Receive(c *kit.Context) {
 	switch m := c.Message().(type) {
 	case kit.Started:
-		c.OnReplace(a.onReplaced)
+		a.onStarted(c)
 	case kit.Batch:
 		for _, message := range m.Messages {
 			a.on(c, message)
@@ -61,6 +64,12 @@ func (a *Actor) Receive(c *kit.Context) {
 	case kit.Stopping:
 		a.onStopping(c)
 	}
+}
+
+func (a *Actor) onStarted(c *kit.Context) {
+	c.OnReplace(a.onReplaced)
+	a.reader = a.env.Activity.Open(evidence.NewClient(a.client.ID, a.client.Host), "")
+	a.holdings.Hold(a.reader.Close)
 }
 
 func (a *Actor) on(c *kit.Context, message any) {
@@ -115,12 +124,28 @@ func (a *Actor) onRead(c *kit.Context, m Read) {
 	}
 	defer w.release() // after a crash, too: onStopping knows only the fetches that wait
 	w.request += partitionCost * int64(len(w.items))
-	if w.readPartitions() || a.finishing || a.held+len(w.items) > maxPartitions ||
+	ready := w.readPartitions()
+	a.record(c.Now(), w, ready)
+	if ready || a.finishing || a.held+len(w.items) > maxPartitions ||
 		!a.sessions.shared.reserveDelayed(w.request) {
 		a.complete(c, w)
 		return
 	}
 	a.wait(c, w)
+}
+
+// record notes where the client reads, for the diagnosis of its group.
+func (a *Actor) record(now time.Time, w *pendingFetch, ready bool) {
+	fetch := activity.Fetch{Committed: w.limits.committed}
+	if !ready {
+		fetch.Wait = w.maxWait
+	}
+	for i := range w.items {
+		if item := &w.items[i]; item.code != protocol.NotLeaderOrFollower && item.readReplica == nil {
+			fetch.Offset, fetch.Code, fetch.Behind = item.offset, item.code, item.offset < item.visibleEnd(w.limits)
+			a.reader.Fetched(now, item.replica, fetch)
+		}
+	}
 }
 
 // resolve finds the replicas to read.

@@ -349,6 +349,7 @@ func (a *Actor) finish(c *kit.Context) {
 		w.failServed()
 	}
 	if s := w.session; s != nil {
+		a.recordResults(c.Now(), w)
 		for _, one := range w.ready {
 			a.pass(one)
 		}

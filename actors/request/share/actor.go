@@ -111,6 +111,7 @@ func (a *Actor) begin(c *kit.Context, m Request) {
 	switch r := m.Request.Body.(type) {
 	case *kmsg.ShareFetchRequest:
 		a.pending.code = a.beginFetch(r, m.Empty)
+		a.recordPoll(c.Now(), a.pending)
 	case *kmsg.ShareAcknowledgeRequest:
 		a.pending.code = a.beginAcknowledge(r)
 	}

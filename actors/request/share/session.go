@@ -9,6 +9,7 @@ import (
 	"github.com/chronik-go/chronik/actors/coordinator/shares/sharepartition"
 	"github.com/chronik-go/chronik/actors/coordinator/shares/window"
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/request/activity"
 	"github.com/chronik-go/chronik/internal/holdings"
 	"github.com/chronik-go/chronik/protocol"
 )
@@ -47,6 +48,8 @@ const maxPartitions = 100_000
 type session struct {
 	group, member string
 	holding       *holdings.Holding // its count in Sessions
+	reader        *activity.Reader  // nil until its first ShareFetch
+	closeReader   *holdings.Holding
 	number        window.SessionID
 	epoch         int32                                    // expected next
 	parts         []*sessionPartition                      // the partitions that the session fetches
@@ -162,6 +165,7 @@ func (a *Actor) closeSession(s *session) {
 		if one == s {
 			a.sessions = append(a.sessions[:i], a.sessions[i+1:]...)
 			s.holding.Release()
+			s.closeReader.Release()
 			break
 		}
 	}

@@ -7,6 +7,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/actors/coordinator/groups/membership"
+	"github.com/chronik-go/chronik/actors/coordinator/groups/records"
+	"github.com/chronik-go/chronik/internal/evidence"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -110,6 +113,7 @@ type Group struct {
 	needsRebalance bool // the members must rejoin; this is stored, see record
 
 	out Effects
+	membership.Causes
 }
 
 // member is one member of a group.
@@ -267,6 +271,20 @@ func (g *Group) joining() int {
 		}
 	}
 	return count
+}
+
+// Awaited returns the members that have yet to rejoin, or the leader while it computes the assignment.
+func (g *Group) Awaited() (awaited []evidence.Member) {
+	for _, m := range g.members {
+		if g.state == PreparingRebalance && m.join == 0 || g.state == CompletingRebalance && m.id == g.leader {
+			awaited = append(awaited, m.identify())
+		}
+	}
+	return awaited
+}
+
+func (m *member) identify() evidence.Member {
+	return membership.Identify(m.id, records.OrEmpty(m.instance), m.client.ID, m.client.Host)
 }
 
 // renewSession restarts the session timeout of a member.

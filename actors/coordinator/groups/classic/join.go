@@ -9,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/internal/evidence"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -186,6 +187,7 @@ func (g *Group) joinKnown(now time.Time, client Client, r *kmsg.JoinGroupRequest
 		g.reply(t, g.joined(m))
 	case g.state == CompletingRebalance || g.state == Stable:
 		g.update(now, client, r, t, m)
+		g.NoteCause(g.generation, m.identify(), evidence.Rejoined, r.Reason)
 		g.prepareRebalance(now)
 	default:
 		g.reply(t, JoinRefused(protocol.UnknownMemberID, r.MemberID))
@@ -198,6 +200,7 @@ func (g *Group) addJoining(now time.Time, client Client, r *kmsg.JoinGroupReques
 	m.set(client, r)
 	m.join, m.deadline = t, now.Add(newMemberTimeout)
 	g.add(m)
+	g.NoteCause(g.generation, m.identify(), evidence.Joined, r.Reason)
 	g.protocolType = r.ProtocolType
 	if g.state == PreparingRebalance && g.initial {
 		g.arrived = true

@@ -3,6 +3,7 @@ package classic
 import (
 	"time"
 
+	"github.com/chronik-go/chronik/internal/evidence"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -75,6 +76,7 @@ func (g *Group) onJoinExpired(now time.Time) {
 func (g *Group) completeJoin(now time.Time) {
 	for _, m := range append([]*member(nil), g.members...) {
 		if m.join == 0 && m.instance == nil {
+			g.NoteCause(g.generation, m.identify(), evidence.RebalanceTimeout, nil)
 			g.remove(m, protocol.UnknownMemberID)
 		}
 	}

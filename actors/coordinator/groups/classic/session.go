@@ -7,6 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/internal/evidence"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -43,12 +44,12 @@ func (g *Group) Leave(now time.Time, r *kmsg.LeaveGroupRequest) *kmsg.LeaveGroup
 		return response
 	}
 	if r.Version < leavesInBatch {
-		response.ErrorCode = int16(g.leave(r.MemberID, nil))
+		response.ErrorCode = int16(g.leave(r.MemberID, nil, nil))
 	}
 	for _, one := range r.Members {
 		answer := kmsg.NewLeaveGroupResponseMember()
 		answer.MemberID, answer.InstanceID = one.MemberID, one.InstanceID
-		answer.ErrorCode = int16(g.leave(one.MemberID, one.InstanceID))
+		answer.ErrorCode = int16(g.leave(one.MemberID, one.InstanceID, one.Reason))
 		response.Members = append(response.Members, answer)
 	}
 	g.afterRemoval(now)
@@ -56,7 +57,7 @@ func (g *Group) Leave(now time.Time, r *kmsg.LeaveGroupRequest) *kmsg.LeaveGroup
 }
 
 // leave removes one member. An admin client may identify a static member by its instance id alone.
-func (g *Group) leave(id string, instance *string) protocol.Code {
+func (g *Group) leave(id string, instance, reason *string) protocol.Code {
 	if instance == nil {
 		if _, given := g.pending[id]; given {
 			delete(g.pending, id)
@@ -68,6 +69,7 @@ func (g *Group) leave(id string, instance *string) protocol.Code {
 	if code := g.check(id, instance); code != protocol.None {
 		return code
 	}
+	g.NoteCause(g.generation, g.index[id].identify(), evidence.Left, reason)
 	g.remove(g.index[id], protocol.UnknownMemberID)
 	g.left = true
 	return protocol.None
@@ -92,6 +94,7 @@ func (g *Group) Tick(now time.Time) {
 	maps.DeleteFunc(g.pending, func(_ string, deadline time.Time) bool { return !now.Before(deadline) })
 	for _, m := range slices.Clone(g.members) {
 		if m.expires() && !now.Before(m.deadline) {
+			g.NoteCause(g.generation, m.identify(), evidence.SessionTimeout, nil)
 			g.remove(m, protocol.UnknownMemberID)
 			g.left = true
 		}

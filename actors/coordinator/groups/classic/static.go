@@ -6,6 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/internal/evidence"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -28,6 +29,7 @@ func (g *Group) rejoinStatic(now time.Time, client Client, r *kmsg.JoinGroupRequ
 		g.save(pendingSave{kind: savesStaticRejoin, ticket: t, response: response, now: id, before: &before})
 	case g.state == Stable, g.state == CompletingRebalance:
 		m.join = t
+		g.NoteCause(g.generation, m.identify(), evidence.Rejoined, r.Reason)
 		g.prepareRebalance(now)
 	default:
 		m.join = t

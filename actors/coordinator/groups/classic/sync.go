@@ -7,6 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/internal/evidence"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -173,6 +174,7 @@ func (g *Group) onSyncExpired(now time.Time) {
 	}
 	for _, id := range slices.Sorted(maps.Keys(g.unsynced)) {
 		if m := g.index[id]; m != nil {
+			g.NoteCause(g.generation, m.identify(), evidence.RebalanceTimeout, nil)
 			g.remove(m, protocol.UnknownMemberID)
 		}
 	}

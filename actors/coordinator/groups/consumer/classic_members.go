@@ -9,6 +9,7 @@ import (
 	"github.com/chronik-go/chronik/actors/coordinator/groups/classic"
 	"github.com/chronik-go/chronik/actors/coordinator/groups/membership"
 	"github.com/chronik-go/chronik/actors/coordinator/groups/records"
+	"github.com/chronik-go/chronik/internal/evidence"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -248,6 +249,7 @@ func (g *Group) leaveNamed(id string, instance *string) protocol.Code {
 	}
 	m, code := g.named(id, instance)
 	if code == protocol.None {
+		g.NoteCause(g.epoch, m.identify(), evidence.Left, nil)
 		g.erase(m)
 	}
 	return code

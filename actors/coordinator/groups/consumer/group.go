@@ -79,6 +79,7 @@ type Group struct {
 	settings *Settings
 	id       string
 	state
+	membership.Causes
 	timers     map[string]*timers
 	assignedAt time.Time // when this coordinator last computed a target; zero if it has not
 	deadlines  membership.Deadlines

@@ -9,6 +9,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/coordinator/groups/membership"
 	"github.com/chronik-go/chronik/actors/coordinator/groups/records"
+	"github.com/chronik-go/chronik/internal/evidence"
 )
 
 // leaveByHeartbeat handles a heartbeat by which a member leaves, permanently (epoch -1) or, if it is static,
@@ -28,6 +29,7 @@ func (g *Group) leaveByHeartbeat(r *kmsg.ConsumerGroupHeartbeatRequest, topics T
 	if r.MemberEpoch == membership.Absent {
 		g.leaveTemporarily(m)
 	} else {
+		g.NoteCause(g.epoch, m.identify(), evidence.Left, nil)
 		g.fence(m, topics)
 	}
 	response := kmsg.NewPtrConsumerGroupHeartbeatResponse()
@@ -85,6 +87,7 @@ func (g *Group) Tick(now time.Time, topics Topics) {
 	for _, id := range slices.Sorted(maps.Keys(g.members)) {
 		m, t := g.members[id], g.timersOf(id)
 		if g.downgraded == nil && t.over(now) {
+			g.NoteCause(g.epoch, m.identify(), membership.Timeout(membership.Passed(now, t.session)), nil)
 			*t = timers{session: g.deadlines.Set(now.Add(fenceRetryDelay))}
 			g.fence(m, topics)
 		}

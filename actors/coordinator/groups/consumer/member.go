@@ -8,6 +8,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/coordinator/groups/membership"
 	"github.com/chronik-go/chronik/actors/coordinator/groups/records"
+	"github.com/chronik-go/chronik/internal/evidence"
 )
 
 // member is one member of a group. It is immutable; a change makes another one.
@@ -140,4 +141,8 @@ func (m *member) supportsProtocol(name string) bool {
 	return m.classic != nil && slices.ContainsFunc(m.classic.Protocols, func(p records.ClassicProtocol) bool {
 		return p.Name == name
 	})
+}
+
+func (m *member) identify() evidence.Member {
+	return membership.Identify(m.id, m.instance, m.client.ID, m.client.Host)
 }

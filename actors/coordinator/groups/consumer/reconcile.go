@@ -3,6 +3,7 @@ package consumer
 import (
 	"github.com/chronik-go/chronik/actors/coordinator/groups/membership"
 	"github.com/chronik-go/chronik/actors/coordinator/groups/records"
+	"github.com/chronik-go/chronik/internal/evidence"
 )
 
 // reconcile moves a member one step towards its target assignment.
@@ -67,4 +68,14 @@ func (g *Group) waits(m *member) bool {
 	return missing.Keep(func(topic records.TopicID, index int32) bool {
 		return !g.free(topic, index, m.id)
 	}).Len() > 0
+}
+
+// Awaited returns the members that have yet to revoke partitions.
+func (g *Group) Awaited() (awaited []evidence.Member) {
+	for _, m := range g.members {
+		if m.state == membership.Unrevoked && m.epoch != membership.Absent {
+			awaited = append(awaited, m.identify())
+		}
+	}
+	return awaited
 }

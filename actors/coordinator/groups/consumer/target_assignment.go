@@ -7,6 +7,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/coordinator/groups/assignor"
 	"github.com/chronik-go/chronik/actors/coordinator/groups/records"
+	"github.com/chronik-go/chronik/internal/evidence"
 )
 
 // advance applies a member's heartbeat, bumps the group epoch if necessary, and reconciles the member one
@@ -32,6 +33,9 @@ func (g *Group) advance(now time.Time, from admitted, next *member, has ownedPar
 	var added *member
 	if from.isNew && from.replaces == nil {
 		added = next
+		g.NoteCause(g.epoch, next.identify(), evidence.Joined, nil)
+	} else if !next.sameSubscription(from.m) {
+		g.NoteCause(g.epoch, next.identify(), evidence.Rejoined, nil)
 	}
 	g.refresh(now, topics, g.epoch == 0 || !next.sameSubscription(from.m), added)
 	next = g.members[next.id]

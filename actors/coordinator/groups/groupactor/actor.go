@@ -133,6 +133,7 @@ func (a *Actor) onTick(c *kit.Context) {
 
 // proceed sends the messages that the core has produced.
 func (a *Actor) proceed(c *kit.Context) {
+	a.core.noteRebalances(c.Now())
 	answers, writes := a.core.take()
 	for _, one := range answers {
 		a.answer(one)

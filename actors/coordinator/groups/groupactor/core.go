@@ -70,6 +70,7 @@ type core struct {
 	regexes    regexes
 	offsets    offsets.Table
 	pending    offsets.Pending
+	history    history
 	open       map[uint64]change
 	last       uint64 // last token of a write
 	ending     bool   // the group is being removed: no request changes it any more
@@ -99,7 +100,7 @@ type put struct {
 }
 
 func newCore(id string, settings *Settings, state State, now time.Time) (*core, error) {
-	c := &core{id: id, settings: settings, open: map[uint64]change{}}
+	c := &core{id: id, settings: settings, open: map[uint64]change{}, history: history{since: now}}
 	c.offsets, c.pending = state.Offsets, state.Pending
 	if len(state.EpochRecords) > 0 {
 		group, err := kindIn(state.EpochRecords).restore(c, state.EpochRecords, now)
@@ -122,6 +123,8 @@ func newCore(id string, settings *Settings, state State, now time.Time) (*core, 
 // ask handles a request.
 func (c *core) ask(now time.Time, client classic.Client, body any, t classic.Ticket) {
 	switch {
+	case body == DescribeHistory{}:
+		c.answer(t, protocol.None, c.describeHistory(now))
 	case c.isBatched(body):
 		c.askBatched(now, client, body, t)
 	case c.ended():
@@ -146,26 +149,27 @@ func (c *core) askClassic(now time.Time, client classic.Client, body any, t clas
 	case Describe:
 		c.answer(t, protocol.None, c.classic.Describe())
 	default:
-		c.askStored(now, body, t)
+		c.askStored(now, client, body, t)
 	}
 	c.settle()
 }
 
 // askStored handles a request about offsets, or about the group as a whole, and refuses those that are for
 // groups of another type.
-func (c *core) askStored(now time.Time, body any, t classic.Ticket) {
+func (c *core) askStored(now time.Time, client classic.Client, body any, t classic.Ticket) {
 	if _, deletes := body.(Delete); !deletes && !c.keepsOffsets() {
 		c.answer(t, cmp.Or(Missing(body), protocol.GroupIDNotFound), OtherType{})
 		return
 	}
 	switch r := body.(type) {
 	case Commit:
-		c.commit(now, r, t)
+		c.commit(now, client, r, t)
 	case Fetch:
 		if code := c.checkFetch(r); code != protocol.None {
 			c.answer(t, code, nil)
 			return
 		}
+		c.noteNonMember(client, r)
 		c.answer(t, protocol.None, c.fetch(r))
 	case DeleteOffsets:
 		c.deleteOffsets(r, t)
@@ -371,6 +375,7 @@ func (c *core) apply(now time.Time, what change, at int64) {
 	for _, at := range what.removes {
 		c.offsets.Remove(at)
 		c.pending.Remove(at)
+		delete(c.history.commits, at)
 	}
 	if what.ends {
 		c.classic.Kill(now)

@@ -27,6 +27,7 @@
 //	DeleteOffsets                               []protocol.Code, one for each partition; Code fails all
 //	Delete                                      none, Code alone
 //	Describe                                    kmsg.DescribeGroupsResponseGroup
+//	DescribeHistory                             *evidence.History
 //	*kmsg.ConsumerGroupHeartbeatRequest         its response
 //	DescribeConsumers                           kmsg.ConsumerGroupDescribeResponseGroup
 //	*kmsg.ShareGroupHeartbeatRequest            its response

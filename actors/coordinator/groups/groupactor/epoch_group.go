@@ -204,7 +204,7 @@ func (c *core) handle(now time.Time, q queued) {
 	if result := c.epochBased.group.Answer(now, q.client, q.body, at); result != nil {
 		c.respond(q, result)
 	} else {
-		c.askStored(now, q.body, q.ticket)
+		c.askStored(now, q.client, q.body, q.ticket)
 	}
 	c.maybeDowngrade(now)
 }

@@ -16,6 +16,7 @@ import (
 // computes the assignment and members have epochs. A call changes the group at once; Settle confirms or rolls
 // back the changes since the last Settle.
 type epochGroup interface {
+	rebalancer
 	Type() string // Kafka's name of the group type, which is also the protocol type
 	StateName() string
 	Epoch() int32

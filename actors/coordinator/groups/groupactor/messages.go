@@ -88,6 +88,9 @@ type Describe struct{}
 // DescribeConsumers asks for the members and the state of a KIP-848 consumer group.
 type DescribeConsumers struct{}
 
+// DescribeHistory asks a group of any type for its recent rebalances and commits.
+type DescribeHistory struct{}
+
 // OtherType is the result beside GROUP_ID_NOT_FOUND where there is a group of that name, but not of the type
 // that the request is for.
 type OtherType struct{}

@@ -13,7 +13,7 @@ import (
 
 // commit stores offsets. Each partition has its own error code, but a member epoch that is stale for one
 // partition fails the whole commit, as in Kafka.
-func (c *core) commit(now time.Time, r Commit, t classic.Ticket) {
+func (c *core) commit(now time.Time, client classic.Client, r Commit, t classic.Ticket) {
 	if code := c.checkCommit(now, r); code != protocol.None {
 		c.answer(t, code, nil)
 		return
@@ -42,6 +42,7 @@ func (c *core) commit(now time.Time, r Commit, t classic.Ticket) {
 		c.answer(t, protocol.None, what.codes)
 		return
 	}
+	c.noteCommit(now, client, what.puts)
 	c.queueWrite(what, list)
 }
 

@@ -1,6 +1,8 @@
 package offsets
 
 import (
+	"iter"
+	"maps"
 	"slices"
 
 	"github.com/chronik-go/chronik/actors/coordinator/groups/records"
@@ -31,6 +33,11 @@ func (p *Pending) Has(at TopicPartition) bool {
 		}
 	}
 	return false
+}
+
+// All iterates over the transactions by producer id, in no order. The caller must not change their offsets.
+func (p *Pending) All() iter.Seq2[int64, map[TopicPartition]records.Offset] {
+	return maps.All(p.producers)
 }
 
 // Len returns the number of transactions.

@@ -31,6 +31,7 @@ type Group struct {
 	settings *Settings
 	id       string
 	state
+	membership.Causes
 	before     *state               // state that Settle restores on failure; nil if unchanged
 	sessions   map[string]time.Time // session deadlines, by member id
 	deadlines  membership.Deadlines

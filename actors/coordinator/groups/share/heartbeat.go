@@ -9,6 +9,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/coordinator/groups/membership"
 	"github.com/chronik-go/chronik/actors/coordinator/groups/records"
+	"github.com/chronik-go/chronik/internal/evidence"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -27,6 +28,9 @@ func (g *Group) Heartbeat(now time.Time, who client, r *kmsg.ShareGroupHeartbeat
 		g.saveUndo()
 		g.members[m.id] = m
 		g.write(records.ShareMemberKind, m.id, records.ShareMemberValue(m.record()))
+	}
+	if isNew {
+		g.NoteCause(g.epoch, m.identify(), evidence.Joined, nil)
 	}
 	g.renewSession(now, m.id)
 	g.advance(now, topics, !slices.Equal(m.names, before.names))
@@ -81,6 +85,7 @@ func (g *Group) leave(r *kmsg.ShareGroupHeartbeatRequest, topics Topics) *kmsg.S
 	if g.members[r.MemberID] == nil {
 		return Refused(membership.Unknown(r.MemberID, g.id))
 	}
+	g.NoteCause(g.epoch, g.members[r.MemberID].identify(), evidence.Left, nil)
 	g.erase(topics, r.MemberID)
 	response := kmsg.NewPtrShareGroupHeartbeatResponse()
 	response.MemberID, response.MemberEpoch = &r.MemberID, membership.Leaving
@@ -110,6 +115,7 @@ func (g *Group) Tick(now time.Time, topics Topics) {
 	for _, id := range slices.Sorted(maps.Keys(g.members)) {
 		if !now.Before(g.sessions[id]) {
 			silent = append(silent, id)
+			g.NoteCause(g.epoch, g.members[id].identify(), evidence.SessionTimeout, nil)
 			g.sessions[id] = now.Add(time.Second) // retried then if the removal cannot be written
 		}
 	}
@@ -117,6 +123,9 @@ func (g *Group) Tick(now time.Time, topics Topics) {
 		g.erase(topics, silent...)
 	}
 }
+
+// Awaited returns no members: a share consumer has nothing to revoke.
+func (g *Group) Awaited() []evidence.Member { return nil }
 
 // Refused returns the heartbeat response that carries err.
 func Refused(err error) *kmsg.ShareGroupHeartbeatResponse {

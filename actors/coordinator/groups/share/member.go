@@ -8,6 +8,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/coordinator/groups/membership"
 	"github.com/chronik-go/chronik/actors/coordinator/groups/records"
+	"github.com/chronik-go/chronik/internal/evidence"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -80,4 +81,8 @@ func (g *Group) admit(r *kmsg.ShareGroupHeartbeatRequest) (m *member, isNew bool
 			"rejoin.", r.MemberEpoch, m.epoch)
 	}
 	return m, false, nil
+}
+
+func (m *member) identify() evidence.Member {
+	return membership.Identify(m.id, "", m.client.ID, m.client.Host)
 }

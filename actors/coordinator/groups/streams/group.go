@@ -56,6 +56,7 @@ type Group struct {
 	settings *Settings
 	id       string
 	state
+	membership.Causes
 	known      map[string]*volatileState
 	delayUntil time.Time // end of the initial rebalance delay
 	assignedAt time.Time // when the last target was made

@@ -9,6 +9,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/coordinator/groups/membership"
 	"github.com/chronik-go/chronik/actors/coordinator/groups/records"
+	"github.com/chronik-go/chronik/internal/evidence"
 )
 
 // leaveByHeartbeat handles a heartbeat by which a member leaves, permanently (epoch -1) or, if it is static,
@@ -30,6 +31,7 @@ func (g *Group) leaveByHeartbeat(r *kmsg.StreamsGroupHeartbeatRequest) *Answer {
 	if r.MemberEpoch == membership.Absent {
 		g.leaveTemporarily(m)
 	} else {
+		g.NoteCause(g.epoch, m.identify(), evidence.Left, nil)
 		g.fence(m)
 	}
 	response := kmsg.NewPtrStreamsGroupHeartbeatResponse()
@@ -70,6 +72,8 @@ const fenceRetryDelay = time.Second
 func (g *Group) Tick(now time.Time, topics Topics) {
 	for _, id := range slices.Sorted(maps.Keys(g.members)) {
 		if known := g.volatileOf(id); known.over(now) {
+			cause := membership.Timeout(membership.Passed(now, known.session))
+			g.NoteCause(g.epoch, g.members[id].identify(), cause, nil)
 			*known = volatileState{session: g.deadlines.Set(now.Add(fenceRetryDelay))}
 			g.fence(g.members[id])
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/chronik-go/chronik/actors/coordinator/groups/classic"
 	"github.com/chronik-go/chronik/actors/coordinator/groups/membership"
 	"github.com/chronik-go/chronik/actors/coordinator/groups/records"
+	"github.com/chronik-go/chronik/internal/evidence"
 )
 
 // member is one member of a group: a thread of a process. It is immutable; a change makes another one.
@@ -119,4 +120,8 @@ func (m *member) withAssignment(epoch int32, state membership.State, assigned, r
 		c.since[t] = first
 	}
 	return &c
+}
+
+func (m *member) identify() evidence.Member {
+	return membership.Identify(m.id, m.instance, m.client.ID, m.client.Host)
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/coordinator/groups/membership"
 	"github.com/chronik-go/chronik/actors/coordinator/groups/records"
+	"github.com/chronik-go/chronik/internal/evidence"
 )
 
 // reconcile moves a member one step towards its target assignment. owned holds the tasks that it reports, and
@@ -87,4 +88,14 @@ func (g *Group) watchRevocation(now time.Time, before, m *member) {
 	case known.rebalance.IsZero() || !m.sameAssignment(before):
 		known.rebalance = g.deadlines.Set(now.Add(m.rebalance))
 	}
+}
+
+// Awaited returns the members that have yet to revoke tasks.
+func (g *Group) Awaited() (awaited []evidence.Member) {
+	for _, m := range g.members {
+		if m.state == membership.Unrevoked && m.epoch != membership.Absent {
+			awaited = append(awaited, m.identify())
+		}
+	}
+	return awaited
 }

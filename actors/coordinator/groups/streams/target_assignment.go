@@ -11,6 +11,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/coordinator/groups/records"
 	"github.com/chronik-go/chronik/actors/coordinator/groups/sticky"
+	"github.com/chronik-go/chronik/internal/evidence"
 )
 
 // advance applies a member's heartbeat, bumps the group epoch if necessary, and reconciles the member one
@@ -42,6 +43,11 @@ func (g *Group) advance(now time.Time, from admitted, next *member, topology *re
 	}
 	g.recordOwned(r, next)
 	joins := from.isNew && from.replaces == nil
+	if joins {
+		g.NoteCause(g.epoch, next.identify(), evidence.Joined, nil)
+	} else if !next.sameAssignorInput(from.m) {
+		g.NoteCause(g.epoch, next.identify(), evidence.Rejoined, nil)
+	}
 	g.refresh(p, joins || !next.sameAssignorInput(from.m) || g.warmedUp(next))
 	g.undone = false
 	g.maybeUpdateTarget(now, p)

@@ -9,6 +9,7 @@ import (
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/actors/request/api/internal/common"
 	"github.com/chronik-go/chronik/actors/request/call"
+	"github.com/chronik-go/chronik/internal/evidence"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -19,9 +20,12 @@ import (
 //	5    flexible
 //	6    GROUP_ID_NOT_FOUND and a message for a group that does not exist, which was a Dead one before
 
-// DescribeGroups handles DescribeGroups requests.
+// DescribeGroups handles DescribeGroups requests, and the queries of package evidence that they may carry.
 func DescribeGroups(env *request.Env, client request.Client, r *protocol.Request) call.Task {
 	body := r.Body.(*kmsg.DescribeGroupsRequest)
+	if query, err := evidence.FindQuery(&body.UnknownTags); query != nil || err != nil {
+		return reportEvidence(env, client, query, err)
+	}
 	task := common.NewGroupsTask(env, client)
 	for _, group := range body.Groups {
 		one := common.CoordinatorCall{Key: group, Body: groupactor.Describe{}}

@@ -39,7 +39,7 @@ func ConsumerGroupHeartbeat(env *request.Env, client request.Client, r *protocol
 	}
 	for _, name := range body.SubscribedTopicNames {
 		if one := &task.Items[0]; one.Body != nil {
-			one.Reject(env.Refusal(client, acl.Describe, acl.Topic(name)))
+			one.Reject(env.RefusalInGroup(client, body.Group, acl.Describe, acl.Topic(name)))
 		}
 	}
 	return task

@@ -98,7 +98,7 @@ func (t *streamsHeartbeat) checkTopics(names []string) {
 	one.Reject(protocol.CodeOf(t.refusal))
 	for _, name := range names {
 		if one.Body != nil {
-			one.Reject(t.env.Refusal(t.client, acl.Describe, acl.Topic(name)))
+			one.Reject(t.env.RefusalInGroup(t.client, one.Key, acl.Describe, acl.Topic(name)))
 		}
 	}
 }

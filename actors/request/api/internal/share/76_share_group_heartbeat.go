@@ -38,7 +38,7 @@ func ShareGroupHeartbeat(env *request.Env, client request.Client, r *protocol.Re
 	}
 	for _, name := range body.SubscribedTopicNames {
 		if one.Body != nil {
-			one.Reject(env.Refusal(client, acl.Describe, acl.Topic(name)))
+			one.Reject(env.RefusalInGroup(client, body.GroupID, acl.Describe, acl.Topic(name)))
 		}
 	}
 	return task
