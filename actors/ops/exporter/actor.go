@@ -9,6 +9,7 @@ import (
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/raftactor/link"
+	"github.com/chronik-go/chronik/storage/partitionlog"
 )
 
 const (
@@ -137,24 +138,33 @@ func (a *Actor) backlogAt(c *kit.Context, at Position, skipTime, late bool) Back
 		s.Since = notKnown
 		return s
 	}
+	s.Since = a.since(c, replica, view, from, late)
+	return s
+}
+
+// since returns Backlog.Since for an offset, from the cache if possible.
+func (a *Actor) since(
+	c *kit.Context, replica *partition.Replica, view *partitionlog.View, from protocol.Offset, late bool,
+) int64 {
 	key := recordAt{replica.Group, from}
-	since, known := a.timestampCache.get(key, c.Now().UnixMilli())
-	if known || late {
-		if s.Since = since; !known {
-			s.Since = notKnown
-		}
-		return s
+	cached, known := a.timestampCache.get(key, c.Now().UnixMilli())
+	switch {
+	case known && cached.holds(view):
+		return cached.since
+	case late:
+		return notKnown
 	}
-	since, err := timeFrom(view, from)
+	since, at, err := timeFrom(view, max(from, cached.at))
 	if err != nil {
 		c.Log().Debug().Err(err).Str("partition", replica.Name()).Msg("cannot tell how old the unread records are")
-	} else if since >= 0 {
-		one := cachedTimestamp{since: since}
-		if replica.Config().Compact {
-			one.until = c.Now().Add(compactedTTL).UnixMilli()
-		}
-		a.timestampCache.put(key, one)
+		return notKnown
 	}
-	s.Since = since
-	return s
+	cached = cachedTimestamp{since: since, at: at, unstable: at >= view.LastStable()}
+	if replica.Config().Compact {
+		cached.until = c.Now().Add(compactedTTL).UnixMilli()
+	}
+	if a.timestampCache.put(key, cached); since == skipping {
+		return notKnown
+	}
+	return since
 }

@@ -48,7 +48,8 @@
 //
 // Values that do not arrive within queryTimeout are omitted, never exported as 0, and
 // kafka_consumergroups_left_out counts the affected groups. Timestamps come from batch headers. A batch is
-// decoded only if it spans more than a second or compaction has changed it.
+// decoded only if it spans more than a second or compaction has changed it. Transaction markers and aborted
+// records count as lag in offsets, as in kafka_exporter, but have no age: no consumer commits past them.
 //
 // # Bounds
 //

@@ -100,11 +100,11 @@ func (p *Page) writeGroups(t *text, r *lagSnapshot) {
 		(*position).lag, t.is)
 	now := r.at.UnixMilli()
 	writePositions(t, r, "kafka_consumergroup_lag_seconds",
-		"Age of the oldest record of the partition that the group has not read; 0 if there is none.",
+		"Age of the oldest record of the partition that the group has not read, unless aborted; 0 if none.",
 		func(at *position) (int64, bool) { return at.age(now) }, t.seconds)
 	writeSums(t, r, "kafka_consumergroup_current_offset_sum", "The group's offsets in the topic, added up.",
 		func(s sum) (int64, bool) { return s.offsets, s.offsetsKnown })
-	writeSums(t, r, "kafka_consumergroup_lag_sum", "Records of the topic that the group has not read.",
+	writeSums(t, r, "kafka_consumergroup_lag_sum", "Offsets of the topic that the group has not read.",
 		func(s sum) (int64, bool) { return s.lag, s.known })
 	t.family("kafka_consumergroup_lag_seconds_unknown",
 		"Partitions of groups that a broker coordinates whose lag is known in records, and not yet in seconds.")

@@ -2,6 +2,7 @@ package exporter
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/chronik-go/chronik/protocol"
@@ -13,8 +14,10 @@ import (
 const (
 	// toleranceMillis is the largest time span of a batch whose base timestamp is used for all its records.
 	toleranceMillis = 1000
-	// maxSkipped bounds the control batches and empty compacted batches that one lookup skips.
-	maxSkipped = 64
+	// maxSkipped bounds the control, aborted and empty compacted batches that one lookup skips.
+	maxSkipped = 1024
+	// skipping is the result of a lookup that has reached maxSkipped. The next one continues it.
+	skipping int64 = -3
 	// maxTimestamps is the capacity of each generation of the cache. It fits a node's whole query: offsets
 	// are looked up in the same order each time, so a smaller cache would evict every entry before its reuse.
 	maxTimestamps = maxOffsets
@@ -26,10 +29,20 @@ const (
 // It has two generations: when newer is full it replaces older, and a hit in older is copied to newer.
 type timestampCache struct{ newer, older map[recordAt]cachedTimestamp }
 
-// cachedTimestamp is an entry of timestampCache. Both fields are Unix milliseconds.
+// cachedTimestamp is an entry of timestampCache.
 type cachedTimestamp struct {
-	since int64
-	until int64 // expiry of the entry; 0 means never
+	since    int64           // the result of timeFrom
+	until    int64           // expiry of the entry in Unix milliseconds; 0 means never
+	at       protocol.Offset // There is no record to read before it.
+	unstable bool            // The record was not below the last stable offset, so it may be aborted later.
+}
+
+// holds reports whether the entry is still the answer for a view.
+func (c cachedTimestamp) holds(view *partitionlog.View) bool {
+	if c.since == skipping || c.since == upToDate {
+		return c.since == upToDate && c.at >= view.End()
+	}
+	return !c.unstable || view.LastStable() <= c.at
 }
 
 // recordAt is an offset in the log of a Raft group.
@@ -38,14 +51,14 @@ type recordAt struct {
 	offset protocol.Offset
 }
 
-func (t *timestampCache) get(at recordAt, now int64) (since int64, known bool) {
+func (t *timestampCache) get(at recordAt, now int64) (cachedTimestamp, bool) {
 	one, known := t.newer[at]
 	if !known {
 		if one, known = t.older[at]; known {
 			t.put(at, one)
 		}
 	}
-	return one.since, known && (one.until == 0 || now < one.until)
+	return one, known && (one.until == 0 || now < one.until)
 }
 
 func (t *timestampCache) put(at recordAt, one cachedTimestamp) {
@@ -55,23 +68,36 @@ func (t *timestampCache) put(at recordAt, one cachedTimestamp) {
 	t.newer[at] = one
 }
 
-// timeFrom returns Backlog.Since for an offset between the start and the end of the view.
-func timeFrom(view *partitionlog.View, from protocol.Offset) (int64, error) {
+// timeFrom returns Backlog.Since for an offset between the start and the end of the view, and the offset up
+// to which there is no record. After maxSkipped batches without one it returns skipping.
+func timeFrom(view *partitionlog.View, from protocol.Offset) (since int64, at protocol.Offset, err error) {
 	for range maxSkipped {
 		if from >= view.End() {
-			return upToDate, nil
+			return upToDate, from, nil
 		}
 		since, next, err := timeIn(view, from)
 		if err != nil || since != upToDate {
-			return since, err
+			return since, from, err
 		}
 		from = next
 	}
-	return notKnown, nil
+	return skipping, from, nil
 }
 
-// timeIn looks into the batch that holds an offset. If that has no record from there on, it returns the
-// offset after it.
+// isAborted reports whether the batch at the start of a region belongs to an aborted transaction.
+func isAborted(view *partitionlog.View, from protocol.Offset, region partitionlog.Region, head batch.Batch,
+) (bool, error) {
+	if !head.IsTransactional() || head.IsControl() {
+		return false, nil
+	}
+	aborted, err := view.Aborted(max(from, head.BaseOffset()), region)
+	return slices.ContainsFunc(aborted, func(t partitionlog.AbortedTransaction) bool {
+		return t.ProducerID == head.ProducerID() && t.FirstOffset <= head.LastOffset()
+	}), err
+}
+
+// timeIn looks into the batch that holds an offset. If that is aborted or has no record from there on, it
+// returns the offset after it.
 func timeIn(view *partitionlog.View, from protocol.Offset) (since int64, next protocol.Offset, err error) {
 	region, err := view.Read(from, 0, true) // the batch alone
 	if err != nil {
@@ -85,10 +111,11 @@ func timeIn(view *partitionlog.View, from protocol.Offset) (since int64, next pr
 	h, ok := batch.PeekHeader(head[:])
 	// Compaction stores the delete horizon in the field of the base timestamp.
 	_, replaced := batch.Batch(head[:]).DeleteHorizon()
+	aborted, err := isAborted(view, from, region, head[:])
 	switch {
-	case !ok:
-		return notKnown, from, nil
-	case h.IsControl() || h.Count == 0:
+	case !ok || err != nil:
+		return notKnown, from, err
+	case h.IsControl() || h.Count == 0 || aborted:
 		return upToDate, h.NextOffset(), nil
 	case batch.Batch(head[:]).TimestampType() == batch.LogAppendTime:
 		return h.MaxTimestamp, from, nil

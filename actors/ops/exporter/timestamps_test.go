@@ -63,7 +63,7 @@ func TestTheFirstUnreadRecordIsDated(t *testing.T) {
 		notKnown, notKnown, upToDate, upToDate,
 	}
 	for from := range want {
-		got, err := timeFrom(log.View(), protocol.Offset(from))
+		got, _, err := timeFrom(log.View(), protocol.Offset(from))
 		if err != nil || got != want[from] {
 			t.Errorf("from %d on: got %d, %v, want %d", from, got, err, want[from])
 		}
@@ -76,8 +76,8 @@ func TestTimesAreForgottenWhenNobodyAsks(t *testing.T) {
 	known.put(recordAt{offset: 0}, cachedTimestamp{since: 7})
 	for i := range 3 * maxTimestamps {
 		known.put(recordAt{group: 1, offset: protocol.Offset(i)}, cachedTimestamp{since: 8})
-		if since, has := known.get(recordAt{offset: 0}, 1); !has || since != 7 {
-			t.Fatalf("got %d, %t after %d others", since, has, i)
+		if got, has := known.get(recordAt{offset: 0}, 1); !has || got.since != 7 {
+			t.Fatalf("got %d, %t after %d others", got.since, has, i)
 		}
 	}
 	if _, has := known.get(recordAt{group: 1}, 1); has || len(known.newer)+len(known.older) > 2*maxTimestamps {
