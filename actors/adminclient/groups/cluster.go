@@ -1,6 +1,7 @@
 package groups
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -119,10 +120,13 @@ func (c *cluster) missing(name string) error {
 	switch {
 	case errors.Is(err, kerr.GroupAuthorizationFailed):
 		return fmt.Errorf("group %s: %w", show.Text(name), err)
+	case errors.Is(cmp.Or(err, described[name].Err), kerr.CoordinatorNotAvailable):
+		return fmt.Errorf("cannot tell whether group %s exists: %w, or its partition of __consumer_offsets "+
+			"has no leader", show.Text(name), errNoAnswer)
 	case c.unlisted != nil && (err != nil || kerr.IsRetriable(described[name].Err)):
 		return fmt.Errorf("cannot tell whether group %s exists: %w", show.Text(name), errNoAnswer)
 	}
-	return fmt.Errorf("there is no group %s", show.Text(name))
+	return fmt.Errorf("there is no group %s%s", show.Text(name), c.whyMissing(name))
 }
 
 // described picks groups and asks for their members and positions.

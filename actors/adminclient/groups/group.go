@@ -30,6 +30,9 @@ type Group struct {
 	TimeLagAtLeast bool        `json:"lag_seconds_at_least,omitempty"` // not all partitions could be looked at
 	Members        []Member    `json:"members"`
 	Positions      []*Position `json:"partitions"`
+	NothingToRead  bool        `json:"nothing_to_read,omitempty"` // It is true of each partition with lag.
+	Reasons        []Reason    `json:"reasons"`                   // why the group does not advance
+	Unchecked      []string    `json:"unchecked,omitempty"`       // why there may be further reasons
 	unknown        int         // partitions that the lag lacks
 
 	subscribed []string // the topics of the members, until measureLag has made positions for them
@@ -58,7 +61,12 @@ type Position struct {
 	Lag       *int64   `json:"lag"`
 	TimeLag   *float64 `json:"lag_seconds"` // age of the next record
 	Member    string   `json:"member,omitempty"`
-	failed    bool     // it is unknown whether the group has an offset here
+	// NothingToRead says that the lag is only transaction markers, and aborted or compacted records.
+	NothingToRead bool `json:"nothing_to_read,omitempty"`
+
+	failed     bool // it is unknown whether the group has an offset here
+	leaderless bool
+	first      int64 // the offset of the next record, if measureTimeLag has found it
 }
 
 func sortByName(groups []*Group) {
@@ -130,6 +138,8 @@ func (g *Group) sum() {
 		}
 	}
 	g.Lag, g.LagAtLeast = lowerBound(g.Lag, g.incomplete())
+	g.NothingToRead = valueOr(g.Lag, 0) > 0 && !g.LagAtLeast &&
+		!slices.ContainsFunc(g.Positions, (*Position).hasUnread)
 	g.TimeLag, g.TimeLagAtLeast = lowerBound(g.TimeLag, g.TimeLagAtLeast || g.incomplete())
 }
 

@@ -133,7 +133,7 @@ func TestTheAgeIsAskedForAgainAfterAnEmptyAnswer(t *testing.T) {
 			answers = answers[1:]
 			return &kmsg.FetchResponse{Topics: []kmsg.FetchResponseTopic{{Partitions: next}}}, nil
 		})
-		got, err := fetchBatch(t.Context(), logreader.Reader{Leader: leader}, 0)
+		got, err := fetchBatch(t.Context(), logreader.Reader{Leader: leader}, 0, logreader.Options{})
 		if err != nil || string(got.RecordBatches) != "batch" {
 			t.Errorf("got %+v, %v", got, err)
 		}

@@ -77,7 +77,7 @@ func (g *Group) nameMembers(positions map[topicPartition]*Position) {
 // measure sets the lag. Deleted records do not count, not even in the lag that the cluster reports for a
 // share group. An offset beyond the end, as after a topic was recreated, has no lag.
 func (p *Position) measure(log *partitionLog) {
-	if log.start < 0 || log.end < 0 {
+	if p.leaderless = log.leader < 0; log.start < 0 || log.end < 0 {
 		return
 	}
 	p.Start, p.End = &log.start, &log.end
@@ -89,3 +89,6 @@ func (p *Position) measure(log *partitionLog) {
 
 // next returns the committed offset, or the log start offset if that is larger or nothing is committed.
 func (p *Position) next() int64 { return max(valueOr(p.Offset, 0), valueOr(p.Start, 0)) }
+
+// firstUnread returns the offset of the next record, or a lower one if that is unknown.
+func (p *Position) firstUnread() int64 { return max(p.next(), p.first) }

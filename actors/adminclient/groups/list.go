@@ -1,6 +1,7 @@
 package groups
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -28,7 +29,8 @@ type List struct {
 	RequireAll  bool // Run prints the list and then fails if a node has not listed its groups.
 }
 
-// NoAges is the value of Ages with which no record is read, so that only the lag in records is known.
+// NoAges is the value of Ages with which no record is read, so that only the lag in offsets is known,
+// and no reasons.
 const NoAges = -1
 
 // Summary holds the figures of a group. Unknown values are nil.
@@ -42,7 +44,22 @@ type Summary struct {
 	TimeLag        *float64 `json:"lag_seconds"`
 	TimeLagAtLeast bool     `json:"lag_seconds_at_least,omitempty"`
 
-	LagAtLeast bool `json:"lag_at_least,omitempty"`
+	LagAtLeast    bool   `json:"lag_at_least,omitempty"`
+	NothingToRead bool   `json:"nothing_to_read,omitempty"`
+	Reasons       []Kind `json:"reasons"`             // why the group does not advance
+	Unchecked     bool   `json:"unchecked,omitempty"` // There may be further reasons.
+}
+
+// Stuck returns the reasons in words. Without any, it is "?" if not all could be checked, and otherwise "".
+func (s *Summary) Stuck() string {
+	words := make([]string, len(s.Reasons))
+	for i, kind := range s.Reasons {
+		words[i] = kind.String()
+	}
+	if len(words) == 0 && s.Unchecked {
+		return unknown
+	}
+	return strings.Join(words, ", ")
 }
 
 // Result returns the summaries of the groups.
@@ -61,6 +78,7 @@ func summarize(groups []*Group) []*Summary {
 		summaries[i] = &Summary{
 			Name: g.Name, Type: g.Type, State: g.State, Members: len(g.Members), Topics: new(int64(len(g.topics()))),
 			Lag: g.Lag, LagAtLeast: g.LagAtLeast, TimeLag: g.TimeLag, TimeLagAtLeast: g.TimeLagAtLeast,
+			NothingToRead: g.NothingToRead, Reasons: kindsOf(g.Reasons), Unchecked: len(g.Unchecked) > 0,
 		}
 	}
 	return summaries
@@ -92,16 +110,18 @@ func (c *cluster) checkComplete(patterns []string) error {
 }
 
 func printList(s *ops.Session, groups []*Group) error {
+	summaries := summarize(groups)
 	if s.JSON {
-		return s.Value(summarize(groups))
+		return s.Value(summaries)
 	}
-	table := s.Table("GROUP", "TYPE", "STATE", "MEMBERS", "TOPICS", "LAG", "BEHIND")
-	for _, one := range groups {
+	table := s.Table("GROUP", "TYPE", "STATE", "MEMBERS", "TOPICS", "LAG", "BEHIND", "STUCK")
+	for i, one := range groups {
 		lag, behind := one.lag(), one.behind()
 		if len(one.Positions) == 0 && !one.incomplete() {
 			lag, behind = show.Right(none), show.Right(none)
 		}
-		table.Row(one.Name, one.Type, one.State, len(one.Members), len(one.topics()), lag, behind)
+		table.Row(one.Name, one.Type, one.State, len(one.Members), len(one.topics()), lag, behind,
+			cmp.Or(summaries[i].Stuck(), none))
 	}
 	return table.End()
 }
@@ -140,7 +160,10 @@ func (l *List) read(c *cluster, toDescribe func([]*Group) []*Group) ([]*Group, e
 	for _, one := range groups {
 		one.sum()
 	}
-	return groups, nil
+	if l.Ages == NoAges {
+		return groups, nil
+	}
+	return groups, c.diagnose(groups)
 }
 
 func count(known *int64) show.Cell {
@@ -154,7 +177,15 @@ func (g *Group) lag() show.Cell {
 	if g.LagAtLeast {
 		return show.Right("> " + show.Count(*g.Lag))
 	}
-	return count(g.Lag)
+	return markedLag(g.Lag, g.NothingToRead)
+}
+
+// markedLag formats a lag, and says so if none of its offsets has a record to read.
+func markedLag(lag *int64, nothingToRead bool) show.Cell {
+	if nothingToRead {
+		return show.Right(show.Count(*lag) + " (no records)")
+	}
+	return count(lag)
 }
 
 func (g *Group) behind() show.Cell {

@@ -56,6 +56,9 @@ func (g *Group) print(s *ops.Session) error {
 	if err := s.Line("%s: %s", s.Title(show.Text(g.Name)), g.sentence()); err != nil {
 		return err
 	}
+	if err := g.printDiagnosis(s); err != nil {
+		return err
+	}
 	if len(g.Members) > 0 {
 		members := s.Table("MEMBER", "CLIENT", "HOST", "PARTITIONS")
 		for _, member := range g.Members {
@@ -83,12 +86,33 @@ func (g *Group) print(s *ops.Session) error {
 		if one.End != nil {
 			end = show.Right(fmt.Sprint(*one.End))
 		}
-		table.Row(one.Topic, one.Partition, position, end, count(one.Lag), seconds(one.TimeLag), member)
+		lag := markedLag(one.Lag, one.NothingToRead)
+		table.Row(one.Topic, one.Partition, position, end, lag, seconds(one.TimeLag), member)
 	}
 	return table.End()
 }
 
-// sentence says how the group is: "consumer group, Stable, 2 members, 1 200 records behind, the oldest from
+func (g *Group) printDiagnosis(s *ops.Session) error {
+	var lines []string
+	for _, reason := range g.Reasons {
+		lines = append(lines, s.Bad("Stuck:")+" "+reason.Summary)
+		for _, fact := range reason.Facts {
+			lines = append(lines, "  "+fact)
+		}
+		if reason.Advice != "" {
+			lines = append(lines, "  What to do: "+reason.Advice)
+		}
+	}
+	for _, gap := range g.Unchecked {
+		lines = append(lines, "Not checked: "+gap)
+	}
+	if len(lines) == 0 {
+		return nil
+	}
+	return s.Line("%s", strings.Join(lines, "\n"))
+}
+
+// sentence says how the group is: "consumer group, Stable, 2 members, 1 200 offsets behind, the oldest from
 // 3m 2s ago".
 func (g *Group) sentence() string {
 	kind := strings.TrimSpace(show.Text(g.Type) + " group")
@@ -98,11 +122,13 @@ func (g *Group) sentence() string {
 		parts = append(parts, "lag unknown")
 	case g.Lag == nil:
 	case g.LagAtLeast:
-		parts = append(parts, "at least "+show.Counted(*g.Lag, "record", "records")+" behind")
+		parts = append(parts, "at least "+show.Counted(*g.Lag, "offset", "offsets")+" behind")
 	case *g.Lag == 0:
 		parts = append(parts, "nothing left to read")
+	case g.NothingToRead:
+		parts = append(parts, "nothing left to read (the lag is only markers, and aborted or compacted records)")
 	default:
-		parts = append(parts, show.Counted(*g.Lag, "record", "records")+" behind")
+		parts = append(parts, show.Counted(*g.Lag, "offset", "offsets")+" behind")
 	}
 	if g.Lag != nil && g.unknown > 0 {
 		parts = append(parts, show.Counted(g.unknown, "partition", "partitions")+" unknown")

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
@@ -25,7 +26,8 @@ const (
 	maxConcurrentFetches = 12 // below the 16 fetches that a node lets wait for a bucket on one connection
 	emptyPause           = 100 * time.Millisecond
 	timeLagTimeout       = 10 * time.Second
-	maxMarkers           = 8 // transaction markers and empty compacted batches to skip
+	maxSkips             = 64        // fetches that bring only markers, and aborted or compacted records
+	skipBytes            = 256 << 10 // of each such fetch but the first two
 )
 
 // measureTimeLag sets the age of the next unread record of each partition. The Kafka protocol reveals it only
@@ -54,16 +56,10 @@ func (c *cluster) measureTimeLag(groups []*Group, most int) error {
 	for _, one := range wanted {
 		work.Go(func() error {
 			defer progress.Add(1)
-			var timestamp time.Time
-			err := ops.CatchPanic(func() (err error) {
-				timestamp, err = c.nextTimestamp(ctx, one)
-				return err
-			})
-			if err != nil {
+			if err := ops.CatchPanic(func() error { return c.measureAge(ctx, one) }); err != nil {
 				unknown.Add(1)
 				return fmt.Errorf("%s-%d: %w", one.Topic, one.Partition, err)
 			}
-			one.TimeLag = new(max(0, time.Since(timestamp)).Round(time.Millisecond).Seconds())
 			return nil
 		})
 	}
@@ -115,46 +111,72 @@ func furthest(groups []*Group) []*Position {
 	return sorted
 }
 
-// nextTimestamp returns the timestamp of the next unread record. If only transaction markers are left, it
-// returns the current time.
-func (c *cluster) nextTimestamp(ctx context.Context, p *Position) (time.Time, error) {
+// measureAge sets the time lag of a partition. It is 0 if no record is left to read.
+func (c *cluster) measureAge(ctx context.Context, p *Position) error {
 	if c.session.Lacks(acl.Read, acl.Topic(p.Topic)) {
-		return time.Time{}, kerr.TopicAuthorizationFailed
+		return kerr.TopicAuthorizationFailed
 	}
 	topic := c.logs[p.Topic]
 	partition, there := topic.partitions[p.Partition]
 	if !there || partition.leader < 0 {
-		return time.Time{}, cmp.Or(topic.err, errors.New("it has no leader"))
+		return cmp.Or(topic.err, errors.New("it has no leader"))
 	}
 	leader := logreader.RequestFunc(c.client.Broker(int(partition.leader)).RetriableRequest)
 	reader := logreader.Reader{Leader: leader, Topic: p.Topic, TopicID: topic.id, Partition: p.Partition}
-	offset := p.next()
-	for range maxMarkers {
-		fetched, err := fetchBatch(ctx, reader, offset)
-		if err != nil {
-			return time.Time{}, err
+	record, err := nextRecord(ctx, reader, p.next(), *p.End)
+	switch {
+	case err != nil:
+		return err
+	case record == nil:
+		p.NothingToRead, p.TimeLag = true, new(0.0)
+		return nil
+	}
+	if p.first = record.Offset; record.Timestamp.UnixMilli() < 0 {
+		return errors.New("the record has no timestamp")
+	}
+	p.TimeLag = new(max(0, time.Since(record.Timestamp)).Round(time.Millisecond).Seconds())
+	return nil
+}
+
+// nextRecord returns the first record from offset to end that is not aborted, or nil. A read_committed
+// consumer never gets aborted records, so it never commits past those at the end of the log.
+func nextRecord(ctx context.Context, reader logreader.Reader, offset, end int64) (*kgo.Record, error) {
+	options := logreader.Options{MaxBytes: logreader.OneBatch, Committed: true}
+	for skips := range maxSkips {
+		if skips > 1 {
+			options.MaxBytes = skipBytes
+		}
+		fetched, err := fetchBatch(ctx, reader, offset, options)
+		if errors.Is(err, errUnstable) {
+			options.Committed = false
+			continue
+		} else if err != nil {
+			return nil, err
 		}
 		records, next, err := fetched.Records()
 		switch {
-		case len(records) > 0 && records[0].Timestamp.UnixMilli() < 0:
-			return time.Time{}, errors.New("the record has no timestamp")
-		case len(records) > 0:
-			return records[0].Timestamp, nil
-		case err != nil:
-			return time.Time{}, err
-		case p.End != nil && next >= *p.End:
-			return time.Now(), nil
+		case len(records) > 0 && records[0].Offset < end:
+			return records[0], nil
+		case err != nil || next >= end:
+			return nil, err
 		}
 		offset = next
 	}
-	return time.Time{}, fmt.Errorf("the next %d batches have no record", maxMarkers)
+	return nil, fmt.Errorf("the next %s have no record", show.Bytes(maxSkips*skipBytes))
 }
 
+// errUnstable says that a read_committed fetch has reached an open transaction.
+var errUnstable = errors.New("the offset is not below the last stable offset")
+
 // fetchBatch asks for the batch that has an offset until it gets the batch or an error, or ctx ends.
-func fetchBatch(ctx context.Context, reader logreader.Reader, offset int64) (logreader.Fetched, error) {
+func fetchBatch(ctx context.Context, reader logreader.Reader, offset int64, options logreader.Options,
+) (logreader.Fetched, error) {
 	for {
-		fetched, err := reader.Fetch(ctx, offset, logreader.Options{MaxBytes: logreader.OneBatch})
-		if !errors.Is(err, logreader.ErrEmpty) && !errors.Is(err, logreader.ErrNoPartition) {
+		fetched, err := reader.Fetch(ctx, offset, options)
+		switch empty := errors.Is(err, logreader.ErrEmpty); {
+		case empty && options.Committed && offset >= fetched.LastStableOffset:
+			return fetched, errUnstable
+		case !empty && !errors.Is(err, logreader.ErrNoPartition):
 			return fetched, err
 		}
 		if err := backoff.Sleep(ctx, emptyPause); err != nil {

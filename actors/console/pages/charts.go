@@ -124,7 +124,7 @@ func chartsOf(scope history.Scope, values map[history.Metric][]float64) []chart 
 		}
 	}
 	if scope == history.Group {
-		draw("Lag", "count", line{"Records", history.Lag})
+		draw("Lag", "count", line{"Offsets", history.Lag})
 		draw("Consumption", "count/s", line{"Offsets", history.Consumed})
 		return charts
 	}
@@ -134,7 +134,7 @@ func chartsOf(scope history.Scope, values map[history.Metric][]float64) []chart 
 		draw("Requests", "count/s", line{"All types", history.Requests})
 	}
 	draw("Produce latency", "seconds", line{"Mean", history.ProduceMean}, line{"p99", history.ProduceP99})
-	draw("Consumer lag", "count", line{"Records, all groups", history.Lag})
+	draw("Consumer lag", "count", line{"Offsets, all groups", history.Lag})
 	used := "Used, all files"
 	if scope == history.Cluster {
 		used += ", sum of the nodes"

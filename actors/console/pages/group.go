@@ -1,10 +1,12 @@
 package pages
 
 import (
+	"cmp"
 	"strings"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/adminclient/groups"
+	"github.com/chronik-go/chronik/actors/adminclient/show"
 )
 
 func addGroupPage() {
@@ -34,8 +36,11 @@ func (v *pageRequest) group() (*groupShown, error) {
 	switch {
 	case err == nil && len(found) == 1 && found[0].Name == name:
 		return &groupShown{Group: found[0]}, nil
-	case err == nil, strings.HasPrefix(err.Error(), "there is no group"):
+	case err == nil:
 		return nil, notFound("There is no group %s.", name)
+	case strings.HasPrefix(err.Error(), "there is no group"):
+		denial := strings.TrimPrefix(err.Error(), "there is no group "+show.Text(name))
+		return nil, notFound("There is no group %s%s", name, cmp.Or(denial, "."))
 	}
 	return nil, err
 }

@@ -70,6 +70,55 @@ func TestTheFirstUnreadRecordIsDated(t *testing.T) {
 	}
 }
 
+// TestAbortedRecordsHaveNoAge follows a transaction that is longer than one lookup, from open to aborted.
+func TestAbortedRecordsHaveNoAge(t *testing.T) {
+	fs := vfs.NewMem()
+	if err := vfs.MkdirAllSync(fs, "data"); err != nil {
+		t.Fatal(err)
+	}
+	config := partitionlog.Config{SegmentBytes: 1 << 20, IndexIntervalBytes: 4096, RetentionBytes: -1, RetentionMs: -1}
+	log, err := partitionlog.Open(fs, "data/orders-0", config, nil, partitionlog.Boot)
+	if err != nil {
+		t.Fatal(err)
+	}
+	add := func(control bool, sequence int32, record batch.Record) {
+		options := batch.Options{
+			BaseOffset: log.View().End(), Control: control, Transactional: true,
+			Producer: &batch.Producer{ID: 1, Sequence: sequence},
+		}
+		if err := log.Append([]batch.Batch{batch.Build(options, record)}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	expect := func(from protocol.Offset, want int64) cachedTimestamp {
+		t.Helper()
+		since, at, err := timeFrom(log.View(), from)
+		if since != want || err != nil {
+			t.Fatalf("from %d on: got %d, %v, want %d", from, since, err, want)
+		}
+		return cachedTimestamp{since: since, at: at, unstable: at >= log.View().LastStable()}
+	}
+	const count = maxSkipped + 5
+	for i := range int32(count) {
+		add(false, i, batch.Record{Timestamp: 1000})
+	}
+	open := expect(0, 1000)
+	if !open.holds(log.View()) {
+		t.Error("the time of an open transaction is not cached")
+	}
+	add(true, batch.NoSequence, batch.Marker(false, 0, 2000))
+	first := expect(0, skipping)
+	last := expect(first.at, upToDate)
+	if open.holds(log.View()) || first.holds(log.View()) || !last.holds(log.View()) {
+		t.Error("after the abort, only the finished lookup may be used again")
+	}
+	add(false, count, batch.Record{Timestamp: 3000})
+	add(true, batch.NoSequence, batch.Marker(true, 0, 4000))
+	if expect(last.at, 3000); last.holds(log.View()) {
+		t.Error("the cache hides a new record")
+	}
+}
+
 // TestTimesAreForgottenWhenNobodyAsks keeps those that are asked for again and again.
 func TestTimesAreForgottenWhenNobodyAsks(t *testing.T) {
 	var known timestampCache

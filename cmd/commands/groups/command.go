@@ -14,8 +14,8 @@ import (
 type Command struct {
 	session.Flags
 
-	List   List   `cmd:"" help:"List groups with their members and their lag. --json: name, type, state, members, topics, lag, lag_seconds (of the oldest record that is not read)."`
-	Show   Show   `cmd:"" help:"Show the members and offsets of groups. --json: a list of groups with members and partitions; what is not known is null."`
+	List   List   `cmd:"" help:"List groups with their members, their lag and why they are stuck. --json: name, type, state, members, topics, lag (in offsets), lag_seconds (of the oldest record that is not read), reasons."`
+	Show   Show   `cmd:"" help:"Show the members and offsets of groups, and why they do not advance. --json: a list of groups with reasons, members and partitions; what is not known is null."`
 	Seek   Seek   `cmd:"" help:"Reset the offsets of a group that has no members: shown first, done with --yes."`
 	Config Config `cmd:"" help:"Show the configs of a group, or change them: group config billing consumer.session.timeout.ms=1m."`
 	Delete Delete `cmd:"" help:"Delete groups with their offsets: shown first, done with --yes."`

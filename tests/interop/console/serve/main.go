@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -21,6 +22,7 @@ var (
 	issuer   = flag.String("issuer", "", "with -logins: offer single sign-on at this instance of ../provider")
 	traffic  = flag.Bool("traffic", false, "run producers and consumers with varying rates, for screenshots")
 	registry = flag.Bool("registry", false, "run the schema registry, with some subjects and encoded records")
+	stuck    = flag.Bool("stuck", false, "with -logins: add a group for each reason why a group does not advance")
 	still    = flag.Bool("still", false, "write nothing after the start, and add groups of more kinds")
 )
 
@@ -46,6 +48,51 @@ func run() error {
 	if err != nil {
 		return err
 	}
+	if err := furnish(ctx, starting, cluster); err != nil {
+		return err
+	}
+	observer, err := cluster.NewObserver()
+	if err != nil {
+		return err
+	}
+	defer observer.Close()
+	switch {
+	case *still:
+		if err := observer.AddGroups(ctx); err != nil {
+			return err
+		}
+	case *traffic:
+		go func() { log.Err(cluster.Traffic(ctx)).Msg("the traffic has ended") }()
+	default:
+		go func() { _ = cluster.Write(ctx) }() // Writes may fail, because tests kill nodes.
+	}
+	var stuckGroups *stage.StuckGroups
+	if *stuck {
+		if stuckGroups, err = stage.StartStuckGroups(ctx, cluster.Cluster); err != nil {
+			return err
+		}
+	}
+	line, _ := json.Marshal(map[string]any{
+		"cases":    stage.GroupCases,
+		"consoles": []string{cluster.Console(1), cluster.Console(2), cluster.Console(3)},
+		"user":     stage.Admin, "password": stage.Password, "hostile": stage.Hostile,
+	})
+	fmt.Println(string(line))
+	commands := bufio.NewScanner(os.Stdin)
+	for commands.Scan() {
+		if group, is := strings.CutPrefix(commands.Text(), "group show "); is && *stuck {
+			line, _ := json.Marshal(stuckGroups.Show(group, false)) // A string can always be encoded.
+			fmt.Println(string(line))
+			continue
+		}
+		fmt.Println(answer(ctx, cluster, observer, commands.Text()))
+	}
+	cancel()
+	return cluster.Stop()
+}
+
+// furnish adds what the flags ask for. starting bounds all steps but the slow one.
+func furnish(ctx, starting context.Context, cluster *stage.Stage) error {
 	if err := cluster.Furnish(starting); err != nil {
 		return err
 	}
@@ -64,32 +111,7 @@ func run() error {
 			return err
 		}
 	}
-	observer, err := cluster.NewObserver()
-	if err != nil {
-		return err
-	}
-	defer observer.Close()
-	switch {
-	case *still:
-		if err := observer.AddGroups(ctx); err != nil {
-			return err
-		}
-	case *traffic:
-		go func() { log.Err(cluster.Traffic(ctx)).Msg("the traffic has ended") }()
-	default:
-		go func() { _ = cluster.Write(ctx) }() // Writes may fail, because tests kill nodes.
-	}
-	line, _ := json.Marshal(map[string]any{
-		"consoles": []string{cluster.Console(1), cluster.Console(2), cluster.Console(3)},
-		"user":     stage.Admin, "password": stage.Password, "hostile": stage.Hostile,
-	})
-	fmt.Println(string(line))
-	commands := bufio.NewScanner(os.Stdin)
-	for commands.Scan() {
-		fmt.Println(answer(ctx, cluster, observer, commands.Text()))
-	}
-	cancel()
-	return cluster.Stop()
+	return nil
 }
 
 // answer does what a command says.

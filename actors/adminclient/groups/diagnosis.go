@@ -1,0 +1,395 @@
+package groups
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/chronik-go/chronik/actors/adminclient/show"
+	"github.com/chronik-go/chronik/internal/evidence"
+)
+
+// How long a consumer may take before that counts as a reason.
+const (
+	// minPatience is twice the interval at which most clients commit by default. A group that is known to
+	// commit less often gets twice its own interval.
+	minPatience = evidence.Pause
+	// maxPatience is the default of max.poll.interval.ms. It also applies to a member that advances in other
+	// partitions, since clients work through one partition after the other.
+	maxPatience = 5 * time.Minute
+	// sharePatience is the default duration of an acquisition lock.
+	sharePatience = 30 * time.Second
+)
+
+// diagnosis finds the reasons why one group does not advance. It is pure.
+type diagnosis struct {
+	*Group
+	*observations
+	reasons
+	history   *evidence.History // nil if it is unknown
+	commits   map[topicPartition]evidence.Commit
+	owners    map[topicPartition][]evidence.Member
+	readers   []evidence.Member // the members, or else the clients that may assign partitions themselves
+	advancing map[evidence.Member]bool
+	hindered  map[string]bool // ids of clients for which a reason is known that is not about a partition
+	stalled   bool            // Some partition has not advanced for longer than its patience.
+	read      bool            // Some partition is being fetched.
+}
+
+// diagnose sets the reasons of a group whose lag has been summed up, and says what could not be checked.
+func (g *Group) diagnose(seen *observations) {
+	d := newDiagnosis(g, seen)
+	var waiting []*Position
+	for _, p := range g.Positions {
+		switch {
+		case p.leaderless:
+			d.add(Reason{
+				Kind: NoLeader, Summary: "A partition has no leader, so nobody can read it.",
+				Advice: "Start the nodes that hold its replicas; chronik-server topic show " +
+					"and chronik-server cluster status name them.",
+			}, p, "no leader")
+		case p.Lag == nil || d.checkRange(p):
+		case p.hasUnread():
+			waiting = append(waiting, p)
+			d.stalled, d.read = d.stalled || d.isStalled(p), d.read || d.fetchOf(p).active()
+		}
+	}
+	if !g.caughtUp() {
+		d.checkGroupDenials()
+		d.checkQuotas(waiting)
+		d.checkRebalances()
+		g.Unchecked = d.unchecked()
+	}
+	for _, p := range waiting {
+		_ = d.checkTopicDenials(p) || d.checkTransactions(p) || d.checkFetchError(p) || d.checkReader(p)
+	}
+	g.Reasons = d.sorted()
+}
+
+func newDiagnosis(g *Group, seen *observations) *diagnosis {
+	d := &diagnosis{
+		Group: g, observations: seen, history: seen.histories[g.Name], readers: g.readers(seen),
+		commits: map[topicPartition]evidence.Commit{}, owners: map[topicPartition][]evidence.Member{},
+		advancing: map[evidence.Member]bool{}, hindered: map[string]bool{},
+	}
+	for _, member := range g.Members {
+		for topic, numbers := range member.Partitions {
+			for _, number := range numbers {
+				at := topicPartition{topic, number}
+				d.owners[at] = append(d.owners[at], member.identify())
+			}
+		}
+	}
+	for _, commit := range valueOr(d.history, evidence.History{}).Commits {
+		at := topicPartition{commit.Topic, commit.Partition.Partition}
+		d.commits[at] = commit
+		if owners := d.owners[at]; len(owners) == 1 && commit.Still < minPatience {
+			d.advancing[owners[0]] = true
+		}
+	}
+	return d
+}
+
+func (m Member) identify() evidence.Member {
+	return evidence.Member{Name: evidence.Clip(m.Name()), Client: evidence.NewClient(m.Client, m.Host)}
+}
+
+// readers returns the members of a group or, if it has none, the clients that have used its offsets.
+func (g *Group) readers(seen *observations) (readers []evidence.Member) {
+	for _, member := range g.Members {
+		readers = append(readers, member.identify())
+	}
+	history := seen.histories[g.Name]
+	if len(readers) > 0 || history == nil {
+		return readers
+	}
+	clients, added := slices.Clone(history.NonMembers), map[evidence.Client]bool{}
+	for _, commit := range history.Commits {
+		if commit.By != nil {
+			clients = append(clients, *commit.By)
+		}
+	}
+	for _, client := range clients {
+		if !added[client] && !slices.Contains(seen.adminIDs, client.ID) {
+			readers, added[client] = append(readers, evidence.Member{Client: client}), true
+		}
+	}
+	return readers
+}
+
+// caughtUp reports whether the group is known to have partitions, and no record to read in any of them.
+func (g *Group) caughtUp() bool {
+	return g.Lag != nil && !g.LagAtLeast && (*g.Lag == 0 || g.NothingToRead)
+}
+
+func (p *Position) hasUnread() bool { return valueOr(p.Lag, 0) > 0 && !p.NothingToRead }
+
+func (p *Position) key() topicPartition { return topicPartition{p.Topic, p.Partition} }
+
+// candidates returns who may be reading a partition.
+func (d *diagnosis) candidates(p *Position) []evidence.Member {
+	if owners := d.owners[p.key()]; len(owners) > 0 {
+		return owners
+	}
+	return d.readers
+}
+
+// memberFetch is a fetch with the member that is taken to have sent it.
+type memberFetch struct {
+	nodeFetch
+	member evidence.Member
+}
+
+// active reports whether there is a fetch, and whether it is recent and has succeeded.
+func (f *memberFetch) active() bool { return f != nil && f.Code == 0 && f.Idle < minPatience }
+
+// fetchOf returns how the group reads a partition, or nil. Consumers of other groups can have the same client
+// id and host, so it returns the fetch that speaks most for the group being healthy.
+func (d *diagnosis) fetchOf(p *Position) (best *memberFetch) {
+	shareGroup := ""
+	if d.Type == shareType {
+		shareGroup = evidence.Clip(d.Name)
+	}
+	for _, fetch := range d.fetches[p.key()] {
+		member, found := match(d.candidates(p), fetch.Client)
+		if !found || fetch.ShareGroup != shareGroup {
+			continue
+		}
+		next := &memberFetch{fetch, member}
+		if best == nil || cmp.Or(prefer(next.Host != "", best.Host != ""), prefer(next.active(), best.active()),
+			cmp.Compare(next.Offset, best.Offset), cmp.Compare(next.Busy, best.Busy)) < 0 {
+			best = next
+		}
+	}
+	return best
+}
+
+// prefer orders true before false.
+func prefer(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case a:
+		return -1
+	}
+	return 1
+}
+
+// match returns the member that a client of a report may be.
+func match(members []evidence.Member, client evidence.Client) (evidence.Member, bool) {
+	for _, member := range members {
+		if member.ID == client.ID && (client.Host == "" || member.Host == client.Host) {
+			return member, true
+		}
+	}
+	return evidence.Member{}, false
+}
+
+// still returns for how long the group could have advanced in a partition and has not. It is 0 if unknown.
+func (d *diagnosis) still(p *Position) time.Duration {
+	if d.history == nil {
+		return 0
+	}
+	still := d.history.Observed
+	if commit, found := d.commits[p.key()]; found {
+		still = commit.Still
+	}
+	if causes := d.history.Rebalances; len(causes) > 0 {
+		still = min(still, causes[len(causes)-1].Age)
+	}
+	return still
+}
+
+func (d *diagnosis) patience(p *Position) time.Duration {
+	switch owners := d.owners[p.key()]; {
+	case d.Type == shareType:
+		return sharePatience
+	case len(owners) == 1 && d.advancing[owners[0]]:
+		return maxPatience
+	}
+	return min(max(minPatience, 2*d.commits[p.key()].Interval), maxPatience)
+}
+
+// isStalled reports whether records of a partition have waited for longer than the group should need.
+func (d *diagnosis) isStalled(p *Position) bool {
+	patience, fetch := d.patience(p), d.fetchOf(p)
+	switch {
+	case d.still(p) < patience:
+		return false
+	case fetch == nil || fetch.Code != 0 || fetch.Idle >= patience:
+		return true
+	case d.Type == shareType:
+		return fetch.Busy >= patience
+	case fetch.Offset <= p.firstUnread() && !fetch.Behind:
+		return false // The records have arrived after its last fetch.
+	case p.Offset == nil && !fetch.Served:
+		return false // It has begun at the end of the log, and has nothing to commit.
+	case p.firstUnread() < fetch.From:
+		return fetch.Busy+evidence.Pause >= patience
+	}
+	return fetch.Busy >= patience
+}
+
+// checkRange reports whether an offset out of range is the reason in a partition.
+func (d *diagnosis) checkRange(p *Position) bool {
+	fetch := d.fetchOf(p)
+	if d.Type == shareType || fetch.active() && fetch.Served {
+		return false // The consumer has reset its offset. A share group follows the log start by itself.
+	}
+	offset, subject := valueOr(p.Offset, *p.Start), "the committed offset"
+	if fetch != nil && fetch.Code == kerr.OffsetOutOfRange.Code && (fetch.Offset < *p.Start || fetch.Offset > *p.End) {
+		offset, subject = fetch.Offset, who(fetch.member)+" fetches an offset that is not there:"
+	} else if offset == *p.Start-1 && *p.Lag == 0 {
+		return false // An idle group stays before the marker of the last transaction.
+	}
+	reason := Reason{
+		Kind: OffsetOutOfRange, Summary: "An offset is out of range.",
+		Advice: "A consumer with auto.offset.reset=none fails here, and any other jumps to the start or the end. " +
+			"To choose, stop the consumers and run: chronik-server group seek " + argument(d.Name, "GROUP") +
+			" --topic TOPIC:PARTITION --to start",
+	}
+	switch {
+	case offset < *p.Start:
+		d.add(reason, p, fmt.Sprintf("%s %d is below the log start %d; the records between were deleted",
+			subject, offset, *p.Start))
+	case offset > *p.End:
+		d.add(reason, p, fmt.Sprintf("%s %d is beyond the log end %d", subject, offset, *p.End))
+	default:
+		return false
+	}
+	if len(d.Members) == 0 && fetch == nil && p.hasUnread() {
+		d.checkReader(p)
+	}
+	return true
+}
+
+// checkFetchError reports whether a partition answers its reader with an error that a retry does not cure.
+func (d *diagnosis) checkFetchError(p *Position) bool {
+	fetch := d.fetchOf(p)
+	if fetch == nil {
+		return false
+	}
+	advice := "Look for \"cannot read partition\" in the log of that node, and run chronik-server cluster status."
+	failure := kerr.TypedErrorForCode(fetch.Code)
+	switch failure {
+	case kerr.KafkaStorageError, kerr.CorruptMessage:
+	case kerr.UnsupportedCompressionType:
+		advice = "The topic is compressed with zstd. Upgrade the client."
+	default:
+		return false
+	}
+	d.add(Reason{
+		Kind: FetchError, Summary: fmt.Sprintf("The fetches of %s fail with %s.", who(fetch.member), failure.Message),
+		Advice: advice, Clients: []evidence.Member{fetch.member},
+	}, p, fmt.Sprintf("at offset %d on node %d", fetch.Offset, fetch.node))
+	return true
+}
+
+// checkReader looks for the reason in who reads a partition, and reports whether it has found one.
+func (d *diagnosis) checkReader(p *Position) bool {
+	fetch, owners := d.fetchOf(p), d.owners[p.key()]
+	behind := show.Counted(*p.Lag, "offset", "offsets") + " behind"
+	switch {
+	case d.membersErr != nil:
+		return false
+	case len(d.Members) == 0 && fetch == nil:
+		return d.checkNoMembers(p, behind)
+	case len(d.Members) > 0 && d.State != "Stable" && len(owners) == 0:
+		return false // The rebalance has yet to assign it.
+	case fetch == nil && len(owners) == 0 && (d.history == nil || d.isStalled(p)):
+		d.add(Reason{
+			Kind: Unassigned, Summary: "No member is assigned to a partition with lag.",
+			Advice: "Subscribe a consumer to the topic. If the group has stopped reading the topic on purpose, " +
+				"its offsets there expire after offsets.retention.minutes.",
+		}, p, behind)
+		return true
+	case !d.isStalled(p):
+		return false
+	case fetch == nil && len(d.silentNodes) == 0:
+		d.addNotFetching(owners[0], p, behind+", and no node has a fetch from it")
+	case fetch == nil || d.hindered[fetch.member.ID]:
+		return false
+	case fetch.Idle >= d.patience(p):
+		d.addNotFetching(fetch.member, p, behind+", last fetch "+roughly(fetch.Idle)+" ago")
+	case fetch.Code == 0:
+		d.addNotCommitting(fetch, p)
+	}
+	return true
+}
+
+func (d *diagnosis) checkNoMembers(p *Position, behind string) bool {
+	commit := d.commits[p.key()]
+	if commit.By != nil && commit.Interval > 0 && commit.Still < d.patience(p) || p.Offset == nil && d.read {
+		return false // Clients assign partitions themselves, and this one advances or is not theirs.
+	}
+	reason := Reason{
+		Kind: NoMembers, Summary: "The group has no members.",
+		Advice: "Start its consumers. If nothing needs the group, remove it: chronik-server group delete " +
+			argument(d.Name, "GROUP"),
+	}
+	if causes := valueOr(d.history, evidence.History{}).Rebalances; len(causes) > 0 {
+		d.add(reason, nil, describeCause(causes[len(causes)-1]))
+	}
+	d.add(reason, p, behind)
+	return true
+}
+
+func (d *diagnosis) addNotFetching(member evidence.Member, p *Position, fact string) {
+	if d.hindered[member.ID] {
+		return
+	}
+	summary := capitalized(who(member)) + " has partitions and does not fetch them."
+	d.add(Reason{
+		Kind: NotFetching, Summary: summary, Clients: []evidence.Member{member},
+		Advice: "It is blocked in its handler, has paused the partitions, or cannot reach their leaders. " +
+			"Look at its log and its threads, or restart it.",
+	}, p, fact)
+}
+
+func (d *diagnosis) addNotCommitting(fetch *memberFetch, p *Position) {
+	reason := Reason{Kind: NotCommitting, Clients: []evidence.Member{fetch.member}}
+	if d.Type == shareType {
+		reason.Summary = capitalized(who(fetch.member)) + " fetches and does not acknowledge."
+		reason.Advice = "Make it accept, release or reject each record before the record's lock expires."
+		d.add(reason, p, "no acknowledgement for "+roughly(fetch.Busy))
+		return
+	}
+	reason.Summary = capitalized(who(fetch.member)) + " fetches and does not commit."
+	reason.Advice = "Check that it commits (enable.auto.commit, or its own calls), and that its handler does not " +
+		"fail at the same record again and again. After a restart it reads everything since its last commit again."
+	committed := "nothing is committed"
+	if p.Offset != nil {
+		committed = fmt.Sprintf("the committed offset has stayed at %d", *p.Offset)
+	}
+	d.add(reason, p, fmt.Sprintf("it fetches at offset %d, and %s for at least %s",
+		fetch.Offset, committed, roughly(d.still(p))))
+}
+
+// unchecked says which reasons may be missing.
+func (d *diagnosis) unchecked() (gaps []string) {
+	if err := cmp.Or(d.membersErr, d.offsetsErr, d.topicsErr); err != nil {
+		gaps = append(gaps, "The members, offsets or topics of the group are not all known: "+show.Text(err.Error()))
+	}
+	silent := 0
+	for _, p := range d.Positions {
+		if p.End == nil && !p.leaderless && d.topicsErr == nil {
+			silent++
+		}
+	}
+	if silent > 0 {
+		gaps = append(gaps, "The offsets of "+show.Counted(silent, "partition", "partitions")+" are not known")
+	}
+	if err := d.historyErrs[d.Name]; err != nil {
+		gaps = append(gaps, "Rebalances and commits are not known: "+show.Text(err.Error()))
+	}
+	if d.offsetsErr == nil {
+		gaps = append(append(gaps, d.silentNodes...), d.gaps...)
+	}
+	for i := range gaps {
+		gaps[i] += "."
+	}
+	return gaps
+}
