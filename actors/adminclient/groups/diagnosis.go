@@ -4,24 +4,11 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/internal/evidence"
-)
-
-// How long a consumer may take before that counts as a reason.
-const (
-	// minPatience is twice the interval at which most clients commit by default. A group that is known to
-	// commit less often gets twice its own interval.
-	minPatience = evidence.Pause
-	// maxPatience is the default of max.poll.interval.ms. It also applies to a member that advances in other
-	// partitions, since clients work through one partition after the other.
-	maxPatience = 5 * time.Minute
-	// sharePatience is the default duration of an acquisition lock.
-	sharePatience = 30 * time.Second
 )
 
 // diagnosis finds the reasons why one group does not advance. It is pure.
@@ -31,6 +18,7 @@ type diagnosis struct {
 	reasons
 	history   *evidence.History // nil if it is unknown
 	commits   map[topicPartition]evidence.Commit
+	pending   map[topicPartition]*evidence.PendingCommit
 	owners    map[topicPartition][]evidence.Member
 	readers   []evidence.Member // the members, or else the clients that may assign partitions themselves
 	advancing map[evidence.Member]bool
@@ -83,7 +71,9 @@ func newDiagnosis(g *Group, seen *observations) *diagnosis {
 			}
 		}
 	}
-	for _, commit := range valueOr(d.history, evidence.History{}).Commits {
+	history := valueOr(d.history, evidence.History{})
+	d.pending = overdueCommits(history.Pending)
+	for _, commit := range history.Commits {
 		at := topicPartition{commit.Topic, commit.Partition.Partition}
 		d.commits[at] = commit
 		if owners := d.owners[at]; len(owners) == 1 && commit.Still < minPatience {
@@ -129,110 +119,6 @@ func (p *Position) hasUnread() bool { return valueOr(p.Lag, 0) > 0 && !p.Nothing
 
 func (p *Position) key() topicPartition { return topicPartition{p.Topic, p.Partition} }
 
-// candidates returns who may be reading a partition.
-func (d *diagnosis) candidates(p *Position) []evidence.Member {
-	if owners := d.owners[p.key()]; len(owners) > 0 {
-		return owners
-	}
-	return d.readers
-}
-
-// memberFetch is a fetch with the member that is taken to have sent it.
-type memberFetch struct {
-	nodeFetch
-	member evidence.Member
-}
-
-// active reports whether there is a fetch, and whether it is recent and has succeeded.
-func (f *memberFetch) active() bool { return f != nil && f.Code == 0 && f.Idle < minPatience }
-
-// fetchOf returns how the group reads a partition, or nil. Consumers of other groups can have the same client
-// id and host, so it returns the fetch that speaks most for the group being healthy.
-func (d *diagnosis) fetchOf(p *Position) (best *memberFetch) {
-	shareGroup := ""
-	if d.Type == shareType {
-		shareGroup = evidence.Clip(d.Name)
-	}
-	for _, fetch := range d.fetches[p.key()] {
-		member, found := match(d.candidates(p), fetch.Client)
-		if !found || fetch.ShareGroup != shareGroup {
-			continue
-		}
-		next := &memberFetch{fetch, member}
-		if best == nil || cmp.Or(prefer(next.Host != "", best.Host != ""), prefer(next.active(), best.active()),
-			cmp.Compare(next.Offset, best.Offset), cmp.Compare(next.Busy, best.Busy)) < 0 {
-			best = next
-		}
-	}
-	return best
-}
-
-// prefer orders true before false.
-func prefer(a, b bool) int {
-	switch {
-	case a == b:
-		return 0
-	case a:
-		return -1
-	}
-	return 1
-}
-
-// match returns the member that a client of a report may be.
-func match(members []evidence.Member, client evidence.Client) (evidence.Member, bool) {
-	for _, member := range members {
-		if member.ID == client.ID && (client.Host == "" || member.Host == client.Host) {
-			return member, true
-		}
-	}
-	return evidence.Member{}, false
-}
-
-// still returns for how long the group could have advanced in a partition and has not. It is 0 if unknown.
-func (d *diagnosis) still(p *Position) time.Duration {
-	if d.history == nil {
-		return 0
-	}
-	still := d.history.Observed
-	if commit, found := d.commits[p.key()]; found {
-		still = commit.Still
-	}
-	if causes := d.history.Rebalances; len(causes) > 0 {
-		still = min(still, causes[len(causes)-1].Age)
-	}
-	return still
-}
-
-func (d *diagnosis) patience(p *Position) time.Duration {
-	switch owners := d.owners[p.key()]; {
-	case d.Type == shareType:
-		return sharePatience
-	case len(owners) == 1 && d.advancing[owners[0]]:
-		return maxPatience
-	}
-	return min(max(minPatience, 2*d.commits[p.key()].Interval), maxPatience)
-}
-
-// isStalled reports whether records of a partition have waited for longer than the group should need.
-func (d *diagnosis) isStalled(p *Position) bool {
-	patience, fetch := d.patience(p), d.fetchOf(p)
-	switch {
-	case d.still(p) < patience:
-		return false
-	case fetch == nil || fetch.Code != 0 || fetch.Idle >= patience:
-		return true
-	case d.Type == shareType:
-		return fetch.Busy >= patience
-	case fetch.Offset <= p.firstUnread() && !fetch.Behind:
-		return false // The records have arrived after its last fetch.
-	case p.Offset == nil && !fetch.Served:
-		return false // It has begun at the end of the log, and has nothing to commit.
-	case p.firstUnread() < fetch.From:
-		return fetch.Busy+evidence.Pause >= patience
-	}
-	return fetch.Busy >= patience
-}
-
 // checkRange reports whether an offset out of range is the reason in a partition.
 func (d *diagnosis) checkRange(p *Position) bool {
 	fetch := d.fetchOf(p)
@@ -240,8 +126,9 @@ func (d *diagnosis) checkRange(p *Position) bool {
 		return false // The consumer has reset its offset. A share group follows the log start by itself.
 	}
 	offset, subject := valueOr(p.Offset, *p.Start), "the committed offset"
-	if fetch != nil && fetch.Code == kerr.OffsetOutOfRange.Code && (fetch.Offset < *p.Start || fetch.Offset > *p.End) {
-		offset, subject = fetch.Offset, who(fetch.member)+" fetches an offset that is not there:"
+	failed := fetch != nil && fetch.Code == kerr.OffsetOutOfRange.Code
+	if failed && (fetch.Offset < *p.Start || fetch.Offset > *p.End) {
+		offset, subject = fetch.Offset, who(fetch.member)+" fails to fetch, since offset"
 	} else if offset == *p.Start-1 && *p.Lag == 0 {
 		return false // An idle group stays before the marker of the last transaction.
 	}

@@ -41,10 +41,7 @@ func (d *diagnosis) checkTopicDenials(p *Position) bool {
 	if len(denials) == 0 {
 		return false
 	}
-	fetch, candidates := d.fetchOf(p), d.candidates(p)
-	if len(d.Members) == 0 {
-		candidates = slices.Concat(candidates, formerClients(d.history))
-	}
+	fetch, candidates := d.fetchOf(p), d.withFormerClients(d.candidates(p))
 	for _, denial := range denials {
 		member, known := match(candidates, denial.Client)
 		readsSince := fetch.active() && fetch.Idle < max(denial.Age, time.Second)
@@ -55,6 +52,15 @@ func (d *diagnosis) checkTopicDenials(p *Position) bool {
 		return true
 	}
 	return false
+}
+
+// withFormerClients adds the former members of a group that has lost all of them. A denial ends many
+// consumers, and a long throttle keeps some from sending heartbeats.
+func (d *diagnosis) withFormerClients(readers []evidence.Member) []evidence.Member {
+	if len(d.Members) > 0 {
+		return readers
+	}
+	return slices.Concat(readers, formerClients(d.history))
 }
 
 // formerClients returns the clients that have caused the rebalances of a history, which may be nil.
@@ -90,13 +96,14 @@ func describeDenial(denial nodeDenial) string {
 
 // checkQuotas looks for readers that a quota holds back while records wait.
 func (d *diagnosis) checkQuotas(waiting []*Position) {
-	if len(waiting) == 0 {
+	if len(waiting) == 0 && len(d.Positions) > 0 {
 		return
 	}
+	readers := d.withFormerClients(d.readers)
 	for _, throttle := range d.throttles {
-		member, known := match(d.readers, throttle.Client)
+		member, known := match(readers, throttle.Client)
 		if throttle.Quota == quotas.ConnectionCreationRate.String() {
-			known = d.stalled && slices.ContainsFunc(d.readers, func(reader evidence.Member) bool {
+			known = d.stalled && slices.ContainsFunc(readers, func(reader evidence.Member) bool {
 				member = reader
 				return reader.Host == throttle.Host
 			})

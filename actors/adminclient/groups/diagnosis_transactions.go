@@ -2,7 +2,6 @@ package groups
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/actors/adminclient/transactions"
@@ -37,26 +36,37 @@ func (d *diagnosis) waitsAt(lastStable int64, p *Position, fetch *memberFetch) b
 // checkPendingCommits reports whether a transaction has sent an offset for a partition and does not end. A
 // consumer that takes the partition over then waits for that offset (KIP-447).
 func (d *diagnosis) checkPendingCommits(p *Position, fetch *memberFetch) bool {
-	for _, pending := range valueOr(d.history, evidence.History{}).Pending {
-		if pending.Age < minPatience || fetch.active() && !d.isStalled(p) ||
-			!slices.Contains(pending.Partitions, evidence.Partition{Topic: p.Topic, Partition: p.Partition}) {
-			continue
-		}
-		owner := transactions.Transaction{
-			ID: d.transactionalIDs[pending.ProducerID], State: transactions.Ongoing, ProducerID: pending.ProducerID,
-			ProducerEpoch: -1,
-		}
-		name := fmt.Sprintf("%s (producer %d)", show.Text(owner.ID), owner.ProducerID)
-		if owner.ID == "" {
-			owner.State, name = transactions.Unknown, fmt.Sprint("of producer ", owner.ProducerID)
-		}
-		d.add(Reason{
-			Kind: OpenTransaction, Transaction: &owner, Advice: transactionAdvice(owner),
-			Summary: "The open transaction " + name + " has sent offsets for the group and has not ended.",
-		}, p, "pending for "+roughly(pending.Age)+"; a consumer that starts here waits for it")
-		return fetch != nil || len(d.Members) > 0
+	pending := d.pending[p.key()]
+	if pending == nil || fetch.active() && !d.isStalled(p) {
+		return false
 	}
-	return false
+	owner := transactions.Transaction{
+		ID: d.transactionalIDs[pending.ProducerID], State: transactions.Ongoing, ProducerID: pending.ProducerID,
+		ProducerEpoch: -1,
+	}
+	name := fmt.Sprintf("%s (producer %d)", show.Text(owner.ID), owner.ProducerID)
+	if owner.ID == "" {
+		owner.State, name = transactions.Unknown, fmt.Sprint("of producer ", owner.ProducerID)
+	}
+	d.add(Reason{
+		Kind: OpenTransaction, Transaction: &owner, Advice: transactionAdvice(owner),
+		Summary: "The open transaction " + name + " has sent offsets for the group and has not ended.",
+	}, p, "pending for "+roughly(pending.Age)+"; a consumer that starts here waits for it")
+	return fetch != nil || len(d.Members) > 0
+}
+
+// overdueCommits returns the oldest pending commit of each partition, unless it is recent.
+func overdueCommits(all []evidence.PendingCommit) map[topicPartition]*evidence.PendingCommit {
+	oldest := map[topicPartition]*evidence.PendingCommit{}
+	for i, pending := range all {
+		for _, p := range pending.Partitions {
+			at := topicPartition{p.Topic, p.Partition}
+			if pending.Age >= minPatience && (oldest[at] == nil || oldest[at].Age < pending.Age) {
+				oldest[at] = &all[i]
+			}
+		}
+	}
+	return oldest
 }
 
 func transactionAdvice(t transactions.Transaction) string {

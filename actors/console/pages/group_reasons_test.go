@@ -84,7 +84,7 @@ func checkReasons(t *testing.T, run *stage.StuckGroups, b *browser, wanted stage
 		onPage = append(onPage, match[1])
 	}
 	for _, got := range [][]string{inJSON, onPage} {
-		if slices.Contains(wanted.Reasons, "rebalances") || wanted.Group == "ahead" { // They are often empty.
+		if slices.Contains(wanted.Reasons, "rebalances") { // They are often empty.
 			got = slices.DeleteFunc(got, func(kind string) bool { return kind == "no members" })
 		}
 		if !slices.Equal(got, wanted.Reasons) {

@@ -62,7 +62,7 @@ var GroupCases = []GroupCase{
 	{"trimmed", []string{"offset out of range"}, []string{"5 is below the log start 10"}, groupRun.trim},
 	{"ahead", []string{"offset out of range"}, []string{"900 is beyond the log end 20"},
 		func(g groupRun) error { return g.commit(900) }},
-	{"throttled", []string{"quota"}, []string{"consumer_byte_rate throttles member", "each node is 100"},
+	{"throttled", []string{"quota"}, []string{"consumer_byte_rate throttles member", "each node is 300"},
 		groupRun.throttle},
 	{"denied-topic", []string{"denied ACL"}, []string{"deny READ on topic denied-topic to User:bob, member"},
 		func(g groupRun) error {
@@ -119,7 +119,7 @@ func (g groupRun) blockRebalance() error {
 		return err
 	}
 	context.AfterFunc(g.ctx, first.AllowRebalance)
-	return g.consume(g.classic(kgo.ClientID("newcomer"), kgo.Balancers(kgo.RangeBalancer())))
+	return g.consume(g.classic(kgo.ClientID("newcomer"), kgo.DisableAutoCommit(), kgo.Balancers(kgo.RangeBalancer())))
 }
 
 // consumeAndCommit runs a consumer that assigns the partition itself.
@@ -230,7 +230,7 @@ func (g groupRun) trim() error {
 func (g groupRun) throttle() error {
 	_, err := g.admin.AlterClientQuotas(g.ctx, []kadm.AlterClientQuotaEntry{{
 		Entity: kadm.ClientQuotaEntity{{Type: "client-id", Name: new(g.name + "-app")}},
-		Ops:    []kadm.AlterClientQuotaOp{{Key: "consumer_byte_rate", Value: 100}},
+		Ops:    []kadm.AlterClientQuotaOp{{Key: "consumer_byte_rate", Value: 300}},
 	}})
 	return g.feed(errors.Join(err, g.consume(g.classic())))
 }

@@ -1,0 +1,140 @@
+package groups
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/actors/adminclient/transactions"
+	"github.com/chronik-go/chronik/internal/evidence"
+)
+
+// example is a group whose member has fetched up to offset 20 for a minute, and has committed 5.
+type example struct {
+	group   *Group
+	seen    *observations
+	history *evidence.History
+	fetch   *evidence.Fetch // nil: there is none
+}
+
+var (
+	app    = evidence.Client{ID: "app", Host: "10.0.0.1"}
+	orders = evidence.Partition{Topic: "orders"}
+)
+
+func diagnosed(change func(*example)) *Group {
+	e := &example{
+		group: &Group{
+			Name: "billing", State: "Stable", Positions: []*Position{{Topic: "orders", Offset: new(int64(5))}},
+			Members: []Member{{ID: "m", Client: app.ID, Host: app.Host, Partitions: map[string][]int32{"orders": {0}}}},
+		},
+		seen:    newObservations(),
+		history: &evidence.History{Observed: time.Hour, Commits: []evidence.Commit{{Partition: orders, Still: time.Minute}}},
+		fetch:   &evidence.Fetch{Client: app, Partition: orders, Offset: 20, From: 5, Busy: time.Minute, Served: true},
+	}
+	change(e)
+	if e.seen.histories[e.group.Name] = e.history; e.fetch != nil {
+		e.seen.addReport(1, &evidence.Report{Fetches: []evidence.Fetch{*e.fetch}})
+	}
+	e.group.measure(map[string]topicLogs{"orders": {partitions: map[int32]*partitionLog{0: {end: 20}}}})
+	e.group.sum()
+	e.group.diagnose(e.seen)
+	return e.group
+}
+
+// rebalanced gives the example one cause each second, the last of them age ago.
+func rebalanced(age time.Duration, causes ...evidence.Cause) func(*example) {
+	return func(e *example) {
+		e.history.Commits[0].Still = 0
+		for i, cause := range causes {
+			e.history.Rebalances = append(e.history.Rebalances, evidence.Rebalance{
+				Member: evidence.Member{Client: app}, Cause: cause, Epoch: int32(i),
+				Age: age + time.Duration(len(causes)-1-i)*time.Second,
+			})
+		}
+	}
+}
+
+func TestAReasonNeedsEvidence(t *testing.T) {
+	const joined, again, left = evidence.Joined, evidence.Rejoined, evidence.Left
+	blockAt := func(e *example, age float64) {
+		e.fetch.Offset, e.fetch.Committed = 5, true
+		e.seen.blocked[topicPartition{"orders", 0}] = &transactions.Blocked{
+			LastStable: 5, End: 20, Transaction: transactions.Transaction{AgeSeconds: &age},
+		}
+	}
+	for name, test := range map[string]struct {
+		change func(*example)
+		want   string
+	}{
+		"no commit":                     {func(*example) {}, "not committing"},
+		"a recent commit":               {func(e *example) { e.history.Commits[0].Still = time.Second }, ""},
+		"commits once a minute":         {func(e *example) { e.history.Commits[0].Interval = time.Minute }, ""},
+		"the first records for long":    {func(e *example) { e.fetch.Busy = time.Second }, ""},
+		"records after its last fetch":  {func(e *example) { e.fetch.Offset = 5 }, ""},
+		"the same records again":        {func(e *example) { e.fetch.Offset, e.fetch.Behind = 5, true }, "not committing"},
+		"another address at the leader": {func(e *example) { e.fetch.Host = "" }, "not committing"},
+		"an old fetch":                  {func(e *example) { e.fetch.Idle = time.Minute }, "not fetching"},
+		"the fetch of another client":   {func(e *example) { e.fetch.ID = "other" }, "not fetching"},
+		"a storage error":               {func(e *example) { e.fetch.Code = kerr.KafkaStorageError.Code }, "fetch error"},
+		"a seek beyond the end": {func(e *example) {
+			e.fetch.Offset, e.fetch.Code = 99, kerr.OffsetOutOfRange.Code
+		}, "offset out of range"},
+		"a silent node": {func(e *example) { e.fetch, e.seen.silentNodes = nil, []string{"node 2"} }, "?"},
+		"Apache Kafka": {func(e *example) {
+			e.fetch, e.history, e.seen.historyErrs["billing"] = nil, nil, errNoEvidence
+		}, "?"},
+		"unknown members":     {func(e *example) { e.group.Members, e.group.membersErr = nil, errNoAnswer }, "?"},
+		"no owner":            {func(e *example) { e.group.Members[0].Partitions, e.fetch = nil, nil }, "unassigned"},
+		"idle":                {func(e *example) { e.group.Members, *e.group.Positions[0].Offset = nil, 20 }, ""},
+		"a long transaction":  {func(e *example) { blockAt(e, 60) }, "open transaction"},
+		"a brief transaction": {func(e *example) { blockAt(e, 1) }, ""},
+		"read_uncommitted":    {func(e *example) { blockAt(e, 60); e.fetch.Offset, e.fetch.Committed = 20, false }, "not committing"},
+		"a cooperative start": {rebalanced(0, joined, joined, again, joined, again, joined, again), ""},
+		"one restart":         {rebalanced(0, joined, left, joined), ""},
+		"a crash loop":        {rebalanced(0, joined, left, joined, evidence.SessionTimeout, joined), "rebalances"},
+		"enforced rebalances": {rebalanced(0, joined, again, again, again), "rebalances"},
+		"a past crash loop":   {rebalanced(time.Minute, joined, left, joined, left, joined), ""},
+		"a throttle has ended the session": {func(e *example) {
+			rebalanced(0, joined, evidence.SessionTimeout)(e)
+			e.group.Members = nil
+			e.seen.addReport(1, &evidence.Report{Throttles: []evidence.Throttle{{Client: app, Quota: "consumer_byte_rate"}}})
+		}, "quota, no members"},
+		"an outsider is denied": {func(e *example) {
+			e.history.Commits[0].Still = 0
+			e.seen.addReport(1, &evidence.Report{Denials: []evidence.Denial{{Client: evidence.Client{ID: "x"}, Group: "billing"}}})
+		}, ""},
+	} {
+		if g := diagnosed(test.change); summarize([]*Group{g})[0].Stuck() != test.want {
+			t.Errorf("%s: got %+v and %q, want %q", name, g.Reasons, g.Unchecked, test.want)
+		}
+	}
+}
+
+func TestNamesStayTextInReasons(t *testing.T) {
+	const hostile = "a; rm -rf \x1b[2J\n"
+	for _, change := range []func(*example){
+		func(e *example) { e.group.Members[0].Client, e.group.Members[0].ID = hostile, hostile },
+		func(e *example) { e.group.Name, e.group.Members = hostile, nil },
+	} {
+		reason := diagnosed(change).Reasons[0]
+		if text := fmt.Sprint(reason.Summary, reason.Facts); strings.ContainsAny(text, "\x1b\n") || strings.Contains(reason.Advice, "rm -rf") {
+			t.Errorf("got %q and %q", text, reason.Advice)
+		}
+	}
+}
+
+func TestAServerWithoutEvidenceIsRecognized(t *testing.T) {
+	kafka := func(context.Context, kmsg.Request) (kmsg.Response, error) {
+		return kmsg.NewPtrDescribeGroupsResponse(), nil
+	}
+	if report, err := askNode(t.Context(), kafka, &evidence.Query{}); !errors.Is(err, errNoEvidence) {
+		t.Errorf("got %+v, %v", report, err)
+	}
+}
