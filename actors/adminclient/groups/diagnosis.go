@@ -159,7 +159,7 @@ func (d *diagnosis) checkFetchError(p *Position) bool {
 	if fetch == nil {
 		return false
 	}
-	advice := "Look for \"cannot read partition\" in the log of that node, and run chronik-server cluster status."
+	advice := "Look for \"cannot read partition\" in the log of that node."
 	failure := kerr.TypedErrorForCode(fetch.Code)
 	switch failure {
 	case kerr.KafkaStorageError, kerr.CorruptMessage:
@@ -169,8 +169,9 @@ func (d *diagnosis) checkFetchError(p *Position) bool {
 		return false
 	}
 	d.add(Reason{
-		Kind: FetchError, Summary: fmt.Sprintf("The fetches of %s fail with %s.", who(fetch.member), failure.Message),
-		Advice: advice, Clients: []evidence.Member{fetch.member},
+		Kind:    FetchError,
+		Summary: fmt.Sprintf("The fetches of %s fail with %s.", who(fetch.member), failure.Message),
+		Advice:  advice, Clients: []evidence.Member{fetch.member},
 	}, p, fmt.Sprintf("at offset %d on node %d", fetch.Offset, fetch.node))
 	return true
 }
@@ -245,8 +246,8 @@ func (d *diagnosis) addNotCommitting(fetch *memberFetch, p *Position) {
 		return
 	}
 	reason.Summary = capitalized(who(fetch.member)) + " fetches and does not commit."
-	reason.Advice = "Check that it commits (enable.auto.commit, or its own calls), and that its handler does not " +
-		"fail at the same record again and again. After a restart it reads everything since its last commit again."
+	reason.Advice = "Check that it commits (enable.auto.commit, or its own calls), and that its handler " +
+		"does not fail at the same record again and again."
 	committed := "nothing is committed"
 	if p.Offset != nil {
 		committed = fmt.Sprintf("the committed offset has stayed at %d", *p.Offset)
@@ -258,13 +259,19 @@ func (d *diagnosis) addNotCommitting(fetch *memberFetch, p *Position) {
 // unchecked says which reasons may be missing.
 func (d *diagnosis) unchecked() (gaps []string) {
 	if err := cmp.Or(d.membersErr, d.offsetsErr, d.topicsErr); err != nil {
-		gaps = append(gaps, "The members, offsets or topics of the group are not all known: "+show.Text(err.Error()))
+		gaps = append(gaps, "Its members, offsets or topics are not all known: "+show.Text(err.Error()))
 	}
-	silent := 0
+	silent, unread := 0, 0
 	for _, p := range d.Positions {
 		if p.End == nil && !p.leaderless && d.topicsErr == nil {
 			silent++
+		} else if p.hasUnread() && !p.probed() && d.isStalled(p) {
+			unread++
 		}
+	}
+	if unread > 0 {
+		gaps = append(gaps, "The next record of "+show.Counted(unread, "partition", "partitions")+
+			" was not read, so the lag there may be only transaction markers and aborted records")
 	}
 	if silent > 0 {
 		gaps = append(gaps, "The offsets of "+show.Counted(silent, "partition", "partitions")+" are not known")

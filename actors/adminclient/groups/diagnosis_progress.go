@@ -115,6 +115,8 @@ func (d *diagnosis) isStalled(p *Position) bool {
 		return fetch.Busy >= patience
 	case fetch.Offset <= p.firstUnread() && !fetch.Behind:
 		return false // The records have arrived after its last fetch.
+	case !p.probed() && *p.Lag == 1 && fetch.Offset == *p.End:
+		return false // Most clients do not commit past the marker of the last transaction.
 	case p.Offset == nil && !fetch.Served:
 		return false // It has begun at the end of the log, and has nothing to commit.
 	case p.firstUnread() < fetch.From:

@@ -31,7 +31,8 @@ func (d *diagnosis) checkRebalances() {
 	waited := d.history.Observed
 	if len(causes) > 0 {
 		last := causes[len(causes)-1]
-		waited = causes[slices.IndexFunc(causes, func(r evidence.Rebalance) bool { return r.Epoch == last.Epoch })].Age
+		first := slices.IndexFunc(causes, func(r evidence.Rebalance) bool { return r.Epoch == last.Epoch })
+		waited = causes[first].Age
 		d.checkRepetition(causes)
 	}
 	if waited < minPatience {

@@ -73,16 +73,17 @@ func TestAReasonNeedsEvidence(t *testing.T) {
 		change func(*example)
 		want   string
 	}{
-		"no commit":                     {func(*example) {}, "not committing"},
-		"a recent commit":               {func(e *example) { e.history.Commits[0].Still = time.Second }, ""},
-		"commits once a minute":         {func(e *example) { e.history.Commits[0].Interval = time.Minute }, ""},
-		"the first records for long":    {func(e *example) { e.fetch.Busy = time.Second }, ""},
-		"records after its last fetch":  {func(e *example) { e.fetch.Offset = 5 }, ""},
-		"the same records again":        {func(e *example) { e.fetch.Offset, e.fetch.Behind = 5, true }, "not committing"},
-		"another address at the leader": {func(e *example) { e.fetch.Host = "" }, "not committing"},
-		"an old fetch":                  {func(e *example) { e.fetch.Idle = time.Minute }, "not fetching"},
-		"the fetch of another client":   {func(e *example) { e.fetch.ID = "other" }, "not fetching"},
-		"a storage error":               {func(e *example) { e.fetch.Code = kerr.KafkaStorageError.Code }, "fetch error"},
+		"no commit":                          {func(*example) {}, "not committing"},
+		"a recent commit":                    {func(e *example) { e.history.Commits[0].Still = time.Second }, ""},
+		"commits once a minute":              {func(e *example) { e.history.Commits[0].Interval = time.Minute }, ""},
+		"the first records for long":         {func(e *example) { e.fetch.Busy = time.Second }, ""},
+		"records after its last fetch":       {func(e *example) { e.fetch.Offset = 5 }, ""},
+		"the same records again":             {func(e *example) { e.fetch.Offset, e.fetch.Behind = 5, true }, "not committing"},
+		"another address at the leader":      {func(e *example) { e.fetch.Host = "" }, "not committing"},
+		"an old fetch":                       {func(e *example) { e.fetch.Idle = time.Minute }, "not fetching"},
+		"the fetch of another client":        {func(e *example) { e.fetch.ID = "other" }, "not fetching"},
+		"a last offset that may be a marker": {func(e *example) { *e.group.Positions[0].Offset = 19 }, ""},
+		"a storage error":                    {func(e *example) { e.fetch.Code = kerr.KafkaStorageError.Code }, "fetch error"},
 		"a seek beyond the end": {func(e *example) {
 			e.fetch.Offset, e.fetch.Code = 99, kerr.OffsetOutOfRange.Code
 		}, "offset out of range"},

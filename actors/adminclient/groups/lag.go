@@ -92,3 +92,6 @@ func (p *Position) next() int64 { return max(valueOr(p.Offset, 0), valueOr(p.Sta
 
 // firstUnread returns the offset of the next record, or a lower one if that is unknown.
 func (p *Position) firstUnread() int64 { return max(p.next(), p.first) }
+
+// probed reports whether measureTimeLag has looked for the next record.
+func (p *Position) probed() bool { return p.TimeLag != nil || p.first > 0 }

@@ -165,7 +165,8 @@ func (c *cluster) observeActivity(seen *observations, groups []*Group) {
 	}
 	for _, why := range keysOf(failed) {
 		seen.silentNodes = append(seen.silentNodes, fmt.Sprintf(
-			"Fetches, quotas and denied ACLs on node %s are not known: %s", show.IDs(failed[why], ", "), show.Text(why)))
+			"Fetches, quotas and denied ACLs on node %s are not known: %s",
+			show.IDs(failed[why], ", "), show.Text(why)))
 	}
 	seen.sort()
 }

@@ -47,8 +47,8 @@ func TestChartsShowWhatHappenedBeforeAPageWasOpened(t *testing.T) {
 		time.Sleep(12 * time.Second)
 		b := c.browse(1)
 		for page, line := range map[string]string{
-			"/": "Consumer lag/Records, all groups", "/topics/payments": "Consumer lag/Records, all groups",
-			"/groups/" + url.PathEscape(stage.Hostile): "Lag/Records",
+			"/": "Consumer lag/Offsets, all groups", "/topics/payments": "Consumer lag/Offsets, all groups",
+			"/groups/" + url.PathEscape(stage.Hostile): "Lag/Offsets",
 		} {
 			times, lines := b.chartLines(page)
 			if got := lines[line][len(times)-1]; got == nil || *got != 470 {

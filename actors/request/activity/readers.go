@@ -186,7 +186,9 @@ func (r *Reader) prune(now int64) {
 		return
 	}
 	before := len(r.cursors)
-	maps.DeleteFunc(r.cursors, func(_ wal.GroupID, c *cursor) bool { return now-c.until.Load() > int64(retention) })
+	maps.DeleteFunc(r.cursors, func(_ wal.GroupID, c *cursor) bool {
+		return now-c.until.Load() > int64(retention)
+	})
 	r.table.cursors.Add(int64(len(r.cursors) - before))
 	r.incomplete.Store(false)
 }

@@ -22,7 +22,7 @@ var (
 	issuer   = flag.String("issuer", "", "with -logins: offer single sign-on at this instance of ../provider")
 	traffic  = flag.Bool("traffic", false, "run producers and consumers with varying rates, for screenshots")
 	registry = flag.Bool("registry", false, "run the schema registry, with some subjects and encoded records")
-	stuck    = flag.Bool("stuck", false, "with -logins: add a group for each reason why a group does not advance")
+	stuck    = flag.Bool("stuck", false, "with -logins: add groups that are stuck, one for each reason")
 	still    = flag.Bool("still", false, "write nothing after the start, and add groups of more kinds")
 )
 

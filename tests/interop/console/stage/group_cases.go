@@ -50,7 +50,7 @@ var GroupCases = []GroupCase{
 		func(g groupRun) error { return g.consume(g.classic(kgo.DisableAutoCommit())) }},
 	{"uncommitted-848", []string{"not committing"}, []string{`(client "uncommitted-848-app" on `},
 		func(g groupRun) error { return g.consume(g.kip848(kgo.DisableAutoCommit())) }},
-	{"uncommitted-self", []string{"not committing"}, []string{`Client "uncommitted-self-app" on `, "stayed at 5"},
+	{"uncommitted-self", []string{"not committing"}, []string{`Client "uncommitted-self-app"`, "stayed at 5"},
 		groupRun.commitOnce},
 	{"unacknowledged", []string{"not committing"}, []string{"fetches and does not acknowledge"},
 		groupRun.neverAcknowledge},
@@ -68,7 +68,7 @@ var GroupCases = []GroupCase{
 		func(g groupRun) error {
 			return errors.Join(g.allow(kadm.OpRead, kadm.OpDescribe), g.consume(g.classic(asBob)))
 		}},
-	{"denied-group", []string{"denied ACL", "no members"}, []string{"deny READ on group denied-group to User:bob"},
+	{"denied-group", []string{"denied ACL", "no members"}, []string{"READ on group denied-group to User:bob"},
 		func(g groupRun) error {
 			return errors.Join(g.commit(5), g.allow(kadm.OpDescribe, kadm.OpRead), g.consume(g.classic(asBob)))
 		}},
@@ -119,7 +119,8 @@ func (g groupRun) blockRebalance() error {
 		return err
 	}
 	context.AfterFunc(g.ctx, first.AllowRebalance)
-	return g.consume(g.classic(kgo.ClientID("newcomer"), kgo.DisableAutoCommit(), kgo.Balancers(kgo.RangeBalancer())))
+	return g.consume(g.classic(kgo.ClientID("newcomer"), kgo.DisableAutoCommit(),
+		kgo.Balancers(kgo.RangeBalancer())))
 }
 
 // consumeAndCommit runs a consumer that assigns the partition itself.
@@ -207,9 +208,10 @@ func (g groupRun) sendOffsets() error {
 	add.TransactionalID, add.ProducerID, add.ProducerEpoch, add.Group = id, producer, epoch, g.name
 	commit.TransactionalID, commit.ProducerID, commit.ProducerEpoch, commit.Group = id, producer, epoch, g.name
 	topics, err := g.admin.ListTopics(g.ctx, g.name)
-	commit.Topics = []kmsg.TxnOffsetCommitRequestTopic{
-		{Topic: g.name, TopicID: topics[g.name].ID, Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{{Offset: 7}}},
-	}
+	commit.Topics = []kmsg.TxnOffsetCommitRequestTopic{{
+		Topic: g.name, TopicID: topics[g.name].ID,
+		Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{{Offset: 7}},
+	}}
 	_, addErr := add.RequestWith(g.ctx, client)
 	response, commitErr := commit.RequestWith(g.ctx, client)
 	if err := errors.Join(err, addErr, commitErr); err != nil {

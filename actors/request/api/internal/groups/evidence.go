@@ -62,7 +62,9 @@ func (b *reportBuilder) addHistories(items []common.CoordinatorCall) {
 		if !is || entries > evidence.MaxEntries {
 			continue
 		}
-		history.Commits = slices.DeleteFunc(history.Commits, func(c evidence.Commit) bool { return b.Hides(c.Topic) })
+		history.Commits = slices.DeleteFunc(history.Commits, func(c evidence.Commit) bool {
+			return b.Hides(c.Topic)
+		})
 		for i := range history.Pending {
 			pending := &history.Pending[i]
 			pending.Partitions = slices.DeleteFunc(pending.Partitions, func(p evidence.Partition) bool {
