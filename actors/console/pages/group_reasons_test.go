@@ -48,7 +48,7 @@ func TestEachReasonOfAStuckGroupIsNamed(t *testing.T) {
 			if wanted.Group != stage.Leaderless {
 				checkReasons(t, run, b, wanted)
 				_, row, _ := strings.Cut(list, "<bdi>"+wanted.Group+"</bdi>")
-				if row, _, _ = strings.Cut(row, "</tr>"); strings.Contains(row, "stuck: ") != (wanted.Reasons != nil) {
+				if row, _, _ = strings.Cut(row, "</tr>"); strings.Contains(row, "state bad") != (wanted.Reasons != nil) {
 					t.Errorf("group %s has the row %s", wanted.Group, row)
 				}
 			}

@@ -84,7 +84,8 @@ func (v *pageRequest) groupTable(topic string, rows []*groups.Summary) (*groupsS
 	}
 	columns = append(columns,
 		optionalColumn("lag", "Lag", func(g *groups.Summary) *int64 { return g.Lag }),
-		optionalColumn("time-lag", "Time lag", func(g *groups.Summary) *float64 { return g.TimeLag }))
+		optionalColumn("time-lag", "Time lag", func(g *groups.Summary) *float64 { return g.TimeLag }),
+		textColumn("stuck", "Stuck", (*groups.Summary).Stuck))
 	measure := func(some []*groups.Summary) error { return v.measureGroups(topic, some) }
 	found, err := measuredListOf(v, rows, name, measure, columns...)
 	return &groupsShown{Topic: topic, List: found}, err

@@ -53,8 +53,8 @@ test("each stuck group has its reason, and a healthy one has none", async () => 
 
 test("the list marks stuck groups", () => eventually(async () => {
   await page.goto(`${stage.consoles[0]}/groups`);
-  assert.match(await page.getByRole("row", { name: "abandoned" }).innerText(), /stuck: no members/);
-  assert.doesNotMatch(await page.getByRole("row", { name: "healthy-848" }).innerText(), /stuck/);
+  assert.match(await page.getByRole("row", { name: "abandoned" }).innerText(), /no members/);
+  assert.equal(await page.getByRole("row", { name: "healthy-848" }).locator(".bad").count(), 0);
 }));
 
 test("a partition without a leader is named", async () => {
