@@ -12,7 +12,8 @@ let page;
 /** @type {string[]} */
 let heard;
 before(async () => {
-  [stage, chromium] = await Promise.all([start("-logins", "-stuck", "-still"), open()]);
+  stage = await start("-logins", "-stuck", "-still");
+  chromium = await open();
   page = await chromium.browser.newPage();
   await page.goto(`${stage.consoles[0]}/groups`);
   await page.getByLabel("User").fill(stage.user);

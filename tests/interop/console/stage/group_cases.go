@@ -166,7 +166,7 @@ func (g groupRun) neverAcknowledge() error {
 		if response, err := heartbeat.RequestWith(g.ctx, client); err == nil && response.ErrorCode == 0 {
 			heartbeat.MemberEpoch = response.MemberEpoch
 		}
-		response, err := fetch.RequestWith(g.ctx, client.Broker(int(topics[g.name].Partitions[0].Leader)))
+		response, err := fetch.RequestWith(g.ctx, client.Broker(int(g.leader)))
 		if fetch.ShareSessionEpoch++; err != nil || response.ErrorCode != 0 {
 			fetch.ShareSessionEpoch = 0
 		}
@@ -222,10 +222,15 @@ func (g groupRun) sendOffsets() error {
 
 // trim deletes the records at the committed offset, and starts a consumer that does not reset it.
 func (g groupRun) trim() error {
-	var offsets kadm.Offsets
-	offsets.AddOffset(g.name, 0, 10, -1)
-	deleted, err := g.admin.DeleteRecords(g.ctx, offsets)
-	return errors.Join(err, deleted.Error(), g.commit(5),
+	request := kmsg.NewPtrDeleteRecordsRequest()
+	request.Topics = []kmsg.DeleteRecordsRequestTopic{
+		{Topic: g.name, Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Offset: 10}}},
+	}
+	response, err := request.RequestWith(g.ctx, g.tool.Broker(int(g.leader)))
+	if err != nil {
+		return err
+	}
+	return errors.Join(kerr.ErrorForCode(response.Topics[0].Partitions[0].ErrorCode), g.commit(5),
 		g.consume(g.classic(kgo.ConsumeResetOffset(kgo.NoResetOffset()))))
 }
 

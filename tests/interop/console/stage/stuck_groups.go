@@ -33,8 +33,9 @@ type StuckGroups struct {
 // groupRun starts the clients of one case.
 type groupRun struct {
 	*StuckGroups
-	name  string
-	admin *kadm.Client
+	name   string
+	leader int32 // the node with the only replica of its topic
+	admin  *kadm.Client
 }
 
 // StartStuckGroups starts GroupCases in a cluster of three with logins. Their clients run until ctx ends.
@@ -50,8 +51,11 @@ func StartStuckGroups(ctx context.Context, cluster *testcluster.Cluster) (*Stuck
 		return nil, err
 	}
 	for i, c := range GroupCases {
-		g := groupRun{s, c.Group, admin}
-		if err := g.createTopic(int32(1 + i%2)); err != nil {
+		g := groupRun{s, c.Group, int32(1 + i%2), admin}
+		if c.Group == Leaderless {
+			g.leader = 3
+		}
+		if err := g.createTopic(); err != nil {
 			return nil, fmt.Errorf("topic %s: %w", c.Group, err)
 		}
 		if err := c.start(g); err != nil {
@@ -83,14 +87,11 @@ func (s *StuckGroups) Print(operation ops.Operation, json bool) string {
 }
 
 // createTopic puts the topic on one node, so that many groups have their coordinator elsewhere.
-func (g groupRun) createTopic(node int32) error {
-	if g.name == Leaderless {
-		node = 3
-	}
+func (g groupRun) createTopic() error {
 	request := kmsg.NewPtrCreateTopicsRequest()
 	request.Topics = []kmsg.CreateTopicsRequestTopic{{
 		Topic: g.name, NumPartitions: -1, ReplicationFactor: -1,
-		ReplicaAssignment: []kmsg.CreateTopicsRequestTopicReplicaAssignment{{Replicas: []int32{node}}},
+		ReplicaAssignment: []kmsg.CreateTopicsRequestTopicReplicaAssignment{{Replicas: []int32{g.leader}}},
 	}}
 	response, err := request.RequestWith(g.ctx, g.tool)
 	if err != nil {
