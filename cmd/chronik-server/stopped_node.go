@@ -39,6 +39,13 @@ func changeDataDir(
 	if _, there := storedNode(settings.DataDir); !there {
 		return fmt.Errorf("%s contains no data of a node", settings.DataDir)
 	}
+	if command != "storage verify" && !line.Storage.Salvage.DryRun {
+		restore, err := offline.BecomeOwner(settings.DataDir)
+		defer restore()
+		if err != nil {
+			printError(p, err)
+		}
+	}
 	if command == "recover" {
 		return line.Recover.Run(settings, out)
 	}

@@ -4,9 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path"
 	"strings"
-	"syscall"
 
 	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/actors/config"
@@ -119,8 +117,6 @@ func (c *SalvageCommand) Run(s *session.Session, settings *config.Config) error 
 	}
 	if c.DryRun {
 		run = salvage.Verify
-	} else if err := checkOwner(settings.DataDir); err != nil {
-		return err
 	}
 	report, err := run(s.Context, options)
 	done := "the node can be started; the damaged files are in " + show.Text(report.SetAside) +
@@ -138,17 +134,6 @@ func (c *SalvageCommand) Run(s *session.Session, settings *config.Config) error 
 		return s.Line("%s", done)
 	}
 	return printDamage(s, report, done)
-}
-
-// checkOwner keeps root from writing files that the user of the node could not change. The directory itself
-// may be a mount point that belongs to root.
-func checkOwner(dir string) error {
-	var info syscall.Stat_t
-	if syscall.Geteuid() != 0 || syscall.Stat(path.Join(dir, "meta.properties"), &info) != nil || info.Uid == 0 {
-		return nil
-	}
-	return fmt.Errorf("nothing was changed: the node could not use files that root writes; run the command as "+
-		"the user of the node, as with sudo -u '#%d'", info.Uid)
 }
 
 func planSummary(plan salvage.Report) string {
