@@ -57,8 +57,8 @@ func Explain(err error) error {
 	case errors.As(err, new(x509.UnknownAuthorityError)) && !strings.Contains(err.Error(), "-ca "):
 		return fmt.Errorf("%w; --ca names the authority that signed the certificates of all nodes", err)
 	case errors.As(err, &connecting) && connecting.Op == "dial" && !errors.Is(err, context.Canceled):
-		return fmt.Errorf("%w; that is the address the cluster gives to clients: "+
-			"advertise in its configuration sets it", err)
+		return fmt.Errorf("%w; that is the address the cluster gives to clients: if the node is running, "+
+			"correct its advertise.kafka (--advertise), or advertise of its listener", err)
 	case errors.Is(err, kgo.ErrRecordTimeout), errors.Is(err, context.DeadlineExceeded):
 		return fmt.Errorf("%w; chronik-server cluster status tells whether the cluster is well", err)
 	}

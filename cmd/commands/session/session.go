@@ -57,6 +57,7 @@ type Session struct {
 	admin      *kadm.Client
 	open       []*kgo.Client
 	choice     NodeChoice
+	dials      dialWatch
 
 	registry          *sr.Client // nil until it is needed
 	registryTransport *registryTransport
@@ -107,7 +108,8 @@ func (s *Session) Admin() (*kadm.Client, error) {
 // connected and authenticated. Close closes it.
 func (s *Session) Client(more ...kgo.Opt) (*kgo.Client, error) {
 	if s.abort != nil {
-		more = append(slices.Clip(more), kgo.WithHooks(&loginWatch{abort: s.abort, since: map[int32]time.Time{}}))
+		logins := &loginWatch{abort: s.abort, since: map[int32]time.Time{}}
+		more = append(slices.Clip(more), kgo.WithHooks(logins, &s.dials))
 	}
 	if s.Connect != nil {
 		return s.Connect(more...)
