@@ -249,9 +249,9 @@ func (r *run) report(s *session.Session) error {
 	if len(r.active()) > 0 {
 		upTo = fmt.Sprintf(" They have all that was committed at %s.", r.UpTo.Format(time.TimeOnly))
 	}
-	err := s.Line("%s copied%s: %s offsets, %s in %s (%s/s).%s",
-		show.Counted(len(r.active()), "topic", "topics"), compared, show.Count(records), show.Bytes(r.Bytes),
-		show.Time(time.Duration(r.Seconds*float64(time.Second))), show.Bytes(rate), upTo)
+	err := s.Line("%s copied%s: %s, %s in %s (%s/s).%s",
+		show.Counted(len(r.active()), "topic", "topics"), compared, show.Counted(records, "offset", "offsets"),
+		show.Bytes(r.Bytes), show.Time(time.Duration(r.Seconds*float64(time.Second))), show.Bytes(rate), upTo)
 	placed := 0
 	for _, one := range r.Groups {
 		if one.Positions > 0 {
