@@ -245,7 +245,8 @@ func limitOf(key, text string, isSize bool) (kadm.AlterClientQuotaOp, error) {
 		return kadm.AlterClientQuotaOp{Key: key, Remove: true}, nil
 	}
 	if isSize {
-		return kadm.AlterClientQuotaOp{Key: key, Value: float64(size)}, err
+		bytes, err := ops.ParseBytes(strings.TrimSpace(text))
+		return kadm.AlterClientQuotaOp{Key: key, Value: float64(bytes)}, err
 	}
 	number, err := strconv.ParseFloat(strings.TrimSpace(strings.TrimSuffix(text, "%")), 64)
 	if err != nil {

@@ -112,7 +112,15 @@ func (c *Configure) alter(s *ops.Session, client *kgo.Client, configs []groupCon
 	if len(response.Resources) != 1 {
 		return errNoConfigs
 	}
-	return refusal(response.Resources[0].ErrorCode, response.Resources[0].ErrorMessage)
+	if err := refusal(response.Resources[0].ErrorCode, response.Resources[0].ErrorMessage); err != nil {
+		return err
+	}
+	for _, config := range configs {
+		if config.Set {
+			s.NoteIgnoredConfig(kafkaconfig.Group, config.Key)
+		}
+	}
+	return nil
 }
 
 func (c *Configure) describe(s *ops.Session, client *kgo.Client) ([]groupConfig, error) {

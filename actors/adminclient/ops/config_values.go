@@ -1,10 +1,14 @@
 package ops
 
 import (
+	"fmt"
 	"math"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/actors/config"
@@ -36,7 +40,8 @@ func ReadableConfig(key, value string) string {
 
 // ParseConfig converts a typed value of a Kafka config, such as 2w or 1GiB, to milliseconds or bytes. It also
 // takes what ReadableConfig returns. If known has the config as a time or a size and the value is none, the
-// error is a *MisuseError with the accepted forms. All other checks are left to the broker.
+// error has the accepted forms. It is INVALID_CONFIG, as from the broker, which makes all other checks: a
+// script gets the same exit status whichever side refuses a value.
 func ParseConfig(known *kafkaconfig.Table, key, value string) (string, error) {
 	if number, _, _ := strings.Cut(value, " "); ReadableConfig(key, number) == value {
 		value = number
@@ -50,38 +55,57 @@ func ParseConfig(known *kafkaconfig.Table, key, value string) (string, error) {
 		number, valid = parseMillis(value)
 	case strings.HasSuffix(key, ".bytes"):
 		forms = "a size: write whole bytes, or a size such as 512KiB, 64MiB, 1.5GiB or 10GB"
-		number, valid = parseBytes(value)
+		number, err = ParseBytes(value)
+		valid = err == nil
 	}
 	definition := known.Lookup(key)
 	switch {
 	case !valid && (definition == nil || forms == ""):
 		return value, nil
 	case !valid:
-		return "", Misuse("%s: %.100q is not %s, or unlimited", key, value, forms)
+		return "", invalidConfig("%s: %.100q is not %s, or unlimited", key, value, forms)
 	case definition == nil:
 	case forms != "" && number == config.Unlimited:
 		number = unlimitedValue(definition)
 	case definition.Type == kafkaconfig.Int && number > math.MaxInt32:
-		return "", Misuse("%s: %.100q is too large; the limit is %s", key, value,
+		return "", invalidConfig("%s: %.100q is too large; the limit is %s", key, value,
 			ReadableConfig(key, strconv.Itoa(math.MaxInt32)))
 	}
 	return strconv.FormatInt(number, 10), nil
 }
 
-// parseMillis refuses parts of a millisecond: a retention that was rounded to 0 would delete everything.
+func invalidConfig(format string, values ...any) error {
+	return Refused(kerr.InvalidConfig, fmt.Sprintf(format, values...))
+}
+
+// NoteIgnoredConfig tells the user if Chronik only stores the config. Apache Kafka may act on it.
+func (s *Session) NoteIgnoredConfig(known *kafkaconfig.Table, key string) {
+	if definition := known.Lookup(key); definition != nil && definition.Effect == kafkaconfig.Inert {
+		s.Note("Note: %s has no effect on Chronik, which only stores it. %s", key, definition.Doc)
+	}
+}
+
+// parseMillis refuses less than a millisecond: a retention that was rounded to 0 would delete everything.
 func parseMillis(text string) (millis int64, valid bool) {
 	length, err := config.ParseDuration(shortUnits.Replace(normalizeSpaces(text)))
 	if length == config.Unlimited {
 		return config.Unlimited, true
 	}
-	return length.Milliseconds(), err == nil && length%time.Millisecond == 0
+	return length.Milliseconds(), err == nil && (length == 0 || length >= time.Millisecond)
 }
 
-// parseBytes refuses a fraction without a unit: 1.500 is a whole number in some countries.
-func parseBytes(text string) (bytes int64, valid bool) {
+// pointedThousands matches 2.000, which is two thousand in some countries.
+var pointedThousands = regexp.MustCompile(`^\d{1,3}\.000$`)
+
+// ParseBytes is config.ParseSize for commands. It refuses a fraction without a unit, such as 1.5, whose unit
+// was probably forgotten. It takes whole numbers as programs print them: 1e9 and 1048576.0.
+func ParseBytes(text string) (int64, error) {
+	number, err := strconv.ParseFloat(text, 64)
+	if err == nil && number != math.Trunc(number) || pointedThousands.MatchString(text) {
+		return 0, fmt.Errorf("%.100q is not a size; write whole bytes, or add a unit as in 1.5MiB", text)
+	}
 	size, err := config.ParseSize(text)
-	_, noFraction := strconv.ParseFloat(text, 64)
-	return int64(size), err == nil && noFraction != nil
+	return int64(size), err
 }
 
 // unlimitedValue returns -1 if the config takes it, and otherwise the largest number of its type.

@@ -1,8 +1,11 @@
 package ops
 
 import (
+	"errors"
 	"strings"
 	"testing"
+
+	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 )
@@ -15,6 +18,9 @@ func TestConfigsHaveUnitsForPeople(t *testing.T) {
 		"retention.ms=1.5d":               "129600000 (1d 12h)",
 		"retention.ms=unlimited":          "-1 (unlimited)",
 		"retention.bytes=1GiB":            "1073741824 (1.0 GiB)",
+		"retention.bytes=1e9":             "1000000000 (953.7 MiB)",
+		"retention.bytes=1048576.0":       "1048576 (1.0 MiB)",
+		"retention.ms=1.0005s":            "1000 (1s)",
 		"local.retention.ms=-2":           "-2 (as retention.ms)",
 		"local.retention.bytes=unlimited": "-1 (unlimited)",
 		"max.compaction.lag.ms=unlimited": "9223372036854775807 (unlimited)",
@@ -41,11 +47,13 @@ func TestAWrongTimeOrSizeNamesTheConfigAndTheForms(t *testing.T) {
 		"retention.ms=soon": "7d, 2w", "retention.ms=": "7d, 2w", "retention.ms=1.5": "7d, 2w",
 		"retention.ms=500us": "7d, 2w", "retention.ms=1M": "7d, 2w", "retention.ms=1GiB": "7d, 2w",
 		"retention.ms=99999999999999999999": "7d, 2w", "retention.bytes=1.500": "64MiB",
-		"retention.bytes=7d": "64MiB", "segment.bytes=4GiB": "the limit is 2147483647 (2.0 GiB)",
+		"retention.bytes=2.000": "64MiB", "retention.bytes=7d": "64MiB",
+		"segment.bytes=4GiB": "the limit is 2147483647 (2.0 GiB)",
 	} {
 		key, value, _ := strings.Cut(typed, "=")
 		_, err := ParseConfig(kafkaconfig.Topic, key, value)
-		if !IsMisuse(err) || !strings.HasPrefix(err.Error(), key) || !strings.Contains(err.Error(), want) {
+		if IsMisuse(err) || !errors.Is(err, kerr.InvalidConfig) || !strings.HasPrefix(err.Error(), key) ||
+			!strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want an error with %q", typed, err, want)
 		}
 	}

@@ -65,6 +65,7 @@ func (c *Set) Run(s *ops.Session) error {
 	if err := apply(s.Context, client, alter, namesOf(found), int(c.Partitions), small); err != nil {
 		return err
 	}
+	noteIgnored(s, configs)
 	if s.JSON {
 		return s.Value(topics)
 	}

@@ -3,6 +3,7 @@ package topics
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -121,6 +122,13 @@ func setOn(settings []Config) map[string]string {
 		}
 	}
 	return found
+}
+
+// noteIgnored names the configs that were stored and change nothing.
+func noteIgnored(s *ops.Session, configs map[string]string) {
+	for _, key := range slices.Sorted(maps.Keys(configs)) {
+		s.NoteIgnoredConfig(kafkaconfig.Topic, key)
+	}
 }
 
 // split separates arguments into topic names and KEY=VALUE configs. A topic name cannot contain an equals

@@ -3,6 +3,7 @@ package topics
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -52,6 +53,9 @@ func (c *Create) Run(s *ops.Session) error {
 	answers, err := client.CreateTopics(s.Context, c.Partitions, c.Replicas, values, names...)
 	if err != nil {
 		return err
+	}
+	if slices.ContainsFunc(answers.Sorted(), func(r kadm.CreateTopicResponse) bool { return r.Err == nil }) {
+		noteIgnored(s, configs)
 	}
 	return c.report(s, names, answers)
 }

@@ -92,7 +92,7 @@ func TestATopicFromBeginningToEnd(t *testing.T) {
 		!strings.Contains(got, "retention.ms is 3600000") {
 		t.Errorf("a flag between arguments: got %s", got)
 	}
-	chronik(t, "topic", "set", "day-orders", "retention.ms=soon", "-p", "5").fails(t, 2, "retention.ms", "7d, 2w")
+	chronik(t, "topic", "set", "day-orders", "retention.ms=soon", "-p", "5").fails(t, 1, "retention.ms", "7d, 2w")
 	chronik(t, "topic", "set", "day-orders", "segment.bytes=1KiB", "-p", "5").fails(t, 1, "segment.bytes", "INVALID_CONFIG")
 	if got := chronik(t, "topic", "list", "day-orders").succeeds(t); !strings.Contains(got, "day-orders           4") {
 		t.Errorf("a refused change changed something: %s", got)
