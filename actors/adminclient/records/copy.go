@@ -16,7 +16,8 @@ import (
 
 // addPartitionsOf gives a new topic as many partitions as origin, the topic that its records were read from.
 // The records cannot tell that number: the last partitions may be empty, and a pipe cannot be read ahead. It
-// does nothing if the user sees no such topic in this cluster.
+// does nothing if the user sees no such topic in this cluster. A refusal is only noted, since the records may
+// fit all the same.
 func (t *target) addPartitionsOf(s *ops.Session, origin string) error {
 	admin := kadm.NewClient(t.client)
 	found, _ := admin.ListTopicsWithInternal(s.Context, origin) // Without it, a record that does not fit fails.
@@ -29,10 +30,11 @@ func (t *target) addPartitionsOf(s *ops.Session, origin string) error {
 	if response := responses[t.topic]; err == nil && !errors.Is(response.Err, kerr.InvalidPartitions) {
 		err = ops.Refused(response.Err, response.ErrMessage)
 	}
-	if err == nil {
-		err = t.awaitPartitions(s.Context, count)
-	}
 	if err != nil {
+		s.Note("topic %s cannot get the %d partitions of %s: %v", show.Text(t.topic), count, show.Text(origin), err)
+		return s.Context.Err()
+	}
+	if err := t.awaitPartitions(s.Context, count); err != nil {
 		return fmt.Errorf("topic %q cannot get the %d partitions of %q: %w", t.topic, count, origin, err)
 	}
 	t.partitions = count

@@ -41,7 +41,7 @@ func (t *searchCursor) left() int64 {
 // encode returns the text, and how many of the parts have a place in it.
 func (t *searchCursor) encode() (text string, kept int) {
 	b := binary.AppendUvarint([]byte{cursorVersion}, uint64(max(0, t.total)))
-	b = binary.AppendUvarint(b, uint64(t.since))
+	b = binary.AppendUvarint(b, uint64(max(0, t.since)))
 	before := int32(0)
 	for _, one := range t.parts {
 		if len(b) > maxCursorBytes {

@@ -12,7 +12,8 @@ import (
 // metadataInterval is how often --follow checks for new partitions.
 const metadataInterval = 10 * time.Second
 
-// follow prints the records after the ranges as they arrive, until the command is interrupted.
+// follow prints the records after the ranges as they arrive, until the command is interrupted. Their times
+// do not matter: the clock of a producer may be behind.
 func (r *Read) follow(s *session.Session, source *source, parts []*partition, out *output) error {
 	client, err := s.Client(append(consuming(), r.isolation(), kgo.ConsumePartitions(offsets(parts)))...)
 	if err != nil {
@@ -24,7 +25,6 @@ func (r *Read) follow(s *session.Session, source *source, parts []*partition, ou
 		if err != nil {
 			return err
 		}
-		records = source.times.filter(records)
 		for i := 0; i < len(records) && !out.full(); i++ {
 			if err := out.take(records[i]); err != nil {
 				return err

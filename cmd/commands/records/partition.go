@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -23,6 +24,8 @@ type source struct {
 	admin     *kadm.Client // the same, for questions
 	committed bool         // leave out what no transaction has committed
 	times     timeRange    // leave out what has another time
+
+	skippedOlder atomic.Bool // A record in a range was left out because it is too old.
 
 	note  func(format string, values ...any) // It prints a remark, and may be nil.
 	mu    sync.Mutex

@@ -53,7 +53,7 @@ func (*Read) Help() string {
 offsets is kept. With --json each record is one line, and write --json takes it; likewise with --csv.
 
 A time in --from or --to selects records by their own times, which need not rise with the offsets. So --to TIME
-looks at the whole rest of the log.
+looks at the whole rest of the log. --follow prints each new record, whatever its time.
 
 If there is a schema registry, keys and values that have a schema id are printed and filtered as JSON.
 --json, --csv and --hex print that JSON in addition to the stored bytes.`
@@ -155,6 +155,13 @@ func (r *Read) ranges(
 	}
 	if err := r.print(ctx, s, source.merge(ctx, parts), total(parts), out); err != nil {
 		return err
+	}
+	if source.skippedOlder.Load() && !out.full() {
+		if err := out.flush(); err != nil {
+			return err
+		}
+		s.Note("Note: records that are older than --from were left out, although they follow newer ones; " +
+			"--from with an offset prints them too.")
 	}
 	if !r.Follow || out.full() {
 		return nil

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -131,6 +132,9 @@ func (s *stream) fetchAll(ctx context.Context) {
 		if time.Since(began) > silentWait && len(records) > 0 && s.source.times.isTooNew(records[0]) {
 			s.source.noteDelay("reading on to the end of the log, since older records may follow newer ones; " +
 				"--to with an offset ends earlier")
+		}
+		if slices.ContainsFunc(records, s.source.times.isTooOld) {
+			s.source.skippedOlder.Store(true)
 		}
 		records = s.source.times.filter(records)
 		select {

@@ -40,6 +40,10 @@ func TestTimesOutOfOrder(t *testing.T) {
 	wantRead("2 3", "--from", "2", "--to", at(30))
 	wantRead("50 60 30", "--from", at(30), "--follow", "--count", "3")
 
+	if got := chronik(t, "read", "disorder", "--from", at(30)).run(t); !strings.Contains(got.errors, "left out") {
+		t.Errorf("got %+v, want a note on the older records", got)
+	}
+
 	chronik(t, "group", "seek", "disorder", "--topic", "disorder", "--to", at(30), "--yes").succeeds(t)
 	wantRead("50 2 60 3 30 70", "--group", "disorder")
 	trimmed := chronik(t, "topic", "trim", "disorder", "--before", at(30), "--yes").run(t)
@@ -47,6 +51,50 @@ func TestTimesOutOfOrder(t *testing.T) {
 		t.Errorf("got %+v, want a note that older records may stay", trimmed)
 	}
 	wantRead("50 2 60 3 30 70")
+}
+
+// A producer whose clock is behind is not hidden from somebody who follows a topic.
+func TestFollowPrintsNewRecordsOfAnyTime(t *testing.T) {
+	t.Parallel()
+	client := newTopic(t, "late", 1)
+	produce(t, client, kgo.StringRecord("punctual"))
+	following := chronik(t, "read", "late", "--from", "1h", "--follow", "--count", "2").atTerminal(t, 120)
+	following.sees("punctual")
+	produce(t, client, &kgo.Record{Value: []byte("delayed"), Timestamp: time.Now().Add(-2 * time.Hour)})
+	following.sees("delayed")
+	if status, screen := following.ends(); status != 0 {
+		t.Errorf("got status %d: %s", status, screen)
+	}
+}
+
+func TestWrongAndIgnoredConfigs(t *testing.T) {
+	t.Parallel()
+	chronik(t, "topic", "create", "inert", "retention.ms=soon").fails(t, 1, "2w", "INVALID_CONFIG")
+	for _, line := range []string{
+		"topic create inert flush.ms=1s retention.ms=1d", "topic set inert preallocate=true retention.ms=2d --json",
+		"group config inert consumer.assignor.offload.enable=false",
+	} {
+		got := chronik(t, strings.Fields(line)...).run(t)
+		if got.status != 0 || strings.Count(got.errors, "has no effect") != 1 {
+			t.Errorf("%s: got %+v, want one note", line, got)
+		}
+	}
+	chronik(t, "topic", "set", "inert", "segment.bytes=4GiB").fails(t, 1, "too large")
+	chronik(t, "quota", "set", "user=inert", "--write", "1.5").fails(t, 2, "add a unit")
+}
+
+// A user who may not add partitions can still copy the records that fit.
+func TestACopyNeedsNoRightToAlter(t *testing.T) {
+	t.Parallel()
+	newTopic(t, "copier-original", 3)
+	secret := joined(t, "copier")
+	chronik(t, "acl", "allow", "copier", "write", "copier-*").succeeds(t)
+	chronik(t, "acl", "allow", "copier", "create", "copier-*").succeeds(t)
+	got := chronik(t, "write", "copier-copy", "--json").as("copier", secret).
+		reads(`{"topic":"copier-original","partition":0,"value":"a"}`).run(t)
+	if got.status != 0 || !strings.Contains(got.errors, "cannot get the 3 partitions") {
+		t.Errorf("got %+v, want success with a note", got)
+	}
 }
 
 // A committed record takes two offsets, and no command calls those two records.
@@ -116,7 +164,7 @@ func TestGroupConfigsTakeDurations(t *testing.T) {
 	}
 	chronik(t, "group", "config", "tuned", key+"=1m").succeeds(t)
 	wantRow("60000 (1m 0s) group")
-	chronik(t, "group", "config", "tuned", key+"=soon").fails(t, 2, key, "30s")
+	chronik(t, "group", "config", "tuned", key+"=soon").fails(t, 1, key, "30s")
 	chronik(t, "group", "config", "tuned", key+"=1d").fails(t, 1, key, "INVALID_CONFIG")
 	chronik(t, "group", "config", "tuned", key).fails(t, 2, "KEY=VALUE")
 	chronik(t, "group", "config", "tuned", "--reset", "nonsense").fails(t, 2, "no config")
