@@ -71,10 +71,10 @@ func (h heldBack) watch(group string, records bool) (stop func()) {
 	session.Context, h.session = ctx, &session
 	go func() {
 		defer close(done)
-		noted, pendingRounds := map[topicPartition]int64{}, 0
+		stops, pendingRounds := map[topicPartition]stableOffset{}, 0
 		for ctx.Err() == nil {
 			if records {
-				h.noteNew(noted)
+				h.noteNew(stops)
 			}
 			if pendingRounds++; group == "" || !transactions.HasPendingOffsets(ctx, h.client, group) {
 				pendingRounds = 0
@@ -92,14 +92,25 @@ func (h heldBack) watch(group string, records bool) (stop func()) {
 	}
 }
 
-// noteNew notes the lasting transactions that are not in noted, which has last stable offsets, and adds them.
-func (h heldBack) noteNew(noted map[topicPartition]int64) {
+// stableOffset is the last stable offset at which a partition was last seen to be blocked.
+type stableOffset struct {
+	offset int64
+	noted  bool
+}
+
+// noteNew notes each lasting transaction once. One of unknown age, as ACLs make it, counts as lasting when it
+// is seen again. Otherwise every round would note the current transaction of a working producer.
+func (h heldBack) noteNew(stops map[topicPartition]stableOffset) {
 	var fresh []transactions.Blocked
 	for _, b := range transactions.Lasting(h.before(ops.Position{})) {
 		at := topicPartition{b.Topic, b.Partition}
-		if stable, known := noted[at]; !known || stable != b.LastStable {
-			noted[at], fresh = b.LastStable, append(fresh, b)
+		before, known := stops[at]
+		again := known && before.offset == b.LastStable
+		lasting := again || b.Transaction.State != transactions.Unknown
+		if lasting && (!again || !before.noted) {
+			fresh = append(fresh, b)
 		}
+		stops[at] = stableOffset{b.LastStable, lasting}
 	}
 	if h.session.Context.Err() == nil { // Interrupted requests make every transaction look unknown.
 		h.note(fresh)
