@@ -30,7 +30,7 @@ var errChanged = errors.New("nothing was aborted: the transaction that was shown
 type Abort struct {
 	Show
 	Hanging   bool          // Abort the producer's hanging transaction, and not the coordinator's.
-	Force     bool          // With Hanging: also if it cannot be proven that no coordinator knows it.
+	Force     bool          // Also if the cluster cannot ensure that no other transaction is hit.
 	OlderThan time.Duration // Refuse a younger transaction.
 	Seen      string        // If it is set, refuse a transaction with another Fingerprint.
 	Yes       bool          // Skip the confirmation.
@@ -74,8 +74,8 @@ func (a *Abort) Plan(s *ops.Session) (Transaction, error) {
 }
 
 func (a *Abort) plan(c cluster, seen string) (Transaction, error) {
-	if a.Force && !a.Hanging {
-		return Transaction{}, ops.Misuse("--force is only for --hanging")
+	if a.Hanging && a.OlderThan > 0 {
+		return Transaction{}, ops.Misuse("--older-than is not for --hanging: only a coordinator knows the age")
 	}
 	found, err := a.find(c)
 	if err != nil {
@@ -88,6 +88,7 @@ func (a *Abort) plan(c cluster, seen string) (Transaction, error) {
 		return Transaction{}, a.whyNothing(found)
 	}
 	t := found.Transactions[i]
+	t.incomplete = found.Incomplete
 	switch name := show.Text(t.Title()); {
 	case t.State == PrepareCommit, t.State == PrepareAbort:
 		return t, ops.Misuse("the transaction of %s cannot be aborted. %s", name, t.Outlook())
@@ -106,8 +107,17 @@ func (a *Abort) plan(c cluster, seen string) (Transaction, error) {
 		return t, fmt.Errorf("nothing was aborted: it cannot be proven that the transaction of %s hangs. That "+
 			"takes DESCRIBE on the cluster, and nodes that say whether their lists are complete. If you may "+
 			"describe every transactional id and all nodes are well, add --force", name)
+	case t.State == Hanging && t.unguarded && !a.Force:
+		return t, errUntied(t)
 	}
 	return t, nil
+}
+
+// errUntied refuses an abort that a broker may carry out even if the producer has gone on.
+func errUntied(t Transaction) error {
+	command := "chronik-server transaction abort " + t.arguments() + abortFlags[t.State]
+	return fmt.Errorf("nothing was aborted: this cluster cannot tie an abort to one transaction, so it could "+
+		"hit the producer's next one. Once you have stopped the producer, run: %s --force", command)
 }
 
 // whyNothing explains why none of the producer's transactions is of the kind that is to be aborted.
@@ -183,10 +193,8 @@ func (a *Abort) abortAtCoordinator(c cluster, t Transaction) error {
 // fence aborts t on a broker that ignores admintag.Abort. Such a broker checks the producer's epoch, which
 // below transaction version 2 is also that of the producer's next transaction.
 func (a *Abort) fence(c cluster, t Transaction) error {
-	c.session.Note("This broker cannot tie an abort to one transaction. If the producer is still running and " +
-		"ends this transaction at the same moment, its next one may be aborted.")
-	if err := c.session.Confirm(a.Yes, "Abort it all the same?"); err != nil {
-		return err
+	if !a.Force {
+		return errUntied(t)
 	}
 	if _, err := a.plan(c, t.Fingerprint()); err != nil {
 		return err
@@ -257,23 +265,27 @@ func (c cluster) awaitAbort(t Transaction, decided bool) error {
 }
 
 // abortInPartitions writes the abort markers of a hanging transaction (KIP-664). It first repeats the proof
-// that the transaction hangs, since the question may have been open for long.
+// that the transaction hangs, since the question may have been open for long. It stops at the first failure,
+// which may mean that the producer is alive.
 func (a *Abort) abortInPartitions(c cluster, shown Transaction) error {
 	t, err := a.plan(c, shown.Fingerprint())
 	if err != nil {
 		return err
 	}
-	var failed []error
-	for _, p := range t.Partitions {
+	for done, p := range t.Partitions {
 		err := c.writeAbortMarker(p.open)
 		if errors.Is(err, kerr.InvalidTxnState) {
-			err = errChanged
+			err = errors.New("the transaction has ended or gone on")
 		}
 		if err != nil {
-			failed = append(failed, fmt.Errorf("%v: %w", p.key(), err))
+			return fmt.Errorf("the abort stopped after %d of %s: %v: %w", done,
+				show.Counted(len(t.Partitions), "partition", "partitions"), p.key(), err)
 		}
 	}
-	return errors.Join(failed...)
+	if t.incomplete != nil {
+		return fmt.Errorf("it is aborted in the partitions shown, and may be open in others: %w", t.incomplete)
+	}
+	return nil
 }
 
 func (o *openTransaction) condition() admintag.MarkerCondition {

@@ -49,3 +49,12 @@ func TestSuggestedCommandsHaveNoTextThatAShellInterprets(t *testing.T) {
 		}
 	}
 }
+
+func TestAMarkerIsUnguardedIfSomeNodeReportsNoCoverage(t *testing.T) {
+	for _, covered := range []bool{true, false} {
+		got := orphanOf(&openTransaction{}, &Transaction{ID: "job-7"}, &listing{covered: covered})
+		if got.State != Hanging || got.unguarded == covered {
+			t.Errorf("covered: %t; got %+v", covered, got)
+		}
+	}
+}

@@ -18,7 +18,8 @@
 //     coordinator, with none hidden by ACLs (admintag.Coverage). Otherwise the state is Unknown.
 //  3. The partition still has the same transaction, so it has not simply ended before step 2.
 //
-// The abort marker is conditional on what step 1 has seen (admintag.MarkerCondition).
+// The abort marker is conditional on what step 1 has seen (admintag.MarkerCondition). A node that
+// reports no coverage ignores that condition, as it does admintag.Abort, so an abort there needs Abort.Force.
 //
 // This package is not part of the supported API.
 package transactions

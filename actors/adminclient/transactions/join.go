@@ -106,7 +106,7 @@ func (c cluster) orphaned(orphans []openTransaction, owners map[int64]*Transacti
 func orphanOf(orphan *openTransaction, owner *Transaction, l *listing) *Transaction {
 	t := &Transaction{
 		State: Hanging, ProducerID: orphan.producer.ProducerID, ProducerEpoch: orphan.producer.ProducerEpoch,
-		Reason: "no transactional id has this producer",
+		Reason: "no transactional id has this producer", unguarded: !l.covered,
 	}
 	switch {
 	case owner != nil && l.err == nil:

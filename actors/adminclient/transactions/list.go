@@ -96,7 +96,10 @@ func (c cluster) survey(f filter, topic string) (Found, error) {
 	}
 	states, unscanned := c.scan(partitions)
 	var open []openTransaction
-	for _, state := range states {
+	for p, state := range states {
+		if state.err != nil && !errors.Is(state.err, kerr.TopicAuthorizationFailed) {
+			unscanned = fmt.Errorf("%v: %w", p, state.err)
+		}
 		for _, candidate := range state.open {
 			if len(f.producers) == 0 || slices.Contains(f.producers, candidate.producer.ProducerID) {
 				open = append(open, candidate)

@@ -57,6 +57,9 @@ func (q *Show) producerID(c cluster) (int64, error) {
 			return described[0].ProducerID, nil
 		}
 	}
+	if l.err == nil { // A list with a pattern does not say whether a coordinator is missing.
+		l = c.list(filter{producers: []int64{-1}})
+	}
 	return 0, fmt.Errorf("transactional id %s: %w", show.Text(q.ID), cmp.Or(l.err, ErrNotFound))
 }
 

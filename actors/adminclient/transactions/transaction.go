@@ -25,7 +25,7 @@ const briefAge = 3 * time.Second
 type Transaction struct {
 	ID            string      `json:"transactional_id"` // "" in the states Hanging and Unknown
 	State         string      `json:"state"`
-	ProducerID    int64       `json:"producer_id"` // -1 if unknown
+	ProducerID    int64       `json:"producer_id,string"` // -1 if unknown; a float64 would round it
 	ProducerEpoch int32       `json:"producer_epoch"`
 	Coordinator   *int32      `json:"coordinator"`
 	Started       *time.Time  `json:"started"`
@@ -34,7 +34,9 @@ type Transaction struct {
 	Reason        string      `json:"reason,omitempty"` // why the state is Hanging or Unknown
 	Partitions    []Partition `json:"partitions,omitempty"`
 
-	forcible bool // It is Unknown only because the cluster has not said that its list of ids is complete.
+	forcible   bool  // It is Unknown only because the cluster has not said that its list of ids is complete.
+	unguarded  bool  // It is an orphan, and some node may ignore admintag.MarkerCondition.
+	incomplete error // In the plan of an abort, why some of its partitions may be missing.
 }
 
 // Partition is a partition that takes part in a transaction. Unknown values are nil.

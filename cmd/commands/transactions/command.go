@@ -13,7 +13,7 @@ import (
 type Command struct {
 	session.Flags
 
-	List  List  `cmd:"" help:"List open and hanging transactions, the oldest first. --json: transactional_id, state, producer_id, started, age_seconds, timeout_ms, partitions; what is not known is null."`
+	List  List  `cmd:"" help:"List open and hanging transactions, the oldest first. --json: transactional_id, state, producer_id (a string), started, age_seconds, timeout_ms, partitions; what is not known is null."`
 	Show  Show  `cmd:"" help:"Show the transaction of a producer, and the offsets that it holds back in each partition. --json: as for list."`
 	Abort Abort `cmd:"" help:"Abort an open transaction and fence its producer: shown first, done with --yes."`
 }
@@ -50,7 +50,7 @@ type Abort struct {
 	Producer  *int64 `name:"producer" placeholder:"N" help:"The producer id, in place of the transactional id."`
 	OlderThan string `name:"older-than" placeholder:"DURATION" help:"Refuse if the transaction is younger than this, as the next one of a working producer is."`
 	Hanging   bool   `name:"hanging" help:"Abort the producer's hanging transaction, which only its partitions know."`
-	Force     bool   `name:"force" help:"With --hanging: also on a cluster that cannot prove that no coordinator knows the transaction, such as Apache Kafka."`
+	Force     bool   `name:"force" help:"Also on a cluster that cannot ensure that only this transaction is hit, such as Apache Kafka. Stop the producer first."`
 	Yes       bool   `name:"yes" short:"y" help:"Abort it without a question."`
 }
 

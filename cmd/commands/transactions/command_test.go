@@ -228,6 +228,7 @@ func TestCommandsNameTheTransactionThatHoldsRecordsBack(t *testing.T) {
 		if got := listed[0]; got.ID != "job-7" || *got.TimeoutMillis != 600_000 || *got.AgeSeconds < 5 || *got.HeldBack() != 4 {
 			t.Errorf("got %+v", got)
 		}
+		s.want(&List{}, fmt.Sprintf(`"%d"`, s.producer.ID)) // JavaScript and jq would round a number.
 		s.sendOffsets()
 		s.json = false
 		s.want(read("ledger", func(r *records.Read) { r.Group, r.Follow = "billing", true }), "has sent offsets of group billing")
@@ -284,19 +285,24 @@ func TestAbortLeavesACommitAlone(t *testing.T) {
 	})
 }
 
-func TestAbortSaysWhenTheBrokerCannotTieItToOneTransaction(t *testing.T) {
+func TestAbortNeedsForceWhenTheBrokerCannotTieItToOneTransaction(t *testing.T) {
 	inScene(t, func(s *scene) {
 		s.On(kmsg.InitProducerID).Fail(protocol.InvalidTransactionTimeout) // as a broker that ignores the tag
-		s.want(&Abort{ID: "job-7"}, "cannot tie an abort", "aborted the transaction of job-7")
+		s.want(&Abort{ID: "job-7", Yes: true}, "error: nothing was aborted", "transaction abort job-7 --force")
+		s.want(&List{}, "job-7 Ongoing")
+		s.On(kmsg.InitProducerID).Fail(protocol.InvalidTransactionTimeout)
+		s.want(&Abort{ID: "job-7", Force: true}, "aborted the transaction of job-7")
 		s.want(read("ledger", nil), "plain-1 plain-2", "!pending")
 	})
 }
 
 func TestAHangingTransactionIsFoundAndAbortedInItsPartitions(t *testing.T) {
 	inScene(t, func(s *scene) {
+		s.sendOffsets()
 		s.hang()
 		id := &s.producer.ID
-		s.want(&List{}, "- Hanging", "journal, ledger")
+		s.want(&List{}, "- Hanging", "__consumer_offsets, journal, ledger")
+		s.want(&Abort{Producer: id, Hanging: true, OlderThan: "1h"}, "error: --older-than is not for --hanging")
 		s.want(read("ledger", nil), "hanging transaction of producer", "show --producer")
 		s.want(&Show{Producer: id}, "will not end by itself", "--hanging")
 		s.want(&Abort{Producer: id}, "error: no coordinator knows")
@@ -310,6 +316,39 @@ func TestAHangingTransactionIsFoundAndAbortedInItsPartitions(t *testing.T) {
 		s.want(&Abort{Producer: id, Hanging: true, Yes: true}, "aborted the transaction of producer")
 		s.want(read("ledger", nil), "plain-1 plain-2", "!pending", "!transaction")
 		s.want(&List{}, "!Hanging")
+		offsets, err := kadm.NewClient(s.client).FetchOffsets(kadm.RequireStable(s.ctx), "billing")
+		if s.must(err, offsets.Error()); offsets["ledger"][0].At != 0 {
+			t.Errorf("got %v, want the offset from before the transaction", offsets)
+		}
+	})
+}
+
+func TestTheAbortOfAHangingTransactionFailsIfItLeavesOutAPartition(t *testing.T) {
+	inScene(t, func(s *scene) {
+		s.hang()
+		abort := &Abort{Producer: &s.producer.ID, Hanging: true}
+		fault := s.On(kmsg.DescribeProducers).Always().Fail(protocol.UnknownServerError)
+		s.want(&Show{Producer: &s.producer.ID}, "error:", "may be missing", "!does not exist")
+		fault.End()
+		s.On(kmsg.WriteTxnMarkers).Fail(protocol.InvalidTxnState)
+		s.want(abort, "error: the abort stopped after 0 of 2 partitions")
+		s.want(&List{}, "journal, ledger")
+		fault = s.On(kmsg.ListOffsets).Topic("journal").Always().Fail(protocol.UnknownServerError)
+		s.want(abort, "error: it is aborted in the partitions shown, and may be open in others")
+		fault.End()
+		s.want(abort, "journal", "!ledger", "aborted the transaction")
+	})
+}
+
+func TestFollowNotesATransactionOfUnknownAgeOnlyIfItLasts(t *testing.T) {
+	inScene(t, func(s *scene) {
+		s.On(kmsg.ListTransactions).Always().Fail(protocol.UnknownServerError)
+		follow := read("ledger", func(r *records.Read) { r.Follow = true })
+		if got := s.run(follow); strings.Count(got, "consumers stop") != 1 {
+			t.Errorf("got %s, want one note", got)
+		}
+		time.AfterFunc(2*time.Second, func() { _ = s.commit() })
+		s.want(follow, "plain-2", "!consumers stop")
 	})
 }
 
