@@ -22,9 +22,10 @@ type diagnosis struct {
 	owners    map[topicPartition][]evidence.Member
 	readers   []evidence.Member // the members, or else the clients that may assign partitions themselves
 	advancing map[evidence.Member]bool
-	hindered  map[string]bool // ids of clients for which a reason is known that is not about a partition
-	stalled   bool            // Some partition has not advanced for longer than its patience.
-	read      bool            // Some partition is being fetched.
+	fetchedBy map[topicPartition]*memberFetch // what fetchOf has found
+	hindered  map[string]bool                 // ids of clients for which a reason is known that is not about a partition
+	stalled   bool                            // Some partition has not advanced for longer than its patience.
+	read      bool                            // Some partition is being fetched.
 }
 
 // diagnose sets the reasons of a group whose lag has been summed up, and says what could not be checked.
@@ -62,6 +63,7 @@ func newDiagnosis(g *Group, seen *observations) *diagnosis {
 		Group: g, observations: seen, history: seen.histories[g.Name], readers: g.readers(seen),
 		commits: map[topicPartition]evidence.Commit{}, owners: map[topicPartition][]evidence.Member{},
 		advancing: map[evidence.Member]bool{}, hindered: map[string]bool{},
+		fetchedBy: map[topicPartition]*memberFetch{},
 	}
 	for _, member := range g.Members {
 		for topic, numbers := range member.Partitions {
@@ -76,7 +78,7 @@ func newDiagnosis(g *Group, seen *observations) *diagnosis {
 	for _, commit := range history.Commits {
 		at := topicPartition{commit.Topic, commit.Partition.Partition}
 		d.commits[at] = commit
-		if owners := d.owners[at]; len(owners) == 1 && commit.Still < minPatience {
+		if owners := d.owners[at]; len(owners) == 1 && commit.Still < patienceFor(commit) {
 			d.advancing[owners[0]] = true
 		}
 	}

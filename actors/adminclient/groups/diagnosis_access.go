@@ -12,11 +12,15 @@ import (
 	"github.com/chronik-go/chronik/internal/evidence"
 )
 
+// maxDenialAge is how long a denial can explain a group that has members. It exceeds the default session
+// timeout, after which a member that is denied is removed.
+const maxDenialAge = time.Minute
+
 // checkGroupDenials looks at the denied requests that have named the group. Anyone can send those, so the
 // denial of an unknown client counts only if the group is not being served.
 func (d *diagnosis) checkGroupDenials() {
-	unserved := d.stalled || len(d.Members) == 0 && !d.read
 	for _, denial := range d.denialsOfGroup(d.Name) {
+		unserved := d.stalled && denial.Age < maxDenialAge || len(d.Members) == 0 && (d.stalled || !d.read)
 		member, known := match(d.readers, denial.Client)
 		if !known {
 			member.Client = denial.Client

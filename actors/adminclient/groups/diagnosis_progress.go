@@ -38,23 +38,36 @@ func (f *memberFetch) active() bool { return f != nil && f.Code == 0 && f.Idle <
 
 // fetchOf returns how the group reads a partition, or nil. Consumers of other groups can have the same client
 // id and host, so it returns the fetch that speaks most for the group being healthy.
-func (d *diagnosis) fetchOf(p *Position) (best *memberFetch) {
+func (d *diagnosis) fetchOf(p *Position) *memberFetch {
+	best, known := d.fetchedBy[p.key()]
+	if known {
+		return best
+	}
 	shareGroup := ""
 	if d.Type == shareType {
 		shareGroup = evidence.Clip(d.Name)
 	}
+	candidates := d.candidates(p)
 	for _, fetch := range d.fetches[p.key()] {
-		member, found := match(d.candidates(p), fetch.Client)
+		member, found := match(candidates, fetch.Client)
 		if !found || fetch.ShareGroup != shareGroup {
 			continue
 		}
-		next := &memberFetch{fetch, member}
-		if best == nil || cmp.Or(prefer(next.Host != "", best.Host != ""), prefer(next.active(), best.active()),
-			cmp.Compare(next.Offset, best.Offset), cmp.Compare(next.Busy, best.Busy)) < 0 {
-			best = next
+		if next := (memberFetch{fetch, member}); best == nil || compareFetches(&next, best, p.next()) < 0 {
+			best = new(next)
 		}
 	}
+	d.fetchedBy[p.key()] = best
 	return best
+}
+
+// compareFetches orders first the fetch that is more likely to be that of a healthy group at an offset. One
+// below that offset is mostly another group's, and an old one is mostly left over on a former leader.
+func compareFetches(a, b *memberFetch, committed int64) int {
+	return cmp.Or(prefer(a.Host != "", b.Host != ""), prefer(a.active(), b.active()),
+		cmp.Compare(max(a.Idle, minPatience), max(b.Idle, minPatience)),
+		prefer(a.Offset >= committed, b.Offset >= committed),
+		cmp.Compare(a.Offset, b.Offset), cmp.Compare(a.Busy, b.Busy))
 }
 
 // prefer orders true before false.
@@ -100,7 +113,29 @@ func (d *diagnosis) patience(p *Position) time.Duration {
 	case len(owners) == 1 && d.advancing[owners[0]]:
 		return maxPatience
 	}
-	return min(max(minPatience, 2*d.commits[p.key()].Interval), maxPatience)
+	return patienceFor(d.commits[p.key()])
+}
+
+// patienceFor returns how long the next commit in a partition may take.
+func patienceFor(last evidence.Commit) time.Duration {
+	return min(max(minPatience, 2*last.Interval), maxPatience)
+}
+
+// advancedWithin reports whether some committed offset has changed in the given time before now.
+func (d *diagnosis) advancedWithin(length time.Duration) bool {
+	for _, commit := range d.commits {
+		if commit.Still < length {
+			return true
+		}
+	}
+	return false
+}
+
+// isFresh reports whether the oldest unread record is younger than age. A time lag of 0 proves nothing, since
+// a timestamp in the future has it too.
+func (p *Position) isFresh(age time.Duration) bool {
+	seconds := valueOr(p.TimeLag, 0)
+	return seconds > 0 && seconds < age.Seconds()
 }
 
 // isStalled reports whether records of a partition have waited for longer than the group should need.
@@ -109,7 +144,11 @@ func (d *diagnosis) isStalled(p *Position) bool {
 	switch {
 	case d.still(p) < patience:
 		return false
-	case fetch == nil || fetch.Code != 0 || fetch.Idle >= patience:
+	case fetch != nil && (fetch.Code != 0 || fetch.Idle >= patience):
+		return true
+	case p.isFresh(minPatience):
+		return false // The offset has stood still because there was nothing to read.
+	case fetch == nil:
 		return true
 	case d.Type == shareType:
 		return fetch.Busy >= patience

@@ -63,7 +63,8 @@ func (d *diagnosis) checkRepetition(causes []evidence.Rebalance) {
 		return
 	}
 	period := returns[len(returns)-2] - returns[len(returns)-1]
-	if last.Age > max(minCalm, 2*period) || last.Age >= minPatience && len(d.advancing) > 0 {
+	if last.Age > max(minCalm, 2*period) || last.Age >= minPatience && d.advancedWithin(minPatience) ||
+		replacesEachOnce(causes) && d.advancedWithin(max(minPatience, returns[0])) {
 		return
 	}
 	worst := last
@@ -90,6 +91,22 @@ func isReturn(before, cause evidence.Cause) bool {
 		return before != evidence.Joined && before != evidence.Rejoined
 	}
 	return cause == evidence.Rejoined && before == evidence.Rejoined
+}
+
+// replacesEachOnce reports whether the causes are those of a rolling deployment: no member that has come in
+// place of another drops out again, and none rejoins repeatedly.
+func replacesEachOnce(causes []evidence.Rebalance) bool {
+	successors := map[evidence.Member]bool{}
+	for i, r := range causes {
+		returned := i > 0 && isReturn(causes[i-1].Cause, r.Cause)
+		switch {
+		case r.Cause == evidence.Joined:
+			successors[r.Member] = returned
+		case returned, r.Cause != evidence.Rejoined && successors[r.Member]:
+			return false
+		}
+	}
+	return true
 }
 
 // rebalanceAdvice says what to do about the last way in which a client has dropped out.

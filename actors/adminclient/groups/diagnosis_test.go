@@ -61,6 +61,18 @@ func rebalanced(age time.Duration, causes ...evidence.Cause) func(*example) {
 	}
 }
 
+// replaced has one member after the other leave, and another join in its place.
+func replaced(e *example, pairs ...[2]string) {
+	var causes []evidence.Cause
+	for range pairs {
+		causes = append(causes, evidence.Left, evidence.Joined)
+	}
+	rebalanced(0, causes...)(e)
+	for i := range e.history.Rebalances {
+		e.history.Rebalances[i].Name = pairs[i/2][i%2]
+	}
+}
+
 func TestAReasonNeedsEvidence(t *testing.T) {
 	const joined, again, left = evidence.Joined, evidence.Rejoined, evidence.Left
 	blockAt := func(e *example, age float64) {
@@ -107,6 +119,42 @@ func TestAReasonNeedsEvidence(t *testing.T) {
 			e.group.Members = nil
 			e.seen.addReport(1, &evidence.Report{Throttles: []evidence.Throttle{{Client: app, Quota: "consumer_byte_rate"}}})
 		}, "quota, no members"},
+		"a rolling deployment": {func(e *example) {
+			replaced(e, [2]string{"a", "d"}, [2]string{"b", "e"}, [2]string{"c", "f"})
+		}, ""},
+		"members drop out in turn, and none commits": {func(e *example) {
+			replaced(e, [2]string{"a", "d"}, [2]string{"b", "e"}, [2]string{"c", "f"})
+			e.history.Commits[0].Still = time.Minute
+		}, "rebalances"},
+		"a successor drops out": {func(e *example) { replaced(e, [2]string{"a", "b"}, [2]string{"b", "c"}) }, "rebalances"},
+		"a new record just after a change of the leader": {func(e *example) {
+			e.fetch, e.group.Positions[0].TimeLag = nil, new(1.0)
+		}, ""},
+		"a timestamp in the future": {func(e *example) { e.group.Positions[0].TimeLag = new(0.0) }, "not committing"},
+		"a fetch that is left over on a former leader": {func(e *example) {
+			e.history.Commits[0].Interval, e.history.Commits[0].Still = time.Minute, 3*time.Minute
+			e.fetch.Idle = 20 * time.Second
+			e.seen.addReport(2, &evidence.Report{Fetches: []evidence.Fetch{{Client: app, Partition: orders, Offset: 5, Idle: time.Hour}}})
+		}, ""},
+		"rare commits in another partition": {func(e *example) {
+			e.group.Members[0].Partitions["other"] = []int32{0}
+			e.history.Commits = append(e.history.Commits, evidence.Commit{
+				Partition: evidence.Partition{Topic: "other"}, Still: 20 * time.Second, Interval: 25 * time.Second,
+			})
+		}, ""},
+		"a read_committed group with the same client id": {func(e *example) {
+			blockAt(e, 60)
+			*e.group.Positions[0].Offset, e.history.Commits[0].Still = 15, time.Second
+			e.seen.addReport(1, &evidence.Report{Fetches: []evidence.Fetch{{Client: app, Partition: orders, Offset: 20}}})
+		}, ""},
+		"read_uncommitted on Apache Kafka": {func(e *example) {
+			blockAt(e, 60)
+			*e.group.Positions[0].Offset = 15
+			e.fetch, e.history, e.seen.historyErrs["billing"] = nil, nil, errNoEvidence
+		}, "?"},
+		"an old denial with the same client id": {func(e *example) {
+			e.seen.addReport(1, &evidence.Report{Denials: []evidence.Denial{{Client: app, Group: "billing", Age: 30 * time.Minute}}})
+		}, "not committing"},
 		"an outsider is denied": {func(e *example) {
 			e.history.Commits[0].Still = 0
 			e.seen.addReport(1, &evidence.Report{Denials: []evidence.Denial{{Client: evidence.Client{ID: "x"}, Group: "billing"}}})

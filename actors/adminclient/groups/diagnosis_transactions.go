@@ -30,7 +30,7 @@ func (d *diagnosis) waitsAt(lastStable int64, p *Position, fetch *memberFetch) b
 	case fetch != nil:
 		return fetch.Committed && fetch.Offset >= lastStable
 	}
-	return p.firstUnread() >= lastStable
+	return p.next() <= lastStable && p.firstUnread() >= lastStable // Only read_uncommitted commits beyond it.
 }
 
 // checkPendingCommits reports whether a transaction has sent an offset for a partition and does not end. A
