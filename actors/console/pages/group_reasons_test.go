@@ -35,10 +35,10 @@ func TestEachReasonOfAStuckGroupIsNamed(t *testing.T) {
 		var listed []groups.Summary
 		for range 15 {
 			time.Sleep(3100 * time.Millisecond)
-			c.must(json.Unmarshal([]byte(run.Print(&groups.List{}, true)), &listed))
+			c.must(json.Unmarshal([]byte(run.Group("list", "--json")), &listed))
 			for _, g := range listed {
 				if wanted := caseOf(g.Name); wanted.Reasons == nil && g.Stuck() != "" {
-					t.Fatalf("a healthy group is stuck (%s): %s", g.Stuck(), run.Show(g.Name, false))
+					t.Fatalf("a healthy group is stuck (%s): %s", g.Stuck(), run.Group("show", g.Name))
 				}
 			}
 		}
@@ -70,11 +70,20 @@ var reasonAttribute = regexp.MustCompile(`data-reason="([^"]+)"`)
 func checkReasons(t *testing.T, run *stage.StuckGroups, b *browser, wanted stage.GroupCase) {
 	t.Helper()
 	var shown []groups.Group
-	if printed := run.Show(wanted.Group, true); json.Unmarshal([]byte(printed), &shown) != nil {
+	if printed := run.Group("show", wanted.Group, "--json"); json.Unmarshal([]byte(printed), &shown) != nil {
 		t.Fatalf("group %s: got %s", wanted.Group, printed)
 	}
-	text := run.Show(wanted.Group, false)
+	text := run.Group("show", wanted.Group)
 	t.Log(text)
+	if strings.Contains(text, "\nStuck: ") != (wanted.Reasons != nil) {
+		t.Errorf("group %s has the reasons %q, and group show prints %s", wanted.Group, wanted.Reasons, text)
+	}
+	row := run.Group("list", wanted.Group)
+	for _, kind := range wanted.Reasons {
+		if !strings.Contains(row, kind) {
+			t.Errorf("group list lacks %q: %s", kind, row)
+		}
+	}
 	_, page := b.get("/groups/" + wanted.Group)
 	var inJSON, onPage []string
 	for _, reason := range shown[0].Reasons {
@@ -134,7 +143,7 @@ func checkDeniedGroupThatWasNeverCreated(t *testing.T, c *cluster, run *stage.St
 	time.Sleep(time.Second)
 	const want = "no group unborn. The ACLs deny DESCRIBE on group unborn to User:bob"
 	status, page := b.get("/groups/unborn")
-	if text := run.Show("unborn", false); !strings.Contains(text, want) || !strings.Contains(page, want) ||
+	if text := run.Group("show", "unborn"); !strings.Contains(text, want) || !strings.Contains(page, want) ||
 		status != http.StatusNotFound {
 		t.Errorf("got %s and the page %d %s", text, status, page)
 	}

@@ -81,7 +81,7 @@ func run() error {
 	commands := bufio.NewScanner(os.Stdin)
 	for commands.Scan() {
 		if group, is := strings.CutPrefix(commands.Text(), "group show "); is && *stuck {
-			line, _ := json.Marshal(stuckGroups.Show(group, false)) // A string can always be encoded.
+			line, _ := json.Marshal(stuckGroups.Group("show", group)) // A string can always be encoded.
 			fmt.Println(string(line))
 			continue
 		}

@@ -4,21 +4,22 @@ import (
 	"context"
 	"crypto/rand"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
+	"github.com/alecthomas/kong"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 
-	"github.com/chronik-go/chronik/actors/adminclient/groups"
-	"github.com/chronik-go/chronik/actors/adminclient/ops"
-	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/chroniktest/testcluster"
+	"github.com/chronik-go/chronik/cmd/commands/groups"
+	"github.com/chronik-go/chronik/cmd/commands/session"
 	"github.com/chronik-go/chronik/internal/backoff"
 )
 
@@ -68,18 +69,22 @@ func StartStuckGroups(ctx context.Context, cluster *testcluster.Cluster) (*Stuck
 // Wait returns when all clients have ended.
 func (s *StuckGroups) Wait() { s.work.Wait() }
 
-// Show returns what chronik-server group show prints, or its error.
-func (s *StuckGroups) Show(group string, json bool) string {
-	return s.Print(&groups.Show{Group: []string{group}}, json)
-}
-
-// Print returns what the command line prints for an operation, or its error.
-func (s *StuckGroups) Print(operation ops.Operation, json bool) string {
-	var out, notes strings.Builder
-	err := operation.Run(&ops.Session{
-		Context: s.ctx, Printer: show.NewPrinter(&out, json, false), Notes: &notes,
-		Client: func(...kgo.Opt) (*kgo.Client, error) { return s.tool, nil },
-	})
+// Group parses and runs chronik-server group with the given arguments. It returns the standard output, or the
+// error.
+func (s *StuckGroups) Group(arguments ...string) string {
+	var program struct {
+		Group groups.Command `cmd:""`
+	}
+	parsed, err := kong.Must(&program).Parse(append([]string{"group"}, arguments...))
+	if err != nil {
+		return err.Error()
+	}
+	var out strings.Builder
+	world := session.World{
+		Context: s.ctx, Stdout: &out, Stderr: io.Discard,
+		Connect: func(...kgo.Opt) (*kgo.Client, error) { return s.tool, nil },
+	}
+	err = session.Run(world, program.Group.Where(), func(s *session.Session) error { return parsed.Run(s) })
 	if err != nil {
 		return err.Error()
 	}
