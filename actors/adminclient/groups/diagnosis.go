@@ -22,10 +22,11 @@ type diagnosis struct {
 	owners    map[topicPartition][]evidence.Member
 	readers   []evidence.Member // the members, or else the clients that may assign partitions themselves
 	advancing map[evidence.Member]bool
+	hindered  map[string]bool // ids of clients for which a reason is known that is not about a partition
+	stalled   bool            // Some partition has not advanced for longer than its patience.
+	read      bool            // Some partition is being fetched.
+
 	fetchedBy map[topicPartition]*memberFetch // what fetchOf has found
-	hindered  map[string]bool                 // ids of clients for which a reason is known that is not about a partition
-	stalled   bool                            // Some partition has not advanced for longer than its patience.
-	read      bool                            // Some partition is being fetched.
 }
 
 // diagnose sets the reasons of a group whose lag has been summed up, and says what could not be checked.
