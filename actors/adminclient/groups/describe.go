@@ -2,6 +2,7 @@ package groups
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"slices"
 
@@ -26,7 +27,7 @@ func (c *cluster) describe(groups []*Group) error {
 	c.describeStreams(groups)
 	classic := append(names[classicType], names[""]...)
 	if len(classic) > 0 {
-		found, err := c.admin.DescribeGroups(c.ctx, classic...)
+		found, err := describeTwice(c, c.admin.DescribeGroups, classic)
 		if err := c.toleratePartial(err); err != nil {
 			return err
 		}
@@ -36,7 +37,7 @@ func (c *cluster) describe(groups []*Group) error {
 		}
 	}
 	if len(names[consumerType]) > 0 {
-		found, err := c.admin.DescribeConsumerGroups(c.ctx, names[consumerType]...)
+		found, err := describeTwice(c, c.admin.DescribeConsumerGroups, names[consumerType])
 		if err := c.toleratePartial(err); err != nil {
 			return err
 		}
@@ -46,7 +47,7 @@ func (c *cluster) describe(groups []*Group) error {
 		}
 	}
 	if len(names[shareType]) > 0 {
-		found, err := c.admin.DescribeShareGroups(c.ctx, names[shareType]...)
+		found, err := describeTwice(c, c.admin.DescribeShareGroups, names[shareType])
 		if err := c.toleratePartial(err); err != nil {
 			return err
 		}
@@ -56,6 +57,17 @@ func (c *cluster) describe(groups []*Group) error {
 		}
 	}
 	return nil
+}
+
+// describeTwice describes groups, and does so again if that fails altogether while a node is silent. The
+// client asks the nodes for coordinators in turn, and does not try the next one by itself.
+func describeTwice[T any](c *cluster, describe func(context.Context, ...string) (T, error), names []string,
+) (T, error) {
+	found, err := describe(c.ctx, names...)
+	if shards, is := errors.AsType[*kadm.ShardErrors](err); is && shards.AllFailed && c.unlisted != nil {
+		return describe(c.ctx, names...)
+	}
+	return found, err
 }
 
 // withMembers returns the groups that are worth describing if only their members are of interest.

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -185,5 +186,19 @@ func TestAServerWithoutEvidenceIsRecognized(t *testing.T) {
 	}
 	if report, err := askNode(t.Context(), kafka, &evidence.Query{}); !errors.Is(err, errNoEvidence) {
 		t.Errorf("got %+v, %v", report, err)
+	}
+}
+
+func TestGroupsAreDescribedIfASilentNodeIsAskedForTheirCoordinators(t *testing.T) {
+	calls := 0
+	describe := func(_ context.Context, names ...string) ([]string, error) {
+		if calls++; calls == 1 {
+			return nil, &kadm.ShardErrors{AllFailed: true}
+		}
+		return names, nil
+	}
+	found, err := describeTwice(&cluster{ctx: t.Context(), unlisted: errNoAnswer}, describe, []string{"billing"})
+	if err != nil || len(found) != 1 {
+		t.Errorf("got %q, %v", found, err)
 	}
 }
