@@ -144,7 +144,11 @@ func fits(kind string, value unstable.Kind) bool {
 // unknown reports a key or table that does not exist, with the nearest that does.
 func (f *tomlFile) unknown(node *unstable.Node, key string) {
 	reason := "is not a setting"
-	if near, found := suggest(key); found {
+	written := keyOf(node)
+	if _, isSetting := find(written); isSetting && written != key {
+		reason = fmt.Sprintf("is not a setting; the line belongs to the table [%s] above it, so move %s above "+
+			"the first table of the file", strings.TrimSuffix(key, "."+written), written)
+	} else if near, found := suggest(key); found {
 		reason += "; did you mean " + near + "?"
 	}
 	f.problems.add(f.origin(node), key, reason)

@@ -87,6 +87,8 @@ func TestEveryProblemNamesKeyReasonAndLine(t *testing.T) {
 		{"segment_bytes = 1", "chronik.toml:1: segment_bytes: is not a setting; did you mean log.segment_bytes?"},
 		{"[bindd]\nkafka = 'x'", "chronik.toml:1: bindd: is not a setting; did you mean bind?"},
 		{"[[peers]]\nid = 1\nkakfa = 'x'", "chronik.toml:3: peers.kakfa: is not a setting; did you mean peers.kafka?"},
+		{"[remote]\nlog.segment_bytes = 1", "chronik.toml:2: remote.log.segment_bytes: is not a setting; the line belongs to " +
+			"the table [remote] above it, so move log.segment_bytes above the first table of the file"},
 		{"wholly_unlike = 1", "chronik.toml:1: wholly_unlike: is not a setting"},
 		{"node_id = 'one'", "chronik.toml:1: node_id: takes a number, not a TOML string"},
 		{"node_id = 99999999999", "chronik.toml:1: node_id: \"99999999999\" is not a whole number of at most 32 bits"},

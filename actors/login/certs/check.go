@@ -179,7 +179,9 @@ func (c *credentials) nameError(hosts []string) error {
 		return nil
 	}
 	has := "it has no subject alternative names"
-	if names := namesOf(c.chain[0]); len(names) > 0 {
+	if names := namesOf(c.chain[0]); slices.Contains(names, hosts[0]) {
+		has = "it has that address as a DNS name; issue it with IP:" + hosts[0]
+	} else if len(names) > 0 {
 		has = "it is for " + strings.Join(names, ", ")
 	}
 	return fmt.Errorf("%s does not name the advertised host %s: %s", c.describe(), hosts[0], has)

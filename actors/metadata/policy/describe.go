@@ -152,7 +152,12 @@ func (s *State) nodeProblems(i *image.Image) (problems []string) {
 			subject += " gets no leaders and no new replicas, because it"
 		}
 		if lines := s.Policy.missingLines(d); len(lines) > 0 {
-			problems = append(problems, subject+" lacks "+strings.Join(lines, " and "))
+			problem := subject + " lacks " + strings.Join(lines, " and ")
+			if slices.Contains(lines, openListenerLine) {
+				problem += "; that listener has no TLS and no login, so if you are closing it, remove it from " +
+					"the other nodes instead"
+			}
+			problems = append(problems, problem)
 		} else if i.Excluded(id) && d.Bucket == BucketFailing {
 			problems = append(problems, subject+" has no access to the bucket of the cluster; its log says why")
 		}
@@ -192,8 +197,12 @@ func (p *Policy) partialFeatures() (warnings []string) {
 		lacking := p.count(func(d Declaration) bool { return !d.has(f) && !d.isExempt(f) })
 		compared := f.Listener == "" || p.requiresListener(f.Listener) && !isListener(f)
 		if compared && lacking > 0 && !slices.Contains(p.Required, f) {
-			warnings = append(warnings, fmt.Sprintf("%s has %q only on %s; set it alike on all nodes",
-				name, f.Value, NodePhrase(having[f])))
+			state := fmt.Sprintf("has %q", f.Value)
+			if description, isPlaceholder := placeholders[f.Value]; isPlaceholder {
+				state = description
+			}
+			warnings = append(warnings, fmt.Sprintf("%s %s only on %s; set it alike on all nodes",
+				name, state, NodePhrase(having[f])))
 		}
 	}
 	return warnings

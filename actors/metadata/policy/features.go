@@ -40,6 +40,14 @@ const (
 	someDirectory = "DIRECTORY" // Nodes may mount it at different paths. BucketAccess tells if it is the same.
 )
 
+// placeholders says in words what each of those values means.
+var placeholders = map[string]string{
+	someFile: "is set", someSecret: "is set", someDirectory: "names a directory",
+}
+
+// openListenerLine stands for the default listener, without TLS or a login.
+const openListenerLine = "bind.kafka = 'HOST:PORT'"
+
 // featureKeys lists the settings that are features unless they have their defaults. The value, if there is
 // one, stands for a secret or a path.
 var featureKeys = map[string]string{
@@ -164,7 +172,7 @@ func (p *Policy) missingLines(d Declaration) (lines []string) {
 func (p *Policy) listenerLine(name string) string {
 	protection := protectionOf(p.Required, name)
 	if name == config.DefaultListener && !protection.tls && protection.logins == 0 {
-		return "bind.kafka = 'HOST:PORT'"
+		return openListenerLine
 	}
 	var mechanisms []string
 	tls := "cert = 'FILE', key = 'FILE'"

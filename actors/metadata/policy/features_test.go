@@ -144,3 +144,17 @@ func TestARemovalCompletesAChangeOfFeatures(t *testing.T) {
 	}
 	contains(t, c.admit(3, both), "remote.url")
 }
+
+func TestTheStatusDoesNotLureIntoOpeningAPort(t *testing.T) {
+	c := newCluster(t, both, both, both)
+	c.start(3, secured)
+	problems, _ := c.state(1).Report(c.image)
+	contains(t, problems, "that listener has no TLS and no login")
+}
+
+func TestTheStatusShowsNoPlaceholderAsAValue(t *testing.T) {
+	c := newCluster(t, nil, nil, nil)
+	c.start(3, file{"admin.api_key": "private-key"})
+	_, warnings := c.state(1).Report(c.image)
+	contains(t, warnings, "admin.api_key is set only on node 3")
+}

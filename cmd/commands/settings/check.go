@@ -50,7 +50,7 @@ func (c *Check) Run(s *session.Session, line *kong.Context) error {
 	if c.File != "" {
 		path = config.FilePath(c.File, s.Environ)
 	}
-	if path == "" && !c.KafkaEnv && config.Variable(s.Environ, convert.Switch) == "" {
+	if path == "" && !c.KafkaEnv && !configures(s.Environ) {
 		return ops.Misuse("no file is named")
 	}
 	source, err := sourceOf(path, s.Environ, line)
@@ -94,6 +94,17 @@ func (c *Check) Run(s *session.Session, line *kong.Context) error {
 		return s.Line("%s can be used in production", show.Text(path))
 	}
 	return s.Line("%s can be used", show.Text(path))
+}
+
+// configures reports whether the environment has a setting, as that of a container does.
+func configures(environ []string) bool {
+	names := []string{convert.Switch}
+	for _, setting := range config.Settings() {
+		if setting.Key != "admin.api_key" { // Commands take this variable too, so it is no sign of a node.
+			names = append(names, setting.Env...)
+		}
+	}
+	return slices.ContainsFunc(names, func(name string) bool { return config.Variable(environ, name) != "" })
 }
 
 // firstUserNotes returns a note if a new cluster would admit nobody. That is not a problem, since the check

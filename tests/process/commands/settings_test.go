@@ -97,6 +97,7 @@ func TestACheckFindsWhatAStartWould(t *testing.T) {
 		t.Errorf("got %+v", result)
 	}
 	chronik(t, "config", "check").fails(t, 2, "no file is named")
+	chronik(t, "config", "check").with("CHRONIK_LOG_SEGMENT_BYTES=much").fails(t, 2, "CHRONIK_LOG_SEGMENT_BYTES")
 }
 
 func decode(t *testing.T, text string, into any) {
