@@ -25,6 +25,8 @@ type Query struct {
 	Histories bool     `json:"histories,omitempty"` // The node coordinates the groups.
 	Clients   []Client `json:"clients,omitempty"`
 	Topics    []string `json:"topics,omitempty"`
+	// AllDenials asks for the denials of all clients on topics, if the caller may describe the cluster.
+	AllDenials bool `json:"all_denials,omitempty"`
 }
 
 // Client identifies a client as far as a node can. A Fetch request names neither a group nor a member.

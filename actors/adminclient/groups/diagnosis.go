@@ -251,6 +251,9 @@ func (d *diagnosis) addNotCommitting(fetch *memberFetch, p *Position) {
 	reason.Summary = capitalized(who(fetch.member)) + " fetches and does not commit."
 	reason.Advice = "Check that it commits (enable.auto.commit, or its own calls), and that its handler " +
 		"does not fail at the same record again and again."
+	if d.commits[p.key()].Interval == 0 {
+		reason.Advice += " If it commits only rarely, as Flink does at checkpoints, wait for its next commit."
+	}
 	committed := "nothing is committed"
 	if p.Offset != nil {
 		committed = fmt.Sprintf("the committed offset has stayed at %d", *p.Offset)

@@ -1,7 +1,9 @@
 package groups
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -96,6 +98,28 @@ func denialReason(denial nodeDenial, member evidence.Member) Reason {
 
 func describeDenial(denial nodeDenial) string {
 	return fmt.Sprintf("denied on node %d, last %s ago", denial.node, roughly(denial.Age))
+}
+
+// whyMissing returns sentences on a client that the ACLs keep from creating a group, or "". A consumer that may
+// not describe its topics never names its group, so the latest denial on any topic is offered as a hint.
+func (c *cluster) whyMissing(name string) string {
+	seen := newObservations()
+	seen.allDenials = true
+	c.observeActivity(seen, []*Group{{Name: name}})
+	opening, denials := ". ", seen.denialsOfGroup(name)
+	if len(denials) == 0 {
+		opening = ". A consumer that is denied its topics does not join its group, and this may be one: "
+		denials = slices.DeleteFunc(slices.Concat(slices.Collect(maps.Values(seen.topicDenials))...),
+			func(denial nodeDenial) bool {
+				return denial.Age >= maxDenialAge || slices.Contains(seen.adminIDs, denial.ID)
+			})
+	}
+	if len(denials) == 0 {
+		return ""
+	}
+	latest := slices.MinFunc(denials, func(a, b nodeDenial) int { return cmp.Compare(a.Age, b.Age) })
+	reason := denialReason(latest, evidence.Member{Client: latest.Client})
+	return opening + reason.Summary + " " + reason.Advice
 }
 
 // checkQuotas looks for readers that a quota holds back while records wait.

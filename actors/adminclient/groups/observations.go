@@ -28,6 +28,7 @@ var errNoEvidence = errors.New("the server does not report them (Apache Kafka, o
 // observations holds what the cluster tells about some groups beyond their members and offsets.
 type observations struct {
 	adminIDs         []string // client ids of admin tools, which use offsets and fetch without being consumers
+	allDenials       bool     // The denials of all clients are wanted.
 	histories        map[string]*evidence.History
 	historyErrs      map[string]error
 	fetches          map[topicPartition][]nodeFetch
@@ -182,6 +183,7 @@ func activityQuery(seen *observations, groups []*Group) *evidence.Query {
 			topics[topic] = true
 		}
 	}
+	query.AllDenials = seen.allDenials
 	query.Clients, query.Topics = slices.Collect(maps.Keys(clients)), keysOf(topics)
 	return query
 }
@@ -286,16 +288,4 @@ func askNode(
 		return nil, errors.New(report.Error)
 	}
 	return report, nil
-}
-
-// whyMissing returns a clause on a client that the ACLs keep from creating a group, or "".
-func (c *cluster) whyMissing(name string) string {
-	seen := newObservations()
-	c.observeActivity(seen, []*Group{{Name: name}})
-	denials := seen.denialsOfGroup(name)
-	if len(denials) == 0 {
-		return ""
-	}
-	reason := denialReason(denials[0], evidence.Member{Client: denials[0].Client})
-	return ". " + reason.Summary + " " + reason.Advice
 }

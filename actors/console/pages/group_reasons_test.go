@@ -119,14 +119,15 @@ func checkEvidenceNeedsPermission(t *testing.T, c *cluster) {
 			request := kmsg.NewPtrDescribeGroupsRequest()
 			evidence.Attach(&request.UnknownTags, &evidence.Query{
 				Groups: []string{"healthy", "denied-group"}, Histories: histories, Topics: []string{"healthy"},
-				Clients: []evidence.Client{{ID: "healthy-app"}, {ID: "throttled-app"}},
+				AllDenials: true,
+				Clients:    []evidence.Client{{ID: "healthy-app"}, {ID: "throttled-app"}},
 			})
 			response, err := request.RequestWith(t.Context(), bob.Broker(node+1))
 			c.must(err)
 			report, err := evidence.FindReport(&response.UnknownTags)
 			c.must(err)
 			if denials += len(report.Denials); report.Histories["healthy"] != nil || len(report.Fetches) > 0 ||
-				slices.ContainsFunc(report.Denials, func(d evidence.Denial) bool { return d.Principal != "" }) ||
+				slices.ContainsFunc(report.Denials, func(d evidence.Denial) bool { return d.Principal != "" || d.Group == "" }) ||
 				slices.ContainsFunc(report.Throttles, func(q evidence.Throttle) bool { return q.Limit != 0 || q.Host != "" }) {
 				t.Errorf("node %d tells too much: %+v", node+1, report)
 			}
@@ -146,5 +147,13 @@ func checkDeniedGroupThatWasNeverCreated(t *testing.T, c *cluster, run *stage.St
 	if text := run.Group("show", "unborn"); !strings.Contains(text, want) || !strings.Contains(page, want) ||
 		status != http.StatusNotFound {
 		t.Errorf("got %s and the page %d %s", text, status, page)
+	}
+
+	c.Client(t, kgo.SASL(plain.Auth{User: "bob", Pass: stage.Password}.AsMechanism()),
+		kgo.ConsumerGroup("denied-unborn"), kgo.ConsumeTopics("healthy"))
+	time.Sleep(100 * time.Millisecond)
+	const hint = "denied its topics does not join its group, and this may be one: The ACLs deny"
+	if text := run.Group("show", "denied-unborn"); !strings.Contains(text, hint) {
+		t.Errorf("got %s", text)
 	}
 }

@@ -33,6 +33,16 @@ type commits struct {
 	last, changed time.Time
 	gaps          [2]time.Duration // between the last three
 	by            *evidence.Client // nil for a member
+	count         int
+}
+
+// interval returns the usual time between commits, or 0 if that is unknown. The longer of two gaps may be a
+// time without records, so it counts only while a member has made too few commits to tell.
+func (c *commits) interval() time.Duration {
+	if c.by == nil && c.count <= len(c.gaps) {
+		return max(c.gaps[0], c.gaps[1])
+	}
+	return min(c.gaps[0], c.gaps[1])
 }
 
 // rebalancer is what a history needs of each type of group.
@@ -73,6 +83,9 @@ func (c *core) noteCommit(now time.Time, client classic.Client, puts []put) {
 		entry := c.history.commits[p.at]
 		if entry == nil {
 			entry = &commits{offset: -1, last: now, changed: c.history.since}
+			if causes := c.history.rebalances; by == nil && len(causes) > 0 {
+				entry.last = causes[len(causes)-1].at // A timer for commits starts with the assignment.
+			}
 			if stored, known := c.offsets.Get(p.at); known {
 				entry.offset = stored.Offset
 			}
@@ -82,7 +95,7 @@ func (c *core) noteCommit(now time.Time, client classic.Client, puts []put) {
 			entry.offset, entry.changed = p.offset.Offset, now
 		}
 		entry.gaps = [2]time.Duration{entry.gaps[1], now.Sub(entry.last)}
-		entry.last, entry.by = now, by
+		entry.last, entry.by, entry.count = now, by, entry.count+1
 	}
 }
 
@@ -115,7 +128,7 @@ func (c *core) describeHistory(now time.Time) *evidence.History {
 	for at, entry := range h.commits {
 		described.Commits = append(described.Commits, evidence.Commit{
 			Partition: evidence.Partition(at), Still: now.Sub(entry.changed), By: entry.by,
-			Interval: min(entry.gaps[0], entry.gaps[1]), // The longer one may be a time without records.
+			Interval: entry.interval(),
 		})
 	}
 	for producer, places := range c.pending.All() {

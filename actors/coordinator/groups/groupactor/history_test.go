@@ -59,3 +59,20 @@ func TestAClassicMemberThatDoesNotSyncIsAwaitedAndThenRemoved(t *testing.T) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }
+
+func TestTheIntervalOfAMemberIsKnownFromItsFirstCommit(t *testing.T) {
+	const short, long = 5 * time.Second, time.Minute
+	for name, test := range map[string]struct {
+		commits commits
+		want    time.Duration
+	}{
+		"the first commit":         {commits{gaps: [2]time.Duration{0, long}, count: 1}, long},
+		"an early first commit":    {commits{gaps: [2]time.Duration{short, long}, count: 2}, long},
+		"a time without records":   {commits{gaps: [2]time.Duration{short, long}, count: 3}, short},
+		"two moves of an operator": {commits{gaps: [2]time.Duration{0, long}, count: 2, by: &evidence.Client{}}, 0},
+	} {
+		if got := test.commits.interval(); got != test.want {
+			t.Errorf("%s: got %v, want %v", name, got, test.want)
+		}
+	}
+}

@@ -24,6 +24,8 @@ type reportBuilder struct {
 	evidence.Report
 	groups  map[string]bool // as evidence.Clip returns them
 	clients activity.Clients
+
+	allDenials bool
 }
 
 // reportEvidence returns the task for a query, or for the error in its place.
@@ -91,8 +93,9 @@ func (b *reportBuilder) addActivity(query *evidence.Query) {
 		return f.ShareGroup != "" && !b.groups[f.ShareGroup]
 	})
 	denials, throttles := b.Env.Activity.Incidents(now)
+	b.allDenials = query.AllDenials && b.Env.May(b.Client, acl.Describe, acl.Cluster)
 	for denial, last := range denials {
-		if denial.Group != "" || topics[denial.Topic] {
+		if denial.Group != "" || topics[denial.Topic] || b.allDenials {
 			b.addDenial(denial, now.Sub(last.At))
 		}
 	}
@@ -106,6 +109,8 @@ func (b *reportBuilder) addDenial(d activity.Denial, age time.Duration) {
 	client, wanted := b.clients.Match(d.Client)
 	if d.Group != "" {
 		client, wanted = d.Client, b.groups[d.Group]
+	} else if b.allDenials {
+		client, wanted = d.Client, true
 	}
 	on := acl.Group(d.Group)
 	if d.Topic != "" {
