@@ -28,7 +28,6 @@ import (
 	"github.com/chronik-go/chronik/actors/partition/refetch"
 	"github.com/chronik-go/chronik/actors/quota"
 	"github.com/chronik-go/chronik/actors/request"
-	"github.com/chronik-go/chronik/actors/request/activity"
 	"github.com/chronik-go/chronik/actors/request/fetch"
 	"github.com/chronik-go/chronik/actors/request/telemetry"
 	"github.com/chronik-go/chronik/internal/pemfile"
@@ -270,7 +269,6 @@ func (r *resources) env() *request.Env {
 		Telemetry:    r.child(nameTelemetry),
 		Shares:       r.child(nameShares),
 		Disk:         r.storage.Space,
-		Activity:     new(activity.Table),
 		Settings: request.Settings{
 			RequestTimeout: settings.Limits.RequestTime,
 			ProduceTimeout: settings.Limits.ProduceTime,
@@ -285,6 +283,7 @@ func (r *resources) env() *request.Env {
 		ClusterAccess: clusterAccess(r.policy),
 		ListenersOf:   func(user string) []string { return r.security.listenerUsers.ListenersOf(user) },
 	}
+	request.RecordActivity(env)
 	env.Audit = audit.NewRecorder(r.child(nameAudit))
 	env.Quotas = quota.New(func() *quotas.Set { return r.current.Image().Quotas() }, quota.Options{
 		Now: r.system.Now, Metrics: r.options.registry,

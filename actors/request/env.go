@@ -46,7 +46,6 @@ type Env struct {
 	Log           zerolog.Logger
 	Now           func() time.Time
 	Audit         *audit.Recorder // the audit log; nil: auditing is off
-	Activity      *activity.Table // what consumers do on this node; nil: it is not recorded
 	Schemas       *registry.Store // the schema registry; nil: it is off
 
 	// ClusterAccess returns the authorization settings of the cluster. If it is nil, Settings.Access applies.
@@ -66,7 +65,16 @@ type Env struct {
 	// Lost reports whether a broker has given up a replica, even though the broker itself may be reachable.
 	// If Lost is nil, no replica counts as lost.
 	Lost func(group wal.GroupID, replica uint64) bool
+
+	// Embedding programs can reach an Env, so a field or a method for activity would become supported API.
+	activity *activity.Table
 }
+
+// RecordActivity makes the handlers that use env record what consumers do. Call it before env is shared.
+func RecordActivity(env *Env) { env.activity = new(activity.Table) }
+
+// Activity returns what consumers do on this node, or nil if that is not recorded.
+func Activity(env *Env) *activity.Table { return env.activity }
 
 // Disk reports the free space of the data directory.
 type Disk interface {

@@ -68,7 +68,7 @@ func (a *Actor) Receive(c *kit.Context) {
 
 func (a *Actor) onStarted(c *kit.Context) {
 	c.OnReplace(a.onReplaced)
-	a.reader = a.env.Activity.Open(evidence.NewClient(a.client.ID, a.client.Host), "")
+	a.reader = request.Activity(a.env).Open(evidence.NewClient(a.client.ID, a.client.Host), "")
 	a.holdings.Hold(a.reader.Close)
 }
 
