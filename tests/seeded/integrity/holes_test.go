@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/chronik-go/chronik/cmd/commands/offline/salvage"
@@ -14,7 +15,12 @@ import (
 // killAfterWrites returns batches that no checkpoint covers.
 func (c *cluster) killAfterWrites() []stored {
 	end := c.model.end(unsorted)
-	c.write(unsorted, 12, 3000)
+	for range 12 {
+		c.write(unsorted, 1, 3000)
+		// A follower that lags would store two batches in one record of its WAL. A cut between them leaves
+		// proof of the second, and then the loss needs an operator's decision.
+		synctest.Wait()
+	}
 	time.Sleep(300 * time.Millisecond) // The last write is proven durable.
 	c.kill(c.nodes...)
 	return c.model.from(unsorted, end)
