@@ -27,7 +27,7 @@ func TestChangesSelectTheTestsThatCanNoticeThem(t *testing.T) {
 		"storage/testdata/old/a.go":  "storage tests/repo/arch",
 		"cmd/chronik-server/main.go": server,
 		"cmd/chronik-server/a/b.css": server + " tests/repo/pages",
-		"docs/internals/testing.md":            "tests/repo/arch tests/repo/pages",
+		"docs/internals/testing.md":  "tests/repo/arch tests/repo/pages",
 		"removed/file.go":            "tests/repo/arch",
 		"go.sum":                     "broker client cmd/chronik-server protocol storage tests/harness/node tests/process/crash tests/repo/arch tests/repo/pages",
 		"":                           "",
