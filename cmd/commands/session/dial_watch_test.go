@@ -28,12 +28,12 @@ func TestATimeoutNamesTheAdvertisedAddressThatFailed(t *testing.T) {
 		}
 	}
 	for _, other := range []error{nil, kerr.TopicAlreadyExists} {
-		if got := watch.explain(other); !errors.Is(other, got) {
+		if got := watch.explain(other); got != other {
 			t.Errorf("got %v, want %v", got, other)
 		}
 	}
 	watch.OnBrokerConnect(node, 0, nil, nil)
-	if got := watch.explain(context.DeadlineExceeded); !errors.Is(context.DeadlineExceeded, got) {
+	if got := watch.explain(context.DeadlineExceeded); got != context.DeadlineExceeded {
 		t.Errorf("after the node has answered: got %v", got)
 	}
 }

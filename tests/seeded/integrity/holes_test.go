@@ -15,10 +15,11 @@ import (
 // killAfterWrites returns batches that no checkpoint covers.
 func (c *cluster) killAfterWrites() []stored {
 	end := c.model.end(unsorted)
+	// A follower that lags would store several batches in one record of its WAL. A cut between them leaves
+	// proof of the later ones, and then the loss needs an operator's decision.
+	time.Sleep(2 * time.Second) // All followers catch up after their start.
 	for range 12 {
 		c.write(unsorted, 1, 3000)
-		// A follower that lags would store two batches in one record of its WAL. A cut between them leaves
-		// proof of the second, and then the loss needs an operator's decision.
 		synctest.Wait()
 	}
 	time.Sleep(300 * time.Millisecond) // The last write is proven durable.

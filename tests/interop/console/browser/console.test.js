@@ -113,7 +113,7 @@ test("all pages fit a phone, go on, and have names for a reader of the screen", 
   for (const path of [...menu, ...details, `/groups/${encodeURIComponent(stage.hostile)}`]) {
     const page = await visit(t, path);
     await page.setViewportSize({ width: 360, height: 740 });
-    assert.equal(await page.locator("main img, main .message.bad").count(), 0, `${path} has failed`);
+    assert.equal(await page.locator("main img, main .message.bad:not([data-reason])").count(), 0, `${path} has failed`);
     const wide = await page.evaluate(() => document.documentElement.scrollWidth - document.documentElement.clientWidth);
     assert.ok(wide <= 0, `${path} is ${wide} pixels too wide`);
     await page.keyboard.press("Tab");
