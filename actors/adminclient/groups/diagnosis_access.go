@@ -100,8 +100,8 @@ func describeDenial(denial nodeDenial) string {
 	return fmt.Sprintf("denied on node %d, last %s ago", denial.node, roughly(denial.Age))
 }
 
-// whyMissing returns sentences on a client that the ACLs keep from creating a group, or "". A consumer that may
-// not describe its topics never names its group, so the latest denial on any topic is offered as a hint.
+// whyMissing returns sentences on a client that the ACLs keep from creating a group, or "". A consumer that
+// may not describe its topics never names its group, so the latest denial on any topic is offered as a hint.
 func (c *cluster) whyMissing(name string) string {
 	seen := newObservations()
 	seen.allDenials = true
