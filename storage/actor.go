@@ -166,7 +166,7 @@ func (s *storage) onStarted(c *kit.Context) {
 	groups := log.Groups()
 	c.Log().Info().Str("directory", s.config.Dir).Int("groups", len(groups)).
 		Int64("log", log.Stats().LiveBytes).Dur("took", c.Now().Sub(begun)).Msg("data directory is open")
-	latency, replay := new(walactor.Latency), log.ReplayFiles()
+	latency, replay := &walactor.Latency{Appends: s.shared.Appends()}, log.ReplayFiles()
 	s.wal = c.Spawn(nameWAL, walactor.Spec(walactor.Config{
 		Log: s.childLog(c, nameWAL), WAL: log, Metrics: s.config.Metrics,
 		SlowSync: s.config.SlowSync, Latency: latency,

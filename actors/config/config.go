@@ -216,7 +216,7 @@ type Storage struct {
 	ReserveBytes    Size   `toml:"reserve_bytes" scope:"node" default:"256MiB" help:"free disk space below which producers are refused; they are served again at 1.25 times this"`
 
 	SortAfter time.Duration `toml:"sort_after" scope:"node" default:"15m" help:"age at which small or scattered batches are copied from the write-ahead log into the segment files of their partition, and time for which a log file may stay a quarter dead; 0 takes the default"`
-	SortRate  Size          `toml:"sort_rate" scope:"node" default:"128MiB" help:"bytes a second that are copied from the write-ahead log into segment files; it does not apply while the copying has to free disk space or memory. 0 takes the default; may be unlimited"`
+	SortRate  Size          `toml:"sort_rate" scope:"node" default:"0" help:"limit on the bytes a second that are copied from the write-ahead log into segment files; it does not apply while the copying has to free disk space or memory. With 0 the rate rises with the backlog and yields to producers; may be unlimited"`
 
 	EraseAfter time.Duration `toml:"erase_after" scope:"node" default:"24h" help:"time after which a deleted record is in no file of the node, whatever has deleted it; 0 takes the default"`
 

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 
 	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/storage/pace"
 	"github.com/chronik-go/chronik/storage/sharedlog"
 	"github.com/chronik-go/chronik/storage/wal"
 )
@@ -17,6 +18,9 @@ type Shared struct {
 	backlogged atomic.Bool
 	open       atomic.Int64 // len(logs)
 	indexBytes atomic.Int64 // of the active segments' indexes in memory, as of their last capture
+
+	appends pace.Meter
+	sorting atomic.Pointer[pace.Status]
 
 	repairProgress atomic.Int64
 	ahead          readsAhead
@@ -59,6 +63,20 @@ func (s *Shared) Attach(c Config, group wal.GroupID) Config {
 // SetBacklogged says whether the sorter is too far behind. Meanwhile the logs write new batches to their
 // segment files themselves, which slows the producers down and keeps the backlog from growing.
 func (s *Shared) SetBacklogged(backlogged bool) { s.backlogged.Store(backlogged) }
+
+// Appends returns the latencies of the appends to the WAL, to which background work on its disk yields.
+func (s *Shared) Appends() *pace.Meter { return &s.appends }
+
+// SetSorting publishes the backlog and the rate of the sorter.
+func (s *Shared) SetSorting(status pace.Status) { s.sorting.Store(&status) }
+
+// Sorting returns the status of SetSorting, or the zero value before the first one. It never blocks.
+func (s *Shared) Sorting() (status pace.Status) {
+	if published := s.sorting.Load(); published != nil {
+		status = *published
+	}
+	return status
+}
 
 // OnPending sets a function that is called when TakePending has a result again. It must not block.
 func (s *Shared) OnPending(wake func()) {

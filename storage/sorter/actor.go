@@ -12,6 +12,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/storage/janitor"
+	"github.com/chronik-go/chronik/storage/pace"
 	"github.com/chronik-go/chronik/storage/partitionlog"
 	"github.com/chronik-go/chronik/storage/sharedlog"
 	"github.com/chronik-go/chronik/storage/vfs"
@@ -33,7 +34,8 @@ type Config struct {
 	After time.Duration
 	// EraseAfter is the time after which a deleted record is in no file. The default is 24 hours.
 	EraseAfter time.Duration
-	// Rate limits that work, in bytes a second. The default is 128 MiB, and a negative value is no limit.
+	// Rate limits that work, in bytes a second. A negative value is no limit. With 0 the rate follows the backlog
+	// and yields to the appends of the WAL; see storage/pace.
 	Rate int64
 	// MaxKeptBytes is set if the WAL has a disk of its own. Then all batches are sorted at once, and above this
 	// backlog the partitions write new batches to their segments themselves.
@@ -42,13 +44,15 @@ type Config struct {
 
 // Spec says how to make the actor.
 func Spec(c Config) kit.Spec {
-	c.After, c.Rate = cmp.Or(c.After, 15*time.Minute), cmp.Or(c.Rate, 128<<20)
+	c.After = cmp.Or(c.After, 15*time.Minute)
 	c.EraseAfter = cmp.Or(c.EraseAfter, 24*time.Hour)
 	metrics := newMetrics(c.Metrics) // once, even if the actor is made again
 	metrics.eraseAfter.Set(c.EraseAfter.Seconds())
-	hang := kit.HangPolicy{After: maxPause * 3 / 2, Then: kit.Report, Disk: true}
+	hang := kit.HangPolicy{After: pace.MaxPause * 3 / 2, Then: kit.Report, Disk: true}
 	return kit.Spec{Log: &c.Log, Hang: hang, New: func() kit.Actor {
-		return &sorter{config: c, metrics: metrics, store: c.Shared.Store(), deferred: map[wal.GroupID]bool{}}
+		return &sorter{
+			config: c, metrics: metrics, store: c.Shared.Store(), deferred: map[wal.GroupID]bool{}, pacer: newPacer(c),
+		}
 	}}
 }
 
@@ -83,7 +87,7 @@ type sorter struct {
 	steps    uint64      // how many have arrived
 	warned   time.Time   // when a failure was last logged
 
-	resume    time.Time            // no throttled step runs before
+	pacer     *pace.Pacer
 	releasing []wal.GroupID        // groups of the last pass for space, until they have their checkpoints
 	copied    time.Time            // when that pass last copied anything
 	deferred  map[wal.GroupID]bool // logs whose requests wait for room
@@ -183,6 +187,7 @@ func (s *sorter) onLook(c *kit.Context) {
 		}
 	}
 	s.reclaimFromWAL(c.Now())
+	s.updateBacklog(c.Now())
 	s.maybeBeginPass(c.Now())
 	if len(s.requests.tasks) == 0 {
 		s.requests = newRequests(s.config.Shared.TakePending())
@@ -258,20 +263,23 @@ func (s *sorter) onStep(c *kit.Context) {
 	}
 	begun, limit := c.Now(), int64(stepBytes)
 	urgent := s.pass.urgent && len(s.pass.tasks) > 0 || s.sweep != nil && s.sweep.urgent
-	throttled := s.config.Rate > 0 && !urgent
-	if pause := s.resume.Sub(begun); throttled && pause > 0 {
+	rate := s.pacer.Status().Rate
+	throttled := rate > 0 && !urgent
+	if pause := s.pacer.Pause(begun); throttled && pause > 0 {
 		if s.sweeping() && s.sweep.token == 0 {
-			s.sweep.advanced = s.resume // The pause does not count against its patience.
+			s.sweep.advanced = begun.Add(pause) // The pause does not count against its patience.
 		}
 		c.After(min(pause, s.interval()), step{}) // The work may become urgent meanwhile.
 		return
 	}
 	if throttled {
-		limit = min(limit, max(1, s.config.Rate/8))
+		limit = min(limit, max(1, rate/8))
 	}
 	bytes := s.runStep(c, &s.requests, limit) + s.runStep(c, &s.pass, limit) + s.stepSweep(c, limit)
 	if throttled {
-		s.resume = begun.Add(time.Duration(min(float64(bytes)/float64(s.config.Rate), maxPause.Seconds()) * 1e9))
+		s.pacer.Spend(begun, bytes)
+	} else {
+		s.pacer.Count(bytes)
 	}
 	s.maybePoll(c)
 	c.Self().Tell(step{})
@@ -310,9 +318,6 @@ func (s *sorter) runStep(c *kit.Context, p *pass, limit int64) int64 {
 	}
 	return done.bytes
 }
-
-// maxPause bounds the pause after a step, so that a tiny rate still makes progress.
-const maxPause = 10 * time.Second
 
 // report handles the failures of a task. A later pass tries again.
 func (s *sorter) report(c *kit.Context, t *task) {

@@ -133,7 +133,7 @@ func (s *sorter) noticeDeletions(now time.Time) {
 	}
 }
 
-// work estimates how long the sorting of a sweep takes at Config.Rate.
+// work estimates how long the sorting of a sweep takes at the present rate.
 func (s *sorter) work() time.Duration {
 	var bytes int64
 	for _, f := range s.files {
@@ -141,7 +141,7 @@ func (s *sorter) work() time.Duration {
 			bytes += f.Live
 		}
 	}
-	seconds := max(0, float64(bytes)/float64(s.config.Rate))
+	seconds := max(0, float64(bytes)/float64(s.pacer.Status().Rate))
 	return time.Duration(min(seconds, s.config.EraseAfter.Seconds()/2) * 1e9)
 }
 

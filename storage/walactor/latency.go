@@ -5,11 +5,15 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/storage/pace"
 )
 
 // Latency measures the time from Append.Sent until the append is durable, once for each frame. It is safe for
 // concurrent use.
 type Latency struct {
+	// Appends also gets each measurement, for background work to yield to. It may be nil.
+	Appends *pace.Meter
+
 	least atomic.Int64 // nanoseconds; 0 without a frame
 }
 
@@ -29,6 +33,7 @@ func (a *walActor) noteLatency(c *kit.Context) {
 		}
 		if b := &frame.batch; b.open > 0 && !b.appends[0].Sent.IsZero() {
 			took := max(1, int64(c.System().ProgressClock().Now().Sub(b.appends[0].Sent))/(1+b.bytes/latencyBytes))
+			a.latency.Appends.Observe(time.Duration(took))
 			if least := a.latency.least.Load(); least == 0 || took < least {
 				a.latency.least.Store(took)
 			}

@@ -68,6 +68,12 @@ var corrected = map[string]string{
 	"topic show orders archive --all --json": ".[].configs[].default is null",
 }
 
+// adaptive has the settings whose default has changed on purpose, from a fixed value to one that the node
+// works out. A value that an operator has set keeps its meaning.
+var adaptive = []string{
+	"storage.sort_rate",
+}
+
 var exclusion = regexp.MustCompile(`^requires that (\S+) comes without (\S+)$`)
 
 // excludesNewFlag reports whether a requirement keeps two flags apart of which the release lacks one. No command
@@ -91,6 +97,9 @@ func breaks(released, present baseline) (found []string) {
 			continue
 		}
 		for _, fact := range released[subject] {
+			if slices.Contains(adaptive, subject) && strings.HasPrefix(fact, "default ") {
+				continue
+			}
 			if !strings.HasPrefix(fact, requirement) && !slices.Contains(facts, fact) && corrected[subject] != fact {
 				found = append(found, fmt.Sprintf("%s has lost %q", subject, fact))
 			}

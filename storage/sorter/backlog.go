@@ -1,0 +1,35 @@
+package sorter
+
+import (
+	"time"
+
+	"github.com/chronik-go/chronik/storage/pace"
+)
+
+// newPacer returns the pacer of the throttled work. At its lowest rate, batches wait for another quarter of
+// Config.After.
+func newPacer(c Config) *pace.Pacer {
+	return pace.New(pace.Config{Fixed: c.Rate, Horizon: max(c.After/4, time.Second), Clients: c.Shared.Appends()})
+}
+
+// updateBacklog adapts the rate to the backlog, and publishes both.
+func (s *sorter) updateBacklog(now time.Time) {
+	policy := situation{now: now, after: s.config.After, everything: s.config.MaxKeptBytes > 0}
+	backlog := policy.backlog(s.files)
+	s.pacer.Update(now, backlog)
+	s.config.Shared.SetSorting(s.pacer.Status())
+	s.metrics.backlog.Set(float64(backlog))
+}
+
+// backlog returns the bytes that are due. They count until a checkpoint has released them.
+func (s *situation) backlog(files []*keptFile) (bytes int64) {
+	for _, f := range files {
+		switch {
+		case s.everything || f.Damaged || f.dead() >= f.Size/4 && s.sparseFor(f, s.after):
+			bytes += f.Live
+		case s.now.Sub(f.seen) >= s.after:
+			bytes += f.Fragmented
+		}
+	}
+	return bytes
+}
