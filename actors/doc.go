@@ -43,6 +43,13 @@
 //	│  ├─ janitor              writes checkpoints and monitors free disk space
 //	│  ├─ sorter               copies batches from WAL files into segment files, and frees WAL files
 //	│  └─ scrubber             reads all local data from the disk at intervals, to find damage
+//	├─ disks                   opens the further storage shards, if the node has any
+//	│  └─ storage-<n>          one shard, with its own write-ahead log and replicas
+//	│     ├─ wal               as above
+//	│     │  └─ sync-<n>       as above
+//	│     ├─ janitor           as above
+//	│     ├─ sorter            as above
+//	│     └─ scrubber          as above
 //	├─ raft                    hosts all Raft replicas of this node
 //	│  ├─ server               accepts the links of peers
 //	│  ├─ link-<node>          connects to one peer, sends to it in order and detects its failure
@@ -133,7 +140,7 @@
 //	raft                       It is restarted together with metadata and partitions.
 //	link, server               It is restarted with backoff. Queued messages are lost, as on a network.
 //	catchup                    Its group is restarted, and keeps the chunks that it has received.
-//	wal, storage               The node stops with an error, because the state of the disk is unknown.
+//	wal, storage, disks        The node stops with an error, because the state of the disk is unknown.
 //
 // An actor that hangs is fenced, and then restarted in the same way. These could not run beside a successor:
 //

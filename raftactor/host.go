@@ -236,13 +236,20 @@ func (h *host) start(c *kit.Context, m Start) {
 
 func unitName(name string) string { return "group-" + name }
 
+func (h *host) storageOf(u *unit) Storage {
+	if u.spec.Storage.WAL.IsZero() {
+		return Storage{WAL: h.config.WAL, Janitor: h.config.Janitor}
+	}
+	return u.spec.Storage
+}
+
 // spawn starts the next incarnation of a unit.
 func (h *host) spawn(c *kit.Context, u *unit) {
 	h.lastIncarnation++
 	u.incarnation, u.state, u.gone = h.lastIncarnation, Running, false
 	u.told, u.toldBefore, u.ticks = 0, 0, 0
 	u.repair.reopening = false
-	open := u.open
+	open, storage := u.open, h.storageOf(u)
 	if u.repair.unreadable != nil {
 		open = u.repair.unreadable.Substitute
 	}
@@ -250,7 +257,7 @@ func (h *host) spawn(c *kit.Context, u *unit) {
 		Group: u.spec.Group, Name: u.spec.Name, Replica: u.spec.Replica, Voters: u.spec.Voters,
 		Incarnation: u.incarnation, Open: open, Rebuild: u.opened.Load(), Events: u.spec.Events,
 		Former: u.spec.Former, Term: u.spec.Term, Prompt: u.spec.Prompt, Refuses: u.spec.Refuses,
-		WAL: h.config.WAL, Janitor: h.config.Janitor, Links: h.links(), Status: u.status,
+		WAL: storage.WAL, Janitor: storage.Janitor, Links: h.links(), Status: u.status,
 		NodeOf: h.config.NodeOf, Alive: h.alive, Leaving: h.leaving, Fetch: h.fetch(), Pull: h.pull(),
 		Admission: c.Self(), Tails: h.tails, OnProbation: h.config.Lost.onProbation,
 		InMaintenance: h.config.InMaintenance, Successors: &h.successors, Grade: h.config.Health.Grade,
@@ -277,7 +284,7 @@ func (h *host) stop(c *kit.Context, m Stop) {
 			m.ReplyTo.Tell(Stopped{Group: m.Group, Token: m.Token})
 			return
 		}
-		u = &unit{spec: Spec{Group: m.Group}, gone: true} // the log may still know it
+		u = &unit{spec: Spec{Group: m.Group, Storage: m.Storage}, gone: true} // the log may still know it
 		h.units[m.Group] = u
 	}
 	u.stops = append(u.stops, m)
@@ -308,7 +315,7 @@ func (h *host) finishStop(c *kit.Context, u *unit) {
 }
 
 func (h *host) writeTombstone(c *kit.Context, u *unit, token uint64) {
-	h.config.WAL.Tell(walactor.Append{
+	h.storageOf(u).WAL.Tell(walactor.Append{
 		Update: wal.Update{Group: u.spec.Group, Remove: true}, ReplyTo: c.Self(), Token: token,
 	})
 }

@@ -11,11 +11,16 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
+// Storage is the shard that keeps the Raft log of a replica. The zero value stands for Config.WAL and
+// Config.Janitor.
+type Storage struct{ WAL, Janitor kit.Address }
+
 // Spec describes a replica of a Raft group on this node.
 type Spec struct {
 	Group   wal.GroupID
 	Name    string // unique on this node; the actor is called group-<name>
 	Replica uint64 // the Raft id of this replica; not the node id, and never reused
+	Storage Storage
 	// Voters are the initial voters of a new group. They are ignored if the WAL already has the group. If
 	// Voters is empty, the replica joins an existing group and waits for a snapshot from the leader.
 	Voters []uint64
@@ -65,6 +70,7 @@ func (m Start) Refuse(err error) { m.ReplyTo.Tell(Started{Group: m.Group, Token:
 type Stop struct {
 	Group   wal.GroupID
 	Remove  bool
+	Storage Storage // of a group that is not running
 	ReplyTo kit.Address
 	Token   uint64
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/chronik-go/chronik/storage/janitor"
 	"github.com/chronik-go/chronik/storage/partitionlog"
 	"github.com/chronik-go/chronik/storage/scrubber"
+	"github.com/chronik-go/chronik/storage/shard"
 	"github.com/chronik-go/chronik/storage/sharedlog"
 	"github.com/chronik-go/chronik/storage/sorter"
 	"github.com/chronik-go/chronik/storage/vfs"
@@ -40,7 +41,10 @@ type Config struct {
 	Dir     string
 	WALDir  string // folder of the write-ahead log; "": wal in Dir
 	NodeID  int32
-	Opened  kit.Address // receives Opened; zero: the parent
+	// Site and Parent are zero for the data directory, and describe a further shard otherwise.
+	Site   shard.Site
+	Parent datadir.Parent
+	Opened kit.Address // receives Opened; zero: the parent
 	// MayRejoin lets a member of a cluster set a damaged WAL aside and copy its data again; see Dir.Replace.
 	MayRejoin bool
 	// Salvaged is group.Salvaged. With it, such a member keeps its data if it has lost only replicated entries.
@@ -82,6 +86,7 @@ func (c Config) withDefaults() Config {
 			*dir = absolute
 		}
 	}
+	c.Site.Disk = cmp.Or(c.Site.Disk, c.Dir)
 	if c.WALDir == filepath.Join(c.Dir, walName) {
 		c.WALDir = ""
 	}
@@ -187,15 +192,15 @@ func (s *storage) onStarted(c *kit.Context) {
 	}, c.Now())
 	s.supervise(c, nameScrubber, scrub.Spec())
 	c.Every(flushPeersInterval, flushPeers{})
-	cmp.Or(s.config.Opened, c.Parent()).Tell(Opened{
+	cmp.Or(s.config.Opened, c.Parent()).Tell(Opened{&shard.Shard{
 		Dir: s.dir, WAL: s.wal, Janitor: c.Self(), Space: s.space, Shared: s.shared, Groups: groups,
-		Latency: latency, Scrubber: scrub,
-	})
+		Latency: latency, Scrubber: scrub, Site: s.config.Site,
+	}})
 }
 
 // open locks and checks the data directory and replays the log.
 func (s *storage) open(logger *zerolog.Logger) (*wal.WAL, error) {
-	dir, err := datadir.Open(s.config.FS, s.config.Dir, s.config.NodeID)
+	dir, err := s.config.Parent.Open(s.config.FS, s.config.Dir, s.config.NodeID)
 	if err != nil {
 		return nil, err
 	}

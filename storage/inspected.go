@@ -23,7 +23,7 @@ type Inspected struct {
 // start, it refuses a WAL that is absent or foreign. The caller must close the result.
 func Inspect(config Config) (*Inspected, error) {
 	s := newStorage(config.withDefaults())
-	dir, err := datadir.OpenUnrestored(s.config.FS, s.config.Dir, s.config.NodeID)
+	dir, err := s.config.Parent.OpenUnrestored(s.config.FS, s.config.Dir, s.config.NodeID)
 	if err != nil {
 		return nil, err
 	}

@@ -25,6 +25,9 @@ func (s *storage) openLog(dir *datadir.Dir, logger *zerolog.Logger) (*wal.WAL, e
 	if err != nil {
 		return nil, err
 	}
+	if s.config.Parent.Used {
+		minimum.File = max(minimum.File, 1)
+	}
 	if err := s.lockLog(dir, minimum); err != nil {
 		return nil, s.refusal(dir, err)
 	}

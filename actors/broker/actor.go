@@ -17,6 +17,7 @@ import (
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/actors/ops/policyactor"
 	registryserver "github.com/chronik-go/chronik/actors/ops/registry/server"
+	"github.com/chronik-go/chronik/actors/partition/disks"
 	"github.com/chronik-go/chronik/actors/partition/replicamanager"
 	"github.com/chronik-go/chronik/raftactor"
 	"github.com/chronik-go/chronik/raftactor/health"
@@ -148,7 +149,8 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.onStarted(c)
 	case nextAttempt:
 		a.onNextAttempt(c)
-	case storage.Opened, listener.Bound, admin.Opened, admin.Failed, registryserver.Bound, policyactor.Changed:
+	case storage.Opened, disks.Opened, listener.Bound, admin.Opened, admin.Failed, registryserver.Bound,
+		policyactor.Changed:
 		a.inbox.Drain(c, a.onChildEvent)
 	case link.Incoming:
 		a.onRegistryCall(c, m)
@@ -238,12 +240,13 @@ func (a *Actor) prepare(c *kit.Context) {
 	a.children = a.describeChildren()
 }
 
-// onStorageOpened spawns the children that depend on storage.
-func (a *Actor) onStorageOpened(c *kit.Context, m storage.Opened) {
+// onShardsOpened spawns the children that depend on storage.
+func (a *Actor) onShardsOpened(c *kit.Context, m disks.Opened) {
 	if a.phase != opening {
 		return // The node was stopped meanwhile.
 	}
-	a.node.storage = m
+	a.node.shards = m.Shards
+	m.Shards.Assign(image.MetadataGroup, 0, m.Shards.Home())
 	a.phase = joining
 	if err := a.node.prepare(c); err != nil {
 		a.onFatal(c, err)

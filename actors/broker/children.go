@@ -19,6 +19,7 @@ import (
 // The names of the child actors. actors/doc.go draws the supervision tree.
 const (
 	nameStorage      = "storage"
+	nameDisks        = "disks"
 	nameRaft         = "raft"
 	nameMetadata     = "metadata"
 	namePartitions   = "partitions"
@@ -72,10 +73,11 @@ type child struct {
 type stage int
 
 const (
-	atOnce         stage = iota - 1
-	afterStorage         // the default
-	afterElections       // The metadata has caught up, so the image lacks no topic and no ACL.
-	whenServing          // The replay of the metadata is over, and cannot look like new events.
+	atOnce             stage = iota - 2
+	afterDataDirectory       // Only a node with further shards has this stage.
+	afterStorage             // the default
+	afterElections           // The metadata has caught up, so the image lacks no topic and no ACL.
+	whenServing              // The replay of the metadata is over, and cannot look like new events.
 )
 
 // restartPolicy says what follows the failure of a child.
@@ -94,7 +96,8 @@ func (a *Actor) describeChildren() children {
 	hasBucket := func() bool { return r.remote != nil }
 	hasRegistry := func() bool { return r.schemas != nil }
 	table := children{
-		{name: nameStorage, stop: 26, spec: r.storageSpec, start: atOnce, restart: never},
+		{name: nameStorage, stop: 27, spec: r.storageSpec, start: atOnce, restart: never},
+		{name: nameDisks, stop: 26, spec: r.disksSpec, start: afterDataDirectory, restart: never},
 		{name: nameRaft, stop: 24, spec: func() kit.Spec { return r.raftSpec(a.services()) },
 			subscribe: raftactor.Subscribe{Who: r.root}},
 		{name: nameMetadata, stop: 23, trySpec: r.metadataSpec, restart: withRaft, service: link.ServiceMetadata,

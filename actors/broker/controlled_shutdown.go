@@ -178,7 +178,7 @@ func (a *Actor) onLocalDrained(c *kit.Context) {
 	if a.stopping == nil {
 		return
 	}
-	a.node.storage.Janitor.Tell(janitor.CheckpointNow{Within: checkpointTime, ReplyTo: c.Self()})
+	a.node.janitors().Tell(janitor.CheckpointNow{Within: checkpointTime, ReplyTo: c.Self()})
 }
 
 func (a *Actor) onCheckpointsMade(c *kit.Context, m janitor.CheckpointsMade) {

@@ -15,7 +15,9 @@ func (r *resources) eraseAfter() time.Duration {
 // allowHolesAfterUpgrade keeps segments in their old format while a rolling upgrade can be rolled back.
 func (r *resources) allowHolesAfterUpgrade() {
 	current := r.current
-	r.storage.Shared.AllowHoles(func() bool { return current.Image().Reads(image.PolicyFormat) })
+	for _, s := range r.shards.All() {
+		s.Shared.AllowHoles(func() bool { return current.Image().Reads(image.PolicyFormat) })
+	}
 }
 
 // keptFolderFinder returns the function that looks for old set-aside folders.

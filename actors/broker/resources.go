@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net"
 	"strconv"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -34,9 +35,8 @@ import (
 	"github.com/chronik-go/chronik/raftactor"
 	"github.com/chronik-go/chronik/raftactor/health"
 	"github.com/chronik-go/chronik/raftactor/link"
-	"github.com/chronik-go/chronik/storage"
 	"github.com/chronik-go/chronik/storage/partitionlog"
-	"github.com/chronik-go/chronik/storage/vfs"
+	"github.com/chronik-go/chronik/storage/shard"
 )
 
 // Bounds that all partition logs of the node share.
@@ -62,27 +62,31 @@ type resources struct {
 	requests  interbroker.Sequence
 	lost      *raftactor.OfflineReplicas
 	listeners kafkaListeners
-	salvaged  atomic.Bool            // Dir.Salvaged for the Raft host, which must not wait for the disk
-	unlock    atomic.Pointer[func()] // see storage.Config.DeferUnlock
+	salvaged  atomic.Bool // Dir.Salvaged for the Raft host, which must not wait for the disk
+	unlockMu  sync.Mutex
+	unlocks   []func() // see storage.Config.DeferUnlock
 
 	// These are set once the data directory is open.
-	storage   storage.Opened
-	sockets   int    // file descriptors available for client connections
-	memory    memory // memory limits of the children
-	security  *security
-	policy    *policy.View
-	peers     *link.Peers // nil on a standalone node
-	health    *health.Monitor
-	fail      func(error) // tells the owner of the node that it has to stop; any goroutine may call it
-	handles   *partition.Options
-	strays    func() int
-	remote    *remote // nil: the node has no bucket
-	groups    *groupactor.Metrics
-	telemetry telemetry.Options
-	refetch   kit.Spec // made only once, because that registers metrics
-	shared    *conn.Shared
-	accepting atomic.Bool     // The listeners have been told to open.
-	schemas   *schemaRegistry // nil if the schema registry is off
+	storage    *shard.Shard // the home shard
+	layout     *shard.Layout
+	shards     *shard.Set
+	partitions map[*shard.Shard]*partition.Options
+	sockets    int    // file descriptors available for client connections
+	memory     memory // memory limits of the children
+	security   *security
+	policy     *policy.View
+	peers      *link.Peers // nil on a standalone node
+	health     *health.Monitor
+	fail       func(error)        // tells the owner of the node that it has to stop; any goroutine may call it
+	handles    *partition.Options // of the home shard
+	strays     func() int
+	remote     *remote // nil: the node has no bucket
+	groups     *groupactor.Metrics
+	telemetry  telemetry.Options
+	refetch    kit.Spec // made only once, because that registers metrics
+	shared     *conn.Shared
+	accepting  atomic.Bool     // The listeners have been told to open.
+	schemas    *schemaRegistry // nil if the schema registry is off
 
 	admitted          bool // The node may register; see package policyactor.
 	groupsEnforceACLs bool // as the group coordinators were started
@@ -131,20 +135,9 @@ func (r *resources) prepare(c *kit.Context) (err error) {
 		return err
 	}
 	r.openPolicy()
-	dir := r.storage.Dir.Path("topics")
-	if err := vfs.MkdirAllSync(r.options.FS, dir); err != nil {
-		return fmt.Errorf("make directory of the topics: %w", err)
-	}
-	if err := partitionlog.RemoveDeleted(r.options.FS, dir); err != nil {
-		return fmt.Errorf("finish removing deleted topics: %w", err)
-	}
-	r.handles = &partition.Options{
-		FS: r.options.FS, LogDir: dir, Shared: r.storage.Shared,
-		Handles: partitionlog.NewHandleCache(openFiles, min(maxIndexBytes, r.memory.cache)),
-		Raft:    r.child(nameRaft), Scarce: r.storage.Space.Scarce, Log: r.options.Log,
-		Deleted:      func(id [16]byte) bool { return r.current.Deleted(id) },
-		RefusesBatch: r.storage.Space.RefusesBatch, ReportLoss: r.report.ReportLostReplica,
-		Fits: r.storage.Space.Fits,
+	handles := partitionlog.NewHandleCache(openFiles, min(maxIndexBytes, r.memory.cache))
+	if err := r.prepareShards(handles); err != nil {
+		return err
 	}
 	// Copy these fields, because the accept loops call the function below even during shutdown.
 	free, open := r.sockets, r.security.sockets.Open
@@ -161,7 +154,7 @@ func (r *resources) prepare(c *kit.Context) (err error) {
 	if r.telemetry.Collector, err = loadCollector(&settings.ClientMetrics); err != nil {
 		return err
 	}
-	r.prepareRepairs(dir)
+	r.prepareRepairs(r.storage.Topics())
 	r.report.Peers, r.report.Space, r.report.Logs = r.peers, r.storage.Space, r.storage.Shared
 	r.report.Health, r.report.Scrubber = r.health, r.storage.Scrubber
 	budget := kit.NewBudget(int64(settings.Limits.RequestMemory))
@@ -346,10 +339,20 @@ func (r *resources) release() {
 	}
 }
 
-// unlockStorage lets another node open the data directory. All children must have ended. It is idempotent.
+func (r *resources) deferUnlock(unlock func()) {
+	r.unlockMu.Lock()
+	defer r.unlockMu.Unlock()
+	r.unlocks = append(r.unlocks, unlock)
+}
+
+// unlockStorage lets another node open the directories. All children must have ended. It is idempotent.
 func (r *resources) unlockStorage() {
-	if unlock := r.unlock.Swap(nil); unlock != nil {
-		(*unlock)()
+	r.unlockMu.Lock()
+	unlocks := r.unlocks
+	r.unlocks = nil
+	r.unlockMu.Unlock()
+	for _, unlock := range unlocks {
+		unlock()
 	}
 }
 

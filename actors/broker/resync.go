@@ -6,6 +6,7 @@ import (
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/actors/ops/policyactor"
 	registryserver "github.com/chronik-go/chronik/actors/ops/registry/server"
+	"github.com/chronik-go/chronik/actors/partition/disks"
 	"github.com/chronik-go/chronik/storage"
 )
 
@@ -14,6 +15,8 @@ func (a *Actor) onChildEvent(c *kit.Context, event any) {
 	switch m := event.(type) {
 	case storage.Opened:
 		a.onStorageOpened(c, m)
+	case disks.Opened:
+		a.onShardsOpened(c, m)
 	case listener.Bound:
 		a.onBound(c, m)
 	case admin.Opened:

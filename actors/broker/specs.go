@@ -36,11 +36,13 @@ import (
 	"github.com/chronik-go/chronik/storage/scrubio"
 )
 
-func (r *resources) storageSpec() kit.Spec {
+func (r *resources) storageSpec() kit.Spec { return storage.Spec(r.storageConfig()) }
+
+func (r *resources) storageConfig() storage.Config {
 	settings := r.options.Config
-	return storage.Spec(storage.Config{
+	return storage.Config{
 		FS: r.options.FS, Dir: settings.DataDir, WALDir: settings.Storage.WALDir, NodeID: settings.NodeID,
-		DeferUnlock:     func(unlock func()) { r.unlock.Store(&unlock) },
+		DeferUnlock:     r.deferUnlock,
 		WALFileBytes:    int64(settings.Storage.WALFileBytes),
 		CheckpointBytes: int64(settings.Storage.CheckpointBytes),
 		EraseAfter:      settings.Storage.EraseAfter,
@@ -54,7 +56,7 @@ func (r *resources) storageSpec() kit.Spec {
 		SlowSync:        r.options.SlowSync,
 		Opened:          r.events,
 		Metrics:         r.options.registry, Log: r.options.Log,
-	})
+	}
 }
 
 func (r *resources) scrubSettings() scrubber.Settings {
@@ -73,7 +75,7 @@ func (r *resources) raftSpec(services map[link.Service]kit.Address) kit.Spec {
 		WAL: r.storage.WAL, Janitor: r.storage.Janitor, Log: r.options.Log, Health: r.health,
 		NodeOf:  func(replica uint64) int32 { return image.ReplicaID(replica).Broker() },
 		Network: r.network(services), Lost: r.lost, TailBytes: min(maxTailBytes, r.memory.cache),
-		Damaged: r.handles.Damaged, Recopies: &r.report.Recopies,
+		Damaged: r.damaged, Recopies: &r.report.Recopies,
 		InMaintenance: func(node int32) bool { return current.Image().AvoidsLeading(node) },
 		Salvaged:      r.salvaged.Load, Skip: skipEntry, ReportSkip: r.report.ReportSkip,
 	})
@@ -137,15 +139,15 @@ func (r *resources) partitionsSpec() kit.Spec {
 	settings := r.options.Config
 	static, configs, cache := staticConfigs(settings), r.configs(), r.memory.cache
 	options := replicamanager.Options{
-		NodeID:    settings.NodeID,
-		Table:     r.table,
-		Leaders:   r.leaders,
-		Metadata:  r.child(nameMetadata),
-		Current:   r.current,
-		Partition: r.handles,
-		Known:     r.storage.Groups,
-		Deleted:   r.current.DeletedGroup,
-		WAL:       r.storage.WAL,
+		NodeID:     settings.NodeID,
+		Table:      r.table,
+		Leaders:    r.leaders,
+		Metadata:   r.child(nameMetadata),
+		Current:    r.current,
+		Raft:       r.child(nameRaft),
+		Shards:     r.shards,
+		Partitions: r.partitions,
+		Deleted:    r.current.DeletedGroup,
 		Configure: func(i *image.Image, topic *image.Topic) *partition.Config {
 			layers := kafka.LayersOf(i, settings.NodeID, static, topic)
 			return partition.ConfigOf(layers.WithPolicy(r.policy.State().Static))
@@ -156,6 +158,7 @@ func (r *resources) partitionsSpec() kit.Spec {
 		ProducerExpiration: func() time.Duration {
 			return time.Duration(configs().BrokerInt(kafka.ProducerExpiration)) * time.Millisecond
 		},
+		SpreadAtOnce:    len(settings.Disks()) > 1 || settings.Storage.Shards > 1,
 		EraseAfter:      r.eraseAfter(),
 		FindKeptFolders: r.keptFolderFinder(),
 		Cleaner: &cleaner.Options{

@@ -3,7 +3,6 @@ package broker
 import (
 	"maps"
 	"math"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -56,16 +55,12 @@ var alwaysStatic = []string{
 // brokerConfigs translates a configuration into Kafka's broker configs. Both sides write "no bound" as -1.
 func brokerConfigs(c config.Config) map[string]string {
 	number := strconv.Itoa(int(c.NodeID))
-	dir := c.DataDir
-	if absolute, err := filepath.Abs(dir); err == nil {
-		dir = absolute
-	}
 	configs := map[string]string{
 		kafka.BrokerID:                   number,
 		kafka.NodeID:                     number,
 		kafka.Listeners:                  addressList(c, func(l config.Listener) string { return l.Bind }),
 		kafka.AdvertisedListeners:        addressList(c, func(l config.Listener) string { return l.Advertise }),
-		kafka.LogDirs:                    dir,
+		kafka.LogDirs:                    strings.Join(c.Disks(), ","),
 		kafka.MaxConnections:             strconv.Itoa(int(c.Limits.Connections)),
 		kafka.ConnectionsMaxIdle:         millis(c.Limits.IdleTime),
 		kafka.SocketRequestMaxBytes:      size(c.Limits.RequestBytes),

@@ -64,6 +64,9 @@ func (r *resources) openRemote() error {
 	r.handles.Cache, err = partitionlog.OpenPartCache(r.options.FS, r.storage.Dir.Path(cacheDir),
 		int64(settings.CacheBytes), kit.Random.Uint32(), r.handles.Handles,
 		func(fetch *partitionlog.RemoteFetch) { fetcher.Tell(fetch) })
+	for _, options := range r.partitions {
+		options.Cache = r.handles.Cache
+	}
 	return err
 }
 

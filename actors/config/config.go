@@ -11,7 +11,8 @@ import (
 type Config struct {
 	Enabled           bool   `toml:"enabled" scope:"node" default:"true" help:"false ignores [[peers]] and join, so that a cluster's file can start a single node"`
 	NodeID            int32  `toml:"node_id" scope:"node" default:"1" flag:"--node-id" help:"id of this node; it never changes for a data directory"`
-	DataDir           string `toml:"data_dir" scope:"node" is:"path" default:"./data" flag:"--data-dir" help:"directory for all data of this node (log.dirs)"`
+	DataDir           string `toml:"data_dir" scope:"node" is:"path" default:"./data" flag:"--data-dir" help:"directory for the data of this node; with data_dirs it is the first disk, and has the identity of the node and the metadata (metadata.log.dir)"`
+	DataDirs          string `toml:"data_dirs" scope:"node" is:"paths" help:"further directories for replicas, one on each disk, as a list or separated by commas; data_dir may be among them (log.dirs)"`
 	LogLevel          string `toml:"log_level" scope:"node" default:"info" flag:"--log-level" help:"lowest level that is logged: trace, debug, info, warn or error"`
 	Rack              string `toml:"rack" scope:"node" help:"location of the node (broker.rack): replicas are spread over racks, and clients that name their rack read from a replica in it"`
 	ReplicationFactor int16  `toml:"replication_factor" scope:"cluster" default:"the number of nodes, 3 at most" help:"replication factor of topics that are created without one (default.replication.factor); at most the number of nodes; 0 takes the default"`
@@ -214,6 +215,8 @@ type Storage struct {
 	CheckpointBytes Size   `toml:"checkpoint_bytes" scope:"node" default:"256MiB" help:"bytes of write-ahead log between checkpoints; limits how long a start after a crash takes"`
 	PlaceBytes      Size   `toml:"place_bytes" scope:"node" default:"0" help:"deprecated and ignored: every batch is written to the write-ahead log"`
 	ReserveBytes    Size   `toml:"reserve_bytes" scope:"node" default:"256MiB" help:"free disk space below which producers are refused; they are served again at 1.25 times this"`
+
+	Shards int32 `toml:"shards" scope:"node" default:"0" help:"storage shards in each directory of data_dirs and in data_dir, each with a write-ahead log of its own; 0 follows the number of cores"`
 
 	SortAfter time.Duration `toml:"sort_after" scope:"node" default:"15m" help:"age at which small or scattered batches are copied from the write-ahead log into the segment files of their partition, and time for which a log file may stay a quarter dead; 0 takes the default"`
 	SortRate  Size          `toml:"sort_rate" scope:"node" default:"0" help:"limit on the bytes a second that are copied from the write-ahead log into segment files; it does not apply while the copying has to free disk space or memory. With 0 the rate rises with the backlog and yields to producers; may be unlimited"`

@@ -116,6 +116,10 @@ func (f *tomlFile) leaf(key string, node *unstable.Node) {
 		return
 	}
 	value := node.Value()
+	if s.isPaths && value.Kind == unstable.Array {
+		f.paths(s, node)
+		return
+	}
 	if !fits(s.Kind, value.Kind) && !(s.isSwitch && value.Kind == unstable.Bool) {
 		given := strings.ToLower(value.Kind.String())
 		f.problems.add(f.origin(node), key, fmt.Sprintf("takes a %s, not a TOML %s", s.Kind, given))
@@ -124,6 +128,23 @@ func (f *tomlFile) leaf(key string, node *unstable.Node) {
 	f.origins.add(s.Key, f.origin(node))
 	if err := s.set(f.config, string(value.Data)); err != nil {
 		f.problems.add(f.origin(node), key, err.Error())
+	}
+}
+
+// paths sets a list of directories from a TOML array.
+func (f *tomlFile) paths(s Setting, node *unstable.Node) {
+	var paths []string
+	for entries := node.Value().Children(); entries.Next(); {
+		entry := entries.Node()
+		if entry.Kind != unstable.String || strings.Contains(string(entry.Data), ",") {
+			f.problems.add(f.origin(node), s.Key, "takes paths in quotes, each without a comma")
+			return
+		}
+		paths = append(paths, string(entry.Data))
+	}
+	f.origins.add(s.Key, f.origin(node))
+	if err := s.set(f.config, strings.Join(paths, ",")); err != nil {
+		f.problems.add(f.origin(node), s.Key, err.Error())
 	}
 }
 

@@ -218,11 +218,14 @@ func (c *Config) findNodeID(source *Source, found *problems) {
 
 func (c *Config) expandPaths(home string, found *problems) {
 	for _, s := range settings {
-		if !s.isPath {
+		expand := expandPath
+		if s.isPaths {
+			expand = expandPathList
+		} else if !s.isPath {
 			continue
 		}
 		field := reflect.ValueOf(c).Elem().FieldByIndex(s.path)
-		path, err := expandPath(field.String(), home)
+		path, err := expand(field.String(), home)
 		if err != nil {
 			found.add("", s.Key, err.Error())
 			continue

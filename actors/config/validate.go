@@ -67,6 +67,7 @@ func (c *Config) validate(found *problems) {
 	v.reconciler(&c.Reconciler)
 	v.kubernetes(c.Kubernetes)
 	v.storage(&c.Storage)
+	v.disks(c)
 	v.remote(&c.Remote, c.DataDir)
 	v.size("memory.limit", c.Memory.Limit, 0, math.MaxInt64)
 	v.number("memory.gc_percent", int64(c.Memory.GCPercent), 10, 10_000)

@@ -85,7 +85,7 @@ func (a *Actor) onStarted(c *kit.Context) {
 	c.Guard(func() { replica.started.Store(false) })
 	a.options.Raft.Tell(raftactor.Start{
 		Spec: raftactor.Spec{
-			Group: replica.Group, Name: replica.Name(), Replica: replica.ID,
+			Group: replica.Group, Name: replica.Name(), Replica: replica.ID, Storage: StorageOf(options.Shard),
 			Voters: replica.Voters, Preferred: replica.Preferred,
 			Former: replica.Former, Term: replica.FirstTerm, AnySource: true,
 			Refuses: func(data []byte) bool { return replica.pinsTooMuch() || options.refuses(data) },
@@ -230,7 +230,9 @@ func (a *Actor) setOffline(c *kit.Context, offline bool) {
 func (a *Actor) onDelete(c *kit.Context, m Delete) {
 	a.deleting, a.keepLog = true, m.Yield
 	a.clearLeader(c)
-	a.options.Raft.Tell(raftactor.Stop{Group: a.replica.Group, Remove: !m.Yield, ReplyTo: c.Self()})
+	a.options.Raft.Tell(raftactor.Stop{
+		Group: a.replica.Group, Storage: StorageOf(a.options.Shard), Remove: !m.Yield, ReplyTo: c.Self(),
+	})
 }
 
 // clearLeader publishes that this replica no longer knows a leader.

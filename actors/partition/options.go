@@ -7,12 +7,14 @@ import (
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/storage/partitionlog"
+	"github.com/chronik-go/chronik/storage/shard"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
-// Options holds the dependencies that all replicas of this node share.
+// Options holds the dependencies that all replicas on one shard share.
 type Options struct {
 	FS      vfs.FS
+	Shard   *shard.Shard
 	LogDir  string                    // holds the directories of all partitions
 	Handles *partitionlog.HandleCache // bounds the open files of all logs
 	Cache   *partitionlog.PartCache   // caches remote segments; nil without a bucket

@@ -10,6 +10,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/raftactor/group"
 	"github.com/chronik-go/chronik/storage/partitionlog"
+	"github.com/chronik-go/chronik/storage/shard"
 	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/storage/wal"
 )
@@ -34,6 +35,7 @@ type Replica struct {
 	Core       kit.Address   // the Raft group, which receives group.Propose
 	Waiters    kit.Address   // the replica's actor, which receives Wait and Unwait
 
+	shard      *shard.Shard // see ShardOf
 	log        atomic.Pointer[partitionlog.Log]
 	leadership atomic.Pointer[Leadership]
 	members    atomic.Pointer[group.MembersChanged]

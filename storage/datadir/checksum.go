@@ -22,7 +22,7 @@ const (
 	// copySuffix ends the name of the second copy of a file, which is read if the first one is damaged.
 	copySuffix = ".copy"
 	// textLimit is the size in bytes beyond which a text file is not ours.
-	textLimit = 1 << 20
+	textLimit = 32 << 20
 )
 
 var errChecksum = errors.New("its checksum is wrong")
@@ -127,7 +127,12 @@ func isOwnFault(err error) bool { return vfs.IsNoDescriptor(err) || errors.Is(er
 // may compute the checksum differently.
 func claimsNewerVersion(values map[string]string) bool {
 	version, err := strconv.Atoi(values[keyVersion])
-	return err == nil && version > metaVersion && (version > 9 || bits.OnesCount(uint(version^metaVersion)) > 1)
+	for ours := 1; ours <= metaVersion; ours++ {
+		if version <= 9 && bits.OnesCount(uint(version^ours)) <= 1 {
+			return false
+		}
+	}
+	return err == nil && version > metaVersion
 }
 
 // restore writes the files again of which a copy is damaged or out of date. On a full disk the next start
@@ -138,6 +143,9 @@ func (d *Dir) restore() (err error) {
 	}
 	if stored, unreadable := d.Addresses(); err == nil && unreadable == nil && d.outdated[addressesName] {
 		err = d.SetAddresses(stored)
+	}
+	if err == nil {
+		err = d.restoreShards()
 	}
 	if vfs.IsNoSpace(err) {
 		return nil

@@ -26,19 +26,26 @@ type Dir struct {
 	path string
 	lock vfs.File
 
+	parent Parent
+
 	damage   []Damage
 	outdated map[string]bool // the files whose two copies differed when the directory was opened
 
 	mu   sync.Mutex // also held while meta is written, so that no change of it gets lost
 	meta meta
 
-	history     history  // guarded by mu too
-	historyFile vfs.File // wal.history, nil until it exists
-	begun       bool     // this start is in the history
+	history     history              // guarded by mu too
+	historyFile vfs.File             // wal.history, nil until it exists
+	begun       bool                 // this start is in the history
+	mark        atomic.Pointer[Mark] // of the last record; nil unless begun
 	durable     atomic.Pointer[atomic.Uint64]
 
 	addressesMu sync.Mutex // held while the file of addresses is used
 	addresses   []byte     // its content, or nil
+
+	shardsMu sync.Mutex // held while the files about shards are used
+	shards   []byte     // the content of the list, or nil
+	marks    []byte     // the same for the positions
 
 	flushMu sync.Mutex       // held while peers are written; comes before peersMu
 	peersMu sync.Mutex       // never held while the disk works: the links to all other nodes wait for it
@@ -60,7 +67,12 @@ func (e *RefusedError) Error() string { return fmt.Sprintf("data directory %s %s
 // Open locks a data directory and checks whom it belongs to. A directory that is missing or empty becomes
 // that of nodeID. An unusable one is refused with a *[RefusedError]; other errors come from the file system.
 func Open(fsys vfs.FS, dir string, nodeID int32) (*Dir, error) {
-	d, err := OpenUnrestored(fsys, dir, nodeID)
+	return Parent{}.Open(fsys, dir, nodeID)
+}
+
+// Open is like the function Open, for a directory with this parent.
+func (p Parent) Open(fsys vfs.FS, dir string, nodeID int32) (*Dir, error) {
+	d, err := p.OpenUnrestored(fsys, dir, nodeID)
 	if err != nil {
 		return nil, err
 	}
@@ -72,11 +84,14 @@ func Open(fsys vfs.FS, dir string, nodeID int32) (*Dir, error) {
 }
 
 // OpenUnrestored is like Open, but leaves the files in [Dir.Damage] as they are.
-func OpenUnrestored(fsys vfs.FS, dir string, nodeID int32) (*Dir, error) {
+func (p Parent) OpenUnrestored(fsys vfs.FS, dir string, nodeID int32) (*Dir, error) {
+	d := &Dir{fsys: fsys, path: dir, parent: p, outdated: map[string]bool{}}
+	if err := d.checkMounted(); err != nil {
+		return nil, err
+	}
 	if err := vfs.MkdirAllSync(fsys, dir); err != nil {
 		return nil, fmt.Errorf("make data directory: %w", err)
 	}
-	d := &Dir{fsys: fsys, path: dir, outdated: map[string]bool{}}
 	if err := d.takeLock(); err != nil {
 		return nil, err
 	}
@@ -98,6 +113,7 @@ func OpenUnrestored(fsys vfs.FS, dir string, nodeID int32) (*Dir, error) {
 	}
 	d.loadPeers()
 	_, _, _ = d.readTwice(addressesName) // Addresses reports the error.
+	_, _, _ = d.readTwice(shardsName)    // So does Shards.
 	return d, nil
 }
 
@@ -333,6 +349,9 @@ func (d *Dir) load(nodeID int32) error {
 		return d.refuse("belongs to node %d, this is node %d; "+
 			"set the node id to %d, or use another directory", m.nodeID, nodeID, m.nodeID)
 	}
+	if err := d.checkParent(m); err != nil {
+		return err
+	}
 	birth, err := birthOf(d.fsys.Open, d.Path(from))
 	if err != nil {
 		return err
@@ -353,7 +372,10 @@ func (d *Dir) create(nodeID int32) error {
 				"use an empty directory, or restore %s", name, metaName, metaName)
 		}
 	}
-	m := meta{nodeID: nodeID, directoryID: newID()}
+	m := meta{nodeID: nodeID, directoryID: newID(), shardOf: d.parent.Owner}
+	if m.shardOf != "" {
+		m.version = shardedVersion
+	}
 	if err := d.write(m); err != nil {
 		return err
 	}

@@ -8,7 +8,7 @@
 //	# crc32c 5d1f03a2                        of the keys and values, as in all text files: see checksum.go
 //	# Identity of a Chronik data directory. Written by the node; do not edit.
 //	format=chronik
-//	version=1
+//	version=1                                2 once a replica has been on another shard, and in those shards
 //	node.id=1
 //	directory.id=oFoBAm9dTbCUnMPJOFGHZg      generated on first use, never changes
 //	cluster.id=MkU3OEVBNTcwNTJENDM2Qk        missing until the node has formed or joined a cluster
@@ -18,6 +18,8 @@
 //	wal.dir=/fast/chronik                    where the write-ahead log was last; missing if it is wal in here
 //	replaces=kq0T3xVwQ2GdLr8yUu5ZtA          the damaged directory whose files are still kept
 //	salvaged=true                            until all replicas have started after a salvage
+//	shard.of=kq0T3xVwQ2GdLr8yUu5ZtA          only in a further shard of a node: see shard.go
+//	shards.owner=kq0T3xVwQ2GdLr8yUu5ZtA      what its shards name there, if that is not directory.id
 //	birth=1798300000123456789                when this file was made, by which a copy is known: see copied.go
 //
 //	wal.history       the durable position of the write-ahead log (WAL), and the recent starts: see history.go
@@ -26,7 +28,9 @@
 //
 //	peers.addresses   the Raft addresses of the cluster's nodes: see addresses.go
 //
-//	NAME.copy         the second copy of meta.properties, wal.history and peers.addresses
+//	shards.properties, shards.seen   the further shards, their replicas and their positions: see shard_list.go
+//
+//	NAME.copy         the second copy of meta.properties, wal.history, peers.addresses and shards.properties
 //
 //	.replaced-ID      the data of a damaged member, until it has a new copy: see replace.go
 //

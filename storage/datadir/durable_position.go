@@ -19,14 +19,14 @@ func (d *Dir) Follow(durable *atomic.Uint64) { d.durable.Store(durable) }
 
 // Mark returns the current durable position of this directory. It returns the zero value while a full disk
 // keeps this start from being recorded, since the start would look like the previous one.
+//
+// It takes no lock, so it answers while the disk hangs.
 func (d *Dir) Mark() Mark {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	h := &d.history
-	if !d.begun {
+	recorded := d.mark.Load()
+	if recorded == nil {
 		return Mark{}
 	}
-	m := Mark{Starts: h.starts, ID: h.recent[len(h.recent)-1].ID, Frame: h.position.Frame}
+	m := *recorded
 	if durable := d.durable.Load(); durable != nil {
 		m.Frame = max(m.Frame, durable.Load())
 	}
@@ -42,13 +42,23 @@ func (d *Dir) Mark() Mark {
 //	start 7                     another start 7          an older copy that was used since
 //	start 7 up to frame 90      start 8 began at 80      an older copy, made while the node ran
 func (d *Dir) Verify(seen Mark, by int32) error {
+	return d.verify(seen, func(what string) error {
+		return d.refuse("is an older copy: node %d remembers %s; restore the newest one, or empty the "+
+			"directory: then the node copies everything from the others", by, what)
+	})
+}
+
+// VerifyShard is like Verify, with the position that the data directory has recorded for this shard.
+func (d *Dir) VerifyShard(seen Mark) error {
+	return d.verify(seen, func(what string) error {
+		return d.refuse("is an older copy: data_dir remembers %s; restore all disks from the same moment", what)
+	})
+}
+
+func (d *Dir) verify(seen Mark, older func(what string) error) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	h := &d.history
-	older := func(what string) error {
-		return d.refuse("is an older copy: node %d remembers %s; restore the newest one, or empty the "+
-			"directory: then the node copies everything from the others", by, what)
-	}
 	if seen.Starts > h.starts {
 		return older(fmt.Sprintf("start %d of it, and it knows of %d", seen.Starts, h.starts))
 	}

@@ -196,6 +196,7 @@ func (d *Dir) RecordWALPosition(position WALPosition) error {
 		return err
 	}
 	d.history, d.begun = next, true
+	d.mark.Store(&Mark{Starts: next.starts, ID: next.recent[len(next.recent)-1].ID, Frame: position.Frame})
 	return nil
 }
 

@@ -11,9 +11,13 @@ import (
 const (
 	metaName    = "meta.properties"
 	metaFormat  = "chronik"
-	metaVersion = 1
+	metaVersion = shardedVersion // the newest
 	metaComment = "# Identity of a Chronik data directory. Written by the node; do not edit.\n"
 )
+
+// shardedVersion is the version of a shard, and of a data directory that has had a replica on one. Other
+// directories keep version 1.
+const shardedVersion = 2
 
 const (
 	keyFormat        = "format"
@@ -28,10 +32,13 @@ const (
 	keyBirth         = "birth"
 	keyReplaces      = "replaces"
 	keySalvaged      = "salvaged"
+	keyShardOf       = "shard.of"
+	keyOwner         = "shards.owner"
 )
 
 // meta is the content of meta.properties.
 type meta struct {
+	version     int // 0 stands for 1
 	nodeID      int32
 	directoryID string
 	clusterID   string            // empty until known
@@ -43,6 +50,8 @@ type meta struct {
 	copied      bool              // the file's real creation time differs from birth
 	replaces    string            // id of the damaged directory whose files are set aside; see replace.go
 	salvaged    bool              // see Dir.Salvaged
+	shardOf     string            // see Parent.Owner
+	owner       string            // see Dir.Owner; empty if that is directoryID
 	others      map[string]string // keys of later versions with the same version number
 }
 
@@ -63,7 +72,7 @@ func (m meta) encode() []byte {
 	b.WriteString(metaComment)
 	line := func(key, value string) { b.WriteString(key + "=" + value + "\n") }
 	line(keyFormat, metaFormat)
-	line(keyVersion, strconv.Itoa(metaVersion))
+	line(keyVersion, strconv.Itoa(max(m.version, 1)))
 	line(keyNodeID, strconv.Itoa(int(m.nodeID)))
 	line(keyDirectoryID, m.directoryID)
 	if m.clusterID != "" {
@@ -86,6 +95,12 @@ func (m meta) encode() []byte {
 	}
 	if m.salvaged {
 		line(keySalvaged, "true")
+	}
+	if m.shardOf != "" {
+		line(keyShardOf, m.shardOf)
+	}
+	if m.owner != "" {
+		line(keyOwner, m.owner)
 	}
 	if m.birth != "" {
 		line(keyBirth, m.birth)
@@ -120,6 +135,10 @@ func parseMeta(values map[string]string) (meta, error) {
 	m := meta{
 		nodeID: nodeID, directoryID: take(keyDirectoryID), clusterID: take(keyClusterID), logDir: take(keyLogDir),
 		birth: take(keyBirth), replaces: take(keyReplaces), salvaged: take(keySalvaged) != "", others: values,
+		shardOf: take(keyShardOf), owner: take(keyOwner),
+	}
+	if version > 1 {
+		m.version = version
 	}
 	if m.directoryID == "" {
 		return meta{}, fmt.Errorf("%s is missing", keyDirectoryID)

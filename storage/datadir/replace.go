@@ -91,6 +91,7 @@ func (d *Dir) Replace() error {
 	}
 	return d.become(meta{
 		nodeID: old.nodeID, directoryID: newID(), heard: d.Others(), logDir: old.logDir, replaces: old.directoryID,
+		version: old.version, owner: old.ownerOfShards(),
 	})
 }
 
@@ -133,6 +134,7 @@ func (d *Dir) forgetHistory() {
 	defer d.mu.Unlock()
 	d.closeHistory()
 	d.history, d.historyFile, d.begun = history{}, nil, false
+	d.mark.Store(nil)
 }
 
 // MaybeUndoReplacement brings the old files back, unless the cluster has accepted the new directory. The WAL

@@ -12,11 +12,24 @@ import (
 func (d *Dir) Scrub(disk *scrubio.Disk) {
 	d.scrubIdentity(disk)
 	d.scrubPeers(disk)
+	d.scrubShards(disk)
 	d.addressesMu.Lock()
 	defer d.addressesMu.Unlock()
 	if d.addresses != nil {
 		d.ensureProperties(disk, addressesName, d.addresses)
 		d.ensureProperties(disk, addressesName+copySuffix, d.addresses)
+	}
+}
+
+func (d *Dir) scrubShards(disk *scrubio.Disk) {
+	d.shardsMu.Lock()
+	defer d.shardsMu.Unlock()
+	if d.shards != nil {
+		d.ensureProperties(disk, shardsName, d.shards)
+		d.ensureProperties(disk, shardsName+copySuffix, d.shards)
+	}
+	if d.marks != nil {
+		d.ensureProperties(disk, marksName, d.marks)
 	}
 }
 

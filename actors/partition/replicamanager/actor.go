@@ -15,6 +15,7 @@ import (
 	"github.com/chronik-go/chronik/raftactor/health"
 	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/raftactor/resync"
+	"github.com/chronik-go/chronik/storage/shard"
 	"github.com/chronik-go/chronik/storage/wal"
 	"github.com/chronik-go/chronik/storage/walactor"
 )
@@ -31,13 +32,14 @@ type Options struct {
 	Metadata  kit.Address
 	Current   *metadata.Current // shows whether an image was lost; may be nil
 	Peers     Peers             // nil on a node without peers
-	Partition *partition.Options
-	// Known lists the Raft groups that were in the WAL when the process started.
-	Known []wal.GroupID
-	// Deleted reports whether the topic of such a group is known to have been deleted.
+	Raft      kit.Address       // the host of the Raft groups
+	Shards    *shard.Set
+	// Partitions has the options of the replicas on each shard.
+	Partitions map[*shard.Shard]*partition.Options
+	// SpreadAtOnce puts replicas on further shards even while a rolling upgrade can be rolled back.
+	SpreadAtOnce bool
+	// Deleted reports whether the topic of a group in a WAL is known to have been deleted.
 	Deleted func(wal.GroupID) bool
-	// WAL takes walactor.Load, for the groups of other topics that the image lacks.
-	WAL kit.Address
 	// Configure derives the effective configuration of a topic from the image.
 	Configure func(*image.Image, *image.Topic) *partition.Config
 	// Moved receives a Moved message whenever any partition of the cluster changes leader. It may be zero.
@@ -185,6 +187,8 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.spawnCleaner(c)
 	case resubscribe:
 		a.onResubscribe(c)
+	case placeAgain:
+		a.onPlaceAgain(c)
 	case sweepFolders:
 		a.onSweepFolders(c)
 	case sweep:

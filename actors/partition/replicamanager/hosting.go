@@ -2,7 +2,6 @@ package replicamanager
 
 import (
 	"fmt"
-	"path/filepath"
 	"slices"
 
 	"github.com/chronik-go/chronik/actors/kit"
@@ -65,6 +64,7 @@ func (a *Actor) updateTable(
 		copy(next.Replicas, known.Replicas)
 	}
 	config := a.options.Configure(a.image, topic)
+	added := false
 	for _, p := range partitions {
 		if !differs(p) {
 			continue
@@ -76,8 +76,11 @@ func (a *Actor) updateTable(
 		if id, here := p.ReplicaOn(a.options.NodeID); here && !a.witnessStays(topic.ID, p) {
 			fresh := a.newReplica(c, topic, p, id, config)
 			fresh.Reopens = old != nil && old.Log() != nil && fresh.Succeeds(old)
-			next.Replicas[p.Index] = fresh
+			next.Replicas[p.Index], added = fresh, true
 		}
+	}
+	if added && !a.savePlaces(c) {
+		return nil
 	}
 	a.guard(func() { a.options.Table.Put(next) })
 	return gone
@@ -101,7 +104,7 @@ func (a *Actor) updateActors(
 	}
 	known, mine := a.options.Table.TopicByID(topic), a.registered()
 	for _, p := range partitions {
-		if replica := known.Replica(p.Index); replica != nil && mine {
+		if replica := known.Replica(p.Index); replica != nil && mine && a.matches(replica, p) {
 			a.ensureHosted(c, p, replica)
 		}
 	}
@@ -124,8 +127,8 @@ func (a *Actor) newReplica(c *kit.Context, topic *image.Topic, p image.Partition
 	if id.Founder() {
 		replica.Voters, replica.Preferred = raftIDs(p.Founders), uint64(p.Preferred())
 	}
-	replica.Dir = filepath.Join(a.options.Partition.LogDir, replica.Name())
-	replica.Core = a.options.Partition.Raft.Child("group-" + replica.Name())
+	a.on(a.place(p, id)).PlaceOn(replica)
+	replica.Core = a.options.Raft.Child("group-" + replica.Name())
 	replica.Waiters = byName(c).Child(childName(topic.Name, p.Index))
 	return replica
 }
@@ -175,12 +178,13 @@ func (a *Actor) start(c *kit.Context, one *hosted) {
 // spawn builds the actor of a replica.
 func (a *Actor) spawn(c *kit.Context, name string, one *hosted) {
 	one.failed = false
+	options := a.on(partition.ShardOf(one.replica))
 	if one.leaving {
 		deletion := partition.Delete{Yield: one.keepLog}
-		one.child = c.Spawn(name, partition.DeletionSpec(one.replica, a.options.Partition, deletion))
+		one.child = c.Spawn(name, partition.DeletionSpec(one.replica, options, deletion))
 		return
 	}
-	one.child = c.Spawn(name, partition.Spec(one.replica, a.options.Partition))
+	one.child = c.Spawn(name, partition.Spec(one.replica, options))
 	if one.replica.Want() != nil || one.lacksTarget() {
 		one.child.Tell(partition.SetMembers{Want: one.want})
 	}
@@ -301,7 +305,9 @@ func (a *Actor) onDeleted(c *kit.Context, m partition.Deleted) {
 	if m.Err != nil {
 		c.Log().Warn().Err(m.Err).Str("topic", m.Replica.Topic).Int32("partition", m.Replica.Partition).
 			Msg("cannot remove the files of a deleted partition")
+		return
 	}
+	a.release(m.Replica.Group)
 }
 
 // partitionRestarts is the restart backoff of a replica's actor.

@@ -33,7 +33,7 @@ func (a *Actor) onStarted(c *kit.Context) {
 	}
 	a.spawnCleaner(c)
 	if a.options.Peers != nil {
-		a.options.Partition.Raft.Tell(raftactor.Subscribe{Who: c.Self()})
+		a.options.Raft.Tell(raftactor.Subscribe{Who: c.Self()})
 		c.Every(a.options.BalanceInterval, balance{})
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/chronik-go/chronik/actors/kit/kittest"
 	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/partition"
-	"github.com/chronik-go/chronik/storage/vfs"
+	"github.com/chronik-go/chronik/storage/shard"
 )
 
 // The metadata actor may be built while the manager asks for it. If the question came too early and the watch in
@@ -39,7 +39,7 @@ func TestAMetadataActorThatIsBuiltMeanwhileIsAsked(t *testing.T) {
 	root = kittest.NewProbe(system, "broker")
 	root.Spawn(t, "partitions", Spec(Options{
 		NodeID: self, Table: partition.NewTable(), Metadata: root.Child("metadata"),
-		Partition:         &partition.Options{FS: vfs.NewMem(), LogDir: "/data", Log: zerolog.Nop()},
+		Shards:            shard.Single(new(shard.Shard)),
 		RetentionInterval: time.Hour, Log: zerolog.Nop(),
 	}))
 	select {

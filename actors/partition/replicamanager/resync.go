@@ -49,6 +49,7 @@ func (a *Actor) onResync(c *kit.Context) {
 	if a.ticks++; a.ticks%scanTicks == 0 {
 		a.repeatAnnouncements()
 		a.resyncReplicas(c)
+		a.savePlaces(c)
 	}
 }
 

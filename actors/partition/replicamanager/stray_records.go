@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
-	"github.com/chronik-go/chronik/raftactor"
 	"github.com/chronik-go/chronik/raftactor/group"
 	"github.com/chronik-go/chronik/storage/partitionlog"
 	"github.com/chronik-go/chronik/storage/wal"
@@ -37,7 +36,7 @@ func (a *Actor) loadUnknownGroup(c *kit.Context, queue []wal.GroupID) {
 		queue = queue[1:]
 	}
 	if a.unknown = (unknownGroups{queue: queue}); len(queue) > 0 {
-		a.options.WAL.Tell(walactor.Load{Group: queue[0], ReplyTo: c.Self()})
+		a.shardOf(queue[0]).WAL.Tell(walactor.Load{Group: queue[0], ReplyTo: c.Self()})
 	}
 }
 
@@ -49,7 +48,7 @@ func (a *Actor) onUnknownGroupLoaded(c *kit.Context, m walactor.Loaded) {
 		a.finishUnknownGroup(c, m.Err)
 	default:
 		_, entries := group.Proposals(m.State, 0)
-		u.copy = a.options.Partition.NewStrayCopy(m.Group, m.State.Checkpoint.Machine, entries)
+		u.copy = a.on(a.shardOf(m.Group)).NewStrayCopy(m.Group, m.State.Checkpoint.Machine, entries)
 		a.onCopyStray(c)
 	}
 }
@@ -87,7 +86,8 @@ func (a *Actor) finishUnknownGroup(c *kit.Context, err error) {
 			Msg("saved the records of an unknown partition; remove them once nobody needs them")
 	}
 	if err == nil && a.tracked[u.queue[0]] == nil {
-		a.options.Partition.Raft.Tell(raftactor.Stop{Group: u.queue[0], Remove: true})
+		a.removeGroup(a.shardOf(u.queue[0]), u.queue[0], kit.Address{})
+		a.release(u.queue[0])
 	}
 	a.loadUnknownGroup(c, u.queue[1:])
 }

@@ -74,9 +74,9 @@ func TestRecordsOfAnUnknownTopicAreSavedBeforeItsGroupIsRemoved(t *testing.T) {
 				w.apply(topicOf("orders", topic(1), 1, 2))
 			}
 			log := kittest.NewProbe(w.system, "wal")
-			w.options.Partition.Shared, w.options.WAL, w.options.Known = shared, log.Address, []wal.GroupID{unknownGroup}
+			w.partitions.Shared, w.home.WAL, w.home.Groups = shared, log.Address, []wal.GroupID{unknownGroup}
 			w.options.Deleted = func(wal.GroupID) bool { return false }
-			w.options.Partition.FS = vfs.NewFaulty(disk, func(op vfs.Op) error {
+			w.partitions.FS = vfs.NewFaulty(disk, func(op vfs.Op) error {
 				if test.full && op.Kind == vfs.OpWrite && !strings.HasSuffix(op.Name, "0.log") {
 					return syscall.ENOSPC
 				}
@@ -94,14 +94,14 @@ func TestRecordsOfAnUnknownTopicAreSavedBeforeItsGroupIsRemoved(t *testing.T) {
 				t.Fatal("the group is removed before its records are saved")
 			}
 			if test.successor { // The new replica does this when it opens its log.
-				succeeds(t, w.options.Partition.SetAside("/data/orders-0", topic(3)))
+				succeeds(t, w.partitions.SetAside("/data/orders-0", topic(3)))
 				w.clock.Advance(strayWait)
 			}
 			if test.full {
 				test.full = false
 				restart()
 			}
-			if got := strayBytes(t, disk.DurableClone()); !bytes.Equal(got, want) || !slices.Equal(w.raft.removed, w.options.Known) {
+			if got := strayBytes(t, disk.DurableClone()); !bytes.Equal(got, want) || !slices.Equal(w.raft.removed, w.home.Groups) {
 				t.Errorf("got %d bytes and the groups %d removed, want the %d bytes that were written", len(got), w.raft.removed, len(want))
 			}
 		})

@@ -9,16 +9,19 @@ import (
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/raftactor"
 	"github.com/chronik-go/chronik/storage/partitionlog"
+	"github.com/chronik-go/chronik/storage/shard"
 	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
 // stray is the directory of a partition that this node has no replica of any more.
 type stray struct {
-	dir string
-	id  image.TopicID
+	shard *shard.Shard
+	dir   string
+	id    image.TopicID
 }
 
 // clearStrays cleans up stray partition directories. It removes those of topics that were deleted, and of
@@ -33,7 +36,9 @@ func (a *Actor) clearStrays(c *kit.Context) {
 		return // without a cluster the image has no topics
 	}
 	a.forgetGroups(c)
-	a.clearDirectories(c, true)
+	for _, s := range a.options.Shards.All() {
+		a.clearDirectories(c, s, true)
+	}
 }
 
 // These bound the time between two sweeps of the directories.
@@ -41,13 +46,15 @@ const minFolderSweep, maxFolderSweep = 2 * time.Second, 5 * time.Minute
 
 // onSweepFolders repeats the removals of directories that have failed.
 func (a *Actor) onSweepFolders(c *kit.Context) {
-	if a.cleared && !a.behind && a.image.ClusterID() != "" {
-		a.clearDirectories(c, false)
-	}
-	var err error
-	a.guard(func() { err = partitionlog.RemoveDeleted(a.options.Partition.FS, a.options.Partition.LogDir) })
-	if err != nil {
-		c.Log().Warn().Err(err).Msg("cannot remove the directory of a deleted topic")
+	for _, s := range a.options.Shards.All() {
+		if a.cleared && !a.behind && a.image.ClusterID() != "" {
+			a.clearDirectories(c, s, false)
+		}
+		var err error
+		a.guard(func() { err = partitionlog.RemoveDeleted(a.on(s).FS, a.on(s).LogDir) })
+		if err != nil {
+			c.Log().Warn().Err(err).Msg("cannot remove the directory of a deleted topic")
+		}
 	}
 	if a.options.FindKeptFolders != nil {
 		a.guard(a.options.FindKeptFolders)
@@ -56,8 +63,8 @@ func (a *Actor) onSweepFolders(c *kit.Context) {
 
 // clearDirectories handles the directories without a replica. It renames those of unknown topics only at the
 // start, together with their Raft groups.
-func (a *Actor) clearDirectories(c *kit.Context, atStart bool) {
-	options := a.options.Partition
+func (a *Actor) clearDirectories(c *kit.Context, s *shard.Shard, atStart bool) {
+	options := a.on(s)
 	names, err := options.FS.List(options.LogDir)
 	if err != nil && !vfs.IsNotExist(err) {
 		c.Log().Warn().Err(err).Msg("cannot list the directories of partitions")
@@ -66,7 +73,7 @@ func (a *Actor) clearDirectories(c *kit.Context, atStart bool) {
 	for _, entry := range names {
 		name := partitionlog.WithoutFutureSuffix(entry) // A future log may be all that a partition has.
 		index, is := partitionIndex(name)
-		if !is || a.names["partition-"+name] != nil {
+		if !is || a.usesDirectory("partition-"+name, s) {
 			continue
 		}
 		dir := filepath.Join(options.LogDir, name)
@@ -74,7 +81,7 @@ func (a *Actor) clearDirectories(c *kit.Context, atStart bool) {
 		if err != nil || name != entry && slices.Contains(names, name) {
 			continue
 		}
-		one := stray{dir: dir, id: id}
+		one := stray{shard: s, dir: dir, id: id}
 		switch topic := a.image.TopicByID(id); {
 		case topic != nil:
 			a.forgetStray(c, topic, index, one)
@@ -87,6 +94,13 @@ func (a *Actor) clearDirectories(c *kit.Context, atStart bool) {
 			}
 		}
 	}
+}
+
+// usesDirectory reports whether a child with that name has its directory on a shard, or is about to.
+func (a *Actor) usesDirectory(name string, s *shard.Shard) bool {
+	return slices.ContainsFunc([]*hosted{a.names[name], a.stash[name]}, func(child *hosted) bool {
+		return child != nil && partition.ShardOf(child.replica) == s
+	})
 }
 
 // forgetGroups removes groups from the WAL whose topics were deleted, or whose partitions went to
@@ -108,15 +122,24 @@ func (a *Actor) forgetGroups(c *kit.Context) {
 	}
 	a.groupsOfWitnesses(here)
 	var unknown []wal.GroupID
-	for _, group := range a.options.Known {
-		switch mine, exists := here[group]; {
-		case mine:
-		case exists || a.options.Deleted(group):
-			a.options.Partition.Raft.Tell(raftactor.Stop{Group: group, Remove: true})
-		default:
-			unknown = append(unknown, group)
+	for _, s := range a.options.Shards.All() {
+		for _, group := range s.Groups {
+			switch mine, exists := here[group]; {
+			case mine:
+			case exists || a.options.Deleted(group):
+				a.removeGroup(s, group, kit.Address{})
+			case s == a.shardOf(group):
+				unknown = append(unknown, group)
+			}
 		}
 	}
+	a.guard(func() {
+		for _, group := range a.options.Shards.Placed() {
+			if !here[group] && !slices.Contains(unknown, group) {
+				a.options.Shards.Release(group)
+			}
+		}
+	})
 	a.loadUnknownGroup(c, unknown)
 }
 
@@ -133,10 +156,10 @@ func (a *Actor) forgetStray(c *kit.Context, topic *image.Topic, index int32, one
 		return
 	}
 	for _, former := range p.Former { // the files belong to one of them, if any
-		a.options.Partition.Raft.Tell(raftactor.Stop{Group: former, Remove: true})
+		a.removeGroup(one.shard, former, kit.Address{})
 	}
 	a.strays[p.Group] = one
-	a.options.Partition.Raft.Tell(raftactor.Stop{Group: p.Group, Remove: true, ReplyTo: c.Self()})
+	a.removeGroup(one.shard, p.Group, c.Self())
 }
 
 // onStrayForgotten removes the directory of a group that the WAL has forgotten. If the partition
@@ -158,7 +181,7 @@ func (a *Actor) onStrayForgotten(c *kit.Context, m raftactor.Stopped) {
 
 func (a *Actor) clear(c *kit.Context, one stray) {
 	var err error
-	a.guard(func() { err = partitionlog.Remove(a.options.Partition.FS, one.dir, one.id) })
+	a.guard(func() { err = partitionlog.Remove(a.on(one.shard).FS, one.dir, one.id) })
 	if err != nil {
 		c.Log().Warn().Err(err).Msg("cannot remove the directory of a deleted topic")
 		return

@@ -25,7 +25,7 @@ func TestTheLogForgetsWhatWentWhileTheNodeWasDown(t *testing.T) {
 	w.apply(remove(topic(2)))
 	w.system.Stop(w.manager)
 	kittest.Expect[kit.Terminated](t, w.broker, time.Second)
-	w.options.Known = []wal.GroupID{image.MetadataGroup, stays, goes, moves}
+	w.home.Groups = []wal.GroupID{image.MetadataGroup, stays, goes, moves}
 	w.options.Deleted = func(group wal.GroupID) bool { return group == goes }
 	w.manager = w.broker.Spawn(t, "partitions", Spec(w.options))
 	w.begin(false)
@@ -43,8 +43,8 @@ func TestDirectoriesThatARemovalHasLeftGoWithTheNextSweep(t *testing.T) {
 	w.apply(topicOf("stays", topic(1), 1, 2))
 	w.system.Stop(w.manager)
 	kittest.Expect[kit.Terminated](t, w.broker, time.Second)
-	w.options.Partition.FS, w.options.Partition.LogDir = disk, "/topics"
-	w.options.Partition.Deleted = func(id [16]byte) bool { return id == topic(2) }
+	w.partitions.FS, w.partitions.LogDir = disk, "/topics"
+	w.partitions.Deleted = func(id [16]byte) bool { return id == topic(2) }
 	w.options.FindKeptFolders = func() { swept <- struct{}{} }
 	w.manager = w.broker.Spawn(t, "partitions", Spec(w.options))
 	w.begin(true)
@@ -88,8 +88,8 @@ func TestOnlyWhatIsKnownToBeDeletedIsRemoved(t *testing.T) {
 	}
 	w.system.Stop(w.manager)
 	kittest.Expect[kit.Terminated](t, w.broker, time.Second)
-	w.options.Partition.FS, w.options.Partition.LogDir = disk, dir
-	w.options.Partition.Deleted = func(id [16]byte) bool { return id == topic(2) }
+	w.partitions.FS, w.partitions.LogDir = disk, dir
+	w.partitions.Deleted = func(id [16]byte) bool { return id == topic(2) }
 	w.manager = w.broker.Spawn(t, "partitions", Spec(w.options))
 	w.begin(true)
 	names, err := disk.List(dir)

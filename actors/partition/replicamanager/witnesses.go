@@ -123,17 +123,21 @@ func (a *Actor) witnessStays(topic image.TopicID, p image.Partition) bool {
 }
 
 func (a *Actor) startWitness(c *kit.Context, topic *image.Topic, p image.Partition, id image.ReplicaID) {
+	storage := a.place(p, id)
+	if !a.savePlaces(c) {
+		return
+	}
 	one := &partition.Witness{Topic: topic.Name, Partition: p.Index, Group: p.Group, ID: id}
 	a.guard(func() { a.options.Table.PutWitness(topic.ID, one) })
 	a.witnesses.begun[p.Group] = struct{}{}
 	spec := raftactor.Spec{
 		Group: p.Group, Name: one.Name(), Replica: uint64(id), Term: p.FirstTerm(),
-		Open: group.OpenWitness, Events: byName(c),
+		Open: group.OpenWitness, Events: byName(c), Storage: partition.StorageOf(storage),
 	}
 	if id.Founder() {
 		spec.Voters = raftIDs(p.Founders)
 	}
-	a.options.Partition.Raft.Tell(raftactor.Start{Spec: spec, ReplyTo: byName(c)})
+	a.options.Raft.Tell(raftactor.Start{Spec: spec, ReplyTo: byName(c)})
 }
 
 // stopWitness stops a local witness, and with forget also removes it from the WAL. A witness has voted, so
@@ -145,7 +149,9 @@ func (a *Actor) stopWitness(c *kit.Context, topic image.TopicID, one *partition.
 	}
 	a.witnesses.stopping[one.Group] = stoppingWitness{topic, one.Partition, forget}
 	a.timers.After(c, replyTimeout, stopOverdue{one.Group})
-	a.options.Partition.Raft.Tell(raftactor.Stop{Group: one.Group, Remove: forget, ReplyTo: byName(c)})
+	a.options.Raft.Tell(raftactor.Stop{
+		Group: one.Group, Storage: partition.StorageOf(a.shardOf(one.Group)), Remove: forget, ReplyTo: byName(c),
+	})
 }
 
 // onWitnessStopped starts whatever waited for a witness to stop, and reports whether m was about a witness.
@@ -167,6 +173,9 @@ func (a *Actor) onWitnessStopped(c *kit.Context, m raftactor.Stopped) bool {
 	if a.image != nil {
 		a.followPartitions(c, topic, ended.index)
 	}
+	if ended.forget {
+		a.release(m.Group)
+	}
 	return true
 }
 
@@ -186,7 +195,7 @@ func (a *Actor) onWitnessStarted(c *kit.Context, m raftactor.Started) {
 		a.dropWitness(topic, one.Partition, one.Group)
 	case !a.witnesses.describing:
 		a.witnesses.describing = true
-		a.options.Partition.Raft.Tell(raftactor.Describe{ReplyTo: c.Self()})
+		a.options.Raft.Tell(raftactor.Describe{ReplyTo: c.Self()})
 	}
 }
 
@@ -290,7 +299,7 @@ func (a *Actor) witnessOf(id wal.GroupID) (image.TopicID, *partition.Witness) {
 // witnessCore returns the group of a witness on this node, zero if there is none.
 func (a *Actor) witnessCore(id wal.GroupID) kit.Address {
 	if _, one := a.witnessOf(id); one != nil {
-		return a.options.Partition.Raft.Child("group-" + one.Name())
+		return a.options.Raft.Child("group-" + one.Name())
 	}
 	return kit.Address{}
 }

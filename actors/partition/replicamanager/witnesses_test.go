@@ -141,7 +141,8 @@ func TestWitnessComesBackWithTheHostOfItsGroup(t *testing.T) {
 	w.begin(true)
 	p := w.witnessed()
 	clear(w.raft.specs)
-	w.options.Partition.Raft = w.system.Spawn("raft-2", kit.Spec{New: func() kit.Actor { return w.raft }})
+	w.options.Raft = w.system.Spawn("raft-2", kit.Spec{New: func() kit.Actor { return w.raft }})
+	w.partitions.Raft = w.options.Raft
 	w.rebuild()
 	w.witness(p, p.Witness)
 	if len(w.raft.removed) > 0 {
@@ -156,7 +157,7 @@ func TestWitnessTakesThePlaceOfAReplicaThatNobodyDeleted(t *testing.T) {
 	w.apply(topicOf("a", topic(1), 2, 3))
 	id := w.partition(topic(1)).Group
 	nobody := kit.AddressFor("nobody", func(any) {})
-	w.options.Partition.Raft.Tell(raftactor.Start{Spec: raftactor.Spec{Group: id, Name: "a-0", Replica: 99}, ReplyTo: nobody})
+	w.options.Raft.Tell(raftactor.Start{Spec: raftactor.Spec{Group: id, Name: "a-0", Replica: 99}, ReplyTo: nobody})
 	w.change(seatOf(&metadatapb.Seat{Broker: new(self)}))
 	p := w.partition(topic(1))
 	w.witness(p, p.Witness)

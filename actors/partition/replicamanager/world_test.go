@@ -17,6 +17,7 @@ import (
 	"github.com/chronik-go/chronik/raftactor/group"
 	"github.com/chronik-go/chronik/raftactor/health"
 	"github.com/chronik-go/chronik/raftactor/link"
+	"github.com/chronik-go/chronik/storage/shard"
 	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/storage/wal"
 )
@@ -27,6 +28,8 @@ const self int32 = 1
 // world is a manager among a metadata log, a host of Raft groups and links that a test plays. All actors
 // run inline.
 type world struct {
+	home       *shard.Shard
+	partitions *partition.Options
 	*testing.T
 	system   *kit.System
 	clock    *kittest.Clock
@@ -67,10 +70,12 @@ func newWorld(t *testing.T) *world {
 	for id := int32(1); id <= 4; id++ {
 		w.apply(register(id, byte(id)))
 	}
+	w.home = new(shard.Shard)
+	w.partitions = &partition.Options{FS: w.fs, Shard: w.home, LogDir: "/data", Raft: host, Log: zerolog.Nop()}
 	w.options = Options{
 		NodeID: self, Directory: [16]byte{15: 1}, Table: w.table, Leaders: w.leaders,
 		Metadata: w.metadata.Address, Peers: w,
-		Partition:         &partition.Options{FS: w.fs, LogDir: "/data", Raft: host, Log: zerolog.Nop()},
+		Raft: host, Shards: shard.Single(w.home), Partitions: map[*shard.Shard]*partition.Options{w.home: w.partitions},
 		Configure:         func(*image.Image, *image.Topic) *partition.Config { return &partition.Config{} },
 		RetentionInterval: time.Hour, Log: zerolog.Nop(),
 		view: func() *health.View { return &w.view },

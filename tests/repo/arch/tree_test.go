@@ -136,6 +136,7 @@ func startNodes(ctx context.Context, t *testing.T, seen *kinds) *cluster {
 		s := &n.Config
 		s.DataDir, s.Bind.Metrics, s.Registry.Bind = fmt.Sprint("/data-", s.NodeID), "127.0.0.1:0", "127.0.0.1:0"
 		s.Groups.OffsetsPartitions, s.Transactions.StatePartitions = 4, 4
+		s.Storage.Shards = s.NodeID
 		s.Remote.URL = "/bucket"                        // for the actors that only a node with a bucket has
 		s.ReplicationFactor, s.MinInsyncReplicas = 1, 1 // there will be many topics
 	}

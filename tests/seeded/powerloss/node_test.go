@@ -18,7 +18,9 @@ import (
 	"github.com/chronik-go/chronik/raftactor"
 	"github.com/chronik-go/chronik/storage"
 	"github.com/chronik-go/chronik/storage/partitionlog"
+	"github.com/chronik-go/chronik/storage/shard"
 	"github.com/chronik-go/chronik/storage/vfs"
+	"github.com/chronik-go/chronik/storage/wal"
 	"github.com/chronik-go/chronik/tests/harness/sharedlogtest"
 )
 
@@ -99,10 +101,11 @@ func (r *root) build(c *kit.Context, opened storage.Opened) {
 	c.Spawn("partitions", replicamanager.Spec(replicamanager.Options{
 		NodeID: nodeID, Table: l.table, Metadata: l.metadata, RetentionInterval: time.Minute, Log: zerolog.Nop(),
 		ProducerExpiration: func() time.Duration { return math.MaxInt64 }, // the timestamps of the batches are their numbers
-		Partition: &partition.Options{
+		Raft:               raft, Shards: shard.Single(opened.Shard), Deleted: func(wal.GroupID) bool { return true },
+		Partitions: map[*shard.Shard]*partition.Options{opened.Shard: {
 			FS: l.fs, LogDir: dir, Handles: partitionlog.NewHandleCache(16, 1<<20), Raft: raft, Log: zerolog.Nop(),
-			Shared: opened.Shared,
-		},
+			Shared: opened.Shared, Shard: opened.Shard,
+		}},
 		Configure: func(*image.Image, *image.Topic) *partition.Config { return l.config },
 	}))
 	l.metadata.Tell(metadata.Subscribe{Who: c.Self()})

@@ -115,7 +115,7 @@ func (o *Options) readJournal() (j *journal, committed bool, err error) {
 
 // resume completes or discards an interrupted salvage. It returns the report of one that it has completed.
 func (o *Options) resume() (_ Report, err error) {
-	dir, err := datadir.OpenUnrestored(o.FS, o.Dir, o.NodeID)
+	dir, err := datadir.Parent{}.OpenUnrestored(o.FS, o.Dir, o.NodeID)
 	if err != nil {
 		return Report{}, err
 	}

@@ -1,0 +1,27 @@
+// Package shard describes the storage shards of a node, and says which replica is on which.
+//
+// A shard is a directory with a write-ahead log (WAL) and partitions, and with the actors of package storage
+// to work on them. Shards share nothing, so they use several cores and fail separately. A disk is an entry of
+// data_dirs, which Kafka calls a log directory. It has one shard or several:
+//
+//	/disk1            the data directory: the home shard, with the identity of the node and the metadata
+//	/disk1/shard-1    a second shard on that disk
+//	/disk2            the first shard of another disk
+//	/disk2/shard-1
+//
+// Shards are known by their directory ids, so a disk may be mounted elsewhere. layout.go finds them.
+//
+// # Where a replica is
+//
+// A replica has its Raft log and its files on one shard. The home shard keeps the list (datadir.Shards),
+// which is durable before a replica writes anything. So a replica whose disk is missing is never taken for a
+// new one, which would forget its votes. The list also decides if two shards have the same Raft group.
+//
+//	the list names         open shards that have the group   the replica is
+//	a shard                any                               on that shard
+//	no shard               the home shard                    on the home shard
+//	no shard               another                           on that shard; its record was dropped too early
+//	no shard               none                              new
+//
+// The package has no actor; actors/partition/disks opens the shards. It is not part of the supported API.
+package shard

@@ -1,0 +1,172 @@
+package shard
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/chronik-go/chronik/storage/datadir"
+	"github.com/chronik-go/chronik/storage/wal"
+)
+
+// Set has the shards of a node. Any goroutine may call All and Home. The other methods, which concern the
+// places of the replicas, are for the replica manager alone.
+type Set struct {
+	all      []*Shard
+	places   map[wal.GroupID]place // nil with one shard
+	replicas map[*Shard]int        // counts places
+	unsaved  bool
+}
+
+// place says where a replica is.
+type place struct {
+	shard   *Shard
+	replica uint64 // its Raft id; 0 if that is not known yet
+}
+
+// Single returns the set of a node with one shard.
+func Single(home *Shard) *Set { return &Set{all: []*Shard{home}} }
+
+// NewSet returns the set of the shards that were opened at the sites of a layout, and records them in the
+// data directory. The record of a shard that is gone and had no replicas is dropped.
+func NewSet(layout *Layout, home *Shard, further []*Shard) (*Set, error) {
+	disks := append([]string{home.Disk}, layout.disks...)
+	further = slices.SortedFunc(slices.Values(further), func(a, b *Shard) int {
+		return cmp.Or(slices.Index(disks, a.Disk)-slices.Index(disks, b.Disk), a.Number-b.Number)
+	})
+	s := &Set{
+		all: append([]*Shard{home}, further...), places: map[wal.GroupID]place{}, replicas: map[*Shard]int{},
+	}
+	if err := layout.check(s.all); err != nil {
+		return nil, err
+	}
+	for _, shard := range further {
+		for group, replica := range layout.recorded[shard.ID()].Replicas {
+			s.Assign(wal.GroupID(group), replica, shard)
+		}
+	}
+	for _, shard := range s.all {
+		for _, group := range shard.Groups {
+			if s.places[group].shard == nil {
+				s.Assign(group, 0, shard)
+			}
+		}
+	}
+	list := s.list()
+	if s.unsaved = false; list.Equal(layout.recorded) { // A node with a full disk starts, too.
+		return s, nil
+	}
+	return s, home.Dir.SetShards(list)
+}
+
+// All returns the shards in the order of data_dirs, so the home shard is the first.
+func (s *Set) All() []*Shard { return s.all }
+
+// Home returns the shard in the data directory.
+func (s *Set) Home() *Shard { return s.all[0] }
+
+// Of returns the shard of a group's replica, or the home shard if it has no place.
+func (s *Set) Of(group wal.GroupID) *Shard { return cmp.Or(s.places[group].shard, s.Home()) }
+
+// Replica describes a replica that needs a place.
+type Replica struct {
+	Group wal.GroupID
+	ID    uint64
+	// Former are the groups whose log the replica may adopt, the newest first.
+	Former []wal.GroupID
+	// AtHome keeps a new replica in the data directory.
+	AtHome bool
+}
+
+// Place returns the shard of a replica, and chooses one if it is new. The replica may start only after Save.
+// A replica stays where an earlier one of its group or of a former group is, since it may use that log.
+func (s *Set) Place(r Replica) *Shard {
+	if s.places == nil {
+		return s.Home()
+	}
+	shard := s.places[r.Group].shard
+	for _, former := range r.Former {
+		shard = cmp.Or(shard, s.places[former].shard)
+	}
+	if shard == nil && r.AtHome {
+		shard = s.Home()
+	} else if shard == nil {
+		shard = slices.MinFunc(s.all, s.compare)
+	}
+	s.Assign(r.Group, r.ID, shard)
+	return shard
+}
+
+// compare orders the shards by their fitness for a new replica. Of equally fit ones, those with the lowest
+// number come first, so that the first replicas go to different disks.
+func (s *Set) compare(a, b *Shard) int {
+	rank := func(unfit bool) int {
+		if unfit {
+			return 1
+		}
+		return 0
+	}
+	return cmp.Or(rank(a.Surplus)-rank(b.Surplus), rank(a.Space.Low())-rank(b.Space.Low()),
+		s.replicas[a]-s.replicas[b], a.Number-b.Number)
+}
+
+// Assign says that a replica is on a shard. That is durable after the next Save.
+func (s *Set) Assign(group wal.GroupID, replica uint64, shard *Shard) {
+	next := place{shard, replica}
+	if s.places == nil || s.places[group] == next {
+		return
+	}
+	s.unsaved = s.unsaved || shard != s.Home() || s.Of(group) != s.Home()
+	s.drop(group)
+	s.places[group] = next
+	s.replicas[shard]++
+}
+
+// Release forgets the place of a group that its shard's WAL does not have any more.
+func (s *Set) Release(group wal.GroupID) {
+	s.unsaved = s.unsaved || s.Of(group) != s.Home()
+	s.drop(group)
+}
+
+func (s *Set) drop(group wal.GroupID) {
+	if before, known := s.places[group]; known {
+		s.replicas[before.shard]--
+		delete(s.places, group)
+	}
+}
+
+// Placed returns the groups that have a place, ascending. It is empty with one shard.
+func (s *Set) Placed() (groups []wal.GroupID) {
+	for group := range s.places {
+		groups = append(groups, group)
+	}
+	slices.Sort(groups)
+	return groups
+}
+
+// Save makes the places durable, if one has changed. It blocks on the disk of the data directory.
+func (s *Set) Save() error {
+	if !s.unsaved {
+		return nil
+	}
+	err := s.Home().Dir.SetShards(s.list())
+	s.unsaved = err != nil
+	return err
+}
+
+func (s *Set) list() datadir.Shards {
+	list, first := datadir.Shards{}, s.Home()
+	for _, shard := range s.all[1:] {
+		if shard.Number == 0 {
+			first = shard
+		}
+		list[shard.ID()] = datadir.Shard{
+			Disk: shard.Disk, Number: shard.Number, First: first.Dir.Owner(), Replicas: map[uint64]uint64{},
+		}
+	}
+	for group, at := range s.places {
+		if at.shard != s.Home() {
+			list[at.shard.ID()].Replicas[uint64(group)] = at.replica
+		}
+	}
+	return list
+}
