@@ -4,8 +4,8 @@
 //
 //	actor     broker
 //	parent    none, or whoever embeds the node
-//	children  storage, raft, metadata, audit, partitions, brokers, groups, transactions, exporter, refetch,
-//	          telemetry, shares, recall, tier, backup, local, tunnel, console, listener-<name>, admin,
+//	children  storage, disks, raft, metadata, audit, partitions, brokers, groups, transactions, exporter,
+//	          refetch, telemetry, shares, recall, tier, backup, local, tunnel, console, listener-<name>, admin,
 //	          producer, reconciler, history, registry, registrylog, registryhttp, policy
 //	owns      the order in which children start and stop; the backoff between their restarts, and between
 //	          the attempts of a node of Props to start
@@ -15,7 +15,7 @@
 //	blocks    on disk: when the data directory learns its cluster's id, and at the end while removed
 //	          segments are still being freed
 //	receives  Stop, Await, Subscribe, Unsubscribe, Produce, Request, Fetch, Watch, Next, Unwatch,
-//	          replicamanager.Moved, storage.Opened, storage.Failed, server.Bound, listener.Bound,
+//	          replicamanager.Moved, storage.Opened, disks.Opened, storage.Failed, server.Bound, listener.Bound,
 //	          listener.Drained, local.Drained, admin.Opened, admin.Failed, metadata.ImageChanged,
 //	          metadata.Removed, replicamanager.LeadersReady, checkReadiness, electionOver, shutdownExpired,
 //	          lingered, raftactor.Offline, raftactor.Online,

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"net"
 	"strconv"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -62,9 +61,8 @@ type resources struct {
 	requests  interbroker.Sequence
 	lost      *raftactor.OfflineReplicas
 	listeners kafkaListeners
-	salvaged  atomic.Bool // Dir.Salvaged for the Raft host, which must not wait for the disk
-	unlockMu  sync.Mutex
-	unlocks   []func() // see storage.Config.DeferUnlock
+	salvaged  atomic.Bool              // Dir.Salvaged for the Raft host, which must not wait for the disk
+	unlocks   atomic.Pointer[[]func()] // see storage.Config.DeferUnlock
 
 	// These are set once the data directory is open.
 	storage    *shard.Shard // the home shard
@@ -340,19 +338,23 @@ func (r *resources) release() {
 }
 
 func (r *resources) deferUnlock(unlock func()) {
-	r.unlockMu.Lock()
-	defer r.unlockMu.Unlock()
-	r.unlocks = append(r.unlocks, unlock)
+	for {
+		before, all := r.unlocks.Load(), []func(){unlock}
+		if before != nil {
+			all = append(all, *before...)
+		}
+		if r.unlocks.CompareAndSwap(before, &all) {
+			return
+		}
+	}
 }
 
 // unlockStorage lets another node open the directories. All children must have ended. It is idempotent.
 func (r *resources) unlockStorage() {
-	r.unlockMu.Lock()
-	unlocks := r.unlocks
-	r.unlocks = nil
-	r.unlockMu.Unlock()
-	for _, unlock := range unlocks {
-		unlock()
+	if unlocks := r.unlocks.Swap(nil); unlocks != nil {
+		for _, unlock := range *unlocks {
+			unlock()
+		}
 	}
 }
 

@@ -183,7 +183,7 @@ func parseReplicas(text string) (map[uint64]uint64, error) {
 }
 
 // marksName is the file with the durable positions of the further shards. It has the lines of peers.seen,
-// without the node ids. Each shard records its position too, but an older copy of a shard has an older record.
+// without the node ids. A shard's own record would be as old as a copy of that shard.
 const marksName = "shards.seen"
 
 // ShardMarks returns what SetShardMarks has stored. A damaged file has no marks.

@@ -35,7 +35,7 @@ func (a *actor) recordMarks(c *kit.Context) (advanced bool) {
 const unusedGroup = wal.GroupID(math.MaxInt64)
 
 // advanceHome writes a frame without an effect to the WAL of the data directory. Peers know only the position
-// of that WAL. If it stood still while the shards went on, they could not recognize an older copy of all disks.
+// of that WAL. If it stood still while the shards went on, an older copy of all disks would pass.
 func (a *actor) advanceHome() {
 	a.options.Home.WAL.Tell(walactor.Append{Update: wal.Update{Group: unusedGroup, Remove: true}})
 }

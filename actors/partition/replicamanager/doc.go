@@ -13,8 +13,8 @@
 //	          answered, and their callers retry; the times since which nodes have been unreachable
 //	mailbox   one by one
 //	blocks    on disk at its start, while it looks for unused directories and saves the records of unknown
-//	          partitions, 4 MiB at a time
-//	receives  Reconfigure, sweepFolders,
+//	          partitions, 4 MiB at a time; with several shards, while it records where new replicas are
+//	receives  Reconfigure, sweepFolders, placeAgain,
 //	          metadata.ImageChanged, metadata.Submitted, metadata.CheckDiskReplacement, AwaitLeaders,
 //	          TransferLeadership, ForceRemove, partition.Led, partition.Deleted, sweep, group.Proposed,
 //	          group.Transferred, group.ReplicaDescribed, raftactor.Stopped, raftactor.Started,

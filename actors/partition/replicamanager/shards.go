@@ -53,7 +53,7 @@ func (a *Actor) onPlaceAgain(c *kit.Context) {
 	}
 }
 
-// release forgets the place of a group that its WAL has forgotten, unless the node is to have the group again.
+// release forgets the place of a group that its WAL has forgotten, unless the node has the group again.
 // The next scan of the replicas saves that.
 func (a *Actor) release(group wal.GroupID) {
 	if _, witness := a.witnessOf(group); witness == nil && a.local(group) == nil {
