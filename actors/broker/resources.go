@@ -154,7 +154,7 @@ func (r *resources) prepare(c *kit.Context) (err error) {
 	}
 	r.prepareRepairs(r.storage.Topics())
 	r.report.Peers, r.report.Space, r.report.Logs = r.peers, r.storage.Space, r.storage.Shared
-	r.report.Health, r.report.Scrubber = r.health, r.storage.Scrubber
+	r.report.Health, r.report.Scrubber, r.report.Shards = r.health, r.storage.Scrubber, r.shards
 	budget := kit.NewBudget(int64(settings.Limits.RequestMemory))
 	sessions := fetch.NewSessions(int(settings.Limits.FetchSessions), kit.Random.Uint32())
 	sessions.Keep(r.memory.cache)

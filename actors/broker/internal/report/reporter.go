@@ -25,6 +25,7 @@ import (
 	"github.com/chronik-go/chronik/storage/janitor"
 	"github.com/chronik-go/chronik/storage/partitionlog"
 	"github.com/chronik-go/chronik/storage/scrubber"
+	"github.com/chronik-go/chronik/storage/shard"
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
@@ -42,6 +43,7 @@ type Sources struct {
 	Health         *health.Monitor
 	Scrubber       *scrubber.Scrubber
 	Policy         *policy.View
+	Shards         *shard.Set
 	Space          *janitor.Space
 	Logs           *partitionlog.Shared
 	IssuerProblems func() []string                        // nil without a token issuer
