@@ -24,7 +24,7 @@ func (d *Dir) Adopt() error {
 	err := d.write(next)
 	switch {
 	case err == nil:
-		d.meta = next
+		d.setIdentity(next)
 	case vfs.IsNoSpace(err) && !d.meta.copied:
 		return nil
 	}

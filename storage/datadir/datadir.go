@@ -31,8 +31,9 @@ type Dir struct {
 	damage   []Damage
 	outdated map[string]bool // the files whose two copies differed when the directory was opened
 
-	mu   sync.Mutex // also held while meta is written, so that no change of it gets lost
-	meta meta
+	mu     sync.Mutex // also held while meta is written, so that no change of it gets lost
+	metaMu sync.Mutex // suffices to read meta, and is never held while the disk works
+	meta   meta
 
 	history     history              // guarded by mu too
 	historyFile vfs.File             // wal.history, nil until it exists
@@ -188,10 +189,18 @@ func (d *Dir) SetSalvaged(salvaged bool) error {
 	})
 }
 
+// identity answers while the disk hangs.
 func (d *Dir) identity() meta {
-	d.mu.Lock()
-	defer d.mu.Unlock()
+	d.metaMu.Lock()
+	defer d.metaMu.Unlock()
 	return d.meta
+}
+
+// setIdentity publishes an identity that is durable. The caller holds mu.
+func (d *Dir) setIdentity(m meta) {
+	d.metaMu.Lock()
+	defer d.metaMu.Unlock()
+	d.meta = m
 }
 
 // JoinCluster notes, durably, that the directory belongs to a cluster from now on. It is refused with a
@@ -267,7 +276,7 @@ func (d *Dir) change(edit func(m *meta) error) error {
 	if err := d.write(next); err != nil {
 		return err
 	}
-	d.meta = next
+	d.setIdentity(next)
 	return nil
 }
 

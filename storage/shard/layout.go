@@ -18,6 +18,9 @@ type Site struct {
 	Used bool
 	// Surplus says that storage.shards has been lowered below Number. The shard gets no new replicas.
 	Surplus bool
+	// Condition is shared by the shards of a disk. It is nil on the disk of the data directory, whose failure
+	// stops the node.
+	Condition *Condition
 }
 
 // Path returns the directory of the shard.

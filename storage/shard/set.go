@@ -8,10 +8,11 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-// Set has the shards of a node. Any goroutine may call All and Home. The other methods, which concern the
-// places of the replicas, are for the replica manager alone.
+// Set has the shards of a node. Any goroutine may call All, Unopened and Home. The other methods, which
+// concern the places of the replicas, are for the replica manager alone.
 type Set struct {
 	all      []*Shard
+	unopened []*Shard
 	places   map[wal.GroupID]place // nil with one shard
 	replicas map[*Shard]int        // counts places
 	unsaved  bool
@@ -58,8 +59,12 @@ func NewSet(layout *Layout, home *Shard, further []*Shard) (*Set, error) {
 	return s, home.Dir.SetShards(list)
 }
 
-// All returns the shards in the order of data_dirs, so the home shard is the first.
+// All returns the shards that were opened, in the order of data_dirs, so the home shard is the first. Some may
+// have a Failure.
 func (s *Set) All() []*Shard { return s.all }
+
+// Unopened returns the shards that could not be opened. Each has a Failure.
+func (s *Set) Unopened() []*Shard { return s.unopened }
 
 // Home returns the shard in the data directory.
 func (s *Set) Home() *Shard { return s.all[0] }

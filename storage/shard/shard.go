@@ -1,6 +1,8 @@
 package shard
 
 import (
+	"path"
+
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/storage/datadir"
 	"github.com/chronik-go/chronik/storage/janitor"
@@ -10,7 +12,8 @@ import (
 	"github.com/chronik-go/chronik/storage/walactor"
 )
 
-// Shard is an open shard. Any goroutine may use it.
+// Shard is a shard of the node. Any goroutine may use it. One that could not be opened has only its Site, its
+// ID and its Failure.
 type Shard struct {
 	Site
 	Dir     *datadir.Dir         // The storage actor closes it, when it stops.
@@ -22,10 +25,29 @@ type Shard struct {
 	Groups  []wal.GroupID        // the groups that the WAL had when it was opened, ascending
 
 	Scrubber *scrubber.Scrubber
+
+	recordedID string // of a shard that could not be opened
 }
 
+// Opened reports whether the shard was opened at the start of the node. It may have failed since.
+func (s *Shard) Opened() bool { return s.recordedID == "" }
+
 // ID returns the id of the shard's directory.
-func (s *Shard) ID() string { return s.Dir.ID() }
+func (s *Shard) ID() string {
+	if !s.Opened() {
+		return s.recordedID
+	}
+	return s.Dir.ID()
+}
+
+// Failure returns why the disk of the shard is offline, or nil. It never blocks, and s may be nil. A disk stays
+// offline until the node restarts, and nothing may touch it meanwhile, since it may hang.
+func (s *Shard) Failure() error {
+	if s == nil {
+		return nil
+	}
+	return s.Condition.Failure()
+}
 
 // Topics returns the folder with the directories of the shard's partitions.
-func (s *Shard) Topics() string { return s.Dir.Path("topics") }
+func (s *Shard) Topics() string { return path.Join(s.Path(), "topics") }
