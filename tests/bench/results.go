@@ -15,7 +15,14 @@ type Listening struct {
 type Throughput struct {
 	Records int64   `json:"records"`
 	Bytes   int64   `json:"bytes"` // of record values
+	Batches int64   `json:"batches,omitempty"`
 	Seconds float64 `json:"seconds"`
+}
+
+// BehindResult is the result of consuming old records during a flood.
+type BehindResult struct {
+	Consumed Throughput `json:"consumed"`
+	Produced Throughput `json:"produced"`
 }
 
 // RoundTrips is the result of a run of small requests, or of the floor's fdatasync calls.

@@ -19,6 +19,12 @@
 //	load steady ... -kept K -mib N -retention BYTES -segment BYTES
 //	    the same after a fill up to the retention, with one record in 100 for topic K and a consumer at most
 //	    N MiB behind; it prints nothing, and fails if the consumer misses a record
+//	load phases ... -connections C [-keys K] [-lag-mib N]
+//	    a flood by C producers for each duration on standard input, with a line of JSON after each; the records
+//	    have K random keys, or a consumer that is at most N MiB behind
+//	load behind ... -kept K -partitions P -mib N              a flood, until N MiB of topic K are consumed
+//	load batches -broker ADDRS -topic T -partitions P -batch BYTES -for D
+//	    one batch in flight for each partition, about a hundred in a request, on bare sockets
 //	load pace -broker ADDRS -topic T -partitions P -rate R -record BYTES -for D
 //	    franz-go both ways, R records a second; the time from when one was due until it was received
 //	load acked -broker ADDRS -topic T -partitions P -rate R -record BYTES -for D

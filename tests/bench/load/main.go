@@ -30,6 +30,7 @@ type task struct {
 	batch             int
 	rate              float64
 	groups            int
+	keys, lagMiB      int
 
 	retention, segment int // bytes for each partition
 }
@@ -48,6 +49,9 @@ var commands = map[string]func(task) (any, error){
 	"groups":   groups,
 	"tail":     tail,
 	"steady":   steady,
+	"phases":   phases,
+	"batches":  batches,
+	"behind":   behind,
 	"first":    first,
 	"probe":    probe,
 	"share":    share,
@@ -86,6 +90,8 @@ func run(args []string) error {
 	flags.IntVar(&t.batch, "batch", 0, "most bytes in a batch; 0: as many as the client likes")
 	flags.Float64Var(&t.rate, "rate", 1000, "records per second")
 	flags.IntVar(&t.groups, "groups", 1, "consumer groups, or share groups")
+	flags.IntVar(&t.keys, "keys", 0, "how many keys the records have; 0: none")
+	flags.IntVar(&t.lagMiB, "lag-mib", 0, "MiB that a consumer may be behind the producers; 0: no consumer")
 	if err := flags.Parse(args[1:]); err != nil {
 		return err
 	}

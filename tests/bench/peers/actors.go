@@ -5,7 +5,6 @@ package main
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
@@ -70,7 +69,7 @@ func watch(ctx context.Context, address string) (busiest []kindUsage) {
 	for {
 		var kinds []kindUsage
 		err := retry(ctx, "look at actors", func(ctx context.Context) (err error) {
-			kinds, err = sampleActors(ctx, address)
+			kinds, err = sampleActors(ctx, address, time.Second)
 			return err
 		})
 		if err != nil {
@@ -82,26 +81,36 @@ func watch(ctx context.Context, address string) (busiest []kindUsage) {
 	}
 }
 
-// sampleActors takes a profile of a second, and counts the messages that actors handle meanwhile.
-func sampleActors(ctx context.Context, address string) ([]kindUsage, error) {
-	const span = time.Second
-	var before, after admin.Tree
+// sampleActors takes a profile of whole seconds, and counts the messages that actors handle meanwhile.
+func sampleActors(ctx context.Context, address string, span time.Duration) ([]kindUsage, error) {
+	before, err := actorsOf(ctx, address)
+	if err != nil {
+		return nil, err
+	}
 	var times map[string]time.Duration
-	tree := func(into *admin.Tree) func(io.Reader) error {
-		return func(text io.Reader) error { return json.NewDecoder(text).Decode(into) }
+	url := fmt.Sprintf("http://%s/debug/pprof/profile?seconds=%.0f", address, span.Seconds())
+	err = get(ctx, url, func(text io.Reader) (err error) {
+		times, err = timeByKind(text)
+		return err
+	})
+	if err != nil {
+		return nil, err
 	}
-	err := get(ctx, "http://"+address+"/admin/tree", tree(&before))
-	if err == nil {
-		url := fmt.Sprintf("http://%s/debug/pprof/profile?seconds=%.0f", address, span.Seconds())
-		err = get(ctx, url, func(text io.Reader) (err error) {
-			times, err = timeByKind(text)
-			return err
-		})
-	}
-	if err == nil {
-		err = get(ctx, "http://"+address+"/admin/tree", tree(&after))
-	}
-	return usageByKind(times, span, flattenTree(&before), flattenTree(&after)), err
+	after, err := actorsOf(ctx, address)
+	return usageByKind(times, span, before, after), err
+}
+
+// actorsOf returns the actors of a node by their path.
+func actorsOf(ctx context.Context, address string) (map[string]actorStats, error) {
+	var tree admin.Tree
+	err := get(ctx, "http://"+address+admin.BinaryTreePath, func(body io.Reader) error {
+		text, err := io.ReadAll(body)
+		if err == nil {
+			tree, err = admin.DecodeTree(text)
+		}
+		return err
+	})
+	return flattenTree(&tree), err
 }
 
 func get(ctx context.Context, url string, read func(io.Reader) error) error {

@@ -15,7 +15,7 @@ import (
 // profileCPU saves CPU profiles of the first node of s in the directory of -cpuprofile, until stop is called.
 // The length of a profile is fixed in advance, so each covers one second; go tool pprof merges them.
 func (b *bench) profileCPU(ctx context.Context, s *system) (stop func()) {
-	if b.profileDir == "" || b.scenario == "" || len(s.http) == 0 {
+	if b.profileDir == "" || b.scenario == "" || !s.isChronik() {
 		return func() {}
 	}
 	prefix := filepath.Join(b.profileDir, fmt.Sprintf("%s.%s.%d", b.scenario, s.name, b.round+1))

@@ -52,7 +52,7 @@ var smallSizes = sizes{
 // of them starts its own nodes.
 func dedicatedScenarios() []scenario {
 	all := slices.Concat(footprintScenarios(), restartScenarios(), storedScenarios(), coordinatorScenarios(),
-		compactionScenarios(), []scenario{scrubScenario, erasureScenario}, growthScenarios())
+		compactionScenarios(), []scenario{scrubScenario, erasureScenario}, growthScenarios(), stageScenarios())
 	for i := range all {
 		all[i].on, all[i].cold, all[i].withoutKafka = dedicated, true, true
 	}
@@ -126,20 +126,40 @@ var errNoMetric = errors.New("the broker has no metric")
 
 // counter returns the value of one of the first node's Prometheus metrics.
 func (s *system) counter(ctx context.Context, name string) (float64, error) {
-	var text []byte
-	err := get(ctx, "http://"+s.http[0]+"/metrics", func(body io.Reader) (err error) {
-		text, err = io.ReadAll(body)
+	sums, err := s.metrics(ctx)
+	value, found := sums[name]
+	if err == nil && !found {
+		err = fmt.Errorf("%w %s", errNoMetric, name)
+	}
+	return value, err
+}
+
+// metrics returns the first node's Prometheus metrics by name, each summed over its labels.
+func (s *system) metrics(ctx context.Context) (sums map[string]float64, err error) {
+	err = get(ctx, "http://"+s.http[0]+"/metrics", func(body io.Reader) error {
+		text, err := io.ReadAll(body)
+		if err == nil {
+			sums, err = sumMetrics(string(text))
+		}
 		return err
 	})
-	if err != nil {
-		return 0, err
-	}
-	for line := range strings.Lines(string(text)) {
-		if value, found := strings.CutPrefix(line, name+" "); found {
-			return strconv.ParseFloat(strings.TrimSpace(value), 64)
+	return sums, err
+}
+
+func sumMetrics(text string) (map[string]float64, error) {
+	sums := map[string]float64{}
+	for line := range strings.Lines(text) {
+		end := strings.IndexAny(line, "{ ")
+		if end < 0 || line[0] == '#' {
+			continue
 		}
+		value, err := strconv.ParseFloat(strings.TrimSpace(line[strings.LastIndexByte(line, ' ')+1:]), 64)
+		if err != nil {
+			return nil, fmt.Errorf("metric %s: %w", line[:end], err)
+		}
+		sums[line[:end]] += value
 	}
-	return 0, fmt.Errorf("%w %s", errNoMetric, name)
+	return sums, nil
 }
 
 // poll calls check at every interval until it reports true or fails, for waitTimeout at most.

@@ -43,6 +43,8 @@ type bench struct {
 
 	longRounds int
 	steady     time.Duration // of a steady-state run
+	sustained  time.Duration // of the measured flood of a sustained run
+	sortAfter  time.Duration // storage.sort_after where records outlive it
 	fixedRate  time.Duration // of a run at a fixed rate; 0: four times duration
 	storedMiB  int
 	profileDir string // for CPU profiles; empty: none are taken
@@ -85,6 +87,8 @@ func run(ctx context.Context, args []string) error {
 	flags.DurationVar(&b.duration, "for", 3*time.Second, "length of one run")
 	flags.DurationVar(&b.fixedRate, "fixed-rate-for", 0, "length of a run at a fixed rate; 0: four times -for")
 	flags.DurationVar(&b.steady, "steady", 5*time.Minute, "length of a steady-state run, with its warm-up")
+	flags.DurationVar(&b.sustained, "sustained", 30*time.Second, "length of the flood of a sustained run")
+	flags.DurationVar(&b.sortAfter, "sort-after", 2*time.Second, "storage.sort_after where records outlive it")
 	flags.IntVar(&b.longRounds, "long-rounds", 3, "most rounds of a long scenario")
 	flags.IntVar(&b.storedMiB, "stored-mib", 2048, "MiB of records for start-stored and consume-cold-p1000")
 	flags.IntVar(&b.sizes.retainedMiB, "retained-mib", b.sizes.retainedMiB, "MiB retained in the steady state")

@@ -180,6 +180,16 @@ func (c *client) readResult(output any) error {
 	return nil
 }
 
+// flood has a client that runs the command phases flood for a duration.
+func (c *client) flood(ctx context.Context, duration time.Duration) (moved stats.Throughput, err error) {
+	defer context.AfterFunc(ctx, func() { _ = c.command.Process.Kill() })() // It may have ended by itself.
+	if _, err := fmt.Fprintln(c.stdin, duration); err != nil {
+		return moved, err
+	}
+	err = c.readResult(&moved)
+	return moved, err
+}
+
 func (c *client) stop() {
 	_ = c.command.Process.Kill() // it may have ended by itself
 	_ = c.command.Wait()         // the exit status does not matter

@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -51,6 +52,11 @@ func (f flood) args(s *system, topic string, b *bench) []any {
 	return append(s.connectArgs(), "-topic", topic, "-record", f.record, "-partitions", f.partitions,
 		"-acks", f.acks, "-compression", f.compression, fmt.Sprint("-spread=", f.spread), "-batch", f.batch,
 		"-for", b.duration*time.Duration(max(f.durationFactor, 1)))
+}
+
+// connect starts a client that floods topic on demand, with further flags.
+func (f flood) connect(b *bench, s *system, topic string, flags ...any) (*client, error) {
+	return spawn(s.client, slices.Concat([]any{"phases"}, f.args(s, topic, b), flags)...)
 }
 
 func (f flood) run(ctx context.Context, b *bench, s *system) (figures, error) {
@@ -111,14 +117,19 @@ func (b *bench) onTopic(
 	if err != nil {
 		return nil, err
 	}
+	return got, b.removeTopic(ctx, s, topic, partitions, kept)
+}
+
+// removeTopic deletes a topic and waits until its files are gone. kept is s.keptBytes before it was filled.
+func (b *bench) removeTopic(ctx context.Context, s *system, topic string, partitions int, kept float64) error {
 	if err := s.deleteTopic(ctx, topic); err != nil {
-		return nil, err
+		return err
 	}
 	for until := time.Now().Add(keptWait); s.keptBytes(ctx) > kept && time.Now().Before(until); {
 		time.Sleep(100 * time.Millisecond)
 	}
-	err = awaitQuietFor(s.nodes, time.Duration(partitions*s.replicas)*replicaDeletionWait)
-	return got, errors.Join(err, b.settle(s))
+	err := awaitQuietFor(s.nodes, time.Duration(partitions*s.replicas)*replicaDeletionWait)
+	return errors.Join(err, b.settle(s))
 }
 
 // keptWait bounds the wait for Chronik to free the log files of a deleted topic. On a disk mounted with
@@ -127,7 +138,7 @@ const keptWait = 5 * time.Second
 
 // keptBytes returns the size of the log files that the first node keeps, or 0 for a system without any.
 func (s *system) keptBytes(ctx context.Context) (kept float64) {
-	if len(s.http) > 0 {
+	if s.isChronik() {
 		kept, _ = s.counter(ctx, "chronik_wal_kept_bytes")
 	}
 	return kept
@@ -141,6 +152,14 @@ func (b *bench) nextTopic() string {
 
 // settle waits until nothing is left to write and the system is quiet.
 func (b *bench) settle(s *system) error {
+	if err := b.syncData(); err != nil {
+		return err
+	}
+	return awaitQuiet(s.nodes)
+}
+
+// syncData writes back the file system that the nodes use.
+func (b *bench) syncData() error {
 	dir, err := os.Open(b.data)
 	if err != nil {
 		return err
@@ -149,7 +168,7 @@ func (b *bench) settle(s *system) error {
 	if err := unix.Syncfs(int(dir.Fd())); err != nil {
 		return fmt.Errorf("sync %s: %w", b.data, err)
 	}
-	return awaitQuiet(s.nodes)
+	return nil
 }
 
 // readFixture fills a topic for consumers.

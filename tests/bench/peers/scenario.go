@@ -115,7 +115,7 @@ var latencyMetrics = []metric{
 
 // scenarios in the order in which they run.
 var scenarios = slices.Concat(idleScenarios(), []scenario{startScenario}, produceScenarios(),
-	readScenarios(), tlsScenarios(), paceScenarios(), shareScenarios(), officialScenarios(),
+	readScenarios(), tlsScenarios(), paceScenarios(), shareScenarios(), officialScenarios(), sustainedScenarios(),
 	clusterCPUScenarios(), clusterScenarios(), slowScenarios(), groupCommitScenarios(), dedicatedScenarios(),
 	[]scenario{hungDiskScenario}, steadyScenarios())
 
@@ -227,6 +227,7 @@ func clusterScenarios() []scenario {
 			name: "produce-p1000-rf3", about: wide.String(), on: threeNodes, metrics: produceMetrics, run: wide.run,
 			long: true, needs: checkSpaceForLongRun,
 		},
+		smallBatchScenario,
 		{
 			name: "serial-rf3", about: "one acks=all record of 100 B in flight", on: threeNodes, metrics: smallMetrics,
 			others: flushAndNATS, run: serial(1, 1),

@@ -152,10 +152,10 @@ func (s *system) sample(ctx context.Context, f flood, begun time.Time) (one samp
 	if one.disk, err = diskUse(filepath.Dir(s.nodes[0].log)); err != nil {
 		return one, err
 	}
-	if len(s.http) == 0 {
+	if !s.isChronik() {
 		return one, nil
 	}
-	one.sorted, err = s.counter(ctx, "chronik_sorted_bytes_total")
+	one.sorted, err = s.counter(ctx, sortedBytesMetric)
 	if errors.Is(err, errNoMetric) {
 		return one, nil // A build without a shared log does not sort.
 	}

@@ -79,6 +79,9 @@ func (s *system) connectArgs() []any {
 	return []any{"-broker", s.seeds()}
 }
 
+// isChronik reports whether s is a build of Chronik, and so has its settings, metrics and admin API.
+func (s *system) isChronik() bool { return len(s.http) > 0 }
+
 // sameNodes reports whether s and other are the same processes.
 func (s *system) sameNodes(other *system) bool { return s.nodes[0] == other.nodes[0] }
 
