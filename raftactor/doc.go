@@ -1,8 +1,8 @@
 // Package raftactor hosts the Raft groups of a node, and the links to its peers.
 //
 // A replica is a unit of two actors, the core (package group) and the applier (package applier). The host is
-// their supervisor: it starts units, rebuilds failed ones from the write-ahead log, and sends ticks to those
-// that are not quiescent. It also supervises one link to each peer and the server that accepts the peers'
+// their supervisor: it starts units, rebuilds failed ones from the write-ahead log, and drives the clock that
+// has their timers. It also supervises one link to each peer and the server that accepts the peers'
 // links, and it transfers this node's leaderships at a controlled shutdown (controlled_shutdown.go).
 //
 // It does not know what the groups replicate and nothing of Kafka. Imported by the packages that own
@@ -24,15 +24,16 @@
 //	Sends     Started, Stopped, Described, Resigned (callers), Offline (Spec.Events), group.Step, group.Tick,
 //	          Online (Spec.Events), group.HealthChanged, group.Check, group.ReplicaBack, group.Repair,
 //	          group.NodeChanged, group.ReplicaLost, group.Resign (groups), walactor.Append with a tombstone
-//	          (wal), catchup.Admitted (catchups), link.Dial, link.SetAddress, link.Leaving, link.Notice
-//	          (links), and DataLost and the events of links to its subscribers
+//	          (wal), catchup.Admitted (catchups), link.Dial, link.SetAddress, link.Leaving, link.Notice,
+//	          group.Send (links), and DataLost and the events of links to its subscribers
 //
 // # The path of a Raft message
 //
 //	group ─► links (a function: finds the node) ─► outbox of the link ─► peer's server ─► routes ─► group
 //
 // No turn of the host is on that path. Only a message for a group that does not run here goes to the host,
-// which keeps it for a moment if it is small, since the group may be about to start.
+// which keeps it for a moment if it is small, since the group may be about to start. The commit indexes of all
+// groups take the same path, as one list for each peer.
 //
 // # Failures
 //

@@ -72,7 +72,6 @@ func (h *host) becomeFailed(u *unit) {
 	u.failures = cmp.Or(u.failures, &failures{
 		restarts: kit.Restarts{Limit: restartLimit, Within: restartWithin, Min: restartMin, Max: restartMax},
 	})
-	h.sleep(u)
 }
 
 // terminated handles the termination of a child or subscriber. For a unit it completes a Stop, or decides
@@ -86,12 +85,10 @@ func (h *host) terminated(c *kit.Context, m kit.Terminated) {
 	u.gone = true
 	h.routes.drop(u.spec.Group)
 	if u.state == Stopping {
-		h.sleep(u)
 		h.finishStop(c, u)
 		return
 	}
 	if u.state == Running && u.repair.reopening {
-		h.sleep(u)
 		h.spawn(c, u)
 		return
 	}

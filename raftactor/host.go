@@ -89,8 +89,8 @@ type host struct {
 	lastToken       uint64
 	lastIncarnation uint32
 
-	awake  []*unit   // units that get ticks; a list, since the order of a map changes
-	ticker kit.Timer // nil while no unit is awake
+	clock  group.Clock
+	ticker kit.Timer // nil while the clock is not running
 
 	routes             routes
 	early              early
@@ -158,7 +158,7 @@ func (h *host) Receive(c *kit.Context) {
 	case Deliver:
 		h.deliver(c, m)
 	case group.Awake:
-		h.wake(c, m)
+		h.startTicker(c)
 	case group.Reopen:
 		h.reopen(c, m)
 	case tick:
@@ -264,7 +264,7 @@ func (h *host) spawn(c *kit.Context, u *unit) {
 		Unreadable: u.repair.unreadable != nil, AnySource: u.spec.AnySource,
 		NeedsRepair: h.config.Lost.needsRepair,
 		Salvaged:    h.config.Salvaged != nil && h.config.Salvaged(),
-		Skip:        h.config.Skip, ReportSkip: h.config.ReportSkip,
+		Skip:        h.config.Skip, ReportSkip: h.config.ReportSkip, Clock: &h.clock,
 	})
 	spec.Log = &h.sampled
 	if h.wrap != nil {
@@ -368,10 +368,10 @@ func (h *host) describe() []GroupStatus {
 	for id, u := range h.units {
 		s := GroupStatus{
 			Group: id, Name: u.spec.Name, Replica: u.spec.Replica, State: u.state, Incarnation: u.incarnation,
-			Awake: u.awake, Err: u.cause,
+			Err: u.cause,
 		}
 		if u.status != nil {
-			s.StatusView = u.status.View()
+			s.StatusView, s.Awake = u.status.View(), u.status.Awake()
 		}
 		groups = append(groups, s)
 	}

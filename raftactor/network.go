@@ -96,7 +96,9 @@ func (h *host) serve(c *kit.Context) {
 	if h.network.bound != nil {
 		config.Address = h.network.bound.String() // the port that the peers know
 	}
-	services := map[link.Service]kit.Address{link.ServiceGroups: c.Self()}
+	services := map[link.Service]kit.Address{
+		link.ServiceGroups: c.Self(), link.ServiceCommits: kit.AddressFor("commits", h.routeCommits),
+	}
 	maps.Copy(services, config.Services)
 	config.Services, config.Peers = services, h.config.Network.Peers
 	config.Events = h.network.binds.Address(c.Self())

@@ -88,6 +88,11 @@ func (p *peers) send(from int, m group.Send) {
 			p.hosts[to].Tell(Deliver{Group: m.Group, Messages: []*raftpb.Message{one}})
 		}
 	}
+	for _, to := range m.CommitTo {
+		if !p.cut[from] && !p.cut[to-1] {
+			p.cores[to-1].Tell(m.Commit)
+		}
+	}
 }
 
 // leader returns the one replica that is ready; the world runs until there is one.

@@ -13,6 +13,7 @@ import (
 // resync makes up for lost messages, and follows the recovery of failed units. It sends nothing to a unit
 // that is up to date.
 func (h *host) resync(c *kit.Context) {
+	h.startTicker(c)
 	h.onHealthChanged()
 	if n := h.config.Network; n != nil {
 		h.network.binds.Drain(c, h.onBound)
@@ -27,7 +28,7 @@ func (h *host) resync(c *kit.Context) {
 	var due []*unit
 	for _, u := range h.units {
 		u.ticks++
-		if u.failures != nil || u.state == Running && (u.awake != u.status.Awake() || u.status.NeedsCheck(u.told) ||
+		if u.failures != nil || u.state == Running && (u.status.NeedsCheck(u.told) ||
 			damage[u.spec.Group] != 0 || u.inRepair() || u.status.Stall() != 0) {
 			due = append(due, u)
 		}
@@ -36,7 +37,7 @@ func (h *host) resync(c *kit.Context) {
 	list := []byte{listVersion}
 	for _, u := range due {
 		if u.state == Running {
-			h.resyncUnit(c, u)
+			resyncUnit(u)
 		}
 		now := h.reviewDamage(u, damage[u.spec.Group])
 		if u.failures != nil {
@@ -54,8 +55,7 @@ func (h *host) resync(c *kit.Context) {
 	}
 }
 
-func (h *host) resyncUnit(c *kit.Context, u *unit) {
-	h.wake(c, group.Awake{Group: u.spec.Group, Incarnation: u.incarnation, Awake: u.status.Awake()})
+func resyncUnit(u *unit) {
 	if u.ticks > 1 && u.status.NeedsCheck(u.toldBefore) {
 		u.address.Tell(group.Check{HostEvents: u.told})
 	}

@@ -1,6 +1,7 @@
 package raftactor
 
 import (
+	"errors"
 	"slices"
 	"sync"
 	"time"
@@ -9,6 +10,8 @@ import (
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/raftactor/group"
+	"github.com/chronik-go/chronik/raftactor/link"
+	"github.com/chronik-go/chronik/raftactor/link/wire"
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
@@ -102,7 +105,7 @@ func (e *early) expire(now time.Time) {
 }
 
 // send hands the messages of a group to the links of the nodes that they are for. It runs in the turn of the
-// group's core.
+// group's core, or in the host's for a commit index that was held back.
 func (h *host) send(message any) {
 	m := message.(group.Send)
 	peers := h.config.Network.Peers
@@ -115,5 +118,25 @@ func (h *host) send(message any) {
 			m.From.Tell(group.Unreachable{Replica: run[0].GetTo()})
 		}
 		first = last
+	}
+	for _, to := range m.CommitTo {
+		peers.SendCommit(h.config.NodeOf(to), wire.Commit{
+			Group: m.Group, Term: m.Commit.Term, Index: m.Commit.Index, Old: m.Commit.Old,
+		})
+	}
+}
+
+// routeCommits hands the elements of a peer's commit list to their groups. It runs on an I/O goroutine of the
+// server. A group that does not run here learns its commit index when it starts.
+func (h *host) routeCommits(message any) {
+	switch m := message.(type) {
+	case link.Noticed:
+		for commit := range wire.Commits(m.Body) {
+			if core, found := h.routes.find(commit.Group); found {
+				core.Tell(group.Commit{Term: commit.Term, Index: commit.Index, Old: commit.Old})
+			}
+		}
+	case link.Incoming:
+		m.Refuse(errors.ErrUnsupported)
 	}
 }

@@ -43,9 +43,7 @@ type unit struct {
 	address     kit.Address
 	incarnation uint32
 	state       State
-	gone        bool // the actors of this incarnation are terminated
-	awake       bool
-	tickPlace   int       // in the list of awake units
+	gone        bool      // the actors of this incarnation are terminated
 	cause       error     // of the last failure
 	failures    *failures // nil until the first failure
 	repair      repair

@@ -381,6 +381,7 @@ func (m *member) call(node int32, q link.Call) {
 
 // fakeHost runs the one group of the metadata log.
 type fakeHost struct {
+	clock group.Clock
 	*member
 	wal        kit.Address
 	core       kit.Address
@@ -409,15 +410,14 @@ func (h *fakeHost) Receive(c *kit.Context) {
 	case catchup.Enter:
 		m.Who.Tell(catchup.Admitted{})
 	case group.Awake:
-		if h.ticker != nil {
-			h.ticker.Stop()
-			h.ticker = nil
-		}
-		if m.Awake {
+		if h.ticker == nil {
 			h.ticker = c.Every(group.TickEvery, beat{})
 		}
 	case beat:
-		h.core.Tell(group.Tick{})
+		if h.ticker != nil && !h.clock.Tick(kit.AddressFor("links", h.send)) {
+			h.ticker.Stop()
+			h.ticker = nil
+		}
 	case link.Up:
 		h.core.Tell(group.NodeChanged{Node: m.Node})
 		h.subscriber.Tell(m)
@@ -442,6 +442,7 @@ func (h *fakeHost) begin(c *kit.Context, m raftactor.Start) {
 		Events: h.events(m.Events), WAL: h.wal, Janitor: h.janitor, Links: kit.AddressFor("links", h.send),
 		Status: status, NodeOf: func(replica uint64) int32 { return int32(replica >> 32) },
 		Alive: h.Alive, Fetch: h.fetch, Admission: c.Self(), Tails: group.NewTailBudget(1 << 20),
+		Clock: &h.clock,
 	}))
 	m.ReplyTo.Tell(raftactor.Started{Group: m.Group, Core: h.core, Token: m.Token, Status: status})
 }
@@ -467,6 +468,11 @@ func (h *fakeHost) send(message any) {
 		}
 		if to := h.nodes[node].host; !to.core.IsZero() {
 			to.core.Tell(group.Step{Messages: m.Messages[n : n+1 : n+1]})
+		}
+	}
+	for _, replica := range m.CommitTo {
+		if node := int32(replica >> 32); h.running && h.alive(h.id, node) {
+			h.nodes[node].host.core.Tell(m.Commit)
 		}
 	}
 }

@@ -39,8 +39,9 @@ type Config struct {
 	Janitor     kit.Address
 	Links       kit.Address // gets Send; zero: there are no peers
 	Status      *Status
-	Salvaged    bool // the WAL may have lost all state of this group; see abstention.go
-	Skip        Skip // see CoreConfig
+	Clock       *Clock // the parent drives it, and gets Awake
+	Salvaged    bool   // the WAL may have lost all state of this group; see abstention.go
+	Skip        Skip   // see CoreConfig
 	// ReportSkip may be nil.
 	ReportSkip ReportSkip
 
@@ -93,6 +94,7 @@ func (a *Actor) Receive(c *kit.Context) {
 	switch m := c.Message().(type) {
 	case kit.Started:
 		c.OnReplace(a.config.withdraw) // The configuration never changes.
+		c.Guard(func() { a.config.Status.timer.group.Store(new(c.Self())) })
 		a.load(c, a.config.Group)
 	case kit.Batch:
 		a.turn(c, m)
@@ -109,6 +111,9 @@ func (a *Actor) Receive(c *kit.Context) {
 // turn handles a batch: first all other messages, then all proposals at once. If it panics, kit refuses the
 // messages that the loop has not reached, and stop answers all others that wait for this unit.
 func (a *Actor) turn(c *kit.Context, batch kit.Batch) {
+	if a.core != nil {
+		a.core.Advance(a.config.Clock.now.Load())
+	}
 	for m := range batch.All() {
 		switch p, ok := m.(Propose); {
 		case !ok:
@@ -195,7 +200,11 @@ func (a *Actor) tellCore(c *kit.Context, message any) {
 		m.Preparer = guarded(c, m.Preparer)
 		a.core.Applied(m)
 	case Tick:
-		a.core.Tick()
+		if a.core.Awake() { // Otherwise the turn itself is all that the core needs.
+			a.core.Tick()
+		}
+	case Commit:
+		a.core.StepCommit(m)
 	case Unreachable:
 		a.core.Unreachable(m.Replica)
 	case ReplicaLost:
@@ -335,6 +344,7 @@ func (a *Actor) start(c *kit.Context, state wal.State) {
 		panic(err)
 	}
 	a.core = core
+	core.Advance(a.config.Clock.now.Load())
 	c.OnReplace(core.tail.Account().Close)
 	c.Guard(func() {
 		a.config.Status.checkpoint.Store(state.Checkpoint.Index)
@@ -404,7 +414,29 @@ func (a *Actor) perform(c *kit.Context) {
 		a.carryOut(c, effects)
 		a.core.Done()
 	}
-	c.Guard(func() { a.config.Status.publish(a.core) })
+	start := false
+	c.Guard(func() {
+		a.config.Status.publish(a.core)
+		a.config.Status.timer.due.Store(a.core.Due())
+		start = a.config.Clock.watch(&a.config.Status.timer)
+	})
+	if start {
+		c.Parent().Tell(Awake{})
+	}
+}
+
+// send passes messages and the commit index to the links, or the commit index to the Clock.
+func (a *Actor) send(c *kit.Context, effects *Effects) {
+	m := Send{Group: a.config.Group, From: c.Self(), Commit: effects.Commit, CommitTo: effects.CommitTo}
+	if effects.HoldCommit {
+		held := m
+		c.Guard(func() { a.config.Status.timer.held.Store(&held) })
+		m.CommitTo = nil
+	}
+	if len(effects.Send)+len(m.CommitTo) > 0 {
+		m.Messages = slices.Clone(effects.Send)
+		a.config.Links.Tell(m)
+	}
 }
 
 // carryOut sends the messages that effects call for. Each response or waiter is removed from effects before
@@ -419,9 +451,7 @@ func (a *Actor) carryOut(c *kit.Context, effects *Effects) {
 			Refused: &a.appendRefused,
 		})
 	}
-	if len(effects.Send) > 0 {
-		a.config.Links.Tell(Send{Group: a.config.Group, Messages: slices.Clone(effects.Send), From: c.Self()})
-	}
+	a.send(c, effects)
 	for _, one := range effects.Positions {
 		a.handed++
 		a.applier.Tell(applier.Position{Index: one.Index, Term: one.Term, ConfState: one.ConfState})
@@ -443,10 +473,6 @@ func (a *Actor) carryOut(c *kit.Context, effects *Effects) {
 		a.announce(c, change)
 	}
 	a.performMembership(c, effects)
-	if effects.Wake != WakeSame {
-		c.Guard(func() { a.config.Status.awake.Store(effects.Wake == WakeUp) })
-		c.Parent().Tell(Awake{a.config.Group, a.config.Incarnation, effects.Wake == WakeUp})
-	}
 }
 
 // announce publishes a leader change. It updates the Status before it sends the event, so an actor that

@@ -38,7 +38,8 @@ type cluster struct {
 	voters   []uint64 // the initial voters; the others join
 	nodeOf   func(replica uint64) int32
 	cut      map[[2]int32]bool
-	deaf     uint64 // the replica that flow brings no messages, though its links are up
+	deaf     uint64            // the replica that flow brings no messages, though its links are up
+	lost     []*raftpb.Message // what flow has dropped
 	want     Want
 	network  []*raftpb.Message
 	chaos    bool
@@ -346,7 +347,7 @@ func (c *cluster) deliver() {
 	if !c.inPlace(to) || c.tight && c.cut[pair(c.nodeOf(m.GetFrom()), to.node())] {
 		return
 	}
-	to.core.Step(m)
+	to.step(m)
 	to.run()
 	c.collect(to)
 }
@@ -575,6 +576,7 @@ func TestClusterIsSafeUnderChaos(t *testing.T) {
 		}
 		c := newCluster(t, seed+uint64(i), size)
 		c.rivals = i%4 == 3
+		c.replicas[0].older = i%3 == 2
 		for range steps {
 			c.step()
 		}

@@ -67,6 +67,8 @@ type CoreConfig struct {
 //	Installed (by catchup)    a checkpoint that replaces the log
 //	Appended (from the WAL)   what was waiting for the fsync: votes, acknowledgements, entries to apply
 //	Applied (by the applier)  room for more proposals, readiness of a new leader
+//	StepCommit (from a peer)  entries to apply
+//	Advance (the time)        heartbeats if something is overdue, old entries leave the tail
 //	Tick                      heartbeats, elections
 //
 // After any number of calls, Effects runs raft until it has no more output and returns what is to be done.
@@ -146,8 +148,13 @@ type Core struct {
 	blocked         queue[blockedProposal] // proposals under backpressure
 
 	announced LeaderChanged
+
+	// Time, in ticks of the Clock; see quiescence.go.
+	now       uint64
+	activeAt  uint64 // when entries were last applied or acknowledged
+	wait      wait
 	awake     bool
-	idleTicks int
+	idleTicks int // ticks since the last call of wake
 }
 
 // pendingAppend is a WAL append that is not durable yet. responses are the messages that raft receives or
@@ -238,12 +245,11 @@ func (c *Core) Campaign() {
 	c.ignore(c.node.Campaign())
 }
 
-// Tick advances raft's clock.
+// Tick advances raft's clock. It is called once for each tick in which the core is Awake.
 func (c *Core) Tick() {
 	c.dirty = true
 	c.idleTicks++
-	c.commitNotifier.turns = 0
-	c.tickTail()
+	c.tickWait()
 	if c.neverLeads() {
 		c.tickWitness()
 		return
@@ -274,8 +280,11 @@ func (c *Core) Step(m *raftpb.Message) {
 	if c.abstainsFrom(m) {
 		return
 	}
-	if !isHeartbeat(m.GetType()) && (c.leading || m.GetType() != raftpb.MsgAppResp) { // see wakeLeader
-		c.idleTicks = 0
+	if c.wakes(m) {
+		c.wake()
+	}
+	if m.GetTerm() >= c.term {
+		c.noteSender(m)
 	}
 	if m.GetType() == raftpb.MsgApp {
 		if m = c.limitAppend(m); m == nil {
@@ -284,8 +293,8 @@ func (c *Core) Step(m *raftpb.Message) {
 	}
 	c.dirty = true
 	c.noteShortLog(m)
-	if c.neverLeads() {
-		c.stepAsWitness(m)
+	if m.GetType() == raftpb.MsgApp && c.isWitness() { // The leader should have sent no data.
+		m.Entries = withoutData(m.GetEntries())
 	}
 	switch m.GetType() {
 	case raftpb.MsgTimeoutNow:
@@ -305,8 +314,17 @@ func (c *Core) Step(m *raftpb.Message) {
 		c.noteCommit(m)
 		c.noteAcknowledgement(m)
 	}
-	if m.GetType() == raftpb.MsgHeartbeat && m.GetTerm() >= c.term {
-		c.age(m.GetCommit())
+}
+
+// noteSender records what a message of the present or a later term shows about its sender.
+func (c *Core) noteSender(m *raftpb.Message) {
+	switch {
+	case fromLeader(m.GetType()):
+		c.heardLeader()
+		c.followAge(m)
+	case c.leading:
+		c.commitNotifier.noteResponse(m)
+		c.noteActivity()
 	}
 }
 
@@ -315,9 +333,15 @@ func (c *Core) Step(m *raftpb.Message) {
 func (c *Core) Unreachable(replica uint64) {
 	c.dirty = true
 	if c.leading && c.reachable(replica) {
-		c.idleTicks = 0
+		c.wake()
 	}
+	c.probe(replica)
+}
+
+// probe makes a leader find out how much of its log a follower has.
+func (c *Core) probe(replica uint64) {
 	c.node.ReportUnreachable(replica)
+	c.commitNotifier.probe(replica)
 }
 
 // stepRaft passes a message to raft. The next drainReady processes raft's output.
@@ -341,9 +365,4 @@ func fromPeer(t raftpb.MessageType) bool {
 		return true
 	}
 	return false
-}
-
-// isHeartbeat reports whether t is a heartbeat or its response. Neither keeps a group from quiescing.
-func isHeartbeat(t raftpb.MessageType) bool {
-	return t == raftpb.MsgHeartbeat || t == raftpb.MsgHeartbeatResp
 }

@@ -5,9 +5,9 @@
 // asynchronous: the core never waits for the disk, and several appends and applies may be in progress.
 //
 // The package does not know what is replicated (applier.Machine and applier.Preparer do), touches neither
-// disk nor network, and has no clock. Ticks come from the host, which is the actor of package raftactor. An
-// idle group quiesces: it gets no ticks and sends no heartbeats. The group actor and its applier fail and
-// restart together, and are called a unit. Imported by raftactor and by packages that propose.
+// disk nor network, and reads no time of day. The host, which is the actor of package raftactor, drives one
+// Clock for all groups. The group actor and its applier fail and restart together, and are called a unit.
+// Imported by raftactor and by packages that propose.
 //
 //	Name      group-<name>
 //	Parent    raft
@@ -18,10 +18,10 @@
 //	Mailbox   batched: all proposals that wait enter raft as one message
 //	Blocks    never
 //	Receives  Propose, Want, Transfer, DescribeMembers, DescribeReplica, TellMembers (anybody), Step,
-//	          Unreachable (links), Tick, NodeChanged, ReplicaLost, HealthChanged, Resign, ReplicaBack, Check,
-//	          Repair (host), walactor.Loaded, walactor.Appended (wal), applier.Applied (applier), catchup.Done
-//	          (catchup), janitor.Capture, janitor.Checkpointed (janitor), applier.OpenSnapshot (host; these
-//	          three are passed on to the applier)
+//	          Commit, Unreachable (links), Tick, NodeChanged, ReplicaLost, HealthChanged, Resign, ReplicaBack,
+//	          Check, Repair (host), walactor.Loaded, walactor.Appended (wal), applier.Applied (applier),
+//	          catchup.Done (catchup), janitor.Capture, janitor.Checkpointed (janitor), applier.OpenSnapshot
+//	          (host; these three are passed on to the applier)
 //	Sends     walactor.Load, walactor.Append (wal), applier.Apply, applier.Position
 //	          (applier), Send (links), Awake, Reopen (host), LeaderChanged, MembersChanged, CaughtUp (Events),
 //	          Proposed, Transferred, MembersDescribed, ReplicaDescribed (callers), janitor.Register,
@@ -40,13 +40,45 @@
 //	                     └─ committed, handed to the applier ─ the unit dies: ErrLostLeadership
 //	                                            └─ applied: result
 //
+// # Ticks
+//
+// A healthy replica is quiescent, whether it is busy or idle: it gets no ticks and sends no heartbeats. The
+// links detect dead nodes, and the hosts report failed replicas. For everything else a replica sets a timer,
+// which costs no message unless it expires. A tick is 100 ms. A replica is awake, and gets every tick,
+//
+//   - while a wait is overdue. A leader waits 5 ticks for its entries to be committed and on all reachable
+//     followers. A follower with uncommitted entries waits 7 ticks for any message of its leader. Raft then
+//     gets the ticks that it has missed, so its timeouts count from the start of the wait;
+//   - for 4 ticks after an event: a vote, a new role, term or membership, a snapshot, a rejected or dropped
+//     append, an entry refused for lack of disk space, an acknowledgement from an older version;
+//   - while it has no leader or no reachable quorum, probes a follower, fetches a snapshot, holds blocked
+//     proposals, or has a leadership transfer or a membership change to finish.
+//
+// So each fault is still found:
+//
+//	fault                           found by                      within
+//	a link drops an append          Unreachable, NodeChanged      the next heartbeat
+//	an append is lost silently      the leader's wait             0.5 s after the last progress
+//	a Commit is lost                the follower's wait           0.7 s; the follower wakes the leader
+//	a follower hangs or lags        the leader's wait             it leaves the ISR after 1 to 2 s
+//	a leader hears no quorum        the leader's wait             it steps down after 1 to 2 s
+//	a leader hangs with entries     the followers' waits          they campaign after 1 to 2 s
+//	a leader has been deposed       the term of any response      its next append
+//
+// A leader that hangs with nothing in progress is found by the watchdog of its node. A quiescent follower's
+// lease does not expire by itself: a vote request wakes the follower, which wakes the leader (election.go).
+//
+// A busy leader does its periodic work, the ageing of its tail and the appends to witnesses, in the turns that
+// it has anyway. It gets a single Tick for the rest, 5 ticks after the group has become idle.
+//
 // # Files
 //
 //	core.go, ready.go               the state machine and its handling of raft's Ready
 //	restart.go                      bootstrap of a group, and restart from the WAL
 //	propose.go, backpressure.go     proposals, and the limit on uncommitted ones
-//	commit_notify.go                when followers learn the commit index
-//	election.go, role.go            which replica campaigns when; role changes and quiescence
+//	quiescence.go, clock.go         when a replica gets ticks
+//	commits.go                      how followers learn the commit index
+//	election.go, role.go            which replica campaigns when; role changes
 //	abstention.go                   a salvaged replica does not vote as if it remembered
 //	remnant.go, holes.go            salvaged replicas complete each other's logs
 //	leadership_transfer.go          leadership transfer, also for controlled shutdown

@@ -19,7 +19,10 @@ type Effects struct {
 	Send    []*raftpb.Message // to peers; may be lost
 	Answers []Answer          // to proposers
 	Changes []LeaderChanged   // leader changes to publish
-	Wake    Wake              // whether the group wants ticks
+
+	Commit     Commit   // for the replicas in CommitTo; may be lost
+	CommitTo   []uint64 // read only
+	HoldCommit bool     // until the next tick, unless a later one is held in its place
 
 	Members     []MembersChanged       // membership and ISR changes to publish
 	Transferred []TransferAnswer       // answers to requests for a transfer
@@ -48,16 +51,6 @@ type Answer struct {
 	Proposed Proposed
 }
 
-// Wake tells the host whether a group has quiesced or woken up.
-type Wake uint8
-
-// The values of Effects.Wake. WakeSame means no change.
-const (
-	WakeSame  Wake = iota
-	WakeUp         // the group needs ticks
-	WakeQuiet      // the group has quiesced
-)
-
 // effectsPool recycles Effects, so that ten thousand idle groups hold none.
 var effectsPool = sync.Pool{New: func() any { return new(Effects) }}
 
@@ -78,7 +71,7 @@ func (c *Core) tell(who kit.Address, answer Proposed) {
 // reset empties the effects and keeps a little room.
 func (e *Effects) reset() {
 	e.Appends, e.Applies, e.Send = emptied(e.Appends), emptied(e.Applies), emptied(e.Send)
-	e.Answers, e.Changes, e.Wake = emptied(e.Answers), emptied(e.Changes), WakeSame
+	e.Answers, e.Changes, e.CommitTo, e.HoldCommit = emptied(e.Answers), emptied(e.Changes), nil, false
 	e.Members, e.Transferred, e.CatchUps = emptied(e.Members), emptied(e.Transferred), nil
 	e.Positions, e.Installs, e.StopFetch, e.CaughtUp = nil, nil, false, false
 }

@@ -84,14 +84,14 @@ func (c *Core) replicaChanged(id uint64, up bool) {
 	c.dirty = true
 	c.want.probe = 0 // the replica may have lost its disk since it acknowledged the probe
 	if c.leading && c.wants() {
-		c.idleTicks = 0 // a change of the voters that waited for this replica may be possible now
+		c.wake() // a change of the voters that waited for this replica may be possible now
 	}
 	c.awaitResponse(id, up)
 	switch {
 	case c.leading && up:
 		c.sendHeartbeat(id)
 	case c.leading:
-		c.node.ReportUnreachable(id)
+		c.probe(id)
 		c.node.ReportSnapshot(id, raft.SnapshotFailure)
 	case !up:
 		c.markRejected(id, c.node.BasicStatus().GetTerm())
@@ -131,7 +131,7 @@ func (c *Core) forgetLeader() {
 // send it an append even though its log is complete.
 func (c *Core) sendHeartbeat(replica uint64) {
 	c.dirty = true
-	c.node.ReportUnreachable(replica)
+	c.probe(replica)
 	match := uint64(0)
 	if p, found := c.node.Status().Progress[replica]; found {
 		match = p.Match
@@ -189,6 +189,7 @@ func (c *Core) wakeLeader(replica uint64) {
 	c.effects().Send = append(c.effects().Send, &raftpb.Message{
 		Type: raftpb.MsgAppResp.Enum(), From: new(c.replica), To: &replica,
 		Term: new(c.node.BasicStatus().GetTerm()), Index: new(min(c.applied, c.tail.Last())),
+		Vote: new(uint64(flagTakesCommits | flagWakesLeader)),
 	})
 }
 

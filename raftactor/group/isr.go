@@ -21,8 +21,8 @@ import (
 //	ISR shrinking   the follower lags: it lacks entries that were committed one to two seconds ago
 //
 // For the lag check the leader samples its commit index every isrSampleTicks, and compares the follower's
-// match index with the sample before the last. A new leader starts as the only member of its ISR. Time is
-// counted in ticks, which a quiescent group does not get; all its reachable replicas have the whole log.
+// match index with the sample before the last. A new leader starts as the only member of its ISR. Only a leader
+// that is awake takes samples. A follower that lags wakes it in time, since its acknowledgement is overdue.
 //
 // A witness is never in the ISR. In a group with a witness, stricter rules apply to the other followers; see
 // witnessReplication.
@@ -34,7 +34,7 @@ type isr struct {
 	ticks     int
 	announced bool // ids and changing have been published
 	changing  bool
-	since     map[uint64]int // tick at which each member fell out of the ISR; nil if none did
+	since     map[uint64]uint64 // time at which each member fell out of the ISR; nil if none did
 }
 
 // isrSampleTicks is the interval between two samples of the commit index. A member of the ISR lags by at most
@@ -77,24 +77,24 @@ func (c *Core) updateISR() {
 	if !slices.Equal(ids, s.ids) {
 		s.ids, s.announced = ids, false
 	}
-	s.noteBehind(&c.members)
+	s.noteBehind(&c.members, c.now)
 }
 
 // noteBehind records since when each member has been out of the ISR.
-func (s *isr) noteBehind(m *members) {
+func (s *isr) noteBehind(m *members, now uint64) {
 	all := WithoutWitnesses(m.all())
 	if len(s.ids) >= len(all) {
 		s.since = nil
 		return
 	}
 	if s.since == nil {
-		s.since = make(map[uint64]int)
+		s.since = make(map[uint64]uint64)
 	}
 	for _, id := range all {
 		if _, known := s.since[id]; s.has(id) {
 			delete(s.since, id)
 		} else if !known {
-			s.since[id] = s.ticks
+			s.since[id] = now
 		}
 	}
 }
@@ -106,6 +106,9 @@ func (s *isr) tick(commit uint64) {
 		s.old, s.recent = s.recent, commit
 	}
 }
+
+// sampleNow takes the sample that the next lag check uses, isrSampleTicks from now.
+func (s *isr) sampleNow(commit uint64) { s.recent, s.ticks = commit, 0 }
 
 // awaitResponse keeps a follower whose link has changed out of the ISR until it responds.
 func (c *Core) awaitResponse(replica uint64, up bool) {
@@ -190,7 +193,7 @@ func (c *Core) Describe() (described MembersDescribed, behind map[uint64]int) {
 			Replica: id, Match: match[id], Learner: !c.members.votes(id), InSync: c.isr.has(id),
 		})
 		if since, is := c.isr.since[id]; is {
-			behind[id] = c.isr.ticks - since
+			behind[id] = int(c.now - since)
 		}
 	}
 	return described, behind

@@ -74,7 +74,7 @@ func (c *Core) beginTransfer(to uint64, who *transferCaller) {
 	if who != nil {
 		c.transfer.callers = append(c.transfer.callers, *who)
 	}
-	c.idleTicks = 0
+	c.wake()
 	c.node.TransferLeader(to)
 }
 

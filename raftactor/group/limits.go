@@ -41,10 +41,22 @@ const (
 	electionTicks  = 10
 	heartbeatTicks = 2
 
-	// quiesceTicks is how long a group with peers must be idle before it quiesces. It is well below
-	// electionTicks, so a follower quiesces before it would time out on a quiescent leader.
+	// quiesceTicks is how long an event keeps a replica awake. It is well below electionTicks, so a follower
+	// quiesces before it would time out on a quiescent leader. It has room for the two heartbeats by which a
+	// follower of an older version ages its tail.
 	quiesceTicks = 4
+
+	// leaderWaitTicks is when an acknowledgement is overdue. It is as long as the bounds of the ISR allow, so
+	// that a node under load is not given heartbeats to handle as well.
+	leaderWaitTicks = 5
+	// followerWaitTicks is when a message of the leader is overdue: after the first heartbeat of a leader that
+	// waits too, and before the election timeout.
+	followerWaitTicks = 7
+
+	// ageTicks and idleWorkTicks say when entries become old; see ages.
+	ageTicks      = 2
+	idleWorkTicks = 5
 )
 
-// TickEvery is the time between two ticks of a group that is awake.
+// TickEvery is the time between two ticks of the Clock.
 const TickEvery = 100 * time.Millisecond

@@ -14,7 +14,8 @@ import (
 //	message                   found by                                     remedy
 //	Appended, Apply, Applied  the next message of its kind, or Waiting     the unit is rebuilt
 //	Loaded, a HostEvent       Check                                        the unit is rebuilt
-//	Awake, Events, Want       the host or the owner, in the Status         they use the Status, or send again
+//	Events, Want              the host or the owner, in the Status         they use the Status, or send again
+//	Awake                     the host, in the Clock                       it starts its ticker
 
 // HostEvent is a message that the host sends only once.
 type HostEvent interface{ isHostEvent() }

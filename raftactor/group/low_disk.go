@@ -31,6 +31,7 @@ func (c *Core) limitAppend(m *raftpb.Message) *raftpb.Message {
 	}
 	if d.term == m.GetTerm() && d.refuses(nil) {
 		if c.drainReady(); m.GetIndex() > c.last {
+			c.wake()
 			return nil
 		}
 	} else {
@@ -43,6 +44,7 @@ func (c *Core) limitAppend(m *raftpb.Message) *raftpb.Message {
 		return m
 	}
 	d.term = m.GetTerm()
+	c.wake()
 	return &raftpb.Message{
 		Type: m.Type, From: m.From, To: m.To, Term: m.Term, LogTerm: m.LogTerm, Index: m.Index, Commit: m.Commit,
 		Entries: m.Entries[:refused:refused],

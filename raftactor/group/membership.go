@@ -122,7 +122,7 @@ func (c *Core) Want(w Want) {
 	}
 	c.want.Want, c.want.open, c.want.probe = w, true, 0
 	if c.leading {
-		c.idleTicks = 0
+		c.wake()
 	}
 }
 
@@ -151,7 +151,7 @@ func (c *Core) maybeChangeMembers() {
 	}
 	awaitsRepair := c.awaitsRepair()
 	if awaitsRepair {
-		c.idleTicks = 0 // No message announces the end of a repair.
+		c.wake() // No message announces the end of a repair.
 	}
 	step := LeaderView{
 		Leader: c.replica, Term: c.term, Voters: c.members.voters, Learners: c.members.learners,
@@ -245,7 +245,8 @@ func (c *Core) changedMembers(conf *raftpb.ConfState) {
 	}
 	c.isr.announced = false
 	c.want.open, c.want.probe = len(c.want.Voters) > 0, 0
-	c.idleTicks = 0
+	c.commitNotifier.takers = nil
+	c.wake()
 	c.updateISR()
 }
 

@@ -57,6 +57,8 @@ type Send struct {
 	Group    wal.GroupID
 	Messages []*raftpb.Message
 	From     kit.Address // gets Unreachable for messages that this node drops
+	Commit   Commit      // for the replicas in CommitTo, in any order with the messages
+	CommitTo []uint64
 }
 
 // MembersChanged reports the membership and the ISR of a group. The leader sends it to Config.Events whenever
@@ -200,12 +202,8 @@ type HealthChanged struct{}
 // Resign tells a replica that its node is in controlled shutdown; see Core.Resign.
 type Resign struct{}
 
-// Tick is one tick of the host's clock. Only groups that are awake get ticks.
+// Tick tells a group that its timer on the Clock is due.
 type Tick struct{}
 
-// Awake tells the host whether the group wants ticks.
-type Awake struct {
-	Group       wal.GroupID
-	Incarnation uint32
-	Awake       bool
-}
+// Awake tells the host that the Clock has begun to run.
+type Awake struct{}

@@ -30,7 +30,7 @@ type prepared struct {
 // So submit treats a drop as a bug.
 func (c *Core) Propose(requests []Propose) {
 	if c.transferring() || c.changing() || len(c.transfer.waiting) > 0 {
-		c.wait(requests)
+		c.postpone(requests)
 		return
 	}
 	c.offered = requests
@@ -51,9 +51,9 @@ func (c *Core) Propose(requests []Propose) {
 	c.submit()
 }
 
-// wait holds proposals until a leadership transfer or membership change ends. Beyond maxPending they fail
+// postpone holds proposals until a leadership transfer or membership change ends. Beyond maxPending they fail
 // with ErrBusy.
-func (c *Core) wait(requests []Propose) {
+func (c *Core) postpone(requests []Propose) {
 	c.transfer.waiting = append(c.transfer.waiting, requests...)
 	for len(c.transfer.waiting) > maxPending {
 		last := len(c.transfer.waiting) - 1

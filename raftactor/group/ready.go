@@ -18,7 +18,20 @@ func (c *Core) Effects() *Effects {
 	if c.given != nil {
 		panic("BUG: got a call for effects, want those given out to be done before")
 	}
+	c.finishTurn()
+	if c.out == nil {
+		if c.checkTime(); c.out != nil {
+			c.finishTurn()
+		}
+	}
+	c.given, c.out = c.out, nil
+	return c.given
+}
+
+// finishTurn does the work that is the same after any call.
+func (c *Core) finishTurn() {
 	c.drainReady()
+	c.followCommit()
 	c.admit()
 	c.releaseWaiting()
 	c.maybeCampaign()
@@ -29,9 +42,6 @@ func (c *Core) Effects() *Effects {
 	c.flushCommits()
 	c.flushWitnesses()
 	c.showFloor()
-	c.wake()
-	c.given, c.out = c.out, nil
-	return c.given
 }
 
 // Done says that the effects have been carried out, and takes them back.
@@ -127,6 +137,9 @@ func (c *Core) afterAppends(responses []*raftpb.Message) {
 func (c *Core) deliver(responses []*raftpb.Message) {
 	for _, r := range responses {
 		if r.GetTo() != c.replica {
+			if r.GetType() == raftpb.MsgAppResp {
+				r.Vote = takesCommits
+			}
 			c.attachCommit(r)
 			c.effects().Send = append(c.effects().Send, r)
 			continue
@@ -246,13 +259,13 @@ func (c *Core) Applied(a applier.Applied) {
 		}
 		c.stepRaft(taken.response)
 	}
-	c.idleTicks = 0
 	if a.Lead != 0 && a.Lead == c.term && c.leading {
 		c.preparer = a.Preparer
 		c.updateISR()
 	}
 	c.maybeChangeMembers()
 	c.trim()
+	c.noteActivity()
 }
 
 // noteApplied advances the applied index. It never goes back, although an installed snapshot may overtake

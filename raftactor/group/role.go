@@ -1,8 +1,6 @@
 package group
 
 import (
-	"slices"
-
 	"go.etcd.io/raft/v3"
 
 	"github.com/chronik-go/chronik/actors/kit/planted"
@@ -13,6 +11,10 @@ import (
 // with it: its proposals may never commit, so its view of the tail is void.
 func (c *Core) noteRole(rd raft.Ready) (lost bool) {
 	led, term := c.leading, c.term
+	if rd.SoftState != nil || rd.HardState != nil && rd.GetTerm() != term {
+		c.wake()
+		c.wait, c.commitNotifier.takers = wait{}, nil
+	}
 	if rd.HardState != nil {
 		c.term = rd.GetTerm()
 	}
@@ -55,53 +57,4 @@ func (c *Core) announce() {
 	}
 	c.announced = now
 	c.effects().Changes = append(c.effects().Changes, now)
-}
-
-// wake works out whether the group wants ticks.
-func (c *Core) wake() {
-	want := !c.quiescent()
-	if want == c.awake {
-		return
-	}
-	c.awake = want
-	if want {
-		c.effects().Wake = WakeUp
-	} else {
-		c.effects().Wake = WakeQuiet
-	}
-}
-
-// quiescent reports whether the group can do without ticks. That is so if it has a single member, or if it
-// knows its leader and has been idle for quiesceTicks. On a leader, all reachable members must also have the
-// whole log. A quiescent follower cannot time out on a dead leader; it relies on NodeChanged and ReplicaLost.
-//
-// In two cases neither event comes, so the follower stays awake for raft's election timeout. Its leader may
-// no longer be a voter: it was elected with its own removal in its log, and steps down once that is
-// committed. Or the follower has read a last message of its leader after the link went down.
-//
-// A leader stays awake until a membership change is done, unless the change waits for an unreachable replica.
-func (c *Core) quiescent() bool {
-	switch {
-	case c.blocked.len() > 0:
-		return false
-	case c.leader != raft.None && c.members.votes(c.replica) &&
-		(!c.members.votes(c.leader) || c.unreachable(c.leader)):
-		return false
-	case c.members.alone():
-		return !c.leading || !c.wants() // members are about to be added
-	case c.leader == raft.None && !c.isWitness(), c.idleTicks < quiesceTicks, c.appends.len() > 0,
-		c.awaitsResponse(),
-		c.applied != c.last:
-		return false
-	case !c.leading:
-		return !c.snapshotTransfer.running
-	case c.healthierReplica() != 0:
-		return false
-	case c.wants() && !slices.ContainsFunc(c.want.Voters, c.unreachable):
-		// A learner that is back may have missed the heartbeat, and would never wake the leader.
-		return false
-	}
-	settled := !c.transferring() && !c.election.shuttingDown && !c.members.joint() &&
-		c.members.quorum(c.reachable)
-	return settled && len(c.commitNotifier.kept) == 0 && !c.hasWitnessBacklog() && c.peersMatch(false) == c.last
 }

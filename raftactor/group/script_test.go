@@ -226,6 +226,7 @@ func (s *script) tick(t *testing.T, d *datadriven.TestData, r *replica) {
 		d.ScanArgs(t, "n", &n)
 	}
 	for range n {
+		r.advance()
 		r.core.Tick()
 		r.run()
 	}
@@ -235,6 +236,7 @@ func (s *script) tick(t *testing.T, d *datadriven.TestData, r *replica) {
 func (s *script) probe(t *testing.T, leader *replica) {
 	before := leader.core.want.proposed
 	for range electionTicks {
+		leader.advance()
 		leader.core.Tick()
 		leader.run()
 		leader.storage()
@@ -269,7 +271,7 @@ func (s *script) deliverTo(r *replica, only uint64) {
 			r.outbox = append(r.outbox, m)
 			continue
 		}
-		s.replicas[m.GetTo()].core.Step(m)
+		s.replicas[m.GetTo()].step(m)
 		s.replicas[m.GetTo()].run()
 	}
 }
@@ -319,7 +321,7 @@ func (s *script) settle() {
 				if s.replicas[m.GetTo()] == nil || s.dead[int32(m.GetTo())] {
 					continue
 				}
-				s.replicas[m.GetTo()].core.Step(m)
+				s.replicas[m.GetTo()].step(m)
 				s.replicas[m.GetTo()].run()
 			}
 		}

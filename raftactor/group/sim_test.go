@@ -134,6 +134,11 @@ type replica struct {
 	machine     *machine
 	applies     []applier.Apply
 	outbox      []*raftpb.Message
+	held        []*raftpb.Message // what the clock sends at its next tick
+	now         uint64
+	awake       bool // as last traced
+	ticks       int  // that the clock has sent
+	older       bool // acts towards its leader like a version that knows no Commit
 
 	nodeOf   func(uint64) int32    // nil: a node for each replica
 	alive    func(node int32) bool // nil: everybody
@@ -170,7 +175,8 @@ func (r *replica) boot(voters []uint64) error {
 	if err != nil {
 		return err
 	}
-	r.core, r.fetches, r.caughtUp = core, nil, 0
+	r.core, r.fetches, r.caughtUp, r.awake = core, nil, 0, false
+	core.Advance(r.now)
 	r.machine = &machine{index: state.Checkpoint.Index, term: state.Checkpoint.Term, conf: state.Checkpoint.ConfState}
 	if len(state.Checkpoint.Machine) > 0 && !IsWitness(r.id) {
 		r.machine.applied = states.load(state.Checkpoint.Machine)
@@ -189,6 +195,49 @@ func (r *replica) run() {
 	for e := r.effects(); e != nil; e = r.effects() {
 		r.carryOut(e)
 		r.core.Done()
+	}
+	if r.awake != r.core.Awake() {
+		r.awake = r.core.Awake()
+		r.tracef("ticks: %t", r.awake)
+	}
+}
+
+// msgCommit carries a Commit through the model of the network, which treats it like any message.
+const msgCommit = raftpb.MsgReadIndexResp
+
+// step gives the core a message from the network.
+func (r *replica) step(m *raftpb.Message) {
+	switch {
+	case m.GetType() != msgCommit:
+		r.core.Step(m)
+	case !r.older:
+		r.core.StepCommit(Commit{Term: m.GetTerm(), Index: m.GetCommit(), Old: m.GetVote()})
+	}
+}
+
+func (r *replica) send(messages []*raftpb.Message) {
+	for _, m := range messages {
+		r.tracef("send: %s", describeMessage(m))
+		m = proto.Clone(m).(*raftpb.Message)
+		if r.older {
+			m.Vote = nil
+		}
+		r.outbox = append(r.outbox, m)
+	}
+}
+
+func (r *replica) sendCommit(e *Effects) {
+	var messages []*raftpb.Message
+	for _, to := range e.CommitTo {
+		messages = append(messages, &raftpb.Message{
+			Type: msgCommit.Enum(), From: &r.id, To: &to, Term: new(e.Commit.Term), Commit: new(e.Commit.Index),
+			Vote: new(e.Commit.Old),
+		})
+	}
+	if e.HoldCommit {
+		r.held = messages
+	} else {
+		r.send(messages)
 	}
 }
 
@@ -210,10 +259,8 @@ func (r *replica) carryOut(e *Effects) {
 		r.applies = append(r.applies, a)
 		e.Applies[i] = applier.Apply{}
 	}
-	for _, m := range e.Send {
-		r.tracef("send: %s", describeMessage(m))
-		r.outbox = append(r.outbox, proto.Clone(m).(*raftpb.Message))
-	}
+	r.send(e.Send)
+	r.sendCommit(e)
 	for i, a := range e.Answers {
 		e.Answers[i] = Answer{}
 		r.reply(a.Proposed)
@@ -252,9 +299,6 @@ func (r *replica) carryOut(e *Effects) {
 	if e.CaughtUp {
 		r.tracef("caught up")
 		r.caughtUp++
-	}
-	if e.Wake != WakeSame {
-		r.tracef("ticks: %t", e.Wake == WakeUp)
 	}
 }
 
@@ -304,12 +348,25 @@ func (r *replica) apply() {
 	r.run()
 }
 
-// tick advances the clock, which the host does only for those who want it.
+// tick advances the clock, and gives the core a turn if its timer is due.
 func (r *replica) tick() {
-	if r.core.awake {
-		r.core.Tick()
-		r.run()
+	due := r.core.Due()
+	r.advance()
+	if due == 0 || due > r.now {
+		return
 	}
+	if r.ticks++; r.core.Awake() {
+		r.core.Tick()
+	}
+	r.run()
+}
+
+// advance tells the core the next time, as the actor does before any turn.
+func (r *replica) advance() {
+	r.now++
+	r.send(r.held)
+	r.held = nil
+	r.core.Advance(r.now)
 }
 
 // storage lets WAL and applier work until nothing is left.
@@ -419,7 +476,11 @@ func describeApply(a applier.Apply) string {
 }
 
 func describeMessage(m *raftpb.Message) string {
-	text := fmt.Sprintf("%s->%s %s term=%d", name(m.GetFrom()), name(m.GetTo()), m.GetType(), m.GetTerm())
+	kind := m.GetType().String()
+	if m.GetType() == msgCommit {
+		kind = "Commit"
+	}
+	text := fmt.Sprintf("%s->%s %s term=%d", name(m.GetFrom()), name(m.GetTo()), kind, m.GetTerm())
 	if m.GetIndex() != 0 || m.GetLogTerm() != 0 {
 		text += fmt.Sprintf(" at %d/%d", m.GetLogTerm(), m.GetIndex())
 	}

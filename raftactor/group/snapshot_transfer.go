@@ -94,7 +94,7 @@ func (c *Core) stepSnapshot(m *raftpb.Message) {
 // CatchUpFailed reports that the snapshot transfer has failed. The leader is told, and sends MsgSnap again.
 func (c *Core) CatchUpFailed() {
 	c.snapshotTransfer.running = false
-	c.idleTicks = 0
+	c.wake()
 	if c.leader != raft.None && !c.leading {
 		c.effects().Send = append(c.effects().Send, &raftpb.Message{
 			Type: raftpb.MsgSnapStatus.Enum(), From: new(c.replica), To: new(c.leader), Term: new(c.term),
@@ -120,7 +120,7 @@ func (c *Core) CatchUpFailed() {
 // entry, which a restart rejects. Raft would also acknowledge entries to that leader which it never sent.
 func (c *Core) Installed(state Installed) {
 	c.snapshotTransfer.running = false
-	c.idleTicks = 0
+	c.wake()
 	c.drainReady()
 	if c.leading || c.leader == raft.None || state.Term > c.term || state.Index <= c.hard.Commit {
 		return

@@ -14,6 +14,8 @@ type Status struct {
 	caughtUp  atomic.Bool
 	stall     atomic.Uint32
 
+	timer timer
+
 	// These fields let the host and the owner find lost messages; see lost_messages.go.
 	loaded, awake atomic.Bool
 	hostEvents    atomic.Uint64
@@ -67,7 +69,7 @@ func (s *Status) Events() Events {
 // SetOffline publishes Events.Offline. Only the host calls it.
 func (s *Status) SetOffline(event *Offline) { s.offline.Store(event) }
 
-// Awake reports whether the group wants ticks.
+// Awake reports whether the group gets every tick.
 func (s *Status) Awake() bool { return s.awake.Load() }
 
 // NeedsCheck reports whether the group waits for its state, or has handled fewer than so many host events.
@@ -102,6 +104,7 @@ func (s *Status) publish(c *Core) {
 	s.tailBytes.Store(c.tail.Bytes())
 	s.leads.Store(c.leading)
 	s.peers.Store(c.members.peers())
+	s.awake.Store(c.Awake())
 }
 
 // stopped clears the fields that hold only for a running replica.
@@ -113,6 +116,7 @@ func (s *Status) stopped() {
 	s.tailBytes.Store(0)
 	s.loaded.Store(false)
 	s.awake.Store(false)
+	s.timer.due.Store(0)
 	s.hostEvents.Store(0)
 	s.recopy.Store(nil)
 	s.stall.Store(0)

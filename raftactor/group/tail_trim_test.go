@@ -50,8 +50,9 @@ func (c *cluster) flow() {
 		if len(c.network) == 0 {
 			return
 		}
-		if m := c.network[0]; m.GetTo() == c.deaf || c.cut[pair(int32(m.GetFrom()), int32(m.GetTo()))] {
-			c.network = c.network[1:]
+		m := c.network[0]
+		if c.counts[m.GetType().String()]++; m.GetTo() == c.deaf || c.cut[pair(int32(m.GetFrom()), int32(m.GetTo()))] {
+			c.network, c.lost = c.network[1:], append(c.lost, m)
 		} else {
 			c.deliver()
 		}
@@ -60,12 +61,7 @@ func (c *cluster) flow() {
 
 // rest lets time pass until the leader sleeps.
 func (c *cluster) rest() {
-	for range 3 * quiesceTicks {
-		for _, r := range c.replicas {
-			r.tick()
-		}
-		c.flow()
-	}
+	c.elapse(3 * quiesceTicks)
 	if c.replica(1).core.awake {
 		c.t.Fatalf("the leader stays awake:\n%s", c.describe())
 	}

@@ -80,16 +80,6 @@ func (c *Core) tickWitness() {
 	}
 }
 
-// stepAsWitness renews the leader's lease, and strips any entry data that the leader should not have sent.
-func (c *Core) stepAsWitness(m *raftpb.Message) {
-	if fromLeader(m.GetType()) && m.GetTerm() >= c.term {
-		c.silence = 0
-	}
-	if m.GetType() == raftpb.MsgApp && c.isWitness() {
-		m.Entries = withoutData(m.GetEntries())
-	}
-}
-
 // installWitnessSnapshot installs the metadata of a MsgSnap, which is the whole state of a witness.
 func (c *Core) installWitnessSnapshot(meta *raftpb.SnapshotMetadata) {
 	conf, err := marshalConf(raftpb.EnsureConfState(meta.GetConfState()))

@@ -29,7 +29,7 @@ import (
 // already wait for it by then, so that takes one more acknowledgement.
 //
 // While the data replicas are a quorum by themselves, a witness is not needed for commits and gets its
-// entries in batches: at the next tick, or when many have accumulated.
+// entries in batches: in the first turn after a tick, when many have accumulated, or when the group is idle.
 type witnessReplication struct {
 	peers        []peer // the other data replicas
 	queues       []*witnessQueue
@@ -127,23 +127,34 @@ func (c *Core) updateDataFollower(p *peer, pr *tracker.Progress) (inSync bool) {
 	return p.keepingUp && (c.isr.has(p.id) || pr.Match >= c.witnesses.sentIndex)
 }
 
-// tickWitnessReplication makes the queued entries due, and stops requiring followers that do not respond or
-// make no progress.
+// tickWitnessReplication stops requiring followers that do not respond or make no progress.
 func (c *Core) tickWitnessReplication() {
 	w := c.witnesses
 	if w == nil {
 		return
 	}
-	w.due = true
 	if w.ticks++; w.ticks == firstResponseTicks {
 		for i := range w.peers {
 			w.peers[i].unheard = false
 		}
 	}
-	if w.ticks%isrSampleTicks != 0 {
-		return
+	if w.ticks%isrSampleTicks == 0 {
+		c.checkDataFollowers()
 	}
-	durable := uint64(0)
+}
+
+// sampleDataFollowers takes the sample that the next check for progress uses, isrSampleTicks from now. The
+// sample before it is void: it may be days old.
+func (c *Core) sampleDataFollowers() {
+	if w := c.witnesses; w != nil {
+		w.ticks, w.sampledIndex = isrSampleTicks, 0
+		c.checkDataFollowers()
+	}
+}
+
+// checkDataFollowers marks the followers that have made no progress since the last sample, and takes the next.
+func (c *Core) checkDataFollowers() {
+	w, durable := c.witnesses, uint64(0)
 	c.node.WithProgress(func(id uint64, _ raft.ProgressType, pr tracker.Progress) {
 		switch {
 		case id == c.replica:
@@ -243,6 +254,7 @@ func (c *Core) flushWitnesses() {
 			Index: new(u.before), LogTerm: new(u.term), Commit: new(c.hard.Commit),
 		}
 		m.Entries = u.take(limit)
+		c.attachAge(m)
 		w.sentIndex = max(w.sentIndex, u.before)
 		c.effects().Send = append(c.effects().Send, m)
 		w.due = false
@@ -260,7 +272,7 @@ func (c *Core) durableIndex() uint64 {
 	return limit
 }
 
-// hasWitnessBacklog reports whether anything is queued for a witness, so that the group still needs ticks.
+// hasWitnessBacklog reports whether anything is queued for a witness.
 func (c *Core) hasWitnessBacklog() bool {
 	return c.witnesses != nil && slices.ContainsFunc(c.witnesses.queues, func(u *witnessQueue) bool {
 		return u.mustSend || len(u.entries) > 0

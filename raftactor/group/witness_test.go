@@ -248,7 +248,7 @@ func (c *cluster) loseDisk(victim *replica) {
 				for _, m := range sent {
 					if to := c.replica(m.GetTo()); to != victim {
 						busy = true
-						to.core.Step(m)
+						to.step(m)
 						to.run()
 					}
 				}

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/raftactor/link/wire"
 )
 
 // Service says which part of the other node a call or a notice is for.
@@ -30,6 +31,8 @@ const (
 	ServiceHealth    Service = 18 // the health report that goes with each ping
 	ServiceRelay     Service = 19 // notices and calls that travel through a third node
 	ServiceFindings  Service = 20 // the problems that only the sending node can see
+
+	ServiceCommits Service = wire.CommitService // the commit indexes of the groups that the sender leads
 )
 
 // Dial tells a link to connect now and to reset its backoff. Instance, unless it is 0, identifies the peer's

@@ -54,6 +54,8 @@
 //	Mark      starts, id of the last start, frame: of a data directory, as a rule the dialling node's
 //	Sealed    string: HMAC-SHA256 of the frame without this item, see Seal
 //
+// The commit indexes of all groups travel as a list in a Notice; see CommitService.
+//
 // A Mark item carries the durable WAL position of a data directory, with which peers detect a directory that
 // was rolled back. Builds that do not know Mark reject a frame that contains one. So a node that knows it
 // sets bit 62 of the number in its Greet, which older builds treat as part of the number. Only then is the

@@ -26,6 +26,8 @@ type Outbox struct {
 	items  []Item
 	bytes  int64 // of the items, including those that the sender has taken and not sent yet
 	closed bool
+
+	commits int // where in items the last commit list was put; see AddCommit
 }
 
 // NewOutbox returns an empty outbox that holds up to limit bytes. An item larger than limit is accepted while

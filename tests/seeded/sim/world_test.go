@@ -91,6 +91,7 @@ type world struct {
 	story      []string                // what went wrong and when, for who looks at a failure
 	timers     int                     // that the nodes have set
 	observe    func(message any)       // sees each message before its actor, those in batches one by one; may be nil
+	receiver   kit.Address             // of the message that observe sees
 
 	controller      *node // the leader of the newest term of the metadata log
 	controllerTerm  uint64
@@ -353,6 +354,8 @@ func (w *world) watch(l *process, who kit.Address, message any) {
 	if w.options.bug != nil && w.options.bug.tamper != nil {
 		w.options.bug.tamper(message)
 	}
+	w.receiver = who
+	defer func() { w.receiver = kit.Address{} }() // It must not keep a crashed process alive.
 	if batch, is := message.(kit.Batch); is && w.observe != nil {
 		for _, one := range batch.Messages {
 			w.observe(one)

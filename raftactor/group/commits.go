@@ -1,0 +1,171 @@
+package group
+
+import (
+	"slices"
+
+	"go.etcd.io/raft/v3"
+	"go.etcd.io/raft/v3/raftpb"
+)
+
+// Commit says that the leader of Term has committed its log up to Index. It needs no response, and may be
+// lost, repeated, late or early; see followCommit.
+type Commit struct {
+	Term, Index uint64
+	Old         uint64 // the leader's entries up to this index are old; see ages
+}
+
+// Flags in the Vote field of a MsgAppResp, which raft does not use. Older versions set none and ignore them.
+// Since each acknowledgement has them, a leader also notices a peer that has gone back to an older version.
+const (
+	// flagTakesCommits says that the sender understands Commit, and needs no heartbeats while it is healthy.
+	flagTakesCommits = 1 << iota
+	// flagWakesLeader marks the message of wakeLeader, which acknowledges nothing new.
+	flagWakesLeader
+)
+
+// takesCommits is shared by all acknowledgements, and never changes.
+var takesCommits = new(uint64(flagTakesCommits))
+
+// commitNotifier tells the followers of a new commit index. Raft sends each of them an empty MsgApp, which
+// the follower acknowledges: half of all messages of a group. A follower that keeps up gets a Commit instead.
+//
+//	an empty MsgApp is                 if
+//	dropped                            entries for the follower come later in the turn; they carry the index
+//	sent, and probes the follower      the follower is not in takers, or leadership or membership is changing
+//	replaced by a Commit               otherwise
+//
+// Beyond maxCommitTurns in a tick, the Clock holds the newest Commit back until the next tick: the next entries
+// usually arrive sooner. Only follower fetches notice the delay.
+type commitNotifier struct {
+	prompt bool              // never hold a Commit back
+	turns  int               // turns in this tick that have sent a Commit
+	kept   []*raftpb.Message // the empty MsgApps of this turn
+	// takers are the followers whose last message was an acknowledgement with flagTakesCommits, and to which no
+	// message is known to be lost since. The slice is replaced, never changed.
+	takers []uint64
+
+	newest Commit // on a follower: the newest that has arrived
+}
+
+// maxCommitTurns is how many turns per tick send a Commit without delay. A single admin request, or the start
+// of a node, causes far fewer.
+const maxCommitTurns = 10
+
+// send queues a Raft message for a peer, or keeps it if it is an empty append or an append for a witness.
+func (c *Core) send(m *raftpb.Message) {
+	switch kind := m.GetType(); {
+	case kind == raftpb.MsgHeartbeatResp && len(m.GetContext()) > 0: // to the heartbeat of followCommit
+		return
+	case IsWitness(m.GetTo()) && fromLeader(kind) && kind != raftpb.MsgHeartbeat:
+		c.sendWitness(m)
+		return
+	case kind == raftpb.MsgApp:
+		c.attachAge(m)
+		k := &c.commitNotifier
+		k.kept = slices.DeleteFunc(k.kept, func(old *raftpb.Message) bool { return old.GetTo() == m.GetTo() })
+		if len(m.GetEntries()) == 0 && m.GetIndex() >= c.last { // otherwise it probes the follower's log
+			k.kept = append(k.kept, m)
+			return
+		}
+	}
+	c.effects().Send = append(c.effects().Send, m)
+}
+
+// noteResponse keeps takers up to date. Raft answers the response to a heartbeat with an empty MsgApp if
+// entries are unacknowledged. That one has to be sent, because its rejection reveals lost entries.
+func (k *commitNotifier) noteResponse(m *raftpb.Message) {
+	switch kind := m.GetType(); {
+	case isPlainAcknowledgement(m):
+		if !slices.Contains(k.takers, m.GetFrom()) {
+			k.takers = append(slices.Clip(k.takers), m.GetFrom())
+		}
+	case kind == raftpb.MsgAppResp, kind == raftpb.MsgHeartbeatResp:
+		k.probe(m.GetFrom())
+	}
+}
+
+// isPlainAcknowledgement reports whether m is what a healthy follower of this version sends.
+func isPlainAcknowledgement(m *raftpb.Message) bool {
+	return m.GetType() == raftpb.MsgAppResp && !m.GetReject() &&
+		m.GetVote()&(flagTakesCommits|flagWakesLeader) == flagTakesCommits
+}
+
+// probe has empty appends sent to a follower until it acknowledges one.
+func (k *commitNotifier) probe(replica uint64) {
+	if at := slices.Index(k.takers, replica); at >= 0 {
+		k.takers = slices.Concat(k.takers[:at], k.takers[at+1:])
+	}
+}
+
+// flushCommits sends or replaces the empty appends at the end of a turn.
+func (c *Core) flushCommits() {
+	k := &c.commitNotifier
+	if len(k.kept) == 0 {
+		return
+	}
+	out, steady := c.effects(), c.leading && !c.changing() && !c.transferring()
+	replaced := slices.DeleteFunc(k.kept, func(m *raftpb.Message) bool {
+		probes := !steady || !slices.Contains(k.takers, m.GetTo())
+		if probes {
+			out.Send = append(out.Send, m)
+		}
+		return probes
+	})
+	if len(replaced) > 0 {
+		k.turns++
+		out.Commit, out.CommitTo = c.commit(), k.takers // A held Commit replaces the one before, so all get it.
+		out.HoldCommit = !k.prompt && k.turns > maxCommitTurns
+		if !out.HoldCommit && len(replaced) < len(k.takers) {
+			out.CommitTo = make([]uint64, len(replaced))
+			for i, m := range replaced {
+				out.CommitTo[i] = m.GetTo()
+			}
+		}
+	}
+	k.kept = emptied(replaced)
+}
+
+func (c *Core) commit() Commit { return Commit{Term: c.term, Index: c.hard.Commit, Old: c.ages.old} }
+
+// StepCommit processes a Commit from a peer.
+func (c *Core) StepCommit(m Commit) {
+	if k := &c.commitNotifier; m.Term > k.newest.Term || m.Term == k.newest.Term && m.Index > k.newest.Index {
+		k.newest = m
+	}
+	if m.Term >= c.term {
+		c.ageTo(m.Old)
+	}
+}
+
+// followCommit advances a follower's commit index as far as the newest Commit and its own log allow.
+//
+// A Commit and the appends take different streams, so either may arrive first, and this log may still end
+// with entries of a deposed leader. But if its last entry is of the Commit's term, that leader has made it, and
+// the two logs are identical up to it (Raft paper, section 5.3). The rest of the Commit waits for its entries.
+//
+// Raft takes the index from a heartbeat, which would also make it follow the sender. So a replica that has
+// given up on its leader ignores a Commit.
+func (c *Core) followCommit() {
+	m := c.commitNotifier.newest
+	index := min(m.Index, c.last)
+	if index <= c.hard.Commit || m.Term != c.term || m.Term != c.election.lastTerm || c.leading ||
+		c.leader == raft.None {
+		return
+	}
+	beat := &localMessage{kind: raftpb.MsgHeartbeat, from: c.leader, term: c.term, commit: index}
+	beat.Type, beat.From, beat.Term, beat.Commit = &beat.kind, &beat.from, &beat.term, &beat.commit
+	beat.Context = noResponse
+	c.stepRaft(&beat.Message)
+	c.drainReady()
+	c.heardLeader()
+}
+
+// localMessage is a message together with what its fields point to, in one allocation.
+type localMessage struct {
+	raftpb.Message
+	kind               raftpb.MessageType
+	from, term, commit uint64
+}
+
+// noResponse is the context of a heartbeat whose response is dropped. Heartbeats of peers have no context.
+var noResponse = []byte{0}

@@ -1,0 +1,105 @@
+package group
+
+import (
+	"testing"
+
+	"go.etcd.io/raft/v3/raftpb"
+)
+
+// A group that commits often tells its followers with the next entries, or at the next tick, unless it is
+// prompt. No follower responds to that.
+func TestCommitsGoAlongWithEntries(t *testing.T) {
+	const proposals = 3 * maxCommitTurns
+	for prompt, want := range map[bool]struct{ commits, behind int }{
+		false: {2 * maxCommitTurns, 1}, true: {2 * proposals, 0},
+	} {
+		c := quiescentThree(t)
+		leader := c.replica(1).core
+		leader.commitNotifier.prompt = prompt
+		c.write(proposals, 10)
+		if got := int(leader.last - c.replica(2).core.applied); got != want.behind {
+			t.Errorf("prompt %t: a follower is %d behind, want %d", prompt, got, want.behind)
+		}
+		for kind, want := range map[raftpb.MessageType]int{
+			msgCommit: want.commits, raftpb.MsgApp: 2 * proposals, raftpb.MsgAppResp: 2 * proposals,
+		} {
+			if got := c.sent(kind); got != want {
+				t.Errorf("prompt %t: got %d of %v, want %d", prompt, got, kind, want)
+			}
+		}
+		c.elapse(1)
+		c.wantAllApplied()
+	}
+}
+
+func TestCommitWaitsForTheEntriesThatItHasOvertaken(t *testing.T) {
+	c := quiescentThree(t)
+	leader, late := c.replica(1), c.replica(3)
+	c.deaf = late.id
+	c.write(2, 10)
+	before := late.core.applied
+	for _, m := range c.lost {
+		if m.GetType() == msgCommit {
+			late.step(m)
+			late.run()
+		}
+	}
+	if late.core.hard.Commit != before {
+		t.Fatalf("got commit index %d without the entries, want %d", late.core.hard.Commit, before)
+	}
+	for _, m := range c.lost {
+		if m.GetType() == raftpb.MsgApp {
+			late.step(m)
+			late.run()
+			late.storage()
+			if late.core.applied != late.core.last {
+				t.Fatalf("got %d applied, want %d", late.core.applied, late.core.last)
+			}
+		}
+	}
+	if late.core.applied != leader.core.last {
+		t.Fatalf("got %d applied, want %d", late.core.applied, leader.core.last)
+	}
+}
+
+// The follower knows the new leader and its term, but still has the entries of the old one at those indexes.
+func TestCommitDoesNotCoverTheEntriesOfADeposedLeader(t *testing.T) {
+	c := quiescentThree(t)
+	follower := c.replica(3)
+	term, last := follower.core.term, follower.core.last
+	follower.step(&raftpb.Message{
+		Type: raftpb.MsgApp.Enum(), From: new(uint64(1)), To: &follower.id, Term: &term, Index: &last, LogTerm: &term,
+		Entries: []*raftpb.Entry{{Term: &term, Index: new(last + 1), Data: []byte("0:never committed")}},
+	})
+	follower.step(&raftpb.Message{
+		Type: raftpb.MsgHeartbeat.Enum(), From: new(uint64(2)), To: &follower.id, Term: new(term + 1),
+	})
+	follower.core.StepCommit(Commit{Term: term + 1, Index: last + 1})
+	follower.run()
+	follower.storage()
+	if follower.core.last != last+1 || follower.core.leader != 2 || follower.core.hard.Commit != last {
+		t.Fatalf("want replica 3 to follow 2, with entry %d uncommitted:\n%s", last+1, c.describe())
+	}
+}
+
+// Such a follower takes a commit index only from an append, and ages its tail by two heartbeats.
+func TestFollowerOfAnOlderVersionGetsAppendsAndHeartbeats(t *testing.T) {
+	c := quiescentThree(t)
+	older := c.replica(3)
+	older.older = true // as after a restart that the leader has not noticed
+	c.write(2, 10)
+	c.wantAllApplied()
+	c.rest()
+	if got := c.sent(raftpb.MsgHeartbeat); got < 2*2 || older.core.ages.old != older.core.last {
+		t.Errorf("got %d heartbeats, and entries that are old up to %d of %d", got, older.core.ages.old, older.core.last)
+	}
+
+	older.older = false
+	c.write(1, 10)
+	clear(c.counts)
+	c.write(1, 10)
+	c.rest()
+	if got := c.sent(raftpb.MsgHeartbeat); got > 0 {
+		t.Errorf("got %d heartbeats after the upgrade, want none", got)
+	}
+}

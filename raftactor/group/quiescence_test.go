@@ -1,0 +1,180 @@
+package group
+
+import (
+	"testing"
+
+	"go.etcd.io/raft/v3/raftpb"
+)
+
+// quiescentThree returns a quiescent group that replica 1 leads, with all counts at zero.
+func quiescentThree(t *testing.T) *cluster { return quiescentGroup(t, 1, 2, 3) }
+
+func quiescentGroup(t *testing.T, voters ...uint64) *cluster {
+	c := newClusterOf(t, 1, voters, voters)
+	c.chaos = false
+	c.replica(1).core.Campaign()
+	c.replica(1).run()
+	c.heal()
+	c.write(1, 10)
+	c.rest()
+	clear(c.counts)
+	for _, r := range c.replicas {
+		r.ticks = 0
+	}
+	return c
+}
+
+// elapse lets ticks pass.
+func (c *cluster) elapse(ticks int) {
+	for range ticks {
+		for _, r := range c.replicas {
+			r.tick()
+		}
+		c.flow()
+	}
+}
+
+// within lets ticks pass until a condition holds, and fails unless that takes from least to most of them.
+func (c *cluster) within(least, most int, what string, holds func() bool) {
+	c.t.Helper()
+	ticks := 0
+	for ; !holds() && ticks <= most; ticks++ {
+		c.elapse(1)
+	}
+	if ticks < least || ticks > most {
+		c.t.Fatalf("%s: got %d ticks, want %d to %d:\n%s", what, ticks, least, most, c.describe())
+	}
+}
+
+// sent returns how many messages of a kind flow has seen.
+func (c *cluster) sent(kind raftpb.MessageType) int { return c.counts[kind.String()] }
+
+func (c *cluster) wantAllApplied() {
+	c.t.Helper()
+	for _, r := range c.replicas {
+		if r.core.applied != c.replica(1).core.last {
+			c.t.Fatalf("replica %d has not applied everything:\n%s", r.id, c.describe())
+		}
+	}
+}
+
+func TestBusyGroupGetsNoTicks(t *testing.T) {
+	for name, third := range map[string]uint64{"three": 3, "a witness": WitnessID(3), "a node is down": 3} {
+		c := quiescentGroup(t, 1, 2, third)
+		replicas := c.replicas
+		if name == "a node is down" {
+			c.changeLink(c.replica(1), c.replica(3))
+			c.changeLink(c.replica(2), c.replica(3))
+			replicas = replicas[:2]
+		}
+		for range 10 * electionTicks {
+			c.write(1, 10)
+			c.elapse(1)
+		}
+		for _, r := range replicas {
+			if r.ticks > 0 || c.sent(raftpb.MsgHeartbeat) > 0 || r.core.ages.old+2*ageTicks+2 < r.core.last {
+				t.Errorf("%s: replica %d got %d ticks, and its entries are old up to %d of %d; messages: %v",
+					name, r.id, r.ticks, r.core.ages.old, r.core.last, c.counts)
+			}
+		}
+		c.rest()
+		for _, r := range replicas {
+			if r.core.Due() != 0 || r.core.applied != c.replica(1).core.last {
+				t.Errorf("%s: replica %d is not done, and has the timer %d:\n%s", name, r.id, r.core.Due(), c.describe())
+			}
+		}
+	}
+}
+
+func TestAppendThatIsLostSilentlyIsRepeated(t *testing.T) {
+	for _, third := range []uint64{3, WitnessID(3)} {
+		c := quiescentGroup(t, 1, 2, third)
+		c.deaf = third
+		c.write(1, 10)
+		c.deaf = 0
+		c.within(1, leaderWaitTicks+1, "the follower has the entry", func() bool {
+			return c.replica(third).core.applied == c.replica(1).core.last
+		})
+		c.rest()
+	}
+}
+
+func TestCommitThatIsLostIsAskedFor(t *testing.T) {
+	c := quiescentThree(t)
+	leader := c.replica(1)
+	c.open[1] = "wait"
+	leader.core.Propose([]Propose{{Request: "x", Token: 1}})
+	leader.run()
+	leader.storage()
+	for _, m := range leader.outbox {
+		c.replica(m.GetTo()).step(m)
+		c.replica(m.GetTo()).run()
+	}
+	leader.outbox = nil
+	c.deaf = 3
+	c.flow()
+	c.deaf = 0
+	term := leader.core.term
+	c.within(followerWaitTicks, electionTicks-1, "the follower has applied the entry", func() bool {
+		return c.replica(3).core.applied == leader.core.last
+	})
+	if c.rest(); leader.core.term != term || c.sent(raftpb.MsgPreVote) > 0 {
+		t.Errorf("got an election: %v", c.counts)
+	}
+}
+
+// Each phase of the samples and of raft's clock is tried, in a group that stays busy and in one that does not.
+func eachPhase(t *testing.T, third uint64, test func(c *cluster, traffic func())) {
+	for phase := range 2 * electionTicks {
+		c := quiescentGroup(t, 1, 2, third)
+		for range phase / 2 {
+			c.replica(1).core.Tick()
+			c.replica(1).run()
+			c.flow()
+		}
+		test(c, func() { c.write(phase%2, 10) })
+	}
+}
+
+func TestSilentFollowerLeavesTheISRWithinTwoSeconds(t *testing.T) {
+	for _, third := range []uint64{3, WitnessID(3)} {
+		eachPhase(t, third, func(c *cluster, traffic func()) {
+			leader := c.replica(1).core
+			c.deaf = 2
+			c.write(1, 10)
+			written := leader.last
+			c.within(isrSampleTicks, 2*isrSampleTicks, "the entry is committed without the follower", func() bool {
+				traffic()
+				return !leader.isr.has(2) && leader.applied >= written
+			})
+			c.deaf = 0
+			c.within(0, heartbeatTicks, "the follower is back", func() bool { return leader.isr.has(2) })
+		})
+	}
+}
+
+func TestLeaderThatHearsNobodyIsReplacedWithinTwoSeconds(t *testing.T) {
+	eachPhase(t, 3, func(c *cluster, traffic func()) {
+		leader := c.replica(1).core
+		c.deaf = 1
+		c.write(1, 10)
+		c.within(electionTicks, 2*electionTicks, "the leader steps down", func() bool {
+			traffic()
+			return !leader.leading
+		})
+	})
+}
+
+func TestFollowersWithUncommittedEntriesGiveUpOnAHungLeader(t *testing.T) {
+	c := quiescentThree(t)
+	c.deaf = 1
+	c.write(1, 10)
+	for ticks := 1; c.replica(2).core.leader == 1 && c.replica(3).core.leader == 1; ticks++ {
+		if ticks > 2*electionTicks {
+			t.Fatalf("both still follow:\n%s", c.describe())
+		}
+		c.replica(2).tick()
+		c.replica(3).tick()
+		c.flow()
+	}
+}
