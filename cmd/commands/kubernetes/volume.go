@@ -2,6 +2,7 @@ package kubernetes
 
 import (
 	"context"
+	"errors"
 
 	"github.com/rs/zerolog"
 
@@ -9,6 +10,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/discovery"
 	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/storage/datadir"
+	"github.com/chronik-go/chronik/storage/shard"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -25,6 +27,24 @@ func MaybeResetVolume(ctx context.Context, settings *config.Config, log zerolog.
 	} else if aside != "" {
 		log.Warn().Str("to", aside).Msg("moved the data of the removed node; the next start joins as a new node")
 	}
+}
+
+// setDisksAside comes before the data directory is set aside, without which the disks would be refused.
+func setDisksAside(home *datadir.Dir, settings *config.Config) error {
+	for _, found := range shard.Find(vfs.OS(), home, settings.Disks()[1:]) {
+		if found.Number > 0 {
+			continue // It moves with the folder that it is in.
+		}
+		disk, err := found.Parent.Open(vfs.OS(), found.Path(), settings.NodeID)
+		if err != nil {
+			return err
+		}
+		_, err = disk.SetAside()
+		if err := errors.Join(err, disk.Close()); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func resetVolume(ctx context.Context, settings *config.Config) (aside string, err error) {
@@ -44,6 +64,9 @@ func resetVolume(ctx context.Context, settings *config.Config) (aside string, er
 	for _, peer := range settings.Peers {
 		response := client.ask(ctx, peer.Raft, discovery.Request{Incarnation: dir.Incarnation()})
 		if response.Rejoin {
+			if err := setDisksAside(dir, settings); err != nil {
+				return "", err
+			}
 			return dir.SetAside()
 		}
 		if response.HasController {

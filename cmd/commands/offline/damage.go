@@ -38,7 +38,7 @@ var ErrDamaged = errors.New("the data directory is damaged")
 func SalvageOptions(ctx context.Context, fs vfs.FS, settings *config.Config) salvage.Options {
 	return salvage.Options{
 		FS: fs, Dir: settings.DataDir, WALDir: settings.Storage.WALDir, NodeID: settings.NodeID,
-		WALFileBytes: int64(settings.Storage.WALFileBytes), Settings: settings,
+		WALFileBytes: int64(settings.Storage.WALFileBytes), Settings: settings, Disks: settings.Disks()[1:],
 		InternalPartitions: map[string]int32{
 			image.OffsetsTopic:      settings.Groups.OffsetsPartitions,
 			image.TransactionsTopic: settings.Transactions.StatePartitions,

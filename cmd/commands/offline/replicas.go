@@ -4,8 +4,11 @@ import (
 	"fmt"
 	"math"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/rs/zerolog"
 
 	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/metadata/image"
@@ -13,6 +16,7 @@ import (
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/raftactor/applier"
 	"github.com/chronik-go/chronik/raftactor/group"
+	"github.com/chronik-go/chronik/storage"
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
@@ -50,14 +54,14 @@ func (r *replica) close() {
 
 // readMetadata returns the replicas that the metadata assigns to this node. The stored commit index lags, so
 // it also takes those of the later entries: the WAL has their groups only if these entries were committed.
-func (s *sorting) readMetadata() (map[wal.GroupID]*replica, error) {
-	state, found, err := s.node.WAL.Load(image.MetadataGroup)
+func (s *nodeSorting) readMetadata(home *storage.Stopped) (map[wal.GroupID]*replica, error) {
+	state, found, err := home.WAL.Load(image.MetadataGroup)
 	if err != nil || !found {
 		return nil, err
 	}
 	current := metadata.NewCurrent()
 	machine, err := metadata.OpenMachine(metadata.MachineConfig{
-		FS: s.options.FS, Dir: s.node.Dir.Path("metadata"), Current: current, Log: s.options.Log,
+		FS: s.fs, Dir: home.Dir.Path("metadata"), Current: current, Log: zerolog.Nop(),
 	}, state.Checkpoint.Machine)
 	if err != nil {
 		return nil, err
@@ -75,7 +79,7 @@ func (s *sorting) readMetadata() (map[wal.GroupID]*replica, error) {
 	return assigned, nil
 }
 
-func (s *sorting) addAssigned(assigned map[wal.GroupID]*replica, i *image.Image) {
+func (s *nodeSorting) addAssigned(assigned map[wal.GroupID]*replica, i *image.Image) {
 	static := map[string]string{
 		"log.segment.bytes": strconv.FormatInt(min(int64(s.settings.Log.SegmentBytes), math.MaxInt32), 10),
 		"log.roll.ms":       strconv.FormatInt(s.settings.Log.SegmentTime.Milliseconds(), 10),
@@ -94,17 +98,26 @@ func (s *sorting) addAssigned(assigned map[wal.GroupID]*replica, i *image.Image)
 	}
 }
 
+// isElsewhere reports whether the list of shards has the replica of a group on another shard.
+func (s *sorting) isElsewhere(id wal.GroupID) bool {
+	for shard, record := range s.list {
+		if _, listed := record.Replicas[uint64(id)]; listed {
+			return shard != s.node.Dir.ID()
+		}
+	}
+	return s.node.Dir.IsShard() && slices.Contains(s.atHome, id)
+}
+
 // findReplicas finds the partition of each group in the WAL, by the metadata or else by its checkpoint.
 func (s *sorting) findReplicas() error {
-	assigned, err := s.readMetadata()
-	if err != nil {
-		return fmt.Errorf("read the metadata: %w", err)
-	}
 	names := map[string]bool{}
 	for _, id := range s.node.WAL.Groups() {
 		loader := s.node.WAL.Read(id)
-		r, info := assigned[id], partition.DescribeCheckpoint(loader.State().Checkpoint.Machine)
+		r, info := s.assigned[id], partition.DescribeCheckpoint(loader.State().Checkpoint.Machine)
 		loader.Close()
+		if s.isElsewhere(id) {
+			r = nil // What an interrupted move has left is sorted as far as its checkpoint goes.
+		}
 		if r == nil && info.Shared {
 			dash := strings.LastIndexByte(info.Name, '-')
 			index, err := strconv.ParseUint(info.Name[dash+1:], 10, 31)

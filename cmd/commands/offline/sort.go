@@ -13,7 +13,9 @@ import (
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/raftactor/group"
 	"github.com/chronik-go/chronik/storage"
+	"github.com/chronik-go/chronik/storage/datadir"
 	"github.com/chronik-go/chronik/storage/partitionlog"
+	"github.com/chronik-go/chronik/storage/shard"
 	"github.com/chronik-go/chronik/storage/sharedlog"
 	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/storage/wal"
@@ -22,43 +24,57 @@ import (
 // checkpointsPerFrame is how many checkpoints share one write and fsync of the WAL.
 const checkpointsPerFrame = 256
 
-// sorting is the state of one run of the command.
-type sorting struct {
+// nodeSorting is the state of one run of the command.
+type nodeSorting struct {
 	settings *config.Config
+	fs       vfs.FS
+	list     datadir.Shards
+	atHome   []wal.GroupID // the groups in the WAL of the data directory
+	assigned map[wal.GroupID]*replica
+	report   Report
+}
+
+// sorting is the part of a run that concerns one shard.
+type sorting struct {
+	*nodeSorting
 	node     *storage.Stopped
 	options  partition.Options
 	replicas map[wal.GroupID]*replica
-	report   Report
 	failed   []error // of single partitions, which do not stop the others
 }
 
 // Sort moves the records of a stopped node into segment files; see the package comment. The caller must have
 // checked that the data directory belongs to a node, because opening it would create one.
 func Sort(ctx context.Context, fs vfs.FS, settings *config.Config) (_ Report, err error) {
-	node, err := storage.OpenStopped(storage.Config{
+	config := storage.Config{
 		FS: fs, Dir: settings.DataDir, WALDir: settings.Storage.WALDir, NodeID: settings.NodeID,
 		WALFileBytes: int64(settings.Storage.WALFileBytes), Claims: partition.Claims,
-	})
+	}
+	home, err := storage.OpenStopped(config)
 	if err != nil {
 		return Report{}, err
 	}
-	s := sorting{
-		settings: settings, node: node, replicas: map[wal.GroupID]*replica{},
-		report: Report{AwaitingBucket: []string{}},
-		options: partition.Options{
-			FS: fs, LogDir: node.Dir.Path("topics"), Shared: node.Shared, Log: zerolog.Nop(),
-			Handles: partitionlog.NewHandleCache(0, 0),
-		},
+	defer func() { err = errors.Join(err, home.Close()) }()
+	all := &nodeSorting{settings: settings, fs: fs, report: Report{AwaitingBucket: []string{}}}
+	if all.list, err = home.Dir.Shards(); err != nil {
+		return Report{}, err
 	}
-	defer func() {
-		for _, r := range s.replicas {
-			r.close()
+	if all.assigned, err = all.readMetadata(home); err != nil {
+		return Report{}, fmt.Errorf("sorting is not complete, and can be repeated: read the metadata: %w", err)
+	}
+	all.atHome = home.WAL.Groups()
+	err = all.sortShard(ctx, home)
+	found := shard.Find(fs, home.Dir, settings.Disks()[1:])
+	for _, further := range found {
+		config.Dir, config.WALDir, config.Parent = further.Path(), "", further.Parent
+		node, failure := storage.OpenStopped(config)
+		if failure == nil {
+			failure = errors.Join(all.sortShard(ctx, node), node.Close())
 		}
-		err = errors.Join(err, node.Close())
-	}()
-	err = s.run(ctx)
-	if err = errors.Join(append(s.failed, err)...); err == nil {
-		err = node.Downgrade()
+		err = errors.Join(err, failure)
+	}
+	for _, path := range shard.Missing(all.list, found) {
+		err = errors.Join(err, fmt.Errorf("%s is missing, or data_dirs does not list it", path))
 	}
 	if _, damaged := errors.AsType[*sharedlog.DamagedError](err); damaged {
 		err = fmt.Errorf("%w; first start the node, so that it fetches the damaged batches from a replica, "+
@@ -67,7 +83,27 @@ func Sort(ctx context.Context, fs vfs.FS, settings *config.Config) (_ Report, er
 	if err != nil {
 		return Report{}, fmt.Errorf("sorting is not complete, and can be repeated: %w", err)
 	}
-	return s.report, nil
+	return all.report, nil
+}
+
+func (all *nodeSorting) sortShard(ctx context.Context, node *storage.Stopped) error {
+	s := sorting{
+		nodeSorting: all, node: node, replicas: map[wal.GroupID]*replica{},
+		options: partition.Options{
+			FS: all.fs, LogDir: node.Dir.Path("topics"), Shared: node.Shared, Log: zerolog.Nop(),
+			Handles: partitionlog.NewHandleCache(0, 0),
+		},
+	}
+	defer func() {
+		for _, r := range s.replicas {
+			r.close()
+		}
+	}()
+	err := s.run(ctx)
+	if err = errors.Join(append(s.failed, err)...); err != nil {
+		return err
+	}
+	return node.Downgrade()
 }
 
 func (s *sorting) run(ctx context.Context) error {
@@ -95,7 +131,8 @@ func (s *sorting) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.report.Partitions, s.report.SortedBytes = len(open), sorted.Bytes
+	s.report.Partitions += len(open)
+	s.report.SortedBytes += sorted.Bytes
 	s.options.Shared = nil // A log that still needs the shared log now fails to open.
 	open = slices.DeleteFunc(open, func(id wal.GroupID) bool {
 		err := sorted.Damaged[id]

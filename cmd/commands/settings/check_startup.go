@@ -1,6 +1,7 @@
 package settings
 
 import (
+	"cmp"
 	"fmt"
 	"net"
 	"net/netip"
@@ -27,9 +28,32 @@ func startupProblems(settings *config.Config) []config.Problem {
 		problems = append(problems, config.Problem{Key: "node_id", Reason: fmt.Sprintf(
 			"is %d, and the data in %s belongs to node %d", settings.NodeID, settings.DataDir, id)})
 	}
+	problems = append(problems, diskProblems(settings)...)
 	if name, _ := settings.Access.First(); name != "" && !there { // a cluster that exists makes no first user
 		if err := (users.Key{User: name, Mechanism: users.SHA256}).Check(); err != nil {
 			problems = append(problems, config.Problem{Key: "access.first_user", Reason: err.Error()})
+		}
+	}
+	return problems
+}
+
+// diskProblems returns a problem for each further directory that belongs to something else.
+func diskProblems(settings *config.Config) (problems []config.Problem) {
+	if storedProperty(settings.DataDir, "shard.of") != "" {
+		return []config.Problem{{Key: "data_dir", Reason: settings.DataDir + " is a further disk of a node; " +
+			"list it in data_dirs, and name the directory that has the folder metadata"}}
+	}
+	owner := cmp.Or(
+		storedProperty(settings.DataDir, "shards.owner"), storedProperty(settings.DataDir, "directory.id"))
+	for _, disk := range settings.Disks()[1:] {
+		info, err := os.Stat(disk)
+		_, used := StoredNode(disk)
+		switch of := storedProperty(disk, "shard.of"); {
+		case err == nil && !info.IsDir():
+			problems = append(problems, config.Problem{Key: "data_dirs", Reason: disk + " is no folder"})
+		case used && (of == "" || of != owner):
+			problems = append(problems, config.Problem{Key: "data_dirs", Reason: fmt.Sprintf(
+				"%s has data that does not belong to the data directory %s", disk, settings.DataDir)})
 		}
 	}
 	return problems

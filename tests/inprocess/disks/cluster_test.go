@@ -36,7 +36,8 @@ func run(t *testing.T, nodes int, configure func(*testcluster.Node), test func(*
 				configure(n)
 			}
 		})
-		c.client = c.Client(t, kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.SeedBrokers(c.Addrs()...))
+		c.client = c.Client(t, kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.SeedBrokers(c.Addrs()...),
+			kgo.ProducerBatchCompression(kgo.NoCompression()))
 		test(t, c)
 	})
 }

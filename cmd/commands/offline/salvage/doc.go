@@ -18,6 +18,9 @@
 // The next run discards the folder after an interruption before the commit point, and else repeats 4 and 5.
 // A future log would need no journal, but space for a whole partition to replace one batch.
 //
+// A node with several shards has a plan, a folder and a journal for each, and they share the metadata. All
+// are staged before the first commits; see shards.go.
+//
 // Only the offline commands and tests import the package.
 //
 // This package is not part of the supported API.

@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/storage"
-	"github.com/chronik-go/chronik/storage/datadir"
 	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/storage/wal"
 )
@@ -74,6 +73,7 @@ func (p *plan) commit(j *journal) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, writable.Close()) }()
+	writable.Log.Exact = writable.Log.Exact && p.node.Log.Exact
 	data, err := json.MarshalIndent(j, "", "  ")
 	if err == nil && p.member {
 		err = writable.MarkSalvaged()
@@ -114,12 +114,8 @@ func (o *Options) readJournal() (j *journal, committed bool, err error) {
 }
 
 // resume completes or discards an interrupted salvage. It returns the report of one that it has completed.
-func (o *Options) resume() (_ Report, err error) {
-	dir, err := datadir.Parent{}.OpenUnrestored(o.FS, o.Dir, o.NodeID)
-	if err != nil {
-		return Report{}, err
-	}
-	defer func() { err = errors.Join(err, dir.Close()) }()
+// The caller holds the lock of the directory.
+func (o *Options) resume() (Report, error) {
 	j, committed, err := o.readJournal()
 	if err != nil {
 		return Report{}, err

@@ -27,7 +27,7 @@ func (p *plan) metadataDir() string { return path.Join(p.Dir, "metadata") }
 
 // self returns the id of this node's replica in a group that begins on it.
 func (p *plan) self() image.ReplicaID {
-	return image.NewReplicaID(p.NodeID, max(1, p.node.Dir.Incarnation()))
+	return image.NewReplicaID(p.NodeID, max(1, p.home().node.Dir.Incarnation()))
 }
 
 // readMetadata sets the image. If some of it is lost, a member gets it from the others again, and a single

@@ -15,19 +15,18 @@ import (
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/cmd/commands/offline/overlay"
 	"github.com/chronik-go/chronik/storage"
+	"github.com/chronik-go/chronik/storage/shard"
 	"github.com/chronik-go/chronik/storage/sharedlog"
 	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-// plan is what a salvage would do. It holds the locks of the directory.
-type plan struct {
-	Options
-	view   *overlay.FS
-	node   *storage.Inspected
-	stores []*sharedlog.Store
-	groups map[wal.GroupID]wal.InspectedGroup
-	report Report
+// whole is what the plans of all shards of a node have in common.
+type whole struct {
+	plans    []*plan               // the data directory first
+	places   map[wal.GroupID]*plan // nil stands for a shard that cannot be read
+	unread   []Finding             // those shards
+	listLost bool                  // the list of shards has to be made anew
 
 	image        *image.Image
 	member       bool // other nodes have the metadata too
@@ -36,6 +35,21 @@ type plan struct {
 	stored       metadata.StoredImage
 	transactions coordinators
 	maxProducer  int64
+}
+
+func (w *whole) home() *plan { return w.plans[0] }
+
+// plan is what a salvage would do to one shard. It holds the locks of that directory.
+type plan struct {
+	Options
+	*whole
+	found  shard.Found // zero for the data directory
+	older  bool        // the shard is an older copy
+	view   *overlay.FS
+	node   *storage.Inspected
+	stores []*sharedlog.Store
+	groups map[wal.GroupID]wal.InspectedGroup
+	report Report
 
 	states    map[wal.GroupID]wal.State // afterwards
 	rewritten []*replica
@@ -43,31 +57,83 @@ type plan struct {
 	indexes   []string // names of damaged indexes of the WAL
 }
 
-func newPlan(ctx context.Context, o Options) (_ *plan, err error) {
+func newPlans(ctx context.Context, o Options) (*whole, error) {
+	w := &whole{places: map[wal.GroupID]*plan{}}
+	_, err := w.open(o)
+	if err == nil {
+		err = w.openShards()
+	}
+	if err == nil {
+		err = w.examine(ctx)
+	}
+	if err != nil {
+		return nil, errors.Join(err, w.close())
+	}
+	return w, nil
+}
+
+func (w *whole) open(o Options) (_ *plan, err error) {
 	p := &plan{
-		Options: o, view: overlay.New(o.FS), report: Report{Findings: []Finding{}, Notes: []string{}},
+		Options: o, whole: w, view: overlay.New(o.FS), report: newReport(),
 		groups: map[wal.GroupID]wal.InspectedGroup{}, states: map[wal.GroupID]wal.State{},
 	}
 	if p.node, err = storage.Inspect(o.storage(p.view)); err != nil {
 		return nil, err
 	}
-	if err := p.examine(ctx); err != nil {
-		return nil, errors.Join(err, p.close())
-	}
+	w.plans = append(w.plans, p)
 	return p, nil
 }
 
-func (p *plan) close() error {
-	if len(p.stores) > 0 {
-		p.stores[0].Close()
+func (w *whole) close() (err error) {
+	for _, p := range w.plans {
+		if len(p.stores) > 0 {
+			p.stores[0].Close()
+		}
+		err = errors.Join(err, p.node.Close())
 	}
-	return p.node.Close()
+	return err
 }
 
-func (p *plan) examine(ctx context.Context) error {
+func (w *whole) examine(ctx context.Context) error {
+	interrupted := false
+	for _, p := range w.plans {
+		committed, err := p.begin()
+		if err != nil {
+			return err
+		}
+		interrupted = interrupted || committed
+	}
+	if interrupted {
+		return nil
+	}
+	w.placeGroups()
+	if err := w.home().readMetadata(); err != nil {
+		return fmt.Errorf("read the metadata: %w", err)
+	}
+	if err := w.reportShards(); err != nil {
+		return err
+	}
+	for _, p := range w.plans {
+		p.reportWAL()
+		if err := p.openStores(); err != nil {
+			return err
+		}
+	}
+	if err := w.examineReplicas(ctx); err != nil {
+		return err
+	}
+	w.home().report.NeedsSalvage = w.home().report.NeedsSalvage || w.lostSchemas
+	for _, p := range w.plans {
+		p.conclude()
+	}
+	return nil
+}
+
+// begin reads the journal and the groups, and reports whether a salvage has been committed but not completed.
+func (p *plan) begin() (committed bool, err error) {
 	j, committed, err := p.readJournal()
 	if err != nil {
-		return err
+		return false, err
 	}
 	if j != nil {
 		if committed {
@@ -77,7 +143,7 @@ func (p *plan) examine(ctx context.Context) error {
 		p.add(Harmless, path.Join(p.Dir, storage.SalvageJournal), "a salvage was interrupted")
 	}
 	if committed {
-		return nil
+		return true, nil
 	}
 	for _, g := range p.node.Log.Groups {
 		p.groups[g.Group], p.states[g.Group] = g, g.State
@@ -85,16 +151,10 @@ func (p *plan) examine(ctx context.Context) error {
 	for _, damage := range p.node.Dir.Damage() {
 		p.add(Harmless, path.Join(p.Dir, path.Base(damage.File)), damage.Reason)
 	}
-	if err := p.readMetadata(); err != nil {
-		return fmt.Errorf("read the metadata: %w", err)
-	}
-	p.reportWAL()
-	if err := p.openStores(); err != nil {
-		return err
-	}
-	if err := p.examineReplicas(ctx); err != nil {
-		return err
-	}
+	return false, nil
+}
+
+func (p *plan) conclude() {
 	topics := path.Join(p.Dir, "topics")
 	inTopics := func(f Finding) bool { return strings.HasPrefix(f.File, topics) }
 	if names, _ := p.FS.List(topics); len(names) == 0 && slices.ContainsFunc(p.report.Findings, inTopics) {
@@ -103,7 +163,6 @@ func (p *plan) examine(ctx context.Context) error {
 	if p.report.NeedsSalvage {
 		p.report.NeededBytes = p.neededBytes()
 	}
-	return nil
 }
 
 // add reports damage that belongs to no partition.

@@ -23,6 +23,7 @@ import (
 // replica is a partition on this node. Its topic is empty if nothing names it.
 type replica struct {
 	partitionlog.Origin
+	on        *plan
 	found     wal.InspectedGroup
 	id        image.ReplicaID
 	firstTerm uint64
@@ -37,8 +38,8 @@ func nameOf(o partitionlog.Origin) string { return fmt.Sprintf("%s-%d", o.Topic,
 
 func (p *plan) dirOf(o partitionlog.Origin) string { return path.Join(p.Dir, "topics", nameOf(o)) }
 
-// replicas returns the partitions that the metadata assigns to this node, and the other groups of the WAL.
-// Those of the transaction coordinators come first.
+// replicas returns the partitions that the metadata assigns to this node and that are on this shard, and the
+// other groups of the WAL.
 func (p *plan) replicas() (all []*replica) {
 	rest, names := maps.Clone(p.groups), map[string]bool{}
 	for topic := range p.image.Topics() {
@@ -50,19 +51,20 @@ func (p *plan) replicas() (all []*replica) {
 			}
 			r := &replica{
 				Origin: partitionlog.Origin{Topic: topic.Name, TopicID: topic.ID, Partition: assigned.Index},
+				on:     p,
 				found:  p.group(assigned.Group), id: id, firstTerm: assigned.FirstTerm(), config: settings,
 				alone: len(assigned.Replicas) == 1 && assigned.Witness == 0,
 			}
-			if all, names[nameOf(r.Origin)] = append(all, r), true; topic.Name == image.TransactionsTopic {
-				all = slices.Insert(all[:len(all)-1], 0, r)
+			if names[nameOf(r.Origin)] = true; p.holds(assigned.Group) {
+				all = append(all, r)
+				delete(rest, assigned.Group)
 			}
-			delete(rest, assigned.Group)
 		}
 	}
 	delete(rest, image.MetadataGroup)
 	for _, id := range slices.Backward(slices.Sorted(maps.Keys(rest))) {
-		r := &replica{found: rest[id], id: p.self()}
-		if origin, named := originOf(r.found); named && !names[nameOf(origin)] && p.member {
+		r := &replica{on: p, found: rest[id], id: p.self()}
+		if origin, named := originOf(r.found); named && !names[nameOf(origin)] && p.member && p.holds(id) {
 			r.Origin, names[nameOf(origin)] = origin, true // The stored metadata may lag behind.
 		}
 		all = append(all, r)
@@ -70,16 +72,25 @@ func (p *plan) replicas() (all []*replica) {
 	return all
 }
 
-func (p *plan) examineReplicas(ctx context.Context) error {
-	all := p.replicas()
-	for _, name := range p.GiveUp {
-		if name == metadataName && p.member && !p.stored.Lost {
-			p.giveUpMetadata(p.group(image.MetadataGroup))
+// examineReplicas begins with the partitions of the transaction coordinators, on which the others depend.
+func (w *whole) examineReplicas(ctx context.Context) error {
+	var all []*replica
+	for _, p := range w.plans {
+		for _, r := range p.replicas() {
+			if all = append(all, r); r.Topic == image.TransactionsTopic {
+				all = slices.Insert(all[:len(all)-1], 0, r)
+			}
+		}
+	}
+	for _, name := range w.home().GiveUp {
+		if name == metadataName && w.member && !w.stored.Lost {
+			w.home().giveUpMetadata(w.home().group(image.MetadataGroup))
 		} else if !slices.ContainsFunc(all, func(r *replica) bool { return nameOf(r.Origin) == name }) {
 			return fmt.Errorf("this node has no partition %q; name one by topic and number, as in orders-3", name)
 		}
 	}
 	for _, r := range all {
+		p := r.on
 		state, replicated := group.Salvaged(r.found)
 		if len(r.found.Checkpoint.ConfState) > 0 {
 			r.alone = !replicated

@@ -10,7 +10,9 @@ import (
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/storage"
+	"github.com/chronik-go/chronik/storage/datadir"
 	"github.com/chronik-go/chronik/storage/partitionlog"
+	"github.com/chronik-go/chronik/storage/shard"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -20,6 +22,8 @@ type Options struct {
 	Dir, WALDir  string
 	NodeID       int32
 	WALFileBytes int64
+	// Disks are the absolute paths of the other directories of data_dirs.
+	Disks []string
 	// GiveUp names partitions, as in orders-3, whose damaged batches no other replica and no bucket has either.
 	GiveUp []string
 	// AcceptLostAccess permits a salvage in spite of Report.AccessLost.
@@ -32,70 +36,145 @@ type Options struct {
 	ListBucket func(partitionlog.Origin) ([]partitionlog.RemoteSegment, error)
 	// Confirm is called before Salvage gives anything up. An error ends it.
 	Confirm func(Report) error
+
+	parent    datadir.Parent // of Dir
+	hasShards bool
 }
 
 func (o *Options) storage(fs vfs.FS) storage.Config {
 	return storage.Config{
 		FS: fs, Dir: o.Dir, WALDir: o.WALDir, NodeID: o.NodeID, WALFileBytes: o.WALFileBytes,
-		Claims: partition.Claims,
+		Claims: partition.Claims, Parent: o.parent,
 	}
 }
 
 func (o *Options) logDir() string { return cmp.Or(o.WALDir, path.Join(o.Dir, "wal")) }
 
-// Verify reads a data directory and changes nothing. Damage is no error; a running node is.
+// Verify reads the directories of a node and changes nothing. Damage is no error; a running node is.
 func Verify(ctx context.Context, o Options) (Report, error) {
-	p, err := newPlan(ctx, o)
+	w, err := newPlans(ctx, o)
 	if err != nil {
 		return Report{}, err
 	}
-	return p.report, p.close()
+	return w.summary(), w.close()
 }
 
 // Salvage gives up what Verify reports as lost, and replaces the other damaged files. It may be interrupted
 // at any moment, and repeated. The caller must have checked that the directory belongs to a node.
 func Salvage(ctx context.Context, o Options) (Report, error) {
-	report, err := o.resume()
-	if err == nil && !report.NeedsSalvage {
-		report, err = o.run(ctx)
+	report, changed, err := o.resumeAll()
+	if err == nil && (len(changed) == 0 || o.hasShards) {
+		var rest Report
+		var more []Options
+		if rest, more, err = o.run(ctx); len(changed) == 0 || rest.NeedsSalvage {
+			report.merge(rest)
+		}
+		changed = append(changed, more...)
 	}
-	if err != nil || !report.NeedsSalvage {
-		return report, err
+	for _, directory := range changed {
+		if err != nil {
+			break
+		}
+		// That restores the small files, as a start does.
+		stopped, failure := storage.OpenStopped(directory.storage(o.FS))
+		if failure != nil {
+			return report, fmt.Errorf("the old files are in %s, but the node cannot start: %w", report.SetAside, failure)
+		}
+		err = stopped.Close()
 	}
-	stopped, err := storage.OpenStopped(o.storage(o.FS)) // That restores the small files, as a start does.
-	if err != nil {
-		return report, fmt.Errorf("the old files are in %s, but the node cannot start: %w", report.SetAside, err)
-	}
-	return report, stopped.Close()
+	return report, err
 }
 
-func (o *Options) run(ctx context.Context) (_ Report, err error) {
-	p, err := newPlan(ctx, *o)
+// resumeAll completes or discards the interrupted salvages of all shards, and returns those that it has
+// completed.
+func (o *Options) resumeAll() (report Report, completed []Options, err error) {
+	report = newReport()
+	err = changeDir(o.FS, o, func(home *datadir.Dir) error {
+		resumed, err := o.resume()
+		if report.merge(resumed); resumed.NeedsSalvage {
+			completed = append(completed, *o)
+		}
+		for _, found := range shard.Find(o.FS, home, o.Disks) {
+			further := o.of(found)
+			if o.hasShards = true; err != nil || !further.exists(further.folder()) {
+				continue
+			}
+			err = changeDir(o.FS, &further, func(*datadir.Dir) (err error) {
+				resumed, err = further.resume()
+				return err
+			})
+			if report.merge(resumed); err == nil && resumed.NeedsSalvage {
+				completed, err = append(completed, further), forgetMark(home, found.ID)
+			}
+		}
+		return err
+	})
+	return report, completed, err
+}
+
+// run plans and carries out a salvage, and returns the directories that it has changed.
+func (o *Options) run(ctx context.Context) (_ Report, changed []Options, err error) {
+	w, err := newPlans(ctx, *o)
 	if err != nil {
-		return Report{}, err
+		return Report{}, nil, err
 	}
-	defer func() { err = errors.Join(err, p.close()) }()
-	if !p.report.NeedsSalvage {
-		return p.report, nil
+	defer func() { err = errors.Join(err, w.close()) }()
+	report, plans := w.summary(), w.inCommitOrder()
+	if !report.NeedsSalvage {
+		return report, nil, nil
 	}
-	if p.report.AccessLost && !o.AcceptLostAccess {
-		return p.report, ErrAccessLost
+	if report.AccessLost && !o.AcceptLostAccess {
+		return report, nil, ErrAccessLost
 	}
-	if err = p.checkSpace(); err == nil && o.Confirm != nil {
-		err = o.Confirm(p.report)
+	for _, p := range plans {
+		err = cmp.Or(err, p.checkSpace())
 	}
-	if err != nil {
-		return p.report, err
-	}
-	j, err := p.stage(ctx)
-	if err != nil {
-		return p.report, fmt.Errorf("nothing was given up: %w", errors.Join(err, o.discard()))
-	}
-	if err = p.commit(j); err == nil {
-		err = o.finish(j)
+	if err == nil && o.Confirm != nil {
+		err = o.Confirm(report)
 	}
 	if err != nil {
-		return p.report, fmt.Errorf("the salvage is not complete, so run it again: %w", err)
+		return report, nil, err
 	}
-	return j.Report, nil
+	journals, err := stageAll(ctx, plans)
+	if err != nil {
+		return report, nil, fmt.Errorf("nothing was given up: %w", err)
+	}
+	for i, p := range plans {
+		if err := p.complete(journals[i]); err != nil {
+			return report, nil, fmt.Errorf("the salvage is not complete, so run it again: %w", err)
+		}
+		p.report, changed = journals[i].Report, append(changed, p.Options)
+	}
+	return w.summary(), changed, nil
+}
+
+func stageAll(ctx context.Context, plans []*plan) (journals []*journal, err error) {
+	for _, p := range plans {
+		j, err := p.stage(ctx)
+		if err != nil {
+			for _, staged := range plans {
+				err = errors.Join(err, staged.discard())
+			}
+			return nil, err
+		}
+		journals = append(journals, j)
+	}
+	return journals, nil
+}
+
+// complete commits the salvage of one shard, and brings the data directory's records of shards up to date.
+func (p *plan) complete(j *journal) error {
+	if err := p.commit(j); err != nil {
+		return err
+	}
+	var err error
+	if p != p.home() {
+		err = p.changeHome(func(home *datadir.Dir) error { return forgetMark(home, p.found.ID) })
+	} else if p.listLost {
+		err = p.changeHome(func(home *datadir.Dir) error { return home.SetShards(p.list()) })
+	}
+	if err != nil {
+		return err
+	}
+	return p.finish(j)
 }

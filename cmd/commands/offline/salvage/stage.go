@@ -118,8 +118,10 @@ func (p *plan) stage(ctx context.Context) (*journal, error) {
 			return nil, fmt.Errorf("%s: %w", nameOf(r.Origin), err)
 		}
 	}
-	if err := p.stageMetadata(); err != nil {
-		return nil, err
+	if p == p.home() {
+		if err := p.stageMetadata(); err != nil {
+			return nil, err
+		}
 	}
 	return p.newJournal()
 }

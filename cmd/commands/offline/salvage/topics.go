@@ -32,6 +32,8 @@ type topicRestore struct {
 	// unnamed are the groups that lost commands may have made, and that have no partition yet.
 	unnamed map[wal.GroupID]bool
 	highest wal.GroupID
+	// folders has the shard of each partition that only a folder names.
+	folders map[partitionlog.Origin]*plan
 }
 
 // originOf returns the partition that the checkpoint of a group names.
@@ -51,6 +53,7 @@ func (r *metadataReplay) restoreTopics() (err error) {
 	t := topicRestore{
 		metadataReplay: r, snapshot: r.image.Snapshot(),
 		known: map[partitionlog.Origin]wal.GroupID{}, unnamed: map[wal.GroupID]bool{},
+		folders: map[partitionlog.Origin]*plan{},
 	}
 	if err := t.survey(); err != nil {
 		return err
@@ -71,30 +74,63 @@ func (r *metadataReplay) restoreTopics() (err error) {
 
 // survey fills known and unnamed.
 func (t *topicRestore) survey() error {
-	for _, g := range t.node.Log.Groups {
-		t.highest = g.Group
-		if origin, named := originOf(g); named {
-			t.known[origin] = g.Group
-		} else if g.Group >= t.sections[0] {
-			t.unnamed[g.Group] = true
+	for _, p := range t.plans {
+		for _, g := range p.node.Log.Groups {
+			t.highest = max(t.highest, g.Group)
+			if origin, named := originOf(g); named && p.holds(g.Group) {
+				t.known[origin] = max(t.known[origin], g.Group)
+			} else if g.Group >= t.sections[0] && p.holds(g.Group) {
+				t.unnamed[g.Group] = true
+			}
 		}
 	}
-	names, err := t.view.List(path.Join(t.Dir, "topics"))
+	for _, p := range t.plans {
+		if err := t.surveyFolders(p); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// stateOf returns what the WAL of its shard has of a group.
+func (t *topicRestore) stateOf(id wal.GroupID) wal.InspectedGroup { return t.places[id].groups[id] }
+
+// shardOf returns the shard that has the folder of a partition, if any has one.
+func (t *topicRestore) shardOf(origin partitionlog.Origin) *plan {
+	if id := t.known[origin]; id != 0 {
+		return t.places[id]
+	}
+	return cmp.Or(t.folders[origin], t.home())
+}
+
+func (t *topicRestore) traces(origin partitionlog.Origin) (compacted, tiered bool) {
+	p := t.shardOf(origin)
+	return partitionlog.Traces(p.view, p.dirOf(origin))
+}
+
+// isExact reports whether no shard can have lost all traces of a group.
+func (t *topicRestore) isExact() bool {
+	return !slices.ContainsFunc(t.plans, func(p *plan) bool { return !p.node.Log.Exact })
+}
+
+// surveyFolders adds the partitions of a shard that no checkpoint names.
+func (t *topicRestore) surveyFolders(p *plan) error {
+	names, err := p.view.List(path.Join(p.Dir, "topics"))
 	if err != nil && !vfs.IsNotExist(err) {
 		return err
 	}
 	matches, folders := map[partitionlog.Origin][]wal.GroupID{}, map[wal.GroupID]int{}
 	for _, name := range names {
-		dir := path.Join(t.Dir, "topics", name)
-		id, _ := partitionlog.TopicIDOf(t.view, dir) // Without an id it is no partition.
+		dir := path.Join(p.Dir, "topics", name)
+		id, _ := partitionlog.TopicIDOf(p.view, dir) // Without an id it is no partition.
 		origin, named := parseOrigin(name, id)
 		if !named || t.known[origin] != 0 {
 			continue
 		}
-		t.known[origin] = 0
+		t.known[origin], t.folders[origin] = 0, p
 		for candidate := range t.unnamed {
-			remnant, _ := partition.ReadRemnant(t.groups[candidate].Checkpoint.Machine, nil)
-			if partitionlog.Describes(remnant.Log, t.view, dir) {
+			remnant, _ := partition.ReadRemnant(t.stateOf(candidate).Checkpoint.Machine, nil)
+			if p.holds(candidate) && partitionlog.Describes(remnant.Log, p.view, dir) {
 				matches[origin] = append(matches[origin], candidate)
 				folders[candidate]++
 			}
@@ -132,7 +168,7 @@ func (t *topicRestore) renumber() {
 		}
 	})
 	highest := uint64(t.highest)
-	if _, shown := shifts[lastSection]; !shown && t.node.Log.Exact &&
+	if _, shown := shifts[lastSection]; !shown && t.isExact() &&
 		(highest == last || highest > last && lastSection == len(t.sections)) {
 		shifts[lastSection] = highest - last
 	}
@@ -160,21 +196,22 @@ func (t *topicRestore) groupFor(origin partitionlog.Origin, inferred wal.GroupID
 		delete(t.unnamed, inferred)
 		return uint64(inferred)
 	}
-	g := wal.InspectedGroup{Uncertain: true, LostBytes: t.node.Log.LostBytes}
+	on := t.shardOf(origin)
+	g := wal.InspectedGroup{Uncertain: true, LostBytes: on.node.Log.LostBytes}
 	for id := range t.unnamed {
-		g.Hard.Term = max(g.Hard.Term, t.groups[id].Hard.Term)
+		g.Hard.Term = max(g.Hard.Term, t.stateOf(id).Hard.Term)
 		for _, b := range t.batchesOf(id) {
 			g.LostBytes += int64(len(b))
 		}
 	}
 	g.Group = wal.GroupID(t.snapshot.NextGroup)
-	t.groups[g.Group] = g
+	on.groups[g.Group], t.places[g.Group] = g, on
 	t.snapshot.NextGroup++
 	return uint64(g.Group)
 }
 
 func (t *topicRestore) batchesOf(id wal.GroupID) []batch.Batch {
-	entries, _ := group.Proposals(t.groups[id].State, math.MaxUint64)
+	entries, _ := group.Proposals(t.stateOf(id).State, math.MaxUint64)
 	return partition.Batches(entries)
 }
 
@@ -241,7 +278,7 @@ func (t *topicRestore) topicFor(origin partitionlog.Origin, id wal.GroupID) *met
 
 // restoreConfigs sets what the files show.
 func (t *topicRestore) restoreConfigs(topic *metadatapb.Topic, origin partitionlog.Origin) {
-	compacted, _ := partitionlog.Traces(t.view, t.dirOf(origin))
+	compacted, _ := t.traces(origin)
 	keyed := []string{image.OffsetsTopic, image.TransactionsTopic, image.SchemasTopic, image.ImportTopic}
 	if slices.Contains(keyed, topic.Name) {
 		topic.Configs = append(topic.Configs,
@@ -256,7 +293,7 @@ func (t *topicRestore) keepTiered() {
 	isSwitch := func(c *metadatapb.Config) bool { return c.Name == kafkaconfig.RemoteStorage }
 	for _, topic := range t.snapshot.Topics {
 		for i := range topic.Partitions {
-			_, tiered := partitionlog.Traces(t.view, t.dirOf(originIn(topic, i)))
+			_, tiered := t.traces(originIn(topic, i))
 			if tiered && !slices.ContainsFunc(topic.Configs, isSwitch) {
 				topic.Configs = append(topic.Configs, &metadatapb.Config{Name: kafkaconfig.RemoteStorage, Value: "true"})
 				t.note("topic %s has used the bucket, and gets %s=true", topic.Name, kafkaconfig.RemoteStorage)
