@@ -102,6 +102,7 @@ type host struct {
 	receiving          throttle.Throttle   // for incoming snapshots
 	moving             throttle.Throttle   // for outgoing snapshots of the reconciler's moves
 	dataLost           *DataLost           // the first replica that has lost data, or nil
+	olderCopy          *link.Refused       // a peer has shown that the data directory is an older copy
 	controlledShutdown *controlledShutdown // nil until the first Resign
 
 	timers     resync.Timers
@@ -184,7 +185,7 @@ func (h *host) Receive(c *kit.Context) {
 	case health.Changed:
 		h.onHealthChanged()
 	case link.Refused:
-		h.tellAll(m)
+		h.onRefused(m)
 	case catchup.Enter:
 		h.enter(m)
 	case catchup.Leave:

@@ -3,6 +3,7 @@ package raftactor
 import (
 	"cmp"
 	"context"
+	"errors"
 	"maps"
 	"net"
 	"slices"
@@ -19,6 +20,7 @@ import (
 	"github.com/chronik-go/chronik/raftactor/link/server"
 	"github.com/chronik-go/chronik/raftactor/resync"
 	"github.com/chronik-go/chronik/raftactor/throttle"
+	"github.com/chronik-go/chronik/storage/datadir"
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
@@ -260,6 +262,9 @@ func (h *host) subscribe(c *kit.Context, m Subscribe) {
 	if h.dataLost != nil {
 		m.Who.Tell(*h.dataLost)
 	}
+	if h.olderCopy != nil {
+		m.Who.Tell(*h.olderCopy)
+	}
 	if h.config.Network == nil {
 		return
 	}
@@ -274,6 +279,15 @@ func (h *host) subscribe(c *kit.Context, m Subscribe) {
 			m.Who.Tell(link.Up{Node: node, Hello: hello})
 		}
 	}
+}
+
+// onRefused keeps a refusal that has to stop the node, since a link reports it only once, and may do so
+// before the root has subscribed.
+func (h *host) onRefused(m link.Refused) {
+	if _, final := errors.AsType[*datadir.RefusedError](m.Err); final {
+		h.olderCopy = &m
+	}
+	h.tellAll(m)
 }
 
 func (h *host) tellAll(message any) {
