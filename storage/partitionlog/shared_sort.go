@@ -7,6 +7,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/kit/planted"
 	"github.com/chronik-go/chronik/storage/sharedlog"
+	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
@@ -22,10 +23,13 @@ import (
 // Only batches below the last checkpoint are sorted. Their positions are final, so a repeated copy writes the
 // same bytes.
 type Sort struct {
-	log    *Log
-	wanted []sharedlog.Claim // offsets that are still to be copied, ascending
-	copies []sortedCopy
+	log     *Log
+	wanted  []sharedlog.Claim // offsets that are still to be copied, ascending
+	copies  []sortedCopy
+	batches []sharedlog.Batch // of the current Copy
 
+	// Cold makes Commit drop the copies from the page cache, unless compaction is about to read them.
+	Cold bool
 	// Damaged are the batches that failed their verification. They stay in the shared log.
 	Damaged []*sharedlog.DamagedError
 }
@@ -117,6 +121,7 @@ func (s *Sort) next() (sortedCopy, error) {
 	if err := l.sortError(); err != nil {
 		return sortedCopy{}, err
 	}
+	s.Cold = s.Cold && !l.config.Compact
 	for ; len(s.wanted) > 0; s.wanted = s.wanted[1:] {
 		w := &s.wanted[0]
 		w.Next = min(w.Next, l.sortable)
@@ -158,37 +163,39 @@ func (s *Sort) copy(c *sortedCopy, buffer []byte) error {
 	if err != nil {
 		return err
 	}
-	var batches []sharedlog.Batch
-	limit, end := min(first.At+int64(len(buffer)), whole.address(whole.to)), first.At
+	c.base, c.from, s.batches = first.Base, whole.position(first.At), s.batches[:0]
+	limit := min(first.At+int64(len(buffer)), whole.address(whole.to))
 	err = store.Each(c.group, first.At, limit, func(b sharedlog.Batch) error {
-		if b.Base < w.Next {
-			batches, end = append(batches, b), b.At+int64(b.Size)
+		if b.Base < w.Next && b.At+int64(b.Size) <= limit {
+			s.batches = append(s.batches, b)
 		}
 		return nil
 	})
 	if err != nil {
 		return err
 	}
-	pieces := store.NewPieces()
-	defer pieces.Close()
-	err = c.segment.addShared(&pieces, &whole, whole.position(first.At), whole.position(end))
-	c.base, c.from = first.Base, whole.position(first.At)
-	c.to = c.from + pieces.Len()
-	for _, b := range batches {
-		if whole.position(b.At) < c.to {
-			c.next, w.Base = b.Next, b.Next
-		}
+	intact := store.ReadIntact(s.batches, buffer)
+	if intact == 0 {
+		return s.copyOne(c, &whole, &first, buffer)
 	}
-	if damaged, is := errors.AsType[*sharedlog.DamagedError](err); is {
-		s.Damaged, w.Base = append(s.Damaged, damaged), damaged.Batch.Next
-	} else if err != nil && err != sharedlog.ErrManyPieces {
-		return err
-	}
-	return c.write(&pieces, buffer)
+	last := &s.batches[intact-1]
+	c.to, c.next, w.Base = whole.position(last.At)+int64(last.Size), last.Next, last.Next
+	return c.write(buffer[:c.to-c.from], c.from)
 }
 
-// write checks the bytes once more, since it reads them a second time and they become the only local copy.
-func (c *sortedCopy) write(pieces *sharedlog.Pieces, buffer []byte) error {
+// copyOne copies a batch that is larger than buffer, or reports that it is damaged. It verifies the batch
+// before it writes any of it, and again as it writes, since those bytes become the only local copy.
+func (s *Sort) copyOne(c *sortedCopy, whole *sharedRange, b *sharedlog.Batch, buffer []byte) error {
+	pieces, w := s.log.files.store.NewPieces(), &s.wanted[0]
+	defer pieces.Close()
+	err := c.segment.addShared(&pieces, whole, c.from, c.from+int64(b.Size))
+	if damaged, is := errors.AsType[*sharedlog.DamagedError](err); is {
+		s.Damaged, w.Base, c.to = append(s.Damaged, damaged), damaged.Batch.Next, c.from
+		return nil
+	} else if err != nil {
+		return err
+	}
+	c.to, c.next, w.Base = c.from+pieces.Len(), b.Next, b.Next
 	stream := batchStream{next: c.base}
 	for at := c.from; at < c.to; at += int64(len(buffer)) {
 		part := buffer[:min(int64(len(buffer)), c.to-at)]
@@ -198,15 +205,23 @@ func (c *sortedCopy) write(pieces *sharedlog.Pieces, buffer []byte) error {
 		if !stream.accepts(part) || at+int64(len(part)) == c.to && stream.next != c.next {
 			return fmt.Errorf("sort into %s: the batch at %d has changed", c.segment.Name(), stream.next)
 		}
-		err := c.segment.write(c.file, func() error {
-			_, err := c.file.file.WriteAt(part, at)
+		if err := c.write(part, at); err != nil {
 			return err
-		})
-		if err != nil {
-			return fmt.Errorf("write %s at %d: %w", c.segment.Name(), at, err)
 		}
-		c.segment.writeBack(c.file, at, at+int64(len(part)))
 	}
+	return nil
+}
+
+// write writes verified bytes to the segment file, and starts their write-back.
+func (c *sortedCopy) write(data []byte, at SegmentPosition) error {
+	err := c.segment.write(c.file, func() error {
+		_, err := c.file.file.WriteAt(data, at)
+		return err
+	})
+	if err != nil {
+		return fmt.Errorf("write %s at %d: %w", c.segment.Name(), at, err)
+	}
+	c.segment.writeBack(c.file, at, at+int64(len(data)))
 	return nil
 }
 
@@ -225,6 +240,9 @@ func (s *Sort) Commit() (checkpoint bool, err error) {
 			}
 		}
 		l.preloadIndex(c.segment)
+		if s.Cold {
+			vfs.EvictRange(c.file.file, c.from, c.to-c.from)
+		}
 	}
 	rest, checkpoint, err := s.dropRanges()
 	if err != nil {
@@ -268,9 +286,9 @@ func (s *Sort) dropRanges() (rest *capture, checkpoint bool, err error) {
 	rest = &capture{files: l.files}
 	for _, segment := range l.segments {
 		if sorted[segment] || l.indexLags(segment) {
-			one := l.captureSegment(segment)
-			one.lazy = false
-			rest.segments = append(rest.segments, one)
+			captured := l.captureSegment(segment)
+			captured.lazy = false
+			rest.segments = append(rest.segments, captured)
 		}
 	}
 	l.captureManifest(rest)

@@ -19,7 +19,7 @@ type Usage struct {
 	Live       int64 // bytes of claimed batches; estimated by offsets for a run that is partly claimed
 	Unclaimed  int64 // bytes of the other batches
 	Claimed    int64 // number of claimed offsets
-	Fragmented int64 // the part of Live that is slow to read from the disk; see fragmented
+	Fragmented int64 // the part of Live that is slow to read from the disk; see fragmented.go
 	IndexBytes int64 // of the entries of the runs
 	Runs       int
 	Damaged    bool // a batch has failed its verification, also in an earlier process
@@ -36,16 +36,22 @@ type claimList []Claim
 
 type claimTable map[wal.GroupID]claimList
 
+// claimsByOwner returns the claims of all durable checkpoints at one moment.
+func (s *Store) claimsByOwner() map[wal.GroupID][]Claim {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return maps.Clone(s.claims)
+}
+
 // claimsByWriter returns all claims by the group that wrote the batches.
 func (s *Store) claimsByWriter() claimTable {
-	table := claimTable{}
-	s.mu.RLock()
-	for _, claims := range s.claims {
+	byOwner := s.claimsByOwner()
+	table := make(claimTable, len(byOwner))
+	for _, claims := range byOwner {
 		for _, c := range claims {
 			table[c.Group] = append(table[c.Group], c)
 		}
 	}
-	s.mu.RUnlock()
 	for group, list := range table {
 		table[group] = Merge(list)
 	}
@@ -87,19 +93,6 @@ func (l claimList) liveBytes(r *run) int64 {
 	return max(1, int64(uint64(r.bytes)*uint64(offsets)/uint64(r.next-r.base)))
 }
 
-// A partition is read from the disk at a fraction of the disk's speed if its batches are smaller than
-// SendBytes on average, or if it has less than this share of a file, as a divisor.
-const scatteredShare = 64
-
-// fragmented reports whether that holds for the runs of one group in one file.
-func fragmented(runs []run) bool {
-	var bytes, batches int64
-	for i := range runs {
-		bytes, batches = bytes+int64(runs[i].bytes), batches+int64(runs[i].count)
-	}
-	return bytes < batches*SendBytes || bytes < runs[0].file.size/scatteredShare
-}
-
 // Collect drops the unclaimed runs of indexed files, and describes the kept files, oldest first.
 func (s *Store) Collect() ([]Usage, error) {
 	s.clearSuspects()
@@ -109,7 +102,7 @@ func (s *Store) Collect() ([]Usage, error) {
 	if claims[UnknownClaim.Group] != nil {
 		return nil, errUnknownClaim
 	}
-	usages, byFile := make([]Usage, len(files)), make(map[*file]*Usage, len(files))
+	usages := make([]Usage, len(files))
 	for i, f := range files {
 		if f.size == 0 {
 			info, err := s.fs.Stat(s.logPath(f))
@@ -118,17 +111,15 @@ func (s *Store) Collect() ([]Usage, error) {
 			}
 			f.size, f.batchBytes = info.Size, s.batchBytes(f)
 		}
-		usages[i], byFile[f] = Usage{File: f.sequence, Size: f.size, Damaged: f.damaged.Load()}, &usages[i]
+		usages[i] = Usage{File: f.sequence, Size: f.size, Damaged: f.damaged.Load()}
+		f.usage = &usages[i]
 	}
-	s.mu.RLock()
-	groups := slices.Collect(maps.Keys(s.streams))
-	s.mu.RUnlock()
-	for _, group := range groups {
-		s.collectStream(group, claims[group], byFile)
+	for _, group := range s.streams.groups() {
+		s.collectStream(group, claims[group])
 	}
 	for i := range usages {
 		u := &usages[i]
-		u.Unclaimed = max(0, files[i].batchBytes-u.Live)
+		u.Unclaimed, files[i].usage = max(0, files[i].batchBytes-u.Live), nil
 		if planted.RemoveClaimedFile && u.Live < u.Size/8 {
 			u.Live = 0
 		}
@@ -139,7 +130,7 @@ func (s *Store) Collect() ([]Usage, error) {
 // batchBytes returns the size of the batches in a kept file. Memory lacks the dead runs of an indexed file.
 func (s *Store) batchBytes(f *file) (bytes int64) {
 	var runs []groupRun
-	if f.indexed {
+	if f.indexed.Load() {
 		runs, _ = s.readSummaries(f) // The result only decides which files are sorted for space.
 	} else {
 		runs = s.runsIn(f)
@@ -150,64 +141,94 @@ func (s *Store) batchBytes(f *file) (bytes int64) {
 	return bytes
 }
 
-func (s *Store) collectStream(group wal.GroupID, claims claimList, usages map[*file]*Usage) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	st := s.streams[group]
-	if st == nil {
-		return
+// collectRuns is about how many runs Collect handles while the WAL cannot add to their stream.
+const collectRuns = 512
+
+// collectStream adds the runs of a group to file.usage, and drops the dead ones.
+func (s *Store) collectStream(group wal.GroupID, claims claimList) {
+	for next, more := uint32(0), true; more; {
+		more = false
+		s.streams.read(group, func(st *stream) {
+			next, more = st.collect(next, claims)
+			s.streams.maybeRemove(group, st)
+		})
 	}
-	remaining := st.runs[:0]
-	for rest := st.runs; len(rest) > 0; {
-		f, n := rest[0].file, 1
-		for n < len(rest) && rest[n].file == f {
-			n++
-		}
-		u := usages[f]
-		slow := u != nil && fragmented(rest[:n])
-		for _, r := range rest[:n] {
-			live := claims.liveBytes(&r)
-			// The index also lists dead runs, for batchBytes.
-			if f.gone.Load() || u != nil && live == 0 && f.indexed {
-				continue
-			}
-			remaining = append(remaining, r)
-			if u != nil {
-				u.Live, u.Runs = u.Live+live, u.Runs+1
-				u.Claimed += claims.offsets(r.base, r.next)
-				u.IndexBytes += int64(r.count) * entrySize
-			}
-			if slow {
-				u.Fragmented += live
+}
+
+// collect handles the runs of some files from a sequence on, and returns the file to go on with.
+func (st *stream) collect(sequence uint32, claims claimList) (next uint32, more bool) {
+	first, _ := st.bounds(sequence)
+	end, anyDead := first, false
+	for end < min(len(st.runs), first+collectRuns) {
+		f, from := st.runs[end].file, end
+		end, next = st.endOf(f.sequence, from), f.sequence+1
+		slow := f.usage != nil && st.fragmented(from, end)
+		for i := from; i < end; i++ {
+			switch r := &st.runs[i]; {
+			case claims.isDead(r):
+				anyDead = true
+			case f.usage != nil:
+				f.usage.add(r, claims, slow)
 			}
 		}
-		rest = rest[n:]
 	}
-	clear(st.runs[len(remaining):])
-	if st.runs = remaining; len(remaining) == 0 {
-		delete(s.streams, group)
-	} else if len(remaining) < cap(remaining)/4 {
-		st.runs = slices.Clone(remaining)
+	more = end < len(st.runs)
+	if anyDead {
+		st.drop(first, end, claims.isDead)
+	}
+	return next, more
+}
+
+// isDead reports whether Collect drops a run. The index also lists dead runs, for batchBytes.
+func (l claimList) isDead(r *run) bool {
+	return r.file.gone.Load() || r.file.usage != nil && r.file.indexed.Load() && l.offsets(r.base, r.next) == 0
+}
+
+func (u *Usage) add(r *run, claims claimList, slow bool) {
+	live := claims.liveBytes(r)
+	u.Live, u.Runs, u.Claimed = u.Live+live, u.Runs+1, u.Claimed+claims.offsets(r.base, r.next)
+	if u.IndexBytes += int64(r.count) * entrySize; slow {
+		u.Fragmented += live
+	}
+}
+
+// dropDead drops the unclaimed runs of one kept file, if that has an index.
+func (st *stream) dropDead(f *file, claims claimList) {
+	if from, to := st.bounds(f.sequence); f.indexed.Load() {
+		st.drop(from, to, func(r *run) bool { return claims.offsets(r.base, r.next) == 0 })
+	}
+}
+
+// drop removes the selected runs among those from i up to j. Runs mostly die at the beginning of a stream, so
+// it closes the gap from the shorter side.
+func (st *stream) drop(i, j int, selects func(*run) bool) {
+	left := i + len(slices.DeleteFunc(st.runs[i:j], func(r run) bool { return selects(&r) }))
+	if gap := j - left; left < len(st.runs)-j {
+		copy(st.runs[gap:], st.runs[:left])
+		clear(st.runs[:gap])
+		st.runs, st.skipped = st.runs[gap:], st.skipped+gap
+	} else {
+		st.runs = slices.Delete(st.runs, left, j)
+	}
+	if len(st.runs) < (st.skipped+cap(st.runs))/2 {
+		st.runs, st.skipped = slices.Clone(st.runs), 0
 	}
 }
 
 // Extents returns the claimed batches in a file, or only the fragmented ones, in no order.
 func (s *Store) Extents(sequence uint32, onlyFragmented bool) (extents []Extent) {
-	s.mu.RLock()
-	defer s.mu.RUnlock()
-	for owner, claims := range s.claims {
+	for owner, claims := range s.claimsByOwner() {
 		for _, c := range claims {
-			st := s.streams[c.Group]
-			if st == nil {
-				continue
-			}
-			runs := st.in(sequence)
-			if len(runs) == 0 || onlyFragmented && !fragmented(runs) {
-				continue
-			}
-			if c.Base, c.Next = max(c.Base, runs[0].base), min(c.Next, runs[len(runs)-1].next); c.Base < c.Next {
-				extents = append(extents, Extent{owner, c})
-			}
+			s.streams.read(c.Group, func(st *stream) {
+				from, to := st.bounds(sequence)
+				if from == to || onlyFragmented && !st.fragmented(from, to) {
+					return
+				}
+				c.Base, c.Next = max(c.Base, st.runs[from].base), min(c.Next, st.runs[to-1].next)
+				if c.Base < c.Next {
+					extents = append(extents, Extent{owner, c})
+				}
+			})
 		}
 	}
 	return extents

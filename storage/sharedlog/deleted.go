@@ -10,15 +10,14 @@ import (
 // Unkept returns the bytes of the batches in the files that the WAL has not handed over, and how many of them
 // are deleted: their group is removed, or they lie below its offset in starts.
 func (s *Store) Unkept(starts map[wal.GroupID]protocol.Offset) (bytes, deleted int64) {
-	s.mu.RLock()
-	defer s.mu.RUnlock()
-	for group, st := range s.streams {
+	claims := s.claimsByOwner()
+	for group, st := range s.streams.all() {
 		var live claimList
-		if _, exists := s.claims[group]; exists {
+		if _, exists := claims[group]; exists {
 			live = claimList{{Base: starts[group], Next: lastOffset}}
 		}
 		for _, r := range slices.Backward(st.runs) {
-			if r.file.kept {
+			if r.file.kept.Load() {
 				break
 			}
 			bytes, deleted = bytes+int64(r.bytes), deleted+int64(r.bytes)-live.liveBytes(&r)

@@ -25,7 +25,7 @@ func (s *Store) Blank(sequence uint32) (int64, error) {
 	if err != nil {
 		return 0, err
 	}
-	if !wholeRuns || !f.indexed { // Only the index finds the live batches beside a torn blank record.
+	if !wholeRuns || !f.indexed.Load() { // Only the index finds the live batches beside a torn blank record.
 		return 0, ErrInUse
 	}
 	blanks, largest, err := s.findBlanks(f, keep)
@@ -70,9 +70,7 @@ func (s *Store) Replace(sequence uint32) error {
 		_ = s.fs.Remove(name) // the error worth telling is err
 		return fmt.Errorf("copy %s: %w", s.logPath(f), err)
 	}
-	s.handles.mu.Lock()
 	s.handles.closeIdle(func(h *handle) bool { return h.of == f })
-	s.handles.mu.Unlock()
 	return s.fs.SyncDir(s.dir)
 }
 
@@ -97,7 +95,7 @@ func (s *Store) claimedSpans(f *file) (spans []wal.Span, wholeRuns bool, err err
 	}
 	for _, r := range s.runsIn(f) {
 		if claims[r.group].offsets(r.base, r.next) == 0 {
-			s.collectStream(r.group, claims[r.group], map[*file]*Usage{f: {}})
+			s.streams.read(r.group, func(st *stream) { st.dropDead(f, claims[r.group]) })
 			continue
 		}
 		if r.block == nil {
@@ -183,8 +181,9 @@ func (s *Store) Owners() []wal.GroupID {
 func (s *Store) ClaimsBeyond(owner wal.GroupID, needed []Claim) bool {
 	list := claimList(Merge(needed))
 	s.mu.RLock()
-	defer s.mu.RUnlock()
-	return slices.ContainsFunc(s.claims[owner], func(c Claim) bool {
+	claims := s.claims[owner]
+	s.mu.RUnlock()
+	return slices.ContainsFunc(claims, func(c Claim) bool {
 		return list.offsets(c.Base, c.Next) < int64(c.Next-c.Base)
 	})
 }

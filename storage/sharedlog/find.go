@@ -50,16 +50,14 @@ func (s *Store) Each(group wal.GroupID, from, to Address, fn func(Batch) error) 
 
 // lookUp returns a copy of the run whose number choose returns, with its block, and its entries as of now.
 func (s *Store) lookUp(group wal.GroupID, choose func(*stream) int) (r run, entries []entry, err error) {
-	s.mu.RLock()
-	if st := s.streams[group]; st != nil {
+	s.streams.read(group, func(st *stream) {
 		if i := choose(st); i >= 0 && i < len(st.runs) {
 			r = st.runs[i]
 		}
-	}
-	if r.block != nil {
-		entries = r.block.entries
-	}
-	s.mu.RUnlock()
+		if r.block != nil {
+			entries = r.block.entries
+		}
+	})
 	if r.file == nil {
 		return r, nil, ErrGone
 	}

@@ -8,14 +8,16 @@ import (
 )
 
 const (
-	// maxIdleHandles is how many files stay open without a reader.
-	maxIdleHandles = 16
+	// maxIdleHandles is how many files stay open without a reader, as far as maxHandles allows. The sorter
+	// reads the files of a pass and their indexes once for each partition.
+	maxIdleHandles = 72
 	// maxHandles is the Store's part of the descriptors that a node reserves. Beyond it a read opens only one
 	// file, as a read of a segment does.
 	maxHandles = 96
 )
 
-// handles are the open WAL files and indexes. Readers share them.
+// handles are the open WAL files and indexes. Readers share them. No file is opened or closed under
+// the lock, since both may wait for the disk.
 type handles struct {
 	mu     sync.Mutex
 	open   map[handleKey]*handle
@@ -38,22 +40,14 @@ type handle struct {
 func (c *handles) affords(f *file) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return len(c.open) < maxHandles || c.open[handleKey{of: f}] != nil
+	return len(c.open)-len(c.idle) < maxHandles || c.open[handleKey{of: f}] != nil
 }
 
 // acquire opens a file or its index for reading. The caller passes the result to release.
 func (s *Store) acquire(f *file, index bool) (*handle, error) {
 	c, key := &s.handles, handleKey{f, index}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if f.gone.Load() {
-		return nil, ErrGone
-	}
-	if h := c.open[key]; h != nil {
-		if h.users++; h.users == 1 {
-			c.idle = slices.DeleteFunc(c.idle, func(other *handle) bool { return other == h })
-		}
-		return h, nil
+	if h, err := c.use(key, nil); h != nil || err != nil {
+		return h, err
 	}
 	name := s.logPath(f)
 	if index {
@@ -61,65 +55,93 @@ func (s *Store) acquire(f *file, index bool) (*handle, error) {
 	}
 	opened, err := s.fs.Open(name)
 	if err != nil {
+		if f.gone.Load() { // It was dropped after the first look.
+			err = ErrGone
+		}
 		return nil, err
 	}
-	if c.open == nil {
-		c.open = map[handleKey]*handle{}
+	h, err := c.use(key, opened)
+	if h == nil || h.file != opened {
+		_ = opened.Close() // It was dropped, or another reader has opened it meanwhile.
 	}
-	c.open[key] = &handle{key, opened, 1}
-	return c.open[key], nil
+	return h, err
+}
+
+// use adds a user to an open file. If there is none, it takes up opened, unless that is nil.
+func (c *handles) use(key handleKey, opened vfs.File) (*handle, error) {
+	c.mu.Lock()
+	defer c.unlock()
+	if key.of.gone.Load() {
+		return nil, ErrGone
+	}
+	h := c.open[key]
+	switch {
+	case h != nil:
+		if h.users++; h.users == 1 {
+			c.idle = slices.DeleteFunc(c.idle, func(other *handle) bool { return other == h })
+		}
+	case opened != nil:
+		if h = (&handle{key, opened, 1}); c.open == nil {
+			c.open = map[handleKey]*handle{}
+		}
+		c.open[key] = h
+	}
+	return h, nil
 }
 
 func (s *Store) release(h *handle) {
 	c := &s.handles
 	c.mu.Lock()
-	var unused *handle
 	switch h.users--; {
 	case h.users > 0:
+		c.unlock()
 	case c.closed || h.of.gone.Load():
-		unused = h
+		c.unlock(h)
 	default:
-		if c.idle = append(c.idle, h); len(c.idle) > maxIdleHandles {
-			unused = c.idle[0]
-			c.idle = slices.Delete(c.idle, 0, 1)
-		}
-	}
-	if unused != nil {
-		delete(c.open, unused.handleKey)
-	}
-	c.mu.Unlock()
-	if unused != nil {
-		_ = unused.file.Close() // outside the lock, since the last close of a deleted file frees its blocks
+		c.idle = append(c.idle, h)
+		c.unlock()
 	}
 }
 
-// closeIdle closes the idle files that which selects. The caller holds the lock.
-func (c *handles) closeIdle(which func(*handle) bool) {
-	c.idle = slices.DeleteFunc(c.idle, func(h *handle) bool {
-		if !which(h) {
-			return false
-		}
+// unlock releases the lock, and closes the unused files and the idle ones beyond the limits.
+func (c *handles) unlock(unused ...*handle) {
+	excess := min(len(c.idle), max(0, len(c.idle)-maxIdleHandles, len(c.open)-len(unused)-maxHandles))
+	unused, c.idle = append(unused, c.idle[:excess]...), slices.Delete(c.idle, 0, excess)
+	for _, h := range unused {
 		delete(c.open, h.handleKey)
+	}
+	c.mu.Unlock()
+	for _, h := range unused {
 		_ = h.file.Close() // only read from
-		return true
+	}
+}
+
+// closeIdle closes the idle files that which selects.
+func (c *handles) closeIdle(which func(*handle) bool) {
+	var unused []*handle
+	c.mu.Lock()
+	c.idle = slices.DeleteFunc(c.idle, func(h *handle) bool {
+		selected := which(h)
+		if selected {
+			unused = append(unused, h)
+		}
+		return selected
 	})
+	c.unlock(unused...)
 }
 
 // closeForGood refuses new readers of a file, and reports whether it has none now.
 func (s *Store) closeForGood(f *file) bool {
-	c := &s.handles
-	c.mu.Lock()
-	defer c.mu.Unlock()
 	f.gone.Store(true)
-	c.closeIdle(func(h *handle) bool { return h.of == f })
-	return c.open[handleKey{of: f}] == nil
+	s.handles.closeIdle(func(h *handle) bool { return h.of == f })
+	return !s.handles.inUse(f)
 }
 
 // Close closes all files, each as soon as it has no reader.
 func (s *Store) Close() {
 	c := &s.handles
 	c.mu.Lock()
-	defer c.mu.Unlock()
 	c.closed = true
+	c.mu.Unlock()
 	c.closeIdle(func(*handle) bool { return true })
 }

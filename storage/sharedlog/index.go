@@ -52,7 +52,7 @@ func (s *Store) indexPath(f *file) string { return strings.TrimSuffix(s.logPath(
 // WriteIndexes writes the index of each kept file that has none, and moves its entries to the cache.
 func (s *Store) WriteIndexes() error {
 	for _, f := range s.keptFiles() {
-		if f.indexed || f.suspect {
+		if f.indexed.Load() || f.suspect {
 			continue
 		}
 		runs := s.runsIn(f)
@@ -68,21 +68,20 @@ func (s *Store) WriteIndexes() error {
 // keptFiles returns the kept files, oldest first.
 func (s *Store) keptFiles() []*file {
 	s.mu.RLock()
-	files := slices.DeleteFunc(slices.Collect(maps.Values(s.files)), func(f *file) bool { return !f.kept })
+	files := slices.AppendSeq(make([]*file, 0, len(s.files)), maps.Values(s.files))
 	s.mu.RUnlock()
+	files = slices.DeleteFunc(files, func(f *file) bool { return !f.kept.Load() })
 	slices.SortFunc(files, func(a, b *file) int { return cmp.Compare(a.sequence, b.sequence) })
 	return files
 }
 
 // runsIn returns the runs of a file by group and offset.
 func (s *Store) runsIn(f *file) (runs []groupRun) {
-	s.mu.RLock()
-	for group, st := range s.streams {
+	for group, st := range s.streams.all() {
 		for _, r := range st.in(f.sequence) {
 			runs = append(runs, groupRun{group, r})
 		}
 	}
-	s.mu.RUnlock()
 	slices.SortFunc(runs, func(a, b groupRun) int {
 		return cmp.Or(cmp.Compare(a.group, b.group), cmp.Compare(a.base, b.base))
 	})
@@ -115,17 +114,16 @@ func (s *Store) removeStaleIndexes(kept []uint32) (damaged []uint32, err error) 
 
 // dropEntries makes the runs of a file refer to its index. A run that was truncated meanwhile stays as it is.
 func (s *Store) dropEntries(f *file, runs []groupRun) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	f.indexed = true
 	for _, written := range runs {
-		st := s.streamOf(written.group)
-		if i := st.after(written.base); i < len(st.runs) && st.runs[i].block == written.block {
-			s.blocks.put(written.key(), written.block)
-			written.block = nil
-			st.runs[i] = written.run
-		}
+		s.blocks.put(written.key(), written.block)
+		s.streams.read(written.group, func(st *stream) {
+			if i := st.after(written.base); i < len(st.runs) && st.runs[i].block == written.block {
+				written.block = nil
+				st.runs[i] = written.run
+			}
+		})
 	}
+	f.indexed.Store(true)
 }
 
 // encodeIndex also sets the position and the checksum in each run.

@@ -125,13 +125,13 @@ func TestIndexedFilesKeepOnlySummariesInMemory(t *testing.T) {
 	f.write(1, slices.Repeat([]int{1}, 2*maxRunBatches+1)...)
 	f.keepAll()
 	f.wantAll()
-	runs := f.streams[1].runs
+	runs := f.streams.get(1).runs
 	if len(runs) != 3 || slices.ContainsFunc(runs, func(r run) bool { return r.block != nil }) {
 		t.Errorf("got %+v, want three runs without entries", runs)
 	}
 	f.claim(1, len(f.batches[1]))
-	if f.free(); len(f.streams)+len(f.files) > 0 {
-		t.Errorf("got %d streams and %d files without any claim", len(f.streams), len(f.files))
+	if f.free(); len(f.streams.groups())+len(f.files) > 0 {
+		t.Errorf("got %d streams and %d files without any claim", len(f.streams.groups()), len(f.files))
 	}
 }
 

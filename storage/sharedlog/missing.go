@@ -18,12 +18,11 @@ type Stretch struct {
 
 // Stretches returns the parts of a claim that the shared log knows, ascending. It reads no file.
 func (s *Store) Stretches(c Claim) (found []Stretch) {
-	s.mu.RLock()
-	defer s.mu.RUnlock()
-	st := s.streams[c.Group]
-	if st == nil {
-		return nil
-	}
+	s.streams.read(c.Group, func(st *stream) { found = st.stretches(c) })
+	return found
+}
+
+func (st *stream) stretches(c Claim) (found []Stretch) {
 	for i := st.after(c.Base); i < len(st.runs) && st.runs[i].base < c.Next; i++ {
 		r := &st.runs[i]
 		n := len(found) - 1
@@ -59,29 +58,36 @@ func (s *Store) lostFiles(claims claimTable) (lost []uint32, err error) {
 	return lost, err
 }
 
-// lacksClaimed reports whether any claimed batch is missing. The caller holds the lock.
-func (s *Store) lacksClaimed() bool {
-	for _, claims := range s.claims {
-		if slices.ContainsFunc(claims, func(c Claim) bool { return !s.streams[c.Group].covers(c) }) {
-			return true
+// lacks reports whether any claimed batch is missing.
+func (s *Store) lacks(claims claimTable) bool {
+	for _, list := range claims {
+		for _, c := range list {
+			for _, found := range s.Stretches(c) {
+				if found.Base == c.Base {
+					c.Base = found.Next
+				}
+			}
+			if c.Base < c.Next {
+				return true
+			}
 		}
 	}
 	return false
 }
 
 // markSuspects sets file.suspect. The caller holds the lock.
-func (s *Store) markSuspects() {
-	s.suspects = s.lacksClaimed()
+func (s *Store) markSuspects(lacking bool) {
+	s.suspects = lacking
 	for _, f := range s.files {
-		f.suspect = s.suspects && f.kept && !f.indexed
+		f.suspect = lacking && f.kept.Load() && !f.indexed.Load()
 	}
 }
 
 // clearSuspects clears file.suspect once the missing batches are repaired or deleted.
 func (s *Store) clearSuspects() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.suspects && !s.lacksClaimed() {
-		s.markSuspects()
+	if s.suspects && !s.lacks(s.claimsByWriter()) {
+		s.mu.RLock()
+		defer s.mu.RUnlock()
+		s.markSuspects(false)
 	}
 }

@@ -1,6 +1,11 @@
 package sharedlog
 
-import "github.com/chronik-go/chronik/storage/wal"
+import (
+	"maps"
+	"slices"
+
+	"github.com/chronik-go/chronik/storage/wal"
+)
 
 var _ wal.Mover = (*Store)(nil)
 
@@ -13,29 +18,36 @@ type move struct {
 // BeginMove implements wal.Mover.
 func (s *Store) BeginMove() { s.move = new(move) }
 
-// EndMove implements wal.Mover. The batches change their place all at once and keep their addresses, which
-// an open log may have stored.
+// EndMove implements wal.Mover. The batches of a group change their place all at once and keep their
+// addresses, which an open log may have stored.
 func (s *Store) EndMove() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	moved := s.move
+	moved, byGroup := s.move, map[wal.GroupID][]placed{}
 	s.move = nil
-	addresses := make([]Address, len(moved.batches))
-	for i := range moved.batches {
-		addresses[i] = s.addressOf(&moved.batches[i])
+	for _, b := range moved.batches {
+		byGroup[b.group] = append(byGroup[b.group], b)
 	}
-	for i := range moved.batches {
-		s.addBatch(moved.file, &moved.batches[i])
-		runs := s.streams[moved.batches[i].group].runs
-		if last := &runs[len(runs)-1]; last.count == 1 && addresses[i] != 0 {
+	for _, group := range slices.Sorted(maps.Keys(byGroup)) {
+		s.moveBatches(group, moved.file, byGroup[group])
+	}
+}
+
+func (s *Store) moveBatches(group wal.GroupID, to *file, batches []placed) {
+	st := s.streams.lock(group)
+	defer st.mu.Unlock()
+	addresses := make([]Address, len(batches))
+	for i := range batches {
+		addresses[i] = st.addressOf(&batches[i])
+	}
+	for i := range batches {
+		s.addTo(st, to, &batches[i])
+		if last := &st.runs[len(st.runs)-1]; last.count == 1 && addresses[i] != 0 {
 			last.at = addresses[i]
 		}
 	}
 }
 
-// addressOf returns the address of a batch whose file has no index yet, or 0. The caller holds the lock.
-func (s *Store) addressOf(b *placed) Address {
-	st := s.streamOf(b.group)
+// addressOf returns the address of a batch whose file has no index yet, or 0.
+func (st *stream) addressOf(b *placed) Address {
 	i := st.after(b.base)
 	if i == len(st.runs) || st.runs[i].block == nil {
 		return 0

@@ -42,7 +42,7 @@ func (s *Store) Replayed(kept []uint32) error {
 		s.files[sequence].lost = true
 	}
 	s.replayed = nil
-	s.markSuspects()
+	s.markSuspects(s.lacks(claims))
 	s.changes.Add(1)
 	return nil
 }
@@ -50,11 +50,12 @@ func (s *Store) Replayed(kept []uint32) error {
 // load adds the batches of one file.
 func (s *Store) load(sequence uint32, claims claimTable) (err error) {
 	batches, replayed := s.replayed[sequence]
-	f := &file{sequence: sequence, kept: !replayed}
+	f := &file{sequence: sequence}
 	s.files[sequence] = f
-	if f.kept {
-		var runs []groupRun
-		if runs, f.indexed = s.readSummaries(f); f.indexed {
+	if !replayed {
+		f.kept.Store(true)
+		if runs, indexed := s.readSummaries(f); indexed {
+			f.indexed.Store(true)
 			return s.loadRuns(runs, claims)
 		}
 		if batches, err = s.scan(f); err != nil {
@@ -83,7 +84,9 @@ func (s *Store) loadRuns(runs []groupRun, claims claimTable) error {
 		if err := s.truncateExactly(r.group, r.base); err != nil {
 			return err
 		}
-		s.addRun(s.streamOf(r.group), r.run)
+		st := s.streams.lock(r.group)
+		s.addRun(st, r.run)
+		st.mu.Unlock()
 	}
 	return nil
 }
@@ -99,7 +102,8 @@ func (f *file) noteInherited(size uint32) {
 // truncateExactly truncates a stream, and reads the entries of a run that is cut, so that the next batch gets
 // a consecutive address.
 func (s *Store) truncateExactly(group wal.GroupID, offset protocol.Offset) (err error) {
-	st := s.streamOf(group)
+	st := s.streams.lock(group)
+	defer st.mu.Unlock()
 	if n := len(st.runs); n == 0 || st.runs[n-1].next <= offset {
 		return nil
 	}

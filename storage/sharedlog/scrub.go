@@ -109,9 +109,8 @@ func (s *Store) evacuate(f *file) {
 
 // cursorsIn returns the runs of a file, with the entries that are not in its index.
 func (s *Store) cursorsIn(f *file) (runs []*runCursor, indexed bool) {
-	s.mu.RLock()
-	defer s.mu.RUnlock()
-	for group, st := range s.streams {
+	indexed = f.indexed.Load() // If so, all runs refer to the index already.
+	for group, st := range s.streams.all() {
 		for _, r := range st.in(f.sequence) {
 			cursor := &runCursor{groupRun: groupRun{group, r}}
 			if runs = append(runs, cursor); r.block != nil {
@@ -119,7 +118,7 @@ func (s *Store) cursorsIn(f *file) (runs []*runCursor, indexed bool) {
 			}
 		}
 	}
-	return runs, f.indexed
+	return runs, indexed
 }
 
 // checkIndex verifies the index of a file, and gives the runs their entries.
@@ -166,8 +165,6 @@ func (s *Store) rewriteIndex(disk *scrubio.Disk, f *file, runs []*runCursor) err
 	if f.gone.Load() {
 		_ = s.fs.Remove(s.indexPath(f)) // The next start removes an index without a file.
 	}
-	s.handles.mu.Lock()
-	defer s.handles.mu.Unlock()
 	s.handles.closeIdle(func(h *handle) bool { return h.handleKey == handleKey{f, true} })
 	return err
 }
@@ -221,16 +218,13 @@ func (c *FileScrub) Step(disk *scrubio.Disk, limit int64, report func(*DamagedEr
 }
 
 // serves reports whether a batch is neither replaced nor dropped.
-func (s *Store) serves(group wal.GroupID, b *Batch) bool {
-	s.mu.RLock()
-	defer s.mu.RUnlock()
-	st := s.streams[group]
-	if st == nil || b.file.gone.Load() {
-		return false
-	}
-	i := st.after(b.Base)
-	return i < len(st.runs) && st.runs[i].base <= b.Base && st.runs[i].file == b.file &&
-		st.runs[i].epoch == b.Epoch
+func (s *Store) serves(group wal.GroupID, b *Batch) (served bool) {
+	s.streams.read(group, func(st *stream) {
+		i := st.after(b.Base)
+		served = i < len(st.runs) && st.runs[i].base <= b.Base && st.runs[i].file == b.file &&
+			st.runs[i].epoch == b.Epoch
+	})
+	return served && !b.file.gone.Load()
 }
 
 // Claimants returns the groups whose checkpoints claim a batch that a group has written.

@@ -35,22 +35,27 @@ type Store struct {
 	dir      string
 	claimsOf func(machine []byte) []Claim
 
-	mu       sync.RWMutex // never held during I/O once the WAL is open
-	files    map[uint32]*file
-	streams  map[wal.GroupID]*stream
-	claims   map[wal.GroupID][]Claim // by the group that has the checkpoint
-	end      Address                 // above all addresses so far
-	replayed map[uint32][]placed     // nil once the WAL is open
-	suspects bool                    // files may be marked as suspect
+	streams streamTable
 
-	checkpoints map[wal.GroupID][]byte // guarded by mu; see Checkpoints
-	move        *move                  // nil unless the WAL moves entries; it belongs to the owner of the WAL
+	// The WAL takes mu once for a file and once for a checkpoint, and reads of batches never do. It is held for
+	// no longer than the copying of a map, and never during I/O once the WAL is open.
+	mu          sync.RWMutex
+	files       map[uint32]*file
+	claims      map[wal.GroupID][]Claim // by the group that has the checkpoint; the slices never change
+	checkpoints map[wal.GroupID][]byte  // see Checkpoints
 
-	dropped []uint32    // see RemoveUnreused
-	written atomic.Bool // see TakeWritten
-	changes atomic.Uint64
-	blocks  blockCache
-	handles handles
+	// These belong to the owner of the WAL.
+	current  *file               // of the last batch
+	end      Address             // above all addresses so far
+	replayed map[uint32][]placed // nil once the WAL is open
+	move     *move               // nil unless the WAL moves entries
+
+	suspects bool        // files may be marked as suspect
+	dropped  []uint32    // see RemoveUnreused
+	written  atomic.Bool // see TakeWritten
+	changes  atomic.Uint64
+	blocks   blockCache
+	handles  handles
 }
 
 var _ wal.Keeper = (*Store)(nil)
@@ -58,14 +63,15 @@ var _ wal.Keeper = (*Store)(nil)
 // file is a WAL file with batches.
 type file struct {
 	sequence uint32
-	kept     bool
-	indexed  bool
+	kept     atomic.Bool
+	indexed  atomic.Bool
 	lost     bool // the start has found only its index, which still has the sizes of its batches
 	// suspect marks a file without an index while claimed batches are missing. They may be in a damaged part
 	// of it, so it is not deleted.
 	suspect    bool
-	size       int64 // 0 until Collect has asked for it
-	batchBytes int64 // of all its batches, as of then
+	size       int64  // 0 until Collect has asked for it
+	batchBytes int64  // of all its batches, as of then
+	usage      *Usage // set while Collect works it out
 	// sent says that a socket may still refer to its pages after sendfile, so it must not be overwritten.
 	sent    atomic.Bool
 	gone    atomic.Bool
@@ -94,7 +100,7 @@ func place(position int64, group wal.GroupID, data []byte) (placed, bool) {
 // If it is nil, every checkpoint claims all batches of its group.
 func New(fs vfs.FS, dir string, claims func(machine []byte) []Claim) *Store {
 	return &Store{
-		fs: fs, dir: dir, claimsOf: claims, files: map[uint32]*file{}, streams: map[wal.GroupID]*stream{},
+		fs: fs, dir: dir, claimsOf: claims, files: map[uint32]*file{},
 		claims: map[wal.GroupID][]Claim{}, replayed: map[uint32][]placed{}, checkpoints: map[wal.GroupID][]byte{},
 	}
 }
@@ -108,23 +114,29 @@ func (s *Store) Add(sequence uint32, position int64, group wal.GroupID, data []b
 	if !ok {
 		return false
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.replayed != nil {
+	switch {
+	case s.replayed != nil:
 		s.replayed[sequence] = append(s.replayed[sequence], b)
-		return true
-	}
-	f := s.files[sequence]
-	if f == nil {
-		f = &file{sequence: sequence}
-		s.files[sequence] = f
-	}
-	if s.move != nil {
-		s.move.file, s.move.batches = f, append(s.move.batches, b)
-	} else {
-		s.addBatch(f, &b)
+	case s.move != nil:
+		s.move.file, s.move.batches = s.fileForAdd(sequence), append(s.move.batches, b)
+	default:
+		s.addBatch(s.fileForAdd(sequence), &b)
 	}
 	return true
+}
+
+// fileForAdd returns the file that the WAL writes, which it adds to the catalog if necessary.
+func (s *Store) fileForAdd(sequence uint32) *file {
+	if s.current != nil && s.current.sequence == sequence {
+		return s.current
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.files[sequence] == nil {
+		s.files[sequence] = &file{sequence: sequence}
+	}
+	s.current = s.files[sequence]
+	return s.current
 }
 
 // Checkpointed implements wal.Keeper.
@@ -158,9 +170,7 @@ func (s *Store) Removed(group wal.GroupID) {
 
 // Keep implements wal.Keeper.
 func (s *Store) Keep(sequence uint32) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.files[sequence].kept = true
+	s.file(sequence).kept.Store(true)
 	s.changes.Add(1)
 }
 

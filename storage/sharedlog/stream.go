@@ -3,9 +3,9 @@ package sharedlog
 import (
 	"math"
 	"sort"
+	"sync"
 
 	"github.com/chronik-go/chronik/protocol"
-	"github.com/chronik-go/chronik/storage/wal"
 )
 
 // Address is a byte position in the sequence of a group's batches.
@@ -19,7 +19,12 @@ const addressGap = 1 << 32
 const maxRunBatches = 1024
 
 // stream has the runs of one group, ascending by offset, address and file.
-type stream struct{ runs []run }
+type stream struct {
+	mu      sync.Mutex // never held during I/O once the WAL is open
+	runs    []run
+	skipped int  // at least the number of places before runs in its array
+	removed bool // from the streamTable
+}
 
 // run is the summary of consecutive batches of one group and leader epoch in one file.
 type run struct {
@@ -80,8 +85,8 @@ func (r *run) holding(entries []entry, offset protocol.Offset) int {
 // push adds a batch to a run whose entries are in memory.
 func (r *run) push(b *placed) {
 	r.next, r.bytes, r.count = b.next, r.bytes+b.size, r.count+1
-	one := entry{b.position, r.bytes, uint32(b.next - r.base), b.maxTimestamp}
-	r.block.entries = append(r.block.entries, one)
+	added := entry{b.position, r.bytes, uint32(b.next - r.base), b.maxTimestamp}
+	r.block.entries = append(r.block.entries, added)
 }
 
 // takes reports whether a batch in a file may be pushed to r.
@@ -90,24 +95,21 @@ func (r *run) takes(f *file, b *placed) bool {
 		b.next-r.base <= math.MaxUint32
 }
 
-// addBatch adds a batch to the stream of its group. The caller holds the lock.
+// addBatch adds a batch to the stream of its group.
 func (s *Store) addBatch(f *file, b *placed) {
-	st := s.streamOf(b.group)
+	st := s.streams.lock(b.group)
+	defer st.mu.Unlock()
+	s.addTo(st, f, b)
+}
+
+// addTo adds a batch to a locked stream.
+func (s *Store) addTo(st *stream, f *file, b *placed) {
 	st.truncate(b.base)
 	if n := len(st.runs); n == 0 || !st.runs[n-1].takes(f, b) {
 		s.addRun(st, run{file: f, block: new(block), base: b.base, epoch: b.epoch})
 	}
 	st.runs[len(st.runs)-1].push(b)
 	s.end += Address(b.size)
-}
-
-func (s *Store) streamOf(group wal.GroupID) *stream {
-	st := s.streams[group]
-	if st == nil {
-		st = new(stream)
-		s.streams[group] = st
-	}
-	return st
 }
 
 // addRun gives a run its address and appends it to a stream that ends at or before its base.
@@ -152,21 +154,20 @@ func (st *stream) after(offset protocol.Offset) int {
 
 // in returns the runs that lie in a file.
 func (st *stream) in(sequence uint32) []run {
-	from := sort.Search(len(st.runs), func(i int) bool { return st.runs[i].file.sequence >= sequence })
-	to := from
-	for to < len(st.runs) && st.runs[to].file.sequence == sequence {
-		to++
-	}
+	from, to := st.bounds(sequence)
 	return st.runs[from:to]
 }
 
-// covers reports whether the stream, which may be nil, has all batches of a claim.
-func (st *stream) covers(c Claim) bool {
-	if st == nil {
-		return false
+// bounds returns the numbers of the first run in a file or a later one, and of the first in a later one.
+func (st *stream) bounds(sequence uint32) (from, to int) {
+	from = sort.Search(len(st.runs), func(i int) bool { return st.runs[i].file.sequence >= sequence })
+	return from, st.endOf(sequence, from)
+}
+
+// endOf returns the number of the first run from i on that is not in a file.
+func (st *stream) endOf(sequence uint32, i int) int {
+	for i < len(st.runs) && st.runs[i].file.sequence == sequence {
+		i++
 	}
-	for i := st.after(c.Base); i < len(st.runs) && st.runs[i].base <= c.Base && c.Base < c.Next; i++ {
-		c.Base = st.runs[i].next
-	}
-	return c.Base >= c.Next
+	return i
 }

@@ -80,8 +80,8 @@ func (w *window) verify(b *Batch) error {
 	if err != nil {
 		return err
 	}
-	h, ok := batch.PeekHeader(data)
-	if !ok || h.BaseOffset != b.Base || h.Size != b.Size || h.LeaderEpoch != b.Epoch {
+	h, ok := b.header(data)
+	if !ok {
 		return errors.New("the header of the batch differs from the index")
 	}
 	crc := crc32.Checksum(data[crcStart:], castagnoli)
@@ -95,4 +95,36 @@ func (w *window) verify(b *Batch) error {
 		return fmt.Errorf("got CRC %08x, want %08x", crc, h.CRC)
 	}
 	return nil
+}
+
+// header returns the header at the beginning of data, and whether it agrees with the index.
+func (b *Batch) header(data []byte) (batch.Header, bool) {
+	h, ok := batch.PeekHeader(data)
+	return h, ok && h.BaseOffset == b.Base && h.Size == b.Size && h.LeaderEpoch == b.Epoch
+}
+
+// ReadIntact reads batches one after the other into buffer, which must hold them all. It reads each
+// byte once, and verifies it in the buffer. It returns how many of the first batches it has got intact, and
+// reports no damage; Pieces.Add finds out what is wrong with the next one.
+func (s *Store) ReadIntact(batches []Batch, buffer []byte) (intact int) {
+	p := Pieces{store: s, list: make([]piece, 0, len(batches))}
+	defer p.Close()
+	for i := range batches {
+		b := &batches[i]
+		h, err := p.open(b.file)
+		if err != nil {
+			break
+		}
+		p.list = append(p.list, piece{h.file, h, b.position, p.Len(), int64(b.Size)})
+	}
+	prefetch(p.list)
+	read, _ := p.ReadAt(buffer[:p.Len()], 0) // The count tells the failure.
+	for rest := buffer[:read]; intact < len(batches) && batches[intact].Size <= len(rest); intact++ {
+		data := rest[:batches[intact].Size]
+		if h, ok := batches[intact].header(data); !ok || crc32.Checksum(data[crcStart:], castagnoli) != h.CRC {
+			break
+		}
+		rest = rest[len(data):]
+	}
+	return intact
 }

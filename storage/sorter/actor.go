@@ -40,11 +40,14 @@ type Config struct {
 	// MaxKeptBytes is set if the WAL has a disk of its own. Then all batches are sorted at once, and above this
 	// backlog the partitions write new batches to their segments themselves.
 	MaxKeptBytes int64
+	// MemoryBytes is the memory of the machine or its container, or this WAL's share of it. It sizes the summaries
+	// of runs and the preload of a pass. The default is 2 GiB.
+	MemoryBytes int64
 }
 
 // Spec says how to make the actor.
 func Spec(c Config) kit.Spec {
-	c.After = cmp.Or(c.After, 15*time.Minute)
+	c.After, c.MemoryBytes = cmp.Or(c.After, 15*time.Minute), cmp.Or(c.MemoryBytes, defaultMemory)
 	c.EraseAfter = cmp.Or(c.EraseAfter, 24*time.Hour)
 	metrics := newMetrics(c.Metrics) // once, even if the actor is made again
 	metrics.eraseAfter.Set(c.EraseAfter.Seconds())
@@ -78,14 +81,15 @@ type sorter struct {
 	metrics *metrics
 	store   *sharedlog.Store
 
-	files    []*keptFile // oldest first
-	changes  uint64      // Store.Changes as of files
-	pass     pass        // over the files that the policy has chosen
-	requests pass        // over the logs that have asked
-	mostLogs int64       // the highest Shared.OpenLogs before a pass
-	stepping bool        // a step message is under way
-	steps    uint64      // how many have arrived
-	warned   time.Time   // when a failure was last logged
+	files      []*keptFile // oldest first
+	changes    uint64      // Store.Changes as of files
+	nextUpdate time.Time   // of files; see collectPause
+	pass       pass        // over the files that the policy has chosen
+	requests   pass        // over the logs that have asked
+	mostLogs   int64       // the highest Shared.OpenLogs before a pass
+	stepping   bool        // a step message is under way
+	steps      uint64      // how many have arrived
+	warned     time.Time   // when a failure was last logged
 
 	pacer     *pace.Pacer
 	releasing []wal.GroupID        // groups of the last pass for space, until they have their checkpoints
@@ -179,7 +183,8 @@ func (s *sorter) onLook(c *kit.Context) {
 			s.releasing = nil
 		}
 	}
-	if changes := s.store.Changes(); changes != s.changes {
+	mayUpdate := !c.Now().Before(s.nextUpdate) || s.config.Space.Low() || len(s.releasing) > 0
+	if changes := s.store.Changes(); changes != s.changes && mayUpdate {
 		if err := s.updateFiles(c.Now()); err != nil {
 			s.warn(c, err, "cannot index or delete a file of the write-ahead log")
 		} else {
@@ -222,6 +227,7 @@ func (s *sorter) situation(now time.Time) *situation {
 	return &situation{
 		now: now, after: s.config.After, everything: s.config.MaxKeptBytes > 0, records: s.config.Shared.Size(),
 		low: space.Low(), free: s.freeBytes(), reserve: space.Reserve(), needed: space.Needed(), room: s.room(),
+		maxRuns: s.config.maxRuns(),
 	}
 }
 
@@ -248,6 +254,7 @@ func (s *sorter) maybeBeginPass(now time.Time) {
 	for _, f := range chosen.files {
 		f.tried = now
 	}
+	chosen.cacheBytes = s.config.cacheBytes()
 	if s.pass = newPass(s.config.Shared, chosen); chosen.forSpace {
 		s.releasing = s.pass.groups()
 	}
@@ -298,7 +305,7 @@ func (s *sorter) giveUp(p *pass) {
 	p.tasks = nil
 }
 
-// runStep runs a step of a pass, and returns how many bytes it has copied.
+// runStep runs a step of a pass, and returns the bytes that count against the rate.
 func (s *sorter) runStep(c *kit.Context, p *pass, limit int64) int64 {
 	if len(p.tasks) > 0 && !p.forSpace {
 		if limit = min(limit, s.room()); limit <= 0 || p == &s.pass && s.sharedDiskIsFull() {
@@ -306,7 +313,7 @@ func (s *sorter) runStep(c *kit.Context, p *pass, limit int64) int64 {
 		}
 	}
 	done := p.step(s.config.Shared, limit)
-	if done.bytes > 0 && p == &s.pass {
+	if done.bytes+done.preloaded > 0 && p == &s.pass {
 		s.copied, s.pollPause = c.Now(), 0
 	}
 	s.metrics.sorted.Add(float64(done.bytes))
@@ -316,7 +323,7 @@ func (s *sorter) runStep(c *kit.Context, p *pass, limit int64) int64 {
 	for _, t := range done.finished {
 		s.report(c, t)
 	}
-	return done.bytes
+	return done.bytes + done.preloaded/preloadSpeedup
 }
 
 // report handles the failures of a task. A later pass tries again.

@@ -14,7 +14,8 @@ func newPacer(c Config) *pace.Pacer {
 
 // updateBacklog adapts the rate to the backlog, and publishes both.
 func (s *sorter) updateBacklog(now time.Time) {
-	policy := situation{now: now, after: s.config.After, everything: s.config.MaxKeptBytes > 0}
+	policy := situation{now: now, after: s.config.After, maxRuns: s.config.maxRuns()}
+	policy.everything = s.config.MaxKeptBytes > 0
 	backlog := policy.backlog(s.files)
 	s.pacer.Update(now, backlog)
 	s.config.Shared.SetSorting(s.pacer.Status())
@@ -23,13 +24,12 @@ func (s *sorter) updateBacklog(now time.Time) {
 
 // backlog returns the bytes that are due. They count until a checkpoint has released them.
 func (s *situation) backlog(files []*keptFile) (bytes int64) {
-	for _, f := range files {
-		switch {
-		case s.everything || f.Damaged || f.dead() >= f.Size/4 && s.sparseFor(f, s.after):
-			bytes += f.Live
-		case s.now.Sub(f.seen) >= s.after:
-			bytes += f.Fragmented
-		}
+	if s.everything {
+		total := totalsOf(files)
+		return total.size - total.dead
+	}
+	for _, c := range s.due(files) {
+		bytes += c.bytes()
 	}
 	return bytes
 }

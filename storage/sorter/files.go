@@ -46,7 +46,8 @@ func (s *sorter) updateFiles(now time.Time) error {
 		s.surplus = true
 	}
 	total, most := totalsOf(s.files), s.config.MaxKeptBytes
-	s.config.Shared.SetBacklogged(total.runs > maxRuns || most > 0 && total.size > most)
+	s.config.Shared.SetBacklogged(total.runs > s.config.maxRuns() || most > 0 && total.size > most)
+	s.nextUpdate = now.Add(collectPause(s.files))
 	s.metrics.kept.Set(float64(total.size))
 	s.metrics.dead.Set(float64(total.dead))
 	return errors.Join(err, s.store.WriteIndexes())

@@ -32,6 +32,7 @@ type task struct {
 // pass is a queue of tasks.
 type pass struct {
 	tasks       []*task
+	preload     preload
 	urgent      bool
 	forSpace    bool // it may use the reserve
 	oneStepEach bool
@@ -46,6 +47,9 @@ func newPass(shared *partitionlog.Shared, chosen plan) pass {
 		}
 	}
 	p := pass{urgent: chosen.urgent, forSpace: chosen.forSpace}
+	if chosen.cacheBytes > 0 {
+		p.preload = newPreload(shared.Store(), chosen.files, chosen.cacheBytes)
+	}
 	for _, group := range slices.Sorted(maps.Keys(offsets)) {
 		p.tasks = append(p.tasks, &task{group: group, offsets: offsets[group]})
 	}
@@ -71,13 +75,28 @@ func newRequests(groups []wal.GroupID) pass {
 
 // outcome is the result of a step.
 type outcome struct {
-	bytes       int64
+	bytes       int64 // copied
+	preloaded   int64
 	checkpoints []wal.GroupID // the groups that need one
 	finished    []*task
 }
 
-// step copies up to about limit bytes, and commits them.
+// step preloads files, or copies up to about limit bytes and commits them.
 func (p *pass) step(shared *partitionlog.Shared, limit int64) (o outcome) {
+	if len(p.tasks) > 0 {
+		buffer := buffers.Get().(*[bufferBytes]byte)
+		defer buffers.Put(buffer)
+		if o.preloaded = p.preload.step(shared.Store(), limit, buffer[:]); o.preloaded == 0 {
+			o = p.copy(shared, limit, buffer[:])
+		}
+	}
+	if len(p.tasks) == 0 {
+		p.preload.evict(shared.Store())
+	}
+	return o
+}
+
+func (p *pass) copy(shared *partitionlog.Shared, limit int64, buffer []byte) (o outcome) {
 	var begun []*task
 	for files := 0; len(p.tasks) > 0 && o.bytes < limit && files < stepFiles; {
 		t := p.tasks[0]
@@ -89,12 +108,10 @@ func (p *pass) step(shared *partitionlog.Shared, limit int64) (o outcome) {
 			continue
 		}
 		defer t.sort.Close()
-		begun = append(begun, t)
+		begun, t.sort.Cold = append(begun, t), p.preload.cold
 		for !t.sort.Done() && t.failed == nil && o.bytes < limit && files+t.sort.Files() < stepFiles {
-			buffer := buffers.Get().(*[bufferBytes]byte)
 			var bytes int64
-			bytes, t.failed = t.sort.Copy(buffer[:])
-			buffers.Put(buffer)
+			bytes, t.failed = t.sort.Copy(buffer)
 			o.bytes += bytes
 		}
 		files += max(1, t.sort.Files())

@@ -9,9 +9,6 @@ import (
 )
 
 const (
-	// maxRuns bounds the memory for the summaries of runs, at 64 bytes each. The oldest files are sorted from
-	// half of it on, and at the limit the partitions write new batches to their segments themselves.
-	maxRuns = 1 << 20
 	// settleTime is how long a file must have been partly dead before it is sorted for its disk space. During a
 	// retention check, the rest of it often dies a moment later.
 	settleTime = 10 * time.Second
@@ -28,6 +25,8 @@ type keptFile struct {
 	seen   time.Time // when this sorter first saw the file
 	sparse time.Time // since when a fifth of it is dead; zero before
 	tried  time.Time // when a pass last took it
+	// preloaded keeps a file whose sorting fails again and again from being read each time.
+	preloaded bool
 }
 
 func (f *keptFile) dead() int64 { return f.Size - f.Live }
@@ -57,6 +56,7 @@ type situation struct {
 	needed     int64 // free bytes at which that ends
 	room       int64 // see sorter.room
 	records    int64 // bytes of all live records of the node
+	maxRuns    int   // see Config.maxRuns
 }
 
 // choice is a file of a pass.
@@ -65,11 +65,20 @@ type choice struct {
 	onlyFragmented bool
 }
 
+// bytes returns how much the pass copies.
+func (c choice) bytes() int64 {
+	if c.onlyFragmented {
+		return c.Fragmented
+	}
+	return c.Live
+}
+
 // plan describes a pass.
 type plan struct {
-	files    []choice
-	urgent   bool // it is not throttled
-	forSpace bool // it may use the reserve
+	files      []choice
+	urgent     bool  // it is not throttled
+	forSpace   bool  // it may use the reserve
+	cacheBytes int64 // how much it may preload; with 0 it leaves the page cache alone
 }
 
 // choose returns the files of the next pass, out of files in the order of their age. The first of these rules
@@ -79,9 +88,8 @@ type plan struct {
 //	the WAL has a disk of its own               all                                        no
 //	the disk is nearly full                     see reclaimable, the emptiest first        no
 //	overhead exceeds a quarter of the records   a fifth dead, the emptiest first           no
-//	the runs exceed half of maxRuns             the oldest                                 no
-//	otherwise                                   a quarter dead,                            yes
-//	                                            and fragmented batches, after Config.After
+//	the runs exceed three quarters of maxRuns   the oldest                                 no
+//	otherwise                                   see due                                    yes
 //
 // The overhead is the dead bytes and the indexes. With the copies of a pass (limit), the disk so holds less
 // than 1.4 times the records.
@@ -95,7 +103,7 @@ func (s *situation) choose(files []*keptFile) plan {
 	case s.everything:
 		chosen = where(files, func(*keptFile) bool { return true })
 	case s.low:
-		return plan{s.limit(emptiest(s.reclaimable(files)), true), true, true}
+		return plan{files: s.limit(emptiest(s.reclaimable(files)), true), urgent: true, forSpace: true}
 	case total.dead+total.indexes > max(s.records, total.size-total.dead)/4:
 		chosen = emptiest(where(files, func(f *keptFile) bool {
 			// Little is wasted by copying a nearly dead file too early.
@@ -103,11 +111,11 @@ func (s *situation) choose(files []*keptFile) plan {
 		}))
 	}
 	forSpace := len(chosen) > 0 && !s.everything
-	if len(chosen) == 0 && total.runs > maxRuns/2 {
+	if len(chosen) == 0 && total.runs > s.maxRuns/4*3 {
 		chosen = where(files, func(*keptFile) bool { return true })
 	}
 	if len(chosen) > 0 {
-		return plan{s.limit(chosen, forSpace), true, forSpace}
+		return plan{files: s.limit(chosen, forSpace), urgent: true, forSpace: forSpace}
 	}
 	return plan{files: s.limit(s.aged(files), false)}
 }
@@ -131,24 +139,40 @@ func (s *situation) sparseFor(f *keptFile, d time.Duration) bool {
 	return !f.sparse.IsZero() && s.now.Sub(f.sparse) >= d
 }
 
-// aged returns the files whose time has come, and damaged ones. Fragmented batches of half that age are taken
-// along, so that a partition is not written once for each file.
-func (s *situation) aged(files []*keptFile) (chosen []choice) {
-	var younger []choice
+// due returns the throttled work whose time has come: the oldest files as far as the runs exceed half of
+// maxRuns, damaged files, and after Config.After the files that are a quarter dead and fragmented batches.
+func (s *situation) due(files []*keptFile) (chosen []choice) {
+	excess := totalsOf(files).runs - s.maxRuns/2
 	for _, f := range files {
-		switch age := s.now.Sub(f.seen); {
-		case f.Damaged || f.dead() >= f.Size/4 && s.sparseFor(f, s.after):
+		switch {
+		case excess > 0 || f.Damaged || f.dead() >= f.Size/4 && s.sparseFor(f, s.after):
 			chosen = append(chosen, choice{f, false})
-		case f.Fragmented > 0 && age >= s.after:
+		case f.Fragmented > 0 && s.now.Sub(f.seen) >= s.after:
 			chosen = append(chosen, choice{f, true})
-		case f.Fragmented > 0 && age >= s.after/2:
-			younger = append(younger, choice{f, true})
 		}
+		excess -= f.Runs
 	}
-	if len(chosen) == 0 {
+	return chosen
+}
+
+// aged returns the files that are due. So that a partition is not written once for each file, it adds those
+// that are next: the oldest if the runs are too many, and else fragmented batches of half the age.
+func (s *situation) aged(files []*keptFile) []choice {
+	chosen := s.due(files)
+	if chosen = chosen[:min(len(chosen), maxPassFiles)]; len(chosen) == 0 {
 		return nil
 	}
-	return append(chosen, younger...)
+	manyRuns := totalsOf(files).runs > s.maxRuns/2
+	for _, f := range files {
+		switch {
+		case len(chosen) == maxPassFiles:
+			return chosen
+		case !manyRuns && (f.Fragmented == 0 || s.now.Sub(f.seen) < s.after/2):
+		case !slices.ContainsFunc(chosen, func(c choice) bool { return c.keptFile == f }):
+			chosen = append(chosen, choice{f, !manyRuns})
+		}
+	}
+	return chosen
 }
 
 func where(files []*keptFile, selects func(*keptFile) bool) (chosen []choice) {
@@ -177,10 +201,7 @@ func (s *situation) limit(chosen []choice, forSpace bool) []choice {
 		room = min(room, s.records/10)
 	}
 	for i, c := range chosen {
-		bytes := c.Live
-		if c.onlyFragmented {
-			bytes = c.Fragmented
-		}
+		bytes := c.bytes()
 		if room -= bytes; i == maxPassFiles || i > 0 && room < 0 || !forSpace && bytes > s.room {
 			return chosen[:i]
 		}

@@ -9,7 +9,7 @@ import (
 )
 
 func TestChoiceOfFiles(t *testing.T) {
-	const after = 15 * time.Minute
+	const after, maxRuns = 15 * time.Minute, 100
 	now := time.Unix(1e9, 0)
 	// file returns a file of 100 bytes that has been in its state for some time.
 	file := func(live int64, age time.Duration, changes ...func(*keptFile)) *keptFile {
@@ -27,6 +27,7 @@ func TestChoiceOfFiles(t *testing.T) {
 	trace := func(f *keptFile) { f.Size, f.Live, f.Unclaimed = 1000, 999, 1 }
 	tried := func(f *keptFile) { f.tried = now.Add(-time.Second) }
 	manyRuns := func(f *keptFile) { f.Runs = maxRuns/2 + 1 }
+	tooManyRuns := func(f *keptFile) { f.Runs = maxRuns/4*3 + 1 }
 	largeIndex := func(f *keptFile) { f.IndexBytes = 15 }
 	roomy := situation{free: 1e6, room: 1e6, records: 1e6}
 	type files = []*keptFile
@@ -59,14 +60,15 @@ func TestChoiceOfFiles(t *testing.T) {
 		{"no free byte", situation{low: true, records: 1e6}, files{file(90, 0), file(50, 0)}, []uint32{1}, true},
 		{"a file that stays blocks no other", situation{low: true},
 			files{file(10, 0, tried), file(50, 0)}, []uint32{1}, true},
-		{"many runs", roomy, files{file(100, 0, manyRuns)}, []uint32{0}, true},
+		{"many runs", roomy, files{file(100, 0, manyRuns), file(100, 0)}, []uint32{0, 1}, false},
+		{"too many runs", roomy, files{file(100, 0, tooManyRuns)}, []uint32{0}, true},
 		{"own disk", situation{everything: true, free: 1e6, room: 1e6},
 			files{file(100, 0), file(100, 0)}, []uint32{0, 1}, true},
 	} {
 		for i, f := range c.files {
 			f.File = uint32(i)
 		}
-		c.in.now, c.in.after = now, after
+		c.in.now, c.in.after, c.in.maxRuns = now, after, maxRuns
 		chosen := c.in.choose(c.files)
 		urgent := chosen.urgent
 		var got []uint32

@@ -3,6 +3,7 @@ package vfs
 // prefetcher is a File with a page cache.
 type prefetcher interface {
 	prefetch(offset, length int64)
+	evictRange(offset, length int64)
 	cached(offset int64) bool
 }
 
@@ -11,6 +12,13 @@ type prefetcher interface {
 func Prefetch(f File, offset, length int64) {
 	if p, ok := f.(prefetcher); ok {
 		p.prefetch(offset, length)
+	}
+}
+
+// EvictRange is [File.Evict] for a range of f.
+func EvictRange(f File, offset, length int64) {
+	if p, ok := f.(prefetcher); ok && length > 0 {
+		p.evictRange(offset, length)
 	}
 }
 

@@ -8,6 +8,12 @@ func (f *osFile) prefetch(offset, length int64) {
 	})
 }
 
+func (f *osFile) evictRange(offset, length int64) {
+	_ = f.control(func(fd int) {
+		_ = unix.Fadvise(fd, offset, length, unix.FADV_DONTNEED) // without the advice, the pages age out
+	})
+}
+
 // cached uses cachestat, which Linux has from version 6.5 on. Older kernels report nothing as cached.
 func (f *osFile) cached(offset int64) bool {
 	var stat unix.Cachestat_t
