@@ -42,6 +42,7 @@
 //	│  │  └─ sync-<n>          runs a slow fsync while the next WAL frame is written
 //	│  ├─ janitor              writes checkpoints and monitors free disk space
 //	│  ├─ sorter               copies batches from WAL files into segment files, and frees WAL files
+//	│  │  └─ flush-<n>         fsyncs the segment files that the sorter has written
 //	│  └─ scrubber             reads all local data from the disk at intervals, to find damage
 //	├─ disks                   opens the further storage shards, if the node has any
 //	│  └─ storage-<n>          one shard, with its own write-ahead log and replicas

@@ -2,7 +2,6 @@ package sorter
 
 import (
 	"cmp"
-	"errors"
 	"maps"
 	"slices"
 	"time"
@@ -45,14 +44,15 @@ type Config struct {
 	MemoryBytes int64
 }
 
+var hangPolicy = kit.HangPolicy{After: pace.MaxPause * 3 / 2, Then: kit.Report, Disk: true}
+
 // Spec says how to make the actor.
 func Spec(c Config) kit.Spec {
 	c.After, c.MemoryBytes = cmp.Or(c.After, 15*time.Minute), cmp.Or(c.MemoryBytes, defaultMemory)
 	c.EraseAfter = cmp.Or(c.EraseAfter, 24*time.Hour)
 	metrics := newMetrics(c.Metrics) // once, even if the actor is made again
 	metrics.eraseAfter.Set(c.EraseAfter.Seconds())
-	hang := kit.HangPolicy{After: pace.MaxPause * 3 / 2, Then: kit.Report, Disk: true}
-	return kit.Spec{Log: &c.Log, Hang: hang, New: func() kit.Actor {
+	return kit.Spec{Log: &c.Log, Hang: hangPolicy, New: func() kit.Actor {
 		return &sorter{
 			config: c, metrics: metrics, store: c.Shared.Store(), deferred: map[wal.GroupID]bool{}, pacer: newPacer(c),
 		}
@@ -90,6 +90,9 @@ type sorter struct {
 	stepping   bool        // a step message is under way
 	steps      uint64      // how many have arrived
 	warned     time.Time   // when a failure was last logged
+
+	step  currentStep
+	flush *flush // of step, while it waits for children
 
 	pacer     *pace.Pacer
 	releasing []wal.GroupID        // groups of the last pass for space, until they have their checkpoints
@@ -134,8 +137,18 @@ func (s *sorter) Receive(c *kit.Context) {
 		s.onLook(c)
 	case step:
 		s.onStep(c)
+	case kit.Terminated:
+		s.onTerminated(c)
 	case kit.Stopping:
 		s.config.Shared.OnPending(nil)
+	case kit.Stopped:
+		s.onStopped()
+	}
+}
+
+func (s *sorter) onStopped() {
+	if s.flush != nil {
+		s.flush.close()
 	}
 }
 
@@ -178,7 +191,7 @@ func (s *sorter) onPoll(c *kit.Context) {
 }
 
 func (s *sorter) onLook(c *kit.Context) {
-	if len(s.pass.tasks) == 0 {
+	if len(s.pass.tasks) == 0 && s.flush == nil {
 		if s.releasing = s.stillReleasing(s.releasing); c.Now().Sub(s.copied) >= releaseTime {
 			s.releasing = nil
 		}
@@ -234,7 +247,7 @@ func (s *sorter) situation(now time.Time) *situation {
 // maybeBeginPass begins a pass if there is none. An urgent pass also replaces a throttled one.
 func (s *sorter) maybeBeginPass(now time.Time) {
 	running := len(s.pass.tasks) > 0
-	if running && s.pass.urgent || len(s.files) == 0 {
+	if running && s.pass.urgent || len(s.files) == 0 || !running && s.flush != nil {
 		return
 	}
 	if len(s.releasing) > 0 || s.sweep != nil && len(s.sweep.toSettle) > 0 && s.config.Space.Low() {
@@ -257,83 +270,6 @@ func (s *sorter) maybeBeginPass(now time.Time) {
 	chosen.cacheBytes = s.config.cacheBytes()
 	if s.pass = newPass(s.config.Shared, chosen); chosen.forSpace {
 		s.releasing = s.pass.groups()
-	}
-}
-
-// onStep runs one step of each pass and of the sweep, and schedules the next ones so that the rate holds.
-func (s *sorter) onStep(c *kit.Context) {
-	s.steps++
-	if !s.hasStep() {
-		s.stepping = false
-		s.onLook(c)
-		return
-	}
-	begun, limit := c.Now(), int64(stepBytes)
-	urgent := s.pass.urgent && len(s.pass.tasks) > 0 || s.sweep != nil && s.sweep.urgent
-	rate := s.pacer.Status().Rate
-	throttled := rate > 0 && !urgent
-	if pause := s.pacer.Pause(begun); throttled && pause > 0 {
-		if s.sweeping() && s.sweep.token == 0 {
-			s.sweep.advanced = begun.Add(pause) // The pause does not count against its patience.
-		}
-		c.After(min(pause, s.interval()), step{}) // The work may become urgent meanwhile.
-		return
-	}
-	if throttled {
-		limit = min(limit, max(1, rate/8))
-	}
-	bytes := s.runStep(c, &s.requests, limit) + s.runStep(c, &s.pass, limit) + s.stepSweep(c, limit)
-	if throttled {
-		s.pacer.Spend(begun, bytes)
-	} else {
-		s.pacer.Count(bytes)
-	}
-	s.maybePoll(c)
-	c.Self().Tell(step{})
-}
-
-// giveUp ends a pass that has no room. Its logs still get the checkpoints that free space.
-func (s *sorter) giveUp(p *pass) {
-	for _, group := range s.stillReleasing(p.groups()) {
-		s.config.Janitor.Tell(janitor.Wanted{Group: group})
-	}
-	if p == &s.requests {
-		for _, group := range p.groups() {
-			s.deferred[group] = true
-		}
-	}
-	p.tasks = nil
-}
-
-// runStep runs a step of a pass, and returns the bytes that count against the rate.
-func (s *sorter) runStep(c *kit.Context, p *pass, limit int64) int64 {
-	if len(p.tasks) > 0 && !p.forSpace {
-		if limit = min(limit, s.room()); limit <= 0 || p == &s.pass && s.sharedDiskIsFull() {
-			s.giveUp(p)
-		}
-	}
-	done := p.step(s.config.Shared, limit)
-	if done.bytes+done.preloaded > 0 && p == &s.pass {
-		s.copied, s.pollPause = c.Now(), 0
-	}
-	s.metrics.sorted.Add(float64(done.bytes))
-	for _, group := range done.checkpoints {
-		s.config.Janitor.Tell(janitor.Wanted{Group: group})
-	}
-	for _, t := range done.finished {
-		s.report(c, t)
-	}
-	return done.bytes + done.preloaded/preloadSpeedup
-}
-
-// report handles the failures of a task. A later pass tries again.
-func (s *sorter) report(c *kit.Context, t *task) {
-	if vfs.IsNoSpace(t.failed) && !vfs.IsNoDescriptor(t.failed) {
-		s.config.WAL.Tell(walactor.MakeRoom{})
-	}
-	if t.failed != nil && !errors.Is(t.failed, partitionlog.ErrClosed) &&
-		!errors.Is(t.failed, partitionlog.ErrRestoring) {
-		s.warn(c, t.failed, "cannot copy batches from the write-ahead log into their segment")
 	}
 }
 

@@ -5,6 +5,7 @@ package sorter
 import (
 	"fmt"
 	"path"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -116,7 +117,13 @@ func (s *stored) measure(name string, work func() int64) {
 
 func (s *stored) sort(files []choice) (bytes int64) {
 	for p := newPass(s.shared, plan{files: files, cacheBytes: storedBytes}); len(p.tasks) > 0; {
-		bytes += p.step(s.shared, stepBytes).bytes
+		done := p.step(s.shared, stepBytes)
+		var flushes sync.WaitGroup
+		for i := 0; i < parallelFlushes && done.flush != nil; i++ {
+			flushes.Go(done.flush.run)
+		}
+		flushes.Wait()
+		bytes += done.bytes
 	}
 	return bytes
 }

@@ -6,9 +6,9 @@
 //	Card
 //	Name      sorter
 //	Parent    storage
-//	Children  none
+//	Children  flush-<n>, seven at most, which fsync the copies of a step and then end
 //	Owns      the kept WAL files and their indexes, the file "erasure", the current pass and sweep
-//	On panic  stopped and rebuilt by storage
+//	On panic  stopped and rebuilt by storage. On panic of a child a later pass repeats its copy
 //	Loses     the copies of one step, the current sweep, and the ages of the files
 //	Mailbox   one by one
 //	Blocks    on disk, for three steps of at most 32 MiB or one WAL file
@@ -17,9 +17,10 @@
 //	          (janitor)
 //
 // A pass sorts the batches of several files together, so that each partition gets few, large writes.
-// policy.go says which files these are. A step of a pass writes to several partitions before it fsyncs the
-// first. The sorter then asks for their checkpoints, and a file goes when no durable checkpoint claims any of
-// it. partitionlog.Sort says what a power failure leaves.
+// policy.go says which files these are. A pass first reads its cold files in order (preload.go). Each of its
+// steps then writes to several partitions, and fsyncs them in parallel (flush.go). The sorter asks for their
+// checkpoints, and a file goes when no durable checkpoint claims any of it. partitionlog.Sort says what a
+// power failure leaves. storage/pace spaces the steps of the work that is not urgent.
 //
 // A log also asks for a task itself: when compaction waits for a segment, when its index files lag far
 // behind, or when it has deleted segments, for which the sorter only requests the checkpoint.

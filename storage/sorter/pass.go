@@ -1,7 +1,6 @@
 package sorter
 
 import (
-	"errors"
 	"maps"
 	"slices"
 	"sync"
@@ -23,10 +22,11 @@ var buffers = sync.Pool{New: func() any { return new([bufferBytes]byte) }}
 
 // task is the work for one log.
 type task struct {
-	group   wal.GroupID
-	offsets []sharedlog.Claim
-	sort    *partitionlog.Sort // nil until it has begun
-	failed  error
+	group           wal.GroupID
+	offsets         []sharedlog.Claim
+	sort            *partitionlog.Sort // nil until it has begun
+	failed          error
+	needsCheckpoint bool // after its last flush
 }
 
 // pass is a queue of tasks.
@@ -75,13 +75,12 @@ func newRequests(groups []wal.GroupID) pass {
 
 // outcome is the result of a step.
 type outcome struct {
-	bytes       int64 // copied
-	preloaded   int64
-	checkpoints []wal.GroupID // the groups that need one
-	finished    []*task
+	bytes     int64 // copied
+	preloaded int64
+	flush     *flush // that the copies need; nil if no log has had a turn
 }
 
-// step preloads files, or copies up to about limit bytes and commits them.
+// step preloads files, or copies up to about limit bytes.
 func (p *pass) step(shared *partitionlog.Shared, limit int64) (o outcome) {
 	if len(p.tasks) > 0 {
 		buffer := buffers.Get().(*[bufferBytes]byte)
@@ -97,7 +96,12 @@ func (p *pass) step(shared *partitionlog.Shared, limit int64) (o outcome) {
 }
 
 func (p *pass) copy(shared *partitionlog.Shared, limit int64, buffer []byte) (o outcome) {
-	var begun []*task
+	f := new(flush)
+	defer func() {
+		if o.flush == nil { // It has panicked, or has no tasks.
+			f.close()
+		}
+	}()
 	for files := 0; len(p.tasks) > 0 && o.bytes < limit && files < stepFiles; {
 		t := p.tasks[0]
 		if t.sort == nil {
@@ -107,8 +111,7 @@ func (p *pass) copy(shared *partitionlog.Shared, limit int64, buffer []byte) (o 
 			p.tasks = p.tasks[1:]
 			continue
 		}
-		defer t.sort.Close()
-		begun, t.sort.Cold = append(begun, t), p.preload.cold
+		f.tasks, t.sort.Cold, t.needsCheckpoint = append(f.tasks, t), p.preload.cold, false
 		for !t.sort.Done() && t.failed == nil && o.bytes < limit && files+t.sort.Files() < stepFiles {
 			var bytes int64
 			bytes, t.failed = t.sort.Copy(buffer)
@@ -116,16 +119,11 @@ func (p *pass) copy(shared *partitionlog.Shared, limit int64, buffer []byte) (o 
 		}
 		files += max(1, t.sort.Files())
 		if t.sort.Done() || t.failed != nil || p.oneStepEach {
-			p.tasks, o.finished = p.tasks[1:], append(o.finished, t)
+			p.tasks, f.finished = p.tasks[1:], append(f.finished, t)
 		}
 	}
-	for _, t := range begun {
-		checkpoint, err := t.sort.Commit()
-		t.failed = errors.Join(t.failed, err)
-		// If the offsets were sorted before, the request for that checkpoint was lost.
-		if checkpoint || len(t.offsets) > 0 {
-			o.checkpoints = append(o.checkpoints, t.group)
-		}
+	if len(f.tasks) > 0 {
+		o.flush = f
 	}
 	return o
 }
