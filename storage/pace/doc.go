@@ -3,9 +3,9 @@
 //
 // A Pacer without a fixed rate follows two rules:
 //
-//   - The rate is at least Config.Floor, and at least the backlog divided by Config.Horizon. Work that arrives
-//     at a steady rate therefore has a backlog of at most that rate times the horizon, provided that the
-//     machine can do the work at all. Clients cannot push the rate below this minimum.
+//   - The rate is at least Config.Floor, and at least the backlog divided by Config.Horizon. Work that
+//     arrives at a steady rate therefore has a backlog of at most that rate times the horizon, provided that
+//     the machine can do the work at all. Clients cannot push the rate below this minimum.
 //   - Above the minimum, the rate doubles each second while it holds the work back, and halves each second
 //     while the clients' writes are markedly slower than they were without the work.
 //

@@ -34,6 +34,11 @@
 // A batch is compared with its checksum and its index entry each time that it is read. A batch that fails is
 // a *DamagedError. Its neighbours stay readable, because the index has the place of each batch.
 //
+// # Locks
+//
+// Each group's runs have a lock of their own, so the WAL waits for no reader of another group. Files are opened
+// and closed outside of all locks.
+//
 // The package has no goroutine, clock or logger; storage/sorter drives it. It is not part of the supported
 // API.
 package sharedlog

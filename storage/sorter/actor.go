@@ -33,15 +33,17 @@ type Config struct {
 	After time.Duration
 	// EraseAfter is the time after which a deleted record is in no file. The default is 24 hours.
 	EraseAfter time.Duration
-	// Rate limits that work, in bytes a second. A negative value is no limit. With 0 the rate follows the backlog
-	// and yields to the appends of the WAL; see storage/pace.
+	// Rate limits that work, in bytes a second. A negative value is no limit. With 0 the rate follows the
+	// backlog and yields to the appends of the WAL; see storage/pace.
 	Rate int64
 	// MaxKeptBytes is set if the WAL has a disk of its own. Then all batches are sorted at once, and above this
 	// backlog the partitions write new batches to their segments themselves.
 	MaxKeptBytes int64
-	// MemoryBytes is the memory of the machine or its container, or this WAL's share of it. It sizes the summaries
-	// of runs and the preload of a pass. The default is 2 GiB.
+	// MemoryBytes is this WAL's share of the node's memory. It sizes the summaries of runs and the preload of a
+	// pass. The default is 2 GiB.
 	MemoryBytes int64
+
+	pace pace.Config // Tests set a lower floor and a shorter window.
 }
 
 var hangPolicy = kit.HangPolicy{After: pace.MaxPause * 3 / 2, Then: kit.Report, Disk: true}
@@ -240,7 +242,7 @@ func (s *sorter) situation(now time.Time) *situation {
 	return &situation{
 		now: now, after: s.config.After, everything: s.config.MaxKeptBytes > 0, records: s.config.Shared.Size(),
 		low: space.Low(), free: s.freeBytes(), reserve: space.Reserve(), needed: space.Needed(), room: s.room(),
-		maxRuns: s.config.maxRuns(),
+		maxRuns: s.config.maxRuns(), passBytes: s.config.passBytes(),
 	}
 }
 

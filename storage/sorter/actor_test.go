@@ -33,25 +33,30 @@ type bench struct {
 	probe   *kittest.Probe
 	disk    *vfs.Mem
 	fault   func(vfs.Op) error // for the segment file
+	observe func(vfs.Op)       // for all files
+	fs      vfs.FS
 	wal     *wal.WAL
 	shared  *partitionlog.Shared
 	log     *partitionlog.Log
 	batches []byte
 }
 
-func newBench(t *testing.T) *bench {
+func newBench(t *testing.T, fileBytes int64) *bench {
 	system, clock := kittest.NewInline(t)
 	b := &bench{t: t, clock: clock, probe: kittest.NewProbe(system, "storage"), disk: vfs.NewMem()}
 	fs := vfs.NewFaulty(b.disk, func(op vfs.Op) error {
+		if b.observe != nil {
+			b.observe(op)
+		}
 		if b.fault == nil || !strings.HasSuffix(op.Name, ".log") {
 			return nil
 		}
 		return b.fault(op)
 	})
 	store := sharedlog.New(fs, "/wal", func(state []byte) []sharedlog.Claim { return partitionlog.Claims(state) })
-	b.shared = partitionlog.NewShared(store)
+	b.fs, b.shared = fs, partitionlog.NewShared(store)
 	var err error
-	b.wal, err = wal.Open(fs, "/wal", wal.Options{FileBytes: 8 << 20, Keeper: store})
+	b.wal, err = wal.Open(fs, "/wal", wal.Options{FileBytes: fileBytes, Keeper: store})
 	b.must(err)
 	config := b.shared.Attach(partitionlog.DefaultConfig(), group)
 	config.TopicID = [16]byte{1}
@@ -87,15 +92,18 @@ func (b *bench) write(count int) {
 }
 
 // checkpoint also has the WAL hand over its current file.
-func (b *bench) checkpoint() {
-	flush, err := b.log.Capture()
+func (b *bench) checkpoint() { b.checkpointLog(group, b.log, true) }
+
+func (b *bench) checkpointLog(id wal.GroupID, log *partitionlog.Log, release bool) {
+	flush, err := log.Capture()
 	b.must(err)
 	state, err := flush()
 	b.must(err)
-	checkpoint := &wal.Checkpoint{Index: uint64(b.log.View().End()), Term: 1, Machine: state}
-	b.must(b.wal.Append([]wal.Update{{Group: group, Checkpoint: checkpoint}}))
-	b.must(b.wal.Release(true))
-	b.must(b.log.Checkpointed(state))
+	checkpoint := &wal.Checkpoint{Index: uint64(log.View().End()), Term: 1, Machine: state}
+	if b.must(b.wal.Append([]wal.Update{{Group: id, Checkpoint: checkpoint}})); release {
+		b.must(b.wal.Release(true))
+	}
+	b.must(log.Checkpointed(state))
 }
 
 // sorted returns the bytes that the segment file takes.
@@ -132,7 +140,7 @@ func (b *bench) checkSorted() {
 
 func TestSortingKeepsToItsDelayAndRate(t *testing.T) {
 	const rate = 256 << 10
-	b := newBench(t)
+	b := newBench(t, 8<<20)
 	b.write(300)
 	b.checkpoint()
 	b.spawn(Config{After: time.Minute, Rate: rate})
@@ -149,7 +157,7 @@ func TestSortingKeepsToItsDelayAndRate(t *testing.T) {
 
 func TestARebuiltSorterRepeatsTheCopy(t *testing.T) {
 	for _, kind := range []vfs.OpKind{vfs.OpCreate, vfs.OpWrite, vfs.OpSync} {
-		b := newBench(t)
+		b := newBench(t, 8<<20)
 		b.write(100)
 		b.checkpoint()
 		b.fault = func(op vfs.Op) error {
@@ -171,7 +179,7 @@ func TestARebuiltSorterRepeatsTheCopy(t *testing.T) {
 }
 
 func TestABacklogOnTheWALDiskHasPartitionsWriteTheirSegments(t *testing.T) {
-	b := newBench(t)
+	b := newBench(t, 8<<20)
 	b.write(100)
 	b.checkpoint()
 	b.fault = func(vfs.Op) error { return syscall.ENOSPC }

@@ -9,7 +9,8 @@ import (
 // newPacer returns the pacer of the throttled work. At its lowest rate, batches wait for another quarter of
 // Config.After.
 func newPacer(c Config) *pace.Pacer {
-	return pace.New(pace.Config{Fixed: c.Rate, Horizon: max(c.After/4, time.Second), Clients: c.Shared.Appends()})
+	c.pace.Fixed, c.pace.Horizon, c.pace.Clients = c.Rate, max(c.After/4, time.Second), c.Shared.Appends()
+	return pace.New(c.pace)
 }
 
 // updateBacklog adapts the rate to the backlog, and publishes both.

@@ -57,6 +57,7 @@ type situation struct {
 	room       int64 // see sorter.room
 	records    int64 // bytes of all live records of the node
 	maxRuns    int   // see Config.maxRuns
+	passBytes  int64 // see Config.passBytes
 }
 
 // choice is a file of a pass.
@@ -190,15 +191,15 @@ func emptiest(chosen []choice) []choice {
 }
 
 // limit shortens a pass to what the disk can hold twice: the room above the reserve, half of the free space,
-// and a tenth of the records. A pass for space keeps at least one file. On a full disk it may use half of the
-// reserve, so that the followers go on.
+// and a tenth of the records; and to passBytes. A pass for space keeps at least one file. On a full disk it may
+// use half of the reserve, so that the followers go on.
 func (s *situation) limit(chosen []choice, forSpace bool) []choice {
 	room := min(s.free/2, s.room)
 	if s.low && forSpace {
 		room = min(s.free/2, s.free-s.reserve/2)
 	}
 	if !s.everything {
-		room = min(room, s.records/10)
+		room = min(room, s.records/10, s.passBytes)
 	}
 	for i, c := range chosen {
 		bytes := c.bytes()

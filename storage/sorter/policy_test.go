@@ -68,7 +68,7 @@ func TestChoiceOfFiles(t *testing.T) {
 		for i, f := range c.files {
 			f.File = uint32(i)
 		}
-		c.in.now, c.in.after, c.in.maxRuns = now, after, maxRuns
+		c.in.now, c.in.after, c.in.maxRuns, c.in.passBytes = now, after, maxRuns, 1e6
 		chosen := c.in.choose(c.files)
 		urgent := chosen.urgent
 		var got []uint32

@@ -131,6 +131,7 @@ func (l *actorTree) await(ctx context.Context, holds func() bool) bool {
 var passing = map[string]bool{
 	"conn": true, "write": true, "fetch": true, "call": true, "pull": true, "catchup": true, "consumers": true,
 	"coordinator": true, "sync": true,
+	"flush": true,
 }
 
 func isPermanent(path string) bool {
