@@ -36,8 +36,8 @@
 //
 // # Locks
 //
-// Each group's runs have a lock of their own, so the WAL waits for no reader of another group. Files are opened
-// and closed outside of all locks.
+// Each group's runs have a lock of their own, so the WAL waits for no reader of another group. Files are
+// opened and closed outside of all locks.
 //
 // The package has no goroutine, clock or logger; storage/sorter drives it. It is not part of the supported
 // API.

@@ -18,7 +18,8 @@ const (
 
 var errFlushPanicked = errors.New("the flush has panicked")
 
-// flush makes the copies of one step durable. Several goroutines may call run; all else belongs to the sorter.
+// flush makes the copies of one step durable. Several goroutines may call run; all else belongs to the
+// sorter.
 type flush struct {
 	tasks    []*task
 	finished []*task      // those of tasks that have no further step
@@ -55,8 +56,8 @@ func (f *flush) close() {
 	}
 }
 
-// beginFlush commits the copies of a step together with some children. A child gets its work with its spec and
-// ends after it, so no message can be lost, and the sorter does whatever a failed child has not taken.
+// beginFlush commits the copies of a step together with some children. A child gets its work with its spec
+// and ends after it, so no message can be lost, and the sorter does whatever a failed child has not taken.
 func (s *sorter) beginFlush(c *kit.Context, f *flush) {
 	s.flush = f
 	child := kit.Spec{Log: &s.config.Log, Hang: hangPolicy, New: func() kit.Actor {

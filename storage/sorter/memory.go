@@ -29,8 +29,8 @@ func (c *Config) cacheBytes() int64 {
 // passBytes bounds a pass to what it can preload, unless that would leave each partition too little.
 func (c *Config) passBytes() int64 { return max(c.MemoryBytes, defaultMemory) / preloadPart }
 
-// collectPause returns the least time between two updates of the files. An update looks at every run and every
-// file, and the pause keeps that to a few percent of a core. Few files need none.
+// collectPause returns the least time between two updates of the files. An update looks at every run and
+// every file, and the pause keeps that to a few percent of a core. Few files need none.
 func collectPause(files []*keptFile) time.Duration {
 	pause := time.Duration(totalsOf(files).runs+16*len(files)) * time.Microsecond
 	if pause < minLookInterval {

@@ -191,8 +191,8 @@ func emptiest(chosen []choice) []choice {
 }
 
 // limit shortens a pass to what the disk can hold twice: the room above the reserve, half of the free space,
-// and a tenth of the records; and to passBytes. A pass for space keeps at least one file. On a full disk it may
-// use half of the reserve, so that the followers go on.
+// and a tenth of the records; and to passBytes. A pass for space keeps at least one file. On a full disk it
+// may use half of the reserve, so that the followers go on.
 func (s *situation) limit(chosen []choice, forSpace bool) []choice {
 	room := min(s.free/2, s.room)
 	if s.low && forSpace {

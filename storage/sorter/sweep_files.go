@@ -94,7 +94,8 @@ func (s *sorter) beginSweepPass(now time.Time) {
 		return
 	}
 	w.toSettle, w.toSort = w.toSort[:len(chosen)], w.toSort[len(chosen):]
-	w.pass = newPass(s.config.Shared, plan{files: chosen, forSpace: inputs.low, cacheBytes: s.config.cacheBytes()})
+	planned := plan{files: chosen, forSpace: inputs.low, cacheBytes: s.config.cacheBytes()}
+	w.pass = newPass(s.config.Shared, planned)
 	w.groups = w.pass.groups()
 }
 
