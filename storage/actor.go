@@ -62,6 +62,7 @@ type Config struct {
 	SortAfter       time.Duration // see sorter.Config
 	SortRate        int64         // see sorter.Config
 	EraseAfter      time.Duration // see sorter.Config
+	MemoryBytes     int64         // see sorter.Config
 	ReserveBytes    int64         // free space below which janitor.Space is Low; 0: almost none
 	Incarnation     func() uint64 // see wal.Options; for tests
 	SlowSync        time.Duration // see walactor.Config; for tests
@@ -233,7 +234,7 @@ func (s *storage) sorterSpec(c *kit.Context) kit.Spec {
 	config := sorter.Config{
 		Log: s.childLog(c, nameSorter), Metrics: s.config.Metrics, Shared: s.shared, WAL: s.wal, Janitor: c.Self(),
 		Space: s.space, After: s.config.SortAfter, Rate: s.config.SortRate,
-		FS: s.config.FS, EraseAfter: s.config.EraseAfter,
+		FS: s.config.FS, EraseAfter: s.config.EraseAfter, MemoryBytes: s.config.MemoryBytes,
 	}
 	if s.config.WALDir != "" {
 		config.MaxKeptBytes = cmp.Or(s.config.CheckpointBytes, defaultCheckpointBytes)

@@ -137,8 +137,9 @@ func startNodes(ctx context.Context, t *testing.T, seen *kinds) *cluster {
 		s.DataDir, s.Bind.Metrics, s.Registry.Bind = fmt.Sprint("/data-", s.NodeID), "127.0.0.1:0", "127.0.0.1:0"
 		s.Groups.OffsetsPartitions, s.Transactions.StatePartitions = 4, 4
 		s.Storage.Shards = s.NodeID
-		s.Remote.URL = "/bucket"                        // for the actors that only a node with a bucket has
-		s.ReplicationFactor, s.MinInsyncReplicas = 1, 1 // there will be many topics
+		s.Storage.SortAfter, s.Storage.EraseAfter = time.Second, 10*time.Second // A sweep has WAL files kept.
+		s.Remote.URL = "/bucket"                                                // for the actors that only a node with a bucket has
+		s.ReplicationFactor, s.MinInsyncReplicas = 1, 1                         // there will be many topics
 	}
 	c := &cluster{testcluster.Start(t, 2, configure).StopAtEnd(t)}
 	for _, n := range c.Nodes {
