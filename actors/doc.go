@@ -50,6 +50,7 @@
 //	│     │  └─ sync-<n>       as above
 //	│     ├─ janitor           as above
 //	│     ├─ sorter            as above
+//	│     │  └─ flush-<n>      as above
 //	│     └─ scrubber          as above
 //	├─ raft                    hosts all Raft replicas of this node
 //	│  ├─ server               accepts the links of peers
