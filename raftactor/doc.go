@@ -32,8 +32,8 @@
 //	group ─► links (a function: finds the node) ─► outbox of the link ─► peer's server ─► routes ─► group
 //
 // No turn of the host is on that path. Only a message for a group that does not run here goes to the host,
-// which keeps it for a moment if it is small, since the group may be about to start. The commit indexes of all
-// groups take the same path, as one list for each peer.
+// which keeps it for a moment if it is small, since the group may be about to start. The commit indexes of
+// all groups take the same path, as one list for each peer.
 //
 // # Failures
 //

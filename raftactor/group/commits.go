@@ -34,8 +34,8 @@ var takesCommits = new(uint64(flagTakesCommits))
 //	sent, and probes the follower      the follower is not in takers, or leadership or membership is changing
 //	replaced by a Commit               otherwise
 //
-// Beyond maxCommitTurns in a tick, the Clock holds the newest Commit back until the next tick: the next entries
-// usually arrive sooner. Only follower fetches notice the delay.
+// Beyond maxCommitTurns in a tick, the Clock holds the newest Commit back until the next tick: the next
+// entries usually arrive sooner. Only follower fetches notice the delay.
 type commitNotifier struct {
 	prompt bool              // never hold a Commit back
 	turns  int               // turns in this tick that have sent a Commit
@@ -140,8 +140,9 @@ func (c *Core) StepCommit(m Commit) {
 // followCommit advances a follower's commit index as far as the newest Commit and its own log allow.
 //
 // A Commit and the appends take different streams, so either may arrive first, and this log may still end
-// with entries of a deposed leader. But if its last entry is of the Commit's term, that leader has made it, and
-// the two logs are identical up to it (Raft paper, section 5.3). The rest of the Commit waits for its entries.
+// with entries of a deposed leader. But if its last entry is of the Commit's term, that leader has made it,
+// and the two logs are identical up to it (Raft paper, section 5.3). The rest of the Commit waits for its
+// entries.
 //
 // Raft takes the index from a heartbeat, which would also make it follow the sender. So a replica that has
 // given up on its leader ignores a Commit.

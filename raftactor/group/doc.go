@@ -68,8 +68,8 @@
 // A leader that hangs with nothing in progress is found by the watchdog of its node. A quiescent follower's
 // lease does not expire by itself: a vote request wakes the follower, which wakes the leader (election.go).
 //
-// A busy leader does its periodic work, the ageing of its tail and the appends to witnesses, in the turns that
-// it has anyway. It gets a single Tick for the rest, 5 ticks after the group has become idle.
+// A busy leader does its periodic work, the ageing of its tail and the appends to witnesses, in the turns
+// that it has anyway. It gets a single Tick for the rest, 5 ticks after the group has become idle.
 //
 // # Files
 //

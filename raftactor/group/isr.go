@@ -21,8 +21,9 @@ import (
 //	ISR shrinking   the follower lags: it lacks entries that were committed one to two seconds ago
 //
 // For the lag check the leader samples its commit index every isrSampleTicks, and compares the follower's
-// match index with the sample before the last. A new leader starts as the only member of its ISR. Only a leader
-// that is awake takes samples. A follower that lags wakes it in time, since its acknowledgement is overdue.
+// match index with the sample before the last. A new leader starts as the only member of its ISR. Only a
+// leader that is awake takes samples. A follower that lags wakes it in time, since its acknowledgement is
+// overdue.
 //
 // A witness is never in the ISR. In a group with a witness, stricter rules apply to the other followers; see
 // witnessReplication.

@@ -12,9 +12,9 @@ import (
 // This file decides when a group gets ticks. The package comment has the rules.
 
 // wait is what a replica expects of its peers. A leader expects that its log up to index is committed and on
-// all reachable followers. When that has happened, it waits for the entries that it has appended meanwhile, so
-// a follower that falls behind slowly is noticed too. A follower with uncommitted entries expects any message
-// of its leader.
+// all reachable followers. When that has happened, it waits for the entries that it has appended meanwhile,
+// so a follower that falls behind slowly is noticed too. A follower with uncommitted entries expects any
+// message of its leader.
 type wait struct {
 	pending bool
 	overdue bool
@@ -26,8 +26,8 @@ type wait struct {
 	probing      bool   // a reachable follower lacks entries, and raft sends it none without a heartbeat
 }
 
-// Advance sets the time, in ticks of the Clock, for the calls that follow. A busy leader does its periodic work
-// here, in turns that it has anyway.
+// Advance sets the time, in ticks of the Clock, for the calls that follow. A busy leader does its periodic
+// work here, in turns that it has anyway.
 func (c *Core) Advance(now uint64) {
 	if now == c.now {
 		return

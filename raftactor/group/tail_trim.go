@@ -71,8 +71,8 @@ func (c *Core) ageTo(index uint64) {
 	c.tail.Detach(before, min(index, c.ages.local))
 }
 
-// ageAll makes all applied entries of an idle leader old. It tells the followers only if they have something to
-// trim, so a group with small and rare entries sends nothing. Older versions ignore the Commit.
+// ageAll makes all applied entries of an idle leader old. It tells the followers only if they have something
+// to trim, so a group with small and rare entries sends nothing. Older versions ignore the Commit.
 func (c *Core) ageAll() {
 	c.ageTo(c.applied)
 	c.trim() // also what a peer has acknowledged since the last apply

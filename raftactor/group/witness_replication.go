@@ -152,7 +152,8 @@ func (c *Core) sampleDataFollowers() {
 	}
 }
 
-// checkDataFollowers marks the followers that have made no progress since the last sample, and takes the next.
+// checkDataFollowers marks the followers that have made no progress since the last sample, and takes the
+// next.
 func (c *Core) checkDataFollowers() {
 	w, durable := c.witnesses, uint64(0)
 	c.node.WithProgress(func(id uint64, _ raft.ProgressType, pr tracker.Progress) {

@@ -20,8 +20,8 @@ type Commit struct {
 // maxCommitBytes is the largest encoded size of a Commit.
 const maxCommitBytes = 4 * 10
 
-// AddCommit adds a commit index to the list that waits in the outbox, or begins a list. It reports false if the
-// outbox is full or closed.
+// AddCommit adds a commit index to the list that waits in the outbox, or begins a list. It reports false if
+// the outbox is full or closed.
 func (o *Outbox) AddCommit(c Commit) bool {
 	o.mu.Lock()
 	if !o.fits(maxCommitBytes) {
