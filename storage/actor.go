@@ -7,6 +7,7 @@ import (
 	"maps"
 	"path/filepath"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -36,8 +37,8 @@ const (
 // janitor.Config.
 type Config struct {
 	Log     zerolog.Logger
-	Metrics prometheus.Registerer // nil: not registered
-	FS      vfs.FS                // nil: the real one
+	Metrics *prometheus.Registry // becomes Shard.Metrics; nil: a new one
+	FS      vfs.FS               // nil: the real one
 	Dir     string
 	WALDir  string // folder of the write-ahead log; "": wal in Dir
 	NodeID  int32
@@ -87,6 +88,9 @@ func (c Config) withDefaults() Config {
 			*dir = absolute
 		}
 	}
+	if c.Metrics == nil {
+		c.Metrics = prometheus.NewRegistry()
+	}
 	c.Site.Disk = cmp.Or(c.Site.Disk, c.Dir)
 	if c.WALDir == filepath.Join(c.Dir, walName) {
 		c.WALDir = ""
@@ -121,6 +125,7 @@ type storage struct {
 	shared   *partitionlog.Shared
 	children map[string]*restartable
 	groups   map[wal.GroupID]janitor.Register // for a rebuilt janitor
+	salvaged atomic.Bool
 	failed   bool
 }
 
@@ -152,6 +157,8 @@ func (s *storage) Receive(c *kit.Context) {
 	case rebuild:
 		s.children[m.name].backoff.Stop()
 		s.spawn(c, m.name)
+	case CaughtUp:
+		s.onCaughtUp()
 	case Recovered:
 		s.onRecovered(c)
 	case flushPeers:
@@ -192,10 +199,11 @@ func (s *storage) onStarted(c *kit.Context) {
 		Self: c.Self().Child(nameScrubber),
 	}, c.Now())
 	s.supervise(c, nameScrubber, scrub.Spec())
+	s.salvaged.Store(s.dir.Salvaged())
 	c.Every(flushPeersInterval, flushPeers{})
 	cmp.Or(s.config.Opened, c.Parent()).Tell(Opened{&shard.Shard{
 		Dir: s.dir, WAL: s.wal, Janitor: c.Self(), Space: s.space, Shared: s.shared, Groups: groups,
-		Latency: latency, Scrubber: scrub, Site: s.config.Site,
+		Latency: latency, Scrubber: scrub, Site: s.config.Site, Metrics: s.config.Metrics, Salvaged: &s.salvaged,
 	}})
 }
 
@@ -292,6 +300,12 @@ func (s *storage) onChildFailed(c *kit.Context, m kit.ChildFailed) {
 func (s *storage) onTerminated(c *kit.Context, m kit.Terminated) {
 	if child := s.children[m.Who.Name()]; child != nil && !s.failed {
 		child.backoff.Set(c, child.wait, rebuild{m.Who.Name()})
+	}
+}
+
+func (s *storage) onCaughtUp() {
+	if s.salvaged.Load() && s.dir.SetSalvaged(false) == nil { // The next message repeats a failure.
+		s.salvaged.Store(false)
 	}
 }
 

@@ -12,7 +12,7 @@
 //	Blocks    on disk, while it opens the data directory and replays the write-ahead log; every two seconds
 //	          for one small file, if other nodes have written; while it deletes replaced data
 //	Receives  janitor.Register, Unregister, Copied, Wanted, Seal, CheckpointNow (for the janitor),
-//	          Recovered (parent), walactor.Failed (wal), rebuild, flushPeers (private)
+//	          CaughtUp, Recovered (broker), walactor.Failed (wal), rebuild, flushPeers (private)
 //	Sends     Opened (Config.Opened or parent), Failed (parent), and messages for the janitor, passed on
 //
 // At its start the actor locks the data directory, checks its identity, replays the write-ahead log (WAL),

@@ -9,6 +9,9 @@ type Opened struct{ *shard.Shard }
 // to the operator.
 type Failed struct{ Err error }
 
+// CaughtUp says that all replicas of the node are in sync, which ends Shard.Salvaged. It may be repeated.
+type CaughtUp struct{}
+
 // Recovered says that a node that has set its damaged data aside has a complete copy again. It may be
 // repeated.
 type Recovered struct{}

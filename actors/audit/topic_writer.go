@@ -44,7 +44,7 @@ type Topic struct {
 	Leaders  *partition.Leaders // nil: there are no other nodes
 	Links    link.Links
 	Metadata kit.Address
-	Low      func() bool // the disk is nearly full: clients cannot write either
+	Low      func(*partition.Replica) bool // Its disk is nearly full, so clients cannot write either.
 }
 
 // topicWriter appends records to the audit topic, with one write in flight. Only the actor uses it.
@@ -170,7 +170,7 @@ func (w *topicWriter) propose(
 	switch {
 	case replica == nil || !replica.Leadership().Ready:
 		return errNoLeader
-	case w.topic.Low != nil && w.topic.Low():
+	case w.topic.Low != nil && w.topic.Low(replica):
 		return errDiskLow
 	}
 	records := make([]batch.Record, len(values))

@@ -61,7 +61,7 @@ func (r *resources) adminSpec() kit.Spec {
 	if r.options.Config.Admin.Faults {
 		options.RequestFaults = r.options.RequestFaults
 	}
-	options.Scrub, options.StartScrub = r.report.Scrub, r.storage.Scrubber.Request
+	options.Scrub, options.StartScrub = r.report.Scrub, r.shards.Scrub
 	if r.peers != nil {
 		options.Link = r.peers.Link
 	}
@@ -169,7 +169,7 @@ func (r *resources) keepsHistory() bool {
 
 func (r *resources) historySpec() kit.Spec {
 	return history.Spec(history.Options{
-		Env: r.shared.Env, StartedAt: r.report.Begun, Disk: r.storage.Space, Load: r.shared.Metrics.Load,
+		Env: r.shared.Env, StartedAt: r.report.Begun, Disks: r.shards, Load: r.shared.Metrics.Load,
 		Lags: exporter.NewPage(r.exported()).Lags, Coordinators: r.loaded[image.OffsetsTopic],
 	})
 }

@@ -52,7 +52,7 @@ func (r *resources) groupsSpec() kit.Spec {
 			MaxMetadataBytes: int(settings.OffsetMetadataBytes),
 		},
 		CleanupInterval: settings.RetentionCheckInterval,
-		Low:             r.storage.Space.Low,
+		Low:             partition.LacksSpace,
 		Loaded:          r.loaded[image.OffsetsTopic],
 		Log:             r.options.Log,
 	})
@@ -90,7 +90,7 @@ func (r *resources) transactionsSpec() kit.Spec {
 			Metadata:        r.child(nameMetadata),
 			Brokers:         r.child(nameBrokers),
 			Leader:          r.leaderOf,
-			Low:             r.storage.Space.Low,
+			Low:             partition.LacksSpace,
 			Metrics:         coordinator.NewMetrics(r.options.registry),
 		},
 		Loaded: r.loaded[image.TransactionsTopic],
@@ -132,7 +132,8 @@ func (r *resources) sharesSpec() kit.Spec {
 		Settings: func(group string) deadletter.Settings {
 			return shares.DLQSettingsOf(configs(group), env.Layers(env.Image(), nil))
 		},
-		Links: r.links(), Low: env.Disk.Low, Metrics: deadletter.NewMetrics(r.options.registry), Log: r.options.Log,
+		Links: r.links(), Low: partition.LacksSpace, Metrics: deadletter.NewMetrics(r.options.registry),
+		Log: r.options.Log,
 	}
 	return shares.Spec(shares.Options{
 		Table: env.Replicas, Image: env.Image, Configs: configs, DLQ: options,

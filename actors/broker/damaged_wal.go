@@ -31,16 +31,18 @@ func (a *Actor) checkRecovery(c *kit.Context) {
 	}
 	r := a.node
 	switch dir := r.storage.Dir; {
-	case r.salvaged.Load():
-		if opened(r.table) && r.allInSync() && dir.SetSalvaged(false) == nil { // The next check repeats a failure.
-			r.salvaged.Store(false)
+	case r.shards.Salvaged():
+		if opened(r.table) && r.allInSync() {
+			for _, s := range r.shards.Working() {
+				s.Janitor.Tell(storage.CaughtUp{}) // That is the address of the storage actor.
+			}
 		}
 	case dir.Replaced() == "":
 		a.recovered = true
 	default:
 		// After a forced removal the old files may be the last copy, until an operator acknowledges the loss.
 		losses, _ := image.Losses(r.current.Image())
-		if len(losses) == 0 && len(r.storage.Shared.Damage()) == 0 && r.allInSync() {
+		if len(losses) == 0 && len(r.shards.Damage()) == 0 && r.allInSync() {
 			r.child(nameStorage).Tell(storage.Recovered{})
 		}
 	}

@@ -22,7 +22,12 @@ func (r *resources) allowHolesAfterUpgrade() {
 
 // keptFolderFinder returns the function that looks for old set-aside folders.
 func (r *resources) keptFolderFinder() func() {
-	reporter, fsys, age, partitions := r.report, r.options.FS, r.eraseAfter(), r.handles.LogDir
-	data, wal := r.storage.Dir.Path(""), r.storage.Shared.Store().Dir()
-	return func() { reporter.FindKeptFolders(fsys, age, partitions, data, wal) }
+	reporter, fsys, age, shards := r.report, r.options.FS, r.eraseAfter(), r.shards
+	return func() {
+		var partitions, others []string
+		for _, s := range shards.Working() {
+			partitions, others = append(partitions, s.Topics()), append(others, s.Path(), s.Shared.Store().Dir())
+		}
+		reporter.FindKeptFolders(fsys, age, partitions, others)
+	}
 }

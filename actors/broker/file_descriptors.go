@@ -12,6 +12,10 @@ import (
 // left for the WAL, peer connections and other files.
 const reservedDescriptors = 512
 
+// shardDescriptors is what each further shard adds to that, for its WAL, the readers of its shared log and
+// its sorter.
+const shardDescriptors = 128
+
 // boundDescriptors lowers the limit of connections, if necessary, to the number of files that the process may
 // open, and returns the limit of open segment files. Go has already raised the soft limit to the hard one. A
 // node does not change more than that: the process may belong to another program.
@@ -22,6 +26,7 @@ func (r *resources) boundDescriptors(c *kit.Context) (segments int) {
 		return maxOpenFiles // a system that has no such limit
 	}
 	most := int(min(uint64(limit.Cur), math.MaxInt32))
+	most -= min(shardDescriptors*(len(r.shards.All())-1), most/2)
 	if registry := &r.options.Config.Registry; registry.IsOn() {
 		registry.Connections = min(registry.Connections, int32(most/8))
 		most -= int(registry.Connections)

@@ -108,7 +108,7 @@ func (r *resources) registryOptions() registry.Options {
 	settings, env := &r.options.Config, r.shared.Env
 	return registry.Options{
 		Node: env.NodeID, Store: env.Schemas, Image: env.Image, Static: env.Settings.Static,
-		Replicas: env.Replicas, Leaders: env.Leaders, Metadata: env.Metadata, DiskLow: env.Disk.Low,
+		Replicas: env.Replicas, Leaders: env.Leaders, Metadata: env.Metadata,
 		LogServer: r.child(nameRegistryLog), Links: r.links(), Log: r.options.Log,
 		// JSON needs up to six bytes for a character of a schema. A batch also has to fit the queue of a link.
 		MaxMessageBytes: int64(min(6*settings.Registry.SchemaBytes+10<<20, settings.Limits.PeerQueue/2)),

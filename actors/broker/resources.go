@@ -36,6 +36,7 @@ import (
 	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/storage/partitionlog"
 	"github.com/chronik-go/chronik/storage/shard"
+	"github.com/chronik-go/chronik/storage/shard/shardmetrics"
 )
 
 // Bounds that all partition logs of the node share.
@@ -61,7 +62,6 @@ type resources struct {
 	requests  interbroker.Sequence
 	lost      *raftactor.OfflineReplicas
 	listeners kafkaListeners
-	salvaged  atomic.Bool              // Dir.Salvaged for the Raft host, which must not wait for the disk
 	unlocks   atomic.Pointer[[]func()] // see storage.Config.DeferUnlock
 
 	// These are set once the data directory is open.
@@ -125,7 +125,6 @@ func (r *resources) routes() health.Routes { return health.NewRoutes(r.report.No
 func (r *resources) prepare(c *kit.Context) (err error) {
 	openFiles := r.boundDescriptors(c)
 	r.boundMemory(c)
-	r.salvaged.Store(r.storage.Dir.Salvaged())
 	settings := r.options.Config
 	r.security = newSecurity(r.options.registry)
 	r.health = r.newMonitor()
@@ -152,9 +151,9 @@ func (r *resources) prepare(c *kit.Context) (err error) {
 	if r.telemetry.Collector, err = loadCollector(&settings.ClientMetrics); err != nil {
 		return err
 	}
-	r.prepareRepairs(r.storage.Topics())
-	r.report.Peers, r.report.Space, r.report.Logs = r.peers, r.storage.Space, r.storage.Shared
-	r.report.Health, r.report.Scrubber, r.report.Shards = r.health, r.storage.Scrubber, r.shards
+	r.prepareRepairs()
+	r.report.Peers, r.report.Health, r.report.Shards = r.peers, r.health, r.shards
+	r.options.registry.MustRegister(shardmetrics.New(r.shards))
 	budget := kit.NewBudget(int64(settings.Limits.RequestMemory))
 	sessions := fetch.NewSessions(int(settings.Limits.FetchSessions), kit.Random.Uint32())
 	sessions.Keep(r.memory.cache)
@@ -178,14 +177,15 @@ func (r *resources) prepare(c *kit.Context) (err error) {
 	return r.options.registry.Register(r.report) // Its sources are complete now.
 }
 
-// prepareRepairs prepares the repair and the erasure of the partitions in dir.
-func (r *resources) prepareRepairs(dir string) {
-	r.countStrays(dir)
+// prepareRepairs prepares the repair and the erasure of the partitions.
+func (r *resources) prepareRepairs() {
+	r.countStrays()
+	r.shards.ShareScrubRate()
 	r.allowHolesAfterUpgrade()
 	r.report.Recopies.Register(r.options.registry)
 	r.refetch = refetch.Spec(refetch.Options{
-		NodeID: r.options.Config.NodeID, Shared: r.storage.Shared, Table: r.table, Image: r.current.Image,
-		Peers: r.peers, Janitor: r.storage.Janitor, Metrics: r.options.registry, Log: r.options.Log,
+		NodeID: r.options.Config.NodeID, Shards: r.shards, Table: r.table, Image: r.current.Image,
+		Peers: r.peers, Metrics: r.options.registry, Log: r.options.Log,
 	})
 }
 
@@ -216,14 +216,15 @@ func loadCollector(settings *config.ClientMetrics) (collector telemetry.Collecto
 
 // countStrays counts the renamed directories of unknown partitions. They are counted on request, since
 // operators remove them.
-func (r *resources) countStrays(dir string) {
-	fsys := r.options.FS
-	count := func() int {
-		strays, err := partitionlog.Strays(fsys, dir)
-		if err != nil {
-			return 0 // disk errors are reported elsewhere
+func (r *resources) countStrays() {
+	fsys, shards := r.options.FS, r.shards
+	count := func() (sum int) {
+		for _, s := range shards.Working() {
+			if strays, err := partitionlog.Strays(fsys, s.Topics()); err == nil { // Errors are reported elsewhere.
+				sum += strays
+			}
 		}
-		return strays
+		return sum
 	}
 	if r.options.Transport != nil {
 		return // In a simulation, no other goroutine may use the disk.
@@ -259,7 +260,7 @@ func (r *resources) env() *request.Env {
 		Transactions: r.child(nameTransactions),
 		Telemetry:    r.child(nameTelemetry),
 		Shares:       r.child(nameShares),
-		Disk:         r.storage.Space,
+		Disk:         r.shards,
 		Settings: request.Settings{
 			RequestTimeout: settings.Limits.RequestTime,
 			ProduceTimeout: settings.Limits.ProduceTime,

@@ -35,7 +35,7 @@ func (a *Actor) onStorageOpened(c *kit.Context, m storage.Opened) {
 
 func (r *resources) disksSpec() kit.Spec {
 	config := r.storageConfig()
-	config.WALDir, config.Metrics = "", nil
+	config.WALDir = ""
 	return disks.Spec(disks.Options{
 		Home: r.storage, Layout: r.layout, Opened: r.events, Log: r.options.Log,
 		Storage: func(shard.Site) storage.Config { return config },

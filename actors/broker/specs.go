@@ -55,7 +55,7 @@ func (r *resources) storageConfig() storage.Config {
 		ReserveBytes:    int64(settings.Storage.ReserveBytes),
 		SlowSync:        r.options.SlowSync,
 		Opened:          r.events,
-		Metrics:         r.options.registry, Log: r.options.Log,
+		Log:             r.options.Log,
 	}
 }
 
@@ -77,7 +77,7 @@ func (r *resources) raftSpec(services map[link.Service]kit.Address) kit.Spec {
 		Network: r.network(services), Lost: r.lost, TailBytes: min(maxTailBytes, r.memory.cache),
 		Damaged: r.damaged, Recopies: &r.report.Recopies,
 		InMaintenance: func(node int32) bool { return current.Image().AvoidsLeading(node) },
-		Salvaged:      r.salvaged.Load, Skip: skipEntry, ReportSkip: r.report.ReportSkip,
+		Salvaged:      r.shards.Salvaged, Skip: skipEntry, ReportSkip: r.report.ReportSkip,
 	})
 }
 
@@ -128,7 +128,7 @@ func (r *resources) auditSpec() kit.Spec {
 	topic := &audit.Topic{
 		On:    func() bool { return r.policy.Config().Audit.Topic },
 		Image: env.Image, Replicas: env.Replicas, Leaders: env.Leaders,
-		Metadata: env.Metadata, Low: env.Disk.Low, Links: r.links(),
+		Metadata: env.Metadata, Low: partition.LacksSpace, Links: r.links(),
 	}
 	return audit.Spec(audit.Options{
 		Node: env.NodeID, Recorder: env.Audit, Topic: topic, Log: r.options.Log,
@@ -209,18 +209,17 @@ func (r *resources) brokersSpec() kit.Spec {
 }
 
 func (r *resources) reconcilerSpec() kit.Spec {
-	space := r.storage.Space
 	return reconciler.Spec(reconciler.Options{
 		NodeID: r.options.Config.NodeID, Image: r.current.Image, Controller: r.report.Controller,
 		Routes: r.routes(), Offline: r.lost.Each,
 		Peers: r.peers, Table: r.table, Leaders: r.leaders, Latest: &r.report.Plan,
 		Disk: func() placement.Disk {
-			_, disk, err := space.Describe()
+			sum, err := r.shards.CapacityNow()
 			if err != nil { // the janitor reports the error
 				return placement.Disk{}
 			}
 			// Without the reserved blocks, the percentage is the one that df prints.
-			return placement.Disk{Total: disk.Total - disk.Reserved, Free: disk.Free, Reserve: space.Needed()}
+			return placement.Disk{Total: sum.Used + sum.Free, Free: sum.Free, Reserve: sum.Needed}
 		},
 		Metadata: r.child(nameMetadata), Partitions: r.child(namePartitions),
 		Raft: r.child(nameRaft),

@@ -100,7 +100,7 @@ func (r *resources) remoteFetchSpec() kit.Spec {
 func (r *resources) tierSpec() kit.Spec {
 	settings, current, backups := &r.options.Config, r.current, r.remote.backups
 	return tier.Spec(tier.Options{
-		Prefix: r.remote.prefix, Table: r.table, Janitor: r.storage.Janitor, Image: current.Image,
+		Prefix: r.remote.prefix, Table: r.table, Image: current.Image,
 		IsController: func() bool { return current.Controller() == settings.NodeID },
 		Baseline:     backups.Baseline, BeforeUpload: r.backupNode().SaveSchemas,
 		Keeps: func(ctx context.Context, id [16]byte) (bool, error) {

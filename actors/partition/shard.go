@@ -17,6 +17,9 @@ func (o *Options) PlaceOn(r *Replica) {
 // ShardOf returns the storage shard of a replica.
 func ShardOf(r *Replica) *shard.Shard { return r.shard }
 
+// LacksSpace reports whether the disk of a replica is too full for new records.
+func LacksSpace(r *Replica) bool { return r.shard != nil && r.shard.Space.Low() }
+
 // StorageOf returns where a shard keeps Raft logs. The result for nil stands for the data directory.
 func StorageOf(s *shard.Shard) raftactor.Storage {
 	if s == nil {

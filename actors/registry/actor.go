@@ -37,7 +37,6 @@ type Options struct {
 	Links     link.Links // nil on a node without peers
 	Metadata  kit.Address
 	LogServer kit.Address // this node's actor of LogServerSpec
-	DiskLow   func() bool
 	// MaxMessageBytes is the max.message.bytes with which the topic is created.
 	MaxMessageBytes int64
 	Log             zerolog.Logger

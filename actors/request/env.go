@@ -76,9 +76,9 @@ func RecordActivity(env *Env) { env.activity = new(activity.Table) }
 // Activity returns what consumers do on this node, or nil if that is not recorded.
 func Activity(env *Env) *activity.Table { return env.activity }
 
-// Disk reports the free space of the data directory.
+// Disk reports the free space of the node.
 type Disk interface {
-	// Low reports whether free space is below the reserve. Produce requests are rejected while it is.
+	// Low reports whether free space is below the reserve on every disk. Produce requests are rejected then.
 	Low() bool
 	// Describe returns the absolute path of the data directory and the total and free space of its file
 	// system. It blocks on the file system.

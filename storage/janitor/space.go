@@ -80,6 +80,9 @@ func (s *Space) Free() int64 { return s.last.Load().disk.Free }
 // Total returns the size of the file system in bytes as of the last look.
 func (s *Space) Total() int64 { return s.last.Load().disk.Total }
 
+// Last returns what the last look has shown.
+func (s *Space) Last() vfs.Space { return s.last.Load().disk }
+
 // Used returns the bytes in use on the file system as of the last look, as df counts them. That is less than
 // Total minus Free if the file system reserves blocks for a privileged user.
 func (s *Space) Used() int64 {

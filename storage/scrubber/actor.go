@@ -175,6 +175,7 @@ func (a *actor) maybeBegin(c *kit.Context) bool {
 		return false
 	}
 	p.begin(now)
+	p.Begun = max(p.Begun, a.requested.Load()) // See RequestAll.
 	a.current, a.queue = nil, nil
 	for _, r := range a.retries {
 		r.due = 0
@@ -211,14 +212,14 @@ func (a *actor) onStep(c *kit.Context) {
 	}
 	begun, limit, run := c.Now(), int64(maxStepBytes), a.stepPass
 	if a.config.Rate > 0 {
-		limit = min(limit, max(blockBytes, a.config.Rate/8))
+		limit = min(limit, max(blockBytes, a.rate()/8))
 	}
 	if len(a.due) > 0 {
 		run = a.stepRetry
 	}
 	busy := run(c, limit).busy
 	took := min(max(0, c.Now().Sub(begun)), time.Second) // The clock may have jumped.
-	a.stepper.Set(c, pauseAfter(&a.disk.Result, a.config.Rate, took, busy), step{})
+	a.stepper.Set(c, pauseAfter(&a.disk.Result, a.rate(), took, busy), step{})
 }
 
 // pauseAfter keeps to the rate, and leaves a disk that is too slow for it idle for half of the time.

@@ -46,6 +46,7 @@ type Scrubber struct {
 	stored        []byte // the content of the progress file, or nil; only the actor uses it
 	published     atomic.Pointer[published]
 	requested     atomic.Uint64
+	sharers       atomic.Int64 // see ShareRate
 	otherFiles    atomic.Pointer[func(*scrubio.Disk)]
 	passes, bytes prometheus.Counter
 }
@@ -89,10 +90,24 @@ func (s *Scrubber) Spec() kit.Spec {
 // CheckAlso sets a check for the files that other parts of the node keep in the data directory.
 func (s *Scrubber) CheckAlso(check func(*scrubio.Disk)) { s.otherFiles.Store(&check) }
 
+// ShareRate says among how many scrubbers of one disk Settings.Rate is divided.
+func (s *Scrubber) ShareRate(scrubbers int) { s.sharers.Store(int64(scrubbers)) }
+
+// rate returns the bytes that this scrubber may read in a second, or a negative value for no limit.
+func (s *Scrubber) rate() int64 {
+	if s.config.Rate < 0 {
+		return s.config.Rate
+	}
+	return max(s.config.Rate/max(s.sharers.Load(), 1), 1)
+}
+
 // Request asks for a pass that begins after the call, in the place of a running one. Status.Pass has its
 // number afterwards.
-func (s *Scrubber) Request() {
-	pass := s.published.Load().progress.Begun + 1
+func (s *Scrubber) Request() { s.request(s.nextPass()) }
+
+func (s *Scrubber) nextPass() uint64 { return s.published.Load().progress.Begun + 1 }
+
+func (s *Scrubber) request(pass uint64) {
 	for old := s.requested.Load(); old < pass && !s.requested.CompareAndSwap(old, pass); {
 		old = s.requested.Load()
 	}
@@ -117,7 +132,7 @@ func (s *Scrubber) publish(p progress, status Status, now time.Time) {
 	}
 	age := min(now.Sub(p.FullAt), now.Sub(p.Since))
 	status.Overdue = age/2 > max(c.Interval, time.Minute)
-	status.TooSlow = c.Rate > 0 && float64(p.Total) > float64(c.Rate)*c.Interval.Seconds()
+	status.TooSlow = c.Rate > 0 && float64(p.Total) > float64(s.rate())*c.Interval.Seconds()
 	s.published.Store(&published{p, status})
 }
 

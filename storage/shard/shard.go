@@ -2,6 +2,9 @@ package shard
 
 import (
 	"path"
+	"sync/atomic"
+
+	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/storage/datadir"
@@ -25,6 +28,8 @@ type Shard struct {
 	Groups  []wal.GroupID        // the groups that the WAL had when it was opened, ascending
 
 	Scrubber *scrubber.Scrubber
+	Metrics  prometheus.Gatherer // of this shard alone; see package shardmetrics
+	Salvaged *atomic.Bool        // Dir.Salvaged for those who must not wait for the disk; see storage.CaughtUp
 
 	recordedID string // of a shard that could not be opened
 }

@@ -7,6 +7,7 @@ import (
 	"path"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 )
@@ -14,6 +15,7 @@ import (
 // Mem is an in-memory [FS] for tests. It tracks which changes have been synced, so that it can simulate a
 // power failure; see [Mem.CrashClone]. It is safe for concurrent use.
 type Mem struct {
+	id       uint64 // see Space.FileSystem
 	mu       sync.Mutex
 	root     *memNode
 	locks    map[*memNode]bool
@@ -53,7 +55,10 @@ type nameEdit struct {
 }
 
 // NewMem returns an empty file system without a size limit.
-func NewMem() *Mem { return &Mem{root: newMemDir(), locks: map[*memNode]bool{}} }
+func NewMem() *Mem { return &Mem{id: memCount.Add(1), root: newMemDir(), locks: map[*memNode]bool{}} }
+
+// memCount numbers the file systems in memory.
+var memCount atomic.Uint64
 
 func newMemDir() *memNode {
 	return &memNode{names: map[string]*memNode{}, durableNames: map[string]*memNode{}, modified: time.Now()}
@@ -265,7 +270,7 @@ func (m *Mem) Free(string) (Space, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	total := cmp.Or(m.capacity, 1<<40)
-	return Space{Free: max(total-m.used, 0), Total: total}, nil
+	return Space{Free: max(total-m.used, 0), Total: total, FileSystem: m.id}, nil
 }
 
 // change makes edits visible at once and notes them for the disk.

@@ -113,7 +113,8 @@ func (osFS) Free(name string) (Space, error) {
 	block := blockBytes(&stat)
 	return Space{
 		Free: int64(stat.Bavail) * block, Total: int64(stat.Blocks) * block,
-		Reserved: max(int64(stat.Bfree)-int64(stat.Bavail), 0) * block,
+		Reserved:   max(int64(stat.Bfree)-int64(stat.Bavail), 0) * block,
+		FileSystem: uint64(uint32(stat.Fsid.Val[0]))<<32 | uint64(uint32(stat.Fsid.Val[1])),
 	}, nil
 }
 

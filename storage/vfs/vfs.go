@@ -93,6 +93,8 @@ type Info struct {
 type Space struct {
 	Free, Total int64
 	Reserved    int64 // the part of Total that is unused, but kept by the file system for a privileged user
+	// FileSystem is the same for all names on one file system, and differs between two. 0 stands for unknown.
+	FileSystem uint64
 }
 
 // ErrLocked is returned by FS.Lock when another process, or another part of this one, holds the lock.

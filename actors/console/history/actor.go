@@ -12,14 +12,14 @@ import (
 	"github.com/chronik-go/chronik/actors/ops/exporter"
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/raftactor/link"
-	"github.com/chronik-go/chronik/storage/janitor"
+	"github.com/chronik-go/chronik/storage/shard"
 )
 
 // Options are the sources of the history. The functions are called on a background task.
 type Options struct {
 	Env          *request.Env
 	StartedAt    time.Time // of the node
-	Disk         *janitor.Space
+	Disks        *shard.Set
 	Load         func() conn.Load
 	Lags         func(context.Context) []exporter.GroupLag
 	Coordinators *coordinatorkit.Loaded // of the groups

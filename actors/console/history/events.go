@@ -90,7 +90,7 @@ func (o *observer) observe(options *Options, i *image.Image, elected int, m *mea
 	if elected > 0 {
 		m.note(event{Own: true, Count: elected}, "Node %d became the leader of # partition(s).", self)
 	}
-	full := options.Disk.Low()
+	full := options.Disks.AnyLow()
 	if full && !o.diskFull {
 		m.note(event{Event: warning, Own: true}, "Node %d began to refuse writes: its disk is almost full.", self)
 	} else if !full && o.diskFull {

@@ -91,12 +91,13 @@ func (s *sampler) measureNode(seconds float64, row *store.NodeRow, now *current)
 	for i, count := range [store.LatencyColumns]int64(s.load.Latencies) {
 		row[store.Latencies+i] = float32(float64(count-before.Latencies[i]) / seconds)
 	}
-	free, used := float64(s.Disk.Free()), float64(s.Disk.Used())
-	if s.Disk.Total() <= 0 {
+	space := s.Disks.Capacity()
+	free, used := float64(space.Free), float64(space.Used)
+	if space.Total <= 0 {
 		free, used = unknown, unknown // The file system has not reported its space.
 	}
 	now.Node = NodeSummary{ID: s.Env.NodeID, DiskUsed: used, DiskFree: free}
-	now.Usable = free - float64(s.Disk.Needed())
+	now.Usable = free - float64(space.Needed)
 	row[store.DiskUsed], row[store.DiskFree] = float32(used), float32(free)
 }
 

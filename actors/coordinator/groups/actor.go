@@ -23,7 +23,7 @@ type Options struct {
 	Metadata        kit.Address
 	Settings        *groupactor.Settings
 	CleanupInterval time.Duration
-	Low             func() bool // reports whether the disk is too full to accept writes
+	Low             func(*partition.Replica) bool // whether its disk is too full for writes
 	Loaded          *coordinatorkit.Loaded
 	Log             zerolog.Logger
 }

@@ -51,7 +51,8 @@ type Findings struct {
 	Node         int32            `json:"node"`
 	NotServing   string           `json:"not_serving,omitempty"`
 	DiskFull     string           `json:"disk_full,omitempty"`
-	Offline      int              `json:"offline,omitempty"` // replicas that the node has given up
+	FullDisks    []string         `json:"full_disks,omitempty"` // of a node whose other disks have space
+	Offline      int              `json:"offline,omitempty"`    // replicas that the node has given up
 	NoController bool             `json:"no_controller,omitempty"`
 	BrokenLinks  map[int32]string `json:"broken_links,omitempty"` // the error of each link that is not up
 	Alarms       []Alarm          `json:"alarms,omitempty"`
@@ -73,6 +74,9 @@ func (s *Status) Findings() Findings {
 		found.DiskFull = s.NotReady
 	default:
 		found.NotServing = s.NotReady
+	}
+	if !s.Disk.Full {
+		found.FullDisks = s.fullDisks()
 	}
 	for _, link := range s.Links {
 		if link.State != LinkUp {

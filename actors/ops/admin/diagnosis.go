@@ -69,6 +69,11 @@ func (d *diagnosis) findUnreadyNodes() {
 				remedies[health.DiskFull])
 			alarm.Cost = d.costOfStall(f.Node)
 		}
+		if len(f.FullDisks) > 0 {
+			alarm := d.addForNode(string(health.DiskFull), f.Node, "takes no records for the partitions in "+
+				strings.Join(f.FullDisks, ", ")+", for lack of space", remedies[health.DiskFull])
+			alarm.Cost = d.costOfStall(f.Node)
+		}
 		if f.NotServing != "" {
 			d.outages = append(d.outages, d.addForNode("not-ready", f.Node, "does not serve: "+f.NotServing,
 				"if that lasts, read its log"))

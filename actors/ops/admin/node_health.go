@@ -63,9 +63,10 @@ func tolerance(cause health.Cause) string {
 }
 
 func (d *diagnosis) findUnhealthyNodes() {
+	hasSpace := !d.status.Disk.Full && len(d.status.fullDisks()) == 0
 	for _, node := range d.status.Health {
 		for _, cause := range node.Causes {
-			hasSpaceAgain := cause.Kind == health.DiskFull && node.ID == d.status.NodeID && !d.status.Disk.Full
+			hasSpaceAgain := cause.Kind == health.DiskFull && node.ID == d.status.NodeID && hasSpace
 			if !isWarning(cause) && !hasSpaceAgain {
 				d.addCause(node.ID, cause)
 			}

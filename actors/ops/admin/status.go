@@ -30,6 +30,9 @@ type Status struct {
 	Disk          Disk    `json:"disk"`
 	Traffic       Traffic `json:"traffic"`
 
+	// Disks has the directories of data_dirs, beginning with data_dir. An older version leaves it out.
+	Disks []DataDir `json:"disks,omitempty"`
+
 	// Clients is the number of programs that have the connections; see Program.
 	Clients int `json:"clients"`
 	// InternalTopics and InternalPartitions are included in Topics and Partitions.
@@ -105,8 +108,8 @@ type Certificate struct {
 	Subject  string    `json:"subject"`
 }
 
-// Disk is the file system of the data directory, with the figures of df. Blocks that the file system reserves
-// are part of TotalBytes, and neither free nor used.
+// Disk is a file system, with the figures of df. Blocks that the file system reserves are part of TotalBytes,
+// and neither free nor used. For a node it is the sum of its file systems, and Full only if all of them are.
 type Disk struct {
 	Full        bool  `json:"full"` // records are refused, until NeededBytes are free
 	FreeBytes   int64 `json:"free_bytes"`

@@ -13,16 +13,16 @@ import (
 	"github.com/chronik-go/chronik/internal/backoff"
 	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/storage/partitionlog"
+	"github.com/chronik-go/chronik/storage/shard"
 )
 
 // Options has what the actor needs.
 type Options struct {
 	NodeID  int32
-	Shared  *partitionlog.Shared
+	Shards  *shard.Set
 	Table   *partition.Table
 	Image   func() *image.Image
 	Peers   *link.Peers // nil in a cluster of one
-	Janitor kit.Address
 	Metrics prometheus.Registerer
 	Log     zerolog.Logger
 }
@@ -33,7 +33,7 @@ func Spec(o Options) kit.Spec {
 		Name: "chronik_damaged_ranges_repaired_total", Help: "Damaged ranges that were fetched from a replica."})
 	o.Metrics.MustRegister(repaired, prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "chronik_damaged_ranges", Help: "Ranges of offsets that are known to be damaged on this node.",
-	}, func() float64 { return float64(len(o.Shared.Damage())) }))
+	}, func() float64 { return float64(len(o.Shards.Damage())) }))
 	return kit.Spec{
 		Log: &o.Log, New: func() kit.Actor { return &actor{options: o, repaired: repaired} },
 		Hang: kit.HangPolicy{After: 30 * time.Second, Then: kit.Replace, Affects: kit.NoCaller, Disk: true},
@@ -58,6 +58,7 @@ type (
 // job is the state of one damage.
 type job struct {
 	*partitionlog.Damage
+	shard     *shard.Shard
 	due       time.Time
 	delay     time.Duration
 	logged    string  // why the last attempt failed
@@ -103,7 +104,7 @@ func (a *actor) Receive(c *kit.Context) {
 	case link.Incoming:
 		readMethod.Serve(m, a.serve)
 	case kit.Stopping:
-		a.options.Shared.OnDamage(nil)
+		a.onDamage(nil)
 		a.closeRepair()
 	}
 }
@@ -112,9 +113,16 @@ func (a *actor) onStarted(c *kit.Context) {
 	self := c.Self()
 	// The answer to a call of the actor's predecessor has batches of another partition, so it must not match.
 	a.token = uint64(c.Now().UnixNano())
-	c.Guard(func() { a.options.Shared.OnDamage(func() { self.Tell(found{}) }) })
+	c.Guard(func() { a.onDamage(func() { self.Tell(found{}) }) })
 	c.Every(callTimeout, tick{}) // This makes up for any lost message.
 	a.onTick(c)
+}
+
+// onDamage sets the function that the shards call when they find damage.
+func (a *actor) onDamage(wake func()) {
+	for _, s := range a.options.Shards.Working() {
+		s.Shared.OnDamage(wake)
+	}
 }
 
 func (a *actor) onFound(c *kit.Context) {
@@ -134,21 +142,15 @@ func (a *actor) tickAfter(c *kit.Context, delay time.Duration) {
 func (a *actor) onTick(c *kit.Context) {
 	known, idle := a.jobs, len(a.queue) == 0
 	a.jobs, a.hurried = map[*partitionlog.Damage]*job{}, false
-	for _, d := range a.options.Shared.Damage() {
-		j := known[d]
-		if j == nil {
-			j = &job{Damage: d}
-			j.describe(c.Log().Error()).Err(d.Err).Msg("records are damaged on the disk, and are not served")
-		}
-		a.jobs[d] = j
-		reachable := slices.DeleteFunc(a.otherReplicas(d), func(id int32) bool {
-			return !a.options.Peers.Alive(id)
-		})
-		if !slices.Equal(reachable, j.reachable) {
-			j.due, j.delay = time.Time{}, 0
-		}
-		if !j.queued && !c.Now().Before(j.due) {
-			j.queued, j.reachable, a.queue = true, reachable, append(a.queue, j)
+	for _, s := range a.options.Shards.Working() {
+		for _, d := range s.Shared.Damage() {
+			j := known[d]
+			if j == nil {
+				j = &job{Damage: d, shard: s}
+				j.describe(c.Log().Error()).Err(d.Err).Msg("records are damaged on the disk, and are not served")
+			}
+			a.jobs[d] = j
+			a.maybeEnqueue(c, j)
 		}
 	}
 	if len(a.jobs) > 0 {
@@ -156,6 +158,18 @@ func (a *actor) onTick(c *kit.Context) {
 	}
 	if idle || c.Now().Sub(a.waitingSince) > 2*callTimeout {
 		a.maybeProceed(c)
+	}
+}
+
+func (a *actor) maybeEnqueue(c *kit.Context, j *job) {
+	reachable := slices.DeleteFunc(a.otherReplicas(j.Damage), func(id int32) bool {
+		return !a.options.Peers.Alive(id)
+	})
+	if !slices.Equal(reachable, j.reachable) {
+		j.due, j.delay = time.Time{}, 0
+	}
+	if !j.queued && !c.Now().Before(j.due) {
+		j.queued, j.reachable, a.queue = true, reachable, append(a.queue, j)
 	}
 }
 

@@ -11,8 +11,8 @@
 //	receives  link.Incoming, link.Returned, found, tick, proceed
 //	sends     link.Call (links), link.Answer, janitor.Wanted (janitor)
 //
-// Readers, the sorter and the opening of a log add damage to the list in partitionlog.Shared. The actor takes
-// the batches from the node's own bytes, the other replicas and the bucket (attempt.go), and
+// Readers, the sorter and the opening of a log add damage to their shard's partitionlog.Shared. The actor
+// takes the batches from the node's own bytes, the other replicas and the bucket (attempt.go), and
 // partitionlog.Repair checks and stores them. After a failure it tries again with a growing delay, or as soon
 // as a replica returns. It marks the damage as unpatchable if a copy does not fit, the file does not take it,
 // or all other replicas keep refusing. An unreachable replica is never the reason for that.

@@ -30,6 +30,8 @@ func (a *actor) maybeProceed(c *kit.Context) {
 func (a *actor) onProceed(c *kit.Context, m proceed) {
 	switch {
 	case m.token != a.token || len(a.queue) == 0:
+	case a.queue[0].shard.Failure() != nil:
+		a.endAttempt(c)
 	case a.repair == nil:
 		a.begin(c)
 	case a.repair.Complete():
@@ -48,7 +50,7 @@ func (a *actor) onProceed(c *kit.Context, m proceed) {
 func (a *actor) begin(c *kit.Context) {
 	var err error
 	j := a.queue[0]
-	if c.Guard(func() { a.repair, err = a.options.Shared.BeginRepair(j.Damage) }); err != nil {
+	if c.Guard(func() { a.repair, err = j.shard.Shared.BeginRepair(j.Damage) }); err != nil {
 		a.needsCheckpoint = a.needsCheckpoint || errors.Is(err, partitionlog.ErrNeedsCheckpoint)
 		a.endAttempt(c)
 		return
@@ -141,7 +143,7 @@ func (a *actor) fail(c *kit.Context, err error, unpatchable bool) {
 		j.refused = 0
 	}
 	if others > 0 && (unpatchable || j.refused >= refusedAttempts) {
-		c.Guard(func() { a.options.Shared.MarkUnpatchable(j.Damage) })
+		c.Guard(func() { j.shard.Shared.MarkUnpatchable(j.Damage) })
 	}
 	j.delay = retryBackoff.Next(j.delay)
 	j.due = c.Now().Add(j.delay)
@@ -155,7 +157,7 @@ func (a *actor) endAttempt(c *kit.Context) {
 	a.queue, a.attempt = a.queue[1:], attempt{}
 	if a.needsCheckpoint && (len(a.queue) == 0 || a.queue[0].Group != j.Group) {
 		a.needsCheckpoint = false
-		a.options.Janitor.Tell(janitor.Wanted{Group: j.Group})
+		j.shard.Janitor.Tell(janitor.Wanted{Group: j.Group})
 	}
 	j.queued = false
 	a.maybeProceed(c)

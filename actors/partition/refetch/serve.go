@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 
+	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/raftactor/link/wire"
@@ -81,7 +82,11 @@ func (a *actor) serve(r request) ([]byte, error) {
 	if replica == nil || replica.View() == nil {
 		return nil, errors.New("the partition is not open on this node")
 	}
-	copied, err := a.options.Shared.ReadCopy(replica.Group, r.Offset, int(min(r.Bytes, chunkBytes)))
+	s := partition.ShardOf(replica)
+	if err := s.Failure(); err != nil {
+		return nil, err
+	}
+	copied, err := s.Shared.ReadCopy(replica.Group, r.Offset, int(min(r.Bytes, chunkBytes)))
 	if err != nil {
 		return nil, err
 	}

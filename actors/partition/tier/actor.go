@@ -23,7 +23,6 @@ import (
 type Options struct {
 	Prefix       *archive.Prefix
 	Table        *partition.Table
-	Janitor      kit.Address // takes janitor.Wanted
 	Image        func() *image.Image
 	IsController func() bool // reports whether this node leads the metadata quorum
 	// Lag returns the longest wait before an open segment is uploaded; negative: until it is closed.
@@ -89,7 +88,7 @@ func Spec(o Options) kit.Spec {
 	log := o.Log.Sample(&zerolog.BurstSampler{Burst: 3, Period: time.Minute})
 	return kit.Spec{
 		New: func() kit.Actor {
-			return &actor{options: o, metrics: metrics, log: log, localDeletion: localDeletion{janitor: o.Janitor}}
+			return &actor{options: o, metrics: metrics, log: log}
 		},
 		Log: &o.Log,
 		// A successor must not delete objects while the tasks of this actor still upload them.

@@ -1,7 +1,6 @@
 package tier
 
 import (
-	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/storage/janitor"
@@ -10,7 +9,6 @@ import (
 // localDeletion requests a checkpoint of each local replica whose local log start has moved. Only a
 // checkpoint deletes the segment files, and after a burst a node may make none for a quarter of an hour.
 type localDeletion struct {
-	janitor     kit.Address
 	before, now map[*partition.Replica]protocol.Offset // local log starts at the last tick, and at this one
 }
 
@@ -24,7 +22,7 @@ func (s *localDeletion) note(replica *partition.Replica) {
 	}
 	start := replica.View().LocalStart()
 	if before, known := s.before[replica]; known && start > before {
-		s.janitor.Tell(janitor.Wanted{Group: replica.Group})
+		partition.StorageOf(partition.ShardOf(replica)).Janitor.Tell(janitor.Wanted{Group: replica.Group})
 	}
 	s.now[replica] = start
 }

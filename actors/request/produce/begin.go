@@ -162,11 +162,14 @@ func (b *planner) find(t *kmsg.ProduceRequestTopic) (*partition.Topic, error) {
 	return found, nil
 }
 
-// ready returns an error if the replica cannot accept an append: this node is not its leader, or acks is -1
-// and the ISR is smaller than min.insync.replicas.
+// ready returns an error if the replica cannot accept an append: this node is not its leader, its disk is
+// full, or acks is -1 and the ISR is smaller than min.insync.replicas.
 func (b *planner) ready(replica *partition.Replica) error {
 	if !replica.Leadership().Ready || request.Redirects(b.env, replica) {
 		return protocol.Errorf(protocol.NotLeaderOrFollower, "")
+	}
+	if partition.LacksSpace(replica) {
+		return protocol.Errorf(protocol.KafkaStorageError, "the disk of the partition is almost full")
 	}
 	want, have := replica.MinInSync(), replica.InSync()
 	if b.request.Acks == acksAll && have < want {

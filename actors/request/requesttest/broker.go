@@ -76,6 +76,9 @@ func NewWithSystem(t testing.TB, fs vfs.FS, config kit.SystemConfig) *Broker {
 	return b
 }
 
+// LacksSpace stands in for partition.LacksSpace.
+func (b *Broker) LacksSpace(*partition.Replica) bool { return b.DiskLow.Load() }
+
 // disk implements request.Disk.
 type disk struct {
 	low     *atomic.Bool

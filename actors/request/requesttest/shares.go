@@ -27,7 +27,7 @@ func (b *Broker) ShareGroups() {
 	b.Env.Shares = b.System.Spawn("shares", shares.Spec(shares.Options{
 		Table: b.Env.Replicas, Image: b.image.Load, Configs: configs, Log: zerolog.Nop(),
 		DLQ: deadletter.Options{
-			Node: NodeID, Image: b.image.Load, Replicas: b.Env.Replicas, Low: b.DiskLow.Load, Log: zerolog.Nop(),
+			Node: NodeID, Image: b.image.Load, Replicas: b.Env.Replicas, Low: b.LacksSpace, Log: zerolog.Nop(),
 			Pause:  time.Millisecond,
 			Layers: func(topic *image.Topic) kafkaconfig.Layers { return b.Env.Layers(b.image.Load(), topic) },
 			Settings: func(group string) deadletter.Settings {

@@ -34,7 +34,7 @@ type damagedRange struct {
 }
 
 func (r *Reporter) damageAlarms() []admin.Alarm {
-	return describeDamage(r.Node, r.Logs.Damage(), func(d *partitionlog.Damage) (admin.Cost, string) {
+	return describeDamage(r.Node, r.Shards.Damage(), func(d *partitionlog.Damage) (admin.Cost, string) {
 		p, found := r.Current.Image().TopicByID(d.TopicID).Partition(d.Partition)
 		switch known := r.Leaders.Of(d.Group); {
 		case !found || len(p.Brokers()) < 2:

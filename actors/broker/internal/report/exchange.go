@@ -121,14 +121,14 @@ func (r *Reporter) linked() []link.Contact {
 
 func (r *Reporter) ownFindings() admin.Findings {
 	status := admin.Status{
-		NodeID: r.Node, Controller: r.Controller(), Disk: admin.Disk{Full: r.Space.Low()},
+		NodeID: r.Node, Controller: r.Controller(), Disk: r.capacity(), Disks: r.diskStates(),
 		Reported: r.nodeAlarms(), Health: r.Health.View().Nodes,
 	}
 	status.Links = r.links()
 	status.SetReady(r.Ready())
 	r.countReplicas(&status)
 	findings := status.Findings()
-	findings.Scrub = scrubStatus(r.Scrubber.Status())
+	findings.Scrub = scrubStatus(r.Shards.ScrubStatus())
 	if !status.MissesNews() && slices.ContainsFunc(status.Health, admin.MissesNews) {
 		findings.List = r.diagnosed().Alarms
 	}

@@ -3,6 +3,7 @@ package report
 import (
 	"fmt"
 	"path"
+	"slices"
 	"strings"
 	"time"
 
@@ -24,13 +25,13 @@ func isKeptFolder(name string, amongPartitions bool) bool {
 }
 
 // FindKeptFolders has the status name the set-aside folders that have not changed for the given time. It
-// lists the directory of the partitions and the other given ones.
-func (r *Reporter) FindKeptFolders(fsys vfs.FS, age time.Duration, partitions string, others ...string) {
+// lists the directories of the partitions and the other given ones.
+func (r *Reporter) FindKeptFolders(fsys vfs.FS, age time.Duration, partitions, others []string) {
 	var found []string
-	for _, dir := range append(others, partitions) {
+	for _, dir := range slices.Concat(others, partitions) {
 		names, _ := fsys.List(dir) // Disk errors are reported elsewhere.
 		for _, name := range names {
-			if !isKeptFolder(name, dir == partitions) {
+			if !isKeptFolder(name, slices.Contains(partitions, dir)) {
 				continue
 			}
 			if info, err := fsys.Stat(path.Join(dir, name)); err == nil && r.Now().Sub(info.ModTime) > age {

@@ -16,7 +16,7 @@ func TestSetAsideFoldersAreNamedAfterTheDeadline(t *testing.T) {
 	}
 	r := &Reporter{Sources: Sources{Now: func() time.Time { return now }}}
 	for alarms, want := range []string{"", "/d/.removed-a, /d/.salvaged-b, /d/topics/c-0.1-stray"} {
-		r.FindKeptFolders(disk, time.Hour, "/d/topics", "/d")
+		r.FindKeptFolders(disk, time.Hour, []string{"/d/topics"}, []string{"/d"})
 		if got := *r.keptFolders.Load(); got != want || len(r.keptFolderAlarms()) != alarms {
 			t.Errorf("got %q and the alarms %v, want %q", got, r.keptFolderAlarms(), want)
 		}

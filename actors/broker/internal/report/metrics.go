@@ -16,6 +16,8 @@ var (
 		[]string{"peer"}, nil)
 	lapsesMetric = prometheus.NewDesc("chronik_health_lapses",
 		"How often that node was unhealthy or frozen, without an hour of health in between.", []string{"peer"}, nil)
+	replicasMetric = prometheus.NewDesc("chronik_dir_replicas",
+		"Replicas of partitions in each directory of data_dirs.", []string{"dir"}, nil)
 	transactionAgeMetric = prometheus.NewDesc("chronik_oldest_open_transaction_age_seconds",
 		"For how long this node has seen the oldest open transaction of the partitions that it leads; 0 if none.",
 		nil, nil)
@@ -26,6 +28,7 @@ func (r *Reporter) Describe(to chan<- *prometheus.Desc) {
 	to <- problemsMetric
 	to <- gradeMetric
 	to <- lapsesMetric
+	to <- replicasMetric
 	to <- transactionAgeMetric
 }
 
@@ -50,6 +53,9 @@ func (r *Reporter) Collect(to chan<- prometheus.Metric) {
 	}
 	for _, cost := range admin.Costs {
 		gauge(problemsMetric, counts[cost], string(cost))
+	}
+	for _, disk := range status.Disks {
+		gauge(replicasMetric, disk.Replicas, disk.Path)
 	}
 	for _, node := range status.Health {
 		if id := strconv.Itoa(int(node.ID)); r.Alive(node.ID) {

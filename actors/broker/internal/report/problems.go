@@ -45,16 +45,18 @@ func (r *Reporter) nodeAlarms() (alarms []admin.Alarm) {
 		add(admin.Degraded, "check the issuer, and that the nodes reach it", r.IssuerProblems())
 	}
 	alarms = append(alarms, r.recopyAlarms()...)
-	alarms = append(alarms, r.scrubAlarms(r.Scrubber.Status())...)
+	alarms = append(alarms, r.scrubAlarms(r.Shards.ScrubStatus())...)
 	if problem := r.UploadProblem.Load(); problem != nil {
 		alarms = append(alarms, bucketAlarm.For(
 			fmt.Sprintf("node %d cannot upload records, or find them in the bucket: %v", r.Node, *problem))...)
 	}
 	alarms = append(alarms, r.keptFolderAlarms()...)
 	alarms = append(alarms, r.transactions.alarms(r.Node)...)
-	if problem := r.Logs.ErasureProblem(); problem != "" {
-		late := admin.Alarm{Cost: admin.Attention, AllowsRestart: true, Nodes: here, Advice: erasureAdvice}
-		alarms = append(alarms, late.For(fmt.Sprintf("node %d %s", r.Node, problem))...)
+	for _, s := range r.Shards.Working() {
+		if problem := s.Shared.ErasureProblem(); problem != "" {
+			late := admin.Alarm{Cost: admin.Attention, AllowsRestart: true, Nodes: here, Advice: erasureAdvice}
+			alarms = append(alarms, late.For(fmt.Sprintf("node %d %s", r.Node, problem))...)
+		}
 	}
 	if r.Registry != nil { // Its nodes read one topic, so their problems have one cause and one key.
 		registry := admin.Alarm{Key: "registry", Cost: admin.Outage, AllowsRestart: true, Nodes: here}

@@ -22,9 +22,6 @@ import (
 	"github.com/chronik-go/chronik/raftactor"
 	"github.com/chronik-go/chronik/raftactor/health"
 	"github.com/chronik-go/chronik/raftactor/link"
-	"github.com/chronik-go/chronik/storage/janitor"
-	"github.com/chronik-go/chronik/storage/partitionlog"
-	"github.com/chronik-go/chronik/storage/scrubber"
 	"github.com/chronik-go/chronik/storage/shard"
 	"github.com/chronik-go/chronik/storage/wal"
 )
@@ -41,11 +38,8 @@ type Sources struct {
 
 	Peers          *link.Peers // nil on a standalone node
 	Health         *health.Monitor
-	Scrubber       *scrubber.Scrubber
 	Policy         *policy.View
 	Shards         *shard.Set
-	Space          *janitor.Space
-	Logs           *partitionlog.Shared
 	IssuerProblems func() []string                        // nil without a token issuer
 	Registry       func(node int32) *admin.RegistryStatus // nil if the schema registry is off
 }
@@ -114,12 +108,12 @@ func (r *Reporter) AdminURL() string {
 	return url
 }
 
-// Ready returns nil if the node serves Kafka clients, is healthy enough for them and has disk space for
-// producers, and otherwise the reason.
+// Ready returns nil if the node serves Kafka clients, is healthy enough for them and has a disk with space
+// for producers, and otherwise the reason.
 func (r *Reporter) Ready() error {
 	notReady := r.state.Load().NotReady
 	if notReady == nil {
-		return cmp.Or(r.Policy.State().NotReady(), admin.CheckFit(r.Health.View().Own()), r.Space.Shortage())
+		return cmp.Or(r.Policy.State().NotReady(), admin.CheckFit(r.Health.View().Own()), r.Shards.Shortage())
 	}
 	if waits := r.Current.WaitReason(); waits != "" && errors.Is(notReady, ErrStarting) {
 		return fmt.Errorf("%w: %s", notReady, waits)
@@ -140,10 +134,7 @@ func (r *Reporter) Status() admin.Status {
 		Brokers: len(i.Brokers()), Controller: r.Controller(),
 		Topics: i.TopicCount(), Partitions: i.PartitionCount(), Build: admin.ReadBuild(),
 		Backup: r.backupStatus(i), Health: r.Health.View().Nodes,
-		Disk: admin.Disk{
-			Full: r.Space.Low(), FreeBytes: r.Space.Free(), UsedBytes: r.Space.Used(), TotalBytes: r.Space.Total(),
-			NeededBytes: r.Space.Needed(),
-		},
+		Disk: r.capacity(), Disks: r.disks(),
 	}
 	if r.Registry != nil {
 		status.Registry = r.Registry(r.Node)

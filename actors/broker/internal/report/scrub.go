@@ -17,13 +17,16 @@ func scrubStatus(s scrubber.Status) *admin.ScrubStatus {
 	}
 }
 
-// Scrub describes the scrubber of this node, and all damage that the node knows of.
+// Scrub describes the scrubbers of this node, and all damage that the node knows of.
 func (r *Reporter) Scrub() admin.ScrubReport {
-	status := r.Scrubber.Status() // It is read first, so the damage includes that of a pass which has ended.
-	damage := r.Logs.Damage()
+	status := r.Shards.ScrubStatus() // It is read first, so the damage includes that of an ended pass.
+	damage := r.Shards.Damage()
 	report := admin.ScrubReport{
 		ScrubStatus: *scrubStatus(status), Checking: status.Checking, DamagedRanges: len(damage),
-		RepairProgress: r.Logs.RepairProgress(), Problems: []string{},
+		Problems: []string{},
+	}
+	for _, s := range r.Shards.Working() {
+		report.RepairProgress += s.Shared.RepairProgress()
 	}
 	for _, d := range damage[:min(len(damage), maxScrubRanges)] {
 		report.Problems = append(report.Problems, fmt.Sprintf("node %d has damage at offsets %d to %d of %s-%d: %v",
@@ -57,7 +60,7 @@ func (r *Reporter) scrubAlarms(status scrubber.Status) (alarms []admin.Alarm) {
 // addScrubs gives the nodes the status of their scrubbers, as far as they have reported it.
 func (r *Reporter) addScrubs(nodes map[int32]*admin.NodeStatus) {
 	if own := nodes[r.Node]; own != nil {
-		own.Scrub = scrubStatus(r.Scrubber.Status())
+		own.Scrub = scrubStatus(r.Shards.ScrubStatus())
 	}
 	if r.Peers == nil {
 		return

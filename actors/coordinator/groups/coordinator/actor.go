@@ -19,10 +19,10 @@ type Options struct {
 	Replica         *partition.Replica
 	Epoch           protocol.LeaderEpoch // leader epoch in which this coordinator runs; 0: any
 	Settings        *groupactor.Settings
-	CleanupInterval time.Duration // time between two checks for expired offsets and groups
-	Low             func() bool   // reports whether the disk is too full to accept writes
-	Expressions     kit.Address   // the expressions actor, by name
-	Loaded          func()        // called when the log has been read
+	CleanupInterval time.Duration                 // time between two checks for expired offsets and groups
+	Low             func(*partition.Replica) bool // whether its disk is too full for writes
+	Expressions     kit.Address                   // the expressions actor, by name
+	Loaded          func()                        // called when the log has been read
 	Log             zerolog.Logger
 }
 

@@ -50,7 +50,7 @@ func (s *stage) coordinatorIn(system *kit.System) kit.Address {
 			Classic: classic.Settings{MinSession: time.Second, MaxSession: time.Hour, MaxSize: 10},
 			Image:   s.broker.Env.Image, Retention: func() time.Duration { return time.Hour }, MaxMetadataBytes: 10,
 		},
-		CleanupInterval: time.Hour, Low: s.broker.DiskLow.Load, Loaded: func() {},
+		CleanupInterval: time.Hour, Low: s.broker.LacksSpace, Loaded: func() {},
 	}))
 }
 

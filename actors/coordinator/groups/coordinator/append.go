@@ -28,7 +28,7 @@ func (a *Actor) flush(c *kit.Context) {
 	for _, one := range a.pending {
 		bytes := sizeOf(one.Records)
 		switch {
-		case a.options.Low():
+		case a.options.Low(a.options.Replica):
 			answer(one, protocol.CoordinatorNotAvailable)
 			continue
 		case bytes > largest:

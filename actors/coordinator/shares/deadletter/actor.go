@@ -256,7 +256,7 @@ func (a *Actor) propose(c *kit.Context, replica *partition.Replica, records batc
 	switch {
 	case replica == nil || !replica.Leadership().Ready:
 		return errNoLeader
-	case a.options.Low != nil && a.options.Low():
+	case a.options.Low != nil && a.options.Low(replica):
 		return errDiskLow
 	}
 	replica.Core.Tell(group.Propose{

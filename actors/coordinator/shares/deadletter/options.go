@@ -23,8 +23,8 @@ type Options struct {
 	Leaders  *partition.Leaders // nil: there are no other nodes
 	Links    link.Links
 	Metadata kit.Address
-	Low      func() bool   // reports whether the disk is too full to accept writes
-	Pause    time.Duration // backoff before the first retry; 0 means one second
+	Low      func(*partition.Replica) bool // whether its disk is too full for writes
+	Pause    time.Duration                 // backoff before the first retry; 0 means one second
 	Metrics  *Metrics
 	Log      zerolog.Logger
 }

@@ -24,8 +24,8 @@ type Options struct {
 	Metadata        kit.Address
 	Brokers         kit.Address
 	Leader          Leader
-	Low             func() bool // reports whether the disk is too full for new transactions
-	Loaded          func()      // called when the log has been read
+	Low             func(*partition.Replica) bool // whether its disk is too full for new transactions
+	Loaded          func()                        // called when the log has been read
 	Metrics         *Metrics
 	Log             zerolog.Logger
 }

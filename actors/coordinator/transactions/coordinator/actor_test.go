@@ -71,7 +71,7 @@ func (s *stage) coordinator() kit.Address {
 		},
 		AbortInterval: time.Hour, CleanupInterval: time.Hour,
 		Metadata: kit.AddressFor("metadata", s.control), Brokers: kit.AddressFor("brokers", s.send),
-		Leader: s.leader, Low: s.broker.DiskLow.Load,
+		Leader: s.leader, Low: s.broker.LacksSpace,
 	}))
 }
 
@@ -450,7 +450,7 @@ func TestCoordinatorOfAnEarlierTermWritesNothing(t *testing.T) {
 			Settings: &Settings{
 				MaxTimeout: time.Minute, TxnVersion: func() int16 { return transaction.Version2 },
 			},
-			AbortInterval: time.Hour, CleanupInterval: time.Hour, Low: s.broker.DiskLow.Load,
+			AbortInterval: time.Hour, CleanupInterval: time.Hour, Low: s.broker.LacksSpace,
 			Metadata: kit.AddressFor("metadata", s.control), Brokers: kit.AddressFor("brokers", s.send), Leader: s.leader,
 		}
 		old := s.broker.System.Spawn("coordinator-0.old", Spec(options))

@@ -29,7 +29,8 @@ func (a *Actor) flush(c *kit.Context) {
 	var list []batch.Record
 	size := 0
 	largest := int(a.options.Replica.Config().MaxMessageBytes) - batch.HeaderSize
-	low, txnVersion, now := a.options.Low(), a.options.Settings.TxnVersion(), c.Now().UnixMilli()
+	low := a.options.Low(a.options.Replica)
+	txnVersion, now := a.options.Settings.TxnVersion(), c.Now().UnixMilli()
 	pending := a.pending
 	a.pending = nil
 	for _, one := range pending {
