@@ -4,7 +4,7 @@ SHELL       := bash
 .DEFAULT_GOAL := help
 MAKEFLAGS   += --no-print-directory
 .PHONY: help build run test verify test-changed vet lint unit plain race faults processes seeds report fuzz interop imports console \
-        answers-record bench bench-peers bench-publish bench-embedded lint-modules bench-short measure sim sim-hours soak dist packages \
+        answers-record bench bench-peers bench-publish bench-scale bench-embedded lint-modules bench-short measure sim sim-hours soak dist packages \
         bench-cluster bench-console bench-registry avro overload mistakes manual
 
 # Everything but `make race` is built in this one configuration, so Go compiles each package once. With -trimpath,
@@ -128,10 +128,16 @@ answers-record: ## ask Apache Kafka what tests/inprocess/answers compares with; 
 bench: ## measure the broker alone and beside a minimal program (the floor); needs only Go
 	go run ./tests/bench/peers -scenarios broker -systems chronik,floor -for 2s $(BENCH)
 
-bench-publish: ## measure for docs/internals/performance.md and the README, and rewrite their tables; needs root and 20 minutes
-	go run ./tests/bench/peers -scenarios published -rounds 3 -long-rounds 1 -fixed-rate-for 6s -steady 90s \
-	  -json tests/bench/published.json
-	go test -count=1 ./tests/bench/tables -update
+# The goals of the set scale compare with this release.
+BEFORE  = before=$$(tests/compat/upgrade/build.sh 0.3.0) || exit
+LENGTHS := -rounds 3 -long-rounds 1 -fixed-rate-for 4s -sustained 12s -stored-mib 1024
+
+bench-publish: ## measure for the manual and the README, rewrite their tables, and print the goals of bench-scale; needs root and 27 minutes
+	$(BEFORE); go run ./tests/bench/peers -scenarios published,scale $(LENGTHS) -before "$$before" \
+	  -json tests/bench/published.json; status=$$?; go test -count=1 ./tests/bench/tables -update && exit $$status
+
+bench-scale: ## measure sustained rates, shards and disks beside Kafka and release 0.3.0, and print their goals; needs root
+	$(BEFORE); go run ./tests/bench/peers -scenarios scale $(LENGTHS) -before "$$before" $(BENCH)
 
 bench-peers: ## measure beside Apache Kafka and NATS JetStream; needs Java, Maven and 90 minutes
 	go run ./tests/bench/peers $(BENCH_PEERS)

@@ -100,8 +100,8 @@ func newFlooder(t task, fail context.CancelCauseFunc) (*flooder, error) {
 	}
 	f := &flooder{task: t, fail: fail}
 	// A broker that stalls loses throughput; a timeout would add retries to its load.
-	options = append(options, kgo.MaxBufferedBytes(floodBytes/t.connections), kgo.MaxBufferedRecords(floodRecords),
-		kgo.RequestTimeoutOverhead(time.Minute))
+	options = append(options, kgo.MaxBufferedBytes(floodBytes/t.connections),
+		kgo.MaxBufferedRecords(floodRecords), kgo.RequestTimeoutOverhead(time.Minute))
 	for range t.connections {
 		producer, err := t.client(options...)
 		if err != nil {

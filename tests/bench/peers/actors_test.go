@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/ops/admin"
+	stats "github.com/chronik-go/chronik/tests/bench"
 )
 
 // The busiest actor of a kind has the part of its time that it has of its messages. Those that come and go
@@ -35,5 +36,22 @@ func TestBusiestActorOfEachKind(t *testing.T) {
 		if kinds[i] != c {
 			t.Errorf("got %+v, want %+v", kinds[i], c)
 		}
+	}
+}
+
+func TestSerialStageIsTheBusiestActorOfAnyKind(t *testing.T) {
+	kinds := []kindUsage{
+		{Kind: "conn", Cores: 0.3, Busiest: "conn-1", Own: 0.25},
+		{Kind: "wal", Cores: 0.5, Busiest: "wal", Own: 0.125},
+	}
+	moved := stats.Throughput{Bytes: 1000 * mib, Seconds: 2}
+	for onlyWAL, want := range map[bool]float64{false: 1, true: 0.5} {
+		got, _, err := stageFigures(kinds, 4*time.Second, moved, onlyWAL)
+		if err != nil || got[busiestStage] != want || got[busiestWAL] != 0.5 {
+			t.Errorf("got %v, %v, want %g ms/MiB", got, err, want)
+		}
+	}
+	if _, _, err := stageFigures(kinds[:1], time.Second, moved, false); err == nil {
+		t.Error("got no error for a profile without the WAL")
 	}
 }

@@ -28,7 +28,7 @@ func clusterCPUScenarios() []scenario {
 		{
 			name: "cpu-rf3", on: threeNodes, withoutKafka: true, allRounds: true,
 			about:   fmt.Sprintf("CPU of three nodes that receive and deliver %d records a second", clusterCPURate),
-			metrics: []metric{{figure: "broker CPU", unit: "ms"}}, run: fixedRateCPU,
+			metrics: []metric{{figure: "broker CPU", unit: "ms"}}, run: fixedRateCPU(clusterCPURate),
 		},
 	}
 }
@@ -38,15 +38,18 @@ func idleCPUPerNode(ctx context.Context, b *bench, s *system) (figures, error) {
 	return figures{"CPU per node": got["CPU"] / float64(len(s.nodes))}, err
 }
 
-func fixedRateCPU(ctx context.Context, b *bench, s *system) (figures, error) {
-	return b.onTopic(ctx, s, pacePartitions, func(topic string) (figures, error) {
-		var paced stats.FixedRateResult
-		used, err := usageDuring(s.nodes, func() (time.Duration, error) {
-			return runClientTimed(ctx, &paced, s.client, b.paceArgs(s, topic, clusterCPURate, pacePartitions)...)
+// fixedRateCPU measures the CPU time for receiving and delivering so many records a second.
+func fixedRateCPU(rate float64) runFunc {
+	return func(ctx context.Context, b *bench, s *system) (figures, error) {
+		return b.onTopic(ctx, s, pacePartitions, func(topic string) (figures, error) {
+			var paced stats.FixedRateResult
+			used, err := usageDuring(s.nodes, func() (time.Duration, error) {
+				return runClientTimed(ctx, &paced, s.client, b.paceArgs(s, topic, rate, pacePartitions)...)
+			})
+			if missing := paced.Lost + paced.Failed; err == nil && missing > 0 {
+				err = fmt.Errorf("%d records were lost or refused", missing)
+			}
+			return figures{"broker CPU": used.cpu.Seconds() * 1e3}, err
 		})
-		if missing := paced.Lost + paced.Failed; err == nil && missing > 0 {
-			err = fmt.Errorf("%d records were lost or refused", missing)
-		}
-		return figures{"broker CPU": used.cpu.Seconds() * 1e3}, err
-	})
+	}
 }

@@ -52,7 +52,8 @@ var smallSizes = sizes{
 // of them starts its own nodes.
 func dedicatedScenarios() []scenario {
 	all := slices.Concat(footprintScenarios(), restartScenarios(), storedScenarios(), coordinatorScenarios(),
-		compactionScenarios(), []scenario{scrubScenario, erasureScenario}, growthScenarios(), stageScenarios())
+		compactionScenarios(), []scenario{scrubScenario, erasureScenario}, growthScenarios(), stageScenarios(),
+		[]scenario{disksScenario})
 	for i := range all {
 		all[i].on, all[i].cold, all[i].withoutKafka = dedicated, true, true
 	}

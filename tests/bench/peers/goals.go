@@ -55,12 +55,13 @@ var writePathGoals = []goal{
 	{"cold read of one partition among 1,000: MiB/s", "consume-cold-p1000", "throughput", "", "", 200},
 }
 
-// everyRound names the scenarios whose goals bound the worst round. All other goals bound the median.
+// everyRound names the scenarios whose goals beside Kafka bound the worst round. All other goals bound the
+// median.
 var everyRound = []string{"latency-10000-rf3"}
 
 // goals lists the goals in the order of the report. The allocation counts are what the code needs plus a
 // small margin, so a change that exceeds them needs a reason.
-var goals = slices.Concat(writePathGoals, []goal{
+var goals = slices.Concat(scaleGoals, writePathGoals, []goal{
 	{"6 partitions, runs of 30 s: throughput / Kafka's", "produce-1k-long", "throughput", kafkaName, "", 1},
 	{"6 partitions, in memory: throughput / Kafka's", "produce-1k-memory", "throughput", kafkaName, "", 1.6},
 	{"100 partitions: disk bytes per byte", "produce-p100", diskBytes, "", "", 1.2},
@@ -70,7 +71,6 @@ var goals = slices.Concat(writePathGoals, []goal{
 	{"one record in flight: p50 / the floor's", "serial", "p50", floorName, "", 1.15},
 	{"syncs 2 ms longer, 64 connections: rate / Kafka's that syncs", "slow-disk-64", "rate", flushName, "", 5},
 	{"the same, 1,000 connections", "slow-disk-1000", "rate", flushName, "", 5},
-	{"three nodes: throughput / Kafka's", "produce-1k-rf3", "throughput", kafkaName, "", 1.5},
 	{"three nodes: memory under load / Kafka's", "produce-1k-rf3", "peak RSS", kafkaName, "", 0.25},
 	{"three nodes, one record in flight: rate / Kafka's", "serial-rf3", "rate", kafkaName, "", 2},
 	{"kill -9 of a leader to the next write: time / Kafka's", "failover-rf3", "time", kafkaName, "", 0.1},
@@ -136,7 +136,7 @@ type goalResult struct {
 }
 
 // evaluateGoals compares the rows with the goals. It omits goals that were not measured.
-func evaluateGoals(rows []row) []goalResult {
+func evaluateGoals(goals []goal, rows []row) []goalResult {
 	var all []goalResult
 	for i := range goals {
 		g := &goals[i]
@@ -145,7 +145,8 @@ func evaluateGoals(rows []row) []goalResult {
 			continue
 		}
 		if now, measured := g.now(r, rows); measured {
-			reached, strict := r.within(now.Median, g.bound), slices.Contains(everyRound, g.scenario)
+			reached := r.within(now.Median, g.bound)
+			strict := g.system == kafkaName && slices.Contains(everyRound, g.scenario)
 			if strict {
 				reached = r.within(now.Low, g.bound) && r.within(now.High, g.bound)
 			}
@@ -188,23 +189,28 @@ func (g *goal) now(r *row, rows []row) (now spread, measured bool) {
 	return spread{now.Median / unit, now.Low / unit, now.High / unit}, true
 }
 
-// printGoals writes the goals as a Markdown table.
-func printGoals(w io.Writer, all []goalResult) {
-	if len(all) == 0 {
+// printGoals writes the results as a Markdown table, followed by those of the wanted goals that have none.
+func printGoals(w io.Writer, results []goalResult, wanted []goal) {
+	if len(results)+len(wanted) == 0 {
 		return
 	}
 	fmt.Fprint(w, "\n| goal | now | wanted | |\n| --- | --- | --- | --- |\n")
-	for _, one := range all {
+	for _, r := range results {
 		sign, word := "≤", "missed"
-		if one.HigherIsBetter {
+		if r.HigherIsBetter {
 			sign = "≥"
 		}
-		if one.EveryRound {
+		if r.EveryRound {
 			sign = "in every round " + sign
 		}
-		if one.Reached {
+		if r.Reached {
 			word = "reached"
 		}
-		fmt.Fprintf(w, "| %s | %s | %s %g | %s |\n", one.What, one.Now, sign, one.Goal, word)
+		fmt.Fprintf(w, "| %s | %s | %s %g | %s |\n", r.What, r.Now, sign, r.Goal, word)
+	}
+	for _, g := range wanted {
+		if !slices.ContainsFunc(results, func(r goalResult) bool { return r.What == g.what }) {
+			fmt.Fprintf(w, "| %s | | %g | not measured |\n", g.what, g.bound)
+		}
 	}
 }

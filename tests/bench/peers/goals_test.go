@@ -34,9 +34,7 @@ func TestGoalsAreAboutWhatIsMeasured(t *testing.T) {
 
 // The three kinds of goals: beside another system, beside another scenario, and a figure as it is.
 func TestGoalsAreEvaluated(t *testing.T) {
-	was := goals
-	defer func() { goals = was }()
-	goals = []goal{
+	goals := []goal{
 		{"rate / Kafka's", "many", "rate", kafkaName, "", 2},
 		{"cost / that of few", "many", "cost", "", "few", 3},
 		{"cost", "many", "cost", "", "", 4},
@@ -52,7 +50,7 @@ func TestGoalsAreEvaluated(t *testing.T) {
 		{Scenario: "few", Figure: "cost", Runs: runs(2, 1)},
 	}
 	var text strings.Builder
-	printGoals(&text, evaluateGoals(rows))
+	printGoals(&text, evaluateGoals(goals, rows), nil)
 	for _, want := range []string{
 		"| rate / Kafka's | 1.50 | ≥ 2 | missed |", "| cost / that of few | 2 | ≤ 3 | reached |",
 		"| cost | 4 | ≤ 4 | reached |",
@@ -64,37 +62,51 @@ func TestGoalsAreEvaluated(t *testing.T) {
 	if strings.Contains(text.String(), "not measured") {
 		t.Errorf("got a goal of which nothing was measured: %s", text.String())
 	}
+	printGoals(&text, evaluateGoals(goals, rows), goals)
+	if got := strings.Count(text.String(), "| not measured |\n"); got != 1 {
+		t.Errorf("got %d wanted goals without a figure, want 1: %s", got, text.String())
+	}
 }
 
 func TestOneBadRoundMissesAGoalForEveryRound(t *testing.T) {
 	ratios := map[string]ratio{kafkaName: {spread: spread{Median: 0.1, Low: 0.1, High: 9}}}
 	for scenario, want := range map[string]bool{"latency-10000-rf3": false, "latency-half": true} {
-		got := evaluateGoals([]row{{Scenario: scenario, Figure: "p50", Ratios: ratios}})
+		got := evaluateGoals(goals, []row{{Scenario: scenario, Figure: "p50", Ratios: ratios}})
 		if len(got) != 1 || got[0].Reached != want {
 			t.Errorf("%s: got %+v, want reached %v", scenario, got, want)
 		}
 	}
 }
 
-func TestWritePathRunsOnlyTheSystemsThatItCompares(t *testing.T) {
-	chosen, err := choose(writePathSet)
-	if err != nil {
-		t.Fatal(err)
-	}
-	got := map[string]string{}
-	for _, sc := range chosen {
-		for _, name := range append([]string{chronikName, beforeName, kafkaName}, everyone...) {
-			if sc.includes(&system{name: name}) {
-				got[sc.name] += name + " "
+func TestSetsRunOnlyTheSystemsThatTheyCompare(t *testing.T) {
+	for list, wanted := range map[string]map[string]string{
+		writePathSet: {
+			"produce-1k": "chronik kafka floor ", "steady-p6": "chronik kafka ", "serial": "chronik before ",
+			"consume-cold-p1000": "chronik ", "produce-lz4": "",
+		},
+		scaleSet: {"serial": "chronik before floor ", "sustained-p6": "chronik kafka ", "consume-behind": ""},
+		"published,scale": {
+			"serial": "chronik before kafka kafka-flush nats floor ", "consume-behind": "chronik kafka ",
+			"small-batches-rf3": "chronik before ", "four-disks": "chronik ", "steady-p100": "",
+		},
+		"scale,sustained-p6": {"sustained-p6": "chronik before kafka ", "sustained-p1000": "chronik kafka "},
+	} {
+		chosen, err := choose(list)
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := map[string]string{}
+		for _, sc := range chosen {
+			for _, name := range append([]string{chronikName, beforeName, kafkaName}, everyone...) {
+				if sc.includes(&system{name: name}) {
+					got[sc.name] += name + " "
+				}
 			}
 		}
-	}
-	for name, want := range map[string]string{
-		"produce-1k": "chronik kafka floor ", "steady-p6": "chronik kafka ", "serial": "chronik before ",
-		"consume-cold-p1000": "chronik ", "produce-lz4": "",
-	} {
-		if got[name] != want {
-			t.Errorf("%s: got %q, want %q", name, got[name], want)
+		for name, want := range wanted {
+			if got[name] != want {
+				t.Errorf("%s in %s: got %q, want %q", name, list, got[name], want)
+			}
 		}
 	}
 }

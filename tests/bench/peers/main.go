@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
@@ -29,7 +30,8 @@ type bench struct {
 
 	args     []string // the command line
 	jsonFile string
-	revision string // Git commit of the server, if it was built here
+	revision string            // Git commit of the server, if it was built here
+	versions map[string]string // of the measured software
 	sizes    sizes
 	systems  []string // that take part
 	rounds   int
@@ -61,6 +63,11 @@ type bench struct {
 	rows    []row
 	kinds   []kindUsage
 
+	fastest float64 // most bytes a second that a flood has written on this testbed
+	// wanted are the goals of the chosen sets. Without any, all goals that were measured are reported.
+	wanted   []goal
+	warmUps  []warmUpRecord
+	seconds  map[string]float64 // by scenario
 	failures []failure
 }
 
@@ -77,24 +84,17 @@ func main() {
 }
 
 func run(ctx context.Context, args []string) error {
-	b := &bench{args: args, sizes: fullSizes, peaks: map[string]float64{}, reading: map[string]string{}}
+	b := &bench{
+		args: args, sizes: fullSizes, peaks: map[string]float64{}, reading: map[string]string{},
+		seconds: map[string]float64{},
+	}
 	var wanted, systems, folder, bundle string
 	flags := flag.NewFlagSet("bench-peers", flag.ContinueOnError)
+	b.defineLengths(flags)
 	flags.StringVar(&wanted, "scenarios", "peers", "comma-separated names, glob patterns, or the sets "+
-		"peers, broker, goals, published and write-path; list prints the names")
+		"peers, broker, goals, published, scale and write-path; list prints the names")
 	flags.StringVar(&systems, "systems", "chronik,kafka,kafka-flush,nats,nats-always,floor", "systems to run")
-	flags.IntVar(&b.rounds, "rounds", 5, "alternating runs of a scenario; without a goal at most three")
-	flags.DurationVar(&b.duration, "for", 3*time.Second, "length of one run")
-	flags.DurationVar(&b.fixedRate, "fixed-rate-for", 0, "length of a run at a fixed rate; 0: four times -for")
-	flags.DurationVar(&b.steady, "steady", 5*time.Minute, "length of a steady-state run, with its warm-up")
-	flags.DurationVar(&b.sustained, "sustained", 30*time.Second, "length of the flood of a sustained run")
-	flags.DurationVar(&b.sortAfter, "sort-after", 2*time.Second, "storage.sort_after where records outlive it")
-	flags.IntVar(&b.longRounds, "long-rounds", 3, "most rounds of a long scenario")
-	flags.IntVar(&b.storedMiB, "stored-mib", 2048, "MiB of records for start-stored and consume-cold-p1000")
-	flags.IntVar(&b.sizes.retainedMiB, "retained-mib", b.sizes.retainedMiB, "MiB retained in the steady state")
 	flags.StringVar(&b.profileDir, "cpuprofile", "", "save Chronik's CPU profiles in this directory")
-	flags.IntVar(&b.readMiB, "mib", 1024, "MiB that consumers read")
-	flags.DurationVar(&b.warm, "warm", 5*time.Second, "load on each system before it is measured; 0: none")
 	flags.BoolVar(&b.profile, "pprof", false, "let Chronik serve profiles and print where")
 	flags.BoolVar(&b.actors, "actors", false, "report the CPU use of each kind of actor; best with -for 10s")
 	flags.BoolVar(&b.short, "short", false, "one node beside the floor; fails on gross regressions")
@@ -134,11 +134,26 @@ func run(ctx context.Context, args []string) error {
 	if err != nil {
 		return err
 	}
-	if wanted == writePathSet && b.programs.before == "" {
-		return errors.New("the write-path scenarios compare with another build; name its server with -before")
+	if b.wanted = goalsOf(wanted); b.wanted != nil && b.programs.before == "" {
+		return errors.New("the sets scale and write-path compare with another build; name its server with -before")
 	}
 	b.systems = slices.DeleteFunc(b.systems, func(name string) bool { return !anyIncludes(chosen, name) })
 	return b.measure(ctx, folder, chosen)
+}
+
+// defineLengths defines the flags for the length and the size of runs.
+func (b *bench) defineLengths(flags *flag.FlagSet) {
+	flags.IntVar(&b.rounds, "rounds", 5, "alternating runs of a scenario; without a goal at most three")
+	flags.DurationVar(&b.duration, "for", 3*time.Second, "length of one run")
+	flags.DurationVar(&b.fixedRate, "fixed-rate-for", 0, "length of a run at a fixed rate; 0: four times -for")
+	flags.DurationVar(&b.steady, "steady", 5*time.Minute, "length of a steady-state run, with its warm-up")
+	flags.DurationVar(&b.sustained, "sustained", 30*time.Second, "length of the flood of a sustained run")
+	flags.DurationVar(&b.sortAfter, "sort-after", 2*time.Second, "storage.sort_after where records outlive it")
+	flags.IntVar(&b.longRounds, "long-rounds", 3, "most rounds of a long scenario")
+	flags.IntVar(&b.storedMiB, "stored-mib", 2048, "MiB of records for start-stored and consume-cold*-p1000")
+	flags.IntVar(&b.sizes.retainedMiB, "retained-mib", b.sizes.retainedMiB, "MiB retained in the steady state")
+	flags.IntVar(&b.readMiB, "mib", 1024, "MiB that consumers read")
+	flags.DurationVar(&b.warm, "warm", 3*time.Second, "length of one run of the warm-up; 0: no warm-up")
 }
 
 // measure runs the chosen scenarios with their files in folder, and reports the results.
@@ -153,6 +168,7 @@ func (b *bench) measure(ctx context.Context, folder string, chosen []*scenario) 
 	if err := b.prepare(ctx); err != nil {
 		return err
 	}
+	b.versions = b.findVersions()
 	if !b.short && b.warm > 0 {
 		// The kernel usually reuses the pages that were freed last, so this is enough for a flood.
 		if err := stats.TouchMemory(int64(2 * b.duration.Seconds() * maxBytesPerSecond)); err != nil {
@@ -160,39 +176,72 @@ func (b *bench) measure(ctx context.Context, folder string, chosen []*scenario) 
 		}
 	}
 	for _, on := range testbeds {
-		if err = b.runTestbed(ctx, on, chosen); err != nil {
-			break
+		if ctx.Err() == nil {
+			b.runTestbed(ctx, on, chosen)
 		}
 	}
-	return errors.Join(err, b.report(err != nil))
+	return errors.Join(ctx.Err(), b.report(ctx.Err() != nil))
 }
 
-// report prints the results, also of an interrupted run. It fails if Chronik failed a scenario, and with
-// -short if there is a regression.
+// result returns what was measured so far.
+func (b *bench) result(interrupted bool) (*result, error) {
+	reported := goals
+	if b.wanted != nil {
+		reported = b.wanted
+	}
+	machine, err := describeMachine()
+	return &result{
+		Command: "go run ./tests/bench/peers " + strings.Join(withoutPaths(b.args), " "),
+		Date:    time.Now().UTC().Format(time.DateOnly), Machine: machine, Versions: b.versions,
+		Rounds: b.rounds, Seconds: b.duration.Seconds(), Rows: b.rows, Goals: evaluateGoals(reported, b.rows),
+		Actors: b.kinds, WarmUps: b.warmUps, ScenarioSeconds: b.seconds, Failures: b.failures,
+		Interrupted: interrupted,
+	}, err
+}
+
+// withoutPaths replaces the absolute paths among args, which mean nothing on another machine, by their last
+// element.
+func withoutPaths(args []string) []string {
+	args = slices.Clone(args)
+	for i, arg := range args {
+		if filepath.IsAbs(arg) {
+			args[i] = filepath.Base(arg)
+		}
+	}
+	return args
+}
+
+// saveProgress writes the file of -json, so that a run that is killed keeps what it has.
+func (b *bench) saveProgress() {
+	if b.jsonFile == "" {
+		return
+	}
+	r, err := b.result(true)
+	if err == nil {
+		err = r.write(b.jsonFile)
+	}
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "the results so far are not saved:", err) // The last attempt fails the command.
+	}
+}
+
+// report prints the results, also of an interrupted run. It fails if a scenario failed, and with -short if
+// there is a regression.
 func (b *bench) report(interrupted bool) error {
+	r, err := b.result(interrupted)
 	printTable(os.Stdout, b.rows, b.systems)
 	printFailures(os.Stdout, b.failures)
 	printActorUsage(os.Stdout, b.kinds)
-	evaluated := evaluateGoals(b.rows)
-	printGoals(os.Stdout, evaluated)
-	machine, err := describeMachine()
-	if err != nil {
-		return err
-	}
-	r := result{
-		Command: "go run ./tests/bench/peers " + strings.Join(b.args, " "),
-		Date:    time.Now().UTC().Format(time.DateOnly),
-		Machine: machine, Versions: b.versions(), Rounds: b.rounds, Seconds: b.duration.Seconds(), Rows: b.rows,
-		Goals: evaluated, Actors: b.kinds, Failures: b.failures, Interrupted: interrupted,
-	}
+	printGoals(os.Stdout, r.Goals, b.wanted)
 	fmt.Println()
-	if err := r.write(b.jsonFile); err != nil {
+	if err := errors.Join(err, r.write(b.jsonFile)); err != nil {
 		return err
 	}
 	for _, f := range b.failures {
-		if f.System == chronikName {
-			return fmt.Errorf("%s failed in %s", f.System, f.Scenario)
-		}
+		err = errors.Join(err, fmt.Errorf("%s failed in %s", f.System, f.Scenario))
+	}
+	if err != nil {
+		return err
 	}
 	if worse := regressions(b.rows); b.short && len(worse) > 0 {
 		slices.Sort(worse)

@@ -70,6 +70,9 @@ func (f flood) run(ctx context.Context, b *bench, s *system) (figures, error) {
 		})
 		got := throughput(moved, used)
 		got[diskBytes] = float64(used.written) / float64(moved.Bytes)
+		if err == nil {
+			b.fastest = max(b.fastest, got["throughput"]*mib*float64(s.replicas))
+		}
 		if f.record == paceRecord {
 			b.peaks[s.name] = max(b.peaks[s.name], got["records/s"])
 		}
@@ -84,7 +87,11 @@ func (b *bench) prefaultPageCache() error {
 	if b.short || b.warm == 0 {
 		return nil
 	}
-	return stats.TouchCache(b.data, int64(b.duration.Seconds()*maxBytesPerSecond))
+	rate := float64(maxBytesPerSecond)
+	if b.fastest > 0 {
+		rate = min(rate, 1.25*b.fastest)
+	}
+	return stats.TouchCache(b.data, int64(b.duration.Seconds()*rate))
 }
 
 // throughput computes the figures of a run that moved bytes through a broker.
@@ -121,7 +128,9 @@ func (b *bench) onTopic(
 }
 
 // removeTopic deletes a topic and waits until its files are gone. kept is s.keptBytes before it was filled.
-func (b *bench) removeTopic(ctx context.Context, s *system, topic string, partitions int, kept float64) error {
+func (b *bench) removeTopic(
+	ctx context.Context, s *system, topic string, partitions int, kept float64,
+) error {
 	if err := s.deleteTopic(ctx, topic); err != nil {
 		return err
 	}
@@ -221,6 +230,22 @@ func consumeCold(ctx context.Context, b *bench, s *system) (figures, error) {
 		return nil, err
 	}
 	return b.read(ctx, s, "consume")
+}
+
+// consumeBehind reads from the disk, as a consumer does that is far behind, while a producer floods the node.
+func consumeBehind(ctx context.Context, b *bench, s *system) (figures, error) {
+	return b.onTopic(ctx, s, base.partitions, func(topic string) (figures, error) {
+		if err := errors.Join(b.syncData(), s.evict(), b.prefaultPageCache()); err != nil {
+			return nil, err
+		}
+		var got stats.BehindResult
+		err := runClient(ctx, &got, s.client, slices.Concat([]any{"behind"}, base.args(s, topic, b),
+			[]any{"-kept", b.reading[s.name], "-partitions", readPartitions, "-mib", b.readMiB})...)
+		return figures{
+			"throughput":                 float64(got.Consumed.Bytes) / mib / got.Consumed.Seconds,
+			"throughput of the producer": float64(got.Produced.Bytes) / mib / got.Produced.Seconds,
+		}, err
+	})
 }
 
 // evict drops the clean pages of all files of a single node from memory.

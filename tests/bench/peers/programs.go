@@ -142,8 +142,8 @@ func onDisk(dir string) error {
 	return nil
 }
 
-// versions returns the versions of the measured software.
-func (b *bench) versions() map[string]string {
+// findVersions returns the versions of the measured software.
+func (b *bench) findVersions() map[string]string {
 	versions := map[string]string{"go": runtime.Version(), chronikName: b.revision}
 	if b.kafka.version != "" {
 		versions["kafka"] = b.kafka.version

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"math"
 	"os"
 	"slices"
 	"strings"
@@ -65,8 +66,9 @@ func rowsOf(sc *scenario, runs map[string][]figures) []row {
 			Runs: map[string][]float64{}, Ratios: map[string]ratio{},
 		}
 		for name, all := range runs {
-			for _, one := range all {
-				if value, measured := one[l.figure]; measured {
+			for _, run := range all {
+				// JSON has no value for the result of a division by zero.
+				if value, measured := run[l.figure]; measured && !math.IsNaN(value) && !math.IsInf(value, 0) {
 					r.Runs[name] = append(r.Runs[name], value)
 				}
 			}
@@ -164,7 +166,10 @@ type result struct {
 	Rows     []row             `json:"rows"`
 	Goals    []goalResult      `json:"goals"`
 	Actors   []kindUsage       `json:"actors,omitempty"`
-	Failures []failure         `json:"failures,omitempty"`
+	WarmUps  []warmUpRecord    `json:"warm_ups,omitempty"`
+	// ScenarioSeconds is how long each scenario took with all its systems and rounds.
+	ScenarioSeconds map[string]float64 `json:"seconds_per_scenario"`
+	Failures        []failure          `json:"failures,omitempty"`
 	// Interrupted says that the run ended before all scenarios were measured.
 	Interrupted bool `json:"interrupted,omitempty"`
 }
@@ -178,5 +183,9 @@ func (r *result) write(file string) error {
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(file, append(text, '\n'), 0o644)
+	// A run that is killed meanwhile keeps its earlier results.
+	if err := os.WriteFile(file+".new", append(text, '\n'), 0o644); err != nil {
+		return err
+	}
+	return os.Rename(file+".new", file)
 }

@@ -4,7 +4,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -43,18 +42,18 @@ func (b *bench) start(ctx context.Context, chosen []*scenario) ([]*system, error
 }
 
 // runTestbed runs those of the chosen scenarios that use the testbed. It skips them if this machine cannot
-// provide it.
-func (b *bench) runTestbed(ctx context.Context, on testbed, chosen []*scenario) error {
+// provide it. If the testbed breaks, the scenarios that are left count as failed.
+func (b *bench) runTestbed(ctx context.Context, on testbed, chosen []*scenario) {
 	chosen = slices.DeleteFunc(slices.Clone(chosen), func(sc *scenario) bool { return sc.on != on })
 	if len(chosen) == 0 {
-		return nil
+		return
 	}
 	cleanUp, err := b.setUp(on)
 	if err != nil {
 		for _, sc := range chosen {
-			fmt.Fprintf(os.Stderr, "%s is left out: %v\n", sc.name, err)
+			b.leaveOut(sc, err)
 		}
-		return nil
+		return
 	}
 	defer cleanUp()
 	systems, err := b.start(ctx, chosen)
@@ -63,39 +62,58 @@ func (b *bench) runTestbed(ctx context.Context, on testbed, chosen []*scenario) 
 			_ = s.destroy() // the folder goes as a whole
 		}
 	}()
-	if err != nil {
-		return err
-	}
 	warm := false
-	for _, sc := range chosen {
-		if !sc.cold && !warm {
+	for i, sc := range chosen {
+		if err == nil && !sc.cold && !warm {
 			warm = true
-			for i, s := range systems {
-				if slices.ContainsFunc(systems[:i], s.sameNodes) {
-					continue
-				}
-				if err := b.warmUp(ctx, s); err != nil {
-					return b.withLogs(s, err)
-				}
-			}
+			b.warmUpAll(ctx, systems, chosen[i:])
 		}
-		if err := b.runScenario(ctx, sc, systems); err != nil {
-			return err
+		if err == nil {
+			sc.keepFixture = sc.sharesFixture && i+1 < len(chosen) && chosen[i+1].sharesFixture
+			begun := time.Now()
+			err = b.runScenario(ctx, sc, systems)
+			b.seconds[sc.name] = time.Since(begun).Seconds()
 		}
+		if ctx.Err() != nil {
+			return
+		}
+		if err != nil {
+			b.fail(sc, testbedName, err)
+		}
+		b.saveProgress()
 	}
-	return nil
 }
 
-// warmUp runs an unmeasured flood, so that the JVM has compiled its hot paths and the WAL recycles its files.
-func (b *bench) warmUp(ctx context.Context, s *system) error {
-	if b.warm == 0 {
-		return nil
+// warmUpAll warms up the systems, but not those whose shared nodes no scenario will use. A system that fails
+// stays: if it is broken, its first run replaces it.
+func (b *bench) warmUpAll(ctx context.Context, systems []*system, chosen []*scenario) {
+	used := slices.ContainsFunc(chosen, func(sc *scenario) bool { return !sc.newChronik })
+	for i, s := range systems {
+		if slices.ContainsFunc(systems[:i], s.sameNodes) || s.isChronik() && !used {
+			continue
+		}
+		if err := b.warmUp(ctx, s); err != nil && ctx.Err() == nil {
+			b.fail(chosen[0], s.name, b.withLogs(s, err))
+		}
 	}
-	rest := *b
-	rest.duration, rest.peaks, rest.scenario = b.warm, map[string]float64{}, ""
-	_, err := base.run(ctx, &rest, s)
-	b.topics = rest.topics
-	return err
+}
+
+// testbedName stands for the system in a failure that is not one of a run.
+const testbedName = "testbed"
+
+// fail records that a system lacks figures of a scenario.
+func (b *bench) fail(sc *scenario, system string, err error) {
+	fmt.Fprintf(os.Stderr, "%s %s: failed: %v\n", sc.name, system, err)
+	b.failures = append(b.failures, failure{Scenario: sc.name, System: system, Why: err.Error()})
+}
+
+// leaveOut skips a scenario that this machine cannot run. That is a failure if a table needs the scenario.
+func (b *bench) leaveOut(sc *scenario, err error) {
+	if sc.required {
+		b.fail(sc, testbedName, err)
+	} else {
+		fmt.Fprintf(os.Stderr, "%s is left out: %v\n", sc.name, err)
+	}
 }
 
 // roundsOf returns the number of rounds of sc. Three are enough for a scenario without a goal.
@@ -117,34 +135,27 @@ func (b *bench) roundsOf(sc *scenario) int {
 func (b *bench) runScenario(ctx context.Context, sc *scenario, running []*system) error {
 	if sc.needs != nil {
 		if err := sc.needs(ctx, b); err != nil {
-			fmt.Fprintf(os.Stderr, "%s is left out: %v\n", sc.name, err)
+			b.leaveOut(sc, err)
 			return nil
 		}
 	}
-	systems := slices.DeleteFunc(slices.Clone(running), func(s *system) bool { return !sc.includes(s) })
 	timeout := runTimeout
 	if sc.extraTime != nil {
 		timeout += sc.extraTime(b)
 	}
-	fixtures := map[*system]cleanupFunc{}
-	if sc.fixture != nil {
-		for _, s := range slices.Clone(systems) {
-			cleanUp, err := withTimeout(ctx, timeout, func(ctx context.Context) (cleanupFunc, error) {
-				return sc.fixture(ctx, b, s)
-			})
-			if err == nil {
-				fixtures[s] = cleanUp
-			} else if systems, err = b.skipSystem(ctx, sc, s, err, systems, running); err != nil {
-				return err
-			}
-		}
+	systems, err := b.createFixtures(ctx, sc, running, timeout)
+	if err != nil {
+		return err
 	}
 	runs := map[string][]figures{}
 	defer func() { b.rows = append(b.rows, rowsOf(sc, runs)...) }() // a run that ends early counts, too
 	defer func() { b.scenario = "" }()
 	for round := range b.roundsOf(sc) {
-		b.scenario, b.round = sc.name, round
 		for _, s := range slices.Clone(systems) {
+			if round >= b.longRounds && slices.Contains(sc.longFor, s.name) {
+				continue
+			}
+			b.scenario, b.round = sc.name, round
 			begun := time.Now()
 			got, err := withTimeout(ctx, timeout, func(ctx context.Context) (figures, error) {
 				return b.runProfiled(ctx, sc, s)
@@ -161,13 +172,46 @@ func (b *bench) runScenario(ctx context.Context, sc *scenario, running []*system
 				stats.Digits(got[first.figure]), first.unit, time.Since(begun).Seconds())
 		}
 	}
-	var errs []error
-	for _, s := range systems {
-		if cleanUp := fixtures[s]; cleanUp != nil {
-			errs = append(errs, cleanUp(ctx))
+	if sc.keepFixture {
+		return nil
+	}
+	return b.removeFixtures(ctx, sc, running)
+}
+
+// createFixtures returns the systems that run sc. Each has its fixture, or that of the scenario before.
+func (b *bench) createFixtures(
+	ctx context.Context, sc *scenario, running []*system, timeout time.Duration,
+) ([]*system, error) {
+	systems := slices.DeleteFunc(slices.Clone(running), func(s *system) bool { return !sc.includes(s) })
+	for _, s := range slices.Clone(systems) {
+		if sc.fixture == nil || s.removeFixture != nil {
+			continue
+		}
+		cleanUp, err := withTimeout(ctx, timeout, func(ctx context.Context) (cleanupFunc, error) {
+			return sc.fixture(ctx, b, s)
+		})
+		if err == nil {
+			s.removeFixture = cleanUp
+		} else if systems, err = b.skipSystem(ctx, sc, s, err, systems, running); err != nil {
+			return nil, err
 		}
 	}
-	return errors.Join(errs...)
+	return systems, nil
+}
+
+func (b *bench) removeFixtures(ctx context.Context, sc *scenario, running []*system) error {
+	for _, s := range running {
+		remove := s.removeFixture
+		if s.removeFixture = nil; remove == nil {
+			continue
+		}
+		if err := remove(ctx); err != nil {
+			if _, err := b.skipSystem(ctx, sc, s, err, nil, running); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 // runTimeout bounds one run of a scenario, and the creation of its fixture.
@@ -186,21 +230,19 @@ func withTimeout[T any](
 }
 
 // skipSystem records that s has failed, and recreates it for the following scenarios. It returns the systems
-// that continue with sc. A failure of Chronik or of the floor ends the whole benchmark, unless the nodes
-// existed only for the run that failed.
+// that continue with sc.
 func (b *bench) skipSystem(
 	ctx context.Context, sc *scenario, s *system, err error, systems, running []*system,
 ) ([]*system, error) {
-	isolated := sc.on.dedicated && sc.fixture == nil
-	if ctx.Err() != nil || !isolated && (s.name == chronikName || s.name == floorName) {
-		return nil, b.withLogs(s, fmt.Errorf("%s: %w", sc.name, err))
+	if ctx.Err() != nil {
+		return nil, err
 	}
-	fmt.Fprintf(os.Stderr, "%s %s: left out: %v\n", sc.name, s.name, err)
-	b.failures = append(b.failures, failure{Scenario: sc.name, System: s.name, Why: err.Error()})
+	b.fail(sc, s.name, b.withLogs(s, err))
+	b.scenario = "" // The warm-up of the new nodes is not measured.
 	if err := b.recreate(ctx, sc, s, running); err != nil {
 		return nil, b.withLogs(s, err)
 	}
-	return slices.DeleteFunc(slices.Clone(systems), func(one *system) bool { return one == s }), nil
+	return slices.DeleteFunc(slices.Clone(systems), func(other *system) bool { return other == s }), nil
 }
 
 // recreate replaces the nodes of s, and of the systems that share them, with new ones.
@@ -213,10 +255,10 @@ func (b *bench) recreate(ctx context.Context, sc *scenario, s *system, running [
 		return err
 	}
 	_ = s.destroy() // the folder goes as a whole
-	for _, one := range fresh {
+	for _, made := range fresh {
 		for _, old := range running {
-			if old.name == one.name {
-				*old = *one
+			if old.name == made.name {
+				*old = *made // without a fixture
 			}
 		}
 	}

@@ -4,7 +4,10 @@ package main
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -58,15 +61,95 @@ func TestSystemThatFailsIsLeftOut(t *testing.T) {
 	}
 }
 
-// What fails of our own ends the run.
-func TestFailureOfChronikIsNotLeftOut(t *testing.T) {
-	broken := errors.New("broken")
-	sc := &scenario{
-		name: "hard", on: single, metrics: []metric{{figure: "rate"}},
-		run: func(context.Context, *bench, *system) (figures, error) { return nil, broken },
+// useFakeChronik replaces all systems by one without processes.
+func useFakeChronik(t *testing.T) *bench {
+	was := makers
+	t.Cleanup(func() { makers = was })
+	makers = slices.Clone(makers[:1])
+	makers[0].make = func(context.Context, *bench, int) ([]*system, error) {
+		return []*system{{name: chronikName}}, nil
 	}
-	b := &bench{rounds: 1}
-	if err := b.runScenario(t.Context(), sc, []*system{{name: chronikName}}); !errors.Is(err, broken) {
-		t.Errorf("got %v, want %v", err, broken)
+	return &bench{
+		rounds: 1, systems: []string{chronikName}, seconds: map[string]float64{},
+		jsonFile: filepath.Join(t.TempDir(), "results.json"),
+	}
+}
+
+func fakeScenario(name string, run func() error) *scenario {
+	return &scenario{
+		name: name, on: single, cold: true, metrics: []metric{{figure: "rate"}},
+		run: func(context.Context, *bench, *system) (figures, error) { return figures{"rate": 1}, run() },
+	}
+}
+
+func TestFailureOfChronikFailsTheCommandAndKeepsTheOtherResults(t *testing.T) {
+	b := useFakeChronik(t)
+	var saved result
+	last := fakeScenario("last", func() error {
+		text, err := os.ReadFile(b.jsonFile)
+		return errors.Join(err, json.Unmarshal(text, &saved))
+	})
+	impossible := fakeScenario("impossible", nil)
+	impossible.required = true
+	impossible.needs = func(context.Context, *bench) error { return errors.New("not here") }
+	b.runTestbed(t.Context(), single, []*scenario{
+		fakeScenario("first", func() error { return nil }),
+		fakeScenario("hard", func() error { return errors.New("broken") }), impossible, last,
+	})
+	if !saved.Interrupted || len(saved.Failures) != 2 || len(saved.Rows[0].Runs[chronikName]) != 1 {
+		t.Errorf("saved before the last scenario: got %+v, want an incomplete run with two failures", saved)
+	}
+	if r := find(b.rows, "last", "rate"); r == nil || len(r.Runs[chronikName]) != 1 {
+		t.Errorf("got %+v, want a figure of the scenario after the failures", r)
+	}
+	want := "chronik failed in hard\ntestbed failed in impossible"
+	if err := b.report(false); err == nil || err.Error() != want {
+		t.Errorf("got %v, want %q", err, want)
+	}
+}
+
+func TestNeighboursShareAFixtureUntilTheNodesAreReplaced(t *testing.T) {
+	b := useFakeChronik(t)
+	var events []string
+	var chosen []*scenario
+	for _, name := range []string{"a", "b", "fails", "c", "other"} {
+		sc := fakeScenario(name, func() error {
+			if events = append(events, name); name == "fails" {
+				return errors.New("broken")
+			}
+			return nil
+		})
+		sc.sharesFixture = name != "other"
+		sc.fixture = func(context.Context, *bench, *system) (cleanupFunc, error) {
+			events = append(events, "create")
+			return func(context.Context) error { events = append(events, "remove"); return nil }, nil
+		}
+		chosen = append(chosen, sc)
+	}
+	b.runTestbed(t.Context(), single, chosen)
+	want := "create a b fails create c remove create other remove"
+	if got := strings.Join(events, " "); got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestWarmUpEndsWhenTheCostStopsFallingOrAtItsBound(t *testing.T) {
+	for _, c := range []struct {
+		costs   []float64
+		runs    int
+		settled bool
+	}{
+		{[]float64{9, 5, 4, 3.9, 1}, 4, true}, {[]float64{4, 5, 1}, 2, true},
+		{[]float64{10, 9, 8, 7, 6, 5, 4, 3, 2}, maxWarmUpRuns, false},
+	} {
+		b, runs := &bench{}, 0
+		run := func(context.Context, *bench, *system) (figures, error) {
+			runs++
+			return figures{"broker CPU": c.costs[runs-1]}, nil
+		}
+		err := b.repeatUntilWarm(t.Context(), &system{}, "", run)
+		if err != nil || runs != c.runs || b.warmUps[0].Settled != c.settled {
+			t.Errorf("%v: got %+v, %v, want %d runs", c.costs, b.warmUps, err, c.runs)
+		}
 	}
 }

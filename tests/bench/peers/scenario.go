@@ -34,7 +34,17 @@ type scenario struct {
 	cold bool
 	// fixture, if set, creates the state that all rounds use, once for each system.
 	fixture fixture
-	run     runFunc
+	// sharesFixture marks neighbours with the same fixture, which their runs do not change.
+	sharesFixture bool
+	// keepFixture says that the next scenario that runs is such a neighbour.
+	keepFixture bool
+	run         runFunc
+	// newChronik says that each run starts a new node of Chronik, and uses the shared nodes of other systems.
+	newChronik bool
+	// required makes it a failure if this machine cannot run the scenario.
+	required bool
+	// longFor names the systems for which the scenario is a long one.
+	longFor []string
 	// long scenarios run three times at most.
 	long bool
 	// once limits the scenario to one round.
@@ -115,9 +125,9 @@ var latencyMetrics = []metric{
 
 // scenarios in the order in which they run.
 var scenarios = slices.Concat(idleScenarios(), []scenario{startScenario}, produceScenarios(),
-	readScenarios(), tlsScenarios(), paceScenarios(), shareScenarios(), officialScenarios(), sustainedScenarios(),
-	clusterCPUScenarios(), clusterScenarios(), slowScenarios(), groupCommitScenarios(), dedicatedScenarios(),
-	[]scenario{hungDiskScenario}, steadyScenarios())
+	readScenarios(), tlsScenarios(), paceScenarios(), shareScenarios(), officialScenarios(),
+	sustainedScenarios(), clusterCPUScenarios(), clusterScenarios(), slowScenarios(), groupCommitScenarios(),
+	dedicatedScenarios(), []scenario{hungDiskScenario}, steadyScenarios())
 
 // base is the case that the other floods differ from in one thing.
 var base = flood{record: 1024, partitions: 6, acks: "all", compression: "none"}
@@ -164,11 +174,19 @@ func readScenarios() []scenario {
 	return []scenario{
 		{
 			name: "consume", about: "all records from the start, in the page cache", on: single, metrics: metrics,
-			others: []string{floorName}, fixture: readFixture, run: consume,
+			others: []string{floorName}, fixture: readFixture, sharesFixture: true, run: consume,
 		},
 		{
 			name: "consume-cold", about: "the same from the disk", on: single, metrics: metrics,
-			others: []string{floorName}, fixture: readFixture, run: consumeCold,
+			others: []string{floorName}, fixture: readFixture, sharesFixture: true, run: consumeCold,
+		},
+		{
+			name: "consume-behind", about: "the same while another topic is flooded", on: single,
+			metrics: []metric{
+				{figure: "throughput", unit: "MiB/s", higherIsBetter: true},
+				{figure: "throughput of the producer", unit: "MiB/s", higherIsBetter: true},
+			},
+			fixture: readFixture, sharesFixture: true, run: consumeBehind,
 		},
 		{
 			name: "consume-groups", about: "ten groups read it at the same time", on: single, metrics: metrics,
@@ -242,7 +260,7 @@ func clusterScenarios() []scenario {
 		},
 		{
 			name: "failover-rf3", about: "kill -9 of the leader to the next acknowledged write", on: threeNodes,
-			metrics: []metric{{figure: "time", unit: "ms"}}, run: failover,
+			metrics: []metric{{figure: "time", unit: "ms"}}, run: failover, longFor: []string{kafkaName},
 		},
 	}
 }

@@ -11,31 +11,49 @@ import (
 	"strings"
 )
 
-// published names the scenarios of docs/internals/performance.md, each with the systems that run it in
-// addition to Chronik and Kafka. Package tests/bench/tables chooses the rows.
+// published names the scenarios of docs/internals/performance.md, each with the systems that its tables
+// compare Chronik with. Package tests/bench/tables chooses the rows.
 var published = map[string][]string{
-	"idle-1": {natsName}, "start": {natsName},
-	"produce-1k": {flushName, floorName, natsName}, "produce-p100": nil, "produce-p1000": nil,
-	"consume": {floorName}, "consume-cold": nil, "serial": {flushName, floorName, natsName},
-	"latency-1000": nil, "latency-half": nil,
-	"produce-1k-rf3": {flushName}, "latency-10000-rf3": nil, "failover-rf3": nil,
-	"hung-disk-rf3": nil, "steady-p100": nil,
+	"idle-1": {kafkaName, natsName}, "start": {kafkaName, natsName},
+	"produce-1k": {kafkaName, flushName, floorName, natsName}, "produce-p100": {kafkaName},
+	"produce-p1000": {kafkaName}, "consume": {kafkaName, floorName}, "consume-cold": {kafkaName},
+	"consume-behind": {kafkaName}, "serial": {kafkaName, flushName, floorName, natsName},
+	"latency-1000": {kafkaName}, "latency-half": {kafkaName},
+	"sustained-p6": {kafkaName}, "sustained-p100": {kafkaName}, "sustained-p1000": {kafkaName},
+	"sustained-compacted": {kafkaName},
+	"produce-1k-rf3":      {kafkaName, flushName}, "latency-10000-rf3": {kafkaName}, "failover-rf3": {kafkaName},
+	"hung-disk-rf3": {kafkaName}, "stage-shards1": nil, "stage-shards4": nil, "four-disks": nil,
 }
 
 const (
 	publishedSet = "published"
+	scaleSet     = "scale"
 	writePathSet = "write-path"
 )
 
-// writePathSystems returns the systems that writePathGoals need in a scenario, or nil if it has no such goal.
-func writePathSystems(scenario string) (systems []string) {
-	for _, g := range writePathGoals {
+// goalSets are the sets that compare with another build, and have their own table of goals.
+var goalSets = map[string][]goal{scaleSet: scaleGoals, writePathSet: writePathGoals}
+
+// systemsIn returns the systems that a set needs in a scenario. It returns nil if the scenario is not in the
+// set, or if that is neither publishedSet nor one of goalSets.
+func systemsIn(set, scenario string) (systems []string) {
+	if others, found := published[scenario]; found && set == publishedSet {
+		return append([]string{chronikName}, others...)
+	}
+	for _, g := range goalSets[set] {
 		if g.scenario == scenario {
 			systems = append(systems, chronikName, cmp.Or(g.system, chronikName))
 		}
 	}
-	slices.Sort(systems)
-	return slices.Compact(systems)
+	return systems
+}
+
+// goalsOf returns the goals of the sets in a comma-separated list of selectors, or nil if there are none.
+func goalsOf(list string) (all []goal) {
+	for selector := range strings.SplitSeq(list, ",") {
+		all = append(all, goalSets[selector]...)
+	}
+	return all
 }
 
 // anyIncludes reports whether the named system runs one of the chosen scenarios.
@@ -52,17 +70,15 @@ func (sc *scenario) matches(selector string) bool {
 		return sc.withoutKafka || sc.name == "produce-1k" || sc.name == "consume"
 	case "goals":
 		return hasGoal(sc.name)
-	case writePathSet:
-		return writePathSystems(sc.name) != nil
-	case publishedSet:
-		_, found := published[sc.name]
-		return found
+	case publishedSet, scaleSet, writePathSet:
+		return systemsIn(selector, sc.name) != nil
 	}
 	matched, _ := path.Match(selector, sc.name) // A malformed pattern matches nothing.
 	return matched
 }
 
 // choose returns the scenarios that match a comma-separated list of selectors, in the order of scenarios.
+// A scenario that only sets select is run with the systems that those need.
 func choose(list string) ([]*scenario, error) {
 	selectors := strings.Split(list, ",")
 	for _, selector := range selectors {
@@ -72,21 +88,23 @@ func choose(list string) ([]*scenario, error) {
 	}
 	var chosen []*scenario
 	for _, sc := range scenarios {
-		switch list {
-		case writePathSet:
-			sc.only = writePathSystems(sc.name)
-		case publishedSet:
-			sc.others = published[sc.name]
+		matching := slices.DeleteFunc(slices.Clone(selectors), func(s string) bool { return !sc.matches(s) })
+		if len(matching) == 0 {
+			continue
 		}
-		if slices.ContainsFunc(selectors, sc.matches) {
-			chosen = append(chosen, &sc)
+		if !slices.ContainsFunc(matching, func(s string) bool { return systemsIn(s, sc.name) == nil }) {
+			sc.only, sc.required = nil, true
+			for _, set := range matching {
+				sc.only = append(sc.only, systemsIn(set, sc.name)...)
+			}
 		}
+		chosen = append(chosen, &sc)
 	}
 	return chosen, nil
 }
 
 func printScenarios(w io.Writer) {
 	for i := range scenarios {
-		fmt.Fprintf(w, "%-22s %s\n", scenarios[i].name, scenarios[i].about)
+		fmt.Fprintf(w, "%-24s %s\n", scenarios[i].name, scenarios[i].about)
 	}
 }

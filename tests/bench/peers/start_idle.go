@@ -15,7 +15,7 @@ import (
 var startScenario = scenario{
 	name: "start", about: "start of the process on an empty directory to the first acknowledged write",
 	on: single, cold: true, others: []string{natsName, "nats-always"}, run: start,
-	metrics: []metric{{figure: "time", unit: "ms"}},
+	metrics: []metric{{figure: "time", unit: "ms"}}, longFor: []string{kafkaName},
 }
 
 func start(ctx context.Context, b *bench, s *system) (figures, error) {
@@ -54,14 +54,15 @@ func idleScenarios() []scenario {
 	var all []scenario
 	for _, partitions := range []int{1, 1000, maxPartitions} {
 		var others []string
+		run := idle
 		if partitions == 1 {
-			others = []string{natsName, "nats-always"}
+			others, run = []string{natsName, "nats-always"}, idleBriefly
 		}
 		all = append(all, scenario{
 			name: fmt.Sprintf("idle-%d", partitions), on: testbedFor(partitions), cold: true, others: others,
 			metrics: []metric{{figure: "CPU", unit: "% of a core"}, {figure: "RSS", unit: "MiB"}},
 			about:   fmt.Sprintf("a node that holds %d empty partitions", partitions),
-			fixture: idleFixture(partitions), run: idle,
+			fixture: idleFixture(partitions), run: run,
 		})
 	}
 	return all
@@ -79,6 +80,11 @@ func idleFixture(partitions int) func(context.Context, *bench, *system) (cleanup
 
 func idle(ctx context.Context, b *bench, s *system) (figures, error) {
 	return idleFor(ctx, s, b.duration)
+}
+
+// idleBriefly is enough where the memory matters, and not the CPU use.
+func idleBriefly(ctx context.Context, b *bench, s *system) (figures, error) {
+	return idleFor(ctx, s, b.duration/3)
 }
 
 // idleFor measures the CPU use of the nodes over a duration, and the largest RSS at its end.

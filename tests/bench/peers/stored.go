@@ -26,6 +26,10 @@ func storedScenarios() []scenario {
 	size := metric{figure: storedSize, unit: "GiB"}
 	starts := &storedNodes{partitions: 100, nodes: map[string]*system{}}
 	reads := &storedNodes{partitions: 1000, nodes: map[string]*system{}}
+	aged := &storedNodes{partitions: 1000, aged: true, nodes: map[string]*system{}}
+	readMetrics := []metric{
+		{figure: "throughput", unit: "MiB/s", higherIsBetter: true}, {figure: "batch size", unit: "KiB"}, size,
+	}
 	all := []scenario{
 		{
 			name: "start-stored", about: "start after a shutdown until 100 partitions list all their records",
@@ -34,10 +38,11 @@ func storedScenarios() []scenario {
 		},
 		{
 			name: "consume-cold-p1000", about: "one partition among 1,000 from the disk, soon after a flood",
-			metrics: []metric{
-				{figure: "throughput", unit: "MiB/s", higherIsBetter: true}, {figure: "batch size", unit: "KiB"}, size,
-			},
-			fixture: reads.create, run: reads.readCold,
+			metrics: readMetrics, fixture: reads.create, run: reads.readCold,
+		},
+		{
+			name: "consume-cold-aged-p1000", about: "the same after the records have outlived storage.sort_after",
+			metrics: readMetrics, fixture: aged.create, run: aged.readCold,
 		},
 	}
 	for i := range all {
@@ -56,11 +61,16 @@ func storedScenarios() []scenario {
 // storedNodes holds a filled node for each system.
 type storedNodes struct {
 	partitions int
+	aged       bool // the node sorts all that it ever will before it is measured
 	nodes      map[string]*system
 }
 
 func (n *storedNodes) create(ctx context.Context, b *bench, s *system) (cleanupFunc, error) {
-	node, err := b.startNew(ctx, s.name, 1)
+	var env []string
+	if n.aged {
+		env = []string{b.sortEnv()}
+	}
+	node, err := b.startNew(ctx, s.name, 1, env...)
 	if err != nil {
 		return nil, err
 	}
@@ -68,6 +78,9 @@ func (n *storedNodes) create(ctx context.Context, b *bench, s *system) (cleanupF
 	for left := b.storedMiB; left > 0 && err == nil; left -= fillStepMiB {
 		err = runClient(ctx, nil, node.client, "produce", "-broker", node.seeds(), "-topic", storedTopic,
 			"-mib", min(left, fillStepMiB), "-record", base.record, "-spread")
+	}
+	if err == nil && n.aged {
+		_, err = b.sorting(node).await(ctx, node)
 	}
 	if err = errors.Join(err, b.settle(node)); err != nil {
 		return nil, errors.Join(b.withLogs(node, err), node.destroy())

@@ -45,7 +45,7 @@ func sustainedScenarios() []scenario {
 		about: fmt.Sprintf("%v, with %d random keys, until the topic is compacted", base, compactedKeys),
 	})
 	for i := range all {
-		all[i].on, all[i].long = single, true
+		all[i].on, all[i].long, all[i].newChronik = single, true, true
 		all[i].extraTime = func(b *bench) time.Duration { return 2*b.sustained + maxBacklogWait }
 		all[i].needs = func(_ context.Context, b *bench) error {
 			return checkFreeSpace(b.data, int64(2*b.sustained.Seconds()*maxBytesPerSecond))
@@ -88,7 +88,8 @@ func (b *bench) onOwnTopic(
 // runSustained measures the second of two floods. The first one warms the broker up for this load. It also
 // leaves as many records after Chronik's last checkpoint, which are not due yet, as the second will.
 func (f flood) runSustained(ctx context.Context, b *bench, s *system) (figures, error) {
-	return b.onOwnTopic(ctx, s, f.partitions, []string{b.sortEnv()}, func(s *system, topic string) (figures, error) {
+	env := []string{b.sortEnv()}
+	return b.onOwnTopic(ctx, s, f.partitions, env, func(s *system, topic string) (figures, error) {
 		load, err := f.connect(b, s, topic, "-lag-mib", maxLagMiB)
 		if err != nil {
 			return nil, err
@@ -120,7 +121,9 @@ func (f flood) runSustained(ctx context.Context, b *bench, s *system) (figures, 
 // logs only every 15 s.
 func sustainCompacted(ctx context.Context, b *bench, s *system) (figures, error) {
 	configured := *s
-	configured.configs = map[string]string{"cleanup.policy": "compact", "segment.bytes": fmt.Sprint(compactedSegment)}
+	configured.configs = map[string]string{
+		"cleanup.policy": "compact", "segment.bytes": fmt.Sprint(compactedSegment),
+	}
 	// Neither broker compacts the active segment, or a log of which at most half is dirty.
 	clean := int64(2*compactedKeys*(base.record+recordOverhead) + base.partitions*compactedSegment)
 	return b.onOwnTopic(ctx, &configured, base.partitions, nil, func(s *system, topic string) (figures, error) {
@@ -132,10 +135,11 @@ func sustainCompacted(ctx context.Context, b *bench, s *system) (figures, error)
 		if err := b.prefaultPageCache(); err != nil {
 			return nil, err
 		}
-		run, err := b.sustain(ctx, s, load, 2*b.sustained, backlog{quiet: time.Second, pending: func() (bool, error) {
+		compacting := backlog{quiet: time.Second, pending: func() (bool, error) {
 			size, err := s.logSize(topic, base.partitions)
 			return size > clean, err
-		}})
+		}}
+		run, err := b.sustain(ctx, s, load, 2*b.sustained, compacting)
 		if err == nil && run.moved.Bytes <= clean {
 			err = fmt.Errorf("%d MiB need no compaction; -sustained is too short", run.moved.Bytes/mib)
 		}

@@ -35,6 +35,8 @@ type system struct {
 	configs  map[string]string // of each topic
 	replicas int
 	isNATS   bool // speaks another protocol than Kafka's; its client makes the topics too
+	// removeFixture is set while the nodes have the fixture of a scenario.
+	removeFixture cleanupFunc
 }
 
 // maker prepares nodes with fresh data and does not start them.

@@ -60,7 +60,7 @@ func testbedFor(partitions int) testbed {
 
 // setUp makes on the current testbed. It fails if this machine cannot provide it.
 func (b *bench) setUp(on testbed) (cleanUp func(), err error) {
-	b.on, b.data, cleanUp = on, b.dir, func() {}
+	b.on, b.data, b.fastest, cleanUp = on, b.dir, 0, func() {}
 	switch {
 	case on.syncDelay > 0:
 		err = b.checkSyncDelay()

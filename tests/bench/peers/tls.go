@@ -11,15 +11,11 @@ import (
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/pem"
-	"fmt"
-	"math"
 	"math/big"
 	"net"
 	"os"
 	"path/filepath"
 	"time"
-
-	stats "github.com/chronik-go/chronik/tests/bench"
 )
 
 // tlsScenarios are the base cases on encrypted listeners.
@@ -32,45 +28,12 @@ func tlsScenarios() []scenario {
 	return []scenario{
 		{
 			name: "produce-tls", about: base.String() + ", over TLS", on: single, metrics: metrics,
-			fixture: warmedUp(nil, produces), run: produces,
+			fixture: warmedUp(nil, "producing over TLS", produces), run: produces,
 		},
 		{
 			name: "consume-tls", about: "all records from the start, over TLS", on: single, metrics: metrics,
-			fixture: warmedUp(readFixture, consumes), run: consumes,
+			fixture: warmedUp(readFixture, "consuming over TLS", consumes), run: consumes,
 		},
-	}
-}
-
-// A system is warm when a run costs more than warmRatio times the previous run, or after maxWarmUpRuns.
-const (
-	warmRatio     = 0.9
-	maxWarmUpRuns = 8
-)
-
-// warmedUp returns a fixture that calls first, if set, and then repeats the run until its cost stops falling.
-// The JVM compiles its ciphers during use, so Kafka's first run costs four to eight times as much as later
-// ones.
-func warmedUp(first fixture, same runFunc) fixture {
-	return func(ctx context.Context, b *bench, s *system) (cleanUp cleanupFunc, err error) {
-		if first != nil {
-			if cleanUp, err = first(ctx, b, s); err != nil {
-				return nil, err
-			}
-		}
-		before := math.Inf(1)
-		for range maxWarmUpRuns {
-			got, err := same(ctx, b, s)
-			if err != nil {
-				return nil, err
-			}
-			cost := got["broker CPU"]
-			fmt.Fprintf(os.Stderr, "%s gets warm over TLS: %s ms/MiB\n", s.name, stats.Digits(cost))
-			if cost > warmRatio*before {
-				break
-			}
-			before = cost
-		}
-		return cleanUp, nil
 	}
 }
 

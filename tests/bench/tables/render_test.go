@@ -19,6 +19,14 @@ type results struct {
 	Rows              []measurement
 	Failures          []struct{ Scenario, System string }
 	Interrupted       bool
+	WarmUps           []warmUp `json:"warm_ups"`
+}
+
+type warmUp struct {
+	System  string
+	Nodes   int
+	Seconds float64
+	Settled bool
 }
 
 type measurement struct {
@@ -66,6 +74,7 @@ func (r *results) describe() string {
 	fmt.Fprintf(&b, "- Versions: Chronik %s, %s; Kafka %s, %s%s.\n",
 		v["chronik"], v["go"], v["kafka"], v["java"], strings.TrimSuffix("; "+v["nats"], "; "))
 	fmt.Fprintf(&b, "- Run on %s, %d rounds of %g s: `%s`\n", r.Date, r.Rounds, r.Seconds, r.Command)
+	b.WriteString(r.describeWarmUp())
 	if r.Interrupted {
 		b.WriteString("- The run ended early, so scenarios or rounds are missing.\n")
 	}
@@ -82,6 +91,33 @@ func (r *results) describe() string {
 					measured.Scenario, system, most)
 			}
 		}
+	}
+	return b.String()
+}
+
+func (r *results) describeWarmUp() string {
+	seconds, end := map[int]float64{}, ", until its cost stopped falling"
+	for _, w := range r.WarmUps {
+		if w.System != "kafka" {
+			continue
+		}
+		if seconds[w.Nodes] += w.Seconds; !w.Settled {
+			end = "; its cost was still falling"
+		}
+	}
+	if len(seconds) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("- Kafka's warm-up took %.0f s on one node and %.0f s on three%s.\n",
+		seconds[1], seconds[3], end)
+}
+
+// renderAlone returns a table of Chronik's figures as Markdown.
+func (r *results) renderAlone(rows []row) string {
+	var b strings.Builder
+	b.WriteString("| measure | Chronik |\n| --- | --- |\n")
+	for _, row := range rows {
+		fmt.Fprintf(&b, "| %s | %s |\n", row.label, r.median(r.find(row), "chronik"))
 	}
 	return b.String()
 }

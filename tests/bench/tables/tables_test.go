@@ -3,6 +3,7 @@ package tables
 import (
 	"encoding/json"
 	"os"
+	"strings"
 	"testing"
 
 	"github.com/chronik-go/chronik/tests/harness/page"
@@ -45,7 +46,12 @@ var besideKafka = []row{
 	produceRF3,
 	{"consume from the page cache", "consume", "throughput"},
 	{"consume from the disk", "consume-cold", "throughput"},
-	{"steady, 100 partitions", "steady-p100", "throughput"},
+	{"consume from the disk during a flood", "consume-behind", "throughput"},
+	{"produce meanwhile", "consume-behind", "throughput of the producer"},
+	{"sustained, 6 partitions", "sustained-p6", "throughput"},
+	{"sustained, 100 partitions", "sustained-p100", "throughput"},
+	{"sustained, 1,000 partitions", "sustained-p1000", "throughput"},
+	{"sustained, compacted topic", "sustained-compacted", "throughput"},
 	serial,
 	{"1,000 records/s, p50", "latency-1000", "p50"},
 	{"1,000 records/s, p99", "latency-1000", "p99"},
@@ -55,10 +61,23 @@ var besideKafka = []row{
 	p99RF3, start, failover, hungDisk, produceCPU,
 	{"broker CPU, produce, 100 partitions", "produce-p100", "broker CPU"},
 	{"broker CPU, produce, 1,000 partitions", "produce-p1000", "broker CPU"},
+	{"broker CPU, sustained, 6 partitions", "sustained-p6", "broker CPU"},
+	{"broker CPU, sustained, 100 partitions", "sustained-p100", "broker CPU"},
+	{"broker CPU, sustained, 1,000 partitions", "sustained-p1000", "broker CPU"},
+	{"broker CPU, sustained, compacted topic", "sustained-compacted", "broker CPU"},
 	consumeCPU, idleMemory,
 	{"peak memory of a node, produce, three nodes", "produce-1k-rf3", "peak RSS"},
 	{"disk bytes per byte produced, 1,000 partitions", "produce-p1000", diskBytes},
-	{"peak disk use per live byte, steady", "steady-p100", "peak disk use per live byte"},
+	{"disk bytes per byte, sustained, 1,000 partitions", "sustained-p1000", diskBytes},
+	{"peak disk use per live byte, sustained, 100 partitions", "sustained-p100", "peak disk use per live byte"},
+}
+
+// scaling has the figures of Chronik alone.
+var scaling = []row{
+	{"CPU of the busiest actor, one shard", "stage-shards1", "busiest serial stage"},
+	{"CPU of the busiest actor, four shards", "stage-shards4", "busiest serial stage"},
+	{"produce, one disk that writes 16 MiB/s", "four-disks", "one disk"},
+	{"produce, four such disks", "four-disks", "four disks"},
 }
 
 var headline = []row{start, failover, idleMemory, produce, produce100, produceRF3, p99RF3, serial}
@@ -83,6 +102,7 @@ func TestTablesMatchTheJSON(t *testing.T) {
 		t.Fatal(err)
 	}
 	page.Compare(t, root+performance, "bench-run", r.describe())
+	page.Compare(t, root+performance, "bench-scaling", r.renderAlone(scaling))
 	for _, table := range tables {
 		page.Compare(t, root+table.file, "bench-"+table.name, r.render(table))
 	}
@@ -101,6 +121,14 @@ func TestRenderShowsRangesAndGaps(t *testing.T) {
 `
 	if got := r.render(table{performance, "", "other", "Other", rows, unranked}); got != want {
 		t.Errorf("got\n%swant\n%s", got, want)
+	}
+}
+
+func TestDescriptionHasTheWarmUp(t *testing.T) {
+	r := results{WarmUps: []warmUp{{"kafka", 1, 10, true}, {"kafka", 1, 20, true}, {"kafka", 3, 40, false}}}
+	want := "- Kafka's warm-up took 30 s on one node and 40 s on three; its cost was still falling.\n"
+	if got := r.describe(); !strings.HasSuffix(got, want) {
+		t.Errorf("got\n%swant at its end\n%s", got, want)
 	}
 }
 

@@ -1,0 +1,168 @@
+//go:build linux
+
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/chronik-go/chronik/tests/harness/drive"
+)
+
+const (
+	// diskRate is so low that two cores can keep four disks busy.
+	diskRate     = 16 * mib
+	limitedDisks = 4
+	diskSpeedup  = "four disks beside one"
+)
+
+// disksScenario limits loop devices with the kernel's I/O throttle, which counts all that a node writes.
+var disksScenario = scenario{
+	name: "four-disks", long: true, run: floodDisks, only: []string{chronikName},
+	about: fmt.Sprintf("a flood of 16 partitions on four disks and on one, each of which writes %d MiB/s",
+		diskRate/mib),
+	metrics: []metric{
+		{figure: diskSpeedup, unit: "x", higherIsBetter: true},
+		{figure: "one disk", unit: "MiB/s", higherIsBetter: true},
+		{figure: "four disks", unit: "MiB/s", higherIsBetter: true},
+	},
+	needs: func(_ context.Context, b *bench) error {
+		disks, err := b.newThrottledDisks(1)
+		if err != nil {
+			return fmt.Errorf("it needs root, loop devices, mkfs.ext4 and the cgroup controller of I/O: %w", err)
+		}
+		return disks.close()
+	},
+}
+
+func floodDisks(ctx context.Context, b *bench, _ *system) (figures, error) {
+	alone, err := b.rateOnDisks(ctx, 1)
+	if err != nil {
+		return nil, err
+	}
+	together, err := b.rateOnDisks(ctx, limitedDisks)
+	return figures{diskSpeedup: together / alone, "one disk": alone, "four disks": together}, err
+}
+
+// rateOnDisks returns the MiB/s of a new node with count throttled disks.
+func (b *bench) rateOnDisks(ctx context.Context, count int) (rate float64, err error) {
+	disks, err := b.newThrottledDisks(count)
+	if err != nil {
+		return 0, err
+	}
+	defer func() { err = errors.Join(err, disks.close()) }()
+	made, err := makeChronik(ctx, b, 1)
+	if err != nil {
+		return 0, err
+	}
+	s := made[0]
+	defer func() {
+		if err != nil {
+			err = b.withLogs(s, err)
+		}
+		err = errors.Join(err, s.destroy())
+	}()
+	if err := disks.start(ctx, s); err != nil {
+		return 0, err
+	}
+	f, topic := base, b.nextTopic()
+	f.partitions, f.spread = 4*limitedDisks, true
+	if err := s.createTopic(ctx, topic, f.partitions); err != nil {
+		return 0, err
+	}
+	load, err := f.connect(b, s, topic)
+	if err != nil {
+		return 0, err
+	}
+	defer load.stop()
+	moved, err := load.flood(ctx, 2*b.duration)
+	if err != nil {
+		return 0, err
+	}
+	// The throttle allows a burst, but not a fifth of the run.
+	if rate = float64(moved.Bytes) / mib / moved.Seconds; rate > 1.2*float64(count*diskRate)/mib {
+		return 0, fmt.Errorf("the throttle does not hold: %d disks took %.0f MiB/s", count, rate)
+	}
+	return rate, nil
+}
+
+// throttledDisks are file systems to each of which the processes of a cgroup may write diskRate.
+type throttledDisks struct {
+	cgroup string
+	drives []*drive.Drive
+	mounts []string
+}
+
+func (b *bench) newThrottledDisks(count int) (*throttledDisks, error) {
+	parent, file, format := "/sys/fs/cgroup/blkio", "blkio.throttle.write_bps_device", "%d:%d %d"
+	if _, err := os.Stat(parent); err != nil { // The machine has only cgroup v2.
+		parent, file, format = "/sys/fs/cgroup", "io.max", "%d:%d wbps=%d"
+	}
+	cgroup, err := os.MkdirTemp(parent, "chronik-bench-")
+	if err != nil {
+		return nil, err
+	}
+	d := &throttledDisks{cgroup: cgroup}
+	for range count {
+		disk, mount, err := b.newDrive()
+		if err != nil {
+			return nil, errors.Join(err, d.close())
+		}
+		d.drives, d.mounts = append(d.drives, disk), append(d.mounts, mount)
+		var stat unix.Stat_t
+		if err = unix.Stat(mount, &stat); err == nil {
+			err = d.set(file, fmt.Sprintf(format, unix.Major(stat.Dev), unix.Minor(stat.Dev), diskRate))
+		}
+		if err != nil {
+			return nil, errors.Join(err, d.close())
+		}
+	}
+	return d, nil
+}
+
+func (d *throttledDisks) set(file, value string) error {
+	control, err := os.OpenFile(filepath.Join(d.cgroup, file), os.O_WRONLY, 0)
+	if err != nil {
+		return err
+	}
+	_, err = control.WriteString(value)
+	return errors.Join(err, control.Close())
+}
+
+// start starts a single node with a directory on each disk, and puts it under the throttle.
+func (d *throttledDisks) start(ctx context.Context, s *system) error {
+	node := s.nodes[0]
+	if err := node.moveData(d.mounts[0]); err != nil {
+		return err
+	}
+	var further []string
+	for _, mount := range d.mounts[1:] {
+		dir := filepath.Join(mount, "data")
+		if err := os.Mkdir(dir, 0o700); err != nil {
+			return err
+		}
+		further = append(further, dir)
+	}
+	if len(further) > 0 {
+		node.env = []string{"CHRONIK_DATA_DIRS=" + strings.Join(further, ",")}
+	}
+	if _, err := s.startTimed(ctx); err != nil {
+		return err
+	}
+	return d.set("cgroup.procs", fmt.Sprint(node.pid()))
+}
+
+// close removes the cgroup, whose processes must have ended, and unmounts the disks.
+func (d *throttledDisks) close() error {
+	err := os.Remove(d.cgroup)
+	for _, disk := range d.drives {
+		err = errors.Join(err, disk.Close())
+	}
+	return err
+}
