@@ -119,7 +119,7 @@ func (r *results) renderAlone(rows []row) string {
 	for _, row := range rows {
 		fmt.Fprintf(&b, "| %s | %s |\n", row.label, r.median(r.find(row), "chronik"))
 	}
-	return b.String()
+	return r.withLegend(b.String())
 }
 
 // render returns a table as Markdown. Only the page on performance shows ratios.
@@ -138,7 +138,7 @@ func (r *results) render(t table) string {
 	for _, cells := range lines {
 		fmt.Fprintf(&b, "| %s |\n", strings.Join(cells[:columns], " | "))
 	}
-	return b.String()
+	return r.withLegend(b.String())
 }
 
 func (r *results) find(wanted row) measurement {
@@ -150,11 +150,22 @@ func (r *results) find(wanted row) measurement {
 	return measurement{}
 }
 
+// fewerRounds marks a figure that lacks rounds.
+const fewerRounds = `\*`
+
+// withLegend explains fewerRounds below a table that uses it.
+func (r *results) withLegend(table string) string {
+	if !strings.Contains(table, fewerRounds) {
+		return table
+	}
+	return fmt.Sprintf("%s\n%s Fewer than %d rounds.\n", table, fewerRounds, r.Rounds)
+}
+
 // median also says if rounds are missing.
 func (r *results) median(m measurement, system string) string {
 	text := m.median(system)
 	if runs := len(m.Runs[system]); runs > 0 && runs < r.Rounds {
-		text += fmt.Sprintf(" (%d of %d rounds)", runs, r.Rounds)
+		text += fewerRounds
 	}
 	return text
 }

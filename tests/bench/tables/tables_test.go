@@ -124,6 +124,14 @@ func TestRenderShowsRangesAndGaps(t *testing.T) {
 	}
 }
 
+func TestMissingRoundsAreMarked(t *testing.T) {
+	r := results{Rounds: 3, Rows: []measurement{{Scenario: "s", Runs: map[string][]float64{"chronik": {7}}}}}
+	want := "| a | 7\\* |\n\n\\* Fewer than 3 rounds.\n"
+	if got := r.renderAlone([]row{{"a", "s", ""}}); !strings.HasSuffix(got, want) {
+		t.Errorf("got\n%swant at its end\n%s", got, want)
+	}
+}
+
 func TestDescriptionHasTheWarmUp(t *testing.T) {
 	r := results{WarmUps: []warmUp{{"kafka", 1, 10, true}, {"kafka", 1, 20, true}, {"kafka", 3, 40, false}}}
 	want := "- Kafka's warm-up took 30 s on one node and 40 s on three; its cost was still falling.\n"
