@@ -45,6 +45,9 @@ type Spec struct {
 	Log *zerolog.Logger
 	// Hang says how long the actor may take for one message, and what follows.
 	Hang HangPolicy
+	// Brief promises that the actor never blocks and usually needs only microseconds for a message. Each
+	// message then begins with Context.HandOff, and other actors may wait for this one on the same goroutine.
+	Brief bool
 }
 
 // Func adapts an ordinary function to the Actor interface.

@@ -49,6 +49,7 @@ type cell struct {
 	inner    actor.Context
 	phase    phase
 	escalate bool
+	brief    bool                     // never changes
 	replaced bool                     // A hung turn may still use user, context and failure.
 	wait     *wait                    // nil unless the actor is a Waiter
 	timers   *timer                   // those that are running, a doubly linked list
@@ -128,7 +129,7 @@ func newCell(s *System, parent *cell, name string, spec Spec) *cell {
 		system: s, parent: parent, kind: s.metrics.kind(name), number: s.spawned.Add(1),
 		spawnedAt: s.clock.Now().UnixNano(), create: spec.New, escalate: spec.Children == Escalate, log: &s.log,
 	}
-	c.context.cell = c
+	c.context.cell, c.brief = c, spec.Brief
 	if s.hangAfter > 0 {
 		c.hang = spec.Hang
 	}

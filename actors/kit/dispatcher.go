@@ -68,6 +68,8 @@ type workers struct {
 	keepsFew bool        // The reaper waits for spareTime, since no more than spareWorkers are free.
 	finished bool
 	stuck    stuckTurns
+	table    *workerTable // nil without handoffs
+	few      int          // see fewWorkers
 
 	watchdog *watchdog            // nil: the check is off
 	all      map[*worker]struct{} // maintained only for the watchdog
@@ -75,6 +77,8 @@ type workers struct {
 
 // worker waits for a turn. The channel holds one, so that handing it over never blocks; nil ends it.
 type worker struct {
+	handoff
+	pool      *workers
 	turns     chan func()
 	goroutine atomic.Int64
 	round     uint64 // the round of stuckTurns in which its turn began
@@ -143,22 +147,30 @@ func (p *workers) Throughput() int { return throughput }
 
 // take returns a free worker for a turn, or a fresh one that is to be started, or lets the turn wait and
 // returns none.
-func (p *workers) take(one task) (w *worker, fresh bool) {
+func (p *workers) take(next task) (w *worker, fresh bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	if p.maybeHold(next) {
+		return nil, false
+	}
+	return p.assign(next)
+}
+
+// assign is take without a handoff. The lock is held.
+func (p *workers) assign(next task) (w *worker, fresh bool) {
 	if p.busy == maxBusy {
-		p.waiting.push(one)
+		p.waiting.push(next)
 		p.watchStuck()
 		return nil, false
 	}
-	return p.acquire(one.who)
+	return p.acquire(next.who)
 }
 
 // acquire returns a worker for the turn of an actor, and whether it is a fresh one. The lock is held.
 func (p *workers) acquire(who Address) (w *worker, fresh bool) {
 	last := len(p.free) - 1
 	if last < 0 {
-		w = &worker{turns: make(chan func(), 1)}
+		w = &worker{pool: p, turns: make(chan func(), 1)}
 		p.begin(w, who)
 		return w, true
 	}
@@ -182,7 +194,7 @@ func (w *worker) give(p *workers, turn func(), fresh bool) {
 // begin notes that a worker has a turn, and whose. The lock is held.
 func (p *workers) begin(w *worker, who Address) {
 	p.busy++
-	w.round = p.stuck.round
+	w.round, w.uncrowded = p.stuck.round, p.busy <= p.few
 	p.stuck.moved++
 	if p.watchdog == nil {
 		return
@@ -200,8 +212,11 @@ func (p *workers) begin(w *worker, who Address) {
 
 func (w *worker) run(p *workers, turn func()) {
 	w.goroutine.Store(goid.Get())
+	defer p.table.leave(w)
 	for turn != nil {
+		p.table.enter(w)
 		turn()
+		w.holding, w.handled = false, false
 		next, wanted := p.next(w)
 		switch {
 		case next != nil:
@@ -214,12 +229,15 @@ func (w *worker) run(p *workers, turn func()) {
 	}
 }
 
-// next returns the turn that has waited the longest. If none waits, the worker is free, or not wanted any
-// more.
+// next returns a turn that the worker holds, or the one that has waited the longest. If there is none, the
+// worker is free, or not wanted any more.
 func (p *workers) next(w *worker) (turn func(), wanted bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.end(w)
+	if turn := p.beginHeld(w); turn != nil {
+		return turn, true
+	}
 	if p.busy < maxBusy {
 		if one := p.waiting.pop(); one.turn != nil {
 			p.begin(w, one.who)

@@ -140,20 +140,21 @@ func (m *mailbox) PostSystemMessage(message any) {
 
 // run is one turn. At most one is scheduled or running. Before a batch is taken, actors that are ready to run
 // go first: their messages join the batch, so a batch that is worth an fsync or a write to a socket grows
-// with the load. When no actor is ready, nothing waits.
+// with the load. While CPUs are free, none is ready, and yielding would only wake a thread.
 func (m *mailbox) run() {
 	pprof.SetGoroutineLabels(m.cell.kind.labels)
-	if m.batch != nil {
+	w := m.cell.system.handoffs.current()
+	if m.batch != nil && (w == nil || !w.uncrowded) {
 		runtime.Gosched()
 	}
 	budget := m.cell.system.dispatcher.Throughput()
-	for m.work(&budget) {
+	for m.work(w, &budget) {
 	}
 }
 
 // work handles messages until there are none, the budget is used up, or one of them panics. Only after a
 // panic it returns true: then the turn has more to do.
-func (m *mailbox) work(budget *int) (more bool) {
+func (m *mailbox) work(w *worker, budget *int) (more bool) {
 	defer func() {
 		switch reason := recover(); {
 		case reason == nil:
@@ -180,6 +181,7 @@ func (m *mailbox) work(budget *int) (more bool) {
 		if urgent {
 			m.handleSystem()
 		} else {
+			w.beginMessage(m.cell.brief)
 			m.handleUser()
 		}
 	}

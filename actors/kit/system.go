@@ -64,6 +64,7 @@ type System struct {
 	metrics         *metrics
 	clock           Clock
 	dispatcher      Dispatcher
+	handoffs        *workerTable // nil if there are none
 	onFailure       func(who Address, reason any)
 	hooks           *hooks // nil without Trace and Faults
 	watchdog        *watchdog
@@ -116,6 +117,10 @@ func Attach(actors *actor.ActorSystem, config SystemConfig) *System {
 	if own := (&workers{}); s.dispatcher == nil {
 		s.dispatcher, s.progressClock = own, RealClock{}
 		s.watchdog = newWatchdog(s, own, config.SlowAfter)
+		if s.hangAfter > 0 && knowsGoroutines() {
+			s.handoffs = new(workerTable)
+			own.table, own.few = s.handoffs, fewWorkers()
+		}
 	} else if s.watchdog = newWatchdog(s, own, 0); s.watchdog != nil {
 		s.dispatcher = watchedDispatcher{s.dispatcher, own}
 	}

@@ -131,6 +131,7 @@ type runningTurn struct {
 
 // check is one tick. It logs after it has scheduled the next one, since the log may be what hangs.
 func (d *watchdog) check() {
+	d.workers.releaseAll()
 	turns, behind := d.running(d.tick.Add(1))
 	var long []LongTurn
 	var lines []func()

@@ -106,10 +106,10 @@ func (a *Actor) turn(c *kit.Context, batch kit.Batch) {
 			a.gather(c, apply)
 			continue
 		}
-		a.apply(c)
+		a.apply(c, false)
 		a.handle(m)
 	}
-	a.apply(c)
+	a.apply(c, true)
 	a.maybeSettle()
 }
 
@@ -154,13 +154,13 @@ func (a *Actor) gather(c *kit.Context, m Apply) {
 		}
 	}
 	if m.Lead != 0 {
-		a.apply(c)
+		a.apply(c, false)
 	}
 }
 
 // apply hands the run to the machine, answers its waiters and tells the core. An error of the machine means
-// that it cannot go on; the unit is rebuilt from its last checkpoint.
-func (a *Actor) apply(c *kit.Context) {
+// that it cannot go on; the unit is rebuilt from its last checkpoint. last says that the turn ends here.
+func (a *Actor) apply(c *kit.Context, last bool) {
 	if len(a.run.entries) == 0 && len(a.run.waiters) == 0 && a.run.index == 0 {
 		return
 	}
@@ -171,6 +171,9 @@ func (a *Actor) apply(c *kit.Context) {
 			first, last := a.run.entries[0].Index, a.run.entries[len(a.run.entries)-1].Index
 			panic(fmt.Errorf("apply entries %d to %d: %w", first, last, err))
 		}
+	}
+	if last {
+		c.HandOff()
 	}
 	c.Guard(func() { // The answers of a fenced turn would be dropped, so it leaves the waiters to close.
 		a.run.outcomes(results, func(w Waiter, result any) {

@@ -86,6 +86,7 @@ func Spec(config Config) kit.Spec {
 		Children: kit.Escalate,
 		Mailbox:  kit.Batched(maxBatch),
 		Hang:     kit.HangPolicy{Then: kit.Replace, Affects: kit.SomeCallers},
+		Brief:    true,
 	}
 }
 

@@ -60,6 +60,7 @@ type walActor struct {
 	failed  error // set once; nothing is written after it
 	busy    bool  // in a turn; still set in Stopped if the turn panicked
 
+	endsTurn    bool  // no write or fsync follows the next acknowledgements in this turn
 	batch       batch // the content of the next frame
 	inflight    inflightFrames
 	proof       kit.Timer // sends proveDurable; nil while the last frame is proven
@@ -119,11 +120,15 @@ func (a *walActor) turn(c *kit.Context, work func()) {
 // onBatch gathers appends until something else needs the log, or until they are many.
 func (a *walActor) onBatch(c *kit.Context, b kit.Batch) {
 	for _, message := range b.Messages {
+		_, isSynced := message.(synced)
+		a.endsTurn = isSynced && len(b.Messages) == 1 && len(a.batch.appends) == 0
 		a.handle(c, message)
 	}
+	a.endsTurn = true
 	if !a.pipelineFull() {
 		a.commit(c)
 	}
+	a.endsTurn = false
 }
 
 // handle takes one message. All but Append find everything durable that was sent before them.
@@ -230,6 +235,9 @@ func (a *walActor) ackDurable(c *kit.Context) {
 		return
 	}
 	a.noteLatency(c)
+	if a.endsTurn && a.wal.Sequence() == a.sequence { // After a new file, afterCommit allocates a spare.
+		c.HandOff()
+	}
 	if a.inflight.ackDurable(a.wal.Durable()) {
 		a.afterCommit(c)
 	}

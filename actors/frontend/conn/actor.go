@@ -214,6 +214,9 @@ func (a *Actor) onBatch(c *kit.Context, messages []any) {
 			}
 		}
 	}()
+	if len(messages) == 1 && len(a.parked) == 0 && len(a.produces) == 0 {
+		c.HandOff() // No validation of another request follows the messages that this one causes.
+	}
 	for handled = range messages {
 		a.on(c, messages[handled])
 	}

@@ -34,9 +34,10 @@ type Actor struct {
 // as ReplyTo. The gather belongs to the actor from then on.
 func Spec(slot uint64, gather *Gather, timeout time.Duration, log *zerolog.Logger) kit.Spec {
 	return kit.Spec{
-		New:  func() kit.Actor { return &Actor{slot: slot, gather: gather, timeout: timeout} },
-		Log:  log,
-		Hang: kit.HangPolicy{Then: kit.Replace, Affects: kit.OneCaller},
+		New:   func() kit.Actor { return &Actor{slot: slot, gather: gather, timeout: timeout} },
+		Log:   log,
+		Hang:  kit.HangPolicy{Then: kit.Replace, Affects: kit.OneCaller},
+		Brief: true,
 	}
 }
 
