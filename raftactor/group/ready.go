@@ -150,7 +150,8 @@ func (c *Core) deliver(responses []*raftpb.Message) {
 	}
 }
 
-// walEntries converts entries; their data is shared. The sums are those of the last ones.
+// walEntries converts entries; their data is shared. The sums are those of the last ones; the others have come
+// from the leader, and are summed here.
 func walEntries(entries []*raftpb.Entry, sums []wal.Sum) []wal.Entry {
 	converted := make([]wal.Entry, len(entries))
 	for i, e := range entries {
@@ -158,9 +159,13 @@ func walEntries(entries []*raftpb.Entry, sums []wal.Sum) []wal.Entry {
 			Term: e.GetTerm(), Index: e.GetIndex(), Type: uint8(e.GetType()), Data: e.GetData(),
 		}
 	}
-	fresh := converted[len(converted)-len(sums):]
-	for i := range fresh {
-		fresh[i].Sum = sums[i]
+	received := len(converted) - len(sums)
+	for i := range converted {
+		if i < received {
+			converted[i].Sum = wal.SumOf(converted[i].Data)
+		} else {
+			converted[i].Sum = sums[i-received]
+		}
 	}
 	return converted
 }

@@ -20,6 +20,15 @@ type Sum struct {
 // deriveFrom is the length from which on it takes less time to derive a checksum than to read the bytes.
 const deriveFrom = 4 << 10
 
+// SumOf returns the Sum of data, or zero if data is too short to be worth it. Each group calls it for its own
+// entries, so that the log, which all groups wait for, need not read them.
+func SumOf(data []byte) Sum {
+	if len(data) < deriveFrom {
+		return Sum{}
+	}
+	return Sum{Bytes: uint32(len(data)), CRC: crc32.Checksum(data, castagnoli)}
+}
+
 // recordCRC returns the checksum of a record: of its header behind the checksum's own place, and of its
 // payload, starting from the seed of the file.
 func recordCRC(seed uint32, header, payload []byte) uint32 {
