@@ -85,3 +85,16 @@ func TestIncidentsAreBoundedAndExpire(t *testing.T) {
 		t.Errorf("got %d old denials", len(denials))
 	}
 }
+
+// BenchmarkFetched measures what a fetch of 1,000 partitions pays for each of them.
+func BenchmarkFetched(b *testing.B) {
+	reader, replicas := new(Table).Open(billing, ""), make([]*partition.Replica, 1000)
+	for i := range replicas {
+		replicas[i] = &partition.Replica{Topic: "orders", Group: wal.GroupID(i + 1)}
+	}
+	fetch := Fetch{Behind: true}
+	for i := 0; b.Loop(); i++ {
+		fetch.Offset++
+		reader.Fetched(start, replicas[i%len(replicas)], fetch)
+	}
+}
