@@ -42,8 +42,8 @@ func (r *resources) joinNetwork() error {
 	}
 	r.options.registry.MustRegister(reconciler.NewCollector(settings.NodeID, r.current, &r.report.Plan))
 	r.peers = link.NewPeers(self, link.Options{
-		Secret: known,
-		Queue:  int64(settings.Limits.PeerQueue), Silence: settings.Limits.PeerSilence,
+		Secret: known, Connections: int(settings.Limits.PeerConnections),
+		Queue: int64(settings.Limits.PeerQueue), Silence: settings.Limits.PeerSilence,
 		TLS: r.security.peer, Past: r.storage.Dir, Metrics: r.options.registry, Dial: r.options.dial(),
 		Transport: r.options.Transport, Health: r.health.Beat,
 	})

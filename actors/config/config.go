@@ -198,6 +198,7 @@ type Limits struct {
 	FetchBytes       Size          `toml:"fetch_bytes" scope:"node" default:"55MiB" help:"maximum size of a fetch response, whatever the client asks for (fetch.max.bytes)"`
 	FetchSessions    int32         `toml:"fetch_sessions" scope:"node" default:"1000" help:"maximum number of incremental fetch sessions (KIP-227); further clients send full fetch requests"`
 	PeerQueue        Size          `toml:"peer_queue" scope:"node" default:"64MiB" help:"maximum size of the send queue to each other node; further messages are dropped, and Raft sends them again"`
+	PeerConnections  int32         `toml:"peer_connections" scope:"node" default:"0" help:"number of TCP connections that carry records to each other node; 0 takes one for every four CPUs, at least 1 and at most 8. Raise it if the network limits the rate of each connection"`
 	PeerSilence      time.Duration `toml:"peer_silence" scope:"node" default:"500ms" help:"another node counts as dead when nothing is heard from it for this long; it is pinged every 125 ms"`
 	CatchupRate      Size          `toml:"catchup_rate" scope:"node" default:"512MiB" help:"total bytes per second that this node sends in snapshot transfers to replicas that are catching up"`
 	Catchups         int32         `toml:"catchups" scope:"node" default:"4" help:"maximum number of concurrent snapshot transfers; further ones wait"`

@@ -220,6 +220,7 @@ func (v validator) limits(c *Config) {
 	v.duration("limits.exit_after_hang", l.ExitAfterHang, time.Second)
 	v.duration("limits.drain_time", l.DrainTime, 0)
 	v.size("limits.peer_queue", l.PeerQueue, smallestQueue, math.MaxInt64)
+	v.number("limits.peer_connections", int64(l.PeerConnections), 0, 64)
 	v.duration("limits.peer_silence", l.PeerSilence, minPeerSilence)
 	v.size("limits.catchup_rate", l.CatchupRate, smallestQueue, math.MaxInt64)
 	v.number("limits.catchups", int64(l.Catchups), 1, 1000)

@@ -150,8 +150,8 @@ func (c *Core) deliver(responses []*raftpb.Message) {
 	}
 }
 
-// walEntries converts entries; their data is shared. The sums are those of the last ones; the others have come
-// from the leader, and are summed here.
+// walEntries converts entries; their data is shared. The sums are those of the last ones; the others have
+// come from the leader, and are summed here.
 func walEntries(entries []*raftpb.Entry, sums []wal.Sum) []wal.Entry {
 	converted := make([]wal.Entry, len(entries))
 	for i, e := range entries {

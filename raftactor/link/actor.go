@@ -128,7 +128,7 @@ func (a *Actor) onStarted(c *kit.Context) {
 	a.dial(c)
 }
 
-// Waiting implements kit.Waiter. Each attempt and each backoff ends within a second.
+// Waiting implements kit.Waiter. Each backoff ends within a second, and each attempt within two.
 func (a *Actor) Waiting() (string, uint64) {
 	switch {
 	case a.session == nil && a.at != "", a.session != nil && a.session.over.Load():

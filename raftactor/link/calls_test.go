@@ -44,7 +44,7 @@ func TestCallsOfALinkShareATimer(t *testing.T) {
 	link := system.Spawn(Name(2), Spec(Config{Node: 2, Peers: NewPeers(NewSelf(Hello{Node: 1}), Options{}), Events: nobody}))
 	link.Tell(opened{attempt: 1, session: &session{
 		attempt: 1, hello: Hello{Node: 2}, cancel: func(error) {}, now: clock.Now, established: clock.Now(),
-		control: wire.NewOutbox(1 << 20), bulk: wire.NewOutbox(1 << 20), aside: wire.NewOutbox(1 << 20),
+		control: wire.NewOutbox(1 << 20), bulk: wire.NewOutboxes(1, 1<<20), aside: wire.NewOutbox(1 << 20),
 	}})
 	before, number := clock.waiting, uint64(0)
 	call := func(timeout time.Duration) uint64 {

@@ -24,9 +24,19 @@ var tcpKeepAlive = net.KeepAliveConfig{Enable: true, Idle: 5 * time.Second, Inte
 // ioBuffer is the most that a connection reads or writes in one system call.
 const ioBuffer = 128 << 10
 
-// connection is a gRPC client connection that can be closed without delay.
+// endpoint says how to reach a peer. All connections of a link share one, so they present the same
+// certificate even while it is rotated.
+type endpoint struct {
+	address     string
+	open        func(ctx context.Context, network, address string) (net.Conn, error)
+	secret      secret.Secret
+	credentials credentials.TransportCredentials
+}
+
+// connection is a connection to a peer that can be closed without delay.
 type connection struct {
-	*grpc.ClientConn
+	*grpc.ClientConn // nil for a bulk connection
+	endpoint
 
 	socket atomic.Pointer[net.Conn] // nil: there is none yet
 	key    atomic.Pointer[[]byte]   // HMAC key for the hellos; nil without a peer secret
@@ -63,10 +73,24 @@ func (c *connection) explain(err error) error {
 // Close closes the socket first and then the gRPC connection. gRPC alone would send GOAWAY, and block for
 // five seconds if the peer is frozen or partitioned and the socket buffer is full.
 func (c *connection) Close() error {
-	if socket := c.socket.Load(); socket != nil {
-		_ = (*socket).Close() // gRPC closes it again, and its error is returned
-	}
+	c.closeSocket()
 	return c.ClientConn.Close()
+}
+
+func (c *connection) closeSocket() {
+	if socket := c.socket.Load(); socket != nil {
+		_ = (*socket).Close() // It fails only if it is closed already.
+	}
+}
+
+// dial returns a socket that has passed the shared-secret handshake, if there is a secret.
+func (c *connection) dial(ctx context.Context) (net.Conn, error) {
+	open := func() (net.Conn, error) { return c.keep(c.open(ctx, "tcp", c.address)) }
+	socket, err := open()
+	if err != nil || !c.secret.IsSet() {
+		return socket, err
+	}
+	return c.authenticate(ctx, socket, open)
 }
 
 // keep stores a newly dialled socket for Close.
@@ -82,22 +106,22 @@ func (c *connection) keep(socket net.Conn, err error) (net.Conn, error) {
 // authenticate runs the shared-secret handshake on a new socket. A peer without a secret does not understand
 // it and disconnects. If such peers are allowed, it is dialled again without the handshake.
 func (c *connection) authenticate(
-	ctx context.Context, socket net.Conn, known secret.Secret, address string, again func() (net.Conn, error),
+	ctx context.Context, socket net.Conn, again func() (net.Conn, error),
 ) (net.Conn, error) {
 	stop := context.AfterFunc(ctx, func() { _ = socket.Close() }) // aborts the handshake
 	defer stop()
-	key, err := known.Dial(socket)
+	key, err := c.secret.Dial(socket)
 	if err == nil {
 		c.key.Store(&key)
 		return socket, nil
 	}
 	_ = socket.Close() // it is of no use
 	none := errors.Is(err, secret.ErrNone)
-	if none && known.IsOpen() {
+	if none && c.secret.IsOpen() {
 		return again()
 	}
 	if none || errors.Is(err, secret.ErrOther) || errors.Is(err, secret.ErrUnproven) {
-		err = fmt.Errorf("the node at %s %w", address, err)
+		err = fmt.Errorf("the node at %s %w", c.address, err)
 		c.reason.Store(&err)
 	}
 	return nil, err
@@ -106,30 +130,22 @@ func (c *connection) authenticate(
 // connect returns a gRPC connection that dials when its first stream is opened. It is used for one attempt
 // only, because links have their own backoff. window bounds the unread bytes of each stream.
 func (p *Peers) connect(address string, window int32) (*connection, error) {
-	options, known := &p.options, p.Secret()
-	transport := insecure.NewCredentials()
+	options := &p.options
+	c := &connection{endpoint: endpoint{address, options.Dial, p.Secret(), insecure.NewCredentials()}}
 	if options.TLS != nil {
 		newest, err := newestOf(options.TLS)
 		if err != nil {
 			return nil, err
 		}
-		transport = credentials.NewTLS(newest)
+		c.credentials = credentials.NewTLS(newest)
 	}
-	dial, c := options.Dial, &connection{}
-	if dial == nil {
-		dial = (&net.Dialer{KeepAliveConfig: tcpKeepAlive}).DialContext
+	if c.open == nil {
+		c.open = (&net.Dialer{KeepAliveConfig: tcpKeepAlive}).DialContext
 	}
 	var err error
 	c.ClientConn, err = grpc.NewClient("passthrough:///"+address,
-		grpc.WithTransportCredentials(transport),
-		grpc.WithContextDialer(func(ctx context.Context, address string) (net.Conn, error) {
-			open := func() (net.Conn, error) { return c.keep(dial(ctx, "tcp", address)) }
-			socket, err := open()
-			if err != nil || !known.IsSet() {
-				return socket, err
-			}
-			return c.authenticate(ctx, socket, known, address, open)
-		}),
+		grpc.WithTransportCredentials(c.credentials),
+		grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) { return c.dial(ctx) }),
 		grpc.WithDefaultCallOptions(
 			grpc.ForceCodecV2(wire.Codec{}),
 			grpc.MaxCallRecvMsgSize(wire.MaxFrame), grpc.MaxCallSendMsgSize(wire.MaxFrame),

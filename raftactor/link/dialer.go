@@ -15,14 +15,15 @@ import (
 	"github.com/chronik-go/chronik/raftactor/link/wire"
 )
 
-// helloTimeout bounds the whole handshake, from dialling to the response to the hello.
+// helloTimeout bounds the handshake from dialling to the response to the hello, and then that of the bulk
+// connections.
 const helloTimeout = time.Second
 
 var errHelloTimeout = fmt.Errorf("peer has not answered the hello within %v", helloTimeout)
 
 // dialer runs one connection attempt and, if that succeeds, the connection's I/O goroutines. Its own
-// goroutine becomes the reader of the control stream. It starts a writer for each stream and a reader for
-// large responses.
+// goroutine becomes the reader of the control stream. It starts the writer of that stream, and a reader and a
+// writer for each bulk connection.
 type dialer struct {
 	attempt uint64
 	node    int32
@@ -64,9 +65,15 @@ func (d *dialer) serve(parent context.Context) error {
 	if err != nil {
 		return err
 	}
-	s := d.session(*welcome, cancel, time.Now)
+	s := d.session(*welcome, cancel, time.Now, out.connections(d.peers))
 	s.ctx = ctx
+	if out.bulk == nil {
+		if err := d.openBulk(s, conn.endpoint, out.session); err != nil {
+			return err
+		}
+	}
 	s.failureDetector = &failureDetector{session: s, limit: d.peers.options.Silence}
+	s.failureDetector.heard(s.age()) // The time for the bulk connections was no silence.
 	pings, leave, err := d.peers.heartbeatScheduler.join(s.failureDetector)
 	if err != nil {
 		return err
@@ -78,10 +85,15 @@ func (d *dialer) serve(parent context.Context) error {
 	var others sync.WaitGroup
 	beat := wire.Beat{Time: pings, Items: func() []wire.Item { return d.peer.beat(s) }}
 	s.control.Add(s.ping())
-	others.Go(func() { d.write(ctx, s, s.control, beat, out.control, nil) })
-	others.Go(func() { d.write(ctx, s, s.bulk, wire.Beat{}, out.bulk, out.bulk.RecvMsg) })
-	others.Go(func() { d.write(ctx, s, s.aside, wire.Beat{}, out.aside, nil) })
-	others.Go(func() { r.follow(out.aside) })
+	others.Go(func() { d.write(s, s.control, beat, out.control, nil) })
+	for _, b := range s.bulkConns {
+		d.serveBulk(r, b, &others)
+	}
+	if out.bulk != nil {
+		others.Go(func() { d.write(s, s.bulk[0], wire.Beat{}, out.bulk, out.bulk.RecvMsg) })
+		others.Go(func() { d.write(s, s.aside, wire.Beat{}, out.aside, nil) })
+		others.Go(func() { r.follow(out.aside) })
+	}
 	err = r.run(out.control)
 	cause := context.Cause(ctx) // the local reason for closing, not the read error that it caused
 	cancel(err)
@@ -93,10 +105,22 @@ func (d *dialer) serve(parent context.Context) error {
 }
 
 // streams are the gRPC streams of one link.
-type streams struct{ control, bulk, aside grpc.ClientStream }
+type streams struct {
+	session     uint64 // the number that the peer has given it
+	control     grpc.ClientStream
+	bulk, aside grpc.ClientStream // nil if the peer accepts bulk connections
+}
 
-// greet exchanges hellos on the control stream, and then opens the two bulk streams. It sends this node's
-// newest hello, and checks the peer's against the newest too.
+// connections returns how many ways there are for appends.
+func (s *streams) connections(p *Peers) int {
+	if s.bulk != nil {
+		return 1
+	}
+	return p.options.Connections
+}
+
+// greet exchanges hellos on the control stream. For a peer that accepts no bulk connections, it then opens
+// two bulk streams. It sends this node's newest hello, and checks the peer's against the newest too.
 func (d *dialer) greet(ctx context.Context, conn *connection) (out streams, _ *Hello, err error) {
 	out.control, err = conn.NewStream(ctx, &wire.ControlStream, wire.ControlMethod)
 	if err != nil {
@@ -117,6 +141,9 @@ func (d *dialer) greet(ctx context.Context, conn *connection) (out streams, _ *H
 	welcome, number, err := d.welcome(items)
 	if err != nil {
 		return out, nil, err
+	}
+	if out.session = number; number&wire.FlagBulkConnections != 0 {
+		return out, welcome, nil
 	}
 	if out.bulk, err = join(ctx, conn, number); err != nil {
 		return out, nil, err
@@ -198,10 +225,12 @@ func (d *dialer) welcome(answer []wire.Item) (*Hello, uint64, error) {
 }
 
 // session returns the session of a connection whose hello was accepted.
-func (d *dialer) session(hello Hello, cancel context.CancelCauseFunc, now func() time.Time) *session {
+func (d *dialer) session(
+	hello Hello, cancel context.CancelCauseFunc, now func() time.Time, connections int,
+) *session {
 	s := &session{
 		attempt: d.attempt, hello: hello, cancel: cancel, now: now, established: now(),
-		control: wire.NewOutbox(controlQueue), bulk: wire.NewOutbox(d.peers.options.Queue),
+		control: wire.NewOutbox(controlQueue), bulk: wire.NewOutboxes(connections, d.peers.options.Queue),
 		aside: wire.NewOutbox(asideQueue),
 	}
 	if d.tracksPositions {

@@ -5,8 +5,8 @@
 //	Name      link-<node>
 //	Parent    raft
 //	Children  none
-//	Owns      the connection to one peer, which it makes and uses to send; the calls that wait for answers
-//	On panic  stopped; the connection closes, open calls are answered; the parent builds another
+//	Owns      the connections to one peer, which it makes and uses to send; the calls that wait for answers
+//	On panic  stopped; the connections close, open calls are answered; the parent builds another
 //	Loses     messages that waited to be sent
 //	Mailbox   one by one
 //	Blocks    never
@@ -27,10 +27,11 @@
 // under a mutex, and the stream's writer sends them. So a Raft message passes no mailbox on its way, a slow
 // peer delays only its own writers, and the messages of one sender keep the order of the outbox.
 //
-// Each node dials each other, so a pair of nodes has two connections. Each is used in one direction, except
-// for pongs and answers. Appends have a stream of their own on a connection, Bulk, which a long queue may
-// delay. Calls and answers above 64 KiB have another one, and smaller ones that were sent later may overtake
-// them. All other messages are small and use Control. Package wire has the formats.
+// Each node dials each other, and each connection is used in one direction, except for pongs and answers.
+// Pings and all small messages use the control connection, so they never wait behind data, and may overtake
+// it. Appends use Options.Connections bulk connections, each group always the same one. Calls and answers
+// above 64 KiB have one more (bulk.go). All connections of a link end together. A peer that accepts no bulk
+// connections gets two more streams on the control connection instead. Package wire has the formats.
 //
 // A tunnel (Peers.Tunnel) is a byte stream to a peer that ends with the link. The tunnels to one peer share a
 // further connection, which exists only while there are any. Each has its own flow-control window.
@@ -40,13 +41,16 @@
 //	state     what happens             then
 //	waiting   backoff over, Dial,     dialing
 //	          SetAddress
-//	dialing   hello answered           up; Up is told
+//	dialing   hello answered, and the  up; Up is told
+//	          bulk connections made
 //	          refused or failed        waiting: 50 ms at first, doubled up to 1 s, with jitter
-//	          1 s is over              failed
+//	          1 s for either           failed
 //	          Dial                     dials again at once; but only after a failure if the attempt is younger
 //	                                   than 100 ms, or was begun by a Dial for the same process
-//	up        connection lost, or      waiting; Down is told, the queue is dropped, calls get ErrLost
-//	          silence, 500 ms
+//	up        a connection lost, or    waiting; Down is told, the queue is dropped, calls get ErrLost
+//	          silence, 500 ms, or a
+//	          bulk connection stalls
+//	          for four times that
 //
 // Links send a heartbeat, or ping, every 125 ms (see pings.go and heartbeat.go), and a node considers a peer
 // alive exactly while its link is up. A peer that has sent its hello is certainly listening, so the receiver

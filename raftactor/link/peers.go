@@ -16,6 +16,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/raftactor/link/secret"
+	"github.com/chronik-go/chronik/raftactor/link/wire"
 	"github.com/chronik-go/chronik/storage/datadir"
 	"github.com/chronik-go/chronik/storage/wal"
 )
@@ -27,6 +28,8 @@ type Options struct {
 	TLS     *tls.Config           // nil: no TLS; its GetConfigForClient, if it has one, gives the newest
 	Secret  secret.Secret         // shared secret that peers must know; ignored with TLS
 	Metrics prometheus.Registerer // nil: no metrics
+	// Connections is the number of connections for appends to each peer. 0 means one for four CPUs, at most 8.
+	Connections int
 	// Dial connects to a peer; nil: TCP.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 	// Past tracks the durable WAL positions of this node and its peers. It may be nil.
@@ -75,6 +78,10 @@ func NewPeers(self *Self, options Options) *Peers {
 	if options.Silence <= 0 {
 		options.Silence = DefaultSilence
 	}
+	if options.Connections <= 0 {
+		options.Connections = defaultConnections()
+	}
+	options.Connections = min(options.Connections, wire.MaxBulkConnections)
 	p := &Peers{
 		self: self, options: options, heartbeatScheduler: heartbeatScheduler{virtual: options.Dial != nil},
 	}
@@ -100,10 +107,10 @@ func (p *Peers) Secret() secret.Secret {
 // Self returns the holder of this node's hello.
 func (p *Peers) Self() *Self { return p.self }
 
-// Send sends messages of a group to the node, after those that the same goroutine has sent before: appends
-// keep their order, and so do all others. It never waits. It returns false if at least one message was
-// dropped because the link is down or its queue is full. Sent messages may still be lost. The messages and
-// their entries are read until they are sent, and must not change any more.
+// Send sends messages of a group to the node, after those that the same goroutine has sent before: the
+// appends of one group keep their order, and so do all other messages. It never waits. It returns false if at
+// least one message was dropped because the link is down or its queue is full. Sent messages may still be
+// lost. The messages and their entries are read until they are sent, and must not change any more.
 func (p *Peers) Send(node int32, group wal.GroupID, messages []*raftpb.Message) bool {
 	one := p.peer(node)
 	return one != nil && one.send(group, messages)
@@ -272,7 +279,7 @@ func (p *peer) send(group wal.GroupID, messages []*raftpb.Message) bool {
 	}
 	dropped := 0
 	if appends > 0 {
-		dropped += s.bulk.AddRaft(group, messages, isAppend)
+		dropped += s.appends(group).AddRaft(group, messages, isAppend)
 	}
 	if appends < len(messages) {
 		dropped += s.control.AddRaft(group, messages, isNoAppend)

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"runtime/debug"
 	"sync/atomic"
 	"time"
 
@@ -17,11 +16,7 @@ var errClosed = errors.New("peer has closed the connection")
 
 // follow reads a stream on its own goroutine, and ends the session when the stream ends.
 func (r *reader) follow(stream grpc.ClientStream) {
-	defer func() {
-		if reason := recover(); reason != nil {
-			r.session.cancel(fmt.Errorf("reader failed: %v\n%s", reason, debug.Stack()))
-		}
-	}()
+	defer r.session.recover("reader")
 	r.session.cancel(r.run(stream))
 }
 
@@ -119,6 +114,11 @@ func (w *failureDetector) check() {
 	checks, quiet := w.checks.Add(1), w.quiet()
 	if quiet >= w.limit-pingEvery/4 && time.Duration(checks)*pingEvery > w.limit/2 {
 		w.session.cancel(fmt.Errorf("%w for %v", errSilent, quiet.Round(time.Millisecond)))
+	}
+	for _, b := range w.session.bulkConns {
+		if limit := stallSilences * w.limit; b.stalled(limit) {
+			w.session.cancel(fmt.Errorf("%w on a bulk connection for %v", errSilent, limit))
+		}
 	}
 }
 

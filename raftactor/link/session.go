@@ -2,6 +2,8 @@ package link
 
 import (
 	"context"
+	"fmt"
+	"runtime/debug"
 	"sync/atomic"
 	"time"
 
@@ -16,7 +18,7 @@ const (
 	asideQueue   = maxBody  // of large calls
 )
 
-// session is an outgoing connection whose handshake has succeeded.
+// session is an outgoing control connection whose handshake has succeeded, with its bulk connections.
 type session struct {
 	attempt uint64
 	hello   Hello           // of the peer
@@ -24,8 +26,10 @@ type session struct {
 	cancel  context.CancelCauseFunc
 	over    atomic.Bool // The connection is lost, and the actor is being told.
 
-	control, bulk *wire.Outbox
-	aside         *wire.Outbox // large calls
+	control   *wire.Outbox
+	bulk      []*wire.Outbox // appends; see appends
+	aside     *wire.Outbox   // large calls
+	bulkConns []*bulkConn    // none over a Transport, or if the peer accepts none
 
 	tunnels      tunnelPool
 	lacksTunnels atomic.Bool // the peer has answered that it does not know tunnels
@@ -65,12 +69,29 @@ func (s *session) queue(body int) *wire.Outbox {
 }
 
 // waiting returns how many bytes wait.
-func (s *session) waiting() int64 { return s.control.Bytes() + s.bulk.Bytes() + s.aside.Bytes() }
+func (s *session) waiting() int64 {
+	bytes := s.control.Bytes() + s.aside.Bytes()
+	for _, outbox := range s.bulk {
+		bytes += outbox.Bytes()
+	}
+	return bytes
+}
 
 // close ends the connection. It returns how many items were not sent.
 func (s *session) close(err error) int {
 	s.cancel(err)
-	return s.control.Close() + s.bulk.Close() + s.aside.Close()
+	dropped := s.control.Close() + s.aside.Close()
+	for _, outbox := range s.bulk {
+		dropped += outbox.Close()
+	}
+	return dropped
+}
+
+// recover is deferred by the goroutines of a session, so that a panic ends the session and not the process.
+func (s *session) recover(who string) {
+	if reason := recover(); reason != nil {
+		s.cancel(fmt.Errorf("%s failed: %v\n%s", who, reason, debug.Stack()))
+	}
 }
 
 // refusal is the error of an attempt where a node has refused the other.

@@ -63,6 +63,12 @@ func (s *socket) Read(memory []byte) (n int, err error) {
 	return n, nil
 }
 
+// WriteVectors implements wire.VectorWriter.
+func (s *socket) WriteVectors(buffers net.Buffers) error {
+	_, err := buffers.WriteTo(s.TCPConn)
+	return err
+}
+
 // Write implements net.Conn.
 func (s *socket) Write(memory []byte) (written int, err error) {
 	waitErr := s.raw.Write(func(file uintptr) bool {

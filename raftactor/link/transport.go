@@ -75,10 +75,10 @@ func (e *End) Welcome(answer []wire.Item, notify func()) error {
 	if err != nil {
 		return err
 	}
-	s := e.dialer.session(*hello, e.cancel, e.transport.Now)
+	s := e.dialer.session(*hello, e.cancel, e.transport.Now, 1)
 	s.failureDetector = &failureDetector{session: s, limit: e.dialer.peers.options.Silence}
 	s.control.Notify(notify)
-	s.bulk.Notify(notify)
+	s.bulk[0].Notify(notify)
 	s.aside.Notify(notify)
 	e.session = s
 	e.dialer.to.Tell(opened{attempt: e.dialer.attempt, session: s})
@@ -107,7 +107,7 @@ func (e *End) tellEnded(err error) {
 func (e *End) Control() []wire.Item { return e.session.control.Take() }
 
 // Bulk is like Control for Raft appends and large calls.
-func (e *End) Bulk() []wire.Item { return append(e.session.bulk.Take(), e.session.aside.Take()...) }
+func (e *End) Bulk() []wire.Item { return append(e.session.bulk[0].Take(), e.session.aside.Take()...) }
 
 // Receive handles the peer's responses. After an error the Transport must close the connection.
 func (e *End) Receive(items []wire.Item) error {

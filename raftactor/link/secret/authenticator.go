@@ -55,7 +55,7 @@ func (a *Authenticator) Admit(conn net.Conn) (net.Conn, []byte, error) {
 		return nil, nil, err
 	}
 	if len(sent) > 0 {
-		conn = &rewound{Conn: conn, ahead: sent}
+		conn = Rewind(conn, sent)
 	}
 	return conn, key, nil
 }
@@ -145,7 +145,9 @@ func (a *Authenticator) shouldReport(text string) bool {
 	return true
 }
 
-// rewound is a connection that first returns the bytes that the handshake has already read.
+// Rewind returns a connection that first returns the bytes that a handshake has already read from conn.
+func Rewind(conn net.Conn, read []byte) net.Conn { return &rewound{Conn: conn, ahead: read} }
+
 type rewound struct {
 	net.Conn
 	ahead []byte

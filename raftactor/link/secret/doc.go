@@ -45,7 +45,7 @@
 // closes the oldest connection of the host that has the most. Each step has a timeout of one second. A
 // rejected host is logged once an hour for each reason, in at most 64 lines.
 //
-// It knows nothing of actors, gRPC and Raft. Imported by raftactor/link, raftactor/link/server and
+// It knows nothing of actors, gRPC and Raft. Imported by raftactor/link, the packages below it, and
 // actors/config.
 //
 // This package is not part of the supported API.

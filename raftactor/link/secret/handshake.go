@@ -26,6 +26,9 @@ const magic = "chronik1"
 // preface is how a connection of gRPC begins: that of a node without a secret.
 const preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
 
+// BulkPreface is how a bulk connection of such a node begins. It is as long as preface.
+const BulkPreface = "CHRONIK BULK/1\r\n\r\nSM\r\n\r\n"
+
 // Labels that separate the three HMACs of a handshake.
 const (
 	diallerLabel  = "chronik peer dialler"
@@ -109,7 +112,7 @@ func (s Secret) accept(conn io.ReadWriter) (key, sent []byte, err error) {
 	}
 	switch {
 	case theirs.isOurs():
-	case string(theirs[:]) != preface:
+	case string(theirs[:]) != preface && string(theirs[:]) != BulkPreface:
 		return nil, nil, errUnknownProtocol
 	case s.open:
 		return nil, theirs[:], nil

@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
+	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/keepalive"
 
 	"github.com/chronik-go/chronik/actors/kit"
@@ -93,13 +94,14 @@ func (a *Actor) serverOptions() []grpc.ServerOption {
 		grpc.KeepaliveParams(keepaliveParams),
 		grpc.WaitForHandlers(true), grpc.StreamInterceptor(a.handler.guard),
 	}
+	security := insecure.NewCredentials()
 	switch {
 	case a.config.TLS != nil:
-		options = append(options, grpc.Creds(credentials.NewTLS(a.config.TLS)))
+		security = credentials.NewTLS(a.config.TLS)
 	case a.handler.authenticator != nil:
-		options = append(options, grpc.Creds(secretCredentials{a.handler.authenticator}))
+		security = secretCredentials{a.handler.authenticator}
 	}
-	return options
+	return append(options, grpc.Creds(bulkCredentials{security, a.handler}))
 }
 
 // onStopping closes all connections and waits for the goroutines of the streams, which end at once except for

@@ -24,7 +24,8 @@
 // older copy, Config.Events gets the error of link.PositionTracker.
 //
 // With TLS, the certificate of a control, catch-up or tunnel stream has to name the node of its hello, by an
-// address that this node or a linked peer knows. A bulk stream has to have the certificate of its session.
+// address that this node or a linked peer knows. A bulk stream or connection has to have the certificate of
+// its session.
 //
 // If Peers has a secret, each connection is authenticated with it before anything else (package secret).
 //
@@ -34,6 +35,7 @@
 //	calls of one peer without an answer   2048; further ones are refused
 //	answers that wait for one peer        64 MiB, and as much of large ones; further ones are dropped, the
 //	                                      caller has a timeout
+//	bulk connections of one peer          wire.MaxBulkConnections, and one for large calls
 //	streams on one connection             wire.MaxStreams
 //	catch-ups at once                     Config.CatchUps, 4; and as many throttled ones
 //	bytes per second of all catch-ups     Config.Rate, 512 MiB

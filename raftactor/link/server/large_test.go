@@ -3,6 +3,7 @@ package server_test
 import (
 	"context"
 	"net"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -23,10 +24,17 @@ type narrow struct {
 }
 
 func (n narrow) Write(b []byte) (int, error) {
-	if err := n.rate.WaitN(context.Background(), len(b)); err != nil {
-		return 0, err
+	written := 0
+	for part := range slices.Chunk(b, 128<<10) {
+		if err := n.rate.WaitN(context.Background(), len(part)); err != nil {
+			return written, err
+		}
+		more, err := n.Conn.Write(part)
+		if written += more; err != nil {
+			return written, err
+		}
 	}
-	return n.Conn.Write(b)
+	return written, nil
 }
 
 type narrowListener struct {

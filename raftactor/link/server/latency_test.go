@@ -88,7 +88,7 @@ func TestNodesWhoseHellosCrossConnect(t *testing.T) {
 		t.Run(fmt.Sprint(roundTrip), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				_, a, b := slowPair(t, roundTrip)
-				time.Sleep(6 * roundTrip) // Two attempts take three round trips each.
+				time.Sleep(8 * roundTrip) // Two attempts take three round trips each, and bulk connections two.
 				expectFirstConnection(t, a, b)
 				time.Sleep(patience)
 				expectFirstConnection(t, a, b)

@@ -38,7 +38,8 @@ type session struct {
 	directory string // of the peer
 	attempt   uint64 // number of the connection attempt within that process
 	cancel    context.CancelCauseFunc
-	done      <-chan struct{} // closed by cancel; nil over a Transport
+	ctx       context.Context // ended by cancel; nil over a Transport
+	bulkConns atomic.Int32    // that have asked to join
 	over      atomic.Bool
 	hello     chan wire.Item              // delivers the peer's hello, once
 	admitted  chan struct{}               // closed when the hello was accepted
@@ -264,8 +265,15 @@ func (s *session) queue(body int) *wire.Outbox {
 	return s.outbox
 }
 
-// answerAside sends large answers on a stream of their own, until that ends.
-func (s *session) answerAside(stream grpc.ServerStream) {
+// openAside returns the outbox that large answers use from now on.
+func (s *session) openAside() *wire.Outbox {
+	outbox := wire.NewOutbox(answerQueue)
+	s.aside.Store(outbox)
+	return outbox
+}
+
+// answerAside sends large answers on a stream or connection of their own, until ctx ends.
+func (s *session) answerAside(ctx context.Context, outbox *wire.Outbox, stream wire.Sender) {
 	defer func() {
 		if reason := recover(); reason != nil {
 			s.handler.log.Error().Any("reason", reason).Bytes("stack", debug.Stack()).
@@ -273,10 +281,8 @@ func (s *session) answerAside(stream grpc.ServerStream) {
 			s.cancel(errors.New("writer failed"))
 		}
 	}()
-	outbox := wire.NewOutbox(answerQueue)
 	defer outbox.Close()
-	s.aside.Store(outbox)
-	s.cancel(outbox.Send(stream.Context(), stream, wire.Beat{}, func(int) {}))
+	s.cancel(outbox.Send(ctx, stream, wire.Beat{}, func(int) {}))
 }
 
 func (s *session) fail(number uint64, text string) {

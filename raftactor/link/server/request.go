@@ -31,7 +31,7 @@ func (h *handler) receiveRequest(stream grpc.ServerStream) (*wire.Item, error) {
 	return item, nil
 }
 
-// decline ends a snapshot transfer or refuses a tunnel by sending err to the peer.
-func decline(stream grpc.ServerStream, err error) error {
+// decline ends a snapshot transfer or refuses a tunnel or a bulk connection, by sending err to the peer.
+func decline(stream wire.Sender, err error) error {
 	return stream.SendMsg(&wire.Frame{Items: []wire.Item{{Kind: wire.Refuse, Text: err.Error()}}})
 }

@@ -116,7 +116,7 @@ func (h *handler) Control(stream grpc.ServerStream) error {
 	ctx, cancel := context.WithCancelCause(stream.Context())
 	defer cancel(nil)
 	s := newSession(h, stream, cancel)
-	s.certificate, s.done = certificateOf(ctx), ctx.Done()
+	s.certificate, s.ctx = certificateOf(ctx), ctx
 	h.others.Go(func() { s.read(ctx, stream) })
 	greet, err := s.await(ctx)
 	if err != nil {
@@ -230,8 +230,8 @@ func (h *handler) completeAnswer(greet *wire.Item, answer wire.Item) []wire.Item
 	return []wire.Item{answer, {Kind: wire.Mark, Mark: seen}}
 }
 
-// Bulk implements wire.Server. It reads on the handler's goroutine: when the session ends, the peer closes
-// the connection, and messages until then are ignored.
+// Bulk implements wire.Server, for peers that know no bulk connections. It reads on the handler's goroutine:
+// when the session ends, the peer closes the connection, and messages until then are ignored.
 func (h *handler) Bulk(stream grpc.ServerStream) error {
 	var frame wire.Frame
 	if err := stream.RecvMsg(&frame); err != nil {
@@ -246,7 +246,8 @@ func (h *handler) Bulk(stream grpc.ServerStream) error {
 	}
 	defer s.cancel(errBulk) // however this ends, so does the session
 	if wire.IsAside(stream.Context()) {
-		h.others.Go(func() { s.answerAside(stream) })
+		outbox := s.openAside()
+		h.others.Go(func() { s.answerAside(stream.Context(), outbox, stream) })
 	}
 	for {
 		if err := stream.RecvMsg(&frame); err != nil {
@@ -319,7 +320,8 @@ func (h *handler) admit(s *session, greet *wire.Item) bool {
 	}
 	delete(h.refused, hello.Node)
 	h.number++
-	s.number, s.node, s.instance, s.attempt = h.number, hello.Node, hello.Instance, greet.Number
+	s.number = h.number | wire.FlagBulkConnections
+	s.node, s.instance, s.attempt = hello.Node, hello.Instance, greet.Number
 	s.directory = hello.Directory
 	s.replyTo = kit.AddressFor(fmt.Sprintf("peer-%d", hello.Node), s.answer)
 	h.sessions[hello.Node] = s

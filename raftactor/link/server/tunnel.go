@@ -42,7 +42,7 @@ func (h *handler) Tunnel(stream grpc.ServerStream) error {
 	select {
 	case <-stream.Context().Done():
 		return nil
-	case <-s.done:
+	case <-s.ctx.Done():
 		return link.ErrDown
 	}
 }

@@ -32,14 +32,14 @@ func (o *Outbox) AddCommit(c Commit) bool {
 	if begins {
 		o.commits = len(o.items)
 		o.items = append(o.items, Item{Kind: Notice, Service: CommitService})
-		o.bytes += int64(o.items[o.commits].size())
+		o.count(int64(o.items[o.commits].size()))
 	}
 	list := &o.items[o.commits]
 	before := len(list.Body)
 	for _, field := range [...]uint64{uint64(c.Group), c.Term, c.Index, c.Old} {
 		list.Body = appendUvarint(list.Body, field)
 	}
-	o.bytes += int64(len(list.Body) - before)
+	o.count(int64(len(list.Body) - before))
 	o.mu.Unlock()
 	if begins {
 		o.signal()

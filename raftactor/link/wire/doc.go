@@ -1,13 +1,13 @@
-// Package wire defines the bytes that the nodes of a cluster exchange, and moves them into and out of gRPC
-// without copying large data.
+// Package wire defines the bytes that the nodes of a cluster exchange, and moves them over gRPC and over bulk
+// connections without copying large data.
 //
 // It contains no actor and opens no connection. Imported by raftactor/link and raftactor/link/server.
 //
 // # Streams
 //
-// The service chronik.peer.v1.Peer has four kinds of streams. A node opens Control and two of Bulk to each
-// of its peers, on one connection, and CatchUp on a connection of its own. All Tunnel streams to a peer share
-// one further connection.
+// The service chronik.peer.v1.Peer has four kinds of streams. A node opens Control to each of its peers, and
+// CatchUp on a connection of its own. All Tunnel streams to a peer share one further connection. The two Bulk
+// streams share the connection of Control, and are opened only to a peer that accepts no bulk connections.
 //
 //	stream       from the node that dials          from the node that is dialed
 //	Control      Greet, then Raft, Ping, Pong,     Welcome or Refuse, then Pong, Return
@@ -24,9 +24,23 @@
 // in turns of 16 KiB, while everything on one stream waits for the end of a frame. The header "chronik-aside"
 // marks that stream. Builds that do not know it accept calls on any Bulk stream and answer on Control.
 //
+// # Bulk connections
+//
+// Bit 62 in the number of a Welcome says that the node accepts bulk connections in place of Bulk streams.
+// They use the same port, and the same TLS or secret, but no gRPC: after BulkPreface, each frame follows its
+// length (4 bytes, big-endian).
+//
+//	connection   from the node that dials          from the node that is dialed
+//	ForAppends   Request, then Raft, Ping          Refuse or Join, then Pong
+//	ForCalls     Request, then Call, Ping          Refuse or Join, then Pong, Return
+//
+// The Request is sealed. It has the number of the session, the use as its group, and the instance of the
+// dialled node as its body (8 bytes, big-endian). A Ping is alone in its frame. A Pong of number 0 answers no
+// Ping, and says that bytes are arriving.
+//
 // # Frames
 //
-// A gRPC message is a frame of at most 128 MiB. It contains items: first the heads of all, then their bodies
+// A message is a frame of at most 128 MiB. It contains items: first the heads of all, then their bodies
 // in the same order. That way the bodies, mostly data of entries, are sent from the sender's own memory and
 // reach the receiver's memory with one copy.
 //
@@ -80,7 +94,7 @@
 //	hello     node, directory, cluster (strings), state (1 byte), count of initial voters,
 //	          each with node and directory,
 //	          raft address, build (strings), feature, instance, then a number: of the attempt among
-//	          the sender's (Greet), of the session (Welcome), 0 (Request)
+//	          the sender's (Greet), of the session (Welcome, Request of a bulk connection), or 0
 //
 //	message   type, to, from, 2 bytes of flags (low byte first), then what the flags announce, in this order:
 //	          bit 0 term, 1 logTerm, 2 index, 3 commit, 4 vote, 5 rejectHint, 6 context (string),

@@ -3,6 +3,7 @@ package wire
 import (
 	"errors"
 	"fmt"
+	"io"
 
 	"google.golang.org/grpc/mem"
 
@@ -16,13 +17,14 @@ const version = 1
 // errFrame says that a frame is not what this version writes.
 var errFrame = errors.New("frame from a peer is damaged")
 
-// Frame is one gRPC message. Decoding into a used Frame reuses the Items slice, but not the memory that the
-// items refer to.
+// Frame is one message of a gRPC stream or of a Conn. Decoding into a used Frame reuses the Items slice, but
+// not the memory that the items refer to.
 type Frame struct {
 	Items []Item
 	Size  int // bytes, set when it is sent or received
 
-	heads []byte
+	prefix [maxPrefix]byte
+	heads  []byte
 }
 
 // small is the size up to which bodies are copied into one buffer, which is cheaper than passing a reference.
@@ -82,28 +84,42 @@ func (f *Frame) encode() (mem.BufferSlice, error) {
 	return bodies.out, nil
 }
 
-// source hands out the bodies of a frame that is received.
+// source hands out the parts of a frame that is received.
 type source struct {
-	buffers mem.BufferSlice
-	offset  int // into the first buffer
-	rest    int // bytes in all
+	from io.Reader
+	rest int   // bytes of the frame
+	err  error // of the first read that has failed
 }
 
-// read fills b.
+// read fills b, unless a read has failed.
 func (s *source) read(b []byte) {
 	s.rest -= len(b)
-	for len(b) > 0 {
-		n := copy(b, s.buffers[0].ReadOnlyData()[s.offset:])
-		b = b[n:]
-		if s.offset += n; s.offset == s.buffers[0].Len() {
-			s.buffers, s.offset = s.buffers[1:], 0
-		}
+	if s.err == nil {
+		_, s.err = io.ReadFull(s.from, b)
 	}
+}
+
+// buffersReader reads a frame that gRPC has received.
+type buffersReader struct {
+	buffers mem.BufferSlice
+	offset  int // into the first buffer
+}
+
+// Read implements io.Reader.
+func (r *buffersReader) Read(b []byte) (int, error) {
+	if len(r.buffers) == 0 {
+		return 0, io.EOF
+	}
+	n := copy(b, r.buffers[0].ReadOnlyData()[r.offset:])
+	if r.offset += n; r.offset == r.buffers[0].Len() {
+		r.buffers, r.offset = r.buffers[1:], 0
+	}
+	return n, nil
 }
 
 // take returns a copy of the next n bytes. If fewer remain, it marks r as failed.
 func (s *source) take(r *reader, n uint64) []byte {
-	if r.Failed() || n > uint64(s.rest) {
+	if r.Failed() || s.err != nil || n > uint64(s.rest) {
 		r.Fail()
 		return nil
 	}
@@ -117,12 +133,27 @@ func (s *source) take(r *reader, n uint64) []byte {
 
 // decode reads a frame. It allocates no memory for data that the frame announces but does not contain.
 func (f *Frame) decode(data mem.BufferSlice) error {
-	f.Size, f.Items = data.Len(), f.Items[:0]
+	return f.read(&source{from: &buffersReader{buffers: data}, rest: data.Len()})
+}
+
+// read reads a frame. A frame that is cut off has no items.
+func (f *Frame) read(bodies *source) error {
+	err := f.parse(bodies)
+	if bodies.err != nil {
+		err = fmt.Errorf("frame from a peer is cut off: %v", bodies.err) // It must not match io.EOF.
+	}
+	if err != nil {
+		f.Items = f.Items[:0]
+	}
+	return err
+}
+
+func (f *Frame) parse(bodies *source) error {
+	f.Size, f.Items = bodies.rest, f.Items[:0]
 	if f.Size > MaxFrame {
 		return fmt.Errorf("frame of %d bytes is too large", f.Size)
 	}
-	bodies := source{buffers: data, rest: f.Size}
-	var prefix [maxPrefix]byte
+	prefix := &f.prefix
 	if f.Size < maxPrefix {
 		return errFrame
 	}
@@ -141,11 +172,10 @@ func (f *Frame) decode(data mem.BufferSlice) error {
 	}
 	bodies.read(f.heads[:heads])
 	r = reader{bytereader.New(f.heads[:heads])}
-	for r.Len() > 0 {
-		f.Items = append(f.Items, decodeItem(&r, &bodies))
+	for r.Len() > 0 && bodies.err == nil {
+		f.Items = append(f.Items, decodeItem(&r, bodies))
 	}
 	if r.Failed() || bodies.rest > 0 {
-		f.Items = f.Items[:0]
 		return errFrame
 	}
 	return nil

@@ -4,6 +4,7 @@ import (
 	"context"
 	"runtime"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"go.etcd.io/raft/v3/raftpb"
@@ -19,6 +20,7 @@ const batch = 512 << 10
 // goroutine sends.
 type Outbox struct {
 	limit int64
+	total *atomic.Int64 // bytes of all outboxes that share the limit
 	wake  chan struct{} // has a token while there may be something to send
 	call  func()        // instead of wake; nil: there is a goroutine that sends
 
@@ -32,7 +34,16 @@ type Outbox struct {
 
 // NewOutbox returns an empty outbox that holds up to limit bytes. An item larger than limit is accepted while
 // the outbox is less than half full; if it needed an empty outbox, a busy link would starve it.
-func NewOutbox(limit int64) *Outbox { return &Outbox{limit: limit, wake: make(chan struct{}, 1)} }
+func NewOutbox(limit int64) *Outbox { return NewOutboxes(1, limit)[0] }
+
+// NewOutboxes returns outboxes that share one limit. Concurrent senders may exceed it by one item each.
+func NewOutboxes(count int, limit int64) []*Outbox {
+	all, total := make([]*Outbox, count), new(atomic.Int64)
+	for i := range all {
+		all[i] = &Outbox{limit: limit, total: total, wake: make(chan struct{}, 1)}
+	}
+	return all
+}
 
 // Add queues an item, and reports false if the outbox is full or closed.
 func (o *Outbox) Add(item Item) bool {
@@ -41,7 +52,7 @@ func (o *Outbox) Add(item Item) bool {
 	ok := o.fits(size)
 	if ok {
 		o.items = append(o.items, item)
-		o.bytes += size
+		o.count(size)
 	}
 	o.mu.Unlock()
 	if ok {
@@ -66,7 +77,7 @@ func (o *Outbox) AddRaft(group wal.GroupID, messages []*raftpb.Message, want fun
 			continue
 		}
 		o.items = append(o.items, item)
-		o.bytes += int64(size)
+		o.count(int64(size))
 		added = true
 	}
 	o.mu.Unlock()
@@ -77,7 +88,13 @@ func (o *Outbox) AddRaft(group wal.GroupID, messages []*raftpb.Message, want fun
 }
 
 func (o *Outbox) fits(size int64) bool {
-	return !o.closed && (o.bytes == 0 || o.bytes+size <= o.limit || size > o.limit && o.bytes < o.limit/2)
+	total := o.total.Load()
+	return !o.closed && (total == 0 || total+size <= o.limit || size > o.limit && total < o.limit/2)
+}
+
+func (o *Outbox) count(bytes int64) {
+	o.bytes += bytes
+	o.total.Add(bytes)
 }
 
 // Notify sets a function that is called whenever items were added, for senders without a goroutine. Call
@@ -118,7 +135,8 @@ func (o *Outbox) Close() int {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	dropped := len(o.items)
-	o.closed, o.items, o.bytes = true, nil, 0
+	o.count(-o.bytes)
+	o.closed, o.items = true, nil
 	return dropped
 }
 
@@ -138,7 +156,7 @@ func (o *Outbox) sent(size int64) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if !o.closed {
-		o.bytes -= size
+		o.count(-size)
 	}
 }
 

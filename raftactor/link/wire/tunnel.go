@@ -19,7 +19,7 @@ const (
 
 var largeChunks = sync.Pool{New: func() any { return new([largeChunk]byte) }}
 
-// Receiver is the receiving side of a gRPC stream.
+// Receiver is the receiving side of a gRPC stream or of a Conn.
 type Receiver interface{ RecvMsg(m any) error }
 
 // SendChunk sends one Chunk. The body must not change afterwards.

@@ -63,7 +63,7 @@ const (
 // files may block, and a go statement may start only the functions that they declare.
 var ioFiles = []string{
 	"reader.go", "writer.go", "acceptor.go", "server.go", "dialer.go", "heartbeat.go", "ticker_portable.go",
-	"start.go", "metrics_export.go", "pace.go", "tunnel.go", "publisher.go",
+	"start.go", "metrics_export.go", "pace.go", "tunnel.go", "publisher.go", "bulk.go",
 }
 
 // banned is what the code of actors must not do in a turn, with what to do instead.
