@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -20,6 +21,8 @@ const (
 	diskRate     = 16 * mib
 	limitedDisks = 4
 	diskSpeedup  = "four disks beside one"
+	// floodBuffer is the bytes that the load program buffers.
+	floodBuffer = 64 * mib
 )
 
 // disksScenario limits loop devices with the kernel's I/O throttle, which counts all that a node writes.
@@ -81,7 +84,10 @@ func (b *bench) rateOnDisks(ctx context.Context, count int) (rate float64, err e
 		return 0, err
 	}
 	defer load.stop()
-	moved, err := load.flood(ctx, 2*b.duration)
+	// Fewer disks take longer for what the client has buffered at the end. Each disk gets the same bytes in
+	// both runs, so that the start of a new WAL weighs the same.
+	const bufferTime = floodBuffer / diskRate * time.Second
+	moved, err := load.flood(ctx, 2*b.duration+bufferTime-bufferTime/time.Duration(count))
 	if err != nil {
 		return 0, err
 	}

@@ -67,8 +67,7 @@ func rowsOf(sc *scenario, runs map[string][]figures) []row {
 		}
 		for name, all := range runs {
 			for _, run := range all {
-				// JSON has no value for the result of a division by zero.
-				if value, measured := run[l.figure]; measured && !math.IsNaN(value) && !math.IsInf(value, 0) {
+				if value, measured := run[l.figure]; measured && isFinite(value) {
 					r.Runs[name] = append(r.Runs[name], value)
 				}
 			}
@@ -90,6 +89,9 @@ func rowsOf(sc *scenario, runs map[string][]figures) []row {
 	}
 	return rows
 }
+
+// isFinite is false for the result of a division by zero, which JSON cannot hold.
+func isFinite(value float64) bool { return !math.IsNaN(value) && !math.IsInf(value, 0) }
 
 // within reports whether value meets bound.
 func (r *row) within(value, bound float64) bool {

@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -139,7 +140,8 @@ func TestWarmUpEndsWhenTheCostStopsFallingOrAtItsBound(t *testing.T) {
 		runs    int
 		settled bool
 	}{
-		{[]float64{9, 5, 4, 3.9, 1}, 4, true}, {[]float64{4, 5, 1}, 2, true},
+		{[]float64{9, 5, 4, 3.9, 4, 1}, 5, true}, {[]float64{4, 5, 2, 3, 2, 1}, 5, true},
+		{[]float64{4, math.Inf(1), 4, 4, 1}, 4, true},
 		{[]float64{10, 9, 8, 7, 6, 5, 4, 3, 2}, maxWarmUpRuns, false},
 	} {
 		b, runs := &bench{}, 0

@@ -144,8 +144,10 @@ func produceScenarios() []scenario {
 	long.long, long.needs = true, checkSpaceForLongRun
 	memory := of("produce-1k-memory", base)
 	memory.on = inMemory
+	first := of("produce-1k", base, everyone...)
+	first.longFor = flushAndNATS
 	all := []scenario{
-		of("produce-1k", base, everyone...), long, memory,
+		first, long, memory,
 		of("produce-100b", with(func(f *flood) { f.record = 100 }), flushAndNATS...),
 		of("produce-10k", with(func(f *flood) { f.record = 10 << 10 }), flushAndNATS...),
 		of("produce-acks1", with(func(f *flood) { f.acks = "1" })),
@@ -239,7 +241,7 @@ func clusterScenarios() []scenario {
 	return []scenario{
 		{
 			name: "produce-1k-rf3", about: base.String(), on: threeNodes, metrics: produceMetrics,
-			others: flushAndNATS, run: base.run,
+			others: flushAndNATS, longFor: flushAndNATS, run: base.run,
 		},
 		{
 			name: "produce-p1000-rf3", about: wide.String(), on: threeNodes, metrics: produceMetrics, run: wide.run,

@@ -7,13 +7,15 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
 	stats "github.com/chronik-go/chronik/tests/bench"
 )
 
-// A system is warm when a run costs more than warmRatio times the previous run, or after maxWarmUpRuns.
+// A system is warm when two runs in a row cost more than warmRatio times the cheapest run before them, or
+// after maxWarmUpRuns. A single run can be costly by chance.
 const (
 	warmRatio     = 0.95
 	maxWarmUpRuns = 8
@@ -28,7 +30,7 @@ type warmUpRecord struct {
 	Load    string    `json:"load"`
 	Costs   []float64 `json:"costs"` // broker CPU of each run
 	Seconds float64   `json:"seconds"`
-	Settled bool      `json:"settled"` // false if the cost still fell in the last run
+	Settled bool      `json:"settled"` // false if the cost still fell in the last two runs
 }
 
 // warmUp runs unmeasured loads. One flood lets the WAL recycle its files. The JVM compiles code only after it
@@ -59,8 +61,14 @@ func (b *bench) repeatUntilWarm(ctx context.Context, s *system, load string, run
 		if err != nil {
 			return fmt.Errorf("warm-up with %s: %w", load, err)
 		}
-		record.Costs = append(record.Costs, got["broker CPU"])
-		record.Settled = n > 0 && record.Costs[n] > warmRatio*record.Costs[n-1]
+		cost := got["broker CPU"]
+		if !isFinite(cost) {
+			continue // The run moved nothing.
+		}
+		record.Costs = append(record.Costs, cost)
+		earlier := len(record.Costs) - 2
+		record.Settled = earlier > 0 &&
+			slices.Min(record.Costs[earlier:]) > warmRatio*slices.Min(record.Costs[:earlier])
 	}
 	record.Seconds = time.Since(begun).Seconds()
 	b.warmUps = append(b.warmUps, record)
