@@ -194,6 +194,7 @@ func (s *sorter) onPoll(c *kit.Context) {
 
 func (s *sorter) onLook(c *kit.Context) {
 	if len(s.pass.tasks) == 0 && s.flush == nil {
+		s.pass.scheduleRetry(c.Now())
 		if s.releasing = s.stillReleasing(s.releasing); c.Now().Sub(s.copied) >= releaseTime {
 			s.releasing = nil
 		}
@@ -238,11 +239,11 @@ func (s *sorter) maybePoll(c *kit.Context) {
 }
 
 func (s *sorter) situation(now time.Time) *situation {
-	space := s.config.Space
+	space, total := s.config.Space, totalsOf(s.files)
 	return &situation{
 		now: now, after: s.config.After, everything: s.config.MaxKeptBytes > 0, records: s.config.Shared.Size(),
 		low: space.Low(), free: s.freeBytes(), reserve: space.Reserve(), needed: space.Needed(), room: s.room(),
-		maxRuns: s.config.maxRuns(), passBytes: s.config.passBytes(),
+		maxRuns: s.config.maxRuns(), passBytes: s.config.passBytes(), overhead: total.dead + total.indexes,
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"path"
 	"slices"
+	"syscall"
 	"testing"
 	"time"
 
@@ -14,6 +15,7 @@ import (
 	"github.com/chronik-go/chronik/storage/partitionlog"
 	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/storage/wal"
+	"github.com/chronik-go/chronik/storage/walactor"
 )
 
 // steadyLoad writes 64 KiB a second for a while, and returns the highest backlog. The appends take longer
@@ -47,7 +49,7 @@ func TestBacklogAboveAnOperatorsRateIsReportedAsGrowing(t *testing.T) {
 	b := newBench(t, 128<<10)
 	b.spawn(Config{After: time.Second, Rate: rate, pace: pace.Config{Window: time.Minute, MinGrowth: 1 << 20}})
 	b.steadyLoad(100 * time.Second)
-	if got := b.shared.Sorting(); !got.Growing || !got.Fixed || got.Rate != rate {
+	if got := b.shared.Sorting(); !got.Growing || !got.Fixed || b.sorted() > 100*rate+minCopyBytes {
 		t.Errorf("got %+v after sorting %d bytes", got, b.sorted())
 	}
 }
@@ -138,5 +140,26 @@ func TestPreloadReadsFilesInOrderWithinItsLimits(t *testing.T) {
 	steps := []int64{p.step(store, limit, buffer), p.step(store, limit, buffer), p.step(store, limit, buffer)}
 	if !slices.Equal(steps, []int64{limit, limit, 0}) || !slices.Equal(positions, []int64{0, 4, 8, 10, 14, 18}) {
 		t.Errorf("got steps of %v bytes, and reads at %v KiB", steps, positions)
+	}
+}
+
+func TestWhatAPassHasLeftIsSortedSoon(t *testing.T) {
+	b := newBench(t, 8<<20)
+	b.write(1)
+	b.addLogs(1)
+	b.checkpoint()
+	b.fault = func(op vfs.Op) error {
+		if op.Name == segment {
+			return syscall.ENOSPC
+		}
+		return nil
+	}
+	b.spawn(Config{After: time.Second})
+	for !received[walactor.MakeRoom](b) {
+		b.clock.Advance(time.Second)
+	}
+	b.fault = nil
+	if b.clock.Advance(2 * lookInterval); b.sorted() == 0 {
+		t.Error("the batch still waits")
 	}
 }

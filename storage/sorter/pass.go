@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/chronik-go/chronik/storage/partitionlog"
 	"github.com/chronik-go/chronik/storage/sharedlog"
@@ -14,8 +15,9 @@ const (
 	// A step ends after stepBytes, or when it has stepFiles logs or open segment files.
 	stepBytes = 32 << 20
 	stepFiles = 16
-	// bufferBytes is how much is copied at once.
-	bufferBytes = 1 << 20
+	// bufferBytes is how much is copied at once. A low rate shortens that down to minCopyBytes.
+	bufferBytes  = 1 << 20
+	minCopyBytes = 64 << 10
 )
 
 var buffers = sync.Pool{New: func() any { return new([bufferBytes]byte) }}
@@ -32,6 +34,8 @@ type task struct {
 // pass is a queue of tasks.
 type pass struct {
 	tasks       []*task
+	files       []choice
+	copied      bool // anything, so far
 	preload     preload
 	urgent      bool
 	forSpace    bool // it may use the reserve
@@ -46,7 +50,7 @@ func newPass(shared *partitionlog.Shared, chosen plan) pass {
 			offsets[e.Owner] = append(offsets[e.Owner], e.Claim)
 		}
 	}
-	p := pass{urgent: chosen.urgent, forSpace: chosen.forSpace}
+	p := pass{files: chosen.files, urgent: chosen.urgent, forSpace: chosen.forSpace}
 	if chosen.cacheBytes > 0 {
 		p.preload = newPreload(shared.Store(), chosen.files, chosen.cacheBytes)
 	}
@@ -61,6 +65,17 @@ func (p *pass) groups() (groups []wal.GroupID) {
 		groups = append(groups, t.group)
 	}
 	return groups
+}
+
+// scheduleRetry is called after a pass. If that was throttled and has copied batches, whatever it has left in
+// its files is tried as soon as its checkpoints should be made, and not only after retryTime.
+func (p *pass) scheduleRetry(now time.Time) {
+	for _, f := range p.files {
+		if p.copied && !p.urgent {
+			f.tried = now.Add(lookInterval - retryTime)
+		}
+	}
+	p.files = nil
 }
 
 // newRequests returns the pass over the logs that have asked for the sorter. Each gets one step, so that a
@@ -86,7 +101,8 @@ func (p *pass) step(shared *partitionlog.Shared, limit int64) (o outcome) {
 		buffer := buffers.Get().(*[bufferBytes]byte)
 		defer buffers.Put(buffer)
 		if o.preloaded = p.preload.step(shared.Store(), limit, buffer[:]); o.preloaded == 0 {
-			o = p.copy(shared, limit, buffer[:])
+			o = p.copy(shared, limit, buffer[:min(bufferBytes, max(limit, minCopyBytes))])
+			p.copied = p.copied || o.bytes > 0
 		}
 	}
 	if len(p.tasks) == 0 {

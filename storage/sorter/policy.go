@@ -56,6 +56,7 @@ type situation struct {
 	needed     int64 // free bytes at which that ends
 	room       int64 // see sorter.room
 	records    int64 // bytes of all live records of the node
+	overhead   int64 // the dead bytes and the indexes of all kept files
 	maxRuns    int   // see Config.maxRuns
 	passBytes  int64 // see Config.passBytes
 }
@@ -191,15 +192,19 @@ func emptiest(chosen []choice) []choice {
 }
 
 // limit shortens a pass to what the disk can hold twice: the room above the reserve, half of the free space,
-// and a tenth of the records; and to passBytes. A pass for space keeps at least one file. On a full disk it
-// may use half of the reserve, so that the followers go on.
+// and a tenth of the records. Each partition costs a pass the same fsyncs however little it gets, so a pass
+// may be larger while it stays within 0.3 of the records together with the overhead. It is never above
+// passBytes.
+//
+// A pass for space keeps at least one file. On a full disk it may use half of the reserve, so that the
+// followers go on.
 func (s *situation) limit(chosen []choice, forSpace bool) []choice {
 	room := min(s.free/2, s.room)
 	if s.low && forSpace {
 		room = min(s.free/2, s.free-s.reserve/2)
 	}
 	if !s.everything {
-		room = min(room, s.records/10, s.passBytes)
+		room = min(room, max(s.records/10, s.records/10*3-s.overhead), s.passBytes)
 	}
 	for i, c := range chosen {
 		bytes := c.bytes()
