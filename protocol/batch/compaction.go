@@ -25,7 +25,11 @@ func (b Batch) Entries(fn func(e Entry) bool) error {
 	defer s.close()
 	var one raw
 	for i := int32(0); i < b.Count(); i++ {
-		if err := s.nextRecord(&one); err != nil {
+		if plain, key, value, size := parseFast(s.window[s.start:s.end]); size > 0 {
+			record := s.window[s.start : s.start+size]
+			one.offsetDelta, one.key, one.value = plain.offsetDelta, key.in(record), value.in(record)
+			s.start += size
+		} else if err := s.nextRecord(&one); err != nil {
 			return protocol.Errorf(protocol.InvalidRecord, "record %d of %d: %v", i, b.Count(), err)
 		}
 		offset := b.BaseOffset() + protocol.Offset(one.offsetDelta)
@@ -50,6 +54,14 @@ func (b Batch) DeleteHorizon() (int64, bool) {
 // A horizon other than NoHorizon becomes the delete horizon, which replaces the base timestamp. b is not
 // changed.
 func (b Batch) Retain(keep []bool, horizon int64) (Batch, error) {
+	return new(Retainer).Retain(b, keep, horizon)
+}
+
+// Retainer has the buffer for many calls of Batch.Retain. The zero value is ready for use.
+type Retainer struct{ buffer []byte }
+
+// Retain is like Batch.Retain, but its result is valid only until the next call.
+func (r *Retainer) Retain(b Batch, keep []bool, horizon int64) (Batch, error) {
 	s, err := openStream(b.Codec(), b[HeaderSize:])
 	if err != nil {
 		return nil, err
@@ -59,17 +71,18 @@ func (b Batch) Retain(keep []bool, horizon int64) (Batch, error) {
 	if horizon != NoHorizon {
 		shift = b.BaseTimestamp() - horizon
 	}
-	body, count, newest := make([]byte, 0, len(b)), 0, NoTimestamp
+	fresh := Batch(append(slices.Grow(r.buffer[:0], len(b)), b[:HeaderSize]...))
+	count, newest := 0, NoTimestamp
 	var one raw
 	for i := range keep {
 		data, err := s.next()
-		if err != nil || !one.parse(data) {
+		if err != nil || keep[i] && !one.parse(data) {
 			return nil, protocol.Errorf(protocol.InvalidRecord, "record %d of %d is broken", i, b.Count())
 		}
 		if !keep[i] {
 			continue
 		}
-		body = appendShifted(body, data, shift)
+		fresh = appendShifted(fresh, data, shift)
 		newest = max(newest, b.BaseTimestamp()+one.timestampDelta)
 		count++
 	}
@@ -79,7 +92,9 @@ func (b Batch) Retain(keep []bool, horizon int64) (Batch, error) {
 	if b.TimestampType() == LogAppendTime {
 		newest = b.MaxTimestamp()
 	}
-	fresh := append(slices.Clone(b[:HeaderSize]), compress(b.Codec(), 0, body)...)
+	if r.buffer = fresh; b.Codec() != NoCompression {
+		fresh = append(fresh[:HeaderSize], compress(b.Codec(), 0, fresh[HeaderSize:])...)
+	}
 	if horizon != NoHorizon {
 		binary.BigEndian.PutUint16(fresh[atAttributes:], uint16(b.Attributes()|flagDeleteHorizon))
 		binary.BigEndian.PutUint64(fresh[atBaseTimestamp:], uint64(horizon))

@@ -3,6 +3,7 @@ package batch
 import (
 	"bytes"
 	"encoding/binary"
+	"sync"
 
 	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/snappy"
@@ -18,10 +19,7 @@ func compress(codec Codec, level int, data []byte) []byte {
 	case NoCompression:
 		return data
 	case Gzip:
-		w, err := gzip.NewWriterLevel(&out, gzipLevel(level))
-		must(err)
-		mustWrite(w.Write(data))
-		must(w.Close())
+		compressGzip(&out, gzipLevel(level), data)
 	case Snappy:
 		block := snappy.Encode(nil, data)
 		framed := append([]byte(nil), xerialMagic...)
@@ -42,6 +40,24 @@ func compress(codec Codec, level int, data []byte) []byte {
 		panic("BUG: got an unknown codec, want one of five")
 	}
 	return out.Bytes()
+}
+
+// gzipWriters pools writers for each level from gzip.DefaultCompression up, because a new writer allocates a
+// megabyte.
+var gzipWriters [gzip.BestCompression - gzip.DefaultCompression + 1]sync.Pool
+
+func compressGzip(out *bytes.Buffer, level int, data []byte) {
+	pool := &gzipWriters[level-gzip.DefaultCompression]
+	w, _ := pool.Get().(*gzip.Writer)
+	if w == nil {
+		made, err := gzip.NewWriterLevel(nil, level)
+		must(err)
+		w = made
+	}
+	w.Reset(out)
+	mustWrite(w.Write(data))
+	must(w.Close())
+	pool.Put(w)
 }
 
 func gzipLevel(level int) int {

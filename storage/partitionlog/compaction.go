@@ -52,6 +52,7 @@ type Compaction struct {
 	at        int // number of the span that reader reads, or of the first that is not in a group yet
 	held      batch.Batch
 	keep      []bool
+	retainer  batch.Retainer
 	ongoing   map[int64]struct{} // producers with records of a transaction whose marker has not come yet
 	ended     map[int64]struct{} // producers of which a marker has come
 	group     *cleaning          // nil between two groups
@@ -69,6 +70,7 @@ type Compaction struct {
 	records    uint64      // that have a number: those of the dirty part, and then those before it
 	before     uint64      // how many are before it, about; only with a keyFile
 	superseded bitset
+	runs       []batchRun // of the dirty part, as far as they are not cleaned yet
 	// The numbers of the next records to clean, of the dirty part and of what is before it.
 	cleaned, cleanedBefore uint64
 
@@ -126,7 +128,7 @@ func (c *Compaction) Close() {
 		c.group = nil
 	}
 	c.keyFile.close()
-	c.keys, c.keyFile, c.superseded = nil, nil, nil
+	c.keys, c.keyFile, c.superseded, c.runs = nil, nil, nil, nil
 }
 
 // nextBatch returns the next batch of the spans from number at on, in offset order; io.EOF after the last. In

@@ -17,19 +17,10 @@ func (c *Compaction) clean() error {
 		}
 		return c.beginGroup()
 	}
-	b, err := c.nextBatch(&c.reader, &c.at, 0)
-	if err == io.EOF || err == nil && b.BaseOffset() >= c.group.end {
-		return c.endGroup()
-	}
-	if err != nil {
-		return err
-	}
-	rest, err := c.retain(b)
-	if err != nil {
-		return err
-	}
 	before := c.group.index.size
-	if err := c.group.add(b, rest); err != nil {
+	if err := c.cleanNext(); err == io.EOF {
+		return c.endGroup()
+	} else if err != nil {
 		return err
 	}
 	c.moved += c.group.index.size - before
@@ -41,6 +32,26 @@ func (c *Compaction) clean() error {
 		return err
 	}
 	return c.endGroup()
+}
+
+// cleanNext handles the next batch, or a whole run of superseded ones. It returns io.EOF if the group has no
+// more.
+func (c *Compaction) cleanNext() error {
+	if run := c.supersededRun(); run != nil {
+		return c.skipRun(run)
+	}
+	b, err := c.nextBatch(&c.reader, &c.at, 0)
+	if err != nil {
+		return err
+	}
+	if b.BaseOffset() >= c.group.end {
+		return io.EOF
+	}
+	rest, err := c.retain(b)
+	if err != nil {
+		return err
+	}
+	return c.group.add(b, rest)
 }
 
 // beginGroup starts a group with as many of the next segments as fit into one segment even if nothing is
@@ -115,9 +126,9 @@ func (c *Compaction) retain(b batch.Batch) (batch.Batch, error) {
 	case kept == 0:
 		return c.remainder(b), nil
 	case needs:
-		return b.Retain(c.keep, c.horizon())
+		return c.retainer.Retain(b, c.keep, c.horizon())
 	case kept < int(b.Count()):
-		return b.Retain(c.keep, batch.NoHorizon)
+		return c.retainer.Retain(b, c.keep, batch.NoHorizon)
 	}
 	return b, nil
 }

@@ -142,19 +142,24 @@ func (g *cleaning) add(b, rest batch.Batch) error {
 	return g.write(rest)
 }
 
-// leaveOut adds the offsets of a batch to the gap, or begins another one.
+// leaveOut removes a whole batch.
 func (g *cleaning) leaveOut(b batch.Batch) error {
 	h := b.Header()
 	g.changed = g.changed || !h.IsFiller()
+	return g.widenGap(gap{h.BaseOffset, h.LastOffset, h.LeaderEpoch})
+}
+
+// widenGap adds the next offsets to the gap, or begins another one.
+func (g *cleaning) widenGap(next gap) error {
 	open := g.gap.last >= g.gap.base
-	if open && g.gap.epoch == h.LeaderEpoch && h.LastOffset-g.gap.base < math.MaxInt32 {
-		g.gap.last = h.LastOffset
+	if open && g.gap.epoch == next.epoch && next.last-g.gap.base < math.MaxInt32 {
+		g.gap.last = next.last
 		return nil
 	}
 	if err := g.closeGap(); err != nil {
 		return err
 	}
-	g.gap = gap{h.BaseOffset, h.LastOffset, h.LeaderEpoch}
+	g.gap = next
 	return nil
 }
 

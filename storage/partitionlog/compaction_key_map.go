@@ -7,15 +7,19 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// keyMap maps each key in a range of the log to the number of its last record in the pass. Its size is fixed;
-// a pass with more keys spills the map to a keyFile and continues with an empty map. It stores 128 bits of a
-// keyed hash instead of the key. An accidental collision is too unlikely to matter, and since the seed is
-// random for each process, nobody can craft colliding keys to make other records disappear.
+// keyMap maps each key in a range of the log to the number of its last record in the pass. It grows with the
+// keys up to a limit; a pass with more keys spills the map to a keyFile and continues with an empty map. It
+// stores 128 bits of a keyed hash instead of the key. An accidental collision is too unlikely to matter, and
+// since the seed is random for each process, nobody can craft colliding keys to make other records disappear.
 type keyMap struct {
 	slots []keySlot // a power of two
 	limit int       // keys at which it is full
 	count int
+	most  int // slots up to which it grows
 }
+
+// keyMapGrowth is the factor by which a map grows. While it does, the old slots add a quarter to its memory.
+const keyMapGrowth = 4
 
 // keySlot is one key; next 0 is a free slot.
 type keySlot struct {
@@ -37,7 +41,21 @@ func newKeyMap(keys, maxBytes int64) *keyMap {
 	for slots*3/4 < keys && 2*slots*keySlotBytes <= maxBytes {
 		slots *= 2
 	}
-	return &keyMap{slots: make([]keySlot, slots), limit: int(slots * 3 / 4)}
+	first := slots
+	for first >= keyMapGrowth*2*minKeys {
+		first /= keyMapGrowth
+	}
+	return &keyMap{slots: make([]keySlot, first), limit: int(slots * 3 / 4), most: int(slots)}
+}
+
+func (m *keyMap) grow() {
+	old := m.slots
+	m.slots = make([]keySlot, keyMapGrowth*len(old))
+	for _, s := range old {
+		if s.next > 0 {
+			*m.find(hashedKey{first: s.first, second: s.second}) = s
+		}
+	}
 }
 
 // clear forgets all keys.
@@ -81,6 +99,9 @@ func (m *keyMap) put(key hashedKey, superseded *bitset) bool {
 		s.first, s.second = key.first, key.second
 	}
 	s.next = key.number + 1
+	if len(m.slots) < m.most && m.count > len(m.slots)*3/4 {
+		m.grow()
+	}
 	return true
 }
 
@@ -121,6 +142,16 @@ func (m *bitset) add(number uint64) {
 		*m = append(*m, make([]uint64, missing)...)
 	}
 	(*m)[number/64] |= 1 << (number % 64)
+}
+
+// hasAll reports whether count numbers from first on are all in the set.
+func (m bitset) hasAll(first, count uint64) bool {
+	for number, end := first, first+count; number < end; number++ {
+		if !m.has(number) {
+			return false
+		}
+	}
+	return true
 }
 
 func (m bitset) has(number uint64) bool {

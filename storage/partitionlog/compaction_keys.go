@@ -54,7 +54,9 @@ func (c *Compaction) mapKeys() error {
 		c.held = b
 		return c.beginResolving()
 	}
+	number := c.records
 	c.readKeys(b)
+	c.noteRun(b, number)
 	return nil
 }
 

@@ -35,7 +35,7 @@ func (c *Compaction) begin() error {
 	if err := c.selectRange(); err != nil {
 		return err
 	}
-	c.outcomes, c.at, c.mapped, c.unnoted = nil, 0, 0, 0
+	c.outcomes, c.at, c.mapped, c.unnoted, c.runs = nil, 0, 0, 0, nil
 	c.keyFile.close()
 	c.keyFile, c.unput, c.records, c.before, c.superseded = nil, nil, 0, 0, c.superseded[:0]
 	if c.keys == nil {

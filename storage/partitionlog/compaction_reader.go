@@ -116,6 +116,12 @@ func (r *batchReader) read() (batch.Batch, error) {
 	return b, nil
 }
 
+// skipTo goes forward to the batch with a known position and base offset.
+func (r *batchReader) skipTo(at SegmentPosition, base protocol.Offset) {
+	r.used += int(min(at-r.at, int64(len(r.buffer)-r.used)))
+	r.at, r.want = at, base
+}
+
 // wanted reports whether a batch is the next one.
 func (r *batchReader) wanted(h *batch.Header) bool {
 	if r.want == protocol.NoOffset {
@@ -133,11 +139,13 @@ func (r *batchReader) fill(n int) error {
 		return r.sp.corrupt(r.at, "a batch of %d bytes does not fit", n)
 	}
 	size := int(min(int64(max(n, readerChunk)), r.sp.size-r.at))
+	rest := r.buffer[r.used:]
 	if cap(r.buffer) < size {
 		r.buffer = make([]byte, size)
 	}
 	r.buffer, r.used = r.buffer[:size], 0
-	if got, err := r.handle.file.ReadAt(r.buffer, r.at); got < size {
+	kept := copy(r.buffer, rest)
+	if got, err := r.handle.file.ReadAt(r.buffer[kept:], r.at+int64(kept)); kept+got < size {
 		r.buffer = r.buffer[:0]
 		return fmt.Errorf("read %s at %d: %w", r.sp.Name(), r.at, err)
 	}
