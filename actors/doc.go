@@ -61,7 +61,8 @@
 //	├─ metadata                publishes the metadata image, and submits changes to the controller
 //	├─ audit                   writes audit events to the log and to a topic
 //	├─ partitions              replica manager: starts and stops replicas, and runs retention
-//	│  ├─ cleaner              compacts one log at a time, at a limited rate
+//	│  ├─ cleaner              chooses the logs to compact, and sets the rates
+//	│  │  └─ compactor-<n>     compacts one log, or scans those of a shard
 //	│  └─ partition-<name>     tracks the leadership and the waiting fetches of one replica
 //	├─ brokers                 sends Kafka requests to other brokers, and serves theirs
 //	│  └─ call-<id>            serves one broker request that waits for other actors or for the disk
@@ -118,7 +119,7 @@
 //	local, pull                Waiting callers get an error, and local is restarted.
 //	applier or group           Both restart from the WAL. A sixth failure in 30 s takes the replica offline.
 //	partition                  It is restarted, and waiting fetches read again.
-//	cleaner                    It is restarted, and the interrupted compaction starts over.
+//	cleaner, compactor         It is restarted, and an interrupted compaction goes on at its last swap.
 //	metadata, partitions       It is restarted from the image and the running Raft groups.
 //	audit                      It is restarted. Events not yet in the topic remain only in the log.
 //	tunnel                     Its connections close, and their clients connect again.

@@ -29,9 +29,9 @@ type Network struct {
 	Peers  *link.Peers
 	Server server.Config // without Events, Deliver, CatchUp and ServiceGroups, which are the host's
 	Nodes  []Peer        // peers that are known from the start, this node not among them
-	// Fetches limits the concurrent incoming snapshot transfers; the default is 4. The same number of
-	// throttled transfers may run in addition.
-	Fetches int
+	// Fetches limits the concurrent incoming snapshot transfers; the default is 4. ThrottledFetches is
+	// the same for the throttled transfers, which run in addition; the default is Fetches.
+	Fetches, ThrottledFetches int
 	// Limit returns the replication throttle for a group's outgoing (sends) or incoming snapshots. Nil means
 	// no throttling. It is called on any goroutine.
 	Limit func(group wal.GroupID, sends bool) throttle.Limit
@@ -85,7 +85,7 @@ func (h *host) open(c *kit.Context) {
 	h.network = network{
 		wanted: make(map[int32]string), fixed: make(map[int32]bool), restarts: make(map[string]*kit.Restarts),
 		greeted: make(map[int32]uint64), fetches: catchup.NewAdmissionQueue(cmp.Or(n.Fetches, defaultFetches)),
-		throttledFetches: catchup.NewAdmissionQueue(cmp.Or(n.Fetches, defaultFetches)),
+		throttledFetches: catchup.NewAdmissionQueue(cmp.Or(n.ThrottledFetches, n.Fetches, defaultFetches)),
 	}
 	for _, peer := range n.Nodes {
 		h.network.wanted[peer.Node], h.network.fixed[peer.Node] = peer.Address, true

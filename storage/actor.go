@@ -59,6 +59,7 @@ type Config struct {
 	Scrub scrubber.Settings
 
 	WALFileBytes    int64
+	WALFilesGrow    bool // A new WAL starts with small files, as it does with the default size.
 	CheckpointBytes int64
 	SortAfter       time.Duration // see sorter.Config
 	SortRate        int64         // see sorter.Config

@@ -24,7 +24,7 @@ const (
 // initialWALFileBytes returns the size of the files of a new WAL. With the default size they start small. An
 // operator who has chosen another size gets it from the start.
 func (c Config) initialWALFileBytes() int64 {
-	if cmp.Or(c.WALFileBytes, defaultWALFile) == defaultWALFile {
+	if c.WALFilesGrow || cmp.Or(c.WALFileBytes, defaultWALFile) == defaultWALFile {
 		return smallestWALFile
 	}
 	return c.WALFileBytes

@@ -83,7 +83,7 @@ func (r *resources) network(services map[link.Service]kit.Address) *raftactor.Ne
 	throttle := r.newReplicationThrottle()
 	return &raftactor.Network{
 		Peers: r.peers, Nodes: others, Fetches: int(settings.Limits.Catchups),
-		Limit: throttle.configured, MoveLimit: throttle.move,
+		ThrottledFetches: int(throttle.slots), Limit: throttle.configured, MoveLimit: throttle.move,
 		Server: server.Config{
 			Listen: r.options.listen(), Address: address, Self: r.peers.Self(), TLS: r.security.peer,
 			Transport: r.options.Transport, Log: r.options.Log,

@@ -1,11 +1,14 @@
 package broker
 
 import (
+	"cmp"
 	"sync/atomic"
+	"time"
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/raftactor/health"
+	"github.com/chronik-go/chronik/raftactor/throttle"
 )
 
 // The functions that this file gives the health monitor run outside the turns of actors, and work while the
@@ -17,12 +20,17 @@ func (r *resources) newMonitor() *health.Monitor {
 		Node: settings.NodeID, System: r.system, Log: r.options.Log,
 		Limits: health.Limits{Silence: settings.Limits.PeerSilence, ExitAfter: settings.Limits.ExitAfterHang},
 		Sample: r.sampleHealth, Needed: r.report.Needed, Changed: r.onHealthChanged, Fenced: r.releaseClients,
+		MoveLimit: int64(cmp.Or(max(settings.Reconciler.MoveRate, 0), settings.Limits.CatchupRate)),
+		Loads: func(now time.Time, node int32, load throttle.Load) {
+			r.moves.Observe(now, node, load, moveBacklog(r.report.Plan.Load()))
+		},
 	})
 }
 
 func (r *resources) sampleHealth() health.Sample {
 	sample := health.Sample{Latency: r.storage.Latency.Take(), DiskFull: r.storage.Space.Low()}
 	if r.peers != nil {
+		sample.Clients = r.produces.Take(r.shared.Metrics)
 		sample.Contacts, sample.Controller = r.peers.Contacts(), new(r.current.Controller())
 	}
 	self := r.current.Image().Broker(r.report.Node)

@@ -13,7 +13,7 @@ import (
 const (
 	requestsPart = 4
 	requestPart  = 6 // for the largest request
-	// cachePart applies separately to indexes, fetch sessions, waiting fetches, the key map of a compaction,
+	// cachePart applies separately to indexes, fetch sessions, waiting fetches, the key maps of compaction,
 	// and Raft entries for lagging followers.
 	cachePart = 8
 )
@@ -30,6 +30,7 @@ const (
 type memory struct {
 	limit  int64 // of the process; math.MaxInt64 if it has none
 	cache  int64 // of each cache
+	tails  int64 // of the Raft entries for lagging followers
 	socket int   // kernel buffers of a client; 0: default
 }
 
@@ -39,6 +40,7 @@ type memory struct {
 func (r *resources) boundMemory(c *kit.Context) {
 	limit := debug.SetMemoryLimit(-1) // negative only reads it
 	r.memory = memory{limit: limit, cache: limit / cachePart}
+	r.memory.tails = r.options.Machine.tailBytes(&r.options.Config, r.memory.cache)
 	if limit < lowMemory {
 		r.memory.socket = int(limit / socketsPart)
 	}

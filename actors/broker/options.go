@@ -30,6 +30,8 @@ import (
 type Options struct {
 	// Config holds the node's settings. Start and Props complete and validate it.
 	Config config.Config
+	// Machine sizes the budgets that Config does not set. The zero value is a small machine.
+	Machine Machine
 	// Name is the name of the node's root actor. The default is "broker".
 	Name string
 	// Log is the node's logger. The zero value logs nothing.
@@ -84,6 +86,11 @@ type Options struct {
 	registry     *prometheus.Registry  // the node's own, behind its /metrics
 	onMonitor    func(*health.Monitor) // gets the health monitor once it runs; may be nil
 	needsConsole bool                  // settings that turn the console off are an error
+
+	// throttledCatchups is limits.catchups before it grew with the machine. A sender of moves assumes that the
+	// receiver runs as many throttled transfers as it does itself, so the number must not depend on the machine.
+	throttledCatchups int32
+	walFilesGrow      bool // storage.wal_file_bytes is not set
 }
 
 // Network opens a node's listeners (Kafka, HTTP and peer) and dials its peers. The methods have the meaning
@@ -212,6 +219,7 @@ func (o *Options) defaultMemnetBinds() {
 // complete fills in the defaults.
 func (o *Options) complete() {
 	o.bridgeSlog()
+	o.sizeBudgets()
 	if o.Name == "" {
 		o.Name = "broker"
 	}
@@ -238,7 +246,7 @@ func (o *Options) system() kit.SystemConfig {
 		Logger: o.Log, Metrics: o.registry, Trace: o.Trace, Faults: o.Faults, Clock: o.Clock,
 		FaultRoot: "broker", FormerPackages: formerNames,
 		SlowAfter: max(o.Config.Limits.HoldTime, 0), // unlimited is below 0
-		HangAfter: o.Config.Limits.HangTime,
+		HangAfter: o.Config.Limits.HangTime, Workers: int(o.Config.Limits.Workers),
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	kafka "github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+	"github.com/chronik-go/chronik/actors/ops/reconciler"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/raftactor/throttle"
 	"github.com/chronik-go/chronik/storage/wal"
@@ -14,7 +15,8 @@ import (
 // replicationThrottle decides how fast the snapshot transfers of this node may be. Any goroutine may use it.
 type replicationThrottle struct {
 	node      int32
-	moveRate  int64 // reconciler.move_rate; not positive if it is unlimited
+	moveRate  int64 // reconciler.move_rate; negative if it is unlimited, and 0 if adaptive decides
+	adaptive  *throttle.Adaptive
 	slots     int64 // the throttled transfers that a node receives at a time
 	image     func() *image.Image
 	brokerInt func(name string) int64
@@ -26,7 +28,7 @@ func (r *resources) newReplicationThrottle() *replicationThrottle {
 	settings, configs := r.options.Config, r.configs()
 	return &replicationThrottle{
 		node: settings.NodeID, moveRate: int64(settings.Reconciler.MoveRate),
-		slots: int64(settings.Limits.Catchups), image: r.current.Image, table: r.table,
+		adaptive: r.moves, slots: int64(r.options.throttledCatchups), image: r.current.Image, table: r.table,
 		brokerInt: func(name string) int64 { return configs().BrokerInt(name) },
 	}
 }
@@ -52,7 +54,7 @@ func (t *replicationThrottle) configured(group wal.GroupID, sends bool) throttle
 func (t *replicationThrottle) move(group wal.GroupID, to int32) throttle.MoveLimit {
 	configured := t.configured(group, true)
 	return func() (throttle.Move, bool) {
-		if _, replaced := configured(); replaced && to != t.node || t.moveRate <= 0 {
+		if _, replaced := configured(); replaced && to != t.node || t.moveRate < 0 {
 			return throttle.Move{}, false
 		}
 		index := t.index.current(t.image)
@@ -65,14 +67,32 @@ func (t *replicationThrottle) move(group wal.GroupID, to int32) throttle.MoveLim
 			return throttle.Move{}, false
 		}
 		growth := index.growth[movedReplica{group, p.moved()[at]}]
-		return throttle.Move{
-			PerSecond: t.moveRate, Incoming: max(min(index.incoming[to], t.slots), 1),
-			Exempt: func(bytes int64) int64 {
-				if replica := t.table.LookupID(p.topic.ID, p.Index); replica != nil {
-					return growth.Exempt(replica.Appended(), bytes)
-				}
-				return 0
-			},
-		}, true
+		move := throttle.Move{PerSecond: t.moveRate, Incoming: max(min(index.incoming[to], t.slots), 1)}
+		if t.moveRate == 0 {
+			move = t.adaptive.Move(to, move.Incoming, slices.Contains(urgentReasons, p.Reason))
+		}
+		move.Exempt = func(bytes int64) int64 {
+			if replica := t.table.LookupID(p.topic.ID, p.Index); replica != nil {
+				return growth.Exempt(replica.Appended(), bytes)
+			}
+			return 0
+		}
+		return move, true
+	}
+}
+
+// urgentReasons are those of the moves for partitions that have fewer replicas than they should.
+var urgentReasons = []image.Reason{image.ForRepair, image.ForGrowth}
+
+// moveBacklog returns what is left of the controller's plan, which may be nil.
+func moveBacklog(plan *reconciler.Report) throttle.Backlog {
+	if plan == nil {
+		return throttle.Backlog{}
+	}
+	return throttle.Backlog{
+		Bytes: plan.BytesLeft,
+		Urgent: slices.ContainsFunc(urgentReasons, func(reason image.Reason) bool {
+			return plan.RunningByReason[reason.String()] > 0
+		}),
 	}
 }

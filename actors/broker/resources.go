@@ -34,6 +34,7 @@ import (
 	"github.com/chronik-go/chronik/raftactor"
 	"github.com/chronik-go/chronik/raftactor/health"
 	"github.com/chronik-go/chronik/raftactor/link"
+	"github.com/chronik-go/chronik/raftactor/throttle"
 	"github.com/chronik-go/chronik/storage/partitionlog"
 	"github.com/chronik-go/chronik/storage/shard"
 	"github.com/chronik-go/chronik/storage/shard/shardmetrics"
@@ -43,7 +44,6 @@ import (
 const (
 	maxOpenFiles  = 4096
 	maxIndexBytes = 64 << 20
-	maxTailBytes  = 256 << 20
 )
 
 // resources has the state that the children of a node share, and that outlives their restarts. Its methods
@@ -62,6 +62,8 @@ type resources struct {
 	requests  interbroker.Sequence
 	lost      *raftactor.OfflineReplicas
 	listeners kafkaListeners
+	moves     *throttle.Adaptive       // the rates of moves, unless reconciler.move_rate is set
+	produces  conn.LatencySampler      // for the health monitor alone
 	unlocks   atomic.Pointer[[]func()] // see storage.Config.DeferUnlock
 
 	// These are set once the data directory is open.
@@ -101,6 +103,7 @@ func newResources(system *kit.System, options Options, fail func(error)) *resour
 		current: metadata.NewCurrent(), table: partition.NewTable(), leaders: partition.NewLeaders(),
 		loaded: map[string]*coordinatorkit.Loaded{image.OffsetsTopic: {}, image.TransactionsTopic: {}},
 		lost:   new(raftactor.OfflineReplicas), listeners: newKafkaListeners(&options.Config),
+		moves: &throttle.Adaptive{Self: options.Config.NodeID, Max: int64(options.Config.Limits.CatchupRate)},
 	}
 	r.report = report.New(&options.Config, report.Sources{
 		Now: system.Now, Current: r.current, Table: r.table, Leaders: r.leaders,
@@ -125,6 +128,7 @@ func (r *resources) routes() health.Routes { return health.NewRoutes(r.report.No
 func (r *resources) prepare(c *kit.Context) (err error) {
 	openFiles := r.boundDescriptors(c)
 	r.boundMemory(c)
+	r.logBudgets(c)
 	settings := r.options.Config
 	r.security = newSecurity(r.options.registry)
 	r.health = r.newMonitor()

@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"cmp"
 	crand "crypto/rand"
 	"fmt"
 	"strconv"
@@ -30,6 +31,7 @@ import (
 	"github.com/chronik-go/chronik/raftactor"
 	"github.com/chronik-go/chronik/raftactor/group"
 	"github.com/chronik-go/chronik/raftactor/link"
+	"github.com/chronik-go/chronik/raftactor/throttle"
 	"github.com/chronik-go/chronik/storage"
 	"github.com/chronik-go/chronik/storage/datadir"
 	"github.com/chronik-go/chronik/storage/scrubber"
@@ -44,6 +46,7 @@ func (r *resources) storageConfig() storage.Config {
 		FS: r.options.FS, Dir: settings.DataDir, WALDir: settings.Storage.WALDir, NodeID: settings.NodeID,
 		DeferUnlock:     r.deferUnlock,
 		WALFileBytes:    int64(settings.Storage.WALFileBytes),
+		WALFilesGrow:    r.options.walFilesGrow,
 		CheckpointBytes: int64(settings.Storage.CheckpointBytes),
 		EraseAfter:      settings.Storage.EraseAfter,
 		SortAfter:       settings.Storage.SortAfter,
@@ -74,7 +77,7 @@ func (r *resources) raftSpec(services map[link.Service]kit.Address) kit.Spec {
 	return raftactor.HostSpec(raftactor.Config{
 		WAL: r.storage.WAL, Janitor: r.storage.Janitor, Log: r.options.Log, Health: r.health,
 		NodeOf:  func(replica uint64) int32 { return image.ReplicaID(replica).Broker() },
-		Network: r.network(services), Lost: r.lost, TailBytes: min(maxTailBytes, r.memory.cache),
+		Network: r.network(services), Lost: r.lost, TailBytes: r.memory.tails,
 		Damaged: r.damaged, Recopies: &r.report.Recopies,
 		InMaintenance: func(node int32) bool { return current.Image().AvoidsLeading(node) },
 		Salvaged:      r.shards.Salvaged, Skip: skipEntry, ReportSkip: r.report.ReportSkip,
@@ -167,10 +170,10 @@ func (r *resources) partitionsSpec() kit.Spec {
 				pace.KeyBytes = min(pace.KeyBytes, cache)
 				return pace
 			},
-			Scarce:  r.storage.Space.Scarce,
-			Janitor: r.storage.Janitor,
-			Metrics: r.options.registry,
-			Log:     r.options.Log,
+			ShardOf:  cleaner.ShardOf,
+			Backlogs: &r.report.Compaction,
+			Metrics:  r.options.registry,
+			Log:      r.options.Log,
 		},
 		Log: r.options.Log,
 	}
@@ -238,7 +241,8 @@ func (r *resources) reconcilerSpec() kit.Spec {
 			}
 			return image.MovesUndecided
 		},
-		MoveRate: int64(r.options.Config.Reconciler.MoveRate), Static: r.report.Static, Log: r.options.Log,
+		MoveRate: int64(cmp.Or(r.options.Config.Reconciler.MoveRate, throttle.MinMoveRate)),
+		Static:   r.report.Static, Log: r.options.Log,
 	})
 }
 

@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"cmp"
 	"maps"
 	"math"
 	"slices"
@@ -69,7 +70,6 @@ func brokerConfigs(c config.Config) map[string]string {
 		kafka.FetchSessionSlots:          strconv.Itoa(int(c.Limits.FetchSessions)),
 		kafka.RetentionCheckInterval:     millis(c.Log.RetentionCheckInterval),
 		kafka.CleanerBackoff:             millis(c.Log.CompactionCheckInterval),
-		kafka.CleanerRate:                size(c.Log.CompactionRate),
 		kafka.CleanerKeyBytes:            size(c.Log.CompactionMemory),
 		kafka.ConsumerAssignors:          c.Groups.ConsumerAssignors,
 		kafka.ConsumerHeartbeat:          millis(c.Groups.ConsumerHeartbeat),
@@ -93,6 +93,14 @@ func brokerConfigs(c config.Config) map[string]string {
 		"log.index.size.max.bytes":       size(c.Log.IndexBytes),
 	}
 	maps.Copy(configs, policy.KafkaConfigs(&c))
+	if rate := c.Log.CompactionRate; rate > 0 {
+		configs[kafka.CleanerRate] = size(rate)
+	} else if rate == config.Unlimited {
+		configs[kafka.CleanerRate] = size(math.MaxInt64)
+	}
+	if c.Log.CompactionThreads > 0 {
+		configs[kafka.CleanerThreads] = strconv.Itoa(int(c.Log.CompactionThreads))
+	}
 	if c.Remote.URL != "" {
 		configs[kafka.RemoteSystem] = "true"
 	}
@@ -124,13 +132,19 @@ func (r *resources) configs() func() kafka.Layers {
 	}
 }
 
-// paceOf returns the interval, I/O rate and memory limit of log compaction.
+// paceOf returns the limits of log compaction. Kafka compacts nothing with 0 threads; here that would break
+// the deadlines of erasure, so it stands for the node's own setting.
 func paceOf(configs kafka.Layers) cleaner.Pace {
-	return cleaner.Pace{
+	own := kafka.Layers{Static: configs.Static}
+	pace := cleaner.Pace{
 		Interval: time.Duration(configs.BrokerInt(kafka.CleanerBackoff)) * time.Millisecond,
-		Rate:     int64(min(configs.BrokerFloat(kafka.CleanerRate), math.MaxInt64/2)),
+		Threads:  int(cmp.Or(configs.BrokerInt(kafka.CleanerThreads), own.BrokerInt(kafka.CleanerThreads))),
 		KeyBytes: configs.BrokerInt(kafka.CleanerKeyBytes),
 	}
+	if configs.ResolveBroker(kafka.Broker.Lookup(kafka.CleanerRate)).Source != kafka.SourceDefault {
+		pace.Rate = int64(min(configs.BrokerFloat(kafka.CleanerRate), math.MaxInt64/2))
+	}
+	return pace
 }
 
 func size(s config.Size) string { return strconv.FormatInt(int64(s), 10) }

@@ -112,11 +112,27 @@ func TestConnectionsAreBoundedAnew(t *testing.T) {
 
 func TestPaceOfCompactionFollowsAlterations(t *testing.T) {
 	altered := kafka.Layers{
-		Broker: map[string]string{kafka.CleanerRate: "1000.5", kafka.CleanerBackoff: "7"},
+		Broker: map[string]string{kafka.CleanerRate: "1000.5", kafka.CleanerBackoff: "7", kafka.CleanerThreads: "3"},
 		Static: staticConfigs(config.Default()),
 	}
-	want := cleaner.Pace{Interval: 7 * time.Millisecond, Rate: 1000, KeyBytes: cleaner.DefaultPace.KeyBytes}
+	want := cleaner.Pace{Interval: 7 * time.Millisecond, Rate: 1000, KeyBytes: cleaner.DefaultPace.KeyBytes, Threads: 3}
 	if got := paceOf(altered); got != want {
 		t.Errorf("got %+v, want %+v", got, want)
+	}
+}
+
+func TestPaceOfCompactionFollowsTheSettings(t *testing.T) {
+	settings := config.Default()
+	if got := paceOf(kafka.Layers{Static: staticConfigs(settings)}); got != cleaner.DefaultPace {
+		t.Errorf("got %+v by default, want %+v", got, cleaner.DefaultPace)
+	}
+	settings.Log.CompactionRate, settings.Log.CompactionThreads = 32<<20, 5
+	layers := kafka.Layers{Static: staticConfigs(settings), Broker: map[string]string{kafka.CleanerThreads: "0"}}
+	if got := paceOf(layers); got.Rate != 32<<20 || got.Threads != 5 {
+		t.Errorf("got %+v, want the rate and the threads of the settings", got)
+	}
+	settings.Log.CompactionRate = config.Unlimited
+	if got := paceOf(kafka.Layers{Static: staticConfigs(settings)}); got.Rate < 1<<60 {
+		t.Errorf("got the rate %d, want no limit", got.Rate)
 	}
 }

@@ -112,8 +112,9 @@ type Log struct {
 	RetentionCheckInterval  time.Duration `toml:"retention_check_interval" scope:"node" default:"5m" help:"how often to look for segments that retention deletes (log.retention.check.interval.ms)"`
 	ProducerExpiration      time.Duration `toml:"producer_expiration" scope:"cluster" default:"1d" help:"how long a partition remembers an idle producer (producer.id.expiration.ms)"`
 	CompactionCheckInterval time.Duration `toml:"compaction_check_interval" scope:"node" default:"15s" help:"how often to look for logs to compact (log.cleaner.backoff.ms)"`
-	CompactionRate          Size          `toml:"compaction_rate" scope:"node" default:"32MiB" help:"bytes per second that compaction may read and write (log.cleaner.io.max.bytes.per.second)"`
-	CompactionMemory        Size          `toml:"compaction_memory" scope:"node" default:"64MiB" help:"memory for keys during a compaction; more keys go through a temporary file (log.cleaner.dedupe.buffer.size)"`
+	CompactionRate          Size          `toml:"compaction_rate" scope:"node" default:"0" help:"limit on the bytes per second that all compactions read and write (log.cleaner.io.max.bytes.per.second). With 0 the rate rises with the backlog and yields to producers; may be unlimited"`
+	CompactionThreads       int32         `toml:"compaction_threads" scope:"node" default:"0" help:"logs that are compacted at once (log.cleaner.threads); 0 follows the machine"`
+	CompactionMemory        Size          `toml:"compaction_memory" scope:"node" default:"64MiB" help:"memory for keys, which the compaction threads share equally; more keys go through a temporary file (log.cleaner.dedupe.buffer.size). The default grows with the machine"`
 	MaxMessageBytes         Size          `toml:"max_message_bytes" scope:"cluster" default:"1048588" help:"largest record batch that is accepted (max.message.bytes)"`
 	IndexIntervalBytes      Size          `toml:"index_interval_bytes" scope:"node" default:"4KiB" help:"bytes of log between two index entries (index.interval.bytes)"`
 	IndexBytes              Size          `toml:"index_bytes" scope:"node" default:"10MiB" help:"largest index of a segment (segment.index.bytes)"`
@@ -189,7 +190,7 @@ type Limits struct {
 	IdleTime         time.Duration `toml:"idle_time" scope:"node" default:"10m" help:"a client connection without requests is closed after this time (connections.max.idle.ms)"`
 	StallTime        time.Duration `toml:"stall_time" scope:"node" default:"30s" help:"a connection is closed when a client stalls for this long in the middle of a request or response, or when the rest of a request gets no memory for this long, but at least 30s"`
 	RequestBytes     Size          `toml:"request_bytes" scope:"node" default:"100MiB" help:"maximum size of a request; a larger one closes its connection (socket.request.max.bytes)"`
-	RequestMemory    Size          `toml:"request_memory" scope:"node" default:"256MiB" help:"memory for the outstanding requests of all connections; further requests wait (queued.max.request.bytes)"`
+	RequestMemory    Size          `toml:"request_memory" scope:"node" default:"256MiB" help:"memory for the outstanding requests of all connections; further requests wait (queued.max.request.bytes). The default grows with the machine"`
 	ConnectionMemory Size          `toml:"connection_memory" scope:"node" default:"16MiB" help:"memory for the outstanding requests of one connection; at this limit its next request is not read"`
 	ProduceBurst     int32         `toml:"produce_burst" scope:"node" default:"4, or 1 if limits.connection_memory is set" help:"one connection may hold this many times limits.connection_memory in produce requests over 64 KiB, while half of limits.request_memory is free; 0 takes the default"`
 	Pipeline         int32         `toml:"pipeline" scope:"node" default:"256" help:"maximum number of outstanding requests on one connection; further ones wait"`
@@ -200,8 +201,10 @@ type Limits struct {
 	PeerQueue        Size          `toml:"peer_queue" scope:"node" default:"64MiB" help:"maximum size of the send queue to each other node; further messages are dropped, and Raft sends them again"`
 	PeerConnections  int32         `toml:"peer_connections" scope:"node" default:"0" help:"number of TCP connections that carry records to each other node; 0 takes one for every four CPUs, at least 1 and at most 8. Raise it if the network limits the rate of each connection"`
 	PeerSilence      time.Duration `toml:"peer_silence" scope:"node" default:"500ms" help:"another node counts as dead when nothing is heard from it for this long; it is pinged every 125 ms"`
-	CatchupRate      Size          `toml:"catchup_rate" scope:"node" default:"512MiB" help:"total bytes per second that this node sends in snapshot transfers to replicas that are catching up"`
-	Catchups         int32         `toml:"catchups" scope:"node" default:"4" help:"maximum number of concurrent snapshot transfers; further ones wait"`
+	CatchupRate      Size          `toml:"catchup_rate" scope:"node" default:"512MiB" help:"total bytes per second that this node sends in snapshot transfers to replicas that are catching up. The default grows with the machine"`
+	Catchups         int32         `toml:"catchups" scope:"node" default:"4" help:"maximum number of concurrent snapshot transfers; further ones wait. The default grows with the machine"`
+	RaftTailMemory   Size          `toml:"raft_tail_memory" scope:"node" default:"0" help:"memory for the Raft entries that lagging followers need; a follower that is further behind gets a snapshot transfer. 0 follows the machine"`
+	Workers          int32         `toml:"workers" scope:"node" default:"0" help:"maximum number of actors that run at once; 0 follows the machine"`
 	HoldTime         time.Duration `toml:"hold_time" scope:"node" default:"1s" help:"an actor that takes longer than this to handle one message is logged and counted in chronik_actor_slow_total; unlimited disables the check"`
 	HangTime         time.Duration `toml:"hang_time" scope:"node" default:"4s" help:"an actor that makes no progress for this long hangs: it is restarted, or its replica or node gives way to the others"`
 	ExitAfterHang    time.Duration `toml:"exit_after_hang" scope:"node" default:"1m" help:"a node exits, in order to be restarted, when a hang has lasted this long and the other nodes can do without it; unlimited keeps it running"`
@@ -212,12 +215,12 @@ type Limits struct {
 // space.
 type Storage struct {
 	WALDir          string `toml:"wal_dir" scope:"node" is:"path" default:"wal in data_dir" help:"directory for the write-ahead log (WAL), outside data_dir and not shared with other nodes. With it, every batch is also copied to the segment files in data_dir at once; without it, the WAL holds most records. To change it, stop the node and move the files"`
-	WALFileBytes    Size   `toml:"wal_file_bytes" scope:"node" default:"64MiB" help:"size of each file of the write-ahead log; files are allocated in full. With the default size, a new node starts with files of 1MiB, which double as the log is written"`
-	CheckpointBytes Size   `toml:"checkpoint_bytes" scope:"node" default:"256MiB" help:"bytes of write-ahead log between checkpoints; limits how long a start after a crash takes"`
+	WALFileBytes    Size   `toml:"wal_file_bytes" scope:"node" default:"64MiB" help:"size of each file of the write-ahead log; files are allocated in full. The default grows with the machine; with it, a new node starts with files of 1MiB, which double as the log is written"`
+	CheckpointBytes Size   `toml:"checkpoint_bytes" scope:"node" default:"256MiB" help:"bytes of write-ahead log between checkpoints; limits how long a start after a crash takes. The default grows with the machine"`
 	PlaceBytes      Size   `toml:"place_bytes" scope:"node" default:"0" help:"deprecated and ignored: every batch is written to the write-ahead log"`
 	ReserveBytes    Size   `toml:"reserve_bytes" scope:"node" default:"256MiB" help:"free disk space below which producers are refused; they are served again at 1.25 times this"`
 
-	Shards int32 `toml:"shards" scope:"node" default:"0" help:"storage shards in each directory of data_dirs and in data_dir, each with a write-ahead log of its own; 0 follows the number of cores"`
+	Shards int32 `toml:"shards" scope:"node" default:"0" help:"storage shards in each directory of data_dirs and in data_dir, each with a write-ahead log of its own; 0 follows the machine"`
 
 	SortAfter time.Duration `toml:"sort_after" scope:"node" default:"15m" help:"age at which small or scattered batches are copied from the write-ahead log into the segment files of their partition, and time for which a log file may stay a quarter dead; 0 takes the default"`
 	SortRate  Size          `toml:"sort_rate" scope:"node" default:"0" help:"limit on the bytes a second that are copied from the write-ahead log into segment files; it does not apply while the copying has to free disk space or memory. With 0 the rate rises with the backlog and yields to producers; may be unlimited"`

@@ -12,7 +12,7 @@ type Reconciler struct {
 	RepairAfter    time.Duration `toml:"repair_after" scope:"cluster" default:"15m" help:"how long a node has to be unreachable before its replicas and its metadata vote are replaced"`
 	DiskPercent    int32         `toml:"disk_percent" scope:"cluster" default:"80" help:"how full a disk may be, in percent, before replicas move to nodes with room"`
 	MovesPerNode   int32         `toml:"moves_per_node" scope:"cluster" default:"16" help:"maximum number of moves that a node sends or receives at a time; balancing uses half of them"`
-	MoveRate       Size          `toml:"move_rate" scope:"node" default:"32MiB" help:"bytes per second that this node sends, and that it receives, for the moves of the reconciler; unlimited leaves only limits.catchup_rate"`
+	MoveRate       Size          `toml:"move_rate" scope:"node" default:"0" help:"limit on the bytes per second that this node sends, and that it receives, for the moves of the reconciler. With 0 the rate rises with the backlog and yields to producers; unlimited leaves only limits.catchup_rate"`
 
 	MaintenanceOnStop bool `toml:"maintenance_on_stop" scope:"node" default:"false" help:"whether an orderly stop puts this node into maintenance until it is back and has caught up; a node that stays away is repaired after twice repair_after; the packages and the Helm chart set it"`
 }
@@ -35,5 +35,7 @@ func (v validator) reconciler(r *Reconciler) {
 	v.duration("reconciler.repair_after", r.RepairAfter, time.Second)
 	v.number("reconciler.disk_percent", int64(r.DiskPercent), 10, 100)
 	v.number("reconciler.moves_per_node", int64(r.MovesPerNode), 1, 10_000)
-	v.size("reconciler.move_rate", r.MoveRate, 1<<10, math.MaxInt64)
+	if r.MoveRate != 0 {
+		v.size("reconciler.move_rate", r.MoveRate, 1<<10, math.MaxInt64)
+	}
 }

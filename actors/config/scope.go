@@ -54,8 +54,9 @@ func (c *Config) Set(key, text string) error {
 	return nil
 }
 
-// Names reports whether c asks for a value of a setting of ClusterScope, instead of inheriting that of the
-// cluster. It does if a source of Load or a call of Set has given one, or if the value is not the default.
+// Names reports whether c asks for a value of a setting, instead of inheriting that of the cluster or
+// following the machine. It does if a source of Load or a call of Set has given one, or if the value is not
+// the default.
 func (c *Config) Names(key string) bool {
 	if value, filled, is := c.replicationSetting(key); is {
 		return value != filled
@@ -74,7 +75,7 @@ func (c *Config) HasDefaultListener() bool { return c.defaultListener }
 func (c *Config) noteNamed(from origins) {
 	c.loaded, c.defaultListener = true, c.Bind.Kafka == "" && len(c.Listeners) == 0
 	for _, s := range settings {
-		if s.Scope == ClusterScope && from[s.Key] != "" {
+		if from[s.Key] != "" {
 			c.named = append(c.named, s.Key)
 		}
 	}

@@ -14,7 +14,7 @@ var logLevels = []string{"trace", "debug", "info", "warn", "error"}
 
 // mayBeUnlimited lists the sizes and durations that accept Unlimited.
 var mayBeUnlimited = []string{
-	"limits.exit_after_hang",
+	"limits.exit_after_hang", "log.compaction_rate",
 	"access.reauthenticate", "limits.hold_time", "limits.idle_time", "log.retention_bytes",
 	"log.retention_time", "log.segment_time", "reconciler.move_rate", "remote.backup_interval",
 	"remote.backup_retention", "remote.verify_bytes", "remote.verify_interval",
@@ -124,7 +124,10 @@ func (v validator) log(l *Log) {
 		v.found.add("", "log.producer_expiration", fmt.Sprintf("%s is longer than %s", l.ProducerExpiration, most))
 	}
 	v.duration("log.compaction_check_interval", l.CompactionCheckInterval, time.Millisecond)
-	v.size("log.compaction_rate", l.CompactionRate, smallestSegment, math.MaxInt64)
+	if l.CompactionRate != 0 {
+		v.size("log.compaction_rate", l.CompactionRate, smallestSegment, math.MaxInt64)
+	}
+	v.number("log.compaction_threads", int64(l.CompactionThreads), 0, math.MaxInt32)
 	v.size("log.compaction_memory", l.CompactionMemory, smallestSegment, math.MaxInt64)
 	v.size("log.max_message_bytes", l.MaxMessageBytes, 0, math.MaxInt32)
 	v.size("log.index_interval_bytes", l.IndexIntervalBytes, 0, math.MaxInt32)
@@ -224,6 +227,10 @@ func (v validator) limits(c *Config) {
 	v.duration("limits.peer_silence", l.PeerSilence, minPeerSilence)
 	v.size("limits.catchup_rate", l.CatchupRate, smallestQueue, math.MaxInt64)
 	v.number("limits.catchups", int64(l.Catchups), 1, 1000)
+	v.size("limits.raft_tail_memory", l.RaftTailMemory, 0, math.MaxInt64)
+	if l.Workers != 0 {
+		v.number("limits.workers", int64(l.Workers), 16, 4096)
+	}
 	if c.Bind.Raft != "" { // a batch that never fits the queue would never reach the other replicas
 		v.atMost("log.max_message_bytes", c.Log.MaxMessageBytes, "limits.peer_queue", l.PeerQueue)
 	}

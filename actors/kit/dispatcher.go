@@ -1,6 +1,7 @@
 package kit
 
 import (
+	"cmp"
 	"runtime"
 	"sync"
 	"sync/atomic"
@@ -59,6 +60,7 @@ func (d watchedDispatcher) Drive() {
 // Idle workers are reused in LIFO order, so the unneeded ones collect at the bottom of the stack, where
 // reapIdle ends them. An idle system has no goroutines and no timer.
 type workers struct {
+	most     int // SystemConfig.Workers
 	mu       sync.Mutex
 	busy     int   // workers with a turn, except those that are stuck in it
 	waiting  turns // turns queued while maxBusy workers are busy
@@ -135,6 +137,9 @@ const (
 	throughput = 300
 )
 
+// limit returns maxBusy, or what is configured in its place.
+func (p *workers) limit() int { return cmp.Or(p.most, maxBusy) }
+
 // Schedule implements Dispatcher.
 func (p *workers) Schedule(who Address, turn func()) {
 	if w, fresh := p.take(task{who, turn}); w != nil {
@@ -158,7 +163,7 @@ func (p *workers) take(next task) (w *worker, fresh bool) {
 
 // assign is take without a handoff. The lock is held.
 func (p *workers) assign(next task) (w *worker, fresh bool) {
-	if p.busy == maxBusy {
+	if p.busy == p.limit() {
 		p.waiting.push(next)
 		p.watchStuck()
 		return nil, false
@@ -238,7 +243,7 @@ func (p *workers) next(w *worker) (turn func(), wanted bool) {
 	if turn := p.beginHeld(w); turn != nil {
 		return turn, true
 	}
-	if p.busy < maxBusy {
+	if p.busy < p.limit() {
 		if one := p.waiting.pop(); one.turn != nil {
 			p.begin(w, one.who)
 			return one.turn, true
@@ -371,7 +376,7 @@ func (p *workers) endRound() {
 		p.busy = j.moved
 		j.since = j.round
 	}
-	for p.busy < maxBusy && !p.waiting.empty() {
+	for p.busy < p.limit() && !p.waiting.empty() {
 		one := p.waiting.pop()
 		w, fresh := p.acquire(one.who)
 		w.give(p, one.turn, fresh)

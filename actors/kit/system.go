@@ -23,6 +23,8 @@ type SystemConfig struct {
 	Metrics    prometheus.Registerer // nil: not registered
 	Clock      Clock                 // nil: RealClock
 	Dispatcher Dispatcher            // nil: a goroutine for each busy actor
+	// Workers limits the actors that run at once, unless Dispatcher is set. The default is 64.
+	Workers int
 	// OnFailure, if not nil, is called when a top-level actor fails. It runs in that actor's turn, so it must
 	// not wait for the actor to stop.
 	OnFailure func(who Address, reason any)
@@ -114,7 +116,7 @@ func Attach(actors *actor.ActorSystem, config SystemConfig) *System {
 		s.clock = RealClock{}
 	}
 	s.progressClock = s.clock
-	if own := (&workers{}); s.dispatcher == nil {
+	if own := (&workers{most: max(config.Workers, 0)}); s.dispatcher == nil {
 		s.dispatcher, s.progressClock = own, RealClock{}
 		s.watchdog = newWatchdog(s, own, config.SlowAfter)
 		if s.hangAfter > 0 && knowsGoroutines() {

@@ -13,25 +13,30 @@ const (
 	mountsFile     = "/proc/self/mountinfo"
 )
 
-// hierarchy is a tree of cgroups that may bound memory.
+// hierarchy is a tree of cgroups that may bound memory or CPU time.
 type hierarchy struct {
 	kind       string   // of the file system
 	controller string   // that the tree is for; "" for the one tree of version 2
-	limits     []string // files with a bound in bytes
+	limits     []string // files with a bound
 }
 
-// hierarchies lists the limit files of cgroup v2 and v1. memory.high counts, because above it the kernel
-// throttles a process until it hardly runs. That is why this file is not replaced by the automemlimit
+// memoryHierarchies lists the limit files of cgroup v2 and v1. memory.high counts, because above it the
+// kernel throttles a process until it hardly runs. That is why this file is not replaced by the automemlimit
 // library, which reads only memory.max under cgroup v2.
-var hierarchies = []hierarchy{
+var memoryHierarchies = []hierarchy{
 	{"cgroup2", "", []string{"memory.max", "memory.high"}},
 	{"cgroup", "memory", []string{"memory.limit_in_bytes"}},
 }
 
-// cgroupLimits returns the files that may limit the memory of this process: those of its own cgroup and of
+var cpuHierarchies = []hierarchy{
+	{"cgroup2", "", []string{"cpu.max"}},
+	{"cgroup", "cpu", []string{"cpu.cfs_quota_us"}},
+}
+
+// cgroupFiles returns the files that may limit a resource of this process: those of its own cgroup and of
 // all above it, as far as they are visible. A service manager or container runtime may have set a limit on
 // any of them, and the smallest one counts.
-func cgroupLimits(read reader) []string {
+func cgroupFiles(read reader, hierarchies []hierarchy) []string {
 	own, err := read(ownCgroupsFile)
 	if err != nil {
 		return nil // another system

@@ -70,7 +70,7 @@ func TestFromKafkaAcceptsTheDefaultOfEveryProperty(t *testing.T) {
 	}
 	got, _ := converted(t, text, exitOK)
 	want := config.Default()
-	want.Groups.OffsetsReplication, want.Transactions.StateReplication, want.Log.CompactionRate = 3, 3, got.Log.CompactionRate
+	want.Groups.OffsetsReplication, want.Transactions.StateReplication, want.Log.CompactionThreads = 3, 3, 1
 	expect(t, fmt.Sprint(got.Log, got.Groups, got.Transactions, got.Access), fmt.Sprint(want.Log, want.Groups, want.Transactions, want.Access))
 }
 

@@ -98,7 +98,7 @@ func availableMemory(read reader) int64 {
 			least = bytes
 		}
 	}
-	for _, path := range cgroupLimits(read) {
+	for _, path := range cgroupFiles(read, memoryHierarchies) {
 		if text, err := read(path); err == nil {
 			limit, err := strconv.ParseInt(strings.TrimSpace(string(text)), 10, 64) // "max" is no number
 			consider(limit, err == nil)

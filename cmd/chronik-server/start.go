@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"runtime"
+	"runtime/debug"
 	"syscall"
 	"time"
 
@@ -38,7 +40,7 @@ func startBroker(recent *recentLog) starter {
 	return func(ctx context.Context, settings config.Config, log zerolog.Logger) (node, error) {
 		running, err := broker.Start(ctx, broker.Options{
 			Config: settings, Log: log, SetLogLevel: zerolog.SetGlobalLevel, Recent: recent.Lines,
-			Pages: pages.New,
+			Pages: pages.New, Machine: describeMachine(os.ReadFile, runtime.GOMAXPROCS(0), debug.SetMemoryLimit(-1)),
 		})
 		if err != nil {
 			return nil, err // not running itself: a nil pointer would be a non-nil node

@@ -265,13 +265,22 @@ groups:
           description: "No other node has room for their replicas. Add a node or disk space, or shorten the retention."
           runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operate/troubleshooting.md#the-disk-is-full
 
+      - alert: ChronikBacklogGrows
+        expr: chronik_backlog_growing > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The backlog of {{ $labels.work }} on {{ $labels.instance }} keeps growing"
+          description: "It has grown for half an hour. `chronik-server cluster status` names the cause."
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operate/troubleshooting.md#a-backlog-keeps-growing
+
       - alert: ChronikMovesStalled
         expr: max without (instance, pod) (chronik_reconciler_remaining_bytes) >= (max without (instance, pod) (chronik_reconciler_remaining_bytes offset 15m) > 0)
         for: 30m
         labels: {severity: warning}
         annotations:
           summary: "Moves of replicas make no progress"
-          description: "The bytes left do not decrease. See `chronik-server cluster plan`, and raise reconciler.move_rate if producers write faster than that."
+          description: "The bytes left do not decrease. See `chronik-server cluster plan`, and raise or remove reconciler.move_rate if it is set."
           runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operate/troubleshooting.md#a-repair-or-a-removal-makes-no-progress
 
       - alert: ChronikRackAtRisk

@@ -219,6 +219,20 @@ tests:
           - {labels: '{alertname="ChronikRackAtRisk"}', value: 1}
           - {labels: '{alertname="ChronikLongMaintenance"}', value: 1}
 
+  - name: a backlog of compaction grows and then shrinks, and that of sorting never grows
+    interval: 1m
+    input_series:
+      - {series: 'chronik_backlog_growing{instance="a",work="compaction"}', values: "1x15 0x15"}
+      - {series: 'chronik_backlog_growing{instance="a",work="sorting"}', values: "0x30"}
+    promql_expr_test:
+      - expr: count by (alertname, work) (ALERTS{alertstate="firing"})
+        eval_time: 12m
+        exp_samples:
+          - {labels: '{alertname="ChronikBacklogGrows",work="compaction"}', value: 1}
+      - expr: count by (alertname, work) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples: []
+
   - name: one registry refuses writes, and another has only restarted
     interval: 1m
     input_series:

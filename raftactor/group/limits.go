@@ -31,7 +31,7 @@ const (
 	keepTailBytes = 1 << 20
 
 	// maxTailBytes is how much a leader keeps for peers that are behind; one that is further behind must
-	// get a snapshot.
+	// get a snapshot. A large TailBudget raises it.
 	maxTailBytes = 64 << 20
 
 	// maxBatch is the number of messages in one turn of the core.

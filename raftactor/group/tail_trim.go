@@ -123,7 +123,7 @@ func (c *Core) trim() {
 		t.Trim(unneeded)
 		return
 	}
-	t.Trim(t.Excess(maxTailBytes, unneeded))
+	t.Trim(t.Excess(t.Budget().GroupLimit(maxTailBytes), unneeded))
 	old := min(unneeded, c.ages.old)
 	switch {
 	case !c.leading:

@@ -19,6 +19,7 @@ type Limits struct {
 type Sample struct {
 	Contacts []link.Contact
 	Latency  time.Duration // of the WAL since the last sample; 0 if nothing was written
+	Clients  time.Duration // the mean latency of produce requests since the last sample; 0 without any
 	DiskFull bool
 	// Defect is a failure that keeps the node from serving, as a Cause.Text, or "".
 	Defect string
@@ -99,6 +100,9 @@ func (m *model) step(in *input) bool {
 		m.hungDisk(in), m.hungActor(in), m.failingActor(in), m.cutOff(in), m.fullDisk(in), m.slowWrites(in),
 		m.brokenLink(), m.lastPause(in), m.lastRestart(),
 	}, func(c Cause) bool { return c.Kind == "" || planted.HideToleratedCauses && c.Tolerated != "" })
+	if in.Clients > 0 || m.own.Latency == 0 {
+		m.own.Clients = in.Clients
+	}
 	m.own.Grade, m.own.Causes = Healthy, nil
 	for _, cause := range causes {
 		m.own.Grade, m.own.Causes = max(m.own.Grade, cause.Grade), append(m.own.Causes, cause)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/raftactor/link"
+	"github.com/chronik-go/chronik/raftactor/throttle"
 )
 
 // Config connects a Monitor to its node. The functions are called on any goroutine, one at a time. They must
@@ -28,6 +29,11 @@ type Config struct {
 	Changed func(Changed)
 	// Fenced is called after a hang has ended an actor that may have kept the requests of several callers.
 	Fenced func()
+	// MoveLimit is the rate in bytes per second at which this node accepts moves. The pings tell the peers of
+	// it.
+	MoveLimit int64
+	// Loads, which may be nil, is called at each step for this node and for each peer whose pings arrive.
+	Loads func(now time.Time, node int32, load throttle.Load)
 }
 
 // Monitor keeps the View of one node up to date. It is safe for concurrent use. A nil Monitor has an empty
@@ -63,6 +69,7 @@ func NewMonitor(config Config) *Monitor {
 		config: config, clock: config.System.ProgressClock(), body: []byte("{}"),
 		model: model{node: config.Node, limits: config.Limits, needed: config.Needed},
 	}
+	m.model.own.MoveLimit = config.MoveLimit
 	m.view.Store(m.model.view())
 	return m
 }
@@ -173,6 +180,7 @@ func (m *Monitor) maybeStep() bool {
 		in.elapsed, in.paused = 0, elapsed
 	}
 	changed := m.model.step(&in)
+	m.reportLoads(now)
 	m.steps.Add(1)
 	m.stepTime.Store(new(now))
 	if !changed {
@@ -189,6 +197,18 @@ func (m *Monitor) maybeStep() bool {
 		m.config.Fenced()
 	}
 	return true
+}
+
+func (m *Monitor) reportLoads(now time.Time) {
+	if m.config.Loads == nil {
+		return
+	}
+	m.config.Loads(now, m.config.Node, m.model.own.load())
+	for _, p := range m.model.peers {
+		if p.report != nil {
+			m.config.Loads(now, p.contact.Node, p.report.load())
+		}
+	}
 }
 
 // log tells of each new grade of a node, so that the log of any node says afterwards what has happened.

@@ -3,6 +3,8 @@ package health
 import (
 	"slices"
 	"time"
+
+	"github.com/chronik-go/chronik/raftactor/throttle"
 )
 
 // Grade says how fit a node is to lead. Higher grades are worse, and their numbers go over the wire.
@@ -122,6 +124,10 @@ type report struct {
 	Wait time.Duration `json:"wait,omitempty"`
 	// Latency is that of the WAL in the last seconds, or 0 if nothing was written.
 	Latency time.Duration `json:"latency,omitempty"`
+	// Clients is the last Sample.Clients that was not 0, while the node writes.
+	Clients time.Duration `json:"clients,omitempty"`
+	// MoveLimit is Config.MoveLimit. Older versions send none.
+	MoveLimit int64 `json:"move_limit,omitempty"`
 	// Links maps each Linked peer to the number of its own Linked peers.
 	Links map[int32]int `json:"links,omitempty"`
 	// Probations has the lapses of the peers that this node has put on probation.
@@ -130,6 +136,10 @@ type report struct {
 	// Sample, are for the nodes that lack a link.
 	Unwell     map[int32]Grade `json:"unwell,omitempty"`
 	Controller *int32          `json:"controller,omitempty"`
+}
+
+func (r *report) load() throttle.Load {
+	return throttle.Load{Latency: r.Latency + r.Clients, Limit: r.MoveLimit}
 }
 
 func (r *report) has(kinds ...Kind) bool {

@@ -4,6 +4,8 @@
 // A new replica always begins with a snapshot. The Raft entries that follow it are not limited: they are what
 // producers have written during the transfer.
 //
+// The moves of the reconciler have a limit of their own, which an operator sets or Adaptive finds.
+//
 // A Limit is evaluated repeatedly, so a running transfer follows a new rate within a second. The package
 // blocks its callers, so it is for I/O goroutines and not for actors. Imported by raftactor and
 // actors/broker.

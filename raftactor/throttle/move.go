@@ -1,6 +1,7 @@
 package throttle
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -10,12 +11,15 @@ import (
 // Move is the current limit of a transfer to a replica that the reconciler adds. The sender enforces it for
 // both nodes, because only the sender knows how fast the partition grows.
 type Move struct {
-	// PerSecond is the rate in bytes of all moves from the sender, and that of all moves to the receiver.
-	PerSecond int64
+	// PerSecond is the rate in bytes of all moves from the sender, and Receiver that of all moves to the
+	// receiver. A Receiver of 0 stands for PerSecond.
+	PerSecond, Receiver int64
 	// Incoming is the number of transfers that share the rate of the receiver; at least 1.
 	Incoming int64
 	// Exempt returns how many of the given bytes may be sent without counting against the rate.
 	Exempt func(bytes int64) int64
+	// Sent, which may be nil, is told of the bytes that have counted against the rate.
+	Sent func(bytes int64)
 }
 
 // MoveLimit returns the current limit of a transfer, or false if the transfer is not for a throttled move.
@@ -37,11 +41,14 @@ func (t *Throttle) waitForMove(ctx context.Context, bytes int64, limit MoveLimit
 		if bytes -= move.Exempt(bytes); bytes == 0 {
 			return nil
 		}
-		share := max(move.PerSecond/move.Incoming, 1)
+		share := max(cmp.Or(move.Receiver, move.PerSecond)/move.Incoming, 1)
 		step := min(bytes, max(share/stepsPerSecond, 1))
 		bytes -= step
 		if err := sleep(ctx, max(t.take(step, move.PerSecond), timeFor(step, share))); err != nil {
 			return err
+		}
+		if move.Sent != nil {
+			move.Sent(step)
 		}
 	}
 	return nil

@@ -7,8 +7,8 @@ import (
 )
 
 // batchRun is a sequence of adjacent batches in a dirty segment, of which nothing stays if all of their
-// records are superseded. A pass notes the runs while it reads the keys, and does not read such a run a second
-// time. So the further compaction is behind, the less it costs for each byte.
+// records are superseded. A pass notes the runs while it reads the keys, and does not read such a run a
+// second time. So the further compaction is behind, the less it costs for each byte.
 type batchRun struct {
 	gap
 	from, to        SegmentPosition
@@ -25,7 +25,8 @@ const (
 // noteRun adds the batch that was just read to the runs. number is that of its first record.
 func (c *Compaction) noteRun(b batch.Batch, number uint64) {
 	h, records := b.Header(), c.records-number
-	if records == 0 || b.IsTransactional() || h.BaseOffset < max(c.first, c.view.start) || c.remainder(b) != nil {
+	isDirty := h.BaseOffset >= max(c.first, c.view.start)
+	if records == 0 || !isDirty || b.IsTransactional() || c.remainder(b) != nil {
 		return
 	}
 	next := batchRun{

@@ -45,3 +45,18 @@ func latencyBucket(took time.Duration) int {
 	shift := max(bits.Len64(units)-2, 0)
 	return min(2*shift+int(units>>shift), LatencyBuckets-1)
 }
+
+// LatencySampler follows the latency of produce requests, without allocations. The zero value is ready for
+// use.
+type LatencySampler struct{ seen [LatencyBuckets]int64 }
+
+// Take returns the approximate mean latency since its last call, or 0 if there was no request.
+func (s *LatencySampler) Take(m *Metrics) time.Duration {
+	var count, sum int64
+	for bucket := range s.seen {
+		added := m.produces[bucket].Load() - s.seen[bucket]
+		s.seen[bucket] += added
+		count, sum = count+added, sum+added*int64(LatencyBound(bucket+1))
+	}
+	return time.Duration(sum / max(count, 1))
+}

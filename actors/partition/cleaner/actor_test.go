@@ -4,9 +4,11 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
 	"github.com/rs/zerolog"
 
 	"github.com/chronik-go/chronik/actors/kit"
@@ -16,6 +18,7 @@ import (
 	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/raftactor/applier"
 	"github.com/chronik-go/chronik/storage/janitor"
+	"github.com/chronik-go/chronik/storage/pace"
 	"github.com/chronik-go/chronik/storage/partitionlog"
 	"github.com/chronik-go/chronik/storage/sharedlog"
 	"github.com/chronik-go/chronik/storage/vfs"
@@ -24,21 +27,36 @@ import (
 // world is a cleaner with some replicas whose machines the test plays the applier for. All runs inline.
 type world struct {
 	*testing.T
-	fs      *vfs.Mem
-	clock   *kittest.Clock
-	table   *partition.Table
-	cleaner kit.Address
-	shared  *partitionlog.Shared
-	scarce  func() bool
-	wanted  func() // somebody wants a checkpoint
-	open    bool   // logs begin with a transaction that does not end
+	fs       *vfs.Mem
+	clock    *kittest.Clock
+	table    *partition.Table
+	cleaner  kit.Address
+	shared   *partitionlog.Shared
+	scarce   func() bool
+	wanted   func() // somebody wants a checkpoint
+	pace     atomic.Pointer[Pace]
+	backlogs Backlogs
+	metrics  *prometheus.Registry
+	faults   kit.Faults
+	clients  pace.Meter
+	failures map[string]error   // by shard
+	onStep   func(shard string) // is called whenever a compactor asks its disk for the free space
+	open     bool               // logs begin with a transaction that does not end
 }
 
 const rate = 1 << 20
 
 func newWorld(t *testing.T) *world {
 	system, clock := kittest.NewInline(t)
-	w := &world{T: t, fs: vfs.NewMem(), clock: clock, table: partition.NewTable()}
+	w := &world{T: t, clock: clock}
+	w.start(system)
+	return w
+}
+
+// start spawns the cleaner. A topic whose name begins with "disk2" is on a second shard.
+func (w *world) start(system *kit.System) {
+	w.fs, w.table, w.metrics = vfs.NewMem(), partition.NewTable(), prometheus.NewRegistry()
+	w.pace.Store(&Pace{Interval: time.Minute, Rate: rate, KeyBytes: 1 << 20})
 	w.must(vfs.MkdirAllSync(w.fs, "/data"))
 	storage := system.Spawn("storage", kit.Spec{New: func() kit.Actor {
 		return kit.Func(func(c *kit.Context) {
@@ -48,11 +66,21 @@ func newWorld(t *testing.T) *world {
 		})
 	}})
 	w.cleaner = system.Spawn("cleaner", Spec(Options{
-		Table: w.table, Log: zerolog.Nop(), Janitor: storage,
-		Pace:   func() Pace { return Pace{Interval: time.Minute, Rate: rate, KeyBytes: 1 << 20} },
-		Scarce: func() bool { return w.scarce != nil && w.scarce() },
+		Table: w.table, Log: zerolog.Nop(), Backlogs: &w.backlogs, Metrics: w.metrics,
+		Pace: func() Pace { return *w.pace.Load() },
+		ShardOf: func(replica *partition.Replica) Shard {
+			id := "disk1"
+			if strings.HasPrefix(replica.Topic, "disk2") {
+				id = "disk2"
+			}
+			return Shard{ID: id, Janitor: storage, Clients: &w.clients, Failure: func() error { return w.failures[id] }, Scarce: func() bool {
+				if w.onStep != nil {
+					w.onStep(id)
+				}
+				return w.scarce != nil && w.scarce()
+			}}
+		},
 	}))
-	return w
 }
 
 func (w *world) must(err error) {
@@ -90,7 +118,15 @@ func (w *world) fill(name string, id byte, compact bool, updates int) (*partitio
 	replica.Dir = "/data/" + replica.Name()
 	machine, err := partition.OpenMachine(replica, &partition.Options{FS: w.fs, LogDir: "/data", Shared: w.shared}, nil, false)
 	w.must(err)
-	for i := range updates {
+	w.update(machine, 0, updates)
+	w.table.Put(&partition.Topic{Name: name, ID: replica.TopicID, Replicas: []*partition.Replica{replica}})
+	return replica, machine
+}
+
+// update appends the updates with the numbers from first to end.
+func (w *world) update(machine *partition.Machine, first, end int) {
+	w.Helper()
+	for i := first; i < end; i++ {
 		options := batch.Options{BaseOffset: protocol.Offset(i), LeaderEpoch: 1}
 		if w.open && i == 0 {
 			options.Producer, options.Transactional = &batch.Producer{ID: 7}, true
@@ -100,8 +136,18 @@ func (w *world) fill(name string, id byte, compact bool, updates int) (*partitio
 		_, err := machine.Apply([]applier.Entry{{Term: 1, Index: uint64(i + 1), Data: b}})
 		w.must(err)
 	}
-	w.table.Put(&partition.Topic{Name: name, ID: replica.TopicID, Replicas: []*partition.Replica{replica}})
-	return replica, machine
+}
+
+func (w *world) metric(name string) int64 {
+	families, err := w.metrics.Gather()
+	w.must(err)
+	for _, family := range families {
+		if m := family.GetMetric()[0]; family.GetName() == name {
+			return int64(m.GetCounter().GetValue() + m.GetGauge().GetValue())
+		}
+	}
+	w.Fatalf("there is no metric %s", name)
+	return 0
 }
 
 // TestLogsAreCompactedOneAfterTheOther compacts what asks for it, and nothing else, at the rate that is set.
@@ -118,8 +164,9 @@ func TestLogsAreCompactedOneAfterTheOther(t *testing.T) {
 			t.Fatal("it goes on and on")
 		}
 	}
-	// Each log is read twice; what is written is little.
-	if least := 3 * time.Duration(size) * time.Second / rate; took < least {
+	// Each log is read once, and a part of it twice. No pause precedes the end of the last step.
+	moved := w.metric("chronik_compaction_bytes_total")
+	if least := time.Duration(moved-2*stepBytes) * time.Second / rate; took < least || moved < 2*size {
 		t.Errorf("got done in %v, want at least %v at that rate", took, least)
 	}
 	if other.View().Size() != size {

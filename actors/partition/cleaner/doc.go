@@ -1,36 +1,57 @@
-// Package cleaner is the log cleaner. It compacts the logs of topics with cleanup.policy=compact, one at a
-// time and throttled.
+// Package cleaner is the log cleaner. It compacts the logs of topics with cleanup.policy=compact, several at
+// a time.
 //
 //	Card
 //	Name      cleaner
 //	Parent    partitions
-//	Children  none
-//	Owns      the compaction under way and its memory for keys; which logs are left alone for a while
+//	Children  compactor-<n>
+//	Owns      which logs are due, being compacted, or left alone for a while; the rates; the backlog
 //	On panic  stopped and made anew by partitions
-//	Loses     the keys in memory and the current group of segments; its successor starts again there
+//	Loses     the running compactions, the adapted rates and the history of the backlog
+//	Mailbox   one by one
+//	Blocks    never
+//	Receives  Look (anybody), finished (compactor), tick, again, adjust, respawn (private)
+//	Sends     janitor.Wanted (storage), assigned (compactor)
+//
+//	Card
+//	Name      compactor-<n>
+//	Parent    cleaner
+//	Children  none
+//	Owns      one task at a time: a scan of the logs of one shard, or one compaction and its memory for keys
+//	On panic  stopped and made anew by cleaner, which leaves its log alone for a while
+//	Loses     the keys in memory and the current group of segments; the next compaction starts again there
 //	Mailbox   one by one
 //	Blocks    on disk: it reads and writes a chunk of a log per turn
-//	Receives  Look (anybody), tick, step, again (private)
-//	Sends     janitor.Wanted (storage)
+//	Receives  assigned (cleaner), resync.Tick, step (private)
+//	Sends     finished (cleaner)
 //
-// The cleaner regularly looks for logs on this node that are due for compaction and takes the one with the
-// highest dirty ratio, as Kafka's log cleaner does. Leaders and followers compact independently, and readers
-// see the same records on both. Only segments below a checkpoint may be compacted, so the cleaner requests a
-// checkpoint if nothing else keeps a log from being due. partitionlog.Compaction explains how a compaction
-// works and why it disturbs neither readers nor appends.
+// The cleaner regularly has each storage shard scanned for logs that are due for compaction, and takes those
+// with the highest dirty ratio, as Kafka's log cleaner does. Leaders and followers compact independently, and
+// readers see the same records on both. Only segments below a checkpoint may be compacted, so the cleaner
+// requests a checkpoint if nothing else keeps a log from being due. partitionlog.Compaction explains how a
+// compaction works and why it disturbs neither readers nor appends.
 //
 // A log is also due, and comes first, when its dirty records or its tombstones reach their deadline
 // (partitionlog.Log.AgeDirty). So an idle topic or a follower does not keep a deleted value for ever.
 //
 // The cleaner is a child of the replica manager (the actor "partitions") and not of storage, because the
-// replica manager knows which logs exist and how their topics are configured. A data directory has one
-// replica manager, and so one cleaner.
+// replica manager knows which logs exist and how their topics are configured.
 //
 // A compaction needs disk space before it frees any. It starts only while there is enough free space, and is
 // aborted when space gets scarce; another log may need less.
 //
-// Throttling works by pauses: each step counts the bytes that it has read and written, and the next step
-// waits until the rate allows it.
+// # Threads and hung disks
+//
+// Pace.Threads compactions run at once, each with an equal share of the memory for keys. The cleaner itself
+// touches no log, since even the lock of a log may be held by somebody who waits for its disk. A compaction
+// that makes no progress counts only against the threads and the memory of its own shard, so the other shards
+// go on. The logs of a disk that has failed are left alone.
+//
+// # Rates
+//
+// A rate that an operator has set is shared by all compactions. Otherwise each shard has an adaptive rate,
+// see package pace. It yields to the shard's producers, but not below what keeps up with the records that
+// they write to compacted logs.
 //
 // This package is not part of the supported API.
 package cleaner

@@ -10,6 +10,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -188,9 +189,14 @@ func (p *Process) Stop(within time.Duration) error {
 	}
 }
 
-// inherited returns the environment without the test-only variables, which the server does not know.
+// inherited returns the environment without the test-only variables, which the server does not know. It
+// hides the cores of a large machine, so that a node has the same budgets and one shard wherever a test runs.
 func inherited() []string {
-	return slices.DeleteFunc(os.Environ(), func(pair string) bool {
+	environ := slices.DeleteFunc(os.Environ(), func(pair string) bool {
 		return strings.HasPrefix(pair, "CHRONIK_") || strings.HasPrefix(pair, "KAFKA_")
 	})
+	if runtime.GOMAXPROCS(0) > 4 {
+		environ = append(environ, "GOMAXPROCS=4")
+	}
+	return environ
 }

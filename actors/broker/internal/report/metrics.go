@@ -21,6 +21,9 @@ var (
 	transactionAgeMetric = prometheus.NewDesc("chronik_oldest_open_transaction_age_seconds",
 		"For how long this node has seen the oldest open transaction of the partitions that it leads; 0 if none.",
 		nil, nil)
+	growingMetric = prometheus.NewDesc("chronik_backlog_growing",
+		"Storage shards of this node whose backlog of sorting or of compaction keeps growing.",
+		[]string{"work"}, nil)
 )
 
 // Describe implements prometheus.Collector.
@@ -30,6 +33,7 @@ func (r *Reporter) Describe(to chan<- *prometheus.Desc) {
 	to <- lapsesMetric
 	to <- replicasMetric
 	to <- transactionAgeMetric
+	to <- growingMetric
 }
 
 // diagnosed returns the status with its list of problems.
@@ -47,6 +51,9 @@ func (r *Reporter) Collect(to chan<- prometheus.Metric) {
 	}
 	to <- prometheus.MustNewConstMetric(transactionAgeMetric, prometheus.GaugeValue,
 		r.transactions.oldestAge().Seconds())
+	sorting, compaction := r.backlogAlarms()
+	gauge(growingMetric, len(sorting), workSorting)
+	gauge(growingMetric, len(compaction), workCompaction)
 	status, counts := r.diagnosed(), map[admin.Cost]int{}
 	for _, alarm := range status.Alarms {
 		counts[alarm.Cost]++

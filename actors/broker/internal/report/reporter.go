@@ -19,6 +19,7 @@ import (
 	"github.com/chronik-go/chronik/actors/ops/backup"
 	"github.com/chronik-go/chronik/actors/ops/reconciler"
 	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/actors/partition/cleaner"
 	"github.com/chronik-go/chronik/raftactor"
 	"github.com/chronik-go/chronik/raftactor/health"
 	"github.com/chronik-go/chronik/raftactor/link"
@@ -47,7 +48,8 @@ type Sources struct {
 // Reporter describes a node and its cluster. It reads only published values, so any goroutine may use it.
 type Reporter struct {
 	Sources
-	Recopies raftactor.Recopies
+	Recopies   raftactor.Recopies
+	Compaction cleaner.Backlogs
 
 	Node          int32
 	Begun         time.Time

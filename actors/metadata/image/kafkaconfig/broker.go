@@ -15,6 +15,7 @@ const (
 	CleanerBackoff             = "log.cleaner.backoff.ms"
 	CleanerKeyBytes            = "log.cleaner.dedupe.buffer.size"
 	CleanerRate                = "log.cleaner.io.max.bytes.per.second"
+	CleanerThreads             = "log.cleaner.threads"
 	BrokerRack                 = "broker.rack"
 	ConnectionsMaxIdle         = "connections.max.idle.ms"
 	DefaultReplicationFactor   = "default.replication.factor"
@@ -97,11 +98,15 @@ var Broker = newTable(slices.Concat(topicDefaults(), tuning(), absent(), forGrou
 	},
 	{
 		Name: CleanerKeyBytes, Type: Long, Default: "67108864", Dynamic: true, accept: atLeast(1 << 20),
-		Doc: "Memory for keys during a compaction; more keys go through a temporary file.",
+		Doc: "Memory for keys, shared by the threads of compaction; more keys go through a temporary file.",
 	},
 	{
-		Name: CleanerRate, Type: Double, Default: "33554432", Dynamic: true, accept: rate,
-		Doc: "Bytes per second that compaction may read and write.",
+		Name: CleanerRate, Type: Double, Default: "1.7976931348623157E308", Dynamic: true, accept: rate,
+		Doc: "Bytes per second that compaction may read and write. While it is not set, the rate adapts.",
+	},
+	{
+		Name: CleanerThreads, Type: Int, Default: "1", Dynamic: true, accept: atLeast(0),
+		Doc: "Logs that are compacted at once. 0 takes the node's log.compaction_threads.",
 	},
 	{
 		Name: ConnectionsMaxIdle, Type: Long, Default: "600000",
@@ -306,7 +311,6 @@ func tuning() []Definition {
 	}
 	return []Definition{
 		definition("background.threads", Int, "10", 1, "Threads for work in the background."),
-		definition("log.cleaner.threads", Int, "1", 0, "Threads for compaction."),
 		definition("num.io.threads", Int, "8", 1, "Threads that process requests."),
 		definition("num.network.threads", Int, "3", 1, "Threads for each listener."),
 		definition("num.recovery.threads.per.data.dir", Int, "2", 1, "Threads that read logs during a start."),

@@ -106,7 +106,7 @@ func parseValue(kind, name, text string) (any, error) {
 	number, err := strconv.ParseInt(text, 10, 64)
 	if rate, failed := strconv.ParseFloat(text, 64); name == kafkaconfig.CleanerRate && failed == nil {
 		if number, err = int64(rate), nil; rate >= math.MaxInt64 {
-			number = config.Unlimited
+			number = 0 // Kafka's default becomes the default here
 		}
 	}
 	switch {

@@ -37,6 +37,15 @@ func (b *Budget) Change(before, after int64) {
 	}
 }
 
+// GroupLimit returns how much one leader may keep for its lagging peers: a quarter of the budget, and at
+// least the given bytes.
+func (b *Budget) GroupLimit(least int64) int64 {
+	if b == nil {
+		return least
+	}
+	return max(least, b.limit/4)
+}
+
 // Holders returns the number of tails that are not empty.
 func (b *Budget) Holders() int64 { return b.holders.Load() }
 
