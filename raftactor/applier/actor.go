@@ -2,6 +2,7 @@ package applier
 
 import (
 	"fmt"
+	"sync/atomic"
 
 	"github.com/rs/zerolog"
 
@@ -25,13 +26,16 @@ type Config struct {
 	Unreadable  bool // Open is an UnreadableError.Substitute
 	Checkpoint  wal.Checkpoint
 	Log         *zerolog.Logger
+	Progress    *atomic.Uint64 // gets the index of each Apply that is Silent, once it is applied
 }
 
 // Spec returns the applier of a group, to be spawned by the group.
 func Spec(config Config) kit.Spec {
 	return kit.Spec{
 		New: func() kit.Actor {
-			return &Actor{group: config.Group, incarnation: config.Incarnation, begin: &config}
+			return &Actor{
+				group: config.Group, incarnation: config.Incarnation, progress: config.Progress, begin: &config,
+			}
 		},
 		Mailbox: kit.Batched(maxBatch),
 		Log:     config.Log,
@@ -45,6 +49,7 @@ type Actor struct {
 	incarnation uint32
 	begin       *Config // nil once the machine is open
 	machine     Machine
+	progress    *atomic.Uint64
 
 	// The state of the machine: everything up to index, which is of this term and under this membership.
 	index, term uint64
@@ -180,12 +185,14 @@ func (a *Actor) apply(c *kit.Context, last bool) {
 			w.ReplyTo.Tell(Proposed{Token: w.Token, Result: result, Err: w.Err})
 		})
 	})
-	if a.run.index != 0 {
+	if a.run.reports {
 		applied := Applied{Incarnation: a.incarnation, Index: a.run.index, Lead: a.run.lead}
 		if applied.Lead != 0 {
 			applied.Preparer = a.machine.Lead(applied.Lead)
 		}
 		c.Parent().Tell(applied)
+	} else if a.run.index != 0 {
+		a.progress.Store(a.run.index)
 	}
 	a.run = run{}
 }

@@ -19,8 +19,8 @@
 //	Blocks    on disk, in the Machine
 //	Receives  Apply, Position, DiscardRecopy (group), janitor.Capture, janitor.Checkpointed (janitor, through
 //	          the group), OpenSnapshot (host, through the group), Have, Take, Finish (catchup)
-//	Sends     Applied (group), Proposed (callers), janitor.Captured (janitor), SnapshotOpened (host),
-//	          Held, Taken, Finished (catchup)
+//	Sends     Applied, unless the Apply is Silent (group), Proposed (callers), janitor.Captured (janitor),
+//	          SnapshotOpened (host), Held, Taken, Finished (catchup)
 //
 // This package is not part of the supported API, except for the type Stream, which broker.Options.Transport
 // exposes.

@@ -36,6 +36,8 @@ type Apply struct {
 	// Preceding counts the Apply, Position and janitor.Checkpointed messages that the group has sent before. An
 	// applier that has received fewer fails, so that it never skips entries.
 	Preceding uint64
+	// Silent says that the group needs no Applied, and finds the index in Config.Progress.
+	Silent bool
 }
 
 // Refuse answers the waiters of an Apply that will not be handled.

@@ -8,6 +8,7 @@ type run struct {
 	waiters []Waiter // ordered by index
 	lead    uint64   // the machine leads this term once entries are applied
 	index   uint64   // of the last entry of the log covered; 0 if none is
+	reports bool     // one of the Applies is to be answered with Applied
 }
 
 // add takes over an Apply.
@@ -19,7 +20,7 @@ func (r *run) add(m Apply) {
 		r.waiters = append(r.waiters, m.Waiters...)
 	}
 	if m.Index != 0 {
-		r.index = m.Index
+		r.index, r.reports = m.Index, r.reports || !m.Silent
 	}
 	r.lead = m.Lead
 }

@@ -63,16 +63,17 @@ type Config struct {
 // Actor drives a Core.
 type Actor struct {
 	config        Config
-	core          *Core       // nil until the state is loaded, and after the end
-	applier       kit.Address // started together with core
-	proposals     []Propose   // of this turn, not yet given to core
-	bootstrap     *wal.Update // the group's first WAL update, until it is durable
-	early         []Step      // messages that arrived before the state was loaded
-	discarding    bool        // the state in the log is being removed, see ofAnotherKind
-	appendRefused atomic.Bool // see walactor.Append
-	generation    uint64      // the group's generation in the WAL
-	catchup       kit.Address // the running snapshot transfer; zero if there is none
-	handed        uint64      // see applier.Apply.Preceding
+	core          *Core          // nil until the state is loaded, and after the end
+	applier       kit.Address    // started together with core
+	proposals     []Propose      // of this turn, not yet given to core
+	bootstrap     *wal.Update    // the group's first WAL update, until it is durable
+	early         []Step         // messages that arrived before the state was loaded
+	discarding    bool           // the state in the log is being removed, see ofAnotherKind
+	appendRefused atomic.Bool    // see walactor.Append
+	generation    uint64         // the group's generation in the WAL
+	catchup       kit.Address    // the running snapshot transfer; zero if there is none
+	handed        uint64         // see applier.Apply.Preceding
+	progress      *atomic.Uint64 // see applier.Config
 	loads         loads
 	failedSources int     // see nextSource
 	recopy        *recopy // nil unless the replica is being copied again
@@ -113,6 +114,7 @@ func (a *Actor) Receive(c *kit.Context) {
 // messages that the loop has not reached, and stop answers all others that wait for this unit.
 func (a *Actor) turn(c *kit.Context, batch kit.Batch) {
 	if a.core != nil {
+		a.core.AppliedSilently(a.progress.Load())
 		a.core.Advance(a.config.Clock.now.Load())
 	}
 	for m := range batch.All() {
@@ -344,16 +346,18 @@ func (a *Actor) start(c *kit.Context, state wal.State) {
 	if err != nil {
 		panic(err)
 	}
-	a.core = core
+	a.core, a.progress = core, new(atomic.Uint64)
 	core.Advance(a.config.Clock.now.Load())
 	c.OnReplace(core.tail.Account().Close)
 	c.Guard(func() {
 		a.config.Status.checkpoint.Store(state.Checkpoint.Index)
+		a.config.Status.progress.Store(a.progress)
 		a.config.Status.loaded.Store(true)
 	})
 	a.applier = c.Spawn(applier.Name, applier.Spec(applier.Config{
 		Group: a.config.Group, Incarnation: a.config.Incarnation, Open: a.config.Open,
 		Rebuild: a.config.Rebuild, Unreadable: a.config.Unreadable, Checkpoint: state.Checkpoint, Log: c.Log(),
+		Progress: a.progress,
 	}))
 	a.config.Janitor.Tell(janitor.Register{Group: a.config.Group, Who: c.Self(), Generation: a.generation})
 	for _, m := range a.early {

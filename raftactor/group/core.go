@@ -151,7 +151,7 @@ type Core struct {
 
 	// Time, in ticks of the Clock; see quiescence.go.
 	now       uint64
-	activeAt  uint64 // when entries were last applied or acknowledged
+	activeAt  uint64 // when entries were last committed, applied or acknowledged
 	wait      wait
 	awake     bool
 	idleTicks int // ticks since the last call of wake

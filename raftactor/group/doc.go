@@ -69,7 +69,8 @@
 // lease does not expire by itself: a vote request wakes the follower, which wakes the leader (election.go).
 //
 // A busy leader does its periodic work, the ageing of its tail and the appends to witnesses, in the turns
-// that it has anyway. It gets a single Tick for the rest, 5 ticks after the group has become idle.
+// that it has anyway. It gets a single Tick for the rest, 5 ticks after the group has become idle. Likewise
+// a quiescent replica learns only in its next turn that a small entry is applied; see mayApplySilently.
 //
 // # Files
 //

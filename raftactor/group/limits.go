@@ -23,6 +23,9 @@ const (
 	// maxApplyingBytes limits the entries that the applier has got and not confirmed.
 	maxApplyingBytes = 16 << 20
 
+	// maxSilentBytes limits the entries of an Apply that the applier does not confirm; see mayApplySilently.
+	maxSilentBytes = 64 << 10
+
 	// maxInflight bounds the appends to a peer that are not acknowledged.
 	maxInflight = 64
 

@@ -65,8 +65,9 @@ func (a *Actor) Waiting() (what string, position uint64) {
 	case a.bootstrap != nil || a.discarding:
 		return "the WAL", 0
 	case c == nil:
-	case c.leading && c.leadSent == c.term && c.preparer == nil, !c.caughtUp.opened, c.applies.len() > 0:
-		return "the applier", c.applied
+	case c.leading && c.leadSent == c.term && c.preparer == nil, !c.caughtUp.opened,
+		c.applies.len() > 0 && c.applies.last().index > a.progress.Load():
+		return "the applier", max(c.applied, a.progress.Load())
 	case c.appends.len() > 0:
 		return "the WAL", c.appends.first().token
 	}

@@ -179,7 +179,7 @@ func (c *Core) askLeader() {
 
 // hasIdleWork reports whether a leader has work left that Advance would do if the group stayed busy.
 func (c *Core) hasIdleWork() bool {
-	return c.leading && !c.members.alone() && (c.ages.old < c.applied || c.ages.excess || c.hasWitnessBacklog())
+	return c.leading && !c.members.alone() && (c.ages.old < c.handed || c.ages.excess || c.hasWitnessBacklog())
 }
 
 // doIdleWork lets all applied entries become old, and sends witnesses theirs.

@@ -178,3 +178,25 @@ func TestFollowersWithUncommittedEntriesGiveUpOnAHungLeader(t *testing.T) {
 		c.flow()
 	}
 }
+
+func TestOnlyOneSmallApplyIsSilent(t *testing.T) {
+	c := quiescentThree(t)
+	leader := c.replica(1)
+	leader.silent, c.deaf = true, 3 // A second acknowledgement would give the leader another turn.
+	for _, test := range []struct{ size, unknown int }{{10, 1}, {maxSilentBytes, 0}, {10, 1}} {
+		c.write(1, test.size)
+		if got := int(leader.core.last - leader.core.applied); got != test.unknown || len(c.open) > 0 {
+			t.Errorf("%d bytes: got %d entries not known to be applied, want %d; unanswered: %v",
+				test.size, got, test.unknown, c.open)
+		}
+	}
+	if leader.core.Due() == 0 || leader.core.mayApplySilently() {
+		t.Error("want a timer for the entry, and that the next Apply is confirmed")
+	}
+	c.deaf = 0
+	c.elapse(leaderWaitTicks)
+	c.rest()
+	if leader.core.ages.old != leader.core.last || leader.core.pending != (load{}) || leader.core.Due() != 0 {
+		t.Errorf("the idle leader is not done:\n%s", c.describe())
+	}
+}

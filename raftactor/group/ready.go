@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/chronik-go/chronik/raftactor/applier"
+	"github.com/chronik-go/chronik/raftactor/group/internal/logtail"
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
@@ -199,7 +200,9 @@ func (c *Core) storageApply(m *raftpb.Message) {
 		response: m.GetResponses()[0],
 	}
 	apply.Entries = make([]applier.Entry, 0, len(entries))
+	size := int64(0)
 	for _, e := range entries {
+		size += logtail.EntryBytes(e)
 		switch {
 		case e.GetType() != raftpb.EntryNormal:
 			apply.ConfState = c.changeMembers(e)
@@ -217,6 +220,8 @@ func (c *Core) storageApply(m *raftpb.Message) {
 		}
 	}
 	c.handed = last.GetIndex()
+	apply.Silent = size <= maxSilentBytes && apply.Lead == 0 && apply.ConfState == nil && c.mayApplySilently()
+	c.noteActivity()
 	c.applies.push(taken)
 	apply.Waiters = c.takeWaiters(last.GetIndex())
 	c.effects().Applies = append(c.effects().Applies, apply)
@@ -255,7 +260,37 @@ func (c *Core) Applied(a applier.Applied) {
 		panic(fmt.Sprintf("BUG: got applied %d, want at most %d", a.Index, c.handed))
 	}
 	c.caughtUp.opened = true
-	for c.applies.len() > 0 && c.applies.first().index <= a.Index {
+	c.finishApplies(a.Index)
+	if a.Lead != 0 && a.Lead == c.term && c.leading {
+		c.preparer = a.Preparer
+		c.updateISR()
+	}
+	c.maybeChangeMembers()
+	c.trim()
+	c.noteActivity()
+}
+
+// mayApplySilently reports whether the core can wait for its next turn to learn that some entries are
+// applied, which saves a turn on each replica. The applier answers the callers itself. Whatever else depends
+// on the applied index keeps the core awake, so that it has a turn at the next tick. Only one Apply at a time
+// is silent, which bounds what an idle replica leaves untrimmed. A replica without peers has no timer for
+// that.
+func (c *Core) mayApplySilently() bool {
+	return !c.awake && c.applies.len() == 0 && c.caughtUp.announced && !c.members.alone()
+}
+
+// AppliedSilently reports the index of the last silent Apply that the state machine has applied.
+func (c *Core) AppliedSilently(index uint64) {
+	if c.applies.len() > 0 && c.applies.first().index <= index {
+		c.finishApplies(index)
+		c.maybeChangeMembers()
+		c.trim()
+	}
+}
+
+// finishApplies tells raft that the entries up to an index are applied.
+func (c *Core) finishApplies(index uint64) {
+	for c.applies.len() > 0 && c.applies.first().index <= index {
 		taken := c.applies.pop()
 		c.noteApplied(taken.index, taken.last)
 		if c.leading && taken.term == c.term {
@@ -264,13 +299,6 @@ func (c *Core) Applied(a applier.Applied) {
 		}
 		c.stepRaft(taken.response)
 	}
-	if a.Lead != 0 && a.Lead == c.term && c.leading {
-		c.preparer = a.Preparer
-		c.updateISR()
-	}
-	c.maybeChangeMembers()
-	c.trim()
-	c.noteActivity()
 }
 
 // noteApplied advances the applied index. It never goes back, although an installed snapshot may overtake

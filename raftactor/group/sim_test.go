@@ -136,9 +136,11 @@ type replica struct {
 	outbox      []*raftpb.Message
 	held        []*raftpb.Message // what the clock sends at its next tick
 	now         uint64
-	awake       bool // as last traced
-	ticks       int  // that the clock has sent
-	older       bool // acts towards its leader like a version that knows no Commit
+	awake       bool   // as last traced
+	ticks       int    // that the clock has sent
+	older       bool   // acts towards its leader like a version that knows no Commit
+	silent      bool   // the applier heeds Apply.Silent; otherwise tests see at once what is applied
+	progress    uint64 // of silent Applies
 
 	nodeOf   func(uint64) int32    // nil: a node for each replica
 	alive    func(node int32) bool // nil: everybody
@@ -184,7 +186,7 @@ func (r *replica) boot(voters []uint64) error {
 	if n := len(r.machine.applied); n > 0 {
 		r.machine.restored = r.machine.applied[n-1].index // may be ahead of the checkpoint
 	}
-	r.applies = nil
+	r.applies, r.progress = nil, 0
 	r.core.Applied(applier.Applied{Incarnation: r.incarnation, Index: state.Checkpoint.Index})
 	r.run()
 	return nil
@@ -207,6 +209,7 @@ const msgCommit = raftpb.MsgReadIndexResp
 
 // step gives the core a message from the network.
 func (r *replica) step(m *raftpb.Message) {
+	r.core.AppliedSilently(r.progress)
 	switch {
 	case m.GetType() != msgCommit:
 		r.core.Step(m)
@@ -340,6 +343,10 @@ func (r *replica) apply() {
 			r.machine.conf = a.ConfState
 		}
 	}
+	if a.Silent && r.silent {
+		r.progress = a.Index
+		return
+	}
 	applied := applier.Applied{Incarnation: r.incarnation, Index: a.Index, Lead: a.Lead}
 	if a.Lead != 0 {
 		applied.Preparer = &preparer{next: len(r.machine.applied)}
@@ -366,6 +373,10 @@ func (r *replica) advance() {
 	r.now++
 	r.send(r.held)
 	r.held = nil
+	if r.progress > r.core.applied {
+		r.core.AppliedSilently(r.progress)
+		r.run()
+	}
 	r.core.Advance(r.now)
 }
 

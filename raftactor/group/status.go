@@ -14,7 +14,8 @@ type Status struct {
 	caughtUp  atomic.Bool
 	stall     atomic.Uint32
 
-	timer timer
+	timer    timer
+	progress atomic.Pointer[atomic.Uint64] // of the present applier, which may be ahead of applied; or nil
 
 	// These fields let the host and the owner find lost messages; see lost_messages.go.
 	loaded, awake atomic.Bool
@@ -40,9 +41,13 @@ type StatusView struct {
 
 // View reads a status.
 func (s *Status) View() StatusView {
+	applied := s.applied.Load()
+	if progress := s.progress.Load(); progress != nil {
+		applied = max(applied, progress.Load())
+	}
 	return StatusView{
 		Leader: s.leader.Load(), Term: s.term.Load(), Ready: s.ready.Load(),
-		Commit: s.commit.Load(), Applied: s.applied.Load(), Last: s.last.Load(),
+		Commit: s.commit.Load(), Applied: applied, Last: s.last.Load(),
 		Checkpoint: s.checkpoint.Load(), TailBytes: s.tailBytes.Load(),
 		Leads: s.leads.Load(), Peers: int(s.peers.Load()), CaughtUp: s.caughtUp.Load(),
 	}

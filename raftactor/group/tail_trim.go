@@ -86,7 +86,7 @@ func (c *Core) ageAll() {
 	}
 }
 
-// noteActivity is called when entries have been applied or acknowledged. It postpones ageAll.
+// noteActivity is called when entries have been committed, applied or acknowledged. It postpones ageAll.
 func (c *Core) noteActivity() {
 	if c.leading {
 		c.activeAt = c.now

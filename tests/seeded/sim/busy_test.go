@@ -44,7 +44,7 @@ func busy(t *testing.T, replicas int16, pause time.Duration) coreWork {
 	return work
 }
 
-// A batch needs 11 messages: the proposal, and on each of three replicas the answers of WAL and applier, and two
+// A small batch needs 8 messages: the proposal, the answer of the WAL on each of three replicas, and two
 // appends with their acknowledgements. Each follower gets a Commit as well, unless the group commits very often.
 // A leader that is idle after a batch gets one Tick, to release the memory of the request.
 func TestMessagesOfCoresForABatch(t *testing.T) {
@@ -53,11 +53,11 @@ func TestMessagesOfCoresForABatch(t *testing.T) {
 		pause           time.Duration
 		messages, ticks float64
 	}{
-		{3, 0, 12, 0},
-		{3, 50 * time.Millisecond, 13, 0},
-		{3, 300 * time.Millisecond, 13, 0},
-		{3, time.Second, 14, 1},
-		{2, 50 * time.Millisecond, 13, 0},
+		{3, 0, 9, 0},
+		{3, 50 * time.Millisecond, 10, 0},
+		{3, 300 * time.Millisecond, 10, 0},
+		{3, time.Second, 11, 1},
+		{2, 50 * time.Millisecond, 8, 0},
 	} {
 		work, all := busy(t, test.replicas, test.pause), 0
 		for _, n := range work {

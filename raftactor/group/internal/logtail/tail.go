@@ -226,10 +226,17 @@ func (t *Tail) Detach(after, upTo uint64) {
 	for index := max(after, t.prevIndex) + 1; index <= min(upTo, t.Last()); index++ {
 		at := index - t.prevIndex - 1
 		e := t.entries[at]
-		t.entries[at] = &raftpb.Entry{
-			Type: new(e.GetType()), Term: new(e.GetTerm()), Index: new(index), Data: bytes.Clone(e.GetData()),
-		}
+		d := &detached{kind: e.GetType(), term: e.GetTerm(), index: index}
+		d.Type, d.Term, d.Index, d.Data = &d.kind, &d.term, &d.index, bytes.Clone(e.GetData())
+		t.entries[at] = &d.Entry
 	}
+}
+
+// detached is an entry together with what its fields point to, in one allocation.
+type detached struct {
+	raftpb.Entry
+	kind        raftpb.EntryType
+	term, index uint64
 }
 
 const (
