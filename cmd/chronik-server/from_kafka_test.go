@@ -42,8 +42,8 @@ num.io.threads=8
 log.cleanup.policy=compact
 broker.rack=a"\\'b
 `, "\n", "\r\n"), exitOK)
-	expect(t, fmt.Sprintln(got.NodeID, got.DataDir, got.Topics.Partitions, got.ReplicationFactor, got.Topics.AutoCreate, got.Log.MaxMessageBytes, got.Rack, got.Bind.Raft, got.Peers[2], got.Listeners[0].Advertise),
-		`2 /data/a-chronik 6 3 false 2MiB a"\'b 0.0.0.0:9093 {3 c.example:9092  c.example:9093} public.example:9092`)
+	expect(t, fmt.Sprintln(got.NodeID, got.DataDir, got.DataDirs, got.Topics.Partitions, got.ReplicationFactor, got.Topics.AutoCreate, got.Log.MaxMessageBytes, got.Rack, got.Bind.Raft, got.Peers[2], got.Listeners[0].Advertise),
+		`2 /data/a-chronik /data/b-chronik 6 3 false 2MiB a"\'b 0.0.0.0:9093 {3 c.example:9092  c.example:9093} public.example:9092`)
 	expect(t, output, "#   num.io.threads: ", "log.cleanup.policy: Set it on the running cluster")
 
 	_, output = converted(t, "broker.id=0\nzookeeper.connect=z.example\ndefault.replication.factor=3", exitOK)

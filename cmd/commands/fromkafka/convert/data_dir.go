@@ -56,17 +56,43 @@ func (c *conversion) chooseDataDir(source *config.Source) {
 		return
 	}
 	// Another order of the directories, or one more volume, must not hide the node's data.
-	dir := dirs[max(index, slices.IndexFunc(dirs, c.env.holdsNode))]
+	dir := dirs[max(index, slices.IndexFunc(dirs, c.env.isDataDir))]
 	if c.env.holdsNode(own) && !c.env.holdsNode(dir) {
 		c.task(property, "The node would start empty in %s, but its data is in %s. Move the data, or choose "+
 			"with --data-dir.", dir, own)
 	}
-	if isNamed && len(dirs) > 1 {
-		c.env.warn(property, "a node has one directory, so only %s is used", dir)
+	if isNamed && c.native.DataDirs == "" {
+		c.chooseFurtherDirs(property, dir, dirs, inImage)
 	}
 	c.set("data_dir", dir, property)
 	isDefault := func(pair string) bool { return pair == imageDataDir }
 	source.Environ = slices.DeleteFunc(slices.Clone(source.Environ), isDefault)
+}
+
+// chooseFurtherDirs makes Kafka's other directories the node's data_dirs. A node that has used only home so
+// far keeps to it, since replicas elsewhere would end the way back to the version that it ran before.
+func (c *conversion) chooseFurtherDirs(property, home string, dirs []string, inImage bool) {
+	listed, _ := c.env.read(filepath.Join(home, "shards.properties")) // It names a disk that is not mounted.
+	isUsed := func(dir string) bool {
+		return c.env.holdsNode(dir) || strings.Contains(listed+"\n", ","+filepath.Clean(dir)+"\n")
+	}
+	var further []string
+	for _, dir := range dirs {
+		switch {
+		case dir == home:
+		case inImage && !isUsed(dir) && !c.isOnVolume(dir):
+			c.env.warn(property, "%s is on no volume, and is not used", dir)
+		default:
+			further = append(further, dir)
+		}
+	}
+	switch {
+	case len(further) == 0:
+	case c.env.holdsNode(home) && !slices.ContainsFunc(further, isUsed):
+		c.env.warn(property, "this node has used only %s so far; to add the others, set CHRONIK_DATA_DIRS", home)
+	default:
+		c.set("data_dirs", strings.Join(further, ","), property)
+	}
 }
 
 func (c *conversion) logDirs() (property string, dirs []string) {
@@ -75,12 +101,16 @@ func (c *conversion) logDirs() (property string, dirs []string) {
 	if c.env.values[property] == "" && c.env.values["log.dir"] != "" && !isForMessages {
 		property = "log.dir"
 	}
-	for dir := range strings.SplitSeq(c.file.Get(property), ",") {
+	return property, splitDirs(c.file.Get(property))
+}
+
+func splitDirs(list string) (dirs []string) {
+	for dir := range strings.SplitSeq(list, ",") {
 		if dir = strings.TrimSpace(dir); dir != "" {
 			dirs = append(dirs, dir)
 		}
 	}
-	return property, dirs
+	return dirs
 }
 
 func (c *conversion) refuseKafkaData(property string, dirs ...string) {
@@ -102,6 +132,12 @@ func (c *conversion) refuseKafkaData(property string, dirs ...string) {
 func (e *environment) holdsNode(dir string) bool {
 	identity, err := e.read(filepath.Join(dir, "meta.properties"))
 	return err == nil && slices.Contains(strings.Fields(identity), "format=chronik")
+}
+
+// isDataDir reports whether a directory holds a node, and is not one of its further disks.
+func (e *environment) isDataDir(dir string) bool {
+	identity, _ := e.read(filepath.Join(dir, "meta.properties")) // holdsNode covers an error.
+	return e.holdsNode(dir) && !strings.Contains(identity, "\nshard.of=")
 }
 
 // isOnVolume reports whether a directory is at or below a mount point. That it exists says nothing, because a

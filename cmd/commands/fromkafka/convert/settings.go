@@ -26,7 +26,7 @@ var exceptions = map[string][]string{
 	"limits.fetch_sessions": {kafkaconfig.FetchSessionSlots},
 	"topics.protect_all":    {kafkaconfig.DeleteTopics},
 
-	"data_dir": nil, "advertise.kafka": nil, "admin.tls.names": nil,
+	"data_dir": nil, "data_dirs": nil, "advertise.kafka": nil, "admin.tls.names": nil,
 	"access.acls": nil, "access.token_secret": nil,
 }
 
@@ -151,12 +151,20 @@ func formatDuration(count int64, property string) string {
 }
 
 func (c *conversion) suggestDataDir() {
-	if name, dirs := c.file.Lookup("log.dirs", "log.dir"); dirs != "" {
-		first, _, _ := strings.Cut(dirs, ",")
-		c.settings["data_dir"] = strings.TrimRight(first, "/ ") + "-chronik"
-		c.task(name, "A node has one directory, and cannot open Kafka's. Check that data_dir is on the right "+
-			"disk, and copy the topics with chronik-server import.")
+	name, list := c.file.Lookup("log.dirs", "log.dir")
+	var dirs []string
+	for _, dir := range splitDirs(list) {
+		dirs = append(dirs, strings.TrimRight(dir, "/")+"-chronik")
 	}
+	if len(dirs) == 0 {
+		return
+	}
+	c.settings["data_dir"] = dirs[0]
+	if len(dirs) > 1 {
+		c.settings["data_dirs"] = strings.Join(dirs[1:], ",")
+	}
+	c.task(name, "A node cannot open Kafka's directories. Check that each new one is on the right disk, and "+
+		"copy the topics with chronik-server import.")
 }
 
 // builtInAuthorizer matches Kafka's own authorizers, which decide by ACLs alone.
