@@ -2,6 +2,7 @@ package broker
 
 import (
 	"cmp"
+	"path/filepath"
 
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/kit"
@@ -98,10 +99,33 @@ func (m Machine) shardsPerDisk(c *config.Config, fs vfs.FS) int {
 	if wanted <= 1 || c.Storage.WALDir != "" {
 		return 1
 	}
-	if disk, err := fs.Free(c.DataDir); err != nil || disk.Total < minShardedDisk {
-		return 1 // The janitor reports the error.
+	dir := c.Disks()[0]
+	disk, err := fs.Free(dir)
+	for vfs.IsNotExist(err) && dir != filepath.Dir(dir) { // A new node has yet to create its directory.
+		dir = filepath.Dir(dir)
+		disk, err = fs.Free(dir)
+	}
+	if err != nil || disk.Total < minShardedDisk {
+		return 1 // Opening the directory reports the error.
 	}
 	return wanted
+}
+
+// shardsPerDisk asks the machine once, so that all shards have the same budgets.
+func (r *resources) shardsPerDisk() int {
+	if r.perDisk == 0 {
+		r.perDisk = r.options.Machine.shardsPerDisk(&r.options.Config, r.options.FS)
+	}
+	return r.perDisk
+}
+
+// shardBudgets returns the memory of one shard, and its part of storage.sort_rate, which limits a whole disk.
+func (r *resources) shardBudgets() (memory, sortRate int64) {
+	settings, perDisk := &r.options.Config, int64(r.shardsPerDisk())
+	if sortRate = int64(settings.Storage.SortRate); sortRate > 0 {
+		sortRate = max(sortRate/perDisk, 1)
+	}
+	return int64(r.options.Machine.Memory) / perDisk / int64(len(settings.Disks())), sortRate
 }
 
 // sizeBudgets applies the Machine to the configuration.

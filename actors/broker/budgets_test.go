@@ -2,6 +2,7 @@ package broker
 
 import (
 	"fmt"
+	"io/fs"
 	"testing"
 
 	"github.com/chronik-go/chronik/actors/config"
@@ -15,7 +16,13 @@ type sizedDisk struct {
 	bytes int64
 }
 
-func (d sizedDisk) Free(string) (vfs.Space, error) { return vfs.Space{Total: d.bytes}, nil }
+// Free knows only the root, like the disk of a node that has never run.
+func (d sizedDisk) Free(dir string) (vfs.Space, error) {
+	if dir != "/" {
+		return vfs.Space{}, fs.ErrNotExist
+	}
+	return vfs.Space{Total: d.bytes}, nil
+}
 
 func describeBudgets(m Machine, c config.Config) string {
 	o := Options{Machine: m, Config: c}
@@ -91,6 +98,16 @@ func TestShardsFollowTheDisks(t *testing.T) {
 		settings.DataDirs, settings.Storage.WALDir = c.dirs, c.walDir
 		if got := (Machine{32, 38 * gib}).shardsPerDisk(&settings, sizedDisk{bytes: c.diskBytes}); got != c.want {
 			t.Errorf("%s: got %d shards on each disk, want %d", name, got, c.want)
+		}
+	}
+}
+
+func TestShardsShareMemoryAndARateOfSorting(t *testing.T) {
+	for rate, want := range map[config.Size]int64{100 << 20: 50 << 20, 0: 0, config.Unlimited: config.Unlimited} {
+		r := &resources{options: Options{Config: config.Default(), Machine: Machine{32, 40 * gib}, FS: sizedDisk{bytes: 1000 * gib}}}
+		r.options.Config.DataDirs, r.options.Config.Storage.SortRate = "/b", rate
+		if memory, got := r.shardBudgets(); memory != 10*gib || got != want {
+			t.Errorf("two disks with two shards each: got %d bytes and a rate of %d, want 10 GiB and %d", memory, got, want)
 		}
 	}
 }

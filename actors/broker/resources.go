@@ -62,6 +62,7 @@ type resources struct {
 	requests  interbroker.Sequence
 	lost      *raftactor.OfflineReplicas
 	listeners kafkaListeners
+	perDisk   int                      // see shardsPerDisk
 	moves     *throttle.Adaptive       // the rates of moves, unless reconciler.move_rate is set
 	produces  conn.LatencySampler      // for the health monitor alone
 	unlocks   atomic.Pointer[[]func()] // see storage.Config.DeferUnlock

@@ -21,8 +21,7 @@ func (a *Actor) onStorageOpened(c *kit.Context, m storage.Opened) {
 		return // The node was stopped meanwhile.
 	}
 	r, settings := a.node, &a.node.options.Config
-	perDisk := r.options.Machine.shardsPerDisk(settings, r.options.FS)
-	layout, err := shard.NewLayout(m.Dir, settings.Disks()[1:], perDisk)
+	layout, err := shard.NewLayout(m.Dir, settings.Disks()[1:], r.shardsPerDisk())
 	r.storage, r.layout = m.Shard, layout
 	switch {
 	case err != nil:

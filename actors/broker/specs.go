@@ -42,6 +42,7 @@ func (r *resources) storageSpec() kit.Spec { return storage.Spec(r.storageConfig
 
 func (r *resources) storageConfig() storage.Config {
 	settings := r.options.Config
+	memory, sortRate := r.shardBudgets()
 	return storage.Config{
 		FS: r.options.FS, Dir: settings.DataDir, WALDir: settings.Storage.WALDir, NodeID: settings.NodeID,
 		DeferUnlock:     r.deferUnlock,
@@ -50,7 +51,8 @@ func (r *resources) storageConfig() storage.Config {
 		CheckpointBytes: int64(settings.Storage.CheckpointBytes),
 		EraseAfter:      settings.Storage.EraseAfter,
 		SortAfter:       settings.Storage.SortAfter,
-		SortRate:        int64(settings.Storage.SortRate),
+		SortRate:        sortRate,
+		MemoryBytes:     memory,
 		MayRejoin:       settings.Enabled,
 		Salvaged:        group.Salvaged,
 		Scrub:           r.scrubSettings(),

@@ -23,8 +23,9 @@ const (
 	compactionsMetric    = "chronik_compactions_total"
 	compactedBytesMetric = "chronik_compaction_bytes_total"
 	unthrottled          = "CHRONIK_LOG_COMPACTION_RATE=1024GiB"
-	// defaultThrottleMiB is the default of that setting, per second.
-	defaultThrottleMiB = 32
+	throttled            = "CHRONIK_LOG_COMPACTION_RATE=32MiB"
+	// throttleMiB is that rate, per second.
+	throttleMiB = 32
 	// compactionProducers are enough connections to share fsyncs, and few enough to leave CPU for the cleaner.
 	compactionProducers = 8
 	// busyWindows is the number of measurements during one compaction. The cleaner reads keys in the first
@@ -57,7 +58,7 @@ func compactionScenarios() []scenario {
 				{figure: "p99 ratio", unit: "x"}, {figure: "p99 during", unit: "µs"},
 				{figure: "p99 without", unit: "µs"}, {figure: "moved", unit: "MiB"},
 			},
-			run: onNewNodes(1, compactionLatency, compactionEnv(16)...),
+			run: onNewNodes(1, compactionLatency, compactionEnv(16, throttled)...),
 		},
 	}
 }
@@ -159,7 +160,7 @@ func compaction(ctx context.Context, b *bench, s *system) (figures, error) {
 // it, because the speed of a shared disk drifts.
 func compactionLatency(ctx context.Context, b *bench, s *system) (figures, error) {
 	// The compaction reads the log twice, and must outlast the windows.
-	logMiB := int(b.duration.Seconds()*defaultThrottleMiB*busyWindows)/2 + 2*defaultThrottleMiB
+	logMiB := int(b.duration.Seconds()*throttleMiB*busyWindows)/2 + 2*throttleMiB
 	if err := repeatedKeys(logMiB).write(ctx, s); err != nil {
 		return nil, err
 	}
