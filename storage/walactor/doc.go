@@ -17,7 +17,7 @@
 //
 // A turn encodes all appends in the mailbox into one frame, writes it sequentially, fsyncs once, and
 // then replies in the order of arrival. Very large turns are split, so that a frame stays smaller than a
-// file. If fsyncs are slow they are pipelined: the next frame is written while the last one syncs
+// file. If fsyncs are slow, or frames have a MiB or more, the next frame is written while the last one syncs
 // (sync_pipeline.go).
 //
 // # Loading a group

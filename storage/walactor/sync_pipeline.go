@@ -21,9 +21,13 @@ const Syncs = 4
 // larger frames are cheaper.
 const slowSync = 500 * time.Microsecond
 
-// smallFrame is the frame size up to which an fsync is bound by latency and not by bandwidth. Pipelined
-// fsyncs of larger frames would only share the disk's bandwidth.
+// smallFrame is the frame size up to which an fsync is bound by latency and not by bandwidth.
 const smallFrame = 64 << 10
+
+// largeFrame is the size from which a frame takes so long to copy that the disk would idle meanwhile. It is
+// written while the frame before it syncs. More than largeSyncs of them would only share the disk's
+// bandwidth.
+const largeFrame, largeSyncs = 1 << 20, 2
 
 // inflightFrames holds the WAL frames that are written but not yet fsynced and acknowledged, oldest first. If
 // fsyncs are slow, children run them while the actor writes the next frame:
@@ -46,8 +50,9 @@ type inflightFrames struct {
 
 // syncer is a child that syncs.
 type syncer struct {
-	who  kit.Address
-	sync *wal.PipelinedSync // nil while it has none
+	who   kit.Address
+	sync  *wal.PipelinedSync // nil while it has none
+	large bool               // sync is that of a large frame
 }
 
 type inflightFrame struct {
@@ -99,6 +104,21 @@ func (f *inflightFrames) small() bool {
 	return len(f.all) > 0 && f.all[len(f.all)-1].batch.bytes <= smallFrame
 }
 
+// large reports whether the last written frame has at least largeFrame bytes.
+func (f *inflightFrames) large() bool {
+	return len(f.all) > 0 && f.all[len(f.all)-1].batch.bytes >= largeFrame
+}
+
+// largeSyncs returns how many children sync a large frame.
+func (f *inflightFrames) largeSyncs() (n int) {
+	for _, child := range f.syncers {
+		if child.sync != nil && child.large {
+			n++
+		}
+	}
+	return n
+}
+
 // note remembers how long a sync of a small frame took.
 func (f *inflightFrames) note(took time.Duration) { f.usual += (took - f.usual) / 8 }
 
@@ -108,18 +128,24 @@ func (f *inflightFrames) with(sync *wal.PipelinedSync) int {
 	return slices.IndexFunc(f.syncers, func(s syncer) bool { return s.sync == sync })
 }
 
-// pipelineFull reports whether all sync children are busy, so that the next frame should grow until an fsync
-// ends.
+// pipelineFull reports whether the next frame should grow until an fsync ends: all sync children are busy,
+// or a large frame syncs and the next one may not follow it yet.
 func (a *walActor) pipelineFull() bool {
-	return a.failed == nil && len(a.inflight.syncers) == Syncs && a.inflight.with(nil) < 0 &&
-		a.batch.bytes < maxFrameBytes/4 && len(a.batch.appends) < maxMessages
+	if a.failed != nil || len(a.batch.appends) >= maxMessages {
+		return false
+	}
+	if n := a.inflight.largeSyncs(); n > 0 {
+		return n >= largeSyncs || a.batch.bytes < largeFrame
+	}
+	return len(a.inflight.syncers) == Syncs && a.inflight.with(nil) < 0 && a.batch.bytes < maxFrameBytes/4
 }
 
 // startSync hands the fsync of the last frame to a child if pipelining pays, and reports whether it did.
 func (a *walActor) startSync(c *kit.Context) bool {
 	f := &a.inflight
 	i := f.with(nil)
-	if f.usual < f.slow || !f.small() || i < 0 && len(f.syncers) == Syncs { // all sync the file before this one
+	pays := f.small() && f.usual >= f.slow || f.large()
+	if !pays || i < 0 && len(f.syncers) == Syncs { // all sync the file before this one
 		return false
 	}
 	s := a.wal.BeginSync()
@@ -133,7 +159,7 @@ func (a *walActor) startSync(c *kit.Context) bool {
 			who: c.Spawn(fmt.Sprintf("%s-%d", nameSync, f.made), syncSpec(*c.Log())),
 		})
 	}
-	f.syncers[i].sync = s
+	f.syncers[i].sync, f.syncers[i].large = s, f.large()
 	f.syncers[i].who.Tell(syncNow{s})
 	if f.checks == nil {
 		f.checks = c.Every(time.Second, checkSyncs{})
@@ -167,7 +193,9 @@ func (a *walActor) onSynced(c *kit.Context, m synced) {
 	}
 	a.inflight.syncers[i].sync = nil
 	a.metrics.syncSeconds.Observe(m.took.Seconds())
-	a.inflight.note(m.took)
+	if !a.inflight.syncers[i].large {
+		a.inflight.note(m.took)
+	}
 	if err := a.wal.EndSync(m.sync); err != nil {
 		a.fail(c, err)
 		return

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/rs/zerolog"
 
@@ -18,16 +19,18 @@ import (
 )
 
 // newSlowBench is newBench with a log that does not wait for its syncs.
-func newSlowBench(t *testing.T, seed uint64) *bench {
+func newSlowBench(t *testing.T, seed uint64) *bench { return newPipelinedBench(t, seed, 16<<10, -1) }
+
+func newPipelinedBench(t *testing.T, seed uint64, fileBytes int64, slow time.Duration) *bench {
 	b := &bench{Seeded: kittest.NewSeeded(t, seed), t: t, disk: vfs.NewMem()}
 	b.parent = kittest.NewProbe(b.System, "storage")
 	b.caller = kittest.NewProbe(b.System, "caller")
 	w, err := wal.Open(vfs.NewFaulty(b.disk, b.ask), dir,
-		wal.Options{FileBytes: 16 << 10, Incarnation: b.Random().Uint64, Syncs: walactor.Syncs})
+		wal.Options{FileBytes: fileBytes, Incarnation: b.Random().Uint64, Syncs: walactor.Syncs})
 	if err != nil {
 		t.Fatal(err)
 	}
-	b.log = b.parent.Spawn(t, "wal", walactor.Spec(walactor.Config{WAL: w, Log: zerolog.Nop(), SlowSync: -1}))
+	b.log = b.parent.Spawn(t, "wal", walactor.Spec(walactor.Config{WAL: w, Log: zerolog.Nop(), SlowSync: slow}))
 	b.Run()
 	b.syncs = 0
 	return b
@@ -39,6 +42,7 @@ type writer struct {
 	group          wal.GroupID
 	sent, answered uint64
 	limit          uint64
+	extra          int // bytes in each entry
 	acknowledged   uint64
 	err            error // the first one
 }
@@ -68,7 +72,7 @@ func (w *writer) Receive(c *kit.Context) {
 	for w.err == nil && w.sent < w.limit && w.sent < w.answered+unanswered {
 		w.sent++
 		w.b.log.Tell(walactor.Append{
-			Update: entries(w.group, w.sent, int(w.sent%7)*100), ReplyTo: c.Self(), Token: w.sent,
+			Update: entries(w.group, w.sent, w.extra+int(w.sent%7)*100), ReplyTo: c.Self(), Token: w.sent,
 		})
 	}
 }
@@ -167,6 +171,33 @@ func TestNoAnswerIsLostWithThePower(t *testing.T) {
 		if left >= 0 {
 			return
 		}
+	}
+}
+
+// TestLargeFramesOverlapOnAFastDisk also cuts the power, a few steps later for each seed.
+func TestLargeFramesOverlapOnAFastDisk(t *testing.T) {
+	most := 0
+	for seed := range uint64(10) {
+		b := newPipelinedBench(t, seed, 4<<20, time.Hour)
+		w := &writer{b: b, group: 1, limit: 6, extra: 1 << 20}
+		b.caller.Spawn(t, "writer", kit.Spec{New: func() kit.Actor { return w }}).Tell(begin{})
+		for range 4 + 3*seed {
+			b.Step()
+		}
+		log, err := wal.Open(b.disk.CrashClone(rand.New(rand.NewPCG(seed, 1))), dir, wal.Options{FileBytes: 16 << 10})
+		if err != nil {
+			t.Fatalf("seed %d: %v", seed, err)
+		}
+		if state, _, err := log.Load(1); err != nil || uint64(len(state.Entries)) < w.acknowledged {
+			t.Errorf("seed %d: %d of %d entries are left, %v", seed, len(state.Entries), w.acknowledged, err)
+		}
+		if b.Run(); w.err != nil || w.acknowledged != w.limit {
+			t.Errorf("seed %d: %d of %d entries were acknowledged, %v", seed, w.acknowledged, w.limit, w.err)
+		}
+		most = max(most, syncers(b.System.Tree()))
+	}
+	if most != 2 {
+		t.Errorf("at most %d syncs ran at the same time, want 2", most)
 	}
 }
 
