@@ -7,12 +7,13 @@ import (
 	"time"
 )
 
-// gcPacer adjusts the GC percentage. In the steady state it is the configured percentage of the live heap,
-// ballast included. While the live heap grows slowly, as when topics and clients are added over time, it is
-// lower: garbage from that phase lies between long-lived objects, and the fragmented pages are never returned
-// to the system. Fast growth comes from requests, which are short-lived, or from thousands of partitions that
-// start at once, where frequent collections would double the time until they serve. GOMEMLIMIT cannot replace
-// this, since it acts only near the limit.
+// gcPacer adjusts the GC percentage. In the steady state it is the configured percentage of the ballast and
+// of the live heap that holds pointers. The rest of the heap, mostly records, adds nothing to the work of a
+// collection, so it earns no garbage. While the live heap grows slowly, as when topics and clients are added
+// over time, it is lower: garbage from that phase lies between long-lived objects, and the fragmented pages
+// are never returned to the system. Fast growth comes from requests, which are short-lived, or from thousands
+// of partitions that start at once, where frequent collections would double the time until they serve.
+// GOMEMLIMIT cannot replace this, since it acts only near the limit.
 //
 //	state    garbage              left when
 //	growing  20 % of live heap    the heap has not grown by an eighth in four collections, or two of
@@ -21,6 +22,7 @@ import (
 type gcPacer struct {
 	percent int   // as configured
 	ballast int64 // bytes that count as living and are not
+	current int   // as last set
 	growing bool
 	most    int64 // the live bytes when growth was last seen
 	since   int   // collections since then
@@ -41,10 +43,11 @@ const (
 // startGCPacer begins to follow the collector. It lasts as long as the process.
 func startGCPacer(percent int, ballast int64) {
 	p := &gcPacer{
-		percent: percent, ballast: ballast, live: []metrics.Sample{{Name: "/gc/heap/live:bytes"}},
-		set: func(percent int) { debug.SetGCPercent(percent) },
+		percent: percent, ballast: ballast,
+		live: []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/heap:bytes"}},
+		set:  func(percent int) { debug.SetGCPercent(percent) },
 	}
-	p.collected(0, time.Now())
+	p.collected(0, 0, time.Now())
 	p.follow()
 }
 
@@ -54,24 +57,26 @@ func (p *gcPacer) follow() {
 	mark := new(*gcPacer) // a pointer, so that it is not put in one block with other small things
 	runtime.AddCleanup(mark, func(p *gcPacer) {
 		metrics.Read(p.live)
-		p.collected(int64(p.live[0].Value.Uint64())-p.ballast, time.Now())
+		p.collected(int64(p.live[0].Value.Uint64())-p.ballast, int64(p.live[1].Value.Uint64()), time.Now())
 		p.follow()
 	}, p)
 }
 
-// collected is told how many bytes have survived a collection.
-func (p *gcPacer) collected(live int64, now time.Time) {
-	first, was := p.last.IsZero(), p.growing
+// collected is told how many bytes have survived a collection, and how many of them it had to scan.
+func (p *gcPacer) collected(live, scannable int64, now time.Time) {
+	first := p.last.IsZero()
 	if p.since++; first || live > p.most+p.most/growth {
 		p.most, p.since = live, 0
 	}
 	p.growing = p.since < steadyAfter && (first || now.Sub(p.last) > burstInterval)
 	p.last = now
-	switch {
-	case p.growing:
-		garbage := max(live*growingPercent/100, minGarbageBytes)
-		p.set(int(min(100*garbage/max(live+p.ballast, 1), int64(p.percent)))) // of the ballast, too
-	case was || first:
-		p.set(p.percent)
+	garbage := max(min(scannable, live)+p.ballast, 1) * int64(p.percent) // in hundredths of a byte
+	if p.growing {
+		garbage = min(garbage, 100*max(live*growingPercent/100, minGarbageBytes))
+	}
+	// The runtime counts the ballast as live. Setting the percentage stops the world.
+	if percent := max(int(garbage/max(live+p.ballast, 1)), 1); percent != p.current {
+		p.current = percent
+		p.set(percent)
 	}
 }

@@ -34,10 +34,20 @@ func TestPaceIsTightWhileTheLiveHeapGrows(t *testing.T) {
 		{"thousands of partitions at once", 230, time.Second, 75},
 	} {
 		now = now.Add(step.after)
-		p.collected(step.live*mib, now)
+		p.collected(step.live*mib, step.live*mib, now)
 		if set != step.want {
 			t.Errorf("%s, %d MiB live: got %d %%, want %d", step.what, step.live, set, step.want)
 		}
+	}
+}
+
+func TestRecordsInMemoryEarnNoGarbage(t *testing.T) {
+	const mib = 1 << 20
+	set := -1
+	p := &gcPacer{percent: 100, ballast: 64 * mib, set: func(percent int) { set = percent }}
+	p.collected(0, 0, time.Unix(1, 0))
+	if p.collected(96*mib, 16*mib, time.Unix(2, 0)); set != 50 {
+		t.Errorf("got %d %% of 160 MiB, want 80 MiB of garbage", set)
 	}
 }
 
@@ -45,7 +55,7 @@ func TestPaceIsTightWhileTheLiveHeapGrows(t *testing.T) {
 func TestPaceNeverExceedsTheConfiguration(t *testing.T) {
 	set := -1
 	p := &gcPacer{percent: 5, set: func(percent int) { set = percent }}
-	p.collected(0, time.Unix(1, 0))
+	p.collected(0, 0, time.Unix(1, 0))
 	if set != 5 {
 		t.Errorf("without ballast: got %d %%, want 5", set)
 	}

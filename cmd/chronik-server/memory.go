@@ -31,8 +31,8 @@ const heapShare = 0.6
 // costs more than receiving its bytes. A larger GC percentage would help producers as well, but would also
 // multiply the memory of a node with many partitions.
 //
-// Allowing only 32 MiB of garbage beyond the heap that holds pointers would save a loaded cluster a third of
-// its memory, but costs about 5 % in both throughput and CPU time.
+// A ballast of 32 MiB would save a loaded cluster more memory, but costs about 5 % in both throughput and CPU
+// time.
 const (
 	ballastBytes = 64 << 20
 	ballastShare = 8 // of the limit
