@@ -99,7 +99,7 @@ func (p *workers) maybeHold(next task) bool {
 
 // beginHeld begins the oldest turn that a worker holds, and returns it, or nil. The lock is held.
 func (p *workers) beginHeld(w *worker) (turn func()) {
-	if len(w.held) > 0 && p.busy < maxBusy && p.waiting.empty() {
+	if len(w.held) > 0 && p.busy < p.limit() && p.waiting.empty() {
 		first := w.held[0]
 		w.held = slices.Delete(w.held, 0, 1)
 		p.begin(w, first.who)
