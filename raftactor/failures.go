@@ -82,13 +82,18 @@ func (h *host) terminated(c *kit.Context, m kit.Terminated) {
 		h.networkTerminated(c, m.Who)
 		return
 	}
+	h.reviewDisks(c) // A disk that has gone offline explains the end of a unit.
 	u.gone = true
 	h.routes.drop(u.spec.Group)
 	if u.state == Stopping {
 		h.finishStop(c, u)
 		return
 	}
-	if u.state == Running && u.repair.reopening {
+	if h.diskOf(u) >= diskStalled {
+		h.awaitDisk(c, u)
+		return
+	}
+	if u.state == Running && u.repair.reopening || u.awaitsDisk {
 		h.spawn(c, u)
 		return
 	}
@@ -97,7 +102,9 @@ func (h *host) terminated(c *kit.Context, m kit.Terminated) {
 	switch dataLost, accepted := isDataLoss(u.cause); {
 	case dataLost && !accepted:
 		u.state = GivenUp
-		h.stopNode(u)
+		if !h.loseDisk(c, u) {
+			h.stopNode(u)
+		}
 	case isFinal(u.cause):
 		u.state = GivenUp
 		h.takeOffline(c, u)
@@ -171,7 +178,16 @@ func (h *host) reviewFailures(c *kit.Context, u *unit) condition {
 }
 
 func (h *host) publishCondition(u *unit, now condition) {
-	h.config.Lost.set(u.key(), replicaState{node: h.config.NodeOf(u.spec.Replica), condition: now})
+	h.config.Lost.set(u.key(), h.stateOf(u, now))
+}
+
+// stateOf adds the disk of a unit to its condition. A replica on an impaired disk should not lead.
+func (h *host) stateOf(u *unit, now condition) replicaState {
+	state := replicaState{node: h.config.NodeOf(u.spec.Replica), condition: now, disk: h.diskOf(u)}
+	if state.disk == diskImpaired {
+		state.condition = max(now, onProbation)
+	}
+	return state
 }
 
 func (u *unit) describe(line *zerolog.Event) *zerolog.Event {

@@ -85,6 +85,7 @@ type host struct {
 	names   map[string]*unit
 	opened  map[wal.GroupID]struct{} // stopped here, but had their machines open in this process
 	removes map[uint64]*unit         // tombstones on their way, by token
+	disks   map[Disk]diskState
 
 	lastToken       uint64
 	lastIncarnation uint32
@@ -133,12 +134,12 @@ func newHost(config Config) *host {
 		config.Lost = new(OfflineReplicas)
 	}
 	// An earlier incarnation of the host may have left entries.
-	config.Lost.replicas.Clear()
+	config.Lost.clear()
 	return &host{
 		config: config, sampled: sampled, view: config.Health.View(),
 		tails: group.NewTailBudget(config.TailBytes),
 		units: make(map[wal.GroupID]*unit), names: make(map[string]*unit),
-		opened: make(map[wal.GroupID]struct{}), removes: make(map[uint64]*unit),
+		opened: make(map[wal.GroupID]struct{}), removes: make(map[uint64]*unit), disks: make(map[Disk]diskState),
 	}
 }
 
@@ -182,7 +183,8 @@ func (h *host) Receive(c *kit.Context) {
 		h.onUp(c, m)
 	case link.Down:
 		h.onDown(c, m)
-	case health.Changed:
+	case health.Changed, DisksChanged:
+		h.reviewDisks(c)
 		h.onHealthChanged()
 	case link.Refused:
 		h.onRefused(m)
@@ -219,13 +221,14 @@ func (h *host) start(c *kit.Context, m Start) {
 	if m.Preferred != 0 {
 		u.status.SetWant(group.Want{Preferred: m.Preferred})
 	}
-	h.units[m.Group], h.names[unitName(m.Name)] = u, u
 	_, opened := h.opened[m.Group]
 	u.opened.Store(opened)
 	delete(h.opened, m.Group)
 	for _, former := range m.Former {
 		delete(h.opened, former)
 	}
+	h.reviewDisks(c)
+	h.units[m.Group], h.names[unitName(m.Name)] = u, u
 	h.spawn(c, u)
 	for _, messages := range h.early.take(m.Group, c.Now()) {
 		u.address.Tell(group.Step{Messages: messages})
@@ -246,10 +249,14 @@ func (h *host) storageOf(u *unit) Storage {
 
 // spawn starts the next incarnation of a unit.
 func (h *host) spawn(c *kit.Context, u *unit) {
+	if h.diskOf(u) >= diskStalled {
+		h.awaitDisk(c, u)
+		return
+	}
 	h.lastIncarnation++
 	u.incarnation, u.state, u.gone = h.lastIncarnation, Running, false
 	u.told, u.toldBefore, u.ticks = 0, 0, 0
-	u.repair.reopening = false
+	u.repair.reopening, u.awaitsDisk = false, false
 	open, storage := u.open, h.storageOf(u)
 	if u.repair.unreadable != nil {
 		open = u.repair.unreadable.Substitute
@@ -261,7 +268,7 @@ func (h *host) spawn(c *kit.Context, u *unit) {
 		WAL: storage.WAL, Janitor: storage.Janitor, Links: h.links(), Status: u.status,
 		NodeOf: h.config.NodeOf, Alive: h.alive, Leaving: h.leaving, Fetch: h.fetch(), Pull: h.pull(),
 		Admission: c.Self(), Tails: h.tails, OnProbation: h.config.Lost.onProbation,
-		InMaintenance: h.config.InMaintenance, Successors: &h.successors, Grade: h.config.Health.Grade,
+		InMaintenance: h.config.InMaintenance, Successors: &h.successors, Grade: h.gradeFor(u.spec.Group),
 		Unreadable: u.repair.unreadable != nil, AnySource: u.spec.AnySource,
 		NeedsRepair: h.config.Lost.needsRepair,
 		Salvaged:    h.config.Salvaged != nil && h.config.Salvaged(),
@@ -309,6 +316,10 @@ func (h *host) finishStop(c *kit.Context, u *unit) {
 		h.forget(u, nil)
 		return
 	}
+	if h.diskOf(u) == diskFailed {
+		h.forget(u, ErrDiskFailed)
+		return
+	}
 	u.state, u.ticks = Removing, 0
 	h.lastToken++
 	h.removes[h.lastToken] = u
@@ -329,13 +340,16 @@ func (h *host) removed(m walactor.Appended) {
 	}
 	delete(h.removes, m.Token)
 	delete(h.opened, u.spec.Group)
+	if m.Err != nil && stateOf(u.spec.Storage.Disk) == diskFailed {
+		m.Err = ErrDiskFailed
+	}
 	h.forget(u, m.Err)
 }
 
 // forget removes a unit and answers those that asked for its stop.
 func (h *host) forget(u *unit, err error) {
 	delete(h.units, u.spec.Group)
-	h.config.Lost.replicas.Delete(u.key())
+	h.config.Lost.set(u.key(), replicaState{})
 	if h.names[unitName(u.spec.Name)] == u {
 		delete(h.names, unitName(u.spec.Name))
 	}

@@ -13,7 +13,10 @@ import (
 
 // Storage is the shard that keeps the Raft log of a replica. The zero value stands for Config.WAL and
 // Config.Janitor.
-type Storage struct{ WAL, Janitor kit.Address }
+type Storage struct {
+	WAL, Janitor kit.Address
+	Disk         Disk // nil if the node cannot do without it
+}
 
 // Spec describes a replica of a Raft group on this node.
 type Spec struct {
@@ -91,8 +94,8 @@ type Offline = group.Offline
 // Online tells Spec.Events that an offline replica has been rebuilt and has caught up.
 type Online struct{ Group wal.GroupID }
 
-// DataLost tells subscribers that a replica has lost durable data; see applier.DataLossError. The node must
-// stop.
+// DataLost tells subscribers that a replica without a Storage.Disk has lost durable data; see
+// applier.DataLossError. The node must stop.
 type DataLost struct {
 	Name string // of the group
 	Err  error

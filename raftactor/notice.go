@@ -18,7 +18,8 @@ import (
 //	offline    1, group, replica, term   the replica is offline, and term was its last term; 8 bytes each,
 //	                                     big-endian
 //	list       2, entries                all replicas of the node that are offline or on probation, each as
-//	                                     group, replica, term and one byte of condition; sent every second
+//	                                     group, replica, term and one byte with the diskState in its upper
+//	                                     half and the condition in its lower half; sent every second
 var shutdownNotice = []byte{1}
 
 const (
@@ -43,11 +44,11 @@ func decodeReplica(body []byte) (key replicaKey, term uint64) {
 	return key, binary.BigEndian.Uint64(body[16:])
 }
 
-func appendCondition(list []byte, u *unit, now condition) []byte {
-	if now == healthy {
+func appendCondition(list []byte, u *unit, now replicaState) []byte {
+	if now.condition == healthy {
 		return list
 	}
-	return append(appendReplica(list, u), byte(now))
+	return append(appendReplica(list, u), byte(now.disk)<<4|byte(now.condition))
 }
 
 func (h *host) sendList(list []byte) {
@@ -107,7 +108,7 @@ func (h *host) onNoticed(c *kit.Context, m link.Noticed) {
 		c.Self().Child(link.Name(m.From)).Tell(link.Leaving{})
 	case len(m.Body) == offlineBytes && m.Body[0] == 1:
 		key, term := decodeReplica(m.Body[1:])
-		h.noteReplica(key, replicaState{m.From, down, term})
+		h.noteReplica(key, replicaState{node: m.From, condition: down, term: term})
 	case len(m.Body)%entryBytes == 1 && m.Body[0] == listVersion:
 		h.onList(m.From, m.Body[1:])
 	}
@@ -118,7 +119,7 @@ func (h *host) onList(node int32, entries []byte) {
 	for entry := range slices.Chunk(entries, entryBytes) {
 		key, term := decodeReplica(entry)
 		listed[key] = true
-		state := replicaState{node, condition(entry[replicaBytes]), term}
+		state := replicaState{node, condition(entry[replicaBytes] & 0xf), diskState(entry[replicaBytes] >> 4), term}
 		if state.condition == recovering || state != h.config.Lost.get(key) {
 			h.noteReplica(key, state)
 		}

@@ -10,7 +10,15 @@ import (
 // updates it from its own units and from the notices of peers (notice.go); any goroutine may read it. A
 // node's entries are dropped when its link goes down, because a restart brings its replicas back. The node
 // repeats the notices that still apply when it reconnects.
-type OfflineReplicas struct{ replicas sync.Map } // replicaKey → replicaState
+type OfflineReplicas struct {
+	replicas sync.Map // replicaKey → replicaState
+	impaired sync.Map // groupOnNode → the id of its replica there, for those on impaired disks
+}
+
+type groupOnNode struct {
+	group wal.GroupID
+	node  int32
+}
 
 type replicaKey struct {
 	group   wal.GroupID
@@ -20,6 +28,7 @@ type replicaKey struct {
 type replicaState struct {
 	node      int32
 	condition condition
+	disk      diskState
 	term      uint64 // the last one that the replica of a peer knew
 }
 
@@ -39,6 +48,21 @@ func (l *OfflineReplicas) Has(group wal.GroupID, replica uint64) bool {
 	return l.get(replicaKey{group, replica}).condition >= recovering
 }
 
+// DiskFailed reports whether a replica is offline because its disk has failed.
+func (l *OfflineReplicas) DiskFailed(group wal.GroupID, replica uint64) bool {
+	return l.get(replicaKey{group, replica}).disk == diskFailed
+}
+
+func (l *OfflineReplicas) isImpaired(group wal.GroupID, node int32) bool {
+	_, impaired := l.impaired.Load(groupOnNode{group, node})
+	return impaired
+}
+
+func (l *OfflineReplicas) clear() {
+	l.replicas.Clear()
+	l.impaired.Clear()
+}
+
 func (l *OfflineReplicas) onProbation(group wal.GroupID, replica uint64) bool {
 	return l.get(replicaKey{group, replica}).condition >= onProbation
 }
@@ -54,6 +78,11 @@ func (l *OfflineReplicas) get(key replicaKey) replicaState {
 }
 
 func (l *OfflineReplicas) set(key replicaKey, state replicaState) {
+	if before := l.get(key); state.disk == diskImpaired {
+		l.impaired.Store(groupOnNode{key.group, state.node}, key.replica)
+	} else if before.disk == diskImpaired {
+		l.impaired.CompareAndDelete(groupOnNode{key.group, before.node}, key.replica)
+	}
 	if state.condition == healthy {
 		l.replicas.Delete(key)
 	} else {
@@ -65,7 +94,7 @@ func (l *OfflineReplicas) set(key replicaKey, state replicaState) {
 func (l *OfflineReplicas) retain(node int32, listed map[replicaKey]bool) {
 	for key, state := range l.replicas.Range {
 		if state.(replicaState).node == node && !listed[key.(replicaKey)] {
-			l.replicas.Delete(key)
+			l.set(key.(replicaKey), replicaState{})
 		}
 	}
 }

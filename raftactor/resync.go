@@ -14,6 +14,7 @@ import (
 // that is up to date.
 func (h *host) resync(c *kit.Context) {
 	h.startTicker(c)
+	h.reviewDisks(c)
 	h.onHealthChanged()
 	if n := h.config.Network; n != nil {
 		h.network.binds.Drain(c, h.onBound)
@@ -29,7 +30,7 @@ func (h *host) resync(c *kit.Context) {
 	for _, u := range h.units {
 		u.ticks++
 		if u.failures != nil || u.state == Running && (u.status.NeedsCheck(u.told) ||
-			damage[u.spec.Group] != 0 || u.inRepair() || u.status.Stall() != 0) {
+			damage[u.spec.Group] != 0 || u.inRepair() || u.status.Stall() != 0 || h.diskOf(u) == diskImpaired) {
 			due = append(due, u)
 		}
 	}
@@ -44,7 +45,7 @@ func (h *host) resync(c *kit.Context) {
 			now = max(now, h.reviewFailures(c, u))
 		}
 		h.publishCondition(u, now)
-		list = appendCondition(list, u, now)
+		list = appendCondition(list, u, h.stateOf(u, now))
 	}
 	h.publishRecopies(due)
 	h.sendList(list)

@@ -17,7 +17,7 @@ import (
 //	state     means                                      left by
 //	running   core and applier work                      failure → failed; Stop → stopping
 //	failed    a panic or hang; the actors are ending     their end → waiting or given up; Stop → stopping
-//	waiting   backoff before it is built again          time → running; Stop → removing, or gone
+//	waiting   for a backoff, or for its disk             time → running; Stop → removing, or gone
 //	given up  past its restart limit, or beyond help     like waiting, but only Stop if beyond help
 //	stopping  the actors are being stopped               they are gone → removing, or gone
 //	removing  the tombstone is being written             written → gone
@@ -44,6 +44,7 @@ type unit struct {
 	incarnation uint32
 	state       State
 	gone        bool      // the actors of this incarnation are terminated
+	awaitsDisk  bool      // it is built again when its disk is back
 	cause       error     // of the last failure
 	failures    *failures // nil until the first failure
 	repair      repair
@@ -96,7 +97,7 @@ func isDataLoss(err error) (dataLost, accepted bool) {
 }
 
 // isFinal reports whether building the unit again cannot help: its state is contradictory, or the
-// write-ahead log is gone and with it, soon, the node.
+// write-ahead log is gone and with it, soon, its disk or the node.
 func isFinal(err error) bool {
 	var contradiction *group.StateError
 	dataLost, _ := isDataLoss(err)

@@ -45,7 +45,9 @@ type Config struct {
 	// Site and Parent are zero for the data directory, and describe a further shard otherwise.
 	Site   shard.Site
 	Parent datadir.Parent
-	Opened kit.Address // receives Opened; zero: the parent
+	// Recorded has the position that the data directory knows of each further shard, by its id. It may be nil.
+	Recorded map[string]datadir.Mark
+	Opened   kit.Address // receives Opened; zero: the parent
 	// MayRejoin lets a member of a cluster set a damaged WAL aside and copy its data again; see Dir.Replace.
 	MayRejoin bool
 	// Salvaged is group.Salvaged. With it, such a member keeps its data if it has lost only replicated entries.
@@ -74,7 +76,7 @@ type Config struct {
 func Spec(config Config) kit.Spec {
 	config = config.withDefaults()
 	return kit.Spec{
-		New: func() kit.Actor { return newStorage(config) }, Log: &config.Log,
+		New: func() kit.Actor { return newStorage(config).guarded() }, Log: &config.Log,
 		Hang: kit.HangPolicy{After: 15 * time.Second, Then: kit.Report, Disk: true},
 	}
 }
@@ -119,6 +121,8 @@ type restartable struct {
 // storage is the actor.
 type storage struct {
 	config   Config
+	walFS    vfs.FS // for the WAL; see shard.User
+	logsFS   vfs.FS // for everybody else
 	dir      *datadir.Dir
 	logLock  vfs.File // see lockLog; nil if the log is in dir
 	space    *janitor.Space
@@ -132,10 +136,18 @@ type storage struct {
 
 func newStorage(config Config) *storage {
 	return &storage{
-		config:   config,
+		config: config, walFS: config.FS, logsFS: config.FS,
 		groups:   map[wal.GroupID]janitor.Register{},
 		children: map[string]*restartable{},
 	}
+}
+
+// guarded puts the Condition of a further disk between the disk and its users.
+func (s *storage) guarded() *storage {
+	fsys, disk := s.config.FS, s.config.Site.Condition
+	s.config.FS, s.walFS = disk.FS(fsys, shard.Storage), disk.FS(fsys, shard.WAL)
+	s.logsFS = disk.FS(fsys, shard.Replicas)
+	return s
 }
 
 // Receive implements kit.Actor.
@@ -164,6 +176,7 @@ func (s *storage) Receive(c *kit.Context) {
 		s.onRecovered(c)
 	case flushPeers:
 		s.dir.FlushPeers()
+		s.checkMounted(c)
 	case kit.Stopped:
 		s.onStopped(c)
 	}
@@ -205,6 +218,7 @@ func (s *storage) onStarted(c *kit.Context) {
 	cmp.Or(s.config.Opened, c.Parent()).Tell(Opened{&shard.Shard{
 		Dir: s.dir, WAL: s.wal, Janitor: c.Self(), Space: s.space, Shared: s.shared, Groups: groups,
 		Latency: latency, Scrubber: scrub, Site: s.config.Site, Metrics: s.config.Metrics, Salvaged: &s.salvaged,
+		FS: s.logsFS,
 	}})
 }
 
@@ -214,13 +228,41 @@ func (s *storage) open(logger *zerolog.Logger) (*wal.WAL, error) {
 	if err != nil {
 		return nil, err
 	}
-	log, err := s.openLog(dir, logger)
+	log, err := s.openVerified(dir, logger)
 	if err != nil {
 		_ = s.unlock(dir) // the error worth telling is err
 		return nil, err
 	}
 	s.dir, s.space = dir, janitor.NewSpace(s.config.FS, dir.Path("")).WithLog(s.config.WALDir)
 	return log, nil
+}
+
+// openVerified refuses a shard that is an older copy. Opening the WAL counts as a start, and the directory
+// remembers only the recent ones. So the first check keeps a copy from being started until it passes.
+func (s *storage) openVerified(dir *datadir.Dir, logger *zerolog.Logger) (*wal.WAL, error) {
+	seen := s.config.Recorded[dir.ID()]
+	if err := dir.VerifyShard(seen); err != nil {
+		return nil, err
+	}
+	log, err := s.openLog(dir, logger)
+	if err != nil {
+		return nil, err
+	}
+	if err := dir.VerifyShard(seen); err != nil {
+		_ = log.Close() // the error worth telling is err
+		return nil, err
+	}
+	return log, nil
+}
+
+// checkMounted fails a further disk that has been unmounted or cannot be read, although its open files work.
+func (s *storage) checkMounted(c *kit.Context) {
+	if s.config.Site.Condition == nil {
+		return
+	}
+	if err := datadir.CheckMounted(s.config.FS, s.config.Dir); err != nil && !vfs.IsNoSpace(err) {
+		s.fail(c, err)
+	}
 }
 
 // unlock releases the directory, and the folder of the log.
@@ -329,7 +371,7 @@ func (s *storage) fail(c *kit.Context, err error) {
 		return
 	}
 	s.failed = true
-	c.Parent().Tell(Failed{Err: err})
+	c.Parent().Tell(Failed{Err: err, Site: s.config.Site})
 }
 
 // onStopped releases the data directory; the children are gone by now, and the log is closed.
@@ -337,7 +379,7 @@ func (s *storage) onStopped(c *kit.Context) {
 	if s.dir == nil {
 		return
 	}
-	if !s.failed {
+	if !s.failed && s.config.Site.Condition.Offline() == nil {
 		if err := s.shared.Store().WriteIndexes(); err != nil {
 			c.Log().Warn().Err(err).Msg("cannot index a file of the write-ahead log; the next start scans it")
 		}

@@ -10,7 +10,8 @@
 //	Loses     nothing
 //	Mailbox   one by one
 //	Blocks    on disk, while it opens the data directory and replays the write-ahead log; every two seconds
-//	          for one small file, if other nodes have written; while it deletes replaced data
+//	          for one small file, if other nodes have written, or to see that a further disk is still mounted;
+//	          while it deletes replaced data
 //	Receives  janitor.Register, Unregister, Copied, Wanted, Seal, CheckpointNow (for the janitor),
 //	          CaughtUp, Recovered (broker), walactor.Failed (wal), rebuild, flushPeers (private)
 //	Sends     Opened (Config.Opened or parent), Failed (parent), and messages for the janitor, passed on
@@ -18,7 +19,7 @@
 // At its start the actor locks the data directory, checks its identity, replays the write-ahead log (WAL),
 // spawns its children and sends Opened to its parent. If a step fails, it sends Failed with an explanation
 // for the operator. It also sends Failed, once, when the WAL can no longer be written. The node must stop
-// then, because the writes that it would acknowledge might not be durable.
+// then, or take a further disk offline, because the writes that it would acknowledge might not be durable.
 //
 // A janitor that panics is rebuilt. Raft groups do not notice: they register with storage, which repeats the
 // registrations to the new janitor. If the janitor keeps failing the node stops, since the WAL would grow

@@ -7,7 +7,10 @@ type Opened struct{ *shard.Shard }
 
 // Failed tells the parent that the data directory cannot be used, or not any more. Err is fit to be shown
 // to the operator.
-type Failed struct{ Err error }
+type Failed struct {
+	Err  error
+	Site shard.Site
+}
 
 // CaughtUp says that all replicas of the node are in sync, which ends Shard.Salvaged. It may be repeated.
 type CaughtUp struct{}

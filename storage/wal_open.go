@@ -25,7 +25,7 @@ func (s *storage) openLog(dir *datadir.Dir, logger *zerolog.Logger) (*wal.WAL, e
 	if err != nil {
 		return nil, err
 	}
-	if s.config.Parent.Used {
+	if _, recorded := s.config.Recorded[dir.ID()]; recorded {
 		minimum.File = max(minimum.File, 1)
 	}
 	if err := s.lockLog(dir, minimum); err != nil {
@@ -38,7 +38,7 @@ func (s *storage) openLog(dir *datadir.Dir, logger *zerolog.Logger) (*wal.WAL, e
 	open := func(minimum wal.DurablePosition) (*wal.WAL, error) {
 		options := s.logOptions(dir, minimum)
 		options.InitialFileBytes, options.Durable = initial, durable
-		return wal.Open(s.config.FS, s.logDir(dir), options)
+		return wal.Open(s.walFS, s.logDir(dir), options)
 	}
 	log, err := open(minimum)
 	if states := s.statesWithHoles(dir, minimum, err); states != nil {

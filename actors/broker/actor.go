@@ -236,7 +236,8 @@ func (a *Actor) prepare(c *kit.Context) {
 	r := a.node
 	a.inbox = new(resync.Inbox[any])
 	r.root, r.events = c.Self(), a.inbox.Address(c.Self())
-	r.changer = changes.New(r.system, r.report, r.child(nameMetadata), r.child(nameReconciler))
+	r.changer = changes.New(r.system, r.report, r.child(nameMetadata), r.child(nameReconciler),
+		r.child(namePartitions))
 	a.children = a.describeChildren()
 }
 

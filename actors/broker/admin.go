@@ -171,6 +171,7 @@ func (r *resources) historySpec() kit.Spec {
 	return history.Spec(history.Options{
 		Env: r.shared.Env, StartedAt: r.report.Begun, Disks: r.shards, Load: r.shared.Metrics.Load,
 		Lags: exporter.NewPage(r.exported()).Lags, Coordinators: r.loaded[image.OffsetsTopic],
+		OfflineDisks: r.report.OfflineDisks,
 	})
 }
 

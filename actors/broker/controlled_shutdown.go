@@ -13,6 +13,7 @@ import (
 	"github.com/chronik-go/chronik/actors/local"
 	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/partition/disks"
 	"github.com/chronik-go/chronik/raftactor"
 	"github.com/chronik-go/chronik/storage/janitor"
 	"github.com/chronik-go/chronik/storage/vfs"
@@ -94,6 +95,7 @@ func (a *Actor) shutDown(c *kit.Context, m Stop) {
 		return
 	}
 	a.stopping = &m
+	a.node.layout.SetLimit(disks.StopLimit)
 	a.answer(Ready{Err: errStopping})
 	was := a.phase
 	a.node.publish(errStopping)
@@ -250,6 +252,7 @@ func (a *Actor) end(stopped Stopped) {
 
 // onStopping also runs without a controlled shutdown, when the parent stops the broker or the broker panics.
 func (a *Actor) onStopping(c *kit.Context) {
+	a.node.layout.SetLimit(disks.StopLimit)
 	a.endSeries(c)
 	a.resumeDialing(c)
 	a.application.close()

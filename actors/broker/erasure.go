@@ -2,9 +2,12 @@ package broker
 
 import (
 	"cmp"
+	"strings"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/storage/shard"
+	"github.com/chronik-go/chronik/storage/vfs"
 )
 
 // eraseAfter returns the deadline of deleted records.
@@ -22,7 +25,7 @@ func (r *resources) allowHolesAfterUpgrade() {
 
 // keptFolderFinder returns the function that looks for old set-aside folders.
 func (r *resources) keptFolderFinder() func() {
-	reporter, fsys, age, shards := r.report, r.options.FS, r.eraseAfter(), r.shards
+	reporter, fsys, age, shards := r.report, listingFS{r.options.FS, r.shards}, r.eraseAfter(), r.shards
 	return func() {
 		var partitions, others []string
 		for _, s := range shards.Working() {
@@ -31,3 +34,22 @@ func (r *resources) keptFolderFinder() func() {
 		reporter.FindKeptFolders(fsys, age, partitions, others)
 	}
 }
+
+// listingFS lists each folder through the file system of its disk, which does not wait for one that hangs.
+type listingFS struct {
+	vfs.FS
+	shards *shard.Set
+}
+
+func (l listingFS) of(name string) vfs.FS {
+	for _, s := range l.shards.All() {
+		if s.Condition != nil && strings.HasPrefix(name+"/", s.Disk+"/") {
+			return s.FS
+		}
+	}
+	return l.FS
+}
+
+func (l listingFS) List(dir string) ([]string, error) { return l.of(dir).List(dir) }
+
+func (l listingFS) Stat(name string) (vfs.Info, error) { return l.of(name).Stat(name) }

@@ -9,6 +9,7 @@ import (
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/raftactor/health"
 	"github.com/chronik-go/chronik/raftactor/throttle"
+	"github.com/chronik-go/chronik/storage/shard"
 )
 
 // The functions that this file gives the health monitor run outside the turns of actors, and work while the
@@ -28,7 +29,15 @@ func (r *resources) newMonitor() *health.Monitor {
 }
 
 func (r *resources) sampleHealth() health.Sample {
-	sample := health.Sample{Latency: r.storage.Latency.Take(), DiskFull: r.storage.Space.Low()}
+	sample := health.Sample{DiskFull: r.storage.Space.Low()}
+	for _, s := range r.shards.All() {
+		if s.Condition == nil {
+			sample.Latency = max(sample.Latency, s.Latency.Take())
+		}
+	}
+	for _, shards := range r.further {
+		sample.Disks = append(sample.Disks, sampleDisk(shards))
+	}
 	if r.peers != nil {
 		sample.Clients = r.produces.Take(r.shared.Metrics)
 		sample.Contacts, sample.Controller = r.peers.Contacts(), new(r.current.Controller())
@@ -40,7 +49,25 @@ func (r *resources) sampleHealth() health.Sample {
 	return sample
 }
 
+func sampleDisk(shards []*shard.Shard) health.Disk {
+	disk := health.Disk{Failed: shards[0].Failure() != nil}
+	disk.Oldest, disk.Weighted = shards[0].Condition.Waits()
+	for _, s := range shards {
+		disk.Actors = append(disk.Actors, s.Janitor.ID()) // That is the storage actor.
+		disk.Latency = max(disk.Latency, s.Latency.Take())
+	}
+	return disk
+}
+
 func (r *resources) onHealthChanged(m health.Changed) {
+	for i, state := range m.After.Disks {
+		disk := r.further[i][0].Condition
+		if state == health.DiskIsLost {
+			disk.Fail(shard.HangError(health.MaxDiskStall))
+		}
+		disk.SetStalled(state == health.DiskStalls)
+		disk.SetSlow(state == health.DiskLags)
+	}
 	r.report.ShareSoon()
 	r.child(nameRaft).Tell(m)
 	if r.peers != nil {

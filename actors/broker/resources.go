@@ -71,6 +71,7 @@ type resources struct {
 	storage    *shard.Shard // the home shard
 	layout     *shard.Layout
 	shards     *shard.Set
+	further    [][]*shard.Shard // see furtherDisks
 	partitions map[*shard.Shard]*partition.Options
 	sockets    int    // file descriptors available for client connections
 	memory     memory // memory limits of the children
@@ -222,10 +223,10 @@ func loadCollector(settings *config.ClientMetrics) (collector telemetry.Collecto
 // countStrays counts the renamed directories of unknown partitions. They are counted on request, since
 // operators remove them.
 func (r *resources) countStrays() {
-	fsys, shards := r.options.FS, r.shards
+	shards := r.shards
 	count := func() (sum int) {
 		for _, s := range shards.Working() {
-			if strays, err := partitionlog.Strays(fsys, s.Topics()); err == nil { // Errors are reported elsewhere.
+			if strays, err := partitionlog.Strays(s.FS, s.Topics()); err == nil { // Errors are reported elsewhere.
 				sum += strays
 			}
 		}

@@ -216,7 +216,7 @@ func (r *resources) brokersSpec() kit.Spec {
 func (r *resources) reconcilerSpec() kit.Spec {
 	return reconciler.Spec(reconciler.Options{
 		NodeID: r.options.Config.NodeID, Image: r.current.Image, Controller: r.report.Controller,
-		Routes: r.routes(), Offline: r.lost.Each,
+		Routes: r.routes(), Offline: r.lost.Each, DiskFailed: r.lost.DiskFailed,
 		Peers: r.peers, Table: r.table, Leaders: r.leaders, Latest: &r.report.Plan,
 		Disk: func() placement.Disk {
 			sum, err := r.shards.CapacityNow()

@@ -248,7 +248,9 @@ func (a *Actor) onGroupStopped(c *kit.Context, m raftactor.Stopped) {
 	if errors.Is(err, kit.ErrStopped) {
 		return // The group may still run, and the manager repeats Delete.
 	}
-	if err == nil && !a.keepLog {
+	if errors.Is(err, raftactor.ErrDiskFailed) {
+		err = nil // If the disk ever returns, the group and its files are strays.
+	} else if err == nil && !a.keepLog {
 		c.Guard(func() { err = a.replica.removeLog(a.options.FS) })
 	}
 	c.Parent().Tell(Deleted{Replica: a.replica, Err: err})

@@ -46,13 +46,13 @@ func (m *model) waitsLess(peer *report) bool { return peer.Wait*waitRatio < m.ow
 
 // diskIsBusy reports whether the disk explains why actors that use it take long.
 func (m *model) diskIsBusy() bool {
-	return m.diskWait.largest() >= time.Second || m.own.Latency >= notablySlow
+	return max(m.diskWait.largest(), m.furtherWait.largest()) >= time.Second || m.own.Latency >= notablySlow
 }
 
-// hungDisk also measures report.Wait. Until the WAL's actor is past its own limit, only peers that have
-// written count as better: the disk of an idle peer may hang just the same.
-func (m *model) hungDisk(in *input) Cause {
-	var wait, diskWait time.Duration
+// hungDisk also measures report.Wait, with the wait for further disks. Until the WAL's actor is past its own
+// limit, only peers that have written count as better: the disk of an idle peer may hang just the same.
+func (m *model) hungDisk(in *input, wait time.Duration) Cause {
+	var diskWait time.Duration
 	certain := m.own.Grade == Stalled
 	for _, turn := range in.turns {
 		if turn.Policy.Affects == kit.AllCallers {
@@ -67,14 +67,14 @@ func (m *model) hungDisk(in *input) Cause {
 		return Cause{}
 	}
 	cause := Cause{Kind: DiskHangs, Text: "has a disk that does not complete the writes of the WAL"}
-	isBetter := func(r *report) bool { return m.waitsLess(r) && (certain || r.Latency > 0) }
+	isBetter := func(r *report) bool { return m.waitsLess(r) && (certain || r.latency() > 0) }
 	return m.compare(cause, Stalled, isBetter)
 }
 
 // hungActor names the hung actor with the largest impact.
 func (m *model) hungActor(in *input) Cause {
 	var worst *kit.LongTurn
-	diskHangs := m.diskWait.largest() >= max(minDiskHang, m.limits.Silence)
+	diskHangs := max(m.diskWait.largest(), m.furtherWait.largest()) >= max(minDiskHang, m.limits.Silence)
 	for i, turn := range in.turns {
 		explained := walactor.IsWriter(turn.Kind) || turn.Policy.Disk && diskHangs
 		if turn.Hung && !explained && (worst == nil || turn.Policy.Affects > worst.Policy.Affects) {
@@ -177,10 +177,8 @@ func (m *model) slowWrites(in *input) Cause {
 	}
 	if in.Latency > 0 {
 		m.own.Latency = (cmp.Or(m.own.Latency, in.Latency) + in.Latency) / 2
-		isFaster := func(r *report) bool { return r.Latency > 0 && r.Latency*slowRatio <= in.Latency }
-		latency, cause := in.Latency, m.compare(Cause{}, Impaired, isFaster)
-		m.slowerThanPeers.observe(m.now, latency >= minSlow && cause.Grade == Impaired, slowAfter)
-		m.slow.observe(m.now, latency >= notablySlow, slowAfter/2)
+		m.slowerThanPeers.observe(m.now, m.isSlowerThanPeers(in.Latency), slowAfter)
+		m.slow.observe(m.now, in.Latency >= notablySlow, slowAfter/2)
 	}
 	switch {
 	case m.slowerThanPeers.holds(m.now):
@@ -190,6 +188,11 @@ func (m *model) slowWrites(in *input) Cause {
 		return m.compare(cause, Healthy, func(*report) bool { return false })
 	}
 	return Cause{}
+}
+
+func (m *model) isSlowerThanPeers(latency time.Duration) bool {
+	isFaster := func(r *report) bool { return r.latency() > 0 && r.latency()*slowRatio <= latency }
+	return latency >= minSlow && m.compare(Cause{}, Impaired, isFaster).Grade == Impaired
 }
 
 // trend follows a condition that is sampled at irregular times. Its score rises while the condition is true,

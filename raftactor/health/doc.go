@@ -14,6 +14,8 @@
 //
 // raftactor/group/health.go moves the leaders. A node whose hang lasts asks its owner for a restart.
 //
+// A further disk gets a DiskState instead, which concerns only the replicas on it; see disks.go.
+//
 // Delays count only in comparison. A cause that the other nodes share, or that no other node could relieve,
 // is Tolerated: it is reported, and changes no grade. Time in which the process did not run does not count.
 //

@@ -21,6 +21,8 @@ type Sample struct {
 	Latency  time.Duration // of the WAL since the last sample; 0 if nothing was written
 	Clients  time.Duration // the mean latency of produce requests since the last sample; 0 without any
 	DiskFull bool
+	// Disks are the further disks, always in the same order. Latency and DiskFull do not cover them.
+	Disks []Disk
 	// Defect is a failure that keeps the node from serving, as a Cause.Text, or "".
 	Defect string
 	// Controller is the node that leads the cluster. It is nil or negative if none is known.
@@ -50,7 +52,9 @@ type model struct {
 	probation probation
 	restart   *RestartError
 
+	disks                 []disk
 	wait, diskWait        window
+	furtherWait           window // of the oldest call to a further disk that has not failed
 	cutOffFor, hungFor    time.Duration
 	slowerThanPeers, slow trend
 	paused, restarted     event
@@ -96,11 +100,12 @@ func (m *model) step(in *input) bool {
 	m.fullStep, m.hasNews = m.now, false
 	m.observeLinks(in.Contacts, in.elapsed)
 	m.own.Links, m.own.Unwell, m.own.Controller = m.links(), m.unwell(), in.Controller
+	further := m.observeDisks(in)
 	causes := slices.DeleteFunc([]Cause{
-		m.hungDisk(in), m.hungActor(in), m.failingActor(in), m.cutOff(in), m.fullDisk(in), m.slowWrites(in),
-		m.brokenLink(), m.lastPause(in), m.lastRestart(),
+		m.hungDisk(in, further), m.hungActor(in), m.failingActor(in), m.cutOff(in), m.fullDisk(in),
+		m.slowWrites(in), m.brokenLink(), m.lastPause(in), m.lastRestart(),
 	}, func(c Cause) bool { return c.Kind == "" || planted.HideToleratedCauses && c.Tolerated != "" })
-	if in.Clients > 0 || m.own.Latency == 0 {
+	if in.Clients > 0 || m.own.latency() == 0 {
 		m.own.Clients = in.Clients
 	}
 	m.own.Grade, m.own.Causes = Healthy, nil
@@ -121,6 +126,7 @@ const idleStepEvery = 2 * time.Second
 func (m *model) isIdle(in *input) bool {
 	wasWell := m.own.Causes == nil && m.own.Wait == 0 && !m.hasNews && m.now-m.fullStep < idleStepEvery
 	hasEvents := in.Latency+in.paused > 0 || in.DiskFull || in.Defect != "" || len(in.turns)+len(in.failures) > 0
+	hasEvents = hasEvents || !m.disksAreIdle(in)
 	return wasWell && !hasEvents && slices.EqualFunc(m.peers, in.Contacts, func(p *peer, now link.Contact) bool {
 		isSame := now.Up && now.Node == p.contact.Node && now.Instance == p.contact.Instance
 		return isSame && p.reach == Linked && p.mute == 0 && now.Pings != p.contact.Pings
@@ -129,6 +135,7 @@ func (m *model) isIdle(in *input) bool {
 
 func (m *model) view() *View {
 	view := &View{Self: m.node, Nodes: make([]Node, 1, 1+len(m.peers)), Restart: m.restart}
+	view.Disks = m.diskStates()
 	view.Nodes[0] = Node{
 		ID: m.node, Reach: Linked, Grade: m.own.Grade, Causes: m.own.Causes,
 		Probation: m.probation.observe(m.now, m.probation.lapsing), Lapses: m.probation.lapses,

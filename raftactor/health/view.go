@@ -84,6 +84,8 @@ type Node struct {
 type View struct {
 	Self  int32
 	Nodes []Node // this node first, then its peers in ascending order
+	// Disks has the states of Sample.Disks, or fewer.
+	Disks []DiskState
 	// Restart is not nil once only a restart can help this node, and the other nodes can do without it.
 	Restart *RestartError
 }
@@ -128,6 +130,9 @@ type report struct {
 	Clients time.Duration `json:"clients,omitempty"`
 	// MoveLimit is Config.MoveLimit. Older versions send none.
 	MoveLimit int64 `json:"move_limit,omitempty"`
+	// Further is the latency of the slowest further disk. Stalls says that one of them is stalled.
+	Further time.Duration `json:"further,omitempty"`
+	Stalls  bool          `json:"stalls,omitempty"`
 	// Links maps each Linked peer to the number of its own Linked peers.
 	Links map[int32]int `json:"links,omitempty"`
 	// Probations has the lapses of the peers that this node has put on probation.
@@ -139,8 +144,11 @@ type report struct {
 }
 
 func (r *report) load() throttle.Load {
-	return throttle.Load{Latency: r.Latency + r.Clients, Limit: r.MoveLimit}
+	return throttle.Load{Latency: r.latency() + r.Clients, Limit: r.MoveLimit}
 }
+
+// latency returns that of the slowest disk, so that nodes with the same mix of disks are equal.
+func (r *report) latency() time.Duration { return max(r.Latency, r.Further) }
 
 func (r *report) has(kinds ...Kind) bool {
 	return slices.ContainsFunc(r.Causes, func(c Cause) bool { return slices.Contains(kinds, c.Kind) })

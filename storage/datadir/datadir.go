@@ -77,7 +77,10 @@ func (p Parent) Open(fsys vfs.FS, dir string, nodeID int32) (*Dir, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := d.restore(); err != nil {
+	if err = d.restore(); err == nil && p.Used {
+		err = d.removeFormatted()
+	}
+	if err != nil {
 		_ = d.Close() // the error worth telling is err
 		return nil, err
 	}

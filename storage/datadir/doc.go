@@ -32,6 +32,8 @@
 //
 //	NAME.copy         the second copy of meta.properties, wal.history, peers.addresses and shards.properties
 //
+//	.formatted        on a new disk in the place of a former one, until it has an identity: see shard.go
+//
 //	.replaced-ID      the data of a damaged member, until it has a new copy: see replace.go
 //
 //	.removed-ID       the former contents, if the node was removed and has joined again: see set_aside.go

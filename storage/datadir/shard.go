@@ -2,6 +2,9 @@ package datadir
 
 import (
 	"cmp"
+	"fmt"
+	"path"
+	"slices"
 
 	"github.com/chronik-go/chronik/storage/vfs"
 )
@@ -29,15 +32,47 @@ func (d *Dir) checkMounted() error {
 	if !d.parent.Used {
 		return nil
 	}
-	_, err := d.fsys.Stat(d.Path(metaName))
-	if vfs.IsNotExist(err) {
-		_, err = d.fsys.Stat(d.Path(metaName + copySuffix))
+	if _, err := d.fsys.Stat(d.Path(formattedName)); err == nil {
+		return nil
+	}
+	return CheckMounted(d.fsys, d.path)
+}
+
+// CheckMounted returns an error if the directory of a shard has lost its identity, or cannot be read.
+func CheckMounted(fsys vfs.FS, dir string) error {
+	_, err := fsys.Stat(path.Join(dir, metaName))
+	if err != nil {
+		_, err = fsys.Stat(path.Join(dir, metaName+copySuffix))
 	}
 	if vfs.IsNotExist(err) {
-		return &RefusedError{Dir: d.path, Transient: true, Reason: "has held data of this node, and is empty or " +
-			"missing now; mount its volume"}
+		return &RefusedError{Dir: dir, Transient: true, Reason: "has held data of this node, and is empty or " +
+			"missing now; mount its volume, or run chronik-server disk format for a new one"}
 	}
-	return nil // Other errors show when the identity is read.
+	return err
+}
+
+// formattedName is an empty file by which an operator says that a directory is on a new disk.
+const formattedName = ".formatted"
+
+// Format lets a node use an empty directory in the place of a shard that has been there. Without it the node
+// could not tell a new disk from one that is not mounted.
+func Format(fsys vfs.FS, dir string) error {
+	names, err := fsys.List(dir)
+	if err != nil {
+		return err
+	}
+	if at := slices.IndexFunc(names, func(name string) bool { return !harmless(name) }); at >= 0 {
+		return fmt.Errorf("%s contains %q; only an empty directory can be formatted", dir, names[at])
+	}
+	return vfs.WriteFileSync(fsys, path.Join(dir, formattedName), nil)
+}
+
+// removeFormatted removes the file of Format once the directory has an identity.
+func (d *Dir) removeFormatted() error {
+	if _, err := d.fsys.Stat(d.Path(formattedName)); err != nil {
+		return nil
+	}
+	return d.fsys.Remove(d.Path(formattedName)) // If that is lost with the power, the next start repeats it.
 }
 
 // checkParent refuses a directory that belongs to another data directory than expected.

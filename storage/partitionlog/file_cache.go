@@ -26,6 +26,7 @@ type HandleCache struct {
 	opened    uint64 // Logs so far
 	parents   parentNames
 	remover   vfs.Remover
+	siblings  []*HandleCache // see Split
 }
 
 // Defaults of NewHandleCache.
@@ -46,6 +47,18 @@ func NewHandleCache(openFiles int, indexBytes int64) *HandleCache {
 	return &HandleCache{files: pool{limit: int64(openFiles)}, indexes: pool{limit: indexBytes}}
 }
 
+// Split gives away equal shares of the limits to so many further caches, before the cache is used. Each disk
+// needs its own, because a caller closes and syncs the files of others, and shares locks with them. Settle,
+// OpenFiles and IndexBytes cover those caches too.
+func (c *HandleCache) Split(further int) []*HandleCache {
+	c.files.limit = max(c.files.limit/int64(further+1), 1)
+	c.indexes.limit = max(c.indexes.limit/int64(further+1), 1)
+	for range further {
+		c.siblings = append(c.siblings, NewHandleCache(int(c.files.limit), c.indexes.limit))
+	}
+	return c.siblings
+}
+
 // maxOpenFiles is how many files stay open however many descriptors there are: each takes about 2 KB.
 const maxOpenFiles = 1 << 16
 
@@ -62,14 +75,31 @@ func (c *HandleCache) Borrow(spare func() int) {
 func (c *HandleCache) Fit() { c.files.fit() }
 
 // Settle waits until the segments that were removed are freed, and their descriptors closed.
-func (c *HandleCache) Settle() { c.remover.Wait() }
+func (c *HandleCache) Settle() {
+	c.remover.Wait()
+	for _, sibling := range c.siblings {
+		sibling.Settle()
+	}
+}
 
 // OpenFiles returns how many files are open for reading or appending, apart from those that are being
 // closed.
-func (c *HandleCache) OpenFiles() int { return int(c.files.total()) }
+func (c *HandleCache) OpenFiles() int {
+	total := int(c.files.total())
+	for _, sibling := range c.siblings {
+		total += sibling.OpenFiles()
+	}
+	return total
+}
 
 // IndexBytes returns how many bytes of indexes are loaded.
-func (c *HandleCache) IndexBytes() int64 { return c.indexes.total() }
+func (c *HandleCache) IndexBytes() int64 {
+	total := c.indexes.total()
+	for _, sibling := range c.siblings {
+		total += sibling.IndexBytes()
+	}
+	return total
+}
 
 // flushing returns the lock that a flush of the directory holds.
 func (f *files) flushing() *sync.Mutex {

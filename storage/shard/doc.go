@@ -23,5 +23,11 @@
 //	no shard               another                           on that shard; its record was dropped too early
 //	no shard               none                              new
 //
+// # Disks that fail
+//
+// The shards of a further disk share a Condition, and go offline together. Their replicas keep their places
+// until the cluster gives them new ids. A path at which a disk has been is never written to while it is
+// empty, unless datadir.Format has marked it. A failure on the disk of the data directory stops the node.
+//
 // The package has no actor; actors/partition/disks opens the shards. It is not part of the supported API.
 package shard

@@ -1,11 +1,15 @@
 package shard
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
+	"hash/crc32"
 	"maps"
 	"path/filepath"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/chronik-go/chronik/storage/datadir"
 )
@@ -38,12 +42,37 @@ type Layout struct {
 	disks    []string
 	perDisk  int
 	recorded datadir.Shards
+
+	conditions map[string]*Condition // of the disks
 }
 
 // NewLayout reads the records. disks are the absolute paths of the disks other than the data directory.
 func NewLayout(home *datadir.Dir, disks []string, perDisk int) (*Layout, error) {
 	recorded, err := home.Shards()
-	return &Layout{home: home, disks: disks, perDisk: max(perDisk, 1), recorded: recorded}, err
+	l := &Layout{home: home, disks: disks, perDisk: max(perDisk, 1), recorded: recorded}
+	l.conditions = make(map[string]*Condition, len(disks))
+	for _, disk := range disks {
+		l.conditions[disk] = &Condition{disk: disk}
+	}
+	return l, err
+}
+
+// Inline makes the file systems of the disks work on the goroutines of their callers, as a simulation needs.
+// A caller then stays in a call that hangs. It comes before any other use of the layout.
+func (l *Layout) Inline() {
+	for _, condition := range l.conditions {
+		condition.inline = true
+	}
+}
+
+// SetLimit calls Condition.SetLimit for each further disk. The layout may be nil.
+func (l *Layout) SetLimit(limit time.Duration) {
+	if l == nil {
+		return
+	}
+	for _, condition := range l.conditions {
+		condition.SetLimit(limit)
+	}
 }
 
 // Single reports whether the node has no shard but its data directory.
@@ -54,12 +83,14 @@ func (l *Layout) Parent(site Site) datadir.Parent {
 	return datadir.Parent{Owner: l.home.Owner(), Used: site.Used}
 }
 
-// Disks returns the sites of the first shards of the further disks.
+// Disks returns the sites of the first shards of the further disks. While a disk with replicas has left its
+// path, any other path may be its new mount point, and counts as used.
 func (l *Layout) Disks() (sites []Site) {
 	for _, disk := range l.disks {
-		site := Site{Disk: disk}
+		site := Site{Disk: disk, Condition: l.conditions[disk]}
 		for _, record := range l.recorded {
-			site.Used = site.Used || record.Disk == disk && record.Number == 0
+			moved := len(record.Replicas) > 0 && record.First != l.home.Owner() && l.conditions[record.Disk] == nil
+			site.Used = site.Used || moved || record.Disk == disk && record.Number == 0
 		}
 		sites = append(sites, site)
 	}
@@ -78,28 +109,66 @@ func (l *Layout) Beside(disk string, first *datadir.Dir) (sites []Site) {
 		}
 	}
 	for _, number := range slices.Sorted(maps.Keys(used)) {
-		sites = append(sites, Site{Disk: disk, Number: number, Used: used[number], Surplus: number >= l.perDisk})
+		sites = append(sites, Site{
+			Disk: disk, Number: number, Used: used[number], Surplus: number >= l.perDisk,
+			Condition: l.conditions[disk],
+		})
 	}
 	return sites
 }
 
-// check refuses shards of which one is a copy of another, or among which one with replicas is missing.
-func (l *Layout) check(opened []*Shard) error {
-	paths := map[string]string{}
-	for _, s := range opened {
-		if other, twice := paths[s.ID()]; twice {
-			return &datadir.RefusedError{Dir: s.Path(), Reason: fmt.Sprintf(
-				"has the same id as %s, so one is a copy of the other; keep only the newer one in data_dirs", other)}
-		}
-		paths[s.ID()] = s.Path()
+// Recorded returns the last position of each shard in the list, by its id. It reads the data directory.
+func (l *Layout) Recorded() map[string]datadir.Mark {
+	marks, known := l.home.ShardMarks(), map[string]datadir.Mark{}
+	for id := range l.recorded {
+		known[id] = marks[id]
 	}
-	for _, id := range slices.Sorted(maps.Keys(l.recorded)) {
-		if record := l.recorded[id]; paths[id] == "" && len(record.Replicas) > 0 {
-			site := Site{Disk: record.Disk, Number: record.Number}
-			return &datadir.RefusedError{Dir: site.Path(), Transient: true, Reason: fmt.Sprintf(
-				"has %d replicas of this node, and is not among its disks; list %s in data_dirs again",
-				len(record.Replicas), record.Disk)}
-		}
-	}
-	return nil
+	return known
 }
+
+// unopened returns the recorded shards that are not among the opened ones, and one for each failed disk that
+// has no other. It refuses a disk that is a copy of another, and one with replicas that data_dirs lacks. A
+// shard without replicas is forgotten unless its disk has failed.
+func (l *Layout) unopened(opened []*Shard) (missing []*Shard, err error) {
+	byID := map[string]*Shard{}
+	for _, s := range opened {
+		if other := byID[s.ID()]; other != nil {
+			return nil, &datadir.RefusedError{Dir: s.Path(), Reason: fmt.Sprintf(
+				"has the same id as %s, so one is a copy of the other; keep only the newer one in data_dirs",
+				other.Path())}
+		}
+		byID[s.ID()] = s
+	}
+	replaced := map[string]*Condition{} // by the id of the first shard
+	for _, id := range slices.Sorted(maps.Keys(l.recorded)) {
+		record := l.recorded[id]
+		site := Site{Disk: record.Disk, Number: record.Number, Used: true, Condition: l.conditions[record.Disk]}
+		if first := byID[record.First]; first != nil {
+			site.Disk, site.Condition = first.Disk, first.Condition
+		}
+		switch {
+		case byID[id] != nil, site.Condition.Failure() == nil && len(record.Replicas) == 0:
+			continue
+		case site.Condition == nil:
+			return nil, &datadir.RefusedError{Dir: site.Path(), Transient: true, Reason: fmt.Sprintf(
+				"has %d replicas of this node, and is not among its disks; list %s in data_dirs again, and keep "+
+					"it there until chronik-server disk list shows no replica on it", len(record.Replicas), site.Disk)}
+		case site.Condition.Failure() == nil:
+			site.Condition = cmp.Or(replaced[record.First], new(Condition))
+			site.Condition.Fail(ErrReplaced)
+			replaced[record.First] = site.Condition
+		}
+		missing = append(missing, &Shard{Site: site, recordedID: id, recordedFirst: record.First})
+	}
+	for _, site := range l.Disks() {
+		onIt := func(s *Shard) bool { return s.Condition == site.Condition }
+		if !slices.ContainsFunc(opened, onIt) && !slices.ContainsFunc(missing, onIt) {
+			id := fmt.Sprintf("unknown-%08x", crc32.ChecksumIEEE([]byte(site.Disk)))
+			missing = append(missing, &Shard{Site: site, recordedID: id, recordedFirst: id})
+		}
+	}
+	return missing, nil
+}
+
+// ErrReplaced is the Failure of a missing disk at whose path another one works.
+var ErrReplaced = errors.New("another disk is mounted in its place")

@@ -28,7 +28,7 @@ type place struct {
 func Single(home *Shard) *Set { return &Set{all: []*Shard{home}} }
 
 // NewSet returns the set of the shards that were opened at the sites of a layout, and records them in the
-// data directory. The record of a shard that is gone and had no replicas is dropped.
+// data directory. Each further disk has an opened shard, or has failed.
 func NewSet(layout *Layout, home *Shard, further []*Shard) (*Set, error) {
 	disks := append([]string{home.Disk}, layout.disks...)
 	further = slices.SortedFunc(slices.Values(further), func(a, b *Shard) int {
@@ -37,10 +37,11 @@ func NewSet(layout *Layout, home *Shard, further []*Shard) (*Set, error) {
 	s := &Set{
 		all: append([]*Shard{home}, further...), places: map[wal.GroupID]place{}, replicas: map[*Shard]int{},
 	}
-	if err := layout.check(s.all); err != nil {
+	var err error
+	if s.unopened, err = layout.unopened(s.all); err != nil {
 		return nil, err
 	}
-	for _, shard := range further {
+	for _, shard := range slices.Concat(further, s.unopened) {
 		for group, replica := range layout.recorded[shard.ID()].Replicas {
 			s.Assign(wal.GroupID(group), replica, shard)
 		}
@@ -59,8 +60,8 @@ func NewSet(layout *Layout, home *Shard, further []*Shard) (*Set, error) {
 	return s, home.Dir.SetShards(list)
 }
 
-// All returns the shards that were opened, in the order of data_dirs, so the home shard is the first. Some may
-// have a Failure.
+// All returns the shards that were opened, in the order of data_dirs, so the home shard is the first. Some
+// may have a Failure.
 func (s *Set) All() []*Shard { return s.all }
 
 // Unopened returns the shards that could not be opened. Each has a Failure.
@@ -78,19 +79,29 @@ type Replica struct {
 	ID    uint64
 	// Former are the groups whose log the replica may adopt, the newest first.
 	Former []wal.GroupID
+	// Adopts says that the replica is an initial voter, and needs the log that a former group has left here.
+	Adopts bool
 	// AtHome keeps a new replica in the data directory.
 	AtHome bool
 }
 
 // Place returns the shard of a replica, and chooses one if it is new. The replica may start only after Save.
 // A replica stays where an earlier one of its group or of a former group is, since it may use that log.
+// It leaves an offline shard only if it has a new id and adopts no log: otherwise it would start empty.
 func (s *Set) Place(r Replica) *Shard {
 	if s.places == nil {
 		return s.Home()
 	}
-	shard := s.places[r.Group].shard
+	at := s.places[r.Group]
+	shard, needsLog := at.shard, at.replica == r.ID || at.replica == 0
+	if shard == nil {
+		needsLog = r.Adopts
+	}
 	for _, former := range r.Former {
 		shard = cmp.Or(shard, s.places[former].shard)
+	}
+	if !needsLog && shard.Offline() != nil {
+		shard = nil
 	}
 	if shard == nil && r.AtHome {
 		shard = s.Home()
@@ -110,7 +121,8 @@ func (s *Set) compare(a, b *Shard) int {
 		}
 		return 0
 	}
-	return cmp.Or(rank(a.Surplus)-rank(b.Surplus), rank(a.Space.Low())-rank(b.Space.Low()),
+	return cmp.Or(rank(a.Offline() != nil)-rank(b.Offline() != nil),
+		rank(a.Surplus)-rank(b.Surplus), rank(a.Space.Low())-rank(b.Space.Low()),
 		s.replicas[a]-s.replicas[b], a.Number-b.Number)
 }
 
@@ -166,6 +178,13 @@ func (s *Set) list() datadir.Shards {
 		}
 		list[shard.ID()] = datadir.Shard{
 			Disk: shard.Disk, Number: shard.Number, First: first.Dir.Owner(), Replicas: map[uint64]uint64{},
+		}
+	}
+	for _, shard := range s.unopened {
+		if shard.Used {
+			list[shard.ID()] = datadir.Shard{
+				Disk: shard.Disk, Number: shard.Number, First: shard.recordedFirst, Replicas: map[uint64]uint64{},
+			}
 		}
 	}
 	for group, at := range s.places {

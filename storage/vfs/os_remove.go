@@ -1,7 +1,6 @@
 package vfs
 
 import (
-	"os"
 	"sync"
 	"sync/atomic"
 )
@@ -51,11 +50,15 @@ func (r *Remover) Wait() {
 }
 
 func takesLong(fsys FS, name string) bool {
-	if _, isReal := fsys.(osFS); !isReal {
+	below := fsys
+	if w, ok := fsys.(interface{ Unwrap() FS }); ok {
+		below = w.Unwrap()
+	}
+	if _, isReal := below.(osFS); !isReal {
 		return false
 	}
-	info, err := os.Stat(name)
-	return err == nil && info.Size() >= largeBytes
+	info, err := fsys.Stat(name)
+	return err == nil && info.Size >= largeBytes
 }
 
 // enter takes a place among the files that are being freed, unless there is none or somebody waits for them.

@@ -10,8 +10,11 @@ type prefetcher interface {
 // Prefetch asks the system to begin reading a range of f into the page cache. It does not wait for the disk,
 // and does nothing where the system cannot do that.
 func Prefetch(f File, offset, length int64) {
-	if p, ok := f.(prefetcher); ok {
-		p.prefetch(offset, length)
+	switch f := f.(type) {
+	case wrapper: // The system may have to read where the blocks are.
+		_ = f.Change(func(inner File) error { Prefetch(inner, offset, length); return nil }) // It is only advice.
+	case prefetcher:
+		f.prefetch(offset, length)
 	}
 }
 
@@ -25,6 +28,6 @@ func EvictRange(f File, offset, length int64) {
 // Cached reports whether the byte at an offset of f is known to be in memory, so that [Prefetch] would not
 // help.
 func Cached(f File, offset int64) bool {
-	p, ok := f.(prefetcher)
+	p, ok := unwrap(f).(prefetcher)
 	return !ok || p.cached(offset)
 }

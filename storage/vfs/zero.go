@@ -35,13 +35,13 @@ const (
 func Zero(f File, from, to, limit int64) (reached, work int64, err error) {
 	fd, shares := f.Fd()
 	shares = shares && evictsPages(fd)
-	if p, ok := f.(puncher); ok {
+	if _, ok := unwrap(f).(puncher); ok {
 		reached = min(to, from+min(limit, to)*punchShare)
 		// A socket keeps the content of the pages inside a hole. Those at its edges are changed in place.
 		if shares && (pageInUse(fd, from) || pageInUse(fd, reached-1)) {
 			return from, 0, ErrPagesInUse
 		}
-		if err := p.punch(from, reached); err == nil {
+		if err := punchHole(f, from, reached); err == nil {
 			return reached, (reached - from + punchShare - 1) / punchShare, nil
 		} else if !errors.Is(err, errors.ErrUnsupported) {
 			return from, 0, err

@@ -362,7 +362,7 @@ func (a *walActor) fail(c *kit.Context, err error) {
 	a.failed = err
 	a.inflight.refuse(err)
 	a.batch.refuseAll(err)
-	c.Log().Error().Err(err).Msg("write-ahead log has failed; stopping the node")
+	c.Log().Error().Err(err).Msg("write-ahead log has failed")
 	c.Parent().Tell(Failed{Err: err})
 }
 

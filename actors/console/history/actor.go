@@ -20,6 +20,7 @@ type Options struct {
 	Env          *request.Env
 	StartedAt    time.Time // of the node
 	Disks        *shard.Set
+	OfflineDisks func() map[string]string // why each such disk is offline, by its path; may be nil
 	Load         func() conn.Load
 	Lags         func(context.Context) []exporter.GroupLag
 	Coordinators *coordinatorkit.Loaded // of the groups

@@ -58,6 +58,7 @@ type observer struct {
 	controller int32
 	alive      map[int32]bool // of the nodes that this node has had contact with
 	diskFull   bool
+	offline    map[string]string // see Options.OfflineDisks
 }
 
 func (m *measurement) note(kind event, format string, args ...any) {
@@ -97,6 +98,23 @@ func (o *observer) observe(options *Options, i *image.Image, elected int, m *mea
 		m.note(event{Own: true}, "Node %d has disk space for writes again.", self)
 	}
 	o.diskFull = full
+	if options.OfflineDisks != nil {
+		o.observeDisks(self, options.OfflineDisks(), m)
+	}
+}
+
+func (o *observer) observeDisks(self int32, offline map[string]string, m *measurement) {
+	for _, disk := range slices.Sorted(maps.Keys(offline)) {
+		if why := offline[disk]; why != o.offline[disk] {
+			m.note(event{Event: warning, Own: true}, "The disk %s of node %d went offline: %s.", disk, self, why)
+		}
+	}
+	for _, disk := range slices.Sorted(maps.Keys(o.offline)) {
+		if offline[disk] == "" {
+			m.note(event{Own: true}, "The disk %s of node %d answers again.", disk, self)
+		}
+	}
+	o.offline = offline
 }
 
 func (o *observer) observeContact(self, node int32, alive bool, m *measurement) {

@@ -20,7 +20,7 @@ type Moves struct {
 	Moves            []placement.Move
 }
 
-// MoveReplicas starts or cancels reassignments, or changes preferred leaders.
+// MoveReplicas starts or cancels reassignments, changes preferred leaders, or renews replicas.
 type MoveReplicas Moves
 
 // MoveWitnesses assigns, replaces or dismisses witnesses.
@@ -75,7 +75,13 @@ func moveReplicas(tail *image.Image, r Moves) (Plan, error) {
 	change, storesReason := &metadatapb.ReassignPartitions{Id: r.ID[:]}, tail.Reads(image.PlacementFormat)
 	for _, move := range r.current(tail) {
 		one := &metadatapb.Reassignment{Partition: move.Partition.Index, Brokers: move.To}
-		if storesReason {
+		if move.Kind == placement.Renewal {
+			replica, _ := move.Partition.ReplicaOn(move.To[0])
+			renewal := Reconfiguration{Group: move.Partition.Group, GivenUp: replica}
+			if one = reconfiguration(tail, *move.Partition, renewal); one == nil {
+				continue
+			}
+		} else if storesReason {
 			one.Reason = uint32(move.Reason)
 		}
 		change.Partitions = append(change.Partitions, one)

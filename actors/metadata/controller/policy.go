@@ -1,6 +1,8 @@
 package controller
 
 import (
+	"slices"
+
 	"strconv"
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
@@ -37,6 +39,7 @@ func requirePolicyFormat(tail *image.Image, command *metadatapb.Command) {
 	set := command.GetAlterConfig().GetSet()
 	needed := set[image.PolicyBinding]+tail.Policy()[image.PolicyBinding] != "" ||
 		command.GetCreateTopic().GetBaseTerm() > 0 ||
+		slices.ContainsFunc(command.GetReassignPartitions().GetPartitions(), givesUp) ||
 		kafkaconfig.IsProtected(set) || kafkaconfig.IsProtected(command.GetCreateTopic().GetConfigs())
 	if needed && tail.Format() < image.PolicyFormat && tail.Reads(image.PolicyFormat) {
 		command.Format = image.PolicyFormat

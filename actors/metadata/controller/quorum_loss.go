@@ -43,6 +43,7 @@ type RecoveryPlan struct {
 //	a member that has not responded               counts as lost
 //	its broker has a new disk, or was removed     yes
 //	its broker was or is being force-removed      as long as the broker is unreachable
+//	its broker runs, and has a newer replica      yes
 //	a witness on its broker responded instead     yes: the replica has not started and has no state
 //	any other member                              no: the recovery waits for it
 //
@@ -60,8 +61,7 @@ func (i *QuorumCheck) PlanRecovery() RecoveryPlan {
 	members := slices.Concat(p.Replicas, p.Witnesses())
 	result := group.PlanRecovery(i.States, numbersOf(members), func(id uint64) bool {
 		replica := replicaIDOf(id)
-		return planted.GiveUpLiving || i.diskLost(replica) || i.notStarted(id) || i.declaredLost(id) ||
-			leaverIsDown && replica.Broker() == i.ForceRemoved
+		return planted.GiveUpLiving || i.isLost(id) || leaverIsDown && replica.Broker() == i.ForceRemoved
 	})
 	switch {
 	case result.HasQuorum:
@@ -98,8 +98,7 @@ func (i *QuorumCheck) CanReplaceDisk(broker int32) (safe bool, waits []int32) {
 	})
 	members := slices.Concat(i.Partition.Replicas, i.Partition.Witnesses())
 	result := group.PlanRecovery(others, numbersOf(members), func(id uint64) bool {
-		replica := replicaIDOf(id)
-		return replica.Broker() == broker || i.diskLost(replica) || i.notStarted(id) || i.declaredLost(id)
+		return replicaIDOf(id).Broker() == broker || i.isLost(id)
 	})
 	if result.HasQuorum {
 		return true, nil
@@ -108,6 +107,51 @@ func (i *QuorumCheck) CanReplaceDisk(broker int32) (safe bool, waits []int32) {
 		waits = append(waits, replicaIDOf(id).Broker())
 	}
 	return result.Lossless && len(waits) == 0, waits
+}
+
+// PlanGiveUp decides what becomes of a replica whose disk an operator gives up. With force the operator
+// accepts the loss of acknowledged records.
+//
+//	the other replicas                        without force      with force
+//	can elect a leader                        a new id           the same
+//	have every record, and no quorum          a new group        the same
+//	lack one on a broker that does not run    waits              the same
+//	lack one that is offline too              waits              a new id; the other's disk decides the rest
+//	may lack records                          NeedsOperator      a new group, with a report of loss
+func (i *QuorumCheck) PlanGiveUp(replica image.ReplicaID, force bool) RecoveryPlan {
+	p := &i.Partition
+	j := RecoveryPlan{Reconfiguration: Reconfiguration{Partition: p.Index, Group: p.Group}}
+	members := slices.Concat(p.Replicas, p.Witnesses())
+	result := group.PlanRecovery(i.States, numbersOf(members), func(id uint64) bool {
+		return id == uint64(replica) || i.isLost(id)
+	})
+	isAway := func(id uint64) bool { return !i.Alive(replicaIDOf(id).Broker()) }
+	switch {
+	case result.HasQuorum, force && len(result.WaitFor) > 0 && !slices.ContainsFunc(result.WaitFor, isAway):
+		j.GivenUp = replica
+	case len(result.WaitFor) > 0:
+		for _, id := range result.WaitFor {
+			j.Waits = append(j.Waits, replicaIDOf(id).Broker())
+		}
+	case !result.Lossless && !force:
+		j.NeedsOperator = true
+	default:
+		j.GivenUp, j.NewGroup, j.Seeds = replica, true, replicasOf(result.InitialVoters)
+		j.Unreachable, j.Unclean = i.unreachable(), !result.Lossless
+	}
+	return j
+}
+
+// isLost reports whether a member that has not responded never will.
+func (i *QuorumCheck) isLost(id uint64) bool {
+	return i.diskLost(replicaIDOf(id)) || i.renewed(id) || i.notStarted(id) || i.declaredLost(id)
+}
+
+// renewed reports whether a broker that runs has a newer replica in the place of a member.
+func (i *QuorumCheck) renewed(id uint64) bool {
+	old := replicaIDOf(id)
+	newer, has := i.Partition.ReplicaOn(old.Broker())
+	return !group.IsWitness(id) && has && newer.Addition() > old.Addition() && i.Alive(old.Broker())
 }
 
 // replicaIDOf returns a member's Raft id without the witness bit. A witness has a broker and a disk like

@@ -143,6 +143,8 @@ type Reconfiguration struct {
 	Seeds       []image.ReplicaID // replicas whose logs seed the new group; if none, it starts empty
 	Unreachable []int32           // unreachable brokers that the plan assumes to be gone
 	Unclean     bool              // the new group may lack acknowledged records, which the image reports
+	// GivenUp is a replica whose disk has failed, or 0. Without NewGroup it gets a new id.
+	GivenUp image.ReplicaID
 }
 
 // CompleteReassignment reports that the Raft group of a partition has exactly the replicas in Target as its

@@ -57,11 +57,11 @@ const recoveryFormat = 2
 // reconfiguration returns the part of the command for one partition, or nil if s is stale or changes
 // nothing.
 func reconfiguration(tail *image.Image, p image.Partition, s Reconfiguration) *metadatapb.Reassignment {
-	if s.Group != p.Group {
+	if s.Group != p.Group || s.GivenUp != 0 && !mayGiveUp(tail, p, s.GivenUp) {
 		return nil
 	}
 	// The protobuf schema calls a Reconfiguration Succession, NewGroup Found, and Seeds Heirs.
-	next := &metadatapb.Succession{Group: uint64(s.Group), Found: s.NewGroup}
+	next := &metadatapb.Succession{Group: uint64(s.Group), Found: s.NewGroup, GivenUp: uint64(s.GivenUp)}
 	for _, replica := range s.Lost {
 		if slices.Contains(p.Removing, replica) && !slices.Contains(p.Lost, replica) {
 			next.Lost = append(next.Lost, uint64(replica))
@@ -69,7 +69,7 @@ func reconfiguration(tail *image.Image, p image.Partition, s Reconfiguration) *m
 	}
 	changed := &metadatapb.Reassignment{Partition: p.Index, Succession: next}
 	if !s.NewGroup {
-		if len(next.GetLost()) == 0 {
+		if len(next.GetLost()) == 0 && s.GivenUp == 0 {
 			return nil
 		}
 		return changed
@@ -90,6 +90,12 @@ func reconfiguration(tail *image.Image, p image.Partition, s Reconfiguration) *m
 	return changed
 }
 
+func mayGiveUp(tail *image.Image, p image.Partition, replica image.ReplicaID) bool {
+	return tail.Reads(image.PolicyFormat) && slices.Contains(p.Replicas, replica)
+}
+
+func givesUp(r *metadatapb.Reassignment) bool { return r.GetSuccession().GetGivenUp() != 0 }
+
 // registeredOf returns the brokers that the image knows, in their order.
 func registeredOf(tail *image.Image, brokers []int32) []int32 {
 	return slices.DeleteFunc(slices.Clone(brokers), func(id int32) bool { return tail.Broker(id) == nil })
@@ -102,6 +108,7 @@ func encodeForceReconfigure(r ForceReconfigure) *metadatapb.SucceedRequest {
 			Partition: one.Partition, Silent: one.Unreachable, Unclean: one.Unclean,
 			Succession: &metadatapb.Succession{
 				Group: uint64(one.Group), Lost: numbersOf(one.Lost), Found: one.NewGroup, Heirs: numbersOf(one.Seeds),
+				GivenUp: uint64(one.GivenUp),
 			},
 		})
 	}
@@ -116,7 +123,7 @@ func decodeForceReconfigure(encoded *metadatapb.SucceedRequest) (any, error) {
 		r.Partitions = append(r.Partitions, Reconfiguration{
 			Partition: one.GetPartition(), Group: wal.GroupID(s.GetGroup()), Unreachable: one.GetSilent(),
 			Lost: replicasOf(s.GetLost()), NewGroup: s.GetFound(), Seeds: replicasOf(s.GetHeirs()),
-			Unclean: one.GetUnclean(),
+			Unclean: one.GetUnclean(), GivenUp: image.ReplicaID(s.GetGivenUp()),
 		})
 	}
 	return r, err

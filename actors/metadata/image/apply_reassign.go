@@ -162,15 +162,9 @@ func (i *Image) replaceReplicas(broker *Broker) ([]*Topic, error) {
 			old, here := p.ReplicaOn(broker.ID)
 			switch {
 			case here:
-				fresh, err := p.allocateReplica(broker)
-				if err != nil {
+				if err := p.renew(old, broker); err != nil {
 					return nil, err
 				}
-				p.Replicas = substituted(p.Replicas, old, fresh)
-				p.Adding = substituted(p.Adding, old, fresh)
-				p.Removing = substituted(p.Removing, old, fresh)
-				p.Aborted = substituted(p.Aborted, old, fresh)
-				p.Lost = substituted(p.Lost, old, fresh)
 			case !renewed:
 				continue
 			}
@@ -188,6 +182,19 @@ func (i *Image) replaceReplicas(broker *Broker) ([]*Topic, error) {
 		i.putTopic(changed)
 	}
 	return topics, nil
+}
+
+// renew gives a replica an id that was never used. Its broker starts it empty, and its group adds it as a
+// learner before it removes the old one.
+func (p *Partition) renew(old ReplicaID, broker *Broker) error {
+	fresh, err := p.allocateReplica(broker)
+	if err != nil {
+		return err
+	}
+	for _, replicas := range []*[]ReplicaID{&p.Replicas, &p.Adding, &p.Removing, &p.Aborted, &p.Lost} {
+		*replicas = substituted(*replicas, old, fresh)
+	}
+	return nil
 }
 
 // substituted returns the replicas with one of them replaced; the list itself if it is not among them.

@@ -86,10 +86,13 @@ func (i *Image) alterLosses(set map[string]string) {
 
 // reportUnclean adds one report for the unclean recoveries of a command, if it has any.
 func (i *Image) reportUnclean(topic string, c *metadatapb.ReassignPartitions) {
-	byOutcome := map[string][]string{}
+	byOutcome, occasion := map[string][]string{}, "in the forced removal of a node, "
 	for _, p := range c.GetPartitions() {
 		if p.GetReason() != UncleanReason || !p.GetSuccession().GetFound() {
 			continue
+		}
+		if lost := ReplicaID(p.GetSuccession().GetGivenUp()); lost != 0 {
+			occasion = fmt.Sprintf("when a disk of node %d was given up, ", lost.Broker())
 		}
 		outcome := "lost all records"
 		if seeds := idsFrom(p.GetSuccession().GetHeirs()); len(seeds) > 0 {
@@ -106,6 +109,6 @@ func (i *Image) reportUnclean(topic string, c *metadatapb.ReassignPartitions) {
 		clauses = append(clauses, strings.Join(names, ", ")+" "+outcome)
 	}
 	if len(clauses) > 0 {
-		i.alterLosses(Configs{LossReport: "in the forced removal of a node, " + strings.Join(clauses, ", and ")})
+		i.alterLosses(Configs{LossReport: occasion + strings.Join(clauses, ", and ")})
 	}
 }

@@ -24,7 +24,8 @@ import (
 // elect a seed whose log is behind another seed's.
 const maxSeeds = 2
 
-// reconfigured returns p after a forced reconfiguration, which replaces its group or records lost replicas.
+// reconfigured returns p after a forced reconfiguration, which replaces its group, records lost replicas, or
+// gives the replica of a failed disk a new id.
 func (i *Image) reconfigured(p Partition, c *metadatapb.Reassignment) (Partition, error) {
 	s := c.GetSuccession()
 	lost, seeds := idsFrom(s.GetLost()), idsFrom(s.GetHeirs())
@@ -43,6 +44,14 @@ func (i *Image) reconfigured(p Partition, c *metadatapb.Reassignment) (Partition
 		return p, conflict("seeds of group %d, which stays", p.Group)
 	}
 	p.Lost = slices.Concat(p.Lost, subtract(lost, p.Lost))
+	if old := ReplicaID(s.GetGivenUp()); old != 0 {
+		broker := i.brokers[old.Broker()]
+		if broker == nil || !slices.Contains(p.Replicas, old) {
+			return p, conflict("partition %d has no replica %x to give up", p.Index, old)
+		}
+		err := p.renew(old, broker)
+		return p, err
+	}
 	return p, nil
 }
 

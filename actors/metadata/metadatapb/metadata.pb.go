@@ -2136,7 +2136,9 @@ type Succession struct {
 	Found bool                   `protobuf:"varint,3,opt,name=found,proto3" json:"found,omitempty"`      // the partition gets another group
 	// Replicas that found it with what their logs have, the one that has most first. Without any it begins with
 	// nothing.
-	Heirs         []uint64 `protobuf:"varint,4,rep,packed,name=heirs,proto3" json:"heirs,omitempty"`
+	Heirs []uint64 `protobuf:"varint,4,rep,packed,name=heirs,proto3" json:"heirs,omitempty"`
+	// A replica whose disk has failed; since format 10. If the group stays, the replica gets a new id.
+	GivenUp       uint64 `protobuf:"varint,5,opt,name=given_up,json=givenUp,proto3" json:"given_up,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2197,6 +2199,13 @@ func (x *Succession) GetHeirs() []uint64 {
 		return x.Heirs
 	}
 	return nil
+}
+
+func (x *Succession) GetGivenUp() uint64 {
+	if x != nil {
+		return x.GivenUp
+	}
+	return 0
 }
 
 // CompleteReassignment says that the Raft group of a partition has the members that it should have.
@@ -3793,13 +3802,14 @@ const file_chronik_metadata_v1_metadata_proto_rawDesc = "" +
 	"succession\x18\x03 \x01(\v2\x1f.chronik.metadata.v1.SuccessionR\n" +
 	"succession\x12\x16\n" +
 	"\x06reason\x18\x04 \x01(\rR\x06reason\x12\x10\n" +
-	"\x03pin\x18\x05 \x01(\bR\x03pin\"b\n" +
+	"\x03pin\x18\x05 \x01(\bR\x03pin\"}\n" +
 	"\n" +
 	"Succession\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\x04R\x05group\x12\x12\n" +
 	"\x04lost\x18\x02 \x03(\x04R\x04lost\x12\x14\n" +
 	"\x05found\x18\x03 \x01(\bR\x05found\x12\x14\n" +
-	"\x05heirs\x18\x04 \x03(\x04R\x05heirs\"r\n" +
+	"\x05heirs\x18\x04 \x03(\x04R\x05heirs\x12\x19\n" +
+	"\bgiven_up\x18\x05 \x01(\x04R\agivenUp\"r\n" +
 	"\x14CompleteReassignment\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\x05R\tpartition\x12\x16\n" +

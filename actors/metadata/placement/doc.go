@@ -22,7 +22,8 @@
 //	schedule.go   chooses the moves that start now, within the limit of each node
 //
 // Every step chooses its destinations by rack first, so no later step undoes an earlier one. A move cannot
-// lose data, because a Raft group removes a replica only after the new one has caught up.
+// lose data, because a Raft group removes a replica only after the new one has caught up. For the renewal of
+// a replica whose disk has failed, see offline_replicas.go.
 //
 // The package neither observes the cluster nor changes it; actors/ops/reconciler does both. It is imported by
 // actors/metadata, its controller, actors/ops/reconciler and actors/broker.

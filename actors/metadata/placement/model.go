@@ -21,6 +21,7 @@ type model struct {
 	moves     []Move
 	moved     []*partition // the partition of each move
 	obstacles []Obstacle
+	learning  map[int32]int // see startsRenewal
 }
 
 // node is a registered broker.
@@ -238,6 +239,9 @@ func (m *model) replace(p *partition, from, to *node, reason image.Reason) {
 
 // assign gives a partition other replicas. Several changes of one partition become one move.
 func (m *model) assign(p *partition, next []*node, kind Kind, reason image.Reason) {
+	if p.move != 0 && m.moves[p.move-1].Kind == Renewal {
+		return // A later round makes this change.
+	}
 	if p.move == 0 {
 		m.addMove(p, Move{Kind: kind, From: idsOf(p.replicas), Reason: reason})
 	}

@@ -71,10 +71,33 @@ func (m *model) maybeReplace(p *partition, id image.ReplicaID) (obstacle string)
 			return noNode
 		}
 		m.moveWitness(p, to, image.ForRepair)
+	case m.renews(p, n, id):
+		m.addMove(p, Move{Kind: Renewal, From: []int32{n.id}, To: []int32{n.id}, Reason: image.ForRepair,
+			Bytes: p.Bytes})
 	case !m.moveOff(p, n, image.ForRepair, false):
 		return noNode
 	}
 	return ""
+}
+
+// renews reports whether an offline replica starts anew on another disk of its node. A move to another node
+// is preferred unless it is worse for the racks, since it keeps the old replica until the new one is complete.
+//
+// A renewal gives the old replica up at once. That loses nothing, because the leader is elsewhere and has
+// every acknowledged record. A quorum without the old replica is needed to add the new one.
+func (m *model) renews(p *partition, n *node, id image.ReplicaID) bool {
+	if m.DiskFailed == nil || !m.DiskFailed(p.Group, uint64(id)) || !m.Image.Reads(image.PolicyFormat) ||
+		!n.fits(p) {
+		return false
+	}
+	voters, working := slices.Concat(p.Replicas, p.Witnesses()), 0
+	for _, voter := range voters {
+		_, offline := m.Offline[Replica{p.Group, voter}]
+		host := m.byID[voter.Broker()]
+		working += oneIf(!offline && host != nil && host.Available && !slices.Contains(p.Learners, host.id))
+	}
+	to := m.destination(p, n, (*node).eligible)
+	return 2*working > len(voters)-len(p.Adding) && (to == nil || p.crowding(to.rack, n) > p.crowding(n.rack, n))
 }
 
 // shuns reports whether an offline replica of the partition rules out a destination. A move back to its node

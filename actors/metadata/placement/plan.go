@@ -18,6 +18,8 @@ type Input struct {
 	Load func(wal.GroupID) Load
 	// Offline says for how long replicas have been offline on nodes that run.
 	Offline map[Replica]time.Duration
+	// DiskFailed reports whether the disk of an offline replica has failed. It may be nil.
+	DiskFailed func(group wal.GroupID, replica uint64) bool
 	// Observed is how long the traffic has been measured.
 	Observed time.Duration
 	Settings
@@ -84,10 +86,11 @@ const (
 	Replicas Kind = iota
 	Witness
 	Leader
+	Renewal // A replica whose disk has failed starts anew on the same node.
 )
 
 // String returns the name of the kind.
-func (k Kind) String() string { return [...]string{"replicas", "witness", "leader"}[k] }
+func (k Kind) String() string { return [...]string{"replicas", "witness", "leader", "renewal"}[k] }
 
 // Move changes the assignment of one partition.
 type Move struct {
@@ -95,7 +98,7 @@ type Move struct {
 	Partition *image.Partition // as it is before the move
 	Kind      Kind
 	// From and To list the brokers of all replicas, the preferred leader first. For a Witness they have the
-	// broker of the witness, or nothing.
+	// broker of the witness, or nothing. For a Renewal both have only the broker of that replica.
 	From, To []int32
 	Reason   image.Reason
 	Bytes    int64 // what has to be copied

@@ -20,7 +20,24 @@ func (m *model) schedule() {
 			}
 		}
 	}
-	m.moves = slices.DeleteFunc(m.moves, func(move Move) bool { return slices.Equal(move.From, move.To) })
+	m.moves = slices.DeleteFunc(m.moves, func(move Move) bool {
+		return move.Kind != Renewal && slices.Equal(move.From, move.To)
+	})
+}
+
+// startsRenewal limits the replicas that a node gets anew at a time. They are the learners that no move adds.
+func (m *model) startsRenewal(to *node) bool {
+	if m.learning == nil {
+		m.learning = make(map[int32]int)
+		for index := range m.partitions {
+			p := &m.partitions[index]
+			for _, id := range p.Learners {
+				m.learning[id] += oneIf(!slices.Contains(image.BrokersOf(p.Adding), id))
+			}
+		}
+	}
+	m.learning[to.id]++
+	return m.learning[to.id] <= m.MovesPerNode
 }
 
 // runningMoves counts the replicas that each node sends or receives. Moves by hand and moves that make no
@@ -47,6 +64,9 @@ func (m *model) runningMoves() map[*node]int {
 func (m *model) starts(move *Move, p *partition, busy map[*node]int) bool {
 	if move.Kind == Witness {
 		return p.witness == nil || p.witness.usable()
+	}
+	if move.Kind == Renewal {
+		return m.startsRenewal(m.byID[move.To[0]])
 	}
 	receivers := p.receivers()
 	switch {

@@ -78,7 +78,7 @@ func (d *diagnosis) findUnreadyNodes() {
 			d.outages = append(d.outages, d.addForNode("not-ready", f.Node, "does not serve: "+f.NotServing,
 				"if that lasts, read its log"))
 		}
-		if f.Offline > 0 {
+		if disks := d.findOfflineDisks(f); f.Offline > 0 && len(disks) == 0 {
 			d.addForNode("offline-replicas", f.Node, "has given up "+counted(f.Offline, "replica", "replicas"),
 				"its log says why")
 		}

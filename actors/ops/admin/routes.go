@@ -109,6 +109,8 @@ var table = []Route{
 	route("POST /admin/automatic-moves", alterCluster, setAutomaticMoves, "`cluster automatic-moves`").
 		when(hasChanges),
 	route("POST /admin/acknowledge", alterCluster, acknowledge, "`cluster acknowledge`").when(hasChanges),
+	route("POST /admin/disks/give-up", alterCluster, giveUpDisk, "`disk give-up`, on one node").
+		when(hasChanges).relayed(),
 	route("POST /admin/rebalance", alterCluster, rebalance, "`cluster rebalance`").when(hasChanges),
 	route("POST /admin/rebalance/keep-manual", alterCluster, rebalanceKeepingManual,
 		"`cluster rebalance --keep-manual`").when(hasChanges),

@@ -27,6 +27,7 @@ type Options struct {
 	Peers      Peers
 	Routes     health.Routes
 	Offline    iter.Seq2[wal.GroupID, uint64] // raftactor.OfflineReplicas.Each
+	DiskFailed func(wal.GroupID, uint64) bool // raftactor.OfflineReplicas.DiskFailed; may be nil
 	Table      *partition.Table
 	Leaders    *partition.Leaders
 	Disk       func() placement.Disk // without Disk.Replicas

@@ -86,7 +86,7 @@ func (a *Actor) input(now time.Time) placement.Input {
 	a.observe(i, now)
 	in := placement.Input{
 		Image: i, Nodes: make(map[int32]placement.Node), Observed: a.usage.observed,
-		Settings: a.options.Settings(), Offline: a.observeOffline(now),
+		Settings: a.options.Settings(), Offline: a.observeOffline(now), DiskFailed: a.options.DiskFailed,
 		Load: func(group wal.GroupID) placement.Load {
 			load, leadership := a.usage.load(group), a.options.Leaders.Of(group)
 			load.Leader, load.Learners = leadership.Node, leadership.Learners
@@ -190,7 +190,7 @@ func (a *Actor) onSubmitted(c *kit.Context, m metadata.Submitted) {
 
 func logMoves(c *kit.Context, moves []placement.Move) {
 	for _, move := range moves {
-		if move.Kind == placement.Replicas {
+		if move.Kind == placement.Replicas || move.Kind == placement.Renewal {
 			c.Log().Info().Str("topic", move.Topic.Name).Int32("partition", move.Partition.Index).
 				Ints32("from", move.From).Ints32("to", move.To).Stringer("reason", move.Reason).
 				Int64("bytes", move.Bytes).Msg("moving replicas")

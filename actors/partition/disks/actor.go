@@ -2,7 +2,8 @@ package disks
 
 import (
 	"errors"
-	"fmt"
+	"maps"
+	"slices"
 	"strconv"
 	"time"
 
@@ -23,10 +24,11 @@ type Options struct {
 	// Storage returns the configuration of a shard. The actor fills in its directory and its parent.
 	Storage func(shard.Site) storage.Config
 	Opened  kit.Address // receives Opened
+	Raft    kit.Address // receives raftactor.DisksChanged
 	Log     zerolog.Logger
 }
 
-// Opened says that all shards are open.
+// Opened says that each shard is open, or is on a disk that has failed.
 type Opened struct{ Shards *shard.Set }
 
 // tick is the timer message for recording the positions of the shards.
@@ -35,17 +37,25 @@ type tick struct{}
 // Spec says how to make the actor.
 func Spec(options Options) kit.Spec {
 	return kit.Spec{
-		New: func() kit.Actor { return &actor{options: options, sites: map[string]shard.Site{}} },
+		New: func() kit.Actor { return &actor{options: options} },
 		Log: &options.Log, Hang: kit.HangPolicy{After: 15 * time.Second, Then: kit.Report, Disk: true},
 	}
+}
+
+// child is the storage actor of a shard.
+type child struct {
+	name            string
+	site            shard.Site
+	opened, stopped bool
 }
 
 type actor struct {
 	options     Options
 	inbox       resync.Inbox[storage.Opened]
-	sites       map[string]shard.Site // by the name of the child
-	further     []*shard.Shard        // the open ones
-	shards      *shard.Set            // nil until all are open
+	children    []*child
+	further     []*shard.Shard          // the open ones
+	shards      *shard.Set              // nil until each is open or has failed
+	recorded    map[string]datadir.Mark // at the start
 	marks       map[string]datadir.Mark
 	checkpoints *checkpoints // nil unless a CheckpointNow is in progress
 	failed      bool
@@ -65,10 +75,11 @@ func (a *actor) Receive(c *kit.Context) {
 	case janitor.CheckpointsMade:
 		a.onCheckpointsMade(m)
 	case storage.Failed:
-		a.fail(c, m.Err)
+		a.onFailed(c, m.Site, m.Err)
 	case kit.ChildFailed:
-		a.fail(c, fmt.Errorf("the shard %s failed: %v", a.sites[m.Who.Name()].Path(), m.Reason))
+		a.onChildFailed(c, m)
 	case kit.Stopping:
+		a.options.Layout.SetLimit(StopLimit)
 		a.refuseCheckpoints()
 	case kit.Stopped:
 		a.recordMarks(c)
@@ -77,7 +88,9 @@ func (a *actor) Receive(c *kit.Context) {
 
 func (a *actor) onStarted(c *kit.Context) {
 	home, layout := a.options.Home, a.options.Layout
-	a.marks = home.Dir.ShardMarks()
+	a.recorded = layout.Recorded()
+	a.marks = maps.Clone(a.recorded)
+	layout.SetLimit(openLimit)
 	c.Every(marksInterval, tick{})
 	a.open(c, layout.Disks())
 	a.open(c, layout.Beside(home.Disk, home.Dir))
@@ -86,21 +99,22 @@ func (a *actor) onStarted(c *kit.Context) {
 
 func (a *actor) open(c *kit.Context, sites []shard.Site) {
 	for _, site := range sites {
-		name := "storage-" + strconv.Itoa(len(a.sites)+1)
-		a.sites[name] = site
+		name := "storage-" + strconv.Itoa(len(a.children)+1)
+		a.children = append(a.children, &child{name: name, site: site})
 		config := a.options.Storage(site)
 		config.Dir, config.Site, config.Parent = site.Path(), site, a.options.Layout.Parent(site)
 		config.Opened, config.Log = a.inbox.Address(c.Self()), config.Log.With().Str("shard", site.Path()).Logger()
+		config.Recorded = a.recorded
 		c.Spawn(name, storage.Spec(config))
 	}
 }
 
 func (a *actor) onOpened(c *kit.Context, m storage.Opened) {
-	if err := m.Dir.VerifyShard(a.marks[m.ID()]); err != nil {
-		a.fail(c, err)
+	at := slices.IndexFunc(a.children, func(child *child) bool { return child.site == m.Site })
+	if a.shards != nil || m.Failure() != nil {
 		return
 	}
-	a.further = append(a.further, m.Shard)
+	a.children[at].opened, a.further = true, append(a.further, m.Shard)
 	if m.Number == 0 {
 		a.open(c, a.options.Layout.Beside(m.Disk, m.Dir))
 	}
@@ -108,7 +122,8 @@ func (a *actor) onOpened(c *kit.Context, m storage.Opened) {
 }
 
 func (a *actor) maybeAnnounce(c *kit.Context) {
-	if len(a.further) < len(a.sites) {
+	opening := func(child *child) bool { return !child.opened && !child.stopped }
+	if a.failed || a.shards != nil || slices.ContainsFunc(a.children, opening) {
 		return
 	}
 	shards, err := shard.NewSet(a.options.Layout, a.options.Home, a.further)
@@ -117,12 +132,15 @@ func (a *actor) maybeAnnounce(c *kit.Context) {
 		return
 	}
 	a.shards = shards
+	// No replica runs on a disk that has failed by now, so a copy from before this start stays complete.
+	a.further = slices.DeleteFunc(a.further, func(s *shard.Shard) bool { return s.Failure() != nil })
 	a.recordMarks(c)
 	a.options.Opened.Tell(Opened{Shards: shards})
 }
 
 func (a *actor) onTick(c *kit.Context) {
 	a.inbox.Drain(c, a.onOpened)
+	a.stopFailed(c)
 	if a.recordMarks(c) {
 		a.advanceHome()
 	}
@@ -151,8 +169,10 @@ func (a *actor) onCheckpointNow(c *kit.Context, m janitor.CheckpointNow) {
 	}
 	a.checkpoints = &checkpoints{request: m, sum: janitor.CheckpointsMade{Token: m.Token}}
 	for _, s := range a.shards.All() {
-		a.checkpoints.missing++
-		s.Janitor.Tell(janitor.CheckpointNow{Within: m.Within, ReplyTo: c.Self()})
+		if s.Offline() == nil {
+			a.checkpoints.missing++
+			s.Janitor.Tell(janitor.CheckpointNow{Within: m.Within, ReplyTo: c.Self()})
+		}
 	}
 }
 

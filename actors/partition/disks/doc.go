@@ -13,7 +13,14 @@
 //	receives  storage.Opened, storage.Failed (children), janitor.CheckpointNow (broker),
 //	          janitor.CheckpointsMade (janitors), tick (itself)
 //	sends     Opened (Options.Opened), storage.Failed (parent), janitor.CheckpointNow (janitors),
+//	          raftactor.DisksChanged (raft),
 //	          janitor.CheckpointsMade (broker), walactor.Append (the WAL of the data directory)
+//
+// # Failures
+//
+// A failure of a shard takes its disk offline: the actor stops the shards of that disk, and the Raft host
+// their replicas. Only these failures stop the node: that of a shard on the disk of the data directory, the
+// refusal of a disk that the node has never used, and a data_dirs that does not fit the list of shards.
 //
 // # Older copies
 //

@@ -205,6 +205,8 @@ func (a *Actor) Receive(c *kit.Context) {
 		}
 	case walactor.Loaded:
 		a.onUnknownGroupLoaded(c, m)
+	case GiveUpDisk:
+		a.onGiveUpDisk(c, m)
 	case copyStray:
 		a.onCopyStray(c)
 	case kit.Stopping:

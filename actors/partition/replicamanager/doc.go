@@ -14,7 +14,7 @@
 //	mailbox   one by one
 //	blocks    on disk at its start, while it looks for unused directories and saves the records of unknown
 //	          partitions, 4 MiB at a time; with several shards, while it records where new replicas are
-//	receives  Reconfigure, sweepFolders, placeAgain,
+//	receives  Reconfigure, GiveUpDisk, sweepFolders, placeAgain,
 //	          metadata.ImageChanged, metadata.Submitted, metadata.CheckDiskReplacement, AwaitLeaders,
 //	          TransferLeadership, ForceRemove, partition.Led, partition.Deleted, sweep, group.Proposed,
 //	          group.Transferred, group.ReplicaDescribed, raftactor.Stopped, raftactor.Started,
@@ -23,7 +23,8 @@
 //	          link.Down, link.Noticed, link.Incoming, link.Returned, retryBarrier, transferQueued,
 //	          walactor.Loaded, copyStray, link.Relayed, health.Changed, resync.Tick, replyOverdue,
 //	          stopOverdue
-//	sends     LeadersReady, Moved, ForceRemoved, metadata.DiskReplacementChecked, partition.SetMembers,
+//	sends     DiskGivenUp,
+//	          LeadersReady, Moved, ForceRemoved, metadata.DiskReplacementChecked, partition.SetMembers,
 //	          partition.Delete, group.Propose (retention, expiry, Confirm), group.Transfer,
 //	          group.DescribeReplica, raftactor.Start, raftactor.Stop, raftactor.Describe (witnesses);
 //	          metadata.Submit; link.Notice, link.Call, link.Answer; walactor.Load

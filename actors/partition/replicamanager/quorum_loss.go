@@ -28,7 +28,9 @@ type quorumCheck struct {
 	pendingTopics int // topics whose reconfiguration the controller has not answered
 
 	forceRemove *ForceRemove                   // the request that started the check, if any
-	diskCheck   *metadata.CheckDiskReplacement // likewise; both are nil if this node started the check
+	diskCheck   *metadata.CheckDiskReplacement // likewise
+	giveUp      *GiveUpDisk                    // likewise; all are nil if this node started the check
+	needed      []BlockedPartition             // see DiskGivenUp
 	answer      ForceRemoved
 	decided     bool
 	// needOperator lists the partitions that recover only if an operator accepts data loss. Their For field
@@ -104,12 +106,20 @@ func (i *quorumCheck) decide(
 		if !s.NewGroup && len(s.Lost) == 0 {
 			continue
 		}
-		if n := len(requests); n == 0 || requests[n-1].ID != one.topic {
-			requests = append(requests, controller.ForceReconfigure{ID: one.topic, Version: i.version})
-		}
-		last := &requests[len(requests)-1]
-		last.Partitions = append(last.Partitions, s.Reconfiguration)
+		requests = i.request(requests, one.topic, s.Reconfiguration)
 	}
+	return requests
+}
+
+// request adds a change to the last request, or to a new one if that is for another topic.
+func (i *quorumCheck) request(
+	requests []controller.ForceReconfigure, topic image.TopicID, change controller.Reconfiguration,
+) []controller.ForceReconfigure {
+	if n := len(requests); n == 0 || requests[n-1].ID != topic {
+		requests = append(requests, controller.ForceReconfigure{ID: topic, Version: i.version})
+	}
+	last := &requests[len(requests)-1]
+	last.Partitions = append(last.Partitions, change)
 	return requests
 }
 

@@ -31,7 +31,9 @@ func (a *Actor) place(p image.Partition, id image.ReplicaID) (s *shard.Shard) {
 	_, isReplica := p.ReplicaOn(a.options.NodeID)
 	atHome := !isReplica || !a.options.SpreadAtOnce && !a.image.Reads(image.PolicyFormat)
 	a.guard(func() {
-		s = a.options.Shards.Place(shard.Replica{Group: p.Group, ID: uint64(id), Former: p.Former, AtHome: atHome})
+		s = a.options.Shards.Place(shard.Replica{
+			Group: p.Group, ID: uint64(id), Former: p.Former, Adopts: a.adopts(p, id), AtHome: atHome,
+		})
 	})
 	return s
 }

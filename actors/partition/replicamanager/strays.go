@@ -37,7 +37,9 @@ func (a *Actor) clearStrays(c *kit.Context) {
 	}
 	a.forgetGroups(c)
 	for _, s := range a.options.Shards.All() {
-		a.clearDirectories(c, s, true)
+		if s.Offline() == nil {
+			a.clearDirectories(c, s, true)
+		}
 	}
 }
 
@@ -47,6 +49,9 @@ const minFolderSweep, maxFolderSweep = 2 * time.Second, 5 * time.Minute
 // onSweepFolders repeats the removals of directories that have failed.
 func (a *Actor) onSweepFolders(c *kit.Context) {
 	for _, s := range a.options.Shards.All() {
+		if s.Offline() != nil {
+			continue
+		}
 		if a.cleared && !a.behind && a.image.ClusterID() != "" {
 			a.clearDirectories(c, s, false)
 		}
@@ -125,7 +130,7 @@ func (a *Actor) forgetGroups(c *kit.Context) {
 	for _, s := range a.options.Shards.All() {
 		for _, group := range s.Groups {
 			switch mine, exists := here[group]; {
-			case mine:
+			case mine, s.Failure() != nil:
 			case exists || a.options.Deleted(group):
 				a.removeGroup(s, group, kit.Address{})
 			case s == a.shardOf(group):

@@ -8,6 +8,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata"
+	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/raftactor/group"
 	"github.com/chronik-go/chronik/raftactor/link"
@@ -67,7 +68,8 @@ type recovery struct {
 	queries        map[uint64]*stateQuery
 	calls          map[uint64]uint64 // token of a call → number of its check
 	downSince      map[int32]time.Time
-	needOperator   map[string]struct{} // partitions already logged as needing an operator
+	needOperator   map[string]struct{}  // partitions already logged as needing an operator
+	givenUp        map[wal.GroupID]bool // groups whose replicas here an operator has given up with their disk
 	checkScheduled bool
 }
 
@@ -75,6 +77,7 @@ func newRecovery() recovery {
 	return recovery{
 		checks: map[uint64]*quorumCheck{}, queries: map[uint64]*stateQuery{}, calls: map[uint64]uint64{},
 		downSince: map[int32]time.Time{}, needOperator: map[string]struct{}{},
+		givenUp: map[wal.GroupID]bool{},
 	}
 }
 
@@ -309,7 +312,12 @@ func (a *Actor) recordStates(c *kit.Context, number uint64, all []groupState) {
 		one.answer.Token, one.answer.Silent = m.Token, a.unavailableFor(c, m.Broker)
 		gone = one.answer.Silent >= m.Silence && one.answer.Silent > 0
 	}
-	requests := one.decide(a.image, a.available, gone)
+	var requests []controller.ForceReconfigure
+	if one.giveUp != nil {
+		requests = a.decideGiveUp(one)
+	} else {
+		requests = one.decide(a.image, a.available, gone)
+	}
 	a.logNeedOperator(c, one.needOperator)
 	one.pendingTopics = len(requests)
 	for _, request := range requests {
@@ -363,6 +371,9 @@ func (a *Actor) finishCheck(one *quorumCheck) {
 	if one.forceRemove != nil {
 		one.forceRemove.ReplyTo.Tell(one.answer)
 	}
+	if one.giveUp != nil {
+		one.giveUp.ReplyTo.Tell(DiskGivenUp{Needed: one.needed, Waiting: one.answer.Waiting, Err: one.answer.Err})
+	}
 }
 
 // noteLink records since when a node has been unreachable.
@@ -405,7 +416,11 @@ func (a *Actor) stopRecovery(failed any) {
 	asked, _ := failed.(ForceRemove)
 	peer, _ := failed.(link.Incoming)
 	diskCheck, _ := failed.(metadata.CheckDiskReplacement)
+	giveUp, _ := failed.(GiveUpDisk)
 	for _, one := range a.recovery.checks {
+		if m := one.giveUp; m != nil && !m.ReplyTo.Equal(giveUp.ReplyTo) {
+			m.Refuse(kit.ErrStopped)
+		}
 		if m := one.diskCheck; m != nil && !(m.Token == diskCheck.Token && m.ReplyTo.Equal(diskCheck.ReplyTo)) {
 			m.Refuse(kit.ErrStopped)
 		}

@@ -163,7 +163,7 @@ func (a *Actor) onWitnessStopped(c *kit.Context, m raftactor.Stopped) bool {
 	topic := ended.topic
 	delete(a.witnesses.stopping, m.Group)
 	a.timers.Cancel(stopOverdue{m.Group})
-	if m.Err != nil {
+	if m.Err != nil && !errors.Is(m.Err, raftactor.ErrDiskFailed) {
 		c.Log().Warn().Err(m.Err).Uint64("group", uint64(m.Group)).Msg("cannot remove witness yet; retrying")
 		return true
 	}

@@ -191,6 +191,9 @@ func (i *item) check(l limits, known *partition.Leadership, view *partitionlog.V
 	if l.version < firstZstd && i.replica.Config().Compression == "zstd" {
 		return protocol.UnsupportedCompressionType // As in Kafka, this precedes all other errors.
 	}
+	if partition.LacksDisk(i.replica) {
+		return codeForVersion(protocol.KafkaStorageError, l.version)
+	}
 	if code := checkEpoch(i.epoch, known.Epoch); code != protocol.None {
 		return code
 	}

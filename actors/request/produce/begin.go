@@ -165,6 +165,9 @@ func (b *planner) find(t *kmsg.ProduceRequestTopic) (*partition.Topic, error) {
 // ready returns an error if the replica cannot accept an append: this node is not its leader, its disk is
 // full, or acks is -1 and the ISR is smaller than min.insync.replicas.
 func (b *planner) ready(replica *partition.Replica) error {
+	if partition.LacksDisk(replica) {
+		return protocol.Errorf(protocol.KafkaStorageError, "the disk of the only replica is offline")
+	}
 	if !replica.Leadership().Ready || request.Redirects(b.env, replica) {
 		return protocol.Errorf(protocol.NotLeaderOrFollower, "")
 	}

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rs/zerolog"
+
 	"github.com/chronik-go/chronik/chroniktest/testcluster"
 	"github.com/chronik-go/chronik/storage/datadir"
 	"github.com/chronik-go/chronik/storage/vfs"
@@ -169,8 +171,10 @@ func TestAnOlderCopyOfAShardIsRecognized(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		c.must(n.Kill())
 		replace(n.Disk, older, "/disk2")
-		if err := n.Start(); err == nil || !strings.Contains(err.Error(), "/disk2 is an older copy") {
-			t.Fatalf("got %v, want a refusal of the older copy", err)
+		log := new(testcluster.Log)
+		n.Log = zerolog.New(log)
+		if c.must(n.Start()); !log.Has("disk has failed", "/disk2 is an older copy") {
+			t.Fatalf("got %s, want the older copy to stay offline", log)
 		}
 	})
 }

@@ -297,7 +297,7 @@ var (
 	noRoom   = []string{"no space left on device"}
 	troubled = []string{
 		`^disk is nearly full; refusing new data$`, `^disk is full; the write-ahead log refuses new entries$`,
-		`^write-ahead log has failed; stopping the node$`, `^node stops serving clients$`,
+		`^write-ahead log has failed$`, `^node stops serving clients$`,
 		`^chronik stopped after an error$`,
 		`^cannot release files of the write-ahead log$`,
 	}

@@ -108,8 +108,10 @@ func (w *world) leftovers(place history.Place, p image.Partition) string {
 // stores reports whether a node has a directory that names its topic. A power loss before the first checkpoint of
 // a replica can leave a directory without that name, which the node must not delete.
 func (n *node) stores(place history.Place) bool {
-	_, err := partitionlog.TopicIDOf(n.disk.mem, "/data/topics/"+nameOf(place))
-	return err == nil
+	return slices.ContainsFunc(n.world.options.shardDirs(), func(dir string) bool {
+		_, err := partitionlog.TopicIDOf(n.disk.mem, dir+"/topics/"+nameOf(place))
+		return err == nil
+	})
 }
 
 func (w *world) anyLost(nodes []int32) bool {

@@ -27,6 +27,9 @@ type disk struct {
 	full    bool                   // there is no room
 	foreign int64                  // bytes of other programs; with any, the disk has sharedDiskBytes
 	faulted bool                   // a fault has hit this process, which may therefore shut down
+
+	further diskFault
+	written func(name string) // is called for a write to the mount point of further
 }
 
 func newDisk() *disk { return &disk{mem: vfs.NewMem()} }
@@ -54,6 +57,9 @@ func (d *disk) view() vfs.FS {
 	return vfs.NewFaulty(below, func(op vfs.Op) error {
 		if d.number != number || d.gone {
 			return errOff
+		}
+		if err := d.further.inject(op, d.written); err != nil {
+			return err
 		}
 		return d.inject(op)
 	})

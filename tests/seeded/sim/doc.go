@@ -8,6 +8,7 @@
 //	go test ./tests/seeded/sim -run TestRegistrySeeds -seeds 100         the schema registry under faults
 //	go test ./tests/seeded/sim -run TestPolicySeeds -seeds 100           nodes with random files
 //	go test ./tests/seeded/sim -run TestHealthSeeds -seeds 100           disks, actors and links that hang
+//	go test ./tests/seeded/sim -run TestDiskSeeds -seeds 100             nodes with several disks, which fail
 //	go test -tags simbugs -run Planted ./tests/seeded/sim                do the checks find planted bugs?
 //	make sim                                                      new seeds for SIMTIME, on all CPUs
 //	make sim SIMTIME=6m SIM="-nodes 3"                            only clusters of three nodes

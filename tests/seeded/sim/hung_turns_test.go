@@ -67,7 +67,7 @@ func (i *injector) isSlow(who kit.Address) bool {
 
 // run runs a turn until it ends or hangs.
 func (i *injector) run(who kit.Address, turn func()) {
-	if !i.process.node.disk.hung && !i.isSlow(who) && i.trapFor(who) == nil {
+	if disk := i.process.node.disk; !disk.hung && !disk.further.holds(who) && !i.isSlow(who) && i.trapFor(who) == nil {
 		turn()
 		return
 	}
@@ -105,6 +105,7 @@ func (i *injector) intercept(who kit.Address, message any) {
 			i.sleep(i.process.node.world.scheduler.between(disk.slow/2, disk.slow*3/2))
 		}
 		i.hangWhile(func() bool { return disk.hung && (i.syncing[kind] || walactor.IsWriter(kind.actor)) })
+		i.hangWhile(func() bool { return disk.further.holds(who) })
 	}
 	i.current = kind // Other turns may have run meanwhile.
 }

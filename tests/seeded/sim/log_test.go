@@ -46,6 +46,9 @@ func (e logWatcher) Write(line []byte) (int, error) {
 	if n := e.process.node; bytes.Contains(line, damaged) && !n.everTouched && !n.disk.gone {
 		w.violate("node %d: %s", n.id, line)
 	}
+	if bytes.Contains(line, []byte(`"disk has failed;`)) {
+		w.exposure[disksFailed]++
+	}
 	if bytes.Contains(line, []byte("cannot write to a dead-letter topic")) {
 		w.droppedDeadLetters = true
 	}

@@ -25,6 +25,8 @@ type nemesis struct {
 	done  map[string]int // how often each was done
 	all   []fault
 	away  *node // who is cut off until somebody has voted; nil: nobody waits for a vote
+
+	diskStruck bool // see strikeDisk
 }
 
 // fault is a kind of fault that the nemesis can inject.
@@ -78,6 +80,8 @@ func newNemesis(w *world) *nemesis {
 		return f.name == diskLost || f.name == reassignment || f.name == morePartitions
 	})
 	switch {
+	case w.options.shards > 0:
+		n.all = slices.Concat(ofMachines, furtherDiskFaults())
 	case w.options.people:
 		n.all = slices.Concat(ofMachines, operatorActions(&w.options))
 	case w.options.hangs && slices.ContainsFunc(w.options.topics, func(t topic) bool { return t.replicas == 1 }):

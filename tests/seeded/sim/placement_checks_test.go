@@ -11,6 +11,7 @@ import (
 const (
 	leaderMove  = "leader"
 	witnessMove = "witness"
+	renewalMove = "renewal"
 )
 
 // partitionsOf iterates over all partitions of an image, including those of internal topics.
@@ -39,6 +40,8 @@ func (w *world) checkMoves(before, after *image.Image) {
 			if fault := forbiddenMove(before, after, old, p); fault != "" {
 				w.violate("the move of %s from %v to %v for %v %s", nameOf(place), targetOf(old), targetOf(p), p.Reason, fault)
 			}
+		case w.options.shards > 0 && slices.Equal(p.Brokers(), old.Brokers()) && !slices.Equal(p.Replicas, old.Replicas):
+			w.countMove(renewalMove, place, p)
 		case p.Witness != old.Witness:
 			w.countMove(witnessMove, place, p)
 		case p.Preferred().Broker() != old.Preferred().Broker():

@@ -109,6 +109,9 @@ func (o *options) again() string {
 	if o.hangs {
 		test = "TestHealthSeeds"
 	}
+	if o.shards > 0 {
+		test = "TestDiskSeeds"
+	}
 	if o.registry {
 		test = "TestRegistrySeeds"
 	}

@@ -46,6 +46,7 @@ type options struct {
 	registry     bool   // the run belongs to TestRegistrySeeds
 	randomFiles  bool   // the run belongs to TestPolicySeeds
 	hangs        bool   // the run belongs to TestHealthSeeds
+	shards       int    // on each of three disks, in TestDiskSeeds; 0: the nodes have only their data directory
 	noGroup      bool   // there is no consumer group, whose heartbeats cannot be slowed down
 	largeFiles   bool   // the nodes keep the default sizes of their files
 	minISR       string // min.insync.replicas of the topics; "": the default

@@ -32,6 +32,8 @@ func Auditor(recorder *audit.Recorder, now func() time.Time) func(by admin.Calle
 			}
 		case admin.Acknowledge:
 			event.Resources = []string{fmt.Sprintf("LOSS:%d", m.Through)}
+		case admin.GiveUpDisk:
+			event.Resources = []string{"DISK:" + m.Dir}
 		case admin.StartScrub:
 			event.Resources = []string{fmt.Sprintf("BROKER:%d", m.Node)}
 		case admin.AddNode:

@@ -27,16 +27,18 @@ type Changer struct {
 	current              *metadata.Current
 	report               *report.Reporter
 	metadata, reconciler kit.Address
+	partitions           kit.Address
 
 	left     context.Context // done when this node has left the cluster
 	markLeft context.CancelFunc
 	asked    atomic.Pointer[time.Time] // when a request last concerned this node
 }
 
-// New returns the Changer of the node that has these two actors.
-func New(system *kit.System, node *report.Reporter, metadata, reconciler kit.Address) *Changer {
+// New returns the Changer of the node that has these actors.
+func New(system *kit.System, node *report.Reporter, metadata, reconciler, partitions kit.Address) *Changer {
 	c := &Changer{
 		system: system, current: node.Current, report: node, metadata: metadata, reconciler: reconciler,
+		partitions: partitions,
 	}
 	c.left, c.markLeft = context.WithCancel(context.Background())
 	return c
@@ -44,8 +46,11 @@ func New(system *kit.System, node *report.Reporter, metadata, reconciler kit.Add
 
 // Change carries out a request of the admin API, such as admin.AddNode.
 func (c *Changer) Change(ctx context.Context, change any) error {
-	if m, is := change.(admin.Acknowledge); is { // A standalone node can lose data too.
+	switch m := change.(type) { // A standalone node can lose data too.
+	case admin.Acknowledge:
 		return c.submit(ctx, controller.AcknowledgeLosses(m.Through))
+	case admin.GiveUpDisk:
+		return c.giveUp(ctx, m)
 	}
 	if c.report.Peers == nil {
 		return errStandalone

@@ -1,0 +1,115 @@
+package report
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/chronik-go/chronik/actors/ops/admin"
+	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/storage/datadir"
+	"github.com/chronik-go/chronik/storage/shard"
+)
+
+// OfflineDisks returns why each further disk that has failed or hangs is offline, by its path.
+func (r *Reporter) OfflineDisks() map[string]string {
+	offline := map[string]string{}
+	for _, s := range r.unwellDisks() {
+		if err := s.Offline(); err != nil && !errors.Is(err, shard.ErrReplaced) {
+			offline[s.Disk] = reasonOf(err)
+		}
+	}
+	return offline
+}
+
+// unwellDisks returns a shard of each further disk that is offline or slow.
+func (r *Reporter) unwellDisks() (disks []*shard.Shard) {
+	if r.Shards == nil {
+		return nil
+	}
+	for _, s := range slices.Concat(r.Shards.All(), r.Shards.Unopened()) {
+		same := func(other *shard.Shard) bool { return other.Condition == s.Condition }
+		if (s.Offline() != nil || s.Condition.Slow()) && !slices.ContainsFunc(disks, same) {
+			disks = append(disks, s)
+		}
+	}
+	return disks
+}
+
+func reasonOf(err error) string {
+	if refused, is := errors.AsType[*datadir.RefusedError](err); is {
+		return strings.Replace(err.Error(), refused.Error(), refused.Dir+" "+refused.Reason, 1)
+	}
+	return err.Error()
+}
+
+// diskAlarms lists the further disks that are offline or slow.
+func (r *Reporter) diskAlarms() (alarms []admin.Alarm) {
+	for _, s := range r.unwellDisks() {
+		alarm := admin.Alarm{
+			Key: fmt.Sprintf("%s%d%s", admin.OfflineDiskKey, r.Node, s.Disk), Cost: admin.Degraded,
+			Nodes: []int32{r.Node}, AllowsRestart: true,
+		}
+		replicas, alone := r.replicasOn(s.Condition)
+		switch err := s.Offline(); {
+		case err == nil:
+			alarm.Key = fmt.Sprintf("%sdisk-slow/%d%s", admin.ReportedKey, r.Node, s.Disk)
+			alarm.Text = fmt.Sprintf("the disk %s of node %d is much slower than the others", s.Disk, r.Node)
+			alarm.Advice = "see what else uses that disk, and whether it is failing; its leaders move away"
+			alarms = append(alarms, alarm)
+			continue
+		case errors.Is(err, shard.ErrReplaced) && replicas == 0:
+			continue
+		case errors.Is(err, shard.ErrStalled):
+			alarm.Text = fmt.Sprintf("the disk %s of node %d hangs", s.Disk, r.Node)
+			alarm.Advice = "check that disk and the kernel's log; its replicas return if it answers in time"
+		default:
+			alarm.Text = fmt.Sprintf("the disk %s of node %d has failed: %s", s.Disk, r.Node, reasonOf(err))
+			alarm.Advice = failedDiskAdvice(s.Disk, r.Node, replicas, alone)
+		}
+		if replicas > 0 {
+			alarm.Consequences = []string{fmt.Sprintf("%d of the node's replicas are offline", replicas)}
+		} else {
+			alarm.Cost = admin.Attention
+		}
+		if alone > 0 {
+			alarm.Cost = admin.Outage
+		}
+		alarms = append(alarms, alarm)
+	}
+	return alarms
+}
+
+func failedDiskAdvice(disk string, node int32, replicas, alone int) string {
+	const back = "bring the disk back and restart the node"
+	switch {
+	case replicas == 0:
+		return "no replica is on it; " + back + ", replace it, or take it out of data_dirs; see " +
+			"docs/operate/disks.md#replace-a-disk"
+	case alone > 0:
+		return fmt.Sprintf("%s, or accept the loss of %d partitions without another replica with "+
+			"chronik-server disk give-up %d %s --force", back, alone, node, disk)
+	}
+	return fmt.Sprintf("%s; otherwise its replicas are replaced after reconciler.repair_after, or now with "+
+		"chronik-server disk give-up %d %s", back, node, disk)
+}
+
+// replicasOn counts the replicas on a disk, and those of them whose partitions have no other one.
+func (r *Reporter) replicasOn(disk *shard.Condition) (replicas, alone int) {
+	current := r.Current.Image()
+	r.Table.Each(func(topic *partition.Topic) bool {
+		for _, replica := range topic.Replicas {
+			if replica == nil || cmp.Or(partition.ShardOf(replica), r.Shards.Home()).Condition != disk {
+				continue
+			}
+			replicas++
+			if p, found := current.TopicByID(topic.ID).Partition(replica.Partition); found && len(p.Original()) == 1 {
+				alone++
+			}
+		}
+		return true
+	})
+	return replicas, alone
+}

@@ -1,0 +1,88 @@
+package replicamanager
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata/controller"
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/storage/shard"
+)
+
+// GiveUpDisk replaces the replicas on a failed disk of this node by empty ones on its other disks, as far as
+// controller.QuorumCheck.PlanGiveUp allows. It is answered with DiskGivenUp, and can be repeated.
+type GiveUpDisk struct {
+	Disk    string // an entry of data_dirs
+	Force   bool   // even if acknowledged records are lost
+	ReplyTo kit.Address
+}
+
+// Refuse implements kit.Request.
+func (m GiveUpDisk) Refuse(err error) { m.ReplyTo.Tell(DiskGivenUp{Err: err}) }
+
+// DiskGivenUp answers GiveUpDisk.
+type DiskGivenUp struct {
+	Needed  []BlockedPartition // those whose last copy of some records may be on the disk
+	Waiting []BlockedPartition
+	Err     error
+}
+
+// IsReply implements kit.Reply.
+func (DiskGivenUp) IsReply() {}
+
+var errGiveUpFormat = errors.New("a disk can be given up once all nodes run this version or a newer one")
+
+func (a *Actor) onGiveUpDisk(c *kit.Context, m GiveUpDisk) {
+	failed := func(s *shard.Shard) bool { return s.Disk == m.Disk && s.Failure() != nil }
+	switch shards := a.options.Shards; {
+	case a.image == nil || !a.registered():
+		m.Refuse(errNoCluster)
+	case len(a.recovery.checks) >= maxChecks:
+		m.Refuse(errTooManyChecks)
+	case !slices.ContainsFunc(slices.Concat(shards.All(), shards.Unopened()), failed):
+		m.Refuse(fmt.Errorf("node %d has no failed disk %s; chronik-server disk list shows its disks",
+			a.options.NodeID, m.Disk))
+	case !a.image.Reads(image.PolicyFormat):
+		m.Refuse(errGiveUpFormat)
+	default:
+		partitions := slices.DeleteFunc(a.heldBy(a.options.NodeID), func(held checkedPartition) bool {
+			replica := a.local(held.partition.Group)
+			return replica == nil || !a.matches(replica, held.partition) || !failed(partition.ShardOf(replica))
+		})
+		a.startCheck(c, &quorumCheck{partitions: partitions, giveUp: &m})
+	}
+}
+
+// decideGiveUp is quorumCheck.decide for a GiveUpDisk.
+func (a *Actor) decideGiveUp(i *quorumCheck) (requests []controller.ForceReconfigure) {
+	for _, checked := range i.partitions {
+		topic := a.image.TopicByID(checked.topic)
+		p, found := topic.Partition(checked.partition.Index)
+		replica, _ := checked.partition.ReplicaOn(a.options.NodeID)
+		if !found || p.Group != checked.partition.Group || !slices.Contains(p.Replicas, replica) {
+			continue
+		}
+		check := controller.QuorumCheck{Image: a.image, Partition: p, States: i.states[p.Group], Alive: a.available}
+		plan := check.PlanGiveUp(replica, i.giveUp.Force)
+		blocked := BlockedPartition{Topic: topic.Name, Partition: p.Index, For: plan.Waits}
+		switch {
+		case plan.NeedsOperator:
+			i.needed = append(i.needed, blocked)
+		case plan.GivenUp == 0:
+			i.answer.Waiting = append(i.answer.Waiting, blocked)
+		default:
+			a.recovery.givenUp[p.Group] = true
+			requests = i.request(requests, checked.topic, plan.Reconfiguration)
+		}
+	}
+	return requests
+}
+
+// adopts reports whether a replica needs the log that the former group of its partition has on this node. If
+// the manager forgets a disk that was given up, the replica stays offline until the operator repeats that.
+func (a *Actor) adopts(p image.Partition, id image.ReplicaID) bool {
+	return id.Founder() && !id.Witness() && len(p.Former) > 0 && !a.recovery.givenUp[p.Former[0]]
+}
