@@ -21,6 +21,7 @@
 //
 // The tests open each recording with the code of the working tree and compare its report with the recorded
 // one. They run in virtual time that starts at the time of the recording, so nothing in it ever expires.
+// disks_test.go also opens them with further disks.
 //
 // Recordings never change: a version that cannot open them cannot open somebody's data. This command adds
 // those of a new release and checks them. It needs the sources of that release, which write the event store:

@@ -57,6 +57,7 @@ type recording struct {
 	want         string // what the older version reported
 	release      string
 	env          []string // in addition to settings
+	sharded      bool     // Each node gets a second disk, and two shards on each disk.
 }
 
 // extended reports whether the recording has what came with release 0.3.0: see the package comment.
@@ -130,6 +131,9 @@ func (r recording) load(t *testing.T, file string) config.Config {
 	loaded, _, err := config.Load(config.Source{Path: file, Text: text, Environ: env})
 	must(t, err)
 	loaded.DataDir = filepath.Join(r.dir, loaded.DataDir)
+	if r.sharded {
+		loaded.DataDirs, loaded.Storage.Shards = loaded.DataDir+"-disk2", 2
+	}
 	return loaded
 }
 

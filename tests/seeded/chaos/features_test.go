@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -43,6 +44,7 @@ func (s *scenario) useFeatures(n *node) {
 		func(ctx context.Context) { useEmbedded(ctx, running) },
 		func(ctx context.Context) { _ = sharedlogtest.Seal(ctx, running) },
 		func(ctx context.Context) { _ = n.get(ctx, "/metrics") },
+		func(ctx context.Context) { s.moveReplica(ctx, n) },
 		func(ctx context.Context) { s.joinGroup(ctx, kgo.ShareGroup("workers")) },
 		func(ctx context.Context) {
 			client := s.world.httpClient()
@@ -104,4 +106,20 @@ func useEmbedded(ctx context.Context, running *broker.Running) {
 	_, _ = kit.Ask[broker.Responded](ctx, system, root, func(replyTo kit.Address) any {
 		return broker.Request{Body: request, ReplyTo: replyTo}
 	})
+}
+
+// moveReplica has a node with a further disk move a replica there.
+func (s *scenario) moveReplica(ctx context.Context, n *node) {
+	if n.Config.DataDirs == "" {
+		return
+	}
+	admin := kadm.NewClient(s.world.client())
+	defer admin.Close()
+	dirs, _ := admin.DescribeBrokerLogDirs(ctx, n.id, nil)
+	if sorted := dirs.Sorted(); len(sorted) == 2 && len(sorted[0].Topics) > 0 { // data_dir has the shorter name.
+		all := sorted[0].Topics.Sorted()
+		last := all[len(all)-1]
+		_, _ = admin.AlterBrokerReplicaLogDirs(ctx, n.id,
+			kadm.AlterReplicaLogDirsReq{sorted[1].Dir: {last.Topic: {last.Partition: {}}}})
+	}
 }

@@ -1,6 +1,7 @@
 package chaos
 
 import (
+	"regexp"
 	"strings"
 	"time"
 )
@@ -23,7 +24,7 @@ func unitOf(path string) (unit string, most allowance) {
 		return strings.Join(parts[:3], "/"), allowance{2, 30 * time.Second}
 	case len(parts) > 2 && parts[1] == "partitions" && parts[2] != "cleaner":
 		return strings.Join(parts[:3], "/"), allowance{3, 30 * time.Second}
-	case path == "broker/storage/janitor", path == "broker/storage/sorter", path == "broker/storage/scrubber":
+	case isStorageWorker(path):
 		return path, allowance{3, time.Minute}
 	case len(parts) == 2:
 		return path, allowance{3, time.Minute}
@@ -71,4 +72,10 @@ func (b *budgets) spend(path string, now time.Time) {
 
 // isFatal reports whether a node stops by its own rules when an actor of this kind has failed: the root, and
 // what it cannot trust any more.
-func isFatal(kind string) bool { return kind == "broker" || kind == "storage" || kind == "storage/wal" }
+func isFatal(kind string) bool {
+	kind = strings.TrimPrefix(kind, "disks/") // The further shards of a campaign are on the disk of data_dir.
+	return kind == "broker" || kind == "disks" || kind == "storage" || kind == "storage/wal"
+}
+
+// isStorageWorker reports whether an actor is one that the owner of a shard rebuilds.
+var isStorageWorker = regexp.MustCompile(`^broker/(storage|disks/storage-\d+)/(janitor|sorter|scrubber)$`).MatchString

@@ -45,7 +45,9 @@ type subject struct {
 func newSubject(t *testing.T, where site) *subject {
 	s, disk := new(subject), vfs.NewMem()
 	s.scenario = newScenario(t, 3, func(n *node) {
-		enableFeatures(n, disk)
+		if enableFeatures(n, disk); where == onFurtherDisk {
+			n.Config.DataDirs = n.Config.DataDir + "-disk2"
+		}
 		n.Config.Limits.ExitAfterHang = serviceLimit // An exit is too late to help, but is still seen.
 		n.world.trace = s.trace
 	})
@@ -157,11 +159,16 @@ func survey(t *testing.T, where site) map[string][]sighting {
 		byKind[seen.kind], alive[kind] = append(byKind[seen.kind], seen), true
 	}
 	for _, kind := range drawnKinds(t) {
-		if !alive[kind] {
+		if !alive[kind] && needsFurtherDisk(kind) == (where == onFurtherDisk) {
 			t.Errorf("%s: actors/doc.go draws %s, but no such actor ran; give it work in useFeatures", where, kind)
 		}
 	}
 	return byKind
+}
+
+// needsFurtherDisk reports whether a kind of actor runs only at the site onFurtherDisk.
+func needsFurtherDisk(kind string) bool {
+	return strings.HasPrefix(kind, "disks") || kind == "partitions.mover"
 }
 
 // drawnKinds returns the kinds below the root in the drawing of actors/doc.go.

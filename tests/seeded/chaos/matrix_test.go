@@ -30,7 +30,7 @@ var matrixSample = []string{
 	"raft.group@leader/wake/elsewhere", "raft.group@metadata/hang/controller", "raft.link/hang/elsewhere",
 	"raft.group.applier@leader/wake/controller", "raft.group.applier@leader/lose/elsewhere",
 	"groups.coordinator/wake/elsewhere", "transactions.coordinator/hang/controller",
-	"listener.conn/hang/elsewhere", "listener.conn.fetch/panic/elsewhere",
+	"listener.conn/hang/elsewhere", "listener.conn.fetch/panic/elsewhere", "disks.storage.wal/panic/disk",
 }
 
 // matrixCase is one fault in one kind of actor.
@@ -45,8 +45,11 @@ type matrixCase struct {
 func TestMatrix(t *testing.T) {
 	t.Parallel()
 	note, names := logWorst(t), map[string]bool{}
-	for _, where := range sites {
+	for _, where := range append(slices.Clone(sites), onFurtherDisk) {
 		byKind := survey(t, where)
+		if where == onFurtherDisk { // The other sites have the other kinds.
+			maps.DeleteFunc(byKind, func(kind string, _ []sighting) bool { return !needsFurtherDisk(kind) })
+		}
 		for _, kind := range slices.Sorted(maps.Keys(byKind)) {
 			for _, c := range matrixCases(byKind[kind]) {
 				name := fmt.Sprintf("%s/%s/%s", kind, c.name, where)

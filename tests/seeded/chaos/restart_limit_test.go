@@ -32,7 +32,7 @@ func endingOf(path string) (ending, int) {
 		return offline, 6
 	case len(parts) == 3 && parts[1] == "partitions" && parts[2] != "cleaner":
 		return rebuilt, 6
-	case path == "broker/storage/janitor", path == "broker/storage/sorter", path == "broker/storage/scrubber":
+	case isStorageWorker(path):
 		return stops, 6
 	case len(parts) == 2:
 		return stops, 11

@@ -42,6 +42,9 @@ type site string
 
 const onController, elsewhere site = "controller", "elsewhere"
 
+// onFurtherDisk is like onController, in a cluster whose nodes have two disks.
+const onFurtherDisk site = "disk"
+
 var sites = []site{onController, elsewhere}
 
 // newScenario starts the nodes, after prepare has seen each of them, and creates the topics.
@@ -88,7 +91,9 @@ func (s *scenario) manage(n *node, wipes <-chan struct{}) {
 			case <-ctx.Done():
 				return
 			case <-wipes:
-				n.Config.DataDir += "-new"
+				if n.Config.DataDir += "-new"; n.Config.DataDirs != "" {
+					n.Config.DataDirs += "-new"
+				}
 			case <-n.Failed():
 				s.exits.Add(1)
 				s.t.Logf("node %d exits: %v", n.id, n.Failure())

@@ -55,7 +55,7 @@ func seedOf(t *testing.T) uint64 {
 var spared = map[string]string{}
 
 // TestSupervisorRepairsEveryKind crashes every kind of actor before, in the middle of and after each type of
-// message that it handles, and checks the history.
+// message that it handles, and checks the history. In every second lane the nodes have two shards.
 func TestSupervisorRepairsEveryKind(t *testing.T) {
 	t.Parallel()
 	seed := seedOf(t)
@@ -70,7 +70,12 @@ func TestSupervisorRepairsEveryKind(t *testing.T) {
 				t.Run(fmt.Sprint(lane+1), func(t *testing.T) {
 					inVirtualTime(t, func(t *testing.T) {
 						random := rand.New(rand.NewPCG(seed, uint64(size*lanes+lane)))
-						newCampaign(t, size, random, results).runLane(lane, seen)
+						w := newWorldOf(t, size)
+						for _, n := range w.nodes {
+							n.Config.Storage.Shards = int32(1 + lane%2)
+						}
+						w.found(w.nodes)
+						newCampaignOn(w, random, results).runLane(lane, seen)
 					})
 				})
 			}

@@ -88,14 +88,16 @@ func (h *history) awaitErasure() (leaks []string) {
 	time.Sleep(time.Until(end))
 	for _, n := range h.Nodes {
 		h.checkCopied(n)
-		h.must(sharedlogtest.EachFile(n.Disk, "/data", func(name string, data []byte) {
-			erased := slices.DeleteFunc(marksIn(data), func(mark int) bool {
-				return mark > last || slices.Contains(served, mark)
-			})
-			if len(erased) > 0 {
-				leaks = append(leaks, fmt.Sprintf("node %d, %s: %v", n.Config.NodeID, name, slices.Compact(erased)))
-			}
-		}))
+		for _, disk := range n.Config.Disks() {
+			h.must(sharedlogtest.EachFile(n.Disk, disk, func(name string, data []byte) {
+				erased := slices.DeleteFunc(marksIn(data), func(mark int) bool {
+					return mark > last || slices.Contains(served, mark)
+				})
+				if len(erased) > 0 {
+					leaks = append(leaks, fmt.Sprintf("node %d, %s: %v", n.Config.NodeID, name, slices.Compact(erased)))
+				}
+			}))
+		}
 	}
 	h.readAll()
 	return leaks

@@ -4,7 +4,7 @@
 // unique mark. Values are written beside a topic that keeps everything, and removed by compaction, retention,
 // DeleteRecords and the deletion of topics, while nodes restart and lose power. A value that is no longer
 // served must then leave all disks in time, all others must stay intact, and no node may copy more bytes than
-// were produced.
+// were produced. With an odd seed, each node has two disks or two shards.
 //
 //	go test ./tests/seeded/erasure -run TestSeeds -seeds 1000          many histories
 //	go test ./tests/seeded/erasure -run TestSeeds -seed 7 -seeds 1     one history

@@ -77,6 +77,12 @@ func newHistory(t *testing.T, seed uint64) *history {
 		s.Storage.SortRate = max(s.Storage.SortRate, 1<<20) // Compaction waits for sorting.
 		s.Log.RetentionCheckInterval, s.Log.CompactionCheckInterval = time.Second, time.Second
 		s.Log.CompactionMemory = 1 << 20
+		switch seed % 4 {
+		case 1:
+			s.DataDirs = "/disk2"
+		case 3:
+			s.Storage.Shards = 2
+		}
 		h.prepare(n)
 	})
 	h.client = h.Client(t, kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.WithHooks(h),

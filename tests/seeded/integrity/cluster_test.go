@@ -55,13 +55,16 @@ type node struct {
 }
 
 // newCluster returns stopped nodes with empty disks.
-func newCluster(t *testing.T, size int) *cluster {
+func newCluster(t *testing.T, l layout) *cluster {
 	c := &cluster{
 		t: t, bucket: vfs.NewMem(), model: model{},
 		random: rand.New(rand.NewPCG(*seed, uint64(crc32.ChecksumIEEE([]byte(t.Name()))))),
 	}
-	members := testcluster.New(size, configure)
+	members := testcluster.New(l.size, configure)
 	for _, member := range members.Nodes {
+		if l.sharded {
+			member.Config.DataDirs, member.Config.Storage.Shards = furtherDisk, 2
+		}
 		disk := &damage.Disk{Mem: member.Disk}
 		c.nodes = append(c.nodes, &node{Node: member, id: member.Config.NodeID, disk: disk})
 	}

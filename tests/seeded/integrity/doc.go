@@ -4,7 +4,8 @@
 // file each fault of package damage, on a running and on a stopped node. The node is a leader or a follower
 // among three, or a single node. Raw fetches are compared with what was written, so no client hides a wrong
 // byte. Three nodes must repair everything without a command. A single node may lose only the batches that
-// were hit, must name them, and must be healthy after a salvage.
+// were hit, must name them, and must be healthy after a salvage. TestMatrixOfShards does the same for the
+// files of further shards and disks, where lost parts of a WAL need a salvage in a cluster too.
 //
 //	go test ./tests/seeded/integrity -timeout 1h                           all cases; -short runs a sample
 //	go test ./tests/seeded/integrity -timeout 1h -seed 7                   other files and positions

@@ -37,19 +37,28 @@ type fixture struct {
 	end    time.Time
 }
 
-// fixtures has the fixture for each number of nodes.
-var fixtures = map[int]*fixture{1: {}, 3: {}}
+// layout describes the nodes of a cluster.
+type layout struct {
+	size    int
+	sharded bool // Each has two disks with two shards.
+}
+
+var single, three = layout{size: 1}, layout{size: 3}
+
+var fixtures = map[layout]*fixture{single: {}, three: {}, {1, true}: {}, {3, true}: {}}
 
 // onFixture runs a test in virtual time, with stopped nodes on clones of a fixture's disks.
-func onFixture(t *testing.T, size int, test func(*cluster)) {
-	f := fixtures[size]
-	f.once.Do(func() { inVirtualTime(t, func(t *testing.T) { f.build(newCluster(t, size)) }) })
+func onFixture(t *testing.T, size int, test func(*cluster)) { onLayout(t, layout{size: size}, test) }
+
+func onLayout(t *testing.T, l layout, test func(*cluster)) {
+	f := fixtures[l]
+	f.once.Do(func() { inVirtualTime(t, func(t *testing.T) { f.build(newCluster(t, l)) }) })
 	if f.model == nil {
 		t.Fatal("the workload has failed")
 	}
 	inVirtualTime(t, func(t *testing.T) {
 		time.Sleep(time.Until(f.end))
-		c := newCluster(t, size)
+		c := newCluster(t, l)
 		c.bucket = f.bucket.DurableClone()
 		for i, n := range c.nodes {
 			n.disk.Mem = f.disks[i].DurableClone()

@@ -28,14 +28,15 @@ const newestWAL = "wal:N.wal@newest"
 
 // site is the node that is damaged.
 type site struct {
-	role         string
-	size, victim int // the number of nodes, and an index into them
-	stopped      bool
+	role string
+	layout
+	victim  int // an index into the nodes
+	stopped bool
 }
 
 var sites = []site{
-	{"leader", 3, 0, false}, {"follower", 3, 2, false}, {"single", 1, 0, false},
-	{"follower", 3, 2, true}, {"single", 1, 0, true}, {"leader", 3, 0, true},
+	{"leader", three, 0, false}, {"follower", three, 2, false}, {"single", single, 0, false},
+	{"follower", three, 2, true}, {"single", single, 0, true}, {"leader", three, 0, true},
 }
 
 func (s site) String() string {
@@ -53,6 +54,9 @@ func (s site) prepare(c *cluster, killed bool) (*node, map[string][]string) {
 	} else if s.stopped {
 		c.stop(n)
 	}
+	if s.sharded {
+		return n, surveyShards(n)
+	}
 	return n, damage.Survey(n.disk.Mem, n.Config.DataDir)
 }
 
@@ -60,19 +64,23 @@ func (s site) prepare(c *cluster, killed bool) (*node, map[string][]string) {
 func (s site) survey(t *testing.T) map[string][]bool {
 	kinds := map[string][]bool{}
 	for _, killed := range slices.Compact([]bool{false, s.stopped}) {
-		onFixture(t, s.size, func(c *cluster) {
+		onLayout(t, s.layout, func(c *cluster) {
 			_, files := s.prepare(c, killed)
 			for kind := range files {
 				// After a crash, a single node cannot tell damage at the end of its WAL from a torn write.
-				if !killed || s.size > 1 || kind != newestWAL {
+				if !killed || s.size > 1 || !strings.HasSuffix(kind, newestWAL) {
 					kinds[kind] = append(kinds[kind], killed)
 				}
 			}
 		})
 	}
-	for _, kind := range knownKinds {
+	known := knownKinds
+	if s.sharded {
+		known = knownShardKinds
+	}
+	for _, kind := range known {
 		if kinds[kind] == nil && (s.size > 1 || !strings.HasPrefix(kind, "peers.")) {
-			t.Errorf("%v: the workload leaves no %s", s, kind)
+			t.Errorf("%v: the workload leaves no %s, but %v", s, kind, slices.Sorted(maps.Keys(kinds)))
 		}
 	}
 	return kinds
@@ -93,8 +101,8 @@ func (s site) expectOutcome(c *cluster, hit ...stored) {
 
 // TestUndamaged is the control: it passes through all checks of the matrix without a fault.
 func TestUndamaged(t *testing.T) {
-	for _, s := range sites {
-		runCase(t, s.String(), s.size, func(c *cluster) {
+	for _, s := range append(slices.Clone(sites), shardedSites[1]) {
+		runCaseOn(t, fmt.Sprint(s, "/sharded=", s.sharded), s.layout, func(c *cluster) {
 			s.prepare(c, true)
 			s.expectOutcome(c)
 		})
@@ -102,9 +110,13 @@ func TestUndamaged(t *testing.T) {
 }
 
 func runCase(t *testing.T, name string, size int, test func(*cluster)) {
+	runCaseOn(t, name, layout{size: size}, test)
+}
+
+func runCaseOn(t *testing.T, name string, l layout, test func(*cluster)) {
 	t.Run(name, func(t *testing.T) {
 		t.Parallel()
-		onFixture(t, size, test)
+		onLayout(t, l, test)
 	})
 }
 
@@ -118,19 +130,27 @@ func TestMatrix(t *testing.T) {
 				if testing.Short() && draw != j*len(sites)+i {
 					continue
 				}
-				head := (draw+i+j)%3 == 0 // Each fault hits the head of each kind at two sites.
-				runCase(t, fmt.Sprintf("%s/%s/%v", kind, fault, s), s.size, func(c *cluster) {
-					killed := kinds[kind][c.random.IntN(len(kinds[kind]))]
-					if killed {
-						c.t.Log("the node was killed")
-					}
-					n, files := s.prepare(c, killed)
-					c.losesRemoteEpochs = kind == "topics:N.remote" && s.size == 1 && s.stopped
-					s.expectOutcome(c, c.applyToAny(n, fault, files[kind], head)...)
-				})
+				s.runCase(t, kind, fault, kinds[kind], (draw+i+j)%3 == 0) // It hits the head at two sites.
 			}
 		}
 	}
+}
+
+// runCase gives one file of a kind a fault. mayBeKilled is the kind's entry in the survey.
+func (s site) runCase(t *testing.T, kind string, fault damage.Fault, mayBeKilled []bool, head bool) {
+	runCaseOn(t, fmt.Sprintf("%s/%s/%v", kind, fault, s), s.layout, func(c *cluster) {
+		killed := mayBeKilled[c.random.IntN(len(mayBeKilled))]
+		if killed {
+			c.t.Log("the node was killed")
+		}
+		n, files := s.prepare(c, killed)
+		c.losesRemoteEpochs = strings.HasSuffix(kind, "topics:N.remote") && s.size == 1 && s.stopped
+		hit := c.applyToAny(n, fault, files[kind], head)
+		if s.size > 1 {
+			c.maybeSalvageShard(n, kind)
+		}
+		s.expectOutcome(c, hit...)
+	})
 }
 
 // applyToAny is apply for a random file and position.

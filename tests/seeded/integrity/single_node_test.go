@@ -46,7 +46,7 @@ func TestOneBitDoesNotCostAKilledNode(t *testing.T) {
 	positions := map[string]int64{"file-header": 24, "frame-header": 512 + 16, "head": 512 + 200}
 	for part, position := range positions {
 		runCase(t, part, 1, func(c *cluster) {
-			n, files := site{size: 1, stopped: true}.prepare(c, true)
+			n, files := site{layout: single, stopped: true}.prepare(c, true)
 			c.apply(n, damage.FlippedBit, files[newestWAL][0], position)
 			c.expectContained()
 		})
