@@ -62,9 +62,17 @@ groups:
         expr: chronik_disk_full == 1
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} refuses records: its disk is full"
+          summary: "{{ $labels.instance }} refuses records: a disk is full"
           description: "Free or add disk space, or shorten the retention of large topics. Records are taken again as soon as there is space."
           runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operate/troubleshooting.md#the-disk-is-full
+
+      - alert: ChronikDiskFailed
+        expr: chronik_dir_failed == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.dir }} of {{ $labels.instance }} is offline"
+          description: "Its replicas are offline. `chronik-server disk list` names the error. Mount or replace the disk."
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operate/disks.md#a-disk-fails
 
       - alert: ChronikRecordsDamaged
         expr: chronik_damaged_ranges > 0
@@ -138,11 +146,11 @@ groups:
           runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/reference/backups.md#verify-and-monitor-backups
 
       - alert: ChronikDiskFillsUp
-        expr: predict_linear(chronik_disk_free_bytes[1h], 6 * 3600) < 0 and chronik_disk_full == 0
+        expr: (predict_linear(chronik_dir_free_bytes[1h], 6 * 3600) < 0 and chronik_dir_full == 0) or on (instance) (predict_linear(chronik_disk_free_bytes[1h], 6 * 3600) < 0 and chronik_disk_full == 0 unless on (instance) chronik_dir_full)
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "The disk of {{ $labels.instance }} will be full within six hours"
+          summary: "A disk of {{ $labels.instance }} will be full within six hours"
           description: "{{ $value | humanize1024 }}B would be missing by then. Shorten the retention of the topics that grow, or add disk space."
           runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operate/troubleshooting.md#the-disk-is-full
 
@@ -156,11 +164,11 @@ groups:
           runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/reference/erasure.md#what-delays-erasure
 
       - alert: ChronikDiskSlow
-        expr: histogram_quantile(0.99, sum by (instance, le) (rate(chronik_wal_sync_seconds_bucket[5m]))) > 0.05
+        expr: histogram_quantile(0.99, sum by (instance, dir, le) (rate(chronik_dir_wal_sync_seconds_bucket[5m]))) > 0.05 or on (instance) histogram_quantile(0.99, sum by (instance, le) (rate(chronik_wal_sync_seconds_bucket[5m]))) > 0.05
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} waits {{ $value | humanizeDuration }} for its disk"
+          summary: "{{ $labels.instance }} waits {{ $value | humanizeDuration }} for a disk"
           description: "Every write waits for this fsync latency. See what else uses the disk, and whether it fails."
           runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operate/troubleshooting.md#writes-or-reads-are-slow
 

@@ -28,6 +28,9 @@ storage:
   size: 20Gi
   # Kubernetes' default class if it is empty. Local disks are fastest, and nodes replace what a lost one had.
   class: ""
+  # Volumes of each node, all of that size and class: /data, /data-2 and so on (docs/operate/disks.md). Another number
+  # needs the same "kubectl delete statefulset". Drain a volume on all nodes before you lower it.
+  disks: 1
 
 # Half of the memory is for the system's page cache, which serves consumers.
 resources:

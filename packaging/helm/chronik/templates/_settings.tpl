@@ -7,7 +7,7 @@ wrong with them, the first node that gets them says, and the others go on as the
 {{- with $settings.Error }}{{ fail (printf "settings: %s" .) }}{{ end -}}
 {{- $bind := $settings.bind | default dict -}}
 {{- $ours := dict "peers" $settings.peers "node_id" $settings.node_id "data_dir" $settings.data_dir
-  "bind.raft" $bind.raft "bind.metrics" $bind.metrics "kubernetes" $settings.kubernetes -}}
+  "data_dirs" $settings.data_dirs "bind.raft" $bind.raft "bind.metrics" $bind.metrics "kubernetes" $settings.kubernetes -}}
 {{- range $key, $value := $ours -}}
   {{- if $value }}{{ fail (printf "settings: %s comes from the chart: leave it out" $key) }}{{ end -}}
 {{- end -}}

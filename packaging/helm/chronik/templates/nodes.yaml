@@ -1,6 +1,10 @@
 {{- $zones := include "zones.source" . -}}
 {{- $hasProbes := include "imageHasProbes" . -}}
 {{- $stopWait := .Values.stopWaitSeconds | default 3600 | int -}}
+{{- $furtherDisks := list -}}
+{{- range untilStep 2 (add1 (.Values.storage.disks | default 1) | int) 1 -}}
+{{- $furtherDisks = append $furtherDisks (printf "data-%d" .) -}}
+{{- end -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -103,6 +107,10 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.labels['apps.kubernetes.io/pod-index']
+            {{- with $furtherDisks }}
+            - name: CHRONIK_DATA_DIRS
+              value: /{{ join ",/" . }}
+            {{- end }}
             - name: CHRONIK_BIND_METRICS
               value: 0.0.0.0:10001
             - name: CHRONIK_BIND_RAFT
@@ -193,6 +201,9 @@ spec:
           resources: {{- toYaml .Values.resources | nindent 12 }}
           volumeMounts:
             - {name: data, mountPath: /data}
+            {{- range $furtherDisks }}
+            - {name: {{ . }}, mountPath: /{{ . }}}
+            {{- end }}
             # A subPath is not updated in a running container. Otherwise the probes of all nodes would read new
             # settings, such as admin.tls, before their nodes are restarted, and would fail at the same time.
             - {name: configuration, mountPath: /etc/chronik/chronik.toml, subPath: chronik.toml}
@@ -217,13 +228,15 @@ spec:
               - configMap: {name: kube-root-ca.crt}
         {{- end }}
   volumeClaimTemplates:
+    {{- range prepend $furtherDisks "data" }}
     - metadata:
-        name: data
+        name: {{ . }}
       spec:
         accessModes: [ReadWriteOnce]
-        {{- with (.Values.storage).class }}
+        {{- with ($.Values.storage).class }}
         storageClassName: {{ . }}
         {{- end }}
         resources:
           requests:
-            storage: {{ .Values.storage.size }}
+            storage: {{ $.Values.storage.size }}
+    {{- end }}
