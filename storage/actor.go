@@ -194,19 +194,19 @@ func (s *storage) onStarted(c *kit.Context) {
 	c.Log().Info().Str("directory", s.config.Dir).Int("groups", len(groups)).
 		Int64("log", log.Stats().LiveBytes).Dur("took", c.Now().Sub(begun)).Msg("data directory is open")
 	latency, replay := &walactor.Latency{Appends: s.shared.Appends()}, log.ReplayFiles()
-	s.wal = c.Spawn(nameWAL, walactor.Spec(walactor.Config{
+	s.wal = c.Spawn(nameWAL, s.timed(c, nameWAL, walactor.Spec(walactor.Config{
 		Log: s.childLog(c, nameWAL), WAL: log, Metrics: s.config.Metrics,
 		SlowSync: s.config.SlowSync, Latency: latency,
-	}))
-	s.supervise(c, nameJanitor, janitor.Spec(janitor.Config{
+	})))
+	s.supervise(c, nameJanitor, s.timed(c, nameJanitor, janitor.Spec(janitor.Config{
 		Log:             s.childLog(c, nameJanitor),
 		Metrics:         s.config.Metrics,
 		WAL:             s.wal,
 		Space:           s.space,
 		CheckpointBytes: s.config.CheckpointBytes,
 		Limits:          janitor.LimitsFor(s.config.ReserveBytes),
-	}))
-	s.supervise(c, nameSorter, s.sorterSpec(c))
+	})))
+	s.supervise(c, nameSorter, s.timed(c, nameSorter, s.sorterSpec(c)))
 	scrub := scrubber.New(scrubber.Config{
 		Settings: s.config.Scrub, Log: s.childLog(c, nameScrubber), Metrics: s.config.Metrics, FS: s.config.FS,
 		Dir: s.dir, Shared: s.shared, Replay: replay, WAL: s.wal, Janitor: c.Self(),

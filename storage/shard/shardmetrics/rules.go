@@ -28,6 +28,7 @@ var rules = map[string]rule{
 
 // perDir are the metrics of a shard that are also summed for each directory, with the name that they get.
 var perDir = map[string]string{
-	"chronik_wal_bytes_total":  "chronik_dir_wal_bytes_total",
-	"chronik_wal_sync_seconds": "chronik_dir_wal_sync_seconds",
+	"chronik_wal_busy_seconds_total": "chronik_dir_wal_busy_seconds_total",
+	"chronik_wal_bytes_total":        "chronik_dir_wal_bytes_total",
+	"chronik_wal_sync_seconds":       "chronik_dir_wal_sync_seconds",
 }
