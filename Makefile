@@ -165,7 +165,7 @@ measure: bench-short ## print a few figures in real time: bench-short, a failove
 
 sim: ## simulate clusters, repairs and applications for SIMTIME (1m) each, with new seeds, and check that planted bugs are found
 	CHRONIK_SIM_TIME=$(SIMTIME) go test -timeout 0 -count=1 -v -run '^Test(Seeds|ReconcilerSeeds|RegistrySeeds|PolicySeeds|HealthSeeds|DiskSeeds|Applications)$$' ./tests/seeded/sim $(SIM)
-	go test -timeout 0 -count=1 -v -tags simbugs -run '^TestPlanted' ./tests/seeded/sim | grep -v -- '--- PASS: .*/.*/\|=== RUN'
+	go test -timeout 0 -count=1 -v -tags simbugs -run '^TestPlanted' ./tests/seeded/sim ./tests/seeded/powerloss | grep -v -- '--- PASS: .*/.*/\|=== RUN'
 
 sim-hours: ## simulate 10 hours of steady load, then SIMHOURS (1000) virtual hours of faults and repairs, with new seeds
 	CHRONIK_SIM_TIME=24h go test -timeout 0 -count=1 -v -run '^Test(SteadyLoadMovesNothing|LongRuns)$$' ./tests/seeded/sim \

@@ -63,6 +63,7 @@
 //	├─ partitions              replica manager: starts and stops replicas, and runs retention
 //	│  ├─ cleaner              chooses the logs to compact, and sets the rates
 //	│  │  └─ compactor-<n>     compacts one log, or scans those of a shard
+//	│  ├─ mover-<name>         copies one replica to another shard, or removes what it has left there
 //	│  └─ partition-<name>     tracks the leadership and the waiting fetches of one replica
 //	├─ brokers                 sends Kafka requests to other brokers, and serves theirs
 //	│  └─ call-<id>            serves one broker request that waits for other actors or for the disk

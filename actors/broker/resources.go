@@ -25,6 +25,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/policy"
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/actors/partition/mover"
 	"github.com/chronik-go/chronik/actors/partition/refetch"
 	"github.com/chronik-go/chronik/actors/quota"
 	"github.com/chronik-go/chronik/actors/request"
@@ -160,6 +161,7 @@ func (r *resources) prepare(c *kit.Context) (err error) {
 	r.prepareRepairs()
 	r.report.Peers, r.report.Health, r.report.Shards = r.peers, r.health, r.shards
 	r.options.registry.MustRegister(shardmetrics.New(r.shards))
+	r.report.Moves = mover.NewTable(r.shards, r.moveSettings())
 	budget := kit.NewBudget(int64(settings.Limits.RequestMemory))
 	sessions := fetch.NewSessions(int(settings.Limits.FetchSessions), kit.Random.Uint32())
 	sessions.Keep(r.memory.cache)
@@ -282,6 +284,7 @@ func (r *resources) env() *request.Env {
 		ListenersOf:   func(user string) []string { return r.security.listenerUsers.ListenersOf(user) },
 	}
 	request.RecordActivity(env)
+	request.SetMoves(env, r.report.Moves)
 	env.Audit = audit.NewRecorder(r.child(nameAudit))
 	env.Quotas = quota.New(func() *quotas.Set { return r.current.Image().Quotas() }, quota.Options{
 		Now: r.system.Now, Metrics: r.options.registry,

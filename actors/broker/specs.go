@@ -151,6 +151,7 @@ func (r *resources) partitionsSpec() kit.Spec {
 		Current:    r.current,
 		Raft:       r.child(nameRaft),
 		Shards:     r.shards,
+		Moves:      r.report.Moves,
 		Partitions: r.partitions,
 		Deleted:    r.current.DeletedGroup,
 		Configure: func(i *image.Image, topic *image.Topic) *partition.Config {

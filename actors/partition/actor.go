@@ -82,7 +82,11 @@ func (a *Actor) onStarted(c *kit.Context) {
 		return
 	}
 	replica, options := a.replica, a.options
-	c.Guard(func() { replica.started.Store(false) })
+	c.Guard(func() {
+		replica.started.Store(false)
+		replica.stopped.Store(false)
+		replica.holding.Store(false)
+	})
 	a.options.Raft.Tell(raftactor.Start{
 		Spec: raftactor.Spec{
 			Group: replica.Group, Name: replica.Name(), Replica: replica.ID, Storage: StorageOf(options.Shard),
@@ -253,6 +257,7 @@ func (a *Actor) onGroupStopped(c *kit.Context, m raftactor.Stopped) {
 	} else if err == nil && !a.keepLog {
 		c.Guard(func() { err = a.replica.removeLog(a.options.FS) })
 	}
+	c.Guard(func() { a.replica.stopped.Store(m.Err == nil) })
 	c.Parent().Tell(Deleted{Replica: a.replica, Err: err})
 	c.Stop(c.Self())
 }

@@ -225,6 +225,9 @@ func (m *Machine) Lead(term uint64) applier.Preparer {
 
 // Capture implements applier.Machine.
 func (m *Machine) Capture() (func() ([]byte, error), error) {
+	if m.replica.holding.Load() {
+		return nil, nil
+	}
 	flush, err := m.log.Capture()
 	if err != nil {
 		return nil, err

@@ -121,8 +121,8 @@ type SetMembers struct {
 }
 
 // Delete removes the replica: its Raft group gets a tombstone in the WAL and its files are deleted. With
-// Yield both are kept for the replica that adopts the log in an unclean recovery. The actor stops
-// afterwards.
+// Yield both are kept: for the replica that adopts the log in an unclean recovery, or for a move to another
+// shard. The actor stops afterwards.
 type Delete struct{ Yield bool }
 
 // Led tells the manager that the leader, the ISR or the membership of the replica's group has changed.

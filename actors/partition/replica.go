@@ -46,6 +46,8 @@ type Replica struct {
 	wokenAt    atomic.Int64 // the high watermark of which the waiters know
 	unapplied  atomic.Int64 // see maxUnapplied
 	missed     atomic.Int64 // see maxMissedCheckpoints
+	stopped    atomic.Bool  // the host has confirmed that it has stopped it
+	holding    atomic.Bool  // see HoldCheckpoints
 	watched    atomic.Bool
 	offline    atomic.Bool
 	refused    atomic.Bool            // a snapshot found the disk full since the last retention check

@@ -13,6 +13,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/actors/partition/mover"
 	"github.com/chronik-go/chronik/actors/quota"
 	"github.com/chronik-go/chronik/actors/registry"
 	"github.com/chronik-go/chronik/actors/request/activity"
@@ -68,6 +69,7 @@ type Env struct {
 
 	// Embedding programs can reach an Env, so a field or a method for activity would become supported API.
 	activity *activity.Table
+	moves    *mover.Table
 }
 
 // RecordActivity makes the handlers that use env record what consumers do. Call it before env is shared.
@@ -75,6 +77,13 @@ func RecordActivity(env *Env) { env.activity = new(activity.Table) }
 
 // Activity returns what consumers do on this node, or nil if that is not recorded.
 func Activity(env *Env) *activity.Table { return env.activity }
+
+// SetMoves tells the handlers that use env the shards of the node, and the moves between them. Call it before
+// env is shared.
+func SetMoves(env *Env, moves *mover.Table) { env.moves = moves }
+
+// Moves returns the table of SetMoves, or nil if the node has only Env.Disk.
+func Moves(env *Env) *mover.Table { return env.moves }
 
 // Disk reports the free space of the node.
 type Disk interface {

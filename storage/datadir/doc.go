@@ -30,6 +30,8 @@
 //
 //	shards.properties, shards.seen   the further shards, their replicas and their positions: see shard_list.go
 //
+//	moves.properties  the moves between disks that clients have requested: see moves.go
+//
 //	NAME.copy         the second copy of meta.properties, wal.history, peers.addresses and shards.properties
 //
 //	.formatted        on a new disk in the place of a former one, until it has an identity: see shard.go

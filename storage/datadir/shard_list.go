@@ -17,6 +17,7 @@ import (
 //	version=1                  of this format
 //	shard.ID=FIRST,2,/disk2    the first shard of its disk, its number on that disk, and the disk
 //	replicas.ID=17:5,21:5      Raft group and Raft id of each replica
+//	retired.ID=true            only for a shard that is to be removed
 const (
 	shardsName    = "shards.properties"
 	shardsVersion = "1"
@@ -28,6 +29,7 @@ type Shard struct {
 	Number   int               // 0 is that directory itself
 	First    string            // the directory id of number 0
 	Replicas map[uint64]uint64 // Raft ids by Raft group
+	Retired  bool              // it is empty, and is to be removed
 }
 
 // Shards has the records of a node's further shards, by directory id.
@@ -136,6 +138,9 @@ func (list Shards) encode() []byte {
 			text = strconv.AppendUint(append(strconv.AppendUint(text, group, 10), ':'), shard.Replicas[group], 10)
 		}
 		text = append(text, '\n')
+		if shard.Retired {
+			text = fmt.Appendf(text, "retired.%s=true\n", id)
+		}
 	}
 	return text
 }
@@ -155,7 +160,7 @@ func parseShards(values map[string]string) (Shards, error) {
 			return nil, fmt.Errorf("%s does not describe a shard", key)
 		}
 		number, err := strconv.ParseUint(fields[1], 10, 16)
-		shard := Shard{First: fields[0], Number: int(number), Disk: fields[2]}
+		shard := Shard{First: fields[0], Number: int(number), Disk: fields[2], Retired: values["retired."+id] != ""}
 		if err == nil {
 			shard.Replicas, err = parseReplicas(values["replicas."+id])
 		}

@@ -39,6 +39,13 @@ func NewRecopy(fs vfs.FS, dir string, c Config, from State) (*Recopy, error) {
 	return &Recopy{fs: fs, dir: dir, config: c, number: s.future.other()}, err
 }
 
+// NewShardCopy returns a Recopy of a log that is in another place than dir, to which it is to move. Finish
+// may be called after each transfer; only its last State is valid.
+func NewShardCopy(fs vfs.FS, dir string, c Config) *Recopy {
+	c.shared = nil // Its progress is not that of a repair.
+	return &Recopy{fs: fs, dir: dir, config: c, number: noFuture.other()}
+}
+
 // BeginRecopy returns a Recopy for an open log. No State of Restored may be on its way to the WAL.
 func BeginRecopy(l *Log) *Recopy {
 	l.mu.Lock()

@@ -29,5 +29,7 @@
 // until the cluster gives them new ids. A path at which a disk has been is never written to while it is
 // empty, unless datadir.Format has marked it. A failure on the disk of the data directory stops the node.
 //
+// Another shard that has the group or its directory has a leftover, as after a move (actors/partition/mover).
+//
 // The package has no actor; actors/partition/disks opens the shards. It is not part of the supported API.
 package shard

@@ -104,7 +104,7 @@ func (l *Layout) Beside(disk string, first *datadir.Dir) (sites []Site) {
 		used[number] = false
 	}
 	for _, record := range l.recorded {
-		if record.First == first.Owner() && record.Number > 0 {
+		if record.First == first.Owner() && record.Number > 0 && !record.Retired {
 			used[record.Number] = true
 		}
 	}

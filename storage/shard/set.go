@@ -16,6 +16,9 @@ type Set struct {
 	places   map[wal.GroupID]place // nil with one shard
 	replicas map[*Shard]int        // counts places
 	unsaved  bool
+
+	empty   []*Shard       // see Retire
+	retired datadir.Shards // by an earlier process, and not removed yet
 }
 
 // place says where a replica is.
@@ -37,6 +40,7 @@ func NewSet(layout *Layout, home *Shard, further []*Shard) (*Set, error) {
 	s := &Set{
 		all: append([]*Shard{home}, further...), places: map[wal.GroupID]place{}, replicas: map[*Shard]int{},
 	}
+	s.retired = layout.unopenedRetired(s.all)
 	var err error
 	if s.unopened, err = layout.unopened(s.all); err != nil {
 		return nil, err
@@ -73,6 +77,12 @@ func (s *Set) Home() *Shard { return s.all[0] }
 // Of returns the shard of a group's replica, or the home shard if it has no place.
 func (s *Set) Of(group wal.GroupID) *Shard { return cmp.Or(s.places[group].shard, s.Home()) }
 
+// Find returns the shard of a group's replica, or nil if it has no place or the node has one shard.
+func (s *Set) Find(group wal.GroupID) *Shard { return s.places[group].shard }
+
+// Count returns how many replicas have their place on a shard.
+func (s *Set) Count(shard *Shard) int { return s.replicas[shard] }
+
 // Replica describes a replica that needs a place.
 type Replica struct {
 	Group wal.GroupID
@@ -83,6 +93,8 @@ type Replica struct {
 	Adopts bool
 	// AtHome keeps a new replica in the data directory.
 	AtHome bool
+	// Allowed limits the shards for a new replica, unless it allows none. It may be nil.
+	Allowed func(*Shard) bool
 }
 
 // Place returns the shard of a replica, and chooses one if it is new. The replica may start only after Save.
@@ -100,16 +112,23 @@ func (s *Set) Place(r Replica) *Shard {
 	for _, former := range r.Former {
 		shard = cmp.Or(shard, s.places[former].shard)
 	}
-	if !needsLog && shard.Offline() != nil {
+	if !needsLog && (shard.Offline() != nil || r.AtHome) {
 		shard = nil
 	}
 	if shard == nil && r.AtHome {
 		shard = s.Home()
 	} else if shard == nil {
-		shard = slices.MinFunc(s.all, s.compare)
+		shard = slices.MinFunc(s.candidates(r.Allowed), s.compare)
 	}
 	s.Assign(r.Group, r.ID, shard)
 	return shard
+}
+
+func (s *Set) candidates(allowed func(*Shard) bool) []*Shard {
+	if allowed == nil || !slices.ContainsFunc(s.all, allowed) {
+		return s.all
+	}
+	return slices.DeleteFunc(slices.Clone(s.all), func(shard *Shard) bool { return !allowed(shard) })
 }
 
 // compare orders the shards by their fitness for a new replica. Of equally fit ones, those with the lowest
@@ -192,5 +211,6 @@ func (s *Set) list() datadir.Shards {
 			list[at.shard.ID()].Replicas[uint64(group)] = at.replica
 		}
 	}
+	s.listRetired(list)
 	return list
 }

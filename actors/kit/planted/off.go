@@ -16,6 +16,7 @@ const (
 	RemoveClaimedFile    = false
 	RecordUnsyncedSort   = false
 	ReuseUnwipedSpares   = false
+	MoveWithoutEntries   = false
 	PassHeld             = false
 	EndAllLocks          = false
 	ForgetDeliveries     = false

@@ -29,6 +29,8 @@ var (
 	RecordUnsyncedSort bool
 	// ReuseUnwipedSpares has an erasure leave the old content in the spare files of the WAL.
 	ReuseUnwipedSpares bool
+	// MoveWithoutEntries has a replica that moves to another shard leave the entries after its copy behind.
+	MoveWithoutEntries bool
 	// PassHeld makes a share-partition advance past records that are still acquired. If its leader dies, they
 	// are never redelivered.
 	PassHeld bool

@@ -10,6 +10,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/actors/partition/cleaner"
+	"github.com/chronik-go/chronik/actors/partition/mover"
 	"github.com/chronik-go/chronik/raftactor"
 	"github.com/chronik-go/chronik/raftactor/group"
 	"github.com/chronik-go/chronik/raftactor/health"
@@ -34,6 +35,8 @@ type Options struct {
 	Peers     Peers             // nil on a node without peers
 	Raft      kit.Address       // the host of the Raft groups
 	Shards    *shard.Set
+	// Moves has the same Shards. If it is nil, the moves are not published, and no disk is cordoned.
+	Moves *mover.Table
 	// Partitions has the options of the replicas on each shard.
 	Partitions map[*shard.Shard]*partition.Options
 	// SpreadAtOnce puts replicas on further shards even while a rolling upgrade can be rolled back.
@@ -115,6 +118,7 @@ type Actor struct {
 	transferQueue []wal.GroupID // groups whose leadership is to go to another node, the oldest first
 
 	recovery  recovery
+	moves     moves
 	witnesses witnesses
 	cleaner   kit.Spec
 	cleaning  kit.Restarts // restart backoff of the cleaner
@@ -134,6 +138,9 @@ func Spec(options Options) kit.Spec {
 	if options.Leaders == nil {
 		options.Leaders = partition.NewLeaders()
 	}
+	if options.Moves == nil {
+		options.Moves = mover.NewTable(options.Shards, nil)
+	}
 	var cleaning kit.Spec
 	if options.Cleaner != nil {
 		one := *options.Cleaner
@@ -150,7 +157,7 @@ func Spec(options Options) kit.Spec {
 				unannounced: map[wal.GroupID]struct{}{},
 				repeats:     map[wal.GroupID]int{},
 				completing:  map[wal.GroupID]removalReport{},
-				recovery:    newRecovery(), witnesses: newWitnesses(),
+				recovery:    newRecovery(), witnesses: newWitnesses(), moves: newMoves(),
 				knownRoutes: map[int32]route{}, paths: map[int32]int32{},
 			}
 		},
@@ -178,7 +185,7 @@ func (a *Actor) Receive(c *kit.Context) {
 	case resync.Tick:
 		a.onResync(c)
 	case kit.ChildFailed:
-		a.onChildFailed(m)
+		a.onChildFailed(c, m)
 	case kit.Terminated:
 		a.onTerminated(c, m)
 	case rebuild:
@@ -203,14 +210,30 @@ func (a *Actor) Receive(c *kit.Context) {
 		if !a.onWitnessStopped(c, m) {
 			a.onStrayForgotten(c, m)
 		}
-	case walactor.Loaded:
-		a.onUnknownGroupLoaded(c, m)
-	case GiveUpDisk:
-		a.onGiveUpDisk(c, m)
-	case copyStray:
-		a.onCopyStray(c)
 	case kit.Stopping:
 		a.onStopping(c)
+	default:
+		a.receiveStorage(c, m)
+	}
+}
+
+// receiveStorage handles the messages about disks, moves between shards, and stray records.
+func (a *Actor) receiveStorage(c *kit.Context, message any) {
+	switch m := message.(type) {
+	case GiveUpDisk:
+		a.onGiveUpDisk(c, m)
+	case AlterLogDirs:
+		a.onAlterLogDirs(c, m)
+	case walactor.Loaded:
+		if m.Token&moveToken != 0 {
+			a.onSourceLoaded(c, m)
+		} else {
+			a.onUnknownGroupLoaded(c, m)
+		}
+	case walactor.Appended:
+		a.onDestinationWritten(c, m)
+	case copyStray:
+		a.onCopyStray(c)
 	default:
 		a.receiveCluster(c, m)
 	}

@@ -4,17 +4,19 @@
 //
 //	actor     partitions
 //	parent    broker
-//	children  partition-<topic>-<index>, cleaner
+//	children  partition-<topic>-<index>, mover-<topic>-<index>, cleaner
 //	owns      the tables of replicas and of leaders; requests that wait for leaders; the retention sweep;
-//	          leader announcements; leadership transfers; reassignment completion; quorum-loss checks
+//	          leader announcements; leadership transfers; reassignment completion; quorum-loss checks;
+//	          the places of the replicas on the shards, and their moves
 //	on panic  stopped with its children; the broker builds a new one, which reads the image again and
 //	          finds its groups running
 //	loses     requests that wait for leaders, a leadership transfer or a quorum-loss check: they are
-//	          answered, and their callers retry; the times since which nodes have been unreachable
+//	          answered, and their callers retry; the times since which nodes have been unreachable;
+//	          unfinished copies to other shards, which begin again; the disks of replicas that do not exist yet
 //	mailbox   one by one
 //	blocks    on disk at its start, while it looks for unused directories and saves the records of unknown
-//	          partitions, 4 MiB at a time; with several shards, while it records where new replicas are
-//	receives  Reconfigure, GiveUpDisk, sweepFolders, placeAgain,
+//	          partitions, 4 MiB at a time; with several shards, while it records where replicas are or go
+//	receives  Reconfigure, GiveUpDisk, sweepFolders, placeAgain, AlterLogDirs, walactor.Appended,
 //	          metadata.ImageChanged, metadata.Submitted, metadata.CheckDiskReplacement, AwaitLeaders,
 //	          TransferLeadership, ForceRemove, partition.Led, partition.Deleted, sweep, group.Proposed,
 //	          group.Transferred, group.ReplicaDescribed, raftactor.Stopped, raftactor.Started,
@@ -27,7 +29,8 @@
 //	          LeadersReady, Moved, ForceRemoved, metadata.DiskReplacementChecked, partition.SetMembers,
 //	          partition.Delete, group.Propose (retention, expiry, Confirm), group.Transfer,
 //	          group.DescribeReplica, raftactor.Start, raftactor.Stop, raftactor.Describe (witnesses);
-//	          metadata.Submit; link.Notice, link.Call, link.Answer; walactor.Load
+//	          metadata.Submit; link.Notice, link.Call, link.Answer; walactor.Load, walactor.Append,
+//	          janitor.Unregister, LogDirsAltered
 //
 // The metadata image assigns replicas to this node. The manager compares the image with its table, starts
 // missing replicas and deletes those that are no longer assigned. A topic that is deleted and recreated
@@ -60,6 +63,11 @@
 //	has dropped ours      is deleted                 no longer has it
 //	names a new group     stops; if it is a seed,    starts with the seeds    the others join, as above
 //	                      a new one adopts its log   as initial voters
+//
+// # Moves between shards
+//
+// move_requests.go takes the requests of clients, move_plan.go decides which replicas move where, and
+// move_switch.go runs a move. leftovers.go removes what stays behind.
 //
 // # Unclean recovery
 //

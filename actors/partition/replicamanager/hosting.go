@@ -1,8 +1,8 @@
 package replicamanager
 
 import (
-	"fmt"
 	"slices"
+	"strconv"
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image"
@@ -17,6 +17,8 @@ type hosted struct {
 	want     group.Want  // target membership of the group
 	leaving  bool
 	keepLog  bool // the log is kept for the replica that replaces this one
+	paused   bool // it leaves only to move to another shard, and stays in the table
+	again    bool // it was deleted while it paused, so another actor has to remove it
 	queued   bool // the group is in Actor.transferQueue
 	restarts kit.Restarts
 	failed   bool // the actor has failed and is not rebuilt yet
@@ -48,7 +50,7 @@ func (a *Actor) hostPartitions(c *kit.Context, topic *image.Topic, partitions []
 // updateTable publishes the local replicas of some partitions, and returns the replicas that it has dropped.
 // Replicas that are already in the table keep their handle, since connections and a running group use it. If
 // the replica id has changed, the old replica is deleted with its data, and the new one replicates the whole
-// log from the others.
+// log from the others. A replica that has moved to another shard gets a new handle.
 func (a *Actor) updateTable(
 	c *kit.Context, topic *image.Topic, partitions []image.Partition,
 ) (gone []*partition.Replica) {
@@ -65,13 +67,16 @@ func (a *Actor) updateTable(
 	}
 	config := a.options.Configure(a.image, topic)
 	added := false
+	var moved []*partition.Replica
 	for _, p := range partitions {
 		if !differs(p) {
 			continue
 		}
 		old := known.Replica(p.Index)
-		if old != nil {
-			gone, next.Replicas[p.Index] = append(gone, old), nil
+		if next.Replicas[p.Index] = nil; old != nil && a.isAssigned(old, p) {
+			moved = append(moved, old)
+		} else if old != nil {
+			gone = append(gone, old)
 		}
 		if id, here := p.ReplicaOn(a.options.NodeID); here && !a.witnessStays(topic.ID, p) {
 			fresh := a.newReplica(c, topic, p, id, config)
@@ -83,11 +88,19 @@ func (a *Actor) updateTable(
 		return nil
 	}
 	a.guard(func() { a.options.Table.Put(next) })
+	for _, old := range moved {
+		a.forgetMove(c, old)
+	}
 	return gone
 }
 
-// matches reports whether replica, which may be nil, is what a partition assigns to this node.
+// matches reports whether replica, which may be nil, is what a partition assigns to this node, and is on the
+// right shard.
 func (a *Actor) matches(replica *partition.Replica, p image.Partition) bool {
+	return a.isAssigned(replica, p) && (replica == nil || !a.hasMoved(replica))
+}
+
+func (a *Actor) isAssigned(replica *partition.Replica, p image.Partition) bool {
 	id, here := p.ReplicaOn(a.options.NodeID)
 	if replica == nil {
 		return !here
@@ -127,7 +140,7 @@ func (a *Actor) newReplica(c *kit.Context, topic *image.Topic, p image.Partition
 	if id.Founder() {
 		replica.Voters, replica.Preferred = raftIDs(p.Founders), uint64(p.Preferred())
 	}
-	a.on(a.place(p, id)).PlaceOn(replica)
+	a.on(a.place(topic, p, id)).PlaceOn(replica)
 	replica.Core = a.options.Raft.Child("group-" + replica.Name())
 	replica.Waiters = byName(c).Child(childName(topic.Name, p.Index))
 	return replica
@@ -145,7 +158,11 @@ func byName(c *kit.Context) kit.Address {
 // ensureHosted starts the actor of a replica if necessary, and sends the Raft group its target membership.
 func (a *Actor) ensureHosted(c *kit.Context, p image.Partition, replica *partition.Replica) {
 	one := a.hosting(replica)
+	if one == nil && a.holdsBack(replica) {
+		return
+	}
 	if one == nil {
+		a.takeOverLeftover(replica)
 		one = &hosted{replica: replica, want: targetMembers(p, 0), restarts: partitionRestarts}
 		a.start(c, one)
 	}
@@ -213,6 +230,9 @@ func (a *Actor) retire(c *kit.Context, replica *partition.Replica) {
 	name := childName(replica.Topic, replica.Partition)
 	next := a.options.Table.LookupID(replica.TopicID, replica.Partition)
 	keepLog := next != nil && next.Succeeds(replica)
+	if a.forgetMove(c, replica); !keepLog {
+		a.dropRequest(replica.Name())
+	}
 	if one := a.stash[name]; one != nil && one.replica == replica {
 		delete(a.stash, name)
 		if older := a.names[name]; older.keepLog && !keepLog { // no replica will adopt its log now
@@ -227,6 +247,8 @@ func (a *Actor) retire(c *kit.Context, replica *partition.Replica) {
 	} else if one.replica == replica && !one.leaving {
 		one.leaving, one.keepLog = true, keepLog
 		one.child.Tell(partition.Delete{Yield: keepLog})
+	} else if one.replica == replica && one.paused {
+		one.paused, one.keepLog, one.again = false, keepLog, !keepLog
 	}
 	a.withdrawLeadership(c, replica)
 }
@@ -246,7 +268,8 @@ func reconfigure(topic *partition.Topic, config *partition.Config) {
 	}
 }
 
-func (a *Actor) onChildFailed(m kit.ChildFailed) {
+func (a *Actor) onChildFailed(c *kit.Context, m kit.ChildFailed) {
+	a.onMoverFailed(c, m.Who.Name())
 	if child := a.names[m.Who.Name()]; child != nil {
 		child.failed = true
 	}
@@ -266,14 +289,19 @@ func (a *Actor) onTerminated(c *kit.Context, m kit.Terminated) {
 		return
 	}
 	one := a.names[name]
-	if one == nil {
+	if a.onMoverTerminated(c, name) || one == nil {
 		return
 	}
-	if one.failed || !one.leaving {
+	if one.failed || one.again || !one.leaving {
+		one.again = false
 		a.restart(c, one)
 		return
 	}
 	delete(a.names, name)
+	if one.paused {
+		a.onSourceStopped(c, one)
+		return
+	}
 	if next := a.stash[name]; next != nil {
 		delete(a.stash, name)
 		a.start(c, next)
@@ -315,4 +343,7 @@ var partitionRestarts = kit.Restarts{
 	Limit: kit.NoLimit, Within: restartWindow, Min: restartMin, Max: restartMax,
 }
 
-func childName(topic string, index int32) string { return fmt.Sprintf("partition-%s-%d", topic, index) }
+func childName(topic string, index int32) string { return "partition-" + directoryName(topic, index) }
+
+// directoryName returns what partition.Replica.Name does.
+func directoryName(topic string, index int32) string { return topic + "-" + strconv.Itoa(int(index)) }

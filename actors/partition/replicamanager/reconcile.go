@@ -26,6 +26,7 @@ const (
 func (a *Actor) onStarted(c *kit.Context) {
 	a.context = c
 	a.timers.Start(c, resync.Period)
+	a.loadRequests(c)
 	a.subscribe(c)
 	c.Every(a.options.RetentionInterval, sweep{})
 	if a.options.EraseAfter > 0 {
@@ -125,6 +126,7 @@ func (a *Actor) onEvent(c *kit.Context, event image.Event) {
 		a.configure(e.Topic)
 	case image.BrokerConfigured, image.BrokerUnregistered:
 		a.configureAll()
+		a.reviewMoves(c)
 		if a.avoidsLeading(a.options.NodeID) {
 			a.checkLeaderships(c)
 		}

@@ -46,6 +46,7 @@ func (a *Actor) onResync(c *kit.Context) {
 		a.links.Repeat(c, a.options.Peers, a.onUp, a.onDown)
 		a.followRoutes(c, a.options.view())
 	}
+	a.tickMoves(c)
 	if a.ticks++; a.ticks%scanTicks == 0 {
 		a.repeatAnnouncements()
 		a.resyncReplicas(c)

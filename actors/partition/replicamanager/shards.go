@@ -27,14 +27,14 @@ func (a *Actor) shardOf(group wal.GroupID) (s *shard.Shard) {
 
 // place returns the shard of a replica or a witness, which may start after savePlaces. A witness is too small
 // to need a choice.
-func (a *Actor) place(p image.Partition, id image.ReplicaID) (s *shard.Shard) {
+func (a *Actor) place(topic *image.Topic, p image.Partition, id image.ReplicaID) (s *shard.Shard) {
 	_, isReplica := p.ReplicaOn(a.options.NodeID)
 	atHome := !isReplica || !a.options.SpreadAtOnce && !a.image.Reads(image.PolicyFormat)
-	a.guard(func() {
-		s = a.options.Shards.Place(shard.Replica{
-			Group: p.Group, ID: uint64(id), Former: p.Former, Adopts: a.adopts(p, id), AtHome: atHome,
-		})
-	})
+	replica := shard.Replica{
+		Group: p.Group, ID: uint64(id), Former: p.Former, Adopts: a.adopts(p, id), AtHome: atHome,
+		Allowed: a.allowedShards(directoryName(topic.Name, p.Index)),
+	}
+	a.guard(func() { s = a.options.Shards.Place(replica) })
 	return s
 }
 
@@ -65,6 +65,10 @@ func (a *Actor) release(group wal.GroupID) {
 
 // removeGroup has the WAL of a shard forget a group that does not run. The reply is raftactor.Stopped.
 func (a *Actor) removeGroup(s *shard.Shard, group wal.GroupID, replyTo kit.Address) {
+	if s != a.shardOf(group) && replyTo.IsZero() { // The host would merge it with the Stop for its own shard.
+		writeTombstone(s, group, replyTo)
+		return
+	}
 	a.options.Raft.Tell(raftactor.Stop{
 		Group: group, Storage: partition.StorageOf(s), Remove: true, ReplyTo: replyTo,
 	})

@@ -10,6 +10,7 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/actors/partition/mover"
 	"github.com/chronik-go/chronik/raftactor"
 	"github.com/chronik-go/chronik/storage/partitionlog"
 	"github.com/chronik-go/chronik/storage/shard"
@@ -35,12 +36,14 @@ func (a *Actor) clearStrays(c *kit.Context) {
 	if a.image.ClusterID() == "" {
 		return // without a cluster the image has no topics
 	}
-	a.forgetGroups(c)
+	a.forgetGroups(c, a.findLeftoverGroups(c))
 	for _, s := range a.options.Shards.All() {
 		if s.Offline() == nil {
 			a.clearDirectories(c, s, true)
 		}
 	}
+	a.removeRetiredShards(c)
+	a.reviewMoves(c)
 }
 
 // These bound the time between two sweeps of the directories.
@@ -83,7 +86,11 @@ func (a *Actor) clearDirectories(c *kit.Context, s *shard.Shard, atStart bool) {
 		}
 		dir := filepath.Join(options.LogDir, name)
 		id, err := partitionlog.TopicIDOf(options.FS, filepath.Join(options.LogDir, entry))
-		if err != nil || name != entry && slices.Contains(names, name) {
+		found := mover.Leftover{Shard: s, Name: name, TopicID: id, Partition: index, Partial: name != entry}
+		if err != nil && found.Partial && a.hasShards() && a.leftoverOn(s, name) == nil {
+			a.addLeftover(found) // A copy names its topic durably before a WAL refers to it.
+		}
+		if err != nil || name != entry && slices.Contains(names, name) || a.noteLeftoverDirectory(found) {
 			continue
 		}
 		one := stray{shard: s, dir: dir, id: id}
@@ -110,8 +117,8 @@ func (a *Actor) usesDirectory(name string, s *shard.Shard) bool {
 
 // forgetGroups removes groups from the WAL whose topics were deleted, or whose partitions went to
 // other nodes, while this node was down. Otherwise their entries would keep old files of the log for ever.
-// The groups of unknown topics go once their records are saved; see unknownGroups.
-func (a *Actor) forgetGroups(c *kit.Context) {
+// The groups of unknown topics, and those in kept, go once their records are saved; see unknownGroups.
+func (a *Actor) forgetGroups(c *kit.Context, kept []wal.GroupID) {
 	if !a.registered() {
 		return
 	}
@@ -126,11 +133,11 @@ func (a *Actor) forgetGroups(c *kit.Context) {
 		}
 	}
 	a.groupsOfWitnesses(here)
-	var unknown []wal.GroupID
+	unknown := slices.Clone(kept)
 	for _, s := range a.options.Shards.All() {
 		for _, group := range s.Groups {
 			switch mine, exists := here[group]; {
-			case mine, s.Failure() != nil:
+			case mine, s.Failure() != nil, slices.Contains(kept, group):
 			case exists || a.options.Deleted(group):
 				a.removeGroup(s, group, kit.Address{})
 			case s == a.shardOf(group):

@@ -123,7 +123,7 @@ func (a *Actor) witnessStays(topic image.TopicID, p image.Partition) bool {
 }
 
 func (a *Actor) startWitness(c *kit.Context, topic *image.Topic, p image.Partition, id image.ReplicaID) {
-	storage := a.place(p, id)
+	storage := a.place(topic, p, id)
 	if !a.savePlaces(c) {
 		return
 	}
@@ -170,11 +170,11 @@ func (a *Actor) onWitnessStopped(c *kit.Context, m raftactor.Stopped) bool {
 	if one := a.witness(topic, ended.index); one != nil && one.Group == m.Group {
 		a.dropWitness(topic, ended.index, one.Group)
 	}
+	if ended.forget {
+		a.release(m.Group) // A replica that follows the witness gets a shard of its own.
+	}
 	if a.image != nil {
 		a.followPartitions(c, topic, ended.index)
-	}
-	if ended.forget {
-		a.release(m.Group)
 	}
 	return true
 }

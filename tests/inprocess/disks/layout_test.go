@@ -93,8 +93,9 @@ func TestShardsAreFoundWhereverTheyAreMounted(t *testing.T) {
 		n.Config.DataDirs, n.Config.Storage.Shards = "/other,/disk2", 1
 		c.must(n.Start())
 		c.checkRecords("orders")
-		c.create("later", 3) // The shards beyond storage.shards get none of these.
-		c.checkListed(n, map[string]int{"/disk1#1": 2, "/other#0": 3, "/other#1": 2, "/disk2#0": 3, "/disk2#1": 2})
+		time.Sleep(10 * time.Second) // The shards beyond storage.shards hand their replicas to the first of their disk.
+		c.create("later", 3)
+		c.checkListed(n, map[string]int{"/disk1#1": 0, "/other#0": 5, "/other#1": 0, "/disk2#0": 5, "/disk2#1": 0})
 	})
 }
 

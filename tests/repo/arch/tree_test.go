@@ -136,7 +136,7 @@ func startNodes(ctx context.Context, t *testing.T, seen *kinds) *cluster {
 		s := &n.Config
 		s.DataDir, s.Bind.Metrics, s.Registry.Bind = fmt.Sprint("/data-", s.NodeID), "127.0.0.1:0", "127.0.0.1:0"
 		s.Groups.OffsetsPartitions, s.Transactions.StatePartitions = 4, 4
-		s.Storage.Shards = s.NodeID
+		s.Storage.Shards, s.DataDirs = s.NodeID, fmt.Sprint("/further-", s.NodeID)
 		s.Storage.SortAfter, s.Storage.EraseAfter = time.Second, 10*time.Second // A sweep has WAL files kept.
 		s.Remote.URL = "/bucket"                                                // for the actors that only a node with a bucket has
 		s.ReplicationFactor, s.MinInsyncReplicas = 1, 1                         // there will be many topics
@@ -204,11 +204,29 @@ func (c *cluster) work(ctx context.Context, t *testing.T, enough func() bool) {
 			topic = fmt.Sprintf("orders-%d", i)
 		case 2:
 			value = large
+		case 3:
+			c.move(t, i/50%2 == 0)
 		}
 		if err := client.ProduceSync(ctx, &kgo.Record{Topic: topic, Value: value}).FirstErr(); err != nil {
 			t.Errorf("produce to %s: %v", topic, err)
 		}
 		time.Sleep(200 * time.Millisecond)
+	}
+}
+
+// move asks each node to put its replica of orders-0, if it has one, on one of its two disks.
+func (c *cluster) move(t *testing.T, further bool) {
+	for _, n := range c.Nodes {
+		dir := kmsg.AlterReplicaLogDirsRequestDir{
+			Dir: n.Config.DataDir, Topics: []kmsg.AlterReplicaLogDirsRequestDirTopic{{Topic: "orders", Partitions: []int32{0}}},
+		}
+		if further {
+			dir.Dir = n.Config.DataDirs
+		}
+		request := &kmsg.AlterReplicaLogDirsRequest{Version: 2, Dirs: []kmsg.AlterReplicaLogDirsRequestDir{dir}}
+		if _, err := n.Request(request); err != nil {
+			t.Errorf("move orders-0: %v", err)
+		}
 	}
 }
 

@@ -130,7 +130,7 @@ func (l *actorTree) await(ctx context.Context, holds func() bool) bool {
 // passing are the kinds that come and go with clients, leaderships and work.
 var passing = map[string]bool{
 	"conn": true, "write": true, "fetch": true, "call": true, "pull": true, "catchup": true, "consumers": true,
-	"coordinator": true, "sync": true, "flush": true, "compactor": true,
+	"coordinator": true, "sync": true, "flush": true, "mover": true, "compactor": true,
 }
 
 func isPermanent(path string) bool {

@@ -20,7 +20,7 @@ type ledger struct {
 	highest  int64   // serial number of all producer ids that were handed out
 	err      error   // the first broken promise
 
-	acked, retried, gaps, incarnations, deleted, transactions int // how much was really tried
+	acked, retried, gaps, incarnations, deleted, transactions, moved int // how much was really tried
 
 	sorter     sharedlogtest.Counts
 	operations int // that changed a file
@@ -71,6 +71,8 @@ type partitionLedger struct {
 	writers   []*writer
 	seenStart protocol.Offset
 	seenEnd   protocol.Offset
+	requests  int    // for moves
+	disk      string // of the last one, if that was confirmed
 }
 
 // sent is a produced batch. Its base timestamp holds its number, which identifies it in the log.

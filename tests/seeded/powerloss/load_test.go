@@ -35,6 +35,9 @@ type load struct {
 // step does one random thing.
 func (d *load) step() {
 	random := d.incarnation.Random()
+	if d.incarnation.disks && random.IntN(25) == 0 {
+		d.move()
+	}
 	switch n := random.IntN(1000); {
 	case n < 480:
 		d.produce()
@@ -278,6 +281,9 @@ func (d *load) observe() {
 		return
 	}
 	view := replica.View()
+	if d.incarnation.disks && !replica.Leadership().Ready {
+		return // A replica that has moved serves nobody until it has applied its entries again.
+	}
 	if view.End() < log.seenEnd || view.Start() < log.seenStart {
 		d.broken("%s went back from [%d, %d) to [%d, %d)", log.name, log.seenStart, log.seenEnd, view.Start(), view.End())
 	}

@@ -3,6 +3,7 @@ package powerloss
 import (
 	"math"
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 
@@ -14,6 +15,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/actors/partition/disks"
 	"github.com/chronik-go/chronik/actors/partition/replicamanager"
 	"github.com/chronik-go/chronik/raftactor"
 	"github.com/chronik-go/chronik/storage"
@@ -42,14 +44,20 @@ type incarnation struct {
 	failures []error
 	seed     uint64
 	metrics  *prometheus.Registry
+
+	disks      bool // it has allDisks
+	shards     *shard.Set
+	partitions kit.Address
 }
 
 // startIncarnation creates a node on fs. None of its actors has run yet.
-func startIncarnation(t *testing.T, seed uint64, fs vfs.FS, logConfig partitionlog.Config) *incarnation {
+func startIncarnation(
+	t *testing.T, seed uint64, fs vfs.FS, logConfig partitionlog.Config, disks bool,
+) *incarnation {
 	l := &incarnation{
 		Seeded: kittest.NewSeeded(t, seed), t: t, fs: fs, table: partition.NewTable(), current: metadata.NewCurrent(),
 		config: &partition.Config{Log: logConfig, MaxMessageBytes: 1 << 20},
-		seed:   seed, metrics: prometheus.NewRegistry(),
+		seed:   seed, metrics: prometheus.NewRegistry(), disks: disks,
 	}
 	l.System.Spawn("broker", kit.Spec{New: func() kit.Actor { return &root{incarnation: l} }, Log: kittest.NoLog})
 	return l
@@ -62,14 +70,13 @@ type root struct{ incarnation *incarnation }
 func (r *root) Receive(c *kit.Context) {
 	switch m := c.Message().(type) {
 	case kit.Started:
-		after, rate := sharedlogtest.Settings(r.incarnation.seed)
-		c.Spawn("storage", storage.Spec(storage.Config{
-			FS: r.incarnation.fs, Dir: dataDir, NodeID: nodeID, Log: zerolog.Nop(), Incarnation: r.incarnation.Random().Uint64,
-			WALFileBytes: 16 << 10, CheckpointBytes: 32 << 10,
-			Metrics: r.incarnation.metrics, Claims: partition.Claims, SortAfter: after, SortRate: int64(rate),
-		}))
+		config := r.incarnation.storageConfig()
+		config.Dir, config.Metrics = dataDir, r.incarnation.metrics
+		c.Spawn("storage", storage.Spec(config))
 	case storage.Opened:
-		r.build(c, m)
+		r.openDisks(c, m)
+	case disks.Opened:
+		r.build(c, m.Shards)
 	case storage.Failed:
 		r.incarnation.fail(m.Err)
 	case metadata.ImageChanged:
@@ -79,17 +86,54 @@ func (r *root) Receive(c *kit.Context) {
 	}
 }
 
-func (r *root) build(c *kit.Context, opened storage.Opened) {
+func (l *incarnation) storageConfig() storage.Config {
+	after, rate := sharedlogtest.Settings(l.seed)
+	return storage.Config{
+		FS: l.fs, NodeID: nodeID, Log: zerolog.Nop(), Incarnation: l.Random().Uint64, WALFileBytes: 16 << 10,
+		CheckpointBytes: 32 << 10, Claims: partition.Claims, SortAfter: after, SortRate: int64(rate),
+	}
+}
+
+// openDisks opens the further shards. Their number on each disk changes from one start to the next.
+func (r *root) openDisks(c *kit.Context, home storage.Opened) {
 	l := r.incarnation
-	l.storage = opened
-	dir := opened.Dir.Path("topics")
-	if err := vfs.MkdirAllSync(l.fs, dir); err != nil {
+	if l.storage = home; !l.disks {
+		r.build(c, shard.Single(home.Shard))
+		return
+	}
+	layout, err := shard.NewLayout(home.Dir, allDisks[1:], 1+l.Random().IntN(3)/2)
+	if err != nil {
 		l.fail(err)
 		return
 	}
-	if err := partitionlog.RemoveDeleted(l.fs, dir); err != nil {
-		l.fail(err)
-		return
+	layout.Inline()
+	c.Spawn("disks", disks.Spec(disks.Options{
+		Home: home.Shard, Layout: layout, Opened: c.Self(), Log: zerolog.Nop(),
+		Storage: func(shard.Site) storage.Config { return l.storageConfig() },
+	}))
+}
+
+func (r *root) build(c *kit.Context, shards *shard.Set) {
+	l := r.incarnation
+	opened, handles := l.storage, partitionlog.NewHandleCache(16, 1<<20)
+	l.shards = shards
+	options := map[*shard.Shard]*partition.Options{}
+	for _, s := range slices.Concat(shards.All(), shards.Unopened()) {
+		err := s.Failure()
+		if err == nil {
+			err = vfs.MkdirAllSync(l.fs, s.Topics())
+		}
+		if err == nil {
+			err = partitionlog.RemoveDeleted(l.fs, s.Topics())
+		}
+		if err != nil {
+			l.fail(err)
+			return
+		}
+		options[s] = &partition.Options{
+			FS: l.fs, LogDir: s.Topics(), Handles: handles, Raft: c.Self().Child("raft"), Log: zerolog.Nop(),
+			Shared: s.Shared, Shard: s,
+		}
 	}
 	raft := c.Spawn("raft", raftactor.HostSpec(raftactor.Config{
 		WAL: opened.WAL, Janitor: opened.Janitor, Log: zerolog.Nop()}))
@@ -98,14 +142,11 @@ func (r *root) build(c *kit.Context, opened storage.Opened) {
 		l.t.Fatal(err)
 	}
 	l.metadata = c.Spawn("metadata", spec)
-	c.Spawn("partitions", replicamanager.Spec(replicamanager.Options{
+	l.partitions = c.Spawn("partitions", replicamanager.Spec(replicamanager.Options{
 		NodeID: nodeID, Table: l.table, Metadata: l.metadata, RetentionInterval: time.Minute, Log: zerolog.Nop(),
 		ProducerExpiration: func() time.Duration { return math.MaxInt64 }, // the timestamps of the batches are their numbers
-		Raft:               raft, Shards: shard.Single(opened.Shard), Deleted: func(wal.GroupID) bool { return true },
-		Partitions: map[*shard.Shard]*partition.Options{opened.Shard: {
-			FS: l.fs, LogDir: dir, Handles: partitionlog.NewHandleCache(16, 1<<20), Raft: raft, Log: zerolog.Nop(),
-			Shared: opened.Shared, Shard: opened.Shard,
-		}},
+		Raft:               raft, Shards: shards, Deleted: func(wal.GroupID) bool { return true },
+		Partitions: options, SpreadAtOnce: true,
 		Configure: func(*image.Image, *image.Topic) *partition.Config { return l.config },
 	}))
 	l.metadata.Tell(metadata.Subscribe{Who: c.Self()})

@@ -36,7 +36,7 @@ func seeds() uint64 {
 
 // TestPowerLossBreaksNoPromise cuts the power of a loaded node at random file operations, again and again.
 func TestPowerLossBreaksNoPromise(t *testing.T) {
-	var acked, retried, gaps, started, deleted, transactions atomic.Int64
+	var acked, retried, gaps, started, deleted, transactions, moved atomic.Int64
 	var mu sync.Mutex
 	var sorter sharedlogtest.Counts
 	begun, count := time.Now(), seeds()
@@ -52,18 +52,20 @@ func TestPowerLossBreaksNoPromise(t *testing.T) {
 		started.Add(int64(b.incarnations))
 		deleted.Add(int64(b.deleted))
 		transactions.Add(int64(b.transactions))
+		moved.Add(int64(b.moved))
 		mu.Lock()
 		defer mu.Unlock()
 		sorter.Add(b.sorter)
 	})
 	t.Logf("seeds %d to %d: %d starts, %d batches acked, %d sent again, %d gaps refused, %d topics deleted, "+
-		"%d transactions ended, %v, %v", *firstSeed, *firstSeed+count-1, started.Load(), acked.Load(), retried.Load(),
-		gaps.Load(), deleted.Load(), transactions.Load(), sorter, time.Since(begun).Round(time.Millisecond))
+		"%d transactions ended, %d replicas moved, %v, %v", *firstSeed, *firstSeed+count-1, started.Load(),
+		acked.Load(), retried.Load(), gaps.Load(), deleted.Load(), transactions.Load(), moved.Load(), sorter,
+		time.Since(begun).Round(time.Millisecond))
 	if count < 20 {
 		return
 	}
 	sorter.ExpectAll(t)
-	if min(acked.Load(), retried.Load(), gaps.Load(), deleted.Load(), transactions.Load()) == 0 {
+	if min(acked.Load(), retried.Load(), gaps.Load(), deleted.Load(), transactions.Load(), moved.Load()) == 0 {
 		t.Error("the simulation did not try what it is for")
 	}
 }
@@ -123,6 +125,9 @@ func simulate(t *testing.T, seed uint64, wrap func(vfs.FS) vfs.FS) *ledger {
 	b, disk := newLedger(), vfs.NewMem()
 	for n := range uint64(incarnations + 1) {
 		p := &power{left: cut(random)}
+		if hasDisks(seed) {
+			p.left *= 3 // Each shard needs about as many operations to start.
+		}
 		if n == incarnations {
 			p.left = 1 << 40 // the last look
 		}
@@ -130,7 +135,7 @@ func simulate(t *testing.T, seed uint64, wrap func(vfs.FS) vfs.FS) *ledger {
 			SegmentBytes: 2000 + random.Int64N(10_000), IndexIntervalBytes: 256 << random.IntN(4), RetentionBytes: -1,
 			RetentionMs: -1,
 		}
-		l := startIncarnation(t, seed<<8|n, vfs.NewFaulty(wrap(disk), p.inject), logConfig)
+		l := startIncarnation(t, seed<<8|n, vfs.NewFaulty(wrap(disk), p.inject), logConfig, hasDisks(seed))
 		live(b, l, p, n+1, random.IntN(700))
 		b.sorter.AddMetrics(l.metrics)
 		b.operations += p.used
@@ -178,6 +183,9 @@ func live(b *ledger, l *incarnation, p *power, number uint64, steps int) {
 	}
 	if !p.off && len(l.failures) > 0 {
 		b.broken("the node failed while it had power: %v", l.failures[0])
+	}
+	if l.disks && number > incarnations && b.err == nil {
+		d.checkPlaces()
 	}
 	l.steps(l.Random().IntN(300)) // answers that were under way when the power went must be true as well
 }

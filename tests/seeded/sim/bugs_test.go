@@ -37,6 +37,7 @@ type bug struct {
 	inRegistry     string // likewise for TestRegistrySeeds
 	inPolicy       string // likewise for TestPolicySeeds
 	inHealth       string // likewise for TestHealthSeeds
+	inDisks        string // likewise for TestDiskSeeds
 }
 
 // bugs are those that need no build of their own; those of the tag simbugs are in planted_test.go.
@@ -131,6 +132,9 @@ func find(t *testing.T, b *bug) {
 		}
 		if b.inHealth != "" {
 			o, want = healthOptions(seed), b.inHealth
+		}
+		if b.inDisks != "" {
+			o, want = diskOptions(seed), b.inDisks
 		}
 		o.bug = b
 		var r result

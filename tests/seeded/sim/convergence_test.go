@@ -101,6 +101,9 @@ func (w *world) leftovers(place history.Place, p image.Partition) string {
 		if _, holds := p.ReplicaOn(n.id); !holds && (n.stores(place) || n.view(place) != nil) {
 			return fmt.Sprintf("has left its files on node %d", n.id)
 		}
+		if dirs := n.directoriesOf(place); len(dirs) > 1 {
+			return fmt.Sprintf("is in %v of node %d", dirs, n.id)
+		}
 	}
 	return ""
 }

@@ -102,6 +102,7 @@ func runDisks(w *world) {
 	}
 	w.startClients()
 	w.nemesis.begin()
+	w.nemesis.beginMoves()
 	w.pass(w.options.length)
 	w.nemesis.end()
 	for _, n := range w.cluster {

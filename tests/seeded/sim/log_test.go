@@ -46,6 +46,9 @@ func (e logWatcher) Write(line []byte) (int, error) {
 	if n := e.process.node; bytes.Contains(line, damaged) && !n.everTouched && !n.disk.gone {
 		w.violate("node %d: %s", n.id, line)
 	}
+	if bytes.Contains(line, []byte("replica has moved to another shard")) {
+		w.exposure[movesBetweenDisks]++
+	}
 	if bytes.Contains(line, []byte(`"disk has failed;`)) {
 		w.exposure[disksFailed]++
 	}
@@ -65,6 +68,9 @@ func (e logWatcher) Write(line []byte) (int, error) {
 // logger listens to errors, and lets people read all if they want to.
 func (l *process) logger() zerolog.Logger {
 	w := l.node.world
+	if w.options.log == nil && w.options.shards > 0 { // Moves between disks are counted by their lines.
+		return zerolog.New(logWatcher{process: l}).Level(zerolog.InfoLevel)
+	}
 	if w.options.log == nil {
 		return zerolog.New(logWatcher{process: l}).Level(zerolog.WarnLevel)
 	}

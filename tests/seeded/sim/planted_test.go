@@ -43,6 +43,8 @@ func init() {
 			plant: func(on bool) { planted.DefaultsReplacePolicy = on }},
 		bug{name: "defaults replace the ACLs", within: 20, skip: 7, inPolicy: "without an ACL",
 			plant: func(on bool) { planted.DefaultsReplacePolicy = on }},
+		bug{name: "entries left behind by a move", within: 20, skip: 3, inDisks: "had more than it has",
+			plant: func(on bool) { planted.MoveWithoutEntries = on }},
 		bug{name: "hung actors are not reported", within: 20, skip: 1, inHealth: "says healthy",
 			plant: func(on bool) { planted.HideHungActors = on }},
 		bug{name: "tolerated causes are not reported", within: 20, skip: 1, inHealth: "says healthy",

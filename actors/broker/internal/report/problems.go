@@ -45,6 +45,7 @@ func (r *Reporter) nodeAlarms() (alarms []admin.Alarm) {
 		add(admin.Degraded, "check the issuer, and that the nodes reach it", r.IssuerProblems())
 	}
 	alarms = append(alarms, r.recopyAlarms()...)
+	alarms = append(alarms, r.moveAlarms()...)
 	alarms = append(alarms, r.scrubAlarms(r.Shards.ScrubStatus())...)
 	if problem := r.UploadProblem.Load(); problem != nil {
 		alarms = append(alarms, bucketAlarm.For(

@@ -20,6 +20,7 @@ import (
 	"github.com/chronik-go/chronik/actors/ops/reconciler"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/actors/partition/cleaner"
+	"github.com/chronik-go/chronik/actors/partition/mover"
 	"github.com/chronik-go/chronik/raftactor"
 	"github.com/chronik-go/chronik/raftactor/health"
 	"github.com/chronik-go/chronik/raftactor/link"
@@ -50,6 +51,7 @@ type Reporter struct {
 	Sources
 	Recopies   raftactor.Recopies
 	Compaction cleaner.Backlogs
+	Moves      *mover.Table // nil until the shards are open
 
 	Node          int32
 	Begun         time.Time

@@ -4,7 +4,6 @@ import (
 	"maps"
 	"slices"
 	"strconv"
-	"strings"
 )
 
 // Names of the broker configs that the broker itself looks at, beside the defaults of topic configs.
@@ -200,7 +199,7 @@ var Broker = newTable(slices.Concat(topicDefaults(), tuning(), absent(), forGrou
 	},
 	{
 		Name: LogDirs, Type: List, NoDefault: true,
-		Doc: "Directory for all data.",
+		Doc: "Directories for data, one for each disk.",
 	},
 	{
 		Name: MaxConnections, Type: Int, Default: "20000", Dynamic: true, accept: atLeast(1),
@@ -298,14 +297,13 @@ var Broker = newTable(slices.Concat(topicDefaults(), tuning(), absent(), forGrou
 		Name: TransactionalIDExpiration, Type: Int, Default: "604800000", accept: atLeast(1),
 		Doc: "How long an unused transactional id is remembered.",
 	},
-}))
+}, forDisks()))
 
 // tuning returns configs that operators alter while brokers run, and that mean nothing here.
 func tuning() []Definition {
 	definition := func(name string, kind Type, standard string, least int64, doc string) Definition {
 		return Definition{
 			Name: name, Type: kind, Default: standard, Effect: Inert, Dynamic: true,
-			Hidden: strings.HasSuffix(name, ".per.second"), // so does Kafka
 			accept: atLeast(least), Doc: doc,
 		}
 	}
@@ -315,8 +313,6 @@ func tuning() []Definition {
 		definition("num.network.threads", Int, "3", 1, "Threads for each listener."),
 		definition("num.recovery.threads.per.data.dir", Int, "2", 1, "Threads that read logs during a start."),
 		definition("num.replica.fetchers", Int, "1", 1, "Threads that fetch from each other broker."),
-		definition("replica.alter.log.dirs.io.max.bytes.per.second", Long, maxInt64, 0,
-			"Bytes per second that replicas move between directories."),
 	}
 }
 

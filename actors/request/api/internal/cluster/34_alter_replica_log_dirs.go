@@ -1,11 +1,16 @@
 package cluster
 
 import (
+	"cmp"
+	"path"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
+	"github.com/chronik-go/chronik/actors/partition/replicamanager"
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/actors/request/api/internal/common"
 	"github.com/chronik-go/chronik/actors/request/call"
@@ -16,9 +21,9 @@ import (
 //
 //	2    flexible
 //
-// A broker has one data directory. Replicas that are in it may be assigned to it, as
-// kafka-reassign-partitions does for plans that name directories; there is no other directory to move them
-// to.
+// The response comes when the request is stored; DescribeLogDirs shows the progress. The directory of a
+// replica that does not exist yet is remembered, although the response has an error.
+// kafka-reassign-partitions relies on that.
 func AlterReplicaLogDirs(env *request.Env, client request.Client, r *protocol.Request) call.Task {
 	return &logDirAlteration{
 		ClusterView: common.NewClusterView(env), request: r.Body.(*kmsg.AlterReplicaLogDirsRequest),
@@ -29,30 +34,46 @@ func AlterReplicaLogDirs(env *request.Env, client request.Client, r *protocol.Re
 // logDirAlteration is the task of an AlterReplicaLogDirs request.
 type logDirAlteration struct {
 	common.ClusterView
-	request  *kmsg.AlterReplicaLogDirsRequest
-	refused  protocol.Code
-	response *kmsg.AlterReplicaLogDirsResponse
+	request *kmsg.AlterReplicaLogDirsRequest
+	refused protocol.Code
+	wanted  []replicamanager.LogDir
+	codes   []protocol.Code // of wanted; nil while they are unknown
 }
 
-// Start implements call.Task. It blocks on the file system.
-func (l *logDirAlteration) Start(*call.Questions) {
+// Start implements call.Task. It blocks on the file system of the data directory.
+func (l *logDirAlteration) Start(q *call.Questions) {
+	l.wanted = wantedLogDirs(l.request)
+	if moves := request.Moves(l.Env); l.refused == protocol.None && moves != nil && len(l.wanted) > 0 {
+		q.Ask(l.Env.Partitions, func(replyTo kit.Address, token uint64) any {
+			return replicamanager.AlterLogDirs{Replicas: l.wanted, ReplyTo: replyTo, Token: token}
+		})
+		return
+	}
 	own, _, _ := l.Env.Disk.Describe() // the path is known, whatever the file system says
-	l.response = kmsg.NewPtrAlterReplicaLogDirsResponse()
-	for _, dir := range l.request.Dirs {
-		for _, topic := range dir.Topics {
-			answer := kmsg.NewAlterReplicaLogDirsResponseTopic()
-			answer.Topic = topic.Topic
-			for _, index := range topic.Partitions {
-				one := kmsg.NewAlterReplicaLogDirsResponseTopicPartition()
-				one.Partition, one.ErrorCode = index, int16(l.outcome(dir.Dir == own, topic.Topic, index))
-				answer.Partitions = append(answer.Partitions, one)
-			}
-			l.response.Topics = append(l.response.Topics, answer)
-		}
+	for _, wanted := range l.wanted {
+		l.codes = append(l.codes, l.outcome(wanted.Disk == own, wanted.Topic, wanted.Partition))
 	}
 }
 
-// outcome returns the code of one partition, in Kafka's order.
+// wantedLogDirs returns each partition once, ordered by topic and index. As in Kafka, the last directory that
+// names a partition counts.
+func wantedLogDirs(r *kmsg.AlterReplicaLogDirsRequest) (wanted []replicamanager.LogDir) {
+	for _, dir := range slices.Backward(r.Dirs) {
+		disk := path.Clean(dir.Dir)
+		for _, topic := range dir.Topics {
+			for _, index := range topic.Partitions {
+				wanted = append(wanted, replicamanager.LogDir{Topic: topic.Topic, Partition: index, Disk: disk})
+			}
+		}
+	}
+	compare := func(a, b replicamanager.LogDir) int {
+		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
+	}
+	slices.SortStableFunc(wanted, compare)
+	return slices.CompactFunc(wanted, func(a, b replicamanager.LogDir) bool { return compare(a, b) == 0 })
+}
+
+// outcome returns the code of one partition if the replica manager is not asked.
 func (l *logDirAlteration) outcome(here bool, topic string, index int32) protocol.Code {
 	if l.refused != protocol.None {
 		return l.refused
@@ -67,11 +88,29 @@ func (l *logDirAlteration) outcome(here bool, topic string, index int32) protoco
 	return code
 }
 
-// Answer implements call.Task. The task expects no replies.
-func (l *logDirAlteration) Answer(*call.Questions, any) {}
+// Answer implements call.Task.
+func (l *logDirAlteration) Answer(_ *call.Questions, reply any) {
+	l.codes = reply.(replicamanager.LogDirsAltered).Codes
+}
 
 // Response implements call.Task.
-func (l *logDirAlteration) Response() kmsg.Response { return l.response }
+func (l *logDirAlteration) Response() kmsg.Response {
+	response := kmsg.NewPtrAlterReplicaLogDirsResponse()
+	for i, wanted := range l.wanted {
+		if i == 0 || wanted.Topic != l.wanted[i-1].Topic {
+			topic := kmsg.NewAlterReplicaLogDirsResponseTopic()
+			topic.Topic = wanted.Topic
+			response.Topics = append(response.Topics, topic)
+		}
+		answer := kmsg.NewAlterReplicaLogDirsResponseTopicPartition()
+		if answer.Partition, answer.ErrorCode = wanted.Partition, int16(protocol.RequestTimedOut); l.codes != nil {
+			answer.ErrorCode = int16(l.codes[i])
+		}
+		last := &response.Topics[len(response.Topics)-1]
+		last.Partitions = append(last.Partitions, answer)
+	}
+	return response
+}
 
-// Deadline implements call.Task. The response is complete when Start returns.
-func (l *logDirAlteration) Deadline() time.Duration { return 0 }
+// Deadline implements call.Task.
+func (l *logDirAlteration) Deadline() time.Duration { return l.Env.Settings.RequestTimeout }

@@ -2,15 +2,17 @@ package cluster
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/actors/partition/mover"
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/actors/request/call"
 	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/storage/shard"
 )
 
 // DescribeLogDirs, versions 1-5 (KIP-113)
@@ -18,10 +20,12 @@ import (
 //	2    flexible
 //	3    a top-level error code
 //	4    size and free space of the file system (KIP-827)
-//	5    cordoned directories (KIP-1066), which there are none of
+//	5    cordoned directories (KIP-1066)
 //
-// A broker has one data directory. Partitions that it does not have are left out, without an error, as in
-// Kafka. The lag is 0, since the partition's log contains only committed records.
+// A directory is an entry of data_dirs, with all its shards. Partitions that the broker does not have are
+// left out, without an error, as in Kafka. The lag of a replica is 0, since its log contains only committed
+// records. A replica that is to move is also listed at its destination, as a future replica, while it waits
+// for its turn and while it is copied.
 func DescribeLogDirs(env *request.Env, _ request.Client, r *protocol.Request) call.Task {
 	return &logDirDescription{env: env, request: r.Body.(*kmsg.DescribeLogDirsRequest)}
 }
@@ -33,50 +37,112 @@ type logDirDescription struct {
 	response *kmsg.DescribeLogDirsResponse
 }
 
-// Start implements call.Task. It blocks on the file system.
+// Start implements call.Task. It blocks on the file system of the data directory.
 func (d *logDirDescription) Start(*call.Questions) {
-	dir := kmsg.NewDescribeLogDirsResponseDir()
-	path, space, err := d.env.Disk.Describe()
-	dir.Dir = path
-	if err != nil {
-		d.env.Log.Warn().Err(err).Msg("cannot describe the data directory")
-		dir.ErrorCode = int16(protocol.KafkaStorageError)
-	} else {
-		dir.TotalBytes, dir.UsableBytes = space.Total, space.Free
-		dir.Topics = d.topics()
-	}
 	d.response = kmsg.NewPtrDescribeLogDirsResponse()
-	d.response.Dirs = append(d.response.Dirs, dir)
-}
-
-// topics returns the wanted partitions that are here, ordered by topic and partition.
-func (d *logDirDescription) topics() []kmsg.DescribeLogDirsResponseDirTopic {
-	var topics []kmsg.DescribeLogDirsResponseDirTopic
-	add := func(name string, replicas []*partition.Replica) {
-		if partitions := sizes(replicas); len(partitions) > 0 {
-			topic := kmsg.NewDescribeLogDirsResponseDirTopic()
-			topic.Topic, topic.Partitions = name, partitions
-			topics = append(topics, topic)
+	d.describeDisks()
+	dirs, destinations := d.response.Dirs, d.destinations()
+	add := func(s *shard.Shard, topic string, p kmsg.DescribeLogDirsResponseDirTopicPartition) {
+		for i := range dirs {
+			if dir := &dirs[i]; dir.ErrorCode == 0 && (len(dirs) == 1 || dir.Dir == s.Disk) {
+				addPartition(dir, topic, p)
+			}
 		}
 	}
+	for _, replica := range d.replicas() {
+		view := replica.View()
+		p := kmsg.NewDescribeLogDirsResponseDirTopicPartition()
+		if p.Partition = replica.Partition; view != nil {
+			p.Size = view.Size()
+		}
+		add(partition.ShardOf(replica), replica.Topic, p)
+		if move, moves := destinations[replica]; moves && view != nil {
+			end, size := move.Progress.Copied()
+			p.IsFuture, p.Size, p.OffsetLag = true, size, int64(max(0, view.End()-max(end, view.LocalStart())))
+			add(move.To, replica.Topic, p)
+		}
+	}
+}
+
+// describeDisks adds the directories without their partitions. The space of a further disk is that of the
+// janitor's last look, since the disk may hang.
+func (d *logDirDescription) describeDisks() {
+	home := kmsg.NewDescribeLogDirsResponseDir()
+	path, space, err := d.env.Disk.Describe()
+	if home.Dir = path; err != nil {
+		d.env.Log.Warn().Err(err).Msg("cannot describe the data directory")
+		home.ErrorCode = int16(protocol.KafkaStorageError)
+	} else {
+		home.TotalBytes, home.UsableBytes = space.Total, space.Free
+	}
+	d.response.Dirs = append(d.response.Dirs, home)
+	moves := request.Moves(d.env)
+	if moves == nil {
+		return
+	}
+	settings := moves.Settings()
+	d.response.Dirs[0].IsCordoned = settings.Cordons(path)
+	seen := map[string]bool{moves.Shards.Home().Disk: true}
+	for _, s := range slices.Concat(moves.Shards.All(), moves.Shards.Unopened()) {
+		if seen[s.Disk] {
+			continue
+		}
+		seen[s.Disk] = true
+		dir := kmsg.NewDescribeLogDirsResponseDir()
+		if dir.Dir = s.Disk; s.Offline() != nil {
+			dir.ErrorCode = int16(protocol.KafkaStorageError)
+		} else {
+			dir.TotalBytes, dir.UsableBytes, dir.IsCordoned = s.Space.Total(), s.Space.Free(), settings.Cordons(s.Disk)
+		}
+		d.response.Dirs = append(d.response.Dirs, dir)
+	}
+}
+
+// destinations returns the moves that lead to another directory.
+func (d *logDirDescription) destinations() map[*partition.Replica]mover.Move {
+	found := map[*partition.Replica]mover.Move{}
+	if moves := request.Moves(d.env); moves != nil {
+		for _, move := range moves.Moves() {
+			if move.To != nil && move.To.Disk != partition.ShardOf(move.Replica).Disk {
+				found[move.Replica] = move
+			}
+		}
+	}
+	return found
+}
+
+// addPartition adds a partition to a directory. The partitions of a topic must follow each other.
+func addPartition(
+	dir *kmsg.DescribeLogDirsResponseDir, name string, p kmsg.DescribeLogDirsResponseDirTopicPartition,
+) {
+	if n := len(dir.Topics); n == 0 || dir.Topics[n-1].Topic != name {
+		topic := kmsg.NewDescribeLogDirsResponseDirTopic()
+		topic.Topic = name
+		dir.Topics = append(dir.Topics, topic)
+	}
+	last := &dir.Topics[len(dir.Topics)-1]
+	last.Partitions = append(last.Partitions, p)
+}
+
+// replicas returns the wanted partitions that are here, ordered by topic and partition.
+func (d *logDirDescription) replicas() (replicas []*partition.Replica) {
 	if d.request.Topics == nil {
 		d.env.Replicas.Each(func(t *partition.Topic) bool {
-			add(t.Name, t.Replicas)
+			replicas = append(replicas, t.Replicas...)
 			return true
 		})
 	}
-	for name, indexes := range d.wanted() {
+	for name, indexes := range kit.InOrder(d.wanted()) {
 		topic := d.env.Replicas.Topic(name)
-		var replicas []*partition.Replica
 		for _, index := range indexes {
 			replicas = append(replicas, topic.Replica(index))
 		}
-		add(name, replicas)
 	}
-	slices.SortFunc(topics, func(a, b kmsg.DescribeLogDirsResponseDirTopic) int {
-		return strings.Compare(a.Topic, b.Topic)
+	return slices.DeleteFunc(replicas, func(replica *partition.Replica) bool {
+		// With one directory it is enough to list the open logs. With several, one that is being opened must
+		// not make its directory look drained.
+		return replica == nil || replica.View() == nil && len(d.response.Dirs) == 1
 	})
-	return topics
 }
 
 // wanted returns the partitions that the client names by topic, each once, ascending.
@@ -90,20 +156,6 @@ func (d *logDirDescription) wanted() map[string][]int32 {
 		byTopic[name] = slices.Compact(indexes)
 	}
 	return byTopic
-}
-
-// sizes describes the replicas that are here and open.
-func sizes(replicas []*partition.Replica) []kmsg.DescribeLogDirsResponseDirTopicPartition {
-	var partitions []kmsg.DescribeLogDirsResponseDirTopicPartition
-	for _, replica := range replicas {
-		if replica == nil || replica.View() == nil {
-			continue
-		}
-		one := kmsg.NewDescribeLogDirsResponseDirTopicPartition()
-		one.Partition, one.Size = replica.Partition, replica.View().Size()
-		partitions = append(partitions, one)
-	}
-	return partitions
 }
 
 // Answer implements call.Task. The task expects no replies.

@@ -81,6 +81,9 @@ func planAlteration(env *request.Env, a *alteration, replace, validateOnly bool)
 			err = protocol.Errorf(protocol.InvalidRequest, "Unexpected broker id, expected %d, but received %s",
 				env.NodeID, a.name)
 		}
+		if err == nil {
+			err = a.checkLogDirs(env)
+		}
 		if err != nil {
 			return common.Change{Err: err, Done: true}
 		}
@@ -95,6 +98,19 @@ func planAlteration(env *request.Env, a *alteration, replace, validateOnly bool)
 			"Unknown resource type %d", int8(a.kind)).Message)
 	}
 	return common.Change{Request: r}
+}
+
+// checkLogDirs refuses to cordon or drain a directory that this broker does not have.
+func (a *alteration) checkLogDirs(env *request.Env) error {
+	has := kafkaconfig.SplitLogDirs(env.Settings.Static[kafkaconfig.LogDirs])
+	for _, change := range a.changes {
+		if change.Operation == controller.Set || change.Operation == controller.Append {
+			if err := kafkaconfig.CheckLogDirs(change.Name, change.Value, has); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 // malformed returns why the resource is invalid, in Kafka's words, or "".

@@ -1,0 +1,41 @@
+package report
+
+import (
+	"fmt"
+
+	"github.com/chronik-go/chronik/actors/ops/admin"
+	"github.com/chronik-go/chronik/actors/partition"
+)
+
+// maxNamedMoves is how many stalled moves between disks the status names.
+const maxNamedMoves = 3
+
+// moveAlarms has one alarm if replicas cannot move to another shard of this node.
+func (r *Reporter) moveAlarms() []admin.Alarm {
+	if r.Moves == nil {
+		return nil
+	}
+	alarm := admin.Alarm{
+		Key: fmt.Sprintf("move_stalled/%d", r.Node), Cost: admin.Attention, AllowsRestart: true,
+		Nodes: []int32{r.Node}, Advice: "remove the cause, or cancel the move or the drain",
+	}
+	stalled := 0
+	for _, move := range r.Moves.Moves() {
+		if move.Err == nil {
+			continue
+		}
+		if stalled++; stalled > maxNamedMoves {
+			continue
+		}
+		way := "off " + partition.ShardOf(move.Replica).Path()
+		if move.To != nil {
+			way = "to " + move.To.Path()
+		}
+		text := fmt.Sprintf("%s does not get %s: %v", move.Replica.Name(), way, move.Err)
+		alarm.Consequences = append(alarm.Consequences, text)
+	}
+	if stalled == 0 {
+		return nil
+	}
+	return alarm.For(fmt.Sprintf("node %d cannot move %d of its replicas between its disks", r.Node, stalled))
+}

@@ -1,0 +1,282 @@
+package replicamanager
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/kit/planted"
+	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/actors/partition/mover"
+	"github.com/chronik-go/chronik/storage/wal"
+	"github.com/chronik-go/chronik/storage/walactor"
+)
+
+// movePhase is the phase of a move. Until recording, any failure or a restart of the manager starts the
+// replica again on its source, which has not changed.
+//
+//	phase      the manager waits for                       the replica
+//	waiting    its turn, or the end of an obstacle         runs on the source
+//	copying    the mover                                   runs on the source
+//	stopping   the replica's actor to stop its Raft group  stops
+//	loading    the WAL of the source                       is stopped
+//	writing    the WAL of the destination                  is stopped
+//	recording  the list of shards to be durable            is stopped, since either list may be on the disk
+//
+// The manager asks the WALs itself. A Load that a mover had sent late would disturb the restarted replica.
+type movePhase uint8
+
+const (
+	waiting movePhase = iota
+	copying
+	stopping
+	loading
+	writing
+	recording
+)
+
+const (
+	// switchTicks bounds each phase in which the replica is stopped and could start again.
+	switchTicks = 10
+	// moveToken marks the requests of moves to a WAL.
+	moveToken = 1 << 60
+	// moverPrefix begins the names of the movers.
+	moverPrefix = "mover-"
+)
+
+var (
+	errSwitchOverdue = errors.New("the switch to the copy has taken too long")
+	errMoverFailed   = errors.New("the actor that does it has failed")
+	errOvertaken     = errors.New("the replica has installed a snapshot since it was copied")
+)
+
+// worker is a running mover.
+type worker struct {
+	child    kit.Address
+	progress *mover.Progress
+	leftover *mover.Leftover    // what it writes or removes
+	replica  *partition.Replica // that it copies; nil if it removes
+	move     *move              // nil if it removes, or if its move is aborted
+}
+
+func (m *move) switches() bool { return m.phase >= stopping && m.phase < recording }
+
+func (m *move) become(phase movePhase) { m.phase, m.ticks = phase, 0 }
+
+func (a *Actor) beginCopy(c *kit.Context, m *move) {
+	replica := m.replica
+	m.become(copying)
+	m.progress = new(mover.Progress)
+	w := &worker{progress: m.progress, replica: replica, move: m}
+	w.leftover = a.addLeftover(mover.Leftover{
+		Shard: m.to, Name: replica.Name(), TopicID: replica.TopicID, Partition: replica.Partition, Partial: true,
+	})
+	m.to.WAL.Tell(walactor.Load{Group: replica.Group}) // It may still refuse the group because of a failure.
+	w.child = c.Spawn(moverPrefix+m.name, mover.CopySpec(replica, a.on(m.to), a.options.Moves, w.progress))
+	a.moves.workers[m.name] = w
+}
+
+// onMoverFailed gives up the move of a mover that may hang, and so not terminate.
+func (a *Actor) onMoverFailed(c *kit.Context, child string) {
+	if name, is := strings.CutPrefix(child, moverPrefix); is && a.moves.workers[name] != nil {
+		if m := a.moves.workers[name].move; m != nil {
+			a.failMove(c, m, errMoverFailed)
+		}
+	}
+}
+
+// onMoverTerminated reports whether the child was a mover.
+func (a *Actor) onMoverTerminated(c *kit.Context, child string) bool {
+	name, is := strings.CutPrefix(child, moverPrefix)
+	w := a.moves.workers[name]
+	if !is || w == nil {
+		return is
+	}
+	delete(a.moves.workers, name)
+	outcome := w.progress.Outcome()
+	if outcome == nil {
+		outcome = &mover.Outcome{Err: errMoverFailed}
+	}
+	switch m := w.move; {
+	case w.replica == nil:
+		a.onLeftoverRemoved(c, w.leftover, outcome.Err)
+	case m == nil:
+		a.guard(func() { partition.HoldCheckpoints(w.replica, false) })
+	case outcome.Err != nil:
+		a.failMove(c, m, outcome.Err)
+	default:
+		a.stopSource(c, m, outcome.Checkpoint)
+	}
+	a.resume(c, name)
+	a.advanceMoves(c)
+	return true
+}
+
+func (a *Actor) stopSource(c *kit.Context, m *move, copied wal.Checkpoint) {
+	local := a.hosting(m.replica)
+	if local == nil || local.leaving {
+		a.failMove(c, m, errNotRunning)
+		return
+	}
+	m.become(stopping)
+	m.copied = copied
+	local.leaving, local.keepLog, local.paused = true, true, true
+	local.child.Tell(partition.Delete{Yield: true})
+	a.withdrawLeadership(c, m.replica)
+}
+
+// onSourceStopped loads the Raft state. The Load comes after all appends of the stopped group.
+func (a *Actor) onSourceStopped(c *kit.Context, local *hosted) {
+	switch m := a.moves.byName[local.replica.Name()]; {
+	case m == nil || m.replica != local.replica || m.phase != stopping:
+		a.resume(c, local.replica.Name())
+	case !partition.HasStopped(m.replica):
+		a.failMove(c, m, errNotRunning)
+	default:
+		m.become(loading)
+		a.moves.tokens++
+		m.token = moveToken | a.moves.tokens
+		partition.ShardOf(m.replica).WAL.Tell(walactor.Load{
+			Group: m.replica.Group, ReplyTo: c.Self(), Token: m.token,
+		})
+	}
+}
+
+// awaiting returns the move that waits for a reply in a phase, or nil.
+func (a *Actor) awaiting(group wal.GroupID, token uint64, phase movePhase) *move {
+	if replica := a.local(group); replica != nil {
+		if m := a.moves.byName[replica.Name()]; m != nil && m.token == token && m.phase == phase {
+			return m
+		}
+	}
+	return nil
+}
+
+func (a *Actor) onSourceLoaded(c *kit.Context, loaded walactor.Loaded) {
+	m := a.awaiting(loaded.Group, loaded.Token, loading)
+	if m == nil {
+		return
+	}
+	update, err := movedState(loaded, m.copied)
+	if err != nil {
+		a.failMove(c, m, err)
+		return
+	}
+	m.become(writing)
+	a.addLeftover(leftoverOf(m.replica, m.to))
+	m.to.WAL.Tell(walactor.Append{Update: update, ReplyTo: c.Self(), Token: m.token})
+}
+
+// movedState returns the first update of a group on its new shard: the term, the vote and the membership of
+// the source, the checkpoint of the copy, and all entries after that, whether they are committed or not.
+func movedState(loaded walactor.Loaded, copied wal.Checkpoint) (wal.Update, error) {
+	s := loaded.State
+	covered := int(copied.Index - s.Checkpoint.Index)
+	switch {
+	case loaded.Err != nil:
+		return wal.Update{}, fmt.Errorf("load the Raft log: %w", loaded.Err)
+	case copied.Index < s.Checkpoint.Index:
+		return wal.Update{}, errOvertaken
+	case !loaded.Found || covered > len(s.Entries) || covered > 0 && s.Entries[covered-1].Term != copied.Term:
+		return wal.Update{}, fmt.Errorf("the Raft log lacks entry %d of term %d", copied.Index, copied.Term)
+	}
+	if planted.MoveWithoutEntries {
+		s.Entries, s.Hard.Commit = s.Entries[:covered], 0
+	}
+	s.Hard.Commit = max(s.Hard.Commit, copied.Index)
+	return wal.Update{
+		Group: loaded.Group, Remove: true, Hard: &s.Hard, ConfState: s.ConfState, Checkpoint: &copied,
+		Entries: s.Entries[covered:],
+	}, nil
+}
+
+// onDestinationWritten commits a move. updateTable saves the place before it makes the new handle.
+func (a *Actor) onDestinationWritten(c *kit.Context, written walactor.Appended) {
+	m := a.awaiting(written.Group, written.Token, writing)
+	if m == nil {
+		return
+	}
+	if written.Err != nil {
+		a.failMove(c, m, fmt.Errorf("write the Raft log: %w", written.Err))
+		return
+	}
+	replica, from := m.replica, partition.ShardOf(m.replica)
+	source := leftoverOf(replica, from)
+	source.Log = replica.Log()
+	a.addLeftover(source)
+	a.guard(func() { a.options.Shards.Assign(replica.Group, replica.ID, m.to) })
+	m.become(recording)
+	c.Log().Info().Str("topic", replica.Topic).Int32("partition", replica.Partition).Str("from", from.Path()).
+		Str("to", m.to.Path()).Msg("replica has moved to another shard")
+	a.followPartitions(c, replica.TopicID, replica.Partition)
+	a.advanceMoves(c)
+}
+
+// hasMoved reports whether the list has another shard for a replica than its handle. The replica is stopped
+// then.
+func (a *Actor) hasMoved(replica *partition.Replica) (moved bool) {
+	a.guard(func() {
+		listed := a.options.Shards.Find(replica.Group)
+		moved = listed != nil && listed != partition.ShardOf(replica)
+	})
+	return moved
+}
+
+// holdsBack reports whether the actor of a replica may not start yet: the replica is being switched, or its
+// directory is in use or has yet to be cleared of a deleted topic.
+func (a *Actor) holdsBack(replica *partition.Replica) bool {
+	if !a.hasShards() {
+		return false
+	}
+	name, s := replica.Name(), partition.ShardOf(replica)
+	m, w, leftover := a.moves.byName[name], a.moves.workers[name], a.leftoverOn(s, name)
+	return m != nil && m.replica == replica && m.switches() || w != nil && w.leftover.Shard == s ||
+		leftover != nil && leftover.TopicID != replica.TopicID && leftover.Failures == 0
+}
+
+// resume starts the replica with a name, if it was held back.
+func (a *Actor) resume(c *kit.Context, name string) {
+	if index, is := partitionIndex(name); is {
+		replica := a.options.Table.Lookup(name[:strings.LastIndexByte(name, '-')], index)
+		if replica != nil && a.hosting(replica) == nil {
+			a.followPartitions(c, replica.TopicID, index)
+		}
+	}
+}
+
+// failMove ends an attempt. The next one follows after a backoff.
+func (a *Actor) failMove(c *kit.Context, m *move, err error) {
+	c.Log().Warn().Err(err).Str("topic", m.replica.Topic).Int32("partition", m.replica.Partition).
+		Str("to", m.to.Path()).Msg("cannot move a replica to another shard; trying again later")
+	end, _ := m.progress.Copied()
+	m.failure, m.furthest, m.failures = err, max(m.furthest, end), m.failures+1
+	m.pause = min(1<<min(m.failures-1, 10), maxMovePause)
+	a.abortMove(c, m)
+}
+
+// abortMove ends an attempt that is not committed, and lets the replica go on where it was.
+func (a *Actor) abortMove(c *kit.Context, m *move) {
+	if m.phase != waiting && m.phase != recording {
+		a.endAttempt(c, m)
+		a.resume(c, m.name)
+	}
+}
+
+func (a *Actor) endAttempt(c *kit.Context, m *move) {
+	m.become(waiting)
+	m.progress = new(mover.Progress)
+	if w := a.moves.workers[m.name]; w != nil && w.move == m {
+		w.move = nil
+		c.Stop(w.child)
+	}
+	a.guard(func() { partition.HoldCheckpoints(m.replica, false) })
+}
+
+// forgetMove ends the move of a replica whose handle has left the table.
+func (a *Actor) forgetMove(c *kit.Context, replica *partition.Replica) {
+	if m := a.moves.byName[replica.Name()]; m != nil && m.replica == replica {
+		delete(a.moves.byName, m.name)
+		a.endAttempt(c, m)
+	}
+}
