@@ -25,6 +25,7 @@ import (
 	"github.com/chronik-go/chronik/cmd/commands/clients"
 	"github.com/chronik-go/chronik/cmd/commands/cluster"
 	"github.com/chronik-go/chronik/cmd/commands/completion"
+	"github.com/chronik-go/chronik/cmd/commands/disk"
 	"github.com/chronik-go/chronik/cmd/commands/fromkafka"
 	"github.com/chronik-go/chronik/cmd/commands/fromkafka/convert"
 	"github.com/chronik-go/chronik/cmd/commands/groups"
@@ -77,6 +78,7 @@ type commandLine struct {
 	Bench  measure.Bench   `cmd:"" help:"Measure produce and consume throughput and latency."`
 
 	Cluster    cluster.Command    `cmd:"" help:"Show a cluster or change its nodes."`
+	Disk       disk.Command       `cmd:"" help:"List the data directories of the nodes, drain one, or move a replica to another."`
 	Backup     backup.Backup      `cmd:"" help:"Write a backup to the bucket now, list or verify the backups, or find orphaned objects."`
 	Restore    backup.Restore     `cmd:"" help:"Rebuild a lost cluster from its bucket, or bring single topics back."`
 	Recover    cluster.Recover    `cmd:"" help:"Make a stopped node the only voter after the metadata quorum is lost for good."`

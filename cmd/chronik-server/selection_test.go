@@ -27,7 +27,7 @@ func TestEveryCommandSelectsItsClusterByOneRule(t *testing.T) {
 		"import": "--from " + other.kafka, "cluster add-node": "2 --raft " + closed, "cluster bootstrap": "--without 2",
 		"cluster maintenance": "on", "cluster automatic-moves": "on", "restore": "--topic a", "fault clock": "--by 1s",
 		"config set": "a b", "read": "a", "topic create": "a", "topic delete": "a", "topic show": "a",
-		"schema show": "a", "schema add": "a " + file, "schema check": "a " + file,
+		"schema show": "a", "schema add": "a " + file, "schema check": "a " + file, "disk move": "1 a-0 /b",
 	}
 	for _, leaf := range parserOf(t).Model.Leaves(false) {
 		name := pathOf(leaf)

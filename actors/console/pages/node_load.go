@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/chronik-go/chronik/actors/console/history"
+	"github.com/chronik-go/chronik/actors/ops/admin"
 )
 
 // nodeLoad is a node with its throughput and the forecast for its disk.
@@ -33,8 +34,9 @@ func loadsOf(rows []nodeRow, summaries []history.NodeSummary) []nodeLoad {
 
 // secondsUntilFull is infinite for a disk that lasts for over a year, and NaN if the growth is unknown.
 func (n nodeLoad) secondsUntilFull() float64 {
+	isFull := func(dir admin.DataDir) bool { return dir.Full }
 	switch {
-	case n.Status != nil && n.Status.Disk.Full:
+	case n.Status != nil && (n.Status.Disk.Full || slices.ContainsFunc(n.Status.Disks, isFull)):
 		return 0
 	case n.Load.FullIn > 0:
 		return n.Load.FullIn.Seconds()

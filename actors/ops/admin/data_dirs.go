@@ -14,9 +14,12 @@ type DataDir struct {
 
 // The states of a DataDir. Of several that apply, it has the last.
 const (
-	DirOnline = "online"
-	DirFull   = "full"
-	DirFailed = "failed"
+	DirOnline   = "online"
+	DirCordoned = "cordoned" // It gets no new replicas.
+	DirDraining = "draining" // Its replicas move to other directories.
+	DirDrained  = "drained"  // It is draining, and has no replicas.
+	DirFull     = "full"
+	DirFailed   = "failed"
 )
 
 // fullDisks returns the paths of the directories that take no records.

@@ -26,6 +26,7 @@ func printStatus(out *show.Printer, s *admin.Status) {
 		cluster, nodeName(s.Controller), s.NodeID, up)
 	printNodes(out, s)
 	printLinks(out, s)
+	printDisks(out, s)
 	printCounts(out, s)
 	printPartitions(out, s.Unsettled)
 	if s.Strays > 0 {
@@ -180,6 +181,22 @@ func printLinks(out *show.Printer, s *admin.Status) {
 		}
 		table.Row(fmt.Sprint(link.Node), state, orDash(link.Address), show.Right(trip),
 			show.Right(show.Bytes(link.QueueBytes)), link.Drops, link.Reconnects)
+	}
+	end(out, table)
+}
+
+// printDisks lists the directories of the node that was asked, if it has several.
+func printDisks(out *show.Printer, s *admin.Status) {
+	if len(s.Disks) < 2 {
+		return
+	}
+	table := out.Table(fmt.Sprintf("DISK OF NODE %d", s.NodeID), "STATE", "REPLICAS", "SIZE", "FREE")
+	for _, dir := range s.Disks {
+		size, free := "-", "-"
+		if dir.TotalBytes > 0 {
+			size, free = show.Bytes(dir.TotalBytes), show.Bytes(dir.FreeBytes)
+		}
+		table.Row(dir.Path, out.DirState(dir.State), dir.Replicas, show.Right(size), show.Right(free))
 	}
 	end(out, table)
 }

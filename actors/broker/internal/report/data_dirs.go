@@ -53,5 +53,17 @@ func (r *Reporter) disks() []admin.DataDir {
 		}
 		return true
 	})
+	settings := r.Moves.Settings()
+	for i := range dirs {
+		switch dir := &dirs[i]; {
+		case dir.State != admin.DirOnline:
+		case settings.Drains(dir.Path) && dir.Replicas == 0:
+			dir.State = admin.DirDrained
+		case settings.Drains(dir.Path):
+			dir.State = admin.DirDraining
+		case settings.Cordons(dir.Path):
+			dir.State = admin.DirCordoned
+		}
+	}
 	return dirs
 }
