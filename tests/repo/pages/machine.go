@@ -62,7 +62,7 @@ func (w *world) end() {
 
 // places returns pairs of what a page writes and what it is here, for one machine.
 func (w *world) places(m *machine) (pairs []string) {
-	for _, folder := range []string{"/etc/chronik", "/var/lib/chronik", "/backup", "/mnt/fast"} {
+	for _, folder := range []string{"/etc/chronik", "/var/lib/chronik", "/backup", "/mnt/fast", "/mnt/disk"} {
 		pairs = append(pairs, folder, filepath.Join(m.root, folder))
 	}
 	for _, other := range w.machines {

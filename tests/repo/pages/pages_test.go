@@ -28,6 +28,7 @@ func TestMain(m *testing.M) { os.Exit(node.Main(&server, m.Run)) }
 const (
 	clusters  = "../../../docs/operate/clusters.md"
 	recovery  = "../../../docs/reference/recovery.md"
+	disks     = "../../../docs/operate/disks.md"
 	diskSpace = "../../../docs/reference/disk-space.md"
 )
 
@@ -38,6 +39,7 @@ var tours = map[string][]string{
 		"Start three nodes", "Spread nodes over racks", "Add a node", "Remove a node",
 		"Take a node down for maintenance", "Replace a disk",
 	},
+	"several disks": {"Use several disks", "Add a disk", "Move a partition", "Drain and remove a disk"},
 	"one node": {
 		"Start with one node", "Back up and restore one node", "Grow from one node to three",
 		"When a node refuses its directory", "When a node will not come back", "When most nodes are lost for good",
@@ -50,7 +52,7 @@ var tours = map[string][]string{
 func TestProcedures(t *testing.T) {
 	t.Parallel()
 	procedures := map[string][]*step{}
-	for _, path := range []string{clusters, recovery, diskSpace} {
+	for _, path := range []string{clusters, recovery, diskSpace, disks} {
 		text, err := os.ReadFile(path)
 		if err != nil {
 			t.Fatal(err)
