@@ -14,6 +14,7 @@ import (
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/cmd/commands/session"
+	"github.com/chronik-go/chronik/internal/backoff"
 )
 
 // Drain is chronik-server disk drain.
@@ -24,6 +25,9 @@ type Drain struct {
 	Cancel bool          `name:"cancel" help:"End the drain, so that the directory gets new replicas again. Those that have moved stay where they are."`
 	Within time.Duration `name:"within" placeholder:"TIME" default:"1h" help:"How long to wait until it is done (default 1h); the work continues after that."`
 }
+
+// cleanupTime lets the node remove what the last replica has left, before the user stops it.
+const cleanupTime = 2 * time.Second
 
 // Run begins the drain, unless it has begun, and waits for its end.
 func (d *Drain) Run(s *session.Session) error {
@@ -58,6 +62,9 @@ func (d *Drain) Run(s *session.Session) error {
 	if errors.Is(err, errStoppedWatching) {
 		return fmt.Errorf("node %d goes on draining %s; repeat the command to wait, or add --cancel", n.id, dir)
 	} else if err != nil {
+		return err
+	}
+	if err := backoff.Sleep(s.Context, cleanupTime); err != nil {
 		return err
 	}
 	return n.report(s, dir, "%s on node %d has no replicas, and gets none until disk drain --cancel", dir, n.id)

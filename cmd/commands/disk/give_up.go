@@ -1,0 +1,39 @@
+package disk
+
+import (
+	"fmt"
+
+	"github.com/chronik-go/chronik/actors/ops/admin"
+	"github.com/chronik-go/chronik/cmd/commands/session"
+)
+
+// GiveUp is chronik-server disk give-up.
+type GiveUp struct {
+	Node int32  `arg:"" name:"node" help:"Id of the node."`
+	Dir  string `arg:"" name:"dir" help:"The directory that has failed, as disk list prints it."`
+
+	Force bool `name:"force" help:"Also the replicas that may have the only copy of acknowledged records. Those records are lost."`
+}
+
+// Run fails if a replica is left on the disk.
+func (g *GiveUp) Run(s *session.Session) error {
+	asked, err := s.Node()
+	if err != nil {
+		return err
+	}
+	request := admin.GiveUpDisk{Dir: g.Dir, Force: g.Force}
+	changed, err := asked.Of(g.Node).Change(s.Context, "disks/give-up", request)
+	if err != nil {
+		return err
+	}
+	return report(s, changed.Message)
+}
+
+// report prints the sentence with which a command ends.
+func report(s *session.Session, message string) error {
+	if s.JSON {
+		return s.Value(map[string]any{"ok": true, "messages": []string{message}})
+	}
+	_, err := fmt.Fprintln(s.Stdout, message)
+	return err
+}
