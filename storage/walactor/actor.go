@@ -43,8 +43,9 @@ var hangPolicy = kit.HangPolicy{Then: kit.Report, Affects: kit.AllCallers, Disk:
 
 // Spec says how to make the actor.
 func Spec(c Config) kit.Spec {
+	metrics := newMetrics(c.Metrics) // They must be registered when the parent says that the shard is open.
 	return kit.Spec{
-		New:     func() kit.Actor { return newActor(c) },
+		New:     func() kit.Actor { return newActor(c, metrics) },
 		Mailbox: kit.Batched(maxMessages),
 		Log:     &c.Log,
 		Hang:    hangPolicy,
@@ -73,11 +74,11 @@ type walActor struct {
 	full        bool   // the listeners know that there is no space
 }
 
-func newActor(c Config) *walActor {
+func newActor(c Config, metrics *metrics) *walActor {
 	return &walActor{
 		wal:         c.WAL,
 		latency:     c.Latency,
-		metrics:     newMetrics(c.Metrics),
+		metrics:     metrics,
 		stall:       newStallWatch(c.Log),
 		inflight:    newInflightFrames(c.SlowSync),
 		refused:     map[wal.GroupID]error{},
