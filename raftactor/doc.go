@@ -20,7 +20,8 @@
 //	Receives  Start, Stop, Describe, Subscribe, SetPeers, Resign (anybody), Deliver, server.Bound,
 //	          link.Greeted, link.Noticed (server), link.Up, link.Down, link.Refused (links), group.Awake,
 //	          group.Reopen (groups), catchup.Enter, catchup.Leave (catchups), walactor.Appended (wal), rebuild,
-//	          restartNetworkChild, checkShutdown, tick, resync.Tick (itself), health.Changed (the monitor)
+//	          restartNetworkChild, checkShutdown, tick, resync.Tick (itself), health.Changed (the monitor),
+//	          DisksChanged (the owner of the disks)
 //	Sends     Started, Stopped, Described, Resigned (callers), Offline (Spec.Events), group.Step, group.Tick,
 //	          Online (Spec.Events), group.HealthChanged, group.Check, group.ReplicaBack, group.Repair,
 //	          group.NodeChanged, group.ReplicaLost, group.Resign (groups), walactor.Append with a tombstone
@@ -42,6 +43,7 @@
 //
 //	cause                                              the unit is rebuilt
 //	its applier hangs                                  when the hung turn has ended
+//	its Disk is offline                                when the disk is back; see disks.go
 //	the disk is full                                   every 5 s
 //	it hangs again, or fails during its probation      as usual
 //	it has passed the restart limit                    after 5 s, and then with pauses of up to 30 s

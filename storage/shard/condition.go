@@ -25,6 +25,7 @@ type Condition struct {
 
 	failure       atomic.Pointer[error]
 	stalled, slow atomic.Bool
+	identified    atomic.Bool // The disk has been opened, so it must have an identity.
 
 	mu      sync.Mutex
 	running map[*call]struct{} // including those whose callers have left

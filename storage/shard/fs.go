@@ -1,6 +1,7 @@
 package shard
 
 import (
+	"cmp"
 	"math/bits"
 	"sync"
 
@@ -61,12 +62,30 @@ func (v view) run(k kind, run func() error) error {
 }
 
 func (v view) open(k kind, name string, open func(string) (vfs.File, error)) (vfs.File, error) {
-	opened, err := result(v, k, func() (vfs.File, error) { return open(name) },
-		func(f vfs.File) { _ = f.Close() }) // It was never used.
+	opened, err := result(v, k, func() (vfs.File, error) {
+		f, err := open(name)
+		if vfs.IsNotExist(err) { // The files of a disk that is unmounted are not lost.
+			err = cmp.Or(v.checkMounted(), err)
+		}
+		return f, err
+	}, func(f vfs.File) { _ = f.Close() }) // It was never used.
 	if err != nil {
 		return nil, err
 	}
 	return &file{opened, v}, nil
+}
+
+// checkMounted fails a disk that has lost its identity. It runs inside a call.
+func (v view) checkMounted() error {
+	if !v.condition.identified.Load() {
+		return nil
+	}
+	err := datadir.CheckMounted(v.fsys, v.condition.disk)
+	if err == nil {
+		return nil
+	}
+	v.condition.Fail(err)
+	return notReadError{err}
 }
 
 // Unwrap lets package vfs see which file system this is.
@@ -94,11 +113,8 @@ func (v view) Rename(from, to string) error {
 // calls fail there by themselves, for lack of their folders.
 func (v view) MkdirAll(dir string) error {
 	return v.run(naming, func() error {
-		if v.user == Replicas {
-			if err := datadir.CheckMounted(v.fsys, v.condition.disk); err != nil {
-				v.condition.Fail(err)
-				return err
-			}
+		if err := v.checkMounted(); err != nil {
+			return err
 		}
 		return v.fsys.MkdirAll(dir)
 	})

@@ -41,6 +41,11 @@ func NewSet(layout *Layout, home *Shard, further []*Shard) (*Set, error) {
 		all: append([]*Shard{home}, further...), places: map[wal.GroupID]place{}, replicas: map[*Shard]int{},
 	}
 	s.retired = layout.unopenedRetired(s.all)
+	for _, shard := range further {
+		if shard.Condition != nil {
+			shard.Condition.identified.Store(true)
+		}
+	}
 	var err error
 	if s.unopened, err = layout.unopened(s.all); err != nil {
 		return nil, err

@@ -81,7 +81,7 @@ func (m *model) maybeReplace(p *partition, id image.ReplicaID) (obstacle string)
 }
 
 // renews reports whether an offline replica starts anew on another disk of its node. A move to another node
-// is preferred unless it is worse for the racks, since it keeps the old replica until the new one is complete.
+// is preferred unless it is worse for the racks, since it keeps the old replica until the copy is complete.
 //
 // A renewal gives the old replica up at once. That loses nothing, because the leader is elsewhere and has
 // every acknowledged record. A quorum without the old replica is needed to add the new one.

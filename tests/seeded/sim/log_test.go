@@ -43,7 +43,7 @@ func (e logWatcher) Write(line []byte) (int, error) {
 	if bytes.Contains(line, offline) && !e.process.node.disk.faulted && !e.process.injector.hasStruck() {
 		w.violate("node %d: %s", e.process.node.id, line)
 	}
-	if n := e.process.node; bytes.Contains(line, damaged) && !n.everTouched && !n.disk.gone {
+	if n := e.process.node; bytes.Contains(line, damaged) && !n.everTouched && !n.disk.gone && !n.disk.further.fails {
 		w.violate("node %d: %s", n.id, line)
 	}
 	if bytes.Contains(line, []byte("replica has moved to another shard")) {
