@@ -46,7 +46,7 @@ type Scrubber struct {
 	stored        []byte // the content of the progress file, or nil; only the actor uses it
 	published     atomic.Pointer[published]
 	requested     atomic.Uint64
-	sharers       atomic.Int64 // see ShareRate
+	scrubbers     atomic.Int64 // see ShareRate
 	otherFiles    atomic.Pointer[func(*scrubio.Disk)]
 	passes, bytes prometheus.Counter
 }
@@ -91,14 +91,14 @@ func (s *Scrubber) Spec() kit.Spec {
 func (s *Scrubber) CheckAlso(check func(*scrubio.Disk)) { s.otherFiles.Store(&check) }
 
 // ShareRate says among how many scrubbers of one disk Settings.Rate is divided.
-func (s *Scrubber) ShareRate(scrubbers int) { s.sharers.Store(int64(scrubbers)) }
+func (s *Scrubber) ShareRate(scrubbers int) { s.scrubbers.Store(int64(scrubbers)) }
 
 // rate returns the bytes that this scrubber may read in a second, or a negative value for no limit.
 func (s *Scrubber) rate() int64 {
 	if s.config.Rate < 0 {
 		return s.config.Rate
 	}
-	return max(s.config.Rate/max(s.sharers.Load(), 1), 1)
+	return max(s.config.Rate/max(s.scrubbers.Load(), 1), 1)
 }
 
 // Request asks for a pass that begins after the call, in the place of a running one. Status.Pass has its

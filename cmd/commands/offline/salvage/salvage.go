@@ -78,7 +78,8 @@ func Salvage(ctx context.Context, o Options) (Report, error) {
 		// That restores the small files, as a start does.
 		stopped, failure := storage.OpenStopped(directory.storage(o.FS))
 		if failure != nil {
-			return report, fmt.Errorf("the old files are in %s, but the node cannot start: %w", report.SetAside, failure)
+			return report, fmt.Errorf("the old files are in %s, but the node cannot start: %w",
+				report.SetAside, failure)
 		}
 		err = stopped.Close()
 	}

@@ -35,7 +35,8 @@ func (w *whole) openShards() error {
 	marks := home.node.Dir.ShardMarks()
 	for _, f := range found {
 		if slices.ContainsFunc(w.plans, func(p *plan) bool { return p.found.ID == f.ID }) {
-			return fmt.Errorf("%s has the same id as another directory; keep only the newer one in data_dirs", f.Path())
+			return fmt.Errorf("%s has the same id as another directory; keep only the newer one in data_dirs",
+				f.Path())
 		}
 		p, err := w.open(home.Options.of(f))
 		if err != nil {
@@ -103,7 +104,7 @@ func isNewer(g, other wal.InspectedGroup) bool {
 	return g.Hard.Term > other.Hard.Term || g.Hard.Term == other.Hard.Term && g.Last > other.Last
 }
 
-// holds reports whether the replica of a group is on this shard. One without a place is in the data directory.
+// holds reports whether the replica of a group is on this shard. The default is the data directory.
 func (p *plan) holds(id wal.GroupID) bool {
 	on, placed := p.places[id]
 	return on == p || !placed && p == p.home()
