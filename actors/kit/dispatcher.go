@@ -161,9 +161,9 @@ func (p *workers) take(next task) (w *worker, fresh bool) {
 	return p.assign(next)
 }
 
-// assign is take without a handoff. The lock is held.
+// assign is take without a handoff. A turn that was held overtakes none that wait. The lock is held.
 func (p *workers) assign(next task) (w *worker, fresh bool) {
-	if p.busy == p.limit() {
+	if p.busy == p.limit() || !p.waiting.empty() {
 		p.waiting.push(next)
 		p.watchStuck()
 		return nil, false

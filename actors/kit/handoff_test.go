@@ -19,10 +19,12 @@ type handoffs struct {
 	wake      chan struct{}
 }
 
-func withHandoffs(t *testing.T, steps func(*handoffs)) {
+func withHandoffs(t *testing.T, steps func(*handoffs)) { withWorkers(t, 0, steps) }
+
+func withWorkers(t *testing.T, workers int, steps func(*handoffs)) {
 	synctest.Test(t, func(t *testing.T) {
 		h := &handoffs{
-			system: kit.NewSystem(kit.SystemConfig{HangAfter: hangAfter}),
+			system: kit.NewSystem(kit.SystemConfig{HangAfter: hangAfter, Workers: workers}),
 			ran:    make(chan int64, 16), wake: make(chan struct{}),
 		}
 		defer h.system.Shutdown()
@@ -109,4 +111,21 @@ func TestHeldTurnsDoNotWaitForAnActorThatBlocks(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestHeldTurnsDoNotOvertakeTurnsThatWaitForAWorker(t *testing.T) {
+	withWorkers(t, 1, func(h *handoffs) {
+		order, queued := make(chan int, 2), make(chan struct{})
+		note := func(_ *kit.Context, number int) { order <- number }
+		waiting, held := h.spawn("waiting", false, note), h.spawn("held", true, note)
+		h.spawn("sender", true, func(*kit.Context, int) {
+			<-queued
+			held.Tell(2)
+		}).Tell(0)
+		waiting.Tell(1)
+		close(queued)
+		if first, second := <-order, <-order; first != 1 {
+			t.Errorf("got the order %d, %d, want the turn that has waited first", first, second)
+		}
+	})
 }
