@@ -32,8 +32,9 @@ type isr struct {
 	silent    []uint64 // followers that have not responded since their link went down or came up
 	recent    uint64   // commit index at the last sample
 	old       uint64   // commit index at the sample before that
-	ticks     int
-	announced bool // ids and changing have been published
+	sampledAt uint64   // the time of the last sample
+	ticks     int      // since then
+	announced bool     // ids and changing have been published
 	changing  bool
 	since     map[uint64]uint64 // time at which each member fell out of the ISR; nil if none did
 }
@@ -101,15 +102,22 @@ func (s *isr) noteBehind(m *members, now uint64) {
 }
 
 // tick samples the commit index every isrSampleTicks.
-func (s *isr) tick(commit uint64) {
+func (s *isr) tick(commit, now uint64) {
 	s.ticks++
-	if s.ticks%isrSampleTicks == 0 {
-		s.old, s.recent = s.recent, commit
-	}
+	s.maybeSample(commit, now)
 }
 
-// sampleNow takes the sample that the next lag check uses, isrSampleTicks from now.
-func (s *isr) sampleNow(commit uint64) { s.recent, s.ticks = commit, 0 }
+// catchUp counts the ticks that a quiescent leader has missed since the last sample.
+func (s *isr) catchUp(commit, now uint64) {
+	s.ticks = int(min(now-s.sampledAt, isrSampleTicks))
+	s.maybeSample(commit, now)
+}
+
+func (s *isr) maybeSample(commit, now uint64) {
+	if s.ticks >= isrSampleTicks {
+		s.old, s.recent, s.sampledAt, s.ticks = s.recent, commit, now, 0
+	}
+}
 
 // awaitResponse keeps a follower whose link has changed out of the ISR until it responds.
 func (c *Core) awaitResponse(replica uint64, up bool) {

@@ -129,7 +129,7 @@ func (c *Core) Want(w Want) {
 // tickMembers updates the ISR and retries a pending membership change.
 func (c *Core) tickMembers() {
 	if c.leading {
-		c.isr.tick(c.hard.Commit)
+		c.isr.tick(c.hard.Commit, c.now)
 		c.updateISR()
 		c.maybeChangeMembers()
 	}

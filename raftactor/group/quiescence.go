@@ -127,10 +127,12 @@ func (c *Core) becomeOverdue() {
 	w := &c.wait
 	missed := max(0, int(c.patience())-w.ticks)
 	w.overdue, w.ticks = true, w.ticks+missed
-	if !c.leading {
+	if c.leading {
+		c.isr.catchUp(c.hard.Commit, c.now)
+	} else {
 		c.askLeader()
-	} else if !c.awake {
-		c.isr.sampleNow(c.hard.Commit)
+	}
+	if !c.awake {
 		c.sampleDataFollowers()
 	}
 	if c.neverLeads() {

@@ -153,6 +153,24 @@ func TestSilentFollowerLeavesTheISRWithinTwoSeconds(t *testing.T) {
 	}
 }
 
+func TestLateAcknowledgementDoesNotRestartTheLagCheck(t *testing.T) {
+	for late := range leaderWaitTicks + isrSampleTicks - 1 {
+		c := quiescentThree(t)
+		leader := c.replica(1)
+		c.deaf = 2
+		c.write(2, 10)
+		c.elapse(late)
+		leader.step(&raftpb.Message{
+			Type: raftpb.MsgAppResp.Enum(), From: new(uint64(2)), To: new(uint64(1)), Term: new(leader.core.term),
+			Index: new(leader.core.last - 1), Vote: takesCommits,
+		})
+		leader.run()
+		c.within(max(0, isrSampleTicks-late), 2*isrSampleTicks-late, "the follower has left the ISR", func() bool {
+			return !leader.core.isr.has(2)
+		})
+	}
+}
+
 func TestLeaderThatHearsNobodyIsReplacedWithinTwoSeconds(t *testing.T) {
 	eachPhase(t, 3, func(c *cluster, traffic func()) {
 		leader := c.replica(1).core
