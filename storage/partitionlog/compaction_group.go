@@ -17,6 +17,7 @@ type cleaning struct {
 	end        protocol.Offset
 	next       int // number of the span after the group
 	size       int64
+	skipped    int64 // bytes of size that were removed without being read
 	file       vfs.File
 	index      indexBuilder
 	aborted    abortedIndex // entries of the old segments that have not been taken over or left out
@@ -96,7 +97,7 @@ func (g *cleaning) loadAborted(spans []span) error {
 // segment exceeds segment.bytes, like a segment that was written before that setting was lowered.
 func (g *cleaning) grow() (grown bool, err error) {
 	c := g.compaction
-	if g.next >= len(c.spans) || c.spans[g.next].base >= c.end || g.size >= c.noteEvery() {
+	if g.next >= len(c.spans) || c.spans[g.next].base >= c.end || g.size-g.skipped >= c.noteEvery() {
 		return false, nil
 	}
 	sp := c.spans[g.next]

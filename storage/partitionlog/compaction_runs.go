@@ -76,5 +76,6 @@ func (c *Compaction) skipRun(r *batchRun) error {
 	c.cleaned += r.records
 	c.Removed += int64(r.records)
 	c.group.changed = true
+	c.group.skipped += r.to - r.from
 	return c.group.widenGap(r.gap)
 }

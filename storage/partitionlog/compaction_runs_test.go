@@ -30,6 +30,20 @@ func TestSupersededBatchesAreReadOnce(t *testing.T) {
 	}
 }
 
+func TestSkippedBytesEndNoGroup(t *testing.T) {
+	config, value := compactConfig(), strings.Repeat("v", 16<<10)
+	config.SegmentBytes = 1 << 20
+	l := openLog(t, newMem(t), config, nil, Boot)
+	for l.View().Size() < notedEvery*5/4 {
+		keyed(t, l, batch.Options{}, "key", value)
+	}
+	closeSegment(t, l)
+	compactAll(t, l, 1, 1<<20)
+	if segments, records := l.View().Segments(), len(contents(t, l.View())); segments != 2 || records != 1 {
+		t.Errorf("got %d segments and %d records, want one record in one segment, and the active one", segments, records)
+	}
+}
+
 // TestSkippingRunsChangesNoByte compacts two equal logs, one of them without runs. They have tombstones, records
 // without keys, several leader epochs, and producers whose last batches stay.
 func TestSkippingRunsChangesNoByte(t *testing.T) {

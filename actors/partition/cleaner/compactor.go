@@ -15,6 +15,9 @@ const (
 	stepBytes = 256 << 10
 	// maxSleep divides a long pause, so that a new rate applies soon and the task does not look stuck.
 	maxSleep = time.Second
+	// maxCredit is how much of a wait for the disk later steps may make up for. Without it, an adaptive rate
+	// would look half used by work that waits for fsyncs, and would not rise.
+	maxCredit = 250 * time.Millisecond
 )
 
 // errScarce ends a compaction that would fill the disk. The files that it has written are removed.
@@ -145,7 +148,11 @@ func (a *compactor) compact(c *kit.Context, t *task, now time.Time) {
 
 // spend records a step in parts, since a Pacer shortens the pause for one that takes very long at its rate.
 func spend(pacer *pace.Pacer, begun time.Time, bytes int64) {
-	for part := max(pacer.Status().Rate, 1); bytes > 0; bytes -= part {
+	status := pacer.Status()
+	if !status.Fixed {
+		begun = begun.Add(-maxCredit)
+	}
+	for part := max(status.Rate, 1); bytes > 0; bytes -= part {
 		pacer.Spend(begun, min(bytes, part))
 	}
 }
