@@ -64,9 +64,11 @@ type Config struct {
 	WALFilesGrow    bool // A new WAL starts with small files, as it does with the default size.
 	CheckpointBytes int64
 	SortAfter       time.Duration // see sorter.Config
-	SortRate        int64         // see sorter.Config
+	SortRate        int64         // for all shards of the disk; see sorter.Config.Rate
 	EraseAfter      time.Duration // see sorter.Config
-	MemoryBytes     int64         // see sorter.Config
+	MemoryBytes     int64         // of the node; the default is 2 GiB
+	Disks           int           // of the node
+	ShardsPerDisk   int           // The data directory adds the surplus shards of its list.
 	ReserveBytes    int64         // free space below which janitor.Space is Low; 0: almost none
 	Incarnation     func() uint64 // see wal.Options; for tests
 	SlowSync        time.Duration // see walactor.Config; for tests
@@ -228,6 +230,8 @@ func (s *storage) open(logger *zerolog.Logger) (*wal.WAL, error) {
 	if err != nil {
 		return nil, err
 	}
+	recorded, _ := dir.Shards() // shard.NewLayout reports the error.
+	s.config.ShardsPerDisk = recorded.PerDisk(s.config.ShardsPerDisk)
 	log, err := s.openVerified(dir, logger)
 	if err != nil {
 		_ = s.unlock(dir) // the error worth telling is err
@@ -282,10 +286,12 @@ func (s *storage) childLog(c *kit.Context, name string) zerolog.Logger {
 }
 
 func (s *storage) sorterSpec(c *kit.Context) kit.Spec {
+	budgets := s.config.budgets()
 	config := sorter.Config{
 		Log: s.childLog(c, nameSorter), Metrics: s.config.Metrics, Shared: s.shared, WAL: s.wal, Janitor: c.Self(),
-		Space: s.space, After: s.config.SortAfter, Rate: s.config.SortRate,
-		FS: s.config.FS, EraseAfter: s.config.EraseAfter, MemoryBytes: s.config.MemoryBytes,
+		Space: s.space, After: s.config.SortAfter, Rate: budgets.sortRate,
+		FS: s.config.FS, EraseAfter: s.config.EraseAfter, MemoryBytes: budgets.memory,
+		SummaryBytes: budgets.summaries,
 	}
 	if s.config.WALDir != "" {
 		config.MaxKeptBytes = cmp.Or(s.config.CheckpointBytes, defaultCheckpointBytes)

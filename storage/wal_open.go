@@ -78,6 +78,9 @@ func (s *storage) logOptions(dir *datadir.Dir, minimum wal.DurablePosition) wal.
 		s.shared.Store().Close()
 	}
 	s.shared = partitionlog.NewShared(sharedlog.New(s.config.FS, s.logDir(dir), s.config.Claims))
+	budgets := s.config.budgets()
+	s.shared.LimitIndexes(budgets.activeIndexes)
+	s.shared.Store().LimitCache(budgets.cachedIndexes)
 	return wal.Options{
 		Keeper:      s.shared.Store(),
 		FileBytes:   s.config.WALFileBytes,

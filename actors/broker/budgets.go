@@ -119,15 +119,6 @@ func (r *resources) shardsPerDisk() int {
 	return r.perDisk
 }
 
-// shardBudgets returns the memory of one shard, and its part of storage.sort_rate, which limits a whole disk.
-func (r *resources) shardBudgets() (memory, sortRate int64) {
-	settings, perDisk := &r.options.Config, int64(r.shardsPerDisk())
-	if sortRate = int64(settings.Storage.SortRate); sortRate > 0 {
-		sortRate = max(sortRate/perDisk, 1)
-	}
-	return int64(r.options.Machine.Memory) / perDisk / int64(len(settings.Disks())), sortRate
-}
-
 // sizeBudgets applies the Machine to the configuration.
 func (o *Options) sizeBudgets() {
 	if o.throttledCatchups == 0 {

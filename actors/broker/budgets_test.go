@@ -102,12 +102,10 @@ func TestShardsFollowTheDisks(t *testing.T) {
 	}
 }
 
-func TestShardsShareMemoryAndARateOfSorting(t *testing.T) {
-	for rate, want := range map[config.Size]int64{100 << 20: 50 << 20, 0: 0, config.Unlimited: config.Unlimited} {
-		r := &resources{options: Options{Config: config.Default(), Machine: Machine{32, 40 * gib}, FS: sizedDisk{bytes: 1000 * gib}}}
-		r.options.Config.DataDirs, r.options.Config.Storage.SortRate = "/b", rate
-		if memory, got := r.shardBudgets(); memory != 10*gib || got != want {
-			t.Errorf("two disks with two shards each: got %d bytes and a rate of %d, want 10 GiB and %d", memory, got, want)
-		}
+func TestStorageLearnsWhatItsShardsShare(t *testing.T) {
+	r := &resources{options: Options{Config: config.Default(), Machine: Machine{32, 40 * gib}, FS: sizedDisk{bytes: 1000 * gib}}}
+	r.options.Config.DataDirs, r.options.Config.Storage.SortRate = "/b", 100<<20
+	if c := r.storageConfig(); c.MemoryBytes != 40*gib || c.SortRate != 100<<20 || c.Disks != 2 || c.ShardsPerDisk != 2 {
+		t.Errorf("got %+v, want 40 GiB, a rate of 100 MiB, and two disks with two shards each", c)
 	}
 }

@@ -37,7 +37,7 @@ func (a *Actor) onStorageOpened(c *kit.Context, m storage.Opened) {
 
 func (r *resources) disksSpec() kit.Spec {
 	config := r.storageConfig()
-	config.WALDir = ""
+	config.WALDir, config.ShardsPerDisk = "", r.layout.PerDisk()
 	return disks.Spec(disks.Options{
 		Home: r.storage, Layout: r.layout, Opened: r.events, Raft: r.child(nameRaft), Log: r.options.Log,
 		Storage: func(shard.Site) storage.Config { return config },

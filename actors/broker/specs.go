@@ -42,7 +42,6 @@ func (r *resources) storageSpec() kit.Spec { return storage.Spec(r.storageConfig
 
 func (r *resources) storageConfig() storage.Config {
 	settings := r.options.Config
-	memory, sortRate := r.shardBudgets()
 	return storage.Config{
 		FS: r.options.FS, Dir: settings.DataDir, WALDir: settings.Storage.WALDir, NodeID: settings.NodeID,
 		DeferUnlock:     r.deferUnlock,
@@ -51,8 +50,10 @@ func (r *resources) storageConfig() storage.Config {
 		CheckpointBytes: int64(settings.Storage.CheckpointBytes),
 		EraseAfter:      settings.Storage.EraseAfter,
 		SortAfter:       settings.Storage.SortAfter,
-		SortRate:        sortRate,
-		MemoryBytes:     memory,
+		SortRate:        int64(settings.Storage.SortRate),
+		MemoryBytes:     int64(r.options.Machine.Memory),
+		Disks:           len(settings.Disks()),
+		ShardsPerDisk:   r.shardsPerDisk(),
 		MayRejoin:       settings.Enabled,
 		Salvaged:        group.Salvaged,
 		Scrub:           r.scrubSettings(),

@@ -108,6 +108,20 @@ func (d *Dir) restoreShards() error {
 // Equal reports whether two lists say the same.
 func (list Shards) Equal(other Shards) bool { return bytes.Equal(list.encode(), other.encode()) }
 
+// PerDisk returns the most shards that a disk has in use: the configured ones, and those beyond that number
+// which still have replicas.
+func (list Shards) PerDisk(configured int) int {
+	configured = max(configured, 1)
+	surplus, most := map[string]int{}, 0
+	for _, shard := range list {
+		if shard.Number >= configured && len(shard.Replicas) > 0 {
+			surplus[shard.First]++
+			most = max(most, surplus[shard.First])
+		}
+	}
+	return configured + most
+}
+
 func (list Shards) hasReplicas() bool {
 	for _, shard := range list {
 		if len(shard.Replicas) > 0 {

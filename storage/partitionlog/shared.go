@@ -12,12 +12,13 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-// Shared connects the logs of a node with the shared log and with the sorter. Any goroutine may use it.
+// Shared connects the logs of a shard with the shared log and with the sorter. Any goroutine may use it.
 type Shared struct {
 	store      *sharedlog.Store
 	backlogged atomic.Bool
 	open       atomic.Int64 // len(logs)
 	indexBytes atomic.Int64 // of the active segments' indexes in memory, as of their last capture
+	indexLimit int64        // see LimitIndexes
 
 	appends pace.Meter
 	sorting atomic.Pointer[pace.Status]
@@ -41,12 +42,12 @@ type Shared struct {
 	damagedFiles map[DamagedFile]bool // for the next call of DamagedFiles
 }
 
-// NewShared returns the Shared of a node.
+// NewShared returns the Shared of a shard.
 func NewShared(store *sharedlog.Store) *Shared {
 	return &Shared{
 		store: store, logs: map[wal.GroupID]*Log{}, pending: map[wal.GroupID]bool{},
 		damage: map[damageKey]*Damage{}, unlisted: map[*files]bool{},
-		ahead: readsAhead{reads: map[aheadKey]*aheadRead{}},
+		ahead: readsAhead{reads: map[aheadKey]*aheadRead{}}, indexLimit: defaultIndexLimit,
 	}
 }
 
@@ -167,8 +168,10 @@ func (l *Log) askSorter() {
 	}
 }
 
-// activeIndexBytes is the memory for the indexes of all active segments of a node.
-const activeIndexBytes = 128 << 20
+const defaultIndexLimit = 128 << 20
+
+// LimitIndexes sets the memory for the indexes of all active segments. It comes before any log is opened.
+func (s *Shared) LimitIndexes(bytes int64) { s.indexLimit = bytes }
 
 // countIndex reports how many bytes of the active segment's index are in memory.
 func (l *Log) countIndex(bytes int) {
@@ -179,9 +182,8 @@ func (l *Log) countIndex(bytes int) {
 }
 
 // indexOverBudget reports whether the active segment should be closed, so that its index can leave memory.
-// That holds for a log with more than its share while the node exceeds activeIndexBytes.
+// That holds for a log with more than its share while the shard exceeds its limit.
 func (l *Log) indexOverBudget() bool {
 	s := l.config.shared
-	return s != nil && s.indexBytes.Load() > activeIndexBytes &&
-		int64(l.countedIndex)*s.open.Load() > activeIndexBytes
+	return s != nil && s.indexBytes.Load() > s.indexLimit && int64(l.countedIndex)*s.open.Load() > s.indexLimit
 }

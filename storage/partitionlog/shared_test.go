@@ -114,10 +114,11 @@ func TestLargeProducerTableLeavesTheState(t *testing.T) {
 
 // TestLargeActiveIndexesRollOverTheBudget simulates the counters of many other logs, which leave share bytes.
 func TestLargeActiveIndexesRollOverTheBudget(t *testing.T) {
-	const share, others = 1024, activeIndexBytes - 1024
+	const limit, share, others = 1 << 20, 1024, 1<<20 - 1024
 	logs := attachedLogs(t, 2, Config{TopicID: testTopic, IndexIntervalBytes: 1})
 	busy, quiet, shared := logs[0], logs[1], logs[0].shared
-	shared.open.Store(activeIndexBytes / share)
+	shared.LimitIndexes(limit)
+	shared.open.Store(limit / share)
 	shared.indexBytes.Add(others)
 	for i := range protocol.Offset(300) {
 		busy.produce(sentAt(i, 1))

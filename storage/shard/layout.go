@@ -78,6 +78,9 @@ func (l *Layout) SetLimit(limit time.Duration) {
 // Single reports whether the node has no shard but its data directory.
 func (l *Layout) Single() bool { return len(l.disks) == 0 && l.perDisk == 1 && len(l.recorded) == 0 }
 
+// PerDisk returns how many shards share the budgets of a disk; see datadir.Shards.PerDisk.
+func (l *Layout) PerDisk() int { return l.recorded.PerDisk(l.perDisk) }
+
 // Parent returns what the directory at a site has to belong to.
 func (l *Layout) Parent(site Site) datadir.Parent {
 	return datadir.Parent{Owner: l.home.Owner(), Used: site.Used}

@@ -1,6 +1,7 @@
 package sharedlog
 
 import (
+	"cmp"
 	"errors"
 	"hash/crc32"
 	"sync"
@@ -13,7 +14,7 @@ import (
 type block struct{ entries []entry }
 
 const (
-	// blockCacheBytes bounds the memory for the entries of indexed runs.
+	// blockCacheBytes is the default of LimitCache.
 	blockCacheBytes = 32 << 20
 	// blockOverhead and entryMemory estimate the memory of a cached block and of each of its entries.
 	blockOverhead = 192
@@ -26,7 +27,11 @@ type blockCache struct {
 	mu         sync.Mutex
 	young, old map[blockKey]*block
 	bytes      int // of young
+	limit      int // 0: blockCacheBytes
 }
+
+// LimitCache bounds the memory for the entries of indexed runs. It comes before any other use of the Store.
+func (s *Store) LimitCache(bytes int64) { s.blocks.limit = int(bytes) }
 
 type blockKey struct{ file, position uint32 }
 
@@ -46,7 +51,7 @@ func (c *blockCache) get(key blockKey) *block {
 func (c *blockCache) put(key blockKey, b *block) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.young == nil || c.bytes >= blockCacheBytes/2 {
+	if c.young == nil || c.bytes >= cmp.Or(c.limit, blockCacheBytes)/2 {
 		c.young, c.old, c.bytes = map[blockKey]*block{}, c.young, 0
 	}
 	c.young[key] = b

@@ -136,8 +136,11 @@ func TestIndexedFilesKeepOnlySummariesInMemory(t *testing.T) {
 }
 
 func TestBlockCacheIsBoundedAndKeepsWhatIsUsed(t *testing.T) {
-	const fit = blockCacheBytes / (maxRunBatches * entryMemory)
-	var c blockCache
+	const limit = blockCacheBytes / 4
+	const fit = limit / (maxRunBatches * entryMemory)
+	var s Store
+	s.LimitCache(limit)
+	c := &s.blocks
 	full := &block{entries: make([]entry, maxRunBatches)}
 	for i := range uint32(5 * fit) {
 		c.put(blockKey{file: i}, full)

@@ -39,9 +39,11 @@ type Config struct {
 	// MaxKeptBytes is set if the WAL has a disk of its own. Then all batches are sorted at once, and above this
 	// backlog the partitions write new batches to their segments themselves.
 	MaxKeptBytes int64
-	// MemoryBytes is this WAL's share of the node's memory. It sizes the summaries of runs and the preload of a
-	// pass. The default is 2 GiB.
+	// MemoryBytes is this WAL's share of the node's memory. It sizes a pass and its preload. The default is
+	// 2 GiB.
 	MemoryBytes int64
+	// SummaryBytes is the memory for the summaries of runs. The default is 64 MiB.
+	SummaryBytes int64
 
 	pace pace.Config // Tests set a lower floor and a shorter window.
 }

@@ -1,22 +1,22 @@
 package sorter
 
-import "time"
+import (
+	"cmp"
+	"time"
+)
 
 const (
-	// defaultMemory is Config.MemoryBytes if that is not set, and its lower bound for the summaries.
-	defaultMemory = 2 << 30
-	// These divisors give the summaries of runs and a preload their fractions of Config.MemoryBytes.
-	summariesPart = 32
-	preloadPart   = 4
+	defaultMemory    = 2 << 30
+	defaultSummaries = 64 << 20
+	// preloadPart is the divisor that gives a preload its fraction of Config.MemoryBytes.
+	preloadPart = 4
 	// runBytes is the memory of the summary of one run.
 	runBytes = 64
 )
 
 // maxRuns bounds the summaries of runs in memory. The oldest files are sorted from half of it on, and at the
 // limit the partitions write new batches to their segments themselves.
-func (c *Config) maxRuns() int {
-	return int(max(c.MemoryBytes, defaultMemory) / summariesPart / runBytes)
-}
+func (c *Config) maxRuns() int { return int(cmp.Or(c.SummaryBytes, defaultSummaries) / runBytes) }
 
 // cacheBytes returns plan.cacheBytes. A WAL with a disk of its own is sorted while consumers still read it.
 func (c *Config) cacheBytes() int64 {
