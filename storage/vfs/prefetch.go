@@ -9,19 +9,22 @@ type prefetcher interface {
 
 // Prefetch asks the system to begin reading a range of f into the page cache. It does not wait for the disk,
 // and does nothing where the system cannot do that.
-func Prefetch(f File, offset, length int64) {
-	switch f := f.(type) {
-	case wrapper: // The system may have to read where the blocks are.
-		_ = f.Change(func(inner File) error { Prefetch(inner, offset, length); return nil }) // It is only advice.
-	case prefetcher:
-		f.prefetch(offset, length)
-	}
-}
+func Prefetch(f File, offset, length int64) { advise(f, prefetcher.prefetch, offset, length) }
 
 // EvictRange is [File.Evict] for a range of f.
 func EvictRange(f File, offset, length int64) {
-	if p, ok := f.(prefetcher); ok && length > 0 {
-		p.evictRange(offset, length)
+	if length > 0 {
+		advise(f, prefetcher.evictRange, offset, length)
+	}
+}
+
+// advise tells the system about a range of f, and ignores a failure.
+func advise(f File, advice func(prefetcher, int64, int64), offset, length int64) {
+	switch f := f.(type) {
+	case wrapper: // The system may have to wait for the disk, as to read where the blocks are.
+		_ = f.Change(func(inner File) error { advise(inner, advice, offset, length); return nil })
+	case prefetcher:
+		advice(f, offset, length)
 	}
 }
 
