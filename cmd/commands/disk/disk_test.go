@@ -119,7 +119,7 @@ func TestADrainCanBeInterruptedRepeatedAndCancelled(t *testing.T) {
 		setRate(kadm.DeleteConfig)
 		s.expect(drain, true, "/b on node 1 has no replicas")
 		s.expect(drain, true, "/b on node 1 has no replicas")
-		if dirs := s.list(); dirs[1].State != "drained" || dirs[0].Replicas+dirs[2].Replicas != 8 {
+		if dirs := s.list(); dirs[1].State != "drained" || *dirs[0].Replicas+*dirs[2].Replicas != 8 {
 			s.t.Errorf("got %+v after the drain", dirs)
 		}
 		move := &Move{Node: 1, Partition: "orders-0", Dir: "/b", Within: time.Hour}

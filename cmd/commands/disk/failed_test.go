@@ -17,6 +17,10 @@ func TestAFailedDiskIsGivenUpAndReplaced(t *testing.T) {
 		s.must(n.Stop())
 		damage.Remove(n.Disk, "/b")
 		s.must(n.Start())
+		s.withoutAPI = true
+		s.expect(new(List), true, "1 /b failed - - ")
+		s.withoutAPI = false
+		s.expect(new(List), true, "1 /b failed 1 3 ")
 		s.expect(&GiveUp{Node: 1, Dir: "/b"}, false, "accept their loss with --force")
 		s.expect(&GiveUp{Node: 1, Dir: "/b/", Force: true}, true, "are given up")
 		s.expect(&Format{Dir: "/b", Force: true, fs: n.Disk}, false, "/b")

@@ -1,6 +1,7 @@
 package disk
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -33,8 +34,8 @@ type directory struct {
 	State        string     `json:"state"`
 	Error        string     `json:"error,omitempty"`
 	Shards       *int       `json:"shards"`
-	Replicas     int        `json:"replicas"`
-	ReplicaBytes int64      `json:"replica_bytes"`
+	Replicas     *int       `json:"replicas"`
+	ReplicaBytes *int64     `json:"replica_bytes"`
 	TotalBytes   *int64     `json:"total_bytes"`
 	FreeBytes    *int64     `json:"free_bytes"`
 	Arriving     []transfer `json:"arriving"`
@@ -101,7 +102,9 @@ func directoriesOf(dirs kadm.DescribedLogDirs, reported []admin.DataDir) (all []
 	transfers := transfersOf(dirs)
 	for _, dir := range dirs.Sorted() {
 		d := directory{NodeID: dir.Broker, Path: dir.Dir, State: admin.DirOnline, Arriving: []transfer{}}
-		d.Replicas, d.ReplicaBytes = replicasIn(dir)
+		if count, bytes := replicasIn(dir); dir.Err == nil { // Kafka's response omits those of an offline one.
+			d.Replicas, d.ReplicaBytes = &count, &bytes
+		}
 		switch {
 		case dir.Err != nil:
 			d.State, d.Error = admin.DirFailed, dir.Err.Error()
@@ -112,7 +115,11 @@ func directoriesOf(dirs kadm.DescribedLogDirs, reported []admin.DataDir) (all []
 			d.TotalBytes, d.FreeBytes = &dir.TotalBytes, &dir.UsableBytes
 		}
 		if at := slices.IndexFunc(reported, func(r admin.DataDir) bool { return r.Path == dir.Dir }); at >= 0 {
-			d.State, d.Error, d.Shards = reported[at].State, reported[at].Error, &reported[at].Shards
+			own := &reported[at]
+			d.Shards, d.Replicas = &own.Shards, cmp.Or(d.Replicas, &own.Replicas)
+			if dir.Err == nil || own.State == admin.DirFailed { // A disk that hangs has not failed yet.
+				d.State, d.Error = own.State, own.Error
+			}
 		}
 		for _, t := range transfers {
 			if t.To == dir.Dir {
@@ -131,13 +138,15 @@ func printDirectories(out *show.Printer, all []directory) error {
 		}
 		return show.Right(show.Bytes(*bytes))
 	}
+	count := func(n *int) show.Cell {
+		if n == nil {
+			return show.Right("-")
+		}
+		return show.Right(fmt.Sprint(*n))
+	}
 	table := out.Table("NODE", "PATH", "STATE", "SHARDS", "REPLICAS", "LOCAL SIZE", "DISK SIZE", "FREE")
 	for _, d := range all {
-		shards := "-"
-		if d.Shards != nil {
-			shards = fmt.Sprint(*d.Shards)
-		}
-		table.Row(d.NodeID, d.Path, out.DirState(d.State), show.Right(shards), d.Replicas, size(&d.ReplicaBytes),
+		table.Row(d.NodeID, d.Path, out.DirState(d.State), count(d.Shards), count(d.Replicas), size(d.ReplicaBytes),
 			size(d.TotalBytes), size(d.FreeBytes))
 	}
 	err := table.End()
