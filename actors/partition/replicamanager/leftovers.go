@@ -88,11 +88,8 @@ func (a *Actor) takeOverLeftover(replica *partition.Replica) {
 }
 
 // placeOf returns the shard that the list has for a partition, or nil.
-func (a *Actor) placeOf(p image.Partition) *shard.Shard {
-	return a.firstPlace(append([]wal.GroupID{p.Group}, p.Former...))
-}
-
-func (a *Actor) firstPlace(groups []wal.GroupID) (s *shard.Shard) {
+func (a *Actor) placeOf(p image.Partition) (s *shard.Shard) {
+	groups := append([]wal.GroupID{p.Group}, p.Former...)
 	a.guard(func() {
 		for i := 0; s == nil && i < len(groups); i++ {
 			s = a.options.Shards.Find(groups[i])
@@ -101,48 +98,34 @@ func (a *Actor) firstPlace(groups []wal.GroupID) (s *shard.Shard) {
 	return s
 }
 
-// findLeftoverGroups records the leftovers among the groups that the WALs had at the start of the node. It
-// returns the groups that are to be saved as strays instead.
-func (a *Actor) findLeftoverGroups(c *kit.Context) (kept []wal.GroupID) {
+// findLeftoverGroups records the leftovers among the groups that the WALs had at the start of the node.
+func (a *Actor) findLeftoverGroups() {
 	if !a.hasShards() {
-		return nil
+		return
 	}
 	for topic := range a.image.Topics() {
 		for _, p := range topic.Partitions {
 			place := a.placeOf(p)
 			for _, s := range a.options.Shards.All() {
 				if place != nil && s != place {
-					kept = append(kept, a.noteLeftoverGroups(c, s, topic, p)...)
+					a.noteLeftoverGroups(s, topic, p)
 				}
 			}
 		}
 	}
-	return kept
 }
 
-func (a *Actor) noteLeftoverGroups(
-	c *kit.Context, s *shard.Shard, topic *image.Topic, p image.Partition,
-) (kept []wal.GroupID) {
+func (a *Actor) noteLeftoverGroups(s *shard.Shard, topic *image.Topic, p image.Partition) {
 	var groups []wal.GroupID
 	for _, group := range append([]wal.GroupID{p.Group}, p.Former...) {
 		if _, has := slices.BinarySearch(s.Groups, group); has {
 			groups = append(groups, group)
 		}
 	}
-	if groups == nil {
-		return nil
-	}
-	name := directoryName(topic.Name, p.Index)
-	if groups[0] == p.Group || len(p.Brokers()) > 1 || a.shardOf(groups[0]) != s {
+	if groups != nil {
+		name := directoryName(topic.Name, p.Index)
 		a.addLeftover(mover.Leftover{Shard: s, Name: name, TopicID: topic.ID, Partition: p.Index, Groups: groups})
-		return nil
 	}
-	var err error
-	a.guard(func() { err = a.on(s).SetAside(filepath.Join(s.Topics(), name), topic.ID) })
-	if err != nil && !vfs.IsNotExist(err) {
-		c.Log().Warn().Err(err).Str("directory", name).Msg("cannot rename the directory of a given-up replica")
-	}
-	return groups
 }
 
 // noteLeftoverDirectory records a directory if it is a leftover, and reports whether it is.
@@ -157,9 +140,7 @@ func (a *Actor) noteLeftoverDirectory(found mover.Leftover) bool {
 		a.placeOf(p) == found.Shard {
 		return false
 	}
-	if a.firstPlace(p.Former) != found.Shard { // Otherwise the former group there has yet to be saved.
-		a.addLeftover(found)
-	}
+	a.addLeftover(found)
 	return true
 }
 
@@ -190,10 +171,42 @@ func (a *Actor) removeLeftovers(c *kit.Context) {
 		if running >= maxRemovals || a.behind {
 			return
 		}
-		if a.ticks >= a.moves.removalDue[l] && a.mayRemove(l) {
+		switch {
+		case a.ticks < a.moves.removalDue[l] || !a.mayRemove(l):
+		case !a.mayBeLastCopy(l):
 			a.removeLeftover(c, l)
 			running++
+		default:
+			a.saveLeftover(c, l)
 		}
+	}
+}
+
+// mayBeLastCopy reports whether a leftover is from before the only replica of its partition was given up.
+func (a *Actor) mayBeLastCopy(l *mover.Leftover) bool {
+	p, exists := a.image.TopicByID(l.TopicID).Partition(l.Partition)
+	return exists && len(p.Brokers()) == 1 && len(l.Groups) > 0 && !slices.Contains(l.Groups, p.Group)
+}
+
+// saveLeftover makes a stray of a leftover. The list names its shard until the records are saved, so a second
+// leftover of the same group has to wait.
+func (a *Actor) saveLeftover(c *kit.Context, l *mover.Leftover) {
+	queue := a.unknown.queue
+	if slices.ContainsFunc(l.Groups, func(group wal.GroupID) bool { return slices.Contains(queue, group) }) {
+		return
+	}
+	var err error
+	a.guard(func() { err = a.on(l.Shard).SetAside(filepath.Join(l.Shard.Topics(), l.Name), l.TopicID) })
+	if err != nil && !vfs.IsNotExist(err) {
+		a.onLeftoverRemoved(c, l, err)
+		return
+	}
+	a.onLeftoverRemoved(c, l, nil)
+	for _, group := range l.Groups {
+		a.guard(func() { a.options.Shards.Assign(group, 0, l.Shard) })
+	}
+	if a.unknown.queue = slices.Concat(queue, l.Groups); len(queue) == 0 {
+		a.loadUnknownGroup(c, a.unknown.queue)
 	}
 }
 

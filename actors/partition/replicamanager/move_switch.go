@@ -1,6 +1,7 @@
 package replicamanager
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strings"
@@ -197,8 +198,8 @@ func (a *Actor) onDestinationWritten(c *kit.Context, written walactor.Appended) 
 	if m == nil {
 		return
 	}
-	if written.Err != nil {
-		a.failMove(c, m, fmt.Errorf("write the Raft log: %w", written.Err))
+	if err := cmp.Or(written.Err, m.to.Offline()); err != nil {
+		a.failMove(c, m, fmt.Errorf("write the Raft log: %w", err))
 		return
 	}
 	replica, from := m.replica, partition.ShardOf(m.replica)

@@ -34,7 +34,12 @@ func (a *Actor) place(topic *image.Topic, p image.Partition, id image.ReplicaID)
 		Group: p.Group, ID: uint64(id), Former: p.Former, Adopts: a.adopts(p, id), AtHome: atHome,
 		Allowed: a.allowedShards(directoryName(topic.Name, p.Index)),
 	}
-	a.guard(func() { s = a.options.Shards.Place(replica) })
+	a.guard(func() {
+		s = a.options.Shards.Place(replica)
+		for _, former := range p.Former { // Their places would keep a disk without replicas in data_dirs.
+			a.options.Shards.Release(former)
+		}
+	})
 	return s
 }
 

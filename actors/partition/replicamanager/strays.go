@@ -36,7 +36,8 @@ func (a *Actor) clearStrays(c *kit.Context) {
 	if a.image.ClusterID() == "" {
 		return // without a cluster the image has no topics
 	}
-	a.forgetGroups(c, a.findLeftoverGroups(c))
+	a.findLeftoverGroups()
+	a.forgetGroups(c)
 	for _, s := range a.options.Shards.All() {
 		if s.Offline() == nil {
 			a.clearDirectories(c, s, true)
@@ -117,8 +118,8 @@ func (a *Actor) usesDirectory(name string, s *shard.Shard) bool {
 
 // forgetGroups removes groups from the WAL whose topics were deleted, or whose partitions went to
 // other nodes, while this node was down. Otherwise their entries would keep old files of the log for ever.
-// The groups of unknown topics, and those in kept, go once their records are saved; see unknownGroups.
-func (a *Actor) forgetGroups(c *kit.Context, kept []wal.GroupID) {
+// The groups of unknown topics go once their records are saved; see unknownGroups.
+func (a *Actor) forgetGroups(c *kit.Context) {
 	if !a.registered() {
 		return
 	}
@@ -133,11 +134,11 @@ func (a *Actor) forgetGroups(c *kit.Context, kept []wal.GroupID) {
 		}
 	}
 	a.groupsOfWitnesses(here)
-	unknown := slices.Clone(kept)
+	var unknown []wal.GroupID
 	for _, s := range a.options.Shards.All() {
 		for _, group := range s.Groups {
 			switch mine, exists := here[group]; {
-			case mine, s.Failure() != nil, slices.Contains(kept, group):
+			case mine, s.Failure() != nil:
 			case exists || a.options.Deleted(group):
 				a.removeGroup(s, group, kit.Address{})
 			case s == a.shardOf(group):
