@@ -115,7 +115,9 @@ func (c *Condition) advance(next *call) (changed <-chan struct{}, limit time.Dur
 		return nil, 0, nil
 	}
 	if err := c.refusal(next); err != nil {
-		next.left = true
+		if next.left = true; !next.begun.IsZero() && next.kind != reading {
+			c.abandoned++
+		}
 		return nil, 0, err
 	}
 	if next.begun.IsZero() && (!c.stalled.Load() || len(c.running) < maxStalledCalls) {
@@ -143,6 +145,10 @@ func (c *Condition) execute(running *call) {
 		}
 		if c.stalled.Load() {
 			c.wake()
+		}
+		if left && running.kind != reading {
+			c.abandoned--
+			c.reviewStall()
 		}
 		c.mu.Unlock()
 		close(running.done)

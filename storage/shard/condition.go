@@ -32,6 +32,9 @@ type Condition struct {
 	changed chan struct{}      // is closed to make waiting callers look again; nil if none waits
 	limit   time.Duration
 	closers []func() error // run when no call does
+
+	hangs     bool // see SetStalled
+	abandoned int  // counts the running calls that can change files, and whose callers have left
 }
 
 // Fail takes the disk offline until the node restarts, and reports whether this is its first failure.
@@ -52,13 +55,17 @@ func (c *Condition) Failure() error {
 	return nil
 }
 
-// SetStalled takes the disk offline, or ends that. A stall must last until Waits is short again, so that no
-// call whose caller has left can change files that are in use again.
+// SetStalled takes the disk offline, or ends that. The stall outlasts every call whose caller has left and
+// that could change files which are in use again.
 func (c *Condition) SetStalled(stalled bool) {
-	if c.stalled.Load() != stalled {
-		c.update(func() { c.stalled.Store(stalled) })
-	}
+	c.update(func() {
+		c.hangs = stalled
+		c.reviewStall()
+	})
 }
+
+// reviewStall is called with mu held.
+func (c *Condition) reviewStall() { c.stalled.Store(c.hangs || c.stalled.Load() && c.abandoned > 0) }
 
 // Offline returns the failure, ErrStalled or nil.
 func (c *Condition) Offline() error {

@@ -3,6 +3,7 @@ package shard
 import (
 	"cmp"
 	"math/bits"
+	"path"
 	"sync"
 
 	"github.com/chronik-go/chronik/storage/datadir"
@@ -93,7 +94,17 @@ func (v view) Unwrap() vfs.FS { return v.fsys }
 
 func (v view) Open(name string) (vfs.File, error) { return v.open(reading, name, v.fsys.Open) }
 
-func (v view) Create(name string) (vfs.File, error) { return v.open(naming, name, v.fsys.Create) }
+// Create makes no file in the mount point of a disk that has been unmounted.
+func (v view) Create(name string) (vfs.File, error) {
+	return v.open(naming, name, func(name string) (vfs.File, error) {
+		if path.Dir(name) == v.condition.disk {
+			if err := v.checkMounted(); err != nil {
+				return nil, err
+			}
+		}
+		return v.fsys.Create(name)
+	})
+}
 
 func (v view) OpenReadWrite(name string) (vfs.File, error) {
 	return v.open(reading, name, v.fsys.OpenReadWrite)
@@ -109,8 +120,8 @@ func (v view) Rename(from, to string) error {
 	return v.run(naming, func() error { return v.fsys.Rename(from, to) })
 }
 
-// MkdirAll makes no folder of a partition below the mount point of a disk that has been unmounted. All other
-// calls fail there by themselves, for lack of their folders.
+// MkdirAll makes no folder of a partition below the mount point of a disk that has been unmounted. So the
+// calls for the files in such folders fail by themselves.
 func (v view) MkdirAll(dir string) error {
 	return v.run(naming, func() error {
 		if err := v.checkMounted(); err != nil {

@@ -72,3 +72,33 @@ func TestTheWALOutlastsAStallAndKeepsTheLockAfterAFailure(t *testing.T) {
 		}
 	})
 }
+
+func TestAStallOutlastsAWriteWhoseCallerHasLeft(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		_, disk, answer := hanging(t, vfs.OpWrite)
+		c := new(Condition)
+		f, _ := c.FS(disk, Replicas).OpenReadWrite("/f")
+		time.AfterFunc(time.Second, func() { c.SetStalled(true) })
+		if _, err := f.WriteAt([]byte("new"), 0); !errors.Is(err, ErrStalled) {
+			t.Errorf("got %v, want a stall", err)
+		}
+		if c.SetStalled(false); c.Offline() == nil {
+			t.Error("the disk is in use again while the write can still arrive")
+		}
+		if answer(); c.Offline() != nil {
+			t.Errorf("got %v after the write, want the disk to work", c.Offline())
+		}
+	})
+}
+
+func TestNoFileIsCreatedInAMountPoint(t *testing.T) {
+	mem, c := vfs.NewMem(), &Condition{disk: "/disk2"}
+	c.identified.Store(true)
+	if err := mem.MkdirAll("/disk2"); err != nil {
+		t.Fatal(err)
+	}
+	err := vfs.WriteFileSync(c.FS(mem, Storage), "/disk2/meta.properties", nil)
+	if names, _ := mem.List("/disk2"); err == nil || len(names) > 0 || c.Failure() == nil {
+		t.Errorf("got %v and the files %q, want the disk to fail", err, names)
+	}
+}
