@@ -74,7 +74,8 @@ func (a *Actor) decideGiveUp(i *quorumCheck) (requests []controller.ForceReconfi
 		case plan.GivenUp == 0:
 			i.answer.Waiting = append(i.answer.Waiting, blocked)
 		default:
-			a.recovery.givenUp[p.Group] = true
+			// A replica that is renewed in its group gets a log again, which a later group may need.
+			a.recovery.givenUp[p.Group] = plan.NewGroup
 			requests = i.request(requests, checked.topic, plan.Reconfiguration)
 		}
 	}
