@@ -64,6 +64,7 @@ func Sort(ctx context.Context, fs vfs.FS, settings *config.Config) (_ Report, er
 	}
 	all.atHome = home.WAL.Groups()
 	err = all.sortShard(ctx, home)
+	config.Recorded = home.Dir.ShardMarks()
 	found := shard.Find(fs, home.Dir, settings.Disks()[1:])
 	for _, further := range found {
 		config.Dir, config.WALDir, config.Parent = further.Path(), "", further.Parent

@@ -10,6 +10,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/chronik-go/chronik/chroniktest/testcluster"
+	"github.com/chronik-go/chronik/cmd/commands/offline"
 	"github.com/chronik-go/chronik/storage/datadir"
 	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/tests/harness/damage"
@@ -172,6 +173,10 @@ func TestAnOlderCopyOfAShardIsRecognized(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		c.must(n.Kill())
 		replace(n.Disk, older, "/disk2")
+		_, err := offline.Sort(c.ctx, n.Disk, &n.Config)
+		if err == nil || !strings.Contains(err.Error(), "/disk2 is an older copy") {
+			t.Errorf("got %v from the sort, want it to refuse the older copy", err)
+		}
 		log := new(testcluster.Log)
 		n.Log = zerolog.New(log)
 		if c.must(n.Start()); !log.Has("disk has failed", "/disk2 is an older copy") {
