@@ -50,6 +50,9 @@ type Config struct {
 	Opened   kit.Address // receives Opened; zero: the parent
 	// MayRejoin lets a member of a cluster set a damaged WAL aside and copy its data again; see Dir.Replace.
 	MayRejoin bool
+	// DamagedShard, if not nil, is why a shard inside the data directory was refused. The directory is then
+	// treated as if its own WAL were damaged.
+	DamagedShard *DamagedShardError
 	// Salvaged is group.Salvaged. With it, such a member keeps its data if it has lost only replicated entries.
 	Salvaged func(wal.InspectedGroup) (state wal.State, replicated bool)
 	// Claims decodes which batches in the WAL a checkpoint needs; see sharedlog.New.

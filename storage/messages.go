@@ -18,3 +18,10 @@ type CaughtUp struct{}
 // Recovered says that a node that has set its damaged data aside has a complete copy again. It may be
 // repeated.
 type Recovered struct{}
+
+// DamagedShardError is in Failed.Err if the WAL of a shard inside the data directory is damaged. The node may
+// open that directory again with Config.DamagedShard.
+type DamagedShardError struct{ error }
+
+// Unwrap returns the refusal of the shard.
+func (e *DamagedShardError) Unwrap() error { return e.error }

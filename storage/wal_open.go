@@ -40,6 +40,12 @@ func (s *storage) openLog(dir *datadir.Dir, logger *zerolog.Logger) (*wal.WAL, e
 		options.InitialFileBytes, options.Durable = initial, durable
 		return wal.Open(s.walFS, s.logDir(dir), options)
 	}
+	if damage := s.config.DamagedShard; damage != nil {
+		if err := s.replace(dir, damage.error, logger); err != nil {
+			return nil, err
+		}
+		minimum = wal.DurablePosition{}
+	}
 	log, err := open(minimum)
 	if states := s.statesWithHoles(dir, minimum, err); states != nil {
 		if failure := wal.Rewrite(s.config.FS, s.logDir(dir), s.logOptions(dir, minimum), states); failure != nil {
@@ -48,13 +54,10 @@ func (s *storage) openLog(dir *datadir.Dir, logger *zerolog.Logger) (*wal.WAL, e
 		logger.Error().Err(err).Msg("the write-ahead log has lost entries, which the other replicas send again")
 		log, err = open(minimum)
 	}
-	if s.mayReplace(dir, err) {
-		if failure := dir.Replace(); failure != nil {
-			return nil, fmt.Errorf("%w; the node cannot copy its data again by itself: %w",
-				s.refusal(dir, err), failure)
+	if isDamage(err) {
+		if err := s.replace(dir, err, logger); err != nil {
+			return nil, err
 		}
-		logger.Error().Err(err).Str("kept", dir.Replaced()).
-			Msg("the write-ahead log is damaged, so this node copies its data from the others again")
 		log, err = open(wal.DurablePosition{})
 	}
 	if err != nil {
@@ -119,15 +122,31 @@ func (s *storage) statesWithHoles(dir *datadir.Dir, minimum wal.DurablePosition,
 	return states
 }
 
-// mayReplace reports whether the node answers an error of its WAL by copying its data again. The others must
-// be a quorum without it. A log that is absent, foreign or half moved is left to the operator.
-func (s *storage) mayReplace(dir *datadir.Dir, err error) bool {
+// isDamage is false for a log that is absent, foreign or half moved, which is left to the operator.
+func isDamage(err error) bool {
 	_, damaged := errors.AsType[*wal.CorruptError](err)
 	if missing, is := errors.AsType[*wal.MissingError](err); is {
 		damaged = !missing.Absent && !missing.Foreign
 	}
-	return damaged && s.config.MayRejoin && !dir.Fresh() && dir.LogDir() == s.config.WALDir &&
-		len(dir.Others()) >= 2
+	return damaged
+}
+
+// replace answers a damaged WAL by setting the data aside, so that the node copies it again. The others must
+// be a quorum without the node. If they are not, it returns the refusal.
+func (s *storage) replace(dir *datadir.Dir, damage error, logger *zerolog.Logger) error {
+	refusal := s.refusal(dir, damage)
+	switch {
+	case s.config.MayRejoin && dir.IsShard() && s.config.Site.Condition == nil:
+		return &DamagedShardError{refusal}
+	case !s.config.MayRejoin || dir.Fresh() || dir.LogDir() != s.config.WALDir || len(dir.Others()) < 2:
+		return refusal
+	}
+	if err := dir.Replace(); err != nil {
+		return fmt.Errorf("%w; the node cannot copy its data again by itself: %w", refusal, err)
+	}
+	logger.Error().Err(damage).Str("kept", dir.Replaced()).
+		Msg("the write-ahead log is damaged, so this node copies its data from the others again")
+	return nil
 }
 
 // ownerOf returns the id of the directory in the form that the log uses. A foreign id gives zero.

@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 
@@ -12,6 +13,30 @@ import (
 	"github.com/chronik-go/chronik/storage"
 	"github.com/chronik-go/chronik/storage/wal"
 )
+
+// onStorageFailed stops the node, unless a shard inside the data directory is damaged. The replicas there
+// keep their Raft ids for as long as the directory keeps its id, so the directory is closed, and is replaced
+// as a whole when it is opened again. That is tried once.
+func (a *Actor) onStorageFailed(c *kit.Context, m storage.Failed) {
+	damage, is := errors.AsType[*storage.DamagedShardError](m.Err)
+	if !is || a.phase != opening || a.node.damagedShard != nil {
+		a.onFatal(c, m.Err)
+		return
+	}
+	a.node.damagedShard, a.reopening = damage, true
+	c.Stop(c.Self().Child(nameDisks))
+}
+
+// reopenStorage follows the end of the further shards, and then that of the data directory.
+func (a *Actor) reopenStorage(c *kit.Context, stopped *child) {
+	if stopped.started = false; stopped.name == nameDisks {
+		c.Stop(c.Self().Child(nameStorage))
+		return
+	}
+	a.reopening = false
+	a.node.unlockStorage()
+	a.start(c, atOnce)
+}
 
 // explainRemoval adds the remedy if the cluster has refused a node that has set its damaged data aside. That
 // data returns to its place when the node stops.

@@ -79,7 +79,7 @@
 //
 // A child that fails is restarted with a growing backoff. When the host of the Raft groups fails, metadata
 // and partitions are restarted too, since their groups are gone. Storage is never restarted: its failure is
-// fatal to the node.
+// fatal to the node, except for a damaged WAL that is found at the start (damaged_wal.go).
 //
 // # In a Go program
 //

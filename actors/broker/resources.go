@@ -3,6 +3,7 @@ package broker
 import (
 	"fmt"
 	"net"
+	"slices"
 	"strconv"
 	"sync/atomic"
 	"time"
@@ -36,6 +37,7 @@ import (
 	"github.com/chronik-go/chronik/raftactor/health"
 	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/raftactor/throttle"
+	"github.com/chronik-go/chronik/storage"
 	"github.com/chronik-go/chronik/storage/partitionlog"
 	"github.com/chronik-go/chronik/storage/shard"
 	"github.com/chronik-go/chronik/storage/shard/shardmetrics"
@@ -67,6 +69,8 @@ type resources struct {
 	moves     *throttle.Adaptive       // the rates of moves, unless reconciler.move_rate is set
 	produces  conn.LatencySampler      // for the health monitor alone
 	unlocks   atomic.Pointer[[]func()] // see storage.Config.DeferUnlock
+
+	damagedShard *storage.DamagedShardError // see onStorageFailed
 
 	// These are set once the data directory is open.
 	storage    *shard.Shard // the home shard
@@ -351,7 +355,7 @@ func (r *resources) deferUnlock(unlock func()) {
 	for {
 		before, all := r.unlocks.Load(), []func(){unlock}
 		if before != nil {
-			all = append(all, *before...)
+			all = slices.Concat(*before, all) // The data directory stops last, and may remove its shards.
 		}
 		if r.unlocks.CompareAndSwap(before, &all) {
 			return

@@ -24,6 +24,7 @@ import (
 //	replaces ID, and has an incarnation    the new copy                 changes nothing
 //
 // So the old files return until the cluster has accepted the node, and are deleted only by DiscardReplaced.
+// The shards inside the directory are among them. Those on further disks stay where they are.
 
 const (
 	replacedPrefix = ".replaced-"
@@ -45,9 +46,17 @@ func (d *Dir) places() []place {
 			return len(number) == 10 && strings.Trim(number, "0123456789") == ""
 		}},
 		{d.path, func(name string) bool {
-			return name == topicsName || name == "metadata" || strings.HasPrefix(name, historyName)
+			return name == topicsName || name == "metadata" || isShardFolder(name) ||
+				slices.ContainsFunc([]string{historyName, shardsName, marksName}, func(file string) bool {
+					return strings.HasPrefix(name, file)
+				})
 		}},
 	}
+}
+
+func isShardFolder(name string) bool {
+	number, is := strings.CutPrefix(name, "shard-")
+	return is && number != "" && strings.Trim(number, "0123456789") == ""
 }
 
 func (p place) aside(id string) string { return path.Join(p.dir, replacedPrefix+id) }
@@ -73,7 +82,11 @@ func (d *Dir) Replace() error {
 	if err := d.checkSpace(); err != nil {
 		return err
 	}
-	old := d.identity()
+	shards, err := d.Shards()
+	if err != nil {
+		return err
+	}
+	old, marks := d.identity(), d.ShardMarks()
 	d.forgetHistory()
 	for _, p := range d.places() {
 		if err := vfs.MkdirAllSync(d.fsys, p.aside(old.directoryID)); err != nil {
@@ -82,6 +95,9 @@ func (d *Dir) Replace() error {
 		if err := d.move(p.dir, p.aside(old.directoryID), p.ours); err != nil {
 			return err
 		}
+	}
+	if err := d.keepFurtherDisks(shards, marks); err != nil {
+		return err
 	}
 	if !old.copied {
 		old.birth = ""
@@ -93,6 +109,15 @@ func (d *Dir) Replace() error {
 		nodeID: old.nodeID, directoryID: newID(), heard: d.Others(), logDir: old.logDir, replaces: old.directoryID,
 		version: old.version, owner: old.ownerOfShards(),
 	})
+}
+
+// keepFurtherDisks writes the records of the shards again, without those that have been set aside.
+func (d *Dir) keepFurtherDisks(shards Shards, marks map[string]Mark) error {
+	if len(shards) == 0 && d.identity().version < shardedVersion {
+		return nil
+	}
+	maps.DeleteFunc(shards, func(_ string, shard Shard) bool { return shard.First == d.Owner() })
+	return errors.Join(d.SetShards(shards), d.SetShardMarks(marks))
 }
 
 func (d *Dir) checkSpace() error {
@@ -193,13 +218,12 @@ func (d *Dir) restoreIdentity(aside string) error {
 	return d.become(old)
 }
 
-// DiscardReplaced deletes the files that Replace has set aside, except for the folders of unknown partitions.
-// The caller must know that the new copy is complete.
+// DiscardReplaced deletes the files that Replace has set aside, except for those that only an operator
+// deletes. The caller must know that the new copy is complete.
 func (d *Dir) DiscardReplaced() error {
 	replaced := func(name string) bool { return strings.HasPrefix(name, replacedPrefix) }
-	stray := func(name string) bool { return strings.HasSuffix(name, "-stray") }
 	err := d.each(d.path, replaced, func(aside string) error {
-		return d.move(path.Join(aside, topicsName), d.Path(topicsName), stray)
+		return errors.Join(d.keepStrays(aside), d.each(aside, isShardFolder, d.keepFromShard))
 	})
 	for _, p := range d.places() {
 		if err == nil {
@@ -213,6 +237,21 @@ func (d *Dir) DiscardReplaced() error {
 		m.replaces = ""
 		return nil
 	})
+}
+
+// keepStrays brings back the folders of unknown partitions.
+func (d *Dir) keepStrays(from string) error {
+	stray := func(name string) bool { return strings.HasSuffix(name, "-stray") }
+	return d.move(path.Join(from, topicsName), d.Path(topicsName), stray)
+}
+
+// keepFromShard also brings back what a salvage has left in a shard.
+func (d *Dir) keepFromShard(shard string) error {
+	salvaged := func(name string) bool { return strings.HasPrefix(name, ".salvaged-") }
+	err := d.each(shard, salvaged, func(name string) error {
+		return d.fsys.Rename(name, d.Path(path.Base(name)+"-"+path.Base(shard)))
+	})
+	return errors.Join(err, d.keepStrays(shard), d.fsys.SyncDir(d.path), d.fsys.SyncDir(shard))
 }
 
 // each calls fn with the paths of the chosen entries of a folder. A missing folder has none.

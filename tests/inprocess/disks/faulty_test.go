@@ -74,7 +74,7 @@ func runFaulty(t *testing.T, nodes int, test func(*testing.T, *cluster, []*fault
 		}
 		c.client = c.Client(t, kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.SeedBrokers(c.Addrs()...),
 			kgo.MetadataMinAge(100*time.Millisecond))
-		all[0].log.PrintIfFailed(t)
+		defer all[0].log.PrintIfFailed(t)
 		test(t, c, all)
 	})
 }

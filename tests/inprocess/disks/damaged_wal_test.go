@@ -1,0 +1,104 @@
+package disks
+
+import (
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"path"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/chronik-go/chronik/storage/datadir"
+	"github.com/chronik-go/chronik/storage/vfs"
+	"github.com/chronik-go/chronik/tests/harness/damage"
+)
+
+// loseWALFile stops the node, and removes the newest file of a shard's WAL.
+func (f *faulty) loseWALFile(shard string) string {
+	f.c.must(f.Stop())
+	files := damage.Files(f.Disk, shard+"/wal")
+	newest := slices.Max(slices.DeleteFunc(files, func(name string) bool { return path.Ext(name) != ".wal" }))
+	damage.Remove(f.Disk, newest)
+	return newest
+}
+
+func hasReplacedFiles(disk *vfs.Mem) bool {
+	names, _ := disk.List("/disk1")
+	return slices.ContainsFunc(names, func(name string) bool { return strings.HasPrefix(name, ".replaced-") })
+}
+
+func TestAMemberCopiesItsDataAgainIfAWALInItsDataDirectoryIsDamaged(t *testing.T) {
+	for _, shard := range []string{"/disk1", "/disk1/shard-1"} {
+		t.Run(shard, func(t *testing.T) {
+			withOrders(t, func(t *testing.T, nodes []*faulty, _ []int32) {
+				f, c := nodes[0], nodes[0].c
+				f.loseWALFile(shard)
+				c.must(vfs.MkdirAllSync(f.Disk, "/disk1/shard-1/.salvaged-a"))
+				c.produce("orders", 1)
+				c.must(f.Start())
+				f.awaitInSync(5*time.Minute, "orders")
+				c.eventually(time.Minute, func() string {
+					if hasReplacedFiles(f.Disk) {
+						return "the damaged files are still there"
+					}
+					return ""
+				})
+				_, err := f.Disk.Stat("/disk1/.salvaged-a-shard-1")
+				c.must(err)
+				f.restart()
+				c.produce("orders", 1)
+				f.checkReplica("orders")
+			})
+		})
+	}
+}
+
+func TestADamagedShardStaysIfTheOthersLackItsRecords(t *testing.T) {
+	for _, size := range []int{2, 3} {
+		t.Run(fmt.Sprint(size), func(t *testing.T) {
+			runFaulty(t, size, func(t *testing.T, c *cluster, nodes []*faulty) {
+				f := nodes[0]
+				c.createPinned("orders", 12, int32(size))
+				c.produce("orders", 3)
+				c.must(f.Stop())
+				whole := f.Disk.DurableClone()
+				lost := f.loseWALFile("/disk1/shard-1")
+				for range 2 {
+					if err := f.Start(); err == nil || !strings.Contains(err.Error(), "storage salvage") {
+						t.Fatalf("got %v, want a refusal that names the salvage", err)
+					}
+				}
+				damage.Bring(whole, f.Disk, lost)
+				c.must(f.Start())
+				c.checkRecords("orders")
+			})
+		})
+	}
+}
+
+func TestShardsReturnIfPowerFailsWhileTheyAreSetAside(t *testing.T) {
+	run(t, 1, twoShards, func(t *testing.T, c *cluster) {
+		n, random := c.Nodes[0], rand.New(rand.NewPCG(1, 2))
+		c.create("orders", 12)
+		c.produce("orders", 1)
+		c.must(n.Stop())
+		want, files := c.listed(n), damage.Files(n.Disk, "/disk1/shard-1")
+		disk := n.Disk
+		dir, err := datadir.Open(vfs.NewFaulty(disk, func(op vfs.Op) error {
+			if op.Kind == vfs.OpRename || op.Kind == vfs.OpSyncDir {
+				n.Disk = disk.CrashClone(random)
+				got := c.listed(n)
+				if !maps.Equal(got, want) || !slices.Equal(damage.Files(n.Disk, "/disk1/shard-1"), files) {
+					t.Errorf("before %v: got the shards %v, want %v with all files", op, got, want)
+				}
+			}
+			return nil
+		}), "/disk1", n.Config.NodeID)
+		c.must(err)
+		c.must(dir.Replace())
+		c.must(dir.MaybeUndoReplacement())
+		c.must(dir.Close())
+	})
+}
