@@ -24,7 +24,7 @@ func withEveryChild(o *Options) {
 	c := &o.Config
 	c.Bind.Raft, c.Bind.Metrics, c.Registry.Bind = "node:5001", "node:10001", "node:8081"
 	c.Peers = []config.Peer{{ID: c.NodeID, Kafka: "node:9092", Raft: c.Bind.Raft}}
-	c.Remote.URL = "file:///bucket"
+	c.Remote.URL, c.Storage.Shards = "file:///bucket", 2
 	o.Pages = func(*console.Host) console.Pages { return emptyPages{http.NotFoundHandler()} }
 }
 
@@ -157,14 +157,14 @@ func TestChildrenStopBeforeThoseThatTheyUse(t *testing.T) {
 		{nameTunnel, nameLocal, nameShares, nameGroups, nameTransactions, nameBrokers, namePartitions},
 		{nameAdmin, nameBackup, nameTier, nameRemoteFetch, namePartitions},
 		{nameRegistryHTTP, nameRegistry, nameRegistryLog, namePartitions},
-		{namePartitions, nameMetadata, nameRaft, nameAudit, nameStorage},
+		{namePartitions, nameMetadata, nameRaft, nameAudit, nameDisks, nameStorage},
 	} {
 		got := table.inStopOrder().filter(func(c *child) bool { return slices.Contains(chain, c.name) }).names()
 		if !slices.Equal(got, chain) {
 			t.Errorf("got the stop order %v, want %v", got, chain)
 		}
 	}
-	policies := map[string]restartPolicy{nameStorage: never, nameMetadata: withRaft, namePartitions: withRaft}
+	policies := map[string]restartPolicy{nameStorage: never, nameDisks: never, nameMetadata: withRaft, namePartitions: withRaft}
 	for _, child := range table {
 		drains := child.kafka || child.name == nameRegistryHTTP
 		if child.restart != policies[child.name] || child.poison != (child.name == nameAudit) || drains != (child.drainAs != "") {

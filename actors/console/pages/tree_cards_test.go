@@ -22,7 +22,7 @@ func TestEveryActorOfTheDrawingHasItsCard(t *testing.T) {
 		switch {
 		case role == "":
 			t.Errorf("the drawing does not say what %s is for", kinds)
-		case kinds == "broker/storage/wal/place", kinds == "broker/storage/wal/sync": // the card of their parent tells of them
+		case strings.HasSuffix(kinds, "/wal/sync"), strings.HasSuffix(kinds, "/sorter/flush"): // the card of their parent tells of them
 		case c == nil:
 			t.Errorf("%s has no card", kinds)
 		case len(c.Lines) != len(cardKeys):

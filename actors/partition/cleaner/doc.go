@@ -1,29 +1,27 @@
 // Package cleaner is the log cleaner. It compacts the logs of topics with cleanup.policy=compact, several at
 // a time.
 //
-//	Card
-//	Name      cleaner
-//	Parent    partitions
-//	Children  compactor-<n>
-//	Owns      which logs are due, being compacted, or left alone for a while; the rates; the backlog
-//	On panic  stopped and made anew by partitions
-//	Loses     the running compactions, the adapted rates and the history of the backlog
-//	Mailbox   one by one
-//	Blocks    never
-//	Receives  Look (anybody), finished (compactor), tick, again, adjust, respawn (private)
-//	Sends     janitor.Wanted (storage), assigned (compactor)
+//	actor     cleaner
+//	parent    partitions
+//	children  compactor-<n>
+//	owns      which logs are due, being compacted, or left alone for a while; the rates; the backlog
+//	on panic  stopped and made anew by partitions
+//	loses     the running compactions, the adapted rates and the history of the backlog
+//	mailbox   one by one
+//	blocks    never
+//	receives  Look (anybody), finished (compactor), tick, again, adjust, respawn (private)
+//	sends     janitor.Wanted (storage), assigned (compactor)
 //
-//	Card
-//	Name      compactor-<n>
-//	Parent    cleaner
-//	Children  none
-//	Owns      one task at a time: a scan of the logs of one shard, or one compaction and its memory for keys
-//	On panic  stopped and made anew by cleaner, which leaves its log alone for a while
-//	Loses     the keys in memory and the current group of segments; the next compaction starts again there
-//	Mailbox   one by one
-//	Blocks    on disk: it reads and writes a chunk of a log per turn
-//	Receives  assigned (cleaner), resync.Tick, step (private)
-//	Sends     finished (cleaner)
+//	actor     compactor-<n>
+//	parent    cleaner
+//	children  none
+//	owns      one task at a time: a scan of the logs of one shard, or one compaction and its memory for keys
+//	on panic  stopped and made anew by cleaner, which leaves its log alone for a while
+//	loses     the keys in memory and the current group of segments; the next compaction starts again there
+//	mailbox   one by one
+//	blocks    on disk: it reads and writes a chunk of a log per turn
+//	receives  assigned (cleaner), resync.Tick, step (private)
+//	sends     finished (cleaner)
 //
 // The cleaner regularly has each storage shard scanned for logs that are due for compaction, and takes those
 // with the highest dirty ratio, as Kafka's log cleaner does. Leaders and followers compact independently, and
