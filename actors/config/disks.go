@@ -60,6 +60,10 @@ func (v validator) disks(c *Config) {
 		v.found.add("", "data_dirs", fmt.Sprintf("has %d directories; at most %d can be", len(disks), maxDisks))
 		return
 	}
+	if len(disks) > 1 && c.IsLoaded() && !c.Names(dataDirKey) {
+		v.found.add("", "data_dirs", "needs data_dir too, which names the directory with the metadata; without "+
+			"it that would be "+disks[0])
+	}
 	if c.Storage.WALDir != "" && (len(disks) > 1 || c.Storage.Shards > 1) {
 		v.found.add("", "storage.wal_dir", "holds one write-ahead log, and data_dirs or storage.shards ask for "+
 			"several; remove one of these settings")

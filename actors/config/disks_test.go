@@ -24,6 +24,13 @@ func TestDisksMeanTheSameHoweverTheyAreWritten(t *testing.T) {
 	}
 }
 
+func TestFurtherDisksNeedANamedDataDirectory(t *testing.T) {
+	_, _, err := Load(Source{Environ: []string{"CHRONIK_DATA_DIRS=/a,/b"}})
+	if err == nil || !strings.Contains(err.Error(), "needs data_dir too") {
+		t.Errorf("got %v, want a refusal", err)
+	}
+}
+
 func TestImpossibleDisksAreRefused(t *testing.T) {
 	for text, want := range map[string]string{
 		"data_dirs = ['/a/b']":                          "/a/b lies inside /a",

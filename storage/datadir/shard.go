@@ -29,6 +29,11 @@ func (d *Dir) IsShard() bool { return d.identity().shardOf != "" }
 // checkMounted refuses a shard that has been used and has no identity now. It comes before anything is
 // written, since that would go to the disk below the mount point.
 func (d *Dir) checkMounted() error {
+	if d.parent.Owner != "" && !d.parent.Used {
+		if _, err := d.fsys.Stat(path.Dir(d.path)); vfs.IsNotExist(err) {
+			return d.refuse("is new, and the folder above it does not exist; correct data_dirs, or mount the disk")
+		}
+	}
 	if !d.parent.Used {
 		return nil
 	}
@@ -88,6 +93,6 @@ func (d *Dir) checkParent(m meta) error {
 			"an empty directory")
 	}
 	return &RefusedError{Dir: d.path, Transient: true, Reason: "has replicas of another data directory than " +
-		"the one in data_dir; mount the volume of data_dir, or if that is lost, empty this directory too: " +
-		"then a node of a cluster copies everything from the others"}
+		"the one in data_dir; check that setting, and mount its volume; only if that is lost, a node of a " +
+		"cluster copies everything from the others once this directory is empty too"}
 }

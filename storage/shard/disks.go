@@ -56,6 +56,16 @@ func (d Disk) Space() (space *janitor.Space, failure error) {
 	return space, nil
 }
 
+// Offline returns why the disk has failed or hangs, or nil.
+func (d Disk) Offline() (err error) {
+	for _, shard := range d.Shards {
+		if err = shard.Offline(); err != nil {
+			break
+		}
+	}
+	return err
+}
+
 // Low reports whether no working shard has space for new records. With Describe it implements request.Disk.
 func (s *Set) Low() bool {
 	return !slices.ContainsFunc(s.all, func(shard *Shard) bool {

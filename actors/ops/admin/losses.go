@@ -51,8 +51,9 @@ func (d *diagnosis) findLosses() {
 	if reports := d.status.LossReports(); len(reports) > 0 {
 		d.add(Alarm{
 			Key: ReportedKey + "loss", Text: "data may have been lost", Consequences: reports,
-			Advice: "tell its owners or restore it, then run chronik-server cluster acknowledge",
-			Cost:   Loss, AllowsRestart: true,
+			Advice: "tell its owners, or restore it with --backup from before the loss, since later backups lack " +
+				"it too; then run chronik-server cluster acknowledge",
+			Cost: Loss, AllowsRestart: true,
 		})
 	}
 }

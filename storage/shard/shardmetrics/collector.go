@@ -87,8 +87,8 @@ func collectSpace(to chan<- prometheus.Metric, disk shard.Disk) {
 			gauge(desc, 0)
 		}
 	}
-	space, failure := disk.Space()
-	if flag(failedMetric, failure != nil); failure == nil {
+	flag(failedMetric, disk.Offline() != nil)
+	if space, failure := disk.Space(); failure == nil {
 		flag(fullMetric, space.Low())
 		gauge(sizeMetric, space.Total())
 		gauge(freeMetric, space.Free())

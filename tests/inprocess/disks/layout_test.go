@@ -120,7 +120,7 @@ func TestMistakesWithDirectoriesAreRefusedAndLoseNothing(t *testing.T) {
 		want    string
 	}{
 		"data_dir is not mounted": {
-			func(n *testcluster.Node) { damage.Remove(n.Disk, "/disk1") }, "mount the volume of data_dir"},
+			func(n *testcluster.Node) { damage.Remove(n.Disk, "/disk1") }, "check that setting, and mount its volume"},
 		"a further disk as data_dir": {
 			func(n *testcluster.Node) { n.Config.DataDir = "/disk2" }, "is a further disk of node 1"},
 		"a disk and its copy": {func(n *testcluster.Node) {

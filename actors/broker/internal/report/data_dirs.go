@@ -1,6 +1,8 @@
 package report
 
 import (
+	"cmp"
+
 	"slices"
 
 	"github.com/chronik-go/chronik/actors/ops/admin"
@@ -20,7 +22,8 @@ func (r *Reporter) capacity() admin.Disk {
 func (r *Reporter) diskStates() (dirs []admin.DataDir) {
 	for _, disk := range r.Shards.Disks() {
 		dir := admin.DataDir{Path: disk.Path, State: admin.DirOnline, Shards: len(disk.Shards)}
-		if space, failure := disk.Space(); failure != nil {
+		space, failure := disk.Space()
+		if failure = cmp.Or(failure, disk.Offline()); failure != nil {
 			dir.State, dir.Error = admin.DirFailed, failure.Error()
 		} else {
 			dir.Disk = admin.Disk{

@@ -89,7 +89,7 @@ func failedDiskAdvice(disk string, node int32, replicas, alone int) string {
 		return "no replica is on it; " + back + ", replace it, or take it out of data_dirs; see " +
 			"docs/operate/disks.md#replace-a-disk"
 	case alone > 0:
-		return fmt.Sprintf("%s, or accept the loss of %d partitions without another replica with "+
+		return fmt.Sprintf("%s, or accept the loss of the partitions without another replica (%d) with "+
 			"chronik-server disk give-up %d %s --force", back, alone, node, disk)
 	}
 	return fmt.Sprintf("%s; otherwise its replicas are replaced after reconciler.repair_after, or now with "+
