@@ -2,7 +2,6 @@ package report
 
 import (
 	"cmp"
-
 	"slices"
 
 	"github.com/chronik-go/chronik/actors/ops/admin"
