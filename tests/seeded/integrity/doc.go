@@ -5,7 +5,7 @@
 // among three, or a single node. Raw fetches are compared with what was written, so no client hides a wrong
 // byte. Three nodes must repair everything without a command. A single node may lose only the batches that
 // were hit, must name them, and must be healthy after a salvage. TestMatrixOfShards does the same for the
-// files of further shards and disks, where lost parts of a WAL need a salvage in a cluster too.
+// files of further shards and disks. Lost parts of a WAL on a further disk get a salvage in a cluster too.
 //
 //	go test ./tests/seeded/integrity -timeout 1h                           all cases; -short runs a sample
 //	go test ./tests/seeded/integrity -timeout 1h -seed 7                   other files and positions

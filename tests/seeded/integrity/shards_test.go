@@ -71,10 +71,10 @@ func TestMatrixOfShards(t *testing.T) {
 }
 
 // maybeSalvageShard plays the operator of a node of a cluster. Only the data directory is replaced without
-// one, so lost parts of another WAL keep the node from starting, or take their disk offline.
+// one, with the shards in it. Lost parts of the WAL on a further disk take that disk offline.
 func (c *cluster) maybeSalvageShard(n *node, kind string) {
 	c.t.Helper()
-	if !strings.Contains(kind, ":wal:") {
+	if !strings.HasPrefix(kind, "disk:wal:") {
 		return
 	}
 	n.enabled = true
