@@ -24,6 +24,7 @@ func enableFeatures(n *node, disk *vfs.Mem) {
 	n.Disk, n.Config.DataDir, n.Config.Remote.URL = disk, fmt.Sprint("/data-", n.id), "/bucket"
 	n.Pages = func(*console.Host) console.Pages { return noPages{http.NotFoundHandler()} }
 	n.Config.Log.CompactionCheckInterval = time.Second
+	n.sortsNow = true // Only a step that writes to several logs starts the sorter's children.
 }
 
 type noPages struct{ http.Handler }
@@ -42,7 +43,11 @@ func (s *scenario) useFeatures(n *node) {
 	}
 	for _, use := range []func(context.Context){
 		func(ctx context.Context) { useEmbedded(ctx, running) },
-		func(ctx context.Context) { _ = sharedlogtest.Seal(ctx, running) },
+		func(ctx context.Context) {
+			for ; ctx.Err() == nil; pause(ctx, sealPace) { // A write after the checkpoints keeps a file open.
+				_ = sharedlogtest.Seal(ctx, running)
+			}
+		},
 		func(ctx context.Context) { _ = n.get(ctx, "/metrics") },
 		func(ctx context.Context) { s.moveReplica(ctx, n) },
 		func(ctx context.Context) { s.joinGroup(ctx, kgo.ShareGroup("workers")) },

@@ -121,10 +121,7 @@ func (c *campaign) runLane(lane int, seen *seenMessages) {
 // have waited for longer than a short run lasts.
 func (n *node) sortAtOnce() {
 	n.stop()
-	for after, _ := sharedlogtest.Settings(n.sortSeed + 1); after > time.Nanosecond; {
-		n.sortSeed++
-		after, _ = sharedlogtest.Settings(n.sortSeed + 1)
-	}
+	n.sortsNow = true
 	if n.start(); n.Running() == nil {
 		return
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/chronik-go/chronik/actors/broker"
+	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/chroniktest/testcluster"
 	"github.com/chronik-go/chronik/storage/vfs"
@@ -65,6 +66,7 @@ type node struct {
 	observer  *sharedlogtest.Observer // since the last start
 	sorter    sharedlogtest.Counts    // of the brokers that have ended
 	sortSeed  uint64                  // chooses other settings of the sorter for each start
+	sortsNow  bool                    // instead, the sorter has no delay and no limit on its rate
 	budgets   *budgets                // since the last start
 	whole     map[string]bool         // actors that have to be there
 }
@@ -154,6 +156,9 @@ func (n *node) tryStart() error {
 	n.mu.Lock()
 	n.sortSeed++
 	n.Config.Storage.SortAfter, n.Config.Storage.SortRate = sharedlogtest.Settings(n.sortSeed)
+	if n.sortsNow {
+		n.Config.Storage.SortAfter, n.Config.Storage.SortRate = time.Nanosecond, config.Unlimited
+	}
 	n.actorTree, n.observer, n.budgets = tree, observer, newBudgets()
 	n.mu.Unlock()
 	n.Metrics, n.OnFailure = observer.Metrics, func(*broker.Running) { tree.poke() }
