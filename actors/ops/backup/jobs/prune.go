@@ -59,6 +59,7 @@ type references struct {
 	chunks   objectSet          // a collision only keeps an object longer
 	topics   []savedTopic       // whose records a restore brings back
 	tiered   []manifest.TopicID // covered topics that have records in tiered storage
+	groups   []uint64           // the Raft groups whose logs it has saved, of covered topics
 	complete bool               // it lacks no records of covered topics
 }
 
@@ -109,6 +110,11 @@ func (s *Store) noteReferences(root string, one stored, m *manifest.Manifest) *r
 		}
 		if t.Covered && t.Tiered {
 			found.tiered = append(found.tiered, t.ID)
+		}
+		for _, p := range t.Partitions {
+			if t.Covered && p.Records != nil {
+				found.groups = append(found.groups, p.Records.Group)
+			}
 		}
 	}
 	s.references.Store(one, found)
@@ -197,9 +203,10 @@ func (n *Node) pruneBackups(ctx context.Context, root string, all []stored, need
 }
 
 // date returns what retention needs to know about backups that are ordered from new to old. Topics count by
-// their ids, so a topic that was created again does not replace the deleted one.
+// their ids, so a topic that was created again does not replace the deleted one. Likewise, the
+// Raft group that continues a partition after the loss of its quorum may lack records of the group before.
 func (s *Store) date(ctx context.Context, root string, all []stored) ([]manifest.Dated, error) {
-	dated, newer := make([]manifest.Dated, len(all)), map[savedTopic]bool{}
+	dated, newer, newerGroups := make([]manifest.Dated, len(all)), map[savedTopic]bool{}, map[uint64]bool{}
 	for i, backup := range all {
 		when, err := s.timeOf(ctx, backup)
 		if err != nil {
@@ -216,6 +223,10 @@ func (s *Store) date(ctx context.Context, root string, all []stored) ([]manifest
 			for _, topic := range found.topics {
 				dated[i].LastOfTopic = dated[i].LastOfTopic || !newer[topic]
 				newer[topic], newer[savedTopic{id: topic.id}] = true, true
+			}
+			for _, group := range found.groups {
+				dated[i].LastOfTopic = dated[i].LastOfTopic || !newerGroups[group]
+				newerGroups[group] = true
 			}
 		}
 	}

@@ -182,7 +182,31 @@ func (r *restore) chooseVersion(ctx context.Context, name string, all []*version
 				path.Base(v.object))
 		}
 	}
+	r.noteRecoveries(chosen, all)
 	return chosen, nil
+}
+
+// noteRecoveries names the last backup before each recovery of a partition, since the chosen version may lack
+// records of that backup. The versions are ordered from new to old.
+func (r *restore) noteRecoveries(chosen *version, all []*version) {
+	noted := map[uint64]bool{}
+	for _, v := range all {
+		if v.topic.source.ID != chosen.topic.source.ID || v.topic.source.owner != chosen.topic.source.owner {
+			continue
+		}
+		var recovered []string
+		for index := range int32(len(v.topic.Partitions)) {
+			was, is := v.topic.was.Partition(index).Records, chosen.topic.was.Partition(index).Records
+			if was != nil && is != nil && was.Group < is.Group && !noted[was.Group] {
+				noted[was.Group] = true
+				recovered = append(recovered, fmt.Sprintf("%s-%d", v.topic.source.Name, index))
+			}
+		}
+		if len(recovered) > 0 {
+			r.note("These partitions lost their quorum after backup %s, so this restore may lack records that "+
+				"--backup %[1]s restores: %s.", path.Base(v.object), named(recovered))
+		}
+	}
 }
 
 func (r *restore) inspectVersion(ctx context.Context, v *version) error {

@@ -13,7 +13,7 @@ type Retention struct {
 type Dated struct {
 	Name        Name
 	Time        time.Time
-	LastOfTopic bool // It has the records of a topic that no newer backup has.
+	LastOfTopic bool // No newer backup has one of its topics, or the Raft group of one of its partitions.
 }
 
 // Obsolete returns the backups that may be removed; all is ordered from new to old.
