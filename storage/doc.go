@@ -18,8 +18,9 @@
 //
 // At its start the actor locks the data directory, checks its identity, replays the write-ahead log (WAL),
 // spawns its children and sends Opened to its parent. If a step fails, it sends Failed with an explanation
-// for the operator. It also sends Failed, once, when the WAL can no longer be written. The node must stop
-// then, or take a further disk offline, because the writes that it would acknowledge might not be durable.
+// for the operator, or with a DamagedShardError, which a cluster can repair. It also sends Failed, once, when
+// the WAL can no longer be written. The node must stop then, or take a further disk offline, because the
+// writes that it would acknowledge might not be durable.
 //
 // A janitor that panics is rebuilt. Raft groups do not notice: they register with storage, which repeats the
 // registrations to the new janitor. If the janitor keeps failing the node stops, since the WAL would grow

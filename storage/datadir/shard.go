@@ -49,11 +49,16 @@ func CheckMounted(fsys vfs.FS, dir string) error {
 	if err != nil {
 		_, err = fsys.Stat(path.Join(dir, metaName+copySuffix))
 	}
-	if vfs.IsNotExist(err) {
-		return &RefusedError{Dir: dir, Transient: true, Reason: "has held data of this node, and is empty or " +
-			"missing now; mount its volume, or run chronik-server disk format for a new one"}
+	if !vfs.IsNotExist(err) {
+		return err
 	}
-	return err
+	advice := "mount its volume, or run chronik-server disk format for a new one"
+	if _, err := fsys.Stat(path.Join(path.Dir(dir), metaName)); err == nil { // It lies inside its disk.
+		advice = "put it back, or replace the whole disk; see docs/operate/disks.md"
+	}
+	return &RefusedError{
+		Dir: dir, Transient: true, Reason: "has held data of this node, and is empty or missing now; " + advice,
+	}
 }
 
 // formattedName is an empty file by which an operator says that a directory is on a new disk.

@@ -26,6 +26,7 @@ type scene struct {
 	client     *kgo.Client
 	json       bool
 	withoutAPI bool
+	notes      strings.Builder
 }
 
 func inScene(t *testing.T, test func(*scene)) {
@@ -56,7 +57,7 @@ func (s *scene) must(err error) {
 func (s *scene) run(ctx context.Context, command interface{ Run(*session.Session) error }) (string, error) {
 	var out strings.Builder
 	err := session.Run(session.World{
-		Context: ctx, Stdout: &out, Stderr: new(strings.Builder),
+		Context: ctx, Stdout: &out, Stderr: &s.notes,
 		Connect: func(...kgo.Opt) (*kgo.Client, error) { return s.client, nil },
 		Ask: func() (*nodeapi.Client, error) {
 			if s.withoutAPI {
@@ -95,6 +96,22 @@ func TestListWorksWithAndWithoutTheAdminAPI(t *testing.T) {
 		s.withoutAPI = true
 		s.expect(&List{Node: new(int32(1))}, true, "1 /b online - 3 ")
 		s.expect(&List{Node: new(int32(2))}, false, "no node 2")
+	})
+}
+
+func TestListNamesANodeThatIsDown(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := &scene{t: t, Cluster: testcluster.Start(t, 3, func(n *testcluster.Node) {
+			if n.Config.NodeID == 1 {
+				n.Config.Bind.Metrics = "127.0.0.1:10001"
+			}
+		})}
+		s.client = s.Client(t)
+		s.must(s.Nodes[2].Kill())
+		time.Sleep(time.Minute)
+		if dirs := s.list(); len(dirs) != 2 || !strings.Contains(s.notes.String(), "node 3 is down") {
+			t.Errorf("got %+v and the notes %q", dirs, s.notes.String())
+		}
 	})
 }
 

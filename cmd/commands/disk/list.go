@@ -78,11 +78,26 @@ func (l *List) selectNodes(s *session.Session) (nodes []node, err error) {
 	if err != nil {
 		return nil, err
 	}
+	noteDownNodes(s)
 	brokers, err := client.ListBrokers(s.Context)
 	for _, id := range slices.Sorted(slices.Values(brokers.NodeIDs())) {
 		nodes = append(nodes, node{id, client})
 	}
 	return nodes, err
+}
+
+// noteDownNodes names the nodes that Kafka's metadata leaves out, if this user can reach the admin API.
+func noteDownNodes(s *session.Session) {
+	api, err := s.Node()
+	if err != nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(s.Context, nodeTimeout)
+	defer cancel()
+	_, down, _ := api.AllNodes(ctx) // The list does not need the admin API.
+	for _, id := range down {
+		s.Note("node %d is down, so its directories are not listed", id)
+	}
 }
 
 // reportedDirs returns what the admin API of a node says, or nil if this user cannot reach it.

@@ -200,7 +200,7 @@ var changes = map[string]struct {
 	want   string
 }{
 	"an older copy":     {func(f *faulty, older *vfs.Mem) { f.volume = older }, "is an older copy"},
-	"a shard is gone":   {func(f *faulty, _ *vfs.Mem) { damage.Remove(f.volume, "/shard-1") }, "is empty or missing"},
+	"a shard is gone":   {func(f *faulty, _ *vfs.Mem) { damage.Remove(f.volume, "/shard-1") }, "missing now; put it back"},
 	"the WAL is gone":   {func(f *faulty, _ *vfs.Mem) { damage.Remove(f.volume, "/wal") }, "is incomplete"},
 	"replicas are gone": {func(f *faulty, _ *vfs.Mem) { damage.Remove(f.volume, "/topics") }, "is incomplete"},
 }

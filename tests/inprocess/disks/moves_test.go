@@ -2,6 +2,7 @@ package disks
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -9,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -187,6 +189,33 @@ func TestAMoveKeepsItsRateAndShowsItsProgress(t *testing.T) {
 		}
 		c.awaitDir(n, "orders-0", to)
 		c.checkRecords("orders")
+	})
+}
+
+func TestAReplicaThatIsReassignedDuringItsMoveLeavesNothing(t *testing.T) {
+	run(t, 3, nil, func(t *testing.T, c *cluster) {
+		n := c.Nodes[0]
+		c.createPinned("orders", 1, 1, 2)
+		c.fill("orders", 6)
+		c.setBrokerConfig(n, kafkaconfig.LogDirMoveRate, fmt.Sprint(64<<10))
+		c.requestMove(n, "orders", 0, c.otherDirs(n, "orders-0")[0])
+		for _, nodes := range [][]int32{{3, 2}, {1, 2}} {
+			time.Sleep(5 * time.Second)
+			var request kadm.AlterPartitionAssignmentsReq
+			request.Assign("orders", 0, nodes)
+			result, err := kadm.NewClient(c.client).AlterPartitionAssignments(c.ctx, request)
+			c.must(errors.Join(err, result.Error()))
+			c.eventually(time.Minute, func() string {
+				current, future := c.dirEntries(n)
+				if _, has := current["orders-0"]; has != (nodes[0] == 1) || len(future) > 0 {
+					return fmt.Sprintf("with the replicas %v, node 1 has %v and moves %v", nodes, current, future)
+				}
+				return ""
+			})
+			c.awaitMoves(n)
+			c.produce("orders", 2)
+			c.checkRecords("orders")
+		}
 	})
 }
 

@@ -51,6 +51,7 @@ var httpRoutes = map[string]httpRoute{
 	"POST /admin/cancel-removal":           {needs: alters, status: 409, body: `{"node_id": 2}`},
 	"POST /admin/maintenance":              {needs: alters, status: 409, body: `{"on": true}`},
 	"POST /admin/acknowledge":              {needs: alters, body: `{"through": 1}`},
+	"POST /admin/disks/give-up":            {needs: alters, status: 409, body: `{"dir": "/disk2"}`},
 	"POST /admin/automatic-moves":          {needs: alters, status: 409, body: `{"on": true}`},
 	"POST /admin/rebalance/keep-manual":    {needs: alters, status: 409},
 	"POST /admin/rebalance":                {needs: alters, status: 409},
