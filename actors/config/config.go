@@ -259,7 +259,7 @@ type Remote struct {
 // the environment take precedence. An embedded node ignores the table.
 type Memory struct {
 	Limit     Size  `toml:"limit" scope:"node" default:"0" help:"soft memory limit of the garbage collector, like GOMEMLIMIT; 0 takes 60 % of what the machine or container has, and leaves the rest to the page cache"`
-	GCPercent int32 `toml:"gc_percent" scope:"node" default:"100" help:"how much the heap may grow between two collections, in percent of 64 MiB plus its live data other than records and buffers; 20 while live data grows slowly"`
+	GCPercent int32 `toml:"gc_percent" scope:"node" default:"100" help:"how much the heap may grow between two collections, at most, in percent of 64 MiB plus its live data; less if most of that is records, and 20 while live data grows slowly"`
 }
 
 // Audit is the table [audit]. Audit events are always written to the node's log, and optionally to a topic.

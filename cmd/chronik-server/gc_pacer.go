@@ -7,13 +7,15 @@ import (
 	"time"
 )
 
-// gcPacer adjusts the GC percentage. In the steady state it is the configured percentage of the ballast and
-// of the live heap that holds pointers. The rest of the heap, mostly records, adds nothing to the work of a
-// collection, so it earns no garbage. While the live heap grows slowly, as when topics and clients are added
-// over time, it is lower: garbage from that phase lies between long-lived objects, and the fragmented pages
-// are never returned to the system. Fast growth comes from requests, which are short-lived, or from thousands
-// of partitions that start at once, where frequent collections would double the time until they serve.
-// GOMEMLIMIT cannot replace this, since it acts only near the limit.
+// gcPacer adjusts the GC percentage. In the steady state it is at most the configured percentage of the live
+// heap, ballast included. Records add nothing to the work of a collection, so the garbage is also limited to
+// that percentage of the ballast or of scanWeight times the heap that holds pointers, whichever is more.
+//
+// While the live heap grows slowly, as when topics and clients are added over time, the percentage is lower:
+// garbage from that phase lies between long-lived objects, and the fragmented pages are never returned to the
+// system. Fast growth comes from requests, which are short-lived, or from thousands of partitions that start
+// at once, where frequent collections would double the time until they serve. GOMEMLIMIT cannot replace this,
+// since it acts only near the limit.
 //
 //	state    garbage              left when
 //	growing  20 % of live heap    the heap has not grown by an eighth in four collections, or two of
@@ -33,6 +35,8 @@ type gcPacer struct {
 }
 
 const (
+	// scanWeight makes collections rare where they are costly, as on a node with a thousand busy partitions.
+	scanWeight      = 8
 	growingPercent  = 20
 	minGarbageBytes = 8 << 20 // is worth a collection
 	growth          = 8       // one part in so many
@@ -70,7 +74,8 @@ func (p *gcPacer) collected(live, scannable int64, now time.Time) {
 	}
 	p.growing = p.since < steadyAfter && (first || now.Sub(p.last) > burstInterval)
 	p.last = now
-	garbage := max(min(scannable, live)+p.ballast, 1) * int64(p.percent) // in hundredths of a byte
+	base := min(max(p.ballast, scanWeight*scannable), live+p.ballast)
+	garbage := max(base, 1) * int64(p.percent) // in hundredths of a byte
 	if p.growing {
 		garbage = min(garbage, 100*max(live*growingPercent/100, minGarbageBytes))
 	}

@@ -46,8 +46,10 @@ func TestRecordsInMemoryEarnNoGarbage(t *testing.T) {
 	set := -1
 	p := &gcPacer{percent: 100, ballast: 64 * mib, set: func(percent int) { set = percent }}
 	p.collected(0, 0, time.Unix(1, 0))
-	if p.collected(96*mib, 16*mib, time.Unix(2, 0)); set != 50 {
-		t.Errorf("got %d %% of 160 MiB, want 80 MiB of garbage", set)
+	for scannable, want := range map[int64]int{4: 40, 10: 50, 30: 100} {
+		if p.collected(96*mib, scannable*mib, time.Unix(2, 0)); set != want {
+			t.Errorf("with %d MiB to scan: got %d %% of 160 MiB, want %d %%", scannable, set, want)
+		}
 	}
 }
 
