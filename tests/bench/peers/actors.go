@@ -118,6 +118,7 @@ func get(ctx context.Context, url string, read func(io.Reader) error) error {
 	if err != nil {
 		return err
 	}
+	r.Header.Set("Accept-Encoding", "identity") // Compression would count as the broker's CPU time.
 	response, err := http.DefaultClient.Do(r)
 	if err != nil {
 		return err

@@ -19,7 +19,8 @@ import (
 
 const (
 	// backlogPoll is the interval at which the harness looks whether a broker still works.
-	backlogPoll = 200 * time.Millisecond
+	// Chronik pays for each look with a scrape of its metrics.
+	backlogPoll = 500 * time.Millisecond
 	// maxBacklogWait bounds the wait for the work that a flood has left.
 	maxBacklogWait = 4 * time.Minute
 
