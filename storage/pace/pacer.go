@@ -42,6 +42,8 @@ const (
 	// ever to a load that has merely grown.
 	idleWeight = 4
 	busyWeight = 64
+	// idleRise is the factor by which the rate rises after an interval in which no client has written.
+	idleRise = 8
 )
 
 // Pacer spaces the steps of background work. Several workers may share it; it is safe for concurrent use and
@@ -103,6 +105,8 @@ func (p *Pacer) adapt(latency time.Duration, minimum int64) {
 	}
 	switch done := p.status.Done; {
 	case p.spent == 0:
+	case latency == 0:
+		p.granted = max(p.granted, idleRise*min(done, p.status.Rate))
 	case slowed:
 		p.granted = max(p.config.Floor, min(p.granted, done)/2)
 	default:

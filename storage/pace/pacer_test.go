@@ -62,6 +62,16 @@ func TestRateRisesWhileClientsDoNotSuffer(t *testing.T) {
 	}
 }
 
+func TestRateRisesFasterWithoutClients(t *testing.T) {
+	p := newPlant(Config{})
+	p.backlog = 100 << 30
+	p.latency = func(int64) time.Duration { return 0 }
+	p.run(3 * time.Second)
+	if rate := p.run(time.Second); rate < p.disk*8/10 {
+		t.Errorf("got %d MiB/s in the fourth second, want nearly all of the disk", rate/mib)
+	}
+}
+
 func TestWorkYieldsToClients(t *testing.T) {
 	p := newPlant(Config{Horizon: time.Hour})
 	p.run(10 * time.Second)

@@ -46,6 +46,7 @@ func (l *Log) capture() (flush func() (State, error), err error) {
 		}
 	}
 	l.captures++
+	l.recentBytes /= 2
 	c := &capture{files: l.files, number: l.captures, producers: l.producers.Clone(), remote: l.remote}
 	c.state = state{
 		start: l.start, end: l.end, first: l.segments[0].base, active: l.active,

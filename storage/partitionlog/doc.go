@@ -129,7 +129,8 @@
 // transactions, large producer tables, changed remote segments and batches from a snapshot transfer.
 //
 // A Sort fills any range of the file, in any order (shared_sort.go). Compaction takes only segments without
-// shared ranges; tiered storage and snapshot transfers read all of them alike.
+// shared ranges, so a busy compacted log leaves none. Tiered storage and snapshot transfers read all segments
+// alike.
 //
 // Rejected alternatives:
 //

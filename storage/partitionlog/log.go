@@ -52,6 +52,8 @@ type Log struct {
 	sortable     protocol.Offset
 	installing   bool       // see SnapshotSettled
 	countedIndex int        // see countIndex
+	awaited      int64      // see countAwaited
+	recentBytes  int64      // that were appended; each capture halves them
 	erasing      sync.Mutex // held during Shared.Erase
 	deadline     compactionDeadline
 	limit        atomic.Pointer[leasedLimit] // see LimitCompaction
@@ -268,6 +270,7 @@ func (l *Log) take(b batch.Batch, copied bool) {
 		l.epochs = l.epochs.with(epoch, base)
 	}
 	l.mustSync(l.last())
+	l.recentBytes += int64(len(b))
 	l.tail = l.tail.with(int32(base-l.active.base), l.active.size)
 	l.active.add(last, b.MaxTimestamp(), len(b), l.config.IndexIntervalBytes)
 	if b.IsTransactional() {

@@ -19,6 +19,7 @@ type Shared struct {
 	open       atomic.Int64 // len(logs)
 	indexBytes atomic.Int64 // of the active segments' indexes in memory, as of their last capture
 	indexLimit int64        // see LimitIndexes
+	awaited    atomic.Int64 // see Awaited
 
 	appends pace.Meter
 	sorting atomic.Pointer[pace.Status]
@@ -144,6 +145,7 @@ func (l *Log) unregister() {
 		return
 	}
 	l.countIndex(0)
+	l.countAwaited(0)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.logs[l.config.group] == l {
@@ -165,6 +167,17 @@ func (l *Log) askSorter() {
 	s.mu.Unlock()
 	if first && wake != nil {
 		wake()
+	}
+}
+
+// Awaited returns the bytes that have to be sorted before they can be compacted.
+func (s *Shared) Awaited() int64 { return s.awaited.Load() }
+
+// countAwaited reports the log's share of Awaited.
+func (l *Log) countAwaited(bytes int64) {
+	if s := l.config.shared; s != nil {
+		s.awaited.Add(bytes - l.awaited)
+		l.awaited = bytes
 	}
 }
 

@@ -96,11 +96,17 @@ func (rs sharedRanges) fileBytes(size SegmentPosition) SegmentPosition {
 	return size
 }
 
+// busyBytes is the Log.recentBytes from which a compacted log writes its batches to its files at once. The
+// sorter would have to read and copy all of them for compaction, which costs more than an fsync at each
+// checkpoint.
+const busyBytes = 8 << 20
+
 // leaveShared notes that the next batch of the active segment stays in the shared log. It returns false if
 // the batch has to be written to the file.
 func (l *Log) leaveShared(b batch.Batch) bool {
 	shared := l.config.shared
-	if shared == nil || shared.backlogged.Load() || l.replay.pending(l) {
+	if shared == nil || shared.backlogged.Load() || l.config.Compact && l.recentBytes >= busyBytes ||
+		l.replay.pending(l) {
 		return false
 	}
 	// A leader epoch has only one batch with a given base offset.

@@ -51,7 +51,8 @@ func (s *Shared) BeginSort(group wal.GroupID, offsets []sharedlog.Claim) *Sort {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return &Sort{log: l, wanted: sharedlog.Merge(slices.Concat(offsets, l.wantsSorted()))}
+	own, _ := l.wantsSorted()
+	return &Sort{log: l, wanted: sharedlog.Merge(slices.Concat(offsets, own))}
 }
 
 const (
@@ -62,20 +63,30 @@ const (
 )
 
 // wantsSorted returns the closed segments that compaction waits for, and small ranges if there are many.
-func (l *Log) wantsSorted() (offsets []sharedlog.Claim) {
+// It also returns the size of the former.
+func (l *Log) wantsSorted() (offsets []sharedlog.Claim, bytes int64) {
 	ranges := l.captureShared().ranges
 	for i, r := range ranges {
 		excess := len(ranges) > manyRanges && i < len(ranges)-manyRanges/2 && r.to-r.from < smallRange
-		if r.base < l.sortable && !r.missing() && (excess || l.config.Compact && r.base < l.active.base) {
-			offsets = append(offsets, sharedlog.Claim{Group: r.group, Base: r.base, Next: r.next})
+		awaited := l.config.Compact && r.base < l.active.base
+		if r.base >= l.sortable || r.missing() || !excess && !awaited {
+			continue
+		}
+		offsets = append(offsets, sharedlog.Claim{Group: r.group, Base: r.base, Next: r.next})
+		if awaited {
+			bytes += r.to - r.from
 		}
 	}
-	return offsets
+	return offsets, bytes
 }
 
 // maybeAskSorter is called after a checkpoint, and asks for the work that checkpoints leave out.
 func (l *Log) maybeAskSorter() {
-	if l.config.shared != nil && (len(l.wantsSorted()) > 0 || slices.ContainsFunc(l.segments, l.indexLags)) {
+	if l.config.shared == nil {
+		return
+	}
+	offsets, awaited := l.wantsSorted()
+	if l.countAwaited(awaited); len(offsets) > 0 || slices.ContainsFunc(l.segments, l.indexLags) {
 		l.askSorter()
 	}
 }

@@ -140,6 +140,46 @@ func TestLargeActiveIndexesRollOverTheBudget(t *testing.T) {
 	}
 }
 
+func TestOnlyAQuietCompactedLogLeavesItsBatchesToTheSorter(t *testing.T) {
+	config := compactConfig()
+	config.SegmentBytes = 1 << 20
+	r := attachedLogs(t, 1, config)[0]
+	shared := r.log.config.shared
+	produce := func(bytes int) (sharedBytes int64) {
+		for ; bytes > 0; bytes -= 32 << 10 {
+			record := batch.Record{Key: []byte("a"), Value: make([]byte, 32<<10)}
+			r.produce(batch.Build(batch.Options{BaseOffset: r.log.View().End()}, record))
+		}
+		for _, part := range r.log.captureShared().ranges {
+			sharedBytes += part.to - part.from
+		}
+		return sharedBytes
+	}
+	if got := produce(2 * busyBytes); got < busyBytes || got > busyBytes+64<<10 {
+		t.Errorf("a busy log has left %d bytes in the shared log, want about %d", got, busyBytes)
+	}
+	if r.checkpointNow(); shared.Awaited() < busyBytes {
+		t.Errorf("got %d bytes that compaction waits for, want at least %d", shared.Awaited(), busyBytes)
+	}
+	must(t, r.crash())
+	must(t, r.compareBatches(r.log.View(), 0))
+	shared = r.log.config.shared
+	r.sortAll()
+	if r.checkpointNow(); shared.Awaited() != 0 {
+		t.Errorf("after the sort, compaction waits for %d bytes", shared.Awaited())
+	}
+	produce(2 * busyBytes)
+	for range 3 {
+		r.checkpointNow()
+	}
+	if before, after := produce(0), produce(1); after <= before {
+		t.Errorf("a log that has become quiet has %d bytes in the shared log, and had %d", after, before)
+	}
+	if r.log.Close(); shared.Awaited() != 0 {
+		t.Errorf("a closed log still counts %d bytes", shared.Awaited())
+	}
+}
+
 // TestFutureLogReplacesALogWithoutADirectory, in a running node and after a crash before the promotion.
 func TestFutureLogReplacesALogWithoutADirectory(t *testing.T) {
 	for _, promote := range []bool{false, true} {

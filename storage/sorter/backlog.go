@@ -17,7 +17,7 @@ func newPacer(c Config) *pace.Pacer {
 func (s *sorter) updateBacklog(now time.Time) {
 	policy := situation{now: now, after: s.config.After, maxRuns: s.config.maxRuns()}
 	policy.everything = s.config.MaxKeptBytes > 0
-	backlog := policy.backlog(s.files)
+	backlog := max(policy.backlog(s.files), s.config.Shared.Awaited()) // The two may count the same batches.
 	s.pacer.Update(now, backlog)
 	s.config.Shared.SetSorting(s.pacer.Status())
 	s.metrics.backlog.Set(float64(backlog))
