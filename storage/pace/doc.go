@@ -7,8 +7,8 @@
 //     arrives at a steady rate therefore has a backlog of at most that rate times the horizon, provided that
 //     the machine can do the work at all. Clients cannot push the rate below this minimum.
 //   - Above the minimum, the rate doubles each second while it holds the work back, and halves each second
-//     while the clients' writes are markedly slower than they were without the work. It rises faster while
-//     no client writes.
+//     while the clients' writes are markedly slower than they were without the work. While no client writes,
+//     the work may exceed it.
 //
 // The package has no goroutine, clock or logger; callers pass the time. It is not part of the supported API.
 package pace

@@ -42,8 +42,9 @@ const (
 	// ever to a load that has merely grown.
 	idleWeight = 4
 	busyWeight = 64
-	// idleRise is the factor by which the rate rises after an interval in which no client has written.
-	idleRise = 8
+	// The work may use idleFactor times an adaptive rate after an interval in which no client has written. The
+	// rate itself does not jump, because estimates of how long some work will take rely on it.
+	idleFactor = 8
 )
 
 // Pacer spaces the steps of background work. Several workers may share it; it is safe for concurrent use and
@@ -55,6 +56,7 @@ type Pacer struct {
 	status  Status
 	trend   Trend
 	resume  time.Time // no step begins before
+	alone   bool      // the last interval had work, and no client has written in it
 	granted int64     // the rate that the clients' latency allows; it may be below the minimum
 
 	begun    time.Time     // of the current interval
@@ -94,7 +96,7 @@ func (p *Pacer) Update(now time.Time, backlog int64) {
 
 // adapt ends an interval in which the clients had the given mean latency, or 0 if they wrote nothing.
 func (p *Pacer) adapt(latency time.Duration, minimum int64) {
-	p.baseline = cmp.Or(p.baseline, latency)
+	p.baseline, p.alone = cmp.Or(p.baseline, latency), latency == 0 && p.spent > 0
 	slowed := latency > p.baseline+p.baseline/2+latencyNoise
 	switch {
 	case latency == 0:
@@ -105,8 +107,6 @@ func (p *Pacer) adapt(latency time.Duration, minimum int64) {
 	}
 	switch done := p.status.Done; {
 	case p.spent == 0:
-	case latency == 0:
-		p.granted = max(p.granted, idleRise*min(done, p.status.Rate))
 	case slowed:
 		p.granted = max(p.config.Floor, min(p.granted, done)/2)
 	default:
@@ -127,7 +127,11 @@ func (p *Pacer) Spend(begun time.Time, bytes int64) {
 	if p.resume.After(begun) { // another worker has spent meanwhile
 		begun = p.resume
 	}
-	seconds := min(float64(bytes)/float64(p.status.Rate), MaxPause.Seconds())
+	rate := float64(p.status.Rate)
+	if p.alone && !p.status.Fixed {
+		rate *= idleFactor
+	}
+	seconds := min(float64(bytes)/rate, MaxPause.Seconds())
 	p.resume = begun.Add(time.Duration(seconds * float64(time.Second)))
 }
 

@@ -62,13 +62,16 @@ func TestRateRisesWhileClientsDoNotSuffer(t *testing.T) {
 	}
 }
 
-func TestRateRisesFasterWithoutClients(t *testing.T) {
+func TestWorkSpeedsUpSoonerWithoutClients(t *testing.T) {
 	p := newPlant(Config{})
 	p.backlog = 100 << 30
 	p.latency = func(int64) time.Duration { return 0 }
 	p.run(3 * time.Second)
 	if rate := p.run(time.Second); rate < p.disk*8/10 {
 		t.Errorf("got %d MiB/s in the fourth second, want nearly all of the disk", rate/mib)
+	}
+	if p.run(time.Minute); p.Status().Rate > 2*p.disk+16*mib {
+		t.Errorf("got a rate of %d MiB/s, want about twice what the disk does", p.Status().Rate/mib)
 	}
 }
 

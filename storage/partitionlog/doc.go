@@ -126,11 +126,12 @@
 // So segment sizes, retention, indexes and searches do not depend on where the bytes are. Readers get a file
 // that joins the parts (shared_read.go). The State names the ranges and carries a small producer table
 // (shared_state.go), so a checkpoint usually touches no file of the partition. The exceptions are aborted
-// transactions, large producer tables, changed remote segments and batches from a snapshot transfer.
+// transactions, large producer tables, changed remote segments, and the batches of a snapshot transfer or of
+// a busy compacted log.
 //
 // A Sort fills any range of the file, in any order (shared_sort.go). Compaction takes only segments without
-// shared ranges, so a busy compacted log leaves none. Tiered storage and snapshot transfers read all segments
-// alike.
+// shared ranges, so a compacted log writes its batches at once while it is busy. Tiered storage and snapshot
+// transfers read all segments alike.
 //
 // Rejected alternatives:
 //

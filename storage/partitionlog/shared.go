@@ -16,6 +16,7 @@ import (
 type Shared struct {
 	store      *sharedlog.Store
 	backlogged atomic.Bool
+	hasRoom    atomic.Bool
 	open       atomic.Int64 // len(logs)
 	indexBytes atomic.Int64 // of the active segments' indexes in memory, as of their last capture
 	indexLimit int64        // see LimitIndexes
@@ -65,6 +66,10 @@ func (s *Shared) Attach(c Config, group wal.GroupID) Config {
 // SetBacklogged says whether the sorter is too far behind. Meanwhile the logs write new batches to their
 // segment files themselves, which slows the producers down and keeps the backlog from growing.
 func (s *Shared) SetBacklogged(backlogged bool) { s.backlogged.Store(backlogged) }
+
+// SetRoom says whether the disk has room for copies. Until it has, busy compacted logs leave their batches in
+// the shared log too, where an append needs no further space.
+func (s *Shared) SetRoom(has bool) { s.hasRoom.Store(has) }
 
 // Appends returns the latencies of the appends to the WAL, to which background work on its disk yields.
 func (s *Shared) Appends() *pace.Meter { return &s.appends }

@@ -105,8 +105,10 @@ const busyBytes = 8 << 20
 // the batch has to be written to the file.
 func (l *Log) leaveShared(b batch.Batch) bool {
 	shared := l.config.shared
-	if shared == nil || shared.backlogged.Load() || l.config.Compact && l.recentBytes >= busyBytes ||
-		l.replay.pending(l) {
+	if shared == nil || shared.backlogged.Load() || l.replay.pending(l) {
+		return false
+	}
+	if l.config.Compact && l.recentBytes >= busyBytes && shared.hasRoom.Load() {
 		return false
 	}
 	// A leader epoch has only one batch with a given base offset.

@@ -155,8 +155,10 @@ func TestOnlyAQuietCompactedLogLeavesItsBatchesToTheSorter(t *testing.T) {
 		}
 		return sharedBytes
 	}
-	if got := produce(2 * busyBytes); got < busyBytes || got > busyBytes+64<<10 {
-		t.Errorf("a busy log has left %d bytes in the shared log, want about %d", got, busyBytes)
+	withoutRoom := produce(2 * busyBytes)
+	shared.SetRoom(true)
+	if got := produce(busyBytes); withoutRoom < 2*busyBytes || got != withoutRoom {
+		t.Errorf("a busy log has left %d bytes in the shared log on a full disk, and %d in all", withoutRoom, got)
 	}
 	if r.checkpointNow(); shared.Awaited() < busyBytes {
 		t.Errorf("got %d bytes that compaction waits for, want at least %d", shared.Awaited(), busyBytes)
@@ -164,6 +166,7 @@ func TestOnlyAQuietCompactedLogLeavesItsBatchesToTheSorter(t *testing.T) {
 	must(t, r.crash())
 	must(t, r.compareBatches(r.log.View(), 0))
 	shared = r.log.config.shared
+	shared.SetRoom(true)
 	r.sortAll()
 	if r.checkpointNow(); shared.Awaited() != 0 {
 		t.Errorf("after the sort, compaction waits for %d bytes", shared.Awaited())

@@ -209,6 +209,7 @@ func (s *sorter) onLook(c *kit.Context) {
 			s.changes = changes
 		}
 	}
+	s.config.Shared.SetRoom(!s.config.Space.Low() && s.room() > 0)
 	s.reclaimFromWAL(c.Now())
 	s.updateBacklog(c.Now())
 	s.maybeBeginPass(c.Now())

@@ -23,6 +23,9 @@ import (
 
 var showLogs = flag.Bool("logs", false, "print the logs of the nodes")
 
+// compacted is the name of a topic whose records get keys.
+const compacted = "table"
+
 const (
 	fileBytes  = 1 << 20
 	emptyBytes = 4*fileBytes + 256<<10 // of a node without records: its WAL, and small files
@@ -141,6 +144,9 @@ func (c *cluster) produce(rounds, size int, names ...string) error {
 	for range rounds {
 		for _, topic := range names {
 			record := &kgo.Record{Topic: topic, Value: valueAt(c.ends[topic], size)}
+			if topic == compacted { // No record replaces another.
+				record.Key = record.Value[:8]
+			}
 			if err := c.client.ProduceSync(c.ctx, record).FirstErr(); err != nil {
 				return err
 			}

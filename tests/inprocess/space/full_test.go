@@ -66,6 +66,30 @@ func TestADiskWithoutAFreeByteRecoversAfterRestarts(t *testing.T) {
 	})
 }
 
+func TestABusyCompactedTopicIsNotSortedAndStaysReadableOnAFullDisk(t *testing.T) {
+	rareCheckpoints := func(s *config.Storage) { s.CheckpointBytes = 16 * fileBytes }
+	run(t, []int64{largeDisk}, rareCheckpoints, func(t *testing.T, c *cluster) {
+		n := c.nodes[0]
+		c.must(topics.Create(c.ctx, c.client, compacted, 1, map[string]string{"cleanup.policy": "compact"}))
+		c.must(c.produce(1000, large, compacted))
+		time.Sleep(time.Minute)
+		if sorted := n.metric("chronik_sorted_bytes_total"); sorted > 500*large {
+			t.Errorf("the sorter has copied %d of %d bytes", sorted, 1000*large)
+		}
+		c.must(c.produce(300, large, compacted))
+		n.takeRest()
+		time.Sleep(5 * time.Second)
+		c.fill(compacted)
+		for range 2 {
+			c.checkRecords(compacted, large)
+			c.must(n.Kill())
+			n.takeRest()
+			n.start()
+		}
+		c.checkRecords(compacted, large)
+	})
+}
+
 func TestANodeStartsWhileAnotherProgramTakesAllThatIsFreed(t *testing.T) {
 	eachDeletion(t, []int64{smallDisk}, func(t *testing.T, c *cluster, remove func(*cluster)) {
 		n := c.nodes[0]
