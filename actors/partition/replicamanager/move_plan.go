@@ -61,6 +61,7 @@ type move struct {
 	replica  *partition.Replica
 	name     string       // of the replica
 	to       *shard.Shard // nil if none can take it
+	disk     string       // that a client had asked for when to was chosen, or ""
 	phase    movePhase
 	progress *mover.Progress
 	copied   wal.Checkpoint // from the phase stopping on
@@ -159,7 +160,8 @@ func (a *Actor) mayMove() (replicas []*partition.Replica) {
 
 func (a *Actor) mustLeave(s *shard.Shard) bool { return s.Surplus || a.moves.settings.Drains(s.Disk) }
 
-// planMove returns the move of a replica, or nil if it stays. A move keeps its destination while it can.
+// planMove returns the move of a replica, or nil if it stays. A move keeps its destination while it can,
+// unless the request has changed.
 func (a *Actor) planMove(c *kit.Context, replica *partition.Replica, incoming map[*shard.Shard]load) *move {
 	name, from := replica.Name(), partition.ShardOf(replica)
 	m := a.moves.byName[name]
@@ -183,10 +185,10 @@ func (a *Actor) planMove(c *kit.Context, replica *partition.Replica, incoming ma
 		}
 		return s.Disk == disk || disk == "" && (s.Disk == from.Disk || !a.moves.settings.Cordons(s.Disk))
 	}
-	if m.to != nil && allowed(m.to) && (m.phase != waiting || m.failure == nil) {
+	if m.to != nil && m.disk == disk && allowed(m.to) && (m.phase != waiting || m.failure == nil) {
 		return m
 	}
-	incoming[m.to] = incoming[m.to].plus(replica, -1)
+	m.disk, incoming[m.to] = disk, incoming[m.to].plus(replica, -1)
 	if to := a.destination(replica, allowed, incoming); to != m.to {
 		a.abortMove(c, m)
 		m.to, m.failure, m.furthest = to, nil, 0
