@@ -42,6 +42,8 @@ type cluster struct {
 	model  model
 	// losesRemoteEpochs says that a salvage rebuilds the table of remote segments, whose records get epoch 0.
 	losesRemoteEpochs bool
+	// rebuilt are the damaged batches. A salvage rebuilds a marker among them, without its coordinator epoch.
+	rebuilt []stored
 }
 
 type node struct {

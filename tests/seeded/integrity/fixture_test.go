@@ -87,7 +87,7 @@ func (f *fixture) build(c *cluster) {
 	c.elect(c.nodes[0])
 	for range 3 {
 		c.write(unsorted, 8, 6<<10)
-		c.write(unsorted, 1, 70<<10)
+		c.write(unsorted, 1, 90<<10) // A file with less than an eighth of live batches is sorted at once.
 		c.writeRecent(groups[1])
 		c.seal()
 	}

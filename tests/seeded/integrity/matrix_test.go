@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/chronik-go/chronik/tests/harness/damage"
 )
@@ -49,7 +50,10 @@ func (s site) String() string {
 // prepare brings the cluster to the moment of the damage, and returns the victim with its files by kind.
 func (s site) prepare(c *cluster, killed bool) (*node, map[string][]string) {
 	n := c.nodes[s.victim]
-	if c.resume(n); s.stopped && killed {
+	if c.resume(n); s.sharded {
+		time.Sleep(3 * time.Second) // The shards without the topic unsorted sort their nearly empty files.
+	}
+	if s.stopped && killed {
 		c.kill(n)
 	} else if s.stopped {
 		c.stop(n)

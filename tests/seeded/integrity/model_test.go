@@ -27,6 +27,14 @@ func (b stored) equal(other stored) bool {
 	return b.topic == other.topic && bytes.Equal(b.Batch, other.Batch)
 }
 
+// endsLike reports whether two batches are markers that end the same transaction in the same way.
+func (b stored) endsLike(other stored) bool {
+	commit, ends := b.Ends()
+	otherCommit, otherEnds := other.Ends()
+	return ends && otherEnds && commit == otherCommit && b.BaseOffset() == other.BaseOffset() &&
+		b.ProducerID() == other.ProducerID() && b.ProducerEpoch() == other.ProducerEpoch()
+}
+
 // model has the acknowledged batches of each topic, in order.
 type model map[string][]stored
 
@@ -172,6 +180,7 @@ func (c *cluster) read(n *node, topics ...string) (missing []stored, reason erro
 					miss(want, errors.New("its records are gone"))
 				}
 				continue
+			case slices.ContainsFunc(c.rebuilt, want.equal) && got.endsLike(want):
 			case !got.equal(want) && !c.model.isCompacted(got, want):
 				c.t.Fatalf("node %d serves WRONG BYTES for %v: header %x", n.id, want, got.Batch[:batch.HeaderSize])
 			case want.aborted && !got.aborted:

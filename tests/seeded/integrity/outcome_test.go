@@ -60,6 +60,7 @@ func (c *cluster) expectContained(hit ...stored) (lost []stored) {
 	if found, err := c.verify(n); err != nil || complained {
 		named = append(named, found...)
 		c.salvage(n)
+		c.rebuilt = hit
 	}
 	c.start(n)
 	c.await("the node is not healthy in the end", func() error {
