@@ -43,7 +43,7 @@ type bug struct {
 // bugs are those that need no build of their own; those of the tag simbugs are in planted_test.go.
 var bugs = []bug{
 	{name: "no fsync", within: 20, lie: inLog},
-	{name: "vote forgotten", within: 200, skip: 26, tamper: forgetVote},
+	{name: "vote forgotten", within: 200, skip: 43, tamper: forgetVote},
 	{name: "deleted user kept", within: 20, skip: 6, logins: true, tamper: keepDeleted()},
 	{name: "target offset ignored", within: 20, inRegistry: "belongs to a different schema", tamper: dropTargetOffset},
 	{name: "stale schemas read", within: 20, inRegistry: "is missing", tamper: skipConfirmation},
