@@ -50,6 +50,9 @@ func (l *process) onRegistrationDelayed(line []byte) {
 	_, rest, waits := bytes.Cut(line, []byte(awaited))
 	named, _, _ := bytes.Cut(rest, []byte(")"))
 	n, w := l.node, l.node.world
+	if waits && n.touched != nil && n.unmountedDisk == nil {
+		n.touched.empty = true // It may have set its damaged data aside by itself.
+	}
 	lost := waits && n.diskless() && !n.out
 	for _, text := range bytes.Split(named, []byte(", ")) {
 		id, err := strconv.Atoi(string(text))
