@@ -24,7 +24,8 @@ func (c *campaign) harm(one provocation, n *node) {
 		n.Disk = whole.DurableClone()
 		which := damage.Parts[c.random.IntN(len(damage.Parts))]
 		name := which.Find(n.Disk, data, c.random)
-		if name == "" {
+		// A node starts without a segment and reports the damage, which only another node could repair.
+		if name == "" || len(c.world.nodes) == 1 && filepath.Ext(name) == ".log" {
 			return
 		}
 		damage.Remove(n.Disk, name)
