@@ -165,6 +165,7 @@ func (c matrixCase) fire(s *subject, first stimulus, surveyed []sighting) hit {
 	if c.fault.Message != "" {
 		s.t.Skip("the message did not come again")
 	}
-	s.t.Fatalf("the fault never fired; the survey saw %v", surveyed)
+	s.t.Fatalf("the fault never fired on node %d, with the leaders %v and the faults %+v; the survey saw %v",
+		s.victim.id, s.roles, s.victim.Faults.List(), surveyed)
 	return hit{}
 }
