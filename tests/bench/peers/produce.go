@@ -61,7 +61,7 @@ func (f flood) connect(b *bench, s *system, topic string, flags ...any) (*client
 
 func (f flood) run(ctx context.Context, b *bench, s *system) (figures, error) {
 	return b.onTopic(ctx, s, f.partitions, func(topic string) (figures, error) {
-		if err := b.prefaultPageCache(); err != nil {
+		if err := b.prefaultPageCache(b.duration); err != nil {
 			return nil, err
 		}
 		var moved stats.Throughput
@@ -83,7 +83,7 @@ func (f flood) run(ctx context.Context, b *bench, s *system) (figures, error) {
 // prefaultPageCache touches as much page cache as a short flood fills. If the hypervisor reclaims free pages,
 // faulting them in can be half of a broker's CPU time, and a system that runs right after another's files
 // were deleted would not pay it.
-func (b *bench) prefaultPageCache() error {
+func (b *bench) prefaultPageCache(flood time.Duration) error {
 	if b.short || b.warm == 0 {
 		return nil
 	}
@@ -91,7 +91,7 @@ func (b *bench) prefaultPageCache() error {
 	if b.fastest > 0 {
 		rate = min(rate, 1.25*b.fastest)
 	}
-	return stats.TouchCache(b.data, int64(b.duration.Seconds()*rate))
+	return stats.TouchCache(b.data, int64(flood.Seconds()*rate))
 }
 
 // throughput computes the figures of a run that moved bytes through a broker.
@@ -235,7 +235,7 @@ func consumeCold(ctx context.Context, b *bench, s *system) (figures, error) {
 // consumeBehind reads from the disk, as a consumer does that is far behind, while a producer floods the node.
 func consumeBehind(ctx context.Context, b *bench, s *system) (figures, error) {
 	return b.onTopic(ctx, s, base.partitions, func(topic string) (figures, error) {
-		if err := errors.Join(b.syncData(), s.evict(), b.prefaultPageCache()); err != nil {
+		if err := errors.Join(b.syncData(), s.evict(), b.prefaultPageCache(b.duration)); err != nil {
 			return nil, err
 		}
 		var got stats.BehindResult

@@ -31,7 +31,7 @@ func stageScenarios() []scenario {
 	var all []scenario
 	for _, shards := range []int{1, 4} {
 		all = append(all, scenario{
-			name: fmt.Sprintf("stage-shards%d", shards), long: true,
+			name: fmt.Sprintf("stage-shards%d", shards), long: shards == 1,
 			about: fmt.Sprintf("%v, from %d producers, with storage.shards = %d", f, stageProducers, shards),
 			metrics: []metric{
 				{figure: busiestStage, unit: "ms/MiB"}, {figure: busiestWAL, unit: "ms/MiB"},
@@ -63,7 +63,7 @@ func (f flood) profileStages(ctx context.Context, b *bench, s *system, topic str
 	if _, err := load.flood(ctx, b.duration/3); err != nil {
 		return nil, err
 	}
-	if err := b.prefaultPageCache(); err != nil {
+	if err := b.prefaultPageCache(2 * b.duration); err != nil {
 		return nil, err
 	}
 	span := (2*b.duration + flushTime).Round(time.Second)

@@ -100,7 +100,7 @@ func (f flood) runSustained(ctx context.Context, b *bench, s *system) (figures, 
 			return nil, err
 		}
 		before, err := s.progress(ctx)
-		if err = errors.Join(err, b.prefaultPageCache()); err != nil {
+		if err = errors.Join(err, b.prefaultPageCache(b.duration)); err != nil {
 			return nil, err
 		}
 		run, err := b.sustain(ctx, s, load, b.sustained, b.sorting(s))
@@ -132,7 +132,7 @@ func sustainCompacted(ctx context.Context, b *bench, s *system) (figures, error)
 			return nil, err
 		}
 		defer load.stop()
-		if err := b.prefaultPageCache(); err != nil {
+		if err := b.prefaultPageCache(b.duration); err != nil {
 			return nil, err
 		}
 		compacting := backlog{quiet: time.Second, pending: func() (bool, error) {
