@@ -204,7 +204,8 @@ func (r *resources) brokersSpec() kit.Spec {
 	}
 	options.Handle = func(from int32, received *protocol.Request, answer func(kmsg.Response),
 	) (kmsg.Response, interbroker.Work) {
-		client := request.Client{ID: "broker-" + strconv.Itoa(int(from)), Listener: image.NoListener}
+		id := request.BrokerClientPrefix + strconv.Itoa(int(from))
+		client := request.Client{ID: id, Listener: image.NoListener}
 		response, task := api.Handle(env, client, received)
 		if response != nil {
 			return response, interbroker.Work{}

@@ -45,7 +45,23 @@ type Call struct {
 	Timeout time.Duration
 	// Rotate makes AnyBroker another broker from now on, because the current one may be cut off.
 	Rotate bool
+	// Lowest and Highest replace the range of Versions, unless Highest is 0.
+	Lowest, Highest int16
+	// Continues makes the call fail with ErrDisconnected unless its connection exists. The caller so knows that
+	// it still talks to the process whose earlier responses it relies on.
+	Continues bool
 }
+
+// Versions returns the lowest and the highest version in which the call may be sent.
+func (c *Call) Versions() (lowest, highest int16) {
+	if c.Highest != 0 {
+		return c.Lowest, c.Highest
+	}
+	return Versions(c.Request)
+}
+
+// ErrDisconnected is the error of a Call that Continues a connection which has closed.
+var ErrDisconnected = errors.New("the connection has closed")
 
 const (
 	// AnyBroker is the address for requests that every broker can serve.

@@ -212,6 +212,9 @@ func (a *Actor) publish(c *kit.Context) bool {
 	if next.movedFrom(before) {
 		a.waiters.wakeAll()
 		a.unwatch(c)
+		if IsCopying(a.replica) {
+			a.options.Mirrors.Tell(CopyLed{})
+		}
 	}
 	c.Parent().Tell(Led{Replica: a.replica})
 	return true

@@ -20,6 +20,7 @@ const (
 	kindExpireProducers = 2
 	kindShares          = 3
 	kindRemote          = 4
+	kindCopyState       = 5
 
 	expireSize = commandSize + 8
 )
@@ -79,6 +80,9 @@ func encodeRemote(c *partitionlog.RemoteChange) []byte {
 
 // isRemote reports whether an entry is a command about remote segments.
 func isRemote(data []byte) bool { return len(data) > commandHead && isKind(data, kindRemote) }
+
+// isCopyState reports whether an entry is a command that replaces the CopyState.
+func isCopyState(data []byte) bool { return len(data) > commandHead && isKind(data, kindCopyState) }
 
 // isShares reports whether an entry is a command about share groups. These commands do not touch the log.
 func isShares(data []byte) bool { return len(data) > commandHead && isKind(data, kindShares) }

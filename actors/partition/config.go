@@ -3,6 +3,7 @@ package partition
 import (
 	"strconv"
 
+	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/raftactor/link/wire"
@@ -16,14 +17,15 @@ type Config struct {
 	TimestampType        batch.TimestampType
 	TimestampBeforeMaxMs int64
 	TimestampAfterMaxMs  int64
-	Compression          string // compression.type
-	CompressionLevel     int    // see batch.Options; 0 is the codec's default
-	Compact              bool   // records need keys
-	MinInsyncReplicas    int    // for acks=all
-	MinInsyncGrown       bool   // see kafkaconfig.Effective
-	Tiered               bool   // remote.storage.enable
-	Restored             string // the backup that a tiered topic was restored from; "": it was not
-	RestorePending       bool   // a restore is still loading records from a backup
+	Compression          string      // compression.type
+	CompressionLevel     int         // see batch.Options; 0 is the codec's default
+	Compact              bool        // records need keys
+	MinInsyncReplicas    int         // for acks=all
+	MinInsyncGrown       bool        // see kafkaconfig.Effective
+	Tiered               bool        // remote.storage.enable
+	Restored             string      // the backup that a tiered topic was restored from; "": it was not
+	RestorePending       bool        // a restore is still loading records from a backup
+	Copy                 *image.Copy // nil unless an import or a mirror is concerned with the topic
 	SchemaValidation     kafkaconfig.SchemaValidation
 }
 
@@ -43,10 +45,14 @@ func ConfigOf(layers kafkaconfig.Layers) *Config {
 		Tiered:               effective.Tiered,
 		Restored:             effective.Restored,
 		RestorePending:       effective.RestorePending,
+		Copy:                 effective.Copy,
 		SchemaValidation:     kafkaconfig.SchemaValidationOf(layers.Topic),
 	}
 	if name := levelOf[c.Compression]; name != "" {
 		c.CompressionLevel, _ = strconv.Atoi(layers.TopicValue(name)) // checked when it was set
+	}
+	if c.Copy.Is(image.Importing) { // The source has accepted the batches, perhaps under an earlier config.
+		c.MaxMessageBytes, c.Compact = wire.MaxBody, false
 	}
 	if effective.LogAppendTime {
 		c.TimestampType = batch.LogAppendTime

@@ -13,7 +13,7 @@
 //	          raftactor.Started, raftactor.Described, raftactor.Offline, raftactor.Online, raftactor.Stopped,
 //	          missed
 //	sends     Woken to waiters, Led and Deleted to the manager, raftactor.Start and Stop to the host,
-//	          group.Want and group.TellMembers to the group
+//	          group.Want and group.TellMembers to the group, CopyLed to the actor mirrors
 //
 // # Requests to the group
 //
@@ -21,7 +21,7 @@
 //
 //	request             result                when
 //	Append              Appended              the batch is committed, or was there already
-//	AppendRestored      Appended              a batch of a backup is committed at its own offset
+//	AppendCopied        Appended              a batch of another log is committed at its own offset
 //	EndTransaction      EndedTransaction      the marker of a transaction is committed
 //	DeleteRecords       DeletedRecords        the log start has moved, or was there already
 //	ExpireProducers     ExpiredProducers      idle producers are expired, or there were none
@@ -31,7 +31,9 @@
 //	ReadShares          SharesRead            its state, once all that was written before is applied
 //	DeleteShares        SharesDeleted         its state is deleted, or did not exist
 //	ChangeRemote        ChangedRemote         the change of the remote segments is committed
-//	SkipTo              Appended              a filler batch has advanced a partition that is being restored
+//	Follow              Followed              all that was proposed before is applied
+//	NoteSource          CopyChanged           what a fetcher has learnt of the source is committed
+//	ApproachCopy        any of these          one more entry towards the topic's copy state is committed
 //
 // # The state machine
 //
@@ -45,6 +47,7 @@
 //	           kind 2: expire producers idle since before a time, int64; offset of the next record, int64
 //	           kind 3: about share groups, as shares.Command.Encode has it
 //	           kind 4: about remote segments, as partitionlog.RemoteChange.Encode has it
+//	           kind 5: the whole CopyState, as JSON; since metadata format 11
 //
 // The leader's Preparer checks sequence numbers and transactions, and assigns offsets at the tail of the
 // log (applied plus proposed entries). The Machine appends committed batches, so the end of the log is the
@@ -53,9 +56,9 @@
 // that it still leads. An unknown producer that does not start at sequence 0 has to retry once
 // (unknown_producers.go).
 //
-// The state of share groups (package shares) is a table beside the log. Its commands are numbered, so that
-// replaying one changes nothing. If a partition has never had a share group, its checkpoints and snapshots
-// omit the table.
+// The state of share groups (package shares) and the CopyState are tables beside the log (tables.go). If a
+// partition has never had a share group or a mirror, its checkpoints and snapshots omit them. One phase guards
+// a partition that an import, a restore or a mirror fills (copy_guard.go).
 //
 // A replica that is too far behind for the Raft log gets the missing offsets by snapshot transfer from the
 // segments of another replica (snapshot_transfer.go), in chunks that partitionlog defines.

@@ -6,7 +6,6 @@ import (
 	"path/filepath"
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
-	"github.com/chronik-go/chronik/actors/partition/shares"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/storage/partitionlog"
 )
@@ -18,7 +17,7 @@ type Future struct {
 	replica  *Replica
 	options  *Options
 	log      *partitionlog.Recopy
-	incoming incomingShares
+	incoming incomingTables
 }
 
 // NewFuture returns an empty copy of r on the shard of the options. It touches no file yet.
@@ -49,9 +48,9 @@ func (f *Future) checkRoom(bytes int64) error {
 // Restore takes the next chunk. first is set for the first chunk of a transfer.
 func (f *Future) Restore(chunk []byte, first bool) error {
 	if first {
-		f.incoming = incomingShares{}
+		f.incoming = incomingTables{}
 	}
-	if isSharesChunk(chunk) {
+	if isTablesChunk(chunk) {
 		return f.incoming.take(chunk)
 	}
 	if err := f.checkRoom(int64(len(chunk))); err != nil {
@@ -70,7 +69,7 @@ func (f *Future) Finish() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return encodeState(state, cmp.Or(f.incoming.table, new(shares.Table))), nil
+	return encodeState(state, cmp.Or(f.incoming.tables, new(tables))), nil
 }
 
 // Close releases the files, and leaves them on the disk. f may be nil.

@@ -17,7 +17,7 @@ import (
 // latest offset would learn that it is unknown, and take that for lost records.
 func (r *Replica) EpochEnd(view *partitionlog.View, asked, current protocol.LeaderEpoch,
 ) (protocol.LeaderEpoch, protocol.Offset) {
-	base, recorded := protocol.LeaderEpoch(r.BaseTerm), view.LatestEpoch()
+	base, recorded := protocol.LeaderEpoch(r.baseTerm()), view.LatestEpoch()
 	switch {
 	case asked >= 0 && asked < base:
 		// The consumer has read the original or the copied records. Both agree up to the fork offset.
@@ -33,13 +33,15 @@ func (r *Replica) EpochEnd(view *partitionlog.View, asked, current protocol.Lead
 	return recorded, view.End()
 }
 
-// copyEpoch returns the epoch that the leader of a term gives to copied records. It is the term itself if the
-// topic is no copy, or if clients have written to the partition.
-func (r *Replica) copyEpoch(view *partitionlog.View, term protocol.LeaderEpoch) protocol.LeaderEpoch {
-	if r.BaseTerm == 0 || view.LatestEpoch() > protocol.LeaderEpoch(r.BaseTerm) {
+func (r *Replica) baseTerm() uint64 { return max(r.BaseTerm, CopyStateOf(r).BaseTerm) }
+
+// copyEpoch returns the epoch that the leader of a term gives to copied records, after a record with the
+// epoch latest. It is the term itself if the topic is no copy, or if clients have written to the partition.
+func copyEpoch(baseTerm uint64, term, latest protocol.LeaderEpoch) protocol.LeaderEpoch {
+	if baseTerm == 0 || latest > protocol.LeaderEpoch(baseTerm) {
 		return term
 	}
-	return max(term-image.CopyGap, view.LatestEpoch()) // A salvage may have lowered the term.
+	return max(term-image.CopyGap, latest) // A salvage may have lowered the term.
 }
 
 // WrittenIn reports whether the leader of a term may have given a batch this epoch.

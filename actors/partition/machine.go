@@ -4,7 +4,6 @@ import (
 	"fmt"
 
 	"github.com/chronik-go/chronik/actors/kit/planted"
-	"github.com/chronik-go/chronik/actors/partition/shares"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/raftactor/applier"
@@ -24,8 +23,8 @@ type Machine struct {
 	refusing  bool
 	leaderEnd protocol.Offset // the end of the log in the last snapshot transfer that was rejected
 
-	shares   shares.Table // the state of share groups, see shares_machine.go
-	incoming incomingShares
+	tables
+	incoming incomingTables
 
 	recopy      *partitionlog.Recopy // nil unless the log is being copied again
 	recopyBytes int64                // the expected size of that copy
@@ -70,10 +69,10 @@ func OpenMachine(replica *Replica, options *Options, state []byte, rebuild bool)
 		replica.clearLeadership()
 	}
 	replica.missed.Store(0)
-	replica.publishShares(&table)
+	replica.publishTables(&table)
 	replica.publishLog(log)
 	return &Machine{
-		replica: replica, options: options, log: log, config: config, lowDisk: lowDisk, shares: table,
+		replica: replica, options: options, log: log, config: config, lowDisk: lowDisk, tables: table,
 	}, nil
 }
 
@@ -144,6 +143,7 @@ func (m *Machine) applyBatches(entries []applier.Entry, first int, results []any
 			at++
 		}
 		results[at] = resultOf(one, start)
+		m.copy.took(one)
 		at++
 	}
 	clear(m.run)
@@ -162,6 +162,9 @@ func resultOf(b batch.Batch, start protocol.Offset) any {
 func (m *Machine) applyCommand(data []byte) (any, error) {
 	if isRemote(data) {
 		return m.applyRemote(data)
+	}
+	if isCopyState(data) {
+		return m.applyCopyState(data)
 	}
 	if before, at, ok := decodeExpireProducers(data); ok {
 		return ExpiredProducers{Count: m.log.ExpireProducers(at, before)}, nil
@@ -210,8 +213,9 @@ func (m *Machine) Lead(term uint64) applier.Preparer {
 	m.replica.transactions.reset(producers)
 	return &Preparer{
 		epoch:     protocol.LeaderEpoch(term),
-		copyEpoch: m.replica.copyEpoch(m.log.View(), protocol.LeaderEpoch(term)),
-		isCopy:    m.replica.BaseTerm > 0,
+		latest:    m.log.View().LatestEpoch(),
+		baseTerm:  m.replica.baseTerm(),
+		copy:      m.copy,
 		next:      m.log.View().End(),
 		swept:     m.log.View().End(),
 		start:     m.log.View().Start(),
@@ -232,7 +236,7 @@ func (m *Machine) Capture() (func() ([]byte, error), error) {
 	if err != nil {
 		return nil, err
 	}
-	table := m.shares.Clone()
+	table := m.tables.clone()
 	return func() ([]byte, error) {
 		state, err := flush()
 		if err != nil {
@@ -245,7 +249,7 @@ func (m *Machine) Capture() (func() ([]byte, error), error) {
 // Checkpointed implements applier.Machine. After a full re-replication the new log replaces the old one at
 // this point, since no later entry refers to the old one.
 func (m *Machine) Checkpointed(state []byte) {
-	m.adoptShares(state)
+	m.adoptTables(state)
 	state, _ = splitState(state)
 	log, err := m.log.PromoteFuture(state)
 	if err != nil {

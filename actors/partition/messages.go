@@ -22,13 +22,6 @@ type Append struct {
 	Verification *Verification
 }
 
-// AppendRestored is the request of a group.Propose that appends a batch from a backup, which names its own
-// offset (batch.SetPlace). It is the only append that a topic with Config.RestorePending takes, and no other
-// topic takes it. Its result is Appended.
-type AppendRestored struct {
-	Batch batch.Batch
-}
-
 // Appended is the result of an Append: the batch is committed and readable.
 type Appended struct {
 	BaseOffset protocol.Offset
@@ -58,7 +51,8 @@ type EndedTransaction struct {
 // DeleteRecords is the request of a group.Propose that raises the log start offset (KIP-107). Offset -1
 // stands for the high watermark.
 type DeleteRecords struct {
-	Offset protocol.Offset
+	Offset   protocol.Offset
+	OfClient bool // A read-only partition obeys only retention and its source.
 }
 
 // DeletedRecords is the result of DeleteRecords: the log start offset afterwards.

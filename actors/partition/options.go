@@ -20,6 +20,7 @@ type Options struct {
 	Cache   *partitionlog.PartCache   // caches remote segments; nil without a bucket
 	Shared  *partitionlog.Shared      // leaves batches in the shared log; nil writes them to segments
 	Raft    kit.Address               // host of the Raft groups
+	Mirrors kit.Address               // receives CopyLed
 	Scarce  func() bool               // reports whether the disk is nearly full; may be nil
 	// RefusesBatch reports whether a follower has no disk space for a batch of that size. It may be nil.
 	RefusesBatch func(bytes int) bool

@@ -3,15 +3,16 @@ package partition
 import (
 	"testing"
 
+	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 )
 
 // placed returns a batch without records that belongs at some offsets.
-func placed(from, last protocol.Offset) Append {
+func placed(from, last protocol.Offset) AppendCopied {
 	b := batch.Filler(from, last, 0)
 	b.SetPlace(from)
-	return Append{Batch: b}
+	return AppendCopied{Batch: b, During: image.Importing}
 }
 
 // A batch that says where it belongs is written there once. What comes late, twice, or to a leader whose log ends
@@ -20,7 +21,7 @@ func TestABatchWithAPlaceIsWrittenThereOrNowhere(t *testing.T) {
 	b := newBench(t)
 	for _, step := range []struct {
 		name   string
-		append Append
+		append AppendCopied
 		taken  bool
 	}{
 		{"before its predecessor", placed(5, 9), false},

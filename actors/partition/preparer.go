@@ -21,8 +21,8 @@ import (
 // If one does not, this replica has lost its leadership and the Preparer is discarded.
 type Preparer struct {
 	epoch            protocol.LeaderEpoch
-	copyEpoch        protocol.LeaderEpoch // for batches that name their offset; epoch after any other batch
-	isCopy           bool                 // an import or a restore has created the topic
+	latest           protocol.LeaderEpoch // of the last batch
+	baseTerm         uint64               // 0 unless the partition is a copy; see leader_epochs.go
 	next             protocol.Offset
 	start            protocol.Offset
 	producers        *partitionlog.Producers
@@ -31,6 +31,9 @@ type Preparer struct {
 	swept            protocol.Offset // next at the last producer expiry, or when the term began
 	shares           shares.Tail
 	remote           remoteTail
+	copy             CopyState
+	session          uint64         // of the fetcher whose batches are taken; 0: none
+	sessions         uint32         // that have begun in this term
 	config           func() *Config // returns the current topic configuration
 }
 
@@ -38,14 +41,14 @@ var _ applier.Preparer = (*Preparer)(nil)
 
 // Prepare implements applier.Preparer.
 func (p *Preparer) Prepare(request any) applier.Prepared {
-	if err := p.checkRestore(request); err != nil {
-		return applier.Prepared{Err: err}
+	if answer, closed := p.guard(request); closed {
+		return answer
 	}
 	switch r := request.(type) {
 	case Append:
 		return p.prepareAppend(r)
-	case AppendRestored:
-		return p.prepareAppend(Append{Batch: r.Batch})
+	case AppendCopied:
+		return p.prepareCopied(r)
 	case EndTransaction:
 		return p.prepareEndTransaction(r)
 	case DeleteRecords:
@@ -58,8 +61,12 @@ func (p *Preparer) Prepare(request any) applier.Prepared {
 		return p.prepareShares(r)
 	case ChangeRemote:
 		return p.prepareChangeRemote(r)
-	case SkipTo:
-		return p.prepareSkipTo(r)
+	case Follow:
+		return p.prepareFollow()
+	case NoteSource:
+		return p.prepareNoteSource(r)
+	case ApproachCopy:
+		return p.prepareApproach(r)
 	default:
 		panic(fmt.Sprintf("BUG: got request %T, want one that package partition lists", request))
 	}
@@ -73,10 +80,6 @@ func (p *Preparer) prepareAppend(r Append) applier.Prepared {
 		return applier.Prepared{Err: group.ErrNotLeader{}}
 	}
 	b := r.Batch
-	if place, placed := b.Place(); placed && place != p.next {
-		return refuse(protocol.Errorf(protocol.OffsetOutOfRange,
-			"the batch belongs at offset %d, and the next one is %d", place, p.next))
-	}
 	original, err := p.producers.Check(b)
 	if original != nil && p.isOfAnotherProducer(b, original) {
 		return refuse(protocol.Errorf(protocol.OutOfOrderSequenceNumber,
@@ -102,14 +105,14 @@ func (p *Preparer) prepareAppend(r Append) applier.Prepared {
 	if b.IsTransactional() {
 		p.known.begun(b.ProducerID(), b.ProducerEpoch())
 	}
-	return p.stamp(b)
+	return p.stamp(b, p.epoch)
 }
 
 // isOfAnotherProducer reports whether a batch only shares its producer id and sequences with an earlier one.
 // A copy may have producers from several clusters that counted their ids from 0: its source, another source,
 // and this cluster before its upgrade. A retry has the timestamp of the original, unless the broker sets it.
 func (p *Preparer) isOfAnotherProducer(b batch.Batch, original *partitionlog.BatchMeta) bool {
-	return p.isCopy && b.ProducerID() < image.MinRangedProducerID &&
+	return p.baseTerm > 0 && b.ProducerID() < image.MinRangedProducerID &&
 		b.TimestampType() == batch.CreateTime && b.MaxTimestamp() != original.Timestamp
 }
 
@@ -133,13 +136,10 @@ func (p *Preparer) admit(r Append) error {
 // stamp writes the offset and leader epoch into a batch. The batch's CRC does not cover these fields. It
 // was verified or computed before the batch came here, so the WAL reuses it instead of summing the bytes
 // again.
-func (p *Preparer) stamp(b batch.Batch) applier.Prepared {
-	if _, placed := b.Place(); !placed {
-		p.copyEpoch = p.epoch // This is the fork offset, or beyond it.
-	}
-	b.Stamp(p.next, p.copyEpoch)
+func (p *Preparer) stamp(b batch.Batch, epoch protocol.LeaderEpoch) applier.Prepared {
+	b.Stamp(p.next, epoch)
 	p.producers.Update(b)
-	p.next = b.NextOffset()
+	p.next, p.latest = b.NextOffset(), epoch
 	return applier.Prepared{Data: b, Sum: wal.Sum{Bytes: uint32(b.Summed()), CRC: b.CRC()}}
 }
 
@@ -153,12 +153,21 @@ func (p *Preparer) prepareEndTransaction(r EndTransaction) applier.Prepared {
 		return refuse(protocol.Errorf(protocol.InvalidTxnState,
 			"the transaction of producer %d has ended or gone on", r.ProducerID))
 	}
+	return p.stampMarker(r)
+}
+
+func (p *Preparer) stampMarker(r EndTransaction) applier.Prepared {
 	p.known.ended(r.TransactionMarker)
-	return p.stamp(batch.Build(batch.Options{
+	return p.stamp(MarkerOf(r), p.epoch)
+}
+
+// MarkerOf returns the control batch that a request asks for.
+func MarkerOf(r EndTransaction) batch.Batch {
+	return batch.Build(batch.Options{
 		Producer:      &batch.Producer{ID: r.ProducerID, Epoch: r.ProducerEpoch, Sequence: batch.NoSequence},
 		Transactional: true,
 		Control:       true,
-	}, batch.Marker(r.Commit, r.CoordinatorEpoch, r.Time)))
+	}, batch.Marker(r.Commit, r.CoordinatorEpoch, r.Time))
 }
 
 // hasProducer reports whether a producer is in the expected state, apart from its coordinator epoch.

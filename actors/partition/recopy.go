@@ -73,9 +73,9 @@ func (m *Machine) checkRoom(bytes int64) error {
 		m.recopyBytes), m.recopy.Discard())
 }
 
-// RecopyRestore implements applier.Recopier. The state of share groups is in the WAL, and needs no copy.
+// RecopyRestore implements applier.Recopier. The tables are in the WAL, and need no copy.
 func (m *Machine) RecopyRestore(chunk []byte, first bool) error {
-	if isSharesChunk(chunk) {
+	if isTablesChunk(chunk) {
 		return nil
 	}
 	if err := m.checkRoom(int64(len(chunk))); err != nil {
@@ -93,7 +93,7 @@ func (m *Machine) FinishRecopy() ([]byte, error) {
 	if err != nil || state == nil {
 		return nil, err
 	}
-	return encodeState(state, &m.shares), nil
+	return encodeState(state, &m.tables), nil
 }
 
 // DiscardRecopy implements applier.Recopier.
@@ -117,7 +117,7 @@ func (o *Options) openSubstitute(r *Replica, checkpoint []byte) (applier.Machine
 		return nil, err
 	}
 	recopy, err := partitionlog.NewRecopy(o.FS, r.Dir, o.logConfig(r, r.Config()), state)
-	return &substitute{Machine{replica: r, options: o, shares: table, recopy: recopy}}, err
+	return &substitute{Machine{replica: r, options: o, tables: table, recopy: recopy}}, err
 }
 
 // Apply implements applier.Machine.

@@ -2,10 +2,9 @@ package partition
 
 import (
 	"errors"
-	"math"
 
+	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/protocol"
-	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/raftactor/applier"
 	"github.com/chronik-go/chronik/raftactor/group"
 	"github.com/chronik-go/chronik/storage/partitionlog"
@@ -20,30 +19,12 @@ type ChangeRemote struct {
 	Epoch  protocol.LeaderEpoch
 }
 
-// SkipTo is the request of a group.Propose that moves the end of a partition which is Adopting towards an
-// offset, by a batch without records. One such batch has fewer than 1<<31 offsets, so it may take several.
-type SkipTo struct {
-	Offset protocol.Offset
-}
-
-// ChangedRemote is the result of ChangeRemote, and of a SkipTo that had nothing to do.
+// ChangedRemote is the result of ChangeRemote.
 type ChangedRemote struct{}
 
 // ErrOvertaken is returned for a ChangeRemote that conflicts with another change or a new log start offset.
 // The caller should read the state of the log again.
 var ErrOvertaken = errors.New("the log has changed meanwhile")
-
-// Restoring reports whether a restore from a backup has yet to bring back records of the partition. The
-// partition serves no clients until then: consumers would skip those offsets, and producers would reuse
-// them. view must be the replica's view.
-func (r *Replica) Restoring(view *partitionlog.View) bool {
-	return r.Config().RestorePending || r.Adopting(view)
-}
-
-// Adopting reports whether the partition waits for the segments that another cluster has left in the bucket.
-func (r *Replica) Adopting(view *partitionlog.View) bool {
-	return r.Config().Restored != "" && view.Remote().Number == 0
-}
 
 // Origin returns how the partition is named in a bucket.
 func (r *Replica) Origin() partitionlog.Origin {
@@ -65,40 +46,6 @@ func remoteTailOf(view *partitionlog.View) remoteTail {
 	}
 }
 
-// adopting is Replica.Adopting at the tail.
-func (p *Preparer) adopting() bool {
-	return p.remote.number == 0 && p.config != nil && p.config().Restored != ""
-}
-
-// errRestoring is a retriable error for clients.
-var errRestoring = protocol.Errorf(protocol.NotLeaderOrFollower, "the partition is being restored")
-
-// errNotRestoring refuses the records of a backup once clients may use the partition.
-var errNotRestoring = errors.New("the partition is not being restored")
-
-// checkRestore keeps clients out of a partition during its restore, and the restore out afterwards.
-func (p *Preparer) checkRestore(request any) error {
-	pending := p.config != nil && p.config().RestorePending
-	switch request.(type) {
-	case Append, EndTransaction:
-		if pending || p.adopting() {
-			return errRestoring
-		}
-	case DeleteRecords:
-		if p.adopting() {
-			return errRestoring
-		}
-	case AppendRestored:
-		if p.adopting() {
-			return errRestoring
-		}
-		if !pending {
-			return errNotRestoring
-		}
-	}
-	return nil
-}
-
 // prepareChangeRemote checks a change against the tail.
 func (p *Preparer) prepareChangeRemote(r ChangeRemote) applier.Prepared {
 	if r.Epoch != p.epoch {
@@ -110,7 +57,7 @@ func (p *Preparer) prepareChangeRemote(r ChangeRemote) applier.Prepared {
 	switch change.Kind {
 	case partitionlog.RemoteAdd:
 		s := change.Segments[0]
-		fits = !p.adopting() && s.Base <= tail.end && tail.end < s.End && s.End <= p.next
+		fits = p.phase() != image.Adopting && s.Base <= tail.end && tail.end < s.End && s.End <= p.next
 		tail.end = s.End
 	case partitionlog.RemoteEvict:
 		fits = tail.local < change.Offset && change.Offset <= tail.end
@@ -120,7 +67,7 @@ func (p *Preparer) prepareChangeRemote(r ChangeRemote) applier.Prepared {
 		fits = tail.number > 0 && change.Version >= tail.version
 		start, tail.end = tail.local, tail.local
 	case partitionlog.RemoteAdopt:
-		fits = p.adopting()
+		fits = p.phase() == image.Adopting
 		start, tail.end, tail.local = adoptedStart(&change, p.next), p.next, p.next
 	}
 	if !fits {
@@ -142,19 +89,6 @@ func adoptedStart(change *partitionlog.RemoteChange, end protocol.Offset) protoc
 		}
 	}
 	return end
-}
-
-// prepareSkipTo proposes the next filler.
-func (p *Preparer) prepareSkipTo(r SkipTo) applier.Prepared {
-	switch {
-	case !p.adopting():
-		return applier.Prepared{Err: ErrOvertaken}
-	case r.Offset <= p.next:
-		return applier.Prepared{Answer: ChangedRemote{}, Wait: true}
-	}
-	filler := batch.Filler(p.next, min(r.Offset, p.next+math.MaxInt32)-1, p.epoch)
-	filler.SetPlace(p.next)
-	return p.stamp(filler)
 }
 
 // applyRemote applies a command about remote segments.

@@ -55,6 +55,7 @@ type Replica struct {
 
 	transactions transactions
 	shares       atomic.Pointer[shareProgress] // nil without share groups
+	copyState    atomic.Pointer[CopyState]     // see CopyStateOf
 
 	traffic  atomic.Pointer[Traffic] // the node's counters; nil until the replica is in the table
 	counts   atomic.Pointer[counts]  // this replica's counters; nil before its first record

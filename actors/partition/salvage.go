@@ -16,12 +16,12 @@ type Remnant struct {
 	// SharesLost says that changes of share groups are missing.
 	SharesLost bool
 
-	shares shares.Table
+	tables
 }
 
 // ReadRemnant decodes a checkpoint and the entries after it, of which some may be missing.
 func ReadRemnant(state []byte, entries []applier.Entry) (r Remnant, err error) {
-	r.Log, r.shares, err = decodeState(state)
+	r.Log, r.tables, err = decodeState(state)
 	for _, e := range entries {
 		if err == nil && isCommand(e.Data) {
 			err = r.take(e.Data)
@@ -31,6 +31,11 @@ func ReadRemnant(state []byte, entries []applier.Entry) (r Remnant, err error) {
 }
 
 func (r *Remnant) take(data []byte) error {
+	if isCopyState(data) {
+		state, err := decodeCopyState(data[commandHead:])
+		r.takeNewer(&tables{copy: state})
+		return err
+	}
 	if !isShares(data) {
 		start, _ := decodeAdvanceStart(data) // Both offsets are 0 for another command.
 		_, at, _ := decodeExpireProducers(data)
@@ -51,4 +56,4 @@ func (r *Remnant) take(data []byte) error {
 }
 
 // Checkpoint returns the state of the machine with another state of the log.
-func (r *Remnant) Checkpoint(log partitionlog.State) []byte { return encodeState(log, &r.shares) }
+func (r *Remnant) Checkpoint(log partitionlog.State) []byte { return encodeState(log, &r.tables) }

@@ -292,7 +292,7 @@ func TestWithoutShareGroupsNothingChanges(t *testing.T) {
 		t.Errorf("got checkpoint % x, want that of the log", state)
 	}
 	for _, chunk := range b.snapshotChunks(nil) {
-		if isSharesChunk(chunk) {
+		if isTablesChunk(chunk) {
 			t.Errorf("got chunk % x, want none of share groups", chunk)
 		}
 	}
@@ -351,12 +351,12 @@ func TestBytesOfShareGroupsStayReadable(t *testing.T) {
 		t.Errorf("got %+v from the commands, want %+v", got, want)
 	}
 	_, table, err := decodeState(written(writtenCheckpoint))
-	if err != nil || !reflect.DeepEqual(table.Read("workers"), want) {
-		t.Errorf("got %+v, %v from the checkpoint, want %+v", table.Read("workers"), err, want)
+	if err != nil || !reflect.DeepEqual(table.shares.Read("workers"), want) {
+		t.Errorf("got %+v, %v from the checkpoint, want %+v", table.shares.Read("workers"), err, want)
 	}
-	var incoming incomingShares
-	if err := incoming.take(written(writtenChunk)); err != nil || !reflect.DeepEqual(incoming.table.Read("workers"), want) {
-		t.Errorf("got %+v, %v from the chunk, want %+v", incoming.table, err, want)
+	var incoming incomingTables
+	if err := incoming.take(written(writtenChunk)); err != nil || !reflect.DeepEqual(incoming.tables.shares.Read("workers"), want) {
+		t.Errorf("got %+v, %v from the chunk, want %+v", incoming.tables, err, want)
 	}
 }
 

@@ -17,7 +17,7 @@ import (
 // If compaction has removed more than a range of offsets can express, the whole log is re-replicated into a
 // new one, which replaces the old one when its checkpoint is durable (Machine.Checkpointed).
 //
-// The state of share groups, if there is any, follows the chunks of the log (shares_snapshot.go).
+// The tables, unless they are empty, follow the chunks of the log (tables_snapshot.go).
 
 var _ applier.Snapshotter = (*Machine)(nil)
 
@@ -38,7 +38,7 @@ func (m *Machine) OpenSnapshot(have []byte) (applier.SnapshotSource, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open snapshot of %s: %w", m.replica.Name(), err)
 	}
-	return m.withShares(source), nil
+	return m.withTables(source), nil
 }
 
 // Restore implements applier.Snapshotter. Readers see the copied records at once, since they are committed.
@@ -50,10 +50,10 @@ func (m *Machine) Restore(chunk []byte, first bool) error {
 		return m.snapshotError(err)
 	}
 	if first {
-		m.incoming = incomingShares{}
+		m.incoming = incomingTables{}
 		m.DiscardRecopy()
 	}
-	if isSharesChunk(chunk) {
+	if isTablesChunk(chunk) {
 		return m.snapshotError(m.incoming.take(chunk))
 	}
 	if err := m.log.Restore(chunk, first); err != nil {
@@ -72,7 +72,7 @@ func (m *Machine) Restored() ([]byte, error) {
 	if err != nil {
 		return nil, m.snapshotError(err)
 	}
-	return m.restoredShares(state), nil
+	return m.restoredTables(state), nil
 }
 
 var _ applier.SnapshotSettler = (*Machine)(nil)

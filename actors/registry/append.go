@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/registry/catalog"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
@@ -64,6 +65,10 @@ func (a *Actor) onAppend(c *kit.Context, m Append) {
 	switch problem, limit := a.findProblem(), a.maxMessageBytes(); {
 	case problem.exists():
 		m.Refuse(problem)
+	case a.topic != nil && a.topic.Copy.Follows(): // That is no problem of the cluster.
+		m.Refuse(topicProblem("is a read-only mirror; register schemas at the source, or run mirror promote"))
+	case a.topic != nil && a.topic.Copy.Is(image.Sealed):
+		m.Refuse(topicProblem("is read-only, since a standby cluster takes it over; register schemas there"))
 	case len(a.appends) >= maxAppends:
 		m.Refuse(ErrBusy)
 	case int64(len(one.batch)) > limit:

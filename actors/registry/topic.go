@@ -46,6 +46,8 @@ func (a *Actor) findProblem() problem {
 	switch {
 	case a.topic != nil && a.topic.Configs[kafkaconfig.RestorePending] != "":
 		return topicProblem("is being restored").withoutReads()
+	case a.topic != nil && a.topic.Copy.Is(image.Importing):
+		return topicProblem("is being imported; wait for the import, or repeat it if it was interrupted")
 	case a.topic == nil && recorded != "":
 		return topicProblem("was deleted; restore or import it, or create it with one partition and " +
 			"cleanup.policy=compact to start over").withoutReads()

@@ -171,6 +171,9 @@ func (e *Env) Leadership(group wal.GroupID, replica *partition.Replica) *partiti
 	return &partition.Leadership{Node: partition.NoLeader, Epoch: known.Epoch}
 }
 
+// BrokerClientPrefix and a node id are the Client.ID of a request from a broker.
+const BrokerClientPrefix = "broker-"
+
 // Client identifies the sender of a request.
 type Client struct {
 	ID              string // of the request's header; may be empty

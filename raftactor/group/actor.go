@@ -222,6 +222,8 @@ func (a *Actor) tellCore(c *kit.Context, message any) {
 		a.core.Resign()
 	case TellMembers:
 		a.core.TellMembers()
+	case RaiseTerm:
+		a.core.RaiseTerm(m.To)
 	default:
 		panic(fmt.Sprintf("BUG: got message %T, want one that a group receives", message))
 	}

@@ -17,7 +17,8 @@
 //	Loses     leadership; proposals not committed. Nothing that was acknowledged
 //	Mailbox   batched: all proposals that wait enter raft as one message
 //	Blocks    never
-//	Receives  Propose, Want, Transfer, DescribeMembers, DescribeReplica, TellMembers (anybody), Step,
+//	Receives  Propose, Want, Transfer, DescribeMembers, DescribeReplica, TellMembers, RaiseTerm (anybody),
+//	          Step,
 //	          Commit, Unreachable (links), Tick, NodeChanged, ReplicaLost, HealthChanged, Resign, ReplicaBack,
 //	          Check, Repair (host), walactor.Loaded, walactor.Appended (wal), applier.Applied (applier),
 //	          catchup.Done (catchup), janitor.Capture, janitor.Checkpointed (janitor), applier.OpenSnapshot

@@ -60,6 +60,19 @@ const (
 // NodeChanged tells the core that CoreConfig.Alive has changed for a node.
 func (c *Core) NodeChanged(node int32) { c.linkChanged(node, c.alive(node)) }
 
+// RaiseTerm handles the message RaiseTerm. Raft takes a higher term from any message (Raft §5.1), so the leader
+// sends one to itself. Its followers learn the term when it campaigns.
+func (c *Core) RaiseTerm(to uint64) {
+	if c.drainReady(); !c.leading || c.term >= to {
+		return
+	}
+	c.wake()
+	c.stepRaft(&raftpb.Message{
+		Type: raftpb.MsgHeartbeatResp.Enum(), From: new(c.replica), To: new(c.replica), Term: &to,
+	})
+	c.drainReady()
+}
+
 // linkChanged handles a link event. A node whose link went down counts as failed even if the link is up
 // again: a leader on it may not have survived, and a quiescent follower would never find out. A leader that
 // did survive reasserts itself when it gets a vote request or is woken.

@@ -81,6 +81,10 @@ type MembersChanged struct {
 // change may be far away.
 type TellMembers struct{}
 
+// RaiseTerm makes a leader whose term is below To step down into that term, so that the next leader has a
+// higher one. It has no effect otherwise, and the caller repeats it until the term has risen.
+type RaiseTerm struct{ To uint64 }
+
 // CaughtUp tells Spec.Events, once for each start, that this replica has applied everything that was
 // committed when it first heard of a leader.
 type CaughtUp struct {

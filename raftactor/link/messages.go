@@ -25,6 +25,7 @@ const (
 	ServiceReconciler Service = 11 // the usage of a node, and the plan of the controller
 	ServiceRefetch    Service = 12 // copies of batches that are damaged on the calling node
 	ServiceRegistry   Service = 13 // reads and appends of the schema registry's topic
+	ServiceMirrors    Service = 14 // the progress of mirrors, and tests of their sources
 
 	ServiceAddresses Service = 16 // the known addresses of a node, to check its certificate against
 	ServiceSettings  Service = 17 // the settings of cluster scope

@@ -133,6 +133,13 @@ func (t *Producers) Wrote(id int64) bool {
 	return p != nil && p.count > 0
 }
 
+// EachTransaction calls fn for the open transactions with their first offsets, the oldest first.
+func (t *Producers) EachTransaction(fn func(producer int64, first protocol.Offset)) {
+	for _, open := range t.open {
+		fn(open.producer, open.first)
+	}
+}
+
 // EachOpen calls fn for the producers that have an open transaction, with their epochs.
 func (t *Producers) EachOpen(fn func(id int64, epoch int16)) {
 	for _, one := range t.open {

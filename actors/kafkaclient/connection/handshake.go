@@ -15,7 +15,12 @@ import (
 func (c *conn) handshake() (err error) {
 	request := kmsg.NewPtrApiVersionsRequest()
 	request.ClientSoftwareName, request.ClientSoftwareVersion = "chronik-actors", "1"
-	if c.versions, err = roundTrip[*kmsg.ApiVersionsResponse](c, request); err != nil {
+	versions, err := roundTrip[*kmsg.ApiVersionsResponse](c, request)
+	if err == nil && versions.ErrorCode == int16(protocol.UnsupportedVersion) { // Kafka before 2.4
+		call := kafkaclient.Call{Request: kmsg.NewPtrApiVersionsRequest(), Highest: 2}
+		versions, err = exchangeOwn[*kmsg.ApiVersionsResponse](c, call)
+	}
+	if c.versions = versions; err != nil {
 		return err
 	}
 	if err := kafkaclient.ErrorOf(c.versions.ErrorCode, nil); err != nil || c.endpoint.SASL == nil {
@@ -25,8 +30,9 @@ func (c *conn) handshake() (err error) {
 }
 
 // setVersion chooses the highest version of a request that both sides support.
-func (c *conn) setVersion(request kmsg.Request) error {
-	lowest, highest := kafkaclient.Versions(request)
+func (c *conn) setVersion(call *kafkaclient.Call) error {
+	request := call.Request
+	lowest, highest := call.Versions()
 	if c.versions == nil {
 		request.SetVersion(highest)
 		return nil
@@ -97,15 +103,17 @@ func (c *conn) saslStep(message []byte) (challenge []byte, err error) {
 }
 
 // roundTrip writes a request of the connection itself, and waits for the response.
-func roundTrip[R kmsg.Response](c *conn, request kmsg.Request) (none R, err error) {
-	if err := c.setVersion(request); err != nil {
+func roundTrip[R kmsg.Response](c *conn, request kmsg.Request) (R, error) {
+	return exchangeOwn[R](c, kafkaclient.Call{Request: request})
+}
+
+func exchangeOwn[R kmsg.Response](c *conn, call kafkaclient.Call) (none R, err error) {
+	if err := c.setVersion(&call); err != nil {
 		return none, err
 	}
+	call.Timeout = kafkaclient.RequestTimeout
 	responses := make(chan kmsg.Response, 1)
-	err = c.write(&exchange{
-		Call: kafkaclient.Call{Request: request, Timeout: kafkaclient.RequestTimeout},
-		done: func(response kmsg.Response, _ error) { responses <- response },
-	})
+	err = c.write(&exchange{Call: call, done: func(response kmsg.Response, _ error) { responses <- response }})
 	if err != nil {
 		return none, err
 	}

@@ -50,20 +50,30 @@ func NewPool(resolve func(context.Context) (Endpoint, error)) *Pool {
 
 // Send implements kafkaclient.Transport.
 func (p *Pool) Send(call kafkaclient.Call, done func(kmsg.Response, error)) {
+	if !p.enqueue(&exchange{Call: call, done: done}) {
+		done(nil, kafkaclient.ErrDisconnected)
+	}
+}
+
+func (p *Pool) enqueue(next *exchange) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	to := target{call.Address, call.Lane}
+	to := target{next.Address, next.Lane}
 	c := p.conns[to]
+	if c == nil && next.Continues {
+		return false
+	}
 	if c == nil {
 		c = newConn(p, to)
 		p.conns[to] = c
 		go c.run()
 	}
-	c.queue = append(c.queue, &exchange{Call: call, done: done})
+	c.queue = append(c.queue, next)
 	select {
 	case c.wake <- struct{}{}:
 	default:
 	}
+	return true
 }
 
 // Close closes all connections and fails their requests.

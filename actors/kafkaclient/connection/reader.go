@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/kafkaclient"
+	"github.com/chronik-go/chronik/protocol"
 )
 
 // maxResponseBytes is above any batch that brokers accept by default, and below the lengths that the first
@@ -65,6 +66,9 @@ func (c *conn) read(one *exchange) (kmsg.Response, error) {
 	if response.IsFlexible() && response.Key() != int16(kmsg.ApiVersions) {
 		kmsg.SkipTags(&body)
 	}
+	if isVersionRefusal(response, frame) {
+		response.SetVersion(0)
+	}
 	if err := response.ReadFrom(body.Src); err != nil {
 		return nil, err
 	}
@@ -76,6 +80,13 @@ func (c *conn) read(one *exchange) (kmsg.Response, error) {
 		kafkaclient.Recycle(frame)
 	}
 	return response, nil
+}
+
+// isVersionRefusal reports whether a broker does not know the version of an ApiVersions request. It then
+// responds in version 0 (KIP-511).
+func isVersionRefusal(response kmsg.Response, body []byte) bool {
+	return response.Key() == int16(kmsg.ApiVersions) && len(body) >= 2 &&
+		protocol.Code(binary.BigEndian.Uint16(body)) == protocol.UnsupportedVersion
 }
 
 // detachRecords copies the records of each partition out of the frame. Otherwise the few records that wait

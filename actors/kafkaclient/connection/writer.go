@@ -144,7 +144,7 @@ func (c *conn) writeQueued() error {
 		}
 		// An unsupported request fails alone: for a request in flight, that error would mean that the broker
 		// had refused it.
-		if err := c.setVersion(c.writing.Request); err != nil {
+		if err := c.setVersion(&c.writing.Call); err != nil {
 			c.writing.done(nil, fmt.Errorf("broker %s: %w", c.peer, err))
 		} else if err := c.write(c.writing); err != nil {
 			return err

@@ -34,5 +34,10 @@ const (
 	HideHungActors       = false
 	HideToleratedCauses  = false
 
-	DefaultsReplacePolicy = false
+	DefaultsReplacePolicy  = false
+	KeepSourceTransactions = false
+	SkipDivergenceCheck    = false
+	CurrentWithoutContact  = false
+	UncappedGroupOffsets   = false
+	PromoteUnsealed        = false
 )

@@ -31,6 +31,16 @@ var (
 	ReuseUnwipedSpares bool
 	// MoveWithoutEntries has a replica that moves to another shard leave the entries after its copy behind.
 	MoveWithoutEntries bool
+	// KeepSourceTransactions has a failover leave the open transactions of the source without markers.
+	KeepSourceTransactions bool
+	// SkipDivergenceCheck has a mirror go on after a reconnect without comparing its log with the source's.
+	SkipDivergenceCheck bool
+	// CurrentWithoutContact has a mirror call a partition current while its last known lag is zero.
+	CurrentWithoutContact bool
+	// UncappedGroupOffsets has a mirror commit the source's offsets also beyond the end of the copy.
+	UncappedGroupOffsets bool
+	// PromoteUnsealed has a promotion go by the end offsets of a Chronik source that it has not sealed.
+	PromoteUnsealed bool
 	// PassHeld makes a share-partition advance past records that are still acquired. If its leader dies, they
 	// are never redelivered.
 	PassHeld bool

@@ -23,7 +23,7 @@ func EncodeRequest(request any) (*metadatapb.Question, bool) {
 			DeleteTopic: encodeDeleteTopic(r)}}, true
 	case CreatePartitions:
 		return &metadatapb.Question{Kind: &metadatapb.Question_CreatePartitions{
-			CreatePartitions: encodeCreatePartitions(r)}}, true
+			CreatePartitions: encodeCreatePartitions(r)}}, !r.Mirrored
 	case AlterConfig:
 		return &metadatapb.Question{Kind: &metadatapb.Question_AlterConfig{
 			AlterConfig: encodeAlterConfig(r)}}, true

@@ -26,7 +26,9 @@ func (p *Planner) alterConfig(tail *image.Image, r AlterConfig) (*metadatapb.Com
 	case resource.topic != nil:
 		keepRestoreState(resource.current, next, r.Changes)
 		keepProtection(resource.current, next, r)
-		err = p.checkTopic(tail, resource.topic.Name, resource.current, next)
+		if err = changeCopy(tail, resource.topic.Copy, next, wantedCopy(r.Changes)); err == nil {
+			err = p.checkTopic(tail, resource.topic.Name, resource.current, next)
+		}
 	case resource.group != "":
 		err = kafkaconfig.ValidateGroup(next, resource.current, p.layers(tail))
 	case resource.clientMetrics != "":
@@ -34,6 +36,9 @@ func (p *Planner) alterConfig(tail *image.Image, r AlterConfig) (*metadatapb.Com
 	case r.Broker == image.PolicyBroker:
 		err = checkPolicyRevision(tail, next)
 	case r.Broker == image.LossBroker: // The image interprets the change.
+	case r.Broker == image.MirrorBroker:
+		err = checkMirrors(tail, next, r.Changes)
+	case r.Broker == image.MirroredAccessBroker:
 	default:
 		if gaps, set := resource.current[kafkaconfig.RegistryIDGaps]; set && r.Replace {
 			next[kafkaconfig.RegistryIDGaps] = gaps // A tool that replaces all configs must not free lost ids.
@@ -117,8 +122,13 @@ func resourceOf(tail *image.Image, r AlterConfig) (resource, error) {
 	}
 	if r.Topic == "" {
 		current := tail.BrokerConfigs(r.Broker)
-		if r.Broker == image.PolicyBroker {
+		switch r.Broker {
+		case image.PolicyBroker:
 			current = tail.Policy()
+		case image.MirrorBroker:
+			current = image.StoredMirrors(tail)
+		case image.MirroredAccessBroker:
+			current = image.MirroredAccess(tail)
 		}
 		return resource{kind: metadatapb.Resource_RESOURCE_BROKER, name: strconv.Itoa(int(r.Broker)),
 			table: kafkaconfig.Broker, current: current}, nil

@@ -42,6 +42,9 @@ type CreatePartitions struct {
 	Assigned     bool      // Assignments holds one list of brokers for each new partition
 	Assignments  [][]int32 //
 	ValidateOnly bool
+	// Mirrored says that the mirror of the topic asks. It runs on the controller, so the request is never
+	// forwarded.
+	Mirrored bool
 }
 
 // Operation is the operation of an AlterConfig on one config.

@@ -88,6 +88,9 @@ func (p *Planner) topicConfigs(tail *image.Image, r CreateTopic) (map[string]str
 		delete(configs, kafkaconfig.RemoteRestored)
 		delete(configs, kafkaconfig.RestorePending)
 	}
+	if err := changeCopy(tail, nil, configs, wanted[image.CopyConfig]); err != nil {
+		return nil, err
+	}
 	return configs, p.checkTopic(tail, r.Name, nil, configs)
 }
 
@@ -141,6 +144,12 @@ func (p *Planner) createPartitions(tail *image.Image, r CreatePartitions) (*meta
 	}
 	current := int32(len(topic.Partitions))
 	switch {
+	case topic.Copy.Follows() && !r.Mirrored:
+		return nil, refuse(protocol.PolicyViolation, "Topic %s follows the mirror %s, and gets its partitions "+
+			"from the source.", topic.Name, topic.Copy.Mirror)
+	case topic.Copy.Is(image.Sealed):
+		return nil, refuse(protocol.PolicyViolation, "Topic %s is read-only, since a standby cluster takes it "+
+			"over.", topic.Name)
 	case r.Count == current:
 		return nil, refuse(protocol.InvalidPartitions, "Topic already has %d partition(s).", current)
 	case r.Count < current:

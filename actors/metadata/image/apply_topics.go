@@ -32,6 +32,9 @@ func (i *Image) createTopic(c *metadatapb.CreateTopic) (Event, error) {
 	for index := range topic.Partitions {
 		topic.Partitions[index].BaseTerm = c.GetBaseTerm()
 	}
+	if err := topic.readCopy(); err != nil {
+		return nil, err
+	}
 	i.putTopic(topic)
 	if key, can := unified(topic.Name); can {
 		i.collisions = i.collisions.Set(key, topic.Name)
@@ -79,6 +82,9 @@ func (i *Image) alterTopicConfig(c *metadatapb.AlterConfig) (Event, error) {
 	}
 	changed := *topic
 	changed.Configs = altered(topic.Configs, c)
+	if err := changed.readCopy(); err != nil {
+		return nil, err
+	}
 	i.putTopic(&changed)
 	return TopicConfigured{Topic: &changed}, nil
 }

@@ -177,7 +177,7 @@ func (i *Image) DefaultConfigs() Configs { return i.defaults }
 
 // BrokerConfigs returns the dynamic configs of one broker.
 func (i *Image) BrokerConfigs(broker int32) Configs {
-	if broker == PolicyBroker || broker == LossBroker {
+	if IsReservedBroker(broker) {
 		return nil
 	}
 	return i.brokerConfigs[broker]

@@ -219,6 +219,9 @@ func topicFrom(stored *metadatapb.Topic) (*Topic, error) {
 		restored.Index = int32(index)
 		topic.Partitions[index] = restored
 	}
+	if err := topic.readCopy(); err != nil {
+		return nil, corrupt("%v", err)
+	}
 	return topic, nil
 }
 

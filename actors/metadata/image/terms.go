@@ -3,7 +3,8 @@ package image
 // A leader epoch is a Raft term. Clients remember epochs for longer than a Raft group lives, and accept no
 // leader whose epoch is below one that they have seen (KIP-320). So a group that continues another log starts
 // far above the epochs of that log. This holds after an unclean recovery, and for a copy: a topic that an
-// import or a restore has created.
+// import, a restore or a mirror has created. A mirror that adopts a topic raises its BaseTerm, and the
+// leaders of its groups then raise their terms.
 //
 //	| the original's epochs | sourceMargin | copied records | records of clients ...
 //	                                       <--- CopyGap --->^ BaseTerm
@@ -45,6 +46,12 @@ func (t *Topic) FirstTerm() (highest uint64) {
 // have read an earlier copy of that topic, so the result is above the epochs of all deleted copies too.
 func (i *Image) BaseTermAbove(epoch uint64) uint64 {
 	return min(max(epoch+sourceMargin, i.deletedTerm+termsPerGroup)+CopyGap, maxBaseTerm)
+}
+
+// ClearsEpoch reports whether the epochs of the topic's copied records are safely above a leader epoch of its
+// original, or as high as they can be.
+func (t *Topic) ClearsEpoch(epoch uint64) bool {
+	return t.Partitions[0].BaseTerm >= min(epoch+termsPerGroup+CopyGap, maxBaseTerm)
 }
 
 // HasDeletedCopy reports whether a topic that was created as a copy has ever been deleted.

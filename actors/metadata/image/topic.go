@@ -69,6 +69,7 @@ type Topic struct {
 	ID         TopicID
 	Partitions []Partition // Partitions[i].Index is i
 	Configs    Configs     // what differs from the broker's defaults; nil when nothing does
+	Copy       *Copy       // the value of CopyConfig; nil for an ordinary topic
 }
 
 // Partition returns a partition, or false if the topic does not have it.

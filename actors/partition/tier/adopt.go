@@ -4,8 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 
+	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/storage/archive"
 	"github.com/chronik-go/chronik/storage/bucket"
 	"github.com/chronik-go/chronik/storage/partitionlog"
@@ -47,8 +50,10 @@ func (e *partitionTask) adopt(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	for r.View().End() < list.End {
-		if err := e.propose(ctx, partition.SkipTo{Offset: list.End}); err != nil {
+	for end := r.View().End(); end < list.End; end = r.View().End() {
+		filler := batch.Filler(end, min(list.End, end+math.MaxInt32)-1, 0)
+		filler.SetPlace(end)
+		if err := e.propose(ctx, partition.AppendCopied{Batch: filler, During: image.Adopting}); err != nil {
 			return err
 		}
 	}

@@ -13,7 +13,8 @@
 //	blocks    on disk when retention looks at a segment without a summary; its tasks wait for the bucket.
 //	          When it stops it waits for their end
 //	receives  tick, ownershipChecked, ended, checked, topicsCleaned (background tasks)
-//	sends     group.Propose with partition.ChangeRemote, partition.SkipTo or group.Confirm; janitor.Wanted
+//	sends     group.Propose with partition.ChangeRemote, partition.AppendCopied or group.Confirm;
+//	          janitor.Wanted
 //
 // # The lifecycle of a record
 //

@@ -196,7 +196,7 @@ func (g *Gather) Propose(proposals []Proposal, actor kit.Address, refused []uint
 			continue
 		}
 		proposal.Replica.Core.Tell(group.Propose{
-			Request: proposal.Append, ReplyTo: replyTo, Token: proposal.Token,
+			Request: proposal.request(), ReplyTo: replyTo, Token: proposal.Token,
 		})
 	}
 }

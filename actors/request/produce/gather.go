@@ -6,9 +6,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/raftactor/group"
 	"github.com/chronik-go/chronik/storage/wal"
 )
@@ -50,6 +52,14 @@ type Proposal struct {
 	Replica *partition.Replica
 	Append  partition.Append
 	Token   uint64
+}
+
+// request returns what the partition is asked. A batch with a target offset comes from an import.
+func (p *Proposal) request() any {
+	if batch.HasPlace(p.Append.Batch) {
+		return partition.AppendCopied{Batch: p.Append.Batch, During: image.Importing}
+	}
+	return p.Append
 }
 
 // MinISRRequest asks the Raft group of a partition to reply when min.insync.replicas replicas have a

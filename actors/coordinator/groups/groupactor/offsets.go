@@ -30,6 +30,9 @@ func (c *core) commit(now time.Time, client classic.Client, r Commit, t classic.
 			c.answer(t, code, nil)
 			return
 		}
+		if item.LeaderEpoch == records.MirroredEpoch && !c.takesMirrored(item) {
+			continue
+		}
 		stored := item.Offset
 		stored.Committed, stored.Expires = now.UnixMilli(), -1
 		if item.Retention >= 0 {
@@ -44,6 +47,18 @@ func (c *core) commit(now time.Time, client classic.Client, r Commit, t classic.
 	}
 	c.noteCommit(now, client, what.puts)
 	c.queueWrite(what, list)
+}
+
+// takesMirrored reports whether the commit of a mirror applies. One that arrives late must undo neither a
+// promotion nor the progress of a consumer in this cluster.
+func (c *core) takesMirrored(item *CommitItem) bool {
+	topic := c.settings.Image().Topic(item.Topic)
+	if topic == nil || !topic.Copy.Follows() {
+		return false
+	}
+	own, known := c.offsets.Get(item.TopicPartition)
+	return !known || own.LeaderEpoch == records.MirroredEpoch || own.Offset < item.Offset.Offset ||
+		c.topicRecreated(item.TopicPartition, own)
 }
 
 func (c *core) key(at offsets.TopicPartition) records.OffsetKey {
@@ -241,7 +256,8 @@ func (c *core) expire(now time.Time) {
 	}
 	expired := c.offsets.Partitions(func(at offsets.TopicPartition, o records.Offset) bool {
 		until, over := c.usedUntil(at.Topic)
-		return over && !c.pending.Has(at) && offsets.Expired(o, until, now, c.settings.Retention())
+		return over && o.LeaderEpoch != records.MirroredEpoch && !c.pending.Has(at) &&
+			offsets.Expired(o, until, now, c.settings.Retention())
 	})
 	last := len(expired) == c.offsets.Len() && c.pending.Len() == 0 && len(expired) <= c.maxTombstones()
 	if last && c.epochBased.group != nil && c.empty() {

@@ -21,7 +21,7 @@ const (
 type Offset struct {
 	TopicID     TopicID // zero: not known
 	Offset      int64
-	LeaderEpoch int32 // -1: not known
+	LeaderEpoch int32 // -1: not known; see also MirroredEpoch
 	Metadata    string
 	Committed   int64 // Unix milliseconds
 	Expires     int64 // Unix milliseconds; -1: the default retention applies
@@ -103,3 +103,7 @@ func GroupRecord(group string, value []byte) batch.Record {
 	key.Version, key.Group = groupKeyVersion, group
 	return batch.Record{Key: key.AppendTo(nil), Value: value}
 }
+
+// MirroredEpoch is the LeaderEpoch of an offset that a mirror has copied from its source, whose epochs mean
+// nothing here. Clients see -1. Such an offset does not expire, since its group is active elsewhere.
+const MirroredEpoch = -2

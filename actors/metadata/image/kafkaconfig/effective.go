@@ -3,6 +3,7 @@ package kafkaconfig
 import (
 	"strings"
 
+	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/storage/partitionlog"
 )
 
@@ -19,12 +20,17 @@ type Effective struct {
 	Tiered             bool   // remote.storage.enable
 	Restored           string // RemoteRestored of a tiered topic
 	RestorePending     bool   // a restore is still loading its records
+	Copy               *image.Copy
 }
 
 // EffectiveTopic returns the effective configs of a topic. Retention is off unless the cleanup policy has
-// "delete". Neither retention nor compaction runs while a restore loads the topic.
+// "delete". Neither retention nor compaction runs while a restore or an import loads the topic.
 func EffectiveTopic(l Layers) Effective {
 	grown := l.minInsyncGrown()
+	var state *image.Copy
+	if l.topic != nil {
+		state = l.topic.Copy
+	}
 	l.topic = nil // The result must stay valid when the topic gets other replicas.
 	l = l.leastDeleting()
 	e := Effective{
@@ -39,14 +45,15 @@ func EffectiveTopic(l Layers) Effective {
 		e.Delete = e.Delete || policy == PolicyDelete
 		e.Compact = e.Compact || policy == PolicyCompact
 	}
-	e.RestorePending = l.Topic[RestorePending] != ""
-	e.Log = l.log(e.Delete && !e.RestorePending)
+	e.RestorePending, e.Copy = l.Topic[RestorePending] != "", state
+	loading := e.RestorePending || state.Is(image.Importing)
+	e.Log = l.log(e.Delete && !loading)
 	if e.Tiered = IsTiered(l.Topic); e.Tiered {
 		e.Compact = false // the default of the brokers may have changed since the topic was checked
 		e.Restored = l.TopicValue(RemoteRestored)
 		l.tier(&e.Log)
 	}
-	e.Log.Compact = e.Compact && !e.RestorePending
+	e.Log.Compact = e.Compact && !loading
 	return e
 }
 

@@ -1,6 +1,10 @@
 package kafkaconfig
 
-import "strconv"
+import (
+	"strconv"
+
+	"github.com/chronik-go/chronik/actors/metadata/image"
+)
 
 // Names of the topic configs that the broker itself looks at.
 const (
@@ -242,6 +246,10 @@ var Topic = newTable(append([]Definition{
 	{
 		Name: RegistryAccept, Type: String, NoDefault: true, Hidden: true,
 		Doc: "Makes the schema registry accept that its topic has lost records. Its problem names the value.",
+	},
+	{
+		Name: image.CopyConfig, Type: String, NoDefault: true, Hidden: true,
+		Doc: "State of a topic that an import or a mirror fills, or that a standby cluster has made read-only.",
 	},
 	{
 		Name: RestorePending, Type: String, NoDefault: true, Hidden: true,

@@ -80,7 +80,7 @@ func ParseBroker(name string) (broker int32, all bool, err error) {
 	if number < 0 {
 		return 0, false, protocol.Errorf(protocol.InvalidRequest, "Invalid negative broker ID.")
 	}
-	if int32(number) == image.PolicyBroker || int32(number) == image.LossBroker {
+	if image.IsReservedBroker(int32(number)) {
 		return 0, false, protocol.Errorf(protocol.InvalidRequest, "The broker ID %d has no configs.", number)
 	}
 	return int32(number), false, nil

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/ops/backup/manifest"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/protocol"
@@ -124,7 +125,8 @@ func (a *appender) skipTo(ctx context.Context, offset protocol.Offset) error {
 func (a *appender) append(ctx context.Context, one batch.Batch) error {
 	a.next = one.NextOffset()
 	one.SetPlace(one.BaseOffset())
-	if a.queued = append(a.queued, partition.AppendRestored{Batch: one}); len(a.queued) < maxProposals {
+	a.queued = append(a.queued, partition.AppendCopied{Batch: one, During: image.Restoring})
+	if len(a.queued) < maxProposals {
 		return nil
 	}
 	return a.flush(ctx)

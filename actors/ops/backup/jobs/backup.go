@@ -114,6 +114,7 @@ func (n *Node) topicOf(i *image.Image, topic *image.Topic) manifest.Topic {
 	}
 	kept.FirstTerm = topic.FirstTerm()
 	delete(kept.Configs, kafkaconfig.RemoteRestored)
+	delete(kept.Configs, image.CopyConfig) // A restored topic is an ordinary one.
 	for _, p := range topic.Partitions {
 		kept.Copies = max(kept.Copies, len(p.Target()))
 	}

@@ -1,7 +1,11 @@
 package common
 
 import (
+	"strings"
+
+	"github.com/chronik-go/chronik/actors/coordinator/groups/records"
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -20,4 +24,14 @@ func ResolveTopic(i *image.Image, byID bool, name string, id image.TopicID) (*im
 		return nil, protocol.UnknownTopicID
 	}
 	return topic, protocol.UnknownTopicOrPartition
+}
+
+// VisibleEpoch returns the leader epoch of a committed offset as a client may set or see it. Only brokers use
+// records.MirroredEpoch.
+func VisibleEpoch(client request.Client, epoch int32) int32 {
+	isBroker := client.Principal == "" && strings.HasPrefix(client.ID, request.BrokerClientPrefix)
+	if epoch == records.MirroredEpoch && !isBroker {
+		return int32(protocol.NoLeaderEpoch)
+	}
+	return epoch
 }

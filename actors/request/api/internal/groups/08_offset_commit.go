@@ -50,6 +50,7 @@ func OffsetCommit(env *request.Env, client request.Client, r *protocol.Request) 
 				continue
 			}
 			c.outcomes = append(c.outcomes, common.Forwarded)
+			p.LeaderEpoch = common.VisibleEpoch(client, p.LeaderEpoch)
 			commit.Items = append(commit.Items, commitItem(topic, &p, retention))
 		}
 	}

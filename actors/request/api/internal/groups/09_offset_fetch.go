@@ -140,7 +140,7 @@ func (f *offsetFetchBuilder) topics(i int, result any) []kmsg.OffsetFetchRespons
 				topic.Partitions = append(topic.Partitions, noOffset(index, problem))
 				continue
 			}
-			topic.Partitions = append(topic.Partitions, fetchedPartition(&found[0]))
+			topic.Partitions = append(topic.Partitions, f.partition(&found[0]))
 			found = found[1:]
 		}
 		topics = append(topics, topic)
@@ -169,14 +169,15 @@ func (f *offsetFetchBuilder) all(found []groupactor.Fetched) []kmsg.OffsetFetchR
 			topics, last = append(topics, topic), name
 		}
 		one := &topics[len(topics)-1]
-		one.Partitions = append(one.Partitions, fetchedPartition(&found[i]))
+		one.Partitions = append(one.Partitions, f.partition(&found[i]))
 	}
 	return topics
 }
 
-func fetchedPartition(found *groupactor.Fetched) kmsg.OffsetFetchResponseGroupTopicPartition {
+func (f *offsetFetchBuilder) partition(found *groupactor.Fetched) kmsg.OffsetFetchResponseGroupTopicPartition {
 	one := kmsg.NewOffsetFetchResponseGroupTopicPartition()
-	one.Partition, one.Offset, one.LeaderEpoch = found.Partition, found.Offset.Offset, found.LeaderEpoch
+	one.Partition, one.Offset = found.Partition, found.Offset.Offset
+	one.LeaderEpoch = common.VisibleEpoch(f.client, found.LeaderEpoch)
 	one.Metadata, one.ErrorCode = new(found.Metadata), int16(found.Code)
 	return one
 }

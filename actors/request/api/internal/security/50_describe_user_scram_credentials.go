@@ -6,17 +6,25 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/metadata/image/users"
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/actors/request/api/internal/common"
+	"github.com/chronik-go/chronik/internal/admintag"
 	"github.com/chronik-go/chronik/protocol"
 )
 
 // DescribeUserSCRAMCredentials, version 0 (KIP-554)
 //
-// The response lists the SCRAM mechanisms of each user, and nothing that helps to guess the password.
-func DescribeUserSCRAMCredentials(env *request.Env, _ request.Client, r *protocol.Request) kmsg.Response {
+// The response lists the SCRAM mechanisms of each user, and nothing that helps to guess the password. With
+// admintag.LoginsTag it has what a standby cluster needs in its place: all credentials, memberships and
+// quotas. That takes Alter on the cluster, with which a user could set any password.
+func DescribeUserSCRAMCredentials(env *request.Env, client request.Client, r *protocol.Request) kmsg.Response {
 	body := r.Body.(*kmsg.DescribeUserSCRAMCredentialsRequest)
+	if admintag.LoginsTag.IsIn(&body.UnknownTags) {
+		return exportLogins(env, client)
+	}
 	known := env.Image().Users()
 	asked := make(map[string]int, len(body.Users))
 	for _, one := range body.Users {
@@ -44,6 +52,17 @@ func DescribeUserSCRAMCredentials(env *request.Env, _ request.Client, r *protoco
 		one.ErrorCode, one.ErrorMessage = int16(protocol.CodeOf(err)), protocol.MessageOf(err)
 		response.Results = append(response.Results, one)
 	}
+	return response
+}
+
+func exportLogins(env *request.Env, client request.Client) kmsg.Response {
+	response := kmsg.NewPtrDescribeUserSCRAMCredentialsResponse()
+	if !env.May(client, acl.Alter, acl.Cluster) {
+		response.ErrorCode = int16(protocol.ClusterAuthorizationFailed)
+		admintag.LoginsTag.Set(&response.UnknownTags, nil)
+		return response
+	}
+	admintag.LoginsTag.Set(&response.UnknownTags, image.LoginsOf(env.Image()))
 	return response
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/actors/request/api/internal/common"
 	"github.com/chronik-go/chronik/actors/request/call"
+	"github.com/chronik-go/chronik/internal/admintag"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/storage/partitionlog"
 )
@@ -32,7 +33,7 @@ import (
 // A timestamp of 0 or more asks for the first record that is at least that recent. Such a lookup and -3 read
 // the disk; all others are served from memory. If a lookup needs records from tiered storage, the request
 // waits for the remote fetch and repeats the lookup. As in Kafka, -5 and -6 find nothing in a topic without
-// tiered storage.
+// tiered storage. With admintag.CopyTag, the latest offset comes with a partition.CopyDescription.
 
 // The timestamps with a special meaning.
 const (
@@ -221,6 +222,9 @@ func (o *offsetListing) partition(topic string, p *kmsg.ListOffsetsRequestTopicP
 			return code
 		}
 		found.Offset, found.LeaderEpoch = int64(o.end(s)), int32(s.Leadership.Epoch)
+		if admintag.CopyTag.IsIn(&o.request.UnknownTags) {
+			admintag.CopyTag.Set(&found.UnknownTags, partition.DescribeCopy(replica))
+		}
 	case timeEarliest, timeEarliestLocal, timeLatestTiered, timeEarliestPending:
 		if at := specialOffset(s.View, replica.Config().Tiered, p.Timestamp); at != protocol.NoOffset {
 			found.Offset, found.LeaderEpoch = int64(at), int32(s.View.EpochAt(at))

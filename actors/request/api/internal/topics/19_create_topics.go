@@ -60,7 +60,9 @@ func CreateTopics(env *request.Env, client request.Client, r *protocol.Request) 
 	return task
 }
 
-func namesOriginal(c kmsg.CreateTopicsRequestTopicConfig) bool { return c.Name == kafkaconfig.CopyOf }
+func namesOriginal(c kmsg.CreateTopicsRequestTopicConfig) bool {
+	return c.Name == kafkaconfig.CopyOf || c.Name == image.CopyConfig && isNewImport(c.Value)
+}
 
 // newTopic turns an item of the request into a request to the controller.
 func newTopic(t *kmsg.CreateTopicsRequestTopic, validateOnly bool) controller.CreateTopic {
@@ -79,7 +81,9 @@ func newTopic(t *kmsg.CreateTopicsRequestTopic, validateOnly bool) controller.Cr
 	if len(t.Configs) > 0 {
 		r.Configs = make(map[string]*string, len(t.Configs))
 		for _, one := range t.Configs {
-			r.Configs[one.Name] = one.Value
+			if one.Name != image.CopyConfig || isNewImport(one.Value) {
+				r.Configs[one.Name] = one.Value
+			}
 		}
 	}
 	return r

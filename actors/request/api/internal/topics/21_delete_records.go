@@ -65,6 +65,7 @@ func checkDeletable(view common.ClusterView, name string) protocol.Code {
 		return protocol.None // Each partition is reported as unknown.
 	case image.IsInternal(name):
 		return protocol.InvalidTopicException
+	case topic.Copy.Is(image.Importing): // A compacted topic begins where its source does.
 	case !kafkaconfig.EffectiveTopic(view.Env.Layers(view.Image, topic)).Delete:
 		return protocol.PolicyViolation
 	}
@@ -87,7 +88,8 @@ func deletion(view common.ClusterView, key topicPartition, offset int64, refusal
 	case refusal != protocol.None && replica.Leadership().Node == view.Env.NodeID:
 		return common.RejectedProposal(refusal)
 	}
-	return common.Proposal{Replica: replica, Request: partition.DeleteRecords{Offset: protocol.Offset(offset)}}
+	request := partition.DeleteRecords{Offset: protocol.Offset(offset), OfClient: true}
+	return common.Proposal{Replica: replica, Request: request}
 }
 
 // recordDeletion is the task of a DeleteRecords request. keys[i] belongs to items[i].

@@ -62,7 +62,7 @@ func (d configDescriber) resource(r kmsg.DescribeConfigsRequestResource) ([]desc
 	}
 	switch r.ResourceType {
 	case kmsg.ConfigResourceTypeTopic:
-		return d.topic(r.ResourceName)
+		return d.topic(r.ResourceName, r.ConfigNames)
 	case kmsg.ConfigResourceTypeBroker:
 		return d.broker(r.ResourceName)
 	case kmsg.ConfigResourceTypeGroupConfig:
@@ -87,7 +87,7 @@ func aclResourceOf(kind kmsg.ConfigResourceType, name string) acl.Resource {
 	return acl.Cluster
 }
 
-func (d configDescriber) topic(name string) ([]describedEntry, error) {
+func (d configDescriber) topic(name string, asked []string) ([]describedEntry, error) {
 	if reason := image.InvalidTopicName(name); reason != "" {
 		return nil, &protocol.Error{Code: protocol.InvalidTopicException, Message: reason}
 	}
@@ -96,10 +96,12 @@ func (d configDescriber) topic(name string) ([]describedEntry, error) {
 		return nil, &protocol.Error{Code: protocol.UnknownTopicOrPartition}
 	}
 	layers := d.env.Layers(d.image, topic)
+	showsCopy := !topic.Copy.Is(image.Promoted) || slices.Contains(asked, image.CopyConfig)
 	var entries []describedEntry
 	for _, definition := range kafkaconfig.Topic.All() {
 		entry := layers.ResolveTopic(definition)
-		if definition.Hidden && entry.Unset {
+		// A promoted topic is an ordinary one for tools that copy or compare configs.
+		if definition.Hidden && entry.Unset || definition.Name == image.CopyConfig && !showsCopy {
 			continue
 		}
 		entries = append(entries, describedEntry{entry, false})

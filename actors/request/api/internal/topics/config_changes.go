@@ -47,6 +47,10 @@ func planAlterations(env *request.Env, client request.Client, all []alteration, 
 		case duplicates[keys[i]]:
 			items[i] = common.RejectedChange("", protocol.InvalidRequest, "Each resource must appear at most once.")
 		default:
+			if err := all[i].restrictCopy(env, client); err != nil {
+				items[i] = common.Change{Err: err, Done: true}
+				continue
+			}
 			items[i] = planAlteration(env, &all[i], replace, validateOnly)
 		}
 	}

@@ -68,7 +68,8 @@ func transactionalItem(topic *image.Topic, p *kmsg.TxnOffsetCommitRequestTopicPa
 	return groupactor.CommitItem{
 		TopicPartition: offsets.TopicPartition{Topic: topic.Name, Partition: p.Partition},
 		Offset: records.Offset{
-			TopicID: topic.ID, Offset: p.Offset, LeaderEpoch: p.LeaderEpoch, Metadata: records.OrEmpty(p.Metadata),
+			TopicID: topic.ID, Offset: p.Offset, Metadata: records.OrEmpty(p.Metadata),
+			LeaderEpoch: common.VisibleEpoch(request.Client{}, p.LeaderEpoch), // No broker commits in a transaction.
 		},
 		Retention: -1,
 	}

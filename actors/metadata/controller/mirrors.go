@@ -1,0 +1,123 @@
+package controller
+
+import (
+	"strconv"
+
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
+	"github.com/chronik-go/chronik/protocol"
+)
+
+// MaxMirrors bounds the mirrors of a cluster. Each has connections on every node.
+const MaxMirrors = 32
+
+// errChangedMeanwhile refuses a change of a mirror or a copy whose Version is outdated.
+var errChangedMeanwhile = refuse(protocol.InvalidUpdateVersion, "The mirror or topic has changed meanwhile.")
+
+// SetMirror returns the request that stores a mirror in place of the one with its Version.
+func SetMirror(mirror image.Mirror) AlterConfig {
+	return AlterConfig{
+		Broker: image.MirrorBroker, Changes: []Change{{Name: mirror.Name, Operation: Set, Value: mirror.String()}},
+	}
+}
+
+// RemoveMirror returns the request that removes a mirror. It is refused while a topic follows the mirror.
+func RemoveMirror(name string) AlterConfig {
+	return AlterConfig{Broker: image.MirrorBroker, Changes: []Change{{Name: name, Operation: Delete}}}
+}
+
+// SetCopy returns the request that gives a topic a copy state in place of the one with its Version, together
+// with other changes. The phase image.Writable removes the state.
+func SetCopy(topic string, state image.Copy, more ...Change) AlterConfig {
+	change := Change{Name: image.CopyConfig, Operation: Set, Value: state.String()}
+	return AlterConfig{Topic: topic, Changes: append([]Change{change}, more...)}
+}
+
+// checkMirrors validates the changes of the mirrors, and gives the changed ones their version.
+func checkMirrors(tail *image.Image, next map[string]string, changes []Change) error {
+	if err := requireReaders(tail, image.MirrorFormat, "Mirroring"); err != nil {
+		return err
+	}
+	if len(next) > MaxMirrors {
+		return refuse(protocol.PolicyViolation, "There would be more than %d mirrors.", MaxMirrors)
+	}
+	for _, change := range changes {
+		if change.Operation == Delete {
+			for _, topic := range image.MirroredTopics(tail, change.Name) {
+				if topic.Copy.Follows() {
+					return errChangedMeanwhile
+				}
+			}
+			continue
+		}
+		mirror, err := image.ParseMirror(change.Value)
+		if err != nil || mirror.Name != change.Name {
+			return refuse(protocol.InvalidRequest, "The mirror %s is malformed.", change.Name)
+		}
+		if before, _ := image.FindMirror(tail, mirror.Name); before.Version != mirror.Version {
+			return errChangedMeanwhile
+		}
+		mirror.Version = tail.Version() + 1
+		next[mirror.Name] = mirror.String()
+	}
+	return nil
+}
+
+// changeCopy puts the copy state into the configs that a topic is to have. Only a request that sets it by
+// name changes it, so that a tool which replaces all configs opens no topic. before is nil for a new topic.
+func changeCopy(tail *image.Image, before *image.Copy, next map[string]string, wanted *string) error {
+	if delete(next, image.CopyConfig); wanted == nil {
+		if before != nil {
+			next[image.CopyConfig] = before.String()
+		}
+		return nil
+	}
+	state, err := image.ParseCopy(*wanted)
+	switch {
+	case err != nil:
+		return err
+	case state.Version != before.Value().Version:
+		return errChangedMeanwhile
+	case state.Phase == image.Writable:
+		return nil
+	case before == nil && !tail.Reads(image.MirrorFormat):
+		return refuse(protocol.InvalidConfig, "Topics can be copied as soon as all brokers of the cluster "+
+			"have joined and run this version or a newer one.")
+	}
+	// A node that has lagged must not add a topic to a mirror that was failed over or removed.
+	if mirror, found := image.FindMirror(tail, state.Mirror); state.Follows() && !before.Follows() &&
+		(!found || mirror.Ended || mirror.Cluster != state.Cluster) {
+		return errChangedMeanwhile
+	}
+	if state.Version = tail.Version() + 1; state.Since == 0 {
+		state.Since = state.Version
+	}
+	next[image.CopyConfig] = state.String()
+	return nil
+}
+
+// wantedCopy returns the value that changes set image.CopyConfig to, or nil.
+func wantedCopy(changes []Change) *string {
+	for _, change := range changes {
+		if change.Name == image.CopyConfig && change.Operation == Set {
+			return &change.Value
+		}
+	}
+	return nil
+}
+
+// requireMirrorFormat marks the first command after which an older version would let producers write to a
+// copy, or fail on the commands of its partitions.
+func requireMirrorFormat(tail *image.Image, command *metadatapb.Command) {
+	alter := command.GetAlterConfig()
+	configs := alter.GetSet()
+	if created := command.GetCreateTopic(); created != nil {
+		configs = created.GetConfigs()
+	}
+	_, copies := configs[image.CopyConfig]
+	mirrors := alter.GetResource() == metadatapb.Resource_RESOURCE_BROKER &&
+		alter.GetName() == strconv.Itoa(int(image.MirrorBroker))
+	if (copies || mirrors) && tail.Format() < image.MirrorFormat {
+		command.Format = image.MirrorFormat
+	}
+}

@@ -1,0 +1,131 @@
+package image
+
+import (
+	"encoding/json"
+	"slices"
+
+	"github.com/chronik-go/chronik/protocol"
+)
+
+// CopyConfig is the topic config that holds a Copy as JSON.
+const CopyConfig = "internal.copy"
+
+// CopyPhase says who may write to a topic or to a partition. Package actors/partition has the table of what
+// each phase admits.
+type CopyPhase string
+
+// The phases. Those with a comment occur only in a topic or only in a partition.
+const (
+	Writable  CopyPhase = ""
+	Importing CopyPhase = "importing"
+	Following CopyPhase = "following"
+	Sealed    CopyPhase = "sealed"
+
+	Promoting CopyPhase = "promoting" // The topic still follows, until its source has ended.
+	Promoted  CopyPhase = "promoted"  // The topic is writable, and its mirror remembers it.
+
+	Restoring CopyPhase = "restoring" // The partition takes the records of a backup.
+	Adopting  CopyPhase = "adopting"  // The partition waits for its segments in the bucket.
+	Failed    CopyPhase = "failed"    // The partition cannot follow its source any further.
+	Aborting  CopyPhase = "aborting"  // The partition has forked, and aborts its open transactions.
+)
+
+// Copy is the state of a topic that an import or a mirror fills, or that a standby cluster has sealed. It is
+// the target of the topic's partitions, whose own logs say how far they have got.
+//
+//	phase      by                 next
+//	(none)     import             importing
+//	           mirror add         following
+//	           a standby cluster  sealed
+//	importing  import             (none)
+//	following  mirror promote     promoting
+//	           mirror failover    promoted
+//	promoting  the mirror         promoted, or following at the deadline
+//	promoted   mirror remove      (none); otherwise as (none)
+//	sealed     the standby        (none), if it gives the promotion up
+//	           mirror reverse     following
+type Copy struct {
+	Phase CopyPhase `json:"phase"`
+	// Version is the version of the image that has stored this state. A request names that of the state which
+	// it replaces, or 0 for none, and is refused if the topic has another.
+	Version uint64 `json:"version,omitempty"`
+	// Since is the version at which the partitions last had to change. A request asks for that with 0.
+	Since uint64 `json:"since,omitempty"`
+	// Retry lets failed partitions check their source again at Since.
+	Retry bool `json:"retry,omitempty"`
+
+	Mirror  string `json:"mirror,omitempty"`
+	Cluster string `json:"cluster,omitempty"` // the id of the source, or of the standby that has sealed the topic
+	Source  string `json:"source,omitempty"`  // the id of the source's topic; "" if the source has no ids
+	Paused  bool   `json:"paused,omitempty"`
+	// Ends has an offset for each partition. While the topic follows, they are the ends that it had when the
+	// mirror adopted it. Once it is promoted, they are the ends of a source that could not be sealed.
+	Ends []protocol.Offset `json:"ends,omitempty"`
+	// CurrentAt is when an adopted topic last had all that the source had, in Unix milliseconds; 0: unknown.
+	CurrentAt int64 `json:"current_at,omitempty"`
+	// BaseTerm raises Partition.BaseTerm.
+	BaseTerm uint64 `json:"base_term,omitempty"`
+	// Configs are the topic configs that the mirror has set.
+	Configs map[string]string `json:"configs,omitempty"`
+
+	// Attempt identifies a promotion in both clusters. It is the Version of the standby's topic before it.
+	Attempt  uint64 `json:"attempt,omitempty"`
+	Deadline int64  `json:"deadline,omitempty"` // of the promotion, in Unix milliseconds
+	GivenUp  string `json:"given_up,omitempty"` // what the last promotion still waited for at its deadline
+}
+
+// ParseCopy reads the value of CopyConfig. The error is a *protocol.Error with INVALID_CONFIG.
+func ParseCopy(value string) (*Copy, error) {
+	parsed := new(Copy)
+	phases := []CopyPhase{Writable, Importing, Following, Promoting, Promoted, Sealed}
+	if json.Unmarshal([]byte(value), parsed) != nil || !slices.Contains(phases, parsed.Phase) {
+		return nil, protocol.Errorf(protocol.InvalidConfig, "Only imports and mirrors can set %s.", CopyConfig)
+	}
+	return parsed, nil
+}
+
+// String returns the value of CopyConfig.
+func (c Copy) String() string {
+	text, _ := json.Marshal(c) // It has only plain values.
+	return string(text)
+}
+
+// Is reports whether c, which may be nil, is in one of the phases.
+func (c *Copy) Is(phases ...CopyPhase) bool { return c != nil && slices.Contains(phases, c.Phase) }
+
+// Follows reports whether a mirror copies the topic. c may be nil.
+func (c *Copy) Follows() bool { return c.Is(Following, Promoting) }
+
+// Value returns a copy of c that a request may change, or the zero value if c is nil.
+func (c *Copy) Value() Copy {
+	if c == nil {
+		return Copy{}
+	}
+	return *c
+}
+
+// End returns the entry of Ends for a partition, or 0.
+func (c *Copy) End(partition int32) protocol.Offset {
+	if int(partition) < len(c.Ends) {
+		return c.Ends[partition]
+	}
+	return 0
+}
+
+// readCopy derives Copy and the base terms from the configs of a topic that is not shared yet.
+func (t *Topic) readCopy() (err error) {
+	value, set := t.Configs[CopyConfig]
+	if t.Copy = nil; !set {
+		return nil
+	}
+	if t.Copy, err = ParseCopy(value); err != nil {
+		return conflict("topic %s with %s=%s", t.Name, CopyConfig, value)
+	}
+	if t.Copy.BaseTerm > t.Partitions[0].BaseTerm {
+		t.Partitions = slices.Clone(t.Partitions)
+		for index := range t.Partitions {
+			t.Partitions[index].BaseTerm = t.Copy.BaseTerm
+		}
+	}
+	return nil
+}

@@ -1,0 +1,94 @@
+package image
+
+import (
+	"encoding/json"
+	"maps"
+	"slices"
+	"time"
+)
+
+// MirrorFormat is the first metadata format whose brokers know mirrors and CopyConfig: see features.Format.
+const MirrorFormat = 11
+
+// The broker ids under whose dynamic configs the mirrors are stored. Clients can neither read nor change them.
+const (
+	// MirrorBroker has each Mirror as JSON, under its name.
+	MirrorBroker = PolicyBroker - 2
+	// MirroredAccessBroker says which ACLs, users, roles and quotas the mirrors have copied, so that they remove
+	// no others. Package actors/ops/mirror/access defines the entries.
+	MirroredAccessBroker = PolicyBroker - 3
+)
+
+// IsReservedBroker reports whether a broker id stands for something else that the metadata stores as configs.
+func IsReservedBroker(id int32) bool { return id >= MirroredAccessBroker }
+
+// Mirror makes this cluster follow another one. Its topics name it in their Copy.
+type Mirror struct {
+	Name string `json:"name"`
+	// Version is the version of the image that has stored this state; see Copy.Version.
+	Version uint64 `json:"version,omitempty"`
+
+	Seeds       []string `json:"from"`
+	Credentials string   `json:"credentials,omitempty"` // an entry of each node's mirror.credentials_file
+	Cluster     string   `json:"cluster,omitempty"`     // the id of the source
+
+	Topics  []string `json:"topics,omitempty"`  // names and patterns; none: all topics
+	Except  []string `json:"except,omitempty"`  // the same; promoted topics are added
+	Without []string `json:"without,omitempty"` // "acls", "groups" or "users"
+
+	Replicas      int16         `json:"replicas,omitempty"` // of new topics; 0: the cluster's default
+	Rate          int64         `json:"rate,omitempty"`     // bytes per second for all nodes; 0: no limit
+	MaxLag        time.Duration `json:"max_lag_ns,omitempty"`
+	KeepRetention bool          `json:"keep_retention,omitempty"`
+
+	// Reverses says that this cluster was the source of its source, whose ACLs and users therefore replace its
+	// own.
+	Reverses bool `json:"reverses,omitempty"`
+	Paused   bool `json:"paused,omitempty"`
+	// Ended says that all topics are promoted, or about to be. Nothing new is copied any more.
+	Ended bool `json:"ended,omitempty"`
+}
+
+// String returns the stored form.
+func (m Mirror) String() string {
+	text, _ := json.Marshal(m) // It has only plain values.
+	return string(text)
+}
+
+// ParseMirror reads the stored form.
+func ParseMirror(value string) (mirror Mirror, err error) {
+	err = json.Unmarshal([]byte(value), &mirror)
+	return mirror, err
+}
+
+// StoredMirrors returns the configs of MirrorBroker, by which a caller can tell a change without parsing.
+func StoredMirrors(i *Image) Configs { return i.brokerConfigs[MirrorBroker] }
+
+// Mirrors returns all mirrors in the order of their names.
+func Mirrors(i *Image) (mirrors []Mirror) {
+	for _, name := range slices.Sorted(maps.Keys(StoredMirrors(i))) {
+		if mirror, found := FindMirror(i, name); found {
+			mirrors = append(mirrors, mirror)
+		}
+	}
+	return mirrors
+}
+
+// FindMirror returns the mirror with a name.
+func FindMirror(i *Image, name string) (Mirror, bool) {
+	mirror, err := ParseMirror(StoredMirrors(i)[name]) // The controller stores none that is malformed.
+	return mirror, err == nil
+}
+
+// MirroredTopics returns the topics of a mirror, including the promoted ones, in the order of their names.
+func MirroredTopics(i *Image, mirror string) (topics []*Topic) {
+	for topic := range i.Topics() {
+		if topic.Copy != nil && topic.Copy.Mirror == mirror {
+			topics = append(topics, topic)
+		}
+	}
+	return topics
+}
+
+// MirroredAccess returns the configs of MirroredAccessBroker.
+func MirroredAccess(i *Image) Configs { return i.brokerConfigs[MirroredAccessBroker] }
