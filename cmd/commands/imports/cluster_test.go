@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/chronik-go/chronik/actors/ops/mirror/rules"
 	"github.com/chronik-go/chronik/chroniktest"
 	"github.com/chronik-go/chronik/internal/logreader"
 	"github.com/chronik-go/chronik/protocol"
@@ -171,11 +172,11 @@ func TestAnInterruptedCopyEndsEqual(t *testing.T) {
 		if err := c.copy(bounded(t), orders, 200); err != nil {
 			t.Fatal(err)
 		}
-		comparison := &comparison{
-			source: from.logReader(bounded(t), orders, 0, 200), copy: to.logReader(bounded(t), orders, 0, 200),
+		comparison := &rules.Comparison{
+			Source: from.logReader(bounded(t), orders, 0, 200), Copy: to.logReader(bounded(t), orders, 0, 200),
 		}
-		if err := comparison.run(); err != nil || comparison.equal != 200 {
-			t.Errorf("got %d equal records, %v, want 200", comparison.equal, err)
+		if err := comparison.Run(); err != nil || comparison.Equal != 200 {
+			t.Errorf("got %d equal records, %v, want 200", comparison.Equal, err)
 		}
 		if end, err := to.offset(bounded(t), orders, logreader.LogEnd); err != nil || end != 200 {
 			t.Errorf("the copy ends at %d, %v, want 200", end, err)

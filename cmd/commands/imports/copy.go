@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/chronik-go/chronik/actors/ops/mirror/rules"
 	"github.com/chronik-go/chronik/internal/backoff"
 	"github.com/chronik-go/chronik/internal/logreader"
 	"github.com/chronik-go/chronik/protocol"
@@ -71,7 +72,7 @@ func (c *copier) copy(ctx context.Context, partition topicPartition, until proto
 func (c *copier) read(
 	ctx context.Context, partition topicPartition, from, until protocol.Offset, loads chan<- load,
 ) error {
-	t := translator{covered: from, seen: from}
+	t := rules.NewRewriter(from)
 	send := func(batches load) error {
 		select {
 		case loads <- batches:
@@ -80,41 +81,41 @@ func (c *copier) read(
 			return ctx.Err()
 		}
 	}
-	for lastProgress := time.Now(); t.seen < until; {
-		fetched, next, err := c.from.fetch(ctx, partition, t.seen)
+	for lastProgress := time.Now(); t.Seen < until; {
+		fetched, next, err := c.from.fetch(ctx, partition, t.Seen)
 		switch {
 		case errors.Is(err, errLogEnds):
 			return fmt.Errorf("%w, where the copy goes on. The topic was made anew: "+
 				"delete the copy to import it again", err)
 		case err != nil:
 			return err
-		case next > t.seen: // The source has deleted the records before next.
-			t.seen = next
+		case next > t.Seen: // The source has deleted the records before next.
+			t.Seen = next
 			continue
 		}
-		fetchOffset := t.seen
-		batches, err := t.translate(fetched.RecordBatches, fetched.AbortedTransactions)
+		fetchOffset := t.Seen
+		batches, err := t.Rewrite(fetched.RecordBatches, fetched.AbortedTransactions)
 		switch {
 		case err != nil:
 			return fmt.Errorf("%s, partition %s: %w", c.from.role, partition, err)
-		case t.seen > fetchOffset:
+		case t.Seen > fetchOffset:
 			lastProgress = time.Now()
 			if err := send(batches); err != nil {
 				return err
 			}
 		case time.Since(lastProgress) > retryTimeout:
-			return fmt.Errorf("%s, partition %s: nothing comes from offset %d on", c.from.role, partition, t.seen)
+			return fmt.Errorf("%s, partition %s: nothing comes from offset %d on", c.from.role, partition, t.Seen)
 		default: // A new leader may not know the high watermark yet.
 			if err := backoff.Sleep(ctx, retryBackoff.Min); err != nil {
 				return err
 			}
 		}
 	}
-	fillers, err := t.finish(until)
+	fillers, err := t.Finish(until)
 	if err != nil {
 		return fmt.Errorf("%s, partition %s: %w", c.from.role, partition, err)
 	}
-	c.end, c.gaps = t.covered, t.gaps
+	c.end, c.gaps = t.Covered, t.Gaps
 	return send(fillers)
 }
 

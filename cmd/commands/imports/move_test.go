@@ -178,7 +178,7 @@ func (s side) records(topic string) string {
 	s.must(err, logs[topic].check(1))
 	var all []string
 	has := logs[topic].spans[0]
-	for b, err := range s.logReader(s.ctx, topicPartition{topic, 0}, has.start, has.end).all {
+	for b, err := range s.logReader(s.ctx, topicPartition{topic, 0}, has.start, has.end).All {
 		s.must(err)
 		s.must(b.Records(func(r batch.Record) bool {
 			all = append(all, fmt.Sprintf("%d:%s=%s", r.Offset, r.Key, r.Value))

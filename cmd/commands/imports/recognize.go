@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/chronik-go/chronik/actors/ops/mirror/rules"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -26,13 +27,13 @@ func (r *run) recognize(ctx context.Context, one *work, here *log, known *stateV
 		unproven = unproven || known == nil && copy.start < high || one.sourceID == "" && low < high
 		for _, ends := range [][2]protocol.Offset{{max(low, high-window), high}, {low, min(low+window, high)}} {
 			c := r.comparison(ctx, one, at, ends[0], ends[1])
-			c.settled, c.compacted = high, c.compacted || ends[1] <= one.parts[i].compared && one.sourceID != ""
-			if err := c.run(); errors.Is(err, errDifferent) {
+			c.Settled, c.Compacted = high, c.Compacted || ends[1] <= one.parts[i].compared && one.sourceID != ""
+			if err := c.Run(); errors.Is(err, rules.ErrDifferent) {
 				return &differentError{one.Name, fmt.Sprintf("in partition %d, %v", i, err)}
 			} else if err != nil {
 				return err
 			}
-			common = common || c.equal > 0
+			common = common || c.Equal > 0
 		}
 	}
 	if unproven && !common {
@@ -51,7 +52,7 @@ func (r *run) checkWriters(ctx context.Context, at topicPartition, copy span, kn
 		}
 		return nil
 	}
-	for b, err := range r.to.logReader(ctx, at, max(copy.start, copy.stable-window), copy.stable).all {
+	for b, err := range r.to.logReader(ctx, at, max(copy.start, copy.stable-window), copy.stable).All {
 		if err != nil {
 			return err
 		}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"github.com/chronik-go/chronik/actors/ops/mirror/rules"
 	"github.com/chronik-go/chronik/protocol/batch"
 )
 
@@ -100,7 +101,7 @@ func TestAPurgedTombstoneFailsUntilTheKeyIsEqualAgain(t *testing.T) {
 
 		m.from.put("a", 0, "missed")
 		m.from.compactAway("a", "missed")
-		m.equal(errors.Is(keysInPasses(), errDifferent), "true")
+		m.equal(errors.Is(keysInPasses(), rules.ErrDifferent), "true")
 		for _, unchecked := range []bool{true, true, false} {
 			m.imports(Command{Unchecked: unchecked}, "a-0", "offset 4", "tombstone")
 		}
@@ -167,12 +168,12 @@ func TestAnOffsetBehindAnOpenTransactionIsNotCommitted(t *testing.T) {
 func TestAnEmptyFetchAnswerIsNotTheEnd(t *testing.T) {
 	testMove(t, func(m move) {
 		m.from.create("orders")
-		_, err := m.from.logReader(m.from.ctx, orders, 0, 1).head()
+		_, err := m.from.logReader(m.from.ctx, orders, 0, 1).Head()
 		m.equal(err, "the cluster, topic orders: partition 0: nothing comes from offset 0 on")
 		written, late := make(chan error, 1), []batch.Batch{copyAt(m.T, 0)}
 		writer := clusterOf(m.T, m.from.broker)
 		time.AfterFunc(time.Minute, func() { written <- writer.write(m.from.ctx, orders, late) })
-		first, err := m.from.logReader(m.from.ctx, orders, 0, 1).head()
+		first, err := m.from.logReader(m.from.ctx, orders, 0, 1).Head()
 		m.from.must(err, <-written)
 		m.equal(first.Count(), "1")
 	})

@@ -61,7 +61,7 @@ func (r *run) checkRetention(ctx context.Context, one *work) error {
 func (r *run) reaches(ctx context.Context, one *work, key string, limit int64) (bool, error) {
 	for i, p := range one.parts {
 		at := topicPartition{one.Name, int32(i)}
-		first, err := r.from.logReader(ctx, at, p.there.start, p.there.stable).head()
+		first, err := r.from.logReader(ctx, at, p.there.start, p.there.stable).Head()
 		switch {
 		case err != nil:
 			return false, err
@@ -87,7 +87,7 @@ func (r *run) checkStart(ctx context.Context, one *work, copy *log) error {
 			continue
 		}
 		at := topicPartition{one.Name, int32(i)}
-		for b, err := range r.from.logReader(ctx, at, p.there.start, here.start).all {
+		for b, err := range r.from.logReader(ctx, at, p.there.start, here.start).All {
 			if err != nil {
 				return err
 			}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/actors/adminclient/transactions"
+	"github.com/chronik-go/chronik/actors/ops/mirror/rules"
 	"github.com/chronik-go/chronik/actors/registry"
 	"github.com/chronik-go/chronik/cmd/commands/session"
 	"github.com/chronik-go/chronik/internal/backoff"
@@ -271,31 +272,17 @@ func (r *run) copyPartition(ctx context.Context, one *work, at topicPartition) e
 	case copier.gaps, resumed && (one.mayCompact() || r.copyCompacts(one)):
 		// A tombstone can only have been missed in a gap, or in what an earlier import has left uncompared.
 		p.compared = 0
-		err = r.compareKeys(ctx, one, at, p.start, maxStaleKeys)
+		err = r.compareKeys(ctx, one, at, p.start, rules.MaxStaleKeys)
 	case !r.command.Unchecked:
-		err = r.comparison(ctx, one, at, max(p.compared, p.start), p.end).run()
+		err = r.comparison(ctx, one, at, max(p.compared, p.start), p.end).Run()
 	}
-	if errors.Is(err, errDifferent) {
+	if errors.Is(err, rules.ErrDifferent) {
 		return fmt.Errorf("partition %s was copied, but is not equal: %w: %s", at, err, importAgain)
 	}
 	if err == nil {
 		p.compared = p.end
 	}
 	return err
-}
-
-// comparison prepares to compare a range of offsets.
-func (r *run) comparison(
-	ctx context.Context, one *work, at topicPartition, from, until protocol.Offset,
-) *comparison {
-	c := &comparison{
-		source: r.from.logReader(ctx, at, from, until), copy: r.to.logReader(ctx, at, from, until), from: from,
-		compacted: one.mayCompact() || r.copyCompacts(one),
-	}
-	if one.mayCompact() || !r.wants(configsPart) && c.compacted {
-		c.settled = one.parts[at.number].before
-	}
-	return c
 }
 
 // ends returns where the logs of the source end, committed or not.

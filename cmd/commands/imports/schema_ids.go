@@ -74,7 +74,7 @@ func (c *cluster) readSchemas(ctx context.Context) (*catalog.Catalog, error) {
 		return nil, err
 	}
 	builder, offsets := catalog.NewBuilder(), found.spans[0]
-	for b, err := range c.logReader(ctx, topicPartition{registry.Topic, 0}, offsets.start, offsets.stable).all {
+	for b, err := range c.logReader(ctx, topicPartition{registry.Topic, 0}, offsets.start, offsets.stable).All {
 		if err == nil {
 			err = b.Records(func(record batch.Record) bool {
 				// No client gets a schema from a record that cannot be read.

@@ -80,7 +80,7 @@ func (c *cluster) loadState(ctx context.Context) (all state, forgeable bool, err
 		return nil, false, err
 	}
 	at := topicPartition{StateTopic, 0}
-	for b, err := range c.logReader(ctx, at, found.spans[0].start, found.spans[0].stable).all {
+	for b, err := range c.logReader(ctx, at, found.spans[0].start, found.spans[0].stable).All {
 		if err != nil {
 			return nil, false, err
 		}

@@ -8,6 +8,10 @@
 //	config_values.go  the config values of Redpanda and of older versions of Kafka
 //	offsets.go        when a committed offset is copied, kept or deleted
 //	batches.go        the batches of a fetch response, and fillers
+//	rewrite.go        the batches that an import writes
+//	log_reader.go     the committed batches of a range of offsets
+//	compare.go        the first difference between two logs
+//	deleted_keys.go   the keys whose tombstone a copy has missed
 //
 // The package is pure: it sends no request, and reads no clock. It is imported by the packages of
 // actors/ops/mirror and by the commands import and mirror.

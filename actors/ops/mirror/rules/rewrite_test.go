@@ -1,4 +1,4 @@
-package imports
+package rules
 
 import (
 	"bytes"
@@ -111,13 +111,13 @@ func TestACopyHasWhatConsumersSee(t *testing.T) {
 		var copies []batch.Batch
 		var next protocol.Offset
 		for next < f.end {
-			one := translatorAt(next)
-			for one.seen < f.end {
-				records, aborted := f.fetch(one.seen)
+			w := NewRewriter(next)
+			for w.Seen < f.end {
+				records, aborted := f.fetch(w.Seen)
 				if records == nil {
 					break
 				}
-				some, err := one.translate(records, aborted)
+				some, err := w.Rewrite(records, aborted)
 				if err != nil {
 					t.Fatalf("seed %d: %v", seed, err)
 				}
@@ -126,14 +126,14 @@ func TestACopyHasWhatConsumersSee(t *testing.T) {
 					break
 				}
 			}
-			if one.seen >= f.end || f.random.IntN(9) == 0 && one.seen > one.covered {
-				rest, err := one.finish(one.seen)
+			if w.Seen >= f.end || f.random.IntN(9) == 0 && w.Seen > w.Covered {
+				rest, err := w.Finish(w.Seen)
 				if err != nil {
 					t.Fatal(err)
 				}
 				copies = append(copies, rest...)
 			}
-			next = one.covered
+			next = w.Covered
 		}
 		if got := contents(t, copies, f.end); !slices.Equal(got, f.seen) {
 			t.Fatalf("seed %d: got %d records, want %d: %q, %q", seed, len(got), len(f.seen), got, f.seen)
@@ -141,14 +141,12 @@ func TestACopyHasWhatConsumersSee(t *testing.T) {
 	}
 }
 
-func translatorAt(next protocol.Offset) *translator { return &translator{covered: next, seen: next} }
-
 // contents checks that batches cover all offsets up to an end, as a leader does, and returns their records.
 func contents(t *testing.T, copies []batch.Batch, end protocol.Offset) (all []string) {
 	t.Helper()
 	next := protocol.Offset(0)
-	for _, one := range copies {
-		checked, err := batch.Rules{Sparse: true, Deep: true}.Check(one)
+	for _, b := range copies {
+		checked, err := batch.Rules{Sparse: true, Deep: true}.Check(b)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -168,12 +166,12 @@ func contents(t *testing.T, copies []batch.Batch, end protocol.Offset) (all []st
 // Holes of any length are covered by batches that have room for them.
 func TestLargeHolesAreCovered(t *testing.T) {
 	const end = 5<<31 + 7
-	got, err := holes(nil, 0, end)
+	got, err := AppendFillers(nil, 0, end)
 	if err != nil || len(got) != 6 {
 		t.Errorf("got %d batches, %v", len(got), err)
 	}
 	contents(t, got, end)
-	if _, err := holes(nil, 0, 1<<62); err == nil {
+	if _, err := AppendFillers(nil, 0, 1<<62); err == nil {
 		t.Error("a hole that no log has was covered")
 	}
 }
@@ -185,17 +183,17 @@ func TestBadBatchesAreNotCopied(t *testing.T) {
 	damaged[len(damaged)-2]++
 	old[16] = 1
 	for name, records := range map[string][]byte{"damaged": damaged, "old": old, "rubbish": make([]byte, 100)} {
-		if _, err := translatorAt(7).translate(records, nil); err == nil {
+		if _, err := NewRewriter(7).Rewrite(records, nil); err == nil {
 			t.Errorf("%s: got no error", name)
 		}
 	}
-	if _, err := translatorAt(7).translate(batch.Build(batch.Options{BaseOffset: 6}, batch.Record{}, batch.Record{}), nil); err == nil {
+	if _, err := NewRewriter(7).Rewrite(batch.Build(batch.Options{BaseOffset: 6}, batch.Record{}, batch.Record{}), nil); err == nil {
 		t.Error("a batch that begins within the copy was taken")
 	}
 }
 
-// FuzzTranslate: whatever another cluster sends, what is made of it has no gap, and nothing panics.
-func FuzzTranslate(f *testing.F) {
+// FuzzRewrite: whatever another cluster sends, what is made of it has no gap, and nothing panics.
+func FuzzRewrite(f *testing.F) {
 	for seed := range uint64(5) {
 		log := newForeign(seed)
 		records, _ := log.fetch(0)
@@ -203,16 +201,16 @@ func FuzzTranslate(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, records []byte, producer, first int64) {
 		for rest := records; len(rest) > 0; { // the fuzzer does not find checksums by itself
-			one, more, err := batch.Split(rest)
-			if err != nil || len(one) < batch.HeaderSize {
+			b, more, err := batch.Split(rest)
+			if err != nil || len(b) < batch.HeaderSize {
 				break
 			}
-			one.SetLogAppendTime(one.MaxTimestamp())
+			b.SetLogAppendTime(b.MaxTimestamp())
 			rest = more
 		}
-		one := translatorAt(0)
+		w := NewRewriter(0)
 		aborted := []kmsg.FetchResponseTopicPartitionAbortedTransaction{{ProducerID: producer, FirstOffset: first}}
-		copies, _ := one.translate(records, aborted) // what came before an error counts too
+		copies, _ := w.Rewrite(records, aborted) // what came before an error counts too
 		next := protocol.Offset(0)
 		for _, b := range copies {
 			offset, placed := b.Place()
