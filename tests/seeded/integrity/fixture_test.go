@@ -157,9 +157,7 @@ func (c *cluster) writeRecent(group string) {
 // serve everything once, which fills their caches and would let them trust what they have verified.
 func (c *cluster) resume(victims ...*node) {
 	c.t.Helper()
-	for _, n := range victims {
-		n.Config.Storage.ScrubInterval = scrubInterval
-	}
+	c.scrubOften(victims...)
 	c.start(c.nodes...)
 	c.elect(c.nodes[0])
 	c.writeRecent(groups[3])
@@ -170,4 +168,11 @@ func (c *cluster) resume(victims ...*node) {
 		})
 	}
 	synctest.Wait()
+}
+
+// scrubOften takes effect at the next start of the nodes.
+func (c *cluster) scrubOften(nodes ...*node) {
+	for _, n := range nodes {
+		n.Config.Storage.ScrubInterval = scrubInterval
+	}
 }

@@ -12,12 +12,22 @@ import (
 	"github.com/chronik-go/chronik/tests/harness/damage"
 )
 
-// killAfterWrites returns batches that no checkpoint covers.
+// killAfterWrites returns batches that no checkpoint covers, and that follow each other directly in the WAL
+// of each node. So a hole among them costs only entries, which the other replicas can send again.
+//
+// No node may scrub yet. The first pass after a start asks for checkpoints, at a time that depends on the
+// fixture. They could land between the batches, and a node that loses one gives up its whole WAL.
 func (c *cluster) killAfterWrites() []stored {
+	c.t.Helper()
+	for _, n := range c.nodes {
+		if n.Config.Storage.ScrubInterval == scrubInterval {
+			c.t.Fatalf("node %d scrubs, so checkpoints may come between the batches", n.id)
+		}
+	}
 	end := c.model.end(unsorted)
 	// A follower that lags would store several batches in one record of its WAL. A cut between them leaves
 	// proof of the later ones, and then the loss needs an operator's decision.
-	time.Sleep(2 * time.Second) // All followers catch up after their start.
+	time.Sleep(2 * time.Second) // All followers catch up, and the leader of tiered confirms its term.
 	for range 12 {
 		c.write(unsorted, 1, 3000)
 		synctest.Wait()

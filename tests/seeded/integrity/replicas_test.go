@@ -49,7 +49,7 @@ func TestAllReplicasDamagedInDifferentBatches(t *testing.T) {
 	for _, bytes := range []int{8, 4096} {
 		for victims := 1; victims <= 3; victims++ {
 			runCase(t, fmt.Sprintf("holes/%d-bytes/%d-nodes", bytes, victims), 3, func(c *cluster) {
-				c.resume(c.nodes...)
+				c.resume()
 				c.create("alone", []int32{1})
 				c.write("alone", 2, 100)
 				batches := c.killAfterWrites()
@@ -57,6 +57,7 @@ func TestAllReplicasDamagedInDifferentBatches(t *testing.T) {
 					c.zero(n, batches[1+2*i], bytes)
 					c.zero(n, batches[11-2*i], bytes)
 				}
+				c.scrubOften(c.nodes...)
 				c.start(c.nodes...)
 				c.expectReadable()
 				delete(c.model, "alone") // The other nodes cannot lead it.
