@@ -11,13 +11,17 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
+
+	"github.com/chronik-go/chronik/actors/ops/mirror/rules"
 )
 
 // aclsOf parses ACLs for reading topics: +name allows, -name denies, and name* is a prefix.
-func aclsOf(text string) (all []permission) {
+func aclsOf(text string) (all []rules.ACL) {
 	for word := range strings.FieldsSeq(text) {
-		one := permission{kmsg.ACLResourceTypeTopic, word[1:], kmsg.ACLResourcePatternTypeLiteral, "User:ann", "*",
-			kmsg.ACLOperationRead, kmsg.ACLPermissionTypeAllow}
+		one := rules.ACL{
+			Kind: kmsg.ACLResourceTypeTopic, Name: word[1:], Pattern: kmsg.ACLResourcePatternTypeLiteral,
+			Principal: "User:ann", Host: "*", Operation: kmsg.ACLOperationRead, Effect: kmsg.ACLPermissionTypeAllow,
+		}
 		if word[0] == '-' {
 			one.Effect = kmsg.ACLPermissionTypeDeny
 		}
@@ -29,30 +33,11 @@ func aclsOf(text string) (all []permission) {
 	return all
 }
 
-func (m move) hasACLs(want []permission) {
+func (m move) hasACLs(want []rules.ACL) {
 	m.Helper()
 	got, err := m.to.permissions(m.to.ctx)
 	m.to.must(err)
 	m.equal(describeACLs(got), fmt.Sprint(describeACLs(want)))
-}
-
-func TestWhichACLsGoWithTheSelectedTopics(t *testing.T) {
-	for _, test := range []struct{ topics, except, source, want string }{
-		{"", "", "+* -secret* +team* +later", "+* -secret* +team* +later"},
-		{"orders", "", "+* -secret* +team*", "+* -secret*"},
-		{"orders", "", "+ord +ord* +orders-* -ordinals -secret*", "+ord* -ordinals"},
-		{"a-*", "", "+a-later +a-b* +a* +b*", "+a-later +a-b* +a*"},
-		{"", "test* x", "+test-1 +test-* +te* -test-2 +x +x*", "+te* -test-2 +x*"},
-		{"_schemas", "", "+/subjects/a +/subjects/b* +a", "+/subjects/a +/subjects/b*"},
-		{"", "_schemas", "+/subjects/a +a", "+a"},
-		{"", "", "+foreign -foreign", "-foreign"},
-	} {
-		r := &run{
-			command:       &Command{Topics: strings.Fields(test.topics), Except: strings.Fields(test.except)},
-			foreignTopics: map[string]bool{"foreign": true},
-		}
-		move{T: t}.equal(r.compareACLs(aclsOf(test.source), nil).add, fmt.Sprint(aclsOf(test.want)))
-	}
 }
 
 func TestRevokedACLsAreRemovedIfAnImportCreatedThem(t *testing.T) {
@@ -111,8 +96,8 @@ func TestARevokedACLThatAnotherSourceHasIsNotRemoved(t *testing.T) {
 	r.state[stateKey{Source: "second", ACL: all[0]}] = &stateValue{Created: true}
 	r.sourceID = "first"
 	plan := r.compareACLs(nil, all)
-	m.equal(plan.remove, "[]")
-	m.equal(plan.revoked, fmt.Sprint(all[1:]))
+	m.equal(plan.Remove, "[]")
+	m.equal(plan.Revoked, fmt.Sprint(all[1:]))
 }
 
 // With access.open_unruled, everybody may use a topic that has no ACL.
@@ -128,27 +113,4 @@ func TestAnInterruptionLeavesNoTopicWithoutACLs(t *testing.T) {
 		m.contains(fmt.Sprint(r.syncACLs(ctx)), "the new cluster, ACLs")
 		m.hasACLs(aclsOf("+team-x"))
 	})
-}
-
-func TestNoALLOWIsCopiedWithoutItsUnusableDENY(t *testing.T) {
-	r, m, all := &run{command: &Command{}}, move{T: t}, aclsOf("-team-x +mail +team* +other -team-y")
-	all[0].Principal, all[1].Host, all[3].Host = "Role:temps", "app.example", "10.0.0.0/8"
-	plan := r.compareACLs(all, nil)
-	m.equal(plan.add, fmt.Sprint(all[3:]))
-	for _, one := range all[:3] {
-		m.contains(fmt.Sprint(plan.problems()), one.String())
-	}
-}
-
-// The source replaces a DENY for a user by a DENY that only its own authorizer understands.
-func TestADENYStaysIfItsReplacementIsUnusable(t *testing.T) {
-	r, m := &run{command: &Command{}, state: state{}}, move{T: t}
-	here, there := aclsOf("+* -secret-x -mail"), aclsOf("+* -secret*")
-	there[1].Principal = "Role:temps"
-	for _, one := range here {
-		r.state[r.aclKey(one)] = &stateValue{Created: true}
-	}
-	plan := r.compareACLs(there, here)
-	m.equal(plan.remove, fmt.Sprint(here[2:]))
-	m.contains(fmt.Sprint(plan.problems()), here[1].String())
 }

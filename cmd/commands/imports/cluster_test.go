@@ -51,7 +51,7 @@ func holesAround(t *testing.T) []batch.Batch {
 		then        []protocol.Offset
 	}{{0, 100, []protocol.Offset{100, 103, 109}}, {110, 500, []protocol.Offset{500, 501}}, {502, 1000, nil}} {
 		var err error
-		if all, err = holes(all, part.from, part.until); err != nil {
+		if all, err = rules.AppendFillers(all, part.from, part.until); err != nil {
 			t.Fatal(err)
 		}
 		if part.then != nil {

@@ -97,7 +97,7 @@ func (c *Command) run(s *session.Session, options ...kgo.Opt) error {
 			return err
 		}
 	}
-	if len(r.Topics)+len(r.acls.add)+len(r.acls.remove)+len(r.acls.revoked) == 0 {
+	if len(r.Topics)+len(r.acls.Add)+len(r.acls.Remove)+len(r.acls.Revoked) == 0 {
 		if s.JSON && len(r.Problems) > 0 {
 			return r.report(s)
 		}

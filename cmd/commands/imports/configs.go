@@ -8,13 +8,13 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
+	"github.com/chronik-go/chronik/actors/ops/mirror/rules"
 )
 
 const (
@@ -27,69 +27,40 @@ const (
 	restorePending  = "internal.restore.pending"
 )
 
-// clusterLocal are the configs that name nodes or backups of their own cluster. They are never copied.
-var clusterLocal = []string{
-	"leader.replication.throttled.replicas", "follower.replication.throttled.replicas",
-	"internal.remote.restored", restorePending,
-}
-
-// recordConfigs decide which records a topic accepts and how long it keeps them. Their effective values are
-// compared, because defaults differ and Kafka reports a value from log.retention.hours as a default.
-var recordConfigs = []string{
-	policy, retentionTime, retentionBytes, maxMessageBytes, "delete.retention.ms", "segment.ms",
-	"min.compaction.lag.ms", "max.compaction.lag.ms", "min.cleanable.dirty.ratio", "compression.type",
-	"message.timestamp.type", "message.timestamp.before.max.ms", "message.timestamp.after.max.ms",
-}
-
 // topicConfigs are the configs of a topic in one cluster.
 type topicConfigs struct {
-	effective map[string]string
-	own       map[string]string // Those that are set for the topic.
-	changed   map[string]string // Those that are set for the topic or for its cluster.
-	err       error             // Why the configs are unknown.
+	rules.Configs
+	err error // Why the configs are unknown.
 }
 
-// configs describes the configs of topics. kadm fails for all topics if the user may not describe one of
-// them, so each topic is asked for by itself then.
+// configs describes the configs of topics. kadm would fail for all topics if the user may not describe one.
 func (c *cluster) configs(ctx context.Context, names []string) map[string]topicConfigs {
 	found := make(map[string]topicConfigs, len(names))
 	if len(names) == 0 {
 		return found
 	}
-	answers, err := c.admin.DescribeTopicConfigs(ctx, names...)
-	if _, denied := errors.AsType[*kadm.AuthError](err); denied && len(names) > 1 {
-		for _, name := range names {
-			maps.Copy(found, c.configs(ctx, []string{name}))
-		}
-		return found
+	request := kmsg.NewPtrDescribeConfigsRequest()
+	request.IncludeSynonyms = true
+	for _, name := range names {
+		resource := kmsg.NewDescribeConfigsRequestResource()
+		resource.ResourceType, resource.ResourceName = kmsg.ConfigResourceTypeTopic, name
+		request.Resources = append(request.Resources, resource)
 	}
+	response, err := request.RequestWith(ctx, c.client)
 	for _, name := range names {
 		found[name] = topicConfigs{err: cmp.Or(err, errors.New("the answer lacks the topic"))}
 	}
-	for _, one := range answers {
-		all := topicConfigs{merged(), merged(), merged(), ops.Refused(one.Err, one.ErrMessage)}
-		for _, config := range one.Configs {
-			all.add(&config)
+	if err != nil {
+		return found
+	}
+	for _, topic := range response.Resources {
+		err := kerr.ErrorForCode(topic.ErrorCode)
+		if topic.ErrorMessage != nil {
+			err = ops.Refused(err, *topic.ErrorMessage)
 		}
-		found[one.Name] = all
+		found[topic.ResourceName] = topicConfigs{rules.ConfigsOf(topic.Configs), err}
 	}
 	return found
-}
-
-func (t topicConfigs) add(config *kadm.Config) {
-	if config.Value == nil {
-		return
-	}
-	key, value := config.Key, *config.Value
-	if t.effective[key] = value; slices.Contains(clusterLocal, key) {
-		return
-	}
-	if config.Source == kmsg.ConfigSourceDynamicTopicConfig {
-		t.own[key] = value
-	}
-	if differs(config) {
-		t.changed[key] = value
-	}
 }
 
 // defaults returns the effective configs of a topic that has none of its own. Nothing is created.
@@ -111,62 +82,28 @@ func (c *cluster) defaults(ctx context.Context) (map[string]string, error) {
 	return values, nil
 }
 
-// merged returns a new map with the configs of all layers, of which the last one counts.
-func merged(layers ...map[string]string) map[string]string {
-	all := map[string]string{}
-	for _, layer := range layers {
-		maps.Copy(all, layer)
+// destination describes the copy to the rules about configs.
+func (r *run) destination(topic *work) rules.Destination {
+	return rules.Destination{
+		Defaults: r.defaults, Own: topic.own, Copied: topic.imported, Replicas: topic.Replicas,
 	}
-	return all
-}
-
-// operatorConfigs returns the configs of the copy that no import has set.
-func (w *work) operatorConfigs() map[string]string {
-	configs := merged(w.own)
-	maps.DeleteFunc(configs, func(key, value string) bool {
-		imported, set := w.imported[key]
-		return set && imported == value
-	})
-	return configs
 }
 
 // wantedConfigs returns the configs that the copy needs in order to treat records as the source does.
-func (r *run) wantedConfigs(one *work) map[string]string {
-	wanted, operator := merged(one.source.changed), one.operatorConfigs()
-	otherwise := merged(r.defaults, operator)
-	for _, key := range recordConfigs {
-		if value, known := one.source.effective[key]; known && value != otherwise[key] {
-			wanted[key] = value
-		}
+func (r *run) wantedConfigs(topic *work) map[string]string {
+	here := r.destination(topic)
+	wanted, operator := here.Wanted(topic.source.Configs), here.OperatorConfigs()
+	if here.StaysTiered(topic.source.Configs) {
+		delete(topic.imported, tiered)
+		r.note("Topic %s keeps %s=true: without it, its records in the bucket would be deleted.",
+			topic.Name, tiered)
 	}
-	if one.own[tiered] == "true" && wanted[tiered] != "true" {
-		delete(wanted, tiered)
-		delete(one.imported, tiered)
-		r.note("Topic %s keeps %s=true: without it, its records in the bucket would be deleted.", one.Name, tiered)
-	}
-	capMinISR(wanted, one.Replicas)
 	for _, key := range slices.Sorted(maps.Keys(operator)) {
 		if value, set := wanted[key]; set && value != operator[key] {
-			r.note("Topic %s gets %s=%s as in the source, in place of %s.", one.Name, key, value, operator[key])
+			r.note("Topic %s gets %s=%s as in the source, in place of %s.", topic.Name, key, value, operator[key])
 		}
 	}
 	return wanted
-}
-
-// differs reports whether a config is set on the topic or differs from the built-in default.
-func differs(config *kadm.Config) bool {
-	if config.Value == nil || config.Source == kmsg.ConfigSourceDefaultConfig {
-		return false
-	}
-	if config.Source == kmsg.ConfigSourceDynamicTopicConfig {
-		return true
-	}
-	for _, other := range config.Synonyms {
-		if other.Source == kmsg.ConfigSourceDefaultConfig {
-			return other.Value == nil || *other.Value != *config.Value
-		}
-	}
-	return true
 }
 
 // leftOut is a config that the new cluster does not take.
@@ -228,13 +165,6 @@ func (c *cluster) whyUnsupported(ctx context.Context, key, value string) (string
 
 // trialName returns the name of a topic that does not exist and is never created.
 func trialName() string { return "chronik-import-trial-" + rand.Text() }
-
-// capMinISR lowers min.insync.replicas to the replication factor, so that the topic remains writable.
-func capMinISR(configs map[string]string, copies int) {
-	if least, err := strconv.Atoi(configs[minISR]); err == nil && least > copies {
-		configs[minISR] = strconv.Itoa(copies)
-	}
-}
 
 func (c *cluster) alter(ctx context.Context, topic string, changes []kadm.AlterConfig) error {
 	answers, err := c.admin.AlterTopicConfigs(ctx, changes, topic)

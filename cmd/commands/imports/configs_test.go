@@ -5,9 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kmsg"
-
 	"github.com/chronik-go/chronik/chroniktest"
 	"github.com/chronik-go/chronik/cmd/commands/session"
 )
@@ -30,16 +27,11 @@ func TestDefaultsOfTheNewClusterDeleteNothing(t *testing.T) {
 	})
 }
 
-func TestConfigsAreChosenByValueAndStayInTheirCluster(t *testing.T) {
-	one := &work{source: topicConfigs{merged(), merged(), merged(), nil}, own: map[string]string{tiered: "true"}}
-	one.imported = merged(one.own)
-	one.source.add(&kadm.Config{Key: retentionTime, Value: new("-1"), Source: kmsg.ConfigSourceDefaultConfig})
-	for _, key := range []string{"internal.remote.restored", "internal.restore.pending", tiered} {
-		one.source.add(&kadm.Config{Key: key, Value: new("false"), Source: kmsg.ConfigSourceDynamicTopicConfig})
-	}
-	r, m := &run{defaults: map[string]string{retentionTime: "604800000"}}, move{T: t}
-	m.equal(r.wantedConfigs(one), "map[retention.ms:-1]")
-	m.equal(one.operatorConfigs(), "map[remote.storage.enable:true]")
+func TestTieredStorageThatTheSourceHasEndedBecomesTheOperators(t *testing.T) {
+	topic := &work{own: map[string]string{tiered: "true"}, imported: map[string]string{tiered: "true"}}
+	r, m := &run{}, move{T: t}
+	m.equal(r.wantedConfigs(topic), "map[]")
+	m.equal(r.destination(topic).OperatorConfigs(), "map[remote.storage.enable:true]")
 }
 
 func TestConfigsThatTheSourceRemovesAreRemoved(t *testing.T) {

@@ -15,6 +15,7 @@ import (
 	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+	"github.com/chronik-go/chronik/actors/ops/mirror/rules"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -55,16 +56,8 @@ func (l *log) check(partitions int) error {
 	return l.err
 }
 
-// matches reports whether a topic has one of the given names or patterns.
-func matches(topic string, patterns ...string) bool {
-	picked, _ := ops.MatchNames([]string{topic}, patterns)
-	return len(picked) > 0
-}
-
-// selects reports whether the command is for a topic with this name.
-func (c *Command) selects(topic string) bool {
-	return (len(c.Topics) == 0 || matches(topic, c.Topics...)) && !matches(topic, c.Except...)
-}
+// selection returns the topics that the command is for.
+func (c *Command) selection() rules.Selection { return rules.Select(c.Topics, c.Except) }
 
 // choose returns the selected topics among those of the source and of earlier imports. It fails for a name
 // or pattern that matches none.
@@ -91,7 +84,7 @@ func (r *run) choose(ctx context.Context) ([]string, error) {
 	if len(unmatched) > 0 {
 		return nil, fmt.Errorf("%s has no topic %q", r.from.role, show.Cut(show.Text(unmatched[0]), longestName))
 	}
-	return filter(names, r.command.selects), nil
+	return rules.Filter(names, r.command.selection().Selects), nil
 }
 
 // longestName is how much of a name an error shows.

@@ -1,6 +1,7 @@
 // Package imports implements the command import, which migrates a running Kafka cluster to Chronik. It
 // copies topics with their offsets and configs, ACLs, and the committed offsets of groups. A "copy" in this
-// package is the imported topic in the new cluster, not a replica.
+// package is the imported topic in the new cluster, not a replica. Package actors/ops/mirror/rules decides
+// which topics, batches, configs, ACLs and offsets a copy gets, for imports and mirrors alike.
 //
 //	command.go          plans, asks for confirmation, copies and reports
 //	source_flags.go     holds the address and credentials of the source cluster
@@ -9,12 +10,11 @@
 //	recognize.go        decides whether an existing topic is a copy
 //	hold.go             suspends retention and compaction while a topic is copied
 //	retention.go        finds records that the new cluster would delete, or has deleted, too early
-//	translate.go        turns the batches of a log into those of its copy
 //	copy.go             copies one partition
-//	deleted_keys.go     finds keys whose tombstones were purged between two imports
-//	acl_plan.go         decides which ACLs are added and removed, and in which order
+//	compare.go          reads both logs for their comparison
+//	acl_plan.go         adds and removes ACLs, and records which of them an import has created
 //	open_access.go      warns of access that the source grants without an ACL
-//	config_values.go    translates the config values of Redpanda and of older versions of Kafka
+//	config_values.go    reports the config values that are translated
 //	running_clients.go  checks that clients can keep their producer ids and leader epochs
 //	schema_ids.go       keeps the schema ids of the two clusters apart
 //	silence.go          ends the import when the source stops answering

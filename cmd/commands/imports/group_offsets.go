@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/adminclient/show"
+	"github.com/chronik-go/chronik/actors/ops/mirror/rules"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -29,9 +30,9 @@ const share = "share"
 // fetchPositions asks the source for the offsets of its groups. It asks by name for the groups of earlier
 // imports, since a list also lacks the groups that the user may not see.
 func (r *run) fetchPositions(ctx context.Context) error {
-	names := map[string]bool{}
+	names, selection := map[string]bool{}, r.command.selection()
 	for key := range r.state {
-		if key.Source == r.sourceID && key.Group != "" && r.command.selects(key.Topic) {
+		if key.Source == r.sourceID && key.Group != "" && selection.Selects(key.Topic) {
 			names[key.Group] = true
 		}
 	}
@@ -92,11 +93,11 @@ func (r *run) planGroup(name string, there, here kadm.OffsetResponses) groupPlan
 			if imported {
 				before[number] = []int64{now.At}
 			}
-			switch {
-			case wanted.At < 0 && imported:
+			switch action := rules.DecideOffset(wanted.At, now.At, imported); {
+			case action == rules.DeleteOffset:
 				plan.remove.Add(topic.Name, number)
-			case wanted.At < 0:
-			case now.At > wanted.At && !imported:
+			case action == rules.KeepOffset:
+			case action == rules.PassedOffset:
 				plan.passed++
 			case protocol.Offset(wanted.At) > p.compared && p.compared < p.there.end:
 				plan.beyond++

@@ -13,6 +13,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+	"github.com/chronik-go/chronik/actors/ops/mirror/rules"
 	"github.com/chronik-go/chronik/actors/registry"
 )
 
@@ -28,7 +29,7 @@ func withoutHold(own map[string]string, known *stateValue) map[string]string {
 	if known == nil {
 		known = &stateValue{Held: isHeld(own)}
 	}
-	configs := merged(own)
+	configs := rules.Merged(own)
 	for key, value := range held {
 		if !known.Held || own[key] != value {
 			continue
@@ -42,7 +43,7 @@ func withoutHold(own map[string]string, known *stateValue) map[string]string {
 }
 
 // isHeld reports whether a topic has all of the held configs.
-func isHeld(configs map[string]string) bool { return maps.Equal(configs, merged(configs, held)) }
+func isHeld(configs map[string]string) bool { return maps.Equal(configs, rules.Merged(configs, held)) }
 
 // withHoldHint adds to the refusal of a topic that it keeps the held configs of a killed import, if it does.
 func withHoldHint(refusal error, own map[string]string, known *stateValue) error {
@@ -66,7 +67,7 @@ func (r *run) hold(ctx context.Context, one *work) error {
 		}
 	}
 	next := one.snapshot()
-	next.Held, next.Saved, next.Configs = true, one.own, merged(one.Configs, one.imported)
+	next.Held, next.Saved, next.Configs = true, one.own, rules.Merged(one.Configs, one.imported)
 	if err := r.save(ctx, state{r.topicKey(one.Name): next}); err != nil {
 		return err
 	}
@@ -78,7 +79,7 @@ func (r *run) hold(ctx context.Context, one *work) error {
 
 func (r *run) create(ctx context.Context, one *work) error {
 	configs := map[string]*string{kafkaconfig.CopyOf: new(one.original.String())}
-	for key, value := range merged(one.Configs, held) {
+	for key, value := range rules.Merged(one.Configs, held) {
 		configs[key] = &value
 	}
 	answer, err := r.to.admin.CreateTopic(ctx, int32(one.Partitions), int16(one.Replicas), configs, one.Name)
@@ -100,14 +101,14 @@ func (r *run) release(ctx context.Context, one *work) error {
 	}
 	if !r.wants(configsPart) { // The operator may have changed configs while the topic was held.
 		if now := r.to.configs(ctx, []string{one.Name})[one.Name]; now.err == nil {
-			one.own = withoutHold(now.own, &stateValue{Held: true, Saved: one.own})
+			one.own = withoutHold(now.Own, &stateValue{Held: true, Saved: one.own})
 		}
 	}
 	next, final := one.snapshot(), one.own
 	if r.wants(configsPart) {
-		next.Configs, final = one.Configs, merged(one.operatorConfigs(), one.Configs)
+		next.Configs, final = one.Configs, rules.Merged(r.destination(one).OperatorConfigs(), one.Configs)
 	}
-	if err := r.to.alter(ctx, one.Name, configChanges(merged(one.own, held), final)); err != nil {
+	if err := r.to.alter(ctx, one.Name, configChanges(rules.Merged(one.own, held), final)); err != nil {
 		return err
 	}
 	if !slices.ContainsFunc(one.parts, func(p part) bool { return p.writing }) {
@@ -130,7 +131,7 @@ func (w *work) snapshot() *stateValue {
 // configChanges returns the changes that turn the configs of a topic into the wanted ones.
 func configChanges(now, wanted map[string]string) []kadm.AlterConfig {
 	var changes []kadm.AlterConfig
-	for _, key := range slices.Sorted(maps.Keys(merged(now, wanted))) {
+	for _, key := range slices.Sorted(maps.Keys(rules.Merged(now, wanted))) {
 		value, stays := wanted[key]
 		_, isHeld := held[key] // The request that has set it may have failed.
 		if old, set := now[key]; !stays {

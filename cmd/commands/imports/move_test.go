@@ -145,7 +145,7 @@ func (s side) setDefaults(configs ...string) {
 }
 
 func (s side) own(topic string) map[string]string {
-	return s.configs(s.ctx, []string{topic})[topic].own
+	return s.configs(s.ctx, []string{topic})[topic].Own
 }
 
 // put writes records of an age to partition 0: "key=value", or "key" for a tombstone.

@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+	"github.com/chronik-go/chronik/actors/ops/mirror/rules"
 )
 
 // unruledAccess says who may use a resource that has no ACL.
@@ -53,7 +54,7 @@ func unruledAccessOf(configs []kadm.Config) unruledAccess {
 
 // warnOfOpenSource warns if clients may rely on access that no ACL grants, which the new cluster would deny.
 // Both clusters have an authorizer, and acls are those of the source.
-func (r *run) warnOfOpenSource(ctx context.Context, acls []permission) {
+func (r *run) warnOfOpenSource(ctx context.Context, acls []rules.ACL) {
 	const advice = "Unless the new cluster has access.open_unruled, only super users may use topics, groups " +
 		"and transactional ids that have no ACL: add ACLs before the clients move."
 	source := r.from.unruledAccess(ctx)
@@ -62,8 +63,8 @@ func (r *run) warnOfOpenSource(ctx context.Context, acls []permission) {
 	}
 	var names []string
 	for _, topic := range r.Topics {
-		if !slices.ContainsFunc(acls, func(p permission) bool {
-			return p.Kind == kmsg.ACLResourceTypeTopic && p.concerns(topic.Name)
+		if !slices.ContainsFunc(acls, func(p rules.ACL) bool {
+			return p.Kind == kmsg.ACLResourceTypeTopic && p.Concerns(topic.Name)
 		}) {
 			names = append(names, topic.Name)
 		}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+	"github.com/chronik-go/chronik/actors/ops/mirror/rules"
 	"github.com/chronik-go/chronik/cmd/commands/session"
 	"github.com/chronik-go/chronik/protocol"
 )
@@ -149,7 +150,7 @@ func (r *run) plan(ctx context.Context) (err error) {
 		if err != nil {
 			r.foreignTopics[name] = copy != nil && !imported
 			if imported {
-				err = withHoldHint(err, here[name].own, r.stateOf(copy))
+				err = withHoldHint(err, here[name].Own, r.stateOf(copy))
 			}
 			r.failTopic(&work{Name: name}, err)
 			continue
@@ -177,7 +178,7 @@ func (r *run) matchTopic(source, copy *log, there, here topicConfigs) (*work, er
 		known = r.stateOf(copy)
 	}
 	switch err := source.check(0); {
-	case there.effective[restorePending] != "" || here.effective[restorePending] != "":
+	case there.Effective[restorePending] != "" || here.Effective[restorePending] != "":
 		return nil, errors.New("a restore is still loading its records")
 	case err != nil:
 		return nil, err
@@ -195,8 +196,8 @@ func (r *run) matchTopic(source, copy *log, there, here topicConfigs) (*work, er
 	if err != nil {
 		return nil, err
 	}
-	if one.source, one.own = there, withoutHold(here.own, known); known != nil {
-		one.imported = merged(known.Configs)
+	if one.source, one.own = there, withoutHold(here.Own, known); known != nil {
+		one.imported = rules.Merged(known.Configs)
 	}
 	return one, nil
 }
@@ -224,7 +225,7 @@ func (r *run) planTopic(ctx context.Context, one *work, copy *log) error {
 
 // copyCompacts reports whether the copy was a compacted topic before this import.
 func (r *run) copyCompacts(one *work) bool {
-	return one.State != isNew && isCompacted(merged(r.defaults, one.own))
+	return one.State != isNew && isCompacted(rules.Merged(r.defaults, one.own))
 }
 
 // fitConfigs leaves out the configs that the new cluster does not take, and the topics that need them.
@@ -239,7 +240,7 @@ func (r *run) fitConfigs(ctx context.Context) (err error) {
 	r.ConfigsLeftOut, err = r.to.dropUnsupported(ctx, configs)
 	for _, out := range r.ConfigsLeftOut {
 		for _, one := range r.Topics {
-			if slices.Contains(recordConfigs, out.Key) && slices.Contains(out.Topics, one.Name) {
+			if rules.DecidesRecords(out.Key) && slices.Contains(out.Topics, one.Name) {
 				r.failTopic(one, fmt.Errorf("the new cluster does not take %s=%s: %s", out.Key, out.Value, out.Reason))
 			}
 		}
@@ -256,7 +257,7 @@ func (w *work) estimate(source *log, sizes map[topicPartition]int64) {
 		if !known {
 			return
 		}
-		if total += size; w.source.effective[tiered] != "true" {
+		if total += size; w.source.Effective[tiered] != "true" {
 			w.parts[i].size = &size
 		}
 	}
@@ -304,19 +305,19 @@ func (r *run) show(s *session.Session) error {
 	for _, problem := range r.Problems {
 		s.Note("Not copied: %s.", problem)
 	}
-	for _, one := range describeACLs(r.acls.remove) {
+	for _, one := range describeACLs(r.acls.Remove) {
 		s.Note("The source has revoked the ACL %q: it will be removed.", one)
 	}
-	for _, one := range describeACLs(r.acls.filtered) {
+	for _, one := range describeACLs(r.acls.Filtered) {
 		s.Note("The ACL %q is for topics that are not copied: it is left out.", one)
 	}
-	for _, problem := range r.acls.problems() {
+	for _, problem := range r.acls.Problems() {
 		s.Note("The import will be incomplete: %v.", problem)
 	}
-	if slices.ContainsFunc(r.acls.add, permission.namesGroup) {
+	if slices.ContainsFunc(r.acls.Add, rules.ACL.NamesGroup) {
 		s.Note("Some ACLs name groups, whose members are not copied: see role add.")
 	}
-	for _, one := range describeACLs(r.acls.foreign) {
+	for _, one := range describeACLs(r.acls.Foreign) {
 		s.Note("Only the new cluster has the ACL %q: it stays.", one)
 	}
 	if r.Unguarded {

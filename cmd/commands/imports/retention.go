@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/chronik-go/chronik/actors/ops/mirror/rules"
 )
 
 const unlimited = math.MaxInt64
@@ -24,7 +26,7 @@ func limit(configs map[string]string, key string) int64 {
 func isCompacted(configs map[string]string) bool { return strings.Contains(configs[policy], "compact") }
 
 // mayCompact reports whether the source compacts the topic, or does not tell its configs.
-func (w *work) mayCompact() bool { return w.source.err != nil || isCompacted(w.source.effective) }
+func (w *work) mayCompact() bool { return w.source.err != nil || isCompacted(w.source.Effective) }
 
 // exceeds reports whether the partition of the source may be larger than retention.bytes.
 func (p *part) exceeds(bytes int64) bool {
@@ -35,7 +37,7 @@ func (p *part) exceeds(bytes int64) bool {
 // cluster would at once delete records that the source keeps. A limit that the operator has set for the
 // topic, or that no record has reached yet, gets a note.
 func (r *run) checkRetention(ctx context.Context, one *work) error {
-	here, there := merged(r.defaults, one.own), one.source.effective
+	here, there := rules.Merged(r.defaults, one.own), one.source.Effective
 	for _, key := range []string{policy, retentionTime, retentionBytes} {
 		stricter := limit(here, key) < limit(there, key)
 		if key == policy {
@@ -44,7 +46,7 @@ func (r *run) checkRetention(ctx context.Context, one *work) error {
 		if !stricter {
 			continue
 		}
-		if _, chosen := one.operatorConfigs()[key]; !chosen {
+		if _, chosen := r.destination(one).OperatorConfigs()[key]; !chosen {
 			if reached, err := r.reaches(ctx, one, key, limit(here, key)); err != nil {
 				return err
 			} else if reached {
@@ -77,8 +79,8 @@ func (r *run) reaches(ctx context.Context, one *work, key string, limit int64) (
 // checkStart refuses a copy that has lost its first records while the source keeps them. Retention deletes
 // whole segments, which differ between the clusters, so records that are past retention do not count.
 func (r *run) checkStart(ctx context.Context, one *work, copy *log) error {
-	age, bytes := limit(one.source.effective, retentionTime), limit(one.source.effective, retentionBytes)
-	if here := merged(r.defaults, one.own); !r.wants(configsPart) {
+	age, bytes := limit(one.source.Effective, retentionTime), limit(one.source.Effective, retentionBytes)
+	if here := rules.Merged(r.defaults, one.own); !r.wants(configsPart) {
 		age, bytes = min(age, limit(here, retentionTime)), min(bytes, limit(here, retentionBytes))
 	}
 	for i, here := range copy.spans {

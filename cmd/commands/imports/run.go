@@ -111,7 +111,7 @@ func (r *run) failTopic(one *work, err error) {
 
 // active returns the topics that have not failed.
 func (r *run) active() []*work {
-	return filter(r.Topics, func(one *work) bool { return !one.failed() })
+	return rules.Filter(r.Topics, func(one *work) bool { return !one.failed() })
 }
 
 // prepare makes the topics ready for records.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+	"github.com/chronik-go/chronik/actors/ops/mirror/rules"
 	"github.com/chronik-go/chronik/actors/registry"
 	"github.com/chronik-go/chronik/actors/registry/catalog"
 	"github.com/chronik-go/chronik/actors/registry/idgaps"
@@ -34,7 +35,7 @@ func (r *run) planSchemaIDs(ctx context.Context) error {
 	if slices.ContainsFunc(r.Topics, isSchemas) { // The new registry has nothing but a copy.
 		return ctx.Err() // Copying the topic reports why it cannot be read.
 	}
-	isWaived := matches(registry.Topic, r.command.Except...)
+	isWaived := !rules.Select(nil, r.command.Except).Selects(registry.Topic)
 	var own *catalog.Catalog
 	if source != nil {
 		own, err = r.to.readSchemas(ctx)

@@ -17,40 +17,20 @@ import (
 
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+	"github.com/chronik-go/chronik/actors/ops/mirror/rules"
 	"github.com/chronik-go/chronik/cmd/commands/session"
 	"github.com/chronik-go/chronik/protocol"
 )
 
-func TestValuesOfOtherBrokersAreTranslated(t *testing.T) {
-	const most = "9223372036854775807"
-	for reported, want := range map[string]string{
-		"delete.retention.ms=-1": most, "delete.retention.ms=0": "0", "segment.ms=-1": most, "segment.ms=0": "1",
-		"min.cleanable.dirty.ratio=-1": "0", "cleanup.policy=none": "", "cleanup.policy=delete,delete": "delete",
-		"cleanup.policy=Compact, delete": "compact,delete", "compression.type=none": "producer",
-		"segment.bytes=14": "1048576", "segment.bytes=4294967296": "2147483647", "segment.index.bytes=0": "4",
-		"max.message.bytes=4294967295": "2147483647", "retention.ms=-3600000": "-1", "retention.bytes=-2": "-1",
-		"retention.bytes=18446744073709551615": most, "max.compaction.lag.ms=9223372036854": "9223372036854",
-		"max.compaction.lag.ms=-1": most, "flush.messages=0": "1", "local.retention.ms=-2": "-2",
-	} {
-		key, value, _ := strings.Cut(reported, "=")
-		got := translateValue(key, value)
-		if reason := kafkaconfig.Topic.Lookup(key).Check(got); got != want || reason != "" {
-			t.Errorf("%s: got %q (%s), want %q", reported, got, reason, want)
-		}
-	}
-}
-
-func TestTheOldLimitOfTimestampsBecomesTwo(t *testing.T) {
-	source := topicConfigs{merged(), merged(), merged(), nil}
-	for key, value := range map[string]string{timestampDifference: "5000", timestampAfter: "7", "segment.ms": "-1"} {
-		source.add(&kadm.Config{Key: key, Value: &value, Source: kmsg.ConfigSourceDynamicTopicConfig})
-	}
+func TestTranslationsAreNoted(t *testing.T) {
+	source := topicConfigs{Configs: rules.ConfigsOf([]kmsg.DescribeConfigsResponseResourceConfig{
+		{Name: "segment.ms", Value: new("-1"), Source: kmsg.ConfigSourceDynamicTopicConfig},
+	})}
 	r, topic, m := &run{}, &work{Name: "a", source: source}, move{T: t}
 	translated := translateConfigs(map[string]topicConfigs{"a": source})
 	topic.Configs, r.Topics = r.wantedConfigs(topic), []*work{topic}
 	r.noteTranslations(translated)
-	m.equal(topic.Configs,
-		"map[message.timestamp.after.max.ms:7 message.timestamp.before.max.ms:5000 segment.ms:9223372036854775807]")
+	m.equal(topic.Configs, "map[segment.ms:9223372036854775807]")
 	m.equal(r.Notes, "[The source's segment.ms=-1 becomes segment.ms=9223372036854775807 for a.]")
 }
 
@@ -103,9 +83,10 @@ func TestAClusterThatCannotCreateCopiesIsRefused(t *testing.T) {
 		}
 	})
 	testMove(t, func(m move) {
-		m.to.must(m.to.createACLs(m.to.ctx, []permission{{
-			kmsg.ACLResourceTypeCluster, "kafka-cluster", kmsg.ACLResourcePatternTypeLiteral, "User:ANONYMOUS", "*",
-			kmsg.ACLOperationCreate, kmsg.ACLPermissionTypeAllow,
+		m.to.must(m.to.createACLs(m.to.ctx, []rules.ACL{{
+			Kind: kmsg.ACLResourceTypeCluster, Name: "kafka-cluster", Pattern: kmsg.ACLResourcePatternTypeLiteral,
+			Principal: "User:ANONYMOUS", Host: "*",
+			Operation: kmsg.ACLOperationCreate, Effect: kmsg.ACLPermissionTypeAllow,
 		}}))
 		if err := m.to.checkCopies(m.to.ctx); !errors.Is(err, kerr.ClusterAuthorizationFailed) {
 			m.Errorf("got %v without ClusterAction, want a refusal", err)

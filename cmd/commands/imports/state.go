@@ -14,6 +14,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/ops/mirror/rules"
 	"github.com/chronik-go/chronik/internal/logreader"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
@@ -30,10 +31,10 @@ const (
 
 // stateKey is the key of a record in StateTopic. It names a topic, a group in a topic, or an ACL.
 type stateKey struct {
-	Source string     `json:"source"` // The id of the source cluster.
-	Topic  string     `json:"topic,omitempty"`
-	Group  string     `json:"group,omitempty"`
-	ACL    permission `json:"acl,omitzero"`
+	Source string    `json:"source"` // The id of the source cluster.
+	Topic  string    `json:"topic,omitempty"`
+	Group  string    `json:"group,omitempty"`
+	ACL    rules.ACL `json:"acl,omitzero"`
 }
 
 // stateValue is the value of a record in StateTopic.

@@ -19,12 +19,12 @@ func TestAWriterOfAllTopicsCannotHaveADENYRemoved(t *testing.T) {
 	testMove(t, func(m move) {
 		m.from.create("salaries")
 		m.imports(Command{})
-		rules := aclsOf("+* +* -salaries")
-		rules[1].Operation = kmsg.ACLOperationWrite
-		m.to.must(m.to.createACLs(m.to.ctx, rules))
+		all := aclsOf("+* +* -salaries")
+		all[1].Operation = kmsg.ACLOperationWrite
+		m.to.must(m.to.createACLs(m.to.ctx, all))
 		source, err := m.from.admin.BrokerMetadata(m.to.ctx)
 		m.from.must(err)
-		forged, err := encodeState(stateKey{Source: source.Cluster, ACL: rules[2]}, &stateValue{Created: true})
+		forged, err := encodeState(stateKey{Source: source.Cluster, ACL: all[2]}, &stateValue{Created: true})
 		m.to.must(err)
 
 		users, err := m.to.admin.AlterUserSCRAMs(m.to.ctx, nil,
@@ -38,7 +38,7 @@ func TestAWriterOfAllTopicsCannotHaveADENYRemoved(t *testing.T) {
 			m.Errorf("got %v, want the write refused", err)
 		}
 		m.imports(Command{})
-		m.hasACLs(rules)
+		m.hasACLs(all)
 	}, func(c *config.Config) {
 		c.Listeners = []config.Listener{{Name: "apps", Bind: apps, SASL: []string{config.ScramSHA256}}}
 	})
@@ -50,6 +50,6 @@ func TestStateThatWritersCouldForgeRemovesNoACL(t *testing.T) {
 		r.state[r.aclKey(rule)] = &stateValue{Created: true}
 	}
 	plan := r.compareACLs(nil, all)
-	m.equal(plan.remove, "[]")
-	m.equal(len(plan.revoked), "2")
+	m.equal(plan.Remove, "[]")
+	m.equal(len(plan.Revoked), "2")
 }
