@@ -56,8 +56,8 @@ func (a *Actor) findProblem() problem {
 	case len(a.topic.Partitions) > 1:
 		return topicProblem("has %d partitions and must have one; %s", len(a.topic.Partitions), restore)
 	case !a.isCompacted():
-		return topicProblem("must have cleanup.policy=compact; wait for a running import or repeat an " +
-			"interrupted import, and set that config yourself only if the topic is complete")
+		return topicProblem("must have cleanup.policy=compact; set that config if the topic is complete, " +
+			"and otherwise import it again")
 	case log.readErr != nil:
 		return topicProblem("cannot be read (%v); if that lasts, %s", log.readErr, restore)
 	case log.oldest.reason != "":

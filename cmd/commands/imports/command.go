@@ -205,7 +205,8 @@ func (r *run) releaseRest(s *session.Session) {
 		}
 	}
 	if len(names) > 0 {
-		s.Note("Retention and compaction may be off for %s until an import has ended.", few(names))
+		s.Note("%s may be read-only, without retention and compaction, until an import has ended. To end that "+
+			"now, run %s.", few(names), howToRelease("TOPIC"))
 	}
 }
 

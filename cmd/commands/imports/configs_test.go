@@ -72,7 +72,7 @@ func TestWithoutConfigsKeepsThoseOfTheOperator(t *testing.T) {
 
 		m.begin(withoutConfigs)
 		m.begin(withoutConfigs)
-		m.equal(isHeld(m.to.own("a")), "true")
+		m.equal(m.to.isHeld("a"), "true")
 		m.to.set("a", "max.message.bytes=6000")
 		m.imports(withoutConfigs)
 		m.equal(m.to.own("a"), "map[cleanup.policy:compact max.message.bytes:6000 retention.ms:-1]")

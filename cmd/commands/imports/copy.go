@@ -179,7 +179,7 @@ func (c *copier) trim(ctx context.Context, partition topicPartition, start proto
 	err = retry(ctx, func() error {
 		answers, err := c.to.admin.DeleteRecords(ctx, offsets)
 		if err = errors.Join(err, answers.Error()); errors.Is(err, kerr.PolicyViolation) {
-			return errors.New("the leader still has the topic as compacted")
+			return errors.New("the leader does not know that the topic is being imported")
 		}
 		return err
 	})

@@ -8,7 +8,8 @@
 //	cluster.go          sends requests to partition leaders, with retries
 //	state.go            records in the new cluster what imports have created there
 //	recognize.go        decides whether an existing topic is a copy
-//	hold.go             suspends retention and compaction while a topic is copied
+//	hold.go             gives a topic the phase image.Importing while it is copied
+//	swapped_configs.go  repairs the configs that a killed import of an older version has left
 //	retention.go        finds records that the new cluster would delete, or has deleted, too early
 //	copy.go             copies one partition
 //	compare.go          reads both logs for their comparison

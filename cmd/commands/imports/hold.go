@@ -7,86 +7,86 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/chronik-go/chronik/actors/adminclient/ops"
+	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/actors/ops/mirror/rules"
 	"github.com/chronik-go/chronik/actors/registry"
 )
 
-// held are the temporary configs of a topic while it is copied. They suspend retention and compaction until
-// the records are compared, and raise the message size limit for batches that the source has accepted.
-var held = map[string]string{
-	policy: "delete", retentionTime: "-1", retentionBytes: "-1", maxMessageBytes: "104857600",
+// An import holds a topic by giving it the phase image.Importing. The topic then refuses producers, takes
+// batches of any size, and neither deletes nor compacts records before they are compared.
+var (
+	importing    = image.Copy{Phase: image.Importing}.String()
+	beginImport  = kadm.AlterConfig{Name: image.CopyConfig, Value: &importing}
+	finishImport = kadm.AlterConfig{Name: image.CopyConfig, Op: kadm.DeleteConfig}
+)
+
+// copyState returns the state that an import or a mirror has given the topic, or nil.
+func (t topicConfigs) copyState() *image.Copy {
+	state, _ := image.ParseCopy(t.Effective[image.CopyConfig]) // The cluster refuses to change an unknown one.
+	return state
 }
 
-// withoutHold returns the configs that a topic would have if no import had held it. A config that somebody
-// has changed since then keeps its new value. known is nil if no import has recorded anything of the topic.
-func withoutHold(own map[string]string, known *stateValue) map[string]string {
-	if known == nil {
-		known = &stateValue{Held: isHeld(own)}
+// checkPhase refuses a topic of the new cluster that belongs to a mirror.
+func (t topicConfigs) checkPhase() error {
+	switch state := t.copyState(); {
+	case state.Follows():
+		return fmt.Errorf("the new cluster's topic follows the mirror %s: leave it out with --except", state.Mirror)
+	case state.Is(image.Sealed):
+		return errors.New("the new cluster's topic is sealed, since a standby cluster takes it over: " +
+			"leave it out with --except")
 	}
-	configs := rules.Merged(own)
-	for key, value := range held {
-		if !known.Held || own[key] != value {
-			continue
-		}
-		delete(configs, key)
-		if saved, set := known.Saved[key]; set {
-			configs[key] = saved
-		}
-	}
-	return configs
+	return nil
 }
 
-// isHeld reports whether a topic has all of the held configs.
-func isHeld(configs map[string]string) bool { return maps.Equal(configs, rules.Merged(configs, held)) }
-
-// withHoldHint adds to the refusal of a topic that it keeps the held configs of a killed import, if it does.
-func withHoldHint(refusal error, own map[string]string, known *stateValue) error {
-	if !known.Held || !isHeld(own) {
-		return refusal
+// withHoldHint adds to the refusal of a topic what a killed import has left of its hold, if anything.
+func withHoldHint(refusal error, topic string, here topicConfigs, known *stateValue) error {
+	if here.copyState().Is(image.Importing) {
+		return fmt.Errorf("%w. An unfinished import has left it read-only; if you keep the copy, run %s",
+			refusal, howToRelease(topic))
 	}
-	var before []string
-	for _, key := range slices.Sorted(maps.Keys(held)) {
-		before = append(before, key+"="+cmp.Or(known.Saved[key], "(default)"))
-	}
-	return fmt.Errorf("%w. An interrupted import has left its retention and compaction off; if you keep the "+
-		"copy, set %s", refusal, strings.Join(before, ", "))
+	return withSwapHint(refusal, here.Own, known)
 }
 
-// hold gives a topic the held configs, and creates it if necessary. It saves the configs that it replaces
-// first, so the next import can put them back if this one is killed.
-func (r *run) hold(ctx context.Context, one *work) error {
-	if one.State == isNew {
-		if err := r.create(ctx, one); err != nil {
-			return err
-		}
+func howToRelease(topic string) string {
+	return fmt.Sprintf("chronik-server topic set %s --reset %s", topic, image.CopyConfig)
+}
+
+// hold gives a topic the phase image.Importing, and creates it if necessary. Swapped configs are put back
+// along with that, and so before the state forgets them.
+func (r *run) hold(ctx context.Context, topic *work) (err error) {
+	if topic.State == isNew {
+		err = r.create(ctx, topic)
+		topic.held = err == nil
+	} else {
+		topic.held = true // A request that fails may have been applied.
+		err = r.to.changePhase(ctx, topic.Name, append(configChanges(topic.own, topic.found), beginImport))
 	}
-	next := one.snapshot()
-	next.Held, next.Saved, next.Configs = true, one.own, rules.Merged(one.Configs, one.imported)
-	if err := r.save(ctx, state{r.topicKey(one.Name): next}); err != nil {
+	if err != nil {
 		return err
 	}
-	if one.held = true; one.State == isNew {
-		return nil
-	}
-	return r.to.alter(ctx, one.Name, configChanges(nil, held))
+	topic.found = topic.own
+	next := topic.snapshot()
+	next.Configs = rules.Merged(topic.Configs, topic.imported)
+	return r.save(ctx, state{r.topicKey(topic.Name): next})
 }
 
-func (r *run) create(ctx context.Context, one *work) error {
-	configs := map[string]*string{kafkaconfig.CopyOf: new(one.original.String())}
-	for key, value := range rules.Merged(one.Configs, held) {
+func (r *run) create(ctx context.Context, topic *work) error {
+	configs := map[string]*string{kafkaconfig.CopyOf: new(topic.original.String()), image.CopyConfig: &importing}
+	for key, value := range topic.Configs {
 		configs[key] = &value
 	}
-	answer, err := r.to.admin.CreateTopic(ctx, int32(one.Partitions), int16(one.Replicas), configs, one.Name)
+	partitions, replicas := int32(topic.Partitions), int16(topic.Replicas)
+	answer, err := r.to.admin.CreateTopic(ctx, partitions, replicas, configs, topic.Name)
 	if err != nil {
-		return fmt.Errorf("%s, topic %s: %w", r.to.role, one.Name, ops.Refused(err, answer.ErrMessage))
+		return fmt.Errorf("%s, topic %s: %w", r.to.role, topic.Name, ops.Refused(err, answer.ErrMessage))
 	}
-	one.copyID, one.own = idText(answer.ID), one.Configs
+	topic.copyID, topic.own = idText(answer.ID), topic.Configs
 	return nil
 }
 
@@ -94,29 +94,25 @@ func (r *run) create(ctx context.Context, one *work) error {
 // writes to a held topic. Otherwise it would give out the ids of the missing schemas again.
 var errRegistryIncomplete = errors.New("the schema registry is not ready until an import has succeeded")
 
-// release gives a held topic the configs that it keeps, and records how far it was copied.
-func (r *run) release(ctx context.Context, one *work) error {
-	if one.Name == registry.Topic && !r.schemasCopied {
+// release makes a held topic writable, gives it its final configs, and records how far it was copied.
+func (r *run) release(ctx context.Context, topic *work) error {
+	if topic.Name == registry.Topic && !r.schemasCopied {
 		return errRegistryIncomplete
 	}
-	if !r.wants(configsPart) { // The operator may have changed configs while the topic was held.
-		if now := r.to.configs(ctx, []string{one.Name})[one.Name]; now.err == nil {
-			one.own = withoutHold(now.Own, &stateValue{Held: true, Saved: one.own})
-		}
-	}
-	next, final := one.snapshot(), one.own
+	next, final := topic.snapshot(), topic.own
 	if r.wants(configsPart) {
-		next.Configs, final = one.Configs, rules.Merged(r.destination(one).OperatorConfigs(), one.Configs)
+		next.Configs, final = topic.Configs, rules.Merged(r.destination(topic).OperatorConfigs(), topic.Configs)
 	}
-	if err := r.to.alter(ctx, one.Name, configChanges(rules.Merged(one.own, held), final)); err != nil {
+	changes := append(configChanges(final, topic.found, topic.own), finishImport)
+	if err := r.to.changePhase(ctx, topic.Name, changes); err != nil {
 		return err
 	}
-	if !slices.ContainsFunc(one.parts, func(p part) bool { return p.writing }) {
-		for _, p := range one.parts {
+	if !slices.ContainsFunc(topic.parts, func(p part) bool { return p.writing }) {
+		for _, p := range topic.parts {
 			next.Ends = append(next.Ends, p.end)
 		}
 	}
-	return r.save(ctx, state{r.topicKey(one.Name): next})
+	return r.save(ctx, state{r.topicKey(topic.Name): next})
 }
 
 // snapshot returns the state of a topic that is recorded both before and after it is copied.
@@ -128,15 +124,38 @@ func (w *work) snapshot() *stateValue {
 	return value
 }
 
-// configChanges returns the changes that turn the configs of a topic into the wanted ones.
-func configChanges(now, wanted map[string]string) []kadm.AlterConfig {
+// changePhase makes changes that begin or end an import, unless a mirror has taken the topic since the plan.
+// It looks first, because deleting image.CopyConfig would also open a sealed topic.
+func (c *cluster) changePhase(ctx context.Context, topic string, changes []kadm.AlterConfig) error {
+	var outcome error
+	err := retry(ctx, func() error {
+		now := c.configs(ctx, []string{topic})[topic]
+		if outcome = now.checkPhase(); outcome != nil {
+			return nil
+		}
+		outcome = c.alter(ctx, topic, changes)
+		if errors.Is(outcome, kerr.InvalidUpdateVersion) ||
+			now.err == nil && errors.Is(outcome, kerr.UnknownTopicOrPartition) {
+			// The node lacks the latest metadata. An error without a code is retried.
+			return errors.New(outcome.Error())
+		}
+		return nil
+	})
+	return cmp.Or(err, outcome)
+}
+
+// configChanges returns the changes that give a topic the wanted configs, whichever of the others it has.
+func configChanges(wanted map[string]string, others ...map[string]string) []kadm.AlterConfig {
 	var changes []kadm.AlterConfig
-	for _, key := range slices.Sorted(maps.Keys(rules.Merged(now, wanted))) {
+	for _, key := range slices.Sorted(maps.Keys(rules.Merged(wanted, rules.Merged(others...)))) {
 		value, stays := wanted[key]
-		_, isHeld := held[key] // The request that has set it may have failed.
-		if old, set := now[key]; !stays {
+		lacks := func(configs map[string]string) bool {
+			old, set := configs[key]
+			return !set || old != value
+		}
+		if !stays {
 			changes = append(changes, kadm.AlterConfig{Op: kadm.DeleteConfig, Name: key})
-		} else if !set || old != value || isHeld {
+		} else if slices.ContainsFunc(others, lacks) {
 			changes = append(changes, kadm.AlterConfig{Name: key, Value: &value})
 		}
 	}

@@ -31,7 +31,8 @@ type work struct {
 	sourceID, copyID string
 	original         kafkaconfig.Original
 	source           topicConfigs
-	own              map[string]string // the configs that are set for the copy, apart from the held ones
+	found            map[string]string // the configs that are set for the copy
+	own              map[string]string // the same, with those put back that an older import has swapped
 	imported         map[string]string // the configs that earlier imports have set
 	held             bool              // this import has to release the topic
 }
@@ -149,8 +150,8 @@ func (r *run) plan(ctx context.Context) (err error) {
 		}
 		if err != nil {
 			r.foreignTopics[name] = copy != nil && !imported
-			if imported {
-				err = withHoldHint(err, here[name].Own, r.stateOf(copy))
+			if copy != nil {
+				err = withHoldHint(err, name, here[name], r.stateOf(copy))
 			}
 			r.failTopic(&work{Name: name}, err)
 			continue
@@ -180,6 +181,8 @@ func (r *run) matchTopic(source, copy *log, there, here topicConfigs) (*work, er
 	switch err := source.check(0); {
 	case there.Effective[restorePending] != "" || here.Effective[restorePending] != "":
 		return nil, errors.New("a restore is still loading its records")
+	case here.checkPhase() != nil:
+		return nil, here.checkPhase()
 	case err != nil:
 		return nil, err
 	case copy != nil && copy.err != nil:
@@ -196,7 +199,7 @@ func (r *run) matchTopic(source, copy *log, there, here topicConfigs) (*work, er
 	if err != nil {
 		return nil, err
 	}
-	if one.source, one.own = there, withoutHold(here.Own, known); known != nil {
+	if one.source, one.found, one.own = there, here.Own, withoutSwap(here.Own, known); known != nil {
 		one.imported = rules.Merged(known.Configs)
 	}
 	return one, nil

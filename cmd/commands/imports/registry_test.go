@@ -7,9 +7,9 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/sr"
 
+	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/chroniktest"
 	"github.com/chronik-go/chronik/cmd/commands/session"
 )
@@ -23,7 +23,7 @@ func TestAnIncompleteRegistryGivesOutNoID(t *testing.T) {
 		interrupted := m.begin(Command{})
 		interrupted.releaseRest(session.New(session.World{Context: m.to.ctx, Stderr: &notes}, &session.Flags{}))
 		m.contains(notes.String(), "_schemas is incomplete")
-		m.contains(register(m.to, "string"), "refuses writes", "repeat an interrupted import")
+		m.contains(register(m.to, "string"), "refuses writes", "is being imported")
 		m.imports(Command{})
 
 		failed := m.begin(Command{})
@@ -74,8 +74,7 @@ func TestTheGapCoversTheIDsThatAnInterruptedImportHasNotCopied(t *testing.T) {
 
 		m := move{t, first.to, startRegistry(t)}
 		m.begin(Command{})
-		compact := []kadm.AlterConfig{{Name: "cleanup.policy", Value: new("compact")}}
-		m.to.must(errOf(m.to.admin.AlterTopicConfigs(m.to.ctx, compact, "_schemas")))
+		m.to.set("_schemas", image.CopyConfig)
 		m.equal(register(m.to, "string"), "200003 <nil>")
 	})
 }

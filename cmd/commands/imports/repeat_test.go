@@ -8,6 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/ops/mirror/rules"
 	"github.com/chronik-go/chronik/protocol/batch"
 )
@@ -50,10 +51,14 @@ func TestATopicThatCannotFollowIsNamedAndStopsNoOther(t *testing.T) {
 			m.from.put("a", 0, "x=0", "x=1")
 			m.from.cut("a", 1)
 		}, "created it again", "0:k=0"},
-		"written to":              {overwrite, "has written", "0:k=0 1:mine=1"},
-		"written to after a kill": {func(m move) { m.begin(Command{}); overwrite(m) }, "has written", "0:k=0 1:mine=1"},
-		"copy cut":                {func(m move) { m.to.cut("a", 1) }, "has lost the records", ""},
-		"copy replaced":           {func(m move) { m.to.remove("a"); m.to.create("a"); overwrite(m) }, "no copy", "0:mine=1"},
+		"written to": {overwrite, "has written", "0:k=0 1:mine=1"},
+		"written to after a kill": {func(m move) {
+			m.begin(Command{})
+			m.to.set("a", image.CopyConfig)
+			overwrite(m)
+		}, "has written", "0:k=0 1:mine=1"},
+		"copy cut":      {func(m move) { m.to.cut("a", 1) }, "has lost the records", ""},
+		"copy replaced": {func(m move) { m.to.remove("a"); m.to.create("a"); overwrite(m) }, "no copy", "0:mine=1"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			testMove(t, func(m move) {
@@ -204,14 +209,5 @@ func TestANamedTopicThatBothClustersHaveDeletedIsNotSkipped(t *testing.T) {
 		m.to.remove("a")
 		m.imports(Command{Topics: []string{"a", "b"}}, `"a"`, "has deleted")
 		m.imports(Command{})
-	})
-}
-
-func TestARefusedTopicThatAKilledImportHasHeldIsNamed(t *testing.T) {
-	testMove(t, func(m move) {
-		m.from.create("a", "cleanup.policy=compact")
-		m.begin(Command{})
-		m.from.remove("a")
-		m.imports(Command{}, "has deleted", "retention and compaction", "cleanup.policy=compact")
 	})
 }

@@ -82,7 +82,7 @@ const (
 	openTxnTimeout      = 75 * time.Second
 	openTxnSilence      = 3 * time.Second // A longer wait is explained to the user.
 	openTxnPollInterval = 500 * time.Millisecond
-	// releaseTimeout is how long an interrupted import tries to give topics their configs back.
+	// releaseTimeout is how long an interrupted import tries to make its topics writable.
 	releaseTimeout = 3 * time.Second
 )
 
@@ -309,7 +309,7 @@ func (r *run) short(goals map[topicPartition]protocol.Offset) []string {
 	return open
 }
 
-// releaseAll gives the held topics their configs, the failed ones too.
+// releaseAll releases the held topics, the failed ones too.
 func (r *run) releaseAll(ctx context.Context) {
 	for _, one := range r.Topics {
 		if one.held {

@@ -18,10 +18,12 @@ var errOlderNode = errors.New("the new cluster is no Chronik, or one of its node
 	"has yet to join. It would reuse the producer ids and leader epochs of the source: upgrade and start all " +
 	"nodes first. Nothing was copied")
 
-// checkCopies makes sure that the cluster can create a topic as a copy. All its nodes then also give out
-// producer ids that no other cluster has.
+// checkCopies makes sure that the cluster can create a topic as a copy, and hold it. All its nodes then also
+// give out producer ids that no other cluster has.
 func (c *cluster) checkCopies(ctx context.Context) error {
-	name, configs := trialName(), map[string]*string{kafkaconfig.CopyOf: new(kafkaconfig.Original{}.String())}
+	name, configs := trialName(), map[string]*string{
+		kafkaconfig.CopyOf: new(kafkaconfig.Original{}.String()), image.CopyConfig: &importing,
+	}
 	answers, err := c.admin.ValidateCreateTopics(ctx, 1, 1, configs, name)
 	switch err = cmp.Or(err, ops.Refused(answers[name].Err, answers[name].ErrMessage)); {
 	case errors.Is(err, kerr.InvalidConfig):

@@ -46,7 +46,8 @@ type stateValue struct {
 	CopyID   string `json:"copy_id,omitempty"`
 	// Configs are the topic configs that an import has set.
 	Configs map[string]string `json:"configs,omitempty"`
-	// Held says that the topic may have the held configs, and Saved has its configs from before that.
+	// Held says that the topic may have the swapped configs, and Saved has its configs from before that. Only
+	// versions up to 0.3.0 write them.
 	Held  bool              `json:"held,omitempty"`
 	Saved map[string]string `json:"saved,omitempty"`
 	// Compared has the offset of each partition up to which the copy needs no further comparison.
@@ -121,7 +122,7 @@ func (s state) decode(record batch.Record) error {
 // createStateTopic creates StateTopic unless it exists. It leaves none in a cluster that takes no copies.
 func (r *run) createStateTopic(ctx context.Context) error {
 	configs := map[string]*string{
-		policy: new("compact"), minISR: new("1"), maxMessageBytes: new(held[maxMessageBytes]),
+		policy: new("compact"), minISR: new("1"), maxMessageBytes: new("104857600"),
 		"segment.bytes": new("16777216"),
 	}
 	answer, err := r.to.admin.CreateTopic(ctx, 1, int16(min(r.nodes, stateReplicas)), configs, StateTopic)

@@ -71,9 +71,16 @@ func TestImportingTopics(t *testing.T) {
 		t.Errorf("got %.300s, want %.300s", got, want)
 	}
 	for topic, want := range map[string]string{"imported-orders": "2592000000 (30d 0h)", "imported-empty": "compact"} {
-		if got := chronik(t, "topic", "show", topic, "-s", target).succeeds(t); !strings.Contains(got, want) || strings.Contains(got, "104857600") {
+		if got := chronik(t, "topic", "show", topic, "-s", target).succeeds(t); !strings.Contains(got, want) || strings.Contains(got, "internal.copy") {
 			t.Errorf("got %s, want %s in it", got, want)
 		}
+	}
+
+	// A killed import leaves the topic read-only, and the operator can end that.
+	chronik(t, "topic", "set", "imported-empty", `internal.copy={"phase":"importing"}`, "-s", target).succeeds(t)
+	chronik(t, "topic", "set", "imported-empty", "--reset", "internal.copy", "-s", target).succeeds(t)
+	if got := chronik(t, "topic", "show", "imported-empty", "-s", target).succeeds(t); strings.Contains(got, "importing") {
+		t.Errorf("got %s, want a writable topic", got)
 	}
 
 	produced(t, "imported-orders", 50)

@@ -11,7 +11,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 )
 
-// clusterLocal are the configs that name nodes, backups or states of their own cluster. They are never copied.
+// clusterLocal are the configs that name nodes, backups or states of their own cluster. None is copied.
 var clusterLocal = []string{
 	"leader.replication.throttled.replicas", "follower.replication.throttled.replicas",
 	kafkaconfig.RemoteRestored, kafkaconfig.RestorePending, image.CopyConfig,

@@ -14,7 +14,8 @@ import (
 const MaxStaleKeys = 1 << 20
 
 // KeyComparison compares the logs of a compacted partition, and also finds a key that the source has deleted
-// and that has a value in the copy. Nothing repairs that: a tombstone would take the offset of a later record.
+// and that has a value in the copy. Nothing repairs that: a tombstone would take the offset of a later
+// record.
 type KeyComparison struct {
 	// Begin returns a new comparison of the same offsets for each pass.
 	Begin func() *Comparison

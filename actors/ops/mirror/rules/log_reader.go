@@ -12,7 +12,8 @@ import (
 // Fetch reads a partition from an offset on, with the isolation level read_committed. next is the offset at
 // which the log continues. If that is later than from, the records before it were deleted, and none come.
 type Fetch = func(from protocol.Offset) (
-	records []byte, aborted []kmsg.FetchResponseTopicPartitionAbortedTransaction, next protocol.Offset, err error,
+	records []byte, aborted []kmsg.FetchResponseTopicPartitionAbortedTransaction,
+	next protocol.Offset, err error,
 )
 
 // LogReader iterates over the committed records of a partition.
