@@ -9,8 +9,8 @@
 //   - eventstore: a persistence provider for protoactor-go that keeps events and snapshots in Kafka topics
 //   - console: the web console, its record search, and a day of time series and events (history)
 //   - adminclient: the operations that the command line and the console share
-//   - ops: the HTTP APIs (admin, registry), backup and restore, topic and lag metrics (exporter), and the
-//     repair, drain and balance of a cluster (reconciler)
+//   - ops: the HTTP APIs (admin, registry), backup and restore, mirrors, topic and lag metrics (exporter),
+//     and the repair, drain and balance of a cluster (reconciler)
 //   - kafkaclient: the producer, consumer groups and workers of an application
 //   - local: requests from actors of the same process
 //   - frontend: sockets, request ordering and backpressure (listener, conn), and Kafka connections from this
@@ -79,6 +79,11 @@
 //	├─ recall                  remote fetch: downloads tiered records into a cache
 //	├─ tier                    uploads segments to the bucket, and deletes local and expired segments
 //	├─ backup                  writes backups to the bucket, and restores from them
+//	├─ mirrors                 brings the partitions led here to the copy state of their topics
+//	│  ├─ mirror-<name>        gives the partitions of one mirror to its fetchers
+//	│  │  ├─ fetcher-<n>       copies records from one broker of the source
+//	│  │  └─ sync              on the controller: copies topics, ACLs and offsets, and promotes
+//	│  └─ operation-<n>        carries out one request, such as mirror add
 //	├─ registry                schema registry: follows the topic _schemas, and appends to it
 //	├─ registrylog             serves this node's replica of _schemas to the registries of all nodes
 //	├─ registryhttp            HTTP listener of the schema registry
@@ -140,6 +145,9 @@
 //	"recall" (remote fetch)    It is restarted. Fetches of tiered records fail and are retried.
 //	tier                       It is restarted, and interrupted uploads start over.
 //	backup                     It is restarted and soon writes a backup. A restore has to be repeated.
+//	mirrors, mirror, fetcher   It is restarted, and its partitions are checked against the source again.
+//	"sync" of a mirror         It is restarted, and compares both clusters again.
+//	operation                  The command gets an error, and can be repeated.
 //	transactions, its child    It is restarted, and completes the transactions that the log shows as decided.
 //	raft                       It is restarted together with metadata and partitions.
 //	link, server               It is restarted with backoff. Queued messages are lost, as on a network.

@@ -57,7 +57,7 @@ func (r *resources) adminSpec() kit.Spec {
 		Log:      r.options.Log,
 	}
 	options.Settings, options.ChangeSetting = r.changer.Settings, r.changer.ChangeSetting
-	options.Expiring = r.changer.Expiring
+	options.Expiring, options.Mirrors = r.changer.Expiring, r.askMirrors
 	if r.options.Config.Admin.Faults {
 		options.RequestFaults = r.options.RequestFaults
 	}

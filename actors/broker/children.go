@@ -41,6 +41,7 @@ const (
 	nameTier         = "tier"
 	nameRemoteFetch  = "recall"
 	nameBackup       = "backup"
+	nameMirrors      = "mirrors"
 	nameRegistry     = "registry"
 	nameRegistryLog  = "registrylog"
 	nameRegistryHTTP = "registryhttp"
@@ -138,6 +139,7 @@ func (a *Actor) describeChildren() children {
 		// A simulation cannot have the goroutines of an HTTP server. No Kafka listener has a space in its name.
 		{name: nameRegistryHTTP, stop: 19, spec: r.registryHTTPSpec, start: afterElections,
 			only: func() bool { return hasRegistry() && r.options.Transport == nil }, drainAs: "schema registry"},
+		{name: nameMirrors, stop: 1, spec: r.mirrorsSpec, start: afterElections, service: link.ServiceMirrors},
 		{name: nameHistory, stop: 6, spec: r.historySpec, start: whenServing, only: r.keepsHistory},
 	}...)
 }

@@ -25,6 +25,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/interbroker"
 	"github.com/chronik-go/chronik/actors/metadata/policy"
 	"github.com/chronik-go/chronik/actors/ops/admin"
+	"github.com/chronik-go/chronik/actors/ops/mirror/progress"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/actors/partition/mover"
 	"github.com/chronik-go/chronik/actors/partition/refetch"
@@ -177,6 +178,8 @@ func (r *resources) prepare(c *kit.Context) (err error) {
 		Settings: r.connSettings(),
 		Faults:   r.options.RequestFaults,
 	}
+	r.report.Mirrors = &progress.Board{Env: r.shared.Env}
+	r.options.registry.MustRegister(r.report.Mirrors)
 	if err := r.secure(); err != nil {
 		return err
 	}

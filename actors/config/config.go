@@ -43,6 +43,7 @@ type Config struct {
 	Admin        Admin        `toml:"admin"`
 	Registry     Registry     `toml:"registry"`
 	Reconciler   Reconciler   `toml:"reconciler"`
+	Mirror       Mirror       `toml:"mirror"`
 	Kubernetes   Kubernetes   `toml:"kubernetes"`
 
 	ClientMetrics ClientMetrics `toml:"client_metrics"`

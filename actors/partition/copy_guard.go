@@ -122,6 +122,9 @@ func (p *Preparer) refuseProducer(b batch.Batch, phase image.CopyPhase) (applier
 func (p *Preparer) admitCopied(r *AppendCopied, phase image.CopyPhase) error {
 	switch {
 	case r.During == image.Following:
+		if r.Batch.Count() > 0 && r.Batch.LeaderEpoch() != p.copy.SourceEpoch {
+			return ErrSessionEnded // A busy group has dropped the NoteSource before it.
+		}
 		return p.checkSession(r.Session)
 	case r.During == phase, r.During == image.Importing && phase == image.Writable:
 		return nil

@@ -16,7 +16,7 @@ type AppendCopied struct {
 	// During is the only phase in which the partition takes the batch: image.Following, Restoring or Adopting.
 	// With image.Importing a writable partition takes it too.
 	During  image.CopyPhase
-	Session uint64 // from Followed, with image.Following
+	Session uint64 // from Followed, with image.Following; the batch then has CopyState.SourceEpoch
 }
 
 // Follow is the request of a group.Propose with which a fetcher takes a following partition over. It ends
@@ -30,6 +30,7 @@ type Followed struct {
 	Session    uint64
 	Start, End protocol.Offset
 	State      CopyState
+	Open       []OpenTransaction
 }
 
 // NoteSource is the request of a group.Propose that records what a fetcher has learnt. Its result is
@@ -38,6 +39,7 @@ type NoteSource struct {
 	Session   uint64
 	Epoch     *protocol.LeaderEpoch // of the batches that follow
 	CurrentAt int64
+	EmptyAt   int64
 	Failure   string // why the partition cannot follow; it says what to do
 }
 

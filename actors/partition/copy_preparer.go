@@ -23,6 +23,9 @@ func (p *Preparer) prepareFollow() applier.Prepared {
 	p.sessions++
 	p.session = uint64(p.epoch)<<32 | uint64(p.sessions)
 	followed := Followed{Session: p.session, Start: p.start, End: p.next, State: p.copy}
+	p.producers.EachTransaction(func(producer int64, first protocol.Offset) {
+		followed.Open = append(followed.Open, OpenTransaction{producer, first})
+	})
 	return applier.Prepared{Answer: followed, Wait: true}
 }
 
@@ -38,7 +41,8 @@ func (p *Preparer) prepareNoteSource(r NoteSource) applier.Prepared {
 		return applier.Prepared{Err: err}
 	}
 	state := p.copy
-	if state.CurrentAt = max(state.CurrentAt, r.CurrentAt); r.Epoch != nil {
+	state.CurrentAt, state.EmptyAt = max(state.CurrentAt, r.CurrentAt), max(state.EmptyAt, r.EmptyAt)
+	if r.Epoch != nil {
 		state.SourceEpoch = *r.Epoch
 	}
 	if r.Failure != "" {
@@ -74,7 +78,7 @@ func (p *Preparer) prepareApproach(r ApproachCopy) applier.Prepared {
 		p.becomeFollowing(&state, &r)
 	case state.follows():
 		state.Phase, state.Failure, state.Fork = image.Aborting, "", p.fork(r.SourceEnd)
-		state.CurrentAt = max(state.CurrentAt, r.CurrentAt)
+		state.Fork.CurrentAt = max(state.CurrentAt, r.CurrentAt)
 		if r.Target.Is(image.Sealed) {
 			state.Since-- // The partition is sealed once it is writable.
 		}

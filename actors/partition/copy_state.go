@@ -39,8 +39,10 @@ type CopyState struct {
 	SourceEpoch protocol.LeaderEpoch `json:"source_epoch,omitempty"`
 	Last        Fingerprint          `json:"last,omitzero"`
 	// CurrentAt is a time, in Unix milliseconds, at which the source had nothing more. It is 0 if none is known.
-	// While the partition follows, only a compacted topic renews it.
+	// Only a compacted topic records it.
 	CurrentAt int64 `json:"current_at,omitempty"`
+	// EmptyAt is such a time at which the log was empty, so that no deletion at the source could be missed.
+	EmptyAt int64 `json:"empty_at,omitempty"`
 
 	Fork *Fork `json:"fork,omitempty"` // nil until the partition has stopped following
 }
@@ -58,7 +60,8 @@ type Fingerprint struct {
 // Fork says where a partition has stopped following its source.
 type Fork struct {
 	Offset    protocol.Offset `json:"offset"`
-	SourceEnd protocol.Offset `json:"source_end"` // the last known one, or -1
+	SourceEnd protocol.Offset `json:"source_end"`           // the last known one, or -1
+	CurrentAt int64           `json:"current_at,omitempty"` // the last known one; see CopyState
 	// Stable is the first offset of the oldest transaction that was aborted, or Offset if none was.
 	Stable       protocol.Offset   `json:"stable"`
 	Aborted      []OpenTransaction `json:"aborted,omitempty"` // the oldest maxListedTransactions

@@ -32,6 +32,7 @@ import (
 	"github.com/chronik-go/chronik/cmd/commands/imports"
 	"github.com/chronik-go/chronik/cmd/commands/kubernetes"
 	"github.com/chronik-go/chronik/cmd/commands/measure"
+	"github.com/chronik-go/chronik/cmd/commands/mirrors"
 	"github.com/chronik-go/chronik/cmd/commands/offline"
 	"github.com/chronik-go/chronik/cmd/commands/profiles"
 	"github.com/chronik-go/chronik/cmd/commands/records"
@@ -79,6 +80,7 @@ type commandLine struct {
 
 	Cluster    cluster.Command    `cmd:"" help:"Show a cluster or change its nodes."`
 	Disk       disk.Command       `cmd:"" help:"List the data directories of the nodes, drain one, or move a replica to another."`
+	Mirror     mirrors.Command    `cmd:"" help:"Follow another cluster as its standby, take over from it, and go back."`
 	Backup     backup.Backup      `cmd:"" help:"Write a backup to the bucket now, list or verify the backups, or find orphaned objects."`
 	Restore    backup.Restore     `cmd:"" help:"Rebuild a lost cluster from its bucket, or bring single topics back."`
 	Recover    cluster.Recover    `cmd:"" help:"Make a stopped node the only voter after the metadata quorum is lost for good."`

@@ -255,12 +255,20 @@ func (a *Client) Do(ctx context.Context, method, path string, request any) (admi
 }
 
 func (a *Client) do(ctx context.Context, method, path string, request, into any) error {
-	code, body, err := a.Call(ctx, changeTimeout, method, path, request)
+	return a.doWithin(ctx, changeTimeout, method, path, request, into)
+}
+
+func (a *Client) doWithin(ctx context.Context, within time.Duration, method, path string, request, into any,
+) error {
+	code, body, err := a.Call(ctx, within, method, path, request)
 	switch {
 	case err != nil:
 		return err
 	case code != http.StatusOK && code != http.StatusAccepted:
 		return &RefusedError{Code: code, text: refusal(code, body)}
+	case len(body) == MaxResponseBytes:
+		return fmt.Errorf("the answer of %s has more than the %d MiB that this command reads", a.name(),
+			MaxResponseBytes>>20)
 	}
 	if err := json.Unmarshal(body, into); err != nil {
 		return undecodable(a.base, err)

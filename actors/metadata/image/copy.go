@@ -71,6 +71,7 @@ type Copy struct {
 	// Attempt identifies a promotion in both clusters. It is the Version of the standby's topic before it.
 	Attempt  uint64 `json:"attempt,omitempty"`
 	Deadline int64  `json:"deadline,omitempty"` // of the promotion, in Unix milliseconds
+	Together int    `json:"together,omitempty"` // how many topics the promotion has
 	GivenUp  string `json:"given_up,omitempty"` // what the last promotion still waited for at its deadline
 }
 

@@ -33,6 +33,8 @@ type Options struct {
 	Live, CanStop func() error
 	// Kill closes the selected connections and returns them. If it is nil, the route is not served.
 	Kill func(context.Context, KillClients) ([]Client, error)
+	// Mirrors carries out a request of actors/ops/mirror/api. If it is nil, the routes are not served.
+	Mirrors func(ctx context.Context, request any) (any, error)
 	// Scrub and StartScrub serve /admin/scrub. They are both nil, or none is.
 	Scrub      func() ScrubReport
 	StartScrub func()

@@ -221,7 +221,11 @@ func bootstrapCluster(o Options) http.HandlerFunc {
 // read decodes the JSON body, or responds with 400 and returns false. Unknown keys are refused, since a
 // misspelt "force" would otherwise be ignored.
 func read(w http.ResponseWriter, r *http.Request, request any) bool {
-	decoder := json.NewDecoder(http.MaxBytesReader(w, r.Body, changeBytes))
+	return readUpTo(w, r, request, changeBytes)
+}
+
+func readUpTo(w http.ResponseWriter, r *http.Request, request any, bytes int64) bool {
+	decoder := json.NewDecoder(http.MaxBytesReader(w, r.Body, bytes))
 	decoder.DisallowUnknownFields()
 	err := decoder.Decode(request)
 	if err == nil && decoder.Decode(&struct{}{}) != io.EOF {

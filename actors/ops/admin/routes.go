@@ -131,6 +131,14 @@ var table = []Route{
 	route("POST /admin/restore/topics", alterCluster, restore, "`restore --topic`, as a job").when(hasJobs),
 	route("GET /admin/jobs/{id}", alterCluster, describeJob, "progress and result of a job").when(hasJobs),
 
+	// A test of a source, and a read from it, need Alter too: they use the node's credentials.
+	route("GET /admin/mirrors", describeCluster, describeMirrors, "`mirror status`").when(hasMirrors),
+	route("POST /admin/mirrors", alterCluster, addMirror, "`mirror add`, `mirror reverse`").when(hasMirrors),
+	route("POST /admin/mirrors/change", alterCluster, changeMirror, "the other changes of `mirror`").
+		when(hasMirrors),
+	route("POST /admin/mirrors/read", alterCluster, readSource, "records of a source, for `mirror verify`").
+		when(hasMirrors),
+
 	route("GET /admin/faults", inspect, listFaults, "`fault list`, with `admin.faults`").when(hasFaults),
 	route("POST /admin/faults", alterCluster, addFault, "`fault add`").when(hasFaults),
 	route("DELETE /admin/faults", alterCluster, clearFaults, "`fault clear`").when(hasFaults),

@@ -10,6 +10,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/audit"
 	"github.com/chronik-go/chronik/actors/ops/admin"
+	"github.com/chronik-go/chronik/actors/ops/mirror/api"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -57,6 +58,8 @@ func Auditor(recorder *audit.Recorder, now func() time.Time) func(by admin.Calle
 			event.Resources = slices.DeleteFunc(
 				[]string{"USER:" + m.User, "CLIENT:" + m.ClientID, "HOST:" + m.Address},
 				func(resource string) bool { _, name, _ := strings.Cut(resource, ":"); return name == "" })
+		case api.Add, api.Change:
+			event.Action, event.Resources = describeMirroring(m)
 		case admin.Backup, admin.Restore, admin.RemoveOrphans:
 			event.Outcome = admin.ErrUnderWay.Error() // the call only begins the job
 		}
@@ -72,6 +75,18 @@ func Auditor(recorder *audit.Recorder, now func() time.Time) func(by admin.Calle
 			recorder.Record(event)
 		}
 	}
+}
+
+func describeMirroring(request any) (action string, resources []string) {
+	if add, is := request.(api.Add); is {
+		return "AddMirror", []string{"MIRROR:" + add.Name, "SOURCE:" + strings.Join(add.Seeds, ",")}
+	}
+	change := request.(api.Change)
+	resources = []string{"MIRROR:" + change.Name, "ACTION:" + string(change.Action)}
+	for _, topic := range change.Topics {
+		resources = append(resources, "TOPIC:"+topic)
+	}
+	return "ChangeMirror", resources
 }
 
 // describeAudited gives each super user a resource of its own, because the audit log cuts long texts.

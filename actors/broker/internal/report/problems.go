@@ -54,6 +54,13 @@ func (r *Reporter) nodeAlarms() (alarms []admin.Alarm) {
 	alarms = append(alarms, slices.Concat(r.backlogAlarms())...)
 	alarms = append(alarms, r.keptFolderAlarms()...)
 	alarms = append(alarms, r.transactions.alarms(r.Node)...)
+	for _, problem := range r.Mirrors.Problems() {
+		alarm := admin.Alarm{Key: problem.Key, Cost: admin.Degraded, Advice: problem.Advice, AllowsRestart: true}
+		if problem.Chosen {
+			alarm.Cost = admin.Attention
+		}
+		alarms = append(alarms, alarm.For(problem.Text)...)
+	}
 	for _, s := range r.Shards.Working() {
 		if problem := s.Shared.ErasureProblem(); problem != "" {
 			late := admin.Alarm{Cost: admin.Attention, AllowsRestart: true, Nodes: here, Advice: erasureAdvice}

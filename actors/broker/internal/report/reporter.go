@@ -17,6 +17,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/policy"
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/actors/ops/backup"
+	"github.com/chronik-go/chronik/actors/ops/mirror/progress"
 	"github.com/chronik-go/chronik/actors/ops/reconciler"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/actors/partition/cleaner"
@@ -42,6 +43,7 @@ type Sources struct {
 	Health         *health.Monitor
 	Policy         *policy.View
 	Shards         *shard.Set
+	Mirrors        *progress.Board
 	IssuerProblems func() []string                        // nil without a token issuer
 	Registry       func(node int32) *admin.RegistryStatus // nil if the schema registry is off
 }

@@ -54,6 +54,8 @@ func (a *alteration) restrictCopy(env *request.Env, client request.Client) error
 	switch {
 	case !wanted.Is(image.Writable, image.Importing, image.Sealed) || topic.Internal():
 		return protocol.Errorf(protocol.InvalidConfig, "Only imports and mirrors can set %s.", image.CopyConfig)
+	case wanted.Is(image.Sealed) && topic.Copy.Is(image.Importing):
+		return protocol.Errorf(protocol.PolicyViolation, "An import is loading topic %s.", a.name)
 	case wanted.Version != now.Version: // The controller compares it again, so the checks above hold there.
 		return protocol.Errorf(protocol.InvalidUpdateVersion, "The topic is sealed, or has changed meanwhile.")
 	}

@@ -1,0 +1,84 @@
+package admin
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"time"
+
+	"github.com/chronik-go/chronik/actors/ops/mirror/api"
+)
+
+const (
+	// MirrorTimeout bounds a request about mirrors. One may test a source from all nodes, or change thousands of
+	// topics.
+	MirrorTimeout = 2 * time.Minute
+	// mirrorBytes is enough for the ends of a few hundred thousand adopted partitions.
+	mirrorBytes = 8 << 20
+)
+
+func hasMirrors(o Options) bool { return o.Mirrors != nil }
+
+func describeMirrors(o Options) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		_, _ = o.respondOnMirrors(w, r, api.Describe{Name: r.URL.Query().Get("name")}) // The response has both.
+	}
+}
+
+func addMirror(o Options) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		var request api.Add
+		if !readUpTo(w, r, &request, mirrorBytes) {
+			return
+		}
+		response, err := o.respondOnMirrors(w, r, request)
+		if err == nil && len(response.(*api.Plan).Refusals) > 0 {
+			err = errors.New("refused")
+		}
+		if !request.DryRun {
+			o.Audit(auditCaller(r), request, err)
+		}
+	}
+}
+
+func changeMirror(o Options) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		var request api.Change
+		if !readUpTo(w, r, &request, mirrorBytes) {
+			return
+		}
+		if _, err := o.respondOnMirrors(w, r, request); !request.DryRun {
+			o.Audit(auditCaller(r), request, err)
+		}
+	}
+}
+
+func readSource(o Options) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		var request api.Read
+		if readUpTo(w, r, &request, mirrorBytes) {
+			_, _ = o.respondOnMirrors(w, r, request) // The response has both.
+		}
+	}
+}
+
+// respondOnMirrors passes a request to Options.Mirrors, and writes and returns the result.
+func (o *Options) respondOnMirrors(w http.ResponseWriter, r *http.Request, request any) (any, error) {
+	ctx, cancel := context.WithTimeout(r.Context(), MirrorTimeout)
+	defer cancel()
+	// A call within the process has no deadline to extend.
+	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(MirrorTimeout + writeTimeout))
+	response, err := o.Mirrors(ctx, request)
+	switch {
+	case errors.Is(err, context.DeadlineExceeded) && ctx.Err() != nil:
+		writeJSON(w, http.StatusGatewayTimeout, Changed{Message: "no answer in time; ask again"})
+	case err != nil:
+		writeJSON(w, http.StatusConflict, Changed{Message: err.Error()})
+	default:
+		w.Header().Set("Content-Type", "application/json")
+		// It is not indented, since a status may have a hundred thousand partitions.
+		_ = json.NewEncoder(w).Encode(response) // This fails only when the client has gone.
+	}
+	return response, err
+}

@@ -1,0 +1,155 @@
+package api
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/ops/mirror/rules"
+	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/protocol"
+)
+
+// The parts that image.Mirror.Without may name.
+const (
+	ACLs   = "acls"
+	Groups = "groups"
+	Users  = "users"
+)
+
+const (
+	// DefaultMaxLag is how far a mirror may be behind before that is a problem.
+	DefaultMaxLag = 30 * time.Second
+	// DefaultTimeout is how long a promotion may take.
+	DefaultTimeout = 2 * time.Minute
+)
+
+// MaxLag returns how far a mirror may be behind.
+func MaxLag(mirror *image.Mirror) time.Duration { return cmp.Or(mirror.MaxLag, DefaultMaxLag) }
+
+// Copies reports whether a mirror copies a part such as ACLs.
+func Copies(mirror *image.Mirror, part string) bool { return !slices.Contains(mirror.Without, part) }
+
+// SelectionOf returns the topics of a mirror. They include that of the schema registry unless it is excepted,
+// because records are useless without their schemas.
+func SelectionOf(mirror *image.Mirror) rules.Selection {
+	if len(mirror.Topics) == 0 {
+		return rules.Select(nil, mirror.Except)
+	}
+	return rules.Select(append(slices.Clip(mirror.Topics), image.SchemasTopic), mirror.Except)
+}
+
+// Add tests a source from all nodes, and stores a mirror or replaces its settings. The response is a Plan.
+type Add struct {
+	image.Mirror
+	// Adopt names the topics of this cluster that go on as copies. The caller has compared their records.
+	Adopt  []Adoption `json:"adopt,omitempty"`
+	DryRun bool       `json:"dry_run,omitempty"`
+}
+
+// Adoption is a topic of this cluster as the caller has compared it with the source's.
+type Adoption struct {
+	Topic string            `json:"topic"`
+	ID    string            `json:"id"`
+	Ends  []protocol.Offset `json:"ends"`
+}
+
+// Plan says what Add has done, or would do.
+type Plan struct {
+	Mirror   image.Mirror   `json:"mirror"`
+	Replaces bool           `json:"replaces"` // a mirror of that name, which has not ended
+	Topics   []PlannedTopic `json:"topics"`
+	Notes    []string       `json:"notes"`
+	Refusals []string       `json:"refusals"` // If there are any, nothing is stored.
+}
+
+// The values of PlannedTopic.State.
+const (
+	New      = "new"      // This cluster has no such topic.
+	Mirrored = "mirrored" // It follows the mirror already.
+	Empty    = "empty"    // It has never had a record here, and the mirror takes it over.
+	Exists   = "exists"   // It has records here, and needs an Adoption.
+	Returns  = "returns"  // The source's topic has forked from it, and it ends at the fork. It needs an Adoption.
+	Diverged = "diverged" // The source's topic has forked from it, and it ends elsewhere. It has to be deleted.
+)
+
+// PlannedTopic is a selected topic of the source.
+type PlannedTopic struct {
+	Name       string `json:"name"`
+	Partitions int    `json:"partitions"`
+	State      string `json:"state"`
+	Compacted  bool   `json:"compacted,omitempty"`
+
+	// The following fields describe the topic of this cluster, if it is not New or Mirrored.
+	ID   string            `json:"id,omitempty"`
+	Ends []protocol.Offset `json:"ends,omitempty"`
+	// Stable has the last stable offsets.
+	Stable []protocol.Offset `json:"stable,omitempty"`
+	Forks  []partition.Fork  `json:"forks,omitempty"` // of the source's partitions, with Returns and Diverged
+	// Final says that it is sealed and has no open transaction, so that Ends cannot change.
+	Final bool `json:"final,omitempty"`
+}
+
+// Action is what a Change does.
+type Action string
+
+// The actions.
+const (
+	Promote  Action = "promote"
+	Failover Action = "failover"
+	Pause    Action = "pause"
+	Resume   Action = "resume"
+	Limit    Action = "limit"
+	Remove   Action = "remove"
+	// Seal makes ordinary topics read-only before their Diverged records are saved. It needs no mirror.
+	Seal Action = "seal"
+)
+
+// Change changes a mirror, or some of its topics. It may be repeated. The response is Changed, and comes once
+// the metadata has the change; the partitions follow.
+type Change struct {
+	Name    string        `json:"name"`
+	Action  Action        `json:"action"`
+	Topics  []string      `json:"topics,omitempty"`     // names and patterns; none: the whole mirror
+	Timeout time.Duration `json:"timeout_ns,omitempty"` // of Promote; 0: DefaultTimeout
+	Rate    int64         `json:"rate,omitempty"`       // of Limit, in bytes per second; 0: no limit
+	DryRun  bool          `json:"dry_run,omitempty"`
+}
+
+// Changed is the response to Change.
+type Changed struct {
+	Topics []string `json:"topics"` // that the change is about
+}
+
+// Read asks a node for committed records of a partition of a source. The response is Records.
+type Read struct {
+	Mirror    image.Mirror    `json:"mirror"` // which need not be stored
+	Topic     string          `json:"topic"`
+	Partition int32           `json:"partition"`
+	Offset    protocol.Offset `json:"offset"`
+}
+
+// Records is the response to Read. If the offset is below Start or not below Stable, it has no batches.
+type Records struct {
+	Batches []byte                                               `json:"batches"`
+	Aborted []kmsg.FetchResponseTopicPartitionAbortedTransaction `json:"aborted"`
+	Start   protocol.Offset                                      `json:"start"`
+	Stable  protocol.Offset                                      `json:"stable"`
+}
+
+// Describe asks for the Status of one mirror, or of all if Name is empty.
+type Describe struct{ Name string }
+
+// Few names some of many things.
+func Few(names []string) string {
+	const most = 3
+	if len(names) > most {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
+	}
+	return strings.Join(names, ", ")
+}

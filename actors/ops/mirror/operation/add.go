@@ -1,0 +1,273 @@
+package operation
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"net"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata/controller"
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/ops/mirror/api"
+	"github.com/chronik-go/chronik/actors/ops/mirror/rules"
+	"github.com/chronik-go/chronik/actors/ops/mirror/site"
+	"github.com/chronik-go/chronik/actors/ops/mirror/steps"
+	"github.com/chronik-go/chronik/actors/ops/mirror/syncer"
+)
+
+const (
+	maxSeeds    = 100
+	maxPatterns = 10_000
+	// minRate keeps a limit that lacks its unit from stopping the mirror.
+	minRate = 1 << 10
+)
+
+var (
+	namePattern  = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
+	topicPattern = regexp.MustCompile(`^[A-Za-z0-9._*?-]{1,249}$`)
+)
+
+// validateSource checks what a connection to a source needs.
+func validateSource(mirror *image.Mirror) error {
+	if len(mirror.Seeds) == 0 || len(mirror.Seeds) > maxSeeds {
+		return fmt.Errorf("--from takes 1 to %d addresses of the source", maxSeeds)
+	}
+	for _, seed := range mirror.Seeds {
+		host, port, _ := net.SplitHostPort(seed) // An error leaves both empty.
+		if _, err := strconv.ParseUint(port, 10, 16); err != nil || host == "" || len(seed) > 300 {
+			return fmt.Errorf("the address %.80q is not HOST:PORT", seed)
+		}
+	}
+	if mirror.Credentials != "" && !namePattern.MatchString(mirror.Credentials) {
+		return errors.New("--credentials takes the name of a table in mirror.credentials_file")
+	}
+	return nil
+}
+
+func validate(mirror *image.Mirror) error {
+	patterns := slices.Concat(mirror.Topics, mirror.Except)
+	switch {
+	case !namePattern.MatchString(mirror.Name):
+		return errors.New("the name of a mirror has up to 64 letters, digits, '.', '_' and '-'")
+	case len(patterns) > maxPatterns:
+		return fmt.Errorf("a mirror takes %d names and patterns at most", maxPatterns)
+	case mirror.Replicas < 0:
+		return errors.New("--replicas must be 1 or more")
+	case mirror.MaxLag != 0 && mirror.MaxLag < 2*api.CurrentWithin:
+		return fmt.Errorf("--max-lag must be %v or more", 2*api.CurrentWithin)
+	}
+	for _, pattern := range patterns {
+		if !topicPattern.MatchString(pattern) {
+			return fmt.Errorf("%.80q is neither the name of a topic nor a pattern with * and ?", pattern)
+		}
+	}
+	for _, part := range mirror.Without {
+		if !slices.Contains([]string{api.ACLs, api.Groups, api.Users}, part) {
+			return fmt.Errorf("--without takes acls, groups and users, and not %.80q", part)
+		}
+	}
+	return cmp.Or(validateRate(mirror.Rate), validateSource(mirror))
+}
+
+func validateRate(rate int64) error {
+	if rate != 0 && rate < minRate {
+		return errors.New("the rate must be 1KiB per second or more, or unlimited")
+	}
+	return nil
+}
+
+// addition is the work for api.Add.
+type addition struct {
+	*Actor
+	request api.Add
+	plan    api.Plan
+
+	probe       probing
+	there, here site.Offsets
+	currentAt   map[string]int64 // of the topics that return
+}
+
+func (a *addition) run(c *kit.Context, done steps.Done) {
+	a.plan = api.Plan{Mirror: a.request.Mirror, Topics: []api.PlannedTopic{}, Notes: []string{}}
+	a.plan.Refusals = []string{}
+	steps.InOrder(
+		steps.Now(func(*kit.Context) error { return validate(&a.plan.Mirror) }), a.local.CatchUp,
+		steps.Now(a.inherit), a.probeHere, a.probeOthers, a.measure, steps.Now(a.planTopics), a.store,
+	)(c, done)
+}
+
+func (a *addition) refuse(format string, values ...any) {
+	a.plan.Refusals = append(a.plan.Refusals, fmt.Sprintf(format, values...))
+}
+
+// inherit takes over from a mirror of the same name what is its state, and not its settings.
+func (a *addition) inherit(*kit.Context) error {
+	current, mirror := a.local.Image(), &a.plan.Mirror
+	if !current.Reads(image.MirrorFormat) {
+		return errors.New("mirroring is possible as soon as all nodes have joined and run this version or a newer one")
+	}
+	before, found := image.FindMirror(current, mirror.Name)
+	mirror.Version, mirror.Cluster, mirror.Paused, mirror.Ended = before.Version, "", false, false
+	if a.plan.Replaces = found && !before.Ended; !a.plan.Replaces {
+		return nil
+	}
+	mirror.Cluster, mirror.Paused = before.Cluster, before.Paused
+	selection := api.SelectionOf(mirror)
+	for _, topic := range image.MirroredTopics(current, mirror.Name) {
+		if topic.Copy.Is(image.Promoted) && selection.Selects(topic.Name) && !mirror.Reverses {
+			mirror.Except = append(slices.Clip(mirror.Except), topic.Name)
+		}
+		if topic.Copy.Follows() && !selection.Selects(topic.Name) {
+			a.refuse("topic %s follows the mirror, and the new patterns leave it out; promote it, or delete it while "+
+				"the mirror is paused", topic.Name)
+		}
+	}
+	mirror.Reverses = mirror.Reverses || before.Reverses
+	return nil
+}
+
+func (a *addition) probeHere(c *kit.Context, done steps.Done) {
+	a.probe = probing{Actor: a.Actor, mirror: a.plan.Mirror}
+	a.probe.run(c, func(c *kit.Context, err error) {
+		a.plan.Refusals = append(a.plan.Refusals, a.probe.Refusals...)
+		if a.plan.Notes = append(a.plan.Notes, a.probe.Notes...); a.probe.survey != nil {
+			a.plan.Mirror.Cluster = a.probe.survey.ClusterID
+		}
+		done(c, err)
+	})
+}
+
+// probeOthers runs only if this node has found nothing, which the others would repeat.
+func (a *addition) probeOthers(c *kit.Context, done steps.Done) {
+	if len(a.plan.Refusals) > 0 {
+		done(c, nil)
+		return
+	}
+	a.callOthers(Call{Probe: &Probe{a.plan.Mirror}}, probeTimeout, func(node int32, answer Answer, err error) {
+		if err != nil && a.local.IsAlive(node) {
+			a.refuse("node %d could not test the source: %v", node, err)
+		} else if err != nil {
+			a.plan.Notes = append(a.plan.Notes, fmt.Sprintf("Node %d is down, and has not tested the source.", node))
+		}
+		for _, refusal := range answer.Findings.Refusals {
+			a.refuse("from node %d: %s", node, refusal)
+		}
+	})(c, done)
+}
+
+// measure finds the ends of the topics that both clusters have, and where the source's have forked.
+func (a *addition) measure(c *kit.Context, done steps.Done) {
+	var sources []*site.Topic
+	var existing []*image.Topic
+	for _, source := range a.probe.selected {
+		topic := a.local.Image().Topic(source.Name)
+		if topic != nil && !topic.Copy.Follows() {
+			existing = append(existing, topic)
+		}
+		if a.request.Reverses || topic != nil && !topic.Copy.Follows() {
+			sources = append(sources, source)
+		}
+	}
+	a.there, a.here = site.Offsets{}, site.Offsets{}
+	steps.Together(a.source.Measure(sources, site.HighWatermark, a.there),
+		a.local.Measure(site.PlacesOf(existing...), a.here))(c, done)
+}
+
+func (a *addition) planTopics(*kit.Context) error {
+	current, leftOut := a.local.Image(), map[string][]string{}
+	a.currentAt = map[string]int64{}
+	hasLineage := a.plan.Replaces
+	for _, source := range rules.Filter(a.probe.selected, func(t *site.Topic) bool { return t.Configs != nil }) {
+		planned := api.PlannedTopic{Name: source.Name, Partitions: len(source.Leaders), State: api.New}
+		planned.Compacted = strings.Contains(source.Configs.Effective["cleanup.policy"], "compact")
+		configs, err := syncer.CheckConfigs(a.local, source)
+		if err = cmp.Or(syncer.CheckSource(source, current.ClusterID()), err); err == nil {
+			err = a.compare(&planned, source, current.Topic(source.Name))
+		}
+		if err != nil {
+			a.refuse("topic %s: %v", source.Name, err)
+		}
+		for _, config := range configs {
+			leftOut[config] = append(leftOut[config], source.Name)
+		}
+		lineage := a.there.Of(site.Place{Topic: source.Name}).Copy
+		hasLineage = hasLineage || lineage != nil && lineage.State.Cluster == current.ClusterID()
+		a.plan.Topics = append(a.plan.Topics, planned)
+	}
+	for _, config := range slices.Sorted(maps.Keys(leftOut)) {
+		a.plan.Notes = append(a.plan.Notes, syncer.LeftOutNote(config, leftOut[config]))
+	}
+	if a.request.Reverses && !hasLineage && len(a.plan.Refusals) == 0 {
+		a.refuse("no selected topic of the source was promoted from a mirror of this cluster; run mirror reverse " +
+			"on the former source, with the former standby as --from")
+	}
+	if int(a.plan.Mirror.Replicas) > current.Size() {
+		a.refuse("--replicas is %d, and this cluster has %d nodes", a.plan.Mirror.Replicas, current.Size())
+	}
+	if len(a.plan.Refusals) > maxRefusals {
+		more := len(a.plan.Refusals) - maxRefusals
+		a.plan.Refusals = append(a.plan.Refusals[:maxRefusals], fmt.Sprintf("there are %d more reasons", more))
+	}
+	return nil
+}
+
+const maxRefusals = 20
+
+// store changes nothing unless every topic that is there already has an adoption that is up to date.
+func (a *addition) store(c *kit.Context, done steps.Done) {
+	if a.request.DryRun || len(a.plan.Refusals) > 0 {
+		done(c, nil)
+		return
+	}
+	adoptions := map[string]api.Adoption{}
+	for _, adoption := range a.request.Adopt {
+		adoptions[adoption.Topic] = adoption
+	}
+	adopted := rules.Filter(a.plan.Topics, func(t api.PlannedTopic) bool { return t.ID != "" })
+	for _, topic := range adopted {
+		switch adoption, given := adoptions[topic.Name]; {
+		case topic.State == api.Empty:
+		case topic.State == api.Diverged || !given:
+			a.refuse("topic %s: %v", topic.Name, syncer.ErrNoCopy)
+		case adoption.ID != topic.ID || !slices.Equal(adoption.Ends, topic.Ends):
+			a.refuse("topic %s has changed here since it was compared; stop its producers", topic.Name)
+		}
+	}
+	if len(a.plan.Refusals) > 0 {
+		done(c, nil)
+		return
+	}
+	mirror := &a.plan.Mirror
+	selection := api.SelectionOf(mirror)
+	forget := a.local.ChangeCopies(image.MirroredTopics(a.local.Image(), mirror.Name),
+		func(topic *image.Topic, state *image.Copy) bool {
+			isOver := state.Phase == image.Promoted && (!a.plan.Replaces || selection.Selects(topic.Name))
+			*state = image.Copy{Version: state.Version}
+			return isOver
+		})
+	disown := steps.InOrder()
+	if !a.plan.Replaces {
+		disown = syncer.Disown(a.local, mirror.Name)
+	}
+	steps.InOrder(forget, disown, a.local.Submit(controller.SetMirror(*mirror)),
+		steps.Each(adopted, site.Parallel, a.adopt))(c, done)
+}
+
+func (a *addition) adopt(c *kit.Context, planned api.PlannedTopic, done steps.Done) {
+	mirror, source := &a.plan.Mirror, a.probe.survey.Topics[planned.Name]
+	topic := a.local.Image().Topic(planned.Name)
+	switch {
+	case topic == nil || topic.ID.String() != planned.ID:
+		done(c, fmt.Errorf("topic %s was deleted meanwhile; repeat the command", planned.Name))
+	case planned.State == api.Empty: // The syncer takes it over.
+		done(c, nil)
+	default:
+		syncer.Adopt(a.local, mirror, source, topic, planned.Ends, a.currentAt[planned.Name])(c, done)
+	}
+}

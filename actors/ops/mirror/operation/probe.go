@@ -1,0 +1,249 @@
+package operation
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/actors/kafkaclient"
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/ops/mirror/api"
+	"github.com/chronik-go/chronik/actors/ops/mirror/rules"
+	"github.com/chronik-go/chronik/actors/ops/mirror/site"
+	"github.com/chronik-go/chronik/actors/ops/mirror/steps"
+	"github.com/chronik-go/chronik/actors/ops/mirror/syncer"
+	"github.com/chronik-go/chronik/protocol"
+)
+
+// Probe asks a node to test each permission that a mirror needs at its source. The response is Findings.
+type Probe struct {
+	Mirror image.Mirror `json:"mirror"`
+}
+
+// Findings is what a node has found out about a source.
+type Findings struct {
+	Refusals []string `json:"refusals,omitempty"`
+	Notes    []string `json:"notes,omitempty"`
+}
+
+// probing is the test of a source from this node.
+type probing struct {
+	*Actor
+	Findings
+	mirror image.Mirror
+
+	survey   *site.Survey // nil if the source cannot be reached
+	selected []*site.Topic
+	acls     []rules.ACL
+}
+
+func (p *probing) refuse(format string, values ...any) {
+	p.Refusals = append(p.Refusals, fmt.Sprintf(format, values...))
+}
+
+func (p *probing) note(format string, values ...any) {
+	p.Notes = append(p.Notes, fmt.Sprintf(format, values...))
+}
+
+// run never fails: all that goes wrong is a refusal.
+func (p *probing) run(c *kit.Context, done steps.Done) {
+	p.source = site.Open(c, p.options.Connector, p.mirror)
+	p.surveyAnySeed(c, len(p.mirror.Seeds), func(c *kit.Context, err error) {
+		if err != nil {
+			p.refuse("the source cannot be used: %v", site.Explain(err))
+			done(c, nil)
+			return
+		}
+		p.choose()
+		steps.InOrder(
+			p.source.DescribeConfigs(p.selected), p.findHidden, p.tryReading, p.tryACLs, p.tryUsers, p.tryGroups,
+			p.trySealing,
+		)(c, func(c *kit.Context, err error) {
+			if err != nil {
+				p.refuse("the source stopped answering: %v", err)
+			}
+			done(c, nil)
+		})
+	})
+}
+
+// surveyAnySeed tries the seeds in turn, since each failure makes the connections take the next one.
+func (p *probing) surveyAnySeed(c *kit.Context, attempts int, done steps.Done) {
+	p.source.Survey(c, nil, false, func(c *kit.Context, survey *site.Survey, err error) {
+		switch {
+		case err != nil && attempts > 1:
+			p.surveyAnySeed(c, attempts-1, done)
+		case err != nil:
+			done(c, err)
+		case survey.ClusterID == "":
+			done(c, errors.New("it has no cluster id"))
+		case survey.ClusterID == p.local.Image().ClusterID():
+			done(c, errors.New("it is this cluster itself"))
+		default:
+			p.survey = survey
+			done(c, nil)
+		}
+	})
+}
+
+func (p *probing) choose() {
+	selection := api.SelectionOf(&p.mirror)
+	for name, topic := range kit.InOrder(p.survey.Topics) {
+		if selection.Selects(name) && topic.Err == nil && len(topic.Leaders) > 0 {
+			p.selected = append(p.selected, topic)
+		} else if selection.Selects(name) {
+			p.refuse("the source does not describe topic %s: %v", name, topic.Err)
+		}
+	}
+	for _, pattern := range p.mirror.Topics {
+		switch matches := func(t *site.Topic) bool { return rules.Matches(t.Name, pattern) }; {
+		case !rules.IsWildcard(pattern) && p.survey.Topics[pattern] == nil:
+			p.refuse("the source has no topic %q, or hides it from the mirror's user", pattern)
+		case rules.IsWildcard(pattern) && !slices.ContainsFunc(p.selected, matches):
+			p.note("No topic of the source matches %q so far.", pattern)
+		}
+	}
+	if selection.Selects(image.SchemasTopic) && p.survey.Topics[image.SchemasTopic] == nil {
+		p.note("The source shows no topic %s, so no schemas are copied. A hosted registry has no such topic: its "+
+			"clients have to keep using it.", image.SchemasTopic)
+	}
+}
+
+func (p *probing) findHidden(c *kit.Context, done steps.Done) {
+	p.source.FindHidden(c, p.mirror.Topics, func(c *kit.Context, hidden []string, err error) {
+		if len(hidden) > 0 {
+			p.refuse("%s", syncer.HiddenTopics(hidden))
+		}
+		done(c, err)
+	})
+}
+
+// tryReading fetches from every leader, at an offset that no log has, so that no record is sent.
+func (p *probing) tryReading(c *kit.Context, done steps.Done) {
+	led, denied := site.ByLeader(p.selected), map[string]bool{}
+	delete(led, "")
+	steps.Each(slices.Sorted(maps.Keys(led)), site.Parallel, func(c *kit.Context, leader string, done steps.Done) {
+		request := kmsg.NewPtrFetchRequest()
+		for _, place := range slices.CompactFunc(led[leader], func(a, b site.Place) bool { return a.Topic == b.Topic }) {
+			asked := kmsg.NewFetchRequestTopicPartition()
+			asked.Partition, asked.FetchOffset = place.Partition, 1<<62
+			request.Topics = append(request.Topics, kmsg.FetchRequestTopic{
+				Topic: place.Topic, Partitions: []kmsg.FetchRequestTopicPartition{asked},
+			})
+		}
+		call := site.FetchVersions(kafkaclient.Call{Address: leader, Request: request}, false)
+		site.Send(c, p.source, call, func(c *kit.Context, response *kmsg.FetchResponse, err error) {
+			if err != nil {
+				p.refuse("a broker of the source cannot be used: %v", site.Explain(err))
+				response = new(kmsg.FetchResponse)
+			}
+			for _, topic := range response.Topics {
+				for _, fetched := range topic.Partitions {
+					if protocol.Code(fetched.ErrorCode) == protocol.TopicAuthorizationFailed {
+						denied[topic.Topic] = true
+					}
+				}
+			}
+			done(c, nil)
+		})
+	})(c, func(c *kit.Context, err error) {
+		if len(denied) > 0 {
+			p.refuse("the mirror's user lacks Read on %s", api.Few(slices.Sorted(maps.Keys(denied))))
+		}
+		undescribed := rules.Filter(p.selected, func(t *site.Topic) bool { return t.ConfigsErr != nil })
+		if len(undescribed) > 0 {
+			p.refuse("the source does not tell the configs of %s, which takes DescribeConfigs: %v",
+				api.Few(namesOf(undescribed)), undescribed[0].ConfigsErr)
+		}
+		done(c, err)
+	})
+}
+
+func namesOf(topics []*site.Topic) (names []string) {
+	for _, topic := range topics {
+		names = append(names, topic.Name)
+	}
+	return names
+}
+
+func (p *probing) tryACLs(c *kit.Context, done steps.Done) {
+	if !api.Copies(&p.mirror, api.ACLs) {
+		done(c, nil)
+		return
+	}
+	p.source.ACLs(c, func(c *kit.Context, there []rules.ACL, err error) {
+		switch p.acls = there; {
+		case protocol.CodeOf(err) == protocol.SecurityDisabled && p.local.Access().Enforced:
+			p.note("The source has no authorizer, so its clients need ACLs here that nobody copies.")
+		case protocol.CodeOf(err) == protocol.SecurityDisabled:
+		case err != nil:
+			p.refuse("the source does not list its ACLs, which takes Describe on the cluster; or give --without "+
+				"acls: %v", err)
+		case len(there) > 0 && !p.local.Access().Enforced:
+			p.refuse("%s", syncer.Unguarded)
+		}
+		done(c, nil)
+	})
+}
+
+func (p *probing) tryUsers(c *kit.Context, done steps.Done) {
+	if !api.Copies(&p.mirror, api.Users) {
+		done(c, nil)
+		return
+	}
+	p.source.Users(c, func(c *kit.Context, there site.Users, err error) {
+		missing := syncer.WithoutLogin(p.local, p.acls, there.Names)
+		switch {
+		case err != nil:
+			p.refuse("the source does not give out its users: %v", syncer.ExplainUsers(err))
+		case there.Logins != nil && len(there.Logins.Users) > 0:
+			p.note("The users of the source can log in here too, with their roles and quotas.")
+		case there.Logins == nil && len(missing) > 0:
+			p.note("%s", syncer.LoginNote(missing))
+		}
+		done(c, nil)
+	})
+}
+
+// tryGroups asks for a group that does not exist, since a source leaves out the groups that it hides.
+func (p *probing) tryGroups(c *kit.Context, done steps.Done) {
+	if !api.Copies(&p.mirror, api.Groups) {
+		done(c, nil)
+		return
+	}
+	trial := &site.Group{Name: "chronik-mirror-trial"}
+	p.source.Find(c, trial, func(c *kit.Context, _ error) { // The group has the error.
+		if protocol.CodeOf(trial.Err) == protocol.GroupAuthorizationFailed {
+			p.refuse("the source may hide groups from the mirror's user; allow it Describe on all groups, or " +
+				"give --without groups")
+		}
+		done(c, nil)
+	})
+}
+
+// trySealing finds out whether a Chronik source would let a promotion make it read-only.
+func (p *probing) trySealing(c *kit.Context, done steps.Done) {
+	if len(p.selected) == 0 {
+		done(c, nil)
+		return
+	}
+	first, ends := p.selected[:1], site.Offsets{}
+	steps.InOrder(p.source.Measure(first, site.HighWatermark, ends), func(c *kit.Context, done steps.Done) {
+		if ends.Of(site.Place{Topic: first[0].Name}).Copy == nil {
+			done(c, nil)
+			return
+		}
+		seal := map[string]image.Copy{first[0].Name: {Phase: image.Sealed}}
+		p.source.SetCopies(seal, true)(c, func(c *kit.Context, err error) {
+			if syncer.IsDenied(err) {
+				p.note("For mirror promote, the mirror's user needs AlterConfigs on the topics and ClusterAction at " +
+					"the source. It can follow and fail over without them.")
+			}
+			done(c, nil)
+		})
+	})(c, done)
+}

@@ -1,0 +1,252 @@
+package site
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/actors/kafkaclient"
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/ops/mirror/steps"
+	"github.com/chronik-go/chronik/protocol"
+)
+
+// Group is a consumer group or a share group of one cluster.
+type Group struct {
+	Name       string
+	Share      bool
+	HasMembers bool
+	Offsets    map[Place]Committed // the start offsets of a share group
+	Err        error               // why the offsets are unknown
+
+	coordinator string // its address in the source
+	node        int32  // its id in this cluster
+}
+
+// Committed is a committed offset.
+type Committed struct {
+	Offset   int64
+	Epoch    int32
+	Metadata string
+}
+
+// Groups has groups by their names.
+type Groups map[string]*Group
+
+// The versions of requests to the brokers of this cluster.
+const (
+	listGroupsVersion      = 5
+	offsetFetchVersion     = 9
+	findCoordinatorVersion = 3
+)
+
+func (g Groups) addListed(response *kmsg.ListGroupsResponse, err error, address string, node int32) error {
+	if err != nil {
+		return err
+	}
+	for _, listed := range response.Groups {
+		g[listed.Group] = &Group{
+			Name: listed.Group, Share: listed.GroupType == "share", coordinator: address, node: node,
+			HasMembers: !slices.Contains([]string{"", "Empty", "Dead"}, listed.GroupState),
+		}
+	}
+	return kafkaclient.ErrorOf(response.ErrorCode, nil)
+}
+
+// List returns the step that adds the groups of some brokers to found. After an error, found has the others.
+func (s Source) List(brokers []string, found Groups) steps.Step {
+	return steps.Each(brokers, Parallel, func(c *kit.Context, address string, done steps.Done) {
+		call := kafkaclient.Call{Address: address, Request: kmsg.NewPtrListGroupsRequest()}
+		Send(c, s, call, func(c *kit.Context, response *kmsg.ListGroupsResponse, err error) {
+			done(c, found.addListed(response, err, address, 0))
+		})
+	})
+}
+
+// Find is the step that looks up the coordinator of a group which no broker has listed. It never fails.
+func (s Source) Find(c *kit.Context, group *Group, done steps.Done) {
+	call := kafkaclient.Call{Request: &kmsg.FindCoordinatorRequest{CoordinatorKey: group.Name}}
+	Send(c, s, call, func(c *kit.Context, response *kmsg.FindCoordinatorResponse, err error) {
+		if group.Err = err; err == nil {
+			group.Err = kafkaclient.ErrorOf(response.ErrorCode, nil)
+			group.coordinator = kafkaclient.AddressOf(response.Host, response.Port)
+		}
+		done(c, nil)
+	})
+}
+
+// batches splits the groups without an error into those that one request can ask for.
+func (g Groups) batches() (all [][]*Group) {
+	type target struct {
+		coordinator string
+		node        int32
+		share       bool
+	}
+	open := map[target]int{}
+	for _, name := range slices.Sorted(maps.Keys(g)) {
+		group := g[name]
+		if group.Err != nil {
+			continue
+		}
+		to := target{group.coordinator, group.node, group.Share}
+		if at, found := open[to]; !found || len(all[at]) == PerRequest {
+			open[to], all = len(all), append(all, nil)
+		}
+		all[open[to]] = append(all[open[to]], group)
+	}
+	return all
+}
+
+func offsetsRequest(batch []*Group) kmsg.Request {
+	shares, consumers := new(kmsg.DescribeShareGroupOffsetsRequest), kmsg.NewPtrOffsetFetchRequest()
+	consumers.Version = offsetFetchVersion
+	for _, group := range batch {
+		asked := kmsg.NewOffsetFetchRequestGroup()
+		asked.Group = group.Name
+		consumers.Groups = append(consumers.Groups, asked)
+		shares.Groups = append(shares.Groups, kmsg.DescribeShareGroupOffsetsRequestGroup{GroupID: group.Name})
+	}
+	if batch[0].Share {
+		return shares
+	}
+	return consumers
+}
+
+// takeOffsets fills in the groups of a batch from the outcome of its request.
+func (g Groups) takeOffsets(batch []*Group, response kmsg.Response, err error) {
+	for _, group := range batch {
+		group.Offsets, group.Err = map[Place]Committed{}, cmp.Or(err, errNotInResponse)
+	}
+	switch r := response.(type) {
+	case *kmsg.OffsetFetchResponse:
+		for _, answer := range r.Groups {
+			group := g.answered(answer.Group, answer.ErrorCode)
+			for _, topic := range answer.Topics {
+				for _, p := range topic.Partitions {
+					group.add(Place{topic.Topic, p.Partition}, p.ErrorCode, p.Offset, p.LeaderEpoch, p.Metadata)
+				}
+			}
+		}
+		if r.Version < 8 {
+			group := g.answered(batch[0].Name, r.ErrorCode)
+			for _, topic := range r.Topics {
+				for _, p := range topic.Partitions {
+					group.add(Place{topic.Topic, p.Partition}, p.ErrorCode, p.Offset, p.LeaderEpoch, p.Metadata)
+				}
+			}
+		}
+	case *kmsg.DescribeShareGroupOffsetsResponse:
+		for _, answer := range r.Groups {
+			group := g.answered(answer.GroupID, answer.ErrorCode)
+			for _, topic := range answer.Topics {
+				for _, p := range topic.Partitions {
+					group.add(Place{topic.Topic, p.Partition}, p.ErrorCode, p.StartOffset, -1, nil)
+				}
+			}
+		}
+	}
+}
+
+// answered returns the group of a response. One that does not exist has no offsets.
+func (g Groups) answered(name string, code int16) *Group {
+	group := g[name]
+	if group == nil || group.Offsets == nil {
+		return &Group{Offsets: map[Place]Committed{}}
+	}
+	if group.Err = nil; protocol.Code(code) != protocol.GroupIDNotFound {
+		group.Err = kafkaclient.ErrorOf(code, nil)
+	}
+	return group
+}
+
+func (g *Group) add(place Place, code int16, offset int64, epoch int32, metadata *string) {
+	g.Err = cmp.Or(g.Err, kafkaclient.ErrorOf(code, nil))
+	if code == 0 && offset >= 0 {
+		g.Offsets[place] = Committed{offset, epoch, *cmp.Or(metadata, new(""))}
+	}
+}
+
+// Fetch returns the step that fills in the offsets of groups, or their errors. It never fails.
+func (s Source) Fetch(groups Groups) steps.Step {
+	return steps.Each(groups.batches(), Parallel, func(c *kit.Context, batch []*Group, done steps.Done) {
+		call := kafkaclient.Call{Address: batch[0].coordinator, Request: offsetsRequest(batch)}
+		if !batch[0].Share {
+			call.Lowest, call.Highest = 8, offsetFetchVersion
+		}
+		Send(c, s, call, func(c *kit.Context, response kmsg.Response, err error) {
+			if protocol.CodeOf(err) == protocol.UnsupportedVersion && !batch[0].Share {
+				s.fetchSingly(groups, batch)(c, done)
+				return
+			}
+			groups.takeOffsets(batch, response, err)
+			done(c, nil)
+		})
+	})
+}
+
+// fetchSingly is for Kafka before 3.0, whose request has one group.
+func (s Source) fetchSingly(groups Groups, batch []*Group) steps.Step {
+	return steps.Each(batch, Parallel, func(c *kit.Context, group *Group, done steps.Done) {
+		request := &kmsg.OffsetFetchRequest{Group: group.Name}
+		call := kafkaclient.Call{Address: group.coordinator, Request: request, Lowest: 5, Highest: 7}
+		Send(c, s, call, func(c *kit.Context, response kmsg.Response, err error) {
+			groups.takeOffsets([]*Group{group}, response, err)
+			done(c, nil)
+		})
+	})
+}
+
+// Groups returns the step that puts the groups of this cluster into found, with their offsets.
+func (l Local) Groups(found Groups) steps.Step {
+	leaders := map[int32]bool{}
+	if topic := l.Image().Topic(image.OffsetsTopic); topic != nil {
+		for index := range topic.Partitions {
+			leaders[l.leader(topic, int32(index))] = true
+		}
+	}
+	list := func(c *kit.Context, node int32, done steps.Done) {
+		request := &kmsg.ListGroupsRequest{Version: listGroupsVersion}
+		AskBroker(c, l, node, request, func(c *kit.Context, response *kmsg.ListGroupsResponse, err error) {
+			if err = found.addListed(response, err, "", node); err != nil {
+				err = fmt.Errorf("a group coordinator of this cluster: %w", err)
+			}
+			done(c, err)
+		})
+	}
+	fetch := func(c *kit.Context, batch []*Group, done steps.Done) {
+		AskBroker(c, l, batch[0].node, offsetsRequest(batch), func(c *kit.Context, r kmsg.Response, err error) {
+			found.takeOffsets(batch, r, err)
+			done(c, nil)
+		})
+	}
+	return steps.InOrder(
+		steps.Each(slices.Sorted(maps.Keys(leaders)), Parallel, list),
+		func(c *kit.Context, done steps.Done) { steps.Each(found.batches(), Parallel, fetch)(c, done) },
+	)
+}
+
+// AskCoordinator sends a request to the coordinator of a group in this cluster. If none is known, it asks for
+// one as a client does, which also creates the topic of the offsets.
+func (l Local) AskCoordinator(c *kit.Context, group string, request kmsg.Request,
+	then func(*kit.Context, kmsg.Response, error),
+) {
+	if known := l.Coordinator(image.OffsetsTopic, group); known >= 0 {
+		AskBroker(c, l, known, request, then)
+		return
+	}
+	find := &kmsg.FindCoordinatorRequest{Version: findCoordinatorVersion, CoordinatorKey: group}
+	AskBroker(c, l, l.NodeID, find, func(c *kit.Context, found *kmsg.FindCoordinatorResponse, err error) {
+		if err == nil {
+			err = kafkaclient.ErrorOf(found.ErrorCode, nil)
+		}
+		if err != nil {
+			then(c, nil, err)
+			return
+		}
+		AskBroker(c, l, found.NodeID, request, then)
+	})
+}

@@ -1,0 +1,254 @@
+package syncer
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/actors/coordinator/groups/records"
+	"github.com/chronik-go/chronik/actors/kafkaclient"
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/kit/planted"
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/ops/mirror/api"
+	"github.com/chronik-go/chronik/actors/ops/mirror/rules"
+	"github.com/chronik-go/chronik/actors/ops/mirror/site"
+	"github.com/chronik-go/chronik/actors/ops/mirror/steps"
+	"github.com/chronik-go/chronik/protocol"
+)
+
+const offsetCommitVersion = 8
+
+// shareStart names the start offset of a share group in a partition.
+type shareStart struct {
+	group string
+	place site.Place
+}
+
+// groupChange is what becomes of the offsets of one group.
+type groupChange struct {
+	name   string
+	share  bool
+	commit map[site.Place]site.Committed
+	remove []site.Place
+}
+
+// groupSync is the comparison of the groups in one round.
+type groupSync struct {
+	*round
+	mirrored    map[string]*image.Topic // the topics whose offsets are copied
+	there, here site.Groups
+	changes     []groupChange
+	ends        site.Offsets // of the copies
+	failure     error        // the first one; the other groups are copied all the same
+}
+
+// syncGroups reads the source's offsets before the ends of the copies, so that as few as possible are capped.
+func (r *round) syncGroups(c *kit.Context, done steps.Done) {
+	g := &groupSync{round: r, mirrored: map[string]*image.Topic{}, there: site.Groups{}, here: site.Groups{}}
+	for _, source := range r.sourcesOf(r.following) {
+		if topic := r.local.Image().Topic(source.Name); topic != nil && topic.Copy.Follows() {
+			g.mirrored[topic.Name] = topic
+		}
+	}
+	tolerate := func(step steps.Step) steps.Step {
+		return func(c *kit.Context, done steps.Done) {
+			step(c, func(c *kit.Context, err error) {
+				g.failure = cmp.Or(g.failure, err)
+				done(c, nil)
+			})
+		}
+	}
+	steps.InOrder(
+		r.local.Groups(g.here), tolerate(r.source.List(r.survey.Brokers, g.there)), g.findUnlisted,
+		func(c *kit.Context, done steps.Done) { r.source.Fetch(g.there)(c, done) },
+		g.plan,
+		func(c *kit.Context, done steps.Done) { steps.Each(g.changes, site.Parallel, g.apply)(c, done) },
+	)(c, func(c *kit.Context, err error) { done(c, cmp.Or(err, g.failure)) })
+}
+
+// findUnlisted asks by name for the groups whose offsets were copied before, since a list also lacks the
+// groups that the user may not see and those of a coordinator that is loading.
+func (g *groupSync) findUnlisted(c *kit.Context, done steps.Done) {
+	var unlisted []*site.Group
+	for name, local := range kit.InOrder(g.here) {
+		if g.there[name] == nil && len(g.copiedPlaces(local)) > 0 {
+			g.there[name] = &site.Group{Name: name}
+			unlisted = append(unlisted, g.there[name])
+		}
+	}
+	steps.Each(unlisted, site.Parallel, g.source.Find)(c, done)
+}
+
+func (g *groupSync) copiedPlaces(local *site.Group) (places []site.Place) {
+	for place, committed := range local.Offsets {
+		if committed.Epoch == records.MirroredEpoch && g.mirrored[place.Topic] != nil {
+			places = append(places, place)
+		}
+	}
+	return places
+}
+
+// plan finds the offsets that differ, and asks for the ends of their partitions.
+func (g *groupSync) plan(c *kit.Context, done steps.Done) {
+	var active []string
+	places := map[site.Place]bool{}
+	for name, source := range kit.InOrder(g.there) {
+		local := cmp.Or(g.here[name], &site.Group{Share: source.Share})
+		if err := cmp.Or(source.Err, local.Err); err != nil {
+			g.failure = cmp.Or(g.failure, fmt.Errorf("group %s: %w", name, err))
+			continue
+		}
+		change := g.compare(source, local)
+		switch {
+		case len(change.commit)+len(change.remove) == 0:
+		case local.HasMembers || local.Share != source.Share:
+			active = append(active, name)
+		default:
+			g.changes = append(g.changes, change)
+			for place := range change.commit {
+				places[place] = true
+			}
+		}
+	}
+	if len(active) > 0 {
+		g.notes = append(g.notes, "These groups are in use here, and keep their offsets: "+api.Few(active)+".")
+	}
+	g.ends = site.Offsets{}
+	g.local.Measure(slices.Collect(maps.Keys(places)), g.ends)(c, done)
+}
+
+func (g *groupSync) compare(source, local *site.Group) groupChange {
+	change := groupChange{name: source.Name, share: source.Share, commit: map[site.Place]site.Committed{}}
+	for place, wanted := range source.Offsets {
+		topic := g.mirrored[place.Topic]
+		if _, exists := topic.Partition(place.Partition); !exists {
+			continue
+		}
+		now, committed := local.Offsets[place]
+		set, wasSet := g.shareStarts[shareStart{source.Name, place}]
+		copied := committed && (now.Epoch == records.MirroredEpoch || wasSet && set == now.Offset)
+		if !committed {
+			now.Offset = -1
+		}
+		if topic.Copy.Source != "" { // A broker.Group stores the id of the topic there.
+			wanted.Metadata = strings.ReplaceAll(wanted.Metadata, topic.Copy.Source, topic.ID.String())
+		}
+		differs := wanted.Offset != now.Offset || copied && wanted.Metadata != now.Metadata
+		if differs && rules.DecideOffset(wanted.Offset, now.Offset, copied) == rules.CommitOffset {
+			change.commit[place] = wanted
+		}
+	}
+	for _, place := range g.copiedPlaces(local) {
+		if _, kept := source.Offsets[place]; !kept {
+			change.remove = append(change.remove, place)
+		}
+	}
+	slices.SortFunc(change.remove, site.Place.Compare)
+	return change
+}
+
+// apply caps each offset at the end of the copy. A consumer would be reset by an offset beyond it, or miss the
+// first records after a failover.
+func (g *groupSync) apply(c *kit.Context, change groupChange, done steps.Done) {
+	commit, shares := kmsg.NewPtrOffsetCommitRequest(), &kmsg.AlterShareGroupOffsetsRequest{GroupID: change.name}
+	commit.Version, commit.Group = offsetCommitVersion, change.name
+	for place, wanted := range kit.InOrderOf(change.commit, site.Place.Compare) {
+		end, topic := g.ends.Of(place), g.local.Image().Topic(place.Topic)
+		if end.Err != nil {
+			g.failure = cmp.Or(g.failure, fmt.Errorf("partition %s of this cluster: %w", place, end.Err))
+			continue
+		}
+		if !planted.UncappedGroupOffsets {
+			wanted.Offset = min(wanted.Offset, int64(end.At))
+		}
+		local := cmp.Or(g.here[change.name], new(site.Group)).Offsets
+		if now, has := local[place]; topic == nil || !topic.Copy.Follows() ||
+			has && now.Offset == wanted.Offset && now.Metadata == wanted.Metadata {
+			continue
+		}
+		if change.share {
+			g.shareStarts[shareStart{change.name, place}] = wanted.Offset
+		}
+		addCommit(commit, shares, place, wanted)
+	}
+	var requests []kmsg.Request
+	if len(commit.Topics) > 0 && change.share {
+		requests = append(requests, shares)
+	} else if len(commit.Topics) > 0 {
+		requests = append(requests, commit)
+	}
+	if len(change.remove) > 0 {
+		requests = append(requests, deletionOf(change))
+	}
+	steps.Each(requests, 1, func(c *kit.Context, request kmsg.Request, done steps.Done) {
+		g.local.AskCoordinator(c, change.name, request, func(c *kit.Context, response kmsg.Response, err error) {
+			if err = cmp.Or(err, errorIn(response)); err != nil && !isInUse(err) {
+				g.failure = cmp.Or(g.failure, fmt.Errorf("group %s in this cluster: %w", change.name, err))
+			}
+			done(c, nil)
+		})
+	})(c, done)
+}
+
+func addCommit(commit *kmsg.OffsetCommitRequest, shares *kmsg.AlterShareGroupOffsetsRequest, place site.Place,
+	wanted site.Committed,
+) {
+	if n := len(commit.Topics); n == 0 || commit.Topics[n-1].Topic != place.Topic {
+		commit.Topics = append(commit.Topics, kmsg.OffsetCommitRequestTopic{Topic: place.Topic})
+		shares.Topics = append(shares.Topics, kmsg.AlterShareGroupOffsetsRequestTopic{Topic: place.Topic})
+	}
+	last, p := len(commit.Topics)-1, kmsg.NewOffsetCommitRequestTopicPartition()
+	p.Partition, p.Offset, p.LeaderEpoch, p.Metadata = place.Partition, wanted.Offset, records.MirroredEpoch,
+		&wanted.Metadata
+	commit.Topics[last].Partitions = append(commit.Topics[last].Partitions, p)
+	shares.Topics[last].Partitions = append(shares.Topics[last].Partitions,
+		kmsg.AlterShareGroupOffsetsRequestTopicPartition{Partition: place.Partition, StartOffset: wanted.Offset})
+}
+
+func deletionOf(change groupChange) *kmsg.OffsetDeleteRequest {
+	request := &kmsg.OffsetDeleteRequest{Group: change.name}
+	for _, place := range change.remove {
+		request.Topics = append(request.Topics, kmsg.OffsetDeleteRequestTopic{
+			Topic: place.Topic, Partitions: []kmsg.OffsetDeleteRequestTopicPartition{{Partition: place.Partition}},
+		})
+	}
+	return request
+}
+
+// errorIn returns the first error in the response of a coordinator, which may be nil.
+func errorIn(response kmsg.Response) error {
+	var code int16
+	switch r := response.(type) {
+	case *kmsg.OffsetCommitResponse:
+		for _, topic := range r.Topics {
+			for _, p := range topic.Partitions {
+				code = cmp.Or(code, p.ErrorCode)
+			}
+		}
+	case *kmsg.AlterShareGroupOffsetsResponse:
+		code = r.ErrorCode
+		for _, topic := range r.Topics {
+			for _, p := range topic.Partitions {
+				code = cmp.Or(code, p.ErrorCode)
+			}
+		}
+	case *kmsg.OffsetDeleteResponse:
+		code = r.ErrorCode
+	}
+	return kafkaclient.ErrorOf(code, nil)
+}
+
+// isInUse reports whether a group has refused a change because it has got members.
+func isInUse(err error) bool {
+	refusal, is := errors.AsType[*protocol.Error](err)
+	return is && slices.Contains([]protocol.Code{
+		protocol.UnknownMemberID, protocol.IllegalGeneration, protocol.StaleMemberEpoch,
+		protocol.RebalanceInProgress, protocol.NonEmptyGroup,
+	}, refusal.Code)
+}

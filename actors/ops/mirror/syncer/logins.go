@@ -1,0 +1,141 @@
+package syncer
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata/controller"
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
+	"github.com/chronik-go/chronik/actors/metadata/image/quotas"
+	"github.com/chronik-go/chronik/actors/ops/mirror/api"
+	"github.com/chronik-go/chronik/actors/ops/mirror/site"
+	"github.com/chronik-go/chronik/actors/ops/mirror/steps"
+)
+
+// login is a credential, a membership or the quotas of an entity, in one cluster.
+type login struct {
+	what        string // names it in a sentence
+	user        string // of a credential
+	value       string // a digest
+	set, remove any    // the requests to the controller
+}
+
+// loginsOf returns the logins of a cluster by the names of their ownership records.
+func loginsOf(mirror string, all image.Logins) map[string]login {
+	found := map[string]login{}
+	for _, user := range all.Users {
+		found[recordName(mirror, loginKind, user.Key)] = login{
+			what: "user " + user.Key.User, user: user.Key.User, value: digest(user.Credential),
+			set:    controller.AlterCredential{Key: user.Key, Credential: &user.Credential},
+			remove: controller.AlterCredential{Key: user.Key},
+		}
+	}
+	for _, membership := range all.Members {
+		members := []acl.Member{membership.Member}
+		set := controller.AlterMembers{Add: members}
+		if membership.Orphaned {
+			set = controller.AlterMembers{AddOrphaned: members}
+		}
+		found[recordName(mirror, loginKind, membership.Member)] = login{
+			what: "role " + membership.Group, value: "member", set: set,
+			remove: controller.AlterMembers{Remove: members},
+		}
+	}
+	for _, limits := range all.Quotas {
+		entity, _ := quotas.EntityOf(limits.Entity...) // The controller says what is wrong with it.
+		for _, key := range slices.Sorted(maps.Keys(limits.Values)) {
+			alter := func(limit controller.Limit) any {
+				return controller.AlterQuota{Parts: limits.Entity, Limits: []controller.Limit{limit}}
+			}
+			found[recordName(mirror, loginKind, []any{limits.Entity, key})] = login{
+				what: "the quota of " + entity.String(), value: digest(limits.Values[key]),
+				set:    alter(controller.Limit{Key: key, Value: limits.Values[key]}),
+				remove: alter(controller.Limit{Key: key, Remove: true}),
+			}
+		}
+	}
+	return found
+}
+
+// syncLogins copies the users, roles and quotas of a Chronik source. Of another, it lists who is missing.
+func (r *round) syncLogins(c *kit.Context, done steps.Done) {
+	r.source.Users(c, func(c *kit.Context, there site.Users, err error) {
+		if missing := WithoutLogin(r.local, nil, there.Names); err == nil && len(missing) > 0 {
+			r.notes = append(r.notes, LoginNote(missing))
+		}
+		switch {
+		case err != nil:
+			done(c, ExplainUsers(err))
+		case there.Logins == nil:
+			done(c, off("the source gives out no passwords"))
+		default:
+			r.applyLogins(c, *there.Logins, done)
+		}
+	})
+}
+
+// ExplainUsers adds the remedy to the error of site.Source.Users.
+func ExplainUsers(err error) error {
+	return fmt.Errorf("%w; the mirror's user needs Alter on the source cluster, unless the mirror is "+
+		"--without users", err)
+}
+
+// loginPlan says which logins are set and removed.
+type loginPlan struct {
+	before, after ownership // what is recorded before and after the requests
+	requests      []any
+	own           []string // what keeps a value of this cluster
+}
+
+func (r *round) applyLogins(c *kit.Context, source image.Logins, done steps.Done) {
+	current := r.local.Image()
+	plan := planLogins(&r.mirror, loginsOf(r.mirror.Name, source),
+		loginsOf(r.mirror.Name, image.LoginsOf(current)), image.MirroredAccess(current))
+	if len(plan.own) > 0 {
+		r.notes = append(r.notes, "This cluster keeps its own values for "+api.Few(plan.own)+".")
+	}
+	submit := func(c *kit.Context, request any, done steps.Done) { r.local.Submit(request)(c, done) }
+	steps.InOrder(plan.before.save(r.local), steps.Each(plan.requests, 1, submit), plan.after.save(r.local))(c, done)
+}
+
+// planLogins leaves alone what was set in this cluster. A user with a password of its own here gets none of
+// the source's, not even for another mechanism.
+func planLogins(mirror *image.Mirror, there, here map[string]login, stored image.Configs) loginPlan {
+	plan, inUse, ownUsers := loginPlan{before: ownership{}, after: ownership{}}, map[string]bool{}, map[string]bool{}
+	isCopied := func(name string) bool { return slices.Contains(strings.Fields(stored[name]), here[name].value) }
+	isOwn := func(name string) bool {
+		return !isCopied(name) && here[name].value != there[name].value && (!mirror.Reverses || stored[name] != "")
+	}
+	var removals []any
+	for name, local := range kit.InOrder(here) {
+		_, inSource := there[name]
+		ownUsers[local.user] = ownUsers[local.user] || isOwn(name)
+		if inUse[name] = true; !inSource && isCopied(name) {
+			removals = append(removals, local.remove)
+		}
+	}
+	// Removals come first: a name that gets a password must not inherit the roles of a deleted user.
+	plan.requests = removals
+	for name, wanted := range kit.InOrder(there) {
+		local, exists := here[name]
+		switch inUse[name] = true; {
+		case exists && isOwn(name), !exists && wanted.user != "" && ownUsers[wanted.user]:
+			plan.own = append(plan.own, wanted.what)
+		case exists && local.value == wanted.value:
+			if stored[name] != wanted.value {
+				plan.after[name] = wanted.value
+			}
+		default:
+			plan.before[name], plan.after[name] = strings.TrimSpace(local.value+" "+wanted.value), wanted.value
+			plan.requests = append(plan.requests, wanted.set)
+		}
+	}
+	plan.after.forgetOthers(stored, mirror.Name+"/"+loginKind+"/", inUse)
+	slices.Sort(plan.own)
+	plan.own = slices.Compact(plan.own)
+	return plan
+}

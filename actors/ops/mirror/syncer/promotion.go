@@ -1,0 +1,311 @@
+package syncer
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/kit/planted"
+	"github.com/chronik-go/chronik/actors/metadata/controller"
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/ops/mirror/api"
+	"github.com/chronik-go/chronik/actors/ops/mirror/rules"
+	"github.com/chronik-go/chronik/actors/ops/mirror/site"
+	"github.com/chronik-go/chronik/actors/ops/mirror/steps"
+	"github.com/chronik-go/chronik/actors/registry/idgaps"
+	"github.com/chronik-go/chronik/protocol"
+)
+
+// quietTime is how long a source that cannot be sealed must have taken no record.
+const quietTime = 5 * time.Second
+
+// measured is a topic that is being promoted, whose copy had all that the source had.
+type measured struct {
+	attempt uint64
+	ends    []protocol.Offset
+	sealed  bool
+	since   time.Time // of the first measurement with these ends
+}
+
+// measurement has the ends of the topics that are being promoted, in both clusters.
+type measurement struct{ stable, there, here site.Offsets }
+
+// promote measures the topics that are being promoted, and makes them writable once they are ready.
+func (r *round) promote(c *kit.Context, done steps.Done) {
+	if len(r.promoting) == 0 {
+		r.measured = nil
+		done(c, nil)
+		return
+	}
+	sources, m := r.sourcesOf(r.promoting), measurement{site.Offsets{}, site.Offsets{}, site.Offsets{}}
+	steps.InOrder(
+		r.source.Measure(sources, site.LastStable, m.stable), r.source.Measure(sources, site.HighWatermark, m.there),
+		r.local.Measure(site.PlacesOf(r.promoting...), m.here),
+		func(c *kit.Context, done steps.Done) { r.seal(c, sources, m, done) },
+		func(c *kit.Context, done steps.Done) { r.finishReady(c, m, done) },
+	)(c, func(c *kit.Context, err error) {
+		if err != nil {
+			r.waiting = err.Error()
+		}
+		done(c, nil)
+	})
+}
+
+// seal makes the topics of a Chronik source read-only.
+func (r *round) seal(c *kit.Context, sources []*site.Topic, m measurement, done steps.Done) {
+	current := r.local.Image()
+	isSealedBy := func(source *site.Topic, attempt uint64) bool {
+		return source.Copy.Is(image.Sealed) && source.Copy.Cluster == current.ClusterID() &&
+			source.Copy.Attempt >= attempt
+	}
+	attempts := map[string]uint64{}
+	for _, topic := range r.promoting {
+		attempts[topic.Name] = topic.Copy.Attempt
+	}
+	open := rules.Filter(sources, func(source *site.Topic) bool {
+		return m.there.Of(site.Place{Topic: source.Name}).Copy != nil && !isSealedBy(source, attempts[source.Name])
+	})
+	if planted.PromoteUnsealed {
+		open = nil
+	}
+	steps.InOrder(r.source.DescribeCopies(open), func(c *kit.Context, done steps.Done) {
+		states := map[string]image.Copy{}
+		for _, source := range open {
+			if source.Copy.Is(image.Sealed, image.Importing) && !isSealedBy(source, 0) {
+				done(c, fmt.Errorf("another standby or an import holds the topic %s at the source", source.Name))
+				return
+			}
+			if !isSealedBy(source, attempts[source.Name]) {
+				states[source.Name] = image.Copy{
+					Phase: image.Sealed, Version: source.Copy.Value().Version,
+					Cluster: current.ClusterID(), Attempt: attempts[source.Name],
+				}
+			}
+		}
+		r.source.SetCopies(states, false)(c, func(c *kit.Context, err error) {
+			if IsDenied(err) {
+				err = fmt.Errorf("%w; the mirror's user needs AlterConfigs on the topics and ClusterAction", err)
+			}
+			if err != nil {
+				err = fmt.Errorf("the source cannot be made read-only: %w", err)
+			}
+			done(c, err)
+		})
+	})(c, done)
+}
+
+// IsDenied reports whether a source has refused a change of a topic for lack of permission.
+func IsDenied(err error) bool {
+	code := protocol.CodeOf(err)
+	return code == protocol.ClusterAuthorizationFailed || code == protocol.TopicAuthorizationFailed
+}
+
+// unseal opens the source's topics that an earlier promotion has sealed in vain.
+func (r *round) unseal(c *kit.Context, done steps.Done) {
+	current, states := r.local.Image(), map[string]image.Copy{}
+	for _, source := range r.sourcesOf(r.following) {
+		topic, seal := current.Topic(source.Name), source.Copy
+		if topic != nil && topic.Copy.Is(image.Following) && seal.Is(image.Sealed) &&
+			seal.Cluster == current.ClusterID() && seal.Attempt < topic.Copy.Version {
+			states[source.Name] = image.Copy{Version: seal.Version}
+		}
+	}
+	r.source.SetCopies(states, false)(c, done)
+}
+
+// judge returns the ends of a topic whose copy is complete, or what it waits for.
+func (r *round) judge(topic *image.Topic, m measurement) (found measured, waitsFor string) {
+	source := r.survey.Topics[topic.Name]
+	if problem := r.topics[topic.Name]; problem != "" || source == nil {
+		return found, fmt.Sprintf("topic %s: %s", topic.Name, problem)
+	}
+	if len(source.Leaders) != len(topic.Partitions) {
+		return found, fmt.Sprintf("topic %s has %d partitions at the source", topic.Name, len(source.Leaders))
+	}
+	found = measured{attempt: topic.Copy.Attempt, sealed: true}
+	for _, place := range site.PlacesOf(topic) {
+		stable, there, here := m.stable.Of(place), m.there.Of(place), m.here.Of(place)
+		if there.Copy != nil {
+			stable.At, there.At = there.Copy.Stable, there.Copy.End
+		}
+		switch {
+		case cmp.Or(stable.Err, there.Err) != nil:
+			return found, fmt.Sprintf("%s at the source: %v", place, cmp.Or(stable.Err, there.Err))
+		case here.Err != nil || here.Copy == nil:
+			return found, fmt.Sprintf("%s in this cluster: %v", place, here.Err)
+		case here.Copy.State.Phase != image.Following:
+			return found, fmt.Sprintf("%s does not follow: %s", place, cmp.Or(here.Copy.State.Failure, "not yet"))
+		case there.Copy != nil && !planted.PromoteUnsealed &&
+			(there.Copy.State.Phase != image.Sealed || there.Copy.State.Attempt != found.attempt):
+			return found, fmt.Sprintf("%s is not read-only at the source yet", place)
+		case stable.At != there.At:
+			return found, fmt.Sprintf("%s has an open transaction or gets records at the source", place)
+		case here.At != there.At:
+			return found, fmt.Sprintf("%s ends at offset %d, and at %d in the source", place, here.At, there.At)
+		}
+		found.ends, found.sealed = append(found.ends, there.At), found.sealed && there.Copy != nil
+	}
+	return found, ""
+}
+
+// finishReady promotes the topics of each promotion of which all are ready. Those of one promotion have the
+// same deadline.
+func (r *round) finishReady(c *kit.Context, m measurement, done steps.Done) {
+	before, waiting := r.measured, map[int64]bool{}
+	r.measured = map[image.TopicID]measured{}
+	members := map[int64]int{}
+	for _, topic := range slices.Concat(r.promoting, r.promoted) {
+		members[topic.Copy.Deadline]++
+	}
+	for _, topic := range r.promoting {
+		now, waitsFor := r.judge(topic, m)
+		if members[topic.Copy.Deadline] < topic.Copy.Together {
+			waitsFor = "some of its topics have not been asked for, or are gone; repeat mirror promote"
+		}
+		earlier, again := before[topic.ID]
+		again = again && earlier.attempt == now.attempt && slices.Equal(earlier.ends, now.ends)
+		if now.since = c.Now(); again {
+			now.since = earlier.since
+		}
+		if waitsFor == "" {
+			r.measured[topic.ID] = now
+			waitsFor = r.lastObstacle(c, topic, now, again)
+		}
+		if waitsFor != "" {
+			r.waiting, waiting[topic.Copy.Deadline] = cmp.Or(r.waiting, waitsFor), true
+		}
+	}
+	ready := rules.Filter(r.promoting, func(t *image.Topic) bool { return !waiting[t.Copy.Deadline] })
+	isSchemas := func(t *image.Topic) bool { return t.Name == image.SchemasTopic }
+	schemas, ready := rules.Filter(ready, isSchemas), slices.DeleteFunc(ready, isSchemas)
+	promote := func(topic *image.Topic, state *image.Copy) bool {
+		found := r.measured[topic.ID]
+		if state.Phase != image.Promoting || state.Attempt != found.attempt {
+			return false
+		}
+		state.Phase, state.Since, state.Ends, state.Configs = image.Promoted, 0, found.ends, nil
+		if found.sealed {
+			state.Ends = nil
+		}
+		return true
+	}
+	// The source's registry may have left a gap that it has not used yet, or go on if it is not sealed.
+	steps.InOrder(r.local.ChangeCopies(ready, promote), r.local.SkipSchemaIDs(schemas, idgaps.ClusterSize),
+		r.local.ChangeCopies(schemas, promote))(c, done)
+}
+
+// lastObstacle returns what still keeps a topic whose copy is complete from being promoted.
+func (r *round) lastObstacle(c *kit.Context, topic *image.Topic, now measured, again bool) string {
+	for _, part := range parts {
+		if problem := r.parts[part].Problem; problem != "" {
+			return fmt.Sprintf("the %s cannot be copied: %s", part, problem)
+		}
+	}
+	switch {
+	case !now.sealed && c.Now().Sub(now.since) < quietTime:
+		return fmt.Sprintf("topic %s has to be without new records at the source for %v", topic.Name, quietTime)
+	case !again:
+		return "the offsets of groups are copied for the last time"
+	}
+	return ""
+}
+
+// maybeGiveUp ends the promotions whose deadline has passed, unless one of their topics is writable already.
+func (a *Actor) maybeGiveUp(c *kit.Context, promoting []*image.Topic) {
+	late := rules.Filter(promoting, func(t *image.Topic) bool { return c.Now().UnixMilli() > t.Copy.Deadline })
+	if len(late) == 0 || a.givingUp {
+		return
+	}
+	decided := map[int64]bool{}
+	for _, topic := range image.MirroredTopics(a.local.Image(), a.options.Mirror.Name) {
+		decided[topic.Copy.Deadline] = decided[topic.Copy.Deadline] || topic.Copy.Is(image.Promoted)
+	}
+	a.givingUp = true
+	reason := cmp.Or(a.status.Waiting, "the source has not answered")
+	a.local.ChangeCopies(late, func(_ *image.Topic, state *image.Copy) bool {
+		if state.Phase != image.Promoting || c.Now().UnixMilli() <= state.Deadline || decided[state.Deadline] {
+			return false
+		}
+		state.Phase, state.Deadline, state.GivenUp = image.Following, 0, reason
+		return true
+	})(c, func(*kit.Context, error) { a.givingUp, a.version = false, 0 }) // After an error the next tick repeats it.
+}
+
+// exceptPromoted keeps the mirror from copying a promoted topic again after somebody has deleted it here.
+func (r *round) exceptPromoted(c *kit.Context, done steps.Done) {
+	r.local.ChangeMirror(r.mirror.Name, func(mirror *image.Mirror) bool {
+		return Release(r.local.Image(), mirror, func(t *image.Topic) bool { return t.Copy.Is(image.Promoted) })
+	})(c, func(c *kit.Context, _ error) { done(c, nil) }) // After an error the next round repeats it.
+}
+
+// Release takes the topics that are or become writable out of a mirror, which ends with the last of them. It
+// reports whether the mirror has changed.
+func Release(i *image.Image, mirror *image.Mirror, isReleased func(*image.Topic) bool) bool {
+	var released []string
+	selection, follows := api.SelectionOf(mirror), false
+	for _, topic := range image.MirroredTopics(i, mirror.Name) {
+		if !isReleased(topic) {
+			follows = follows || topic.Copy.Follows()
+		} else if selection.Selects(topic.Name) {
+			released = append(released, topic.Name)
+		}
+	}
+	if len(released) == 0 || mirror.Ended {
+		return false
+	}
+	if mirror.Ended = !follows; follows {
+		mirror.Except = slices.Concat(mirror.Except, released)
+	} else {
+		mirror.Paused = false
+	}
+	return true
+}
+
+// watchPromoted reports records that a source which could not be sealed has taken after the promotion. A
+// source that is gone by now is no problem.
+func (r *round) watchPromoted(c *kit.Context, done steps.Done) {
+	watched := rules.Filter(r.promoted, func(t *image.Topic) bool { return t.Copy.Ends != nil })
+	if len(watched) == 0 {
+		done(c, nil)
+		return
+	}
+	ends := site.Offsets{}
+	steps.InOrder(func(c *kit.Context, done steps.Done) {
+		if r.survey != nil {
+			done(c, nil)
+			return
+		}
+		r.source.Survey(c, nil, false, func(c *kit.Context, survey *site.Survey, err error) {
+			r.survey = survey
+			done(c, err)
+		})
+	}, func(c *kit.Context, done steps.Done) {
+		r.source.Measure(r.sourcesOf(watched), site.HighWatermark, ends)(c, done)
+	}, steps.Each(watched, 1, func(c *kit.Context, topic *image.Topic, done steps.Done) {
+		r.reportGrowth(c, topic, ends, done)
+	}))(c, func(c *kit.Context, _ error) { done(c, nil) })
+}
+
+func (r *round) reportGrowth(c *kit.Context, topic *image.Topic, ends site.Offsets, done steps.Done) {
+	grown := slices.Clone(topic.Copy.Ends)
+	for index := range grown {
+		end := ends.Of(site.Place{Topic: topic.Name, Partition: int32(index)})
+		if end.Err == nil && (end.Copy == nil || end.Copy.State.Phase == image.Writable) {
+			grown[index] = max(grown[index], end.At)
+		}
+	}
+	if slices.Equal(grown, topic.Copy.Ends) {
+		done(c, nil)
+		return
+	}
+	report := controller.ReportLoss(fmt.Sprintf("a producer has written to topic %s at the source of mirror %s "+
+		"after its promotion, and this cluster lacks those records; move that producer here, and copy them from "+
+		"the fork offsets that mirror status shows", topic.Name, r.mirror.Name))
+	steps.InOrder(r.local.Submit(report), r.local.ChangeCopies([]*image.Topic{topic},
+		func(_ *image.Topic, state *image.Copy) bool {
+			state.Ends = grown
+			return state.Phase == image.Promoted
+		}))(c, done)
+}

@@ -1,0 +1,236 @@
+package mirrors
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/chronik-go/chronik/actors/adminclient/nodeapi"
+	"github.com/chronik-go/chronik/actors/adminclient/show"
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/ops/mirror/api"
+	"github.com/chronik-go/chronik/actors/ops/mirror/rules"
+	"github.com/chronik-go/chronik/cmd/commands/session"
+	"github.com/chronik-go/chronik/protocol"
+)
+
+// Settings are the flags of add and reverse.
+type Settings struct {
+	Selection
+	From        []string `name:"from" required:"" placeholder:"HOST:PORT" help:"Follow this cluster; name several of its brokers, as the nodes reach them."`
+	Credentials string   `name:"credentials" placeholder:"NAME" help:"Connect with this table of each node's mirror.credentials_file (default without TLS and login)."`
+
+	Except        []string      `name:"except" placeholder:"TOPIC" help:"Leave out these topics; patterns too. _schemas is copied unless it is left out here."`
+	Without       []string      `name:"without" enum:"acls,groups,users" placeholder:"PART" help:"Leave out acls, groups or users."`
+	Replicas      int16         `name:"replication-factor" short:"r" placeholder:"N" help:"Number of replicas of each partition (default that of this cluster)."`
+	Rate          string        `name:"rate" default:"unlimited" placeholder:"SIZE" help:"Bytes per second for all nodes together (default unlimited)."`
+	MaxLag        time.Duration `name:"max-lag" placeholder:"TIME" help:"Report a problem when the mirror is further behind (default 30s)."`
+	KeepRetention bool          `name:"keep-retention" help:"Keep records that the source deletes; retention.ms and retention.bytes are then set here."`
+	DryRun        bool          `name:"dry-run" help:"Only test the source and show the plan."`
+	Yes           bool          `name:"yes" short:"y" help:"Do not ask."`
+}
+
+// Add is chronik-server mirror add.
+type Add struct{ Settings }
+
+// Run stores the mirror. It asks only if it takes over topics that are there already.
+func (a *Add) Run(s *session.Session) error { return a.run(s, false) }
+
+// Reverse is chronik-server mirror reverse.
+type Reverse struct{ Settings }
+
+// Help implements kong.HelpProvider.
+func (r *Reverse) Help() string {
+	return `
+Run it against the former source, with the cluster that has taken over as --from. After a promotion, each topic goes
+on where it ended. After a failover, a topic with records that the other cluster lacks has those saved to a topic of
+their own, and is deleted and copied again.`
+}
+
+// Run stores the mirror.
+func (r *Reverse) Run(s *session.Session) error { return r.run(s, true) }
+
+// adding is one run of add or reverse.
+type adding struct {
+	*session.Session
+	node    *nodeapi.Client
+	request api.Add
+	plan    api.Plan
+	logs    *logs
+	saves   []*save
+}
+
+func (c *Settings) run(s *session.Session, reverses bool) error {
+	rate, err := parseRate(c.Rate)
+	if err != nil {
+		return err
+	}
+	w := &adding{Session: s, request: api.Add{Mirror: image.Mirror{
+		Name: c.Name, Seeds: strings.Fields(strings.Join(c.From, " ")), Credentials: c.Credentials, Topics: c.Topics,
+		Except: c.Except, Without: c.Without, Replicas: c.Replicas, Rate: rate, MaxLag: c.MaxLag,
+		KeepRetention: c.KeepRetention, Reverses: reverses,
+	}}}
+	if w.node, err = s.Node(); err != nil {
+		return err
+	}
+	for _, step := range []func() error{w.makePlan, w.compareAll, w.countSaves, w.show} {
+		if err := step(); err != nil {
+			return err
+		}
+	}
+	if c.DryRun {
+		return report(s, w.result(), "Nothing was changed.")
+	}
+	if question := w.question(); question != "" {
+		if err := s.Confirm(c.Yes, question); err != nil {
+			return err
+		}
+	}
+	if err := w.dropDiverged(); err != nil {
+		return err
+	}
+	if err := w.send(false); err != nil {
+		return err
+	}
+	return report(s, w.result(), "Mirror %s follows %s. See mirror status.", c.Name, countTopics(len(w.plan.Topics)))
+}
+
+func (w *adding) result() any {
+	return struct {
+		api.Plan
+		Saved []*save `json:"saved"`
+	}{w.plan, append([]*save{}, w.saves...)}
+}
+
+func (w *adding) makePlan() error { return w.send(true) }
+
+func (w *adding) send(dryRun bool) (err error) {
+	w.request.DryRun = dryRun
+	if w.plan, err = w.node.AddMirror(w.Context, w.request); err != nil || len(w.plan.Refusals) == 0 {
+		return err
+	}
+	if len(w.plan.Refusals) == 1 {
+		return errors.New(w.plan.Refusals[0])
+	}
+	for _, refusal := range w.plan.Refusals {
+		w.Note("Refused: %s.", refusal)
+	}
+	return fmt.Errorf("the mirror is refused for %d reasons", len(w.plan.Refusals))
+}
+
+func (w *adding) topicsIn(state string) []api.PlannedTopic {
+	return rules.Filter(w.plan.Topics, func(topic api.PlannedTopic) bool { return topic.State == state })
+}
+
+// compareAll adopts the topics that are there already, if their records agree with the source's.
+func (w *adding) compareAll() (err error) {
+	for i := range w.plan.Topics {
+		topic := &w.plan.Topics[i]
+		if topic.ID == "" || topic.State == api.Empty {
+			continue
+		}
+		if w.logs == nil {
+			if w.logs, err = openLogs(w.Session, w.node, w.plan.Mirror); err != nil {
+				return err
+			}
+		}
+		if topic.State == api.Diverged {
+			continue
+		}
+		switch err := w.recognize(topic); {
+		case err == nil:
+			w.request.Adopt = append(w.request.Adopt, api.Adoption{Topic: topic.Name, ID: topic.ID, Ends: topic.Ends})
+		case !errors.Is(err, rules.ErrDifferent):
+			return err
+		case topic.Name == image.SchemasTopic:
+			return fmt.Errorf("the schema registry of this cluster has schemas of its own, whose ids mean others at "+
+				"the source (%w); leave the source's out with --except %s", err, topic.Name)
+		default:
+			return fmt.Errorf("this cluster has a topic %s that is no copy of the source's (%w); delete it, or leave "+
+				"it out with --except", topic.Name, err)
+		}
+	}
+	return nil
+}
+
+// window is how many offsets are compared at the end of a partition.
+const window = 500
+
+// recognize compares the last records of each partition. Only a topic whose origin the source has recorded
+// needs no record in common.
+func (w *adding) recognize(topic *api.PlannedTopic) error {
+	if !slices.Equal(topic.Stable, topic.Ends) {
+		return fmt.Errorf("%w: it has an open transaction", rules.ErrDifferent)
+	}
+	var common atomic.Int64
+	group, ctx := errgroup.WithContext(w.Context)
+	group.SetLimit(atOnce)
+	for index, end := range topic.Ends {
+		group.Go(func() error {
+			equal, err := w.logs.compare(ctx, topic.Name, int32(index), max(end-window, 0), end, topic.Compacted)
+			if common.Add(equal); err != nil {
+				return fmt.Errorf("partition %d: %w", index, err)
+			}
+			return nil
+		})
+	}
+	err := group.Wait()
+	if err == nil && common.Load() == 0 && topic.State != api.Returns && sum(topic.Ends) > 0 {
+		return fmt.Errorf("%w: they have none in common", rules.ErrDifferent)
+	}
+	return err
+}
+
+func sum(offsets []protocol.Offset) (total protocol.Offset) {
+	for _, offset := range offsets {
+		total += offset
+	}
+	return total
+}
+
+var plannedTexts = map[string]string{
+	api.New: "is copied", api.Mirrored: "follows already", api.Empty: "is empty here, and is taken over",
+	api.Exists: "is a copy, and becomes read-only", api.Returns: "goes on where it ended",
+	api.Diverged: "is deleted and copied again",
+}
+
+func (w *adding) show() error {
+	if w.JSON {
+		return nil
+	}
+	saved, table := map[string]*save{}, w.Table("TOPIC", "PARTITIONS", "PLAN")
+	for _, s := range w.saves {
+		saved[s.Topic] = s
+	}
+	for _, topic := range w.plan.Topics {
+		text := plannedTexts[topic.State]
+		if s := saved[topic.Name]; s != nil && s.Records > 0 {
+			text += fmt.Sprintf("; %s that only this cluster has, saved to %s",
+				show.Counted(s.Records, "record", "records"), s.To)
+		}
+		table.Row(topic.Name, topic.Partitions, text)
+	}
+	err := table.End()
+	for _, note := range w.plan.Notes {
+		w.Note("%s", note)
+	}
+	return err
+}
+
+// question returns "" if nothing that this cluster has is touched.
+func (w *adding) question() string {
+	diverged := len(w.topicsIn(api.Diverged))
+	switch adopted := len(w.request.Adopt) + len(w.topicsIn(api.Empty)); {
+	case diverged > 0:
+		return fmt.Sprintf("Delete %s here, with the records that the other cluster no longer keeps, and follow it?",
+			countTopics(diverged))
+	case adopted > 0:
+		return fmt.Sprintf("Make %s of this cluster read-only, and follow the source?", countTopics(adopted))
+	}
+	return ""
+}

@@ -1,0 +1,260 @@
+package mirrors
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/chronik-go/chronik/actors/adminclient/nodeapi"
+	"github.com/chronik-go/chronik/actors/adminclient/show"
+	"github.com/chronik-go/chronik/actors/ops/mirror/api"
+	"github.com/chronik-go/chronik/actors/ops/mirror/rules"
+	"github.com/chronik-go/chronik/cmd/commands/session"
+)
+
+// writableTimeout is how long a command waits for the partitions once the metadata has its change.
+const writableTimeout = time.Minute
+
+// switching is a change that makes topics writable.
+type switching struct {
+	*session.Session
+	node    *nodeapi.Client
+	request api.Change
+	names   []string    // of the topics that are meant
+	topics  []api.Topic // as they were last seen
+	mirror  api.Mirror
+}
+
+// beginSwitch checks a request, and finds the state of its topics.
+func beginSwitch(s *session.Session, request api.Change) (*switching, error) {
+	node, err := s.Node()
+	if err != nil {
+		return nil, err
+	}
+	trial := request
+	trial.DryRun = true
+	changed, err := node.ChangeMirror(s.Context, trial)
+	if err != nil {
+		return nil, err
+	}
+	w := &switching{Session: s, node: node, request: request, names: changed.Topics}
+	return w, w.await(0, func() bool { return true })
+}
+
+func (w *switching) await(within time.Duration, done func() bool) error {
+	_, err := await(w.Context, w.node, w.request.Name, within, func(status api.Status) bool {
+		w.mirror, w.topics = status.Mirrors[0], topicsNamed(status, w.names)
+		return done()
+	})
+	return err
+}
+
+func (w *switching) following() []api.Topic {
+	return rules.Filter(w.topics, func(topic api.Topic) bool { return !topic.Promoted })
+}
+
+// confirmAndSend shows the topics that still follow with a remark, asks, and sends the request.
+func (w *switching) confirmAndSend(yes bool, verb, remark string) error {
+	following := w.following()
+	if len(following) > 0 && !w.JSON {
+		if err := printTopics(w.Session, following); err != nil {
+			return err
+		}
+		w.Note("%s", remark)
+	}
+	if len(following) > 0 || w.request.Action == api.Remove {
+		if err := w.Confirm(yes, verb+"?"); err != nil {
+			return err
+		}
+	}
+	changed, err := w.node.ChangeMirror(w.Context, w.request)
+	w.names = changed.Topics
+	return err
+}
+
+// awaitWritable returns an error that names the partitions which are not writable in time.
+func (w *switching) awaitWritable() error {
+	var closed []string
+	err := w.await(writableTimeout, func() bool {
+		closed = nil
+		for _, topic := range w.topics {
+			for _, p := range topic.Partitions {
+				if p.State != api.Promoted {
+					closed = append(closed, fmt.Sprintf("%s-%d", topic.Name, p.Index))
+				}
+			}
+		}
+		return len(closed) == 0
+	})
+	if err == nil && len(closed) > 0 {
+		return fmt.Errorf("%s will be writable once there is a leader; see cluster status, and repeat the command "+
+			"for its report", api.Few(closed))
+	}
+	return err
+}
+
+// Promote is chronik-server mirror promote.
+type Promote struct {
+	Selection
+	Timeout time.Duration `name:"timeout" default:"2m" placeholder:"TIME" help:"Give up after this time, and leave the source in charge (default 2m)."`
+	Yes     bool          `name:"yes" short:"y" help:"Do not ask."`
+}
+
+const promoteRemark = "A Chronik source becomes read-only now. Kafka does not, so stop or move its producers " +
+	"first: the promotion waits until it has been quiet for 5 s."
+
+// Run returns when the topics are writable, or the promotion has been given up.
+func (p *Promote) Run(s *session.Session) error {
+	request := p.change(api.Promote)
+	request.Timeout = p.Timeout
+	w, err := beginSwitch(s, request)
+	if err != nil {
+		return err
+	}
+	for _, topic := range w.topics {
+		if topic.State == api.Failed {
+			return fmt.Errorf("topic %s cannot be promoted: %s", topic.Name, topic.Problem)
+		}
+	}
+	if err := w.confirmAndSend(p.Yes, "Promote "+countTopics(len(w.following())), promoteRemark); err != nil {
+		return err
+	}
+	if err := w.awaitPromotion(p.Timeout); err != nil {
+		if s.Interrupted(err) {
+			s.Note("The promotion goes on. Repeat the command to watch it, or give it up with mirror resume.")
+		}
+		return err
+	}
+	if err := w.awaitWritable(); err != nil {
+		return err
+	}
+	if rest := rules.Filter(w.mirror.Topics, func(t api.Topic) bool { return !t.Promoted }); len(rest) > 0 {
+		s.Note("The mirror goes on with %s.", countTopics(len(rest)))
+	}
+	return report(s, w.result(), "Promoted %s with all records of the source. Clients may write here now.",
+		countTopics(len(w.topics)))
+}
+
+func (w *switching) awaitPromotion(timeout time.Duration) error {
+	const noteEvery = 10 * time.Second
+	noted := time.Now()
+	err := w.await(timeout+writableTimeout, func() bool {
+		if w.mirror.Waiting != "" && time.Since(noted) > noteEvery {
+			noted = time.Now()
+			w.Note("Waiting: %s.", w.mirror.Waiting)
+		}
+		return !slices.ContainsFunc(w.following(), func(topic api.Topic) bool { return !topic.Deadline.IsZero() })
+	})
+	switch left := w.following(); {
+	case err != nil || len(left) == 0:
+		return err
+	case left[0].Deadline.IsZero():
+		return fmt.Errorf("the promotion was given up, and the source stays in charge of %s: %s",
+			countTopics(len(left)), left[0].GivenUp)
+	}
+	return errors.New("the promotion has not ended in time; see mirror status and cluster status")
+}
+
+// Failover is chronik-server mirror failover.
+type Failover struct {
+	Selection
+	Yes bool `name:"yes" short:"y" help:"Do not ask."`
+}
+
+const failoverRemark = "What the source has taken within AGE may be lost, LAG records at least, and open " +
+	"transactions are aborted. If the source runs, use mirror promote."
+
+// Run returns when the topics are writable.
+func (f *Failover) Run(s *session.Session) error {
+	w, err := beginSwitch(s, f.change(api.Failover))
+	if err == nil {
+		err = w.confirmAndSend(f.Yes, "Fail over "+countTopics(len(w.following())), failoverRemark)
+	}
+	if err == nil {
+		err = w.awaitWritable()
+	}
+	if err != nil {
+		return err
+	}
+	if s.JSON {
+		return s.Value(w.result())
+	}
+	return w.printLosses()
+}
+
+// result is the JSON of promote and failover.
+func (w *switching) result() any {
+	return struct {
+		Topics []api.Topic `json:"topics"`
+	}{append([]api.Topic{}, w.topics...)}
+}
+
+// printLosses names each partition that lacks records, has aborted transactions, or was not current.
+func (w *switching) printLosses() error {
+	table, rows := w.Table("TOPIC", "PARTITION", "FORK", "MISSING", "COMPLETE AS OF", "ABORTED"), 0
+	var oldest time.Time
+	for _, topic := range w.topics {
+		for _, p := range topic.Partitions {
+			if p.Fork == nil {
+				table.Row(topic.Name, p.Index, show.Right("0"), "all", "never", "")
+				rows++
+				continue
+			}
+			asOf, missing := "unknown", "unknown"
+			if at := time.UnixMilli(p.Fork.CurrentAt); p.Fork.CurrentAt > 0 {
+				if asOf = at.Format(time.DateTime); oldest.IsZero() || at.Before(oldest) {
+					oldest = at
+				}
+			}
+			if p.Fork.SourceEnd >= 0 {
+				missing = fmt.Sprintf("%d or more", max(p.Fork.SourceEnd-p.Fork.Offset, 0))
+			}
+			if p.Fork.SourceEnd != p.Fork.Offset || p.Fork.AbortedCount > 0 || p.Fork.CurrentAt == 0 {
+				table.Row(topic.Name, p.Index, show.Right(fmt.Sprint(p.Fork.Offset)), missing, asOf, abortedText(&p))
+				rows++
+			}
+		}
+	}
+	err := w.Line("Failed over %s. Clients may write here now.", countTopics(len(w.topics)))
+	if !oldest.IsZero() {
+		err = errors.Join(err, w.Line("Records that the source has taken after %s may be missing.",
+			oldest.Format(time.DateTime+" MST")))
+	}
+	if rows > 0 {
+		err = errors.Join(err, w.Line(""), table.End())
+	}
+	if len(w.topics) > 0 {
+		w.Note("A transaction may be here in some partitions only, so exactly-once applications have to rebuild " +
+			"their state. Keep clients away from the source, and run mirror reverse there when it is back.")
+	}
+	return err
+}
+
+func abortedText(p *api.Partition) string {
+	var all []string
+	for _, transaction := range p.Fork.Aborted {
+		all = append(all, fmt.Sprintf("producer %d from offset %d", transaction.Producer, transaction.First))
+	}
+	return api.Few(append(all, make([]string, p.Fork.AbortedCount-len(all))...))
+}
+
+// Remove is chronik-server mirror remove.
+type Remove struct {
+	Name string `arg:"" name:"name" help:"Name of the mirror."`
+	Yes  bool   `name:"yes" short:"y" help:"Do not ask."`
+}
+
+const removeRemark = "These topics stop following, and become writable as they are, like after mirror failover."
+
+// Run removes the mirror.
+func (r *Remove) Run(s *session.Session) error {
+	w, err := beginSwitch(s, api.Change{Name: r.Name, Action: api.Remove})
+	if err == nil {
+		err = w.confirmAndSend(r.Yes, "Remove the mirror "+r.Name, removeRemark)
+	}
+	if err != nil {
+		return err
+	}
+	return report(s, api.Changed{Topics: w.names}, "Mirror %s is removed. Its topics, ACLs and users stay.", r.Name)
+}
