@@ -23,8 +23,7 @@ func (r *resources) mirrorsSpec() kit.Spec {
 
 // askMirrors carries out a request of the HTTP listener about mirrors.
 func (r *resources) askMirrors(ctx context.Context, request any) (any, error) {
-	responded, err := kit.Ask[mirror.Responded](ctx, r.system, r.child(nameMirrors), func(replyTo kit.Address) any {
-		return mirror.Request{Body: request, ReplyTo: replyTo}
-	})
+	question := func(replyTo kit.Address) any { return mirror.Request{Body: request, ReplyTo: replyTo} }
+	responded, err := kit.Ask[mirror.Responded](ctx, r.system, r.child(nameMirrors), question)
 	return responded.Body, cmp.Or(err, responded.Err)
 }

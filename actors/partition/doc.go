@@ -57,8 +57,8 @@
 // (unknown_producers.go).
 //
 // The state of share groups (package shares) and the CopyState are tables beside the log (tables.go). If a
-// partition has never had a share group or a mirror, its checkpoints and snapshots omit them. One phase guards
-// a partition that an import, a restore or a mirror fills (copy_guard.go).
+// partition has never had a share group or a mirror, its checkpoints and snapshots omit them. One phase
+// guards a partition that an import, a restore or a mirror fills (copy_guard.go).
 //
 // A replica that is too far behind for the Raft log gets the missing offsets by snapshot transfer from the
 // segments of another replica (snapshot_transfer.go), in chunks that partitionlog defines.

@@ -18,8 +18,8 @@ type tables struct {
 	copy   CopyState
 }
 
-// The state of the machine in a checkpoint is that of the log. Once the tables have had a command, it is in an
-// envelope with them:
+// The state of the machine in a checkpoint is that of the log. Once the tables have had a command, it is in
+// an envelope with them:
 //
 //	mark      uint8    0xff, which no state of a log begins with
 //	version   uint8    1, or 2 if there is a copy state

@@ -60,8 +60,8 @@ const (
 // NodeChanged tells the core that CoreConfig.Alive has changed for a node.
 func (c *Core) NodeChanged(node int32) { c.linkChanged(node, c.alive(node)) }
 
-// RaiseTerm handles the message RaiseTerm. Raft takes a higher term from any message (Raft §5.1), so the leader
-// sends one to itself. Its followers learn the term when it campaigns.
+// RaiseTerm handles the message RaiseTerm. Raft takes a higher term from any message (Raft §5.1), so the
+// leader sends one to itself. Its followers learn the term when it campaigns.
 func (c *Core) RaiseTerm(to uint64) {
 	if c.drainReady(); !c.leading || c.term >= to {
 		return

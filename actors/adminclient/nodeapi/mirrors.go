@@ -30,7 +30,8 @@ func (a *Client) ReadSource(ctx context.Context, request api.Read) (api.Records,
 	return onMirrors[api.Records](ctx, a, http.MethodPost, "/read", request)
 }
 
-func onMirrors[R any](ctx context.Context, a *Client, method, path string, request any) (response R, err error) {
+func onMirrors[R any](ctx context.Context, a *Client, method, path string, request any,
+) (response R, err error) {
 	err = a.doWithin(ctx, admin.MirrorTimeout+5*time.Second, method, "/admin/mirrors"+path, request, &response)
 	return response, err
 }

@@ -10,7 +10,8 @@ import (
 // MirrorFormat is the first metadata format whose brokers know mirrors and CopyConfig: see features.Format.
 const MirrorFormat = 11
 
-// The broker ids under whose dynamic configs the mirrors are stored. Clients can neither read nor change them.
+// The broker ids under whose dynamic configs the mirrors are stored. Clients can neither read nor change
+// them.
 const (
 	// MirrorBroker has each Mirror as JSON, under its name.
 	MirrorBroker = PolicyBroker - 2

@@ -25,7 +25,8 @@ import (
 
 const (
 	tickInterval = 5 * time.Second
-	// settleTime gathers the changes of many partitions into one scan, and retryTime paces one that has work left.
+	// settleTime gathers the changes of many partitions into one scan, and retryTime paces one that has work
+	// left.
 	settleTime = 10 * time.Millisecond
 	retryTime  = 250 * time.Millisecond
 	// maxOperations bounds the open requests. Further ones are refused.

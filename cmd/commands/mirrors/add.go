@@ -71,9 +71,9 @@ func (c *Settings) run(s *session.Session, reverses bool) error {
 		return err
 	}
 	w := &adding{Session: s, request: api.Add{Mirror: image.Mirror{
-		Name: c.Name, Seeds: strings.Fields(strings.Join(c.From, " ")), Credentials: c.Credentials, Topics: c.Topics,
-		Except: c.Except, Without: c.Without, Replicas: c.Replicas, Rate: rate, MaxLag: c.MaxLag,
-		KeepRetention: c.KeepRetention, Reverses: reverses,
+		Name: c.Name, Seeds: strings.Fields(strings.Join(c.From, " ")), Credentials: c.Credentials,
+		Topics: c.Topics, Except: c.Except, Without: c.Without, Replicas: c.Replicas, Rate: rate,
+		MaxLag: c.MaxLag, KeepRetention: c.KeepRetention, Reverses: reverses,
 	}}}
 	if w.node, err = s.Node(); err != nil {
 		return err
@@ -97,7 +97,8 @@ func (c *Settings) run(s *session.Session, reverses bool) error {
 	if err := w.send(false); err != nil {
 		return err
 	}
-	return report(s, w.result(), "Mirror %s follows %s. See mirror status.", c.Name, countTopics(len(w.plan.Topics)))
+	return report(s, w.result(), "Mirror %s follows %s. See mirror status.", c.Name,
+		countTopics(len(w.plan.Topics)))
 }
 
 func (w *adding) result() any {
@@ -227,8 +228,8 @@ func (w *adding) question() string {
 	diverged := len(w.topicsIn(api.Diverged))
 	switch adopted := len(w.request.Adopt) + len(w.topicsIn(api.Empty)); {
 	case diverged > 0:
-		return fmt.Sprintf("Delete %s here, with the records that the other cluster no longer keeps, and follow it?",
-			countTopics(diverged))
+		return fmt.Sprintf("Delete %s here, with the records that the other cluster no longer keeps, and "+
+			"follow it?", countTopics(diverged))
 	case adopted > 0:
 		return fmt.Sprintf("Make %s of this cluster read-only, and follow the source?", countTopics(adopted))
 	}

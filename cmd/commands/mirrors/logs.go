@@ -57,7 +57,8 @@ func retry(ctx context.Context, attempt func() error) error {
 }
 
 // here returns a reader of the offsets [from, until) of a partition of this cluster.
-func (l *logs) here(ctx context.Context, topic string, index int32, from, until protocol.Offset) *rules.LogReader {
+func (l *logs) here(ctx context.Context, topic string, index int32, from, until protocol.Offset,
+) *rules.LogReader {
 	return rules.NewLogReader(func(at protocol.Offset) (records []byte, _ aborted, _ protocol.Offset, _ error) {
 		var fetched logreader.Fetched
 		next := int64(at)
@@ -87,7 +88,8 @@ func (l *logs) readSource(ctx context.Context, topic string, index int32, at pro
 }
 
 // there is like here for the source.
-func (l *logs) there(ctx context.Context, topic string, index int32, from, until protocol.Offset) *rules.LogReader {
+func (l *logs) there(ctx context.Context, topic string, index int32, from, until protocol.Offset,
+) *rules.LogReader {
 	return rules.NewLogReader(func(at protocol.Offset) ([]byte, aborted, protocol.Offset, error) {
 		found, err := l.readSource(ctx, topic, index, at)
 		if err == nil && at >= found.Stable && at >= found.Start {
@@ -98,7 +100,8 @@ func (l *logs) there(ctx context.Context, topic string, index int32, from, until
 }
 
 // compare returns how many records both clusters have in a range of offsets, or rules.ErrDifferent.
-func (l *logs) compare(ctx context.Context, topic string, index int32, from, until protocol.Offset, compacted bool,
+func (l *logs) compare(ctx context.Context, topic string, index int32, from, until protocol.Offset,
+	compacted bool,
 ) (equal int64, err error) {
 	comparison := rules.Comparison{
 		Source: l.there(ctx, topic, index, from, until), Copy: l.here(ctx, topic, index, from, until),

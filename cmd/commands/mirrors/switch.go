@@ -101,8 +101,8 @@ type Promote struct {
 	Yes     bool          `name:"yes" short:"y" help:"Do not ask."`
 }
 
-const promoteRemark = "A Chronik source becomes read-only now. Kafka does not, so stop or move its producers " +
-	"first: the promotion waits until it has been quiet for 5 s."
+const promoteRemark = "A Chronik source becomes read-only now. Kafka does not, so stop or move its " +
+	"producers first: the promotion waits until it has been quiet for 5 s."
 
 // Run returns when the topics are writable, or the promotion has been given up.
 func (p *Promote) Run(s *session.Session) error {
@@ -245,7 +245,8 @@ type Remove struct {
 	Yes  bool   `name:"yes" short:"y" help:"Do not ask."`
 }
 
-const removeRemark = "These topics stop following, and become writable as they are, like after mirror failover."
+const removeRemark = "These topics stop following, and become writable as they are, like after " +
+	"mirror failover."
 
 // Run removes the mirror.
 func (r *Remove) Run(s *session.Session) error {
@@ -256,5 +257,6 @@ func (r *Remove) Run(s *session.Session) error {
 	if err != nil {
 		return err
 	}
-	return report(s, api.Changed{Topics: w.names}, "Mirror %s is removed. Its topics, ACLs and users stay.", r.Name)
+	return report(s, api.Changed{Topics: w.names}, "Mirror %s is removed. Its topics, ACLs and users stay.",
+		r.Name)
 }

@@ -93,6 +93,8 @@ var allowed = map[string]string{
 	"actors/frontend/conn/throttle.go":      "holds the reader's goroutine, which may wait",
 	"actors/frontend/conn/tls_transport.go": "runs below TLS, whose reader and writer share it for a moment",
 	"actors/registry/store.go":              "runs on the goroutines of HTTP requests and background tasks, which may wait",
+	"actors/broker/mirrors.go":              "runs on the goroutines of HTTP requests, which may wait",
+	"actors/ops/admin/mirrors.go":           "runs on the goroutines of HTTP requests, which may wait",
 	"actors/partition/tier/throttle.go":     "runs in background tasks, which may wait",
 	"actors/partition/tier/upload.go":       "runs in background tasks, which may wait",
 	"storage/walactor/stall.go":             "watches from outside whether the disk answers during a turn",

@@ -74,7 +74,7 @@ const (
 	Mirrored = "mirrored" // It follows the mirror already.
 	Empty    = "empty"    // It has never had a record here, and the mirror takes it over.
 	Exists   = "exists"   // It has records here, and needs an Adoption.
-	Returns  = "returns"  // The source's topic has forked from it, and it ends at the fork. It needs an Adoption.
+	Returns  = "returns"  // The source's topic has forked from it, and it ends there. It needs an Adoption.
 	Diverged = "diverged" // The source's topic has forked from it, and it ends elsewhere. It has to be deleted.
 )
 

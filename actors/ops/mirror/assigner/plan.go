@@ -71,7 +71,9 @@ func (a *Actor) assign(c *kit.Context, mirror *image.Mirror, topics []*image.Top
 	return result
 }
 
-func (a *Actor) assignPartition(c *kit.Context, to *plan, source *site.Topic, problem error, p fetcher.Partition) {
+func (a *Actor) assignPartition(c *kit.Context, to *plan, source *site.Topic, problem error,
+	p fetcher.Partition,
+) {
 	index := int(p.Replica.Partition)
 	if problem == nil && (index >= len(source.Leaders) || source.Leaders[index] == "") {
 		problem = errNoLeader

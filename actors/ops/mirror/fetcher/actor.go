@@ -167,5 +167,6 @@ func (a *Actor) wakeResting(c *kit.Context) {
 
 // cursorsOf returns the cursors of a lane that are at a step.
 func (a *Actor) cursorsOf(l *lane, at step) []*cursor {
-	return slices.DeleteFunc(slices.Clone(a.cursors), func(p *cursor) bool { return p.lane != l || p.step != at })
+	return slices.DeleteFunc(slices.Clone(a.cursors),
+		func(p *cursor) bool { return p.lane != l || p.step != at })
 }

@@ -38,7 +38,8 @@ func (a *Actor) check(c *kit.Context, l *lane) {
 	}
 	starts, ends, epochEnds := site.Offsets{}, site.Offsets{}, site.Offsets{}
 	l.busy, l.checkedLast = true, true
-	steps.Together(list(site.LogStart, starts), list(site.HighWatermark, ends), a.askEpochs(l, cursors, epochEnds))(
+	askEpochs := a.askEpochs(l, cursors, epochEnds)
+	steps.Together(list(site.LogStart, starts), list(site.HighWatermark, ends), askEpochs)(
 		c, func(c *kit.Context, err error) {
 			if l.busy = false; err != nil {
 				a.disconnect(c, l, err)
@@ -69,7 +70,8 @@ func (a *Actor) askEpochs(l *lane, cursors []*cursor, found site.Offsets) steps.
 		return steps.InOrder()
 	}
 	return func(c *kit.Context, done steps.Done) {
-		site.Send(c, a.source, a.call(l, request), func(c *kit.Context, r *kmsg.OffsetForLeaderEpochResponse, err error) {
+		call := a.call(l, request)
+		site.Send(c, a.source, call, func(c *kit.Context, r *kmsg.OffsetForLeaderEpochResponse, err error) {
 			for i := 0; err == nil && i < len(r.Topics); i++ {
 				for _, p := range r.Topics[i].Partitions {
 					end := site.Offset{At: protocol.Offset(p.EndOffset), Err: kafkaclient.ErrorOf(p.ErrorCode, nil)}
@@ -124,7 +126,7 @@ const maxNamedLosses = 10
 // reportLoss stores that the source has deleted records before they were copied. The cursors skip them only
 // after that, when they are checked again.
 func (a *Actor) reportLoss(c *kit.Context, cursors []*cursor) {
-	text := fmt.Sprintf("the source of mirror %s has deleted records before they were copied:", a.options.Mirror.Name)
+	text := "the source of mirror " + a.options.Mirror.Name + " has deleted records before they were copied:"
 	runs := make([]int, len(cursors))
 	for i, p := range cursors {
 		if runs[i] = p.run; i < maxNamedLosses {

@@ -88,7 +88,9 @@ func (a *Actor) propose(c *kit.Context, p *cursor, request any, end protocol.Off
 	a.token++
 	a.proposals.Add(a.token, proposal{p, p.run, end, bytes}, c.Now().Add(fetchTimeout))
 	p.lane.uncommitted += bytes
-	p.Replica.Core.Tell(group.Propose{Request: request, ReplyTo: c.Self(), Token: a.token, Group: p.Replica.Group})
+	p.Replica.Core.Tell(group.Propose{
+		Request: request, ReplyTo: c.Self(), Token: a.token, Group: p.Replica.Group,
+	})
 }
 
 func (a *Actor) open(c *kit.Context, p *cursor) {

@@ -17,8 +17,8 @@
 //
 // The partitions are spread over a fixed number of lanes, each a connection with a fetch session (KIP-227)
 // and one fetch in flight. A lane sends its next fetch while the last response commits, and the other lanes
-// use the link while it waits for a round trip. The topic of the schema registry has a lane of its own without
-// a bandwidth limit, because records must not get far ahead of their schemas.
+// use the link while it waits for a round trip. The topic of the schema registry has a lane of its own
+// without a bandwidth limit, because records must not get far ahead of their schemas.
 //
 // # Cursors
 //

@@ -30,7 +30,8 @@ func (l *Limiter) wait(now time.Time) time.Duration {
 	return time.Duration(max(l.paidAt.Load()-now.UnixNano(), 0))
 }
 
-// size returns the size of the next response, so that all lanes together take about half a second of the rate.
+// size returns the size of the next response, so that all lanes together take about half a second of the
+// rate.
 func (l *Limiter) size(most int32) int32 {
 	if rate := l.rate.Load(); rate > 0 {
 		return int32(min(int64(most), max(rate/(2*Lanes), minLimitedBytes)))

@@ -164,8 +164,8 @@ func (t *tail) takeBatch(requests []any, b batch.Batch, now int64) (_ []any, err
 	case b.BaseOffset() < t.next:
 		return nil, fail("the source has a batch across offset %d, where the copy ends", t.next)
 	case len(b) > wire.MaxBody:
-		return nil, failure(fmt.Sprintf("the batch at offset %d has %d bytes, and a node takes %d; delete it at the "+
-			"source, and run mirror resume", b.BaseOffset(), len(b), wire.MaxBody))
+		return nil, failure(fmt.Sprintf("the batch at offset %d has %d bytes, and a node takes %d; delete it at "+
+			"the source, and run mirror resume", b.BaseOffset(), len(b), wire.MaxBody))
 	}
 	if requests, err = t.fill(requests, b.BaseOffset(), now); err != nil {
 		return nil, err

@@ -139,7 +139,8 @@ func (a *Actor) callOthers(call Call, timeout time.Duration, take func(node int3
 	})
 }
 
-// describe returns the step that gathers the status. The partitions of a node that does not answer are unknown.
+// describe returns the step that gathers the status. The partitions of a node that does not answer are
+// unknown.
 func (a *Actor) describe(name string, status *api.Status) steps.Step {
 	status.Mirrors = []api.Mirror{}
 	reports := map[int32]map[string]progress.Report{}

@@ -110,7 +110,8 @@ func (a *addition) refuse(format string, values ...any) {
 func (a *addition) inherit(*kit.Context) error {
 	current, mirror := a.local.Image(), &a.plan.Mirror
 	if !current.Reads(image.MirrorFormat) {
-		return errors.New("mirroring is possible as soon as all nodes have joined and run this version or a newer one")
+		return errors.New("mirroring is possible as soon as all nodes have joined and run this version or " +
+			"a newer one")
 	}
 	before, found := image.FindMirror(current, mirror.Name)
 	mirror.Version, mirror.Cluster, mirror.Paused, mirror.Ended = before.Version, "", false, false

@@ -62,9 +62,10 @@ func (a *addition) forkedFrom(topic *image.Topic, place site.Place) bool {
 func (a *addition) compareForks(planned *api.PlannedTopic, source *site.Topic, topic *image.Topic) error {
 	first := site.Place{Topic: topic.Name}
 	here, there := &a.here.Of(first).Copy.State, &a.there.Of(first).Copy.State
-	if here.Cluster == a.plan.Mirror.Cluster && here.BaseTerm > there.BaseTerm { // The later copy has higher terms.
-		return errors.New("it has taken over from the source's topic since, and has the newer records; run mirror " +
-			"reverse on the other cluster")
+	// The later copy has higher terms.
+	if here.Cluster == a.plan.Mirror.Cluster && here.BaseTerm > there.BaseTerm {
+		return errors.New("it has taken over from the source's topic since, and has the newer records; run " +
+			"mirror reverse on the other cluster")
 	}
 	if !a.request.Reverses {
 		return errors.New("the source's topic has taken over from it; run mirror reverse")
@@ -77,7 +78,8 @@ func (a *addition) compareForks(planned *api.PlannedTopic, source *site.Topic, t
 			a.currentAt[topic.Name] = min(a.currentAt[topic.Name], fork.CurrentAt)
 		} else if index < len(source.Leaders) && end.Err != nil {
 			return fmt.Errorf("%s at the source: %w", place, end.Err)
-		} else if end.Copy != nil && end.Copy.State.Phase != image.Writable && end.Copy.State.Phase != image.Sealed {
+		} else if end.Copy != nil && end.Copy.State.Phase != image.Writable &&
+			end.Copy.State.Phase != image.Sealed {
 			return fmt.Errorf("%s is still being promoted at the source; try again", place)
 		}
 		planned.Forks = append(planned.Forks, fork)

@@ -126,9 +126,10 @@ func (p *probing) findHidden(c *kit.Context, done steps.Done) {
 func (p *probing) tryReading(c *kit.Context, done steps.Done) {
 	led, denied := site.ByLeader(p.selected), map[string]bool{}
 	delete(led, "")
-	steps.Each(slices.Sorted(maps.Keys(led)), site.Parallel, func(c *kit.Context, leader string, done steps.Done) {
+	leaders, sameTopic := slices.Sorted(maps.Keys(led)), func(a, b site.Place) bool { return a.Topic == b.Topic }
+	steps.Each(leaders, site.Parallel, func(c *kit.Context, leader string, done steps.Done) {
 		request := kmsg.NewPtrFetchRequest()
-		for _, place := range slices.CompactFunc(led[leader], func(a, b site.Place) bool { return a.Topic == b.Topic }) {
+		for _, place := range slices.CompactFunc(led[leader], sameTopic) {
 			asked := kmsg.NewFetchRequestTopicPartition()
 			asked.Partition, asked.FetchOffset = place.Partition, 1<<62
 			request.Topics = append(request.Topics, kmsg.FetchRequestTopic{

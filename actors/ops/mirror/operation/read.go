@@ -46,7 +46,8 @@ func leaderOf(topic *site.Topic, place site.Place) (string, error) {
 	if err := topic.CheckOriginalOf(nil); err != nil {
 		return "", err
 	}
-	if place.Partition < 0 || int(place.Partition) >= len(topic.Leaders) || topic.Leaders[place.Partition] == "" {
+	if place.Partition < 0 || int(place.Partition) >= len(topic.Leaders) ||
+		topic.Leaders[place.Partition] == "" {
 		return "", site.ErrNoLeader
 	}
 	return topic.Leaders[place.Partition], nil
@@ -68,9 +69,11 @@ func (w *reading) read(c *kit.Context, source site.Source, leader string, place 
 	})
 }
 
-func (w *reading) fetch(c *kit.Context, source site.Source, leader string, place site.Place, done steps.Done) {
+func (w *reading) fetch(c *kit.Context, source site.Source, leader string, place site.Place, done steps.Done,
+) {
 	request, asked := kmsg.NewPtrFetchRequest(), kmsg.NewFetchRequestTopicPartition()
-	asked.Partition, asked.FetchOffset, asked.PartitionMaxBytes = place.Partition, int64(w.request.Offset), readBytes
+	asked.Partition, asked.FetchOffset = place.Partition, int64(w.request.Offset)
+	asked.PartitionMaxBytes = readBytes
 	request.MaxBytes, request.IsolationLevel, request.MinBytes, request.MaxWaitMillis = readBytes, 1, 1, 500
 	request.Topics = []kmsg.FetchRequestTopic{
 		{Topic: place.Topic, Partitions: []kmsg.FetchRequestTopicPartition{asked}},

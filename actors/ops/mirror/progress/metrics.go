@@ -30,7 +30,8 @@ const recordsPart = "records"
 
 // Describe implements prometheus.Collector.
 func (b *Board) Describe(to chan<- *prometheus.Desc) {
-	for _, metric := range []*prometheus.Desc{lagMetric, ageMetric, partitionsMetric, bytesMetric, problemsMetric} {
+	all := []*prometheus.Desc{lagMetric, ageMetric, partitionsMetric, bytesMetric, problemsMetric}
+	for _, metric := range all {
 		to <- metric
 	}
 }

@@ -80,8 +80,8 @@ func (l Local) ChangeMirror(name string, edit func(*image.Mirror) bool) steps.St
 	})
 }
 
-// ChangeCopies is Change for the copy states of topics, of which those that are gone are skipped. edit reports
-// whether it has changed anything.
+// ChangeCopies is Change for the copy states of topics, of which those that are gone are skipped. edit
+// reports whether it has changed anything.
 func (l Local) ChangeCopies(topics []*image.Topic, edit func(*image.Topic, *image.Copy) bool) steps.Step {
 	return steps.Each(topics, Parallel, func(c *kit.Context, known *image.Topic, done steps.Done) {
 		l.Change(func(i *image.Image) (any, error) {
@@ -102,8 +102,9 @@ func (l Local) ChangeCopies(topics []*image.Topic, edit func(*image.Topic, *imag
 	})
 }
 
-// SkipSchemaIDs returns the step after which the schema registry leaves a gap before its next id, if its topic
-// is among some that are about to become writable. The source may have given out ids that were not copied.
+// SkipSchemaIDs returns the step after which the schema registry leaves a gap before its next id, if its
+// topic is among some that are about to become writable. The source may have given out ids that were not
+// copied.
 func (l Local) SkipSchemaIDs(topics []*image.Topic, size int64) steps.Step {
 	for _, topic := range topics {
 		if topic.Name == image.SchemasTopic && topic.Copy.Follows() {

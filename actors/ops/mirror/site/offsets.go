@@ -122,7 +122,8 @@ func ByLeader(topics []*Topic) map[string][]Place {
 // Measure returns the step that puts a bound of all partitions of topics into found. It never fails.
 func (s Source) Measure(topics []*Topic, bound Bound, found Offsets) steps.Step {
 	led := ByLeader(topics)
-	return steps.Each(slices.Sorted(maps.Keys(led)), Parallel, func(c *kit.Context, leader string, done steps.Done) {
+	leaders := slices.Sorted(maps.Keys(led))
+	return steps.Each(leaders, Parallel, func(c *kit.Context, leader string, done steps.Done) {
 		s.MeasureAt(leader, led[leader], bound, found)(c, done)
 	})
 }
@@ -162,7 +163,8 @@ func (l Local) Measure(places []Place, found Offsets) steps.Step {
 		}
 		led[leader] = append(led[leader], place)
 	}
-	return steps.Each(slices.Sorted(maps.Keys(led)), Parallel, func(c *kit.Context, node int32, done steps.Done) {
+	nodes := slices.Sorted(maps.Keys(led))
+	return steps.Each(nodes, Parallel, func(c *kit.Context, node int32, done steps.Done) {
 		request := ListOffsets(led[node], HighWatermark, nil)
 		AskBroker(c, l, node, request, func(c *kit.Context, response *kmsg.ListOffsetsResponse, err error) {
 			found.Add(led[node], response, err)

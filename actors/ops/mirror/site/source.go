@@ -53,7 +53,8 @@ func (s Source) Close() {
 }
 
 // Send sends a call. The response is nil if there is an error.
-func Send[R kmsg.Response](c *kit.Context, s Source, call kafkaclient.Call, then func(*kit.Context, R, error)) {
+func Send[R kmsg.Response](c *kit.Context, s Source, call kafkaclient.Call, then func(*kit.Context, R, error),
+) {
 	call.Timeout = cmp.Or(call.Timeout, kafkaclient.RequestTimeout)
 	steps.Await(c, call.Timeout+dialMargin, func(reply func(R, error)) {
 		s.Send(call, func(response kmsg.Response, err error) {
@@ -133,8 +134,8 @@ func (t *Topic) CheckOriginalOf(state *image.Copy) error {
 }
 
 var (
-	errDeleted = errors.New("the source has deleted the topic, or hides it from the mirror's user. Its copy is " +
-		"kept; delete that, or make it an ordinary topic with mirror failover")
+	errDeleted = errors.New("the source has deleted the topic, or hides it from the mirror's user. Its copy " +
+		"is kept; delete that, or make it an ordinary topic with mirror failover")
 	errRecreated = errors.New("the source has deleted the topic and created it again; " + partition.CopyAgain)
 )
 
@@ -166,7 +167,8 @@ func surveyOf(response *kmsg.MetadataResponse) *Survey {
 	survey.Brokers = slices.Sorted(maps.Values(addresses))
 	for i := range response.Topics {
 		from := &response.Topics[i]
-		if from.Topic == nil || from.IsInternal || image.IsInternal(*from.Topic) || *from.Topic == image.ImportTopic {
+		if from.Topic == nil || from.IsInternal || image.IsInternal(*from.Topic) ||
+			*from.Topic == image.ImportTopic {
 			continue
 		}
 		topic := &Topic{Name: *from.Topic, ID: from.TopicID, Err: kafkaclient.ErrorOf(from.ErrorCode, nil)}
@@ -206,21 +208,22 @@ func (s Source) describe(topics []*Topic, keys []string, take func(*Topic, rules
 				ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: topic.Name, ConfigNames: keys,
 			})
 		}
-		Send(c, s, kafkaclient.Call{Request: request}, func(c *kit.Context, r *kmsg.DescribeConfigsResponse, err error) {
-			for i := 0; err == nil && i < len(r.Resources); i++ {
-				described := &r.Resources[i]
-				topic := asked[described.ResourceName]
-				if topic == nil {
-					continue
+		Send(c, s, kafkaclient.Call{Request: request},
+			func(c *kit.Context, r *kmsg.DescribeConfigsResponse, err error) {
+				for i := 0; err == nil && i < len(r.Resources); i++ {
+					described := &r.Resources[i]
+					topic := asked[described.ResourceName]
+					if topic == nil {
+						continue
+					}
+					if topic.ConfigsErr = kafkaclient.ErrorOf(described.ErrorCode, nil); topic.ConfigsErr == nil {
+						configs := rules.ConfigsOf(described.Configs)
+						topic.Copy, _ = image.ParseCopy(configs.Effective[image.CopyConfig]) // Without one it is nil.
+						take(topic, configs)
+					}
 				}
-				if topic.ConfigsErr = kafkaclient.ErrorOf(described.ErrorCode, nil); topic.ConfigsErr == nil {
-					configs := rules.ConfigsOf(described.Configs)
-					topic.Copy, _ = image.ParseCopy(configs.Effective[image.CopyConfig]) // Without one it is nil.
-					take(topic, configs)
-				}
-			}
-			done(c, err)
-		})
+				done(c, err)
+			})
 	})
 }
 

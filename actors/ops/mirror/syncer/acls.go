@@ -102,8 +102,8 @@ func (r *round) reportACLs(plan *rules.ACLPlan) {
 		problems = append(problems, problem.Error())
 	}
 	for _, rule := range plan.Revoked {
-		problems = append(problems, fmt.Sprintf("the source has revoked the ACL %q, but the mirror has not created "+
-			"it, or it restricts a revoked ACL that stays; remove it with acl remove", rule))
+		problems = append(problems, fmt.Sprintf("the source has revoked the ACL %q, but the mirror has not "+
+			"created it, or it restricts a revoked ACL that stays; remove it with acl remove", rule))
 	}
 	r.problems = append(r.problems, problems[:min(len(problems), maxACLProblems)]...)
 	for _, rule := range plan.Foreign {

@@ -17,7 +17,8 @@ import (
 var retentionConfigs = []string{kafkaconfig.RetentionMillis, kafkaconfig.RetentionBytes}
 
 // wantedConfigs returns the configs that a topic gets from its source, and those that this cluster does not
-// take. topic is nil for a new one. It fails if the topic would treat records differently without one of them.
+// take. topic is nil for a new one. It fails if the topic would treat records differently without one of
+// them.
 func wantedConfigs(local site.Local, source *site.Topic, topic *image.Topic, replicas int,
 ) (wanted map[string]string, leftOut []string, err error) {
 	layers := local.Layers(local.Image(), nil)
@@ -80,7 +81,8 @@ func sharedConfigs(topic *image.Topic) map[string]string {
 
 // reconfigure returns the request that gives a topic a copy state and the configs of its source. It removes
 // only configs that the mirror has set.
-func reconfigure(local site.Local, mirror *image.Mirror, source *site.Topic, topic *image.Topic, state image.Copy,
+func reconfigure(local site.Local, mirror *image.Mirror, source *site.Topic, topic *image.Topic,
+	state image.Copy,
 ) (request controller.AlterConfig, leftOut []string, err error) {
 	wanted, leftOut, err := wantedConfigs(local, source, topic, len(topic.Partitions[0].Replicas))
 	if err != nil {

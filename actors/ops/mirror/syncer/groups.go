@@ -153,8 +153,8 @@ func (g *groupSync) compare(source, local *site.Group) groupChange {
 	return change
 }
 
-// apply caps each offset at the end of the copy. A consumer would be reset by an offset beyond it, or miss the
-// first records after a failover.
+// apply caps each offset at the end of the copy. A consumer would be reset by an offset beyond it, or miss
+// the first records after a failover.
 func (g *groupSync) apply(c *kit.Context, change groupChange, done steps.Done) {
 	commit, shares := kmsg.NewPtrOffsetCommitRequest(), &kmsg.AlterShareGroupOffsetsRequest{GroupID: change.name}
 	commit.Version, commit.Group = offsetCommitVersion, change.name

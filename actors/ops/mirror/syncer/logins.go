@@ -99,13 +99,15 @@ func (r *round) applyLogins(c *kit.Context, source image.Logins, done steps.Done
 		r.notes = append(r.notes, "This cluster keeps its own values for "+api.Few(plan.own)+".")
 	}
 	submit := func(c *kit.Context, request any, done steps.Done) { r.local.Submit(request)(c, done) }
-	steps.InOrder(plan.before.save(r.local), steps.Each(plan.requests, 1, submit), plan.after.save(r.local))(c, done)
+	change := steps.Each(plan.requests, 1, submit)
+	steps.InOrder(plan.before.save(r.local), change, plan.after.save(r.local))(c, done)
 }
 
 // planLogins leaves alone what was set in this cluster. A user with a password of its own here gets none of
 // the source's, not even for another mechanism.
 func planLogins(mirror *image.Mirror, there, here map[string]login, stored image.Configs) loginPlan {
-	plan, inUse, ownUsers := loginPlan{before: ownership{}, after: ownership{}}, map[string]bool{}, map[string]bool{}
+	plan := loginPlan{before: ownership{}, after: ownership{}}
+	inUse, ownUsers := map[string]bool{}, map[string]bool{}
 	isCopied := func(name string) bool { return slices.Contains(strings.Fields(stored[name]), here[name].value) }
 	isOwn := func(name string) bool {
 		return !isCopied(name) && here[name].value != there[name].value && (!mirror.Reverses || stored[name] != "")

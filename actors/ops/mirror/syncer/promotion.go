@@ -41,7 +41,8 @@ func (r *round) promote(c *kit.Context, done steps.Done) {
 	}
 	sources, m := r.sourcesOf(r.promoting), measurement{site.Offsets{}, site.Offsets{}, site.Offsets{}}
 	steps.InOrder(
-		r.source.Measure(sources, site.LastStable, m.stable), r.source.Measure(sources, site.HighWatermark, m.there),
+		r.source.Measure(sources, site.LastStable, m.stable),
+		r.source.Measure(sources, site.HighWatermark, m.there),
 		r.local.Measure(site.PlacesOf(r.promoting...), m.here),
 		func(c *kit.Context, done steps.Done) { r.seal(c, sources, m, done) },
 		func(c *kit.Context, done steps.Done) { r.finishReady(c, m, done) },
@@ -230,7 +231,9 @@ func (a *Actor) maybeGiveUp(c *kit.Context, promoting []*image.Topic) {
 		}
 		state.Phase, state.Deadline, state.GivenUp = image.Following, 0, reason
 		return true
-	})(c, func(*kit.Context, error) { a.givingUp, a.version = false, 0 }) // After an error the next tick repeats it.
+	})(c, func(*kit.Context, error) { // After an error the next tick repeats it.
+		a.givingUp, a.version = false, 0
+	})
 }
 
 // exceptPromoted keeps the mirror from copying a promoted topic again after somebody has deleted it here.

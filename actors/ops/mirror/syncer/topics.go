@@ -93,8 +93,8 @@ func CheckSource(source *site.Topic, cluster string) error {
 }
 
 // ErrFollowsThisCluster refuses to mirror a topic in both directions.
-var ErrFollowsThisCluster = errors.New("the source's topic is itself a mirror of this cluster; promote it there " +
-	"first, or leave it out with --except")
+var ErrFollowsThisCluster = errors.New("the source's topic is itself a mirror of this cluster; promote it " +
+	"there first, or leave it out with --except")
 
 // ErrNoCopy refuses a topic of this cluster that has the name of one in the source.
 var ErrNoCopy = errors.New("this cluster has another topic of that name; delete it, leave it out with " +
@@ -132,7 +132,9 @@ func (r *round) add(c *kit.Context, source *site.Topic, done steps.Done) {
 }
 
 func following(mirror *image.Mirror, source *site.Topic) image.Copy {
-	return image.Copy{Phase: image.Following, Mirror: mirror.Name, Cluster: mirror.Cluster, Source: source.IDText()}
+	return image.Copy{
+		Phase: image.Following, Mirror: mirror.Name, Cluster: mirror.Cluster, Source: source.IDText(),
+	}
 }
 
 func (r *round) create(c *kit.Context, source *site.Topic, done steps.Done) {
@@ -173,9 +175,10 @@ func forgetRegistry(local site.Local, source *site.Topic) steps.Step {
 	}})
 }
 
-// Adopt returns the step that makes a topic of this cluster follow one of the source, whose configs are known.
-// A partition that does not end where ends says fails. currentAt is for image.Copy.CurrentAt.
-func Adopt(local site.Local, mirror *image.Mirror, source *site.Topic, topic *image.Topic, ends []protocol.Offset,
+// Adopt returns the step that makes a topic of this cluster follow one of the source, whose configs are
+// known. A partition that does not end where ends says fails. currentAt is for image.Copy.CurrentAt.
+func Adopt(local site.Local, mirror *image.Mirror, source *site.Topic, topic *image.Topic,
+	ends []protocol.Offset,
 	currentAt int64,
 ) steps.Step {
 	return steps.InOrder(forgetRegistry(local, source), func(c *kit.Context, done steps.Done) {

@@ -174,7 +174,8 @@ func (f *offsetFetchBuilder) all(found []groupactor.Fetched) []kmsg.OffsetFetchR
 	return topics
 }
 
-func (f *offsetFetchBuilder) partition(found *groupactor.Fetched) kmsg.OffsetFetchResponseGroupTopicPartition {
+func (f *offsetFetchBuilder) partition(found *groupactor.Fetched,
+) kmsg.OffsetFetchResponseGroupTopicPartition {
 	one := kmsg.NewOffsetFetchResponseGroupTopicPartition()
 	one.Partition, one.Offset = found.Partition, found.Offset.Offset
 	one.LeaderEpoch = common.VisibleEpoch(f.client, found.LeaderEpoch)

@@ -20,7 +20,8 @@ import (
 // The response lists the SCRAM mechanisms of each user, and nothing that helps to guess the password. With
 // admintag.LoginsTag it has what a standby cluster needs in its place: all credentials, memberships and
 // quotas. That takes Alter on the cluster, with which a user could set any password.
-func DescribeUserSCRAMCredentials(env *request.Env, client request.Client, r *protocol.Request) kmsg.Response {
+func DescribeUserSCRAMCredentials(env *request.Env, client request.Client, r *protocol.Request,
+) kmsg.Response {
 	body := r.Body.(*kmsg.DescribeUserSCRAMCredentialsRequest)
 	if admintag.LoginsTag.IsIn(&body.UnknownTags) {
 		return exportLogins(env, client)

@@ -12,8 +12,8 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// isNewImport reports whether a value of image.CopyConfig creates a topic for an import. Any other value comes
-// from a tool that copies all configs of a topic, and is left out.
+// isNewImport reports whether a value of image.CopyConfig creates a topic for an import. Any other value
+// comes from a tool that copies all configs of a topic, and is left out.
 func isNewImport(value *string) bool {
 	return value != nil && *value == image.Copy{Phase: image.Importing}.String()
 }
