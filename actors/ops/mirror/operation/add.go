@@ -58,7 +58,7 @@ func validate(mirror *image.Mirror) error {
 	case len(patterns) > maxPatterns:
 		return fmt.Errorf("a mirror takes %d names and patterns at most", maxPatterns)
 	case mirror.Replicas < 0:
-		return errors.New("--replicas must be 1 or more")
+		return errors.New("--replication-factor must be 1 or more")
 	case mirror.MaxLag != 0 && mirror.MaxLag < 2*api.CurrentWithin:
 		return fmt.Errorf("--max-lag must be %v or more", 2*api.CurrentWithin)
 	}
@@ -209,7 +209,7 @@ func (a *addition) planTopics(*kit.Context) error {
 			"on the former source, with the former standby as --from")
 	}
 	if int(a.plan.Mirror.Replicas) > current.Size() {
-		a.refuse("--replicas is %d, and this cluster has %d nodes", a.plan.Mirror.Replicas, current.Size())
+		a.refuse("--replication-factor is %d, and this cluster has %d nodes", a.plan.Mirror.Replicas, current.Size())
 	}
 	if len(a.plan.Refusals) > maxRefusals {
 		more := len(a.plan.Refusals) - maxRefusals

@@ -161,5 +161,5 @@ func LoginNote(names []string) string {
 		names = append(names[:most:most], fmt.Sprintf("and %d more", len(names)-most))
 	}
 	return "These users have no password here, so only a certificate or a token lets them in after a switch: " +
-		strings.Join(names, ", ") + ". See user add."
+		strings.Join(names, ", ") + ". See user set."
 }

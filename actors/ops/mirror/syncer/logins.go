@@ -14,6 +14,7 @@ import (
 	"github.com/chronik-go/chronik/actors/ops/mirror/api"
 	"github.com/chronik-go/chronik/actors/ops/mirror/site"
 	"github.com/chronik-go/chronik/actors/ops/mirror/steps"
+	"github.com/chronik-go/chronik/actors/request"
 )
 
 // login is a credential, a membership or the quotas of an entity, in one cluster.
@@ -22,6 +23,7 @@ type login struct {
 	user        string // of a credential
 	value       string // a digest
 	set, remove any    // the requests to the controller
+	administers bool   // It is the credential of a user who may alter this cluster.
 }
 
 // loginsOf returns the logins of a cluster by the names of their ownership records.
@@ -93,8 +95,13 @@ type loginPlan struct {
 
 func (r *round) applyLogins(c *kit.Context, source image.Logins, done steps.Done) {
 	current := r.local.Image()
-	plan := planLogins(&r.mirror, loginsOf(r.mirror.Name, source),
-		loginsOf(r.mirror.Name, image.LoginsOf(current)), image.MirroredAccess(current))
+	here := loginsOf(r.mirror.Name, image.LoginsOf(current))
+	for name, local := range here {
+		who := request.Client{Principal: acl.UserPrefix + local.user}
+		local.administers = local.user != "" && r.local.May(who, acl.Alter, acl.Cluster)
+		here[name] = local
+	}
+	plan := planLogins(&r.mirror, loginsOf(r.mirror.Name, source), here, image.MirroredAccess(current))
 	if len(plan.own) > 0 {
 		r.notes = append(r.notes, "This cluster keeps its own values for "+api.Few(plan.own)+".")
 	}
@@ -110,7 +117,10 @@ func planLogins(mirror *image.Mirror, there, here map[string]login, stored image
 	inUse, ownUsers := map[string]bool{}, map[string]bool{}
 	isCopied := func(name string) bool { return slices.Contains(strings.Fields(stored[name]), here[name].value) }
 	isOwn := func(name string) bool {
-		return !isCopied(name) && here[name].value != there[name].value && (!mirror.Reverses || stored[name] != "")
+		// A former source takes the changes since the switch. But each cluster may have had its own password for
+		// an administrator, whom the other's would lock out.
+		returns := mirror.Reverses && stored[name] == "" && !here[name].administers
+		return !isCopied(name) && here[name].value != there[name].value && !returns
 	}
 	var removals []any
 	for name, local := range kit.InOrder(here) {
