@@ -19,7 +19,8 @@ func TestUnknownWordsGetASuggestion(t *testing.T) {
 	for line, want := range map[string]string{
 		"topics list --json": `"topic"?`, "help topci": `"topic"?`, "prodcue a": `"produce"?`, "topic descibe": `"describe"?`,
 		"TOPIC": `"topic"?`, "topic --list": `"list"?`, "topic consume a": `"chronik-server read"?`, "-L": `"topic list"?`,
-		"status": `"chronik-server cluster status"?`, "user create a": `"set"?`, "group seek a --to-earliest": `"--to start"?`,
+		"status":        `"chronik-server cluster status" or "chronik-server mirror status"?`,
+		"user create a": `"set"?`, "group seek a --to-earliest": `"--to start"?`,
 		"tree --bootstrap-sever a": `"--bootstrap-server"?`, "tree --password=hush": `"--password-file"?`,
 		"--bootstrap-server a topic list": "goes after a command", "acl list --principal a": "as an argument",
 		"topic list --config retention.ms=1": "KEY=VALUE", "xyzzy": "unknown command xyzzy\n",
