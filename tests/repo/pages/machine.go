@@ -87,6 +87,9 @@ func (w *world) there(m *machine, text string) string {
 // repeated.
 var waiting = regexp.MustCompile(` --(wait|within) `)
 
+// outOfTime matches what those commands say then.
+var outOfTime = regexp.MustCompile(`needs attention|repeat the command|not all is current`)
+
 // finish runs a step. A command that only ran out of the time that the page gives it is repeated, as a person
 // with a slow machine would repeat it.
 func (w *world) finish(s *step) (string, error) {
@@ -95,7 +98,7 @@ func (w *world) finish(s *step) (string, error) {
 		if err == nil || s.refuses() || !waiting.MatchString(s.text) || time.Since(begun) > node.Deadline {
 			return printed, err
 		}
-		if !strings.Contains(printed, "needs attention") && !strings.Contains(printed, "repeat the command") {
+		if !outOfTime.MatchString(printed) {
 			return printed, err
 		}
 	}

@@ -70,7 +70,7 @@ func files(heading, machines, path string, lines []string) (steps []step) {
 }
 
 var (
-	identity = regexp.MustCompile(`[A-Za-z0-9_-]{22}`) // of a cluster
+	identity = regexp.MustCompile(`\w+-unmirrored-\w+|[A-Za-z0-9_-]{22}`) // of a topic or a cluster
 	number   = regexp.MustCompile(`[0-9]+(\.[0-9]+)?`)
 )
 
