@@ -34,8 +34,10 @@ type tail struct {
 
 	last       partition.Fingerprint // at the beginning of the session
 	unverified bool                  // The next response has to begin with that batch.
-	epoch      protocol.LeaderEpoch  // of the source, as the log has it
-	safeAt     int64                 // the later of CurrentAt and EmptyAt, as the log has them
+	// filledFrom is where the fillers after that batch begin which the source has yet to confirm, or 0.
+	filledFrom protocol.Offset
+	epoch      protocol.LeaderEpoch // of the source, as the log has it
+	safeAt     int64                // the later of CurrentAt and EmptyAt, as the log has them
 }
 
 func newTail(followed *partition.Followed) tail {
@@ -50,6 +52,9 @@ func newTail(followed *partition.Followed) tail {
 func (t *tail) position() protocol.Offset {
 	if t.unverified {
 		return t.last.Base
+	}
+	if t.filledFrom > 0 && t.filledFrom < t.next {
+		return t.filledFrom
 	}
 	return max(t.next, t.skipTo)
 }
@@ -102,7 +107,21 @@ func (t *tail) verify(b batch.Batch, compacted bool) error {
 	default:
 		return fail("the source has other records than the copy at offset %d", last.Base)
 	}
-	t.unverified = false
+	t.unverified, t.filledFrom = false, last.Next
+	return nil
+}
+
+// verifyFilled refuses a batch with records where the copy ends with fillers.
+func (t *tail) verifyFilled(b batch.Batch) error {
+	switch {
+	case t.filledFrom == 0 || b.NextOffset() <= t.filledFrom:
+	case b.BaseOffset() < t.next && !isFilled(b):
+		return fail("the source has records at offset %d, where it had none before", b.BaseOffset())
+	case b.NextOffset() < t.next:
+		t.filledFrom = b.NextOffset()
+	default:
+		t.filledFrom = 0
+	}
 	return nil
 }
 
@@ -135,7 +154,10 @@ func (t *tail) take(requests []any, r *response) ([]any, error) {
 		if err == nil && t.unverified {
 			err = t.verify(b, r.compacted)
 		}
-		if err == nil && mayMissDeletions && rules.ShowsGap(b, t.position()) {
+		if err == nil {
+			err = t.verifyFilled(b)
+		}
+		if err == nil && mayMissDeletions && rules.ShowsGap(b, max(t.next, t.skipTo)) {
 			err = fail("the source has compacted records after offset %d, and the copy was behind for longer than "+
 				"delete.retention.ms, so it may lack deletions and ends of transactions. If a new copy takes that "+
 				"long too, raise the config at the source first", t.position())
