@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/ops/mirror/api"
 )
 
@@ -73,6 +74,8 @@ func (o *Options) respondOnMirrors(w http.ResponseWriter, r *http.Request, reque
 	switch {
 	case errors.Is(err, context.DeadlineExceeded) && ctx.Err() != nil:
 		writeJSON(w, http.StatusGatewayTimeout, Changed{Message: "no answer in time; ask again"})
+	case errors.Is(err, kit.ErrStopped):
+		writeJSON(w, http.StatusServiceUnavailable, Changed{Message: err.Error()})
 	case err != nil:
 		writeJSON(w, http.StatusConflict, Changed{Message: err.Error()})
 	default:

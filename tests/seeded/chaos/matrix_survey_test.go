@@ -3,6 +3,7 @@ package chaos
 import (
 	"reflect"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -52,7 +53,9 @@ func newSubject(t *testing.T, where site) *subject {
 		n.world.trace = s.trace
 	})
 	s.startRecords(time.Second)
-	s.startRequests()
+	if s.startRequests(); where == onStandby {
+		s.startMirror()
+	}
 	s.warmUp()
 	s.victim, s.roles = s.nodeAt(where), s.leaders()
 	return s
@@ -128,6 +131,8 @@ func (s *subject) kindOf(path string, how stimulus) string {
 			role = "@leader"
 		case topic == orders:
 			role = "@follower"
+		case topic == mirrored && leads:
+			role = "@mirrored"
 		case topic == image.OffsetsTopic && leads:
 			role = "@offsets"
 		case topic == image.TransactionsTopic && leads:
@@ -159,16 +164,22 @@ func survey(t *testing.T, where site) map[string][]sighting {
 		byKind[seen.kind], alive[kind] = append(byKind[seen.kind], seen), true
 	}
 	for _, kind := range drawnKinds(t) {
-		if !alive[kind] && needsFurtherDisk(kind) == (where == onFurtherDisk) {
+		if !alive[kind] && where.tests(kind) {
 			t.Errorf("%s: actors/doc.go draws %s, but no such actor ran; give it work in useFeatures", where, kind)
 		}
 	}
 	return byKind
 }
 
-// needsFurtherDisk reports whether a kind of actor runs only at the site onFurtherDisk.
-func needsFurtherDisk(kind string) bool {
-	return strings.HasPrefix(kind, "disks") || kind == "partitions.mover"
+// tests reports whether a kind of actor gets its faults at a site. Some kinds have work at one site only.
+func (where site) tests(kind string) bool {
+	switch {
+	case strings.HasPrefix(kind, "disks") || kind == "partitions.mover":
+		return where == onFurtherDisk
+	case strings.HasPrefix(kind, "mirrors") || strings.HasSuffix(kind, "@mirrored"):
+		return where == onStandby
+	}
+	return slices.Contains(sites, where)
 }
 
 // drawnKinds returns the kinds below the root in the drawing of actors/doc.go.

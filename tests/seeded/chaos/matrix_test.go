@@ -31,6 +31,7 @@ var matrixSample = []string{
 	"raft.group.applier@leader/wake/controller", "raft.group.applier@leader/lose/elsewhere",
 	"groups.coordinator/wake/elsewhere", "transactions.coordinator/hang/controller",
 	"listener.conn/hang/elsewhere", "listener.conn.fetch/panic/elsewhere", "disks.storage.wal/panic/disk",
+	"mirrors.mirror.fetcher/wake/standby", "mirrors.mirror.sync/panic/standby",
 }
 
 // matrixCase is one fault in one kind of actor.
@@ -45,11 +46,9 @@ type matrixCase struct {
 func TestMatrix(t *testing.T) {
 	t.Parallel()
 	note, names := logWorst(t), map[string]bool{}
-	for _, where := range append(slices.Clone(sites), onFurtherDisk) {
+	for _, where := range append(slices.Clone(sites), onFurtherDisk, onStandby) {
 		byKind := survey(t, where)
-		if where == onFurtherDisk { // The other sites have the other kinds.
-			maps.DeleteFunc(byKind, func(kind string, _ []sighting) bool { return !needsFurtherDisk(kind) })
-		}
+		maps.DeleteFunc(byKind, func(kind string, _ []sighting) bool { return !where.tests(kind) })
 		for _, kind := range slices.Sorted(maps.Keys(byKind)) {
 			for _, c := range matrixCases(byKind[kind]) {
 				name := fmt.Sprintf("%s/%s/%s", kind, c.name, where)

@@ -45,6 +45,9 @@ const onController, elsewhere site = "controller", "elsewhere"
 // onFurtherDisk is like onController, in a cluster whose nodes have two disks.
 const onFurtherDisk site = "disk"
 
+// onStandby is like onController, in a cluster that mirrors another one.
+const onStandby site = "standby"
+
 var sites = []site{onController, elsewhere}
 
 // newScenario starts the nodes, after prepare has seen each of them, and creates the topics.

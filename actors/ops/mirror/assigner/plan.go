@@ -20,7 +20,7 @@ type leaders struct {
 	askedAt   time.Time
 	asking    bool
 	outdated  bool
-	fruitless int // requests in quick succession
+	fruitless int // requests with short pauses
 }
 
 // plan says which partitions are fetched from where.

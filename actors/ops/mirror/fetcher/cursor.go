@@ -76,6 +76,12 @@ func (p *cursor) become(c *kit.Context, next step) {
 	}
 }
 
+// A proposal may take commitTimeout, and the time for the uncommitted bytes of its lane at leastCommitRate.
+const (
+	commitTimeout   = 5 * time.Second
+	leastCommitRate = 1 << 20
+)
+
 // proposal is a request to the Raft group of a cursor.
 type proposal struct {
 	cursor *cursor
@@ -86,8 +92,9 @@ type proposal struct {
 
 func (a *Actor) propose(c *kit.Context, p *cursor, request any, end protocol.Offset, bytes int) {
 	a.token++
-	a.proposals.Add(a.token, proposal{p, p.run, end, bytes}, c.Now().Add(fetchTimeout))
 	p.lane.uncommitted += bytes
+	timeout := commitTimeout + time.Duration(p.lane.uncommitted/leastCommitRate)*time.Second
+	a.proposals.Add(a.token, proposal{p, p.run, end, bytes}, c.Now().Add(timeout))
 	p.Replica.Core.Tell(group.Propose{
 		Request: request, ReplyTo: c.Self(), Token: a.token, Group: p.Replica.Group,
 	})

@@ -38,7 +38,8 @@
 //	a response                        Assignment.FetchBytes  the rest comes with the next one
 //	uncommitted bytes of a lane       the same               the lane waits
 //	bytes per second of a mirror      Limiter                the lanes wait
-//	the wait for a response or commit fetchTimeout           the cursors begin again
+//	the wait for a response           fetchTimeout           the cursors begin again
+//	the wait for a commit             commitTimeout          the cursor begins again
 //
 // The package is imported by actors/ops/mirror/assigner. This package is not part of the supported API.
 package fetcher

@@ -3,6 +3,7 @@ package operation
 import (
 	"cmp"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -21,7 +22,7 @@ import (
 type Options struct {
 	// Request is api.Add, api.Change, api.Read, api.Describe or Probe.
 	Request any
-	// Respond is called exactly once, unless the actor hangs.
+	// Respond is called exactly once, on any goroutine.
 	Respond func(response any, err error)
 
 	Board     *progress.Board
@@ -60,7 +61,7 @@ type Actor struct {
 	options   Options
 	local     site.Local
 	source    site.Source
-	responded bool
+	responded atomic.Bool
 }
 
 // Spec returns how to spawn the actor.
@@ -81,11 +82,12 @@ func (a *Actor) Receive(c *kit.Context) {
 		m(c)
 	case kit.Stopped:
 		a.source.Close()
-		a.respond(nil, fmt.Errorf("the request was interrupted, and may be repeated: %w", kit.ErrStopped))
+		a.interrupt()
 	}
 }
 
 func (a *Actor) onStarted(c *kit.Context) {
+	c.OnReplace(a.interrupt)
 	var step steps.Step
 	var response any
 	switch request := a.options.Request.(type) {
@@ -114,10 +116,13 @@ func (a *Actor) onStarted(c *kit.Context) {
 }
 
 func (a *Actor) respond(response any, err error) {
-	if !a.responded {
-		a.responded = true
+	if !a.responded.Swap(true) {
 		a.options.Respond(response, err)
 	}
+}
+
+func (a *Actor) interrupt() {
+	a.respond(nil, fmt.Errorf("the request was interrupted, and may be repeated: %w", kit.ErrStopped))
 }
 
 // callOthers returns the step that makes a call to all other nodes, and gives take each outcome.

@@ -26,8 +26,8 @@ type led struct {
 	age   time.Duration // since then, or since this node has had the partition
 }
 
-// eachLed calls visit for the partitions of a mirror that this node leads. The value is reused.
-func (b *Board) eachLed(i *image.Image, mirror *image.Mirror, visit func(*led)) {
+// eachLed calls each for the partitions of a mirror that this node leads. The value is reused.
+func (b *Board) eachLed(i *image.Image, mirror *image.Mirror, each func(*led)) {
 	entry, now := b.Mirror(mirror.Name), b.Env.Now()
 	partitions := cmp.Or(entry.Partitions.Load(), new(map[*partition.Replica]*Partition))
 	var p led
@@ -53,7 +53,7 @@ func (b *Board) eachLed(i *image.Image, mirror *image.Mirror, visit func(*led)) 
 			}
 			p.age = now.Sub(since).Abs() // A clock that has gone back proves nothing.
 			p.state = p.stateIn(mirror)
-			visit(&p)
+			each(&p)
 		}
 	}
 }

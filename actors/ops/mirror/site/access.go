@@ -32,7 +32,7 @@ type Users struct {
 	Names  []string      // of the users with a password, if another source lists them
 }
 
-// Users asks for the users of the source. Only a Chronik source fails for lack of permission.
+// Users asks for the users of the source. A refusal is an error, since it hides what the source is.
 func (s Source) Users(c *kit.Context, then func(*kit.Context, Users, error)) {
 	request := kmsg.NewPtrDescribeUserSCRAMCredentialsRequest()
 	admintag.LoginsTag.Set(&request.UnknownTags, nil)
@@ -43,8 +43,9 @@ func (s Source) Users(c *kit.Context, then func(*kit.Context, Users, error)) {
 		case protocol.CodeOf(err) == protocol.UnsupportedVersion: // Kafka before 2.7
 			err = nil
 		case err != nil:
-		case admintag.LoginsTag.Read(&response.UnknownTags, &found.Logins):
+		case response.ErrorCode != 0:
 			err = kafkaclient.ErrorOf(response.ErrorCode, nil)
+		case admintag.LoginsTag.Read(&response.UnknownTags, &found.Logins):
 		default:
 			for _, user := range response.Results {
 				found.Names = append(found.Names, user.User)

@@ -82,8 +82,8 @@ func (r *round) syncLogins(c *kit.Context, done steps.Done) {
 
 // ExplainUsers adds the remedy to the error of site.Source.Users.
 func ExplainUsers(err error) error {
-	return fmt.Errorf("%w; the mirror's user needs Alter on the source cluster, unless the mirror is "+
-		"--without users", err)
+	return fmt.Errorf("%w; the mirror's user needs Describe on the source cluster, and Alter if that is "+
+		"Chronik, unless the mirror is --without users", err)
 }
 
 // loginPlan says which logins are set and removed.

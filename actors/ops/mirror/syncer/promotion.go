@@ -116,8 +116,8 @@ func (r *round) unseal(c *kit.Context, done steps.Done) {
 	r.source.SetCopies(states, false)(c, done)
 }
 
-// judge returns the ends of a topic whose copy is complete, or what it waits for.
-func (r *round) judge(topic *image.Topic, m measurement) (found measured, waitsFor string) {
+// checkComplete returns the ends of a topic whose copy is complete, or what it waits for.
+func (r *round) checkComplete(topic *image.Topic, m measurement) (found measured, waitsFor string) {
 	source := r.survey.Topics[topic.Name]
 	if problem := r.topics[topic.Name]; problem != "" || source == nil {
 		return found, fmt.Sprintf("topic %s: %s", topic.Name, problem)
@@ -161,7 +161,7 @@ func (r *round) finishReady(c *kit.Context, m measurement, done steps.Done) {
 		members[topic.Copy.Deadline]++
 	}
 	for _, topic := range r.promoting {
-		now, waitsFor := r.judge(topic, m)
+		now, waitsFor := r.checkComplete(topic, m)
 		if members[topic.Copy.Deadline] < topic.Copy.Together {
 			waitsFor = "some of its topics have not been asked for, or are gone; repeat mirror promote"
 		}

@@ -59,8 +59,8 @@ func DescribeUserSCRAMCredentials(env *request.Env, client request.Client, r *pr
 func exportLogins(env *request.Env, client request.Client) kmsg.Response {
 	response := kmsg.NewPtrDescribeUserSCRAMCredentialsResponse()
 	// Without ACLs everybody has that permission, but a client that has not logged in gets no credentials.
-	isStranger := client.Principal == request.Anonymous && env.Image().Users().Len() > 0
-	if isStranger || !env.May(client, acl.Alter, acl.Cluster) {
+	isAnonymous := client.Principal == request.Anonymous && env.Image().Users().Len() > 0
+	if isAnonymous || !env.May(client, acl.Alter, acl.Cluster) {
 		response.ErrorCode = int16(protocol.ClusterAuthorizationFailed)
 		admintag.LoginsTag.Set(&response.UnknownTags, nil)
 		return response
