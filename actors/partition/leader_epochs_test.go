@@ -27,7 +27,7 @@ func TestForeignEpochsEndAtTheForkOffset(t *testing.T) {
 			}
 		}
 	}
-	write := func(request Append, term uint64, want protocol.LeaderEpoch) {
+	write := func(request any, term uint64, want protocol.LeaderEpoch) {
 		t.Helper()
 		data := b.propose(request).Data
 		if got := batch.Batch(data).LeaderEpoch(); got != want || !WrittenIn(got, term) {

@@ -17,7 +17,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/chroniktest/testcluster"
 	"github.com/chronik-go/chronik/storage/vfs"
@@ -147,26 +146,43 @@ func startNodes(ctx context.Context, t *testing.T, seen *kinds) *cluster {
 	}
 	third := c.Add(testcluster.Settings(3, 3))
 	configure(third)
-	c.add(t, c.Nodes[0].Running().AdminAddr(), third.Config.Peers[2])
+	peer := third.Config.Peers[2]
+	c.post(t, "/admin/add-node",
+		fmt.Sprintf(`{"node_id": %d, "kafka_addr": %q, "raft_addr": %q}`, peer.ID, peer.Kafka, peer.Raft))
 	if err := third.Start(); err != nil {
 		t.Fatal(err)
 	}
 	embed(ctx, third.Running())
+	c.mirror(ctx, t)
 	return c
 }
 
-// add has a running node let another one join.
-func (c *cluster) add(t *testing.T, address string, peer config.Peer) {
-	body := fmt.Sprintf(`{"node_id": %d, "kafka_addr": %q, "raft_addr": %q}`, peer.ID, peer.Kafka, peer.Raft)
+// mirror makes the cluster the standby of a single node that has one topic.
+func (c *cluster) mirror(ctx context.Context, t *testing.T) {
+	source := (&testcluster.Cluster{Network: c.Network}).StopAtEnd(t).Add(testcluster.Settings(9, 1))
+	if err := source.Start(); err != nil {
+		t.Fatal(err)
+	}
+	client := source.Cluster.Client(t, kgo.AllowAutoTopicCreation())
+	defer client.Close()
+	if err := client.ProduceSync(ctx, &kgo.Record{Topic: "mirrored"}).FirstErr(); err != nil {
+		t.Fatal(err)
+	}
+	c.post(t, "/admin/mirrors", fmt.Sprintf(`{"name": "standby", "from": [%q]}`, source.Addr()))
+}
+
+// post sends a request to the HTTP listener of the first node.
+func (c *cluster) post(t *testing.T, route, body string) {
+	address := c.Nodes[0].Running().AdminAddr()
 	transport := &http.Transport{DialContext: c.Network.Host("127.0.0.1").DialContext, DisableKeepAlives: true}
 	client := &http.Client{Transport: transport, Timeout: time.Minute}
-	answer, err := client.Post("http://"+address+"/admin/add-node", "application/json", strings.NewReader(body))
+	answer, err := client.Post("http://"+address+route, "application/json", strings.NewReader(body))
 	if err != nil {
 		t.Error(err)
 		return
 	}
 	if err := answer.Body.Close(); err != nil || answer.StatusCode != http.StatusOK {
-		t.Errorf("add node %d: %s, %v", peer.ID, answer.Status, err)
+		t.Errorf("%s: %s, %v", route, answer.Status, err)
 	}
 }
 
