@@ -55,7 +55,8 @@ func (l *lane) add(p *cursor) {
 	if l.fetching++; p.SourceID.IsZero() {
 		l.withoutID++
 	}
-	if id, wasIn := l.left[p.place]; wasIn && id != p.SourceID {
+	// The source still has the partition in its session, and would say nothing about it until it changes.
+	if _, wasIn := l.left[p.place]; wasIn {
 		l.epoch = 0
 	}
 	delete(l.left, p.place)
