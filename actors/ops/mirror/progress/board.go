@@ -54,6 +54,7 @@ type Sync struct {
 	Since    time.Time          // when this node began with it
 	Parts    map[string]Outcome // by api.Part.Name
 	Topics   map[string]string  // the problems of single topics
+	Selected []string           // the source's topics that the mirror takes
 	Problems []string
 	Notes    []string
 	Waiting  string

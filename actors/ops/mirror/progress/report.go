@@ -114,6 +114,7 @@ type Report struct {
 	Topics  map[string]string `json:"topics,omitempty"`
 	Notes   []string          `json:"notes,omitempty"`
 	Waiting string            `json:"waiting,omitempty"`
+	Lacks   bool              `json:"lacks,omitempty"` // a selected topic, whose copy may have been deleted
 }
 
 // Reports returns the reports of this node on one mirror, or on all if name is empty.
@@ -134,6 +135,7 @@ func (b *Board) Reports(name string) map[string]Report {
 		if sync := b.Mirror(mirror.Name).Sync.Load(); sync != nil {
 			report.Parts, report.Topics = sync.describe(b.Env.Now()), sync.Topics
 			report.Notes, report.Waiting = sync.Notes, sync.Waiting
+			report.Lacks = slices.ContainsFunc(sync.Selected, func(t string) bool { return current.Topic(t) == nil })
 		}
 		reports[mirror.Name] = report
 	}
@@ -196,6 +198,9 @@ func Merge(i *image.Image, mirror image.Mirror, reports []Report) api.Mirror {
 }
 
 func isSynced(mirror *image.Mirror, synced *Report) bool {
+	if synced.Lacks {
+		return false
+	}
 	return len(synced.Topics) == 0 && !slices.ContainsFunc(synced.Parts, func(part api.Part) bool {
 		return part.Off == "" && (part.Age == nil || part.Problem != "" || *part.Age > api.MaxLag(mirror).Seconds())
 	})

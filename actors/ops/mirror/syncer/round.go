@@ -121,6 +121,14 @@ func (r *round) outcome() progress.Sync {
 	if r.survey == nil && !r.onlyWatches() {
 		status.Topics, status.Problems, status.Notes = r.status.Topics, r.status.Problems, r.status.Notes
 	}
+	if r.survey != nil {
+		selection := api.SelectionOf(&r.mirror)
+		for name, source := range kit.InOrder(r.survey.Topics) {
+			if source.Err == nil && selection.Selects(name) {
+				status.Selected = append(status.Selected, name)
+			}
+		}
+	}
 	if len(r.promoting) > 0 {
 		status.Waiting = r.waiting
 	}
