@@ -318,6 +318,39 @@ groups:
           description: "It cannot read the topic _schemas, or could give out an id twice. `chronik-server cluster status` names the cause."
           runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/reference/schema-registry.md#when-writes-are-refused
 
+  # Each node reports the partitions that it leads, and the controller the other parts. The rules use the age and not
+  # chronik_mirror_lag_records, which stands still while the source is unreachable.
+  - name: chronik-mirrors
+    rules:
+      # Set the limit, here and in ChronikMirrorProblems, to what a failover may lose.
+      - alert: ChronikMirrorBehind
+        expr: max without (instance, pod) (chronik_mirror_last_success_age_seconds) > 60
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The {{ $labels.part }} of mirror {{ $labels.mirror }} are {{ $value | humanizeDuration }} behind"
+          description: "A failover would lose what has changed since. `chronik-server mirror status` says whether the mirror is paused, too slow, or cannot reach its source."
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operate/mirrors.md#read-the-status
+
+      - alert: ChronikMirrorStopped
+        expr: sum without (instance, pod, state) (chronik_mirror_partitions{state="failed"}) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} partitions of mirror {{ $labels.mirror }} have stopped"
+          description: "They do not go on by themselves, and the source may have lost records. `chronik-server mirror status --partitions` names the cause."
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operate/mirrors.md#a-partition-has-stopped
+
+      - alert: ChronikMirrorProblems
+        # It is silent while one of the two rules above has the cause.
+        expr: max without (instance, pod) (chronik_mirror_problems) > 0 unless max without (instance, pod, part) (chronik_mirror_last_success_age_seconds) > 60 unless sum without (instance, pod, state) (chronik_mirror_partitions{state="failed"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Mirror {{ $labels.mirror }} is not ready for a failover"
+          description: "A topic or an ACL may be missing in the standby. `chronik-server mirror status` names each problem."
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operate/mirrors.md#read-the-status
+
   - name: chronik-transactions
     rules:
       # Raise the limit if producers keep transactions open for longer on purpose, as Flink does between checkpoints.

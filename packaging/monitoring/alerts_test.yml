@@ -282,6 +282,43 @@ tests:
         eval_time: 13m
         exp_samples: []
 
+  - name: a source is cut off, a mirror lacks only offsets, one has stopped, one misses a topic, and one recovers
+    interval: 1m
+    input_series:
+      - {series: 'chronik_mirror_last_success_age_seconds{instance="a",mirror="cut",part="records"}', values: "1+60x30"}
+      - {series: 'chronik_mirror_last_success_age_seconds{instance="b",mirror="cut",part="records"}', values: "2+60x30"}
+      - {series: 'chronik_mirror_lag_records{instance="a",mirror="cut",topic="t"}', values: "0x30"}
+      - {series: 'chronik_mirror_problems{instance="a",mirror="cut"}', values: "0 1x30"}
+      - {series: 'chronik_mirror_last_success_age_seconds{instance="a",mirror="offsets",part="records"}', values: "1x30"}
+      - {series: 'chronik_mirror_last_success_age_seconds{instance="b",mirror="offsets",part="groups"}', values: "1+60x30"}
+      - {series: 'chronik_mirror_partitions{instance="a",mirror="diverged",state="failed"}', values: "0 1x30"}
+      - {series: 'chronik_mirror_partitions{instance="b",mirror="diverged",state="failed"}', values: "0 2x30"}
+      - {series: 'chronik_mirror_problems{instance="a",mirror="diverged"}', values: "0 1x30"}
+      - {series: 'chronik_mirror_last_success_age_seconds{instance="a",mirror="hidden",part="records"}', values: "1x30"}
+      - {series: 'chronik_mirror_partitions{instance="a",mirror="hidden",state="failed"}', values: "0x30"}
+      - {series: 'chronik_mirror_partitions{instance="a",mirror="hidden",state="current"}', values: "6x30"}
+      - {series: 'chronik_mirror_problems{instance="a",mirror="hidden"}', values: "0x30"}
+      - {series: 'chronik_mirror_problems{instance="b",mirror="hidden"}', values: "0 1x30"}
+      - {series: 'chronik_mirror_last_success_age_seconds{instance="a",mirror="brief",part="records"}', values: "1x6 61+60x3 1x20"}
+      - {series: 'chronik_mirror_problems{instance="a",mirror="brief"}', values: "0x6 1x3 0x20"}
+    promql_expr_test:
+      - expr: count by (alertname, mirror, part) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="ChronikMirrorBehind",mirror="cut",part="records"}', value: 1}
+          - {labels: '{alertname="ChronikMirrorBehind",mirror="offsets",part="groups"}', value: 1}
+          - {labels: '{alertname="ChronikMirrorStopped",mirror="diverged"}', value: 1}
+          - {labels: '{alertname="ChronikMirrorProblems",mirror="hidden"}', value: 1}
+    alert_rule_test:
+      - alertname: ChronikMirrorStopped
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {severity: critical, mirror: diverged}
+            exp_annotations:
+              summary: "3 partitions of mirror diverged have stopped"
+              description: "They do not go on by themselves, and the source may have lost records. `chronik-server mirror status --partitions` names the cause."
+              runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operate/mirrors.md#a-partition-has-stopped
+
   - name: all is well
     interval: 1m
     input_series:
