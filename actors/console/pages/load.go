@@ -20,6 +20,7 @@ func load() {
 		addNodePages()
 		addChartsPage()
 		addReconcilerPage()
+		addMirrorPages()
 		addOverviewPage()
 		addRecordsPage()
 		addRecordPage()

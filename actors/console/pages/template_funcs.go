@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/adminclient/show"
+	"github.com/chronik-go/chronik/protocol"
 )
 
 // functions returns those of templates. Numbers may be pointers; what is unknown is shown as a dash.
@@ -28,6 +29,7 @@ func functions() template.FuncMap {
 
 		"transactionLink": transactionLink,
 		"transactionMood": transactionMood,
+		"mirrorMood":      mirrorMood,
 	}
 }
 
@@ -49,6 +51,8 @@ func number(n any, text func(float64) string) string {
 	case int32:
 		return text(float64(n))
 	case int64:
+		return text(float64(n))
+	case protocol.Offset:
 		return text(float64(n))
 	case uint64:
 		return text(float64(n))

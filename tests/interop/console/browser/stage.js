@@ -19,7 +19,8 @@ const deadline = Number(process.env.DEADLINE ?? 180_000);
  * @property {string} password
  * @property {string} hostile a name that must stay text
  * @property {{group: string, reasons: string[] | null, texts: string[] | null}[]} cases the groups of -stuck
- * @property {(command: string) => Promise<string>} tell "kill 2", "run 2", "abandon", "figures" or "group show NAME"
+ * @property {(command: string) => Promise<string>} tell "kill 2", "run 2", "abandon", "mirror", "kill source",
+ *   "figures" or "group show NAME"
  * @property {() => Promise<void>} end
  */
 

@@ -124,8 +124,11 @@ func answer(ctx context.Context, cluster *stage.Stage, observer *stage.Observer,
 		line, _ := json.Marshal(figures) // Maps of numbers can always be encoded.
 		return string(line)
 	}
-	if command == "abandon" {
-		if err := cluster.AbandonTransaction(ctx); err != nil {
+	if act, known := map[string]func(context.Context) error{
+		"abandon": cluster.AbandonTransaction, "mirror": cluster.Mirror,
+		"kill source": func(context.Context) error { return cluster.KillSource() },
+	}[command]; known {
+		if err := act(ctx); err != nil {
 			return err.Error()
 		}
 		return "done"

@@ -36,6 +36,7 @@ type Options struct {
 type Stage struct {
 	*testcluster.Cluster
 	options Options
+	source  *testcluster.Node // of the mirror, if there is one
 }
 
 const count = 3
@@ -54,7 +55,7 @@ func Start(options Options) (*Stage, error) {
 	for _, n := range cluster.Nodes {
 		n.Config.Bind.Metrics = n.Running().AdminAddr() // A browser finds the node there after a restart.
 	}
-	return &Stage{cluster, options}, nil
+	return &Stage{Cluster: cluster, options: options}, nil
 }
 
 // Configure gives a node a console, and the logins and the registry that the options ask for.
