@@ -115,7 +115,7 @@ func showMirroredTopic(v *pageRequest) (any, error) {
 	}
 	topic := mirror.Topics[at]
 	v.title = topic.Name
-	return &mirroredTopicShown{topic, mirror.Settings.Name, tableOf(v, "partitions", topic.Partitions, slices.Concat(
+	partitions := tableOf(v, "partitions", topic.Partitions, slices.Concat(
 		[]column[row]{
 			numberColumn("partition", "Partition", func(p row) int32 { return p.Index }).ascending().byDefault(),
 		},
@@ -124,5 +124,6 @@ func showMirroredTopic(v *pageRequest) (any, error) {
 			plainNumberColumn[row]("Leader"), plainNumberColumn[row]("End offset"),
 			plainNumberColumn[row]("Fork offset"), plainColumn[row]("Note"),
 		},
-	)...)}, nil
+	)...)
+	return &mirroredTopicShown{topic, mirror.Settings.Name, partitions}, nil
 }

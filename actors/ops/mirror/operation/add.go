@@ -209,7 +209,8 @@ func (a *addition) planTopics(*kit.Context) error {
 			"on the former source, with the former standby as --from")
 	}
 	if int(a.plan.Mirror.Replicas) > current.Size() {
-		a.refuse("--replication-factor is %d, and this cluster has %d nodes", a.plan.Mirror.Replicas, current.Size())
+		a.refuse("--replication-factor is %d, and this cluster has %d nodes", a.plan.Mirror.Replicas,
+			current.Size())
 	}
 	if len(a.plan.Refusals) > maxRefusals {
 		more := len(a.plan.Refusals) - maxRefusals
