@@ -101,6 +101,8 @@ func (c *core) converted(now time.Time, r *kmsg.ConsumerGroupHeartbeatRequest, a
 	old, rules := c.classic, c.consumerSettings()
 	refused := protocol.Errorf(protocol.GroupIDNotFound, "Group %s is not a consumer group.", c.id)
 	switch {
+	case c.isMovedMember(r.MemberEpoch):
+		return nil, c.unknownMember(r.MemberID)
 	case r.MemberEpoch != 0:
 		return nil, refused
 	case old.Size() == 0:

@@ -249,6 +249,18 @@ func (c *core) configure() {
 	}
 }
 
+// isMovedMember reports whether a heartbeat with that epoch may come from a member that has joined the group
+// in another cluster. A mirror, an import or a restore copies only the offsets, which make an empty classic
+// group. Kafka answers GROUP_ID_NOT_FOUND for such a group, and that ends a Java consumer. After
+// UNKNOWN_MEMBER_ID it joins again.
+func (c *core) isMovedMember(epoch int32) bool {
+	return epoch > 0 && c.classic.Size() == 0 && c.offsets.Len() > 0
+}
+
+func (c *core) unknownMember(id string) error {
+	return protocol.Errorf(protocol.UnknownMemberID, "Member %s is not a member of group %s.", id, c.id)
+}
+
 // begin replaces the classic group with a new epoch-based group. If the request is rejected, the classic
 // group stays unchanged.
 func (c *core) begin(now time.Time, q queued, kind *kind, at topics) {

@@ -10,6 +10,7 @@ import (
 	"github.com/chronik-go/chronik/actors/coordinator/groups/consumer"
 	"github.com/chronik-go/chronik/actors/coordinator/groups/offsets"
 	"github.com/chronik-go/chronik/actors/coordinator/groups/records"
+	"github.com/chronik-go/chronik/actors/coordinator/groups/streams"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/protocol"
 )
@@ -164,6 +165,25 @@ func TestHeartbeatsAreAnsweredWhenTheyAreCommitted(t *testing.T) {
 	s.mustBe("consumer", "Reconciling")
 	s.reload()
 	s.mustBe("consumer", "Reconciling")
+}
+
+func TestMemberFromAnotherClusterJoinsAGroupThatHasOnlyOffsets(t *testing.T) {
+	s := newScene(t)
+	if got := s.codeOf(commitOf(7, "")); got != protocol.None {
+		t.Fatalf("got %s for a commit", got)
+	}
+	beat := kmsg.NewPtrStreamsGroupHeartbeatRequest()
+	beat.Group, beat.MemberID, beat.MemberEpoch = "g", "m1", 5
+	ofStreams, ofConsumer := s.ask(beat), s.ask(heartbeatOf("m1", 5))
+	got := s.commit(protocol.None)
+	if code := protocol.Code(got[ofStreams].result.(*streams.Answer).ErrorCode); code != protocol.UnknownMemberID {
+		t.Errorf("got %s for a member of a streams group, want %s", code, protocol.UnknownMemberID)
+	}
+	s.mustHeartbeat(got[ofConsumer], protocol.UnknownMemberID)
+	s.mustBe("classic", "Empty")
+	joins := s.ask(heartbeatOf("m1", 0))
+	s.mustHeartbeat(s.commit(protocol.None)[joins], protocol.None)
+	s.mustBe("consumer", "Stable")
 }
 
 func TestHeartbeatThatIsNotCommittedHasNotHappened(t *testing.T) {

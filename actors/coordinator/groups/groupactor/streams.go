@@ -19,7 +19,11 @@ var _ epochGroup = streamsGroup{}
 
 var streamsKind = kind{
 	begin: func(c *core, _ time.Time, body any, _ topics) (epochGroup, error) {
-		if body.(*kmsg.StreamsGroupHeartbeatRequest).MemberEpoch != 0 || c.classic.Size() > 0 {
+		r := body.(*kmsg.StreamsGroupHeartbeatRequest)
+		if c.isMovedMember(r.MemberEpoch) {
+			return nil, c.unknownMember(r.MemberID)
+		}
+		if r.MemberEpoch != 0 || c.classic.Size() > 0 {
 			return nil, protocol.Errorf(protocol.GroupIDNotFound, "Group %s is not a streams group.", c.id)
 		}
 		rules := streamsSettings(c.settings, c.settings.Image().GroupConfigs(c.id))
