@@ -148,10 +148,9 @@ func (p *Preparer) isOpen(producer int64) (open bool) {
 
 // prepareCopied checks nothing but the offset.
 func (p *Preparer) prepareCopied(r AppendCopied) applier.Prepared {
-	if place, _ := r.Batch.Place(); place != p.next {
+	if err := p.checkPlace(r.Batch); err != nil {
 		p.session = 0
-		return refuse(protocol.Errorf(protocol.OffsetOutOfRange,
-			"the batch belongs at offset %d, and the next one is %d", place, p.next))
+		return refuse(err)
 	}
 	prepared := p.stamp(r.Batch, copyEpoch(p.baseTerm, p.epoch, p.latest))
 	p.copy.took(r.Batch)

@@ -10,7 +10,8 @@ import (
 
 // Append is the request of a group.Propose that appends one record batch. The batch must have been built on
 // this node or have had its CRC checked, which is not repeated. The leader writes the offset and leader
-// epoch into the batch in place, so the caller gives up the bytes.
+// epoch into the batch in place, so the caller gives up the bytes. A batch that names its offset
+// (batch.SetPlace) is refused at any other.
 type Append struct {
 	Batch batch.Batch
 	// Epoch, if it is not 0, is the only leader epoch in which the batch may be appended: a coordinator does

@@ -56,3 +56,15 @@ func TestABatchWithAPlaceIsWrittenThereOrNowhere(t *testing.T) {
 		t.Error(got.Err)
 	}
 }
+
+// The schema registry relies on this: of two nodes that have read the same log, only one appends to it.
+func TestAnAppendWithAPlaceIsRefusedElsewhere(t *testing.T) {
+	b := newBench(t)
+	for _, want := range []protocol.Code{protocol.None, protocol.OffsetOutOfRange} {
+		one := batch.Build(batch.Options{}, batch.Record{Value: []byte("schema")})
+		one.SetPlace(0)
+		if got := b.propose(Append{Batch: one}); protocol.CodeOf(got.Err) != want {
+			t.Errorf("got %v, want %v", got.Err, want)
+		}
+	}
+}

@@ -80,6 +80,9 @@ func (p *Preparer) prepareAppend(r Append) applier.Prepared {
 		return applier.Prepared{Err: group.ErrNotLeader{}}
 	}
 	b := r.Batch
+	if err := p.checkPlace(b); err != nil {
+		return refuse(err)
+	}
 	original, err := p.producers.Check(b)
 	if original != nil && p.isOfAnotherProducer(b, original) {
 		return refuse(protocol.Errorf(protocol.OutOfOrderSequenceNumber,
@@ -106,6 +109,15 @@ func (p *Preparer) prepareAppend(r Append) applier.Prepared {
 		p.known.begun(b.ProducerID(), b.ProducerEpoch())
 	}
 	return p.stamp(b, p.epoch)
+}
+
+// checkPlace refuses a batch that names another offset than the next one.
+func (p *Preparer) checkPlace(b batch.Batch) *protocol.Error {
+	if place, placed := b.Place(); placed && place != p.next {
+		return protocol.Errorf(protocol.OffsetOutOfRange,
+			"the batch belongs at offset %d, and the next one is %d", place, p.next)
+	}
+	return nil
 }
 
 // isOfAnotherProducer reports whether a batch only shares its producer id and sequences with an earlier one.
