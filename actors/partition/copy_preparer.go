@@ -78,7 +78,7 @@ func (p *Preparer) prepareApproach(r ApproachCopy) applier.Prepared {
 		p.becomeFollowing(&state, &r)
 	case state.follows():
 		state.Phase, state.Failure, state.Fork = image.Aborting, "", p.fork(r.SourceEnd)
-		state.Fork.CurrentAt = max(state.CurrentAt, r.CurrentAt)
+		state.Fork.At, state.Fork.CurrentAt = r.Now, max(state.CurrentAt, r.CurrentAt)
 		if r.Target.Is(image.Sealed) {
 			state.Since-- // The partition is sealed once it is writable.
 		}

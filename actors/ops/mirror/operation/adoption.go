@@ -70,12 +70,13 @@ func (a *addition) compareForks(planned *api.PlannedTopic, source *site.Topic, t
 	if !a.request.Reverses {
 		return errors.New("the source's topic has taken over from it; run mirror reverse")
 	}
-	planned.State, a.currentAt[topic.Name] = api.Returns, there.Fork.CurrentAt
+	// A topic that returns has all that the source had when it forked.
+	planned.State, a.currentAt[topic.Name] = api.Returns, there.Fork.At
 	for index, place := range site.PlacesOf(topic) {
 		var fork partition.Fork // A partition that was added here later has nothing in common with the source.
 		if end := a.there.Of(place); a.forkedFrom(topic, place) {
 			fork = *end.Copy.State.Fork
-			a.currentAt[topic.Name] = min(a.currentAt[topic.Name], fork.CurrentAt)
+			a.currentAt[topic.Name] = min(a.currentAt[topic.Name], fork.At)
 		} else if index < len(source.Leaders) && end.Err != nil {
 			return fmt.Errorf("%s at the source: %w", place, end.Err)
 		} else if end.Copy != nil && end.Copy.State.Phase != image.Writable &&
