@@ -127,7 +127,7 @@ func (a *Actor) onFetched(c *kit.Context, l *lane, response *kmsg.FetchResponse,
 			a.options.Limiter.charge(sent, bytes)
 		}
 		if response.ThrottleMillis == 0 { // Kafka gives a client that is over its quota an empty response.
-			l.confirmed.Store(sent.UnixMilli())
+			l.confirmed.Store(completeAt(sent))
 		}
 	})
 	if outdated {
@@ -135,13 +135,21 @@ func (a *Actor) onFetched(c *kit.Context, l *lane, response *kmsg.FetchResponse,
 	}
 }
 
+// deposedTime is how long a leader that is cut off from its cluster may go on answering fetches after another
+// one has taken records. It is the time within which a Chronik leader without a quorum steps down.
+const deposedTime = 2 * time.Second
+
+// completeAt returns the time, in Unix milliseconds, up to which the response to a fetch shows all that the
+// source had acknowledged. Having the leader confirm each fetch instead would keep idle Raft groups awake.
+func completeAt(sent time.Time) int64 { return sent.Add(-deposedTime).UnixMilli() }
+
 // take proposes what the source has sent for one partition.
 func (a *Actor) take(c *kit.Context, p *cursor, fetched *kmsg.FetchResponseTopicPartition, sent time.Time) {
 	c.Guard(p.Progress.Detach)
 	config, before := p.Replica.Config(), p.tail.position()
 	r := response{
 		records: fetched.RecordBatches, start: protocol.Offset(fetched.LogStartOffset),
-		end: protocol.Offset(fetched.HighWatermark), sentAt: sent.UnixMilli(), now: c.Now().UnixMilli(),
+		end: protocol.Offset(fetched.HighWatermark), sentAt: completeAt(sent), now: c.Now().UnixMilli(),
 		compacted: config.Compact, tombstoneMillis: config.Log.DeleteRetentionMs,
 		currentAt: p.Progress.CurrentAt(), keepRetention: a.assignment.KeepRetention,
 	}
