@@ -5,7 +5,7 @@ SHELL       := bash
 MAKEFLAGS   += --no-print-directory
 .PHONY: help build run test verify test-changed vet lint unit plain race faults processes seeds report fuzz interop imports console \
         answers-record bench bench-peers bench-publish bench-scale bench-embedded lint-modules bench-short measure sim sim-hours soak dist packages \
-        bench-cluster bench-console bench-registry avro overload mistakes manual
+        bench-cluster bench-console bench-registry avro overload mirror-seeds mistakes manual
 
 # Everything but `make race` is built in this one configuration, so Go compiles each package once. With -trimpath,
 # all checkouts share the build cache. Without debug information, compiling takes a sixth less CPU time; for a debugger,
@@ -90,6 +90,9 @@ seeds: ## simulate clusters, crash actors and cut the power, with all seeds; che
 	@$(RUNNER) test seeds -tags simbugs -timeout 40m -- $(filter-out %/chaos,$(call among,$(SEEDED)))
 	@$(RUNNER) test chaos -tags synctests -timeout 40m -- $(call among,./tests/seeded/chaos)
 
+mirror-seeds: ## simulate two clusters that mirror each other, switch and go back, with 1,000 seeds
+	@$(RUNNER) test mirror-seeds -timeout 90m -run '^TestMirrorSeeds$$' -- $(call among,./tests/seeded/sim) -seeds 1000
+
 mistakes: ## check that Chaos finds the four mistakes of the example, and passes the corrected programs in 200 seeds
 	@CHRONIKTEST_SEEDS=1-200 $(RUNNER) test mistakes -tags synctests -timeout 60m -- $(call among,./examples/mistakes)
 
@@ -164,7 +167,7 @@ measure: bench-short ## print a few figures in real time: bench-short, a failove
 	  go test -vet=off -run "^$$" -bench Guessers/TLS -benchtime 2x ./tests/process/hostile'
 
 sim: ## simulate clusters, repairs and applications for SIMTIME (1m) each, with new seeds, and check that planted bugs are found
-	CHRONIK_SIM_TIME=$(SIMTIME) go test -timeout 0 -count=1 -v -run '^Test(Seeds|ReconcilerSeeds|RegistrySeeds|PolicySeeds|HealthSeeds|DiskSeeds|Applications)$$' ./tests/seeded/sim $(SIM)
+	CHRONIK_SIM_TIME=$(SIMTIME) go test -timeout 0 -count=1 -v -run '^Test(Seeds|ReconcilerSeeds|RegistrySeeds|PolicySeeds|HealthSeeds|DiskSeeds|MirrorSeeds|Applications)$$' ./tests/seeded/sim $(SIM)
 	go test -timeout 0 -count=1 -v -tags simbugs -run '^TestPlanted' ./tests/seeded/sim ./tests/seeded/powerloss | grep -v -- '--- PASS: .*/.*/\|=== RUN'
 
 sim-hours: ## simulate 10 hours of steady load, then SIMHOURS (1000) virtual hours of faults and repairs, with new seeds

@@ -45,8 +45,16 @@ func (o *Observer) Counts() Counts {
 // View returns the log of a replica such as "orders-0". It returns nil if the broker has no such replica, or
 // if the replica has not heard of a leader yet.
 func (o *Observer) View(name string) *partitionlog.View {
+	if replica := o.Replica(name); replica != nil {
+		return replica.View()
+	}
+	return nil
+}
+
+// Replica is like View, but returns the replica itself.
+func (o *Observer) Replica(name string) *partition.Replica {
 	if replica, ok := o.replicas.Load(name); ok {
-		return replica.(*partition.Replica).View()
+		return replica.(*partition.Replica)
 	}
 	return nil
 }

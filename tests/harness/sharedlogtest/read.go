@@ -3,14 +3,20 @@ package sharedlogtest
 import (
 	"io"
 
+	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/storage/partitionlog"
 )
 
 // ReadAll returns all batches from the log start to the high watermark.
 func ReadAll(view *partitionlog.View) ([]byte, error) {
+	return ReadFrom(view, view.Start())
+}
+
+// ReadFrom is like ReadAll, but begins with the batch that has an offset.
+func ReadFrom(view *partitionlog.View, from protocol.Offset) ([]byte, error) {
 	var all []byte
-	for at := view.Start(); at < view.End(); {
+	for at := from; at < view.End(); {
 		region, err := view.Read(at, 32<<10, true)
 		if err != nil {
 			return nil, err

@@ -38,6 +38,7 @@ type bug struct {
 	inPolicy       string // likewise for TestPolicySeeds
 	inHealth       string // likewise for TestHealthSeeds
 	inDisks        string // likewise for TestDiskSeeds
+	inMirror       string // likewise for TestMirrorSeeds
 }
 
 // bugs are those that need no build of their own; those of the tag simbugs are in planted_test.go.
@@ -135,6 +136,9 @@ func find(t *testing.T, b *bug) {
 		}
 		if b.inDisks != "" {
 			o, want = diskOptions(seed), b.inDisks
+		}
+		if b.inMirror != "" {
+			o, want = mirrorOptions(seed), b.inMirror
 		}
 		o.bug = b
 		var r result

@@ -185,7 +185,12 @@ func (w *world) readAll(c *caller) (final []history.Seen, ends map[history.Place
 
 // readToEnd passes each committed record of a partition to take, and returns the end offset.
 func (w *world) readToEnd(c *caller, place history.Place, take func(*broker.Record)) int64 {
-	next, ended := int64(0), false
+	return w.readFrom(c, place, 0, take)
+}
+
+// readFrom is like readToEnd, but begins at an offset.
+func (w *world) readFrom(c *caller, place history.Place, next int64, take func(*broker.Record)) int64 {
+	ended := false
 	var read func()
 	read = func() {
 		c.ask(c.node(place), func(replyTo kit.Address) any {

@@ -76,6 +76,9 @@ func (l *process) logger() zerolog.Logger {
 	}
 	at := zerolog.HookFunc(func(e *zerolog.Event, _ zerolog.Level, _ string) {
 		e.Stringer("at", w.scheduler.now.Sub(epoch))
+		if w.site != nil {
+			e.Str("site", w.site.name)
+		}
 	})
 	return zerolog.New(logWatcher{l, w.options.log}).Level(zerolog.InfoLevel).With().Int32("node", l.node.id).Logger().Hook(at)
 }

@@ -203,6 +203,9 @@ func (n *node) crash(why string) {
 		return
 	}
 	n.world.log("node %d crashes: %s", n.id, why)
+	if n.world.site != nil {
+		n.world.site.readLogs()
+	}
 	l.dead, l.serving, l.parked = true, false, nil
 	n.world.scheduler.alarms.Drop(l)
 	n.process = nil

@@ -49,5 +49,15 @@ func init() {
 			plant: func(on bool) { planted.HideHungActors = on }},
 		bug{name: "tolerated causes are not reported", within: 20, skip: 1, inHealth: "says healthy",
 			plant: func(on bool) { planted.HideToleratedCauses = on }},
+		bug{name: "transactions of the source kept", within: 40, inMirror: "is still open",
+			plant: func(on bool) { planted.KeepSourceTransactions = on }},
+		bug{name: "divergence not checked", within: 40, inMirror: "is no prefix",
+			plant: func(on bool) { planted.SkipDivergenceCheck = on }},
+		bug{name: "current without contact", within: 40, inMirror: "is called complete",
+			plant: func(on bool) { planted.CurrentWithoutContact = on }},
+		bug{name: "group offsets not capped", within: 40, inMirror: "beyond the end",
+			plant: func(on bool) { planted.UncappedGroupOffsets = on }},
+		bug{name: "promoted without a seal", within: 40, inMirror: "after a promotion",
+			plant: func(on bool) { planted.PromoteUnsealed = on }},
 	)
 }

@@ -88,7 +88,7 @@ func policyOptions(seed uint64) options {
 // expectExposure fails a test whose seeds have passed without meeting what they are for.
 func (s *total) expectExposure(t *testing.T) {
 	for situation, count := range s.exposure {
-		if count == 0 && s.seeds >= seedsToMeet[situation] {
+		if count == 0 && s.seeds >= max(seedsToMeet[situation], mirrorSituations[situation]) {
 			t.Errorf("got no %s in %d seeds, want some", situation, s.seeds)
 		}
 	}

@@ -115,6 +115,9 @@ func (o *options) again() string {
 	if o.registry {
 		test = "TestRegistrySeeds"
 	}
+	if o.standbyNodes > 0 {
+		test = "TestMirrorSeeds"
+	}
 	return fmt.Sprintf("again: go test ./tests/seeded/sim -run %s -seed %d -seeds 1 -story", test, o.seed)
 }
 

@@ -30,6 +30,9 @@ type transactional struct {
 	doomed    bool // the transaction cannot be committed
 	unsure    bool // an answer to a commit was lost
 	busy      bool
+
+	linger time.Duration       // mean time for which a transaction stays open after each record
+	acked  func(history.Write) // hears of each record whose offset is acknowledged; may be nil
 }
 
 // attempts is how often a record is sent before its transaction is aborted.
@@ -117,6 +120,13 @@ func (p *transactional) send(place history.Place, v history.Value, left int) {
 			p.sequences[place]++
 			if err == nil {
 				p.one.Writes[len(p.one.Writes)-1].Offset = m.BaseOffset
+			}
+			if err == nil && p.acked != nil {
+				p.acked(p.one.Writes[len(p.one.Writes)-1])
+			}
+			if p.linger > 0 {
+				p.world.scheduler.after(p.world.scheduler.about(p.linger), p.write)
+				return
 			}
 			p.write()
 		case left > 0 && code != protocol.InvalidProducerEpoch && code != protocol.ProducerFenced:

@@ -45,6 +45,7 @@ type options struct {
 	applications bool   // the run belongs to TestApplications
 	registry     bool   // the run belongs to TestRegistrySeeds
 	randomFiles  bool   // the run belongs to TestPolicySeeds
+	standbyNodes int    // of the second cluster, in TestMirrorSeeds; 0: there is none
 	hangs        bool   // the run belongs to TestHealthSeeds
 	shards       int    // on each of three disks, in TestDiskSeeds; 0: the nodes have only their data directory
 	noGroup      bool   // there is no consumer group, whose heartbeats cannot be slowed down
@@ -101,6 +102,8 @@ type world struct {
 	movesSinceFault map[history.Place]int
 	lastMove        time.Time
 
+	site *mirrorSite // nil: there is no other cluster
+
 	keepers  *keepers       // nil: nodes start with the files that they had
 	exposure map[string]int // see seedsToMeet
 
@@ -136,13 +139,10 @@ type result struct {
 	used     time.Duration // CPU time
 }
 
-// simulate performs one run. It seeds the process-wide crypto/rand source, so runs must not overlap in a
-// process.
-func simulate(t *testing.T, o options) result {
-	before := cpuTime()
-	cryptotest.SetGlobalRandom(t, o.seed)
+// newWorld returns a cluster whose nodes are off.
+func newWorld(o options, s *scheduler) *world {
 	w := &world{
-		options: o, scheduler: newScheduler(o.seed), ledger: newLedger(),
+		options: o, scheduler: s, ledger: newLedger(),
 		hints: map[history.Place]hint{}, terms: map[groupTerm]uint64{},
 		committed: map[string]lastCommit{}, batches: map[batchAt]uint64{}, exposure: map[string]int{},
 		factors: map[history.Place]int{}, moves: map[string]int{}, movesSinceFault: map[history.Place]int{},
@@ -150,7 +150,6 @@ func simulate(t *testing.T, o options) result {
 	idleFactors := []time.Duration{1, 3, 10} // in the last, groups sleep between requests, as they mostly do
 	w.idleFactor = cmp.Or(o.idleFactor, idleFactors[w.scheduler.random.IntN(len(idleFactors))])
 	w.wire = newWire(w)
-	w.scheduler.settle = w.wire.flush
 	for id := range max(o.nodes, o.spare) {
 		w.nodes = append(w.nodes, &node{world: w, id: int32(id + 1), disk: newDisk(), out: id >= o.nodes})
 	}
@@ -168,6 +167,16 @@ func simulate(t *testing.T, o options) result {
 			n.disk.lie = o.bug.lie
 		}
 	}
+	return w
+}
+
+// simulate performs one run. It seeds the process-wide crypto/rand source, so runs must not overlap in a
+// process.
+func simulate(t *testing.T, o options) result {
+	before := cpuTime()
+	cryptotest.SetGlobalRandom(t, o.seed)
+	w := newWorld(o, newScheduler(o.seed))
+	w.scheduler.settle = w.wire.flush
 	if o.script != nil {
 		o.script(w)
 	} else {
@@ -182,15 +191,24 @@ func simulate(t *testing.T, o options) result {
 		faults: w.nemesis.done, story: w.story, used: cpuTime() - before, kind: o.kind(), again: o.again(),
 		moves: w.moves, records: w.ledger.acknowledged(), length: o.length, sorter: w.sorter, exposure: w.exposure,
 	}
-	for _, n := range w.nodes { // their goroutines end, and with them what keeps their memory
-		w.scheduler.over = true
+	w.shutDown(&r.sorter)
+	if w.site != nil {
+		r.crashes += w.site.other.crashes
+		w.site.other.shutDown(&r.sorter)
+	}
+	return r
+}
+
+// shutDown ends the goroutines of all nodes, and with them what keeps their memory. It adds their counts to sum.
+func (w *world) shutDown(sum *sharedlogtest.Counts) {
+	w.scheduler.over = true
+	for _, n := range w.nodes {
 		if n.process != nil {
-			r.sorter.Add(n.process.observer.Counts())
+			sum.Add(n.process.observer.Counts())
 			n.process.dead = true
 			n.process.hangUp()
 		}
 	}
-	return r
 }
 
 // Times of a run.
@@ -323,7 +341,9 @@ func (w *world) describe() string {
 func (w *world) violate(format string, values ...any) {
 	if w.broken == nil {
 		w.broken = fmt.Errorf(format, values...)
-		w.scheduler.over = true
+		if w.scheduler.over = true; w.site != nil {
+			w.site.other.broken = w.broken
+		}
 		w.log("BROKEN: %v", w.broken)
 	}
 }
@@ -332,6 +352,9 @@ func (w *world) violate(format string, values ...any) {
 const maxStory = 20_000
 
 func (w *world) log(format string, values ...any) {
+	if w.site != nil { // Both clusters tell one story.
+		w, format = w.site.pair.world, w.site.name+": "+format
+	}
 	if len(w.story) < maxStory {
 		at := w.scheduler.now.Sub(epoch).Round(time.Microsecond)
 		w.story = append(w.story, fmt.Sprintf("%v ", at)+fmt.Sprintf(format, values...))
@@ -351,6 +374,9 @@ func (w *world) leaderHeard(_ *process, m broker.LeaderChanged) {
 func (w *world) watch(l *process, who kit.Address, message any) {
 	if w.nemesis.away != nil {
 		w.lookForVotes(l, message)
+	}
+	if w.site != nil {
+		w.site.maybeCrashAtStep(l, message)
 	}
 	if w.options.bug != nil && w.options.bug.tamper != nil {
 		w.options.bug.tamper(message)
