@@ -91,7 +91,7 @@ seeds: ## simulate clusters, crash actors and cut the power, with all seeds; che
 	@$(RUNNER) test chaos -tags synctests -timeout 40m -- $(call among,./tests/seeded/chaos)
 
 mirror-seeds: ## simulate two clusters that mirror each other, switch and go back, with 1,000 seeds
-	@$(RUNNER) test mirror-seeds -timeout 90m -run '^TestMirrorSeeds$$' -- $(call among,./tests/seeded/sim) -seeds 1000
+	@$(RUNNER) test mirror-seeds -timeout 90m -run '^TestMirrorSeeds$$' -seeds 1000 -- $(call among,./tests/seeded/sim)
 
 mistakes: ## check that Chaos finds the four mistakes of the example, and passes the corrected programs in 200 seeds
 	@CHRONIKTEST_SEEDS=1-200 $(RUNNER) test mistakes -tags synctests -timeout 60m -- $(call among,./examples/mistakes)

@@ -60,7 +60,7 @@ type Fingerprint struct {
 // Fork says where a partition has stopped following its source.
 type Fork struct {
 	Offset    protocol.Offset `json:"offset"`
-	At        int64           `json:"at,omitempty"`         // in Unix milliseconds; its own records are all later
+	At        int64           `json:"at,omitempty"`         // the time, in Unix milliseconds
 	SourceEnd protocol.Offset `json:"source_end"`           // the last known one, or -1
 	CurrentAt int64           `json:"current_at,omitempty"` // the last known one; see CopyState
 	// Stable is the first offset of the oldest transaction that was aborted, or Offset if none was.

@@ -150,25 +150,25 @@
 // # Mirrors
 //
 // TestMirrorSeeds has its own seeds, with two clusters of one or three nodes on one scheduler; make
-// mirror-seeds runs 1,000. The standby reaches the source through its listeners (mirror_transport_test.go). An
-// operator adds a mirror and switches there and back twice, each time by promote or by failover at a random
-// moment, and then reverses the mirror. Some promotions are given up or overtaken by a failover. Idempotent
-// and transactional producers write to both clusters all the time, a group commits offsets, log starts move,
-// and one topic is compacted.
+// mirror-seeds runs 1,000. The standby reaches the source through its listeners (mirror_transport_test.go).
+// An operator adds a mirror and switches there and back twice, each time by promote or by failover at a
+// random moment, and then reverses the mirror. Some promotions are given up or overtaken by a failover.
+// Idempotent and transactional producers write to both clusters all the time, a group commits offsets, log
+// starts move, and one topic is compacted.
 //
 // Both clusters have the usual faults, except for clock jumps and lost disks. In addition the sites or single
 // nodes are cut apart, nodes crash when they propose a step of a switch, and all disks of the source are put
-// back, so that it loses its tail and grows again. The faults pause if an operation takes long, which then has
-// to succeed. The checks read the replicas of both clusters (mirror_logs_test.go):
+// back, so that it loses its tail and grows again. The faults pause if an operation takes long, which then
+// has to succeed. The checks read the replicas of both clusters (mirror_logs_test.go):
 //
-//	always              Each partition of the standby is a prefix of its source, at the same offsets. It fails
-//	                    only after a lost tail, and never mixes the old log with the new one. If its status has
-//	                    an age, it has every record that the source had acknowledged so long ago. No group is
-//	                    beyond the end of a log.
+//	always              Each partition of the standby is a prefix of its source, at the same offsets. It
+//	                    fails only after a lost tail, and never mixes the old log with the new one. If its
+//	                    status has an age, it has every record that the source had acknowledged so long ago.
+//	                    No group is beyond the end of a log.
 //	after a switch      No transaction of the source is open, and each partition takes records.
 //	after a promotion   The copy has all records and offsets. The former source takes no further record, and
 //	                    follows from where it ended.
-//	at the end          The mirror is current without a problem, and consumers get the same in both clusters.
+//	at the end          The mirror is current without a problem, and both clusters give consumers the same.
 //
 // # Time bounds
 //

@@ -35,8 +35,8 @@ func (p *sitePair) watchLogs() {
 	p.world.scheduler.after(200*time.Millisecond, p.watchLogs)
 }
 
-// checkPrefix checks a partition of the standby before an offset. After the source has lost its tail, it may be
-// a prefix of the old log or of the new one, but no mixture.
+// checkPrefix checks a partition of the standby before an offset. After the source has lost its tail, it may
+// be a prefix of the old log or of the new one, but no mixture.
 func (p *sitePair) checkPrefix(place history.Place, before int64) {
 	copied := p.standby.logOf(place)
 	difference := copied.differenceFrom(p.source.logOf(place), before)
@@ -74,7 +74,8 @@ func (p *sitePair) checkStatus() {
 	})
 }
 
-// completeAt returns the time as of which a partition is called complete, in a status that was asked for then.
+// completeAt returns the time as of which a partition is called complete, in a status that was asked for
+// then.
 func completeAt(asked time.Time, one api.Partition) time.Time {
 	return asked.Add(-time.Duration(*one.Age * float64(time.Second)))
 }
@@ -82,8 +83,8 @@ func completeAt(asked time.Time, one api.Partition) time.Time {
 func (s *mirrorSite) checkComplete(place history.Place, source *observedLog, at time.Time, end int64) {
 	s.exposure[agesChecked]++
 	if missing, found := s.logOf(place).lacks(source.acks, at, end); found {
-		s.violate("%s is called complete as of %v with the end %d, but lacks %v", nameOf(place), at.Sub(epoch), end,
-			missing)
+		s.violate("%s is called complete as of %v with the end %d, but lacks %v", nameOf(place), at.Sub(epoch),
+			end, missing)
 	}
 }
 
@@ -219,8 +220,8 @@ func (p *sitePair) difference() string {
 	return ""
 }
 
-// consume returns the committed values of a partition by their offsets, or the last ones by their keys if it is
-// compacted.
+// consume returns the committed values of a partition by their offsets, or the last ones by their keys if it
+// is compacted.
 func (s *mirrorSite) consume(place history.Place, start int64) map[string]string {
 	values := map[string]string{}
 	s.readFrom(&s.operator, place, start, func(r *broker.Record) {

@@ -120,8 +120,8 @@ func (p *keyedProducer) done() bool { return !p.busy }
 
 func (p *keyedProducer) waits() string { return p.name + " waits for an answer" }
 
-// positionKeeper stands for a consumer group. At the source it commits the ends of the logs, and at both sites
-// it checks the committed offsets.
+// positionKeeper stands for a consumer group. At the source it commits the ends of the logs, and at both
+// sites it checks the committed offsets.
 type positionKeeper struct {
 	coordinated
 	site  *mirrorSite
@@ -208,8 +208,8 @@ func (k *positionKeeper) waits() string {
 	return "the consumer of " + k.site.name + " waits for an answer"
 }
 
-// trimLogs moves a log start of the source now and then: anywhere, so also into a batch, or past the end of the
-// copy.
+// trimLogs moves a log start of the source now and then: anywhere, so also into a batch, or past the end of
+// the copy.
 func (p *sitePair) trimLogs() {
 	s := p.world.scheduler
 	s.after(s.about(15*time.Second), func() {

@@ -19,7 +19,8 @@ import (
 // the clocks, and no disk is lost, since a site may have a single node.
 func siteFaults() []fault {
 	leftOut := []string{"clock jump", diskLost, reassignment, morePartitions}
-	return append(slices.DeleteFunc(slices.Clone(faults), func(f fault) bool { return slices.Contains(leftOut, f.name) }),
+	isLeftOut := func(f fault) bool { return slices.Contains(leftOut, f.name) }
+	return append(slices.DeleteFunc(slices.Clone(faults), isLeftOut),
 		fault{"sites cut apart", 20, (*nemesis).cutSites},
 		fault{"node cut from the other site", 10, (*nemesis).cutFromOtherSite},
 		fault{"panic in the mirror", 5, (*nemesis).panicMirrors},
@@ -107,8 +108,8 @@ func isStep(message any) bool {
 // loseTail puts all disks of the source back by some seconds, after which its logs grow again. Each partition
 // of the standby must stop or be a prefix of the new log. The operator has those that stop copied again.
 //
-// Meanwhile the source neither deletes nor compacts. If it reuses a leader epoch, only the record at the end of
-// the copy can show what has happened.
+// Meanwhile the source neither deletes nor compacts. If it reuses a leader epoch, only the record at the end
+// of the copy can show what has happened.
 func (p *sitePair) loseTail() {
 	source, s := p.source, p.world.scheduler
 	p.rewinding = true
@@ -136,7 +137,8 @@ func (p *sitePair) loseTail() {
 	source.compactAfter(0)
 }
 
-// snapshot copies the disks of all nodes at one moment. It returns what puts them back while the nodes are off.
+// snapshot copies the disks of all nodes at one moment. It returns what puts them back while the nodes are
+// off.
 func (s *mirrorSite) snapshot() (restore func()) {
 	s.log("all disks are copied")
 	s.readLogs()

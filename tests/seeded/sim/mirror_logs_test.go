@@ -23,8 +23,8 @@ type observedLog struct {
 	final      int64 // where a promotion has ended it; 0 after a failover
 }
 
-// cell is what stands at an offset. The zero value stands for what was deleted or compacted before it was read,
-// and agrees with anything.
+// cell is what stands at an offset. The zero value stands for what was deleted or compacted before it was
+// read, and agrees with anything.
 type cell struct {
 	value     string
 	producer  int64
@@ -129,7 +129,8 @@ func (s *mirrorSite) addBatch(place history.Place, log *observedLog, b batch.Bat
 // differenceFrom says where a log disagrees with another before an offset, or returns "".
 func (l *observedLog) differenceFrom(source *observedLog, before int64) string {
 	for offset := range min(int(before), len(l.cells), len(source.cells)) {
-		if here, there := l.cells[offset], source.cells[offset]; here != there && here != (cell{}) && there != (cell{}) {
+		here, there := l.cells[offset], source.cells[offset]
+		if here != there && here != (cell{}) && there != (cell{}) {
 			return fmt.Sprintf("it has %v at offset %d, and the source has %v", here, offset, there)
 		}
 	}
@@ -137,7 +138,7 @@ func (l *observedLog) differenceFrom(source *observedLog, before int64) string {
 }
 
 // lacks returns a record that was acknowledged before a time, and is not in the log before an offset.
-func (l *observedLog) lacks(acks []ackedRecord, before time.Time, end int64) (missing ackedRecord, found bool) {
+func (l *observedLog) lacks(acks []ackedRecord, before time.Time, end int64) (ackedRecord, bool) {
 	for _, one := range acks {
 		if !one.at.Before(before) {
 			break
@@ -151,7 +152,7 @@ func (l *observedLog) lacks(acks []ackedRecord, before time.Time, end int64) (mi
 			}
 		}
 	}
-	return missing, false
+	return ackedRecord{}, false
 }
 
 func (a ackedRecord) String() string {

@@ -93,7 +93,8 @@ func (s *mirrorSite) send(request kmsg.Request) {
 	})
 }
 
-// compactAfter has the compacted topic cleaned every few seconds, except for records that are younger than lag.
+// compactAfter has the compacted topic cleaned every few seconds, except for records that are younger than
+// lag.
 func (s *mirrorSite) compactAfter(lag time.Duration) {
 	const key = "min.compaction.lag.ms"
 	value := fmt.Sprint(lag.Milliseconds())

@@ -46,8 +46,8 @@ func TestMirrorAgeAllowsForADeposedLeader(t *testing.T) {
 	})
 }
 
-// A node that restarts before its partitions fork does not know when they were last current. The former source
-// still has to go on with a compacted topic, which has lacked nothing until the fork.
+// A node that restarts before its partitions fork does not know when they were last current. The former
+// source still has to go on with a compacted topic, which has lacked nothing until the fork.
 func TestCompactedTopicReturnsAfterARestartInItsPromotion(t *testing.T) {
 	mirrorScenario(t, 1, func(p *sitePair) {
 		p.following = false

@@ -75,7 +75,8 @@ func (t *sourceTransport) open(call kafkaclient.Call) *sourceConn {
 		address = t.seeds[t.rotation%len(t.seeds)]
 	}
 	c := &sourceConn{transport: t, address: call.Address, lane: call.Lane}
-	c.to = source.nodes[slices.IndexFunc(source.nodes, func(n *node) bool { return clientAddress(n.id) == address })]
+	at := slices.IndexFunc(source.nodes, func(n *node) bool { return clientAddress(n.id) == address })
+	c.to = source.nodes[at]
 	c.line = line{caller: caller{world: source, name: "mirror"}}
 	c.ended = func() { c.cross(&c.in, func() { c.close(errReset) }) }
 	t.conns = append(t.conns, c)
