@@ -97,29 +97,29 @@ func (a *Actor) describeChildren() children {
 	hasBucket := func() bool { return r.remote != nil }
 	hasRegistry := func() bool { return r.schemas != nil }
 	table := children{
-		{name: nameStorage, stop: 27, spec: r.storageSpec, start: atOnce, restart: never},
-		{name: nameDisks, stop: 26, spec: r.disksSpec, start: afterDataDirectory, restart: never},
-		{name: nameRaft, stop: 24, spec: func() kit.Spec { return r.raftSpec(a.services()) },
+		{name: nameStorage, stop: 28, spec: r.storageSpec, start: atOnce, restart: never},
+		{name: nameDisks, stop: 27, spec: r.disksSpec, start: afterDataDirectory, restart: never},
+		{name: nameRaft, stop: 25, spec: func() kit.Spec { return r.raftSpec(a.services()) },
 			subscribe: raftactor.Subscribe{Who: r.root}},
-		{name: nameMetadata, stop: 23, trySpec: r.metadataSpec, restart: withRaft, service: link.ServiceMetadata,
+		{name: nameMetadata, stop: 24, trySpec: r.metadataSpec, restart: withRaft, service: link.ServiceMetadata,
 			subscribe: metadata.Subscribe{Who: r.root}},
 		// The audit events in the mailbox exist nowhere else.
-		{name: nameAudit, stop: 25, spec: r.auditSpec, poison: true, service: link.ServiceAudit},
-		{name: namePartitions, stop: 22, spec: r.partitionsSpec, restart: withRaft, service: link.ServiceLeaders},
-		{name: nameBrokers, stop: 16, spec: r.brokersSpec, service: link.ServiceKafka},
-		{name: namePolicy, stop: 15, spec: r.policySpec},
-		{name: nameGroups, stop: 11, spec: r.groupsSpec},
-		{name: nameTransactions, stop: 12, spec: r.transactionsSpec},
-		{name: nameExporter, stop: 8, spec: r.exporterSpec, service: link.ServiceExporter},
-		{name: nameTelemetry, stop: 9, spec: func() kit.Spec { return telemetry.Spec(r.telemetry) }},
-		{name: nameShares, stop: 10, spec: r.sharesSpec,
+		{name: nameAudit, stop: 26, spec: r.auditSpec, poison: true, service: link.ServiceAudit},
+		{name: namePartitions, stop: 23, spec: r.partitionsSpec, restart: withRaft, service: link.ServiceLeaders},
+		{name: nameBrokers, stop: 17, spec: r.brokersSpec, service: link.ServiceKafka},
+		{name: namePolicy, stop: 16, spec: r.policySpec},
+		{name: nameGroups, stop: 12, spec: r.groupsSpec},
+		{name: nameTransactions, stop: 13, spec: r.transactionsSpec},
+		{name: nameExporter, stop: 9, spec: r.exporterSpec, service: link.ServiceExporter},
+		{name: nameTelemetry, stop: 10, spec: func() kit.Spec { return telemetry.Spec(r.telemetry) }},
+		{name: nameShares, stop: 11, spec: r.sharesSpec,
 			service: link.ServiceDeadLetter, via: r.child(nameShares).Child(shares.DLQWriterName)},
-		{name: nameRefetch, stop: 17, spec: func() kit.Spec { return r.refetch }, service: link.ServiceRefetch},
-		{name: nameReconciler, stop: 18, spec: r.reconcilerSpec, service: link.ServiceReconciler,
+		{name: nameRefetch, stop: 18, spec: func() kit.Spec { return r.refetch }, service: link.ServiceRefetch},
+		{name: nameReconciler, stop: 19, spec: r.reconcilerSpec, service: link.ServiceReconciler,
 			only: func() bool { return r.peers != nil }},
-		{name: nameRemoteFetch, stop: 14, spec: r.remoteFetchSpec, only: hasBucket},
-		{name: nameTier, stop: 13, spec: r.tierSpec, only: hasBucket},
-		{name: nameBackup, stop: 7, spec: r.backupSpec, only: hasBucket,
+		{name: nameRemoteFetch, stop: 15, spec: r.remoteFetchSpec, only: hasBucket},
+		{name: nameTier, stop: 14, spec: r.tierSpec, only: hasBucket},
+		{name: nameBackup, stop: 8, spec: r.backupSpec, only: hasBucket,
 			service: link.ServiceBackup, via: r.backupService()},
 	}
 	for _, l := range r.listeners {
@@ -133,14 +133,14 @@ func (a *Actor) describeChildren() children {
 		{name: nameConsole, stop: 5, spec: r.consoleSpec, service: link.ServiceConsole},
 		{name: nameAdmin, stop: 4, spec: r.adminSpec, service: link.ServicePages,
 			only: func() bool { return settings.Bind.Metrics != config.Off }},
-		{name: nameRegistryLog, stop: 21, spec: r.registryLogSpec, start: afterElections, only: hasRegistry,
+		{name: nameRegistryLog, stop: 22, spec: r.registryLogSpec, start: afterElections, only: hasRegistry,
 			service: link.ServiceRegistry, via: r.root}, // onRegistryCall spawns it on any node.
-		{name: nameRegistry, stop: 20, spec: r.registrySpec, start: afterElections, only: hasRegistry},
+		{name: nameRegistry, stop: 21, spec: r.registrySpec, start: afterElections, only: hasRegistry},
 		// A simulation cannot have the goroutines of an HTTP server. No Kafka listener has a space in its name.
-		{name: nameRegistryHTTP, stop: 19, spec: r.registryHTTPSpec, start: afterElections,
+		{name: nameRegistryHTTP, stop: 20, spec: r.registryHTTPSpec, start: afterElections,
 			only: func() bool { return hasRegistry() && r.options.Transport == nil }, drainAs: "schema registry"},
-		{name: nameMirrors, stop: 1, spec: r.mirrorsSpec, start: afterElections, service: link.ServiceMirrors},
-		{name: nameHistory, stop: 6, spec: r.historySpec, start: whenServing, only: r.keepsHistory},
+		{name: nameMirrors, stop: 6, spec: r.mirrorsSpec, start: afterElections, service: link.ServiceMirrors},
+		{name: nameHistory, stop: 7, spec: r.historySpec, start: whenServing, only: r.keepsHistory},
 	}...)
 }
 

@@ -6,7 +6,7 @@
 //	parent    none, or whoever embeds the node
 //	children  storage, disks, raft, metadata, audit, partitions, brokers, groups, transactions, exporter,
 //	          refetch, telemetry, shares, recall, tier, backup, local, tunnel, console, listener-<name>, admin,
-//	          producer, reconciler, history, registry, registrylog, registryhttp, policy
+//	          producer, reconciler, history, registry, registrylog, registryhttp, policy, mirrors
 //	owns      the order in which children start and stop; the backoff between their restarts, and between
 //	          the attempts of a node of Props to start
 //	on panic  the node stops
