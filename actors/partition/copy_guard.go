@@ -7,6 +7,7 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/raftactor/applier"
+	"github.com/chronik-go/chronik/storage/partitionlog"
 )
 
 // One phase decides what a partition admits while its records come from elsewhere, or go elsewhere:
@@ -151,6 +152,9 @@ func (p *Preparer) prepareCopied(r AppendCopied) applier.Prepared {
 	if err := p.checkPlace(r.Batch); err != nil {
 		p.session = 0
 		return refuse(err)
+	}
+	if r.Batch.IsControl() { // This leader may have found the transaction open.
+		p.known.ended(partitionlog.TransactionMarker{ProducerID: r.Batch.ProducerID()})
 	}
 	prepared := p.stamp(r.Batch, copyEpoch(p.baseTerm, p.epoch, p.latest))
 	p.copy.took(r.Batch)

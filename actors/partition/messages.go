@@ -53,7 +53,8 @@ type EndedTransaction struct {
 // stands for the high watermark.
 type DeleteRecords struct {
 	Offset   protocol.Offset
-	OfClient bool // A read-only partition obeys only retention and its source.
+	OfClient bool   // A read-only partition obeys only retention and its source.
+	Session  uint64 // from Followed if the start is that of the source, and otherwise 0
 }
 
 // DeletedRecords is the result of DeleteRecords: the log start offset afterwards.

@@ -194,6 +194,9 @@ func (p *Preparer) hasProducer(expected partitionlog.ProducerState) (found bool)
 // prepareDeleteRecords checks the wanted log start against the tail. KIP-107 allows offsets up to the high
 // watermark; everything proposed before this request also commits before it, so the tail takes its place.
 func (p *Preparer) prepareDeleteRecords(r DeleteRecords) applier.Prepared {
+	if r.Session != 0 && r.Session != p.session { // The offsets may belong to this cluster's producers by now.
+		return applier.Prepared{Err: ErrSessionEnded}
+	}
 	wanted := r.Offset
 	if wanted == -1 {
 		wanted = p.next

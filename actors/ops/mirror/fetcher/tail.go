@@ -248,7 +248,7 @@ func (t *tail) followStart(requests []any, r *response, wasEmpty bool) (_ []any,
 		}
 	}
 	if start := min(r.start, t.next); start > t.start && (wasEmpty || !r.keepRetention) {
-		t.start, requests = start, append(requests, partition.DeleteRecords{Offset: start})
+		t.start, requests = start, append(requests, partition.DeleteRecords{Offset: start, Session: t.session})
 	}
 	return requests, nil
 }
