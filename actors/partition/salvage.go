@@ -1,6 +1,7 @@
 package partition
 
 import (
+	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/partition/shares"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/raftactor/applier"
@@ -22,7 +23,10 @@ type Remnant struct {
 // ReadRemnant decodes a checkpoint and the entries after it, of which some may be missing.
 func ReadRemnant(state []byte, entries []applier.Entry) (r Remnant, err error) {
 	r.Log, r.tables, err = decodeState(state)
-	for _, e := range entries {
+	for i, e := range entries {
+		for _, b := range Batches(entries[i : i+1]) {
+			r.copy.took(b)
+		}
 		if err == nil && isCommand(e.Data) {
 			err = r.take(e.Data)
 		}
@@ -53,6 +57,14 @@ func (r *Remnant) take(data []byte) error {
 	c.Number = r.shares.Number() + 1
 	r.shares.Apply(c)
 	return nil
+}
+
+// NoteLoss stops a partition that follows a source, since it would pass for a complete copy. It takes no
+// command, so it is only for a partition without other replicas.
+func (r *Remnant) NoteLoss() {
+	if r.copy.Phase == image.Following {
+		r.copy.Phase, r.copy.Failure = image.Failed, "a salvage has given up some of its records; "+CopyAgain
+	}
 }
 
 // Checkpoint returns the state of the machine with another state of the log.

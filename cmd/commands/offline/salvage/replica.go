@@ -189,6 +189,9 @@ func (p *plan) decide(r *replica, giveUp, opens bool) {
 		derived := !lost && !uploaded && !r.found.Uncertain && (opens || !tiered)
 		rewrite = damaged && r.remnant.Log != nil && (giveUp || derived)
 	}
+	if r.alone && lost {
+		r.remnant.NoteLoss()
+	}
 	p.reportReplica(r, rewrite)
 	p.reportCorrected(r)
 	switch {

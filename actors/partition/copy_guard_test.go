@@ -1,0 +1,69 @@
+package partition
+
+import (
+	"errors"
+	"testing"
+
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/raftactor/applier"
+)
+
+// copied returns the request that appends a batch of the source after follow.
+func copied(b batch.Batch, at protocol.Offset, session uint64) AppendCopied {
+	b.Stamp(at, 9)
+	b.SetPlace(at)
+	return AppendCopied{Batch: b, During: image.Following, Session: session}
+}
+
+func (b *bench) failOver() {
+	b.t.Helper()
+	for target := (image.Copy{Phase: image.Promoted, Since: 5}); !CopyStateOf(b.replica).Reached(&target); {
+		b.do(ApproachCopy{Target: target})
+	}
+}
+
+func TestALateFetcherDeletesNothingAfterAFailover(t *testing.T) {
+	b := newBench(t)
+	b.follow()
+	session := b.do(Follow{}).(Followed).Session
+	b.do(DeleteRecords{Offset: 1, Session: session})
+	b.failOver()
+	b.do(Append{Batch: records(3, nil)})
+	if err := b.propose(DeleteRecords{Offset: 4, Session: session}).Err; !errors.Is(err, ErrSessionEnded) {
+		t.Errorf("got %v, want the records of this cluster's producers kept", err)
+	}
+}
+
+func TestATransactionThatTheSourceHasEndedFencesNobodyHere(t *testing.T) {
+	b := newBench(t)
+	b.follow()
+	b.do(copied(transactional(7, 3, 0), 2, b.do(Follow{}).(Followed).Session))
+	b.preparer = b.machine.Lead(6)
+	b.do(copied(MarkerOf(ending(7, 3, 0, 0, true)), 3, b.do(Follow{}).(Followed).Session))
+	b.failOver()
+	b.do(Append{Batch: transactional(7, 0, 0), Verification: b.verified(7, 0, 0)})
+}
+
+func TestASalvageKeepsTheLastBatchOfACopyAndStopsItAfterALoss(t *testing.T) {
+	b := newBench(t)
+	b.follow()
+	flush, err := b.machine.Capture()
+	if err != nil {
+		t.Fatal(err)
+	}
+	checkpoint, err := flush()
+	if err != nil {
+		t.Fatal(err)
+	}
+	later := b.propose(copied(records(3, nil), 2, b.do(Follow{}).(Followed).Session))
+	remnant, err := ReadRemnant(checkpoint, []applier.Entry{{}, {Data: later.Data}})
+	if want := b.do(Follow{}).(Followed).State.Last; err != nil || remnant.copy.Last != want {
+		t.Errorf("got the last batch %+v, %v, want %+v", remnant.copy.Last, err, want)
+	}
+	remnant.NoteLoss()
+	if _, salvaged, err := decodeState(remnant.Checkpoint(remnant.Log)); salvaged.copy.Phase != image.Failed {
+		t.Errorf("got %+v, %v after a loss, want the copy stopped", salvaged.copy, err)
+	}
+}
