@@ -47,19 +47,19 @@ func planAlterations(env *request.Env, client request.Client, all []alteration, 
 		case duplicates[keys[i]]:
 			items[i] = common.RejectedChange("", protocol.InvalidRequest, "Each resource must appear at most once.")
 		default:
-			if err := all[i].restrictCopy(env, client); err != nil {
-				items[i] = common.Change{Err: err, Done: true}
-				continue
-			}
-			items[i] = planAlteration(env, &all[i], replace, validateOnly)
+			items[i] = planAlteration(env, client, &all[i], replace, validateOnly)
 		}
 	}
 	return items
 }
 
-func planAlteration(env *request.Env, a *alteration, replace, validateOnly bool) common.Change {
+func planAlteration(env *request.Env, client request.Client, a *alteration, replace, validateOnly bool,
+) common.Change {
 	if problem := a.malformed(); problem != "" {
 		return common.RejectedChange("", protocol.InvalidRequest, problem)
+	}
+	if err := a.restrictCopy(env, client); err != nil { // It relies on each config being named once.
+		return common.Change{Err: err, Done: true}
 	}
 	r := controller.AlterConfig{Changes: a.changes, Replace: replace, ValidateOnly: validateOnly}
 	switch a.kind {
