@@ -103,6 +103,9 @@ func (a *Actor) onTick(c *kit.Context) {
 		a.settle(c, late, group.Proposed{Err: errCommitTimeout})
 	}
 	for _, p := range a.cursors {
+		if p.step == fetching && !p.Progress.IsAttachedTo(&p.lane.confirmed) {
+			p.noteProgress(c) // The fetcher for the source's former leader may have written the progress last.
+		}
 		a.maybeRenewCurrentAt(c, p)
 	}
 }

@@ -117,6 +117,9 @@ func (p *Partition) Reached(at int64) { p.currentAt.Store(max(at, p.currentAt.Lo
 // Attach lets the time of a partition that has caught up go on with confirmed, until Detach.
 func (p *Partition) Attach(confirmed *atomic.Int64) { p.confirmed.Store(confirmed) }
 
+// IsAttachedTo reports whether the time of the partition goes on with confirmed.
+func (p *Partition) IsAttachedTo(confirmed *atomic.Int64) bool { return p.confirmed.Load() == confirmed }
+
 // Detach ends Attach.
 func (p *Partition) Detach() {
 	if shared := p.confirmed.Load(); shared != nil {
