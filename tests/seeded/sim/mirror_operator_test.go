@@ -194,10 +194,11 @@ func (p *sitePair) switchOver() {
 	s, source, standby := p.world.scheduler, p.source, p.standby
 	source.stepRisk = pick(p.world, 0, 0, 0.05, 0.2)
 	standby.stepRisk = source.stepRisk
+	committed := source.consumer.positions()
 	if s.chance(0.2) {
 		p.interruptPromotion()
 	}
-	planned, committed := s.chance(0.5), source.consumer.positions()
+	planned := s.chance(0.5)
 	if p.following = false; planned {
 		p.promote()
 	} else {
