@@ -3,7 +3,7 @@ SHELL       := bash
 .SHELLFLAGS := -eu -o pipefail -c
 .DEFAULT_GOAL := help
 MAKEFLAGS   += --no-print-directory
-.PHONY: help build run test verify test-changed vet lint unit plain race faults processes seeds report fuzz interop imports console \
+.PHONY: help build run test verify test-changed vet lint unit plain race faults processes seeds report fuzz interop imports mirrors console \
         answers-record bench bench-peers bench-publish bench-scale bench-embedded lint-modules bench-short measure sim sim-hours soak dist packages \
         bench-cluster bench-console bench-registry avro overload mirror-seeds mistakes manual
 
@@ -23,7 +23,7 @@ SIMHOURS ?= 1000
 # The folder of a package decides which target tests it. `make test` has all packages outside these folders.
 PROCESSES := ./tests/process/% ./tests/compat/% ./tests/interop/packages ./tests/repo/pages ./examples/%
 SEEDED    := ./tests/seeded/%
-INTEROP   := ./tests/interop/console/% ./tests/interop/imports ./tests/interop/manual
+INTEROP   := ./tests/interop/console/% ./tests/interop/imports ./tests/interop/mirrors ./tests/interop/manual
 # `make race` leaves out the tests that compute for a long time on one goroutine, and those that move hundreds of
 # megabytes or count allocations.
 SEQUENTIAL := ModelOfReassignment|CommandsInDocumentsAreUnderstood|AliasesParseLikeTheirNames
@@ -118,6 +118,9 @@ manual: ## run the recipes of the manual as they stand: clients in four language
 
 imports: ## import topics from a real Apache Kafka; needs Java and Maven
 	@CHRONIK_IMPORT_MIB=20 $(RUNNER) test imports -timeout 30m -- ./tests/interop/imports
+
+mirrors: ## follow a real Apache Kafka and take over from it, while three clients keep running
+	@bash tests/interop/mirrors/run.sh
 
 avro: ## compare 10,000 compatibility verdicts with Apache Avro's; needs Java and Maven
 	@CHRONIK_AVRO_JAVA=1 $(RUNNER) test avro -timeout 30m -- ./tests/interop/avro

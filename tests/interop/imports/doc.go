@@ -6,8 +6,5 @@
 //	CHRONIK_IMPORT_MIB=20 go test -timeout 1h ./tests/interop/imports        what make imports runs
 //	CHRONIK_IMPORT_MIB=1024 go test -timeout 1h -v ./tests/interop/imports   the full size, with figures
 //
-// Maven keeps Kafka in its local repository, ~/.m2. The class path is kept in chronik/ in the user's cache
-// directory, so Maven runs only when the version changes or a file is gone.
-//
 // This package is not part of the supported API.
 package imports

@@ -17,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/chronik-go/chronik/tests/harness/kafka"
 	"github.com/chronik-go/chronik/tests/harness/node"
 )
 
@@ -56,7 +57,8 @@ func eventually(t *testing.T, what string, condition func() bool) {
 // Topics of all kinds come over from Apache Kafka with their offsets, though the import is killed in the middle:
 // records, configs and the positions of groups are equal then, and writing goes on where it was.
 func TestTopicsOfKafkaComeOverWhole(t *testing.T) {
-	source, classes := startKafka(t)
+	broker := kafka.Start(t, nil)
+	source, classes := broker.Address, broker.Classes
 	topics := fill(t, source, max(2*len(kinds), min(50, size)), size<<20)
 	rest(t, source, topics)
 	commit(t, source, topics)
@@ -129,7 +131,7 @@ func readWithJava(t *testing.T, classes, address string, seen map[string]sight, 
 			count += one.records + 1
 		}
 	}
-	text := run(t, "java", jvm(classes, "org.apache.kafka.tools.consumer.ConsoleConsumer",
+	text := kafka.Run(t, "java", kafka.JVM(classes, "org.apache.kafka.tools.consumer.ConsoleConsumer",
 		"--bootstrap-server", address, "--include", strings.Join(topics, "|"), "--from-beginning",
 		"--isolation-level", "read_committed", "--timeout-ms", fmt.Sprint(deadline().Milliseconds()),
 		"--max-messages", strconv.Itoa(count))...)
@@ -181,7 +183,7 @@ func output(t *testing.T, command *exec.Cmd) string {
 // sum adds up the end offsets of those of the topics that exist, as soon as all of their partitions have leaders.
 func sum(t *testing.T, address string, topics []string) (total int64) {
 	t.Helper()
-	admin := kadm.NewClient(connect(t, address))
+	admin := kadm.NewClient(kafka.Connect(t, address))
 	all, err := admin.ListTopics(bounded(t))
 	if err != nil {
 		t.Fatal(err)
@@ -199,7 +201,7 @@ func sum(t *testing.T, address string, topics []string) (total int64) {
 // commit gives two groups positions, some with a text.
 func commit(t *testing.T, address string, topics []string) {
 	t.Helper()
-	admin := kadm.NewClient(connect(t, address))
+	admin := kadm.NewClient(kafka.Connect(t, address))
 	ends, err := admin.ListEndOffsets(bounded(t), topics...)
 	if err != nil {
 		t.Fatal(err)
@@ -218,7 +220,7 @@ func commit(t *testing.T, address string, topics []string) {
 func positionsOf(t *testing.T, address string) map[string]string {
 	t.Helper()
 	found := map[string]string{}
-	for name, group := range kadm.NewClient(connect(t, address)).FetchManyOffsets(bounded(t), "billing", "audit") {
+	for name, group := range kadm.NewClient(kafka.Connect(t, address)).FetchManyOffsets(bounded(t), "billing", "audit") {
 		if group.Err != nil {
 			t.Fatal(group.Err)
 		}
@@ -232,7 +234,7 @@ func positionsOf(t *testing.T, address string) map[string]string {
 // rest waits until the source has compacted what it can, and stops that: what it deletes later the copy still has.
 func rest(t *testing.T, address string, topics []string) {
 	t.Helper()
-	admin := kadm.NewClient(connect(t, address))
+	admin := kadm.NewClient(kafka.Connect(t, address))
 	for _, topic := range topics {
 		if !strings.HasPrefix(topic, "state") {
 			continue
@@ -249,7 +251,7 @@ func rest(t *testing.T, address string, topics []string) {
 func firstOf(t *testing.T, address, topic string) int64 {
 	t.Helper()
 	start := kgo.NewOffset().AtStart()
-	reader := connect(t, address, kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{topic: {0: start}}))
+	reader := kafka.Connect(t, address, kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{topic: {0: start}}))
 	defer reader.Close()
 	fetches := reader.PollFetches(bounded(t))
 	if err := fetches.Err(); err != nil {

@@ -11,6 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/tests/harness/kafka"
 )
 
 // sight is all that clients see of a partition.
@@ -24,7 +26,7 @@ type sight struct {
 // who sees that has seen all before it, also where a log ends with what nobody is shown.
 func look(t *testing.T, address string, topics []string) map[string]sight {
 	t.Helper()
-	client := connect(t, address, kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	client := kafka.Connect(t, address, kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	admin := kadm.NewClient(client)
 	starts, err := admin.ListStartOffsets(bounded(t), topics...)
 	if err != nil {
@@ -44,7 +46,7 @@ func look(t *testing.T, address string, topics []string) map[string]sight {
 	if err := client.ProduceSync(bounded(t), last...).FirstErr(); err != nil {
 		t.Fatal(err)
 	}
-	reader := connect(t, address, kgo.ConsumeTopics(topics...), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()),
+	reader := kafka.Connect(t, address, kgo.ConsumeTopics(topics...), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()),
 		kgo.FetchIsolationLevel(kgo.ReadCommitted()))
 	ctx := bounded(t)
 	for left := len(last); left > 0; {
@@ -80,7 +82,7 @@ func (s *sight) add(r *kgo.Record) {
 // configsOf returns the configs that are set for topics.
 func configsOf(t *testing.T, address string, topics []string) map[string]string {
 	t.Helper()
-	answers, err := kadm.NewClient(connect(t, address)).DescribeTopicConfigs(bounded(t), topics...)
+	answers, err := kadm.NewClient(kafka.Connect(t, address)).DescribeTopicConfigs(bounded(t), topics...)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/chronik-go/chronik/tests/harness/kafka"
 	"github.com/chronik-go/chronik/tests/harness/node"
 )
 
@@ -55,7 +56,7 @@ func fill(t *testing.T, address string, topics, bytes int) []string {
 	t.Logf("seed %d", seed)
 	group, ctx := errgroup.WithContext(bounded(t))
 	group.SetLimit(4)
-	admin := kadm.NewClient(connect(t, address))
+	admin := kadm.NewClient(kafka.Connect(t, address))
 	admin.SetTimeoutMillis(int32(node.Deadline.Milliseconds()))
 	names := make([]string, topics)
 	for i := range topics {
@@ -83,7 +84,7 @@ func fill(t *testing.T, address string, topics, bytes int) []string {
 }
 
 func (w *writer) client(options ...kgo.Opt) (*kgo.Client, error) {
-	return newClient(w.address, append(options, kgo.DefaultProduceTopic(w.topic), kgo.ProducerBatchCompression(w.kind.codec))...)
+	return kafka.NewClient(w.address, append(options, kgo.DefaultProduceTopic(w.topic), kgo.ProducerBatchCompression(w.kind.codec))...)
 }
 
 // record returns a record whose text compresses somewhat, sometimes with headers, or without key or value.
