@@ -63,6 +63,8 @@ type adding struct {
 	plan    api.Plan
 	logs    *logs
 	saves   []*save
+	// replaced has the ids of topics that end where the source's have forked, but with other records.
+	replaced map[string]bool
 }
 
 func (c *Settings) run(s *session.Session, reverses bool) error {
@@ -70,7 +72,7 @@ func (c *Settings) run(s *session.Session, reverses bool) error {
 	if err != nil {
 		return err
 	}
-	w := &adding{Session: s, request: api.Add{Mirror: image.Mirror{
+	w := &adding{Session: s, replaced: map[string]bool{}, request: api.Add{Mirror: image.Mirror{
 		Name: c.Name, Seeds: strings.Fields(strings.Join(c.From, " ")), Credentials: c.Credentials,
 		Topics: c.Topics, Except: c.Except, Without: c.Without, Replicas: c.Replicas, Rate: rate,
 		MaxLag: c.MaxLag, KeepRetention: c.KeepRetention, Reverses: reverses,
@@ -108,7 +110,15 @@ func (w *adding) result() any {
 	}{w.plan, append([]*save{}, w.saves...)}
 }
 
-func (w *adding) makePlan() error { return w.send(true) }
+func (w *adding) makePlan() error {
+	err := w.send(true)
+	for i := range w.plan.Topics {
+		if topic := &w.plan.Topics[i]; topic.State == api.Returns && w.replaced[topic.ID] {
+			topic.State = api.Diverged
+		}
+	}
+	return err
+}
 
 func (w *adding) send(dryRun bool) (err error) {
 	w.request.DryRun = dryRun
@@ -148,6 +158,8 @@ func (w *adding) compareAll() (err error) {
 			w.request.Adopt = append(w.request.Adopt, api.Adoption{Topic: topic.Name, ID: topic.ID, Ends: topic.Ends})
 		case !errors.Is(err, rules.ErrDifferent):
 			return err
+		case topic.State == api.Returns:
+			topic.State, w.replaced[topic.ID] = api.Diverged, true
 		case topic.Name == image.SchemasTopic:
 			return fmt.Errorf("the schema registry of this cluster has schemas of its own, whose ids mean others at "+
 				"the source (%w); leave the source's out with --except %s", err, topic.Name)

@@ -103,10 +103,33 @@ func (l *logs) there(ctx context.Context, topic string, index int32, from, until
 func (l *logs) compare(ctx context.Context, topic string, index int32, from, until protocol.Offset,
 	compacted bool,
 ) (equal int64, err error) {
-	comparison := rules.Comparison{
+	comparison := l.comparison(ctx, topic, index, from, until, compacted)
+	err = comparison.Run()
+	return comparison.Equal, err
+}
+
+// agreeUntil returns the offset at which the logs begin to differ before until, or else until. It goes back
+// until it finds a range in which they agree.
+func (l *logs) agreeUntil(ctx context.Context, topic string, index int32, until protocol.Offset,
+	compacted bool,
+) (protocol.Offset, error) {
+	agreed := until
+	for size := protocol.Offset(window); until > 0; size *= 2 {
+		from := max(until-size, 0)
+		comparison := l.comparison(ctx, topic, index, from, until, compacted)
+		if err := comparison.Run(); !errors.Is(err, rules.ErrDifferent) {
+			return agreed, err
+		}
+		agreed, until = max(comparison.DiffersAt, from), from
+	}
+	return agreed, nil
+}
+
+func (l *logs) comparison(ctx context.Context, topic string, index int32, from, until protocol.Offset,
+	compacted bool,
+) rules.Comparison {
+	return rules.Comparison{
 		Source: l.there(ctx, topic, index, from, until), Copy: l.here(ctx, topic, index, from, until),
 		From: from, Compacted: compacted, Settled: until,
 	}
-	err = comparison.Run()
-	return comparison.Equal, err
 }

@@ -2,6 +2,7 @@ package mirrors
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -20,6 +21,7 @@ import (
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/internal/backoff"
 	"github.com/chronik-go/chronik/internal/logreader"
+	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 )
 
@@ -63,7 +65,8 @@ func (w *adding) countSaves() error {
 }
 
 // eachUnmirrored calls take for the committed records beyond the fork, and for those before it whose
-// transaction the failover has aborted.
+// transaction the failover has aborted. If this cluster had lost records that the other one had copied, the
+// logs part before the fork.
 func (w *adding) eachUnmirrored(topic *api.PlannedTopic, index int32, take func(batch.Record)) error {
 	fork := &topic.Forks[index]
 	isAborted := func(b batch.Batch) bool {
@@ -72,10 +75,17 @@ func (w *adding) eachUnmirrored(topic *api.PlannedTopic, index int32, take func(
 				return t.Producer == b.ProducerID() && t.First <= b.BaseOffset()
 			}))
 	}
-	for b, err := range w.logs.here(w.Context, topic.Name, index, fork.Stable, topic.Stable[index]).All {
-		if err == nil && (b.BaseOffset() >= fork.Offset || isAborted(b)) {
+	shared := min(fork.Stable, topic.Stable[index])
+	from, err := w.logs.agreeUntil(w.Context, topic.Name, index, shared, topic.Compacted)
+	if err != nil {
+		return err
+	}
+	for b, err := range w.logs.here(w.Context, topic.Name, index, from, topic.Stable[index]).All {
+		if err == nil && (from < shared || b.LastOffset() >= fork.Offset || isAborted(b)) {
 			err = b.Records(func(record batch.Record) bool {
-				take(record)
+				if record.Offset >= from {
+					take(record)
+				}
 				return true
 			})
 		}
@@ -106,9 +116,15 @@ func (w *adding) dropDiverged() error {
 	if err != nil {
 		return err
 	}
+	producer, err := w.Client(kgo.RecordPartitioner(kgo.ManualPartitioner()),
+		kgo.BrokerMaxWriteBytes(1<<30), kgo.ProducerBatchMaxBytes(int32(config.LargestBatch)),
+		kgo.MaxBufferedBytes(int(config.LargestBatch)))
+	if err != nil {
+		return err
+	}
 	w.saves = nil
 	for _, topic := range diverged {
-		saved, err := w.save(&topic)
+		saved, err := w.save(producer, &topic)
 		if err != nil {
 			return fmt.Errorf("save the records of %s: %w", topic.Name, err)
 		}
@@ -142,26 +158,23 @@ func (w *adding) awaitFinal(names []string) ([]api.PlannedTopic, error) {
 	return nil, errStillOpen
 }
 
-// save writes each record to the partition with the same number. It goes on after those that an interrupted
-// command has written.
-func (w *adding) save(topic *api.PlannedTopic) (*save, error) {
+// save writes each record to the partition with the same number.
+func (w *adding) save(producer *kgo.Client, topic *api.PlannedTopic) (*save, error) {
 	s := &save{Topic: topic.Name, To: saveName(topic)}
-	client, err := w.Client(kgo.RecordPartitioner(kgo.ManualPartitioner()),
-		kgo.BrokerMaxWriteBytes(1<<30), kgo.ProducerBatchMaxBytes(int32(config.LargestBatch)),
-		kgo.MaxBufferedBytes(int(config.LargestBatch)))
-	if err != nil {
-		return nil, err
-	}
 	for index := range int32(len(topic.Ends)) {
-		var count, before int64
+		var count, written, before int64
+		var saved []protocol.Offset
 		var failed error
-		promise := kgo.AbortingFirstErrPromise(client)
+		promise := kgo.AbortingFirstErrPromise(producer)
 		err := w.eachUnmirrored(topic, index, func(record batch.Record) {
 			if count++; count == 1 {
-				before, failed = w.prepareSave(s.To, len(topic.Ends), index)
+				if before, failed = w.prepareSave(s.To, len(topic.Ends), index); failed == nil {
+					saved, failed = w.savedOffsets(s.To, index, before)
+				}
 			}
-			if count > before && failed == nil {
-				client.Produce(w.Context, savedRecord(s.To, index, record), promise.Promise())
+			if _, isSaved := slices.BinarySearch(saved, record.Offset); !isSaved && failed == nil {
+				written++
+				producer.Produce(w.Context, savedRecord(s.To, index, record), promise.Promise())
 			}
 		})
 		if err = errors.Join(err, failed, promise.Err()); err != nil {
@@ -170,12 +183,34 @@ func (w *adding) save(topic *api.PlannedTopic) (*save, error) {
 		if s.Records += count; count == 0 {
 			continue
 		}
-		if after, err := w.prepareSave(s.To, len(topic.Ends), index); err != nil || after != count {
-			return nil, errors.Join(err, fmt.Errorf("partition %d of %s has %d records, and not %d; delete that "+
-				"topic, and repeat the command", index, s.To, after, count))
+		if after, err := w.prepareSave(s.To, len(topic.Ends), index); err != nil || after < before+written {
+			return nil, cmp.Or(err, fmt.Errorf("partition %d of %s ends at offset %d, and not at %d; repeat the "+
+				"command", index, s.To, after, before+written))
 		}
 	}
 	return s, nil
+}
+
+// savedOffsets returns the old offsets of the records that an interrupted command has saved, sorted. Their
+// number alone would not tell where to go on, since retention and compaction keep working on the old topic.
+func (w *adding) savedOffsets(name string, index int32, end int64) (offsets []protocol.Offset, _ error) {
+	for b, err := range w.logs.here(w.Context, name, index, 0, protocol.Offset(end)).All {
+		if err == nil {
+			err = b.Records(func(record batch.Record) bool {
+				if n := len(record.Headers); n > 0 && record.Headers[n-1].Key == offsetHeader {
+					if offset, err := strconv.ParseInt(string(record.Headers[n-1].Value), 10, 64); err == nil {
+						offsets = append(offsets, protocol.Offset(offset))
+					}
+				}
+				return true
+			})
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	slices.Sort(offsets)
+	return offsets, nil
 }
 
 // prepareSave creates the topic for saved records unless it exists, and returns the end of a partition.

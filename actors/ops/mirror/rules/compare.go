@@ -21,7 +21,8 @@ type Comparison struct {
 	Compacted bool
 	Settled   protocol.Offset
 
-	Equal int64 // Run counts the records that both logs have.
+	Equal     int64           // Run counts the records that both logs have.
+	DiffersAt protocol.Offset // Run sets it to the offset of the first difference.
 
 	seed  maphash.Seed
 	stale staleKeys // It tracks nothing unless a KeyComparison has set it.
@@ -107,9 +108,11 @@ func (c *Comparison) Run() error {
 			delete(c.stale.offsets, ours.key)
 			c.Copy.left, c.Source.left = c.Copy.left[1:], c.Source.left[1:]
 		case more && also && ours.offset == theirs.offset:
+			c.DiffersAt = ours.offset
 			return fmt.Errorf("%w at offset %d", ErrDifferent, ours.offset)
 		case !also || more && ours.offset < theirs.offset:
 			if !c.Compacted && ours.offset >= c.Source.start {
+				c.DiffersAt = ours.offset
 				return fmt.Errorf("%w: only the copy has one at offset %d", ErrDifferent, ours.offset)
 			}
 			if err := c.stale.add(ours); err != nil {
@@ -118,6 +121,7 @@ func (c *Comparison) Run() error {
 			c.Copy.left = c.Copy.left[1:]
 		default:
 			if (!c.Compacted || theirs.offset >= c.Settled) && theirs.offset >= c.Copy.start {
+				c.DiffersAt = theirs.offset
 				return fmt.Errorf("%w: the copy has none at offset %d", ErrDifferent, theirs.offset)
 			}
 			c.Source.left = c.Source.left[1:]
