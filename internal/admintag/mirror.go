@@ -13,7 +13,7 @@ type JSONTag uint32
 const (
 	// CopyTag adds a partition.CopyDescription to each latest offset of ListOffsets.
 	CopyTag JSONTag = tag + 5
-	// LoginsTag makes DescribeUserSCRAMCredentials return image.Logins.
+	// LoginsTag makes DescribeUserSCRAMCredentials return image.ExportedLogins.
 	LoginsTag JSONTag = tag + 6
 )
 

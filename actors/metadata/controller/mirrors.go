@@ -85,9 +85,11 @@ func changeCopy(tail *image.Image, before *image.Copy, next map[string]string, w
 			"have joined and run this version or a newer one.")
 	}
 	// A node that has lagged must not add a topic to a mirror that was failed over or removed.
-	if mirror, found := image.FindMirror(tail, state.Mirror); state.Follows() && !before.Follows() &&
-		(!found || mirror.Ended || mirror.Cluster != state.Cluster) {
-		return errChangedMeanwhile
+	if state.Follows() && !before.Follows() {
+		mirror, found := image.FindMirror(tail, state.Mirror)
+		if !found || mirror.Ended || mirror.Cluster != state.Cluster {
+			return errChangedMeanwhile
+		}
 	}
 	if state.Version = tail.Version() + 1; state.Since == 0 {
 		state.Since = state.Version

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -16,7 +17,7 @@ const (
 	// MirrorBroker has each Mirror as JSON, under its name.
 	MirrorBroker = PolicyBroker - 2
 	// MirroredAccessBroker says which ACLs, users, roles and quotas the mirrors have copied, so that they remove
-	// no others. Package actors/ops/mirror/access defines the entries.
+	// no others. Package actors/ops/mirror/syncer defines the entries.
 	MirroredAccessBroker = PolicyBroker - 3
 )
 
@@ -93,3 +94,27 @@ func MirroredTopics(i *Image, mirror string) (topics []*Topic) {
 
 // MirroredAccess returns the configs of MirroredAccessBroker.
 func MirroredAccess(i *Image) Configs { return i.brokerConfigs[MirroredAccessBroker] }
+
+// ExportedLogins is what a source gives a standby.
+type ExportedLogins struct {
+	Logins
+	// Copied has what the mirrors that have ended had copied, by the id of their source, as the names in
+	// MirroredAccess without that of the mirror. A former source learns from it what was deleted since.
+	Copied map[string][]string `json:"copied,omitempty"`
+}
+
+// ExportLogins returns the logins for a standby.
+func ExportLogins(i *Image) ExportedLogins {
+	exported, sources := ExportedLogins{LoginsOf(i), map[string][]string{}}, map[string]string{}
+	for _, mirror := range Mirrors(i) {
+		if mirror.Ended {
+			sources[mirror.Name] = mirror.Cluster
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(MirroredAccess(i))) {
+		if mirror, record, _ := strings.Cut(name, "/"); sources[mirror] != "" {
+			exported.Copied[sources[mirror]] = append(exported.Copied[sources[mirror]], record)
+		}
+	}
+	return exported
+}

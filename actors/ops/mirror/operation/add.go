@@ -88,17 +88,20 @@ type addition struct {
 	request api.Add
 	plan    api.Plan
 
+	before      image.Mirror // of that name
 	probe       probing
+	revoke      steps.Step // see syncer.Revocations
 	there, here site.Offsets
 	currentAt   map[string]int64 // of the topics that return
 }
 
 func (a *addition) run(c *kit.Context, done steps.Done) {
 	a.plan = api.Plan{Mirror: a.request.Mirror, Topics: []api.PlannedTopic{}, Notes: []string{}}
-	a.plan.Refusals = []string{}
+	a.plan.Refusals, a.revoke = []string{}, steps.InOrder()
 	steps.InOrder(
 		steps.Now(func(*kit.Context) error { return validate(&a.plan.Mirror) }), a.local.CatchUp,
-		steps.Now(a.inherit), a.probeHere, a.probeOthers, a.measure, steps.Now(a.planTopics), a.store,
+		steps.Now(a.inherit), a.probeHere, a.probeOthers, a.measure, a.checkOneWay, steps.Now(a.planTopics),
+		steps.Now(a.planReturn), a.store,
 	)(c, done)
 }
 
@@ -118,11 +121,12 @@ func (a *addition) inherit(*kit.Context) error {
 	if a.plan.Replaces = found && !before.Ended; !a.plan.Replaces {
 		return nil
 	}
-	mirror.Cluster, mirror.Paused = before.Cluster, before.Paused
+	a.before, mirror.Cluster, mirror.Paused = before, before.Cluster, before.Paused
+	mirror.Except = slices.Clip(mirror.Except)
 	selection := api.SelectionOf(mirror)
 	for _, topic := range image.MirroredTopics(current, mirror.Name) {
 		if topic.Copy.Is(image.Promoted) && selection.Selects(topic.Name) && !mirror.Reverses {
-			mirror.Except = append(slices.Clip(mirror.Except), topic.Name)
+			mirror.Except = append(mirror.Except, topic.Name)
 		}
 		if topic.Copy.Follows() && !selection.Selects(topic.Name) {
 			a.refuse("topic %s follows the mirror, and the new patterns leave it out; promote it, or delete it while "+
@@ -257,7 +261,7 @@ func (a *addition) store(c *kit.Context, done steps.Done) {
 	if !a.plan.Replaces {
 		disown = syncer.Disown(a.local, mirror.Name)
 	}
-	steps.InOrder(forget, disown, a.local.Submit(controller.SetMirror(*mirror)),
+	steps.InOrder(forget, disown, a.revoke, a.local.Submit(controller.SetMirror(*mirror)),
 		steps.Each(adopted, site.Parallel, a.adopt))(c, done)
 }
 

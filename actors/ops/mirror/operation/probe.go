@@ -39,6 +39,8 @@ type probing struct {
 	survey   *site.Survey // nil if the source cannot be reached
 	selected []*site.Topic
 	acls     []rules.ACL
+	hasACLs  bool                  // The source has an authorizer, and has listed its ACLs.
+	logins   *image.ExportedLogins // nil unless the source has given them out
 }
 
 func (p *probing) refuse(format string, values ...any) {
@@ -177,7 +179,7 @@ func (p *probing) tryACLs(c *kit.Context, done steps.Done) {
 		return
 	}
 	p.source.ACLs(c, func(c *kit.Context, there []rules.ACL, err error) {
-		switch p.acls = there; {
+		switch p.acls, p.hasACLs = there, err == nil; {
 		case protocol.CodeOf(err) == protocol.SecurityDisabled && p.local.Access().Enforced:
 			p.note("The source has no authorizer, so its clients need ACLs here that nobody copies.")
 		case protocol.CodeOf(err) == protocol.SecurityDisabled:
@@ -198,7 +200,7 @@ func (p *probing) tryUsers(c *kit.Context, done steps.Done) {
 	}
 	p.source.Users(c, func(c *kit.Context, there site.Users, err error) {
 		missing := syncer.WithoutLogin(p.local, p.acls, there.Names)
-		switch {
+		switch p.logins = there.Logins; {
 		case err != nil:
 			p.refuse("the source does not give out its users: %v", syncer.ExplainUsers(err))
 		case there.Logins != nil && len(there.Logins.Users) > 0:

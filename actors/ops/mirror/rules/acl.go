@@ -87,6 +87,11 @@ func (a ACL) Check() error { return a.Binding().CheckUsable() }
 // NamesGroup reports whether the principal is a role.
 func (a ACL) NamesGroup() bool { return strings.HasPrefix(a.Principal, acl.GroupPrefix) }
 
+// NamesTopic reports whether the ACL is for a topic, and no prefix.
+func (a ACL) NamesTopic() bool {
+	return a.Kind == kmsg.ACLResourceTypeTopic && a.Pattern == kmsg.ACLResourcePatternTypeLiteral
+}
+
 func (a ACL) isWildcard() bool {
 	return a.Name == "*" && a.Pattern == kmsg.ACLResourcePatternTypeLiteral
 }

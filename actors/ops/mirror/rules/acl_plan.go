@@ -3,8 +3,6 @@ package rules
 import (
 	"fmt"
 	"slices"
-
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // Origin says what is recorded of an ACL of this cluster.
@@ -71,8 +69,7 @@ func (c ACLComparison) Plan() ACLPlan {
 
 // opensForeignTopic reports whether an ACL allows access by name to a topic that is no copy of the source's.
 func (c ACLComparison) opensForeignTopic(rule ACL) bool {
-	return rule.Allows() && rule.Kind == kmsg.ACLResourceTypeTopic &&
-		rule.Pattern == kmsg.ACLResourcePatternTypeLiteral && c.IsForeign(rule.Name)
+	return rule.Allows() && rule.NamesTopic() && c.IsForeign(rule.Name)
 }
 
 // leaveOutUnusable takes the ACLs that cannot be created out of the additions. A source with an authorizer of

@@ -28,8 +28,8 @@ func (s Source) ACLs(c *kit.Context, then func(*kit.Context, []rules.ACL, error)
 
 // Users is what a source tells of its users.
 type Users struct {
-	Logins *image.Logins // Only Chronik gives them out.
-	Names  []string      // of the users with a password, if another source lists them
+	Logins *image.ExportedLogins // Only Chronik gives them out.
+	Names  []string              // of the users with a password, if another source lists them
 }
 
 // Users asks for the users of the source. A refusal is an error, since it hides what the source is.

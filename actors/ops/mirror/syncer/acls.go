@@ -51,7 +51,12 @@ func (r *round) applyACLs(c *kit.Context, there []rules.ACL, done steps.Done) {
 			topic := current.Topic(name)
 			return topic != nil && topic.Copy.Value().Mirror != r.mirror.Name
 		},
-		Origin: func(rule rules.ACL) rules.Origin { return r.originOf(rule, stored, mirrors) },
+		Origin: func(rule rules.ACL) rules.Origin {
+			if topic := current.Topic(rule.Name); rule.NamesTopic() && topic != nil && topic.Copy.Is(image.Promoted) {
+				return rules.Unrecorded // Whoever clears up the source must not lift a DENY here.
+			}
+			return r.originOf(rule, stored, mirrors)
+		},
 	}
 	for binding := range current.ACLs().All() {
 		comparison.Here = append(comparison.Here, rules.ACLOf(binding))

@@ -66,16 +66,19 @@ func loginsOf(mirror string, all image.Logins) map[string]login {
 // syncLogins copies the users, roles and quotas of a Chronik source. Of another, it lists who is missing.
 func (r *round) syncLogins(c *kit.Context, done steps.Done) {
 	r.source.Users(c, func(c *kit.Context, there site.Users, err error) {
-		if missing := WithoutLogin(r.local, nil, there.Names); err == nil && len(missing) > 0 {
-			r.notes = append(r.notes, LoginNote(missing))
+		noteMissing := func(c *kit.Context, err error) {
+			if missing := WithoutLogin(r.local, nil, there.Names); len(missing) > 0 {
+				r.notes = append(r.notes, LoginNote(missing))
+			}
+			done(c, err)
 		}
 		switch {
 		case err != nil:
 			done(c, ExplainUsers(err))
 		case there.Logins == nil:
-			done(c, off("the source gives out no passwords"))
+			noteMissing(c, off("the source gives out no passwords"))
 		default:
-			r.applyLogins(c, *there.Logins, done)
+			r.applyLogins(c, there.Logins.Logins, noteMissing)
 		}
 	})
 }
@@ -93,14 +96,20 @@ type loginPlan struct {
 	own           []string // what keeps a value of this cluster
 }
 
+// localLogins is loginsOf for this cluster.
+func localLogins(local site.Local, current *image.Image, mirror string) map[string]login {
+	here := loginsOf(mirror, image.LoginsOf(current))
+	for name, found := range here {
+		who := request.Client{Principal: acl.UserPrefix + found.user}
+		found.administers = found.user != "" && local.May(who, acl.Alter, acl.Cluster)
+		here[name] = found
+	}
+	return here
+}
+
 func (r *round) applyLogins(c *kit.Context, source image.Logins, done steps.Done) {
 	current := r.local.Image()
-	here := loginsOf(r.mirror.Name, image.LoginsOf(current))
-	for name, local := range here {
-		who := request.Client{Principal: acl.UserPrefix + local.user}
-		local.administers = local.user != "" && r.local.May(who, acl.Alter, acl.Cluster)
-		here[name] = local
-	}
+	here := localLogins(r.local, current, r.mirror.Name)
 	plan := planLogins(&r.mirror, loginsOf(r.mirror.Name, source), here, image.MirroredAccess(current))
 	if len(plan.own) > 0 {
 		r.notes = append(r.notes, "This cluster keeps its own values for "+api.Few(plan.own)+".")

@@ -65,7 +65,7 @@ func exportLogins(env *request.Env, client request.Client) kmsg.Response {
 		admintag.LoginsTag.Set(&response.UnknownTags, nil)
 		return response
 	}
-	admintag.LoginsTag.Set(&response.UnknownTags, image.LoginsOf(env.Image()))
+	admintag.LoginsTag.Set(&response.UnknownTags, image.ExportLogins(env.Image()))
 	return response
 }
 

@@ -1,0 +1,78 @@
+package syncer
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/ops/mirror/api"
+	"github.com/chronik-go/chronik/actors/ops/mirror/rules"
+	"github.com/chronik-go/chronik/actors/ops/mirror/site"
+	"github.com/chronik-go/chronik/actors/ops/mirror/steps"
+)
+
+// Revocations are the users, roles, quotas and ACLs of a former source that the other cluster had copied, and
+// has deleted since it took over. Left alone, they would be valid again after the next switch.
+type Revocations struct {
+	local   site.Local
+	mirror  *image.Mirror
+	copied  map[string]bool // by the other cluster, as names of ownership records
+	records ownership
+
+	deleted, kept []string
+}
+
+// NewRevocations returns an empty list. copied is from image.ExportedLogins.
+func NewRevocations(local site.Local, mirror *image.Mirror, copied map[string][]string) *Revocations {
+	r := &Revocations{local: local, mirror: mirror, copied: map[string]bool{}, records: ownership{}}
+	for _, record := range copied[local.Image().ClusterID()] {
+		r.copied[mirror.Name+"/"+record] = true
+	}
+	return r
+}
+
+// AddLogins compares the logins. An administrator keeps the password, so as not to be locked out.
+func (r *Revocations) AddLogins(source image.Logins) {
+	there := loginsOf(r.mirror.Name, source)
+	for name, local := range kit.InOrder(localLogins(r.local, r.local.Image(), r.mirror.Name)) {
+		switch _, inSource := there[name]; {
+		case inSource:
+		case r.copied[name] && !local.administers:
+			r.records[name], r.deleted = local.value, append(r.deleted, local.what)
+		default:
+			r.kept = append(r.kept, local.what)
+		}
+	}
+}
+
+// AddACLs compares the ACLs of the selected topics.
+func (r *Revocations) AddACLs(there []rules.ACL) {
+	var here []rules.ACL
+	for binding := range r.local.Image().ACLs().All() {
+		here = append(here, rules.ACLOf(binding))
+	}
+	for _, rule := range rules.Filter(rules.Without(here, there), api.SelectionOf(r.mirror).SelectsACL) {
+		what := fmt.Sprintf("the ACL %q", rule)
+		if name := recordName(r.mirror.Name, aclKind, rule); r.copied[name] {
+			r.records[name], r.deleted = copiedACL, append(r.deleted, what)
+		} else {
+			r.kept = append(r.kept, what)
+		}
+	}
+}
+
+// Notes says what is deleted, and what stays although the source lacks it.
+func (r *Revocations) Notes() (notes []string) {
+	few := func(all []string) string { return api.Few(slices.Compact(slices.Sorted(slices.Values(all)))) }
+	if len(r.deleted) > 0 {
+		notes = append(notes, "Deleted at the source since the switch, and so here too: "+few(r.deleted)+".")
+	}
+	if len(r.kept) > 0 {
+		notes = append(notes, "Only this cluster has, and keeps: "+few(r.kept)+".")
+	}
+	return notes
+}
+
+// Save is the step that records the revoked ones as copies, which the mirror then removes.
+func (r *Revocations) Save(c *kit.Context, done steps.Done) { r.records.save(r.local)(c, done) }
