@@ -112,11 +112,10 @@ func (p *Promote) Run(s *session.Session) error {
 	if err != nil {
 		return err
 	}
-	for _, topic := range w.topics {
-		if topic.State == api.Failed {
-			return fmt.Errorf("topic %s cannot be promoted: %s", topic.Name, topic.Problem)
-		}
+	if err := w.checkPromotable(); err != nil {
+		return err
 	}
+	earlier := w.failedOver()
 	if err := w.confirmAndSend(p.Yes, "Promote "+countTopics(len(w.following())), promoteRemark); err != nil {
 		return err
 	}
@@ -129,11 +128,56 @@ func (p *Promote) Run(s *session.Session) error {
 	if err := w.awaitWritable(); err != nil {
 		return err
 	}
-	if rest := rules.Filter(w.mirror.Topics, func(t api.Topic) bool { return !t.Promoted }); len(rest) > 0 {
-		s.Note("The mirror goes on with %s.", countTopics(len(rest)))
+	return w.reportPromotion(earlier)
+}
+
+func (w *switching) checkPromotable() error {
+	for _, topic := range w.topics {
+		if topic.State == api.Failed {
+			return fmt.Errorf("topic %s cannot be promoted: %s", topic.Name, topic.Problem)
+		}
 	}
-	return report(s, w.result(), "Promoted %s with all records of the source. Clients may write here now.",
-		countTopics(len(w.topics)))
+	if len(w.request.Topics) == 0 && len(w.mirror.Uncopied) > 0 {
+		return fmt.Errorf("the mirror cannot copy %s, and mirror status says why; repair that, or name the "+
+			"topics to promote", api.Few(w.mirror.Uncopied))
+	}
+	return nil
+}
+
+func (w *switching) failedOver() (names []string) {
+	for _, topic := range w.topics {
+		if topic.FailedOver {
+			names = append(names, topic.Name)
+		}
+	}
+	return names
+}
+
+// reportPromotion fails unless the command has got what it was asked for. earlier are the topics that had
+// been failed over before it.
+func (w *switching) reportPromotion(earlier []string) error {
+	failedOver, rest := w.failedOver(), slices.Clone(w.mirror.Uncopied)
+	for _, topic := range w.mirror.Topics {
+		if !topic.Promoted {
+			rest = append(rest, topic.Name)
+		}
+	}
+	promoted := countTopics(len(w.topics) - len(failedOver))
+	switch {
+	case len(failedOver) > len(earlier), len(failedOver) > 0 && len(failedOver) == len(w.topics):
+		return fmt.Errorf("mirror failover has made %s writable, so records of the source may be missing; repeat "+
+			"it for its report", api.Few(failedOver))
+	case len(rest) > 0 && len(w.request.Topics) == 0:
+		return fmt.Errorf("the promotion of %s is complete, but the source has created %s meanwhile; repeat the "+
+			"command", promoted, api.Few(rest))
+	case len(rest) > 0:
+		w.Note("The mirror goes on with %s.", countTopics(len(rest)))
+	}
+	if len(failedOver) > 0 {
+		w.Note("An earlier failover has made %s writable.", api.Few(failedOver))
+	}
+	return report(w.Session, w.result(),
+		"Promoted %s with all records of the source. Clients may write here now.", promoted)
 }
 
 func (w *switching) awaitPromotion(timeout time.Duration) error {

@@ -49,7 +49,8 @@ type Mirror struct {
 	// Parts has what is copied besides records, in the order of the constants for Part.Name.
 	Parts    []Part   `json:"parts"`
 	Topics   []Topic  `json:"topics"`
-	Waiting  string   `json:"waiting,omitempty"` // what a promotion waits for
+	Uncopied []string `json:"uncopied,omitempty"` // selected topics of the source that cannot be copied
+	Waiting  string   `json:"waiting,omitempty"`  // what a promotion waits for
 	Problems []string `json:"problems"`
 	Notes    []string `json:"notes"`
 }
@@ -73,9 +74,10 @@ type Topic struct {
 	Name string `json:"name"`
 	Progress
 	Problem    string      `json:"problem,omitempty"`
-	Promoted   bool        `json:"promoted"`           // in the metadata; its partitions follow within moments
-	Deadline   time.Time   `json:"deadline,omitzero"`  // of its promotion
-	GivenUp    string      `json:"given_up,omitempty"` // what its last promotion waited for in vain
+	Promoted   bool        `json:"promoted"`              // in the metadata; its partitions follow within moments
+	FailedOver bool        `json:"failed_over,omitempty"` // It was promoted as it was, and may lack records.
+	Deadline   time.Time   `json:"deadline,omitzero"`     // of its promotion
+	GivenUp    string      `json:"given_up,omitempty"`    // what its last promotion waited for in vain
 	Partitions []Partition `json:"partitions"`
 }
 

@@ -122,8 +122,10 @@ func (w *change) promote(now time.Time) (steps.Step, error) {
 	}
 	// The syncer tells the topics of one promotion by their deadline, and waits until it sees all of them.
 	deadline := now.Add(timeout).UnixMilli()
+	decided := syncer.Decided(w.local.Image(), w.mirror.Name)
 	for _, topic := range following {
-		if topic.Copy.Is(image.Promoting) && topic.Copy.Deadline > now.UnixMilli() {
+		isUnderWay := topic.Copy.Deadline > now.UnixMilli() || decided[topic.Copy.Deadline]
+		if topic.Copy.Is(image.Promoting) && isUnderWay {
 			deadline = topic.Copy.Deadline
 		}
 	}
@@ -148,7 +150,7 @@ func (w *change) release(phase image.CopyPhase) steps.Step {
 	isChosen := func(topic *image.Topic) bool { return w.isWhole() || chosen[topic.ID] }
 	return steps.InOrder(w.local.ChangeMirror(w.mirror.Name, func(mirror *image.Mirror) bool {
 		if !w.isWhole() {
-			return syncer.Release(w.local.Image(), mirror, isChosen)
+			return syncer.Release(w.local.Image(), mirror, isChosen, false)
 		}
 		changed := !mirror.Ended || mirror.Paused
 		mirror.Ended, mirror.Paused = true, false

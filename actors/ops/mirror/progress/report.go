@@ -182,6 +182,11 @@ func Merge(i *image.Image, mirror image.Mirror, reports []Report) api.Mirror {
 		}
 		status.Topics, all = append(status.Topics, merged), append(all, merged.Progress)
 	}
+	for _, name := range slices.Sorted(maps.Keys(synced.Topics)) {
+		if topic := i.Topic(name); topic == nil || topic.Copy.Value().Mirror != mirror.Name {
+			status.Uncopied = append(status.Uncopied, name)
+		}
+	}
 	status.Parts, status.Progress = append(status.Parts, schemas), least(all)
 	switch {
 	case mirror.Ended && len(all) == 0:
@@ -208,6 +213,7 @@ func isSynced(mirror *image.Mirror, synced *Report) bool {
 
 func mergeTopic(topic *image.Topic, reports []Report) api.Topic {
 	merged := api.Topic{Name: topic.Name, Promoted: !topic.Copy.Follows(), GivenUp: topic.Copy.GivenUp}
+	merged.FailedOver = merged.Promoted && topic.Copy.Deadline == 0 // A promotion leaves its deadline.
 	if topic.Copy.Is(image.Promoting) {
 		merged.Deadline = time.UnixMilli(topic.Copy.Deadline).UTC()
 	}

@@ -21,6 +21,7 @@ type Group struct {
 	Share      bool
 	HasMembers bool
 	Offsets    map[Place]Committed // the start offsets of a share group
+	Unstable   []Place             // whose offsets are unknown, since a transaction is about to change them
 	Err        error               // why the offsets are unknown
 
 	coordinator string // its address in the source
@@ -101,9 +102,9 @@ func (g Groups) batches() (all [][]*Group) {
 	return all
 }
 
-func offsetsRequest(batch []*Group) kmsg.Request {
+func offsetsRequest(batch []*Group, stable bool) kmsg.Request {
 	shares, consumers := new(kmsg.DescribeShareGroupOffsetsRequest), kmsg.NewPtrOffsetFetchRequest()
-	consumers.Version = offsetFetchVersion
+	consumers.Version, consumers.RequireStable = offsetFetchVersion, stable
 	for _, group := range batch {
 		asked := kmsg.NewOffsetFetchRequestGroup()
 		asked.Group = group.Name
@@ -164,22 +165,27 @@ func (g Groups) answered(name string, code int16) *Group {
 }
 
 func (g *Group) add(place Place, code int16, offset int64, epoch int32, metadata *string) {
+	if protocol.Code(code) == protocol.UnstableOffsetCommit {
+		g.Unstable = append(g.Unstable, place)
+		return
+	}
 	g.Err = cmp.Or(g.Err, kafkaclient.ErrorOf(code, nil))
 	if code == 0 && offset >= 0 {
 		g.Offsets[place] = Committed{offset, epoch, *cmp.Or(metadata, new(""))}
 	}
 }
 
-// Fetch returns the step that fills in the offsets of groups, or their errors. It never fails.
-func (s Source) Fetch(groups Groups) steps.Step {
+// Fetch returns the step that fills in the offsets of groups, or their errors. It never fails. With
+// stable, it also finds Group.Unstable, except before Kafka 2.5.
+func (s Source) Fetch(groups Groups, stable bool) steps.Step {
 	return steps.Each(groups.batches(), Parallel, func(c *kit.Context, batch []*Group, done steps.Done) {
-		call := kafkaclient.Call{Address: batch[0].coordinator, Request: offsetsRequest(batch)}
+		call := kafkaclient.Call{Address: batch[0].coordinator, Request: offsetsRequest(batch, stable)}
 		if !batch[0].Share {
 			call.Lowest, call.Highest = 8, offsetFetchVersion
 		}
 		Send(c, s, call, func(c *kit.Context, response kmsg.Response, err error) {
 			if protocol.CodeOf(err) == protocol.UnsupportedVersion && !batch[0].Share {
-				s.fetchSingly(groups, batch)(c, done)
+				s.fetchSingly(groups, batch, stable)(c, done)
 				return
 			}
 			groups.takeOffsets(batch, response, err)
@@ -189,9 +195,9 @@ func (s Source) Fetch(groups Groups) steps.Step {
 }
 
 // fetchSingly is for Kafka before 3.0, whose request has one group.
-func (s Source) fetchSingly(groups Groups, batch []*Group) steps.Step {
+func (s Source) fetchSingly(groups Groups, batch []*Group, stable bool) steps.Step {
 	return steps.Each(batch, Parallel, func(c *kit.Context, group *Group, done steps.Done) {
-		request := &kmsg.OffsetFetchRequest{Group: group.Name}
+		request := &kmsg.OffsetFetchRequest{Group: group.Name, RequireStable: stable}
 		call := kafkaclient.Call{Address: group.coordinator, Request: request, Lowest: 5, Highest: 7}
 		Send(c, s, call, func(c *kit.Context, response kmsg.Response, err error) {
 			groups.takeOffsets([]*Group{group}, response, err)
@@ -218,7 +224,8 @@ func (l Local) Groups(found Groups) steps.Step {
 		})
 	}
 	fetch := func(c *kit.Context, batch []*Group, done steps.Done) {
-		AskBroker(c, l, batch[0].node, offsetsRequest(batch), func(c *kit.Context, r kmsg.Response, err error) {
+		request := offsetsRequest(batch, false)
+		AskBroker(c, l, batch[0].node, request, func(c *kit.Context, r kmsg.Response, err error) {
 			found.takeOffsets(batch, r, err)
 			done(c, nil)
 		})

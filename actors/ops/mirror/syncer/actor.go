@@ -43,17 +43,18 @@ type Actor struct {
 	source  site.Source
 	local   site.Local
 
-	running  bool
-	givingUp bool
-	rounds   int
-	endedAt  time.Time // of the last round
-	version  uint64    // of the mirror in that round
+	running bool
+	ending  bool // Promotions are being completed or given up. Both at once would split one.
+	rounds  int
+	endedAt time.Time // of the last round
+	version uint64    // of the mirror in that round
 
 	status        progress.Sync
 	describedUpTo string                     // the last topic whose configs were read in turn
 	configNotes   map[string]topicOutcome    // what the last comparison of each topic's configs has found
 	shareStarts   map[shareStart]int64       // that this actor has set
 	measured      map[image.TopicID]measured // the topics that are being promoted
+	unsealed      map[image.TopicID]uint64   // the attempt after which the source's topic was found open
 }
 
 // Spec returns how to spawn the actor.
@@ -63,6 +64,7 @@ func Spec(options Options) kit.Spec {
 			return &Actor{
 				options: options, local: options.Local,
 				configNotes: map[string]topicOutcome{}, shareStarts: map[shareStart]int64{},
+				unsealed: map[image.TopicID]uint64{},
 			}
 		},
 		Log:  options.Log,
@@ -75,7 +77,11 @@ func (a *Actor) Receive(c *kit.Context) {
 	switch m := c.Message().(type) {
 	case kit.Started:
 		a.onStarted(c)
-	case Changed, tick:
+	case Changed:
+		if !a.running { // A round may change thousands of topics, and advance looks at all of them.
+			a.advance(c)
+		}
+	case tick:
 		a.advance(c)
 	case kafkaclient.Continuation:
 		m(c)
@@ -109,6 +115,7 @@ func (a *Actor) advance(c *kit.Context) {
 	case mirror.Paused:
 		a.status = progress.Sync{Since: c.Now(), Parts: a.status.Parts} // A resumed mirror gets time for a round.
 		a.publish(c)
+		r.maybeUnseal(c)
 		return
 	case len(r.promoting) > 0 || mirror.Version != a.version:
 		pause = promotionPause

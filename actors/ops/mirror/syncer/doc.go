@@ -30,7 +30,7 @@
 // A topic is promoted when two measurements in a row find that the copy has all that the source has, that no
 // transaction is open there, and that the source cannot change: a Chronik source is sealed, and any other has
 // been quiet for quietTime. The round between the two measurements is the last one that copies offsets. At
-// its deadline a promotion is given up, and the next round unseals the source.
+// its deadline a promotion is given up, and the next round unseals the source (unsealing.go).
 //
 // The package is imported by actors/ops/mirror/assigner and actors/ops/mirror/operation.
 //

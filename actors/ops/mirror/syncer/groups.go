@@ -36,6 +36,7 @@ type groupChange struct {
 	share  bool
 	commit map[site.Place]site.Committed
 	remove []site.Place
+	passed bool // A consumer of this cluster has committed more than the source has.
 }
 
 // groupSync is the comparison of the groups in one round.
@@ -66,7 +67,7 @@ func (r *round) syncGroups(c *kit.Context, done steps.Done) {
 	}
 	steps.InOrder(
 		r.local.Groups(g.here), tolerate(r.source.List(r.survey.Brokers, g.there)), g.findUnlisted,
-		func(c *kit.Context, done steps.Done) { r.source.Fetch(g.there)(c, done) },
+		func(c *kit.Context, done steps.Done) { r.source.Fetch(g.there, len(r.promoting) > 0)(c, done) },
 		g.plan,
 		func(c *kit.Context, done steps.Done) { steps.Each(g.changes, site.Parallel, g.apply)(c, done) },
 	)(c, func(c *kit.Context, err error) { done(c, cmp.Or(err, g.failure)) })
@@ -96,7 +97,7 @@ func (g *groupSync) copiedPlaces(local *site.Group) (places []site.Place) {
 
 // plan finds the offsets that differ, and asks for the ends of their partitions.
 func (g *groupSync) plan(c *kit.Context, done steps.Done) {
-	var active []string
+	var active, passed []string
 	places := map[site.Place]bool{}
 	for name, source := range kit.InOrder(g.there) {
 		local := cmp.Or(g.here[name], &site.Group{Share: source.Share})
@@ -104,7 +105,13 @@ func (g *groupSync) plan(c *kit.Context, done steps.Done) {
 			g.failure = cmp.Or(g.failure, fmt.Errorf("group %s: %w", name, err))
 			continue
 		}
+		for _, place := range source.Unstable {
+			g.uncommitted[place] = name
+		}
 		change := g.compare(source, local)
+		if change.passed {
+			passed = append(passed, name)
+		}
 		switch {
 		case len(change.commit)+len(change.remove) == 0:
 		case local.HasMembers || local.Share != source.Share:
@@ -118,6 +125,10 @@ func (g *groupSync) plan(c *kit.Context, done steps.Done) {
 	}
 	if len(active) > 0 {
 		g.notes = append(g.notes, "These groups are in use here, and keep their offsets: "+api.Few(active)+".")
+	}
+	if len(passed) > 0 {
+		g.notes = append(g.notes, "These groups are further here than at the source, and keep their offsets "+
+			"until you delete them here: "+api.Few(passed)+".")
 	}
 	g.ends = site.Offsets{}
 	g.local.Measure(slices.Collect(maps.Keys(places)), g.ends)(c, done)
@@ -140,12 +151,14 @@ func (g *groupSync) compare(source, local *site.Group) groupChange {
 			wanted.Metadata = strings.ReplaceAll(wanted.Metadata, topic.Copy.Source, topic.ID.String())
 		}
 		differs := wanted.Offset != now.Offset || copied && wanted.Metadata != now.Metadata
-		if differs && rules.DecideOffset(wanted.Offset, now.Offset, copied) == rules.CommitOffset {
+		action := rules.DecideOffset(wanted.Offset, now.Offset, copied)
+		if differs && action == rules.CommitOffset {
 			change.commit[place] = wanted
 		}
+		change.passed = change.passed || action == rules.PassedOffset
 	}
 	for _, place := range g.copiedPlaces(local) {
-		if _, kept := source.Offsets[place]; !kept {
+		if _, kept := source.Offsets[place]; !kept && g.uncommitted[place] == "" {
 			change.remove = append(change.remove, place)
 		}
 	}
@@ -183,6 +196,10 @@ func (g *groupSync) apply(c *kit.Context, change groupChange, done steps.Done) {
 	} else if len(commit.Topics) > 0 {
 		requests = append(requests, commit)
 	}
+	change.remove = rules.Filter(change.remove, func(place site.Place) bool {
+		topic := g.local.Image().Topic(place.Topic)
+		return topic != nil && topic.Copy.Follows() // After a failover, the offset may be a consumer's.
+	})
 	if len(change.remove) > 0 {
 		requests = append(requests, deletionOf(change))
 	}

@@ -2,6 +2,7 @@ package syncer
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -103,19 +104,6 @@ func IsDenied(err error) bool {
 	return code == protocol.ClusterAuthorizationFailed || code == protocol.TopicAuthorizationFailed
 }
 
-// unseal opens the source's topics that an earlier promotion has sealed in vain.
-func (r *round) unseal(c *kit.Context, done steps.Done) {
-	current, states := r.local.Image(), map[string]image.Copy{}
-	for _, source := range r.sourcesOf(r.following) {
-		topic, seal := current.Topic(source.Name), source.Copy
-		if topic != nil && topic.Copy.Is(image.Following) && seal.Is(image.Sealed) &&
-			seal.Cluster == current.ClusterID() && seal.Attempt < topic.Copy.Version {
-			states[source.Name] = image.Copy{Version: seal.Version}
-		}
-	}
-	r.source.SetCopies(states, false)(c, done)
-}
-
 // checkComplete returns the ends of a topic whose copy is complete, or what it waits for.
 func (r *round) checkComplete(topic *image.Topic, m measurement) (found measured, waitsFor string) {
 	source := r.survey.Topics[topic.Name]
@@ -141,6 +129,9 @@ func (r *round) checkComplete(topic *image.Topic, m measurement) (found measured
 		case there.Copy != nil && !planted.PromoteUnsealed &&
 			(there.Copy.State.Phase != image.Sealed || there.Copy.State.Attempt != found.attempt):
 			return found, fmt.Sprintf("%s is not read-only at the source yet", place)
+		case r.uncommitted[place] != "":
+			return found, fmt.Sprintf("group %s has an offset of %s in an open transaction at the source",
+				r.uncommitted[place], place)
 		case stable.At != there.At:
 			return found, fmt.Sprintf("%s has an open transaction or gets records at the source", place)
 		case here.At != there.At:
@@ -178,7 +169,13 @@ func (r *round) finishReady(c *kit.Context, m measurement, done steps.Done) {
 			r.waiting, waiting[topic.Copy.Deadline] = cmp.Or(r.waiting, waitsFor), true
 		}
 	}
-	ready := rules.Filter(r.promoting, func(t *image.Topic) bool { return !waiting[t.Copy.Deadline] })
+	ready := rules.Filter(r.promoting, func(t *image.Topic) bool {
+		return !waiting[t.Copy.Deadline] && !r.ending
+	})
+	if len(ready) == 0 {
+		done(c, nil)
+		return
+	}
 	isSchemas := func(t *image.Topic) bool { return t.Name == image.SchemasTopic }
 	schemas, ready := rules.Filter(ready, isSchemas), slices.DeleteFunc(ready, isSchemas)
 	promote := func(topic *image.Topic, state *image.Copy) bool {
@@ -192,9 +189,13 @@ func (r *round) finishReady(c *kit.Context, m measurement, done steps.Done) {
 		}
 		return true
 	}
+	r.ending = true
 	// The source's registry may have left a gap that it has not used yet, or go on if it is not sealed.
 	steps.InOrder(r.local.ChangeCopies(ready, promote), r.local.SkipSchemaIDs(schemas, idgaps.ClusterSize),
-		r.local.ChangeCopies(schemas, promote))(c, done)
+		r.local.ChangeCopies(schemas, promote))(c, func(c *kit.Context, err error) {
+		r.ending = false
+		done(c, err)
+	})
 }
 
 // lastObstacle returns what still keeps a topic whose copy is complete from being promoted.
@@ -216,14 +217,11 @@ func (r *round) lastObstacle(c *kit.Context, topic *image.Topic, now measured, a
 // maybeGiveUp ends the promotions whose deadline has passed, unless one of their topics is writable already.
 func (a *Actor) maybeGiveUp(c *kit.Context, promoting []*image.Topic) {
 	late := rules.Filter(promoting, func(t *image.Topic) bool { return c.Now().UnixMilli() > t.Copy.Deadline })
-	if len(late) == 0 || a.givingUp {
+	if len(late) == 0 || a.ending {
 		return
 	}
-	decided := map[int64]bool{}
-	for _, topic := range image.MirroredTopics(a.local.Image(), a.options.Mirror.Name) {
-		decided[topic.Copy.Deadline] = decided[topic.Copy.Deadline] || topic.Copy.Is(image.Promoted)
-	}
-	a.givingUp = true
+	decided := Decided(a.local.Image(), a.options.Mirror.Name)
+	a.ending = true
 	reason := cmp.Or(a.status.Waiting, "the source has not answered")
 	a.local.ChangeCopies(late, func(_ *image.Topic, state *image.Copy) bool {
 		if state.Phase != image.Promoting || c.Now().UnixMilli() <= state.Deadline || decided[state.Deadline] {
@@ -232,30 +230,47 @@ func (a *Actor) maybeGiveUp(c *kit.Context, promoting []*image.Topic) {
 		state.Phase, state.Deadline, state.GivenUp = image.Following, 0, reason
 		return true
 	})(c, func(*kit.Context, error) { // After an error the next tick repeats it.
-		a.givingUp, a.version = false, 0
+		a.ending, a.version = false, 0
 	})
+}
+
+// Decided returns the deadlines of the promotions of a mirror that have made a topic writable.
+func Decided(i *image.Image, mirror string) map[int64]bool {
+	decided := map[int64]bool{}
+	for _, topic := range image.MirroredTopics(i, mirror) {
+		decided[topic.Copy.Deadline] = decided[topic.Copy.Deadline] || topic.Copy.Is(image.Promoted)
+	}
+	return decided
 }
 
 // exceptPromoted keeps the mirror from copying a promoted topic again after somebody has deleted it here.
 func (r *round) exceptPromoted(c *kit.Context, done steps.Done) {
+	current, selection, lacks := r.local.Image(), api.SelectionOf(&r.mirror), false
+	for name, source := range r.survey.Topics {
+		topic := current.Topic(name)
+		if selection.Selects(name) && (topic == nil || topic.Copy.Value().Mirror != r.mirror.Name) {
+			lacks = lacks || !errors.Is(CheckSource(source, current.ClusterID()), ErrFollowsThisCluster)
+		}
+	}
+	isPromoted := func(t *image.Topic) bool { return t.Copy.Is(image.Promoted) }
 	r.local.ChangeMirror(r.mirror.Name, func(mirror *image.Mirror) bool {
-		return Release(r.local.Image(), mirror, func(t *image.Topic) bool { return t.Copy.Is(image.Promoted) })
+		return Release(r.local.Image(), mirror, isPromoted, lacks)
 	})(c, func(c *kit.Context, _ error) { done(c, nil) }) // After an error the next round repeats it.
 }
 
-// Release takes the topics that are or become writable out of a mirror, which ends with the last of them. It
-// reports whether the mirror has changed.
-func Release(i *image.Image, mirror *image.Mirror, isReleased func(*image.Topic) bool) bool {
+// Release takes the topics that are or become writable out of a mirror, which ends with the last of them,
+// unless it still lacks a topic of the source. It reports whether the mirror has changed.
+func Release(i *image.Image, mirror *image.Mirror, isReleased func(*image.Topic) bool, lacks bool) bool {
 	var released []string
-	selection, follows := api.SelectionOf(mirror), false
-	for _, topic := range image.MirroredTopics(i, mirror.Name) {
+	selection, topics, follows := api.SelectionOf(mirror), image.MirroredTopics(i, mirror.Name), lacks
+	for _, topic := range topics {
 		if !isReleased(topic) {
 			follows = follows || topic.Copy.Follows()
 		} else if selection.Selects(topic.Name) {
 			released = append(released, topic.Name)
 		}
 	}
-	if len(released) == 0 || mirror.Ended {
+	if len(topics) == 0 || mirror.Ended || follows && len(released) == 0 {
 		return false
 	}
 	if mirror.Ended = !follows; follows {

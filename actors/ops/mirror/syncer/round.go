@@ -23,9 +23,12 @@ type round struct {
 	following []*image.Topic // that are not paused, as the round began
 	promoting []*image.Topic // those of them
 	promoted  []*image.Topic
+	givenUp   []*image.Topic // whose sources may still be sealed; also paused ones
 
 	survey  *site.Survey
 	created bool // a topic
+	// uncommitted has a group for each partition with an offset in an open transaction, during a promotion.
+	uncommitted map[site.Place]string
 
 	parts    map[string]progress.Outcome
 	topics   map[string]string
@@ -37,6 +40,9 @@ type round struct {
 func newRound(a *Actor, now time.Time, mirror image.Mirror, topics []*image.Topic) *round {
 	r := &round{Actor: a, began: now, mirror: mirror}
 	for _, topic := range topics {
+		if state := topic.Copy; state.Is(image.Following) && state.Attempt > a.unsealed[topic.ID] {
+			r.givenUp = append(r.givenUp, topic)
+		}
 		switch {
 		case topic.Copy.Is(image.Promoted):
 			r.promoted = append(r.promoted, topic)
@@ -53,6 +59,7 @@ func (r *round) onlyWatches() bool { return r.mirror.Ended && len(r.following) =
 
 func (r *round) run(c *kit.Context, done steps.Done) {
 	r.parts, r.topics = map[string]progress.Outcome{}, map[string]string{}
+	r.uncommitted = map[site.Place]string{}
 	maps.Copy(r.parts, r.status.Parts)
 	if r.onlyWatches() {
 		for _, part := range parts {

@@ -1,0 +1,69 @@
+package mirror
+
+import (
+	"fmt"
+	"regexp"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+var savedTopic = regexp.MustCompile(`orders-unmirrored-\w+`)
+
+func TestReverseSavesWhatHasReplacedCopiedRecords(t *testing.T) {
+	for want, regrown := range map[string][]string{
+		"0:x": {"x"}, "0:x 1:y": {"x", "y"}, "0:x 1:y 2:z": {"x", "y", "z"},
+	} {
+		t.Run(fmt.Sprint(len(regrown), " in place of 2"), func(t *testing.T) {
+			run(t, func(w *world) {
+				a, b := w.pair()
+				source := a.Nodes[0]
+				w.must(source.Stop())
+				saved := source.Disk.DurableClone()
+				w.must(source.Start())
+				a.write("orders", "c", "d")
+				b.expect("orders", "0:a 1:b 2:c 3:d")
+				heal := b.cutFrom(a)
+				w.must(source.Stop())
+				source.Disk = saved
+				w.must(source.Start())
+				a.write("orders", regrown...)
+				a.create("unseen", 1)
+				b.mirror("failover m --yes")
+				heal()
+
+				output := a.mirror("reverse m --yes --from " + b.seeds())
+				w.must(mentions(output, "orders-unmirrored-", "stay writable here: unseen."))
+				a.expect(savedTopic.FindString(output), want)
+				a.expect("orders", "0:a 1:b 2:c 3:d")
+			})
+		})
+	}
+}
+
+func TestARepeatedReverseSavesTheRestAfterTheLogStartHasMoved(t *testing.T) {
+	run(t, func(w *world) {
+		a, b := w.pair()
+		b.mirror("failover m --yes")
+		a.write("orders", "x", "y", "z")
+		name := savedTopic.FindString(a.mirror("reverse m --dry-run --from " + b.seeds()))
+		a.create(name, 1) // This is what a command leaves that is interrupted after the first record.
+		w.must(a.producer.ProduceSync(w.ctx, &kgo.Record{
+			Topic: name, Value: []byte("x"), Headers: []kgo.RecordHeader{{Key: "chronik.offset", Value: []byte("2")}},
+		}).FirstErr())
+		a.trim("orders", 3)
+		a.mirror("reverse m --yes --from " + b.seeds())
+		a.expect(name, "0:x 1:y 2:z")
+	})
+}
+
+func TestAGroupThatIsFurtherInTheFormerSourceIsNamed(t *testing.T) {
+	run(t, func(w *world) {
+		a, b := w.pair()
+		a.commit("readers", "orders", 2)
+		b.mirror("promote m --yes")
+		b.commit("readers", "orders", 1)
+		a.mirror("reverse m --yes --from " + b.seeds())
+		w.eventually(func() error { return mentions(a.status().Notes, "further here", "readers") })
+	})
+}
