@@ -23,6 +23,9 @@ func (c *cluster) expectSealed(topic string) {
 	client := c.client(kgo.RecordRetries(2), kgo.DisableIdempotentWrite())
 	defer client.Close()
 	c.must(mentions(c.send(client, topic, "late"), "NOT_ENOUGH_REPLICAS"))
+	status, err := c.node().Status(c.ctx)
+	c.must(err)
+	c.must(mentions(status.Warnings, "a standby cluster takes over", topic))
 }
 
 func TestThereAndBackTwice(t *testing.T) {

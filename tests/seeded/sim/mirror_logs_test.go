@@ -67,8 +67,8 @@ func (s *mirrorSite) noteAck(write history.Write) {
 	log.acks = append(log.acks, ackedRecord{write, s.scheduler.now})
 }
 
-// eachReplica calls visit for the open replicas of the mirrored partitions.
-func (s *mirrorSite) eachReplica(visit func(history.Place, *partition.Replica)) {
+// eachReplica calls each for the open replicas of the mirrored partitions.
+func (s *mirrorSite) eachReplica(each func(history.Place, *partition.Replica)) {
 	for _, place := range s.places {
 		name, id := nameOf(place), s.logOf(place).topic
 		for _, n := range s.nodes {
@@ -76,7 +76,7 @@ func (s *mirrorSite) eachReplica(visit func(history.Place, *partition.Replica)) 
 				continue
 			}
 			if r := n.process.observer.Replica(name); r != nil && r.TopicID == id && r.View() != nil {
-				visit(place, r)
+				each(place, r)
 			}
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -155,7 +156,7 @@ func (r *Reporter) Status() admin.Status {
 	status.Losses, status.LossesOmitted = image.Losses(i)
 	drift, warnings := r.Policy.State().Report(i)
 	status.Reported = append(r.nodeAlarms(), r.clusterAlarms(i, drift)...)
-	status.Warnings = append(r.Policy.Config().AdminWarnings(), warnings...)
+	status.Warnings = slices.Concat(r.Policy.Config().AdminWarnings(), warnings, progress.Warnings(i))
 	r.addPeerFindings(&status, i)
 	if state.NotReady == nil && r.LockedOut() {
 		status.Warnings = append(status.Warnings, LockedOutWarning)

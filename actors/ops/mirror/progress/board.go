@@ -118,7 +118,9 @@ func (p *Partition) Reached(at int64) { p.currentAt.Store(max(at, p.currentAt.Lo
 func (p *Partition) Attach(confirmed *atomic.Int64) { p.confirmed.Store(confirmed) }
 
 // IsAttachedTo reports whether the time of the partition goes on with confirmed.
-func (p *Partition) IsAttachedTo(confirmed *atomic.Int64) bool { return p.confirmed.Load() == confirmed }
+func (p *Partition) IsAttachedTo(confirmed *atomic.Int64) bool {
+	return p.confirmed.Load() == confirmed
+}
 
 // Detach ends Attach.
 func (p *Partition) Detach() {

@@ -42,6 +42,21 @@ func (b *Board) Problems() (problems []Problem) {
 	return problems
 }
 
+// Warnings names the topics that a standby cluster has made read-only, since their producers only wait.
+func Warnings(i *image.Image) []string {
+	var sealed []string
+	for topic := range i.Topics() {
+		if topic.Copy.Is(image.Sealed) {
+			sealed = append(sealed, topic.Name)
+		}
+	}
+	if slices.Sort(sealed); len(sealed) == 0 {
+		return nil
+	}
+	return []string{"a standby cluster takes over " + api.Few(sealed) + ", so producers cannot write here; " +
+		"once it has, run chronik-server mirror reverse"}
+}
+
 // tally counts the partitions that share a problem, and remembers the first.
 type tally struct {
 	count        int
