@@ -2,6 +2,7 @@ package storage_test
 
 import (
 	"errors"
+	"runtime/debug"
 	"strings"
 	"syscall"
 	"testing"
@@ -181,10 +182,10 @@ func TestFailedLogIsToldToTheParentOnce(t *testing.T) {
 	n.parent.ExpectNone(t)
 }
 
-// panicOnLook makes the janitor panic at its next look at the free space.
+// panicOnLook makes the janitor panic at its next look at the free space. The sorter looks at it too.
 func (n *node) panicOnLook(times int) {
 	n.inject = func(op vfs.Op) error {
-		if op.Kind == vfs.OpFree && times > 0 {
+		if op.Kind == vfs.OpFree && !strings.Contains(string(debug.Stack()), "storage/sorter") && times > 0 {
 			times--
 			panic("BUG: for the test")
 		}
