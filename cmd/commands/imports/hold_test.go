@@ -96,6 +96,7 @@ func TestTopicsOfAMirrorAreRefused(t *testing.T) {
 	testMove(t, func(m move) {
 		m.from.create("a")
 		r := m.begin(Command{})
+		m.to.must(m.to.alter(m.to.ctx, "a", append(configChanges(nil, nil), finishImport))) // as an operator may
 		m.to.seal("a")
 		m.to.must(r.finish(m.to.ctx))
 		m.contains(fmt.Sprint(r.problem()), "is sealed")
