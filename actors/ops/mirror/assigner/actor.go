@@ -17,6 +17,9 @@ import (
 
 const (
 	tickInterval = 3 * time.Second
+	// A periodic pass skips a tick for each partitionsPerTick, so that its cost does not grow with them.
+	// It comes at least every refreshInterval.
+	partitionsPerTick = 1000
 	// settleTime gathers the changes of many partitions into one pass over all of them.
 	settleTime = 20 * time.Millisecond
 	// The source's leaders are looked up at least every refreshInterval, and at most every refreshPause.
@@ -40,8 +43,11 @@ type Options struct {
 // Changed says that the image, the controller or a local leadership may have changed.
 type Changed struct{}
 
-// tick begins a pass. The periodic one makes up for lost messages, and renews the source's leaders.
+// tick makes up for lost messages, and renews the source's leaders.
 type tick struct{}
+
+// due begins a pass that was scheduled.
+type due struct{}
 
 // Actor runs a mirror on this node. See the package comment for its card.
 type Actor struct {
@@ -50,11 +56,13 @@ type Actor struct {
 	source   site.Source
 	limiter  fetcher.Limiter
 	leaders  leaders
+	plan     plan // of the last pass
 
 	fetchers map[string]*child // by the address of their broker
 	spawned  int               // fetchers so far
 	sync     child
 	nextPass steps.Alarm
+	ticks    int // since the last periodic pass
 }
 
 // Spec returns how to spawn the actor.
@@ -77,6 +85,8 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.leaders.outdated = true
 		a.schedule(c, settleTime)
 	case tick:
+		a.onTick(c)
+	case due:
 		a.pass(c)
 	case kafkaclient.Continuation:
 		m(c)
@@ -89,13 +99,22 @@ func (a *Actor) Receive(c *kit.Context) {
 
 func (a *Actor) onStarted(c *kit.Context) {
 	a.progress = a.options.Board.Mirror(a.options.Mirror.Name)
+	a.plan.byBroker = map[string][]fetcher.Partition{}
 	a.source = site.Open(c, a.options.Connector, a.options.Mirror)
 	c.Every(tickInterval, tick{})
 	a.pass(c)
 }
 
+func (a *Actor) onTick(c *kit.Context) {
+	a.ticks++
+	if a.ticks > len(a.plan.replicas)/partitionsPerTick || a.ticks >= int(refreshInterval/tickInterval) {
+		a.ticks = 0
+		a.pass(c)
+	}
+}
+
 func (a *Actor) schedule(c *kit.Context, after time.Duration) {
-	a.nextPass.Within(c, after, tick{})
+	a.nextPass.Within(c, after, due{})
 }
 
 // pass brings the children in line with the current state.
@@ -107,9 +126,9 @@ func (a *Actor) pass(c *kit.Context) {
 		return // The parent stops this actor.
 	}
 	topics := image.MirroredTopics(current, mirror.Name)
-	plan := a.assign(c, &mirror, topics)
-	a.maybeRefresh(c, plan.topics)
-	a.runFetchers(c, &mirror, plan, len(image.StoredMirrors(current)))
+	a.assign(c, &mirror, topics)
+	a.maybeRefresh(c, a.plan.topics)
+	a.runFetchers(c, &mirror, &a.plan, len(image.StoredMirrors(current)))
 	a.runSyncer(c, &mirror)
 }
 

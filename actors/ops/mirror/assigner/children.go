@@ -67,7 +67,7 @@ func (a *Actor) onTerminated(c *kit.Context, m kit.Terminated) {
 }
 
 // runFetchers gives each fetcher its partitions. mirrors is how many share the memory.
-func (a *Actor) runFetchers(c *kit.Context, mirror *image.Mirror, plan plan, mirrors int) {
+func (a *Actor) runFetchers(c *kit.Context, mirror *image.Mirror, plan *plan, mirrors int) {
 	// Each lane has a response in flight, and one that commits.
 	share := a.options.MemoryBytes / int64(2*fetcher.Lanes*mirrors*max(len(plan.byBroker), 1))
 	bytes := int32(min(max(share, leastFetchBytes), mostFetchBytes))
@@ -88,10 +88,11 @@ func (a *Actor) runFetchers(c *kit.Context, mirror *image.Mirror, plan plan, mir
 			a.fetchers[broker] = new(child)
 		}
 		who := a.fetchers[broker]
-		next := &fetcher.Assignment{Partitions: partitions, FetchBytes: bytes, KeepRetention: mirror.KeepRetention}
 		if before := who.assignment.Load(); before == nil || before.FetchBytes != bytes ||
-			before.KeepRetention != next.KeepRetention || !slices.Equal(before.Partitions, partitions) {
-			who.assignment.Store(next)
+			before.KeepRetention != mirror.KeepRetention || !slices.Equal(before.Partitions, partitions) {
+			who.assignment.Store(&fetcher.Assignment{
+				Partitions: slices.Clone(partitions), FetchBytes: bytes, KeepRetention: mirror.KeepRetention,
+			})
 			if !who.address.IsZero() {
 				who.address.Tell(fetcher.Reassigned{})
 			}

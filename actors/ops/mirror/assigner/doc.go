@@ -9,11 +9,11 @@
 //	loses     nothing: the positions are in the logs, and the progress is on the board
 //	mailbox   one by one
 //	blocks    never
-//	receives  Changed, fetcher.Outdated, tick, kafkaclient.Continuation
+//	receives  Changed, fetcher.Outdated, tick, due, kafkaclient.Continuation
 //	sends     fetcher.Reassigned, syncer.Changed
 //
 // An assignment is a published value that is derived anew from the image, the replicas and the source's
-// metadata. So a lost message only delays it until the next tick.
+// metadata. So a lost message only delays it until the next periodic pass.
 //
 // The package is imported by actors/ops/mirror. This package is not part of the supported API.
 package assigner

@@ -3,6 +3,7 @@ package assigner
 import (
 	"cmp"
 	"errors"
+	"maps"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
@@ -23,11 +24,28 @@ type leaders struct {
 	fruitless int // requests with short pauses
 }
 
-// plan says which partitions are fetched from where.
+// plan says which partitions are fetched from where. Each pass fills the memory of the last one, because
+// collecting the garbage of a pass costs an idle node more than the pass itself.
 type plan struct {
 	byBroker   map[string][]fetcher.Partition
-	topics     []string // that have a partition to fetch
-	led, total int      // partitions under the bandwidth limit: here, and in the cluster
+	replicas   []tracked // all that this node leads
+	topics     []string  // that have a partition to fetch
+	led, total int       // partitions under the bandwidth limit: here, and in the cluster
+}
+
+// tracked is a replica with its progress.
+type tracked struct {
+	replica  *partition.Replica
+	progress *progress.Partition
+}
+
+func (p *plan) reset() {
+	for broker, partitions := range p.byBroker {
+		clear(partitions)
+		p.byBroker[broker] = partitions[:0]
+	}
+	clear(p.replicas)
+	p.replicas, p.topics, p.led, p.total = p.replicas[:0], nil, 0, 0
 }
 
 var (
@@ -36,10 +54,10 @@ var (
 )
 
 // assign makes the plan, and publishes the progress of all partitions that this node leads.
-func (a *Actor) assign(c *kit.Context, mirror *image.Mirror, topics []*image.Topic) plan {
-	result := plan{byBroker: map[string][]fetcher.Partition{}}
+func (a *Actor) assign(c *kit.Context, mirror *image.Mirror, topics []*image.Topic) {
+	result, added := &a.plan, false
+	result.reset()
 	before := *cmp.Or(a.progress.Partitions.Load(), new(map[*partition.Replica]*progress.Partition))
-	published := make(map[*partition.Replica]*progress.Partition, len(before))
 	for _, topic := range topics {
 		hosted, fetched := a.options.Local.Replicas.TopicByID(topic.ID), 0
 		active := topic.Copy.Follows() && !topic.Copy.Paused && !mirror.Paused
@@ -49,14 +67,16 @@ func (a *Actor) assign(c *kit.Context, mirror *image.Mirror, topics []*image.Top
 			if replica == nil || !replica.Leadership().Ready || !partition.IsCopying(replica) {
 				continue
 			}
-			if published[replica] = before[replica]; published[replica] == nil {
-				published[replica] = progress.NewPartition(c.Now())
+			known := before[replica]
+			if known == nil {
+				known, added = progress.NewPartition(c.Now()), true
 			}
+			result.replicas = append(result.replicas, tracked{replica, known})
 			state := partition.CopyStateOf(replica)
 			if active && state.Phase == image.Following && state.Reached(topic.Copy) {
 				fetched++
-				a.assignPartition(c, &result, source, problem, fetcher.Partition{
-					Replica: replica, Progress: published[replica], Term: replica.Leadership().Epoch, Since: state.Since,
+				a.assignPartition(c, result, source, problem, fetcher.Partition{
+					Replica: replica, Progress: known, Term: replica.Leadership().Epoch, Since: state.Since,
 				})
 			}
 		}
@@ -67,8 +87,18 @@ func (a *Actor) assign(c *kit.Context, mirror *image.Mirror, topics []*image.Top
 			result.led, result.total = result.led+fetched, result.total+len(topic.Partitions)
 		}
 	}
+	maps.DeleteFunc(result.byBroker, func(_ string, all []fetcher.Partition) bool { return len(all) == 0 })
+	if added || before == nil || len(before) != len(result.replicas) {
+		a.publish(c)
+	}
+}
+
+func (a *Actor) publish(c *kit.Context) {
+	published := make(map[*partition.Replica]*progress.Partition, len(a.plan.replicas))
+	for _, one := range a.plan.replicas {
+		published[one.replica] = one.progress
+	}
 	c.Guard(func() { a.progress.Partitions.Store(&published) })
-	return result
 }
 
 func (a *Actor) assignPartition(c *kit.Context, to *plan, source *site.Topic, problem error,
