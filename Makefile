@@ -5,7 +5,7 @@ SHELL       := bash
 MAKEFLAGS   += --no-print-directory
 .PHONY: help build run test verify test-changed vet lint unit plain race faults processes seeds report fuzz interop imports mirrors console \
         answers-record bench bench-peers bench-publish bench-scale bench-embedded lint-modules bench-short measure sim sim-hours soak dist packages \
-        bench-cluster bench-console bench-registry avro overload mirror-seeds mistakes manual
+        bench-cluster bench-console bench-registry bench-mirror avro overload mirror-seeds mistakes manual
 
 # Everything but `make race` is built in this one configuration, so Go compiles each package once. With -trimpath,
 # all checkouts share the build cache. Without debug information, compiling takes a sixth less CPU time; for a debugger,
@@ -158,6 +158,9 @@ bench-console: ## measure the console's pages, its history and an idle node with
 bench-registry: ## measure a schema registry with 100,000 versions, and the cost of schema validation; three minutes
 	go test -vet=off -run '^$$' -bench LargeRegistry -benchtime 5x ./tests/process/cluster $(BENCH)
 	go test -vet=off -run '^$$' -bench SchemaValidation -benchtime 100x ./tests/inprocess/rights $(BENCH)
+
+bench-mirror: ## measure how a standby catches up, its lag, and 10,000 idle mirrored partitions; four minutes
+	go test -vet=off -run '^$$' -bench . -benchtime 1x -timeout 30m ./tests/bench/mirror $(BENCH)
 
 bench-embedded: ## measure the client actors beside franz-go and an embedded NATS JetStream; five minutes
 	go -C tests/bench/embedded run . $(BENCH)

@@ -5,6 +5,7 @@
 //	load     the client, in its own process, so that its CPU time is separate from the broker's
 //	floor    a minimal server that does only a broker's unavoidable work
 //	kafka    the Maven file that pins Apache Kafka
+//	mirror   the benchmarks of a standby
 //	nats     the NATS server and its client, as a separate module
 //	tables   the generator of the published tables
 //
