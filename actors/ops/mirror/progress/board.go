@@ -13,8 +13,9 @@ import (
 
 // Board has the progress of all mirrors on one node. It outlives their actors.
 type Board struct {
-	Env     *request.Env
-	mirrors sync.Map // name → *Mirror
+	Env        *request.Env
+	mirrors    sync.Map // name → *Mirror
+	lastSearch atomic.Pointer[search]
 }
 
 // Mirror returns the entry of a mirror, which begins now if there is none.

@@ -30,15 +30,30 @@ func (p Problem) String() string {
 	return p.Text + "; " + p.Advice
 }
 
+// searchInterval is how long the problems of one image are reused. A node asks for them every second, and a
+// search reads every partition that it leads.
+const searchInterval = 5 * time.Second
+
+// search is the immutable result of a search for problems.
+type search struct {
+	version  uint64 // of the image
+	at       time.Time
+	problems []Problem
+}
+
 // Problems returns the problems of all mirrors that this node can see. The receiver may be nil.
 func (b *Board) Problems() (problems []Problem) {
 	if b == nil {
 		return nil
 	}
-	current := b.Env.Image()
+	current, now, last := b.Env.Image(), b.Env.Now(), b.lastSearch.Load()
+	if last != nil && last.version == current.Version() && now.Sub(last.at).Abs() < searchInterval {
+		return last.problems
+	}
 	for _, mirror := range image.Mirrors(current) {
 		problems = append(problems, b.problemsOf(current, &mirror)...)
 	}
+	b.lastSearch.Store(&search{current.Version(), now, problems})
 	return problems
 }
 
