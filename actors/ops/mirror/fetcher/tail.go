@@ -95,13 +95,15 @@ func (t *tail) check(source bounds) error {
 	return nil
 }
 
-// verify compares the first batch of the first response with the last batch of the copy.
-func (t *tail) verify(b batch.Batch, compacted bool) error {
+// verify compares the first batch of the first response with the last batch of the copy. Compaction keeps the
+// range of a batch, unless that is in a format before v2.
+func (t *tail) verify(b batch.Batch, compacted, isOld bool) error {
 	last := &t.last
 	_, hasHorizon := b.DeleteHorizon()
-	within := b.BaseOffset() >= last.Base && b.NextOffset() <= last.Next
+	sameRange := b.BaseOffset() == last.Base && b.NextOffset() == last.Next
+	within := sameRange || isOld && b.BaseOffset() >= last.Base && b.NextOffset() <= last.Next
 	switch {
-	case b.BaseOffset() == last.Base && b.NextOffset() == last.Next && b.CRC() == last.CRC:
+	case sameRange && b.CRC() == last.CRC:
 	case compacted && (b.Count() == 0 || b.BaseOffset() >= last.Next):
 	case compacted && within && (b.Count() < last.Count || hasHorizon):
 	default:
@@ -152,7 +154,7 @@ func (t *tail) take(requests []any, r *response) ([]any, error) {
 			break
 		}
 		if err == nil && t.unverified {
-			err = t.verify(b, r.compacted)
+			err = t.verify(b, r.compacted, isOld)
 		}
 		if err == nil {
 			err = t.verifyFilled(b)
