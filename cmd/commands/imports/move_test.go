@@ -151,6 +151,7 @@ func (s side) own(topic string) map[string]string {
 // put writes records of an age to partition 0: "key=value", or "key" for a tombstone.
 func (s side) put(topic string, age time.Duration, records ...string) {
 	s.t.Helper()
+	time.Sleep(time.Microsecond) // A change of configs reaches the replicas after its response.
 	client := s.broker.Client(s.t, kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	defer client.Close()
 	for _, one := range records {

@@ -251,6 +251,7 @@ func (c *cluster) config(topic, key string) string {
 
 // send writes each value to partition 0 in a batch of its own. "KEY=VALUE" has a key, and "KEY=" is a tombstone.
 func (w *world) send(client *kgo.Client, topic string, values ...string) error {
+	time.Sleep(time.Microsecond) // A change of the metadata reaches the replicas after its response.
 	ctx, cancel := context.WithTimeout(w.ctx, patience)
 	defer cancel()
 	for _, value := range values {
