@@ -77,6 +77,9 @@ var consoleRoutes = []consoleRoute{
 	{route: "POST /settings set", needs: alters, form: "key=reconciler.moves_per_node&value=8"},
 	{route: "POST /settings unset", needs: alters, form: "key=reconciler.moves_per_node"},
 	{route: "POST /nodes acknowledge", needs: alters, form: "through=1"},
+	{route: "GET /mirrors", needs: describes},
+	{route: "GET /mirrors/{mirror}", needs: describes, status: 404}, // it has no mirror
+	{route: "GET /mirrors/{mirror}/{topic}", needs: describes, status: 404},
 	{route: "GET /plan", needs: describes},
 	{route: "POST /plan automatic-on", needs: alters, status: 400},
 	{route: "POST /plan automatic-off", needs: alters, status: 400},
