@@ -17,6 +17,7 @@ var newlyExposed = []string{
 	"actors/frontend/requestfault.Action", "actors/frontend/requestfault.Fault", "actors/frontend/requestfault.Fired",
 	"actors/frontend/requestfault.Set", "actors/frontend/requestfault.Status",
 	"actors/registry/catalog.Association", "actors/registry/catalog.GUID",
+	"actors/metadata/image.Copy", "actors/metadata/image.CopyPhase",
 }
 
 // Programs can name the types of unsupported packages that the supported API exposes. So each of them keeps its
