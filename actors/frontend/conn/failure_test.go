@@ -87,7 +87,8 @@ func TestFailedFetchActorKeepsNoFileOpen(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := serve(t, vfs.NewMem(), conn.Settings{})
 		broken := breakable(s)
-		s.CreateTopic("orders", 1, nil)
+		s.CreateTopic("orders", 2, nil)
+		s.Lead(s.Replica("orders", 1), 2, 9)
 		s.Append("orders", 0, "v")
 		region, err := s.Replica("orders", 0).View().Read(0, 1<<20, true)
 		if err != nil {
@@ -95,8 +96,8 @@ func TestFailedFetchActorKeepsNoFileOpen(t *testing.T) {
 		}
 		region.Release()
 		c := s.dial()
-		broken.Store(true) // the records are read by the time the answer needs the image
-		if got := c.roundTrip(fetchOf(12, "orders", 0, 0)).(*kmsg.FetchResponse); got.ErrorCode == 0 {
+		broken.Store(true) // the records are read by the time the leader hint needs the image
+		if got := c.fetch(also(fetchOf(12, "orders", 0, 0), 0, 1)); got.ErrorCode == 0 {
 			t.Fatalf("got %+v, want the answer for a failed actor", got)
 		}
 		if err := s.Replica("orders", 0).Log().Delete(); err != nil {

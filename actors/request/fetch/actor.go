@@ -1,7 +1,6 @@
 package fetch
 
 import (
-	"slices"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -319,7 +318,7 @@ func (a *Actor) complete(c *kit.Context, w *pendingFetch) {
 		r.sessionID = s.id
 		r.items = s.changed(w.items, w.scope.epoch, w.scope.full)
 	}
-	r.endpoints = a.endpoints(r.items)
+	r.endpoints = a.resolveHints(r.items)
 	for i := range r.items {
 		switch one := &r.items[i]; {
 		case one.region.Length == 0:
@@ -338,34 +337,14 @@ func (a *Actor) refuse(c *kit.Context, w *pendingFetch, code protocol.Code) {
 	c.Parent().Tell(Done{Slot: w.slot, frame: r.encode()})
 }
 
-// endpoints returns where to find the leaders that the response names (KIP-951).
-func (a *Actor) endpoints(items []item) []Endpoint {
-	var leaders []int32
+// resolveHints returns the endpoints of the items' leaders, and clears the leaders that have none.
+func (a *Actor) resolveHints(items []item) (hints request.LeaderHints) {
 	for i := range items {
-		if leader := items[i].leader; leader != nil {
-			leaders = append(leaders, leader.Node)
+		if one := &items[i]; one.leader != nil && !hints.Add(a.env, a.client.Listener, one.leader) {
+			one.leader = nil
 		}
 	}
-	return Endpoints(a.env.Image(), a.client.Listener, leaders)
-}
-
-// Endpoints returns the addresses of brokers on a listener, without duplicates. Brokers that lack the
-// listener are left out.
-func Endpoints(current *image.Image, listener string, brokers []int32) []Endpoint {
-	var found []Endpoint
-	for i, id := range brokers {
-		broker := current.Broker(id)
-		at, ok := broker.Endpoint(listener)
-		if !ok || slices.Contains(brokers[:i], id) {
-			continue
-		}
-		endpoint := Endpoint{Node: id, Host: at.Host, Port: at.Port}
-		if broker.Rack != "" {
-			endpoint.Rack = &broker.Rack
-		}
-		found = append(found, endpoint)
-	}
-	return found
+	return hints
 }
 
 // logReadErrors logs the read errors of items. The logger is sampled, because the client keeps retrying.

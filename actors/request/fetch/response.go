@@ -6,17 +6,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/storage/partitionlog"
 )
-
-// Endpoint is where a client reaches a broker: the hint of KIP-951.
-type Endpoint struct {
-	Node int32
-	Host string
-	Port int32
-	Rack *string
-}
 
 // response is one Fetch response, ready to be encoded. kmsg could encode it too, but only with the record
 // bytes in memory; here they are file regions. A test compares the two byte by byte.
@@ -32,7 +25,7 @@ type response struct {
 	sessionID int32
 	committed bool
 	items     []item
-	endpoints []Endpoint
+	endpoints request.LeaderHints
 }
 
 // flexibleFrom is the first version with compact lengths and tagged fields.

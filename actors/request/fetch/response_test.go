@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/storage/partitionlog"
 )
@@ -42,7 +43,7 @@ func randomResponse(random *rand.Rand, version int16) *response {
 	}
 	if version >= 16 && random.IntN(2) == 0 {
 		rack := "r1"
-		r.endpoints = []Endpoint{{Node: 1, Host: "a", Port: 2}, {Node: 3, Host: "bb", Port: 4, Rack: &rack}}
+		r.endpoints = request.LeaderHints{{Node: 1, Host: "a", Port: 2}, {Node: 3, Host: "bb", Port: 4, Rack: &rack}}
 	}
 	return r
 }

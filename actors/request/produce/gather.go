@@ -74,6 +74,7 @@ type hints struct {
 	version  int16
 	listener string
 	env      *request.Env
+	named    request.LeaderHints
 }
 
 // firstHints is the first Produce version with hints.
@@ -197,27 +198,16 @@ func (g *Gather) hint(ref partitionRef, answer *kmsg.ProduceResponseTopicPartiti
 		return
 	}
 	leader := g.hints.env.Leadership(ref.group, ref.replica)
-	if leader.Node == partition.NoLeader {
+	if !g.hints.named.Add(g.hints.env, g.hints.listener, leader) {
 		return
 	}
 	answer.CurrentLeader.LeaderID = leader.Node
 	answer.CurrentLeader.LeaderEpoch = int32(leader.Epoch)
-	for i := range g.response.Brokers {
-		if g.response.Brokers[i].NodeID == leader.Node {
-			return
-		}
+	for _, at := range g.hints.named[len(g.response.Brokers):] {
+		broker := kmsg.NewProduceResponseBroker()
+		broker.NodeID, broker.Host, broker.Port, broker.Rack = at.Node, at.Host, at.Port, at.Rack
+		g.response.Brokers = append(g.response.Brokers, broker)
 	}
-	broker := g.hints.env.Image().Broker(leader.Node)
-	at, ok := broker.Endpoint(g.hints.listener)
-	if !ok {
-		return
-	}
-	found := kmsg.NewProduceResponseBroker()
-	found.NodeID, found.Host, found.Port = leader.Node, at.Host, at.Port
-	if broker.Rack != "" {
-		found.Rack = &broker.Rack
-	}
-	g.response.Brokers = append(g.response.Brokers, found)
 }
 
 // Failure returns the response to a request whose actor has failed. Its records may have been written, so the

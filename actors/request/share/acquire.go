@@ -314,10 +314,8 @@ func (a *Actor) refineNotLeader(key sharepartition.Key, code protocol.Code) prot
 	if !exists {
 		return protocol.UnknownTopicOrPartition
 	}
-	leader := a.env.Leadership(p.Group, a.env.Replicas.LookupID(key.Topic, key.Partition))
-	if leader.Node != partition.NoLeader {
-		a.pending.resultOf(key).leader = leader
-	}
+	replica := a.env.Replicas.LookupID(key.Topic, key.Partition)
+	a.pending.resultOf(key).leader = a.env.Leadership(p.Group, replica)
 	return code
 }
 

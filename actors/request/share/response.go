@@ -16,7 +16,7 @@ import (
 
 // respond sends the response to the connection.
 func (a *Actor) respond(c *kit.Context, w *pendingRequest) {
-	endpoints := a.endpoints(w)
+	endpoints := a.resolveHints(w)
 	if !w.isFetch() {
 		c.Parent().Tell(request.Done{Slot: w.slot, Body: w.acknowledgeResponse(endpoints)})
 		return
@@ -33,19 +33,18 @@ func (a *Actor) respond(c *kit.Context, w *pendingRequest) {
 	conn.Tell(fetch.NewDone(w.slot, w.frame(endpoints)))
 }
 
-// endpoints returns where to find the leaders that the response names.
-func (a *Actor) endpoints(w *pendingRequest) []fetch.Endpoint {
-	var leaders []int32
+// resolveHints returns the endpoints of the results' leaders, and clears the leaders that have none.
+func (a *Actor) resolveHints(w *pendingRequest) (hints request.LeaderHints) {
 	for _, one := range w.results {
-		if one.leader != nil {
-			leaders = append(leaders, one.leader.Node)
+		if !hints.Add(a.env, a.client.Listener, one.leader) {
+			one.leader = nil
 		}
 	}
-	return fetch.Endpoints(a.env.Image(), a.client.Listener, leaders)
+	return hints
 }
 
 // acknowledgeResponse returns the response to a ShareAcknowledge.
-func (w *pendingRequest) acknowledgeResponse(endpoints []fetch.Endpoint) *kmsg.ShareAcknowledgeResponse {
+func (w *pendingRequest) acknowledgeResponse(endpoints request.LeaderHints) *kmsg.ShareAcknowledgeResponse {
 	response := kmsg.NewPtrShareAcknowledgeResponse()
 	response.ErrorCode = int16(w.code)
 	response.AcquisitionLockTimeoutMillis = int32(w.lock / time.Millisecond)
@@ -69,6 +68,7 @@ func (w *pendingRequest) acknowledgeResponse(endpoints []fetch.Endpoint) *kmsg.S
 	return response
 }
 
+// leaderHint returns the field CurrentLeader, which is not optional in the responses of share groups.
 func (a *result) leaderHint() (node, epoch int32) {
 	if a.leader == nil {
 		return -1, -1
@@ -97,7 +97,7 @@ func Failure(r *protocol.Request) kmsg.Response {
 //	partition  | index int32 | error int16 | message | acknowledge error int16 | message |
 //	           | leader int32, epoch int32, tags | records |
 //	           | acquired: first int64, last int64, count int16, tags | tags |
-func (w *pendingRequest) frame(endpoints []fetch.Endpoint) fetch.Frame {
+func (w *pendingRequest) frame(endpoints request.LeaderHints) fetch.Frame {
 	e := encoder{buf: make([]byte, 4, 64+96*len(w.results))}
 	e.buf = protocol.AppendResponseHeader(e.buf, w.header, true)
 	e.int32(0) // throttle time

@@ -10,7 +10,7 @@ import (
 	"github.com/chronik-go/chronik/actors/coordinator/shares/sharepartition"
 	"github.com/chronik-go/chronik/actors/coordinator/shares/window"
 	"github.com/chronik-go/chronik/actors/partition"
-	"github.com/chronik-go/chronik/actors/request/fetch"
+	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -46,7 +46,7 @@ func TestFrameIsWhatKmsgMakes(t *testing.T) {
 			{TopicID: [16]byte{2}, Partitions: []kmsg.ShareFetchResponseTopicPartition{sessionPartition(0, 0, protocol.InvalidRecordState)}},
 		}
 		want.NodeEndpoints = []kmsg.ShareFetchResponseNodeEndpoint{{NodeID: 2, Host: "b", Port: 9092, Rack: &rack}}
-		got := w.frame([]fetch.Endpoint{{Node: 2, Host: "b", Port: 9092, Rack: &rack}})
+		got := w.frame(request.LeaderHints{{Node: 2, Host: "b", Port: 9092, Rack: &rack}})
 		if expected := protocol.AppendResponse(nil, w.header, want); !bytes.Equal(got.Bytes, expected) {
 			t.Errorf("version %d: got\n%x\nwant\n%x", version, got.Bytes, expected)
 		}
