@@ -190,6 +190,22 @@ type Client struct {
 	// Token is true if the client has authenticated with a delegation token. Such a client may not create
 	// further tokens.
 	Token bool
+
+	connection *coordinatorkit.Connection // An exported field would become supported API.
+}
+
+// WithConnection returns the client of a request that has come over a connection, which may be nil.
+func WithConnection(c Client, connection *coordinatorkit.Connection) Client {
+	c.connection = connection
+	return c
+}
+
+// ConnectionOf returns the connection of WithConnection, or zero.
+func ConnectionOf(c Client) coordinatorkit.Connection {
+	if c.connection == nil {
+		return coordinatorkit.Connection{}
+	}
+	return *c.connection
 }
 
 // Record adds an event about client c to the audit log; audit.Event explains the arguments. outcome is

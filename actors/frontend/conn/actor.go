@@ -6,13 +6,16 @@ import (
 	"net"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/rs/zerolog"
 
+	"github.com/chronik-go/chronik/actors/coordinator/coordinatorkit"
 	"github.com/chronik-go/chronik/actors/frontend/requestfault"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/login"
+	"github.com/chronik-go/chronik/actors/metadata/interbroker"
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/actors/request/fetch"
 	"github.com/chronik-go/chronik/actors/request/produce"
@@ -36,6 +39,9 @@ type Shared struct {
 	largeSpare   *kit.Budget
 	preAuth      *kit.Budget // for large requests before authentication
 	preAuthSpare *kit.Budget // reserve for one more of those
+
+	connections atomic.Uint64 // counts those of all listeners
+	committers  committers
 }
 
 // largePart is the divisor of Shared.Budget that gives the additional budget for large requests and
@@ -94,6 +100,11 @@ type Actor struct {
 	closeReason  string          // the reason to count after a graceful close
 	askingSince  time.Time       // see redirects
 	injection    injection
+	awaited      awaitedOffsets
+
+	// The following fields serve connection_order.go.
+	order        coordinatorkit.Connection
+	oldHandshake bool // The client has sent version 0 of ApiVersions.
 
 	// The following fields serve recovery.go.
 	holdings        holdings.Set
@@ -128,9 +139,11 @@ const maxBatch = 128
 
 // Spec returns the kit.Spec of the actor of an accepted socket, which belongs to it from then on.
 func Spec(shared *Shared, socket net.Conn, config *ListenerConfig, log *zerolog.Logger) kit.Spec {
+	number := shared.connections.Add(1) // here, because the actors start in any order
 	return kit.Spec{
 		New: func() kit.Actor {
 			a := newActor(shared, socket, config)
+			a.order.Number = number
 			return meteredActor{a, a.throttle}
 		},
 		Mailbox: kit.Batched(maxBatch),
@@ -264,6 +277,10 @@ func (a *Actor) on(c *kit.Context, message any) {
 		a.onDelayOver(m)
 	case share.SessionChanged:
 		a.onSessionChanged(m)
+	case checkOffsets:
+		a.onCheckOffsets(c)
+	case interbroker.Answered:
+		a.onProducersDescribed(c, m)
 	case Drain:
 		a.stopInjecting()
 		a.drain(c, m.Within)
@@ -275,6 +292,7 @@ func (a *Actor) on(c *kit.Context, message any) {
 // onStarted starts the reader, which is the connection's only goroutine while it is idle.
 func (a *Actor) onStarted(c *kit.Context) {
 	c.OnReplace(a.onReplaced)
+	a.order.Opened = c.Now()
 	a.registerStats(c)
 	r := &reader{
 		socket: a.socket, to: c.Self(), credits: a.credits, stop: a.stop,

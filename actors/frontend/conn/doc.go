@@ -14,9 +14,11 @@
 //	blocks    never
 //	receives  authenticated, received, authFailed, authAbandoned, readEnded, flushed, produce.Verified,
 //	          produce.Done, fetch.Waits, fetch.Done, request.Done, Drain, closeDeadline, CheckCredential, kill,
-//	          messageLost, request.Check, request.Unknown, request.Abandon, delayOver, share.SessionChanged
+//	          messageLost, request.Check, request.Unknown, request.Abandon, delayOver, share.SessionChanged,
+//	          checkOffsets, interbroker.Answered
 //	sends     group.Propose to partitions, fetch.Read, Hurry and Finish to its fetch actor, share.Request to
-//	          the one for share groups, fetch.Reauthenticated to both, request.Inquiry to all children
+//	          the one for share groups, fetch.Reauthenticated to both, request.Inquiry to all children,
+//	          interbroker.Ask (awaited_offsets.go)
 //
 // # The request path
 //

@@ -228,7 +228,7 @@ func (a *Actor) close(c *kit.Context, reason string, err error) {
 func (a *Actor) release() {
 	a.end()
 	_ = a.socket.Close() // nothing can be done about an error
-	for _, timer := range []kit.Timer{a.timer, a.refusal, a.expiry, a.checks} {
+	for _, timer := range []kit.Timer{a.timer, a.refusal, a.expiry, a.checks, a.awaited.timer} {
 		if timer != nil {
 			timer.Stop()
 		}

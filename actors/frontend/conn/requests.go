@@ -122,7 +122,8 @@ func unsupportedVersions() kmsg.Response {
 
 // handle answers everything but produce and fetch.
 func (a *Actor) handle(c *kit.Context, p pending) {
-	response, task := api.Handle(a.shared.Env, a.client, p.request)
+	client := request.WithConnection(a.client, a.orderFor(p.request.Body))
+	response, task := api.Handle(a.shared.Env, client, p.request)
 	a.noteSoftware(p.request.Body, response)
 	number := a.open(p, false)
 	if a.withholdsToken(c, p.request) {
@@ -139,6 +140,10 @@ func (a *Actor) handle(c *kit.Context, p pending) {
 		a.abort(c, endedStalled, errRetry)
 		return
 	}
+	if a.isDelayedCommit(p.request.Body) {
+		a.abort(c, endedByRequest, errStaleConnection)
+		return
+	}
 	spec := call.Spec(task, c.Self(), number, c.Log())
 	child := a.spawn(c, "call", p.request.CorrelationID, spec)
 	a.slots.get(number).child = child
@@ -150,7 +155,10 @@ func (a *Actor) handle(c *kit.Context, p pending) {
 // noteSoftware keeps the name and version that a client reports (KIP-511), unless they were refused.
 func (a *Actor) noteSoftware(body kmsg.Request, response kmsg.Response) {
 	asked, ok := body.(*kmsg.ApiVersionsRequest)
-	if !ok || asked.Version < 3 {
+	if !ok {
+		return
+	}
+	if a.oldHandshake = asked.Version == 0; asked.Version < 3 {
 		return
 	}
 	if answer, ok := response.(*kmsg.ApiVersionsResponse); !ok || answer.ErrorCode != int16(protocol.None) {
@@ -206,9 +214,12 @@ func returnsRecords(key kmsg.Key) bool { return key == kmsg.Fetch || key == kmsg
 func (a *Actor) onCalled(c *kit.Context, m request.Done) {
 	switch p := a.slots.get(m.Slot); {
 	case p == nil, a.withholdsToken(c, p.request):
-	case api.LooksFinal(m.Body):
+	case api.IsStaleConnection(m.Body):
+		a.abort(c, endedByRequest, errStaleConnection)
+	case api.Disconnects(a.client, m.Body):
 		a.abort(c, endedByRequest, errRetry)
 	default:
+		a.awaitOffsets(c, p.request.Body, m.Body)
 		a.answer(m.Slot, m.Body)
 	}
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/actors/coordinator/transactions/coordinator"
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/protocol"
 )
@@ -21,6 +22,37 @@ func Declines(env *request.Env, body kmsg.Request) bool {
 	case *kmsg.DescribeLogDirsRequest, *kmsg.AlterReplicaLogDirsRequest, *kmsg.DescribeQuorumRequest,
 		*kmsg.ElectLeadersRequest:
 		return request.IsStalled(env)
+	}
+	return false
+}
+
+// Disconnects reports whether a client has to lose its connection in place of a response that it would not
+// retry.
+func Disconnects(client request.Client, response kmsg.Response) bool {
+	r, is := response.(*kmsg.OffsetFetchResponse)
+	if !is {
+		return LooksFinal(response)
+	}
+	code := protocol.Code(r.ErrorCode)
+	if len(r.Groups) == 1 {
+		code = protocol.Code(r.Groups[0].ErrorCode)
+	}
+	lacksCoordinator := code == protocol.NotCoordinator || code == protocol.CoordinatorNotAvailable
+	return lacksCoordinator && request.UsesLibrdkafka(client)
+}
+
+// IsStaleConnection reports whether a response has the code coordinator.StaleConnection.
+func IsStaleConnection(response kmsg.Response) bool {
+	const stale = int16(coordinator.StaleConnection)
+	switch r := response.(type) {
+	case *kmsg.EndTxnResponse:
+		return r.ErrorCode == stale
+	case *kmsg.AddOffsetsToTxnResponse:
+		return r.ErrorCode == stale
+	case *kmsg.AddPartitionsToTxnResponse:
+		return slices.ContainsFunc(r.Topics, func(t kmsg.AddPartitionsToTxnResponseTopic) bool {
+			return len(t.Partitions) > 0 && t.Partitions[0].ErrorCode == stale
+		})
 	}
 	return false
 }

@@ -75,9 +75,15 @@ func (a *Actor) onReply(c *kit.Context, reply any) {
 	if a.done {
 		return
 	}
-	a.questions.replies.Received()
+	if _, isTimer := reply.(Elapsed); !isTimer {
+		a.questions.replies.Received()
+	}
 	a.questions.open--
 	a.task.Answer(&a.questions, reply)
+	if delay := a.questions.delay; delay > 0 {
+		a.questions.delay = 0
+		c.After(delay, Elapsed{})
+	}
 	if a.questions.open == 0 {
 		a.finish(c)
 	}

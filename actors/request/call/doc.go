@@ -10,7 +10,7 @@
 //	mailbox   one by one
 //	blocks    on disk, if the task documents that
 //	receives  the replies to the queries of its task, expired, request.Check, request.Barrier,
-//	          request.Inquiry, request.Abandon
+//	          request.Inquiry, request.Abandon, Elapsed
 //	sends     the queries of its task; request.Done to the connection, exactly once
 //
 // The logic of the request is in its Task, a plain value that sends the queries and builds the response from

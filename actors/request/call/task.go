@@ -53,6 +53,7 @@ type Questions struct {
 	last    uint64
 	open    int
 	replies *request.Replies
+	delay   time.Duration // of a call of After, until the actor starts the timer
 }
 
 // Ask sends the message that build returns to the actor to. build gets the reply address and the token that
@@ -69,6 +70,15 @@ func (q *Questions) Ask(to kit.Address, build func(replyTo kit.Address, token ui
 func (q *Questions) Expect() kit.Address {
 	q.open++
 	return q.replyAddress()
+}
+
+// Elapsed is the reply to After.
+type Elapsed struct{}
+
+// After makes the task receive Elapsed after a positive delay. Task.Answer may call it once per reply.
+func (q *Questions) After(delay time.Duration) {
+	q.open++
+	q.delay = delay
 }
 
 func (q *Questions) replyAddress() kit.Address {

@@ -89,6 +89,8 @@ var banned = map[string]string{
 // allowed lists the files that do what is banned, with the reason. Files that do not need it any more are
 // reported too.
 var allowed = map[string]string{
+	"actors/frontend/conn/connection_order.go": "has a table that all connections share, each for a moment",
+
 	"actors/frontend/conn/memory.go":        "runs on the reader's goroutine, which may wait for memory",
 	"actors/frontend/conn/throttle.go":      "holds the reader's goroutine, which may wait",
 	"actors/frontend/conn/tls_transport.go": "runs below TLS, whose reader and writer share it for a moment",

@@ -134,7 +134,7 @@ func (a *Actor) onAsk(c *kit.Context, m Ask) {
 	case Release:
 		a.onRelease(c, a.last, body)
 	default:
-		a.core.ask(c.Now(), a.last, m.ID, m.Body)
+		a.core.ask(c.Now(), request{a.last, m.ID, m.Body, m.From})
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/chronik-go/chronik/actors/coordinator/coordinatorkit"
 	"github.com/chronik-go/chronik/actors/coordinator/transactions/transaction"
 	"github.com/chronik-go/chronik/protocol"
 )
@@ -29,6 +30,7 @@ type request struct {
 	ticket ticket
 	id     string
 	body   any
+	from   coordinatorkit.Connection
 }
 
 // abort is the body of the internal request that aborts a timed-out transaction.
@@ -72,6 +74,8 @@ type core struct {
 	last         uint64              // last token of a write or a producer id request
 	parked       parked              // requests that wait for the end of a transaction
 	delayed      delayedResponses    // EndTxn responses that wait for their markers
+	fences       map[string]connectionFence
+	loaded       time.Time // when the log had been read
 
 	answers     []answer
 	unconfirmed []answer // responses from memory that await a leadership check
@@ -93,7 +97,7 @@ func newCore(settings *Settings) *core {
 	return &core{
 		settings: settings, transactions: map[string]*transaction.Transaction{},
 		writing: map[uint64]writing{}, awaitingID: map[uint64]request{}, unfinished: map[string]struct{}{},
-		parked: newParked(),
+		parked: newParked(), fences: map[string]connectionFence{},
 	}
 }
 
@@ -114,15 +118,15 @@ func (c *core) load(id string, r *transaction.Record) {
 
 // resume sends the markers of the transactions that were loaded in PrepareCommit or PrepareAbort.
 func (c *core) resume(now time.Time) {
+	c.loaded = now
 	for _, id := range slices.Sorted(maps.Keys(c.transactions)) {
 		c.emitMarkers(now, id)
 	}
 }
 
 // ask handles a request of a client or a broker.
-func (c *core) ask(now time.Time, t ticket, id string, body any) {
-	r := request{t, id, body}
-	if known := c.transactions[id]; known != nil && known.Ending() && waits(body) && c.parked.add(now, r) {
+func (c *core) ask(now time.Time, r request) {
+	if known := c.transactions[r.id]; known != nil && known.Ending() && waits(r.body) && c.parked.add(now, r) {
 		return
 	}
 	c.handle(now, r, transaction.NoProducerID)
@@ -138,6 +142,10 @@ func (c *core) handle(now time.Time, r request, fresh int64) {
 	}
 	if t == nil {
 		c.respondFromMemory(r, missing(r.body), nil)
+		return
+	}
+	if code := c.admit(r, t.Record()); code != protocol.None {
+		c.answer(r.ticket, code, nil)
 		return
 	}
 	switch body := r.body.(type) {
@@ -238,6 +246,7 @@ func (c *core) written(now time.Time, token uint64, code protocol.Code) {
 	before := t.Record().State.Open()
 	if gone := t.Written(code == protocol.None); gone {
 		delete(c.transactions, w.id)
+		delete(c.fences, w.id)
 	}
 	c.count(w, before, code)
 	switch {

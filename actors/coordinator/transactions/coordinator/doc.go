@@ -54,6 +54,11 @@
 // leader. A response from memory has no such proof and may be stale. Where that matters, for errors and for a
 // retried EndTxn, a quorum first confirms the leadership. See leadership_check.go.
 //
+// # Delayed requests
+//
+// Below transaction version 2, a request over a connection that its producer has left must not change a later
+// transaction. See connection_fence.go.
+//
 // # Transaction markers
 //
 // When the PrepareCommit or PrepareAbort record is committed, the coordinator sends WriteTxnMarkers to the

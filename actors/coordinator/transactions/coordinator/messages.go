@@ -20,6 +20,7 @@ import (
 type Ask struct {
 	ID      string
 	Body    any
+	From    coordinatorkit.Connection
 	ReplyTo kit.Address
 	Token   uint64
 }

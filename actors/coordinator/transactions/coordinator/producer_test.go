@@ -81,7 +81,7 @@ func (p *producer) ask(w *world, body any) {
 	w.ticket++
 	w.tickets[w.ticket] = p
 	p.waits = true
-	w.core.ask(w.now, w.ticket, p.id, body)
+	w.core.ask(w.now, request{ticket: w.ticket, id: p.id, body: body})
 	w.settle()
 }
 

@@ -35,6 +35,9 @@ func OffsetFetch(env *request.Env, client request.Client, r *protocol.Request) c
 		one.Reject(env.Refusal(client, acl.Describe, acl.Group(one.Key)))
 		task.Items = append(task.Items, one)
 	}
+	if len(task.Items) == 1 && request.UsesLibrdkafka(client) {
+		return &offsetFetchRelay{task, env, f.fetches[0], env.Now().Add(relayTime)}
+	}
 	return task
 }
 

@@ -38,7 +38,7 @@ func AddPartitionsToTxn(env *request.Env, client request.Client, r *protocol.Req
 	} else if added.code = env.Refusal(client, acl.ClusterAction, acl.Cluster); added.code == protocol.None {
 		added.transactions = body.Transactions
 	}
-	task := newTransactionsTask(env)
+	task := newTransactionsTask(env, client)
 	task.Respond = added.response
 	current := env.Image()
 	for i := range added.transactions {

@@ -18,7 +18,7 @@ import (
 // partitions without a marker are listed.
 func DescribeTransactions(env *request.Env, client request.Client, r *protocol.Request) call.Task {
 	body := r.Body.(*kmsg.DescribeTransactionsRequest)
-	task := newTransactionsTask(env)
+	task := newTransactionsTask(env, client)
 	for _, id := range body.TransactionalIDs {
 		one := common.CoordinatorCall{Key: id, Body: coordinator.Describe{}}
 		if id == "" {

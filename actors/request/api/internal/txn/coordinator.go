@@ -15,7 +15,8 @@ import (
 
 // newTransactionsTask returns a task that sends its calls to transaction coordinators. The caller sets Items
 // and Respond.
-func newTransactionsTask(env *request.Env) *common.CoordinatorTask {
+func newTransactionsTask(env *request.Env, client request.Client) *common.CoordinatorTask {
+	from := request.ConnectionOf(client)
 	return &common.CoordinatorTask{
 		Timeout: env.Settings.RequestTimeout,
 		Tell: func(one *common.CoordinatorCall, replyTo kit.Address, token uint64) {
@@ -23,7 +24,9 @@ func newTransactionsTask(env *request.Env) *common.CoordinatorTask {
 				replyTo.Tell(coordinatorkit.Answered{Token: token, Code: protocol.NotCoordinator})
 				return
 			}
-			env.Transactions.Tell(coordinator.Ask{ID: one.Key, Body: one.Body, ReplyTo: replyTo, Token: token})
+			env.Transactions.Tell(coordinator.Ask{
+				ID: one.Key, Body: one.Body, From: from, ReplyTo: replyTo, Token: token,
+			})
 		},
 	}
 }
@@ -33,7 +36,7 @@ func newTransactionsTask(env *request.Env) *common.CoordinatorTask {
 func newProducerTask(env *request.Env, client request.Client, id string, body any,
 	respond func(one common.CoordinatorCall) kmsg.Response,
 ) *common.CoordinatorTask {
-	task := newTransactionsTask(env).ForKey(id, body, protocol.InvalidRequest, respond)
+	task := newTransactionsTask(env, client).ForKey(id, body, protocol.InvalidRequest, respond)
 	task.Items[0].Reject(env.Refusal(client, acl.Write, acl.TransactionalID(id)))
 	return task
 }

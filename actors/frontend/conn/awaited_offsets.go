@@ -1,0 +1,112 @@
+package conn
+
+import (
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/actors/coordinator/coordinatorkit"
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/interbroker"
+	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/actors/request"
+)
+
+// After AddOffsetsToTxn, librdkafka looks for the group's coordinator to send TxnOffsetCommit. That search
+// has no timer, and stops in two cases:
+//
+//   - FindCoordinator fails three times, which takes less time than an election.
+//   - The coordinator in its cache is a broker that Metadata no longer lists.
+//
+// It goes on when any connection of the client opens or closes. So the connection that has served
+// AddOffsetsToTxn closes if the group has a coordinator, and yet the offsets do not arrive there. Delaying
+// FindCoordinator instead would hold up the records on its connection, and miss the second case.
+const (
+	offsetsInterval = time.Second
+	// maxOffsetsMisses leaves time for the client's own retry, and for all nodes to learn the coordinator.
+	maxOffsetsMisses = 2
+	// offsetsClockSkew is how far the clock of the coordinator may lag. More costs a needless reconnection.
+	offsetsClockSkew = 250 * time.Millisecond
+)
+
+// awaitedOffsets are the offsets that the client has announced.
+type awaitedOffsets struct {
+	announcement *kmsg.AddOffsetsToTxnRequest // nil if none are awaited
+	since        time.Time
+	token        uint64 // counts the announcements
+	misses       int
+	timer        kit.Timer // runs until it finds nothing awaited, so that transactions share it
+}
+
+// checkOffsets is the message of that timer.
+type checkOffsets struct{}
+
+// awaitOffsets begins or ends the wait according to a response.
+func (a *Actor) awaitOffsets(c *kit.Context, body kmsg.Request, response kmsg.Response) {
+	w := &a.awaited
+	switch r := response.(type) {
+	case *kmsg.EndTxnResponse, *kmsg.InitProducerIDResponse:
+		w.announcement = nil
+	case *kmsg.AddOffsetsToTxnResponse:
+		if r.ErrorCode != 0 || !request.UsesLibrdkafka(a.client) {
+			return
+		}
+		w.announcement, w.since, w.misses = body.(*kmsg.AddOffsetsToTxnRequest), c.Now(), 0
+		w.token++
+		if w.timer == nil {
+			w.timer = c.Every(offsetsInterval, checkOffsets{})
+		}
+	}
+}
+
+// onCheckOffsets asks the group's partition of __consumer_offsets for its producers.
+func (a *Actor) onCheckOffsets(c *kit.Context) {
+	w, env := &a.awaited, a.shared.Env
+	if w.announcement == nil && w.timer != nil {
+		w.timer.Stop()
+		w.timer = nil
+	}
+	if w.announcement == nil || c.Now().Sub(w.since) < offsetsInterval {
+		return
+	}
+	topic := env.Image().Topic(image.OffsetsTopic)
+	node := env.Coordinator(image.OffsetsTopic, w.announcement.Group)
+	if topic == nil || node == partition.NoLeader {
+		w.misses = 0
+		return
+	}
+	index := coordinatorkit.PartitionOf(w.announcement.Group, int32(len(topic.Partitions)))
+	describe := &kmsg.DescribeProducersRequest{
+		Topics: []kmsg.DescribeProducersRequestTopic{{Topic: topic.Name, Partitions: []int32{index}}},
+	}
+	env.Brokers.Tell(interbroker.Ask{
+		Node: node, Request: describe, Timeout: offsetsInterval, ReplyTo: c.Self(), Token: w.token,
+	})
+}
+
+// onProducersDescribed ends the wait if the offsets have arrived, and the connection if they are overdue.
+func (a *Actor) onProducersDescribed(c *kit.Context, m interbroker.Answered) {
+	w := &a.awaited
+	if w.announcement == nil || m.Token != w.token {
+		return
+	}
+	r, is := m.Response.(*kmsg.DescribeProducersResponse)
+	if !is || len(r.Topics) != 1 || len(r.Topics[0].Partitions) != 1 ||
+		r.Topics[0].Partitions[0].ErrorCode != 0 {
+		w.misses = 0
+		return
+	}
+	earliest := w.since.Add(-offsetsClockSkew).UnixMilli()
+	for _, p := range r.Topics[0].Partitions[0].ActiveProducers {
+		hasWritten := p.CurrentTxnStartOffset >= 0 && p.LastTimestamp >= earliest
+		if p.ProducerID == w.announcement.ProducerID && hasWritten {
+			w.announcement = nil
+			return
+		}
+	}
+	if w.misses++; w.misses >= maxOffsetsMisses {
+		w.announcement = nil
+		a.drain(c, lingerTime)
+	}
+}
