@@ -8,8 +8,9 @@ import (
 )
 
 // gcPacer adjusts the GC percentage. In the steady state it is at most the configured percentage of the live
-// heap, ballast included. Records add nothing to the work of a collection, so the garbage is also limited to
-// that percentage of the ballast or of scanWeight times the heap that holds pointers, whichever is more.
+// heap, ballast included. Records add nothing to the work of a collection, so unless the operator has set the
+// percentage, the garbage is also limited to that percentage of the ballast or of scanWeight times the heap
+// that holds pointers, whichever is more.
 //
 // While the live heap grows slowly, as when topics and clients are added over time, the percentage is lower:
 // garbage from that phase lies between long-lived objects, and the fragmented pages are never returned to the
@@ -23,6 +24,7 @@ import (
 //	steady   the percentage       the live heap exceeds its peak by an eighth → growing
 type gcPacer struct {
 	percent int   // as configured
+	isSet   bool  // percent is not merely the default
 	ballast int64 // bytes that count as living and are not
 	current int   // as last set
 	growing bool
@@ -45,9 +47,9 @@ const (
 )
 
 // startGCPacer begins to follow the collector. It lasts as long as the process.
-func startGCPacer(percent int, ballast int64) {
+func startGCPacer(percent int, isSet bool, ballast int64) {
 	p := &gcPacer{
-		percent: percent, ballast: ballast,
+		percent: percent, isSet: isSet, ballast: ballast,
 		live: []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/heap:bytes"}},
 		set:  func(percent int) { debug.SetGCPercent(percent) },
 	}
@@ -74,7 +76,10 @@ func (p *gcPacer) collected(live, scannable int64, now time.Time) {
 	}
 	p.growing = p.since < steadyAfter && (first || now.Sub(p.last) > burstInterval)
 	p.last = now
-	base := min(max(p.ballast, scanWeight*scannable), live+p.ballast)
+	base := live + p.ballast
+	if !p.isSet {
+		base = min(base, max(p.ballast, scanWeight*scannable))
+	}
 	garbage := max(base, 1) * int64(p.percent) // in hundredths of a byte
 	if p.growing {
 		garbage = min(garbage, 100*max(live*growingPercent/100, minGarbageBytes))

@@ -62,3 +62,13 @@ func TestPaceNeverExceedsTheConfiguration(t *testing.T) {
 		t.Errorf("without ballast: got %d %%, want 5", set)
 	}
 }
+
+func TestAPercentageThatIsSetAlsoCountsRecords(t *testing.T) {
+	const mib = 1 << 20
+	set := -1
+	p := &gcPacer{percent: 100, isSet: true, ballast: 64 * mib, set: func(percent int) { set = percent }}
+	p.collected(0, 0, time.Unix(1, 0))
+	if p.collected(96*mib, 4*mib, time.Unix(2, 0)); set != 100 {
+		t.Errorf("got %d %%, want 100", set)
+	}
+}

@@ -50,8 +50,8 @@ var ballast []byte
 
 // boundMemory sets the collector's soft limit and pace and returns the limit, 0 for none. GOMEMLIMIT and GOGC
 // take precedence: whoever sets them knows more than the defaults.
-func boundMemory(m config.Memory, environ []string) config.Size {
-	limit := limitMemory(m, environ)
+func boundMemory(c *config.Config, environ []string) config.Size {
+	limit := limitMemory(c.Memory, environ)
 	if isSet(environ, "GOGC") {
 		return limit
 	}
@@ -63,7 +63,7 @@ func boundMemory(m config.Memory, environ []string) config.Size {
 	// The runtime clears the whole ballast, and so makes it resident, if its first page was in use before. If
 	// the advice is refused, the pages only stay resident.
 	_ = unix.Madvise(ballast[:len(ballast)&^(os.Getpagesize()-1)], unix.MADV_DONTNEED)
-	startGCPacer(int(m.GCPercent), int64(size))
+	startGCPacer(int(c.Memory.GCPercent), c.Names("memory.gc_percent"), int64(size))
 	return limit
 }
 

@@ -74,7 +74,7 @@ func start(p process, line *commandLine) int {
 	}
 	nodeLog := newLogger(p.stderr, p.recent, settings.LogLevel)
 	log := nodeLog.Output(timeoutWriter{logWriter(p.stderr, p.recent)})
-	bound := boundMemory(settings.Memory, p.environ)
+	bound := boundMemory(&settings, p.environ)
 	begun := time.Now()
 	log.Info().Str("version", admin.ReadBuild().Version).Int32("node", settings.NodeID).
 		Str("data", settings.DataDir).Stringer("memory_limit", bound).Msg("chronik is starting")
