@@ -173,6 +173,7 @@ func (r *resources) partitionsSpec() kit.Spec {
 		EraseAfter:      r.eraseAfter(),
 		FindKeptFolders: r.keptFolderFinder(),
 		Cleaner: &cleaner.Options{
+			EraseAfterIsDefault: settings.Storage.EraseAfter == 0 || !settings.Names("storage.erase_after"),
 			Pace: func() cleaner.Pace {
 				pace := paceOf(configs())
 				pace.KeyBytes = min(pace.KeyBytes, cache)

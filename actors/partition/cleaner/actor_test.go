@@ -42,6 +42,9 @@ type world struct {
 	failures map[string]error   // by shard
 	onStep   func(shard string) // is called whenever a compactor asks its disk for the free space
 	open     bool               // logs begin with a transaction that does not end
+
+	eraseAfter          time.Duration
+	eraseAfterIsDefault bool
 }
 
 const rate = 1 << 20
@@ -67,6 +70,7 @@ func (w *world) start(system *kit.System) {
 	}})
 	w.cleaner = system.Spawn("cleaner", Spec(Options{
 		Table: w.table, Log: zerolog.Nop(), Backlogs: &w.backlogs, Metrics: w.metrics,
+		EraseAfter: w.eraseAfter, EraseAfterIsDefault: w.eraseAfterIsDefault,
 		Pace: func() Pace { return *w.pace.Load() },
 		ShardOf: func(replica *partition.Replica) Shard {
 			id := "disk1"
@@ -310,5 +314,25 @@ func TestADeletedLogDoesNoHarm(t *testing.T) {
 	}
 	if _, err := w.fs.Stat("/data/gone-0"); !vfs.IsNotExist(err) {
 		t.Errorf("got %v, want a directory that is gone", err)
+	}
+}
+
+func TestOnlyADeadlineThatIsSetOverridesARaisedDirtyRatio(t *testing.T) {
+	for _, test := range []struct {
+		ratio               float64
+		isDefault, compacts bool
+	}{{0.5, true, true}, {0.9, true, false}, {1, true, false}, {1, false, true}} {
+		system, clock := kittest.NewInline(t)
+		w := &world{T: t, clock: clock, eraseAfter: 10 * time.Minute, eraseAfterIsDefault: test.isDefault}
+		w.start(system)
+		replica, machine := w.fill("idle", 1, true, 20) // All records are in the active segment.
+		w.wanted = func() { w.checkpoint(machine) }
+		config := *replica.Config()
+		config.Log.MinCleanableRatio = test.ratio
+		replica.Reconfigure(&config)
+		size := replica.View().Size()
+		if clock.Advance(time.Hour); (replica.View().Size() < size) != test.compacts {
+			t.Errorf("%+v: %d of %d bytes are left", test, replica.View().Size(), size)
+		}
 	}
 }

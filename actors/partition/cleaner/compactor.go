@@ -82,7 +82,7 @@ func (a *compactor) onStep(c *kit.Context, m step) {
 	case t.shard.hasFailed():
 		a.finish(c, t, partitionlog.ErrClosed)
 	case t.log == nil:
-		c.Guard(func() { t.found = scan(t, now, a.options.EraseAfter) })
+		c.Guard(func() { t.found = scan(t, now, a.options.deadlineOf) })
 		a.finish(c, t, nil)
 	case a.wait > 0 && a.pacer == t.pacer.Load():
 		a.sleep(c)

@@ -21,6 +21,20 @@ type Options struct {
 	Log      zerolog.Logger
 	// EraseAfter bounds the time until a record is compacted, whatever the dirty ratio is. Zero is no bound.
 	EraseAfter time.Duration
+	// EraseAfterIsDefault says that nobody has asked for that bound. It then spares the logs whose dirty ratio
+	// has been raised, since their owners have asked for fewer compactions.
+	EraseAfterIsDefault bool
+}
+
+// defaultDirtyRatio is the default of min.cleanable.dirty.ratio.
+const defaultDirtyRatio = 0.5
+
+// deadlineOf returns the bound on the time until a record of a replica is compacted, or zero.
+func (o *Options) deadlineOf(replica *partition.Replica) time.Duration {
+	if o.EraseAfterIsDefault && replica.Config().Log.MinCleanableRatio > defaultDirtyRatio {
+		return 0
+	}
+	return o.EraseAfter
 }
 
 // Shard is what the cleaner needs of a storage shard.

@@ -30,14 +30,14 @@ type candidate struct {
 
 // scan lets the deadlines of the logs of a task advance, and finds those that are due. It may wait for their
 // disk.
-func scan(t *task, now time.Time, eraseAfter time.Duration) (found findings) {
+func scan(t *task, now time.Time, deadlineOf func(*partition.Replica) time.Duration) (found findings) {
 	found.scarce = t.shard.Scarce()
 	for _, s := range t.logs {
 		if !follow(s.replica) {
 			continue
 		}
 		log, resting := s.replica.Log(), s.resting || found.scarce // A new segment needs space too.
-		if !resting && log.AgeDirty(now.UnixMilli(), eraseAfter.Milliseconds()) != nil {
+		if !resting && log.AgeDirty(now.UnixMilli(), deadlineOf(s.replica).Milliseconds()) != nil {
 			continue // Its owner or the list of damage reports that.
 		}
 		stats := log.DirtyStats(now.UnixMilli())
