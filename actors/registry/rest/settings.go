@@ -36,12 +36,15 @@ type modeBody struct {
 	Mode catalog.Mode `json:"mode,omitempty"`
 }
 
+// inherits reports whether a GET includes the settings that the subject inherits.
+func (q *request) inherits() bool { return catalog.IsScope(q.subject) || q.flag("defaultToGlobal") }
+
 func (q *request) getConfig() (any, error) {
 	c, err := q.sync()
 	if err != nil {
 		return nil, err
 	}
-	if catalog.IsScope(q.subject) || q.flag("defaultToGlobal") {
+	if q.inherits() {
 		return c.EffectiveConfig(q.subject, q.Compatibility()), nil
 	}
 	if config, found := q.ownConfig(c); found {
@@ -69,7 +72,11 @@ func (q *request) setConfig() (any, error) {
 		cleared = append(cleared, "compatibilityLevel")
 	}
 	if policy := config.CompatibilityPolicy; policy != nil && !strings.EqualFold(*policy, "STRICT") {
-		return nil, unsupported("A compatibilityPolicy other than STRICT")
+		if body.CompatibilityPolicy = nil; body == (configUpdate{}) {
+			return nil, unsupported("A compatibilityPolicy other than STRICT")
+		}
+		// The other fields apply, and the response names the policy that holds.
+		body.CompatibilityPolicy, config.CompatibilityPolicy = new("STRICT"), nil
 	}
 	// A body without any known field is refused, because it is most likely a misspelling.
 	isEmpty := body == configUpdate{} && len(cleared) == 0
@@ -99,7 +106,7 @@ func (q *request) getMode() (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if mode := c.EffectiveMode(q.subject); q.flag("defaultToGlobal") || mode == catalog.ReadOnlyOverride {
+	if mode := c.EffectiveMode(q.subject); q.inherits() || mode == catalog.ReadOnlyOverride {
 		return modeBody{mode}, nil
 	}
 	if mode, found := c.Mode(q.subject); found {
