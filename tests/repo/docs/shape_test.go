@@ -87,3 +87,20 @@ func TestPagesThatTheCodeNamesExist(t *testing.T) {
 		}
 	}
 }
+
+// Alert rules and configuration files stay installed after an upgrade, and link to the newest manual.
+func TestLinksInReleasedFilesLeadSomewhere(t *testing.T) {
+	commits := regexp.MustCompile(`[0-9a-f]{40}`).FindAllString(read(t, "tests/compat/released/releases.txt"), -1)
+	search := exec.CommandContext(t.Context(), "git", "grep", "-hoIE", `blob/main/docs/[a-z/-]+\.md(#[a-z0-9_-]+)?`)
+	search.Dir, search.Args = root, append(append(search.Args, commits...), "--", "packaging")
+	listed, err := search.Output()
+	if err != nil {
+		t.Skipf("this checkout lacks the history: %v", err)
+	}
+	for address := range strings.FieldsSeq(string(listed)) {
+		page, anchor, _ := strings.Cut(strings.TrimPrefix(address, "blob/main/"), "#")
+		if text := read(t, page); anchor != "" && !anchors(text)[anchor] {
+			t.Errorf("a release links to %s#%s, but there is no such heading", page, anchor)
+		}
+	}
+}
