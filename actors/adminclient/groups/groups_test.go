@@ -96,7 +96,7 @@ func FuzzSeek(f *testing.F) {
 func TestUnknownLagIsNotNone(t *testing.T) {
 	one := Group{Positions: []*Position{{Lag: new(int64(0))}, {Partition: 1}}}
 	one.sum()
-	if got, want := one.sentence(), "lag unknown"; !strings.HasSuffix(got, want) || one.Lag != nil {
+	if got, want := one.sentence(piped), "lag unknown"; !strings.HasSuffix(got, want) || one.Lag != nil {
 		t.Errorf("got %q, want %q at its end", got, want)
 	}
 }

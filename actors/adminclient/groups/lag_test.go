@@ -21,20 +21,20 @@ func TestOneRuleGivesTheLag(t *testing.T) {
 		Group
 		want string
 	}{
-		"one commit":             {Group{Positions: at(100, nil)}, "90 offsets behind"},
-		"commit below the start": {Group{Positions: at(3, nil)}, "180 offsets behind"},
-		"commit beyond the end":  {Group{Positions: at(500, nil)}, "90 offsets behind"},
-		"subscription":           {Group{subscribed: []string{"orders", "future"}}, "180 offsets behind"},
-		"share group":            {Group{Positions: at(50, new(int64(5)))}, "95 offsets behind"},
-		"share below the start":  {Group{Positions: at(0, new(int64(100)))}, "180 offsets behind"},
+		"one commit":             {Group{Positions: at(100, nil)}, "90 records behind"},
+		"commit below the start": {Group{Positions: at(3, nil)}, "180 records behind"},
+		"commit beyond the end":  {Group{Positions: at(500, nil)}, "90 records behind"},
+		"subscription":           {Group{subscribed: []string{"orders", "future"}}, "180 records behind"},
+		"share group":            {Group{Positions: at(50, new(int64(5)))}, "95 records behind"},
+		"share below the start":  {Group{Positions: at(0, new(int64(100)))}, "180 records behind"},
 		"unknown commits":        {Group{subscribed: []string{"orders"}, offsetsErr: errNoAnswer}, "lag unknown"},
-		"unknown members":        {Group{Positions: at(100, nil), membersErr: errNoAnswer}, "at least 90 offsets behind"},
-		"hidden topic":           {Group{subscribed: []string{"orders", "hidden"}}, "at least 180 offsets behind"},
-		"no leader":              {Group{subscribed: []string{"orders", "offline"}}, "at least 180 offsets behind, 1 partition unknown"},
+		"unknown members":        {Group{Positions: at(100, nil), membersErr: errNoAnswer}, "at least 90 records behind"},
+		"hidden topic":           {Group{subscribed: []string{"orders", "hidden"}}, "at least 180 records behind"},
+		"no leader":              {Group{subscribed: []string{"orders", "offline"}}, "at least 180 records behind, 1 partition unknown"},
 	} {
 		test.measure(logs)
 		test.sum()
-		if _, got, _ := strings.Cut(test.sentence(), "members, "); got != test.want {
+		if _, got, _ := strings.Cut(test.sentence(piped), "members, "); got != test.want {
 			t.Errorf("%s: got %q, want %q", name, got, test.want)
 		}
 	}

@@ -116,7 +116,7 @@ func printList(s *ops.Session, groups []*Group) error {
 	}
 	table := s.Table("GROUP", "TYPE", "STATE", "MEMBERS", "TOPICS", "LAG", "BEHIND", "STUCK")
 	for i, one := range groups {
-		lag, behind := one.lag(), one.behind()
+		lag, behind := one.lag(s.Printer), one.behind()
 		if len(one.Positions) == 0 && !one.incomplete() {
 			lag, behind = show.Right(none), show.Right(none)
 		}
@@ -173,17 +173,17 @@ func count(known *int64) show.Cell {
 	return show.Right(show.Count(*known))
 }
 
-func (g *Group) lag() show.Cell {
+func (g *Group) lag(p *show.Printer) show.Cell {
 	if g.LagAtLeast {
 		return show.Right("> " + show.Count(*g.Lag))
 	}
-	return markedLag(g.Lag, g.NothingToRead)
+	return markedLag(p, g.Lag, g.NothingToRead)
 }
 
 // markedLag formats a lag, and says so if none of its offsets has a record to read.
-func markedLag(lag *int64, nothingToRead bool) show.Cell {
+func markedLag(p *show.Printer, lag *int64, nothingToRead bool) show.Cell {
 	if nothingToRead {
-		return show.Right(show.Count(*lag) + " (no records)")
+		return show.Right(show.Count(*lag) + p.Wording("", " (no records)"))
 	}
 	return count(lag)
 }

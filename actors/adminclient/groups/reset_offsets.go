@@ -154,9 +154,9 @@ func printMoves(s *ops.Session, moves []Move) error {
 		}
 		switch {
 		case one.Skipped > 0:
-			records = show.CountAtMost(one.Skipped) + " skipped"
+			records = s.CountAtMost(one.Skipped) + " skipped"
 		case one.Repeated > 0:
-			records = show.CountAtMost(one.Repeated) + " repeated"
+			records = s.CountAtMost(one.Repeated) + " repeated"
 		}
 		table.Row(one.Topic, one.Partition, now, one.Then, show.Right(records))
 	}

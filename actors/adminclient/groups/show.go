@@ -53,7 +53,7 @@ func (d *Show) Run(s *ops.Session) error {
 }
 
 func (g *Group) print(s *ops.Session) error {
-	if err := s.Line("%s: %s", s.Title(show.Text(g.Name)), g.sentence()); err != nil {
+	if err := s.Line("%s: %s", s.Title(show.Text(g.Name)), g.sentence(s.Printer)); err != nil {
 		return err
 	}
 	if err := g.printDiagnosis(s); err != nil {
@@ -86,7 +86,7 @@ func (g *Group) print(s *ops.Session) error {
 		if one.End != nil {
 			end = show.Right(fmt.Sprint(*one.End))
 		}
-		lag := markedLag(one.Lag, one.NothingToRead)
+		lag := markedLag(s.Printer, one.Lag, one.NothingToRead)
 		table.Row(one.Topic, one.Partition, position, end, lag, seconds(one.TimeLag), member)
 	}
 	return table.End()
@@ -109,12 +109,13 @@ func (g *Group) printDiagnosis(s *ops.Session) error {
 	if len(lines) == 0 {
 		return nil
 	}
-	return s.Line("%s", strings.Join(lines, "\n"))
+	return s.Remark(strings.Join(lines, "\n"))
 }
 
 // sentence says how the group is: "consumer group, Stable, 2 members, 1 200 offsets behind, the oldest from
 // 3m 2s ago".
-func (g *Group) sentence() string {
+func (g *Group) sentence(p *show.Printer) string {
+	unit := p.Wording("record", "offset")
 	kind := strings.TrimSpace(show.Text(g.Type) + " group")
 	parts := []string{kind, show.Text(g.State), show.Counted(len(g.Members), "member", "members")}
 	switch {
@@ -122,19 +123,22 @@ func (g *Group) sentence() string {
 		parts = append(parts, "lag unknown")
 	case g.Lag == nil:
 	case g.LagAtLeast:
-		parts = append(parts, "at least "+show.Counted(*g.Lag, "offset", "offsets")+" behind")
+		parts = append(parts, "at least "+show.Counted(*g.Lag, unit, unit+"s")+" behind")
 	case *g.Lag == 0:
 		parts = append(parts, "nothing left to read")
 	case g.NothingToRead:
 		parts = append(parts, "nothing left to read (the lag is only markers, and aborted or compacted records)")
 	default:
-		parts = append(parts, show.Counted(*g.Lag, "offset", "offsets")+" behind")
+		parts = append(parts, show.Counted(*g.Lag, unit, unit+"s")+" behind")
 	}
 	if g.Lag != nil && g.unknown > 0 {
 		parts = append(parts, show.Counted(g.unknown, "partition", "partitions")+" unknown")
 	}
 	if g.TimeLag != nil && *g.TimeLag > 0 {
 		parts = append(parts, "the oldest from "+length(*g.TimeLag)+" ago")
+	}
+	if len(g.Reasons) > 0 && !p.Terminal() { // The diagnosis is a note then, which a script does not search.
+		parts = append(parts, "Stuck: "+summarize([]*Group{g})[0].Stuck())
 	}
 	return strings.Join(parts, ", ")
 }

@@ -38,6 +38,16 @@ func ReadableConfig(key, value string) string {
 	return value
 }
 
+// ConfigText is ReadableConfig for the output about a topic. Scripts get the largest number and the special
+// values of the local retention without their meaning.
+func (s *Session) ConfigText(key, value string) string {
+	isLocalSpecial := strings.HasPrefix(key, "local.") && strings.HasPrefix(value, "-")
+	if isLocalSpecial || value == strconv.FormatInt(math.MaxInt64, 10) {
+		return s.Wording(value, ReadableConfig(key, value))
+	}
+	return ReadableConfig(key, value)
+}
+
 // ParseConfig converts a typed value of a Kafka config, such as 2w or 1GiB, to milliseconds or bytes. It also
 // takes what ReadableConfig returns. If known has the config as a time or a size and the value is none, the
 // error has the accepted forms. It is INVALID_CONFIG, as from the broker, which makes all other checks: a

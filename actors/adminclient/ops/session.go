@@ -60,6 +60,16 @@ func (s *Session) Note(format string, values ...any) {
 	fmt.Fprintln(s.Notes, show.Lines(redact.Text(fmt.Sprintf(format, values...))))
 }
 
+// Remark writes an explanation that belongs above a table. Without a terminal it is a Note, because a script
+// would take its lines for rows. The caller must pass untrusted values through show.Text.
+func (s *Session) Remark(text string) error {
+	if s.Terminal() {
+		return s.Line("%s", text)
+	}
+	s.Note("%s", text)
+	return nil
+}
+
 // Progress starts a progress line for a long task. See show.NewProgress for the parameters.
 func (s *Session) Progress(what string, total int64, unit func(int64) string) *show.Progress {
 	return show.NewProgress(s.Notes, what, total, unit)

@@ -38,6 +38,15 @@ func NewPrinter(out io.Writer, asJSON, colours bool) *Printer {
 // Terminal reports whether the output goes to a terminal.
 func (p *Printer) Terminal() bool { return p.terminal }
 
+// Wording returns forPeople on a terminal, and forScripts otherwise. Scripts count fields and look for
+// titles, so their text never changes once it is released.
+func (p *Printer) Wording(forScripts, forPeople string) string {
+	if p.terminal {
+		return forPeople
+	}
+	return forScripts
+}
+
 // Value writes value as one indented JSON document, with terminal control characters escaped.
 func (p *Printer) Value(value any) error {
 	var document bytes.Buffer

@@ -49,12 +49,12 @@ func RecordsAtMost(offsets int64) string {
 	return "at most " + Counted(offsets, "record", "records")
 }
 
-// CountAtMost is RecordsAtMost for a cell of a table: ≤ 1 200.
-func CountAtMost(offsets int64) string {
+// CountAtMost is RecordsAtMost for a cell of a table: ≤ 1 200. Scripts get only the number.
+func (p *Printer) CountAtMost(offsets int64) string {
 	if offsets == 0 {
 		return "0"
 	}
-	return "≤ " + Count(offsets)
+	return p.Wording("", "≤ ") + Count(offsets)
 }
 
 // Time writes a length of time with its two largest units: 3d 4h, 2m 5s, 1.5s, 12ms.

@@ -218,9 +218,9 @@ func (c *changed) print(s *ops.Session) error {
 		return s.Line("%s has so many partitions already", c.Name)
 	}
 	for _, one := range c.Configs {
-		line := fmt.Sprintf("%s: %s is %s", c.Name, one.Key, ops.ReadableConfig(one.Key, one.After))
+		line := fmt.Sprintf("%s: %s is %s", c.Name, one.Key, s.ConfigText(one.Key, one.After))
 		if one.Before != nil {
-			line += ", was " + ops.ReadableConfig(one.Key, *one.Before)
+			line += ", was " + s.ConfigText(one.Key, *one.Before)
 		}
 		if err := s.Line("%s", show.Text(line)); err != nil {
 			return err

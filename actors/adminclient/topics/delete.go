@@ -91,9 +91,9 @@ func report(s *ops.Session, topics []deletion, answers kadm.DeleteTopicResponses
 }
 
 func printDeletions(s *ops.Session, topics []deletion) error {
-	table := s.Table("TOPIC", "PARTITIONS", "RECORDS", sizeTitle, "READ BY")
+	table := s.Table("TOPIC", "PARTITIONS", "RECORDS", sizeTitle(s.Printer), "READ BY")
 	for _, one := range topics {
-		table.Row(one.Name, one.Partitions, recordsCell(one.Records), bytesCell(one.Bytes),
+		table.Row(one.Name, one.Partitions, recordsCell(s.Printer, one.Records), bytesCell(one.Bytes),
 			show.Marked(one.readBy, s.Odd))
 	}
 	return table.End()

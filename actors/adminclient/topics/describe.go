@@ -110,7 +110,7 @@ func (c *Show) wanted(settings []Config) []Config {
 
 func (t *Description) print(s *ops.Session) error {
 	_ = s.Line("%s", s.Title(show.Text(t.Name))) // the tables meet the same error, if there is one
-	_ = s.Line("%s", t.headline())
+	_ = s.Line("%s", t.headline(s.Printer))
 	if kafkaconfig.IsProtected(setOn(t.Configs)) {
 		_ = s.Line("protected against deletion")
 	}
@@ -118,10 +118,10 @@ func (t *Description) print(s *ops.Session) error {
 		_ = s.Line("read by %s", show.Text(t.readBy))
 	}
 	for _, sentence := range transactions.Sentences(t.Blocked) {
-		_ = s.Line("%s", s.Odd(sentence))
+		_ = s.Remark(s.Odd(sentence))
 	}
 	if len(t.Blocked) > 0 {
-		_ = s.Line("see: %s", transactions.CommandFor(t.Blocked))
+		_ = s.Remark("see: " + transactions.CommandFor(t.Blocked))
 	}
 	_ = s.Line("")
 	if err := t.printPartitions(s); err != nil || len(t.Configs) == 0 {
@@ -130,13 +130,19 @@ func (t *Description) print(s *ops.Session) error {
 	_ = s.Line("")
 	configs := s.Table("CONFIG", "VALUE", "DEFAULT")
 	for _, config := range t.Configs {
-		configs.Row(config.Key, config.Meaning(), config.DefaultMeaning(unknown))
+		byDefault := unknown
+		if config.Default != nil {
+			byDefault = s.ConfigText(config.Key, *config.Default)
+		}
+		configs.Row(config.Key, s.ConfigText(config.Key, config.Value), byDefault)
 	}
 	return configs.End()
 }
 
 func (t *Description) printPartitions(s *ops.Session) error {
-	titles := []string{"PARTITION", "LEADER", "REPLICAS", "IN SYNC", "START", "END", "RECORDS", sizeTitle}
+	titles := []string{
+		"PARTITION", "LEADER", "REPLICAS", "IN SYNC", "START", "END", "RECORDS", sizeTitle(s.Printer),
+	}
 	if len(t.Details) > 0 && t.Details[0].Tiers != nil {
 		titles = append(titles, "LOCAL START", "UPLOADED END")
 	}
@@ -155,7 +161,7 @@ func (t *Description) printPartitions(s *ops.Session) error {
 		}
 		row := []any{
 			p.Partition, leader, show.IDs(p.Replicas, ", "), inSync, countCell(p.Start), countCell(p.End),
-			recordsCell(p.Records()), bytesCell(p.Bytes),
+			recordsCell(s.Printer, p.Records()), bytesCell(p.Bytes),
 		}
 		if p.Tiers != nil {
 			row = append(row, countCell(p.Tiers.LocalStart), countCell(p.Tiers.UploadedEnd))
@@ -169,27 +175,31 @@ func (t *Description) printPartitions(s *ops.Session) error {
 }
 
 // headline is the topic in one line.
-func (t *Description) headline() string {
+func (t *Description) headline(p *show.Printer) string {
 	records := unknown + " records"
 	if t.Records != nil {
-		records = show.RecordsAtMost(*t.Records)
+		records = p.Wording(show.Counted(*t.Records, "record", "records"), show.RecordsAtMost(*t.Records))
 	}
-	line := fmt.Sprintf("%s with %s, %s, %s on disk", show.Counted(t.Partitions, "partition", "partitions"),
+	line := fmt.Sprintf("%s with %s, %s, %s", show.Counted(t.Partitions, "partition", "partitions"),
 		show.Counted(t.Replicas, "replica", "replicas"), records, text(t.Bytes, show.Bytes))
+	line += p.Wording("", " on disk")
 	if t.Replicas > 1 {
-		line += " per replica"
+		line += p.Wording("", " per replica")
 	}
 	if t.Replicas > 1 && t.DiskBytes != nil {
 		line += fmt.Sprintf(" (%s with all replicas)", show.Bytes(*t.DiskBytes))
 	}
 	if len(t.Details) > 0 && t.Details[0].Tiers != nil {
-		line += " besides tiered storage"
+		line += p.Wording("", " besides tiered storage")
 	}
 	if t.Rate != nil && t.Rate.Records != nil {
-		line += fmt.Sprintf(", %.1f offsets/s", *t.Rate.Records)
+		line += fmt.Sprintf(", %.1f %s/s", *t.Rate.Records, p.Wording("records", "offsets"))
 	}
 	if t.Rate != nil && t.Rate.Bytes != nil {
 		line += fmt.Sprintf(", %s/s", show.Bytes(int64(*t.Rate.Bytes)))
+	}
+	if t.Records != nil && *t.Records > 0 { // Here the caveat moves none of the figures.
+		line += p.Wording(" (count estimated from offsets)", "")
 	}
 	return line + "; " + t.state()
 }

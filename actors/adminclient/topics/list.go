@@ -77,9 +77,9 @@ func (l *List) sort(topics []Summary) {
 }
 
 func (l *List) print(s *ops.Session, topics []Summary) error {
-	titles := []string{"TOPIC", "PARTITIONS", "REPLICAS", "RECORDS", sizeTitle}
+	titles := []string{"TOPIC", "PARTITIONS", "REPLICAS", "RECORDS", sizeTitle(s.Printer)}
 	if l.Rate {
-		titles = append(titles, "OFFSETS/S", "BYTES/S")
+		titles = append(titles, s.Wording("RECORDS/S", "OFFSETS/S"), "BYTES/S")
 	}
 	titles = append(titles, "STATE")
 	if l.Configs {
@@ -87,13 +87,15 @@ func (l *List) print(s *ops.Session, topics []Summary) error {
 	}
 	table := s.Table(titles...)
 	for _, one := range topics {
-		row := []any{one.Name, one.Partitions, one.Replicas, recordsCell(one.Records), bytesCell(one.Bytes)}
+		row := []any{
+			one.Name, one.Partitions, one.Replicas, recordsCell(s.Printer, one.Records), bytesCell(one.Bytes),
+		}
 		if l.Rate {
 			row = append(row, rateCell(one.Rate.Records, show.Count), rateCell(one.Rate.Bytes, show.Bytes))
 		}
 		row = append(row, one.stateCell(s.Printer))
 		if l.Configs {
-			row = append(row, pairs(one.Configs))
+			row = append(row, pairs(s.Printer, one.Configs))
 		}
 		table.Row(row...)
 	}
@@ -101,10 +103,10 @@ func (l *List) print(s *ops.Session, topics []Summary) error {
 }
 
 // pairs writes configs on one line: "cleanup.policy=compact retention.ms=60000 (1m 0s)".
-func pairs(configs map[string]string) string {
+func pairs(p *show.Printer, configs map[string]string) string {
 	var texts []string
 	for _, key := range slices.Sorted(maps.Keys(configs)) {
-		texts = append(texts, key+"="+ops.ReadableConfig(key, configs[key]))
+		texts = append(texts, key+"="+p.Wording(configs[key], ops.ReadableConfig(key, configs[key])))
 	}
 	return strings.Join(texts, " ")
 }

@@ -126,10 +126,12 @@ func (t *Summary) stateCell(p *show.Printer) show.Cell {
 const unknown = "-"
 
 // sizeTitle is the title of a column of Summary.Bytes or Partition.Bytes.
-const sizeTitle = "LOCAL SIZE/REPLICA"
+func sizeTitle(p *show.Printer) string { return p.Wording("SIZE", "LOCAL SIZE/REPLICA") }
 
 // recordsCell writes a number of offsets as an upper bound on the records.
-func recordsCell(offsets *int64) show.Cell { return show.Right(text(offsets, show.CountAtMost)) }
+func recordsCell(p *show.Printer, offsets *int64) show.Cell {
+	return show.Right(text(offsets, p.CountAtMost))
+}
 
 func countCell(number *int64) show.Cell { return show.Right(text(number, show.Count)) }
 func bytesCell(number *int64) show.Cell { return show.Right(text(number, show.Bytes)) }

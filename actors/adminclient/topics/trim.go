@@ -77,7 +77,7 @@ func (t *Trim) Run(s *ops.Session) error {
 	}
 	changes := slices.DeleteFunc(slices.Clone(plan), func(one *trimming) bool { return one.Records == 0 })
 	if len(changes) > 0 && !t.DryRun {
-		if err := s.Confirm(t.Yes, "Delete "+trimSummary(changes)+"?"); err != nil {
+		if err := s.Confirm(t.Yes, "Delete "+trimSummary(s.Printer, changes)+"?"); err != nil {
 			return err
 		}
 		err = errors.Join(err, deleteRecords(s, client, changes))
@@ -86,10 +86,10 @@ func (t *Trim) Run(s *ops.Session) error {
 		return errors.Join(err, s.Value(plan))
 	}
 	if t.DryRun {
-		return errors.Join(err, s.Line("%s would be deleted", trimSummary(changes)))
+		return errors.Join(err, s.Line("%s would be deleted", trimSummary(s.Printer, changes)))
 	}
 	done := slices.DeleteFunc(changes, func(one *trimming) bool { return !one.Trimmed })
-	return errors.Join(err, s.Line("%s deleted", trimSummary(done)))
+	return errors.Join(err, s.Line("%s deleted", trimSummary(s.Printer, done)))
 }
 
 // listLogs returns the chosen partitions with their start and end offsets. It fails unless all are known.
@@ -211,7 +211,7 @@ func printTrimPlan(s *ops.Session, plan []*trimming) error {
 	table := s.Table("TOPIC", "PARTITION", "START", "NEW START", "END", "TO DELETE", "READ BY")
 	for _, one := range plan {
 		table.Row(one.Topic, one.Partition, countCell(&one.Start), countCell(&one.NewStart), countCell(&one.End),
-			recordsCell(&one.Records), show.Marked(groups.names(one.Topic), s.Odd))
+			recordsCell(s.Printer, &one.Records), show.Marked(groups.names(one.Topic), s.Odd))
 	}
 	return table.End()
 }
@@ -241,7 +241,7 @@ func deleteRecords(s *ops.Session, client *kadm.Client, changes []*trimming) err
 	return errors.Join(problems...)
 }
 
-func trimSummary(changes []*trimming) string {
+func trimSummary(p *show.Printer, changes []*trimming) string {
 	records := int64(0)
 	for _, one := range changes {
 		records += one.Records
@@ -249,5 +249,6 @@ func trimSummary(changes []*trimming) string {
 	if records == 0 {
 		return "no records"
 	}
-	return show.RecordsAtMost(records) + " of " + show.Counted(len(changes), "partition", "partitions")
+	return p.Wording(show.Counted(records, "record", "records"), show.RecordsAtMost(records)) + " of " +
+		show.Counted(len(changes), "partition", "partitions")
 }

@@ -139,7 +139,8 @@ func list(s *session.Session, node *nodeapi.Client) error {
 	case len(found.Backups) == 0:
 		return s.Line("%s has no backups", show.Text(found.Bucket))
 	}
-	table := s.Table("BACKUP", "TIME", "TOPICS", "PARTITIONS", "GROUPS", "USERS", "SIZE WITHOUT TIERED", "STATE")
+	table := s.Table("BACKUP", "TIME", "TOPICS", "PARTITIONS", "GROUPS", "USERS",
+		s.Wording("SIZE", "SIZE WITHOUT TIERED"), "STATE")
 	for i := range found.Backups {
 		one := &found.Backups[i]
 		size, state := show.Right(show.Bytes(one.Bytes+one.RecordBytes)), show.Marked("ok", nil)
@@ -159,7 +160,7 @@ func list(s *session.Session, node *nodeapi.Client) error {
 		case !one.Complete():
 			state = show.Marked("some offsets are older", s.Odd)
 		case !one.Cut:
-			state = show.Marked("ok, not one cut", s.Odd)
+			state = show.Marked("ok (not one cut)", s.Odd)
 		}
 		table.Row(one.Name, formatTime(one.Time), one.Topics, one.Partitions, one.Groups, one.Users, size, state)
 	}

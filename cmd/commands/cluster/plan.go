@@ -47,7 +47,8 @@ func (*planCommand) Run(ctx context.Context, node *nodeapi.Client, out *show.Pri
 }
 
 func printLoad(out *show.Printer, plan *admin.Plan) {
-	table := out.Table("NODE", "STATE", "RACK", "REPLICAS", "LOCAL SIZE", "LEADERS", "TRAFFIC", "DISK")
+	table := out.Table("NODE", "STATE", "RACK", "REPLICAS", out.Wording("SIZE", "LOCAL SIZE"),
+		"LEADERS", "TRAFFIC", "DISK")
 	for _, n := range plan.Nodes {
 		size, traffic, disk := "-", "-", "-"
 		if n.Available {

@@ -286,13 +286,14 @@ func portion(size, some, all int64) int64 {
 
 // show prints the plan.
 func (r *run) show(s *session.Session) error {
-	table := s.Table("TOPIC", "PARTITIONS", "REPLICAS", "RECORDS TO COPY", "SIZE/REPLICA", "STATE")
+	table := s.Table("TOPIC", "PARTITIONS", "REPLICAS", s.Wording("TO COPY", "RECORDS TO COPY"),
+		s.Wording("SIZE", "SIZE/REPLICA"), "STATE")
 	for _, one := range r.Topics {
 		size := "-"
 		if one.Bytes != nil {
 			size = "~ " + show.Bytes(*one.Bytes)
 		}
-		left := show.Right(show.CountAtMost(one.Records))
+		left := show.Right(s.CountAtMost(one.Records))
 		table.Row(one.Name, one.Partitions, one.Replicas, left, show.Right(size), one.State)
 	}
 	if err := table.End(); err != nil {

@@ -97,7 +97,7 @@ func TestACopyNeedsNoRightToAlter(t *testing.T) {
 	}
 }
 
-// A committed record takes two offsets, and no command calls those two records.
+// A committed record takes two offsets, and a terminal shows that number as an upper bound.
 func TestSpansOfOffsetsAreMarked(t *testing.T) {
 	t.Parallel()
 	client := newTopic(t, "spans", 1, kgo.TransactionalID("spans"))
@@ -109,14 +109,20 @@ func TestSpansOfOffsetsAreMarked(t *testing.T) {
 		t.Fatal(err)
 	}
 	eventually(t, "the marker", func() bool {
-		return strings.Contains(chronik(t, "topic", "show", "spans").succeeds(t), "at most 2 records")
+		return strings.Contains(chronik(t, "topic", "show", "spans").succeeds(t), ", 2 records")
 	})
 	for _, line := range []string{
-		"topic list spans", "topic show spans", "topic delete spans", "topic trim spans --all --dry-run",
-		"group seek spans --topic spans --to end",
+		"topic list spans", "topic show spans", "topic trim spans --all --dry-run",
+		"group seek spans --topic spans --to end", "topic delete spans",
 	} {
-		if got := chronik(t, strings.Fields(line)...).run(t); !strings.Contains(got.out, "≤ 2") {
-			t.Errorf("%s: got %+v, want an upper bound", line, got)
+		if got := chronik(t, strings.Fields(line)...).run(t); got.out == "" || strings.Contains(got.out, "≤") {
+			t.Errorf("%s: got %+v in a pipe, want plain numbers", line, got)
+		}
+		if strings.Contains(line, "seek") || strings.Contains(line, "delete") {
+			line += " --yes"
+		}
+		if _, got := chronik(t, strings.Fields(line)...).atTerminal(t, 200).ends(); !strings.Contains(got, "≤ 2") {
+			t.Errorf("%s: got %s, want an upper bound", line, got)
 		}
 	}
 }

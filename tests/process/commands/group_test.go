@@ -210,7 +210,7 @@ func TestGroupsAreMoved(t *testing.T) {
 		}
 	}
 	commit(t, "moved", "moved", 4, 6)
-	want := "TOPIC  PARTITION  NOW  THEN       RECORDS\nmoved          0    4     5   ≤ 1 skipped\nmoved          1    6     5  ≤ 1 repeated\n"
+	want := "TOPIC  PARTITION  NOW  THEN     RECORDS\nmoved          0    4     5   1 skipped\nmoved          1    6     5  1 repeated\n"
 	if got := chronik(t, "group", "seek", "moved", "--to", "5", "--yes").succeeds(t); got != want {
 		t.Errorf("got\n%swant\n%s", got, want)
 	}
@@ -279,7 +279,7 @@ func TestGroupsNeedPermissions(t *testing.T) {
 	guest("delete", "guarded", "--yes").fails(t, 1, "GROUP_AUTHORIZATION_FAILED")
 	allow(t, "group-guest", kadm.NewACLs().Groups("guarded").Topics("guarded").Operations(kadm.OpDescribe))
 	got := guest("show", "guarded").run(t)
-	if got.status != 0 || !strings.Contains(got.out, "2 offsets behind") || !strings.Contains(got.errors, "right to read") {
+	if got.status != 0 || !strings.Contains(got.out, "2 records behind") || !strings.Contains(got.errors, "right to read") {
 		t.Errorf("without the right to read: got %+v", got)
 	}
 	guest("seek", "guarded", "--to", "end", "--yes").fails(t, 1, "AUTHORIZATION_FAILED")

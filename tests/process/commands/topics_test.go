@@ -72,7 +72,7 @@ func TestATopicFromBeginningToEnd(t *testing.T) {
 		t.Errorf("got %+v", listed)
 	}
 	shown := chronik(t, "topic", "show", "day-orders").succeeds(t)
-	for _, want := range []string{"2 partitions with 1 replica, at most 100 records", "; ok", "read by day-readers", "PARTITION",
+	for _, want := range []string{"2 partitions with 1 replica, 100 records", "; ok", "read by day-readers", "PARTITION",
 		"cleanup.policy", "compact,delete", "604800000 (7d 0h)"} {
 		if !strings.Contains(shown, want) {
 			t.Errorf("got %s, want %q in it", shown, want)
@@ -141,7 +141,7 @@ func TestTheRateOfATopic(t *testing.T) {
 	if len(listed) != 1 || listed[0].Rate == nil || listed[0].Rate.Records == nil || *listed[0].Rate.Records != 0 {
 		t.Errorf("got %+v, want a rate of 0", listed)
 	}
-	if got := chronik(t, "topic", "list", "rated", "--rate").succeeds(t); !strings.Contains(got, "OFFSETS/S") {
+	if got := chronik(t, "topic", "list", "rated", "--rate").succeeds(t); !strings.Contains(got, "RECORDS/S") {
 		t.Errorf("got %s", got)
 	}
 }

@@ -16,7 +16,7 @@ func TestTrimDeletesWhatItPlans(t *testing.T) {
 	}{
 		{"--yes", 2, "--before", lines(1, 10)},
 		{"--all", 2, "needs --yes", lines(1, 10)},
-		{"--all --dry-run", 0, "at most 10 records of 2 partitions would be deleted", lines(1, 10)},
+		{"--all --dry-run", 0, "10 records of 2 partitions would be deleted", lines(1, 10)},
 		{"--all -y --partition=", 2, "--partition", lines(1, 10)},
 		{"--all -y -p 0,2", 2, "no partition 2", lines(1, 10)},
 		{"--before 6 -y", 2, "past the end", lines(1, 10)},

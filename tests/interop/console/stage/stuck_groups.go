@@ -81,7 +81,7 @@ func (s *StuckGroups) Group(arguments ...string) string {
 	}
 	var out strings.Builder
 	world := session.World{
-		Context: s.ctx, Stdout: &out, Stderr: io.Discard,
+		Context: s.ctx, Stdout: terminal{&out}, Stderr: io.Discard, Environ: []string{"NO_COLOR=1"},
 		Connect: func(...kgo.Opt) (*kgo.Client, error) { return s.tool, nil },
 	}
 	err = session.Run(world, program.Group.Where(), func(s *session.Session) error { return parsed.Run(s) })
@@ -90,6 +90,12 @@ func (s *StuckGroups) Group(arguments ...string) string {
 	}
 	return out.String()
 }
+
+// terminal gets the text for people, which is what the console has to agree with.
+type terminal struct{ io.Writer }
+
+// Columns implements show.Terminal.
+func (terminal) Columns() int { return 0 }
 
 // createTopic puts the topic on one node, so that many groups have their coordinator elsewhere.
 func (g groupRun) createTopic() error {
