@@ -143,7 +143,7 @@ func (a *Actor) stopListeners(c *kit.Context) {
 
 // warnOfOpenListeners logs the listeners that give unauthenticated clients on other machines full access.
 func (r *resources) warnOfOpenListeners(c *kit.Context) {
-	if state := r.policy.State(); deniesByDefault(&state.Config) || state.NotReady() != nil {
+	if state := r.policy.State(); deniesByDefault(&state.Config) || len(state.WeakListeners) > 0 {
 		return
 	}
 	var open []string

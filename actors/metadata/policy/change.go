@@ -43,11 +43,11 @@ func (v *View) Plan(change Change) (Plan, error) {
 	if !s.IsStored() || !in.image.Reads(image.PolicyFormat) || s.Err != nil {
 		return Plan{}, errNotStored
 	}
-	stored, value, err := s.parse(change)
+	stored, requests, err := s.prepare(change)
 	if err != nil {
 		return Plan{}, err
 	}
-	plan := Plan{Requests: s.requests(stored, value, change.Unset), Before: s.entry(in.image, stored)}
+	plan := Plan{Requests: requests, Before: s.entry(in.image, stored)}
 	plan.OldImage, plan.OldState = in.image, s
 	planner, err := controller.NewPlanner(s.Config.NodeID, nil, nil)
 	if err != nil {
@@ -65,6 +65,19 @@ func (v *View) Plan(change Change) (Plan, error) {
 		err = plan.checkReplication()
 	}
 	return plan, err
+}
+
+// prepare returns the stored key of a change, and its requests.
+func (s *State) prepare(change Change) (string, []controller.AlterConfig, error) {
+	if key, _ := SettingOf(change.Key, ""); key == KeyListeners && change.Unset {
+		requests, err := s.unsetListeners()
+		return key, requests, err
+	}
+	stored, value, err := s.parse(change)
+	if err != nil {
+		return "", nil, err
+	}
+	return stored, s.requests(stored, value, change.Unset), nil
 }
 
 // parse returns the stored key and the canonical value of a change.

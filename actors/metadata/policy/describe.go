@@ -52,6 +52,9 @@ func (s *State) Entries(i *image.Image) (entries []Entry) {
 }
 
 func (s *State) entry(i *image.Image, stored string) Entry {
+	if stored == KeyListeners {
+		return s.Policy.listenersEntry()
+	}
 	p, r := s.Policy, ruleOf(stored)
 	files := p.votes(stored)
 	e := Entry{Kafka: r.kafka, Value: p.value(stored), Origin: Inherited, Files: files}
@@ -156,6 +159,10 @@ func (s *State) nodeProblems(i *image.Image) (problems []string) {
 			if slices.Contains(lines, openListenerLine) {
 				problem += "; that listener has no TLS and no login, so if you are closing it, remove it from " +
 					"the other nodes instead"
+			}
+			if closed := s.Policy.weakListeners(d); len(closed) > 0 && !d.DefaultListener {
+				problem += "; its listener " + strings.Join(closed, ", ") + " protects less, and stays closed " +
+					"until all nodes have that change"
 			}
 			problems = append(problems, problem)
 		} else if i.Excluded(id) && d.Bucket == BucketFailing {

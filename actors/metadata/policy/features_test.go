@@ -76,7 +76,7 @@ func TestOnlyWeakerListenersClose(t *testing.T) {
 		c := newCluster(t, secured, secured)
 		c.start(2, test.lines)
 		state, err := c.state(2), c.admit(3, test.lines)
-		if strings.Join(state.WeakListeners, ",") != test.closed || (state.NotReady() == nil) != (test.closed == "") ||
+		if strings.Join(state.WeakListeners, ",") != test.closed || (state.NotReady() == nil) != (name != "the default") ||
 			(err == nil) != test.admitted || c.image.Excluded(2) != test.excluded {
 			t.Errorf("%s: closes %q, excluded %v, admission %v", name, state.WeakListeners, c.image.Excluded(2), err)
 		}

@@ -89,7 +89,7 @@ func (p *Policy) With(node int32, d Declaration) *Policy {
 // updateRequired adds the features that all nodes have, and drops those that none has. It does nothing while
 // a node runs without its file, which must not take the last protected listener away.
 func (p *Policy) updateRequired() {
-	if p.count(func(d Declaration) bool { return d.DefaultListener && len(p.weakListeners(d)) > 0 }) > 0 {
+	if p.count(p.closesDefaultListener) > 0 {
 		return
 	}
 	kept := slices.DeleteFunc(slices.Clone(p.Required), func(f Feature) bool {

@@ -118,15 +118,17 @@ func (s *State) Closed(port string) string {
 	return ""
 }
 
-// NotReady returns an error if a Kafka listener of this node must stay closed.
+// NotReady returns an error if the default listener must stay closed. The node's file names no listener then,
+// and may have been lost, so the error halts a rolling restart. A weaker listener that the file names leaves
+// the node ready, because it opens only when the restart has reached all nodes.
 func (s *State) NotReady() error {
-	if len(s.WeakListeners) == 0 {
+	if len(s.WeakListeners) == 0 || !s.Own.DefaultListener {
 		return nil
 	}
-	advice := "give all nodes the same listeners"
-	if s.Own.DefaultListener {
-		advice = "set bind.kafka on all nodes to serve without that protection"
+	advice := "set bind.kafka on all nodes"
+	if len(s.Policy.Nodes) > 1 { // A single node does not start.
+		advice += " or run chronik-server config unset " + KeyListeners
 	}
-	return fmt.Errorf("listener %s stays closed, because it protects less than the cluster's; add %s, or %s",
-		strings.Join(s.WeakListeners, ", "), strings.Join(s.Missing, " and "), advice)
+	return fmt.Errorf("listener %s stays closed, because it protects less than the cluster's; add %s, or %s to "+
+		"serve without that protection", config.DefaultListener, strings.Join(s.Missing, " and "), advice)
 }

@@ -50,9 +50,10 @@ func TestPolicyExcludesAMemberWithABareFile(t *testing.T) {
 	for name, test := range map[string]struct {
 		lines     file
 		restarted int
+		readiness int
 	}{
-		"alone, with the default listener": {file{"bind.kafka": "", "advertise.kafka": "HOST"}, 1},
-		"with all others":                  {withPlaintext, 3}, // Node 1 campaigns first.
+		"alone, with the default listener": {file{"bind.kafka": "", "advertise.kafka": "HOST"}, 1, http.StatusServiceUnavailable},
+		"with all others":                  {withPlaintext, 3, http.StatusOK}, // Node 1 campaigns first.
 	} {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
@@ -67,7 +68,7 @@ func TestPolicyExcludesAMemberWithABareFile(t *testing.T) {
 
 				w.isClosed(bare.Bind.Kafka)
 				bare.answers("/healthz", http.StatusOK)
-				bare.answers("/readyz", http.StatusServiceUnavailable)
+				bare.answers("/readyz", test.readiness)
 				for _, path := range []string{"/admin/log", "/admin/config", "/admin/status", "/metrics?node=2"} {
 					bare.answers(path, http.StatusForbidden)
 				}

@@ -79,6 +79,10 @@ func (c *Changer) trySetting(
 	result.Before, result.After = settingOf(plan.Before), settingOf(plan.After)
 	c.countLoss(ctx, plan, &result)
 	result.Warnings = slices.Concat(result.Warnings, expiryWarnings(plan), lockoutWarnings(plan, caller))
+	if plan.After.Key == policy.KeyListeners {
+		result.Warnings = append(result.Warnings,
+			"Each node whose file names no listener then serves clients without TLS and without a login.")
+	}
 	switch {
 	case request.DryRun:
 		return result, nil

@@ -96,7 +96,14 @@ func (r *Reporter) clusterAlarms(i *image.Image, drift []string) []admin.Alarm {
 		alarms = append(alarms,
 			restoring.For("topic "+topic+" is closed to clients until its restore is complete")...)
 	}
-	return append(alarms, bucketAlarm.For(health.Problems...)...)
+	for _, problem := range health.Problems {
+		alarm := bucketAlarm
+		lacksBucket := func(b *image.Broker) bool { return problem == backup.NoBucket(b.ID).Error() }
+		// Some nodes have no bucket while it is added or removed node by node.
+		alarm.AllowsRestart = slices.ContainsFunc(i.Brokers(), lacksBucket) && !topicsNeedBucket(i)
+		alarms = append(alarms, alarm.For(problem)...)
+	}
+	return alarms
 }
 
 // maxNamedACLs bounds the unusable ACLs that the status names one by one.
@@ -181,11 +188,15 @@ func (r *Reporter) NoteBucketElsewhere() { r.bucketElsewhere.Store(new(r.Now()))
 
 // needsBucket reports whether another node has a bucket, or a topic asks for one.
 func (r *Reporter) needsBucket(i *image.Image) bool {
+	asked := r.bucketElsewhere.Load()
+	return asked != nil && r.Now().Sub(*asked).Abs() < bucketElsewhereTime || topicsNeedBucket(i)
+}
+
+func topicsNeedBucket(i *image.Image) bool {
 	for topic := range i.Topics() {
 		if included, _ := kafkaconfig.BackupChoice(topic.Configs); included || kafkaconfig.IsTiered(topic.Configs) {
 			return true
 		}
 	}
-	asked := r.bucketElsewhere.Load()
-	return asked != nil && r.Now().Sub(*asked).Abs() < bucketElsewhereTime
+	return false
 }

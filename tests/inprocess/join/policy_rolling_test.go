@@ -1,0 +1,79 @@
+package join
+
+import (
+	"cmp"
+	"net/http"
+	"testing"
+
+	"github.com/chronik-go/chronik/storage/vfs"
+	"github.com/chronik-go/chronik/tests/harness/authority"
+	"github.com/chronik-go/chronik/tests/harness/settingfiles"
+)
+
+// roll restarts node by node as a StatefulSet does. The port, if any, has to stay closed until the end.
+func (w *world) roll(lines file, closedPort string) {
+	w.Helper()
+	for at, n := range w.nodes {
+		n.answers("/admin/can-stop?wait=1m&delay=5s", http.StatusOK)
+		n.restartWith(lines, file{"reconciler.maintenance_on_stop": "true"})
+		n.answers("/readyz?include=copies&include=cluster", http.StatusOK)
+		if closedPort != "" && at < len(w.nodes)-1 {
+			w.isClosed(n.Hostname + closedPort)
+			n.reportsProblem("stays closed until all nodes")
+		}
+	}
+	w.nodes[0].sees(len(w.nodes))
+}
+
+// Package policy tests the rules for every feature. This test has whole nodes, and one change of each kind.
+func TestPolicyLetsARollingRestartBeTakenBack(t *testing.T) {
+	for name, test := range map[string]struct {
+		before     file
+		after      func(*world) file
+		closedPort string // on the way back
+	}{
+		"main listener": {nil, func(*world) file { return withLogins }, ":9092"},
+		"further listener": {
+			file{"listeners": "[{ name = 'clients', bind = 'HOST:9093' }]"},
+			func(*world) file { return withLogins.With(withPlaintext) }, ":9093",
+		},
+		"TLS": {nil, func(w *world) file {
+			wish := authority.Wish{Hosts: []string{"node-1", "node-2", "node-3"}}
+			cert, key := authority.New(w, "ca").Issue(wish).Write(w, w.TempDir(), "kafka")
+			return file{
+				"bind.kafka": "",
+				"listeners":  "[{ name = 'tls', bind = 'HOST:9092', tls = { cert = '" + cert + "', key = '" + key + "' } }]",
+			}
+		}, ":9092"},
+		"bucket": {nil, func(w *world) file {
+			bucket := vfs.NewMem()
+			for _, n := range w.nodes {
+				n.mounts(bucket)
+			}
+			return file{"remote.url": "/bucket"}
+		}, ""},
+		"issuer": {nil, func(w *world) file {
+			_, jwks := w.newIssuer()
+			return settingfiles.Issuer(jwks)
+		}, ""},
+		"API key": {nil, func(*world) file { return file{"admin.api_key": ""} }, ""},
+	} {
+		if testing.Short() && name != "main listener" {
+			continue
+		}
+		t.Run(name, func(t *testing.T) {
+			inWorld(t, func(w *world) {
+				w.serveFiles(test.before, test.before, test.before)
+				w.createAt("node-1:9092", "orders", nil)
+				w.roll(test.after(w), "")
+				w.roll(test.before, test.closedPort)
+				client := w.producerAt("node-1" + cmp.Or(test.closedPort, ":9092"))
+				defer client.Close()
+				for _, n := range w.nodes {
+					n.leads(client, true)
+				}
+				w.must(writeOrders(client, 1, 0))
+			})
+		})
+	}
+}
