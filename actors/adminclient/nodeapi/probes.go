@@ -4,6 +4,9 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"net/url"
+
+	"github.com/chronik-go/chronik/actors/ops/admin"
 )
 
 // Live returns an error if the node does not answer, or needs a restart. It needs no credentials.
@@ -16,8 +19,12 @@ func (a *Client) Live(ctx context.Context) error {
 }
 
 // StopObstacle returns why the node should not be stopped now, or "". It needs no credentials.
-func (a *Client) StopObstacle(ctx context.Context) (string, error) {
-	code, body, err := a.probe().Call(ctx, RequestTimeout, http.MethodGet, "/admin/can-stop", nil)
+func (a *Client) StopObstacle(ctx context.Context, asked admin.StopQuery) (string, error) {
+	path := "/admin/can-stop"
+	if asked.Wait > 0 {
+		path += "?" + url.Values{"wait": {asked.Wait.String()}, "delay": {max(asked.Delay, 0).String()}}.Encode()
+	}
+	code, body, err := a.probe().Call(ctx, RequestTimeout, http.MethodGet, path, nil)
 	switch {
 	case err != nil || code == http.StatusOK:
 		return "", err

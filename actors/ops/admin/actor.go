@@ -28,9 +28,10 @@ type Options struct {
 	// Kafka writes the metrics of topics and groups as text for Prometheus; nil: they are not served.
 	Kafka func(ctx context.Context, to io.Writer) error
 	Ready func() error // nil when Kafka clients are served, producers too, else the reason
-	// Live returns an error if the node needs a restart, and CanStop while it should wait for other nodes
-	// before it stops. Both may be nil.
-	Live, CanStop func() error
+	// Live returns an error if the node needs a restart. It may be nil.
+	Live func() error
+	// CanStop returns an error while the node should wait for other nodes before it stops. It may be nil.
+	CanStop func(context.Context, StopQuery) error
 	// Kill closes the selected connections and returns them. If it is nil, the route is not served.
 	Kill func(context.Context, KillClients) ([]Client, error)
 	// Mirrors carries out a request of actors/ops/mirror/api. If it is nil, the routes are not served.

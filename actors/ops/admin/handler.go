@@ -32,18 +32,6 @@ func healthz(options Options) http.HandlerFunc {
 	}
 }
 
-func canStop(options Options) http.HandlerFunc {
-	return func(w http.ResponseWriter, _ *http.Request) {
-		if options.CanStop != nil {
-			if err := options.CanStop(); err != nil {
-				http.Error(w, err.Error(), http.StatusServiceUnavailable)
-				return
-			}
-		}
-		fmt.Fprintln(w, "ok")
-	}
-}
-
 func index(options Options) http.HandlerFunc {
 	return func(w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprint(w, "chronik\n\n/metrics\n/metrics/kafka\n/healthz\n/readyz\n"+

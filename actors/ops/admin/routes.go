@@ -71,7 +71,7 @@ var table = []Route{
 	route("GET /healthz", public, healthz, "200 unless the node hangs and needs a restart"),
 	route("GET /readyz", public, readyz, "200 when Kafka clients are served, else 503 and the reason"),
 	route("GET /admin/health", public, adminHealth, "the same as JSON"),
-	route("GET /admin/can-stop", public, canStop, "503 while another node is down or behind"),
+	route("GET /admin/can-stop", public, canStop, "503 while another node is down, behind or about to stop"),
 	route("GET /metrics", public, nodeMetrics, "metrics of the node, for Prometheus"),
 	route("GET /metrics/kafka", scrape, kafkaMetrics, "topics, groups and lag, named as by kafka_exporter").
 		when(func(o Options) bool { return o.Kafka != nil }),

@@ -20,7 +20,7 @@ type Command struct {
 	Status      statusCommand      `cmd:"" help:"Print nodes, links and partitions; the exit status is 1 if something is wrong."`
 	Ready       readyCommand       `cmd:"" help:"Check that this node serves clients, whatever the others do; the exit status is 1 if it does not."`
 	Live        liveCommand        `cmd:"" help:"Check that this node needs no restart; the exit status is 1 if it does, or does not answer."`
-	CanStop     canStopCommand     `cmd:"" name:"can-stop" help:"Check that no other node is down or behind; the exit status is 1 if this node should keep running."`
+	CanStop     canStopCommand     `cmd:"" name:"can-stop" help:"Check that no other node is down, behind or about to stop; the exit status is 1 if this node should keep running."`
 	AddNode     addNodeCommand     `cmd:"" name:"add-node" help:"Announce a new node before it is started."`
 	RemoveNode  removeNodeCommand  `cmd:"" name:"remove-node" help:"Move a node's replicas to the other nodes and remove it."`
 	Bootstrap   bootstrapCommand   `cmd:"" name:"bootstrap" aliases:"found" help:"Bootstrap a new cluster although some of its nodes are missing."`

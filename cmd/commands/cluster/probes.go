@@ -7,6 +7,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/adminclient/nodeapi"
 	"github.com/chronik-go/chronik/actors/adminclient/show"
+	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/internal/backoff"
 )
 
@@ -21,8 +22,8 @@ func (*liveCommand) Run(ctx context.Context, node *nodeapi.Client, out *show.Pri
 }
 
 type canStopCommand struct {
-	Wait  time.Duration `name:"wait" placeholder:"TIME" help:"Wait for the other nodes, for at most this long."`
-	Delay time.Duration `name:"delay" placeholder:"TIME" help:"Exit this long after the check has passed, so that nodes that are stopped together all pass it."`
+	Wait  time.Duration `name:"wait" placeholder:"TIME" help:"Wait for the other nodes, for at most this long. Nodes that wait take turns."`
+	Delay time.Duration `name:"delay" placeholder:"TIME" help:"Exit this long after the check has passed, so that all nodes pass it when the whole cluster is stopped."`
 }
 
 const (
@@ -33,7 +34,7 @@ const (
 
 func (c *canStopCommand) Run(ctx context.Context, node *nodeapi.Client, out *show.Printer) error {
 	for begun, answered := time.Now(), time.Now(); ; {
-		obstacle, err := node.StopObstacle(ctx)
+		obstacle, err := node.StopObstacle(ctx, admin.StopQuery{Wait: c.Wait, Delay: c.Delay})
 		if obstacle != "" {
 			answered, err = time.Now(), errors.New(obstacle)
 		}

@@ -1,61 +1,108 @@
 package report
 
 import (
+	"context"
+	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
-	"github.com/chronik-go/chronik/actors/metadata/placement"
+	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/raftactor/health"
 )
 
-// CanStop returns an error while this node serves and another voter of a Raft group is down, stalled or
-// behind. Unlike Needed, it accepts groups that are too small to spare any node, since waiting does not help
-// them. It also waits for the repair of other replicas. The error is public, so it names no topic.
-func (r *Reporter) CanStop() error {
-	i, view := r.Current.Image(), r.Health.View()
-	if r.state.Load().NotReady != nil || view.Own().Grade == health.Stalled {
+// Needed names a Raft group that would have no quorum while this node restarts, or returns "".
+func (r *Reporter) Needed(stalled bool) string {
+	i, leaving := r.Current.Image(), rivals{}
+	for _, broker := range i.Brokers() {
+		if r.Peers != nil && r.Peers.Leaving(broker.ID) {
+			leaving[broker.ID] = aboutToStop
+		}
+	}
+	for q := range r.quorums(i, stalled) {
+		if q.isNeeded(stalled, leaving) {
+			return fmt.Sprintf("%s would have no quorum during a restart", q)
+		}
+	}
+	return ""
+}
+
+// CanStop returns an error while this node serves and should wait for another one. For a caller that waits,
+// it also takes the turn to stop, and waits for that until ctx ends. The error is public, so it names no
+// topic.
+func (r *Reporter) CanStop(ctx context.Context, asked admin.StopQuery) error {
+	e := &r.exchange
+	serves := r.state.Load().NotReady == nil && r.Health.View().Own().Grade != health.Stalled
+	switch {
+	case asked.Wait == 0 && !serves:
+		return nil
+	case asked.Wait == 0:
+		return r.checkStop(released(r.stopPeers()))
+	}
+	defer r.ShareSoon()
+	if !serves { // It takes the turn nevertheless, because it may begin to serve before it is stopped.
+		e.turn.hold(e.turn.claim(r.Now(), asked).Ticket, asked)
 		return nil
 	}
-	var voters []int32
-	replicas, _ := placement.Voters(i, nil)
-	for _, replica := range replicas {
-		voters = append(voters, image.ReplicaID(replica).Broker())
-	}
-	hasVote := func(id int32) bool { return !slices.Contains(r.Current.PendingVoters(), id) }
-	if err := checkVoters(view, r.Node, voters, hasVote); err != nil {
+	if err := r.checkStop(nil); err != nil {
+		e.turn.withdraw() // The node that this one waits for may need a restart.
 		return err
 	}
-	for topic := range i.Topics() {
-		for _, p := range topic.Partitions {
-			known, witnesses := r.Leaders.Of(p.Group), image.BrokersOf(p.Witnesses())
-			isCurrent := func(id int32) bool {
-				return !known.Ready || known.HasInSync(id) || slices.Contains(witnesses, id)
+	return r.awaitTurn(ctx, asked)
+}
+
+func (r *Reporter) awaitTurn(ctx context.Context, asked admin.StopQuery) error {
+	turn := &r.exchange.turn
+	own := turn.claim(r.Now(), asked)
+	r.ShareSoon()
+	for {
+		news := turn.nextNews()
+		err := r.checkStop(own.rivals(r.Node, r.stopPeers(), asked))
+		if err == nil {
+			if !turn.hold(own.Ticket, asked) {
+				return errors.New("its turn to stop has passed")
 			}
-			voters = slices.Concat(image.BrokersOf(p.Original()), witnesses)
-			if err := checkVoters(view, r.Node, voters, isCurrent); err != nil {
-				return err
-			}
+			return nil
+		}
+		select {
+		case <-news:
+		case <-ctx.Done():
+			return err
+		}
+	}
+}
+
+func (r *Reporter) checkStop(stopping rivals) error {
+	i := r.Current.Image()
+	for q := range r.quorums(i, false) {
+		if err := q.obstacle(); err != nil {
+			return err
+		}
+		if err := q.rival(stopping); err != nil {
+			return err
 		}
 	}
 	return r.checkDamagedPeers(i)
 }
 
-// checkVoters names a voter of one group to wait for. A group that has lost most of its voters has no quorum
-// to protect, and they may never return: the cluster may be shutting down, or the only replica may be lost.
-func checkVoters(view *health.View, self int32, voters []int32, isCurrent func(int32) bool) (err error) {
-	down := 0
-	for _, id := range voters {
-		switch node := view.Node(id); {
-		case id == self:
-		case node.Reach < health.Indirect || node.Grade == health.Stalled:
-			down, err = down+1, fmt.Errorf("node %d is down or hangs", id)
-		case err == nil && !isCurrent(id):
-			err = fmt.Errorf("node %d has not caught up", id)
-		}
-	}
-	if 2*down > len(voters) {
+// stopPeers returns what each other member has last said about stopping.
+func (r *Reporter) stopPeers() map[int32]stopPeer {
+	if r.Peers == nil {
 		return nil
 	}
-	return err
+	i, peers := r.Current.Image(), map[int32]stopPeer{}
+	for _, broker := range i.Brokers() {
+		if broker.ID != r.Node {
+			peers[broker.ID] = stopPeer{failed: broker.Failed}
+		}
+	}
+	for _, contact := range r.linked() {
+		if broker := i.Broker(contact.Node); broker != nil {
+			last, heard := r.exchange.noticeOf(contact)
+			peers[contact.Node] = stopPeer{
+				said: last.Stop, leaving: r.Peers.Leaving(contact.Node),
+				older: last.Stop == nil && (heard || !broker.Reads(image.PolicyFormat)),
+			}
+		}
+	}
+	return peers
 }

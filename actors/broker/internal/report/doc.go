@@ -4,5 +4,8 @@
 // All nodes have the same list of problems, because each sends the others what only it can see (exchange.go).
 // A new kind of problem is a line in nodeAlarms or clusterAlarms (problems.go), with its cost and its remedy.
 //
+// Whether the node may stop follows from one margin for each Raft group (margin.go). Nodes that wait to stop
+// take turns (stop_turn.go).
+//
 // Only actors/broker and its package changes import this package. It is not part of the supported API.
 package report

@@ -26,12 +26,15 @@ const (
 // notice is the body of a link.Notice for link.ServiceFindings.
 type notice struct {
 	admin.Findings
-	Instance uint64 `json:"instance"` // of the sender's process
+	Instance uint64      `json:"instance"` // of the sender's process
+	Stop     *stopNotice `json:"stop"`     // nil from version 0.4.0
 }
 
 // exchange sends the findings of this node to its peers, and keeps theirs. It runs on timers, so that no
 // actor has to work for a status.
 type exchange struct {
+	turn stopTurn
+
 	mu       sync.Mutex
 	clock    kit.Clock // nil unless the exchange runs
 	timer    kit.Timer
@@ -103,7 +106,9 @@ func (r *Reporter) share(rounds int) {
 	linked := r.linked()
 	instances := e.age(linked, rounds)
 	findings := e.settle(r.ownFindings(), rounds)
-	body, _ := json.Marshal(notice{findings, r.Peers.Self().Hello().Instance}) // It has only plain values.
+	stop := e.turn.advance(rounds)
+	stop.NotServing = r.state.Load().NotReady != nil
+	body, _ := json.Marshal(notice{findings, r.Peers.Self().Hello().Instance, stop}) // It has only plain values.
 	e.unchanged += rounds
 	if e.unchanged < resendRounds && bytes.Equal(body, e.sent) && slices.Equal(instances, e.sentTo) {
 		return
@@ -159,9 +164,16 @@ func (e *exchange) age(linked []link.Contact, rounds int) (instances []uint64) {
 }
 
 // Service returns the receiver for link.ServiceFindings.
-func (r *Reporter) Service() kit.Address { return kit.AddressFor("findings", r.exchange.receive) }
+func (r *Reporter) Service() kit.Address {
+	return kit.AddressFor("findings", func(message any) {
+		if r.exchange.receive(message) {
+			r.ShareSoon()
+		}
+	})
+}
 
-func (e *exchange) receive(message any) {
+// receive keeps a notice, and reports whether its sender waits for an answer.
+func (e *exchange) receive(message any) bool {
 	if relayed, is := message.(link.Relayed); is {
 		message = relayed.Noticed // If it is outdated, the next notice corrects it.
 	}
@@ -171,19 +183,26 @@ func (e *exchange) receive(message any) {
 		defer e.mu.Unlock()
 		decoded.Node = m.From
 		e.received[m.From], e.silence[m.From] = decoded, 0
+		return e.turn.hear(m.From, decoded.Stop)
 	}
+	return false
 }
 
-// findingsOf ignores the findings of an earlier process of the peer.
 func (e *exchange) findingsOf(peer link.Contact) admin.Findings {
+	last, _ := e.noticeOf(peer)
+	return last.Findings
+}
+
+// noticeOf ignores a notice that is stale, or is from an earlier process of the peer.
+func (e *exchange) noticeOf(peer link.Contact) (_ notice, heard bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	last, found := e.received[peer.Node]
 	isOutdated := peer.Instance != 0 && last.Instance != peer.Instance // Only a direct link knows the instance.
 	if missing := e.silence[peer.Node] >= staleRounds; missing || !found || isOutdated {
-		return admin.Findings{Node: peer.Node, Missing: missing}
+		return notice{Findings: admin.Findings{Node: peer.Node, Missing: missing}}, false
 	}
-	return last.Findings
+	return last, true
 }
 
 // addPeerFindings skips the nodes without a link, which are a problem anyway.

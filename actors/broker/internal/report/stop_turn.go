@@ -1,0 +1,188 @@
+package report
+
+import (
+	"cmp"
+	"maps"
+	"sync"
+	"time"
+
+	"github.com/chronik-go/chronik/actors/ops/admin"
+)
+
+// Nodes take turns to stop, much as in the mutual exclusion of Ricart and Agrawala. A node sends a ticket
+// with its findings, and each peer confirms that with its own findings. A ticket is higher than all that its
+// node has confirmed. So a node whose ticket a peer has confirmed knows whether that peer comes first, and of
+// two nodes at least one counts the other as a rival. Nothing is stored: a claim ends with its process.
+//
+//	state    ends when                                     next state
+//	none     a caller waits, and no group has an obstacle  waiting
+//	waiting  all groups can spare the node and its rivals  held
+//	         an obstacle appears, or claimTime passes      none
+//	held     turnTime and the caller's delay have passed   none
+
+const (
+	claimTime = 4 * time.Second  // A caller that still waits asks again within this time.
+	turnTime  = 30 * time.Second // A released node is expected to stop within this time.
+)
+
+// rivals has the nodes that may be away together with this one, each with the end of a sentence on why.
+type rivals map[int32]string
+
+const aboutToStop = "is about to stop"
+
+// stopClaim is a node's wish to stop. The zero value is none.
+type stopClaim struct {
+	Ticket   int64 `json:"ticket,omitempty"`
+	Held     bool  `json:"held,omitempty"`     // The node has been released.
+	Together bool  `json:"together,omitempty"` // The caller agrees to a stop of the whole cluster.
+
+	age, left time.Duration // known only to its node
+}
+
+// stopNotice is the part of a notice by which nodes take turns.
+type stopNotice struct {
+	stopClaim
+	NotServing bool            `json:"not_serving,omitempty"`
+	Confirmed  map[int32]int64 `json:"confirmed,omitempty"` // the tickets of the peers
+}
+
+// stopPeer is what this node knows of another member.
+type stopPeer struct {
+	said    *stopNotice // nil if its process has said nothing lately
+	older   bool        // Its version takes no turns.
+	leaving bool        // Its controlled shutdown has begun.
+	failed  bool        // It has been unreachable for so long that it is replaced.
+}
+
+// released returns the peers that stop, or have been told that they can.
+func released(peers map[int32]stopPeer) rivals {
+	found := rivals{}
+	for id, peer := range peers {
+		if peer.leaving || peer.said != nil && peer.said.Held {
+			found[id] = aboutToStop
+		}
+	}
+	return found
+}
+
+// rivals returns the peers that come before the claim of the node self, or may do so.
+func (c stopClaim) rivals(self int32, peers map[int32]stopPeer, asked admin.StopQuery) rivals {
+	if c.endsCluster(peers) {
+		return nil
+	}
+	// An older node is released as soon as the cluster is whole, and tells nobody. So it gets the first turn,
+	// which is shortened for a caller that would otherwise never pass.
+	olderTurn := min(turnTime+asked.Delay, asked.Wait/2).Truncate(roundEvery)
+	found := released(peers)
+	for id, peer := range peers {
+		switch said := peer.said; {
+		case found[id] != "", peer.older && c.age >= olderTurn:
+		case peer.older:
+			found[id] = "runs an older version, and gets time to stop first"
+		case said == nil || said.Confirmed[self] != c.Ticket:
+			found[id] = "has not confirmed that it keeps running"
+		case said.NotServing:
+			found[id] = "is starting or stopping"
+		case said.Ticket == 0:
+		case c.Held, cmp.Or(cmp.Compare(said.Ticket, c.Ticket), cmp.Compare(id, self)) < 0:
+			found[id] = "is the next to stop" // A node cannot prolong its turn while another one waits.
+		}
+	}
+	return found
+}
+
+// endsCluster reports whether all nodes are being stopped together. None of them returns, so a node that
+// waited for another would wait in vain.
+func (c stopClaim) endsCluster(peers map[int32]stopPeer) bool {
+	for _, peer := range peers {
+		if !peer.failed && (peer.said == nil || !peer.said.Together) {
+			return false
+		}
+	}
+	return c.Together
+}
+
+// stopTurn has the claim of this node. Any goroutine may use it.
+type stopTurn struct {
+	mu        sync.Mutex
+	own       stopClaim
+	highest   int64           // of all tickets that this process has seen
+	confirmed map[int32]int64 // the tickets of the peers that have one
+	news      chan struct{}   // nil unless a caller waits for a notice
+}
+
+// claim makes or renews the claim. The time only keeps a ticket apart from those of earlier processes.
+func (t *stopTurn) claim(now time.Time, asked admin.StopQuery) stopClaim {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.own.Ticket == 0 {
+		t.highest = max(t.highest+1, now.UnixMilli())
+		t.own.Ticket = t.highest
+	}
+	if !t.own.Held {
+		t.own.left = claimTime
+	}
+	t.own.Together = asked.Delay > 0
+	return t.own
+}
+
+// hold begins the turn, unless the claim with that ticket has ended meanwhile.
+func (t *stopTurn) hold(ticket int64, asked admin.StopQuery) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.own.Ticket != ticket {
+		return false
+	}
+	t.own.Held, t.own.left = true, max(t.own.left, turnTime+asked.Delay)
+	return true
+}
+
+// withdraw ends a claim that waits.
+func (t *stopTurn) withdraw() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if !t.own.Held {
+		t.own = stopClaim{}
+	}
+}
+
+// advance lets some rounds pass, and returns what the peers are told.
+func (t *stopTurn) advance(rounds int) *stopNotice {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	passed := time.Duration(rounds) * roundEvery
+	if t.own.age, t.own.left = t.own.age+passed, t.own.left-passed; t.own.left < 0 {
+		t.own = stopClaim{}
+	}
+	return &stopNotice{stopClaim: t.own, Confirmed: maps.Clone(t.confirmed)}
+}
+
+// hear wakes the callers that wait, and reports whether the peer has a new ticket to confirm.
+func (t *stopTurn) hear(peer int32, said *stopNotice) (isNew bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.news != nil {
+		close(t.news)
+		t.news = nil
+	}
+	if said == nil || said.Ticket == 0 {
+		delete(t.confirmed, peer)
+		return false
+	}
+	if t.confirmed == nil {
+		t.confirmed = map[int32]int64{}
+	}
+	isNew = t.confirmed[peer] != said.Ticket
+	t.confirmed[peer], t.highest = said.Ticket, max(t.highest, said.Ticket)
+	return isNew
+}
+
+// nextNews returns a channel that the next notice of a peer closes.
+func (t *stopTurn) nextNews() <-chan struct{} {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.news == nil {
+		t.news = make(chan struct{})
+	}
+	return t.news
+}

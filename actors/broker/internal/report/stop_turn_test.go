@@ -1,0 +1,60 @@
+package report
+
+import (
+	"math/rand/v2"
+	"testing"
+	"time"
+
+	"github.com/chronik-go/chronik/actors/ops/admin"
+)
+
+func TestOneNodeHasTheTurnAlthoughNoticesAreLostOrLateAndClocksDiffer(t *testing.T) {
+	asked, releases := admin.StopQuery{Wait: time.Hour}, 0
+	for seed := range uint64(100) {
+		var turns [3]stopTurn
+		var sent [3][]*stopNotice
+		known := [3]map[int32]stopPeer{{1: {}, 2: {}}, {0: {}, 2: {}}, {0: {}, 1: {}}}
+		random := rand.New(rand.NewPCG(seed, 0))
+		for range 1000 {
+			id := random.Int32N(3)
+			turn, other := &turns[id], (id+1+random.Int32N(2))%3
+			switch step := random.IntN(40); {
+			case step == 0:
+				turn.withdraw()
+			case step == 1:
+				turn.advance(40)
+			case step < 10:
+				own := turn.claim(time.UnixMilli(random.Int64N(3)), asked)
+				if len(own.rivals(id, known[id], asked)) == 0 && turn.hold(own.Ticket, asked) {
+					releases++
+				}
+			default:
+				sent[other] = append(sent[other], turns[other].advance(0))
+				said := sent[other][max(0, len(sent[other])-1-random.IntN(4))]
+				turn.hear(other, said)
+				known[id][other] = stopPeer{said: said}
+			}
+			if turn.own.Held && (turns[(id+1)%3].own.Held || turns[(id+2)%3].own.Held) {
+				t.Fatalf("seed %d: two nodes have the turn", seed)
+			}
+		}
+	}
+	if releases < 100 {
+		t.Errorf("only %d nodes were released", releases)
+	}
+}
+
+func TestAnOlderNodeGetsTheFirstTurn(t *testing.T) {
+	for asked, want := range map[admin.StopQuery]int{
+		{Wait: time.Hour, Delay: 5 * time.Second}: 35, {Wait: 10 * time.Second}: 5, {Wait: time.Second}: 0,
+	} {
+		turn, rounds := new(stopTurn), 0
+		for rounds < 100 && len(turn.claim(time.Time{}, asked).rivals(1, map[int32]stopPeer{2: {older: true}}, asked)) > 0 {
+			turn.advance(1)
+			rounds++
+		}
+		if rounds != want {
+			t.Errorf("%+v: passes after %d rounds, want %d", asked, rounds, want)
+		}
+	}
+}

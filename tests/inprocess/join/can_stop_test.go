@@ -1,0 +1,75 @@
+package join
+
+import (
+	"net/http"
+	"testing"
+	"time"
+
+	"github.com/chronik-go/chronik/actors/adminclient/nodeapi"
+	"github.com/chronik-go/chronik/actors/ops/admin"
+)
+
+// askToStop begins a waiting cluster can-stop on each node at the same instant. The channel gets the nodes
+// that are released.
+func askToStop(delay time.Duration, nodes ...*node) <-chan *node {
+	released, asked := make(chan *node, len(nodes)), admin.StopQuery{Wait: patience, Delay: delay}
+	for _, n := range nodes {
+		go func() {
+			for begun := time.Now(); time.Since(begun) < asked.Wait; time.Sleep(time.Second) {
+				if obstacle, err := nodeapi.Over(n, n.NodeID).StopObstacle(n.w.Context(), asked); obstacle == "" && err == nil {
+					released <- n
+					return
+				}
+			}
+		}()
+	}
+	return released
+}
+
+func (w *world) releases(released <-chan *node, want int, within time.Duration) {
+	w.Helper()
+	if time.Sleep(within); len(released) != want {
+		w.Fatalf("%d nodes are released within %v, want %d", len(released), within, want)
+	}
+}
+
+func TestNodesThatWaitForAThirdStopInTurn(t *testing.T) {
+	inWorld(t, func(w *world) {
+		one, two, three := w.grown()
+		w.createAt("node-1:9092", "orders", nil)
+		stop(one)
+		released := askToStop(5*time.Second, two, three)
+		w.releases(released, 0, 5*time.Second)
+		serve(one)
+		w.releases(released, 1, 10*time.Second)
+		first := <-released
+		stop(first)
+		w.releases(released, 0, 5*time.Second)
+		serve(first)
+		w.releases(released, 1, 10*time.Second)
+	})
+}
+
+func TestTheTurnOfANodeThatNeverStopsPassesOn(t *testing.T) {
+	inWorld(t, func(w *world) {
+		one, two, three := w.grown()
+		one.answers("/admin/can-stop?wait=soon", http.StatusBadRequest)
+		one.answers("/admin/can-stop", http.StatusOK) // This takes no turn.
+		released := askToStop(0, two, three)
+		w.releases(released, 1, time.Second/2)
+		one.answers("/admin/can-stop", http.StatusServiceUnavailable)
+		again := askToStop(0, <-released)
+		w.releases(released, 0, 29*time.Second)
+		w.releases(released, 1, 5*time.Second)
+		w.releases(again, 0, 0)
+	})
+}
+
+func TestAllNodesStopTogetherOnlyWithADelay(t *testing.T) {
+	for delay, want := range map[time.Duration]int{0: 1, 5 * time.Second: 3} {
+		inWorld(t, func(w *world) {
+			w.grown()
+			w.releases(askToStop(delay, w.nodes...), want, 3*time.Second)
+		})
+	}
+}
