@@ -5,6 +5,8 @@ import (
 	"net/http"
 	"testing"
 
+	"github.com/chronik-go/chronik/actors/adminclient/nodeapi"
+	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/tests/harness/authority"
 	"github.com/chronik-go/chronik/tests/harness/settingfiles"
@@ -76,4 +78,22 @@ func TestPolicyLetsARollingRestartBeTakenBack(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestPolicyOpensTheDefaultListenerOnAConfirmedCommand(t *testing.T) {
+	inWorld(t, func(w *world) {
+		n := w.serveFiles(withLogins, withLogins)[1]
+		n.restartWith(file{"bind.kafka": "", "advertise.kafka": "HOST"})
+		for _, confirmed := range []bool{false, true} {
+			n.answers("/readyz", http.StatusServiceUnavailable)
+			w.isClosed(n.Bind.Kafka)
+			unset := admin.ChangeSetting{Key: "listeners", Unset: true, Confirm: confirmed}
+			if _, err := nodeapi.Over(n, n.NodeID).ChangeSetting(w.Context(), unset); (err == nil) != confirmed {
+				w.Fatalf("confirmed %v: got %v", confirmed, err)
+			}
+			propagate()
+		}
+		n.answers("/readyz?include=copies&include=cluster", http.StatusOK)
+		w.createAt(n.Bind.Kafka, "orders", nil)
+	})
 }
