@@ -84,7 +84,7 @@ func (r *Reporter) checkStop(stopping rivals) error {
 	return r.checkDamagedPeers(i)
 }
 
-// stopPeers returns what each other member has last said about stopping.
+// stopPeers returns what each other member has last reported about stopping.
 func (r *Reporter) stopPeers() map[int32]stopPeer {
 	if r.Peers == nil {
 		return nil
@@ -99,7 +99,7 @@ func (r *Reporter) stopPeers() map[int32]stopPeer {
 		if broker := i.Broker(contact.Node); broker != nil {
 			last, heard := r.exchange.noticeOf(contact)
 			peers[contact.Node] = stopPeer{
-				said: last.Stop, leaving: r.Peers.Leaving(contact.Node),
+				reported: last.Stop, leaving: r.Peers.Leaving(contact.Node),
 				older: last.Stop == nil && (heard || !broker.Reads(image.PolicyFormat)),
 			}
 		}

@@ -5,20 +5,20 @@ import (
 	"slices"
 )
 
-// standing is how far a Raft group can rely on one of its voters. A higher one is better.
-type standing int8
+// rating is how far a Raft group can rely on one of its voters. A higher one is better.
+type rating int8
 
 const (
-	down     standing = iota // The node is unreachable or stalled.
-	behind                   // The replica is outside the ISR, or has no vote yet.
-	impaired                 // The replica is offline, or the node has a full disk.
-	doubtful                 // Only third nodes reach it, the ISR is unknown, or the replica is being added.
+	down     rating = iota // The node is unreachable or stalled.
+	behind                 // The replica is outside the ISR, or has no vote yet.
+	impaired               // The replica is offline, or the node has a full disk.
+	doubtful               // Only third nodes reach it, the ISR is unknown, or the replica is being added.
 	working
 )
 
 type voter struct {
-	node     int32
-	standing standing
+	node   int32
+	rating rating
 }
 
 // quorum is one set of voters of a Raft group. A partition that is being reassigned has two.
@@ -38,11 +38,11 @@ type quorum struct {
 }
 
 // margin returns how many more voters the group can lose while this node and the absent nodes are away. It is
-// negative if the group has no quorum then. Only voters of at least the given standing count.
-func (q *quorum) margin(least standing, absent rivals) int {
+// negative if the group has no quorum then. Only voters of at least the given rating count.
+func (q *quorum) margin(least rating, absent rivals) int {
 	count := 0
 	for _, v := range q.others {
-		if v.standing >= least && absent[v.node] == "" {
+		if v.rating >= least && absent[v.node] == "" {
 			count++
 		}
 	}
@@ -65,12 +65,12 @@ func (q *quorum) obstacle() error {
 	if len(q.others) == 0 || q.isLost() {
 		return nil
 	}
-	switch worst := slices.MinFunc(q.others, func(a, b voter) int { return int(a.standing - b.standing) }); {
-	case worst.standing == down:
+	switch worst := slices.MinFunc(q.others, func(a, b voter) int { return int(a.rating - b.rating) }); {
+	case worst.rating == down:
 		return fmt.Errorf("node %d is down or hangs", worst.node)
-	case worst.standing == behind:
+	case worst.rating == behind:
 		return fmt.Errorf("node %d has not caught up", worst.node)
-	case worst.standing == impaired && q.votes && !q.full && q.margin(doubtful, nil) == -1:
+	case worst.rating == impaired && q.votes && !q.full && q.margin(doubtful, nil) == -1:
 		return fmt.Errorf("node %d has a full disk or an offline replica", worst.node)
 	}
 	return nil

@@ -2,7 +2,7 @@ package report
 
 import "testing"
 
-func quorumWith(others ...standing) *quorum {
+func quorumWith(others ...rating) *quorum {
 	q := &quorum{size: len(others) + 1, votes: true}
 	for at, s := range others {
 		q.others = append(q.others, voter{int32(at + 2), s})

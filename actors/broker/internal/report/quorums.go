@@ -20,12 +20,12 @@ func (r *Reporter) quorums(i *image.Image, stalled bool) iter.Seq[*quorum] {
 		}
 		for topic := range i.Topics() {
 			for _, p := range topic.Partitions {
-				visit := func(replicas []image.ReplicaID) bool {
+				emit := func(replicas []image.ReplicaID) bool {
 					q := r.partitionQuorum(view, p, replicas, stalled)
 					q.topic, q.partition = topic.Name, p.Index
 					return yield(q)
 				}
-				if !visit(p.Original()) || p.Reassigning() && !visit(p.Target()) {
+				if !emit(p.Original()) || p.Reassigning() && !emit(p.Target()) {
 					return
 				}
 			}
@@ -39,7 +39,7 @@ func (r *Reporter) metadataQuorum(i *image.Image, view *health.View) *quorum {
 	for _, replica := range replicas {
 		voters = append(voters, image.ReplicaID(replica))
 	}
-	return r.newQuorum(view, image.MetadataGroup, voters, func(replica image.ReplicaID, s standing) standing {
+	return r.newQuorum(view, image.MetadataGroup, voters, func(replica image.ReplicaID, s rating) rating {
 		if slices.Contains(r.Current.PendingVoters(), replica.Broker()) {
 			return min(s, behind)
 		}
@@ -51,7 +51,7 @@ func (r *Reporter) partitionQuorum(
 	view *health.View, p image.Partition, replicas []image.ReplicaID, stalled bool,
 ) *quorum {
 	known, witnesses := r.Leaders.Of(p.Group), p.Witnesses()
-	progress := func(replica image.ReplicaID, s standing) standing {
+	progress := func(replica image.ReplicaID, s rating) rating {
 		inSync := stalled || known.HasInSync(replica.Broker()) || slices.Contains(witnesses, replica)
 		switch {
 		case inSync:
@@ -69,7 +69,7 @@ func (r *Reporter) partitionQuorum(
 // newQuorum rates each voter by its health, and lets progress correct that by the state of its log.
 func (r *Reporter) newQuorum(
 	view *health.View, group wal.GroupID, voters []image.ReplicaID,
-	progress func(image.ReplicaID, standing) standing,
+	progress func(image.ReplicaID, rating) rating,
 ) *quorum {
 	isFull := func(cause health.Cause) bool { return cause.Kind == health.DiskFull }
 	q := &quorum{size: len(voters)}

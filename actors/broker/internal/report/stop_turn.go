@@ -48,17 +48,17 @@ type stopNotice struct {
 
 // stopPeer is what this node knows of another member.
 type stopPeer struct {
-	said    *stopNotice // nil if its process has said nothing lately
-	older   bool        // Its version takes no turns.
-	leaving bool        // Its controlled shutdown has begun.
-	failed  bool        // It has been unreachable for so long that it is replaced.
+	reported *stopNotice // nil if its process has reported nothing lately
+	older    bool        // Its version takes no turns.
+	leaving  bool        // Its controlled shutdown has begun.
+	failed   bool        // It has been unreachable for so long that it is replaced.
 }
 
 // released returns the peers that stop, or have been told that they can.
 func released(peers map[int32]stopPeer) rivals {
 	found := rivals{}
 	for id, peer := range peers {
-		if peer.leaving || peer.said != nil && peer.said.Held {
+		if peer.leaving || peer.reported != nil && peer.reported.Held {
 			found[id] = aboutToStop
 		}
 	}
@@ -75,16 +75,16 @@ func (c stopClaim) rivals(self int32, peers map[int32]stopPeer, asked admin.Stop
 	olderTurn := min(turnTime+asked.Delay, asked.Wait/2).Truncate(roundEvery)
 	found := released(peers)
 	for id, peer := range peers {
-		switch said := peer.said; {
+		switch reported := peer.reported; {
 		case found[id] != "", peer.older && c.age >= olderTurn:
 		case peer.older:
 			found[id] = "runs an older version, and gets time to stop first"
-		case said == nil || said.Confirmed[self] != c.Ticket:
+		case reported == nil || reported.Confirmed[self] != c.Ticket:
 			found[id] = "has not confirmed that it keeps running"
-		case said.NotServing:
+		case reported.NotServing:
 			found[id] = "is starting or stopping"
-		case said.Ticket == 0:
-		case c.Held, cmp.Or(cmp.Compare(said.Ticket, c.Ticket), cmp.Compare(id, self)) < 0:
+		case reported.Ticket == 0:
+		case c.Held, cmp.Or(cmp.Compare(reported.Ticket, c.Ticket), cmp.Compare(id, self)) < 0:
 			found[id] = "is the next to stop" // A node cannot prolong its turn while another one waits.
 		}
 	}
@@ -95,7 +95,7 @@ func (c stopClaim) rivals(self int32, peers map[int32]stopPeer, asked admin.Stop
 // waited for another would wait in vain.
 func (c stopClaim) endsCluster(peers map[int32]stopPeer) bool {
 	for _, peer := range peers {
-		if !peer.failed && (peer.said == nil || !peer.said.Together) {
+		if !peer.failed && (peer.reported == nil || !peer.reported.Together) {
 			return false
 		}
 	}
@@ -158,22 +158,22 @@ func (t *stopTurn) advance(rounds int) *stopNotice {
 }
 
 // hear wakes the callers that wait, and reports whether the peer has a new ticket to confirm.
-func (t *stopTurn) hear(peer int32, said *stopNotice) (isNew bool) {
+func (t *stopTurn) hear(peer int32, reported *stopNotice) (isNew bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.news != nil {
 		close(t.news)
 		t.news = nil
 	}
-	if said == nil || said.Ticket == 0 {
+	if reported == nil || reported.Ticket == 0 {
 		delete(t.confirmed, peer)
 		return false
 	}
 	if t.confirmed == nil {
 		t.confirmed = map[int32]int64{}
 	}
-	isNew = t.confirmed[peer] != said.Ticket
-	t.confirmed[peer], t.highest = said.Ticket, max(t.highest, said.Ticket)
+	isNew = t.confirmed[peer] != reported.Ticket
+	t.confirmed[peer], t.highest = reported.Ticket, max(t.highest, reported.Ticket)
 	return isNew
 }
 

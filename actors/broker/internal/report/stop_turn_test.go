@@ -30,9 +30,9 @@ func TestOneNodeHasTheTurnAlthoughNoticesAreLostOrLateAndClocksDiffer(t *testing
 				}
 			default:
 				sent[other] = append(sent[other], turns[other].advance(0))
-				said := sent[other][max(0, len(sent[other])-1-random.IntN(4))]
-				turn.hear(other, said)
-				known[id][other] = stopPeer{said: said}
+				reported := sent[other][max(0, len(sent[other])-1-random.IntN(4))]
+				turn.hear(other, reported)
+				known[id][other] = stopPeer{reported: reported}
 			}
 			if turn.own.Held && (turns[(id+1)%3].own.Held || turns[(id+2)%3].own.Held) {
 				t.Fatalf("seed %d: two nodes have the turn", seed)
