@@ -3,6 +3,7 @@ package mirrors
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"math"
@@ -30,6 +31,8 @@ const (
 	offsetHeader = "chronik.offset"
 	// finalTimeout is how long the command waits for open transactions. Most end after a minute.
 	finalTimeout = 75 * time.Second
+	// deliveryTimeout is how long a saved record may wait for its acknowledgement.
+	deliveryTimeout = 30 * time.Second
 )
 
 var errStillOpen = errors.New("a topic that is to be deleted is read-only now, but still has an open " +
@@ -118,7 +121,7 @@ func (w *adding) dropDiverged() error {
 	}
 	producer, err := w.Client(kgo.RecordPartitioner(kgo.ManualPartitioner()),
 		kgo.BrokerMaxWriteBytes(1<<30), kgo.ProducerBatchMaxBytes(int32(config.LargestBatch)),
-		kgo.MaxBufferedBytes(int(config.LargestBatch)))
+		kgo.MaxBufferedBytes(int(config.LargestBatch)), kgo.RecordDeliveryTimeout(0)) // See deliver.
 	if err != nil {
 		return err
 	}
@@ -174,7 +177,7 @@ func (w *adding) save(producer *kgo.Client, topic *api.PlannedTopic) (*save, err
 			}
 			if _, isSaved := slices.BinarySearch(saved, record.Offset); !isSaved && failed == nil {
 				written++
-				producer.Produce(w.Context, savedRecord(s.To, index, record), promise.Promise())
+				deliver(w.Context, producer, savedRecord(s.To, index, record), promise.Promise())
 			}
 		})
 		if err = errors.Join(err, failed, promise.Err()); err != nil {
@@ -189,6 +192,16 @@ func (w *adding) save(producer *kgo.Client, topic *api.PlannedTopic) (*save, err
 		}
 	}
 	return s, nil
+}
+
+// deliver produces a record, and gives up after deliveryTimeout. The client's own timeout would count from
+// the timestamp of the record, which is as old as the outage.
+func deliver(ctx context.Context, producer *kgo.Client, record *kgo.Record, done func(*kgo.Record, error)) {
+	ctx, cancel := context.WithTimeout(ctx, deliveryTimeout)
+	producer.Produce(ctx, record, func(record *kgo.Record, err error) {
+		cancel()
+		done(record, err)
+	})
 }
 
 // savedOffsets returns the old offsets of the records that an interrupted command has saved, sorted. Their

@@ -157,8 +157,10 @@ func (c *cluster) tryWithin(ctx context.Context, line string) (string, error) {
 	var output bytes.Buffer
 	err = session.Run(session.World{
 		Context: ctx, Stdin: strings.NewReader(""), Stdout: &output, Stderr: &output,
-		Connect: func(more ...kgo.Opt) (*kgo.Client, error) { return c.client(more...), nil },
-		Ask:     func() (*nodeapi.Client, error) { return c.node(), nil },
+		Connect: func(more ...kgo.Opt) (*kgo.Client, error) { // The timeout is that of a real session.
+			return c.client(append([]kgo.Opt{kgo.RecordDeliveryTimeout(30 * time.Second)}, more...)...), nil
+		},
+		Ask: func() (*nodeapi.Client, error) { return c.node(), nil },
 	}, &command.Flags, func(s *session.Session) error { return parsed.Run(s) })
 	return output.String(), err
 }

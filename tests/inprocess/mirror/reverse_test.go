@@ -3,7 +3,9 @@ package mirror
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -39,6 +41,26 @@ func TestReverseSavesWhatHasReplacedCopiedRecords(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestReverseSavesOldRecordsWithTheirTimestamps(t *testing.T) {
+	run(t, func(w *world) {
+		a, b := w.pair()
+		b.mirror("failover m --yes")
+		client, now := a.client(), time.Now().Truncate(time.Millisecond)
+		ages := []time.Duration{24 * time.Hour, 31 * time.Second, 0}
+		for _, age := range ages {
+			w.must(client.ProduceSync(w.ctx, &kgo.Record{Topic: "orders", Timestamp: now.Add(-age)}).FirstErr())
+		}
+		name := savedTopic.FindString(a.mirror("reverse m --yes --from " + b.seeds()))
+		var saved []time.Duration
+		for _, record := range w.poll(a.client(kgo.ConsumeTopics(name))) {
+			saved = append(saved, now.Sub(record.Timestamp))
+		}
+		if !slices.Equal(saved, ages) {
+			w.t.Errorf("got records of the ages %v, want %v", saved, ages)
+		}
+	})
 }
 
 func TestARepeatedReverseSavesTheRestAfterTheLogStartHasMoved(t *testing.T) {
