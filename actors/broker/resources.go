@@ -287,6 +287,7 @@ func (r *resources) env() *request.Env {
 		SetLogLevel:   r.options.SetLogLevel,
 		Now:           r.system.Now,
 		AdminURL:      r.report.AdminURL,
+		OldestRelease: r.report.OldestRelease,
 		ClusterAccess: clusterAccess(r.policy),
 		ListenersOf:   func(user string) []string { return r.security.listenerUsers.ListenersOf(user) },
 	}

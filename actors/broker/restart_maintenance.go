@@ -6,6 +6,7 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/metadata/controller"
+	"github.com/chronik-go/chronik/actors/metadata/downgrade"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/ops/admin"
 )
@@ -28,7 +29,7 @@ type checkMaintenance struct{}
 func (a *Actor) beginMaintenance(c *kit.Context) {
 	i, self := a.node.current.Image(), c.Self()
 	wanted := a.node.options.Config.Reconciler.MaintenanceOnStop && len(i.Brokers()) > 1
-	if !wanted || i.Format() < image.PlacementFormat {
+	if !wanted || downgrade.RaisesOldest(i.Format(), image.PlacementFormat) {
 		a.transferLeaderships(c)
 		return
 	}

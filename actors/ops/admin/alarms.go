@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+
+	"github.com/chronik-go/chronik/actors/metadata/downgrade"
 )
 
 // Alarm is one cause of trouble with all that follows from it. Its texts are clauses that begin in lower
@@ -57,6 +59,7 @@ type Findings struct {
 	BrokenLinks  map[int32]string `json:"broken_links,omitempty"` // the error of each link that is not up
 	Alarms       []Alarm          `json:"alarms,omitempty"`
 	Scrub        *ScrubStatus     `json:"scrub,omitempty"`
+	Downgrade    downgrade.Limit  `json:"downgrade,omitzero"`
 	// List is the whole list of problems. It is sent while a peer MissesNews, which shows it as its own.
 	List    []Alarm `json:"list,omitempty"`
 	Missing bool    `json:"-"` // The node is linked, and its findings are overdue.

@@ -19,6 +19,8 @@ type healthAnswer struct {
 	Reason string `json:"reason,omitempty"`
 	// ClusterID lets a command check that it has reached the right cluster before it sends credentials.
 	ClusterID string `json:"cluster_id,omitempty"`
+	// Oldest is downgrade.Limit.Known, for a request with include=downgrade.
+	Oldest string `json:"oldest_release,omitempty"`
 }
 
 // healthz leaves the cause to the log, because the route is public and the cause may name a topic.
@@ -53,9 +55,12 @@ func commandLine(w http.ResponseWriter, _ *http.Request) {
 }
 
 func adminHealth(options Options) http.HandlerFunc {
-	return func(w http.ResponseWriter, _ *http.Request) {
+	return func(w http.ResponseWriter, r *http.Request) {
 		node := options.Status()
 		answer := healthAnswer{Status: "healthy", NodeID: node.NodeID, ClusterID: node.ClusterID}
+		if node.Downgrade != nil && r.URL.Query().Get("include") == "downgrade" {
+			answer.Oldest = string(node.Downgrade.Known)
+		}
 		status := http.StatusOK
 		if err := options.Ready(); err != nil {
 			answer.Status, answer.Reason, status = "starting", err.Error(), http.StatusServiceUnavailable

@@ -3,6 +3,7 @@ package admin
 import (
 	"time"
 
+	"github.com/chronik-go/chronik/actors/metadata/downgrade"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/placement"
 	"github.com/chronik-go/chronik/raftactor/health"
@@ -47,6 +48,9 @@ type Status struct {
 	// Losses are the reports that nobody has acknowledged. LossesOmitted counts older ones that are not kept.
 	Losses        []image.Loss `json:"losses,omitempty"`
 	LossesOmitted int          `json:"losses_omitted,omitempty"`
+
+	// Downgrade says how far the cluster can go back. A starting node and an older version leave it out.
+	Downgrade *downgrade.Limit `json:"downgrade,omitempty"`
 
 	// Diagnose makes Alarms from these and from the other fields.
 	Reported []Alarm       `json:"-"` // by the components of this node

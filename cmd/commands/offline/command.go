@@ -5,9 +5,10 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/chronik-go/chronik/actors/adminclient/ops"
 	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/actors/config"
-	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/downgrade"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -22,7 +23,8 @@ type Command struct {
 
 // SortCommand is chronik-server storage sort.
 type SortCommand struct {
-	JSON bool `name:"json" help:"Print JSON, for programs."`
+	For  *string `name:"for" placeholder:"VERSION" help:"Fail, and change nothing, unless this node can go back to that release, such as 0.3.0."`
+	JSON bool    `name:"json" help:"Print JSON, for programs."`
 }
 
 // Report is the result of Sort.
@@ -36,10 +38,25 @@ type Report struct {
 	MetadataFormat int32 `json:"metadata_format"`
 	// AwaitingBucket are the partitions whose eviction of local records is not complete.
 	AwaitingBucket []string `json:"awaiting_bucket"`
+	// Downgrade says how far this node can go back. It does not cover the disks of other nodes.
+	Downgrade downgrade.Limit `json:"downgrade"`
 }
 
 // Run sorts the data directory and prints the report.
-func (*SortCommand) Run(ctx context.Context, settings *config.Config, out *show.Printer) error {
+func (c *SortCommand) Run(ctx context.Context, settings *config.Config, out *show.Printer) error {
+	var notes []string
+	if c.For != nil {
+		target, err := downgrade.Parse(*c.For)
+		if err != nil {
+			return ops.Misuse("--for: %v", err)
+		}
+		if err := checkDowngrade(vfs.OS(), settings, target); err != nil {
+			return err
+		}
+		if backups := target.UnreadableBackups(); backups != "" {
+			notes = append(notes, fmt.Sprintf("note: %s cannot restore %s", target, backups))
+		}
+	}
 	report, err := Sort(ctx, vfs.OS(), settings)
 	if err != nil {
 		return err
@@ -47,7 +64,7 @@ func (*SortCommand) Run(ctx context.Context, settings *config.Config, out *show.
 	if out.JSON {
 		return out.Value(report)
 	}
-	_, err = fmt.Fprintln(out, strings.Join(report.lines(), "\n"))
+	_, err = fmt.Fprintln(out, strings.Join(append(notes, report.lines()...), "\n"))
 	return err
 }
 
@@ -57,16 +74,10 @@ func (r *Report) lines() []string {
 		lines = append(lines, fmt.Sprintf("batches that only a running node can apply: %d; they stay in the "+
 			"write-ahead log, where earlier versions find them and Kafka's tools do not", r.PendingBatches))
 	}
-	if r.MetadataFormat >= image.PolicyFormat {
-		lines = append(lines, fmt.Sprintf("note: the metadata keeps format %d, on which versions before 0.4.0 "+
-			"refuse to start", r.MetadataFormat))
-	} else if r.MetadataFormat > 0 {
-		lines = append(lines, fmt.Sprintf("note: the metadata keeps format %d; for a downgrade, choose a "+
-			"version that has \"cluster plan\"", r.MetadataFormat))
-	}
+	lines = append(lines, "note: this node can go back to "+r.Downgrade.String())
 	if len(r.AwaitingBucket) > 0 {
-		lines = append(lines, "a version without \"backup orphans\" cannot open these partitions until this node "+
-			"has verified their objects in the bucket: "+strings.Join(r.AwaitingBucket, ", "))
+		lines = append(lines, "this node has yet to verify the objects of these partitions in the bucket: "+
+			strings.Join(r.AwaitingBucket, ", "))
 	}
 	return append(lines, fmt.Sprintf("sorted %s into segment files; partitions changed: %d",
 		show.Bytes(r.SortedBytes), r.Partitions))

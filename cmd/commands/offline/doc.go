@@ -10,7 +10,8 @@
 //  5. It lowers the version of the WAL files, if no partition has failed.
 //
 // Steps 2 to 4 write only what a running node could write, so the command may end at any moment. Earlier
-// versions refuse the WAL until step 5 is complete.
+// versions refuse the WAL until step 5 is complete. With --for, the command first opens the node on an
+// overlay, and ends if package downgrade rules out that release.
 //
 // storage verify and storage salvage print the reports of package salvage.
 //

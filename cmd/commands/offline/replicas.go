@@ -55,13 +55,13 @@ func (r *replica) close() {
 // readMetadata returns the replicas that the metadata assigns to this node. The stored commit index lags, so
 // it also takes those of the later entries: the WAL has their groups only if these entries were committed.
 func (s *nodeSorting) readMetadata(home *storage.Stopped) (map[wal.GroupID]*replica, error) {
+	s.current = metadata.NewCurrent()
 	state, found, err := home.WAL.Load(image.MetadataGroup)
 	if err != nil || !found {
 		return nil, err
 	}
-	current := metadata.NewCurrent()
 	machine, err := metadata.OpenMachine(metadata.MachineConfig{
-		FS: s.fs, Dir: home.Dir.Path("metadata"), Current: current, Log: zerolog.Nop(),
+		FS: s.fs, Dir: home.Dir.Path("metadata"), Current: s.current, Log: zerolog.Nop(),
 	}, state.Checkpoint.Machine)
 	if err != nil {
 		return nil, err
@@ -73,9 +73,9 @@ func (s *nodeSorting) readMetadata(home *storage.Stopped) (map[wal.GroupID]*repl
 		if _, err := machine.Apply(entries); err != nil {
 			return nil, err
 		}
-		s.addAssigned(assigned, current.Image())
+		s.addAssigned(assigned, s.current.Image())
 	}
-	s.report.MetadataFormat = current.Image().Format()
+	s.report.MetadataFormat = s.current.Image().Format()
 	return assigned, nil
 }
 

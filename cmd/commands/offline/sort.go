@@ -9,6 +9,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/raftactor/group"
@@ -31,6 +32,7 @@ type nodeSorting struct {
 	list     datadir.Shards
 	atHome   []wal.GroupID // the groups in the WAL of the data directory
 	assigned map[wal.GroupID]*replica
+	current  *metadata.Current
 	report   Report
 }
 
@@ -46,10 +48,7 @@ type sorting struct {
 // Sort moves the records of a stopped node into segment files; see the package comment. The caller must have
 // checked that the data directory belongs to a node, because opening it would create one.
 func Sort(ctx context.Context, fs vfs.FS, settings *config.Config) (_ Report, err error) {
-	config := storage.Config{
-		FS: fs, Dir: settings.DataDir, WALDir: settings.Storage.WALDir, NodeID: settings.NodeID,
-		WALFileBytes: int64(settings.Storage.WALFileBytes), Claims: partition.Claims,
-	}
+	config := storageConfig(fs, settings)
 	home, err := storage.OpenStopped(config)
 	if err != nil {
 		return Report{}, err
@@ -62,7 +61,7 @@ func Sort(ctx context.Context, fs vfs.FS, settings *config.Config) (_ Report, er
 	if all.assigned, err = all.readMetadata(home); err != nil {
 		return Report{}, fmt.Errorf("sorting is not complete, and can be repeated: read the metadata: %w", err)
 	}
-	all.atHome = home.WAL.Groups()
+	all.atHome, all.report.Downgrade = home.WAL.Groups(), all.downgradeLimit(home)
 	err = all.sortShard(ctx, home)
 	config.Recorded = home.Dir.ShardMarks()
 	found := shard.Find(fs, home.Dir, settings.Disks()[1:])
@@ -85,6 +84,13 @@ func Sort(ctx context.Context, fs vfs.FS, settings *config.Config) (_ Report, er
 		return Report{}, fmt.Errorf("sorting is not complete, and can be repeated: %w", err)
 	}
 	return all.report, nil
+}
+
+func storageConfig(fs vfs.FS, settings *config.Config) storage.Config {
+	return storage.Config{
+		FS: fs, Dir: settings.DataDir, WALDir: settings.Storage.WALDir, NodeID: settings.NodeID,
+		WALFileBytes: int64(settings.Storage.WALFileBytes), Claims: partition.Claims,
+	}
 }
 
 func (all *nodeSorting) sortShard(ctx context.Context, node *storage.Stopped) error {

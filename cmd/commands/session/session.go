@@ -58,6 +58,7 @@ type Session struct {
 	open       []*kgo.Client
 	choice     NodeChoice
 	dials      dialWatch
+	downgrade  *downgradeWatch // nil for a command that stores nothing
 
 	registry          *sr.Client // nil until it is needed
 	registryTransport *registryTransport
@@ -163,6 +164,9 @@ func (s *Session) Client(more ...kgo.Opt) (*kgo.Client, error) {
 
 // connect returns a client that the cluster has answered.
 func (s *Session) connect(options []kgo.Opt) (*kgo.Client, error) {
+	if s.downgrade != nil {
+		options = append(options, kgo.WithHooks(s.downgrade))
+	}
 	client, err := kgo.NewClient(append([]kgo.Opt{
 		kgo.SeedBrokers(s.target.Server...), kgo.ClientID(cmp.Or(s.target.file.ID, "chronik")),
 		kgo.RetryTimeout(retryTimeout), kgo.RecordDeliveryTimeout(retryTimeout),
@@ -170,7 +174,7 @@ func (s *Session) connect(options []kgo.Opt) (*kgo.Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := client.Ping(s.Context); err != nil {
+	if err := s.downgrade.ping(s.Context, client); err != nil {
 		client.Close()
 		return nil, err
 	}

@@ -133,6 +133,7 @@ func (r *Reporter) ownFindings() admin.Findings {
 	status.SetReady(r.Ready())
 	r.countReplicas(&status)
 	findings := status.Findings()
+	findings.Downgrade = r.ownDowngradeLimit()
 	findings.Scrub = scrubStatus(r.Shards.ScrubStatus())
 	if !status.MissesNews() && slices.ContainsFunc(status.Health, admin.MissesNews) {
 		findings.List = r.diagnosed().Alarms
