@@ -1,33 +1,12 @@
 package eventstore
 
-import (
-	"fmt"
-	"math"
-)
-
-// everything is the least index that asks for a history to be erased. It is math.MaxInt on 32 bits.
-const everything = math.MaxInt32
-
-var errErasure = fmt.Errorf("%w: to erase it, call DeleteEvents and DeleteSnapshots with math.MaxInt",
-	ErrLastState)
-
 // DeleteEvents deletes the existing events with index <= through. Recovery goes on replaying those of them
-// that no snapshot includes.
-//
-// Only an erasure marks the latest event as deleted. Every reader resets a history that has neither events
-// nor a snapshot, so a concurrent deletion of the snapshot would otherwise erase it.
+// that no snapshot includes. A history without events and without a snapshot is erased.
 func (c *incarnation) DeleteEvents(name string, through int) {
 	const action = "delete events"
 	name = c.historyName(name)
 	e := c.mustFind(name)
-	keep := min(int64(through), e.next-1) + 1
-	if keep > e.first && keep == e.next && through < everything {
-		if e.snapshotIndex == none {
-			must(errErasure, action, name)
-		}
-		keep--
-	}
-	if keep > e.first {
+	if keep := min(int64(through), e.next-1) + 1; keep > e.first {
 		r := record{key: name, kind: kindDeleteEvents, index: keep, previous: e.last}
 		result, err := c.store.partitionOf(name).commit(r)
 		must(err, action, name)
@@ -35,7 +14,8 @@ func (c *incarnation) DeleteEvents(name string, through int) {
 	}
 }
 
-// DeleteSnapshots deletes the snapshot if its index is at most through. Recovery then replays all events.
+// DeleteSnapshots deletes the snapshot if its index is at most through. Recovery then replays all events,
+// unless all of them are deleted, which erases the history.
 func (c *incarnation) DeleteSnapshots(name string, through int) {
 	const action = "delete the snapshot"
 	name = c.historyName(name)
@@ -44,11 +24,6 @@ func (c *incarnation) DeleteSnapshots(name string, through int) {
 		return
 	}
 	if e.snapshotIndex != none { // Otherwise an earlier call may have failed before its tombstone.
-		// Accepting this would bring all events back to a caller who takes the history for erased.
-		eventsDeleted := e.first == e.next || e.first > 0 && e.first == e.next-1
-		if eventsDeleted && through < everything {
-			must(errErasure, action, name)
-		}
 		result, err := p.commit(record{key: name, kind: kindDeleteSnapshot, target: e.snapshotOffset})
 		must(err, action, name)
 		c.rememberDeletion(name, result)

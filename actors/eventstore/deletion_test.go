@@ -1,7 +1,6 @@
 package eventstore
 
 import (
-	"errors"
 	"fmt"
 	"math"
 	"math/rand/v2"
@@ -20,11 +19,11 @@ func TestNoOrderOfDeletionsLosesState(t *testing.T) {
 		stores := []*Store{open(t, b, Options{Partitions: 1}), open(t, b, Options{})}
 		seed := rand.Uint64()
 		t.Log("seed", seed)
-		var refusals, erasures int
+		var erasures int
 		for history := range uint64(60) {
 			random, name := rand.New(rand.NewPCG(seed, history)), fmt.Sprint(history)
 			var want, calls []string
-			snapshot := none
+			snapshot, deleted := none, 0
 			for step := range 15 {
 				j := recoverJournal(stores[random.IntN(2)], name)
 				through := []int{-1, 0, snapshot - 1, snapshot, len(want) - 1, len(want), math.MaxInt}[random.IntN(7)]
@@ -40,20 +39,19 @@ func TestNoOrderOfDeletionsLosesState(t *testing.T) {
 						snapshot = at
 					case "DeleteEvents":
 						j.DeleteEvents(name, through)
+						deleted = max(deleted, min(through, len(want)-1)+1)
 					case "DeleteSnapshots":
 						if j.DeleteSnapshots(name, through); snapshot <= through {
 							snapshot = none
 						}
 					}
 				})
-				if errors.Is(err, ErrLastState) && through != math.MaxInt {
-					refusals++
-				} else if err != nil {
+				if err != nil {
 					t.Fatalf("after %q: %v", calls, err)
 				}
 				got := recoverJournal(stores[random.IntN(2)], name).events
-				if through == math.MaxInt && snapshot == none && len(got) == 0 && call != "event" {
-					want, erasures = nil, erasures+1
+				if snapshot == none && deleted > 0 && deleted == len(want) {
+					want, deleted, erasures = nil, 0, erasures+1
 				}
 				if !slices.Equal(got, want) {
 					t.Fatalf("after %q: recovered %q, want %q", calls, got, want)
@@ -69,8 +67,8 @@ func TestNoOrderOfDeletionsLosesState(t *testing.T) {
 			recoverJournal(stores[1], name).add("new")
 			wantHistory(t, stores[0], name, "new")
 		}
-		if refusals == 0 || erasures == 0 {
-			t.Errorf("got %d refusals and %d erasures, want some of each", refusals, erasures)
+		if erasures == 0 {
+			t.Error("no history was erased")
 		}
 	})
 }
@@ -87,35 +85,31 @@ func TestADeletionHidesEventsOnceASnapshotIncludesThem(t *testing.T) {
 		j.snapshot()
 		wantPanic(t, ErrGap, read(1))
 		j.DeleteEvents("x", 2)
-		wantPanic(t, nil, read(2))
-		j.DeleteEvents("x", math.MaxInt)
 		wantPanic(t, ErrGap, read(2))
-		wantPanic(t, ErrLastState, func() { j.DeleteSnapshots("x", 3) })
 		wantHistory(t, s, "x", j.add("d").events...)
 	})
 }
 
-func TestAnErasureWithAFiniteIndexIsRefused(t *testing.T) {
+func TestDeletingUpToTheLastIndexErasesInEitherOrder(t *testing.T) {
 	withBroker(t, func(t *testing.T, b *chroniktest.Broker) {
-		s := open(t, b, Options{Partitions: 1})
-		for name, later := range map[string][]string{"snapshot last": nil, "event last": {"c"}, "older snapshot": {"c", "d"}} {
-			j := recoverJournal(s, name).add("a", "b").snapshot().add(later...)
-			j.DeleteEvents(name, len(j.events)-1)
-			wantPanic(t, ErrLastState, func() { j.DeleteSnapshots(name, len(j.events)) })
-			wantHistory(t, s, name, j.events...)
+		s, other := open(t, b, Options{Partitions: 1}), open(t, b, Options{})
+		for events := 1; events <= 3; events++ {
+			for snapshot := none; snapshot < events; snapshot++ {
+				for first := range 2 {
+					j := recoverJournal(s, fmt.Sprint(events, " events, snapshot ", snapshot, ", order ", first))
+					for index := range events {
+						if index == snapshot {
+							j.snapshot()
+						}
+						j.add("old")
+					}
+					halves := []func(string, int){s.GetState().DeleteEvents, s.GetState().DeleteSnapshots}
+					halves[first](j.name, events-1)
+					halves[1-first](j.name, events-1)
+					recoverJournal(other, j.name).add("new")
+					wantHistory(t, s, j.name, "new")
+				}
+			}
 		}
-	})
-}
-
-// DeleteSnapshots has looked the history up before DeleteEvents, and writes its record afterwards.
-func TestConcurrentDeletionsEraseNothing(t *testing.T) {
-	withBroker(t, func(t *testing.T, b *chroniktest.Broker) {
-		s := open(t, b, Options{Partitions: 1})
-		p, j := s.partitions[0], recoverJournal(s, "x").add("a", "b").snapshot()
-		late := record{key: "x", kind: kindDeleteSnapshot, target: p.index.get("x").snapshotOffset}
-		j.DeleteEvents("x", 1)
-		_, err := p.commit(late)
-		check(t, err)
-		wantHistory(t, open(t, b, Options{}), "x", "a", "b")
 	})
 }

@@ -13,7 +13,7 @@
 // transactions would need a producer for each actor, and actors could not share batches.
 //
 // A history is called by an explicit id, by the identity of a grain, or by the id of the actor's PID if that
-// contains no counter.
+// is not generated.
 //
 // The outcome of the rules is an index with one entry of fixed size for each actor. Recovery follows the
 // offsets from the actor's last event back to its snapshot. Checkpoints of the index spare a new process the

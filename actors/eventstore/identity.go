@@ -86,15 +86,25 @@ func (s *Store) Names() ([]string, error) {
 	return names, nil
 }
 
-// generatedPart matches the counters in the id of a PID. Spawn and SpawnPrefix end a name with "$" and a
-// number in base 64, which no process counts beyond eight digits. The pool of broker.Workers numbers its
-// workers in the order of their starts.
-var generatedPart = regexp.MustCompile(
-	`(\$[1-9a-zA-Z~+][0-9a-zA-Z~+]{0,7})(?:/|$)|/group/member/(worker-[0-9]+)/actor(?:/|$)`)
+// counter matches how Spawn and SpawnPrefix end a name: with "$" and a number in base 64, which no process
+// counts beyond eight digits.
+const counter = `\$[1-9a-zA-Z~+][0-9a-zA-Z~+]{0,7}`
 
-// wordPart matches a part such as "price$usd". SpawnPrefix produces one only after 40,000 other ids, so it is
-// unlikely to produce the name of a stored history a second time.
-var wordPart = regexp.MustCompile(`([^/$])\$[a-zA-Z]{3,8}(/|$)`)
+// A provider gets only the id of a PID, and SpawnNamed can produce every id. So only the place of a counter
+// tells how sure it is that the name is generated.
+var (
+	// managedPart matches the counters of actors that the program does not name: those that the activators of
+	// protoactor-go spawn, such as grains, and the workers of broker.Workers.
+	managedPart = regexp.MustCompile(`^(?:partition-)?activator/.*(` + counter + `)(?:/|$)` +
+		`|/group/member/(worker-[0-9]+)/actor(?:/|$)`)
+	// spawnedPart matches a name from Spawn.
+	spawnedPart = regexp.MustCompile(`(?:^|/)(` + counter + `)(?:/|$)`)
+	// wordPart matches a name such as "$usd". Spawn produces one only after 40,000 other ids, so
+	// a program that uses Spawn is refused long before.
+	wordPart = regexp.MustCompile(`\$([a-zA-Z]{3,8}(?:/|$))`)
+	// ambiguousPart also matches a name from SpawnPrefix, and a fixed one such as "account$17".
+	ambiguousPart = regexp.MustCompile(`(` + counter + `)(?:/|$)`)
+)
 
 // replacedPartition matches the number that a broker.Group adds to the path of a child while its predecessor
 // still blocks. A topic's name has no "~".
@@ -108,19 +118,46 @@ func withoutReplacement(name string) string {
 	return replacedPartition.ReplaceAllString(name, "$1$2")
 }
 
-// mayContinue reports whether a stored history shows that a name is fixed, although checkName refuses it.
-func mayContinue(name string, e entry) bool {
-	return !e.empty() && checkName(wordPart.ReplaceAllString(name, "$1$2")) == nil
+// mayContinue reports whether a stored history shows that a name comes again, whatever it looks like.
+func mayContinue(name string, e entry) bool { return !e.empty() && checkPart(managedPart, name) == nil }
+
+// checkName returns ErrGeneratedName if the next start of the actor is likely to have another name.
+func checkName(name string) error {
+	if err := checkPart(managedPart, name); err != nil || !strings.Contains(name, "$") {
+		return err
+	}
+	return checkPart(spawnedPart, wordPart.ReplaceAllString(withoutActivator(name), "$1"))
 }
 
-// checkName returns ErrGeneratedName if the next start of the actor may have another name.
-func checkName(name string) error {
-	// The activator of protoactor-go's remote package puts this before the name that its caller has chosen.
-	match := generatedPart.FindStringSubmatch(strings.TrimPrefix(name, "activator/Remote$"))
+// checkWrite returns ErrGeneratedName if the store takes no writes for the history e under this name.
+func (s *Store) checkWrite(name string, e entry) error {
+	if mayContinue(name, e) {
+		return nil
+	}
+	if err := checkName(name); err != nil {
+		return err
+	}
+	err := checkPart(ambiguousPart, name)
+	if err == nil || s.options.StrictNames {
+		return err
+	}
+	s.nameWarning.Do(func() {
+		s.options.Logger.Warn("eventstore: the name counts as fixed; if it comes from SpawnPrefix, the next "+
+			"start will not find its history, so use Store.WithID", "actor", name)
+	})
+	return nil
+}
+
+// withoutActivator removes what protoactor-go's remote package puts before the name that its caller chose.
+func withoutActivator(name string) string { return strings.TrimPrefix(name, "activator/Remote$") }
+
+// checkPart returns ErrGeneratedName if the name has the part.
+func checkPart(part *regexp.Regexp, name string) error {
+	match := part.FindStringSubmatch(withoutActivator(name))
 	if match == nil {
 		return nil
 	}
 	return fmt.Errorf("%w: %q can differ at the next start. Spawn the actor and its parents with SpawnNamed, "+
 		"or pass an id to Store.WithID or eventstore.Using, which also accept a fixed name of this form. "+
-		"For a grain, use eventstore.UsingIdentity", ErrGeneratedName, match[1]+match[2])
+		"For a grain, use eventstore.UsingIdentity", ErrGeneratedName, strings.Join(match[1:], ""))
 }

@@ -16,13 +16,13 @@ import (
 
 func TestWhichNamesAreGenerated(t *testing.T) {
 	generated := []string{
-		"$1/account", "bank/$a/account", "partition-activator/ann$3", "a$b$~+", "activator/Remote$$4",
+		"$1/account", "bank/$a/account", "partition-activator/ann$3", "a/$~+", "activator/Remote$$4",
 		"activator/Remote$ann/$5", "mail/group/member/worker-12/actor", "mail/group/member/worker-1/actor/child",
 	}
 	var registry actor.ProcessRegistryValue
 	for bits := range 48 {
 		registry.SequenceID = 1<<bits - 1
-		generated = append(generated, registry.NextId(), "ann"+registry.NextId())
+		generated = append(generated, registry.NextId(), "partition-activator/ann"+registry.NextId())
 	}
 	for _, name := range generated {
 		if checkName(name) == nil {
@@ -37,17 +37,34 @@ func TestWhichNamesAreGenerated(t *testing.T) {
 	}
 }
 
-func TestOnlyAWordContinuesAStoredHistory(t *testing.T) {
+func TestAStoredHistoryContinuesUnlessItIsThatOfAGrainOrAWorker(t *testing.T) {
 	stored := entry{next: 1, snapshotIndex: none}
 	for name, want := range map[string]bool{
-		"price$usd": true, "prices$EUR/a$gold/child": true,
-		"$usd": false, "bank/$usd": false, "ann$us": false, "ann$u5d": false, "$1/price$usd": false,
-		"price$usd/$2": false, "activator/Remote$$usd": false, "mail$out/group/member/worker-1/actor": false,
+		"account$17": true, "$17": true, "$1/account": true,
+		"partition-activator/ann$usd": false, "mail/group/member/worker-1/actor": false,
 	} {
 		if mayContinue(name, stored) != want || mayContinue(name, emptyEntry) {
 			t.Errorf("%q: want %v with a stored history, and false without one", name, want)
 		}
 	}
+}
+
+func TestFixedNamesWithADollarPersist(t *testing.T) {
+	withBroker(t, func(t *testing.T, b *chroniktest.Broker) {
+		var log bytes.Buffer
+		s := open(t, b, Options{Partitions: 1, Logger: slog.New(slog.NewTextHandler(&log, nil))})
+		strict := open(t, b, Options{StrictNames: true, Logger: slog.New(slog.DiscardHandler)})
+		for _, name := range []string{"account$17", "price$usd", "ke$ha", "$AAPL", "bank$1/account$2", "activator/Remote$a$1"} {
+			wantPanic(t, ErrGeneratedName, func() { recoverJournal(strict, name) })
+			recoverJournal(s, name).add("a").snapshot()
+			recoverJournal(s, name).add("b")
+			recoverJournal(strict, name).add("c")
+			wantHistory(t, s, name, "a", "b", "c")
+		}
+		if strings.Count(log.String(), "level=") != 1 || !strings.Contains(log.String(), "SpawnPrefix") {
+			t.Errorf("got the log %q, want one warning", &log)
+		}
+	})
 }
 
 func TestAGeneratedNameIsRefusedAndItsHistoryStaysReadable(t *testing.T) {

@@ -100,9 +100,9 @@ func (c *incarnation) checkRecovery(name string, e entry) {
 	if !recovering || c.id != "" {
 		return
 	}
-	if err := checkName(name); e.empty() {
-		c.mustAccept(name, err)
-	} else if err != nil {
+	if e.empty() {
+		c.mustAccept(name, c.store.checkWrite(name, e))
+	} else if err := checkName(name); err != nil {
 		c.store.options.Logger.Warn("eventstore: the history may be another actor's",
 			"actor", name, "writable", mayContinue(name, e), "error", err)
 	}
@@ -127,9 +127,7 @@ func (c *incarnation) mustFollow(k kind, name string, index int) record {
 		e = c.mustLookUp(name)
 	}
 	if c.id == "" {
-		if err := checkName(name); err != nil && !mayContinue(name, e) {
-			c.mustAccept(name, err)
-		}
+		c.mustAccept(name, c.store.checkWrite(name, e))
 	}
 	if index < 0 || int64(index) > e.next {
 		must(fmt.Errorf("%w: got index %d, and the next is %d", ErrGap, index, e.next), "extend the history", name)

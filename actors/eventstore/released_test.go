@@ -38,7 +38,7 @@ func TestHistoriesOfRelease030RecoverAndContinue(t *testing.T) {
 		wantHistory(t, other, "erased", "new")
 		wantHistory(t, s, "activator/ann$3", "a", "b", "c", "d")
 		wantPanic(t, ErrGeneratedName, func() { recoverJournal(s, "activator/ann$3").add("e") })
-		wantPanic(t, ErrGeneratedName, func() { recoverJournal(s, "price$eur") })
+		wantHistory(t, other, "price$eur", recoverJournal(s, "price$eur").add("a").events...)
 	})
 }
 

@@ -28,8 +28,7 @@ var (
 	// ErrGeneratedName means that the actor's name contains a counter, so that its next incarnation would not
 	// find the history. Nothing was written, and a restart does not help.
 	ErrGeneratedName = errors.New("the name has a generated part")
-	// ErrLastState means that a deletion was refused, because it asks for the last of the events and the
-	// snapshot to be deleted, and its index is not math.MaxInt.
+	// ErrLastState is the cause of no panic. It exists for the programs that look for it.
 	ErrLastState = errors.New("nothing would be left of the history")
 	// ErrClosed means that Close has been called.
 	ErrClosed = errors.New("the store is closed")
@@ -56,6 +55,9 @@ type Options struct {
 	CacheFileBytes int64
 	// CacheDir is the directory of that file. The default is os.TempDir().
 	CacheDir string
+	// StrictNames also refuses a new history whose name may be fixed or may come from SpawnPrefix, such as
+	// "account$17". By default the store accepts such names, and warns of the first.
+	StrictNames bool
 	// Logger gets refused names, and the failures that affect no history, such as a checkpoint that was not
 	// written. The default is slog.Default().
 	Logger *slog.Logger
@@ -71,9 +73,10 @@ type Store struct {
 	cache      *cache
 	logs       int // the number of partitionLogs
 
-	lifetime  context.Context
-	cancel    context.CancelCauseFunc
-	closeOnce sync.Once
+	lifetime    context.Context
+	cancel      context.CancelCauseFunc
+	closeOnce   sync.Once
+	nameWarning sync.Once
 }
 
 // Open creates the topics that are missing, and refuses topics whose configs would lose records. ctx limits
@@ -99,6 +102,7 @@ func Open(ctx context.Context, client *kgo.Client, options Options) (*Store, err
 		Timeout:           cmp.Or(options.Timeout, 30*time.Second),
 		CacheMemoryBytes:  cmp.Or(options.CacheMemoryBytes, 32<<20),
 		CacheFileBytes:    cmp.Or(options.CacheFileBytes, 1<<30),
+		StrictNames:       options.StrictNames,
 		CacheDir:          options.CacheDir,
 		Logger:            cmp.Or(options.Logger, slog.Default()),
 	}}
@@ -121,7 +125,7 @@ func Open(ctx context.Context, client *kgo.Client, options Options) (*Store, err
 //
 // A history is called by the id of the actor's PID. If that has a generated part, a write and the recovery of
 // an empty history panic with ErrGeneratedName; see WithID, Using and UsingIdentity. A name such as
-// "price$usd" may continue a history that is already stored.
+// "account$17" counts as fixed, unless Options.StrictNames is set.
 func (s *Store) GetState() persistence.ProviderState { return &incarnation{store: s} }
 
 // Close closes the store's own client, and frees its cache. Calls in progress and later calls panic with

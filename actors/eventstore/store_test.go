@@ -74,8 +74,8 @@ func TestLateCopiesOfRecordsChangeNothing(t *testing.T) {
 	withBroker(t, func(t *testing.T, b *chroniktest.Broker) {
 		s := open(t, b, Options{Partitions: 1})
 		j := recoverJournal(s, "x").add("a", "b").snapshot()
-		j.DeleteEvents("x", math.MaxInt)
-		j.DeleteSnapshots("x", math.MaxInt)
+		j.DeleteEvents("x", 1)
+		j.DeleteSnapshots("x", 2)
 		log := s.partitions[0].events
 		records, _, err := log.fetch(0, scanBytes)
 		check(t, err)
@@ -177,7 +177,7 @@ func TestDeletingLeavesAnOutdatedIncarnationFenced(t *testing.T) {
 	withBroker(t, func(t *testing.T, b *chroniktest.Broker) {
 		s := open(t, b, Options{Partitions: 1})
 		outdated := recoverJournal(s, "a").add("old-1", "old-2")
-		s.GetState().DeleteEvents("a", math.MaxInt)
+		s.GetState().DeleteEvents("a", 1)
 		recoverJournal(s, "a").add("new-1").snapshot().add("new-2")
 		outdated.DeleteSnapshots("a", 0)
 		outdated.DeleteEvents("a", 0)

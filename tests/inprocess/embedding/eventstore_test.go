@@ -52,7 +52,7 @@ func TestPersistentActorsRecoverAtOtherNodes(t *testing.T) {
 			props := actor.PropsFromProducer(func() actor.Actor { return new(textActor) },
 				actor.WithReceiverMiddleware(persistence.Using(store)))
 			for n := 1; n <= 6; n++ {
-				pid, err := p.system.Root.SpawnNamed(props, fmt.Sprint("text-", n))
+				pid, err := p.system.Root.SpawnNamed(props, fmt.Sprint("text$", n))
 				must(t, err)
 				want := ""
 				for i, letter := range letters[:4*node+4] {
@@ -204,9 +204,9 @@ func TestChildrenWithGeneratedNamesAreRefused(t *testing.T) {
 		p.sendNumbers("orders", 0, 1)
 		child := actor.PropsFromProducer(func() actor.Actor { return new(recordCounter) },
 			actor.WithReceiverMiddleware(persistence.Using(store)))
-		group := p.system.Root.SpawnPrefix(broker.Group(p.kafka, broker.GroupOptions{
+		group := p.system.Root.Spawn(broker.Group(p.kafka, broker.GroupOptions{
 			Name: "billing", Topics: []string{"orders"}, Child: func(broker.Partition) *actor.Props { return child },
-		}), "billing")
+		}))
 		workers, err := p.system.Root.SpawnNamed(broker.Workers(p.kafka, broker.WorkerOptions{
 			Name: "mail", Topics: []string{"orders"}, Count: 1, Worker: child,
 		}), "mail")
