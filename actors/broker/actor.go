@@ -225,6 +225,7 @@ func (a *Actor) onStarted(c *kit.Context) {
 		return
 	}
 	c.Every(resync.Period, resync.Tick{})
+	a.resumeSubscribers(c)
 	if length := a.attempts.firstPause(c.Now()); length > 0 {
 		a.pause(c, length)
 		return
@@ -442,6 +443,10 @@ func (a *Actor) onFatal(c *kit.Context, err error) {
 	}
 	starting := a.phase < serving
 	retries := starting && a.attempts != nil && !a.stopAsked && canPass(err)
+	if retries && a.attempts.isOverdue(c.Now()) {
+		retries = false
+		a.keepSubscribers(c)
+	}
 	if final, is := err.(finalError); is {
 		err = final.error
 	}

@@ -76,6 +76,9 @@ type Options struct {
 	Principal string
 	// Producer configures the producer that serves Send.
 	Producer ProducerOptions
+	// StartRetryPeriod is how long a node of Props repeats a failed start before its actor fails, so that the
+	// host's supervisor decides. The default is 6 minutes. With a negative value, no start is repeated.
+	StartRetryPeriod time.Duration
 	// Faults injects failures into the node's actors, for tests. If it is nil, fault injection is off unless
 	// admin.faults is set.
 	Faults *kit.Faults
@@ -154,6 +157,11 @@ func WithFileSystem(fs vfs.FS) Option { return func(o *Options) { o.FS = fs } }
 
 // WithNetwork makes the node listen and dial on network, such as a memnet.Network, instead of TCP.
 func WithNetwork(network Network) Option { return func(o *Options) { o.Network = network } }
+
+// WithStartRetryPeriod sets how long a failed start is repeated. See Options.StartRetryPeriod.
+func WithStartRetryPeriod(period time.Duration) Option {
+	return func(o *Options) { o.StartRetryPeriod = period }
+}
 
 // WithFaults lets a test inject failures into the node's actors.
 func WithFaults(faults *kit.Faults) Option { return func(o *Options) { o.Faults = faults } }

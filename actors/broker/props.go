@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"sync"
 	"sync/atomic"
 
 	"github.com/chronik-go/chronik/actors/config"
@@ -21,7 +22,8 @@ import (
 // If the start fails for a reason that can pass, such as a locked data directory, a port in use, a full disk
 // or a missing certificate, the node tries again, after a backoff of 100 ms that doubles up to 5 s. Meanwhile
 // Await gets the reason, and records, groups and subscribers wait. Invalid options, a foreign or damaged data
-// directory and the cluster's refusal of the node make the actor fail.
+// directory and the cluster's refusal of the node make the actor fail. So does an obstacle that lasts for
+// six minutes; see WithStartRetryPeriod.
 //
 // After a fatal error the actor fails too, and the host's supervisor decides. A restart recovers the node
 // from its data directory, with the same backoff if the node keeps failing. If an actor of the node hangs,
@@ -36,11 +38,13 @@ func Props(settings config.Config, options ...Option) *kit.HostProps {
 	if o.Name == "" {
 		o.Name = "broker"
 	}
-	series := new(atomic.Int32)
+	series, subscribers := new(atomic.Int32), new(sync.Map)
 	live := func(fail func(error)) (kit.SystemConfig, func(*kit.System) kit.Spec) {
 		run := o // each restart gets a new metrics registry
 		run.complete()
-		starts := &attempts{options: run, actorMetrics: run.registry, fail: fail, series: series}
+		starts := &attempts{
+			options: run, actorMetrics: run.registry, fail: fail, series: series, subscribers: subscribers,
+		}
 		return run.system(), func(s *kit.System) kit.Spec {
 			return spec(run, func() *Actor {
 				return &Actor{node: starts.newResources(s), attempts: starts, err: configErr}

@@ -1,7 +1,10 @@
 package broker
 
 import (
+	"cmp"
 	"errors"
+	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -19,13 +22,16 @@ import (
 // A node of Props repeats a failed start itself. The host's supervisor is not fit for that: protoactor's
 // default restarts at once and gives up after ten failures, and a restart loses the records of Send and the
 // subscribers. The root actor stops its children, frees the data directory and the ports, and begins again
-// after a backoff. Only what another attempt cannot change goes to the supervisor.
+// after a backoff. The supervisor gets what another attempt cannot change, and an obstacle that outlasts
+// Options.StartRetryPeriod.
 
 // startBackoff paces the attempts to start, and the restarts of a node that keeps failing. With it, at most
 // eight failures fall into the 10 s in which protoactor's default supervisor tolerates ten.
 var startBackoff = backoff.Policy{Min: 100 * time.Millisecond, Max: 5 * time.Second}
 
 const (
+	// defaultStartRetryPeriod outlasts an outage of five minutes, as the defaults of groups and workers do.
+	defaultStartRetryPeriod = 6 * time.Minute
 	// stableAfter is the lifetime after which the failure of a node is no longer a part of a series.
 	stableAfter = time.Minute
 	// obstacleLogInterval is the time after which the log repeats an unchanged obstacle.
@@ -41,14 +47,16 @@ type attempts struct {
 	fail         func(error)
 	series       *atomic.Int32 // the incarnations of these Props since the last one that was stable or stopped
 	born         time.Time
+	subscribers  *sync.Map // by nodeKey, those that an overdue start has left to the next incarnation
 
-	obstacle  error // why the last attempt has failed; nil once the node serves
-	failures  int
-	loggedAt  time.Time
-	abandoned bool // the children of the failed attempt are being stopped
-	hastened  bool // the current backoff has been shortened
-	hopeless  bool // the start has failed, and is not repeated
-	next      kit.Reminder
+	obstacle     error // why the last attempt has failed; nil once the node serves
+	failures     int
+	failingSince time.Time
+	loggedAt     time.Time
+	abandoned    bool // the children of the failed attempt are being stopped
+	hastened     bool // the current backoff has been shortened
+	hopeless     bool // the start has failed, and is not repeated
+	next         kit.Reminder
 }
 
 // nextAttempt ends the phase pausing.
@@ -67,6 +75,36 @@ func canPass(err error) bool {
 		return refused.Transient
 	}
 	return !errors.As(err, new(finalError)) && !errors.As(err, new(*health.RestartError))
+}
+
+// isOverdue reports whether an attempt that fails now is the last one of this incarnation.
+func (s *attempts) isOverdue(now time.Time) bool {
+	period := cmp.Or(s.options.StartRetryPeriod, defaultStartRetryPeriod)
+	return period < 0 || s.failures > 0 && now.Sub(s.failingSince) >= period
+}
+
+// nodeKey tells apart the nodes that are spawned from the same Props.
+type nodeKey struct {
+	host *kit.HostSystem
+	id   string
+}
+
+// keepSubscribers lets the subscribers go on waiting for the start if the supervisor restarts the node.
+func (a *Actor) keepSubscribers(c *kit.Context) {
+	if len(a.subscribers) > 0 {
+		a.attempts.subscribers.Store(nodeKey{c.System().Host(), c.Self().ID()}, slices.Clone(a.subscribers))
+	}
+}
+
+func (a *Actor) resumeSubscribers(c *kit.Context) {
+	if a.attempts == nil {
+		return
+	}
+	if kept, found := a.attempts.subscribers.LoadAndDelete(nodeKey{c.System().Host(), c.Self().ID()}); found {
+		for _, m := range kept.([]Subscribe) {
+			a.onSubscribe(c, m)
+		}
+	}
 }
 
 // newResources returns the resources for one attempt.
@@ -111,7 +149,9 @@ func (a *Actor) noteObstacle(c *kit.Context, err error) {
 		a.logError(c, err, "node cannot start; retrying")
 	}
 	s.obstacle, s.hastened = err, false
-	s.failures++
+	if s.failures++; s.failures == 1 {
+		s.failingSince = c.Now()
+	}
 }
 
 // abandonAttempt stops the children of a failed attempt; maybeStopped calls backOff after the last one.

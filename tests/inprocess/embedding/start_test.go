@@ -161,6 +161,37 @@ func TestStartOutlastsAnObstacleWithItsRecordsAndGroups(t *testing.T) {
 	}
 }
 
+func TestObstacleThatStaysReachesTheSupervisor(t *testing.T) {
+	for name, obstacle := range obstacles {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				m, period := newStartingNode(t), 6*time.Minute
+				remove := obstacle.place(m)
+				if name == "locked directory" {
+					m.spawn()
+				} else {
+					period = 10 * time.Second
+					m.spawn(broker.WithStartRetryPeriod(period))
+				}
+				var ready atomic.Bool
+				m.system.Root.Send(m.kafka, broker.Subscribe{Who: kit.AddressFor("events", func(event any) {
+					if _, is := event.(broker.Ready); is {
+						ready.Store(true)
+					}
+				})})
+				if time.Sleep(period); m.failures.Load() != 0 {
+					t.Errorf("the supervisor is told within %v", period)
+				}
+				if time.Sleep(8 * time.Second); m.failures.Load() != 1 {
+					t.Errorf("the supervisor has seen %d failures, want 1", m.failures.Load())
+				}
+				remove()
+				eventually(t, "the subscriber hears that the restarted node serves", ready.Load)
+			})
+		})
+	}
+}
+
 func TestRestartAfterAFatalErrorOutlastsItsCause(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m, got := newStartingNode(t), new(collector)
@@ -289,6 +320,10 @@ func TestRecordThatTimesOutNamesTheObstacle(t *testing.T) {
 func TestErrorsThatCannotPassReachTheLogAndTheSupervisor(t *testing.T) {
 	for cause, spawn := range map[string]func(*startingNode){
 		"User:NAME": func(m *startingNode) { m.spawn(broker.WithPrincipal("ann")) },
+		"is in use by": func(m *startingNode) {
+			m.lockDirectory()
+			m.spawn(broker.WithStartRetryPeriod(-1))
+		},
 		"belongs to node 1": func(m *startingNode) {
 			m.spawn()
 			must(m.t, m.await())
