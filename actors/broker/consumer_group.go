@@ -39,7 +39,7 @@ type GroupOptions struct {
 	HandoverTimeout time.Duration
 	// BatchTimeout is how long a child may take to respond. After that the attempt has failed, and the child
 	// is replaced, even if it still blocks. A new child has as much time again to start. By default there is
-	// no limit: a partition whose batch has had no response for a minute is reported as stalled, and waits.
+	// no limit: a partition whose batch has no response waits, and is reported; see ErrStalled.
 	BatchTimeout time.Duration
 	// DeadLetterTopic gets each record that has exhausted MaxAttempts or is rejected, before its offset is
 	// committed, and in the same transaction with ExactlyOnce. The record keeps its key, value and headers,

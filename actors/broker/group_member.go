@@ -89,7 +89,7 @@ type memberRoot struct {
 	restarts  kit.Restarts
 	joined    *kafkaclient.Joined // nil before the first result
 	waiting   []Await
-	stalled   map[Partition]error
+	stalled   map[Partition]kafkaclient.Stalled
 	events    eventReporter
 
 	stopWaiters []kit.Address
@@ -150,7 +150,7 @@ func (a *memberRoot) onStarted(c *kit.Context) {
 	a.restarts = kit.Restarts{
 		Limit: kit.NoLimit, Within: time.Minute, Min: 20 * time.Millisecond, Max: time.Second,
 	}
-	a.stalled = make(map[Partition]error)
+	a.stalled = make(map[Partition]kafkaclient.Stalled)
 	a.spec = a.newSpec(a.transport, c.Log())
 	a.member = c.Spawn("member", a.spec)
 	c.Watch(kit.AddressOf(host, a.kafka))
@@ -161,13 +161,14 @@ func (a *memberRoot) respondToAwait() {
 		return
 	}
 	for _, m := range a.waiting {
-		m.ReplyTo.Tell(Ready{Err: a.health()})
+		m.ReplyTo.Tell(Ready{Err: a.health(false)})
 	}
 	a.waiting = nil
 }
 
-// health returns why the member is not in its group, or which partitions are stalled.
-func (a *memberRoot) health() error {
+// health returns why the member is not in its group, or which partitions are stalled. withWaiting includes
+// those that may be healthy.
+func (a *memberRoot) health(withWaiting bool) error {
 	if a.joined == nil {
 		return errNotJoined
 	}
@@ -175,12 +176,15 @@ func (a *memberRoot) health() error {
 		return a.joined.Err
 	}
 	var causes []error
-	for p := range kit.InOrderOf(a.stalled, kafkaclient.ComparePartitions) {
+	for p, stall := range kit.InOrderOf(a.stalled, kafkaclient.ComparePartitions) {
+		if stall.Waiting && !withWaiting {
+			continue
+		}
 		subject := "group " + a.events.group
 		if p != (Partition{}) {
 			subject = "partition " + p.String()
 		}
-		causes = append(causes, fmt.Errorf("%s is %w: %w", subject, ErrStalled, a.stalled[p]))
+		causes = append(causes, fmt.Errorf("%s is %w: %w", subject, ErrStalled, stall.Err))
 	}
 	return errors.Join(causes...)
 }
@@ -190,12 +194,12 @@ func (a *memberRoot) onStalled(m kafkaclient.Stalled) {
 		delete(a.stalled, m.Partition)
 		return
 	}
-	a.stalled[m.Partition] = m.Err
+	a.stalled[m.Partition] = m
 }
 
 func (a *memberRoot) onDescribe(m Describe) {
 	request := kafkaclient.DescribeMember{
-		Status: MemberStatus{Group: a.events.group, Err: a.health()}, ReplyTo: m.ReplyTo,
+		Status: MemberStatus{Group: a.events.group, Err: a.health(true)}, ReplyTo: m.ReplyTo,
 	}
 	if a.member.IsZero() {
 		request.Refuse(errNotJoined)

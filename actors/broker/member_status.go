@@ -122,6 +122,7 @@ const (
 	Recovered = kafkaclient.Recovered
 )
 
-// ErrStalled is wrapped by Ready.Err and MemberStatus.Err while a partition of Group or Workers has failed,
-// or has waited for a response, for a minute or longer.
+// ErrStalled is wrapped by MemberStatus.Err while a partition of Group or Workers has failed, or has waited
+// for a response, for a minute or longer. Ready.Err wraps it too, except for the retries of single jobs, and
+// for a batch that has taken less than ten minutes or less than GroupOptions.HandoverTimeout.
 var ErrStalled = kafkaclient.ErrStalled

@@ -37,7 +37,8 @@ import (
 //	// the effect of Reject.
 //	//
 //	// A Job comes again with the same Delivery, for up to RetryPeriod, while all jobs fail, and
-//	// after a last delivery that a stop or a lost connection may have brought forward.
+//	// after a last delivery that a stop or a lost connection may have brought forward. It does not
+//	// if MaxDeliveries is set and RetryPeriod is not.
 //	func (Job) Retry() Outcome
 //
 //	// RetryAfter is like Retry with a pause of d, or none if d is not positive. The next delivery
@@ -74,7 +75,7 @@ type WorkerOptions struct {
 	// Count is the number of workers. The default is 1.
 	Count int
 	// MaxDeliveries is the number of deliveries after which a record is given up. By default, brokers use 5
-	// and allow 2 to 10.
+	// and allow 2 to 10. If it is set and RetryPeriod is not, a job has one attempt for each delivery.
 	MaxDeliveries int
 	// DeadLetterTopic gets the records that are rejected or given up. It is created if necessary. By default,
 	// brokers require its name to begin with "dlq.". A group without such a topic skips those records.
@@ -94,7 +95,8 @@ type WorkerOptions struct {
 	// Job.Retry, panics or times out. So it is the longest outage that a job outlasts. The default is 6 minutes,
 	// and -1 delivers records again at once. With 5 deliveries, the default pauses are 1, 6, 43 and 309 s.
 	// When ten records have failed and none has succeeded since, jobs are repeated without using up deliveries,
-	// for this long and with pauses of up to a twelfth of it.
+	// for this long and with pauses of up to a twelfth of it. With MaxDeliveries, that needs RetryPeriod to be
+	// set. Unless it or RetryDelay is set, pauses end early when they keep healthy jobs from being delivered.
 	RetryPeriod time.Duration
 	// RetryDelay is the first and shortest of these pauses. The default is 1 s, or 3 s with 4 deliveries and 9 s
 	// with 3. With 2 deliveries, the only pause is RetryPeriod, unless RetryDelay is longer.

@@ -99,6 +99,9 @@ type MemberEvent struct {
 type Stalled struct {
 	Partition Partition
 	Err       error
+	// Waiting says that the partition may be healthy: it waits for a long batch, or for the retries of single
+	// jobs. MemberStatus reports such a stall, and Await does not.
+	Waiting bool
 }
 
 // DescribeMember asks a member for its status. The member's parent has filled in all but the partitions.

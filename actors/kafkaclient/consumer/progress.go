@@ -16,6 +16,8 @@ const (
 	quietTime = 10 * time.Second
 	// reportInterval is the least time between two events about the fetches or commits of a partition.
 	reportInterval = 10 * time.Second
+	// longestBatch is how long a child counts as busy with a batch, unless HandoverTimeout allows it more.
+	longestBatch = 10 * time.Minute
 )
 
 // stage is a step on the way of a record. Each stage fails and recovers by itself.
@@ -33,6 +35,7 @@ type problem struct {
 	err      error     // nil if the stage works
 	since    time.Time // when the failures began, or the stage last advanced in spite of them
 	reported time.Time
+	failed   time.Time // the latest failure that was more than a missing response
 }
 
 // progress is what the member knows about the work on a partition.
@@ -44,6 +47,7 @@ type progress struct {
 	started  time.Time // when the child began to run; zero after a failure
 	retries  *retries
 	givenUp  int64
+	busyTime time.Duration // how long a batch may take before Await fails; 0 with BatchTimeout or Retry
 	problems [stages]problem
 	stalled  bool // and reported as such
 	removed  bool // the member no longer has the claim
@@ -64,6 +68,12 @@ func (p *progress) err() error {
 
 // noteFailure records that a stage has been failing for at least waited.
 func (one *claim) noteFailure(c *kit.Context, at stage, err error, waited time.Duration) {
+	one.problems[at].failed = c.Now()
+	one.noteProblem(c, at, err, waited)
+}
+
+// noteProblem records that a stage has not advanced for at least waited.
+func (one *claim) noteProblem(c *kit.Context, at stage, err error, waited time.Duration) {
 	p := &one.problems[at]
 	if p.err == nil {
 		p.since = c.Now().Add(-waited)
@@ -99,18 +109,26 @@ func (one *claim) report(c *kit.Context, kind kafkaclient.EventKind, offset int6
 // updateStall tells the parent the current cause of a stall, or that the stall is over.
 func (one *claim) updateStall(c *kit.Context) {
 	var cause error
-	for _, p := range one.problems {
+	waiting := true
+	for at, p := range one.problems {
 		if p.err != nil && !one.removed && c.Now().Sub(p.since) >= kafkaclient.StallTime {
-			cause = one.err()
+			cause, waiting = one.err(), waiting && stage(at) == deliveryStage && one.mayBeBusy(c.Now())
 		}
 	}
 	if cause != nil && one.finished != noOffset {
 		cause = fmt.Errorf("at offset %d: %w", one.finished, cause)
 	}
 	if cause != nil || one.stalled {
-		c.Parent().Tell(kafkaclient.Stalled{Partition: one.Partition, Err: cause})
+		c.Parent().Tell(kafkaclient.Stalled{Partition: one.Partition, Err: cause, Waiting: waiting})
 	}
 	one.stalled = cause != nil
+}
+
+// mayBeBusy reports whether a long batch explains a stall of the deliveries. It may follow a short series of
+// failures.
+func (p *progress) mayBeBusy(now time.Time) bool {
+	d := &p.problems[deliveryStage]
+	return d.failed.Sub(d.since) < kafkaclient.StallTime/2 && now.Sub(d.since) < p.busyTime
 }
 
 // remove ends the stall of a partition that the member gives up.
@@ -134,6 +152,13 @@ func (m *member) onFailed(c *kit.Context, f failed) {
 	one := f.claim
 	one.retries, one.started = f.retries, time.Time{}
 	c.Parent().Tell(f.event)
+	if one.busyTime = 0; m.options.BatchTimeout == 0 && f.event.Kind != kafkaclient.Retried {
+		one.busyTime = max(longestBatch, m.options.HandoverTimeout)
+	}
+	if f.event.Kind == kafkaclient.Unanswered {
+		one.noteProblem(c, deliveryStage, f.event.Err, f.waited)
+		return
+	}
 	one.noteFailure(c, deliveryStage, f.event.Err, f.waited)
 	if f.event.Kind == kafkaclient.TimedOut {
 		m.abandonAfter(c, one, stopTime)

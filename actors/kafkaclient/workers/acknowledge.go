@@ -20,6 +20,7 @@ func (m *member) onFinished(record *acquired, ack ackType) {
 	case ack == accept:
 		m.onProgress(record.partitionID)
 		m.outage.onSucceeded()
+		m.endDeferrals()
 	case ack == reject:
 		m.giveUp(record, errRejected)
 	case ack == release && record.lost == nil && m.isLastDelivery(record):

@@ -23,11 +23,13 @@
 // A broker delivers a released record again at once, and counts the deliveries. So the member keeps the lock
 // of a failed record for a pause, without the record's content, and releases it only then. The pauses of a
 // record add up to RetryPeriod, whatever the group's delivery limit is. Paused records count towards the
-// broker's limit of records in flight, so the rest of a long partition keeps all its deliveries.
+// broker's limit of records in flight, so the rest of a long partition keeps all its deliveries during an
+// outage. While other jobs succeed, default pauses end when they hold up the partition; see window.
 //
 // Each stop and each lost lock costs a delivery too, so an outage must not use them up. When outageRecords
 // records have failed and none has succeeded since, the member keeps their content as well, and repeats their
 // jobs within the same delivery. After RetryPeriod, the remaining deliveries follow with the shortest pause.
+// With a delivery limit that was set, a delivery has only one attempt; see mayRepeat and deferLastAttempt.
 //
 // # Failures
 //

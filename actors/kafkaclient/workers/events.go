@@ -21,6 +21,7 @@ type trouble struct {
 	paused    int
 	fetching  bool // err is that of a fetch
 	stalled   bool // and reported as such
+	waiting   bool // Stalled.Waiting of that report
 }
 
 func (m *member) report(kind kafkaclient.EventKind, record *acquired, cause error) {
@@ -117,13 +118,15 @@ func (m *member) checkTroubles(now time.Time) {
 		if state := m.assigned[id]; t.paused > 0 || state != nil && state.failures > 0 || m.isRedelivering(id) {
 			t.last = now
 		}
+		waiting := !t.fetching && !m.outage.active() && !m.pauses.hasDeferred
 		switch {
 		case now.Sub(t.last) > quietTime:
 			m.endStall(t)
 			delete(m.troubles, id)
-		case !t.stalled && !t.since.IsZero() && now.Sub(t.since) >= kafkaclient.StallTime:
-			t.stalled = true
-			m.parent.Tell(kafkaclient.Stalled{Partition: t.partition, Err: t.err})
+		case t.stalled && t.waiting == waiting:
+		case !t.since.IsZero() && now.Sub(t.since) >= kafkaclient.StallTime:
+			t.stalled, t.waiting = true, waiting
+			m.parent.Tell(kafkaclient.Stalled{Partition: t.partition, Err: t.err, Waiting: waiting})
 		}
 	}
 }

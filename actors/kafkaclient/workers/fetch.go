@@ -30,6 +30,7 @@ type assignment struct {
 	since     time.Time
 	suspended bool // during a backoff
 	failures  int  // consecutive ones
+	window    window
 }
 
 // route gives each assigned partition to the session with its leader.
@@ -121,6 +122,7 @@ func (m *member) fetch(c *kit.Context, s *session, wait time.Duration) {
 	r.GroupID, r.MemberID, r.ShareSessionEpoch = &m.options.Group, new(m.id), s.begin(c.Now())
 	r.MaxWaitMillis, r.MinBytes, r.MaxBytes = int32(wait.Milliseconds()), 1, maxFetchBytes
 	r.MaxRecords, r.BatchSize, r.ShareAcquireMode = int32(s.reserved), int32(s.reserved), recordLimitMode
+	asked := s.reserved
 	kafkaclient.Send(c, m.options.Transport, s.call(r),
 		func(c *kit.Context, r *kmsg.ShareFetchResponse, err error) {
 			if s.busy, s.reserved, s.backlog = false, 0, false; err == nil {
@@ -130,8 +132,24 @@ func (m *member) fetch(c *kit.Context, s *session, wait time.Duration) {
 				m.onSessionLost(c, s, err)
 				return
 			}
-			m.onFetched(c, s, acks, r)
+			if m.onFetched(c, s, acks, r); len(m.troubles) > 0 && hasRoom(r, asked) {
+				m.noteStarved(s)
+			}
 		})
+}
+
+// hasRoom reports whether a response has fewer records than asked, and not because of their size.
+func hasRoom(r *kmsg.ShareFetchResponse, asked int) bool {
+	size := 0
+	for _, topic := range r.Topics {
+		for _, p := range topic.Partitions {
+			size += len(p.Records)
+			for _, span := range p.AcquiredRecords {
+				asked -= int(span.LastOffset - span.FirstOffset + 1)
+			}
+		}
+	}
+	return asked > 0 && size < maxFetchBytes/4
 }
 
 // onFetched handles the results of the acknowledgements first, since a record that the request has released

@@ -42,6 +42,8 @@ type Options struct {
 	MaxPrefetch     int
 	RetryDelay      time.Duration
 	RetryPeriod     time.Duration
+
+	hasRetryPeriod bool // RetryPeriod is not the default
 }
 
 // member is the actor of the group member. The package comment has its card.
@@ -78,6 +80,7 @@ func Spec(options Options) kit.Spec {
 	options.Count = cmp.Or(options.Count, 1)
 	options.JobTimeout = cmp.Or(options.JobTimeout, 5*time.Minute)
 	options.MaxPrefetch = cmp.Or(options.MaxPrefetch, 500)
+	options.hasRetryPeriod = options.RetryPeriod != 0
 	options.RetryPeriod = cmp.Or(options.RetryPeriod, defaultRetryPeriod)
 	id := kafkaclient.NewMemberID()
 	mailbox := kit.Batched(maxBatch)
@@ -173,6 +176,7 @@ func (m *member) checkAges(c *kit.Context) {
 	m.pool.expireJobs(c)
 	m.reportLost(c)
 	m.checkTroubles(c.Now())
+	m.checkWindows(c)
 	for _, s := range m.sessions {
 		if m.rules.renewals {
 			s.checkLocks(c.Now())

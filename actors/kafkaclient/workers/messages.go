@@ -34,7 +34,8 @@ func (j Job) Done() Outcome { return Outcome{attempt: j.attempt, ack: accept} }
 // grows with Delivery. The worker is free meanwhile. At the last delivery it has the effect of Reject.
 //
 // A Job comes again with the same Delivery, for up to RetryPeriod, while all jobs fail, and after a last
-// delivery that a stop or a lost connection may have brought forward.
+// delivery that a stop or a lost connection may have brought forward. It does not if MaxDeliveries is set
+// and RetryPeriod is not.
 func (j Job) Retry() Outcome { return Outcome{attempt: j.attempt, ack: release, pause: byBackoff} }
 
 // RetryAfter is like Retry with a pause of d, or none if d is not positive. The next delivery comes

@@ -42,7 +42,7 @@ func (m *member) detectOutage(record *acquired, now time.Time) {
 		return
 	}
 	for _, id := range o.failed {
-		if p := m.pauses.byRecord[id]; p != nil && p.keepsContent {
+		if p := m.pauses.byRecord[id]; p != nil && p.keepsContent && m.mayRepeat() {
 			p.repeats, p.end = true, earliest(p.end, now.Add(m.options.shortestPause()))
 			heap.Fix(&m.pauses.byEnd, p.index)
 		}
@@ -55,33 +55,66 @@ func (m *member) detectOutage(record *acquired, now time.Time) {
 // Members do not know of each other's attempts. So the RetryPeriod of a later delivery counts from the start
 // of the outage or from the record's timestamp, and does not begin again with each delivery.
 //
-// Without an outage, only a last delivery is repeated, and only if a stop or a lost lock may have brought it
-// forward: its record, or the assignment of its partition, is younger than RetryPeriod.
+// Without an outage, only a last delivery that has come early is repeated.
 func (m *member) repeatsUntil(record *acquired, now time.Time) time.Time {
-	period := m.options.RetryPeriod
-	orSent := func(since time.Time) time.Time {
-		if sent := record.job.Record.Timestamp; sent.After(since) && !sent.After(now) {
-			return sent
-		}
-		return since
-	}
-	switch {
+	switch period := m.options.RetryPeriod; {
 	case m.outage.active() && record.job.Delivery == 1:
 		return record.since.Add(period)
 	case m.outage.active():
-		return orSent(m.outage.since).Add(period)
-	case !m.isLastDelivery(record):
+		return record.sentOr(m.outage.since, now).Add(period)
+	}
+	return m.lastAttemptDue(record, now)
+}
+
+// lastAttemptDue returns the regular time of a last delivery that a stop or a lost lock may have brought
+// forward: its record, or the assignment of its partition, is younger than RetryPeriod. Otherwise it is zero.
+func (m *member) lastAttemptDue(record *acquired, now time.Time) time.Time {
+	if !m.isLastDelivery(record) {
 		return time.Time{}
 	}
-	since := m.started
+	since, period := m.started, m.options.RetryPeriod
 	if state := m.assigned[record.partitionID]; state != nil {
 		since = state.since
 	}
 	// The margin is for members that start at about the same time, and for clocks that differ.
-	if since = orSent(since); now.Sub(since).Abs() >= period/10*9 {
+	if since = record.sentOr(since, now); now.Sub(since).Abs() >= period/10*9 {
 		return time.Time{}
 	}
 	return since.Add(period)
+}
+
+// sentOr returns the timestamp of the record if that is between since and now, and otherwise since.
+func (a *acquired) sentOr(since, now time.Time) time.Time {
+	if sent := a.job.Record.Timestamp; sent.After(since) && !sent.After(now) {
+		return sent
+	}
+	return since
+}
+
+// deferLastAttempt reports whether a record that was just acquired waits for its job. A last delivery that
+// has come early and cannot be repeated is not spent while jobs fail: it waits until it is due, or until
+// a job succeeds.
+func (m *member) deferLastAttempt(record *acquired, now time.Time) bool {
+	if len(m.outage.failed) == 0 || m.mayRepeat() || m.holdsUpOthers(record) {
+		return false
+	}
+	due := m.lastAttemptDue(record, now)
+	if due.IsZero() || m.pauses.keptBytes >= 2*maxKeptBytes {
+		return false
+	}
+	if m.troubles[record.partitionID] == nil {
+		m.noteFailure(record.partitionID, record.job.Partition, errDeferred, now)
+	}
+	m.addPause(&pause{record: record, end: due, repeats: true, keepsContent: true, deferred: true})
+	m.pauses.hasDeferred = true
+	return true
+}
+
+func (m *member) endDeferrals() {
+	if m.pauses.hasDeferred {
+		m.pauses.hasDeferred = false
+		m.pauses.endEarly(func(p *pause) bool { return p.deferred })
+	}
 }
 
 // repeatPause returns the pause before the next attempt of a delivery that has lasted for age.

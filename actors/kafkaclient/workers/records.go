@@ -23,6 +23,9 @@ func (m *member) onAcquired(c *kit.Context, s *session, id partitionID,
 	partition := kafkaclient.Partition{Topic: s.known[id], Index: id.index}
 	var records []*acquired
 	for _, span := range p.AcquiredRecords {
+		if state := m.assigned[id]; state != nil {
+			state.window.onAcquired(span.LastOffset, s.sent)
+		}
 		if m.rules.assumed { // No record is delivered beyond the limit.
 			m.rules.deliveries = max(m.rules.deliveries, int(span.DeliveryCount))
 		}
@@ -52,7 +55,7 @@ func (m *member) onAcquired(c *kit.Context, s *session, id partitionID,
 			m.onFailed(c, record,
 				failure{kafkaclient.RequestFailed, fmt.Errorf("decode the record: %w", err), byBackoff})
 		default:
-			if !m.resumePause(record) {
+			if !m.resumePause(record) && !m.deferLastAttempt(record, s.sent) {
 				m.pool.enqueue(record)
 			}
 		}

@@ -30,6 +30,7 @@ var (
 	errStopped    = errors.New("the worker has stopped")
 	errTimedOut   = errors.New("the worker has not responded within JobTimeout")
 	errRejected   = errors.New("the worker has rejected the job")
+	errDeferred   = errors.New("a last delivery waits, because other jobs fail")
 	errUnfinished = errors.New("the member has stopped during the last delivery")
 )
 
@@ -73,7 +74,9 @@ type pause struct {
 	repeats bool
 	// keepsContent holds if the pause repeats, or would if an outage began.
 	keepsContent bool
-	index        int // in pauseHeap
+	chosen       bool // by Job.RetryAfter
+	deferred     bool // by deferLastAttempt
+	index        int  // in pauseHeap
 }
 
 // pauseHeap implements heap.Interface, with the pause that ends first on top.
@@ -101,11 +104,12 @@ func (h *pauseHeap) Pop() any {
 
 // pauses has the records that wait for their next attempt.
 type pauses struct {
-	byEnd     pauseHeap
-	byRecord  map[recordID]*pause
-	timer     kit.Timer
-	timerEnd  time.Time
-	keptBytes int
+	byEnd       pauseHeap
+	byRecord    map[recordID]*pause
+	timer       kit.Timer
+	timerEnd    time.Time
+	keptBytes   int
+	hasDeferred bool // a pause was deferred since the last success
 }
 
 // onFailed reports a failed attempt, and begins the pause before the next one.
@@ -137,16 +141,18 @@ func (m *member) onFailed(c *kit.Context, record *acquired, f failure) {
 
 // pauseAfter returns the pause that follows a failure, or nil if the record is released at once.
 func (m *member) pauseAfter(record *acquired, f failure, now time.Time) *pause {
-	if m.draining {
+	if m.draining || f.pause == byBackoff && m.holdsUpOthers(record) {
 		return nil
 	}
 	p, last := &pause{record: record, end: m.endOfPause(record, f.pause, now)}, m.isLastDelivery(record)
+	p.chosen = f.pause != byBackoff
 	// Repeating needs a pause that the member chooses, a decoded record, and a lock that can be renewed.
-	byMember := f.pause == byBackoff && m.options.RetryPeriod > 0
+	byMember := !p.chosen && m.options.RetryPeriod > 0
 	if byMember && f.kind != kafkaclient.RequestFailed && m.rules.renewals {
 		m.detectOutage(record, now)
 		hasRoom := m.pauses.keptBytes < maxKeptBytes || last && m.pauses.keptBytes < 2*maxKeptBytes
 		switch until := m.repeatsUntil(record, now); {
+		case !m.mayRepeat():
 		case until.IsZero():
 			p.keepsContent = hasRoom && slices.Contains(m.outage.failed, record.recordID)
 		case !now.Before(until): // The record has had its RetryPeriod.
@@ -196,7 +202,7 @@ func (m *member) resumePause(record *acquired) bool {
 	if m.removePause(p); !m.rules.renewals || m.pauses.keptBytes >= 2*maxKeptBytes {
 		return false
 	}
-	m.addPause(&pause{record: record, end: p.end, repeats: true, keepsContent: true})
+	m.addPause(&pause{record: record, end: p.end, chosen: p.chosen, repeats: true, keepsContent: true})
 	return true
 }
 
@@ -223,6 +229,8 @@ func (m *member) endPauses(c *kit.Context) {
 		case record.lost != nil:
 		case !p.repeats || m.draining && !m.isLastDelivery(record):
 			m.onFinished(record, release)
+		case m.holdsUpOthers(record):
+			m.pool.enqueue(record)
 		case !m.outage.active() && !record.repeated && record.job.Delivery == 1 && !m.isLastDelivery(record):
 			// A job has succeeded during the first pause, so this record was only one of a run of failures.
 			m.addPause(&pause{record: record, end: m.endOfPause(record, byBackoff, record.since)})
@@ -246,6 +254,16 @@ func (m *member) warnOfPauses(c *kit.Context) {
 	}
 	c.Log().Warn().Int("jobs", len(m.pauses.byEnd)).Int("before_last_attempt", last).
 		Msg("the member stops, so the jobs that wait for a retry get it early")
+}
+
+// endEarly makes the pauses that match end in this turn.
+func (p *pauses) endEarly(matches func(*pause) bool) {
+	for _, one := range p.byEnd {
+		if matches(one) {
+			one.end = time.Time{}
+		}
+	}
+	heap.Init(&p.byEnd)
 }
 
 func (p *pauses) wakeAt(c *kit.Context, end time.Time) {

@@ -13,24 +13,34 @@ import (
 const (
 	// defaultDeliveries is the brokers' default of the delivery limit.
 	defaultDeliveries = 5
+	// defaultLocks is the brokers' default of the bound on the records in flight of a partition.
+	defaultLocks = 2000
 	// rulesInterval is how often the member reads the group's configs, which others may change.
 	rulesInterval = 30 * time.Second
 )
 
 // rules are the configs of the group that decide what becomes of a failed record.
 type rules struct {
-	deliveries  int
-	deadLetters bool
-	renewals    bool
-	assumed     bool // the member may not read the configs, so these are the brokers' defaults
+	deliveries    int
+	ownLimit      bool // deliveries was set for this group
+	locks         int64
+	readCommitted bool
+	deadLetters   bool
+	renewals      bool
+	assumed       bool // the member may not read the configs, so these are the brokers' defaults
 }
 
 func rulesOf(found configs) rules {
 	r := rules{
-		deadLetters: found[kafkaconfig.ShareDeadLetters].value != "",
-		renewals:    !found[kafkaconfig.ShareRenewals].is("false"),
+		deadLetters:   found[kafkaconfig.ShareDeadLetters].value != "",
+		renewals:      !found[kafkaconfig.ShareRenewals].is("false"),
+		ownLimit:      found[kafkaconfig.ShareDeliveries].own,
+		readCommitted: found[kafkaconfig.ShareIsolation].is("read_committed"),
 	}
 	var err error
+	if r.locks, err = strconv.ParseInt(found[kafkaconfig.ShareLocks].value, 10, 64); err != nil {
+		r.locks = defaultLocks
+	}
 	if r.deliveries, err = strconv.Atoi(found[kafkaconfig.ShareDeliveries].value); err != nil {
 		r.deliveries, r.assumed = defaultDeliveries, true
 	}
@@ -60,4 +70,11 @@ func (m *member) adoptRules(c *kit.Context) {
 
 func (m *member) isLastDelivery(record *acquired) bool {
 	return record.job.Delivery >= m.rules.deliveries
+}
+
+// mayRepeat reports whether a delivery may have several attempts. A limit that the program or an operator may
+// have set bounds the attempts, unless the program has also asked to outlast a RetryPeriod.
+func (m *member) mayRepeat() bool {
+	limited := m.options.MaxDeliveries > 0 || m.rules.ownLimit || m.rules.assumed
+	return !limited || m.options.hasRetryPeriod
 }

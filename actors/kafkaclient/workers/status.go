@@ -31,6 +31,7 @@ type statusQuery struct {
 	timer       kit.Timer
 	positions   map[kafkaclient.Partition]position
 	ends        map[kafkaclient.Partition]int64
+	windows     []queriedWindow
 }
 
 // position is where the group stands in a partition.
@@ -45,17 +46,25 @@ func (m *member) onDescribe(c *kit.Context, request kafkaclient.DescribeMember) 
 	if q.waiting = append(q.waiting, request); len(q.waiting) > 1 {
 		return
 	}
-	q.positions, q.ends = make(map[kafkaclient.Partition]position), make(map[kafkaclient.Partition]int64)
 	if len(m.assigned) == 0 {
+		clear(q.positions)
+		clear(q.ends)
 		m.respondWithStatus()
 		return
 	}
 	q.timer = c.After(statusTimeout, kafkaclient.Continuation(func(*kit.Context) { m.respondWithStatus() }))
 	if q.open == 0 {
-		m.askPositions(c)
-		for _, s := range m.sessions {
-			m.askEnds(c, s)
-		}
+		m.askOffsets(c)
+	}
+}
+
+// askOffsets begins a query.
+func (m *member) askOffsets(c *kit.Context) {
+	q := &m.status
+	q.positions, q.ends = make(map[kafkaclient.Partition]position), make(map[kafkaclient.Partition]int64)
+	m.askPositions(c)
+	for _, s := range m.sessions {
+		m.askEnds(c, s)
 	}
 }
 
@@ -95,6 +104,9 @@ func (m *member) askPositions(c *kit.Context) {
 // askEnds asks a leader for the end offsets of its partitions. They stay unknown after an error.
 func (m *member) askEnds(c *kit.Context, s *session) {
 	request := kmsg.NewPtrListOffsetsRequest()
+	if m.rules.readCommitted {
+		request.IsolationLevel = 1
+	}
 	for id, name := range kit.InOrderOf(s.wanted, partitionID.compare) {
 		if len(request.Topics) == 0 || request.Topics[len(request.Topics)-1].Topic != name {
 			request.Topics = append(request.Topics, kmsg.ListOffsetsRequestTopic{Topic: name})
@@ -125,6 +137,7 @@ func (m *member) askEnds(c *kit.Context, s *session) {
 
 func (m *member) onStatusResponse() {
 	if m.status.open--; m.status.open == 0 {
+		m.updateWindows()
 		m.respondWithStatus()
 	}
 }

@@ -92,7 +92,11 @@ func TestUnansweredBatchIsReportedWithItsLag(t *testing.T) {
 			must(t, p.sendAll(broker.Send{Topic: "orders", Value: make([]byte, 100_000)})[0].Err)
 		}
 		time.Sleep(40 * time.Second)
-		s := expectStall(p, group, "no response")
+		status := ask[broker.MemberStatus](p, group, broker.Describe{})
+		if expectError(t, status.Err, "no response"); !errors.Is(status.Err, broker.ErrStalled) {
+			t.Fatalf("got %+v, want a stall", status)
+		}
+		s := status.Partitions[0]
 		if s.Committed != 0 || s.End != 40 || s.Lag != 40 || s.Attempt != 1 || s.Since.Sub(began).Abs() > 5*time.Second {
 			t.Errorf("got %+v, want a lag of 40 since %v", s, began)
 		}
@@ -105,6 +109,36 @@ func TestUnansweredBatchIsReportedWithItsLag(t *testing.T) {
 			t.Error("the recovery was not reported once")
 		}
 	})
+}
+
+func TestAwaitFailsOnlyWhenABatchIsOverdue(t *testing.T) {
+	for name, test := range map[string]struct {
+		handover, limit time.Duration
+		crashes         int
+	}{
+		"by default":           {0, 10 * time.Minute, 0},
+		"after two crashes":    {0, 10 * time.Minute, 2},
+		"with HandoverTimeout": {12 * time.Minute, 12 * time.Minute, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				p, _ := startOrders(t, 10)
+				options := billing
+				options.HandoverTimeout = test.handover
+				group := p.group(options, func(_ actor.Context, batch broker.Batch) {
+					if batch.Attempt <= test.crashes {
+						panic("not yet")
+					}
+				})
+				for range test.limit / (20 * time.Second) {
+					must(t, ask[broker.Ready](p, group, broker.Await{}).Err)
+					time.Sleep(20 * time.Second)
+				}
+				time.Sleep(20 * time.Second)
+				expectStall(p, group, "no response")
+			})
+		})
+	}
 }
 
 func TestPoisonRecordIsIsolatedAndNotSkipped(t *testing.T) {

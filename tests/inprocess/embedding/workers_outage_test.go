@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/broker"
 	"github.com/chronik-go/chronik/chroniktest"
@@ -215,15 +214,7 @@ func TestPausesInAGroupWithoutRenewals(t *testing.T) {
 		p := startCluster(t, 1)[0]
 		p.createTopic("jobs", 1)
 		p.sendNumbers("jobs", 0, 1)
-		request := kmsg.IncrementalAlterConfigsRequest{Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
-			ResourceType: kmsg.ConfigResourceTypeGroupConfig, ResourceName: "mailers",
-			Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{
-				{Name: "share.renew.acknowledge.enable", Value: new("false")},
-			},
-		}}}
-		_, err := request.RequestWith(t.Context(), p.client())
-		must(t, err)
-		time.Sleep(time.Second)
+		p.configureMailers("share.renew.acknowledge.enable", "false")
 		times, count := make(chan time.Time, 10), p.countJobEvents()
 		p.workers(broker.WorkerOptions{}, func(c actor.Context, job broker.Job) {
 			if times <- time.Now(); job.Delivery < 5 {

@@ -110,6 +110,7 @@ func TestPausedJobsHoldUpNeitherOthersNorAStop(t *testing.T) {
 			t.Errorf("%d healthy jobs are done, want 90", log.count())
 		}
 		time.Sleep(70 * time.Second)
+		must(t, ask[broker.Ready](p, member, broker.Await{}).Err)
 		status := ask[broker.MemberStatus](p, member, broker.Describe{})
 		if !errors.Is(status.Err, broker.ErrStalled) || len(status.Partitions) != 1 {
 			t.Fatalf("got %+v, want one stalled partition", status)

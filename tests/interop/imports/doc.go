@@ -1,5 +1,5 @@
 // Package imports tests the import command against a real Apache Kafka. It starts an import, kills it midway,
-// resumes it, and compares what consumers read from both clusters.
+// resumes it, and compares what consumers read from both clusters. It also runs broker.Workers there.
 //
 // Kafka needs Java and Maven, so the test runs only when CHRONIK_IMPORT_MIB sets the amount to copy:
 //
