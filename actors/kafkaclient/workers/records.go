@@ -23,9 +23,6 @@ func (m *member) onAcquired(c *kit.Context, s *session, id partitionID,
 	partition := kafkaclient.Partition{Topic: s.known[id], Index: id.index}
 	var records []*acquired
 	for _, span := range p.AcquiredRecords {
-		if state := m.assigned[id]; state != nil {
-			state.window.onAcquired(span.LastOffset, s.sent)
-		}
 		if m.rules.assumed { // No record is delivered beyond the limit.
 			m.rules.deliveries = max(m.rules.deliveries, int(span.DeliveryCount))
 		}
@@ -45,6 +42,9 @@ func (m *member) onAcquired(c *kit.Context, s *session, id partitionID,
 		}
 	}
 	slices.SortFunc(records, func(a, b *acquired) int { return cmp.Compare(a.offset, b.offset) })
+	if state := m.assigned[id]; state != nil && len(records) > 0 {
+		state.window.onAcquired(records[len(records)-1].offset, p.Records, s.sent)
+	}
 	err := decode(p.Records, records)
 	for _, record := range records {
 		switch record.ack {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/kafkaclient"
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/protocol/batch"
 )
 
 // windowInterval is how long a partition delivers nothing new before the member asks for its offsets, and the
@@ -12,20 +13,31 @@ import (
 const windowInterval = time.Second
 
 // window is what the member knows about the records in flight of a partition. Brokers bound them by
-// rules.locks: Chronik their number, and Kafka the distance from the first unfinished record. No response
-// says that the bound is reached, so the member infers it from fetches and offsets.
+// rules.locks: Chronik their number, and Kafka the distance from the first unfinished record. Kafka completes
+// the batch that crosses its bound. No response says that the bound is reached, so the member infers it from
+// fetches and offsets.
 type window struct {
-	next     int64     // the offset after the highest one that the member has acquired
-	checked  time.Time // when next has moved, or the last query has begun
-	starved  bool      // a fetch since then had room for more records
-	seenFull bool      // at the last query
+	next                 int64     // the offset after the highest one that the member has acquired
+	batchStart, batchEnd int64     // of the batch with that record
+	checked              time.Time // when next has moved, or the last query has begun
+	starved              bool      // a fetch since then had room for more records
+	seenFull             bool      // at the last query
 	// blockedBelow is the offset below which a paused record holds up others, or 0.
 	blockedBelow int64
 }
 
-func (w *window) onAcquired(last int64, now time.Time) {
-	if last >= w.next {
-		*w = window{next: last + 1, checked: now}
+// onAcquired takes the highest offset that a fetch has acquired, and the batches of that fetch.
+func (w *window) onAcquired(last int64, data []byte, now time.Time) {
+	if last < w.next {
+		return
+	}
+	*w = window{next: last + 1, batchStart: last, batchEnd: last + 1, checked: now}
+	for {
+		one, rest, _ := batch.Split(data) // decode reports the error
+		if len(one) < batch.HeaderSize || one.Magic() != batch.Magic || int64(one.BaseOffset()) > last {
+			return
+		}
+		w.batchStart, w.batchEnd, data = int64(one.BaseOffset()), max(int64(one.NextOffset()), w.next), rest
 	}
 }
 
@@ -110,7 +122,8 @@ func (m *member) blockedBelow(q queriedWindow, first int64) int64 {
 	end, locks, paused := m.status.ends[q.partition], m.rules.locks, int64(m.troubles[q.id].paused)
 	at, hasLag := m.status.positions[q.partition]
 	hasLag = hasLag && at.lag >= 0
-	if q.next > first+locks {
+	w := &m.assigned[q.id].window
+	if w.batchStart >= first+locks || w.next > first+locks && paused > locks/2 {
 		// The broker bounds the number. Without a dead-letter topic, thousands of jobs would be at stake.
 		full := paused >= locks || hasLag && at.lag > locks
 		if full && end > q.next && m.rules.deadLetters {
@@ -118,8 +131,9 @@ func (m *member) blockedBelow(q queriedWindow, first int64) int64 {
 		}
 		return 0
 	}
-	beyond := end - (first + locks)
-	othersWait := beyond > 0 && (!hasLag || at.lag-paused >= beyond)
+	// Other members may have finished a part of these, in a batch that this one has not seen.
+	beyond := end - max(first+locks, w.batchEnd)
+	othersWait := beyond > 0 && (!hasLag || at.lag-paused > beyond/2)
 	othersSucceed := m.outage.succeeded && q.next-first > locks/2 || hasLag && end-first-at.lag > locks/2
 	if othersWait && othersSucceed {
 		return end - locks

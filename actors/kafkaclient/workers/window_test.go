@@ -1,6 +1,8 @@
 package workers
 
 import (
+	"cmp"
+	"encoding/binary"
 	"strconv"
 	"testing"
 	"time"
@@ -20,12 +22,13 @@ const modelLocks = 100
 
 var modelTopic = [16]byte{1}
 
-// kafkaModel has one partition. Like Kafka's SharePartition, it delivers no record that is modelLocks or more
-// after the first unfinished one.
+// kafkaModel has one partition. Like Kafka's SharePartition, it delivers no batch that begins modelLocks
+// or more after the first unfinished record.
 type kafkaModel struct {
 	*kittest.Seeded
 	records           []modelRecord
-	log               batch.Batch
+	log               []byte
+	batchSize         int
 	start             int
 	accepted, givenUp int
 	hidesLag          bool
@@ -113,7 +116,7 @@ func (k *kafkaModel) fetch(request *kmsg.ShareFetchRequest) []kmsg.ShareFetchRes
 		}
 	}
 	var p kmsg.ShareFetchResponseTopicPartition
-	for offset := k.start; offset < min(k.start+modelLocks, len(k.records)); offset++ {
+	for offset := k.start; offset < len(k.records) && offset-offset%k.batchSize < k.start+modelLocks; offset++ {
 		if r := &k.records[offset]; !r.locked && len(p.AcquiredRecords) < int(request.MaxRecords) {
 			r.locked, r.deliveries, p.Records = true, r.deliveries+1, k.log
 			p.AcquiredRecords = append(p.AcquiredRecords, kmsg.ShareFetchResponseTopicPartitionAcquiredRecord{
@@ -127,28 +130,36 @@ func (k *kafkaModel) fetch(request *kmsg.ShareFetchRequest) []kmsg.ShareFetchRes
 func TestOnlyDefaultPausesYieldToTheRecordsBeyondKafkasWindow(t *testing.T) {
 	for name, test := range map[string]struct {
 		jobs, failEvery, members int
+		batchSize                int
 		options                  Options
 		retryAfter               time.Duration
 		hidesLag                 bool
 		accepted, givenUp        int
 	}{
-		"one failing job":     {jobs: 300, failEvery: 300, accepted: 299, givenUp: 1},
-		"without the lag":     {jobs: 300, failEvery: 300, hidesLag: true, accepted: 299, givenUp: 1},
-		"three members":       {jobs: 300, failEvery: 300, members: 3, accepted: 299, givenUp: 1},
-		"with MaxDeliveries":  {jobs: 300, failEvery: 300, options: Options{MaxDeliveries: 5}, accepted: 299, givenUp: 1},
-		"many failing jobs":   {jobs: 300, failEvery: 5, accepted: 240, givenUp: 40},
-		"nothing waits":       {jobs: 100, failEvery: 300, accepted: 99},
-		"one record waits":    {jobs: 101, failEvery: 300, accepted: 100, givenUp: 1},
-		"an outage":           {jobs: 300, failEvery: 1},
-		"an outage for three": {jobs: 300, failEvery: 1, members: 3},
-		"with RetryPeriod":    {jobs: 300, failEvery: 300, options: Options{RetryPeriod: time.Hour}, accepted: 99},
-		"with RetryDelay":     {jobs: 300, failEvery: 300, options: Options{RetryDelay: time.Minute}, accepted: 99},
-		"with RetryAfter":     {jobs: 300, failEvery: 300, retryAfter: time.Minute, accepted: 99},
+		"one failing job":      {jobs: 300, failEvery: 300, accepted: 299, givenUp: 1},
+		"without the lag":      {jobs: 300, failEvery: 300, hidesLag: true, accepted: 299, givenUp: 1},
+		"three members":        {jobs: 300, failEvery: 300, members: 3, accepted: 299, givenUp: 1},
+		"with MaxDeliveries":   {jobs: 300, failEvery: 300, options: Options{MaxDeliveries: 5}, accepted: 299, givenUp: 1},
+		"many failing jobs":    {jobs: 300, failEvery: 5, accepted: 240, givenUp: 40},
+		"a batch crosses":      {jobs: 300, failEvery: 300, batchSize: 70, accepted: 299, givenUp: 1},
+		"it crosses for three": {jobs: 300, failEvery: 300, batchSize: 7, members: 3, accepted: 299, givenUp: 1},
+		"nothing waits":        {jobs: 100, failEvery: 300, accepted: 99},
+		"one record waits":     {jobs: 101, failEvery: 300, accepted: 100, givenUp: 1},
+		"an outage":            {jobs: 300, failEvery: 1},
+		"an outage for three":  {jobs: 300, failEvery: 1, members: 3},
+		"with RetryPeriod":     {jobs: 300, failEvery: 300, options: Options{RetryPeriod: time.Hour}, accepted: 99},
+		"with RetryDelay":      {jobs: 300, failEvery: 300, options: Options{RetryDelay: time.Minute}, accepted: 99},
+		"with RetryAfter":      {jobs: 300, failEvery: 300, retryAfter: time.Minute, accepted: 99},
 	} {
 		t.Run(name, func(t *testing.T) {
 			k := &kafkaModel{
 				Seeded: kittest.NewSeeded(t, 1), records: make([]modelRecord, test.jobs), hidesLag: test.hidesLag,
-				log: batch.Build(batch.Options{}, make([]batch.Record, test.jobs)...),
+				batchSize: cmp.Or(test.batchSize, 5),
+			}
+			for offset := 0; offset < test.jobs; offset += k.batchSize {
+				one := batch.Build(batch.Options{}, make([]batch.Record, min(k.batchSize, test.jobs-offset))...)
+				binary.BigEndian.PutUint64(one, uint64(offset))
+				k.log = append(k.log, one...)
 			}
 			work := kit.Func(func(c *kit.Context) {
 				switch job, is := c.Message().(Job); {

@@ -16,12 +16,12 @@ import (
 	"github.com/chronik-go/chronik/tests/harness/node"
 )
 
-// Kafka delivers at most 2,000 records from the first unfinished one on. The default pauses of the failing job
-// take longer than this test waits.
+// Kafka delivers no batch that begins 2,000 offsets after the first unfinished record. The default pauses of the
+// failing job take longer than this test waits.
 func TestWorkersOnKafkaGetPastAFailingJob(t *testing.T) {
 	const jobs = 6000
 	server := kafka.Start(t, nil, "share.coordinator.state.topic.min.isr=1", "share.coordinator.state.topic.num.partitions=1")
-	client := kafka.Connect(t, server.Address)
+	client := kafka.Connect(t, server.Address, kgo.ProducerBatchMaxBytes(2048))
 	if _, err := kadm.NewClient(client).CreateTopic(t.Context(), 1, 1, nil, "jobs"); err != nil {
 		t.Fatal(err)
 	}
