@@ -18,8 +18,10 @@ type StopQuery struct {
 }
 
 const (
-	// maxStopDelay bounds the time for which one request, which needs no login, makes other nodes wait.
+	// maxStopDelay bounds the time for which one request makes other nodes wait.
 	maxStopDelay = 10 * time.Minute
+	// maxRemoteStopDelay is the bound for other machines. The route needs no login, so that may be anybody.
+	maxRemoteStopDelay = 10 * time.Second
 	// stopAnswerTime bounds the wait of one request for the other nodes.
 	stopAnswerTime = time.Second
 )
@@ -31,6 +33,9 @@ func canStop(options Options) http.HandlerFunc {
 		if err := errors.Join(waitErr, delayErr); err != nil {
 			http.Error(w, err.Error(), http.StatusBadRequest)
 			return
+		}
+		if WhyNotLocal(r) != "" {
+			delay = min(delay, maxRemoteStopDelay)
 		}
 		if options.CanStop != nil {
 			ctx, cancel := context.WithTimeout(r.Context(), stopAnswerTime)

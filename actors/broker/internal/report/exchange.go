@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
@@ -34,6 +35,7 @@ type notice struct {
 // actor has to work for a status.
 type exchange struct {
 	turn stopTurn
+	due  atomic.Bool // A notice is scheduled, and its content has not been read yet.
 
 	mu       sync.Mutex
 	clock    kit.Clock // nil unless the exchange runs
@@ -85,12 +87,13 @@ func (r *Reporter) scheduleRound(metadata kit.Address) {
 	})
 }
 
-// ShareSoon tells the peers of changed findings before the next round.
+// ShareSoon tells the peers of changed findings before the next round. Calls share one pending notice, since
+// requests without a login cause them.
 func (r *Reporter) ShareSoon() {
 	e := &r.exchange
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if e.clock != nil && r.Peers != nil {
+	if e.clock != nil && r.Peers != nil && !e.due.Swap(true) {
 		e.clock.AfterFunc(0, func() { r.share(0) })
 	}
 }
@@ -103,6 +106,7 @@ func (r *Reporter) share(rounds int) {
 	e := &r.exchange
 	e.sending.Lock()
 	defer e.sending.Unlock()
+	e.due.Store(false)
 	linked := r.linked()
 	instances := e.age(linked, rounds)
 	findings := e.settle(r.ownFindings(), rounds)
