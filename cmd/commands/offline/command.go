@@ -23,7 +23,7 @@ type Command struct {
 
 // SortCommand is chronik-server storage sort.
 type SortCommand struct {
-	For  *string `name:"for" placeholder:"VERSION" help:"Fail, and change nothing, unless this node can go back to that release, such as 0.3.0."`
+	For  *string `name:"for" placeholder:"VERSION" help:"Fail, and change nothing, unless this node can go back to that release."`
 	JSON bool    `name:"json" help:"Print JSON, for programs."`
 }
 

@@ -38,12 +38,12 @@ func TestTheOldestReleaseOpensTheNode(t *testing.T) {
 			n.Env = []string{fmt.Sprint("CHRONIK_STORAGE_SHARDS=", one.shards)}
 			must(t, os.WriteFile(file, []byte("a-line-that-is-kept\n"), 0o600))
 			c.StartAll()
-			said, closes := "", one.oldest != "0.3.0"
+			output, closes := "", one.oldest != "0.3.0"
 			for _, line := range append([]string{"topic create orders -p 4", "write orders FILE"}, one.commands...) {
-				said += outputOf(t, n, strings.ReplaceAll(line, "FILE", file))
+				output += outputOf(t, n, strings.ReplaceAll(line, "FILE", file))
 			}
-			if notes := strings.Count(said, closingNote); notes > 1 || (notes == 1) != closes {
-				t.Errorf("got %d notes in:\n%s", notes, said)
+			if notes := strings.Count(output, closingNote); notes > 1 || (notes == 1) != closes {
+				t.Errorf("got %d notes in:\n%s", notes, output)
 			}
 			awaitParts(c, n, "cluster status", "can go back to "+one.oldest+" and no further", one.reason)
 			if n.Stop(); name == "removed role" { // The snapshot of the stop has replaced the deletion in the log.
@@ -52,8 +52,8 @@ func TestTheOldestReleaseOpensTheNode(t *testing.T) {
 
 			before, tooOld := contentsOf(t, n.Data), map[bool]string{false: "0.2", true: "0.3"}[closes]
 			for version, want := range map[string]string{tooOld: one.reason, "0.3.7": "is not a release"} {
-				if said, err := n.Command("storage", "sort", "--for", version); err == nil || !strings.Contains(said, want) {
-					t.Errorf("sort for %s: got %v: %s", version, err, said)
+				if output, err := n.Command("storage", "sort", "--for", version); err == nil || !strings.Contains(output, want) {
+					t.Errorf("sort for %s: got %v: %s", version, err, output)
 				}
 			}
 			if !maps.Equal(contentsOf(t, n.Data), before) {
