@@ -5,7 +5,8 @@ SHELL       := bash
 MAKEFLAGS   += --no-print-directory
 .PHONY: help build run test verify test-changed vet lint unit plain race faults processes seeds report fuzz interop imports mirrors console \
         answers-record bench bench-peers bench-publish bench-scale bench-embedded lint-modules bench-short measure sim sim-hours soak dist packages \
-        bench-cluster bench-console bench-registry bench-mirror avro overload mirror-seeds mistakes manual
+        bench-cluster bench-console bench-registry bench-mirror avro overload mirror-seeds mistakes manual verify-status restarts \
+        race-packages race-mixed race-chaos seeded chaos
 
 # Everything but `make race` is built in this one configuration, so Go compiles each package once. With -trimpath,
 # all checkouts share the build cache. Without debug information, compiling takes a sixth less CPU time; for a debugger,
@@ -23,7 +24,7 @@ SIMHOURS ?= 1000
 # The folder of a package decides which target tests it. `make test` has all packages outside these folders.
 PROCESSES := ./tests/process/% ./tests/compat/% ./tests/interop/packages ./tests/repo/pages ./examples/%
 SEEDED    := ./tests/seeded/%
-INTEROP   := ./tests/interop/console/% ./tests/interop/imports ./tests/interop/mirrors ./tests/interop/manual
+INTEROP   := ./tests/interop/console/% ./tests/interop/imports ./tests/interop/mirrors ./tests/interop/manual ./tests/interop/restarts
 # `make race` leaves out the tests that compute for a long time on one goroutine, and those that move hundreds of
 # megabytes or count allocations.
 SEQUENTIAL := ModelOfReassignment|CommandsInDocumentsAreUnderstood|AliasesParseLikeTheirNames
@@ -38,7 +39,7 @@ among    = $(foreach pattern,$(1),$(filter $(pattern),$(SELECTED)))
 marked   = $(sort $(patsubst %/,%,$(dir $(shell grep -lx '$(1)' /dev/null $(wildcard $(SELECTED:%=%/*_test.go))))))
 
 help: ## list the targets
-	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 14
+	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 16
 
 build: ## build bin/chronik-server, one static binary
 	go build -o bin/chronik-server ./cmd/chronik-server
@@ -48,8 +49,11 @@ run: build ## build and start one node: Kafka on port 9092, data in ./data
 
 test: unit vet ## run go vet, and the unit and in-process tests; needs only Go
 
-verify: ## run every suite with all seeds and planted bugs; takes over an hour, and needs Linux and root
-	@tests/verify.sh
+verify: ## run every suite, or STAGES, unless it has passed with the same inputs; takes hours, and needs Linux and root
+	@. tests/stages.sh; $(RUNNER) verify $(STAGES)
+
+verify-status: ## print which stages of `verify` have passed with the current files; fails unless all have
+	@$(RUNNER) status
 
 test-changed: ## run the Go tests that the changes since the commit SINCE (HEAD) can affect
 	@packages=$$($(RUNNER) affected '$(SINCE)' | xargs); \
@@ -73,9 +77,12 @@ lint-modules: ## lint the embedded benchmark and the packager, which are modules
 	@GOGC=400 $(RUNNER) stage lint-modules bash -euc 'staticcheck=$$(go tool -n staticcheck); \
 	  go vet -C packaging/dist .; cd tests/bench/embedded; go vet .; "$$staticcheck" .'
 
-race: ## run the tests of concurrent code under the race detector, which needs a C compiler
+race: race-packages race-mixed race-chaos ## run the tests of concurrent code under the race detector, which needs a C compiler
+race-packages:
 	@$(RUNNER) test race -race -short -timeout 30m -skip '$(SEQUENTIAL)|$(BULK)' -- $(call marked,//test:race)
+race-mixed:
 	@$(RUNNER) test race-mixed -race -short -timeout 30m -run '^TestConcurrent' -- $(call marked,//test:race TestConcurrent)
+race-chaos:
 	@$(RUNNER) test race-chaos -race -short -timeout 30m -tags synctests -- $(call among,./tests/seeded/chaos)
 
 faults: ## run `processes` and `seeds` side by side
@@ -86,8 +93,10 @@ processes: ## kill, freeze, cut off and upgrade real servers; hostile clients; b
 	@$(if $(call among,$(PROCESSES)),go run -exec true ./cmd/chronik-server)
 	@$(RUNNER) test processes -p 2 -parallel 4 -timeout 40m -- $(call among,$(PROCESSES) ./tests/bench/peers)
 
-seeds: ## simulate clusters, crash actors and cut the power, with all seeds; check that planted bugs are found
+seeds: seeded chaos ## simulate clusters, crash actors and cut the power, with all seeds; check that planted bugs are found
+seeded:
 	@$(RUNNER) test seeds -tags simbugs -timeout 40m -- $(filter-out %/chaos,$(call among,$(SEEDED)))
+chaos:
 	@$(RUNNER) test chaos -tags synctests -timeout 40m -- $(call among,./tests/seeded/chaos)
 
 mirror-seeds: ## simulate two clusters that mirror each other, switch and go back, with 1,000 seeds
@@ -121,6 +130,9 @@ imports: ## import topics from a real Apache Kafka; needs Java and Maven
 
 mirrors: ## follow a real Apache Kafka and take over from it, while three clients keep running
 	@bash tests/interop/mirrors/run.sh
+
+restarts: ## restart the nodes of a cluster 30 times, while five kinds of clients start and run
+	@bash tests/interop/restarts/run.sh
 
 avro: ## compare 10,000 compatibility verdicts with Apache Avro's; needs Java and Maven
 	@CHRONIK_AVRO_JAVA=1 $(RUNNER) test avro -timeout 30m -- ./tests/interop/avro

@@ -1,15 +1,12 @@
 package main
 
 import (
-	"os"
-	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
 )
 
 func TestChangesSelectTheTestsThatCanNoticeThem(t *testing.T) {
-	packages := map[string]goPackage{
+	packages := goPackages{
 		"storage":             {},
 		"broker":              {imports: []string{"storage"}},
 		"protocol":            {testImports: []string{"broker"}},
@@ -17,7 +14,7 @@ func TestChangesSelectTheTestsThatCanNoticeThem(t *testing.T) {
 		"cmd/chronik-server":  {imports: []string{"broker"}},
 		"tests/harness/node":  {},
 		"tests/process/crash": {testImports: []string{"tests/harness/node"}},
-		"tests/repo/pages":    {readsTree: true},
+		"tests/repo/pages":    {testReads: []string{"docs"}},
 		"tests/repo/arch":     {},
 	}
 	const server = "cmd/chronik-server tests/harness/node tests/process/crash tests/repo/arch"
@@ -26,7 +23,7 @@ func TestChangesSelectTheTestsThatCanNoticeThem(t *testing.T) {
 		"storage/log_test.go":        "storage tests/repo/arch",
 		"storage/testdata/old/a.go":  "storage tests/repo/arch",
 		"cmd/chronik-server/main.go": server,
-		"cmd/chronik-server/a/b.css": server + " tests/repo/pages",
+		"cmd/chronik-server/a/b.css": server,
 		"docs/internals/testing.md":  "tests/repo/arch tests/repo/pages",
 		"removed/file.go":            "tests/repo/arch",
 		"go.sum":                     "broker client cmd/chronik-server protocol storage tests/harness/node tests/process/crash tests/repo/arch tests/repo/pages",
@@ -39,33 +36,12 @@ func TestChangesSelectTheTestsThatCanNoticeThem(t *testing.T) {
 }
 
 func TestCommittedUncommittedAndUntrackedChangesAllCount(t *testing.T) {
-	if _, err := exec.LookPath("git"); err != nil {
-		t.Skip(err)
-	}
-	root := t.TempDir()
-	write := func(name, text string) {
-		t.Helper()
-		file := filepath.Join(root, name)
-		if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	git := func(args ...string) {
-		t.Helper()
-		identity := []string{"-c", "user.name=test", "-c", "user.email=test@example.com", "-c", "commit.gpgsign=false"}
-		if _, err := output(root, "git", append(identity, args...)...); err != nil {
-			t.Fatal(err)
-		}
-	}
-	write("go.mod", "module "+strings.TrimSuffix(module, "/"))
+	repo := newRepository(t)
+	root, write, git := repo.root, repo.write, repo.git
 	for _, name := range []string{"committed", "uncommitted", "unchanged"} {
 		write(name+"/a.go", "package "+name)
 	}
 	write("importer/a_test.go", "package importer_test\nimport _ \""+module+"committed\"")
-	git("init")
 	git("add", ".")
 	git("commit", "-m", "first")
 	write("committed/a.go", "package committed // changed")

@@ -39,7 +39,7 @@ func TestAStageOverItsBudgetIsMarkedAndPasses(t *testing.T) {
 		t.Fatal(err)
 	}
 	var out strings.Builder
-	err := report(&out, results, false, budgets{"unit": 2 * time.Second, totalBudget: 5 * time.Second})
+	err := report(&out, results, budgets{"unit": 2 * time.Second, totalBudget: 5 * time.Second})
 	const want = "3.0 s OVER 2.0 s ok total 0.0 s 3.0 s 5.0 s"
 	if err != nil || !strings.Contains(strings.Join(strings.Fields(out.String()), " "), want) {
 		t.Errorf("got %v and\n%s", err, &out)
@@ -49,7 +49,7 @@ func TestAStageOverItsBudgetIsMarkedAndPasses(t *testing.T) {
 func TestStagesAndBudgetsMustMatch(t *testing.T) {
 	results := t.TempDir()
 	store(t, results, "unit")
-	err := report(io.Discard, results, false, budgets{"race": time.Second, totalBudget: time.Second})
+	err := report(io.Discard, results, budgets{"race": time.Second, totalBudget: time.Second})
 	if err == nil || !strings.HasSuffix(err.Error(), "stage unit has no budget\n  stage race has not run") {
 		t.Errorf("got %v, want an error that names both stages", err)
 	}

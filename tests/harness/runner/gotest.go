@@ -38,16 +38,50 @@ func runTests(out io.Writer, results, name string, flags, selection []string) er
 	if len(packages) == 0 {
 		return nil
 	}
+	c := newCollector(out, name)
+	if len(tests) > 0 {
+		flags = append([]string{"-run", runPattern(tests)}, flags...)
+	}
+	var err error
+	if root := os.Getenv(resumeVariable); root != "" {
+		err = c.resume(root, results, flags, packages)
+	} else {
+		err = c.goTest(results, flags, packages)
+	}
+	passed, failed, skipped := count(c.stage.Tests)
+	if err == nil && passed+skipped == 0 && len(tests) == 0 && slices.Contains(flags, "-run") {
+		err = errors.New("-run matches no test")
+	}
+	fmt.Fprintf(out, "%s: %d passed, %d failed, %d skipped\n", name, passed, failed, skipped)
+	return c.stage.finish(out, results, errors.Join(err, checkPassed(tests, c.stage.Tests)))
+}
+
+// goTest runs go test and collects its events. A stage that can be resumed is stored after each package.
+func (c *collector) goTest(results string, flags, packages []string) error {
+	command, err := goTestCommand(flags, packages)
+	if err = errors.Join(err, c.stage.storeUnfinished(results)); err != nil {
+		return err
+	}
+	file, err := os.Create(filepath.Join(results, c.stage.Name+".events"))
+	if err != nil {
+		return err
+	}
+	events := bufio.NewWriter(file)
+	var storeErr error
+	err = c.stage.run(command, func(line []byte) {
+		fmt.Fprintf(events, "%s\n", line)
+		finished := len(c.stage.Packages)
+		if c.add(line); c.stage.Hashes != nil && len(c.stage.Packages) > finished {
+			storeErr = c.stage.storeUnfinished(results)
+		}
+	})
+	return errors.Join(err, storeErr, events.Flush(), file.Close())
+}
+
+func goTestCommand(flags, packages []string) (*exec.Cmd, error) {
 	self, err := os.Executable()
 	if err != nil {
-		return err
-	}
-	if err := markUnfinished(results, name); err != nil {
-		return err
-	}
-	file, err := os.Create(filepath.Join(results, name+".events"))
-	if err != nil {
-		return err
+		return nil, err
 	}
 	fixed := []string{"test", "-json", "-vet=off", "-toolexec", toolEnvironment}
 	if index := slices.Index(flags, cachedFlag); index >= 0 {
@@ -55,26 +89,13 @@ func runTests(out io.Writer, results, name string, flags, selection []string) er
 	} else {
 		fixed = append(fixed, "-count=1", "-exec", "'"+self+"' "+execCommand)
 	}
-	if len(tests) > 0 {
-		fixed = append(fixed, "-run", runPattern(tests))
-	}
 	// The packages come before the flags, since go test passes everything after a flag of a test to that test.
 	command := exec.Command("go", slices.Concat(fixed, packages, flags)...)
+	command.Env = append(os.Environ(), resumeVariable+"=", resultsVariable+"=")
 	if slices.Contains(flags, "-race") {
-		command.Env = append(os.Environ(), "CGO_ENABLED=1", "GORACE=atexit_sleep_ms=50")
+		command.Env = append(command.Env, "CGO_ENABLED=1", "GORACE=atexit_sleep_ms=50")
 	}
-	c, events := newCollector(out, name), bufio.NewWriter(file)
-	err = c.stage.run(command, func(line []byte) {
-		fmt.Fprintf(events, "%s\n", line)
-		c.add(line)
-	})
-	passed, failed, skipped := count(c.stage.Tests)
-	if err == nil && passed+skipped == 0 && slices.Contains(flags, "-run") {
-		err = errors.New("-run matches no test")
-	}
-	fmt.Fprintf(out, "%s: %d passed, %d failed, %d skipped\n", name, passed, failed, skipped)
-	err = errors.Join(err, checkPassed(tests, c.stage.Tests))
-	return c.stage.finish(out, results, errors.Join(err, events.Flush(), file.Close()))
+	return command, nil
 }
 
 // execTestBinary runs a test binary for go test and prints its CPU time, which go test does not report.
@@ -106,7 +127,7 @@ type collector struct {
 
 func newCollector(out io.Writer, name string) *collector {
 	return &collector{
-		out: out, stage: &stage{Name: name},
+		out: out, stage: &stage{Name: name, Start: time.Now()},
 		pending: map[string][]event{}, quiet: map[[2]string]bool{}, cpu: map[string]time.Duration{},
 	}
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -13,7 +14,9 @@ import (
 const usage = `usage:
   runner test NAME FLAGS... -- PACKAGES... [TESTS...]
   runner stage NAME COMMAND...
-  runner report [-skips | -budgets FILE]
+  runner report [-budgets FILE]
+  runner verify [TARGETS...]
+  runner status
   runner affected COMMIT`
 
 func main() {
@@ -36,20 +39,24 @@ func run(args []string) error {
 		return err
 	}
 	root := filepath.Dir(strings.TrimSpace(module))
-	results := filepath.Join(root, "bin", "results")
+	results := cmp.Or(os.Getenv(resultsVariable), filepath.Join(root, "bin", "results"))
 	switch separator := slices.Index(args, "--"); {
 	case command == "test" && separator > 0:
 		return runTests(os.Stdout, results, args[0], args[1:separator], args[separator+1:])
 	case command == "stage" && len(args) > 1:
 		return runStage(os.Stdout, results, args[0], args[1:])
-	case command == "report" && (len(args) == 0 || slices.Equal(args, []string{"-skips"})):
-		return report(os.Stdout, results, len(args) == 1, nil)
+	case command == "report" && len(args) == 0:
+		return report(os.Stdout, results, nil)
 	case command == "report" && len(args) == 2 && args[0] == "-budgets":
 		limits, err := readBudgets(args[1])
 		if err != nil {
 			return err
 		}
-		return report(os.Stdout, results, false, limits)
+		return report(os.Stdout, results, limits)
+	case command == "verify":
+		return verification{os.Stdout, root, targets}.run(args)
+	case command == "status" && len(args) == 0:
+		return verification{os.Stdout, root, targets}.status()
 	case command == "affected" && len(args) == 1:
 		packages, err := affectedSince(root, args[0])
 		fmt.Println(strings.Join(packages, "\n"))

@@ -2,7 +2,6 @@ package main
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"io"
 	"maps"
@@ -15,38 +14,55 @@ import (
 
 const slowestTests = 20
 
-// report prints the stored stages. It fails if one of them has failed, and with failOnSkips also if a test
-// was skipped in every stage that contained it. With budgets, exactly the stages that they name must have
-// run.
-func report(out io.Writer, results string, failOnSkips bool, limits budgets) error {
+// report prints the stored stages, and fails if one of them has failed. With budgets, exactly the stages that
+// they name must have run.
+func report(out io.Writer, results string, limits budgets) error {
 	stages, err := loadStages(results)
 	if err != nil {
 		return err
 	}
 	printStages(out, stages, limits)
 	printSlowest(out, stages)
-	tests := outcomes(stages)
-	problems := limits.mismatches(stages)
+	return conclude(out, stages, append(limits.mismatches(stages), failures(stages)...))
+}
+
+// failures describes the stages and the tests that have failed.
+func failures(stages []stage) (problems []string) {
 	for _, s := range stages {
 		if s.Failed {
 			problems = append(problems, "stage "+s.Name+" failed")
 			problems = append(problems, s.Failures...)
 		}
+	}
+	for _, r := range outcomes(stages) {
+		if r.Action == "fail" {
+			problems = append(problems, r.Package+" "+r.Test+" failed")
+		}
+	}
+	return problems
+}
+
+// omissions describes the tests and the long suites that none of the stages has run.
+func omissions(stages []stage) (problems []string) {
+	tests := outcomes(stages)
+	for _, s := range stages {
 		for _, dir := range s.LeftOut {
-			if failOnSkips && !slices.ContainsFunc(tests, func(r result) bool { return r.Package == dir }) {
+			if !slices.ContainsFunc(tests, func(r result) bool { return r.Package == dir }) {
 				problems = append(problems, "no stage has run the long suite "+dir)
 			}
 		}
 	}
 	for _, r := range tests {
-		switch name := r.Package + " " + r.Test; {
-		case r.Action == "fail":
-			problems = append(problems, name+" failed")
-		case r.Action == "skip" && failOnSkips:
-			problems = append(problems, name+" was skipped in every stage")
+		if r.Action == "skip" {
+			problems = append(problems, r.Package+" "+r.Test+" was skipped in every stage")
 		}
 	}
-	passed, failed, skipped := count(tests)
+	return problems
+}
+
+// conclude prints the number of tests, and returns the problems as one error.
+func conclude(out io.Writer, stages []stage, problems []string) error {
+	passed, failed, skipped := count(outcomes(stages))
 	fmt.Fprintf(out, "\n%d passed, %d failed, %d skipped\n", passed, failed, skipped)
 	if len(problems) > 0 {
 		return fmt.Errorf("the run is not green:\n  %s", strings.Join(problems, "\n  "))
@@ -63,11 +79,7 @@ func loadStages(results string) ([]stage, error) {
 			continue
 		}
 		var s stage
-		text, err := os.ReadFile(filepath.Join(results, entry.Name()))
-		if err == nil {
-			err = json.Unmarshal(text, &s)
-		}
-		if err != nil {
+		if err := loadJSON(filepath.Join(results, entry.Name()), &s); err != nil {
 			return nil, fmt.Errorf("read the result %s: %w", entry.Name(), err)
 		}
 		stages = append(stages, s)

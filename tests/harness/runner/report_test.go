@@ -18,33 +18,27 @@ func store(t *testing.T, results, name string, tests ...result) {
 	}
 }
 
-func TestATestThatNoStageRanFailsTheReport(t *testing.T) {
-	results := t.TempDir()
-	store(t, results, "race", result{Package: "p", Test: "TestMemory", Action: "skip"})
-	if err := report(io.Discard, results, false, nil); err != nil {
-		t.Errorf("without -skips: got %v", err)
+func TestATestThatNoStageRanIsAnOmission(t *testing.T) {
+	stages := []stage{{Tests: []result{{Package: "p", Test: "TestMemory", Action: "skip"}}}}
+	if got := omissions(stages); len(got) != 1 || !strings.Contains(got[0], "p TestMemory") {
+		t.Errorf("got %q, want the name of the test", got)
 	}
-	if err := report(io.Discard, results, true, nil); err == nil || !strings.Contains(err.Error(), "p TestMemory") {
-		t.Errorf("got %v, want an error that names the test", err)
-	}
-	store(t, results, "plain", result{Package: "p", Test: "TestMemory", Action: "pass"})
-	if err := report(io.Discard, results, true, nil); err != nil {
-		t.Errorf("after another stage has run the test: got %v", err)
+	stages = append(stages, stage{Tests: []result{{Package: "p", Test: "TestMemory", Action: "pass"}}})
+	if got := omissions(stages); got != nil {
+		t.Errorf("after another stage has run the test: got %q", got)
 	}
 }
 
-func TestALongSuiteThatNoStageRanFailsTheReport(t *testing.T) {
-	results, c := t.TempDir(), newCollector(io.Discard, "plain")
+func TestALongSuiteThatNoStageRanIsAnOmission(t *testing.T) {
+	c := newCollector(io.Discard, "plain")
 	c.addOutput(event{Package: "p", Output: longsuite.Advice + "\n"})
-	if err := c.stage.finish(io.Discard, results, nil); err != nil {
-		t.Fatal(err)
+	stages := []stage{*c.stage}
+	if got := omissions(stages); len(got) != 1 || !strings.Contains(got[0], "long suite p") {
+		t.Errorf("got %q, want the name of the suite", got)
 	}
-	if err := report(io.Discard, results, true, nil); err == nil || !strings.Contains(err.Error(), "long suite p") {
-		t.Errorf("got %v, want an error that names the suite", err)
-	}
-	store(t, results, "processes", result{Package: "p", Test: "TestKill", Action: "pass"})
-	if err := report(io.Discard, results, true, nil); err != nil {
-		t.Errorf("after another stage has run the suite: got %v", err)
+	stages = append(stages, stage{Tests: []result{{Package: "p", Test: "TestKill", Action: "pass"}}})
+	if got := omissions(stages); got != nil {
+		t.Errorf("after another stage has run the suite: got %q", got)
 	}
 }
 
@@ -54,13 +48,13 @@ func TestAnInterruptedStageDoesNotKeepItsEarlierPass(t *testing.T) {
 	if err := runStage(io.Discard, results, "lint", []string{"cp", results + "/lint.json", meanwhile}); err != nil {
 		t.Fatal(err)
 	}
-	if err := report(io.Discard, meanwhile, false, nil); err == nil || !strings.Contains(err.Error(), "not finished") {
+	if err := report(io.Discard, meanwhile, nil); err == nil || !strings.Contains(err.Error(), "not finished") {
 		t.Errorf("got %v, want an unfinished stage", err)
 	}
 }
 
 func TestAReportWithoutResultsFails(t *testing.T) {
-	if err := report(io.Discard, t.TempDir(), false, nil); err == nil {
+	if err := report(io.Discard, t.TempDir(), nil); err == nil {
 		t.Error("got no error")
 	}
 }
@@ -73,7 +67,7 @@ func TestTheReportListsTheTwentySlowestTests(t *testing.T) {
 	}
 	store(t, results, "unit", tests...)
 	var out strings.Builder
-	if err := report(&out, results, true, nil); err != nil {
+	if err := report(&out, results, nil); err != nil {
 		t.Fatal(err)
 	}
 	for text, want := range map[string]bool{
@@ -92,7 +86,7 @@ func TestAFailedCommandFailsItsStageAndTheReport(t *testing.T) {
 	if err == nil || !strings.HasPrefix(out.String(), "lint: first\nlint: last\nstage lint: FAILED") {
 		t.Errorf("got %v and\n%s", err, &out)
 	}
-	if err := report(io.Discard, results, false, nil); err == nil || !strings.Contains(err.Error(), "lint") {
+	if err := report(io.Discard, results, nil); err == nil || !strings.Contains(err.Error(), "lint") {
 		t.Errorf("got %v, want an error that names the stage", err)
 	}
 }
@@ -104,7 +98,7 @@ func TestTheReportRepeatsTheFailedChecksOfAScript(t *testing.T) {
 		t.Fatal("got no error")
 	}
 	const want = "stage interop failed\n  FAIL kcat: no records"
-	if err := report(io.Discard, results, false, nil); err == nil || !strings.HasSuffix(err.Error(), want) {
+	if err := report(io.Discard, results, nil); err == nil || !strings.HasSuffix(err.Error(), want) {
 		t.Errorf("got %v, want %q at its end", err, want)
 	}
 }

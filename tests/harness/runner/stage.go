@@ -25,6 +25,9 @@ type stage struct {
 	LeftOut  []string // These packages are long suites that the stage has not requested.
 	Packages []result
 	Tests    []result // This includes subtests.
+
+	// Hashes has the hash of the inputs of each package, if the stage can be resumed.
+	Hashes map[string]string `json:",omitempty"`
 }
 
 // result is the outcome of one package or test.
@@ -52,10 +55,10 @@ const parentVariable = "RUNNER_STAGE"
 // runStage runs a command and prefixes its output with the name of the stage, because stages run side by
 // side.
 func runStage(out io.Writer, results, name string, args []string) error {
-	if err := markUnfinished(results, name); err != nil {
+	s := &stage{Name: name, Start: time.Now()}
+	if err := s.storeUnfinished(results); err != nil {
 		return err
 	}
-	s := &stage{Name: name}
 	command := exec.Command(args[0], args[1:]...)
 	command.Env = append(os.Environ(), parentVariable+"="+name)
 	err := s.run(command, func(line []byte) {
@@ -97,21 +100,38 @@ func (s *stage) finish(out io.Writer, results string, failure error) error {
 	return errors.Join(failure, s.store(results))
 }
 
-// markUnfinished replaces the stage's earlier result, so that an interrupted stage is reported as failed.
-func markUnfinished(results, name string) error {
-	s := stage{Name: name, Start: time.Now(), Failed: true, Failures: []string{"it has not finished"}}
-	return s.store(results)
+// storeUnfinished replaces the stage's earlier result, so that an interrupted stage is reported as failed.
+func (s *stage) storeUnfinished(results string) error {
+	unfinished := *s
+	unfinished.Failed, unfinished.Failures = true, append([]string{"it has not finished"}, s.Failures...)
+	return unfinished.store(results)
 }
 
 func (s *stage) store(results string) error {
-	text, err := json.Marshal(s)
+	return storeJSON(filepath.Join(results, s.Name+".json"), s)
+}
+
+// storeJSON replaces a file in one step, so that an interruption leaves the old content or the new.
+func storeJSON(file string, value any) error {
+	text, err := json.Marshal(value)
 	if err == nil {
-		err = os.MkdirAll(results, 0o755)
+		err = os.MkdirAll(filepath.Dir(file), 0o755)
 	}
 	if err == nil {
-		err = os.WriteFile(filepath.Join(results, s.Name+".json"), text, 0o644)
+		err = os.WriteFile(file+".new", text, 0o644)
+	}
+	if err == nil {
+		err = os.Rename(file+".new", file)
 	}
 	return err
+}
+
+func loadJSON(file string, value any) error {
+	text, err := os.ReadFile(file)
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(text, value)
 }
 
 func (s *stage) verdict() string {
