@@ -10,6 +10,7 @@ ci-compat:
 	@$(RUNNER) test compat -timeout 30m -skip /from_0.2.0 -- ./tests/compat/...
 
 # Kills at arbitrary moments, lost disks and full disks, which is where acknowledged records are at risk.
+# Also the counts of what the everyday path costs.
 ci-processes:
 	@$(RUNNER) test processes -parallel 3 -timeout 30m -- \
 	  ./tests/process/cluster TestLeaderKilled TestLeaderFrozen TestWholeClusterKilled TestWipedNodeDoesNotVote \
@@ -18,6 +19,7 @@ ci-processes:
 	  ./tests/process/crash TestNothingAcknowledgedIsLost TestKillsDuringCompactionLoseNoKey \
 	  ./tests/process/txn TestAChainTakesEveryRecordOnce \
 	  ./tests/process/shares TestConsumersShareRecordsUnderKills \
+	  ./tests/process/costs TestNoCostRises \
 	  ./tests/process/disk TestFullDisk \
 	  ./tests/process/certs TestLinksTakeRenewedCertificates \
 	  ./tests/process/commands TestATopicFromBeginningToEnd TestGroupsAreMoved TestImportingTopics \

@@ -1,0 +1,55 @@
+package costs
+
+import (
+	"runtime"
+	"runtime/debug"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+const smallValue = 100
+
+// deliver produces one record while the readers wait for it.
+func deliver(produce func(), readers ...reader) {
+	for _, r := range readers {
+		r.beginFetch()
+		synctest.Wait()
+	}
+	produce()
+	for _, r := range readers {
+		r.endFetch()
+	}
+	synctest.Wait()
+}
+
+func produceMessages(t *testing.T) float64 {
+	n := startNode(t, 1)
+	return increase(&n.messages, n.producer(smallValue))
+}
+
+func readerMessages(t *testing.T) float64 {
+	n := startNode(t, 1)
+	produce, readers := n.producer(smallValue), []reader{n.reader(1), n.reader(1), n.reader(1), n.reader(1)}
+	withReaders := increase(&n.messages, func() { deliver(produce, readers...) })
+	return (withReaders - increase(&n.messages, produce)) / float64(len(readers))
+}
+
+func allocatedBytes(partitions int32) measurement {
+	return func(t *testing.T) float64 {
+		const rounds = 20
+		n := startNode(t, partitions, onDisk(t))
+		time.Sleep(time.Second)
+		produce, consumer := n.producer(smallValue), n.reader(partitions)
+		defer debug.SetGCPercent(debug.SetGCPercent(-1)) // A collection would empty the pools.
+		return median(func() int64 {
+			var before, after runtime.MemStats
+			runtime.ReadMemStats(&before)
+			for range rounds {
+				deliver(produce, consumer)
+			}
+			runtime.ReadMemStats(&after)
+			return int64(after.TotalAlloc-before.TotalAlloc) / rounds
+		})
+	}
+}
