@@ -317,11 +317,11 @@ func TestADeletedLogDoesNoHarm(t *testing.T) {
 	}
 }
 
-func TestOnlyADeadlineThatIsSetOverridesARaisedDirtyRatio(t *testing.T) {
+func TestOnlyADeadlineThatIsSetOverridesADirtyRatioOf1(t *testing.T) {
 	for _, test := range []struct {
 		ratio               float64
 		isDefault, compacts bool
-	}{{0.5, true, true}, {0.9, true, false}, {1, true, false}, {1, false, true}} {
+	}{{0.5, true, true}, {0.9, true, true}, {1, true, false}, {1, false, true}} {
 		system, clock := kittest.NewInline(t)
 		w := &world{T: t, clock: clock, eraseAfter: 10 * time.Minute, eraseAfterIsDefault: test.isDefault}
 		w.start(system)

@@ -22,16 +22,13 @@ type Options struct {
 	// EraseAfter bounds the time until a record is compacted, whatever the dirty ratio is. Zero is no bound.
 	EraseAfter time.Duration
 	// EraseAfterIsDefault says that nobody has asked for that bound. It then spares the logs whose dirty ratio
-	// has been raised, since their owners have asked for fewer compactions.
+	// is 1, which turns compaction off. With any lower ratio, a compaction may come at any time.
 	EraseAfterIsDefault bool
 }
 
-// defaultDirtyRatio is the default of min.cleanable.dirty.ratio.
-const defaultDirtyRatio = 0.5
-
 // deadlineOf returns the bound on the time until a record of a replica is compacted, or zero.
 func (o *Options) deadlineOf(replica *partition.Replica) time.Duration {
-	if o.EraseAfterIsDefault && replica.Config().Log.MinCleanableRatio > defaultDirtyRatio {
+	if o.EraseAfterIsDefault && replica.Config().Log.MinCleanableRatio >= 1 {
 		return 0
 	}
 	return o.EraseAfter
