@@ -81,7 +81,8 @@ func (c *Changer) trySetting(
 	result.Warnings = slices.Concat(result.Warnings, expiryWarnings(plan), lockoutWarnings(plan, caller))
 	if plan.After.Key == policy.KeyListeners {
 		result.Warnings = append(result.Warnings,
-			"Each node whose file names no listener then serves clients without TLS and without a login.")
+			"Each node whose file names no listener then serves clients without TLS and without a login, "+
+				"and listeners that are closed because they protect less open too.")
 	}
 	switch {
 	case request.DryRun:
