@@ -12,7 +12,11 @@ import (
 // askToStop begins a waiting cluster can-stop on each node at the same instant. The channel gets the nodes
 // that are released.
 func askToStop(delay time.Duration, nodes ...*node) <-chan *node {
-	released, asked := make(chan *node, len(nodes)), admin.StopQuery{Wait: patience, Delay: delay}
+	return askToStopWith(admin.StopQuery{Wait: patience, Delay: delay}, nodes...)
+}
+
+func askToStopWith(asked admin.StopQuery, nodes ...*node) <-chan *node {
+	released := make(chan *node, len(nodes))
 	for _, n := range nodes {
 		go func() {
 			for begun := time.Now(); time.Since(begun) < asked.Wait; time.Sleep(time.Second) {
@@ -62,6 +66,19 @@ func TestTheTurnOfANodeThatNeverStopsPassesOn(t *testing.T) {
 		w.releases(released, 0, 29*time.Second)
 		w.releases(released, 1, 5*time.Second)
 		w.releases(again, 0, 0)
+	})
+}
+
+func TestAScriptCanCheckEachNodeWithoutStoppingAny(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.grown()
+		for _, n := range w.nodes {
+			select {
+			case <-askToStopWith(admin.StopQuery{Wait: 10 * time.Second}, n):
+			case <-time.After(20 * time.Second):
+				w.Fatalf("node %d was not released", n.NodeID)
+			}
+		}
 	})
 }
 

@@ -18,7 +18,7 @@ import (
 //	none     a caller waits, and no group has an obstacle  waiting
 //	waiting  all groups can spare the node and its rivals  held
 //	         an obstacle appears, or claimTime passes      none
-//	held     turnTime and the caller's delay have passed   none
+//	held     the turn and the caller's delay have passed   none
 
 const (
 	claimTime = 4 * time.Second  // A caller that still waits asks again within this time.
@@ -133,7 +133,13 @@ func (t *stopTurn) hold(ticket int64, asked admin.StopQuery) bool {
 	if t.own.Ticket != ticket {
 		return false
 	}
-	t.own.Held, t.own.left = true, max(t.own.left, turnTime+asked.Delay)
+	// A script may check one node after the other without stopping any. Each of its calls must outwait the
+	// turn of the call before.
+	length := min(turnTime, asked.Wait/2) + asked.Delay
+	if !t.own.Held {
+		t.own.left = 0
+	}
+	t.own.Held, t.own.left = true, max(t.own.left, length)
 	return true
 }
 
