@@ -50,6 +50,11 @@ func TestRecordsAreComplete(t *testing.T) {
 		{"0.3.0/routes.txt", "", 76},
 		{"0.3.0/flags.txt", "", 98},
 		{"0.3.0/exposed.txt", "", 238},
+		{"0.4.0/settings.txt", "", 188},
+		{"0.4.0/metrics.txt", "chronik_", 152},
+		{"0.4.0/routes.txt", "", 101},
+		{"0.4.0/flags.txt", "", 132},
+		{"0.4.0/exposed.txt", "", 251},
 	} {
 		if recording() && filepath.Dir(want.file) == *record {
 			continue

@@ -11,14 +11,7 @@ const exposedFile = "exposed.txt"
 
 // newlyExposed has the types, such as "actors/quota.Limit", that the next release exposes on purpose. Each of them
 // keeps its package, its name, its fields and its methods for good, so a type of a supported package is better.
-var newlyExposed = []string{
-	"actors/kafkaclient.EventKind", "actors/kafkaclient.MemberEvent", "actors/kafkaclient.MemberStatus",
-	"actors/kafkaclient.PartitionStatus",
-	"actors/frontend/requestfault.Action", "actors/frontend/requestfault.Fault", "actors/frontend/requestfault.Fired",
-	"actors/frontend/requestfault.Set", "actors/frontend/requestfault.Status",
-	"actors/registry/catalog.Association", "actors/registry/catalog.GUID",
-	"actors/metadata/image.Copy", "actors/metadata/image.CopyPhase",
-}
+var newlyExposed = []string{}
 
 // Programs can name the types of unsupported packages that the supported API exposes. So each of them keeps its
 // import path and its name, and no further one is exposed by accident.

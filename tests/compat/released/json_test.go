@@ -17,10 +17,12 @@ var (
 	// transientKeys appear only when something is slow or under way. TestOptionalJSONKeysKeepTheirNames guards them.
 	transientKeys = []string{
 		"carried_groups", "carried_partitions", "done", "error", "groups_at_least", "lag_seconds_at_least", "problem",
-		"total", "voteless", "out_of_sync", "repair_in_seconds", "restarting", "rebalancing",
+		"total", "voteless", "out_of_sync", "repair_in_seconds", "restarting", "rebalancing", "percent",
 	}
 	// numberOrNullKeys hold numbers that a command prints as null when a node is slow to answer.
-	numberOrNullKeys = []string{"bytes", "bytes_per_second", "disk_bytes", "lag_seconds", "records_per_second"}
+	numberOrNullKeys = []string{
+		"age_seconds", "bytes", "bytes_per_second", "disk_bytes", "lag_seconds", "records_per_second",
+	}
 )
 
 // jsonKeys returns a fact for the path and the type of each value in a sequence of JSON documents, such as
@@ -44,6 +46,9 @@ func appendKeys(facts []string, path string, value any) []string {
 		for key, inner := range value {
 			if inner == nil && slices.Contains(numberOrNullKeys, key) {
 				inner = 0.0
+			}
+			if _, isGroup := value["members"]; isGroup && key == "reasons" && inner != nil {
+				inner = []any{} // A group has reasons only once it has stood still for a while.
 			}
 			// All levels of a tree share one path, because its depth varies.
 			if !slices.Contains(transientKeys, key) {
@@ -69,7 +74,9 @@ var (
 	optionalTag = regexp.MustCompile(`json:"(\w+),omit`)
 	anyTag      = regexp.MustCompile(`json:"(\w+)`)
 	// optionalKeyDirs hold the types that routes and commands print. Only -record reads them.
-	optionalKeyDirs = []string{"actors/adminclient", "actors/ops/admin", "actors/ops/backup/jobs", "cmd/commands"}
+	optionalKeyDirs = []string{
+		"actors/adminclient", "actors/ops/admin", "actors/ops/backup/jobs", "actors/ops/mirror/api", "cmd/commands",
+	}
 )
 
 // Some keys appear only in states that no scenario can hold, such as a backup during which a node does not answer. So

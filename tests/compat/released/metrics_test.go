@@ -51,10 +51,10 @@ func awaitedMetrics(t *testing.T, scenario string) (names []string) {
 	return names
 }
 
-// scenarioOf returns where a metric has series: "link" and "reconciler" in a cluster, "registry" on a node with a
-// schema registry, and "node" everywhere.
+// scenarioOf returns where a metric has series: "link", "health" and "reconciler" in a cluster, "registry", "dir"
+// and "mirror" on a node with a schema registry, several disks or a mirror, and "node" everywhere.
 func scenarioOf(metric string) string {
-	for _, part := range []string{"link", "reconciler", "registry"} {
+	for _, part := range []string{"link", "health", "reconciler", "registry", "dir", "mirror"} {
 		if strings.HasPrefix(metric, "chronik_"+part+"_") {
 			return part
 		}

@@ -38,11 +38,15 @@ func joinGroup(s *scenario, group, topic string) {
 	s.must(member.PollFetches(s.context()).Err())
 }
 
-func commitTransaction(s *scenario, topic string) {
-	producer := newClient(s, kgo.TransactionalID("payments"), kgo.TransactionTimeout(node.Deadline))
+func beginTransaction(s *scenario, id, topic string) *kgo.Client {
+	producer := newClient(s, kgo.TransactionalID(id), kgo.TransactionTimeout(node.Deadline))
 	s.must(producer.BeginTransaction())
 	s.must(producer.ProduceSync(s.context(), &kgo.Record{Topic: topic}).FirstErr())
-	s.must(producer.EndTransaction(s.context(), kgo.TryCommit))
+	return producer
+}
+
+func commitTransaction(s *scenario, topic string) {
+	s.must(beginTransaction(s, "payments", topic).EndTransaction(s.context(), kgo.TryCommit))
 }
 
 // pushTelemetry reports one counter and one gauge, as a client does under KIP-714.

@@ -36,6 +36,9 @@ func playCluster(s *scenario) {
 	s.call("GET /admin/status?node=2", "", settled...)
 	s.call("GET /readyz?include=copies", "")
 	s.scrape("/metrics", awaitedMetrics(s.t, "link")...)
+	s.scrape("/metrics", awaitedMetrics(s.t, "health")...)
+	s.run("cluster live --json")
+	s.run("cluster can-stop --wait 3m --json")
 	s.call("POST /admin/found", `{"without":[2]}`)
 	s.call("POST /admin/rebalance", "")
 	s.call("POST /admin/raise-copies", "")
@@ -52,6 +55,7 @@ func playCluster(s *scenario) {
 	second.Kill()
 	s.call("GET /admin/status", "", `"alive":false`, `"consequences"`, `"isr":\[\d`)
 	s.run("cluster status")
+	s.run("cluster can-stop")
 
 	s.situation = "all nodes are down"
 	first.Kill()

@@ -1,5 +1,7 @@
 package released
 
+import "encoding/json"
+
 // registryPrefix begins a request that goes to the schema registry, and the subject of its route.
 const registryPrefix = "registry "
 
@@ -57,11 +59,17 @@ func playRegistryRoutes(s *scenario) {
 	call("POST /compatibility"+subject+"/versions?verbose=true", schema)
 	call("POST /compatibility"+version, schema)
 	call("POST /", "{}")
+	call("POST "+version+"/tags", "{}")
+	var registered struct{ GUID string }
+	s.must(json.Unmarshal(s.await(registryPrefix+"GET "+version, "").body, &registered))
+	s.variables["guid"], s.variables["namespace"], s.variables["resource"] = registered.GUID, "-", "items"
 	for _, path := range []string{
 		"/", "/v1/metadata/id", "/contexts", "/schemas", "/schemas/types", "/schemas/ids/{id}",
 		"/schemas/ids/{id}/schema", "/schemas/ids/{id}/subjects", "/schemas/ids/{id}/versions", "/subjects",
 		subject + "/metadata?key=owner&value=ann", subject + "/versions", version, version + "/schema",
-		version + "/referencedby", version + "/referencedBy",
+		version + "/referencedby", version + "/referencedBy", "/schemas/guids/{guid}", "/schemas/guids/{guid}/ids",
+		"/associations" + subject, "/associations/resources/{resource}", "/associations/resources/{namespace}/{resource}",
+		"/v1/metadata/deployment", "/v1/metadata/version",
 	} {
 		call("GET "+path, "")
 	}

@@ -48,6 +48,8 @@ func playSingleNode(s *scenario) {
 	playRoutes(s)
 	playBackups(s)
 	playFaults(s)
+	playRequestFaults(s)
+	playTransactions(s)
 	playMetrics(s)
 
 	s.start("B", bucketSettings)
@@ -83,6 +85,7 @@ func playGroups(s *scenario) {
 	s.run("group list --json")
 	s.run("group show billing --json")
 	s.run("group show missing")
+	s.run("group config billing consumer.session.timeout.ms=1m --json")
 	s.run("group delete billing --yes")
 	s.run("topic list --configs --rate --json")
 	s.run("topic show orders archive --all --json")
@@ -133,6 +136,7 @@ func playRoutes(s *scenario) {
 		"GET /", "GET /healthz", "GET /readyz", "GET /readyz?exclude=disk", "GET /admin/health", "GET /admin/clients",
 		"GET /admin/log", "GET /debug/pprof/", "GET /debug/pprof/cmdline", "GET /debug/pprof/symbol",
 		"GET /debug/pprof/profile?seconds=1", "GET /debug/pprof/trace?seconds=0.01", "GET /admin/config",
+		"GET /admin/can-stop",
 	} {
 		s.call(request, "")
 	}
@@ -184,6 +188,31 @@ func playFaults(s *scenario) {
 	s.run("fault clock --by=1ms --json")
 	s.run("fault add none --json")
 	s.run("fault clear --json")
+}
+
+func playRequestFaults(s *scenario) {
+	s.variables["name"] = "moved"
+	s.run("fault request add delay CreateTopics --for 1ms --name slow --json")
+	s.run("fault request check slow")
+	s.run("topic create orders")
+	s.run("fault request check slow --json")
+	s.call("POST /admin/faults/requests",
+		`{"name":"moved","action":"fail","api":"Produce","topic":"orders","partition":0,"code":"NOT_LEADER_OR_FOLLOWER"}`)
+	s.call("POST /admin/faults/requests", `{"action":"fail","api":"Produce"}`)
+	s.call("GET /admin/faults/requests", "")
+	s.run("fault request list --json")
+	s.call("DELETE /admin/faults/requests/{name}", "")
+	s.run("fault request remove slow --json")
+	s.run("fault request clear --json")
+	s.call("DELETE /admin/faults/requests", "")
+}
+
+func playTransactions(s *scenario) {
+	beginTransaction(s, "stuck", "orders")
+	s.run("transaction list --json")
+	s.run("transaction show stuck --json")
+	s.run("transaction show missing")
+	s.run("transaction abort stuck --yes --json")
 }
 
 // playMetrics causes the events without which some metrics have no series.

@@ -83,13 +83,15 @@ type testNode struct {
 	config, http string
 }
 
-// commonSettings make a node cheap, and keep a stalled machine from looking like a dead peer or a full disk.
+// commonSettings make a node cheap, and keep a stalled machine from looking like a dead peer, a hung actor or a
+// full disk.
 const commonSettings = `
 data_dir = "$DIR/%[1]s"
 bind.kafka = "$%[1]s_KAFKA"
 bind.metrics = "$%[1]s_HTTP"
 storage = { wal_file_bytes = "4MiB", reserve_bytes = 0 }
 limits.peer_silence = "3m"
+limits.hang_time = "3m"
 groups = { offsets_partitions = 1, initial_rebalance_delay = "1ms" }
 transactions.state_partitions = 1
 `
