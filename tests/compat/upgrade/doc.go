@@ -17,7 +17,18 @@
 // member each, SCRAM users, a delegation token, quotas, a tiered topic whose first records are only in the
 // bucket, and a backup. Those from 0.3.0 on add records that are only in the shared log, a half-sorted
 // partition, roles, schemas, a topic that validates them, an event store, and two backups with chunks. In the
-// recording of four nodes, node 4 has joined with one address, and the drain of node 3 is under way.
+// recording of four nodes, node 4 has joined with one address, and the drain of node 3 is under way. Those
+// from 0.4.0 on add settings of the cluster, a protected topic, and backups with a cut (manifest version 4).
+//
+// From 0.4.0 on, two folders of testdata have recordings of further kinds:
+//
+//	storage   two disks with two shards each, a move between disks under way, a segment with an erased part
+//	          (checkpoint state version 8), and a salvaged record. In the recording that ends as "salvaged",
+//	          node 1 has not started since.
+//	mirrors   a source and its standby, with topics that follow, are paused, have failed, are being promoted,
+//	          are promoted, failed over, sealed, reversed or being imported, and a report of loss
+//
+// In an archive, a variable stands for the paths that nodes store in text files: see relocate_test.go.
 //
 // The tests open each recording with the code of the working tree and compare its report with the recorded
 // one. They run in virtual time that starts at the time of the recording, so nothing in it ever expires.
@@ -35,8 +46,8 @@
 // TestNodesOfTwoVersionsChangeTheSameCluster changes topics, configs, ACLs
 // and groups through nodes of both versions, and TestNodeOfTheOlderVersionCanBeRemoved removes a node.
 //
-// Each of them has a subtest for the latest release, and from_0.2.0 for nodes that have no reconciler.
-// -skip /from_0.2.0 leaves out the latter, and the build of that release.
+// Each of them has a subtest for every release from 0.2.0 on, whose nodes have no reconciler.
+// -skip /from_0.2.0 leaves out one of them, and the build of that release.
 //
 // TestFilesThatDisagreeDeleteNothing upgrades nodes of 0.3.0 that differ in retention and ACLs.
 //

@@ -43,19 +43,24 @@ const checkpointed = 70
 type filler struct {
 	ctx      context.Context // of the present step
 	cluster  *lab.Cluster
+	dir      string // has the configuration files, the data directories and the bucket
 	endpoint endpoint
 	client   *kgo.Client
 	restart  func(env ...string) // stops all nodes and starts them again, with further settings
 }
 
 func (f *filler) fill(ctx context.Context) error {
-	for _, step := range []func() error{
+	return f.run(ctx,
 		f.addPlain, f.addCompacted, f.addTiered, f.addSorted, f.awaitCleanup, f.addBackup, f.addUnsorted,
 		f.addUploaded, f.addDeleted, f.addCompressed, f.addOffsets, f.addTransactions, f.addConfigs, f.addACLs,
-		f.addQuotas, f.addUsers, f.addRoles, f.addSchemas, f.addEvents, f.addLarge, f.addJoinedNode,
+		f.addQuotas, f.addUsers, f.addRoles, f.addSchemas, f.addEvents, f.addLarge, f.addSettings, f.addJoinedNode,
 		f.addMembers, // Members come late, because their sessions must not expire before the nodes end.
-		f.addBackup,
-	} {
+		f.addBackup)
+}
+
+// run gives each step its own deadline.
+func (f *filler) run(ctx context.Context, steps ...func() error) error {
+	for _, step := range steps {
 		var cancel context.CancelFunc
 		f.ctx, cancel = context.WithTimeout(ctx, node.Deadline)
 		err := step()
@@ -90,7 +95,13 @@ func (f *filler) addBackup() error {
 
 func (f *filler) create(name string, partitions int32, replicas int16, configs map[string]string) error {
 	replicas = min(replicas, int16(len(f.cluster.Members())))
-	return topics.CreateReplicated(f.ctx, f.client, name, partitions, replicas, configs)
+	return f.until("create "+name, func() error {
+		err := topics.CreateReplicated(f.ctx, f.client, name, partitions, replicas, configs)
+		if errors.Is(err, kerr.TopicAlreadyExists) { // An attempt that timed out has made it.
+			return nil
+		}
+		return err
+	})
 }
 
 // write writes records one by one, so that each has a batch of its own.

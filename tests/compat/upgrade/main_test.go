@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"os"
 	"os/exec"
+	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -23,7 +25,8 @@ const withoutReconciler = "0.2.0"
 // fromReleases runs a test for each release that rolling upgrades start from, in subtests such as from_0.2.0.
 func fromReleases(t *testing.T, test func(t *testing.T, release string)) {
 	t.Parallel()
-	for _, release := range []string{latestRelease(t), withoutReconciler} {
+	all := releases(t)
+	for _, release := range all[slices.Index(all, withoutReconciler):] {
 		t.Run("from "+release, func(t *testing.T) {
 			t.Parallel()
 			test(t, release)
@@ -31,12 +34,19 @@ func fromReleases(t *testing.T, test func(t *testing.T, release string)) {
 	}
 }
 
-// latestRelease returns the number in the last row of the table of releases.
-func latestRelease(t *testing.T) string {
+// releases returns the numbers in the table of releases, oldest first and without pre-releases.
+func releases(t *testing.T) (numbers []string) {
 	table, err := os.ReadFile("../released/releases.txt")
 	must(t, err)
-	words := strings.Fields(string(table))
-	return words[len(words)-2]
+	for _, row := range regexp.MustCompile(`(?m)^([\d.]+) `).FindAllSubmatch(table, -1) {
+		numbers = append(numbers, string(row[1]))
+	}
+	return numbers
+}
+
+func latestRelease(t *testing.T) string {
+	all := releases(t)
+	return all[len(all)-1]
 }
 
 // building keeps parallel tests from building the same server.

@@ -21,9 +21,11 @@ import (
 // TestDirectoriesOfOlderVersions opens the data directories that older versions wrote and compares everything with
 // what those versions reported. It sorts the directories, opens them again, compares again, and then works with them.
 func TestDirectoriesOfOlderVersions(t *testing.T) {
-	if *record != "" {
-		recordRelease(t, *record)
-	}
+	recordRelease(t, recorder.writeGeneral, []recorder{
+		{nodes: 1, end: "stopped", walFileBytes: "1MiB"}, {nodes: 1, end: "killed", walFileBytes: "64MiB"},
+		{nodes: 3, end: "stopped", walFileBytes: "1MiB"}, {nodes: 3, end: "killed", walFileBytes: "1MiB"},
+		{nodes: joinedNode, end: "killed", walFileBytes: "1MiB"},
+	}...)
 	eachRecording(t, describedSuffix, func(t *testing.T, r recording) {
 		files, err := filepath.Glob(filepath.Join(r.dir, "node*.toml"))
 		if err != nil || len(files) == 0 {
@@ -50,6 +52,9 @@ func TestDirectoriesOfOlderVersions(t *testing.T) {
 		if r.extended() {
 			c.resumeSchemas(0)
 			c.resumeEvents()
+		}
+		if r.hasSettings() {
+			c.until(c.endpoint.checkSettings)
 		}
 		c.stop()
 		for _, pattern := range []string{"data*/*stray*", "data*/*/*stray*"} {

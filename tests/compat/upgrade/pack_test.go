@@ -11,9 +11,6 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-// claimFile, in a data directory, has the path of the bucket. In an archive, dirVariable stands for the folder.
-const claimFile, dirVariable = "remote-claim", "$DIR"
-
 // pack writes what is in a folder to a file. The files of a log are mostly zeros, and take next to nothing.
 func pack(dir, to string) (err error) {
 	file, err := os.Create(to)
@@ -56,8 +53,6 @@ func unpack(from, dir string) error {
 		name := filepath.Join(dir, header.Name)
 		if header.Typeflag == tar.TypeDir {
 			err = os.MkdirAll(name, 0o755)
-		} else if filepath.Base(name) == claimFile {
-			err = unpackClaim(name, dir, archive)
 		} else {
 			err = unpackFile(name, header.Size, archive)
 		}
@@ -65,11 +60,6 @@ func unpack(from, dir string) error {
 			return err
 		}
 	}
-}
-
-func unpackClaim(name, dir string, content io.Reader) error {
-	text, err := io.ReadAll(content)
-	return errors.Join(err, os.WriteFile(name, bytes.ReplaceAll(text, []byte(dirVariable), []byte(dir)), 0o600))
 }
 
 func unpackFile(name string, size int64, content io.Reader) (err error) {

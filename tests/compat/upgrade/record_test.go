@@ -6,11 +6,9 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -21,19 +19,22 @@ import (
 
 var record = flag.String("record", "", "a release whose server first writes new recordings into testdata")
 
-// recordRelease has the server of a release write its recordings.
-func recordRelease(t *testing.T, release string) {
-	binary := serverOf(t, release)
+// recordRelease has the server of the release that -record names write recordings. It does nothing without that flag.
+func recordRelease(t *testing.T, write func(recorder, *testing.T), recorders ...recorder) {
+	if *record == "" {
+		return
+	}
+	binary := serverOf(t, *record)
 	t.Run("record", func(t *testing.T) {
-		for _, r := range []recorder{
-			{nodes: 1, end: "stopped", walFileBytes: "1MiB"}, {nodes: 1, end: "killed", walFileBytes: "64MiB"},
-			{nodes: 3, end: "stopped", walFileBytes: "1MiB"}, {nodes: 3, end: "killed", walFileBytes: "1MiB"},
-			{nodes: joinedNode, end: "killed", walFileBytes: "1MiB"},
-		} {
-			r.binary, r.name = binary, fmt.Sprintf("%s-%d-%s-%s", release, r.nodes, r.end, r.walFileBytes)
-			t.Run(r.name, func(t *testing.T) {
+		for _, r := range recorders {
+			name := fmt.Sprintf("%s-%d-%s-%s", *record, r.nodes, r.end, r.walFileBytes)
+			r.binary, r.path = binary, filepath.Join("testdata", r.kind, name)
+			t.Run(name, func(t *testing.T) {
 				t.Parallel()
-				r.run(t)
+				if _, err := os.Stat(r.path + archiveSuffix); err == nil {
+					t.Skipf("%s exists, and a recording never changes", r.path)
+				}
+				write(r, t)
 			})
 		}
 	})
@@ -41,33 +42,43 @@ func recordRelease(t *testing.T, release string) {
 
 // recorder makes one recording with processes of an older version.
 type recorder struct {
-	binary, name      string
+	binary, path      string
+	kind              string // the folder in testdata; empty for a general recording
 	nodes             int
 	end, walFileBytes string
 }
 
-func (r recorder) run(t *testing.T) {
-	path := filepath.Join("testdata", r.name)
-	if _, err := os.Stat(path + archiveSuffix); err == nil {
-		t.Fatalf("%s exists, and a recording never changes", path)
+func (r recorder) writeGeneral(t *testing.T) {
+	f := r.newFiller(t, r.nodes, append(earlyCheckpoints(), "CHRONIK_STORAGE_SORT_AFTER=1s", removedSetting)...)
+	must(t, f.fill(t.Context()))
+	described := settledDescription(f.cluster, f.endpoint, false)
+	if r.nodes == joinedNode {
+		beginDrain(f.cluster, f.endpoint)
 	}
-	c, at, dir := r.start(t, r.nodes, append(earlyCheckpoints(), "CHRONIK_STORAGE_SORT_AFTER=1s")...)
+	now, files := r.endNodes(t, f.cluster), t.TempDir()
+	must(t, copyRelocatable(f.dir, files))
+	restored := r.restoreCopy(t, bucketIn(f.dir))
+	r.save(t, files, now+described)
+	must(t, os.WriteFile(r.path+restoredSuffix, []byte(now+restored), 0o644))
+}
+
+// newFiller starts a cluster. The settings in env apply until its first restart.
+func (r recorder) newFiller(t *testing.T, nodes int, env ...string) *filler {
+	c, at, dir := r.start(t, nodes, env...)
 	client, err := at.connect()
 	must(t, err)
-	defer client.Close()
-	f := filler{cluster: c, endpoint: at, client: client, restart: func(env ...string) {
+	t.Cleanup(client.Close)
+	return &filler{ctx: t.Context(), cluster: c, dir: dir, endpoint: at, client: client, restart: func(env ...string) {
 		stopAll(t, c)
 		for _, n := range c.Nodes {
 			n.Env = slices.Concat(settings(dir, r.walFileBytes), env, []string{slowMoves})
 		}
 		c.StartAll()
 	}}
-	must(t, f.fill(t.Context()))
-	described := settledDescription(c, at, false)
-	if r.nodes == joinedNode {
-		beginDrain(c, at)
-	}
-	now := time.Now().UTC().Format(time.RFC3339Nano) + "\n"
+}
+
+// endNodes kills or stops all nodes, and returns the line with the time of the recording.
+func (r recorder) endNodes(t *testing.T, c *lab.Cluster) string {
 	if r.end == "killed" {
 		for _, n := range c.Nodes {
 			n.Kill()
@@ -75,18 +86,23 @@ func (r recorder) run(t *testing.T) {
 	} else {
 		stopAll(t, c)
 	}
-	restored := r.restoreCopy(t, bucketIn(dir))
-	must(t, makeRelocatable(dir))
-	must(t, pack(dir, path+archiveSuffix))
-	must(t, os.WriteFile(path+describedSuffix, []byte(now+described), 0o644))
-	must(t, os.WriteFile(path+restoredSuffix, []byte(now+restored), 0o644))
+	return time.Now().UTC().Format(time.RFC3339Nano) + "\n"
+}
+
+func (r recorder) save(t *testing.T, files, described string) {
+	must(t, os.MkdirAll(filepath.Dir(r.path), 0o755))
+	must(t, pack(files, r.path+archiveSuffix))
+	must(t, os.WriteFile(r.path+describedSuffix, []byte(described), 0o644))
 }
 
 // start starts the initial nodes of a cluster, each with a SASL listener and a schema registry. It returns the
 // directory that has the configuration files, the data directories and the bucket.
 func (r recorder) start(t *testing.T, nodes int, env ...string) (c *lab.Cluster, at endpoint, dir string) {
 	initial := min(nodes, joinedNode-1)
-	c = lab.New(t, lab.Options{Binary: r.binary, Nodes: initial, Spare: nodes - initial, Warnings: []string{""}})
+	c = lab.New(t, lab.Options{
+		Binary: r.binary, Nodes: initial, Spare: nodes - initial, Warnings: []string{""},
+		Env: []string{"CHRONIK_LIMITS_HANG_TIME=3m", "CHRONIK_LIMITS_PEER_SILENCE=3m", "CHRONIK_LIMITS_REQUEST_TIME=3m"},
+	})
 	at, dir = endpointOf(c), filepath.Dir(c.Node(1).Data)
 	must(t, os.Mkdir(bucketIn(dir), 0o755))
 	for _, n := range c.Nodes {
@@ -97,6 +113,10 @@ func (r recorder) start(t *testing.T, nodes int, env ...string) (c *lab.Cluster,
 		must(t, errors.Join(saslErr, registryErr, err))
 		if n.ID == joinedNode {
 			text, _, _ = bytes.Cut(text, []byte("\n[[peers]]"))
+		}
+		text = fmt.Appendf(nil, "admin.api_key = %q\n%s", lab.APIKey, text) // Commands read only the file.
+		if r.kind == storageKind {
+			text = fmt.Appendf(nil, "data_dirs = [%q]\nstorage.shards = 2\n%s", n.Data+secondDisk, text)
 		}
 		must(t, os.WriteFile(file, append(text, saslListener(sasl)+registryListener(registry)...), 0o600))
 		n.Env = append(settings(dir, r.walFileBytes), env...)
@@ -146,31 +166,11 @@ func settledDescription(c *lab.Cluster, at endpoint, restored bool) (text string
 // stopAll stops all nodes together, because the last one would have no quorum for an orderly stop.
 func stopAll(t *testing.T, c *lab.Cluster) {
 	t.Helper()
-	for _, n := range c.Members() {
+	running := c.Running()
+	for _, n := range running {
 		must(t, syscall.Kill(n.PID(), syscall.SIGTERM))
 	}
-	for _, n := range c.Members() {
+	for _, n := range running {
 		n.AwaitEnd()
 	}
-}
-
-// makeRelocatable makes the paths in the configuration files relative, puts dirVariable into the claims of the
-// bucket, and fails if another file names the directory.
-func makeRelocatable(dir string) error {
-	return filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
-		if err != nil || entry.IsDir() {
-			return err
-		}
-		content, err := os.ReadFile(path)
-		if err != nil || !bytes.Contains(content, []byte(dir)) {
-			return err
-		}
-		if entry.Name() == claimFile {
-			return os.WriteFile(path, bytes.ReplaceAll(content, []byte(dir), []byte(dirVariable)), 0o600)
-		}
-		if !strings.HasSuffix(path, ".toml") {
-			return fmt.Errorf("%s contains the path of its directory", path)
-		}
-		return os.WriteFile(path, bytes.ReplaceAll(content, []byte(dir+"/"), nil), 0o600)
-	})
 }

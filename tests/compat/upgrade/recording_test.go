@@ -1,6 +1,7 @@
 package upgrade
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -11,6 +12,7 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/actors/memnet"
 	"github.com/chronik-go/chronik/chroniktest/testcluster"
 	"github.com/chronik-go/chronik/tests/harness/lab"
 )
@@ -18,6 +20,8 @@ import (
 const (
 	archiveSuffix   = ".tar.zst"
 	describedSuffix = ".txt"
+	// secondDisk, after the path of a data directory, gives that of the node's further disk.
+	secondDisk = "-disk2"
 
 	// virtualDeadline bounds a step in virtual time. It is shorter than the sessions of the members of groups.
 	virtualDeadline = 30 * time.Second
@@ -56,18 +60,24 @@ type recording struct {
 	walFileBytes string
 	want         string // what the older version reported
 	release      string
-	env          []string // in addition to settings
-	sharded      bool     // Each node gets a second disk, and two shards on each disk.
+	env          []string        // in addition to settings
+	sharded      bool            // Each node gets a second disk, and two shards on each disk.
+	network      *memnet.Network // of another cluster, if the two have to reach each other
 }
 
 // extended reports whether the recording has what came with release 0.3.0: see the package comment.
 func (r recording) extended() bool { return r.release != "0.1.0" && r.release != "0.2.0" }
 
-// eachRecording runs a test for each archive that has a text file with the suffix. The test runs in virtual time,
-// which starts at the moment of the recording. So nothing has expired, whatever the date is, and no session
-// times out on a slow machine.
+// eachRecording runs a test for each general recording that has a text file with the suffix. The test runs in
+// virtual time, which starts at the moment of the recording. So nothing has expired, whatever the date is, and no
+// session times out on a slow machine.
 func eachRecording(t *testing.T, suffix string, test func(*testing.T, recording)) {
-	files, err := filepath.Glob(filepath.Join("testdata", "*B"+suffix)) // Names end with a size, such as 1MiB.
+	eachRecordingOf(t, "", suffix, test)
+}
+
+// eachRecordingOf is eachRecording for a folder of testdata.
+func eachRecordingOf(t *testing.T, kind, suffix string, test func(*testing.T, recording)) {
+	files, err := filepath.Glob(filepath.Join("testdata", kind, "*B"+suffix)) // Names end with a size, such as 1MiB.
 	if err != nil || len(files) == 0 {
 		t.Fatalf("got the recordings %v, %v", files, err)
 	}
@@ -78,6 +88,7 @@ func eachRecording(t *testing.T, suffix string, test func(*testing.T, recording)
 			r := recording{dir: t.TempDir(), walFileBytes: name[strings.LastIndex(name, "-")+1:]}
 			r.release, _, _ = strings.Cut(filepath.Base(name), "-")
 			must(t, unpack(name+archiveSuffix, r.dir))
+			must(t, relocate(r.dir))
 			must(t, os.MkdirAll(bucketIn(r.dir), 0o755)) // The oldest recordings have no bucket.
 			text, err := os.ReadFile(file)
 			must(t, err)
@@ -106,6 +117,7 @@ type cluster struct {
 func (r recording) start(t *testing.T, files ...string) *cluster {
 	t.Helper()
 	c := &cluster{Cluster: testcluster.New(0), t: t, drained: r.hasDrain()}
+	c.Network = cmp.Or(r.network, c.Network)
 	t.Cleanup(func() { c.Log.PrintIfFailed(t) })
 	c.StopAtEnd(t)
 	for _, file := range files {
@@ -132,7 +144,7 @@ func (r recording) load(t *testing.T, file string) config.Config {
 	must(t, err)
 	loaded.DataDir = filepath.Join(r.dir, loaded.DataDir)
 	if r.sharded {
-		loaded.DataDirs, loaded.Storage.Shards = loaded.DataDir+"-disk2", 2
+		loaded.DataDirs, loaded.Storage.Shards = loaded.DataDir+secondDisk, 2
 	}
 	return loaded
 }
@@ -182,4 +194,34 @@ func difference(got, want string) string {
 	}
 	return fmt.Sprintf("after %d equal lines, got\n%s\nwant\n%s", same, strings.Join(gotLines[same:], "\n"),
 		strings.Join(wantLines[same:], "\n"))
+}
+
+// filler returns a filler for the steps that need only a client.
+func (c *cluster) filler() *filler {
+	client, err := c.endpoint.connect()
+	must(c.t, err)
+	c.t.Cleanup(client.Close)
+	ctx, cancel := context.WithTimeout(c.t.Context(), 10*virtualDeadline)
+	c.t.Cleanup(cancel)
+	return &filler{ctx: ctx, endpoint: c.endpoint, client: client}
+}
+
+// awaitLines returns when the description of the cluster has a line with each beginning.
+func (c *cluster) awaitLines(beginnings ...string) {
+	c.t.Helper()
+	c.until(func(ctx context.Context) error { return c.endpoint.checkLines(ctx, beginnings...) })
+}
+
+func (e endpoint) checkLines(ctx context.Context, beginnings ...string) error {
+	d, err := describe(ctx, e, false)
+	return cmp.Or(err, checkLines(d.String(), beginnings...))
+}
+
+func checkLines(text string, beginnings ...string) error {
+	for _, beginning := range beginnings {
+		if !strings.Contains(text, "\n"+beginning) {
+			return fmt.Errorf("no line begins with %q in\n%s", beginning, text)
+		}
+	}
+	return nil
 }

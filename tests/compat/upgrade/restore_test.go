@@ -46,6 +46,9 @@ func TestBackupsOfOlderVersions(t *testing.T) {
 			t.Errorf("the report of the restore differs:\n%s", difference(report, wantReport))
 		}
 		c.awaitDescription(want, true)
+		if r.hasSettings() {
+			c.until(c.endpoint.checkSettings)
+		}
 		if r.extended() {
 			c.resumeSchemas(idgaps.ClusterSize)
 			c.resumeEvents()

@@ -1,7 +1,9 @@
 package upgrade
 
 import (
+	"encoding/binary"
 	"fmt"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -11,6 +13,9 @@ import (
 // starts no node. finishDrain, resumeSchemas and resumeEvents check the states that only a node can show.
 func TestRecordingsHoldTheirStates(t *testing.T) {
 	expectFiles(t, 1, "testdata", fmt.Sprintf("%s-%d-*%s", latestRelease(t), joinedNode, archiveSuffix))
+	for _, kind := range []string{storageKind, mirrorsKind} {
+		expectFiles(t, 2, "testdata", kind, latestRelease(t)+"-*"+archiveSuffix)
+	}
 	eachRecording(t, describedSuffix, func(t *testing.T, r recording) {
 		if !r.extended() {
 			return
@@ -22,6 +27,13 @@ func TestRecordingsHoldTheirStates(t *testing.T) {
 		// The second backup has added a chunk to that of the first.
 		for topic, chunks := range map[string]int{halfSorted: 2, compacted: 1, schemasTopic: 1, eventsTopic: 3} {
 			expectFiles(t, chunks, bucketIn(r.dir), "*", "records", topic+"-*", "0", "*.log")
+		}
+		for _, backup := range expectFiles(t, 2, bucketIn(r.dir), "*", "backups", "1-????????") {
+			content, err := os.ReadFile(backup)
+			must(t, err)
+			if version := binary.BigEndian.Uint32(content[len("CHRKBACK"):]); r.release != withoutCut && version < 4 {
+				t.Errorf("%s has version %d, which has no cut", backup, version)
+			}
 		}
 		for _, want := range []string{
 			"role auditors has User:reader\n", `"copied" "zipped"]`, "type \"PROTOBUF\"", "type \"JSON\"", "deleted true",
