@@ -7,11 +7,12 @@ import (
 	"github.com/alecthomas/kong"
 )
 
-// storingNothing are the words of the commands that store nothing in a cluster. A new command is watched
-// until it is listed here, which costs it some requests.
+// storingNothing are the words of the commands that store nothing in a cluster, or only records and offsets
+// as any client does. A new command is watched until it is listed here, which costs it some requests.
 var storingNothing = []string{
 	"list", "show", "get", "check", "diff", "explain", "status", "plan", "verify", "read", "tree", "ready",
 	"live", "can-stop", "scrub", "format", "backup", "client", "debug", "fault", "profile", "completion",
+	"write", "ping", "bench", "seek",
 }
 
 // mayPreventDowngrade reports whether a command may store something that an older release cannot read.
