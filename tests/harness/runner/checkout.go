@@ -24,7 +24,7 @@ type hashedFile struct{ name, hash string }
 // testVariable matches the environment variables that narrow or change what the suites do. A result that was
 // obtained with one of them says nothing about a run without it.
 var testVariable = regexp.MustCompile(
-	`^(CHRONIK\w*|GOFLAGS|GOEXPERIMENT|PACKAGES|ONLY|RECORDS|BOOTSTRAP|NODES|SUITES|FULL)=.`)
+	`^(CHRONIK\w*|PACKAGES|ONLY|RECORDS|BOOTSTRAP|NODES|SUITES|FULL)=.`)
 
 func readCheckout(root string) (*checkout, error) {
 	listing, err := output(root, "git", "ls-files", "--cached", "--others", "--exclude-standard", "-z")
@@ -61,16 +61,22 @@ func splitNames(listing string) []string {
 
 // hash identifies a run by its input files, its arguments, the toolchain and the environment.
 func (c *checkout) hash(in *inputs, arguments ...string) string {
-	variables := slices.DeleteFunc(os.Environ(), func(pair string) bool {
-		return !testVariable.MatchString(pair)
-	})
-	slices.Sort(variables)
 	digest := sha256.New()
-	fmt.Fprintf(digest, "%s %s %q %q\n", runtime.Version(), runtime.GOARCH, variables, arguments)
+	fmt.Fprintln(digest, runtime.Version(), runtime.GOARCH, os.Getenv("GOFLAGS"), os.Getenv("CGO_ENABLED"))
+	fmt.Fprintf(digest, "%q %q\n", testVariables(), arguments)
 	for _, file := range c.files {
 		if in.contains(file.name) {
 			fmt.Fprintln(digest, file.hash, file.name)
 		}
 	}
 	return fmt.Sprintf("%.6x", digest.Sum(nil))
+}
+
+// testVariables returns those of the environment as sorted NAME=VALUE pairs.
+func testVariables() []string {
+	variables := slices.DeleteFunc(os.Environ(), func(pair string) bool {
+		return !testVariable.MatchString(pair)
+	})
+	slices.Sort(variables)
+	return variables
 }

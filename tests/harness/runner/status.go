@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"slices"
+	"strings"
 )
 
 // status prints the state of each target. It fails unless all of them have passed with their current inputs,
@@ -36,6 +37,10 @@ func (v verification) status() error {
 	}
 	if problems = append(problems, failures(all)...); len(problems) == 0 {
 		problems = omissions(all)
+	}
+	for _, pair := range testVariables() {
+		name, _, _ := strings.Cut(pair, "=")
+		fmt.Fprintf(v.out, "These results hold only with the variable %s, which may narrow the suites.\n", name)
 	}
 	return conclude(v.out, all, problems)
 }
