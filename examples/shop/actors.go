@@ -53,7 +53,7 @@ func bill(c actor.Context) {
 func mailers(kafka *actor.PID) *actor.Props {
 	return broker.Workers(kafka, broker.WorkerOptions{
 		Name: "mail", Topics: []string{"invoices"}, Count: 4, Worker: actor.PropsFromFunc(mail),
-		MaxDeliveries: 5, DeadLetterTopic: "dlq.invoices",
+		DeadLetterTopic: "dlq.invoices",
 	})
 }
 
