@@ -35,7 +35,7 @@ const clients = " tests/install.sh tests/interop/install.sh tests/interop/go tes
 var targets = []target{
 	{name: "plain", byPackage: true, paths: "."},
 	{name: "processes", byPackage: true, paths: "."},
-	{name: "restarts", paths: "tests/interop/restarts" + clients},
+	{name: "restarts", paths: "tests/interop/restarts tests/interop/schemas" + clients},
 	{name: "interop", paths: "tests/interop/*.* tests/interop/kafkajs tests/interop/schemas tests/process/txn" +
 		" storage/partitionlog" + clients},
 	{name: "console", paths: "tests/interop/console tests/install.sh"},
