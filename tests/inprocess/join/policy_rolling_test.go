@@ -3,6 +3,7 @@ package join
 import (
 	"cmp"
 	"net/http"
+	"strings"
 	"testing"
 
 	"github.com/chronik-go/chronik/actors/adminclient/nodeapi"
@@ -96,4 +97,20 @@ func TestPolicyOpensTheDefaultListenerOnAConfirmedCommand(t *testing.T) {
 		n.answers("/readyz?include=copies&include=cluster", http.StatusOK)
 		w.createAt(n.Bind.Kafka, "orders", nil)
 	})
+}
+
+func TestPolicyWarnsThatACLsLockOutTheClientsOfTheDefaultListener(t *testing.T) {
+	for acls, want := range map[string]bool{"false": false, "true": true} {
+		inWorld(t, func(w *world) {
+			lines := withLogins.With(file{"access.acls": acls})
+			n := w.serveFiles(lines, lines)[1]
+			n.restartWith(file{"bind.kafka": "", "advertise.kafka": "HOST"})
+			unset := admin.ChangeSetting{Key: "listeners", Unset: true, DryRun: true}
+			result, err := nodeapi.Over(n, n.NodeID).ChangeSetting(w.Context(), unset)
+			w.must(err)
+			if strings.Contains(strings.Join(result.Warnings, " "), "ACLs stay on") != want {
+				w.Errorf("with access.acls = %s: got %q", acls, result.Warnings)
+			}
+		})
+	}
 }

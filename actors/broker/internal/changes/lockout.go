@@ -74,6 +74,20 @@ func lockoutWarnings(plan policy.Plan, caller admin.CallerAccess) (warnings []st
 	return warnings
 }
 
+// listenerWarnings says whom a plan that gives up the protected listeners lets in, and whom it locks out.
+func listenerWarnings(plan policy.Plan) []string {
+	if plan.After.Key != policy.KeyListeners {
+		return nil
+	}
+	warnings := []string{"Each node whose file names no listener then serves clients without TLS and without " +
+		"a login, and listeners that are closed because they protect less open too."}
+	if !accessRulesOf(plan.State, plan.Image).mayAlter(request.Client{}) {
+		warnings = append(warnings, "This may lock you out: ACLs stay on, and all clients of that listener are "+
+			request.Anonymous+". Give that user permissions first, or set access.acls to false.")
+	}
+	return warnings
+}
+
 func whyLockedOut(before, after *accessRules, caller admin.CallerAccess) string {
 	switch {
 	case caller.Plaintext && after.requireTLS && !before.requireTLS:

@@ -79,11 +79,7 @@ func (c *Changer) trySetting(
 	result.Before, result.After = settingOf(plan.Before), settingOf(plan.After)
 	c.countLoss(ctx, plan, &result)
 	result.Warnings = slices.Concat(result.Warnings, expiryWarnings(plan), lockoutWarnings(plan, caller))
-	if plan.After.Key == policy.KeyListeners {
-		result.Warnings = append(result.Warnings,
-			"Each node whose file names no listener then serves clients without TLS and without a login, "+
-				"and listeners that are closed because they protect less open too.")
-	}
+	result.Warnings = append(result.Warnings, listenerWarnings(plan)...)
 	switch {
 	case request.DryRun:
 		return result, nil
