@@ -74,7 +74,8 @@ func (r *Report) lines() []string {
 		lines = append(lines, fmt.Sprintf("batches that only a running node can apply: %d; they stay in the "+
 			"write-ahead log, where earlier versions find them and Kafka's tools do not", r.PendingBatches))
 	}
-	lines = append(lines, "note: this node can go back to "+r.Downgrade.String())
+	lines = append(lines, "note: the data of this node can go back to "+r.Downgrade.String(),
+		"note: other nodes may have stored more since this one stopped; cluster status at one of them says so")
 	if len(r.AwaitingBucket) > 0 {
 		lines = append(lines, "this node has yet to verify the objects of these partitions in the bucket: "+
 			strings.Join(r.AwaitingBucket, ", "))
