@@ -60,8 +60,9 @@ test-changed: ## run the Go tests that the changes since the commit SINCE (HEAD)
 	  if [ -z "$$packages" ]; then echo "nothing has changed since $(SINCE)"; \
 	  else $(MAKE) plain vet lint race faults PACKAGES="$$packages"; fi
 
+# The heaps of tests are small, so fewer collections save much CPU time. `make plain` keeps the default collector.
 unit:
-	@$(RUNNER) test unit -short $(if $(CI),,-cached) -- $(filter-out $(PROCESSES) $(SEEDED) $(INTEROP),$(SELECTED))
+	@GOGC=400 $(RUNNER) test unit -short $(if $(CI),,-cached) -- $(filter-out $(PROCESSES) $(SEEDED) $(INTEROP),$(SELECTED))
 
 plain: ## run what a plain `go test ./...` runs: the tests of `make test` with all their seeds
 	@$(RUNNER) test plain -- $(PACKAGES)

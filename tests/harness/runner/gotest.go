@@ -19,8 +19,8 @@ import (
 const (
 	module = "github.com/chronik-go/chronik/"
 
-	// toolEnvironment saves the compiler and the linker most of their garbage collections. The tests keep the
-	// default collector, because some of them measure memory.
+	// toolEnvironment saves the compiler and the linker most of their garbage collections. The tests need a
+	// collector, because some of them measure memory.
 	toolEnvironment = "env GOGC=off GOMEMLIMIT=1500MiB"
 	// cachedFlag lets a stage use Go's result cache. The CPU time of each package is then unknown, because
 	// -exec turns that cache off.
