@@ -30,6 +30,9 @@ INTEROP   := ./tests/interop/console/% ./tests/interop/imports ./tests/interop/m
 SEQUENTIAL := ModelOfReassignment|CommandsInDocumentsAreUnderstood|AliasesParseLikeTheirNames
 BULK       := KeepToTheirQuotas|LongPollsHoldNo|AllocationsPerRequest|BudgetHoldsBack|RecordInFlightCosts|PiecesArrive|TenThousand
 
+# `make verify` gives some stages only the CPU time that the others leave, so they may wait for most of its run.
+LOW_PRIORITY := -timeout 4h
+
 RUNNER   = go run ./tests/harness/runner
 # SELECTED lists the directories of PACKAGES, and $(call among,PATTERNS) those of them that match, in the given order.
 SELECTED = $(eval SELECTED := $(subst $(shell go list -m),.,$(shell go list $(PACKAGES) || echo FAILED)))$(CHECKED)
@@ -96,15 +99,15 @@ processes: ## kill, freeze, cut off and upgrade real servers; hostile clients; b
 
 seeds: seeded chaos ## simulate clusters, crash actors and cut the power, with all seeds; check that planted bugs are found
 seeded:
-	@$(RUNNER) test seeds -tags simbugs -timeout 40m -- $(filter-out %/chaos,$(call among,$(SEEDED)))
+	@$(RUNNER) test seeds -tags simbugs $(LOW_PRIORITY) -- $(filter-out %/chaos,$(call among,$(SEEDED)))
 chaos:
-	@$(RUNNER) test chaos -tags synctests -timeout 40m -- $(call among,./tests/seeded/chaos)
+	@$(RUNNER) test chaos -tags synctests $(LOW_PRIORITY) -- $(call among,./tests/seeded/chaos)
 
 mirror-seeds: ## simulate two clusters that mirror each other, switch and go back, with 1,000 seeds
-	@$(RUNNER) test mirror-seeds -timeout 90m -run '^TestMirrorSeeds$$' -seeds 1000 -- $(call among,./tests/seeded/sim)
+	@$(RUNNER) test mirror-seeds $(LOW_PRIORITY) -run '^TestMirrorSeeds$$' -seeds 1000 -- $(call among,./tests/seeded/sim)
 
 mistakes: ## check that Chaos finds the four mistakes of the example, and passes the corrected programs in 200 seeds
-	@CHRONIKTEST_SEEDS=1-200 $(RUNNER) test mistakes -tags synctests -timeout 60m -- $(call among,./examples/mistakes)
+	@CHRONIKTEST_SEEDS=1-200 $(RUNNER) test mistakes -tags synctests $(LOW_PRIORITY) -- $(call among,./examples/mistakes)
 
 report: ## print the time of each stage that has run, and the 20 slowest tests
 	@$(RUNNER) report $(REPORT)
@@ -136,7 +139,7 @@ restarts: ## restart the nodes of a cluster 30 times, while five kinds of client
 	@bash tests/interop/restarts/run.sh
 
 avro: ## compare 10,000 compatibility verdicts with Apache Avro's; needs Java and Maven
-	@CHRONIK_AVRO_JAVA=1 $(RUNNER) test avro -timeout 30m -- ./tests/interop/avro
+	@CHRONIK_AVRO_JAVA=1 $(RUNNER) test avro $(LOW_PRIORITY) -- ./tests/interop/avro
 
 console: ## use the console in Chromium, on a cluster of three
 	@$(RUNNER) stage console bash tests/interop/console/run.sh
