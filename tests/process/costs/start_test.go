@@ -10,12 +10,14 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/chronik-go/chronik/chroniktest/testcluster"
 	"github.com/chronik-go/chronik/tests/harness/node"
 )
 
 func startSyncs(t *testing.T) float64 {
 	return median(func() int64 {
-		n := startNode(t, 0)
+		// A start syncs each parent directory, so the path on the disk in memory must not be that of the checkout.
+		n := startNode(t, 0, func(n *testcluster.Node) { n.Config.DataDir = "/var/lib/chronik" })
 		synctest.Wait()
 		syncs := n.syncs.Load()
 		must(t, n.Kill())
