@@ -7,7 +7,7 @@ ci-build:
 
 # The interfaces and the data of every release, and the rolling upgrade from the latest one.
 ci-compat:
-	@$(RUNNER) test compat -timeout 30m -skip '/from_0\.[23]\.0|FurtherDisks/-(1|4|3-stopped)-' -- \
+	@$(RUNNER) test compat -timeout 30m -skip '/from_0\.[23]\.0|FurtherDisks/(^0.[12]|-1-|-stopped-)' -- \
 	  ./tests/compat/released ./tests/compat/upgrade
 
 # The tests that the last two releases had for the event store, the settings and the actor kit.
