@@ -30,9 +30,9 @@ func (s *suite) compile(t *testing.T, present *suite) string {
 	scratch := t.TempDir()
 	program := filepath.Join(scratch, "frozen.test")
 	for {
-		// With -e the compiler reports all errors. The other flags are those of tests/goflags.sh.
+		// With -e the compiler reports all errors. The other flags are those of make test.
 		command := exec.CommandContext(t.Context(), "go", "test", "-c", "-vet=off", "-trimpath", "-ldflags=-s -w",
-			"-gcflags=-e -dwarf=false", "-overlay", s.writeOverlay(t, scratch, present), "-o", program)
+			"-gcflags=-e -dwarf=false", "-tags=synctests", "-overlay", s.writeOverlay(t, scratch, present), "-o", program)
 		command.Dir = present.dir
 		command.Env = append(command.Environ(), "CGO_ENABLED=0")
 		output, err := command.CombinedOutput()

@@ -29,6 +29,11 @@ const (
 	execCommand = "exec"
 	// cpuPrefix begins the line in which that command prints the CPU time of the test binary.
 	cpuPrefix = "runner: CPU time "
+	// channelMutexTag makes franz-go use channels as its mutexes. It holds some of them while it waits for a
+	// broker, and virtual time stops for good when another goroutine then waits for a sync.Mutex.
+	channelMutexTag = "synctests"
+	// plainStage shows that a plain go test passes, so it is the only stage that is built without that tag.
+	plainStage = "plain"
 )
 
 // runTests runs go test on the selected packages, and only on the named tests if the selection has any. A
@@ -39,6 +44,9 @@ func runTests(out io.Writer, results, name string, flags, selection []string) er
 		return nil
 	}
 	c := newCollector(out, name)
+	if name != plainStage {
+		flags = withTag(flags, channelMutexTag)
+	}
 	if len(tests) > 0 {
 		flags = append([]string{"-run", runPattern(tests)}, flags...)
 	}
@@ -54,6 +62,19 @@ func runTests(out io.Writer, results, name string, flags, selection []string) er
 	}
 	fmt.Fprintf(out, "%s: %d passed, %d failed, %d skipped\n", name, passed, failed, skipped)
 	return c.stage.finish(out, results, errors.Join(err, checkPassed(tests, c.stage.Tests)))
+}
+
+// withTag adds a build tag to the flags of go test, which obeys only the last -tags.
+func withTag(flags []string, tag string) []string {
+	flags = slices.Clone(flags)
+	value := slices.Index(flags, "-tags") + 1
+	if value == 0 || value == len(flags) {
+		return append([]string{"-tags", tag}, flags...)
+	}
+	if !slices.Contains(strings.Split(flags[value], ","), tag) {
+		flags[value] += "," + tag
+	}
+	return flags
 }
 
 // goTest runs go test and collects its events. A stage that can be resumed is stored after each package.

@@ -74,7 +74,7 @@ func runSeeds(t *testing.T, expected []string, play func(*testing.T, uint64) (ma
 				t.Parallel()
 				counted, err := play(t, seed)
 				if err != nil {
-					t.Errorf("seed %d: %v\nrepeat: go test ./tests/seeded/restore -run %s -seed %[1]d -seeds 1",
+					t.Errorf("seed %d: %v\nrepeat: go test -tags synctests ./tests/seeded/restore -run %s -seed %[1]d -seeds 1",
 						seed, err, test)
 				}
 				mu.Lock()
