@@ -32,7 +32,7 @@ GOGC=400 go run -C packaging/dist . -only "linux/$arch" -out "$work/dist"
 (cd "$work/dist" && sha256sum --quiet --check SHA256SUMS)
 
 say "Helm chart"
-GOGC=400 go test -C packaging/dist -count=1 -short .
+GOGC=400 go test -C packaging/dist -count=1 -short -timeout 1h . # One test compiles the server for macOS.
 packaging/check/chart.sh "$work/dist"
 
 say "Compose files"
