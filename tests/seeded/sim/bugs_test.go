@@ -26,10 +26,9 @@ type bug struct {
 	skip   uint64                 // seeds that are tried last, because the one after them is known to find it
 	lie    func(name string) bool // files that are not synced though the disk says so
 	tamper func(message any)      // sees each message before its actor
-	people bool                   // it takes people to meet it
 	logins bool                   // it takes logins
 	breaks shares.Kind            // the rule of share groups that it breaks, "": none of them
-	deed   string                 // of theirs that does so most likely
+	linger time.Duration          // how long transactions stay open, if it needs some that overlap
 	plant  func(bool)             // switches a mistake of package planted on and off
 
 	inApplications string // what the checks of TestApplications say of it; "": TestSeeds finds it
@@ -39,12 +38,13 @@ type bug struct {
 	inHealth       string // likewise for TestHealthSeeds
 	inDisks        string // likewise for TestDiskSeeds
 	inMirror       string // likewise for TestMirrorSeeds
+	inLostDisk     string // likewise for loseDiskBesideStaleReplica, whose steps random faults seldom take
 }
 
 // bugs are those that need no build of their own; those of the tag simbugs are in planted_test.go.
 var bugs = []bug{
 	{name: "no fsync", within: 20, lie: inLog},
-	{name: "vote forgotten", within: 200, skip: 43, tamper: forgetVote},
+	{name: "vote forgotten", within: 200, skip: 55, tamper: forgetVote},
 	{name: "deleted user kept", within: 20, skip: 6, logins: true, tamper: keepDeleted()},
 	{name: "target offset ignored", within: 20, inRegistry: "belongs to a different schema", tamper: dropTargetOffset},
 	{name: "stale schemas read", within: 20, inRegistry: "is missing", tamper: skipConfirmation},
@@ -115,10 +115,13 @@ func find(t *testing.T, b *bug) {
 			skip = (b.skip + i) % b.within
 		}
 		seed := *firstSeed + skip
-		if b.people && nodesOf(seed) != 0 || b.logins && !hasLogins(seed) || b.breaks != "" && !hasShares(seed) {
+		if b.logins && !hasLogins(seed) || b.breaks != "" && !hasShares(seed) {
 			continue
 		}
 		o, want := optionsOf(seed), string(b.breaks)
+		if b.inLostDisk != "" {
+			o, want = withWriters(onePartitionOnFiveNodes(seed), loseDiskBesideStaleReplica), b.inLostDisk
+		}
 		if b.inApplications != "" {
 			o, want = applicationOptions(seed), b.inApplications
 		}
@@ -140,9 +143,14 @@ func find(t *testing.T, b *bug) {
 		if b.inMirror != "" {
 			o, want = mirrorOptions(seed), b.inMirror
 		}
-		o.bug = b
+		if o.bug = b; *verbose {
+			o.log = os.Stdout
+		}
 		var r result
 		t.Run(fmt.Sprint(seed), func(t *testing.T) { r = simulate(t, o) })
+		if *verbose {
+			t.Log(strings.Join(r.story, "\n"))
+		}
 		if r.broken != nil && strings.Contains(r.broken.Error(), want) {
 			t.Logf("%s: found by seed %d in %v: %v", b.name, seed, time.Since(begun).Round(time.Millisecond), r.broken)
 			if *updateSeeds {

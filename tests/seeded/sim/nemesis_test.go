@@ -72,9 +72,6 @@ const (
 func newNemesis(w *world) *nemesis {
 	pace := []time.Duration{4 * time.Second, 12 * time.Second, 40 * time.Second}
 	n := &nemesis{world: w, pace: pace[w.scheduler.random.IntN(len(pace))], done: map[string]int{}, all: faults}
-	if bug := w.options.bug; bug != nil && bug.deed != "" {
-		n.pace = pace[0]
-	}
 	n.pace = cmp.Or(w.options.pace, n.pace)
 	ofMachines := slices.DeleteFunc(slices.Clone(faults), func(f fault) bool {
 		return f.name == diskLost || f.name == reassignment || f.name == morePartitions
@@ -83,7 +80,7 @@ func newNemesis(w *world) *nemesis {
 	case w.options.shards > 0:
 		n.all = slices.Concat(ofMachines, furtherDiskFaults())
 	case w.options.people:
-		n.all = slices.Concat(ofMachines, operatorActions(&w.options))
+		n.all = slices.Concat(ofMachines, operatorActions())
 	case w.options.hangs && slices.ContainsFunc(w.options.topics, func(t topic) bool { return t.replicas == 1 }):
 		n.all = slices.Concat(ofMachines, healthFaults())
 	case w.options.hangs:

@@ -107,3 +107,43 @@ func TestNodeThatWasOffWhileItsLeaderWasAdded(t *testing.T) {
 	}
 	tell(t, simulate(t, o))
 }
+
+func TestStaleAndEmptyReplicasWaitForTheCompleteOne(t *testing.T) {
+	scenario(t, onePartitionOnFiveNodes(*firstSeed), loseDiskBesideStaleReplica)
+}
+
+// onePartitionOnFiveNodes keeps the quorum of the metadata while two of the three replicas are away.
+func onePartitionOnFiveNodes(seed uint64) options {
+	return options{seed: seed, nodes: 5, topics: []topic{{"several", 1, 3}}, repairAfter: time.Hour}
+}
+
+// loseDiskBesideStaleReplica leaves some acknowledged records only on a node that is off. The other two replicas
+// must neither elect a leader nor form a new group, even when the operator removes the emptied node with force.
+func loseDiskBesideStaleReplica(w *world, load writers) {
+	replicas := w.image.Topic("several").Partitions[0].Brokers()
+	stale, emptied, complete := w.nodes[replicas[0]-1], w.nodes[replicas[1]-1], w.nodes[replicas[2]-1]
+	stale.crash("so that it misses records")
+	w.awaitAcks(load)
+	emptied.crash("its disk is broken")
+	emptied.emptyDirectory()
+	// The controller accepts a new disk only after the other replicas have answered, so the complete one runs
+	// until then, without a link to the two.
+	for _, other := range []*node{stale, emptied} {
+		w.nemesis.block(complete, other)
+		w.nemesis.block(other, complete)
+		other.start()
+	}
+	accepted := w.await(time.Minute, func() bool { return emptied.known(emptied.disk.mem) })
+	complete.crash("for a while")
+	w.nemesis.unblock()
+	w.must("the node with the new disk serves", func() bool {
+		return !accepted || emptied.process != nil && emptied.process.serving
+	})
+	acknowledged := len(load[0].acks)
+	if !w.await(time.Minute, func() bool { return len(load[0].acks) > acknowledged }) {
+		w.nemesis.remove(emptied, true, nil)
+		w.pass(30 * time.Second)
+	}
+	complete.start()
+	w.must("the removal ends", func() bool { return w.leaving == nil })
+}

@@ -23,9 +23,8 @@ var supported = struct {
 
 func tolerates(on bool) bool { return on || *every }
 
-// operatorActions returns the enabled operations on nodes and disks, with their weights. The action that
-// triggers a planted bug gets ten times its usual weight.
-func operatorActions(o *options) []fault {
+// operatorActions returns the enabled operations on nodes and disks, with their weights.
+func operatorActions() []fault {
 	all := []struct {
 		fault
 		on bool
@@ -48,9 +47,6 @@ func operatorActions(o *options) []fault {
 	}
 	var on []fault
 	for _, one := range all {
-		if o.bug != nil && o.bug.deed == one.name {
-			one.weight *= 10
-		}
 		if tolerates(one.on) || *deed == one.name {
 			on = append(on, one.fault)
 		}

@@ -3,6 +3,8 @@
 package sim
 
 import (
+	"time"
+
 	"github.com/chronik-go/chronik/actors/kit/planted"
 	shares "github.com/chronik-go/chronik/tests/harness/shares/history"
 )
@@ -15,21 +17,22 @@ func init() {
 		bug{name: "reply cut in a batch", within: 20, skip: 2, plant: func(on bool) { planted.CutReply = on }},
 		bug{name: "claimed file removed", within: 20, plant: func(on bool) { planted.RemoveClaimedFile = on }},
 		bug{name: "unsynced sort recorded", within: 20, plant: func(on bool) { planted.RecordUnsyncedSort = on }},
-		bug{name: "the forgetful node votes", within: 200, skip: 74, people: true, deed: "disk replaced",
+		bug{name: "the forgetful node votes", within: 4, inLostDisk: "the new disk serves",
 			plant: func(on bool) { planted.KeepVotes = on }},
-		bug{name: "a living group is given up", within: 143, skip: 50, people: true,
+		bug{name: "a living group is given up", within: 4, inLostDisk: "lost write",
 			plant: func(on bool) { planted.GiveUpLiving = on }},
-		bug{name: "aborted by their markers", within: 60, skip: 17, plant: func(on bool) { planted.MarkerOrder = on }},
+		bug{name: "aborted by their markers", within: 60, skip: 2, linger: 2 * time.Second,
+			plant: func(on bool) { planted.MarkerOrder = on }},
 		bug{name: "scratch used early", within: 100, skip: 78, plant: func(on bool) { planted.ScratchEarly = on }},
 		bug{name: "partition given away early", within: 20, plant: func(on bool) { planted.GiveAwayEarly = on }},
 		bug{name: "records in hand passed", within: 60, skip: 5, breaks: shares.Lost, plant: func(on bool) { planted.PassHeld = on }},
-		bug{name: "locks end together", within: 60, breaks: shares.Shared, plant: func(on bool) { planted.EndAllLocks = on }},
+		bug{name: "locks end together", within: 60, skip: 3, breaks: shares.Shared, plant: func(on bool) { planted.EndAllLocks = on }},
 		bug{name: "deliveries forgotten", within: 60, breaks: shares.Miscounted,
 			plant: func(on bool) { planted.ForgetDeliveries = on }},
 		bug{name: "accepted early", within: 60, breaks: shares.Returned, plant: func(on bool) { planted.AcceptEarly = on }},
 		bug{name: "returned records passed", within: 60, skip: 3, breaks: shares.Overtaken,
 			plant: func(on bool) { planted.PassReturned = on }},
-		bug{name: "retries renumbered", within: 20, skip: 5, inApplications: "stored twice",
+		bug{name: "retries renumbered", within: 20, skip: 6, inApplications: "stored twice",
 			plant: func(on bool) { planted.RenumberRetries = on }},
 		bug{name: "committed on delivery", within: 20, skip: 3, inApplications: "at least once",
 			plant: func(on bool) { planted.CommitOnDelivery = on }},
@@ -41,9 +44,9 @@ func init() {
 			plant: func(on bool) { planted.BalanceAcrossRacks = on }},
 		bug{name: "defaults replace the retention", within: 20, skip: 5, inPolicy: "has deleted the records",
 			plant: func(on bool) { planted.DefaultsReplacePolicy = on }},
-		bug{name: "defaults replace the ACLs", within: 20, skip: 7, inPolicy: "without an ACL",
+		bug{name: "defaults replace the ACLs", within: 20, skip: 10, inPolicy: "without an ACL",
 			plant: func(on bool) { planted.DefaultsReplacePolicy = on }},
-		bug{name: "entries left behind by a move", within: 20, skip: 17, inDisks: "had more than it has",
+		bug{name: "entries left behind by a move", within: 20, skip: 3, inDisks: "had more than it has",
 			plant: func(on bool) { planted.MoveWithoutEntries = on }},
 		bug{name: "hung actors are not reported", within: 20, skip: 1, inHealth: "says healthy",
 			plant: func(on bool) { planted.HideHungActors = on }},

@@ -22,13 +22,21 @@ const shortRepair = 40 * time.Second
 // had acknowledged may be missing at the end. The flag -seed varies the run.
 func scenario(t *testing.T, o options, script func(*world, writers)) {
 	t.Helper()
-	o.seed, o.nodes, o.minISR = *firstSeed, cmp.Or(o.nodes, len(o.racks)), "1"
+	if o.seed = *firstSeed; *verbose {
+		o.log = t.Output()
+	}
+	r := simulate(t, withWriters(o, script))
+	r.again = fmt.Sprintf("again: go test ./tests/seeded/sim -run '^%s$' -seed %d -story", t.Name(), o.seed)
+	tell(t, r)
+	t.Logf("%v in %v of CPU time; moves: %v", r.virtual.Round(time.Second), r.used.Round(time.Millisecond), r.moves)
+}
+
+// withWriters returns the options of a scenario.
+func withWriters(o options, script func(*world, writers)) options {
+	o.nodes, o.minISR = cmp.Or(o.nodes, len(o.racks)), "1"
 	o.repairAfter = cmp.Or(o.repairAfter, shortRepair)
 	if o.topics == nil {
 		o.topics = mixedTopics
-	}
-	if *verbose {
-		o.log = t.Output()
 	}
 	o.script = func(w *world) {
 		w.wire.resets = true
@@ -41,10 +49,7 @@ func scenario(t *testing.T, o options, script func(*world, writers)) {
 		w.awaitAcks(load)
 		w.stopWriters(load)
 	}
-	r := simulate(t, o)
-	r.again = fmt.Sprintf("again: go test ./tests/seeded/sim -run '^%s$' -seed %d -story", t.Name(), o.seed)
-	tell(t, r)
-	t.Logf("%v in %v of CPU time; moves: %v", r.virtual.Round(time.Second), r.used.Round(time.Millisecond), r.moves)
+	return o
 }
 
 func skipIfShort(t *testing.T) {

@@ -40,9 +40,13 @@ const attempts = 6
 
 func newTransactional(w *world, i int) client {
 	name := fmt.Sprintf("transactional-%d", i)
-	return &transactional{
+	p := &transactional{
 		coordinated: coordinated{caller: caller{world: w, name: name}, key: name, kind: 1}, places: w.kept(),
 	}
+	if w.options.bug != nil {
+		p.linger = w.options.bug.linger
+	}
+	return p
 }
 
 func (p *transactional) begin() {
