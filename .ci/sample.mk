@@ -41,7 +41,7 @@ ci-console:
 
 # The first seeds of the simulation, of power loss, of restores and of erasure. Most planted bugs show within a few seeds.
 # Of the matrix of damaged files, one case for each kind of file.
-SEEDS_OF_VERIFY := TestUndamaged|TestAllReplicasDamaged/(compacted|kept|recent)|TestReconcilerSeeds|Test.*Seed.*Replay
+SEEDS_OF_VERIFY := TestUndamaged|TestAllReplicasDamaged/(compacted|kept|recent)|TestReconcilerSeeds|Test.+SeedIsReplayed
 ci-seeds:
 	@$(RUNNER) test seeds -short -timeout 30m -skip '$(SEEDS_OF_VERIFY)' -- $(filter-out %/chaos,$(call among,$(SEEDED)))
 

@@ -19,6 +19,7 @@ import (
 
 	"github.com/chronik-go/chronik/tests/bench"
 	"github.com/chronik-go/chronik/tests/harness/lab"
+	"github.com/chronik-go/chronik/tests/harness/longsuite"
 	"github.com/chronik-go/chronik/tests/harness/node"
 	"github.com/chronik-go/chronik/tests/harness/relay"
 )
@@ -35,7 +36,12 @@ var (
 	program string
 )
 
-func TestMain(m *testing.M) { os.Exit(node.Main(&program, m.Run)) }
+// TestMain does not report a long suite as left out, because the package has only benchmarks.
+func TestMain(m *testing.M) {
+	if longsuite.Requested() {
+		os.Exit(node.Main(&program, m.Run))
+	}
+}
 
 func must[T any](value T, err error) func(*testing.B) T {
 	return func(b *testing.B) T {

@@ -42,6 +42,13 @@ func failures(stages []stage) (problems []string) {
 	return problems
 }
 
+// skipsCases lists the tests that skip subtests on every machine. The matrices generate some cases that do
+// not apply, such as a flipped bit in an empty file.
+var skipsCases = []string{
+	"chroniktest TestASkippedTestNeedNotFireItsFaults", "tests/seeded/chaos TestMatrix",
+	"tests/seeded/integrity TestMatrix", "tests/seeded/integrity TestMatrixOfShards",
+}
+
 // omissions describes the tests and the long suites that none of the stages has run.
 func omissions(stages []stage) (problems []string) {
 	tests := outcomes(stages)
@@ -53,7 +60,8 @@ func omissions(stages []stage) (problems []string) {
 		}
 	}
 	for _, r := range tests {
-		if r.Action == "skip" {
+		parent, _, isCase := strings.Cut(r.Test, "/")
+		if r.Action == "skip" && !(isCase && slices.Contains(skipsCases, r.Package+" "+parent)) {
 			problems = append(problems, r.Package+" "+r.Test+" was skipped in every stage")
 		}
 	}

@@ -127,3 +127,12 @@ func TestOnlyFailedAndUnfinishedTestsPrintTheirOutput(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestOnlyCasesOfListedTestsMayBeSkippedInEveryStage(t *testing.T) {
+	for test, want := range map[string]int{"TestMatrix/lose": 0, "TestMatrix": 1, "TestOther/lose": 1} {
+		got := omissions([]stage{{Tests: []result{{Package: "tests/seeded/chaos", Test: test, Action: "skip"}}}})
+		if len(got) != want {
+			t.Errorf("%s: got %q, want %d problems", test, got, want)
+		}
+	}
+}

@@ -10,5 +10,7 @@
 //	go test ./tests/seeded/erasure -run TestSeeds -seed 7 -seeds 1     one history
 //	go test ./tests/seeded/erasure -run TestPlanted -tags simbugs      the histories find a deliberate bug
 //
+// Add the build tag synctests, without which a mutex of franz-go can stop virtual time.
+//
 // It has only tests; nothing imports it. This package is not part of the supported API.
 package erasure

@@ -11,6 +11,8 @@
 //	go test ./tests/seeded/integrity -timeout 1h -seed 7                   other files and positions
 //	go test ./tests/seeded/integrity -run Matrix/KIND/FAULT/STATE/ROLE     one case; -logs adds the nodes' logs
 //
+// Add the build tag synctests, without which a mutex of franz-go can stop virtual time.
+//
 // A seed does not fix the order in which goroutines run, so a position in the WAL may hit another record in
 // the next run.
 //

@@ -11,6 +11,8 @@
 //	go test ./tests/seeded/restore -run TestPlanted -tags simbugs      the model finds two deliberate bugs
 //	go test ./tests/seeded/restore -run none -bench . -benchtime 1x    backups of a compacted topic of 1 GiB
 //
+// Add the build tag synctests, without which a mutex of franz-go can stop virtual time.
+//
 // # The bank
 //
 // TestBank checks that a backup is one consistent cut. Its programs run all the time: tellers transfer money

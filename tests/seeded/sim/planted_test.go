@@ -17,7 +17,7 @@ func init() {
 		bug{name: "reply cut in a batch", within: 20, skip: 2, plant: func(on bool) { planted.CutReply = on }},
 		bug{name: "claimed file removed", within: 20, plant: func(on bool) { planted.RemoveClaimedFile = on }},
 		bug{name: "unsynced sort recorded", within: 20, plant: func(on bool) { planted.RecordUnsyncedSort = on }},
-		bug{name: "the forgetful node votes", within: 4, inLostDisk: "the new disk serves",
+		bug{name: "incarnation kept on a new disk", within: 4, inLostDisk: "the new disk serves",
 			plant: func(on bool) { planted.KeepVotes = on }},
 		bug{name: "a living group is given up", within: 4, inLostDisk: "lost write",
 			plant: func(on bool) { planted.GiveUpLiving = on }},
