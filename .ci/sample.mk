@@ -41,9 +41,11 @@ ci-console:
 
 # The first seeds of the simulation, of power loss, of restores and of erasure. Most planted bugs show within a few seeds.
 # Of the matrix of damaged files, one case for each kind of file.
-SEEDS_OF_VERIFY := TestUndamaged|TestAllReplicasDamaged/(compacted|kept|recent)|TestReconcilerSeeds|Test.+SeedIsReplayed
+DAMAGE_IN_VERIFY := TestUndamaged|TestAllReplicasDamaged/(compacted|kept|recent)|TestAllReplicasDamaged/holes/4096
+SIM_IN_VERIFY    := TestReconcilerSeeds|Test.+SeedIsReplayed|TestOldDisksOfMostNodes|TestAFirstCopy
 ci-seeds:
-	@$(RUNNER) test seeds -short -timeout 30m -skip '$(SEEDS_OF_VERIFY)' -- $(filter-out %/chaos,$(call among,$(SEEDED)))
+	@$(RUNNER) test seeds -short -timeout 30m -skip '$(DAMAGE_IN_VERIFY)|$(SIM_IN_VERIFY)' -- \
+	  $(filter-out %/chaos,$(call among,$(SEEDED)))
 
 # Crashes of every kind of actor, which have found files that were released twice, and a sample of the hangs,
 # lost messages, failed disks and broken links. Then the chaos kit, on the example's programs with and without mistakes.
