@@ -147,8 +147,25 @@ var errMisplaced = errors.New("the log does not end where the batch belongs")
 // produceTimeout is how long the leader may wait for replication.
 const produceTimeout = 30 * time.Second
 
+// holdDelay is how long a leader may take to learn that its topic is being imported. Until then it applies
+// the topic's own rules, by which a batch may be too large or lack keys.
+const holdDelay = 15 * time.Second
+
 // write appends batches at their explicit offsets. After an error, some of them may have been written.
 func (c *cluster) write(ctx context.Context, at topicPartition, batches []batch.Batch) error {
+	for began, retries := time.Now(), 0; ; retries++ {
+		err := c.writeAtLeader(ctx, at, batches)
+		breaksRule := errors.Is(err, kerr.MessageTooLarge) || errors.Is(err, kerr.InvalidRecord)
+		if !breaksRule || time.Since(began) > holdDelay {
+			return err
+		}
+		if err := backoff.Sleep(ctx, retryBackoff.Pause(retries)); err != nil {
+			return err
+		}
+	}
+}
+
+func (c *cluster) writeAtLeader(ctx context.Context, at topicPartition, batches []batch.Batch) error {
 	return c.atLeader(ctx, at, func(target logreader.Reader) error {
 		answers, err := produce(ctx, target, batches)
 		if err != nil {

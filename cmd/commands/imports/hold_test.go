@@ -71,6 +71,24 @@ func TestAHeldTopicTakesLargeBatchesAndACompactedOneIsCut(t *testing.T) {
 	})
 }
 
+func TestAnImportOutlastsALeaderThatLearnsLateOfTheHold(t *testing.T) {
+	for _, code := range []protocol.Code{protocol.MessageTooLarge, protocol.InvalidRecord} {
+		testMove(t, func(m move) {
+			m.from.create("a")
+			m.from.put("a", 0, "k=0")
+			m.begin(Command{})
+			c := copier{from: m.from.cluster, to: m.to.cluster, copied: func(int64) {}}
+			m.to.broker.On(kmsg.Produce).Times(3).Fail(code)
+			m.to.must(c.copy(m.to.ctx, topicPartition{"a", 0}, 1))
+			m.equal(m.to.records("a"), "0:k=0")
+
+			m.from.put("a", 0, "k=1")
+			m.to.broker.On(kmsg.Produce).Always().Fail(code)
+			m.contains(fmt.Sprint(c.copy(m.to.ctx, topicPartition{"a", 0}, 2)), code.String())
+		})
+	}
+}
+
 func TestAnInterruptedImportReleasesItsTopics(t *testing.T) {
 	testMove(t, func(m move) {
 		m.from.create("a")
