@@ -12,7 +12,7 @@ import (
 var storingNothing = []string{
 	"list", "show", "get", "check", "diff", "explain", "status", "plan", "verify", "read", "tree", "ready",
 	"live", "can-stop", "scrub", "format", "backup", "client", "debug", "fault", "profile", "completion",
-	"write", "ping", "bench", "seek",
+	"write", "seek",
 }
 
 // mayPreventDowngrade reports whether a command may store something that an older release cannot read.
