@@ -22,7 +22,7 @@ func (*liveCommand) Run(ctx context.Context, node *nodeapi.Client, out *show.Pri
 }
 
 type canStopCommand struct {
-	Wait  time.Duration `name:"wait" placeholder:"TIME" help:"Wait for the other nodes, for at most this long. Nodes that wait take turns."`
+	Wait  time.Duration `name:"wait" placeholder:"TIME" help:"Wait for the other nodes, for at most this long. Nodes that wait take turns, which last half of this time and at most 30s: give 1m or more."`
 	Delay time.Duration `name:"delay" placeholder:"TIME" help:"Exit this long after the check has passed, so that all nodes pass it when the whole cluster is stopped."`
 }
 
