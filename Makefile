@@ -95,7 +95,8 @@ faults: ## run `processes` and `seeds` side by side
 # Eight tests at once keep two cores busy. With more, each gets so little CPU time that it nears its deadlines.
 processes: ## kill, freeze, cut off and upgrade real servers; hostile clients; bad buckets; all commands
 	@$(if $(call among,$(PROCESSES)),go run -exec true ./cmd/chronik-server)
-	@$(RUNNER) test processes -p 2 -parallel 4 -timeout 40m -- $(call among,$(PROCESSES) ./tests/bench/peers)
+	@$(RUNNER) test processes -p 2 -parallel 4 -timeout 40m -- \
+	  $(filter-out %/mistakes,$(call among,$(PROCESSES) ./tests/bench/peers))
 
 seeds: seeded chaos ## simulate clusters, crash actors and cut the power, with all seeds; check that planted bugs are found
 seeded:
@@ -107,7 +108,7 @@ mirror-seeds: ## simulate two clusters that mirror each other, switch and go bac
 	@$(RUNNER) test mirror-seeds $(LOW_PRIORITY) -run '^TestMirrorSeeds$$' -seeds 1000 -- $(call among,./tests/seeded/sim)
 
 mistakes: ## check that Chaos finds the four mistakes of the example, and passes the corrected programs in 200 seeds
-	@CHRONIKTEST_SEEDS=1-200 $(RUNNER) test mistakes -tags synctests $(LOW_PRIORITY) -- $(call among,./examples/mistakes)
+	@GOGC=400 CHRONIKTEST_SEEDS=1-200 $(RUNNER) test mistakes -tags synctests $(LOW_PRIORITY) -- $(call among,./examples/mistakes)
 
 report: ## print the time of each stage that has run, and the 20 slowest tests
 	@$(RUNNER) report $(REPORT)
