@@ -90,3 +90,31 @@ func TestAllNodesStopTogetherOnlyWithADelay(t *testing.T) {
 		})
 	}
 }
+
+// After a return, the two nodes that wait have not begun together with the one that is down.
+func TestALateNodeEndsTheClusterUnlessTheFirstHasReturned(t *testing.T) {
+	const delay = 5 * time.Second
+	for _, returns := range []bool{false, true} {
+		inWorld(t, func(w *world) {
+			one, two, three := w.grown()
+			w.createAt("node-1:9092", "orders", nil)
+			time.Sleep(delay)
+			released := askToStop(delay, one, two)
+			w.releases(released, 1, delay)
+			first := <-released
+			stop(first)
+			w.releases(released, 0, 10*time.Second)
+			if returns {
+				serve(first)
+				w.releases(released, 1, 10*time.Second)
+				stop(<-released)
+				w.releases(askToStop(delay, first, three), 0, patience+delay)
+				return
+			}
+			late := askToStop(delay, three)
+			w.releases(released, 1, delay)
+			stop(<-released)
+			w.releases(late, 1, 20*time.Second)
+		})
+	}
+}

@@ -39,12 +39,13 @@ func (r *Reporter) CanStop(ctx context.Context, asked admin.StopQuery) error {
 		return r.checkStop(released(r.stopPeers()))
 	}
 	defer r.ShareSoon()
-	if !serves { // It takes the turn nevertheless, because it may begin to serve before it is stopped.
+	// A node that does not serve takes the turn too, because it may begin to serve before it is stopped.
+	if !serves || e.turn.endsClusterLate(r.stopPeers(), asked) {
 		e.turn.hold(e.turn.claim(r.Now(), asked).Ticket, asked)
 		return nil
 	}
 	if err := r.checkStop(nil); err != nil {
-		e.turn.withdraw() // The node that this one waits for may need a restart.
+		e.turn.withdraw(asked) // The node that this one waits for may need a restart.
 		return err
 	}
 	return r.awaitTurn(ctx, asked)

@@ -23,6 +23,7 @@ import (
 const (
 	claimTime = 4 * time.Second  // A caller that still waits asks again within this time.
 	turnTime  = 30 * time.Second // A released node is expected to stop within this time.
+	lateTime  = 5 * time.Minute  // When the whole cluster is stopped, the last caller begins within this time.
 )
 
 // rivals has the nodes that may be away together with this one, each with the end of a sentence on why.
@@ -109,6 +110,9 @@ type stopTurn struct {
 	highest   int64           // of all tickets that this process has seen
 	confirmed map[int32]int64 // the tickets of the peers that have one
 	news      chan struct{}   // nil unless a caller waits for a notice
+	// ahead has the peers that were released while their caller and the one here agreed to a stop of the whole
+	// cluster, each with what is left of lateTime. They count as agreeing after they have stopped.
+	ahead map[int32]time.Duration
 }
 
 // claim makes or renews the claim. The time only keeps a ticket apart from those of earlier processes.
@@ -143,13 +147,23 @@ func (t *stopTurn) hold(ticket int64, asked admin.StopQuery) bool {
 	return true
 }
 
-// withdraw ends a claim that waits.
-func (t *stopTurn) withdraw() {
+// withdraw gives up the ticket of a claim that waits. The peers still learn what the caller agrees to.
+func (t *stopTurn) withdraw(asked admin.StopQuery) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if !t.own.Held {
-		t.own = stopClaim{}
+		t.own = stopClaim{Together: asked.Delay > 0, left: claimTime}
 	}
+}
+
+// endsClusterLate reports whether all nodes are being stopped, although the first ones took their turns
+// before the last one was asked. They do not return, so it is no obstacle that they are down.
+func (t *stopTurn) endsClusterLate(peers map[int32]stopPeer, asked admin.StopQuery) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	others := maps.Clone(peers)
+	maps.DeleteFunc(others, func(id int32, _ stopPeer) bool { return t.ahead[id] > 0 })
+	return len(others) < len(peers) && stopClaim{Together: asked.Delay > 0}.endsCluster(others)
 }
 
 // advance lets some rounds pass, and returns what the peers are told.
@@ -158,7 +172,10 @@ func (t *stopTurn) advance(rounds int) *stopNotice {
 	defer t.mu.Unlock()
 	passed := time.Duration(rounds) * roundEvery
 	if t.own.age, t.own.left = t.own.age+passed, t.own.left-passed; t.own.left < 0 {
-		t.own = stopClaim{}
+		t.own, t.ahead = stopClaim{}, nil
+	}
+	for id := range t.ahead {
+		t.ahead[id] -= passed
 	}
 	return &stopNotice{stopClaim: t.own, Confirmed: maps.Clone(t.confirmed)}
 }
@@ -171,6 +188,7 @@ func (t *stopTurn) hear(peer int32, reported *stopNotice) (isNew bool) {
 		close(t.news)
 		t.news = nil
 	}
+	t.noteAhead(peer, reported)
 	if reported == nil || reported.Ticket == 0 {
 		delete(t.confirmed, peer)
 		return false
@@ -181,6 +199,18 @@ func (t *stopTurn) hear(peer int32, reported *stopNotice) (isNew bool) {
 	isNew = t.confirmed[peer] != reported.Ticket
 	t.confirmed[peer], t.highest = reported.Ticket, max(t.highest, reported.Ticket)
 	return isNew
+}
+
+func (t *stopTurn) noteAhead(peer int32, reported *stopNotice) {
+	switch {
+	case reported != nil && reported.Held && reported.Together && t.own.Together:
+		if t.ahead == nil {
+			t.ahead = map[int32]time.Duration{}
+		}
+		t.ahead[peer] = lateTime
+	case reported == nil || !reported.NotServing: // The peer has returned, or has never stopped.
+		delete(t.ahead, peer)
+	}
 }
 
 // nextNews returns a channel that the next notice of a peer closes.

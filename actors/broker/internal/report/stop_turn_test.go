@@ -20,7 +20,7 @@ func TestOneNodeHasTheTurnAlthoughNoticesAreLostOrLateAndClocksDiffer(t *testing
 			turn, other := &turns[id], (id+1+random.Int32N(2))%3
 			switch step := random.IntN(40); {
 			case step == 0:
-				turn.withdraw()
+				turn.withdraw(admin.StopQuery{})
 			case step == 1:
 				turn.advance(40)
 			case step < 10:
