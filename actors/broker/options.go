@@ -77,7 +77,8 @@ type Options struct {
 	// Producer configures the producer that serves Send.
 	Producer ProducerOptions
 	// StartRetryPeriod is how long a node of Props repeats a failed start before its actor fails, so that the
-	// host's supervisor decides. The default is 6 minutes. With a negative value, no start is repeated.
+	// host's supervisor decides. The default is 6 minutes, or Producer.Timeout if that is longer. With a
+	// negative value, no start is repeated.
 	StartRetryPeriod time.Duration
 	// Faults injects failures into the node's actors, for tests. If it is nil, fault injection is off unless
 	// admin.faults is set.

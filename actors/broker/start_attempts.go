@@ -79,7 +79,7 @@ func canPass(err error) bool {
 
 // isOverdue reports whether an attempt that fails now is the last one of this incarnation.
 func (s *attempts) isOverdue(now time.Time) bool {
-	period := cmp.Or(s.options.StartRetryPeriod, defaultStartRetryPeriod)
+	period := cmp.Or(s.options.StartRetryPeriod, max(defaultStartRetryPeriod, s.options.Producer.Timeout))
 	return period < 0 || s.failures > 0 && now.Sub(s.failingSince) >= period
 }
 

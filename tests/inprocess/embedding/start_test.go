@@ -317,6 +317,20 @@ func TestRecordThatTimesOutNamesTheObstacle(t *testing.T) {
 	})
 }
 
+func TestRecordWaitsForAStartAsLongAsItsTimeoutAllows(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := newStartingNode(t)
+		remove := obstacles["locked directory"].place(m)
+		m.spawn(func(o *broker.Options) { o.Producer.Timeout = 30 * time.Minute })
+		sent := m.system.Root.RequestFuture(m.kafka, broker.Send{Topic: "orders"}, time.Hour)
+		time.Sleep(7 * time.Minute)
+		remove()
+		result, err := sent.Result()
+		must(t, err)
+		must(t, result.(broker.Sent).Err)
+	})
+}
+
 func TestErrorsThatCannotPassReachTheLogAndTheSupervisor(t *testing.T) {
 	for cause, spawn := range map[string]func(*startingNode){
 		"User:NAME": func(m *startingNode) { m.spawn(broker.WithPrincipal("ann")) },
