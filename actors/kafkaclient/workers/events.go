@@ -118,7 +118,7 @@ func (m *member) checkTroubles(now time.Time) {
 		if state := m.assigned[id]; t.paused > 0 || state != nil && state.failures > 0 || m.isRedelivering(id) {
 			t.last = now
 		}
-		waiting := !t.fetching && !m.outage.active() && !m.pauses.hasDeferred
+		waiting := !t.fetching && !m.outage.allJobsFail() && !m.pauses.hasDeferred
 		switch {
 		case now.Sub(t.last) > quietTime:
 			m.endStall(t)

@@ -17,25 +17,40 @@ const (
 // outage tells failures that hit every job from those of single records.
 type outage struct {
 	failed      []recordID // since the last success, up to outageRecords
+	unfinished  []recordID // like failed, but also those that the member does not repeat
 	since, last time.Time  // the first failure of those records, and the latest one of any record
 	succeeded   bool       // the member has finished a job at some time
 }
 
 func (o *outage) active() bool { return len(o.failed) == outageRecords }
 
-func (o *outage) onSucceeded() { o.failed, o.succeeded = nil, true }
+// allJobsFail reports an outage whatever the pauses after its failures are.
+func (o *outage) allJobsFail() bool { return len(o.unfinished) == outageRecords }
 
-// detectOutage counts a failure, and shortens the pauses of the counted records when an outage begins. A
-// record that is tried again does not count, because poison records remain when the healthy ones are done.
-// It counts at a member without any success, which may have taken over from another during an outage.
+func (o *outage) onSucceeded() { o.failed, o.unfinished, o.succeeded = nil, nil, true }
+
+func (o *outage) onFailed(record *acquired) {
+	if o.counts(record, o.unfinished) {
+		o.unfinished = append(o.unfinished, record.recordID)
+	}
+}
+
+// counts reports whether a failed record is added to those that are counted. A record that is tried again is
+// not, because poison records remain when the healthy ones are done. It is at a member without any success,
+// which may have taken over from another during an outage.
+func (o *outage) counts(record *acquired, counted []recordID) bool {
+	isPoison := o.succeeded && (record.repeated || record.job.Delivery > 1)
+	return len(counted) < outageRecords && !isPoison && !slices.Contains(counted, record.recordID)
+}
+
+// detectOutage counts a failure, and shortens the pauses of the counted records when an outage begins.
 func (m *member) detectOutage(record *acquired, now time.Time) {
 	o := &m.outage
 	if len(o.failed) == 0 || now.Sub(o.last) > m.options.RetryPeriod {
 		o.failed, o.since = nil, now
 	}
 	o.last = now
-	triedBefore := record.repeated || record.job.Delivery > 1
-	if o.active() || triedBefore && o.succeeded || slices.Contains(o.failed, record.recordID) {
+	if !o.counts(record, o.failed) {
 		return
 	}
 	if o.failed = append(o.failed, record.recordID); !o.active() {
@@ -93,9 +108,9 @@ func (a *acquired) sentOr(since, now time.Time) time.Time {
 
 // deferLastAttempt reports whether a record that was just acquired waits for its job. A last delivery that
 // has come early and cannot be repeated is not spent while jobs fail: it waits until it is due, or until
-// a job succeeds.
+// a job succeeds. In a program that chooses its pauses, a last delivery may be meant to come early.
 func (m *member) deferLastAttempt(record *acquired, now time.Time) bool {
-	if len(m.outage.failed) == 0 || m.mayRepeat() || m.holdsUpOthers(record) {
+	if len(m.outage.failed) == 0 || m.mayRepeat() || m.pauses.hasChosen || m.holdsUpOthers(record) {
 		return false
 	}
 	due := m.lastAttemptDue(record, now)

@@ -110,6 +110,7 @@ type pauses struct {
 	timerEnd    time.Time
 	keptBytes   int
 	hasDeferred bool // a pause was deferred since the last success
+	hasChosen   bool // a worker has responded with Job.RetryAfter at some time
 }
 
 // onFailed reports a failed attempt, and begins the pause before the next one.
@@ -119,6 +120,7 @@ func (m *member) onFailed(c *kit.Context, record *acquired, f failure) {
 		f.cause = fmt.Errorf("%w; the delivery limit is unknown, so any delivery may be the last", f.cause)
 	}
 	m.noteFailure(record.partitionID, record.job.Partition, f.cause, now)
+	m.outage.onFailed(record)
 	var next *pause
 	if record.lost == nil {
 		if earlier := m.pauses.byRecord[record.recordID]; earlier != nil {
@@ -145,7 +147,9 @@ func (m *member) pauseAfter(record *acquired, f failure, now time.Time) *pause {
 		return nil
 	}
 	p, last := &pause{record: record, end: m.endOfPause(record, f.pause, now)}, m.isLastDelivery(record)
-	p.chosen = f.pause != byBackoff
+	if f.pause != byBackoff {
+		p.chosen, m.pauses.hasChosen = true, true
+	}
 	// Repeating needs a pause that the member chooses, a decoded record, and a lock that can be renewed.
 	byMember := !p.chosen && m.options.RetryPeriod > 0
 	if byMember && f.kind != kafkaclient.RequestFailed && m.rules.renewals {
@@ -202,7 +206,9 @@ func (m *member) resumePause(record *acquired) bool {
 	if m.removePause(p); !m.rules.renewals || m.pauses.keptBytes >= 2*maxKeptBytes {
 		return false
 	}
-	m.addPause(&pause{record: record, end: p.end, chosen: p.chosen, repeats: true, keepsContent: true})
+	m.addPause(&pause{
+		record: record, end: p.end, chosen: p.chosen, deferred: p.deferred, repeats: true, keepsContent: true,
+	})
 	return true
 }
 

@@ -72,9 +72,10 @@ func (m *member) isLastDelivery(record *acquired) bool {
 	return record.job.Delivery >= m.rules.deliveries
 }
 
-// mayRepeat reports whether a delivery may have several attempts. A limit that the program or an operator may
-// have set bounds the attempts, unless the program has also asked to outlast a RetryPeriod.
+// mayRepeat reports whether a delivery may have several attempts. A limit that the program or an operator has
+// set bounds the attempts, unless the program has also asked to outlast a RetryPeriod. An unknown limit
+// does not, because the member could not even report the jobs that an outage costs.
 func (m *member) mayRepeat() bool {
-	limited := m.options.MaxDeliveries > 0 || m.rules.ownLimit || m.rules.assumed
+	limited := m.options.MaxDeliveries > 0 || m.rules.ownLimit
 	return !limited || m.options.hasRetryPeriod
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/broker"
@@ -80,6 +81,80 @@ func TestDeferredLastDeliveriesRunAfterASuccess(t *testing.T) {
 		p.sendNumbers("jobs", 20, 21)
 		if time.Sleep(2 * time.Second); log.count() != 20 {
 			t.Errorf("%d of 21 jobs are done, want all but the one that has shown the outage", log.count())
+		}
+	})
+}
+
+func TestALastDeliveryAfterRetryAfterIsNotDeferred(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := startCluster(t, 1)[0]
+		p.createTopic("jobs", 1)
+		p.sendNumbers("jobs", 0, 2)
+		var log jobLog
+		p.workers(broker.WorkerOptions{MaxDeliveries: 2}, func(c actor.Context, job broker.Job) {
+			switch {
+			case job.Record.Offset == 0:
+				retryJob(c, job)
+			case job.Delivery == 1:
+				c.Respond(job.RetryAfter(time.Second))
+			default:
+				log.done(c, job)
+			}
+		})
+		if time.Sleep(10 * time.Second); log.count() != 1 {
+			t.Error("the job that has asked for a pause of a second is not done after ten")
+		}
+	})
+}
+
+func TestAwaitFailsInAnOutageWithAnyKindOfPause(t *testing.T) {
+	for name, test := range map[string]struct {
+		period time.Duration
+		handle func(actor.Context, broker.Job)
+	}{
+		"default":    {0, retryJob},
+		"RetryAfter": {0, func(c actor.Context, job broker.Job) { c.Respond(job.RetryAfter(time.Minute)) }},
+		"none": {-1, func(c actor.Context, job broker.Job) {
+			time.Sleep(time.Second)
+			retryJob(c, job)
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				p := startCluster(t, 1)[0]
+				p.createTopic("jobs", 1)
+				p.sendNumbers("jobs", 0, 200)
+				member := p.workers(broker.WorkerOptions{RetryPeriod: test.period}, test.handle)
+				time.Sleep(90 * time.Second)
+				if err := ask[broker.Ready](p, member, broker.Await{}).Err; !errors.Is(err, broker.ErrStalled) {
+					t.Errorf("got %v from Await while all jobs fail", err)
+				}
+			})
+		})
+	}
+}
+
+func TestAnOutageUsesUpNoDeliveriesOfAnUnknownLimit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		operator := startCluster(t, 1, broker.WithPrincipal("User:operator"), func(o *broker.Options) {
+			o.Config.Access.ACLs, o.Config.Access.SuperUsers = true, "User:operator"
+		})[0]
+		operator.createTopic("jobs", 1)
+		operator.sendNumbers("jobs", 0, 20)
+		operator.configureMailers("share.delivery.count.limit", "2")
+		operator.configureMailers("share.auto.offset.reset", "earliest")
+		_, err := operator.admin().CreateACLs(t.Context(), kadm.NewACLs().Allow("User:ANONYMOUS").Topics("jobs").
+			Groups("mailers").Operations(kadm.OpRead).ResourcePatternType(kadm.ACLPatternLiteral))
+		must(t, err)
+
+		p := newProgram(t, operator.network)
+		p.kafka = p.system.Root.Spawn(broker.Remote(broker.RemoteOptions{
+			Seeds: []string{"node-1:9092"}, Dial: p.network.DialContext,
+		}))
+		var log jobLog
+		p.workers(broker.WorkerOptions{Preconfigured: true}, duringOutage(time.Minute, &log, retryJob))
+		if time.Sleep(2 * time.Minute); log.count() != 20 {
+			t.Errorf("%d of 20 jobs are done after the outage", log.count())
 		}
 	})
 }
