@@ -45,6 +45,7 @@ func (l *Log) AgeDirty(now, limit int64) error {
 	d.seenEnd, d.period = l.end, limit
 	switch {
 	case limit == 0:
+		d.overdue, d.purgeAt = false, 0
 	case first:
 		l.resumeDeadline(now)
 	case d.end <= l.firstDirty():

@@ -109,3 +109,24 @@ func TestCompactionPassesOverDamageBelowTheLogStart(t *testing.T) {
 		wantContents(t, l.View(), "3 c=x", "4 a=x")
 	}
 }
+
+func TestADeadlineThatIsTurnedOffAsksForNoFurtherPass(t *testing.T) {
+	fs, c := newMem(t), compactConfig()
+	c.MinCleanableRatio = 0.5
+	l := openLog(t, fs, c, nil, Boot)
+	keyed(t, l, batch.Options{}, "a", "1", "a", "2", "b", "")
+	for now := int64(100); now <= 1200; now += 100 {
+		cleanAt(t, l, now, 1000)
+	}
+	c.MinCleanableRatio = 1
+	must(t, l.Reconfigure(c))
+	for range 60 {
+		keyed(t, l, batch.Options{}, "k", "v")
+	}
+	checkpoint(t, l)
+	for now := int64(1300); now <= 5000; now += 100 {
+		if cleanAt(t, l, now, 0).Passes > 0 {
+			t.Fatalf("the log is compacted at %d", now)
+		}
+	}
+}
