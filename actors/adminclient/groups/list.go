@@ -116,9 +116,12 @@ func printList(s *ops.Session, groups []*Group) error {
 	}
 	table := s.Table("GROUP", "TYPE", "STATE", "MEMBERS", "TOPICS", "LAG", "BEHIND", "STUCK")
 	for i, one := range groups {
-		lag, behind := one.lag(s.Printer), one.behind()
+		lag, behind := one.lag(s.Printer), one.behind(s.Printer)
 		if len(one.Positions) == 0 && !one.incomplete() {
 			lag, behind = show.Right(none), show.Right(none)
+		}
+		if !s.Terminal() && (one.LagAtLeast || one.TimeLag != nil && one.TimeLagAtLeast) {
+			s.Note("The group %s may be further behind: not all partitions are known.", show.Text(one.Name))
 		}
 		table.Row(one.Name, one.Type, one.State, len(one.Members), len(one.topics()), lag, behind,
 			cmp.Or(summaries[i].Stuck(), none))
@@ -175,7 +178,7 @@ func count(known *int64) show.Cell {
 
 func (g *Group) lag(p *show.Printer) show.Cell {
 	if g.LagAtLeast {
-		return show.Right("> " + show.Count(*g.Lag))
+		return show.Right(p.Wording("", "> ") + show.Count(*g.Lag))
 	}
 	return markedLag(p, g.Lag, g.NothingToRead)
 }
@@ -188,9 +191,9 @@ func markedLag(p *show.Printer, lag *int64, nothingToRead bool) show.Cell {
 	return count(lag)
 }
 
-func (g *Group) behind() show.Cell {
+func (g *Group) behind(p *show.Printer) show.Cell {
 	if g.TimeLag != nil && g.TimeLagAtLeast {
-		return show.Right("> " + length(*g.TimeLag))
+		return show.Right(p.Wording("", "> ") + length(*g.TimeLag))
 	}
 	return seconds(g.TimeLag)
 }
