@@ -99,8 +99,8 @@ var (
 		`|/group/member/(worker-[0-9]+)/actor(?:/|$)`)
 	// spawnedPart matches a name from Spawn.
 	spawnedPart = regexp.MustCompile(`(?:^|/)(` + counter + `)(?:/|$)`)
-	// wordPart matches a name such as "$usd". Spawn produces one only after 40,000 other ids, so
-	// a program that uses Spawn is refused long before.
+	// wordPart matches a name such as "$usd". Spawn produces one only after 40,000 other ids, and never for
+	// more than 52 ids in a row, so a program that uses Spawn is refused for its other actors.
 	wordPart = regexp.MustCompile(`\$([a-zA-Z]{3,8}(?:/|$))`)
 	// ambiguousPart also matches a name from SpawnPrefix, and a fixed one such as "account$17".
 	ambiguousPart = regexp.MustCompile(`(` + counter + `)(?:/|$)`)
@@ -132,6 +132,9 @@ func checkName(name string) error {
 // checkWrite returns ErrGeneratedName if the store takes no writes for the history e under this name.
 func (s *Store) checkWrite(name string, e entry) error {
 	if mayContinue(name, e) {
+		if s.options.StrictNames { // A low counter comes again after a restart, for another actor.
+			return checkPart(ambiguousPart, wordPart.ReplaceAllString(name, "$1"))
+		}
 		return nil
 	}
 	if err := checkName(name); err != nil {

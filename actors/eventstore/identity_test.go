@@ -54,11 +54,19 @@ func TestFixedNamesWithADollarPersist(t *testing.T) {
 		var log bytes.Buffer
 		s := open(t, b, Options{Partitions: 1, Logger: slog.New(slog.NewTextHandler(&log, nil))})
 		strict := open(t, b, Options{StrictNames: true, Logger: slog.New(slog.DiscardHandler)})
-		for _, name := range []string{"account$17", "price$usd", "ke$ha", "$AAPL", "bank$1/account$2", "activator/Remote$a$1"} {
+		for name, isWord := range map[string]bool{
+			"account$17": false, "price$usd": true, "ke$ha": false, "$AAPL": true, "bank$1/account$2": false,
+			"activator/Remote$a$1": false,
+		} {
 			wantPanic(t, ErrGeneratedName, func() { recoverJournal(strict, name) })
 			recoverJournal(s, name).add("a").snapshot()
 			recoverJournal(s, name).add("b")
-			recoverJournal(strict, name).add("c")
+			if stored := recoverJournal(strict, name); isWord {
+				stored.add("c")
+			} else {
+				wantPanic(t, ErrGeneratedName, func() { stored.add("c") })
+				recoverJournal(s, name).add("c")
+			}
 			wantHistory(t, s, name, "a", "b", "c")
 		}
 		if strings.Count(log.String(), "level=") != 1 || !strings.Contains(log.String(), "SpawnPrefix") {

@@ -102,9 +102,12 @@ func (c *incarnation) checkRecovery(name string, e entry) {
 	}
 	if e.empty() {
 		c.mustAccept(name, c.store.checkWrite(name, e))
-	} else if err := checkName(name); err != nil {
+		return
+	}
+	refusal := c.store.checkWrite(name, e)
+	if err := cmp.Or(refusal, checkName(name)); err != nil {
 		c.store.options.Logger.Warn("eventstore: the history may be another actor's",
-			"actor", name, "writable", mayContinue(name, e), "error", err)
+			"actor", name, "writable", refusal == nil, "error", err)
 	}
 }
 

@@ -55,7 +55,7 @@ type Options struct {
 	CacheFileBytes int64
 	// CacheDir is the directory of that file. The default is os.TempDir().
 	CacheDir string
-	// StrictNames also refuses a new history whose name may be fixed or may come from SpawnPrefix, such as
+	// StrictNames also refuses writes under a name that may be fixed or may come from SpawnPrefix, such as
 	// "account$17". By default the store accepts such names, and warns of the first.
 	StrictNames bool
 	// Logger gets refused names, and the failures that affect no history, such as a checkpoint that was not
