@@ -14,7 +14,7 @@ var formatCauses = map[int32]string{
 	image.PlacementFormat: "a cluster created by 0.3.0 or later, a move or assignment of replicas, " +
 		"maintenance or automatic-moves",
 	image.PolicyFormat: "deletion protection, a restored topic, add-replicas, a disk that was given up, " +
-		"or settings stricter than a node's file",
+		"or listeners or other settings stricter than a node's file",
 	image.MirrorFormat: "a mirror, a promotion or an import",
 }
 
