@@ -60,12 +60,13 @@ func TestTheLastOfTwoNodesGoesOnAlone(t *testing.T) {
 func recopy(t *testing.T, dir string) bool {
 	t.Helper()
 	name := filepath.Join(dir, "meta.properties")
+	fresh := name + ".new" // An existing file would keep its creation time, which may equal that of the original.
 	card, err := os.ReadFile(name)
 	if err == nil {
-		err = os.WriteFile(name+".copy", card, 0o600)
+		err = os.WriteFile(fresh, card, 0o600)
 	}
 	if err == nil {
-		err = os.Rename(name+".copy", name)
+		err = os.Rename(fresh, name)
 	}
 	if err != nil {
 		t.Fatal(err)
