@@ -88,6 +88,8 @@ func newActor(c Config, metrics *metrics) *walActor {
 
 // Receive implements kit.Actor.
 func (a *walActor) Receive(c *kit.Context) {
+	a.stall.begin()
+	defer a.stall.end()
 	switch m := c.Message().(type) {
 	case kit.Started:
 		a.onStarted(c)
@@ -246,8 +248,6 @@ func (a *walActor) ackDurable(c *kit.Context) {
 
 // write appends all valid updates. Each round of the loop refuses at least one update, or succeeds.
 func (a *walActor) write(c *kit.Context) {
-	a.stall.begin()
-	defer a.stall.end()
 	for a.batch.open > 0 {
 		err := a.wal.Append(a.batch.updates())
 		if err == nil {
@@ -271,8 +271,6 @@ func (a *walActor) write(c *kit.Context) {
 }
 
 func (a *walActor) sync(c *kit.Context) {
-	a.stall.begin()
-	defer a.stall.end()
 	begun := c.Now()
 	err := a.wal.Sync()
 	took := c.Now().Sub(begun)
@@ -369,8 +367,6 @@ func (a *walActor) fail(c *kit.Context, err error) {
 
 // afterCommit does the work that nobody waits for.
 func (a *walActor) afterCommit(c *kit.Context) {
-	a.stall.begin()
-	defer a.stall.end()
 	if err := a.wal.Maintain(); err != nil {
 		a.fail(c, err)
 		return
@@ -405,9 +401,7 @@ func (a *walActor) onRelease(c *kit.Context, m Release) {
 		m.Refuse(a.failed)
 		return
 	}
-	a.stall.begin()
 	err := a.wal.Release(m.Seal)
-	a.stall.end()
 	if err != nil && !errors.Is(err, wal.ErrNoSpace) {
 		a.fail(c, err)
 		err = a.failed
@@ -455,7 +449,6 @@ func (a *walActor) tellGrown() {
 
 // onStopped closes the log, unless a panic has left it in the middle of something.
 func (a *walActor) onStopped(c *kit.Context) {
-	a.stall.stop()
 	if a.busy {
 		return
 	}

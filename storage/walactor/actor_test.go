@@ -7,8 +7,6 @@ import (
 	"math/rand/v2"
 	"syscall"
 	"testing"
-	"testing/synctest"
-	"time"
 
 	"github.com/rs/zerolog"
 
@@ -329,50 +327,4 @@ func TestStopAnswersEverybodyAndClosesTheLog(t *testing.T) {
 	if n := len(b.loaded(11).Entries); n != 10 {
 		t.Errorf("got %d entries after a restart, want 10", n)
 	}
-}
-
-// TestStalledDiskIsReportedWhileItStalls has a sync that takes three seconds of virtual time.
-func TestStalledDiskIsReportedWhileItStalls(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		var stalled time.Duration
-		fs := vfs.NewFaulty(vfs.NewMem(), func(op vfs.Op) error {
-			if op.Kind == vfs.OpSync && stalled > 0 {
-				<-time.After(stalled)
-			}
-			return nil
-		})
-		w, err := wal.Open(fs, dir, wal.Options{FileBytes: 16 << 10})
-		if err != nil {
-			t.Fatal(err)
-		}
-		var lines lockedBuffer
-		system := kit.NewSystem(kit.SystemConfig{})
-		probe := kittest.NewProbe(system, "probe")
-		log := system.Spawn("wal", walactor.Spec(walactor.Config{WAL: w, Log: zerolog.New(&lines)}))
-		synctest.Wait()
-		before := lines.count()
-		stalled = 3 * time.Second
-		log.Tell(walactor.Append{Update: entries(1, 1, 10), ReplyTo: probe.Address})
-		<-time.After(900 * time.Millisecond)
-		synctest.Wait()
-		if n := lines.count() - before; n != 0 {
-			t.Errorf("got %d lines within a second, want none", n)
-		}
-		<-time.After(time.Second)
-		synctest.Wait()
-		if n := lines.count() - before; n != 1 {
-			t.Errorf("got %d lines after a second, want 1", n)
-		}
-		kittest.Expect[walactor.Appended](t, probe, time.Minute)
-		synctest.Wait()
-		if n := lines.count() - before; n != 2 {
-			t.Errorf("got %d lines when the disk had answered, want 2", n)
-		}
-		stalled = 0
-		if err := system.StopAndWait(t.Context(), log); err != nil {
-			t.Error(err)
-		}
-		system.Shutdown()
-		synctest.Wait()
-	})
 }

@@ -41,7 +41,8 @@
 // that, because later updates build on the missing one: a commit index must not become durable without its
 // entries. Load ends this. Checkpoints and removals are always accepted, since they free space.
 //
-// A timer outside of the actor logs a sync that takes longer than a second while it is still going on.
+// A timer outside of the actor logs a turn or a pipelined fsync that takes longer than a second, while it is
+// still going on.
 //
 // This package is not part of the supported API.
 package walactor

@@ -35,9 +35,7 @@ func (a *walActor) onErase(c *kit.Context, m Erase) {
 	if m.Begin {
 		a.wal.BeginErasure()
 	}
-	a.stall.begin()
 	done, err := a.wal.Erase(m.Move)
-	a.stall.end()
 	m.ReplyTo.Tell(Erased{Done: done, Token: m.Token, Err: err})
 	if errors.Is(err, ErrFailed) {
 		a.fail(c, err)

@@ -28,13 +28,13 @@ func newStallWatch(log zerolog.Logger) *stallWatch {
 	return w
 }
 
-// begin is called before the disk is asked for something.
+// begin is called before work that may wait for the disk.
 func (w *stallWatch) begin() {
 	w.begun = time.Now()
 	w.timer.Reset(stallAfter)
 }
 
-// end is called when the disk has answered.
+// end is called when that work is done.
 func (w *stallWatch) end() {
 	w.timer.Stop()
 	if w.stalled.Swap(false) {
