@@ -68,7 +68,7 @@ unit:
 	@GOGC=400 $(RUNNER) test unit -short $(if $(CI),,-cached) -- $(filter-out $(PROCESSES) $(SEEDED) $(INTEROP),$(SELECTED))
 
 plain: ## run what a plain `go test ./...` runs: the tests of `make test` with all their seeds
-	@$(RUNNER) test plain -- $(PACKAGES)
+	@$(RUNNER) test plain -- $(SELECTED)
 
 vet:
 	@GOGC=off GOMEMLIMIT=1500MiB $(RUNNER) stage vet go vet $(PACKAGES)

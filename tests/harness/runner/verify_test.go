@@ -111,6 +111,9 @@ func TestTargetsNameRulesAndPathsThatExist(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	if rule := regexp.MustCompile(`.*\$\(RUNNER\) test .*\$\(PACKAGES\)`).Find(rules); rule != nil {
+		t.Errorf("a stage can resume only if it gets directories, not patterns: %s", rule)
+	}
 	for _, target := range targets {
 		if !strings.Contains(string(rules), "\n"+target.name+":") {
 			t.Errorf("the Makefile has no target %s", target.name)
