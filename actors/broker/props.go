@@ -23,7 +23,7 @@ import (
 // or a missing certificate, the node tries again, after a backoff of 100 ms that doubles up to 5 s. Meanwhile
 // Await gets the reason, and records, groups and subscribers wait. Invalid options, a foreign or damaged data
 // directory and the cluster's refusal of the node make the actor fail. So does an obstacle that lasts for
-// six minutes; see WithStartRetryPeriod.
+// six minutes, or for Producer.Timeout if that is longer; see WithStartRetryPeriod.
 //
 // After a fatal error the actor fails too, and the host's supervisor decides. A restart recovers the node
 // from its data directory, with the same backoff if the node keeps failing. If an actor of the node hangs,

@@ -19,6 +19,9 @@ import (
 //	waiting  all groups can spare the node and its rivals  held
 //	         an obstacle appears, or claimTime passes      none
 //	held     the turn and the caller's delay have passed   none
+//
+// If the callers of all nodes agree to a stop of the whole cluster, no node waits for another one. A node
+// that was released with that agreement keeps counting as agreeing for lateTime, unless it returns.
 
 const (
 	claimTime = 4 * time.Second  // A caller that still waits asks again within this time.

@@ -58,3 +58,18 @@ func TestAnOlderNodeGetsTheFirstTurn(t *testing.T) {
 		}
 	}
 }
+
+func TestANodeThatStoppedFirstAgreesToTheEndOfTheClusterForAWhile(t *testing.T) {
+	asked := admin.StopQuery{Wait: time.Hour, Delay: time.Second}
+	peers := map[int32]stopPeer{1: {}, 2: {reported: &stopNotice{stopClaim: stopClaim{Together: true}}}}
+	var turn stopTurn
+	turn.withdraw(asked)
+	turn.hear(1, &stopNotice{stopClaim: stopClaim{Ticket: 1, Held: true, Together: true}})
+	for passed := time.Duration(0); passed <= lateTime; passed += roundEvery {
+		if got := turn.endsClusterLate(peers, asked); got != (passed < lateTime) {
+			t.Fatalf("after %v, the cluster ends: %v", passed, got)
+		}
+		turn.withdraw(asked)
+		turn.advance(1)
+	}
+}
