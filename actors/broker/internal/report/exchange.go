@@ -186,7 +186,9 @@ func (e *exchange) receive(message any) bool {
 	if m, is := message.(link.Noticed); is && json.Unmarshal(m.Body, &decoded) == nil {
 		e.mu.Lock()
 		defer e.mu.Unlock()
-		decoded.Node = m.From
+		if decoded.Node = m.From; decoded.Instance != e.received[m.From].Instance {
+			e.turn.noteRestart(m.From)
+		}
 		e.received[m.From], e.silence[m.From] = decoded, 0
 		return e.turn.hear(m.From, decoded.Stop)
 	}

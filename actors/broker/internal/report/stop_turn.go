@@ -211,9 +211,16 @@ func (t *stopTurn) noteAhead(peer int32, reported *stopNotice) {
 			t.ahead = map[int32]time.Duration{}
 		}
 		t.ahead[peer] = lateTime
-	case reported == nil || !reported.NotServing: // The peer has returned, or has never stopped.
+	case reported == nil || !reported.NotServing: // The peer has not stopped after all.
 		delete(t.ahead, peer)
 	}
+}
+
+// noteRestart ends the agreement of a peer's earlier process, also while the new one is still starting.
+func (t *stopTurn) noteRestart(peer int32) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	delete(t.ahead, peer)
 }
 
 // nextNews returns a channel that the next notice of a peer closes.

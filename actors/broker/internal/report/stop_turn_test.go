@@ -1,11 +1,13 @@
 package report
 
 import (
+	"encoding/json"
 	"math/rand/v2"
 	"testing"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/ops/admin"
+	"github.com/chronik-go/chronik/raftactor/link"
 )
 
 func TestOneNodeHasTheTurnAlthoughNoticesAreLostOrLateAndClocksDiffer(t *testing.T) {
@@ -71,5 +73,29 @@ func TestANodeThatStoppedFirstAgreesToTheEndOfTheClusterForAWhile(t *testing.T) 
 		}
 		turn.withdraw(asked)
 		turn.advance(1)
+	}
+}
+
+func TestANodeThatIsStartingAgainDoesNotAgreeToTheEndOfTheCluster(t *testing.T) {
+	asked := admin.StopQuery{Wait: time.Hour, Delay: time.Second}
+	peers := map[int32]stopPeer{1: {}, 2: {reported: &stopNotice{stopClaim: stopClaim{Together: true}}}}
+	e := exchange{received: map[int32]notice{}, silence: map[int32]int{}}
+	e.turn.withdraw(asked)
+	for _, step := range []struct {
+		sent notice
+		ends bool
+	}{
+		{notice{Instance: 7, Stop: &stopNotice{stopClaim: stopClaim{Ticket: 1, Held: true, Together: true}}}, true},
+		{notice{Instance: 7, Stop: &stopNotice{NotServing: true}}, true}, // The controlled shutdown takes long.
+		{notice{Instance: 8, Stop: &stopNotice{NotServing: true}}, false},
+	} {
+		body, err := json.Marshal(step.sent)
+		if err != nil {
+			t.Fatal(err)
+		}
+		e.receive(link.Noticed{From: 1, Body: body})
+		if got := e.turn.endsClusterLate(peers, asked); got != step.ends {
+			t.Fatalf("after the notice %s, the cluster ends: %v", body, got)
+		}
 	}
 }
