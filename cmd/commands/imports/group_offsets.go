@@ -37,6 +37,13 @@ func (r *run) fetchPositions(ctx context.Context) error {
 		}
 	}
 	r.Groups, r.positions = []group{}, nil
+	metadata, err := kmsg.NewPtrMetadataRequest().RequestWith(ctx, r.from.client)
+	if err == nil {
+		err = rules.CoordinatorsOf(metadata).Err
+	}
+	if err != nil {
+		return fmt.Errorf("%s, groups: %w", r.from.role, err)
+	}
 	for _, shard := range r.from.client.RequestSharded(ctx, kmsg.NewPtrListGroupsRequest()) {
 		if shard.Err != nil {
 			return fmt.Errorf("%s, groups: %w", r.from.role, shard.Err)

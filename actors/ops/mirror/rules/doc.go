@@ -7,6 +7,7 @@
 //	configs.go        which topic configs the copy needs
 //	config_values.go  the config values of Redpanda and of older versions of Kafka
 //	offsets.go        when a committed offset is copied, kept or deleted
+//	coordinators.go   whether a list of groups can be complete
 //	batches.go        the batches of a fetch response, and fillers
 //	rewrite.go        the batches that an import writes
 //	log_reader.go     the committed batches of a range of offsets

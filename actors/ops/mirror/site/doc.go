@@ -8,6 +8,7 @@
 //	access.go       its ACLs and users
 //	offsets.go      the ends of partitions in either cluster
 //	groups.go       the groups of either cluster, with their committed offsets
+//	coordinators.go whether all group coordinators of the source answer
 //	local.go        changes of the metadata, and calls of other nodes
 //
 // The package decides nothing and retries nothing. It is imported by the packages of actors/ops/mirror and by

@@ -93,6 +93,8 @@ type Survey struct {
 	ClusterID string
 	Brokers   []string          // their addresses, sorted
 	Topics    map[string]*Topic // without those of the cluster itself
+
+	Coordinators rules.Coordinators
 }
 
 // Topic is a topic of the source.
@@ -164,7 +166,7 @@ func surveyOf(response *kmsg.MetadataResponse) *Survey {
 	for _, broker := range response.Brokers {
 		addresses[broker.NodeID] = kafkaclient.AddressOf(broker.Host, broker.Port)
 	}
-	survey.Brokers = slices.Sorted(maps.Values(addresses))
+	survey.Brokers, survey.Coordinators = slices.Sorted(maps.Values(addresses)), rules.CoordinatorsOf(response)
 	for i := range response.Topics {
 		from := &response.Topics[i]
 		if from.Topic == nil || from.IsInternal || image.IsInternal(*from.Topic) ||

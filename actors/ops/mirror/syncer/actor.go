@@ -55,6 +55,8 @@ type Actor struct {
 	shareStarts   map[shareStart]int64       // that this actor has set
 	measured      map[image.TopicID]measured // the topics that are being promoted
 	unsealed      map[image.TopicID]uint64   // the attempt after which the source's topic was found open
+
+	sourceHasGroups bool // Some round has found a group there.
 }
 
 // Spec returns how to spawn the actor.

@@ -65,12 +65,20 @@ func (r *round) syncGroups(c *kit.Context, done steps.Done) {
 			})
 		}
 	}
+	g.failure = r.survey.Coordinators.Err
+	list := r.source.List(r.survey.Brokers, g.there)
+	if len(r.promoting) > 0 { // No later round copies a group that this list lacks.
+		list = r.source.ListAll(r.sourceHasGroups, g.there)
+	}
 	steps.InOrder(
-		r.local.Groups(g.here), tolerate(r.source.List(r.survey.Brokers, g.there)), g.findUnlisted,
+		r.local.Groups(g.here), tolerate(list), g.findUnlisted,
 		func(c *kit.Context, done steps.Done) { r.source.Fetch(g.there, len(r.promoting) > 0)(c, done) },
 		g.plan,
 		func(c *kit.Context, done steps.Done) { steps.Each(g.changes, site.Parallel, g.apply)(c, done) },
-	)(c, func(c *kit.Context, err error) { done(c, cmp.Or(err, g.failure)) })
+	)(c, func(c *kit.Context, err error) {
+		r.sourceHasGroups = r.sourceHasGroups || len(g.there) > 0
+		done(c, cmp.Or(err, g.failure))
+	})
 }
 
 // findUnlisted asks by name for the groups whose offsets were copied before, since a list also lacks the
