@@ -29,7 +29,9 @@ func (p *sitePair) watchLogs() {
 	}
 	p.standby.eachReplica(func(place history.Place, r *partition.Replica) {
 		state := partition.CopyStateOf(r)
-		p.standby.expect(state.Phase != image.Failed || p.rewinding || !r.Leadership().Ready,
+		compared, wasOpen := p.openEnds[place]
+		hasCause := p.rewinding || wasOpen && r.View().End() > compared
+		p.standby.expect(state.Phase != image.Failed || hasCause || !r.Leadership().Ready,
 			"%s has failed without a cause: %s", nameOf(place), state.Failure)
 	})
 	p.world.scheduler.after(200*time.Millisecond, p.watchLogs)

@@ -138,6 +138,10 @@ func (p *sitePair) follow(reverses bool) {
 		return obstacle
 	})
 	p.awaitCopies()
+	if len(p.openEnds) > 0 { // A partition that has taken a record after the comparison has to fail.
+		p.copyFailedAgain(p.world.scheduler.now)
+		clear(p.openEnds)
+	}
 	for _, place := range p.standby.places {
 		p.standby.logOf(place).final = 0
 	}
@@ -159,6 +163,11 @@ func (p *sitePair) tryAdding(request api.Add) (obstacle string) {
 		switch standby.checkPlanned(topic); {
 		case topic.State == api.Returns:
 			request.Adopt = append(request.Adopt, api.Adoption{Topic: topic.Name, ID: topic.ID, Ends: topic.Ends})
+			for index, end := range topic.Ends {
+				if !topic.Final {
+					p.openEnds[history.Place{Topic: topic.Name, Partition: int32(index)}] = end
+				}
+			}
 		case topic.State != api.Diverged && topic.State != api.Exists:
 		case topic.Final:
 			standby.exposure[returnsByCopy]++

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/tests/harness/txn/history"
 )
 
@@ -91,6 +92,8 @@ type sitePair struct {
 	rewinding bool                    // the source is about to lose its tail, or the standby has yet to notice
 	trimmed   map[history.Place]int64 // the highest log start that a client has asked for
 	clients   []client
+	// openEnds has the ends at which partitions were compared for the way back while they still took records.
+	openEnds map[history.Place]protocol.Offset
 }
 
 // mirrorSite is one of the two clusters.
@@ -117,7 +120,7 @@ func newSitePair(first *world) *sitePair {
 	}
 	p := &sitePair{
 		world: first, latency: pick(first, time.Millisecond, 10*time.Millisecond, 40*time.Millisecond),
-		cuts: map[*node]int{}, trimmed: map[history.Place]int64{},
+		cuts: map[*node]int{}, trimmed: map[history.Place]int64{}, openEnds: map[history.Place]protocol.Offset{},
 	}
 	p.source, p.standby = p.newSite("A", first), p.newSite("B", second)
 	p.source.other, p.standby.other = p.standby, p.source
