@@ -263,6 +263,9 @@ func (p *sitePair) promote() {
 	p.insist("all topics are promoted", func() string {
 		status, obstacle := p.standby.status()
 		for _, topic := range status.Topics {
+			if topic.Promoted && p.standby.image.Topic(topic.Name).Copy.Follows() {
+				return "a node that is cut off has reported an earlier promotion"
+			}
 			if !topic.Promoted {
 				obstacle = cmp.Or(obstacle, status.Waiting, topic.Name+" follows")
 			}
