@@ -62,6 +62,7 @@ func (m move) imports(c Command, failure ...string) string {
 		m.Fatalf("got the error %v, want %q\n%s", err, failure, &out)
 	}
 	m.contains(fmt.Sprint(err), failure...)
+	awaitConfigs()
 	return out.String()
 }
 
@@ -76,6 +77,7 @@ func (m move) begin(c Command) *run {
 	m.to.must(err)
 	m.to.must(r.plan(m.to.ctx))
 	m.to.must(r.prepare(m.to.ctx))
+	awaitConfigs()
 	return r
 }
 
@@ -148,10 +150,13 @@ func (s side) own(topic string) map[string]string {
 	return s.configs(s.ctx, []string{topic})[topic].Own
 }
 
+// awaitConfigs lets a change of configs reach the replicas, which it does after its response, as in Kafka.
+func awaitConfigs() { time.Sleep(time.Microsecond) }
+
 // put writes records of an age to partition 0: "key=value", or "key" for a tombstone.
 func (s side) put(topic string, age time.Duration, records ...string) {
 	s.t.Helper()
-	time.Sleep(time.Microsecond) // A change of configs reaches the replicas after its response.
+	awaitConfigs()
 	client := s.broker.Client(s.t, kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	defer client.Close()
 	for _, one := range records {
