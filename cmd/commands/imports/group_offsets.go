@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/adminclient/show"
+	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/ops/mirror/rules"
 	"github.com/chronik-go/chronik/protocol"
 )
@@ -26,6 +27,20 @@ type group struct {
 
 // share is the group type of share groups, which have no committed offsets.
 const share = "share"
+
+// warnOfHiddenOffsetsTopic asks for that topic by name, since a list of all topics omits the hidden ones.
+// If the source does not answer, fetchPositions reports that.
+func (r *run) warnOfHiddenOffsetsTopic(ctx context.Context) {
+	if !r.wants(groupsPart) {
+		return
+	}
+	request := kmsg.NewPtrMetadataRequest()
+	request.Topics = []kmsg.MetadataRequestTopic{{Topic: new(image.OffsetsTopic)}}
+	metadata, err := request.RequestWith(ctx, r.from.client)
+	if err == nil && rules.CoordinatorsOf(metadata).Hidden {
+		r.warn("%s.", rules.HiddenOffsetsTopic)
+	}
+}
 
 // fetchPositions asks the source for the offsets of its groups. It asks by name for the groups of earlier
 // imports, since a list also lacks the groups that the user may not see.

@@ -2,6 +2,7 @@ package imports
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -28,4 +29,23 @@ func TestGroupsAreNotTakenForCompleteWhileAPartitionOfTheOffsetsHasNoLeader(t *t
 		r := &run{from: clusterOf(t, b), command: &Command{}}
 		move{T: t}.contains(fmt.Sprint(r.fetchPositions(source.ctx)), image.OffsetsTopic+"-0 has no leader")
 	})
+}
+
+func TestAHiddenOffsetsTopicIsWarnedOf(t *testing.T) {
+	testMove(t, func(m move) {
+		const warning = "Warning: the source's user lacks Describe on the topic " + image.OffsetsTopic
+		m.from.create("a")
+		if out := m.imports(Command{}); strings.Contains(out, warning) {
+			m.Errorf("got %s", out)
+		}
+		denial := kadm.NewACLs().Deny("User:ANONYMOUS").DenyHosts("*").Topics(image.OffsetsTopic).
+			ResourcePatternType(kadm.ACLPatternLiteral).Operations(kadm.OpDescribe)
+		created, err := m.from.admin.CreateACLs(m.from.ctx, denial)
+		m.from.must(err)
+		m.from.must(created[0].Err)
+		m.contains(m.imports(Command{Without: []string{aclsPart}}), warning)
+		if out := m.imports(Command{Without: []string{aclsPart, groupsPart}}); strings.Contains(out, warning) {
+			m.Errorf("without groups, got %s", out)
+		}
+	}, func(c *config.Config) { c.Access.SuperUsers, c.Access.OpenUnruled = "", true })
 }

@@ -163,6 +163,7 @@ func (r *run) plan(ctx context.Context) (err error) {
 	}
 	r.noteTranslations(translated)
 	r.warnOfLowEpochs(copies)
+	r.warnOfHiddenOffsetsTopic(ctx)
 	if err := r.planSchemaIDs(ctx); err != nil {
 		return err
 	}

@@ -2,6 +2,7 @@ package mirror
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -89,4 +90,23 @@ func TestAHiddenOffsetsTopicIsProbedOnlyIfItExists(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestAddWarnsOfAHiddenOffsetsTopic(t *testing.T) {
+	run(t, func(w *world) {
+		const warning = "Warning: the source's user lacks Describe on the topic " + image.OffsetsTopic
+		var faults requestfault.Set
+		a := w.start("a", 1, func(n *testcluster.Node) { n.RequestFaults = &faults })
+		b := w.start("b", 1)
+		a.create("orders", 1)
+		add := "add m --dry-run --from " + a.seeds()
+		w.must(same(strings.Contains(b.mirror(add), warning), "false"))
+		_, err := faults.Add(requestfault.Fault{
+			Key: kmsg.Metadata, Topic: image.OffsetsTopic, Action: requestfault.Fail, Times: -1,
+			Code: protocol.TopicAuthorizationFailed,
+		})
+		w.must(err)
+		w.must(mentions(b.mirror(add), warning))
+		w.must(same(strings.Contains(b.mirror(add+" --without groups"), warning), "false"))
+	})
 }

@@ -212,7 +212,8 @@ func (p *probing) tryUsers(c *kit.Context, done steps.Done) {
 	})
 }
 
-// tryGroups asks for a group that does not exist, since a source leaves out the groups that it hides.
+// tryGroups asks for a group that does not exist, since a source leaves out the groups that it hides. It
+// asks for the offsets topic by name for the same reason.
 func (p *probing) tryGroups(c *kit.Context, done steps.Done) {
 	if !api.Copies(&p.mirror, api.Groups) {
 		done(c, nil)
@@ -224,7 +225,13 @@ func (p *probing) tryGroups(c *kit.Context, done steps.Done) {
 			p.refuse("the source may hide groups from the mirror's user; allow it Describe on all groups, or " +
 				"give --without groups")
 		}
-		done(c, nil)
+		names := []string{image.OffsetsTopic}
+		p.source.Survey(c, names, false, func(c *kit.Context, survey *site.Survey, err error) {
+			if err == nil && survey.Coordinators.Hidden {
+				p.note("Warning: %s.", rules.HiddenOffsetsTopic)
+			}
+			done(c, nil)
+		})
 	})
 }
 

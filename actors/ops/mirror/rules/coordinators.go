@@ -10,6 +10,10 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
+// HiddenOffsetsTopic tells an operator what follows from Coordinators.Hidden.
+const HiddenOffsetsTopic = "the source's user lacks Describe on the topic " + image.OffsetsTopic +
+	", so the groups of one of its partitions can be missed without an error while that has no leader"
+
 // Coordinators is what a Metadata response says about the topic that stores the offsets of groups. A broker
 // lists only the groups of the partitions that it leads, so the lists of all brokers lack those of a
 // partition without a leader, and no list has an error.
