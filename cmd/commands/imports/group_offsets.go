@@ -53,9 +53,6 @@ func (r *run) fetchPositions(ctx context.Context) error {
 	}
 	r.Groups, r.positions = []group{}, nil
 	metadata, err := kmsg.NewPtrMetadataRequest().RequestWith(ctx, r.from.client)
-	if err == nil {
-		err = rules.CoordinatorsOf(metadata).Err
-	}
 	if err != nil {
 		return fmt.Errorf("%s, groups: %w", r.from.role, err)
 	}
@@ -77,6 +74,9 @@ func (r *run) fetchPositions(ctx context.Context) error {
 		}
 	}
 	r.positions = r.from.admin.FetchManyOffsets(ctx, slices.Collect(maps.Keys(names))...)
+	if err := rules.CoordinatorsOf(metadata).Err; err != nil { // The listed groups are copied all the same.
+		return fmt.Errorf("%s, groups: %w", r.from.role, err)
+	}
 	return nil
 }
 

@@ -18,16 +18,21 @@ func TestGroupsAreNotTakenForCompleteWhileAPartitionOfTheOffsetsHasNoLeader(t *t
 	synctest.Test(t, func(t *testing.T) {
 		b := chroniktest.Start(t, chroniktest.Nodes(3), chroniktest.Topics(1, "a"),
 			chroniktest.Configure(func(c *config.Config) {
-				c.Groups.OffsetsPartitions, c.Groups.OffsetsReplication = 1, 1
+				c.Groups.OffsetsPartitions, c.Groups.OffsetsReplication = 3, 1
 			}))
 		source := side{clusterOf(t, b), t, bounded(t), b}
 		offsets := kadm.Offsets{}
 		offsets.AddOffset("a", 0, 0, -1)
-		source.must(source.admin.CommitAllOffsets(source.ctx, "billing", offsets))
+		for _, name := range []string{"c", "a", "b"} { // They belong to the partitions 0, 1 and 2.
+			source.must(source.admin.CommitAllOffsets(source.ctx, name, offsets))
+		}
 		b.Kill(b.Leader(image.OffsetsTopic, 0))
 		time.Sleep(time.Minute)
 		r := &run{from: clusterOf(t, b), command: &Command{}}
 		move{T: t}.contains(fmt.Sprint(r.fetchPositions(source.ctx)), image.OffsetsTopic+"-0 has no leader")
+		for _, name := range []string{"a", "b"} {
+			move{T: t}.equal(offsetIn(r.positions[name].Fetched, "a", 0).At, "0")
+		}
 	})
 }
 

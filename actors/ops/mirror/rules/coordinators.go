@@ -31,6 +31,7 @@ func CoordinatorsOf(response *kmsg.MetadataResponse) (found Coordinators) {
 		}
 		switch code := protocol.Code(topic.ErrorCode); code {
 		case protocol.None, protocol.UnknownTopicOrPartition:
+		case protocol.InvalidReplicationFactor: // An old Kafka lacks the topic, and has too few brokers for it.
 		case protocol.TopicAuthorizationFailed:
 			found.Hidden = true
 		default:
