@@ -63,3 +63,34 @@ func TestACopyDoesNotTakeAnotherProducersBatchForADuplicate(t *testing.T) {
 		t.Errorf("got %+v for another batch, want OUT_OF_ORDER_SEQUENCE_NUMBER", got)
 	}
 }
+
+func TestTheEpochInWhichTheLeaderWritesEndsAfterItsProposals(t *testing.T) {
+	b := newCopy(t)
+	wantEnd := func(when string, asked, current protocol.LeaderEpoch, want protocol.Offset) {
+		t.Helper()
+		if _, end := b.replica.EpochEnd(b.replica.View(), asked, current); end != want {
+			t.Errorf("%s: got epoch %d until %d, want %d", when, asked, end, want)
+		}
+	}
+	const term, copied = baseTerm + 2, baseTerm + 2 - image.CopyGap
+	config := b.replica.Config()
+	importing := *config
+	importing.Copy = &image.Copy{Phase: image.Importing}
+	b.replica.config.Store(&importing)
+	data := b.propose(placed(0, 4)).Data
+	wantEnd("a copied batch", copied, term, 5)
+	b.apply(data)
+
+	b.replica.config.Store(config)
+	data = b.propose(Append{Batch: records(5, nil)}).Data
+	wantEnd("a batch after the fork", copied, term, 5)
+	wantEnd("the first batch of the term", term, term, 10)
+	b.apply(data)
+	b.propose(Append{Batch: records(5, nil)})
+	wantEnd("a later batch", term, term, 15)
+
+	b.preparer = b.machine.Lead(term + 1)
+	wantEnd("a proposal of an earlier term", term+1, term+1, 10)
+	b.propose(Append{Batch: records(5, nil)})
+	wantEnd("a batch of a later term", term, term+1, 10)
+}

@@ -211,12 +211,14 @@ func (m *Machine) Lead(term uint64) applier.Preparer {
 		producers = new(partitionlog.Producers)
 	}
 	m.replica.transactions.reset(producers)
+	m.replica.proposed.Store(int64(m.log.View().End()))
 	return &Preparer{
 		epoch:     protocol.LeaderEpoch(term),
 		latest:    m.log.View().LatestEpoch(),
 		baseTerm:  m.replica.baseTerm(),
 		copy:      m.copy,
 		next:      m.log.View().End(),
+		proposed:  &m.replica.proposed,
 		swept:     m.log.View().End(),
 		start:     m.log.View().Start(),
 		producers: producers,

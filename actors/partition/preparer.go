@@ -2,6 +2,7 @@ package partition
 
 import (
 	"fmt"
+	"sync/atomic"
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/partition/shares"
@@ -24,6 +25,7 @@ type Preparer struct {
 	latest           protocol.LeaderEpoch // of the last batch
 	baseTerm         uint64               // 0 unless the partition is a copy; see leader_epochs.go
 	next             protocol.Offset
+	proposed         *atomic.Int64 // publishes next; see Replica.LogEnd
 	start            protocol.Offset
 	producers        *partitionlog.Producers
 	known            *transactions // the published state of producers
@@ -152,6 +154,7 @@ func (p *Preparer) stamp(b batch.Batch, epoch protocol.LeaderEpoch) applier.Prep
 	b.Stamp(p.next, epoch)
 	p.producers.Update(b)
 	p.next, p.latest = b.NextOffset(), epoch
+	p.proposed.Store(int64(p.next))
 	return applier.Prepared{Data: b, Sum: wal.Sum{Bytes: uint32(b.Summed()), CRC: b.CRC()}}
 }
 

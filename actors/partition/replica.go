@@ -8,6 +8,7 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/raftactor/group"
 	"github.com/chronik-go/chronik/storage/partitionlog"
 	"github.com/chronik-go/chronik/storage/shard"
@@ -44,6 +45,7 @@ type Replica struct {
 	status     atomic.Pointer[group.Status]
 	started    atomic.Bool  // the host has confirmed that it runs the group
 	wokenAt    atomic.Int64 // the high watermark of which the waiters know
+	proposed   atomic.Int64 // see LogEnd
 	unapplied  atomic.Int64 // see maxUnapplied
 	missed     atomic.Int64 // see maxMissedCheckpoints
 	stopped    atomic.Bool  // the host has confirmed that it has stopped it
@@ -88,6 +90,13 @@ func (r *Replica) View() *partitionlog.View {
 		return nil
 	}
 	return log.View()
+}
+
+// LogEnd returns the offset after the last record that this replica has proposed as the leader, or the end of
+// its view if that is later. A follower may apply a committed record before the leader does, so the position
+// of a consumer can be valid up to here, beyond the leader's view.
+func (r *Replica) LogEnd(view *partitionlog.View) protocol.Offset {
+	return max(view.End(), protocol.Offset(r.proposed.Load()))
 }
 
 // Log returns the log, nil until it has been opened. Only the machine may change it; anybody may compact it,

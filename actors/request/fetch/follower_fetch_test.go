@@ -11,6 +11,7 @@ import (
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/actors/request/requesttest"
 	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/raftactor/group"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
@@ -125,5 +126,25 @@ func TestRackIsReadFromTheRequest(t *testing.T) {
 	r.Version, r.Rack = 17, "rack-2"
 	if w := newPendingFetch(1, Read{Request: &protocol.Request{}}, r, 1); w.limits.rack != "rack-2" {
 		t.Fatalf("got %q", w.limits.rack)
+	}
+}
+
+// A follower may apply a record before the leader does, and its consumer may then turn to the leader.
+func TestLeaderKeepsAConsumerThatHasReadAheadAtAFollower(t *testing.T) {
+	b, r := racked(t)
+	b.Cores[r.Name()].Unapplied.Store(true)
+	r.Core.Tell(group.Propose{Request: partition.Append{
+		Batch: batch.Build(batch.Options{}, batch.Record{}, batch.Record{}),
+	}})
+	b.Eventually(func() bool { return r.LogEnd(r.View()) == 5 })
+	for _, fetched := range []protocol.LeaderEpoch{protocol.NoLeaderEpoch, requesttest.Epoch} {
+		for offset, valid := range map[protocol.Offset]bool{3: true, 4: true, 5: true, 6: false} {
+			one := read(b, 17, "", offset)
+			one.fetched = fetched
+			one.read(limits{version: 17, maxBytes: 1 << 20}, 1<<20, true)
+			if waits := one.code == protocol.None && !one.urgent() && one.size == 0; waits != valid {
+				t.Errorf("offset %d after epoch %d: got %+v, want a wait: %t", offset, fetched, one.result, valid)
+			}
+		}
 	}
 }

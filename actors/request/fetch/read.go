@@ -163,7 +163,7 @@ func (i *item) checkOffset(l limits, leadership *partition.Leadership, view *par
 	switch {
 	case i.diverges(leadership, view):
 		return nil
-	case i.offset > view.End():
+	case i.offset > i.replica.LogEnd(view):
 		i.result = failed(protocol.OffsetOutOfRange)
 		return nil
 	}

@@ -17,6 +17,8 @@ type Core struct {
 	Refuse atomic.Pointer[error]
 	// Nonsense makes the core reply with a result of the wrong type, on which the caller panics.
 	Nonsense atomic.Bool
+	// Unapplied makes the core prepare proposals and apply none, like a leader whose disk is slow.
+	Unapplied atomic.Bool
 	// Proposals counts the proposals.
 	Proposals atomic.Int64
 
@@ -64,7 +66,7 @@ func (c *Core) commit(m group.Propose) group.Proposed {
 		return group.Proposed{Token: m.Token}
 	}
 	prepared := c.preparer.Prepare(m.Request)
-	if prepared.Err != nil || prepared.Data == nil {
+	if prepared.Err != nil || prepared.Data == nil || c.Unapplied.Load() {
 		return group.Proposed{Token: m.Token, Result: prepared.Answer, Err: prepared.Err}
 	}
 	c.index++
