@@ -15,13 +15,16 @@ import (
 // The log knows the epochs in which something was written. A leader that has written nothing yet counts all
 // the same, beginning at the end of the log, as in Kafka. Otherwise a consumer that got this epoch with the
 // latest offset would learn that it is unknown, and take that for lost records. For the same
-// reason, the epoch in which the leader writes ends at LogEnd.
+// reason, the epoch in which the leader writes includes the records that it has proposed; see LogEnd.
 func (r *Replica) EpochEnd(view *partitionlog.View, asked, current protocol.LeaderEpoch,
 ) (protocol.LeaderEpoch, protocol.Offset) {
 	epoch, end := r.appliedEpochEnd(view, asked, current)
-	copying := CopyStateOf(r).follows() || r.Config().Copy.Is(image.Importing)
-	if end == view.End() && (asked == current || copying && uint64(asked) < r.baseTerm()) {
+	switch {
+	case end != view.End():
+	case asked == current:
 		end = r.LogEnd(view)
+	case uint64(asked) < r.baseTerm():
+		end = max(end, protocol.Offset(r.proposed.copied.Load()))
 	}
 	return epoch, end
 }

@@ -73,15 +73,10 @@ func TestTheEpochInWhichTheLeaderWritesEndsAfterItsProposals(t *testing.T) {
 		}
 	}
 	const term, copied = baseTerm + 2, baseTerm + 2 - image.CopyGap
-	config := b.replica.Config()
-	importing := *config
-	importing.Copy = &image.Copy{Phase: image.Importing}
-	b.replica.config.Store(&importing)
 	data := b.propose(placed(0, 4)).Data
 	wantEnd("a copied batch", copied, term, 5)
 	b.apply(data)
 
-	b.replica.config.Store(config)
 	data = b.propose(Append{Batch: records(5, nil)}).Data
 	wantEnd("a batch after the fork", copied, term, 5)
 	wantEnd("the first batch of the term", term, term, 10)

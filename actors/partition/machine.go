@@ -211,7 +211,8 @@ func (m *Machine) Lead(term uint64) applier.Preparer {
 		producers = new(partitionlog.Producers)
 	}
 	m.replica.transactions.reset(producers)
-	m.replica.proposed.Store(int64(m.log.View().End()))
+	m.replica.proposed.all.Store(int64(m.log.View().End()))
+	m.replica.proposed.copied.Store(int64(m.log.View().End()))
 	return &Preparer{
 		epoch:     protocol.LeaderEpoch(term),
 		latest:    m.log.View().LatestEpoch(),

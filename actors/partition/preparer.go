@@ -25,7 +25,7 @@ type Preparer struct {
 	latest           protocol.LeaderEpoch // of the last batch
 	baseTerm         uint64               // 0 unless the partition is a copy; see leader_epochs.go
 	next             protocol.Offset
-	proposed         *atomic.Int64 // publishes next; see Replica.LogEnd
+	proposed         *proposedEnds
 	start            protocol.Offset
 	producers        *partitionlog.Producers
 	known            *transactions // the published state of producers
@@ -37,6 +37,12 @@ type Preparer struct {
 	session          uint64         // of the fetcher whose batches are taken; 0: none
 	sessions         uint32         // that have begun in this term
 	config           func() *Config // returns the current topic configuration
+}
+
+// proposedEnds publishes where the leader's proposals end; see Replica.LogEnd.
+type proposedEnds struct {
+	all    atomic.Int64
+	copied atomic.Int64 // of those with an epoch from copyEpoch that is not the term
 }
 
 var _ applier.Preparer = (*Preparer)(nil)
@@ -154,7 +160,9 @@ func (p *Preparer) stamp(b batch.Batch, epoch protocol.LeaderEpoch) applier.Prep
 	b.Stamp(p.next, epoch)
 	p.producers.Update(b)
 	p.next, p.latest = b.NextOffset(), epoch
-	p.proposed.Store(int64(p.next))
+	if p.proposed.all.Store(int64(p.next)); epoch != p.epoch {
+		p.proposed.copied.Store(int64(p.next))
+	}
 	return applier.Prepared{Data: b, Sum: wal.Sum{Bytes: uint32(b.Summed()), CRC: b.CRC()}}
 }
 

@@ -45,7 +45,6 @@ type Replica struct {
 	status     atomic.Pointer[group.Status]
 	started    atomic.Bool  // the host has confirmed that it runs the group
 	wokenAt    atomic.Int64 // the high watermark of which the waiters know
-	proposed   atomic.Int64 // see LogEnd
 	unapplied  atomic.Int64 // see maxUnapplied
 	missed     atomic.Int64 // see maxMissedCheckpoints
 	stopped    atomic.Bool  // the host has confirmed that it has stopped it
@@ -55,6 +54,7 @@ type Replica struct {
 	refused    atomic.Bool            // a snapshot found the disk full since the last retention check
 	expired    atomic.Pointer[expiry] // see CheckFollowerRetention
 
+	proposed     proposedEnds
 	transactions transactions
 	shares       atomic.Pointer[shareProgress] // nil without share groups
 	copyState    atomic.Pointer[CopyState]     // see CopyStateOf
@@ -92,11 +92,22 @@ func (r *Replica) View() *partitionlog.View {
 	return log.View()
 }
 
+// Observe returns a view and the leadership that held when it was the newest. So the view of a ready leader
+// has all records of earlier terms.
+func (r *Replica) Observe() (*partitionlog.View, *Leadership) {
+	for {
+		leadership := r.Leadership()
+		if view := r.View(); r.Leadership() == leadership {
+			return view, leadership
+		}
+	}
+}
+
 // LogEnd returns the offset after the last record that this replica has proposed as the leader, or the end of
 // its view if that is later. A follower may apply a committed record before the leader does, so the position
 // of a consumer can be valid up to here, beyond the leader's view.
 func (r *Replica) LogEnd(view *partitionlog.View) protocol.Offset {
-	return max(view.End(), protocol.Offset(r.proposed.Load()))
+	return max(view.End(), protocol.Offset(r.proposed.all.Load()))
 }
 
 // Log returns the log, nil until it has been opened. Only the machine may change it; anybody may compact it,
@@ -174,8 +185,7 @@ func (r *Replica) publishLog(log *partitionlog.Log) { r.log.Store(log) }
 // that report yet, or may have missed it in a restart. Meanwhile a consumer beyond the shorter log would
 // get OFFSET_OUT_OF_RANGE and reset its position.
 //
-// Readers load the view first and the leadership second, so a reader that sees the shorter view sees no
-// leader.
+// A reader that gets the shorter view from Observe sees no leader.
 func (r *Replica) clearLeadership() {
 	before := r.leadership.Load()
 	for before.Ready && !r.leadership.CompareAndSwap(before, &Leadership{Node: NoLeader, Epoch: before.Epoch}) {

@@ -151,8 +151,7 @@ func (m *replicaMeter) count(r *reading, amounts *[store.TrafficColumns]float64,
 
 // measureLeader adds the replica's log to share if the replica leads its partition.
 func (m *replicaMeter) measureLeader(r *reading, share *topicShare) {
-	view := m.replica.View() // before the leadership: see partition.Replica
-	leader := m.replica.Leadership()
+	view, leader := m.replica.Observe()
 	if view == nil || !leader.Ready {
 		m.followed = m.followed || leader.Node != partition.NoLeader && leader.Node != r.node
 		return

@@ -118,8 +118,8 @@ func (a *Actor) backlogAt(c *kit.Context, at Position, skipTime, late bool) Back
 	if replica == nil {
 		return unknownBacklog
 	}
-	view := replica.View() // before the leadership: see partition.Replica
-	if view == nil || !replica.Leadership().Ready {
+	view, leadership := replica.Observe()
+	if view == nil || !leadership.Ready {
 		return unknownBacklog
 	}
 	s := Backlog{End: view.End(), Since: upToDate, ShareStart: protocol.NoOffset}

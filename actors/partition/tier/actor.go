@@ -167,8 +167,7 @@ func (a *actor) stateOf(replica *partition.Replica) *uploadState {
 	if d != nil && d.busy {
 		return d
 	}
-	view := replica.View() // before the leadership: see partition.Replica
-	leadership := replica.Leadership()
+	view, leadership := replica.Observe()
 	if view == nil || !leadership.Ready || !replica.Config().Tiered && view.Remote().Number == 0 {
 		return nil
 	}

@@ -134,8 +134,7 @@ func (i *item) inspect(l limits) *partitionlog.View {
 		i.leader = i.elsewhere
 		return nil
 	}
-	view := i.replica.View() // before the leadership: see partition.Replica
-	leadership := i.replica.Leadership()
+	view, leadership := i.replica.Observe()
 	i.known = leadership
 	if code := i.check(l, leadership, view); code != protocol.None {
 		i.result = failed(codeForVersion(code, l.version))

@@ -35,8 +35,8 @@ type ReplicaState struct {
 // epoch is checked first, so that a client with stale metadata learns that from any replica.
 func (v ClusterView) CheckLeader(replica *partition.Replica, epoch protocol.LeaderEpoch, anyReplica bool,
 ) (ReplicaState, protocol.Code) {
-	view := replica.View() // before the leadership: see partition.Replica
-	s := ReplicaState{Leadership: replica.Leadership(), View: view}
+	view, leadership := replica.Observe()
+	s := ReplicaState{Leadership: leadership, View: view}
 	switch {
 	case epoch != protocol.NoLeaderEpoch && epoch < s.Leadership.Epoch:
 		return s, protocol.FencedLeaderEpoch
