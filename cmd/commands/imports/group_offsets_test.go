@@ -21,6 +21,7 @@ func TestGroupsAreNotTakenForCompleteWhileAPartitionOfTheOffsetsHasNoLeader(t *t
 				c.Groups.OffsetsPartitions, c.Groups.OffsetsReplication = 3, 1
 			}))
 		source := side{clusterOf(t, b), t, bounded(t), b}
+		time.Sleep(time.Second) // A commit fails at a node that does not know the topic yet.
 		offsets := kadm.Offsets{}
 		offsets.AddOffset("a", 0, 0, -1)
 		for _, name := range []string{"c", "a", "b"} { // They belong to the partitions 0, 1 and 2.
