@@ -94,13 +94,17 @@ type CopyDescription struct {
 	State  CopyState       `json:"state"`
 	Stable protocol.Offset `json:"stable"`
 	End    protocol.Offset `json:"end"`
+	// Open says that a transaction is open. Stable does not show that if all of its records were deleted.
+	Open bool `json:"open,omitempty"`
 }
 
 // DescribeCopy describes a replica whose log is open.
 func DescribeCopy(r *Replica) CopyDescription {
 	state := CopyStateOf(r) // It comes first: a batch may be applied between the two, and then a seal.
 	view := r.View()
-	return CopyDescription{State: *state, Stable: view.LastStable(), End: view.End()}
+	description := CopyDescription{State: *state, Stable: view.LastStable(), End: view.End()}
+	view.EachOpen(func(int64, protocol.Offset) { description.Open = true })
+	return description
 }
 
 // IsCopying reports whether the replica's log or topic is read-only because of a mirror in either direction.

@@ -230,3 +230,20 @@ func TestClientsOutliveASwitch(t *testing.T) {
 		})
 	}
 }
+
+// The last stable offset is at the end of the log, and the source has yet to write a marker there.
+func TestPromoteWaitsForATransactionWhoseRecordsWereDeleted(t *testing.T) {
+	run(t, func(w *world) {
+		a, b := w.start("a", 1), w.start("b", 1)
+		a.create("orders", 1)
+		b.follow(a)
+		producer := a.client(kgo.TransactionalID("open"))
+		defer producer.Close()
+		w.must(producer.BeginTransaction())
+		w.must(producer.ProduceSync(w.ctx, &kgo.Record{Topic: "orders"}).FirstErr())
+		a.trim("orders", 1)
+		b.refuses("promote m --yes --timeout 10s", "orders-0 has an open transaction")
+		w.must(producer.EndTransaction(w.ctx, kgo.TryAbort))
+		b.mirror("promote m --yes")
+	})
+}

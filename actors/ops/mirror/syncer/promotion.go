@@ -132,7 +132,7 @@ func (r *round) checkComplete(topic *image.Topic, m measurement) (found measured
 		case r.uncommitted[place] != "":
 			return found, fmt.Sprintf("group %s has an offset of %s in an open transaction at the source",
 				r.uncommitted[place], place)
-		case stable.At != there.At:
+		case stable.At != there.At, there.Copy != nil && there.Copy.Open:
 			return found, fmt.Sprintf("%s has an open transaction or gets records at the source", place)
 		case here.At != there.At:
 			return found, fmt.Sprintf("%s ends at offset %d, and at %d in the source", place, here.At, there.At)
