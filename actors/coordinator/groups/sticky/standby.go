@@ -160,7 +160,8 @@ func (d *assignment) movable(from, to *thread, holders taskHolders) int {
 			continue
 		}
 		others := slices.DeleteFunc(slices.Clone(holders[t]), func(w *thread) bool { return w == from })
-		if !sibling && d.clashes(to, others) > d.clashes(from, others) {
+		// The threads of a process may differ in their tags. A move that adds a clash would be undone for ever.
+		if d.clashes(to, others) > d.clashes(from, others) {
 			continue
 		}
 		cost := 0
