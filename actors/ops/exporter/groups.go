@@ -77,22 +77,30 @@ func (p *Page) list() (groups []group, long int) {
 	return slices.CompactFunc(groups, func(a, b group) bool { return a.id == b.id }), long
 }
 
-// fetchOffsets requests the committed offsets of all groups, and waits up to queryTimeout.
+// fetchOffsets reads the committed offsets of all groups. The idle groups come last, since an actor may
+// retire before it answers.
 func fetchOffsets(ctx context.Context, groups []group, current *image.Image) {
-	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
-	defer cancel()
+	askActors(ctx, groups)
+	for i := range groups {
+		if idle := groups[i].source.Idle(); idle != nil {
+			groups[i].store(idle.ReadOffsets(current))
+		}
+	}
+}
+
+// askActors requests the offsets of the groups that have an actor, and waits up to queryTimeout.
+func askActors(ctx context.Context, groups []group) {
 	var asked []int
 	for i := range groups {
-		if idle := groups[i].source.Idle; idle != nil {
-			groups[i].store(idle.ReadOffsets(current))
-		} else {
+		if groups[i].missing = true; groups[i].source.Idle() == nil {
 			asked = append(asked, i)
 		}
 	}
+	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
+	defer cancel()
 	answers := make(chan groupactor.OffsetsRead, len(asked)) // buffered so that no group blocks
 	replyTo := kit.AddressFor("scrape", func(m any) { answers <- m.(groupactor.OffsetsRead) })
 	for _, i := range asked {
-		groups[i].missing = true
 		groups[i].source.Actor.Tell(groupactor.ReadOffsets{ReplyTo: replyTo, Token: uint64(i)})
 	}
 	for range asked {

@@ -31,7 +31,7 @@
 // # Idle groups
 //
 // A group without members is kept as data, and gets an actor again at its next request. Nothing is written
-// for that, and clients cannot tell. idle_groups.go says when an actor retires.
+// for that, and only its history is lost. idle_groups.go says when an actor retires.
 //
 // # Transactions
 //

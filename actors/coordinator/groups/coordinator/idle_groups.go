@@ -12,8 +12,8 @@ import (
 // which stuck groups are diagnosed.
 //
 //	the group                                          its actor
-//	has had no commit for idleAfter                    retires
-//	has committed twice, last within regularWithin     stays: its clients assign partitions themselves
+//	has not been used for idleAfter                    retires
+//	has two commits, and a use within regularWithin    stays: its clients assign partitions themselves
 //	is any other                                       retires, the oldest first, while there are more such
 //	                                                   actors than Options.MaxEmpty
 //
@@ -50,14 +50,15 @@ type idleGroup struct {
 type usage struct {
 	changes  uint64    // messages that may have changed the group; it is the token of Retire
 	commits  int       // those of the last actor count as one
-	lastUsed time.Time // the last commit, the last sweep that found members, or else the first request
+	lastUsed time.Time // the last request of a consumer; tools that inspect the group do not count
 }
 
 func (u *usage) note(now time.Time, body any) {
 	u.changes++
 	if _, commits := body.(groupactor.Commit); commits {
-		u.commits, u.lastUsed = u.commits+1, now
-	} else if u.lastUsed.IsZero() {
+		u.commits++
+	}
+	if !groupactor.Inspects(body) {
 		u.lastUsed = now
 	}
 }
@@ -119,8 +120,8 @@ func (a *Actor) onRetired(c *kit.Context, m groupactor.Retired) {
 		return
 	}
 	a.dropActor(handle)
-	c.Stop(handle.address)
 	a.keepIdle(c, &idleGroup{state: m.Idle, listing: handle.listing, committed: handle.commits > 0})
+	c.Stop(handle.address)
 }
 
 // maybeSweep asks actors to retire, and gives actors to the idle groups that have messages. The work of a
@@ -161,9 +162,7 @@ func (a *Actor) maybeSweep(c *kit.Context) {
 func (a *Actor) emptyGroups(now time.Time) (dispensable []*groupHandle, regular int) {
 	for _, handle := range a.inOrder() {
 		switch summary := handle.listing.Load(); {
-		case summary != nil && summary.Type == "share":
-		case summary != nil && summary.Members > 0:
-			handle.lastUsed = now
+		case summary != nil && (summary.Members > 0 || summary.Type == "share"):
 		case handle.commits > 1 && now.Sub(handle.lastUsed) < regularWithin:
 			regular++
 		default:

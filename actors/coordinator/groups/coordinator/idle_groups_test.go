@@ -133,3 +133,22 @@ func TestAGroupThatGotARequestMeanwhileKeepsItsActor(t *testing.T) {
 		t.Error("the commit is lost with the actor")
 	}
 }
+
+func TestInspectingIdleGroupsRetiresNoGroupThatWasUsed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newStage(t)
+		to := s.coordinator()
+		s.abandon(to)
+		time.Sleep(sweepEvery)
+		s.group = "used"
+		s.commit(to, 1)
+		for n := range manyGroups {
+			time.Sleep(time.Millisecond)
+			s.group = fmt.Sprint("g", n)
+			s.ask(to, groupactor.Describe{})
+		}
+		if got := s.actors(); !strings.Contains(fmt.Sprint(got), "consumers-used.") {
+			t.Errorf("got the actors %v, want the group with a history among them", got)
+		}
+	})
+}

@@ -7,6 +7,8 @@ import (
 
 	"github.com/chronik-go/chronik/actors/coordinator/groups/offsets"
 	"github.com/chronik-go/chronik/actors/coordinator/groups/records"
+	"github.com/chronik-go/chronik/actors/coordinator/groups/share"
+	"github.com/chronik-go/chronik/actors/coordinator/groups/streams"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 )
 
@@ -46,6 +48,17 @@ func IdleOf(group string, settings *Settings, state State, now time.Time) *Idle 
 		return nil // The actor reports the error.
 	}
 	return c.idle()
+}
+
+// Inspects reports whether a request is one with which tools look at a group, and that no consumer sends.
+func Inspects(body any) bool {
+	switch r := body.(type) {
+	case Describe, DescribeConsumers, DescribeHistory, share.Describe, share.Partitions, streams.Describe:
+		return true
+	case Fetch:
+		return r.All
+	}
+	return false
 }
 
 // noteStored notes a committed record of an epoch-based group. A nil value is a tombstone.

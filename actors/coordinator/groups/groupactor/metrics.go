@@ -48,16 +48,24 @@ func (m *Metrics) AddGroup(listing *atomic.Pointer[Summary], group kit.Address) 
 
 // AddIdleGroup includes a group without an actor in the metrics. It replaces the entry of the same listing.
 func (m *Metrics) AddIdleGroup(listing *atomic.Pointer[Summary], coordinator kit.Address, idle *Idle) {
-	if m != nil {
-		m.groups.listings.Store(listing, &Source{Actor: coordinator, Idle: idle})
+	if m == nil {
+		return
+	}
+	source := &Source{Actor: coordinator}
+	source.idle.Store(idle)
+	if former, replaced := m.groups.listings.Swap(listing, source); replaced {
+		former.(*Source).idle.Store(idle)
 	}
 }
 
 // Source says where the offsets of a group are.
 type Source struct {
 	Actor kit.Address // of the group, which answers ReadOffsets; for an idle group, of its coordinator
-	Idle  *Idle       // nil if the group has an actor
+	idle  atomic.Pointer[Idle]
 }
+
+// Idle returns the group as data, or nil while it has its actor. It is set before a retired actor stops.
+func (s *Source) Idle() *Idle { return s.idle.Load() }
 
 // RemoveGroup removes a group from the metrics.
 func (m *Metrics) RemoveGroup(listing *atomic.Pointer[Summary]) {
