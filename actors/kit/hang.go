@@ -12,8 +12,8 @@ import (
 // HangPolicy says how long an actor may take for one message, and what follows if it takes longer. It has an
 // effect only with SystemConfig.HangAfter. The zero value sets no limit.
 //
-// Time in which the process did not run does not count. With SystemConfig.CountsProgress, neither does the
-// time that a turn has to wait for a CPU, and the limit starts anew whenever the turn advances: at
+// Time in which the process did not run does not count. With SystemConfig.CountsProgress, time in which all
+// CPUs are taken counts less, down to a quarter, and the limit starts anew whenever the turn advances: at
 // Context.Advance, Context.Spawn, each message of Batch.All, and each call to a file system of package vfs.
 //
 // Without CountsProgress, a turn that computes gets 15 times the limit, a turn in a system call twice the

@@ -184,12 +184,13 @@ func (d *watchdog) check() {
 }
 
 // credit returns for how long a turn that computes has run during the last tick: for one time slice in each
-// round through the goroutines that wait for a CPU.
+// round through the goroutines that wait for a CPU. A turn that is blocked needs no CPU, so a quarter of the
+// tick always counts.
 func (d *watchdog) credit() time.Duration {
 	if d.cpuWait <= timeSlice {
 		return d.every
 	}
-	return min(max(d.every*timeSlice/d.cpuWait, timeSlice), d.every)
+	return max(d.every*timeSlice/d.cpuWait, d.every/4)
 }
 
 // stopWatchers stops watching the turns that were not seen at a tick, or all turns after stop. The lock is

@@ -5,6 +5,6 @@
 // The steps belong to the calling goroutine, so code deep below an actor needs no handle. Only goroutines
 // that have been busy for long are watched, and while there is none, Advance costs one load.
 //
-// The package has no clock and decides nothing. Any package above schema may import it. It is not part of the
-// supported API.
+// The package has no clock and decides nothing. Any package may import it. It is not part of the supported
+// API.
 package progress

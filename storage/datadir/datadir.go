@@ -42,14 +42,14 @@ type Dir struct {
 	mark        atomic.Pointer[Mark] // of the last record; nil unless begun
 	durable     atomic.Pointer[atomic.Uint64]
 
-	addressesMu sync.Mutex // held while the file of addresses is used
-	addresses   []byte     // its content, or nil
+	addressesMu progress.Mutex // held while the file of addresses is used
+	addresses   []byte         // its content, or nil
 
 	shardsMu progress.Mutex // held while the files about shards are used
 	shards   []byte         // the content of the list, or nil
 	marks    []byte         // the same for the positions
 
-	flushMu sync.Mutex       // held while peers are written; comes before peersMu
+	flushMu progress.Mutex   // held while peers are written; comes before peersMu
 	peersMu sync.Mutex       // never held while the disk works: the links to all other nodes wait for it
 	peers   map[int32][]peer // the latest first; a slice is never changed
 	dirty   bool             // some of that is not on the disk yet

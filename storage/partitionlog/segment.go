@@ -61,7 +61,7 @@ type files struct {
 	// purge is what compaction has taken that a replica which was away may lack (compaction_purge.go).
 	purge purge
 	// noting is held while chronik-compaction is written, noted is its content.
-	noting sync.Mutex
+	noting progress.Mutex
 	noted  *compactionProgress // nil: nothing
 	marked bool                // chronik-purged exists
 	// swapped says that chronik-compaction names a swap of segments that is over. Guarded by the lock

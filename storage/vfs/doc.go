@@ -27,7 +27,7 @@
 // The package is no general file library: it has no directory walking, permissions, links, appending writes
 // or file position. Paths use forward slashes.
 //
-// Each call to OS or Mem counts as progress of the calling actor, so many slow calls are not taken for a
+// Calls to OS and Mem count as progress of the calling actor, so many slow calls are not taken for a
 // hang.
 //
 // Every storage package imports vfs, and vfs imports only internal/progress.

@@ -120,6 +120,7 @@ func (osFS) Lock(name string) (File, error) {
 }
 
 func (osFS) Free(name string) (Space, error) {
+	progress.Advance()
 	var stat unix.Statfs_t
 	if err := ignoreInterrupts(func() error { return unix.Statfs(name, &stat) }); err != nil {
 		return Space{}, &os.PathError{Op: "statfs", Path: name, Err: err}
