@@ -41,6 +41,15 @@ func (m *Mutex) Lock() {
 	m.holder.Claim()
 }
 
+// TryLock locks the mutex if that needs no wait, and reports whether it did.
+func (m *Mutex) TryLock() bool {
+	locked := m.mu.TryLock()
+	if locked {
+		m.holder.Claim()
+	}
+	return locked
+}
+
 // Unlock implements sync.Locker.
 func (m *Mutex) Unlock() { m.mu.Unlock() }
 
