@@ -134,7 +134,7 @@ type Segment struct {
 
 	handle  atomic.Pointer[handle]
 	written atomic.Pointer[handle] // has unsynced data
-	opening progress.Mutex         // one goroutine at a time opens the file
+	opening sync.Mutex             // one goroutine at a time opens the file
 	gone    atomic.Bool
 	// replaced says that the segment is gone because a compacted one has taken its place.
 	replaced atomic.Bool
@@ -147,8 +147,8 @@ type Segment struct {
 	// The damage in the file and in the shared ranges. See maxDamage for their bound.
 	damage, sharedDamage fileDamage
 
-	syncing    progress.Mutex
-	syncFailed error // the first failed sync; guarded by syncing
+	syncing    sync.Mutex
+	syncFailed *error // the first failed sync, as a pointer to save memory; guarded by syncing
 
 	// logDurable is how many bytes of the log file are known to be durable, filed what the index files durably
 	// hold; nil: nothing. Only flushes write them.
