@@ -8,8 +8,6 @@ import (
 	"sync/atomic"
 
 	"github.com/asynkron/protoactor-go/actor"
-
-	"github.com/chronik-go/chronik/internal/progress"
 )
 
 // Mailbox selects how messages are delivered to an actor. The zero value is OneByOne.
@@ -345,7 +343,7 @@ func (b Batch) All() iter.Seq[any] {
 			if callerIsFenced() {
 				panic(fencedTurn{})
 			}
-			if progress.Advance(); !yield(b.Messages[at]) {
+			if !yield(b.Messages[at]) {
 				return
 			}
 		}

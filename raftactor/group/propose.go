@@ -5,7 +5,6 @@ import (
 
 	"go.etcd.io/raft/v3/raftpb"
 
-	"github.com/chronik-go/chronik/internal/progress"
 	"github.com/chronik-go/chronik/raftactor/applier"
 	"github.com/chronik-go/chronik/storage/wal"
 )
@@ -65,7 +64,6 @@ func (c *Core) postpone(requests []Propose) {
 
 // offer prepares one request, or answers it.
 func (c *Core) offer(p *Propose) {
-	progress.Advance()
 	await, awaitsISR := p.Request.(AwaitMinISR)
 	switch {
 	case c.preparer == nil:

@@ -5,7 +5,6 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/chronik-go/chronik/internal/progress"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -19,10 +18,10 @@ type HandleCache struct {
 	indexes pool
 	// flushing keeps flushes of one directory apart, also those of two Logs that a process had there one
 	// after the other. Directories share the locks by the hash of their names.
-	flushing [64]progress.Mutex
+	flushing [64]sync.Mutex
 	// owning guards dirOwners, which is keyed by directory. A compaction or readers may still use a failed
 	// Log when the next Log is opened.
-	owning    progress.Mutex
+	owning    sync.Mutex
 	dirOwners map[string]*dirOwner
 	opened    uint64 // Logs so far
 	parents   parentNames
@@ -103,7 +102,7 @@ func (c *HandleCache) IndexBytes() int64 {
 }
 
 // flushing returns the lock that a flush of the directory holds.
-func (f *files) flushing() *progress.Mutex {
+func (f *files) flushing() *sync.Mutex {
 	locks := &f.handles.flushing
 	return &locks[crc32.ChecksumIEEE([]byte(f.dir))%uint32(len(locks))]
 }

@@ -7,8 +7,6 @@ import (
 	"slices"
 	"syscall"
 	"time"
-
-	"github.com/chronik-go/chronik/internal/progress"
 )
 
 // memPageSize is the unit of memory of file content, less than a page of a kernel, since most files are
@@ -129,7 +127,6 @@ type memFile struct {
 }
 
 func (f *memFile) check(op string, writes bool) error {
-	progress.Advance()
 	if f.closed {
 		return pathError(op, f.name, fs.ErrClosed)
 	}

@@ -9,6 +9,7 @@ import (
 	"net"
 	"runtime/debug"
 	"sync"
+	"time"
 
 	"github.com/rs/zerolog"
 	"golang.org/x/time/rate"
@@ -21,6 +22,9 @@ import (
 	"github.com/chronik-go/chronik/raftactor/link/secret"
 	"github.com/chronik-go/chronik/raftactor/link/wire"
 )
+
+// helloTimeout is how long a control stream may stay open without a hello.
+const helloTimeout = time.Second
 
 var (
 	errNoHello  = errors.New(wire.NoHello)
@@ -85,8 +89,7 @@ func newHandler(config Config, log zerolog.Logger) *handler {
 	}
 	maps.Copy(h.config.Services, config.Services)
 	if config.Peers != nil && config.Peers.Secret().IsSet() {
-		h.authenticator = secret.NewAuthenticator(config.Peers.Secret(), config.Peers.StepTimeout(),
-			h.logAuthFailure)
+		h.authenticator = secret.NewAuthenticator(config.Peers.Secret(), h.logAuthFailure)
 	}
 	return h
 }

@@ -41,7 +41,6 @@ type Actor struct {
 	watches  bool         // the expressions actor is being watched
 	refollow kit.Reminder // set after the expressions actor has failed
 	stateOps stateOps     // pending share-state RPCs of a share group
-	retire   *Retire      // waits until the group is idle
 }
 
 // caller identifies the sender of a request that awaits its response.
@@ -67,7 +66,7 @@ func (a *Actor) Receive(c *kit.Context) {
 	case Ask:
 		a.onAsk(c, m)
 	case ReadOffsets:
-		a.onReadOffsets(m)
+		m.ReplyTo.Tell(OffsetsRead{Token: m.Token, Offsets: a.core.committed(), Topics: a.core.consumedTopics()})
 	case Tick:
 		a.onTick(c)
 	case Expire:
@@ -83,8 +82,6 @@ func (a *Actor) Receive(c *kit.Context) {
 	case EndTransaction:
 		a.core.endTransaction(m)
 		a.proceed(c)
-	case Retire:
-		a.onRetire(c, m)
 	case expressions.Matched:
 		a.onMatched(c, m)
 	case follow:
@@ -121,17 +118,11 @@ func (a *Actor) onStarted(c *kit.Context) {
 }
 
 func (a *Actor) onAsk(c *kit.Context, m Ask) {
-	a.retire = nil
 	a.handled++
 	a.last++
 	a.asks[a.last] = caller{m.ReplyTo, m.Token}
 	a.core.ask(c.Now(), m.Client, m.Body, a.last)
 	a.proceed(c)
-}
-
-func (a *Actor) onReadOffsets(m ReadOffsets) {
-	all := committed(&a.core.offsets, a.options.Settings.Image())
-	m.ReplyTo.Tell(OffsetsRead{Token: m.Token, Offsets: all, Topics: a.core.consumedTopics()})
 }
 
 func (a *Actor) onTick(c *kit.Context) {
@@ -159,25 +150,6 @@ func (a *Actor) proceed(c *kit.Context) {
 	a.wakeAt(c)
 	if a.core.vacant() {
 		c.Parent().Tell(Vacant{Group: c.Self(), Handled: a.handled})
-	}
-	a.maybeRetire(c)
-}
-
-// onRetire first leaves the expressions of former members, since their matches could change the group later.
-func (a *Actor) onRetire(c *kit.Context, m Retire) {
-	a.retire = &m
-	a.core.regexes.leave(a.core.wanted())
-	a.proceed(c)
-}
-
-// maybeRetire offers the group to the coordinator as data, if that has asked for it and the group is idle.
-func (a *Actor) maybeRetire(c *kit.Context) {
-	if a.retire == nil {
-		return
-	}
-	if idle := a.core.idle(); idle != nil {
-		c.Parent().Tell(Retired{Group: c.Self(), Token: a.retire.Token, Idle: idle})
-		a.retire = nil
 	}
 }
 
