@@ -92,7 +92,8 @@ type Options struct {
 	needsConsole bool                  // settings that turn the console off are an error
 
 	// throttledCatchups is limits.catchups before it grew with the machine. A sender of moves assumes that the
-	// receiver runs as many throttled transfers as it does itself, so the number must not depend on the machine.
+	// receiver runs as many throttled transfers as it does itself, so the number must not depend on the
+	// machine.
 	throttledCatchups int32
 	walFilesGrow      bool // storage.wal_file_bytes is not set
 }
@@ -255,7 +256,7 @@ func (o *Options) system() kit.SystemConfig {
 		Logger: o.Log, Metrics: o.registry, Trace: o.Trace, Faults: o.Faults, Clock: o.Clock,
 		FaultRoot: "broker", FormerPackages: formerNames,
 		SlowAfter: max(o.Config.Limits.HoldTime, 0), // unlimited is below 0
-		HangAfter: o.Config.Limits.HangTime, Workers: int(o.Config.Limits.Workers),
+		HangAfter: o.Config.Limits.HangTime, CountsProgress: true, Workers: int(o.Config.Limits.Workers),
 	}
 }
 

@@ -9,6 +9,8 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/petermattis/goid"
 	"github.com/rs/zerolog"
+
+	"github.com/chronik-go/chronik/internal/progress"
 )
 
 // phase is the lifecycle stage of a cell. It never goes back.
@@ -142,6 +144,7 @@ func newCell(s *System, parent *cell, name string, spec Spec) *cell {
 
 // spawn makes a child in the actor's turn.
 func (c *cell) spawn(name string, spec Spec) *cell {
+	progress.Advance()
 	switch {
 	case c.phase != alive:
 		panic(fmt.Sprintf("BUG: got a spawn of %s in %s, which is stopping", name, c.path()))

@@ -56,12 +56,12 @@
 //
 // # Hangs
 //
-// With SystemConfig.HangAfter, an actor fails not only when it panics. It also fails when one message takes
-// longer than its [HangPolicy] allows, or when it is a [Waiter] whose wait does not advance. Its supervisor
-// then receives ChildFailed with a [HangError]. Go cannot stop the goroutine, so the [Remedy] says how the
-// turn is fenced, and whether a successor may start beside it. A replaced actor receives neither Stopping
-// nor Stopped, and the requests that it kept for later end at the deadlines of their callers. The owner of
-// the System acts on the hangs that remain in System.LongTurns.
+// With SystemConfig.HangAfter, an actor fails not only when it panics. It also fails when a turn stands still
+// for longer than its [HangPolicy] allows, or when it is a [Waiter] whose wait does not advance. Its
+// supervisor then receives ChildFailed with a [HangError]. Go cannot stop the goroutine, so the [Remedy] says
+// how the turn is fenced, and whether a successor may start beside it. A replaced actor receives neither
+// Stopping nor Stopped, and the requests that it kept for later end at the deadlines of their callers. The
+// owner of the System acts on the hangs that remain in System.LongTurns.
 //
 // # Observing a running system
 //

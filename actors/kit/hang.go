@@ -5,22 +5,36 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/chronik-go/chronik/internal/progress"
 )
 
 // HangPolicy says how long an actor may take for one message, and what follows if it takes longer. It has an
 // effect only with SystemConfig.HangAfter. The zero value sets no limit.
 //
-// Time in which the process did not run does not count. A turn that computes gets 15 times the limit, and a
-// turn in a system call twice the limit, because a restart would only repeat their work.
+// Time in which the process did not run does not count. With SystemConfig.CountsProgress, time in which all
+// CPUs are taken counts less, down to a quarter, and the limit starts anew whenever the turn advances: at
+// Context.Advance, Context.Spawn, each message of Batch.All, and each call to a file system of package vfs.
+//
+// Without CountsProgress, a turn that computes gets 15 times the limit, a turn in a system call twice the
+// limit, and an actor with Disk 15 times the limit to open its files in Started. Telling these apart stops
+// the process for a time that grows with its goroutines.
 type HangPolicy struct {
 	// After is the limit, if it is longer than SystemConfig.HangAfter.
 	After time.Duration
 	Then  Remedy
 	// Affects tells the owner of the System how much depends on the actor.
 	Affects Impact
-	// Disk says that the actor's turns may wait for a disk. It then gets 15 times the limit to open its files in
-	// Started, and is not fenced while System.SetDiskSlow is in force.
+	// Disk says that the actor's turns may wait for a disk. It is not fenced while System.SetDiskSlow is in
+	// force.
 	Disk bool
+}
+
+// Advance notes that a long turn has completed a step; see HangPolicy. A loop that may never end must not
+// call it.
+func (c *Context) Advance() {
+	c.cell.endIfFenced()
+	progress.Advance()
 }
 
 // Remedy is what kit does about an actor that hangs. A goroutine cannot be stopped, so the remedies differ in

@@ -8,6 +8,8 @@ import (
 	"sync/atomic"
 
 	"github.com/asynkron/protoactor-go/actor"
+
+	"github.com/chronik-go/chronik/internal/progress"
 )
 
 // Mailbox selects how messages are delivered to an actor. The zero value is OneByOne.
@@ -343,7 +345,7 @@ func (b Batch) All() iter.Seq[any] {
 			if callerIsFenced() {
 				panic(fencedTurn{})
 			}
-			if !yield(b.Messages[at]) {
+			if progress.Advance(); !yield(b.Messages[at]) {
 				return
 			}
 		}

@@ -5,10 +5,10 @@ import (
 	"reflect"
 	"runtime"
 	"slices"
-	"strconv"
-	"strings"
 	"sync/atomic"
 	"time"
+
+	"github.com/chronik-go/chronik/internal/progress"
 )
 
 // The watchdog finds actors that take too long for a message, including those that will never finish. It
@@ -61,6 +61,10 @@ type watchdog struct {
 	every     time.Duration
 	slowAfter time.Duration // 0: slow turns are not logged
 
+	// Only check uses these, and two checks never overlap.
+	watchers map[*progress.Watcher]uint64 // of the long turns, with the tick at which each was last seen
+	cpuWait  time.Duration                // how long the last check has waited for a CPU
+
 	// Under the lock of the workers.
 	timer   Timer // nil while no worker is busy
 	stopped bool
@@ -71,16 +75,18 @@ const (
 	hangCheckEvery = 125 * time.Millisecond
 	// longAfter is the least LongTurn.For.
 	longAfter = 2 * hangCheckEvery
-	// workFactor and syscallFactor extend the limit of a turn; see HangPolicy.
-	workFactor, syscallFactor = 15, 2
+	// timeSlice is how long the runtime lets a goroutine compute while others wait for its CPU.
+	timeSlice = 10 * time.Millisecond
 )
 
 // observation is what the watchdog has seen of a worker's message. Only the watchdog uses it.
 type observation struct {
-	number   uint64 // of the turn
-	noted    uint64 // currentMessage.tick
-	first    uint64 // the tick before the message was first seen
-	examined int    // how often the limit had passed when the stack was last read
+	number   uint64            // of the turn
+	noted    uint64            // currentMessage.tick
+	first    uint64            // the tick before the message was first seen
+	watcher  *progress.Watcher // nil until the turn is long
+	still    time.Duration     // for how long the turn has had a CPU without advancing
+	examined int               // see examineStack
 	slow     bool
 	hung     bool
 	fenced   bool
@@ -98,6 +104,7 @@ func newWatchdog(s *System, w *workers, slowAfter time.Duration) *watchdog {
 	if s.hangAfter > 0 && (slowAfter <= 0 || d.every > hangCheckEvery) {
 		d.every = hangCheckEvery
 	}
+	d.watchers = make(map[*progress.Watcher]uint64)
 	d.tick.Store(1)
 	d.long.Store(new([]LongTurn))
 	w.watchdog = d
@@ -115,8 +122,8 @@ func (d *watchdog) wake() {
 
 func (d *watchdog) stop() {
 	d.stopped = true
-	if d.timer != nil {
-		d.timer.Stop()
+	if d.timer != nil && d.timer.Stop() { // Otherwise a check is running, and stops the watchers.
+		d.stopWatchers(0)
 	}
 }
 
@@ -132,10 +139,11 @@ type runningTurn struct {
 // check is one tick. It logs after it has scheduled the next one, since the log may be what hangs.
 func (d *watchdog) check() {
 	d.workers.releaseAll()
-	turns, behind := d.running(d.tick.Add(1))
+	tick := d.tick.Add(1)
+	turns, behind := d.running(tick)
 	var long []LongTurn
 	var lines []func()
-	stacks := new(stackDump)
+	stacks, credit := new(stacks), d.credit()
 	for _, t := range turns {
 		c := t.cell
 		if d.slowAfter > 0 && t.held >= d.slowAfter && !t.slow {
@@ -146,8 +154,11 @@ func (d *watchdog) check() {
 		if c.hang.Then == 0 || t.held < longAfter {
 			continue
 		}
-		if stack := d.examine(t, stacks); stack != "" {
-			lines = append(lines, func() { t.logHang(stack) })
+		if log := d.examine(t, credit, stacks); log != nil {
+			lines = append(lines, log)
+		}
+		if t.watcher != nil {
+			d.watchers[t.watcher] = tick
 		}
 		if d.maybeFence(t); !t.fenced || c.hang.Then != Replace {
 			behind = behind || c.hang.Affects != NoCaller && !t.hung
@@ -156,16 +167,40 @@ func (d *watchdog) check() {
 	}
 	d.long.Store(&long)
 	d.behind.Store(behind)
-	if len(turns) > 0 {
+	if d.cpuWait = 0; len(turns) > 0 {
+		begun := d.system.progressClock.Now()
 		runtime.Gosched() // Without free CPUs, a tick lasts until the waiting goroutines have run.
+		d.cpuWait = d.system.progressClock.Now().Sub(begun)
 	}
 	d.workers.mu.Lock()
-	if d.timer = nil; behind || len(long) > 0 || d.anyBusy() {
+	d.stopWatchers(tick)
+	if d.timer = nil; behind || len(long)+len(d.watchers) > 0 || d.anyBusy() {
 		d.wake()
 	}
 	d.workers.mu.Unlock()
 	for _, log := range lines {
 		log()
+	}
+}
+
+// credit returns for how long a turn that computes has run during the last tick: for one time slice in each
+// round through the goroutines that wait for a CPU. A turn that is blocked needs no CPU, so a quarter of the
+// tick always counts.
+func (d *watchdog) credit() time.Duration {
+	if d.cpuWait <= timeSlice {
+		return d.every
+	}
+	return max(d.every*timeSlice/d.cpuWait, d.every/4)
+}
+
+// stopWatchers stops watching the turns that were not seen at a tick, or all turns after stop. The lock is
+// held.
+func (d *watchdog) stopWatchers(tick uint64) {
+	for watcher, seen := range d.watchers {
+		if seen != tick || d.stopped {
+			watcher.Stop()
+			delete(d.watchers, watcher)
+		}
 	}
 }
 
@@ -217,53 +252,39 @@ func (d *watchdog) running(now uint64) (turns []runningTurn, queued bool) {
 	return turns, !d.workers.waiting.empty()
 }
 
-// examine decides, each time that the limit has passed, whether a turn hangs. It then returns the stack.
-func (d *watchdog) examine(t runningTurn, stacks *stackDump) string {
-	limits := int(t.held / t.cell.hangLimit())
-	if t.hung || limits == t.examined {
-		return ""
+// examine decides whether a turn hangs, and returns the function that logs a new hang, or nil. credit is how
+// much of the last tick counts against the turn.
+func (d *watchdog) examine(t runningTurn, credit time.Duration, stacks *stacks) (log func()) {
+	if !d.system.countsProgress {
+		return t.examineStack(stacks)
 	}
-	t.examined = limits
-	stack := stacks.of(t.goroutine)
-	is := func(state string) bool { return strings.HasPrefix(stack, "["+state) }
-	opensFiles := t.cell.hang.Disk && t.message == "kit.Started" && (is("syscall") || is("sync."))
-	works := opensFiles || stack == "" || is("running") || is("runnable") || is("preempted") || is("GC ")
-	if works && limits < workFactor || is("syscall") && limits < syscallFactor || t.hasAdvanced() {
-		return ""
+	switch {
+	case t.watcher == nil:
+		t.watcher, t.still = progress.Watch(t.goroutine), t.held
+	case t.watcher.Advanced():
+		t.still, t.hung = 0, t.fenced
+	default:
+		t.still += credit
+	}
+	if t.hung || t.still < t.cell.hangLimit() || t.hasEnded() {
+		return nil
 	}
 	t.hung = true
 	t.cell.kind.hangs.Inc()
-	return cmp.Or(stack, "unknown")
+	return func() { t.logHang(stacks.ofKind(kindOf(t.cell.name()))) }
 }
 
-func (t runningTurn) hasAdvanced() bool { return t.cell.currentMessage.tick.Load() != t.noted }
+// hasEnded reports whether the actor has begun another message since the check has found the turn.
+func (t runningTurn) hasEnded() bool { return t.cell.currentMessage.tick.Load() != t.noted }
 
 func (d *watchdog) maybeFence(t runningTurn) {
 	c := t.cell
 	if !t.hung || t.fenced || c.hang.Then == Report || c.hang.Disk && d.system.diskSlow.Load() {
 		return
 	}
-	if !t.hasAdvanced() && knowsGoroutines() {
+	if !t.hasEnded() && knowsGoroutines() {
 		t.fenced = c.fence(t.goroutine, &HangError{c.path(), "handling " + t.message, t.held})
 	}
-}
-
-// stackDump has the stacks of all goroutines. Taking them stops the world, so one check does it at most once.
-type stackDump struct{ text string }
-
-const maxStackDump = 256 << 20
-
-// of returns the state of a goroutine in brackets and its stack, or "" if the dump lacks it.
-func (d *stackDump) of(goroutine int64) string {
-	for size := min(runtime.NumGoroutine()<<11, maxStackDump); d.text == ""; size *= 2 {
-		buffer := make([]byte, size)
-		if n := runtime.Stack(buffer, true); n < size || size >= maxStackDump {
-			d.text = string(buffer[:n])
-		}
-	}
-	_, stack, _ := strings.Cut(d.text, "\ngoroutine "+strconv.FormatInt(goroutine, 10)+" ")
-	stack, _, _ = strings.Cut(stack, "\n\n")
-	return stack[max(strings.IndexByte(stack, '['), 0):]
 }
 
 // working returns the cells whose turn it is, and for how many ticks each has held its message.

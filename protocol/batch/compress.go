@@ -3,12 +3,16 @@ package batch
 import (
 	"bytes"
 	"encoding/binary"
+	"io"
+	"slices"
 	"sync"
 
 	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/snappy"
 	"github.com/klauspost/compress/zstd"
 	"github.com/pierrec/lz4/v4"
+
+	"github.com/chronik-go/chronik/internal/progress"
 )
 
 // compress returns data under a codec, with the framing that Java clients use. The level is that of Kafka's
@@ -32,7 +36,7 @@ func compress(codec Codec, level int, data []byte) []byte {
 			lz4.BlockSizeOption(lz4.Block64Kb), // a reader needs a buffer of this size
 			lz4.CompressionLevelOption(lz4Level(level)),
 		))
-		mustWrite(w.Write(data))
+		writeInSteps(w, data)
 		must(w.Close())
 	case Zstd:
 		return compressZstd(level, data)
@@ -55,7 +59,7 @@ func compressGzip(out *bytes.Buffer, level int, data []byte) {
 		w = made
 	}
 	w.Reset(out)
-	mustWrite(w.Write(data))
+	writeInSteps(w, data)
 	must(w.Close())
 	pool.Put(w)
 }
@@ -100,10 +104,28 @@ func compressZstd(level int, data []byte) []byte {
 		w = made
 	}
 	defer zstdEncoders[speed].Put(w)
-	return w.EncodeAll(data, nil)
+	if len(data) <= stepBytes {
+		return w.EncodeAll(data, nil)
+	}
+	var out bytes.Buffer
+	w.ResetContentSize(&out, int64(len(data)))
+	defer w.Reset(nil) // The pool must not keep the result alive.
+	writeInSteps(w, data)
+	must(w.Close())
+	return out.Bytes()
 }
 
-func mustWrite(_ int, err error) { must(err) }
+// stepBytes is how much is compressed between two steps of progress. The highest levels need seconds for a
+// large batch, which would count as a hang.
+const stepBytes = 1 << 20
+
+func writeInSteps(w io.Writer, data []byte) {
+	for step := range slices.Chunk(data, stepBytes) {
+		progress.Advance()
+		_, err := w.Write(step)
+		must(err)
+	}
+}
 
 // must panics on an error. None is expected, because the compressors write to memory.
 func must(err error) {

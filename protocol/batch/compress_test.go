@@ -4,6 +4,10 @@ import (
 	"bytes"
 	"fmt"
 	"testing"
+
+	"github.com/petermattis/goid"
+
+	"github.com/chronik-go/chronik/internal/progress"
 )
 
 // prose is text that has something to find for each level.
@@ -37,6 +41,23 @@ func TestEachLevelOfCompressionCanBeReadAndCounts(t *testing.T) {
 		}
 		if first, last := sizes[1], sizes[len(sizes)-1]; last >= first {
 			t.Errorf("%v: got %d bytes at the usual level and at %v, want fewer at the highest", codec, sizes, levels)
+		}
+	}
+}
+
+func TestLargeDataIsCompressedInSteps(t *testing.T) {
+	data := bytes.Repeat([]byte("0123456789"), stepBytes/4)
+	for _, codec := range []Codec{Gzip, LZ4, Zstd, Zstd} { // The second encoder of zstd comes from the pool.
+		watcher := progress.Watch(goid.Get())
+		compressed := compress(codec, 0, data)
+		if watcher.Stop(); !watcher.Advanced() {
+			t.Errorf("%v: the compression has shown no progress", codec)
+		}
+		for _, want := range [][]byte{data, data[:100]} {
+			if got, err := Decompress(codec, compressed, len(data)); err != nil || !bytes.Equal(got, want) {
+				t.Errorf("%v: got %d bytes and %v, want the %d bytes of the input", codec, len(got), err, len(want))
+			}
+			compressed = compress(codec, 0, data[:100])
 		}
 	}
 }

@@ -86,3 +86,5 @@ func withRecords(codec Codec, count int32, records []byte) Batch {
 	binary.BigEndian.PutUint32(b[atCount:], uint32(count))
 	return signed(Batch(b))
 }
+
+func mustWrite(_ int, err error) { must(err) }

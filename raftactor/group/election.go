@@ -29,6 +29,7 @@ import (
 //	                                    fsyncs may be slow, and a new term would abort a winning election
 //	votes are split                     a candidate that can no longer win campaigns again by its rank;
 //	                                    raft would wait for one to two seconds
+//	votes are split again               the delay between the ranks doubles each time: the links may be slow
 type election struct {
 	campaignIn    int             // ticks until the next campaign; 0: at once
 	scheduled     bool            // campaignIn has been set since the leader was lost
@@ -45,12 +46,17 @@ type election struct {
 	// or their node went down and the request or response may be lost.
 	rejectedBy   []uint64
 	rejectedTerm uint64
+	// losses counts the terms in which this replica has lost since it last knew a leader, up to lostTerm.
+	losses   int
+	lostTerm uint64
 }
 
 const (
 	// campaignTicks is the delay between the campaigns of consecutive ranks, and the minimum between two
 	// campaigns of one replica.
 	campaignTicks = 2
+	// maxDoublings takes that delay to about an election timeout, after which raft campaigns by itself.
+	maxDoublings = 2
 	// deferVoteTicks is how long a deferred vote request is kept. It is the largest difference between the
 	// times at which two nodes detect that a third is silent. An older request comes from a node that was
 	// itself frozen or partitioned, and that has found the leader since.
@@ -278,7 +284,7 @@ func (c *Core) maybeCampaign() {
 	c.retryTransfer()
 	e := &c.election
 	if c.leader != raft.None {
-		e.scheduled, e.votedFor = false, 0
+		e.scheduled, e.votedFor, e.losses = false, 0, 0
 		return
 	}
 	if !c.members.votes(c.replica) || c.neverLeads() {
@@ -298,12 +304,27 @@ func (c *Core) maybeCampaign() {
 	if !e.scheduled {
 		e.scheduled, e.campaignIn = true, c.campaignDelay()
 	}
-	if e.campaignIn > 0 || c.mayBeElected() {
+	if e.campaignIn > 0 || c.mayBeElected() || c.backOff() {
 		return
 	}
 	e.campaignIn, e.holdOff, e.votedFor = campaignTicks*(1+c.campaignRank()), campaignTicks, 0
 	c.Campaign()
 	c.drainReady()
+}
+
+// backOff counts a lost election, and reports whether the next campaign has to wait. When a message takes as
+// long as campaignTicks, the waits of all ranks are over before the candidates learn that they have lost, and
+// they would split the votes in every term.
+func (c *Core) backOff() bool {
+	e, status := &c.election, c.node.BasicStatus()
+	rejected := status.GetVote() == c.replica && status.GetTerm() == e.rejectedTerm
+	if !rejected || status.GetTerm() == e.lostTerm {
+		return false
+	}
+	if e.losses, e.lostTerm = e.losses+1, status.GetTerm(); e.losses > 1 {
+		e.campaignIn = c.campaignRank() * campaignTicks << min(e.losses-1, maxDoublings)
+	}
+	return e.campaignIn > 0
 }
 
 // campaignDelay returns the ticks before the first campaign of a replica that knows no leader. In a new group

@@ -5,6 +5,7 @@ import (
 
 	"go.etcd.io/raft/v3/raftpb"
 
+	"github.com/chronik-go/chronik/internal/progress"
 	"github.com/chronik-go/chronik/raftactor/applier"
 	"github.com/chronik-go/chronik/storage/wal"
 )
@@ -64,6 +65,7 @@ func (c *Core) postpone(requests []Propose) {
 
 // offer prepares one request, or answers it.
 func (c *Core) offer(p *Propose) {
+	progress.Advance()
 	await, awaitsISR := p.Request.(AwaitMinISR)
 	switch {
 	case c.preparer == nil:

@@ -95,7 +95,8 @@ func TestAWholeHeirHasEverythingAcknowledged(t *testing.T) {
 	if testing.Short() {
 		runs = 10
 	}
-	for i := range uint64(runs) {
+	// A lossless plan is rare, so the runs go on until there was one.
+	for i := uint64(0); i < uint64(runs) || counts["whole"] == 0 && i < 500; i++ {
 		c := newCluster(t, seed+i, 3+2*int(i%2))
 		c.rivals = i%4 == 3
 		for step := range 3000 {

@@ -14,6 +14,8 @@
 //
 // raftactor/group/health.go moves the leaders. A node whose hang lasts asks its owner for a restart.
 //
+// Probations hold back fewer than half of the nodes, and get shorter again with time; see probation.go.
+//
 // A further disk gets a DiskState instead, which concerns only the replicas on it; see disks.go.
 //
 // Delays count only in comparison. A cause that the other nodes share, or that no other node could relieve,

@@ -144,6 +144,7 @@ func (m *model) view() *View {
 		view.Nodes = append(view.Nodes, m.describe(p))
 	}
 	m.shareProbations(view)
+	limitProbations(view)
 	return view
 }
 

@@ -236,3 +236,49 @@ func TestNodesRestartOneAtATimeAndOnlyForOneLongHang(t *testing.T) {
 		t.Errorf("got %v and %v, want only the stalled node to restart", c.nodes[0].restart, c.nodes[1].restart)
 	}
 }
+
+func (c *cluster) freeze(id int) {
+	for _, frozen := range []bool{true, false} {
+		c.nodes[id].frozen = frozen
+		c.run(5 * time.Second)
+	}
+}
+
+func TestProbationDecaysWithHealth(t *testing.T) {
+	c := newCluster(t, 3)
+	for _, step := range []struct{ healthy, want time.Duration }{
+		{0, 30 * time.Second}, {0, time.Minute}, {0, 2 * time.Minute}, {13 * time.Minute, 2 * time.Minute},
+		{23 * time.Minute, time.Minute},
+	} {
+		c.run(step.healthy)
+		c.freeze(0)
+		for _, n := range c.nodes {
+			if got := n.last.Node(0).Probation; got != step.want {
+				t.Errorf("after %v of health node %d sees a probation of %v, want %v", step.healthy, n.node, got, step.want)
+			}
+		}
+	}
+}
+
+func TestProbationHoldsBackFewerThanHalfOfTheNodes(t *testing.T) {
+	for _, test := range []struct {
+		frozen []int
+		want   []Grade
+	}{
+		{[]int{0, 1, 0, 1, 0, 1}, []Grade{Healthy, OnProbation, Healthy}},
+		{[]int{0, 1, 0, 1, 0}, []Grade{OnProbation, Healthy, Healthy}},
+		{[]int{0, 1, 2, 0, 1, 2, 0, 1}, []Grade{OnProbation, OnProbation, Healthy, Healthy, Healthy}},
+	} {
+		c := newCluster(t, len(test.want))
+		for _, id := range test.frozen {
+			c.freeze(id)
+		}
+		for _, n := range c.nodes {
+			for id, want := range test.want {
+				if got := n.last.Node(int32(id)); got.Grade != want {
+					t.Errorf("after the freezes %v node %d sees %+v, want the grade %v", test.frozen, n.node, got, want)
+				}
+			}
+		}
+	}
+}

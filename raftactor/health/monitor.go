@@ -220,6 +220,8 @@ func (m *Monitor) log(changed Changed) {
 		line, text := m.config.Log.Info(), "node is healthy again"
 		if node.Grade == OnProbation {
 			line, text = line.Dur("for", node.Probation).Int("lapses", node.Lapses), "node is on probation"
+		} else if node.Grade == Healthy && node.Probation > 0 {
+			text = "node may lead during its probation, because too many nodes have one"
 		} else if node.Grade > OnProbation {
 			line, text = m.config.Log.Warn(), "node is unhealthy; its leaderships move to other nodes"
 			if at := slices.IndexFunc(node.Causes, func(c Cause) bool { return c.Grade == node.Grade }); at >= 0 {

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/chronik-go/chronik/internal/backoff"
 	"github.com/chronik-go/chronik/raftactor/link"
 )
 
@@ -17,11 +16,7 @@ const (
 	// minIndirect is how long a third node must have been reporting a peer that this node misses. When the peer
 	// has died, the third node notices within that time.
 	minIndirect = 700 * time.Millisecond
-	// forgetLapsesAfter is how long a node has to be healthy until its next probation is the shortest again.
-	forgetLapsesAfter = time.Hour
 )
-
-var probationTime = backoff.Policy{Min: 30 * time.Second, Max: 30 * time.Minute}
 
 // peer is the state of the observation of another node. Times are those of model.now.
 type peer struct {
@@ -36,31 +31,6 @@ type peer struct {
 	via       int32
 	vanished  bool // It was lost while this node kept its other links.
 	probation probation
-}
-
-// probation keeps leaderships from returning to a node that may relapse. Every node keeps one for each node,
-// so that the restart of the unhealthy node does not end it.
-type probation struct {
-	lapses  int
-	lapsing bool
-	since   time.Duration // the end of the last lapse
-}
-
-// observe returns the length of the current probation, or 0.
-func (p *probation) observe(now time.Duration, lapsing bool) time.Duration {
-	if lapsing && !p.lapsing {
-		p.lapses++
-	}
-	if p.lapsing = lapsing; lapsing {
-		p.since = now
-	}
-	if now-p.since > forgetLapsesAfter {
-		p.lapses = 0
-	}
-	if p.lapses == 0 || now-p.since >= probationTime.Pause(p.lapses-1) {
-		return 0
-	}
-	return probationTime.Pause(p.lapses - 1)
 }
 
 func (m *model) peer(node int32) *peer {
@@ -193,29 +163,4 @@ func (m *model) describe(p *peer) Node {
 	}
 	node.Lapses = p.probation.lapses
 	return node
-}
-
-// shareProbations reports the probations that this node keeps, and adds those of its peers to the view. A
-// node does not know by itself that it was frozen, or what happened before its restart.
-func (m *model) shareProbations(view *View) {
-	m.own.Probations = nil
-	for _, node := range view.Nodes[1:] {
-		if node.Probation > 0 {
-			if m.own.Probations == nil {
-				m.own.Probations = map[int32]int{}
-			}
-			m.own.Probations[node.ID] = node.Lapses
-		}
-	}
-	for _, p := range m.peers {
-		if p.report == nil {
-			continue
-		}
-		for id, lapses := range p.report.Probations {
-			if node := view.Node(id); node != &unknownNode && lapses > 0 {
-				node.Grade, node.Lapses = max(node.Grade, OnProbation), max(node.Lapses, lapses)
-				node.Probation = probationTime.Pause(node.Lapses - 1)
-			}
-		}
-	}
 }

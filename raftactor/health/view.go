@@ -75,7 +75,8 @@ type Node struct {
 	Grade      Grade
 	Causes     []Cause // known only while the node's pings arrive
 	// Lapses counts how often the node was unhealthy or frozen, without an hour of health in between.
-	// Probation is the length of the current probation, or 0.
+	// Probation is the length of the current probation, or 0. With the grade Healthy it has no effect, because
+	// too many nodes have one.
 	Lapses    int
 	Probation time.Duration
 }
@@ -137,6 +138,8 @@ type report struct {
 	Links map[int32]int `json:"links,omitempty"`
 	// Probations has the lapses of the peers that this node has put on probation.
 	Probations map[int32]int `json:"probations,omitempty"`
+	// ProbationTimes has the lengths of those probations. Versions before 0.5.0 send none.
+	ProbationTimes map[int32]time.Duration `json:"probation_times,omitempty"`
 	// Unwell has the grades of the Linked peers that are not Healthy. It and Controller, which is that of the
 	// Sample, are for the nodes that lack a link.
 	Unwell     map[int32]Grade `json:"unwell,omitempty"`

@@ -52,7 +52,7 @@ func Spec(config Config) kit.Spec {
 	return kit.Spec{
 		New: func() kit.Actor {
 			return &Actor{
-				config: config, address: config.Address,
+				config: config, address: config.Address, timeout: minStepTimeout,
 				backOff: kit.Restarts{Limit: kit.NoLimit, Min: minBackOff, Max: maxBackOff},
 			}
 		},
@@ -75,9 +75,10 @@ type Actor struct {
 
 	attempt uint64 // number of the current attempt; messages of older ones are ignored
 	dialing bool
-	dialed  time.Time // when the attempt began
-	again   bool      // dial once more, without a wait, when the attempt fails
-	cause   *Dial     // the Dial that began the attempt, or nil
+	dialed  time.Time     // when the attempt began
+	timeout time.Duration // of its handshake; see timeouts.go
+	again   bool          // dial once more, without a wait, when the attempt fails
+	cause   *Dial         // the Dial that began the attempt, or nil
 	abandon context.CancelFunc
 
 	session *session // nil: the link is down
@@ -128,9 +129,13 @@ func (a *Actor) onStarted(c *kit.Context) {
 	a.dial(c)
 }
 
-// Waiting implements kit.Waiter. Each backoff ends within a second, and each attempt within two.
+// Waiting implements kit.Waiter. Each backoff ends within a second, and each attempt within twice its
+// timeout. The position of an attempt advances with the time until only two seconds of that are left.
 func (a *Actor) Waiting() (string, uint64) {
 	switch {
+	case a.dialing:
+		elapsed := min(a.now().Sub(a.dialed), 2*(a.timeout-minStepTimeout))
+		return "its next attempt to connect", a.attempt + uint64(elapsed.Milliseconds())<<32
 	case a.session == nil && a.at != "", a.session != nil && a.session.over.Load():
 		return "its next attempt to connect", a.attempt
 	case a.calls.Len() > 0 && !a.now().Before(a.expiry):
@@ -150,7 +155,7 @@ func (a *Actor) dial(c *kit.Context) {
 	a.dialing, a.dialed, a.again, a.cause = true, c.Now(), false, nil
 	a.peer.phase.Store(Dialing)
 	d := &dialer{
-		attempt: a.attempt, node: a.config.Node, address: a.at,
+		attempt: a.attempt, node: a.config.Node, address: a.at, timeout: a.timeout,
 		peers: a.config.Peers, peer: a.peer, to: c.Self(),
 	}
 	if transport := a.config.Peers.options.Transport; transport != nil {
@@ -239,6 +244,7 @@ func (a *Actor) onOpened(c *kit.Context, m opened) {
 		return
 	}
 	a.dialing, a.session, a.since, a.refusal, a.warned = false, m.session, c.Now(), "", false
+	a.timeout = a.config.Peers.timeoutLike(a.since.Sub(a.dialed))
 	if a.config.Provisional {
 		a.config.Address = a.at
 	}
@@ -270,6 +276,9 @@ func (a *Actor) onEnded(c *kit.Context, m ended) {
 // Operators must look at a refusal, and at a peer that stays away, so these are logged, but only once. The
 // node that refuses at an outdated address may be any node.
 func (a *Actor) failed(c *kit.Context, err error) {
+	if expired, is := errors.AsType[*handshakeTimeoutError](err); is {
+		a.timeout = a.config.Peers.timeoutAfter(expired)
+	}
 	newest := a.at == a.address
 	a.first = newest && a.address != a.config.Address
 	a.peer.lastError.Store(err.Error())

@@ -26,8 +26,6 @@ const (
 	idleChecks = 120
 )
 
-var errBulkTimeout = fmt.Errorf("peer has not accepted a bulk connection within %v", helloTimeout)
-
 func defaultConnections() int {
 	return min(max(runtime.GOMAXPROCS(0)/cpusPerConnection, 1), maxDefaultConnections)
 }
@@ -56,7 +54,9 @@ type bulkConn struct {
 // openBulk gives the outboxes of appends and of large calls a connection each, all at once. The connections
 // end with the session, which the peer has given a number.
 func (d *dialer) openBulk(s *session, to endpoint, number uint64) error {
-	late := time.AfterFunc(helloTimeout, func() { s.cancel(errBulkTimeout) })
+	late := time.AfterFunc(d.timeout, func() {
+		s.cancel(&handshakeTimeoutError{"accepted a bulk connection", d.timeout, true})
+	})
 	defer late.Stop()
 	var opening sync.WaitGroup
 	open := func(outbox *wire.Outbox, use wal.GroupID) {

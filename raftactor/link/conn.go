@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/backoff"
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/status"
@@ -21,6 +22,9 @@ import (
 // tcpKeepAlive finds a peer whose machine went away during catch-up. Links have pings of their own.
 var tcpKeepAlive = net.KeepAliveConfig{Enable: true, Idle: 5 * time.Second, Interval: time.Second, Count: 5}
 
+// minConnectTimeout is gRPC's own limit for a handshake, which a large Options.Silence has to extend.
+const minConnectTimeout = 20 * time.Second
+
 // ioBuffer is the most that a connection reads or writes in one system call.
 const ioBuffer = 128 << 10
 
@@ -31,6 +35,7 @@ type endpoint struct {
 	open        func(ctx context.Context, network, address string) (net.Conn, error)
 	secret      secret.Secret
 	credentials credentials.TransportCredentials
+	timeout     time.Duration // of the shared-secret handshake, unless the caller's context ends first
 }
 
 // connection is a connection to a peer that can be closed without delay.
@@ -41,6 +46,8 @@ type connection struct {
 	socket atomic.Pointer[net.Conn] // nil: there is none yet
 	key    atomic.Pointer[[]byte]   // HMAC key for the hellos; nil without a peer secret
 	reason atomic.Pointer[error]    // why authentication failed, or nil
+
+	answered *atomic.Bool // If it is not nil, it is set when the peer has sent bytes.
 }
 
 // seal appends an HMAC to items if the connection was authenticated with a secret.
@@ -98,7 +105,9 @@ func (c *connection) keep(socket net.Conn, err error) (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	socket = WithRawIO(socket)
+	if socket = WithRawIO(socket); c.answered != nil {
+		socket = observedSocket{socket, c.answered}
+	}
 	c.socket.Store(&socket)
 	return socket, nil
 }
@@ -110,7 +119,7 @@ func (c *connection) authenticate(
 ) (net.Conn, error) {
 	stop := context.AfterFunc(ctx, func() { _ = socket.Close() }) // aborts the handshake
 	defer stop()
-	key, err := c.secret.Dial(socket)
+	key, err := c.secret.Dial(socket, c.timeout)
 	if err == nil {
 		c.key.Store(&key)
 		return socket, nil
@@ -131,7 +140,9 @@ func (c *connection) authenticate(
 // only, because links have their own backoff. window bounds the unread bytes of each stream.
 func (p *Peers) connect(address string, window int32) (*connection, error) {
 	options := &p.options
-	c := &connection{endpoint: endpoint{address, options.Dial, p.Secret(), insecure.NewCredentials()}}
+	c := &connection{endpoint: endpoint{
+		address, options.Dial, p.Secret(), insecure.NewCredentials(), p.HandshakeTimeout(),
+	}}
 	if options.TLS != nil {
 		newest, err := newestOf(options.TLS)
 		if err != nil {
@@ -152,6 +163,9 @@ func (p *Peers) connect(address string, window int32) (*connection, error) {
 		),
 		grpc.WithInitialWindowSize(window), grpc.WithInitialConnWindowSize(wire.Window),
 		grpc.WithReadBufferSize(ioBuffer), grpc.WithWriteBufferSize(ioBuffer),
+		grpc.WithConnectParams(grpc.ConnectParams{
+			Backoff: backoff.DefaultConfig, MinConnectTimeout: max(minConnectTimeout, c.timeout),
+		}),
 		grpc.WithDisableRetry(), grpc.WithDisableServiceConfig(), grpc.WithNoProxy(), grpc.WithIdleTimeout(0),
 	)
 	return c, err

@@ -7,6 +7,7 @@ import (
 	"io"
 	"runtime/debug"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc"
@@ -14,12 +15,6 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/raftactor/link/wire"
 )
-
-// helloTimeout bounds the handshake from dialling to the response to the hello, and then that of the bulk
-// connections.
-const helloTimeout = time.Second
-
-var errHelloTimeout = fmt.Errorf("peer has not answered the hello within %v", helloTimeout)
 
 // dialer runs one connection attempt and, if that succeeds, the connection's I/O goroutines. Its own
 // goroutine becomes the reader of the control stream. It starts the writer of that stream, and a reader and a
@@ -31,6 +26,9 @@ type dialer struct {
 	peers   *Peers
 	peer    *peer
 	to      kit.Address // of the actor
+	// timeout bounds the handshake from dialling to the response to the hello, and then that of the bulk
+	// connections.
+	timeout time.Duration
 
 	tracksPositions bool // the peer understands wire.Mark items
 }
@@ -56,11 +54,15 @@ func (d *dialer) serve(parent context.Context) error {
 		return err
 	}
 	defer func() { _ = conn.Close() }() // it fails only if it is closed already
-	late := time.AfterFunc(helloTimeout, func() { cancel(errHelloTimeout) })
+	conn.answered = new(atomic.Bool)
+	expired := func() error {
+		return &handshakeTimeoutError{"answered the hello", d.timeout, conn.answered.Load()}
+	}
+	late := time.AfterFunc(d.timeout, func() { cancel(expired()) })
 	defer late.Stop()
 	out, welcome, err := d.greet(ctx, conn)
 	if !late.Stop() {
-		return errHelloTimeout
+		return expired()
 	}
 	if err != nil {
 		return err

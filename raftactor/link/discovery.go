@@ -5,7 +5,6 @@ import (
 	"errors"
 	"io"
 	"strings"
-	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/raftactor/link/wire"
@@ -14,9 +13,6 @@ import (
 // AnyNode is the End.Node of a discovery request, whose sender knows only an address.
 const AnyNode int32 = -1
 
-// discoveryTimeout bounds a discovery request, from dialling to the response.
-const discoveryTimeout = 2 * time.Second
-
 // ErrNoDiscovery says that a node does not understand discovery requests.
 var ErrNoDiscovery = errors.New("the node runs an older version, which does not know --join")
 
@@ -24,7 +20,7 @@ var ErrNoDiscovery = errors.New("the node runs an older version, which does not 
 // connection is authenticated like a link and closed afterwards. It never replaces a link, so a sender with
 // the id of another node does that node no harm. The body must not be empty.
 func (p *Peers) Discover(ctx context.Context, address string, body []byte) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, discoveryTimeout)
+	ctx, cancel := context.WithTimeout(ctx, p.HandshakeTimeout())
 	defer cancel()
 	conn, err := p.connect(address, wire.Window)
 	if err != nil {

@@ -44,7 +44,7 @@
 //	dialing   hello answered, and the  up; Up is told
 //	          bulk connections made
 //	          refused or failed        waiting: 50 ms at first, doubled up to 1 s, with jitter
-//	          1 s for either           failed
+//	          timeout of either        failed: 1 s at first, then as in timeouts.go
 //	          Dial                     dials again at once; but only after a failure if the attempt is younger
 //	                                   than 100 ms, or was begun by a Dial for the same process
 //	up        a connection lost, or    waiting; Down is told, the queue is dropped, calls get ErrLost

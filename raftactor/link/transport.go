@@ -138,7 +138,7 @@ func (e *End) Beat() error {
 const BeatEvery = pingEvery
 
 // HelloTimeout is how long a transport waits for the answer to a hello before it fails the attempt.
-const HelloTimeout = helloTimeout
+const HelloTimeout = minStepTimeout
 
 // Fail tells the link that the attempt has failed or the connection is lost. The Transport must not call the
 // End afterwards.

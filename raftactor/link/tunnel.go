@@ -19,7 +19,7 @@ import (
 const (
 	// tunnelWindow bounds the bytes that a peer sends ahead of a tunnel's reader.
 	tunnelWindow = 2 << 20
-	// tunnelTimeout bounds the wait for a peer to accept a tunnel.
+	// tunnelTimeout bounds the wait for a peer to accept a tunnel, unless a handshake may take longer.
 	tunnelTimeout = 10 * time.Second
 )
 
@@ -57,7 +57,7 @@ func (p *Peers) Tunnel(ctx context.Context, node int32, header []byte, socket ne
 	}
 	streamCtx, end := context.WithCancelCause(s.ctx)
 	context.AfterFunc(streamCtx, func() { s.tunnels.release(conn) })
-	ctx, cancel := context.WithTimeoutCause(ctx, tunnelTimeout, ErrTimeout)
+	ctx, cancel := context.WithTimeoutCause(ctx, max(tunnelTimeout, p.HandshakeTimeout()), ErrTimeout)
 	defer cancel()
 	defer context.AfterFunc(ctx, func() { end(context.Cause(ctx)) })()
 	stream, err := conn.open(streamCtx, p.self.Hello(), header)

@@ -15,6 +15,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/chronik-go/chronik/internal/progress"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -31,8 +32,8 @@ type Dir struct {
 	damage   []Damage
 	outdated map[string]bool // the files whose two copies differed when the directory was opened
 
-	mu     sync.Mutex // also held while meta is written, so that no change of it gets lost
-	metaMu sync.Mutex // suffices to read meta, and is never held while the disk works
+	mu     progress.Mutex // also held while meta is written, so that no change of it gets lost
+	metaMu sync.Mutex     // suffices to read meta, and is never held while the disk works
 	meta   meta
 
 	history     history              // guarded by mu too
@@ -41,14 +42,14 @@ type Dir struct {
 	mark        atomic.Pointer[Mark] // of the last record; nil unless begun
 	durable     atomic.Pointer[atomic.Uint64]
 
-	addressesMu sync.Mutex // held while the file of addresses is used
-	addresses   []byte     // its content, or nil
+	addressesMu progress.Mutex // held while the file of addresses is used
+	addresses   []byte         // its content, or nil
 
-	shardsMu sync.Mutex // held while the files about shards are used
-	shards   []byte     // the content of the list, or nil
-	marks    []byte     // the same for the positions
+	shardsMu progress.Mutex // held while the files about shards are used
+	shards   []byte         // the content of the list, or nil
+	marks    []byte         // the same for the positions
 
-	flushMu sync.Mutex       // held while peers are written; comes before peersMu
+	flushMu progress.Mutex   // held while peers are written; comes before peersMu
 	peersMu sync.Mutex       // never held while the disk works: the links to all other nodes wait for it
 	peers   map[int32][]peer // the latest first; a slice is never changed
 	dirty   bool             // some of that is not on the disk yet

@@ -116,7 +116,7 @@ func (c *Compaction) announce() error {
 		c.pass.limit = max(taken/2, min(minPassBytes, c.config.SegmentBytes))
 	}
 	c.pass.begun = true
-	if err := c.note(progress{compacted: p.compacted, pass: c.pass}); err != nil {
+	if err := c.note(compactionProgress{compacted: p.compacted, pass: c.pass}); err != nil {
 		return err
 	}
 	f.swapped = false
@@ -124,7 +124,7 @@ func (c *Compaction) announce() error {
 }
 
 // note puts on record how far compaction has come.
-func (c *Compaction) note(p progress) error {
+func (c *Compaction) note(p compactionProgress) error {
 	if err := c.record(p); err != nil {
 		return err
 	}
@@ -133,7 +133,7 @@ func (c *Compaction) note(p progress) error {
 }
 
 // noteSoon is note, durable like recordSoon.
-func (c *Compaction) noteSoon(p progress) error {
+func (c *Compaction) noteSoon(p compactionProgress) error {
 	if err := c.recordSoon(p); err != nil {
 		return err
 	}
@@ -142,7 +142,7 @@ func (c *Compaction) noteSoon(p progress) error {
 }
 
 // here returns the progress to record once the segments below cleaned are done.
-func (c *Compaction) here(cleaned protocol.Offset) progress {
+func (c *Compaction) here(cleaned protocol.Offset) compactionProgress {
 	p := c.log.files.reached()
 	p.pass = pass{limit: c.pass.limit, end: c.end, cleaned: max(c.pass.cleaned, cleaned)}
 	return p

@@ -226,7 +226,7 @@ func TestAnInterruptedPassIsDue(t *testing.T) {
 	u.config.MinCleanableRatio = 0.9
 	l := u.open(t, u.fs.DurableClone())
 	keyed(t, l, batch.Options{}, "b", "1")
-	p := progress{compacted: l.View().segments[len(l.View().segments)-2].base}
+	p := compactionProgress{compacted: l.View().segments[len(l.View().segments)-2].base}
 	l.files.noteReached(p)
 	if d := l.DirtyStats(1000); d.Due || d.Bytes == 0 {
 		t.Fatalf("mostly clean: got %+v", d)
@@ -279,7 +279,7 @@ func TestALongTransactionIsTakenUpWhole(t *testing.T) {
 	o.Control, o.BaseOffset = true, l.View().End()
 	must(t, l.Append([]batch.Batch{batch.Build(o, batch.Marker(false, 0, 10))}))
 	closeSegment(t, l)
-	l.files.noteReached(progress{pass: pass{limit: 1000}})
+	l.files.noteReached(compactionProgress{pass: pass{limit: 1000}})
 	c, err := l.Compact(1000, 0)
 	must(t, err)
 	for c.Passes == 1 {
@@ -300,8 +300,8 @@ func TestALongTransactionIsTakenUpWhole(t *testing.T) {
 }
 
 // sampleProgress has one of everything.
-func sampleProgress() progress {
-	return progress{
+func sampleProgress() compactionProgress {
+	return compactionProgress{
 		compacted: 300, pass: pass{limit: 1 << 20, begun: true, end: 900, cleaned: 400},
 		swap: &swap{manifestEntry: sampleManifest()[0], bases: []protocol.Offset{3, 5, 8}},
 	}
@@ -311,7 +311,7 @@ func sampleProgress() progress {
 func TestProgressComesBack(t *testing.T) {
 	full, plain := sampleProgress(), sampleProgress()
 	plain.pass = pass{}
-	for version, want := range map[byte]progress{1: plain, 2: full} {
+	for version, want := range map[byte]compactionProgress{1: plain, 2: full} {
 		data := want.encode()
 		got, err := parseProgress(data)
 		if err != nil || data[0] != version || got.compacted != want.compacted || got.pass != want.pass ||
@@ -320,7 +320,7 @@ func TestProgressComesBack(t *testing.T) {
 			t.Errorf("version %d: got %+v, %v, want %+v", data[0], got, err, want)
 		}
 	}
-	for body, want := range map[string]progress{
+	for body, want := range map[string]compactionProgress{
 		"\x01\xac\x02\x00": {compacted: 300},
 		"\x02\xac\x02\x00\x80\x80\x40\x01\x84\x07\x90\x03": {compacted: 300, pass: full.pass},
 	} {

@@ -39,8 +39,8 @@ const (
 // maxProgressBytes is the largest file that is read: a million segments.
 const maxProgressBytes = 8 << 20
 
-// progress is the content of chronik-compaction.
-type progress struct {
+// compactionProgress is the content of chronik-compaction.
+type compactionProgress struct {
 	compacted protocol.Offset
 	pass      pass
 	swap      *swap
@@ -48,7 +48,7 @@ type progress struct {
 }
 
 // pass is the progress of a pass, so that another process can continue it instead of starting over. Its keys
-// are those from progress.compacted to its end. They are not stored: the next process reads them again. The
+// are those from the compacted offset to its end. They are not stored: the next process reads them again. The
 // zero value means that there is no pass.
 type pass struct {
 	limit   int64           // bytes of the dirty part that a pass takes up at most, 0: as many as there are
@@ -66,7 +66,7 @@ type swap struct {
 
 var errProgress = errors.New("not a compaction progress file of a known version")
 
-func (p *progress) encode() []byte {
+func (p *compactionProgress) encode() []byte {
 	version := byte(progressVersion)
 	switch {
 	case p.purged > 0:
@@ -111,22 +111,22 @@ func (d *decoder) pass() pass {
 	return p
 }
 
-func parseProgress(data []byte) (progress, error) {
+func parseProgress(data []byte) (compactionProgress, error) {
 	n := len(data) - 4
 	if n < 1 || crc32.Checksum(data[:n], castagnoli) != binary.BigEndian.Uint32(data[n:]) ||
 		data[0] < progressVersion || data[0] > progressVersionPurge {
-		return progress{}, errProgress
+		return compactionProgress{}, errProgress
 	}
 	d := newDecoder(data[1:n])
-	p := progress{compacted: d.offset()}
+	p := compactionProgress{compacted: d.offset()}
 	if manifest := d.Bytes(); len(manifest) > 0 {
 		entries, err := parseManifest(manifest)
 		if err != nil || len(entries) != 1 {
-			return progress{}, errProgress
+			return compactionProgress{}, errProgress
 		}
 		p.swap = &swap{manifestEntry: entries[0], bases: d.bases()}
 		if !p.swap.valid() {
-			return progress{}, errProgress
+			return compactionProgress{}, errProgress
 		}
 	}
 	if data[0] >= progressVersionPass {
@@ -136,7 +136,7 @@ func parseProgress(data []byte) (progress, error) {
 		p.purged = d.offset()
 	}
 	if !d.Done() {
-		return progress{}, errProgress
+		return compactionProgress{}, errProgress
 	}
 	return p, nil
 }
@@ -159,7 +159,7 @@ func (e *swap) valid() bool {
 }
 
 // writeProgress replaces the file and makes it durable.
-func (f *files) writeProgress(p progress) error {
+func (f *files) writeProgress(p compactionProgress) error {
 	if err := f.writeProgressSoon(p); err != nil {
 		return err
 	}
@@ -167,7 +167,7 @@ func (f *files) writeProgress(p progress) error {
 }
 
 // writeProgressSoon is writeProgress, but durable only once names are synced for another reason.
-func (f *files) writeProgressSoon(p progress) error {
+func (f *files) writeProgressSoon(p compactionProgress) error {
 	f.noting.Lock()
 	defer f.noting.Unlock()
 	return f.putProgress(p)
@@ -176,7 +176,7 @@ func (f *files) writeProgressSoon(p progress) error {
 // rewriteProgress writes the recorded progress again, when more than that has been purged.
 func (f *files) rewriteProgress() error {
 	f.noting.Lock()
-	var p progress
+	var p compactionProgress
 	if f.noted != nil {
 		p = *f.noted
 	}
@@ -189,7 +189,7 @@ func (f *files) rewriteProgress() error {
 }
 
 // putProgress replaces the file, unless the log is no longer ours.
-func (f *files) putProgress(p progress) error {
+func (f *files) putProgress(p compactionProgress) error {
 	p.purged = max(p.purged, f.purge.purged())
 	if err := f.markPurged(p.purged); err != nil {
 		return err
@@ -206,16 +206,16 @@ func (f *files) putProgress(p progress) error {
 }
 
 // reached returns how far compaction has come.
-func (f *files) reached() progress {
+func (f *files) reached() compactionProgress {
 	if p := f.progress.Load(); p != nil {
 		return *p
 	}
-	return progress{}
+	return compactionProgress{}
 }
 
 // noteReached notes what chronik-compaction says, or will say with the next write. A swap is no part of
 // it.
-func (f *files) noteReached(p progress) {
+func (f *files) noteReached(p compactionProgress) {
 	p.swap = nil
 	f.progress.Store(&p)
 }
@@ -236,17 +236,17 @@ func (f *files) forgetSwap() error {
 // readProgress reads the file. If it is missing or damaged, nothing counts as compacted. If it had recorded a
 // half-finished swap, the segments would not fit together and be refused. If it is damaged, or missing
 // beside chronik-purged, everything may have been purged.
-func (o *opening) readProgress() (progress, error) {
+func (o *opening) readProgress() (compactionProgress, error) {
 	if o.log.files.marked = o.named[namePurged]; !o.named[nameProgress] && !o.named[namePurged] {
-		return progress{}, nil
+		return compactionProgress{}, nil
 	}
 	data, err := vfs.ReadFile(o.log.files.fs, o.log.files.path(nameProgress), maxProgressBytes)
 	if err != nil && !isLost(err) {
-		return progress{}, err
+		return compactionProgress{}, err
 	}
 	p, err := parseProgress(data)
 	if o.progressLost = err != nil; o.progressLost {
-		return progress{purged: o.state.end}, nil
+		return compactionProgress{purged: o.state.end}, nil
 	}
 	return p, nil
 }
@@ -266,7 +266,7 @@ func (o *opening) finishSwap() (*manifestEntry, error) {
 	}
 	f := o.log.files
 	f.noteReached(p)
-	if p != (progress{}) {
+	if p != (compactionProgress{}) {
 		f.noted = &p
 	}
 	f.purge.raise(p.purged)

@@ -115,11 +115,11 @@ func newCompacted(f *files, base protocol.Offset, info sealedInfo) *Segment {
 }
 
 // record writes chronik-compaction, unless the log is no longer ours.
-func (c *Compaction) record(p progress) error { return c.log.files.writeProgress(p) }
+func (c *Compaction) record(p compactionProgress) error { return c.log.files.writeProgress(p) }
 
 // recordSoon is record, but durable only once names are synced for another reason. Until then a crash may
 // leave the earlier record.
-func (c *Compaction) recordSoon(p progress) error { return c.log.files.writeProgressSoon(p) }
+func (c *Compaction) recordSoon(p compactionProgress) error { return c.log.files.writeProgressSoon(p) }
 
 // swap replaces old segments by a new one, in the files and in the view, and returns the new manifest.
 // ErrOffsetOutOfRange means that the old ones are no longer there, ErrClosed that this is no longer the log

@@ -252,7 +252,7 @@ func TestACompactedLogTakesOnlyCopiesThatKeepItsKeys(t *testing.T) {
 	} {
 		_, fs, state := evenLog(t, compactConfig(), 4, 40)
 		l := openReporting(t, fs, compactConfig(), state)
-		l.files.noteReached(progress{compacted: test.compacted})
+		l.files.noteReached(compactionProgress{compacted: test.compacted})
 		for _, at := range test.flips {
 			must(t, fs.FlipBit(l.last().Name(), at, 1))
 		}

@@ -2,8 +2,8 @@ package partitionlog
 
 import (
 	"path"
-	"sync"
 
+	"github.com/chronik-go/chronik/internal/progress"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -32,7 +32,7 @@ func (f *files) syncNames() error {
 // whose entry is durable. A topic may have thousands of partitions, and one fsync of the parent covers all
 // that existed when it began.
 type parentNames struct {
-	mu sync.Mutex // held while the names are made durable
+	mu progress.Mutex // held while the names are made durable
 	of map[string]*madeNames
 }
 

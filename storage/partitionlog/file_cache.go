@@ -5,6 +5,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/chronik-go/chronik/internal/progress"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -18,10 +19,10 @@ type HandleCache struct {
 	indexes pool
 	// flushing keeps flushes of one directory apart, also those of two Logs that a process had there one
 	// after the other. Directories share the locks by the hash of their names.
-	flushing [64]sync.Mutex
+	flushing [64]progress.Mutex
 	// owning guards dirOwners, which is keyed by directory. A compaction or readers may still use a failed
 	// Log when the next Log is opened.
-	owning    sync.Mutex
+	owning    progress.Mutex
 	dirOwners map[string]*dirOwner
 	opened    uint64 // Logs so far
 	parents   parentNames
@@ -102,7 +103,7 @@ func (c *HandleCache) IndexBytes() int64 {
 }
 
 // flushing returns the lock that a flush of the directory holds.
-func (f *files) flushing() *sync.Mutex {
+func (f *files) flushing() *progress.Mutex {
 	locks := &f.handles.flushing
 	return &locks[crc32.ChecksumIEEE([]byte(f.dir))%uint32(len(locks))]
 }

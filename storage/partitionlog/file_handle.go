@@ -138,13 +138,16 @@ func (s *Segment) sync(h *handle) error {
 	}
 	if s.syncFailed == nil {
 		if err := h.file.Sync(); err != nil {
-			s.syncFailed = fmt.Errorf("sync %s: %w", s.Name(), err)
+			s.syncFailed = new(fmt.Errorf("sync %s: %w", s.Name(), err))
 		}
 	}
 	if written != nil {
 		written.unpin(covered)
 	}
-	return s.syncFailed
+	if s.syncFailed != nil {
+		return *s.syncFailed
+	}
+	return nil
 }
 
 // writeBack starts the write-back of a range that is about to be fsynced. An error counts as a failure of
@@ -153,7 +156,7 @@ func (s *Segment) writeBack(h *handle, from, to SegmentPosition) {
 	s.syncing.Lock()
 	defer s.syncing.Unlock()
 	if err := h.file.WriteBack(from, to-from); err != nil && s.syncFailed == nil {
-		s.syncFailed = fmt.Errorf("sync %s: %w", s.Name(), err)
+		s.syncFailed = new(fmt.Errorf("sync %s: %w", s.Name(), err))
 	}
 }
 

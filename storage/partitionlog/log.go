@@ -7,6 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/chronik-go/chronik/internal/progress"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 )
@@ -16,7 +17,7 @@ import (
 type Log struct {
 	// mu is held by the owner in each of its calls, by ConfirmRemote, by a Sort, and by a compaction while it
 	// swaps segments.
-	mu        sync.Mutex
+	mu        progress.Mutex
 	files     *files
 	config    Config
 	view      atomic.Pointer[View]
@@ -43,8 +44,8 @@ type Log struct {
 	unsynced []*Segment
 	// retired are the segments that left the views and whose files the last checkpoint may still need.
 	retired []*Segment
-	// checkpointed is the base of the first segment that was active or had shared ranges at the last checkpoint.
-	// Those below are durable and never written again.
+	// checkpointed is the base of the first segment that was active or had shared ranges at the last
+	// checkpoint. Those below are durable and never written again.
 	checkpointed protocol.Offset
 	// replay says where a rebuilt log has to roll while bytes are written a second time.
 	replay replay

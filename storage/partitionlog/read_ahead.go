@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/chronik-go/chronik/internal/progress"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -35,6 +36,7 @@ type aheadRead struct {
 	view  View // Its address tells the preparation from the read that waits for it.
 	begun time.Time
 	done  chan struct{}
+	owner progress.Owner // the goroutine that prepares the read
 	// The bytes before good are verified, for a read that is limited to end. Both are 0 after a failure.
 	good, end SegmentPosition
 }
@@ -55,6 +57,7 @@ func (r Region) ReadAhead() func() {
 
 func (a *readsAhead) prepare(view *View, key aheadKey) {
 	read := &aheadRead{view: *view, begun: time.Now(), done: make(chan struct{})}
+	read.owner.Claim()
 	defer close(read.done)
 	if !a.add(key, read) {
 		return
@@ -97,7 +100,7 @@ func (sp *span) verifiedAhead(from protocol.Offset, maxBytes int, end SegmentPos
 	}
 	delete(a.reads, key)
 	a.mu.Unlock()
-	if <-read.done; read.expired() || read.end != end {
+	if read.owner.Await(read.done); read.expired() || read.end != end {
 		return 0
 	}
 	return read.good

@@ -73,7 +73,7 @@ type Salvage struct {
 	foreign    bool       // the directory belongs to another topic
 	producers  *Producers // nil if the table is lost
 	remote     *remoteTable
-	progress   progress
+	progress   compactionProgress
 	segments   []*salvageSegment
 	gaps       []salvageGap
 	txns       salvageTransactions

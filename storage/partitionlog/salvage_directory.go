@@ -34,10 +34,10 @@ func (s *Salvage) readDirectory() (err error) {
 		s.progress, err = parseProgress(data)
 		return err
 	}) {
-		s.progress = progress{purged: s.state.end}
+		s.progress = compactionProgress{purged: s.state.end}
 	} else if s.has(namePurged) && !s.has(nameProgress) {
 		s.harmless(nameProgress, "it is missing")
-		s.progress = progress{purged: s.state.end}
+		s.progress = compactionProgress{purged: s.state.end}
 	}
 	var manifest []manifestEntry
 	s.readOptional(nameManifest, maxManifestBytes, func(data []byte) (err error) {

@@ -241,7 +241,8 @@ func (w *salvageWriter) writeSmallFiles() error {
 	next.epochs = next.epochs.from(next.start)
 	contents[nameEpochs] = next.epochs.format()
 	if w.has(nameProgress) || w.has(namePurged) {
-		contents[nameProgress] = (&progress{compacted: w.progress.compacted, purged: w.progress.purged}).encode()
+		kept := compactionProgress{compacted: w.progress.compacted, purged: w.progress.purged}
+		contents[nameProgress] = kept.encode()
 	}
 	table := NewProducers(w.table.limit)
 	w.table.each(func(stored *producer) { // A transaction without records is not open: its marker may be lost.

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/chronik-go/chronik/internal/progress"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/storage/sharedlog"
 	"github.com/chronik-go/chronik/storage/vfs"
@@ -46,7 +47,7 @@ type files struct {
 	// the lock of flushes.
 	metadata []byte
 	// naming is held while names are made durable. namingFailed is the first such sync that failed.
-	naming       sync.Mutex
+	naming       progress.Mutex
 	namingFailed error
 	// manifestWanted counts reasons to write the manifest; manifestWritten is the count it was written at.
 	manifestWanted, manifestWritten atomic.Uint64
@@ -56,13 +57,13 @@ type files struct {
 	// opened is the number of this Log among all that the node has opened. Guarded in the same way.
 	opened uint64
 	// progress is how far compaction has come, as chronik-compaction says without a swap; nil: nowhere.
-	progress atomic.Pointer[progress]
+	progress atomic.Pointer[compactionProgress]
 	// purge is what compaction has taken that a replica which was away may lack (compaction_purge.go).
 	purge purge
 	// noting is held while chronik-compaction is written, noted is its content.
-	noting sync.Mutex
-	noted  *progress // nil: nothing
-	marked bool      // chronik-purged exists
+	noting progress.Mutex
+	noted  *compactionProgress // nil: nothing
+	marked bool                // chronik-purged exists
 	// swapped says that chronik-compaction names a swap of segments that is over. Guarded by the lock
 	// of flushes.
 	swapped bool
@@ -140,14 +141,14 @@ type Segment struct {
 
 	info    atomic.Pointer[sealedInfo] // nil while it is the active segment
 	index   atomic.Pointer[loadedIndex]
-	loading sync.Mutex         // one goroutine at a time loads the index
+	loading progress.Mutex     // one goroutine at a time loads the index
 	partial *partialIndexError // guarded by loading
 
 	// The damage in the file and in the shared ranges. See maxDamage for their bound.
 	damage, sharedDamage fileDamage
 
 	syncing    sync.Mutex
-	syncFailed error // the first failed sync; guarded by syncing
+	syncFailed *error // the first failed sync, as a pointer to save memory; guarded by syncing
 
 	// logDurable is how many bytes of the log file are known to be durable, filed what the index files durably
 	// hold; nil: nothing. Only flushes write them.

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"syscall"
 	"time"
+
+	"github.com/chronik-go/chronik/internal/progress"
 )
 
 // A goroutine cannot be taken out of a system call. So each call to a further disk runs on a goroutine of its
@@ -69,6 +71,7 @@ func (c *Condition) refusal(next *call) error {
 
 // do returns nil when the call has run. After an error it may still run, or have run.
 func (c *Condition) do(next *call) error {
+	progress.Advance()
 	if c.inline {
 		err := c.refusal(next)
 		if err == nil {

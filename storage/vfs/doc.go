@@ -27,7 +27,10 @@
 // The package is no general file library: it has no directory walking, permissions, links, appending writes
 // or file position. Paths use forward slashes.
 //
-// Every storage package imports vfs, and vfs imports no package of Chronik.
+// Calls to OS and Mem count as progress of the calling actor, so many slow calls are not taken for a
+// hang.
+//
+// Every storage package imports vfs, and vfs imports only internal/progress.
 //
 // This package is part of the supported API.
 package vfs

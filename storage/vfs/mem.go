@@ -10,6 +10,8 @@ import (
 	"sync/atomic"
 	"syscall"
 	"time"
+
+	"github.com/chronik-go/chronik/internal/progress"
 )
 
 // Mem is an in-memory [FS] for tests. It tracks which changes have been synced, so that it can simulate a
@@ -320,6 +322,7 @@ func parts(name string) []string {
 }
 
 func (m *Mem) lookup(name string) *memNode {
+	progress.Advance()
 	at := m.root
 	for _, part := range parts(name) {
 		if at = at.names[part]; at == nil {

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"syscall"
 	"time"
+
+	"github.com/chronik-go/chronik/internal/progress"
 )
 
 // memPageSize is the unit of memory of file content, less than a page of a kernel, since most files are
@@ -127,6 +129,7 @@ type memFile struct {
 }
 
 func (f *memFile) check(op string, writes bool) error {
+	progress.Advance()
 	if f.closed {
 		return pathError(op, f.name, fs.ErrClosed)
 	}

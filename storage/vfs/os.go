@@ -7,6 +7,8 @@ import (
 	"syscall"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/chronik-go/chronik/internal/progress"
 )
 
 // New files are accessible only to their owner, because records may be confidential.
@@ -28,13 +30,23 @@ func (osFS) Create(name string) (File, error) {
 
 func (osFS) OpenReadWrite(name string) (File, error) { return opened(osOpen(name, os.O_RDWR)) }
 
-func (osFS) Remove(name string) error { return os.Remove(name) }
+func (osFS) Remove(name string) error {
+	progress.Advance()
+	return os.Remove(name)
+}
 
-func (osFS) Rename(from, to string) error { return os.Rename(from, to) }
+func (osFS) Rename(from, to string) error {
+	progress.Advance()
+	return os.Rename(from, to)
+}
 
-func (osFS) MkdirAll(dir string) error { return os.MkdirAll(dir, dirMode) }
+func (osFS) MkdirAll(dir string) error {
+	progress.Advance()
+	return os.MkdirAll(dir, dirMode)
+}
 
 func (osFS) List(dir string) ([]string, error) {
+	progress.Advance()
 	handle, err := os.Open(dir)
 	if err != nil {
 		return nil, err
@@ -49,6 +61,7 @@ func (osFS) List(dir string) ([]string, error) {
 }
 
 func (osFS) Stat(name string) (Info, error) {
+	progress.Advance()
 	info, err := os.Stat(name)
 	if err != nil {
 		return Info{}, err
@@ -66,6 +79,7 @@ func holes(info os.FileInfo) int64 {
 }
 
 func (osFS) OpenDir(dir string) (Dir, error) {
+	progress.Advance()
 	handle, err := os.Open(dir)
 	if err != nil {
 		return nil, err // not handle: a nil pointer would be a Dir that is not nil
@@ -106,6 +120,7 @@ func (osFS) Lock(name string) (File, error) {
 }
 
 func (osFS) Free(name string) (Space, error) {
+	progress.Advance()
 	var stat unix.Statfs_t
 	if err := ignoreInterrupts(func() error { return unix.Statfs(name, &stat) }); err != nil {
 		return Space{}, &os.PathError{Op: "statfs", Path: name, Err: err}

@@ -3,6 +3,8 @@ package vfs
 import (
 	"os"
 	"syscall"
+
+	"github.com/chronik-go/chronik/internal/progress"
 )
 
 // osFile is an open file of the real file system.
@@ -14,6 +16,7 @@ type osFile struct {
 // osOpen opens a file. os.OpenFile would take four more system calls to find out that the network poller does
 // not accept regular files.
 func osOpen(name string, flag int) (*osFile, error) {
+	progress.Advance()
 	var fd int
 	err := ignoreInterrupts(func() (err error) {
 		fd, err = syscall.Open(name, flag|syscall.O_CLOEXEC, fileMode)
@@ -31,13 +34,25 @@ func osOpen(name string, flag int) (*osFile, error) {
 	return &osFile{file: file, raw: raw}, nil
 }
 
-func (f *osFile) ReadAt(p []byte, offset int64) (int, error) { return f.file.ReadAt(p, offset) }
+func (f *osFile) ReadAt(p []byte, offset int64) (int, error) {
+	progress.Advance()
+	return f.file.ReadAt(p, offset)
+}
 
-func (f *osFile) WriteAt(p []byte, offset int64) (int, error) { return f.file.WriteAt(p, offset) }
+func (f *osFile) WriteAt(p []byte, offset int64) (int, error) {
+	progress.Advance()
+	return f.file.WriteAt(p, offset)
+}
 
-func (f *osFile) Close() error { return f.file.Close() }
+func (f *osFile) Close() error {
+	progress.Advance()
+	return f.file.Close()
+}
 
-func (f *osFile) Truncate(size int64) error { return f.file.Truncate(size) }
+func (f *osFile) Truncate(size int64) error {
+	progress.Advance()
+	return f.file.Truncate(size)
+}
 
 func (f *osFile) Fd() (uintptr, bool) { return f.file.Fd(), true }
 
@@ -50,6 +65,7 @@ func (f *osFile) Size() (int64, error) {
 }
 
 func (f *osFile) control(use func(fd int)) error {
+	progress.Advance()
 	return f.raw.Control(func(fd uintptr) { use(int(fd)) })
 }
 
@@ -69,7 +85,7 @@ func (f *osFile) preallocateByWriting(size int64) error {
 	}
 	zeros := make([]byte, min(max(size-at, 0), 1<<20))
 	for at < size {
-		n, err := f.file.WriteAt(zeros[:min(size-at, int64(len(zeros)))], at)
+		n, err := f.WriteAt(zeros[:min(size-at, int64(len(zeros)))], at)
 		if err != nil {
 			return err
 		}

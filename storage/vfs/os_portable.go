@@ -8,7 +8,7 @@ import "golang.org/x/sys/unix"
 func (f *osFile) WritevAt(buffers [][]byte, offset int64) (int, error) {
 	written := 0
 	for _, buffer := range buffers {
-		n, err := f.file.WriteAt(buffer, offset+int64(written))
+		n, err := f.WriteAt(buffer, offset+int64(written))
 		written += n
 		if err != nil {
 			return written, err

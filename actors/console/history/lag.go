@@ -17,6 +17,10 @@ const (
 	maxLagPause    = time.Minute
 )
 
+// maxIdleGroups is the number of idle groups on a node above which none of them has a time series. They still
+// have their current lag.
+const maxIdleGroups = 1000
+
 // lagMeter measures the groups that this node coordinates. Samples repeat its last reading until the next.
 type lagMeter struct {
 	readAt       time.Time
@@ -24,6 +28,8 @@ type lagMeter struct {
 	coordinators coordinators
 	offsets      map[string][]exporter.TopicLag // by group
 	groups       []groupState
+	recorded     []int                     // the indexes of the groups that have a time series
+	total        float64                   // the sum of the lag of all groups
 	topics       map[image.TopicID]float64 // the sum of the groups' lag
 	unattributed bool                      // some group's topics are unknown
 }
@@ -59,10 +65,23 @@ func (l *lagMeter) refresh(ctx context.Context, o *Options, now time.Time) {
 	lags, previous, i := o.Lags(ctx), l.offsets, o.Env.Image()
 	before.loading = before.loading || coordinatorsOf(o) != before
 	*l = lagMeter{
-		readAt: now, coordinators: before, offsets: make(map[string][]exporter.TopicLag, len(lags)),
+		readAt: now, coordinators: before, offsets: map[string][]exporter.TopicLag{},
 		groups: make([]groupState, 0, len(lags)), topics: make(map[image.TopicID]float64, len(l.topics)),
 	}
+	idle := 0
 	for _, group := range lags {
+		if group.Idle {
+			idle++
+		}
+	}
+	for _, group := range lags {
+		if group.Idle && idle > maxIdleGroups {
+			l.add(i, group, 0)
+			continue
+		}
+		if l.recorded = append(l.recorded, len(l.groups)); group.Complete {
+			l.offsets[group.Group] = group.Topics
+		}
 		consumed := unknown
 		if offsets, known := previous[group.Group]; known && group.Complete && elapsed >= minSampleSpan {
 			consumed = committedSince(offsets, group.Topics) / elapsed.Seconds()
@@ -87,13 +106,11 @@ func (l *lagMeter) add(i *image.Image, group exporter.GroupLag, consumed float64
 			l.pause += time.Duration(len(topic.Partitions)) * pausePerOffset
 		}
 	}
-	if group.Complete {
-		l.offsets[group.Group] = group.Topics
-	} else {
+	if !group.Complete {
 		state.Lag = unknown
 		l.unattributed = l.unattributed || len(group.Topics) == 0
 	}
-	l.groups = append(l.groups, state)
+	l.groups, l.total = append(l.groups, state), l.total+state.Lag
 }
 
 // committedSince returns by how much a group's offsets have advanced. That is unknown after a partition's
@@ -114,13 +131,12 @@ func committedSince(before, now []exporter.TopicLag) (records float64) {
 // fill adds the last reading to a sample and to the current figures.
 func (l *lagMeter) fill(i *image.Image, sample *store.Sample, now *current) {
 	now.Groups, now.GroupsLoading = l.groups, l.coordinators.loading
-	sample.Groups = make(map[string]store.GroupRow, len(l.groups))
-	var total float64
-	for _, group := range l.groups {
+	sample.Groups = make(map[string]store.GroupRow, len(l.recorded))
+	for _, at := range l.recorded {
+		group := &l.groups[at]
 		sample.Groups[group.ID] = store.GroupRow{float32(group.Consumed), float32(group.Lag)}
-		total += group.Lag
 	}
-	sample.Node[store.NodeLag] = float32(total)
+	sample.Node[store.NodeLag] = float32(l.total)
 	for id, lag := range l.topics {
 		if lag != 0 && i.TopicByID(id) != nil {
 			row := sample.Topics[keyOf(id)]

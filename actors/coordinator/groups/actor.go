@@ -65,13 +65,24 @@ func (a *Actor) start(c *kit.Context) {
 	a.coordinators.Spec = func(replica *partition.Replica, index int32, epoch protocol.LeaderEpoch) kit.Spec {
 		return coordinator.Spec(coordinator.Options{
 			Replica: replica, Epoch: epoch, Settings: options.Settings, CleanupInterval: options.CleanupInterval,
-			Low: options.Low, Expressions: resolver,
+			Low: options.Low, Expressions: resolver, MaxEmpty: maxEmptyPerCoordinator(options.Image()),
 			Loaded: func() { options.Loaded.Note(index, epoch) },
 			Log:    options.Log.With().Int32("coordinator", index).Logger(),
 		})
 	}
 	a.spawnExpressions(c)
 	a.coordinators.Start(c)
+}
+
+// maxEmpty is how many groups without members keep their actors in the whole cluster, besides those that
+// commit regularly.
+const maxEmpty = 1600
+
+func maxEmptyPerCoordinator(current *image.Image) int {
+	if topic := current.Topic(image.OffsetsTopic); topic != nil {
+		return maxEmpty / len(topic.Partitions)
+	}
+	return maxEmpty
 }
 
 func (a *Actor) spawnExpressions(c *kit.Context) {

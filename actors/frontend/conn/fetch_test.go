@@ -2,6 +2,7 @@ package conn_test
 
 import (
 	"bytes"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -411,5 +412,33 @@ func TestQuietPartitionsCostNoMessages(t *testing.T) {
 			}
 			return true
 		})
+	})
+}
+
+func TestAFetchFromASlowDiskAnswersWithWhatItHas(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var slow atomic.Bool
+		s := serve(t, vfs.NewFaulty(vfs.NewMem(), func(op vfs.Op) error {
+			if slow.Load() && op.Kind == vfs.OpRead {
+				time.Sleep(time.Second)
+			}
+			return nil
+		}), conn.Settings{})
+		s.CreateTopic("orders", 3, nil)
+		for partition := range int32(3) {
+			s.Append("orders", partition, "v")
+		}
+		slow.Store(true)
+		c := s.dial()
+		r := also(fetchOf(12, "orders", 0, 0), 0, 1, 2)
+		r.MinBytes, r.MaxWaitMillis = 1<<20, long
+		for served := range 2 {
+			for i, p := range c.fetch(r).Topics[0].Partitions {
+				if p.ErrorCode != 0 || p.HighWatermark != 1 || (len(p.RecordBatches) > 0) != (i == served) {
+					t.Errorf("got %+v, want records only in partition %d", p, served)
+				}
+			}
+			r.Topics[0].Partitions[served].FetchOffset = 1
+		}
 	})
 }

@@ -5,6 +5,8 @@ import (
 	"math"
 	"slices"
 	"sort"
+
+	"github.com/chronik-go/chronik/internal/progress"
 )
 
 // A balancer evens out one dimension, replicas or leaders, in which each node has a weight (bytes or traffic)
@@ -136,6 +138,7 @@ func (b *balancer) take(from *node, at int, to *node) {
 // choose returns the index of the candidate that should move between two nodes, or -1. It prefers the weight
 // with which the differences in weight and in count would vanish together, which takes the fewest moves.
 func (b *balancer) choose(from, to *node, t tolerance) int {
+	progress.Advance()
 	x, y := b.share(from), b.share(to)
 	if y.count == 0 {
 		t.swing = 0 // no fluctuation explains an empty node

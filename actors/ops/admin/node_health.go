@@ -115,11 +115,15 @@ func (s *Status) observedAlarms() (alarms []Alarm) {
 			alarms = append(alarms, Alarm{Cost: Degraded, Advice: linkRemedy, Nodes: []int32{node.ID}}.For(
 				fmt.Sprintf("node %d answers node %d, but cannot connect to it", node.ID, s.NodeID))...)
 		}
-		if s.isOnProbation(node) && node.Lapses > maxHarmlessLapses {
+		mayLead := node.Grade == health.Healthy && node.Reach == health.Linked && node.Probation > 0
+		if (s.isOnProbation(node) || mayLead) && node.Lapses > maxHarmlessLapses {
+			consequence := "it gets no leaderships during its probation"
+			if mayLead {
+				consequence = "it may lead during its probation, because too few other nodes are healthy"
+			}
 			alarms = append(alarms, Alarm{
-				Cost: Degraded, AllowsRestart: true, Nodes: []int32{node.ID},
-				Consequences: []string{"it gets no leaderships during its probation"},
-				Advice:       "the logs of the nodes name each cause; check its machine, disk and network",
+				Cost: Degraded, AllowsRestart: true, Nodes: []int32{node.ID}, Consequences: []string{consequence},
+				Advice: "the logs of the nodes name each cause; check its machine, disk and network",
 			}.For(fmt.Sprintf("node %d has been unhealthy or frozen again and again", node.ID))...)
 		}
 	}

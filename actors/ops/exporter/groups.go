@@ -30,7 +30,7 @@ type lagSnapshot struct {
 type group struct {
 	*groupactor.Summary
 	id        string // escaped
-	actor     kit.Address
+	source    *groupactor.Source
 	offsets   []groupactor.Committed // sorted; nil once the positions are made
 	topics    []string               // all topics that count towards the lag, sorted; likewise
 	positions int                    // number of its entries in lagSnapshot.positions
@@ -50,7 +50,7 @@ type position struct {
 func (p *Page) read(ctx context.Context, skipTimes bool) *lagSnapshot {
 	r := &lagSnapshot{at: p.options.Now()}
 	r.groups, r.left = p.list()
-	fetchOffsets(ctx, r.groups)
+	fetchOffsets(ctx, r.groups, p.options.Image())
 	p.queryLeaders(ctx, r, p.collect(r, p.options.Image()), skipTimes)
 	r.each(func(g *group, positions []position) {
 		g.offsets, g.topics = nil, nil
@@ -64,30 +64,46 @@ func (p *Page) read(ctx context.Context, skipTimes bool) *lagSnapshot {
 // list returns the groups that this node coordinates, each once, and how many have ids that are too long. A
 // group that is being built again may have two actors for a moment.
 func (p *Page) list() (groups []group, long int) {
-	p.options.Groups.Each(func(one *groupactor.Summary, actor kit.Address) {
+	p.options.Groups.Each(func(one *groupactor.Summary, source *groupactor.Source) {
 		switch {
 		case one.State == "Dead":
 		case len(one.Group) > maxGroupIDBytes:
 			long++
 		default:
-			groups = append(groups, group{Summary: one, id: escaped(one.Group), actor: actor})
+			groups = append(groups, group{Summary: one, id: escaped(one.Group), source: source})
 		}
 	})
 	slices.SortFunc(groups, func(a, b group) int { return cmp.Compare(a.id, b.id) })
 	return slices.CompactFunc(groups, func(a, b group) bool { return a.id == b.id }), long
 }
 
-// fetchOffsets requests the committed offsets of all groups, and waits up to queryTimeout.
-func fetchOffsets(ctx context.Context, groups []group) {
+// fetchOffsets reads the committed offsets of all groups. The idle groups come last, since an actor may
+// retire before it answers.
+func fetchOffsets(ctx context.Context, groups []group, current *image.Image) {
+	askActors(ctx, groups)
+	for i := range groups {
+		if idle := groups[i].source.Idle(); idle != nil {
+			groups[i].store(idle.ReadOffsets(current))
+		}
+	}
+}
+
+// askActors requests the offsets of the groups that have an actor, and waits up to queryTimeout.
+func askActors(ctx context.Context, groups []group) {
+	var asked []int
+	for i := range groups {
+		if groups[i].missing = true; groups[i].source.Idle() == nil {
+			asked = append(asked, i)
+		}
+	}
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
-	answers := make(chan groupactor.OffsetsRead, len(groups)) // buffered so that no group blocks
+	answers := make(chan groupactor.OffsetsRead, len(asked)) // buffered so that no group blocks
 	replyTo := kit.AddressFor("scrape", func(m any) { answers <- m.(groupactor.OffsetsRead) })
-	for i := range groups {
-		groups[i].missing = true
-		groups[i].actor.Tell(groupactor.ReadOffsets{ReplyTo: replyTo, Token: uint64(i)})
+	for _, i := range asked {
+		groups[i].source.Actor.Tell(groupactor.ReadOffsets{ReplyTo: replyTo, Token: uint64(i)})
 	}
-	for range groups {
+	for range asked {
 		select {
 		case m := <-answers:
 			groups[m.Token].store(m)

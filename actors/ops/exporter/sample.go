@@ -6,6 +6,7 @@ import "context"
 type GroupLag struct {
 	Group, Type, State string
 	Members            int
+	Idle               bool       // the group has no actor; see groupactor.Idle
 	Complete           bool       // all topics of the group are listed, and each of them is complete
 	Topics             []TopicLag // sorted by name
 }
@@ -26,6 +27,7 @@ func (p *Page) Lags(ctx context.Context) []GroupLag {
 	lags := make([]GroupLag, 0, len(r.groups))
 	r.each(func(g *group, positions []position) {
 		one := GroupLag{Group: g.Group, Type: g.Type, State: g.State, Members: g.Members, Complete: !g.missing}
+		one.Idle = g.source.Idle() != nil
 		for topic, total := range topicSums(positions) {
 			one.Topics = append(one.Topics, TopicLag{
 				Topic: topic, Lag: total.lag, Offsets: total.offsets, Committed: total.committed, Complete: total.known,

@@ -8,7 +8,7 @@
 //	on panic  stopped; the connection responds with a retriable error, and the next fetch spawns a new actor
 //	loses     nothing: the sessions are in Sessions, where the next actor finds them
 //	mailbox   batched, so that many wake-ups cause only one read
-//	blocks    on disk, when a cold read looks up an index or checks a segment for the first time
+//	blocks    on disk, to read and verify records; after maxReadTime a fetch answers with what it has
 //	receives  Read, Hurry, Finish, Reauthenticated, partition.Woken, remoteFetched, expired, request.Inquiry
 //	sends     Done to its parent, once per Read, and Waits before it; partition.Wait and Unwait to partitions
 //
@@ -18,6 +18,7 @@
 //
 //	a fetch  event                                    next
 //	read     MinBytes reached, an error, MaxWait 0    completed
+//	read     maxReadTime is over, and it has records  completed
 //	read     fewer than MinBytes                      delayed, with a waiter at every partition
 //	delayed  woken, MinBytes reached                  completed
 //	delayed  woken, still fewer than MinBytes         delayed

@@ -2,6 +2,7 @@ package fetch
 
 import (
 	"errors"
+	"time"
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/partition"
@@ -84,10 +85,18 @@ func (r *result) release() {
 	}
 }
 
+// maxReadTime is the time after which a fetch reads no further partition, as if it had reached its size
+// limit. On a slow disk the client gets smaller responses, and its requests do not time out.
+const maxReadTime = 500 * time.Millisecond
+
 // readAll reads the partitions in order within the limits. It returns the number of bytes read, and whether
 // any result must be sent immediately. The regions of an earlier read are released.
 func readAll(items []item, l limits) (bytes int, urgent bool) {
 	left, oversize := l.maxBytes, true
+	var begun time.Time
+	if len(items) > 1 {
+		begun = items[0].env.Now()
+	}
 	for i := range items {
 		one := &items[i]
 		one.release()
@@ -96,6 +105,9 @@ func readAll(items []item, l limits) (bytes int, urgent bool) {
 			oversize = false
 			left = max(0, left-one.size)
 			bytes += one.size
+			if i < len(items)-1 && one.env.Now().Sub(begun) >= maxReadTime {
+				left, urgent = 0, true
+			}
 		}
 		urgent = urgent || one.urgent()
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/actors/request"
+	"github.com/chronik-go/chronik/internal/progress"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 )
@@ -203,6 +204,7 @@ func (b *planner) missingReplica(t *kmsg.ProduceRequestTopic, index int32) (part
 func (b *planner) propose(replica *partition.Replica, records []byte,
 	answer *kmsg.ProduceResponseTopicPartition,
 ) {
+	progress.Advance()
 	if err := b.authorizeTargetOffset(records); err != nil {
 		b.gather.refuse(refOf(replica), answer, err)
 		return

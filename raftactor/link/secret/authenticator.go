@@ -17,8 +17,9 @@ const (
 // Authenticator runs the listener's side of the handshake for incoming connections. It is safe for concurrent
 // use.
 type Authenticator struct {
-	secret Secret
-	report func(host string, err error)
+	secret  Secret
+	timeout time.Duration
+	report  func(host string, err error)
 
 	mu       sync.Mutex
 	waiting  []pendingConn // the oldest first
@@ -33,9 +34,11 @@ type pendingConn struct {
 }
 
 // NewAuthenticator returns an Authenticator for a secret, which must be set. It calls report when it rejects
-// a host, at most once an hour for each host and reason.
-func NewAuthenticator(secret Secret, report func(host string, err error)) *Authenticator {
-	return &Authenticator{secret: secret, report: report, reported: make(map[string]bool)}
+// a host, at most once an hour for each host and reason. A peer has the timeout to authenticate, and again
+// for its next message.
+func NewAuthenticator(secret Secret, timeout time.Duration, report func(host string, err error),
+) *Authenticator {
+	return &Authenticator{secret: secret, timeout: timeout, report: report, reported: make(map[string]bool)}
 }
 
 // Admit authenticates a new connection. It returns the connection to use from now on, with a deadline set for
@@ -61,7 +64,7 @@ func (a *Authenticator) Admit(conn net.Conn) (net.Conn, []byte, error) {
 }
 
 func (a *Authenticator) admit(conn net.Conn) (key, sent []byte, err error) {
-	if err := conn.SetDeadline(time.Now().Add(handshakeTimeout)); err != nil {
+	if err := conn.SetDeadline(time.Now().Add(a.timeout)); err != nil {
 		return nil, nil, err
 	}
 	key, sent, err = a.secret.accept(conn)
@@ -71,7 +74,7 @@ func (a *Authenticator) admit(conn net.Conn) (key, sent []byte, err error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	return key, sent, conn.SetDeadline(time.Now().Add(handshakeTimeout))
+	return key, sent, conn.SetDeadline(time.Now().Add(a.timeout))
 }
 
 func hostOf(conn net.Conn) string {

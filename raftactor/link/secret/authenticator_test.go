@@ -24,9 +24,11 @@ type testListener struct {
 	reported []string
 }
 
+const handshakeTimeout = time.Second
+
 func newEntrance(t *testing.T, known string) *testListener {
 	e := &testListener{t: t, network: memnet.New(), keys: make(chan []byte, 2*maxWaiting)}
-	e.Authenticator = NewAuthenticator(mustParse(t, known), func(host string, err error) {
+	e.Authenticator = NewAuthenticator(mustParse(t, known), handshakeTimeout, func(host string, err error) {
 		e.mu.Lock()
 		defer e.mu.Unlock()
 		e.reported = append(e.reported, host+" "+err.Error())
@@ -76,7 +78,7 @@ func TestSilentClientsDoNotKeepNodesOut(t *testing.T) {
 		for i := range silent {
 			silent[i] = e.dial()
 		}
-		if _, err := mustParse(t, first).Dial(e.dial()); err != nil {
+		if _, err := mustParse(t, first).Dial(e.dial(), handshakeTimeout); err != nil {
 			t.Fatalf("got %v, want the node let in", err)
 		}
 		<-e.keys
@@ -96,7 +98,7 @@ func TestEachReasonIsReportedOnceForAHost(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		e := newEntrance(t, first)
 		for range 3 {
-			if _, err := mustParse(t, second).Dial(e.dial()); !errors.Is(err, ErrOther) {
+			if _, err := mustParse(t, second).Dial(e.dial(), handshakeTimeout); !errors.Is(err, ErrOther) {
 				t.Fatalf("got %v, want the other secret refused", err)
 			}
 			conn := e.dial()
@@ -125,7 +127,7 @@ func TestAuthenticatorRejectsAllAfterShut(t *testing.T) {
 		if _, err := waits.Read(make([]byte, 1)); err == nil {
 			t.Error("a connection still waits")
 		}
-		if _, err := mustParse(t, first).Dial(e.dial()); err == nil {
+		if _, err := mustParse(t, first).Dial(e.dial(), handshakeTimeout); err == nil {
 			t.Error("got somebody in")
 		}
 	})

@@ -42,7 +42,7 @@
 // # Limits
 //
 // An unauthenticated connection costs a goroutine and a few KiB. There are at most 256 of them; one more
-// closes the oldest connection of the host that has the most. Each step has a timeout of one second. A
+// closes the oldest connection of the host that has the most. Each step has a timeout. A
 // rejected host is logged once an hour for each reason, in at most 64 lines.
 //
 // It knows nothing of actors, gRPC and Raft. Imported by raftactor/link, the packages below it, and

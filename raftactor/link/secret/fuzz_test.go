@@ -48,7 +48,7 @@ func FuzzListeners(f *testing.F) {
 	f.Add(append(append([]byte(magic), make([]byte, nonceSize)...), append([]byte{1}, make([]byte, proofSize)...)...))
 	f.Fuzz(func(t *testing.T, sent []byte) {
 		known := Secret{words: []string{first}, open: true}
-		if key, err := known.Dial(answering{sent: bytes.NewReader(sent)}); err == nil || key != nil {
+		if key, err := known.Dial(answering{sent: bytes.NewReader(sent)}, handshakeTimeout); err == nil || key != nil {
 			t.Errorf("%q is believed", sent)
 		}
 	})

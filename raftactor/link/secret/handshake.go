@@ -11,9 +11,6 @@ import (
 	"time"
 )
 
-// handshakeTimeout is how long the peer may take to authenticate.
-const handshakeTimeout = time.Second
-
 // Sizes in bytes.
 const (
 	openingSize = len(magic) + nonceSize // as long as the opening of HTTP/2
@@ -58,8 +55,8 @@ func prove(word, what string, dialler, listener *opening) []byte {
 
 // Dial runs the dialler's side of the handshake on a new connection, and returns the connection's key. The
 // error is ErrNone, ErrOther, ErrUnproven or an I/O error; the connection is unusable after any of them.
-func (s Secret) Dial(conn net.Conn) (key []byte, err error) {
-	if err := conn.SetDeadline(time.Now().Add(handshakeTimeout)); err != nil {
+func (s Secret) Dial(conn net.Conn, timeout time.Duration) (key []byte, err error) {
+	if err := conn.SetDeadline(time.Now().Add(timeout)); err != nil {
 		return nil, err
 	}
 	mine, theirs := newOpening(), opening{}

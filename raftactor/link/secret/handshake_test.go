@@ -20,7 +20,7 @@ func meet(t *testing.T, dialler, listener Secret) (keys [2][]byte, errs [2]error
 			_ = far.Close() // a node that refuses another one hangs up
 		}
 	}()
-	keys[0], errs[0] = dialler.Dial(near)
+	keys[0], errs[0] = dialler.Dial(near, handshakeTimeout)
 	_ = near.Close()
 	<-done
 	_ = far.Close()
@@ -62,7 +62,7 @@ func TestWhatIsRecordedProvesNothing(t *testing.T) {
 		near, far := net.Pipe()
 		var sent bytes.Buffer
 		go func() { _, _, _ = known.accept(far) }()
-		if _, err := known.Dial(recorded{near, &sent}); err != nil {
+		if _, err := known.Dial(recorded{near, &sent}, handshakeTimeout); err != nil {
 			t.Fatal(err)
 		}
 		again, end := net.Pipe()
@@ -98,7 +98,7 @@ func TestWhatIsSentBackProvesNothing(t *testing.T) {
 			_, _ = io.ReadFull(far, proofs[:])
 			_, _ = far.Write(append([]byte{1}, proofs[:proofSize]...))
 		}()
-		if _, err := mustParse(t, first).Dial(near); !errors.Is(err, ErrUnproven) {
+		if _, err := mustParse(t, first).Dial(near, handshakeTimeout); !errors.Is(err, ErrUnproven) {
 			t.Errorf("got %v, want the echo refused", err)
 		}
 	})

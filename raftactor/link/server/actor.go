@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"net"
-	"time"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
@@ -18,15 +17,8 @@ import (
 // Name is the name of the server's actor.
 const Name = "server"
 
-// Limits of connections.
-const (
-	ioBuffer  = 128 << 10 // the most that one system call reads or writes
-	handshake = 5 * time.Second
-)
-
-// keepaliveParams detects peers that vanished without closing their connection. A live peer pings every 125
-// ms, so a connection is probed after 2 s of silence and closed after 2 s more.
-var keepaliveParams = keepalive.ServerParameters{Time: 2 * time.Second, Timeout: 2 * time.Second}
+// ioBuffer is the most that one system call reads or writes.
+const ioBuffer = 128 << 10
 
 // Spec returns how to spawn a server.
 func Spec(config Config) kit.Spec {
@@ -85,13 +77,16 @@ func (a *Actor) onStarted(c *kit.Context) {
 }
 
 func (a *Actor) serverOptions() []grpc.ServerOption {
+	step := a.config.Peers.StepTimeout()
 	options := []grpc.ServerOption{
 		grpc.ForceServerCodecV2(wire.Codec{}),
 		grpc.MaxRecvMsgSize(wire.MaxFrame), grpc.MaxSendMsgSize(wire.MaxFrame),
 		grpc.InitialWindowSize(wire.Window), grpc.InitialConnWindowSize(wire.Window),
 		grpc.ReadBufferSize(ioBuffer), grpc.WriteBufferSize(ioBuffer),
-		grpc.MaxConcurrentStreams(wire.MaxStreams), grpc.ConnectionTimeout(handshake),
-		grpc.KeepaliveParams(keepaliveParams),
+		grpc.MaxConcurrentStreams(wire.MaxStreams),
+		grpc.ConnectionTimeout(a.config.Peers.HandshakeTimeout() + step),
+		// A live peer pings every 125 ms, so the probes find only peers that vanished without closing.
+		grpc.KeepaliveParams(keepalive.ServerParameters{Time: 2 * step, Timeout: 2 * step}),
 		grpc.WaitForHandlers(true), grpc.StreamInterceptor(a.handler.guard),
 	}
 	security := insecure.NewCredentials()

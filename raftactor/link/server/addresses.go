@@ -9,13 +9,9 @@ import (
 	"github.com/chronik-go/chronik/raftactor/link"
 )
 
-// lookupTimeout bounds a call of link.ServiceAddresses, so that the hello that waits for it is still answered
-// in time.
-const lookupTimeout = helloTimeout / 2
-
 // lookupMethod asks for the addresses of a node.
 var lookupMethod = link.Method[int32, []string]{
-	Service: link.ServiceAddresses, Timeout: lookupTimeout, Request: link.JSON[int32](),
+	Service: link.ServiceAddresses, Request: link.JSON[int32](),
 	Response: link.NewCodec(
 		func(addresses []string) []byte { return []byte(strings.Join(addresses, " ")) },
 		func(body []byte) ([]string, error) { return strings.Fields(string(body)), nil }),
@@ -37,7 +33,9 @@ func (h *handler) confirmedByPeers(stream context.Context, node int32, leaf *x50
 	if peers == nil {
 		return false
 	}
-	ctx, cancel := context.WithTimeout(stream, lookupTimeout)
+	lookup := lookupMethod
+	lookup.Timeout = peers.StepTimeout() / 2 // The hello that waits for the lookup is still answered in time.
+	ctx, cancel := context.WithTimeout(stream, lookup.Timeout)
 	defer cancel()
 	others := peers.Nodes()
 	answers := make(chan link.Returned, len(others)) // Each call is answered once, so no sender waits.
@@ -47,7 +45,7 @@ func (h *handler) confirmedByPeers(stream context.Context, node int32, leaf *x50
 		}
 	})
 	for _, other := range others {
-		lookupMethod.Send(peers, other, node, replyTo, 0)
+		lookup.Send(peers, other, node, replyTo, 0)
 	}
 	for range others {
 		select {

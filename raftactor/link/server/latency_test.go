@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/memnet"
 	"github.com/chronik-go/chronik/raftactor/link"
+	"github.com/chronik-go/chronik/raftactor/link/secret"
 	"github.com/chronik-go/chronik/raftactor/link/server"
 )
 
@@ -112,4 +114,36 @@ func TestAPeerWhosePongsAreLateIsNotSilent(t *testing.T) {
 			t.Fatal("got a link that is up although nothing arrives")
 		}
 	})
+}
+
+func TestALinkThatCanBeKeptCanBeMade(t *testing.T) {
+	known, err := secret.Parse(strings.Repeat("s", 32))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, silence := range []time.Duration{link.DefaultSilence, 2 * time.Second, 10 * time.Second} {
+		for name, shared := range map[string]secret.Secret{"plain": {}, "secret": known} {
+			t.Run(fmt.Sprint(silence, "/", name), func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) {
+					roundTrip := silence - link.BeatEvery - 25*time.Millisecond
+					network := &slowNetwork{world: inMemory(t)}
+					t.Cleanup(func() { time.Sleep(4 * silence) }) // The network delivers its last packets.
+					network.roundTrip.Store(int64(roundTrip))
+					var nodes []*node
+					for id := range int32(2) {
+						n := network.world.newNode(id+1, func(_ *server.Config, o *link.Options) {
+							o.Dial, o.Silence, o.Secret = network.dial, silence, shared
+						})
+						n.config.Peers = n.peers
+						hosted(n)
+						nodes = append(nodes, n)
+					}
+					nodes[0].dial(2, nodes[1].address)
+					nodes[1].dial(1, nodes[0].address)
+					time.Sleep(30 * silence)
+					expectFirstConnection(t, nodes...)
+				})
+			})
+		}
+	}
 }

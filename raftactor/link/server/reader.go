@@ -88,7 +88,7 @@ func (s *session) end(err error) {
 
 // await returns the hello of the peer, or fails if it does not come in time.
 func (s *session) await(ctx context.Context) (wire.Item, error) {
-	late := time.NewTimer(helloTimeout)
+	late := time.NewTimer(s.handler.config.Peers.StepTimeout())
 	defer late.Stop()
 	select {
 	case hello := <-s.hello:

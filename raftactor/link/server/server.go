@@ -9,7 +9,6 @@ import (
 	"net"
 	"runtime/debug"
 	"sync"
-	"time"
 
 	"github.com/rs/zerolog"
 	"golang.org/x/time/rate"
@@ -22,9 +21,6 @@ import (
 	"github.com/chronik-go/chronik/raftactor/link/secret"
 	"github.com/chronik-go/chronik/raftactor/link/wire"
 )
-
-// helloTimeout is how long a control stream may stay open without a hello.
-const helloTimeout = time.Second
 
 var (
 	errNoHello  = errors.New(wire.NoHello)
@@ -89,7 +85,8 @@ func newHandler(config Config, log zerolog.Logger) *handler {
 	}
 	maps.Copy(h.config.Services, config.Services)
 	if config.Peers != nil && config.Peers.Secret().IsSet() {
-		h.authenticator = secret.NewAuthenticator(config.Peers.Secret(), h.logAuthFailure)
+		h.authenticator = secret.NewAuthenticator(config.Peers.Secret(), config.Peers.StepTimeout(),
+			h.logAuthFailure)
 	}
 	return h
 }

@@ -48,6 +48,8 @@ func removeOldNode(t *testing.T, release string, controller int32, dead bool) {
 	c.AwaitInSync(node.Deadline, names...)
 	command := []string{"cluster", "remove-node", "3", "--fewer-copies", "--within", "5s"}
 	if dead {
+		// A periodic check may find the partition without its only replica before the command has recovered it.
+		c.Expect("partition has lost the disks of most replicas")
 		c.Node(3).Kill()
 		command = []string{"cluster", "remove-node", "3", "--force", "--within", "1s"}
 	}

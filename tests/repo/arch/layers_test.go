@@ -13,6 +13,9 @@ func layerOf(folder string) int {
 	if folder == "actors" { // This package only embeds the cards, so every group may import it.
 		return len(layers)
 	}
+	if own := slices.Index(layers, folder); own >= 0 {
+		return own
+	}
 	return slices.IndexFunc(layers, func(group string) bool { return within(folder, group) })
 }
 

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/chronik-go/chronik/actors/coordinator/groups/records"
+	"github.com/chronik-go/chronik/internal/progress"
 )
 
 // SimpleName is the name of the assignor of share groups.
@@ -115,6 +116,7 @@ func (c *cohort) has(i int, at topicPartition) bool {
 
 // next gives a member one more partition, and returns those that still need members.
 func (c *cohort) next(i int, free []topicPartition) []topicPartition {
+	progress.Advance()
 	n := slices.IndexFunc(free, func(at topicPartition) bool { return !c.has(i, at) })
 	if n < 0 {
 		n = 0

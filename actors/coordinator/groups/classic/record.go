@@ -42,6 +42,9 @@ func (g *Group) record(assigned map[string][]byte) []byte {
 	return value.AppendTo(nil)
 }
 
+// Record returns a value from which Restore builds this group again.
+func (g *Group) Record() []byte { return g.record(nil) }
+
 // Restore returns the group from its record in the log. Its members have a whole session from now on to send
 // a heartbeat.
 func Restore(id string, data []byte, settings *Settings, now time.Time) (*Group, error) {

@@ -1,7 +1,9 @@
 package coordinator
 
 import (
+	"cmp"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -20,6 +22,7 @@ type Options struct {
 	Epoch           protocol.LeaderEpoch // leader epoch in which this coordinator runs; 0: any
 	Settings        *groupactor.Settings
 	CleanupInterval time.Duration                 // time between two checks for expired offsets and groups
+	MaxEmpty        int                           // actors of groups without members; see idle_groups.go
 	Low             func(*partition.Replica) bool // whether its disk is too full for writes
 	Expressions     kit.Address                   // the expressions actor, by name
 	Loaded          func()                        // called when the log has been read
@@ -39,6 +42,7 @@ type Actor struct {
 	names     map[string]*groupHandle // by the name of the actor
 	order     []*groupHandle          // cache, sorted by group id; nil after a group was added or removed
 	spawned   uint64
+	idle      idleGroups
 	reloading map[string]bool // failed groups that are not reloaded yet; their requests must be retried
 	restarts  kit.Restarts
 	backoffs  map[string]*kit.Reminder // of failed groups
@@ -64,6 +68,7 @@ type groupHandle struct {
 	address kit.Address
 	sent    uint64 // number of requests forwarded to the actor
 	listing *listing
+	usage
 }
 
 // Spec returns how to spawn the coordinator of a partition.
@@ -72,7 +77,7 @@ func Spec(options Options) kit.Spec {
 		New: func() kit.Actor {
 			return &Actor{
 				options: options, groups: map[string]*groupHandle{}, names: map[string]*groupHandle{},
-				reloading: map[string]bool{}, markers: newMarkers(),
+				reloading: map[string]bool{}, markers: newMarkers(), idle: idleGroups{byID: map[string]*idleGroup{}},
 				restarts: coordinatorkit.Restarts(), backoffs: map[string]*kit.Reminder{},
 			}
 		},
@@ -94,6 +99,7 @@ func (a *Actor) Receive(c *kit.Context) {
 		}
 		a.flush(c)
 		a.confirm(c)
+		a.maybeSweep(c)
 		a.proposals.Watch(c, a.loader != nil || a.reads.token != 0 || !a.markers.idle())
 	case kit.ChildFailed:
 		a.onGroupEnded(c, m.Who)
@@ -104,6 +110,9 @@ func (a *Actor) Receive(c *kit.Context) {
 		refuse(a.reads.next, protocol.NotCoordinator)
 		for _, one := range a.groups {
 			a.options.Settings.Metrics.RemoveGroup(one.listing)
+		}
+		for _, idle := range a.idle.byID {
+			a.options.Settings.Metrics.RemoveGroup(idle.listing)
 		}
 	}
 }
@@ -120,6 +129,8 @@ func (a *Actor) on(c *kit.Context, message any) {
 		a.onWakeAt(c, m)
 	case groupactor.Vacant:
 		a.onVacant(c, m)
+	case groupactor.Retired:
+		a.onRetired(c, m)
 	case groupactor.Forget:
 		a.onForget(m)
 	case List:
@@ -127,7 +138,9 @@ func (a *Actor) on(c *kit.Context, message any) {
 	case tick:
 		a.onTick(c)
 	case cleanup:
-		a.tellAll(groupactor.Expire{})
+		a.onCleanup(c)
+	case sweep:
+		a.idle.sweepNow = true
 	case readOn:
 		a.onReadOn(c)
 	case partition.Woken, followOn:
@@ -148,8 +161,21 @@ func (a *Actor) onStarted(c *kit.Context) {
 
 func (a *Actor) onForget(m groupactor.Forget) {
 	for _, handle := range a.inOrder() {
+		handle.changes++
 		m.SendTo(handle.address)
 	}
+	a.idle.post(m, func(idle *idleGroup) bool { return idle.state.MayUse(m.Topics) })
+}
+
+func (a *Actor) onCleanup(c *kit.Context) {
+	for _, handle := range a.inOrder() {
+		handle.changes++
+		handle.address.Tell(groupactor.Expire{})
+	}
+	now, retention := c.Now(), a.options.Settings.Retention()
+	a.idle.post(groupactor.Expire{}, func(idle *idleGroup) bool {
+		return idle.inbox == nil && idle.state.Expires(now, retention)
+	})
 }
 
 // onOverdue repeats the steps that have failed, or whose message may be lost.
@@ -178,30 +204,25 @@ func (a *Actor) onAsk(c *kit.Context, m groupactor.Ask) {
 		a.reads.wait(m)
 		return
 	}
-	one := a.groups[m.Group]
+	one := a.activate(c, m.Group)
 	if one == nil {
 		if !groupactor.Creates(m.Body) {
 			m.Answer(groupactor.Missing(m.Body), nil)
 			return
 		}
-		one = a.spawn(c, m.Group, groupactor.State{})
+		one = a.spawn(c, m.Group, groupactor.State{}, &listing{})
 	}
-	one.forward(m)
+	one.forward(c.Now(), m)
 }
 
 // forward sends a request to the group's actor and counts it.
-func (one *groupHandle) forward(m groupactor.Ask) {
+func (one *groupHandle) forward(now time.Time, m groupactor.Ask) {
 	one.sent++
+	one.note(now, m.Body)
 	one.address.Tell(m)
 }
 
-func (a *Actor) tellAll(message any) {
-	for _, one := range a.inOrder() {
-		one.address.Tell(message)
-	}
-}
-
-// inOrder returns all groups in the order of their names.
+// inOrder returns the groups with an actor in the order of their names.
 func (a *Actor) inOrder() []*groupHandle {
 	if a.order == nil {
 		a.order = make([]*groupHandle, 0, len(a.groups))
@@ -222,11 +243,16 @@ func (a *Actor) onVacant(c *kit.Context, m groupactor.Vacant) {
 	c.Stop(one.address)
 }
 
+// drop forgets a group.
 func (a *Actor) drop(one *groupHandle) {
+	a.options.Settings.Metrics.RemoveGroup(one.listing)
+	a.dropActor(one)
+}
+
+func (a *Actor) dropActor(one *groupHandle) {
 	a.order = nil
 	delete(a.groups, one.group)
 	delete(a.names, one.name)
-	a.options.Settings.Metrics.RemoveGroup(one.listing)
 	a.wakes.Take(one.name)
 }
 
@@ -236,12 +262,16 @@ func (a *Actor) onList(m List) {
 		m.ReplyTo.Tell(Listed{Token: m.Token, Code: protocol.CoordinatorLoadInProgress})
 		return
 	}
-	answer := Listed{Token: m.Token, Groups: make([]*groupactor.Summary, 0, len(a.groups))}
+	answer := Listed{Token: m.Token, Groups: make([]*groupactor.Summary, 0, len(a.groups)+len(a.idle.byID))}
 	for _, one := range a.inOrder() {
 		if summary := one.listing.Load(); summary != nil && summary.State != "Dead" {
 			answer.Groups = append(answer.Groups, summary)
 		}
 	}
+	for _, idle := range a.idle.byID {
+		answer.Groups = append(answer.Groups, idle.listing.Load())
+	}
+	slices.SortFunc(answer.Groups, func(a, b *groupactor.Summary) int { return cmp.Compare(a.Group, b.Group) })
 	m.ReplyTo.Tell(answer)
 }
 

@@ -93,7 +93,7 @@ func (a *Actor) propose(c *kit.Context, writes []groupactor.Write, in *groupacto
 // onProposed tells the groups the outcome of their writes.
 func (a *Actor) onProposed(c *kit.Context, m group.Proposed) {
 	if a.reads.answers(m) {
-		a.onConfirmed(c.Now(), m.Err)
+		a.onConfirmed(c, c.Now(), m.Err)
 		return
 	}
 	writes, open := a.proposals.Take(m)

@@ -1,31 +1,37 @@
 // Package coordinator implements the group coordinator for one partition of __consumer_offsets that this node
-// leads. It hosts one actor for each classic, consumer, share or streams group of the partition.
+// leads. It hosts one actor for each classic, consumer, share or streams group of the partition that is not
+// idle.
 //
 //	actor     coordinator-<partition>
 //	parent    groups
 //	children  consumers-<group>.<n>
-//	owns      the set of group actors; the writes of all groups to the partition; their wake-ups
+//	owns      the group actors and idle groups; the writes of all groups to the partition; their wake-ups
 //	on panic  stopped with its groups; the manager builds a new one, which reads the log
 //	loses     running rebalances; waiting requests are answered NOT_COORDINATOR
 //	mailbox   batched: the writes of all groups in one turn become one record batch
 //	blocks    on disk while it reads the log, about a megabyte at a time
 //	receives  groupactor.Ask, groupactor.Write, groupactor.WakeAt, groupactor.Vacant, groupactor.Forget,
-//	          List, group.Proposed, partition.Woken, coordinatorkit.Overdue, tick, cleanup, readOn,
-//	          followOn, heal
+//	          groupactor.Retired, List, group.Proposed, partition.Woken, coordinatorkit.Overdue, tick,
+//	          cleanup, sweep, readOn, followOn, heal
 //	sends     groupactor.Ask, groupactor.Tick, groupactor.Expire, groupactor.Forget, groupactor.Written,
-//	          groupactor.EndTransaction (groups); group.Propose (the Raft group); partition.Wait (the
-//	          partition); coordinatorkit.Answered, Listed (callers)
+//	          groupactor.EndTransaction, groupactor.Retire (groups); group.Propose (the Raft group);
+//	          partition.Wait (the partition); coordinatorkit.Answered, Listed (callers)
 //
 // # Loading
 //
 // The coordinator starts when the partition's Raft group accepts proposals, so everything that was ever
 // committed is in the log. A predecessor that failed in the same term may have left writes behind, so the
 // Raft group first confirms that these are decided. Then the coordinator reads the log from start to end,
-// keeps the newest value of each key, and creates an actor for each group. Meanwhile requests are answered
-// COORDINATOR_LOAD_IN_PROGRESS.
+// keeps the newest value of each key, and creates an actor for each group that is not idle. Meanwhile
+// requests are answered COORDINATOR_LOAD_IN_PROGRESS.
 //
 // A single group that fails is read again in the same way, so that its successor knows everything that its
 // clients were told.
+//
+// # Idle groups
+//
+// A group without members is kept as data, and gets an actor again at its next request. Nothing is written
+// for that, and only its history is lost. idle_groups.go says when an actor retires.
 //
 // # Transactions
 //
@@ -69,8 +75,8 @@
 //	records of one batch     writeBytes               further ones go into the next batch
 //	bytes read in one turn   coordinatorkit.ReadBytes the next turn goes on
 //
-// The coordinator knows nothing of a group but its name. Imported by actors/coordinator/groups and the
-// request packages.
+// The coordinator knows nothing of a group but its name and its summary. Imported by
+// actors/coordinator/groups and the request packages.
 //
 // This package is not part of the supported API.
 package coordinator

@@ -18,11 +18,12 @@ const maxNameBytes = 100
 // spawn starts the actor of a group. Its name has a sequence number, so that it can start while its
 // predecessor is still stopping. The group id is escaped, because a slash separates the parts of an actor
 // path.
-func (a *Actor) spawn(c *kit.Context, group string, state groupactor.State) *groupHandle {
+func (a *Actor) spawn(c *kit.Context, group string, state groupactor.State, published *listing) *groupHandle {
 	a.spawned++
+	a.idle.spawned++
 	shown := url.PathEscape(group[:min(len(group), maxNameBytes)])
 	one := &groupHandle{
-		group: group, name: "consumers-" + shown + "." + strconv.FormatUint(a.spawned, 10), listing: &listing{},
+		group: group, name: "consumers-" + shown + "." + strconv.FormatUint(a.spawned, 10), listing: published,
 	}
 	one.address = c.Spawn(one.name, groupactor.Spec(groupactor.Options{
 		Group: group, Settings: a.options.Settings, State: state, Listing: one.listing,

@@ -92,7 +92,7 @@ func (a *Actor) confirm(c *kit.Context) {
 
 // onConfirmed passes on the requests that waited for the confirmation. Their group may have gone or failed
 // since.
-func (a *Actor) onConfirmed(now time.Time, err error) {
+func (a *Actor) onConfirmed(c *kit.Context, now time.Time, err error) {
 	inflight := a.reads.inflight
 	a.reads.token, a.reads.inflight = 0, nil
 	if err == nil {
@@ -100,7 +100,6 @@ func (a *Actor) onConfirmed(now time.Time, err error) {
 	}
 	a.catchUp()
 	for _, m := range inflight {
-		one := a.groups[m.Group]
 		switch {
 		case err != nil:
 			m.Answer(codeOf(err), nil)
@@ -108,10 +107,10 @@ func (a *Actor) onConfirmed(now time.Time, err error) {
 			m.Answer(protocol.CoordinatorNotAvailable, nil)
 		case a.reloading[m.Group]:
 			m.Answer(protocol.CoordinatorLoadInProgress, nil)
-		case one == nil:
+		case a.activate(c, m.Group) == nil:
 			m.Answer(groupactor.Missing(m.Body), nil)
 		default:
-			one.forward(m)
+			a.groups[m.Group].forward(now, m)
 		}
 	}
 }

@@ -23,6 +23,7 @@ type loader struct {
 	log    coordinatorkit.LogReader
 	found  map[string]*groupactor.State
 	open   map[int64]map[*groupactor.State]bool // groups with pending offsets, by producer id
+	recent []*groupactor.State                  // the last unpackedGroups groups, oldest first
 	broken int                                  // values that could not be read
 
 	refused  bool // The barrier has failed.
@@ -92,7 +93,7 @@ func (a *Actor) onReadOn(c *kit.Context) {
 	a.markers.watched = false
 	for id, state := range kit.InOrder(r.found) {
 		if !state.Empty() {
-			a.spawn(c, id, *state)
+			a.restore(c, id, *state)
 		}
 	}
 	for id := range r.only {
@@ -102,10 +103,11 @@ func (a *Actor) onReadOn(c *kit.Context) {
 		a.loaded = true
 		c.Guard(a.options.Loaded)
 		event := c.Log().Debug()
-		if len(a.groups) > 0 {
+		groups := len(a.groups) + len(a.idle.byID)
+		if groups > 0 {
 			event = c.Log().Info()
 		}
-		event.Int("groups", len(a.groups)).Dur("took", c.Now().Sub(r.begun)).Msg("coordinating groups")
+		event.Int("groups", groups).Dur("took", c.Now().Sub(r.begun)).Msg("coordinating groups")
 	}
 	a.maybeReload(c)
 	a.follow(c)
@@ -194,6 +196,10 @@ func (r *loader) epochGroupRecord(key records.EpochGroupKey, record batch.Record
 	}
 }
 
+// unpackedGroups is after how many further groups a load packs the offsets of a group. An abandoned group has
+// no records after that, and one that has is unpacked once.
+const unpackedGroups = 32
+
 // state returns the loaded state of a group, creating it if needed. It returns nil if this load excludes the
 // group.
 func (r *loader) state(group string) *groupactor.State {
@@ -204,6 +210,10 @@ func (r *loader) state(group string) *groupactor.State {
 	if state == nil {
 		state = &groupactor.State{}
 		r.found[group] = state
+		if r.recent = append(r.recent, state); len(r.recent) > unpackedGroups {
+			r.recent[0].Offsets.Pack()
+			r.recent = r.recent[1:]
+		}
 	}
 	return state
 }

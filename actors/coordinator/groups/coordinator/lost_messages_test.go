@@ -53,7 +53,7 @@ func TestHeartbeatIsRefusedIfItsCheckHasBecomeStale(t *testing.T) {
 				a.reads.noteTurn(time.Now().Add(age))
 			}
 			a.reads.inflight = []groupactor.Ask{{Body: &kmsg.HeartbeatRequest{}, ReplyTo: caller}}
-			if a.onConfirmed(time.Now().Add(heartbeatLease), nil); got != want {
+			if a.onConfirmed(nil, time.Now().Add(heartbeatLease), nil); got != want {
 				t.Errorf("with a turn every %v: got %s, want %s", gap, got, want)
 			}
 		}

@@ -39,3 +39,6 @@ type followOn struct{}
 
 // heal ends the backoff after which a failed group is reloaded.
 type heal struct{ group string }
+
+// sweep says that it is time to look for groups that become idle, or that need an actor again.
+type sweep struct{}

@@ -41,6 +41,7 @@ type Actor struct {
 	watches  bool         // the expressions actor is being watched
 	refollow kit.Reminder // set after the expressions actor has failed
 	stateOps stateOps     // pending share-state RPCs of a share group
+	retire   *Retire      // waits until the group is idle
 }
 
 // caller identifies the sender of a request that awaits its response.
@@ -66,7 +67,7 @@ func (a *Actor) Receive(c *kit.Context) {
 	case Ask:
 		a.onAsk(c, m)
 	case ReadOffsets:
-		m.ReplyTo.Tell(OffsetsRead{Token: m.Token, Offsets: a.core.committed(), Topics: a.core.consumedTopics()})
+		a.onReadOffsets(m)
 	case Tick:
 		a.onTick(c)
 	case Expire:
@@ -82,6 +83,8 @@ func (a *Actor) Receive(c *kit.Context) {
 	case EndTransaction:
 		a.core.endTransaction(m)
 		a.proceed(c)
+	case Retire:
+		a.onRetire(c, m)
 	case expressions.Matched:
 		a.onMatched(c, m)
 	case follow:
@@ -118,11 +121,17 @@ func (a *Actor) onStarted(c *kit.Context) {
 }
 
 func (a *Actor) onAsk(c *kit.Context, m Ask) {
+	a.retire = nil
 	a.handled++
 	a.last++
 	a.asks[a.last] = caller{m.ReplyTo, m.Token}
 	a.core.ask(c.Now(), m.Client, m.Body, a.last)
 	a.proceed(c)
+}
+
+func (a *Actor) onReadOffsets(m ReadOffsets) {
+	all := committed(&a.core.offsets, a.options.Settings.Image())
+	m.ReplyTo.Tell(OffsetsRead{Token: m.Token, Offsets: all, Topics: a.core.consumedTopics()})
 }
 
 func (a *Actor) onTick(c *kit.Context) {
@@ -150,6 +159,25 @@ func (a *Actor) proceed(c *kit.Context) {
 	a.wakeAt(c)
 	if a.core.vacant() {
 		c.Parent().Tell(Vacant{Group: c.Self(), Handled: a.handled})
+	}
+	a.maybeRetire(c)
+}
+
+// onRetire first leaves the expressions of former members, since their matches could change the group later.
+func (a *Actor) onRetire(c *kit.Context, m Retire) {
+	a.retire = &m
+	a.core.regexes.leave(a.core.wanted())
+	a.proceed(c)
+}
+
+// maybeRetire offers the group to the coordinator as data, if that has asked for it and the group is idle.
+func (a *Actor) maybeRetire(c *kit.Context) {
+	if a.retire == nil {
+		return
+	}
+	if idle := a.core.idle(); idle != nil {
+		c.Parent().Tell(Retired{Group: c.Self(), Token: a.retire.Token, Idle: idle})
+		a.retire = nil
 	}
 }
 

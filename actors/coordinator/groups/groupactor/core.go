@@ -37,6 +37,8 @@ type State struct {
 	Since        time.Time                        // timestamp of the group epoch record; zero if unknown
 	Offsets      offsets.Table
 	Pending      offsets.Pending // offsets of open transactions
+
+	observed time.Time // history.since of a group that was idle; zero after a load
 }
 
 // Empty reports whether the log has no state for the group.
@@ -91,6 +93,7 @@ type change struct {
 	in         *Transaction
 	epochBased bool // the write is a batch of an epoch-based group
 	held       []answer
+	records    []batch.Record // of such a batch
 }
 
 type put struct {
@@ -102,7 +105,13 @@ type put struct {
 func newCore(id string, settings *Settings, state State, now time.Time) (*core, error) {
 	c := &core{id: id, settings: settings, open: map[uint64]change{}, history: history{since: now}}
 	c.offsets, c.pending = state.Offsets, state.Pending
+	if !state.observed.IsZero() {
+		c.history.since = state.observed
+	}
 	if len(state.EpochRecords) > 0 {
+		for key, value := range state.EpochRecords {
+			c.epochBased.noteStored(key, value)
+		}
 		group, err := kindIn(state.EpochRecords).restore(c, state.EpochRecords, now)
 		c.epochBased.group, c.epochBased.since = group, state.Since
 		if c.epochBased.epoch = group.Epoch(); state.Since.IsZero() {

@@ -9,10 +9,10 @@
 //	loses     a running rebalance and member ids without a join: members join again. Nothing that was answered
 //	mailbox   one by one
 //	blocks    never
-//	receives  Ask, ReadOffsets, Tick, Expire, Forget, Written, EndTransaction, expressions.Matched, follow,
-//	          interbroker.Answered, askAgain, missed
-//	sends     coordinatorkit.Answered and OffsetsRead to callers; Write, WakeAt, Vacant to the coordinator;
-//	          expressions.Follow, expressions.Leave; interbroker.Ask
+//	receives  Ask, ReadOffsets, Tick, Expire, Forget, Written, EndTransaction, Retire,
+//	          expressions.Matched, follow, interbroker.Answered, askAgain, missed
+//	sends     coordinatorkit.Answered and OffsetsRead to callers; Write, WakeAt, Vacant, Retired to the
+//	          coordinator; expressions.Follow, expressions.Leave; interbroker.Ask
 //
 // Everything that has to survive the actor goes through the log first: the content of a Write changes memory
 // when it is committed, and requests are answered after that. Package classic has the classic protocol.
@@ -74,6 +74,7 @@
 //
 //	deleted, or expired   tombstones ─ committed ─> Dead, Vacant
 //	never stored          it has no members and nothing in the log: Vacant
+//	idle                  only the actor ends, and the coordinator keeps an Idle: Retire, Retired
 //
 // A Vacant message says how many messages the group has handled. The coordinator removes the group only if it
 // has sent no more than that, so that no request is lost between the two.

@@ -35,6 +35,9 @@ type epochBased struct {
 	old      *classic.Group      // the converted classic group, until the conversion is committed
 	epoch    int32               // group epoch
 	since    time.Time           // start of that epoch; the subscriptions are unchanged since then
+
+	// stored has the keys that the group has in the log, and the values of those that name no member.
+	stored map[records.EpochGroupKey][]byte
 }
 
 // addRollback registers a function to run if the batch is not committed. Requests use it for changes outside
@@ -144,7 +147,7 @@ func (c *core) write(now time.Time, before int) {
 	held := append([]answer(nil), c.answers[before:]...)
 	c.answers = c.answers[:before]
 	c.epochBased.writing = true
-	c.queueWrite(change{epochBased: true, held: held, removes: removes}, list)
+	c.queueWrite(change{epochBased: true, held: held, removes: removes, records: list}, list)
 }
 
 // endBatch confirms or rolls back the current batch.
@@ -171,6 +174,11 @@ func (c *core) endBatch(now time.Time, committed bool) {
 func (c *core) batchWritten(now time.Time, what change, code protocol.Code, at int64) {
 	if code == protocol.None {
 		c.apply(now, what, at)
+		for _, record := range what.records {
+			if key, is := records.Key(record.Key).(records.EpochGroupKey); is {
+				c.epochBased.noteStored(key, record.Value)
+			}
+		}
 	}
 	c.endBatch(now, code == protocol.None)
 	for _, one := range what.held {

@@ -202,6 +202,23 @@ type Vacant struct {
 	Handled uint64
 }
 
+// Retire asks a group to send Retired once it is idle. A later Ask cancels it.
+type Retire struct{ Token uint64 }
+
+// IsReply implements kit.Reply: a repetition may find the group stopped.
+func (Retire) IsReply() {}
+
+// Retired offers the coordinator the state of a group in the place of its actor. The actor goes on as before
+// unless the coordinator stops it.
+type Retired struct {
+	Group kit.Address
+	Token uint64
+	Idle  *Idle
+}
+
+// IsReply implements kit.Reply.
+func (Retired) IsReply() {}
+
 // missed says that a message between the group and its coordinator was not delivered. Their states may differ
 // now, so the group stops, and the coordinator reads it from the log again.
 type missed struct{}

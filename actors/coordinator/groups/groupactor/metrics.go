@@ -42,9 +42,30 @@ func (m *Metrics) rebalanced(protocol string) {
 // AddGroup includes a group, with the address of its actor, in the metrics.
 func (m *Metrics) AddGroup(listing *atomic.Pointer[Summary], group kit.Address) {
 	if m != nil {
-		m.groups.listings.Store(listing, group)
+		m.groups.listings.Store(listing, &Source{Actor: group})
 	}
 }
+
+// AddIdleGroup includes a group without an actor in the metrics. It replaces the entry of the same listing.
+func (m *Metrics) AddIdleGroup(listing *atomic.Pointer[Summary], coordinator kit.Address, idle *Idle) {
+	if m == nil {
+		return
+	}
+	source := &Source{Actor: coordinator}
+	source.idle.Store(idle)
+	if former, replaced := m.groups.listings.Swap(listing, source); replaced {
+		former.(*Source).idle.Store(idle)
+	}
+}
+
+// Source says where the offsets of a group are.
+type Source struct {
+	Actor kit.Address // of the group, which answers ReadOffsets; for an idle group, of its coordinator
+	idle  atomic.Pointer[Idle]
+}
+
+// Idle returns the group as data, or nil while it has its actor. It is set before a retired actor stops.
+func (s *Source) Idle() *Idle { return s.idle.Load() }
 
 // RemoveGroup removes a group from the metrics.
 func (m *Metrics) RemoveGroup(listing *atomic.Pointer[Summary]) {
@@ -59,21 +80,21 @@ func (m *Metrics) RemoveGroupsOf(coordinator kit.Address) {
 		return
 	}
 	prefix := coordinator.ID() + "/"
-	for listing, group := range m.groups.listings.Range {
-		if strings.HasPrefix(group.(kit.Address).ID(), prefix) {
+	for listing, source := range m.groups.listings.Range {
+		if actor := source.(*Source).Actor; actor == coordinator || strings.HasPrefix(actor.ID(), prefix) {
 			m.groups.listings.Delete(listing)
 		}
 	}
 }
 
-// Each calls fn with the summary and actor of each group that this node coordinates, in no particular order.
-func (m *Metrics) Each(fn func(one *Summary, group kit.Address)) {
+// Each calls fn with the summary and source of each group that this node coordinates, in no particular order.
+func (m *Metrics) Each(fn func(*Summary, *Source)) {
 	if m == nil {
 		return
 	}
-	m.groups.listings.Range(func(listing, group any) bool {
+	m.groups.listings.Range(func(listing, source any) bool {
 		if one := listing.(*atomic.Pointer[Summary]).Load(); one != nil {
-			fn(one, group.(kit.Address))
+			fn(one, source.(*Source))
 		}
 		return true
 	})
@@ -81,7 +102,7 @@ func (m *Metrics) Each(fn func(one *Summary, group kit.Address)) {
 
 // groupCollector counts groups and members. It is collected on other goroutines while groups come and go.
 type groupCollector struct {
-	listings        sync.Map // *atomic.Pointer[Summary] → kit.Address of the group
+	listings        sync.Map // *atomic.Pointer[Summary] → *Source
 	groups, members *prometheus.Desc
 }
 

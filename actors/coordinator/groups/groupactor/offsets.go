@@ -7,6 +7,7 @@ import (
 	"github.com/chronik-go/chronik/actors/coordinator/groups/classic"
 	"github.com/chronik-go/chronik/actors/coordinator/groups/offsets"
 	"github.com/chronik-go/chronik/actors/coordinator/groups/records"
+	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 )
@@ -90,10 +91,10 @@ func (c *core) fetch(r Fetch) []Fetched {
 }
 
 // committed returns all offsets, in no order.
-func (c *core) committed() []Committed {
-	all := make([]Committed, 0, c.offsets.Len())
-	for at, o := range c.offsets.All() {
-		if !c.topicRecreated(at, o) {
+func committed(table *offsets.Table, current *image.Image) []Committed {
+	all := make([]Committed, 0, table.Len())
+	for at, o := range table.All() {
+		if !topicRecreated(current, at, o) {
 			all = append(all, Committed{at, protocol.Offset(o.Offset)})
 		}
 	}
@@ -120,7 +121,11 @@ func (c *core) consumedTopics() []string {
 // same name. Offsets are removed with their topic, but the node that does that may fail or be reading the log
 // just then, and members that continued from such an offset would skip the beginning of the new topic.
 func (c *core) topicRecreated(at offsets.TopicPartition, o records.Offset) bool {
-	topic := c.settings.Image().Topic(at.Topic)
+	return topicRecreated(c.settings.Image(), at, o)
+}
+
+func topicRecreated(current *image.Image, at offsets.TopicPartition, o records.Offset) bool {
+	topic := current.Topic(at.Topic)
 	return topic != nil && o.TopicID != topic.ID && o.TopicID != records.TopicID{}
 }
 

@@ -24,6 +24,7 @@ func (p TopicPartition) compare(other TopicPartition) int {
 type Table struct {
 	topics map[string]map[int32]records.Offset
 	count  int
+	packed string // has the offsets in the place of topics; see Pack
 }
 
 // Len returns the number of offsets.
@@ -31,6 +32,7 @@ func (t *Table) Len() int { return t.count }
 
 // Put stores the offset of a partition, replacing any previous offset.
 func (t *Table) Put(at TopicPartition, o records.Offset) {
+	t.unpack()
 	partitions := t.topics[at.Topic]
 	if partitions == nil {
 		if t.topics == nil {
@@ -47,12 +49,14 @@ func (t *Table) Put(at TopicPartition, o records.Offset) {
 
 // Get returns an offset, false if there is none.
 func (t *Table) Get(at TopicPartition) (records.Offset, bool) {
+	t.unpack()
 	o, found := t.topics[at.Topic][at.Partition]
 	return o, found
 }
 
 // Remove takes an offset out.
 func (t *Table) Remove(at TopicPartition) {
+	t.unpack()
 	partitions := t.topics[at.Topic]
 	if _, known := partitions[at.Partition]; !known {
 		return
@@ -66,6 +70,9 @@ func (t *Table) Remove(at TopicPartition) {
 
 // All iterates over all offsets, in no particular order.
 func (t *Table) All() iter.Seq2[TopicPartition, records.Offset] {
+	if t.packed != "" {
+		return decode(t.packed)
+	}
 	return func(yield func(TopicPartition, records.Offset) bool) {
 		for topic, partitions := range t.topics {
 			for index, o := range partitions {
@@ -79,6 +86,7 @@ func (t *Table) All() iter.Seq2[TopicPartition, records.Offset] {
 
 // Partitions returns the sorted partitions whose offsets satisfy keep. A nil keep selects all.
 func (t *Table) Partitions(keep func(TopicPartition, records.Offset) bool) []TopicPartition {
+	t.unpack()
 	var found []TopicPartition
 	for _, topic := range slices.Sorted(maps.Keys(t.topics)) {
 		partitions := t.topics[topic]
@@ -95,12 +103,16 @@ func (t *Table) Partitions(keep func(TopicPartition, records.Offset) bool) []Top
 // Expired reports whether an offset's retention time has passed. The time counts from the commit or from
 // used, whichever is later. A retention time that the commit has requested overrides retention.
 func Expired(o records.Offset, used, now time.Time, retention time.Duration) bool {
-	committed := time.UnixMilli(o.Committed)
 	if o.Expires >= 0 {
-		retention = time.UnixMilli(o.Expires).Sub(committed)
+		retention = time.UnixMilli(o.Expires).Sub(time.UnixMilli(o.Committed))
 	}
-	if used.Before(committed) {
-		used = committed
+	return now.Sub(RetainedFrom(o, used)) >= retention
+}
+
+// RetainedFrom returns when the retention time of an offset begins; see Expired.
+func RetainedFrom(o records.Offset, used time.Time) time.Time {
+	if committed := time.UnixMilli(o.Committed); used.Before(committed) {
+		return committed
 	}
-	return now.Sub(used) >= retention
+	return used
 }

@@ -200,3 +200,22 @@ func TestStandbysGoToOtherZones(t *testing.T) {
 		}
 	}
 }
+
+func TestAssignmentEndsIfTheThreadsOfAProcessDifferInTheirTags(t *testing.T) {
+	for seed := range uint64(500) {
+		random := rand.New(rand.NewPCG(seed, 0))
+		g := Group{Parts: []Part{{"0", 1 + random.Int32N(9), true}}, Standbys: 1, Tags: []string{"zone"}}
+		for i := range 4 + random.IntN(3) {
+			g.Members = append(g.Members, Member{
+				ID: fmt.Sprint(i), Process: fmt.Sprint(i % 3), Tags: map[string]string{"zone": fmt.Sprint(random.IntN(3))},
+			})
+		}
+		standbys := 0
+		for _, roles := range Assign(g) {
+			standbys += len(roles.Standby)
+		}
+		if standbys != int(g.Parts[0].Tasks) {
+			t.Fatalf("seed %d: got %d standby tasks, want %d", seed, standbys, g.Parts[0].Tasks)
+		}
+	}
+}

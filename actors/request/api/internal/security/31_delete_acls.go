@@ -9,6 +9,7 @@ import (
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/actors/request/api/internal/common"
 	"github.com/chronik-go/chronik/actors/request/call"
+	"github.com/chronik-go/chronik/internal/progress"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -75,6 +76,7 @@ func (a *aclDeletion) Response() kmsg.Response {
 
 // matching returns the ACLs that a filter picks.
 func matching(removed acl.Set, filter acl.Filter) []kmsg.DeleteACLsResponseResultMatchingACL {
+	progress.Advance()
 	var found []kmsg.DeleteACLsResponseResultMatchingACL
 	for one := range removed.Matching(filter) {
 		answer := kmsg.NewDeleteACLsResponseResultMatchingACL()

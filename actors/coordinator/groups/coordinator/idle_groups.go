@@ -1,0 +1,174 @@
+package coordinator
+
+import (
+	"slices"
+	"time"
+
+	"github.com/chronik-go/chronik/actors/coordinator/groups/groupactor"
+	"github.com/chronik-go/chronik/actors/kit"
+)
+
+// The actor of a group without members retires, and leaves a groupactor.Idle. It loses only the history from
+// which stuck groups are diagnosed.
+//
+//	the group                                          its actor
+//	has not been used for idleAfter                    retires
+//	has two commits, and a use within regularWithin    stays: its clients assign partitions themselves
+//	is any other                                       retires, the oldest first, while there are more such
+//	                                                   actors than Options.MaxEmpty
+//
+// The coordinator sends Retire, and the group answers with its state. If the coordinator has sent the group
+// anything that may change it in between, it ignores the answer, and a later sweep asks again.
+
+const (
+	idleAfter     = time.Hour
+	regularWithin = time.Minute
+	// minEmpty is the least Options.MaxEmpty. It is also the least number of new actors that start a sweep.
+	minEmpty = 8
+	// sweepEvery is the pause between two sweeps while there are too many actors, and deliverEvery that while
+	// idle groups have messages.
+	sweepEvery, deliverEvery = 10 * time.Second, 100 * time.Millisecond
+)
+
+// idleGroups are the groups without an actor.
+type idleGroups struct {
+	byID     map[string]*idleGroup
+	queue    []string // the groups with an inbox; they may have got an actor since
+	spawned  int      // actors since the last sweep
+	sweepNow bool
+	timer    kit.Reminder
+}
+
+type idleGroup struct {
+	state     *groupactor.Idle
+	listing   *listing
+	inbox     []any // what its next actor receives first
+	committed bool  // Its last actor has had a commit.
+}
+
+// usage is how the actor of a group has been used.
+type usage struct {
+	changes  uint64    // messages that may have changed the group; it is the token of Retire
+	commits  int       // those of the last actor count as one
+	lastUsed time.Time // the last request of a consumer; tools that inspect the group do not count
+}
+
+func (u *usage) note(now time.Time, body any) {
+	u.changes++
+	if _, commits := body.(groupactor.Commit); commits {
+		u.commits++
+	}
+	if !groupactor.Inspects(body) {
+		u.lastUsed = now
+	}
+}
+
+// post keeps a message for the idle groups that it concerns. Sweeps give them actors, a few at a time.
+func (g *idleGroups) post(message any, concerns func(*idleGroup) bool) {
+	first := len(g.queue)
+	for id, idle := range g.byID {
+		if concerns(idle) {
+			idle.inbox, g.queue = append(idle.inbox, message), append(g.queue, id)
+		}
+	}
+	slices.Sort(g.queue[first:])
+	g.sweepNow = true
+}
+
+// restore adds a group that was read from the log.
+func (a *Actor) restore(c *kit.Context, id string, state groupactor.State) {
+	if idle := groupactor.IdleOf(id, a.options.Settings, state, c.Now()); idle != nil {
+		a.keepIdle(c, &idleGroup{state: idle, listing: &listing{}})
+	} else {
+		a.spawn(c, id, state, &listing{}).lastUsed = c.Now()
+	}
+}
+
+func (a *Actor) keepIdle(c *kit.Context, idle *idleGroup) {
+	c.Advance()
+	idle.listing.Store(&idle.state.Summary)
+	a.idle.byID[idle.state.Summary.Group] = idle
+	self := c.Self()
+	c.Guard(func() { a.options.Settings.Metrics.AddIdleGroup(idle.listing, self, idle.state) })
+}
+
+// activate returns the handle of a group, after it has given an idle group an actor. It returns nil if the
+// group does not exist.
+func (a *Actor) activate(c *kit.Context, id string) *groupHandle {
+	idle := a.idle.byID[id]
+	if idle == nil {
+		return a.groups[id]
+	}
+	delete(a.idle.byID, id)
+	handle := a.spawn(c, id, idle.state.State(), idle.listing)
+	if idle.committed {
+		handle.commits = 1
+	}
+	for _, message := range idle.inbox {
+		if forget, is := message.(groupactor.Forget); is {
+			forget.SendTo(handle.address)
+		} else {
+			handle.address.Tell(message)
+		}
+	}
+	return handle
+}
+
+func (a *Actor) onRetired(c *kit.Context, m groupactor.Retired) {
+	handle := a.names[m.Group.Name()]
+	if handle == nil || handle.changes != m.Token {
+		return
+	}
+	a.dropActor(handle)
+	a.keepIdle(c, &idleGroup{state: m.Idle, listing: handle.listing, committed: handle.commits > 0})
+	c.Stop(handle.address)
+}
+
+// maybeSweep asks actors to retire, and gives actors to the idle groups that have messages. The work of a
+// sweep grows with the number of actors, so it waits for a part of that number of new ones.
+func (a *Actor) maybeSweep(c *kit.Context) {
+	if !a.idle.sweepNow && a.idle.spawned < max(minEmpty, len(a.groups)/4) {
+		return
+	}
+	limit := max(a.options.MaxEmpty, minEmpty)
+	dispensable, regular := a.emptyGroups(c.Now())
+	for at, handle := range dispensable {
+		if len(dispensable)-at > limit || c.Now().Sub(handle.lastUsed) >= idleAfter {
+			handle.address.Tell(groupactor.Retire{Token: handle.changes})
+		}
+	}
+	for room := max(2*limit-len(dispensable), 1); room > 0 && len(a.idle.queue) > 0; {
+		id := a.idle.queue[0]
+		if a.idle.queue = a.idle.queue[1:]; a.idle.byID[id] != nil {
+			handle := a.activate(c, id)
+			handle.address.Tell(groupactor.Retire{Token: handle.changes})
+			room--
+		}
+	}
+	a.idle.sweepNow, a.idle.spawned = false, 0
+	switch {
+	case len(a.idle.queue) > 0:
+		a.idle.timer.Set(c, deliverEvery, sweep{})
+	case len(dispensable)+regular > limit:
+		a.idle.timer.Set(c, sweepEvery, sweep{})
+	default:
+		a.idle.queue = nil
+		a.idle.timer.Stop()
+	}
+}
+
+// emptyGroups returns the actors without members that may retire, the oldest first, and counts those that
+// commit regularly.
+func (a *Actor) emptyGroups(now time.Time) (dispensable []*groupHandle, regular int) {
+	for _, handle := range a.inOrder() {
+		switch summary := handle.listing.Load(); {
+		case summary != nil && (summary.Members > 0 || summary.Type == "share"):
+		case handle.commits > 1 && now.Sub(handle.lastUsed) < regularWithin:
+			regular++
+		default:
+			dispensable = append(dispensable, handle)
+		}
+	}
+	slices.SortStableFunc(dispensable, func(a, b *groupHandle) int { return a.lastUsed.Compare(b.lastUsed) })
+	return dispensable, regular
+}
