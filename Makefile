@@ -5,7 +5,7 @@ SHELL       := bash
 MAKEFLAGS   += --no-print-directory
 .PHONY: help build run test verify test-changed vet lint unit plain race faults processes seeds report fuzz interop imports mirrors console \
         answers-record bench bench-peers bench-publish bench-scale bench-embedded lint-modules bench-short measure sim sim-hours soak dist packages \
-        bench-cluster bench-console bench-registry bench-mirror avro overload mirror-seeds mistakes manual verify-status restarts \
+        bench-cluster bench-overload capacity bench-console bench-registry bench-mirror avro overload mirror-seeds mistakes manual verify-status restarts \
         race-packages race-mixed race-chaos seeded chaos
 
 # Everything but `make race` is built in this one configuration, so Go compiles each package once. With -trimpath,
@@ -162,6 +162,9 @@ bench-publish: ## measure for the manual and the README, rewrite their tables, a
 bench-scale: ## measure sustained rates, shards and disks beside Kafka and release 0.3.0, and print their goals; needs root
 	$(BEFORE); go run ./tests/bench/peers -scenarios scale $(LENGTHS) -before "$$before" $(BENCH)
 
+bench-overload: ## measure catch-up reads, a storm of logins and empty groups beside Kafka and release 0.3.0; needs root
+	$(BEFORE); go run ./tests/bench/peers -scenarios overload -rounds 3 -fixed-rate-for 6s -before "$$before" $(BENCH)
+
 bench-peers: ## measure beside Apache Kafka and NATS JetStream; needs Java, Maven and 90 minutes
 	go run ./tests/bench/peers $(BENCH_PEERS)
 
@@ -199,6 +202,9 @@ sim-hours: ## simulate 10 hours of steady load, then SIMHOURS (1000) virtual hou
 
 overload: ## flood, slow down and pause all nodes of a real cluster, for 15 minutes; none may exit or count as unhealthy
 	CHRONIK_CLUSTER=full go test -vet=off -timeout 40m -count=1 -v -run TestNoHarm ./tests/process/cluster
+
+capacity: ## ask a node of 512 MiB for ten times its capacity of each resource, for ten minutes
+	go test -vet=off -timeout 60m -count=1 -v -run TenTimes ./tests/process/hostile/smallnode -full-capacity
 
 soak: ## ten thousand crashes of actors, then crash, transaction and hostile-client runs for SOAKTIME (30m)
 	CHRONIK_CHAOS_CRASHES=10000 go test -timeout 0 -count=1 -tags synctests -v ./tests/seeded/chaos

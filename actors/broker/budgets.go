@@ -135,6 +135,7 @@ func (r *resources) logBudgets(c *kit.Context) {
 		Int64("scale", machine.scale()).Int("shards", len(r.shards.All())).
 		Int32("limits.workers", settings.Limits.Workers).
 		Stringer("limits.request_memory", settings.Limits.RequestMemory).
+		Stringer("limits.state_memory", settings.Limits.StateMemory).
 		Stringer("limits.raft_tail_memory", config.Size(r.memory.tails)).
 		Int32("limits.catchups", settings.Limits.Catchups).
 		Stringer("limits.catchup_rate", settings.Limits.CatchupRate).

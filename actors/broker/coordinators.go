@@ -32,7 +32,7 @@ func (r *resources) groupsSpec() kit.Spec {
 		Image:    r.current.Image,
 		Metadata: r.child(nameMetadata),
 		Settings: &groupactor.Settings{
-			Metrics: r.groups,
+			Metrics: r.groups, Account: r.account,
 			Classic: classic.Settings{
 				MinSession: settings.MinSessionTime, MaxSession: settings.MaxSessionTime,
 				InitialDelay: settings.InitialRebalanceDelay, MaxSize: int(settings.MaxSize),
@@ -81,7 +81,7 @@ func (r *resources) transactionsSpec() kit.Spec {
 		Metadata: r.child(nameMetadata),
 		Coordinator: coordinator.Options{
 			Settings: &coordinator.Settings{
-				MaxTimeout: settings.MaxTime, MaxIDs: maxTransactionalIDs,
+				MaxTimeout: settings.MaxTime, MaxIDs: maxTransactionalIDs, Account: r.account,
 				Retention:  func() time.Duration { return r.policy.Config().Transactions.IDExpiration },
 				TxnVersion: func() int16 { return int16(r.current.Image().Feature(features.TransactionVersion)) },
 			},

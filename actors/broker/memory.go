@@ -1,10 +1,15 @@
 package broker
 
 import (
+	"cmp"
+	"math"
 	"runtime/debug"
 
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+	"github.com/chronik-go/chronik/actors/request/fetch"
+	"github.com/chronik-go/chronik/internal/capacity"
 )
 
 // These divisors give each use its fraction of the process's memory limit. Requests can hold a quarter in
@@ -16,6 +21,9 @@ const (
 	// cachePart applies separately to indexes, fetch sessions, waiting fetches, the key maps of compaction,
 	// and Raft entries for lagging followers.
 	cachePart = 8
+	// spareStatePart is what the default of limits.state_memory leaves to all of these. They are rarely full
+	// at once, and the default memory limit leaves two fifths of the machine for that case.
+	spareStatePart = 4
 )
 
 // lowMemory is the memory limit below which the kernel's buffers for clients are limited as well: they count
@@ -61,4 +69,28 @@ func fitLimits(l config.Limits, limit config.Size) config.Limits {
 	l.RequestBytes = min(l.RequestBytes, limit/requestPart)
 	l.ConnectionMemory = min(l.ConnectionMemory, l.RequestMemory)
 	return l
+}
+
+// openAccount creates the capacity account of the node. The limits of memory and of files must be known.
+func (r *resources) openAccount() *capacity.Account {
+	settings, configs := &r.options.Config, r.configs()
+	switch limits := &settings.Limits; {
+	case limits.StateMemory != 0:
+	case r.memory.limit == math.MaxInt64:
+		limits.StateMemory = config.Unlimited
+	default:
+		limits.StateMemory = config.Size(r.memory.limit - r.memory.limit/spareStatePart)
+	}
+	bytes := int64(settings.Limits.StateMemory)
+	if bytes == config.Unlimited {
+		bytes = capacity.Unlimited
+	}
+	account := capacity.NewAccount(settings.NodeID, bytes, r.options.Log)
+	sockets, sessions := r.sockets, cmp.Or(int(settings.Limits.FetchSessions), fetch.DefaultSessions)
+	account.WatchCount(capacity.Connections, "limits.connections", func() int {
+		return min(sockets, int(configs().BrokerInt(kafkaconfig.MaxConnections)))
+	})
+	account.WatchCount(capacity.FetchSessions, "limits.fetch_sessions", func() int { return sessions })
+	r.options.registry.MustRegister(account)
+	return account
 }

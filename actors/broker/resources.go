@@ -33,6 +33,7 @@ import (
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/actors/request/fetch"
 	"github.com/chronik-go/chronik/actors/request/telemetry"
+	"github.com/chronik-go/chronik/internal/capacity"
 	"github.com/chronik-go/chronik/internal/pemfile"
 	"github.com/chronik-go/chronik/raftactor"
 	"github.com/chronik-go/chronik/raftactor/health"
@@ -81,6 +82,7 @@ type resources struct {
 	partitions map[*shard.Shard]*partition.Options
 	sockets    int    // file descriptors available for client connections
 	memory     memory // memory limits of the children
+	account    *capacity.Account
 	security   *security
 	policy     *policy.View
 	peers      *link.Peers // nil on a standalone node
@@ -136,9 +138,10 @@ func (r *resources) routes() health.Routes { return health.NewRoutes(r.report.No
 func (r *resources) prepare(c *kit.Context) (err error) {
 	openFiles := r.boundDescriptors(c)
 	r.boundMemory(c)
+	r.account = r.openAccount()
 	r.logBudgets(c)
 	settings := r.options.Config
-	r.security = newSecurity(r.options.registry)
+	r.security = newSecurity(r.options.registry, r.account)
 	r.health = r.newMonitor()
 	if err := r.joinNetwork(); err != nil {
 		return err
@@ -170,6 +173,7 @@ func (r *resources) prepare(c *kit.Context) (err error) {
 	budget := kit.NewBudget(int64(settings.Limits.RequestMemory))
 	sessions := fetch.NewSessions(int(settings.Limits.FetchSessions), kit.Random.Uint32())
 	sessions.Keep(r.memory.cache)
+	r.report.Account, r.report.Sessions = r.account, sessions
 	r.shared = &conn.Shared{
 		Env:      r.env(),
 		Budget:   budget,

@@ -20,6 +20,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/metadata/image/users"
 	"github.com/chronik-go/chronik/actors/ops/admin"
+	"github.com/chronik-go/chronik/internal/capacity"
 )
 
 // security holds the node's TLS and SASL state. It is created before any client connects, and survives
@@ -38,9 +39,9 @@ type security struct {
 	consoleRegistry console.Registry
 }
 
-func newSecurity(registry prometheus.Registerer) *security {
+func newSecurity(registry prometheus.Registerer, account *capacity.Account) *security {
 	return &security{
-		metrics: certs.NewMetrics(registry), authQueue: login.NewQueue(), sockets: new(listener.Sockets),
+		metrics: certs.NewMetrics(registry), authQueue: login.NewQueue(), sockets: listener.NewSockets(account),
 	}
 }
 

@@ -69,7 +69,7 @@ func (r *resources) prepareShards(handles *partitionlog.HandleCache) error {
 			FS: s.FS, Shard: s, LogDir: s.Topics(), Shared: s.Shared, Handles: caches[s.Condition],
 			Scarce: s.Space.Scarce, RefusesBatch: s.Space.RefusesBatch, Fits: s.Space.Fits,
 			Raft: r.child(nameRaft), ReportLoss: r.report.ReportLostReplica, Log: r.options.Log,
-			Mirrors: r.child(nameMirrors),
+			Mirrors: r.child(nameMirrors), Account: r.account,
 			Deleted: func(id [16]byte) bool { return r.current.Deleted(id) },
 		}
 	}

@@ -113,6 +113,8 @@ func (r *resources) metadataSpec() (kit.Spec, error) {
 		Random:    crand.Reader,
 		Log:       r.options.Log,
 		Identity:  r.storage.Dir,
+
+		MaxReplicas: r.report.MaxReplicas,
 	}
 	if r.storage.Dir.ClusterID() == "" { // cluster bootstrap may have begun already
 		if options.First, err = firstUser(&settings.Access); err != nil {

@@ -227,6 +227,9 @@ func (v validator) limits(c *Config) {
 	v.duration("limits.peer_silence", l.PeerSilence, minPeerSilence)
 	v.size("limits.catchup_rate", l.CatchupRate, smallestQueue, math.MaxInt64)
 	v.number("limits.catchups", int64(l.Catchups), 1, 1000)
+	if l.StateMemory != 0 && l.StateMemory != Unlimited {
+		v.size("limits.state_memory", l.StateMemory, 1<<20, math.MaxInt64)
+	}
 	v.size("limits.raft_tail_memory", l.RaftTailMemory, 0, math.MaxInt64)
 	if l.Workers != 0 {
 		v.number("limits.workers", int64(l.Workers), 16, 4096)

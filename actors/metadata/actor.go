@@ -49,6 +49,8 @@ type Options struct {
 	Self        *link.Self
 	Replicas    kit.Address     // receives CheckDiskReplacement; may be zero
 	Health      *health.Monitor // may be nil
+
+	MaxReplicas func(node int32) int // see controller.Cluster
 }
 
 // Actor keeps the metadata. See the package comment for its card.
@@ -99,9 +101,12 @@ func Spec(options Options) (kit.Spec, error) {
 	if err != nil {
 		return kit.Spec{}, err
 	}
+	var cluster controller.Cluster
 	if options.Peers != nil {
-		planner = planner.In(clusterOf(options.NodeID, options.Peers, options.Health))
+		cluster = clusterOf(options.NodeID, options.Peers, options.Health)
 	}
+	cluster.MaxReplicas = options.MaxReplicas
+	planner = planner.In(cluster)
 	if len(options.Configured) == 0 {
 		options.Configured = []int32{options.NodeID}
 	}

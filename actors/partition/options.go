@@ -6,6 +6,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/internal/capacity"
 	"github.com/chronik-go/chronik/storage/partitionlog"
 	"github.com/chronik-go/chronik/storage/shard"
 	"github.com/chronik-go/chronik/storage/vfs"
@@ -31,6 +32,7 @@ type Options struct {
 	// Deleted reports whether a topic that the image lacks is known to have been deleted. The directories
 	// of other unknown topics are renamed instead of removed. If Deleted is nil, all of them are.
 	Deleted func(topicID [16]byte) bool
+	Account *capacity.Account // admits new producers; may be nil
 	Log     zerolog.Logger
 
 	firstMissing atomic.Pointer[Replica] // see looksUnmounted

@@ -6,6 +6,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/partition/shares"
+	"github.com/chronik-go/chronik/internal/capacity"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/raftactor/applier"
@@ -37,6 +38,8 @@ type Preparer struct {
 	session          uint64         // of the fetcher whose batches are taken; 0: none
 	sessions         uint32         // that have begun in this term
 	config           func() *Config // returns the current topic configuration
+	topic            string
+	account          *capacity.Account
 }
 
 // proposedEnds publishes where the leader's proposals end; see Replica.LogEnd.
@@ -107,8 +110,8 @@ func (p *Preparer) prepareAppend(r Append) applier.Prepared {
 	if err != nil {
 		return refuse(err)
 	}
-	if b.BaseSequence() > 0 && !p.producers.Wrote(b.ProducerID()) {
-		if err := p.unknownProducers.check(b); err != nil {
+	if b.HasProducer() && b.BaseSequence() >= 0 && !p.producers.Wrote(b.ProducerID()) {
+		if err := p.admitProducer(b); err != nil {
 			return applier.Prepared{Err: err}
 		}
 	}
@@ -117,6 +120,19 @@ func (p *Preparer) prepareAppend(r Append) applier.Prepared {
 		p.known.begun(b.ProducerID(), b.ProducerEpoch())
 	}
 	return p.stamp(b, p.epoch)
+}
+
+// admitProducer checks the batch of a producer that has none in this partition.
+func (p *Preparer) admitProducer(b batch.Batch) error {
+	if !partitionlog.Knows(p.producers, b.ProducerID()) {
+		if refusal := p.account.Admit(capacity.Producers, p.topic, capacity.ProducerBytes); refusal != nil {
+			return refusal
+		}
+	}
+	if b.BaseSequence() > 0 {
+		return p.unknownProducers.check(b)
+	}
+	return nil
 }
 
 // checkPlace refuses a batch that names another offset than the next one.

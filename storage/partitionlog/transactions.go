@@ -133,6 +133,9 @@ func (t *Producers) Wrote(id int64) bool {
 	return p != nil && p.count > 0
 }
 
+// Knows reports whether the table has a producer, with or without a batch in its present epoch.
+func Knows(t *Producers, id int64) bool { return t.find(id) != nil }
+
 // EachTransaction calls fn for the open transactions with their first offsets, the oldest first.
 func (t *Producers) EachTransaction(fn func(producer int64, first protocol.Offset)) {
 	for _, open := range t.open {

@@ -22,7 +22,7 @@ type Options struct {
 	Disks        *shard.Set
 	OfflineDisks func() map[string]string // why each such disk is offline, by its path; may be nil
 	Load         func() conn.Load
-	Lags         func(context.Context) []exporter.GroupLag
+	Lags         func(context.Context) (lags []exporter.GroupLag, omitted int)
 	Coordinators *coordinatorkit.Loaded // of the groups
 }
 

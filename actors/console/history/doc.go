@@ -45,7 +45,7 @@
 //
 //	what                  bound                at the bound
 //	time series           25 MiB               see package store
-//	idle groups           maxIdleGroups        none of them has a time series
+//	idle groups           see exporter.Lags    they are left out, and a note says so
 //	events                maxEvents, one day   the oldest are dropped
 //	the wait for a node   readTimeout          its share is missing
 //

@@ -17,10 +17,6 @@ const (
 	maxLagPause    = time.Minute
 )
 
-// maxIdleGroups is the number of idle groups on a node above which none of them has a time series. They still
-// have their current lag.
-const maxIdleGroups = 1000
-
 // lagMeter measures the groups that this node coordinates. Samples repeat its last reading until the next.
 type lagMeter struct {
 	readAt       time.Time
@@ -28,7 +24,7 @@ type lagMeter struct {
 	coordinators coordinators
 	offsets      map[string][]exporter.TopicLag // by group
 	groups       []groupState
-	recorded     []int                     // the indexes of the groups that have a time series
+	omitted      int                       // idle groups that the reading has left out
 	total        float64                   // the sum of the lag of all groups
 	topics       map[image.TopicID]float64 // the sum of the groups' lag
 	unattributed bool                      // some group's topics are unknown
@@ -62,24 +58,16 @@ func (l *lagMeter) refresh(ctx context.Context, o *Options, now time.Time) {
 	if before == l.coordinators && elapsed >= 0 && elapsed < l.pause-minSampleSpan {
 		return
 	}
-	lags, previous, i := o.Lags(ctx), l.offsets, o.Env.Image()
+	lags, omitted := o.Lags(ctx)
+	previous, i := l.offsets, o.Env.Image()
 	before.loading = before.loading || coordinatorsOf(o) != before
 	*l = lagMeter{
 		readAt: now, coordinators: before, offsets: map[string][]exporter.TopicLag{},
 		groups: make([]groupState, 0, len(lags)), topics: make(map[image.TopicID]float64, len(l.topics)),
-	}
-	idle := 0
-	for _, group := range lags {
-		if group.Idle {
-			idle++
-		}
+		omitted: omitted, pause: time.Duration(omitted) * pausePerOffset,
 	}
 	for _, group := range lags {
-		if group.Idle && idle > maxIdleGroups {
-			l.add(i, group, 0)
-			continue
-		}
-		if l.recorded = append(l.recorded, len(l.groups)); group.Complete {
+		if group.Complete {
 			l.offsets[group.Group] = group.Topics
 		}
 		consumed := unknown
@@ -130,10 +118,9 @@ func committedSince(before, now []exporter.TopicLag) (records float64) {
 
 // fill adds the last reading to a sample and to the current figures.
 func (l *lagMeter) fill(i *image.Image, sample *store.Sample, now *current) {
-	now.Groups, now.GroupsLoading = l.groups, l.coordinators.loading
-	sample.Groups = make(map[string]store.GroupRow, len(l.recorded))
-	for _, at := range l.recorded {
-		group := &l.groups[at]
+	now.Groups, now.GroupsLoading, now.GroupsOmitted = l.groups, l.coordinators.loading, l.omitted
+	sample.Groups = make(map[string]store.GroupRow, len(l.groups))
+	for _, group := range l.groups {
 		sample.Groups[group.ID] = store.GroupRow{float32(group.Consumed), float32(group.Lag)}
 	}
 	sample.Node[store.NodeLag] = float32(l.total)

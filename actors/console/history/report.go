@@ -41,6 +41,7 @@ type current struct {
 	Topics        []topicShare
 	Groups        []groupState
 	GroupsLoading bool // a coordinator is loading, so Groups is incomplete
+	GroupsOmitted int  // idle groups that Groups lacks
 }
 
 // topicShare is a node's share of a topic.

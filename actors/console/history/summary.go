@@ -35,6 +35,9 @@ func (r Reader) mergeSummary(i *image.Image, reports []*report, notes []string) 
 		if one.Current.GroupsLoading {
 			s.Notes = append(s.Notes, fmt.Sprintf("Node %d is loading groups, whose lag is missing.", one.node))
 		}
+		if omitted := one.Current.GroupsOmitted; omitted > 0 {
+			s.Notes = append(s.Notes, fmt.Sprintf("The lag leaves out the %d idle groups of node %d.", omitted, one.node))
+		}
 		for _, group := range one.Current.Groups {
 			old, twice := s.Groups[group.ID]
 			if (!twice || math.IsNaN(old.Lag)) && r.MayDescribe(acl.Group(group.ID)) {

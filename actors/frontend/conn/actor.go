@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"net"
+	"runtime"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -21,6 +22,7 @@ import (
 	"github.com/chronik-go/chronik/actors/request/produce"
 	"github.com/chronik-go/chronik/actors/request/share"
 	"github.com/chronik-go/chronik/internal/holdings"
+	"github.com/chronik-go/chronik/internal/slotpool"
 )
 
 // Shared is the state that all connections of a broker share. Its fields are set once.
@@ -39,6 +41,7 @@ type Shared struct {
 	largeSpare   *kit.Budget
 	preAuth      *kit.Budget // for large requests before authentication
 	preAuthSpare *kit.Budget // reserve for one more of those
+	handshakes   *slotpool.Pool
 
 	connections atomic.Uint64 // counts those of all listeners
 	committers  committers
@@ -59,6 +62,7 @@ func (s *Shared) open(settings *Settings) {
 		s.largeSpare = kit.NewBudget(int64(settings.MaxRequestBytes))
 		s.preAuth = kit.NewBudget(max(s.Budget.Total()/preAuthPart, maxLoginBytes))
 		s.preAuthSpare = kit.NewBudget(maxLoginBytes)
+		s.handshakes = slotpool.NewPool(runtime.GOMAXPROCS(0))
 	})
 }
 
@@ -298,7 +302,7 @@ func (a *Actor) onStarted(c *kit.Context) {
 		socket: a.socket, to: c.Self(), credits: a.credits, stop: a.stop,
 		vital: vital{a.stats}, holdings: &a.holdings,
 		memory: a.memoryOf(a.shared.Budget, a.shared.spare), large: a.memoryOf(a.shared.large, a.shared.largeSpare),
-		preAuth:  a.memoryOf(a.shared.preAuth, a.shared.preAuthSpare),
+		preAuth: a.memoryOf(a.shared.preAuth, a.shared.preAuthSpare), handshakes: a.shared.handshakes,
 		settings: &a.settings, metrics: a.shared.Metrics, env: a.shared.Env, throttle: a.throttle, config: a.config,
 	}
 	a.reading = true

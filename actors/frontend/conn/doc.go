@@ -57,6 +57,7 @@
 //	                               Shared.Budget beside it
 //	TLS handshakes that lead to    AwaitHandshake of login         the reader waits, or the connection
 //	no authentication                                              closes
+//	TLS handshakes at once         half of the CPUs                the reader waits, up to MaxLogin
 //	client quotas                  Env.Quotas                      the reader waits, see throttle.go
 //	time without a request         MaxIdle                         the connection closes
 //	time without progress          MaxStall, MaxWriteStall         the connection closes

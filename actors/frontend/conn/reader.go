@@ -18,6 +18,7 @@ import (
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/actors/request/api"
 	"github.com/chronik-go/chronik/internal/holdings"
+	"github.com/chronik-go/chronik/internal/slotpool"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -62,6 +63,7 @@ type reader struct {
 	env        *request.Env
 	throttle   *throttle
 	config     *ListenerConfig
+	handshakes *slotpool.Pool
 	sasl       saslAuthenticator
 	until      time.Time // the deadline for TLS and SASL; zero once they are complete
 	authFailed bool      // the authentication has failed
@@ -141,7 +143,9 @@ func (r *reader) secure(s *tlsConn) error {
 	}
 	err := r.sasl.awaitHandshake(r.stop)
 	if err == nil {
-		err = s.Handshake()
+		until, cancel := context.WithDeadline(r.stop, r.until)
+		err = s.handshake(until, r.handshakes)
+		cancel()
 	}
 	r.metrics.countHandshake(r.config.Name, err)
 	if err != nil {

@@ -83,7 +83,7 @@ func newSASLAuthenticator(auth *login.Authenticator, peer net.Addr, now func() t
 }
 
 // errTooManyHandshakes closes a connection before its TLS handshake. Clients try again.
-var errTooManyHandshakes = errors.New("too many handshakes wait, since too many clients did not authenticate")
+var errTooManyHandshakes = errors.New("too many handshakes wait, as when many clients fail to authenticate")
 
 // awaitHandshake blocks until the rate limit admits the client's TLS handshake. An error closes the
 // connection.

@@ -1,6 +1,7 @@
 package conn
 
 import (
+	"context"
 	"crypto/tls"
 	"errors"
 	"net"
@@ -8,6 +9,8 @@ import (
 	"sync/atomic"
 	"syscall"
 	"time"
+
+	"github.com/chronik-go/chronik/internal/slotpool"
 )
 
 // tlsConn is a TLS connection to a client. Writes are buffered until its transport is flushed.
@@ -21,9 +24,12 @@ func secure(socket net.Conn, config *tls.Config) *tlsConn {
 	return &tlsConn{Conn: tls.Server(w, config), transport: w}
 }
 
-// Handshake performs the TLS handshake, and then switches the transport to buffering.
-func (s *tlsConn) Handshake() error {
-	if err := s.Conn.Handshake(); err != nil {
+// handshake performs the TLS handshake in a slot of the pool, for which it waits until ctx ends. It then
+// switches the transport to buffering.
+func (s *tlsConn) handshake(ctx context.Context, pool *slotpool.Pool) error {
+	s.transport.slot = &handshakeSlot{pool: pool, until: ctx}
+	defer s.transport.leaveSlot()
+	if err := s.Handshake(); err != nil {
 		return err
 	}
 	s.transport.buffering.Store(true)
@@ -58,8 +64,9 @@ type tlsTransport struct {
 	pieces    [1][]byte // for the attempt
 
 	// answered is set once the handshake has tried to write, which it does only after its expensive steps.
-	// Only the reader uses it.
+	// Only the reader uses it, and slot, which is nil from then on.
 	answered bool
+	slot     *handshakeSlot
 
 	mu      sync.Mutex
 	held    *recordBuffer // nil while nothing is buffered
@@ -88,6 +95,7 @@ var errKeys = errors.New("client changes its keys without end")
 func (w *tlsTransport) Write(data []byte) (int, error) {
 	if !w.buffering.Load() {
 		w.answered = true
+		w.leaveSlot()
 		return w.Conn.Write(data)
 	}
 	w.mu.Lock()

@@ -12,6 +12,7 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/kit/planted"
 	"github.com/chronik-go/chronik/actors/request/fetch"
+	"github.com/chronik-go/chronik/internal/slotpool"
 	"github.com/chronik-go/chronik/storage/partitionlog"
 )
 
@@ -48,6 +49,8 @@ type writer struct {
 	metrics *Metrics
 	large   *kit.Budget // see memory
 
+	catchUps *slotpool.Pool
+
 	// These fields serve the non-blocking writes of the actor.
 	attempt attempt
 	buffers [][]byte // used again, empty in between
@@ -56,6 +59,7 @@ type writer struct {
 func newWriter(socket net.Conn, stall time.Duration, shared *Shared) *writer {
 	w := &writer{
 		socket: socket, raw: descriptor(socket), stall: stall, metrics: shared.Metrics, large: shared.large,
+		catchUps: fetch.CatchUpSlots(shared.Sessions),
 	}
 	w.tlsConn, _ = socket.(*tlsConn)
 	return w
@@ -179,11 +183,21 @@ func (w *writer) write(replies []reply) (err error) {
 		return err
 	}
 	for _, prepare := range f.ahead {
-		if time.Since(f.begun) < aheadWithin {
-			prepare()
+		if time.Since(f.begun) >= aheadWithin || !w.inFreeSlot(prepare) {
+			break
 		}
 	}
 	return nil
+}
+
+// inFreeSlot prepares a read if that delays no fetch that catches up, and reports whether it has.
+func (w *writer) inFreeSlot(prepare func()) bool {
+	ticket := w.catchUps.TryAcquire()
+	if ticket != nil {
+		defer ticket.Release()
+		prepare()
+	}
+	return ticket != nil
 }
 
 // frame adds one reply.

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"sync"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -21,14 +20,15 @@ var acceptBackoff = backoff.Policy{Min: 5 * time.Millisecond, Max: time.Second}
 // acceptor is the goroutine of the accept loop. It counts connections before it tells the actor of them, so
 // that a flood is refused here and does not fill a mailbox.
 type acceptor struct {
-	listener net.Listener
-	to       kit.Address
-	sockets  *Sockets
-	limit    func() int64
-	onAccept func() // see Options.OnAccept
-	stop     chan struct{}
-	metrics  *conn.Metrics
-	log      *zerolog.Logger
+	listener  net.Listener
+	to        kit.Address
+	sockets   *Sockets
+	limit     func() int
+	bytesEach int    // what a connection costs
+	onAccept  func() // see Options.OnAccept
+	stop      chan struct{}
+	metrics   *conn.Metrics
+	log       *zerolog.Logger
 }
 
 // run accepts until the listener is closed.
@@ -62,15 +62,24 @@ func (a *acceptor) accept() error {
 
 // take hands a socket to the actor, or closes it when there are too many.
 func (a *acceptor) take(socket net.Conn) {
-	if a.sockets.all.Add(1) > a.limit() {
-		a.sockets.all.Add(-1)
+	admitted, evicted, full := a.sockets.admit(socket, a.bytesEach, a.limit())
+	if full != nil {
+		a.metrics.LogDisconnect(a.log, conn.RefusedTotal, full)
+	}
+	if admitted == nil {
 		a.metrics.Reject(socket, conn.RefusedTotal)
-		a.metrics.LogDisconnect(a.log, conn.RefusedTotal, tooMany(int(a.limit()), "in all"))
 		return
 	}
+	if evicted != nil {
+		go a.evict(evicted)
+	}
 	a.onAccept()
-	a.to.Tell(accepted{socket: socket, uncount: sync.OnceFunc(func() { a.sockets.all.Add(-1) })})
+	a.to.Tell(accepted{admitted})
 }
+
+// evict closes the socket of another connection. That waits for a write in progress, which may wait for a
+// disk.
+func (a *acceptor) evict(socket net.Conn) { a.metrics.Reject(socket, conn.RefusedTotal) }
 
 // tooMany says which limit a client has reached.
 func tooMany(limit int, of string) error {

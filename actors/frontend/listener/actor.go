@@ -11,6 +11,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/frontend/conn"
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/internal/capacity"
 	"github.com/chronik-go/chronik/internal/holdings"
 )
 
@@ -166,7 +167,10 @@ func (a *Actor) onOpen(c *kit.Context) {
 	a.accepting = true
 	loop := &acceptor{
 		listener: a.listener, to: c.Self(), sockets: a.options.Sockets, limit: a.limit, stop: a.stop,
-		onAccept: a.options.OnAccept, metrics: a.options.Shared.Metrics, log: c.Log(),
+		onAccept: a.options.OnAccept, metrics: a.options.Shared.Metrics, log: c.Log(), bytesEach: capacity.ConnectionBytes,
+	}
+	if a.options.Config.TLS != nil {
+		loop.bytesEach = capacity.TLSConnectionBytes
 	}
 	a.pollCredentials(c)
 	go loop.run()
@@ -174,7 +178,7 @@ func (a *Actor) onOpen(c *kit.Context) {
 }
 
 // limit returns how many connections may be open as of now.
-func (a *Actor) limit() int64 { return int64(min(a.options.MaxConnections, a.options.DynamicMax())) }
+func (a *Actor) limit() int { return min(a.options.MaxConnections, a.options.DynamicMax()) }
 
 // keepAlive finds clients whose machine has disappeared without closing the connection, within about three
 // minutes.
@@ -184,13 +188,9 @@ var keepAlive = net.KeepAliveConfig{Enable: true, Idle: time.Minute, Interval: 2
 // limit.
 func (a *Actor) onAccepted(c *kit.Context, m accepted) {
 	a.failures = 0
-	host := conn.HostOf(m.socket.RemoteAddr())
+	host := m.host.name
 	most := min(a.options.PerHost(host), a.options.DynamicMax())
-	open := a.options.Sockets.acquire(host)
-	counts := a.holdings.Hold(func() {
-		a.options.Sockets.release(host)
-		m.uncount()
-	})
+	open, counts := m.serve(), a.holdings.Hold(m.release)
 	if a.drain != nil || open > most {
 		counts.Release()
 		metrics := a.options.Shared.Metrics

@@ -38,14 +38,11 @@ type Drained struct {
 func (m Drain) Refuse(error) { m.ReplyTo.Tell(Drained{Name: m.Name}) }
 
 // accepted carries a new socket, which the total count includes already.
-type accepted struct {
-	socket  net.Conn
-	uncount func() // removes it from that count; only the first call has an effect
-}
+type accepted struct{ *admission }
 
 // Refuse closes the socket when the listener is gone.
 func (m accepted) Refuse(error) {
-	m.uncount()
+	m.release()
 	conn.Abort(m.socket)
 }
 

@@ -31,6 +31,8 @@ type Cluster struct {
 	Fitness   func(broker int32) placement.Fitness // nil: all brokers are fit
 	Directory func(broker int32) (string, bool)    // directory id of a running broker; nil: unknown
 	Features  features.Ranges                      // supported levels; nil: features.Supported
+
+	MaxReplicas func(broker int32) int // how many a broker can hold; 0 or nil: no limit is known
 }
 
 // NewPlanner returns the planner of a broker. static holds the settings of its configuration file under
@@ -78,13 +80,16 @@ func (p *Planner) Plan(tail *image.Image, request any) (Plan, error) {
 	switch r := request.(type) {
 	case CreateTopic:
 		command, err := p.createTopic(tail, r)
-		return finish(tail, command, err, r.ValidateOnly)
+		if isExemptFromCapacity(r) {
+			return finish(tail, command, err, r.ValidateOnly)
+		}
+		return p.finishWithinCapacity(tail, command, err, r.ValidateOnly)
 	case DeleteTopic:
 		command, err := p.deleteTopic(tail, r)
 		return finish(tail, command, err, false)
 	case CreatePartitions:
 		command, err := p.createPartitions(tail, r)
-		return finish(tail, command, err, r.ValidateOnly)
+		return p.finishWithinCapacity(tail, command, err, r.ValidateOnly)
 	case AlterConfig:
 		command, err := p.alterConfig(tail, r)
 		return finish(tail, command, err, r.ValidateOnly)
@@ -99,7 +104,10 @@ func (p *Planner) Plan(tail *image.Image, request any) (Plan, error) {
 		return finish(tail, command, err, false)
 	case ReassignPartition:
 		command, err := reassignPartition(tail, r)
-		return finish(tail, command, err, false)
+		if r.Brokers == nil { // A cancellation only keeps the replicas that are there.
+			return finish(tail, command, err, false)
+		}
+		return p.finishWithinCapacity(tail, command, err, false)
 	case ReassignPartitions:
 		command, err := reassignPartitions(tail, r)
 		return finish(tail, command, err, false)

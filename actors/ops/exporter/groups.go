@@ -46,12 +46,14 @@ type position struct {
 	Backlog
 }
 
+type readOptions struct{ skipTimes, skipIdle bool }
+
 // read fetches the committed offsets of this node's groups, and then the backlogs from the partition leaders.
-func (p *Page) read(ctx context.Context, skipTimes bool) *lagSnapshot {
+func (p *Page) read(ctx context.Context, options readOptions) *lagSnapshot {
 	r := &lagSnapshot{at: p.options.Now()}
-	r.groups, r.left = p.list()
+	r.groups, r.left = p.list(options.skipIdle)
 	fetchOffsets(ctx, r.groups, p.options.Image())
-	p.queryLeaders(ctx, r, p.collect(r, p.options.Image()), skipTimes)
+	p.queryLeaders(ctx, r, p.collect(r, p.options.Image()), options.skipTimes)
 	r.each(func(g *group, positions []position) {
 		g.offsets, g.topics = nil, nil
 		if g.missing = g.missing || !sumOf(positions).known; g.missing {
@@ -63,10 +65,10 @@ func (p *Page) read(ctx context.Context, skipTimes bool) *lagSnapshot {
 
 // list returns the groups that this node coordinates, each once, and how many have ids that are too long. A
 // group that is being built again may have two actors for a moment.
-func (p *Page) list() (groups []group, long int) {
+func (p *Page) list(skipIdle bool) (groups []group, long int) {
 	p.options.Groups.Each(func(one *groupactor.Summary, source *groupactor.Source) {
 		switch {
-		case one.State == "Dead":
+		case skipIdle && source.Idle() != nil, one.State == "Dead":
 		case len(one.Group) > maxGroupIDBytes:
 			long++
 		default:
@@ -78,12 +80,14 @@ func (p *Page) list() (groups []group, long int) {
 }
 
 // fetchOffsets reads the committed offsets of all groups. The idle groups come last, since an actor may
-// retire before it answers.
+// retire before it answers. Their offsets are unpacked only until maxOffsets are.
 func fetchOffsets(ctx context.Context, groups []group, current *image.Image) {
 	askActors(ctx, groups)
+	unpacked := 0
 	for i := range groups {
-		if idle := groups[i].source.Idle(); idle != nil {
+		if idle := groups[i].source.Idle(); idle != nil && unpacked < maxOffsets {
 			groups[i].store(idle.ReadOffsets(current))
+			unpacked += len(groups[i].offsets)
 		}
 	}
 }

@@ -2,11 +2,13 @@ package exporter
 
 import "context"
 
+// maxIdle bounds the idle groups of Lags, which runs whether or not anybody looks at its result.
+const maxIdle = 10_000
+
 // GroupLag is the lag of a group that this node coordinates.
 type GroupLag struct {
 	Group, Type, State string
 	Members            int
-	Idle               bool       // the group has no actor; see groupactor.Idle
 	Complete           bool       // all topics of the group are listed, and each of them is complete
 	Topics             []TopicLag // sorted by name
 }
@@ -21,13 +23,16 @@ type TopicLag struct {
 }
 
 // Lags returns the lag of the groups that this node coordinates. It reads only memory, here and on the
-// partition leaders. It may wait for twice queryTimeout, so an actor must not call it.
-func (p *Page) Lags(ctx context.Context) []GroupLag {
-	r := p.read(ctx, true)
-	lags := make([]GroupLag, 0, len(r.groups))
+// partition leaders. It may wait for twice queryTimeout, so an actor must not call it. If the node has more than maxIdle
+// idle groups, it leaves them out and returns their number.
+func (p *Page) Lags(ctx context.Context) (lags []GroupLag, omitted int) {
+	if omitted = p.options.Groups.IdleGroups(); omitted <= maxIdle {
+		omitted = 0
+	}
+	r := p.read(ctx, readOptions{skipTimes: true, skipIdle: omitted > 0})
+	lags = make([]GroupLag, 0, len(r.groups))
 	r.each(func(g *group, positions []position) {
 		one := GroupLag{Group: g.Group, Type: g.Type, State: g.State, Members: g.Members, Complete: !g.missing}
-		one.Idle = g.source.Idle() != nil
 		for topic, total := range topicSums(positions) {
 			one.Topics = append(one.Topics, TopicLag{
 				Topic: topic, Lag: total.lag, Offsets: total.offsets, Committed: total.committed, Complete: total.known,
@@ -35,5 +40,5 @@ func (p *Page) Lags(ctx context.Context) []GroupLag {
 		}
 		lags = append(lags, one)
 	})
-	return lags
+	return lags, omitted
 }

@@ -43,7 +43,7 @@ func TestASampleHasAllPartitionsAndReadsNoDisk(t *testing.T) {
 			{`"readers"`, "classic", "Empty", 0, false, true, []TopicLag{{"orders", 5, 2, 1, true}}},
 			{"share", "share", "", 0, false, true, []TopicLag{{"orders", 4, 1, 1, true}}},
 		}
-		if got := w.page.Lags(t.Context()); !reflect.DeepEqual(got, want) || time.Since(began) > 0 {
+		if got, _ := w.page.Lags(t.Context()); !reflect.DeepEqual(got, want) || time.Since(began) > 0 {
 			t.Errorf("got %+v after %v, want %+v at once", got, time.Since(began), want)
 		}
 	})

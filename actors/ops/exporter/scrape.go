@@ -87,7 +87,7 @@ func (p *Page) groups(ctx context.Context) *lagSnapshot {
 	if last := p.last.Value(); last != nil && p.options.Now().Sub(last.at) < snapshotTTL {
 		return last
 	}
-	r := p.read(context.WithoutCancel(ctx), false) // others get it too, although this scraper may have gone
+	r := p.read(context.WithoutCancel(ctx), readOptions{}) // others get it too, although this scraper may have gone
 	p.last = weak.Make(r)
 	return r
 }

@@ -40,8 +40,9 @@ func Spec(env *request.Env, shared *Sessions, client request.Client, log *zerolo
 	return kit.Spec{
 		New: func() kit.Actor {
 			return &Actor{
-				env: env, client: client, sessions: sessions{shared: shared, principal: client.Principal, now: env.Now},
-				log: log.Sample(&zerolog.BurstSampler{Burst: 3, Period: time.Minute}),
+				env: env, client: client,
+				sessions: sessions{shared: shared, principal: client.Principal, host: client.Host, now: env.Now},
+				log:      log.Sample(&zerolog.BurstSampler{Burst: 3, Period: time.Minute}),
 			}
 		},
 		Mailbox: kit.Batched(maxBatch),
@@ -81,6 +82,8 @@ func (a *Actor) on(c *kit.Context, message any) {
 		a.onExpired(c, m)
 	case remoteFetched:
 		a.onRemoteFetched()
+	case slotGranted:
+		a.onSlotGranted()
 	case Reauthenticated:
 		a.client = m.Client
 	case request.Inquiry:
@@ -123,14 +126,17 @@ func (a *Actor) onRead(c *kit.Context, m Read) {
 	}
 	defer w.release() // after a crash, too: onStopping knows only the fetches that wait
 	w.request += partitionCost * int64(len(w.items))
-	ready := w.readPartitions()
+	ready := a.read(c, w)
 	a.record(c.Now(), w, ready)
-	if ready || a.finishing || a.held+len(w.items) > maxPartitions ||
-		!a.sessions.shared.reserveDelayed(w.request) {
-		a.complete(c, w)
+	if !ready && !a.finishing && a.held+len(w.items) <= maxPartitions &&
+		a.sessions.shared.reserveDelayed(w.request) {
+		a.wait(c, w)
 		return
 	}
-	a.wait(c, w)
+	if w.waitOver = true; w.isQueued() {
+		a.read(c, w)
+	}
+	a.complete(c, w)
 }
 
 // record notes where the client reads, for the diagnosis of its group.
@@ -204,7 +210,7 @@ func (a *Actor) arm(c *kit.Context, w *pendingFetch) {
 
 func (a *Actor) armItem(c *kit.Context, w *pendingFetch, index int) {
 	one := &w.items[index]
-	if one.replica == nil {
+	if one.replica == nil || w.isQueued() {
 		return
 	}
 	what, offset := watched{one.replica, w.limits.committed}, one.visibleEnd(w.limits)
@@ -227,15 +233,15 @@ func (a *Actor) onWoken(m partition.Woken) {
 }
 
 // onExpired ends the client's wait, so that the fetch completes with the available records. A fetch that
-// awaits a remote fetch gets one extension of remoteFetchTimeout.
+// awaits a remote fetch or a slot gets one extension.
 func (a *Actor) onExpired(c *kit.Context, m expired) {
 	w := a.find(m.fetch)
 	if w == nil {
 		return
 	}
 	w.maxWait, w.reread = 0, true
-	if !w.extended && w.awaitsRemote() {
-		w.extended, w.checks, w.timer = true, 0, c.After(remoteFetchTimeout, m)
+	if !w.extended && (w.awaitsRemote() || w.isQueued()) {
+		w.extended, w.checks, w.timer = true, 0, c.After(maxExtension, m)
 		return
 	}
 	w.waitOver = true
@@ -299,7 +305,10 @@ func (a *Actor) maybeComplete(c *kit.Context, w *pendingFetch) bool {
 	}
 	w.reread = false
 	defer w.release() // A turn that was fenced during the read gets no Stopping.
-	if w.readPartitions(); w.onlyRemote() && !w.waitOver {
+	if a.read(c, w); w.isQueued() {
+		return false
+	}
+	if w.onlyRemote() && !w.waitOver {
 		awaitRemoteFetches(c, w)
 		return false
 	}

@@ -9,7 +9,8 @@
 //	loses     nothing: the sessions are in Sessions, where the next actor finds them
 //	mailbox   batched, so that many wake-ups cause only one read
 //	blocks    on disk, to read and verify records; after maxReadTime a fetch answers with what it has
-//	receives  Read, Hurry, Finish, Reauthenticated, partition.Woken, remoteFetched, expired, request.Inquiry
+//	receives  Read, Hurry, Finish, Reauthenticated, partition.Woken, remoteFetched, slotGranted, expired,
+//	          request.Inquiry
 //	sends     Done to its parent, once per Read, and Waits before it; partition.Wait and Unwait to partitions
 //
 // Fetches run outside the connection's actor, so that Produce requests do not wait for a slow disk. One actor
@@ -24,7 +25,9 @@
 //	delayed  woken, still fewer than MinBytes         delayed
 //	delayed  expired, Hurry, Finish                   completed with the available records
 //	either   all records are in tiered storage        delayed until the remote fetch ends; a storage error
-//	                                                  after MaxWait plus remoteFetchTimeout
+//	                                                  after MaxWait plus maxExtension
+//	either   far behind, and other fetches have all   delayed until it has one; see catch_up.go
+//	         slots
 //
 // The package implements fetch sessions (KIP-227), response size limits (KIP-74), leader epoch checks
 // (KIP-320), leader hints (KIP-951) and fetching from followers (KIP-392). For the last, the leader directs a

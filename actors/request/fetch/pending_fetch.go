@@ -10,6 +10,7 @@ import (
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/internal/holdings"
+	"github.com/chronik-go/chronik/internal/slotpool"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -38,9 +39,12 @@ type pendingFetch struct {
 	checks   request.Checks    // since the timer was started
 	memory   *holdings.Holding // the reservation of request
 	reread   bool              // all items must be read again
-	extended bool              // the wait was extended for a remote fetch
-	waitOver bool              // the fetch may wait no longer, even for a remote fetch
+	extended bool              // the wait was extended for a remote fetch or a slot
+	waitOver bool              // the fetch may wait no longer, even for one of those
 	hurried  bool              // the client has sent another request
+
+	ticket        *slotpool.Ticket // nil unless the fetch waits for a slot or reads in one; see catch_up.go
+	ticketHolding *holdings.Holding
 }
 
 // newPendingFetch reads the parameters of a request. most is the broker's own bound on a response, in bytes.
@@ -58,8 +62,8 @@ func newPendingFetch(number uint64, m Read, r *kmsg.FetchRequest, most int) *pen
 }
 
 // readPartitions reads all partitions and reports whether the fetch can complete.
-func (w *pendingFetch) readPartitions() bool {
-	w.bytes, w.urgent = readAll(w.items, w.limits)
+func (w *pendingFetch) readPartitions(bounds limits, readTime time.Duration) bool {
+	w.bytes, w.urgent = readAll(w.items, bounds, readTime)
 	return w.enough() && !w.onlyRemote()
 }
 

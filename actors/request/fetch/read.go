@@ -91,7 +91,7 @@ const maxReadTime = 500 * time.Millisecond
 
 // readAll reads the partitions in order within the limits. It returns the number of bytes read, and whether
 // any result must be sent immediately. The regions of an earlier read are released.
-func readAll(items []item, l limits) (bytes int, urgent bool) {
+func readAll(items []item, l limits, readTime time.Duration) (bytes int, urgent bool) {
 	left, oversize := l.maxBytes, true
 	var begun time.Time
 	if len(items) > 1 {
@@ -105,7 +105,7 @@ func readAll(items []item, l limits) (bytes int, urgent bool) {
 			oversize = false
 			left = max(0, left-one.size)
 			bytes += one.size
-			if i < len(items)-1 && one.env.Now().Sub(begun) >= maxReadTime {
+			if i < len(items)-1 && one.env.Now().Sub(begun) >= readTime {
 				left, urgent = 0, true
 			}
 		}

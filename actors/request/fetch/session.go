@@ -30,6 +30,7 @@ type session struct {
 	id        int32
 	topicIDs  bool
 	principal string // its owner; no other client may use it
+	host      string // of the client that has created it
 
 	mutex sync.Mutex
 	epoch int32 // expected in the next incremental fetch
@@ -99,6 +100,7 @@ func (p *cacheState) rank(now time.Time) int {
 type sessions struct {
 	shared    *Sessions
 	principal string
+	host      string
 	now       func() time.Time
 	held      []int32 // oldest first; another connection may have taken them over, or they may have ended
 }
@@ -143,7 +145,7 @@ func (s *sessions) full(r *kmsg.FetchRequest, wanted bool) scope {
 		return scope{entries: entries}
 	}
 	made := &session{
-		epoch: 1, topicIDs: r.Version >= firstTopicIDs, principal: s.principal,
+		epoch: 1, topicIDs: r.Version >= firstTopicIDs, principal: s.principal, host: s.host,
 		byKey: make(map[key]*entry, len(entries)), cacheState: cacheState{holder: s},
 	}
 	for i := range entries {

@@ -1,10 +1,15 @@
 package fetch
 
 import (
+	"maps"
 	"math/rand/v2"
+	"runtime"
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/chronik-go/chronik/internal/capacity"
+	"github.com/chronik-go/chronik/internal/slotpool"
 )
 
 // Sessions is the fetch session cache, which all connections of a broker share. It is safe for concurrent
@@ -32,16 +37,15 @@ type Sessions struct {
 	ids              *rand.Rand
 	nextEvictionScan time.Time // until then, no session is expected to be evictable
 
-	waiting atomic.Int64 // bytes of memory of the requests that wait for data
+	waiting  atomic.Int64 // bytes of memory of the requests that wait for data
+	catchUps *slotpool.Pool
 }
 
 const (
 	// DefaultSessions is how many sessions there may be at once (max.incremental.fetch.session.cache.slots).
 	DefaultSessions = 1000
-	// maxSessionPartitions bounds the partitions in all sessions together, at about sessionPartitionCost
-	// bytes each.
+	// maxSessionPartitions bounds the partitions in all sessions together.
 	maxSessionPartitions = 500_000
-	sessionPartitionCost = 250
 	// evictAfter is Kafka's min.incremental.fetch.session.eviction.ms.
 	evictAfter = 2 * time.Minute
 	// evictionScanBackoff is the pause after a scan of the cache that found no evictable session.
@@ -58,13 +62,14 @@ func NewSessions(limit int, seed uint32) *Sessions {
 	return &Sessions{
 		limit: limit, partitionLimit: maxSessionPartitions, delayedBytesLimit: maxDelayedBytes,
 		all: make(map[int32]*session), ids: rand.New(rand.NewPCG(uint64(seed), uint64(limit))),
+		catchUps: slotpool.NewPool(runtime.GOMAXPROCS(0)),
 	}
 }
 
 // Keep lowers two limits to bytes each: the memory of the sessions, and the memory of delayed fetches. It
 // must be called before the cache is shared.
 func (s *Sessions) Keep(bytes int64) {
-	s.partitionLimit = min(s.partitionLimit, int(bytes/sessionPartitionCost))
+	s.partitionLimit = min(s.partitionLimit, int(bytes/capacity.SessionPartitionBytes))
 	s.delayedBytesLimit = min(s.delayedBytesLimit, bytes)
 }
 
@@ -80,6 +85,22 @@ func (s *Sessions) Partitions() int64 {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
 	return int64(s.partitions)
+}
+
+// ObserveSessions enters the sessions into a capacity account. One whose connection has ended gives way to
+// any new one, so only its memory counts.
+func ObserveSessions(s *Sessions, account *capacity.Account) {
+	byHost := map[string]capacity.Amount{}
+	s.mutex.Lock()
+	for _, found := range s.all {
+		amount := capacity.Of(1, found.partitions*capacity.SessionPartitionBytes)
+		if found.holder == nil {
+			amount.Count = 0
+		}
+		byHost[found.host] = byHost[found.host].Plus(amount)
+	}
+	s.mutex.Unlock()
+	account.Observe(capacity.FetchSessions, maps.All(byHost))
 }
 
 // add inserts a new session with the given number of partitions and assigns its id. It returns false if the

@@ -25,6 +25,8 @@ type sizes struct {
 	connections  int           // idle connections
 	partitions   int           // idle partitions
 	groups       int           // groups without members
+	emptyGroups  int           // the same, for their heap and CPU time
+	logins       int           // clients that reconnect
 	members      int           // idle group members
 	recoveryMiB  [2]int        // data of the small and of the large node
 	replayMiB    int           // data written between the last checkpoint and a crash
@@ -38,14 +40,14 @@ type sizes struct {
 var fullSizes = sizes{
 	idleTime: 10 * time.Second, connections: 10_000, partitions: 10_000, groups: 10_000, members: 1000,
 	recoveryMiB: [2]int{1 << 10, 8 << 10}, replayMiB: 160, compactedMiB: 512, retainedMiB: 2000,
-	joiningMembers: 300, listedGroups: 1000, keys: 1_000_000,
+	joiningMembers: 300, listedGroups: 1000, keys: 1_000_000, emptyGroups: 100_000, logins: 5000,
 }
 
 // smallSizes (-small) show that the scenarios work. Their figures mean little.
 var smallSizes = sizes{
 	idleTime: time.Second, connections: 1000, partitions: 1000, groups: 1000, members: 200,
 	recoveryMiB: [2]int{8, 64}, replayMiB: 8, compactedMiB: 64, retainedMiB: 256,
-	joiningMembers: 30, listedGroups: 100, keys: 100_000,
+	joiningMembers: 30, listedGroups: 100, keys: 100_000, emptyGroups: 20_000, logins: 200,
 }
 
 // dedicatedScenarios need Chronik's own settings or metrics, or a process that has done nothing else. Each
@@ -53,7 +55,7 @@ var smallSizes = sizes{
 func dedicatedScenarios() []scenario {
 	all := slices.Concat(footprintScenarios(), restartScenarios(), storedScenarios(), coordinatorScenarios(),
 		compactionScenarios(), []scenario{scrubScenario, erasureScenario}, growthScenarios(), stageScenarios(),
-		[]scenario{disksScenario})
+		[]scenario{disksScenario, reconnectScenario})
 	for i := range all {
 		all[i].on, all[i].cold, all[i].withoutKafka = dedicated, true, true
 	}

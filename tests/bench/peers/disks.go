@@ -11,8 +11,6 @@ import (
 	"strings"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/chronik-go/chronik/tests/harness/drive"
 )
 
@@ -100,17 +98,13 @@ func (b *bench) rateOnDisks(ctx context.Context, count int) (rate float64, err e
 
 // throttledDisks are file systems to each of which the processes of a cgroup may write diskRate.
 type throttledDisks struct {
-	cgroup string
+	cgroup *ioGroup
 	drives []*drive.Drive
 	mounts []string
 }
 
 func (b *bench) newThrottledDisks(count int) (*throttledDisks, error) {
-	parent, file, format := "/sys/fs/cgroup/blkio", "blkio.throttle.write_bps_device", "%d:%d %d"
-	if _, err := os.Stat(parent); err != nil { // The machine has only cgroup v2.
-		parent, file, format = "/sys/fs/cgroup", "io.max", "%d:%d wbps=%d"
-	}
-	cgroup, err := os.MkdirTemp(parent, "chronik-bench-")
+	cgroup, err := newIOGroup()
 	if err != nil {
 		return nil, err
 	}
@@ -121,24 +115,11 @@ func (b *bench) newThrottledDisks(count int) (*throttledDisks, error) {
 			return nil, errors.Join(err, d.close())
 		}
 		d.drives, d.mounts = append(d.drives, disk), append(d.mounts, mount)
-		var stat unix.Stat_t
-		if err = unix.Stat(mount, &stat); err == nil {
-			err = d.set(file, fmt.Sprintf(format, unix.Major(stat.Dev), unix.Minor(stat.Dev), diskRate))
-		}
-		if err != nil {
+		if err := cgroup.limit(mount, "write", diskRate); err != nil {
 			return nil, errors.Join(err, d.close())
 		}
 	}
 	return d, nil
-}
-
-func (d *throttledDisks) set(file, value string) error {
-	control, err := os.OpenFile(filepath.Join(d.cgroup, file), os.O_WRONLY, 0)
-	if err != nil {
-		return err
-	}
-	_, err = control.WriteString(value)
-	return errors.Join(err, control.Close())
 }
 
 // start starts a single node with a directory on each disk, and puts it under the throttle.
@@ -161,12 +142,13 @@ func (d *throttledDisks) start(ctx context.Context, s *system) error {
 	if _, err := s.startTimed(ctx); err != nil {
 		return err
 	}
-	return d.set("cgroup.procs", fmt.Sprint(node.pid()))
+	_, err := d.cgroup.enter(node.pid())
+	return err
 }
 
 // close removes the cgroup, whose processes must have ended, and unmounts the disks.
 func (d *throttledDisks) close() error {
-	err := os.Remove(d.cgroup)
+	err := d.cgroup.close()
 	for _, disk := range d.drives {
 		err = errors.Join(err, disk.Close())
 	}

@@ -6,6 +6,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -37,6 +39,11 @@ func footprintScenarios() []scenario {
 			name: "memory-groups", about: "10,000 groups without members, then 1,000 idle members", once: true,
 			metrics: []metric{{figure: "per group", unit: "KiB"}, {figure: "per member", unit: "KiB"}},
 			run:     onNewNodes(1, groupMemory),
+		},
+		{
+			name: "empty-groups", about: "100,000 groups without members, idle for two minutes", once: true,
+			metrics: []metric{{figure: "heap per group", unit: "bytes"}, {figure: "CPU", unit: "% of a core"}},
+			run:     onNewNodes(1, emptyGroups, "CHRONIK_ADMIN_PPROF=true"),
 		},
 	}
 }
@@ -147,6 +154,43 @@ func groupMemory(ctx context.Context, b *bench, s *system) (figures, error) {
 	}
 	perMember, err := b.memberMemory(ctx, s)
 	return figures{"per group": perGroup, "per member": perMember}, err
+}
+
+// emptyGroups measures for two minutes, in which the runtime collects its garbage at least once.
+func emptyGroups(ctx context.Context, b *bench, s *system) (figures, error) {
+	client, err := offsetClient(ctx, s)
+	if err != nil {
+		return nil, err
+	}
+	defer client.Close()
+	if err := commitOffset(ctx, client, "first"); err != nil {
+		return nil, err
+	}
+	before, err := s.liveHeap(ctx)
+	if err = errors.Join(err, createGroups(ctx, client, b.sizes.emptyGroups)); err != nil {
+		return nil, err
+	}
+	if err := backoff.Sleep(ctx, b.sizes.idleTime); err != nil {
+		return nil, err
+	}
+	got, idleErr := idleFor(ctx, s, 12*b.sizes.idleTime)
+	after, err := s.liveHeap(ctx)
+	each := (after - before) / float64(b.sizes.emptyGroups)
+	return figures{"heap per group": each, "CPU": got["CPU"]}, errors.Join(idleErr, err)
+}
+
+// liveHeap has the first node collect its garbage, twice because of its pools, and returns the bytes that are
+// left. It takes the figure from the profile, since a scrape of the metrics would add to it.
+func (s *system) liveHeap(ctx context.Context) (bytes float64, err error) {
+	for range 2 {
+		err = get(ctx, "http://"+s.http[0]+"/debug/pprof/heap?gc=1&debug=1", func(body io.Reader) error {
+			profile, err := io.ReadAll(body)
+			_, figure, _ := strings.Cut(string(profile), "# HeapAlloc = ")
+			_, scanErr := fmt.Sscan(figure, &bytes)
+			return errors.Join(err, scanErr)
+		})
+	}
+	return bytes, err
 }
 
 // memberMemory returns the KiB of a member, with its part of the group. The connections are opened

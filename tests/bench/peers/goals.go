@@ -55,13 +55,25 @@ var writePathGoals = []goal{
 	{"cold read of one partition among 1,000: MiB/s", "consume-cold-p1000", "throughput", "", "", 200},
 }
 
+// overloadGoals say that bulk work gives way to writes, and that idle groups cost little. Those beside the
+// build of -before assume that it is release 0.3.0.
+var overloadGoals = []goal{
+	{"200 consumers catch up from the cache: p99 / Kafka's", "catch-up", "p99", kafkaName, "", 1},
+	{"the same: their throughput / before", "catch-up", "throughput", beforeName, "", 1},
+	{"200 consumers catch up from a limited disk: p99 / Kafka's", "catch-up-disk", "p99", kafkaName, "", 1},
+	{"the same from that disk: their throughput / before", "catch-up-disk", "throughput", beforeName, "", 1},
+	{"5,000 logins at once: CPU / one by one", "reconnects", stormCost, "", "", 1.5},
+	{"100,000 empty groups: bytes of heap each", "empty-groups", "heap per group", "", "", 1000},
+	{"100,000 empty groups: % of a core", "empty-groups", "CPU", "", "", 0.5},
+}
+
 // everyRound names the scenarios whose goals beside Kafka bound the worst round. All other goals bound the
 // median.
 var everyRound = []string{"latency-10000-rf3"}
 
 // goals lists the goals in the order of the report. The allocation counts are what the code needs plus a
 // small margin, so a change that exceeds them needs a reason.
-var goals = slices.Concat(scaleGoals, writePathGoals, []goal{
+var goals = slices.Concat(scaleGoals, writePathGoals, overloadGoals, []goal{
 	{"6 partitions, runs of 30 s: throughput / Kafka's", "produce-1k-long", "throughput", kafkaName, "", 1},
 	{"6 partitions, in memory: throughput / Kafka's", "produce-1k-memory", "throughput", kafkaName, "", 1.6},
 	{"100 partitions: disk bytes per byte", "produce-p100", diskBytes, "", "", 1.2},

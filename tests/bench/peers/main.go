@@ -92,7 +92,7 @@ func run(ctx context.Context, args []string) error {
 	flags := flag.NewFlagSet("bench-peers", flag.ContinueOnError)
 	b.defineLengths(flags)
 	flags.StringVar(&wanted, "scenarios", "peers", "comma-separated names, glob patterns, or the sets "+
-		"peers, broker, goals, published, scale and write-path; list prints the names")
+		"peers, broker, goals, published, scale, write-path and overload; list prints the names")
 	flags.StringVar(&systems, "systems", "chronik,kafka,kafka-flush,nats,nats-always,floor", "systems to run")
 	flags.StringVar(&b.profileDir, "cpuprofile", "", "save Chronik's CPU profiles in this directory")
 	flags.BoolVar(&b.profile, "pprof", false, "let Chronik serve profiles and print where")
@@ -135,7 +135,7 @@ func run(ctx context.Context, args []string) error {
 		return err
 	}
 	if b.wanted = goalsOf(wanted); b.wanted != nil && b.programs.before == "" {
-		return errors.New("the sets scale and write-path compare with another build; name its server with -before")
+		return errors.New("that set compares with another build; name its server with -before")
 	}
 	b.systems = slices.DeleteFunc(b.systems, func(name string) bool { return !anyIncludes(chosen, name) })
 	return b.measure(ctx, folder, chosen)

@@ -23,13 +23,18 @@ func dialRaw(addr string) (rawConn, error) {
 	return rawConn{conn}, err
 }
 
-// roundTrip sends a request, whose version must have no tagged fields, and reads the response.
-func (c rawConn) roundTrip(r kmsg.Request, response kmsg.Response) error {
+// send sends a request, and sets the deadline for its response.
+func (c rawConn) send(r kmsg.Request) error {
 	if err := c.SetDeadline(time.Now().Add(waitTimeout)); err != nil {
 		return err
 	}
-	frame := kmsg.NewRequestFormatter(kmsg.FormatterClientID("bench")).AppendRequest(nil, r, 1)
-	if _, err := c.Write(frame); err != nil {
+	_, err := c.Write(kmsg.NewRequestFormatter(kmsg.FormatterClientID("bench")).AppendRequest(nil, r, 1))
+	return err
+}
+
+// roundTrip sends a request, whose version must have no tagged fields, and reads the response.
+func (c rawConn) roundTrip(r kmsg.Request, response kmsg.Response) error {
+	if err := c.send(r); err != nil {
 		return err
 	}
 	var head [8]byte // length and correlation id

@@ -125,7 +125,7 @@ var latencyMetrics = []metric{
 
 // scenarios in the order in which they run.
 var scenarios = slices.Concat(idleScenarios(), []scenario{startScenario}, produceScenarios(),
-	readScenarios(), tlsScenarios(), paceScenarios(), shareScenarios(), officialScenarios(),
+	readScenarios(), catchUpScenarios(), tlsScenarios(), paceScenarios(), shareScenarios(), officialScenarios(),
 	sustainedScenarios(), clusterCPUScenarios(), clusterScenarios(), slowScenarios(), groupCommitScenarios(),
 	dedicatedScenarios(), []scenario{hungDiskScenario}, steadyScenarios())
 

@@ -29,10 +29,11 @@ const (
 	publishedSet = "published"
 	scaleSet     = "scale"
 	writePathSet = "write-path"
+	overloadSet  = "overload"
 )
 
 // goalSets are the sets that compare with another build, and have their own table of goals.
-var goalSets = map[string][]goal{scaleSet: scaleGoals, writePathSet: writePathGoals}
+var goalSets = map[string][]goal{scaleSet: scaleGoals, writePathSet: writePathGoals, overloadSet: overloadGoals}
 
 // systemsIn returns the systems that a set needs in a scenario. It returns nil if the scenario is not in the
 // set, or if that is neither publishedSet nor one of goalSets.
@@ -70,7 +71,7 @@ func (sc *scenario) matches(selector string) bool {
 		return sc.withoutKafka || sc.name == "produce-1k" || sc.name == "consume"
 	case "goals":
 		return hasGoal(sc.name)
-	case publishedSet, scaleSet, writePathSet:
+	case publishedSet, scaleSet, writePathSet, overloadSet:
 		return systemsIn(selector, sc.name) != nil
 	}
 	matched, _ := path.Match(selector, sc.name) // A malformed pattern matches nothing.

@@ -90,6 +90,7 @@ var banned = map[string]string{
 // reported too.
 var allowed = map[string]string{
 	"actors/frontend/conn/connection_order.go": "has a table that all connections share, each for a moment",
+	"actors/frontend/listener/sockets.go":      "has counts that all listeners share, each for a moment",
 
 	"actors/frontend/conn/memory.go":        "runs on the reader's goroutine, which may wait for memory",
 	"actors/frontend/conn/throttle.go":      "holds the reader's goroutine, which may wait",

@@ -45,7 +45,7 @@ var fixedLimits = map[string]string{
 
 	"topics with traffic metrics of their own on a node":        "actors/partition/metrics.go maxTopicSeries number",
 	"pairs of a group and a partition in the metrics of a node": "actors/ops/exporter/groups.go maxOffsets number",
-	"idle groups with charts in the console, on a node":         "actors/console/history/lag.go maxIdleGroups number",
+	"idle groups with charts in the console, on a node":         "actors/ops/exporter/sample.go maxIdle number",
 	"share groups that read a partition":                        "actors/partition/shares/tail.go maxGroups number",
 	"transactional ids in a partition of `__transaction_state`": "actors/broker/coordinators.go " +
 		"maxTransactionalIDs number",

@@ -43,7 +43,7 @@ type subject struct {
 	watch  atomic.Pointer[func(n *node, path string, message any)]
 }
 
-func newSubject(t *testing.T, where site) *subject {
+func newSubject(t *testing.T, where site, prepare ...func(*node)) *subject {
 	s, disk := new(subject), vfs.NewMem()
 	s.scenario = newScenario(t, 3, func(n *node) {
 		if enableFeatures(n, disk); where == onFurtherDisk {
@@ -51,6 +51,9 @@ func newSubject(t *testing.T, where site) *subject {
 		}
 		n.Config.Limits.ExitAfterHang = serviceLimit // An exit is too late to help, but is still seen.
 		n.world.trace = s.trace
+		for _, change := range prepare {
+			change(n)
+		}
 	})
 	s.startRecords(time.Second)
 	if s.startRequests(); where == onStandby {
@@ -84,7 +87,7 @@ func (s *subject) stimulate(how stimulus, see func(path string, seen sighting)) 
 		if n != s.victim || how == byWipe && n.alive() == treeBefore {
 			return
 		}
-		if kind := s.kindOf(path, how); kind != "" {
+		if kind := s.kindOf(n, path, how); kind != "" {
 			see(path, sighting{kind, reflect.TypeOf(message).String(), how})
 		}
 	}
@@ -113,7 +116,7 @@ func (s *subject) stimulate(how stimulus, see func(path string, seen sighting)) 
 
 // kindOf returns a name such as "raft.group.applier@leader". It returns "" for actors of the test, and for
 // replicas that no operation would miss.
-func (s *subject) kindOf(path string, how stimulus) string {
+func (s *subject) kindOf(n *node, path string, how stimulus) string {
 	parts, role := strings.Split(path, "/"), ""
 	if parts[0] != "broker" {
 		return ""
@@ -123,7 +126,7 @@ func (s *subject) kindOf(path string, how stimulus) string {
 		if parts[i] = kind; kind != "group" && kind != "partition" {
 			continue
 		}
-		leads := how != byWipe && s.roles[instance].node == s.victim.id
+		leads := how != byWipe && s.roles[instance].node == n.id
 		switch topic, _, _ := strings.Cut(instance, "-"); {
 		case instance == metadataGroup:
 			role = "@metadata" // The site says whether it leads.

@@ -32,6 +32,7 @@ var matrixSample = []string{
 	"groups.coordinator/wake/elsewhere", "transactions.coordinator/hang/controller",
 	"listener.conn/hang/elsewhere", "listener.conn.fetch/panic/elsewhere", "disks.storage.wal/panic/disk",
 	"mirrors.mirror.fetcher/wake/standby", "mirrors.mirror.sync/panic/standby",
+	"raft.group.applier@leader/slow/controller",
 }
 
 // matrixCase is one fault in one kind of actor.
@@ -41,8 +42,8 @@ type matrixCase struct {
 	wakes bool
 }
 
-// TestMatrix makes each kind of actor panic, hang for good, hang and wake later, and lose a message. Its
-// subtests have the names KIND/FAULT/SITE.
+// TestMatrix makes each kind of actor panic, hang for good, hang and wake later, lose a message, and be
+// slow. Its subtests have the names KIND/FAULT/SITE.
 func TestMatrix(t *testing.T) {
 	t.Parallel()
 	note, names := logWorst(t), map[string]bool{}
@@ -50,11 +51,17 @@ func TestMatrix(t *testing.T) {
 		byKind := survey(t, where)
 		maps.DeleteFunc(byKind, func(kind string, _ []sighting) bool { return !where.tests(kind) })
 		for _, kind := range slices.Sorted(maps.Keys(byKind)) {
-			for _, c := range matrixCases(byKind[kind]) {
-				name := fmt.Sprintf("%s/%s/%s", kind, c.name, where)
+			run := func(fault string, test func(*testing.T)) {
+				name := fmt.Sprintf("%s/%s/%s", kind, fault, where)
 				if names[name] = true; !testing.Short() || slices.Contains(matrixSample, name) {
-					runInVirtualTime(t, name, func(t *testing.T) { note(t, c.run(t, where, byKind[kind])) })
+					runInVirtualTime(t, name, test)
 				}
+			}
+			for _, c := range matrixCases(byKind[kind]) {
+				run(c.name, func(t *testing.T) { note(t, c.run(t, where, byKind[kind])) })
+			}
+			if where != elsewhere { // A slowdown hits all nodes.
+				run("slow", func(t *testing.T) { runSlow(t, where, kind) })
 			}
 		}
 	}

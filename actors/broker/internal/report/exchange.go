@@ -29,6 +29,8 @@ type notice struct {
 	admin.Findings
 	Instance uint64      `json:"instance"` // of the sender's process
 	Stop     *stopNotice `json:"stop"`     // nil from version 0.4.0
+
+	MaxReplicas int `json:"max_replicas,omitempty"` // see Reporter.MaxReplicas
 }
 
 // exchange sends the findings of this node to its peers, and keeps theirs. It runs on timers, so that no
@@ -77,6 +79,7 @@ func (r *Reporter) scheduleRound(metadata kit.Address) {
 	now := e.clock.Now()
 	e.timer = e.clock.AfterFunc(now.Truncate(roundEvery).Add(roundEvery+kit.Beat).Sub(now), func() {
 		r.transactions.observe(r.Table, r.Now())
+		r.observeCapacity()
 		r.share(1)
 		r.losses.store(r.Current.Image(), metadata)
 		e.mu.Lock()
@@ -112,7 +115,8 @@ func (r *Reporter) share(rounds int) {
 	findings := e.settle(r.ownFindings(), rounds)
 	stop := e.turn.advance(rounds)
 	stop.NotServing = r.state.Load().NotReady != nil
-	body, _ := json.Marshal(notice{findings, r.Peers.Self().Hello().Instance, stop}) // It has only plain values.
+	own := notice{findings, r.Peers.Self().Hello().Instance, stop, r.Account.MaxReplicas()}
+	body, _ := json.Marshal(own) // It has only plain values.
 	e.unchanged += rounds
 	if e.unchanged < resendRounds && bytes.Equal(body, e.sent) && slices.Equal(instances, e.sentTo) {
 		return

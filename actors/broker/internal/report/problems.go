@@ -52,6 +52,7 @@ func (r *Reporter) nodeAlarms() (alarms []admin.Alarm) {
 			fmt.Sprintf("node %d cannot upload records, or find them in the bucket: %v", r.Node, *problem))...)
 	}
 	alarms = append(alarms, slices.Concat(r.backlogAlarms())...)
+	alarms = append(alarms, r.capacityAlarms()...)
 	alarms = append(alarms, r.keptFolderAlarms()...)
 	alarms = append(alarms, r.transactions.alarms(r.Node)...)
 	for _, problem := range r.Mirrors.Problems() {

@@ -23,6 +23,8 @@ import (
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/actors/partition/cleaner"
 	"github.com/chronik-go/chronik/actors/partition/mover"
+	"github.com/chronik-go/chronik/actors/request/fetch"
+	"github.com/chronik-go/chronik/internal/capacity"
 	"github.com/chronik-go/chronik/raftactor"
 	"github.com/chronik-go/chronik/raftactor/health"
 	"github.com/chronik-go/chronik/raftactor/link"
@@ -45,6 +47,8 @@ type Sources struct {
 	Policy         *policy.View
 	Shards         *shard.Set
 	Mirrors        *progress.Board
+	Account        *capacity.Account
+	Sessions       *fetch.Sessions
 	IssuerProblems func() []string                        // nil without a token issuer
 	Registry       func(node int32) *admin.RegistryStatus // nil if the schema registry is off
 }

@@ -106,6 +106,7 @@ func (a *Actor) Receive(c *kit.Context) {
 	case kit.Terminated:
 		a.onGroupEnded(c, m.Who)
 	case kit.Stopping:
+		a.idle.ledger.Close()
 		refuse(a.reads.inflight, protocol.NotCoordinator)
 		refuse(a.reads.next, protocol.NotCoordinator)
 		for _, one := range a.groups {
@@ -156,6 +157,8 @@ func (a *Actor) onStarted(c *kit.Context) {
 	c.Every(a.options.CleanupInterval, cleanup{})
 	metrics, self := a.options.Settings.Metrics, c.Self()
 	c.OnReplace(func() { metrics.RemoveGroupsOf(self) })
+	a.idle.ledger = a.options.Settings.Account.Open()
+	c.OnReplace(a.idle.ledger.Close)
 	a.read(c, nil)
 }
 
@@ -208,6 +211,9 @@ func (a *Actor) onAsk(c *kit.Context, m groupactor.Ask) {
 	if one == nil {
 		if !groupactor.Creates(m.Body) {
 			m.Answer(groupactor.Missing(m.Body), nil)
+			return
+		}
+		if !m.AdmitGroup(a.options.Settings.Account) {
 			return
 		}
 		one = a.spawn(c, m.Group, groupactor.State{}, &listing{})

@@ -71,6 +71,7 @@
 //
 //	what                     bound                    what happens there
 //	name of a group          32,767 bytes, as keys    INVALID_GROUP_ID
+//	new groups               Settings.Account         GROUP_MAX_SIZE_REACHED, or INVALID_COMMIT_OFFSET_SIZE
 //	records of one write     max.message.bytes        MESSAGE_TOO_LARGE to the group
 //	records of one batch     writeBytes               further ones go into the next batch
 //	bytes read in one turn   coordinatorkit.ReadBytes the next turn goes on

@@ -6,6 +6,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/coordinator/groups/groupactor"
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/internal/capacity"
 )
 
 // The actor of a group without members retires, and leaves a groupactor.Idle. It loses only the history from
@@ -37,6 +38,7 @@ type idleGroups struct {
 	spawned  int      // actors since the last sweep
 	sweepNow bool
 	timer    kit.Reminder
+	ledger   *capacity.Ledger
 }
 
 type idleGroup struct {
@@ -88,6 +90,7 @@ func (a *Actor) keepIdle(c *kit.Context, idle *idleGroup) {
 	c.Advance()
 	idle.listing.Store(&idle.state.Summary)
 	a.idle.byID[idle.state.Summary.Group] = idle
+	groupactor.Footprint{}.Replace(a.idle.ledger, idle.state.Summary.Group, idle.state.Footprint())
 	self := c.Self()
 	c.Guard(func() { a.options.Settings.Metrics.AddIdleGroup(idle.listing, self, idle.state) })
 }
@@ -100,6 +103,7 @@ func (a *Actor) activate(c *kit.Context, id string) *groupHandle {
 		return a.groups[id]
 	}
 	delete(a.idle.byID, id)
+	idle.state.Footprint().Replace(a.idle.ledger, id, groupactor.Footprint{})
 	handle := a.spawn(c, id, idle.state.State(), idle.listing)
 	if idle.committed {
 		handle.commits = 1

@@ -13,6 +13,7 @@ import (
 	"github.com/chronik-go/chronik/actors/coordinator/groups/expressions"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/interbroker"
+	"github.com/chronik-go/chronik/internal/capacity"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -42,6 +43,9 @@ type Actor struct {
 	refollow kit.Reminder // set after the expressions actor has failed
 	stateOps stateOps     // pending share-state RPCs of a share group
 	retire   *Retire      // waits until the group is idle
+
+	ledger    *capacity.Ledger
+	footprint Footprint // as the ledger has it
 }
 
 // caller identifies the sender of a request that awaits its response.
@@ -105,6 +109,8 @@ func (a *Actor) Receive(c *kit.Context) {
 // onStarted restores the group from the log. A record that cannot be read counts as missing: the members join
 // again, and the offsets have records of their own.
 func (a *Actor) onStarted(c *kit.Context) {
+	a.ledger = a.options.Settings.Account.Open()
+	c.OnReplace(a.ledger.Close)
 	core, err := newCore(a.options.Group, a.options.Settings, a.options.State, c.Now())
 	a.options.State = State{}
 	if err != nil {
@@ -242,6 +248,9 @@ func (a *Actor) onFollow(c *kit.Context) {
 
 func (a *Actor) publish() {
 	now := a.core.summary()
+	footprint := a.core.footprint(now.Members)
+	a.footprint.Replace(a.ledger, a.options.Group, footprint)
+	a.footprint = footprint
 	before := a.options.Listing.Load()
 	if before == nil || *before != now {
 		a.options.Listing.Store(&now)
@@ -253,6 +262,7 @@ func (a *Actor) publish() {
 
 // onStopping answers all waiting requests with NOT_COORDINATOR.
 func (a *Actor) onStopping() {
+	a.ledger.Close()
 	for _, to := range kit.InOrder(a.asks) {
 		to.replyTo.Tell(coordinatorkit.Answered{Token: to.token, Code: protocol.NotCoordinator})
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/chronik-go/chronik/actors/coordinator/groups/share"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/internal/capacity"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 )
@@ -26,6 +27,7 @@ type Settings struct {
 	Leader           Leader      // finds the partition leaders for share-state RPCs
 	Brokers          kit.Address // the actor "brokers", which sends those RPCs
 	Metrics          *Metrics
+	Account          *capacity.Account
 	Retention        func() time.Duration // retention time of committed offsets
 	MaxMetadataBytes int                  // size limit of the metadata string of an offset
 }

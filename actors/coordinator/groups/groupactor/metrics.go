@@ -100,6 +100,16 @@ func (m *Metrics) Each(fn func(*Summary, *Source)) {
 	})
 }
 
+// IdleGroups counts the groups without an actor.
+func (m *Metrics) IdleGroups() (count int) {
+	m.Each(func(_ *Summary, source *Source) {
+		if source.Idle() != nil {
+			count++
+		}
+	})
+	return count
+}
+
 // groupCollector counts groups and members. It is collected on other goroutines while groups come and go.
 type groupCollector struct {
 	listings        sync.Map // *atomic.Pointer[Summary] → *Source

@@ -21,6 +21,7 @@ func (c *core) commit(now time.Time, client classic.Client, r Commit, t classic.
 	}
 	what := change{ticket: t, codes: make([]protocol.Code, len(r.Items)), in: r.Transaction}
 	var list []batch.Record
+	refusal := c.refuseNewOffsets(r.Items)
 	for i := range r.Items {
 		item := &r.Items[i]
 		if len(item.Metadata) > c.settings.MaxMetadataBytes {
@@ -32,6 +33,10 @@ func (c *core) commit(now time.Time, client classic.Client, r Commit, t classic.
 			return
 		}
 		if item.LeaderEpoch == records.MirroredEpoch && !c.takesMirrored(item) {
+			continue
+		}
+		if refusal != protocol.None && !c.hasOffset(item) {
+			what.codes[i] = refusal
 			continue
 		}
 		stored := item.Offset

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/chronik-go/chronik/actors/coordinator/groups/records"
+	"github.com/chronik-go/chronik/internal/capacity"
 )
 
 // Pending holds one group's transactional offset commits until their transaction markers arrive. The zero
@@ -42,6 +43,15 @@ func (p *Pending) All() iter.Seq2[int64, map[TopicPartition]records.Offset] {
 
 // Len returns the number of transactions.
 func (p *Pending) Len() int { return len(p.producers) }
+
+// Footprint returns what the pending offsets count in a capacity account.
+func (p *Pending) Footprint() capacity.Amount {
+	count := 0
+	for _, places := range p.producers {
+		count += len(places)
+	}
+	return capacity.Of(count, capacity.OffsetBytes)
+}
 
 // Partitions returns the partitions of the pending offsets for which keep returns true. The result is
 // unsorted and may have duplicates.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/coordinator/groups/records"
+	"github.com/chronik-go/chronik/internal/capacity"
 )
 
 // TopicPartition is a partition of a topic.
@@ -22,13 +23,20 @@ func (p TopicPartition) compare(other TopicPartition) int {
 
 // Table holds the offsets of one group. The zero value is empty.
 type Table struct {
-	topics map[string]map[int32]records.Offset
-	count  int
-	packed string // has the offsets in the place of topics; see Pack
+	topics        map[string]map[int32]records.Offset
+	count         int
+	metadataBytes int    // of the offsets in topics
+	packed        string // has the offsets in the place of topics; see Pack
 }
 
 // Len returns the number of offsets.
 func (t *Table) Len() int { return t.count }
+
+// Footprint returns what the offsets count in a capacity account.
+func (t *Table) Footprint() capacity.Amount {
+	bytes := cmp.Or(len(t.packed), t.count*capacity.OffsetBytes+t.metadataBytes)
+	return capacity.Amount{Count: int64(t.count), Bytes: int64(bytes)}
+}
 
 // Put stores the offset of a partition, replacing any previous offset.
 func (t *Table) Put(at TopicPartition, o records.Offset) {
@@ -41,9 +49,11 @@ func (t *Table) Put(at TopicPartition, o records.Offset) {
 		partitions = map[int32]records.Offset{}
 		t.topics[at.Topic] = partitions
 	}
-	if _, known := partitions[at.Partition]; !known {
+	before, known := partitions[at.Partition]
+	if !known {
 		t.count++
 	}
+	t.metadataBytes += len(o.Metadata) - len(before.Metadata)
 	partitions[at.Partition] = o
 }
 
@@ -62,6 +72,7 @@ func (t *Table) Remove(at TopicPartition) {
 		return
 	}
 	t.count--
+	t.metadataBytes -= len(partitions[at.Partition].Metadata)
 	delete(partitions, at.Partition)
 	if len(partitions) == 0 {
 		delete(t.topics, at.Topic)

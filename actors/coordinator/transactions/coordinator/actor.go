@@ -118,6 +118,7 @@ func (a *Actor) onStarted(c *kit.Context) {
 	c.Every(a.options.CleanupInterval, cleanup{})
 	metrics, index := a.options.Metrics, a.options.Replica.Partition
 	c.OnReplace(func() { metrics.forget(index) })
+	c.OnReplace(a.core.ledger.Close)
 	a.read(c)
 }
 
@@ -193,5 +194,6 @@ func (a *Actor) onStopping() {
 		m.Answer(protocol.NotCoordinator, nil)
 	}
 	a.asks = nil
+	a.core.ledger.Close()
 	a.options.Metrics.forget(a.options.Replica.Partition)
 }

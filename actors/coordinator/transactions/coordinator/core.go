@@ -8,6 +8,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/coordinator/coordinatorkit"
 	"github.com/chronik-go/chronik/actors/coordinator/transactions/transaction"
+	"github.com/chronik-go/chronik/internal/capacity"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -17,6 +18,7 @@ type Settings struct {
 	Retention  func() time.Duration // how long an unused transactional id is kept
 	MaxIDs     int                  // limit of transactional ids per coordinator; 0: unlimited
 	TxnVersion func() int16         // the finalized level of transaction.version
+	Account    *capacity.Account
 }
 
 // maxAwaitingID bounds the requests that wait for a producer id.
@@ -68,6 +70,7 @@ type marker struct {
 type core struct {
 	settings     *Settings
 	transactions map[string]*transaction.Transaction
+	ledger       *capacity.Ledger // counts the keys of transactions
 	writing      map[uint64]writing
 	awaitingID   map[uint64]request  // requests that wait for a producer id
 	unfinished   map[string]struct{} // ids whose last record could not be written
@@ -97,7 +100,7 @@ func newCore(settings *Settings) *core {
 	return &core{
 		settings: settings, transactions: map[string]*transaction.Transaction{},
 		writing: map[uint64]writing{}, awaitingID: map[uint64]request{}, unfinished: map[string]struct{}{},
-		parked: newParked(), fences: map[string]connectionFence{},
+		parked: newParked(), fences: map[string]connectionFence{}, ledger: settings.Account.Open(),
 	}
 }
 
@@ -107,10 +110,10 @@ func (c *core) load(id string, r *transaction.Record) {
 		c.counts.ongoing--
 	}
 	if r == nil {
-		delete(c.transactions, id)
+		c.remove(id)
 		return
 	}
-	c.transactions[id] = transaction.Restore(*r)
+	c.put(id, transaction.Restore(*r))
 	if r.State.Open() {
 		c.counts.ongoing++
 	}
@@ -185,7 +188,7 @@ func (c *core) init(now time.Time, r request, body transaction.Init, t *transact
 	case body.TimeoutMillis <= 0 || int64(body.TimeoutMillis) > longest:
 		c.answer(r.ticket, protocol.InvalidTransactionTimeout, nil)
 		return
-	case t == nil && c.settings.MaxIDs > 0 && len(c.transactions) >= c.settings.MaxIDs:
+	case t == nil && !c.hasRoomFor(r.id):
 		c.answer(r.ticket, protocol.CoordinatorNotAvailable, nil)
 		return
 	case t == nil:
@@ -204,7 +207,7 @@ func (c *core) proceed(r request, t *transaction.Transaction, step transaction.S
 		c.awaitingID[c.last] = r
 		c.idRequests = append(c.idRequests, c.last)
 	case step.Write:
-		c.transactions[r.id] = t
+		c.put(r.id, t)
 		c.queueWrite(r, t, step)
 	default:
 		c.respondFromMemory(r, step.Code, step.Producer)
@@ -245,7 +248,7 @@ func (c *core) written(now time.Time, token uint64, code protocol.Code) {
 	t := c.transactions[w.id]
 	before := t.Record().State.Open()
 	if gone := t.Written(code == protocol.None); gone {
-		delete(c.transactions, w.id)
+		c.remove(w.id)
 		delete(c.fences, w.id)
 	}
 	c.count(w, before, code)

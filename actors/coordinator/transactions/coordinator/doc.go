@@ -93,7 +93,7 @@
 //	delayed EndTxn responses          one per id        each is sent after maxResponseDelay at the latest
 //	wait of a commit for a backup     Hold.For          the markers are sent, and the Release fails
 //	requests awaiting a producer id   maxAwaitingID     COORDINATOR_LOAD_IN_PROGRESS
-//	transactional ids                 MaxIDs            COORDINATOR_NOT_AVAILABLE for new ids
+//	transactional ids                 MaxIDs, Account   COORDINATOR_NOT_AVAILABLE for new ids
 //	bytes read in one turn            coordinatorkit.ReadBytes  the next turn continues
 //
 // A Summary is an entry of a list of transactions. The package does not know who leads a partition, nor any

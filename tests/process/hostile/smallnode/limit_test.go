@@ -70,13 +70,14 @@ func inMachine(t *testing.T) (ran bool) {
 // startSmall starts the program as it is shipped with little memory. In a machine of its own, and where systemd
 // runs, it gets a cgroup; it then finds the limit by itself and is killed beyond it. Cgroups that nobody gives
 // away belong to whoever made them; there the node is told what it would have found, and its peak is looked at.
-func startSmall(t *testing.T) (v *victim, way string) {
+func startSmall(t *testing.T, data string, env ...string) (v *victim, way string) {
 	t.Helper()
 	address, err := node.FreeAddress()
 	must(t, err)
-	options := node.Options{Binary: server, Data: t.TempDir(), Address: address, Env: []string{
+	options := node.Options{Binary: server, Data: data, Address: address, Env: []string{
 		fmt.Sprint("CHRONIK_LIMITS_STALL_TIME=", node.Deadline), // On a slow machine requests wait long for memory.
 	}}
+	options.Env = append(options.Env, env...)
 	switch {
 	case machine.Inside():
 		way = inCgroup
@@ -105,12 +106,13 @@ func startSmall(t *testing.T) (v *victim, way string) {
 	defer cancel()
 	process, err := node.Start(ctx, options)
 	must(t, err)
+	v = &victim{t: t, Process: process}
 	t.Cleanup(func() {
-		if err := process.Stop(node.Deadline); err != nil {
+		if err := process.Stop(node.Deadline); err != nil && !v.isKilled {
 			t.Errorf("stop: %v", err)
 		}
 	})
-	return &victim{t: t, Process: process}, way
+	return v, way
 }
 
 // systemdGives reports whether systemd makes cgroups here.

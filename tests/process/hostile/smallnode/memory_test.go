@@ -28,7 +28,8 @@ const smallMachine = 512 << 20
 // victim is the node with little memory.
 type victim struct {
 	*node.Process
-	t *testing.T
+	t        *testing.T
+	isKilled bool // by the test
 }
 
 func (v *victim) dial() *clients.Socket {
@@ -137,10 +138,10 @@ func TestLargeRequestsOnManyConnectionsFitASmallMachine(t *testing.T) {
 	if *boot && !systemdGives() && inMachine(t) {
 		return
 	}
-	v, way := startSmall(t)
+	v, way := startSmall(t, t.TempDir())
 	t.Logf("%d MiB by %s", smallMachine>>20, way)
-	v.createTopic(smallTopic, "1048588")
-	v.createTopic(largeTopic, "20000000")
+	v.createTopic(smallTopic, 1, "1048588")
+	v.createTopic(largeTopic, 1, "20000000")
 	client := clients.StartSteady(t, clients.TCP, v.Address, 100*time.Millisecond)
 	for _, load := range loads {
 		begun, end := time.Now(), v.watch()
@@ -213,14 +214,14 @@ func (v *victim) burden(
 	return count.Load(), failure
 }
 
-func (v *victim) createTopic(name, maxMessageBytes string) {
+func (v *victim) createTopic(name string, partitions int32, maxMessageBytes string) {
 	v.t.Helper()
 	s := v.dial()
 	defer s.Close()
 	r := kmsg.NewPtrCreateTopicsRequest()
 	r.Version, r.TimeoutMillis = 5, int32(node.Deadline.Milliseconds())
 	topic := kmsg.NewCreateTopicsRequestTopic()
-	topic.Topic, topic.NumPartitions, topic.ReplicationFactor = name, 1, 1
+	topic.Topic, topic.NumPartitions, topic.ReplicationFactor = name, partitions, 1
 	config := kmsg.NewCreateTopicsRequestTopicConfig()
 	config.Name, config.Value = "max.message.bytes", &maxMessageBytes
 	topic.Configs = append(topic.Configs, config)

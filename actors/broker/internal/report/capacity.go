@@ -1,0 +1,70 @@
+package report
+
+import (
+	"fmt"
+
+	"github.com/chronik-go/chronik/actors/ops/admin"
+	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/actors/request/fetch"
+	"github.com/chronik-go/chronik/internal/capacity"
+)
+
+// observeCapacity counts the resources that have no owner with a ledger. It is called every round.
+func (r *Reporter) observeCapacity() {
+	if r.Account == nil {
+		return
+	}
+	observe := func(resource capacity.Resource, bytesEach int, count func(*partition.Replica) int) {
+		r.Account.Observe(resource, func(yield func(string, capacity.Amount) bool) {
+			r.Table.Each(func(topic *partition.Topic) bool {
+				sum := 0
+				for _, replica := range topic.Replicas {
+					if replica != nil {
+						sum += count(replica)
+					}
+				}
+				return yield(topic.Name, capacity.Of(sum, bytesEach))
+			})
+		})
+	}
+	observe(capacity.Replicas, capacity.ReplicaBytes, func(*partition.Replica) int { return 1 })
+	observe(capacity.Producers, capacity.ProducerBytes, producersOf)
+	fetch.ObserveSessions(r.Sessions, r.Account)
+}
+
+func producersOf(replica *partition.Replica) int {
+	if view := replica.View(); view != nil {
+		return view.Producers()
+	}
+	return 0
+}
+
+// MaxReplicas returns how many replicas a node last said that it can hold, or 0 if no limit is known.
+func (r *Reporter) MaxReplicas(node int32) int {
+	if node == r.Node {
+		return r.Account.MaxReplicas()
+	}
+	r.exchange.mu.Lock()
+	defer r.exchange.mu.Unlock()
+	return r.exchange.received[node].MaxReplicas
+}
+
+// capacityAlarms lists the limits of this node that are near or reached.
+func (r *Reporter) capacityAlarms() (alarms []admin.Alarm) {
+	if r.Account == nil {
+		return nil
+	}
+	for _, near := range r.Account.NearLimits() {
+		alarm := admin.Alarm{
+			Key: fmt.Sprintf("capacity/%d/%s", r.Node, near.Setting), Nodes: []int32{r.Node},
+			Cost: admin.Attention, AllowsRestart: true,
+			Advice: "remove what is not needed, or raise the limit; " +
+				"see docs/operate/troubleshooting.md#a-node-is-at-its-capacity",
+		}
+		if near.Refuses {
+			alarm.Cost, alarm.Consequences = admin.Outage, []string{"it refuses new ones"}
+		}
+		alarms = append(alarms, alarm.For(fmt.Sprintf("node %d uses %s", r.Node, near))...)
+	}
+	return alarms
+}

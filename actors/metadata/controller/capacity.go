@@ -1,0 +1,47 @@
+package controller
+
+import (
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
+	"github.com/chronik-go/chronik/internal/capacity"
+	"github.com/chronik-go/chronik/protocol"
+)
+
+// isExemptFromCapacity reports whether a topic is restored from a backup, or belongs to the cluster itself.
+// Stored data needs such topics, as it needs repairs, so the capacity of the brokers does not refuse them.
+func isExemptFromCapacity(r CreateTopic) bool {
+	return !r.ID.IsZero() || image.IsInternal(r.Name)
+}
+
+// finishWithinCapacity is finish for a command with which a client asks for replicas.
+func (p *Planner) finishWithinCapacity(
+	tail *image.Image, command *metadatapb.Command, err error, validateOnly bool,
+) (Plan, error) {
+	plan, err := finish(tail, command, err, false)
+	if err == nil && p.cluster.MaxReplicas != nil {
+		err = p.checkCapacity(tail, plan.Next)
+	}
+	switch {
+	case err != nil:
+		return Plan{}, err
+	case validateOnly:
+		return Plan{Next: tail, Event: plan.Event}, nil
+	}
+	return plan, nil
+}
+
+// checkCapacity refuses a change that gives a broker more replicas than it can hold.
+func (p *Planner) checkCapacity(tail, next *image.Image) error {
+	for _, broker := range next.Brokers() {
+		before, after := tail.AssignedTo(broker.ID), next.AssignedTo(broker.ID)
+		held, wanted := before.Replicas+before.Witnesses, after.Replicas+after.Witnesses
+		if wanted <= held {
+			continue
+		}
+		if most := p.cluster.MaxReplicas(broker.ID); most > 0 && wanted > most {
+			return refuse(protocol.PolicyViolation, "Broker %d would have %d replicas, and its %s has room for %d.",
+				broker.ID, wanted, capacity.MemorySetting, most)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,150 @@
+package capacity
+
+import (
+	"iter"
+	"math"
+	"sync"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"github.com/chronik-go/chronik/protocol"
+)
+
+// MemorySetting names the memory of an account in errors and problems.
+const MemorySetting = "limits.state_memory"
+
+// Unlimited is the memory of an account that only counts.
+const Unlimited = math.MaxInt64
+
+// smallUserPart is the divisor of the memory that gives the most that a small user has of a resource.
+const smallUserPart = 256
+
+// Account is the account of one node. It is safe for concurrent use. A nil Account admits everything.
+type Account struct {
+	node   int32
+	memory int64
+
+	mu     sync.Mutex
+	total  int64 // bytes of all resources
+	usages [NumResources]usage
+}
+
+type usage struct {
+	Amount
+	users      map[string]Amount
+	smallBytes int64 // of the small users together
+	refused    int64
+	log        zerolog.Logger // sampled
+	isObserved bool           // users lacks most of the small users
+
+	setting  string
+	maxCount func() int // nil unless the setting limits the count
+}
+
+// NewAccount returns an empty account with so many bytes of memory. It logs refusals, since most responses of
+// the Kafka protocol have no room for their cause.
+func NewAccount(node int32, memory int64, log zerolog.Logger) *Account {
+	a := &Account{node: node, memory: memory}
+	for r := range a.usages {
+		sampled := log.Sample(&zerolog.BurstSampler{Burst: 1, Period: time.Minute})
+		a.usages[r] = usage{users: map[string]Amount{}, log: sampled}
+	}
+	return a
+}
+
+// WatchCount makes NearLimits cover a setting that limits the count of a resource. The owner of the resource
+// enforces it. WatchCount must be called before the account is shared.
+func (a *Account) WatchCount(r Resource, setting string, maxCount func() int) {
+	a.usages[r].setting, a.usages[r].maxCount = setting, maxCount
+}
+
+// Admit returns nil if a user may take so many more bytes of a resource. Their owner then adds them to its
+// Ledger. A resource without one has them added here, until Observe counts it again.
+func (a *Account) Admit(r Resource, user string, bytes int64) *protocol.Error {
+	if a == nil || a.memory == Unlimited {
+		return nil
+	}
+	a.mu.Lock()
+	u := &a.usages[r]
+	reserved := u.Bytes
+	if a.isSmall(u.users[user].Bytes + bytes) {
+		reserved = u.smallBytes
+	}
+	if a.total+bytes <= a.memory || reserved+bytes <= a.reserve(r) {
+		if u.isObserved {
+			a.add(holder{r, user}, Amount{1, bytes})
+		}
+		a.mu.Unlock()
+		return nil
+	}
+	u.refused++
+	a.mu.Unlock()
+	u.log.Warn().Stringer("resource", r).Str("user", user).Str("setting", MemorySetting).
+		Msg("refused a client, because the node is at its capacity")
+	return protocol.Errorf(resources[r].code, "Broker %d has no memory for more %s: its %s of %d MiB is used up.",
+		a.node, r, MemorySetting, a.memory>>20)
+}
+
+func (a *Account) isSmall(bytes int64) bool { return bytes <= a.memory/smallUserPart }
+
+func (a *Account) reserve(r Resource) int64 { return a.memory / resources[r].reserve }
+
+// MaxReplicas returns how many replicas the node can hold beside its other resources, or 0 if there is no
+// limit. The controller admits replicas, by this figure of each node.
+func (a *Account) MaxReplicas() int {
+	if a == nil || a.memory == Unlimited {
+		return 0
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	others := a.total - a.usages[Replicas].Bytes
+	return int(max(max(a.memory-others, a.reserve(Replicas))/ReplicaBytes, 1))
+}
+
+// Observe replaces the usage of a resource that is counted periodically, and has no Ledger. Each user may
+// occur only once.
+func (a *Account) Observe(r Resource, users iter.Seq2[string, Amount]) {
+	kept, largestSmall := []Share(nil), make([]Share, 0, namedUsers)
+	sum, smallBytes := Amount{}, int64(0)
+	for user, amount := range users {
+		if sum = sum.Plus(amount); a.isSmall(amount.Bytes) {
+			largestSmall = keepLargest(largestSmall, Share{r, user, amount}, byCount)
+			smallBytes += amount.Bytes
+		} else {
+			kept = append(kept, Share{r, user, amount})
+		}
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	u := &a.usages[r]
+	a.total += sum.Bytes - u.Bytes
+	u.Amount, u.smallBytes, u.isObserved = sum, smallBytes, true
+	clear(u.users)
+	for _, share := range append(largestSmall, kept...) {
+		u.users[share.User] = share.Amount
+	}
+}
+
+// add changes the amount of a user. The caller holds the lock.
+func (a *Account) add(of holder, change Amount) {
+	u := &a.usages[of.resource]
+	before := u.users[of.user].Bytes
+	if a.isSmall(before) {
+		u.smallBytes -= before
+	}
+	if after := before + change.Bytes; a.isSmall(after) {
+		u.smallBytes += after
+	}
+	a.total += change.Bytes
+	u.Amount = u.Plus(change)
+	addTo(u.users, of.user, change)
+}
+
+func addTo[K comparable](amounts map[K]Amount, key K, change Amount) {
+	if sum := amounts[key].Plus(change); sum == (Amount{}) {
+		delete(amounts, key)
+	} else {
+		amounts[key] = sum
+	}
+}

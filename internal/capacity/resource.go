@@ -1,0 +1,88 @@
+package capacity
+
+import (
+	"strings"
+
+	"github.com/chronik-go/chronik/protocol"
+)
+
+// Resource is a kind of thing that clients make a node hold.
+type Resource uint8
+
+// The resources. Their count is NumResources, so that a loop can range over it.
+const (
+	Replicas Resource = iota
+	Groups
+	Offsets
+	Producers
+	TransactionalIDs
+	Connections
+	FetchSessions
+	NumResources
+)
+
+// The costs in bytes. Ids, and the metadata of offsets, count with their length besides.
+const (
+	ReplicaBytes          = 15 << 10
+	GroupBytes            = 6 << 10
+	IdleGroupBytes        = 650 // its offsets count with their packed size
+	MemberBytes           = 1 << 10
+	OffsetBytes           = 250
+	ProducerBytes         = 400 // in each replica that knows the producer
+	TransactionalIDBytes  = 250
+	ConnectionBytes       = 12 << 10
+	TLSConnectionBytes    = 20 << 10
+	SessionPartitionBytes = 250
+)
+
+var resources = [NumResources]struct {
+	name    string
+	user    string        // what its users are
+	code    protocol.Code // of a refusal
+	reserve int64         // the divisor of the memory
+}{
+	Replicas:         {"replicas", "topic", protocol.PolicyViolation, 16},
+	Groups:           {"groups", "ids like", protocol.GroupMaxSizeReached, 16},
+	Offsets:          {"offsets", "groups like", protocol.InvalidCommitOffsetSize, 16},
+	Producers:        {"producers", "topic", protocol.ThrottlingQuotaExceeded, 16},
+	TransactionalIDs: {"transactional ids", "ids like", protocol.CoordinatorNotAvailable, 16},
+	// The clients of a node that has stored more than its memory must still get in.
+	Connections: {"connections", "address", protocol.PolicyViolation, 4},
+	// The cache of sessions has bounds of its own, and serves further consumers without a session.
+	FetchSessions: {"fetch sessions", "address", protocol.None, 16},
+}
+
+// String returns the name of the resource, in the plural.
+func (r Resource) String() string { return resources[r].name }
+
+// Amount is a number of things, with their memory.
+type Amount struct{ Count, Bytes int64 }
+
+// Of returns the amount of count things that cost the same.
+func Of(count, bytesEach int) Amount { return Amount{int64(count), int64(count) * int64(bytesEach)} }
+
+// Plus returns the sum of two amounts.
+func (a Amount) Plus(other Amount) Amount {
+	return Amount{a.Count + other.Count, a.Bytes + other.Bytes}
+}
+
+// Negated returns the amount that undoes a.
+func (a Amount) Negated() Amount { return Amount{-a.Count, -a.Bytes} }
+
+// maxUserBytes bounds the result of UserOf, apart from its star.
+const maxUserBytes = 64
+
+// UserOf returns the user of a group id or a transactional id. Programs make such ids from a name and a
+// number or a UUID, so a star replaces the id from the first word with a digit on: "report-*".
+func UserOf(id string) string {
+	head := id[:min(len(id), maxUserBytes)]
+	if digit := strings.IndexAny(head, "0123456789"); digit >= 0 {
+		if head = head[:digit]; strings.ContainsAny(head, "-_.:/ ") {
+			head = head[:strings.LastIndexAny(head, "-_.:/ ")+1]
+		}
+	}
+	if head == id {
+		return id
+	}
+	return head + "*"
+}
