@@ -126,6 +126,7 @@ func (p *Preparer) prepareAppend(r Append) applier.Prepared {
 func (p *Preparer) admitProducer(b batch.Batch) error {
 	if !partitionlog.Knows(p.producers, b.ProducerID()) {
 		if refusal := p.account.Admit(capacity.Producers, p.topic, capacity.ProducerBytes); refusal != nil {
+			p.unknownProducers.forget(b) // A later batch must not pass as the retry of the first one.
 			return refusal
 		}
 	}

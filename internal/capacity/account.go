@@ -82,8 +82,8 @@ func (a *Account) Admit(r Resource, user string, bytes int64) *protocol.Error {
 	a.mu.Unlock()
 	u.log.Warn().Stringer("resource", r).Str("user", user).Str("setting", MemorySetting).
 		Msg("refused a client, because the node is at its capacity")
-	return protocol.Errorf(resources[r].code, "Broker %d has no memory for more %s: its %s of %d MiB is used up.",
-		a.node, r, MemorySetting, a.memory>>20)
+	return protocol.Errorf(resources[r].code,
+		"Broker %d has no memory for more %s: its %s of %d MiB is used up.", a.node, r, MemorySetting, a.memory>>20)
 }
 
 func (a *Account) isSmall(bytes int64) bool { return bytes <= a.memory/smallUserPart }
@@ -100,6 +100,13 @@ func (a *Account) MaxReplicas() int {
 	defer a.mu.Unlock()
 	others := a.total - a.usages[Replicas].Bytes
 	return int(max(max(a.memory-others, a.reserve(Replicas))/ReplicaBytes, 1))
+}
+
+// AdmitsReplicas reports whether a node whose MaxReplicas is most may go from held to wanted replicas. A
+// small topic, such as one for dead letters, may use the reserve beyond that.
+func AdmitsReplicas(most, held, wanted int) bool {
+	isSmall := wanted-held <= most/smallUserPart
+	return wanted <= most || isSmall && wanted <= most+most/int(resources[Replicas].reserve)
 }
 
 // Observe replaces the usage of a resource that is counted periodically, and has no Ledger. Each user may

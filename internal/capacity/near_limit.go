@@ -63,7 +63,8 @@ func (a *Account) NearLimits() (near []NearLimit) {
 		u := &a.usages[r]
 		if ratio := float64(u.Count) / float64(maxCounts[r]); maxCounts[r] > 0 && ratio >= nearRatio {
 			refuses := ratio >= reachedRatio && r != FetchSessions
-			near = append(near, NearLimit{u.setting, fmt.Sprint(maxCounts[r]), ratio, refuses, a.largest(r, r+1, byCount)})
+			largest := a.largest(r, r+1, byCount)
+			near = append(near, NearLimit{u.setting, fmt.Sprint(maxCounts[r]), ratio, refuses, largest})
 		}
 	}
 	return near

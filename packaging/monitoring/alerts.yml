@@ -282,6 +282,15 @@ groups:
           description: "It has grown for half an hour. `chronik-server cluster status` names the cause."
           runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operate/troubleshooting.md#a-backlog-keeps-growing
 
+      - alert: ChronikNearCapacity
+        expr: chronik_capacity_near_limit_ratio > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is near {{ $labels.setting }}, most of all for {{ $labels.resource }} of {{ $labels.user }}"
+          description: "At the limit, new ones are refused. `chronik-server cluster status` names the largest users."
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operate/troubleshooting.md#a-node-is-at-its-capacity
+
       - alert: ChronikMovesStalled
         expr: max without (instance, pod) (chronik_reconciler_remaining_bytes) >= (max without (instance, pod) (chronik_reconciler_remaining_bytes offset 15m) > 0)
         for: 30m

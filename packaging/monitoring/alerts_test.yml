@@ -254,6 +254,19 @@ tests:
         eval_time: 20m
         exp_samples: []
 
+  - name: groups fill a node, and are deleted
+    interval: 1m
+    input_series:
+      - {series: 'chronik_capacity_near_limit_ratio{instance="a",setting="limits.state_memory",resource="groups",user="report-*"}', values: "0.95x5 stale"}
+    promql_expr_test:
+      - expr: count by (alertname, user) (ALERTS{alertstate="firing"})
+        eval_time: 4m
+        exp_samples:
+          - {labels: '{alertname="ChronikNearCapacity",user="report-*"}', value: 1}
+      - expr: count by (alertname, user) (ALERTS{alertstate="firing"})
+        eval_time: 8m
+        exp_samples: []
+
   - name: one registry refuses writes, and another has only restarted
     interval: 1m
     input_series:

@@ -36,7 +36,7 @@ func (r Reader) mergeSummary(i *image.Image, reports []*report, notes []string) 
 			s.Notes = append(s.Notes, fmt.Sprintf("Node %d is loading groups, whose lag is missing.", one.node))
 		}
 		if omitted := one.Current.GroupsOmitted; omitted > 0 {
-			s.Notes = append(s.Notes, fmt.Sprintf("The lag leaves out the %d idle groups of node %d.", omitted, one.node))
+			s.Notes = append(s.Notes, fmt.Sprintf("The lag lacks the %d idle groups of node %d.", omitted, one.node))
 		}
 		for _, group := range one.Current.Groups {
 			old, twice := s.Groups[group.ID]

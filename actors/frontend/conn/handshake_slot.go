@@ -2,7 +2,8 @@ package conn
 
 import (
 	"context"
-	"io"
+	"errors"
+	"net"
 
 	"github.com/chronik-go/chronik/internal/slotpool"
 )
@@ -25,17 +26,15 @@ func (w *tlsTransport) Read(data []byte) (int, error) {
 	}
 	slot.ticket.Release()
 	n, err := w.Conn.Read(data)
-	if err != nil {
+	if err != nil || n == len(data) { // The rest of a large hello follows at once.
 		return n, err
 	}
-	if slot.ticket = slot.pool.TryAcquire(); slot.ticket != nil {
-		return n, nil
-	}
-	if slot.ticket, err = slot.pool.Await(slot.until, HostOf(w.RemoteAddr())); err != nil {
+	slot.ticket, err = slot.pool.Await(slot.until, HostOf(w.RemoteAddr()))
+	if errors.Is(err, context.DeadlineExceeded) {
 		return 0, errTooManyHandshakes
 	}
-	if peerClosed(w.raw) {
-		return 0, io.EOF
+	if err != nil || peerClosed(w.raw) {
+		return 0, net.ErrClosed
 	}
 	return n, nil
 }

@@ -12,7 +12,6 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/kit/planted"
 	"github.com/chronik-go/chronik/actors/request/fetch"
-	"github.com/chronik-go/chronik/internal/slotpool"
 	"github.com/chronik-go/chronik/storage/partitionlog"
 )
 
@@ -49,7 +48,7 @@ type writer struct {
 	metrics *Metrics
 	large   *kit.Budget // see memory
 
-	catchUps *slotpool.Pool
+	sessions *fetch.Sessions // has the slots of catch-up reads
 
 	// These fields serve the non-blocking writes of the actor.
 	attempt attempt
@@ -59,7 +58,7 @@ type writer struct {
 func newWriter(socket net.Conn, stall time.Duration, shared *Shared) *writer {
 	w := &writer{
 		socket: socket, raw: descriptor(socket), stall: stall, metrics: shared.Metrics, large: shared.large,
-		catchUps: fetch.CatchUpSlots(shared.Sessions),
+		sessions: shared.Sessions,
 	}
 	w.tlsConn, _ = socket.(*tlsConn)
 	return w
@@ -192,7 +191,7 @@ func (w *writer) write(replies []reply) (err error) {
 
 // inFreeSlot prepares a read if that delays no fetch that catches up, and reports whether it has.
 func (w *writer) inFreeSlot(prepare func()) bool {
-	ticket := w.catchUps.TryAcquire()
+	ticket := fetch.CatchUpSlots(w.sessions).TryAcquire()
 	if ticket != nil {
 		defer ticket.Release()
 		prepare()

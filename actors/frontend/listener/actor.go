@@ -167,7 +167,8 @@ func (a *Actor) onOpen(c *kit.Context) {
 	a.accepting = true
 	loop := &acceptor{
 		listener: a.listener, to: c.Self(), sockets: a.options.Sockets, limit: a.limit, stop: a.stop,
-		onAccept: a.options.OnAccept, metrics: a.options.Shared.Metrics, log: c.Log(), bytesEach: capacity.ConnectionBytes,
+		onAccept: a.options.OnAccept, metrics: a.options.Shared.Metrics, log: c.Log(),
+		bytesEach: capacity.ConnectionBytes,
 	}
 	if a.options.Config.TLS != nil {
 		loop.bytesEach = capacity.TLSConnectionBytes

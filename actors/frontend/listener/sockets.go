@@ -54,7 +54,9 @@ func (s *Sockets) Open() int { return int(s.all.Load()) }
 
 // admit counts a socket that costs so many bytes. full is the limit that has been reached, or nil. In that
 // case admitted is nil, or the caller must close the socket evicted.
-func (s *Sockets) admit(socket net.Conn, bytes, limit int) (admitted *admission, evicted net.Conn, full error) {
+func (s *Sockets) admit(socket net.Conn, bytes, limit int) (
+	admitted *admission, evicted net.Conn, full error,
+) {
 	name := conn.HostOf(socket.RemoteAddr())
 	if refusal := s.account.Admit(capacity.Connections, name, int64(bytes)); refusal != nil {
 		full = refusal

@@ -2,6 +2,7 @@ package controller
 
 import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
 	"github.com/chronik-go/chronik/internal/capacity"
 	"github.com/chronik-go/chronik/protocol"
@@ -10,7 +11,15 @@ import (
 // isExemptFromCapacity reports whether a topic is restored from a backup, or belongs to the cluster itself.
 // Stored data needs such topics, as it needs repairs, so the capacity of the brokers does not refuse them.
 func isExemptFromCapacity(r CreateTopic) bool {
-	return !r.ID.IsZero() || image.IsInternal(r.Name)
+	return !r.ID.IsZero() || image.IsInternal(r.Name) ||
+		r.Name == image.SchemasTopic || r.Name == image.ImportTopic
+}
+
+// growsFreely reports whether CreatePartitions is exempt from the capacity of the brokers: it continues a
+// restore, or it only validates, which is how coordinators ask whether a partition exists.
+func growsFreely(tail *image.Image, r CreatePartitions) bool {
+	topic := tail.Topic(r.Topic)
+	return r.ValidateOnly || topic != nil && topic.Configs[kafkaconfig.RestorePending] != ""
 }
 
 // finishWithinCapacity is finish for a command with which a client asks for replicas.
@@ -38,7 +47,7 @@ func (p *Planner) checkCapacity(tail, next *image.Image) error {
 		if wanted <= held {
 			continue
 		}
-		if most := p.cluster.MaxReplicas(broker.ID); most > 0 && wanted > most {
+		if most := p.cluster.MaxReplicas(broker.ID); most > 0 && !capacity.AdmitsReplicas(most, held, wanted) {
 			return refuse(protocol.PolicyViolation, "Broker %d would have %d replicas, and its %s has room for %d.",
 				broker.ID, wanted, capacity.MemorySetting, most)
 		}

@@ -89,7 +89,10 @@ func (p *Planner) Plan(tail *image.Image, request any) (Plan, error) {
 		return finish(tail, command, err, false)
 	case CreatePartitions:
 		command, err := p.createPartitions(tail, r)
-		return p.finishWithinCapacity(tail, command, err, r.ValidateOnly)
+		if growsFreely(tail, r) {
+			return finish(tail, command, err, r.ValidateOnly)
+		}
+		return p.finishWithinCapacity(tail, command, err, false)
 	case AlterConfig:
 		command, err := p.alterConfig(tail, r)
 		return finish(tail, command, err, r.ValidateOnly)

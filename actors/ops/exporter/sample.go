@@ -23,8 +23,8 @@ type TopicLag struct {
 }
 
 // Lags returns the lag of the groups that this node coordinates. It reads only memory, here and on the
-// partition leaders. It may wait for twice queryTimeout, so an actor must not call it. If the node has more than maxIdle
-// idle groups, it leaves them out and returns their number.
+// partition leaders. It may wait for twice queryTimeout, so an actor must not call it. If the node has more
+// than maxIdle idle groups, it leaves them out and returns their number.
 func (p *Page) Lags(ctx context.Context) (lags []GroupLag, omitted int) {
 	if omitted = p.options.Groups.IdleGroups(); omitted <= maxIdle {
 		omitted = 0

@@ -40,8 +40,8 @@ func TestASampleHasAllPartitionsAndReadsNoDisk(t *testing.T) {
 		disk.readTime.Store(int64(time.Millisecond))
 		began := time.Now()
 		want := []GroupLag{
-			{`"readers"`, "classic", "Empty", 0, false, true, []TopicLag{{"orders", 5, 2, 1, true}}},
-			{"share", "share", "", 0, false, true, []TopicLag{{"orders", 4, 1, 1, true}}},
+			{`"readers"`, "classic", "Empty", 0, true, []TopicLag{{"orders", 5, 2, 1, true}}},
+			{"share", "share", "", 0, true, []TopicLag{{"orders", 4, 1, 1, true}}},
 		}
 		if got, _ := w.page.Lags(t.Context()); !reflect.DeepEqual(got, want) || time.Since(began) > 0 {
 			t.Errorf("got %+v after %v, want %+v at once", got, time.Since(began), want)

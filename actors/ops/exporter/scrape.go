@@ -87,7 +87,8 @@ func (p *Page) groups(ctx context.Context) *lagSnapshot {
 	if last := p.last.Value(); last != nil && p.options.Now().Sub(last.at) < snapshotTTL {
 		return last
 	}
-	r := p.read(context.WithoutCancel(ctx), readOptions{}) // others get it too, although this scraper may have gone
+	// Others get the result too, although this scraper may have gone.
+	r := p.read(context.WithoutCancel(ctx), readOptions{})
 	p.last = weak.Make(r)
 	return r
 }

@@ -27,6 +27,7 @@ type Actor struct {
 	held      int             // items of all waiting fetches
 	last      uint64          // number of the latest fetch
 	finishing bool
+	catchUp   catchUp
 	holdings  holdings.Set
 	reader    *activity.Reader
 }
@@ -128,15 +129,12 @@ func (a *Actor) onRead(c *kit.Context, m Read) {
 	w.request += partitionCost * int64(len(w.items))
 	ready := a.read(c, w)
 	a.record(c.Now(), w, ready)
-	if !ready && !a.finishing && a.held+len(w.items) <= maxPartitions &&
-		a.sessions.shared.reserveDelayed(w.request) {
-		a.wait(c, w)
+	if ready || a.finishing || a.held+len(w.items) > maxPartitions ||
+		!a.sessions.shared.reserveDelayed(w.request) {
+		a.complete(c, w)
 		return
 	}
-	if w.waitOver = true; w.isQueued() {
-		a.read(c, w)
-	}
-	a.complete(c, w)
+	a.wait(c, w)
 }
 
 // record notes where the client reads, for the diagnosis of its group.
@@ -210,7 +208,7 @@ func (a *Actor) arm(c *kit.Context, w *pendingFetch) {
 
 func (a *Actor) armItem(c *kit.Context, w *pendingFetch, index int) {
 	one := &w.items[index]
-	if one.replica == nil || w.isQueued() {
+	if one.replica == nil || w.isQueued {
 		return
 	}
 	what, offset := watched{one.replica, w.limits.committed}, one.visibleEnd(w.limits)
@@ -233,15 +231,15 @@ func (a *Actor) onWoken(m partition.Woken) {
 }
 
 // onExpired ends the client's wait, so that the fetch completes with the available records. A fetch that
-// awaits a remote fetch or a slot gets one extension.
+// awaits a remote fetch gets one extension of remoteFetchTimeout.
 func (a *Actor) onExpired(c *kit.Context, m expired) {
 	w := a.find(m.fetch)
 	if w == nil {
 		return
 	}
 	w.maxWait, w.reread = 0, true
-	if !w.extended && (w.awaitsRemote() || w.isQueued()) {
-		w.extended, w.checks, w.timer = true, 0, c.After(maxExtension, m)
+	if !w.extended && w.awaitsRemote() {
+		w.extended, w.checks, w.timer = true, 0, c.After(remoteFetchTimeout, m)
 		return
 	}
 	w.waitOver = true
@@ -305,7 +303,7 @@ func (a *Actor) maybeComplete(c *kit.Context, w *pendingFetch) bool {
 	}
 	w.reread = false
 	defer w.release() // A turn that was fenced during the read gets no Stopping.
-	if a.read(c, w); w.isQueued() {
+	if ready := a.read(c, w); w.isQueued && !ready {
 		return false
 	}
 	if w.onlyRemote() && !w.waitOver {

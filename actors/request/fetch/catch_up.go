@@ -4,24 +4,40 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/internal/holdings"
 	"github.com/chronik-go/chronik/internal/slotpool"
 )
 
 // A consumer that is far behind needs a slot for each read, so that many such consumers take only a part of
 // the CPUs and the disks. Writes and the consumers at the tail need none.
 //
-//	the fetch                                reads
-//	is at most tailBytes behind              up to its limits, for maxReadTime
-//	has a slot, and no other fetch waits     the same
-//	has a slot, and others wait              sharedBytes, for sharedReadTime
-//	has no slot                              nothing: it is delayed, beyond its MaxWait by maxExtension
-//	has no slot, and may wait no longer      minimumBytes, since an empty response may be taken for the end
+//	the fetch                              reads
+//	is of a consumer at the tail           up to its limits, for maxReadTime
+//	has a slot, and no other fetch waits   the same
+//	has a slot, and others wait            sharedBytes, for sharedReadTime
+//	has no slot                            nothing: it is delayed, and empty after its MaxWait. The connection
+//	                                       keeps its place in the queue, as a throttled client does
+//	has no slot, and hardly waits          minimumBytes, since such a client takes an empty response for the
+//	                                       end of the log, or repeats its fetch without a pause
 const (
-	tailBytes      = 4 << 20
 	sharedBytes    = 4 << 20
 	sharedReadTime = 100 * time.Millisecond
 	minimumBytes   = 64 << 10
+	shortWait      = 100 * time.Millisecond
 )
+
+// A consumer is at the tail from when it is at most tailBytes behind, in all its partitions together, until
+// it is more than lostTailBytes behind. So a short pause does not send a busy consumer to the queue.
+const tailBytes, lostTailBytes = 4 << 20, 64 << 20
+
+// catchUp is the state of a connection in the queue for slots.
+type catchUp struct {
+	isAtTail bool
+	ticket   *slotpool.Ticket // nil unless the connection is in the queue, or has a slot
+	holding  *holdings.Holding
+	// isOwedTurn says that the slot came between two fetches. It has passed on, and the next read needs none.
+	isOwedTurn bool
+}
 
 // CatchUpSlots returns the slots of the reads that catch up. It is no method, because those of Sessions are
 // part of the supported API.
@@ -36,49 +52,77 @@ func (slotGranted) IsReply() {}
 // read reads the partitions of a fetch, unless that has to wait for a slot. It reports whether the fetch can
 // complete.
 func (a *Actor) read(c *kit.Context, w *pendingFetch) bool {
-	if w.ticket == nil && !w.catchesUp() {
+	state, pool := &a.catchUp, a.sessions.shared.catchUps
+	limit := tailBytes
+	if state.isAtTail {
+		limit = lostTailBytes
+	}
+	w.isQueued = false
+	if state.isAtTail = !w.isBehindBy(limit); state.isAtTail {
+		state.endTurn()
 		return w.readPartitions(w.limits, maxReadTime)
 	}
-	if w.ticket == nil {
-		a.claimSlot(c, w)
-	}
 	bounds, readTime := w.limits, maxReadTime
-	switch granted := w.ticket.IsGranted(); {
-	case !granted && !w.waitOver:
-		for i := range w.items {
-			w.items[i].measure(w.limits)
+	switch {
+	case state.isOwedTurn || a.claimSlot(c):
+		defer state.endTurn()
+		if pool.IsContended() {
+			bounds.maxBytes, readTime = min(bounds.maxBytes, sharedBytes), sharedReadTime
 		}
-		return false
-	case !granted:
+	case w.hardlyWaits:
+		state.endTurn()
 		bounds.maxBytes, readTime = min(bounds.maxBytes, minimumBytes), sharedReadTime
-	case a.sessions.shared.catchUps.IsContended():
-		bounds.maxBytes, readTime = min(bounds.maxBytes, sharedBytes), sharedReadTime
+	default:
+		w.isQueued = true
+		return w.measureAll() || w.waitOver
 	}
-	defer w.releaseSlot()
 	w.minBytes = min(w.minBytes, bounds.maxBytes)
 	return w.readPartitions(bounds, readTime)
 }
 
-func (a *Actor) claimSlot(c *kit.Context, w *pendingFetch) {
-	pool, self := a.sessions.shared.catchUps, c.Self()
-	if w.ticket = pool.TryAcquire(); w.ticket == nil {
-		client := a.client.Principal + "\x00" + a.client.Host + "\x00" + a.client.ID
-		w.ticket = pool.Enqueue(client, func() { self.Tell(slotGranted{}) })
+// claimSlot enters the queue, unless the connection is in it, and reports whether it has a slot.
+func (a *Actor) claimSlot(c *kit.Context) bool {
+	state, pool, self := &a.catchUp, a.sessions.shared.catchUps, c.Self()
+	if state.ticket == nil {
+		if state.ticket = pool.TryAcquire(); state.ticket == nil {
+			client := a.client.Principal + "\x00" + a.client.Host + "\x00" + a.client.ID
+			state.ticket = pool.Enqueue(client, func() { self.Tell(slotGranted{}) })
+		}
+		state.holding = a.holdings.Hold(state.ticket.Release)
 	}
-	w.ticketHolding = a.holdings.Hold(w.ticket.Release)
+	return state.ticket.IsGranted()
 }
 
-func (w *pendingFetch) releaseSlot() {
-	w.ticketHolding.Release()
-	w.ticket, w.ticketHolding = nil, nil
+func (s *catchUp) endTurn() {
+	s.holding.Release()
+	s.ticket, s.holding, s.isOwedTurn = nil, nil, false
 }
 
-// isQueued reports whether the fetch waits for a slot, and has not been read.
-func (w *pendingFetch) isQueued() bool { return w.ticket != nil }
+func (a *Actor) onSlotGranted() {
+	if a.catchUp.ticket == nil || !a.catchUp.ticket.IsGranted() {
+		return // A fetch has used the slot already.
+	}
+	isWanted := false
+	for _, w := range a.waiting {
+		w.reread, isWanted = w.reread || w.isQueued, isWanted || w.isQueued
+	}
+	if !isWanted {
+		a.catchUp.endTurn()
+		a.catchUp.isOwedTurn = true
+	}
+}
 
-// catchesUp reports whether the fetch is more than tailBytes behind in all its partitions together.
-func (w *pendingFetch) catchesUp() bool {
-	behind := 0
+// measureAll fills in the results without records, and reports whether one of them must be sent at once.
+func (w *pendingFetch) measureAll() (urgent bool) {
+	for i := range w.items {
+		w.items[i].measure(w.limits)
+		urgent = urgent || w.items[i].result.urgent()
+	}
+	return urgent
+}
+
+// isBehindBy reports whether the fetch is more than so many bytes behind in all its partitions together.
+func (w *pendingFetch) isBehindBy(bytes int) bool {
 	for i := range w.items {
 		item := &w.items[i]
 		if item.replica == nil {
@@ -88,18 +132,12 @@ func (w *pendingFetch) catchesUp() bool {
 		if view == nil || item.offset >= view.End() {
 			continue
 		}
-		if behind += view.Available(item.offset); w.limits.committed {
-			behind -= view.Available(max(view.LastStable(), item.offset))
+		if bytes -= view.Available(item.offset); w.limits.committed {
+			bytes += view.Available(max(view.LastStable(), item.offset))
 		}
-		if behind > tailBytes {
+		if bytes < 0 {
 			return true
 		}
 	}
 	return false
-}
-
-func (a *Actor) onSlotGranted() {
-	for _, w := range a.waiting {
-		w.reread = w.reread || w.isQueued()
-	}
 }

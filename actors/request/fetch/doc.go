@@ -25,8 +25,8 @@
 //	delayed  woken, still fewer than MinBytes         delayed
 //	delayed  expired, Hurry, Finish                   completed with the available records
 //	either   all records are in tiered storage        delayed until the remote fetch ends; a storage error
-//	                                                  after MaxWait plus maxExtension
-//	either   far behind, and other fetches have all   delayed until it has one; see catch_up.go
+//	                                                  after MaxWait plus remoteFetchTimeout
+//	either   far behind, and other fetches have all   delayed for one, until MaxWait; see catch_up.go
 //	         slots
 //
 // The package implements fetch sessions (KIP-227), response size limits (KIP-74), leader epoch checks

@@ -40,7 +40,7 @@ func read(b *requesttest.Broker, version int16, rack string, offset protocol.Off
 		offset: offset, maxBytes: 1 << 20, epoch: protocol.NoLeaderEpoch, fetched: protocol.NoLeaderEpoch,
 	}}}
 	items := a.resolve(&scope{entries: entries})
-	readAll(items, limits{version: version, rack: rack, maxBytes: 1 << 20})
+	readAll(items, limits{version: version, rack: rack, maxBytes: 1 << 20}, maxReadTime)
 	return &items[0]
 }
 

@@ -10,7 +10,6 @@ import (
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/internal/holdings"
-	"github.com/chronik-go/chronik/internal/slotpool"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -39,12 +38,12 @@ type pendingFetch struct {
 	checks   request.Checks    // since the timer was started
 	memory   *holdings.Holding // the reservation of request
 	reread   bool              // all items must be read again
-	extended bool              // the wait was extended for a remote fetch or a slot
-	waitOver bool              // the fetch may wait no longer, even for one of those
+	extended bool              // the wait was extended for a remote fetch
+	waitOver bool              // the fetch may wait no longer, even for a remote fetch
 	hurried  bool              // the client has sent another request
 
-	ticket        *slotpool.Ticket // nil unless the fetch waits for a slot or reads in one; see catch_up.go
-	ticketHolding *holdings.Holding
+	isQueued    bool // it waits for a slot, and has not been read; see catch_up.go
+	hardlyWaits bool // the client's MaxWait is below shortWait
 }
 
 // newPendingFetch reads the parameters of a request. most is the broker's own bound on a response, in bytes.
@@ -57,7 +56,7 @@ func newPendingFetch(number uint64, m Read, r *kmsg.FetchRequest, most int) *pen
 		},
 		maxWait: min(time.Duration(max(0, r.MaxWaitMillis))*time.Millisecond, maxWaitLimit),
 	}
-	w.minBytes = min(int(r.MinBytes), w.limits.maxBytes)
+	w.minBytes, w.hardlyWaits = min(int(r.MinBytes), w.limits.maxBytes), w.maxWait < shortWait
 	return w
 }
 

@@ -17,12 +17,12 @@ func (a *Actor) onInquiry(c *kit.Context, m request.Inquiry) {
 	w := a.waiting[at]
 	delay := w.maxWait
 	if w.extended {
-		delay = maxExtension
+		delay = remoteFetchTimeout
 	}
 	if w.checks.Overdue(delay) {
 		a.onExpired(c, expired{fetch: w.number})
 	}
-	w.reread = w.reread || w.onlyRemote() || w.isQueued()
+	w.reread = w.reread || w.onlyRemote() || w.isQueued
 	for index := range w.items {
 		if w.items[index].outdated(w.limits) {
 			w.woken = append(w.woken, index)

@@ -8,12 +8,12 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// maxExtension is how long a fetch without other records waits for a remote fetch (KIP-405) or a slot,
-// beyond the client's own maximum wait. A client that does not wait at all would take an empty response for
-// the end of the log.
-const maxExtension = 5 * time.Second
+// remoteFetchTimeout is how long a fetch without other records waits for a remote fetch (KIP-405), beyond the
+// client's own maximum wait. A client that does not wait at all would take an empty response for the end of
+// the log.
+const remoteFetchTimeout = 5 * time.Second
 
-// errRemoteFetchTimeout is the error of a partition after maxExtension. The download continues, so that
+// errRemoteFetchTimeout is the error of a partition after remoteFetchTimeout. The download continues, so that
 // the next fetch can use it.
 var errRemoteFetchTimeout = errors.New("the bucket has not sent the records in time")
 

@@ -353,7 +353,7 @@ func BenchmarkIncrementalFetch(b *testing.B) {
 		}
 		epoch++
 		w := &pendingFetch{limits: limits{version: 17, maxBytes: 1 << 20}, scope: next, items: a.resolve(&next), minBytes: 1}
-		w.readPartitions()
+		w.readPartitions(w.limits, maxReadTime)
 	}
 }
 

@@ -24,7 +24,7 @@ const (
 	// limitedReadRate is about that of a small volume in a cloud.
 	limitedReadRate = 100 * mib
 	// cachedSlices is how many 200ths of the topic each consumer reads from the page cache. From the disk it
-	// reads one, so that no consumer finds the pages of another.
+	// reads one, so that few consumers find the pages of another.
 	cachedSlices = 4
 )
 
@@ -203,7 +203,8 @@ func (r *batchSkipper) skipPartition() error {
 		if _, err := r.in.Discard(header.Size); err != nil {
 			return err
 		}
-		r.next[partition], r.bytes, left = int64(header.NextOffset()), r.bytes+int64(header.Size), left-header.Size
+		r.next[partition] = int64(header.NextOffset())
+		r.bytes, left = r.bytes+int64(header.Size), left-header.Size
 	}
 	_, err := r.in.Discard(max(left, 0))
 	return err

@@ -42,7 +42,8 @@ var reconnectScenario = scenario{
 		clients := float64(b.sizes.logins)
 		return figures{
 			stormCost: storm.cpu.Seconds() / single.cpu.Seconds(), "time at once": storm.took.Seconds(),
-			"attempts per client": float64(storm.attempts) / clients, "CPU per login": single.cpu.Seconds() * 1e3 / clients,
+			"attempts per client": float64(storm.attempts) / clients,
+			"CPU per login":       single.cpu.Seconds() * 1e3 / clients,
 		}, err
 	},
 }
@@ -142,7 +143,8 @@ func (c *loginClient) connect(ctx context.Context) (net.Conn, error) {
 }
 
 func (c *loginClient) authenticate(conn rawConn) error {
-	handshake, agreed := &kmsg.SASLHandshakeRequest{Version: 1, Mechanism: "SCRAM-SHA-512"}, kmsg.SASLHandshakeResponse{}
+	handshake := &kmsg.SASLHandshakeRequest{Version: 1, Mechanism: "SCRAM-SHA-512"}
+	var agreed kmsg.SASLHandshakeResponse
 	if err := errors.Join(conn.roundTrip(handshake, &agreed), kerr.ErrorForCode(agreed.ErrorCode)); err != nil {
 		return err
 	}
@@ -152,7 +154,8 @@ func (c *loginClient) authenticate(conn rawConn) error {
 		if err != nil || conversation.Done() {
 			return err
 		}
-		if err := conn.roundTrip(&kmsg.SASLAuthenticateRequest{SASLAuthBytes: []byte(message)}, &challenge); err != nil {
+		step := &kmsg.SASLAuthenticateRequest{SASLAuthBytes: []byte(message)}
+		if err := conn.roundTrip(step, &challenge); err != nil {
 			return err
 		}
 	}

@@ -33,7 +33,9 @@ const (
 )
 
 // goalSets are the sets that compare with another build, and have their own table of goals.
-var goalSets = map[string][]goal{scaleSet: scaleGoals, writePathSet: writePathGoals, overloadSet: overloadGoals}
+var goalSets = map[string][]goal{
+	scaleSet: scaleGoals, writePathSet: writePathGoals, overloadSet: overloadGoals,
+}
 
 // systemsIn returns the systems that a set needs in a scenario. It returns nil if the scenario is not in the
 // set, or if that is neither publishedSet nor one of goalSets.

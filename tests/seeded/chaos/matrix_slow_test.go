@@ -1,6 +1,7 @@
 package chaos
 
 import (
+	"cmp"
 	"maps"
 	"strings"
 	"sync"
@@ -10,14 +11,15 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/chronik-go/chronik/chroniktest/testcluster"
-	"github.com/chronik-go/chronik/internal/progress"
+	turns "github.com/chronik-go/chronik/internal/progress"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
 const (
-	// A turn, and a call to the file system, usually take less than usualWork. The longest turns of an actor
-	// that blocks take longWork, which slowFactor makes longer than limits.hang_time.
-	usualWork, longWork = 50 * time.Microsecond, 60 * time.Millisecond
+	// A turn, and a call to the file system, usually take less than usualWork. A long turn takes longWork,
+	// which slowFactor makes longer than limits.hang_time. That of a Raft core is shorter: a core never blocks,
+	// and its silence for an election timeout is meant to cause an election.
+	usualWork, longWork, longCoreWork = 50 * time.Microsecond, 60 * time.Millisecond, 5 * time.Millisecond
 	// slowStep is the time between two steps of a slow turn.
 	slowStep = 100 * time.Millisecond
 )
@@ -43,38 +45,60 @@ func (s *slowdown) expectNoHarm() {
 	if hangs := s.log.Lines("hangs"); len(hangs) > 0 {
 		s.t.Errorf("got %d hangs, want none: %.400s", len(hangs), hangs[0])
 	}
-	now := s.leaders()
-	maps.DeleteFunc(now, func(group string, _ leadership) bool { return s.before[group] == leadership{} })
-	if !maps.Equal(now, s.before) || s.exits.Load() > 0 {
-		s.t.Errorf("got %d exits and the leaders\n%v, want none and\n%v", s.exits.Load(), now, s.before)
+	moved := s.leaders()
+	maps.DeleteFunc(moved, func(group string, now leadership) bool { return cmp.Or(s.before[group], now) == now })
+	if len(moved) > 0 || s.exits.Load() > 0 {
+		s.t.Errorf("got %d exits and the new leaders %v, want none", s.exits.Load(), moved)
 	}
 	s.checkRecords()
 }
 
 // runSlow slows down all turns of a kind of actor. On each node, one of them is long.
-func runSlow(t *testing.T, where site, kind string) {
+func runSlow(t *testing.T, where site, surveyed []sighting) {
+	kind, how := surveyed[0].kind, stimuli
+	for _, seen := range surveyed {
+		how = min(how, seen.stimulus)
+	}
+	if how == byWipe {
+		t.Skip("the actor runs only after a restart, which moves leaders")
+	}
 	s := newSlowdown(t, where, func(*node) {})
+	isCore := strings.HasPrefix(kind, "raft.group@")
 	var hadLongTurn sync.Map
 	slow := func(n *node, path string, _ any) {
 		if s.kindOf(n, path, byOperations) != kind {
 			return
 		}
 		work := usualWork
-		if _, had := hadLongTurn.LoadOrStore(n, true); !had && !strings.HasPrefix(kind, "-") {
+		if _, had := hadLongTurn.LoadOrStore(n, true); !had && isCore {
+			work = longCoreWork
+		} else if !had {
 			work = longWork
 		}
 		for left := slowFactor * work; left > 0; left -= slowStep {
 			time.Sleep(min(left, slowStep))
-			progress.Advance()
+			turns.Advance()
 		}
 	}
 	s.watch.Store(&slow)
+	if how == byFeatures {
+		s.useFeatures(s.victim)
+	}
+	time.Sleep(requestsPace)
 	for _, n := range s.world.nodes {
+		if _, had := hadLongTurn.Load(n); had {
+			continue
+		}
 		for path := range n.alive().permanent() {
-			addressOf(n.Running(), path).Tell(poke{})
+			if s.kindOf(n, path, how) == kind && !isCore {
+				addressOf(n.Running(), path).Tell(poke{})
+			}
 		}
 	}
 	time.Sleep(watchTime)
+	if _, had := hadLongTurn.Load(s.victim); !had {
+		t.Error("no actor of the kind had a turn")
+	}
 	s.watch.Store(nil)
 	s.expectNoHarm()
 }

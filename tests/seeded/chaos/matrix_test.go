@@ -61,7 +61,7 @@ func TestMatrix(t *testing.T) {
 				run(c.name, func(t *testing.T) { note(t, c.run(t, where, byKind[kind])) })
 			}
 			if where != elsewhere { // A slowdown hits all nodes.
-				run("slow", func(t *testing.T) { runSlow(t, where, kind) })
+				run("slow", func(t *testing.T) { runSlow(t, where, byKind[kind]) })
 			}
 		}
 	}

@@ -39,9 +39,12 @@ func (c *core) footprint(members int) Footprint {
 }
 
 // refuseNewOffsets returns the code for the offsets of a commit that the group does not have yet. It is None
-// if the node has room for them.
-func (c *core) refuseNewOffsets(items []CommitItem) protocol.Code {
-	bytes := 0
+// if the node has room for them, or if a member commits: that has consumed the records already.
+func (c *core) refuseNewOffsets(r Commit) protocol.Code {
+	if r.Generation >= 0 {
+		return protocol.None
+	}
+	items, bytes := r.Items, 0
 	for i := range items {
 		if !c.hasOffset(&items[i]) {
 			bytes += capacity.OffsetBytes + len(items[i].Metadata)
@@ -50,7 +53,8 @@ func (c *core) refuseNewOffsets(items []CommitItem) protocol.Code {
 	if bytes == 0 {
 		return protocol.None
 	}
-	if refusal := c.settings.Account.Admit(capacity.Offsets, capacity.UserOf(c.id), int64(bytes)); refusal != nil {
+	user := capacity.UserOf(c.id)
+	if refusal := c.settings.Account.Admit(capacity.Offsets, user, int64(bytes)); refusal != nil {
 		return refusal.Code
 	}
 	return protocol.None

@@ -21,7 +21,7 @@ func (c *core) commit(now time.Time, client classic.Client, r Commit, t classic.
 	}
 	what := change{ticket: t, codes: make([]protocol.Code, len(r.Items)), in: r.Transaction}
 	var list []batch.Record
-	refusal := c.refuseNewOffsets(r.Items)
+	refusal := c.refuseNewOffsets(r)
 	for i := range r.Items {
 		item := &r.Items[i]
 		if len(item.Metadata) > c.settings.MaxMetadataBytes {

@@ -87,6 +87,7 @@ func (a *Actor) onReadOn(c *kit.Context) {
 func (a *Actor) load(c *kit.Context, r *loader) {
 	a.loader = nil
 	for id, newest := range kit.InOrder(r.found) {
+		c.Advance()
 		record, err := readRecord(newest.value)
 		if err != nil {
 			c.Log().Error().Err(err).Str("id", id).

@@ -13,6 +13,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/ops/backup/manifest"
+	"github.com/chronik-go/chronik/internal/capacity"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -122,8 +123,11 @@ func (r *restore) commit(
 			}
 			return nil, fmt.Errorf("%w, so stop them first: %w", errHasMembers, err)
 		case protocol.InvalidGroupID, protocol.GroupIDNotFound, protocol.OffsetMetadataTooLarge,
-			protocol.InvalidCommitOffsetSize, protocol.UnsupportedVersion:
+			protocol.UnsupportedVersion:
 			return err, nil
+		case protocol.InvalidCommitOffsetSize, protocol.GroupMaxSizeReached:
+			return nil, fmt.Errorf("node %d has no room for the offsets, so raise its %s, or max.message.bytes "+
+				"of %s: %w", coordinator, capacity.MemorySetting, image.OffsetsTopic, err)
 		}
 		if !wait.pause(ctx) {
 			return nil, err

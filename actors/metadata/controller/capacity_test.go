@@ -1,0 +1,34 @@
+package controller_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/chronik-go/chronik/actors/metadata/controller"
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/protocol"
+)
+
+func TestClientsGetNoMoreReplicasThanABrokerCanHold(t *testing.T) {
+	w := newWorld(t, 2, nil)
+	w.do(onBrokers("first", 1))
+	w.do(onBrokers("second", 1))
+	w.do(onBrokers("elsewhere", 2))
+	w.planner = w.planner.In(controller.Cluster{MaxReplicas: func(id int32) int { return map[int32]int{1: 1}[id] }})
+	validated := onBrokers("new", 1)
+	validated.ValidateOnly = true
+	for _, request := range []any{
+		onBrokers("new", 2, 1), validated, reassign("elsewhere", 0, 1),
+		controller.CreatePartitions{Topic: "elsewhere", Count: 3},
+	} {
+		_, err := w.planner.Plan(w.tail, request)
+		if protocol.CodeOf(err) != protocol.PolicyViolation || !strings.Contains(err.Error(), "limits.state_memory") {
+			t.Errorf("%+v: got %v, want a refusal that names the setting", request, err)
+		}
+	}
+	w.do(controller.CreatePartitions{Topic: "elsewhere", Count: 3, ValidateOnly: true})
+	w.do(onBrokers("new", 2))
+	w.do(onBrokers(image.OffsetsTopic, 1))
+	w.do(reassign("first", 0, 2))
+	w.do(controller.ReassignPartition{Topic: "first"})
+}
