@@ -114,7 +114,7 @@ func (r *resources) metadataSpec() (kit.Spec, error) {
 		Log:       r.options.Log,
 		Identity:  r.storage.Dir,
 
-		MaxReplicas: r.report.MaxReplicas,
+		AdmitReplicas: r.report.AdmitReplicas,
 	}
 	if r.storage.Dir.ClusterID() == "" { // cluster bootstrap may have begun already
 		if options.First, err = firstUser(&settings.Access); err != nil {

@@ -50,7 +50,7 @@ type Options struct {
 	Replicas    kit.Address     // receives CheckDiskReplacement; may be zero
 	Health      *health.Monitor // may be nil
 
-	MaxReplicas func(node int32) int // see controller.Cluster
+	AdmitReplicas func(node int32, held, wanted int) error // see controller.Cluster
 }
 
 // Actor keeps the metadata. See the package comment for its card.
@@ -105,7 +105,7 @@ func Spec(options Options) (kit.Spec, error) {
 	if options.Peers != nil {
 		cluster = clusterOf(options.NodeID, options.Peers, options.Health)
 	}
-	cluster.MaxReplicas = options.MaxReplicas
+	cluster.AdmitReplicas = options.AdmitReplicas
 	planner = planner.In(cluster)
 	if len(options.Configured) == 0 {
 		options.Configured = []int32{options.NodeID}

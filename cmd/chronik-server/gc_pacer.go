@@ -32,6 +32,8 @@ type gcPacer struct {
 	since   int   // collections since then
 	last    time.Time
 
+	fullBallast, limit int64 // see ballastFor
+
 	live []metrics.Sample
 	set  func(percent int)
 }
@@ -47,9 +49,10 @@ const (
 )
 
 // startGCPacer begins to follow the collector. It lasts as long as the process.
-func startGCPacer(percent int, isSet bool, ballast int64) {
+func startGCPacer(percent int, isSet bool, ballast, limit int64) {
+	setBallast(ballast)
 	p := &gcPacer{
-		percent: percent, isSet: isSet, ballast: ballast,
+		percent: percent, isSet: isSet, ballast: ballast, fullBallast: ballast, limit: limit,
 		live: []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/heap:bytes"}},
 		set:  func(percent int) { debug.SetGCPercent(percent) },
 	}
@@ -63,7 +66,12 @@ func (p *gcPacer) follow() {
 	mark := new(*gcPacer) // a pointer, so that it is not put in one block with other small things
 	runtime.AddCleanup(mark, func(p *gcPacer) {
 		metrics.Read(p.live)
-		p.collected(int64(p.live[0].Value.Uint64())-p.ballast, int64(p.live[1].Value.Uint64()), time.Now())
+		live := max(int64(p.live[0].Value.Uint64())-p.ballast, 0)
+		if size := ballastFor(live, p.limit, p.ballast, p.fullBallast); size != p.ballast {
+			p.ballast = size
+			setBallast(size)
+		}
+		p.collected(live, int64(p.live[1].Value.Uint64()), time.Now())
 		p.follow()
 	}, p)
 }

@@ -43,7 +43,7 @@ const (
 // is global and must be set before any map is created, so the program sets it and not a library package.
 func init() { cmap.SHARD_COUNT = 1 }
 
-// ballast is kept here for the life of the process.
+// ballast keeps the block alive.
 //
 //lint:ignore U1000 only the collector looks at it
 var ballast []byte
@@ -59,12 +59,29 @@ func boundMemory(c *config.Config, environ []string) config.Size {
 	if limit > 0 {
 		size = min(size, limit/ballastShare)
 	}
+	startGCPacer(int(c.Memory.GCPercent), c.Names("memory.gc_percent"), int64(size), int64(limit))
+	return limit
+}
+
+// setBallast replaces the ballast.
+func setBallast(size int64) {
 	ballast = make([]byte, size)
 	// The runtime clears the whole ballast, and so makes it resident, if its first page was in use before. If
 	// the advice is refused, the pages only stay resident.
 	_ = unix.Madvise(ballast[:len(ballast)&^(os.Getpagesize()-1)], unix.MADV_DONTNEED)
-	startGCPacer(int(c.Memory.GCPercent), c.Names("memory.gc_percent"), int64(size))
-	return limit
+}
+
+// ballastFor returns the size that the ballast should have, given its present and its full size. It counts
+// towards the limit, so it goes while the live heap needs that room, and the collector would run all the
+// time.
+func ballastFor(live, limit, present, full int64) int64 {
+	switch {
+	case limit > 0 && live > limit/2:
+		return 0
+	case live < limit/4:
+		return full
+	}
+	return present
 }
 
 func limitMemory(m config.Memory, environ []string) config.Size {

@@ -80,3 +80,15 @@ func TestTheSmallestBoundOfMemoryCounts(t *testing.T) {
 		}
 	}
 }
+
+func TestTheBallastMakesRoomForALargeHeap(t *testing.T) {
+	present := int64(10)
+	for _, step := range [][2]int64{{40, 10}, {51, 0}, {30, 0}, {24, 10}} {
+		if present = ballastFor(step[0], 100, present, 10); present != step[1] {
+			t.Errorf("got a ballast of %d beside %d live bytes, want %d", present, step[0], step[1])
+		}
+	}
+	if got := ballastFor(1000, 0, 10, 10); got != 10 {
+		t.Errorf("got a ballast of %d without a limit, want 10", got)
+	}
+}

@@ -78,11 +78,8 @@ func (a *Account) Admit(r Resource, user string, bytes int64) *protocol.Error {
 		a.mu.Unlock()
 		return nil
 	}
-	u.refused++
 	a.mu.Unlock()
-	u.log.Warn().Stringer("resource", r).Str("user", user).Str("setting", MemorySetting).
-		Msg("refused a client, because the node is at its capacity")
-	return protocol.Errorf(resources[r].code,
+	return a.refuse(r, user,
 		"Broker %d has no memory for more %s: its %s of %d MiB is used up.", a.node, r, MemorySetting, a.memory>>20)
 }
 
@@ -102,11 +99,26 @@ func (a *Account) MaxReplicas() int {
 	return int(max(max(a.memory-others, a.reserve(Replicas))/ReplicaBytes, 1))
 }
 
-// AdmitsReplicas reports whether a node whose MaxReplicas is most may go from held to wanted replicas. A
-// small topic, such as one for dead letters, may use the reserve beyond that.
-func AdmitsReplicas(most, held, wanted int) bool {
+// AdmitReplicas returns nil if a node whose MaxReplicas is most may go from held to wanted replicas. A small
+// topic, such as one for dead letters, may use the reserve beyond that. The account is that of the
+// controller, which logs and counts a refusal.
+func (a *Account) AdmitReplicas(node int32, most, held, wanted int) error {
 	isSmall := wanted-held <= most/smallUserPart
-	return wanted <= most || isSmall && wanted <= most+most/int(resources[Replicas].reserve)
+	if most == 0 || wanted <= most || isSmall && wanted <= most+most/int(resources[Replicas].reserve) {
+		return nil
+	}
+	return a.refuse(Replicas, "", "Broker %d would have %d replicas, and its %s is meant for %d. "+
+		"Delete topics, or give the broker more memory.", node, wanted, MemorySetting, most)
+}
+
+// refuse counts and logs a refusal, and returns it.
+func (a *Account) refuse(r Resource, user, format string, values ...any) *protocol.Error {
+	refusal, u := protocol.Errorf(resources[r].code, format, values...), &a.usages[r]
+	a.mu.Lock()
+	u.refused++
+	a.mu.Unlock()
+	u.log.Warn().Str("user", user).Str("cause", refusal.Message).Msg("refused a client for lack of capacity")
+	return refusal
 }
 
 // Observe replaces the usage of a resource that is counted periodically, and has no Ledger. Each user may

@@ -75,9 +75,14 @@ func TestNearLimitsNameTheLargestUsers(t *testing.T) {
 }
 
 func TestOnlySmallTopicsGetTheReserveOfReplicas(t *testing.T) {
-	if !AdmitsReplicas(2560, 0, 2560) || !AdmitsReplicas(2560, 2560, 2570) ||
-		AdmitsReplicas(2560, 2560, 2571) || AdmitsReplicas(2560, 2720, 2721) {
+	var log strings.Builder
+	account := NewAccount(1, memory, zerolog.New(&log))
+	admits := func(held, wanted int) bool { return account.AdmitReplicas(2, 2560, held, wanted) == nil }
+	if !admits(0, 2560) || !admits(2560, 2570) || admits(2560, 2571) || admits(2720, 2721) {
 		t.Error("want up to 2,560 replicas, and 160 more in topics of up to 10")
+	}
+	if strings.Count(log.String(), MemorySetting) != 1 || account.usages[Replicas].refused != 2 {
+		t.Errorf("got the log %s, want one line for two counted refusals", log.String())
 	}
 }
 

@@ -12,7 +12,7 @@ var (
 	bytesMetric = prometheus.NewDesc("chronik_capacity_used_bytes",
 		"Memory that counts towards limits.state_memory, by resource.", []string{"resource"}, nil)
 	refusedMetric = prometheus.NewDesc("chronik_capacity_refused_total",
-		"Requests that this node has refused for limits.state_memory, by resource, apart from replicas.",
+		"Requests refused here for limits.state_memory, by resource; the controller refuses replicas.",
 		[]string{"resource"}, nil)
 	nearMetric = prometheus.NewDesc("chronik_capacity_near_limit_ratio",
 		"The used part of each limit from 0.9 on, with its largest user: a topic, a prefix of ids, or an address.",

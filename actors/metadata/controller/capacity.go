@@ -4,8 +4,6 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
-	"github.com/chronik-go/chronik/internal/capacity"
-	"github.com/chronik-go/chronik/protocol"
 )
 
 // isExemptFromCapacity reports whether a topic is restored from a backup, or belongs to the cluster itself.
@@ -27,7 +25,7 @@ func (p *Planner) finishWithinCapacity(
 	tail *image.Image, command *metadatapb.Command, err error, validateOnly bool,
 ) (Plan, error) {
 	plan, err := finish(tail, command, err, false)
-	if err == nil && p.cluster.MaxReplicas != nil {
+	if err == nil && p.cluster.AdmitReplicas != nil {
 		err = p.checkCapacity(tail, plan.Next)
 	}
 	switch {
@@ -47,9 +45,8 @@ func (p *Planner) checkCapacity(tail, next *image.Image) error {
 		if wanted <= held {
 			continue
 		}
-		if most := p.cluster.MaxReplicas(broker.ID); most > 0 && !capacity.AdmitsReplicas(most, held, wanted) {
-			return refuse(protocol.PolicyViolation, "Broker %d would have %d replicas, and its %s has room for %d.",
-				broker.ID, wanted, capacity.MemorySetting, most)
+		if err := p.cluster.AdmitReplicas(broker.ID, held, wanted); err != nil {
+			return err
 		}
 	}
 	return nil

@@ -4,8 +4,11 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/rs/zerolog"
+
 	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/internal/capacity"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -14,7 +17,10 @@ func TestClientsGetNoMoreReplicasThanABrokerCanHold(t *testing.T) {
 	w.do(onBrokers("first", 1))
 	w.do(onBrokers("second", 1))
 	w.do(onBrokers("elsewhere", 2))
-	w.planner = w.planner.In(controller.Cluster{MaxReplicas: func(id int32) int { return map[int32]int{1: 1}[id] }})
+	account := capacity.NewAccount(1, capacity.Unlimited, zerolog.Nop())
+	w.planner = w.planner.In(controller.Cluster{AdmitReplicas: func(id int32, held, wanted int) error {
+		return account.AdmitReplicas(id, map[int32]int{1: 1}[id], held, wanted)
+	}})
 	validated := onBrokers("new", 1)
 	validated.ValidateOnly = true
 	for _, request := range []any{

@@ -32,7 +32,8 @@ type Cluster struct {
 	Directory func(broker int32) (string, bool)    // directory id of a running broker; nil: unknown
 	Features  features.Ranges                      // supported levels; nil: features.Supported
 
-	MaxReplicas func(broker int32) int // how many a broker can hold; 0 or nil: no limit is known
+	// AdmitReplicas returns an error if a broker cannot go from held to wanted replicas.
+	AdmitReplicas func(broker int32, held, wanted int) error
 }
 
 // NewPlanner returns the planner of a broker. static holds the settings of its configuration file under

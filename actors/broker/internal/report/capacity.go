@@ -39,8 +39,14 @@ func producersOf(replica *partition.Replica) int {
 	return 0
 }
 
-// MaxReplicas returns how many replicas a node last said that it can hold, or 0 if no limit is known.
-func (r *Reporter) MaxReplicas(node int32) int {
+// AdmitReplicas returns an error if a node cannot go from held to wanted replicas.
+func (r *Reporter) AdmitReplicas(node int32, held, wanted int) error {
+	return r.Account.AdmitReplicas(node, r.maxReplicas(node), held, wanted)
+}
+
+// maxReplicas returns how many replicas a node last said that it can hold, or 0 if no limit is known. The
+// figure of a node that is down still counts, since it would get its replicas when it returns.
+func (r *Reporter) maxReplicas(node int32) int {
 	if node == r.Node {
 		return r.Account.MaxReplicas()
 	}
@@ -62,7 +68,7 @@ func (r *Reporter) capacityAlarms() (alarms []admin.Alarm) {
 				"see docs/operate/troubleshooting.md#a-node-is-at-its-capacity",
 		}
 		if near.Refuses {
-			alarm.Cost, alarm.Consequences = admin.Outage, []string{"it refuses new ones"}
+			alarm.Cost, alarm.Consequences = admin.Outage, []string{"it may refuse new ones"}
 		}
 		alarms = append(alarms, alarm.For(fmt.Sprintf("node %d uses %s", r.Node, near))...)
 	}

@@ -30,7 +30,7 @@ type notice struct {
 	Instance uint64      `json:"instance"` // of the sender's process
 	Stop     *stopNotice `json:"stop"`     // nil from version 0.4.0
 
-	MaxReplicas int `json:"max_replicas,omitempty"` // see Reporter.MaxReplicas
+	MaxReplicas int `json:"max_replicas,omitempty"` // see Reporter.maxReplicas
 }
 
 // exchange sends the findings of this node to its peers, and keeps theirs. It runs on timers, so that no

@@ -48,7 +48,7 @@ var floods = map[capacity.Resource]flood{
 		user: "payment-*", never: smallMachine / capacity.TransactionalIDBytes, isStored: true, concurrency: 64,
 		ask: func(s *clients.Socket, number int) (int, int, error) {
 			r := kmsg.NewPtrInitProducerIDRequest()
-			r.TransactionalID, r.TransactionTimeoutMillis = new(fmt.Sprintf("payment-%0200d", number)), 10_000
+			r.TransactionalID, r.TransactionTimeoutMillis = new(fmt.Sprintf("payment-%01000d", number)), 10_000
 			return ask(s, r, func(response *kmsg.InitProducerIDResponse) (int, int, error) {
 				return tally(protocol.CoordinatorNotAvailable, response.ErrorCode)
 			})
