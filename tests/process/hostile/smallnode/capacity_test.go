@@ -36,7 +36,7 @@ func TestTenTimesTheCapacityOfEachResource(t *testing.T) {
 			if !known {
 				t.Fatal("floods lacks the resource")
 			}
-			env := []string{"CHRONIK_GROUPS_INITIAL_REBALANCE_DELAY=0s"}
+			env := []string{"CHRONIK_GROUPS_INITIAL_REBALANCE_DELAY=0s", "GOGC="}
 			if !*fullCapacity {
 				env = append(env, "CHRONIK_LIMITS_STATE_MEMORY=6MiB", "CHRONIK_LIMITS_FETCH_SESSIONS=20")
 				env = append(env, "CHRONIK_GROUPS_OFFSETS_PARTITIONS=4", "CHRONIK_TRANSACTIONS_STATE_PARTITIONS=4")

@@ -48,7 +48,7 @@ var floods = map[capacity.Resource]flood{
 		user: "payment-*", never: smallMachine / capacity.TransactionalIDBytes, isStored: true, concurrency: 64,
 		ask: func(s *clients.Socket, number int) (int, int, error) {
 			r := kmsg.NewPtrInitProducerIDRequest()
-			r.TransactionalID, r.TransactionTimeoutMillis = new(fmt.Sprintf("payment-%01000d", number)), 10_000
+			r.TransactionalID, r.TransactionTimeoutMillis = new(longID("payment", number)), 10_000
 			return ask(s, r, func(response *kmsg.InitProducerIDResponse) (int, int, error) {
 				return tally(protocol.CoordinatorNotAvailable, response.ErrorCode)
 			})
@@ -68,6 +68,9 @@ var floods = map[capacity.Resource]flood{
 }
 
 const offsetMetadataBytes = 2000
+
+// longID returns an id of 2 KB. With short ones, a flood would need millions of requests.
+func longID(prefix string, number int) string { return fmt.Sprintf("%s-%02000d", prefix, number) }
 
 func askForReplicas(s *clients.Socket, number int) (int, int, error) {
 	partitions := 25
@@ -103,7 +106,7 @@ func commit(s *clients.Socket, number int, partitions int32, metadata string) (i
 		topic.Partitions = append(topic.Partitions, p)
 	}
 	r := kmsg.NewPtrOffsetCommitRequest()
-	r.Version, r.Group, r.Topics = 7, fmt.Sprintf("report-%036d", number), append(r.Topics, topic)
+	r.Version, r.Group, r.Topics = 7, longID("report", number), append(r.Topics, topic)
 	return ask(s, r, func(response *kmsg.OffsetCommitResponse) (int, int, error) {
 		var codes []int16
 		for _, p := range response.Topics[0].Partitions {
