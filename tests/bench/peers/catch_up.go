@@ -180,7 +180,8 @@ func (r *batchSkipper) fetch(end int64) error {
 }
 
 func (r *batchSkipper) skipPartition() error {
-	var head [4 + 2 + 8 + 8 + 4 + 4]byte // index, code, two offsets, no aborted transactions, size of the records
+	// The index, the code, two offsets, no aborted transactions and the size of the records come first.
+	var head [4 + 2 + 8 + 8 + 4 + 4]byte
 	if _, err := io.ReadFull(r.in, head[:]); err != nil {
 		return err
 	}
