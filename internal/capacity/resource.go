@@ -28,7 +28,7 @@ const (
 	IdleGroupBytes        = 650 // its offsets count with their packed size
 	MemberBytes           = 1 << 10
 	OffsetBytes           = 250
-	ProducerBytes         = 400 // in each replica that knows the producer
+	ProducerBytes         = 700 // in each replica that knows the producer, with the copies of a leader
 	TransactionalIDBytes  = 250
 	ConnectionBytes       = 12 << 10
 	TLSConnectionBytes    = 20 << 10

@@ -90,15 +90,20 @@ func runSlow(t *testing.T, where site, surveyed []sighting) {
 			continue
 		}
 		for path := range n.alive().permanent() {
-			if s.kindOf(n, path, how) == kind && !isCore {
+			if s.kindOf(n, path, how) == kind && !strings.HasPrefix(kind, "raft.group") { // Those panic at a poke.
 				addressOf(n.Running(), path).Tell(poke{})
 			}
 		}
 	}
-	time.Sleep(watchTime)
-	if _, had := hadLongTurn.Load(s.victim); !had {
-		t.Error("no actor of the kind had a turn")
+	for late := after(stepTimeout); ; time.Sleep(slowStep) {
+		if _, had := hadLongTurn.Load(s.victim); had {
+			break
+		}
+		if late() {
+			t.Fatal("no actor of the kind had a turn")
+		}
 	}
+	time.Sleep(watchTime)
 	s.watch.Store(nil)
 	s.expectNoHarm()
 }
