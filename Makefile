@@ -203,7 +203,7 @@ sim-hours: ## simulate 10 hours of steady load, then SIMHOURS (1000) virtual hou
 overload: ## flood, slow down and pause all nodes of a real cluster, for 15 minutes; none may exit or count as unhealthy
 	CHRONIK_CLUSTER=full go test -vet=off -timeout 40m -count=1 -v -run TestNoHarm ./tests/process/cluster
 
-capacity: ## ask a node of 512 MiB for ten times its capacity of each resource, for ten minutes
+capacity: ## ask a node of 512 MiB for ten times its capacity of each resource, in about ten minutes
 	go test -vet=off -timeout 60m -count=1 -v -run TenTimes ./tests/process/hostile/smallnode -full-capacity
 
 soak: ## ten thousand crashes of actors, then crash, transaction and hostile-client runs for SOAKTIME (30m)

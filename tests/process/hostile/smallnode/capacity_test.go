@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
@@ -140,9 +141,19 @@ func (r *floodResult) note(t *testing.T, f flood, s *clients.Socket, number int)
 // floodAddress is a loopback address that the other clients do not have.
 const floodAddress = "127.0.0.2"
 
+// fromAnotherAddress has every other port chosen by connect instead of bind. Linux gives each of the two calls
+// half of the ports, and searches slowly once that half is used up.
 var fromAnotherAddress clients.Dialer = (&net.Dialer{
 	LocalAddr: &net.TCPAddr{IP: net.ParseIP(floodAddress)},
+	Control: func(_, _ string, socket syscall.RawConn) error {
+		const bindAddressNoPort = 24 // IP_BIND_ADDRESS_NO_PORT; without it, the flood is only slower.
+		return socket.Control(func(fd uintptr) {
+			_ = syscall.SetsockoptInt(int(fd), syscall.IPPROTO_IP, bindAddressNoPort, int(dials.Add(1)%2))
+		})
+	},
 }).DialContext
+
+var dials atomic.Int64
 
 const othersTopic = "others"
 
