@@ -74,6 +74,7 @@ bind = {kafka = %q, metrics = %q}
 listeners = [{name = "safe", bind = %q, sasl = ["SCRAM-SHA-256", "SCRAM-SHA-512", "PLAIN"]},
   {name = "narrow", bind = %q, sasl = ["SCRAM-SHA-256"]}]
 groups = {initial_rebalance_delay = "0s", offsets_partitions = 4}
+log = {retention_check_interval = "24h"} # Tests write records with fixed dates, which must not expire.
 [access]
 acls = true
 super_users = "User:ANONYMOUS"
