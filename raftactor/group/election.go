@@ -18,6 +18,7 @@ import (
 //	the leader's node goes down         the leader is forgotten; rank 0 campaigns at once, the others later
 //	the leader's replica goes offline   the same, although its node is reachable; see offlineReplicas
 //	the leader itself requests votes    the same: it has restarted before its failure was detected
+//	a candidate requests votes          a leader whose link is down is forgotten, although it still sends
 //	a node comes up                     a quorum may be reachable now
 //	a leader gets a PreVote             it sends the candidate a heartbeat
 //	a follower with a leader gets one   it defers the request, because it may detect the leader's failure
@@ -167,8 +168,8 @@ func (c *Core) stepVote(m *raftpb.Message) {
 		c.sendHeartbeat(m.GetFrom())
 		return
 	}
-	if m.GetFrom() == c.leader {
-		c.forgetRestartedLeader()
+	if m.GetFrom() == c.leader || c.leader != raft.None && !c.connected(c.leader) {
+		c.endLease()
 	}
 	leader := c.leader
 	c.stepRaft(m)
@@ -243,10 +244,11 @@ func (c *Core) retryTransfer() {
 	}
 }
 
-// forgetRestartedLeader forgets a leader that requests votes: it has restarted before its failure was
-// detected. Raft would ignore vote requests for the rest of the leader's lease, which never expires while the
+// endLease forgets a leader that cannot lead this replica. Either it requests votes, because it has restarted
+// before its failure was detected, or a late message has made this replica follow it after its link went
+// down. Raft would ignore vote requests for the rest of the leader's lease, which never expires while the
 // group is quiescent.
-func (c *Core) forgetRestartedLeader() {
+func (c *Core) endLease() {
 	c.ignore(c.node.ForgetLeader())
 	c.drainReady()
 }

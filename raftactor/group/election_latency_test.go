@@ -35,6 +35,22 @@ func TestElectionsEndOnSlowLinks(t *testing.T) {
 	}
 }
 
+// A message of the leader arrives after its links went down, and makes one replica follow it again.
+func TestALateMessageOfTheLeaderDoesNotDelayTheElection(t *testing.T) {
+	for _, follower := range []uint64{2, 3} {
+		c := quiescentThree(t)
+		c.tight = true
+		c.changeLink(c.replica(1), c.replica(2))
+		c.changeLink(c.replica(1), c.replica(3))
+		c.replica(follower).step(&raftpb.Message{
+			Type: raftpb.MsgHeartbeat.Enum(), From: new(uint64(1)), To: &follower, Term: new(c.replica(1).core.term),
+		})
+		c.within(0, 2*campaignTicks, "the election", func() bool {
+			return c.replica(2).core.leading || c.replica(3).core.leading
+		})
+	}
+}
+
 // finishWork completes the writes and the applies of a replica.
 func (r *replica) finishWork() {
 	for r.run(); len(r.disk.flying)+len(r.applies) > 0; {
