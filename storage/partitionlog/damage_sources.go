@@ -53,7 +53,8 @@ func (r *Repair) ReadBucket(maxBytes int) (Copy, error) {
 	if evicted.start = evicted.Remote().End; !evicted.cold(from) {
 		return Copy{}, errors.New("the batches are not uploaded")
 	}
-	data, err := regionBytes(evicted.readCold(evicted.start, from, maxBytes, true))
+	q := query{from: from, to: evicted.start, maxBytes: maxBytes, atLeastOne: true}
+	data, err := regionBytes(evicted.readCold(q))
 	return Copy{Batches: data}, err
 }
 

@@ -82,8 +82,6 @@ var errNeedsCheckpoint = errors.New("the next step needs a checkpoint")
 
 // eraseProgress is how far the erasure of a segment has come in this Log. The lock of the log guards it.
 type eraseProgress struct {
-	announced bool            // States have version 8 while this is the first segment
-	diverged  bool            // Segment.diverged when step 4 began
 	below     protocol.Offset // the log start in the last such State that is durable
 	unclaimed protocol.Offset // that State has no shared range below this offset
 	zeroed    SegmentPosition // how far step 4 has come
@@ -92,7 +90,7 @@ type eraseProgress struct {
 
 // noteErasable takes note of a durable State.
 func (l *Log) noteErasable(s *state) {
-	if first := l.segments[0]; s.shared.erased && s.first == first.base && first.erase.announced {
+	if first := l.segments[0]; s.shared.erased && s.first == first.base && first.erasureAnnounced {
 		first.erase.below, first.erase.unclaimed = s.start, s.end
 		if len(s.shared.ranges) > 0 {
 			first.erase.unclaimed = s.shared.ranges[0].base
@@ -155,10 +153,10 @@ func (e *eraser) announce() (below protocol.Offset, err error) {
 		e.checkpoint = len(l.retired) > 0
 		switch wiped := s.wiped().offset; {
 		case l.start <= wiped, !e.allowed && e.checkpoint:
-		case !e.allowed && !s.erase.announced:
+		case !e.allowed && !s.erasureAnnounced:
 			return fmt.Errorf("%w until all nodes run this version", ErrErasureWaits)
 		case s.erase.below <= wiped:
-			s.erase.announced = true
+			s.erasureAnnounced = true
 			return errNeedsCheckpoint
 		}
 		below = s.erase.below
@@ -291,8 +289,8 @@ func (e *eraser) wipe(hole *erasure, limit int64) (done bool, err error) {
 		return false, err
 	}
 	err = e.locked(func() (err error) {
-		if p := &s.erase; p.of != hole || p.diverged != s.diverged {
-			p.of, p.diverged, p.zeroed = hole, s.diverged, hole.wiped.position
+		if p := &s.erase; p.of != hole || s.divergedAtZeroing != s.diverged {
+			p.of, s.divergedAtZeroing, p.zeroed = hole, s.diverged, hole.wiped.position
 		}
 		if from = s.erase.zeroed; from >= hole.end.position {
 			return nil
@@ -361,7 +359,7 @@ func (e *eraser) complete(hole *erasure) error {
 	s := e.segment
 	var file vfs.File
 	err := e.locked(func() (err error) {
-		if s.erase.unclaimed < hole.end.offset || s.erase.diverged != s.diverged {
+		if s.erase.unclaimed < hole.end.offset || s.divergedAtZeroing != s.diverged {
 			return errNeedsCheckpoint
 		}
 		file, err = s.files.fs.OpenReadWrite(s.name(suffixErased))

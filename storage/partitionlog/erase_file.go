@@ -181,7 +181,7 @@ func (e *erasure) stored() *erasure {
 // batches whose positions are only estimated is made again.
 func (o *opening) loadErasures() error {
 	l := o.log
-	l.segments[0].erase.announced = o.state.shared.erased
+	l.segments[0].erasureAnnounced = o.state.shared.erased
 	for i, s := range l.segments {
 		if !o.named[fileName(s.base, suffixErased)] {
 			continue
@@ -199,7 +199,7 @@ func (o *opening) loadErasures() error {
 			return err
 		}
 		s.erased.Store(e)
-		s.erase.announced = s.erase.announced || e != nil
+		s.erasureAnnounced = s.erasureAnnounced || e != nil
 		l.files.named.Add(1) // An earlier process may have ended before it synced the name.
 	}
 	l.noteErasable(&o.state)

@@ -59,7 +59,8 @@ func (r *readers) exclude(f *files, below protocol.Offset) bool {
 }
 
 // read is Read up to an offset that may lie below the end of the view.
-func (v *View) read(from, to protocol.Offset, maxBytes int, atLeastOne bool) (region Region, err error) {
+func (v *View) read(q query) (region Region, err error) {
+	from := q.from
 	if from < v.start {
 		return Region{}, ErrOffsetOutOfRange
 	}
@@ -82,10 +83,10 @@ func (v *View) read(from, to protocol.Offset, maxBytes int, atLeastOne bool) (re
 				return Region{}, ErrOffsetOutOfRange
 			}
 			if from < hole.end.offset {
-				return sp.cutRegion(hole, rest, to, maxBytes, atLeastOne), nil
+				return sp.cutRegion(hole, rest, q), nil
 			}
 		}
-		region, err = sp.read(from, to, maxBytes, atLeastOne)
+		region, err = sp.read(q)
 		if sp.erased.Load() != hole { // Verification may have skipped the new hole.
 			region.Release()
 			continue
@@ -99,16 +100,14 @@ func (v *View) read(from, to protocol.Offset, maxBytes int, atLeastOne bool) (re
 }
 
 // cutRegion returns the rest of the cut batch, placed so that it ends with the hole.
-func (sp *span) cutRegion(
-	hole *erasure, rest batch.Batch, to protocol.Offset, maxBytes int, atLeastOne bool,
-) Region {
-	if len(rest) > maxBytes && !atLeastOne {
+func (sp *span) cutRegion(hole *erasure, rest batch.Batch, q query) Region {
+	if len(rest) > q.maxBytes && !q.atLeastOne {
 		return Region{}
 	}
 	region := Region{Segment: sp.Segment, Position: hole.end.position - hole.restBytes, Length: hole.restBytes}
 	region.relative = int32(rest.BaseOffset() - sp.base)
-	if to > hole.end.offset {
-		region.Omitted = max(0, min(int64(maxBytes-len(rest)), sp.size-hole.end.position))
+	if q.to > hole.end.offset {
+		region.Omitted = max(0, min(int64(q.maxBytes-len(rest)), sp.size-hole.end.position))
 	}
 	region.handle = &handle{file: &cutFile{rest: rest, position: region.Position}}
 	region.handle.refs.Store(1)

@@ -16,7 +16,7 @@ func (s *Shared) RemoveHole(group wal.GroupID, checkpoint func() error) error {
 	}
 	l.mu.Lock()
 	first := l.segments[0]
-	needed := first.erase.announced && len(first.sharedRanges()) == 0
+	needed := first.erasureAnnounced && len(first.sharedRanges()) == 0
 	var err error
 	if needed && first == l.last() {
 		err = l.closeActive()

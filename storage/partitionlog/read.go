@@ -2,6 +2,7 @@ package partitionlog
 
 import (
 	"io"
+	"time"
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
@@ -114,76 +115,100 @@ func (r Region) Piece(offset int64) (fd uintptr, position, size int64, ok bool) 
 // read. A damaged batch further on ends the region before it. For records in a bucket: a *NotCachedError, or
 // why they could not be had.
 func (v *View) Read(from protocol.Offset, maxBytes int, atLeastOne bool) (Region, error) {
-	return v.readBelow(v.end, from, maxBytes, atLeastOne)
+	return v.ReadRequested(time.Time{}, v.end, from, maxBytes, atLeastOne)
 }
 
 // ReadCommitted is Read for a reader that must not see open transactions: it returns records below the last
 // stable offset. Aborted ones are included, see Aborted.
 func (v *View) ReadCommitted(from protocol.Offset, maxBytes int, atLeastOne bool) (Region, error) {
-	return v.readBelow(v.LastStable(), from, maxBytes, atLeastOne)
+	return v.ReadRequested(time.Time{}, v.LastStable(), from, maxBytes, atLeastOne)
 }
 
 // ReadBelow is Read of at least one batch, for a reader that needs no batch from the offset to on. Those are
 // then not read and verified.
 func (v *View) ReadBelow(to, from protocol.Offset, maxBytes int) (Region, error) {
-	return v.readBelow(min(to, v.end), from, maxBytes, true)
+	return v.ReadRequested(time.Time{}, to, from, maxBytes, true)
 }
 
-func (v *View) readBelow(to, from protocol.Offset, maxBytes int, atLeastOne bool) (Region, error) {
-	if v.cold(from) {
-		return v.readCold(to, from, maxBytes, atLeastOne)
+// ReadRequested is Read of the records below the offset to, for a request that came at a certain time. It
+// shares the verification with other such reads of the same batches, unless that time is zero.
+func (v *View) ReadRequested(
+	requested time.Time, to, from protocol.Offset, maxBytes int, atLeastOne bool,
+) (Region, error) {
+	q := query{from: from, to: min(to, v.end), maxBytes: maxBytes, atLeastOne: atLeastOne, requested: requested}
+	return v.readAnywhere(q)
+}
+
+// query has the arguments of a read.
+type query struct {
+	from, to   protocol.Offset
+	maxBytes   int
+	atLeastOne bool
+	isAhead    bool // It is the read of ReadAhead.
+	requested  time.Time
+}
+
+// readAnywhere reads from the bucket, or from the newest view that has the records.
+func (v *View) readAnywhere(q query) (Region, error) {
+	if v.cold(q.from) {
+		return v.readCold(q)
 	}
-	if from < v.start || from > v.end {
+	if q.from < v.start || q.from > v.end {
 		return Region{}, ErrOffsetOutOfRange
 	}
-	if from >= to {
+	if q.from >= q.to {
 		return Region{}, nil
 	}
-	r, err := v.read(from, to, maxBytes, atLeastOne)
+	r, err := v.read(q)
 	for newer := v.newer(err); newer != nil; newer = newer.newer(err) {
-		r, err = newer.read(from, to, maxBytes, atLeastOne)
+		r, err = newer.read(q)
 	}
 	return r, err
 }
 
 // read is View.read for an offset that is not erased.
-func (sp *span) read(from, to protocol.Offset, maxBytes int, atLeastOne bool) (Region, error) {
+func (sp *span) read(q query) (Region, error) {
 	h, err := sp.acquire()
 	if err != nil {
 		return Region{}, err
 	}
 	wasIntact := sp.damage.reaching(0) == nil
-	region, err := sp.region(h, from, to, maxBytes, atLeastOne)
+	region, err := sp.region(h, q)
 	if region.Length > 0 {
 		return region, nil
 	}
 	h.release()
-	if d := sp.damage.reaching(0); wasIntact && d != nil && d.Next <= from {
+	if d := sp.damage.reaching(0); wasIntact && d != nil && d.Next <= q.from {
 		// The header of a damaged batch has claimed the offsets of the intact ones after it.
-		return sp.read(from, to, maxBytes, atLeastOne)
+		return sp.read(q)
 	}
 	return Region{}, err
 }
 
 // region finds and verifies the bytes of a read.
-func (sp *span) region(h *handle, from, to protocol.Offset, maxBytes int, atLeastOne bool) (Region, error) {
-	first, err := sp.locate(h.file, from)
-	if err != nil || (first.size > maxBytes && !atLeastOne) {
+func (sp *span) region(h *handle, q query) (region Region, err error) {
+	first, err := sp.locate(h.file, q.from)
+	if err != nil || (first.size > q.maxBytes && !q.atLeastOne) {
 		return Region{}, err
 	}
 	at, least := first.at, first.at+int64(first.size)
-	end := min(at+int64(max(maxBytes, first.size)), sp.size)
-	if to < sp.end {
-		cut, err := sp.locate(h.file, to)
+	end := min(at+int64(max(q.maxBytes, first.size)), sp.size)
+	if q.to < sp.end {
+		cut, err := sp.locate(h.file, q.to)
 		if cut.size == 0 {
 			return Region{}, err
 		}
 		end = min(end, max(cut.at, least))
 	}
 	var good SegmentPosition
-	large := end-at >= minAheadBytes
-	if large {
-		good = sp.verifiedAhead(from, maxBytes, end)
+	large := end-at >= minLargeRead
+	if shared := sp.files.shared; large && shared != nil && !q.isAhead {
+		other, own := shared.verifications.join(readKey{sp.Segment, q.from, q.maxBytes}, q.requested)
+		if other != nil {
+			good = other.await(end)
+		} else if own != nil {
+			defer own.finish(&region)
+		}
 	}
 	switch {
 	case h.mixed != nil && good > 0:
@@ -200,12 +225,12 @@ func (sp *span) region(h *handle, from, to protocol.Offset, maxBytes int, atLeas
 		}
 		return Region{}, err
 	}
-	region := Region{Segment: sp.Segment, Position: at, Length: good - at, Omitted: end - good, handle: h}
+	region = Region{Segment: sp.Segment, Position: at, Length: good - at, Omitted: end - good, handle: h}
 	if region.relative = int32(first.base - sp.base); first.base < sp.view.start {
 		region.copied = int32(first.size)
 	}
-	if large && end-at >= int64(maxBytes) && sp.size-end >= minAheadBytes {
-		region.view, region.maxBytes = sp.view, maxBytes
+	if large && end-at >= int64(q.maxBytes) && sp.size-end >= minLargeRead {
+		region.view, region.maxBytes = sp.view, q.maxBytes
 	}
 	return region, nil
 }

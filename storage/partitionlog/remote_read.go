@@ -3,7 +3,6 @@ package partitionlog
 import (
 	"errors"
 
-	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 )
 
@@ -82,26 +81,28 @@ func (r *remoteReader) indexesAhead(segment, parts int) {
 // readCold implements Read for an offset that is only in the bucket. It gets the segment's index and then the
 // part from the PartCache; a miss starts a remote fetch and returns a *NotCachedError. If a restore has left
 // a gap at the offset, it continues with the next segment.
-func (v *View) readCold(to, from protocol.Offset, maxBytes int, atLeastOne bool) (Region, error) {
+func (v *View) readCold(q query) (Region, error) {
 	r := v.remoteReader()
-	segment := r.table.reaching(from)
+	segment := r.table.reaching(q.from)
 	if segment >= len(r.cold) {
-		return v.readBelow(to, v.start, maxBytes, atLeastOne)
+		q.from = v.start
+		return v.readAnywhere(q)
 	}
 	x, err := r.index(segment, false)
 	if err != nil {
 		return Region{}, err
 	}
-	i := x.reaching(from)
+	i := x.reaching(q.from)
 	e, err := r.part(x, i, false, 1)
-	if maxBytes > 0 {
+	if q.maxBytes > 0 {
 		r.readAhead(segment, x, i, e.ahead)
 	}
 	if err != nil {
 		return Region{}, err
 	}
 	view := &e.part.view
-	region, err := view.read(max(from, view.start), max(to, from, view.start), maxBytes, atLeastOne)
+	q.from, q.to = max(q.from, view.start), max(q.to, q.from, view.start)
+	region, err := view.read(q)
 	if region.Position+region.Length == view.sealed {
 		r.cache.finished(e.part)
 	}

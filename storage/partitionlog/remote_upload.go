@@ -38,7 +38,7 @@ func (u *Upload) Index() []byte {
 // Errors: those of Read.
 func (v *View) Pack(to protocol.Offset, seen io.Writer) (*Upload, error) {
 	from := v.Remote().End
-	region, err := v.readBelow(to, from, maxUploadBytes, true)
+	region, err := v.readAnywhere(query{from: from, to: to, maxBytes: maxUploadBytes, atLeastOne: true})
 	if err != nil {
 		return nil, err
 	}

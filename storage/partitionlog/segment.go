@@ -134,7 +134,7 @@ type Segment struct {
 
 	handle  atomic.Pointer[handle]
 	written atomic.Pointer[handle] // has unsynced data
-	opening sync.Mutex             // one goroutine at a time opens the file
+	opening progress.Mutex         // one goroutine at a time opens the file
 	gone    atomic.Bool
 	// replaced says that the segment is gone because a compacted one has taken its place.
 	replaced atomic.Bool
@@ -147,8 +147,8 @@ type Segment struct {
 	// The damage in the file and in the shared ranges. See maxDamage for their bound.
 	damage, sharedDamage fileDamage
 
-	syncing    sync.Mutex
-	syncFailed *error // the first failed sync, as a pointer to save memory; guarded by syncing
+	syncing    sync.Mutex // held for one call to the disk
+	syncFailed *error     // the first failed sync, as a pointer to save memory; guarded by syncing
 
 	// logDurable is how many bytes of the log file are known to be durable, filed what the index files durably
 	// hold; nil: nothing. Only flushes write them.
@@ -156,6 +156,10 @@ type Segment struct {
 	filed      atomic.Pointer[indexMark]
 	// rewriteIndex says that the index files on disk are not a prefix of the index in memory.
 	rewriteIndex atomic.Bool
+
+	// These belong to erase, and take no further memory here.
+	erasureAnnounced  bool // States have version 8 while this is the first segment
+	divergedAtZeroing bool // the value of diverged when step 4 began
 }
 
 // sealedInfo describes a closed segment. With known false only the size is valid: the manifest did not have

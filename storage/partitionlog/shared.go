@@ -26,7 +26,7 @@ type Shared struct {
 	sorting atomic.Pointer[pace.Status]
 
 	repairProgress atomic.Int64
-	ahead          readsAhead
+	verifications  verifications
 
 	holesAllowed atomic.Pointer[func() bool]
 
@@ -49,7 +49,7 @@ func NewShared(store *sharedlog.Store) *Shared {
 	return &Shared{
 		store: store, logs: map[wal.GroupID]*Log{}, pending: map[wal.GroupID]bool{},
 		damage: map[damageKey]*Damage{}, unlisted: map[*files]bool{},
-		ahead: readsAhead{reads: map[aheadKey]*aheadRead{}}, indexLimit: defaultIndexLimit,
+		verifications: verifications{recent: map[readKey]recentRead{}}, indexLimit: defaultIndexLimit,
 	}
 }
 

@@ -140,7 +140,7 @@ func DescribeState(checkpoint State) StateInfo {
 // captureShared returns the shared ranges of the log, and describes the closed segments that have any.
 func (l *Log) captureShared() sharedState {
 	state := sharedState{topicID: l.config.TopicID, name: path.Base(l.files.dir)}
-	state.erased = l.segments[0].erase.announced
+	state.erased = l.segments[0].erasureAnnounced
 	for i, s := range l.segments {
 		ranges := s.sharedRanges()
 		state.ranges = append(state.ranges, ranges...)

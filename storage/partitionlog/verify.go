@@ -9,9 +9,9 @@ import (
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
-// Every read verifies its batches again. Nothing remembers an earlier success, since the kernel may have
+// Every read verifies its batches again. An earlier success does not count, since the kernel may have
 // dropped the pages meanwhile, and read them from the disk again for any process. At most, the verification
-// runs a moment before its read (read_ahead.go).
+// runs a moment before its read (read_verifications.go).
 
 // verifyRange verifies the batches that start in [from, to) of the segment's file. The first one starts at
 // from and has the base offset want, which may be NoOffset. The result is the position up to which the bytes

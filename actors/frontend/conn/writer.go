@@ -208,11 +208,12 @@ func (f *flush) frame(frame *fetch.Frame) error {
 			return err
 		}
 		from = splice.At
-		if err := f.region(&splice.Region); err != nil {
-			return err
-		}
+		// The next read is announced before the client can ask for it.
 		if prepare := splice.Region.ReadAhead(); prepare != nil {
 			f.ahead = append(f.ahead, prepare)
+		}
+		if err := f.region(&splice.Region); err != nil {
+			return err
 		}
 	}
 	return f.bytes(frame.Bytes[from:])

@@ -15,8 +15,9 @@ import (
 // however large; all others get no more than what is left.
 type limits struct {
 	version   int16
-	rack      string // the client's rack, or ""
-	listener  string // through which the client is connected
+	rack      string    // the client's rack, or ""
+	listener  string    // through which the client is connected
+	requested time.Time // when the fetch came
 	maxBytes  int
 	committed bool // isolation level read_committed: nothing above the last stable offset
 }
@@ -256,11 +257,7 @@ func (i *item) readRegion(view *partitionlog.View, l limits, most int, oversize 
 	if most <= 0 && !oversize {
 		return
 	}
-	read := view.Read
-	if l.committed {
-		read = view.ReadCommitted
-	}
-	region, err := read(i.offset, max(most, 0), oversize)
+	region, err := view.ReadRequested(l.requested, i.visibleEnd(l), i.offset, max(most, 0), oversize)
 	var aborted []partitionlog.AbortedTransaction
 	if err == nil && l.committed {
 		if aborted, err = view.Aborted(i.offset, region); err != nil {

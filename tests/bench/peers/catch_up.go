@@ -37,15 +37,14 @@ func catchUpScenarios() []scenario {
 	return []scenario{
 		{
 			name: "catch-up", about: "1,000 records a second, while 200 consumers catch up from the page cache",
-			on: single, metrics: metrics, fixture: readFixture, sharesFixture: true,
-			run: func(ctx context.Context, b *bench, s *system) (figures, error) {
-				return b.paceBeside(ctx, s, func(records int64) (int64, error) {
-					return b.catchUp(s, records, cachedSlices)
-				})
-			},
+			on: single, metrics: metrics, fixture: readFixture, sharesFixture: true, run: catchUpFromCache(1),
 		},
 		{
-			name: "catch-up-disk", about: fmt.Sprintf("the same from a disk that reads %d MiB/s", limitedReadRate/mib),
+			name: "catch-up-same", about: "the same, but all of them start at the first record",
+			on: single, metrics: metrics, fixture: readFixture, sharesFixture: true, run: catchUpFromCache(0),
+		},
+		{
+			name: "catch-up-disk", about: fmt.Sprintf("catch-up from a disk that reads %d MiB/s", limitedReadRate/mib),
 			on: single, metrics: metrics, fixture: readFixture, sharesFixture: true, run: catchUpFromDisk,
 			needs: func(_ context.Context, b *bench) error {
 				group, err := newIOGroup()
@@ -58,6 +57,14 @@ func catchUpScenarios() []scenario {
 				return nil
 			},
 		},
+	}
+}
+
+func catchUpFromCache(apart int64) func(context.Context, *bench, *system) (figures, error) {
+	return func(ctx context.Context, b *bench, s *system) (figures, error) {
+		return b.paceBeside(ctx, s, func(records int64) (int64, error) {
+			return b.catchUp(s, records, cachedSlices, apart)
+		})
 	}
 }
 
@@ -79,7 +86,7 @@ func catchUpFromDisk(ctx context.Context, b *bench, s *system) (_ figures, err e
 		if err := s.evict(); err != nil {
 			return 0, err
 		}
-		return b.catchUp(s, records, 1)
+		return b.catchUp(s, records, 1, 1)
 	})
 }
 
@@ -111,9 +118,9 @@ func (b *bench) paceBeside(ctx context.Context, s *system, read func(records int
 	})
 }
 
-// catchUp starts all consumers at once. Each reads some slices of all partitions, from a place of its own.
-// The last fifth of the records is left out, since the partitions differ in length.
-func (b *bench) catchUp(s *system, records, slices int64) (bytes int64, err error) {
+// catchUp starts all consumers at once. Each reads some slices of all partitions, and begins so many slices
+// apart from the next one. The last fifth of the records is left out, since the partitions differ in length.
+func (b *bench) catchUp(s *system, records, slices, apart int64) (bytes int64, err error) {
 	var total atomic.Int64
 	slice := records * 4 / 5 / (catchingUp + slices)
 	err = inParallel(catchingUp, catchingUp, func(i int) error {
@@ -124,9 +131,9 @@ func (b *bench) catchUp(s *system, records, slices int64) (bytes int64, err erro
 		defer conn.Close()
 		reader := batchSkipper{conn: conn, in: bufio.NewReaderSize(conn, 64<<10), topic: b.reading[s.name]}
 		for partition := range reader.next {
-			reader.next[partition] = int64(i) * slice
+			reader.next[partition] = int64(i) * apart * slice
 		}
-		for end := (int64(i) + slices) * slice; err == nil && reader.isBefore(end); {
+		for end := (int64(i)*apart + slices) * slice; err == nil && reader.isBefore(end); {
 			err = reader.fetch(end)
 		}
 		total.Add(reader.bytes)

@@ -60,6 +60,8 @@ var writePathGoals = []goal{
 var overloadGoals = []goal{
 	{"200 consumers catch up from the cache: p99 / Kafka's", "catch-up", "p99", kafkaName, "", 1},
 	{"the same: their throughput / before", "catch-up", "throughput", beforeName, "", 1},
+	{"the same from one place: p99 / Kafka's", "catch-up-same", "p99", kafkaName, "", 1},
+	{"the same from one place: their throughput / before", "catch-up-same", "throughput", beforeName, "", 1},
 	{"200 consumers catch up from a limited disk: p99 / Kafka's", "catch-up-disk", "p99", kafkaName, "", 1},
 	{"the same from that disk: their throughput / before", "catch-up-disk", "throughput", beforeName, "", 1},
 	{"5,000 logins at once: CPU / one by one", "reconnects", stormCost, "", "", 1.5},

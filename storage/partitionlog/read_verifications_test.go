@@ -1,0 +1,107 @@
+package partitionlog
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/vfs"
+)
+
+// largeReads is a log with three large batches, of which the tests read the second.
+type largeReads struct {
+	*extentCase
+	test   *testing.T
+	second protocol.Offset
+	reads  int
+}
+
+func withLargeReads(t *testing.T, test func(*largeReads)) {
+	synctest.Test(t, func(t *testing.T) {
+		c := &largeReads{extentCase: newExtentCase(t, 1<<30), test: t}
+		first := c.log.View().End()
+		for i := range protocol.Offset(3) {
+			large := batch.Build(batch.Options{BaseOffset: first + i}, batch.Record{Value: make([]byte, minLargeRead)})
+			must(t, c.log.Append([]batch.Batch{large}))
+		}
+		c.second, c.unreadable = first+1, func(vfs.Op) bool { c.reads++; return false }
+		test(c)
+	})
+}
+
+// readFirst returns the region of the first batch.
+func (c *largeReads) readFirst() Region {
+	region, err := c.log.View().Read(c.second-1, minLargeRead, true)
+	must(c.test, err)
+	c.test.Cleanup(region.Release)
+	return region
+}
+
+// expect reads the second batch, and checks whether the read is "verified", "shared" or "refused".
+func (c *largeReads) expect(requested time.Time, want string) {
+	c.test.Helper()
+	c.reads = 0
+	view := c.log.View()
+	region, err := view.ReadRequested(requested, view.End(), c.second, minLargeRead, true)
+	region.Release()
+	got := "shared"
+	if err != nil {
+		got = "refused"
+	} else if c.reads > 0 {
+		got = "verified"
+	}
+	if got != want {
+		c.test.Errorf("the read was %s, want %s", got, want)
+	}
+}
+
+func (c *largeReads) damageSecond(first Region) {
+	must(c.test, c.mem.FlipBit(first.Segment.Name(), first.Position+first.Length+1000, 0))
+}
+
+func TestAReadAheadServesOneReadForAShortTime(t *testing.T) {
+	withLargeReads(t, func(c *largeReads) {
+		first := c.readFirst()
+		first.ReadAhead()()
+		c.expect(time.Time{}, "shared")
+		c.expect(time.Time{}, "verified")
+		first.ReadAhead()()
+		c.damageSecond(first)
+		time.Sleep(verifiedTime + 1)
+		for range 2 {
+			c.expect(time.Time{}, "refused")
+			first.ReadAhead()()
+		}
+	})
+}
+
+func TestNothingIsReadAheadOfAReadThatHasCome(t *testing.T) {
+	withLargeReads(t, func(c *largeReads) {
+		readAhead := c.readFirst().ReadAhead()
+		c.expect(time.Time{}, "verified")
+		c.reads = 0
+		if readAhead(); c.reads > 0 {
+			c.test.Error("the batch was read again")
+		}
+		c.expect(time.Time{}, "verified")
+	})
+}
+
+func TestReadsShareOnlyAVerificationThatBeganAfterTheirRequest(t *testing.T) {
+	withLargeReads(t, func(c *largeReads) {
+		first, early := c.readFirst(), time.Now()
+		time.Sleep(1)
+		c.expect(early, "verified")
+		c.expect(early, "shared")
+		c.expect(early, "shared")
+		c.expect(time.Time{}, "verified")
+		c.expect(time.Now(), "verified")
+		time.Sleep(verifiedTime + 1)
+		c.expect(early, "verified")
+		c.damageSecond(first)
+		c.expect(time.Now(), "refused")
+		c.expect(early, "refused")
+	})
+}
