@@ -107,3 +107,19 @@ func TestAConsumerThatLeavesGivesUpItsPlace(t *testing.T) {
 		}
 	})
 }
+
+func TestAFetchThatWaitsForMinBytesKeepsItsTurn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, r := withOldRecords(t)
+		s.CreateTopic("payments", 1, map[string]string{"segment.bytes": "1073741824"})
+		for range 200 {
+			s.Append("payments", 0, strings.Repeat("v", 32<<10))
+		}
+		r.Topics[0].Topic, r.MinBytes = "payments", 20<<20
+		time.AfterFunc(time.Millisecond, s.queueOthers)
+		begun := time.Now()
+		if got := bytesOf(s.dial().fetch(r)); got == 0 || time.Since(begun) != 500*time.Millisecond {
+			t.Errorf("got %d bytes after %v, want records after MaxWait", got, time.Since(begun))
+		}
+	})
+}

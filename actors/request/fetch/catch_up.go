@@ -35,7 +35,7 @@ type catchUp struct {
 	isAtTail bool
 	ticket   *slotpool.Ticket // nil unless the connection is in the queue, or has a slot
 	holding  *holdings.Holding
-	// isOwedTurn says that the slot came between two fetches. It has passed on, and the next read needs none.
+	// isOwedTurn says that the last slot brought no response. It has passed on, and the next read needs none.
 	isOwedTurn bool
 }
 
@@ -51,7 +51,7 @@ func (slotGranted) IsReply() {}
 
 // read reads the partitions of a fetch, unless that has to wait for a slot. It reports whether the fetch can
 // complete.
-func (a *Actor) read(c *kit.Context, w *pendingFetch) bool {
+func (a *Actor) read(c *kit.Context, w *pendingFetch) (isReady bool) {
 	state, pool := &a.catchUp, a.sessions.shared.catchUps
 	limit := tailBytes
 	if state.isAtTail {
@@ -65,7 +65,10 @@ func (a *Actor) read(c *kit.Context, w *pendingFetch) bool {
 	bounds, readTime := w.limits, maxReadTime
 	switch {
 	case state.isOwedTurn || a.claimSlot(c):
-		defer state.endTurn()
+		defer func() {
+			state.endTurn()
+			state.isOwedTurn = !isReady && w.bytes > 0 // It waits for MinBytes, and then reads the same again.
+		}()
 		if pool.IsContended() {
 			bounds.maxBytes, readTime = min(bounds.maxBytes, sharedBytes), sharedReadTime
 		}
