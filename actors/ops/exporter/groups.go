@@ -66,9 +66,13 @@ func (p *Page) read(ctx context.Context, options readOptions) *lagSnapshot {
 // list returns the groups that this node coordinates, each once, and how many have ids that are too long. A
 // group that is being built again may have two actors for a moment.
 func (p *Page) list(skipIdle bool) (groups []group, long int) {
-	p.options.Groups.Each(func(one *groupactor.Summary, source *groupactor.Source) {
+	each := p.options.Groups.Each
+	if skipIdle {
+		each = p.options.Groups.EachActive
+	}
+	each(func(one *groupactor.Summary, source *groupactor.Source) {
 		switch {
-		case skipIdle && source.Idle() != nil, one.State == "Dead":
+		case one.State == "Dead":
 		case len(one.Group) > maxGroupIDBytes:
 			long++
 		default:

@@ -42,7 +42,7 @@ func (m *Metrics) rebalanced(protocol string) {
 // AddGroup includes a group, with the address of its actor, in the metrics.
 func (m *Metrics) AddGroup(listing *atomic.Pointer[Summary], group kit.Address) {
 	if m != nil {
-		m.groups.listings.Store(listing, &Source{Actor: group})
+		m.groups.store(listing, &Source{Actor: group})
 	}
 }
 
@@ -53,8 +53,8 @@ func (m *Metrics) AddIdleGroup(listing *atomic.Pointer[Summary], coordinator kit
 	}
 	source := &Source{Actor: coordinator}
 	source.idle.Store(idle)
-	if former, replaced := m.groups.listings.Swap(listing, source); replaced {
-		former.(*Source).idle.Store(idle)
+	if former := m.groups.store(listing, source); former != nil {
+		former.idle.Store(idle)
 	}
 }
 
@@ -70,7 +70,7 @@ func (s *Source) Idle() *Idle { return s.idle.Load() }
 // RemoveGroup removes a group from the metrics.
 func (m *Metrics) RemoveGroup(listing *atomic.Pointer[Summary]) {
 	if m != nil {
-		m.groups.listings.Delete(listing)
+		m.groups.remove(listing)
 	}
 }
 
@@ -82,38 +82,73 @@ func (m *Metrics) RemoveGroupsOf(coordinator kit.Address) {
 	prefix := coordinator.ID() + "/"
 	for listing, source := range m.groups.listings.Range {
 		if actor := source.(*Source).Actor; actor == coordinator || strings.HasPrefix(actor.ID(), prefix) {
-			m.groups.listings.Delete(listing)
+			m.groups.remove(listing)
 		}
 	}
 }
 
 // Each calls fn with the summary and source of each group that this node coordinates, in no particular order.
 func (m *Metrics) Each(fn func(*Summary, *Source)) {
-	if m == nil {
-		return
+	if m != nil {
+		each(&m.groups.listings, fn)
 	}
-	m.groups.listings.Range(func(listing, source any) bool {
-		if one := listing.(*atomic.Pointer[Summary]).Load(); one != nil {
-			fn(one, source.(*Source))
-		}
-		return true
-	})
 }
 
-// IdleGroups counts the groups without an actor.
-func (m *Metrics) IdleGroups() (count int) {
-	m.Each(func(_ *Summary, source *Source) {
-		if source.Idle() != nil {
-			count++
+// EachActive is Each for the groups that have an actor. Its cost does not grow with the idle groups.
+func (m *Metrics) EachActive(fn func(*Summary, *Source)) {
+	if m != nil {
+		each(&m.groups.active, fn)
+	}
+}
+
+func each(listings *sync.Map, fn func(*Summary, *Source)) {
+	for listing, source := range listings.Range {
+		if summary := listing.(*atomic.Pointer[Summary]).Load(); summary != nil {
+			fn(summary, source.(*Source))
 		}
-	})
-	return count
+	}
+}
+
+// IdleGroups returns the number of groups without an actor.
+func (m *Metrics) IdleGroups() int {
+	if m == nil {
+		return 0
+	}
+	return int(m.groups.idle.Load())
 }
 
 // groupCollector counts groups and members. It is collected on other goroutines while groups come and go.
 type groupCollector struct {
-	listings        sync.Map // *atomic.Pointer[Summary] → *Source
+	listings        sync.Map     // *atomic.Pointer[Summary] → *Source
+	active          sync.Map     // those of them that are not idle
+	idle            atomic.Int64 // the number of the others
 	groups, members *prometheus.Desc
+}
+
+// store sets the source of a listing, and returns the former one or nil.
+func (s *groupCollector) store(listing any, source *Source) *Source {
+	if source.Idle() != nil {
+		s.idle.Add(1)
+		s.active.Delete(listing)
+	} else {
+		s.active.Store(listing, source)
+	}
+	former, _ := s.listings.Swap(listing, source)
+	return s.uncount(former)
+}
+
+func (s *groupCollector) remove(listing any) {
+	s.active.Delete(listing)
+	former, _ := s.listings.LoadAndDelete(listing)
+	s.uncount(former)
+}
+
+func (s *groupCollector) uncount(former any) *Source {
+	source, _ := former.(*Source)
+	if source != nil && source.Idle() != nil {
+		s.idle.Add(-1)
+	}
+	return source
 }
 
 // Describe implements prometheus.Collector.

@@ -63,3 +63,26 @@ func TestGroupsAreCountedByWhatTheyPublish(t *testing.T) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }
+
+func TestIdleGroupsAreCountedButNotVisitedAsActive(t *testing.T) {
+	m, listing := NewMetrics(prometheus.NewRegistry()), new(atomic.Pointer[Summary])
+	listing.Store(&Summary{Group: "g"})
+	activate := func() { m.AddGroup(listing, kit.Address{}) }
+	retire := func() { m.AddIdleGroup(listing, kit.Address{}, &Idle{}) }
+	remove := func() { m.RemoveGroup(listing) }
+	for i, step := range []struct {
+		do           func()
+		active, idle int
+	}{
+		{retire, 0, 1}, {retire, 0, 1}, {activate, 1, 0}, {retire, 0, 1}, {remove, 0, 0}, {remove, 0, 0},
+		{activate, 1, 0}, {remove, 0, 0}, {retire, 0, 1}, {func() { m.RemoveGroupsOf(kit.Address{}) }, 0, 0},
+	} {
+		step.do()
+		active, all := 0, 0
+		m.EachActive(func(*Summary, *Source) { active++ })
+		m.Each(func(*Summary, *Source) { all++ })
+		if active != step.active || m.IdleGroups() != step.idle || all != active+step.idle {
+			t.Errorf("step %d: got %d active and %d idle groups of %d", i, active, m.IdleGroups(), all)
+		}
+	}
+}
