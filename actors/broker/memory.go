@@ -21,9 +21,6 @@ const (
 	// cachePart applies separately to indexes, fetch sessions, waiting fetches, the key maps of compaction,
 	// and Raft entries for lagging followers.
 	cachePart = 8
-	// spareStatePart is what the default of limits.state_memory leaves to all of these. They are rarely full
-	// at once, and the default memory limit leaves two fifths of the machine for that case.
-	spareStatePart = 4
 )
 
 // lowMemory is the memory limit below which the kernel's buffers for clients are limited as well: they count
@@ -72,6 +69,9 @@ func fitLimits(l config.Limits, limit config.Size) config.Limits {
 }
 
 // openAccount creates the capacity account of the node. The limits of memory and of files must be known.
+//
+// By default the account has the whole memory limit, so it refuses nothing that fits there. Requests and
+// caches are rarely full at the same time, and the default limit leaves two fifths of the machine for them.
 func (r *resources) openAccount() *capacity.Account {
 	settings, configs := &r.options.Config, r.configs()
 	switch limits := &settings.Limits; {
@@ -79,7 +79,7 @@ func (r *resources) openAccount() *capacity.Account {
 	case r.memory.limit == math.MaxInt64:
 		limits.StateMemory = config.Unlimited
 	default:
-		limits.StateMemory = config.Size(r.memory.limit - r.memory.limit/spareStatePart)
+		limits.StateMemory = config.Size(r.memory.limit)
 	}
 	bytes := int64(settings.Limits.StateMemory)
 	if bytes == config.Unlimited {

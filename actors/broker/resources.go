@@ -173,6 +173,7 @@ func (r *resources) prepare(c *kit.Context) (err error) {
 	budget := kit.NewBudget(int64(settings.Limits.RequestMemory))
 	sessions := fetch.NewSessions(int(settings.Limits.FetchSessions), kit.Random.Uint32())
 	sessions.Keep(r.memory.cache)
+	fetch.SetAccount(sessions, r.account)
 	r.report.Account, r.report.Sessions = r.account, sessions
 	r.shared = &conn.Shared{
 		Env:      r.env(),

@@ -59,15 +59,15 @@ func TestNearLimitsNameTheLargestUsers(t *testing.T) {
 	account := NewAccount(1, memory, zerolog.Nop())
 	account.WatchCount(Connections, "limits.connections", func() int { return 10 })
 	ledger := account.Open()
-	ledger.Add(Groups, "report-*", Of(200, 1<<20))
+	ledger.Add(Groups, "report-*", Of(190, 1<<20))
 	ledger.Add(Connections, "a", Of(8, 1))
-	if near := account.NearLimits(); near != nil || account.MaxReplicas() != (56<<20-8)/ReplicaBytes {
+	if near := account.NearLimits(); near != nil || account.MaxReplicas() != (66<<20-8)/ReplicaBytes {
 		t.Errorf("got %v, and room for %d replicas", near, account.MaxReplicas())
 	}
-	ledger.Add(Offsets, "billing", Of(40, 1<<20))
+	ledger.Add(Offsets, "billing", Of(5, 1<<20))
 	ledger.Add(Connections, "b", Of(2, 1))
-	const want = `[94 % of limits.state_memory (256 MiB), most of all for 200 groups of ids like "report-*", ` +
-		`40 offsets of groups like "billing", 8 connections of address "a" ` +
+	const want = `[76 % of limits.state_memory (256 MiB), most of all for 190 groups of ids like "report-*", ` +
+		`5 offsets of groups like "billing", 8 connections of address "a" ` +
 		`100 % of limits.connections (10), most of all for 8 connections of address "a", 2 connections of address "b"]`
 	if near := account.NearLimits(); fmt.Sprint(near) != want || near[0].Refuses || !near[1].Refuses {
 		t.Errorf("got %v, want %s", near, want)
@@ -78,8 +78,8 @@ func TestOnlySmallTopicsGetTheReserveOfReplicas(t *testing.T) {
 	var log strings.Builder
 	account := NewAccount(1, memory, zerolog.New(&log))
 	admits := func(held, wanted int) bool { return account.AdmitReplicas(2, 2560, held, wanted) == nil }
-	if !admits(0, 2560) || !admits(2560, 2570) || admits(2560, 2571) || admits(2720, 2721) {
-		t.Error("want up to 2,560 replicas, and 160 more in topics of up to 10")
+	if !admits(0, 2560) || !admits(2560, 2570) || admits(2560, 2571) || admits(2640, 2641) {
+		t.Error("want up to 2,560 replicas, and 80 more in topics of up to 10")
 	}
 	if strings.Count(log.String(), MemorySetting) != 1 || account.usages[Replicas].refused != 2 {
 		t.Errorf("got the log %s, want one line for two counted refusals", log.String())

@@ -15,7 +15,7 @@ var (
 		"Requests refused here for limits.state_memory, by resource; the controller refuses replicas.",
 		[]string{"resource"}, nil)
 	nearMetric = prometheus.NewDesc("chronik_capacity_near_limit_ratio",
-		"The used part of each limit from 0.9 on, with its largest user: a topic, a prefix of ids, or an address.",
+		"The used part of each limit that is near, with its largest user: a topic, a prefix of ids, or an address.",
 		[]string{"setting", "resource", "user"}, nil)
 )
 

@@ -10,7 +10,9 @@ import (
 const (
 	// nearRatio is the usage from which a limit is near, and reachedRatio that from which it is reached.
 	nearRatio, reachedRatio = 0.9, 0.99
-	namedUsers              = 3
+	// nearMemoryRatio is lower, because the garbage collector needs more and more CPU time from there on.
+	nearMemoryRatio = 0.75
+	namedUsers      = 3
 )
 
 // Share is what one user has of a resource.
@@ -54,7 +56,7 @@ func (a *Account) NearLimits() (near []NearLimit) {
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if ratio := float64(a.total) / float64(a.memory); ratio >= nearRatio {
+	if ratio := float64(a.total) / float64(a.memory); ratio >= nearMemoryRatio {
 		limit := fmt.Sprintf("%d MiB", a.memory>>20)
 		largest := a.largest(0, NumResources, byBytes)
 		near = append(near, NearLimit{MemorySetting, limit, ratio, ratio >= reachedRatio, largest})

@@ -41,15 +41,15 @@ var resources = [NumResources]struct {
 	code    protocol.Code // of a refusal
 	reserve int64         // the divisor of the memory
 }{
-	Replicas:         {"replicas", "topic", protocol.PolicyViolation, 16},
-	Groups:           {"groups", "ids like", protocol.GroupMaxSizeReached, 16},
-	Offsets:          {"offsets", "groups like", protocol.InvalidCommitOffsetSize, 16},
-	Producers:        {"producers", "topic", protocol.ThrottlingQuotaExceeded, 16},
-	TransactionalIDs: {"transactional ids", "ids like", protocol.CoordinatorNotAvailable, 16},
+	Replicas:         {"replicas", "topic", protocol.PolicyViolation, 32},
+	Groups:           {"groups", "ids like", protocol.GroupMaxSizeReached, 32},
+	Offsets:          {"offsets", "groups like", protocol.InvalidCommitOffsetSize, 32},
+	Producers:        {"producers", "topic", protocol.ThrottlingQuotaExceeded, 32},
+	TransactionalIDs: {"transactional ids", "ids like", protocol.CoordinatorNotAvailable, 32},
 	// The clients of a node that has stored more than its memory must still get in.
-	Connections: {"connections", "address", protocol.PolicyViolation, 4},
-	// The cache of sessions has bounds of its own, and serves further consumers without a session.
-	FetchSessions: {"fetch sessions", "address", protocol.None, 16},
+	Connections: {"connections", "address", protocol.PolicyViolation, 8},
+	// As in Kafka, a consumer that gets no session is served without one.
+	FetchSessions: {"fetch sessions", "address", protocol.None, 32},
 }
 
 // String returns the name of the resource, in the plural.

@@ -13,11 +13,10 @@ func isExemptFromCapacity(r CreateTopic) bool {
 		r.Name == image.SchemasTopic || r.Name == image.ImportTopic
 }
 
-// growsFreely reports whether CreatePartitions is exempt from the capacity of the brokers: it continues a
-// restore, or it only validates, which is how coordinators ask whether a partition exists.
-func growsFreely(tail *image.Image, r CreatePartitions) bool {
+// continuesRestore reports whether CreatePartitions belongs to a restore, which is exempt from the capacity.
+func continuesRestore(tail *image.Image, r CreatePartitions) bool {
 	topic := tail.Topic(r.Topic)
-	return r.ValidateOnly || topic != nil && topic.Configs[kafkaconfig.RestorePending] != ""
+	return topic != nil && topic.Configs[kafkaconfig.RestorePending] != ""
 }
 
 // finishWithinCapacity is finish for a command with which a client asks for replicas.

@@ -26,13 +26,17 @@ func TestClientsGetNoMoreReplicasThanABrokerCanHold(t *testing.T) {
 	for _, request := range []any{
 		onBrokers("new", 2, 1), validated, reassign("elsewhere", 0, 1),
 		controller.CreatePartitions{Topic: "elsewhere", Count: 3},
+		controller.CreatePartitions{Topic: "elsewhere", Count: 3, ValidateOnly: true},
 	} {
 		_, err := w.planner.Plan(w.tail, request)
 		if protocol.CodeOf(err) != protocol.PolicyViolation || !strings.Contains(err.Error(), "limits.state_memory") {
 			t.Errorf("%+v: got %v, want a refusal that names the setting", request, err)
 		}
 	}
-	w.do(controller.CreatePartitions{Topic: "elsewhere", Count: 3, ValidateOnly: true})
+	existenceCheck := controller.CreatePartitions{Topic: "elsewhere", Count: 3, Assigned: true, ValidateOnly: true}
+	if _, err := w.planner.Plan(w.tail, existenceCheck); protocol.CodeOf(err) != protocol.InvalidReplicaAssignment {
+		t.Errorf("got %v, want the code by which a coordinator knows that a partition does not exist", err)
+	}
 	w.do(onBrokers("new", 2))
 	w.do(onBrokers(image.OffsetsTopic, 1))
 	w.do(reassign("first", 0, 2))

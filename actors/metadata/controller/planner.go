@@ -90,10 +90,10 @@ func (p *Planner) Plan(tail *image.Image, request any) (Plan, error) {
 		return finish(tail, command, err, false)
 	case CreatePartitions:
 		command, err := p.createPartitions(tail, r)
-		if growsFreely(tail, r) {
+		if continuesRestore(tail, r) {
 			return finish(tail, command, err, r.ValidateOnly)
 		}
-		return p.finishWithinCapacity(tail, command, err, false)
+		return p.finishWithinCapacity(tail, command, err, r.ValidateOnly)
 	case AlterConfig:
 		command, err := p.alterConfig(tail, r)
 		return finish(tail, command, err, r.ValidateOnly)

@@ -39,6 +39,7 @@ type Sessions struct {
 
 	waiting  atomic.Int64 // bytes of memory of the requests that wait for data
 	catchUps *slotpool.Pool
+	account  *capacity.Account
 }
 
 const (
@@ -87,6 +88,9 @@ func (s *Sessions) Partitions() int64 {
 	return int64(s.partitions)
 }
 
+// SetAccount makes new sessions need room in a capacity account. It must be called before the cache is shared.
+func SetAccount(s *Sessions, account *capacity.Account) { s.account = account }
+
 // ObserveSessions enters the sessions into a capacity account. One whose connection has ended gives way to
 // any new one, so only its memory counts.
 func ObserveSessions(s *Sessions, account *capacity.Account) {
@@ -104,7 +108,7 @@ func ObserveSessions(s *Sessions, account *capacity.Account) {
 }
 
 // add inserts a new session with the given number of partitions and assigns its id. It returns false if the
-// cache is full and no session can be evicted.
+// cache is full and no session can be evicted, or if the node has no room.
 func (s *Sessions) add(made *session, partitions int, now time.Time) bool {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
@@ -112,6 +116,9 @@ func (s *Sessions) add(made *session, partitions int, now time.Time) bool {
 		if !s.evictOne(made, partitions, now) {
 			return false
 		}
+	}
+	if s.account.Admit(capacity.FetchSessions, made.host, int64(partitions)*capacity.SessionPartitionBytes) != nil {
+		return false
 	}
 	for made.id == noSession || s.all[made.id] != nil {
 		made.id = int32(s.ids.Uint32() >> 1)

@@ -7,9 +7,11 @@ import (
 	"time"
 	"unsafe"
 
+	"github.com/rs/zerolog"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/request/requesttest"
+	"github.com/chronik-go/chronik/internal/capacity"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
@@ -375,5 +377,20 @@ func TestARegionHasOneOwnerWhenPartitionsAreLeftOut(t *testing.T) {
 	}
 	if frame := r.encode(); len(frame.Splices) != 1 || held() != 0 {
 		t.Errorf("the frame has %d regions, and the items still hold %d bytes; want 1 and 0", len(frame.Splices), held())
+	}
+}
+
+func TestAFullNodeServesANewConsumerWithoutASession(t *testing.T) {
+	shared, account := NewSessions(0, 7), capacity.NewAccount(1, capacity.SessionPartitionBytes, zerolog.Nop())
+	SetAccount(shared, account)
+	first := over(shared, time.Now)
+	kept, _ := first.begin(fetchOf(12, 0, 0, "t0"))
+	ObserveSessions(shared, account)
+	late, code := over(shared, time.Now).begin(fetchOf(12, 0, 0, "t0"))
+	if kept.session == nil || late.session != nil || code != protocol.None || late.count() != 1 {
+		t.Fatalf("got the sessions %v and %v with %v, want only the first", kept.session, late.session, code)
+	}
+	if _, code := first.begin(fetchOf(12, kept.session.id, 1, "t1")); code != protocol.None {
+		t.Errorf("the existing session got %v", code)
 	}
 }

@@ -39,7 +39,7 @@ type statusCommand struct {
 
 type readyCommand struct {
 	Replicas bool `name:"replicas" aliases:"copies" help:"Also require that this node's replicas have caught up. Use it between the steps of a rolling restart."`
-	Healthy  bool `name:"healthy" help:"Also require that cluster status finds no problem other than differing settings. This needs no credentials."`
+	Healthy  bool `name:"healthy" help:"Also require that cluster status finds no problem that forbids a restart. This needs no credentials."`
 
 	Wait time.Duration `name:"wait" placeholder:"TIME" help:"Wait until the node is ready, for at most this long."`
 }

@@ -39,9 +39,10 @@ func (c *core) footprint(members int) Footprint {
 }
 
 // refuseNewOffsets returns the code for the offsets of a commit that the group does not have yet. It is None
-// if the node has room for them, or if a member commits: that has consumed the records already.
+// if the node has room for them, or if a member commits: that has consumed the records already. A
+// transaction may commit for a member without naming it.
 func (c *core) refuseNewOffsets(r Commit) protocol.Code {
-	if r.Generation >= 0 {
+	if r.Generation >= 0 || !c.empty() {
 		return protocol.None
 	}
 	items, bytes := r.Items, 0

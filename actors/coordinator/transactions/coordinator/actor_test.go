@@ -255,7 +255,9 @@ func TestPartitionThatKnowsBetterIsNotToldForEver(t *testing.T) {
 // knows.
 func TestOnlyTheControllerSaysThatAPartitionIsGone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		gone := []protocol.Code{protocol.UnknownTopicOrPartition, protocol.InvalidTopicException, protocol.None}
+		gone := []protocol.Code{
+			protocol.UnknownTopicOrPartition, protocol.InvalidTopicException, protocol.InvalidReplicaAssignment,
+		}
 		for _, code := range gone {
 			s := newStage(t)
 			c := s.coordinator()

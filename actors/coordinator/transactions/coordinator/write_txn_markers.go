@@ -29,7 +29,8 @@ func (a *Actor) route(c *kit.Context, items []*pendingMarker) {
 }
 
 // checkExists asks the controller whether a partition that is missing from the local image exists. It uses a
-// validate-only CreatePartitions, which changes nothing. At most one check per topic is pending.
+// validate-only CreatePartitions without assignments, so that the answer does not depend on the capacity of
+// the brokers. At most one check per topic is pending.
 func (a *Actor) checkExists(c *kit.Context, tp transaction.TopicPartition) {
 	if a.markers.checking[tp.Topic] {
 		return
@@ -38,14 +39,16 @@ func (a *Actor) checkExists(c *kit.Context, tp transaction.TopicPartition) {
 	a.markers.checking[tp.Topic] = true
 	a.markers.checks[a.markers.last] = tp
 	a.options.Metadata.Tell(metadata.Submit{
-		Request: controller.CreatePartitions{Topic: tp.Topic, Count: tp.Partition + 1, ValidateOnly: true},
+		Request: controller.CreatePartitions{
+			Topic: tp.Topic, Count: tp.Partition + 1, Assigned: true, ValidateOnly: true,
+		},
 		Timeout: markersTimeout, ReplyTo: c.Self(), Token: a.markers.last,
 	})
 }
 
-// onSubmitted handles the result of checkExists. The partition does not exist if the validation succeeds, if
-// the topic is unknown, or if the request fails only because the topic is internal. INVALID_PARTITIONS means
-// that the partition exists and the local image is stale.
+// onSubmitted handles the result of checkExists. The partition does not exist if the topic is unknown, or if
+// the request fails only because it lacks assignments or the topic is internal. INVALID_PARTITIONS means that
+// the partition exists and the local image is stale.
 func (a *Actor) onSubmitted(c *kit.Context, m metadata.Submitted) {
 	tp, open := a.markers.checks[m.Token]
 	if !open {
@@ -55,7 +58,7 @@ func (a *Actor) onSubmitted(c *kit.Context, m metadata.Submitted) {
 	delete(a.markers.checking, tp.Topic)
 	code := protocol.CodeOf(m.Err)
 	topicGone := code == protocol.UnknownTopicOrPartition
-	if code != protocol.None && code != protocol.InvalidTopicException && !topicGone {
+	if code != protocol.InvalidReplicaAssignment && code != protocol.InvalidTopicException && !topicGone {
 		return // The check is repeated when the markers are retried.
 	}
 	gone := a.markers.gone(tp, topicGone)
