@@ -174,7 +174,7 @@ func (r *resources) prepare(c *kit.Context) (err error) {
 	sessions := fetch.NewSessions(int(settings.Limits.FetchSessions), kit.Random.Uint32())
 	sessions.Keep(r.memory.cache)
 	fetch.SetAccount(sessions, r.account)
-	r.report.Account, r.report.Sessions = r.account, sessions
+	r.report.Account = r.account
 	r.shared = &conn.Shared{
 		Env:      r.env(),
 		Budget:   budget,

@@ -175,8 +175,8 @@
 // # What it does not do
 //
 // It does not replicate, does not know leaders or requests, has no goroutine of its own and logs nothing.
-// Only read_ahead.go reads the clock. It does not decide when to delete: View.Expired says which offset
-// retention would move the log start to, and the caller makes that a command that all replicas apply.
+// Only read_verifications.go reads the clock. It does not decide when to delete: View.Expired says which
+// offset retention would move the log start to, and the caller makes that a command that all replicas apply.
 //
 // It imports protocol, protocol/batch, internal/bytereader, storage/vfs, storage/sharedlog and the types of
 // storage/wal. Imported by the partition's machine and the readers of the request packages.

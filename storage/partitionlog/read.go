@@ -205,7 +205,7 @@ func (sp *span) region(h *handle, q query) (region Region, err error) {
 	if shared := sp.files.shared; large && shared != nil && !q.isAhead {
 		other, own := shared.verifications.join(readKey{sp.Segment, q.from, q.maxBytes}, q.requested)
 		if other != nil {
-			good = other.await(end)
+			good = other.await(at, end)
 		} else if own != nil {
 			defer own.finish(&region)
 		}

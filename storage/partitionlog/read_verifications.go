@@ -48,8 +48,8 @@ type verification struct {
 	begun time.Time
 	done  chan struct{}
 	owner progress.Owner // the goroutine that verifies
-	// The bytes before good are verified, for a read that is limited to end. good is 0 after a failure.
-	good, end SegmentPosition
+	// The bytes from start to good are verified, for a read that is limited to end. All are 0 after a failure.
+	start, good, end SegmentPosition
 }
 
 func beginVerification() *verification {
@@ -62,14 +62,15 @@ func (v *verification) isFresh() bool { return v != nil && time.Since(v.begun) <
 
 // finish publishes the result of a read. The region is empty if the read has failed.
 func (v *verification) finish(region *Region) {
-	v.good = region.Position + region.Length
+	v.start, v.good = region.Position, region.Position+region.Length
 	v.end = v.good + region.Omitted
 	close(v.done)
 }
 
-// await returns the end of the verified bytes for a read that is limited to end, or 0 if there are none.
-func (v *verification) await(end SegmentPosition) SegmentPosition {
-	if v.owner.Await(v.done); !v.isFresh() || v.end != end {
+// await returns the end of the verified bytes for a read from start to end, or 0 if there are none. Two
+// reads of one offset differ in their start if only one of them knew of a damaged header.
+func (v *verification) await(start, end SegmentPosition) SegmentPosition {
+	if v.owner.Await(v.done); !v.isFresh() || v.start != start || v.end != end {
 		return 0
 	}
 	return v.good

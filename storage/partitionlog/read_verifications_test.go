@@ -105,3 +105,13 @@ func TestReadsShareOnlyAVerificationThatBeganAfterTheirRequest(t *testing.T) {
 		c.expect(early, "refused")
 	})
 }
+
+func TestAVerificationCountsOnlyForTheSameBytes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		v := beginVerification()
+		v.finish(&Region{Position: 100, Length: 50, Omitted: 10})
+		if got := [...]SegmentPosition{v.await(100, 160), v.await(90, 160), v.await(100, 170)}; got != [3]int64{150} {
+			t.Errorf("got %v, want 150 for the same read, and 0 for the others", got)
+		}
+	})
+}

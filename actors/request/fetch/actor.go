@@ -319,6 +319,9 @@ func (a *Actor) complete(c *kit.Context, w *pendingFetch) {
 	if w.onlyRemote() && !w.hurried {
 		w.failRemoteFetches()
 	}
+	if w.bytes > 0 {
+		a.catchUp.isOwedTurn = false
+	}
 	a.logReadErrors(w.items)
 	r := response{header: w.header, committed: w.limits.committed, items: w.items}
 	if s := w.scope.session; s != nil {

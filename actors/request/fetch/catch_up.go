@@ -76,7 +76,7 @@ func (a *Actor) read(c *kit.Context, w *pendingFetch) (isReady bool) {
 		state.endTurn()
 		bounds.maxBytes, readTime = min(bounds.maxBytes, minimumBytes), sharedReadTime
 	default:
-		w.isQueued = true
+		w.isQueued, w.bytes = true, 0
 		return w.measureAll() || w.waitOver
 	}
 	w.minBytes = min(w.minBytes, bounds.maxBytes)

@@ -1,7 +1,6 @@
 package fetch
 
 import (
-	"maps"
 	"math/rand/v2"
 	"runtime"
 	"sync"
@@ -40,6 +39,7 @@ type Sessions struct {
 	waiting  atomic.Int64 // bytes of memory of the requests that wait for data
 	catchUps *slotpool.Pool
 	account  *capacity.Account
+	ledger   *capacity.Ledger
 }
 
 const (
@@ -89,36 +89,38 @@ func (s *Sessions) Partitions() int64 {
 }
 
 // SetAccount makes new sessions need room in a capacity account. It must be called before the cache is shared.
-func SetAccount(s *Sessions, account *capacity.Account) { s.account = account }
+func SetAccount(s *Sessions, account *capacity.Account) {
+	s.account, s.ledger = account, account.Open()
+}
 
-// ObserveSessions enters the sessions into a capacity account. One whose connection has ended gives way to
-// any new one, so only its memory counts.
-func ObserveSessions(s *Sessions, account *capacity.Account) {
-	byHost := map[string]capacity.Amount{}
-	s.mutex.Lock()
-	for _, found := range s.all {
-		amount := capacity.Of(1, found.partitions*capacity.SessionPartitionBytes)
-		if found.holder == nil {
-			amount.Count = 0
-		}
-		byHost[found.host] = byHost[found.host].Plus(amount)
+// change runs edit on a session of the cache, and keeps the account up to date.
+func (s *Sessions) change(changed *session, edit func()) {
+	before := changed.amount()
+	edit()
+	s.ledger.Add(capacity.FetchSessions, changed.host, changed.amount().Plus(before.Negated()))
+}
+
+// amount returns what a session has of the capacity. One whose connection has ended gives way to any new one,
+// so only its memory counts.
+func (s *session) amount() capacity.Amount {
+	amount := capacity.Of(1, s.partitions*capacity.SessionPartitionBytes)
+	if s.holder == nil {
+		amount.Count = 0
 	}
-	s.mutex.Unlock()
-	account.Observe(capacity.FetchSessions, maps.All(byHost))
+	return amount
 }
 
 // add inserts a new session with the given number of partitions and assigns its id. It returns false if the
-// cache is full and no session can be evicted, or if the node has no room.
+// cache or the node is full, and no session can be evicted.
 func (s *Sessions) add(made *session, partitions int, now time.Time) bool {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
-	for len(s.all) >= s.limit || s.partitions+partitions > s.partitionLimit {
+	bytes := int64(partitions) * capacity.SessionPartitionBytes
+	for len(s.all) >= s.limit || s.partitions+partitions > s.partitionLimit ||
+		s.account.Admit(capacity.FetchSessions, made.host, bytes) != nil {
 		if !s.evictOne(made, partitions, now) {
 			return false
 		}
-	}
-	if s.account.Admit(capacity.FetchSessions, made.host, int64(partitions)*capacity.SessionPartitionBytes) != nil {
-		return false
 	}
 	for made.id == noSession || s.all[made.id] != nil {
 		made.id = int32(s.ids.Uint32() >> 1)
@@ -126,6 +128,7 @@ func (s *Sessions) add(made *session, partitions int, now time.Time) bool {
 	made.begun, made.used, made.partitions = now, now, partitions
 	s.all[made.id] = made
 	s.partitions += partitions
+	s.ledger.Add(capacity.FetchSessions, made.host, made.amount())
 	return true
 }
 
@@ -138,7 +141,7 @@ func (s *Sessions) find(id int32, by *sessions, now time.Time) *session {
 	if found == nil || found.principal != by.principal {
 		return nil
 	}
-	found.holder, found.used = by, now
+	s.change(found, func() { found.holder, found.used = by, now })
 	return found
 }
 
@@ -157,7 +160,7 @@ func (s *Sessions) resize(one *session, partitions int, now time.Time) bool {
 			return false
 		}
 	}
-	one.partitions = partitions
+	s.change(one, func() { one.partitions = partitions })
 	s.partitions += more
 	return true
 }
@@ -186,7 +189,7 @@ func (s *Sessions) leave(id int32, holder *sessions) {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
 	if found := s.all[id]; found != nil && found.holder == holder {
-		found.holder, s.nextEvictionScan = nil, time.Time{}
+		s.change(found, func() { found.holder, s.nextEvictionScan = nil, time.Time{} })
 	}
 }
 
@@ -196,7 +199,7 @@ func (s *Sessions) leaveAll(holder *sessions) {
 	defer s.mutex.Unlock()
 	for _, found := range s.all {
 		if found.holder == holder {
-			found.holder, s.nextEvictionScan = nil, time.Time{}
+			s.change(found, func() { found.holder, s.nextEvictionScan = nil, time.Time{} })
 		}
 	}
 }
@@ -225,6 +228,7 @@ func (s *Sessions) drop(one *session) {
 	if s.all[one.id] == one {
 		delete(s.all, one.id)
 		s.partitions -= one.partitions
+		s.ledger.Add(capacity.FetchSessions, one.host, one.amount().Negated())
 		s.nextEvictionScan = time.Time{}
 	}
 }

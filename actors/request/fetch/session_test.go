@@ -385,12 +385,15 @@ func TestAFullNodeServesANewConsumerWithoutASession(t *testing.T) {
 	SetAccount(shared, account)
 	first := over(shared, time.Now)
 	kept, _ := first.begin(fetchOf(12, 0, 0, "t0"))
-	ObserveSessions(shared, account)
 	late, code := over(shared, time.Now).begin(fetchOf(12, 0, 0, "t0"))
 	if kept.session == nil || late.session != nil || code != protocol.None || late.count() != 1 {
 		t.Fatalf("got the sessions %v and %v with %v, want only the first", kept.session, late.session, code)
 	}
 	if _, code := first.begin(fetchOf(12, kept.session.id, 1, "t1")); code != protocol.None {
 		t.Errorf("the existing session got %v", code)
+	}
+	first.leave()
+	if next, _ := over(shared, time.Now).begin(fetchOf(12, 0, 0, "t0")); next.session == nil {
+		t.Error("the session of a client that has left keeps out a new one")
 	}
 }

@@ -5,7 +5,6 @@ import (
 
 	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/actors/partition"
-	"github.com/chronik-go/chronik/actors/request/fetch"
 	"github.com/chronik-go/chronik/internal/capacity"
 )
 
@@ -29,7 +28,6 @@ func (r *Reporter) observeCapacity() {
 	}
 	observe(capacity.Replicas, capacity.ReplicaBytes, func(*partition.Replica) int { return 1 })
 	observe(capacity.Producers, capacity.ProducerBytes, producersOf)
-	fetch.ObserveSessions(r.Sessions, r.Account)
 }
 
 func producersOf(replica *partition.Replica) int {

@@ -23,7 +23,6 @@ import (
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/actors/partition/cleaner"
 	"github.com/chronik-go/chronik/actors/partition/mover"
-	"github.com/chronik-go/chronik/actors/request/fetch"
 	"github.com/chronik-go/chronik/internal/capacity"
 	"github.com/chronik-go/chronik/raftactor"
 	"github.com/chronik-go/chronik/raftactor/health"
@@ -48,7 +47,6 @@ type Sources struct {
 	Shards         *shard.Set
 	Mirrors        *progress.Board
 	Account        *capacity.Account
-	Sessions       *fetch.Sessions
 	IssuerProblems func() []string                        // nil without a token issuer
 	Registry       func(node int32) *admin.RegistryStatus // nil if the schema registry is off
 }
