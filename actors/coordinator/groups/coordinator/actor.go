@@ -77,7 +77,8 @@ func Spec(options Options) kit.Spec {
 		New: func() kit.Actor {
 			return &Actor{
 				options: options, groups: map[string]*groupHandle{}, names: map[string]*groupHandle{},
-				reloading: map[string]bool{}, markers: newMarkers(), idle: idleGroups{byID: map[string]*idleGroup{}},
+				reloading: map[string]bool{}, markers: newMarkers(),
+				idle:     idleGroups{byID: map[string]idleGroup{}, inboxes: map[string][]any{}},
 				restarts: coordinatorkit.Restarts(), backoffs: map[string]*kit.Reminder{},
 			}
 		},
@@ -113,7 +114,7 @@ func (a *Actor) Receive(c *kit.Context) {
 			a.options.Settings.Metrics.RemoveGroup(one.listing)
 		}
 		for _, idle := range a.idle.byID {
-			a.options.Settings.Metrics.RemoveGroup(idle.listing)
+			a.options.Settings.Metrics.RemoveIdleGroup(idle.state)
 		}
 	}
 }
@@ -167,7 +168,7 @@ func (a *Actor) onForget(m groupactor.Forget) {
 		handle.changes++
 		m.SendTo(handle.address)
 	}
-	a.idle.post(m, func(idle *idleGroup) bool { return idle.state.MayUse(m.Topics) })
+	a.idle.post(m, func(_ string, idle *groupactor.Idle) bool { return idle.MayUse(m.Topics) })
 }
 
 func (a *Actor) onCleanup(c *kit.Context) {
@@ -176,8 +177,8 @@ func (a *Actor) onCleanup(c *kit.Context) {
 		handle.address.Tell(groupactor.Expire{})
 	}
 	now, retention := c.Now(), a.options.Settings.Retention()
-	a.idle.post(groupactor.Expire{}, func(idle *idleGroup) bool {
-		return idle.inbox == nil && idle.state.Expires(now, retention)
+	a.idle.post(groupactor.Expire{}, func(id string, idle *groupactor.Idle) bool {
+		return idle.Expires(now, retention) && a.idle.inboxes[id] == nil
 	})
 }
 
@@ -216,7 +217,7 @@ func (a *Actor) onAsk(c *kit.Context, m groupactor.Ask) {
 		if !m.AdmitGroup(a.options.Settings.Account) {
 			return
 		}
-		one = a.spawn(c, m.Group, groupactor.State{}, &listing{})
+		one = a.spawn(c, m.Group, groupactor.State{}, nil)
 	}
 	one.forward(c.Now(), m)
 }
@@ -275,7 +276,7 @@ func (a *Actor) onList(m List) {
 		}
 	}
 	for _, idle := range a.idle.byID {
-		answer.Groups = append(answer.Groups, idle.listing.Load())
+		answer.Groups = append(answer.Groups, &idle.state.Summary)
 	}
 	slices.SortFunc(answer.Groups, func(a, b *groupactor.Summary) int { return cmp.Compare(a.Group, b.Group) })
 	m.ReplyTo.Tell(answer)

@@ -17,13 +17,16 @@ const maxNameBytes = 100
 
 // spawn starts the actor of a group. Its name has a sequence number, so that it can start while its
 // predecessor is still stopping. The group id is escaped, because a slash separates the parts of an actor
-// path.
-func (a *Actor) spawn(c *kit.Context, group string, state groupactor.State, published *listing) *groupHandle {
+// path. idle is nil unless the group has been idle.
+func (a *Actor) spawn(c *kit.Context, group string, state groupactor.State, idle *groupactor.Idle) *groupHandle {
 	a.spawned++
 	a.idle.spawned++
 	shown := url.PathEscape(group[:min(len(group), maxNameBytes)])
 	one := &groupHandle{
-		group: group, name: "consumers-" + shown + "." + strconv.FormatUint(a.spawned, 10), listing: published,
+		group: group, name: "consumers-" + shown + "." + strconv.FormatUint(a.spawned, 10), listing: &listing{},
+	}
+	if idle != nil {
+		one.listing.Store(&idle.Summary)
 	}
 	one.address = c.Spawn(one.name, groupactor.Spec(groupactor.Options{
 		Group: group, Settings: a.options.Settings, State: state, Listing: one.listing,
@@ -33,7 +36,7 @@ func (a *Actor) spawn(c *kit.Context, group string, state groupactor.State, publ
 	a.order = nil
 	a.groups[group] = one
 	a.names[one.name] = one
-	c.Guard(func() { a.options.Settings.Metrics.AddGroup(one.listing, one.address) })
+	c.Guard(func() { a.options.Settings.Metrics.ActivateGroup(one.listing, one.address, idle) })
 	for producer, last := range state.Pending.Producers() {
 		a.markers.opened(producer, group, last)
 	}

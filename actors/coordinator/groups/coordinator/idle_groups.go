@@ -33,9 +33,10 @@ const (
 
 // idleGroups are the groups without an actor.
 type idleGroups struct {
-	byID     map[string]*idleGroup
-	queue    []string // the groups with an inbox; they may have got an actor since
-	spawned  int      // actors since the last sweep
+	byID     map[string]idleGroup
+	inboxes  map[string][]any // what the next actor of a group receives first
+	queue    []string         // the groups with an inbox; they may have got an actor since
+	spawned  int              // actors since the last sweep
 	sweepNow bool
 	timer    kit.Reminder
 	ledger   *capacity.Ledger
@@ -43,9 +44,7 @@ type idleGroups struct {
 
 type idleGroup struct {
 	state     *groupactor.Idle
-	listing   *listing
-	inbox     []any // what its next actor receives first
-	committed bool  // Its last actor has had a commit.
+	committed bool // Its last actor has had a commit.
 }
 
 // usage is how the actor of a group has been used.
@@ -66,11 +65,11 @@ func (u *usage) note(now time.Time, body any) {
 }
 
 // post keeps a message for the idle groups that it concerns. Sweeps give them actors, a few at a time.
-func (g *idleGroups) post(message any, concerns func(*idleGroup) bool) {
+func (g *idleGroups) post(message any, concerns func(string, *groupactor.Idle) bool) {
 	first := len(g.queue)
 	for id, idle := range g.byID {
-		if concerns(idle) {
-			idle.inbox, g.queue = append(idle.inbox, message), append(g.queue, id)
+		if concerns(id, idle.state) {
+			g.inboxes[id], g.queue = append(g.inboxes[id], message), append(g.queue, id)
 		}
 	}
 	slices.Sort(g.queue[first:])
@@ -80,41 +79,42 @@ func (g *idleGroups) post(message any, concerns func(*idleGroup) bool) {
 // restore adds a group that was read from the log.
 func (a *Actor) restore(c *kit.Context, id string, state groupactor.State) {
 	if idle := groupactor.IdleOf(id, a.options.Settings, state, c.Now()); idle != nil {
-		a.keepIdle(c, &idleGroup{state: idle, listing: &listing{}})
+		a.keepIdle(c, idleGroup{state: idle}, nil)
 	} else {
-		a.spawn(c, id, state, &listing{}).lastUsed = c.Now()
+		a.spawn(c, id, state, nil).lastUsed = c.Now()
 	}
 }
 
-func (a *Actor) keepIdle(c *kit.Context, idle *idleGroup) {
+// keepIdle adds an idle group. former is the listing of its last actor, or nil.
+func (a *Actor) keepIdle(c *kit.Context, idle idleGroup, former *listing) {
 	c.Advance()
-	idle.listing.Store(&idle.state.Summary)
 	a.idle.byID[idle.state.Summary.Group] = idle
 	groupactor.Footprint{}.Replace(a.idle.ledger, idle.state.Summary.Group, idle.state.Footprint())
 	self := c.Self()
-	c.Guard(func() { a.options.Settings.Metrics.AddIdleGroup(idle.listing, self, idle.state) })
+	c.Guard(func() { a.options.Settings.Metrics.AddIdleGroup(former, self, idle.state) })
 }
 
 // activate returns the handle of a group, after it has given an idle group an actor. It returns nil if the
 // group does not exist.
 func (a *Actor) activate(c *kit.Context, id string) *groupHandle {
-	idle := a.idle.byID[id]
-	if idle == nil {
+	idle, isIdle := a.idle.byID[id]
+	if !isIdle {
 		return a.groups[id]
 	}
 	delete(a.idle.byID, id)
 	idle.state.Footprint().Replace(a.idle.ledger, id, groupactor.Footprint{})
-	handle := a.spawn(c, id, idle.state.State(), idle.listing)
+	handle := a.spawn(c, id, idle.state.State(), idle.state)
 	if idle.committed {
 		handle.commits = 1
 	}
-	for _, message := range idle.inbox {
+	for _, message := range a.idle.inboxes[id] {
 		if forget, is := message.(groupactor.Forget); is {
 			forget.SendTo(handle.address)
 		} else {
 			handle.address.Tell(message)
 		}
 	}
+	delete(a.idle.inboxes, id)
 	return handle
 }
 
@@ -124,7 +124,7 @@ func (a *Actor) onRetired(c *kit.Context, m groupactor.Retired) {
 		return
 	}
 	a.dropActor(handle)
-	a.keepIdle(c, &idleGroup{state: m.Idle, listing: handle.listing, committed: handle.commits > 0})
+	a.keepIdle(c, idleGroup{state: m.Idle, committed: handle.commits > 0}, handle.listing)
 	c.Stop(handle.address)
 }
 
@@ -143,7 +143,7 @@ func (a *Actor) maybeSweep(c *kit.Context) {
 	}
 	for room := max(2*limit-len(dispensable), 1); room > 0 && len(a.idle.queue) > 0; {
 		id := a.idle.queue[0]
-		if a.idle.queue = a.idle.queue[1:]; a.idle.byID[id] != nil {
+		if a.idle.queue = a.idle.queue[1:]; a.idle.byID[id].state != nil {
 			handle := a.activate(c, id)
 			handle.address.Tell(groupactor.Retire{Token: handle.changes})
 			room--

@@ -1,6 +1,7 @@
 package groupactor
 
 import (
+	"maps"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -25,6 +26,7 @@ func NewMetrics(registerer prometheus.Registerer) *Metrics {
 			Help: "Rebalances of the groups coordinated here, by protocol.",
 		}, []string{"protocol"})),
 		groups: kit.Registered(registerer, &groupCollector{
+			active: map[*atomic.Pointer[Summary]]*Source{}, idle: map[*Idle]kit.Address{},
 			groups: prometheus.NewDesc("chronik_groups", "Groups coordinated here, by protocol and state.",
 				[]string{"protocol", "state"}, nil),
 			members: prometheus.NewDesc("chronik_group_members",
@@ -41,21 +43,27 @@ func (m *Metrics) rebalanced(protocol string) {
 
 // AddGroup includes a group, with the address of its actor, in the metrics.
 func (m *Metrics) AddGroup(listing *atomic.Pointer[Summary], group kit.Address) {
-	if m != nil {
-		m.groups.store(listing, &Source{Actor: group})
-	}
+	m.ActivateGroup(listing, group, nil)
 }
 
-// AddIdleGroup includes a group without an actor in the metrics. It replaces the entry of the same listing.
+// ActivateGroup is AddGroup for a group that has been idle, unless idle is nil.
+func (m *Metrics) ActivateGroup(listing *atomic.Pointer[Summary], group kit.Address, idle *Idle) {
+	m.locked(func(s *groupCollector) {
+		s.active[listing] = &Source{Actor: group}
+		delete(s.idle, idle)
+	})
+}
+
+// AddIdleGroup includes a group without an actor in the metrics. It replaces the entry of a listing, which may
+// be nil.
 func (m *Metrics) AddIdleGroup(listing *atomic.Pointer[Summary], coordinator kit.Address, idle *Idle) {
-	if m == nil {
-		return
-	}
-	source := &Source{Actor: coordinator}
-	source.idle.Store(idle)
-	if former := m.groups.store(listing, source); former != nil {
-		former.idle.Store(idle)
-	}
+	m.locked(func(s *groupCollector) {
+		if source := s.active[listing]; source != nil {
+			source.idle.Store(idle)
+			delete(s.active, listing)
+		}
+		s.idle[idle] = coordinator
+	})
 }
 
 // Source says where the offsets of a group are.
@@ -69,86 +77,75 @@ func (s *Source) Idle() *Idle { return s.idle.Load() }
 
 // RemoveGroup removes a group from the metrics.
 func (m *Metrics) RemoveGroup(listing *atomic.Pointer[Summary]) {
-	if m != nil {
-		m.groups.remove(listing)
-	}
+	m.locked(func(s *groupCollector) { delete(s.active, listing) })
+}
+
+// RemoveIdleGroup removes a group without an actor from the metrics.
+func (m *Metrics) RemoveIdleGroup(idle *Idle) {
+	m.locked(func(s *groupCollector) { delete(s.idle, idle) })
 }
 
 // RemoveGroupsOf removes all groups of a coordinator from the metrics.
 func (m *Metrics) RemoveGroupsOf(coordinator kit.Address) {
-	if m == nil {
-		return
-	}
-	prefix := coordinator.ID() + "/"
-	for listing, source := range m.groups.listings.Range {
-		if actor := source.(*Source).Actor; actor == coordinator || strings.HasPrefix(actor.ID(), prefix) {
-			m.groups.remove(listing)
-		}
-	}
+	m.locked(func(s *groupCollector) {
+		prefix := coordinator.ID() + "/"
+		maps.DeleteFunc(s.active, func(_ *atomic.Pointer[Summary], source *Source) bool {
+			return strings.HasPrefix(source.Actor.ID(), prefix)
+		})
+		maps.DeleteFunc(s.idle, func(_ *Idle, owner kit.Address) bool { return owner == coordinator })
+	})
 }
 
 // Each calls fn with the summary and source of each group that this node coordinates, in no particular order.
-func (m *Metrics) Each(fn func(*Summary, *Source)) {
-	if m != nil {
-		each(&m.groups.listings, fn)
-	}
-}
+func (m *Metrics) Each(fn func(*Summary, *Source)) { m.each(true, fn) }
 
 // EachActive is Each for the groups that have an actor. Its cost does not grow with the idle groups.
-func (m *Metrics) EachActive(fn func(*Summary, *Source)) {
-	if m != nil {
-		each(&m.groups.active, fn)
-	}
-}
+func (m *Metrics) EachActive(fn func(*Summary, *Source)) { m.each(false, fn) }
 
-func each(listings *sync.Map, fn func(*Summary, *Source)) {
-	for listing, source := range listings.Range {
-		if summary := listing.(*atomic.Pointer[Summary]).Load(); summary != nil {
-			fn(summary, source.(*Source))
+func (m *Metrics) each(withIdle bool, fn func(*Summary, *Source)) {
+	var active map[*atomic.Pointer[Summary]]*Source
+	var idle map[*Idle]kit.Address
+	m.locked(func(s *groupCollector) {
+		if active = maps.Clone(s.active); withIdle {
+			idle = maps.Clone(s.idle)
 		}
+	})
+	for listing, source := range active {
+		if summary := listing.Load(); summary != nil {
+			fn(summary, source)
+		}
+	}
+	for group, coordinator := range idle {
+		source := &Source{Actor: coordinator}
+		source.idle.Store(group)
+		fn(&group.Summary, source)
 	}
 }
 
 // IdleGroups returns the number of groups without an actor.
-func (m *Metrics) IdleGroups() int {
-	if m == nil {
-		return 0
+func (m *Metrics) IdleGroups() (count int) {
+	m.locked(func(s *groupCollector) { count = len(s.idle) })
+	return count
+}
+
+// locked runs use with the lock of the groups, unless m is nil.
+func (m *Metrics) locked(use func(*groupCollector)) {
+	if m != nil {
+		m.groups.mu.Lock()
+		defer m.groups.mu.Unlock()
+		use(m.groups)
 	}
-	return int(m.groups.idle.Load())
 }
 
 // groupCollector counts groups and members. It is collected on other goroutines while groups come and go.
 type groupCollector struct {
-	listings        sync.Map     // *atomic.Pointer[Summary] → *Source
-	active          sync.Map     // those of them that are not idle
-	idle            atomic.Int64 // the number of the others
 	groups, members *prometheus.Desc
-}
 
-// store sets the source of a listing, and returns the former one or nil.
-func (s *groupCollector) store(listing any, source *Source) *Source {
-	if source.Idle() != nil {
-		s.idle.Add(1)
-		s.active.Delete(listing)
-	} else {
-		s.active.Store(listing, source)
-	}
-	former, _ := s.listings.Swap(listing, source)
-	return s.uncount(former)
-}
-
-func (s *groupCollector) remove(listing any) {
-	s.active.Delete(listing)
-	former, _ := s.listings.LoadAndDelete(listing)
-	s.uncount(former)
-}
-
-func (s *groupCollector) uncount(former any) *Source {
-	source, _ := former.(*Source)
-	if source != nil && source.Idle() != nil {
-		s.idle.Add(-1)
-	}
-	return source
+	mu     sync.Mutex
+	active map[*atomic.Pointer[Summary]]*Source
+	// idle has the coordinator of each idle group. An entry has no object of its own, since the garbage
+	// collector would visit it.
+	idle map[*Idle]kit.Address
 }
 
 // Describe implements prometheus.Collector.
@@ -161,12 +158,9 @@ func (s *groupCollector) Describe(to chan<- *prometheus.Desc) {
 func (s *groupCollector) Collect(to chan<- prometheus.Metric) {
 	type kind struct{ protocol, state string }
 	groups, members := map[kind]int{}, map[string]int{"classic": 0, "consumer": 0}
-	s.listings.Range(func(listing, _ any) bool {
-		if one := listing.(*atomic.Pointer[Summary]).Load(); one != nil {
-			groups[kind{one.Type, one.State}]++
-			members[one.Type] += one.Members
-		}
-		return true
+	(&Metrics{groups: s}).Each(func(summary *Summary, _ *Source) {
+		groups[kind{summary.Type, summary.State}]++
+		members[summary.Type] += summary.Members
 	})
 	for k, count := range groups {
 		to <- prometheus.MustNewConstMetric(s.groups, prometheus.GaugeValue, float64(count), k.protocol, k.state)

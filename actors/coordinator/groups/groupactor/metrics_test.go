@@ -67,9 +67,10 @@ func TestGroupsAreCountedByWhatTheyPublish(t *testing.T) {
 func TestIdleGroupsAreCountedButNotVisitedAsActive(t *testing.T) {
 	m, listing := NewMetrics(prometheus.NewRegistry()), new(atomic.Pointer[Summary])
 	listing.Store(&Summary{Group: "g"})
-	activate := func() { m.AddGroup(listing, kit.Address{}) }
-	retire := func() { m.AddIdleGroup(listing, kit.Address{}, &Idle{}) }
-	remove := func() { m.RemoveGroup(listing) }
+	idle := &Idle{}
+	activate := func() { m.ActivateGroup(listing, kit.Address{}, idle) }
+	retire := func() { m.AddIdleGroup(listing, kit.Address{}, idle) }
+	remove := func() { m.RemoveGroup(listing); m.RemoveIdleGroup(idle) }
 	for i, step := range []struct {
 		do           func()
 		active, idle int

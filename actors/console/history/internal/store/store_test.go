@@ -180,3 +180,40 @@ func BenchmarkDay(b *testing.B) {
 		})
 	}
 }
+
+// TestSkippingAbsentSeriesChangesNoRow compares with a store that updates each series for each sample.
+func TestSkippingAbsentSeriesChangesNoRow(t *testing.T) {
+	random, skipping, plain := rand.New(rand.NewPCG(3, 4)), New(), New()
+	names, present := []string{"a", "b", "c"}, map[string]bool{}
+	for at := int64(midnight + 34); at < midnight+7200; {
+		if random.IntN(200) == 0 {
+			at += 2 * (random.Int64N(100) - 30) // a gap, or a clock that is set back
+		}
+		sample := &Sample{From: at, To: at + 2, Topics: map[string]TopicRow{}, Groups: map[string]GroupRow{}}
+		for _, name := range names {
+			if present[name] = present[name] != (random.IntN(150) == 0); present[name] {
+				value := float32(random.IntN(3))
+				sample.Topics[name], sample.Groups[name] = TopicRow{value}, GroupRow{value, value}
+			}
+		}
+		for _, each := range []*table{&plain.topics, &plain.groups} {
+			each.absentTiers = 0
+			for _, s := range each.series {
+				s.absentTiers = 0
+			}
+		}
+		skipping.Add(sample)
+		plain.Add(sample)
+		if at += 2; random.IntN(20) > 0 {
+			continue
+		}
+		for tier := range Tiers {
+			for _, name := range names {
+				got := fmt.Sprint(skipping.Topic(name, tier), skipping.Group(name, tier))
+				if want := fmt.Sprint(plain.Topic(name, tier), plain.Group(name, tier)); got != want {
+					t.Fatalf("tier %d of %s at %d: got %s, want %s", tier, name, at, got, want)
+				}
+			}
+		}
+	}
+}

@@ -11,6 +11,8 @@ const (
 	seriesOverhead = 208
 	// activitySeconds is about how long past activity protects a series at the bound.
 	activitySeconds = 3600
+	// agingSeconds is how often a series that has long been absent is updated, which only frees its old rows.
+	agingSeconds = 60
 )
 
 // series is the history of one topic or group.
@@ -19,6 +21,8 @@ type series struct {
 	seenAt    int64   // the time of the last sample that had it
 	droppedAt int64   // its rows up to this time are lost; 0 if none are
 	activity  float32 // a moving average of the first two columns
+	// absentTiers is how many tiers, from the finest on, end with the row of an absent series.
+	absentTiers int8
 }
 
 func (s *series) rowBytes() (bytes int) {
@@ -36,6 +40,11 @@ type table struct {
 	reserved  int   // bytes that the series take with one row in each tier; at most half of limit
 	extra     int   // bytes of their further rows
 	refusedAt int64 // up to this time, a series that is not in the table may have had values
+
+	// These let finish skip the absent series, of which there may be thousands, in most samples.
+	agedAt        int64 // when the absent series were last updated
+	absentTiers   int8  // the least of the absent series
+	seen, missing int   // series that this sample has; those of the last sample that it has not had so far
 }
 
 // idleBytes is the memory for the rows of a series that does not change.
@@ -56,12 +65,15 @@ func (t *table) put(name string, row []float32, sample *Sample, writes []write) 
 		s = &series{droppedAt: t.refusedAt}
 		t.series[strings.Clone(name)] = s
 		t.reserved += t.reservation(name)
+	} else if s.absentTiers == 0 {
+		t.missing--
 	}
-	s.seenAt = sample.To
-	t.update(s, row, sample, writes)
+	t.seen++
+	s.seenAt, s.absentTiers = sample.To, 0
+	t.update(s, row, sample.From, sample.To, writes)
 }
 
-func (t *table) update(s *series, row []float32, sample *Sample, writes []write) {
+func (t *table) update(s *series, row []float32, from, to int64, writes []write) {
 	t.extra -= t.extraBytes(s)
 	for _, w := range writes {
 		s.tracks[w.tier] = s.tracks[w.tier].put(&t.layout, w, row)
@@ -71,23 +83,49 @@ func (t *table) update(s *series, row []float32, sample *Sample, writes []write)
 	if isUnknown(activity) {
 		activity = 0
 	}
-	s.activity = mean(s.activity, activity, min(float32(sample.To-sample.From)/activitySeconds, 1))
+	s.activity = mean(s.activity, activity, min(float32(to-from)/activitySeconds, 1))
 	if t.reserved+t.extra > t.limit {
-		t.shrink(sample.To)
+		t.shrink(to)
 	}
 }
 
 // finish records the series that a sample does not have as absent. It removes them after a day, or at once if
 // the table has just refused another series.
 func (t *table) finish(sample *Sample, writes []write) {
+	agedAt, changing := t.agedAt, int8(0)
+	if sample.To-agedAt >= agingSeconds {
+		t.agedAt = sample.To
+	}
+	for _, w := range writes {
+		if w.weight == 1 || !isUnknown(t.absent[0]) { // An unknown rate leaves the mean of a bucket as it is.
+			changing = max(changing, int8(w.tier))
+		}
+	}
+	isUnchanged := t.missing == 0 && t.absentTiers > changing && t.agedAt == agedAt && t.refusedAt != sample.To
+	if t.seen, t.missing = 0, t.seen; isUnchanged {
+		return
+	}
+	t.absentTiers = int8(len(Tiers))
 	for name, s := range t.series {
 		switch {
 		case s.seenAt == sample.To:
+			continue
 		case s.seenAt < sample.To-day || t.refusedAt == sample.To:
 			t.remove(name)
-		default:
-			t.update(s, t.absent, sample, writes)
+			continue
+		case t.agedAt != agedAt && s.absentTiers > 0:
+			t.putAbsent(s, max(agedAt, s.seenAt), sample.To, writes)
+		case s.absentTiers <= changing:
+			t.putAbsent(s, sample.From, sample.To, writes)
 		}
+		t.absentTiers = min(t.absentTiers, s.absentTiers)
+	}
+}
+
+func (t *table) putAbsent(s *series, from, to int64, writes []write) {
+	t.update(s, t.absent, from, to, writes)
+	for int(s.absentTiers) < len(Tiers) && s.tracks[s.absentTiers].endsWith(&t.layout, t.absent) {
+		s.absentTiers++
 	}
 }
 
@@ -122,9 +160,9 @@ func (t *table) shrink(now int64) {
 
 // rewind removes the buckets that have anything after a time.
 func (t *table) rewind(to int64) {
-	t.refusedAt = min(t.refusedAt, to)
+	t.refusedAt, t.agedAt, t.absentTiers = min(t.refusedAt, to), min(t.agedAt, to), 0
 	for _, s := range t.series {
-		s.seenAt, s.droppedAt = min(s.seenAt, to), min(s.droppedAt, to)
+		s.seenAt, s.droppedAt, s.absentTiers = min(s.seenAt, to), min(s.droppedAt, to), 0
 		for i, tier := range Tiers {
 			s.tracks[i] = s.tracks[i].truncate(&t.layout, tier.Bucket(to+1))
 		}
