@@ -92,7 +92,7 @@ func TestNothingIsReadAheadOfAReadThatHasCome(t *testing.T) {
 func TestReadsShareOnlyAVerificationThatBeganAfterTheirRequest(t *testing.T) {
 	withLargeReads(t, func(c *largeReads) {
 		first, early := c.readFirst(), time.Now()
-		time.Sleep(1)
+		time.Sleep(time.Millisecond)
 		c.expect(early, "verified")
 		c.expect(early, "shared")
 		c.expect(early, "shared")

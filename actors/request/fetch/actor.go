@@ -102,7 +102,7 @@ func (a *Actor) onRead(c *kit.Context, m Read) {
 	r := m.Request.Body.(*kmsg.FetchRequest)
 	a.last++
 	w := newPendingFetch(a.last, m, r, int(a.env.Settings.FetchMaxBytes))
-	w.limits.listener, w.limits.requested = a.client.Listener, time.Now()
+	w.limits.listener, w.limits.requested = a.client.Listener, c.Now()
 	if partitionCount(r) > maxPartitions {
 		a.refuse(c, w, protocol.InvalidRequest)
 		return

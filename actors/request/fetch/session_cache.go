@@ -88,7 +88,8 @@ func (s *Sessions) Partitions() int64 {
 	return int64(s.partitions)
 }
 
-// SetAccount makes new sessions need room in a capacity account. It must be called before the cache is shared.
+// SetAccount makes new sessions need room in a capacity account. It must be called before the cache is
+// shared.
 func SetAccount(s *Sessions, account *capacity.Account) {
 	s.account, s.ledger = account, account.Open()
 }

@@ -102,9 +102,11 @@ var allowed = map[string]string{
 	"actors/partition/tier/upload.go":       "runs in background tasks, which may wait",
 	"storage/walactor/stall.go":             "watches from outside whether the disk answers during a turn",
 
-	"actors/metadata/interbroker/sequence.go": "outlives the actor, whose fenced predecessor may still use it for a moment",
-	"actors/request/fetch/session_cache.go":   "a table that connections share, locked for a moment: sessions outlive them",
-	"actors/request/fetch/session.go":         "two connections may use a session at the same time, each for a moment",
+	"actors/metadata/interbroker/sequence.go":         "outlives the actor, whose fenced predecessor may still use it for a moment",
+	"actors/coordinator/groups/groupactor/metrics.go": "a table that scrapes copy, locked for a moment",
+
+	"actors/request/fetch/session_cache.go": "a table that connections share, locked for a moment: sessions outlive them",
+	"actors/request/fetch/session.go":       "two connections may use a session at the same time, each for a moment",
 }
 
 // cardKeys are the lines that the card of an actor has, in its package's doc.go.

@@ -18,7 +18,9 @@ const maxNameBytes = 100
 // spawn starts the actor of a group. Its name has a sequence number, so that it can start while its
 // predecessor is still stopping. The group id is escaped, because a slash separates the parts of an actor
 // path. idle is nil unless the group has been idle.
-func (a *Actor) spawn(c *kit.Context, group string, state groupactor.State, idle *groupactor.Idle) *groupHandle {
+func (a *Actor) spawn(
+	c *kit.Context, group string, state groupactor.State, idle *groupactor.Idle,
+) *groupHandle {
 	a.spawned++
 	a.idle.spawned++
 	shown := url.PathEscape(group[:min(len(group), maxNameBytes)])

@@ -54,8 +54,8 @@ func (m *Metrics) ActivateGroup(listing *atomic.Pointer[Summary], group kit.Addr
 	})
 }
 
-// AddIdleGroup includes a group without an actor in the metrics. It replaces the entry of a listing, which may
-// be nil.
+// AddIdleGroup includes a group without an actor in the metrics. It replaces the entry of a listing, which
+// may be nil.
 func (m *Metrics) AddIdleGroup(listing *atomic.Pointer[Summary], coordinator kit.Address, idle *Idle) {
 	m.locked(func(s *groupCollector) {
 		if source := s.active[listing]; source != nil {

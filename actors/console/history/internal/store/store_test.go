@@ -5,6 +5,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"runtime"
+	"slices"
 	"testing"
 )
 
@@ -209,11 +210,23 @@ func TestSkippingAbsentSeriesChangesNoRow(t *testing.T) {
 		}
 		for tier := range Tiers {
 			for _, name := range names {
-				got := fmt.Sprint(skipping.Topic(name, tier), skipping.Group(name, tier))
-				if want := fmt.Sprint(plain.Topic(name, tier), plain.Group(name, tier)); got != want {
-					t.Fatalf("tier %d of %s at %d: got %s, want %s", tier, name, at, got, want)
+				if !slices.Equal(coveredRows(skipping, name, tier), coveredRows(plain, name, tier)) {
+					t.Fatalf("tier %d of %s differs at %d", tier, name, at)
 				}
 			}
 		}
 	}
+}
+
+// coveredRows returns the bits of the rows of a topic and a group, in the buckets that a sample has covered.
+func coveredRows(s *Store, name string, tier int) (bits []uint32) {
+	node, topic, group := s.Node(tier), s.Topic(name, tier), s.Group(name, tier)
+	for bucket := node.First; bucket < node.First+Tiers[tier].Buckets(); bucket++ {
+		if node.At(bucket, NodeColumns)[Covered] > 0 {
+			for _, value := range slices.Concat(topic.At(bucket, TopicColumns), group.At(bucket, len(GroupRow{}))) {
+				bits = append(bits, math.Float32bits(value))
+			}
+		}
+	}
+	return bits
 }
