@@ -68,10 +68,15 @@ func fitLimits(l config.Limits, limit config.Size) config.Limits {
 	return l
 }
 
+// defaultStateMemory returns all of a memory limit that an empty node leaves, so that nothing is refused that
+// fits there. Requests and caches are rarely full at the same time, and the default limit leaves two fifths
+// of the machine for them.
+func defaultStateMemory(limit int64) int64 {
+	const emptyNodeBytes = 32 << 20
+	return limit - min(emptyNodeBytes, limit/4)
+}
+
 // openAccount creates the capacity account of the node. The limits of memory and of files must be known.
-//
-// By default the account has the whole memory limit, so it refuses nothing that fits there. Requests and
-// caches are rarely full at the same time, and the default limit leaves two fifths of the machine for them.
 func (r *resources) openAccount() *capacity.Account {
 	settings, configs := &r.options.Config, r.configs()
 	switch limits := &settings.Limits; {
@@ -79,7 +84,7 @@ func (r *resources) openAccount() *capacity.Account {
 	case r.memory.limit == math.MaxInt64:
 		limits.StateMemory = config.Unlimited
 	default:
-		limits.StateMemory = config.Size(r.memory.limit)
+		limits.StateMemory = config.Size(defaultStateMemory(r.memory.limit))
 	}
 	bytes := int64(settings.Limits.StateMemory)
 	if bytes == config.Unlimited {

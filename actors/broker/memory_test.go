@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/internal/capacity"
 )
 
 func TestRequestsTakeAPartOfTheMemory(t *testing.T) {
@@ -18,6 +19,15 @@ func TestRequestsTakeAPartOfTheMemory(t *testing.T) {
 		}
 		if limit >= 1<<30 && got != defaults {
 			t.Errorf("%s are enough for the defaults: got %+v", limit, got)
+		}
+	}
+}
+
+// The counts are those at which release 0.4.0 passes its memory limit, in containers of 256 and 512 MiB.
+func TestTheReplicasThatFittedAreStillAccepted(t *testing.T) {
+	for limit, fitted := range map[int64]int64{154 << 20: 7_900, 307 << 20: 16_500} {
+		if got := defaultStateMemory(limit) / capacity.ReplicaBytes; got < fitted {
+			t.Errorf("%d MiB take %d replicas, want at least %d", limit>>20, got, fitted)
 		}
 	}
 }

@@ -222,7 +222,7 @@ func TestSkippingAbsentSeriesChangesNoRow(t *testing.T) {
 func coveredRows(s *Store, name string, tier int) (bits []uint32) {
 	node, topic, group := s.Node(tier), s.Topic(name, tier), s.Group(name, tier)
 	for bucket := node.First; bucket < node.First+Tiers[tier].Buckets(); bucket++ {
-		if node.At(bucket, NodeColumns)[Covered] > 0 {
+		if row := node.At(bucket, NodeColumns); row != nil && row[Covered] > 0 {
 			for _, value := range slices.Concat(topic.At(bucket, TopicColumns), group.At(bucket, len(GroupRow{}))) {
 				bits = append(bits, math.Float32bits(value))
 			}
