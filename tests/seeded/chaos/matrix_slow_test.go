@@ -59,9 +59,6 @@ func runSlow(t *testing.T, where site, surveyed []sighting) {
 	for _, seen := range surveyed {
 		how = min(how, seen.stimulus)
 	}
-	if how == byWipe {
-		t.Skip("the actor runs only after a restart, which moves leaders")
-	}
 	s := newSlowdown(t, where, func(*node) {})
 	isCore := strings.HasPrefix(kind, "raft.group@")
 	var hadLongTurn sync.Map
@@ -81,12 +78,17 @@ func runSlow(t *testing.T, where site, surveyed []sighting) {
 		}
 	}
 	s.watch.Store(&slow)
-	if how == byFeatures {
+	switch how {
+	case byFeatures:
 		s.useFeatures(s.victim)
+	case byWipe: // The actor runs only after a restart, which moves the leaders of that node.
+		maps.DeleteFunc(s.before, func(_ string, led leadership) bool { return led.node == s.victim.id })
+		s.wipes[s.victim] <- struct{}{}
+		time.Sleep(restartDelay)
 	}
 	time.Sleep(requestsPace)
 	for _, n := range s.world.nodes {
-		if _, had := hadLongTurn.Load(n); had {
+		if _, had := hadLongTurn.Load(n); had || how == byWipe {
 			continue
 		}
 		for path := range n.alive().permanent() {
