@@ -66,13 +66,8 @@ func (a *Account) Admit(r Resource, user string, bytes int64) *protocol.Error {
 		return nil
 	}
 	a.mu.Lock()
-	u := &a.usages[r]
-	reserved := u.Bytes
-	if a.isSmall(u.users[user].Bytes + bytes) {
-		reserved = u.smallBytes
-	}
-	if a.total+bytes <= a.memory || reserved+bytes <= a.reserve(r) {
-		if u.isObserved {
+	if a.hasRoom(r, user, bytes) {
+		if a.usages[r].isObserved {
 			a.add(holder{r, user}, Amount{1, bytes})
 		}
 		a.mu.Unlock()
@@ -81,6 +76,25 @@ func (a *Account) Admit(r Resource, user string, bytes int64) *protocol.Error {
 	a.mu.Unlock()
 	return a.refuse(r, user,
 		"Broker %d has no memory for more %s: its %s of %d MiB is used up.", a.node, r, MemorySetting, a.memory>>20)
+}
+
+// HasRoom reports whether Admit would succeed. It neither counts nor logs a refusal.
+func (a *Account) HasRoom(r Resource, user string, bytes int64) bool {
+	if a == nil || a.memory == Unlimited {
+		return true
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.hasRoom(r, user, bytes)
+}
+
+func (a *Account) hasRoom(r Resource, user string, bytes int64) bool {
+	u := &a.usages[r]
+	reserved := u.Bytes
+	if a.isSmall(u.users[user].Bytes + bytes) {
+		reserved = u.smallBytes
+	}
+	return a.total+bytes <= a.memory || reserved+bytes <= a.reserve(r)
 }
 
 func (a *Account) isSmall(bytes int64) bool { return bytes <= a.memory/smallUserPart }

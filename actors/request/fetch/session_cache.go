@@ -116,9 +116,10 @@ func (s *session) amount() capacity.Amount {
 func (s *Sessions) add(made *session, partitions int, now time.Time) bool {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
-	bytes := int64(partitions) * capacity.SessionPartitionBytes
-	for len(s.all) >= s.limit || s.partitions+partitions > s.partitionLimit ||
-		s.account.Admit(capacity.FetchSessions, made.host, bytes) != nil {
+	if !s.admit(made.host, int64(partitions)*capacity.SessionPartitionBytes) {
+		return false
+	}
+	for len(s.all) >= s.limit || s.partitions+partitions > s.partitionLimit {
 		if !s.evictOne(made, partitions, now) {
 			return false
 		}
@@ -131,6 +132,24 @@ func (s *Sessions) add(made *session, partitions int, now time.Time) bool {
 	s.partitions += partitions
 	s.ledger.Add(capacity.FetchSessions, made.host, made.amount())
 	return true
+}
+
+// admit reports whether the account has room for a new session. Only sessions whose connections have ended
+// give way: other resources may have filled the account, so that no eviction is enough.
+func (s *Sessions) admit(host string, bytes int64) bool {
+	for !s.account.HasRoom(capacity.FetchSessions, host, bytes) {
+		var oldest *session
+		for _, other := range s.all {
+			if other.holder == nil && (oldest == nil || other.before(oldest, other.used)) {
+				oldest = other
+			}
+		}
+		if oldest == nil {
+			break
+		}
+		s.drop(oldest)
+	}
+	return s.account.Admit(capacity.FetchSessions, host, bytes) == nil
 }
 
 // find returns the session with an id, and notes that a connection uses it; nil if there is none, or if it

@@ -397,3 +397,18 @@ func TestAFullNodeServesANewConsumerWithoutASession(t *testing.T) {
 		t.Error("the session of a client that has left keeps out a new one")
 	}
 }
+
+func TestAFullNodeEvictsNoSessionOfAConnectedClient(t *testing.T) {
+	shared, account := NewSessions(0, 7), capacity.NewAccount(1, capacity.SessionPartitionBytes, zerolog.Nop())
+	SetAccount(shared, account)
+	now := time.Now()
+	first := over(shared, func() time.Time { return now })
+	kept, _ := first.begin(fetchOf(12, 0, 0, "t0"))
+	now = now.Add(2 * evictAfter)
+	if late, _ := over(shared, first.now).begin(fetchOf(12, 0, 0, "t0", "t1")); late.session != nil {
+		t.Error("a session was admitted beyond the account")
+	}
+	if _, code := first.begin(fetchOf(12, kept.session.id, 1)); code != protocol.None {
+		t.Errorf("the existing session got %v", code)
+	}
+}
