@@ -42,7 +42,7 @@ func (c *core) footprint(members int) Footprint {
 // if the node has room for them, or if a member commits: that has consumed the records already. A
 // transaction may commit for a member without naming it.
 func (c *core) refuseNewOffsets(r Commit) protocol.Code {
-	if r.Generation >= 0 || !c.empty() {
+	if r.Generation >= 0 || r.Transaction != nil && !c.empty() {
 		return protocol.None
 	}
 	items, bytes := r.Items, 0

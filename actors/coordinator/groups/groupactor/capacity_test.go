@@ -21,4 +21,8 @@ func TestAFullNodeTakesNewOffsetsOnlyOfAGroupWithMembers(t *testing.T) {
 	if code := s.core.refuseNewOffsets(unnamed); code != protocol.None {
 		t.Errorf("the transaction of a member got %v", code)
 	}
+	unnamed.Transaction = nil
+	if code := s.core.refuseNewOffsets(unnamed); code != protocol.InvalidCommitOffsetSize {
+		t.Errorf("a commit from outside of the group got %v", code)
+	}
 }
