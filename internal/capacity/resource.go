@@ -25,7 +25,7 @@ const (
 const (
 	ReplicaBytes          = 15 << 10
 	GroupBytes            = 6 << 10
-	IdleGroupBytes        = 450 // its offsets count with their packed size
+	IdleGroupBytes        = 560 // its offsets count with their packed size
 	MemberBytes           = 1 << 10
 	OffsetBytes           = 250
 	ProducerBytes         = 700 // in each replica that knows the producer, with the copies of a leader
