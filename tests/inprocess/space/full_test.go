@@ -158,9 +158,8 @@ func TestRetentionFreesAFullMajority(t *testing.T) {
 		c.within(freeTime, "the followers free their disks", func() bool {
 			return c.nodes[1].used() < smallDisk/2 && c.nodes[2].used() < smallDisk/2
 		})
-		// The majority is back only when a follower has also caught up, which it tries at intervals.
-		c.within(freeTime, "records are taken", func() bool { return c.produce(1, large, "short") == nil })
-		c.must(c.produce(1, large, "long"))
+		time.Sleep(10 * time.Second) // A follower that was full waits this long before it tries to catch up again.
+		c.must(c.produce(1, large, "short", "long"))
 	})
 }
 
