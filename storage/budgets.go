@@ -10,12 +10,17 @@ const (
 	cachedIndexBytes = 32 << 20
 )
 
+// The buffers for batches that are being sent take 1/bufferPart of the memory, and at most bufferBytes in a
+// shard.
+const bufferPart, bufferBytes = 32, 64 << 20
+
 // budgets are one shard's parts of what the node and its disk have.
 type budgets struct {
 	memory        int64 // see sorter.Config.MemoryBytes
 	summaries     int64 // see sorter.Config.SummaryBytes
 	activeIndexes int64 // see partitionlog.Shared.LimitIndexes
 	cachedIndexes int64 // see sharedlog.Store.LimitCache
+	buffers       int64 // see sharedlog.Store.LimitBuffers
 	sortRate      int64
 }
 
@@ -31,6 +36,7 @@ func (c Config) budgets() budgets {
 		activeIndexes: min(scaled(activeIndexBytes), activeIndexBytes),
 		cachedIndexes: min(scaled(cachedIndexBytes), cachedIndexBytes), sortRate: c.SortRate,
 	}
+	b.buffers = min(b.memory/bufferPart, bufferBytes)
 	if c.SortRate > 0 {
 		b.sortRate = max(c.SortRate/perDisk, 1)
 	}

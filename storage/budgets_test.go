@@ -15,17 +15,17 @@ func TestShardsShareMemoryAndARateOfSorting(t *testing.T) {
 		config Config
 		want   budgets
 	}{
-		"unknown memory": {Config{}, budgets{2 * gib, 64 * mib, 128 * mib, 32 * mib, 0}},
-		"little memory":  {Config{MemoryBytes: gib, SortRate: mib}, budgets{gib, 64 * mib, 128 * mib, 32 * mib, mib}},
+		"unknown memory": {Config{}, budgets{2 * gib, 64 * mib, 128 * mib, 32 * mib, 64 * mib, 0}},
+		"little memory":  {Config{MemoryBytes: gib, SortRate: mib}, budgets{gib, 64 * mib, 128 * mib, 32 * mib, 32 * mib, mib}},
 		"little memory and many disks": {
-			Config{MemoryBytes: gib, Disks: 16, SortRate: mib}, budgets{64 * mib, 4 * mib, 8 * mib, 2 * mib, mib},
+			Config{MemoryBytes: gib, Disks: 16, SortRate: mib}, budgets{64 * mib, 4 * mib, 8 * mib, 2 * mib, 2 * mib, mib},
 		},
 		"unknown memory and many shards": {
-			Config{ShardsPerDisk: 16, SortRate: -1}, budgets{128 * mib, 4 * mib, 8 * mib, 2 * mib, -1},
+			Config{ShardsPerDisk: 16, SortRate: -1}, budgets{128 * mib, 4 * mib, 8 * mib, 2 * mib, 4 * mib, -1},
 		},
 		"much memory": {
 			Config{MemoryBytes: 40 * gib, Disks: 2, ShardsPerDisk: 2, SortRate: 100 * mib},
-			budgets{10 * gib, 320 * mib, 128 * mib, 32 * mib, 50 * mib},
+			budgets{10 * gib, 320 * mib, 128 * mib, 32 * mib, 64 * mib, 50 * mib},
 		},
 	} {
 		if got := c.config.budgets(); got != c.want {

@@ -84,14 +84,16 @@ func (s *storage) logOptions(dir *datadir.Dir, minimum wal.DurablePosition) wal.
 	budgets := s.config.budgets()
 	s.shared.LimitIndexes(budgets.activeIndexes)
 	s.shared.Store().LimitCache(budgets.cachedIndexes)
+	s.shared.Store().LimitBuffers(budgets.buffers)
 	return wal.Options{
-		Keeper:      s.shared.Store(),
-		FileBytes:   s.config.WALFileBytes,
-		Incarnation: s.config.Incarnation,
-		Root:        dir.Path(""),
-		Syncs:       walactor.Syncs,
-		MinPosition: minimum,
-		Owner:       ownerOf(dir),
+		Keeper:        s.shared.Store(),
+		FileBytes:     s.config.WALFileBytes,
+		Incarnation:   s.config.Incarnation,
+		Root:          dir.Path(""),
+		IsRootDurable: true,
+		Syncs:         walactor.Syncs,
+		MinPosition:   minimum,
+		Owner:         ownerOf(dir),
 		RecordPosition: func(m wal.DurablePosition) error {
 			return dir.RecordWALPosition(datadir.WALPosition(m))
 		},

@@ -85,7 +85,7 @@ func (r *resources) prepareShards(handles *partitionlog.HandleCache) error {
 }
 
 func prepareTopics(s *shard.Shard) error {
-	if err := vfs.MkdirAllSync(s.FS, s.Topics()); err != nil {
+	if err := vfs.MkdirSync(s.FS, s.Topics()); err != nil {
 		return fmt.Errorf("make directory of the topics: %w", err)
 	}
 	if err := partitionlog.RemoveDeleted(s.FS, s.Topics()); err != nil {

@@ -225,7 +225,7 @@ type Storage struct {
 
 	Shards int32 `toml:"shards" scope:"node" default:"0" help:"storage shards in each directory of data_dirs and in data_dir, each with a write-ahead log of its own; 0 follows the machine"`
 
-	SortAfter time.Duration `toml:"sort_after" scope:"node" default:"15m" help:"age at which small or scattered batches are copied from the write-ahead log into the segment files of their partition, and time for which a log file may stay a quarter dead; 0 takes the default"`
+	SortAfter time.Duration `toml:"sort_after" scope:"node" default:"0s" help:"age at which small or scattered batches are copied from the write-ahead log into the segment files of their partition, and time for which a log file may stay a quarter dead; with 0, such batches are copied only when a consumer has read them from the disk, and that time is 15m"`
 	SortRate  Size          `toml:"sort_rate" scope:"node" default:"0" help:"limit on the bytes a second that are copied from the write-ahead log into segment files; it does not apply while the copying has to free disk space or memory. With 0 the rate rises with the backlog and yields to producers; may be unlimited"`
 
 	EraseAfter time.Duration `toml:"erase_after" scope:"node" default:"24h" help:"time after which a deleted record is in no file of the node, whatever has deleted it; 0 takes the default"`

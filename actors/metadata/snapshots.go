@@ -94,7 +94,7 @@ func (s snapshots) write(index uint64, i *image.Image) (checkpoint, error) {
 		return checkpoint{}, err
 	}
 	c := checkpointOf(index, data)
-	if err := vfs.MkdirAllSync(s.fs, s.dir); err != nil {
+	if err := vfs.MkdirSync(s.fs, s.dir); err != nil {
 		return checkpoint{}, fmt.Errorf("write metadata snapshot: %w", err)
 	}
 	old, err := vfs.ReadFile(s.fs, path.Join(s.dir, c.name()), maxSnapshotBytes)

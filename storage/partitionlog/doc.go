@@ -137,8 +137,8 @@
 //
 //   - One unsorted tail after the segments needs no holes. But a follower would have to sort its whole tail
 //     before each snapshot transfer, and freeing one WAL file would mean sorting all older ones.
-//   - Sorting every batch writes each byte twice. Never sorting makes cold reads of small batches slow, and
-//     lets one long retention hold all files.
+//   - Sorting every batch writes each byte twice. Never sorting makes repeated cold reads of one partition
+//     slow, and lets one long retention hold all files.
 //   - O_DIRECT saves about 0.15 ms per MiB. Consumers would read from the disk instead of the page cache.
 //
 // # Tiered storage and remote fetch

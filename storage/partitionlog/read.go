@@ -89,6 +89,16 @@ func (r Region) Fd() (uintptr, bool) {
 	return r.handle.file.Fd()
 }
 
+// Memory returns the next bytes from an offset on if the region has verified them in memory, and else nil.
+// They are valid until Release.
+func (r Region) Memory(offset int64) []byte {
+	if r.handle == nil || r.handle.mixed == nil {
+		return nil
+	}
+	data := r.handle.mixed.pieces.Memory(r.Position + offset - r.handle.mixed.from)
+	return data[:min(int64(len(data)), r.Length-offset)]
+}
+
 // Piece says how to send the region from an offset on. If ok is set, the next size bytes lie at position in
 // the file with the descriptor fd, for sendfile. Otherwise the caller copies the next size bytes with ReadAt.
 func (r Region) Piece(offset int64) (fd uintptr, position, size int64, ok bool) {
@@ -130,8 +140,9 @@ func (v *View) ReadBelow(to, from protocol.Offset, maxBytes int) (Region, error)
 	return v.ReadRequested(time.Time{}, to, from, maxBytes, true)
 }
 
-// ReadRequested is Read of the records below the offset to, for a request that came at a certain time. It
-// shares the verification with other such reads of the same batches, unless that time is zero.
+// ReadRequested is Read of the records below the offset to, for a request that came at a RequestTime. It
+// shares the verification with other such reads of the same batches, and keeps small batches in memory until
+// Release. It does neither if that time is zero.
 func (v *View) ReadRequested(
 	requested time.Time, to, from protocol.Offset, maxBytes int, atLeastOne bool,
 ) (Region, error) {
@@ -147,6 +158,8 @@ type query struct {
 	isAhead    bool // It is the read of ReadAhead.
 	requested  time.Time
 }
+
+func (q *query) isFetch() bool { return q.isAhead || !q.requested.IsZero() }
 
 // readAnywhere reads from the bucket, or from the newest view that has the records.
 func (v *View) readAnywhere(q query) (Region, error) {
@@ -201,11 +214,12 @@ func (sp *span) region(h *handle, q query) (region Region, err error) {
 		end = min(end, max(cut.at, least))
 	}
 	var good SegmentPosition
-	large := end-at >= minLargeRead
+	large, readsAhead := end-at >= minLargeRead, true
 	if shared := sp.files.shared; large && shared != nil && !q.isAhead {
 		other, own := shared.verifications.join(readKey{sp.Segment, q.from, q.maxBytes}, q.requested)
 		if other != nil {
 			good = other.await(at, end)
+			readsAhead = other.readsAhead
 		} else if own != nil {
 			defer own.finish(&region)
 		}
@@ -215,9 +229,12 @@ func (sp *span) region(h *handle, q query) (region Region, err error) {
 		h.mixed.pieces.Verified = true
 		good, err = h.mixed.pin(at, good, nil, first.base)
 	case h.mixed != nil:
+		h.mixed.pieces.IsConsumer, h.mixed.pieces.IsSent = q.isFetch(), !q.requested.IsZero()
 		good, err = h.mixed.pin(at, sp.withoutPartialBatch(end), sp, first.base)
+		readsAhead = large && h.mixed.pieces.GainsFromReadingAhead()
 	case good == 0:
 		good, err = sp.verifyRange(h.file, at, end, first.base)
+		readsAhead = true
 	}
 	if good < least {
 		if err == nil { // The size in the header is not that in the tail.
@@ -229,7 +246,7 @@ func (sp *span) region(h *handle, q query) (region Region, err error) {
 	if region.relative = int32(first.base - sp.base); first.base < sp.view.start {
 		region.copied = int32(first.size)
 	}
-	if large && end-at >= int64(q.maxBytes) && sp.size-end >= minLargeRead {
+	if large && readsAhead && end-at >= int64(q.maxBytes) && sp.size-end >= minLargeRead {
 		region.view, region.maxBytes = sp.view, q.maxBytes
 	}
 	return region, nil

@@ -100,7 +100,9 @@ func (r *run) bytesBefore(batches []placed, size uint32, damaged []entry) (befor
 
 // RetryGap makes the next reader of an offset in a gap try the index and the file again.
 func (s *Store) RetryGap(group wal.GroupID, offset protocol.Offset) {
-	r, entries, err := s.lookUp(group, func(st *stream) int { return st.after(offset) })
+	finder := runFinder{store: s, group: group}
+	defer finder.close()
+	r, entries, err := finder.lookUp(locator{offset: offset})
 	if err == nil && entries[r.holding(entries, offset)].position == 0 {
 		s.blocks.mu.Lock()
 		defer s.blocks.mu.Unlock()
@@ -120,4 +122,18 @@ func (s *Store) scan(f *file) (batches []placed, err error) {
 		return nil, err
 	}
 	return batches, nil
+}
+
+// scanRuns returns the runs of a kept file as its index would list them, with their entries.
+func (s *Store) scanRuns(f *file) ([]groupRun, error) {
+	scanned, unshared := New(s.fs, s.dir, nil), &file{sequence: f.sequence}
+	batches, err := scanned.scan(f)
+	for i := range batches {
+		scanned.addBatch(unshared, &batches[i])
+	}
+	runs := scanned.runsIn(unshared)
+	for i := range runs {
+		runs[i].file = f
+	}
+	return runs, err
 }

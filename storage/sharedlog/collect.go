@@ -21,8 +21,8 @@ type Usage struct {
 	Claimed    int64 // number of claimed offsets
 	Fragmented int64 // the part of Live that is slow to read from the disk; see fragmented.go
 	IndexBytes int64 // of the entries of the runs
-	Runs       int
-	Damaged    bool // a batch has failed its verification, also in an earlier process
+	Runs       int   // its share of the summaries in memory
+	Damaged    bool  // a batch has failed its verification, also in an earlier process
 }
 
 // Extent is a part of a claim that lies in one file.
@@ -102,17 +102,21 @@ func (s *Store) Collect() ([]Usage, error) {
 	if claims[UnknownClaim.Group] != nil {
 		return nil, errUnknownClaim
 	}
+	s.summaryMu.Lock()
+	defer s.summaryMu.Unlock()
+	if err := s.collectSummaries(claims); err != nil {
+		return nil, err
+	}
 	usages := make([]Usage, len(files))
 	for i, f := range files {
-		if f.size == 0 {
-			info, err := s.fs.Stat(s.logPath(f))
-			if err != nil && !vfs.IsNotExist(err) { // readers report a missing file
-				return nil, err
-			}
-			f.size, f.batchBytes = info.Size, s.batchBytes(f)
+		if err := s.measure(f); err != nil && !vfs.IsNotExist(err) { // readers report a missing file
+			return nil, err
 		}
 		usages[i] = Usage{File: f.sequence, Size: f.size, Damaged: f.damaged.Load()}
 		f.usage = &usages[i]
+	}
+	for _, summary := range s.summaries {
+		summary.addUsages()
 	}
 	for _, group := range s.streams.groups() {
 		s.collectStream(group, claims[group])
@@ -125,6 +129,19 @@ func (s *Store) Collect() ([]Usage, error) {
 		}
 	}
 	return usages, nil
+}
+
+// measure sets the sizes of a kept file, unless they are known.
+func (s *Store) measure(f *file) error {
+	if f.size > 0 {
+		return nil
+	}
+	info, err := s.fs.Stat(s.logPath(f))
+	if err == nil || vfs.IsNotExist(err) {
+		f.size, f.batchBytes = info.Size, s.batchBytes(f)
+		f.extent.CompareAndSwap(0, uint32(f.size))
+	}
+	return err
 }
 
 // batchBytes returns the size of the batches in a kept file. Memory lacks the dead runs of an indexed file.
@@ -215,8 +232,40 @@ func (st *stream) drop(i, j int, selects func(*run) bool) {
 	}
 }
 
-// Extents returns the claimed batches in a file, or only the fragmented ones, in no order.
+// Extents returns the claimed batches in a file, or only the fragmented ones, in no order. It returns none if
+// their summaries cannot be read, which Collect and the erasure of the file report.
 func (s *Store) Extents(sequence uint32, onlyFragmented bool) (extents []Extent) {
+	s.summaryMu.Lock()
+	defer s.summaryMu.Unlock()
+	f := s.file(sequence)
+	if f == nil {
+		return nil
+	}
+	runs, fragmented, _ := s.offloadedRuns(f)
+	if f.summary == nil {
+		return s.extentsInMemory(sequence, onlyFragmented)
+	}
+	stored := map[wal.GroupID]Claim{}
+	for i := range runs {
+		r := &runs[i]
+		if earlier, found := stored[r.group]; found {
+			stored[r.group] = Claim{r.group, earlier.Base, r.next}
+		} else if !onlyFragmented || fragmented[r.group] {
+			stored[r.group] = Claim{r.group, r.base, r.next}
+		}
+	}
+	for owner, claims := range s.claimsByOwner() {
+		for _, c := range claims {
+			if c.Base, c.Next = max(c.Base, stored[c.Group].Base), min(c.Next, stored[c.Group].Next); c.Base < c.Next {
+				extents = append(extents, Extent{owner, c})
+			}
+		}
+	}
+	return extents
+}
+
+// extentsInMemory is Extents for a file without a summary file.
+func (s *Store) extentsInMemory(sequence uint32, onlyFragmented bool) (extents []Extent) {
 	for owner, claims := range s.claimsByOwner() {
 		for _, c := range claims {
 			s.streams.read(c.Group, func(st *stream) {

@@ -8,7 +8,7 @@
 // # Runs and addresses
 //
 // A run is a sequence of batches of one Raft group in one file, with consecutive offsets and one leader
-// epoch. Memory holds one summary for each run. The places of its batches are in the index of the file, and
+// epoch. Each run has one summary. The places of its batches are in the index of the file, and
 // in a cache of fixed size. A batch replaces all earlier batches of its group from its offset on, as its Raft
 // entry does. The Store does not know which batches are committed; partitions ask only for those that are.
 //
@@ -28,6 +28,18 @@
 // Nothing waits for it, and a missing index, or a damaged run in one, costs a scan of the file. Batches that
 // the scan does not find become a gap in their run (block_rebuild.go). The index of a missing file stays
 // while its batches are claimed.
+//
+// # Summary files
+//
+// Only the summaries of the newest files are in memory. Offload moves the others to <first>-<last>.summary,
+// where up to 512 runs of a group form a section. Memory and a start then cost one entry for a section, and
+// one for each file. A summary file is derived from the indexes, which replace it if it is missing or
+// damaged. So all of them may be deleted while the node is stopped.
+//
+// # Reads
+//
+// Small batches are read once, into the buffers that are sent (send_buffers.go). Files are read ahead where
+// readers want most of their bytes, and the other reads from the disk are reported for sorting (demand.go).
 //
 // # Checks
 //

@@ -93,7 +93,11 @@ func (s *Store) claimedSpans(f *file) (spans []wal.Span, wholeRuns bool, err err
 	if claims[UnknownClaim.Group] != nil {
 		return nil, false, errUnknownClaim
 	}
-	for _, r := range s.runsIn(f) {
+	runs, err := s.runsAfterRecount(f, claims)
+	if err != nil {
+		return nil, false, err
+	}
+	for _, r := range runs {
 		if claims[r.group].offsets(r.base, r.next) == 0 {
 			s.streams.read(r.group, func(st *stream) { st.dropDead(f, claims[r.group]) })
 			continue
@@ -117,6 +121,20 @@ func (s *Store) claimedSpans(f *file) (spans []wal.Span, wholeRuns bool, err err
 	}
 	slices.SortFunc(spans, func(a, b wal.Span) int { return cmp.Compare(a.From, b.From) })
 	return spans, wholeRuns, nil
+}
+
+// runsAfterRecount returns the runs of a file, and drops the dead ones from its summary file's sections.
+func (s *Store) runsAfterRecount(f *file, claims claimTable) ([]groupRun, error) {
+	s.summaryMu.Lock()
+	defer s.summaryMu.Unlock()
+	runs, _, err := s.offloadedRuns(f)
+	if slices.ContainsFunc(runs, func(r groupRun) bool { return claims[r.group].offsets(r.base, r.next) == 0 }) {
+		err = s.recount(f.summary, claims)
+	}
+	if f.summary == nil {
+		runs = s.runsIn(f)
+	}
+	return runs, err
 }
 
 // findBlanks also returns the size of the largest batch among the blanks. It fails for a batch that the

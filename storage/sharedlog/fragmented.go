@@ -26,6 +26,11 @@ func (st *stream) fragmented(i, j int) bool {
 	return slowToRead(st.runs[i:j], fileBytes) && slowToRead(st.runs[from:to], fileBytes)
 }
 
+// isFragmented is stream.fragmented for the runs of a section, which are their own neighbours.
+func isFragmented(runs []run) bool {
+	return slowToRead(runs, min(minFileBytes, runs[0].file.size/enoughShare))
+}
+
 // slowToRead reports whether the batches of runs are smaller than SendBytes on average, or have less than
 // fileBytes in an average file.
 func slowToRead(runs []run, fileBytes int64) bool {
@@ -37,4 +42,11 @@ func slowToRead(runs []run, fileBytes int64) bool {
 		}
 	}
 	return bytes < batches*SendBytes || bytes < files*fileBytes
+}
+
+// isScattered is slowToRead for the consecutive batches of one read.
+func isScattered(batches []Batch) bool {
+	first, last := &batches[0], &batches[len(batches)-1]
+	bytes, fileChanges := last.At+int64(last.Size)-first.At, int64(last.file.sequence-first.file.sequence)
+	return bytes < int64(len(batches))*SendBytes || bytes < fileChanges*minFileBytes
 }

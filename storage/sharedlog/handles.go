@@ -45,17 +45,25 @@ func (c *handles) affords(f *file) bool {
 
 // acquire opens a file or its index for reading. The caller passes the result to release.
 func (s *Store) acquire(f *file, index bool) (*handle, error) {
-	c, key := &s.handles, handleKey{f, index}
+	key := handleKey{f, index}
+	if h, err := s.handles.use(key, nil); h != nil || err != nil {
+		return h, err
+	}
+	if index {
+		return s.acquireNamed(key, s.indexPath(f))
+	}
+	return s.acquireNamed(key, s.logPath(f))
+}
+
+// acquireNamed is acquire for any file of the Store.
+func (s *Store) acquireNamed(key handleKey, name string) (*handle, error) {
+	c := &s.handles
 	if h, err := c.use(key, nil); h != nil || err != nil {
 		return h, err
 	}
-	name := s.logPath(f)
-	if index {
-		name = s.indexPath(f)
-	}
 	opened, err := s.fs.Open(name)
 	if err != nil {
-		if f.gone.Load() { // It was dropped after the first look.
+		if key.of.gone.Load() { // It was dropped after the first look.
 			err = ErrGone
 		}
 		return nil, err

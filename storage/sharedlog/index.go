@@ -67,15 +67,19 @@ func (s *Store) WriteIndexes() error {
 
 // keptFiles returns the kept files, oldest first.
 func (s *Store) keptFiles() []*file {
+	return slices.DeleteFunc(s.sortedFiles(), func(f *file) bool { return !f.kept.Load() })
+}
+
+// sortedFiles returns all files with batches, oldest first.
+func (s *Store) sortedFiles() []*file {
 	s.mu.RLock()
 	files := slices.AppendSeq(make([]*file, 0, len(s.files)), maps.Values(s.files))
 	s.mu.RUnlock()
-	files = slices.DeleteFunc(files, func(f *file) bool { return !f.kept.Load() })
 	slices.SortFunc(files, func(a, b *file) int { return cmp.Compare(a.sequence, b.sequence) })
 	return files
 }
 
-// runsIn returns the runs of a file by group and offset.
+// runsIn returns the runs of a file that are in memory, by group and offset.
 func (s *Store) runsIn(f *file) (runs []groupRun) {
 	for group, st := range s.streams.all() {
 		for _, r := range st.in(f.sequence) {
@@ -93,9 +97,11 @@ var indexName = regexp.MustCompile(`^(\d{10})\.(index|index\.tmp|wal\.tmp|damage
 
 // removeStaleIndexes removes unfinished indexes, and those without a kept file, which must not pass for the
 // index of a later file with that number. It returns the kept files that have a damage marker.
-func (s *Store) removeStaleIndexes(kept []uint32) (damaged []uint32, err error) {
-	names, err := s.fs.List(s.dir)
+func (s *Store) removeStaleIndexes(names []string, kept []uint32) (damaged []uint32, err error) {
 	for _, name := range names {
+		if path.Ext(name) == ".wal" { // This spares half of the names the slow match.
+			continue
+		}
 		match := indexName.FindStringSubmatch(name)
 		if match == nil {
 			continue

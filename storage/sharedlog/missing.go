@@ -23,23 +23,31 @@ func (s *Store) Stretches(c Claim) (found []Stretch) {
 }
 
 func (st *stream) stretches(c Claim) (found []Stretch) {
-	for i := st.after(c.Base); i < len(st.runs) && st.runs[i].base < c.Next; i++ {
-		r := &st.runs[i]
-		n := len(found) - 1
-		if n >= 0 && found[n].Next == r.base && found[n].Epoch == r.epoch && found[n].Lost == r.file.lost {
-			found[n].Next = min(r.next, c.Next)
+	for i, j := st.after(c.Base), st.sectionAfter(c.Base); i < len(st.runs) || j < len(st.sections); {
+		var next Stretch
+		if j == len(st.sections) || i < len(st.runs) && st.runs[i].base < st.sections[j].base {
+			r := &st.runs[i]
+			next, i = Stretch{r.base, r.next, r.epoch, r.file.lost}, i+1
 		} else {
-			found = append(found, Stretch{max(r.base, c.Base), min(r.next, c.Next), r.epoch, r.file.lost})
+			section := &st.sections[j]
+			next, j = Stretch{section.base, section.next, section.epoch, false}, j+1
+		}
+		if next.Base >= c.Next {
+			break
+		}
+		n := len(found) - 1
+		if n >= 0 && found[n].Next == next.Base && found[n].Epoch == next.Epoch && found[n].Lost == next.Lost {
+			found[n].Next = min(next.Next, c.Next)
+		} else {
+			found = append(found, Stretch{max(next.Base, c.Base), min(next.Next, c.Next), next.Epoch, next.Lost})
 		}
 	}
 	return found
 }
 
 // lostFiles returns the missing files whose indexes have claimed batches. Only those below a present file
-// count, since the WAL may still use a later number.
-func (s *Store) lostFiles(claims claimTable) (lost []uint32, err error) {
-	names, err := s.fs.List(s.dir)
-	slices.Sort(names)
+// count, since the WAL may still use a later number. names is the sorted content of the directory.
+func (s *Store) lostFiles(names []string, claims claimTable) (lost []uint32) {
 	following := ""
 	for _, name := range slices.Backward(names) {
 		sequence, invalid := strconv.ParseUint(strings.TrimSuffix(name, path.Ext(name)), 10, 32)
@@ -55,7 +63,7 @@ func (s *Store) lostFiles(claims claimTable) (lost []uint32, err error) {
 			}
 		}
 	}
-	return lost, err
+	return lost
 }
 
 // lacks reports whether any claimed batch is missing.

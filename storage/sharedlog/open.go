@@ -9,37 +9,38 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-// Replayed implements wal.Keeper. It builds the catalog from the indexes of the kept files and from the
-// replayed batches, in the order of the files.
+// Replayed implements wal.Keeper. It builds the catalog from the summary files, the indexes of the other kept
+// files and the replayed batches, in the order of the files.
 func (s *Store) Replayed(kept []uint32) error {
 	claims := s.claimsByWriter()
 	if claims[UnknownClaim.Group] != nil {
 		return errUnknownClaim
 	}
-	lost, err := s.lostFiles(claims)
+	names, err := s.fs.List(s.dir)
 	if err != nil {
 		return err
 	}
+	slices.Sort(names)
+	lost := s.lostFiles(names, claims)
 	kept = slices.Concat(kept, lost)
 	slices.Sort(kept)
-	damaged, err := s.removeStaleIndexes(kept)
+	damaged, err := s.removeStaleIndexes(names, kept)
+	if err != nil {
+		return err
+	}
+	sequences := slices.AppendSeq(kept, maps.Keys(s.replayed))
+	slices.Sort(sequences)
+	summaries, err := s.openSummaries(names, sequences, claims)
+	if err == nil {
+		err = s.loadAll(sequences, summaries, lost, claims)
+	}
 	if err != nil {
 		return err
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	sequences := slices.AppendSeq(slices.Clone(kept), maps.Keys(s.replayed))
-	slices.Sort(sequences)
-	for _, sequence := range sequences {
-		if err := s.load(sequence, claims); err != nil {
-			return fmt.Errorf("find the batches in %s: %w", wal.FilePath(s.dir, sequence), err)
-		}
-	}
 	for _, sequence := range slices.Concat(damaged, lost) {
 		s.files[sequence].damaged.Store(true)
-	}
-	for _, sequence := range lost {
-		s.files[sequence].lost = true
 	}
 	s.replayed = nil
 	s.markSuspects(s.lacks(claims))
@@ -47,15 +48,38 @@ func (s *Store) Replayed(kept []uint32) error {
 	return nil
 }
 
-// load adds the batches of one file.
-func (s *Store) load(sequence uint32, claims claimTable) (err error) {
-	batches, replayed := s.replayed[sequence]
-	f := &file{sequence: sequence}
-	s.files[sequence] = f
+// loadAll loads the files. If many have no summary file, it offloads them on the way, since memory may not
+// hold all their runs.
+func (s *Store) loadAll(sequences []uint32, summaries []usableSummary, lost []uint32, claims claimTable) error {
+	runs := 0
+	for _, sequence := range sequences {
+		var err error
+		if len(summaries) > 0 && summaries[0].first() <= sequence {
+			err, summaries = s.loadSummary(summaries[0]), summaries[1:]
+		} else if s.file(sequence) == nil {
+			f := &file{sequence: sequence, lost: slices.Contains(lost, sequence)}
+			err = s.load(f, claims, &runs)
+		}
+		if err != nil {
+			return fmt.Errorf("find the batches in %s: %w", wal.FilePath(s.dir, sequence), err)
+		}
+		if runs >= maxWeight {
+			_, _ = s.Offload() // The sorter tries again, and reports the error.
+			runs = 0
+		}
+	}
+	return nil
+}
+
+// load adds the batches of one file, and the number of the runs in its index to count.
+func (s *Store) load(f *file, claims claimTable, count *int) (err error) {
+	batches, replayed := s.replayed[f.sequence]
+	s.addFile(f)
 	if !replayed {
 		f.kept.Store(true)
 		if runs, indexed := s.readSummaries(f); indexed {
 			f.indexed.Store(true)
+			*count += len(runs)
 			return s.loadRuns(runs, claims)
 		}
 		if batches, err = s.scan(f); err != nil {
@@ -102,8 +126,20 @@ func (f *file) noteInherited(size uint32) {
 // truncateExactly truncates a stream, and reads the entries of a run that is cut, so that the next batch gets
 // a consecutive address.
 func (s *Store) truncateExactly(group wal.GroupID, offset protocol.Offset) (err error) {
+	var cut *summaryFile
+	s.streams.read(group, func(st *stream) {
+		if i := st.sectionAfter(offset); i < len(st.sections) && st.sections[i].base < offset {
+			cut = st.sections[i].summary
+		}
+	})
+	if cut != nil {
+		if err := s.reload(cut); err != nil {
+			return err
+		}
+	}
 	st := s.streams.lock(group)
 	defer st.mu.Unlock()
+	st.sections = clipSections(st.sections, offset)
 	if n := len(st.runs); n == 0 || st.runs[n-1].next <= offset {
 		return nil
 	}

@@ -31,10 +31,16 @@ var ErrManyPieces = errors.New("too many pieces for one read")
 type Pieces struct {
 	// Verified makes Add skip the verification, for batches that another Pieces has just verified.
 	Verified bool
+	// IsConsumer says that the read is a consumer's, and not that of a repair or an upload. See TakeColdReads.
+	IsConsumer bool
+	// IsSent makes Add keep small batches in memory, because they are about to be sent. See send_buffers.go.
+	IsSent bool
 
-	store   *Store
-	list    []piece
-	handles []*handle
+	store     *Store
+	list      []piece
+	handles   []*handle
+	buffers   []*[]byte
+	needsDisk bool // Its batches were neither cached nor read ahead.
 }
 
 // piece is a range of one file. handle is nil for a file that is not part of the shared log.
@@ -43,6 +49,8 @@ type piece struct {
 	handle       *handle
 	position     int64
 	offset, size int64 // within the Pieces
+	// data is nil unless the piece is verified in a buffer. It reaches on over the next pieces in that buffer.
+	data []byte
 }
 
 // NewPieces returns an empty sequence.
@@ -62,11 +70,21 @@ func (p *Pieces) AddFile(file vfs.File, position, size int64) {
 	p.list = append(p.list, piece{file: file, position: position, offset: p.Len(), size: size})
 }
 
+// batchLists has the memory for the batches of one call of Add, up to maxPooledBatches.
+var batchLists = sync.Pool{New: func() any { return new([]Batch) }}
+
+const maxPooledBatches = 4096
+
 // Add verifies and appends the bytes of a group between two addresses. After an error it has appended the
 // batches before the one that failed.
 func (p *Pieces) Add(group wal.GroupID, from, to Address) error {
-	var few [8]Batch
-	batches, first := few[:0], len(p.list)
+	found := batchLists.Get().(*[]Batch)
+	batches, first := (*found)[:0], len(p.list)
+	defer func() {
+		if *found = batches; cap(batches) <= maxPooledBatches {
+			batchLists.Put(found)
+		}
+	}()
 	err := p.store.Each(group, from, to, func(b Batch) error {
 		h, err := p.open(b.file)
 		if err == ErrManyPieces || err == ErrGone || vfs.IsNoDescriptor(err) {
@@ -78,13 +96,15 @@ func (p *Pieces) Add(group wal.GroupID, from, to Address) error {
 		}
 		skip, end := max(0, from-b.At), min(int64(b.Size), to-b.At)
 		batches = append(batches, b)
-		p.list = append(p.list, piece{h.file, h, b.position + skip, p.Len(), end - skip})
+		p.list = append(p.list, piece{h.file, h, b.position + skip, p.Len(), end - skip, nil})
 		return nil
 	})
 	if p.Verified {
 		return err
 	}
-	prefetch(p.list[first:])
+	if p.prefetch(group, batches, p.list[first:]); p.IsSent {
+		p.load(batches, p.list[first:])
+	}
 	if failed := p.verify(group, batches); failed != nil {
 		return failed
 	}
@@ -106,13 +126,15 @@ func (p *Pieces) open(f *file) (*handle, error) {
 	return h, err
 }
 
-// prefetch asks the disk for all small pieces at once, unless the first and the last piece are in the page
-// cache. The kernel's own read-ahead would mostly fetch the batches of other partitions for them. Large
-// pieces are left to that read-ahead, which needs less CPU time.
-func prefetch(list []piece) {
-	if len(list) < 2 || list[0].cached() && list[len(list)-1].cached() {
-		return
-	}
+// isCold reports whether the first or the last piece is not in the page cache.
+func isCold(list []piece) bool {
+	return !list[0].cached() || len(list) > 1 && !list[len(list)-1].cached()
+}
+
+// prefetchSmall asks the disk for all small pieces at once. The kernel's own read-ahead would mostly fetch
+// the batches of other partitions for them. Large pieces are left to that read-ahead, which needs less CPU
+// time.
+func prefetchSmall(list []piece) {
 	for len(list) > 0 {
 		n, bytes := span(list, spanBytes)
 		if bytes <= spanBytes {
@@ -132,6 +154,7 @@ func span(list []piece, limit int64) (n int, bytes int64) {
 		next := &list[n]
 		start := next.position - first.position
 		if next.handle != first.handle || start < bytes || start > bytes+nearBytes || next.size >= SendBytes ||
+			next.data != nil ||
 			start+next.size > spanBytes || next.offset+next.size-first.offset > limit {
 			break
 		}
@@ -156,6 +179,10 @@ func (p *Pieces) ReadAt(data []byte, offset int64) (done int, err error) {
 		}
 		first, rest := &list[0], data[done:]
 		skip := offset + int64(done) - first.offset
+		if first.data != nil {
+			done, list = done+copy(rest, first.data[skip:first.size]), list[1:]
+			continue
+		}
 		n, bytes := span(list, int64(len(rest)))
 		if n == 1 || skip > 0 {
 			n, rest = 1, rest[:min(int64(len(rest)), first.size-skip)]
@@ -221,8 +248,14 @@ func (p *Pieces) Gone() bool {
 	return slices.ContainsFunc(p.handles, func(h *handle) bool { return h.of.gone.Load() })
 }
 
-// Close releases the files.
+// Close releases the files and the buffers.
 func (p *Pieces) Close() {
+	for _, buffer := range p.buffers {
+		p.store.buffers.put(buffer)
+	}
+	if len(p.buffers) > 0 {
+		p.buffers, p.list = nil, nil
+	}
 	for _, h := range p.handles {
 		p.store.release(h)
 	}

@@ -77,7 +77,11 @@ func (s *Store) BeginScrub(disk *scrubio.Disk, sequence uint32, from int64) *Fil
 	if disk.IsDamage(err) { // Without the header, no scan could replace the index.
 		s.evacuate(f)
 	}
-	runs, indexed := s.cursorsIn(f)
+	runs, indexed, err := s.cursorsIn(f)
+	if err != nil {
+		disk.Unread = cmp.Or(disk.Unread, err)
+		return scrub
+	}
 	if indexed {
 		disk.Ensure(func() error { return s.checkIndex(disk, f, runs) },
 			func() error { return s.rewriteIndex(disk, f, runs) })
@@ -108,8 +112,14 @@ func (s *Store) evacuate(f *file) {
 }
 
 // cursorsIn returns the runs of a file, with the entries that are not in its index.
-func (s *Store) cursorsIn(f *file) (runs []*runCursor, indexed bool) {
+func (s *Store) cursorsIn(f *file) (runs []*runCursor, indexed bool, err error) {
+	s.summaryMu.Lock()
+	defer s.summaryMu.Unlock()
 	indexed = f.indexed.Load() // If so, all runs refer to the index already.
+	offloaded, _, err := s.offloadedRuns(f)
+	for _, r := range offloaded {
+		runs = append(runs, &runCursor{groupRun: r})
+	}
 	for group, st := range s.streams.all() {
 		for _, r := range st.in(f.sequence) {
 			cursor := &runCursor{groupRun: groupRun{group, r}}
@@ -118,7 +128,7 @@ func (s *Store) cursorsIn(f *file) (runs []*runCursor, indexed bool) {
 			}
 		}
 	}
-	return runs, indexed
+	return runs, indexed, err
 }
 
 // checkIndex verifies the index of a file, and gives the runs their entries.
@@ -151,12 +161,8 @@ func takeEntries(index []byte, runs []*runCursor) (complete bool) {
 // rewriteIndex derives the index of a file again. Readers know the places of their entries, so these must
 // stay the same. They differ if batches are damaged, or were replaced by those of a later file.
 func (s *Store) rewriteIndex(disk *scrubio.Disk, f *file, runs []*runCursor) error {
-	scanned := New(disk, s.dir, nil)
-	batches, err := scanned.scan(f)
-	for i := range batches {
-		scanned.addBatch(f, &batches[i])
-	}
-	index := encodeIndex(f, scanned.runsIn(f))
+	scanned, err := New(disk, s.dir, nil).scanRuns(f)
+	index := encodeIndex(f, scanned)
 	if !takeEntries(index, runs) || err != nil {
 		s.evacuate(f)
 		return cmp.Or(err, errors.New("its batches have to be copied to their segments"))
@@ -218,13 +224,14 @@ func (c *FileScrub) Step(disk *scrubio.Disk, limit int64, report func(*DamagedEr
 }
 
 // serves reports whether a batch is neither replaced nor dropped.
-func (s *Store) serves(group wal.GroupID, b *Batch) (served bool) {
-	s.streams.read(group, func(st *stream) {
-		i := st.after(b.Base)
-		served = i < len(st.runs) && st.runs[i].base <= b.Base && st.runs[i].file == b.file &&
-			st.runs[i].epoch == b.Epoch
-	})
-	return served && !b.file.gone.Load()
+func (s *Store) serves(group wal.GroupID, b *Batch) bool {
+	finder := runFinder{store: s, group: group}
+	defer finder.close()
+	r, _, err := finder.find(locator{offset: b.Base})
+	if err != nil {
+		return !errors.Is(err, ErrGone) && !b.file.gone.Load()
+	}
+	return r.file == b.file && r.epoch == b.Epoch && !b.file.gone.Load()
 }
 
 // Claimants returns the groups whose checkpoints claim a batch that a group has written.

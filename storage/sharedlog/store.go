@@ -7,6 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/chronik-go/chronik/internal/progress"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/storage/vfs"
@@ -28,8 +29,8 @@ var errUnknownClaim = errors.New("a partition has a checkpoint that this version
 	"start the version that wrote it, or a later one")
 
 // Store is the catalog of the batches in the files of one WAL. Any goroutine may read batches. The methods of
-// wal.Keeper belong to the owner of the WAL, and those in collect.go and erase.go and WriteIndexes to one
-// other goroutine.
+// wal.Keeper belong to the owner of the WAL, and those in collect.go and erase.go, WriteIndexes and Offload
+// to one other goroutine.
 type Store struct {
 	fs       vfs.FS
 	dir      string
@@ -50,12 +51,19 @@ type Store struct {
 	replayed map[uint32][]placed // nil once the WAL is open
 	move     *move               // nil unless the WAL moves entries
 
+	// summaryMu guards summaries and file.summary, and is held while runs move between memory and summary
+	// files. The WAL never takes it, and a reader only to repair a damaged summary file.
+	summaryMu progress.Mutex
+	summaries []*summaryFile // ascending
+
 	suspects bool        // files may be marked as suspect
 	dropped  []uint32    // see RemoveUnreused
 	written  atomic.Bool // see TakeWritten
 	changes  atomic.Uint64
 	blocks   blockCache
 	handles  handles
+	buffers  sendBuffers
+	demand   demand
 }
 
 var _ wal.Keeper = (*Store)(nil)
@@ -69,9 +77,11 @@ type file struct {
 	// suspect marks a file without an index while claimed batches are missing. They may be in a damaged part
 	// of it, so it is not deleted.
 	suspect    bool
-	size       int64  // 0 until Collect has asked for it
-	batchBytes int64  // of all its batches, as of then
-	usage      *Usage // set while Collect works it out
+	size       int64         // 0 until it is measured
+	batchBytes int64         // of all its batches, as of then
+	usage      *Usage        // set while Collect works it out
+	summary    *summaryFile  // nil while its runs are in memory
+	extent     atomic.Uint32 // no batch is known to end after this position
 	// sent says that a socket may still refer to its pages after sendfile, so it must not be overwritten.
 	sent    atomic.Bool
 	gone    atomic.Bool
@@ -102,6 +112,7 @@ func New(fs vfs.FS, dir string, claims func(machine []byte) []Claim) *Store {
 	return &Store{
 		fs: fs, dir: dir, claimsOf: claims, files: map[uint32]*file{},
 		claims: map[wal.GroupID][]Claim{}, replayed: map[uint32][]placed{}, checkpoints: map[wal.GroupID][]byte{},
+		buffers: sendBuffers{limit: defaultBufferBytes},
 	}
 }
 
@@ -137,6 +148,12 @@ func (s *Store) fileForAdd(sequence uint32) *file {
 	}
 	s.current = s.files[sequence]
 	return s.current
+}
+
+func (s *Store) addFile(f *file) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.files[f.sequence] = f
 }
 
 // Checkpointed implements wal.Keeper.
@@ -175,7 +192,7 @@ func (s *Store) Keep(sequence uint32) {
 }
 
 // Needs implements wal.Keeper.
-func (s *Store) Needs(sequence uint32) bool { return len(s.Extents(sequence, false)) > 0 }
+func (s *Store) Needs(sequence uint32) bool { return len(s.extentsInMemory(sequence, false)) > 0 }
 
 // Changes counts the events after which Collect may have another result.
 func (s *Store) Changes() uint64 { return s.changes.Load() }

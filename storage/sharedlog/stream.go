@@ -18,12 +18,14 @@ const addressGap = 1 << 32
 // maxRunBatches bounds the index entries that one lookup has to read.
 const maxRunBatches = 1024
 
-// stream has the runs of one group, ascending by offset, address and file.
+// stream has the runs of one group, ascending by offset, address and file. The runs of a file are either all
+// in runs or all in sections, and both kinds of files may alternate.
 type stream struct {
-	mu      sync.Mutex // never held during I/O once the WAL is open
-	runs    []run
-	skipped int  // at least the number of places before runs in its array
-	removed bool // from the streamTable
+	mu       sync.Mutex // never held during I/O once the WAL is open
+	runs     []run
+	sections []section
+	skipped  int  // at least the number of places before runs in its array
+	removed  bool // from the streamTable
 }
 
 // run is the summary of consecutive batches of one group and leader epoch in one file.
@@ -110,22 +112,32 @@ func (s *Store) addTo(st *stream, f *file, b *placed) {
 	}
 	st.runs[len(st.runs)-1].push(b)
 	s.end += Address(b.size)
+	f.extent.Store(b.position + b.size)
 }
 
 // addRun gives a run its address and appends it to a stream that ends at or before its base.
 func (s *Store) addRun(st *stream, r run) {
-	if n := len(st.runs); n > 0 && st.runs[n-1].next == r.base && !st.runs[n-1].truncated {
-		r.at = st.runs[n-1].at + Address(st.runs[n-1].bytes)
+	r.at = s.nextAddress(st, r.base, r.bytes)
+	st.runs = append(st.runs, r)
+}
+
+// nextAddress returns the address for so many bytes from an offset on, which the stream does not pass.
+func (s *Store) nextAddress(st *stream, base protocol.Offset, bytes uint32) (at Address) {
+	if n := len(st.runs); n > 0 && st.runs[n-1].next == base && !st.runs[n-1].truncated {
+		at = st.runs[n-1].at + Address(st.runs[n-1].bytes)
+	} else if n := len(st.sections); n > 0 && st.sections[n-1].next == base && !st.sections[n-1].truncated {
+		at = st.sections[n-1].at + Address(st.sections[n-1].bytes)
 	} else {
 		s.end += addressGap
-		r.at = s.end
+		at = s.end
 	}
-	s.end += Address(r.bytes)
-	st.runs = append(st.runs, r)
+	s.end += Address(bytes)
+	return at
 }
 
 // truncate drops the batches that end after an offset.
 func (st *stream) truncate(offset protocol.Offset) {
+	st.sections = clipSections(st.sections, offset)
 	for n := len(st.runs); n > 0 && st.runs[n-1].next > offset; n-- {
 		r := &st.runs[n-1]
 		if r.base < offset && r.block == nil {
@@ -162,6 +174,13 @@ func (st *stream) in(sequence uint32) []run {
 func (st *stream) bounds(sequence uint32) (from, to int) {
 	from = sort.Search(len(st.runs), func(i int) bool { return st.runs[i].file.sequence >= sequence })
 	return from, st.endOf(sequence, from)
+}
+
+// between is bounds for the files from first to last.
+func (st *stream) between(first, last uint32) (from, to int) {
+	from, _ = st.bounds(first)
+	_, to = st.bounds(last)
+	return from, to
 }
 
 // endOf returns the number of the first run from i on that is not in a file.

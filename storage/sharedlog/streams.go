@@ -44,7 +44,7 @@ func (t *streamTable) lock(group wal.GroupID) *stream {
 
 // maybeRemove removes a locked stream if it is empty.
 func (t *streamTable) maybeRemove(group wal.GroupID, st *stream) {
-	if len(st.runs) == 0 && !st.removed {
+	if len(st.runs)+len(st.sections) == 0 && !st.removed {
 		st.removed = true
 		t.byGroup.Delete(group)
 	}

@@ -33,6 +33,9 @@ func (p *Pieces) verify(group wal.GroupID, batches []Batch) error {
 	defer spanBuffers.Put(w.buffer)
 	for i := range batches {
 		b, rest := &batches[i], p.list[len(p.list)-len(batches)+i:]
+		if rest[0].data != nil {
+			continue
+		}
 		if w.of != b.file || b.position < w.from || b.position >= w.to {
 			_, bytes := span(rest, spanBytes)
 			w = window{buffer: w.buffer, of: b.file, file: rest[0].file, ahead: rest[0].position + bytes}
@@ -106,7 +109,7 @@ func (b *Batch) header(data []byte) (batch.Header, bool) {
 // ReadIntact reads batches one after the other into buffer, which must hold them all. It reads each
 // byte once, and verifies it in the buffer. It returns how many of the first batches it has got intact, and
 // reports no damage; Pieces.Add finds out what is wrong with the next one.
-func (s *Store) ReadIntact(batches []Batch, buffer []byte) (intact int) {
+func (s *Store) ReadIntact(batches []Batch, buffer []byte) int {
 	p := Pieces{store: s, list: make([]piece, 0, len(batches))}
 	defer p.Close()
 	for i := range batches {
@@ -115,16 +118,11 @@ func (s *Store) ReadIntact(batches []Batch, buffer []byte) (intact int) {
 		if err != nil {
 			break
 		}
-		p.list = append(p.list, piece{h.file, h, b.position, p.Len(), int64(b.Size)})
+		p.list = append(p.list, piece{h.file, h, b.position, p.Len(), int64(b.Size), nil})
 	}
-	prefetch(p.list)
+	if len(p.list) > 1 && isCold(p.list) {
+		prefetchSmall(p.list)
+	}
 	read, _ := p.ReadAt(buffer[:p.Len()], 0) // The count tells the failure.
-	for rest := buffer[:read]; intact < len(batches) && batches[intact].Size <= len(rest); intact++ {
-		data := rest[:batches[intact].Size]
-		if h, ok := batches[intact].header(data); !ok || crc32.Checksum(data[crcStart:], castagnoli) != h.CRC {
-			break
-		}
-		rest = rest[len(data):]
-	}
-	return intact
+	return countIntact(batches, buffer[:read])
 }

@@ -29,7 +29,8 @@ type Config struct {
 	Janitor kit.Address
 	Space   *janitor.Space
 
-	// After is the delay of sorting that is not urgent. The default is 15 minutes.
+	// After is the age at which fragmented batches are sorted, and how long a file may stay a quarter dead. With
+	// 0, the former are sorted only when consumers read them from the disk, and the latter is 15 minutes.
 	After time.Duration
 	// EraseAfter is the time after which a deleted record is in no file. The default is 24 hours.
 	EraseAfter time.Duration
@@ -45,13 +46,15 @@ type Config struct {
 	// SummaryBytes is the memory for the summaries of runs. The default is 64 MiB.
 	SummaryBytes int64
 
-	pace pace.Config // Tests set a lower floor and a shorter window.
+	onDemand bool        // After was 0.
+	pace     pace.Config // Tests set a lower floor and a shorter window.
 }
 
 var hangPolicy = kit.HangPolicy{After: pace.MaxPause * 3 / 2, Then: kit.Report, Disk: true}
 
 // Spec says how to make the actor.
 func Spec(c Config) kit.Spec {
+	c.onDemand = c.After == 0
 	c.After, c.MemoryBytes = cmp.Or(c.After, 15*time.Minute), cmp.Or(c.MemoryBytes, defaultMemory)
 	c.EraseAfter = cmp.Or(c.EraseAfter, 24*time.Hour)
 	metrics := newMetrics(c.Metrics) // once, even if the actor is made again
@@ -94,6 +97,9 @@ type sorter struct {
 	stepping   bool        // a step message is under way
 	steps      uint64      // how many have arrived
 	warned     time.Time   // when a failure was last logged
+
+	coldReads map[wal.GroupID][]sharedlog.Claim // that wait for a pass
+	coldTaken time.Time
 
 	step  currentStep
 	flush *flush // of step, while it waits for children
@@ -177,6 +183,7 @@ func (s *sorter) onStarted(c *kit.Context) {
 }
 
 func (s *sorter) onTick(c *kit.Context) {
+	s.takeColdReads(c.Now())
 	s.onPoll(c)
 	s.watchDeadline(c)
 	s.reclaimFromLogs(c.Now())
@@ -247,6 +254,7 @@ func (s *sorter) situation(now time.Time) *situation {
 		now: now, after: s.config.After, everything: s.config.MaxKeptBytes > 0, records: s.config.Shared.Size(),
 		low: space.Low(), free: s.freeBytes(), reserve: space.Reserve(), needed: space.Needed(), room: s.room(),
 		maxRuns: s.config.maxRuns(), passBytes: s.config.passBytes(), overhead: total.dead + total.indexes,
+		onDemand: s.config.onDemand,
 	}
 }
 
@@ -268,6 +276,10 @@ func (s *sorter) maybeBeginPass(now time.Time) {
 	}
 	chosen := s.situation(now).choose(s.files)
 	if running && (!chosen.urgent || len(chosen.files) == 0) {
+		return
+	}
+	if len(chosen.files) == 0 && len(s.coldReads) > 0 {
+		s.pass, s.coldReads = pass{tasks: newTasks(s.coldReads)}, nil
 		return
 	}
 	for _, f := range chosen.files {

@@ -7,7 +7,7 @@
 //	Name      sorter
 //	Parent    storage
 //	Children  flush-<n>, seven at most, which fsync the copies of a step and then end
-//	Owns      the kept WAL files and their indexes, the file "erasure", the current pass and sweep
+//	Owns      the kept WAL files, their indexes and summary files, the file "erasure", the current pass and sweep
 //	On panic  stopped and rebuilt by storage. On panic of a child a later pass repeats its copy
 //	Loses     the copies of one step, the current sweep, and the ages of the files
 //	Mailbox   one by one
@@ -21,6 +21,8 @@
 // steps then writes to several partitions, and fsyncs them in parallel (flush.go). The sorter asks for their
 // checkpoints, and a file goes when no durable checkpoint claims any of it. partitionlog.Sort says what a
 // power failure leaves. storage/pace spaces the steps of the work that is not urgent.
+//
+// Batches that consumers have read from the disk one by one get a pass of their own (cold_reads.go).
 //
 // A log also asks for a task itself: when compaction waits for a segment, when its index files lag far
 // behind, or when it has deleted segments, for which the sorter only requests the checkpoint.

@@ -11,7 +11,8 @@ import (
 // wait if the WAL did.
 const maxReused = 5
 
-// updateFiles frees the kept files without live batches, indexes the others, and updates their usage.
+// updateFiles frees the kept files without live batches, indexes and summarizes the others, and updates their
+// usage.
 func (s *sorter) updateFiles(now time.Time) error {
 	usages, err := s.store.Collect()
 	if err != nil {
@@ -45,12 +46,18 @@ func (s *sorter) updateFiles(now time.Time) error {
 		s.config.WAL.Tell(walactor.Reuse{Files: reusable})
 		s.surplus = true
 	}
+	err = errors.Join(err, s.store.WriteIndexes())
+	if moved, failed := s.store.Offload(); failed != nil {
+		err = errors.Join(err, failed)
+	} else if moved && err == nil {
+		return s.updateFiles(now) // The policy must not sort for runs that have left the memory.
+	}
 	total, most := totalsOf(s.files), s.config.MaxKeptBytes
 	s.config.Shared.SetBacklogged(total.runs > s.config.maxRuns() || most > 0 && total.size > most)
 	s.nextUpdate = now.Add(collectPause(s.files))
 	s.metrics.kept.Set(float64(total.size))
 	s.metrics.dead.Set(float64(total.dead))
-	return errors.Join(err, s.store.WriteIndexes())
+	return err
 }
 
 // free gives up a file without live batches. It deletes the file unless reuse is wanted and possible.

@@ -50,14 +50,18 @@ func newPass(shared *partitionlog.Shared, chosen plan) pass {
 			offsets[e.Owner] = append(offsets[e.Owner], e.Claim)
 		}
 	}
-	p := pass{files: chosen.files, urgent: chosen.urgent, forSpace: chosen.forSpace}
+	p := pass{tasks: newTasks(offsets), files: chosen.files, urgent: chosen.urgent, forSpace: chosen.forSpace}
 	if chosen.cacheBytes > 0 {
 		p.preload = newPreload(shared.Store(), chosen.files, chosen.cacheBytes)
 	}
-	for _, group := range slices.Sorted(maps.Keys(offsets)) {
-		p.tasks = append(p.tasks, &task{group: group, offsets: offsets[group]})
-	}
 	return p
+}
+
+func newTasks(offsets map[wal.GroupID][]sharedlog.Claim) (tasks []*task) {
+	for _, group := range slices.Sorted(maps.Keys(offsets)) {
+		tasks = append(tasks, &task{group: group, offsets: offsets[group]})
+	}
+	return tasks
 }
 
 func (p *pass) groups() (groups []wal.GroupID) {

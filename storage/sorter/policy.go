@@ -49,6 +49,7 @@ func totalsOf(files []*keptFile) (t totals) {
 type situation struct {
 	now        time.Time
 	after      time.Duration // Config.After
+	onDemand   bool          // fragmented batches are not sorted by age
 	everything bool          // the WAL has a disk of its own
 	low        bool          // the disk is nearly full
 	free       int64
@@ -142,14 +143,15 @@ func (s *situation) sparseFor(f *keptFile, d time.Duration) bool {
 }
 
 // due returns the throttled work whose time has come: the oldest files as far as the runs exceed half of
-// maxRuns, damaged files, and after Config.After the files that are a quarter dead and fragmented batches.
+// maxRuns, damaged files, and after Config.After the files that are a quarter dead. If that delay is set, it
+// also applies to fragmented batches.
 func (s *situation) due(files []*keptFile) (chosen []choice) {
 	excess := totalsOf(files).runs - s.maxRuns/2
 	for _, f := range files {
 		switch {
 		case excess > 0 || f.Damaged || f.dead() >= f.Size/4 && s.sparseFor(f, s.after):
 			chosen = append(chosen, choice{f, false})
-		case f.Fragmented > 0 && s.now.Sub(f.seen) >= s.after:
+		case !s.onDemand && f.Fragmented > 0 && s.now.Sub(f.seen) >= s.after:
 			chosen = append(chosen, choice{f, true})
 		}
 		excess -= f.Runs
@@ -169,7 +171,7 @@ func (s *situation) aged(files []*keptFile) []choice {
 		switch {
 		case len(chosen) == maxPassFiles:
 			return chosen
-		case !manyRuns && (f.Fragmented == 0 || s.now.Sub(f.seen) < s.after/2):
+		case !manyRuns && (s.onDemand || f.Fragmented == 0 || s.now.Sub(f.seen) < s.after/2):
 		case !slices.ContainsFunc(chosen, func(c choice) bool { return c.keptFile == f }):
 			chosen = append(chosen, choice{f, !manyRuns})
 		}

@@ -47,6 +47,8 @@ func TestChoiceOfFiles(t *testing.T) {
 		{"a trace that helps", situation{low: true, needed: 1}, files{file(99, 0, trace)}, []uint32{0}, true},
 		{"fragments leave the reserve", situation{free: 1e6, room: 98, records: 1e6},
 			files{file(99, after, fragmented)}, nil, false},
+		{"on demand, old fragments stay", situation{onDemand: true, free: 1e6, room: 1e6, records: 1e6},
+			files{file(99, 99*after, fragmented), file(75, after)}, []uint32{1}, false},
 		{"young fragments wait", roomy, files{file(99, after-1, fragmented)}, nil, false},
 		{"old fragments take others along", roomy,
 			files{file(99, after, fragmented), file(99, after/2, fragmented), file(99, 0, fragmented)},

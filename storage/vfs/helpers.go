@@ -27,6 +27,14 @@ func MkdirAllSync(fsys FS, dir string) error {
 	return nil
 }
 
+// MkdirSync is [MkdirAllSync] for a directory whose parent is known to be durable. It fsyncs only that parent.
+func MkdirSync(fsys FS, dir string) error {
+	if err := fsys.MkdirAll(dir); err != nil {
+		return err
+	}
+	return fsys.SyncDir(path.Dir(path.Clean(dir)))
+}
+
 // ErrTooLarge is wrapped by [ReadFile] when a file exceeds the limit.
 var ErrTooLarge = errors.New("too large")
 

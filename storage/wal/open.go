@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"path"
 	"slices"
 
 	"github.com/chronik-go/chronik/storage/vfs"
@@ -33,7 +34,11 @@ func (w *WAL) open() error {
 	if err := w.checkNames(); err != nil {
 		return err
 	}
-	if err := vfs.MkdirAllSync(w.fsys, w.dir); err != nil {
+	mkdir := vfs.MkdirAllSync
+	if w.options.IsRootDurable && path.Dir(w.dir) == path.Clean(w.options.Root) {
+		mkdir = vfs.MkdirSync
+	}
+	if err := mkdir(w.fsys, w.dir); err != nil {
 		return err
 	}
 	var err error

@@ -27,6 +27,8 @@ type Options struct {
 	// Root is the directory that holds the files that version 2 refers to. The default is the parent of the
 	// WAL directory. References are stored relative to Root, so that a data directory can be moved.
 	Root string
+	// IsRootDurable says that the parents of Root are fsynced already.
+	IsRootDurable bool
 	// Keeper takes over the files whose data is needed beyond checkpoints. If it is nil, all files are reused.
 	Keeper Keeper
 	// MinPosition is the last recorded durable position. Open rejects a log that ends before it with a

@@ -1,6 +1,7 @@
 package conn
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -368,18 +369,17 @@ func (f *flush) setDeadline() error {
 var copyBuffers = sync.Pool{New: func() any { return new([writeStep]byte) }}
 
 // copyFile sends a part of a region through memory: for small pieces, for sockets and files without a
-// descriptor, and for TLS.
+// descriptor, and for TLS. What the region has in memory already is sent from there.
 func (f *flush) copyFile(r *partitionlog.Region, at, end int64) error {
 	whole := copyBuffers.Get().(*[writeStep]byte)
 	defer copyBuffers.Put(whole) // each step has sent its part
 	for at < end {
-		part := whole[:min(writeStep, end-at)]
-		n, err := f.read(r, part, at)
-		if n < len(part) {
-			if err == nil {
-				err = io.ErrUnexpectedEOF
+		part := r.Memory(at)
+		if part = part[:min(int64(len(part)), end-at)]; len(part) == 0 {
+			part = whole[:min(writeStep, end-at)]
+			if n, err := f.read(r, part, at); n < len(part) {
+				return fmt.Errorf("%w: %w", errReadSegment, cmp.Or(err, io.ErrUnexpectedEOF))
 			}
-			return fmt.Errorf("%w: %w", errReadSegment, err)
 		}
 		if err := f.bytes(part); err != nil {
 			return err
@@ -387,7 +387,7 @@ func (f *flush) copyFile(r *partitionlog.Region, at, end int64) error {
 		if err := f.step(); err != nil {
 			return err
 		}
-		at += int64(n)
+		at += int64(len(part))
 	}
 	return nil
 }

@@ -71,7 +71,7 @@ var corrected = map[string]string{
 // adaptive has the settings whose default has changed on purpose, from a fixed value to one that the node
 // works out. A value that an operator has set keeps its meaning.
 var adaptive = []string{
-	"log.compaction_rate", "reconciler.move_rate", "storage.sort_rate",
+	"log.compaction_rate", "reconciler.move_rate", "storage.sort_after", "storage.sort_rate",
 }
 
 var exclusion = regexp.MustCompile(`^requires that (\S+) comes without (\S+)$`)

@@ -238,6 +238,12 @@ func (p *plan) openStores() error {
 			p.indexes, err = append(p.indexes, path.Base(name)), errors.Join(err, view.Remove(name))
 		}
 	}
+	names, listErr := view.List(p.logDir())
+	for _, name := range names {
+		if sharedlog.IsSummary(name) { // It lacks the batches that only a stale checkpoint claims.
+			p.indexes, err = append(p.indexes, name), errors.Join(err, view.Remove(path.Join(p.logDir(), name)))
+		}
+	}
 	var claims []sharedlog.Claim
 	for _, r := range p.replicas() {
 		if claims = append(claims, partition.Claims(r.found.Checkpoint.Machine)...); incomplete(r.found) {
@@ -247,7 +253,7 @@ func (p *plan) openStores() error {
 	store := sharedlog.New(view, p.logDir(), func([]byte) []sharedlog.Claim { return claims })
 	store.Checkpointed(image.MetadataGroup, nil)
 	p.stores = []*sharedlog.Store{store, p.node.Shared.Store()}
-	return errors.Join(err, store.Replayed(sequences))
+	return errors.Join(err, listErr, store.Replayed(sequences))
 }
 
 // walFiles returns the numbers of the files of a WAL, ascending.

@@ -1,0 +1,189 @@
+package sharedlog
+
+import (
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/chronik-go/chronik/storage/vfs"
+	"github.com/chronik-go/chronik/storage/wal"
+)
+
+// The Store counts how much of each zone of a file readers want, from the first read that needs the disk on.
+//
+//	within a few seconds they want   then
+//	half of a zone or more           it and the next zones are read ahead in order, for all partitions at once
+//	less                             the small batches that consumers took from the disk are worth sorting
+const (
+	zoneBytes = 8 << 20
+	// The read-ahead reaches as many zones further as a read has touched, within these bounds. The upper one is
+	// lower on a node with little memory.
+	minZonesAhead, maxZonesAhead = 2, 16
+	// maxZones bounds the memory if nobody calls TakeColdReads.
+	maxZones = 1 << 16
+	// A read of fewer batches is as fast as it would be from a segment.
+	minColdBatches = 4
+)
+
+type zoneKey struct{ file, number uint32 }
+
+func zoneOf(b *Batch) zoneKey { return zoneKey{b.file.sequence, uint32(b.position / zoneBytes)} }
+
+// zone has the recent demand for a part of a file.
+type zone struct {
+	wanted      int64
+	isDense     bool
+	isReadAhead bool
+	coldReads   []Claim // that have ended in it, until it is dense
+}
+
+// demand has the zones that were used since the last two calls of TakeColdReads.
+type demand struct {
+	hasZones   atomic.Bool
+	mu         sync.Mutex
+	young, old map[zoneKey]*zone
+}
+
+// zone returns nil for an unknown zone, unless create is set and there is room.
+func (d *demand) zone(key zoneKey, create bool) *zone {
+	z := d.young[key]
+	if z != nil {
+		return z
+	}
+	if z = d.old[key]; z == nil && (!create || len(d.young) >= maxZones) {
+		return nil
+	}
+	if z == nil {
+		z = new(zone)
+	}
+	if delete(d.old, key); d.young == nil {
+		d.young = map[zoneKey]*zone{}
+	}
+	d.young[key] = z
+	d.hasZones.Store(true)
+	return z
+}
+
+// note counts the batches of a read. It returns the number of their zones, and whether the last one is dense.
+// If slow is not nil, the read is a consumer's that sorting would speed up.
+func (d *demand) note(batches []Batch, isCold bool, slow *Claim) (zones int, isDense bool) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	var z *zone
+	for i := range batches {
+		b := &batches[i]
+		key := zoneOf(b)
+		if i == 0 || key != zoneOf(&batches[i-1]) {
+			z, zones = d.zone(key, isCold), zones+1
+		}
+		if z == nil {
+			continue
+		}
+		size := min(zoneBytes, int64(b.file.extent.Load())-int64(key.number)*zoneBytes)
+		if z.wanted += int64(b.Size); size > 0 && z.wanted >= size/2 {
+			z.isDense, z.coldReads = true, nil
+		}
+	}
+	if z != nil && !z.isDense && slow != nil {
+		z.coldReads = append(z.coldReads, *slow)
+	}
+	return zones, z != nil && z.isDense
+}
+
+// claimAhead reports whether the caller is the first to read a zone ahead.
+func (d *demand) claimAhead(key zoneKey) bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	z := d.zone(key, true)
+	if z == nil || z.isReadAhead {
+		return false
+	}
+	z.isReadAhead = true
+	return true
+}
+
+// TakeColdReads returns, by group, the small batches that consumers have read from the disk while nobody
+// wanted the rest of their files. It leaves out those near which anything was read since the last call. The
+// time between two calls is thus how long readers count as reading together.
+func (s *Store) TakeColdReads() map[wal.GroupID][]Claim {
+	d := &s.demand
+	if !d.hasZones.Load() {
+		return nil
+	}
+	d.mu.Lock()
+	unused := d.old
+	d.young, d.old = nil, d.young
+	d.hasZones.Store(len(d.old) > 0)
+	d.mu.Unlock()
+	reads := map[wal.GroupID][]Claim{}
+	for _, z := range unused {
+		for _, c := range z.coldReads {
+			reads[c.Group] = append(reads[c.Group], c)
+		}
+	}
+	for _, group := range slices.Collect(maps.Keys(reads)) {
+		reads[group] = Merge(reads[group])
+	}
+	return reads
+}
+
+// prefetch asks the disk for the batches of a read, and for what readers will want next. list has their
+// pieces.
+func (p *Pieces) prefetch(group wal.GroupID, batches []Batch, list []piece) {
+	if len(list) == 0 || len(list) == 1 && list[0].size < SendBytes {
+		return
+	}
+	d, isCold := &p.store.demand, isCold(list)
+	if !isCold && !d.hasZones.Load() {
+		return
+	}
+	var slow *Claim
+	first, last := &batches[0], &batches[len(batches)-1]
+	if isCold && p.IsConsumer && len(batches) >= minColdBatches && isScattered(batches) {
+		slow = &Claim{group, first.Base, last.Next}
+	}
+	zones, isDense := d.note(batches, isCold, slow)
+	if isDense {
+		p.store.readAhead(last, min(max(zones, minZonesAhead), p.store.zonesAhead()))
+	}
+	if p.needsDisk = p.needsDisk || isCold && !isDense; isCold {
+		prefetchSmall(list)
+	}
+}
+
+func (s *Store) zonesAhead() int {
+	return int(min(max(2*s.buffers.limit/zoneBytes, minZonesAhead), maxZonesAhead))
+}
+
+// readAhead asks the disk for one zone: the first that is not read ahead yet among that of a batch and so
+// many after it. The readers of a dense zone come often enough to keep ahead.
+func (s *Store) readAhead(from *Batch, zones int) {
+	f, key := from.file, zoneOf(from)
+	for ; f != nil && zones >= 0; zones-- {
+		start, extent := int64(key.number)*zoneBytes, int64(f.extent.Load())
+		if start < extent && s.demand.claimAhead(key) {
+			s.withFile(f.sequence, false, func(_ *file, opened vfs.File) {
+				prefetchRange(opened, start, min(start+zoneBytes, extent))
+			})
+			return
+		}
+		if key.number++; start+zoneBytes >= extent {
+			f, key = s.file(key.file+1), zoneKey{file: key.file + 1}
+		}
+	}
+}
+
+// prefetchRange asks for large parts, which become few requests to the disk. Linux cuts each part to a limit
+// of the device, so the parts shrink until their ends arrive.
+func prefetchRange(opened vfs.File, from, to int64) {
+	const largest, smallest = 1 << 20, 128 << 10
+	for part := int64(largest); from < to; {
+		end := min(from+part, to)
+		if vfs.Prefetch(opened, from, end-from); part > smallest && !vfs.Cached(opened, end-1) {
+			part /= 2
+		} else {
+			from = end
+		}
+	}
+}

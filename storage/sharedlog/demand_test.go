@@ -1,0 +1,118 @@
+package sharedlog
+
+import (
+	"bytes"
+	"errors"
+	"maps"
+	"slices"
+	"testing"
+
+	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/storage/wal"
+)
+
+func TestOnlyColdReadsOfASmallPartOfAZoneAreReported(t *testing.T) {
+	const batchSize, groups = 16 << 10, 8
+	stored := new(file)
+	stored.extent.Store(zoneBytes)
+	read := func(s *Store, group wal.GroupID, isCold bool) (isDense bool) {
+		var batches []Batch
+		for position := int64(group) * batchSize; position < zoneBytes; position += groups * batchSize {
+			batches = append(batches, Batch{Size: batchSize, file: stored, position: position})
+		}
+		var slow *Claim
+		if isCold {
+			slow = &Claim{group, 0, protocol.Offset(len(batches))}
+		}
+		_, isDense = s.demand.note(batches, isCold, slow)
+		return isDense
+	}
+	for _, c := range []struct {
+		name        string
+		readers     wal.GroupID
+		isCold      bool
+		wantDense   bool
+		wantReports []wal.GroupID
+	}{
+		{"alone", 1, true, false, []wal.GroupID{0}},
+		{"a few", 3, true, false, []wal.GroupID{0, 1, 2}},
+		{"half of the groups", 4, true, true, nil},
+		{"cached", groups, false, false, nil},
+	} {
+		s, isDense := new(Store), false
+		for group := range c.readers {
+			if isDense = read(s, group, c.isCold); len(s.TakeColdReads()) > 0 {
+				t.Errorf("%s: a read is reported while others go on", c.name)
+			}
+		}
+		got := slices.Sorted(maps.Keys(s.TakeColdReads()))
+		if isDense != c.wantDense || !slices.Equal(got, c.wantReports) || s.demand.hasZones.Load() {
+			t.Errorf("%s: got dense %t and %v", c.name, isDense, got)
+		}
+	}
+}
+
+func TestReadAheadGoesThroughTheNextFilesOnce(t *testing.T) {
+	f := newFixture(t)
+	f.fillFiles(5)
+	first, err := f.Find(1, 0)
+	f.must(err)
+	for range 10 {
+		f.readAhead(&first, minZonesAhead)
+	}
+	got := slices.SortedFunc(maps.Keys(f.demand.young), func(a, b zoneKey) int { return int(a.file) - int(b.file) })
+	if want := []zoneKey{{1, 0}, {2, 0}, {3, 0}}; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+// sent returns the first bytes of group 1 as a fetch reads them.
+func (f *fixture) sent(size int) (*Pieces, error) {
+	first, err := f.Find(1, 0)
+	f.must(err)
+	p := f.NewPieces()
+	p.IsSent = true
+	return &p, p.Add(1, first.At, first.At+int64(size))
+}
+
+func TestSmallBatchesAreSentFromWhereTheyWereVerified(t *testing.T) {
+	f := newFixture(t)
+	f.write(1, slices.Concat([]int{100, 200, SendBytes}, slices.Repeat([]int{9000}, 40))...)
+	f.keepAll()
+	want := slices.Concat(f.batches[1]...)
+	want = want[:len(want)-10]
+	p, err := f.sent(len(want))
+	f.must(err)
+	last, err := f.Find(1, 42)
+	f.must(err)
+	f.must(f.disk.FlipBit(f.logPath(last.file), last.position+100, 0))
+	f.must(comparePieces(p, want))
+	if got := p.Memory(7); !bytes.Equal(got, want[7:len(f.batches[1][0])+len(f.batches[1][1])]) {
+		t.Errorf("got %d bytes in the first buffer", len(got))
+	}
+	if got := p.Memory(p.Len() - 5); !bytes.Equal(got, want[len(want)-5:]) {
+		t.Errorf("got %d bytes at the end", len(got))
+	}
+	p.Close()
+
+	p, err = f.sent(len(want)) // The damage is in the part of the batch that is wanted, or not.
+	if damaged, is := errors.AsType[*DamagedError](err); !is || damaged.Batch.Base != 42 {
+		t.Errorf("got %v, want the damaged batch", err)
+	}
+	f.must(comparePieces(p, slices.Concat(f.batches[1][:42]...)))
+	if p.Close(); f.buffers.used.Load() != 0 {
+		t.Errorf("%d bytes of buffers are not returned", f.buffers.used.Load())
+	}
+}
+
+func TestBatchesBeyondTheBudgetOfTheBuffersAreVerifiedInPlace(t *testing.T) {
+	f := newFixture(t)
+	f.LimitBuffers(spanBytes)
+	f.write(1, slices.Repeat([]int{9000}, 80)...)
+	want := slices.Concat(f.batches[1]...)
+	p, err := f.sent(len(want))
+	f.must(errors.Join(err, comparePieces(p, want)))
+	if p.Memory(0) == nil || p.Memory(p.Len()-1) != nil || f.buffers.used.Load() != spanBytes {
+		t.Errorf("got %d bytes of buffers", f.buffers.used.Load())
+	}
+}
