@@ -175,6 +175,7 @@ func (r *resources) prepare(c *kit.Context) (err error) {
 	sessions.Keep(r.memory.cache)
 	fetch.SetAccount(sessions, r.account)
 	r.report.Account = r.account
+	r.report.DropAbandoned = func() { fetch.DropAbandoned(sessions, r.shared.Env.Now()) }
 	r.shared = &conn.Shared{
 		Env:      r.env(),
 		Budget:   budget,

@@ -209,6 +209,7 @@ func (a *Actor) publish(c *kit.Context) bool {
 		return false
 	}
 	c.Guard(func() { a.replica.leadership.Store(next) })
+	a.replica.changes.Changed()
 	if next.movedFrom(before) {
 		a.waiters.wakeAll()
 		a.unwatch(c)

@@ -8,6 +8,7 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+	"github.com/chronik-go/chronik/internal/watchlist"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/raftactor/group"
 	"github.com/chronik-go/chronik/storage/partitionlog"
@@ -54,6 +55,7 @@ type Replica struct {
 	refused    atomic.Bool            // a snapshot found the disk full since the last retention check
 	expired    atomic.Pointer[expiry] // see CheckFollowerRetention
 
+	changes      watchlist.Source // see ChangesOf
 	proposed     proposedEnds
 	transactions transactions
 	shares       atomic.Pointer[shareProgress] // nil without share groups
@@ -174,10 +176,20 @@ func (r *Replica) Offline() bool { return r.offline.Load() }
 func (r *Replica) Config() *Config { return r.config.Load() }
 
 // Reconfigure publishes a new configuration; the log follows with its next append, or before its compaction.
-func (r *Replica) Reconfigure(config *Config) { r.config.Store(config) }
+func (r *Replica) Reconfigure(config *Config) {
+	r.config.Store(config)
+	r.changes.Changed()
+}
 
 // publishLog is called by the machine once its log is open.
-func (r *Replica) publishLog(log *partitionlog.Log) { r.log.Store(log) }
+func (r *Replica) publishLog(log *partitionlog.Log) {
+	r.log.Store(log)
+	r.changes.Changed()
+}
+
+// ChangesOf returns the source that reports each change of a replica's log, leadership or config, before any
+// client hears of it. It is no method, because those of Replica are part of the supported API.
+func ChangesOf(r *Replica) *watchlist.Source { return &r.changes }
 
 // clearLeadership is called by a state machine that was rebuilt from its last checkpoint, and is about to
 // publish a shorter log than readers have seen. Its group has reported the loss of leadership, and will
@@ -191,6 +203,7 @@ func (r *Replica) clearLeadership() {
 	for before.Ready && !r.leadership.CompareAndSwap(before, &Leadership{Node: NoLeader, Epoch: before.Epoch}) {
 		before = r.leadership.Load()
 	}
+	r.changes.Changed()
 }
 
 // removeLog removes the files of the log. Its owner, the applier, has ended; readers that still send from a
@@ -207,7 +220,7 @@ func (r *Replica) removeLog(fs vfs.FS) error {
 // No wake-up is lost: the machine publishes the view and then reads watched; the actor sets watched and
 // then reads the view. Whichever comes second sees the other's write.
 func (r *Replica) wake() {
-	if r.watched.Load() {
+	if r.changes.Changed(); r.watched.Load() {
 		r.Waiters.Tell(advanced{})
 	}
 }

@@ -33,11 +33,12 @@ type Table struct {
 // Reader records the fetches of one connection or share session. Only one goroutine at a time may record, and
 // any may call Close. A nil *Reader records nothing.
 type Reader struct {
-	table      *Table
-	client     evidence.Client
-	shareGroup string
-	incomplete atomic.Bool // A partition has got no cursor.
-	prunedAt   int64
+	table             *Table
+	client            evidence.Client
+	shareGroup        string
+	incomplete        atomic.Bool // A partition has got no cursor.
+	prunedAt          int64
+	until, impliedFor atomic.Int64 // see Continued
 
 	// The recording goroutine alone changes cursors. So it reads them without the mutex.
 	mutex   sync.Mutex
@@ -59,6 +60,7 @@ const (
 	readCommitted = 1 << (16 + iota)
 	behind
 	served
+	implied
 )
 
 // Open returns the reader of a connection. shareGroup is empty unless it is for a share session.
@@ -92,6 +94,16 @@ type Fetch struct {
 	Committed bool          // The isolation level is read_committed.
 	Behind    bool          // There are records from Offset on.
 	Wait      time.Duration // how long the request may wait for records
+	IsImplied bool          // Later requests may include the partition without recording it; see Continued.
+}
+
+// Continued records a Fetch request that may wait for so long. It stands for a fetch of the partitions with
+// Fetch.IsImplied, each of which is recorded itself at least once in impliedFor.
+func (r *Reader) Continued(now time.Time, wait, impliedFor time.Duration) {
+	if r != nil {
+		r.until.Store(now.Add(wait).UnixNano())
+		r.impliedFor.Store(int64(impliedFor + wait))
+	}
 }
 
 // Fetched records a fetch.
@@ -108,6 +120,9 @@ func (r *Reader) Fetched(now time.Time, replica *partition.Replica, f Fetch) {
 	}
 	if f.Behind {
 		flags |= behind
+	}
+	if f.IsImplied {
+		flags |= implied
 	}
 	if previous := c.offset.Load(); f.Behind || offset != previous {
 		if at-c.activeAt >= int64(evidence.Pause) {
@@ -213,7 +228,7 @@ func (t *Table) Fetches(now time.Time, clients Clients, topics map[string]bool) 
 		r.mutex.Lock()
 		for _, c := range r.cursors {
 			if topics[c.Topic] {
-				fetches = append(fetches, c.describe(now.UnixNano(), client, r.shareGroup))
+				fetches = append(fetches, c.describe(now.UnixNano(), client, r))
 			}
 		}
 		r.mutex.Unlock()
@@ -221,11 +236,14 @@ func (t *Table) Fetches(now time.Time, clients Clients, topics map[string]bool) 
 	return fetches, incomplete
 }
 
-func (c *cursor) describe(now int64, client evidence.Client, shareGroup string) evidence.Fetch {
-	flags := c.flags.Load()
+func (c *cursor) describe(now int64, client evidence.Client, r *Reader) evidence.Fetch {
+	flags, until := c.flags.Load(), c.until.Load()
+	if flags&implied != 0 {
+		until = max(until, min(r.until.Load(), until+r.impliedFor.Load()))
+	}
 	fetch := evidence.Fetch{
-		Client: client, Partition: c.Partition, ShareGroup: shareGroup,
-		Idle: time.Duration(max(0, now-c.until.Load())), Offset: c.offset.Load(), From: c.from.Load(),
+		Client: client, Partition: c.Partition, ShareGroup: r.shareGroup,
+		Idle: time.Duration(max(0, now-until)), Offset: c.offset.Load(), From: c.from.Load(),
 		Code: int16(flags), Committed: flags&readCommitted != 0, Behind: flags&behind != 0,
 		Served: flags&served != 0,
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/chronik-go/chronik/internal/evidence"
 	"github.com/chronik-go/chronik/internal/holdings"
 	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/storage/partitionlog"
 )
 
 // Actor serves the Fetch requests of one connection. See the package comment for its card.
@@ -24,12 +25,14 @@ type Actor struct {
 	sessions  sessions
 	watches   watches
 	waiting   []*pendingFetch // oldest first
-	held      int             // items of all waiting fetches
+	held      int             // partitions of all waiting fetches
 	last      uint64          // number of the latest fetch
 	finishing bool
 	catchUp   catchUp
 	holdings  holdings.Set
 	reader    *activity.Reader
+	login     *int   // stands for client, and is replaced with it
+	wake      func() // sends partitionsChanged
 }
 
 // maxBatch limits the messages that the actor handles in one batch. All wake-ups of a batch cause only one
@@ -41,7 +44,7 @@ func Spec(env *request.Env, shared *Sessions, client request.Client, log *zerolo
 	return kit.Spec{
 		New: func() kit.Actor {
 			return &Actor{
-				env: env, client: client,
+				env: env, client: client, login: new(int),
 				sessions: sessions{shared: shared, principal: client.Principal, host: client.Host, now: env.Now},
 				log:      log.Sample(&zerolog.BurstSampler{Burst: 3, Period: time.Minute}),
 			}
@@ -83,10 +86,11 @@ func (a *Actor) on(c *kit.Context, message any) {
 		a.onExpired(c, m)
 	case remoteFetched:
 		a.onRemoteFetched()
+	case partitionsChanged: // completeReady follows.
 	case slotGranted:
 		a.onSlotGranted()
 	case Reauthenticated:
-		a.client = m.Client
+		a.client, a.login = m.Client, new(int)
 	case request.Inquiry:
 		a.onInquiry(c, m)
 	case Hurry:
@@ -102,7 +106,7 @@ func (a *Actor) onRead(c *kit.Context, m Read) {
 	r := m.Request.Body.(*kmsg.FetchRequest)
 	a.last++
 	w := newPendingFetch(a.last, m, r, int(a.env.Settings.FetchMaxBytes))
-	w.limits.listener, w.limits.requested = a.client.Listener, c.Now()
+	w.limits.listener, w.limits.requested = a.client.Listener, partitionlog.RequestTime()
 	if partitionCount(r) > maxPartitions {
 		a.refuse(c, w, protocol.InvalidRequest)
 		return
@@ -117,19 +121,20 @@ func (a *Actor) onRead(c *kit.Context, m Read) {
 		return
 	}
 	if m.Injected != nil {
-		w.items = inject(a.resolve(&w.scope), m.Injected, m.Empty)
+		a.resolve(c.Now(), w, true)
+		w.items = inject(w.items, m.Injected, m.Empty)
 	} else if !m.Empty {
-		w.items = a.resolve(&w.scope)
+		a.resolve(c.Now(), w, false)
 	}
 	if m.Empty {
 		a.complete(c, w)
 		return
 	}
 	defer w.release() // after a crash, too: onStopping knows only the fetches that wait
-	w.request += partitionCost * int64(len(w.items))
+	w.request += partitionCost * int64(w.partitions)
 	ready := a.read(c, w)
 	a.record(c.Now(), w, ready)
-	if ready || a.finishing || a.held+len(w.items) > maxPartitions ||
+	if ready || a.finishing || a.held+w.partitions > maxPartitions ||
 		!a.sessions.shared.reserveDelayed(w.request) {
 		a.complete(c, w)
 		return
@@ -143,20 +148,30 @@ func (a *Actor) record(now time.Time, w *pendingFetch, ready bool) {
 	if !ready {
 		fetch.Wait = w.maxWait
 	}
+	a.reader.Continued(now, fetch.Wait, fullCheckInterval)
+	mayIdle := w.scope.session != nil && w.partitions >= minIdleSession
 	for i := range w.items {
 		if item := &w.items[i]; item.code != protocol.NotLeaderOrFollower && item.readReplica == nil {
 			fetch.Offset, fetch.Code, fetch.Behind = item.offset, item.code, item.offset < item.visibleEnd(w.limits)
+			fetch.IsImplied = mayIdle && item.isAtEnd
 			a.reader.Fetched(now, item.replica, fetch)
 		}
 	}
 }
 
-// resolve finds the replicas to read.
-func (a *Actor) resolve(s *scope) []item {
-	r := resolver{env: a.env, client: a.client, absent: a.missingReplica}
-	items := make([]item, 0, s.count())
-	s.each(func(e *entry) { items = append(items, r.item(e)) })
-	return items
+// resolve finds the replicas to read: those of the active partitions, or of all.
+func (a *Actor) resolve(now time.Time, w *pendingFetch, all bool) {
+	if s := w.scope.session; s != nil {
+		s.check(now, a.conditionsOf(w), all)
+	}
+	r := a.resolver()
+	partitions, active := w.scope.counts()
+	w.items, w.partitions = make([]item, 0, active), partitions
+	w.scope.each(func(e *entry) { w.items = append(w.items, r.item(e)) })
+}
+
+func (a *Actor) resolver() resolver {
+	return resolver{env: a.env, client: a.client, absent: a.missingReplica}
 }
 
 // missingReplica returns the error code for a partition without a local replica, and the partition's leader
@@ -183,7 +198,7 @@ func (a *Actor) missingReplica(k key) (protocol.Code, *partition.Leadership) {
 // wait registers the fetch with its partitions.
 func (a *Actor) wait(c *kit.Context, w *pendingFetch) {
 	w.memory = a.holdings.Hold(func() { a.sessions.shared.releaseDelayed(w.request) })
-	if a.watches.full(len(w.items)) {
+	if w.items = w.scope.withoutIdle(w.items); a.watches.full(len(w.items)) {
 		a.watches.reset(func(r *partition.Replica, token uint64) {
 			r.Waiters.Tell(partition.Unwait{ReplyTo: c.Self(), Token: token})
 		})
@@ -192,10 +207,11 @@ func (a *Actor) wait(c *kit.Context, w *pendingFetch) {
 		}
 	}
 	a.waiting = append(a.waiting, w)
-	a.held += len(w.items)
+	a.held += w.partitions
 	c.Parent().Tell(Waits{Slot: w.slot})
 	w.timer = c.After(w.maxWait, expired{fetch: w.number})
 	a.arm(c, w)
+	a.watchIdle(c, w)
 	awaitRemoteFetches(c, w)
 }
 
@@ -256,9 +272,9 @@ func (a *Actor) hurry() {
 func (a *Actor) completeReady(c *kit.Context) {
 	still := a.waiting[:0]
 	for _, w := range a.waiting {
-		if count := len(w.items); a.maybeComplete(c, w) {
+		if a.addChanged(w); a.maybeComplete(c, w) {
 			a.endWait(w)
-			a.held -= count
+			a.held -= w.partitions
 			continue
 		}
 		still = append(still, w)
@@ -267,6 +283,7 @@ func (a *Actor) completeReady(c *kit.Context) {
 	a.waiting = still
 	for _, w := range a.waiting {
 		a.rearm(c, w)
+		a.watchIdle(c, w)
 	}
 }
 

@@ -10,12 +10,13 @@
 //	mailbox   batched, so that many wake-ups cause only one read
 //	blocks    on disk, to read and verify records; after maxReadTime a fetch answers with what it has
 //	receives  Read, Hurry, Finish, Reauthenticated, partition.Woken, remoteFetched, slotGranted, expired,
-//	          request.Inquiry
+//	          partitionsChanged, request.Inquiry
 //	sends     Done to its parent, once per Read, and Waits before it; partition.Wait and Unwait to partitions
 //
 // Fetches run outside the connection's actor, so that Produce requests do not wait for a slow disk. One actor
-// serves all fetches of a connection. Its waiters at partitions outlive a single fetch (see watches), so a
-// long poll over a thousand idle partitions costs no message at all.
+// serves all fetches of a connection. Its waiters at partitions outlive a single fetch (see watches), and a
+// session keeps a list of the partitions that have changed (idle_partitions.go). So a thousand idle
+// partitions cost a fetch neither a message nor a look.
 //
 //	a fetch  event                                    next
 //	read     MinBytes reached, an error, MaxWait 0    completed
@@ -34,8 +35,8 @@
 // consumer to a member of the ISR in the consumer's rack, and followers serve the records that they have
 // applied.
 //
-// Records are not copied: a response refers to regions of segment files, which go from the page cache to the
-// socket. The actor is spawned by actors/frontend/conn.
+// A response refers to regions of the log. Large batches go from the page cache to the socket, and small ones
+// from the buffers in which they were verified. The actor is spawned by actors/frontend/conn.
 //
 // Sessions is supported, because it can be reached from local.Options. The rest of this package is not part
 // of the supported API.

@@ -3,6 +3,7 @@ package fetch
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/internal/watchlist"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -39,7 +40,8 @@ type entry struct {
 	key
 	params
 	lastSent
-	previous, next *entry // order within its session
+	previous, next *entry            // order within its session
+	source         *watchlist.Source // nil unless it is idle
 }
 
 // scope is the set of partitions of one request: those of a session, or a list of its own.
@@ -50,17 +52,23 @@ type scope struct {
 	entries []entry // without a session
 }
 
-// count returns how many partitions there are to read.
+// count returns how many partitions there are.
 func (s *scope) count() int {
+	all, _ := s.counts()
+	return all
+}
+
+// counts also returns how many of them are active.
+func (s *scope) counts() (all, active int) {
 	if s.session != nil {
 		s.session.mutex.Lock()
 		defer s.session.mutex.Unlock()
-		return len(s.session.byKey)
+		return len(s.session.byKey), len(s.session.byKey) - s.session.idle.count
 	}
-	return len(s.entries)
+	return len(s.entries), len(s.entries)
 }
 
-// each calls fn for the partitions in the order in which they are served. The parameters of a session's
+// each calls fn for the active partitions in the order in which they are served. The parameters of a session's
 // entries may change after each returns.
 func (s *scope) each(fn func(*entry)) {
 	if s.session == nil {
@@ -149,4 +157,31 @@ func paramsOf(version int16, p *kmsg.FetchRequestTopicPartition) params {
 		w.fetched = protocol.LeaderEpoch(p.LastFetchedEpoch)
 	}
 	return w
+}
+
+// entryList is a doubly linked list of entries.
+type entryList struct{ first, last *entry }
+
+func (l *entryList) link(e *entry) {
+	e.previous, e.next = l.last, nil
+	if l.last == nil {
+		l.first = e
+	} else {
+		l.last.next = e
+	}
+	l.last = e
+}
+
+func (l *entryList) unlink(e *entry) {
+	if e.previous == nil {
+		l.first = e.next
+	} else {
+		e.previous.next = e.next
+	}
+	if e.next == nil {
+		l.last = e.previous
+	} else {
+		e.next.previous = e.previous
+	}
+	e.previous, e.next = nil, nil
 }

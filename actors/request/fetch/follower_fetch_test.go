@@ -39,7 +39,9 @@ func read(b *requesttest.Broker, version int16, rack string, offset protocol.Off
 	entries := []entry{{key: key{topic: "orders"}, params: params{
 		offset: offset, maxBytes: 1 << 20, epoch: protocol.NoLeaderEpoch, fetched: protocol.NoLeaderEpoch,
 	}}}
-	items := a.resolve(&scope{entries: entries})
+	w := pendingFetch{scope: scope{entries: entries}}
+	a.resolve(b.Env.Now(), &w, false)
+	items := w.items
 	readAll(items, limits{version: version, rack: rack, maxBytes: 1 << 20}, maxReadTime)
 	return &items[0]
 }

@@ -22,25 +22,26 @@ const maxWaitLimit = 5 * time.Minute
 
 // pendingFetch is one Fetch request that is in progress.
 type pendingFetch struct {
-	number   uint64 // ascending
-	slot     uint64
-	request  int64 // bytes of memory that it takes while it waits
-	header   protocol.Header
-	limits   limits
-	minBytes int // bytes that the client waits for
-	maxWait  time.Duration
-	scope    scope
-	items    []item
-	bytes    int   // readable at the last read, over all items
-	woken    []int // indexes of the items to check again
-	urgent   bool  // a result must be sent immediately
-	timer    kit.Timer
-	checks   request.Checks    // since the timer was started
-	memory   *holdings.Holding // the reservation of request
-	reread   bool              // all items must be read again
-	extended bool              // the wait was extended for a remote fetch
-	waitOver bool              // the fetch may wait no longer, even for a remote fetch
-	hurried  bool              // the client has sent another request
+	number     uint64 // ascending
+	slot       uint64
+	request    int64 // bytes of memory that it takes while it waits
+	header     protocol.Header
+	limits     limits
+	minBytes   int // bytes that the client waits for
+	maxWait    time.Duration
+	scope      scope
+	items      []item // without the idle partitions
+	partitions int    // with them
+	bytes      int    // readable at the last read, over all items
+	woken      []int  // indexes of the items to check again
+	urgent     bool   // a result must be sent immediately
+	timer      kit.Timer
+	checks     request.Checks    // since the timer was started
+	memory     *holdings.Holding // the reservation of request
+	reread     bool              // all items must be read again
+	extended   bool              // the wait was extended for a remote fetch
+	waitOver   bool              // the fetch may wait no longer, even for a remote fetch
+	hurried    bool              // the client has sent another request
 
 	isQueued    bool // it waits for a slot, and has not been read; see catch_up.go
 	hardlyWaits bool // the client's MaxWait is below shortWait
@@ -67,7 +68,7 @@ func (w *pendingFetch) readPartitions(bounds limits, readTime time.Duration) boo
 }
 
 func (w *pendingFetch) enough() bool {
-	return w.urgent || w.bytes >= w.minBytes || w.maxWait <= 0 || len(w.items) == w.unknown()
+	return w.urgent || w.bytes >= w.minBytes || w.maxWait <= 0 || w.partitions == w.unknown()
 }
 
 // unknown counts the partitions that do not exist. They alone do not end a wait, as in Kafka: a consumer of

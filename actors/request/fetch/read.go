@@ -33,6 +33,8 @@ type item struct {
 	size            int                          // bytes that were readable at the last read
 	behind          bool                         // there is data, in an older segment than the newest
 	remoteFetch     *partitionlog.NotCachedError // set if the records await a remote fetch
+	version         uint64                       // of the replica's changes, before the last read
+	isAtEnd         bool                         // the last read found no records for the client
 	spuriousWakeups uint8                        // wake-ups that brought no records
 	result
 }
@@ -141,12 +143,13 @@ func (i *item) available(view *partitionlog.View, l limits) int {
 // inspect checks the partition and fills in the result except for the records. It returns the view to read
 // them from, nil if there are none for this client.
 func (i *item) inspect(l limits) *partitionlog.View {
-	i.size, i.behind, i.remoteFetch = 0, false, nil
+	i.size, i.behind, i.isAtEnd, i.remoteFetch = 0, false, false, nil
 	if i.replica == nil {
 		i.result = failed(i.code)
 		i.leader = i.elsewhere
 		return nil
 	}
+	i.version = partition.ChangesOf(i.replica).Version()
 	view, leadership := i.replica.Observe()
 	i.known = leadership
 	if code := i.check(l, leadership, view); code != protocol.None {
@@ -179,7 +182,8 @@ func (i *item) checkOffset(l limits, leadership *partition.Leadership, view *par
 		i.result = failed(protocol.OffsetOutOfRange)
 		return nil
 	}
-	if i.readReplica = i.selectReadReplica(l, leadership); i.readReplica != nil || i.offset >= i.visibleEnd(l) {
+	i.readReplica, i.isAtEnd = i.selectReadReplica(l, leadership), i.offset >= i.visibleEnd(l)
+	if i.readReplica != nil || i.isAtEnd {
 		return nil
 	}
 	i.behind = view.Behind(i.offset, i.visibleEnd(l))

@@ -3,10 +3,12 @@ package fetch
 import (
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/internal/watchlist"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -32,11 +34,12 @@ type session struct {
 	principal string // its owner; no other client may use it
 	host      string // of the client that has created it
 
-	mutex sync.Mutex
-	epoch int32 // expected in the next incremental fetch
-	byKey map[key]*entry
-	first *entry
-	last  *entry
+	mutex     sync.Mutex
+	epoch     int32 // expected in the next incremental fetch
+	byKey     map[key]*entry
+	entryList // the active partitions
+	idle      idleSet
+	changes   atomic.Pointer[watchlist.List] // of the idle partitions; nil until there is one
 
 	cacheState // guarded by Sessions
 }
@@ -205,6 +208,7 @@ func (s *session) update(r *kmsg.FetchRequest) {
 	for i := range changes {
 		if known := s.byKey[changes[i].key]; known != nil {
 			known.params = changes[i].params
+			s.activate(known)
 			continue
 		}
 		alone := changes[i] // a pointer into changes would keep all of it alive
@@ -247,22 +251,28 @@ func (s *session) changed(items []item, epoch int32, full bool) []item {
 	kept := items[:0]
 	for i := range items {
 		one := &items[i]
-		now := lastSent{highWatermark: one.highWatermark, start: one.start}
-		data := one.region.Length > 0
-		if !full && !data && one.code == protocol.None && now == one.entry.lastSent &&
-			one.divergesAt == protocol.NoLeaderEpoch && one.readReplica == nil {
+		if !full && one.isUnchanged() {
+			if current {
+				s.maybeDeactivate(one)
+			}
 			continue
 		}
 		if current {
-			one.entry.lastSent = now
+			one.entry.lastSent = lastSent{highWatermark: one.highWatermark, start: one.start}
 		}
-		if data && !full {
+		if one.region.Length > 0 && !full {
 			s.served(one.entry)
 		}
 		kept = append(kept, *one)
 	}
 	clear(items[len(kept):]) // their regions have moved, and must not be released from here, too
 	return kept
+}
+
+// isUnchanged reports whether an incremental response omits the item. The caller holds the session's lock.
+func (i *item) isUnchanged() bool {
+	return i.region.Length == 0 && i.code == protocol.None && i.divergesAt == protocol.NoLeaderEpoch &&
+		i.readReplica == nil && i.entry.lastSent == lastSent{highWatermark: i.highWatermark, start: i.start}
 }
 
 // put adds an entry at the end. Of two entries with one key the later one counts.
@@ -278,38 +288,15 @@ func (s *session) put(e *entry) {
 func (s *session) drop(k key) {
 	if known := s.byKey[k]; known != nil {
 		delete(s.byKey, k)
+		s.activate(known)
 		s.unlink(known)
 	}
 }
 
 // served moves an entry that got data to the end. An entry that was forgotten meanwhile stays out.
 func (s *session) served(e *entry) {
-	if s.byKey[e.key] == e {
+	if s.byKey[e.key] == e && e.source == nil {
 		s.unlink(e)
 		s.link(e)
 	}
-}
-
-func (s *session) link(e *entry) {
-	e.previous, e.next = s.last, nil
-	if s.last == nil {
-		s.first = e
-	} else {
-		s.last.next = e
-	}
-	s.last = e
-}
-
-func (s *session) unlink(e *entry) {
-	if e.previous == nil {
-		s.first = e.next
-	} else {
-		e.previous.next = e.next
-	}
-	if e.next == nil {
-		s.last = e.previous
-	} else {
-		e.next.previous = e.previous
-	}
-	e.previous, e.next = nil, nil
 }

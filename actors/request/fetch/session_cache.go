@@ -1,8 +1,10 @@
 package fetch
 
 import (
+	"cmp"
 	"math/rand/v2"
 	"runtime"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -33,6 +35,7 @@ type Sessions struct {
 	mutex            sync.Mutex // held briefly; it may be locked while a session is locked, not the reverse
 	all              map[int32]*session
 	partitions       int // of all sessions
+	disconnected     int // sessions whose connections have ended
 	ids              *rand.Rand
 	nextEvictionScan time.Time // until then, no session is expected to be evictable
 
@@ -98,6 +101,7 @@ func SetAccount(s *Sessions, account *capacity.Account) {
 func (s *Sessions) change(changed *session, edit func()) {
 	before := changed.amount()
 	edit()
+	s.disconnected += int(before.Count - changed.amount().Count)
 	s.ledger.Add(capacity.FetchSessions, changed.host, changed.amount().Plus(before.Negated()))
 }
 
@@ -137,19 +141,41 @@ func (s *Sessions) add(made *session, partitions int, now time.Time) bool {
 // admit reports whether the account has room for a new session. Only sessions whose connections have ended
 // give way: other resources may have filled the account, so that no eviction is enough.
 func (s *Sessions) admit(host string, bytes int64) bool {
-	for !s.account.HasRoom(capacity.FetchSessions, host, bytes) {
-		var oldest *session
-		for _, other := range s.all {
-			if other.holder == nil && (oldest == nil || other.before(oldest, other.used)) {
-				oldest = other
+	if s.disconnected > 0 && !s.account.HasRoom(capacity.FetchSessions, host, bytes) {
+		for _, oldest := range s.listDisconnected() {
+			if s.drop(oldest); s.account.HasRoom(capacity.FetchSessions, host, bytes) {
+				break
 			}
 		}
-		if oldest == nil {
-			break
-		}
-		s.drop(oldest)
 	}
 	return s.account.Admit(capacity.FetchSessions, host, bytes) == nil
+}
+
+// listDisconnected returns the sessions whose connections have ended, in the order of their eviction.
+func (s *Sessions) listDisconnected() (list []*session) {
+	for _, other := range s.all {
+		if other.holder == nil {
+			list = append(list, other)
+		}
+	}
+	slices.SortFunc(list, func(a, b *session) int { return cmp.Or(a.used.Compare(b.used), cmp.Compare(a.id, b.id)) })
+	return list
+}
+
+// DropAbandoned removes the sessions that no client has used for two minutes and that have no connection, so
+// that they leave the capacity account. It is no method, because those of Sessions are part of the supported
+// API.
+func DropAbandoned(s *Sessions, now time.Time) {
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	if s.disconnected == 0 {
+		return
+	}
+	for _, other := range s.all {
+		if other.holder == nil && other.stale(now) {
+			s.drop(other)
+		}
+	}
 }
 
 // find returns the session with an id, and notes that a connection uses it; nil if there is none, or if it
@@ -248,6 +274,12 @@ func (s *Sessions) drop(one *session) {
 	if s.all[one.id] == one {
 		delete(s.all, one.id)
 		s.partitions -= one.partitions
+		if one.holder == nil {
+			s.disconnected--
+		}
+		if changes := one.changes.Load(); changes != nil {
+			changes.Close()
+		}
 		s.ledger.Add(capacity.FetchSessions, one.host, one.amount().Negated())
 		s.nextEvictionScan = time.Time{}
 	}

@@ -354,7 +354,8 @@ func BenchmarkIncrementalFetch(b *testing.B) {
 			b.Fatal(code)
 		}
 		epoch++
-		w := &pendingFetch{limits: limits{version: 17, maxBytes: 1 << 20}, scope: next, items: a.resolve(&next), minBytes: 1}
+		w := &pendingFetch{limits: limits{version: 17, maxBytes: 1 << 20}, scope: next, minBytes: 1}
+		a.resolve(time.Now(), w, false)
 		w.readPartitions(w.limits, maxReadTime)
 	}
 }
@@ -410,5 +411,19 @@ func TestAFullNodeEvictsNoSessionOfAConnectedClient(t *testing.T) {
 	}
 	if _, code := first.begin(fetchOf(12, kept.session.id, 1)); code != protocol.None {
 		t.Errorf("the existing session got %v", code)
+	}
+}
+
+func TestAnAbandonedSessionLeavesTheAccount(t *testing.T) {
+	shared, now := NewSessions(0, 7), time.Now()
+	staying, leaving := over(shared, func() time.Time { return now }), over(shared, func() time.Time { return now })
+	staying.begin(fetchOf(12, 0, 0, "t0"))
+	leaving.begin(fetchOf(12, 0, 0, "t0", "t1"))
+	leaving.leave()
+	if DropAbandoned(shared, now.Add(evictAfter)); shared.Partitions() != 3 {
+		t.Errorf("%d partitions are left while the client may return", shared.Partitions())
+	}
+	if DropAbandoned(shared, now.Add(2*evictAfter)); shared.Partitions() != 1 || shared.disconnected != 0 {
+		t.Errorf("%d partitions and %d disconnected sessions are left", shared.Partitions(), shared.disconnected)
 	}
 }

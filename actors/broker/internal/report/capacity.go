@@ -13,6 +13,9 @@ func (r *Reporter) observeCapacity() {
 	if r.Account == nil {
 		return
 	}
+	if r.DropAbandoned != nil {
+		r.DropAbandoned()
+	}
 	observe := func(resource capacity.Resource, bytesEach int, count func(*partition.Replica) int) {
 		r.Account.Observe(resource, func(yield func(string, capacity.Amount) bool) {
 			r.Table.Each(func(topic *partition.Topic) bool {

@@ -47,6 +47,7 @@ type Sources struct {
 	Shards         *shard.Set
 	Mirrors        *progress.Board
 	Account        *capacity.Account
+	DropAbandoned  func()                                 // frees what clients have left in the account
 	IssuerProblems func() []string                        // nil without a token issuer
 	Registry       func(node int32) *admin.RegistryStatus // nil if the schema registry is off
 }
