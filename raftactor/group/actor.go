@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/internal/countdown"
 	"github.com/chronik-go/chronik/raftactor/applier"
 	"github.com/chronik-go/chronik/raftactor/catchup"
 	"github.com/chronik-go/chronik/raftactor/health"
@@ -63,17 +64,18 @@ type Config struct {
 // Actor drives a Core.
 type Actor struct {
 	config        Config
-	core          *Core          // nil until the state is loaded, and after the end
-	applier       kit.Address    // started together with core
-	proposals     []Propose      // of this turn, not yet given to core
-	bootstrap     *wal.Update    // the group's first WAL update, until it is durable
-	early         []Step         // messages that arrived before the state was loaded
-	discarding    bool           // the state in the log is being removed, see ofAnotherKind
-	appendRefused atomic.Bool    // see walactor.Append
-	generation    uint64         // the group's generation in the WAL
-	catchup       kit.Address    // the running snapshot transfer; zero if there is none
-	handed        uint64         // see applier.Apply.Preceding
-	progress      *atomic.Uint64 // see applier.Config
+	core          *Core                  // nil until the state is loaded, and after the end
+	applier       kit.Address            // started together with core
+	proposals     []Propose              // of this turn, not yet given to core
+	together      []*countdown.Countdown // Propose.Together of this turn
+	bootstrap     *wal.Update            // the group's first WAL update, until it is durable
+	early         []Step                 // messages that arrived before the state was loaded
+	discarding    bool                   // the state in the log is being removed, see ofAnotherKind
+	appendRefused atomic.Bool            // see walactor.Append
+	generation    uint64                 // the group's generation in the WAL
+	catchup       kit.Address            // the running snapshot transfer; zero if there is none
+	handed        uint64                 // see applier.Apply.Preceding
+	progress      *atomic.Uint64         // see applier.Config
 	loads         loads
 	failedSources int     // see nextSource
 	recopy        *recopy // nil unless the replica is being copied again
@@ -127,8 +129,18 @@ func (a *Actor) turn(c *kit.Context, batch kit.Batch) {
 			a.proposals = append(a.proposals, p)
 		}
 	}
+	for i := range a.proposals {
+		if together := a.proposals[i].Together; together != nil {
+			a.together = append(a.together, together)
+		}
+	}
 	a.propose()
 	a.perform(c)
+	for _, together := range a.together {
+		together.Done()
+	}
+	clear(a.together)
+	a.together = a.together[:0]
 }
 
 func (a *Actor) handle(c *kit.Context, message any) {
@@ -452,10 +464,14 @@ func (a *Actor) carryOut(c *kit.Context, effects *Effects) {
 	if a.core.term != a.config.Status.term.Load() { // An offline notice needs the last term that peers saw.
 		c.Guard(func() { a.config.Status.term.Store(a.core.term) })
 	}
+	var request *countdown.Countdown
+	if len(a.together) > 0 {
+		request = a.together[0]
+	}
 	for _, one := range effects.Appends {
 		a.config.WAL.Tell(walactor.Append{
 			Update: one.Update, ReplyTo: c.Self(), Token: one.Token, Sent: c.System().ProgressClock().Now(),
-			Refused: &a.appendRefused,
+			Refused: &a.appendRefused, Request: request,
 		})
 	}
 	a.send(c, effects)

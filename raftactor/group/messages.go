@@ -7,6 +7,7 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/internal/countdown"
 	"github.com/chronik-go/chronik/raftactor/applier"
 	"github.com/chronik-go/chronik/storage/wal"
 )
@@ -20,6 +21,9 @@ type Propose struct {
 	// Group, unless it is 0, makes any other group refuse the request with ErrNotLeader. An address has only
 	// the name of a group, which a later group may take while a slow caller is still at work.
 	Group wal.GroupID
+	// Together counts the proposals of one request to several groups, so that the WAL writes them in one frame.
+	// It may be nil.
+	Together *countdown.Countdown
 }
 
 // Confirm is a Propose.Request for a leadership check, as needed for a linearizable read. It is answered,

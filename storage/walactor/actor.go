@@ -63,6 +63,7 @@ type walActor struct {
 
 	endsTurn    bool  // no write or fsync follows the next acknowledgements in this turn
 	batch       batch // the content of the next frame
+	delay       frameDelay
 	inflight    inflightFrames
 	proof       kit.Timer // sends proveDurable; nil while the last frame is proven
 	loads       loads
@@ -128,7 +129,7 @@ func (a *walActor) onBatch(c *kit.Context, b kit.Batch) {
 		a.handle(c, message)
 	}
 	a.endsTurn = true
-	if !a.pipelineFull() {
+	if !a.pipelineFull() && !a.delaysFrame(c) {
 		a.commit(c)
 	}
 	a.endsTurn = false
@@ -142,6 +143,9 @@ func (a *walActor) handle(c *kit.Context, message any) {
 		return
 	case synced:
 		a.onSynced(c, m)
+		return
+	case endDelay:
+		a.delay.onEnd(m)
 		return
 	case checkSyncs:
 		a.onCheckSyncs()
@@ -189,6 +193,7 @@ func (a *walActor) gather(c *kit.Context, m Append) {
 		a.generations.end(m.Update.Group)
 	}
 	a.batch.add(m, refusal)
+	a.delay.note(&m)
 }
 
 // refusal returns why an update cannot be taken, without looking at the log.
@@ -212,7 +217,7 @@ func (a *walActor) commit(c *kit.Context) {
 	if len(a.batch.appends) == 0 {
 		return
 	}
-	if a.batch.open > 0 {
+	if a.delay.reset(); a.batch.open > 0 {
 		a.write(c)
 	}
 	a.batch = a.inflight.add(a.batch, a.wal.Frame())

@@ -12,13 +12,14 @@
 //	Mailbox   batched: one turn takes all waiting messages
 //	Blocks    on disk
 //	Receives  Append, Load (groups), Pins, Release, Subscribe (janitor), Reuse, MakeRoom, Erase (sorter),
-//	          Abandon (scrubber), synced (children), readOn, checkSyncs, proveDurable (itself)
+//	          Abandon (scrubber), synced (children), endDelay (groups), readOn, checkSyncs,
+//	          proveDurable (itself)
 //	Sends     Appended, Loaded, Pinned, Released, Erased (callers), Grown (subscribers), Failed (parent)
 //
 // A turn encodes all appends in the mailbox into one frame, writes it sequentially, fsyncs once, and
 // then replies in the order of arrival. Very large turns are split, so that a frame stays smaller than a
 // file. If fsyncs are slow, or frames have a MiB or more, the next frame is written while the last one syncs
-// (sync_pipeline.go).
+// (sync_pipeline.go). The batches of one produce request share a frame (frame_delay.go).
 //
 // # Loading a group
 //

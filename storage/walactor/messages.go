@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/internal/countdown"
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
@@ -29,6 +30,8 @@ type Append struct {
 	Sent time.Time
 	// Refused may be shared by appends that build on each other. Refuse sets it, and the others then fail too.
 	Refused *atomic.Bool
+	// Request counts the Raft cores that have yet to send their part of the same produce request. It may be nil.
+	Request *countdown.Countdown
 }
 
 // Refuse implements kit.Request.

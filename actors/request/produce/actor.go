@@ -10,6 +10,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/interbroker"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/actors/request"
+	"github.com/chronik-go/chronik/internal/countdown"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/raftactor/group"
 )
@@ -189,6 +190,10 @@ func (a *Actor) onStopped() {
 // order of the proposals. The replies go to the write actor, which may already be running.
 func (g *Gather) Propose(proposals []Proposal, actor kit.Address, refused []uint64) {
 	replyTo := g.replies.Address(actor)
+	var together *countdown.Countdown
+	if count := len(proposals) - len(refused); count > 1 {
+		together = countdown.New(count)
+	}
 	for i := range proposals {
 		proposal := &proposals[i]
 		if len(refused) > 0 && refused[0] == proposal.Token {
@@ -196,7 +201,7 @@ func (g *Gather) Propose(proposals []Proposal, actor kit.Address, refused []uint
 			continue
 		}
 		proposal.Replica.Core.Tell(group.Propose{
-			Request: proposal.request(), ReplyTo: replyTo, Token: proposal.Token,
+			Request: proposal.request(), ReplyTo: replyTo, Token: proposal.Token, Together: together,
 		})
 	}
 }
