@@ -147,11 +147,13 @@ func (a *Actor) onList(m List) {
 	m.ReplyTo.Tell(Listed{Token: m.Token, Partition: a.options.Replica.Partition, IDs: a.core.list(m.Keep)})
 }
 
-// onAgain retries failed writes and markers, and ends the waits of parked requests and delayed responses that
-// are due.
+// onAgain retries failed markers, and ends the waits of completions, parked requests and delayed responses
+// that are due.
 func (a *Actor) onAgain(c *kit.Context) {
 	a.timer.Stop()
-	a.core.retry(c.Now())
+	if !c.Now().Before(a.core.completions.due) {
+		a.core.flushCompletions()
+	}
 	if a.hold != nil && !c.Now().Before(a.hold.until) {
 		a.endHold(c, protocol.RequestTimedOut)
 	}

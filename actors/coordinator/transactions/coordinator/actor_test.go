@@ -494,11 +494,11 @@ func TestRecordsAreTriedAgainWhenTheLogIsBusy(t *testing.T) {
 			defer s.mu.Unlock()
 			return len(s.markers[1]) > 0
 		})
-		if got := s.state(c); got != transaction.PrepareCommit {
-			t.Errorf("got state %v while the log is busy", got)
-		}
-		s.core.Refuse.Store(nil)
 		s.completes(c)
+		time.Sleep(time.Second)
+		before := s.broker.Replica(image.TransactionsTopic, 0).View().End()
+		s.core.Refuse.Store(nil)
+		requesttest.Eventually(t, func() bool { return s.broker.Replica(image.TransactionsTopic, 0).View().End() == before+1 })
 	})
 }
 

@@ -72,11 +72,11 @@ type core struct {
 	transactions map[string]*transaction.Transaction
 	ledger       *capacity.Ledger // counts the keys of transactions
 	writing      map[uint64]writing
-	awaitingID   map[uint64]request  // requests that wait for a producer id
-	unfinished   map[string]struct{} // ids whose last record could not be written
-	last         uint64              // last token of a write or a producer id request
-	parked       parked              // requests that wait for the end of a transaction
-	delayed      delayedResponses    // EndTxn responses that wait for their markers
+	awaitingID   map[uint64]request // requests that wait for a producer id
+	completions  completions
+	last         uint64           // last token of a write or a producer id request
+	parked       parked           // requests that wait for the end of a transaction
+	delayed      delayedResponses // EndTxn responses that wait for their markers
 	fences       map[string]connectionFence
 	loaded       time.Time // when the log had been read
 
@@ -90,16 +90,17 @@ type core struct {
 
 // writing describes an uncommitted write and the response that depends on it.
 type writing struct {
-	ticket   ticket
-	id       string
-	step     transaction.Step
-	timedOut bool // the write aborts a timed-out transaction
+	ticket       ticket
+	id           string
+	step         transaction.Step
+	timedOut     bool // the write aborts a timed-out transaction
+	isCompletion bool // the record is in effect already; see completions.go
 }
 
 func newCore(settings *Settings) *core {
 	return &core{
 		settings: settings, transactions: map[string]*transaction.Transaction{},
-		writing: map[uint64]writing{}, awaitingID: map[uint64]request{}, unfinished: map[string]struct{}{},
+		writing: map[uint64]writing{}, awaitingID: map[uint64]request{},
 		parked: newParked(), fences: map[string]connectionFence{}, ledger: settings.Account.Open(),
 	}
 }
@@ -219,7 +220,8 @@ func (c *core) queueWrite(r request, t *transaction.Transaction, step transactio
 	record, _ := t.Pending()
 	c.last++
 	_, timedOut := r.body.(abort)
-	c.writing[c.last] = writing{r.ticket, r.id, step, timedOut}
+	c.writing[c.last] = writing{ticket: r.ticket, id: r.id, step: step, timedOut: timedOut}
+	c.flushCompletions()
 	c.writes = append(c.writes, write{c.last, r.id, record})
 }
 
@@ -245,6 +247,12 @@ func (c *core) written(now time.Time, token uint64, code protocol.Code) {
 		return
 	}
 	delete(c.writing, token)
+	if w.isCompletion {
+		if code != protocol.None {
+			c.queueCompletion(now, w.id, markerBackoff.Max)
+		}
+		return
+	}
 	t := c.transactions[w.id]
 	before := t.Record().State.Open()
 	if gone := t.Written(code == protocol.None); gone {
@@ -255,9 +263,6 @@ func (c *core) written(now time.Time, token uint64, code protocol.Code) {
 	switch {
 	case code != protocol.None:
 		c.answer(w.ticket, code, nil)
-		if t.Record().State.Prepared() {
-			c.unfinished[w.id] = struct{}{}
-		}
 		return
 	case w.step.Code != protocol.None:
 		c.answer(w.ticket, w.step.Code, nil)
@@ -291,27 +296,6 @@ func (c *core) markerWritten(now time.Time, id string, tp transaction.TopicParti
 	if t := c.transactions[id]; t != nil {
 		t.Marked(tp)
 		c.finish(now, id)
-	}
-}
-
-// finish responds to EndTxn and writes CompleteCommit or CompleteAbort, provided that all markers are
-// written.
-func (c *core) finish(now time.Time, id string) {
-	t := c.transactions[id]
-	if step := t.Complete(now); step.Write {
-		c.release(id)
-		c.queueWrite(request{id: id}, t, step)
-	}
-}
-
-// retry repeats the failed writes of CompleteCommit and CompleteAbort records.
-func (c *core) retry(now time.Time) {
-	ids := slices.Sorted(maps.Keys(c.unfinished))
-	clear(c.unfinished)
-	for _, id := range ids {
-		if c.transactions[id] != nil {
-			c.finish(now, id)
-		}
 	}
 }
 

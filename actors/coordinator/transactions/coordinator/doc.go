@@ -75,6 +75,8 @@
 //	it is not in this node's image    done once the controller confirms that the partition does not exist,
 //	                                  because the local image may be stale
 //
+// Nothing waits for the record that completes a transaction. See completions.go.
+//
 // A producer may begin its next transaction before the previous one is complete. Such a request is parked
 // briefly, which takes less time than the client's backoff after CONCURRENT_TRANSACTIONS.
 //

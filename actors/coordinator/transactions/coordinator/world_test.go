@@ -251,8 +251,8 @@ func (w *world) step(choose func(int) int, faults bool) bool {
 	if len(w.sent) > 0 {
 		can = append(can, func() { w.deliver(choose(len(w.sent)), faults && choose(5) == 0) })
 	}
-	if len(w.core.unfinished) > 0 {
-		can = append(can, func() { w.core.retry(w.now); w.settle() })
+	if len(w.core.completions.writes) > 0 {
+		can = append(can, func() { w.core.flushCompletions(); w.settle() })
 	}
 	if w.core.parked.waiting.Len() > 0 || w.core.delayed.waiting.Len() > 0 {
 		can = append(can, w.wait)

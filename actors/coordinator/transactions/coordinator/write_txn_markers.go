@@ -156,10 +156,7 @@ func (a *Actor) arm(c *kit.Context) {
 	if a.hold != nil {
 		next = earlier(next, a.hold.until)
 	}
-	if len(a.core.unfinished) > 0 && next.IsZero() {
-		next = c.Now().Add(markerBackoff.Max)
-	}
-	if next.IsZero() {
+	if next = earlier(next, a.core.completions.due); next.IsZero() {
 		return
 	}
 	if a.timer.IsSet() && !next.Before(a.timerFor) {

@@ -134,6 +134,11 @@ func (t *Transaction) Complete(now time.Time) Step {
 	return t.write(next, NoProducer)
 }
 
+// IsComplete reports whether the last transaction is complete, and no later record is being written.
+func (t *Transaction) IsComplete() bool {
+	return !t.busy() && (t.record.State == CompleteCommit || t.record.State == CompleteAbort)
+}
+
 // after returns the producer id and epoch that apply once the prepared transaction is complete.
 func (r *Record) after() Producer {
 	if r.Next != NoProducerID {
