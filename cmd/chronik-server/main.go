@@ -148,7 +148,7 @@ func main() {
 func run(p process) int {
 	var line commandLine
 	exited := -1
-	parser := newParser(&line, kong.Writers(p.stdout, p.stderr),
+	parser := newParser(&line, kong.Writers(p.stdout, p.stderr), onlyChosenCommand(p.args),
 		kong.Exit(func(status int) { exited = status }))
 	if err := checkVersionFlag(parser.Model.Node, p.args); err != nil {
 		printError(p, err)
@@ -159,7 +159,7 @@ func run(p process) int {
 	case exited >= 0: // --help or --version was served
 		return exited
 	case err != nil:
-		command, unknown := completion.FirstUnknown(parser.Model.Node, p.args)
+		command, unknown := completion.FirstUnknown(newParser(new(commandLine)).Model.Node, p.args)
 		if unknown != "" {
 			err = unknownWordError(command, unknown)
 		}

@@ -36,6 +36,31 @@ func newParser(line *commandLine, options ...kong.Option) *kong.Kong {
 	return parser
 }
 
+// onlyChosenCommand makes a parser leave out all commands but the one that the arguments name, since building
+// them all takes longer than the rest of a start. It leaves out nothing if the command is not spelled in full,
+// or works on the whole tree of commands.
+func onlyChosenCommand(args []string) kong.Option {
+	for len(args) > 1 && slices.Contains([]string{"-d", "--data-dir", "-l", "--log-level"}, args[0]) {
+		args = args[2:]
+	}
+	var others []string
+	isChosen := false
+	for field := range reflect.TypeFor[commandLine]().Fields() {
+		if _, isCommand := field.Tag.Lookup("cmd"); !isCommand {
+			continue
+		}
+		if len(args) > 0 && args[0] == strings.ToLower(field.Name) {
+			isChosen = field.Name != "Help" && field.Name != "Completion"
+		} else {
+			others = append(others, field.Name)
+		}
+	}
+	if !isChosen {
+		return kong.IgnoreFields()
+	}
+	return kong.IgnoreFields(`^commandLine\.(` + strings.Join(others, "|") + `)$`)
+}
+
 // addSpellings gives a command and all below it their aliases, and enumerated values in any letter case. It
 // also replaces the parser's errors for numbers, which name Go's types.
 func addSpellings(command *kong.Node) {

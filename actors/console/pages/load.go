@@ -2,11 +2,15 @@ package pages
 
 import "sync"
 
-var loadOnce sync.Once
+var loadOnce, filesOnce sync.Once
 
-// load registers the pages, parses the templates and reads the static files, once for all consoles. Every
-// program that embeds a node imports this package. A package initialiser, even one that only calls
-// sync.OnceValue, would keep the linker from leaving the console out of programs that do not use it.
+// loadFiles parses the templates and reads the static files. The first request does that, and not the start
+// of the node.
+func loadFiles() { filesOnce.Do(func() { templates, statics = parseTemplates(), readStatics() }) }
+
+// load registers the pages, once for all consoles. Every program that embeds a node imports this package. A
+// package initialiser, even one that only calls sync.OnceValue, would keep the linker from leaving the
+// console out of programs that do not use it.
 func load() {
 	loadOnce.Do(func() {
 		addAccessPage()
@@ -30,6 +34,5 @@ func load() {
 		addTopicsPage()
 		addTreePage()
 		addActorPage()
-		templates, statics = parseTemplates(), readStatics()
 	})
 }

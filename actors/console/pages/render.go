@@ -108,6 +108,7 @@ func (s *site) logFailure(page string, err error) {
 }
 
 func execute(name, block string, f *frame) ([]byte, error) {
+	loadFiles()
 	one := templates[name]
 	if one == nil {
 		return nil, fmt.Errorf("there is no template %s", name)

@@ -23,6 +23,7 @@ var embedded embed.FS
 // files serves styles and scripts. A browser keeps them and asks with the ETag whether they are still the
 // same.
 var files = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	loadFiles()
 	one, exists := statics[strings.TrimPrefix(r.URL.Path, "/")]
 	if !exists {
 		http.NotFound(w, r)

@@ -44,6 +44,7 @@ var costs = []struct {
 	{"bytes allocated for a produce and a fetch of 1 partition", virtual(allocatedBytes(1)), allocationTolerance},
 	{"bytes allocated for a produce and a fetch of 500 partitions", virtual(allocatedBytes(500)), allocationTolerance},
 	{"fsyncs for a record", virtual(recordSyncs), 0},
+	{"fsyncs for a request to 50 partitions", virtual(requestSyncs), 0},
 	{"fsyncs for a transaction", virtual(transactionSyncs), 0},
 	{"fsyncs for a new WAL file", virtual(walFileSyncs), 0},
 	{"fsyncs for the first start", virtual(startSyncs), 0},

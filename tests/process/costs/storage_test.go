@@ -5,9 +5,12 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/chroniktest/testcluster"
+	"github.com/chronik-go/chronik/protocol/batch"
 )
 
 // storedBytes fills several WAL files.
@@ -15,13 +18,13 @@ const storedBytes = 16 << 20
 
 func sortedBytes(batchSize int) measurement {
 	return func(t *testing.T) float64 {
-		n := startNode(t, 1)
+		n := startNode(t, 1, func(n *testcluster.Node) { n.Config.Storage.EraseAfter = 30 * time.Minute })
 		produce := n.producer(batchSize)
 		for range storedBytes / batchSize {
 			produce()
 			synctest.Wait()
 		}
-		time.Sleep(3 * n.Config.Storage.SortAfter)
+		time.Sleep(2 * n.Config.Storage.EraseAfter) // That is the longest timer.
 		return n.metric("chronik_sorted_bytes_total") / storedBytes
 	}
 }
@@ -49,6 +52,24 @@ func readBytes(batchSize int) measurement {
 func recordSyncs(t *testing.T) float64 {
 	n := startNode(t, 1)
 	return increase(&n.syncs, n.producer(smallValue))
+}
+
+// requestSyncs counts the fsyncs for a request with a batch for each of 50 partitions.
+func requestSyncs(t *testing.T) float64 {
+	const partitions = 50
+	n := startNode(t, partitions)
+	c, request := n.connect(), &kmsg.ProduceRequest{Version: 11, Acks: -1, TimeoutMillis: 60_000}
+	request.Topics = []kmsg.ProduceRequestTopic{{Topic: topic}}
+	for number := range int32(partitions) {
+		records := batch.Build(batch.Options{}, batch.Record{Timestamp: time.Now().UnixMilli()})
+		request.Topics[0].Partitions = append(request.Topics[0].Partitions,
+			kmsg.ProduceRequestTopicPartition{Partition: number, Records: records})
+	}
+	return increase(&n.syncs, func() {
+		for _, p := range c.ask(request).(*kmsg.ProduceResponse).Topics[0].Partitions {
+			must(t, kerr.ErrorForCode(p.ErrorCode))
+		}
+	})
 }
 
 func transactionSyncs(t *testing.T) float64 {
