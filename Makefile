@@ -5,7 +5,7 @@ SHELL       := bash
 MAKEFLAGS   += --no-print-directory
 .PHONY: help build run test verify test-changed vet lint unit plain race faults processes seeds report fuzz interop imports mirrors console \
         answers-record bench bench-peers bench-publish bench-scale bench-embedded lint-modules bench-short measure sim sim-hours soak dist packages \
-        bench-cluster bench-overload capacity bench-console bench-registry bench-mirror avro overload mirror-seeds mistakes manual verify-status restarts \
+        bench-cluster bench-everyday bench-overload capacity bench-console bench-registry bench-mirror avro overload mirror-seeds mistakes manual verify-status restarts \
         race-packages race-mixed race-chaos seeded chaos
 
 # Everything but `make race` is built in this one configuration, so Go compiles each package once. With -trimpath,
@@ -161,6 +161,10 @@ bench-publish: ## measure for the manual and the README, rewrite their tables, a
 
 bench-scale: ## measure sustained rates, shards and disks beside Kafka and release 0.3.0, and print their goals; needs root
 	$(BEFORE); go run ./tests/bench/peers -scenarios scale $(LENGTHS) -before "$$before" $(BENCH)
+
+bench-everyday: ## measure Java's producer, small batches and unsorted data beside Kafka and release 0.4.0, and print their goals
+	before=$$(tests/compat/upgrade/build.sh 0.4.0) || exit; \
+	  go run ./tests/bench/peers -scenarios everyday $(LENGTHS) -before "$$before" $(BENCH)
 
 bench-overload: ## measure catch-up reads, a storm of logins and empty groups beside Kafka and release 0.3.0; needs root
 	$(BEFORE); go run ./tests/bench/peers -scenarios overload -rounds 3 -fixed-rate-for 6s -before "$$before" $(BENCH)

@@ -2,6 +2,9 @@ package bench
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -20,4 +23,23 @@ func CPU(pid int) (time.Duration, error) {
 		return 0, fmt.Errorf("CPU clock of process %d: %w", pid, err)
 	}
 	return time.Duration(now.Nano()), nil
+}
+
+// ThreadCPU returns the CPU time of those running threads of a process whose names contain a text.
+func ThreadCPU(pid int, text string) (sum time.Duration, err error) {
+	threads, err := filepath.Glob(fmt.Sprintf("/proc/%d/task/*", pid))
+	for _, thread := range threads {
+		name, nameErr := os.ReadFile(thread + "/comm")
+		if nameErr != nil || !strings.Contains(string(name), text) {
+			continue // The thread may have ended.
+		}
+		var nanoseconds int64
+		if counts, readErr := os.ReadFile(thread + "/schedstat"); readErr != nil {
+			return 0, readErr
+		} else if _, err := fmt.Sscan(string(counts), &nanoseconds); err != nil {
+			return 0, fmt.Errorf("%s/schedstat: %w", thread, err)
+		}
+		sum += time.Duration(nanoseconds)
+	}
+	return sum, err
 }

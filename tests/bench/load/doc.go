@@ -27,6 +27,11 @@
 //	    one batch in flight for each partition, about a hundred in a request, on bare sockets
 //	load pace -broker ADDRS -topic T -partitions P -rate R -record BYTES -for D
 //	    franz-go both ways, R records a second; the time from when one was due until it was received
+//	load light -broker ADDRS -topic T -partitions P [-active A] -per-request N -batch BYTES -rate R -for D
+//	    R requests a second with N prebuilt batches each, and a consumer that reads only their headers; the
+//	    time from when one was due until it was received
+//	load fill ... -mib N                                      the same batches, as fast as the broker takes them
+//	load skim -broker ADDRS -topic T -partitions P            that consumer, from the start to the end
 //	load acked -broker ADDRS -topic T -partitions P -rate R -record BYTES -for D
 //	    the same without a consumer; the time until a record was acknowledged
 //	load groups -broker ADDRS -topic T -groups G -mib N       G groups read all of it at the same time
@@ -40,8 +45,8 @@
 //	load shares -broker ADDR -topic T -groups G               creates G share groups that nobody uses
 //	load hold -broker ADDR -connections C                     C idle connections until standard input ends
 //
-// With -ca FILE, the commands that use franz-go connect with TLS. The program measures only time.
-// tests/bench/peers runs it and measures the broker's CPU and memory.
+// With -ca FILE, the commands that use franz-go and the light client connect with TLS. The program measures
+// only time. tests/bench/peers runs it and measures the broker's CPU and memory.
 //
 // This package is not part of the supported API.
 package main

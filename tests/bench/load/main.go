@@ -25,12 +25,13 @@ type task struct {
 	connections   int
 	duration      time.Duration
 
-	acks, compression string
-	spread            bool
-	batch             int
-	rate              float64
-	groups            int
-	keys, lagMiB      int
+	acks, compression  string
+	spread             bool
+	batch              int
+	rate               float64
+	groups             int
+	keys, lagMiB       int
+	active, perRequest int // partitions
 
 	retention, segment int // bytes for each partition
 }
@@ -52,6 +53,9 @@ var commands = map[string]func(task) (any, error){
 	"phases":   phases,
 	"batches":  batches,
 	"behind":   behind,
+	"light":    light,
+	"fill":     fill,
+	"skim":     skim,
 	"first":    first,
 	"probe":    probe,
 	"share":    share,
@@ -92,6 +96,8 @@ func run(args []string) error {
 	flags.IntVar(&t.groups, "groups", 1, "consumer groups, or share groups")
 	flags.IntVar(&t.keys, "keys", 0, "how many keys the records have; 0: none")
 	flags.IntVar(&t.lagMiB, "lag-mib", 0, "MiB that a consumer may be behind the producers; 0: no consumer")
+	flags.IntVar(&t.active, "active", 0, "how many of the first partitions get batches; 0: all")
+	flags.IntVar(&t.perRequest, "per-request", 1, "batches in a request")
 	if err := flags.Parse(args[1:]); err != nil {
 		return err
 	}

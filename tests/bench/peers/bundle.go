@@ -49,6 +49,7 @@ func (b *bench) bundle(ctx context.Context, dir string) error {
 	files := map[string]string{serverName: b.programs.server}
 	if b.kafka.classpath != "" { // the tools of its clients come with it
 		files[filepath.Join(kafkaFolder, loggingName)] = filepath.Join(b.kafka.dir, loggingName)
+		files[filepath.Join(kafkaFolder, floodName)] = filepath.Join(b.kafka.dir, floodName)
 		for _, jar := range filepath.SplitList(b.kafka.classpath) {
 			files[filepath.Join(kafkaFolder, filepath.Base(jar))] = jar
 		}

@@ -75,7 +75,7 @@ var everyRound = []string{"latency-10000-rf3"}
 
 // goals lists the goals in the order of the report. The allocation counts are what the code needs plus a
 // small margin, so a change that exceeds them needs a reason.
-var goals = slices.Concat(scaleGoals, writePathGoals, overloadGoals, []goal{
+var goals = slices.Concat(scaleGoals, writePathGoals, overloadGoals, everydayGoals, []goal{
 	{"6 partitions, runs of 30 s: throughput / Kafka's", "produce-1k-long", "throughput", kafkaName, "", 1},
 	{"6 partitions, in memory: throughput / Kafka's", "produce-1k-memory", "throughput", kafkaName, "", 1.6},
 	{"100 partitions: disk bytes per byte", "produce-p100", diskBytes, "", "", 1.2},

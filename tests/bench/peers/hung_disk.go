@@ -25,7 +25,7 @@ const (
 // hungDiskScenario freezes a file system, which blocks writes, fsyncs and changes of mapped files alike.
 // Holding only the fsyncs would not affect Kafka, which acknowledges without them.
 var hungDiskScenario = scenario{
-	name: "hung-disk-rf3", on: dedicated, cold: true, long: true, run: hangLeaderDisk,
+	name: "hung-disk-rf3", restartsNodes: true, on: dedicated, cold: true, long: true, run: hangLeaderDisk,
 	about:   fmt.Sprintf("the leader's disk hangs, for %v at most, to the next acknowledged write", maxHang),
 	metrics: []metric{{figure: "time", unit: "ms"}},
 	needs: func(_ context.Context, b *bench) error {

@@ -97,6 +97,9 @@ func (b *bench) java(ctx context.Context, class string, args ...string) error {
 // loggingName is the file that says how Kafka logs.
 const loggingName = "log4j2.properties"
 
+// floodName is the source of the Java producer, which lies beside it.
+const floodName = "Flood.java"
+
 // kafkaFiles are what Maven resolved, and the folder with the settings of its log.
 type kafkaFiles struct{ dir, classpath, version string }
 

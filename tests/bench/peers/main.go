@@ -25,8 +25,9 @@ type bench struct {
 	from     string // a bundle with all programs; empty: they are built
 	programs programs
 	// certificate is the PEM file with the TLS certificate and key of all brokers.
-	certificate string
-	kafka       kafkaFiles
+	certificate  string
+	kafka        kafkaFiles
+	javaProducer *client // nil until a scenario needs it
 
 	args     []string // the command line
 	jsonFile string
@@ -38,6 +39,7 @@ type bench struct {
 	duration time.Duration // of one run
 	readMiB  int
 	warm     time.Duration
+	maxWarm  time.Duration
 	profile  bool
 	actors   bool // report the CPU use of actors
 	short    bool
@@ -46,7 +48,7 @@ type bench struct {
 	longRounds int
 	steady     time.Duration // of a steady-state run
 	sustained  time.Duration // of the measured flood of a sustained run
-	sortAfter  time.Duration // storage.sort_after where records outlive it
+	sortAfter  time.Duration // storage.sort_after where a scenario sorts by age
 	fixedRate  time.Duration // of a run at a fixed rate; 0: four times duration
 	storedMiB  int
 	profileDir string // for CPU profiles; empty: none are taken
@@ -92,7 +94,7 @@ func run(ctx context.Context, args []string) error {
 	flags := flag.NewFlagSet("bench-peers", flag.ContinueOnError)
 	b.defineLengths(flags)
 	flags.StringVar(&wanted, "scenarios", "peers", "comma-separated names, glob patterns, or the sets "+
-		"peers, broker, goals, published, scale, write-path and overload; list prints the names")
+		"peers, broker, goals, published, scale, write-path, everyday and overload; list prints the names")
 	flags.StringVar(&systems, "systems", "chronik,kafka,kafka-flush,nats,nats-always,floor", "systems to run")
 	flags.StringVar(&b.profileDir, "cpuprofile", "", "save Chronik's CPU profiles in this directory")
 	flags.BoolVar(&b.profile, "pprof", false, "let Chronik serve profiles and print where")
@@ -148,12 +150,13 @@ func (b *bench) defineLengths(flags *flag.FlagSet) {
 	flags.DurationVar(&b.fixedRate, "fixed-rate-for", 0, "length of a run at a fixed rate; 0: four times -for")
 	flags.DurationVar(&b.steady, "steady", 5*time.Minute, "length of a steady-state run, with its warm-up")
 	flags.DurationVar(&b.sustained, "sustained", 30*time.Second, "length of the flood of a sustained run")
-	flags.DurationVar(&b.sortAfter, "sort-after", 2*time.Second, "storage.sort_after where records outlive it")
+	flags.DurationVar(&b.sortAfter, "sort-after", 2*time.Second, "storage.sort_after where a scenario sorts by age")
 	flags.IntVar(&b.longRounds, "long-rounds", 3, "most rounds of a long scenario")
 	flags.IntVar(&b.storedMiB, "stored-mib", 2048, "MiB of records for start-stored and consume-cold*-p1000")
 	flags.IntVar(&b.sizes.retainedMiB, "retained-mib", b.sizes.retainedMiB, "MiB retained in the steady state")
 	flags.IntVar(&b.readMiB, "mib", 1024, "MiB that consumers read")
-	flags.DurationVar(&b.warm, "warm", 3*time.Second, "length of one run of the warm-up; 0: no warm-up")
+	flags.DurationVar(&b.warm, "warm", 3*time.Second, "length of the first flood of each system; 0: no warm-up")
+	flags.DurationVar(&b.maxWarm, "max-warm", 5*time.Minute, "longest warm-up of Kafka for one scenario")
 }
 
 // measure runs the chosen scenarios with their files in folder, and reports the results.
@@ -165,6 +168,7 @@ func (b *bench) measure(ctx context.Context, folder string, chosen []*scenario) 
 		return err
 	}
 	defer os.RemoveAll(b.dir)
+	defer b.stopJavaProducer()
 	if err := b.prepare(ctx); err != nil {
 		return err
 	}

@@ -181,9 +181,14 @@ func (c *client) readResult(output any) error {
 }
 
 // flood has a client that runs the command phases flood for a duration.
-func (c *client) flood(ctx context.Context, duration time.Duration) (moved stats.Throughput, err error) {
+func (c *client) flood(ctx context.Context, duration time.Duration) (stats.Throughput, error) {
+	return c.ask(ctx, duration)
+}
+
+// ask sends a line to a client that floods on demand, and returns its result.
+func (c *client) ask(ctx context.Context, words ...any) (moved stats.Throughput, err error) {
 	defer context.AfterFunc(ctx, func() { _ = c.command.Process.Kill() })() // It may have ended by itself.
-	if _, err := fmt.Fprintln(c.stdin, duration); err != nil {
+	if _, err := fmt.Fprintln(c.stdin, words...); err != nil {
 		return moved, err
 	}
 	err = c.readResult(&moved)

@@ -238,19 +238,28 @@ func consumeBehind(ctx context.Context, b *bench, s *system) (figures, error) {
 		if err := errors.Join(b.syncData(), s.evict(), b.prefaultPageCache(b.duration)); err != nil {
 			return nil, err
 		}
+		var peakDisk int64
+		stopWriteback := b.writeBack(ctx, s, &peakDisk) // Otherwise Kafka has the disk for its reads alone.
 		var got stats.BehindResult
 		err := runClient(ctx, &got, s.client, slices.Concat([]any{"behind"}, base.args(s, topic, b),
 			[]any{"-kept", b.reading[s.name], "-partitions", readPartitions, "-mib", b.readMiB})...)
 		return figures{
 			"throughput":                 float64(got.Consumed.Bytes) / mib / got.Consumed.Seconds,
 			"throughput of the producer": float64(got.Produced.Bytes) / mib / got.Produced.Seconds,
-		}, err
+		}, errors.Join(err, stopWriteback())
 	})
 }
 
-// evict drops the clean pages of all files of a single node from memory.
-func (s *system) evict() error {
-	return eachFile(filepath.Dir(s.nodes[0].log), func(path string, _ fs.DirEntry) error {
+// evict drops the clean pages of all files of the nodes from memory.
+func (s *system) evict() (err error) {
+	for _, node := range s.nodes {
+		err = errors.Join(err, evictFiles(filepath.Dir(node.log)))
+	}
+	return err
+}
+
+func evictFiles(dir string) error {
+	return eachFile(dir, func(path string, _ fs.DirEntry) error {
 		file, err := os.Open(path)
 		if err != nil {
 			return err

@@ -147,6 +147,13 @@ func (b *bench) runScenario(ctx context.Context, sc *scenario, running []*system
 	if err != nil {
 		return err
 	}
+	for _, s := range slices.Clone(systems) {
+		if err := b.warmUpFor(ctx, sc, s, timeout); err != nil {
+			if systems, err = b.skipSystem(ctx, sc, s, err, systems, running); err != nil {
+				return err
+			}
+		}
+	}
 	runs := map[string][]figures{}
 	defer func() { b.rows = append(b.rows, rowsOf(sc, runs)...) }() // a run that ends early counts, too
 	defer func() { b.scenario = "" }()

@@ -134,24 +134,15 @@ func TestNeighboursShareAFixtureUntilTheNodesAreReplaced(t *testing.T) {
 	}
 }
 
-func TestWarmUpEndsWhenTheCostStopsFallingOrAtItsBound(t *testing.T) {
-	for _, c := range []struct {
-		costs   []float64
-		runs    int
-		settled bool
-	}{
-		{[]float64{9, 5, 4, 3.9, 4, 1}, 5, true}, {[]float64{4, 5, 2, 3, 2, 1}, 5, true},
-		{[]float64{4, math.Inf(1), 4, 4, 1}, 4, true},
-		{[]float64{10, 9, 8, 7, 6, 5, 4, 3, 2}, maxWarmUpRuns, false},
-	} {
-		b, runs := &bench{}, 0
-		run := func(context.Context, *bench, *system) (figures, error) {
-			runs++
-			return figures{"broker CPU": c.costs[runs-1]}, nil
-		}
-		err := b.repeatUntilWarm(t.Context(), &system{}, "", run)
-		if err != nil || runs != c.runs || b.warmUps[0].Settled != c.settled {
-			t.Errorf("%v: got %+v, %v, want %d runs", c.costs, b.warmUps, err, c.runs)
+func TestWarmUpEndsWhenTheCompilersRestOrAtItsBound(t *testing.T) {
+	for bound, want := range map[time.Duration]int{time.Hour: 3, 0: 1} {
+		b, shares := &bench{maxWarm: bound}, []float64{0.6, 0.2, 0.04, 0.01}
+		err := b.repeatUntilWarm(&system{name: kafkaName}, "a load", func() (share float64, _ error) {
+			share, shares = shares[0], shares[1:]
+			return share, nil
+		})
+		if err != nil || len(b.warmUps[0].Shares) != want || b.warmUps[0].Settled != (want == 3) {
+			t.Errorf("within %v: got %+v, %v, want %d runs", bound, b.warmUps, err, want)
 		}
 	}
 }

@@ -18,6 +18,7 @@ var scaleGoals = slices.Concat([]goal{
 	{"three nodes, batches of 4 KiB: CPU / before", "small-batches-rf3", "broker CPU", beforeName, "", 0.7},
 	{"three nodes: throughput / Kafka's", "produce-1k-rf3", "throughput", kafkaName, "", 1.5},
 	{"three nodes: peak memory / Kafka's", "produce-1k-rf3", "peak RSS", kafkaName, "", 0.3},
+	{"keyed small batches: CPU / before", "keyed", requestCPU, beforeName, "", 0.9},
 	{"one record in flight: p50 / the floor's", "serial", "p50", floorName, "", 1.2},
 	{"four disks of limited speed: throughput / one's", "four-disks", diskSpeedup, "", "", 3.5},
 	{"four shards: busiest serial stage / the WAL before", "stage-shards4", busiestStage, beforeName, "", 0.35},

@@ -41,6 +41,8 @@ type scenario struct {
 	run         runFunc
 	// newChronik says that each run starts a new node of Chronik, and uses the shared nodes of other systems.
 	newChronik bool
+	// restartsNodes says that a run kills or freezes nodes, so that no warm-up would last.
+	restartsNodes bool
 	// required makes it a failure if this machine cannot run the scenario.
 	required bool
 	// longFor names the systems for which the scenario is a long one.
@@ -126,6 +128,7 @@ var latencyMetrics = []metric{
 // scenarios in the order in which they run.
 var scenarios = slices.Concat(idleScenarios(), []scenario{startScenario}, produceScenarios(),
 	readScenarios(), catchUpScenarios(), tlsScenarios(), paceScenarios(), shareScenarios(), officialScenarios(),
+	everydayScenarios(),
 	sustainedScenarios(), clusterCPUScenarios(), clusterScenarios(), slowScenarios(), groupCommitScenarios(),
 	dedicatedScenarios(), []scenario{hungDiskScenario}, steadyScenarios())
 
@@ -258,11 +261,12 @@ func clusterScenarios() []scenario {
 		},
 		{
 			name: "restart-rf3", about: "the same at 5,000 a second on one partition; a follower is killed",
-			on: threeNodes, metrics: latencyMetrics, run: paceRestart,
+			on: threeNodes, metrics: latencyMetrics, run: paceRestart, restartsNodes: true,
 		},
 		{
 			name: "failover-rf3", about: "kill -9 of the leader to the next acknowledged write", on: threeNodes,
 			metrics: []metric{{figure: "time", unit: "ms"}}, run: failover, longFor: []string{kafkaName},
+			restartsNodes: true,
 		},
 	}
 }

@@ -30,11 +30,12 @@ const (
 	scaleSet     = "scale"
 	writePathSet = "write-path"
 	overloadSet  = "overload"
+	everydaySet  = "everyday"
 )
 
 // goalSets are the sets that compare with another build, and have their own table of goals.
 var goalSets = map[string][]goal{
-	scaleSet: scaleGoals, writePathSet: writePathGoals, overloadSet: overloadGoals,
+	scaleSet: scaleGoals, writePathSet: writePathGoals, overloadSet: overloadGoals, everydaySet: everydayGoals,
 }
 
 // systemsIn returns the systems that a set needs in a scenario. It returns nil if the scenario is not in the
@@ -73,7 +74,7 @@ func (sc *scenario) matches(selector string) bool {
 		return sc.withoutKafka || sc.name == "produce-1k" || sc.name == "consume"
 	case "goals":
 		return hasGoal(sc.name)
-	case publishedSet, scaleSet, writePathSet, overloadSet:
+	case publishedSet, scaleSet, writePathSet, overloadSet, everydaySet:
 		return systemsIn(selector, sc.name) != nil
 	}
 	matched, _ := path.Match(selector, sc.name) // A malformed pattern matches nothing.

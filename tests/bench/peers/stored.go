@@ -108,33 +108,39 @@ func (n *storedNodes) restart(ctx context.Context, b *bench, s *system) (figures
 	return got, errors.Join(err, b.settle(node))
 }
 
-// readCold fetches over an open connection, because a partition is read sooner than a client starts. Each
-// round takes other partitions, of which the broker has cached nothing.
 func (n *storedNodes) readCold(ctx context.Context, b *bench, s *system) (figures, error) {
 	node := n.nodes[s.name]
-	conn, err := dialRaw(node.addrs[0])
+	defer b.profileCPU(ctx, node)()
+	rate, batchKiB, err := b.readAlone(node, n.partitions)
 	if err != nil {
-		return nil, err
+		return nil, b.withLogs(node, err)
+	}
+	return figures{"throughput": rate, "batch size": batchKiB, storedSize: float64(b.storedMiB) / 1024}, nil
+}
+
+// readAlone reads coldPartitions of storedTopic, each alone and from the disk, and returns their MiB/s. It
+// fetches over an open connection, because a partition is read sooner than a client starts. Each round takes
+// other partitions, of which the broker has cached nothing.
+func (b *bench) readAlone(s *system, partitions int) (rate, batchKiB float64, err error) {
+	conn, err := dialRaw(s.addrs[0])
+	if err != nil {
+		return 0, 0, err
 	}
 	defer conn.Close()
-	defer b.profileCPU(ctx, node)()
 	var read fetched
 	var took time.Duration
 	for i := range coldPartitions {
-		if err := node.evict(); err != nil {
-			return nil, err
+		if err := s.evict(); err != nil {
+			return 0, 0, err
 		}
 		begun := time.Now()
-		partition := (i*n.partitions/coldPartitions + 37*b.round) % n.partitions
+		partition := (i*partitions/coldPartitions + 37*b.round) % partitions
 		if err := read.addPartition(conn, int32(partition)); err != nil {
-			return nil, b.withLogs(node, fmt.Errorf("fetch partition %d: %w", partition, err))
+			return 0, 0, fmt.Errorf("fetch partition %d: %w", partition, err)
 		}
 		took += time.Since(begun)
 	}
-	return figures{
-		"throughput": read.bytes / mib / took.Seconds(), "batch size": read.bytes / 1024 / read.batches,
-		storedSize: float64(b.storedMiB) / 1024,
-	}, nil
+	return read.bytes / mib / took.Seconds(), read.bytes / 1024 / read.batches, nil
 }
 
 // fetched counts the whole batches of fetch responses.

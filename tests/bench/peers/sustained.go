@@ -35,7 +35,7 @@ func sustainedScenarios() []scenario {
 		f.partitions, f.spread = partitions, partitions > base.partitions
 		all = append(all, scenario{
 			name:    fmt.Sprintf("sustained-p%d", partitions),
-			about:   f.String() + ", with a consumer, until all that outlives storage.sort_after is sorted",
+			about:   f.String() + ", with a consumer, until the work that it leaves is done",
 			metrics: slices.Concat(backlogMetrics, []metric{{figure: sortedShare, unit: "%"}, {figure: peakDiskUse}}),
 			run:     f.runSustained,
 		})
@@ -88,7 +88,10 @@ func (b *bench) onOwnTopic(
 // runSustained measures the second of two floods. The first one warms the broker up for this load. It also
 // leaves as many records after Chronik's last checkpoint, which are not due yet, as the second will.
 func (f flood) runSustained(ctx context.Context, b *bench, s *system) (figures, error) {
-	env := []string{b.sortEnv()}
+	var env []string
+	if s.name == beforeName { // The releases sort by age, after a time that a short run does not reach.
+		env = []string{b.sortEnv()}
+	}
 	return b.onOwnTopic(ctx, s, f.partitions, env, func(s *system, topic string) (figures, error) {
 		load, err := f.connect(b, s, topic, "-lag-mib", maxLagMiB)
 		if err != nil {

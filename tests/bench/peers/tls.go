@@ -28,11 +28,11 @@ func tlsScenarios() []scenario {
 	return []scenario{
 		{
 			name: "produce-tls", about: base.String() + ", over TLS", on: single, metrics: metrics,
-			fixture: warmedUp(nil, "producing over TLS", produces), run: produces,
+			run: produces,
 		},
 		{
 			name: "consume-tls", about: "all records from the start, over TLS", on: single, metrics: metrics,
-			fixture: warmedUp(readFixture, "consuming over TLS", consumes), run: consumes,
+			fixture: readFixture, run: consumes,
 		},
 	}
 }

@@ -7,68 +7,79 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"slices"
 	"strings"
 	"time"
 
 	stats "github.com/chronik-go/chronik/tests/bench"
 )
 
-// A system is warm when two runs in a row cost more than warmRatio times the cheapest run before them, or
-// after maxWarmUpRuns. A single run can be costly by chance.
-const (
-	warmRatio     = 0.95
-	maxWarmUpRuns = 8
-	// warmUpRate is the records a second of the warm-up with small requests.
-	warmUpRate = 5000
-)
+// The compilers of a JVM rest when they take at most restingShare of its CPU time.
+const restingShare = 0.05
 
-// warmUpRecord says how long a system took until a load cost it no less than before.
+// warmUpRecord says how long Kafka ran a scenario until its compilers rested.
 type warmUpRecord struct {
 	System  string    `json:"system"`
 	Nodes   int       `json:"nodes"`
 	Load    string    `json:"load"`
-	Costs   []float64 `json:"costs"` // broker CPU of each run
+	Shares  []float64 `json:"compiler_shares"` // of the brokers' CPU time, in each run
 	Seconds float64   `json:"seconds"`
-	Settled bool      `json:"settled"` // false if the cost still fell in the last two runs
+	Settled bool      `json:"settled"` // false if they still worked after -max-warm
 }
 
-// warmUp runs unmeasured loads. One flood lets the WAL recycle its files. The JVM compiles code only after it
-// has run many times, so Kafka repeats large and small requests of both producers and consumers.
+// warmUp runs one unmeasured flood, which lets the WAL recycle its files.
 func (b *bench) warmUp(ctx context.Context, s *system) error {
 	if b.warm == 0 {
 		return nil
 	}
-	defer func(duration, fixedRate time.Duration) { b.duration, b.fixedRate = duration, fixedRate }(
-		b.duration, b.fixedRate)
-	b.duration, b.fixedRate = b.warm, b.warm/3
-	if !strings.HasPrefix(s.name, kafkaName) {
-		_, err := base.run(ctx, b, s)
-		delete(b.peaks, s.name)
-		return err
-	}
-	if err := b.repeatUntilWarm(ctx, s, "small requests", fixedRateCPU(warmUpRate)); err != nil {
-		return err
-	}
-	return b.repeatUntilWarm(ctx, s, "a flood with a consumer", consumeTail)
+	defer func(duration time.Duration) { b.duration = duration }(b.duration)
+	b.duration = b.warm
+	_, err := base.run(ctx, b, s)
+	delete(b.peaks, s.name)
+	return err
 }
 
-// repeatUntilWarm repeats a run until its cost stops falling, and records that.
-func (b *bench) repeatUntilWarm(ctx context.Context, s *system, load string, run runFunc) error {
-	record, begun := warmUpRecord{System: s.name, Nodes: len(s.nodes), Load: load}, time.Now()
-	for n := 0; n < maxWarmUpRuns && !record.Settled; n++ {
-		got, err := run(ctx, b, s)
+// warmUpFor repeats a scenario on Kafka until its compilers rest. The JVM compiles code only after it has run
+// many times, and each load takes other paths. On few cores that takes minutes, in which the compilers slow
+// the broker down, though its cost may hardly fall from one run to the next.
+func (b *bench) warmUpFor(ctx context.Context, sc *scenario, s *system, timeout time.Duration) error {
+	if b.warm == 0 || !strings.HasPrefix(s.name, kafkaName) || sc.cold || sc.restartsNodes {
+		return nil
+	}
+	return b.repeatUntilWarm(s, sc.name, func() (float64, error) {
+		before, compiling, err := compilerUsage(s)
+		if err == nil {
+			_, err = withTimeout(ctx, timeout, func(ctx context.Context) (figures, error) { return sc.run(ctx, b, s) })
+		}
 		if err != nil {
-			return fmt.Errorf("warm-up with %s: %w", load, err)
+			return 0, err
 		}
-		cost := got["broker CPU"]
-		if !isFinite(cost) {
-			continue // The run moved nothing.
+		after, compiled, err := compilerUsage(s)
+		return float64(compiled-compiling) / float64(after-before), err
+	})
+}
+
+// compilerUsage returns the CPU time of the nodes so far, and that of their compiler threads.
+func compilerUsage(s *system) (all, compilers time.Duration, err error) {
+	for _, node := range s.nodes {
+		own, err := stats.ThreadCPU(node.pid(), "CompilerThre") // Linux keeps 15 characters of a name.
+		if err != nil {
+			return 0, 0, err
 		}
-		record.Costs = append(record.Costs, cost)
-		earlier := len(record.Costs) - 2
-		record.Settled = earlier > 0 &&
-			slices.Min(record.Costs[earlier:]) > warmRatio*slices.Min(record.Costs[:earlier])
+		compilers += own
+	}
+	used, err := usageOf(s.nodes)
+	return used.cpu, compilers, err
+}
+
+// repeatUntilWarm repeats a run, which returns the compilers' share of its CPU time, and records that.
+func (b *bench) repeatUntilWarm(s *system, load string, run func() (share float64, err error)) error {
+	record, begun := warmUpRecord{System: s.name, Nodes: len(s.nodes), Load: load}, time.Now()
+	for len(record.Shares) == 0 || !record.Settled && time.Since(begun) < b.maxWarm {
+		share, err := run()
+		if err != nil {
+			return fmt.Errorf("warm-up: %w", err)
+		}
+		record.Shares, record.Settled = append(record.Shares, share), share <= restingShare
 	}
 	record.Seconds = time.Since(begun).Seconds()
 	b.warmUps = append(b.warmUps, record)
@@ -77,24 +88,10 @@ func (b *bench) repeatUntilWarm(ctx context.Context, s *system, load string, run
 }
 
 func (r warmUpRecord) print(w io.Writer) {
-	costs := make([]string, len(r.Costs))
-	for i, cost := range r.Costs {
-		costs[i] = stats.Digits(cost)
+	shares := make([]string, len(r.Shares))
+	for i, share := range r.Shares {
+		shares[i] = fmt.Sprintf("%.0f", 100*share)
 	}
-	fmt.Fprintf(w, "warm-up %s, %s: costs %s, in %.0f s\n", r.System, r.Load, strings.Join(costs, ", "),
-		r.Seconds)
-}
-
-// warmedUp returns a fixture that calls first, if set, and then repeats the run until its cost stops falling.
-// The JVM compiles its ciphers during use, so Kafka's first run over TLS costs four to eight times as much as
-// later ones.
-func warmedUp(first fixture, load string, same runFunc) fixture {
-	return func(ctx context.Context, b *bench, s *system) (cleanUp cleanupFunc, err error) {
-		if first != nil {
-			if cleanUp, err = first(ctx, b, s); err != nil {
-				return nil, err
-			}
-		}
-		return cleanUp, b.repeatUntilWarm(ctx, s, load, same)
-	}
+	fmt.Fprintf(w, "warm-up %s, %s: its compilers took %s %% of its CPU time, in %.0f s\n", r.System, r.Load,
+		strings.Join(shares, ", "), r.Seconds)
 }

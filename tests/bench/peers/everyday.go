@@ -1,0 +1,201 @@
+//go:build linux
+
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"time"
+
+	stats "github.com/chronik-go/chronik/tests/bench"
+)
+
+const (
+	// javaBatch is about the values in a batch of Kafka's producer, whose batch.size is 16 KiB.
+	javaBatch = 15 << 10
+
+	requestCPU   = "broker CPU for a request"
+	requestSyncs = "fsyncs for a request"
+)
+
+// everydayScenarios have the loads of the clients that most people run: small batches, keys and transactions.
+func everydayScenarios() []scenario {
+	small := lightLoad{rate: 1000, partitions: 6, perRequest: 1, batch: javaBatch, record: 1024}
+	keyed := lightLoad{rate: 100, partitions: 50, perRequest: 50, batch: 200, record: 100}
+	alone := lightLoad{rate: 1000, partitions: 1, active: 1, perRequest: 1, batch: 100, record: 100}
+	amongIdle := alone
+	amongIdle.partitions = 1000
+	encrypted := small.scenario("light-tls", single)
+	encrypted.about, encrypted.run = encrypted.about+", over TLS", overTLS(small.run)
+	return []scenario{
+		javaScenario("java", "none", single), javaScenario("java-lz4", "lz4", single),
+		javaScenario("java-zstd", "zstd", single), javaScenario("java-slow-disk", "none", slowDisk),
+		small.scenario("light", single), encrypted, small.scenario("light-slow-disk", slowDisk),
+		small.scenario("light-rf3", threeNodes),
+		keyed.scenario("keyed", single), keyed.scenario("keyed-slow-disk", slowDisk),
+		alone.scenario("light-p1", single), amongIdle.scenario("light-idle-p1000", single),
+		transactionScenario("transactions", single), transactionScenario("transactions-slow-disk", slowDisk),
+	}
+}
+
+func javaScenario(name, compression string, on testbed) scenario {
+	records := "records of 1 KiB"
+	if compression != "none" {
+		records = "JSON of 180 B, " + compression
+	}
+	run := func(ctx context.Context, b *bench, s *system) (figures, error) {
+		return b.floodWithJava(ctx, s, compression)
+	}
+	return scenario{
+		name: name, about: "Kafka's Java producer with its defaults, 6 partitions, " + records, on: on,
+		metrics: slices.DeleteFunc(slices.Clone(produceMetrics), func(m metric) bool { return m.figure == "client CPU" }),
+		needs:   kafkaJars, run: run,
+		fixture: func(ctx context.Context, b *bench, s *system) (cleanupFunc, error) {
+			_, err := run(ctx, b, s) // It warms up the producer's JVM.
+			return func(context.Context) error { return nil }, err
+		},
+	}
+}
+
+// floodWithJava has the one JVM of Flood.java flood a new topic.
+func (b *bench) floodWithJava(ctx context.Context, s *system, compression string) (_ figures, err error) {
+	if b.javaProducer == nil {
+		b.javaProducer, err = spawn("java", "-Xmx512M", "-cp", b.kafka.classpath,
+			filepath.Join(b.kafka.dir, floodName))
+		if err != nil {
+			return nil, err
+		}
+	}
+	return b.onTopic(ctx, s, base.partitions, func(topic string) (figures, error) {
+		if err := b.prefaultPageCache(b.duration / 3); err != nil {
+			return nil, err
+		}
+		var moved stats.Throughput
+		used, err := usageDuring(s.nodes, func() (_ time.Duration, err error) {
+			moved, err = b.javaProducer.ask(ctx, s.seeds(), topic, compression, b.duration.Milliseconds())
+			return 0, err
+		})
+		if err != nil {
+			b.stopJavaProducer()
+		}
+		got := throughput(moved, used)
+		got[diskBytes] = float64(used.written) / float64(moved.Bytes)
+		return got, err
+	})
+}
+
+func (b *bench) stopJavaProducer() {
+	if b.javaProducer != nil {
+		b.javaProducer.stop()
+		b.javaProducer = nil
+	}
+}
+
+// lightLoad is a load of the light client, which also consumes all partitions.
+type lightLoad struct {
+	rate               float64 // requests a second
+	partitions, active int     // Only the first so many get batches; 0: all.
+	perRequest         int     // batches
+	batch, record      int     // bytes of values
+}
+
+func (l lightLoad) scenario(name string, on testbed) scenario {
+	about := fmt.Sprintf("the light client, %g requests a second of %d x %d B, %d partitions", l.rate,
+		l.perRequest, l.batch, l.partitions)
+	if l.active > 0 {
+		about += fmt.Sprintf(" of which %d are idle", l.partitions-l.active)
+	}
+	return scenario{name: name, about: about, on: on, run: l.run, metrics: []metric{
+		{figure: requestCPU, unit: "µs"}, {figure: "p50", unit: "ms"}, {figure: "p99", unit: "ms"},
+		{figure: requestSyncs},
+	}}
+}
+
+func (l lightLoad) args(s *system, command, topic string) []any {
+	return append(append([]any{command}, s.connectArgs()...), "-topic", topic, "-partitions", l.partitions,
+		"-active", l.active, "-per-request", l.perRequest, "-batch", l.batch, "-record", l.record, "-rate", l.rate)
+}
+
+func (l lightLoad) run(ctx context.Context, b *bench, s *system) (figures, error) {
+	return b.onTopic(ctx, s, l.partitions, func(topic string) (figures, error) {
+		var paced stats.FixedRateResult
+		got, err := s.perRequest(ctx, func() (int, error) {
+			err := runClient(ctx, &paced, s.client, append(l.args(s, "light", topic), "-for", b.paced())...)
+			return paced.Sent, err
+		})
+		got["p50"], got["p99"] = paced.Latency.P50/1e3, paced.Latency.P99/1e3
+		return got, err
+	})
+}
+
+// perRequest runs a load, and divides the brokers' CPU time and the fsyncs of Chronik's first WAL by the
+// number that it returns.
+func (s *system) perRequest(ctx context.Context, load func() (requests int, err error)) (figures, error) {
+	syncs := func() (float64, error) {
+		if !s.isChronik() {
+			return 0, nil
+		}
+		return s.counter(ctx, "chronik_wal_sync_seconds_count")
+	}
+	before, beforeErr := syncs()
+	requests := 0
+	used, err := usageDuring(s.nodes, func() (_ time.Duration, err error) {
+		requests, err = load()
+		return 0, err
+	})
+	after, afterErr := syncs()
+	got := figures{requestCPU: used.cpu.Seconds() * 1e6 / float64(requests)}
+	if s.isChronik() {
+		got[requestSyncs] = (after - before) / float64(requests)
+	}
+	return got, errors.Join(beforeErr, err, afterErr)
+}
+
+func transactionScenario(name string, on testbed) scenario {
+	return scenario{
+		name: name, about: "franz-go commits one transaction with one record after the other", on: on,
+		metrics: []metric{
+			{figure: "rate", unit: "commits/s", higherIsBetter: true}, {figure: requestCPU, unit: "µs"},
+			{figure: requestSyncs},
+		},
+		run: func(ctx context.Context, b *bench, s *system) (figures, error) {
+			return b.onTopic(ctx, s, 1, func(topic string) (figures, error) {
+				var commits stats.RoundTrips
+				got, err := s.perRequest(ctx, func() (int, error) {
+					err := runClient(ctx, &commits, s.client, "transact", "-broker", s.seeds(), "-topic", topic,
+						"-for", b.duration)
+					return commits.Requests, err
+				})
+				got["rate"] = commits.Rate()
+				return got, err
+			})
+		},
+	}
+}
+
+// everydayGoals say that each byte is written once and read once. Those beside the build of -before assume
+// that it is release 0.4.0.
+var everydayGoals = []goal{
+	{"sustained, 1,000 partitions: throughput / Kafka's", "sustained-p1000", "throughput", kafkaName, "", 0.9},
+	{"the same: broker CPU / Kafka's", "sustained-p1000", "broker CPU", kafkaName, "", 0.9},
+	{"the same: disk bytes per byte", "sustained-p1000", diskBytes, "", "", 1.1},
+	{"Java's defaults: disk bytes per byte", "java", diskBytes, "", "", 1.5},
+	{"Java's defaults: broker CPU / Kafka's", "java", "broker CPU", kafkaName, "", 1},
+	{"Java with lz4: broker CPU / Kafka's", "java-lz4", "broker CPU", kafkaName, "", 1},
+	{"Java with zstd: broker CPU / Kafka's", "java-zstd", "broker CPU", kafkaName, "", 1},
+	{"catching up on small batches: CPU / before", "consume-small", "broker CPU", beforeName, "", 0.75},
+	{"cold reads during a flood: throughput / before", "consume-behind", "throughput", beforeName, "", 1.2},
+	{"a cold, unsorted topic: disk reads for a MiB", "consume-small-cold", diskReads, "", "", 4},
+	{"999 idle partitions: CPU / without them", "light-idle-p1000", requestCPU, "", "light-p1", 1.15},
+	{"start: time / before", "start", "time", beforeName, "", 0.6},
+	{"keyed small batches: fsyncs for a request", "keyed", requestSyncs, "", "", 1.5},
+	{"fsyncs for a transaction", "transactions", requestSyncs, "", "", 3},
+	{"10 x the unsorted data: heap", "growth-unsorted", "heap ratio", "", "", 1.2},
+	{"10 x the unsorted data: start", "growth-unsorted", "start ratio", "", "", 2},
+	{"refilling an empty node: throughput / before, sorted", "refill-rf3", "throughput", beforeName, "", 0.9},
+	{"one cold partition among 100 / before, sorted", "consume-cold-twice", firstRead, beforeName, "", 0.4},
+	{"the same, read again", "consume-cold-twice", secondRead, beforeName, "", 0.9},
+}
