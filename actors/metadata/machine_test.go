@@ -316,6 +316,9 @@ func TestSnapshotsSurviveCrashes(t *testing.T) {
 	rng := rand.New(rand.NewPCG(seed, 2))
 	for range 20 {
 		fs := vfs.NewMem()
+		if err := vfs.MkdirAllSync(fs, "/data"); err != nil { // as the storage has done when a node gets here
+			t.Fatal(err)
+		}
 		m := open(t, machineConfig(t, fs), nil)
 		var log []applier.Entry
 		var state []byte

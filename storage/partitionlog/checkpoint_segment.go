@@ -50,8 +50,8 @@ func (l *Log) captureSegment(s *Segment) segmentCapture {
 }
 
 // The sorter writes the index files of a segment with shared ranges when they lack lazyEntries entries, or
-// when the segment is closed and has at least lazySegmentBytes. Smaller segments are scanned if a later
-// process needs their index.
+// when the segment is closed and has at least lazySegmentBytes, or an index that is too large to stay in
+// memory. The other segments are scanned if a later process needs their index.
 const (
 	lazyEntries      = 1024
 	lazySegmentBytes = 16 << 20
@@ -62,7 +62,15 @@ func (l *Log) indexLags(s *Segment) bool {
 	c := l.captureSegment(s)
 	lacking := c.mark.offsetEntries - s.durableIndex().offsetEntries
 	return c.lazy && c.loaded && !s.indexDurable(c.mark) &&
-		(lacking >= lazyEntries || c.sealed && c.size >= lazySegmentBytes)
+		(lacking >= lazyEntries || c.sealed && (c.size >= lazySegmentBytes || l.isLargeToPin(c.mark)))
+}
+
+// isLargeToPin reports whether the indexes of closed segments would pass the limit for those of the active
+// ones if all logs had as many of that size as stay unsorted.
+func (l *Log) isLargeToPin(mark indexMark) bool {
+	offsets, times, _ := mark.bytes()
+	s := l.config.shared
+	return s != nil && int64(offsets+times)*manyRanges*s.open.Load() > s.indexLimit
 }
 
 // synced reports whether all of a closed segment is durable.

@@ -19,6 +19,45 @@ import (
 // resolveAll returns the ranges of the State with their addresses.
 func (o *opening) resolveAll(ranges sharedRanges) (resolved sharedRanges, err error) {
 	for len(ranges) > 0 {
+		n := 1
+		for n < len(ranges) && ranges[n].group == ranges[0].group && ranges[n].base == ranges[n-1].next {
+			n++
+		}
+		parts := o.resolveIntact(ranges[:n])
+		if parts == nil {
+			if parts, err = o.resolveOneByOne(ranges[:n]); err != nil {
+				return nil, err
+			}
+		}
+		resolved, ranges = append(resolved, parts...), ranges[n:]
+	}
+	return resolved, nil
+}
+
+// resolveIntact resolves ranges with consecutive offsets by their first and their last batch, so that a start
+// reads no index for each segment. It returns nil unless all their batches are present.
+func (o *opening) resolveIntact(ranges sharedRanges) sharedRanges {
+	if slices.ContainsFunc(ranges[1:], func(r sharedRange) bool { return r.from > 0 }) {
+		return nil // A border within a segment may be an estimate.
+	}
+	all := sharedRange{group: ranges[0].group, base: ranges[0].base, next: ranges[len(ranges)-1].next}
+	parts, err := o.split(all)
+	if err != nil || len(parts) != 1 || parts[0].missing() {
+		return nil
+	}
+	resolved, at := slices.Clone(ranges), parts[0].at
+	for i := range resolved {
+		resolved[i].at, at = at, at+resolved[i].to-resolved[i].from
+	}
+	if at != parts[0].at+parts[0].to {
+		return nil
+	}
+	return resolved
+}
+
+// resolveOneByOne is resolveAll for ranges that lack batches.
+func (o *opening) resolveOneByOne(ranges sharedRanges) (resolved sharedRanges, err error) {
+	for len(ranges) > 0 {
 		joined, n := ranges[0], 1
 		for ; n < len(ranges) && ranges[n].group == joined.group && ranges[n].base == joined.next &&
 			ranges[n].from == joined.to; n++ {

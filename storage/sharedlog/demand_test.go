@@ -95,13 +95,33 @@ func TestSmallBatchesAreSentFromWhereTheyWereVerified(t *testing.T) {
 	}
 	p.Close()
 
-	p, err = f.sent(len(want)) // The damage is in the part of the batch that is wanted, or not.
+	p, err = f.sent(len(want))
 	if damaged, is := errors.AsType[*DamagedError](err); !is || damaged.Batch.Base != 42 {
 		t.Errorf("got %v, want the damaged batch", err)
 	}
 	f.must(comparePieces(p, slices.Concat(f.batches[1][:42]...)))
 	if p.Close(); f.buffers.used.Load() != 0 {
 		t.Errorf("%d bytes of buffers are not returned", f.buffers.used.Load())
+	}
+}
+
+func TestBuffersHaveAnyBeginningOfTheBatches(t *testing.T) {
+	f := newFixture(t)
+	sizes := []int{1, 100, 1000, tinyBytes, 15 << 10, SendBytes}
+	for range 120 {
+		f.write(wal.GroupID(1+f.rng.IntN(4)/3), slices.Repeat([]int{sizes[f.rng.IntN(len(sizes))]}, 1+f.rng.IntN(3))...)
+	}
+	all := slices.Concat(f.batches[1]...)
+	for range 200 {
+		want := all[:1+f.rng.IntN(len(all))]
+		p, err := f.sent(len(want))
+		f.must(errors.Join(err, comparePieces(p, want)))
+		for at := int64(0); at < p.Len(); at += 1 + f.rng.Int64N(20_000) {
+			if got := p.Memory(at); !bytes.HasPrefix(want[at:], got) {
+				t.Fatalf("of %d bytes, the %d in memory at %d are wrong", len(want), len(got), at)
+			}
+		}
+		p.Close()
 	}
 }
 
@@ -112,7 +132,7 @@ func TestBatchesBeyondTheBudgetOfTheBuffersAreVerifiedInPlace(t *testing.T) {
 	want := slices.Concat(f.batches[1]...)
 	p, err := f.sent(len(want))
 	f.must(errors.Join(err, comparePieces(p, want)))
-	if p.Memory(0) == nil || p.Memory(p.Len()-1) != nil || f.buffers.used.Load() != spanBytes {
+	if p.Memory(0) == nil || p.Memory(p.Len()-1) != nil || f.buffers.used.Load() > spanBytes {
 		t.Errorf("got %d bytes of buffers", f.buffers.used.Load())
 	}
 }

@@ -39,7 +39,9 @@ func (s *Store) Offload() (moved bool, err error) {
 		if len(files) == 0 {
 			return moved, nil
 		}
-		if err := s.offload(files); err != nil {
+		if err := s.offload(files); errors.Is(err, errStartOver) {
+			return moved, nil // The next call finds other files.
+		} else if err != nil {
 			return moved, fmt.Errorf("summarize the files from %s on: %w", s.logPath(files[0]), err)
 		}
 		moved = true
@@ -107,9 +109,6 @@ func (s *Store) offload(files []*file) error {
 	}
 	if err != nil {
 		_ = s.fs.Remove(w.name + ".tmp") // a full disk needs the space
-		if errors.Is(err, errStartOver) {
-			return nil
-		}
 		return err
 	}
 	s.switchStreams(w)
@@ -165,9 +164,10 @@ func (s *Store) writeRuns(w *summaryWriter) error {
 func (w *summaryWriter) addAll(group wal.GroupID, runs []run) error {
 	for i := range runs {
 		switch r := &runs[i]; {
+		case r.file.gone.Load(): // A file that is freed before it has an index leaves its runs to the next Collect.
 		case !r.isAsIndexed():
 			return errStartOver
-		case !r.file.gone.Load():
+		default:
 			w.add(group, r)
 		}
 	}
@@ -187,7 +187,7 @@ func (s *Store) switchStreams(w *summaryWriter) {
 			end = st.sections[to-1].next
 		}
 		if i, j := st.between(w.first(), w.last()); i < j {
-			end = st.runs[j-1].next
+			end = max(end, st.runs[j-1].next)
 			st.drop(i, j, func(*run) bool { return true })
 		}
 		st.sections = slices.Replace(st.sections, from, to, clipSections(byGroup[group], end)...)

@@ -246,10 +246,10 @@ func (h *history) compare() {
 	h.Helper()
 	var described [2]string
 	for i, f := range h.stores {
+		f.free() // as the sorter does
 		if f.must(f.WriteIndexes()); i == 0 {
 			f.offload()
 		}
-		f.free()
 		usages, err := f.Collect()
 		f.must(err)
 		for _, u := range usages {
@@ -298,6 +298,34 @@ func TestOffloadingChangesNeitherBatchesNorClaimedFiles(t *testing.T) {
 			}
 		})
 	}
+}
+
+// Group 4 has dead batches in a file that is freed without an index, and live ones in a later summary file.
+func TestAFileThatIsFreedBeforeItsIndexLeavesNoTraceInASummaryFile(t *testing.T) {
+	f := newFixture(t)
+	f.fillFiles(4)
+	f.write(4, 10)
+	f.claim(4, 0)
+	f.must(f.log.Release(true))
+	unindexed := f.file(5)
+	unindexed.kept.Store(false) // as if a replay still needed it
+	for range 4 {
+		f.write(4, 10)
+		f.fillFiles(1)
+	}
+	f.offload()
+	f.fillFiles(8)
+	unindexed.kept.Store(true)
+	f.claim(4, 1)
+	f.free()
+	f.offload()
+	if names := f.summaryNames(); len(names) != 1 || f.file(5) != nil {
+		t.Fatalf("got %v, want one summary file around the freed file", names)
+	}
+	f.free()
+	want := slices.Concat(f.batches[4][1:]...)
+	p, err := f.pieces(4, 1, len(want))
+	f.must(errors.Join(err, comparePieces(p, want)))
 }
 
 func TestDeadOffloadedBatchesAreBlankedAndGone(t *testing.T) {

@@ -32,7 +32,7 @@ func (s *Store) Replayed(kept []uint32) error {
 	slices.Sort(sequences)
 	summaries, err := s.openSummaries(names, sequences, claims)
 	if err == nil {
-		err = s.loadAll(sequences, summaries, lost, claims)
+		err = s.loadAll(sequences, lost, summaries, claims)
 	}
 	if err != nil {
 		return err
@@ -50,7 +50,7 @@ func (s *Store) Replayed(kept []uint32) error {
 
 // loadAll loads the files. If many have no summary file, it offloads them on the way, since memory may not
 // hold all their runs.
-func (s *Store) loadAll(sequences []uint32, summaries []usableSummary, lost []uint32, claims claimTable) error {
+func (s *Store) loadAll(sequences, lost []uint32, summaries []usableSummary, claims claimTable) error {
 	runs := 0
 	for _, sequence := range sequences {
 		var err error

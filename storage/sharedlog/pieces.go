@@ -49,7 +49,8 @@ type piece struct {
 	handle       *handle
 	position     int64
 	offset, size int64 // within the Pieces
-	// data is nil unless the piece is verified in a buffer. It reaches on over the next pieces in that buffer.
+	// data is nil unless the piece is verified in a buffer. It reaches on over the pieces that are joined
+	// to it.
 	data []byte
 }
 
@@ -95,6 +96,9 @@ func (p *Pieces) Add(group wal.GroupID, from, to Address) error {
 			return &DamagedError{File: p.store.logPath(b.file), Group: group, Batch: b, Err: err}
 		}
 		skip, end := max(0, from-b.At), min(int64(b.Size), to-b.At)
+		if len(batches) == 0 { // The others probably have about its size.
+			p.list = slices.Grow(p.list, int(min((to-from)/int64(b.Size), maxPooledBatches))+1)
+		}
 		batches = append(batches, b)
 		p.list = append(p.list, piece{h.file, h, b.position + skip, p.Len(), end - skip, nil})
 		return nil
@@ -102,7 +106,7 @@ func (p *Pieces) Add(group wal.GroupID, from, to Address) error {
 	if p.Verified {
 		return err
 	}
-	if p.prefetch(group, batches, p.list[first:]); p.IsSent {
+	if p.prefetch(group, batches, p.list[first:]); p.IsSent && len(batches) > 0 {
 		p.load(batches, p.list[first:])
 	}
 	if failed := p.verify(group, batches); failed != nil {

@@ -14,6 +14,8 @@ const (
 	// Buffers have the powers of two from smallestBuffer to spanBytes as their sizes.
 	smallestBuffer = 1 << 10
 	bufferSizes    = 9
+	// Batches under tinyBytes are joined in their buffer, since a write or a TLS record for each costs more.
+	tinyBytes = 4 << 10
 	// defaultBufferBytes is the default of LimitBuffers.
 	defaultBufferBytes = 64 << 20
 )
@@ -53,35 +55,75 @@ func (b *sendBuffers) put(buffer *[]byte) {
 // load reads the small ones of the batches into buffers, and verifies them there. list has their pieces. It
 // stops at a batch that is not intact, and verify finds out what is wrong with that one.
 func (p *Pieces) load(batches []Batch, list []piece) {
-	for len(batches) > 0 {
-		n, size := 0, 0
-		for ; n < len(batches) && batches[n].Size < SendBytes && size+batches[n].Size <= spanBytes &&
-			list[n].position == batches[n].position; n++ {
-			size += batches[n].Size
+	last := &list[len(list)-1]
+	wanted := last.size // The read may end inside its last batch, which is verified whole.
+	last.size = int64(batches[len(batches)-1].Size) - (last.position - batches[len(batches)-1].position)
+	loaded := 0 // the first piece of the last buffer
+	for i, isIntact := 0, true; i < len(list) && isIntact; {
+		n, size, isTiny := 0, int64(0), list[i].size < tinyBytes
+		for _, next := range list[i:] {
+			if next.size >= SendBytes || next.size < tinyBytes != isTiny || size+next.size > spanBytes ||
+				next.position != batches[i+n].position {
+				break
+			}
+			n, size = n+1, size+next.size
 		}
-		if n > 0 && !p.loadTogether(batches[:n], list[:n], size) {
-			return
+		switch {
+		case n == 0:
+			n = 1
+		case isTiny:
+			loaded, isIntact = i, p.loadTiny(batches[i:i+n], list[i:i+n], size)
+		default:
+			n, size = span(list[i:i+n], spanBytes)
+			loaded, isIntact = i+n-1, p.loadSpan(batches[i:i+n], list[i:i+n], size)
 		}
-		batches, list = batches[max(n, 1):], list[max(n, 1):]
+		i += n
 	}
+	if last.data != nil {
+		for i := loaded; i < len(list); i++ {
+			list[i].data = list[i].data[:int64(len(list[i].data))-(last.size-wanted)]
+		}
+	}
+	last.size = wanted
 }
 
-// loadTogether loads batches of a total size into one buffer, and reports whether it has.
-func (p *Pieces) loadTogether(batches []Batch, list []piece, size int) bool {
-	buffer := p.store.buffers.get(size)
+func (p *Pieces) newBuffer(size int64) []byte {
+	buffer := p.store.buffers.get(int(size))
 	if buffer == nil {
-		return false
+		return nil
 	}
 	p.buffers = append(p.buffers, buffer)
-	data, last := (*buffer)[:size], &list[len(list)-1]
-	wanted := last.size // The read may end inside its last batch, which is verified whole.
-	last.size = int64(batches[len(batches)-1].Size)
-	_, err := p.ReadAt(data, list[0].offset)
-	if last.size = wanted; err != nil || countIntact(batches, data) < len(batches) {
+	return (*buffer)[:size]
+}
+
+// loadSpan reads batches that lie near each other with one call, and leaves the bytes between them in the
+// buffer. It reports whether it has loaded all.
+func (p *Pieces) loadSpan(batches []Batch, list []piece, size int64) bool {
+	data := p.newBuffer(size)
+	if data == nil || readFull(list[0].file, data, list[0].position) != nil {
 		return false
 	}
 	for i := range list {
-		list[i].data = data[list[i].offset-list[0].offset : last.offset+last.size-list[0].offset]
+		own := data[list[i].position-list[0].position:][:list[i].size]
+		if countIntact(batches[i:i+1], own) == 0 {
+			return false
+		}
+		list[i].data = own
+	}
+	return true
+}
+
+// loadTiny is loadSpan for batches from anywhere, which it joins.
+func (p *Pieces) loadTiny(batches []Batch, list []piece, size int64) bool {
+	data := p.newBuffer(size)
+	if data == nil {
+		return false
+	}
+	if _, err := p.ReadAt(data, list[0].offset); err != nil || countIntact(batches, data) < len(batches) {
+		return false
+	}
+	for i := range list {
+		list[i].data = data[list[i].offset-list[0].offset:]
 	}
 	return true
 }

@@ -38,7 +38,7 @@ type Store struct {
 
 	streams streamTable
 
-	// The WAL takes mu once for a file and once for a checkpoint, and reads of batches never do. It is held for
+	// The WAL takes mu once for a file and once for a checkpoint, and a read only to read ahead. It is held for
 	// no longer than the copying of a map, and never during I/O once the WAL is open.
 	mu          sync.RWMutex
 	files       map[uint32]*file

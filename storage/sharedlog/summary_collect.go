@@ -38,8 +38,7 @@ func (s *Store) collectSummaries(claims claimTable) error {
 
 // addUsages adds the counts of a summary file to file.usage. Its sections count as runs, in even shares.
 func (f *summaryFile) addUsages() {
-	const runsForSection = 2 // by their memory
-	shares, left := f.sections*runsForSection, 0
+	shares, left := f.sections, 0
 	for _, own := range f.files {
 		if own.usage != nil {
 			left++

@@ -97,7 +97,7 @@ func (s *Store) newSummaryWriter(files []*file) (*summaryWriter, error) {
 func (w *summaryWriter) add(group wal.GroupID, r *run) {
 	if n := len(w.pending); n > 0 {
 		first, last := &w.pending[0], &w.pending[n-1]
-		isFull := n == maxSectionRuns || w.bytes+int64(r.bytes) > maxSectionSize || r.next-first.base > maxSectionSize
+		isFull := n == maxSectionRuns || max(w.bytes+int64(r.bytes), int64(r.next-first.base)) > maxSectionSize
 		if isFull || group != w.group || r.base != last.next || r.epoch != last.epoch ||
 			r.at != last.at+Address(last.bytes) {
 			w.endSection()
@@ -142,7 +142,8 @@ func (w *summaryWriter) finish() error {
 	for i := range w.written {
 		c := &w.written[i]
 		tables = little.AppendUint64(little.AppendUint64(tables, uint64(c.group)), uint64(c.base))
-		tables = appendUint32s(tables, uint32(c.next-c.base), uint32(c.epoch), c.bytes, c.runs, c.first, c.last, c.crc)
+		tables = appendUint32s(tables, uint32(c.next-c.base), uint32(c.epoch), c.bytes, c.runs)
+		tables = appendUint32s(tables, c.first, c.last, c.crc)
 	}
 	little.PutUint32(header[8:], crc32.Update(crc32.Checksum(header[12:], castagnoli), castagnoli, tables))
 	_, _ = w.out.Write(tables) // Flush reports the error.
@@ -199,7 +200,8 @@ func (f *summaryFile) decodeSections(table []byte) []groupSection {
 	sections := make([]groupSection, 0, len(table)/sectionRecordSize)
 	for b := range slices.Chunk(table, sectionRecordSize) {
 		c := section{
-			summary: f, base: protocol.Offset(little.Uint64(b[8:])), epoch: protocol.LeaderEpoch(little.Uint32(b[20:])),
+			summary: f, base: protocol.Offset(little.Uint64(b[8:])),
+			epoch: protocol.LeaderEpoch(little.Uint32(b[20:])),
 			bytes: little.Uint32(b[24:]), runs: little.Uint32(b[28:]), first: little.Uint32(b[32:]),
 			last: little.Uint32(b[36:]), crc: little.Uint32(b[40:]),
 			position: uint32(summaryHeaderSize + f.runs*runRecordSize),

@@ -16,7 +16,9 @@ type usableSummary struct {
 
 // openSummaries returns the summary files that stand for the indexes of their files, ascending, and removes
 // the others. names is the content of the directory, and sequences has all files to load. Both are sorted.
-func (s *Store) openSummaries(names []string, sequences []uint32, claims claimTable) ([]usableSummary, error) {
+func (s *Store) openSummaries(
+	names []string, sequences []uint32, claims claimTable,
+) ([]usableSummary, error) {
 	var candidates, unusable []string
 	for _, name := range names {
 		if IsSummary(name) {
@@ -90,7 +92,9 @@ func (s *Store) openSummary(
 
 // missingFiles marks the files of a summary file that are not to be loaded as gone, and returns their numbers
 // in its table. It reports whether the table has all others in its range, as kept files with an index.
-func (s *Store) missingFiles(summary *summaryFile, names []string, sequences []uint32) (missing []uint32, ok bool) {
+func (s *Store) missingFiles(
+	summary *summaryFile, names []string, sequences []uint32,
+) (missing []uint32, ok bool) {
 	has := func(name string) bool {
 		_, found := slices.BinarySearch(names, path.Base(name))
 		return found

@@ -15,8 +15,8 @@ func newPacer(c Config) *pace.Pacer {
 
 // updateBacklog adapts the rate to the backlog, and publishes both.
 func (s *sorter) updateBacklog(now time.Time) {
-	policy := situation{now: now, after: s.config.After, onDemand: s.config.onDemand, maxRuns: s.config.maxRuns()}
-	policy.everything = s.config.MaxKeptBytes > 0
+	policy := situation{now: now, after: s.config.After, maxRuns: s.config.maxRuns()}
+	policy.onDemand, policy.everything = s.config.onDemand, s.config.MaxKeptBytes > 0
 	backlog := max(policy.backlog(s.files), s.config.Shared.Awaited()) // The two may count the same batches.
 	s.pacer.Update(now, backlog)
 	s.config.Shared.SetSorting(s.pacer.Status())

@@ -7,7 +7,8 @@
 //	Name      sorter
 //	Parent    storage
 //	Children  flush-<n>, seven at most, which fsync the copies of a step and then end
-//	Owns      the kept WAL files, their indexes and summary files, the file "erasure", the current pass and sweep
+//	Owns      the kept WAL files, their indexes and summary files, the file "erasure", the current pass
+//	          and sweep
 //	On panic  stopped and rebuilt by storage. On panic of a child a later pass repeats its copy
 //	Loses     the copies of one step, the current sweep, and the ages of the files
 //	Mailbox   one by one

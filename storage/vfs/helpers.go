@@ -27,7 +27,7 @@ func MkdirAllSync(fsys FS, dir string) error {
 	return nil
 }
 
-// MkdirSync is [MkdirAllSync] for a directory whose parent is known to be durable. It fsyncs only that parent.
+// MkdirSync is [MkdirAllSync] for a directory whose parent is known to be durable. It fsyncs only that one.
 func MkdirSync(fsys FS, dir string) error {
 	if err := fsys.MkdirAll(dir); err != nil {
 		return err

@@ -375,7 +375,8 @@ func (f *flush) copyFile(r *partitionlog.Region, at, end int64) error {
 	defer copyBuffers.Put(whole) // each step has sent its part
 	for at < end {
 		part := r.Memory(at)
-		if part = part[:min(int64(len(part)), end-at)]; len(part) == 0 {
+		isCopied := len(part) == 0
+		if part = part[:min(int64(len(part)), end-at)]; isCopied {
 			part = whole[:min(writeStep, end-at)]
 			if n, err := f.read(r, part, at); n < len(part) {
 				return fmt.Errorf("%w: %w", errReadSegment, cmp.Or(err, io.ErrUnexpectedEOF))
@@ -384,10 +385,11 @@ func (f *flush) copyFile(r *partitionlog.Region, at, end int64) error {
 		if err := f.bytes(part); err != nil {
 			return err
 		}
-		if err := f.step(); err != nil {
-			return err
+		if at += int64(len(part)); isCopied || at == end { // The region may be released after its end.
+			if err := f.step(); err != nil {
+				return err
+			}
 		}
-		at += int64(len(part))
 	}
 	return nil
 }
