@@ -187,8 +187,8 @@ func (r *Replica) publishLog(log *partitionlog.Log) {
 	r.changes.Changed()
 }
 
-// ChangesOf returns the source that reports each change of a replica's log, leadership or config, before any
-// client hears of it. It is no method, because those of Replica are part of the supported API.
+// ChangesOf returns the source that reports each change of a replica's log, leadership or config, before the
+// change is acknowledged. It is no method, because those of Replica are part of the supported API.
 func ChangesOf(r *Replica) *watchlist.Source { return &r.changes }
 
 // clearLeadership is called by a state machine that was rebuilt from its last checkpoint, and is about to

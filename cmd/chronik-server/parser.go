@@ -37,8 +37,8 @@ func newParser(line *commandLine, options ...kong.Option) *kong.Kong {
 }
 
 // onlyChosenCommand makes a parser leave out all commands but the one that the arguments name, since building
-// them all takes longer than the rest of a start. It leaves out nothing if the command is not spelled in full,
-// or works on the whole tree of commands.
+// them all takes longer than the rest of a start. It leaves out nothing if the command is not spelled in
+// full, or works on the whole tree of commands.
 func onlyChosenCommand(args []string) kong.Option {
 	for len(args) > 1 && slices.Contains([]string{"-d", "--data-dir", "-l", "--log-level"}, args[0]) {
 		args = args[2:]

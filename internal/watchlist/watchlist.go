@@ -28,12 +28,19 @@ func (s *Source) Changed() {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.isWatched.Store(false)
 	for _, list := range s.lists {
 		list.add(s)
 	}
+	s.isWatched.Store(false) // not before, or another call could return while a list lacks the source
 	clear(s.lists)
 	s.lists = s.lists[:0]
+}
+
+// Watchers returns about how many lists the next call of Changed has to add the source to.
+func (s *Source) Watchers() int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return len(s.lists)
 }
 
 // List collects the sources that have changed. The zero value is ready, and any goroutine may use it.
@@ -63,7 +70,9 @@ func (l *List) Watch(s *Source, version uint64) bool {
 func (l *List) add(s *Source) {
 	l.mu.Lock()
 	wake := l.wake
-	l.changed, l.wake = append(l.changed, s), nil
+	if l.wake = nil; !l.isClosed.Load() {
+		l.changed = append(l.changed, s)
+	}
 	l.mu.Unlock()
 	if wake != nil {
 		wake()
@@ -82,23 +91,28 @@ func (l *List) Take(fn func(*Source)) {
 	l.changed, l.wake = l.changed[:0], nil
 }
 
-// OnChange calls wake once, as soon as the list is not empty. wake must neither block nor use a Source.
+// OnChange calls wake once, as soon as the list is not empty or is closed. wake must neither block nor use a
+// Source.
 func (l *List) OnChange(wake func()) {
 	l.mu.Lock()
-	isEmpty := len(l.changed) == 0
-	if isEmpty {
+	waits := len(l.changed) == 0 && !l.isClosed.Load()
+	if waits {
 		l.wake = wake
 	}
 	l.mu.Unlock()
-	if !isEmpty {
+	if !waits {
 		wake()
 	}
 }
 
-// Close lets the sources forget the list when they get further watchers.
+// Close ends all watches. The sources forget the list when they change, or get further watchers.
 func (l *List) Close() {
-	l.isClosed.Store(true)
 	l.mu.Lock()
-	defer l.mu.Unlock()
+	l.isClosed.Store(true)
+	wake := l.wake
 	l.changed, l.wake = nil, nil
+	l.mu.Unlock()
+	if wake != nil {
+		wake()
+	}
 }

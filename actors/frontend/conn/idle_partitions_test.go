@@ -131,3 +131,23 @@ func TestAClientMayRewindAndForgetIdlePartitions(t *testing.T) {
 		}
 	})
 }
+
+func TestAFetchOfAClosedSessionIsStillWoken(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := serve(t, vfs.NewMem(), conn.Settings{})
+		s.CreateTopic("orders", idlePartitions, nil)
+		c := s.dial()
+		r, begun := idleSession(c), time.Now()
+		r.MaxWaitMillis = long
+		correlation := c.send(r)
+		synctest.Wait()
+		closing := fetchOf(12, "orders", 0, 0)
+		closing.SessionID, closing.SessionEpoch, closing.MaxWaitMillis = r.SessionID, -1, 0
+		s.dial().fetch(closing)
+		synctest.Wait()
+		s.Append("orders", 7, "v")
+		if got := c.receive(correlation, r).(*kmsg.FetchResponse); len(got.Topics) != 1 || time.Since(begun) > time.Second {
+			t.Errorf("got %+v after %v", got, time.Since(begun))
+		}
+	})
+}

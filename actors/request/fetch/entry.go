@@ -42,6 +42,7 @@ type entry struct {
 	lastSent
 	previous, next *entry            // order within its session
 	source         *watchlist.Source // nil unless it is idle
+	isBusy         bool              // it has had records since all partitions were last checked
 }
 
 // scope is the set of partitions of one request: those of a session, or a list of its own.
@@ -68,8 +69,8 @@ func (s *scope) counts() (all, active int) {
 	return len(s.entries), len(s.entries)
 }
 
-// each calls fn for the active partitions in the order in which they are served. The parameters of a session's
-// entries may change after each returns.
+// each calls fn for the active partitions in the order in which they are served. The parameters of a
+// session's entries may change after each returns.
 func (s *scope) each(fn func(*entry)) {
 	if s.session == nil {
 		for i := range s.entries {

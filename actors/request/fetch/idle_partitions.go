@@ -18,9 +18,11 @@ import (
 //	idle                 active   anything changes that applies to all partitions (conditions); or else after
 //	                              fullCheckInterval, for what no event announces, such as an unfit follower
 const (
-	// A session with fewer partitions has none idle. Its partitions' actors then wake it, and not their
-	// appliers, which matters when a thousand consumers read one partition.
-	minIdleSession    = 9
+	// A session with fewer partitions has none idle.
+	minIdleSession = 9
+	// A partition's applier wakes its idle sessions before it acknowledges a write. So a partition that has had
+	// records lately is idle in only that many sessions, and its actor wakes the others.
+	maxBusyWatchers   = 8
 	fullCheckInterval = 5 * time.Second
 )
 
@@ -59,8 +61,11 @@ func (s *session) check(now time.Time, current conditions, all bool) {
 	for idle.checked, idle.conditions = now, current; idle.first != nil; {
 		s.activate(idle.first)
 	}
+	for e := s.first; e != nil; e = e.next {
+		e.isBusy = false
+	}
 	if isCluttered {
-		s.changes.Swap(new(watchlist.List)).Close()
+		s.changes.Swap(nil).Close()
 		idle.watched = nil
 	}
 }
@@ -78,6 +83,12 @@ func (s *session) takeChanges(fn func(*entry)) {
 		}
 		delete(s.idle.watched, source)
 	})
+	for s.isDropped.Load() && s.idle.first != nil { // Its list is closed, and a fetch may still wait.
+		e := s.idle.first
+		if s.activate(e); fn != nil {
+			fn(e)
+		}
+	}
 }
 
 // activate puts an idle entry behind the active ones.
@@ -98,15 +109,17 @@ func (s *session) maybeDeactivate(i *item) bool {
 		return false
 	}
 	source := partition.ChangesOf(i.replica)
-	if s.changes.Load() == nil {
-		s.changes.Store(new(watchlist.List))
-	}
-	if _, isWatched := s.idle.watched[source]; source.Version() != i.version ||
-		!isWatched && !s.changes.Load().Watch(source, i.version) {
-		return false
-	}
 	if s.idle.watched == nil {
 		s.idle.watched = map[*watchlist.Source]*entry{}
+		s.changes.Store(new(watchlist.List))
+	}
+	if s.isDropped.Load() || source.Version() != i.version {
+		return false
+	}
+	if _, isWatched := s.idle.watched[source]; !isWatched {
+		if e.isBusy && source.Watchers() >= maxBusyWatchers || !s.changes.Load().Watch(source, i.version) {
+			return false
+		}
 	}
 	s.unlink(e)
 	s.idle.link(e)
@@ -125,7 +138,9 @@ func (s *scope) withoutIdle(items []item) []item {
 	if s.session.epoch != s.epoch || len(s.session.byKey) < minIdleSession {
 		return items
 	}
-	return slices.DeleteFunc(items, func(i item) bool { return i.isUnchanged() && s.session.maybeDeactivate(&i) })
+	return slices.DeleteFunc(items, func(i item) bool {
+		return i.isUnchanged() && s.session.maybeDeactivate(&i)
+	})
 }
 
 // partitionsChanged signals that idle partitions of a delayed fetch have changed.

@@ -39,7 +39,8 @@ type session struct {
 	byKey     map[key]*entry
 	entryList // the active partitions
 	idle      idleSet
-	changes   atomic.Pointer[watchlist.List] // of the idle partitions; nil until there is one
+	changes   atomic.Pointer[watchlist.List] // of the idle partitions; nil while idle.watched is
+	isDropped atomic.Bool                    // from the cache
 
 	cacheState // guarded by Sessions
 }
@@ -296,6 +297,7 @@ func (s *session) drop(k key) {
 // served moves an entry that got data to the end. An entry that was forgotten meanwhile stays out.
 func (s *session) served(e *entry) {
 	if s.byKey[e.key] == e && e.source == nil {
+		e.isBusy = true
 		s.unlink(e)
 		s.link(e)
 	}

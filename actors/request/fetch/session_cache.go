@@ -158,7 +158,9 @@ func (s *Sessions) listDisconnected() (list []*session) {
 			list = append(list, other)
 		}
 	}
-	slices.SortFunc(list, func(a, b *session) int { return cmp.Or(a.used.Compare(b.used), cmp.Compare(a.id, b.id)) })
+	slices.SortFunc(list, func(a, b *session) int {
+		return cmp.Or(a.used.Compare(b.used), cmp.Compare(a.id, b.id))
+	})
 	return list
 }
 
@@ -277,6 +279,7 @@ func (s *Sessions) drop(one *session) {
 		if one.holder == nil {
 			s.disconnected--
 		}
+		one.isDropped.Store(true)
 		if changes := one.changes.Load(); changes != nil {
 			changes.Close()
 		}

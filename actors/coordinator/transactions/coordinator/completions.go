@@ -7,9 +7,9 @@ import (
 )
 
 // Nothing waits for a CompleteCommit or CompleteAbort record. If it is lost, the log ends with the decision,
-// and the next coordinator repeats the markers, which changes nothing. That is safe because the producer
-// cannot write again before a later record of its id is committed. So the record takes effect at once, and
-// goes to the log in the batch of the next record that somebody waits for, which saves an fsync.
+// and the next coordinator repeats the markers, which take an offset and end no transaction. That is safe
+// because the producer cannot write again before a later record of its id is committed. So the record takes
+// effect at once, and goes to the log in the batch of the next record that somebody waits for.
 
 // maxCompletionDelay is how long such a record waits for another one.
 const maxCompletionDelay = 10 * time.Millisecond

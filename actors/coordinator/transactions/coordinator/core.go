@@ -64,7 +64,7 @@ type marker struct {
 // core is the pure state machine for the transactional ids of one partition of __transaction_state. It takes
 // requests and produces responses, records to write, markers to send and requests for producer ids.
 //
-// Invariants: the entries of writing have been proposed and are not known to be committed. Once a
+// Invariants: the entries of writing are queued or proposed, and are not known to be committed. Once a
 // PrepareCommit or PrepareAbort record is committed, the core emits one marker for each partition of the
 // transaction, and markerWritten is called once for each.
 type core struct {
@@ -263,6 +263,7 @@ func (c *core) written(now time.Time, token uint64, code protocol.Code) {
 	switch {
 	case code != protocol.None:
 		c.answer(w.ticket, code, nil)
+		c.queueCompletion(now, w.id, markerBackoff.Max) // It may have been refused in the same batch.
 		return
 	case w.step.Code != protocol.None:
 		c.answer(w.ticket, w.step.Code, nil)

@@ -39,7 +39,7 @@ func Restore(r Record) *Transaction {
 	return t
 }
 
-// Record returns the committed record.
+// Record returns the record in effect. It is committed, unless it completes a transaction.
 func (t *Transaction) Record() *Record { return &t.record }
 
 // Recorded reports whether the log has a record of the transactional id.
@@ -54,7 +54,7 @@ func (t *Transaction) Pending() (record *Record, writing bool) {
 func (t *Transaction) busy() bool { return t.pending != nil || t.removing || t.record.State.Prepared() }
 
 // Ending reports whether a commit or abort is in progress, from the write of its Prepare record until its
-// Complete record is committed.
+// Complete record is in effect.
 func (t *Transaction) Ending() bool {
 	if t.pending != nil {
 		s := t.pending.State
