@@ -45,8 +45,12 @@ fill_java() {
   IFS=: read -ra jars <<<"$(cat "$1/repository-path")"
   jar --create --file "$1/interop.jar" -C "$1/classes" . && cp "${jars[@]}" "$1" || return
   { printf '%s/interop.jar' "$1"; printf ':%s' "${jars[@]/#*\//$1/}"; } >"$1/classpath"
+  # The producer of the benchmarks is linted here, where Kafka's jars are.
+  javac -Xlint:all,-path,-processing -proc:none -Werror -cp "$(cat "$1/classpath")" -d "$1/lint" "$here/../bench/kafka/Flood.java"
 }
-install_java() { link java fill_java "$here/java/pom.xml" "$here"/java/src/main/java/interop/*.java <(java -version 2>&1); }
+install_java() {
+  link java fill_java "$here/java/pom.xml" "$here"/java/src/main/java/interop/*.java "$here/../bench/kafka/Flood.java" <(java -version 2>&1)
+}
 
 fill_kafkajs() {
   cp "$here"/kafkajs/*.mjs "$here"/kafkajs/package*.json "$here/kafkajs/.npmrc" "$1" && (cd "$1" && npm ci --no-audit --no-fund)

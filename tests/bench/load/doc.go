@@ -30,7 +30,7 @@
 //	load light -broker ADDRS -topic T -partitions P [-active A] -per-request N -batch BYTES -rate R -for D
 //	    R requests a second with N prebuilt batches each, and a consumer that reads only their headers; the
 //	    time from when one was due until it was received
-//	load fill ... -mib N                                      the same batches, as fast as the broker takes them
+//	load fill ... -mib N                                      the same batches, as fast as it can
 //	load skim -broker ADDRS -topic T -partitions P            that consumer, from the start to the end
 //	load acked -broker ADDRS -topic T -partitions P -rate R -record BYTES -for D
 //	    the same without a consumer; the time until a record was acknowledged

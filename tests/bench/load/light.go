@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -109,7 +110,8 @@ func (t task) lightStreams() (streams []*lightStream, err error) {
 	byLeader, err := t.partitionsByLeader()
 	for leader, led := range byLeader {
 		slices.Sort(led)
-		active := slices.DeleteFunc(slices.Clone(led), func(p int32) bool { return t.active > 0 && int(p) >= t.active })
+		idleFrom, _ := slices.BinarySearch(led, int32(cmp.Or(t.active, t.partitions)))
+		active := led[:idleFrom]
 		if len(active) > 0 {
 			streams = append(streams, &lightStream{
 				task: t, leader: leader, led: led, active: active, perRequest: min(t.perRequest, len(active)),

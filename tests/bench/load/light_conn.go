@@ -97,7 +97,8 @@ func (t task) readHeaders(
 		}
 		request.Topics[0].Partitions, moved = named, moved[:0]
 		response := kmsg.FetchResponse{Version: fetchVersion}
-		if err := errors.Join(conn.roundTrip(request, &response), kerr.ErrorForCode(response.ErrorCode)); err != nil {
+		err := conn.roundTrip(request, &response)
+		if err := errors.Join(err, kerr.ErrorForCode(response.ErrorCode)); err != nil {
 			return err
 		}
 		if request.SessionID = response.SessionID; response.SessionID == 0 {

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"slices"
 	"time"
 
 	stats "github.com/chronik-go/chronik/tests/bench"
@@ -37,7 +36,7 @@ func everydayScenarios() []scenario {
 		small.scenario("light-rf3", threeNodes),
 		keyed.scenario("keyed", single), keyed.scenario("keyed-slow-disk", slowDisk),
 		alone.scenario("light-p1", single), amongIdle.scenario("light-idle-p1000", single),
-		transactionScenario("transactions", single), transactionScenario("transactions-slow-disk", slowDisk),
+		transactionScenario("commits", single), transactionScenario("commits-slow-disk", slowDisk),
 	}
 }
 
@@ -51,8 +50,11 @@ func javaScenario(name, compression string, on testbed) scenario {
 	}
 	return scenario{
 		name: name, about: "Kafka's Java producer with its defaults, 6 partitions, " + records, on: on,
-		metrics: slices.DeleteFunc(slices.Clone(produceMetrics), func(m metric) bool { return m.figure == "client CPU" }),
-		needs:   kafkaJars, run: run,
+		metrics: []metric{
+			{figure: "throughput", unit: "MiB/s", higherIsBetter: true}, {figure: "broker CPU", unit: "ms/MiB"},
+			{figure: diskBytes},
+		},
+		needs: kafkaJars, run: run,
 		fixture: func(ctx context.Context, b *bench, s *system) (cleanupFunc, error) {
 			_, err := run(ctx, b, s) // It warms up the producer's JVM.
 			return func(context.Context) error { return nil }, err
@@ -192,7 +194,7 @@ var everydayGoals = []goal{
 	{"999 idle partitions: CPU / without them", "light-idle-p1000", requestCPU, "", "light-p1", 1.15},
 	{"start: time / before", "start", "time", beforeName, "", 0.6},
 	{"keyed small batches: fsyncs for a request", "keyed", requestSyncs, "", "", 1.5},
-	{"fsyncs for a transaction", "transactions", requestSyncs, "", "", 3},
+	{"fsyncs for a transaction", "commits", requestSyncs, "", "", 3},
 	{"10 x the unsorted data: heap", "growth-unsorted", "heap ratio", "", "", 1.2},
 	{"10 x the unsorted data: start", "growth-unsorted", "start ratio", "", "", 2},
 	{"refilling an empty node: throughput / before, sorted", "refill-rf3", "throughput", beforeName, "", 0.9},

@@ -150,7 +150,7 @@ func (b *bench) defineLengths(flags *flag.FlagSet) {
 	flags.DurationVar(&b.fixedRate, "fixed-rate-for", 0, "length of a run at a fixed rate; 0: four times -for")
 	flags.DurationVar(&b.steady, "steady", 5*time.Minute, "length of a steady-state run, with its warm-up")
 	flags.DurationVar(&b.sustained, "sustained", 30*time.Second, "length of the flood of a sustained run")
-	flags.DurationVar(&b.sortAfter, "sort-after", 2*time.Second, "storage.sort_after where a scenario sorts by age")
+	flags.DurationVar(&b.sortAfter, "sort-after", 2*time.Second, "storage.sort_after where a scenario sets it")
 	flags.IntVar(&b.longRounds, "long-rounds", 3, "most rounds of a long scenario")
 	flags.IntVar(&b.storedMiB, "stored-mib", 2048, "MiB of records for start-stored and consume-cold*-p1000")
 	flags.IntVar(&b.sizes.retainedMiB, "retained-mib", b.sizes.retainedMiB, "MiB retained in the steady state")

@@ -50,9 +50,10 @@ func unsortedScenarios() []scenario {
 			metrics: []metric{rate}, run: sortedIfBefore(3, refill, "CHRONIK_RECONCILER_MOVE_RATE=unlimited"),
 		},
 		{
-			name: "growth-unsorted", about: "a start with 1,000 partitions and -mib in batches of 15 KiB, and 10 x that",
+			name: "growth-unsorted", about: "a start with -mib of small batches in 1,000 partitions, and 10 x that",
 			metrics: []metric{
-				{figure: "heap ratio"}, {figure: "start ratio"}, {figure: "heap", unit: "MiB"}, {figure: "start", unit: "ms"},
+				{figure: "heap ratio"}, {figure: "start ratio"},
+				{figure: "heap", unit: "MiB"}, {figure: "start", unit: "ms"},
 			},
 			run: onNewNodes(1, growUnsorted, "CHRONIK_ADMIN_PPROF=true"), once: true,
 			needs: func(_ context.Context, b *bench) error {
@@ -105,8 +106,11 @@ func (b *bench) fillAndAge(ctx context.Context, s *system, partitions int) error
 func skimSmall(isCold bool) runFunc {
 	return func(ctx context.Context, b *bench, s *system) (figures, error) {
 		err := b.fillSmall(ctx, s, readPartitions, b.readMiB)
+		skim := smallBatchesOf(readPartitions).args(s, "skim", storedTopic)
 		if isCold {
 			err = errors.Join(err, s.evict())
+		} else if err == nil { // A hypervisor may have reclaimed pages meanwhile.
+			err = runClient(ctx, nil, s.client, skim...)
 		}
 		before, countErr := readsOfDisk(b.data)
 		if err = errors.Join(err, countErr); err != nil {
@@ -115,7 +119,7 @@ func skimSmall(isCold bool) runFunc {
 		defer b.profileCPU(ctx, s)()
 		var moved stats.Throughput
 		used, err := usageDuring(s.nodes, func() (time.Duration, error) {
-			return runClientTimed(ctx, &moved, s.client, smallBatchesOf(readPartitions).args(s, "skim", storedTopic)...)
+			return runClientTimed(ctx, &moved, s.client, skim...)
 		})
 		after, countErr := readsOfDisk(b.data)
 		got := throughput(moved, used)
@@ -130,7 +134,8 @@ func readsOfDisk(dir string) (float64, error) {
 	if err := unix.Stat(dir, &stat); err != nil {
 		return 0, err
 	}
-	text, err := os.ReadFile(fmt.Sprintf("/sys/dev/block/%d:%d/stat", unix.Major(stat.Dev), unix.Minor(stat.Dev)))
+	name := fmt.Sprintf("/sys/dev/block/%d:%d/stat", unix.Major(stat.Dev), unix.Minor(stat.Dev))
+	text, err := os.ReadFile(name)
 	if err != nil {
 		return 0, fmt.Errorf("the disk of %s: %w", dir, err)
 	}

@@ -85,7 +85,10 @@ func (f *fixture) build(c *cluster) {
 	}
 	c.start(c.nodes...)
 	c.elect(c.nodes[0])
-	for range 3 {
+	for file := range 7 {
+		if file == 4 {
+			time.Sleep(3 * time.Second) // The first files get a summary file, and the others are too few for one.
+		}
 		c.write(unsorted, 8, 6<<10)
 		c.write(unsorted, 1, 90<<10) // A file with less than an eighth of live batches is sorted at once.
 		c.writeRecent(groups[1])

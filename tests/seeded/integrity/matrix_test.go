@@ -15,7 +15,7 @@ import (
 // knownKinds guards the workload. The matrix has all kinds that the survey finds, also if they are not here.
 var knownKinds = []string{
 	".lock", "meta.properties", "wal.history", "peers.seen", "peers.addresses", "metadata:N.snapshot",
-	newestWAL, "wal:N.wal@needed", "wal:N.wal@kept", "wal:N.index", "wal:N.spare",
+	newestWAL, "wal:N.wal@needed", "wal:N.wal@kept", "wal:N.index", "wal:N-N.summary", "wal:N.spare",
 	"topics:N.log@active@plain", "topics:N.log@closed@plain", "topics:N.log@closed@compacted",
 	"topics:N.log@closed@transactional", "topics:N.log@closed@tiered", "topics:N.log@active@__consumer_offsets",
 	"topics:N.log@active@__transaction_state", "topics:N.index@active", "topics:N.index@closed",
