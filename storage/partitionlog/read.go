@@ -141,8 +141,8 @@ func (v *View) ReadBelow(to, from protocol.Offset, maxBytes int) (Region, error)
 }
 
 // ReadRequested is Read of the records below the offset to, for a request that came at a RequestTime. It
-// shares the verification with other such reads of the same batches, and keeps small batches in memory until
-// Release. It does neither if that time is zero.
+// shares the verification with other such reads of the same batches, and counts as the read of a consumer
+// (sharedlog.Store.TakeColdReads), unless that time is zero.
 func (v *View) ReadRequested(
 	requested time.Time, to, from protocol.Offset, maxBytes int, atLeastOne bool,
 ) (Region, error) {
@@ -158,8 +158,6 @@ type query struct {
 	isAhead    bool // It is the read of ReadAhead.
 	requested  time.Time
 }
-
-func (q *query) isFetch() bool { return q.isAhead || !q.requested.IsZero() }
 
 // readAnywhere reads from the bucket, or from the newest view that has the records.
 func (v *View) readAnywhere(q query) (Region, error) {
@@ -214,12 +212,11 @@ func (sp *span) region(h *handle, q query) (region Region, err error) {
 		end = min(end, max(cut.at, least))
 	}
 	var good SegmentPosition
-	large, readsAhead := end-at >= minLargeRead, true
+	large := end-at >= minLargeRead
 	if shared := sp.files.shared; large && shared != nil && !q.isAhead {
 		other, own := shared.verifications.join(readKey{sp.Segment, q.from, q.maxBytes}, q.requested)
 		if other != nil {
 			good = other.await(at, end)
-			readsAhead = other.readsAhead
 		} else if own != nil {
 			defer own.finish(&region)
 		}
@@ -229,12 +226,10 @@ func (sp *span) region(h *handle, q query) (region Region, err error) {
 		h.mixed.pieces.Verified = true
 		good, err = h.mixed.pin(at, good, nil, first.base)
 	case h.mixed != nil:
-		h.mixed.pieces.IsConsumer, h.mixed.pieces.IsSent = q.isFetch(), !q.requested.IsZero()
+		h.mixed.pieces.IsConsumer, h.mixed.pieces.IsSent = q.isAhead || !q.requested.IsZero(), !q.isAhead
 		good, err = h.mixed.pin(at, sp.withoutPartialBatch(end), sp, first.base)
-		readsAhead = large && h.mixed.pieces.GainsFromReadingAhead()
 	case good == 0:
 		good, err = sp.verifyRange(h.file, at, end, first.base)
-		readsAhead = true
 	}
 	if good < least {
 		if err == nil { // The size in the header is not that in the tail.
@@ -246,7 +241,8 @@ func (sp *span) region(h *handle, q query) (region Region, err error) {
 	if region.relative = int32(first.base - sp.base); first.base < sp.view.start {
 		region.copied = int32(first.size)
 	}
-	if large && readsAhead && end-at >= int64(q.maxBytes) && sp.size-end >= minLargeRead {
+	if large && end-at >= int64(q.maxBytes) && sp.size-end >= minLargeRead &&
+		(h.mixed == nil || !h.mixed.pieces.IsMostlySmall()) {
 		region.view, region.maxBytes = sp.view, q.maxBytes
 	}
 	return region, nil

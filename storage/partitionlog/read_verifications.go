@@ -50,7 +50,6 @@ type verification struct {
 	owner progress.Owner // the goroutine that verifies
 	// The bytes from start to good are verified, for a read that is limited to end. All are 0 after a failure.
 	start, good, end SegmentPosition
-	readsAhead       bool // The next read is worth being made ahead.
 }
 
 // RequestTime returns the present time for View.ReadRequested. The clock of an actor system may differ from
@@ -68,7 +67,7 @@ func (v *verification) isFresh() bool { return v != nil && time.Since(v.begun) <
 // finish publishes the result of a read. The region is empty if the read has failed.
 func (v *verification) finish(region *Region) {
 	v.start, v.good = region.Position, region.Position+region.Length
-	v.end, v.readsAhead = v.good+region.Omitted, region.view != nil
+	v.end = v.good + region.Omitted
 	close(v.done)
 }
 

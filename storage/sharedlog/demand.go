@@ -6,7 +6,6 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
@@ -14,12 +13,9 @@ import (
 //
 //	within a few seconds they want   then
 //	half of a zone or more           it and the next zones are read ahead in order, for all partitions at once
-//	less                             the small batches that consumers took from the disk are worth sorting
+//	less                             a group's next small batches are read ahead, and are worth sorting
 const (
 	zoneBytes = 8 << 20
-	// The read-ahead reaches as many zones further as a read has touched, within these bounds. The upper one is
-	// lower on a node with little memory.
-	minZonesAhead, maxZonesAhead = 2, 16
 	// maxZones bounds the memory if nobody calls TakeColdReads.
 	maxZones = 1 << 16
 	// A read of fewer batches is as fast as it would be from a segment.
@@ -43,6 +39,30 @@ type demand struct {
 	hasZones   atomic.Bool
 	mu         sync.Mutex
 	young, old map[zoneKey]*zone
+	ahead      map[wal.GroupID]aheadRange
+}
+
+// aheadRange has the batches of a group that were last asked of the disk ahead of their read.
+type aheadRange struct {
+	from, to Address
+	isOld    bool // TakeColdReads has been called since.
+}
+
+// aheadOf returns the end of the batches that were asked of the disk, if they include an address.
+func (d *demand) aheadOf(group wal.GroupID, at Address) (to Address, found bool) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	r := d.ahead[group]
+	return r.to, r.from <= at && at < r.to
+}
+
+func (d *demand) setAhead(group wal.GroupID, from, to Address) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.ahead == nil {
+		d.ahead = map[wal.GroupID]aheadRange{}
+	}
+	d.ahead[group] = aheadRange{from: from, to: to}
 }
 
 // zone returns nil for an unknown zone, unless create is set and there is room.
@@ -115,6 +135,11 @@ func (s *Store) TakeColdReads() map[wal.GroupID][]Claim {
 	unused := d.old
 	d.young, d.old = nil, d.young
 	d.hasZones.Store(len(d.old) > 0)
+	for group, r := range d.ahead {
+		if d.ahead[group] = (aheadRange{r.from, r.to, true}); r.isOld {
+			delete(d.ahead, group)
+		}
+	}
 	d.mu.Unlock()
 	reads := map[wal.GroupID][]Claim{}
 	for _, z := range unused {
@@ -126,64 +151,4 @@ func (s *Store) TakeColdReads() map[wal.GroupID][]Claim {
 		reads[group] = Merge(reads[group])
 	}
 	return reads
-}
-
-// prefetch asks the disk for the batches of a read, and for what readers will want next. list has their
-// pieces.
-func (p *Pieces) prefetch(group wal.GroupID, batches []Batch, list []piece) {
-	if len(list) == 0 || len(list) == 1 && list[0].size < SendBytes {
-		return
-	}
-	d, isCold := &p.store.demand, isCold(list)
-	if !isCold && !d.hasZones.Load() {
-		return
-	}
-	var slow *Claim
-	first, last := &batches[0], &batches[len(batches)-1]
-	if isCold && p.IsConsumer && len(batches) >= minColdBatches && isScattered(batches) {
-		slow = &Claim{group, first.Base, last.Next}
-	}
-	zones, isDense := d.note(batches, isCold, slow)
-	if isDense {
-		p.store.readAhead(last, min(max(zones, minZonesAhead), p.store.zonesAhead()))
-	}
-	if p.needsDisk = p.needsDisk || isCold && !isDense; isCold {
-		prefetchSmall(list)
-	}
-}
-
-func (s *Store) zonesAhead() int {
-	return int(min(max(2*s.buffers.limit/zoneBytes, minZonesAhead), maxZonesAhead))
-}
-
-// readAhead asks the disk for one zone: the first that is not read ahead yet among that of a batch and so
-// many after it. The readers of a dense zone come often enough to keep ahead.
-func (s *Store) readAhead(from *Batch, zones int) {
-	f, key := from.file, zoneOf(from)
-	for ; f != nil && zones >= 0; zones-- {
-		start, extent := int64(key.number)*zoneBytes, int64(f.extent.Load())
-		if start < extent && s.demand.claimAhead(key) {
-			s.withFile(f.sequence, false, func(_ *file, opened vfs.File) {
-				prefetchRange(opened, start, min(start+zoneBytes, extent))
-			})
-			return
-		}
-		if key.number++; start+zoneBytes >= extent {
-			f, key = s.file(key.file+1), zoneKey{file: key.file + 1}
-		}
-	}
-}
-
-// prefetchRange asks for large parts, which become few requests to the disk. Linux cuts each part to a limit
-// of the device, so the parts shrink until their ends arrive.
-func prefetchRange(opened vfs.File, from, to int64) {
-	const largest, smallest = 1 << 20, 128 << 10
-	for part := int64(largest); from < to; {
-		end := min(from+part, to)
-		if vfs.Prefetch(opened, from, end-from); part > smallest && !vfs.Cached(opened, end-1) {
-			part /= 2
-		} else {
-			from = end
-		}
-	}
 }

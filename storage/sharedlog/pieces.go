@@ -36,11 +36,10 @@ type Pieces struct {
 	// IsSent makes Add keep small batches in memory, because they are about to be sent. See send_buffers.go.
 	IsSent bool
 
-	store     *Store
-	list      []piece
-	handles   []*handle
-	buffers   []*[]byte
-	needsDisk bool // Its batches were neither cached nor read ahead.
+	store   *Store
+	list    []piece
+	handles []*handle
+	buffers []*[]byte
 }
 
 // piece is a range of one file. handle is nil for a file that is not part of the shared log.

@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 )
 
-// Small batches are copied to the socket, since they are not worth a sendfile call each. A consumer's read
+// Small batches are copied to the socket, since they are not worth a sendfile call each. A read that is sent
 // therefore verifies them in the buffers from which they are sent, and reads each byte once. Beyond the
 // budget of the buffers they are verified in place, and read again when they are sent.
 const (
@@ -150,15 +150,14 @@ func (p *Pieces) Memory(offset int64) []byte {
 	return nil
 }
 
-// GainsFromReadingAhead reports whether verifying the next batches ahead of their read is worth a second copy
-// of the small ones. It is if the disk had to fetch these batches one by one, or if most bytes go by
-// sendfile.
-func (p *Pieces) GainsFromReadingAhead() bool {
+// IsMostlySmall reports whether most bytes are in batches that are copied, and not sent with sendfile.
+// Verifying the next ones ahead of their read would then cost a second copy.
+func (p *Pieces) IsMostlySmall() bool {
 	small := int64(0)
 	for i := range p.list {
 		if p.list[i].handle != nil && p.list[i].size < SendBytes {
 			small += p.list[i].size
 		}
 	}
-	return p.needsDisk || small < p.Len()/2
+	return small >= p.Len()/2
 }

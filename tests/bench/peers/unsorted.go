@@ -196,6 +196,10 @@ func refill(ctx context.Context, b *bench, s *system) (figures, error) {
 func growUnsorted(ctx context.Context, b *bench, s *system) (figures, error) {
 	const partitions, starts = 1000, 3
 	var heaps, times [2]float64
+	empty, err := s.liveHeap(ctx) // It has the ballast of the collector, which would hide any growth.
+	if err != nil {
+		return nil, err
+	}
 	for i, mebibytes := range []int{b.readMiB, (growthFactor - 1) * b.readMiB} {
 		if err := b.fillSmall(ctx, s, partitions, mebibytes); err != nil {
 			return nil, err
@@ -219,7 +223,7 @@ func growUnsorted(ctx context.Context, b *bench, s *system) (figures, error) {
 		if err != nil {
 			return nil, err
 		}
-		heaps[i], times[i] = heap/mib, stats.Median(took)
+		heaps[i], times[i] = (heap-empty)/mib, stats.Median(took)
 	}
 	return figures{
 		"heap ratio": heaps[1] / heaps[0], "start ratio": times[1] / times[0], "heap": heaps[1], "start": times[1],

@@ -5,12 +5,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/chroniktest/testcluster"
-	"github.com/chronik-go/chronik/protocol/batch"
 )
 
 // storedBytes fills several WAL files.
@@ -56,20 +53,8 @@ func recordSyncs(t *testing.T) float64 {
 
 // requestSyncs counts the fsyncs for a request with a batch for each of 50 partitions.
 func requestSyncs(t *testing.T) float64 {
-	const partitions = 50
-	n := startNode(t, partitions)
-	c, request := n.connect(), &kmsg.ProduceRequest{Version: 11, Acks: -1, TimeoutMillis: 60_000}
-	request.Topics = []kmsg.ProduceRequestTopic{{Topic: topic}}
-	for number := range int32(partitions) {
-		records := batch.Build(batch.Options{}, batch.Record{Timestamp: time.Now().UnixMilli()})
-		request.Topics[0].Partitions = append(request.Topics[0].Partitions,
-			kmsg.ProduceRequestTopicPartition{Partition: number, Records: records})
-	}
-	return increase(&n.syncs, func() {
-		for _, p := range c.ask(request).(*kmsg.ProduceResponse).Topics[0].Partitions {
-			must(t, kerr.ErrorForCode(p.ErrorCode))
-		}
-	})
+	n := startNode(t, 50)
+	return increase(&n.syncs, n.wideProducer(50, smallValue))
 }
 
 func transactionSyncs(t *testing.T) float64 {
