@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/chroniktest/testcluster"
 	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
@@ -46,7 +47,7 @@ func (n *countedNode) evictWAL() {
 func TestAPartitionIsSortedOnlyAfterItWasReadFromTheDiskAlone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const partitions, batches, batchSize = 20, 100, 15 << 10
-		n := startNode(t, partitions, onDisk(t))
+		n := startNode(t, partitions, func(n *testcluster.Node) { n.UseDirectory(t.TempDir()) }) // onDisk hides the cache.
 		produce := n.wideProducer(partitions, batchSize)
 		for range batches {
 			produce()
