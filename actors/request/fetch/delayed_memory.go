@@ -6,7 +6,7 @@ const (
 	maxDelayedBytes = 256 << 20
 	waitingPart     = 16
 	// partitionCost is the memory of one partition of a delayed fetch, including its watch, in bytes.
-	partitionCost = 448
+	partitionCost = 456
 )
 
 // reserveDelayed reserves n bytes for a fetch that is about to be delayed. If it returns false, the fetch
