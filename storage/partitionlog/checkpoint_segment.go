@@ -1,6 +1,7 @@
 package partitionlog
 
 import (
+	"errors"
 	"fmt"
 
 	"github.com/chronik-go/chronik/storage/vfs"
@@ -108,7 +109,8 @@ func (c *segmentCapture) flush() error {
 	if !c.loaded {
 		return nil
 	}
-	if s.rewriteIndex.Swap(false) {
+	outdated := s.rewriteIndex.Swap(false)
+	if outdated {
 		s.setIndexDurable(indexMark{})
 	}
 	if durable := s.durableIndex(); c.due(durable) {
@@ -116,6 +118,10 @@ func (c *segmentCapture) flush() error {
 			return err
 		}
 		s.setIndexDurable(c.mark)
+	} else if outdated && c.lazy { // Files that are written later must not contradict the mark until then.
+		if err := errors.Join(s.removeIndexFile(suffixIndex), s.removeIndexFile(suffixTime)); err != nil {
+			return err
+		}
 	}
 	if c.sealed && s.indexDurable(c.mark) {
 		s.unpinIndex()

@@ -60,7 +60,7 @@ func (r *Repair) prepareFile() (err error) {
 		err = r.createFile(&sp)
 	}
 	if err == nil && r.skipsDeleted() {
-		err = s.removeOffsetIndex()
+		err = s.removeIndexFile(suffixIndex)
 	}
 	return patchError(err)
 }

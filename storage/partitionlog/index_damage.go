@@ -47,9 +47,10 @@ func (sp *span) rebuildUnlessDamaged() (indexBuilder, error) {
 	return b, partial
 }
 
-// removeOffsetIndex is called before batches get other positions. The removal is durable with the next State.
-func (s *Segment) removeOffsetIndex() error {
-	err := s.files.fs.Remove(s.name(suffixIndex))
+// removeIndexFile removes an index file that is outdated, for example because batches get other positions.
+// The removal is durable with the next State.
+func (s *Segment) removeIndexFile(suffix string) error {
+	err := s.files.fs.Remove(s.name(suffix))
 	if vfs.IsNotExist(err) {
 		return nil
 	}

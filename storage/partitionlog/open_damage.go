@@ -60,7 +60,7 @@ func (o *opening) reportShortFiles() {
 func (o *opening) repairDerivedFiles() error {
 	f, v := o.log.files, View{segments: o.log.segments}
 	for _, offset := range o.moved {
-		if err := v.segments[v.find(offset)].removeOffsetIndex(); err != nil {
+		if err := v.segments[v.find(offset)].removeIndexFile(suffixIndex); err != nil {
 			return err
 		}
 	}
