@@ -28,11 +28,9 @@ type row struct{ label, scenario, figure string }
 var (
 	produce    = row{"produce, 6 partitions", "produce-1k", "throughput"}
 	produce100 = row{"produce, 100 partitions", "produce-p100", "throughput"}
-	produceRF3 = row{"produce, three nodes", "produce-1k-rf3", "throughput"}
 	produceCPU = row{"broker CPU, produce, 6 partitions", "produce-1k", "broker CPU"}
 	consumeCPU = row{"broker CPU, consume", "consume", "broker CPU"}
 	serial     = row{"one record in flight, p50", "serial", "p50"}
-	p99RF3     = row{"10,000 records/s, three nodes, p99", "latency-10000-rf3", "p99"}
 	start      = row{"start to the first acknowledged write", "start", "time"}
 	failover   = row{"kill -9 of a leader to the next acknowledged write", "failover-rf3", "time"}
 	hungDisk   = row{"a leader's disk hangs, to the next acknowledged write", "hung-disk-rf3", "time"}
@@ -43,7 +41,6 @@ var (
 var besideKafka = []row{
 	produce, produce100,
 	{"produce, 1,000 partitions", "produce-p1000", "throughput"},
-	produceRF3,
 	{"consume from the page cache", "consume", "throughput"},
 	{"consume from the disk", "consume-cold", "throughput"},
 	{"consume from the disk during a flood", "consume-behind", "throughput"},
@@ -57,8 +54,7 @@ var besideKafka = []row{
 	{"1,000 records/s, p99", "latency-1000", "p99"},
 	{"half of the peak rate, p50", "latency-half", "p50"},
 	{"half of the peak rate, p99", "latency-half", "p99"},
-	{"10,000 records/s, three nodes, p50", "latency-10000-rf3", "p50"},
-	p99RF3, start, failover, hungDisk, produceCPU,
+	start, failover, hungDisk, produceCPU,
 	{"broker CPU, produce, 100 partitions", "produce-p100", "broker CPU"},
 	{"broker CPU, produce, 1,000 partitions", "produce-p1000", "broker CPU"},
 	{"broker CPU, sustained, 6 partitions", "sustained-p6", "broker CPU"},
@@ -80,14 +76,14 @@ var scaling = []row{
 	{"produce, four such disks", "four-disks", "four disks"},
 }
 
-var headline = []row{start, failover, idleMemory, produce, produce100, produceRF3, p99RF3, serial}
+var headline = []row{start, failover, idleMemory, produce, produce100, serial}
 
 var tables = []table{
 	{"README.md", "summary", "kafka", "Apache Kafka", headline, unranked},
 	{performance, "kafka-ahead", "kafka", "Kafka", besideKafka, ahead},
 	{performance, "kafka-level", "kafka", "Kafka", besideKafka, level},
 	{performance, "kafka-behind", "kafka", "Kafka", besideKafka, behind},
-	{performance, "flush", "kafka-flush", "Kafka with fsync", []row{produce, produceRF3, serial}, unranked},
+	{performance, "flush", "kafka-flush", "Kafka with fsync", []row{produce, serial}, unranked},
 	{performance, "floor", "floor", "floor", []row{produce, produceCPU, consumeCPU, serial}, unranked},
 	{performance, "nats", "nats", "NATS", []row{produce, serial, start, idleMemory}, unranked},
 }
