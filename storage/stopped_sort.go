@@ -40,7 +40,11 @@ func (s *Stopped) SortAll(ctx context.Context, checkpoint func([]wal.GroupID) er
 		room, offsets := min(space.Free/2, sortPassBytes), map[wal.GroupID][]sharedlog.Claim{}
 		for ; len(files) > 0 && (len(offsets) == 0 || files[0].Live <= room); files = files[1:] {
 			room -= files[0].Live
-			for _, e := range s.Shared.Store().Extents(files[0].File, false) {
+			extents, err := s.Shared.Store().Extents(files[0].File, false)
+			if err != nil {
+				return run.Sorted, err
+			}
+			for _, e := range extents {
 				offsets[e.Owner] = append(offsets[e.Owner], e.Claim)
 			}
 		}

@@ -419,7 +419,11 @@ func (r *modelReplica) advanceSort() (err error) {
 	if r.sort == nil {
 		base := r.offsetIn(r.log.View()) - 5
 		offsets := []sharedlog.Claim{{Base: base, Next: base + 1 + protocol.Offset(r.rng.IntN(30))}}
-		for _, e := range r.shared.Store().Extents(uint32(r.rng.Uint64N(r.wal.Sequence())), false) {
+		extents, err := r.shared.Store().Extents(uint32(r.rng.Uint64N(r.wal.Sequence())), false)
+		if err != nil {
+			return err
+		}
+		for _, e := range extents {
 			if e.Owner == r.group {
 				offsets = append(offsets, e.Claim)
 			}

@@ -2,6 +2,7 @@ package sharedlog
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 	"sort"
@@ -232,18 +233,20 @@ func (st *stream) drop(i, j int, selects func(*run) bool) {
 	}
 }
 
-// Extents returns the claimed batches in a file, or only the fragmented ones, in no order. It returns none if
-// their summaries cannot be read, which Collect and the erasure of the file report.
-func (s *Store) Extents(sequence uint32, onlyFragmented bool) (extents []Extent) {
+// Extents returns the claimed batches in a file, or only the fragmented ones, in no order.
+func (s *Store) Extents(sequence uint32, onlyFragmented bool) ([]Extent, error) {
 	s.summaryMu.Lock()
 	defer s.summaryMu.Unlock()
 	f := s.file(sequence)
 	if f == nil {
-		return nil
+		return nil, nil
 	}
-	runs, fragmented, _ := s.offloadedRuns(f)
+	runs, fragmented, err := s.offloadedRuns(f)
+	if err != nil {
+		return nil, fmt.Errorf("list the batches of %s: %w", s.logPath(f), err)
+	}
 	if f.summary == nil {
-		return s.extentsInMemory(sequence, onlyFragmented)
+		return s.extentsInMemory(sequence, onlyFragmented), nil
 	}
 	stored := map[wal.GroupID]Claim{}
 	for i := range runs {
@@ -254,30 +257,29 @@ func (s *Store) Extents(sequence uint32, onlyFragmented bool) (extents []Extent)
 			stored[r.group] = Claim{r.group, r.base, r.next}
 		}
 	}
-	for owner, claims := range s.claimsByOwner() {
-		for _, c := range claims {
-			if c.Base, c.Next = max(c.Base, stored[c.Group].Base), min(c.Next, stored[c.Group].Next); c.Base < c.Next {
-				extents = append(extents, Extent{owner, c})
-			}
-		}
-	}
-	return extents
+	return s.claimedOf(func(group wal.GroupID) Claim { return stored[group] }), nil
 }
 
 // extentsInMemory is Extents for a file without a summary file.
-func (s *Store) extentsInMemory(sequence uint32, onlyFragmented bool) (extents []Extent) {
+func (s *Store) extentsInMemory(sequence uint32, onlyFragmented bool) []Extent {
+	return s.claimedOf(func(group wal.GroupID) (stored Claim) {
+		s.streams.read(group, func(st *stream) {
+			if from, to := st.bounds(sequence); from < to && (!onlyFragmented || st.fragmented(from, to)) {
+				stored = Claim{group, st.runs[from].base, st.runs[to-1].next}
+			}
+		})
+		return stored
+	})
+}
+
+// claimedOf returns the parts of the claims that lie within the offsets that stored gives for their group.
+func (s *Store) claimedOf(stored func(wal.GroupID) Claim) (extents []Extent) {
 	for owner, claims := range s.claimsByOwner() {
 		for _, c := range claims {
-			s.streams.read(c.Group, func(st *stream) {
-				from, to := st.bounds(sequence)
-				if from == to || onlyFragmented && !st.fragmented(from, to) {
-					return
-				}
-				c.Base, c.Next = max(c.Base, st.runs[from].base), min(c.Next, st.runs[to-1].next)
-				if c.Base < c.Next {
-					extents = append(extents, Extent{owner, c})
-				}
-			})
+			within := stored(c.Group)
+			if c.Base, c.Next = max(c.Base, within.Base), min(c.Next, within.Next); c.Base < c.Next {
+				extents = append(extents, Extent{owner, c})
+			}
 		}
 	}
 	return extents

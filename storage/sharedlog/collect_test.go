@@ -31,7 +31,8 @@ func TestFileStaysWhileADurableCheckpointClaimsABatch(t *testing.T) {
 	state, _, err := f.log.Load(1)
 	f.must(err)
 	f.update(wal.Update{Group: 3, Checkpoint: &state.Checkpoint}, wal.Update{Group: 1, Remove: true})
-	if got := f.Extents(1, false); len(got) != 1 || got[0].Owner != 3 || got[0].Claim != (Claim{1, 3, 4}) {
+	got, err := f.Extents(1, false)
+	if f.must(err); len(got) != 1 || got[0].Owner != 3 || got[0].Claim != (Claim{1, 3, 4}) {
 		t.Errorf("got %v, want the last batch of group 1, which group 3 has adopted", got)
 	}
 	f.must(f.log.Append([]wal.Update{{Group: 3, Remove: true}}))

@@ -131,6 +131,20 @@ func TestADamagedSummaryFileCostsNoBatch(t *testing.T) {
 	}
 }
 
+func TestExtentsReportASummaryFileThatCannotBeRead(t *testing.T) {
+	f, name := offloaded(t)
+	f.inject = func(op vfs.Op) error {
+		if op.Name == name {
+			return syscall.EMFILE
+		}
+		return nil
+	}
+	f.handles.closeIdle(func(*handle) bool { return true })
+	if got, err := f.Extents(1, false); !errors.Is(err, syscall.EMFILE) {
+		t.Errorf("got %v and %v, want the error of the file", got, err)
+	}
+}
+
 func TestAMissingFileIsFoundAtTheStartBesideASummaryFile(t *testing.T) {
 	for _, withIndex := range []bool{false, true} {
 		f, _ := offloaded(t)
@@ -253,7 +267,8 @@ func (h *history) compare() {
 		usages, err := f.Collect()
 		f.must(err)
 		for _, u := range usages {
-			extents := f.Extents(u.File, false)
+			extents, err := f.Extents(u.File, false)
+			f.must(err)
 			slices.SortFunc(extents, func(a, b Extent) int {
 				return cmp.Or(cmp.Compare(a.Group, b.Group), cmp.Compare(a.Base, b.Base))
 			})

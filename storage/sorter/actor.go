@@ -219,7 +219,7 @@ func (s *sorter) onLook(c *kit.Context) {
 	s.config.Shared.SetRoom(!s.config.Space.Low() && s.room() > 0)
 	s.reclaimFromWAL(c.Now())
 	s.updateBacklog(c.Now())
-	s.maybeBeginPass(c.Now())
+	s.maybeBeginPass(c)
 	if len(s.requests.tasks) == 0 {
 		s.requests = newRequests(s.config.Shared.TakePending())
 	}
@@ -259,8 +259,8 @@ func (s *sorter) situation(now time.Time) *situation {
 }
 
 // maybeBeginPass begins a pass if there is none. An urgent pass also replaces a throttled one.
-func (s *sorter) maybeBeginPass(now time.Time) {
-	running := len(s.pass.tasks) > 0
+func (s *sorter) maybeBeginPass(c *kit.Context) {
+	now, running := c.Now(), len(s.pass.tasks) > 0
 	if running && s.pass.urgent || len(s.files) == 0 || !running && s.flush != nil {
 		return
 	}
@@ -286,7 +286,11 @@ func (s *sorter) maybeBeginPass(now time.Time) {
 		f.tried = now
 	}
 	chosen.cacheBytes = s.config.cacheBytes()
-	if s.pass = newPass(s.config.Shared, chosen); chosen.forSpace {
+	var err error
+	if s.pass, err = newPass(s.config.Shared, chosen); err != nil {
+		s.warn(c, err, "cannot sort a file of the write-ahead log")
+	}
+	if chosen.forSpace {
 		s.releasing = s.pass.groups()
 	}
 }

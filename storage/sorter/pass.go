@@ -1,6 +1,7 @@
 package sorter
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"sync"
@@ -42,11 +43,13 @@ type pass struct {
 	oneStepEach bool
 }
 
-// newPass returns the pass that sorts the chosen files.
-func newPass(shared *partitionlog.Shared, chosen plan) pass {
+// newPass returns the pass that sorts the chosen files. It leaves out those that the error is about.
+func newPass(shared *partitionlog.Shared, chosen plan) (_ pass, failed error) {
 	offsets := map[wal.GroupID][]sharedlog.Claim{}
 	for _, c := range chosen.files {
-		for _, e := range shared.Store().Extents(c.File, c.onlyFragmented) {
+		extents, err := shared.Store().Extents(c.File, c.onlyFragmented)
+		failed = cmp.Or(failed, err)
+		for _, e := range extents {
 			offsets[e.Owner] = append(offsets[e.Owner], e.Claim)
 		}
 	}
@@ -54,7 +57,7 @@ func newPass(shared *partitionlog.Shared, chosen plan) pass {
 	if chosen.cacheBytes > 0 {
 		p.preload = newPreload(shared.Store(), chosen.files, chosen.cacheBytes)
 	}
-	return p
+	return p, failed
 }
 
 func newTasks(offsets map[wal.GroupID][]sharedlog.Claim) (tasks []*task) {

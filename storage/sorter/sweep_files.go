@@ -95,7 +95,10 @@ func (s *sorter) beginSweepPass(now time.Time) {
 	}
 	w.toSettle, w.toSort = w.toSort[:len(chosen)], w.toSort[len(chosen):]
 	planned := plan{files: chosen, forSpace: inputs.low, cacheBytes: s.config.cacheBytes()}
-	w.pass = newPass(s.config.Shared, planned)
+	var err error
+	if w.pass, err = newPass(s.config.Shared, planned); err != nil {
+		w.fail(err)
+	}
 	w.groups = w.pass.groups()
 }
 
@@ -105,7 +108,12 @@ func (s *sorter) replaceFile(f *keptFile) int64 {
 		return 0
 	}
 	w := s.sweep
-	for _, extent := range s.store.Extents(f.File, false) {
+	extents, err := s.store.Extents(f.File, false)
+	if err != nil {
+		w.fail(err)
+		return 0
+	}
+	for _, extent := range extents {
 		if s.config.Shared.Releasing(extent.Owner) { // The copy would write sorted batches once more.
 			w.fail(s.noCheckpoint(extent.Owner))
 			return 0
