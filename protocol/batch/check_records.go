@@ -69,25 +69,39 @@ type recordCheck struct {
 	errors       []RecordError
 }
 
-// plain walks records that are not compressed. It allocates nothing unless a record is refused.
-func (v *recordCheck) plain(rest []byte) error {
-	for v.seen < v.count {
+// fast walks the first records of data as far as parseFast reads them, and returns their size.
+func (v *recordCheck) fast(data []byte) (walked int, err error) {
+	for v.seen < v.count && err == nil {
+		rest := data[walked:]
 		one, key, value, size := parseFast(rest)
 		if size == 0 {
-			var whole raw
-			body, after, ok := cutRecord(rest)
-			if !ok || !whole.parse(body) {
-				return protocol.Errorf(protocol.InvalidRecord, "record %d is broken", v.seen)
-			}
-			one, size = whole.outline(), len(rest)-len(after)
-			v.inspect(&whole)
-		} else if inspector := v.rules.Inspector; inspector != nil {
+			break
+		}
+		if inspector := v.rules.Inspector; inspector != nil {
 			inspector.Inspect(key.in(rest), value.in(rest), nil)
 		}
-		if err := v.record(one); err != nil {
+		walked, err = walked+size, v.record(one)
+	}
+	return walked, err
+}
+
+// plain walks records that are not compressed. It allocates nothing unless a record is refused.
+func (v *recordCheck) plain(rest []byte) error {
+	for {
+		walked, err := v.fast(rest)
+		if rest = rest[walked:]; err != nil {
+			return err
+		} else if v.seen >= v.count {
+			break
+		}
+		var whole raw
+		body, after, ok := cutRecord(rest)
+		if !ok || !whole.parse(body) {
+			return protocol.Errorf(protocol.InvalidRecord, "record %d is broken", v.seen)
+		}
+		if rest, err = after, v.parsed(&whole); err != nil {
 			return err
 		}
-		rest = rest[size:]
 	}
 	if len(rest) > 0 {
 		return protocol.Errorf(protocol.InvalidRecord, "%d bytes behind the last record", len(rest))
@@ -103,12 +117,17 @@ func (v *recordCheck) compressed(b Batch) error {
 	}
 	defer s.close()
 	var one raw
-	for v.seen < v.count {
+	for {
+		walked, err := v.fast(s.window[s.start:s.end])
+		if s.start += walked; err != nil {
+			return err
+		} else if v.seen >= v.count {
+			break
+		}
 		if err := s.nextRecord(&one); err != nil {
 			return v.unreadable(err, fmt.Sprintf("record %d", v.seen))
 		}
-		v.inspect(&one)
-		if err := v.record(one.outline()); err != nil {
+		if err := v.parsed(&one); err != nil {
 			return err
 		}
 	}
@@ -118,10 +137,12 @@ func (v *recordCheck) compressed(b Batch) error {
 	return nil
 }
 
-func (v *recordCheck) inspect(one *raw) {
+// parsed validates a record that fast has left.
+func (v *recordCheck) parsed(record *raw) error {
 	if v.rules.Inspector != nil {
-		v.rules.Inspector.Inspect(one.key, one.value, one.headers)
+		v.rules.Inspector.Inspect(record.key, record.value, record.headers)
 	}
+	return v.record(record.outline())
 }
 
 // codecError is an error of the decompression itself.
