@@ -18,10 +18,10 @@ var published = map[string][]string{
 	"produce-1k": {kafkaName, flushName, floorName, natsName}, "produce-p100": {kafkaName},
 	"produce-p1000": {kafkaName}, "consume": {kafkaName, floorName}, "consume-cold": {kafkaName},
 	"consume-behind": {kafkaName}, "serial": {kafkaName, flushName, floorName, natsName},
-	"latency-1000": {kafkaName}, "latency-half": {kafkaName},
+	"java": {kafkaName}, "java-lz4": {kafkaName}, "java-zstd": {kafkaName},
+	"latency-1000": {kafkaName}, "light": {kafkaName}, "keyed": {kafkaName},
 	"sustained-p6": {kafkaName}, "sustained-p100": {kafkaName}, "sustained-p1000": {kafkaName},
-	"sustained-compacted": {kafkaName},
-	"produce-1k-rf3":      {kafkaName, flushName}, "latency-10000-rf3": {kafkaName}, "failover-rf3": {kafkaName},
+	"sustained-compacted": {kafkaName}, "failover-rf3": {kafkaName},
 	"hung-disk-rf3": {kafkaName}, "stage-shards1": nil, "stage-shards4": nil, "four-disks": nil,
 }
 

@@ -24,7 +24,7 @@ type results struct {
 
 type warmUp struct {
 	System  string
-	Nodes   int
+	Load    string
 	Seconds float64
 	Settled bool
 }
@@ -96,20 +96,24 @@ func (r *results) describe() string {
 }
 
 func (r *results) describeWarmUp() string {
-	seconds, end := map[int]float64{}, ", until its cost stopped falling"
+	var seconds float64
+	var unsettled []string
 	for _, w := range r.WarmUps {
 		if w.System != "kafka" {
 			continue
 		}
-		if seconds[w.Nodes] += w.Seconds; !w.Settled {
-			end = "; its cost was still falling"
+		if seconds += w.Seconds; !w.Settled {
+			unsettled = append(unsettled, "`"+w.Load+"`")
 		}
 	}
-	if len(seconds) == 0 {
+	if seconds == 0 {
 		return ""
 	}
-	return fmt.Sprintf("- Kafka's warm-up took %.0f s on one node and %.0f s on three%s.\n",
-		seconds[1], seconds[3], end)
+	text := fmt.Sprintf("- Kafka repeated each load until its JIT compilers rested, for %.0f s in all.", seconds)
+	if len(unsettled) > 0 {
+		text += " They still worked in " + strings.Join(unsettled, ", ") + "."
+	}
+	return text + "\n"
 }
 
 // renderAlone returns a table of Chronik's figures as Markdown.

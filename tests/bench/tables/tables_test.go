@@ -27,6 +27,8 @@ type row struct{ label, scenario, figure string }
 
 var (
 	produce    = row{"produce, 6 partitions", "produce-1k", "throughput"}
+	java       = row{"produce, Java's defaults", "java", "throughput"}
+	javaCPU    = row{"broker CPU, Java's defaults", "java", "broker CPU"}
 	produce100 = row{"produce, 100 partitions", "produce-p100", "throughput"}
 	produceCPU = row{"broker CPU, produce, 6 partitions", "produce-1k", "broker CPU"}
 	consumeCPU = row{"broker CPU, consume", "consume", "broker CPU"}
@@ -39,6 +41,8 @@ var (
 
 // besideKafka is spread over three tables by the results, so the page cannot leave out where Kafka is ahead.
 var besideKafka = []row{
+	java,
+	{"produce, Java with zstd", "java-zstd", "throughput"},
 	produce, produce100,
 	{"produce, 1,000 partitions", "produce-p1000", "throughput"},
 	{"consume from the page cache", "consume", "throughput"},
@@ -52,18 +56,20 @@ var besideKafka = []row{
 	serial,
 	{"1,000 records/s, p50", "latency-1000", "p50"},
 	{"1,000 records/s, p99", "latency-1000", "p99"},
-	{"half of the peak rate, p50", "latency-half", "p50"},
-	{"half of the peak rate, p99", "latency-half", "p99"},
-	start, failover, hungDisk, produceCPU,
-	{"broker CPU, produce, 100 partitions", "produce-p100", "broker CPU"},
-	{"broker CPU, produce, 1,000 partitions", "produce-p1000", "broker CPU"},
+	{"1,000 batches/s, p50", "light", "p50"},
+	{"1,000 batches/s, p99", "light", "p99"},
+	{"keyed requests, p50", "keyed", "p50"},
+	start, failover, hungDisk, javaCPU,
+	{"broker CPU, Java with lz4", "java-lz4", "broker CPU"},
+	{"broker CPU, Java with zstd", "java-zstd", "broker CPU"},
+	{"broker CPU, keyed request", "keyed", "broker CPU for a request"},
+	produceCPU,
 	{"broker CPU, sustained, 6 partitions", "sustained-p6", "broker CPU"},
 	{"broker CPU, sustained, 100 partitions", "sustained-p100", "broker CPU"},
 	{"broker CPU, sustained, 1,000 partitions", "sustained-p1000", "broker CPU"},
 	{"broker CPU, sustained, compacted topic", "sustained-compacted", "broker CPU"},
 	consumeCPU, idleMemory,
-	{"peak memory of a node, produce, three nodes", "produce-1k-rf3", "peak RSS"},
-	{"disk bytes per byte produced, 1,000 partitions", "produce-p1000", diskBytes},
+	{"disk bytes per byte, Java's defaults", "java", diskBytes},
 	{"disk bytes per byte, sustained, 1,000 partitions", "sustained-p1000", diskBytes},
 	{"peak disk use per live byte, sustained, 100 partitions", "sustained-p100", "peak disk use per live byte"},
 }
@@ -76,7 +82,7 @@ var scaling = []row{
 	{"produce, four such disks", "four-disks", "four disks"},
 }
 
-var headline = []row{start, failover, idleMemory, produce, produce100, serial}
+var headline = []row{start, failover, idleMemory, java, javaCPU, produce, produce100, serial}
 
 var tables = []table{
 	{"README.md", "summary", "kafka", "Apache Kafka", headline, unranked},
@@ -129,8 +135,9 @@ func TestMissingRoundsAreMarked(t *testing.T) {
 }
 
 func TestDescriptionHasTheWarmUp(t *testing.T) {
-	r := results{WarmUps: []warmUp{{"kafka", 1, 10, true}, {"kafka", 1, 20, true}, {"kafka", 3, 40, false}}}
-	want := "- Kafka's warm-up took 30 s on one node and 40 s on three; its cost was still falling.\n"
+	r := results{WarmUps: []warmUp{{"kafka", "a", 10, true}, {"kafka", "b", 20, false}, {"kafka", "c", 5, false}}}
+	want := "- Kafka repeated each load until its JIT compilers rested, for 35 s in all. " +
+		"They still worked in `b`, `c`.\n"
 	if got := r.describe(); !strings.HasSuffix(got, want) {
 		t.Errorf("got\n%swant at its end\n%s", got, want)
 	}
