@@ -155,7 +155,7 @@ bench: ## measure the broker alone and beside a minimal program (the floor); nee
 BEFORE  = before=$$(tests/compat/upgrade/build.sh 0.3.0) || exit
 LENGTHS := -rounds 3 -long-rounds 1 -fixed-rate-for 4s -sustained 12s -stored-mib 1024
 
-bench-publish: ## measure for the manual and the README, and rewrite their tables; needs root and 40 minutes
+bench-publish: ## measure for the manual and the README, and rewrite their tables; needs root and 35 minutes
 	go run ./tests/bench/peers -scenarios published $(LENGTHS) -max-warm 100s \
 	  -json tests/bench/published.json; status=$$?; go test -count=1 ./tests/bench/tables -update && exit $$status
 
