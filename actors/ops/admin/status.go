@@ -75,6 +75,9 @@ type BackupStatus struct {
 	Uncovered      []string `json:"uncovered_topics"`
 	UncoveredCount int      `json:"uncovered_count"`
 	Restoring      []string `json:"restoring,omitempty"` // topics that are closed until their restore is complete
+	// TieredOnly are the tiered topics that no backup keeps after their deletion, limited like Uncovered.
+	TieredOnly      []string `json:"tiered_only_topics,omitempty"`
+	TieredOnlyCount int      `json:"tiered_only_count,omitempty"`
 
 	Verified       time.Time `json:"verified,omitzero"` // when a backup was last verified
 	VerifiedBackup string    `json:"verified_backup,omitempty"`

@@ -107,7 +107,9 @@ func printWritten(s *session.Session, written *jobs.Written) error {
 	if written.Uncovered != nil && len(written.Unsaved) == 0 { // a node of an older version does not tell
 		lines = append(lines, fmt.Sprintf("it has %s of records besides tiered storage; %s were uploaded now",
 			show.Bytes(written.RecordBytes), show.Bytes(written.UploadedBytes)))
-		lines = append(lines, show.Coverage(written.NewestRecord, written.Uncovered, len(written.Uncovered))...)
+		lines = append(lines, show.Coverage(written.NewestRecord,
+			show.Topics{Names: written.Uncovered, Count: len(written.Uncovered)},
+			show.Topics{Names: written.TieredOnly, Count: len(written.TieredOnly)})...)
 	}
 	return s.Line("%s", strings.Join(lines, "\n"))
 }

@@ -3,6 +3,7 @@ package backup
 import (
 	"fmt"
 	"strings"
+	"slices"
 	"testing"
 	"time"
 
@@ -121,7 +122,12 @@ func TestTheSegmentsOfADeletedTopicStayWhileABackupCoversIt(t *testing.T) {
 		c.create("uncovered", 1, tiered)
 		c.upload("covered", 0, 0, 10)
 		c.upload("uncovered", 0, 0, 10)
-		c.backup()
+		written := c.backup()
+		c.create("later", 1, tiered, "remote.backup.enable=true")
+		if got := c.statusAt(1).Backup.TieredOnly; !slices.Equal(written.TieredOnly, []string{"uncovered"}) ||
+			!slices.Equal(got, []string{"later", "uncovered"}) {
+			t.Errorf("the backup says that only tiered storage has %v, and the status says so of %v", written.TieredOnly, got)
+		}
 		c.upload("covered", 0, 10, 15)
 		c.delete("covered")
 		c.delete("uncovered")

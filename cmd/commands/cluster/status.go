@@ -115,7 +115,8 @@ func printBackup(out *show.Printer, b *admin.BackupStatus) {
 		printLine(out, "the last verification was %s, of backup %s", show.Ago(b.Verified),
 			show.Text(b.VerifiedBackup))
 	}
-	for _, line := range show.Coverage(b.NewestRecord, b.Uncovered, b.UncoveredCount) {
+	for _, line := range show.Coverage(b.NewestRecord, show.Topics{Names: b.Uncovered, Count: b.UncoveredCount},
+		show.Topics{Names: b.TieredOnly, Count: b.TieredOnlyCount}) {
 		printLine(out, "%s", line)
 	}
 }

@@ -167,9 +167,10 @@ func (r *Reporter) backupStatus(i *image.Image) *admin.BackupStatus {
 	if health == nil {
 		return nil
 	}
-	uncovered := jobs.Uncovered(i, health.Newest)
+	uncovered, tieredOnly := jobs.Uncovered(i, health.Newest)
 	status := &admin.BackupStatus{
 		Uncovered: uncovered[:min(len(uncovered), admin.MaxUncovered)], UncoveredCount: len(uncovered),
+		TieredOnly: tieredOnly[:min(len(tieredOnly), admin.MaxUncovered)], TieredOnlyCount: len(tieredOnly),
 		Restoring: jobs.Pending(i), Damaged: health.Damaged,
 	}
 	if v := health.Verification; v != nil {

@@ -51,8 +51,8 @@ func coverageOf(m *manifest.Manifest) (covered []TopicCoverage, uncovered []stri
 }
 
 // Uncovered returns the names of the topics of a cluster whose records neither a backup, which may be nil,
-// nor tiered storage has.
-func Uncovered(i *image.Image, newest *Written) []string {
+// nor tiered storage has, and of those whose uploaded records only tiered storage keeps.
+func Uncovered(i *image.Image, newest *Written) (names, tieredOnly []string) {
 	saved, names := map[manifest.TopicID]bool{}, []string{}
 	if newest != nil {
 		for _, one := range newest.Coverage {
@@ -60,11 +60,15 @@ func Uncovered(i *image.Image, newest *Written) []string {
 		}
 	}
 	for topic := range i.Topics() {
-		covered := saved[manifest.TopicID(topic.ID)] || kafkaconfig.Uploads(topic.Configs)
-		if !covered && !topic.Internal() && !isPending(topic) {
+		switch {
+		case saved[manifest.TopicID(topic.ID)] || topic.Internal() || isPending(topic):
+		case kafkaconfig.Uploads(topic.Configs):
+			tieredOnly = append(tieredOnly, topic.Name)
+		default:
 			names = append(names, topic.Name)
 		}
 	}
 	slices.Sort(names)
-	return names
+	slices.Sort(tieredOnly)
+	return names, tieredOnly
 }

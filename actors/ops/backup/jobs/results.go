@@ -31,6 +31,9 @@ type Summary struct {
 	Uncovered    []string  `json:"uncovered_topics"`       // which would come back empty
 	NewestRecord time.Time `json:"newest_record,omitzero"` // the largest timestamp in the covered topics
 	RecordBytes  int64     `json:"record_bytes"`           // in its chunks, which it shares with other backups
+	// TieredOnly are those of the Covered topics that cannot be restored once remote.grace has passed after
+	// their deletion.
+	TieredOnly []string `json:"tiered_only_topics,omitempty"`
 	// Unsaved has a sentence for each topic whose newest records the backup should have, and lacks, and one for
 	// Inconsistent.
 	Unsaved []string `json:"unsaved,omitempty"`
@@ -88,6 +91,9 @@ func summaryOf(one stored, m *manifest.Manifest) Summary {
 	covered, uncovered := coverageOf(m)
 	s.Covered, s.Uncovered = len(covered), uncovered
 	for _, topic := range covered {
+		if !topic.InBackup {
+			s.TieredOnly = append(s.TieredOnly, topic.Name)
+		}
 		if topic.NewestRecord.After(s.NewestRecord) {
 			s.NewestRecord = topic.NewestRecord
 		}
