@@ -50,9 +50,6 @@ type Config struct {
 	Opened   kit.Address // receives Opened; zero: the parent
 	// MayRejoin lets a member of a cluster set a damaged WAL aside and copy its data again; see Dir.Replace.
 	MayRejoin bool
-	// DamagedShard, if not nil, is why a shard inside the data directory was refused. The directory is then
-	// treated as if its own WAL were damaged.
-	DamagedShard *DamagedShardError
 	// Salvaged is group.Salvaged. With it, such a member keeps its data if it has lost only replicated entries.
 	Salvaged func(wal.InspectedGroup) (state wal.State, replicated bool)
 	// Claims decodes which batches in the WAL a checkpoint needs; see sharedlog.New.
@@ -178,10 +175,11 @@ func (s *storage) Receive(c *kit.Context) {
 	case CaughtUp:
 		s.onCaughtUp()
 	case Recovered:
-		s.onRecovered(c)
+		s.onRecovered(c, m)
 	case flushPeers:
 		s.dir.FlushPeers()
 		s.checkMounted(c)
+		s.recordGeneration(c)
 	case kit.Stopped:
 		s.onStopped(c)
 	}
@@ -269,6 +267,15 @@ func (s *storage) checkMounted(c *kit.Context) {
 	}
 	if err := datadir.CheckMounted(s.config.FS, s.config.Dir); err != nil && !vfs.IsNoSpace(err) {
 		s.fail(c, err)
+	}
+}
+
+func (s *storage) recordGeneration(c *kit.Context) {
+	if s.failed || s.config.Site.Condition.Offline() != nil {
+		return
+	}
+	if err := s.dir.RecordGeneration(); err != nil {
+		c.Log().Warn().Err(err).Msg("cannot record that the list of shards has changed")
 	}
 }
 
@@ -362,7 +369,10 @@ func (s *storage) onCaughtUp() {
 }
 
 // onRecovered deletes the damaged data that has been copied again.
-func (s *storage) onRecovered(c *kit.Context) {
+func (s *storage) onRecovered(c *kit.Context, m Recovered) {
+	if err := s.dir.DiscardShards(m.Shards); err != nil {
+		c.Log().Warn().Err(err).Msg("cannot delete a damaged shard; retrying")
+	}
 	aside := s.dir.Replaced()
 	if aside == "" {
 		return
@@ -388,6 +398,7 @@ func (s *storage) onStopped(c *kit.Context) {
 	if s.dir == nil {
 		return
 	}
+	s.recordGeneration(c)
 	if !s.failed && s.config.Site.Condition.Offline() == nil {
 		if err := s.shared.Store().WriteIndexes(); err != nil {
 			c.Log().Warn().Err(err).Msg("cannot index a file of the write-ahead log; the next start scans it")

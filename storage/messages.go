@@ -17,10 +17,12 @@ type CaughtUp struct{}
 
 // Recovered says that a node that has set its damaged data aside has a complete copy again. It may be
 // repeated.
-type Recovered struct{}
+type Recovered struct {
+	Shards []string // the ids of the shards for datadir.Dir.DiscardShards
+}
 
-// DamagedShardError is in Failed.Err if the WAL of a shard inside the data directory is damaged. The node may
-// open that directory again with Config.DamagedShard.
+// DamagedShardError is in Failed.Err if the WAL of a shard inside the data directory is damaged. A member of
+// a cluster goes on without that shard.
 type DamagedShardError struct{ error }
 
 // Unwrap returns the refusal of the shard.

@@ -40,12 +40,6 @@ func (s *storage) openLog(dir *datadir.Dir, logger *zerolog.Logger) (*wal.WAL, e
 		options.InitialFileBytes, options.Durable = initial, durable
 		return wal.Open(s.walFS, s.logDir(dir), options)
 	}
-	if damage := s.config.DamagedShard; damage != nil {
-		if err := s.replace(dir, damage.error, logger); err != nil {
-			return nil, err
-		}
-		minimum = wal.DurablePosition{}
-	}
 	log, err := open(minimum)
 	if states := s.statesWithHoles(dir, minimum, err); states != nil {
 		if failure := wal.Rewrite(s.config.FS, s.logDir(dir), s.logOptions(dir, minimum), states); failure != nil {

@@ -71,7 +71,6 @@ type Actor struct {
 	electing  bool // startup has begun to wait for partition leaders
 	elected   bool // that wait has ended
 	resynced  bool // the requests of the startup are no longer repeated
-	reopening bool // storage stops, to set the data of a damaged shard aside
 	recovered bool // nothing is left to do after a damaged WAL
 	creation  topicCreation
 
@@ -194,7 +193,7 @@ func (a *Actor) Receive(c *kit.Context) {
 func (a *Actor) receiveFailure(c *kit.Context) {
 	switch m := c.Message().(type) {
 	case storage.Failed:
-		a.onStorageFailed(c, m)
+		a.onFatal(c, m.Err)
 	case *health.RestartError:
 		a.onFatal(c, m)
 	case metadata.Removed:

@@ -1,7 +1,6 @@
 package broker
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 
@@ -14,30 +13,6 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-// onStorageFailed stops the node, unless a shard inside the data directory is damaged. The replicas there
-// keep their Raft ids for as long as the directory keeps its id, so the directory is closed, and is replaced
-// as a whole when it is opened again. That is tried once.
-func (a *Actor) onStorageFailed(c *kit.Context, m storage.Failed) {
-	damage, is := errors.AsType[*storage.DamagedShardError](m.Err)
-	if !is || a.phase != opening || a.node.damagedShard != nil {
-		a.onFatal(c, m.Err)
-		return
-	}
-	a.node.damagedShard, a.reopening = damage, true
-	c.Stop(c.Self().Child(nameDisks))
-}
-
-// reopenStorage follows the end of the further shards, and then that of the data directory.
-func (a *Actor) reopenStorage(c *kit.Context, stopped *child) {
-	if stopped.started = false; stopped.name == nameDisks {
-		c.Stop(c.Self().Child(nameStorage))
-		return
-	}
-	a.reopening = false
-	a.node.unlockStorage()
-	a.start(c, atOnce)
-}
-
 // explainRemoval adds the remedy if the cluster has refused a node that has set its damaged data aside. That
 // data returns to its place when the node stops.
 func (a *Actor) explainRemoval(err error) error {
@@ -49,12 +24,18 @@ func (a *Actor) explainRemoval(err error) error {
 		"data from the others instead, and was refused: %w", dir.Path(""), storage.SalvageAdvice, err)
 }
 
-// checkRecovery ends the precautions of a node that was salvaged or has set its damaged data aside.
+// checkRecovery ends the precautions of a node that was salvaged, or still has damaged data.
 func (a *Actor) checkRecovery(c *kit.Context) {
 	if a.recovered || a.phase != serving {
 		return
 	}
 	r := a.node
+	var lost []string
+	for _, s := range r.shards.FailedAlone() {
+		if !r.storage.Dir.HasDiscarded(s.ID()) {
+			lost = append(lost, s.ID())
+		}
+	}
 	switch dir := r.storage.Dir; {
 	case r.shards.Salvaged():
 		if opened(r.table) && r.allInSync() {
@@ -62,13 +43,13 @@ func (a *Actor) checkRecovery(c *kit.Context) {
 				s.Janitor.Tell(storage.CaughtUp{}) // That is the address of the storage actor.
 			}
 		}
-	case dir.Replaced() == "":
+	case dir.Replaced() == "" && len(lost) == 0:
 		a.recovered = true
 	default:
 		// After a forced removal the old files may be the last copy, until an operator acknowledges the loss.
 		losses, _ := image.Losses(r.current.Image())
 		if len(losses) == 0 && len(r.shards.Damage()) == 0 && r.allInSync() {
-			r.child(nameStorage).Tell(storage.Recovered{})
+			r.child(nameStorage).Tell(storage.Recovered{Shards: lost})
 		}
 	}
 }

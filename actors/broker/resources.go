@@ -39,7 +39,6 @@ import (
 	"github.com/chronik-go/chronik/raftactor/health"
 	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/raftactor/throttle"
-	"github.com/chronik-go/chronik/storage"
 	"github.com/chronik-go/chronik/storage/partitionlog"
 	"github.com/chronik-go/chronik/storage/shard"
 	"github.com/chronik-go/chronik/storage/shard/shardmetrics"
@@ -71,8 +70,6 @@ type resources struct {
 	moves     *throttle.Adaptive       // the rates of moves, unless reconciler.move_rate is set
 	produces  conn.LatencySampler      // for the health monitor alone
 	unlocks   atomic.Pointer[[]func()] // see storage.Config.DeferUnlock
-
-	damagedShard *storage.DamagedShardError // see onStorageFailed
 
 	// These are set once the data directory is open.
 	storage    *shard.Shard // the home shard

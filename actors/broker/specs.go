@@ -38,11 +38,7 @@ import (
 	"github.com/chronik-go/chronik/storage/scrubio"
 )
 
-func (r *resources) storageSpec() kit.Spec {
-	config := r.storageConfig()
-	config.DamagedShard = r.damagedShard
-	return storage.Spec(config)
-}
+func (r *resources) storageSpec() kit.Spec { return storage.Spec(r.storageConfig()) }
 
 func (r *resources) storageConfig() storage.Config {
 	settings := r.options.Config

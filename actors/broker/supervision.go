@@ -72,8 +72,6 @@ func (a *Actor) onTerminated(c *kit.Context, m kit.Terminated) {
 	case a.phase == stopping, a.phase == failed:
 		a.maybeStopped(c)
 	case child == nil: // Only the children of the table are restarted.
-	case a.reopening:
-		a.reopenStorage(c, child)
 	case !child.started: // The policy has closed this listener, and may allow it again by now.
 		a.applyPolicy(c)
 	case child.restart == never:

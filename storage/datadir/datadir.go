@@ -28,6 +28,7 @@ type Dir struct {
 	lock vfs.File
 
 	parent Parent
+	home   atomic.Pointer[Dir] // see TrackList
 
 	damage   []Damage
 	outdated map[string]bool // the files whose two copies differed when the directory was opened
@@ -48,6 +49,8 @@ type Dir struct {
 	shardsMu progress.Mutex // held while the files about shards are used
 	shards   []byte         // the content of the list, or nil
 	marks    []byte         // the same for the positions
+
+	discarded sync.Map // has the ids of the shards that DiscardShards has deleted
 
 	flushMu progress.Mutex   // held while peers are written; comes before peersMu
 	peersMu sync.Mutex       // never held while the disk works: the links to all other nodes wait for it

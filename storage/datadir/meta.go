@@ -34,6 +34,7 @@ const (
 	keySalvaged      = "salvaged"
 	keyShardOf       = "shard.of"
 	keyOwner         = "shards.owner"
+	keyGeneration    = "shards.generation"
 )
 
 // meta is the content of meta.properties.
@@ -52,6 +53,7 @@ type meta struct {
 	salvaged    bool              // see Dir.Salvaged
 	shardOf     string            // see Parent.Owner
 	owner       string            // see Dir.Owner; empty if that is directoryID
+	generation  generation        // of the list of shards; see generation.go
 	others      map[string]string // keys of later versions with the same version number
 }
 
@@ -101,6 +103,9 @@ func (m meta) encode() []byte {
 	}
 	if m.owner != "" {
 		line(keyOwner, m.owner)
+	}
+	if m.generation.number > 0 {
+		line(keyGeneration, m.generation.String())
 	}
 	if m.birth != "" {
 		line(keyBirth, m.birth)
@@ -152,6 +157,9 @@ func parseMeta(values map[string]string) (meta, error) {
 			return meta{}, fmt.Errorf("%s is not a positive number", keyIncarnation)
 		}
 		m.incarnation = uint32(number)
+	}
+	if m.generation, err = parseGeneration(take(keyGeneration)); err != nil {
+		return meta{}, fmt.Errorf("%s: %w", keyGeneration, err)
 	}
 	if m.heard, err = parseNodes(take(keyHeard)); err != nil {
 		return meta{}, fmt.Errorf("%s: %w", keyHeard, err)

@@ -8,12 +8,15 @@ import (
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
+// removedPrefix begins the names of folders with former data that only an operator deletes.
+const removedPrefix = ".removed-"
+
 // SetAside moves the contents of the directory into a hidden subdirectory, whose path it returns. The next
 // Open finds an empty directory. The identity moves last, so an interrupted call can be repeated. Only Close
 // may be called afterwards.
 func (d *Dir) SetAside() (string, error) {
 	// Each call has its own name, since a failed start in between may have created some entries again.
-	aside := d.Path(".removed-" + newID())
+	aside := d.Path(removedPrefix + newID())
 	if err := vfs.MkdirAllSync(d.fsys, aside); err != nil {
 		return "", err
 	}

@@ -54,7 +54,7 @@ func CheckMounted(fsys vfs.FS, dir string) error {
 	}
 	advice := "mount its volume, or run chronik-server disk format for a new one"
 	if _, err := fsys.Stat(path.Join(path.Dir(dir), metaName)); err == nil { // It lies inside its disk.
-		advice = "put it back, or replace the whole disk; see docs/operate/disks.md"
+		advice = "put it back, or replace its replicas; see docs/operate/disks.md"
 	}
 	return &RefusedError{
 		Dir: dir, Transient: true, Reason: "has held data of this node, and is empty or missing now; " + advice,

@@ -16,6 +16,7 @@
 // A replica has its Raft log and its files on one shard. The home shard keeps the list (datadir.Shards),
 // which is durable before a replica writes anything. So a replica whose disk is missing is never taken for a
 // new one, which would forget its votes. The list also decides if two shards have the same Raft group.
+// A list that is older than one of the shards is refused (datadir.Dir.VerifyList).
 //
 //	the list names         open shards that have the group   the replica is
 //	a shard                any                               on that shard
@@ -27,7 +28,8 @@
 //
 // The shards of a further disk share a Condition, and go offline together. Their replicas keep their places
 // until the cluster gives them new ids. A path at which a disk has been is never written to while it is
-// empty, unless datadir.Format has marked it. A failure on the disk of the data directory stops the node.
+// empty, unless datadir.Format has marked it. A failure on the disk of the data directory stops the node,
+// except that a shard there which is missing or damaged at the start fails alone (Layout.FailAlone).
 //
 // Another shard that has the group or its directory has a leftover, as after a move (actors/partition/mover).
 //

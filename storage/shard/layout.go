@@ -44,12 +44,14 @@ type Layout struct {
 	recorded datadir.Shards
 
 	conditions map[string]*Condition // of the disks
+	failed     map[int]Shard         // by their numbers; see FailAlone
 }
 
 // NewLayout reads the records. disks are the absolute paths of the disks other than the data directory.
 func NewLayout(home *datadir.Dir, disks []string, perDisk int) (*Layout, error) {
 	recorded, err := home.Shards()
-	l := &Layout{home: home, disks: disks, perDisk: max(perDisk, 1), recorded: recorded}
+	maps.DeleteFunc(recorded, home.IsGone)
+	l := &Layout{home: home, disks: disks, perDisk: max(perDisk, 1), recorded: recorded, failed: map[int]Shard{}}
 	l.conditions = make(map[string]*Condition, len(disks))
 	for _, disk := range disks {
 		l.conditions[disk] = &Condition{disk: disk}
@@ -120,6 +122,14 @@ func (l *Layout) Beside(disk string, first *datadir.Dir) (sites []Site) {
 	return sites
 }
 
+// FailAlone notes that a shard inside the data directory cannot be opened. It comes before NewSet, and blocks
+// on that disk.
+func (l *Layout) FailAlone(site Site, err error) {
+	site.Condition = new(Condition)
+	site.Condition.Fail(err)
+	l.failed[site.Number] = Shard{Site: site, FailedAlone: true, FitsTwice: l.home.FitsTwice(site.Path())}
+}
+
 // Recorded returns the last position of each shard in the list, by its id. It reads the data directory.
 func (l *Layout) Recorded() map[string]datadir.Mark {
 	marks, known := l.home.ShardMarks(), map[string]datadir.Mark{}
@@ -149,7 +159,11 @@ func (l *Layout) unopened(opened []*Shard) (missing []*Shard, err error) {
 		if first := byID[record.First]; first != nil {
 			site.Disk, site.Condition = first.Disk, first.Condition
 		}
-		switch {
+		switch failed, hasFailed := l.failed[record.Number]; {
+		case hasFailed && record.First == l.home.Owner() && byID[id] == nil:
+			failed.recordedID, failed.recordedFirst = id, record.First
+			missing = append(missing, &failed)
+			continue
 		case byID[id] != nil, site.Condition.Failure() == nil && len(record.Replicas) == 0:
 			continue
 		case site.Condition == nil:

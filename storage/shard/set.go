@@ -17,6 +17,8 @@ type Set struct {
 	replicas map[*Shard]int        // counts places
 	unsaved  bool
 
+	discarded []*Shard // those of unopened that have been deleted
+
 	empty   []*Shard       // see Retire
 	retired datadir.Shards // by an earlier process, and not removed yet
 }
@@ -41,6 +43,9 @@ func NewSet(layout *Layout, home *Shard, further []*Shard) (*Set, error) {
 		all: append([]*Shard{home}, further...), places: map[wal.GroupID]place{}, replicas: map[*Shard]int{},
 	}
 	s.retired = layout.unopenedRetired(s.all)
+	if err := trackList(home.Dir, further); err != nil {
+		return nil, err
+	}
 	for _, shard := range further {
 		if shard.Condition != nil {
 			shard.Condition.identified.Store(true)
@@ -69,12 +74,35 @@ func NewSet(layout *Layout, home *Shard, further []*Shard) (*Set, error) {
 	return s, home.Dir.SetShards(list)
 }
 
+// trackList refuses a list that is older than a shard, and has the shards record the changes of any other.
+func trackList(home *datadir.Dir, further []*Shard) error {
+	dirs := make([]*datadir.Dir, len(further))
+	for i, shard := range further {
+		dirs[i] = shard.Dir
+	}
+	if err := home.VerifyList(dirs...); err != nil {
+		return err
+	}
+	if err := home.AcceptList(dirs...); err != nil {
+		return err
+	}
+	for _, dir := range dirs {
+		dir.TrackList(home)
+	}
+	return nil
+}
+
 // All returns the shards that were opened, in the order of data_dirs, so the home shard is the first. Some
 // may have a Failure.
 func (s *Set) All() []*Shard { return s.all }
 
 // Unopened returns the shards that could not be opened. Each has a Failure.
 func (s *Set) Unopened() []*Shard { return s.unopened }
+
+// FailedAlone returns those of Unopened that lie inside the data directory. Any goroutine may call it.
+func (s *Set) FailedAlone() []*Shard {
+	return slices.DeleteFunc(slices.Clone(s.unopened), func(shard *Shard) bool { return !shard.FailedAlone })
+}
 
 // Home returns the shard in the data directory.
 func (s *Set) Home() *Shard { return s.all[0] }
@@ -186,6 +214,11 @@ func (s *Set) Placed() (groups []wal.GroupID) {
 
 // Save makes the places durable, if one has changed. It blocks on the disk of the data directory.
 func (s *Set) Save() error {
+	for _, shard := range s.unopened {
+		if shard.FailedAlone && !slices.Contains(s.discarded, shard) && s.Home().Dir.HasDiscarded(shard.ID()) {
+			s.discarded, s.unsaved = append(s.discarded, shard), true
+		}
+	}
 	if !s.unsaved {
 		return nil
 	}
@@ -205,7 +238,7 @@ func (s *Set) list() datadir.Shards {
 		}
 	}
 	for _, shard := range s.unopened {
-		if shard.Used {
+		if shard.Used && !slices.Contains(s.discarded, shard) {
 			list[shard.ID()] = datadir.Shard{
 				Disk: shard.Disk, Number: shard.Number, First: shard.recordedFirst, Replicas: map[uint64]uint64{},
 			}

@@ -33,6 +33,10 @@ type Shard struct {
 	Metrics  prometheus.Gatherer // of this shard alone; see package shardmetrics
 	Salvaged *atomic.Bool        // Dir.Salvaged for those who must not wait for the disk; see storage.CaughtUp
 
+	// FailedAlone says that the shard lies inside the data directory, and could not be opened. FitsTwice says
+	// that the disk had space for a second copy of it then.
+	FailedAlone, FitsTwice bool
+
 	recordedID    string // of a shard that could not be opened
 	recordedFirst string // its datadir.Shard.First
 }

@@ -21,6 +21,8 @@
 // A failure of a shard takes its disk offline: the actor stops the shards of that disk, and the Raft host
 // their replicas. Only these failures stop the node: that of a shard on the disk of the data directory, the
 // refusal of a disk that the node has never used, and a data_dirs that does not fit the list of shards.
+// A shard in the data directory that is missing at the start, or damaged in a cluster, costs only its
+// replicas.
 //
 // # Older copies
 //

@@ -4,10 +4,12 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"slices"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/raftactor"
+	"github.com/chronik-go/chronik/storage"
 	"github.com/chronik-go/chronik/storage/datadir"
 	"github.com/chronik-go/chronik/storage/shard"
 )
@@ -22,12 +24,33 @@ const (
 
 // onFailed takes the disk of a shard offline, unless the failure is one of the node.
 func (a *actor) onFailed(c *kit.Context, site shard.Site, err error) {
+	if a.failsAlone(site, err) {
+		c.Log().Error().Err(err).Str("shard", site.Path()).
+			Msg("shard cannot be opened; its replicas are offline, and the node goes on without it")
+		a.options.Layout.FailAlone(site, err)
+		at := slices.IndexFunc(a.children, func(child *child) bool { return child.site == site })
+		a.children[at].stopped = true
+		c.Stop(c.Self().Child(a.children[at].name))
+		a.maybeAnnounce(c)
+		return
+	}
 	if site.Condition == nil || a.shards == nil && isMistake(site, err) {
 		a.fail(c, err)
 		return
 	}
 	site.Condition.Fail(err)
 	a.stopFailed(c)
+}
+
+// failsAlone reports whether a shard inside the data directory was refused for something that says nothing
+// about the disk, the metadata or the other shards: it is missing, or its WAL is damaged.
+func (a *actor) failsAlone(site shard.Site, err error) bool {
+	if a.shards != nil || site.Condition != nil || !site.Used {
+		return false
+	}
+	_, isDamaged := errors.AsType[*storage.DamagedShardError](err)
+	_, isMissing := errors.AsType[*datadir.RefusedError](datadir.CheckMounted(a.options.Home.FS, site.Path()))
+	return isDamaged || isMissing
 }
 
 // isMistake reports whether a disk that this node has never used is refused for what it holds, or may not be

@@ -48,11 +48,31 @@ func (a *Actor) onGiveUpDisk(c *kit.Context, m GiveUpDisk) {
 	case !a.image.Reads(image.PolicyFormat):
 		m.Refuse(errGiveUpFormat)
 	default:
-		partitions := slices.DeleteFunc(a.heldBy(a.options.NodeID), func(held checkedPartition) bool {
-			replica := a.local(held.partition.Group)
-			return replica == nil || !a.matches(replica, held.partition) || !failed(partition.ShardOf(replica))
-		})
-		a.startCheck(c, &quorumCheck{partitions: partitions, giveUp: &m})
+		a.startCheck(c, &quorumCheck{partitions: a.heldOn(failed), giveUp: &m})
+	}
+}
+
+// heldOn returns the partitions whose local replicas are on the selected shards.
+func (a *Actor) heldOn(selects func(*shard.Shard) bool) []checkedPartition {
+	return slices.DeleteFunc(a.heldBy(a.options.NodeID), func(held checkedPartition) bool {
+		replica := a.local(held.partition.Group)
+		return replica == nil || !a.matches(replica, held.partition) || !selects(partition.ShardOf(replica))
+	})
+}
+
+// renewFailedShards replaces the replicas of the shards that have failed inside the data directory, as far as
+// the other replicas have a quorum. Unlike a disk, such a shard is not expected to return.
+func (a *Actor) renewFailedShards(c *kit.Context) {
+	isDue := func(s *shard.Shard) bool { return s.FailedAlone && s.FitsTwice && a.countOn(s) > 0 }
+	if a.image == nil || !slices.ContainsFunc(a.options.Shards.Unopened(), isDue) || !a.registered() ||
+		len(a.recovery.checks) > 0 || !a.image.Reads(image.PolicyFormat) {
+		return
+	}
+	partitions := slices.DeleteFunc(a.heldOn(isDue), func(held checkedPartition) bool {
+		return len(held.partition.Brokers()) == 1
+	})
+	if len(partitions) > 0 {
+		a.startCheck(c, &quorumCheck{partitions: partitions, giveUp: new(GiveUpDisk), keepsGroups: true})
 	}
 }
 
@@ -71,7 +91,7 @@ func (a *Actor) decideGiveUp(i *quorumCheck) (requests []controller.ForceReconfi
 		switch {
 		case plan.NeedsOperator:
 			i.needed = append(i.needed, blocked)
-		case plan.GivenUp == 0:
+		case plan.GivenUp == 0, plan.NewGroup && i.keepsGroups:
 			i.answer.Waiting = append(i.answer.Waiting, blocked)
 		default:
 			// A replica that is renewed in its group gets a log again, which a later group may need.

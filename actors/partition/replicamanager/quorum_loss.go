@@ -30,6 +30,7 @@ type quorumCheck struct {
 	forceRemove *ForceRemove                   // the request that started the check, if any
 	diskCheck   *metadata.CheckDiskReplacement // likewise
 	giveUp      *GiveUpDisk                    // likewise; all are nil if this node started the check
+	keepsGroups bool                           // no operator has asked for giveUp
 	needed      []BlockedPartition             // see DiskGivenUp
 	answer      ForceRemoved
 	decided     bool

@@ -51,6 +51,7 @@ func (a *Actor) onResync(c *kit.Context) {
 		a.repeatAnnouncements()
 		a.resyncReplicas(c)
 		a.savePlaces(c)
+		a.renewFailedShards(c)
 	}
 }
 

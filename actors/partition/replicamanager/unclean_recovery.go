@@ -371,7 +371,7 @@ func (a *Actor) finishCheck(one *quorumCheck) {
 	if one.forceRemove != nil {
 		one.forceRemove.ReplyTo.Tell(one.answer)
 	}
-	if one.giveUp != nil {
+	if one.giveUp != nil && !one.keepsGroups {
 		one.giveUp.ReplyTo.Tell(DiskGivenUp{Needed: one.needed, Waiting: one.answer.Waiting, Err: one.answer.Err})
 	}
 }

@@ -69,7 +69,10 @@ func Sort(ctx context.Context, fs vfs.FS, settings *config.Config) (_ Report, er
 		config.Dir, config.WALDir, config.Parent = further.Path(), "", further.Parent
 		node, failure := storage.OpenStopped(config)
 		if failure == nil {
-			failure = errors.Join(all.sortShard(ctx, node), node.Close())
+			if failure = home.Dir.VerifyList(node.Dir); failure == nil {
+				failure = all.sortShard(ctx, node)
+			}
+			failure = errors.Join(failure, node.Close())
 		}
 		err = errors.Join(err, failure)
 	}

@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/chronik-go/chronik/storage/datadir"
 	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/tests/harness/damage"
@@ -40,14 +42,14 @@ func TestAMemberCopiesItsDataAgainIfAWALInItsDataDirectoryIsDamaged(t *testing.T
 				c.must(f.Start())
 				f.awaitInSync(5*time.Minute, "orders")
 				c.eventually(time.Minute, func() string {
-					if hasReplacedFiles(f.Disk) {
+					if _, err := f.Disk.Stat("/disk1/.salvaged-a-shard-1"); err != nil || hasReplacedFiles(f.Disk) {
 						return "the damaged files are still there"
 					}
 					return ""
 				})
-				_, err := f.Disk.Stat("/disk1/.salvaged-a-shard-1")
-				c.must(err)
+				f.awaitProblem(time.Minute, "")
 				f.restart()
+				c.must(datadir.CheckMounted(f.Disk, "/disk1/shard-1"))
 				c.produce("orders", 1)
 				f.checkReplica("orders")
 			})
@@ -66,9 +68,10 @@ func TestADamagedShardStaysIfTheOthersLackItsRecords(t *testing.T) {
 				whole := f.Disk.DurableClone()
 				lost := f.loseWALFile("/disk1/shard-1")
 				for range 2 {
-					if err := f.Start(); err == nil || !strings.Contains(err.Error(), "storage salvage") {
-						t.Fatalf("got %v, want a refusal that names the salvage", err)
-					}
+					c.must(f.Start())
+					time.Sleep(2 * shortRepairAfter)
+					f.awaitProblem(time.Minute, "storage salvage")
+					c.must(f.Stop())
 				}
 				damage.Bring(whole, f.Disk, lost)
 				c.must(f.Start())
@@ -76,6 +79,49 @@ func TestADamagedShardStaysIfTheOthersLackItsRecords(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestDamagedShardsOnTwoNodesCostOnlyTheirReplicas(t *testing.T) {
+	runFaulty(t, 3, func(t *testing.T, c *cluster, nodes []*faulty) {
+		c.createPinned("orders", 12, 3, 1, 2)
+		for partition := range int32(12) { // No partition is in the data directories of both nodes.
+			c.requestMove(nodes[partition%2].Node, "orders", partition, "/disk3")
+			c.requestMove(nodes[1-partition%2].Node, "orders", partition, "/disk1")
+		}
+		c.awaitMoves(nodes[0].Node)
+		c.awaitMoves(nodes[1].Node)
+		c.produce("orders", 3)
+		nodes[0].loseWALFile("/disk1/shard-1")
+		nodes[1].loseWALFile("/disk1/shard-1")
+		c.must(nodes[0].Start())
+		c.must(nodes[1].Start())
+		nodes[0].awaitInSync(time.Minute, "orders")
+		nodes[0].awaitProblem(time.Minute, "")
+		nodes[0].checkReplica("orders")
+	})
+}
+
+func TestASingleNodeServesItsOtherShardsWithoutAMissingOne(t *testing.T) {
+	runFaulty(t, 1, func(t *testing.T, c *cluster, nodes []*faulty) {
+		f := nodes[0]
+		c.create("orders", 6)
+		c.produce("orders", 3)
+		c.must(f.Stop())
+		whole := f.Disk.DurableClone()
+		damage.Remove(f.Disk, "/disk1/shard-1")
+		c.must(f.Start())
+		f.awaitProblem(time.Minute, "/disk1/shard-1 has held data of this node")
+		offline := slices.DeleteFunc(f.partitions("orders"), func(p kmsg.MetadataResponseTopicPartition) bool {
+			return p.Leader >= 0
+		})
+		if len(offline) != 1 {
+			t.Errorf("got %+v offline, want the partition of that shard", offline)
+		}
+		c.must(f.Stop())
+		damage.Bring(whole, f.Disk, "/disk1/shard-1")
+		c.must(f.Start())
+		c.checkRecords("orders")
+	})
 }
 
 func TestShardsReturnIfPowerFailsWhileTheyAreSetAside(t *testing.T) {

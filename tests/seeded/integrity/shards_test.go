@@ -70,8 +70,8 @@ func TestMatrixOfShards(t *testing.T) {
 	}
 }
 
-// maybeSalvageShard plays the operator of a node of a cluster. Only the data directory is replaced without
-// one, with the shards in it. Lost parts of the WAL on a further disk take that disk offline.
+// maybeSalvageShard plays the operator of a node of a cluster. Only the data directory and the shards in it
+// are replaced without one. Lost parts of the WAL on a further disk take that disk offline.
 func (c *cluster) maybeSalvageShard(n *node, kind string) {
 	c.t.Helper()
 	if !strings.HasPrefix(kind, "disk:wal:") {

@@ -17,7 +17,7 @@ import (
 func (r *Reporter) OfflineDisks() map[string]string {
 	offline := map[string]string{}
 	for _, s := range r.unwellDisks() {
-		if err := s.Offline(); err != nil && !errors.Is(err, shard.ErrReplaced) {
+		if err := s.Offline(); err != nil && !errors.Is(err, shard.ErrReplaced) && !s.FailedAlone {
 			offline[s.Disk] = reasonOf(err)
 		}
 	}
@@ -60,8 +60,12 @@ func (r *Reporter) diskAlarms() (alarms []admin.Alarm) {
 			alarm.Advice = "see what else uses that disk, and whether it is failing; its leaders move away"
 			alarms = append(alarms, alarm)
 			continue
-		case errors.Is(err, shard.ErrReplaced) && replicas == 0:
+		case (errors.Is(err, shard.ErrReplaced) || s.FailedAlone) && replicas == 0:
 			continue
+		case s.FailedAlone:
+			alarm.Key = fmt.Sprintf("%s%d%s", admin.OfflineDiskKey, r.Node, s.Path())
+			alarm.Text = fmt.Sprintf("a shard of node %d cannot be opened: %s", r.Node, reasonOf(err))
+			alarm.Advice = failedShardAdvice(s, r.Node, alone)
 		case errors.Is(err, shard.ErrStalled):
 			alarm.Text = fmt.Sprintf("the disk %s of node %d hangs", s.Disk, r.Node)
 			alarm.Advice = "check that disk and the kernel's log; its replicas return if it answers in time"
@@ -94,6 +98,20 @@ func failedDiskAdvice(disk string, node int32, replicas, alone int) string {
 	}
 	return fmt.Sprintf("%s; otherwise its replicas are replaced after reconciler.repair_after, or now with "+
 		"chronik-server disk give-up %d %s", back, node, disk)
+}
+
+func failedShardAdvice(s *shard.Shard, node int32, alone int) string {
+	const back = "restore the shard, or salvage it if it is there, and restart the node"
+	giveUp := fmt.Sprintf("chronik-server disk give-up %d %s", node, s.Disk)
+	switch {
+	case alone > 0:
+		return fmt.Sprintf("%s; or accept the loss of the partitions without another replica (%d) with %s --force",
+			back, alone, giveUp)
+	case !s.FitsTwice:
+		return "the disk lacks space for a second copy: " + back + "; or make space, and run " + giveUp
+	}
+	return "the node copies each replica again whose other replicas have a quorum; for the rest, " + back +
+		", or run " + giveUp
 }
 
 // replicasOn counts the replicas on a disk, and those of them whose partitions have no other one.

@@ -172,7 +172,7 @@ func (p *plan) complete(j *journal) error {
 	if p != p.home() {
 		err = p.changeHome(func(home *datadir.Dir) error { return forgetMark(home, p.found.ID) })
 	} else if p.listLost {
-		err = p.changeHome(func(home *datadir.Dir) error { return home.SetShards(p.list()) })
+		err = p.changeHome(p.replaceList)
 	}
 	if err != nil {
 		return err

@@ -46,6 +46,10 @@ func (w *whole) openShards() error {
 		p.found = f
 		p.checkCopy(marks[f.ID])
 	}
+	if home.node.Dir.VerifyList(w.furtherDirs()...) != nil {
+		w.rollBack()
+		w.listLost, list = true, nil
+	}
 	for _, path := range shard.Missing(list, found) {
 		w.leaveAlone(path, "it is missing, or data_dirs does not list it")
 	}
@@ -61,6 +65,29 @@ func (w *whole) openShards() error {
 	return nil
 }
 
+// rollBack marks the data directory as an older copy, together with the shards that were copied with it. Any
+// other disk may have replicas that its list does not know, so all have to be mounted.
+func (w *whole) rollBack() {
+	home := w.home()
+	for _, p := range w.plans {
+		if p == home || p.found.First == home.node.Dir.Owner() && home.node.Dir.VerifyList(p.node.Dir) == nil {
+			p.markOlder()
+		}
+	}
+	for _, disk := range home.Disks {
+		if !slices.ContainsFunc(w.plans, func(p *plan) bool { return p.found.Disk == disk }) {
+			w.leaveAlone(disk, "it is missing; if it is lost for good, take it out of data_dirs")
+		}
+	}
+}
+
+func (w *whole) furtherDirs() (dirs []*datadir.Dir) {
+	for _, p := range w.plans[1:] {
+		dirs = append(dirs, p.node.Dir)
+	}
+	return dirs
+}
+
 func (w *whole) leaveAlone(path, reason string) {
 	w.unread = append(w.unread, Finding{
 		Partition: -1, FirstOffset: -1, LastOffset: -1, File: path,
@@ -68,19 +95,23 @@ func (w *whole) leaveAlone(path, reason string) {
 	})
 }
 
-// checkCopy makes all groups of a shard uncertain if it has not reached the position that the data directory
-// has recorded. Only a start shows that, so one is tried on an overlay.
+// checkCopy calls markOlder if a shard has not reached the position that the data directory has recorded.
+// Only a start shows that, so one is tried on an overlay.
 func (p *plan) checkCopy(seen datadir.Mark) {
 	started, err := storage.OpenStopped(p.storage(overlay.New(p.view.Base())))
 	if err != nil {
 		return // The WAL is damaged, and the inspection has the details.
 	}
 	defer started.Close()
-	if p.older = started.Dir.VerifyShard(seen) != nil; !p.older {
-		return
+	if started.Dir.VerifyShard(seen) != nil {
+		p.markOlder()
 	}
+}
+
+// markOlder makes all groups of a shard uncertain.
+func (p *plan) markOlder() {
 	log := p.node.Log
-	log.Exact, log.LostBytes = false, olderCopyBytes
+	p.older, log.Exact, log.LostBytes = true, false, olderCopyBytes
 	for i := range log.Groups {
 		g := &log.Groups[i]
 		g.Uncertain, g.EndKnown, g.LostBytes = true, false, olderCopyBytes
@@ -91,17 +122,23 @@ func (p *plan) checkCopy(seen datadir.Mark) {
 // lost, the shard with the newest state of a group has its replica.
 func (w *whole) placeGroups() {
 	for _, p := range w.plans {
-		for id, g := range p.groups {
+		for id := range p.groups {
 			other, placed := w.places[id]
-			if !placed || w.listLost && isNewer(g, other.groups[id]) {
+			if !placed || w.listLost && p.hasNewer(id, other) {
 				w.places[id] = p
 			}
 		}
 	}
 }
 
-func isNewer(g, other wal.InspectedGroup) bool {
-	return g.Hard.Term > other.Hard.Term || g.Hard.Term == other.Hard.Term && g.Last > other.Last
+// hasNewer reports whether this shard has a newer state of a group than another one. The term of an older
+// copy proves nothing, since an interrupted salvage may have raised it.
+func (p *plan) hasNewer(id wal.GroupID, other *plan) bool {
+	own, rival := p.groups[id], other.groups[id]
+	if p.older != other.older {
+		return own.Last > rival.Last || own.Last == rival.Last && other.older
+	}
+	return own.Hard.Term > rival.Hard.Term || own.Hard.Term == rival.Hard.Term && own.Last > rival.Last
 }
 
 // holds reports whether the replica of a group is on this shard. The default is the data directory.
@@ -126,7 +163,7 @@ func (w *whole) reportShards() error {
 	}
 	for _, p := range w.plans {
 		if p.older {
-			p.add(effect, p.Dir, "it is an older copy than the data directory has seen")
+			p.add(effect, p.Dir, "it is an older copy than another directory of the node has seen")
 		}
 	}
 	if !w.listLost {
@@ -160,6 +197,14 @@ func (w *whole) list() datadir.Shards {
 		list[p.found.ID] = record
 	}
 	return list
+}
+
+// replaceList stores the list that the disks show.
+func (w *whole) replaceList(home *datadir.Dir) error {
+	if err := home.SetShards(w.list()); err != nil {
+		return err
+	}
+	return home.AcceptList(w.furtherDirs()...)
 }
 
 // changeHome applies a change to the real data directory, whose lock the plan holds.
