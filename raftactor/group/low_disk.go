@@ -20,6 +20,8 @@ type lowDisk struct {
 	refuses Refuses // nil: takes all entries
 	term    uint64  // of the leader whose entry was refused; 0 while entries are taken
 	ticks   int     // since the last snapshot transfer
+	// holdsUp says that the running snapshot transfer has lacked space, so it will only wait and fail.
+	holdsUp bool
 }
 
 // limitAppend returns the part of a MsgApp that this replica has space for, or nil to drop the message.
@@ -51,14 +53,24 @@ func (c *Core) limitAppend(m *raftpb.Message) *raftpb.Message {
 	}
 }
 
-// tickLowDisk starts a snapshot transfer from time to time while entries are refused.
+// tickLowDisk starts a snapshot transfer from time to time while entries are refused, and cancels it once
+// there is space. A transfer that went on would keep this follower awake after it has caught up by appends,
+// and it would then time out on its quiescent leader.
 func (c *Core) tickLowDisk() {
 	d := &c.lowDisk
-	if d.term == 0 || d.term != c.term || c.leader == raft.None || c.snapshotTransfer.running {
+	if c.snapshotTransfer.running {
+		wasFull := d.holdsUp
+		if d.holdsUp = d.refuses != nil && d.refuses(nil); wasFull && !d.holdsUp {
+			c.effects().StopFetch = true
+			c.CatchUpFailed()
+		}
+		return
+	}
+	if d.holdsUp = false; d.term == 0 || d.term != c.term || c.leader == raft.None {
 		return
 	}
 	if d.ticks++; d.ticks%snapshotRetryTicks == 0 && d.refuses(nil) {
-		c.snapshotTransfer.running = true
+		c.snapshotTransfer.running, d.holdsUp = true, true
 		c.effects().CatchUps = append(c.effects().CatchUps, CatchUp{From: c.leader})
 	}
 }

@@ -184,11 +184,13 @@ func (c *cluster) checkRecords(topic string, size int) {
 	}
 }
 
-func (c *cluster) inSync(topic string) int {
+func (c *cluster) partition(topic string) kadm.PartitionDetail {
 	metadata, err := kadm.NewClient(c.client).Metadata(c.ctx, topic)
 	c.must(err)
-	return len(metadata.Topics[topic].Partitions[0].ISR)
+	return metadata.Topics[topic].Partitions[0]
 }
+
+func (c *cluster) inSync(topic string) int { return len(c.partition(topic).ISR) }
 
 // deletions are the ways to delete all records of the topic "short". Each returns once it is due.
 var deletions = map[string]func(*cluster){

@@ -154,12 +154,17 @@ func TestRetentionFreesAFullMajority(t *testing.T) {
 		if c.produce(smallDisk/large, large, "short") == nil {
 			t.Fatal("more records were acknowledged than a majority can hold")
 		}
-		deletions["retention"](c)
-		c.within(freeTime, "the followers free their disks", func() bool {
-			return c.nodes[1].used() < smallDisk/2 && c.nodes[2].used() < smallDisk/2
+		epoch := c.partition("short").LeaderEpoch
+		c.must(topics.Configure(c.ctx, c.client, "short", "retention.ms", "1"))
+		c.within(checkEvery+freeTime, "the followers have space", func() bool {
+			return c.nodes[1].metric("chronik_disk_full")+c.nodes[2].metric("chronik_disk_full") == 0
 		})
-		time.Sleep(10 * time.Second) // A follower that was full waits this long before it tries to catch up again.
+		c.within(2*time.Second, "the followers catch up", func() bool { return c.inSync("short") == 3 })
+		time.Sleep(15 * time.Second) // The group becomes quiescent.
 		c.must(c.produce(1, large, "short", "long"))
+		if got := c.partition("short").LeaderEpoch; got != epoch {
+			t.Errorf("got leader epoch %d after %d, want no election", got, epoch)
+		}
 	})
 }
 
