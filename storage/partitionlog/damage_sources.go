@@ -24,7 +24,9 @@ func (s *Shared) ReadCopy(group wal.GroupID, from protocol.Offset, maxBytes int)
 		return Copy{}, ErrClosed
 	}
 	before := l.CompactionState()
-	data, err := regionBytes(l.View().Read(from, maxBytes, true))
+	v := l.View()
+	q := query{from: from, to: v.end, maxBytes: maxBytes, atLeastOne: true, isRepair: true}
+	data, err := regionBytes(v.readAnywhere(q))
 	state := l.CompactionState()
 	state.Compacted = before.Compacted
 	if s.log(group) != l {

@@ -156,6 +156,7 @@ type query struct {
 	maxBytes   int
 	atLeastOne bool
 	isAhead    bool // It is the read of ReadAhead.
+	isRepair   bool // It is the read of Shared.ReadCopy.
 	requested  time.Time
 }
 
@@ -227,6 +228,7 @@ func (sp *span) region(h *handle, q query) (region Region, err error) {
 		good, err = h.mixed.pin(at, good, nil, first.base)
 	case h.mixed != nil:
 		h.mixed.pieces.IsConsumer, h.mixed.pieces.IsSent = q.isAhead || !q.requested.IsZero(), !q.isAhead
+		h.mixed.pieces.IsRepair = q.isRepair
 		good, err = h.mixed.pin(at, sp.withoutPartialBatch(end), sp, first.base)
 	case good == 0:
 		good, err = sp.verifyRange(h.file, at, end, first.base)

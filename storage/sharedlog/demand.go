@@ -13,6 +13,7 @@ import (
 //
 //	within a few seconds they want   then
 //	half of a zone or more           it and the next zones are read ahead in order, for all partitions at once
+//	repairs of several partitions    it is read in order, for all partitions at once
 //	less                             a group's next small batches are read ahead, and are worth sorting
 const (
 	zoneBytes = 8 << 20
@@ -20,6 +21,8 @@ const (
 	maxZones = 1 << 16
 	// A read of fewer batches is as fast as it would be from a segment.
 	minColdBatches = 4
+	// Repairs of fewer partitions may stem from segment files, and need only a small part of a zone.
+	minRepairedGroups = 4
 )
 
 type zoneKey struct{ file, number uint32 }
@@ -31,7 +34,8 @@ type zone struct {
 	wanted      int64
 	isDense     bool
 	isReadAhead bool
-	coldReads   []Claim // that have ended in it, until it is dense
+	coldReads   []Claim       // that have ended in it, until it is dense
+	repaired    []wal.GroupID // up to minRepairedGroups
 }
 
 // demand has the zones that were used since the last two calls of TakeColdReads.
@@ -109,6 +113,17 @@ func (d *demand) note(batches []Batch, isCold bool, slow *Claim) (zones int, isD
 		z.coldReads = append(z.coldReads, *slow)
 	}
 	return zones, z != nil && z.isDense
+}
+
+// noteRepair counts a group that is repaired from a zone, and reports whether there are several.
+func (d *demand) noteRepair(key zoneKey, group wal.GroupID) bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	z := d.zone(key, true)
+	if z != nil && len(z.repaired) < minRepairedGroups && !slices.Contains(z.repaired, group) {
+		z.repaired = append(z.repaired, group)
+	}
+	return z != nil && len(z.repaired) == minRepairedGroups
 }
 
 // claimAhead reports whether the caller is the first to read a zone ahead.

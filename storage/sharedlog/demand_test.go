@@ -66,6 +66,39 @@ func TestReadAheadGoesThroughTheNextFilesOnce(t *testing.T) {
 	}
 }
 
+func TestRepairsOfSeveralPartitionsReadTheirFilesOnce(t *testing.T) {
+	const groups, rounds = 50, 20
+	f := newFixture(t)
+	for i := range groups * rounds {
+		f.write(wal.GroupID(1+i%groups), 100)
+	}
+	f.keepAll()
+	readInOrder := func(group wal.GroupID, isRepair bool) (files int) {
+		first, err := f.Find(group, 0)
+		f.must(err)
+		p, want := f.NewPieces(), slices.Concat(f.batches[group]...)
+		defer p.Close()
+		p.IsRepair = isRepair
+		f.must(errors.Join(p.Add(group, first.At, first.At+int64(len(want))), comparePieces(&p, want)))
+		for _, z := range f.demand.young {
+			if z.isReadAhead {
+				files++
+			}
+		}
+		return files
+	}
+	for group := range wal.GroupID(2 * minRepairedGroups) {
+		if got := readInOrder(1+group, false) + readInOrder(1+group%(minRepairedGroups-1), true); got != 0 {
+			t.Fatalf("%d files are read whole for other readers, or for repairs of a few partitions", got)
+		}
+	}
+	last, err := f.Find(groups, rounds-1)
+	f.must(err)
+	if got, want := readInOrder(groups, true), int(last.file.sequence); got < want-1 || want < 4 { // A frame of another group may have a file to itself.
+		t.Errorf("%d files are read whole, want all %d", got, want)
+	}
+}
+
 // sent returns the first bytes of group 1 as a fetch reads them.
 func (f *fixture) sent(size int) (*Pieces, error) {
 	first, err := f.Find(1, 0)

@@ -33,6 +33,8 @@ type Pieces struct {
 	Verified bool
 	// IsConsumer says that the read is a consumer's, and not that of a repair or an upload. See TakeColdReads.
 	IsConsumer bool
+	// IsRepair says that another replica has lost the batches. See readForRepairs.
+	IsRepair bool
 	// IsSent makes Add keep small batches in memory, because they are about to be sent. See send_buffers.go.
 	IsSent bool
 

@@ -16,6 +16,9 @@ const (
 // prefetch asks the disk for the batches of a read, and for what readers will want next. list has their
 // pieces.
 func (p *Pieces) prefetch(group wal.GroupID, batches []Batch, list []piece) {
+	if p.IsRepair {
+		p.store.readForRepairs(group, batches)
+	}
 	if len(list) == 0 || len(list) == 1 && list[0].size < SendBytes {
 		return
 	}
@@ -67,14 +70,38 @@ func (s *Store) readAhead(from *Batch, zones int) {
 	f, key := from.file, zoneOf(from)
 	for ; f != nil && zones >= 0; zones-- {
 		start, extent := int64(key.number)*zoneBytes, int64(f.extent.Load())
-		if start < extent && s.demand.claimAhead(key) {
-			s.withFile(f.sequence, false, func(_ *file, opened vfs.File) {
-				prefetchRange(opened, start, min(start+zoneBytes, extent))
-			})
+		if start < extent && s.readZone(key) {
 			return
 		}
 		if key.number++; start+zoneBytes >= extent {
 			f, key = s.file(key.file+1), zoneKey{file: key.file + 1}
+		}
+	}
+}
+
+// readZone asks the disk for a zone, and reports whether nobody has done so before.
+func (s *Store) readZone(key zoneKey) bool {
+	if !s.demand.claimAhead(key) {
+		return false
+	}
+	s.withFile(key.file, false, func(f *file, opened vfs.File) {
+		start := int64(key.number) * zoneBytes
+		prefetchRange(opened, start, min(start+zoneBytes, int64(f.extent.Load())))
+	})
+	return true
+}
+
+// readForRepairs reads the zones in order from which several partitions are repaired. Replicas write the same
+// batches at about the same time, so the other node has then lost a part of its WAL, and will ask for the
+// other partitions too, one after the other.
+func (s *Store) readForRepairs(group wal.GroupID, batches []Batch) {
+	for i, zones := 0, 0; i < len(batches) && zones < s.zonesAhead(); i++ {
+		key := zoneOf(&batches[i])
+		if i > 0 && key == zoneOf(&batches[i-1]) {
+			continue
+		}
+		if s.demand.noteRepair(key, group) && s.readZone(key) {
+			zones++
 		}
 	}
 }
