@@ -179,7 +179,7 @@ func (s *storage) Receive(c *kit.Context) {
 	case flushPeers:
 		s.dir.FlushPeers()
 		s.checkMounted(c)
-		s.recordGeneration(c)
+		s.recordGeneration(c, false)
 	case kit.Stopped:
 		s.onStopped(c)
 	}
@@ -270,11 +270,11 @@ func (s *storage) checkMounted(c *kit.Context) {
 	}
 }
 
-func (s *storage) recordGeneration(c *kit.Context) {
+func (s *storage) recordGeneration(c *kit.Context, isLast bool) {
 	if s.failed || s.config.Site.Condition.Offline() != nil {
 		return
 	}
-	if err := s.dir.RecordGeneration(); err != nil {
+	if err := s.dir.RecordGeneration(isLast); err != nil {
 		c.Log().Warn().Err(err).Msg("cannot record that the list of shards has changed")
 	}
 }
@@ -398,7 +398,7 @@ func (s *storage) onStopped(c *kit.Context) {
 	if s.dir == nil {
 		return
 	}
-	s.recordGeneration(c)
+	s.recordGeneration(c, true)
 	if !s.failed && s.config.Site.Condition.Offline() == nil {
 		if err := s.shared.Store().WriteIndexes(); err != nil {
 			c.Log().Warn().Err(err).Msg("cannot index a file of the write-ahead log; the next start scans it")

@@ -76,19 +76,23 @@ func (d *Dir) AcceptList(shards ...*Dir) error {
 	return d.setGeneration(newest)
 }
 
-// TrackList gives RecordGeneration the data directory of this shard, which must have passed VerifyList.
+// TrackList gives RecordGeneration the data directory, which must have passed VerifyList. d is a shard, or
+// that directory itself.
 func (d *Dir) TrackList(home *Dir) { d.home.Store(home) }
 
-// RecordGeneration counts a change of the list in the data directory, and then records the number in this
-// shard. It writes nothing without a change, or before TrackList. A full disk is no error: the last record is
-// still true, only less recent.
-func (d *Dir) RecordGeneration() error {
+// RecordGeneration counts a change of the list if d is the data directory, and records the last count if it
+// is a shard. So a shard never waits for another disk, except in its last call, which does both. Nothing is
+// written without a change, or before TrackList. A full disk is no error: the last record is still true, only
+// less recent.
+func (d *Dir) RecordGeneration(isLast bool) (err error) {
 	home := d.home.Load()
 	if home == nil {
 		return nil
 	}
-	err := home.advanceGeneration()
-	if next := home.identity().generation; err == nil && next.number > 0 {
+	if home == d || isLast {
+		err = home.advanceGeneration()
+	}
+	if next := home.identity().generation; err == nil && home != d && next.number > 0 {
 		err = d.setGeneration(next)
 	}
 	if vfs.IsNoSpace(err) {

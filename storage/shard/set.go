@@ -88,6 +88,7 @@ func trackList(home *datadir.Dir, further []*Shard) error {
 	}
 	for _, dir := range dirs {
 		dir.TrackList(home)
+		home.TrackList(home)
 	}
 	return nil
 }

@@ -4,7 +4,7 @@ package admin
 type DataDir struct {
 	Path  string `json:"path"`
 	State string `json:"state"`           // one of the constants below
-	Error string `json:"error,omitempty"` // why it has failed
+	Error string `json:"error,omitempty"` // why it or one of its shards has failed
 	Disk         // zero if it has failed
 
 	Shards       int   `json:"shards"`

@@ -13,7 +13,7 @@ const OfflineDiskKey = ReportedKey + "disk-offline/"
 // GiveUpDisk replaces the replicas on a failed disk of the node that is asked, without waiting for
 // reconciler.repair_after. The error says which replicas are left, and why.
 type GiveUpDisk struct {
-	Dir   string `json:"dir"`   // an entry of data_dirs
+	Dir   string `json:"dir"`   // an entry of data_dirs, or a failed shard of the first
 	Force bool   `json:"force"` // also those that may have the only copy of acknowledged records
 }
 

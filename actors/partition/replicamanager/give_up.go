@@ -15,7 +15,7 @@ import (
 // GiveUpDisk replaces the replicas on a failed disk of this node by empty ones on its other disks, as far as
 // controller.QuorumCheck.PlanGiveUp allows. It is answered with DiskGivenUp, and can be repeated.
 type GiveUpDisk struct {
-	Disk    string // an entry of data_dirs
+	Disk    string // an entry of data_dirs, or a shard that has failed alone
 	Force   bool   // even if acknowledged records are lost
 	ReplyTo kit.Address
 }
@@ -36,7 +36,9 @@ func (DiskGivenUp) IsReply() {}
 var errGiveUpFormat = errors.New("a disk can be given up once all nodes run this version or a newer one")
 
 func (a *Actor) onGiveUpDisk(c *kit.Context, m GiveUpDisk) {
-	failed := func(s *shard.Shard) bool { return s.Disk == m.Disk && s.Failure() != nil }
+	failed := func(s *shard.Shard) bool {
+		return s.Failure() != nil && (s.Disk == m.Disk || s.FailedAlone && s.Path() == m.Disk)
+	}
 	switch shards := a.options.Shards; {
 	case a.image == nil || !a.registered():
 		m.Refuse(errNoCluster)

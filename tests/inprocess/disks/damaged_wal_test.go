@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
+	"net/http"
 	"path"
 	"slices"
 	"strings"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/storage/datadir"
 	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/tests/harness/damage"
@@ -111,6 +113,14 @@ func TestASingleNodeServesItsOtherShardsWithoutAMissingOne(t *testing.T) {
 		damage.Remove(f.Disk, "/disk1/shard-1")
 		c.must(f.Start())
 		f.awaitProblem(time.Minute, "/disk1/shard-1 has held data of this node")
+		f.awaitProblem(time.Minute, "disk give-up 1 /disk1/shard-1 --force")
+		if got := f.status().Disks[0].Error; !strings.Contains(got, "/disk1/shard-1") {
+			t.Errorf("got %q as the error of the data directory, want the shard", got)
+		}
+		_, refusal := f.call(http.MethodPost, "/admin/disks/give-up", admin.GiveUpDisk{Dir: "/disk1/shard-1"})
+		if !strings.Contains(string(refusal), "/disk1/shard-1 may have the only copy") {
+			t.Errorf("got %s, want a refusal that names the shard", refusal)
+		}
 		offline := slices.DeleteFunc(f.partitions("orders"), func(p kmsg.MetadataResponseTopicPartition) bool {
 			return p.Leader >= 0
 		})

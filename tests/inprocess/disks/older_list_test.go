@@ -35,7 +35,7 @@ func afterMoves(t *testing.T, stop func(*testcluster.Node) error,
 		c.produce("orders", 3)
 		c.produce("later", 3)
 		c.produce("unmoved", 3)
-		time.Sleep(3 * time.Second)
+		time.Sleep(5 * time.Second)
 		c.must(stop(n))
 		test(t, c, n, older)
 	})

@@ -30,6 +30,11 @@ func (r *Reporter) diskStates() (dirs []admin.DataDir) {
 				NeededBytes: space.Needed(),
 			}
 		}
+		for _, s := range r.Shards.FailedAlone() {
+			if s.Disk == disk.Path && !r.Shards.Home().Dir.HasDiscarded(s.ID()) {
+				dir.Error = cmp.Or(dir.Error, "a shard cannot be opened: "+reasonOf(s.Failure()))
+			}
+		}
 		if dir.Full {
 			dir.State = admin.DirFull
 		}

@@ -102,7 +102,7 @@ func failedDiskAdvice(disk string, node int32, replicas, alone int) string {
 
 func failedShardAdvice(s *shard.Shard, node int32, alone int) string {
 	const back = "restore the shard, or salvage it if it is there, and restart the node"
-	giveUp := fmt.Sprintf("chronik-server disk give-up %d %s", node, s.Disk)
+	giveUp := fmt.Sprintf("chronik-server disk give-up %d %s", node, s.Path())
 	switch {
 	case alone > 0:
 		return fmt.Sprintf("%s; or accept the loss of the partitions without another replica (%d) with %s --force",

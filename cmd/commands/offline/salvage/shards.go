@@ -173,7 +173,7 @@ func (w *whole) reportShards() error {
 	for topic := range w.image.Topics() {
 		for _, assigned := range topic.Partitions {
 			if _, here := assigned.ReplicaOn(home.NodeID); here && w.places[assigned.Group] == nil {
-				home.add(effect, "", fmt.Sprintf("no disk has %s-%d; if one is not mounted or not in data_dirs, "+
+				home.add(effect, home.Dir, fmt.Sprintf("no disk has %s-%d; if one is not mounted or not in data_dirs, "+
 					"change that and do not salvage", topic.Name, assigned.Index))
 				home.node.Log.Exact = false
 			}
