@@ -46,6 +46,7 @@ func TestAGroupOfOneLeadsAndApplies(t *testing.T) {
 			t.Fatalf("got result %v, want %d", got, i)
 		}
 	}
+	w.Advance(time.Second) // An idle group trims its last entry.
 	s := w.describe()[0]
 	if s.State != Running || s.Applied != 7 || s.Last != 7 || s.Leader != 7 || !s.Ready || !s.CaughtUp ||
 		s.TailBytes != 0 || s.Awake {

@@ -72,6 +72,7 @@ type workers struct {
 	stuck    stuckTurns
 	table    *workerTable // nil without handoffs
 	few      int          // see fewWorkers
+	brief    briefQueue
 
 	watchdog *watchdog            // nil: the check is off
 	all      map[*worker]struct{} // maintained only for the watchdog
@@ -80,10 +81,11 @@ type workers struct {
 // worker waits for a turn. The channel holds one, so that handing it over never blocks; nil ends it.
 type worker struct {
 	handoff
-	pool      *workers
-	turns     chan func()
-	goroutine atomic.Int64
-	round     uint64 // the round of stuckTurns in which its turn began
+	pool       *workers
+	turns      chan func()
+	goroutine  atomic.Int64
+	round      uint64 // the round of stuckTurns in which its turn began
+	briefRound uint64 // the same for briefQueue; 0 unless the actor is Brief
 
 	// The fields that the watchdog reads, under the lock of the workers.
 	who    Address // whose turn it is; zero while it is free
@@ -163,7 +165,15 @@ func (p *workers) take(next task) (w *worker, fresh bool) {
 
 // assign is take without a handoff. A turn that was held overtakes none that wait. The lock is held.
 func (p *workers) assign(next task) (w *worker, fresh bool) {
-	if p.busy == p.limit() || !p.waiting.empty() {
+	if p.brief.maybePush(next) {
+		return nil, false
+	}
+	return p.assignWorker(next)
+}
+
+// assignWorker is assign without the queue of Brief actors. The lock is held.
+func (p *workers) assignWorker(next task) (w *worker, fresh bool) {
+	if p.busy >= p.limit() || !p.waiting.empty() {
 		p.waiting.push(next)
 		p.watchStuck()
 		return nil, false
@@ -199,7 +209,8 @@ func (w *worker) give(p *workers, turn func(), fresh bool) {
 // begin notes that a worker has a turn, and whose. The lock is held.
 func (p *workers) begin(w *worker, who Address) {
 	p.busy++
-	w.round, w.uncrowded = p.stuck.round, p.busy <= p.few
+	w.round, w.skipsYield = p.stuck.round, p.busy <= p.few
+	p.brief.begin(w, who)
 	p.stuck.moved++
 	if p.watchdog == nil {
 		return
@@ -234,12 +245,15 @@ func (w *worker) run(p *workers, turn func()) {
 	}
 }
 
-// next returns a turn that the worker holds, or the one that has waited the longest. If there is none, the
-// worker is free, or not wanted any more.
+// next returns a queued turn of a Brief actor, one that the worker holds, or the one that has waited the
+// longest. If there is none, the worker is free, or not wanted any more.
 func (p *workers) next(w *worker) (turn func(), wanted bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.end(w)
+	if turn := p.beginQueued(w); turn != nil {
+		return turn, true
+	}
 	if turn := p.beginHeld(w); turn != nil {
 		return turn, true
 	}
@@ -386,6 +400,7 @@ func (p *workers) endRound() {
 
 // end notes that the turn of a worker is over. The lock is held.
 func (p *workers) end(w *worker) {
+	p.brief.end(w)
 	if w.round == p.stuck.round {
 		p.stuck.moved--
 	}

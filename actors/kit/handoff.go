@@ -38,11 +38,11 @@ func (c *Context) HandOff() {
 
 // handoff is the state of a worker's handoffs. Only its own goroutine uses it, except for held.
 type handoff struct {
-	held      []task // under the lock of the workers
-	holds     bool   // held may have turns
-	holding   bool   // The current actor has called HandOff, or is Brief.
-	handled   bool   // The current turn has begun a message.
-	uncrowded bool   // At most fewWorkers were busy when the turn began.
+	held       []task // under the lock of the workers
+	holds      bool   // held may have turns
+	holding    bool   // The current actor has called HandOff, or is Brief.
+	handled    bool   // The current turn has begun a message.
+	skipsYield bool   // At most fewWorkers were busy when the turn began, or it has waited in the briefQueue.
 }
 
 // workerTable finds the worker of a goroutine without a lock. Of two goroutines that share a slot, the one
@@ -123,13 +123,14 @@ func (p *workers) release(w *worker) {
 	w.held = w.held[:0]
 }
 
-// releaseAll is release for all workers.
+// releaseAll is release for all workers, and releaseQueued.
 func (p *workers) releaseAll() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for w := range p.all {
 		p.release(w)
 	}
+	p.releaseQueued()
 }
 
 // beginMessage is called before each message or batch of a turn, except for lifecycle messages.

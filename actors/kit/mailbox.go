@@ -146,7 +146,7 @@ func (m *mailbox) PostSystemMessage(message any) {
 func (m *mailbox) run() {
 	pprof.SetGoroutineLabels(m.cell.kind.labels)
 	w := m.cell.system.handoffs.current()
-	if m.batch != nil && (w == nil || !w.uncrowded) {
+	if m.batch != nil && (w == nil || !w.skipsYield) {
 		runtime.Gosched()
 	}
 	budget := m.cell.system.dispatcher.Throughput()

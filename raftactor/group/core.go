@@ -173,6 +173,7 @@ type pendingApply struct {
 	response *raftpb.Message
 	term     uint64 // of this replica at the time
 	own      load   // proposals of that term among the entries
+	isSilent bool
 }
 
 // load is a number of proposals and their bytes.

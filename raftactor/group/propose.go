@@ -2,6 +2,7 @@ package group
 
 import (
 	"fmt"
+	"slices"
 
 	"go.etcd.io/raft/v3/raftpb"
 
@@ -155,17 +156,19 @@ func (c *Core) submit() {
 	c.drainReady() // what this brought up may end the leadership, which the next Prepare must know
 }
 
-// noData is copied by raft instead of the data.
-var noData = new(raftpb.Entry)
+// Raft copies the entries of a proposal, and changes nothing in its message. So all proposals share these.
+var (
+	noData      = slices.Repeat([]*raftpb.Entry{{}}, maxBatch)
+	typePropose = raftpb.MsgProp.Enum()
+)
 
 // stepProposal appends n entries to raft's log and fills in their data. Their known checksums bypass raft,
 // which has no field for them.
 func (c *Core) stepProposal(n int) {
-	entries := make([]*raftpb.Entry, n)
-	for i := range entries {
-		entries[i] = noData
+	m := &raftpb.Message{Type: typePropose, From: &c.replica, Entries: noData[:min(n, maxBatch)]}
+	if n > maxBatch {
+		m.Entries = slices.Repeat(noData[:1], n)
 	}
-	m := &raftpb.Message{Type: raftpb.MsgProp.Enum(), From: new(c.replica), Entries: entries}
 	if err := c.node.Step(m); err != nil {
 		panic(fmt.Sprintf("BUG: got %v, want raft to take %d proposals at term %d", err, n, c.term))
 	}

@@ -179,9 +179,12 @@ func (c *Core) askLeader() {
 	}
 }
 
-// hasIdleWork reports whether a leader has work left that Advance would do if the group stayed busy.
+// hasIdleWork reports whether work is left that the next turn would do if the group stayed busy.
 func (c *Core) hasIdleWork() bool {
-	return c.leading && !c.members.alone() && (c.ages.old < c.handed || c.ages.excess || c.hasWitnessBacklog())
+	if c.members.alone() {
+		return c.applies.len() > 0 && c.applies.last().isSilent
+	}
+	return c.leading && (c.ages.old < c.handed || c.ages.excess || c.hasWitnessBacklog())
 }
 
 // doIdleWork lets all applied entries become old, and sends witnesses theirs.

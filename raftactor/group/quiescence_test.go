@@ -197,6 +197,20 @@ func TestFollowersWithUncommittedEntriesGiveUpOnAHungLeader(t *testing.T) {
 	}
 }
 
+func TestAnIdleGroupOfOneTrimsItsSilentApply(t *testing.T) {
+	c := newClusterOf(t, 1, []uint64{1}, []uint64{1})
+	c.rest()
+	leader := c.replica(1)
+	leader.silent = true
+	if c.write(1, 10); leader.core.applied == leader.core.last || leader.core.Due() == 0 || len(c.open) > 0 {
+		t.Fatalf("want an answer, and a timer in place of the confirmation:\n%s", c.describe())
+	}
+	c.elapse(idleWorkTicks)
+	if leader.core.tail.Bytes() != 0 || leader.core.pending != (load{}) || leader.core.Due() != 0 {
+		t.Errorf("the idle leader is not done:\n%s", c.describe())
+	}
+}
+
 func TestOnlyOneSmallApplyIsSilent(t *testing.T) {
 	c := quiescentThree(t)
 	leader := c.replica(1)

@@ -221,6 +221,7 @@ func (c *Core) storageApply(m *raftpb.Message) {
 	}
 	c.handed = last.GetIndex()
 	apply.Silent = size <= maxSilentBytes && apply.Lead == 0 && apply.ConfState == nil && c.mayApplySilently()
+	taken.isSilent = apply.Silent
 	c.noteActivity()
 	c.applies.push(taken)
 	apply.Waiters = c.takeWaiters(last.GetIndex())
@@ -273,10 +274,9 @@ func (c *Core) Applied(a applier.Applied) {
 // mayApplySilently reports whether the core can wait for its next turn to learn that some entries are
 // applied, which saves a turn on each replica. The applier answers the callers itself. Whatever else depends
 // on the applied index keeps the core awake, so that it has a turn at the next tick. Only one Apply at a time
-// is silent, which bounds what an idle replica leaves untrimmed. A replica without peers has no timer for
-// that.
+// is silent, which bounds what an idle replica leaves untrimmed.
 func (c *Core) mayApplySilently() bool {
-	return !c.awake && c.applies.len() == 0 && c.caughtUp.announced && !c.members.alone()
+	return !c.awake && c.applies.len() == 0 && c.caughtUp.announced
 }
 
 // AppliedSilently reports the index of the last silent Apply that the state machine has applied.

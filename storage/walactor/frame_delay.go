@@ -42,8 +42,8 @@ func (d *frameDelay) reset() {
 	*d = frameDelay{}
 }
 
-// delaysFrame reports whether the next frame waits for more batches. Once the wait has begun, only endDelay
-// ends it: the last appends may still be in the mailbox when their request is counted down.
+// delaysFrame reports whether the next frame waits for more batches. Only endDelay ends that wait, because
+// the last appends may still be in the mailbox when their request is counted down.
 func (a *walActor) delaysFrame(c *kit.Context) bool {
 	d := &a.delay
 	switch {
@@ -51,12 +51,12 @@ func (a *walActor) delaysFrame(c *kit.Context) bool {
 		return false
 	case d.timer != nil:
 		return true
-	case d.request.IsOver():
+	case d.request == nil:
 		return false
 	}
 	self, end := c.Self(), endDelay{d.request}
 	if !d.request.Await(func() { self.Tell(end) }) {
-		return false
+		self.Tell(end)
 	}
 	d.timer = c.Every(maxFrameDelay, end) // It repeats, in case its message is lost too.
 	return true
