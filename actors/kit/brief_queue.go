@@ -1,5 +1,7 @@
 package kit
 
+import "runtime"
+
 // A request for fifty partitions wakes fifty Raft cores, each for a few microseconds. A goroutine for each
 // would cost about as much as its turn, and no more of them can run than there are CPUs. So once that many
 // workers run Brief actors, further turns of such actors wait in a queue, which those workers work off.
@@ -18,6 +20,11 @@ type briefQueue struct {
 	running int    // workers whose turn of a Brief actor has begun in this round
 	round   uint64 // counts the ticks of the watchdog, from 1
 	taken   uint   // turns that have left the queue
+}
+
+// newBriefQueue leaves half of the workers to other actors, whose turns the queued ones overtake.
+func newBriefQueue(workers int) briefQueue {
+	return briefQueue{most: min(runtime.GOMAXPROCS(0), workers/2), round: 1}
 }
 
 // maybePush queues a turn, and reports whether it did.
@@ -43,8 +50,8 @@ func (q *briefQueue) end(w *worker) {
 	w.briefRound = 0
 }
 
-// beginQueued begins the oldest queued turn if a place is free, and returns it, or nil. A worker that has left
-// a place must call it, since no other may come. The lock is held.
+// beginQueued begins the oldest queued turn if a place is free, and returns it, or nil. A worker that has
+// left a place must call it, since no other may come. The lock is held.
 func (p *workers) beginQueued(w *worker) (turn func()) {
 	q := &p.brief
 	if q.waiting.empty() || q.running >= q.most {

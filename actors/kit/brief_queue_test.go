@@ -49,6 +49,17 @@ func TestBriefActorsShareOneGoroutineForEachCPU(t *testing.T) {
 	})
 }
 
+func TestBriefActorsLeaveWorkersToOthers(t *testing.T) {
+	withWorkers(t, max(runtime.GOMAXPROCS(0), 2), func(h *handoffs) {
+		h.addReceiver(false, false)
+		defer close(h.occupyCPUs(4))
+		h.tellReceivers()
+		if synctest.Wait(); len(h.ran) != 1 {
+			t.Error("the turn of another actor waits for those of Brief actors")
+		}
+	})
+}
+
 func TestBriefActorsThatHangDelayOthersForOneTickAtMost(t *testing.T) {
 	for isBrief, within := range map[bool]time.Duration{false: 0, true: 250 * time.Millisecond} {
 		withManyWorkers(t, func(h *handoffs) {

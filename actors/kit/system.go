@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"runtime"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -127,7 +126,7 @@ func Attach(actors *actor.ActorSystem, config SystemConfig) *System {
 		if s.hangAfter > 0 && knowsGoroutines() {
 			s.handoffs = new(workerTable)
 			own.table, own.few = s.handoffs, fewWorkers()
-			own.brief = briefQueue{most: runtime.GOMAXPROCS(0), round: 1}
+			own.brief = newBriefQueue(own.limit())
 		}
 	} else if s.watchdog = newWatchdog(s, own, 0); s.watchdog != nil {
 		s.dispatcher = watchedDispatcher{s.dispatcher, own}

@@ -140,6 +140,7 @@ type Core struct {
 	offered         []Propose // proposals that are not prepared yet
 	prepared        queue[prepared]
 	preparedBytes   int64
+	pinsMuch        bool      // see Propose.PinsMuch; of any entry after handed
 	entriesPrepared int       // of prepared, those that become entries
 	sums            []wal.Sum // of the current proposals, see stepProposal
 	waiters         queue[applier.Waiter]

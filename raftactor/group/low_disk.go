@@ -21,7 +21,8 @@ type lowDisk struct {
 	term    uint64  // of the leader whose entry was refused; 0 while entries are taken
 	ticks   int     // since the last snapshot transfer
 	// holdsUp says that the running snapshot transfer has lacked space, so it will only wait and fail.
-	holdsUp bool
+	holdsUp    bool
+	checkTicks uint8 // paces maybeCancelTransfer
 }
 
 // limitAppend returns the part of a MsgApp that this replica has space for, or nil to drop the message.
@@ -53,24 +54,37 @@ func (c *Core) limitAppend(m *raftpb.Message) *raftpb.Message {
 	}
 }
 
-// tickLowDisk starts a snapshot transfer from time to time while entries are refused, and cancels it once
-// there is space. A transfer that went on would keep this follower awake after it has caught up by appends,
-// and it would then time out on its quiescent leader.
+// tickLowDisk starts a snapshot transfer from time to time while entries are refused.
 func (c *Core) tickLowDisk() {
 	d := &c.lowDisk
 	if c.snapshotTransfer.running {
-		wasFull := d.holdsUp
-		if d.holdsUp = d.refuses != nil && d.refuses(nil); wasFull && !d.holdsUp {
-			c.effects().StopFetch = true
-			c.CatchUpFailed()
-		}
+		c.maybeCancelTransfer()
 		return
 	}
-	if d.holdsUp = false; d.term == 0 || d.term != c.term || c.leader == raft.None {
+	if d.term == 0 || d.term != c.term || c.leader == raft.None {
 		return
 	}
 	if d.ticks++; d.ticks%snapshotRetryTicks == 0 && d.refuses(nil) {
 		c.snapshotTransfer.running, d.holdsUp = true, true
 		c.effects().CatchUps = append(c.effects().CatchUps, CatchUp{From: c.leader})
+	}
+}
+
+// spaceCheckTicks is well below the election timeout. Each check may ask the file system.
+const spaceCheckTicks = electionTicks / 2
+
+// maybeCancelTransfer cancels the running snapshot transfer if it has lacked space, and there is some now. It
+// would keep this follower awake after that has caught up by appends, and the follower would then time out on
+// its quiescent leader.
+func (c *Core) maybeCancelTransfer() {
+	d := &c.lowDisk
+	if d.checkTicks++; d.refuses == nil || d.checkTicks%spaceCheckTicks != 0 {
+		return
+	}
+	if d.refuses(nil) {
+		d.holdsUp = true
+	} else if d.holdsUp {
+		c.effects().StopFetch = true
+		c.CatchUpFailed()
 	}
 }

@@ -86,6 +86,7 @@ func (c *Core) offer(p *Propose) {
 	case r.Err != nil:
 		c.answer(p, nil, r.Err)
 	case len(r.Data) > 0:
+		c.pinsMuch = c.pinsMuch || p.PinsMuch
 		c.pending.count++
 		c.pending.bytes += int64(len(r.Data))
 		c.preparedBytes += int64(len(r.Data))

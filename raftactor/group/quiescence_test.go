@@ -209,6 +209,10 @@ func TestAnIdleGroupOfOneTrimsItsSilentApply(t *testing.T) {
 	if leader.core.tail.Bytes() != 0 || leader.core.pending != (load{}) || leader.core.Due() != 0 {
 		t.Errorf("the idle leader is not done:\n%s", c.describe())
 	}
+	leader.core.pinsMuch = true
+	if c.write(1, 10); leader.core.tail.Bytes() != 0 || leader.core.pinsMuch {
+		t.Errorf("a part of a large request is kept:\n%s", c.describe())
+	}
 }
 
 func TestOnlyOneSmallApplyIsSilent(t *testing.T) {

@@ -221,7 +221,7 @@ func (c *Core) storageApply(m *raftpb.Message) {
 	}
 	c.handed = last.GetIndex()
 	apply.Silent = size <= maxSilentBytes && apply.Lead == 0 && apply.ConfState == nil && c.mayApplySilently()
-	taken.isSilent = apply.Silent
+	taken.isSilent, c.pinsMuch = apply.Silent, c.pinsMuch && c.handed < c.last
 	c.noteActivity()
 	c.applies.push(taken)
 	apply.Waiters = c.takeWaiters(last.GetIndex())
@@ -274,9 +274,10 @@ func (c *Core) Applied(a applier.Applied) {
 // mayApplySilently reports whether the core can wait for its next turn to learn that some entries are
 // applied, which saves a turn on each replica. The applier answers the callers itself. Whatever else depends
 // on the applied index keeps the core awake, so that it has a turn at the next tick. Only one Apply at a time
-// is silent, which bounds what an idle replica leaves untrimmed.
+// is silent, which bounds what an idle replica leaves untrimmed. Without peers it needs no applied entry,
+// so it keeps none that pins a large request.
 func (c *Core) mayApplySilently() bool {
-	return !c.awake && c.applies.len() == 0 && c.caughtUp.announced
+	return !c.awake && c.applies.len() == 0 && c.caughtUp.announced && !(c.pinsMuch && c.members.alone())
 }
 
 // AppliedSilently reports the index of the last silent Apply that the state machine has applied.

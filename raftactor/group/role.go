@@ -27,7 +27,8 @@ func (c *Core) noteRole(rd raft.Ready) (lost bool) {
 	}
 	if c.leading {
 		// A leader needs no snapshot.
-		c.effects().StopFetch, c.snapshotTransfer.running = c.snapshotTransfer.running, false
+		out := c.effects()
+		out.StopFetch, c.snapshotTransfer.running = out.StopFetch || c.snapshotTransfer.running, false
 		c.isr.lead(c.replica)
 		c.resetWitnessReplication()
 		c.want = wanted{Want: c.want.Want, open: len(c.want.Voters) > 0}

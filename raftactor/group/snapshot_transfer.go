@@ -85,6 +85,7 @@ func (c *Core) stepSnapshot(m *raftpb.Message) {
 		c.installWitnessSnapshot(meta)
 	case c.snapshotTransfer.running || c.snapshotTransfer.ready != nil:
 	default:
+		c.lowDisk.holdsUp = false
 		c.snapshotTransfer.running, c.snapshotTransfer.voters = true, meta.GetConfState().GetVoters()
 		c.effects().CatchUps = append(c.effects().CatchUps, CatchUp{From: m.GetFrom()})
 	}

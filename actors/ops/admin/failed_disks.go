@@ -19,7 +19,7 @@ type GiveUpDisk struct {
 
 func (m GiveUpDisk) check() error {
 	if m.Dir == "" {
-		return errors.New("dir: is missing; it is an entry of data_dirs")
+		return errors.New("dir: is missing; it is an entry of data_dirs, or a failed shard")
 	}
 	return nil
 }

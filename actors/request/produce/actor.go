@@ -194,6 +194,10 @@ func (g *Gather) Propose(proposals []Proposal, actor kit.Address, refused []uint
 	if count := len(proposals) - len(refused); count > 1 {
 		together = countdown.New(count)
 	}
+	bytes := 0
+	for i := range proposals {
+		bytes += len(proposals[i].Append.Batch)
+	}
 	for i := range proposals {
 		proposal := &proposals[i]
 		if len(refused) > 0 && refused[0] == proposal.Token {
@@ -202,6 +206,7 @@ func (g *Gather) Propose(proposals []Proposal, actor kit.Address, refused []uint
 		}
 		proposal.Replica.Core.Tell(group.Propose{
 			Request: proposal.request(), ReplyTo: replyTo, Token: proposal.Token, Together: together,
+			PinsMuch: bytes > group.MaxPinnedBytes,
 		})
 	}
 }

@@ -10,7 +10,7 @@ import (
 // GiveUp is chronik-server disk give-up.
 type GiveUp struct {
 	Node int32  `arg:"" name:"node" help:"Id of the node."`
-	Dir  string `arg:"" name:"dir" help:"The directory that has failed, as disk list prints it."`
+	Dir  string `arg:"" name:"dir" help:"The directory or the shard that has failed, as disk list prints it."`
 
 	Force bool `name:"force" help:"Also the replicas that may have the only copy of acknowledged records. Those records are lost."`
 }
