@@ -52,6 +52,23 @@ func TestOnlyColdReadsOfASmallPartOfAZoneAreReported(t *testing.T) {
 	}
 }
 
+func TestReadersThatMoveTogetherStayDense(t *testing.T) {
+	const batchSize, groups, step = 16 << 10, 6, 6 << 20
+	stored, s := new(file), new(Store)
+	stored.extent.Store(20 * zoneBytes)
+	for from := int64(0); from+step <= 20*zoneBytes; from += step {
+		for group := range int64(groups) {
+			var batches []Batch
+			for position := from + group*batchSize; position < from+step; position += groups * batchSize {
+				batches = append(batches, Batch{Size: batchSize, file: stored, position: position})
+			}
+			if _, isDense := s.demand.note(batches, true, nil); !isDense && from > 0 {
+				t.Fatalf("the read of group %d at %d counts as a scattered one", group, from)
+			}
+		}
+	}
+}
+
 func TestReadAheadGoesThroughTheNextFilesOnce(t *testing.T) {
 	f := newFixture(t)
 	f.fillFiles(5)
