@@ -48,6 +48,9 @@ type Spec struct {
 	// Brief promises that the actor never blocks and usually needs only microseconds for a message. Each
 	// message then begins with Context.HandOff, and other actors may wait for this one on the same goroutine.
 	Brief bool
+	// Queued is for Brief actors of which one message wakes many. At most one of all Queued actors runs for
+	// each CPU, and the others wait for those goroutines. It has no effect without Brief.
+	Queued bool
 }
 
 // Func adapts an ordinary function to the Actor interface.

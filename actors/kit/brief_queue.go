@@ -4,9 +4,9 @@ import "runtime"
 
 // A request for fifty partitions wakes fifty Raft cores, each for a few microseconds. A goroutine for each
 // would cost about as much as its turn, and no more of them can run than there are CPUs. So once that many
-// workers run Brief actors, further turns of such actors wait in a queue, which those workers work off.
+// workers run Queued actors, further turns of such actors wait in a queue, which those workers work off.
 //
-// A Brief actor that hangs keeps its place only until the watchdog ticks. So, as with handoffs, there is no
+// A Queued actor that hangs keeps its place only until the watchdog ticks. So, as with handoffs, there is no
 // such queue without SystemConfig.HangAfter, or with a Dispatcher.
 
 // yieldEvery is after how many queued turns a worker lets other goroutines run, such as those that the turns
@@ -15,9 +15,9 @@ const yieldEvery = 16
 
 // briefQueue is guarded by the lock of the workers.
 type briefQueue struct {
-	most    int // workers that run Brief actors at once; 0: there is no queue
+	most    int // workers that run Queued actors at once; 0: there is no queue
 	waiting turns
-	running int    // workers whose turn of a Brief actor has begun in this round
+	running int    // workers whose turn of a Queued actor has begun in this round
 	round   uint64 // counts the ticks of the watchdog, from 1
 	taken   uint   // turns that have left the queue
 }
@@ -29,7 +29,7 @@ func newBriefQueue(workers int) briefQueue {
 
 // maybePush queues a turn, and reports whether it did.
 func (q *briefQueue) maybePush(next task) bool {
-	if q.most == 0 || q.running < q.most || !next.who.cell().brief {
+	if q.most == 0 || q.running < q.most || !next.who.cell().queued {
 		return false
 	}
 	q.waiting.push(next)
@@ -37,7 +37,7 @@ func (q *briefQueue) maybePush(next task) bool {
 }
 
 func (q *briefQueue) begin(w *worker, who Address) {
-	if q.most > 0 && who.cell().brief {
+	if q.most > 0 && who.cell().queued {
 		w.briefRound = q.round
 		q.running++
 	}

@@ -24,12 +24,15 @@ func (h *handoffs) occupyCPUs(times int) chan struct{} {
 	return end
 }
 
-// withManyWorkers has workers to spare with any number of CPUs.
+// withManyWorkers has workers to spare with any number of CPUs, and its Brief actors are Queued.
 func withManyWorkers(t *testing.T, steps func(*handoffs)) {
-	withWorkers(t, 8*runtime.GOMAXPROCS(0), steps)
+	withWorkers(t, 8*runtime.GOMAXPROCS(0), func(h *handoffs) {
+		h.queues = true
+		steps(h)
+	})
 }
 
-func TestBriefActorsShareOneGoroutineForEachCPU(t *testing.T) {
+func TestQueuedActorsShareOneGoroutineForEachCPU(t *testing.T) {
 	withManyWorkers(t, func(h *handoffs) {
 		count := 20 * runtime.GOMAXPROCS(0)
 		h.ran = make(chan int64, count)
@@ -60,7 +63,7 @@ func TestBriefActorsLeaveWorkersToOthers(t *testing.T) {
 	})
 }
 
-func TestBriefActorsThatHangDelayOthersForOneTickAtMost(t *testing.T) {
+func TestQueuedActorsThatHangDelayOthersForOneTickAtMost(t *testing.T) {
 	for isBrief, within := range map[bool]time.Duration{false: 0, true: 250 * time.Millisecond} {
 		withManyWorkers(t, func(h *handoffs) {
 			h.addReceiver(isBrief, false)
@@ -75,4 +78,16 @@ func TestBriefActorsThatHangDelayOthersForOneTickAtMost(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestBriefActorsAreNotQueuedUnlessTheyAskForIt(t *testing.T) {
+	withManyWorkers(t, func(h *handoffs) {
+		h.queues = false
+		h.addReceiver(true, false)
+		defer close(h.occupyCPUs(4))
+		h.tellReceivers()
+		if synctest.Wait(); len(h.ran) != 1 {
+			t.Error("the turn waits for actors that hang")
+		}
+	})
 }

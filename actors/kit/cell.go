@@ -52,6 +52,7 @@ type cell struct {
 	phase    phase
 	escalate bool
 	brief    bool                     // never changes
+	queued   bool                     // never changes
 	replaced bool                     // A hung turn may still use user, context and failure.
 	wait     *wait                    // nil unless the actor is a Waiter
 	timers   *timer                   // those that are running, a doubly linked list
@@ -131,7 +132,7 @@ func newCell(s *System, parent *cell, name string, spec Spec) *cell {
 		system: s, parent: parent, kind: s.metrics.kind(name), number: s.spawned.Add(1),
 		spawnedAt: s.clock.Now().UnixNano(), create: spec.New, escalate: spec.Children == Escalate, log: &s.log,
 	}
-	c.context.cell, c.brief = c, spec.Brief
+	c.context.cell, c.brief, c.queued = c, spec.Brief, spec.Brief && spec.Queued
 	if s.hangAfter > 0 {
 		c.hang = spec.Hang
 	}

@@ -85,7 +85,7 @@ type worker struct {
 	turns      chan func()
 	goroutine  atomic.Int64
 	round      uint64 // the round of stuckTurns in which its turn began
-	briefRound uint64 // the same for briefQueue; 0 unless the actor is Brief
+	briefRound uint64 // the same for briefQueue; 0 unless the actor is Queued
 
 	// The fields that the watchdog reads, under the lock of the workers.
 	who    Address // whose turn it is; zero while it is free
@@ -171,7 +171,7 @@ func (p *workers) assign(next task) (w *worker, fresh bool) {
 	return p.assignWorker(next)
 }
 
-// assignWorker is assign without the queue of Brief actors. The lock is held.
+// assignWorker is assign without the briefQueue. The lock is held.
 func (p *workers) assignWorker(next task) (w *worker, fresh bool) {
 	if p.busy >= p.limit() || !p.waiting.empty() {
 		p.waiting.push(next)
@@ -245,7 +245,7 @@ func (w *worker) run(p *workers, turn func()) {
 	}
 }
 
-// next returns a queued turn of a Brief actor, one that the worker holds, or the one that has waited the
+// next returns a turn from the briefQueue, one that the worker holds, or the one that has waited the
 // longest. If there is none, the worker is free, or not wanted any more.
 func (p *workers) next(w *worker) (turn func(), wanted bool) {
 	p.mu.Lock()

@@ -28,8 +28,8 @@
 //   - A parent receives ChildFailed before Terminated. At Terminated the child and its descendants are gone,
 //     its files are closed and its name is free.
 //   - An actor that blocks forever delays only the actors that wait for it. If it has promised not to block
-//     (Spec.Brief, Context.HandOff), it may delay two others by a quarter of a second. As many hanging Brief
-//     actors as there are CPUs may delay all Brief actors that long.
+//     (Spec.Brief, Context.HandOff), it may delay two others by a quarter of a second. As many hanging
+//     actors with Spec.Queued as there are CPUs may delay all such actors that long.
 //   - A panic stops the actor completely, and never ends the process.
 //   - Sending allocates nothing beyond the message. An idle actor costs about 1 KB and no goroutine.
 //

@@ -17,6 +17,7 @@ type handoffs struct {
 	receivers []kit.Address
 	ran       chan int64 // the goroutine of each receiver that has got a message
 	wake      chan struct{}
+	queues    bool // Spec.Queued
 }
 
 func withHandoffs(t *testing.T, steps func(*handoffs)) { withWorkers(t, 0, steps) }
@@ -40,7 +41,7 @@ func (h *handoffs) spawn(name string, brief bool, handle func(*kit.Context, int)
 			handle(c, number)
 		}
 	})
-	s.Brief = brief
+	s.Brief, s.Queued = brief, h.queues
 	defer synctest.Wait()
 	return h.system.Spawn(name, s)
 }

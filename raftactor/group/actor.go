@@ -90,6 +90,7 @@ func Spec(config Config) kit.Spec {
 		Mailbox:  kit.Batched(maxBatch),
 		Hang:     kit.HangPolicy{Then: kit.Replace, Affects: kit.SomeCallers},
 		Brief:    true,
+		Queued:   true,
 	}
 }
 
