@@ -45,7 +45,7 @@ func systemsIn(set, scenario string) (systems []string) {
 		return append([]string{chronikName}, others...)
 	}
 	for _, g := range goalSets[set] {
-		if g.scenario == scenario {
+		if g.scenario == scenario || g.baseline == scenario {
 			systems = append(systems, chronikName, cmp.Or(g.system, chronikName))
 		}
 	}
