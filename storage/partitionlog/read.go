@@ -99,6 +99,14 @@ func (r Region) Memory(offset int64) []byte {
 	return data[:min(int64(len(data)), r.Length-offset)]
 }
 
+// Align returns how many of size bytes from an offset on ReadAt reads at the least cost.
+func (r Region) Align(offset, size int64) int64 {
+	if r.handle == nil || r.handle.mixed == nil {
+		return size
+	}
+	return r.handle.mixed.pieces.Align(r.Position+offset-r.handle.mixed.from, size)
+}
+
 // Piece says how to send the region from an offset on. If ok is set, the next size bytes lie at position in
 // the file with the descriptor fd, for sendfile. Otherwise the caller copies the next size bytes with ReadAt.
 func (r Region) Piece(offset int64) (fd uintptr, position, size int64, ok bool) {
@@ -157,6 +165,7 @@ type query struct {
 	atLeastOne bool
 	isAhead    bool // It is the read of ReadAhead.
 	isRepair   bool // It is the read of Shared.ReadCopy.
+	isCopied   bool // It is the read of a SnapshotSource.
 	requested  time.Time
 }
 
@@ -228,7 +237,7 @@ func (sp *span) region(h *handle, q query) (region Region, err error) {
 		good, err = h.mixed.pin(at, good, nil, first.base)
 	case h.mixed != nil:
 		h.mixed.pieces.IsConsumer, h.mixed.pieces.IsSent = q.isAhead || !q.requested.IsZero(), !q.isAhead
-		h.mixed.pieces.IsRepair = q.isRepair
+		h.mixed.pieces.IsRepair, h.mixed.pieces.IsCopied = q.isRepair, q.isCopied
 		good, err = h.mixed.pin(at, sp.withoutPartialBatch(end), sp, first.base)
 	case good == 0:
 		good, err = sp.verifyRange(h.file, at, end, first.base)

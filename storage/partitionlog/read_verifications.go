@@ -64,10 +64,13 @@ func beginVerification() *verification {
 
 func (v *verification) isFresh() bool { return v != nil && time.Since(v.begun) <= verifiedTime }
 
-// finish publishes the result of a read. The region is empty if the read has failed.
+// finish publishes the result of a read. The region is empty if the read has failed. One with deferred
+// batches has no result for others.
 func (v *verification) finish(region *Region) {
-	v.start, v.good = region.Position, region.Position+region.Length
-	v.end = v.good + region.Omitted
+	if h := region.handle; h == nil || h.mixed == nil || !h.mixed.pieces.HasDeferred() {
+		v.start, v.good = region.Position, region.Position+region.Length
+		v.end = v.good + region.Omitted
+	}
 	close(v.done)
 }
 

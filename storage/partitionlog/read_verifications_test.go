@@ -1,12 +1,16 @@
 package partitionlog
 
 import (
+	"bytes"
+	"errors"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/sharedlog"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -114,4 +118,43 @@ func TestAVerificationCountsOnlyForTheSameBytes(t *testing.T) {
 			t.Errorf("got %v, want 150 for the same read, and 0 for the others", got)
 		}
 	})
+}
+
+func TestNoReaderOfSmallBatchesGetsADamagedOne(t *testing.T) {
+	const batches, damaged = 30, 25
+	r := attachedLogs(t, 1, Config{TopicID: testTopic})[0]
+	for i := range protocol.Offset(batches) {
+		r.produce(batch.Build(batch.Options{BaseOffset: i}, batch.Record{Value: make([]byte, 15<<10)}))
+	}
+	view, size, requested := r.log.View(), len(r.batches[0]), time.Now().Add(-time.Second)
+	names, err := r.disk.List(modelWAL)
+	must(t, err)
+	for _, entry := range names {
+		name := modelWAL + "/" + entry.Name
+		data, _ := vfs.ReadFile(r.disk, name, 1<<20)
+		if at := bytes.Index(data, r.batches[damaged]); at >= 0 {
+			must(t, r.disk.FlipBit(name, int64(at+1000), 0))
+		}
+	}
+	for reader := range 3 { // The later ones would share a verification.
+		region, err := view.ReadRequested(requested, view.End(), 0, batches*size, true)
+		must(t, err)
+		data := make([]byte, region.Length)
+		if len(data) != batches*size {
+			t.Fatalf("reader %d got %d bytes, want deferred batches", reader, len(data))
+		}
+		_, err = region.Verifying().ReadAt(data, 0)
+		must(t, err)
+		region.Release()
+		if cut, ok := batch.PeekHeader(data[damaged*size:]); !ok || cut.Size <= len(data)-damaged*size {
+			t.Errorf("reader %d got the damaged batch", reader)
+		}
+		if want := slices.Concat(r.batches[:damaged]...); !bytes.HasPrefix(data, want) {
+			t.Errorf("reader %d lacks intact batches", reader)
+		}
+	}
+	_, err = view.ReadRequested(requested, view.End(), damaged, batches*size, true)
+	if _, is := errors.AsType[*sharedlog.DamagedError](err); !is {
+		t.Errorf("got %v for the damaged batch", err)
+	}
 }

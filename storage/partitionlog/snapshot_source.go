@@ -176,7 +176,8 @@ func (s *SnapshotSource) first() ([]byte, error) {
 
 // batches returns as many whole batches as fit, one at least.
 func (s *SnapshotSource) batches() ([]byte, error) {
-	r, err := s.view.Read(s.next, s.limit-chunkOverhead, true)
+	q := query{from: s.next, to: s.view.end, maxBytes: s.limit - chunkOverhead, atLeastOne: true, isCopied: true}
+	r, err := s.view.readAnywhere(q)
 	if err != nil {
 		return nil, err
 	}

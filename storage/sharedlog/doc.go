@@ -38,9 +38,9 @@
 //
 // # Reads
 //
-// Small batches are read once, into the buffers that are sent (send_buffers.go). Files are read ahead where
-// readers want most of their bytes, or another node repairs several partitions (read_ahead.go). The other
-// reads from the disk are reported for sorting (demand.go).
+// Small batches are read once, into the buffers that are sent (send_buffers.go, deferred.go). Files are read
+// ahead where readers want most of their bytes, or another node repairs several partitions (read_ahead.go).
+// The other reads from the disk are reported for sorting (demand.go).
 //
 // # Checks
 //

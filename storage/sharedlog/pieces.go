@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sort"
 	"sync"
+	"sync/atomic"
 
 	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/storage/wal"
@@ -37,11 +38,17 @@ type Pieces struct {
 	IsRepair bool
 	// IsSent makes Add keep small batches in memory, because they are about to be sent. See send_buffers.go.
 	IsSent bool
+	// IsCopied says that the caller reads all bytes at once, and discards a batch that is cut. See deferred.go.
+	IsCopied bool
 
 	store   *Store
 	list    []piece
 	handles []*handle
 	buffers []*[]byte
+
+	deferred   int64        // bytes; see deferred.go
+	returned   atomic.Int64 // the end of the bytes that readDeferred has returned
+	substitute atomic.Pointer[substitute]
 }
 
 // piece is a range of one file. handle is nil for a file that is not part of the shared log.
@@ -53,6 +60,8 @@ type piece struct {
 	// data is nil unless the piece is verified in a buffer. It reaches on over the pieces that are joined
 	// to it.
 	data []byte
+
+	expected expected
 }
 
 // NewPieces returns an empty sequence.
@@ -101,14 +110,19 @@ func (p *Pieces) Add(group wal.GroupID, from, to Address) error {
 			p.list = slices.Grow(p.list, int(min((to-from)/int64(b.Size), maxPooledBatches))+1)
 		}
 		batches = append(batches, b)
-		p.list = append(p.list, piece{h.file, h, b.position + skip, p.Len(), end - skip, nil})
+		p.list = append(p.list, piece{h.file, h, b.position + skip, p.Len(), end - skip, nil, expected{}})
 		return nil
 	})
 	if p.Verified {
 		return err
 	}
-	if p.prefetch(group, batches, p.list[first:]); p.IsSent && len(batches) > 0 {
-		p.load(batches, p.list[first:])
+	list := p.list[first:]
+	if needsDisk := p.prefetch(group, batches, list); p.IsSent && len(list) > 0 {
+		now := len(list)
+		if p.IsCopied || p.IsConsumer && !needsDisk {
+			now = p.maybeDefer(batches, list)
+		}
+		p.load(batches[:now], list[:now])
 	}
 	if failed := p.verify(group, batches); failed != nil {
 		return failed
@@ -177,7 +191,15 @@ func (p *Pieces) from(offset int64) []piece {
 }
 
 // ReadAt implements io.ReaderAt.
-func (p *Pieces) ReadAt(data []byte, offset int64) (done int, err error) {
+func (p *Pieces) ReadAt(data []byte, offset int64) (int, error) {
+	if p.HasDeferred() {
+		return p.readDeferred(data, offset)
+	}
+	return p.readStored(data, offset)
+}
+
+// readStored is ReadAt without any verification.
+func (p *Pieces) readStored(data []byte, offset int64) (done int, err error) {
 	for list := p.from(offset); done < len(data); {
 		if len(list) == 0 {
 			return done, io.EOF
@@ -233,7 +255,7 @@ func (p *Pieces) Next(offset int64) (file vfs.File, position, size int64) {
 	list := p.from(offset)
 	large := slices.IndexFunc(list, func(one piece) bool { return one.size >= SendBytes })
 	switch {
-	case large < 0:
+	case large < 0 || p.isReplaced(offset):
 		return nil, 0, p.Len() - offset
 	case large > 0:
 		return nil, 0, list[large].offset - offset
@@ -255,6 +277,10 @@ func (p *Pieces) Gone() bool {
 
 // Close releases the files and the buffers.
 func (p *Pieces) Close() {
+	if p.HasDeferred() {
+		p.store.buffers.deferred.Add(-p.deferred)
+		p.deferred, p.list = 0, nil
+	}
 	for _, buffer := range p.buffers {
 		p.store.buffers.put(buffer)
 	}

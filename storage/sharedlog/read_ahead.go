@@ -14,17 +14,17 @@ const (
 )
 
 // prefetch asks the disk for the batches of a read, and for what readers will want next. list has their
-// pieces.
-func (p *Pieces) prefetch(group wal.GroupID, batches []Batch, list []piece) {
+// pieces. It reports whether the read may have to wait for the disk.
+func (p *Pieces) prefetch(group wal.GroupID, batches []Batch, list []piece) (needsDisk bool) {
 	if p.IsRepair {
 		p.store.readForRepairs(group, batches)
 	}
 	if len(list) == 0 || len(list) == 1 && list[0].size < SendBytes {
-		return
+		return false
 	}
 	d, isCold := &p.store.demand, isCold(list)
 	if !isCold && !d.hasZones.Load() {
-		return
+		return false
 	}
 	if isCold {
 		prefetchSmall(list)
@@ -45,6 +45,7 @@ func (p *Pieces) prefetch(group wal.GroupID, batches []Batch, list []piece) {
 		}
 		d.setAhead(group, last.At, p.store.prefetchBatches(group, max(asked, end), end+readsAhead*(end-first.At)))
 	}
+	return isCold || wasAsked
 }
 
 // prefetchBatches asks the disk for the batches of a group between two addresses, and returns up to where it

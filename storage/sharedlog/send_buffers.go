@@ -24,8 +24,9 @@ var bufferPools [bufferSizes]sync.Pool
 
 // sendBuffers is the budget of the buffers of one Store.
 type sendBuffers struct {
-	limit int64
-	used  atomic.Int64
+	limit    int64
+	used     atomic.Int64
+	deferred atomic.Int64 // see deferred.go
 }
 
 // LimitBuffers bounds the memory for batches that wait to be sent. It comes before any other use of the
@@ -119,7 +120,7 @@ func (p *Pieces) loadTiny(batches []Batch, list []piece, size int64) bool {
 	if data == nil {
 		return false
 	}
-	if _, err := p.ReadAt(data, list[0].offset); err != nil || countIntact(batches, data) < len(batches) {
+	if _, err := p.readStored(data, list[0].offset); err != nil || countIntact(batches, data) < len(batches) {
 		return false
 	}
 	for i := range list {
@@ -144,7 +145,7 @@ func countIntact(batches []Batch, data []byte) (intact int) {
 // Memory returns the next bytes from an offset on if they are in a buffer, and else nil. They are valid until
 // Close.
 func (p *Pieces) Memory(offset int64) []byte {
-	if list := p.from(offset); len(list) > 0 && list[0].data != nil {
+	if list := p.from(offset); len(list) > 0 && list[0].data != nil && !p.isReplaced(offset) {
 		return list[0].data[offset-list[0].offset:]
 	}
 	return nil

@@ -33,7 +33,7 @@ func (p *Pieces) verify(group wal.GroupID, batches []Batch) error {
 	defer spanBuffers.Put(w.buffer)
 	for i := range batches {
 		b, rest := &batches[i], p.list[len(p.list)-len(batches)+i:]
-		if rest[0].data != nil {
+		if rest[0].data != nil || rest[0].expected.size > 0 {
 			continue
 		}
 		if w.of != b.file || b.position < w.from || b.position >= w.to {
@@ -118,7 +118,7 @@ func (s *Store) ReadIntact(batches []Batch, buffer []byte) int {
 		if err != nil {
 			break
 		}
-		p.list = append(p.list, piece{h.file, h, b.position, p.Len(), int64(b.Size), nil})
+		p.list = append(p.list, piece{h.file, h, b.position, p.Len(), int64(b.Size), nil, expected{}})
 	}
 	if len(p.list) > 1 && isCold(p.list) {
 		prefetchSmall(p.list)

@@ -377,7 +377,7 @@ func (f *flush) copyFile(r *partitionlog.Region, at, end int64) error {
 		part := r.Memory(at)
 		isCopied := len(part) == 0
 		if part = part[:min(int64(len(part)), end-at)]; isCopied {
-			part = whole[:min(writeStep, end-at)]
+			part = whole[:r.Align(at, min(writeStep, end-at))]
 			if n, err := f.read(r, part, at); n < len(part) {
 				return fmt.Errorf("%w: %w", errReadSegment, cmp.Or(err, io.ErrUnexpectedEOF))
 			}
