@@ -71,7 +71,11 @@ func (r Region) ReadAt(p []byte, offset int64) (int, error) {
 	if short {
 		p = p[:r.Length-offset]
 	}
-	n, err := r.handle.file.ReadAt(p, r.Position+offset)
+	file, position := io.ReaderAt(r.handle.file), r.Position+offset
+	if m := r.handle.mixed; m != nil && m.pieces.HasDeferred() {
+		file, position = &m.pieces, position-m.from
+	}
+	n, err := file.ReadAt(p, position)
 	if n == len(p) {
 		err = nil
 		if short {

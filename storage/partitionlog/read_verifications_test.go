@@ -130,19 +130,23 @@ func TestNoReaderOfSmallBatchesGetsADamagedOne(t *testing.T) {
 	names, err := r.disk.List(modelWAL)
 	must(t, err)
 	for _, entry := range names {
-		name := modelWAL + "/" + entry.Name
+		name := modelWAL + "/" + entry
 		data, _ := vfs.ReadFile(r.disk, name, 1<<20)
 		if at := bytes.Index(data, r.batches[damaged]); at >= 0 {
 			must(t, r.disk.FlipBit(name, int64(at+1000), 0))
 		}
 	}
-	for reader := range 3 { // The later ones would share a verification.
-		region, err := view.ReadRequested(requested, view.End(), 0, batches*size, true)
-		must(t, err)
-		data := make([]byte, region.Length)
-		if len(data) != batches*size {
-			t.Fatalf("reader %d got %d bytes, want deferred batches", reader, len(data))
+	var regions [3]Region // The later ones would share a verification.
+	for i := range regions {
+		regions[i], err = view.ReadRequested(requested, view.End(), 0, batches*size, true)
+		if must(t, err); regions[i].Length != int64(batches*size) {
+			t.Fatalf("reader %d got %d bytes, want deferred batches", i, regions[i].Length)
 		}
+	}
+	for reader, region := range regions {
+		data := make([]byte, region.Length)
+		_, err = region.handle.file.ReadAt(data[:batch.HeaderSize], int64((batches-1)*size)) // as View.Next does
+		must(t, err)
 		_, err = region.Verifying().ReadAt(data, 0)
 		must(t, err)
 		region.Release()
@@ -152,6 +156,10 @@ func TestNoReaderOfSmallBatchesGetsADamagedOne(t *testing.T) {
 		if want := slices.Concat(r.batches[:damaged]...); !bytes.HasPrefix(data, want) {
 			t.Errorf("reader %d lacks intact batches", reader)
 		}
+	}
+	region, err := view.ReadRequested(requested, view.End(), 0, batches*size, true)
+	if region.Release(); err != nil || region.Length != int64(damaged*size) {
+		t.Errorf("once the damage is known, got %d bytes and %v", region.Length, err)
 	}
 	_, err = view.ReadRequested(requested, view.End(), damaged, batches*size, true)
 	if _, is := errors.AsType[*sharedlog.DamagedError](err); !is {

@@ -86,10 +86,11 @@ func (s *Segment) sharedError(err error) error {
 	return errReplaced
 }
 
-// ReadAt implements vfs.File.
+// ReadAt implements vfs.File. It leaves deferred batches to Region.ReadAt, since these count as sent once
+// they are read.
 func (m *mixedFile) ReadAt(p []byte, position SegmentPosition) (done int, err error) {
 	end := position + int64(len(p))
-	if position >= m.from && end <= m.from+m.pieces.Len() {
+	if position >= m.from && end <= m.from+m.pieces.Len() && !m.pieces.HasDeferred() {
 		return m.pieces.ReadAt(p, position-m.from)
 	}
 	for done < len(p) && (err == nil || err == sharedlog.ErrManyPieces) {

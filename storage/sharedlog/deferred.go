@@ -15,10 +15,12 @@ import (
 //
 // The size of the response is fixed by then. If a deferred batch is damaged, ReadAt returns the beginning of
 // a batch that is longer than all the rest in its place. Clients discard that, as they do the batch that the
-// limit of any fetch cuts. They fetch the damaged batch next, and that read reports it.
+// limit of any fetch cuts. The file is marked as damaged, so the next read defers nothing and reports the
+// batch.
 //
-// Deferred reads run outside the slots of consumers that catch up. So they have a budget, and are not for
-// batches that need the disk. A snapshot transfer defers its batches too, which saves it one copy.
+// Deferred reads run outside the slots of consumers that catch up. So they have a budget, and a consumer's
+// read is deferred only if its first and last batch are cached. A snapshot transfer defers its batches too,
+// which saves it one copy.
 
 // deferredShare is the budget of deferred batches, as a fraction of that of the buffers.
 const deferredShare = 4
@@ -45,7 +47,8 @@ func (p *Pieces) maybeDefer(batches []Batch, list []piece) int {
 		return len(list)
 	}
 	size, budget := p.Len()-list[1].offset, &p.store.buffers
-	if size < spanBytes || slices.ContainsFunc(batches, func(b Batch) bool { return b.Size >= SendBytes }) {
+	isUnfit := func(b Batch) bool { return b.Size >= SendBytes || b.file.damaged.Load() }
+	if size < spanBytes || slices.ContainsFunc(batches, isUnfit) {
 		return len(list)
 	}
 	if budget.deferred.Add(size) > budget.limit/deferredShare {
@@ -82,6 +85,7 @@ func (p *Pieces) readDeferred(data []byte, offset int64) (done int, err error) {
 	if !p.isReplaced(offset) {
 		done, err = p.readStored(data, offset)
 		if failed := p.firstFailed(data, done, offset); failed != nil && !p.isReplaced(failed.offset) {
+			p.store.markDamaged(failed.handle.of)
 			if failed.offset < max(offset, p.returned.Load()) { // The batch may be sent already.
 				return 0, errChanged
 			}

@@ -90,18 +90,13 @@ func (d *demand) zone(key zoneKey, create bool) *zone {
 	return z
 }
 
-// note counts the batches of a read. It returns the number of their zones, and whether one of these or the
-// zone before them is dense: readers that move together have only begun with the last zone of a read. If slow
-// is not nil, the read is a consumer's that sorting would speed up.
+// note counts the batches of a read. It returns the number of their zones, and whether the last one or one
+// of the two before it is dense: readers that move together have only begun with the last zones of a read. If
+// slow is not nil, the read is a consumer's that sorting would speed up.
 func (d *demand) note(batches []Batch, isCold bool, slow *Claim) (zones int, isDense bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	var z *zone
-	if first := zoneOf(&batches[0]); first.number > 0 {
-		first.number--
-		before := cmp.Or(d.young[first], d.old[first])
-		isDense = before != nil && before.isDense
-	}
 	for i := range batches {
 		b := &batches[i]
 		key := zoneOf(b)
@@ -113,13 +108,20 @@ func (d *demand) note(batches []Batch, isCold bool, slow *Claim) (zones int, isD
 		}
 		size := min(zoneBytes, int64(b.file.extent.Load())-int64(key.number)*zoneBytes)
 		if z.wanted += int64(b.Size); size > 0 && z.wanted >= size/2 {
-			z.isDense, z.coldReads, isDense = true, nil, true
+			z.isDense, z.coldReads = true, nil
 		}
 	}
 	if z != nil && !z.isDense && slow != nil {
 		z.coldReads = append(z.coldReads, *slow)
 	}
-	return zones, isDense
+	last := zoneOf(&batches[len(batches)-1])
+	for back := range min(last.number, 2) + 1 {
+		key := zoneKey{last.file, last.number - back}
+		if near := cmp.Or(d.young[key], d.old[key]); near != nil && near.isDense {
+			return zones, true
+		}
+	}
+	return zones, false
 }
 
 // noteRepair counts a group that is repaired from a zone, and reports whether there are several.

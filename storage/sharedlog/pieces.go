@@ -28,7 +28,7 @@ const (
 var ErrManyPieces = errors.New("too many pieces for one read")
 
 // Pieces is a sequence of bytes that lie in several places. It keeps its files open until Close. Once it is
-// complete, any goroutine may read it.
+// complete, any goroutine may read it; with deferred batches, only the one that sends it.
 type Pieces struct {
 	// Verified makes Add skip the verification, for batches that another Pieces has just verified.
 	Verified bool
