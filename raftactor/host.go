@@ -37,8 +37,8 @@ type Config struct {
 	// InMaintenance reports whether a node is in maintenance, so that leaders avoid it when they transfer their
 	// leadership. It is called on any goroutine, and may be nil.
 	InMaintenance func(node int32) bool
-	// Salvaged reports whether the WAL may have lost all state of some groups. It may be nil.
-	Salvaged func() bool
+	// Salvaged reports whether the WAL may have lost all state of a group. It may be nil.
+	Salvaged func(wal.GroupID) bool
 	// Skip and ReportSkip are those of group.Config.
 	Skip       group.Skip
 	ReportSkip group.ReportSkip
@@ -271,8 +271,9 @@ func (h *host) spawn(c *kit.Context, u *unit) {
 		InMaintenance: h.config.InMaintenance, Successors: &h.successors, Grade: h.gradeFor(u.spec.Group),
 		Unreadable: u.repair.unreadable != nil, AnySource: u.spec.AnySource,
 		NeedsRepair: h.config.Lost.needsRepair,
-		Salvaged:    h.config.Salvaged != nil && h.config.Salvaged(),
+		Salvaged:    h.config.Salvaged != nil && h.config.Salvaged(u.spec.Group),
 		Skip:        h.config.Skip, ReportSkip: h.config.ReportSkip, Clock: &h.clock,
+		DefersLoss: u.spec.DefersLoss, SkipsFormer: u.spec.SkipsFormer,
 	})
 	spec.Log = &h.sampled
 	if h.wrap != nil {

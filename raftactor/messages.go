@@ -33,6 +33,8 @@ type Spec struct {
 	// which it starts; see group.Config.
 	Former []wal.GroupID
 	Term   uint64
+	// DefersLoss and SkipsFormer are those of group.Config.
+	DefersLoss, SkipsFormer bool
 	// Open opens the machine. It runs in the applier's turn, and again whenever the unit is rebuilt.
 	Open applier.Open
 	// Prompt sends each new commit index to the followers at once, for groups whose followers have waiting

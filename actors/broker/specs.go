@@ -36,6 +36,7 @@ import (
 	"github.com/chronik-go/chronik/storage/datadir"
 	"github.com/chronik-go/chronik/storage/scrubber"
 	"github.com/chronik-go/chronik/storage/scrubio"
+	"github.com/chronik-go/chronik/storage/wal"
 )
 
 func (r *resources) storageSpec() kit.Spec { return storage.Spec(r.storageConfig()) }
@@ -83,7 +84,10 @@ func (r *resources) raftSpec(services map[link.Service]kit.Address) kit.Spec {
 		Network: r.network(services), Lost: r.lost, TailBytes: r.memory.tails,
 		Damaged: r.damaged, Recopies: &r.report.Recopies,
 		InMaintenance: func(node int32) bool { return current.Image().AvoidsLeading(node) },
-		Salvaged:      r.shards.Salvaged, Skip: skipEntry, ReportSkip: r.report.ReportSkip,
+		Salvaged: func(id wal.GroupID) bool {
+			return r.shards.Salvaged() && !metadata.IsNewGroup(current, id)
+		},
+		Skip: skipEntry, ReportSkip: r.report.ReportSkip,
 	})
 }
 

@@ -23,8 +23,9 @@ type Current struct {
 
 	image      atomic.Pointer[image.Image]
 	controller atomic.Int32
-	caughtUp   atomic.Bool // the image had everything that was committed before this process began
-	offline    atomic.Bool // the parent was last told that the replica is offline
+	caughtUp   atomic.Bool   // the image had everything that was committed before this process began
+	firstNew   atomic.Uint64 // the next Raft group at that time
+	offline    atomic.Bool   // the parent was last told that the replica is offline
 	waits      atomic.Pointer[string]
 	voters     atomic.Pointer[[]uint64] // voters of the metadata log; nil on a node without peers
 	deleted    sync.Map                 // topic and group ids deleted while the image caught up
@@ -89,6 +90,17 @@ func (c *Current) Controller() int32 { return c.controller.Load() }
 
 // CaughtUp reports whether the image has everything that was committed before this process began.
 func (c *Current) CaughtUp() bool { return c.caughtUp.Load() }
+
+// IsNewGroup reports whether a Raft group was created after this process began, so that no earlier process
+// can have stored anything of it.
+func IsNewGroup(c *Current, id wal.GroupID) bool {
+	return c.CaughtUp() && uint64(id) >= c.firstNew.Load()
+}
+
+func (c *Current) noteCaughtUp() {
+	c.firstNew.CompareAndSwap(0, uint64(c.Image().NextGroup()))
+	c.caughtUp.Store(true)
+}
 
 // WaitReason returns a text for operators that says which nodes this node waits for before it can serve,
 // and what to do about it. It is empty if the node is not waiting.

@@ -262,7 +262,7 @@ func (a *Actor) catchUp(c *kit.Context) {
 		return
 	}
 	a.caughtUp = true
-	c.Guard(func() { a.options.Current.caughtUp.Store(true) }) // The group does not tell a rebuilt actor.
+	c.Guard(a.options.Current.noteCaughtUp) // The group does not tell a rebuilt actor.
 	if a.refuseOwnCluster(c) {
 		return // the broker must not begin to serve
 	}

@@ -37,6 +37,8 @@ type Replica struct {
 	Core       kit.Address   // the Raft group, which receives group.Propose
 	Waiters    kit.Address   // the replica's actor, which receives Wait and Unwait
 
+	skipsFormer bool // see SkipFormer
+
 	shard      *shard.Shard // see ShardOf
 	log        atomic.Pointer[partitionlog.Log]
 	leadership atomic.Pointer[Leadership]

@@ -23,3 +23,12 @@ func SkipEntry(machine []byte, entries []applier.Entry, term uint64) []byte {
 	end := EndAfter(machine, entries)
 	return batch.Filler(end, end+SkippedOffsets-1, protocol.LeaderEpoch(term))
 }
+
+// SkipFormer makes a new replica append a SkipEntry if it seeds its group with the log of a former one.
+func SkipFormer(r *Replica) { r.skipsFormer = true }
+
+// IsStalled reports whether a replica is salvaged, and has waited in vain for a leader.
+func IsStalled(r *Replica) bool {
+	status := r.status.Load()
+	return status != nil && status.Stall() != 0
+}

@@ -11,21 +11,29 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-// A salvaged replica may have forgotten votes, and entries that it has acknowledged. It skips all terms in
-// which it can have taken part, which deposes a leader that counts on those entries. Then it abstains: it
-// neither votes nor wins. So the next leader is elected by replicas that remember, and has every committed
-// entry. The abstention ends with the first entry of that leader, which comes after all of those.
+// Invariant: no leader lacks a committed entry, unless that loss has been reported.
 //
-// The others may be no quorum, because there are only two voters or several were salvaged. So the replica
-// supports a candidate, or itself, whose log is no older than its own can have been (remnant.go), or once
-// it has seen that no voter has or had a newer log. Voters show the ends of their logs in their PreVotes, or
-// an upper bound by granting one. holes.go puts such a log together.
+// Raft keeps it because a candidate needs the vote of some replica that has acknowledged the entry, and that
+// replica compares their logs. A salvaged replica may have forgotten the entry, and its votes. For example, A
+// and B commit entry 30 while C has 10. B is salvaged and keeps 10 entries. If B voted, C would lead and give
+// out 11 again, although A is intact.
+//
+// So a salvaged replica skips all terms in which it can have taken part, which deposes a leader that counts
+// on its entries. Then it abstains until it has an entry of a new leader. Meanwhile it supports a candidate,
+// or itself, only in two cases:
+//
+//   - The candidate's log is no older than its own can have been (the ceiling in remnant.go).
+//   - No voter has or is known to have had a newer log, and the voters that do not know where their logs
+//     ended are no quorum. Voters show that in their PreVotes, or an upper bound by granting one.
+//
+// holes.go puts such a log together. If there is none, the group has no leader, and recovery_salvage.go
+// decides. tests/model/salvage.pml checks these rules.
 
 const (
 	// abstainedVote is stored as the vote of a replica that abstains. No replica has this id.
 	abstainedVote = math.MaxUint64 - 8
-	// forgottenTerms is more than the elections that the lost part of a WAL can plausibly hold. If a leader has
-	// a later term nevertheless, and counts on a lost entry, the replica fails with an applier.DataLossError.
+	// forgottenTerms is more than the elections that the lost part of a WAL can plausibly hold. A leader that
+	// has a later term nevertheless is deposed when it shows that it counts on a lost entry.
 	forgottenTerms = 1 << 12
 )
 
@@ -72,11 +80,12 @@ func (e logEnd) newerThan(other logEnd) bool {
 
 // abstention is nil unless the replica abstains.
 type abstention struct {
-	shown     map[uint64]shownLog // by voter
-	remnant   *remnant
-	machine   []byte // of the checkpoint before the tail, which is not trimmed while there is a remnant
-	stalled   int    // ticks without a leader since a log has grown
-	extending bool   // the entries that raft appends come from no leader
+	shown        map[uint64]shownLog // by voter
+	remnant      *remnant
+	machine      []byte // of the checkpoint before the tail, which is not trimmed while there is a remnant
+	stalled      int    // ticks without a leader since a log has grown
+	lacksEntries bool   // the result of Core.lacksEntries at the last tick
+	extending    bool   // the entries that raft appends come from no leader
 }
 
 // shownLog is what a voter has shown. term is that of its last own PreVote.
@@ -91,6 +100,9 @@ type shownLog struct {
 func (c *Core) resumeAbstention(state wal.State) {
 	if c.hard.Vote == abstainedVote && c.election.lastTerm < c.hard.Term {
 		_, r := splitRemnant(state)
+		if r == nil && c.last == bootstrapIndex {
+			r = forgotten(c.end())
+		}
 		c.abstention = &abstention{shown: map[uint64]shownLog{}, remnant: r, machine: state.Checkpoint.Machine}
 	}
 }
@@ -121,7 +133,7 @@ func (c *Core) showFloor() {
 	if c.abstention == nil || c.out == nil {
 		return
 	}
-	r := cmp.Or(c.remnant(), &remnant{flags: flagOpenEnded})
+	r := c.shownRemnant()
 	floor := wal.Entry{Term: r.floor.term, Index: r.floor.index, Data: make([]byte, r.flags&flagOpenEnded)}
 	for _, m := range c.out.Send {
 		if m.GetType() == raftpb.MsgPreVote || m.GetType() == raftpb.MsgPreVoteResp {
@@ -130,6 +142,9 @@ func (c *Core) showFloor() {
 	}
 }
 
+// shownRemnant returns what an abstaining replica knows about its former log.
+func (c *Core) shownRemnant() *remnant { return cmp.Or(c.remnant(), forgotten(logEnd{})) }
+
 // note records what the sender of m has shown. own is the end of this replica's log.
 func (a *abstention) note(m *raftpb.Message, own, end logEnd, term uint64) {
 	log := shownLog{known: true, end: end, term: term}
@@ -137,12 +152,12 @@ func (a *abstention) note(m *raftpb.Message, own, end logEnd, term uint64) {
 		log.floor, log.openEnded = endAt(floor), len(floor.GetData()) > 0
 	}
 	if before := a.shown[m.GetFrom()]; term != before.term || end.newerThan(before.end) && end.newerThan(own) {
-		a.stalled = 0
+		a.stalled, a.lacksEntries = 0, false
 	}
 	a.shown[m.GetFrom()] = log
 }
 
-// abstainsFrom reports whether m is dropped because it would make this replica vote.
+// abstainsFrom reports whether m is dropped because it would make this replica vote, or commit what it lacks.
 func (c *Core) abstainsFrom(m *raftpb.Message) bool {
 	if c.abstention == nil {
 		return false
@@ -161,6 +176,11 @@ func (c *Core) abstainsFrom(m *raftpb.Message) bool {
 			a.note(m, c.end(), c.end(), a.shown[m.GetFrom()].term) // at most
 		}
 		return !m.GetReject() && !c.mayLead()
+	case raftpb.MsgHeartbeat:
+		if m.GetTerm() >= c.term && m.GetCommit() > c.last { // The leader counts on entries that are lost.
+			c.enterTerm(m.GetTerm() + 1)
+			return true
+		}
 	}
 	return m.GetType() == raftpb.MsgTimeoutNow
 }
@@ -171,12 +191,32 @@ func (c *Core) dropsOwnVote(m *raftpb.Message) bool {
 		c.members.quorum(func(id uint64) bool { return id == c.replica }) && !c.mayLead()
 }
 
-func (c *Core) mayLead() bool { return c.supports(c.end()) && !c.allOpenEnded() }
+func (c *Core) mayLead() bool { return c.supports(c.end()) }
 
 // supports reports whether a log with an end has all that this replica may have helped to commit.
 func (c *Core) supports(end logEnd) bool {
 	r := c.remnant()
-	return r != nil && !r.ceiling.newerThan(end) || c.isNewestLog(end) && !c.quorumMayExceed(end)
+	return r != nil && !r.ceiling.newerThan(end) || c.isNewestLog(end) && !c.isInOpenEndedQuorum()
+}
+
+// isInOpenEndedQuorum reports whether this replica belongs to a quorum that may have committed entries, and
+// lost them without a trace.
+func (c *Core) isInOpenEndedQuorum() bool {
+	r := c.remnant()
+	if r == nil || r.flags&flagOpenEnded == 0 {
+		return false
+	}
+	state, err := c.ReplicaState()
+	if err != nil || len(state.Memberships) == 0 {
+		return true
+	}
+	// The lost entries may have promoted the learners, which show nothing.
+	latest := state.Memberships[len(state.Memberships)-1]
+	promoted := Membership{Voters: slices.Concat(latest.Voters, latest.only(latest.Learners, false))}
+	return hasQuorumOf(append(state.Memberships, promoted), func(id uint64) bool {
+		shown := c.abstention.shown[id]
+		return id == c.replica || shown.openEnded || !shown.known && slices.Contains(latest.Learners, id)
+	})
 }
 
 // isNewestLog reports whether all other voters have shown their logs, and no log has gone beyond end.

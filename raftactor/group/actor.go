@@ -43,6 +43,9 @@ type Config struct {
 	Clock       *Clock // the parent drives it, and gets Awake
 	Salvaged    bool   // the WAL may have lost all state of this group; see abstention.go
 	Skip        Skip   // see CoreConfig
+	DefersLoss  bool   // see CoreConfig
+	// SkipsFormer makes the first initial voter append the entry of Skip to the log that it adopts.
+	SkipsFormer bool
 	// ReportSkip may be nil.
 	ReportSkip ReportSkip
 
@@ -321,6 +324,9 @@ func (a *Actor) initialize(c *kit.Context, former []wal.GroupID) {
 func (a *Actor) write(c *kit.Context, first wal.Update) {
 	if a.config.Salvaged {
 		first.Hard = abstaining(first.Hard.Term, first.Hard.Commit)
+		if end := endOf(bootstrapped(first)); end.index > bootstrapIndex { // It has adopted a log, perhaps again.
+			first.Entries = forgotten(end).appendTo(first.Entries, end)
+		}
 	}
 	a.bootstrap = &first
 	a.config.WAL.Tell(walactor.Append{Update: first, ReplyTo: c.Self(), Token: token(a.config.Incarnation, 0)})
@@ -356,7 +362,7 @@ func (a *Actor) start(c *kit.Context, state wal.State) {
 		InMaintenance: a.config.InMaintenance, Successors: a.config.Successors, Grade: a.config.Grade,
 		Want: a.config.Status.Want(), Prompt: a.config.Prompt, Tails: a.config.Tails, Refuses: a.config.Refuses,
 		OnProbation: a.config.OnProbation, NeedsRepair: a.config.NeedsRepair, Unreadable: a.config.Unreadable,
-		Skip: a.config.Skip, MaySkip: a.maySkip,
+		Skip: a.config.Skip, DefersLoss: a.config.DefersLoss,
 	}, state)
 	if err != nil {
 		panic(err)

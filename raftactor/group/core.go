@@ -51,8 +51,8 @@ type CoreConfig struct {
 	Unreadable bool
 	// Skip may be nil, and then the entry is empty.
 	Skip Skip
-	// MaySkip delays a skip while it returns false; see ReportSkip. It may be nil.
-	MaySkip func(givenUp bool) bool
+	// DefersLoss says that the group never skips by itself, because a new group can replace it.
+	DefersLoss bool
 }
 
 // Core is one replica of a Raft group as a pure state machine: calls go in, Effects come out. It does no I/O,
@@ -114,8 +114,9 @@ type Core struct {
 	election         election
 	abstention       *abstention
 	skip             Skip
-	maySkip          func(givenUp bool) bool
-	skipped          bool // until the actor has logged it
+	defersLoss       bool
+	skipped          bool // until the actor has reported it
+	hasGivenUp       bool // An operator has allowed that skip.
 	want             wanted
 	isr              isr
 	commitNotifier   commitNotifier
@@ -230,7 +231,7 @@ func (c *Core) complete(config CoreConfig) {
 	c.health.grade = config.Grade
 	c.health.ignored = c.stalledMembers()
 	c.probation, c.damage = config.OnProbation, config.NeedsRepair
-	c.unreadable, c.skip, c.maySkip = config.Unreadable, config.Skip, config.MaySkip
+	c.unreadable, c.skip, c.defersLoss = config.Unreadable, config.Skip, config.DefersLoss
 	c.lowDisk.refuses = config.Refuses
 	c.tail.SetBudget(config.Tails)
 	c.tail.SnapshotFunc = c.snapshot
@@ -274,6 +275,9 @@ func (c *Core) Tick() {
 func (c *Core) Step(m *raftpb.Message) {
 	if m.GetTo() != c.replica || m.GetFrom() == c.replica || !fromPeer(m.GetType()) ||
 		c.ignores(m) || !c.offlineReplicas.accept(m) {
+		return
+	}
+	if c.isRewritten() {
 		return
 	}
 	if m.GetType() == raftpb.MsgPreVote {

@@ -98,6 +98,7 @@
 //	recopy.go                       a damaged replica gives up its leadership, and is copied again
 //	low_disk.go                     followers that have no disk space for entries
 //	recovery_plan.go                quorum loss: lossless or unclean recovery, and from which replicas
+//	recovery_salvage.go             which losses of salvaged replicas a new group may pass over
 //	recovery_replica_state.go       what each replica reports for that decision
 //	recovery_adopt_log.go           how the new group adopts the log of the old one
 //	recovery_force_new_cluster.go   forcing a single-voter metadata quorum

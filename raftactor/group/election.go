@@ -67,12 +67,17 @@ const (
 // NodeChanged tells the core that CoreConfig.Alive has changed for a node.
 func (c *Core) NodeChanged(node int32) { c.linkChanged(node, c.alive(node)) }
 
-// RaiseTerm handles the message RaiseTerm. Raft takes a higher term from any message (Raft §5.1), so the
-// leader sends one to itself. Its followers learn the term when it campaigns.
+// RaiseTerm handles the message RaiseTerm. The followers learn the term when the leader campaigns.
 func (c *Core) RaiseTerm(to uint64) {
 	if c.drainReady(); !c.leading || c.term >= to {
 		return
 	}
+	c.enterTerm(to)
+}
+
+// enterTerm makes this replica a follower without a leader in a higher term. Raft takes one from any message
+// (Raft §5.1), so the replica sends one to itself.
+func (c *Core) enterTerm(to uint64) {
 	c.wake()
 	c.stepRaft(&raftpb.Message{
 		Type: raftpb.MsgHeartbeatResp.Enum(), From: new(c.replica), To: new(c.replica), Term: &to,

@@ -13,14 +13,21 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-// If the logs of several replicas have holes, none may be complete enough to lead. So replicas without
-// a leader answer a PreVote with an offer of the entries that continue the candidate's log, from their own
-// logs or remnants. An index and a term identify an entry and all before it (Raft paper, 5.3). Hence the
-// result is the beginning of some leader's log, and a newer one than before, and elections stay safe.
+// Invariant: an index and a term identify an entry and all before it (Raft paper, section 5.3).
 //
-// If no replica has an entry, the group stays without a leader. The replica with the newest log skips once an
-// operator has given the entry up, or if a quorum does not know where its logs ended. It appends an entry
-// that passes over all that may be lost, in a term that the voters have left out. It reports the loss first.
+// If the logs of several replicas have holes, none may be complete enough to lead. So replicas without a
+// leader answer a PreVote with an offer of the entries that continue the candidate's log, from their own logs
+// or remnants. By the invariant, the result is the beginning of some leader's log, and a newer one than
+// before, so elections stay safe.
+//
+// Nothing else may fill a hole. If A put an empty batch in the place of its lost entry 6, under the same
+// term, no leader would notice that B has the original, and the replicas would differ for ever.
+//
+// If no replica has an entry, the group stays without a leader. The metadata replaces the group of a
+// partition then (recovery_salvage.go). Nothing can replace the group of the metadata, so there the replica
+// with the newest log skips, once an operator has given the entry up, or if a quorum does not know where its
+// logs ended. It appends an entry that passes over all that may be lost, in a term that the voters have left
+// out.
 
 const (
 	// msgOffer has the fields of a MsgApp. Proposals are never forwarded, and release 0.3.0 drops them.
@@ -33,9 +40,8 @@ const (
 // lost entries have given out. entries are those between the checkpoint with machine and the new one.
 type Skip func(group wal.GroupID, machine []byte, entries []applier.Entry, term uint64) []byte
 
-// ReportSkip reports that a group is about to skip. It is repeated until it returns true, so that a crash
-// cannot leave a skip without its report.
-type ReportSkip func(group wal.GroupID, name string, givenUp bool) (done bool)
+// ReportSkip reports that a group has skipped by itself. givenUp says that an operator has allowed it.
+type ReportSkip func(name string, givenUp bool)
 
 // Stall says why a salvaged replica has no leader.
 type Stall uint32
@@ -44,6 +50,7 @@ type Stall uint32
 const (
 	AwaitsReplicas Stall = iota + 1 // Another replica is absent, or has a newer log.
 	LacksEntries                    // This replica has the newest log, and nobody can continue it.
+	AwaitsNewGroup                  // The same, and no operator is needed; see recovery_salvage.go.
 )
 
 // Stall returns why the replica has no leader after a salvage.
@@ -51,8 +58,12 @@ func (s *Status) Stall() Stall { return Stall(s.stall.Load()) }
 
 // Describe returns the end of a sentence about the replica of a group with a name.
 func (s Stall) Describe(name string) string {
-	if s == AwaitsReplicas {
+	switch s {
+	case AwaitsReplicas:
 		return "has lost recent entries of " + name + ", and waits for the other replicas: start all of them"
+	case AwaitsNewGroup:
+		return "has lost recent entries of " + name + ", which continues without them once its replicas and " +
+			"the controller run, and all nodes have this version"
 	}
 	return "has lost recent entries of " + name + " that no other replica has: stop this node, and run " +
 		"chronik-server storage salvage --give-up " + name
@@ -177,62 +188,64 @@ func (c *Core) tickHoles() {
 		a.stalled = 0
 	}
 	c.takeOffer(continuation(r.detached, c.end(), math.MaxInt64))
-	givenUp := r.flags&flagGivenUp != 0
-	if c.stall() != LacksEntries || !givenUp && !(c.mustSkip() && c.isNewestLog(c.end())) {
-		return
+	if a.lacksEntries = c.lacksEntries(); a.lacksEntries && !c.defersLoss && c.mayLose() {
+		c.skipLoss(r)
 	}
+}
+
+// skipLoss appends the entry that passes over the lost ones.
+func (c *Core) skipLoss(r *remnant) {
 	// All voters have reached this replica's term, so every future leader has a later one than the entry.
 	end := logEnd{c.term - 1 - uint64(max(0, slices.Index(c.members.voters, c.replica))), c.last + 1}
-	if !c.mayExtend(c.end(), end) {
+	if end.term <= c.end().term { // A leader or an earlier skip has used up the terms that were left out.
+		c.enterTerm(c.term + forgottenTerms)
 		return
 	}
-	if c.maySkip != nil && !c.maySkip(givenUp) {
-		a.stalled = stallTicks - 1 // The next tick asks again, and no operator is called meanwhile.
+	if !c.mayExtend(c.end(), end) {
 		return
 	}
 	entry := wal.Entry{Term: end.term, Index: end.index}
 	if c.skip != nil {
 		entries, _ := Proposals(wal.State{Entries: walEntries(c.tail.All(), nil)}, c.last)
-		entry.Data = c.skip(c.group, a.machine, entries, end.term)
+		entry.Data = c.skip(c.group, c.abstention.machine, entries, end.term)
 	}
-	c.skipped, *r = true, remnant{floor: end, ceiling: end}
+	c.skipped, c.hasGivenUp = true, r.flags&flagGivenUp != 0
+	*r = remnant{floor: end, ceiling: end}
 	c.extend(c.end(), []*raftpb.Entry{raftEntry(entry)})
 }
 
-func (c *Core) stall() Stall {
-	if c.remnant() == nil || c.abstention.stalled < stallTicks || c.leader != raft.None {
-		return 0
-	}
-	if c.remnant().exceeds(c.end()) && c.allVotersShow(func(id uint64, log shownLog) bool {
+func (c *Core) isStalled() bool {
+	return c.remnant() != nil && c.abstention.stalled >= stallTicks && c.leader == raft.None
+}
+
+// lacksEntries reports whether this replica has the newest log, and all voters have failed to continue it.
+func (c *Core) lacksEntries() bool {
+	return c.isStalled() && c.remnant().exceeds(c.end()) && c.allVotersShow(func(id uint64, log shownLog) bool {
 		return IsWitness(id) || c.reachable(id) && log.term >= c.term && !log.end.newerThan(c.end())
-	}) {
+	})
+}
+
+// mayLose reports whether the group may continue after the end of this log without a further decision of an
+// operator.
+func (c *Core) mayLose() bool {
+	return c.remnant().flags&(flagGivenUp|flagRewritten) != 0 || c.isInOpenEndedQuorum() &&
+		!c.remnant().floor.newerThan(c.end()) && c.allVotersShow(func(_ uint64, log shownLog) bool {
+		return !log.floor.newerThan(c.end())
+	})
+}
+
+func (c *Core) stall() Stall {
+	switch {
+	case !c.isStalled():
+		return 0
+	case !c.lacksEntries():
+		return AwaitsReplicas
+	case !c.mayLose():
 		return LacksEntries
+	case c.defersLoss:
+		return AwaitsNewGroup
 	}
 	return AwaitsReplicas
-}
-
-func (c *Core) mustSkip() bool { return c.allOpenEnded() || c.quorumMayExceed(c.end()) }
-
-// quorumMayExceed reports whether this replica belongs to a quorum that may have committed entries after the
-// end of a log, and lost them without a trace. A log with an entry from after the salvage has passed over
-// them.
-func (c *Core) quorumMayExceed(end logEnd) bool {
-	r := c.remnant()
-	return r != nil && r.flags&flagOpenEnded != 0 && end.term < r.floor.term+forgottenTerms/2 &&
-		c.members.quorum(func(id uint64) bool { return id == c.replica || c.abstention.shown[id].openEnded }) &&
-		!c.isWitness()
-}
-
-// allOpenEnded reports whether every voter with data may have lost entries without a trace. A witness proves
-// nothing, since it may get an entry after the commit.
-func (c *Core) allOpenEnded() bool {
-	r := c.remnant()
-	return r != nil && r.flags&flagOpenEnded != 0 &&
-		c.allVotersShow(func(id uint64, log shownLog) bool { return log.openEnded || IsWitness(id) })
-}
-
-func (a *Actor) maySkip(givenUp bool) bool {
-	return a.config.ReportSkip == nil || a.config.ReportSkip(a.config.Group, a.config.Name, givenUp)
 }
 
 // reportHoles publishes that the replica has skipped, or why it waits.
@@ -240,6 +253,9 @@ func (a *Actor) reportHoles(c *kit.Context) {
 	if a.core.skipped {
 		a.core.skipped = false
 		c.Log().Error().Str("group", a.config.Name).Msg("skipping entries that all replicas may have lost")
+		if a.config.ReportSkip != nil {
+			a.config.ReportSkip(a.config.Name, a.core.hasGivenUp)
+		}
 	}
 	if stall := a.core.stall(); stall != a.config.Status.Stall() {
 		if c.Guard(func() { a.config.Status.stall.Store(uint32(stall)) }); stall != 0 {

@@ -129,41 +129,32 @@ func TestHolesInAGroupWithAWitness(t *testing.T) {
 	}
 }
 
-func TestASkipWaitsForItsReportAndTrustsNoWitness(t *testing.T) {
-	c, reported := newClusterWithWitness(t, 1), false
-	for _, r := range c.replicas[:2] {
-		c.checkpoint(r)
-		c.drain()
-	}
-	for _, r := range c.replicas[:2] {
-		c.salvage(r)
-		r.core.maySkip = func(bool) bool { return reported }
-	}
-	c.expectNoLeader()
-	reported = true
-	if c.heal(); !c.replica(1).core.skipped && !c.replica(2).core.skipped {
-		t.Fatalf("no replica has skipped\n%s", c.describe())
-	}
-}
-
 func TestAQuorumThatHasLostItsEndsSkipsBesideAnIntactReplica(t *testing.T) {
 	for seed := range uint64(20) {
-		c, reported := newCluster(t, seed, 3), false
+		c := newCluster(t, seed, 3)
 		c.heal()
-		for _, r := range c.replicas[:2] {
-			c.checkpoint(r)
-			c.drain()
-		}
+		c.checkpointAll()
 		c.proposeEverywhere()
 		for _, r := range c.replicas[:2] {
 			c.salvage(r)
-			r.core.maySkip = func(bool) bool { return reported }
 		}
-		c.expectNoLeader()
-		reported = true
 		if c.heal(); !c.replica(1).core.skipped && !c.replica(2).core.skipped {
 			t.Fatalf("seed %d: no replica has skipped\n%s", seed, c.describe())
 		}
+		c.verify()
+	}
+}
+
+func TestAGroupWhoseReplicasHaveAllLostTheirEndsContinues(t *testing.T) {
+	for seed := range uint64(20) {
+		c := newCluster(t, seed, 3)
+		c.heal()
+		c.checkpointAll()
+		for _, r := range c.replicas {
+			c.salvage(r)
+		}
+		c.heal()
+		c.proposeEverywhere()
 		c.verify()
 	}
 }

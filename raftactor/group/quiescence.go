@@ -231,7 +231,7 @@ func (c *Core) quiescent() bool {
 		(!c.members.votes(c.leader) || c.unreachable(c.leader)):
 		return false
 	case c.members.alone():
-		return !c.leading || !c.wants() // members are about to be added
+		return c.remnant() == nil && (!c.leading || !c.wants()) // It stalls, or members are about to be added.
 	case c.leader == raft.None && !c.isWitness(), c.idleTicks < quiesceTicks, c.wait.overdue:
 		return false
 	case !c.leading:

@@ -33,6 +33,9 @@ func (a *Actor) adoptLog(c *kit.Context, m walactor.Loaded) {
 		a.initialize(c, a.config.Former[slices.Index(a.config.Former, m.Group)+1:])
 		return
 	}
+	if a.config.Voters[0] == a.config.Replica {
+		m.State = a.config.completed(m.State)
+	}
 	first, err := adoptedUpdate(a.config.Group, a.config.Voters, a.config.Term, m.State)
 	if err != nil {
 		panic(err)
@@ -41,6 +44,24 @@ func (a *Actor) adoptLog(c *kit.Context, m walactor.Loaded) {
 		Msg(fmt.Sprintf("replaces a group that lost its majority; keeps %d entries after the checkpoint",
 			len(first.Entries)))
 	a.write(c, first)
+}
+
+// completed returns the log of a former group as the first initial voter adopts it: with the fillers that an
+// operator has allowed, and with the entry that skips if the recovery has one. No replica of the new group
+// has the entries that these replace, since that voter had the newest log, and all but the initial voters
+// start empty.
+func (config *Config) completed(s wal.State) wal.State {
+	s, r := splitRemnant(s)
+	if r != nil && r.flags&flagFilled != 0 {
+		s, _ = r.filled(s, func(_ wal.State, index uint64) []byte { return r.remains[index] })
+	}
+	if config.SkipsFormer {
+		term, end := max(config.Term, s.Hard.Term), endOf(s)
+		entries, _ := Proposals(s, end.index)
+		data := config.Skip(config.Group, s.Checkpoint.Machine, entries, term)
+		s.Entries = append(slices.Clip(s.Entries), wal.Entry{Term: term, Index: end.index + 1, Data: data})
+	}
+	return s
 }
 
 // adoptedUpdate returns the first WAL update of a group that continues the log s of another group. It keeps

@@ -37,6 +37,9 @@ type RecoveryPlan struct {
 	WaitFor       []uint64 // replicas that must first respond, or be known to be gone
 	InitialVoters []uint64 // voters of the new group, the most up-to-date log first
 	Lossless      bool     // the new group keeps all committed entries; false: unclean recovery
+	// Salvaged says that a salvage has caused the loss, which needs no further permission. With Skips, the new
+	// group must not give out again what the lost entries may have given out. See recovery_salvage.go.
+	Salvaged, Skips bool
 }
 
 // PlanRecovery plans the recovery of a group from the states that some of its replicas have reported. listed
@@ -51,6 +54,9 @@ func PlanRecovery(reported []ReplicaState, listed []uint64, gone func(replica ui
 	}
 	plan := RecoveryPlan{InitialVoters: p.initialVoters()}
 	plan.Lossless = len(plan.InitialVoters) > 0 && p.lossless(plan.InitialVoters[0])
+	if len(plan.InitialVoters) > 0 && !plan.Lossless {
+		plan.Salvaged, plan.Skips = p.salvage(plan.InitialVoters[0], reported)
+	}
 	for _, m := range p.possible {
 		who := m.members()
 		plan.WaitFor = append(plan.WaitFor, who.allVoters()...)
@@ -70,10 +76,12 @@ func answered(reported []ReplicaState, replica uint64) bool {
 }
 
 // compare orders replicas by how up-to-date their logs are (Raft paper, section 5.4.1). In a tie, a replica
-// that is not installing a snapshot ranks higher, and then the lower id.
+// whose loss an operator has accepted ranks higher, since it may have later entries; then one that is not
+// installing a snapshot, and then the lower id.
 func (s *ReplicaState) compare(other *ReplicaState) int {
 	return cmp.Or(
 		cmp.Compare(s.LastTerm, other.LastTerm), cmp.Compare(s.Last, other.Last),
+		compareFlags(s.has(flagGivenUp|flagRewritten), other.has(flagGivenUp|flagRewritten)),
 		-compareFlags(s.InstallingSnapshot, other.InstallingSnapshot), cmp.Compare(other.Replica, s.Replica),
 	)
 }
@@ -126,7 +134,7 @@ func (p *recoveryPlanner) hasQuorum() bool {
 	for _, s := range p.reported {
 		if s.Leads || !s.Witness && present.votes(s.Replica) && present.quorum(func(id uint64) bool {
 			return slices.ContainsFunc(p.reported, func(voter ReplicaState) bool {
-				return voter.Replica == id && !voter.isAheadOf(&s)
+				return voter.Replica == id && voter.votesFor(&s)
 			})
 		}) {
 			return true
@@ -135,24 +143,28 @@ func (p *recoveryPlanner) hasQuorum() bool {
 	return false
 }
 
-// has reports whether a replica has responded and remembers what it has acknowledged.
+// has reports whether a replica has responded, and the most up-to-date log has all that it has acknowledged.
 func (p *recoveryPlanner) has(replica uint64) bool {
 	return slices.ContainsFunc(p.reported, func(s ReplicaState) bool {
-		return s.Replica == replica && !s.Abstains
+		return s.Replica == replica && s.votesFor(&p.reported[0])
 	})
 }
 
-// isAheadOf reports whether the log of s is more up-to-date than that of other, so that s would reject other
-// as a candidate.
-func (s *ReplicaState) isAheadOf(other *ReplicaState) bool {
-	return cmp.Or(cmp.Compare(s.LastTerm, other.LastTerm), cmp.Compare(s.Last, other.Last)) > 0
+// votesFor reports whether the log of a candidate is at least as up-to-date as that of s can have been.
+func (s *ReplicaState) votesFor(candidate *ReplicaState) bool {
+	if s.Abstains {
+		return s.Bounds != nil && !(logEnd{s.Bounds.CeilingTerm, s.Bounds.Ceiling}).newerThan(candidate.end())
+	}
+	return !s.end().newerThan(candidate.end())
 }
+
+func (s *ReplicaState) end() logEnd { return logEnd{s.LastTerm, s.Last} }
 
 // lossless reports whether the first initial voter has every entry that was ever committed.
 func (p *recoveryPlanner) lossless(voter uint64) bool {
 	at := slices.IndexFunc(p.reported, func(s ReplicaState) bool { return s.Replica == voter })
 	// A witness is ahead of it, or another initial voter of this group may be.
-	if at > 0 || !p.reported[at].HasFormerLog {
+	if at > 0 || !p.reported[at].HasFormerLog || p.reported[at].IsRewritten() {
 		return false
 	}
 	return !slices.ContainsFunc(p.possible, func(m Membership) bool { return !m.intersectsEveryQuorum(p.has) })
@@ -181,7 +193,10 @@ func (p *recoveryPlanner) initialVoters() (initialVoters []uint64) {
 		switch {
 		case s.Witness:
 		case len(initialVoters) == 0:
-			initialVoters, from = append(initialVoters, s.Replica), s.Checkpoint
+			if initialVoters, from = append(initialVoters, s.Replica), s.Checkpoint; s.IsRewritten() {
+				return initialVoters
+			}
+		case s.IsRewritten():
 		case len(initialVoters) < maxInitialVoters && !s.InstallingSnapshot && s.Last >= from:
 			initialVoters = append(initialVoters, s.Replica)
 		}

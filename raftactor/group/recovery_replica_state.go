@@ -55,6 +55,8 @@ type ReplicaState struct {
 	// holds for the first initial voter, for a replica with an entry from a leader of this group, and in a
 	// group that replaced none.
 	HasFormerLog bool
+	// Bounds is nil unless the replica abstains. An older version does not report it.
+	Bounds *Bounds
 }
 
 // Membership is the Raft configuration that applies from Index on.
@@ -76,11 +78,17 @@ func (c *Core) ReplicaState() (ReplicaState, error) {
 		Checkpoint:         c.tail.PrevIndex(), Witness: IsWitness(c.replica), Abstains: c.abstention != nil,
 	}
 	s.Last, s.LastTerm = c.tail.End()
+	if s.Abstains {
+		s.Bounds = c.bounds()
+	}
 	if len(c.members.voters) == 0 {
 		return s, nil
 	}
 	present := Membership{
 		Index: c.handed, Voters: c.members.voters, Outgoing: c.members.outgoing, Learners: c.members.learners,
+	}
+	if c.isRewritten() { // Only the entries up to the floor can be compared with those of others.
+		s.Last, s.LastTerm, present.Index = s.Bounds.Floor, s.Bounds.FloorTerm, s.Bounds.Floor
 	}
 	s.Memberships = append(s.Memberships, present)
 	for _, e := range c.tail.All() {

@@ -11,6 +11,11 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
+// Invariant: before its damage, the log ended between the floor and the ceiling of its remnant. A replica
+// with entries 1 to 5 and 8 to 10, whose WAL proves that nothing followed, has both at 10. If the end of the
+// WAL is lost too, the remnant is open-ended. Without the floor, its log would pass for complete at 5, and
+// the group would give out 6 to 10 again.
+//
 // The log of a salvaged replica ends at its first hole. What the replica knows beyond that is its remnant,
 // which the WAL stores after the log, as entries whose types raft does not have:
 //
@@ -27,7 +32,9 @@ const (
 	typeBounds   = 0x21
 
 	flagOpenEnded = 1
-	flagGivenUp   = 2
+	flagGivenUp   = 2 // An operator allows the group to continue without the lost entries.
+	flagFilled    = 4 // With flagGivenUp: in place of its damaged data, each hole has what stands in for it.
+	flagRewritten = 8 // see Rewritten
 	boundsBytes   = 33
 
 	// holePadding keeps the shared log from taking the remains for a batch.
@@ -44,6 +51,11 @@ type remnant struct {
 	flags          byte
 	detached       []detachedEntry   // by ascending index
 	remains        map[uint64][]byte // by the index of a hole
+}
+
+// forgotten returns the remnant of a log of which nothing is known after its end.
+func forgotten(end logEnd) *remnant {
+	return &remnant{floor: end, ceiling: unbounded, flags: flagOpenEnded}
 }
 
 // exceeds reports whether the log has, or may have, gone beyond end.
@@ -122,10 +134,15 @@ func (r *remnant) appendTo(entries []wal.Entry, end logEnd) []wal.Entry {
 const maxHoleEntries = 1 << 22
 
 // remnantOf divides what was found of a group into its log and its remnant, which includes an earlier one.
+// The permission to give up earlier damage does not extend to new damage.
 func remnantOf(found wal.InspectedGroup) (wal.State, *remnant) {
 	state, r := splitRemnant(found.State)
 	if r == nil {
 		r = &remnant{floor: logEnd{index: found.Last}, ceiling: unbounded, remains: map[uint64][]byte{}}
+	}
+	if r.flags &^= flagGivenUp | flagFilled; r.flags&flagRewritten != 0 { // Its floor is below its checkpoint.
+		state.Entries = state.Entries[:min(int(found.Consistent-state.Checkpoint.Index), len(state.Entries))]
+		return state, r
 	}
 	intact := min(int(found.Consistent-state.Checkpoint.Index), len(state.Entries))
 	var detached []detachedEntry
@@ -171,36 +188,47 @@ func mayHaveLostLastTerm(found wal.InspectedGroup) bool {
 	})
 }
 
-// GivenUp returns the state of a replica whose lost entries no other replica has, and false if it lacks none.
+// GivenUp returns the state of a replica with the permission to continue without its lost entries, and false
+// if it lacks none. The permission is used only if no other replica has them.
 //
 // replace returns the data that stands in for a lost entry, given the log before it and the beginning of its
 // damaged data, or nil. It is asked only within the last term, where no leader can have replaced the entries
-// around a hole. Unless all holes are filled so, whole is false, and the replica will skip; see holes.go.
+// around a hole. Unless all holes can be filled so, whole is false, and the entries after them are lost too.
 func GivenUp(
 	found wal.InspectedGroup, replace func(before wal.State, term uint64, remains []byte) []byte,
 ) (state wal.State, whole, lacks bool) {
+	_, before := splitRemnant(found.State)
+	isRepeated := before != nil && before.flags&flagFilled != 0 && !found.Uncertain && len(found.Holes) == 0
 	state, r := remnantOf(found)
-	if !r.exceeds(endOf(state)) || state.Checkpoint.Index == 0 {
+	if !r.exceeds(endOf(state)) || state.Checkpoint.Index == 0 || isRepeated || r.flags&flagRewritten != 0 {
 		return found.State, false, false
 	}
-	filled, rest, term := state, r.detached, endOf(state).term
-	whole = r.ceiling.term == term
-	for index := endOf(state).index + 1; whole && index <= r.floor.index; index++ {
-		entry := wal.Entry{Term: term, Index: index}
-		if len(rest) > 0 && rest[0].Index == index {
-			entry, rest = rest[0].Entry, rest[1:]
-		} else {
-			entry.Data = replace(filled, term, r.remains[index])
-			whole = entry.Data != nil
-		}
-		filled.Entries = append(filled.Entries, entry)
-	}
-	if whole {
-		state, r.ceiling = filled, unbounded // It waits for all voters, since one of them may be intact.
-	} else {
-		r.flags |= flagGivenUp
+	fillers := map[uint64][]byte{}
+	_, whole = r.filled(state, func(before wal.State, index uint64) []byte {
+		fillers[index] = replace(before, endOf(state).term, r.remains[index])
+		return fillers[index]
+	})
+	if r.flags |= flagGivenUp; whole {
+		r.flags, r.remains = r.flags|flagFilled, fillers
 	}
 	return r.storedWith(state), whole, true
+}
+
+// filled returns a log that is continued up to the floor, by the detached entries and by fillers for the
+// holes. It returns false if one of those is nil, or the log may have gone on in another term.
+func (r *remnant) filled(s wal.State, filler func(before wal.State, index uint64) []byte) (wal.State, bool) {
+	end, rest := endOf(s), slices.Clone(r.detached)
+	rest = slices.DeleteFunc(rest, func(e detachedEntry) bool { return e.Index <= end.index })
+	for index := end.index + 1; index <= r.floor.index && r.ceiling.term == end.term; index++ {
+		entry := wal.Entry{Term: end.term, Index: index}
+		if len(rest) > 0 && rest[0].Index == index {
+			entry, rest = rest[0].Entry, rest[1:]
+		} else if entry.Data = filler(s, index); entry.Data == nil {
+			return s, false
+		}
+		s.Entries = append(s.Entries, entry)
+	}
+	return s, r.ceiling.term == end.term
 }
 
 // storedWith returns the state of an abstaining replica with a log and this remnant.

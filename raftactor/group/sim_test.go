@@ -142,17 +142,18 @@ type replica struct {
 	silent      bool   // the applier heeds Apply.Silent; otherwise tests see at once what is applied
 	progress    uint64 // of silent Applies
 
-	nodeOf   func(uint64) int32    // nil: a node for each replica
-	alive    func(node int32) bool // nil: everybody
-	leaving  func(node int32) bool // nil: nobody
-	passive  bool                  // stands for election only when told
-	tails    *TailBudget           // nil: none
-	want     *Want
-	fetches  []CatchUp
-	members  MembersChanged
-	restart  bool // the node was started anew, so the others have noticed
-	caughtUp int
-	ended    uint64 // term in which the core before ended
+	nodeOf     func(uint64) int32    // nil: a node for each replica
+	alive      func(node int32) bool // nil: everybody
+	leaving    func(node int32) bool // nil: nobody
+	defersLoss bool                  // see CoreConfig
+	passive    bool                  // stands for election only when told
+	tails      *TailBudget           // nil: none
+	want       *Want
+	fetches    []CatchUp
+	members    MembersChanged
+	restart    bool // the node was started anew, so the others have noticed
+	caughtUp   int
+	ended      uint64 // term in which the core before ended
 
 	leaders map[uint64]uint64 // term → replica that was ready in it; shared by the cluster
 	answer  func(token uint64, p Proposed)
@@ -172,7 +173,7 @@ func (r *replica) boot(voters []uint64) error {
 	state := r.disk.load()
 	core, err := NewCore(CoreConfig{
 		Group: 1, Replica: r.id, Incarnation: r.incarnation, Log: quietLogger{}, Alive: r.alive, Want: r.want,
-		Leaving: r.leaving, NodeOf: r.nodeOf, Tails: r.tails,
+		Leaving: r.leaving, NodeOf: r.nodeOf, Tails: r.tails, DefersLoss: r.defersLoss,
 	}, state)
 	if err != nil {
 		return err

@@ -30,3 +30,21 @@ func SalvagedAlone(found wal.InspectedGroup, replica, minTerm uint64) (wal.State
 		Checkpoint: wal.Checkpoint{Index: index, Term: term, ConfState: conf},
 	}, err
 }
+
+// Rewritten returns the state of a replica whose log was rewritten as that of the only member of its group,
+// on a node of a cluster. The lost entries may have added other members, which have gone on since. So the
+// replica takes no part in its group, and can only seed a new one; see recovery_salvage.go.
+// The state stays as it is if no entry can be lost.
+func Rewritten(found wal.InspectedGroup, state wal.State) wal.State {
+	if len(found.Holes) == 0 && (!found.Uncertain || found.EndKnown && found.Consistent == found.Last) {
+		return state
+	}
+	found.Entries = found.Entries[:min(int(found.Consistent-found.Checkpoint.Index), len(found.Entries))]
+	r := forgotten(endOf(found.State))
+	r.flags |= flagRewritten
+	state.Hard = *abstaining(state.Hard.Term, state.Hard.Commit)
+	state.Entries = r.appendTo(state.Entries, endOf(state))
+	return state
+}
+
+func (c *Core) isRewritten() bool { return c.remnant() != nil && c.remnant().flags&flagRewritten != 0 }

@@ -173,6 +173,7 @@ func finish(tail *image.Image, command *metadatapb.Command, err error, validateO
 	requireFormat(tail, command)
 	requirePolicyFormat(tail, command)
 	requireMirrorFormat(tail, command)
+	requireSalvageFormat(tail, command)
 	next, event := tail.Apply(command)
 	if rejected, is := event.(image.Rejected); is {
 		panic(fmt.Sprintf("BUG: got %v for a checked command, want none", rejected.Err))

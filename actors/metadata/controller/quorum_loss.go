@@ -25,10 +25,14 @@ type QuorumCheck struct {
 	// broker has been unreachable for so long that it is not expected back.
 	ForceRemoved int32
 	Gone         bool
+
+	// Stalled is the replica of the checking node if it is salvaged and has waited in vain for a leader. Only
+	// such a replica asks for the recovery after a salvage, since an election may be under way before.
+	Stalled image.ReplicaID
 }
 
 // RecoveryPlan is the decision about one partition. If its Reconfiguration neither sets NewGroup nor names
-// a lost replica, nothing is to change.
+// a replica that is lost or given up, nothing is to change.
 type RecoveryPlan struct {
 	Reconfiguration
 	Waits []int32 // brokers that must respond before a decision is possible
@@ -64,11 +68,15 @@ func (i *QuorumCheck) PlanRecovery() RecoveryPlan {
 		return planted.GiveUpLiving || i.isLost(id) || leaverIsDown && replica.Broker() == i.ForceRemoved
 	})
 	switch {
+	case result.HasQuorum && i.isRewritten(i.Stalled):
+		j.GivenUp = i.Stalled // It has believed itself alone, and is copied from the others.
 	case result.HasQuorum:
 	case len(result.WaitFor) > 0:
 		for _, id := range result.WaitFor {
 			j.Waits = append(j.Waits, replicaIDOf(id).Broker())
 		}
+	case result.Salvaged && i.ForceRemoved == NoBroker:
+		i.planSalvage(&j.Reconfiguration, result)
 	case !result.Lossless && !leaverHasReplica && !leaverIsDown:
 		// Recovery may lose records, and no operator has allowed that.
 		j.NeedsOperator = true
@@ -77,8 +85,26 @@ func (i *QuorumCheck) PlanRecovery() RecoveryPlan {
 	default:
 		j.NewGroup, j.Seeds, j.Unreachable = true, replicasOf(result.InitialVoters), i.unreachable()
 		j.Unclean = !result.Lossless && i.Image.Reads(image.PolicyFormat) // An older controller refuses the field.
+		j.Salvaged = result.Salvaged && i.Image.Reads(image.SalvageFormat)
+		j.Skips = j.Salvaged && result.Skips
 	}
 	return j
+}
+
+// planSalvage fills in the recovery after a salvage, unless that has to wait. While some broker has an older
+// version, only a rewritten log can continue. Its offsets skip already, and the salvage has named its loss.
+func (i *QuorumCheck) planSalvage(r *Reconfiguration, plan group.RecoveryPlan) {
+	seeds, isUpgraded := replicasOf(plan.InitialVoters), i.Image.Reads(image.SalvageFormat)
+	if i.Stalled != 0 && (isUpgraded || i.isRewritten(seeds[0])) {
+		r.NewGroup, r.Seeds, r.Unreachable = true, seeds, i.unreachable()
+		r.Unclean, r.Salvaged, r.Skips = isUpgraded, isUpgraded, plan.Skips
+	}
+}
+
+func (i *QuorumCheck) isRewritten(replica image.ReplicaID) bool {
+	return slices.ContainsFunc(i.States, func(s group.ReplicaState) bool {
+		return s.Replica == uint64(replica) && s.IsRewritten()
+	})
 }
 
 // CanReplaceDisk reports whether the other replicas have every acknowledged record, so that the data on a

@@ -148,6 +148,8 @@ type Reconfiguration struct {
 	Unclean     bool              // the new group may lack acknowledged records, which the image reports
 	// GivenUp is a replica whose disk has failed, or 0. Without NewGroup it gets a new id.
 	GivenUp image.ReplicaID
+	// Salvaged and Skips are those of group.RecoveryPlan. They need image.SalvageFormat.
+	Salvaged, Skips bool
 }
 
 // CompleteReassignment reports that the Raft group of a partition has exactly the replicas in Target as its

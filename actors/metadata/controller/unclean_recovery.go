@@ -57,7 +57,8 @@ const recoveryFormat = 2
 // reconfiguration returns the part of the command for one partition, or nil if s is stale or changes
 // nothing.
 func reconfiguration(tail *image.Image, p image.Partition, s Reconfiguration) *metadatapb.Reassignment {
-	if s.Group != p.Group || s.GivenUp != 0 && !mayGiveUp(tail, p, s.GivenUp) {
+	if s.Group != p.Group || s.GivenUp != 0 && !mayGiveUp(tail, p, s.GivenUp) ||
+		s.Salvaged && !tail.Reads(image.SalvageFormat) {
 		return nil
 	}
 	// The protobuf schema calls a Reconfiguration Succession, NewGroup Found, and Seeds Heirs.
@@ -80,7 +81,7 @@ func reconfiguration(tail *image.Image, p image.Partition, s Reconfiguration) *m
 		}
 		next.Heirs = append(next.Heirs, uint64(seed))
 	}
-	if s.Unclean {
+	if next.Salvaged, next.Skips = s.Salvaged, s.Skips; s.Unclean {
 		changed.Reason = image.UncleanReason
 	}
 	changed.Brokers = registeredOf(tail, image.BrokersOf(p.Target()))
@@ -96,6 +97,15 @@ func mayGiveUp(tail *image.Image, p image.Partition, replica image.ReplicaID) bo
 
 func givesUp(r *metadatapb.Reassignment) bool { return r.GetSuccession().GetGivenUp() != 0 }
 
+// requireSalvageFormat marks the first command that recovers a salvaged partition.
+func requireSalvageFormat(tail *image.Image, command *metadatapb.Command) {
+	isSalvaged := func(r *metadatapb.Reassignment) bool { return r.GetSuccession().GetSalvaged() }
+	if tail.Format() < image.SalvageFormat &&
+		slices.ContainsFunc(command.GetReassignPartitions().GetPartitions(), isSalvaged) {
+		command.Format = image.SalvageFormat
+	}
+}
+
 // registeredOf returns the brokers that the image knows, in their order.
 func registeredOf(tail *image.Image, brokers []int32) []int32 {
 	return slices.DeleteFunc(slices.Clone(brokers), func(id int32) bool { return tail.Broker(id) == nil })
@@ -108,7 +118,7 @@ func encodeForceReconfigure(r ForceReconfigure) *metadatapb.SucceedRequest {
 			Partition: one.Partition, Silent: one.Unreachable, Unclean: one.Unclean,
 			Succession: &metadatapb.Succession{
 				Group: uint64(one.Group), Lost: numbersOf(one.Lost), Found: one.NewGroup, Heirs: numbersOf(one.Seeds),
-				GivenUp: uint64(one.GivenUp),
+				GivenUp: uint64(one.GivenUp), Salvaged: one.Salvaged, Skips: one.Skips,
 			},
 		})
 	}
@@ -124,6 +134,7 @@ func decodeForceReconfigure(encoded *metadatapb.SucceedRequest) (any, error) {
 			Partition: one.GetPartition(), Group: wal.GroupID(s.GetGroup()), Unreachable: one.GetSilent(),
 			Lost: replicasOf(s.GetLost()), NewGroup: s.GetFound(), Seeds: replicasOf(s.GetHeirs()),
 			Unclean: one.GetUnclean(), GivenUp: image.ReplicaID(s.GetGivenUp()),
+			Salvaged: s.GetSalvaged(), Skips: s.GetSkips(),
 		})
 	}
 	return r, err

@@ -22,7 +22,7 @@ var releases = []reader{
 	{"0.2.0", 5, "backups with records, and newer ones with a tiered topic or an open transaction"},
 	{"0.3.0", 9, "newer backups with a tiered topic or an open transaction"},
 	{"0.4.0", 11, ""},
-	{"0.5.0", 11, ""},
+	{"0.5.0", 12, ""},
 }
 
 // Parse accepts a known release in the forms 0.3.0, v0.3.0 and 0.3.

@@ -78,6 +78,8 @@ type Partition struct {
 
 	// Former lists the partition's earlier Raft groups, the newest first: see unclean_recovery.go.
 	Former []wal.GroupID
+	// Skips says that Group leaves out the offsets that the lost entries of its predecessor may have had.
+	Skips bool
 	// BaseTerm is 0 unless the topic was created as a copy of another one: see terms.go.
 	BaseTerm uint64
 }

@@ -20,6 +20,9 @@ import (
 // they may have been acknowledged to producers. All other replicas join as in any reassignment, and
 // replicate the log from the leader.
 
+// SalvageFormat is the first metadata format with Partition.Skips: see features.Format.
+const SalvageFormat = 12
+
 // maxSeeds bounds the seed replicas. With two, an election needs both votes. With more, a quorum could
 // elect a seed whose log is behind another seed's.
 const maxSeeds = 2
@@ -38,7 +41,9 @@ func (i *Image) reconfigured(p Partition, c *metadatapb.Reassignment) (Partition
 		return p, conflict("replicas %x cannot go on with partition %d", seeds, p.Index)
 	}
 	if s.GetFound() {
-		return i.withNewGroup(p, BrokersOf(seeds), c.GetBrokers())
+		next, err := i.withNewGroup(p, BrokersOf(seeds), c.GetBrokers())
+		next.Skips = s.GetSkips()
+		return next, err
 	}
 	if len(seeds) > 0 || len(c.GetBrokers()) > 0 {
 		return p, conflict("seeds of group %d, which stays", p.Group)

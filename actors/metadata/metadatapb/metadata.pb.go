@@ -2139,6 +2139,8 @@ type Succession struct {
 	Heirs []uint64 `protobuf:"varint,4,rep,packed,name=heirs,proto3" json:"heirs,omitempty"`
 	// A replica whose disk has failed; since format 10. If the group stays, the replica gets a new id.
 	GivenUp       uint64 `protobuf:"varint,5,opt,name=given_up,json=givenUp,proto3" json:"given_up,omitempty"`
+	Salvaged      bool   `protobuf:"varint,6,opt,name=salvaged,proto3" json:"salvaged,omitempty"` // a salvage has caused the loss; this field and the next one since format 12
+	Skips         bool   `protobuf:"varint,7,opt,name=skips,proto3" json:"skips,omitempty"`       // the offsets of the new group skip ahead
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2206,6 +2208,20 @@ func (x *Succession) GetGivenUp() uint64 {
 		return x.GivenUp
 	}
 	return 0
+}
+
+func (x *Succession) GetSalvaged() bool {
+	if x != nil {
+		return x.Salvaged
+	}
+	return false
+}
+
+func (x *Succession) GetSkips() bool {
+	if x != nil {
+		return x.Skips
+	}
+	return false
 }
 
 // CompleteReassignment says that the Raft group of a partition has the members that it should have.
@@ -3208,6 +3224,7 @@ type Partition struct {
 	Reason          uint32                 `protobuf:"varint,14,opt,name=reason,proto3" json:"reason,omitempty"`
 	DesiredReplicas int32                  `protobuf:"varint,15,opt,name=desired_replicas,json=desiredReplicas,proto3" json:"desired_replicas,omitempty"` // since format 10
 	BaseTerm        uint64                 `protobuf:"varint,16,opt,name=base_term,json=baseTerm,proto3" json:"base_term,omitempty"`                      // since format 10
+	Skips           bool                   `protobuf:"varint,17,opt,name=skips,proto3" json:"skips,omitempty"`                                            // the group has begun by skipping offsets; since format 12
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -3352,6 +3369,13 @@ func (x *Partition) GetBaseTerm() uint64 {
 		return x.BaseTerm
 	}
 	return 0
+}
+
+func (x *Partition) GetSkips() bool {
+	if x != nil {
+		return x.Skips
+	}
+	return false
 }
 
 // Config is one dynamic config.
@@ -3802,14 +3826,16 @@ const file_chronik_metadata_v1_metadata_proto_rawDesc = "" +
 	"succession\x18\x03 \x01(\v2\x1f.chronik.metadata.v1.SuccessionR\n" +
 	"succession\x12\x16\n" +
 	"\x06reason\x18\x04 \x01(\rR\x06reason\x12\x10\n" +
-	"\x03pin\x18\x05 \x01(\bR\x03pin\"}\n" +
+	"\x03pin\x18\x05 \x01(\bR\x03pin\"\xaf\x01\n" +
 	"\n" +
 	"Succession\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\x04R\x05group\x12\x12\n" +
 	"\x04lost\x18\x02 \x03(\x04R\x04lost\x12\x14\n" +
 	"\x05found\x18\x03 \x01(\bR\x05found\x12\x14\n" +
 	"\x05heirs\x18\x04 \x03(\x04R\x05heirs\x12\x19\n" +
-	"\bgiven_up\x18\x05 \x01(\x04R\agivenUp\"r\n" +
+	"\bgiven_up\x18\x05 \x01(\x04R\agivenUp\x12\x1a\n" +
+	"\bsalvaged\x18\x06 \x01(\bR\bsalvaged\x12\x14\n" +
+	"\x05skips\x18\a \x01(\bR\x05skips\"r\n" +
 	"\x14CompleteReassignment\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\x05R\tpartition\x12\x16\n" +
@@ -3903,7 +3929,7 @@ const file_chronik_metadata_v1_metadata_proto_rawDesc = "" +
 	"\n" +
 	"partitions\x18\x03 \x03(\v2\x1e.chronik.metadata.v1.PartitionR\n" +
 	"partitions\x125\n" +
-	"\aconfigs\x18\x04 \x03(\v2\x1b.chronik.metadata.v1.ConfigR\aconfigs\"\xbe\x03\n" +
+	"\aconfigs\x18\x04 \x03(\v2\x1b.chronik.metadata.v1.ConfigR\aconfigs\"\xd4\x03\n" +
 	"\tPartition\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\x04R\x05group\x12\x1a\n" +
 	"\breplicas\x18\x02 \x03(\x04R\breplicas\x12\x1a\n" +
@@ -3921,7 +3947,8 @@ const file_chronik_metadata_v1_metadata_proto_rawDesc = "" +
 	"\x06pinned\x18\r \x01(\bR\x06pinned\x12\x16\n" +
 	"\x06reason\x18\x0e \x01(\rR\x06reason\x12)\n" +
 	"\x10desired_replicas\x18\x0f \x01(\x05R\x0fdesiredReplicas\x12\x1b\n" +
-	"\tbase_term\x18\x10 \x01(\x04R\bbaseTerm\"2\n" +
+	"\tbase_term\x18\x10 \x01(\x04R\bbaseTerm\x12\x14\n" +
+	"\x05skips\x18\x11 \x01(\bR\x05skips\"2\n" +
 	"\x06Config\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value\"^\n" +

@@ -118,7 +118,8 @@
 //	response      | version 1 | count | states ... |           of the replicas that could answer
 //	state         | group | replica | flags | last term | last index | checkpoint | count | memberships ... |
 //	              flags: bit 0 leads, bit 1 is installing a snapshot, bit 2 is a witness,
-//	              bit 3 is group.ReplicaState.HasFormerLog, bit 4 abstains
+//	              bit 3 is group.ReplicaState.HasFormerLog, bit 4 abstains, bit 5 bounds follow
+//	bounds        | flags | term and index of the floor | term and index of the ceiling |
 //	membership    | index | voters | outgoing voters | learners |   each: | count (at most 64) | ids ... |
 //
 // # What it does not do

@@ -137,6 +137,9 @@ func (a *Actor) newReplica(c *kit.Context, topic *image.Topic, p image.Partition
 	replica := partition.NewReplica(topic.Name, topic.ID, p.Index, p.Group, config)
 	replica.ID, replica.Replicated = uint64(id), len(p.Brokers()) > 1
 	replica.Former, replica.FirstTerm, replica.BaseTerm = p.Former, p.FirstTerm(), p.BaseTerm
+	if p.Skips {
+		partition.SkipFormer(replica)
+	}
 	if id.Founder() {
 		replica.Voters, replica.Preferred = raftIDs(p.Founders), uint64(p.Preferred())
 	}

@@ -43,6 +43,7 @@ type quorumCheck struct {
 type checkedPartition struct {
 	topic     image.TopicID
 	partition image.Partition
+	stalled   image.ReplicaID // see controller.QuorumCheck
 }
 
 func (i *quorumCheck) addStates(all []groupState) {
@@ -93,18 +94,18 @@ func (i *quorumCheck) decide(
 		}
 		check := controller.QuorumCheck{
 			Image: current, Partition: p, States: i.states[p.Group], Alive: alive,
-			ForceRemoved: forceRemoved, Gone: gone,
+			ForceRemoved: forceRemoved, Gone: gone, Stalled: one.stalled,
 		}
 		s := check.PlanRecovery()
 		if len(s.Waits) > 0 {
 			i.answer.Waiting = append(i.answer.Waiting,
 				BlockedPartition{Topic: topic.Name, Partition: p.Index, For: s.Waits})
 		}
-		if s.NeedsOperator {
+		if s.NeedsOperator && (one.stalled == 0 || !hasInitialVoters(p)) { // Otherwise no disk is new.
 			i.needOperator = append(i.needOperator,
 				BlockedPartition{Topic: topic.Name, Partition: p.Index, For: p.Brokers()})
 		}
-		if !s.NewGroup && len(s.Lost) == 0 {
+		if !s.NewGroup && len(s.Lost) == 0 && s.GivenUp == 0 {
 			continue
 		}
 		requests = i.request(requests, one.topic, s.Reconfiguration)

@@ -29,6 +29,7 @@ const (
 	flagStateWitness
 	flagStateFormerLog
 	flagStateAbstains
+	flagStateBounds
 )
 
 var errStates = errors.New("cannot decode an answer about group members: sent by a newer version")
@@ -87,7 +88,7 @@ func appendState(b []byte, one groupState) []byte {
 	s := &one.replicaState
 	flags := flagOf(s.Leads, flagStateLeads) | flagOf(s.InstallingSnapshot, flagStateSnapshot) |
 		flagOf(s.Witness, flagStateWitness) | flagOf(s.HasFormerLog, flagStateFormerLog) |
-		flagOf(s.Abstains, flagStateAbstains)
+		flagOf(s.Abstains, flagStateAbstains) | flagOf(s.Bounds != nil, flagStateBounds)
 	b = binary.AppendUvarint(b, uint64(one.group))
 	b = append(binary.AppendUvarint(b, s.Replica), flags)
 	for _, number := range []uint64{s.LastTerm, s.Last, s.Checkpoint, uint64(len(s.Memberships))} {
@@ -100,6 +101,12 @@ func appendState(b []byte, one groupState) []byte {
 			for _, id := range ids {
 				b = binary.AppendUvarint(b, id)
 			}
+		}
+	}
+	if bounds := s.Bounds; bounds != nil {
+		b = append(b, bounds.Flags)
+		for _, number := range []uint64{bounds.FloorTerm, bounds.Floor, bounds.CeilingTerm, bounds.Ceiling} {
+			b = binary.AppendUvarint(b, number)
 		}
 	}
 	return b
@@ -135,13 +142,19 @@ func (d *decoder) replicaState() (one groupState) {
 	s.Leads, s.InstallingSnapshot = flags&flagStateLeads != 0, flags&flagStateSnapshot != 0
 	s.Witness, s.HasFormerLog = flags&flagStateWitness != 0, flags&flagStateFormerLog != 0
 	s.Abstains = flags&flagStateAbstains != 0
-	d.FailIf(flags >= flagStateAbstains<<1)
+	d.FailIf(flags >= flagStateBounds<<1)
 	s.LastTerm, s.Last = d.Uvarint(), d.Uvarint()
 	s.Checkpoint = d.Uvarint()
 	for range d.UvarintUpTo(maxMemberships) {
 		m := group.Membership{Index: d.Uvarint()}
 		m.Voters, m.Outgoing, m.Learners = d.replicas(), d.replicas(), d.replicas()
 		s.Memberships = append(s.Memberships, m)
+	}
+	if flags&flagStateBounds != 0 {
+		s.Bounds = &group.Bounds{
+			Flags: d.Byte(), FloorTerm: d.Uvarint(), Floor: d.Uvarint(),
+			CeilingTerm: d.Uvarint(), Ceiling: d.Uvarint(),
+		}
 	}
 	return one
 }

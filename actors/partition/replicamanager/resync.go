@@ -69,6 +69,9 @@ func (a *Actor) repeatAnnouncements() {
 func (a *Actor) resyncReplicas(c *kit.Context) {
 	due := make(map[string]*hosted)
 	for name, child := range a.names {
+		if partition.IsStalled(child.replica) {
+			a.scheduleQuorumCheck(c)
+		}
 		if !child.failed && (child.leaving || child.hasNews() || child.lacksTarget() ||
 			partition.Missed(child.replica) != nil) {
 			due[name] = child

@@ -10,6 +10,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/raftactor/group"
 	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/storage/wal"
@@ -21,8 +22,8 @@ import (
 // Raft never performs.
 //
 // A group without a quorum cannot report that, and the image does not know the actual voters. So the
-// manager runs a quorum-loss check, either for a leaderless local replica whose partition no longer has its
-// initial voters, or on ForceRemove:
+// manager runs a quorum-loss check, for a leaderless local replica that is salvaged or whose partition no
+// longer has its initial voters, and on ForceRemove:
 //
 //	1. This file collects the replica state (last index and term, membership) from all reachable replicas.
 //	2. controller.QuorumCheck plans the recovery, by the rules in raftactor/group/recovery_plan.go.
@@ -31,9 +32,10 @@ import (
 //	5. The seed replicas restart in that group with their logs (hosting.go, and
 //	   raftactor/group/recovery_adopt_log.go). The other replicas join it empty.
 //
-// Recovery is automatic only if no acknowledged record can be lost. Otherwise the partition stays offline
-// until an operator force-removes a broker. Several nodes may check a partition at once. The first request
-// wins, since the others name a group that has been replaced by then.
+// Recovery is automatic only if no acknowledged record can be lost, or after a salvage
+// (raftactor/group/recovery_salvage.go). Otherwise the partition stays offline until an operator
+// force-removes a broker. Several nodes may check a partition at once. The first request wins, since the
+// others name a group that has been replaced by then.
 
 const (
 	// quorumCheckDelay gives the groups time to elect leaders and to change their membership after a broker
@@ -116,7 +118,7 @@ func (a *Actor) heldBy(broker int32) (partitions []checkedPartition) {
 	for topic := range a.image.Topics() {
 		for _, p := range topic.Partitions {
 			if _, held := p.ReplicaOn(broker); held {
-				partitions = append(partitions, checkedPartition{topic.ID, p})
+				partitions = append(partitions, checkedPartition{topic: topic.ID, partition: p})
 			}
 		}
 	}
@@ -130,7 +132,7 @@ func (a *Actor) witnessedBy(broker int32) (partitions []checkedPartition) {
 		for _, p := range topic.Partitions {
 			_, held := p.ReplicaOn(broker)
 			if _, witness := p.WitnessOn(broker); witness && !held {
-				partitions = append(partitions, checkedPartition{topic.ID, p})
+				partitions = append(partitions, checkedPartition{topic: topic.ID, partition: p})
 			}
 		}
 	}
@@ -145,8 +147,9 @@ func (a *Actor) scheduleQuorumCheck(c *kit.Context) {
 	}
 }
 
-// onCheckQuorumLoss starts a check of the leaderless partitions that have a local replica and no longer
-// have their initial voters. Only those can have lost a disk, since a new disk changes the replica ids.
+// onCheckQuorumLoss starts a check of the partitions whose local replica is stalled after a salvage, and of
+// the leaderless ones that no longer have their initial voters. Only those can have lost a disk, since a new
+// disk changes the replica ids.
 func (a *Actor) onCheckQuorumLoss(c *kit.Context) {
 	a.recovery.checkScheduled = false
 	if a.image == nil {
@@ -158,12 +161,19 @@ func (a *Actor) onCheckQuorumLoss(c *kit.Context) {
 	}
 	var partitions []checkedPartition
 	for id, one := range kit.InOrder(a.tracked) {
-		if one.ready {
+		replica := a.local(id)
+		isStalled := replica != nil && partition.IsStalled(replica) // The other replicas may have a leader.
+		if one.ready && !isStalled {
 			continue
 		}
 		p, found := a.image.TopicByID(one.topic).Partition(one.index)
-		if _, here := p.ReplicaOn(a.options.NodeID); found && here && p.Group == id && !hasInitialVoters(p) {
-			partitions = append(partitions, checkedPartition{one.topic, p})
+		own, here := p.ReplicaOn(a.options.NodeID)
+		switch {
+		case !found || !here || p.Group != id:
+		case isStalled && a.matches(replica, p):
+			partitions = append(partitions, checkedPartition{one.topic, p, own})
+		case !hasInitialVoters(p):
+			partitions = append(partitions, checkedPartition{topic: one.topic, partition: p})
 		}
 	}
 	if len(partitions) == 0 {
@@ -257,6 +267,11 @@ func (a *Actor) finishQuery(c *kit.Context, m stateDeadline) {
 	}
 	delete(a.recovery.queries, m.number)
 	if g.peer != nil {
+		if a.image == nil || !a.image.Reads(image.SalvageFormat) {
+			for i := range g.all { // An older version would refuse the whole response.
+				g.all[i].replicaState.Bounds = nil
+			}
+		}
 		statesMethod.Answer(*g.peer, g.all, nil)
 		return
 	}

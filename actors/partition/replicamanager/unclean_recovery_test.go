@@ -228,6 +228,7 @@ func FuzzReplicaStates(f *testing.F) {
 	two.Memberships = append(two.Memberships, group.Membership{Index: 7, Voters: []uint64{3}, Outgoing: []uint64{1, 2}, Learners: []uint64{4}})
 	two.Leads, two.InstallingSnapshot, two.Witness = true, true, true
 	f.Add(encodeStates([]groupState{{5, two}, {6, group.ReplicaState{Replica: 9}}}))
+	f.Add(encodeStates([]groupState{{6, group.ReplicaState{Abstains: true, Bounds: &group.Bounds{Floor: 7, Flags: 1}}}}))
 	f.Add(encodeStateRequest([]wal.GroupID{1, 300}))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		if all, err := decodeStates(data); err == nil && !bytes.Equal(encodeStates(all), data) {

@@ -84,9 +84,8 @@ func TestAnEntryThatAllReplicasLostNeedsADecision(t *testing.T) {
 			options.GiveUp = []string{"unsorted-0"}
 			_, err := salvage.Salvage(c.t.Context(), options)
 			c.must(err)
-			if c.start(c.nodes...); lost > 1 {
-				c.expectInStatus("has given up recent records of unsorted-0")
-			}
+			c.start(c.nodes...)
+			c.expectInStatus("after a salvage, unsorted-0 kept only the records on node 1")
 			c.expectLost(lost)
 		})
 	}
@@ -102,7 +101,7 @@ func TestAnEndThatAllReplicasLostIsReported(t *testing.T) {
 			c.salvage(n)
 		}
 		c.start(c.nodes...)
-		c.expectInStatus("may be lost, because all their replicas were salvaged")
+		c.expectInStatus("after a salvage, unsorted-0 kept only the records on node")
 		c.expectLost(5)
 	})
 }

@@ -9,7 +9,6 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
-	"github.com/chronik-go/chronik/storage/wal"
 )
 
 // pendingLosses has the reports of loss that come with no change of the metadata, until it stores them. Their
@@ -24,17 +23,13 @@ func (r *Reporter) ReportLostReplica(replica string) {
 	r.losses.add(fmt.Sprintf("node %d has given up its records of %s, as a file *.lost allows", r.Node, replica))
 }
 
-// ReportSkip implements group.ReportSkip. If no operator has given the entries up, that usually holds for all
-// groups of the node, which share one report. The metadata cannot store a report before its own skip.
-func (r *Reporter) ReportSkip(group wal.GroupID, name string, givenUp bool) (done bool) {
-	text := fmt.Sprintf("recent records or metadata may be lost, because all their replicas were "+
-		"salvaged; the log of node %d names the partitions, whose offsets skip ahead", r.Node)
+// ReportSkip implements group.ReportSkip for the metadata, which cannot store a report before its own skip.
+func (r *Reporter) ReportSkip(name string, givenUp bool) {
 	if givenUp {
-		text = fmt.Sprintf("node %d has given up recent records of %s that no replica had", r.Node, name)
+		r.losses.add(fmt.Sprintf("node %d has given up recent records of %s that no replica had", r.Node, name))
+	} else {
+		r.losses.add("recent changes of the metadata may be lost, because a majority of its replicas were salvaged")
 	}
-	r.losses.add(text)
-	return group == image.MetadataGroup || !r.Current.Image().Reads(image.PolicyFormat) ||
-		!slices.Contains(r.losses.unstored(), text)
 }
 
 func (p *pendingLosses) add(text string) {

@@ -85,10 +85,11 @@ func Supported() Ranges {
 //	10      the policy of the cluster and protected topics are enforced; desired replication factors;
 //	        base terms of copies
 //	11      mirrors; the copy state of topics and partitions
+//	12      recoveries of salvaged partitions
 const Format = "chronik.format"
 
 // formatRead is the newest format that this program reads.
-const formatRead = 11
+const formatRead = 12
 
 // Registered returns the features with which a broker registers: those that it supports, and its Format. The
 // map belongs to the caller.

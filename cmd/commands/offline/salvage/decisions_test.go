@@ -6,6 +6,7 @@ import (
 	"maps"
 	"os"
 	"path"
+	"slices"
 	"strings"
 	"testing"
 
@@ -14,6 +15,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
 	"github.com/chronik-go/chronik/raftactor/applier"
+	"github.com/chronik-go/chronik/storage/datadir"
 	"github.com/chronik-go/chronik/storage/partitionlog"
 	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/storage/wal"
@@ -56,7 +58,7 @@ func TestLostAccessRulesNeedADecision(t *testing.T) {
 	}
 }
 
-func TestGivingUpARecentBatchKeepsTheLaterOnes(t *testing.T) {
+func TestGivingUpARecentBatchNamesOnlyThatBatch(t *testing.T) {
 	for _, offset := range []int{0, 4, 8} {
 		n := on(vfs.NewMem(), "")
 		n.voters, n.GiveUp = append(n.voters, 2<<32|1, 3<<32|1), []string{"a-0"}
@@ -65,13 +67,33 @@ func TestGivingUpARecentBatchKeepsTheLaterOnes(t *testing.T) {
 		n.stop()
 		unknown := on(n.disk.DurableClone(), "")
 		n.spoil(fmt.Sprintf("<a%d>", offset), 1)
-		expect(t, "lost", n.lost(t, n.salvage(t), "a", 10), fmt.Sprint([]int{offset, offset + 1}))
+		report := must(Salvage(t.Context(), n.Options))
+		lost := slices.DeleteFunc(report.Findings, func(f Finding) bool { return f.Effect != Lost })
+		if len(lost) != 1 || int(lost[0].FirstOffset) != offset || int(lost[0].LastOffset) != offset+1 {
+			t.Errorf("got %v, want offsets %d and %d", lost, offset, offset+1)
+		}
+		expect(t, "repeated", must(Salvage(t.Context(), n.Options)).NeedsSalvage, "false")
 
 		unknown.GiveUp = n.GiveUp
 		unknown.spoil(fmt.Sprintf("<a%d>", offset), 68)
 		findings := fmt.Sprint(must(Salvage(t.Context(), unknown.Options)).Findings)
 		expect(t, findings, strings.Contains(findings, "the records after it are given up too"), "true")
 	}
+}
+
+func TestANodeThatHasLostTheJoinOfOthersNeedsADecision(t *testing.T) {
+	n := newNode(false, "a")
+	check(n.stopped.Dir.SetAddresses(datadir.Addresses{Version: 9, Nodes: map[int32]string{2: "second:9093"}}))
+	n.deny("anybody") // A lost command may have been any.
+	n.produce("a", 2)
+	n.stop()
+	n.spoil("User:anybody", 1)
+	before := n.files()
+	_, err := Salvage(t.Context(), n.Options)
+	expect(t, "refused", errors.Is(err, errMayBeMember) && maps.Equal(before, n.files()), "true")
+	n.GiveUp = []string{"meta"}
+	n.salvage(t)
+	expect(t, "records", len(n.read("a")), "4")
 }
 
 func TestGivingUpMetadata(t *testing.T) {

@@ -4,7 +4,8 @@
 //
 //	the WAL                      is replayed as far as it can be read (wal.Inspect)
 //	the metadata                 is completed from the partitions on the disk, if this node has the only copy
-//	a partition's only replica   takes all intact batches into its log, and fillers for the others
+//	a partition's only replica   takes all intact batches into its log, and fillers for the others. In a
+//	                             cluster it waits until that confirms it as the only one (group.Rewritten)
 //	any other replica            is left to the cluster, and abstains if it may have forgotten something
 //
 // Salvage then takes these steps:

@@ -11,8 +11,8 @@ import (
 // metadataName is the name of the Raft group of the metadata, also in Options.GiveUp.
 const metadataName = "meta"
 
-// giveUpEntries puts fillers into the holes of a replicated Raft log. If the content of a hole is not known,
-// it allows the replica to skip everything from the first hole on.
+// giveUpEntries allows a replicated Raft log to continue with fillers in its holes, or, if the content of a
+// hole is not known, without everything from the first hole on.
 func (p *plan) giveUpEntries(r *replica) {
 	var findings []Finding
 	lost := Finding{Effect: Lost, Topic: r.Topic, Partition: r.Partition, File: p.damagedWAL()}
@@ -36,6 +36,7 @@ func (p *plan) giveUpEntries(r *replica) {
 		findings = []Finding{lost}
 	}
 	p.noteLoss(r, !whole)
+	p.note("recent entries are given up only if the running cluster finds them on no other replica")
 	p.report.Findings, p.report.NeedsSalvage = append(p.report.Findings, findings...), true
 	p.states[state.Group], r.found.Holes = state, nil
 }

@@ -1,6 +1,7 @@
 package salvage
 
 import (
+	"errors"
 	"fmt"
 	"math"
 	"path"
@@ -23,6 +24,12 @@ const (
 	skippedGroups      = 1 << 20
 )
 
+// A node that continued alone would be a second cluster with the same id.
+var errMayBeMember = errors.New("this node has known other nodes, and has lost the metadata in which they " +
+	"joined: if they have a quorum, move its data directory aside, set join to one of them, and start it as " +
+	"on a new disk, which lacks the partitions that only this node had; if they are gone for good, salvage " +
+	"it with --give-up " + metadataName)
+
 func (p *plan) metadataDir() string { return path.Join(p.Dir, "metadata") }
 
 // self returns the id of this node's replica in a group that begins on it.
@@ -37,6 +44,9 @@ func (p *plan) readMetadata() (err error) {
 	state, replicated := group.Salvaged(g)
 	p.member = replicated &&
 		(len(g.Checkpoint.ConfState) > 0 || len(dir.Others()) > 0 || len(dir.InitialVoters()) > 1)
+	if p.mayBeMember = !p.member && incomplete(g) && len(dir.Others()) > 0; p.mayBeMember {
+		p.note("%v", errMayBeMember)
+	}
 	p.stored, err = metadata.ReadStoredImage(p.view, p.metadataDir(), g.Checkpoint.Machine, incomplete(g))
 	if err != nil {
 		return err

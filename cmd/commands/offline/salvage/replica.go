@@ -83,6 +83,9 @@ func (w *whole) examineReplicas(ctx context.Context) error {
 		}
 	}
 	for _, name := range w.home().GiveUp {
+		if name == metadataName && !w.member && len(w.home().node.Dir.Others()) > 0 {
+			continue // See errMayBeMember.
+		}
 		if name == metadataName && w.member && !w.stored.Lost {
 			w.home().giveUpMetadata(w.home().group(image.MetadataGroup))
 		} else if !slices.ContainsFunc(all, func(r *replica) bool { return nameOf(r.Origin) == name }) {
@@ -205,6 +208,9 @@ func (p *plan) decide(r *replica, giveUp, opens bool) {
 		p.note("the running node repairs what is marked as replicated from other replicas or the bucket; if it " +
 			"finds no intact copy, salvage one node with --give-up TOPIC-PARTITION")
 	}
+	if r.alone && p.member && incomplete(r.found) {
+		p.note("if a partition has got other replicas meanwhile, it is copied from those instead")
+	}
 	if !r.alone && incomplete(r.found) {
 		p.note("replicas that may have lost entries get them from the others; if no replica has an entry, " +
 			"its partition stays offline, and cluster status names the way out")
@@ -305,6 +311,7 @@ func (p *plan) cutUnnamed(r *replica) {
 		g.Entries = append(g.Entries, wal.Entry{Term: g.Hard.Term, Index: g.Consistent + 1, Data: filler})
 		p.add(Lost, p.damagedWAL(), fmt.Sprintf(
 			"Raft group %d, whose partition is not known, loses its records from offset %d on", g.Group, end))
+		g.State = group.Rewritten(r.found, g.State)
 	}
 	p.states[g.Group] = g.State
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"slices"
 
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/partition"
@@ -123,6 +124,9 @@ func (o *Options) run(ctx context.Context) (_ Report, changed []Options, err err
 	report, plans := w.summary(), w.inCommitOrder()
 	if !report.NeedsSalvage {
 		return report, nil, nil
+	}
+	if w.mayBeMember && !slices.Contains(o.GiveUp, metadataName) {
+		return report, nil, errMayBeMember
 	}
 	if report.AccessLost && !o.AcceptLostAccess {
 		return report, nil, ErrAccessLost

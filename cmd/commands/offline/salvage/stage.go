@@ -145,7 +145,9 @@ func (p *plan) stageReplica(ctx context.Context, r *replica) error {
 			Term: state.Hard.Term, Index: state.Hard.Commit, Data: command,
 		})
 	}
-	state.Checkpoint.Machine = r.remnant.Checkpoint(log)
+	if state.Checkpoint.Machine = r.remnant.Checkpoint(log); r.alone && p.member {
+		state = group.Rewritten(r.found, state)
+	}
 	p.states[r.found.Group] = state
 	return errors.Join(err, r.log.Settle(p.FS))
 }
