@@ -6,7 +6,7 @@ MAKEFLAGS   += --no-print-directory
 .PHONY: help build run test verify test-changed vet lint unit plain race faults processes seeds report fuzz interop imports mirrors console \
         answers-record bench bench-peers bench-publish bench-scale bench-embedded lint-modules bench-short measure sim sim-hours soak dist packages \
         bench-cluster bench-everyday bench-overload capacity bench-console bench-registry bench-mirror avro overload mirror-seeds mistakes manual verify-status restarts \
-        race-packages race-mixed race-chaos seeded chaos
+        race-packages race-mixed race-chaos seeded chaos model
 
 # Everything but `make race` is built in this one configuration, so Go compiles each package once. With -trimpath,
 # all checkouts share the build cache. Without debug information, compiling takes a sixth less CPU time; for a debugger,
@@ -103,6 +103,10 @@ seeded:
 	@$(RUNNER) test seeds -tags simbugs $(LOW_PRIORITY) -- $(filter-out %/chaos,$(call among,$(SEEDED)))
 chaos:
 	@$(RUNNER) test chaos -tags synctests $(LOW_PRIORITY) -- $(call among,./tests/seeded/chaos)
+
+model: ## check the rules for salvaged replicas with spin, and on Raft cores with 1,000 seeds
+	tests/model/run.sh
+	go test -count=1 ./raftactor/group -run '^TestSalvagesLoseOnlyWhatIsReported$$' -salvage-seeds 1000
 
 mirror-seeds: ## simulate two clusters that mirror each other, switch and go back, with 1,000 seeds
 	@$(RUNNER) test mirror-seeds $(LOW_PRIORITY) -run '^TestMirrorSeeds$$' -seeds 1000 -- $(call among,./tests/seeded/sim)
