@@ -52,13 +52,14 @@ func TestQueuedActorsShareOneGoroutineForEachCPU(t *testing.T) {
 	})
 }
 
-func TestBriefActorsLeaveWorkersToOthers(t *testing.T) {
+func TestQueuedActorsLeaveWorkersToOthers(t *testing.T) {
 	withWorkers(t, max(runtime.GOMAXPROCS(0), 2), func(h *handoffs) {
+		h.queues = true
 		h.addReceiver(false, false)
 		defer close(h.occupyCPUs(4))
 		h.tellReceivers()
 		if synctest.Wait(); len(h.ran) != 1 {
-			t.Error("the turn of another actor waits for those of Brief actors")
+			t.Error("the turn of another actor waits for those of Queued actors")
 		}
 	})
 }

@@ -82,14 +82,24 @@ func OfCluster(i *image.Image, nodes map[int32]Limit) Limit {
 	return l
 }
 
-// worstOf returns the newest release that the files of a node may need.
+// worstOf returns the newest release that the files of a node may need, apart from the format of the
+// metadata, which is the same on all nodes.
 func worstOf(broker *image.Broker) Release {
-	format := broker.Features[features.Format].Max
-	worst := firstReader(format)
-	for _, rule := range nodeRules {
-		if worst.Before(rule.needs) && !newestWith(format).Before(rule.needs) {
-			worst = rule.needs
+	format, newest := broker.Features[features.Format].Max, releases[len(releases)-1]
+	if format > newest.format {
+		return newest.release // The rules of that node are unknown here.
+	}
+	worst := releases[0].release
+	consider := func(needs Release) {
+		if worst.Before(needs) && !newestWith(format).Before(needs) {
+			worst = needs
 		}
+	}
+	for _, rule := range metadataRules {
+		consider(rule.needs)
+	}
+	for _, rule := range nodeRules {
+		consider(rule.needs)
 	}
 	return worst
 }
