@@ -4,14 +4,22 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math/rand/v2"
+	"strconv"
 	"sync"
 	"time"
+
+	"github.com/chronik-go/chronik/tests/harness/logcheck"
 )
 
 // identity names a record: the seq-th one that a producer sent to a partition.
 type identity struct {
 	producer uint32
 	seq      int64
+}
+
+func (id identity) at(offset int64) logcheck.Entry {
+	record := logcheck.Record{Writer: strconv.FormatUint(uint64(id.producer), 10), Number: id.seq}
+	return logcheck.Entry{Offset: offset, Record: record}
 }
 
 const identityBytes = 12
@@ -51,29 +59,17 @@ type ack struct {
 // ledger records the acknowledgements and errors of a Load.
 type ledger struct {
 	mu     sync.Mutex
-	acked  []map[int64]identity // by partition and offset
-	acks   []ack                // in the order of their coming
+	acked  [][]logcheck.Entry // by partition
+	acks   []ack              // in the order of their coming
 	errors []error
 }
 
-func newLedger(partitions int32) *ledger {
-	b := &ledger{acked: make([]map[int64]identity, partitions)}
-	for p := range b.acked {
-		b.acked[p] = make(map[int64]identity)
-	}
-	return b
-}
+func newLedger(partitions int32) *ledger { return &ledger{acked: make([][]logcheck.Entry, partitions)} }
 
-// ack notes an acknowledgement. Two records of one offset cannot both be right.
 func (b *ledger) ack(offset int64, id identity, a ack) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if other, taken := b.acked[a.partition][offset]; taken {
-		b.errors = append(b.errors, fmt.Errorf("offset %d of partition %d was acknowledged for %+v and %+v",
-			offset, a.partition, other, id))
-	}
-	b.acked[a.partition][offset] = id
-	b.acks = append(b.acks, a)
+	b.acked[a.partition], b.acks = append(b.acked[a.partition], id.at(offset)), append(b.acks, a)
 }
 
 func (b *ledger) fail(err error) {

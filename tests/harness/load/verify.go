@@ -3,11 +3,11 @@ package load
 import (
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/chronik-go/chronik/tests/harness/logcheck"
 	"github.com/chronik-go/chronik/tests/harness/topics"
 )
 
@@ -30,7 +30,7 @@ func Verify(ctx context.Context, seed string, loads ...*Load) error {
 		left += end
 		from[int32(p)] = kgo.NewOffset().At(0)
 	}
-	check := newCheck(options.Partitions, loads)
+	logs := make([][]logcheck.Entry, options.Partitions)
 	client.AddConsumePartitions(map[string]map[int32]kgo.Offset{options.Topic: from})
 	for left > 0 {
 		fetches := client.PollFetches(ctx)
@@ -39,12 +39,35 @@ func Verify(ctx context.Context, seed string, loads ...*Load) error {
 				options.Topic, errs[0].Partition, errs[0].Err, left)
 		}
 		for records := fetches.RecordIter(); !records.Done(); left-- {
-			if err := check.next(records.Next()); err != nil {
-				return err
+			r := records.Next()
+			id, err := parse(r.Value, r.Partition)
+			if want := int64(len(logs[r.Partition])); err == nil && r.Offset != want {
+				err = fmt.Errorf("offset %d is due", want)
 			}
+			if err != nil {
+				return fmt.Errorf("partition %d offset %d: %w", r.Partition, r.Offset, err)
+			}
+			logs[r.Partition] = append(logs[r.Partition], id.at(r.Offset))
 		}
 	}
-	return check.complete()
+	return compare(logs, loads)
+}
+
+// compare checks the records of each partition against the acknowledgements.
+func compare(logs [][]logcheck.Entry, loads []*Load) error {
+	for index, log := range logs {
+		checker := logcheck.Checker{OrderOf: func(string) logcheck.Order { return logcheck.Consecutive }}
+		name := fmt.Sprintf("%s-%d", loads[0].options.Topic, index)
+		for _, l := range loads {
+			for _, acked := range l.ledger.acked[index] {
+				checker.Promise(name, acked)
+			}
+		}
+		if checker.Compare(name, "the reader", logcheck.Everything, log); checker.Err() != nil {
+			return checker.Err()
+		}
+	}
+	return nil
 }
 
 // WriteOff removes the records from an offset on from the ledger, for a test that loses them on purpose. It
@@ -52,62 +75,8 @@ func Verify(ctx context.Context, seed string, loads ...*Load) error {
 func (l *Load) WriteOff(partition int32, from int64) int {
 	l.ledger.mu.Lock()
 	defer l.ledger.mu.Unlock()
-	acked := l.ledger.acked[partition]
-	before := len(acked)
-	maps.DeleteFunc(acked, func(offset int64, _ identity) bool { return offset >= from })
-	return before - len(acked)
-}
-
-// check compares the consumed records with the ledgers.
-type check struct {
-	offsets []int64              // next one to come, by partition
-	seqs    []map[uint32]int64   // next one to come, by partition and producer
-	acked   []map[int64]identity // by partition and offset; what was seen is taken out
-}
-
-func newCheck(partitions int32, loads []*Load) *check {
-	c := &check{offsets: make([]int64, partitions)}
-	for p := range partitions {
-		acked := make(map[int64]identity)
-		for _, l := range loads {
-			maps.Copy(acked, l.ledger.acked[p])
-		}
-		c.acked, c.seqs = append(c.acked, acked), append(c.seqs, make(map[uint32]int64))
-	}
-	return c
-}
-
-// next takes the next record of a partition.
-func (c *check) next(r *kgo.Record) error {
-	if want := c.offsets[r.Partition]; r.Offset != want {
-		return fmt.Errorf("partition %d: got offset %d, want %d", r.Partition, r.Offset, want)
-	}
-	c.offsets[r.Partition]++
-	id, err := parse(r.Value, r.Partition)
-	if err != nil {
-		return fmt.Errorf("partition %d offset %d: %w", r.Partition, r.Offset, err)
-	}
-	if want := c.seqs[r.Partition][id.producer]; id.seq != want {
-		return fmt.Errorf("partition %d offset %d: producer %d: got its record %d, want %d",
-			r.Partition, r.Offset, id.producer, id.seq, want)
-	}
-	c.seqs[r.Partition][id.producer]++
-	if acked, found := c.acked[r.Partition][r.Offset]; found && acked != id {
-		return fmt.Errorf("partition %d offset %d: got %+v, but %+v was acknowledged",
-			r.Partition, r.Offset, id, acked)
-	}
-	delete(c.acked[r.Partition], r.Offset)
-	return nil
-}
-
-// complete reports whether everything that was acknowledged has come.
-func (c *check) complete() error {
-	for p, missing := range c.acked {
-		if len(missing) > 0 {
-			first := slices.Min(slices.Collect(maps.Keys(missing)))
-			return fmt.Errorf("partition %d ends at %d, and %d acknowledged records are lost, the first %+v at %d",
-				p, c.offsets[p], len(missing), missing[first], first)
-		}
-	}
-	return nil
+	before := l.ledger.acked[partition]
+	kept := slices.DeleteFunc(before, func(e logcheck.Entry) bool { return e.Offset >= from })
+	l.ledger.acked[partition] = kept
+	return len(before) - len(kept)
 }

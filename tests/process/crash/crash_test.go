@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/chronik-go/chronik/tests/harness/lab"
+	"github.com/chronik-go/chronik/tests/harness/logcheck"
 	"github.com/chronik-go/chronik/tests/harness/node"
 	"github.com/chronik-go/chronik/tests/harness/topics"
 )
@@ -184,28 +185,21 @@ func (r *run) verify(full bool) {
 	r.t.Helper()
 	r.sendLock.Lock()
 	defer r.sendLock.Unlock()
-	acked := r.ledger.ends() // before the ends are looked up: what comes later is looked at later
-	before := r.content
+	var promised [partitions]int64 // Later acknowledgements are checked in the next round.
+	for p := range int32(partitions) {
+		promised[p] = r.ledger.logs.End(nameOf(p))
+	}
 	if full {
 		r.content = content{}
 	}
 	if err := r.content.readOn(r.t.Context(), r.options.Address); err != nil {
 		r.t.Fatalf("%v\n%s", err, r.server.Log())
 	}
-	for p := range acked {
-		if got := int64(len(r.content[p])); got < acked[p] {
-			r.t.Fatalf("partition %d ends at %d, but %d was acknowledged", p, got, acked[p]-1)
-		}
-		for offset := range before[p] {
-			if r.content[p][offset] != before[p][offset] {
-				r.t.Fatalf("partition %d offset %d: was %+v, is %+v", p, offset, before[p][offset], r.content[p][offset])
-			}
-		}
+	for p, log := range r.content {
+		read := logcheck.Range{End: max(promised[p], int64(len(log)))}
+		r.ledger.logs.Compare(nameOf(int32(p)), "the reader", read, log)
 	}
-	if err := r.ledger.check((*[partitions][]identity)(&r.content)); err != nil {
-		r.t.Fatal(err)
-	}
-	if err := r.content.checkOrder(); err != nil {
+	if err := r.ledger.err(); err != nil {
 		r.t.Fatal(err)
 	}
 }

@@ -1,11 +1,15 @@
 package crash
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"fmt"
 	"math/rand/v2"
+	"strconv"
 	"sync"
+
+	"github.com/chronik-go/chronik/tests/harness/logcheck"
 )
 
 const partitions = 6
@@ -15,6 +19,20 @@ type identity struct {
 	producer uint32
 	seq      int64
 }
+
+func (id identity) at(offset int64) logcheck.Entry {
+	return logcheck.Entry{Offset: offset, Record: logcheck.Record{Writer: fmt.Sprint(id.producer), Number: id.seq}}
+}
+
+// orderOf permits the producers that are not idempotent to repeat a record, or to give one up.
+func orderOf(writer string) logcheck.Order {
+	if id, _ := strconv.Atoi(writer); id < idempotents {
+		return logcheck.Consecutive
+	}
+	return logcheck.Repeating
+}
+
+func nameOf(partition int32) string { return fmt.Sprintf("%s-%d", topic, partition) }
 
 // longestPadding makes records differ in size, so that batches and segments end anywhere.
 const longestPadding = 2000
@@ -45,8 +63,8 @@ func parse(b []byte, partition int32) (identity, error) {
 
 // ledger holds what was acknowledged.
 type ledger struct {
+	logs   logcheck.Checker
 	mu     sync.Mutex
-	acked  [partitions]map[int64]identity // by offset
 	count  int
 	given  int // given up by plain producers
 	failed error
@@ -54,21 +72,13 @@ type ledger struct {
 }
 
 func newLedger() *ledger {
-	l := &ledger{grown: make(chan struct{}, 1)}
-	for p := range l.acked {
-		l.acked[p] = make(map[int64]identity)
-	}
-	return l
+	return &ledger{logs: logcheck.Checker{OrderOf: orderOf}, grown: make(chan struct{}, 1)}
 }
 
-// ack notes an acknowledgement. Two records of one offset cannot both be right.
 func (l *ledger) ack(partition int32, offset int64, id identity) {
+	l.logs.Promise(nameOf(partition), id.at(offset))
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if other, taken := l.acked[partition][offset]; taken && other != id && l.failed == nil {
-		l.failed = fmt.Errorf("offset %d of partition %d was acknowledged for %+v and %+v", offset, partition, other, id)
-	}
-	l.acked[partition][offset] = id
 	l.count++
 	l.notify()
 }
@@ -126,31 +136,9 @@ func (l *ledger) total() int {
 	return l.count
 }
 
-// check compares every acknowledgement with what the partitions hold.
-func (l *ledger) check(content *[partitions][]identity) error {
+// err returns the first broken promise, or the failure of a producer.
+func (l *ledger) err() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for p := range l.acked {
-		for offset, id := range l.acked[p] {
-			if offset >= int64(len(content[p])) {
-				continue // acknowledged after the end was looked up
-			}
-			if got := content[p][offset]; got != id {
-				return fmt.Errorf("partition %d offset %d: got %+v, but %+v was acknowledged", p, offset, got, id)
-			}
-		}
-	}
-	return l.failed
-}
-
-// ends returns one more than the highest acknowledged offset of each partition.
-func (l *ledger) ends() (ends [partitions]int64) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	for p := range l.acked {
-		for offset := range l.acked[p] {
-			ends[p] = max(ends[p], offset+1)
-		}
-	}
-	return ends
+	return cmp.Or(l.logs.Err(), l.failed)
 }

@@ -7,12 +7,13 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/chronik-go/chronik/tests/harness/logcheck"
 	"github.com/chronik-go/chronik/tests/harness/node"
 	"github.com/chronik-go/chronik/tests/harness/topics"
 )
 
 // content is what the partitions hold, by offset.
-type content [partitions][]identity
+type content [partitions][]logcheck.Entry
 
 // readOn appends to c what the partitions hold behind it and returns when their present ends are reached. The
 // deadline starts again with each fetch, because the log grows for as long as the test runs.
@@ -69,44 +70,20 @@ func (c *content) add(r *kgo.Record) (int64, error) {
 	if err != nil {
 		return 0, fmt.Errorf("partition %d offset %d: %w", r.Partition, r.Offset, err)
 	}
-	c[r.Partition] = append(c[r.Partition], id)
+	c[r.Partition] = append(c[r.Partition], id.at(r.Offset))
 	return r.Offset + 1, nil
-}
-
-// checkOrder reports whether the records of every producer are in order: without a gap or a repetition those of
-// idempotent producers, and ascending where they stand first those of the others, which may repeat records or
-// give one up.
-func (c *content) checkOrder() error {
-	for p := range c {
-		next, seen := make(map[uint32]int64), make(map[identity]bool)
-		for offset, id := range c[p] {
-			plain, want := id.producer >= idempotents, next[id.producer]
-			switch {
-			case id.seq == want, plain && id.seq > want && !seen[id]:
-				next[id.producer] = id.seq + 1
-			case plain && seen[id]: // repeated by a retry
-			default:
-				return fmt.Errorf("partition %d offset %d: producer %d: got its record %d, want %d",
-					p, offset, id.producer, id.seq, want)
-			}
-			if plain {
-				seen[id] = true
-			}
-		}
-	}
-	return nil
 }
 
 // repetitions counts the records that stand more than once.
 func (c *content) repetitions() int {
 	count := 0
 	for p := range c {
-		seen := make(map[identity]bool, len(c[p]))
-		for _, id := range c[p] {
-			if seen[id] {
+		seen := make(map[logcheck.Record]bool, len(c[p]))
+		for _, e := range c[p] {
+			if seen[e.Record] {
 				count++
 			}
-			seen[id] = true
+			seen[e.Record] = true
 		}
 	}
 	return count

@@ -3,20 +3,24 @@ package chaos
 import (
 	"fmt"
 	"math/rand/v2"
+	"strconv"
+	"strings"
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/chronik-go/chronik/tests/harness/logcheck"
 )
 
 // ledger records and verifies the responses that the clients received. Values are "<producer>/<number>".
 type ledger struct {
+	logs   logcheck.Checker
 	mu     sync.Mutex
-	acked  map[string]place   // by value
-	sent   map[string]int     // numbers given to a producer
-	read   map[int32][]string // by partition of the topic orders: what readers saw, by offset
-	seen   map[place]string   // what others saw, who read here and there
-	high   map[int32]int64    // the highest high watermark that the reader of the partition saw
-	told   []string           // violations
+	acked  int
+	sent   map[string]int  // numbers given to a producer
+	read   map[int32]int64 // by partition of the topic orders: the next offset of its reader
+	high   map[int32]int64 // the highest high watermark that the reader of the partition saw
+	told   []string        // violations
 	commit commits
 	txns   map[string]string // by transaction: committed, aborted or unknown
 }
@@ -24,18 +28,13 @@ type ledger struct {
 // commits are the offsets of a group: the last one that was tried, and the last one that was acked.
 type commits struct{ tried, acked int64 }
 
-type place struct {
-	partition int32
-	offset    int64
-}
-
 // mostViolations bounds what is told: one is enough to fail.
 const mostViolations = 20
 
 func newLedger() *ledger {
 	return &ledger{
-		acked: map[string]place{}, sent: map[string]int{}, read: map[int32][]string{}, high: map[int32]int64{},
-		txns: map[string]string{}, seen: map[place]string{}, commit: commits{acked: -1},
+		sent: map[string]int{}, read: map[int32]int64{}, high: map[int32]int64{}, txns: map[string]string{},
+		commit: commits{acked: -1},
 	}
 }
 
@@ -60,26 +59,28 @@ func (l *ledger) next(producer string) string {
 }
 
 func (l *ledger) ack(value string, partition int32, offset int64) {
+	l.glimpse(partition, offset, value)
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.acked[value] = place{partition, offset}
+	l.acked++
 }
 
 func (l *ledger) count() int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return len(l.acked)
+	return l.acked
 }
 
 // see notes what the one reader of a partition was given: offset by offset, and what it saw stays.
 func (l *ledger) see(partition int32, offset, high int64, value string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if want := int64(len(l.read[partition])); offset != want {
+	if want := l.read[partition]; offset != want {
 		l.tell("partition %d: the reader got offset %d after %d", partition, offset, want-1)
 		return
 	}
-	l.read[partition] = append(l.read[partition], value)
+	l.read[partition]++
+	l.glimpse(partition, offset, value)
 	if high < l.high[partition] {
 		l.tell("partition %d: the high watermark went back from %d to %d", partition, l.high[partition], high)
 	}
@@ -89,15 +90,9 @@ func (l *ledger) see(partition int32, offset, high int64, value string) {
 	}
 }
 
-// glimpse notes what somebody was given who reads here and there: the same each time.
+// glimpse notes that a client has learned the offset of a value.
 func (l *ledger) glimpse(partition int32, offset int64, value string) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	at := place{partition, offset}
-	if before, again := l.seen[at]; again && before != value {
-		l.tell("%s was read at %v, and %s later", before, at, value)
-	}
-	l.seen[at] = value
+	l.logs.Promise(fmt.Sprint(orders, "-", partition), entryOf(offset, value))
 }
 
 // anywhere returns an offset of each partition that is there, or will soon be.
@@ -106,7 +101,7 @@ func (l *ledger) anywhere() []int64 {
 	defer l.mu.Unlock()
 	from := make([]int64, partitions)
 	for p := range from {
-		from[p] = rand.Int64N(int64(len(l.read[int32(p)])) + 1)
+		from[p] = rand.Int64N(l.read[int32(p)] + 1)
 	}
 	return from
 }
@@ -115,38 +110,12 @@ func (l *ledger) anywhere() []int64 {
 func (l *ledger) verify(content map[int32][]string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	where := map[string]place{}
-	for partition, values := range content {
-		last := map[string]int{}
-		for offset, value := range values {
-			if before, twice := where[value]; twice {
-				l.tell("%s is at %v and again at offset %d of partition %d", value, before, offset, partition)
-			}
-			where[value] = place{partition, int64(offset)}
-			producer, number := parse(value)
-			if number <= last[producer] {
-				l.tell("partition %d: %s comes after number %d of the same producer", partition, value, last[producer])
-			}
-			last[producer] = number
+	for partition := range int32(partitions) {
+		var log []logcheck.Entry
+		for offset, value := range content[partition] {
+			log = append(log, entryOf(int64(offset), value))
 		}
-		for offset, value := range l.read[partition] {
-			if offset >= len(values) || values[offset] != value {
-				l.tell("partition %d: a reader saw %s at offset %d, which is not there at the end", partition, value, offset)
-				break
-			}
-		}
-	}
-	for at, value := range l.seen {
-		if got, there := where[value]; !there || got != at {
-			l.tell("%s was read at %v, and is not there at the end", value, at)
-		}
-	}
-	for value, acked := range l.acked {
-		if got, there := where[value]; !there {
-			l.tell("%s was acked at %v and is not there", value, acked)
-		} else if got != acked {
-			l.tell("%s was acked at %v and is at %v", value, acked, got)
-		}
+		l.logs.Compare(fmt.Sprint(orders, "-", partition), "the last reader", logcheck.Everything, log)
 	}
 	if l.commit.tried > 0 && l.commit.acked < 0 {
 		l.tell("of %d offsets none was committed", l.commit.tried)
@@ -159,6 +128,9 @@ func (l *ledger) report(t *testing.T) {
 	defer l.mu.Unlock()
 	for _, one := range l.told {
 		t.Error("VIOLATION:", one)
+	}
+	for _, violation := range l.logs.Violations() {
+		t.Error("VIOLATION:", violation)
 	}
 }
 
@@ -181,13 +153,8 @@ func (l *ledger) verifyTransactions(counts map[string]int) {
 	}
 }
 
-func parse(value string) (producer string, number int) {
-	for i := len(value) - 1; i >= 0; i-- {
-		if value[i] == '/' {
-			producer = value[:i]
-			_, _ = fmt.Sscan(value[i+1:], &number) // a value of ours
-			break
-		}
-	}
-	return producer, number
+func entryOf(offset int64, value string) logcheck.Entry {
+	at := strings.LastIndex(value, "/")
+	number, _ := strconv.ParseInt(value[at+1:], 10, 64) // The checker notices a value that nobody has written.
+	return logcheck.Entry{Offset: offset, Record: logcheck.Record{Writer: value[:max(at, 0)], Number: number}}
 }

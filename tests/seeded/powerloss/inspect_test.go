@@ -5,6 +5,7 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/storage/partitionlog"
+	"github.com/chronik-go/chronik/tests/harness/logcheck"
 	"github.com/chronik-go/chronik/tests/harness/sharedlogtest"
 )
 
@@ -12,7 +13,6 @@ import (
 type inspection struct {
 	*ledger
 	incarnation *incarnation
-	number      uint64 // tells the batches met in this inspection
 }
 
 // inspect looks at everything. All that the node does by itself at its start is done.
@@ -81,25 +81,24 @@ func (i *inspection) log(log *partitionLedger, replica *partition.Replica) {
 		i.broken("%s cannot be read: %v", log.name, err)
 		return
 	}
-	i.batches(log, view, data)
+	if entries := i.batches(log, view, data); i.err == nil {
+		kept := logcheck.Everything
+		if kept.First = int64(view.Start()); len(entries) > 0 {
+			kept.First = entries[0].Offset // The log may start inside a batch.
+		}
+		i.logs.Compare(log.key, "the restarted node", kept, entries)
+		i.noteViolation()
+	}
 	if i.err == nil {
 		i.transactionsOf(log, view)
 	}
 	for _, s := range log.sent {
-		met := s.found == i.number
-		switch {
-		case met:
-		case s.promised && s.offset+protocol.Offset(s.pristine.Count()) > view.Start():
-			i.broken("%w: %s: %s was promised at %d and is not in [%d, %d)", errLost, log.name, s, s.offset, view.Start(),
-				view.End())
-		case !s.promised && !s.writer.idempotent():
-			s.gone = true
-		}
+		s.gone = s.gone || !s.promised && !s.writer.idempotent()
 	}
 }
 
-// batches checks the bytes of a log: whole, known, in order, once.
-func (i *inspection) batches(log *partitionLedger, view *partitionlog.View, data []byte) {
+// batches checks that the batches of a log are whole and known, and returns their entries.
+func (i *inspection) batches(log *partitionLedger, view *partitionlog.View, data []byte) (entries []logcheck.Entry) {
 	next := view.Start()
 	last := map[*writer]*sent{}
 	for first := true; len(data) > 0; first = false {
@@ -116,20 +115,22 @@ func (i *inspection) batches(log *partitionLedger, view *partitionlog.View, data
 		case s == nil || !s.same(one):
 			i.broken("%s: nobody sent the batch at %d", log.name, one.BaseOffset())
 		default:
-			i.met(log, s, one, last)
+			i.met(log, s, last)
+			entries = append(entries, s.promise(one.BaseOffset()))
 		}
 		if i.err != nil {
-			return
+			return nil
 		}
 		next = one.NextOffset()
 	}
 	if next != view.End() {
 		i.broken("%s: the batches end at %d, the high watermark is %d", log.name, next, view.End())
 	}
+	return entries
 }
 
 // met checks one batch against those of the same writer.
-func (i *inspection) met(log *partitionLedger, s *sent, stored batch.Batch, last map[*writer]*sent) {
+func (i *inspection) met(log *partitionLedger, s *sent, last map[*writer]*sent) {
 	before := last[s.writer]
 	if s.marker {
 		before = nil
@@ -137,17 +138,11 @@ func (i *inspection) met(log *partitionLedger, s *sent, stored batch.Batch, last
 		last[s.writer] = s
 	}
 	switch {
-	case s.found == i.number:
-		i.broken("%s: %s is there twice, also at %d", log.name, s, stored.BaseOffset())
 	case s.gone:
 		i.broken("%s: %s had not survived and is there again", log.name, s)
 	case !s.promised && s.refused == s.attempts:
 		i.broken("%s: %s was refused and is there", log.name, s)
-	case before != nil && before.number > s.number:
-		i.broken("%s: %s stands before %s", log.name, before, s)
 	case before != nil && s.writer.idempotent() && before.pristine.LastSequence()+1 != s.pristine.BaseSequence():
 		i.broken("%s: %s follows %s: sequences have a gap", log.name, s, before)
 	}
-	s.found = i.number
-	i.promise(s, stored.BaseOffset())
 }

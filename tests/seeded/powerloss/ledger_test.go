@@ -2,17 +2,18 @@ package powerloss
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/tests/harness/logcheck"
 	"github.com/chronik-go/chronik/tests/harness/sharedlogtest"
 )
 
 // ledger records what was acknowledged or served to clients, across all restarts of the node.
 type ledger struct {
+	logs     logcheck.Checker // It has one entry for each batch.
 	topics   map[string]*topicLedger
 	names    []string // keys of topics in the order of their first creation
 	byNumber map[int64]*sent
@@ -31,7 +32,7 @@ func newLedger() *ledger {
 }
 
 // errLost marks the violations in which acknowledged or served data has disappeared.
-var errLost = errors.New("acknowledged and lost")
+const errLost = logcheck.LostWrite
 
 // broken records a violation. Only the first one is kept.
 func (b *ledger) broken(format string, values ...any) {
@@ -67,6 +68,7 @@ type topicLedger struct {
 // acknowledged data.
 type partitionLedger struct {
 	name      string
+	key       string // in ledger.logs, where a topic that is created again is another one
 	sent      []*sent
 	writers   []*writer
 	seenStart protocol.Offset
@@ -87,7 +89,6 @@ type sent struct {
 	promised bool            // acked, or served to a reader
 	gone     bool            // a restart has shown that it did not survive, and nobody will send it again
 	offset   protocol.Offset // if promised
-	found    uint64          // the last inspection that met it
 }
 
 func (s *sent) String() string {
@@ -100,17 +101,27 @@ func (s *sent) same(stored batch.Batch) bool {
 	return bytes.Equal(stored[16:], s.pristine[16:]) && bytes.Equal(stored[8:12], s.pristine[8:12])
 }
 
-// promise records that a client has learned the offset of a batch, which must then never change.
-func (b *ledger) promise(s *sent, offset protocol.Offset) {
-	if s.promised && s.offset != offset {
-		b.broken("%s was at offset %d and is now said to be at %d", s, s.offset, offset)
-	}
+// promise records that a client has learned the offset of a batch, and returns its entry for the checker.
+func (s *sent) promise(offset protocol.Offset) logcheck.Entry {
 	s.promised, s.offset = true, offset
+	record := logcheck.Record{Writer: s.writer.name, Number: s.number}
+	if s.marker { // A marker that is sent again may come after later batches.
+		record.Writer = fmt.Sprint("marker-", s.number)
+	}
+	return logcheck.Entry{Offset: int64(offset), Record: record}
+}
+
+// noteViolation keeps the first violation that the checker has found.
+func (b *ledger) noteViolation() {
+	if err := b.logs.Err(); err != nil {
+		b.broken("%w", err)
+	}
 }
 
 // ack notes the answer to a producer.
-func (b *ledger) ack(s *sent, offset protocol.Offset) {
-	b.promise(s, offset)
+func (b *ledger) ack(log *partitionLedger, s *sent, offset protocol.Offset) {
+	b.logs.Promise(log.key, s.promise(offset))
+	b.noteViolation()
 	if !s.acked {
 		s.acked = true
 		b.acked++
@@ -119,6 +130,7 @@ func (b *ledger) ack(s *sent, offset protocol.Offset) {
 
 // writer is one producer of one partition.
 type writer struct {
+	name       string
 	pid        int64 // -1 for a plain one
 	sequence   int32 // of the next batch
 	unanswered []*sent
@@ -176,7 +188,8 @@ func (b *ledger) topic(name string) *topicLedger {
 func (t *topicLedger) created(topic *image.Topic) {
 	t.state, t.id, t.partitions, t.logs = present, topic.ID, len(topic.Partitions), nil
 	for i := range topic.Partitions {
-		t.logs = append(t.logs, &partitionLedger{name: fmt.Sprintf("%s-%d", t.name, i)})
+		name := fmt.Sprintf("%s-%d", t.name, i)
+		t.logs = append(t.logs, &partitionLedger{name: name, key: fmt.Sprintf("%s (%v)", name, topic.ID)})
 	}
 }
 

@@ -96,7 +96,7 @@ func (d *load) writer(log *partitionLedger) *writer {
 	if n := random.IntN(maxWriters); n < len(log.writers) {
 		return log.writers[n]
 	}
-	w := &writer{pid: batch.NoProducerID}
+	w := &writer{name: fmt.Sprint("producer-", len(log.writers)), pid: batch.NoProducerID}
 	if len(d.pids) > 0 && random.IntN(3) > 0 {
 		w.pid, w.transactional = d.pids[0], random.IntN(2) == 0
 		d.pids = d.pids[1:]
@@ -187,7 +187,7 @@ func (d *load) answered(log *partitionLedger, s *sent, m group.Proposed) {
 		if result.Duplicate && s.attempts == 1 {
 			d.broken("%s: %s was sent once and answered as a duplicate of %d", log.name, s, result.BaseOffset)
 		}
-		d.ack(s, result.BaseOffset)
+		d.ack(log, s, result.BaseOffset)
 		w.settled(s)
 		return
 	}

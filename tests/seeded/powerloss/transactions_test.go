@@ -51,7 +51,7 @@ func (d *load) end(log *partitionLedger, w *writer, replica *partition.Replica) 
 		if m.Err != nil {
 			return // it is sent again
 		}
-		d.ack(s, m.Result.(partition.EndedTransaction).Offset)
+		d.ack(log, s, m.Result.(partition.EndedTransaction).Offset)
 		w.ending, w.wrote = nil, false
 		d.transactions++
 	})

@@ -3,33 +3,30 @@ package history
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
+
+	"github.com/chronik-go/chronik/tests/harness/logcheck"
 )
 
 // Kind is what kind of anomaly it is; the package comment explains them.
-type Kind string
+type Kind = logcheck.Kind
 
 // The kinds of anomalies.
 const (
-	LostWrite    Kind = "lost write"
+	LostWrite    Kind = logcheck.LostWrite
+	Duplicate    Kind = logcheck.Duplicate
+	Reordered    Kind = logcheck.Reordered
+	Inconsistent Kind = logcheck.Inconsistent
 	AbortedRead  Kind = "aborted read"
 	Torn         Kind = "torn transaction"
-	Duplicate    Kind = "duplicate"
-	Reordered    Kind = "reordered"
-	Inconsistent Kind = "inconsistent offsets"
 	Skipped      Kind = "skipped record"
 	Backward     Kind = "backward read"
 	Phantom      Kind = "phantom"
 )
 
 // Anomaly is something that must not be.
-type Anomaly struct {
-	Kind Kind
-	Text string
-}
-
-// String formats an anomaly for people.
-func (a Anomaly) String() string { return string(a.Kind) + ": " + a.Text }
+type Anomaly = logcheck.Violation
 
 // origin is where a value comes from.
 type origin struct {
@@ -43,6 +40,7 @@ type checker struct {
 	origins map[Value]origin
 	final   map[Place][]Seen // ascending by offset
 	at      map[Value][]Seen // where each value is in the end
+	logs    logcheck.Checker
 	found   []Anomaly
 }
 
@@ -52,17 +50,17 @@ func Check(h *History) []Anomaly {
 		History: h, origins: map[Value]origin{}, final: map[Place][]Seen{}, at: map[Value][]Seen{},
 	}
 	c.index()
-	c.checkFinal()
 	c.checkTransactions()
 	for i := range h.Readers {
 		c.checkReader(&h.Readers[i])
 	}
+	c.checkFinal()
 	slices.SortStableFunc(c.found, func(a, b Anomaly) int { return cmp.Compare(a.Kind, b.Kind) })
 	return c.found
 }
 
 func (c *checker) report(kind Kind, format string, args ...any) {
-	c.found = append(c.found, Anomaly{kind, fmt.Sprintf(format, args...)})
+	c.found = append(c.found, Anomaly{Kind: kind, Text: fmt.Sprintf(format, args...)})
 }
 
 func (c *checker) index() {
@@ -81,32 +79,31 @@ func (c *checker) index() {
 	}
 }
 
-// checkFinal looks at what is there in the end: each value once, where it was written, in the order of its
-// writer.
+// checkFinal compares what is there in the end with all that was acknowledged or read.
 func (c *checker) checkFinal() {
-	for _, one := range c.Final {
-		c.checkSeen("the final reader", one)
-	}
-	for value, list := range c.at {
-		if len(list) > 1 {
-			c.report(Duplicate, "%s stands at %v and %v", value, list[0], list[1])
-		}
+	logs := map[string][]logcheck.Entry{}
+	for _, from := range c.origins {
+		logs[from.write.Place.String()] = nil
 	}
 	for place, list := range c.final {
-		last := map[string]Seen{}
-		for _, one := range list {
-			before, known := last[one.Value.Writer]
-			if known && one.Value.Number < before.Value.Number {
-				c.report(Reordered, "in %v %s stands at offset %d, and %s, written before it, at %d",
-					place, before.Value, before.Offset, one.Value, one.Offset)
-			}
-			last[one.Value.Writer] = one
+		for _, seen := range list {
+			c.isCommitted("the final reader", seen)
+			entry := logcheck.Entry{Offset: seen.Offset, Record: seen.Value}
+			logs[place.String()] = append(logs[place.String()], entry)
 		}
 	}
+	for _, name := range slices.Sorted(maps.Keys(logs)) {
+		c.logs.Compare(name, "the final reader", logcheck.Everything, logs[name])
+	}
+	c.found = append(c.found, c.logs.Violations()...)
 }
 
-// checkSeen looks at one record that somebody read.
-func (c *checker) checkSeen(reader string, one Seen) {
+func (c *checker) promise(seen Seen) {
+	c.logs.Promise(seen.Place.String(), logcheck.Entry{Offset: seen.Offset, Record: seen.Value})
+}
+
+// isCommitted checks that a reader may have got a record.
+func (c *checker) isCommitted(reader string, one Seen) bool {
 	from, known := c.origins[one.Value]
 	switch {
 	case !known || from.write.Place != one.Place:
@@ -114,10 +111,10 @@ func (c *checker) checkSeen(reader string, one Seen) {
 	case c.Transactions[from.transaction].Outcome == Aborted:
 		c.report(AbortedRead, "%s got %s at %v, of aborted transaction %d",
 			reader, one.Value, one, from.transaction)
-	case from.write.Offset != Unknown && from.write.Offset != one.Offset && len(c.at[one.Value]) < 2:
-		c.report(Inconsistent, "%s got %s at %v, but it was acknowledged at offset %d",
-			reader, one.Value, one, from.write.Offset)
+	default:
+		return true
 	}
+	return false
 }
 
 // checkTransactions checks whether each transaction is there as a whole, or not at all. One that is committed
@@ -130,6 +127,8 @@ func (c *checker) checkTransactions() {
 		for _, w := range t.Writes {
 			if len(c.at[w.Value]) == 0 {
 				missing = append(missing, w.Value)
+			} else if w.Offset != Unknown && t.Outcome != Aborted {
+				c.promise(Seen{w.Place, w.Offset, w.Value})
 			}
 		}
 		if len(missing) == 0 || t.Outcome == Aborted {
@@ -156,9 +155,8 @@ func (c *checker) checkReader(r *Reader) {
 		next, began := at[one.Place]
 		switch {
 		case !there:
-			c.checkSeen(r.Name, one)
-			if from, known := c.origins[one.Value]; known && c.Transactions[from.transaction].Outcome != Aborted {
-				c.report(LostWrite, "%s got %s at %v, which is gone in the end", r.Name, one.Value, one)
+			if c.isCommitted(r.Name, one) {
+				c.promise(one)
 			}
 			continue
 		case list[index].Value != one.Value:

@@ -49,7 +49,7 @@ func perfect(random *rand.Rand) *History {
 		counts := t.Outcome == Committed || t.Outcome == Undecided && random.IntN(2) == 0
 		for range 2 + random.IntN(4) {
 			place := Place{"t", random.Int32N(3)}
-			value := Value{writer, numbers[writer]}
+			value := Value{Writer: writer, Number: numbers[writer]}
 			numbers[writer]++
 			l := logs[place]
 			one := &entry{value, int64(2 * len(l.records)), counts} // there are markers between them
@@ -226,7 +226,7 @@ var planted = map[string]struct {
 	}, []Kind{LostWrite}},
 	"a record comes from nowhere": {func(h *History, random *rand.Rand) {
 		place := h.Final[0].Place
-		h.Final = append(h.Final, Seen{place, 10_000, Value{"nobody", 1}})
+		h.Final = append(h.Final, Seen{place, 10_000, Value{Writer: "nobody", Number: 1}})
 	}, []Kind{Phantom}},
 	"a record is in another partition": {func(h *History, random *rand.Rand) {
 		h.Readers = nil
@@ -278,7 +278,7 @@ func TestEveryKindIsPlanted(t *testing.T) {
 }
 
 func TestValuesAreReadAsTheyWereWritten(t *testing.T) {
-	want := Value{"writer-1", 42}
+	want := Value{Writer: "writer-1", Number: 42}
 	if got, err := Parse(want.String()); err != nil || got != want {
 		t.Errorf("got %v, %v", got, err)
 	}

@@ -24,7 +24,8 @@
 // twice a Duplicate.
 //
 // The model is that of Adya's thesis (Weak Consistency, 1999), as Jepsen's Elle and its workload for Kafka
-// apply it to logs. The package is pure and knows neither clients nor clocks.
+// apply it to logs. Package logcheck has the rules that hold without transactions too. The package is pure
+// and knows neither clients nor clocks.
 //
 // This package is not part of the supported API.
 package history

@@ -1,6 +1,10 @@
 package history
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/chronik-go/chronik/tests/harness/logcheck"
+)
 
 // Place is a partition of a topic.
 type Place struct {
@@ -8,16 +12,13 @@ type Place struct {
 	Partition int32
 }
 
+// String names a partition as its directory does.
+func (p Place) String() string { return fmt.Sprintf("%s-%d", p.Topic, p.Partition) }
+
 // Value names a record: the so-many-th one that a writer made, over all of its transactions.
-type Value struct {
-	Writer string
-	Number int64
-}
+type Value = logcheck.Record
 
-// String formats a value as clients write it.
-func (v Value) String() string { return fmt.Sprintf("%s %d", v.Writer, v.Number) }
-
-// Parse is the inverse of String.
+// Parse is the inverse of Value.String.
 func Parse(text string) (Value, error) {
 	var v Value
 	if _, err := fmt.Sscanf(text, "%s %d", &v.Writer, &v.Number); err != nil || v.String() != text {
