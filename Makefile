@@ -104,9 +104,10 @@ seeded:
 chaos:
 	@$(RUNNER) test chaos -tags synctests $(LOW_PRIORITY) -- $(call among,./tests/seeded/chaos)
 
-model: ## check the rules for salvaged replicas with spin, and on Raft cores with 1,000 seeds
+model: ## check the rules for salvaged replicas with spin, and with 1,000 seeds on Raft cores and on clusters
 	tests/model/run.sh
 	go test -count=1 ./raftactor/group -run '^TestSalvagesLoseOnlyWhatIsReported$$' -salvage-seeds 1000
+	go test -count=1 -timeout 1h ./tests/seeded/sim -run '^TestSalvageSeeds$$' -seeds 1000
 
 mirror-seeds: ## simulate two clusters that mirror each other, switch and go back, with 1,000 seeds
 	@$(RUNNER) test mirror-seeds $(LOW_PRIORITY) -run '^TestMirrorSeeds$$' -seeds 1000 -- $(call among,./tests/seeded/sim)

@@ -33,8 +33,9 @@ type Spec struct {
 	// which it starts; see group.Config.
 	Former []wal.GroupID
 	Term   uint64
-	// DefersLoss and SkipsFormer are those of group.Config.
-	DefersLoss, SkipsFormer bool
+	// DefersLoss and SkipsAfter are those of group.Config.
+	DefersLoss bool
+	SkipsAfter func(term uint64) int
 	// Open opens the machine. It runs in the applier's turn, and again whenever the unit is rebuilt.
 	Open applier.Open
 	// Prompt sends each new commit index to the followers at once, for groups whose followers have waiting

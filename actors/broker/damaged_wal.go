@@ -68,9 +68,11 @@ func (r *resources) allInSync() bool {
 }
 
 // skipEntry is the group.Skip of all groups.
-func skipEntry(group wal.GroupID, machine []byte, entries []applier.Entry, term uint64) []byte {
+func (r *resources) skipEntry(
+	group wal.GroupID, machine []byte, entries []applier.Entry, term uint64,
+) []byte {
 	if group == image.MetadataGroup {
-		return metadata.SkipEntry()
+		return metadata.SkipEntry(r.current.Image())
 	}
 	return partition.SkipEntry(machine, entries, term)
 }

@@ -85,9 +85,10 @@ func (r *resources) raftSpec(services map[link.Service]kit.Address) kit.Spec {
 		Damaged: r.damaged, Recopies: &r.report.Recopies,
 		InMaintenance: func(node int32) bool { return current.Image().AvoidsLeading(node) },
 		Salvaged: func(id wal.GroupID) bool {
-			return r.shards.Salvaged() && !metadata.IsNewGroup(current, id)
+			isUnsure := r.shards.Salvaged() || r.peers != nil && metadata.HasSkipped(current.Image())
+			return isUnsure && !metadata.IsNewGroup(current, id)
 		},
-		Skip: skipEntry, ReportSkip: r.report.ReportSkip,
+		Skip: r.skipEntry, ReportSkip: r.report.ReportSkip,
 	})
 }
 

@@ -97,6 +97,10 @@ func IsNewGroup(c *Current, id wal.GroupID) bool {
 	return c.CaughtUp() && uint64(id) >= c.firstNew.Load()
 }
 
+// HasSkipped reports whether the metadata has ever continued after a loss; see SkipEntry. It may then name
+// groups again that their replicas have left.
+func HasSkipped(i *image.Image) bool { return i.NextProducerID() >= SkippedProducerIDs }
+
 func (c *Current) noteCaughtUp() {
 	c.firstNew.CompareAndSwap(0, uint64(c.Image().NextGroup()))
 	c.caughtUp.Store(true)

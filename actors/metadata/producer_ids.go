@@ -16,6 +16,8 @@ const (
 
 	// SkippedProducerIDs is more than lost entries can plausibly have given out.
 	SkippedProducerIDs = 1 << 30
+	// SkippedGroups is the same for the ids of Raft groups.
+	SkippedGroups = 1 << 20
 )
 
 // firstIDOf returns the first producer id of a block, given its serial number from the metadata log:
@@ -33,11 +35,15 @@ func firstIDOf(serial int64) int64 {
 	return image.MinRangedProducerID + int64(kit.Random.Uint64()%ranges)<<32 + int64(uint32(serial))
 }
 
-// SkipEntry returns an entry that takes the producer ids of lost entries; see group.Skip.
-func SkipEntry() []byte {
-	return metadatapb.EncodeCommand(&metadatapb.Command{Kind: &metadatapb.Command_AllocateProducerIds{
-		AllocateProducerIds: &metadatapb.AllocateProducerIds{Count: SkippedProducerIDs},
-	}})
+// SkipEntry returns an entry that takes the producer ids of lost entries, and their ids of Raft groups unless
+// an older version has to read it; see group.Skip. i is the newest image that this node has.
+func SkipEntry(i *image.Image) []byte {
+	skip := &metadatapb.AllocateProducerIds{Count: SkippedProducerIDs}
+	command := &metadatapb.Command{Kind: &metadatapb.Command_AllocateProducerIds{AllocateProducerIds: skip}}
+	if i.Reads(image.SalvageFormat) {
+		command.Format, skip.SkippedGroups = image.SalvageFormat, SkippedGroups
+	}
+	return metadatapb.EncodeCommand(command)
 }
 
 // producerIDs is this broker's block of producer ids and the requests that wait for the next one.

@@ -92,7 +92,7 @@ func (a *Actor) onStarted(c *kit.Context) {
 			Group: replica.Group, Name: replica.Name(), Replica: replica.ID, Storage: StorageOf(options.Shard),
 			Voters: replica.Voters, Preferred: replica.Preferred,
 			Former: replica.Former, Term: replica.FirstTerm, AnySource: true,
-			DefersLoss: true, SkipsFormer: replica.skipsFormer,
+			DefersLoss: true, SkipsAfter: replica.skipsAfter,
 			Refuses: func(data []byte) bool { return replica.pinsTooMuch() || options.refuses(data) },
 			Open: func(state []byte, rebuild bool) (applier.Machine, error) {
 				return OpenMachine(replica, options, state, rebuild)

@@ -37,7 +37,7 @@ type Replica struct {
 	Core       kit.Address   // the Raft group, which receives group.Propose
 	Waiters    kit.Address   // the replica's actor, which receives Wait and Unwait
 
-	skipsFormer bool // see SkipFormer
+	skipsAfter func(term uint64) int // see SkipFormer
 
 	shard      *shard.Shard // see ShardOf
 	log        atomic.Pointer[partitionlog.Log]

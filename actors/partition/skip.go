@@ -1,6 +1,7 @@
 package partition
 
 import (
+	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/raftactor/applier"
@@ -24,8 +25,17 @@ func SkipEntry(machine []byte, entries []applier.Entry, term uint64) []byte {
 	return batch.Filler(end, end+SkippedOffsets-1, protocol.LeaderEpoch(term))
 }
 
-// SkipFormer makes a new replica append a SkipEntry if it seeds its group with the log of a former one.
-func SkipFormer(r *Replica) { r.skipsFormer = true }
+// SkipFormer makes a new replica append a SkipEntry if it seeds the group of a partition. It appends one more
+// for each former group that its log has not reached, since those may have skipped too.
+func SkipFormer(r *Replica, p image.Partition) {
+	r.skipsAfter = func(term uint64) int { return max(1, image.GroupsAfter(p, term)) }
+}
+
+// MayHaveUnapplied reports whether a replica lacks a leader that would tell it which entries to apply.
+func MayHaveUnapplied(r *Replica) bool {
+	status := r.status.Load()
+	return r.Leadership().Node == NoLeader && (status == nil || status.HasLog())
+}
 
 // IsStalled reports whether a replica is salvaged, and has waited in vain for a leader.
 func IsStalled(r *Replica) bool {

@@ -10,6 +10,8 @@ import (
 	"github.com/chronik-go/chronik/cmd/commands/offline"
 	"github.com/chronik-go/chronik/cmd/commands/session"
 	"github.com/chronik-go/chronik/internal/redact"
+	"github.com/chronik-go/chronik/storage/datadir"
+	"github.com/chronik-go/chronik/storage/vfs"
 )
 
 // changeStoppedNode works on the data directory of a stopped node and returns the exit status.
@@ -36,7 +38,9 @@ func changeStoppedNode(p process, line *commandLine, command string) int {
 func changeDataDir(
 	p process, line *commandLine, command string, settings *config.Config, out *show.Printer,
 ) error {
-	if _, there := storedNode(settings.DataDir); !there {
+	isSalvageable := (command == "storage verify" || command == "storage salvage") &&
+		datadir.LostOwner(vfs.OS(), settings.DataDir, settings.Disks()[1:]) != ""
+	if _, there := storedNode(settings.DataDir); !there && !isSalvageable {
 		return fmt.Errorf("%s contains no data of a node", settings.DataDir)
 	}
 	if command != "storage verify" && !line.Storage.Salvage.DryRun {
@@ -47,7 +51,7 @@ func changeDataDir(
 		}
 	}
 	if command == "recover" {
-		return line.Recover.Run(settings, out)
+		return line.Recover.Run(vfs.OS(), settings, out)
 	}
 	ctx, cancel := untilSignal(p)
 	defer cancel()

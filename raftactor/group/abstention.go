@@ -8,6 +8,7 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/chronik-go/chronik/actors/kit/planted"
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
@@ -49,6 +50,16 @@ func Salvaged(found wal.InspectedGroup) (state wal.State, replicated bool) {
 		state.ConfState, state.Entries, state.Hard.Commit = nil, nil, 0
 	}
 	return state, true
+}
+
+// Forgotten returns the state of an initial voter that has lost all of its log, and remembers a term.
+func Forgotten(group wal.GroupID, voters []uint64, term uint64) (wal.State, error) {
+	first, err := bootstrap(group, voters)
+	if err != nil {
+		return wal.State{}, err
+	}
+	first.Hard = abstaining(term, bootstrapIndex)
+	return bootstrapped(first), nil
 }
 
 // hasOtherMembers is also true if the membership is lost.
@@ -94,6 +105,7 @@ type shownLog struct {
 	end, floor logEnd
 	term       uint64
 	openEnded  bool
+	hasSkipped bool
 }
 
 // resumeAbstention continues the abstention that the durable state shows.
@@ -128,13 +140,17 @@ func (c *Core) storeAbstention(u *wal.Update) {
 }
 
 // showFloor adds an entry to the PreVotes and their responses, which raft ignores. It has the term and the
-// index of the floor, and a byte of data if the log may have been longer still.
+// index of the floor, and a byte of data if the log may have been longer still, or two bytes if it ends with
+// a skip.
 func (c *Core) showFloor() {
 	if c.abstention == nil || c.out == nil {
 		return
 	}
 	r := c.shownRemnant()
 	floor := wal.Entry{Term: r.floor.term, Index: r.floor.index, Data: make([]byte, r.flags&flagOpenEnded)}
+	if r.flags&(flagSkipped|flagOpenEnded) == flagSkipped {
+		floor.Data = make([]byte, 2)
+	}
 	for _, m := range c.out.Send {
 		if m.GetType() == raftpb.MsgPreVote || m.GetType() == raftpb.MsgPreVoteResp {
 			m.Entries = []*raftpb.Entry{raftEntry(floor)}
@@ -148,8 +164,12 @@ func (c *Core) shownRemnant() *remnant { return cmp.Or(c.remnant(), forgotten(lo
 // note records what the sender of m has shown. own is the end of this replica's log.
 func (a *abstention) note(m *raftpb.Message, own, end logEnd, term uint64) {
 	log := shownLog{known: true, end: end, term: term}
+	if before := a.shown[m.GetFrom()]; m.GetType() == raftpb.MsgVote && before.end == end {
+		log.hasSkipped = before.hasSkipped // Only its PreVote has shown that.
+	}
 	for _, floor := range m.GetEntries() {
-		log.floor, log.openEnded = endAt(floor), len(floor.GetData()) > 0
+		flagBytes := len(floor.GetData())
+		log.floor, log.openEnded, log.hasSkipped = endAt(floor), flagBytes == 1, flagBytes == 2
 	}
 	if before := a.shown[m.GetFrom()]; term != before.term || end.newerThan(before.end) && end.newerThan(own) {
 		a.stalled, a.lacksEntries = 0, false
@@ -170,6 +190,13 @@ func (c *Core) abstainsFrom(m *raftpb.Message) bool {
 	switch end := (logEnd{m.GetLogTerm(), m.GetIndex()}); m.GetType() {
 	case raftpb.MsgPreVote, raftpb.MsgVote:
 		a.note(m, c.end(), end, m.GetTerm()-1)
+		if m.GetType() == raftpb.MsgPreVote && m.GetTerm() == c.term { // The candidate has to learn this term.
+			c.effects().Send = append(c.effects().Send, &raftpb.Message{
+				Type: raftpb.MsgPreVoteResp.Enum(), From: new(c.replica), To: m.From, Term: new(c.term),
+				Reject: new(true),
+			})
+			return true
+		}
 		return m.GetTerm() >= c.term && !c.supports(end)
 	case raftpb.MsgPreVoteResp:
 		if !m.GetReject() {
@@ -196,7 +223,17 @@ func (c *Core) mayLead() bool { return c.supports(c.end()) }
 // supports reports whether a log with an end has all that this replica may have helped to commit.
 func (c *Core) supports(end logEnd) bool {
 	r := c.remnant()
-	return r != nil && !r.ceiling.newerThan(end) || c.isNewestLog(end) && !c.isInOpenEndedQuorum()
+	return r != nil && !r.ceiling.newerThan(end) || planted.VoteAfterSalvage ||
+		c.isNewestLog(end) && (!c.isInOpenEndedQuorum() || c.endsWithSkip(end))
+}
+
+// endsWithSkip reports whether a voter has shown a log that skips, in one of the terms that this replica has
+// just left out. A replica that is behind the checkpoint of that voter can take no offer from it.
+func (c *Core) endsWithSkip(end logEnd) bool {
+	const recentTerms = 64
+	return end.term+recentTerms >= c.term && slices.ContainsFunc(c.members.voters, func(id uint64) bool {
+		return c.abstention.shown[id].hasSkipped && c.abstention.shown[id].end == end
+	})
 }
 
 // isInOpenEndedQuorum reports whether this replica belongs to a quorum that may have committed entries, and

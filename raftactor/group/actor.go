@@ -44,9 +44,10 @@ type Config struct {
 	Salvaged    bool   // the WAL may have lost all state of this group; see abstention.go
 	Skip        Skip   // see CoreConfig
 	DefersLoss  bool   // see CoreConfig
-	// SkipsFormer makes the first initial voter append the entry of Skip to the log that it adopts.
-	SkipsFormer bool
-	// ReportSkip may be nil.
+	// SkipsAfter says how many entries of Skip the first initial voter appends to the log that it adopts, by
+	// the term of its last entry. nil stands for none.
+	SkipsAfter func(term uint64) int
+	// ReportSkip is that of CoreConfig.
 	ReportSkip ReportSkip
 
 	NodeOf    func(replica uint64) int32
@@ -317,6 +318,8 @@ func (a *Actor) initialize(c *kit.Context, former []wal.GroupID) {
 	first.Hard.Term = max(first.Hard.Term, a.config.Term)
 	if IsWitness(a.config.Replica) {
 		first.Checkpoint.Machine = witnessCheckpoint
+	} else if a.config.Voters[0] == a.config.Replica && !a.config.Salvaged { // No former log is left.
+		first.Entries = a.config.completed(bootstrapped(first)).Entries
 	}
 	a.write(c, first)
 }
@@ -362,7 +365,7 @@ func (a *Actor) start(c *kit.Context, state wal.State) {
 		InMaintenance: a.config.InMaintenance, Successors: a.config.Successors, Grade: a.config.Grade,
 		Want: a.config.Status.Want(), Prompt: a.config.Prompt, Tails: a.config.Tails, Refuses: a.config.Refuses,
 		OnProbation: a.config.OnProbation, NeedsRepair: a.config.NeedsRepair, Unreadable: a.config.Unreadable,
-		Skip: a.config.Skip, DefersLoss: a.config.DefersLoss,
+		Skip: a.config.Skip, ReportSkip: a.config.ReportSkip, DefersLoss: a.config.DefersLoss,
 	}, state)
 	if err != nil {
 		panic(err)

@@ -49,8 +49,9 @@ type CoreConfig struct {
 	Refuses Refuses
 	// Unreadable says that the machine is an applier.UnreadableError.Substitute, so the replica never leads.
 	Unreadable bool
-	// Skip may be nil, and then the entry is empty.
-	Skip Skip
+	// Skip may be nil, and then the entry is empty. ReportSkip may be nil too.
+	Skip       Skip
+	ReportSkip ReportSkip
 	// DefersLoss says that the group never skips by itself, because a new group can replace it.
 	DefersLoss bool
 }
@@ -115,8 +116,8 @@ type Core struct {
 	abstention       *abstention
 	skip             Skip
 	defersLoss       bool
-	skipped          bool // until the actor has reported it
-	hasGivenUp       bool // An operator has allowed that skip.
+	skipped          bool // until the actor has logged it
+	reportSkip       ReportSkip
 	want             wanted
 	isr              isr
 	commitNotifier   commitNotifier
@@ -232,7 +233,7 @@ func (c *Core) complete(config CoreConfig) {
 	c.health.ignored = c.stalledMembers()
 	c.probation, c.damage = config.OnProbation, config.NeedsRepair
 	c.unreadable, c.skip, c.defersLoss = config.Unreadable, config.Skip, config.DefersLoss
-	c.lowDisk.refuses = config.Refuses
+	c.lowDisk.refuses, c.reportSkip = config.Refuses, config.ReportSkip
 	c.tail.SetBudget(config.Tails)
 	c.tail.SnapshotFunc = c.snapshot
 	_, c.election.lastTerm = c.tail.End()
@@ -253,11 +254,10 @@ func (c *Core) Tick() {
 	c.dirty = true
 	c.idleTicks++
 	c.tickWait()
-	if c.neverLeads() {
+	if c.tickHoles(); c.neverLeads() {
 		c.tickWitness()
 		return
 	}
-	c.tickHoles()
 	c.dirty = true
 	c.node.Tick()
 	c.tickWitnessReplication()

@@ -26,8 +26,8 @@ import (
 // If no replica has an entry, the group stays without a leader. The metadata replaces the group of a
 // partition then (recovery_salvage.go). Nothing can replace the group of the metadata, so there the replica
 // with the newest log skips, once an operator has given the entry up, or if a quorum does not know where its
-// logs ended. It appends an entry that passes over all that may be lost, in a term that the voters have left
-// out.
+// logs ended. It appends an entry that passes over all that may be lost, and one that reports the loss, in a
+// term that the voters have left out.
 
 const (
 	// msgOffer has the fields of a MsgApp. Proposals are never forwarded, and release 0.3.0 drops them.
@@ -40,8 +40,9 @@ const (
 // lost entries have given out. entries are those between the checkpoint with machine and the new one.
 type Skip func(group wal.GroupID, machine []byte, entries []applier.Entry, term uint64) []byte
 
-// ReportSkip reports that a group has skipped by itself. givenUp says that an operator has allowed it.
-type ReportSkip func(name string, givenUp bool)
+// ReportSkip returns the data of an entry that reports a skip of a group by itself. givenUp says that an
+// operator has allowed it.
+type ReportSkip func(givenUp bool) []byte
 
 // Stall says why a salvaged replica has no leader.
 type Stall uint32
@@ -49,18 +50,25 @@ type Stall uint32
 // The zero value of Stall means that the replica does not wait.
 const (
 	AwaitsReplicas Stall = iota + 1 // Another replica is absent, or has a newer log.
-	LacksEntries                    // This replica has the newest log, and nobody can continue it.
+	LacksEntries                    // This replica has had entries that nobody has now.
 	AwaitsNewGroup                  // The same, and no operator is needed; see recovery_salvage.go.
 )
 
 // Stall returns why the replica has no leader after a salvage.
 func (s *Status) Stall() Stall { return Stall(s.stall.Load()) }
 
+// HasLog reports whether the replica has any state of its group.
+func (s *Status) HasLog() bool { return s.checkpoint.Load() > 0 }
+
 // Describe returns the end of a sentence about the replica of a group with a name.
 func (s Stall) Describe(name string) string {
 	switch s {
 	case AwaitsReplicas:
-		return "has lost recent entries of " + name + ", and waits for the other replicas: start all of them"
+		text := "has lost recent entries of " + name + ", and waits for the other replicas: start all of them"
+		if name == "meta" {
+			text += "; if all run and this stays, use chronik-server recover on a node that does not say so"
+		}
+		return text
 	case AwaitsNewGroup:
 		return "has lost recent entries of " + name + ", which continues without them once its replicas and " +
 			"the controller run, and all nodes have this version"
@@ -176,19 +184,24 @@ func (c *Core) extend(prev logEnd, entries []*raftpb.Entry) {
 
 // tickHoles attaches what follows the log in the remnant, and skips when that is due.
 func (c *Core) tickHoles() {
-	if c.remnant() == nil {
+	if c.abstention == nil {
 		return
 	}
 	c.drainReady()
 	a, r := c.abstention, c.remnant()
-	if r == nil {
+	if a == nil {
 		return
 	}
 	if a.stalled++; c.leader != raft.None {
 		a.stalled = 0
 	}
+	if r == nil || c.neverLeads() {
+		return
+	}
 	c.takeOffer(continuation(r.detached, c.end(), math.MaxInt64))
-	if a.lacksEntries = c.lacksEntries(); a.lacksEntries && !c.defersLoss && c.mayLose() {
+	// Metadata without any entry would be that of a new cluster.
+	a.lacksEntries = c.lacksEntries()
+	if a.lacksEntries && !c.defersLoss && c.mayLose() && c.last > bootstrapIndex {
 		c.skipLoss(r)
 	}
 }
@@ -209,18 +222,31 @@ func (c *Core) skipLoss(r *remnant) {
 		entries, _ := Proposals(wal.State{Entries: walEntries(c.tail.All(), nil)}, c.last)
 		entry.Data = c.skip(c.group, c.abstention.machine, entries, end.term)
 	}
-	c.skipped, c.hasGivenUp = true, r.flags&flagGivenUp != 0
-	*r = remnant{floor: end, ceiling: end}
-	c.extend(c.end(), []*raftpb.Entry{raftEntry(entry)})
+	entries := []*raftpb.Entry{raftEntry(entry)}
+	if c.reportSkip != nil {
+		end.index++
+		entry.Index, entry.Data = end.index, c.reportSkip(r.flags&flagGivenUp != 0)
+		entries = append(entries, raftEntry(entry))
+	}
+	c.skipped, *r = true, remnant{floor: end, ceiling: end, flags: flagSkipped}
+	c.extend(c.end(), entries)
 }
 
 func (c *Core) isStalled() bool {
-	return c.remnant() != nil && c.abstention.stalled >= stallTicks && c.leader == raft.None
+	return c.abstention != nil && c.abstention.stalled >= stallTicks && c.leader == raft.None
 }
 
-// lacksEntries reports whether this replica has the newest log, and all voters have failed to continue it.
+// lacksEntries reports whether this replica has had entries that no voter has offered. In the group of the
+// metadata it must also have the newest log, and all voters must have shown theirs. For a partition,
+// PlanRecovery asks them again, and knows which of them are gone.
 func (c *Core) lacksEntries() bool {
-	return c.isStalled() && c.remnant().exceeds(c.end()) && c.allVotersShow(func(id uint64, log shownLog) bool {
+	if !c.isStalled() || c.remnant() == nil || c.neverLeads() || !c.remnant().exceeds(c.end()) {
+		return false
+	}
+	return c.allVotersShow(func(id uint64, log shownLog) bool {
+		if c.defersLoss {
+			return c.remnant().exceeds(log.end) && c.reachable(id) || !c.want.has(id) || IsWitness(id)
+		}
 		return IsWitness(id) || c.reachable(id) && log.term >= c.term && !log.end.newerThan(c.end())
 	})
 }
@@ -253,9 +279,6 @@ func (a *Actor) reportHoles(c *kit.Context) {
 	if a.core.skipped {
 		a.core.skipped = false
 		c.Log().Error().Str("group", a.config.Name).Msg("skipping entries that all replicas may have lost")
-		if a.config.ReportSkip != nil {
-			a.config.ReportSkip(a.config.Name, a.core.hasGivenUp)
-		}
 	}
 	if stall := a.core.stall(); stall != a.config.Status.Stall() {
 		if c.Guard(func() { a.config.Status.stall.Store(uint32(stall)) }); stall != 0 {

@@ -225,13 +225,13 @@ func (c *Core) wakes(m *raftpb.Message) bool {
 // A leader stays awake until a membership change is done, unless the change waits for an unreachable replica.
 func (c *Core) quiescent() bool {
 	switch {
-	case c.blocked.len() > 0:
+	case c.blocked.len() > 0, c.abstention != nil && c.leader == raft.None: // It has to notice that it stalls.
 		return false
 	case c.leader != raft.None && c.members.votes(c.replica) &&
 		(!c.members.votes(c.leader) || c.unreachable(c.leader)):
 		return false
 	case c.members.alone():
-		return c.remnant() == nil && (!c.leading || !c.wants()) // It stalls, or members are about to be added.
+		return !c.leading || !c.wants() // Otherwise members are about to be added.
 	case c.leader == raft.None && !c.isWitness(), c.idleTicks < quiesceTicks, c.wait.overdue:
 		return false
 	case !c.leading:

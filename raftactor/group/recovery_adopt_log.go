@@ -47,7 +47,7 @@ func (a *Actor) adoptLog(c *kit.Context, m walactor.Loaded) {
 }
 
 // completed returns the log of a former group as the first initial voter adopts it: with the fillers that an
-// operator has allowed, and with the entry that skips if the recovery has one. No replica of the new group
+// operator has allowed, and with the entries that skip if the recovery has any. No replica of the new group
 // has the entries that these replace, since that voter had the newest log, and all but the initial voters
 // start empty.
 func (config *Config) completed(s wal.State) wal.State {
@@ -55,7 +55,10 @@ func (config *Config) completed(s wal.State) wal.State {
 	if r != nil && r.flags&flagFilled != 0 {
 		s, _ = r.filled(s, func(_ wal.State, index uint64) []byte { return r.remains[index] })
 	}
-	if config.SkipsFormer {
+	if config.SkipsAfter == nil {
+		return s
+	}
+	for range config.SkipsAfter(endOf(s).term) {
 		term, end := max(config.Term, s.Hard.Term), endOf(s)
 		entries, _ := Proposals(s, end.index)
 		data := config.Skip(config.Group, s.Checkpoint.Machine, entries, term)

@@ -54,8 +54,8 @@ func PlanRecovery(reported []ReplicaState, listed []uint64, gone func(replica ui
 	}
 	plan := RecoveryPlan{InitialVoters: p.initialVoters()}
 	plan.Lossless = len(plan.InitialVoters) > 0 && p.lossless(plan.InitialVoters[0])
-	if len(plan.InitialVoters) > 0 && !plan.Lossless {
-		plan.Salvaged, plan.Skips = p.salvage(plan.InitialVoters[0], reported)
+	if !plan.Lossless {
+		plan.Salvaged, plan.Skips = p.salvage(append(slices.Clip(plan.InitialVoters), 0)[0], reported)
 	}
 	for _, m := range p.possible {
 		who := m.members()
@@ -122,7 +122,8 @@ func (p *recoveryPlanner) collect() {
 }
 
 // hasQuorum reports whether the responding replicas have a leader or can elect one. A majority is not always
-// enough: a witness whose log is ahead of the data replicas votes for none of them.
+// enough: a witness whose log is ahead of the data replicas votes for none of them. A salvaged replica
+// that has waited in vain for a leader is not counted on either.
 func (p *recoveryPlanner) hasQuorum() bool {
 	if len(p.possible) == 0 {
 		return false
@@ -134,7 +135,7 @@ func (p *recoveryPlanner) hasQuorum() bool {
 	for _, s := range p.reported {
 		if s.Leads || !s.Witness && present.votes(s.Replica) && present.quorum(func(id uint64) bool {
 			return slices.ContainsFunc(p.reported, func(voter ReplicaState) bool {
-				return voter.Replica == id && voter.votesFor(&s)
+				return voter.Replica == id && voter.votesFor(&s) && !voter.has(flagStalled)
 			})
 		}) {
 			return true

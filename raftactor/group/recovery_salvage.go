@@ -16,8 +16,10 @@ import "slices"
 //	what they report                                      plan
 //	a quorum does not know where its logs ended, and no   a new group that skips
 //	entry is known to be lost
+//	a voter has lost even its membership, and no entry    a new group that skips
+//	is known to be lost
 //	an entry is known to be lost                          wait for an operator
-//	the newest log has an operator's permission           a new group. It skips unless the log has a filler
+//	a replica has an operator's permission                a new group. It skips unless the log has a filler
 //	                                                      for each entry that any replica can have had
 //	the newest log is Rewritten                           a new group. The salvage has made its offsets skip
 
@@ -35,6 +37,11 @@ func (c *Core) bounds() *Bounds {
 	if !c.abstention.lacksEntries {
 		flags &^= flagGivenUp | flagFilled
 	}
+	if c.isStalled() {
+		flags |= flagStalled
+	} else if len(r.detached) > 0 && !c.isWitness() {
+		flags |= flagMayOffer
+	}
 	return &Bounds{r.floor.term, r.floor.index, r.ceiling.term, r.ceiling.index, flags}
 }
 
@@ -51,17 +58,29 @@ func (s *ReplicaState) floor() logEnd {
 	return s.end()
 }
 
-// salvage returns RecoveryPlan.Salvaged and Skips for a recovery from the log of seed that is not lossless.
-// all includes the replicas that know no membership.
+// salvage returns RecoveryPlan.Salvaged and Skips for a recovery that is not lossless. seed is 0 if no log is
+// left. all includes the replicas that know no membership.
 func (p *recoveryPlanner) salvage(seed uint64, all []ReplicaState) (isPermitted, skips bool) {
-	first := &all[slices.IndexFunc(all, func(s ReplicaState) bool { return s.Replica == seed })]
-	isOpenEnded := hasQuorumOf(p.possible, func(id uint64) bool {
+	first := new(ReplicaState)
+	if at := slices.IndexFunc(all, func(s ReplicaState) bool { return s.Replica == seed }); at >= 0 {
+		first = &all[at]
+	}
+	possible := slices.Clone(p.possible)
+	for _, m := range p.possible { // A lost entry may have ended a joint consensus.
+		possible = append(possible, Membership{Voters: m.Voters})
+	}
+	isOpenEnded := hasQuorumOf(possible, func(id uint64) bool {
 		return slices.ContainsFunc(all, func(s ReplicaState) bool {
 			return s.Replica == id && s.has(flagOpenEnded)
 		})
 	})
 	var lacksData, exceedsFillers bool
 	for _, s := range all {
+		if s.has(flagMayOffer) {
+			return false, false
+		}
+		// A voter that has lost even its membership has nothing that an operator could give up.
+		isOpenEnded = isOpenEnded || s.Abstains && len(s.Memberships) == 0 && !s.Witness && p.mayVote(s.Replica)
 		isPermitted = isPermitted || s.IsRewritten() ||
 			s.has(flagGivenUp) && (s.has(flagOpenEnded) || s.floor().newerThan(first.end()))
 		lacksData = lacksData || !s.Witness && s.floor().newerThan(first.end())
@@ -71,6 +90,14 @@ func (p *recoveryPlanner) salvage(seed uint64, all []ReplicaState) (isPermitted,
 		return false, false
 	}
 	return true, !first.IsRewritten() && (isOpenEnded || exceedsFillers || !first.has(flagFilled))
+}
+
+// mayVote reports whether a replica may be a voter.
+func (p *recoveryPlanner) mayVote(replica uint64) bool {
+	return len(p.possible) == 0 || slices.ContainsFunc(p.possible, func(m Membership) bool {
+		who := m.members()
+		return who.votes(replica)
+	})
 }
 
 // hasQuorumOf reports whether the selected replicas are a quorum in any of the memberships.

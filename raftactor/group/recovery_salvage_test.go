@@ -114,7 +114,10 @@ func (c *salvagedCluster) maybeReplaceGroup() {
 		return
 	}
 	skip := func(wal.GroupID, []byte, []applier.Entry, uint64) []byte { return nil }
-	config := Config{Group: 1, Term: term, Skip: skip, SkipsFormer: plan.Skips}
+	config := Config{Group: 1, Term: term, Skip: skip}
+	if plan.Skips {
+		config.SkipsAfter = func(uint64) int { return 1 }
+	}
 	for _, r := range c.replicas {
 		r.die(ErrLostLeadership)
 		former := r.disk.load()

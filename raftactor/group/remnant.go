@@ -32,10 +32,14 @@ const (
 	typeBounds   = 0x21
 
 	flagOpenEnded = 1
-	flagGivenUp   = 2 // An operator allows the group to continue without the lost entries.
-	flagFilled    = 4 // With flagGivenUp: in place of its damaged data, each hole has what stands in for it.
-	flagRewritten = 8 // see Rewritten
-	boundsBytes   = 33
+	flagGivenUp   = 2  // An operator allows the group to continue without the lost entries.
+	flagFilled    = 4  // With flagGivenUp: in place of its damaged data, each hole has what stands in for it.
+	flagRewritten = 8  // see Rewritten
+	flagSkipped   = 16 // The log ends with the entries of a skip; see holes.go.
+	// These two are never stored. The replica has waited in vain for a leader, or has yet to offer entries.
+	flagStalled, flagMayOffer = 32, 64
+
+	boundsBytes = 33
 
 	// holePadding keeps the shared log from taking the remains for a batch.
 	holePadding  = 32
@@ -136,10 +140,7 @@ const maxHoleEntries = 1 << 22
 // remnantOf divides what was found of a group into its log and its remnant, which includes an earlier one.
 // The permission to give up earlier damage does not extend to new damage.
 func remnantOf(found wal.InspectedGroup) (wal.State, *remnant) {
-	state, r := splitRemnant(found.State)
-	if r == nil {
-		r = &remnant{floor: logEnd{index: found.Last}, ceiling: unbounded, remains: map[uint64][]byte{}}
-	}
+	state, r := splitDamaged(&found)
 	if r.flags &^= flagGivenUp | flagFilled; r.flags&flagRewritten != 0 { // Its floor is below its checkpoint.
 		state.Entries = state.Entries[:min(int(found.Consistent-state.Checkpoint.Index), len(state.Entries))]
 		return state, r
@@ -163,7 +164,8 @@ func remnantOf(found wal.InspectedGroup) (wal.State, *remnant) {
 			r.remains[e.Index] = e.Data[:min(len(e.Data), remainsBytes)]
 		}
 	}
-	if !found.EndKnown {
+	// The lost records of a replica that abstains may have held its earlier remnant, or the end of that.
+	if !found.EndKnown || state.Hard.Vote == abstainedVote && (found.Uncertain || r.ceiling == unbounded) {
 		r.flags, r.ceiling = r.flags|flagOpenEnded, unbounded
 	} else if state.Hard.Vote != abstainedVote {
 		r.ceiling = logEnd{max(state.Hard.Term, r.floor.term), r.floor.index}
@@ -172,6 +174,25 @@ func remnantOf(found wal.InspectedGroup) (wal.State, *remnant) {
 		}
 	}
 	return state, r
+}
+
+// splitDamaged is splitRemnant for a damaged WAL, and never returns nil. The record with which a leader has
+// replaced an earlier remnant may be lost, so that the remnant is back among later entries. It is dropped
+// then, since its floor is too low.
+func splitDamaged(found *wal.InspectedGroup) (wal.State, *remnant) {
+	isStored := func(e wal.Entry) bool { return e.Type >= typeHole }
+	state, r := splitRemnant(found.State)
+	if r != nil {
+		last := found.Entries[len(found.Entries)-1]
+		isCurrent := found.Hard.Vote == abstainedVote && isStored(last) && last.Index >= found.Last
+		if isCurrent || r.flags&flagRewritten != 0 {
+			return state, r
+		}
+		found.Consistent = min(found.Consistent, found.Entries[len(state.Entries)].Index-1)
+		found.Entries = slices.DeleteFunc(slices.Clone(found.Entries), isStored)
+	}
+	r = &remnant{floor: logEnd{index: found.Last}, ceiling: unbounded, remains: map[uint64][]byte{}}
+	return found.State, r
 }
 
 // mayHaveLostLastTerm reports whether the last entry is lost and must be taken for one of the current term.

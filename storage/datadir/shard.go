@@ -99,5 +99,6 @@ func (d *Dir) checkParent(m meta) error {
 	}
 	return &RefusedError{Dir: d.path, Transient: true, Reason: "has replicas of another data directory than " +
 		"the one in data_dir; check that setting, and mount its volume; only if that is lost, a node of a " +
-		"cluster copies everything from the others once this directory is empty too"}
+		"cluster copies everything from the others once this directory is empty too, and a single node keeps " +
+		"these replicas with chronik-server storage salvage"}
 }

@@ -35,6 +35,13 @@ func (s *Shared) DamagedGroups() map[wal.GroupID]Condition {
 	for f := range s.unlisted {
 		groups[f.group] = Unpatchable
 	}
+	for group, doubts := range s.doubts {
+		for _, d := range doubts {
+			if condition := d.condition(); condition > groups[group] {
+				groups[group] = condition
+			}
+		}
+	}
 	return groups
 }
 

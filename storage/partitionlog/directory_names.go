@@ -27,6 +27,7 @@ const (
 	nameProgress = "chronik-compaction"
 	namePurged   = "chronik-purged"
 	nameKeys     = "chronik-keys"
+	nameGivenUp  = "chronik-given-up"
 )
 
 // segmentSuffixes are the files that belong to one segment, the log first.
@@ -75,7 +76,7 @@ func isTemporary(name string) bool {
 		return false
 	}
 	if target == nameEpochs || target == nameMetadata || target == nameManifest || target == nameProgress ||
-		target == nameKeys || target == nameSpool {
+		target == nameKeys || target == nameSpool || target == nameGivenUp {
 		return true
 	}
 	_, _, ok = parseName(target)

@@ -129,7 +129,7 @@ func removeDirectory(fs vfs.FS, dir string) error {
 
 func isOurs(name string) bool {
 	if name == nameEpochs || name == nameMetadata || name == nameManifest || name == nameProgress ||
-		name == namePurged || isTemporary(name) {
+		name == namePurged || name == nameGivenUp || isTemporary(name) {
 		return true
 	}
 	_, _, ok := parseName(name)

@@ -21,6 +21,7 @@
 //	chronik-segments          not Kafka's: the manifest of closed segments (checkpoint_manifest.go)
 //	chronik-compaction        not Kafka's: how far compaction has come (compaction_progress.go)
 //	chronik-purged            not Kafka's: empty; shows that a missing chronik-compaction is lost
+//	chronik-given-up          not Kafka's: fillers that the cluster has yet to confirm (given_up.go)
 //	<number>.remote           not Kafka's: which segments are in a bucket (remote_file.go)
 //	<offset>.erased           not Kafka's: the hole that deleted records have left (erase_file.go)
 //	<offset>.*.cleaned        a segment that compaction is writing

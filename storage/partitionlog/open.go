@@ -97,6 +97,7 @@ func (o *opening) run() error {
 	if err := o.loadErasures(); err != nil {
 		return err
 	}
+	o.loadGivenUp()
 	l := o.log
 	l.start, l.end, l.epochs = o.state.start, o.state.end, o.state.epochs
 	l.producersEnd, l.open = o.state.producersEnd, o.state.open
@@ -112,6 +113,7 @@ func (o *opening) run() error {
 	l.publish()
 	l.register()
 	l.reportMissing()
+	o.doubtGivenUp()
 	o.reportShortFiles()
 	l.maybeAskSorter()
 	return nil

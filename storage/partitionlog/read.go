@@ -184,6 +184,9 @@ func (v *View) readAnywhere(q query) (Region, error) {
 	if q.from >= q.to {
 		return Region{}, nil
 	}
+	if err := v.segments[0].files.avoidGivenUp(&q); err != nil {
+		return Region{}, err
+	}
 	r, err := v.read(q)
 	for newer := v.newer(err); newer != nil; newer = newer.newer(err) {
 		r, err = newer.read(q)

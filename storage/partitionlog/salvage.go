@@ -30,6 +30,8 @@ type SalvageInput struct {
 	Tail SalvageTail
 	// IgnoreBucket gives up damaged batches even if they were uploaded.
 	IgnoreBucket bool
+	// NeedsConfirmation keeps the fillers from being served until the cluster agrees; see given_up.go.
+	NeedsConfirmation bool
 
 	// The functions may be nil. ListBucket returns the uploaded segments, if their table is lost.
 	ListBucket func() ([]RemoteSegment, error)

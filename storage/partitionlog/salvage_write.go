@@ -244,6 +244,9 @@ func (w *salvageWriter) writeSmallFiles() error {
 		kept := compactionProgress{compacted: w.progress.compacted, purged: w.progress.purged}
 		contents[nameProgress] = kept.encode()
 	}
+	if ranges := w.givenUp(); len(ranges) > 0 {
+		contents[nameGivenUp] = encodeGivenUp(ranges)
+	}
 	table := NewProducers(w.table.limit)
 	w.table.each(func(stored *producer) { // A transaction without records is not open: its marker may be lost.
 		p := *stored

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/storage/digest"
 	"github.com/chronik-go/chronik/storage/scrubio"
 	"github.com/chronik-go/chronik/storage/sharedlog"
 	"github.com/chronik-go/chronik/storage/wal"
@@ -31,6 +32,11 @@ type LogScrub struct {
 	begun   bool
 	until   protocol.Offset // the end of the log at the first step
 	segment *Segment        // in which Position is known to be the start of a batch
+
+	log           *Log            // at the first step
+	digest        *digest.Builder // nil if none is made
+	comparable    protocol.Offset // the first offset that is neither deleted nor compacted
+	checksumReads int
 }
 
 // ScrubGroups returns the groups that have a log, in no order, and how many of these logs are not open.
@@ -65,10 +71,14 @@ func (s *Shared) ScrubLog(c *LogScrub, disk *scrubio.Disk, limit int64) (done bo
 	}
 	v := l.View()
 	if !c.begun {
-		c.begun, c.until = true, v.end
+		c.begun, c.until, c.log = true, v.end, l
+		if s.makesDigests.Load() && !c.Single && len(l.files.givenUp()) == 0 {
+			c.digest = new(digest.Builder)
+		}
 		l.scrubSmallFiles(disk)
-		return l.files.absent.Load()
+		return l.files.absent.Load() && c.digest == nil
 	}
+	c.comparable = max(v.start, l.CompactionState().Mapped)
 	sp := v.span(max(0, v.find(c.Segment)))
 	if sp.base != c.Segment || c.Position == 0 {
 		c.ScrubCursor = ScrubCursor{Segment: sp.base, Offset: sp.base}
@@ -80,9 +90,14 @@ func (s *Shared) ScrubLog(c *LogScrub, disk *scrubio.Disk, limit int64) (done bo
 		}
 		return false
 	}
-	l.scrubIndexes(&sp, disk)
+	if !l.files.absent.Load() {
+		l.scrubIndexes(&sp, disk)
+	}
 	c.ScrubCursor = ScrubCursor{Segment: sp.end}
-	return c.Single || sp.active || sp.end >= c.until
+	if done = c.Single || sp.active || sp.end >= c.until; done {
+		s.keepDigest(c)
+	}
+	return done
 }
 
 // verifyBatches moves the cursor past the next batches in the segment's file, or past a shared range.
@@ -90,7 +105,7 @@ func (c *LogScrub) verifyBatches(sp *span, disk *scrubio.Disk, limit int64) erro
 	// The ranges are read before the file is opened, because a Sort creates the file before it drops a range.
 	shared, end := sp.sharedRanges().part(c.Position, sp.size)
 	if shared != nil {
-		c.segment, c.Position, c.Offset = sp.Segment, shared.to, shared.next
+		c.passShared(sp, shared, disk, limit)
 		return nil
 	}
 	file, err := disk.Open(sp.Name())
@@ -120,6 +135,9 @@ func (c *LogScrub) verifyBatches(sp *span, disk *scrubio.Disk, limit int64) erro
 		h, err := sp.verified(&r, c.Position, c.Offset)
 		if err != nil {
 			return err
+		}
+		if r.unreadable == nil {
+			c.digestBatch(&h, true)
 		}
 		c.Position, c.Offset = c.Position+int64(h.Size), h.NextOffset()
 	}
@@ -165,11 +183,12 @@ func (l *Log) reportShared(damaged *sharedlog.DamagedError) (needed bool) {
 	return needed
 }
 
-// DamagedFile is a WAL file, or the file of a segment if WAL is 0.
+// DamagedFile is a WAL file, or the file of a segment if WAL is 0, or all files of a log.
 type DamagedFile struct {
-	WAL     uint32
-	Group   wal.GroupID
-	Segment protocol.Offset
+	WAL      uint32
+	Group    wal.GroupID
+	Segment  protocol.Offset
+	WholeLog bool
 }
 
 // DamagedFiles returns the files that have the elements of Damage, and those that had damage in the logs
@@ -181,6 +200,9 @@ func (s *Shared) DamagedFiles() map[DamagedFile]bool {
 	for _, d := range damage {
 		s.noteDamagedFile(d)
 	}
+	for group := range s.doubts {
+		s.noteDifference(group)
+	}
 	files := s.damagedFiles
 	s.damagedFiles = nil
 	return files
@@ -189,6 +211,7 @@ func (s *Shared) DamagedFiles() map[DamagedFile]bool {
 // keepDamagedFiles is called before a log is closed or replaced, which takes its damage off the list. The
 // caller holds the lock.
 func (s *Shared) keepDamagedFiles(group wal.GroupID) {
+	s.noteDifference(group)
 	for _, d := range s.damage {
 		if d.Group == group {
 			s.noteDamagedFile(d)
@@ -197,12 +220,23 @@ func (s *Shared) keepDamagedFiles(group wal.GroupID) {
 }
 
 func (s *Shared) noteDamagedFile(d *Damage) {
+	if shared, is := errors.AsType[*sharedlog.DamagedError](d.Err); is {
+		s.noteFile(DamagedFile{WAL: shared.Batch.Sequence()})
+	} else if d.inFile {
+		s.noteFile(DamagedFile{Group: d.Group, Segment: d.segment.base})
+	}
+}
+
+// noteDifference has a log that differs from other replicas scrubbed again after its repair or a restart.
+func (s *Shared) noteDifference(group wal.GroupID) {
+	if slices.ContainsFunc(s.doubts[group], func(d *Doubt) bool { return !d.IsGivenUp }) {
+		s.noteFile(DamagedFile{Group: group, WholeLog: true})
+	}
+}
+
+func (s *Shared) noteFile(file DamagedFile) {
 	if s.damagedFiles == nil {
 		s.damagedFiles = map[DamagedFile]bool{}
 	}
-	if shared, is := errors.AsType[*sharedlog.DamagedError](d.Err); is {
-		s.damagedFiles[DamagedFile{WAL: shared.Batch.Sequence()}] = true
-	} else if d.inFile {
-		s.damagedFiles[DamagedFile{Group: d.Group, Segment: d.segment.base}] = true
-	}
+	s.damagedFiles[file] = true
 }

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 
 	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/storage/digest"
 	"github.com/chronik-go/chronik/storage/pace"
 	"github.com/chronik-go/chronik/storage/sharedlog"
 	"github.com/chronik-go/chronik/storage/wal"
@@ -42,13 +43,22 @@ type Shared struct {
 	onDamage func()
 
 	damagedFiles map[DamagedFile]bool // for the next call of DamagedFiles
+
+	doubts       map[wal.GroupID][]*Doubt
+	givenUp      map[*files][]offsetRange // also of closed logs, whose views may still be read
+	hasGivenUp   atomic.Bool              // givenUp is not empty
+	makesDigests atomic.Bool
+	digests      map[wal.GroupID]*digest.Digest
+	uncompared   map[wal.GroupID]bool
 }
 
 // NewShared returns the Shared of a shard.
 func NewShared(store *sharedlog.Store) *Shared {
 	return &Shared{
 		store: store, logs: map[wal.GroupID]*Log{}, pending: map[wal.GroupID]bool{},
-		damage: map[damageKey]*Damage{}, unlisted: map[*files]bool{},
+		damage: map[damageKey]*Damage{}, unlisted: map[*files]bool{}, doubts: map[wal.GroupID][]*Doubt{},
+		digests: map[wal.GroupID]*digest.Digest{}, uncompared: map[wal.GroupID]bool{},
+		givenUp:       map[*files][]offsetRange{},
 		verifications: verifications{recent: map[readKey]recentRead{}}, indexLimit: defaultIndexLimit,
 	}
 }
@@ -139,6 +149,7 @@ func (l *Log) register() {
 	}
 	s.mu.Lock()
 	s.keepDamagedFiles(l.config.group)
+	s.forgetComparisons(l.config.group)
 	s.logs[l.config.group] = l
 	s.open.Store(int64(len(s.logs)))
 	s.mu.Unlock()
@@ -155,6 +166,7 @@ func (l *Log) unregister() {
 	defer s.mu.Unlock()
 	if s.logs[l.config.group] == l {
 		s.keepDamagedFiles(l.config.group)
+		s.forgetComparisons(l.config.group)
 		delete(s.logs, l.config.group)
 		s.open.Store(int64(len(s.logs)))
 	}

@@ -157,7 +157,8 @@ func (s *SnapshotSource) Close() {
 func (s *SnapshotSource) first() ([]byte, error) {
 	s.header.from = s.next
 	if s.next < s.header.end {
-		r, err := s.view.Read(s.next, 1, true)
+		q := query{from: s.next, to: s.view.end, maxBytes: 1, atLeastOne: true, isCopied: true}
+		r, err := s.view.readAnywhere(q)
 		if err != nil {
 			return nil, err
 		}

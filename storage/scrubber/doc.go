@@ -24,6 +24,8 @@
 //	an index or a small file        it is written again from memory, at once or by a checkpoint
 //	a WAL file that a replay needs  all groups write checkpoints, and the WAL abandons the file
 //
+// In a cluster the scrub of a log also leaves its digest in partitionlog.Shared, for the other replicas.
+//
 // # Retries
 //
 // A task is repeated while it leaves damage or cannot read something, and is a problem of the node after

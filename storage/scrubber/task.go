@@ -45,6 +45,9 @@ func taskFor(f partitionlog.DamagedFile) task {
 	if f.WAL != 0 {
 		return task{Kind: walFile, File: f.WAL}
 	}
+	if f.WholeLog {
+		return task{Kind: wholeLog, Group: f.Group}
+	}
 	return task{Kind: oneSegment, Group: f.Group, Segment: f.Segment}
 }
 

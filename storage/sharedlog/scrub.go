@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/storage/scrubio"
 	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/storage/wal"
@@ -221,6 +222,19 @@ func (c *FileScrub) Step(disk *scrubio.Disk, limit int64, report func(*DamagedEr
 			heap.Pop(&c.runs)
 		}
 	}
+}
+
+// ReadChecksum returns the CRC in the header of a batch, or false if that cannot be read.
+func (s *Store) ReadChecksum(disk *scrubio.Disk, b *Batch) (crc uint32, ok bool) {
+	file, err := disk.Open(s.logPath(b.file))
+	if err != nil {
+		return 0, false
+	}
+	defer file.Close()
+	var data [batch.HeaderSize]byte
+	err = readFull(file, data[:], b.position)
+	h, ok := b.header(data[:])
+	return h.CRC, ok && err == nil
 }
 
 // serves reports whether a batch is neither replaced nor dropped.

@@ -40,4 +40,5 @@ const (
 	CurrentWithoutContact  = false
 	UncappedGroupOffsets   = false
 	PromoteUnsealed        = false
+	VoteAfterSalvage       = false
 )

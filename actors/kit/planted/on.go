@@ -41,6 +41,8 @@ var (
 	UncappedGroupOffsets bool
 	// PromoteUnsealed has a promotion go by the end offsets of a Chronik source that it has not sealed.
 	PromoteUnsealed bool
+	// VoteAfterSalvage has a salvaged replica support any candidate.
+	VoteAfterSalvage bool
 	// PassHeld makes a share-partition advance past records that are still acquired. If its leader dies, they
 	// are never redelivered.
 	PassHeld bool

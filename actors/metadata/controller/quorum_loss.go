@@ -86,16 +86,21 @@ func (i *QuorumCheck) PlanRecovery() RecoveryPlan {
 		j.NewGroup, j.Seeds, j.Unreachable = true, replicasOf(result.InitialVoters), i.unreachable()
 		j.Unclean = !result.Lossless && i.Image.Reads(image.PolicyFormat) // An older controller refuses the field.
 		j.Salvaged = result.Salvaged && i.Image.Reads(image.SalvageFormat)
-		j.Skips = j.Salvaged && result.Skips
+		j.Skips = i.skips(result) && (result.Skips || !j.Salvaged)
 	}
 	return j
+}
+
+// skips reports whether a new group leaves out the offsets of lost records. An older version cannot.
+func (i *QuorumCheck) skips(plan group.RecoveryPlan) bool {
+	return !plan.Lossless && i.Image.Reads(image.SalvageFormat)
 }
 
 // planSalvage fills in the recovery after a salvage, unless that has to wait. While some broker has an older
 // version, only a rewritten log can continue. Its offsets skip already, and the salvage has named its loss.
 func (i *QuorumCheck) planSalvage(r *Reconfiguration, plan group.RecoveryPlan) {
 	seeds, isUpgraded := replicasOf(plan.InitialVoters), i.Image.Reads(image.SalvageFormat)
-	if i.Stalled != 0 && (isUpgraded || i.isRewritten(seeds[0])) {
+	if i.Stalled != 0 && (isUpgraded || len(seeds) > 0 && i.isRewritten(seeds[0])) {
 		r.NewGroup, r.Seeds, r.Unreachable = true, seeds, i.unreachable()
 		r.Unclean, r.Salvaged, r.Skips = isUpgraded, isUpgraded, plan.Skips
 	}
@@ -143,7 +148,7 @@ func (i *QuorumCheck) CanReplaceDisk(broker int32) (safe bool, waits []int32) {
 //	have every record, and no quorum          a new group        the same
 //	lack one on a broker that does not run    waits              the same
 //	lack one that is offline too              waits              a new id; the other's disk decides the rest
-//	may lack records                          NeedsOperator      a new group, with a report of loss
+//	may lack records                          NeedsOperator      a new group that skips, and a report of loss
 func (i *QuorumCheck) PlanGiveUp(replica image.ReplicaID, force bool) RecoveryPlan {
 	p := &i.Partition
 	j := RecoveryPlan{Reconfiguration: Reconfiguration{Partition: p.Index, Group: p.Group}}
@@ -163,14 +168,23 @@ func (i *QuorumCheck) PlanGiveUp(replica image.ReplicaID, force bool) RecoveryPl
 		j.NeedsOperator = true
 	default:
 		j.GivenUp, j.NewGroup, j.Seeds = replica, true, replicasOf(result.InitialVoters)
-		j.Unreachable, j.Unclean = i.unreachable(), !result.Lossless
+		j.Unreachable, j.Unclean, j.Skips = i.unreachable(), !result.Lossless, i.skips(result)
 	}
 	return j
 }
 
 // isLost reports whether a member that has not responded never will.
 func (i *QuorumCheck) isLost(id uint64) bool {
-	return i.diskLost(replicaIDOf(id)) || i.renewed(id) || i.notStarted(id) || i.declaredLost(id)
+	return i.diskLost(replicaIDOf(id)) || i.renewed(id) || i.notStarted(id) || i.declaredLost(id) ||
+		i.hasLeft(id)
+}
+
+// hasLeft reports whether a member is no longer assigned. A replica that has lost the end of its log may
+// still count on it.
+func (i *QuorumCheck) hasLeft(id uint64) bool {
+	isSalvaged := slices.ContainsFunc(i.States, func(s group.ReplicaState) bool { return s.Abstains })
+	members := slices.Concat(i.Partition.Replicas, i.Partition.Witnesses())
+	return isSalvaged && !slices.Contains(members, image.ReplicaID(id))
 }
 
 // renewed reports whether a broker that runs has a newer replica in the place of a member.

@@ -38,6 +38,9 @@ func (p *Planner) forceReconfigure(tail *image.Image, r ForceReconfigure) (Plan,
 		if !found || returned || slices.Contains(seen, one.Partition) {
 			continue
 		}
+		// A copy gets its lost records again, and the registry knows a lost topic by its end.
+		isEmptied := topic.Name == image.SchemasTopic && len(one.Seeds) == 0
+		one.Skips = one.Skips && !image.HasSource(topic) && !isEmptied
 		if next := reconfiguration(tail, partition, one); next != nil {
 			command.Partitions = append(command.Partitions, next)
 			seen = append(seen, one.Partition)
@@ -58,7 +61,7 @@ const recoveryFormat = 2
 // nothing.
 func reconfiguration(tail *image.Image, p image.Partition, s Reconfiguration) *metadatapb.Reassignment {
 	if s.Group != p.Group || s.GivenUp != 0 && !mayGiveUp(tail, p, s.GivenUp) ||
-		s.Salvaged && !tail.Reads(image.SalvageFormat) {
+		(s.Salvaged || s.Skips) && !tail.Reads(image.SalvageFormat) {
 		return nil
 	}
 	// The protobuf schema calls a Reconfiguration Succession, NewGroup Found, and Seeds Heirs.
@@ -97,11 +100,13 @@ func mayGiveUp(tail *image.Image, p image.Partition, replica image.ReplicaID) bo
 
 func givesUp(r *metadatapb.Reassignment) bool { return r.GetSuccession().GetGivenUp() != 0 }
 
-// requireSalvageFormat marks the first command that recovers a salvaged partition.
+// requireSalvageFormat marks the first command that recovers a salvaged partition, or skips offsets.
 func requireSalvageFormat(tail *image.Image, command *metadatapb.Command) {
-	isSalvaged := func(r *metadatapb.Reassignment) bool { return r.GetSuccession().GetSalvaged() }
+	needsFormat := func(r *metadatapb.Reassignment) bool {
+		return r.GetSuccession().GetSalvaged() || r.GetSuccession().GetSkips()
+	}
 	if tail.Format() < image.SalvageFormat &&
-		slices.ContainsFunc(command.GetReassignPartitions().GetPartitions(), isSalvaged) {
+		slices.ContainsFunc(command.GetReassignPartitions().GetPartitions(), needsFormat) {
 		command.Format = image.SalvageFormat
 	}
 }

@@ -16,7 +16,7 @@ var formatCauses = map[int32]string{
 	image.PolicyFormat: "deletion protection, a restored topic, add-replicas, a disk that was given up, " +
 		"or listeners or other settings stricter than a node's file",
 	image.MirrorFormat:  "a mirror, a promotion or an import",
-	image.SalvageFormat: "a partition that has continued after a salvage",
+	image.SalvageFormat: "a partition or the metadata that has continued after a loss",
 }
 
 // metadataRule is something in the metadata that rules out releases, but does not raise image.Image.Format.

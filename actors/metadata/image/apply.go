@@ -158,6 +158,7 @@ func (i *Image) allocateProducerIDs(c *metadatapb.AllocateProducerIds) (Event, e
 	}
 	first := i.nextProducerID
 	i.nextProducerID += count
+	i.nextGroup += wal.GroupID(c.GetSkippedGroups())
 	return ProducerIDsAllocated{Broker: c.GetBroker(), First: first, Count: count}, nil
 }
 

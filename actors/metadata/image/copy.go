@@ -113,6 +113,11 @@ func (c *Copy) End(partition int32) protocol.Offset {
 	return 0
 }
 
+// HasSource reports whether a mirror or an import still fills a topic, at the offsets of its source.
+func HasSource(t *Topic) bool {
+	return t.Copy != nil && (t.Copy.Phase == Following || t.Copy.Phase == Promoting || t.Copy.Phase == Importing)
+}
+
 // readCopy derives Copy and the base terms from the configs of a topic that is not shared yet.
 func (t *Topic) readCopy() (err error) {
 	value, set := t.Configs[CopyConfig]

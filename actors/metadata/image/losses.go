@@ -99,10 +99,12 @@ func (i *Image) reportUnclean(topic string, c *metadatapb.ReassignPartitions) {
 			outcome = fmt.Sprintf("kept only the records on node %d", seeds[0].Broker())
 		}
 		if p.GetSuccession().GetSalvaged() {
-			occasion, outcome = "after a salvage, ", outcome+" and may lack recent ones"
-		}
-		if p.GetSuccession().GetSkips() {
-			outcome += ", whose offsets are skipped"
+			if occasion = "after a salvage, "; len(p.GetSuccession().GetHeirs()) > 0 {
+				outcome += " and may lack recent ones"
+			}
+			if p.GetSuccession().GetSkips() {
+				outcome += ", whose offsets are skipped"
+			}
 		}
 		byOutcome[outcome] = append(byOutcome[outcome], fmt.Sprintf("%s-%d", topic, p.GetPartition()))
 	}

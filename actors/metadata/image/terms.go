@@ -34,6 +34,12 @@ func (p Partition) FirstTerm() uint64 {
 	return min(p.BaseTerm+1+uint64(len(p.Former))*termsPerGroup, maxFirstTerm)
 }
 
+// GroupsAfter returns how many groups have replaced the one of a partition in which a term was.
+func GroupsAfter(p Partition, term uint64) int {
+	behind := p.FirstTerm() - min(term, p.FirstTerm())
+	return min(len(p.Former), int((behind+termsPerGroup-1)/termsPerGroup))
+}
+
 // FirstTerm returns the highest first term of the topic's partitions.
 func (t *Topic) FirstTerm() (highest uint64) {
 	for _, p := range t.Partitions {

@@ -1139,9 +1139,11 @@ func (x *AlterConfig) GetClientMetrics() string {
 
 // AllocateProducerIds hands the next `count` producer ids to a broker.
 type AllocateProducerIds struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Broker        int32                  `protobuf:"varint,1,opt,name=broker,proto3" json:"broker,omitempty"`
-	Count         int32                  `protobuf:"varint,2,opt,name=count,proto3" json:"count,omitempty"`
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Broker int32                  `protobuf:"varint,1,opt,name=broker,proto3" json:"broker,omitempty"`
+	Count  int32                  `protobuf:"varint,2,opt,name=count,proto3" json:"count,omitempty"`
+	// Ids of Raft groups that are left out, because lost commands may have taken them. It needs format 12.
+	SkippedGroups uint32 `protobuf:"varint,3,opt,name=skipped_groups,json=skippedGroups,proto3" json:"skipped_groups,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1186,6 +1188,13 @@ func (x *AllocateProducerIds) GetBroker() int32 {
 func (x *AllocateProducerIds) GetCount() int32 {
 	if x != nil {
 		return x.Count
+	}
+	return 0
+}
+
+func (x *AllocateProducerIds) GetSkippedGroups() uint32 {
+	if x != nil {
+		return x.SkippedGroups
 	}
 	return 0
 }
@@ -3740,10 +3749,11 @@ const file_chronik_metadata_v1_metadata_proto_rawDesc = "" +
 	"\x0eclient_metrics\x18\x06 \x01(\tR\rclientMetrics\x1a6\n" +
 	"\bSetEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"C\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"j\n" +
 	"\x13AllocateProducerIds\x12\x16\n" +
 	"\x06broker\x18\x01 \x01(\x05R\x06broker\x12\x14\n" +
-	"\x05count\x18\x02 \x01(\x05R\x05count\"J\n" +
+	"\x05count\x18\x02 \x01(\x05R\x05count\x12%\n" +
+	"\x0eskipped_groups\x18\x03 \x01(\rR\rskippedGroups\"J\n" +
 	"\x0eUpdateFeatures\x128\n" +
 	"\bfeatures\x18\x01 \x03(\v2\x1c.chronik.metadata.v1.FeatureR\bfeatures\"i\n" +
 	"\tAlterAcls\x12*\n" +

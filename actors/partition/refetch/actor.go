@@ -25,6 +25,10 @@ type Options struct {
 	Peers   *link.Peers // nil in a cluster of one
 	Metrics prometheus.Registerer
 	Log     zerolog.Logger
+	// ReportLoss has the metadata store a report of loss, and returns whether it has done so by now.
+	ReportLoss func(topic, text string) (isStored bool)
+	// IsCurrent reports whether Image has caught up with the cluster since the start.
+	IsCurrent func() bool
 }
 
 // Spec registers the metrics, and says how to make the actor. The result serves for every restart.
@@ -77,6 +81,7 @@ type actor struct {
 	repaired prometheus.Counter
 	jobs     map[*partitionlog.Damage]*job
 	ticks    kit.Timer
+	surveys  surveys
 	hurried  bool // the next tick comes within gatherTime
 
 	queue           []*job // The following fields belong to the first one.
@@ -102,7 +107,7 @@ func (a *actor) Receive(c *kit.Context) {
 	case link.Returned:
 		a.onReturned(c, m)
 	case link.Incoming:
-		readMethod.Serve(m, a.serve)
+		a.onIncoming(c, m)
 	case kit.Stopping:
 		a.onDamage(nil)
 		a.closeRepair()
@@ -113,6 +118,12 @@ func (a *actor) onStarted(c *kit.Context) {
 	self := c.Self()
 	// The answer to a call of the actor's predecessor has batches of another partition, so it must not match.
 	a.token = uint64(c.Now().UnixNano())
+	a.surveys = surveys{lastToken: surveyToken | a.token, repeats: map[localReplica]time.Time{}}
+	for _, s := range a.options.Shards.Working() {
+		if a.options.Peers != nil {
+			s.Shared.MakeDigests()
+		}
+	}
 	c.Guard(func() { a.onDamage(func() { self.Tell(found{}) }) })
 	c.Every(callTimeout, tick{}) // This makes up for any lost message.
 	a.onTick(c)
@@ -153,7 +164,7 @@ func (a *actor) onTick(c *kit.Context) {
 			a.maybeEnqueue(c, j)
 		}
 	}
-	if len(a.jobs) > 0 {
+	if a.tickSurveys(c) || len(a.jobs) > 0 {
 		a.tickAfter(c, retryBackoff.Min)
 	}
 	if idle || c.Now().Sub(a.waitingSince) > 2*callTimeout {
@@ -162,7 +173,7 @@ func (a *actor) onTick(c *kit.Context) {
 }
 
 func (a *actor) maybeEnqueue(c *kit.Context, j *job) {
-	reachable := slices.DeleteFunc(a.otherReplicas(j.Damage), func(id int32) bool {
+	reachable := slices.DeleteFunc(a.otherReplicas(j.TopicID, j.Partition), func(id int32) bool {
 		return !a.options.Peers.Alive(id)
 	})
 	if !slices.Equal(reachable, j.reachable) {
@@ -173,8 +184,8 @@ func (a *actor) maybeEnqueue(c *kit.Context, j *job) {
 	}
 }
 
-func (a *actor) otherReplicas(d *partitionlog.Damage) []int32 {
-	p, found := a.options.Image().TopicByID(d.TopicID).Partition(d.Partition)
+func (a *actor) otherReplicas(topic image.TopicID, index int32) []int32 {
+	p, found := a.options.Image().TopicByID(topic).Partition(index)
 	if a.options.Peers == nil || !found {
 		return nil
 	}

@@ -1,15 +1,16 @@
-// Package refetch reports damaged batches and fetches them again from another replica or the bucket.
+// Package refetch reports damaged batches and fetches them again from another replica or the bucket. It also
+// asks the other replicas about ranges that a salvage has given up, and compares digests with them.
 //
 //	actor     refetch
 //	parent    broker
 //	children  none
-//	owns      the one repair in progress, and the time of the next attempt for each damage
+//	owns      the one repair and the one survey in progress, and the time of the next attempt for each damage
 //	on panic  stopped and rebuilt by the broker; known damage is logged again
 //	loses     the repair in progress, which starts over
 //	mailbox   one by one
 //	blocks    on disk, to read or write one chunk, and for the fsync and the index that end a repair
 //	receives  link.Incoming, link.Returned, found, tick, proceed
-//	sends     link.Call (links), link.Answer, janitor.Wanted (janitor)
+//	sends     link.Call (links), link.Answer, janitor.Wanted (janitor), metadata.Submit (metadata)
 //
 // Readers, the sorter and the opening of a log add damage to their shard's partitionlog.Shared. The actor
 // takes the batches from the node's own bytes, the other replicas and the bucket (attempt.go), and
@@ -23,7 +24,10 @@
 //	answer  | compacted i64 | mapped i64 | purged i64 |    only for version 2, which compacted logs try first
 //	        committed batches from the one that has the offset, at least one; the last may be incomplete
 //
-// A node of an earlier version refuses link.ServiceRefetch, and counts as a replica without a copy.
+// Version 3 asks about a range with as many offsets as it has bytes, and the answer is a holding
+// (given_up.go). Version 4 is followed by a digest, and the answer is one or nothing (compare.go).
+//
+// A node of an earlier version refuses what it does not know, and counts as a replica without a copy.
 //
 // The package does not search for damage. It is imported by actors/broker. This package is not part of the
 // supported API.

@@ -84,6 +84,10 @@ func (a *actor) call(c *kit.Context, version uint8) {
 }
 
 func (a *actor) onReturned(c *kit.Context, m link.Returned) {
+	if m.Token&surveyToken != 0 {
+		a.onAnswer(c, m)
+		return
+	}
 	if m.Token != a.token || a.repair == nil {
 		return
 	}
@@ -138,7 +142,7 @@ func (a *actor) fail(c *kit.Context, err error, unpatchable bool) {
 		j.logged = err.Error()
 		j.describe(c.Log().Error()).Err(err).Msg("cannot fetch damaged records again")
 	}
-	others := len(a.otherReplicas(j.Damage))
+	others := len(a.otherReplicas(j.TopicID, j.Partition))
 	if j.refused++; a.attempt.refusals < others {
 		j.refused = 0
 	}

@@ -15,6 +15,8 @@ const (
 	version = 1
 	// versionCompaction also asks how far the log is compacted.
 	versionCompaction = 2
+	// versionRecords and versionDigest are the questions of given_up.go and compare.go.
+	versionRecords, versionDigest = 3, 4
 	// chunkBytes bounds an answer, unless its first batch is larger.
 	chunkBytes = 1 << 20
 )
@@ -24,6 +26,8 @@ var (
 	errRequest  = errors.New("the request for batches is damaged, or of a newer version")
 	errTooLarge = errors.New("the batch is too large for the link")
 )
+
+var errNotOpen = errors.New("the partition is not open on this node")
 
 // readMethod asks another replica for a copy of batches.
 var readMethod = link.Method[request, []byte]{
@@ -80,7 +84,7 @@ func (r request) encodeAnswer(c partitionlog.Copy) []byte {
 func (a *actor) serve(r request) ([]byte, error) {
 	replica := a.options.Table.LookupID(r.Topic, r.Partition)
 	if replica == nil || replica.View() == nil {
-		return nil, errors.New("the partition is not open on this node")
+		return nil, errNotOpen
 	}
 	s := partition.ShardOf(replica)
 	if err := s.Failure(); err != nil {

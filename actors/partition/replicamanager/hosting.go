@@ -138,7 +138,7 @@ func (a *Actor) newReplica(c *kit.Context, topic *image.Topic, p image.Partition
 	replica.ID, replica.Replicated = uint64(id), len(p.Brokers()) > 1
 	replica.Former, replica.FirstTerm, replica.BaseTerm = p.Former, p.FirstTerm(), p.BaseTerm
 	if p.Skips {
-		partition.SkipFormer(replica)
+		partition.SkipFormer(replica, p)
 	}
 	if id.Founder() {
 		replica.Voters, replica.Preferred = raftIDs(p.Founders), uint64(p.Preferred())

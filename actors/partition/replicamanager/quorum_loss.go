@@ -101,7 +101,8 @@ func (i *quorumCheck) decide(
 			i.answer.Waiting = append(i.answer.Waiting,
 				BlockedPartition{Topic: topic.Name, Partition: p.Index, For: s.Waits})
 		}
-		if s.NeedsOperator && (one.stalled == 0 || !hasInitialVoters(p)) { // Otherwise no disk is new.
+		isSalvaged := slices.ContainsFunc(check.States, func(s group.ReplicaState) bool { return s.Abstains })
+		if s.NeedsOperator && (!isSalvaged || len(check.States) < len(p.Replicas)) { // Otherwise no disk is new.
 			i.needOperator = append(i.needOperator,
 				BlockedPartition{Topic: topic.Name, Partition: p.Index, For: p.Brokers()})
 		}

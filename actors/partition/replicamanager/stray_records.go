@@ -32,12 +32,17 @@ const (
 
 // loadUnknownGroup begins with the first group of a queue.
 func (a *Actor) loadUnknownGroup(c *kit.Context, queue []wal.GroupID) {
-	for len(queue) > 0 && a.tracked[queue[0]] != nil { // The metadata has named the group meanwhile.
+	for len(queue) > 0 && a.isNamed(queue[0]) { // The metadata has named the group meanwhile.
 		queue = queue[1:]
 	}
 	if a.unknown = (unknownGroups{queue: queue}); len(queue) > 0 {
 		a.shardOf(queue[0]).WAL.Tell(walactor.Load{Group: queue[0], ReplyTo: c.Self()})
 	}
+}
+
+// isNamed reports whether the metadata says what becomes of a group on this node.
+func (a *Actor) isNamed(id wal.GroupID) bool {
+	return a.tracked[id] != nil && (!a.mayHaveGoneBack() || a.local(id) != nil || !a.witnessCore(id).IsZero())
 }
 
 func (a *Actor) onUnknownGroupLoaded(c *kit.Context, m walactor.Loaded) {
@@ -85,7 +90,7 @@ func (a *Actor) finishUnknownGroup(c *kit.Context, err error) {
 		c.Log().Warn().Str("kept", u.copy.Dir).
 			Msg("saved the records of an unknown partition; remove them once nobody needs them")
 	}
-	if err == nil && a.tracked[u.queue[0]] == nil {
+	if err == nil && !a.isNamed(u.queue[0]) {
 		a.removeGroup(a.shardOf(u.queue[0]), u.queue[0], kit.Address{})
 		a.release(u.queue[0])
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/actors/partition/mover"
@@ -96,7 +97,7 @@ func (a *Actor) clearDirectories(c *kit.Context, s *shard.Shard, atStart bool) {
 		}
 		one := stray{shard: s, dir: dir, id: id}
 		switch topic := a.image.TopicByID(id); {
-		case topic != nil:
+		case topic != nil && !(atStart && a.mayHaveMovedHere(topic, index)):
 			a.forgetStray(c, topic, index, one)
 		case options.Deleted != nil && options.Deleted(id):
 			a.clear(c, one)
@@ -107,6 +108,19 @@ func (a *Actor) clearDirectories(c *kit.Context, s *shard.Shard, atStart bool) {
 			}
 		}
 	}
+}
+
+// mayHaveGoneBack reports whether the metadata may lack a move that has taken place, until an operator has
+// acknowledged that. A replica that it does not assign to this node is then kept like an unknown one.
+func (a *Actor) mayHaveGoneBack() bool {
+	losses, _ := image.Losses(a.image)
+	return len(losses) > 0 && metadata.HasSkipped(a.image)
+}
+
+func (a *Actor) mayHaveMovedHere(topic *image.Topic, index int32) bool {
+	p, _ := topic.Partition(index)
+	_, here := p.ReplicaOn(a.options.NodeID)
+	return !here && a.mayHaveGoneBack()
 }
 
 // usesDirectory reports whether a child with that name has its directory on a shard, or is about to.
@@ -139,7 +153,7 @@ func (a *Actor) forgetGroups(c *kit.Context) {
 		for _, group := range s.Groups {
 			switch mine, exists := here[group]; {
 			case mine, s.Failure() != nil:
-			case exists || a.options.Deleted(group):
+			case exists && !a.mayHaveGoneBack() || a.options.Deleted(group):
 				a.removeGroup(s, group, kit.Address{})
 			case s == a.shardOf(group):
 				unknown = append(unknown, group)

@@ -13,6 +13,7 @@ import (
 	"github.com/chronik-go/chronik/raftactor/group"
 	"github.com/chronik-go/chronik/storage"
 	"github.com/chronik-go/chronik/storage/datadir"
+	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
@@ -26,9 +27,9 @@ type Recover struct {
 
 // Run rewrites the metadata quorum in the WAL of the stopped node. The caller must have checked that the data
 // directory belongs to a node, because opening it would create one.
-func (r *Recover) Run(settings *config.Config, out io.Writer) (err error) {
+func (r *Recover) Run(fs vfs.FS, settings *config.Config, out io.Writer) (err error) {
 	stopped, err := storage.OpenStopped(storage.Config{
-		Dir: settings.DataDir, WALDir: settings.Storage.WALDir, NodeID: settings.NodeID,
+		FS: fs, Dir: settings.DataDir, WALDir: settings.Storage.WALDir, NodeID: settings.NodeID,
 		WALFileBytes: int64(settings.Storage.WALFileBytes),
 	})
 	if err != nil {

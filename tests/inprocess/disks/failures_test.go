@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/cmd/commands/offline"
 	"github.com/chronik-go/chronik/storage/datadir"
 	"github.com/chronik-go/chronik/storage/vfs"
@@ -370,6 +371,10 @@ func TestTheOnlyReplicaStaysOfflineUntilAnOperatorGivesItUp(t *testing.T) {
 				}
 				c.produce("orders", 2)
 				c.checkRecords("orders")
+				ends, err := topics.Offsets(c.ctx, c.client, "orders", 12, topics.Latest)
+				if c.must(err); ends[bad[0]] != partition.SkippedOffsets+2 {
+					t.Errorf("got the end offset %d, want the lost offsets to be skipped", ends[bad[0]])
+				}
 				c.must(f.Stop())
 				f.heal()
 				time.Sleep(time.Second)

@@ -116,3 +116,42 @@ func TestSalvageContinuesAnOlderDataDirectoryWithTheNewerDisks(t *testing.T) {
 		}
 	})
 }
+
+func TestSalvageKeepsTheOtherDisksOfANodeThatHasLostItsDataDirectory(t *testing.T) {
+	afterMoves(t, (*testcluster.Node).Stop, func(t *testing.T, c *cluster, n *testcluster.Node, _ *vfs.Mem) {
+		damage.Remove(n.Disk, "/disk1")
+		if err := n.Start(); err == nil || !strings.Contains(err.Error(), "storage salvage") {
+			t.Fatalf("got %v, want a refusal that names the salvage", err)
+		}
+		if report := c.verify(n); !report.Has(salvage.Lost) {
+			t.Error("verify finds no loss")
+		}
+		options := c.salvageOptions(n)
+		for _, permit := range []func(){
+			func() { options.GiveUp = []string{"meta"} }, func() { options.AcceptLostAccess = true },
+		} {
+			if _, err := salvage.Salvage(c.ctx, options); err == nil {
+				t.Fatalf("got no refusal with %v and %t", options.GiveUp, options.AcceptLostAccess)
+			}
+			permit()
+		}
+		disk, random, permitted := n.Disk.DurableClone(), rand.New(rand.NewPCG(1, 2)), options
+		var interrupted []*vfs.Mem
+		options.FS = vfs.NewFaulty(disk, func(op vfs.Op) error {
+			if op.Kind == vfs.OpRename && !strings.Contains(op.Name, "/topics") {
+				interrupted = append(interrupted, disk.CrashClone(random))
+			}
+			return nil
+		})
+		_, err := salvage.Salvage(c.ctx, options)
+		c.must(err)
+		for _, n.Disk = range append(interrupted, disk) {
+			permitted.FS = n.Disk
+			_, err := salvage.Salvage(c.ctx, permitted)
+			c.must(errors.Join(err, n.Start()))
+			time.Sleep(10 * time.Second)
+			c.checkRecords("orders")
+			c.must(n.Stop())
+		}
+	})
+}

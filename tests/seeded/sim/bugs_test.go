@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image/users"
 	"github.com/chronik-go/chronik/raftactor/group"
@@ -38,6 +39,7 @@ type bug struct {
 	inHealth       string // likewise for TestHealthSeeds
 	inDisks        string // likewise for TestDiskSeeds
 	inMirror       string // likewise for TestMirrorSeeds
+	inSalvage      string // likewise for TestSalvageSeeds
 	inLostDisk     string // likewise for loseDiskBesideStaleReplica, whose steps random faults seldom take
 }
 
@@ -48,6 +50,10 @@ var bugs = []bug{
 	{name: "deleted user kept", within: 20, skip: 6, logins: true, tamper: keepDeleted()},
 	{name: "target offset ignored", within: 20, inRegistry: "belongs to a different schema", tamper: dropTargetOffset},
 	{name: "stale schemas read", within: 20, inRegistry: "is missing", tamper: skipConfirmation},
+	{name: "lost offsets used again", within: 60, inSalvage: "inconsistent offsets",
+		tamper: alterRecovery(func(r *controller.Reconfiguration) { r.Skips = false })},
+	{name: "loss not reported", within: 60, inSalvage: "unreported loss",
+		tamper: alterRecovery(func(r *controller.Reconfiguration) { r.Unclean = false })},
 }
 
 // forgetVote takes the vote out of what the log is asked to make durable.
@@ -59,6 +65,17 @@ func forgetVote(message any) {
 	for _, one := range batch.Messages {
 		if m, is := one.(walactor.Append); is && m.Update.Hard != nil {
 			m.Update.Hard.Vote = 0
+		}
+	}
+}
+
+// alterRecovery changes each recovery of a partition on its way to the controller.
+func alterRecovery(alter func(*controller.Reconfiguration)) func(message any) {
+	return func(message any) {
+		m, _ := message.(metadata.Submit)
+		request, _ := m.Request.(controller.ForceReconfigure)
+		for i := range request.Partitions {
+			alter(&request.Partitions[i])
 		}
 	}
 }
@@ -142,6 +159,9 @@ func find(t *testing.T, b *bug) {
 		}
 		if b.inMirror != "" {
 			o, want = mirrorOptions(seed), b.inMirror
+		}
+		if b.inSalvage != "" {
+			o, want = salvageOptions(seed), b.inSalvage
 		}
 		if o.bug = b; *verbose {
 			o.log = os.Stdout

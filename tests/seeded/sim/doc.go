@@ -10,6 +10,7 @@
 //	go test ./tests/seeded/sim -run TestHealthSeeds -seeds 100           disks, actors and links that hang
 //	go test ./tests/seeded/sim -run TestDiskSeeds -seeds 100             nodes with several disks, which fail
 //	go test ./tests/seeded/sim -run TestMirrorSeeds -seeds 100           two clusters that mirror each other
+//	go test ./tests/seeded/sim -run TestSalvageSeeds -seeds 100          damaged disks, and salvage
 //	go test -tags simbugs -run Planted ./tests/seeded/sim                do the checks find planted bugs?
 //	make sim                                                      new seeds for SIMTIME, on all CPUs
 //	make sim SIMTIME=6m SIM="-nodes 3"                            only clusters of three nodes
@@ -169,6 +170,15 @@
 //	after a promotion   The copy has all records and offsets. The former source takes no further record, and
 //	                    follows from where it ended.
 //	at the end          The mirror is current without a problem, and both clusters give consumers the same.
+//
+// # Damage and salvage
+//
+// TestSalvageSeeds has its own seeds, with two to five nodes of up to three shards, and partitions with one,
+// two and three replicas that are reassigned all the time. Any number of nodes get damaged write-ahead logs
+// and are salvaged, sometimes again before the cluster has recovered. An operator then follows the advice in
+// the logs, until all partitions take records and have equal replicas. Package tests/harness/logcheck sees
+// each acknowledgement, and the log of each new leader. Scrubs must find no difference between replicas.
+// A run ends early if the metadata reports a loss that includes the creation of a topic.
 //
 // # Time bounds
 //

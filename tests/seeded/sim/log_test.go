@@ -10,8 +10,8 @@ import (
 // alarming are texts of log lines that say that an invariant is broken.
 var alarming = [][]byte{[]byte("BUG: "), []byte("runtime error")}
 
-// offline is said of a replica that is given up, which only a fault of a disk or an actor can cause.
-var offline = []byte("raft group is offline")
+// groupOffline is said of a replica that is given up, which only a fault of a disk or an actor can cause.
+var groupOffline = []byte("raft group is offline")
 
 // damaged is said of batches that a node cannot read. It fetches them from a replica, which would hide from the
 // clients that a bug has lost them.
@@ -40,7 +40,7 @@ func (e logWatcher) Write(line []byte) (int, error) {
 			w.violate("node %d: %s", e.process.node.id, line)
 		}
 	}
-	if bytes.Contains(line, offline) && !e.process.node.disk.faulted && !e.process.injector.hasStruck() {
+	if bytes.Contains(line, groupOffline) && !e.process.node.disk.faulted && !e.process.injector.hasStruck() {
 		w.violate("node %d: %s", e.process.node.id, line)
 	}
 	if n := e.process.node; bytes.Contains(line, damaged) && !n.everTouched && !n.disk.gone && !n.disk.further.fails {
@@ -61,7 +61,11 @@ func (e logWatcher) Write(line []byte) (int, error) {
 	if bytes.Contains(line, notTaken) { // a warning: lines that only a story has must change nothing
 		e.process.onRegistrationDelayed(line)
 	}
-	e.process.onDamageWithoutCopy(line)
+	if w.salvages != nil {
+		w.salvages.noteAdvice(e.process.node, line)
+	} else {
+		e.process.onDamageWithoutCopy(line)
+	}
 	return len(line), nil
 }
 

@@ -77,6 +77,8 @@ func newNemesis(w *world) *nemesis {
 		return f.name == diskLost || f.name == reassignment || f.name == morePartitions
 	})
 	switch {
+	case w.options.salvages:
+		n.all = salvageFaults()
 	case w.options.shards > 0:
 		n.all = slices.Concat(ofMachines, furtherDiskFaults())
 	case w.options.people:

@@ -191,6 +191,9 @@ func (l *process) failed(err error) {
 			if l.node.touched != nil && damage.Refused(err) {
 				l.node.followAdvice()
 			}
+			if w.salvages != nil && damage.Refused(err) {
+				w.salvages.salvage(l.node)
+			}
 			l.node.restart(w.scheduler.between(0, 3*time.Second))
 		}
 	})
@@ -205,6 +208,9 @@ func (n *node) crash(why string) {
 	n.world.log("node %d crashes: %s", n.id, why)
 	if n.world.site != nil {
 		n.world.site.readLogs()
+	}
+	if n.world.salvages != nil {
+		n.world.salvages.noteEnds(n)
 	}
 	l.dead, l.serving, l.parked = true, false, nil
 	n.world.scheduler.alarms.Drop(l)

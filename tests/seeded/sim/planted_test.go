@@ -62,5 +62,7 @@ func init() {
 			plant: func(on bool) { planted.UncappedGroupOffsets = on }},
 		bug{name: "promoted without a seal", within: 40, inMirror: "after a promotion",
 			plant: func(on bool) { planted.PromoteUnsealed = on }},
+		bug{name: "salvaged replicas vote", within: 60, inSalvage: " at offset ",
+			plant: func(on bool) { planted.VoteAfterSalvage = on }},
 	)
 }

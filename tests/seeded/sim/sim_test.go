@@ -112,6 +112,9 @@ func (o *options) again() string {
 	if o.shards > 0 {
 		test = "TestDiskSeeds"
 	}
+	if o.salvages {
+		test = "TestSalvageSeeds"
+	}
 	if o.registry {
 		test = "TestRegistrySeeds"
 	}

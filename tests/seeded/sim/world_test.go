@@ -48,6 +48,7 @@ type options struct {
 	standbyNodes int    // of the second cluster, in TestMirrorSeeds; 0: there is none
 	hangs        bool   // the run belongs to TestHealthSeeds
 	shards       int    // on each of three disks, in TestDiskSeeds; 0: the nodes have only their data directory
+	salvages     bool   // the run belongs to TestSalvageSeeds
 	noGroup      bool   // there is no consumer group, whose heartbeats cannot be slowed down
 	largeFiles   bool   // the nodes keep the default sizes of their files
 	minISR       string // min.insync.replicas of the topics; "": the default
@@ -102,7 +103,8 @@ type world struct {
 	movesSinceFault map[history.Place]int
 	lastMove        time.Time
 
-	site *mirrorSite // nil: there is no other cluster
+	site     *mirrorSite // nil: there is no other cluster
+	salvages *salvageRun // nil: no disk is damaged
 
 	keepers  *keepers       // nil: nodes start with the files that they had
 	exposure map[string]int // see seedsToMeet
@@ -419,8 +421,11 @@ func (w *world) checkImage(l *process, i *image.Image) {
 	if w.image != nil && i.ClusterID() != w.image.ClusterID() {
 		w.violate("node %d is in cluster %s, and the others in %s", l.node.id, i.ClusterID(), w.image.ClusterID())
 	}
+	if w.salvages != nil {
+		w.salvages.noteReports(i)
+	}
 	if w.image == nil || i.Version() > w.image.Version() {
-		if w.image != nil {
+		if w.image != nil && w.salvages == nil {
 			w.checkMoves(w.image, i)
 		}
 		w.image = i
@@ -466,6 +471,9 @@ func (w *world) checkFailure(l *process, err error) {
 	if restart := new(*health.RestartError); errors.As(err, restart) {
 		w.expect(l.injector != nil && l.injector.hung, "node %d has had no hang, but says: %v", n.id, err)
 		w.exposure[restartsAsked]++
+		return
+	}
+	if w.salvages != nil && w.salvages.hasLostMetadata && damage.Refused(err) { // Its files are newer.
 		return
 	}
 	if n.isRefusedJoin(err) {

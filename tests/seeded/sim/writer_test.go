@@ -118,7 +118,7 @@ func (p *writer) write(due time.Time) {
 	one := w.ledger.transaction()
 	one.Writes = []history.Write{{Place: p.place, Value: value, Offset: history.Unknown}}
 	records := []broker.Record{{Value: []byte(value.String() + "|" + strings.Repeat("x", p.padding))}}
-	inTime := p.retryUnlessAnswered(due)
+	inTime, leader := p.retryUnlessAnswered(due), w.nodes[p.leader-1]
 	p.ask(p.leader, func(replyTo kit.Address) any {
 		return broker.Produce{Topic: p.place.Topic, Partition: p.place.Partition, Records: records, ReplyTo: replyTo}
 	}, func(message any, err error) {
@@ -126,6 +126,9 @@ func (p *writer) write(due time.Time) {
 		acknowledged := err == nil && is && m.Err == nil
 		if acknowledged { // also a late answer, of a leader that was frozen, is a promise
 			one.Outcome, one.Writes[0].Offset = history.Committed, m.BaseOffset
+			if w.salvages != nil {
+				w.salvages.acknowledged(leader, one.Writes[0])
+			}
 		}
 		switch {
 		case !inTime():

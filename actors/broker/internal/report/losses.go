@@ -2,6 +2,7 @@ package report
 
 import (
 	"fmt"
+	"hash/crc32"
 	"slices"
 	"sync"
 
@@ -9,6 +10,9 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
+	"github.com/chronik-go/chronik/actors/registry/idgaps"
 )
 
 // pendingLosses has the reports of loss that come with no change of the metadata, until it stores them. Their
@@ -23,13 +27,31 @@ func (r *Reporter) ReportLostReplica(replica string) {
 	r.losses.add(fmt.Sprintf("node %d has given up its records of %s, as a file *.lost allows", r.Node, replica))
 }
 
-// ReportSkip implements group.ReportSkip for the metadata, which cannot store a report before its own skip.
-func (r *Reporter) ReportSkip(name string, givenUp bool) {
-	if givenUp {
-		r.losses.add(fmt.Sprintf("node %d has given up recent records of %s that no replica had", r.Node, name))
-	} else {
-		r.losses.add("recent changes of the metadata may be lost, because a majority of its replicas were salvaged")
+// ReportLostRecords reports a loss in a topic once in each process, and returns whether the metadata has
+// stored the report. The schema registry first gets a gap in its ids. In a cluster with an older version,
+// which can store neither, only this node shows the report.
+func (r *Reporter) ReportLostRecords(metadataActor kit.Address, topic, text string) (isStored bool) {
+	i, cause := r.Current.Image(), fmt.Sprintf("salvage:%08x", crc32.ChecksumIEEE([]byte(text)))
+	canStore := i.Reads(image.PolicyFormat)
+	if topic == image.SchemasTopic && canStore &&
+		!idgaps.Parse(i.DefaultConfigs()[kafkaconfig.RegistryIDGaps]).Knows(cause) {
+		gap := controller.AlterConfig{AllBrokers: true, Changes: []controller.Change{
+			{Name: kafkaconfig.RegistryIDGaps, Operation: controller.Append, Value: idgaps.Due(cause, idgaps.Size)},
+		}}
+		metadataActor.Tell(metadata.Submit{Request: gap, Timeout: roundEvery})
+		return false
 	}
+	r.losses.add(text)
+	return !canStore || !slices.Contains(r.losses.unstored(), text)
+}
+
+// ReportSkip implements group.ReportSkip for the metadata.
+func (r *Reporter) ReportSkip(givenUp bool) []byte {
+	text := "recent changes of the metadata may be lost, because a majority of its replicas were salvaged"
+	if givenUp {
+		text = fmt.Sprintf("node %d has given up recent records of meta that no replica had", r.Node)
+	}
+	return metadatapb.EncodeCommand(image.LossCommand(image.LossReport, text))
 }
 
 func (p *pendingLosses) add(text string) {

@@ -27,6 +27,7 @@ func (r *Reporter) Scrub() admin.ScrubReport {
 	}
 	for _, s := range r.Shards.Working() {
 		report.RepairProgress += s.Shared.RepairProgress()
+		report.Checking = report.Checking || len(s.Shared.Uncompared()) > 0
 	}
 	for _, d := range damage[:min(len(damage), maxScrubRanges)] {
 		report.Problems = append(report.Problems, fmt.Sprintf("node %d has damage at offsets %d to %d of %s-%d: %v",
@@ -35,7 +36,7 @@ func (r *Reporter) Scrub() admin.ScrubReport {
 	if more := len(damage) - maxScrubRanges; more > 0 {
 		report.Problems = append(report.Problems, fmt.Sprintf("the log of node %d names %d more", r.Node, more))
 	}
-	for _, alarm := range r.scrubAlarms(status) {
+	for _, alarm := range append(r.scrubAlarms(status), r.doubtAlarms()...) {
 		report.Problems = append(report.Problems, alarm.Text)
 	}
 	return report

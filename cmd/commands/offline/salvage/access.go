@@ -28,7 +28,7 @@ func (finalImage) CaughtUp() bool        { return true }
 func (p *plan) reportAccess() {
 	s := p.image.Snapshot()
 	p.report.AccessLost = len(s.Credentials)+len(s.Acls)+len(s.Members)+len(s.Tokens) > 0 ||
-		p.hasLogins() || p.damageNamesPrincipal()
+		p.hasLogins() || p.damageNamesPrincipal() || p.hasLostHome
 	if !p.report.AccessLost {
 		p.note("the node will let every client in: no trace of users, logins or ACLs was found")
 		return

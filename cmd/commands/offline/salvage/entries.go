@@ -19,7 +19,7 @@ func (p *plan) giveUpEntries(r *replica) {
 	state, whole, lacks := group.GivenUp(r.found, func(before wal.State, term uint64, remains []byte) []byte {
 		base := endAt(before, r.found.Last)
 		last, known := lastOffsetOf(remains, base)
-		if !known {
+		if !known || r.follows { // A mirror fetches the rest from its source again.
 			return nil
 		}
 		lost.FirstOffset, lost.LastOffset, lost.Reason = base, last, "a recent batch is damaged"

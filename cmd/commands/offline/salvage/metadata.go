@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"path"
+	"slices"
 	"strings"
 
 	"github.com/chronik-go/chronik/actors/metadata"
@@ -21,7 +22,7 @@ import (
 const (
 	skippedProducerIDs = metadata.SkippedProducerIDs
 	skippedVersions    = 1 << 20
-	skippedGroups      = 1 << 20
+	skippedGroups      = metadata.SkippedGroups
 )
 
 // A node that continued alone would be a second cluster with the same id.
@@ -57,6 +58,9 @@ func (p *plan) readMetadata() (err error) {
 	} else if p.member && incomplete(g) {
 		p.states[g.Group] = state
 	}
+	if err := p.restoreInitialVoters(); err != nil {
+		return err
+	}
 	r := metadataReplay{plan: p, deleted: map[image.TopicID]bool{}}
 	if err := r.run(g); err != nil {
 		return err
@@ -81,6 +85,23 @@ func (p *plan) readMetadata() (err error) {
 		p.add(effect, name, "this copy of the metadata is damaged or missing")
 	}
 	return nil
+}
+
+// restoreInitialVoters gives a replica of the metadata that has lost its membership the one with which it
+// began, so that it can vote again. It does so only if the node has never known any other node.
+func (p *plan) restoreInitialVoters() (err error) {
+	state, changed := p.states[image.MetadataGroup]
+	var voters []uint64
+	others := p.node.Dir.Others()
+	for _, voter := range p.node.Dir.InitialVoters() {
+		voters = append(voters, uint64(image.NewReplicaID(voter.Node, 1)))
+		others = slices.DeleteFunc(others, func(id int32) bool { return id == voter.Node })
+	}
+	if changed && p.member && state.Checkpoint.Index == 0 && len(voters) > 1 && len(others) == 0 &&
+		slices.Contains(voters, uint64(p.self())) {
+		p.states[image.MetadataGroup], err = group.Forgotten(image.MetadataGroup, voters, state.Hard.Term)
+	}
+	return err
 }
 
 // metadataReplay applies the intact entries of the metadata log to plan.image.

@@ -29,6 +29,7 @@ type replica struct {
 	firstTerm uint64
 	config    partitionlog.Config
 	alone     bool // there is no other replica
+	follows   bool // see image.HasSource
 
 	remnant partition.Remnant
 	log     *partitionlog.Salvage
@@ -53,7 +54,8 @@ func (p *plan) replicas() (all []*replica) {
 				Origin: partitionlog.Origin{Topic: topic.Name, TopicID: topic.ID, Partition: assigned.Index},
 				on:     p,
 				found:  p.group(assigned.Group), id: id, firstTerm: assigned.FirstTerm(), config: settings,
-				alone: len(assigned.Replicas) == 1 && assigned.Witness == 0,
+				alone:   len(assigned.Replicas) == 1 && assigned.Witness == 0,
+				follows: image.HasSource(topic),
 			}
 			if names[nameOf(r.Origin)] = true; p.holds(assigned.Group) {
 				all = append(all, r)
@@ -83,8 +85,8 @@ func (w *whole) examineReplicas(ctx context.Context) error {
 		}
 	}
 	for _, name := range w.home().GiveUp {
-		if name == metadataName && !w.member && len(w.home().node.Dir.Others()) > 0 {
-			continue // See errMayBeMember.
+		if name == metadataName && !w.member {
+			continue // See errHomeLost and errMayBeMember.
 		}
 		if name == metadataName && w.member && !w.stored.Lost {
 			w.home().giveUpMetadata(w.home().group(image.MetadataGroup))
@@ -102,7 +104,7 @@ func (w *whole) examineReplicas(ctx context.Context) error {
 		if stored {
 			p.states[r.found.Group] = state
 		}
-		if r.Topic == "" {
+		if r.Topic == "" || group.WasWitness(r.found.State) {
 			p.cutUnnamed(r)
 		} else if stored || r.found.Uncertain {
 			p.report.Partitions++
@@ -116,6 +118,11 @@ func (w *whole) examineReplicas(ctx context.Context) error {
 
 func (p *plan) examineReplica(ctx context.Context, r *replica) (err error) {
 	var entries []applier.Entry
+	if _, err := partitionlog.TopicIDOf(p.view, p.dirOf(r.Origin)); err == nil && r.alone && p.member &&
+		len(r.found.Checkpoint.Machine) == 0 && len(r.found.Entries) == 0 {
+		// The folder is that of a later group, which the metadata has lost. Its log may have gone on.
+		r.found.Uncertain, r.found.EndKnown, r.found.LostBytes = true, false, olderCopyBytes
+	}
 	if r.alone {
 		entries, _ = group.Proposals(r.found.State, math.MaxUint64)
 	}
@@ -125,7 +132,7 @@ func (p *plan) examineReplica(ctx context.Context, r *replica) (err error) {
 	r.config.TopicID = r.TopicID
 	in := partitionlog.SalvageInput{
 		FS: p.view, Dir: p.dirOf(r.Origin), Config: r.config, State: r.remnant.Log, Group: r.found.Group,
-		Stores: p.stores, IgnoreBucket: slices.Contains(p.GiveUp, nameOf(r.Origin)),
+		Stores: p.stores, IgnoreBucket: slices.Contains(p.GiveUp, nameOf(r.Origin)), NeedsConfirmation: p.member,
 	}
 	if r.alone {
 		in.Tail = p.tailOf(r, entries)
@@ -282,8 +289,7 @@ func (p *plan) noteLoss(r *replica, estimated bool) {
 		p.lostSchemas = true
 		p.note("schemas may be missing; new schema ids begin beyond a gap")
 	case r.Topic == image.SchemasTopic:
-		p.note("schemas may be missing; to keep their ids from other schemas, give the config %s of %s a value "+
-			"that it has not had, before anything is registered", kafkaconfig.RegistryAccept, r.Topic)
+		p.note("schemas may be missing; if no other replica has them, new schema ids begin beyond a gap")
 	case r.config.Compact:
 		p.note("%s is compacted: keys may go back to older values, and a lost tombstone brings its key back",
 			r.Topic)

@@ -38,8 +38,9 @@ type Options struct {
 	// Confirm is called before Salvage gives anything up. An error ends it.
 	Confirm func(Report) error
 
-	parent    datadir.Parent // of Dir
-	hasShards bool
+	parent      datadir.Parent // of Dir
+	hasShards   bool
+	hasLostHome bool // see lost_home.go
 }
 
 func (o *Options) storage(fs vfs.FS) storage.Config {
@@ -53,6 +54,9 @@ func (o *Options) logDir() string { return cmp.Or(o.WALDir, path.Join(o.Dir, "wa
 
 // Verify reads the directories of a node and changes nothing. Damage is no error; a running node is.
 func Verify(ctx context.Context, o Options) (Report, error) {
+	if owner := datadir.LostOwner(o.FS, o.Dir, o.Disks); owner != "" {
+		return o.verifyLostHome(ctx, owner)
+	}
 	w, err := newPlans(ctx, o)
 	if err != nil {
 		return Report{}, err
@@ -63,6 +67,9 @@ func Verify(ctx context.Context, o Options) (Report, error) {
 // Salvage gives up what Verify reports as lost, and replaces the other damaged files. It may be interrupted
 // at any moment, and repeated. The caller must have checked that the directory belongs to a node.
 func Salvage(ctx context.Context, o Options) (Report, error) {
+	if report, err := o.maybeInherit(ctx); err != nil {
+		return report, err
+	}
 	report, changed, err := o.resumeAll()
 	if err == nil && (len(changed) == 0 || o.hasShards) {
 		var rest Report

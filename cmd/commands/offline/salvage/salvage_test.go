@@ -289,7 +289,16 @@ func TestAMemberLeavesItsRecordsToTheCluster(t *testing.T) {
 	}
 	n.stop()
 	n.GiveUp = []string{"a-0"}
-	expect(t, "lost", n.lost(t, n.salvage(t), "a", 8), "[2 3]")
+	report = n.salvage(t)
+	_, err = n.replicas["a"].View().Read(2, 1, true)
+	doubts := n.stopped.Shared.Doubts()
+	if err == nil || len(doubts) != 1 {
+		t.Fatalf("got %v and %v, want the filler to wait for the cluster", err, doubts)
+	}
+	check(n.stopped.Shared.ConfirmLoss(doubts[0]))
+	n.stop()
+	n.start()
+	expect(t, "lost", n.lost(t, report, "a", 8), "[2 3]")
 }
 
 func TestErasedRecordsAreNoDamage(t *testing.T) {

@@ -50,6 +50,11 @@ func (w *whole) openShards() error {
 		w.rollBack()
 		w.listLost, list = true, nil
 	}
+	for _, disk := range home.Disks {
+		if owner := datadir.Property(home.view, disk, "shard.of"); owner != "" && owner != home.node.Dir.Owner() {
+			w.leaveAlone(disk, "it belongs to another data directory")
+		}
+	}
 	for _, path := range shard.Missing(list, found) {
 		w.leaveAlone(path, "it is missing, or data_dirs does not list it")
 	}
@@ -162,7 +167,10 @@ func (w *whole) reportShards() error {
 		home.report.Findings = append(home.report.Findings, finding)
 	}
 	for _, p := range w.plans {
-		if p.older {
+		if p == home && home.hasLostHome {
+			p.add(effect, p.Dir, "it is empty or new, so the metadata and the replicas that were there are lost; "+
+				"the node gets a new cluster id")
+		} else if p.older {
 			p.add(effect, p.Dir, "it is an older copy than another directory of the node has seen")
 		}
 	}

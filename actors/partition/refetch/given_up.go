@@ -1,0 +1,122 @@
+package refetch
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/raftactor/link"
+	"github.com/chronik-go/chronik/storage/partitionlog"
+	"github.com/chronik-go/chronik/storage/shard"
+)
+
+// A range that a salvage has given up is not served (storage/partitionlog/given_up.go) until the other
+// replicas have been asked for its records:
+//
+//	the other replicas                  this one
+//	one has a record of the range       is copied again
+//	one is down, or has yet to open     waits
+//	none has any                        reports the loss, and then serves its fillers
+//	one has some, and is blocked        reports the loss, and lets that one copy its fillers; then asks again
+//
+// A replica is blocked by this one if its log ends inside the range, or if it has given up a larger range
+// that overlaps it. Neither could be copied from the other then.
+
+// confirmRounds is how often the other replicas must have had no record. One that has just found its leader
+// has yet to apply its entries.
+const confirmRounds = 3
+
+// holding is the answer to a request of versionRecords.
+type holding struct {
+	HasRecords bool
+	IsBehind   bool            // Its log ends before the range does.
+	GivenUp    protocol.Offset // the length of its own range that overlaps the requested one, or 0
+}
+
+func (a *actor) askForRecords(c *kit.Context, on *shard.Shard, d *partitionlog.Doubt) {
+	r := request{versionRecords, d.TopicID, d.Partition, d.Base, int32(min(d.Next-d.Base, math.MaxInt32))}
+	a.ask(c, r, nil, func(c *kit.Context, answers []answer) {
+		isHeld, isBlocking, isComplete := a.findRecords(d, answers)
+		if a.surveys.rounds[d]++; isHeld || !isComplete {
+			a.surveys.rounds[d] = 0
+		}
+		if isHeld || isComplete {
+			c.Guard(func() { on.Shared.SetWrong(d, isHeld) })
+		}
+		if len(answers) == 0 || a.surveys.rounds[d] >= confirmRounds {
+			a.confirmLoss(c, on, d, isBlocking)
+		}
+	})
+}
+
+// findRecords reports whether a replica that is not blocked has records of a range, whether a blocked one
+// has, and whether all have answered.
+func (a *actor) findRecords(d *partitionlog.Doubt, answers []answer) (isHeld, isBlocking, isComplete bool) {
+	isComplete = true
+	p, _ := a.options.Image().TopicByID(d.TopicID).Partition(d.Partition)
+	for _, answered := range answers {
+		var h holding
+		// An older version cannot tell, and a replica that is being added may not start before this one serves.
+		isAdded := slices.Contains(image.BrokersOf(p.Adding), answered.node)
+		if errors.Is(answered.err, link.ErrTooOld) || answered.err != nil && isAdded {
+			continue
+		}
+		if _, err := binary.Decode(answered.body, binary.BigEndian, &h); err != nil {
+			isComplete = false
+		}
+		own := d.Next - d.Base
+		isBlocked := h.IsBehind || h.GivenUp > own || h.GivenUp == own && a.options.NodeID < answered.node
+		isHeld, isBlocking = isHeld || h.HasRecords && !isBlocked, isBlocking || h.HasRecords && isBlocked
+	}
+	return isHeld, isBlocking, isComplete
+}
+
+func (a *actor) confirmLoss(c *kit.Context, on *shard.Shard, d *partitionlog.Doubt, isBlocking bool) {
+	if !a.options.IsCurrent() || !a.options.ReportLoss(d.Topic, fmt.Sprintf(
+		"the salvage of node %d has given up records of %s-%d that no replica has, among the offsets %d to %d",
+		a.options.NodeID, d.Topic, d.Partition, d.Base, d.Next-1)) {
+		return
+	}
+	if isBlocking {
+		c.Guard(func() { on.Shared.AllowCopies(d) })
+		return
+	}
+	var err error
+	if c.Guard(func() { err = on.Shared.ConfirmLoss(d) }); err != nil {
+		c.Log().Warn().Err(err).Str("topic", d.Topic).Int32("partition", d.Partition).
+			Msg("cannot note that a loss is confirmed; retrying")
+	}
+}
+
+// serveRecords says whether this replica has records of a range.
+func (a *actor) serveRecords(r request) ([]byte, error) {
+	var h holding
+	replica, next := a.options.Table.LookupID(r.Topic, r.Partition), r.Offset+protocol.Offset(r.Bytes)
+	if replica != nil && replica.Offline() {
+		return binary.Append(nil, binary.BigEndian, h)
+	}
+	if replica == nil || replica.View() == nil {
+		return nil, errNotOpen
+	}
+	on := partition.ShardOf(replica)
+	for _, d := range on.Shared.Doubts() {
+		if d.IsGivenUp && d.Group == replica.Group && d.Base < next && r.Offset < d.Next {
+			h.GivenUp = max(h.GivenUp, d.Next-d.Base)
+		}
+	}
+	var err error
+	if h.HasRecords, err = on.Shared.HasRecords(replica.Group, r.Offset, next); err != nil {
+		return nil, err
+	}
+	h.IsBehind = replica.View().End() < next
+	if !h.HasRecords && h.IsBehind && partition.MayHaveUnapplied(replica) {
+		return nil, errors.New("the replica may have entries that it has not applied")
+	}
+	return binary.Append(nil, binary.BigEndian, h)
+}

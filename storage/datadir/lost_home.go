@@ -1,0 +1,44 @@
+package datadir
+
+import (
+	"errors"
+
+	"github.com/chronik-go/chronik/storage/vfs"
+)
+
+// LostOwner returns the data directory that the first shard among some disks belongs to, if the directory at
+// home has never been part of a cluster and is another one. Otherwise it returns "".
+func LostOwner(fsys vfs.FS, home string, disks []string) (owner string) {
+	if Property(fsys, home, keyClusterID) != "" || Property(fsys, home, keyOwner) != "" {
+		return ""
+	}
+	for _, disk := range disks {
+		if owner = Property(fsys, disk, keyShardOf); owner != "" && owner != Property(fsys, home, keyDirectoryID) {
+			return owner
+		}
+	}
+	return ""
+}
+
+// Inherit makes a new data directory the successor of a lost one, as a cluster of its own. The disks with its
+// shards first get a generation that the directory lacks. So it counts as an older copy, and no node starts
+// on it until a salvage has made its list and its metadata from them.
+func (d *Dir) Inherit(owner string, disks []string) error {
+	for _, disk := range disks {
+		if Property(d.fsys, disk, keyShardOf) != owner {
+			continue
+		}
+		shard, err := Parent{Owner: owner}.OpenUnrestored(d.fsys, disk, d.NodeID())
+		if err != nil {
+			return err
+		}
+		next := generation{d.identity().generation.number + 1, "lost", d.ID()}
+		if err := errors.Join(shard.setGeneration(next), shard.Close()); err != nil {
+			return err
+		}
+	}
+	return d.change(func(m *meta) error {
+		m.owner, m.clusterID, m.version = owner, m.directoryID, shardedVersion
+		return nil
+	})
+}
