@@ -85,7 +85,7 @@ func (r *resources) raftSpec(services map[link.Service]kit.Address) kit.Spec {
 		Damaged: r.damaged, Recopies: &r.report.Recopies,
 		InMaintenance: func(node int32) bool { return current.Image().AvoidsLeading(node) },
 		Salvaged: func(id wal.GroupID) bool {
-			isUnsure := r.shards.Salvaged() || r.peers != nil && metadata.HasSkipped(current.Image())
+			isUnsure := r.shards.Salvaged() || r.peers != nil && metadata.MayHaveGoneBack(current.Image())
 			return isUnsure && !metadata.IsNewGroup(current, id)
 		},
 		Skip: r.skipEntry, ReportSkip: r.report.ReportSkip,

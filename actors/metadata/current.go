@@ -97,9 +97,15 @@ func IsNewGroup(c *Current, id wal.GroupID) bool {
 	return c.CaughtUp() && uint64(id) >= c.firstNew.Load()
 }
 
-// HasSkipped reports whether the metadata has ever continued after a loss; see SkipEntry. It may then name
-// groups again that their replicas have left.
-func HasSkipped(i *image.Image) bool { return i.NextProducerID() >= SkippedProducerIDs }
+// MayHaveGoneBack reports whether the metadata has continued after a loss (see SkipEntry), until an operator
+// has acknowledged the reports. It may then lack moves and new groups that have taken place.
+func MayHaveGoneBack(i *image.Image) bool {
+	if i.NextProducerID() < SkippedProducerIDs {
+		return false
+	}
+	losses, _ := image.Losses(i)
+	return len(losses) > 0
+}
 
 func (c *Current) noteCaughtUp() {
 	c.firstNew.CompareAndSwap(0, uint64(c.Image().NextGroup()))

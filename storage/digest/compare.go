@@ -22,11 +22,19 @@ type Difference struct {
 //	neither                                         kept, and the difference remains
 //
 // A majority of fillers does not outvote records, since a filler only says that records were lost.
+// Nothing is compared before the start of any digest: that replica may have compacted there, and been copied.
 func Compare(own Digest, others []Digest, replicas int) (first Difference, differs bool) {
 	var isOutvoted, hasMore bool
+	var start protocol.Offset
+	for _, other := range others {
+		if len(other) == 0 {
+			return first, false
+		}
+		start = max(start, other[0].Base)
+	}
 	for _, other := range others {
 		eachCommon(own, other, func(ours, theirs Range) {
-			if ours.agrees(&theirs) {
+			if ours.Base < start || ours.agrees(&theirs) {
 				return
 			}
 			if !differs || ours.Base < first.Base {

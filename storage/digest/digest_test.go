@@ -75,6 +75,7 @@ func TestWhoIsWrong(t *testing.T) {
 		"a majority of fillers":          {filled, []log{filled, whole}, 3, true, true},
 		"records beside fillers":         {whole, []log{filled, filled}, 3, true, false},
 		"each has what the other lacks":  {filled, []log{filledLater}, 2, true, false},
+		"a third has compacted there":    {filled, []log{whole, whole[200:]}, 3, false, false},
 		"the other one has damage there": {changed, []log{slices.Delete(slices.Clone(whole), 100, 101)}, 2, false, false},
 	} {
 		var others []Digest

@@ -72,7 +72,7 @@ func (s *Shared) ScrubLog(c *LogScrub, disk *scrubio.Disk, limit int64) (done bo
 	v := l.View()
 	if !c.begun {
 		c.begun, c.until, c.log = true, v.end, l
-		if s.makesDigests.Load() && !c.Single && len(l.files.givenUp()) == 0 {
+		if !c.Single && s.isComparable(l) {
 			c.digest = new(digest.Builder)
 		}
 		l.scrubSmallFiles(disk)

@@ -18,7 +18,7 @@ import (
 
 const (
 	// maxChecksumReads bounds the batches in the shared log whose checksums one digest has. Each costs a seek.
-	maxChecksumReads = 1024
+	maxChecksumReads = 256
 	// maxStepBatches bounds the batches that one step takes from the indexes.
 	maxStepBatches = 4096
 )
@@ -27,6 +27,15 @@ var errStepEnds = errors.New("the step ends here")
 
 // MakeDigests makes the scrubs of whole logs keep their digests. A node without peers needs none.
 func (s *Shared) MakeDigests() { s.makesDigests.Store(true) }
+
+// isComparable reports whether a log gets a digest. Replicas compact at different times, and a copy does not
+// know how far its source had come.
+func (s *Shared) isComparable(l *Log) bool {
+	l.mu.Lock()
+	isCompacted := l.config.Compact
+	l.mu.Unlock()
+	return s.makesDigests.Load() && !isCompacted && len(l.files.givenUp()) == 0
+}
 
 // digestBatch adds an intact batch, unless replicas may differ in it.
 func (c *LogScrub) digestBatch(h *batch.Header, hasCRC bool) {
@@ -110,8 +119,11 @@ func (s *Shared) Compared(group wal.GroupID, of *digest.Digest, difference *dige
 	s.setDoubts(group, doubts)
 }
 
-// WantDigest has the scrubber read the log of a group soon.
+// WantDigest has the scrubber read the log of a group soon, if that leaves a digest.
 func (s *Shared) WantDigest(group wal.GroupID) {
+	if l := s.log(group); l == nil || !s.isComparable(l) {
+		return
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.noteFile(DamagedFile{Group: group, WholeLog: true})

@@ -38,9 +38,7 @@ func (p *Planner) forceReconfigure(tail *image.Image, r ForceReconfigure) (Plan,
 		if !found || returned || slices.Contains(seen, one.Partition) {
 			continue
 		}
-		// A copy gets its lost records again, and the registry knows a lost topic by its end.
-		isEmptied := topic.Name == image.SchemasTopic && len(one.Seeds) == 0
-		one.Skips = one.Skips && !image.HasSource(topic) && !isEmptied
+		one.Skips = one.Skips && !keepsOffsets(topic, one)
 		if next := reconfiguration(tail, partition, one); next != nil {
 			command.Partitions = append(command.Partitions, next)
 			seen = append(seen, one.Partition)
@@ -52,6 +50,14 @@ func (p *Planner) forceReconfigure(tail *image.Image, r ForceReconfigure) (Plan,
 	return finish(tail, &metadatapb.Command{Kind: &metadatapb.Command_ReassignPartitions{
 		ReassignPartitions: command,
 	}}, nil, false)
+}
+
+// keepsOffsets reports whether a topic needs its end after a loss. A copy gets its lost records again, a
+// standby waits for the end of a sealed topic, and the registry knows its emptied topic by the end.
+func keepsOffsets(topic *image.Topic, r Reconfiguration) bool {
+	isSealed := topic.Copy != nil && topic.Copy.Phase == image.Sealed
+	return image.HasSource(topic) || isSealed && !r.Salvaged ||
+		topic.Name == image.SchemasTopic && len(r.Seeds) == 0
 }
 
 // recoveryFormat is the first metadata format that has forced reconfiguration.

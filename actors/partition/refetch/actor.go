@@ -118,7 +118,10 @@ func (a *actor) onStarted(c *kit.Context) {
 	self := c.Self()
 	// The answer to a call of the actor's predecessor has batches of another partition, so it must not match.
 	a.token = uint64(c.Now().UnixNano())
-	a.surveys = surveys{lastToken: surveyToken | a.token, repeats: map[localReplica]time.Time{}}
+	a.surveys = surveys{
+		lastToken: surveyToken | a.token, repeats: map[localReplica]time.Time{},
+		disputes: map[localReplica]dispute{},
+	}
 	for _, s := range a.options.Shards.Working() {
 		if a.options.Peers != nil {
 			s.Shared.MakeDigests()

@@ -55,31 +55,59 @@ func (a *actor) compare(c *kit.Context, local localReplica, kind int32) {
 	}
 	r := request{Version: versionDigest, Topic: origin.TopicID, Partition: origin.Partition, Bytes: kind}
 	a.ask(c, r, encodeDigest(*own), func(c *kit.Context, answers []answer) {
-		var others []digest.Digest
-		for _, answered := range answers {
-			if other := decodeDigest(answered.body); other != nil {
-				others = append(others, other)
-			}
+		difference := a.findDifference(local, own, answers)
+		if difference != nil && differenceOf(local) == nil {
+			c.Log().Error().Str("topic", origin.Topic).Int32("partition", origin.Partition).
+				Int64("first_offset", int64(difference.Base)).Int64("last_offset", int64(difference.Next-1)).
+				Msg("replicas have different records")
 		}
-		difference, differs := digest.Compare(*own, others, len(answers)+1)
-		switch known := differenceOf(local); {
-		case differs:
-			if known == nil {
-				c.Log().Error().Str("topic", origin.Topic).Int32("partition", origin.Partition).
-					Int64("first_offset", int64(difference.Base)).Int64("last_offset", int64(difference.Next-1)).
-					Msg("replicas have different records")
-			}
-			c.Guard(func() { shared.Compared(local.group, own, &difference) })
-		case known != nil && len(others) < len(answers): // The one that differs may be among the silent.
-			difference = digest.Difference{Base: known.Base, Next: known.Next}
-			c.Guard(func() { shared.Compared(local.group, own, &difference) })
-		default:
-			c.Guard(func() { shared.Compared(local.group, own, nil) })
-			return
+		if c.Guard(func() { shared.Compared(local.group, own, difference) }); difference != nil {
+			a.surveys.repeats[local] = c.Now().Add(compareEvery)
+			a.onFound(c)
 		}
-		a.surveys.repeats[local] = c.Now().Add(compareEvery)
-		a.onFound(c)
 	})
+}
+
+// dispute is what the comparisons of a replica have found, as long as it differs.
+type dispute struct {
+	nodes  []int32        // whose digests have differed
+	copies int            // that were begun
+	copied *digest.Digest // for which the last one was begun
+}
+
+// maxCopies ends the repairs that do not help, because their source is not the replica that is right.
+const maxCopies = 3
+
+// findDifference returns nil if a replica agrees with all that have answered, and with all that had differed.
+func (a *actor) findDifference(local localReplica, own *digest.Digest, answers []answer) *digest.Difference {
+	var others []digest.Digest
+	before, known := a.surveys.disputes[local], differenceOf(local)
+	now, isUnanswered := dispute{copies: before.copies, copied: before.copied}, false
+	for _, answered := range answers {
+		other := decodeDigest(answered.body)
+		_, differs := digest.Compare(*own, []digest.Digest{other}, 2)
+		if other != nil {
+			others = append(others, other)
+		} else if known != nil && slices.Contains(before.nodes, answered.node) {
+			differs, isUnanswered = true, true
+		}
+		if differs {
+			now.nodes = append(now.nodes, answered.node)
+		}
+	}
+	difference, differs := digest.Compare(*own, others, len(answers)+1)
+	switch {
+	case !differs && !isUnanswered:
+		delete(a.surveys.disputes, local)
+		return nil
+	case !differs:
+		difference = digest.Difference{Base: known.Base, Next: known.Next}
+	case difference.IsWrong && now.copied != own:
+		now.copies, now.copied = now.copies+1, own
+	}
+	difference.IsWrong = difference.IsWrong && now.copies <= maxCopies
+	a.surveys.disputes[local] = now
+	return &difference
 }
 
 func differenceOf(local localReplica) *partitionlog.Doubt {

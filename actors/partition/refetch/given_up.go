@@ -21,7 +21,7 @@ import (
 //
 //	the other replicas                  this one
 //	one has a record of the range       is copied again
-//	one is down, or has yet to open     waits
+//	one is down, or its disk is         waits
 //	none has any                        reports the loss, and then serves its fillers
 //	one has some, and is blocked        reports the loss, and lets that one copy its fillers; then asks again
 //
@@ -99,6 +99,9 @@ func (a *actor) serveRecords(r request) ([]byte, error) {
 	var h holding
 	replica, next := a.options.Table.LookupID(r.Topic, r.Partition), r.Offset+protocol.Offset(r.Bytes)
 	if replica != nil && replica.Offline() {
+		if err := partition.ShardOf(replica).Failure(); err != nil { // The disk may return with the records.
+			return nil, err
+		}
 		return binary.Append(nil, binary.BigEndian, h)
 	}
 	if replica == nil || replica.View() == nil {

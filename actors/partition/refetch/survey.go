@@ -51,7 +51,8 @@ type surveys struct {
 	due       []func(*kit.Context) // Each may begin a survey.
 	lastToken uint64
 	rounds    map[*partitionlog.Doubt]int // see confirmRounds
-	repeats   map[localReplica]time.Time  // when the next comparison of a digest is due
+	disputes  map[localReplica]dispute
+	repeats   map[localReplica]time.Time // when the next comparison of a digest is due
 }
 
 // tickSurveys ends a survey whose answers are lost, and lists the next ones. It reports whether any log is

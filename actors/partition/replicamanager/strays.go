@@ -110,12 +110,9 @@ func (a *Actor) clearDirectories(c *kit.Context, s *shard.Shard, atStart bool) {
 	}
 }
 
-// mayHaveGoneBack reports whether the metadata may lack a move that has taken place, until an operator has
-// acknowledged that. A replica that it does not assign to this node is then kept like an unknown one.
-func (a *Actor) mayHaveGoneBack() bool {
-	losses, _ := image.Losses(a.image)
-	return len(losses) > 0 && metadata.HasSkipped(a.image)
-}
+// mayHaveGoneBack says that a replica which the metadata does not assign to this node is kept like an unknown
+// one.
+func (a *Actor) mayHaveGoneBack() bool { return metadata.MayHaveGoneBack(a.image) }
 
 func (a *Actor) mayHaveMovedHere(topic *image.Topic, index int32) bool {
 	p, _ := topic.Partition(index)
