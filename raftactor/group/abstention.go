@@ -249,6 +249,11 @@ func (c *Core) isInOpenEndedQuorum() bool {
 	}
 	// The lost entries may have promoted the learners, which show nothing.
 	latest := state.Memberships[len(state.Memberships)-1]
+	known := slices.Concat(latest.Voters, latest.Learners)
+	isUnknown := func(id uint64) bool { return !slices.Contains(known, id) }
+	if c.defersLoss && slices.ContainsFunc(c.want.Voters, isUnknown) {
+		return true // They may also have added that replica. PlanRecovery asks it.
+	}
 	promoted := Membership{Voters: slices.Concat(latest.Voters, latest.only(latest.Learners, false))}
 	return hasQuorumOf(append(state.Memberships, promoted), func(id uint64) bool {
 		shown := c.abstention.shown[id]

@@ -21,7 +21,8 @@ import "slices"
 //	an entry is known to be lost                          wait for an operator
 //	a replica has an operator's permission                a new group. It skips unless the log has a filler
 //	                                                      for each entry that any replica can have had
-//	the newest log is Rewritten                           a new group. The salvage has made its offsets skip
+//	the newest log is Rewritten                           a new group that skips, since other replicas may
+//	                                                      have gone on, and lost that too
 
 // Bounds says where the log of a salvaged replica has ended before its damage; see remnant.go.
 type Bounds struct {
@@ -89,7 +90,7 @@ func (p *recoveryPlanner) salvage(seed uint64, all []ReplicaState) (isPermitted,
 	if !isPermitted && (!isOpenEnded || lacksData) {
 		return false, false
 	}
-	return true, !first.IsRewritten() && (isOpenEnded || exceedsFillers || !first.has(flagFilled))
+	return true, isOpenEnded || exceedsFillers || !first.has(flagFilled)
 }
 
 // mayVote reports whether a replica may be a voter.

@@ -280,7 +280,7 @@ func TestARewrittenLogYieldsToAGroupThatHasGrown(t *testing.T) {
 		if !plan.Lossless || !slices.Equal(plan.InitialVoters, []uint64{2}) {
 			t.Errorf("after %d salvages, beside another voter: got %+v", salvages, plan)
 		}
-		if plan = PlanRecovery([]ReplicaState{own}, []uint64{1}, isGone); !plan.Salvaged || plan.Skips {
+		if plan = PlanRecovery([]ReplicaState{own}, []uint64{1}, isGone); !plan.Salvaged || !plan.Skips {
 			t.Errorf("after %d salvages, alone: got %+v", salvages, plan)
 		}
 		state, _ = Salvaged(wal.InspectedGroup{State: state, Consistent: endOf(state).index, Uncertain: true})

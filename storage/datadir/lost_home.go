@@ -2,6 +2,7 @@ package datadir
 
 import (
 	"errors"
+	"path"
 
 	"github.com/chronik-go/chronik/storage/vfs"
 )
@@ -24,7 +25,10 @@ func LostOwner(fsys vfs.FS, home string, disks []string) (owner string) {
 // shards first get a generation that the directory lacks. So it counts as an older copy, and no node starts
 // on it until a salvage has made its list and its metadata from them.
 func (d *Dir) Inherit(owner string, disks []string) error {
-	for _, disk := range disks {
+	for _, disk := range append([]string{d.path}, disks...) {
+		if err := d.handOverShards(disk, owner); err != nil {
+			return err
+		}
 		if Property(d.fsys, disk, keyShardOf) != owner {
 			continue
 		}
@@ -41,4 +45,27 @@ func (d *Dir) Inherit(owner string, disks []string) error {
 		m.owner, m.clusterID, m.version = owner, m.directoryID, shardedVersion
 		return nil
 	})
+}
+
+// handOverShards gives another owner to the empty shards that a refused start has made on a disk.
+func (d *Dir) handOverShards(disk, owner string) error {
+	names, _ := d.fsys.List(disk) // The salvage names a disk that cannot be read.
+	for _, name := range append(names, "") {
+		dir := path.Join(disk, name)
+		if Property(d.fsys, dir, keyShardOf) != d.ID() {
+			continue
+		}
+		shard, err := Parent{Owner: d.ID()}.OpenUnrestored(d.fsys, dir, d.NodeID())
+		if err != nil {
+			return err
+		}
+		err = shard.change(func(m *meta) error {
+			m.shardOf = owner
+			return nil
+		})
+		if err := errors.Join(err, shard.Close()); err != nil {
+			return err
+		}
+	}
+	return nil
 }

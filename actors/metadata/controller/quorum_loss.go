@@ -102,7 +102,7 @@ func (i *QuorumCheck) planSalvage(r *Reconfiguration, plan group.RecoveryPlan) {
 	seeds, isUpgraded := replicasOf(plan.InitialVoters), i.Image.Reads(image.SalvageFormat)
 	if i.Stalled != 0 && (isUpgraded || len(seeds) > 0 && i.isRewritten(seeds[0])) {
 		r.NewGroup, r.Seeds, r.Unreachable = true, seeds, i.unreachable()
-		r.Unclean, r.Salvaged, r.Skips = isUpgraded, isUpgraded, plan.Skips
+		r.Unclean, r.Salvaged, r.Skips = isUpgraded, isUpgraded, isUpgraded && plan.Skips
 	}
 }
 

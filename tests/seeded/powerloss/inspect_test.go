@@ -2,7 +2,6 @@ package powerloss
 
 import (
 	"github.com/chronik-go/chronik/actors/partition"
-	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/storage/partitionlog"
 	"github.com/chronik-go/chronik/tests/harness/logcheck"

@@ -136,7 +136,7 @@ func simulate(t *testing.T, seed uint64, wrap func(vfs.FS) vfs.FS) *ledger {
 			RetentionMs: -1,
 		}
 		l := startIncarnation(t, seed<<8|n, vfs.NewFaulty(wrap(disk), p.inject), logConfig, hasDisks(seed))
-		live(b, l, p, random.IntN(700))
+		live(b, l, p, n+1, random.IntN(700))
 		b.sorter.AddMetrics(l.metrics)
 		b.operations += p.used
 		if b.err != nil {
@@ -157,7 +157,7 @@ func cut(random *rand.Rand) int {
 }
 
 // live starts the node, inspects it, and loads it until the power goes or the steps are used up.
-func live(b *ledger, l *incarnation, p *power, steps int) {
+func live(b *ledger, l *incarnation, p *power, number uint64, steps int) {
 	b.restarted()
 	d := &load{ledger: b, incarnation: l, power: p}
 	defer func() { d.ended = true }()
