@@ -224,7 +224,22 @@ func (c *Core) mayLead() bool { return c.supports(c.end()) }
 func (c *Core) supports(end logEnd) bool {
 	r := c.remnant()
 	return r != nil && !r.ceiling.newerThan(end) || planted.VoteAfterSalvage ||
-		c.isNewestLog(end) && (!c.isInOpenEndedQuorum() || c.endsWithSkip(end))
+		c.isNewestLog(end) && !c.mayHaveLostMember() && (!c.isInOpenEndedQuorum() || c.endsWithSkip(end))
+}
+
+// mayHaveLostMember reports whether the lost end of the log may have added an assigned replica, which has
+// then shown nothing. PlanRecovery asks that one too.
+func (c *Core) mayHaveLostMember() bool {
+	if r := c.remnant(); !c.defersLoss || r == nil || r.flags&flagOpenEnded == 0 {
+		return false
+	}
+	state, err := c.ReplicaState()
+	if err != nil || len(state.Memberships) == 0 {
+		return true
+	}
+	latest := state.Memberships[len(state.Memberships)-1]
+	known := slices.Concat(latest.Voters, latest.Learners)
+	return slices.ContainsFunc(c.want.Voters, func(id uint64) bool { return !slices.Contains(known, id) })
 }
 
 // endsWithSkip reports whether a voter has shown a log that skips, in one of the terms that this replica has
@@ -249,11 +264,6 @@ func (c *Core) isInOpenEndedQuorum() bool {
 	}
 	// The lost entries may have promoted the learners, which show nothing.
 	latest := state.Memberships[len(state.Memberships)-1]
-	known := slices.Concat(latest.Voters, latest.Learners)
-	isUnknown := func(id uint64) bool { return !slices.Contains(known, id) }
-	if c.defersLoss && slices.ContainsFunc(c.want.Voters, isUnknown) {
-		return true // They may also have added that replica. PlanRecovery asks it.
-	}
 	promoted := Membership{Voters: slices.Concat(latest.Voters, latest.only(latest.Learners, false))}
 	return hasQuorumOf(append(state.Memberships, promoted), func(id uint64) bool {
 		shown := c.abstention.shown[id]
