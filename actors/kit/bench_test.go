@@ -179,11 +179,13 @@ func TestIdleActorIsSmall(t *testing.T) {
 	})
 	warmUp(actors)
 	before := heap()
+	spawnedAt.Add(1) // The last child may start before its parent has stored its address.
 	system.Spawn("parent", spec(func(c *kit.Context) {
 		if _, ok := c.Message().(kit.Started); ok {
 			for i := range actors {
 				addresses = append(addresses, c.Spawn(fmt.Sprintf("partition-some-topic-%d", i), child))
 			}
+			spawnedAt.Done()
 		}
 	}))
 	spawnedAt.Wait()
