@@ -245,7 +245,7 @@ func (sp *span) region(h *handle, q query) (region Region, err error) {
 	case h.mixed != nil:
 		h.mixed.pieces.IsConsumer, h.mixed.pieces.IsSent = q.isAhead || !q.requested.IsZero(), !q.isAhead
 		h.mixed.pieces.IsRepair, h.mixed.pieces.IsCopied = q.isRepair, q.isCopied
-		good, err = h.mixed.pin(at, sp.withoutPartialBatch(end), sp, first.base)
+		good, err = h.mixed.pin(at, sp.withoutPartialBatch(end, large), sp, first.base)
 	case good == 0:
 		good, err = sp.verifyRange(h.file, at, end, first.base)
 	}

@@ -147,15 +147,15 @@ func (s *Segment) batchIn(r *sharedRange, position SegmentPosition) (found share
 	return found, err == nil && !found.IsGap()
 }
 
-// withoutPartialBatch moves the end of a read back to the start of a large batch in the shared log that it
-// would cut. Clients discard such a part, and reading it from its distant place disturbs the kernel's
-// read-ahead.
-func (sp *span) withoutPartialBatch(end SegmentPosition) SegmentPosition {
+// withoutPartialBatch moves the end of a read back to the start of a batch in the shared log that it would
+// cut, if the read or the batch is large. Clients discard such a part. Verifying it takes a read of the whole
+// batch, and reading a large one from its distant place disturbs the kernel's read-ahead.
+func (sp *span) withoutPartialBatch(end SegmentPosition, isLargeRead bool) SegmentPosition {
 	r, _ := sp.sharedRanges().part(end, end+1)
 	if r == nil || end == sp.size {
 		return end
 	}
-	if b, ok := sp.batchIn(r, end); ok && b.Size >= sharedlog.SendBytes {
+	if b, ok := sp.batchIn(r, end); ok && (isLargeRead || b.Size >= sharedlog.SendBytes) {
 		return r.position(b.At)
 	}
 	return end
