@@ -72,7 +72,7 @@ func (r *resources) skipEntry(
 	group wal.GroupID, machine []byte, entries []applier.Entry, term uint64,
 ) []byte {
 	if group == image.MetadataGroup {
-		return metadata.SkipEntry(r.current.Image())
+		return metadata.SkipEntry(r.current.Image(), entries)
 	}
 	return partition.SkipEntry(machine, entries, term)
 }

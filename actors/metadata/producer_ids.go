@@ -4,6 +4,7 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
+	"github.com/chronik-go/chronik/raftactor/applier"
 )
 
 const (
@@ -16,8 +17,6 @@ const (
 
 	// SkippedProducerIDs is more than lost entries can plausibly have given out.
 	SkippedProducerIDs = 1 << 30
-	// SkippedGroups is the same for the ids of Raft groups.
-	SkippedGroups = 1 << 20
 )
 
 // firstIDOf returns the first producer id of a block, given its serial number from the metadata log:
@@ -36,12 +35,18 @@ func firstIDOf(serial int64) int64 {
 }
 
 // SkipEntry returns an entry that takes the producer ids of lost entries, and their ids of Raft groups unless
-// an older version has to read it; see group.Skip. i is the newest image that this node has.
-func SkipEntry(i *image.Image) []byte {
+// an older version has to read it; see group.Skip. i is the newest image that this node has. A salvaged
+// replica has applied nothing after its checkpoint, so the versions of the brokers are in entries too.
+func SkipEntry(i *image.Image, entries []applier.Entry) []byte {
+	for _, entry := range entries {
+		if command, err := metadatapb.DecodeCommand(entry.Data); err == nil { // The applier reports others.
+			i, _ = i.Apply(command)
+		}
+	}
 	skip := &metadatapb.AllocateProducerIds{Count: SkippedProducerIDs}
 	command := &metadatapb.Command{Kind: &metadatapb.Command_AllocateProducerIds{AllocateProducerIds: skip}}
 	if i.Reads(image.SalvageFormat) {
-		command.Format, skip.SkippedGroups = image.SalvageFormat, SkippedGroups
+		command.Format, skip.SkippedGroups = image.SalvageFormat, image.SkippedGroups
 	}
 	return metadatapb.EncodeCommand(command)
 }

@@ -6,6 +6,9 @@ import (
 	"testing"
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/image/features"
+	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
+	"github.com/chronik-go/chronik/raftactor/applier"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -29,6 +32,26 @@ func TestProducerIDsKeepTheirSerialNumber(t *testing.T) {
 	for _, serial := range []int64{0, 1000, math.MaxUint32, math.MaxInt64 / 2} {
 		if id := firstIDOf(serial); id < image.MinRangedProducerID || uint32(id) != uint32(serial) {
 			t.Errorf("got the id %x for the serial number %x", id, serial)
+		}
+	}
+}
+
+func TestASkipTakesGroupIDsIfTheUnappliedEntriesShowThatAllBrokersReadThat(t *testing.T) {
+	for format, skips := range map[int32]bool{image.SalvageFormat - 1: false, image.SalvageFormat: true} {
+		commands := []*metadatapb.Command{
+			{Kind: &metadatapb.Command_FormCluster{FormCluster: &metadatapb.FormCluster{ClusterId: "cluster"}}},
+			{Kind: &metadatapb.Command_RegisterBroker{RegisterBroker: &metadatapb.RegisterBroker{
+				Id: 1, Directory: []byte("0123456789abcdef"),
+				Features: []*metadatapb.FeatureRange{{Name: features.Format, Min: 1, Max: format}},
+			}}},
+		}
+		var entries []applier.Entry
+		for _, command := range commands {
+			entries = append(entries, applier.Entry{Data: metadatapb.EncodeCommand(command)})
+		}
+		skip, err := metadatapb.DecodeCommand(SkipEntry(image.New(), entries))
+		if err != nil || skip.GetAllocateProducerIds().GetSkippedGroups() > 0 != skips {
+			t.Errorf("format %d: got %v and %v", format, skip, err)
 		}
 	}
 }

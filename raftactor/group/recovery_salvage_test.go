@@ -67,7 +67,7 @@ func (c *salvagedCluster) restartDamaged(r *replica) {
 	c.losePower(r)
 }
 
-// isolate cuts the links of a replica, or mends them.
+// isolate disconnects a replica from all others, or connects it again.
 func (c *salvagedCluster) isolate(r *replica) {
 	c.tight = true
 	for _, other := range c.replicas {

@@ -33,6 +33,29 @@ func TestTheNewGroupStartsWithTheNamedSeeds(t *testing.T) {
 	}
 }
 
+func TestARecoveryPassesOverThoseThatLostMetadataMayHaveHad(t *testing.T) {
+	recovered := func(i *image.Image) (*image.Image, image.Partition) {
+		group := uint64(i.Topic("a").Partitions[0].Group)
+		i, _ = apply(t, i, forceReconfigure(topicID(1), &metadatapb.Succession{Group: group, Found: true, Skips: true}, 1))
+		return i, i.Topic("a").Partitions[0]
+	}
+	kept, _ := apply(t, cluster(t, 3), create("a", topicID(1), nil, []int32{1}))
+	lost, _ := recovered(kept)
+	_, forgotten := recovered(lost)
+	if got := image.GroupsAfter(forgotten, 1); got != 2 {
+		t.Errorf("two recoveries skip %d times", got)
+	}
+	skip := &metadatapb.AllocateProducerIds{Count: 1, SkippedGroups: image.SkippedGroups}
+	kept, _ = apply(t, kept, &metadatapb.Command{Kind: &metadatapb.Command_AllocateProducerIds{AllocateProducerIds: skip}})
+	kept, next := recovered(kept)
+	if next.FirstTerm() <= forgotten.FirstTerm() || image.GroupsAfter(next, 1) <= image.GroupsAfter(forgotten, 1) {
+		t.Errorf("got %+v, which is not beyond %+v", next, forgotten)
+	}
+	if _, later := recovered(kept); image.GroupsAfter(later, next.FirstTerm()) != 1 {
+		t.Errorf("the loss counts again in %+v", later)
+	}
+}
+
 // TestStaleOrMalformedReconfigurationsAreRejected: the image decides nothing, and takes nothing else.
 func TestStaleOrMalformedReconfigurationsAreRejected(t *testing.T) {
 	i, _ := apply(t, cluster(t, 5), create("a", topicID(1), nil, []int32{1, 2, 3}))

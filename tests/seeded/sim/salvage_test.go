@@ -119,8 +119,11 @@ func (r *salvageRun) damageNodes(nodes []*node) {
 	}
 }
 
-// damageWAL damages one of the two newest files in the WAL of a shard. The newest one is only cut, since other
-// damage to its last write cannot be told from a power failure.
+// lastWriteBytes is more than the frames that one fsync covers in these runs, and the block before them.
+const lastWriteBytes = 24 << 10
+
+// damageWAL damages one of the two newest files in the WAL of a shard. The last write is only cut, since other
+// damage to it cannot be told from a power failure.
 func (n *node) damageWAL(shard int32) {
 	random, dir := n.world.scheduler.random, "/data/wal"
 	if shard > 0 {
@@ -137,11 +140,11 @@ func (n *node) damageWAL(shard int32) {
 	n.world.expect(err == nil, "cannot read %s: %v", name, err)
 	written := int64(len(bytes.TrimRight(data, "\x00")))
 	fault := []damage.Fault{damage.Cut, damage.ZeroedBlock, damage.FlippedBit}[random.IntN(3)]
-	if at == len(names)-1 {
-		fault = damage.Cut
-	}
 	if written > 0 {
 		position := random.Int64N(written)
+		if at == len(names)-1 && written-position < lastWriteBytes {
+			fault = damage.Cut
+		}
 		n.world.log("node %d: %s in %s at %d", n.id, fault, name, position)
 		(&damage.Disk{Mem: n.disk.mem}).Apply(fault, name, position, random)
 	}

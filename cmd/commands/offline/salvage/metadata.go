@@ -22,7 +22,7 @@ import (
 const (
 	skippedProducerIDs = metadata.SkippedProducerIDs
 	skippedVersions    = 1 << 20
-	skippedGroups      = metadata.SkippedGroups
+	skippedGroups      = image.SkippedGroups
 )
 
 // A node that continued alone would be a second cluster with the same id.
