@@ -133,7 +133,7 @@ func TestAQuorumThatHasLostItsEndsSkipsBesideAnIntactReplica(t *testing.T) {
 	for seed := range uint64(20) {
 		c := newCluster(t, seed, 3)
 		c.heal()
-		c.checkpointAll()
+		c.checkpointEverywhere()
 		c.proposeEverywhere()
 		for _, r := range c.replicas[:2] {
 			c.salvage(r)
@@ -149,7 +149,7 @@ func TestAGroupWhoseReplicasHaveAllLostTheirEndsContinues(t *testing.T) {
 	for seed := range uint64(20) {
 		c := newCluster(t, seed, 3)
 		c.heal()
-		c.checkpointAll()
+		c.checkpointEverywhere()
 		for _, r := range c.replicas {
 			c.salvage(r)
 		}

@@ -31,7 +31,7 @@ func newSalvagedCluster(t *testing.T, seed uint64, ids []uint64) *salvagedCluste
 	return c
 }
 
-func (c *cluster) checkpointAll() {
+func (c *cluster) checkpointEverywhere() {
 	for _, r := range c.replicas {
 		c.checkpoint(r)
 		c.drain()
