@@ -31,10 +31,8 @@ func (a *Actor) checkRecovery(c *kit.Context) {
 	}
 	r := a.node
 	var lost []string
-	for _, s := range r.shards.FailedAlone() {
-		if !r.storage.Dir.HasDiscarded(s.ID()) {
-			lost = append(lost, s.ID())
-		}
+	for _, s := range r.shards.FailedAlone(r.storage.Disk) {
+		lost = append(lost, s.ID())
 	}
 	switch dir := r.storage.Dir; {
 	case r.shards.Salvaged():

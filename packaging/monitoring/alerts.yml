@@ -74,6 +74,14 @@ groups:
           description: "Its replicas are offline. `chronik-server disk list` names the error. Mount or replace the disk."
           runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operate/disks.md#a-disk-fails
 
+      - alert: ChronikShardFailed
+        expr: chronik_dir_failed_shards > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "A shard in {{ $labels.dir }} of {{ $labels.instance }} is offline"
+          description: "`chronik-server cluster status` names it, and says whether its replicas are copied again."
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/reference/integrity.md#damage-that-is-found-at-the-start
+
       - alert: ChronikRecordsDamaged
         expr: chronik_damaged_ranges > 0
         for: 1m

@@ -90,7 +90,7 @@ tests:
           - {labels: '{alertname="ChronikGroupStuck",consumergroup="stuck",instance="my"}', value: 1}
           - {labels: '{alertname="ChronikDiskFillsUp",instance="a"}', value: 1}
 
-  - name: of four disks of a node, one fills up, one is slow and one has failed
+  - name: of four disks of a node, one fills up, one is slow, one has failed and one has lost a shard
     interval: 1m
     input_series:
       - {series: 'chronik_disk_free_bytes{instance="a"}', values: "300000x60"}
@@ -98,6 +98,8 @@ tests:
       - {series: 'chronik_dir_free_bytes{instance="a",dir="/1"}', values: "300000x60"}
       - {series: 'chronik_dir_full{instance="a",dir="/1"}', values: "0x60"}
       - {series: 'chronik_dir_failed{instance="a",dir="/1"}', values: "0x60"}
+      - {series: 'chronik_dir_failed_shards{instance="a",dir="/1"}', values: "1x60"}
+      - {series: 'chronik_dir_failed_shards{instance="a",dir="/2"}', values: "0x60"}
       - {series: 'chronik_dir_free_bytes{instance="a",dir="/2"}', values: "1000000-10000x60"}
       - {series: 'chronik_dir_full{instance="a",dir="/2"}', values: "0x60"}
       - {series: 'chronik_dir_wal_sync_seconds_bucket{instance="a",dir="/3",le="0.1"}', values: "0x60"}
@@ -110,6 +112,7 @@ tests:
           - {labels: '{alertname="ChronikDiskFillsUp",dir="/2"}', value: 1}
           - {labels: '{alertname="ChronikDiskSlow",dir="/3"}', value: 1}
           - {labels: '{alertname="ChronikDiskFailed",dir="/4"}', value: 1}
+          - {labels: '{alertname="ChronikShardFailed",dir="/1"}', value: 1}
 
   - name: one node misses the deadline for erasure
     interval: 1m

@@ -100,9 +100,12 @@ func (s *Set) All() []*Shard { return s.all }
 // Unopened returns the shards that could not be opened. Each has a Failure.
 func (s *Set) Unopened() []*Shard { return s.unopened }
 
-// FailedAlone returns those of Unopened that lie inside the data directory. Any goroutine may call it.
-func (s *Set) FailedAlone() []*Shard {
-	return slices.DeleteFunc(slices.Clone(s.unopened), func(shard *Shard) bool { return !shard.FailedAlone })
+// FailedAlone returns those of Unopened that have failed on a disk that works, and have not been deleted
+// since. Only the data directory has any. Any goroutine may call it.
+func (s *Set) FailedAlone(disk string) []*Shard {
+	return slices.DeleteFunc(slices.Clone(s.unopened), func(shard *Shard) bool {
+		return !shard.FailedAlone || shard.Disk != disk || s.Home().Dir.HasDiscarded(shard.ID())
+	})
 }
 
 // Home returns the shard in the data directory.

@@ -19,6 +19,8 @@ var (
 		"1 while the partitions in that directory refuse records for lack of space, else 0.", dirLabel, nil)
 	failedMetric = prometheus.NewDesc("chronik_dir_failed",
 		"1 while that directory is offline, else 0.", dirLabel, nil)
+	failedShardsMetric = prometheus.NewDesc("chronik_dir_failed_shards",
+		"Shards that have failed while their directory works, until their replicas are replaced.", dirLabel, nil)
 )
 
 // Collector is the prometheus.Collector of the shards of a node.
@@ -43,7 +45,8 @@ func New(shards *shard.Set) *Collector {
 
 // Describe implements prometheus.Collector.
 func (c *Collector) Describe(to chan<- *prometheus.Desc) {
-	for _, desc := range []*prometheus.Desc{sizeMetric, freeMetric, fullMetric, failedMetric} {
+	own := []*prometheus.Desc{sizeMetric, freeMetric, fullMetric, failedMetric, failedShardsMetric}
+	for _, desc := range own {
 		to <- desc
 	}
 	for name, desc := range c.node {
@@ -71,12 +74,12 @@ func (c *Collector) Collect(to chan<- prometheus.Metric) {
 			dir.add(families, false)
 		}
 		dir.send(to, c.dir, disk.Path)
-		collectSpace(to, disk)
+		collectState(to, disk, len(c.shards.FailedAlone(disk.Path)))
 	}
 	node.send(to, c.node)
 }
 
-func collectSpace(to chan<- prometheus.Metric, disk shard.Disk) {
+func collectState(to chan<- prometheus.Metric, disk shard.Disk, failedShards int) {
 	gauge := func(desc *prometheus.Desc, value int64) {
 		to <- prometheus.MustNewConstMetric(desc, prometheus.GaugeValue, float64(value), disk.Path)
 	}
@@ -88,6 +91,7 @@ func collectSpace(to chan<- prometheus.Metric, disk shard.Disk) {
 		}
 	}
 	flag(failedMetric, disk.Offline() != nil)
+	gauge(failedShardsMetric, int64(failedShards))
 	if space, failure := disk.Space(); failure == nil {
 		flag(fullMetric, space.Low())
 		gauge(sizeMetric, space.Total())

@@ -28,6 +28,20 @@ func (f *faulty) loseWALFile(shard string) string {
 	return newest
 }
 
+// checkFailedShards expects a scrape to count the failed shards of the data directory, and no failed disk.
+func (f *faulty) checkFailedShards(want int) {
+	f.c.t.Helper()
+	_, scrape := f.call(http.MethodGet, "/metrics", nil)
+	for _, line := range []string{
+		fmt.Sprint(`chronik_dir_failed_shards{dir="/disk1"} `, want), `chronik_dir_failed_shards{dir="/disk2"} 0`,
+		`chronik_dir_failed{dir="/disk1"} 0`,
+	} {
+		if !strings.Contains(string(scrape), line+"\n") {
+			f.c.t.Errorf("the metrics lack %s", line)
+		}
+	}
+}
+
 func hasReplacedFiles(disk *vfs.Mem) bool {
 	names, _ := disk.List("/disk1")
 	return slices.ContainsFunc(names, func(name string) bool { return strings.HasPrefix(name, ".replaced-") })
@@ -50,6 +64,7 @@ func TestAMemberCopiesItsDataAgainIfAWALInItsDataDirectoryIsDamaged(t *testing.T
 					return ""
 				})
 				f.awaitProblem(time.Minute, "")
+				f.checkFailedShards(0)
 				f.restart()
 				c.must(datadir.CheckMounted(f.Disk, "/disk1/shard-1"))
 				c.produce("orders", 1)
@@ -117,6 +132,7 @@ func TestASingleNodeServesItsOtherShardsWithoutAMissingOne(t *testing.T) {
 		if got := f.status().Disks[0].Error; !strings.Contains(got, "/disk1/shard-1") {
 			t.Errorf("got %q as the error of the data directory, want the shard", got)
 		}
+		f.checkFailedShards(1)
 		_, refusal := f.call(http.MethodPost, "/admin/disks/give-up", admin.GiveUpDisk{Dir: "/disk1/shard-1"})
 		if !strings.Contains(string(refusal), "/disk1/shard-1 may have the only copy") {
 			t.Errorf("got %s, want a refusal that names the shard", refusal)

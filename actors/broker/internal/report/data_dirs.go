@@ -30,10 +30,8 @@ func (r *Reporter) diskStates() (dirs []admin.DataDir) {
 				NeededBytes: space.Needed(),
 			}
 		}
-		for _, s := range r.Shards.FailedAlone() {
-			if s.Disk == disk.Path && !r.Shards.Home().Dir.HasDiscarded(s.ID()) {
-				dir.Error = cmp.Or(dir.Error, "a shard cannot be opened: "+reasonOf(s.Failure()))
-			}
+		for _, s := range r.Shards.FailedAlone(disk.Path) {
+			dir.Error = cmp.Or(dir.Error, "a shard cannot be opened: "+reasonOf(s.Failure()))
 		}
 		if dir.Full {
 			dir.State = admin.DirFull
