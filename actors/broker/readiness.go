@@ -13,7 +13,8 @@ import (
 const readinessInterval = 10 * time.Millisecond
 
 // onLeadersReady starts serving clients once this node's replicas are open, its group and transaction
-// coordinators have loaded their logs, and the node is a voter of the metadata quorum.
+// coordinators have loaded their logs, the node is a voter of the metadata quorum, and the metadata has
+// stored its reports of loss.
 //
 // Leaders alone are not enough, because other nodes may lead all partitions long before that. A rolling
 // restart would then stop the next node too early, and a node with an incomplete data directory would report
@@ -23,7 +24,7 @@ func (a *Actor) onLeadersReady(c *kit.Context) {
 	if a.phase != joining || a.elected {
 		return
 	}
-	if !opened(a.node.table) || !a.coordinatorsLoaded(c) || a.awaitsPromotion() {
+	if !opened(a.node.table) || !a.coordinatorsLoaded(c) || a.awaitsPromotion() || !a.reportLosses(c) {
 		a.readinessCheck.Set(c, readinessInterval, checkReadiness{})
 		return
 	}

@@ -35,6 +35,9 @@ func (a *Actor) onChildEvent(c *kit.Context, event any) {
 func (a *Actor) onResync(c *kit.Context) {
 	a.inbox.Drain(c, a.onChildEvent)
 	a.checkRecovery(c)
+	if a.phase == serving {
+		a.reportLosses(c)
+	}
 	if a.resynced || a.phase > serving || !a.alive(c, nameRaft) || !a.alive(c, nameMetadata) {
 		return
 	}

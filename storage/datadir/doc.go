@@ -18,6 +18,7 @@
 //	wal.dir=/fast/chronik                    where the write-ahead log was last; missing if it is wal in here
 //	replaces=kq0T3xVwQ2GdLr8yUu5ZtA          the damaged directory whose files are still kept
 //	salvaged=true                            until all replicas have started after a salvage
+//	losses=the salvage of node 1 has ...     reports that the metadata has not stored yet: see losses.go
 //	shard.of=kq0T3xVwQ2GdLr8yUu5ZtA          only in a further shard of a node: see shard.go
 //	shards.owner=kq0T3xVwQ2GdLr8yUu5ZtA      what its shards name there, if that is not directory.id
 //	shards.generation=7,5d1f03a2,oFoBA...    how often the list of shards has changed: see generation.go

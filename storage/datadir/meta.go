@@ -32,6 +32,7 @@ const (
 	keyBirth         = "birth"
 	keyReplaces      = "replaces"
 	keySalvaged      = "salvaged"
+	keyLosses        = "losses"
 	keyShardOf       = "shard.of"
 	keyOwner         = "shards.owner"
 	keyGeneration    = "shards.generation"
@@ -51,6 +52,7 @@ type meta struct {
 	copied      bool              // the file's real creation time differs from birth
 	replaces    string            // id of the damaged directory whose files are set aside; see replace.go
 	salvaged    bool              // see Dir.Salvaged
+	losses      []string          // see Dir.Losses
 	shardOf     string            // see Parent.Owner
 	owner       string            // see Dir.Owner; empty if that is directoryID
 	generation  generation        // of the list of shards; see generation.go
@@ -98,6 +100,9 @@ func (m meta) encode() []byte {
 	if m.salvaged {
 		line(keySalvaged, "true")
 	}
+	if len(m.losses) > 0 {
+		line(keyLosses, strings.Join(m.losses, lossSeparator))
+	}
 	if m.shardOf != "" {
 		line(keyShardOf, m.shardOf)
 	}
@@ -141,6 +146,9 @@ func parseMeta(values map[string]string) (meta, error) {
 		nodeID: nodeID, directoryID: take(keyDirectoryID), clusterID: take(keyClusterID), logDir: take(keyLogDir),
 		birth: take(keyBirth), replaces: take(keyReplaces), salvaged: take(keySalvaged) != "", others: values,
 		shardOf: take(keyShardOf), owner: take(keyOwner),
+	}
+	if losses := take(keyLosses); losses != "" {
+		m.losses = strings.Split(losses, lossSeparator)
 	}
 	if version > 1 {
 		m.version = version

@@ -21,7 +21,7 @@ import (
 
 // stopped runs a test with one stopped node, which has orders-N on each of its six shards.
 func stopped(t *testing.T, test func(*testing.T, *cluster, *testcluster.Node)) {
-	run(t, 1, twoShards, func(t *testing.T, c *cluster) {
+	run(t, 1, func(n *testcluster.Node) { withAdminAPI(n); twoShards(n) }, func(t *testing.T, c *cluster) {
 		c.create("orders", 6)
 		c.produce("orders", 3)
 		c.must(c.Nodes[0].Stop())
@@ -54,7 +54,22 @@ func (c *cluster) salvageAndStart(n *testcluster.Node) (lost []string) {
 			lost = append(lost, fmt.Sprint(f.Topic, "-", f.Partition))
 		}
 	}
+	if report.Has(salvage.Lost) {
+		c.checkReported(n, lost...)
+	} else if status := c.nodeStatus(n); len(status.Losses) > 0 {
+		c.t.Errorf("got %v, want no report of %v", status.Losses, report.Findings)
+	}
 	return slices.Compact(slices.Sorted(slices.Values(lost)))
+}
+
+// checkReported expects a node to be ready, and to have stored reports of loss that contain some texts.
+func (c *cluster) checkReported(n *testcluster.Node, texts ...string) {
+	c.t.Helper()
+	status := c.nodeStatus(n)
+	lacks := func(text string) bool { return !strings.Contains(fmt.Sprint(status.Losses), text) }
+	if !status.Ready || status.Healthy() || len(status.Losses) == 0 || slices.ContainsFunc(texts, lacks) {
+		c.t.Fatalf("got ready %t with the problems %q, want a report of %q", status.Ready, status.Problems, texts)
+	}
 }
 
 // filesWith returns the files below a folder that contain a text.
@@ -138,6 +153,7 @@ func TestSalvageOfSeveralShardsSurvivesALossOfPowerAtAnyStep(t *testing.T) {
 			if err = errors.Join(err, n.Start()); err != nil {
 				t.Fatal(err)
 			}
+			c.checkReported(n, "orders-0 (within offsets 0 to 2)", "orders-1 (within offsets 0 to 2)")
 			c.checkEnds("orders")
 			c.must(n.Stop())
 			if left := c.verify(n); len(left.Findings) > 0 {
@@ -179,7 +195,7 @@ func TestSalvageRebuildsWhatTheDataDirectoryHasLostFromAllShards(t *testing.T) {
 }
 
 func TestSalvageAcceptsAnOlderCopyOfAShardAndSkipsItsOffsets(t *testing.T) {
-	run(t, 1, nil, func(t *testing.T, c *cluster) {
+	run(t, 1, withAdminAPI, func(t *testing.T, c *cluster) {
 		n := c.Nodes[0]
 		c.create("orders", 3)
 		c.produce("orders", 3)

@@ -20,7 +20,7 @@ import (
 func afterMoves(t *testing.T, stop func(*testcluster.Node) error,
 	test func(t *testing.T, c *cluster, n *testcluster.Node, older *vfs.Mem),
 ) {
-	run(t, 1, twoShards, func(t *testing.T, c *cluster) {
+	run(t, 1, func(n *testcluster.Node) { withAdminAPI(n); twoShards(n) }, func(t *testing.T, c *cluster) {
 		n := c.Nodes[0]
 		c.create("orders", 6)
 		c.create("unmoved", 6)
@@ -109,6 +109,7 @@ func TestSalvageContinuesAnOlderDataDirectoryWithTheNewerDisks(t *testing.T) {
 		for _, n.Disk = range append(interrupted, disk) {
 			_, err := salvage.Salvage(c.ctx, c.salvageOptions(n))
 			c.must(errors.Join(err, n.Start()))
+			c.checkReported(n, "records of unmoved-", "changes of the metadata")
 			time.Sleep(10 * time.Second) // Leftovers are removed meanwhile.
 			c.checkRecords("orders")
 			c.checkEnds("unmoved")
@@ -149,6 +150,7 @@ func TestSalvageKeepsTheOtherDisksOfANodeThatHasLostItsDataDirectory(t *testing.
 			permitted.FS = n.Disk
 			_, err := salvage.Salvage(c.ctx, permitted)
 			c.must(errors.Join(err, n.Start()))
+			c.checkReported(n, "records of ", "changes of the metadata")
 			time.Sleep(10 * time.Second)
 			c.checkRecords("orders")
 			c.must(n.Stop())

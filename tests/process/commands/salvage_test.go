@@ -78,7 +78,16 @@ func TestOneBitDoesNotCostTheNode(t *testing.T) {
 	process, err = node.Start(bounded(t), options)
 	must(err)
 	t.Cleanup(process.Kill)
-	run("cluster status --wait 20s").succeeds(t)
+	acknowledge := func(lost string) {
+		t.Helper()
+		run("cluster ready --wait 20s").succeeds(t)
+		if got := run("cluster status").run(t); got.status != 1 || !strings.Contains(got.out, lost) {
+			t.Fatalf("got %+v, want a report of %s", got, lost)
+		}
+		run("cluster acknowledge").succeeds(t)
+		run("cluster status --wait 20s").succeeds(t)
+	}
+	acknowledge("records of debug-0 (within offsets 0 to 0)")
 	run("write debug").reads("fourth\n").succeeds(t)
 	must(process.Stop(node.Deadline))
 
@@ -87,7 +96,7 @@ func TestOneBitDoesNotCostTheNode(t *testing.T) {
 	process, err = node.Start(bounded(t), options)
 	must(err)
 	t.Cleanup(process.Kill)
-	run("cluster status --wait 20s").succeeds(t)
+	acknowledge("has given up changes of the metadata")
 	for topic, want := range map[string]string{"orders": lines(1, 100), "debug": "second\nthird\nfourth\n"} {
 		if got := run("read " + topic + " --from 0").succeeds(t); got != want {
 			t.Errorf("%s: got %q, want %q", topic, got, want)

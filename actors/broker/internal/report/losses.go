@@ -27,6 +27,15 @@ func (r *Reporter) ReportLostReplica(replica string) {
 	r.losses.add(fmt.Sprintf("node %d has given up its records of %s, as a file *.lost allows", r.Node, replica))
 }
 
+// ReportLoss submits a report at once, and returns whether the metadata has stored it. Further calls with the
+// same text only ask for that. The image must have caught up, or an acknowledged report might count.
+func (r *Reporter) ReportLoss(metadataActor kit.Address, text string) (isStored bool) {
+	if r.losses.add(text) {
+		r.losses.store(r.Current.Image(), metadataActor)
+	}
+	return !slices.Contains(r.losses.unstored(), text)
+}
+
 // ReportLostRecords reports a loss in a topic once in each process, and returns whether the metadata has
 // stored the report. The schema registry first gets a gap in its ids. In a cluster with an older version,
 // which can store neither, only this node shows the report.
@@ -54,12 +63,13 @@ func (r *Reporter) ReportSkip(givenUp bool) []byte {
 	return metadatapb.EncodeCommand(image.LossCommand(image.LossReport, text))
 }
 
-func (p *pendingLosses) add(text string) {
+func (p *pendingLosses) add(text string) (isNew bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if !slices.Contains(p.seen, text) {
+	if isNew = !slices.Contains(p.seen, text); isNew {
 		p.seen, p.pending = append(p.seen, text), append(p.pending, text)
 	}
+	return isNew
 }
 
 func (p *pendingLosses) unstored() []string {

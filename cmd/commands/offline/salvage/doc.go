@@ -11,6 +11,7 @@
 // Salvage then takes these steps:
 //
 //  1. It writes the new files, and copies of the damaged WAL files, into the folder .salvaged-incomplete.
+//     For a single node it also leaves a report of the loss in the data directory (loss_report.go).
 //  2. It writes a journal there. While that exists, the node refuses to start.
 //  3. It writes a WAL file with the new checkpoints. This is the commit point.
 //  4. It moves the replaced files into the folder, and the new ones out of it.

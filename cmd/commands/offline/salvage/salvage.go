@@ -148,6 +148,9 @@ func (o *Options) run(ctx context.Context) (_ Report, changed []Options, err err
 		return report, nil, err
 	}
 	journals, err := stageAll(ctx, plans)
+	if err == nil {
+		err = w.noteLossReport()
+	}
 	if err != nil {
 		return report, nil, fmt.Errorf("nothing was given up: %w", err)
 	}
