@@ -132,7 +132,12 @@ func (w *WAL) writeSeal() error {
 	if err := w.Sync(); err != nil {
 		return err
 	}
-	// All frames of an idle file, this one included, may lie in one block.
+	return w.SyncProof() // All frames of an idle file, this one included, may lie in one block.
+}
+
+// SyncProof is like ProveDurable, and also makes the proof durable. It takes no space in the log, so it can be
+// repeated to see whether an idle disk still works.
+func (w *WAL) SyncProof() error {
 	if err := w.ProveDurable(); err != nil {
 		return err
 	}

@@ -22,6 +22,8 @@ const (
 	maxSubscribers = 16
 	// proofDelay is how soon after its last write an idle log proves that the write was complete.
 	proofDelay = 100 * time.Millisecond
+	// probeInterval is the time between two probes of a disk that gets no appends.
+	probeInterval = 10 * time.Second
 )
 
 // Config has the settings of the actor. The log belongs to it: nobody else may use it, and the actor closes
@@ -66,6 +68,7 @@ type walActor struct {
 	delay       frameDelay
 	inflight    inflightFrames
 	proof       kit.Timer // sends proveDurable; nil while the last frame is proven
+	probedFrame uint64    // the last frame at the time of the previous probeDisk
 	loads       loads
 	refused     map[wal.GroupID]error // groups that must Load before they append again
 	generations generations
@@ -109,6 +112,7 @@ func (a *walActor) Receive(c *kit.Context) {
 func (a *walActor) onStarted(c *kit.Context) {
 	a.sequence, a.lacks = a.wal.Sequence(), a.wal.Lacks()
 	a.metrics.show(a.wal.Stats())
+	c.Every(probeInterval, probeDisk{})
 	c.Log().Info().Int("groups", len(a.wal.Groups())).Msg("write-ahead log is open")
 }
 
@@ -152,6 +156,9 @@ func (a *walActor) handle(c *kit.Context, message any) {
 		return
 	case proveDurable:
 		a.onProveDurable(c)
+		return
+	case probeDisk:
+		a.onProbeDisk(c)
 		return
 	}
 	a.settle(c)
@@ -298,6 +305,21 @@ func (a *walActor) onProveDurable(c *kit.Context) {
 	if a.proof != nil && (a.failed != nil || a.wal.Durable() == a.wal.Frame()) {
 		a.proof.Stop()
 		a.proof = nil
+	}
+}
+
+// probeDisk is the timer message for onProbeDisk.
+type probeDisk struct{}
+
+// onProbeDisk writes to a disk that has had no frame for a whole interval. If that hangs or fails, the node
+// finds out as it does for an append, and not only when a producer needs the disk.
+func (a *walActor) onProbeDisk(c *kit.Context) {
+	isIdle := a.probedFrame == a.wal.Frame() && a.wal.Durable() == a.wal.Frame()
+	if a.probedFrame = a.wal.Frame(); !isIdle || a.failed != nil {
+		return
+	}
+	if err := a.wal.SyncProof(); err != nil {
+		a.fail(c, err)
 	}
 }
 

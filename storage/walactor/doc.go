@@ -13,7 +13,7 @@
 //	Blocks    on disk
 //	Receives  Append, Load (groups), Pins, Release, Subscribe (janitor), Reuse, MakeRoom, Erase (sorter),
 //	          Abandon (scrubber), synced (children), endDelay (groups), readOn, checkSyncs,
-//	          proveDurable (itself)
+//	          proveDurable, probeDisk (itself)
 //	Sends     Appended, Loaded, Pinned, Released, Erased (callers), Grown (subscribers), Failed (parent)
 //
 // A turn encodes all appends in the mailbox into one frame, writes it sequentially, fsyncs once, and
@@ -43,7 +43,8 @@
 // entries. Load ends this. Checkpoints and removals are always accepted, since they free space.
 //
 // A timer outside of the actor logs a turn or a pipelined fsync that takes longer than a second, while it is
-// still going on.
+// still going on. An idle log writes and fsyncs one page every ten seconds, so a disk that hangs or fails is
+// found without any append.
 //
 // This package is not part of the supported API.
 package walactor

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -153,6 +154,36 @@ func TestADiskThatAnswersAgainNeedsNoRestart(t *testing.T) {
 		f.checkReplica("orders")
 		f.checkServes()
 	})
+}
+
+func TestAnIdleDiskIsProbed(t *testing.T) {
+	for _, test := range []struct {
+		name, disk, want string
+		effect           func(*faulty) error
+	}{
+		{"a further disk hangs", badDisk, "the disk /disk2 of node 1 hangs", (*faulty).hang},
+		{"a further disk fails", badDisk, "the disk /disk2 of node 1 has failed", func(*faulty) error { return ioError() }},
+		{"the data directory hangs", "/disk1", "does not complete the writes of the WAL", (*faulty).hang},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			runFaulty(t, 1, func(t *testing.T, c *cluster, nodes []*faulty) {
+				f := nodes[0]
+				c.must(f.Stop())
+				var struck atomic.Bool
+				f.Inject = func(op vfs.Op) error {
+					if struck.Load() && op.Kind == vfs.OpSync && strings.HasPrefix(op.Name, test.disk+"/wal/") {
+						return test.effect(f)
+					}
+					return nil
+				}
+				c.must(f.Start())
+				time.Sleep(time.Minute)
+				f.awaitProblem(time.Second, "")
+				struck.Store(true)
+				f.awaitProblem(30*time.Second, test.want)
+			})
+		})
+	}
 }
 
 func TestDisksThatHangOnAllNodesDoNotFail(t *testing.T) {
