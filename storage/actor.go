@@ -196,7 +196,7 @@ func (s *storage) onStarted(c *kit.Context) {
 	groups := log.Groups()
 	c.Log().Info().Str("directory", s.config.Dir).Int("groups", len(groups)).
 		Int64("log", log.Stats().LiveBytes).Dur("took", c.Now().Sub(begun)).Msg("data directory is open")
-	latency, replay := &walactor.Latency{Appends: s.shared.Appends()}, log.ReplayFiles()
+	latency, replay, dropped := &walactor.Latency{Appends: s.shared.Appends()}, log.ReplayFiles(), log.Dropped()
 	s.wal = c.Spawn(nameWAL, s.timed(c, nameWAL, walactor.Spec(walactor.Config{
 		Log: s.childLog(c, nameWAL), WAL: log, Metrics: s.config.Metrics,
 		SlowSync: s.config.SlowSync, Latency: latency,
@@ -221,7 +221,7 @@ func (s *storage) onStarted(c *kit.Context) {
 	cmp.Or(s.config.Opened, c.Parent()).Tell(Opened{&shard.Shard{
 		Dir: s.dir, WAL: s.wal, Janitor: c.Self(), Space: s.space, Shared: s.shared, Groups: groups,
 		Latency: latency, Scrubber: scrub, Site: s.config.Site, Metrics: s.config.Metrics, Salvaged: &s.salvaged,
-		FS: s.logsFS,
+		FS: s.logsFS, Dropped: dropped,
 	}})
 }
 

@@ -63,6 +63,9 @@ func (s *storage) openLog(dir *datadir.Dir, logger *zerolog.Logger) (*wal.WAL, e
 	for _, damage := range log.Skipped() {
 		logger.Error().Err(damage).Msg("corrected or skipped a damaged part of the write-ahead log")
 	}
+	if bytes := log.Dropped(); bytes > 0 {
+		logger.Warn().Int64("bytes", bytes).Msg("dropped the incomplete last write of the write-ahead log")
+	}
 	if err := dir.SetLogDir(s.config.WALDir); err != nil {
 		return nil, errors.Join(err, log.Close())
 	}

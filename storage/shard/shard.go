@@ -28,6 +28,7 @@ type Shard struct {
 	Shared  *partitionlog.Shared // for the logs of the partitions
 	Latency *walactor.Latency    // of the appends to the WAL
 	Groups  []wal.GroupID        // the groups that the WAL had when it was opened, ascending
+	Dropped int64                // the bytes of a last write that the WAL has taken for a torn one
 
 	Scrubber *scrubber.Scrubber
 	Metrics  prometheus.Gatherer // of this shard alone; see package shardmetrics

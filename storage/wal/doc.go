@@ -79,7 +79,8 @@
 // was known to be durable when it was written. So a bad frame n is corruption if any valid frame of the same
 // incarnation after it says durable >= n; otherwise nobody was told that n is safe, and the log ends before
 // it. Close and ProveDurable write an empty frame for this purpose. Without one, a last frame with more
-// damage than flipped bits cannot be told from a torn one.
+// damage than flipped bits cannot be told from a torn one. Only a second fsync before each acknowledgement
+// could rule that out, so the owner learns of the frame instead (Dropped).
 //
 // Everything before the last file was complete when the next file was started, and the head of the newest
 // file says where each older file ends: a bad record there is always corruption. A file gets its .wal name

@@ -290,6 +290,9 @@ func (r *recovery) readTail(walk *walker, position int64, sequence uint64) error
 			if recorded || !sealed && walk.hidesFrame(position) {
 				return r.loseEnd(walk, position, sequence)
 			}
+			if h.sequence == sequence {
+				w.dropped = int64(h.length)
+			}
 			return nil
 		}
 	}

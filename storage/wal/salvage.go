@@ -69,6 +69,10 @@ func (r ref) place() uint64 { return placeOf(uint64(r.file), int64(r.position)) 
 // Skipped returns the damage that Open has found harmless for Raft.
 func (w *WAL) Skipped() []*CorruptError { return w.skipped }
 
+// Dropped returns the length of the records in the frame that Open has taken for a torn one. It is 0 if there
+// was no such frame, or if its header was lost too.
+func (w *WAL) Dropped() int64 { return w.dropped }
+
 // skip passes the intact records from a damaged frame on to fn, and returns the position and the number of
 // the next frame with an intact header. proof says why the frame is not a torn one.
 func (r *recovery) skip(

@@ -10,6 +10,7 @@ import (
 type WAL struct {
 	digest  uint64          // of the last frame
 	skipped []*CorruptError // see Skipped
+	dropped int64           // see Dropped
 
 	fsys    vfs.FS
 	dir     string
@@ -135,8 +136,8 @@ func (w *WAL) writeSeal() error {
 	return w.SyncProof() // All frames of an idle file, this one included, may lie in one block.
 }
 
-// SyncProof is like ProveDurable, and also makes the proof durable. It takes no space in the log, so it can be
-// repeated to see whether an idle disk still works.
+// SyncProof is like ProveDurable, and also makes the proof durable. It takes no space in the log, so it can
+// be repeated to see whether an idle disk still works.
 func (w *WAL) SyncProof() error {
 	if err := w.ProveDurable(); err != nil {
 		return err

@@ -150,6 +150,43 @@ func TestASingleNodeServesItsOtherShardsWithoutAMissingOne(t *testing.T) {
 	})
 }
 
+func TestTheStatusWarnsOfALastWriteThatWasDropped(t *testing.T) {
+	for _, isDamaged := range []bool{false, true} {
+		run(t, 1, withAdminAPI, func(t *testing.T, c *cluster) {
+			n := c.Nodes[0]
+			c.create("orders", 1)
+			c.produce("orders", 1)
+			time.Sleep(5 * time.Second)
+			c.produce("orders", 1)
+			disk := n.Disk.DurableClone() // The power fails before the WAL has proven its last write.
+			c.must(n.Kill())
+			if n.Disk = disk; isDamaged {
+				value := valueOf("orders", 0, 1)
+				name := filesWith(disk, "/", value)[0]
+				content, err := vfs.ReadFile(disk, name, 1<<30)
+				c.must(err)
+				for i := range len(value) {
+					c.must(disk.FlipBit(name, int64(strings.Index(string(content), value)+i), 1))
+				}
+			}
+			c.must(n.Start())
+			warns := func() bool {
+				status := c.nodeStatus(n)
+				if !status.Healthy() {
+					t.Errorf("got the problems %q", status.Problems)
+				}
+				return strings.Contains(fmt.Sprint(status.Warnings), "has dropped an incomplete last write")
+			}
+			if warns() != isDamaged {
+				t.Errorf("the status warns: %t, want %t", warns(), isDamaged)
+			}
+			if time.Sleep(time.Hour + time.Second); warns() {
+				t.Error("the warning stays")
+			}
+		})
+	}
+}
+
 func TestShardsReturnIfPowerFailsWhileTheyAreSetAside(t *testing.T) {
 	run(t, 1, twoShards, func(t *testing.T, c *cluster) {
 		n, random := c.Nodes[0], rand.New(rand.NewPCG(1, 2))

@@ -55,6 +55,7 @@ type exchange struct {
 // Start begins to share the findings of this node, and to store its reports of loss through the metadata
 // actor. The Sources must be complete.
 func (r *Reporter) Start(clock kit.Clock, metadata kit.Address) {
+	r.warnOfDroppedWrites()
 	e := &r.exchange
 	e.mu.Lock()
 	defer e.mu.Unlock()

@@ -70,6 +70,7 @@ type Reporter struct {
 	adminURL        atomic.Value
 	exchange        exchange
 	losses          pendingLosses
+	warnings        sightings
 	transactions    openTransactions
 	keptFolders     atomic.Pointer[string]    // see FindKeptFolders
 	bucketElsewhere atomic.Pointer[time.Time] // when a node with a bucket last asked this one
@@ -159,7 +160,8 @@ func (r *Reporter) Status() admin.Status {
 	status.Losses, status.LossesOmitted = image.Losses(i)
 	drift, warnings := r.Policy.State().Report(i)
 	status.Reported = append(r.nodeAlarms(), r.clusterAlarms(i, drift)...)
-	status.Warnings = slices.Concat(r.Policy.Config().AdminWarnings(), warnings, progress.Warnings(i))
+	status.Warnings = slices.Concat(r.Policy.Config().AdminWarnings(), warnings, progress.Warnings(i),
+		r.warnings.list(r.Now()))
 	r.addPeerFindings(&status, i)
 	if state.NotReady == nil && r.LockedOut() {
 		status.Warnings = append(status.Warnings, LockedOutWarning)
