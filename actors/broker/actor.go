@@ -513,14 +513,6 @@ func (a *Actor) onMetadataOnline() {
 	}
 }
 
-// onPeerRefused stops a node whose data directory is an older copy than one that a peer has seen. Other
-// refusals may be the fault of the peer.
-func (a *Actor) onPeerRefused(c *kit.Context, m link.Refused) {
-	if refused, is := errors.AsType[*datadir.RefusedError](m.Err); is {
-		a.onFatal(c, refused)
-	}
-}
-
 // onDataLost fails a node that has lost some of its data. The remaining data is not touched.
 func (a *Actor) onDataLost(c *kit.Context, m raftactor.DataLost) {
 	reason := fmt.Sprintf("is incomplete: %v; restore what is missing, or %s; a node of a cluster also copies "+

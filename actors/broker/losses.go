@@ -1,7 +1,14 @@
 package broker
 
 import (
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/raftactor/link"
+	"github.com/chronik-go/chronik/storage/datadir"
 )
 
 // reportLosses hands the reports that wait in the data directory to the metadata, and returns whether that
@@ -16,4 +23,28 @@ func (a *Actor) reportLosses(c *kit.Context) (areStored bool) {
 		}
 	}
 	return areStored
+}
+
+// onPeerRefused stops a node whose data directory is an older copy than one that a peer has seen. Other
+// refusals may be the fault of the peer.
+//
+// The advice for an older copy is to empty it, which loses what it has acknowledged meanwhile. The report of
+// that stays in the directory, since a supervisor starts the node again and the last error is what is read.
+func (a *Actor) onPeerRefused(c *kit.Context, m link.Refused) {
+	if _, is := errors.AsType[*datadir.RefusedError](m.Err); !is {
+		return
+	}
+	dir, err := a.node.storage.Dir, m.Err
+	if a.phase == serving {
+		text := fmt.Sprintf("node %d has served clients on an older copy of its data directory until %s, so that "+
+			"copy and the nodes with newer data may each have records that the other lacks",
+			dir.NodeID(), c.Now().UTC().Format(time.RFC3339))
+		if failure := dir.NoteLoss(text); failure != nil {
+			c.Log().Error().Err(failure).Str("report", text).Msg("cannot store a report of loss")
+		}
+	}
+	if losses := dir.Losses(); len(losses) > 0 {
+		err = fmt.Errorf("%w; keep a copy of the directory: %s", err, strings.Join(losses, "; "))
+	}
+	a.onFatal(c, err)
 }

@@ -191,6 +191,9 @@ func (d *dialer) verifyPosition(answer []wire.Item) ([]wire.Item, error) {
 	}
 	d.tracksPositions = true
 	if err := positions.Verify(answer[1].Mark, d.node); err != nil {
+		if answer[0].Kind == wire.Refuse { // Another process runs as this node, and may have taken its place.
+			err = fmt.Errorf("%s; %w", answer[0].Text, err)
+		}
 		return nil, refusal{error: err}
 	}
 	return answer[:1], nil

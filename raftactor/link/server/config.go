@@ -41,6 +41,9 @@ type Config struct {
 	// Postpone reports whether to close a peer's connection without a refusal, so that the peer dials again and
 	// logs no error. It may be nil, and is called on any goroutine.
 	Postpone func(link.Hello) bool
+	// OnRefusal gets each refused hello that was meant for this node. With TLS, the certificate names the Raft
+	// address in that hello. It may be nil, must not block, and is called on any goroutine.
+	OnRefusal func(link.Hello)
 	// Discover returns the response to a discovery request. It must not block, and is called on any goroutine.
 	Discover func(Discovery) ([]byte, error)
 	// JoinHosts are patterns of path.Match. A certificate for such a host is Proven in a discovery request.

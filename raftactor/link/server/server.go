@@ -158,6 +158,7 @@ func (h *handler) refuseCertificate(stream grpc.ServerStream, greet *wire.Item, 
 	h.refuse(greet.Hello.Node, err)
 	answer := []wire.Item{{Kind: wire.Refuse, Text: err.Error()}}
 	if names(certificateOf(stream.Context()), greet.Hello.Raft) {
+		h.noteRefusal(greet)
 		answer = h.completeAnswer(greet, answer[0])
 	}
 	return stream.SendMsg(&wire.Frame{Items: answer})
@@ -175,6 +176,7 @@ func (h *handler) welcome(s *session, greet *wire.Item) (answer wire.Item, admit
 			err = cmp.Or(h.positions().Verify(greet.Mark, greet.Hello.Node), err)
 		}
 		h.refuse(greet.Hello.Node, err)
+		h.noteRefusal(greet)
 		return wire.Item{Kind: wire.Refuse, Text: err.Error()}, false
 	}
 	self := h.config.Self.Hello()
@@ -297,6 +299,13 @@ func (h *handler) refuse(node int32, err error) {
 	if !again {
 		h.log.Error().Err(err).Int32("peer", node).Msg("refused a connection from another node")
 		h.config.Events.Tell(link.Refused{Node: node, Err: err})
+	}
+}
+
+// noteRefusal calls Config.OnRefusal, unless the peer has only dialled a wrong address.
+func (h *handler) noteRefusal(greet *wire.Item) {
+	if h.config.OnRefusal != nil && !wire.Misdirected(greet.Number, h.config.Self.Hello().Node) {
+		h.config.OnRefusal(*greet.Hello)
 	}
 }
 

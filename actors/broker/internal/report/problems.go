@@ -40,7 +40,7 @@ func (r *Reporter) nodeAlarms() (alarms []admin.Alarm) {
 	invalid, refused := r.certificateProblems()
 	add(admin.Outage, "replace the certificate's files", invalid)
 	add(admin.Attention, "correct the files before the node restarts", refused)
-	alarms = slices.Concat(alarms, r.diskAlarms(), r.damageAlarms(), r.doubtAlarms())
+	alarms = slices.Concat(alarms, r.diskAlarms(), r.damageAlarms(), r.doubtAlarms(), r.otherClusterAlarms())
 	if r.IssuerProblems != nil {
 		add(admin.Degraded, "check the issuer, and that the nodes reach it", r.IssuerProblems())
 	}

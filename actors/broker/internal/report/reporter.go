@@ -71,6 +71,7 @@ type Reporter struct {
 	exchange        exchange
 	losses          pendingLosses
 	warnings        sightings
+	otherClusters   sightings // see noteOtherCluster
 	transactions    openTransactions
 	keptFolders     atomic.Pointer[string]    // see FindKeptFolders
 	bucketElsewhere atomic.Pointer[time.Time] // when a node with a bucket last asked this one

@@ -1,0 +1,104 @@
+package join
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/tests/harness/authority"
+)
+
+// hasProblem waits until the node is ready, and has a problem that contains text.
+func (n *node) hasProblem(text string) {
+	n.w.Helper()
+	n.w.until(n.Hostname+" says "+text, func() error {
+		s, err := n.status()
+		if err == nil && (!s.Ready || !strings.Contains(fmt.Sprint(s.Problems), text)) {
+			err = fmt.Errorf("ready %v, problems %q", s.Ready, s.Problems)
+		}
+		return err
+	})
+}
+
+// warns checks whether a warning of the node contains text.
+func (n *node) warns(text string, want bool) {
+	n.w.Helper()
+	if s, err := n.status(); err != nil || strings.Contains(fmt.Sprint(s.Warnings), text) != want {
+		n.w.Errorf("%s has the warnings %q (%v); want %q among them: %t", n.Hostname, s.Warnings, err, text, want)
+	}
+}
+
+func TestAFirstNodeThatHasBegunASecondClusterSaysSo(t *testing.T) {
+	for _, proof := range []string{"secret", "certificates"} {
+		t.Run(proof, func(t *testing.T) {
+			inWorld(t, func(w *world) {
+				one, two, three := w.first(), w.node(2, "node-1"), w.node(3, "node-1")
+				if proof == "certificates" {
+					ca, dir := authority.New(w, "ca"), w.TempDir()
+					trusted := authority.File(w, dir, "ca.pem", ca.PEM())
+					for _, n := range w.nodes {
+						cert, key := ca.Issue(authority.Wish{Hosts: []string{n.Hostname}}).Write(w, dir, n.Hostname)
+						n.PeerSecret, n.PeerTLS = "", config.PeerTLS{Cert: cert, Key: key, CA: trusted, JoinHosts: "node-*"}
+					}
+				}
+				serve(one, two, three)
+				one.sees(3)
+				stop(one, two, three)
+				serve(one.wipe())
+				one.sees(1)
+				serve(two, three)
+				one.hasProblem("calls node 1 as its member")
+				stop(two, three)
+				one.sees(1)
+			})
+		})
+	}
+}
+
+func TestAnOriginalNamesTheCloneThatHasItsPlace(t *testing.T) {
+	inWorld(t, func(w *world) {
+		const warning = "two processes have run as node 3: the one at new-3:5001 has its place"
+		one, _, three := w.grown()
+		stop(three)
+		serve(three.clone("node-1"))
+		one.sees(3)
+		one.warns("two processes", false)
+		three.Join = ""
+		three.fails("node 3 is running at new-3:5001")
+		one.warns(warning, true)
+		one.sees(3)
+	})
+}
+
+func TestASnapshotThatHasServedAloneSaysSoAtEveryStart(t *testing.T) {
+	inWorld(t, func(w *world) {
+		const report = "node 1 has served clients on an older copy"
+		one, two, three := w.first(), w.node(2, "node-1"), w.node(3, "node-1")
+		serve(one)
+		one.creates("orders", 1, "1")
+		snapshot := one.Disk.DurableClone()
+		serve(two, three)
+		one.sees(3)
+		stop(one, two, three)
+		one.Disk = snapshot
+		serve(one)
+		one.appends(1)
+		serve(two, three)
+		w.until("the snapshot is refused", func() error {
+			if err := one.Failure(); err == nil || !strings.Contains(err.Error(), report) {
+				return fmt.Errorf("got %v", err)
+			}
+			return nil
+		})
+		stop(one)
+		time.Sleep(5 * time.Second)
+		one.fails(report)
+
+		one.Bind.Raft, one.Advertise.Raft = "", ""
+		serve(one)
+		one.hasProblem(report)
+		one.appends(2)
+	})
+}
