@@ -310,6 +310,7 @@ func (a *Actor) maybeElect(c *kit.Context, i *image.Image) {
 		return
 	}
 	a.electing = true
+	a.checkCopy(c)
 	a.reportLosses(c)
 	a.applyPolicy(c)
 	a.awaitLeaders(c, i)

@@ -25,6 +25,26 @@ func (a *Actor) reportLosses(c *kit.Context) (areStored bool) {
 	return areStored
 }
 
+// checkCopy adopts a copied data directory once the other nodes have had their say. The image must have
+// caught up.
+func (a *Actor) checkCopy(c *kit.Context) {
+	dir := a.node.storage.Dir
+	if !dir.Copied() {
+		return
+	}
+	var err error
+	mayAdopt, loss := a.node.report.CheckCopy()
+	if loss != "" {
+		err = dir.NoteLoss(loss)
+	}
+	if mayAdopt && err == nil {
+		err = dir.Adopt()
+	}
+	if err != nil {
+		c.Log().Warn().Err(err).Msg("cannot note that the copied data directory is in use; retrying")
+	}
+}
+
 // onPeerRefused stops a node whose data directory is an older copy than one that a peer has seen. Other
 // refusals may be the fault of the peer.
 //

@@ -36,6 +36,7 @@ func (a *Actor) onResync(c *kit.Context) {
 	a.inbox.Drain(c, a.onChildEvent)
 	a.checkRecovery(c)
 	if a.phase == serving {
+		a.checkCopy(c)
 		a.reportLosses(c)
 	}
 	if a.resynced || a.phase > serving || !a.alive(c, nameRaft) || !a.alive(c, nameMetadata) {

@@ -38,9 +38,10 @@ func (a *Actor) copied() bool {
 	return ok && directory.Copied()
 }
 
-// adopt records that this node now uses its data directory, even if that is a copy.
+// adopt records that this node now uses its data directory. A copy stays one until the broker has checked it
+// against the other nodes.
 func (a *Actor) adopt(c *kit.Context) {
-	if directory, ok := a.options.Identity.(copyable); ok {
+	if directory, ok := a.options.Identity.(copyable); ok && !directory.Copied() {
 		if err := guarded(c, directory.Adopt); err != nil {
 			c.Log().Warn().Err(err).Msg("cannot note that the data directory is in use")
 		}

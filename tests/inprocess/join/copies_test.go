@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/actors/ops/admin"
 	"github.com/chronik-go/chronik/tests/harness/authority"
 )
 
@@ -101,4 +102,88 @@ func TestASnapshotThatHasServedAloneSaysSoAtEveryStart(t *testing.T) {
 		one.hasProblem(report)
 		one.appends(2)
 	})
+}
+
+// recopy stops some nodes, and replaces their files with copies.
+func recopy(nodes ...*node) {
+	stop(nodes...)
+	for _, n := range nodes {
+		n.Disk.Recopy()
+	}
+}
+
+func TestFilesThatWereMovedAreNoProblem(t *testing.T) {
+	inWorld(t, func(w *world) {
+		const warning = "has started from copied files"
+		one, two, three := w.initialVoters()
+		one.sees(3)
+		stop(three)
+		for _, n := range []*node{one, two} { // Each confirms the other, although the third node is down.
+			recopy(n)
+			serve(n)
+			time.Sleep(5 * time.Second)
+			if s, err := n.status(); err != nil || strings.Contains(fmt.Sprint(s.Problems, s.Warnings), "copied files") {
+				w.Errorf("got %q and %q (%v)", s.Problems, s.Warnings, err)
+			}
+		}
+		serve(three)
+		one.sees(3)
+
+		recopy(one, two, three)
+		serve(one, two)
+		one.hasProblem("runs on copied files, and the nodes [3] may have newer ones")
+		serve(three)
+		time.Sleep(5 * time.Second)
+		for _, n := range w.nodes {
+			n.sees(3)
+			n.warns(warning, true)
+		}
+		stop(one)
+		serve(one)
+		one.sees(3)
+		one.warns(warning, false)
+	})
+}
+
+func TestAMajorityOfCopiesReportsWhatNobodyCanConfirm(t *testing.T) {
+	const report = "has started from copied files, and the nodes [3] are gone"
+	for name, test := range map[string]func(one, three *node){
+		"the third is removed": func(one, _ *node) {
+			one.change("remove-node", admin.RemoveNode{ID: 3, FewerReplicas: true})
+			one.hasProblem(report)
+		},
+		"the third gets a new disk": func(one, three *node) {
+			serve(three.wipe())
+			one.hasProblem(report)
+		},
+		"the third returns": func(one, three *node) {
+			three.start()
+			one.w.until("the copy is refused", func() error {
+				if err := one.Failure(); err == nil || !strings.Contains(err.Error(), "has served clients on an older") {
+					return fmt.Errorf("got %v", err)
+				}
+				return nil
+			})
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inWorld(t, func(w *world) {
+				one, two, three := w.initialVoters()
+				one.sees(3)
+				stop(one, two, three)
+				first, second := one.Disk.DurableClone(), two.Disk.DurableClone()
+				serve(one, two, three)
+				one.creates("orders", 3, "2")
+				stop(one, two, three)
+				one.Disk, two.Disk = first, second
+				recopy(one, two)
+				for range 2 {
+					stop(one, two)
+					serve(one, two)
+					one.hasProblem("runs on copied files")
+				}
+				test(one, three)
+			})
+		})
+	}
 }

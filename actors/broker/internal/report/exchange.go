@@ -30,7 +30,8 @@ type notice struct {
 	Instance uint64      `json:"instance"` // of the sender's process
 	Stop     *stopNotice `json:"stop"`     // nil from version 0.4.0
 
-	MaxReplicas int `json:"max_replicas,omitempty"` // see Reporter.maxReplicas
+	MaxReplicas int  `json:"max_replicas,omitempty"` // see Reporter.maxReplicas
+	IsCopy      bool `json:"is_copy,omitempty"`      // see Reporter.isCopy
 }
 
 // exchange sends the findings of this node to its peers, and keeps theirs. It runs on timers, so that no
@@ -56,6 +57,7 @@ type exchange struct {
 // actor. The Sources must be complete.
 func (r *Reporter) Start(clock kit.Clock, metadata kit.Address) {
 	r.warnOfDroppedWrites()
+	r.beginCopyCheck()
 	e := &r.exchange
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -116,7 +118,7 @@ func (r *Reporter) share(rounds int) {
 	findings := e.settle(r.ownFindings(), rounds)
 	stop := e.turn.advance(rounds)
 	stop.NotServing = r.state.Load().NotReady != nil
-	own := notice{findings, r.Peers.Self().Hello().Instance, stop, r.Account.MaxReplicas()}
+	own := notice{findings, r.Peers.Self().Hello().Instance, stop, r.Account.MaxReplicas(), r.isCopy()}
 	body, _ := json.Marshal(own) // It has only plain values.
 	e.unchanged += rounds
 	if e.unchanged < resendRounds && bytes.Equal(body, e.sent) && slices.Equal(instances, e.sentTo) {

@@ -41,6 +41,7 @@ func (r *Reporter) nodeAlarms() (alarms []admin.Alarm) {
 	add(admin.Outage, "replace the certificate's files", invalid)
 	add(admin.Attention, "correct the files before the node restarts", refused)
 	alarms = slices.Concat(alarms, r.diskAlarms(), r.damageAlarms(), r.doubtAlarms(), r.otherClusterAlarms())
+	alarms = append(alarms, r.copyAlarms()...)
 	if r.IssuerProblems != nil {
 		add(admin.Degraded, "check the issuer, and that the nodes reach it", r.IssuerProblems())
 	}

@@ -72,6 +72,7 @@ type Reporter struct {
 	losses          pendingLosses
 	warnings        sightings
 	otherClusters   sightings // see noteOtherCluster
+	copy            copyCheck
 	transactions    openTransactions
 	keptFolders     atomic.Pointer[string]    // see FindKeptFolders
 	bucketElsewhere atomic.Pointer[time.Time] // when a node with a bucket last asked this one
