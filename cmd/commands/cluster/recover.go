@@ -8,6 +8,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/adminclient/show"
 	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
 	"github.com/chronik-go/chronik/raftactor/group"
@@ -43,8 +44,14 @@ func (r *Recover) Run(fs vfs.FS, settings *config.Config, out io.Writer) (err er
 	if !found {
 		return errors.New("this node does not belong to a cluster yet")
 	}
+	stored, err := metadata.ReadStoredImage(fs, stopped.Dir.Path("metadata"), state.Checkpoint.Machine, false)
+	if err != nil {
+		return err
+	}
+	_, entries := group.Proposals(state, stored.Index)
+	skip := metadata.SkipGroupsEntry(stored.Image, entries) // The lost voters may have created further groups.
 	replica := image.NewReplicaID(settings.NodeID, max(stopped.Dir.Incarnation(), 1))
-	forced, err := group.ForceNewCluster(state, uint64(replica), lossReport(settings.NodeID))
+	forced, err := group.ForceNewCluster(state, uint64(replica), skip, lossReport(settings.NodeID))
 	if err != nil {
 		return err
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/tests/harness/lab"
 	"github.com/chronik-go/chronik/tests/harness/topics"
 )
@@ -81,6 +82,10 @@ func TestTheLastOfThreeNodesRemovesTheOthers(t *testing.T) {
 	c := newCluster(t, lab.Options{Nodes: 3, Warnings: warnings})
 	c.StartAll()
 	left := c.Node(1)
+	c.CreateWith(func(ctx context.Context, client *kgo.Client) error {
+		return topics.CreateAssigned(ctx, client, "gone", [][]int32{{2}}, nil)
+	})
+	keep(t, c, "gone", 0, 1, "")
 	command(t, left, "cluster", "status", "--wait", lab.Patience.String())
 	c.Node(3).Kill()
 	c.Node(2).Kill()
@@ -94,4 +99,11 @@ func TestTheLastOfThreeNodesRemovesTheOthers(t *testing.T) {
 		t.Errorf("got %q and %v, want the report of the recovery", out, err)
 	}
 	command(t, left, "cluster", "status", "--wait", lab.Patience.String())
+	// The lost voters may have recovered the partition before, and given out the offsets after one skip.
+	client := c.Client(left, kgo.UnknownTopicRetries(-1))
+	defer client.Close()
+	record, err := client.ProduceSync(t.Context(), &kgo.Record{Topic: "gone"}).First()
+	if err != nil || record.Offset < 2*partition.SkippedOffsets {
+		t.Errorf("got the offset %d and %v", record.Offset, err)
+	}
 }

@@ -1,7 +1,7 @@
 package sim
 
 import (
-	"errors"
+	"io"
 	"slices"
 	"testing"
 	"time"
@@ -11,8 +11,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
-	"github.com/chronik-go/chronik/raftactor/group"
-	"github.com/chronik-go/chronik/storage"
+	"github.com/chronik-go/chronik/cmd/commands/cluster"
 	"github.com/chronik-go/chronik/storage/wal"
 	"github.com/chronik-go/chronik/storage/walactor"
 )
@@ -144,25 +143,8 @@ func isPromotion(e wal.Entry) bool {
 	})
 }
 
-// recover does to the disk of a node that is off what "chronik-server recover" does.
-func (n *node) recover() (err error) {
-	stopped, err := storage.OpenStopped(storage.Config{
-		FS: n.disk.mem, Dir: "/data", NodeID: n.id, WALFileBytes: int64(n.settings().Storage.WALFileBytes),
-	})
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, stopped.Close()) }()
-	state, _, err := stopped.WAL.Load(image.MetadataGroup)
-	if err != nil {
-		return err
-	}
-	survivor, err := group.ForceNewCluster(state, uint64(image.NewReplicaID(n.id, max(stopped.Dir.Incarnation(), 1))))
-	if err != nil {
-		return err
-	}
-	if len(survivor.Others) == 0 {
-		return errors.New("the node is the only voter already")
-	}
-	return errors.Join(stopped.WAL.Append([]wal.Update{survivor.Update}), stopped.WAL.Sync())
+// recover runs chronik-server recover on a node that is off, without all others.
+func (n *node) recover() error {
+	settings := n.settings()
+	return (&cluster.Recover{Without: idsOf(n.world.others(n))}).Run(n.disk.mem, &settings, io.Discard)
 }

@@ -4,13 +4,11 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"io"
 	"regexp"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/chronik-go/chronik/cmd/commands/cluster"
 	"github.com/chronik-go/chronik/cmd/commands/offline"
 	"github.com/chronik-go/chronik/cmd/commands/offline/salvage"
 )
@@ -104,10 +102,10 @@ func (r *salvageRun) maybeRecover() {
 	if at < 0 || slices.ContainsFunc(w.cluster, func(n *node) bool { return n.process != nil && n.process.serving }) {
 		return
 	}
-	n, settings := w.cluster[at], w.cluster[at].settings()
+	n := w.cluster[at]
 	w.exposure[recoveries]++
 	n.crash("the operator makes it the only voter")
-	err := (&cluster.Recover{Without: idsOf(w.others(n))}).Run(n.disk.mem, &settings, io.Discard)
+	err := n.recover()
 	w.expect(err == nil, "node %d cannot be recovered: %v", n.id, err)
 	n.restart(0)
 }
