@@ -1,7 +1,6 @@
 package broker
 
 import (
-	"context"
 	"sync/atomic"
 	"time"
 
@@ -103,9 +102,7 @@ func (r *resources) tierSpec() kit.Spec {
 		Prefix: r.remote.prefix, Table: r.table, Image: current.Image,
 		IsController: func() bool { return current.Controller() == settings.NodeID },
 		Baseline:     backups.Baseline, BeforeUpload: r.backupNode().SaveSchemas,
-		Keeps: func(ctx context.Context, id [16]byte) (bool, error) {
-			return backups.Keeps(ctx, current.Image(), id)
-		},
+		Kept:    r.backupNode().KeptSegments,
 		Lag:     func() time.Duration { return r.policy.Config().Remote.Lag },
 		Grace:   func() time.Duration { return r.policy.Config().Remote.Grace },
 		Problem: &r.report.UploadProblem, Metrics: r.options.registry, Log: r.options.Log,

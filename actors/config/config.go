@@ -250,7 +250,7 @@ type Remote struct {
 	Lag            time.Duration `toml:"lag" scope:"cluster" default:"1h" help:"time after which records of the active segment are uploaded to the bucket; unlimited waits until the segment is rolled; 0 takes the default"`
 	Grace          time.Duration `toml:"grace" scope:"cluster" default:"1h" help:"how long an object that no partition refers to stays in the bucket; 0 takes the default"`
 	BackupInterval time.Duration `toml:"backup_interval" scope:"cluster" default:"5m" help:"how often a backup is written to the bucket; unlimited: only on request; 0 takes the default"`
-	BackupTopics   string        `toml:"backup_topics" scope:"cluster" default:"compacted" help:"the topics whose records a backup includes: compacted, all or none; the topic config remote.backup.enable overrides it"`
+	BackupTopics   string        `toml:"backup_topics" scope:"cluster" default:"compacted" help:"the topics whose records a backup includes: compacted, which includes tiered topics too, all or none; the topic config remote.backup.enable overrides it"`
 
 	BackupRetention time.Duration `toml:"backup_retention" scope:"cluster" default:"7d" help:"how long the last backup of each day, and the last backup that has a deleted topic, stay in the bucket; may be unlimited; 0 takes the default"`
 	BackupKeepLast  int32         `toml:"backup_keep_last" scope:"cluster" default:"12" help:"how many of the newest backups stay in the bucket, whatever their age; 0 takes the default"`

@@ -74,8 +74,8 @@ func withoutAbandoned(ids []partitionlog.RemoteID, lists []SegmentList) []partit
 	return ids
 }
 
-// covers reports whether segments with ascending ends have all offsets of another one.
-func covers(segments []partitionlog.RemoteSegment, id partitionlog.RemoteID) bool {
+// Covers reports whether segments with ascending ends have all offsets of another one.
+func Covers(segments []partitionlog.RemoteSegment, id partitionlog.RemoteID) bool {
 	next := id.Base
 	i := sort.Search(len(segments), func(i int) bool { return segments[i].End > next })
 	for ; i < len(segments) && segments[i].Base <= next && next < id.End; i++ {

@@ -109,7 +109,7 @@ func (in *inspector) examineAll(ctx context.Context, ids []partitionlog.RemoteID
 		}
 	}
 	for _, fault := range faults {
-		if fault != nil && !covers(found.Segments, fault.RemoteID) {
+		if fault != nil && !Covers(found.Segments, fault.RemoteID) {
 			found.Unusable = append(found.Unusable, *fault)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"path"
 	"slices"
+	"strconv"
 
 	"github.com/chronik-go/chronik/storage/bucket"
 	"github.com/chronik-go/chronik/storage/partitionlog"
@@ -17,6 +18,12 @@ type SegmentObject struct {
 	ID     partitionlog.RemoteID
 	Suffix string
 }
+
+// Kept reports whether a backup needs an object of a partition that no longer uses it.
+type Kept func(partition int32, object SegmentObject) bool
+
+// KeepAll is the Kept that needs every object.
+func KeepAll(int32, SegmentObject) bool { return true }
 
 // Inventory is the content of the folder of one partition, as one owner sees it. It leaves out the objects
 // with names that no cluster gives.
@@ -124,6 +131,12 @@ func (v *Inventory) Add(list SegmentList) {
 	for _, id := range list.Segments {
 		set[id] = true
 	}
+}
+
+// Partition returns the index of the partition.
+func (v *Inventory) Partition() int32 {
+	index, _ := strconv.ParseInt(path.Base(v.Folder), 10, 32) // Only such folders have an inventory.
+	return int32(index)
 }
 
 // HasAdoption reports whether the owner has recorded which segments it has adopted.

@@ -34,8 +34,7 @@ func Coverage(newest time.Time, uncovered, tieredOnly Topics) (lines []string) {
 		lines = append(lines, "all topics are covered")
 	}
 	if tieredOnly.Count > 0 {
-		lines = append(lines, "tiered, but not covered after a deletion unless you set remote.backup.enable=true: "+
-			tieredOnly.String())
+		lines = append(lines, "tiered, but not covered, so a deletion would lose them: "+tieredOnly.String())
 	}
 	if uncovered.Count > 0 {
 		lines = append(lines, "not covered, so a restore would bring them back empty: "+uncovered.String())

@@ -34,8 +34,8 @@ type Options struct {
 	// BeforeUpload saves what a reader of the records needs, such as their schemas. It is optional. Its failure
 	// does not stop the upload, since records without their schemas are better than none.
 	BeforeUpload func(context.Context) error
-	// Keeps reports whether the objects of a deleted topic must be kept for now. If it is nil, none are kept.
-	Keeps func(ctx context.Context, topicID [16]byte) (bool, error)
+	// Kept returns which unreferenced objects of a topic must stay for now.
+	Kept func(ctx context.Context, topicID [16]byte) (archive.Kept, error)
 	// Problem receives the reason why uploads fail or why a local replica cannot read its objects, or nil
 	// when all is well. It is optional.
 	Problem *atomic.Pointer[error]

@@ -104,11 +104,6 @@ func (s *topicCleanup) cleanTopic(ctx context.Context, current *image.Image,
 	if again {
 		s.absent[topic.ID] = state
 	}
-	if again && !state.forgotten && s.options.Keeps != nil {
-		if keeps, err := s.options.Keeps(ctx, topic.ID); keeps || err != nil {
-			return err
-		}
-	}
 	partitions, err := archive.ReadInventories(ctx, s.options.Prefix.Bucket(), s.ownership, topic)
 	if err != nil {
 		return err
@@ -116,6 +111,12 @@ func (s *topicCleanup) cleanTopic(ctx context.Context, current *image.Image,
 	if !again {
 		s.absent[topic.ID] = absentTopic{forgotten: isForgotten(current, s.ownership, partitions)}
 		return nil
+	}
+	kept := archive.KeepAll // A forgotten topic loses no segment.
+	if !state.forgotten {
+		if kept, err = s.options.Kept(ctx, topic.ID); err != nil {
+			return err
+		}
 	}
 	var garbage []string
 	var damaged error
@@ -131,7 +132,7 @@ func (s *topicCleanup) cleanTopic(ctx context.Context, current *image.Image,
 				garbage = append(garbage, list.Name(inventory.Folder))
 			}
 		} else {
-			garbage = append(garbage, garbageOf(inventory)...)
+			garbage = append(garbage, garbageOf(inventory, kept)...)
 		}
 		damaged = cmp.Or(damaged, inventory.Damaged)
 		state.orphans += len(inventory.Orphans(false))
@@ -185,9 +186,9 @@ func (s *topicCleanup) abandon(ctx context.Context, inventory *archive.Inventory
 
 // garbageOf returns the objects of a deleted partition that this cluster may remove. The segment lists go
 // after the last segment, the newest owner's last, so that an interrupted removal can go on.
-func garbageOf(inventory *archive.Inventory) (names []string) {
+func garbageOf(inventory *archive.Inventory, kept archive.Kept) (names []string) {
 	for _, object := range inventory.Objects {
-		if inventory.Owns(object.ID) {
+		if inventory.Owns(object.ID) && !kept(inventory.Partition(), object) {
 			names = append(names, object.Name)
 		}
 	}

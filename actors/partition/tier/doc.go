@@ -41,8 +41,9 @@
 //
 // An object is deleted only if all of this holds: this cluster owns the prefix at that moment and has
 // finished its restore; this cluster has written or adopted the object; two cleanups at least remote.grace
-// apart have found it unreferenced; and after the second listing a quorum has confirmed that this replica is
-// still the leader. The times come from the node's clock, so the clock of the bucket does not matter.
+// apart have found it unreferenced; after the second listing a quorum has confirmed that this replica is
+// still the leader; and no backup needs it (Options.Kept). The times come from the node's clock, so the clock
+// of the bucket does not matter.
 //
 // Lists in the bucket say which segments were adopted, and which were abandoned when a data directory went
 // back to an older copy (segment_lists.go). So the rule holds for every later leader, and after the deletion
@@ -51,7 +52,7 @@
 //
 // Listings cost money, so a partition is cleaned up only when there may be garbage: twice after a leader
 // change, after a failed upload, when segments have expired, and while unreferenced objects wait for their
-// second cleanup. The controller's node cleans up the folders of deleted topics.
+// second cleanup or for a backup to expire. The controller's node cleans up the folders of deleted topics.
 //
 // # Restored topics
 //

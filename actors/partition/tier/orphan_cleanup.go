@@ -3,6 +3,7 @@ package tier
 import (
 	"cmp"
 	"context"
+	"sync"
 
 	"github.com/rs/zerolog"
 
@@ -14,10 +15,10 @@ import (
 
 // findings are the objects of a partition that nothing refers to.
 type findings struct {
-	suspects map[string]bool // found unreferenced for the first time
+	suspects map[string]bool // found unreferenced for the first time, or needed by a backup
 	garbage  []string        // found unreferenced twice, and so safe to delete
 	orphans  int             // number of objects that only the operator may delete
-	damaged  error           // why none may be removed
+	damaged  error           // why none may be removed: a segment list or a backup cannot be read
 }
 
 // partitionCleanup compares the folder of a partition with a view of its log that is newer than the listing.
@@ -63,16 +64,33 @@ func (s *partitionCleanup) run(ctx context.Context, before map[string]bool) (fin
 		return findings{}, err
 	}
 	found := findings{suspects: map[string]bool{}, orphans: len(s.inventory.Orphans(true))}
+	kept := sync.OnceValues(func() (archive.Kept, error) { return s.options.Kept(ctx, s.replica.TopicID) })
 	for _, object := range s.inventory.Objects {
-		switch {
-		case !s.isUnused(object.ID):
-		case before[object.Name]:
-			found.garbage = append(found.garbage, object.Name)
-		default:
+		if !s.isUnused(object.ID) {
+			continue
+		}
+		stays := !before[object.Name]
+		if !stays && !s.isDuplicate(object.ID) {
+			isKept, err := kept()
+			if err != nil {
+				found.damaged = err
+			}
+			stays = err != nil || isKept(s.replica.Partition, object)
+		}
+		if stays {
 			found.suspects[object.Name] = true
+		} else {
+			found.garbage = append(found.garbage, object.Name)
 		}
 	}
 	return found, nil
+}
+
+// isDuplicate reports whether the segments of the log have all offsets of an unused one, as after an
+// interrupted upload. No backup needs it then, except one of an earlier Raft group, which takes no segments
+// of this one.
+func (s *partitionCleanup) isDuplicate(id partitionlog.RemoteID) bool {
+	return id.Group == uint32(s.replica.Group) && archive.Covers(s.view.Remote().Segments, id)
 }
 
 // isUnused reports whether this log has written or adopted a segment, and does not refer to it. A partition

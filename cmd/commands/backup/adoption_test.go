@@ -27,7 +27,7 @@ func TestARestoredClusterRemovesOnlyTheSegmentsThatItHasAdopted(t *testing.T) {
 
 func removesOnlyAdoptedSegments(t *testing.T, listed bool) {
 	old := start(t, t.TempDir(), 1)
-	old.create("events", 1, tiered)
+	old.create("events", 1, tiered, optedOut)
 	for n := range int64(7) {
 		old.upload("events", 0, n, n+1)
 	}

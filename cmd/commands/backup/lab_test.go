@@ -133,7 +133,7 @@ func (c *cluster) until(what string, holds func() bool) {
 	}
 }
 
-const tiered = "remote.storage.enable=true"
+const tiered, optedOut = "remote.storage.enable=true", "remote.backup.enable=false"
 
 func (c *cluster) create(topic string, partitions int32, configs ...string) {
 	c.t.Helper()

@@ -119,12 +119,12 @@ func TestTheSegmentsOfADeletedTopicStayWhileABackupCoversIt(t *testing.T) {
 	virtual(t, func(t *testing.T) {
 		c := start(t, t.TempDir(), 1, func(s *config.Config) { s.Remote.Grace, s.Remote.BackupRetention = time.Second, time.Second })
 		c.create("covered", 1, tiered, "remote.backup.enable=true")
-		c.create("uncovered", 1, tiered)
+		c.create("uncovered", 1, tiered, optedOut)
 		c.upload("covered", 0, 0, 10)
 		c.upload("uncovered", 0, 0, 10)
 		written := c.backup()
 		c.create("later", 1, tiered, "remote.backup.enable=true")
-		if got := c.statusAt(1).Backup.TieredOnly; !slices.Equal(written.TieredOnly, []string{"uncovered"}) ||
+		if got := c.statusAt(1).Backup.TieredOnly; written.Covered != 1 || !slices.Equal(written.TieredOnly, []string{"uncovered"}) ||
 			!slices.Equal(got, []string{"later", "uncovered"}) {
 			t.Errorf("the backup says that only tiered storage has %v, and the status says so of %v", written.TieredOnly, got)
 		}

@@ -173,7 +173,7 @@ func TestWhatNothingRefersToGoesAfterTheGrace(t *testing.T) {
 	const deleted = "deleted"
 	s := newSite(t, troubled(1))
 	s.StartAll()
-	s.create(deleted, 1, tiered())
+	s.create(deleted, 1, tiered("remote.backup.enable=false"))
 	doomed := s.produce(deleted, 1, 0)
 	first := s.fill(20)
 	s.awaitOffset(deleted, 1, earliestLocal, 20)

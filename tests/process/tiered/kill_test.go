@@ -140,7 +140,7 @@ func TestKillAtEachStepOfARemoval(t *testing.T) {
 	s := newSite(t, lab.Options{Nodes: 1})
 	s.StartAll()
 	kept := s.fill(40)
-	s.create(brief, 1, tiered("retention.bytes=1500000"))
+	s.create(brief, 1, tiered("retention.bytes=1500000", "remote.backup.enable=false"))
 	l := s.produce(brief, 1, 0)
 	s.awaitOffset(brief, 1, topics.Earliest, 1)
 	for _, at := range removalSteps {

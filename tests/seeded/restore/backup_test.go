@@ -88,7 +88,7 @@ func (h *history) addSnapshot(name string, complete bool) {
 	}
 	for _, t := range h.model.topics {
 		for i := range t.partitions {
-			if p := &t.partitions[i]; !t.saved(h.backupTopics) {
+			if p := &t.partitions[i]; !t.covered(h.backupTopics) {
 				p.saved = 0
 			} else if complete {
 				p.saved = p.end

@@ -14,6 +14,7 @@ import (
 type expectation struct {
 	source   partition  // Nothing else may come back.
 	required jobs.Range // These offsets have to come back.
+	kept     jobs.Range // So do these, whatever was deleted after the backup.
 	known    jobs.Range // These offsets come back, or the report names them as missing.
 }
 
@@ -26,7 +27,10 @@ func (h *history) expect(was *topic, index int) (e expectation) {
 	e.known, e.required = jobs.Range{Start: p.start, End: p.end}, jobs.Range{Start: p.start, End: p.saved}
 	switch {
 	case was.tiered():
-		// Uploads go on after a backup, and any cluster removes the segments of deleted records.
+		if h.keepsSegments(was) {
+			e.kept = e.required
+		}
+		// Uploads go on after a backup, and any cluster removes the other segments of deleted records.
 		var last partition
 		if uploader := h.uploader(was); index < len(uploader.partitions) {
 			last = uploader.partitions[index]
@@ -61,7 +65,7 @@ func (e expectation) atCut(reported *jobs.Topic) expectation {
 // uploader returns the state of a tiered topic whose segments a restore takes. A backup that covers the topic
 // takes no segments of later clusters, which may have given its offsets to other records.
 func (h *history) uploader(was *topic) *topic {
-	if was.origin != nil && was.saved(h.backupTopics) {
+	if was.origin != nil && was.covered(h.backupTopics) {
 		return was.origin
 	}
 	return h.incarnations[was.id]
@@ -75,18 +79,23 @@ func (h *history) isLive(t *topic) bool {
 // mayLackSegments reports whether tiered storage may rightly have removed records that a topic had at a backup.
 func (h *history) mayLackSegments(was *topic) bool {
 	for i, p := range was.partitions {
-		if was.tiered() && (h.expect(was, i).required.Start > p.start || h.mayBeRemoved(was)) {
+		e := h.expect(was, i)
+		if was.tiered() && (e.required.Start > max(p.start, e.kept.End) || h.mayBeRemoved(was)) {
 			return true
 		}
 	}
 	return false
 }
 
+// keepsSegments reports whether a topic is covered by one of the live cluster's own backups.
+func (h *history) keepsSegments(was *topic) bool {
+	return was.covered(h.backupTopics) && was.lastStep >= h.restoredAt && was.lastStep > 0
+}
+
 // mayBeRemoved reports whether the segments of a topic may be gone because the topic has ceased to exist since
-// a backup. They stay for the live cluster's own backups that cover the topic.
+// a backup.
 func (h *history) mayBeRemoved(was *topic) bool {
-	protected := was.covered(h.backupTopics) && was.lastStep >= h.restoredAt && was.lastStep > 0
-	return !protected && (h.removableAt[was.id] > was.lastStep || !h.isLive(was) && h.grace < patience)
+	return !h.keepsSegments(was) && (h.removableAt[was.id] > was.lastStep || !h.isLive(was) && h.grace < patience)
 }
 
 // noteRemovable notes that the segments of all deleted topics may be removed in this step.
@@ -172,8 +181,8 @@ func (e expectation) check(name string, got jobs.Partition) partition {
 	for offset := range max(e.required.End, e.known.End) {
 		switch back := offset >= got.Start && offset < got.End && !named(offset); {
 		case back:
-		case within(e.required, offset):
-			failf("%s-%d: offset %d is lost, want all of %v", name, got.Partition, offset, e.required)
+		case within(e.required, offset) || within(e.kept, offset):
+			failf("%s-%d: offset %d is lost, want all of %v and %v", name, got.Partition, offset, e.kept, e.required)
 		case within(e.known, offset) && !named(offset):
 			failf("%s-%d: offset %d is lost, and the report does not say so", name, got.Partition, offset)
 		}

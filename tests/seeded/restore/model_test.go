@@ -102,13 +102,7 @@ func (t *topic) covered(setting string) bool {
 	if own, set := t.configs[remoteBackup]; set {
 		return own == "true"
 	}
-	return setting == "all" || setting == "compacted" && t.compacts()
-}
-
-// saved reports whether a backup has the newest records of t, as it also has of most tiered topics.
-func (t *topic) saved(setting string) bool {
-	_, chosen := t.configs[remoteBackup]
-	return t.covered(setting) || t.tiered() && !chosen && setting != "none"
+	return setting == "all" || setting == "compacted" && (t.compacts() || t.tiered())
 }
 
 // between returns a copy of the records from one offset up to, and without, another.

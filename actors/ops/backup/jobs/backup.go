@@ -110,8 +110,8 @@ func (n *Node) topicOf(i *image.Image, topic *image.Topic) manifest.Topic {
 	kept := manifest.Topic{
 		Name: topic.Name, ID: manifest.TopicID(topic.ID), Configs: maps.Clone(topic.Configs),
 		Tiered: kafkaconfig.IsTiered(topic.Configs), Covered: n.covers(i, topic), Inherited: manifest.Configs{},
-		Tail: n.savesTail(i, topic),
 	}
+	kept.SegmentsKept = kept.Tiered && kept.Covered && i.Reads(image.SalvageFormat)
 	kept.FirstTerm = topic.FirstTerm()
 	delete(kept.Configs, kafkaconfig.RemoteRestored)
 	delete(kept.Configs, image.CopyConfig) // A restored topic is an ordinary one.

@@ -151,7 +151,7 @@ func addPartitions(m *manifest.Manifest, extents []*extent, c *cut, before *mani
 		if e.sample = samples[e.partition()]; e.sample != nil {
 			p.Cut, p.Start, p.End = &e.sample.Cut, e.sample.Start, e.sample.End
 		}
-		if topic.HasRecords() && before.Cluster == m.Cluster { // An earlier cluster's chunks may be removed.
+		if topic.Covered && before.Cluster == m.Cluster { // An earlier cluster's chunks may be removed.
 			p.Records = old.Records
 		}
 		topic.Partitions = append(topic.Partitions, p)
@@ -168,7 +168,7 @@ func (s *saver) saveRecords(ctx context.Context, m *manifest.Manifest, extents [
 		if e.err == nil && (topic.Covered || topic.Tiered && s.Env.Image().Reads(image.RecordBackupFormat)) {
 			described = append(described, e)
 		}
-		if topic.HasRecords() {
+		if topic.Covered {
 			saved = append(saved, e)
 		}
 	}
@@ -215,7 +215,7 @@ func loseDeletedInput(m *manifest.Manifest, c *cut) (lost bool) {
 		for _, at := range group.Positions {
 			topic := topics[at.Topic]
 			p, start := topic.Partition(at.Partition), starts[chunks.Partition{Topic: at.Topic, Index: at.Partition}]
-			if p.Cut != nil && topic.HasRecords() && start <= at.Offset && at.Offset < min(p.Start, p.Cut.End) {
+			if p.Cut != nil && topic.Covered && start <= at.Offset && at.Offset < min(p.Start, p.Cut.End) {
 				topic.Partitions[at.Partition].Cut, lost = nil, true
 			}
 		}
@@ -227,7 +227,7 @@ func loseDeletedInput(m *manifest.Manifest, c *cut) (lost bool) {
 func outsideCut(m *manifest.Manifest) string {
 	for _, topic := range m.Topics {
 		for index, p := range topic.Partitions {
-			if m.Cut && topic.HasRecords() && topic.Name != image.SchemasTopic && p.Cut == nil && p.Unsaved == "" {
+			if m.Cut && topic.Covered && topic.Name != image.SchemasTopic && p.Cut == nil && p.Unsaved == "" {
 				return fmt.Sprintf("%s-%d had no leader at the cut, or has lost records since", topic.Name, index)
 			}
 		}

@@ -9,7 +9,9 @@ import (
 	"github.com/chronik-go/chronik/actors/ops/backup/manifest"
 )
 
-// covers reports whether backups are to have the records of a topic.
+// covers reports whether backups are to have the records of a topic. They have those of a tiered topic by
+// keeping its segments (kept_segments.go) and adding the rest. Such a topic is covered by default, since
+// otherwise it would come back without its part of the latest transactions.
 func (n *Node) covers(i *image.Image, topic *image.Topic) bool {
 	if !i.Reads(image.RecordBackupFormat) {
 		return false
@@ -17,16 +19,11 @@ func (n *Node) covers(i *image.Image, topic *image.Topic) bool {
 	if included, set := kafkaconfig.BackupChoice(topic.Configs); set {
 		return included
 	}
-	return n.Topics() == "all" ||
-		n.Topics() == "compacted" && kafkaconfig.EffectiveTopic(n.Env.Layers(i, topic)).Compact
-}
-
-// savesTail reports whether backups add the newest records of a tiered topic that they do not cover. Without
-// them the topic would lack its part of the latest transactions, and the output of committed offsets.
-func (n *Node) savesTail(i *image.Image, topic *image.Topic) bool {
-	_, chosen := kafkaconfig.BackupChoice(topic.Configs)
-	return takesCuts(i) && !chosen && n.Topics() != "none" && kafkaconfig.Uploads(topic.Configs) &&
-		!n.covers(i, topic)
+	if n.Topics() != "compacted" {
+		return n.Topics() == "all"
+	}
+	return kafkaconfig.EffectiveTopic(n.Env.Layers(i, topic)).Compact ||
+		takesCuts(i) && kafkaconfig.Uploads(topic.Configs)
 }
 
 // TopicCoverage says how recent the records of a topic in the bucket are.

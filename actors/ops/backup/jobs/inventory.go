@@ -154,7 +154,11 @@ func (r *restore) addSegments(v *inventory) {
 		}
 	}
 	v.segments = union(v.segments)
-	explained := []Range{{End: max(v.was.Start, v.expired)}, {Start: end, End: math.MaxInt64}}
+	explained := []Range{{End: v.was.Start}, {End: v.expired}, {Start: end, End: math.MaxInt64}}
+	// A trim ends the problem of a lost segment in the newest backup, which the next one replaces.
+	if r.opts.Backup != "" && v.topic.was != nil && v.topic.was.SegmentsKept {
+		explained[1].Start = v.was.End
+	}
 	for _, one := range v.found.Unusable {
 		switch offsets := (Range{Start: int64(one.Base), End: int64(one.End)}); {
 		case offsets.Start >= end && (r.opts.Consistent || v.topic.NewerRecords > 0): // It is left out anyway.
@@ -166,10 +170,23 @@ func (r *restore) addSegments(v *inventory) {
 		}
 	}
 	for _, gone := range without(r.expectedSegments(v), union(v.segments, explained)) {
-		if !r.takesOver || v.topic.Covered && !v.mayHaveExpired(gone, r.Env.Now()) || v.isHoleInCut(gone) {
+		promised := !r.takesOver || v.topic.Covered && !v.mayHaveExpired(gone, r.Env.Now()) || v.isHoleInCut(gone)
+		if promised && !v.followsKeptSegments(gone, r.opts.Backup != "" || !r.opts.Until.IsZero()) {
 			v.addProblem(gone, "their segments are no longer in the bucket")
 		}
 	}
+}
+
+// followsKeptSegments reports whether some offsets from after the backup may be the gap that retention leaves
+// behind the segments which it keeps for backups. If the backup may be an older one, those can end anywhere.
+func (v *inventory) followsKeptSegments(gone Range, older bool) bool {
+	hasRemains := slices.ContainsFunc(v.found.Unusable, func(u archive.Unusable) bool {
+		return int64(u.Base) < gone.End && int64(u.End) > gone.Start
+	})
+	followsNewer := slices.ContainsFunc(v.found.Segments, func(s partitionlog.RemoteSegment) bool {
+		return int64(s.Base) >= v.was.End && int64(s.End) <= gone.Start
+	})
+	return gone.Start >= v.was.End && !hasRemains && (older || v.topic.Covered && !followsNewer)
 }
 
 // isHoleInCut reports whether some offsets of the cut are gone although earlier ones are not, which no
@@ -226,7 +243,9 @@ func (v *inventory) mayHaveExpired(gone Range, now time.Time) bool {
 		return retention.RetentionMs >= 0 && now.UnixMilli()-timestamp > retention.RetentionMs
 	}
 	switch uploads := v.was.Uploads; {
-	case uploads == nil:
+	case v.topic.was.CoveredAsTail:
+		return true
+	case uploads == nil || v.topic.was.SegmentsKept:
 		return false
 	case len(v.segments) == 0:
 		return tooOld(uploads.MaxTimestamp)

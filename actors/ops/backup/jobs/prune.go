@@ -56,11 +56,12 @@ func chunksOf(root string, m *manifest.Manifest) iter.Seq2[string, manifest.Chun
 
 // references is what a backup needs in the bucket. It is small enough to be cached for all kept backups.
 type references struct {
-	chunks   objectSet          // a collision only keeps an object longer
-	topics   []savedTopic       // whose records a restore brings back
-	tiered   []manifest.TopicID // covered topics that have records in tiered storage
-	groups   []uint64           // the Raft groups whose logs it has saved, of covered topics
-	complete bool               // it lacks no records of covered topics
+	chunks   objectSet    // a collision only keeps an object longer
+	topics   []savedTopic // whose records a restore brings back
+	groups   []uint64     // the Raft groups whose logs it has saved, of covered topics
+	complete bool         // it lacks no records of covered topics
+
+	tiered map[manifest.TopicID][]Range // the offsets of each partition of the covered tiered topics
 }
 
 // savedTopic is a topic that is covered or tiered. A backup that covers it has more than one that does not.
@@ -98,7 +99,7 @@ func (s *Store) referencesOf(ctx context.Context, root string, one stored) (*ref
 
 // noteReferences caches and returns the references of a backup that has been read.
 func (s *Store) noteReferences(root string, one stored, m *manifest.Manifest) *references {
-	found := &references{complete: len(summaryOf(one, m).Unsaved) == 0}
+	found := &references{complete: len(summaryOf(one, m).Unsaved) == 0, tiered: tieredOffsets(m)}
 	for object := range chunksOf(root, m) {
 		found.chunks = append(found.chunks, hashOf(object))
 	}
@@ -107,9 +108,6 @@ func (s *Store) noteReferences(root string, one stored, m *manifest.Manifest) *r
 		t := &m.Topics[i]
 		if t.Covered || t.Tiered {
 			found.topics = append(found.topics, savedTopic{t.ID, t.Covered})
-		}
-		if t.Covered && t.Tiered {
-			found.tiered = append(found.tiered, t.ID)
 		}
 		for _, p := range t.Partitions {
 			if t.Covered && p.Records != nil {
@@ -246,32 +244,4 @@ func (s *Store) remove(ctx context.Context, objects []string, concurrency int) e
 		}
 	}
 	return nil
-}
-
-// Keeps reports whether the segments of a deleted tiered topic are still needed, by a kept backup of this
-// cluster that covers the topic or by a restore that copies them.
-func (s *Store) Keeps(ctx context.Context, i *image.Image, id [16]byte) (bool, error) {
-	for topic := range i.Topics() {
-		if pending, is := pendingOf(topic); is && pending.topic == id {
-			return true, nil
-		}
-	}
-	ownership, err := s.prefix.ReadOwnership(ctx)
-	if err != nil {
-		return false, err
-	}
-	all, err := s.list(ctx, ownership)
-	for _, one := range all {
-		if one.name.Owner != ownership.Owner {
-			continue
-		}
-		switch needed, err := s.referencesOf(ctx, ownership.Root, one); {
-		case errors.Is(err, bucket.ErrMissing): // it was pruned meanwhile
-		case err != nil:
-			return false, err
-		case slices.Contains(needed.tiered, id):
-			return true, nil
-		}
-	}
-	return false, err
 }

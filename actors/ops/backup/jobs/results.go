@@ -27,12 +27,11 @@ type Summary struct {
 	Members    int `json:"role_members"`
 	Quotas     int `json:"quotas"`
 
-	Covered      int       `json:"covered_topics"`         // whose records the backup or tiered storage has
+	Covered      int       `json:"covered_topics"`         // which can be restored as long as the backup is kept
 	Uncovered    []string  `json:"uncovered_topics"`       // which would come back empty
 	NewestRecord time.Time `json:"newest_record,omitzero"` // the largest timestamp in the covered topics
 	RecordBytes  int64     `json:"record_bytes"`           // in its chunks, which it shares with other backups
-	// TieredOnly are those of the Covered topics that cannot be restored once remote.grace has passed after
-	// their deletion.
+	// TieredOnly are neither Covered nor Uncovered. They come back with the segments that the bucket still has.
 	TieredOnly []string `json:"tiered_only_topics,omitempty"`
 	// Unsaved has a sentence for each topic whose newest records the backup should have, and lacks, and one for
 	// Inconsistent.
@@ -89,9 +88,11 @@ func summaryOf(one stored, m *manifest.Manifest) Summary {
 		}
 	}
 	covered, uncovered := coverageOf(m)
-	s.Covered, s.Uncovered = len(covered), uncovered
+	s.Uncovered = uncovered
 	for _, topic := range covered {
-		if !topic.InBackup {
+		if topic.InBackup {
+			s.Covered++
+		} else {
 			s.TieredOnly = append(s.TieredOnly, topic.Name)
 		}
 		if topic.NewestRecord.After(s.NewestRecord) {

@@ -99,6 +99,9 @@ func Decode(data []byte) (*Manifest, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrDamaged, err)
 	}
+	for i := range m.Topics {
+		m.Topics[i].Covered = m.Topics[i].Covered || m.Topics[i].CoveredAsTail
+	}
 	return m, nil
 }
 

@@ -38,5 +38,5 @@ func (t *Topic) needsCut() bool {
 			return true
 		}
 	}
-	return t.Tail
+	return false
 }

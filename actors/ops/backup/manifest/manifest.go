@@ -78,9 +78,12 @@ type Topic struct {
 	Configs Configs `json:"configs,omitempty"` // its own
 	// FirstTerm is the highest leader epoch with which one of its Raft groups began; 0 in older backups.
 	FirstTerm uint64 `json:"first_term,omitempty"`
-	// Tail is set for a tiered topic that is not Covered, but whose records between its last segment and the
-	// cut are in the backup. Its segments are not kept for the backup's sake.
-	Tail bool `json:"tail,omitempty"`
+	// SegmentsKept says that all nodes keep the segments of a covered topic for as long as this backup. It is
+	// not set by versions whose retention removed them regardless.
+	SegmentsKept bool `json:"segments_kept,omitempty"`
+	// CoveredAsTail is only read. Release 0.4.0 wrote it in the place of Covered for a tiered topic whose
+	// segments did not even outlive its deletion.
+	CoveredAsTail bool `json:"tail,omitempty"`
 	// FormerlyTiered says that a covered topic still had segments in the bucket which it had given up.
 	FormerlyTiered bool `json:"formerly_tiered,omitempty"`
 	// Inherited has the defaults that decided how long its records stayed. They may come from the configuration
@@ -100,9 +103,9 @@ type Partition struct {
 	Carried bool `json:"carried,omitempty"`
 
 	Uploads *Uploads `json:"uploads,omitempty"` // nil unless it is tiered
-	Records *Records `json:"records,omitempty"` // nil unless its topic HasRecords
+	Records *Records `json:"records,omitempty"` // nil unless its topic is Covered
 	Cut     *Cut     `json:"cut,omitempty"`     // nil if its leader has not taken part in the cut
-	// Unsaved says why Records lacks the newest records, or is nil, although the topic HasRecords.
+	// Unsaved says why Records lacks the newest records, or is nil, although the topic is Covered.
 	Unsaved string `json:"unsaved,omitempty"`
 }
 
@@ -173,9 +176,6 @@ func (m *Manifest) TopicsByID() map[TopicID]*Topic {
 	}
 	return topics
 }
-
-// HasRecords reports whether the backup is meant to have records of the topic.
-func (t *Topic) HasRecords() bool { return t.Covered || t.Tail }
 
 // Partition returns a partition of a topic, which may be nil. Of one that it lacks the end is Unknown.
 func (t *Topic) Partition(index int32) Partition {

@@ -97,6 +97,20 @@ func TestABackupOfVersion3IsRead(t *testing.T) { isRead(t, "testdata/version-3.b
 
 func TestABackupOfVersion4IsRead(t *testing.T) { isRead(t, "testdata/version-4.backup", withCut) }
 
+func TestATieredTopicWithATailOfRelease040IsCoveredWithoutItsSegments(t *testing.T) {
+	stored, err := os.ReadFile("testdata/version-4-tail.backup")
+	if err != nil {
+		t.Fatal(err)
+	}
+	m, err := Decode(stored)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := m.Topics[0]; !got.Covered || got.SegmentsKept || got.Partitions[0].Records.End != 10 {
+		t.Errorf("got %+v, want a covered topic with 10 records, whose segments are not kept", got)
+	}
+}
+
 func isRead(t *testing.T, file string, example func() *Manifest) {
 	if *write {
 		if err := os.WriteFile(file, encoded(t, example()), 0o644); err != nil {

@@ -1,0 +1,102 @@
+package jobs
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/chronik-go/chronik/actors/ops/backup/manifest"
+	"github.com/chronik-go/chronik/storage/archive"
+	"github.com/chronik-go/chronik/storage/bucket"
+)
+
+// A backup does not copy the segments of a tiered topic. So a segment stays in the bucket while a retained
+// backup covers any of its offsets, whatever has removed it from its partition: retention, DeleteRecords, the
+// end of tiering, or the deletion of the topic.
+//
+//	backup 1 has  [0, 100)
+//	backup 2 has           [200, 300)
+//	the log has                        [400, 500)    and the segments in [100, 200) and [300, 400) are removed
+//
+// Keeping everything from the start of the oldest backup on would leave no such gaps. But then retention
+// would free nothing once backups have stopped, and would keep records that no backup has.
+//
+// A deleted topic does keep its segments from after its backups, since they have its newest records.
+
+// tieredOffsets returns the offsets that a backup has in each partition of its covered tiered topics.
+func tieredOffsets(m *manifest.Manifest) map[manifest.TopicID][]Range {
+	offsets := map[manifest.TopicID][]Range{}
+	for i := range m.Topics {
+		t := &m.Topics[i]
+		if !t.Covered || !t.Tiered {
+			continue
+		}
+		for _, p := range t.Partitions {
+			has := Range{Start: p.Start, End: p.End}
+			if p.Uploads != nil && len(p.Uploads.Ranges) > 0 { // They are described after the cut.
+				has.End = max(has.End, p.Uploads.Ranges[len(p.Uploads.Ranges)-1].End)
+			}
+			offsets[t.ID] = append(offsets[t.ID], has)
+		}
+	}
+	return offsets
+}
+
+// KeptSegments returns which segments of a topic are needed by a backup, or by a restore that copies them. It
+// fails if a backup cannot be read, since that one may need any segment.
+func (n *Node) KeptSegments(ctx context.Context, id [16]byte) (archive.Kept, error) {
+	i := n.Env.Image()
+	for topic := range i.Topics() {
+		if pending, is := pendingOf(topic); is && pending.topic == id {
+			return archive.KeepAll, nil
+		}
+	}
+	backups, err := n.coveredOffsets(ctx, id)
+	if err != nil {
+		return nil, err
+	}
+	deleted := i.TopicByID(id) == nil
+	return func(partition int32, object archive.SegmentObject) bool {
+		return slices.ContainsFunc(backups, func(partitions []Range) bool {
+			if int(partition) >= len(partitions) {
+				return deleted
+			}
+			has, base, end := partitions[partition], int64(object.ID.Base), int64(object.ID.End)
+			return end > has.Start && (deleted || max(base, has.Start) < has.End)
+		})
+	}, nil
+}
+
+// coveredOffsets returns the result of tieredOffsets for a topic in each retained backup that covers it. The
+// backups of earlier clusters are never pruned, so they count only for remote.backup_retention.
+func (n *Node) coveredOffsets(ctx context.Context, id manifest.TopicID) (backups [][]Range, err error) {
+	ownership, err := n.Store.prefix.ReadOwnership(ctx)
+	if err != nil {
+		return nil, err
+	}
+	all, err := n.Store.list(ctx, ownership)
+	if err != nil {
+		return nil, err
+	}
+	for _, one := range all {
+		if age := n.Retention().Age; one.name.Owner != ownership.Owner && age >= 0 {
+			when, err := n.Store.timeOf(ctx, one)
+			if err != nil {
+				return nil, err
+			}
+			if n.Env.Now().Sub(when) >= age {
+				continue
+			}
+		}
+		switch needed, err := n.Store.referencesOf(ctx, ownership.Root, one); {
+		case errors.Is(err, bucket.ErrMissing): // The listing lacks the backup that has taken its place.
+			return nil, fmt.Errorf("%s was pruned while the backups were read: %w", one.Name, err)
+		case err != nil:
+			return nil, fmt.Errorf("it is not known which segments %s needs; repair or remove it: %w", one.Name, err)
+		case needed.tiered[id] != nil:
+			backups = append(backups, needed.tiered[id])
+		}
+	}
+	return backups, nil
+}

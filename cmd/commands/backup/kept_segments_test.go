@@ -1,0 +1,177 @@
+package backup
+
+import (
+	"fmt"
+	"os"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/actors/ops/backup/jobs"
+	"github.com/chronik-go/chronik/storage/archive"
+)
+
+// afterGrace is long enough for a cluster with shortGrace to remove all that it may.
+const afterGrace = 10 * time.Second
+
+func shortGrace(s *config.Config) { s.Remote.Grace = time.Second }
+
+// keepsBackupsFor retains the newest backup, and the last one of a topic or a day for some time.
+func keepsBackupsFor(age time.Duration) func(*config.Config) {
+	return func(s *config.Config) { s.Remote.BackupKeepLast, s.Remote.BackupRetention = 1, age }
+}
+
+func (c *cluster) hasSegments(topic string, want ...int64) {
+	c.t.Helper()
+	var got []int64
+	for _, path := range c.files("/topics/" + topic + "-") {
+		if id, suffix, _ := archive.Parse(path); suffix == archive.SuffixLog {
+			got = append(got, int64(id.Base))
+		}
+	}
+	if !slices.Equal(got, want) {
+		c.t.Errorf("%s has the segments at %v, want %v", topic, got, want)
+	}
+}
+
+func TestACoveredTieredTopicIsRestorableAsLongAsItsBackupIsKept(t *testing.T) {
+	for name, remove := range map[string]func(*cluster){
+		"deletion":      func(c *cluster) { c.delete("orders") },
+		"DeleteRecords": func(c *cluster) { c.trim("orders", 20) },
+		"retention":     func(c *cluster) { c.set("orders", "retention.ms", "1") },
+		"end of tiering": func(c *cluster) {
+			c.set("orders", "remote.log.delete.on.disable", "true")
+			c.set("orders", "remote.storage.enable", "false")
+		},
+	} {
+		for _, whole := range []bool{false, true} {
+			t.Run(fmt.Sprint(name, " cluster=", whole), func(t *testing.T) {
+				virtual(t, func(t *testing.T) {
+					c := start(t, t.TempDir(), 1, shortGrace)
+					c.create("orders", 1, tiered, "local.retention.ms=1")
+					c.upload("orders", 0, 0, 10)
+					c.upload("orders", 0, 10, 20)
+					written := c.backup()
+					if written.Covered != 1 || len(written.TieredOnly) > 0 {
+						t.Fatalf("got %+v, want a covered topic", written.Summary)
+					}
+					remove(c)
+					time.Sleep(afterGrace)
+					c.backup()
+					c.Restart()
+					time.Sleep(afterGrace)
+					if whole {
+						c.Kill()
+						c = start(t, c.bucket, 1)
+						has(t, result[jobs.Report](c, &Restore{From: c.bucket, Backup: written.Name, Yes: true}), "orders", 0, "0 to 20")
+						c.reads("orders", 0, 0, 20)
+						return
+					}
+					has(t, c.restoreTopic(Restore{As: "copy", Backup: written.Name}, "orders"), "copy", 0, "0 to 20")
+					c.reads("copy", 0, 0, 20)
+					for range keptLast {
+						c.backup()
+					}
+					if name == "DeleteRecords" || name == "retention" { // Otherwise it is the last backup of the topic.
+						time.Sleep(afterGrace)
+						c.hasSegments("orders")
+					}
+				})
+			})
+		}
+	}
+}
+
+func TestSegmentsThatNoBackupHasAreRemovedAndHinderNoRestore(t *testing.T) {
+	virtual(t, func(t *testing.T) {
+		c := start(t, t.TempDir(), 1, shortGrace)
+		c.create("orders", 1, tiered)
+		c.upload("orders", 0, 0, 10)
+		first := c.backup().Name
+		c.upload("orders", 0, 10, 20)
+		c.backup()
+		c.upload("orders", 0, 20, 30)
+		c.upload("orders", 0, 30, 40)
+		c.trim("orders", 30)
+		time.Sleep(afterGrace)
+		c.hasSegments("orders", 0, 10, 30)
+		const want = "0 to 40 without 20-29"
+		has(t, result[jobs.Report](c, &Backup{Action: "verify"}), "orders", 0, want)
+		has(t, c.restoreTopic(Restore{As: "older", Backup: first}, "orders"), "older", 0, want)
+		has(t, c.restoreTopic(Restore{As: "newest"}, "orders"), "newest", 0, want)
+		c.Kill()
+		c = start(t, c.bucket, 1)
+		has(t, c.restore(), "orders", 0, want)
+		c.reads("orders", 0, 0, 40, jobs.Range{Start: 20, End: 30})
+	})
+}
+
+func TestTheDeletionOfATopicDoesNotDelayTheErasureOfItsTrimmedRecords(t *testing.T) {
+	virtual(t, func(t *testing.T) {
+		c := start(t, t.TempDir(), 1, shortGrace, func(s *config.Config) { s.Remote.BackupKeepLast = 2 })
+		c.create("orders", 1, tiered)
+		c.upload("orders", 0, 0, 10)
+		c.upload("orders", 0, 10, 20)
+		c.backup()
+		c.trim("orders", 10)
+		c.backup()
+		c.delete("orders")
+		time.Sleep(afterGrace)
+		c.hasSegments("orders", 0, 10)
+		c.backup()
+		time.Sleep(afterGrace)
+		c.hasSegments("orders", 10)
+	})
+}
+
+func TestABackupWithoutASegmentThatItKeepsFailsItsVerification(t *testing.T) {
+	virtual(t, func(t *testing.T) {
+		c := start(t, t.TempDir(), 1)
+		c.create("orders", 1, tiered, "retention.bytes=1000000")
+		c.upload("orders", 0, 0, 10)
+		c.upload("orders", 0, 10, 20)
+		name := c.backup().Name
+		c.trim("orders", 10)
+		c.hide(c.segment(0, ""))
+		c.fails(&Backup{Action: "verify", Backup: name}, "offsets 0-9")
+		c.Kill()
+		start(t, c.bucket, 1).fails(&Restore{From: c.bucket, Yes: true}, "offsets 0-9")
+	})
+}
+
+func TestNoSegmentIsRemovedWhileABackupCannotBeRead(t *testing.T) {
+	virtual(t, func(t *testing.T) {
+		c := start(t, t.TempDir(), 1, shortGrace)
+		c.create("orders", 1, tiered)
+		c.upload("orders", 0, 0, 10)
+		name := c.backup().Name
+		c.damage(name)
+		c.Restart()
+		c.trim("orders", 10)
+		time.Sleep(afterGrace)
+		c.upload("orders", 0, 10, 20)
+		c.hasSegments("orders", 0, 10)
+		c.must(os.Remove(c.files("/backups/" + name)[0]))
+		time.Sleep(afterGrace)
+		c.hasSegments("orders", 10)
+	})
+}
+
+func TestTheBackupsOfALostClusterKeepTheirSegmentsForTheRetention(t *testing.T) {
+	virtual(t, func(t *testing.T) {
+		old := start(t, t.TempDir(), 1)
+		old.create("orders", 1, tiered)
+		old.upload("orders", 0, 0, 10)
+		name := old.backup().Name
+		old.Kill()
+		c := start(t, old.bucket, 1, shortGrace, keepsBackupsFor(time.Minute))
+		c.restore()
+		c.trim("orders", 10)
+		c.backup()
+		time.Sleep(afterGrace)
+		has(t, c.restoreTopic(Restore{As: "copy", Backup: name}, "orders"), "copy", 0, "0 to 10")
+		time.Sleep(time.Minute)
+		c.hasSegments("orders")
+	})
+}
